@@ -15,8 +15,9 @@ import (
 // the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
 func (a *memberActor) pulse(news bool) {
 	meta, _ := a.leaders.of(metaGroup, a.now())
+	rows := make([]pulseRow, 0, 16) // on the stack, if that is enough
 	for _, p := range a.kept {
-		out := pulse{repl: a.m.self.Load().Repl, clock: a.m.sys.NowMillis(), topo: a.topo.Version, origins: a.m.origins}
+		out := pulse{repl: a.m.self.Load().Repl, clock: a.m.sys.NowMillis(), topo: a.topo.Version, origins: a.m.origins, rows: rows}
 		for i := range a.reports {
 			r := &a.reports[i]
 			if r.Group != metaGroup {

@@ -454,7 +454,7 @@ func (d *driver) report(now raft.Time) {
 	for i, g := range d.groups {
 		all[i] = Report{Group: g.id, View: g.view, Config: g.m.Configuration()}
 		if g.view.Role == raft.Leader {
-			all[i].Members = g.m.Members(nil)
+			all[i].Members = g.m.Members(make([]raft.MemberStatus, 0, len(all[i].Config.Members)))
 		}
 	}
 	d.host.opt.Ports.Report(all)

@@ -102,6 +102,7 @@ func New(s State) *View {
 	if !v.member {
 		members = []topology.Member{s.Self}
 	}
+	v.nodes = make([]node, 0, len(members))
 	for i, m := range members {
 		n := node{Member: m, Node: s.Nodes[m.ID], master: i}
 		if m.ID == s.Self.ID {

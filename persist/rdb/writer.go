@@ -27,7 +27,7 @@ type Writer struct {
 // NewWriter returns a Writer to w. If check is false, the file gets a checksum of zero, which means none, as
 // rdbchecksum no requires.
 func NewWriter(w io.Writer, check bool) *Writer {
-	return &Writer{w: w, buf: make([]byte, 0, chunkBytes), unchecked: !check}
+	return &Writer{w: w, unchecked: !check}
 }
 
 // Write writes bytes from the Append functions. It does not keep p. Of more than chunkBytes it copies only a part.
