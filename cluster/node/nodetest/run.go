@@ -58,7 +58,7 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 		debug.SetGCPercent(collectorPercent)
 	}
 	replay := simtest.ReplayCommand(t)
-	run := func(seed uint64) {
+	run := func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
 			if sum := runSeed(t, o, seed, replay, f); seed%repeatOneIn == repeatOneIn/2 && !t.Failed() {
@@ -69,7 +69,7 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 		})
 	}
 	if *simtest.OneSeed != 0 {
-		run(*simtest.OneSeed)
+		run(t, *simtest.OneSeed)
 		return
 	}
 	n := simtest.Seeds(o.Usual)
@@ -79,8 +79,22 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 	if o.Seeds > 0 {
 		n = min(n, o.Seeds)
 	}
-	for seed := range uint64(n) {
-		run(*simtest.FirstSeed + seed)
+	runAll(t, *simtest.FirstSeed, uint64(n), run)
+}
+
+// waitingMax is the largest number of subtests that wait for their turn, each with a goroutine. More seeds run in groups of this size.
+const waitingMax = 1000
+
+// runAll calls run for n seeds.
+func runAll(t *testing.T, first, n uint64, run func(t *testing.T, seed uint64)) {
+	if n > waitingMax {
+		for from, end := first, first+n; from < end; from += waitingMax {
+			t.Run(fmt.Sprintf("from=%d", from), func(t *testing.T) { runAll(t, from, min(waitingMax, end-from), run) })
+		}
+		return
+	}
+	for i := range n {
+		run(t, first+i)
 	}
 }
 
