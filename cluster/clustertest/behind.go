@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -143,9 +144,12 @@ func (o *behind) checkRows(id string) {
 			}
 		}
 		for _, s := range o.w.servers {
-			if got := o.w.ask(s, "GET", key); got != "$"+strconv.Itoa(len(o.values[key]))+"\r\n"+o.values[key]+"\r\n" && !strings.HasPrefix(got, "-MOVED ") {
-				o.w.Failf("%s: %s is %q at rest, and %q in its origin", id, key, got, o.values[key])
-			}
+			o.w.soon(func() string { // a write whose outcome is unknown may still wait for room on the disk
+				if got := o.w.ask(s, "GET", key); got != "$"+strconv.Itoa(len(o.values[key]))+"\r\n"+o.values[key]+"\r\n" && !strings.HasPrefix(got, "-MOVED ") {
+					return fmt.Sprintf("%s: %s is %q at rest, and %q in its origin", id, key, got, o.values[key])
+				}
+				return ""
+			})
 		}
 	}
 }

@@ -24,7 +24,6 @@ type client struct {
 	form     form
 	since    time.Duration
 	tries    int
-	think    time.Duration // the longest time between a reply and the next command
 	patience time.Duration // the longest time for a reply; 0: any
 	readonly bool          // it reads from any replica: see CLIENT READONLY
 }
@@ -60,14 +59,17 @@ type line struct {
 }
 
 func (w *World) newClient(name string, s script) *client {
-	c := &client{w: w, name: name, script: s, leader: map[int]*server{}, lines: map[*server]*line{}, think: w.Plan.Think}
+	c := &client{w: w, name: name, script: s, leader: map[int]*server{}, lines: map[*server]*line{}}
 	if len(w.clients)%2 == 0 { // the others may still talk to a leader that everybody else has left
 		c.patience = w.Plan.Patience
 	}
 	w.clients = append(w.clients, c)
-	w.After(w.upTo(c.think), c.next)
+	c.rest()
 	return c
 }
+
+// rest waits until it is time for the next command.
+func (c *client) rest() { c.w.rest(c.w.Plan.Think, c.next) }
 
 // next begins the next command.
 func (c *client) next() {
@@ -140,7 +142,7 @@ func (c *client) send() {
 func (c *client) again() {
 	c.tries++
 	delete(c.leader, c.slot())
-	c.w.After(time.Millisecond+c.w.upTo(min(100*time.Millisecond, time.Duration(c.tries)*5*time.Millisecond)), c.send)
+	c.w.rest(max(c.w.Plan.Think, min(100*time.Millisecond, time.Duration(c.tries)*5*time.Millisecond)), c.send)
 }
 
 // lost notes the end of the connection.
@@ -182,7 +184,7 @@ func (c *client) unclear(late bool) {
 	args := c.args
 	c.args = nil
 	c.script.unclear(args, c.since, late)
-	c.w.After(c.w.upTo(c.think), c.next)
+	c.rest()
 }
 
 func (l *line) replied(r nodetest.Reply) {
@@ -228,7 +230,7 @@ func (l *line) replied(r nodetest.Reply) {
 			w.sometimes("reply: " + word)
 			c.args = nil
 			c.script.refused()
-			w.After(w.upTo(c.think), c.next)
+			c.rest()
 			return
 		}
 	}
@@ -239,7 +241,7 @@ func (l *line) replied(r nodetest.Reply) {
 		w.sometimes("script run")
 	}
 	c.script.replied(args, r)
-	w.After(w.upTo(c.think), c.next)
+	c.rest()
 }
 
 // moved follows a redirection.
@@ -258,7 +260,7 @@ func (c *client) moved(slot, address string) {
 	to := w.servers[i]
 	c.leader[c.slot()] = to
 	if c.tries++; c.tries > 3 {
-		w.After(w.upTo(10*time.Millisecond), c.send)
+		w.rest(max(w.Plan.Think, 10*time.Millisecond), c.send)
 		return
 	}
 	c.send()

@@ -35,7 +35,7 @@ func (c *copier) next() {
 	if w.healing {
 		return
 	}
-	w.After(w.upTo(5*time.Millisecond), c.next)
+	w.rest(w.Plan.Think/4, c.next)
 	s, key := w.anyServer(), "r"+strconv.Itoa(w.Rand.IntN(w.Plan.Keys))
 	if !s.up {
 		return

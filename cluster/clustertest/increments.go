@@ -47,7 +47,7 @@ func (c *incrementer) next() {
 	if w.healing {
 		return
 	}
-	w.After(w.upTo(w.Plan.Think), c.next)
+	w.rest(w.Plan.Think, c.next)
 	s := c.last
 	if s == nil || !s.up || c.forward && w.OneIn(4) {
 		s = w.anyServer()

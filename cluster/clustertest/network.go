@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -282,7 +283,7 @@ func (s *stream) send(frame []byte) {
 	w.After(s.latest-now, func() { // timers that end at the same instant fire in any order
 		if s.number == number {
 			first := s.flight[0]
-			s.flight = s.flight[1:]
+			s.flight = slices.Delete(s.flight, 0, 1)
 			s.arrive(first)
 		}
 	})
@@ -540,7 +541,9 @@ func (r *reserved) Close() {
 
 // Connections implements peer.Links. It leaves out the incoming ones.
 func (l *links) Connections() (all []peer.Connection) {
-	for _, s := range l.s.streams() {
+	streams := l.s.streams()
+	all = make([]peer.Connection, 0, len(streams))
+	for _, s := range streams {
 		if s.open {
 			all = append(all, peer.Connection{Node: s.out.to.Node, To: true})
 		}

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"duva/cluster"
 	"duva/cluster/node/nodetest"
+	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -17,6 +19,9 @@ import (
 
 // restWithin is the time within which a cluster without faults must come to rest.
 const restWithin = time.Minute
+
+// lookPeriod is the time between two looks at a cluster that should come to rest.
+const lookPeriod = 10 * time.Millisecond
 
 // calmTime is the time after which the placement evens out the shares of the nodes.
 const calmTime = 6 * time.Second
@@ -33,10 +38,12 @@ func (w *World) peace() {
 			s.start()
 		}
 	}
-	w.until(restWithin, w.unrest)
-	w.pass(calmTime)
-	w.until(restWithin, w.unrest)
+	w.until(restWithin, func() string { return cmp.Or(w.unrest(), w.uneven()) })
+	if w.Plan.Busy {
+		w.pass(calmTime)
+	}
 	w.compare()
+	w.soon(w.unlike)
 	w.checkRoutes()
 	w.checkFindings()
 }
@@ -44,16 +51,24 @@ func (w *World) peace() {
 // checkFindings checks that no server calls another one dead, or a shard leaderless, when all is well.
 func (w *World) checkFindings() {
 	for _, s := range w.servers {
-		text := ""
-		for range 10 { // a finding ends some seconds after its cause
-			if text = w.ask(s, "HEALTH", "FINDINGS"); !strings.Contains(text, "node-dead") && !strings.Contains(text, "shard-without-leader") {
-				break
+		w.soon(func() string { // a finding ends some seconds after its cause
+			if text := w.ask(s, "HEALTH", "FINDINGS"); strings.Contains(text, "node-dead") || strings.Contains(text, "shard-without-leader") {
+				return fmt.Sprintf("%s has findings in a cluster at rest: %s", s.name, text)
 			}
-			w.pass(time.Second)
-		}
-		if strings.Contains(text, "node-dead") || strings.Contains(text, "shard-without-leader") {
-			w.Failf("%s has findings in a cluster at rest: %s", s.name, text)
-		}
+			return ""
+		})
+	}
+}
+
+// soon repeats a check for ten seconds, until it returns "". Otherwise the run fails with its last result. Unlike that of until, the
+// check may ask the servers.
+func (w *World) soon(check func() string) {
+	why := check()
+	for end := w.Elapsed() + 10*time.Second; why != "" && w.Elapsed() < end && !w.Failed(); why = check() {
+		w.pass(200 * time.Millisecond)
+	}
+	if why != "" {
+		w.Failf("%s", why)
 	}
 }
 
@@ -61,7 +76,7 @@ func (w *World) checkFindings() {
 func (w *World) until(limit time.Duration, unrest func() string) {
 	why, looked := "nobody has looked", time.Duration(-1)
 	if w.RunUntil(func() bool {
-		if w.Elapsed() >= looked+10*time.Millisecond {
+		if w.Elapsed() >= looked+lookPeriod {
 			looked, why = w.Elapsed(), unrest()
 		}
 		return why == "" || w.Failed()
@@ -102,8 +117,11 @@ func (w *World) unsettled() string {
 		if i == 0 {
 			first = a
 		}
-		if a.Topology.Version == 0 || a.Topology.Hash() != first.Topology.Hash() {
+		if a.Topology.Version == 0 || s.versionNow() != w.servers[0].versionNow() { // World.look compares the contents
 			return fmt.Sprintf("%s has version %d of the topology, n1 version %d", s.name, a.Topology.Version, first.Topology.Version)
+		}
+		if m := a.Topology.Member(s.member.Self().Node); m == nil || m.Client != s.client {
+			return s.name + " is no member with its present address"
 		}
 	}
 	if n := len(first.Topology.Members); n != len(w.servers) {
@@ -113,6 +131,18 @@ func (w *World) unsettled() string {
 		if why := w.unrestIn(raft.Group(g)); why != "" {
 			return fmt.Sprintf("group %d: %s", g, why)
 		}
+	}
+	return ""
+}
+
+// uneven returns a reason if the nodes do not have equal shares yet, or "".
+func (w *World) uneven() string {
+	s := w.servers[0]
+	if !s.up || s.member.Audit().Topology.Version == 0 {
+		return s.name + " has no topology"
+	}
+	if places := placement.Plan(&placement.Input{Topology: s.member.Audit().Topology, Even: true}); len(places) > 0 {
+		return fmt.Sprintf("shard %d has yet to move, so that the nodes have equal shares", places[0].Shard)
 	}
 	return ""
 }
@@ -221,19 +251,16 @@ func (s *server) appliedIn(shard int) uint64 {
 func (w *World) ask(s *server, args ...string) (reply string) {
 	l := w.Line(s.host, s.member.Node, w.net.delay, func(r nodetest.Reply) { reply = string(r.Raw) }, func() {})
 	l.Send(resp.AppendCommandString(nil, args...))
-	w.until(restWithin, func() string {
-		if reply == "" {
-			return fmt.Sprintf("%s does not reply to %q", s.name, args)
-		}
-		return ""
-	})
+	if !w.RunUntil(func() bool { return reply != "" || w.Failed() }, restWithin) {
+		w.Failf("%s does not reply to %q", s.name, args)
+	}
 	l.Close()
 	w.Tracef("%s replies to %q: %.200q", s.name, args, reply)
 	return reply
 }
 
-// checkRoutes checks that all nodes describe the cluster alike, and send clients to the leader of a key's shard.
-func (w *World) checkRoutes() {
+// unlike returns the difference between the servers' descriptions of the cluster, or "".
+func (w *World) unlike() string {
 	slots := ""
 	for _, s := range w.servers {
 		text := w.ask(s, "CLUSTER", "SLOTS")
@@ -241,9 +268,14 @@ func (w *World) checkRoutes() {
 			slots = text
 		}
 		if text != slots {
-			w.Failf("CLUSTER SLOTS at %s: %q, at %s: %q", w.servers[0].name, slots, s.name, text)
+			return fmt.Sprintf("CLUSTER SLOTS at %s: %q, at %s: %q", w.servers[0].name, slots, s.name, text)
 		}
 	}
+	return ""
+}
+
+// checkRoutes checks that all nodes send clients to the leader of a key's shard.
+func (w *World) checkRoutes() {
 	for key := range w.Plan.Keys {
 		name, value, moved := "r"+strconv.Itoa(key), "", ""
 		for _, s := range w.servers {

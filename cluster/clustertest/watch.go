@@ -31,9 +31,8 @@ type (
 		replica raft.ReplicaID
 	}
 	version struct {
-		cluster                   clusterID
-		life                      int
-		version, users, libraries raft.Index
+		versionOf
+		life int
 	}
 	indexOf struct {
 		cluster clusterID
@@ -83,21 +82,28 @@ func (s *server) look() {
 			continue
 		}
 		s.led[i] = now
+		w.elected()
 		key := termOf{id, raft.Group(i), v.Term}
 		if other, known := g.leaders[key]; known && other != v.Self {
 			w.Failf("raft:I1: replicas %x and %x of group %d lead in term %d", other, v.Self, i, v.Term)
 		}
 		g.leaders[key] = v.Self
 	}
-	s.lookAtTopology(id, a.Topology)
+	s.lookAtTopology(a.Topology)
 	for shard := range w.Plan.Shards {
 		s.lookAtShard(id, shard)
 	}
 }
 
+// versionNow returns the version of the server's topology.
+func (s *server) versionNow() versionOf {
+	t := s.member.Audit().Topology
+	return versionOf{s.member.Self().Repl, t.Version, t.Users.Version, t.Libraries.Version}
+}
+
 // lookAtTopology checks cluster:I9.
-func (s *server) lookAtTopology(id clusterID, t *topology.Topology) {
-	w, now := s.w, version{id, s.lives, t.Version, t.Users.Version, t.Libraries.Version}
+func (s *server) lookAtTopology(t *topology.Topology) {
+	w, now := s.w, version{s.versionNow(), s.lives}
 	before := s.version
 	if before == now {
 		return
@@ -106,10 +112,10 @@ func (s *server) lookAtTopology(id clusterID, t *topology.Topology) {
 	if t.Version == 0 { // the server does not belong to the meta group yet, or any longer
 		return
 	}
-	if before.cluster == id && before.life == s.lives && before.version > t.Version {
+	if before.cluster == now.cluster && before.life == s.lives && before.version > t.Version {
 		w.Failf("cluster:I9: %s has version %d of the topology after version %d", s.name, t.Version, before.version)
 	}
-	key, hash := versionOf{id, t.Version, t.Users.Version, t.Libraries.Version}, t.Hash()
+	key, hash := now.versionOf, t.Hash()
 	if other, known := w.ghost.topologies[key]; known && other != hash {
 		w.Failf("cluster:I9: %s has another version %d of the topology than a node before", s.name, t.Version)
 	}

@@ -32,6 +32,7 @@ type World struct {
 	copiers      []*copier
 	incrementers int
 	ghost        ghost
+	pace         pace
 	renewed      int         // 1: the setting join of a server has the present addresses of the others; 0: it has their first ones
 	items        cache.Items // scratch space for the hash of a shard
 	wrong        *server     // the only one whose clock is wrong; nil: none
@@ -57,11 +58,12 @@ type Plan struct {
 	Behind                  int  // keys whose writes a database receives later
 	Through                 int  // ... before the replies
 	Reads                   string
+	Busy                    bool          // clients hardly rest, and the cluster must stay at rest for some seconds in the end
 	Clocks                  bool          // wall clocks jump
 	ReplaceAfter            time.Duration // the setting replace-after; 0: the default
 
 	Patience          time.Duration // after which half of the clients close a connection without a reply; 0: never
-	Think             time.Duration // the longest time between a reply and the next command
+	Think             time.Duration // the longest time between a reply and the next command, outside of a rush: see pace
 	SyncMax           time.Duration // the longest time that a disk needs to sync
 	Segment, Snapshot int64         // bytes of a segment of the log, and of the entries for which a snapshot is taken
 
@@ -70,15 +72,22 @@ type Plan struct {
 	Faults   int
 }
 
+// busyOneIn is the share of busy worlds. Each of them takes five times the processor time of another world.
+const busyOneIn = 16
+
 // DrawPlan draws a plan from the world's seed.
 func DrawPlan(w *nodetest.World) Plan {
 	one := func(of ...int) int { return of[w.Rand.IntN(len(of))] }
 	p := Plan{
 		Servers: one(1, 2, 3, 3, 3, 4, 5), Shards: one(1, 1, 2, 5), Factor: one(1, 2, 3, 3, 3, 5), Private: one(1, 2), Sharers: one(2, 3, 4), Keys: one(1, 1, 3),
-		Think: time.Duration(one(10, 30, 100)) * time.Millisecond, SyncMax: time.Duration(one(100, 1000, 20_000)) * time.Microsecond,
-		Segment: int64(one(16, 64)) << 10, Snapshot: int64(one(4, 32, 16<<10)) << 10,
-		Reads: []string{"linearizable", "lease"}[one(0, 0, 1)], Readers: one(0, 1, 2), Copiers: one(0, 1), Hoarders: one(0, 0, 0, 0, 2), Clocks: one(0, 0, 1) == 1,
-		Loss: one(0, 10, 300), Duration: 6 * time.Second, Patience: time.Duration(one(0, 200, 200, 1500)) * time.Millisecond, Faults: one(0, 3, 8, 15),
+		Think: time.Duration(one(400, 1000, 2000)) * time.Millisecond, SyncMax: time.Duration(one(100, 1000, 20_000)) * time.Microsecond,
+		Segment: int64(one(16, 64)) << 10, Snapshot: int64(one(1, 4, 16<<10)) << 10,
+		Reads: []string{"linearizable", "lease"}[one(0, 0, 1)], Readers: one(0, 1, 2), Copiers: one(0, 1), Clocks: one(0, 0, 1) == 1,
+		Loss: one(0, 10, 300), Duration: time.Duration(one(3, 4, 6)) * time.Second, Patience: time.Duration(one(0, 200, 200, 1500)) * time.Millisecond, Faults: one(3, 8, 15),
+	}
+	if p.Busy = w.OneIn(busyOneIn); p.Busy {
+		p.Think, p.Faults, p.Snapshot = time.Duration(one(10, 30, 100))*time.Millisecond, one(0, p.Faults, p.Faults, p.Faults), 8*p.Snapshot
+		p.Hoarders, p.Shards = one(0, 0, 2), one(p.Shards, p.Shards, 12)
 	}
 	if p.Hoarders == 0 {
 		p.Incrementers = one(0, 3, 6)
@@ -272,7 +281,10 @@ func (w *World) run() {
 		w.newClient(name, &consumer{consumers: consumers, name: name, adds: i < 2})
 	}
 	for range w.Plan.Faults {
-		w.After(w.upTo(w.Plan.Duration), w.strike)
+		w.After(w.upTo(w.Plan.Duration), func() {
+			w.rush()
+			w.After(w.upTo(rushTime), w.strike)
+		})
 	}
 	w.pass(w.Plan.Duration)
 	w.peace()
