@@ -25,6 +25,7 @@ type Group struct {
 	Self    raft.ReplicaID // the leader
 	Want    []topology.Want
 	Members []Member
+	Changed raft.Time // when the leader first saw these members with these wanted replicas
 }
 
 // Member is a member of a group.
@@ -40,7 +41,11 @@ type Member struct {
 func (g *Group) Observe(now raft.Time, self raft.ReplicaID, want []topology.Want, members []raft.MemberStatus) {
 	old := g.Members
 	stoodStill := now-g.Now > prompt
-	*g = Group{Now: now, Self: self, Want: want, Members: make([]Member, len(members))}
+	changed := g.Changed
+	if !slices.Equal(g.Want, want) || !slices.EqualFunc(old, members, func(o Member, m raft.MemberStatus) bool { return o.Member == m.Member }) {
+		changed = now
+	}
+	*g = Group{Now: now, Self: self, Want: want, Members: make([]Member, len(members)), Changed: changed}
 	for i, status := range members {
 		m := Member{MemberStatus: status, Grown: now}
 		before := slices.IndexFunc(old, func(o Member) bool { return o.Replica == status.Replica })
@@ -103,7 +108,8 @@ type Step struct {
 //  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no learner is being filled.
 //     On busy machines, whose pauses cause elections, this takes twice as long, and half a minute if they are overloaded.
 //
-// No step leaves the group without a majority of voters that are alive and have caught up.
+// No step leaves the group without a majority of voters that are alive and have caught up. For rule 6 they must have answered since
+// the last change: a group of three that shrinks has two voters for a moment, and needs them both.
 func NextStep(g *Group) Step {
 	for _, rule := range []func(*Group) (Step, bool){lost, missing, unwantedLearner, deadVoter, promotion, unwantedVoter, preferred} {
 		step, found := rule(g)
@@ -216,7 +222,7 @@ func unwantedVoter(g *Group) (Step, bool) {
 func removeVoter(g *Group, chosen func(*Member) bool) (Step, bool) {
 	for i := range g.Members {
 		m := &g.Members[i]
-		if !m.Voter || g.votes(m) || !chosen(m) || !g.safe(m, false) {
+		if !m.Voter || g.votes(m) || !chosen(m) || !g.safeSince(m, false, g.Changed) {
 			continue
 		}
 		if m.Replica != g.Self {
@@ -302,13 +308,16 @@ func (g *Group) count() (voters, ready, outstanding int) {
 
 // safe reports whether a majority of the voters is alive and has caught up after the member has become a voter, or after
 // it has been removed.
-func (g *Group) safe(changed *Member, voter bool) bool {
+func (g *Group) safe(changed *Member, voter bool) bool { return g.safeSince(changed, voter, 0) }
+
+// safeSince is like safe, but counts only the members that have answered a message which the leader sent at the given time or later.
+func (g *Group) safeSince(changed *Member, voter bool, since raft.Time) bool {
 	voters, well := 0, 0
 	for i := range g.Members {
 		m := &g.Members[i]
 		if m == changed && voter || m != changed && m.Voter {
 			voters++
-			if m.Well != 0 {
+			if m.Well != 0 && (m.Replica == g.Self || m.Heard >= since) {
 				well++
 			}
 		}

@@ -254,6 +254,15 @@ func TestNodesDieBetweenSteps(t *testing.T) { // cluster:R2, cluster:R13
 	assert.Less(t, stuck, 500*60/5)
 }
 
+// C still counts as alive when the group is told to shrink. If B left first, A and C would be the voters, and they would never have a majority.
+func TestAGroupThatShrinksDoesNotRelyOnAVoterThatHasJustDied(t *testing.T) { // cluster:I11
+	g := newGroup("ABC", "ABC", "")
+	require.Empty(t, g.run(t, nil))
+	g.now += 10 * millisecond
+	g.dead, g.want = "C", g.want[:1]
+	assert.Equal(t, []string{"remove C", "remove B"}, g.run(t, nil))
+}
+
 func TestStepsInTheirOrder(t *testing.T) {
 	for _, tt := range []struct {
 		name, have, want, dead, slow string
