@@ -20,6 +20,9 @@ import (
 // restWithin is the time within which a cluster without faults must come to rest.
 const restWithin = time.Minute
 
+// retryTime is the time within which a server notices that its disk has room again.
+const retryTime = 250 * time.Millisecond
+
 // lookPeriod is the time between two looks at a cluster that should come to rest.
 const lookPeriod = 10 * time.Millisecond
 
@@ -38,6 +41,7 @@ func (w *World) peace() {
 			s.start()
 		}
 	}
+	w.pass(retryTime)
 	w.until(restWithin, func() string { return cmp.Or(w.unrest(), w.uneven()) })
 	if w.Plan.Busy {
 		w.pass(calmTime)
