@@ -184,7 +184,7 @@ func ziplistOf(entries ...string) string {
 func listpackOf(words ...string) string {
 	b := make([]byte, listpackHead)
 	for _, w := range words {
-		b = appendListpackEntry(b, []byte(w))
+		b = AppendListpack(b, []byte(w))
 	}
 	b = append(b, packedEnd)
 	copy(b, []byte{byte(len(b)), byte(len(b) >> 8), byte(len(b) >> 16), 0, byte(len(words)), byte(len(words) >> 8)})

@@ -23,26 +23,20 @@ const compressMin = 21
 // AppendString appends an item with a string value. deadline is in Unix milliseconds, or 0 for none. Beside key and
 // value it appends at most 30 bytes.
 func (e *Encoder) AppendString(dst, key, value []byte, deadline int64) []byte {
-	dst = appendDeadline(dst, deadline)
-	dst = append(dst, byte(TypeString))
-	dst = e.appendString(dst, key)
+	dst = e.appendKey(dst, key, TypeString, deadline)
 	return e.appendString(dst, value)
 }
 
 // AppendNumber appends an item whose value is the text of a number.
 func (e *Encoder) AppendNumber(dst, key []byte, n int64, deadline int64) []byte {
-	dst = appendDeadline(dst, deadline)
-	dst = append(dst, byte(TypeString))
-	dst = e.appendString(dst, key)
+	dst = e.appendKey(dst, key, TypeString, deadline)
 	return appendNumber(dst, n)
 }
 
 // AppendHead appends an item without the bytes of its value. The caller writes them next, which saves a copy of a large
 // value.
 func (e *Encoder) AppendHead(dst, key []byte, valueBytes int, deadline int64) []byte {
-	dst = appendDeadline(dst, deadline)
-	dst = append(dst, byte(TypeString))
-	dst = e.appendString(dst, key)
+	dst = e.appendKey(dst, key, TypeString, deadline)
 	return appendLength(dst, uint64(valueBytes))
 }
 
@@ -78,11 +72,12 @@ func AppendAux(dst []byte, name, value string) []byte {
 	return e.appendString(dst, []byte(value))
 }
 
-func appendDeadline(dst []byte, deadline int64) []byte {
-	if deadline == 0 {
-		return dst
+// appendKey appends the parts of an item that come before its value.
+func (e *Encoder) appendKey(dst, key []byte, t Type, deadline int64) []byte {
+	if deadline != 0 {
+		dst = binary.LittleEndian.AppendUint64(append(dst, opExpireMillis), uint64(deadline))
 	}
-	return binary.LittleEndian.AppendUint64(append(dst, opExpireMillis), uint64(deadline))
+	return e.appendString(append(dst, byte(t)), key)
 }
 
 // appendString appends a string in its shortest form.

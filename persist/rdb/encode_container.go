@@ -25,9 +25,7 @@ type unfinished struct {
 // An Encoder keeps the elements of the types TypeSetIntset and TypeHashListpack until it has all of them, because their
 // size comes first. So they are for small containers.
 func (e *Encoder) AppendContainer(dst, key []byte, t Type, elements int, deadline int64) []byte {
-	dst = appendDeadline(dst, deadline)
-	dst = append(dst, byte(t))
-	dst = e.appendString(dst, key)
+	dst = e.appendKey(dst, key, t, deadline)
 	return e.begin(dst, unfinished{typ: t, left: elements})
 }
 
@@ -89,8 +87,8 @@ func (e *Encoder) AppendElement(dst []byte, el *Element) []byte {
 		u.widest = max(u.widest, n, -1-n)
 		u.packed = binary.LittleEndian.AppendUint64(u.packed, uint64(n))
 	case TypeHashListpack:
-		u.packed = appendListpackEntry(u.packed, el.Text)
-		u.packed = appendListpackEntry(u.packed, el.Value)
+		u.packed = AppendListpack(u.packed, el.Text)
+		u.packed = AppendListpack(u.packed, el.Value)
 	case TypeStream:
 		dst = u.stream.append(e, dst, el)
 	default:

@@ -5,11 +5,8 @@ import (
 	"io"
 )
 
-// A whole file begins with its magic and ends with opEnd and the checksum.
-const (
-	beginBytes = len(magic) + 4
-	endBytes   = 1 + 8
-)
+// endBytes is the size of the end of a file: opEnd and the checksum.
+const endBytes = 1 + checksumBytes
 
 // errIncomplete is the error of Included.Close for a file that was cut off.
 var errIncomplete = errors.New("rdb: the included file has no end")
@@ -27,7 +24,7 @@ func (w *Writer) Include() *Included { return &Included{to: w} }
 // Write implements io.Writer.
 func (f *Included) Write(p []byte) (int, error) {
 	all := len(p)
-	skip := min(beginBytes-f.begin, len(p))
+	skip := min(magicBytes-f.begin, len(p))
 	f.begin, p = f.begin+skip, p[skip:]
 	if pass := len(f.held) + len(p) - endBytes; pass > 0 {
 		old := min(pass, len(f.held))

@@ -345,22 +345,28 @@ func zipmapEntry(b []byte, value bool) (e packedEntry, size int) {
 	return packedEntry{text: b[head : head+content : head+content]}, head + content + unused
 }
 
-// appendListpackEntry appends an entry of a listpack in the form that Redis chooses.
-func appendListpackEntry(dst, s []byte) []byte {
-	from := len(dst)
+// AppendListpack appends an entry of a listpack in the form that Redis chooses.
+func AppendListpack(dst, s []byte) []byte {
 	if n, ok := integer(s); ok {
-		dst = appendListpackNumber(dst, n)
-	} else {
-		switch {
-		case len(s) < 1<<6:
-			dst = append(dst, 0x80|byte(len(s)))
-		case len(s) < 1<<12:
-			dst = append(dst, 0xe0|byte(len(s)>>8), byte(len(s)))
-		default:
-			dst = binary.LittleEndian.AppendUint32(append(dst, 0xf0), uint32(len(s)))
-		}
-		dst = append(dst, s...)
+		return AppendListpackInt(dst, n)
 	}
+	from := len(dst)
+	switch {
+	case len(s) < 1<<6:
+		dst = append(dst, 0x80|byte(len(s)))
+	case len(s) < 1<<12:
+		dst = append(dst, 0xe0|byte(len(s)>>8), byte(len(s)))
+	default:
+		dst = binary.LittleEndian.AppendUint32(append(dst, 0xf0), uint32(len(s)))
+	}
+	dst = append(dst, s...)
+	return appendBack(dst, len(dst)-from)
+}
+
+// AppendListpackInt is AppendListpack for the text of a number.
+func AppendListpackInt(dst []byte, n int64) []byte {
+	from := len(dst)
+	dst = appendListpackNumber(dst, n)
 	return appendBack(dst, len(dst)-from)
 }
 

@@ -105,13 +105,3 @@ func checkStreamNode(id [streamIDBytes]byte, b []byte) (live int64, first [2]uin
 	}
 	return live, first, nil
 }
-
-// AppendListpack appends an item of a listpack in the form that Redis chooses.
-func AppendListpack(dst, s []byte) []byte { return appendListpackEntry(dst, s) }
-
-// AppendListpackInt is AppendListpack for the text of a number.
-func AppendListpackInt(dst []byte, n int64) []byte {
-	from := len(dst)
-	dst = appendListpackNumber(dst, n)
-	return appendBack(dst, len(dst)-from)
-}
