@@ -67,12 +67,8 @@ func (c *container) begin(s *source, t Type) (items int64, err error) {
 		}
 		return int64(c.packed.count), nil
 	}
-	if c.left, err = s.count(); err != nil {
+	if c.left, err = s.announced("elements", max(1, c.least)); err != nil {
 		return 0, err
-	}
-	least := int64(max(1, c.least))
-	if most := (s.size - s.offset()) / least; s.size > 0 && c.left > most {
-		return 0, fmt.Errorf("%w: %d elements announced, room for %d", ErrTruncated, c.left, max(0, most))
 	}
 	if c.shape == Stream {
 		c.stream.begin(t, c.left)

@@ -42,11 +42,10 @@ func appendFooter(dst []byte, from int, sum uint64) []byte {
 // ErrPayload means that the bytes are not a payload or are damaged. As in Redis, a checksum of
 // zero is checked, too, unlike in a file. An *Error means that the value is damaged or not a string.
 func ParsePayload(p []byte, most int) ([]byte, error) {
-	body, err := payloadBody(p, nil)
+	s, err := payloadSource(p, most, nil)
 	if err != nil {
 		return nil, err
 	}
-	s := source{buf: body, to: len(body), size: int64(len(p)), most: uint64(most)}
 	value, err := s.payload()
 	if err != nil {
 		return nil, &Error{Offset: s.at, Err: err}
@@ -67,14 +66,13 @@ func (e *Encoder) AppendFunctionsPayload(dst []byte, sources [][]byte) []byte {
 // it allocates memory for them. ErrPayload has the same causes as that of ParsePayload. ErrOpcode means that there is something else in
 // the payload.
 func ParseFunctionsPayload(p []byte, most int) (sources [][]byte, err error) {
-	body, err := payloadBody(p, nil)
+	s, err := payloadSource(p, most, nil)
 	if err != nil {
 		return nil, err
 	}
 	if PayloadVersion(p) > Version {
 		return nil, ErrPayload
 	}
-	s := source{buf: body, to: len(body), size: int64(len(p)), most: uint64(most)}
 	for s.from < s.to {
 		op, err := s.byte()
 		if err == nil && op != opFunction {
@@ -103,10 +101,11 @@ func PayloadVersion(p []byte) int {
 
 const restBytes = 64 << 10
 
-// payloadBody returns the type and value of a DUMP payload, or ErrPayload. rest is Options.Rest.
-func payloadBody(p []byte, rest func()) ([]byte, error) {
+// payloadSource checks a DUMP payload, and returns its type and value as an input, or ErrPayload. most is source.most, and rest is
+// Options.Rest.
+func payloadSource(p []byte, most int, rest func()) (source, error) {
 	if len(p) < footerBytes {
-		return nil, ErrPayload
+		return source{}, ErrPayload
 	}
 	sum := len(p) - checksumBytes
 	body := p[:len(p)-footerBytes]
@@ -118,27 +117,20 @@ func payloadBody(p []byte, rest func()) ([]byte, error) {
 		}
 	}
 	if have != binary.LittleEndian.Uint64(p[sum:]) {
-		return nil, ErrPayload
+		return source{}, ErrPayload
 	}
-	return body, nil
+	return source{buf: body, to: len(body), size: int64(len(p)), most: uint64(most)}, nil
 }
 
 // NewPayloadReader returns a Reader of a DUMP payload of any type. Its events are a KindItem without a key, and KindEnd.
 // It refuses compressed strings of more than most bytes before it allocates memory for them. It uses only the options
 // Seed and Rest. ErrPayload has the same causes as that of ParsePayload.
 func NewPayloadReader(p []byte, most int, o Options) (*Reader, error) {
-	body, err := payloadBody(p, o.Rest)
+	s, err := payloadSource(p, most, o.Rest)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{
-		src:        source{buf: body, to: len(body), size: int64(len(p)), most: uint64(most), unchecked: true},
-		version:    int(binary.LittleEndian.Uint16(p[len(body):])),
-		next:       noHints,
-		payload:    true,
-		containers: true,
-		elements:   container{seen: seen{seed: o.Seed}},
-	}, nil
+	return &Reader{src: s, next: noHints, payload: true, containers: true, elements: container{seen: seen{seed: o.Seed}}}, nil
 }
 
 // payloadPart returns the item of a payload, and then its end.

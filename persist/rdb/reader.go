@@ -81,9 +81,6 @@ func NewReader(r io.Reader, o Options) *Reader {
 
 var noHints = Event{Idle: -1, Freq: -1}
 
-// Version returns the version of the file, or 0 before the first event.
-func (r *Reader) Version() int { return r.version }
-
 // Offset returns the number of bytes read so far, to show the progress.
 func (r *Reader) Offset() int64 { return r.src.offset() }
 

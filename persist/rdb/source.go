@@ -168,6 +168,16 @@ func (s *source) count() (int64, error) {
 	return int64(n), err
 }
 
+// announced reads the number of things that follow, each of which takes least bytes or more. It refuses a number for which the input
+// has no room.
+func (s *source) announced(things string, least int) (int64, error) {
+	n, err := s.count()
+	if most := (s.size - s.offset()) / int64(least); err == nil && s.size > 0 && n > most {
+		err = fmt.Errorf("%w: %d %s announced, room for %d", ErrTruncated, n, things, max(0, most))
+	}
+	return n, err
+}
+
 // length reads a length, and returns an error if it is the first byte of a coded string.
 func (s *source) length() (uint64, error) {
 	n, coded, err := s.prefix()

@@ -150,7 +150,7 @@ func (r *streamReader) next(s *source, space *[]byte) (Element, error) {
 		deliveries, err := s.length()
 		return r.element(StreamPending, id, at, deliveries), err
 	case r.part == StreamGroup || r.part == StreamPending:
-		n, err := r.count(s, 1+8+1)
+		n, err := s.announced("parts of a stream", 1+8+1)
 		if err != nil {
 			return Element{}, err
 		}
@@ -195,15 +195,6 @@ func checkStreamID(id []byte) error {
 		return fmt.Errorf("%w stream: invalid id %x", ErrPacked, id)
 	}
 	return nil
-}
-
-// count reads the number of parts, each of which takes some bytes at least.
-func (r *streamReader) count(s *source, least int64) (int64, error) {
-	n, err := s.count()
-	if most := (s.size - s.offset()) / least; err == nil && s.size > 0 && n > most {
-		err = fmt.Errorf("%w: %d parts of a stream announced, room for %d", ErrTruncated, n, max(0, most))
-	}
-	return n, err
 }
 
 func (r *streamReader) node(s *source, space *[]byte) (Element, error) {
@@ -289,7 +280,7 @@ func (r *streamReader) group(s *source, space *[]byte) (Element, error) {
 			return Element{}, err
 		}
 	}
-	if r.pending, err = r.count(s, streamIDBytes+8+1); err != nil {
+	if r.pending, err = s.announced("parts of a stream", streamIDBytes+8+1); err != nil {
 		return Element{}, err
 	}
 	r.unowned = r.pending
@@ -328,7 +319,7 @@ func (r *streamReader) consumer(s *source, space *[]byte) (Element, error) {
 	if err != nil {
 		return Element{}, err
 	}
-	if r.owned, err = r.count(s, streamIDBytes); err != nil {
+	if r.owned, err = s.announced("parts of a stream", streamIDBytes); err != nil {
 		return Element{}, err
 	}
 	s.at = at

@@ -43,7 +43,7 @@ func (c *nodeChecker) number() int64 {
 	return e.n
 }
 
-// names skips n names or values.
+// skip skips n names or values.
 func (c *nodeChecker) skip(n int64) {
 	for ; n > 0 && c.err == nil; n-- {
 		c.item()
