@@ -2,6 +2,7 @@
 package pgurl
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -158,42 +159,28 @@ func parseQuery(values map[string]string, query string) error {
 
 // setHosts sets the hosts from the part of the URL between @ and /, or else from the parameters host and port.
 func (t *Target) setHosts(place, names, ports string) error {
-	if place == "" {
-		list := localHosts
-		if names != "" {
-			list = strings.Split(names, ",")
+	if place != "" {
+		for part := range strings.SplitSeq(place, ",") {
+			name, port := part, ""
+			if j := strings.LastIndexByte(part, ':'); j > strings.LastIndexByte(part, ']') {
+				name, port = part[:j], part[j+1:]
+			}
+			plain, err := url.PathUnescape(strings.TrimSuffix(strings.TrimPrefix(name, "["), "]"))
+			if err != nil {
+				return errors.New("the URL has a host with a wrong percent encoding")
+			}
+			t.Hosts = append(t.Hosts, Host{plain, port})
 		}
-		numbers := strings.Split(ports, ",")
-		for i, name := range list {
-			t.Hosts = append(t.Hosts, Host{name, numbers[min(i, len(numbers)-1)]})
+	} else {
+		for name := range strings.SplitSeq(cmp.Or(names, strings.Join(localHosts, ",")), ",") {
+			t.Hosts = append(t.Hosts, Host{Name: name})
 		}
 	}
-	for i, part := range strings.Split(place, ",") {
-		if place == "" {
-			break
-		}
-		name, port := part, ""
-		if j := strings.LastIndexByte(part, ':'); j > strings.LastIndexByte(part, ']') {
-			name, port = part[:j], part[j+1:]
-		}
-		if port == "" && ports != "" {
-			numbers := strings.Split(ports, ",")
-			port = numbers[min(i, len(numbers)-1)]
-		}
-		plain, err := url.PathUnescape(strings.TrimSuffix(strings.TrimPrefix(name, "["), "]"))
-		if err != nil {
-			return errors.New("the URL has a host with a wrong percent encoding")
-		}
-		t.Hosts = append(t.Hosts, Host{plain, port})
-	}
+	numbers := strings.Split(ports, ",") // the last one counts for all further hosts
 	for i := range t.Hosts {
 		h := &t.Hosts[i]
-		if h.Name == "" {
-			h.Name = "localhost"
-		}
-		if h.Port == "" {
-			h.Port = defaultPort
-		}
+		h.Name = cmp.Or(h.Name, "localhost")
+		h.Port = cmp.Or(h.Port, numbers[min(i, len(numbers)-1)], defaultPort)
 		if port, err := strconv.ParseUint(h.Port, 10, 16); err != nil || port == 0 {
 			return errors.New("the URL has a port that is not a number from 1 to 65535; write an @, : or / in a password as %40, %3A or %2F")
 		}
@@ -203,15 +190,9 @@ func (t *Target) setHosts(place, names, ports string) error {
 
 // complete sets defaults and checks the values.
 func (t *Target) complete(account string) error {
-	if t.User == "" {
-		t.User = account
-	}
-	if t.Database == "" {
-		t.Database = t.User
-	}
-	if t.Application == "" {
-		t.Application = "duva"
-	}
+	t.User = cmp.Or(t.User, account)
+	t.Database = cmp.Or(t.Database, t.User)
+	t.Application = cmp.Or(t.Application, "duva")
 	switch t.TLS {
 	case "", "allow":
 		t.TLS = "prefer"
