@@ -106,7 +106,7 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 		}
 		return to, nil
 	}
-	return to, p.setAside(keys)
+	return to, p.setAside(p.db, keys)
 }
 
 // follows reports whether the import runs a command of the source. A source could send others to do harm.
@@ -129,10 +129,8 @@ func together(keys [][]byte) bool {
 	return !slices.ContainsFunc(keys[1:], func(key []byte) bool { return cache.Slot(key) != slot })
 }
 
-// setAside makes FINISH copy keys of the selected database.
-func (p *Plan) setAside(keys [][]byte) error { return p.setAsideOf(p.db, keys) }
-
-func (p *Plan) setAsideOf(db int, keys [][]byte) error {
+// setAside makes FINISH copy keys of a database.
+func (p *Plan) setAside(db int, keys [][]byte) error {
 	for _, key := range keys {
 		if len(p.aside) >= MaxAside {
 			return fmt.Errorf("more than %d keys could not be written; the last error is: %s", MaxAside, cmp.Or(p.last, "none"))
@@ -158,7 +156,7 @@ func (p *Plan) Failed(db int, command []byte, reply string) error {
 		p.Leave(cmd.Name)
 		return nil
 	}
-	return p.setAsideOf(db, keys)
+	return p.setAside(db, keys)
 }
 
 // Leave records an effect that the import cannot bring about.
