@@ -30,11 +30,8 @@ type Loads struct {
 	row      [][]byte
 }
 
-// Begin implements Talk.
-func (l *Loads) Begin(out []byte) []byte { return l.send(out) }
-
-// send appends the requests for all keys without an answer.
-func (l *Loads) send(out []byte) []byte {
+// Begin implements Talk. It appends the requests for all keys without an answer.
+func (l *Loads) Begin(out []byte) []byte {
 	for _, key := range l.Keys[len(l.Answers):] {
 		out = l.Statements.get.execute(out, 1, key.Stars...)
 		if l.apart {
@@ -83,7 +80,7 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 			err = unexpected(kind)
 		default:
 			l.apart = true
-			out = l.send(out)
+			out = l.Begin(out)
 		}
 	default:
 		err = unexpected(kind)

@@ -13,7 +13,6 @@ const (
 	kindBackendKey      = 'K'
 	kindBindComplete    = '2'
 	kindCommandComplete = 'C'
-	kindCloseComplete   = '3'
 	kindDataRow         = 'D'
 	kindEmptyQuery      = 'I'
 	kindError           = 'E'

@@ -223,7 +223,7 @@ func shape(get, as string, columns []column) (*query, error) {
 			q.expires = true
 			continue
 		}
-		values = append(values, `q."`+strings.ReplaceAll(c.name, `"`, `""`)+`"`)
+		values = append(values, "q."+quoteName(c.name))
 		q.names = append(q.names, []byte(c.name))
 	}
 	if len(values) == 0 {
