@@ -129,12 +129,7 @@ func (s *Server) includeShard(ctx context.Context, shard int, out *rdb.Writer) e
 		if err == nil {
 			return into.Close()
 		}
-		if out.Bytes() != before {
-			return err
-		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if out.Bytes() != before || !sleep(ctx, 100*time.Millisecond) {
 			return err
 		}
 	}

@@ -251,10 +251,7 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 		return err
 	}
 	if pprof.StartCPUProfile(f) == nil {
-		select {
-		case <-time.After(cpuTime):
-		case <-ctx.Done():
-		}
+		sleep(ctx, cpuTime)
 		pprof.StopCPUProfile()
 	}
 	for _, name := range []string{"heap", "goroutine", "allocs"} {

@@ -2,6 +2,7 @@ package netio
 
 import (
 	"container/list"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -139,6 +140,11 @@ func (c *conn) complete() {
 
 // past is a deadline that ends a wait at once.
 var past = time.Unix(1, 0)
+
+// interrupt ends all waits of a connection when ctx ends. The result is that of context.AfterFunc.
+func interrupt(ctx context.Context, nc net.Conn) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { _ = nc.SetDeadline(past) })
+}
 
 // waker returns a function for node.Client.OnWake. It ends the wait for input. If the client was cut off, it also ends the wait
 // for output.
@@ -363,7 +369,7 @@ func (c *conn) runInput() {
 	for c.phase != between || c.client.Start() == node.Running {
 		more := c.phase == emitting
 		if !more {
-			if !c.wait() {
+			if !awaitRound(c.srv.node, c.client) {
 				c.end(errNodeStopped)
 				return
 			}
@@ -401,13 +407,13 @@ func (c *conn) runInput() {
 	c.client.MakeWay()
 }
 
-// wait returns true when the round has been run, and false if the node has stopped.
-func (c *conn) wait() bool {
-	for c.client.Wait() {
-		if c.client.More() {
-			c.srv.node.Yield()
+// awaitRound returns true when the round of a client has been run, and false if the node has stopped.
+func awaitRound(n *node.Node, client *node.Client) bool {
+	for client.Wait() {
+		if client.More() {
+			n.Yield()
 		}
-		if c.client.Finished() {
+		if client.Finished() {
 			return true
 		}
 	}

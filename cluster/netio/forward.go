@@ -95,7 +95,7 @@ func (p *Peers) forward(running context.Context, address string, proto int8, com
 		}
 		ctx = running
 	}
-	stop := context.AfterFunc(ctx, func() { _ = r.conn.SetDeadline(past) })
+	stop := interrupt(ctx, r.conn)
 	answer, err = r.exchange(command, 1)
 	if err != nil || !stop() {
 		_ = r.conn.Close()
@@ -113,10 +113,7 @@ func (p *Peers) unblock(ctx context.Context, address string, id *atomic.Int64, h
 		if string(answer) == ":1\r\n" {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(unblockPeriod):
-		}
+		sleep(ctx, unblockPeriod)
 	}
 }
 
@@ -127,7 +124,7 @@ func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*rel
 		return nil, err
 	}
 	r := &relay{conn: conn, address: address, proto: 2}
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(past) })()
+	defer interrupt(ctx, conn)()
 	kind, body, err := readFrame(conn, in)
 	if refusal := peer.ParseRefusal(kind, body); err == nil && refusal != nil {
 		err = refusal
@@ -154,7 +151,7 @@ func (r *relay) speak(proto int8) error {
 
 // identify asks the other node for the number of its client.
 func (r *relay) identify(ctx context.Context, id *atomic.Int64) error {
-	stop := context.AfterFunc(ctx, func() { _ = r.conn.SetDeadline(past) })
+	stop := interrupt(ctx, r.conn)
 	answer, err := r.exchange(resp.AppendCommandString(nil, "CLIENT", "ID"), 1)
 	if err != nil {
 		return err
@@ -261,7 +258,7 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 			return nil, false, err
 		}
 	}
-	stop := context.AfterFunc(ctx, func() { _ = r.conn.SetDeadline(past) })
+	stop := interrupt(ctx, r.conn)
 	if err = r.speak(proto); err == nil {
 		sent = true
 		answer, err = r.exchange(commands, n)

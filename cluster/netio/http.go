@@ -90,16 +90,11 @@ func (h *HTTP) routes() http.Handler {
 
 // Serve answers requests until Shutdown.
 func (h *HTTP) Serve() {
-	done := make(chan struct{})
+	var all sync.WaitGroup
 	for _, l := range h.listeners {
-		go func() {
-			_ = h.web.Serve(bound(l))
-			done <- struct{}{}
-		}()
+		all.Go(func() { _ = h.web.Serve(bound(l)) })
 	}
-	for range h.listeners {
-		<-done
-	}
+	all.Wait()
 }
 
 // Shutdown stops accepting, and waits up to grace for requests to finish.

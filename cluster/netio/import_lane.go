@@ -93,12 +93,10 @@ func (l *lane) run() {
 	for {
 		nc, err := l.m.srv.dialShard(l.m.running, l.shard)
 		if err != nil {
-			select {
-			case <-time.After(laneAgain):
-				continue
-			case <-l.m.running.Done():
+			if !sleep(l.m.running, laneAgain) {
 				return
 			}
+			continue
 		}
 		c := &redisConn{Conn: nc, server: l.m.server}
 		l.change(func() { l.sent, l.again = l.again, nil }) // before the connection can end

@@ -148,12 +148,7 @@ func (m *importing) interrupted(err error) bool {
 	if first && m.running.Err() == nil {
 		m.srv.log.Warn("import interrupted: connecting again", "source", m.server.address, "error", err)
 	}
-	select {
-	case <-time.After(sourceAgain):
-		return true
-	case <-m.running.Done():
-		return false
-	}
+	return sleep(m.running, sourceAgain)
 }
 
 // connect connects to the source and asks for its history.

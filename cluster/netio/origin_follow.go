@@ -29,10 +29,7 @@ func (l *originLine) Follow(f origin.Follower) {
 			if l.running.Err() == nil {
 				f.Lost(l.reason(err))
 			}
-			select {
-			case <-time.After(followAgain):
-			case <-l.running.Done():
-			}
+			sleep(l.running, followAgain)
 		}
 	}()
 }

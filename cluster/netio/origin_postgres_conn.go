@@ -63,7 +63,7 @@ func (p *postgres) dialHost(ctx context.Context, h pgurl.Host) (*postgresConn, e
 		return nil, err
 	}
 	c := &postgresConn{conn: nc, host: h, connState: connState{opened: time.Now()}, pool: p, ready: map[*originLine]*pgwire.Statements{}}
-	c.forget = context.AfterFunc(p.running, func() { _ = nc.SetDeadline(past) })
+	c.forget = interrupt(p.running, nc)
 	nonce := make([]byte, 24)
 	_, _ = rand.Read(nonce) // it never fails
 	c.login = &pgwire.Login{Target: p.target, Password: p.target.Password(h, file), Nonce: nonce, Binding: binding}
@@ -110,7 +110,7 @@ func (p *postgres) reach(ctx context.Context, h pgurl.Host) (nc net.Conn, bindin
 
 // secure asks the server for TLS and does the handshake.
 func (p *postgres) secure(ctx context.Context, nc net.Conn, h pgurl.Host) (net.Conn, []byte, error) {
-	defer context.AfterFunc(ctx, func() { _ = nc.SetDeadline(past) })()
+	defer interrupt(ctx, nc)()
 	if _, err := nc.Write(pgwire.AppendTLSRequest(nil)); err != nil {
 		return nil, nil, err
 	}

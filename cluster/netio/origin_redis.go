@@ -124,7 +124,7 @@ func (s *redisServer) connect() (*redisConn, error) {
 		nc = t
 	}
 	c := &redisConn{connState: connState{opened: time.Now()}, Conn: nc, server: s}
-	c.forget = context.AfterFunc(s.running, func() { _ = nc.SetDeadline(past) })
+	c.forget = interrupt(s.running, nc)
 	deadline, _ := ctx.Deadline()
 	if err := c.begin(deadline); err != nil {
 		c.close()

@@ -233,7 +233,7 @@ func (p *Peers) ask(address string, request []byte, timeout time.Duration) (from
 		return from, nil, err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(past) })()
+	defer interrupt(ctx, conn)()
 	if _, err := conn.Write(peer.AppendFrame(nil, peer.Request, request)); err != nil {
 		return from, nil, err
 	}
@@ -257,7 +257,7 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 	if err != nil {
 		return nil, nil, peer.Identity{}, reasonOf(err)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(past) })
+	stop := interrupt(ctx, conn)
 	defer stop()
 	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
 	prepare(conn)

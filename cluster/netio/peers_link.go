@@ -62,10 +62,7 @@ func (l *link) moveTo(address string) {
 // hurry makes the link dial at once instead of waiting for the next attempt.
 func (l *link) hurry() {
 	for _, o := range []*outlet{&l.beat, &l.data} {
-		select {
-		case o.retry <- struct{}{}:
-		default:
-		}
+		signal(o.retry)
 	}
 }
 

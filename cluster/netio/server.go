@@ -273,3 +273,13 @@ func (s *Server) each(f func(*conn)) {
 		f(c)
 	}
 }
+
+// sleep waits for some time. It returns false if ctx ends before.
+func sleep(ctx context.Context, length time.Duration) bool {
+	select {
+	case <-time.After(length):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

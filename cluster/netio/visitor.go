@@ -116,28 +116,20 @@ func (v *visitor) ask(ctx context.Context, most int, args ...[]byte) (reply []by
 
 // finish completes the round under way and calls take for each part of the reply. It returns false if the node has stopped.
 func (v *visitor) finish(take func()) bool {
-	for done := false; !done; done = v.client.Finished() {
-		if !v.client.Wait() {
-			return false
-		}
-		v.yield()
+	if !awaitRound(v.node, v.client) {
+		return false
 	}
 	for v.client.Emit(&v.out) {
 		take()
 		if !v.client.Wait() {
 			return false
 		}
-		v.yield()
+		if v.client.More() {
+			v.node.Yield() // other clients run between two slices of a long command
+		}
 	}
 	take()
 	return true
-}
-
-// yield lets other clients run between two slices of a long command.
-func (v *visitor) yield() {
-	if v.client.More() {
-		v.node.Yield()
-	}
 }
 
 // answer runs a short command and decodes the reply.
@@ -195,7 +187,7 @@ func (e *envoy) close() { _ = e.relay.conn.Close() }
 
 // ask does the same as visitor.ask.
 func (e *envoy) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
-	defer context.AfterFunc(ctx, func() { _ = e.relay.conn.SetDeadline(past) })()
+	defer interrupt(ctx, e.relay.conn)()
 	reply, size, err = e.relay.exchangeMost(resp.AppendCommand(nil, args...), 1, most)
 	if err != nil {
 		err = reasonOf(err)
