@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"math"
@@ -9,7 +10,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"duva/config"
 	"duva/resp"
 )
 
@@ -23,12 +23,12 @@ const (
 
 // api serves the requests of operators: see the package comment.
 func (h *HTTP) api(m *http.ServeMux) {
-	m.HandleFunc("GET /api/backup", ownPage(h.backup))
-	m.HandleFunc("GET /api/bundle", ownPage(h.bundle))
+	m.HandleFunc("GET /api/backup", ownPage(h.enter(h.backup)))
+	m.HandleFunc("GET /api/bundle", ownPage(h.enter(h.bundle)))
 	protection := http.NewCrossOriginProtection() // refuses what the pages of other sites send
 	for pattern, f := range map[string]http.HandlerFunc{
-		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.unlock, "POST /api/lock": h.lock,
-		"POST /api/run": h.run, "POST /api/look": h.look, "PUT /api/restore": h.restore,
+		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.enter(h.unlock), "POST /api/lock": h.lock,
+		"POST /api/run": h.enter(h.run), "POST /api/look": h.enter(h.look), "PUT /api/restore": h.enter(h.restore),
 	} {
 		m.Handle(pattern, protection.Handler(f))
 	}
@@ -56,9 +56,7 @@ func (h *HTTP) login(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the password is too long for a cookie", http.StatusBadRequest)
 		return
 	}
-	if in.User == "" {
-		in.User = "default"
-	}
+	in.User = cmp.Or(in.User, "default")
 	v := h.admit(w, r, in.User, in.Password, false)
 	if v == nil {
 		return
@@ -74,13 +72,8 @@ func (h *HTTP) logout(w http.ResponseWriter, r *http.Request) {
 }
 
 // unlock allows the browser to change something for unlockTime.
-func (h *HTTP) unlock(w http.ResponseWriter, r *http.Request) {
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
-	if h.server.node.Config().HTTPConsole == config.ConsoleReadOnly {
+func (h *HTTP) unlock(w http.ResponseWriter, r *http.Request, v *visitor) {
+	if v.never {
 		http.Error(w, "the setting http-console allows no changes", http.StatusForbidden)
 		return
 	}
@@ -108,18 +101,13 @@ type result struct {
 }
 
 // run runs commands one after the other and returns a result for each. The commands after a wrong one run, too.
-func (h *HTTP) run(w http.ResponseWriter, r *http.Request) {
+func (h *HTTP) run(w http.ResponseWriter, r *http.Request, v *visitor) {
 	var in struct {
 		Node     string // id of another node that runs the commands; "": this one
 		DB       int
 		Confirm  string // the name of the server, if a command is ruinous
 		Commands [][]argument
 	}
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
 	if !readJSON(w, r, &in) {
 		return
 	}
@@ -196,7 +184,7 @@ func (h *HTTP) runOne(ctx context.Context, v *visitor, to asker, command []argum
 	}
 	if change := v.node.Changes(args); change != "" {
 		switch {
-		case !v.writes:
+		case v.left == 0:
 			return failure("LOCKED the console is read-only until changes are allowed")
 		case ruinous[change] && !v.confirmed:
 			return failure("CONFIRM this command needs the name of the server, as in the address of the console")

@@ -31,12 +31,7 @@ var (
 
 // backup serves GET /api/backup. If anything fails after the beginning, the connection ends without the end of the response. The file
 // then lacks its end and its checksum, so no server loads it.
-func (h *HTTP) backup(w http.ResponseWriter, r *http.Request) {
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
+func (h *HTTP) backup(w http.ResponseWriter, r *http.Request, v *visitor) {
 	if reason := v.mayReachAll(r.Context(), "DUMP"); reason != "" {
 		http.Error(w, reason, http.StatusForbidden)
 		return

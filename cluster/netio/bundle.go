@@ -35,12 +35,7 @@ const (
 )
 
 // bundle serves GET /api/bundle.
-func (h *HTTP) bundle(w http.ResponseWriter, r *http.Request) {
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
+func (h *HTTP) bundle(w http.ResponseWriter, r *http.Request, v *visitor) {
 	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
 		if reply, err := v.answer(r.Context(), command...); err != nil || reply.Err() != "" {
 			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
@@ -168,13 +163,7 @@ func (s *Server) members(ctx context.Context) (all []bundled) {
 }
 
 // attendant returns a client of the node that needs no password. The caller closes it.
-func (s *Server) attendant() *visitor {
-	v := &visitor{node: s.node, client: s.node.Connect("bundle", ""), woken: make(chan struct{}, 1)}
-	v.client.Relay()
-	v.client.OnWake(func() { signal(v.woken) })
-	v.client.Open()
-	return v
-}
+func (s *Server) attendant() *visitor { return s.newVisitor("bundle", "", (*node.Client).Relay) }
 
 // diagnose writes a zip file about this node.
 func (s *Server) diagnose(ctx context.Context, w io.Writer, key []byte) error {

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -14,37 +13,40 @@ import (
 	"duva/config"
 )
 
-// enter returns a client of the node for the request, with the rights of its user. If the request must not have one, enter answers it
-// and returns nil. The caller closes the client.
+// enter returns a handler that calls serve with a client of the node, which has the rights of the request's user. If the request must not
+// have one, the handler answers it itself.
 //
 // The user is that of the login cookie or of Basic authentication. A request without any is that of the default user, if it needs no
 // password. Then two more checks apply. Protected mode admits only requests of this host. And the name of the server in the request
 // must be known: otherwise any web page could let the name of its own server point to this one, and read the answers.
-func (h *HTTP) enter(w http.ResponseWriter, r *http.Request) *visitor {
-	console := h.server.node.Config().HTTPConsole
-	user, password, basic := r.BasicAuth()
-	var p pass
-	known := false // the cookie proves that the password was right
-	if !basic {
-		p, known = h.seals.read(r)
-		user, password = p.User, p.Password
-	}
-	v := h.admit(w, r, user, password, known)
-	if v != nil {
-		v.never = console == config.ConsoleReadOnly
+func (h *HTTP) enter(serve func(http.ResponseWriter, *http.Request, *visitor)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		user, password, basic := r.BasicAuth()
+		var p pass
+		known := false // the cookie proves that the password was right
+		if !basic {
+			p, known = h.seals.read(r)
+			user, password = p.User, p.Password
+		}
+		v := h.admit(w, r, user, password, known)
+		if v == nil {
+			return
+		}
+		defer v.close()
 		switch {
-		case v.never:
+		case h.server.node.Config().HTTPConsole == config.ConsoleReadOnly:
+			v.never = true
 		case basic: // a script means what it sends
 			v.left, v.confirmed = int64(unlockTime/time.Second), true
 		default:
 			v.left = max(0, p.WritesUntil-time.Now().Unix())
 		}
-		v.writes = v.left > 0
+		serve(w, r, v)
 	}
-	return v
 }
 
-// admit is enter for a user with a password. known reports whether the password was right before.
+// admit returns a client for a user with a password, which the caller closes. Otherwise it answers the request and returns nil. known
+// reports whether the password was right before.
 func (h *HTTP) admit(w http.ResponseWriter, r *http.Request, user, password string, known bool) *visitor {
 	n := h.server.node
 	if n.Config().HTTPConsole == config.ConsoleNo {
@@ -63,7 +65,7 @@ func (h *HTTP) admit(w http.ResponseWriter, r *http.Request, user, password stri
 	open := !v.client.Locked()
 	v.hello = []string{"HELLO", "3"}
 	switch {
-	case open && !h.hosts.know(r.Host, n.Config()):
+	case open && !h.knows(r.Host, n.Config()):
 		v.close()
 		http.Error(w, "the server does not have the name "+r.Host+": use its address, or set a password", http.StatusMisdirectedRequest)
 		return nil
@@ -102,17 +104,9 @@ func unauthorized(w http.ResponseWriter, reason string) {
 	http.Error(w, reason, http.StatusUnauthorized)
 }
 
-// hosts are the names of this host.
-type hosts struct{ name string }
-
-func newHosts() hosts {
-	name, _ := os.Hostname()
-	return hosts{name}
-}
-
-// know reports whether a request to a host, with or without a port, means this server: the host is an address, localhost, the name of
+// knows reports whether a request to a host, with or without a port, means this server: the host is an address, localhost, the name of
 // this machine or one in the settings.
-func (h hosts) know(host string, cfg *config.Config) bool {
+func (h *HTTP) knows(host string, cfg *config.Config) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -121,7 +115,7 @@ func (h hosts) know(host string, cfg *config.Config) bool {
 	}
 	host = strings.TrimSuffix(strings.ToLower(host), ".")
 	is := func(name string) bool { return name != "" && strings.EqualFold(host, name) }
-	return host == "localhost" || strings.HasSuffix(host, ".localhost") || is(h.name) || is(cfg.ClusterAnnounceIP) || slices.ContainsFunc(cfg.HTTPBind, is)
+	return host == "localhost" || strings.HasSuffix(host, ".localhost") || is(h.machine) || is(cfg.ClusterAnnounceIP) || slices.ContainsFunc(cfg.HTTPBind, is)
 }
 
 const (

@@ -27,7 +27,7 @@ type HTTP struct {
 	log       *slog.Logger
 
 	seals    seals
-	hosts    hosts
+	machine  string // the name of this machine
 	failures failures
 	sights   sights
 	backups  sync.Mutex // held during a backup
@@ -48,7 +48,8 @@ func ListenHTTP(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 // NewHTTP makes the HTTP part of a server. secret is that of the cluster; it may be empty.
 func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logger) *HTTP {
 	listeners.follow(server.node)
-	h := &HTTP{server: server, listeners: listeners, log: log, seals: newSeals(secret), hosts: newHosts()}
+	h := &HTTP{server: server, listeners: listeners, log: log, seals: newSeals(secret)}
+	h.machine, _ = os.Hostname()
 	h.web = http.Server{
 		Handler:           h.routes(),
 		ReadHeaderTimeout: 5 * time.Second,

@@ -19,12 +19,7 @@ var sightTime = 900 * time.Millisecond
 // look runs commands on several nodes and returns the results of each, or {"error": text}. The commands must not change anything. The
 // overview of the console asks once a second. Browsers with the same user and the same question share the answer, so ten of them cost
 // little more than one.
-func (h *HTTP) look(w http.ResponseWriter, r *http.Request) {
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
+func (h *HTTP) look(w http.ResponseWriter, r *http.Request, v *visitor) {
 	question, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyBytes))
 	var in struct {
 		Nodes    []string // ids; "": this node
@@ -38,7 +33,7 @@ func (h *HTTP) look(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v.describe(w.Header())
-	v.writes = false
+	v.left = 0
 	_, _ = w.Write(h.sights.get(strings.Join(v.hello, "\x00")+"\x00"+string(question), func() []byte {
 		ctx, cancel := context.WithTimeout(h.server.running, runTime) // that of the request would end the answer of others
 		defer cancel()

@@ -38,27 +38,21 @@ func newSeals(secret []byte) seals {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // it never fails
 	}
-	key, err := hkdf.Key(sha256.New, secret, nil, "duva: cookies of the console", 32)
+	key := must(hkdf.Key(sha256.New, secret, nil, "duva: cookies of the console", 32))
+	return seals{must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))}
+}
+
+// must returns the result of a call that cannot fail.
+func must[T any](v T, err error) T {
 	if err != nil {
 		panic("netio: " + err.Error())
 	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		panic("netio: " + err.Error())
-	}
-	aead, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		panic("netio: " + err.Error())
-	}
-	return seals{aead}
+	return v
 }
 
 // give sets the cookie with a pass.
 func (s seals) give(w http.ResponseWriter, r *http.Request, p pass) {
-	text, err := json.Marshal(p)
-	if err != nil {
-		panic("netio: " + err.Error())
-	}
+	text := must(json.Marshal(p))
 	cookie := newCookie(r)
 	cookie.Value = base64.RawURLEncoding.EncodeToString(s.aead.Seal(nil, nil, text, nil))
 	cookie.MaxAge = int(p.Until - time.Now().Unix())

@@ -16,14 +16,9 @@ const restoreTries = 3
 
 // restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the query has "replace". The
 // keys are written like those of an import: nothing changes before the whole dump has been received and checked.
-func (h *HTTP) restore(w http.ResponseWriter, r *http.Request) {
-	v := h.enter(w, r)
-	if v == nil {
-		return
-	}
-	defer v.close()
+func (h *HTTP) restore(w http.ResponseWriter, r *http.Request, v *visitor) {
 	reason := v.mayReachAll(r.Context(), "DEL")
-	if !v.writes {
+	if v.left == 0 {
 		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret"
 	}
 	if reason != "" {

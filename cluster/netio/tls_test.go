@@ -35,13 +35,6 @@ type signer struct {
 // authority is the signer that the tests' clients trust.
 var authority = newSigner("the tests' authority")
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func newSigner(name string) *signer {
 	s := &signer{key: must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
 	s.cert = must(x509.ParseCertificate(s.sign(&x509.Certificate{Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, &s.key.PublicKey, nil)))

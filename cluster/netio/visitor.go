@@ -23,8 +23,7 @@ type visitor struct {
 	remote string   // address of the user
 	user   string   // "": the server asks for no password
 	hello  []string // the command with which the user has authenticated
-	writes bool     // the user may change something: see node.Node.Changes
-	left   int64    // seconds for which writes is true
+	left   int64    // seconds for which the user may change something: see node.Node.Changes
 	never  bool     // the setting http-console allows no changes
 
 	confirmed bool // the request may have ruinous commands
@@ -39,14 +38,14 @@ func (s *Server) visit(r *http.Request) *visitor {
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(interface{ String() string }); ok {
 		local = a.String()
 	}
-	v := &visitor{node: s.node, client: s.node.Connect(r.RemoteAddr, local), woken: make(chan struct{}, 1), remote: r.RemoteAddr}
-	v.client.Forward()
-	v.client.OnWake(func() {
-		select {
-		case v.woken <- struct{}{}:
-		default:
-		}
-	})
+	return s.newVisitor(r.RemoteAddr, local, (*node.Client).Forward)
+}
+
+// newVisitor connects a client. prepare gives it its role before the node knows it. The caller closes the visitor.
+func (s *Server) newVisitor(remote, local string, prepare func(*node.Client)) *visitor {
+	v := &visitor{node: s.node, client: s.node.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
+	prepare(v.client)
+	v.client.OnWake(func() { signal(v.woken) })
 	v.client.Open()
 	return v
 }
@@ -57,7 +56,7 @@ func (v *visitor) describe(header http.Header) {
 	switch {
 	case v.never:
 		state = "never"
-	case !v.writes:
+	case v.left == 0:
 		state = "locked"
 	}
 	header.Set("Duva-Changes", state)
@@ -189,8 +188,5 @@ func (e *envoy) close() { _ = e.relay.conn.Close() }
 func (e *envoy) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
 	defer interrupt(ctx, e.relay.conn)()
 	reply, size, err = e.relay.exchangeMost(resp.AppendCommand(nil, args...), 1, most)
-	if err != nil {
-		err = reasonOf(err)
-	}
-	return reply, size, err
+	return reply, size, reasonOf(err)
 }
