@@ -16,11 +16,6 @@ import (
 	"duva/config"
 )
 
-func init() {
-	originSchemes["http"] = openHTTP
-	originSchemes["https"] = openHTTP
-}
-
 const (
 	maxOriginURL   = 16 << 10 // bytes; the origin refuses a longer key
 	maxOriginValue = 64 << 20 // bytes; the origin refuses a longer value
@@ -50,7 +45,7 @@ type httpLoad struct {
 	done     func(origin.Found, error)
 }
 
-func openHTTP(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
+func openHTTP(line config.Origin) *httpOrigin {
 	o := &httpOrigin{line: line, headers: http.Header{"User-Agent": {"duva"}}}
 	scheme, rest, _ := strings.Cut(line.URL, "://")
 	at := strings.IndexAny(rest, "/?")
@@ -72,18 +67,12 @@ func openHTTP(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
 	o.transport = http.Transport{
 		MaxConnsPerHost: line.Connections, MaxIdleConnsPerHost: line.Connections, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
-		Protocols: oneRequestAtATime(),
+		Protocols: new(http.Protocols),
 	}
+	o.transport.Protocols.SetHTTP1(true) // without HTTP/2 the number of connections limits the number of requests
 	o.open, o.close = context.WithCancel(context.Background())
 	o.more.L = &o.mu
-	return o, nil
-}
-
-// oneRequestAtATime excludes HTTP/2, so that the number of connections limits the number of requests.
-func oneRequestAtATime() *http.Protocols {
-	p := new(http.Protocols)
-	p.SetHTTP1(true)
-	return p
+	return o
 }
 
 // Load implements origin.Origin.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,7 +35,7 @@ var originConnect = 5 * time.Second
 // repeats this until the queue is empty. The actor that calls Load bounds the queue.
 type originPool struct {
 	url     string
-	dial    func() (originConn, error)
+	dial    dialer
 	running context.Context
 	stop    context.CancelFunc
 
@@ -93,10 +95,17 @@ type originLoad struct {
 	done     func(origin.Found, error)
 }
 
-// openLine returns the origin of a line. If no earlier line has its URL, open returns the function that opens a connection
-// to its database. The function must end when running ends.
-func openLine(line config.Origin, earlier []origin.Origin, open func(running context.Context) (dial func() (originConn, error), err error)) (*originLine, error) {
+// dialer opens a connection to a database.
+type dialer func() (originConn, error)
+
+// openLine returns the origin of a line. If no earlier line has its URL, open returns the dialer for its database. The dialer must end when
+// running ends.
+func openLine(line config.Origin, earlier []origin.Origin, open func(running context.Context, url string) (dialer, error)) (*originLine, error) {
 	l := &originLine{timeout: line.Timeout, text: line.Pattern, pattern: origin.NewPattern(line.Pattern), size: batchKeys}
+	l.source = pgwire.Source{
+		Table: line.Table, Get: line.Get, Set: line.Set, Del: line.Del, As: line.As, Stars: strings.Count(line.Pattern, "*"),
+		Write: line.Writes(), Name: strconv.Itoa(len(earlier)),
+	}
 	for _, e := range earlier {
 		if e, ok := e.(*originLine); ok && e.url == line.URL {
 			l.originPool = e.originPool
@@ -106,7 +115,7 @@ func openLine(line config.Origin, earlier []origin.Origin, open func(running con
 		l.originPool = &originPool{url: line.URL}
 		l.running, l.stop = context.WithCancel(context.Background())
 		var err error
-		if l.dial, err = open(l.running); err != nil {
+		if l.dial, err = open(l.running, line.URL); err != nil {
 			l.stop()
 			return nil, fmt.Errorf("origin %s: %w", line.Pattern, err)
 		}

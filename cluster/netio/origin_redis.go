@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,15 +14,9 @@ import (
 	"time"
 
 	"duva/cluster/origin"
-	"duva/config"
 	"duva/config/pgurl"
 	"duva/resp"
 )
-
-func init() {
-	originSchemes["redis"] = openRedis
-	originSchemes["rediss"] = openRedis
-}
 
 // redisServer is a Redis server, or another one with its protocol. A key has the same name there as here. It is loaded with
 // PTTL and DUMP, so its type does not matter.
@@ -33,19 +28,13 @@ type redisServer struct {
 	running context.Context
 }
 
-func openRedis(line config.Origin, earlier []origin.Origin) (origin.Origin, error) {
-	l, err := openLine(line, earlier, func(running context.Context) (func() (originConn, error), error) {
-		s, err := newRedisServer(line.URL)
-		if err != nil {
-			return nil, err
-		}
-		s.running = running
-		return s.dial, nil
-	})
+func redisDialer(running context.Context, url string) (dialer, error) {
+	s, err := newRedisServer(url)
 	if err != nil {
 		return nil, err
 	}
-	return l, nil
+	s.running = running
+	return s.dial, nil
 }
 
 // newRedisServer parses a URL like that of redis-cli: redis://user:password@host:port/database. With rediss the connection
@@ -55,13 +44,7 @@ func newRedisServer(text string) (*redisServer, error) {
 	if err != nil {
 		return nil, errors.New("the URL is wrong") // err would show its password
 	}
-	host, port := u.Hostname(), u.Port()
-	if host == "" {
-		host = "127.0.0.1"
-	}
-	if port == "" {
-		port = "6379"
-	}
+	host, port := cmp.Or(u.Hostname(), "127.0.0.1"), cmp.Or(u.Port(), "6379")
 	s := &redisServer{address: net.JoinHostPort(host, port)}
 	begin := func(args ...string) {
 		s.login = resp.AppendCommandString(s.login, args...)
