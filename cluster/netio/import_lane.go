@@ -98,7 +98,7 @@ func (l *lane) run() {
 			}
 			continue
 		}
-		c := &redisConn{Conn: nc, server: l.m.server}
+		c := &redisConn{wire: wire{Conn: nc}, server: l.m.server}
 		l.change(func() { l.sent, l.again = l.again, nil }) // before the connection can end
 		l.m.srv.wg.Go(func() { l.read(c) })
 		l.write(c)

@@ -3,7 +3,6 @@ package netio
 import (
 	"errors"
 	"fmt"
-	"net"
 	"strings"
 	"time"
 
@@ -71,17 +70,8 @@ func (c *redisConn) follow(l *originLine, f origin.Follower) (err error) {
 	prefix, _, _ := strings.Cut(l.text, "*")
 	c.out = resp.AppendCommandString(c.out[:0], "HELLO", "3")
 	c.out = resp.AppendCommandString(c.out, "CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix)
-	if err := c.send(c.out, time.Now().Add(originConnect)); err != nil {
+	if err := c.begin(c.out, 2, time.Now().Add(originConnect)); err != nil {
 		return err
-	}
-	for range 2 {
-		v, err := c.reply()
-		if err == nil && v.Err() != "" {
-			err = errors.New(v.Err())
-		}
-		if err != nil {
-			return err
-		}
 	}
 	link := &redisLink{conn: c}
 	l.setLink(link)
@@ -138,13 +128,6 @@ func (c *postgresConn) follow(l *originLine, f origin.Follower) error {
 		return listen.Err
 	}
 	await(f.Began)
-	until := func(t time.Time) error {
-		_ = c.conn.SetDeadline(t)
-		if c.pool.running.Err() != nil {
-			return net.ErrClosed
-		}
-		return nil
-	}
 	read := func() error {
 		keys, all, used, err := pgwire.Notices(c.in)
 		if err != nil {
@@ -159,8 +142,8 @@ func (c *postgresConn) follow(l *originLine, f origin.Follower) error {
 		}
 		return c.more()
 	}
-	return readNotices(until, read, func() error {
-		_, err := c.conn.Write(pgwire.AppendPing(nil))
+	return readNotices(c.until, read, func() error {
+		_, err := c.Write(pgwire.AppendPing(nil))
 		return originReason(err)
 	})
 }

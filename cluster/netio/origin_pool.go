@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,16 +64,59 @@ type originConn interface {
 	// follow reports changes until the connection fails: see origin.Follower.
 	follow(line *originLine, f origin.Follower) error
 	close()
-	state() *connState
+	state() *wire
 }
 
-// connState is the part of a connection that its pool uses.
-type connState struct {
-	opened time.Time
-	used   bool // the connection has answered a pipeline, or was idle
+// wire is the part of a connection that is the same for all kinds of databases.
+type wire struct {
+	net.Conn
+	running context.Context // its end ends all waits
+	forget  func() bool     // see interrupt
+	opened  time.Time
+	used    bool // the connection has answered a pipeline, or was idle
+
+	in  []byte // input that is not used yet
+	out []byte
 }
 
-func (s *connState) state() *connState { return s }
+func newWire(running context.Context, nc net.Conn) wire {
+	return wire{Conn: nc, running: running, forget: interrupt(running, nc), opened: time.Now()}
+}
+
+func (w *wire) state() *wire { return w }
+
+// send writes requests. deadline is also that of their answers.
+func (w *wire) send(requests []byte, deadline time.Time) error {
+	if err := w.until(deadline); err != nil || len(requests) == 0 {
+		return err
+	}
+	_, err := w.Write(requests)
+	return originReason(err)
+}
+
+// until sets the time at which the next answers must be there.
+func (w *wire) until(deadline time.Time) error {
+	_ = w.SetDeadline(deadline)
+	if w.running.Err() != nil {
+		return net.ErrClosed // SetDeadline may have replaced the deadline that ends the connection
+	}
+	return nil
+}
+
+// fill reads further input into the room behind in.
+func (w *wire) fill() error {
+	n, err := w.Read(w.in[len(w.in):cap(w.in)])
+	if n == 0 && err != nil {
+		return originReason(err)
+	}
+	w.in = w.in[:len(w.in)+n]
+	return nil
+}
+
+func (w *wire) close() {
+	w.forget()
+	_ = w.Conn.Close()
+}
 
 // originLine is the origin of a line in the settings.
 type originLine struct {

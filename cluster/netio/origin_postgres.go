@@ -33,16 +33,11 @@ func postgresDialer(running context.Context, url string) (dialer, error) {
 
 // postgresConn is a connection to a PostgreSQL server.
 type postgresConn struct {
-	connState
-	conn   net.Conn
-	host   pgurl.Host
-	login  *pgwire.Login
-	ready  map[*originLine]*pgwire.Statements
-	pool   *postgres
-	forget func() bool
-
-	in  []byte // input that is not used yet
-	out []byte
+	wire
+	host  pgurl.Host
+	login *pgwire.Login
+	ready map[*originLine]*pgwire.Statements
+	pool  *postgres
 }
 
 // dial opens a connection to the first host that answers.
@@ -73,8 +68,7 @@ func (p *postgres) dialHost(ctx context.Context, h pgurl.Host) (*postgresConn, e
 	if err != nil {
 		return nil, err
 	}
-	c := &postgresConn{conn: nc, host: h, connState: connState{opened: time.Now()}, pool: p, ready: map[*originLine]*pgwire.Statements{}}
-	c.forget = interrupt(p.running, nc)
+	c := &postgresConn{wire: newWire(p.running, nc), host: h, pool: p, ready: map[*originLine]*pgwire.Statements{}}
 	nonce := make([]byte, 24)
 	_, _ = rand.Read(nonce) // it never fails
 	c.login = &pgwire.Login{Target: p.target, Password: p.target.Password(h, file), Nonce: nonce, Binding: binding}
@@ -151,13 +145,9 @@ func (p *postgres) secure(ctx context.Context, nc net.Conn, h pgurl.Host) (net.C
 func originTLS(t *pgurl.Target, h pgurl.Host) (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: h.Name, InsecureSkipVerify: t.TLS != "verify-full"}
 	if t.Roots != "" {
-		text, err := os.ReadFile(t.Roots)
-		if err != nil {
+		var err error
+		if cfg.RootCAs, err = readRoots(t.Roots); err != nil {
 			return nil, err
-		}
-		cfg.RootCAs = x509.NewCertPool()
-		if !cfg.RootCAs.AppendCertsFromPEM(text) {
-			return nil, errors.New(t.Roots + ": the file has no certificate")
 		}
 	}
 	if t.Certificate != "" {
@@ -238,13 +228,13 @@ func (c *postgresConn) talk(t pgwire.Talk, deadline func() time.Time) error {
 	for {
 		if d := deadline(); d != until {
 			until = d
-			_ = c.conn.SetDeadline(until)
+			_ = c.SetDeadline(until)
 		}
-		if c.pool.running.Err() != nil {
+		if c.running.Err() != nil {
 			return net.ErrClosed // SetDeadline may have replaced the deadline that ends the connection
 		}
 		if len(c.out) > 0 {
-			if _, err := c.conn.Write(c.out); err != nil {
+			if _, err := c.Write(c.out); err != nil {
 				return originReason(err)
 			}
 		}
@@ -266,21 +256,11 @@ func (c *postgresConn) talk(t pgwire.Talk, deadline func() time.Time) error {
 // more reads more input.
 func (c *postgresConn) more() error {
 	c.in = slices.Grow(c.in, max(4096, len(c.in)/2))
-	n, err := c.conn.Read(c.in[len(c.in):cap(c.in)])
-	if n == 0 && err != nil {
-		return originReason(err)
-	}
-	c.in = c.in[:len(c.in)+n]
-	return nil
+	return c.fill()
 }
 
 // peakBytes is the size of the input buffer that an idle connection may keep.
 const peakBytes = 64 << 10
-
-func (c *postgresConn) close() {
-	c.forget()
-	_ = c.conn.Close()
-}
 
 // cancel ends the statement that the server still runs for a closed connection.
 func (c *postgresConn) cancel() {
@@ -288,7 +268,7 @@ func (c *postgresConn) cancel() {
 	if message == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(c.pool.running, originConnect)
+	ctx, cancel := context.WithTimeout(c.running, originConnect)
 	defer cancel()
 	nc, _, err := c.pool.reach(ctx, c.host)
 	if err != nil {

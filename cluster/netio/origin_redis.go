@@ -72,14 +72,9 @@ func newRedisServer(text string) (*redisServer, error) {
 
 // redisConn is a connection to a Redis server.
 type redisConn struct {
-	connState
-	net.Conn
+	wire
 	server *redisServer
-	forget func() bool
-
-	in  []byte // input that is not used yet; a part of buf
-	buf []byte
-	out []byte
+	buf    []byte // the memory of in
 }
 
 // dial opens a connection.
@@ -106,22 +101,21 @@ func (s *redisServer) connect() (*redisConn, error) {
 		}
 		nc = t
 	}
-	c := &redisConn{connState: connState{opened: time.Now()}, Conn: nc, server: s}
-	c.forget = interrupt(s.running, nc)
+	c := &redisConn{wire: newWire(s.running, nc), server: s}
 	deadline, _ := ctx.Deadline()
-	if err := c.begin(deadline); err != nil {
+	if err := c.begin(s.login, s.replies, deadline); err != nil {
 		c.close()
 		return nil, err
 	}
 	return c, nil
 }
 
-// begin sends the commands that begin the connection.
-func (c *redisConn) begin(deadline time.Time) error {
-	if err := c.send(c.server.login, deadline); err != nil {
+// begin sends n commands that prepare the connection. It returns an error reply as the error.
+func (c *redisConn) begin(commands []byte, n int, deadline time.Time) error {
+	if err := c.send(commands, deadline); err != nil {
 		return err
 	}
-	for range c.server.replies {
+	for range n {
 		v, err := c.reply()
 		if err != nil {
 			return err
@@ -129,24 +123,6 @@ func (c *redisConn) begin(deadline time.Time) error {
 		if v.Err() != "" {
 			return errors.New(v.Err())
 		}
-	}
-	return nil
-}
-
-// send writes commands. deadline is also that of their replies.
-func (c *redisConn) send(commands []byte, deadline time.Time) error {
-	if err := c.until(deadline); err != nil || len(commands) == 0 {
-		return err
-	}
-	_, err := c.Write(commands)
-	return originReason(err)
-}
-
-// until sets the time at which the next replies must be there.
-func (c *redisConn) until(deadline time.Time) error {
-	_ = c.SetDeadline(deadline)
-	if c.server.running.Err() != nil {
-		return net.ErrClosed // SetDeadline may have replaced the deadline that ends the connection
 	}
 	return nil
 }
@@ -184,12 +160,7 @@ func (c *redisConn) more() error {
 		c.buf = append(make([]byte, 0, max(16<<10, 2*len(c.in))), c.in...)
 		c.in = c.buf
 	}
-	n, err := c.Read(c.in[len(c.in):cap(c.in)])
-	if n == 0 && err != nil {
-		return originReason(err)
-	}
-	c.in = c.in[:len(c.in)+n]
-	return nil
+	return c.fill()
 }
 
 // ask sends a command and returns its reply, or an error reply as the error.
@@ -271,9 +242,4 @@ func redisFault(text string) error {
 		return errors.New(text)
 	}
 	return origin.Refused{Reason: text}
-}
-
-func (c *redisConn) close() {
-	c.forget()
-	_ = c.Conn.Close()
 }

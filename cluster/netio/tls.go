@@ -150,21 +150,11 @@ func (k *keys) look() (seen [3]stamp) {
 }
 
 func (k *keys) load() (m material, err error) {
-	if m.pair, err = tls.LoadX509KeyPair(k.cert, k.key); err != nil {
-		return m, inDir(err)
+	m.pair, err = tls.LoadX509KeyPair(k.cert, k.key)
+	if err == nil && k.roots != "" {
+		m.clients, err = readRoots(k.roots)
 	}
-	if k.roots == "" {
-		return m, nil
-	}
-	text, err := os.ReadFile(k.roots)
-	if err != nil {
-		return m, inDir(err)
-	}
-	m.clients = x509.NewCertPool()
-	if !m.clients.AppendCertsFromPEM(text) {
-		return m, errors.New(k.roots + ": the file has no certificate")
-	}
-	return m, nil
+	return m, inDir(err)
 }
 
 // follow makes the TLS listeners read the current settings of the node, which CONFIG SET may change, and report the end of their
@@ -211,4 +201,17 @@ func transport(nc net.Conn) net.Conn {
 		return t.NetConn()
 	}
 	return nc
+}
+
+// readRoots returns the certificates of the authorities in a file.
+func readRoots(name string) (*x509.CertPool, error) {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(text) {
+		return nil, errors.New(name + ": the file has no certificate")
+	}
+	return roots, nil
 }
