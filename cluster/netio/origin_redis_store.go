@@ -103,15 +103,13 @@ type linkedStore struct {
 	*originStore
 	result redisResult
 	timer  *time.Timer
-	once   sync.Once
 }
 
-// end reports the result, unless the store has ended before.
+// end reports the result, unless the timer has ended the store before.
 func (s *linkedStore) end(refused int, err error) {
-	s.once.Do(func() {
-		s.timer.Stop()
+	if s.timer.Stop() {
 		s.done(refused, err)
-	})
+	}
 }
 
 // store sends a store. Its replies come to the goroutine that reads the notices.
@@ -123,7 +121,7 @@ func (k *redisLink) store(s *originStore) {
 		return
 	}
 	l := &linkedStore{originStore: s, result: newRedisResult(len(s.writes))}
-	l.timer = time.AfterFunc(time.Until(s.deadline), func() { l.end(-1, s.line.reason(errNoAnswer)) })
+	l.timer = time.AfterFunc(time.Until(s.deadline), func() { s.done(-1, s.line.reason(errNoAnswer)) })
 	k.sent = append(k.sent, l)
 	_ = k.conn.SetWriteDeadline(s.deadline)
 	if _, err := k.conn.Write(appendRedisStore(nil, s.writes)); err != nil {
