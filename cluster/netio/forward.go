@@ -353,12 +353,17 @@ func (s *Server) relay(nc net.Conn) error {
 	if _, err := nc.Write(peer.AppendFrame(nil, peer.Answer, nil)); err != nil {
 		return err
 	}
+	if c, ok := s.enterRelayed(nc); ok {
+		c.serve()
+	}
+	return nil
+}
+
+// enterRelayed is enter for a connection whose commands need no password, because a node sends them.
+func (s *Server) enterRelayed(nc net.Conn) (*conn, bool) {
 	remote, local := addresses(nc)
 	c := s.conn(nc, remote, local)
 	c.client.Relay()
 	c.stranger, c.member.never = false, true
-	if s.enter(c) {
-		c.serve()
-	}
-	return nil
+	return c, s.enter(c)
 }

@@ -101,18 +101,15 @@ func (s *Server) runImport(r importer.Request) (write func(*resp.Reply)) {
 	}
 }
 
-var errImports = errors.New("another import is under way: see IMPORT STATUS")
-
 // beginImport starts an import. It returns when the source has agreed to send its keys.
 func (s *Server) beginImport(source importer.Source) error {
 	server, err := s.importServer(source)
 	if err != nil {
 		return err
 	}
-	m := s.newImport(source, server)
-	if last := s.imports.Load(); last != nil && !last.ended() || !s.imports.CompareAndSwap(last, m) {
-		m.cancel()
-		return errImports
+	m, err := s.newImport(source, server, importReceives)
+	if err != nil {
+		return err
 	}
 	conn, err := m.begin()
 	if err != nil {
@@ -124,13 +121,18 @@ func (s *Server) beginImport(source importer.Source) error {
 	return nil
 }
 
-func (s *Server) newImport(source importer.Source, server *redisServer) *importing {
+// newImport makes the next import of the server, unless another one is under way.
+func (s *Server) newImport(source importer.Source, server *redisServer, state importState) (*importing, error) {
 	target := importer.Target{Cluster: s.node.Clustered(), Layout: s.node.Layout()}
 	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.node.Commands(), target),
-		state: importReceives, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
+		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	m.running, m.cancel = context.WithCancel(s.running)
 	server.running = m.running
-	return m
+	if last := s.imports.Load(); last != nil && !last.ended() || !s.imports.CompareAndSwap(last, m) {
+		m.cancel()
+		return nil, errors.New("another import is under way: see IMPORT STATUS")
+	}
+	return m, nil
 }
 
 // importServer returns the client's side of a source. With TLS it uses the certificates of this server, as a replica would.

@@ -2,6 +2,7 @@ package netio
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -150,9 +151,7 @@ func (m *importing) copyAside(c *redisConn, until time.Time) (copied int64, err 
 	m.mu.Lock()
 	keys := m.plan.Aside()
 	m.mu.Unlock()
-	for len(keys) > 0 {
-		part := keys[:min(copiedAtOnce, len(keys))]
-		keys = keys[len(part):]
+	for part := range slices.Chunk(keys, copiedAtOnce) {
 		if err := m.copyKeys(c, part, until); err != nil {
 			return copied, err
 		}

@@ -239,11 +239,8 @@ func (s *Server) dialSelf() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	remote, local := addresses(far)
-	c := s.conn(far, remote, local)
-	c.client.Relay()
-	c.stranger, c.member.never = false, true
-	if !s.enter(c) {
+	c, ok := s.enterRelayed(far)
+	if !ok {
 		_, _ = near.Close(), far.Close()
 		return nil, errStops
 	}

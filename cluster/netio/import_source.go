@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -258,6 +257,6 @@ func (m *importing) ack() {
 		}
 		_ = link.SetWriteDeadline(time.Now().Add(sourceSilence))
 		// After an error the reader notices the end of the connection, too.
-		_, _ = io.WriteString(link, string(resp.AppendCommandString(nil, "REPLCONF", "ACK", strconv.FormatInt(applied, 10))))
+		_, _ = link.Write(resp.AppendCommandString(nil, "REPLCONF", "ACK", strconv.FormatInt(applied, 10)))
 	}
 }

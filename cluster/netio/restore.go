@@ -61,13 +61,11 @@ func (s *Server) restore(ctx context.Context, dump io.Reader, replace bool) (key
 	if err != nil {
 		return 0, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
 	}
-	m := s.newImport(importer.Source{Replace: replace}, &redisServer{address: "a backup"})
-	m.state = importChecks
-	defer context.AfterFunc(ctx, m.cancel)()
-	if last := s.imports.Load(); last != nil && !last.ended() || !s.imports.CompareAndSwap(last, m) {
-		m.cancel()
-		return 0, errImports
+	m, err := s.newImport(importer.Source{Replace: replace}, &redisServer{address: "a backup"}, importChecks)
+	if err != nil {
+		return 0, err
 	}
+	defer context.AfterFunc(ctx, m.cancel)()
 	m.openLanes()
 	if err = m.loadAll(file, size); err != nil {
 		m.fail(err)
