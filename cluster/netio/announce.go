@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -20,10 +21,7 @@ func Announced(cfg *config.Config, peerPort int) (client, peer string) {
 	if host == "" {
 		host = hostAddress()
 	}
-	port := cfg.Port
-	if cfg.ClusterAnnouncePort != 0 {
-		port = cfg.ClusterAnnouncePort
-	}
+	port := cmp.Or(cfg.ClusterAnnouncePort, cfg.Port)
 	return net.JoinHostPort(host, strconv.Itoa(port)), net.JoinHostPort(host, strconv.Itoa(peerPort))
 }
 

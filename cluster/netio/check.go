@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"duva/config"
@@ -33,9 +34,9 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		add("tls-cert-file", checkKeys(cfg, time.Now()))
 	}
 	_, err := ReadSecret(cfg.ClusterSecretFile)
-	faults = appendError(faults, err)
+	faults = append(faults, err)
 	origins, err := OpenOrigins(cfg.Origins)
-	faults = appendError(faults, err)
+	faults = append(faults, err)
 	for _, o := range origins {
 		o.Close()
 	}
@@ -49,14 +50,7 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	}
 	add("maxmemory", checkMemory(cfg, memory))
 	checkJoin(cfg)
-	return faults
-}
-
-func appendError(all []error, err error) []error {
-	if err == nil {
-		return all
-	}
-	return append(all, err)
+	return slices.DeleteFunc(faults, func(err error) bool { return err == nil })
 }
 
 // Writable returns an error if the server cannot create files in a directory.

@@ -79,8 +79,6 @@ func (p *Peers) Close() {
 	p.Keep(nil)
 	p.mu.Lock()
 	p.closeIdle(time.Now())
-	p.mu.Unlock()
-	p.mu.Lock()
 	for in := range p.incoming {
 		in.end()
 	}
