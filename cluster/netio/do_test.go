@@ -3,7 +3,6 @@ package netio
 import (
 	"bufio"
 	"io"
-	"net"
 	"strings"
 	"testing"
 
@@ -44,9 +43,7 @@ func TestDoRunsACommandWithTheServersPassword(t *testing.T) {
 
 func TestDoFollowsAKeyToTheNodeThatLeadsIt(t *testing.T) {
 	leader := startNode(t, "tcp", "--requirepass", "p")
-	other, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer other.Close()
+	other := listenAnywhere(t)
 	go func() {
 		nc, err := other.Accept()
 		if err != nil {

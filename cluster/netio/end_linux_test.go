@@ -20,9 +20,7 @@ func TestAConnectionThatWaitsHasMissedNothing(t *testing.T) {
 	n := startNode(t, "tcp")
 	n.server.count.Add(100) // with few connections the server would poll
 	defer n.server.count.Add(-100)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
+	l := listenAnywhere(t)
 	n.ask("CLIENT", "PAUSE", "1000000", "WRITE")
 	commands := []string{
 		request("GET", "k"), request("GET", "k"), request("CLIENT", "REPLY", "SKIP"), "\r\n", "*0\r\n",

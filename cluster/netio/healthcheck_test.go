@@ -55,9 +55,7 @@ func TestHealthCheckWithTLS(t *testing.T) {
 
 func TestHealthCheckRejectsOtherServers(t *testing.T) {
 	for _, reply := range []string{"HTTP/1.1 400 Bad Request\r\n", "-LOADING Redis is loading the dataset in memory\r\n", "", "+PONG"} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer l.Close()
+		l := listenAnywhere(t)
 		go func() {
 			nc, err := l.Accept()
 			if err != nil {

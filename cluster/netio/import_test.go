@@ -92,9 +92,7 @@ func TestImportSurvivesLostConnections(t *testing.T) {
 		s.stream += request("INCRBY", "sum", strconv.Itoa(i)) + request("PING")
 	}
 	s.stream += request("RPUSH", "list", "a", "b")
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
+	l := listenAnywhere(t)
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -124,9 +122,7 @@ func TestImportSurvivesLostConnections(t *testing.T) {
 
 // TestEndlessReplyEndsAnImport checks that a source cannot fill the memory of the server.
 func TestEndlessReplyEndsAnImport(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
+	l := listenAnywhere(t)
 	go func() {
 		c, err := l.Accept()
 		if err != nil {

@@ -21,9 +21,7 @@ import (
 // proxy, because redis-server cannot choose a free port.
 func oldRedis(t testing.TB) (p *testClient, address string) {
 	socket := startRedis(t, "--enable-debug-command", "yes")
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = l.Close() })
+	l := listenAnywhere(t)
 	go func() {
 		for {
 			from, err := l.Accept()

@@ -138,6 +138,14 @@ func listen(t testing.TB, network string, cfg *config.Config, log *slog.Logger) 
 	return Listeners{l}
 }
 
+// listenAnywhere listens on a free TCP port until the end of the test.
+func listenAnywhere(t testing.TB) net.Listener {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
 // testClient is the test's end of a connection. It sends bytes and reads replies.
 type testClient struct {
 	net.Conn

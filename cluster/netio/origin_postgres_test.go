@@ -2,7 +2,6 @@ package netio
 
 import (
 	"io"
-	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -19,9 +18,7 @@ import (
 // replay is a PostgreSQL server that repeats conversations, which a real one has recorded, on each connection. It returns
 // its address.
 func replay(t *testing.T, conversations ...string) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = l.Close() })
+	l := listenAnywhere(t)
 	var lines []string
 	for _, name := range conversations {
 		text, err := os.ReadFile("../origin/pgwire/testdata/" + name + ".txt")

@@ -208,9 +208,7 @@ func TestRefusedNodesAreNamedOnceWithTheReason(t *testing.T) {
 
 // TestAnUnreachableNodeIsLoggedOnce dials a program that closes each connection in another way.
 func TestAnUnreachableNodeIsLoggedOnce(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
+	l := listenAnywhere(t)
 	a := newTestPeer(t, 1)
 	a.Keep([]peer.Address{{Node: raft.NodeID{2}, Peer: l.Addr().String()}})
 	for i := range 8 {
@@ -368,9 +366,7 @@ func TestAskReachesANodeOfAnyCluster(t *testing.T) {
 }
 
 func TestAnotherProgramAtTheClusterPortIsRecognized(t *testing.T) {
-	web, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer web.Close()
+	web := listenAnywhere(t)
 	go func() {
 		conn, err := web.Accept()
 		if err == nil {
