@@ -188,6 +188,12 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		for i, s := range list {
 			s.describe(&p.described[i])
 		}
+		if n, most := len(all.set.params), p.Source.Stars+2; n > most { // the stars, the value and the deadline
+			return out, false, refuse("the statement set has %d parameters; want at most %d", n, most)
+		}
+		if n, most := len(all.del.params), p.Source.Stars; n > most {
+			return out, false, refuse("the statement del has %d parameters; want at most %d", n, most)
+		}
 		p.Statements = all
 		return out, true, nil
 	}

@@ -296,3 +296,32 @@ func FuzzServer(f *testing.F) {
 		}
 	})
 }
+
+// described returns the server's answer to appendParse for a statement with some parameters and a column.
+func described(params int) string {
+	const text = "\x00\x00\x00\x19" // the OID of the type
+	return message(kindParseComplete, "") + message(kindParameters, string(appendInt16(nil, params))+strings.Repeat(text, params)) +
+		message(kindRowDescription, "\x00\x01v\x00"+strings.Repeat("\x00", 6)+text+strings.Repeat("\x00", 8))
+}
+
+// TestAStatementWithTooManyParametersIsRefused prepares the user's own set and del for a pattern with one star. Stores would have no
+// values for further parameters.
+func TestAStatementWithTooManyParametersIsRefused(t *testing.T) {
+	ready := message(kindReady, "I")
+	for _, tt := range []struct {
+		set, del int
+		want     error
+	}{
+		{3, 1, nil},
+		{4, 1, origin.Refused{Reason: "the statement set has 4 parameters; want at most 3"}},
+		{3, 2, origin.Refused{Reason: "the statement del has 2 parameters; want at most 1"}},
+	} {
+		p := &Prepare{Source: Source{Get: "get", Set: "set", Del: "del", Stars: 1, Write: true, Name: "0"}}
+		p.Begin(nil)
+		in := described(1) + ready + described(1) + described(tt.set) + described(tt.del) + described(3) + described(1) + ready
+		_, _, _, err := Continue(p, []byte(in), nil)
+		require.NoError(t, err)
+		assert.Equal(t, tt.want, p.Err)
+		assert.Equal(t, tt.want == nil, p.Statements != nil)
+	}
+}
