@@ -71,9 +71,7 @@ func aclGetUser(a *nodeActor, _ *Client, call *cache.Call) {
 	r.BulkString("flags")
 	flags := user.Flags()
 	r.Set(len(flags))
-	for _, flag := range flags {
-		r.BulkString(flag)
-	}
+	appendStrings(r, flags...)
 	r.BulkString("passwords")
 	appendList(r, user.Passwords())
 	selectors := user.Selectors()
@@ -87,16 +85,7 @@ func aclGetUser(a *nodeActor, _ *Client, call *cache.Call) {
 }
 
 func appendSelector(r *resp.Reply, s acl.Selector) {
-	for _, text := range []string{"commands", s.Commands, "keys", s.Keys, "channels", s.Channels} {
-		r.BulkString(text)
-	}
-}
-
-func appendList(r *resp.Reply, list []string) {
-	r.Array(len(list))
-	for _, text := range list {
-		r.BulkString(text)
-	}
+	appendStrings(r, "commands", s.Commands, "keys", s.Keys, "channels", s.Channels)
 }
 
 // aclList returns the function of ACL LIST and ACL USERS, which show a text for each user.
@@ -178,7 +167,7 @@ func aclGenPass(_ *nodeActor, _ *Client, call *cache.Call) {
 	case 3:
 		var ok bool
 		if bits, ok = cache.ParseInt(call.Args[2]); !ok {
-			call.Reply.Error("ERR value is not an integer or out of range")
+			call.Reply.Error(cache.ErrNotInteger)
 			return
 		}
 	default:
@@ -211,7 +200,7 @@ func aclLog(a *nodeActor, _ *Client, call *cache.Call) {
 	case len(call.Args) == 3:
 		var ok bool
 		if count, ok = cache.ParseInt(call.Args[2]); !ok {
-			call.Reply.Error("ERR value is not an integer or out of range")
+			call.Reply.Error(cache.ErrNotInteger)
 			return
 		}
 	}
@@ -231,9 +220,7 @@ func appendDenial(r *resp.Reply, e *acl.Entry, now int64) {
 	r.Map(7)
 	r.BulkString("count")
 	r.Int(e.Count)
-	for _, text := range []string{"reason", e.Reason.String(), "context", context, "object", e.Object, "username", e.User, "age-seconds"} {
-		r.BulkString(text)
-	}
+	appendStrings(r, "reason", e.Reason.String(), "context", context, "object", e.Object, "username", e.User, "age-seconds")
 	r.Double(float64(now-e.At) / 1000)
 	r.BulkString("client-info")
 	r.BulkString(e.Client)

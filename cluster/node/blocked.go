@@ -243,7 +243,7 @@ func clientUnblock(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 	id, ok := cache.ParseInt(args[2])
 	if !ok {
-		call.Reply.Error("ERR value is not an integer or out of range")
+		call.Reply.Error(cache.ErrNotInteger)
 		return
 	}
 	c, withError := a.clients[id], len(args) == 4 && cache.Is(args[3], "error")

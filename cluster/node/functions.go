@@ -217,9 +217,7 @@ func appendLibrary(r *resp.Reply, library *script.Library, withCode bool) {
 	} else {
 		r.Map(3)
 	}
-	for _, text := range []string{"library_name", library.Name, "engine", "LUA", "functions"} {
-		r.BulkString(text)
-	}
+	appendStrings(r, "library_name", library.Name, "engine", "LUA", "functions")
 	r.Array(len(library.Functions))
 	for _, f := range library.Functions {
 		r.Map(3)

@@ -59,10 +59,7 @@ func healthSamples(a *nodeActor, _ *Client, call *cache.Call) {
 	r.BulkString("step")
 	r.Int(step)
 	r.BulkString("names")
-	r.Array(len(findings.Names))
-	for _, name := range findings.Names {
-		r.BulkString(name)
-	}
+	appendList(r, findings.Names[:])
 	r.BulkString("rows")
 	r.Array(len(rows))
 	for i := range rows {

@@ -141,10 +141,7 @@ func originRefused(a *nodeActor, _ *Client, call *cache.Call) {
 			}
 		}
 	})
-	call.Reply.Array(len(all))
-	for _, text := range all {
-		call.Reply.BulkString(text)
-	}
+	appendList(call.Reply, all)
 }
 
 // findRefused returns the place of a refused write, whose id is that of ORIGIN REFUSED.

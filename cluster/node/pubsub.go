@@ -157,17 +157,14 @@ func (n *Node) Publish(channel string, message []byte) {
 func pubsubChannels(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, _ *Client, call *cache.Call) {
 		if len(call.Args) > 3 {
-			call.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(call.Args[1]) + "'. Try PUBSUB HELP.")
+			appendSubcommandSyntax(call)
 			return
 		}
 		names := slices.Sorted(maps.Keys(a.channels.of[kind].byName))
 		if len(call.Args) == 3 {
 			names = slices.DeleteFunc(names, func(name string) bool { return !cache.Match(call.Args[2], []byte(name), false) })
 		}
-		call.Reply.Array(len(names))
-		for _, name := range names {
-			call.Reply.BulkString(name)
-		}
+		appendList(call.Reply, names)
 	}
 }
 

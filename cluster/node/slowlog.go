@@ -3,7 +3,6 @@ package node
 import (
 	"fmt"
 	"math"
-	"strings"
 	"sync"
 	"time"
 
@@ -148,20 +147,9 @@ func (e *slowEntry) append(call *cache.Call) {
 	r.Int(e.id)
 	r.Int(e.at)
 	r.Int(e.micros)
-	r.Array(len(e.args))
-	for _, arg := range e.args {
-		r.BulkString(arg)
-	}
+	appendList(r, e.args)
 	r.BulkString(e.addr)
 	r.BulkString(e.name)
-}
-
-// appendSubcommandSyntax replies with Redis's error for a wrong number of arguments after a subcommand. Only some
-// subcommands use this text.
-func appendSubcommandSyntax(call *cache.Call) {
-	name, _, _ := strings.Cut(string(call.Args[1]), "\x00")
-	container, _, _ := strings.Cut(call.Cmd.Name, "|")
-	call.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + name[:min(len(name), 128)] + "'. Try " + strings.ToUpper(container) + " HELP.")
 }
 
 func slowlogLen(a *nodeActor, _ *Client, call *cache.Call) {

@@ -208,10 +208,7 @@ func appendKeys(r *resp.Reply, keys []string) {
 		r.Null()
 		return
 	}
-	r.Array(len(keys))
-	for _, key := range keys {
-		r.BulkString(key)
-	}
+	appendList(r, keys)
 }
 
 // pushThree is Push for messages that exist only in RESP3. A client that speaks RESP2 does not receive them. It
@@ -268,7 +265,7 @@ func (a *nodeActor) parseTracking(t *tracker, call *cache.Call) (fault string) {
 			}
 			id, ok := cache.ParseInt(args[0])
 			if !ok {
-				return "ERR value is not an integer or out of range"
+				return cache.ErrNotInteger
 			}
 			t.redirect, t.target = id, a.clients[id]
 			if t.target == nil {
@@ -369,8 +366,7 @@ func firstOverlap(new, old []string) (first int) {
 
 func collision(p, which, q string) string {
 	shown := func(s string) string { // as in Redis: on one line, and only up to the first zero byte
-		s, _, _ = strings.Cut(s, "\x00")
-		return strings.NewReplacer("\r", " ", "\n", " ").Replace(s)
+		return strings.NewReplacer("\r", " ", "\n", " ").Replace(session.Shown([]byte(s)))
 	}
 	return "ERR Prefix '" + shown(p) + "' overlaps with " + which + " prefix '" + shown(q) + "'. Prefixes for a single client must not overlap."
 }
@@ -402,16 +398,11 @@ func clientTrackingInfo(_ *nodeActor, c *Client, call *cache.Call) {
 	r.Map(3)
 	r.BulkString("flags")
 	r.Set(len(flags))
-	for _, f := range flags {
-		r.BulkString(f)
-	}
+	appendStrings(r, flags...)
 	r.BulkString("redirect")
 	r.Int(redirect)
 	r.BulkString("prefixes")
-	r.Array(len(prefixes))
-	for _, p := range prefixes {
-		r.BulkString(p)
-	}
+	appendList(r, prefixes)
 }
 
 // clientGetRedir: CLIENT GETREDIR

@@ -15,7 +15,7 @@ import (
 func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	wanted, ok := cache.ParseInt(call.Args[1])
 	if !ok {
-		call.Reply.Error("ERR value is not an integer or out of range")
+		call.Reply.Error(cache.ErrNotInteger)
 		return
 	}
 	limit, ok := timeout(call, call.Args[2])
