@@ -9,17 +9,13 @@ import (
 	"duva/resp"
 )
 
-// changeUsers changes the users for a command, and then calls answer with the error or nil. Commands that change users
-// use it. UpdateUsers explains change.
-func (c *Client) changeUsers(change func(*acl.Users) (*acl.Users, error), answer func(error)) {
+// changeUsers changes the users for a command. The reply is the error, or else write appends it. UpdateUsers explains change.
+func (c *Client) changeUsers(call *cache.Call, change func(*acl.Users) (*acl.Users, error), write func(*resp.Reply)) {
 	if c.node.ports.Cluster == nil {
-		answer(c.node.UpdateUsers(change))
+		errorOr("ERR ", c.node.UpdateUsers(change), write)(call.Reply)
 		return
 	}
-	reply := c.later()
-	c.node.changeUsers(change, func(err error) {
-		reply(func(*resp.Reply) { answer(err) }) // which writes to the reply of the same call
-	})
+	c.node.changeUsers(change, c.laterOr("ERR ", write))
 }
 
 // changeUsers changes the users of this server, or of all nodes of its cluster. done may be called in a turn of any actor.
@@ -35,13 +31,7 @@ func (n *Node) changeUsers(change func(*acl.Users) (*acl.Users, error), done fun
 func aclSetUser(_ *nodeActor, c *Client, call *cache.Call) {
 	name, rules := string(call.Args[2]), words(call.Args[3:])
 	change := func(users *acl.Users) (*acl.Users, error) { return users.Set(name, rules...) }
-	c.changeUsers(change, func(err error) {
-		if err != nil {
-			call.Reply.Error("ERR " + err.Error())
-			return
-		}
-		call.Reply.OK()
-	})
+	c.changeUsers(call, change, (*resp.Reply).OK)
 }
 
 // aclDelUser: ACL DELUSER username [username ...]
@@ -51,13 +41,7 @@ func aclDelUser(_ *nodeActor, c *Client, call *cache.Call) {
 		next, deleted, err = users.Delete(names...)
 		return next, err
 	}
-	c.changeUsers(change, func(err error) {
-		if err != nil {
-			call.Reply.Error("ERR " + err.Error())
-			return
-		}
-		call.Reply.Int(int64(deleted))
-	})
+	c.changeUsers(call, change, func(r *resp.Reply) { r.Int(int64(deleted)) })
 }
 
 // aclGetUser: ACL GETUSER username

@@ -419,18 +419,16 @@ type lateReply struct {
 
 func (lateReply) toNode() {}
 
-// laterOK does the same as later, for a command that replies OK or an error. The error begins with the prefix.
-func (c *Client) laterOK(prefix string) (done func(error)) {
+// laterOr does the same as later, for a command that may fail. If done gets an error, the reply is this error behind the prefix.
+// Otherwise write appends the reply.
+func (c *Client) laterOr(prefix string, write func(*resp.Reply)) (done func(error)) {
 	reply := c.later()
-	return func(err error) {
-		reply(func(r *resp.Reply) {
-			if err != nil {
-				r.Error(prefix + err.Error())
-				return
-			}
-			r.OK()
-		})
-	}
+	return func(err error) { reply(errorOr(prefix, err, write)) }
+}
+
+// laterOK is laterOr for a command that replies OK.
+func (c *Client) laterOK(prefix string) (done func(error)) {
+	return c.laterOr(prefix, (*resp.Reply).OK)
 }
 
 // Wait blocks until the actors have completed all that Start, Finished or Emit sent to them. It returns false if the

@@ -139,22 +139,14 @@ func functionLoad(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error(err.Error())
 		return
 	}
-	reply := c.later()
+	done := c.laterOr("ERR ", func(r *resp.Reply) { r.BulkString(library.Name) })
 	a.node.changeLibraries(func(present *script.Libraries) (*script.Libraries, error) {
 		missing, replace := a.node.missing(present, []*script.Library{library}), len(options) > 0
 		if len(missing) > 0 && !replace && present.Get(library.Name) != nil {
 			return nil, errors.New("Library '" + library.Name + "' already exists") // as in Redis, FUNCTION RESTORE shows no quotes
 		}
 		return present.With(missing, replace)
-	}, func(err error) {
-		reply(func(r *resp.Reply) {
-			if err != nil {
-				r.Error("ERR " + err.Error())
-				return
-			}
-			r.BulkString(library.Name)
-		})
-	})
+	}, done)
 }
 
 // functionDelete: FUNCTION DELETE library-name

@@ -29,7 +29,7 @@ type fill struct {
 	fault error  // of the first origin that has failed; the others go on
 	parts []*fillPart
 	n     int // keys loaded so far
-	reply func(func(*resp.Reply))
+	done  func(error)
 }
 
 // fillPage has some keys of an origin.
@@ -79,7 +79,7 @@ func originFill(a *nodeActor, c *Client, call *cache.Call) {
 			f.able = true // it has no such keys
 		}
 	}
-	f.reply = c.later()
+	f.done = c.laterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
 	a.fill = f
 	a.fillNext()
 }
@@ -194,15 +194,8 @@ func (p *fillPart) refuse(keys [][]byte) {
 }
 
 func (a *nodeActor) endFill(err error) {
-	f := a.fill
+	a.fill.done(err)
 	a.fill = nil
-	f.reply(func(r *resp.Reply) {
-		if err != nil {
-			r.Error("ORIGIN " + err.Error())
-			return
-		}
-		r.Int(int64(f.n))
-	})
 }
 
 // fill begins to load those keys that the cache does not have.

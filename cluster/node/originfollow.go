@@ -180,13 +180,7 @@ func originSQL(a *nodeActor, c *Client, call *cache.Call) {
 		}
 		reply := c.later()
 		o.port.Triggers(func(sql string, err error) {
-			reply(func(r *resp.Reply) {
-				if err != nil {
-					r.Error("ORIGIN " + err.Error())
-					return
-				}
-				r.BulkString(sql)
-			})
+			reply(errorOr("ORIGIN ", err, func(r *resp.Reply) { r.BulkString(sql) }))
 		})
 		return
 	}

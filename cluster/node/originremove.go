@@ -7,7 +7,6 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/resp"
 )
 
 // removal is an ORIGIN REMOVE under way. New writes of the line's keys wait until the origin has all earlier ones. Then the cache is the
@@ -15,7 +14,7 @@ import (
 type removal struct {
 	line  int
 	until time.Duration // by actor.System.Elapsed
-	reply func(func(*resp.Reply))
+	done  func(error)
 }
 
 const removePause = time.Millisecond // between two looks at the number of changes under way
@@ -35,7 +34,7 @@ func originRemove(a *nodeActor, c *Client, call *cache.Call) {
 		return
 	}
 	a.node.origins[line].leaving = true
-	a.removeOrigin(&removal{line, a.node.sys.Elapsed() + 2*a.node.origins[line].line.Timeout, c.later()})
+	a.removeOrigin(&removal{line, a.node.sys.Elapsed() + 2*a.node.origins[line].line.Timeout, c.laterOK("ORIGIN ")})
 }
 
 // removeOrigin removes a line if its origin has all writes, or looks again later. The caller holds the tokens of all actors.
@@ -47,12 +46,12 @@ func (a *nodeActor) removeOrigin(r *removal) {
 		new(actor.Hold).StartAfter(a.node.sys, removePause, func() { a.removeOrigin(r) }, a.node.tokens...)
 		return
 	}
-	fault := ""
+	var err error
 	switch {
 	case unsent > 0:
-		fault = fmt.Sprintf("ORIGIN %s does not have %d writes yet", o.line.Pattern, unsent)
+		err = fmt.Errorf("%s does not have %d writes yet", o.line.Pattern, unsent)
 	case outdating || isEntire(o.line) && o.outdated.Load() != o.filled: // clients would not see the stale copies any more
-		fault = "ORIGIN the cache has to load keys of " + o.line.Pattern + " again: use ORIGIN FILL " + o.line.Pattern + " first"
+		err = fmt.Errorf("the cache has to load keys of %s again: use ORIGIN FILL %[1]s first", o.line.Pattern)
 	default:
 		for _, s := range a.node.shards {
 			s.fetches.remove(r.line)
@@ -71,13 +70,7 @@ func (a *nodeActor) removeOrigin(r *removal) {
 	for _, s := range a.node.shards {
 		s.fetches.outboxes.resume(r.line)
 	}
-	r.reply(func(reply *resp.Reply) {
-		if fault != "" {
-			reply.Error(fault)
-			return
-		}
-		reply.OK()
-	})
+	r.done(err)
 }
 
 // remove makes the cache forget that the keys of a line have an origin.
