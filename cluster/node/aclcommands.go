@@ -243,6 +243,5 @@ var aclCommands = []command{
 		Summary: "Lists the names of all users."}},
 	{run: aclWhoAmI, Command: cache.Command{Name: "acl|whoami", Flags: aclFlags, Complexity: "O(1)",
 		Summary: "Returns the name of the connection's user."}},
-	{run: containerHelp, Command: cache.Command{Name: "acl|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("acl", ""),
 }

@@ -78,6 +78,12 @@ func containerHelp(a *nodeActor, _ *Client, call *cache.Call) {
 	cache.AppendContainerHelp(call.Reply, a.node.shared.Table.Lookup(call.Args[0]))
 }
 
+// helpCommand returns the subcommand HELP of a container. since is "" if it is as old as the container.
+func helpCommand(container, since string) command {
+	return command{run: containerHelp, Command: cache.Command{Name: container + "|help", Flags: cache.Loading | cache.Stale, Since: since, Complexity: "O(1)",
+		Summary: "Returns a description of the subcommands."}}
+}
+
 func words(args [][]byte) []string {
 	list := make([]string, len(args))
 	for i, a := range args {

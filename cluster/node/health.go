@@ -97,8 +97,7 @@ var healthCommands = []command{
 		Summary: "Returns the latest changes of leaders, members, settings and users.", Syntax: "[count]"}},
 	{run: healthFindings, Command: cache.Command{Name: "health|findings", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
 		Summary: "Returns the things that need attention, with advice."}},
-	{run: containerHelp, Command: cache.Command{Name: "health|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("health", ""),
 	{run: healthSamples, Command: cache.Command{Name: "health|samples", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(N) where N is the number of samples returned.",
 		Summary: "Returns figures of the last 15 minutes by second, or of the last 24 hours by minute.", Syntax: "[SECONDS|MINUTES] [count]"}},
 }

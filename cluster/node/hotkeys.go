@@ -68,8 +68,7 @@ var hotKeyCommands = []command{
 		Summary: "A container for commands about the keys that clients use most."}},
 	{run: hotKeysGet, Command: cache.Command{Name: "hotkeys|get", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
 		Summary: "Returns up to 64 keys that clients have used most in the last 10 seconds, with their calls per second."}},
-	{run: containerHelp, Command: cache.Command{Name: "hotkeys|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("hotkeys", ""),
 	{run: hotKeysReset, Command: cache.Command{Name: "hotkeys|reset", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
 		Summary: "Deletes the counts of HOTKEYS GET."}},
 }

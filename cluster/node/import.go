@@ -28,8 +28,7 @@ var importCommands = []command{
 		Summary: "Stops the writes at the source when this server has all of its keys.", Syntax: "[milliseconds:integer] [FORCE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|stop", Flags: importFlags, Complexity: "O(1)",
 		Summary: "Ends the import. The keys that it has copied stay."}},
-	{run: containerHelp, Command: cache.Command{Name: "import|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("import", ""),
 }
 
 func runImport(a *nodeActor, c *Client, call *cache.Call) {

@@ -353,6 +353,5 @@ var latencyCommands = []command{
 		Summary: "Deletes the latencies of some events, or of all.", Syntax: "[event ...]"}},
 	{run: latencyDoctor, Command: cache.Command{Name: "latency|doctor", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
 		Summary: "Explains the latencies in words."}},
-	{run: containerHelp, Command: cache.Command{Name: "latency|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("latency", ""),
 }

@@ -282,6 +282,5 @@ var originCommands = []command{
 		Summary: "A container for commands about databases and services behind the cache."}},
 	{run: originList, shards: true, Command: cache.Command{Name: "origin|list", Flags: cache.Admin | cache.Loading | cache.Stale, Complexity: "O(N) where N is the number of origins",
 		Summary: "Returns the state of each origin: a database or service behind the cache."}},
-	{run: containerHelp, Command: cache.Command{Name: "origin|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("origin", ""),
 }

@@ -219,6 +219,5 @@ var pubsubCommands = []command{
 		Summary: "Lists the shard channels that have subscribers.", Syntax: "[pattern]"}},
 	{run: pubsubNumSub(shardChannel), Command: cache.Command{Name: "pubsub|shardnumsub", Flags: pubsubFlags, Since: "7.0.0", Complexity: "O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels",
 		Summary: "Returns the numbers of subscribers of some shard channels.", Syntax: "[shardchannel [shardchannel ...]]"}},
-	{run: containerHelp, Command: cache.Command{Name: "pubsub|help", Flags: cache.Loading | cache.Stale, Since: "6.2.0", Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("pubsub", "6.2.0"),
 }

@@ -166,6 +166,5 @@ var configCommands = []command{
 		Summary: "Sets the counters of INFO to zero."}},
 	{run: configRewrite, Command: cache.Command{Name: "config|rewrite", Flags: configFlags, Since: "2.8.0", Complexity: "O(1)",
 		Summary: "Writes the settings to the settings file."}},
-	{run: containerHelp, Command: cache.Command{Name: "config|help", Flags: cache.Loading | cache.Stale, Since: "5.0.0", Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("config", "5.0.0"),
 }

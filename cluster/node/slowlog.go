@@ -178,6 +178,5 @@ var slowlogCommands = []command{
 		Summary: "Returns the number of slow commands in the log."}},
 	{run: slowlogReset, Command: cache.Command{Name: "slowlog|reset", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N) where N is the number of entries in the slowlog",
 		Summary: "Deletes all slow commands from the log."}},
-	{run: containerHelp, Command: cache.Command{Name: "slowlog|help", Flags: cache.Loading | cache.Stale, Since: "6.2.0", Complexity: "O(1)",
-		Summary: "Returns a description of the subcommands."}},
+	helpCommand("slowlog", "6.2.0"),
 }
