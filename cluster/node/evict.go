@@ -1,12 +1,9 @@
 package node
 
 import (
-	"strconv"
-
 	"duva/actor"
 	"duva/cache"
 	"duva/config"
-	"duva/resp"
 )
 
 // limits is the state that a shard actor needs to keep to maxmemory. It changes only while the tokens of all shard
@@ -29,7 +26,6 @@ type limits struct {
 	bytes    int64 // maxmemory; 0: no limit, and the other fields have no meaning
 	evicts   bool  // false: the policy is noeviction
 	refusing bool  // the space refuses commands that may need memory
-	victims  victims
 }
 
 // relief asks a shard actor to evict items, because another actor needs memory or because its own last turn did not
@@ -278,7 +274,7 @@ func (a *shardActor) evictDownTo(bytes, brings, ahead int64) outcome {
 			continue
 		}
 		excess = min(excess, used-bytes)
-		n := a.limits.victims.evict(a, excess, 1+excess/max(1, used/int64(left)))
+		n := a.evict(excess, 1+excess/max(1, used/int64(left)))
 		keys += n
 		if n == 0 {
 			misses++
@@ -344,46 +340,23 @@ func (a *shardActor) relief() {
 	}
 }
 
-// victims are the items that the cache proposes for eviction, and the command that evicts one of them. Keys are copied,
-// because each eviction changes the pages that hold them.
-type victims struct {
-	text  []byte // all keys and deadlines, joined
-	items []victim
-	args  [3][]byte
-	key   [1]cache.Key
-	call  cache.Call
-	reply resp.Reply
-}
-
-// victim is an item: text[from:to] is its key, text[to:end] its deadline.
-type victim struct{ db, from, to, end int }
-
 // evict evicts up to limit items and stops early when the actor uses the given number of bytes less. It returns the
 // number of items that the cache proposed; 0 if it found none.
 //
 // The cache only names keys, and each eviction is a command. A member of a cluster proposes these commands instead of
 // running them here: see proposeEvictions.
-func (v *victims) evict(a *shardActor, bytes, limit int64) int {
-	now, goal := a.node.sys.NowMillis(), a.used()-bytes
-	v.text, v.items = v.text[:0], v.items[:0]
-	a.space.Victims(now, a.node.sys.Uint64(), int(min(limit, reliefKeys)), func(db int, key []byte, deadline cache.Millis) {
-		it := victim{db: db, from: len(v.text)}
-		v.text = append(v.text, key...)
-		it.to = len(v.text)
-		v.text = strconv.AppendInt(v.text, deadline, 10)
-		it.end = len(v.text)
-		v.items = append(v.items, it)
-	})
-	for i, it := range v.items {
+func (a *shardActor) evict(bytes, limit int64) int {
+	j, now, goal := &a.evictions, a.node.sys.NowMillis(), a.used()-bytes
+	j.reset()
+	a.space.Victims(now, a.node.sys.Uint64(), int(min(limit, reliefKeys)), j.evict)
+	j.build(a.node.layout, now)
+	for i := range j.calls {
 		if i > 0 && a.used() <= goal {
 			break
 		}
-		name := v.text[it.from:it.to]
-		v.args = [3][]byte{evict, name, v.text[it.to:it.end]}
-		v.key[0] = a.node.layout.Key(name)
-		v.reply.Reset()
-		v.call = cache.Call{Cmd: &cache.Evict, Args: v.args[:], Keys: v.key[:], DB: it.db, Now: now, Reply: &v.reply}
-		a.space.Do(&v.call)
+		c := &j.calls[i]
+		c.Reply, c.Next = &j.batch.Reply, nil
+		a.space.Do(c)
 	}
-	return len(v.items)
+	return len(j.calls)
 }

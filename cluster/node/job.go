@@ -63,9 +63,10 @@ func (j *job) evict(db int, key []byte, deadline cache.Millis) {
 	j.items = append(j.items, jobItem{&cache.Evict, evict, db, from, to, len(j.text)})
 }
 
-// build makes a call of each command.
+// build makes a call of each command, and a batch of all calls.
 func (j *job) build(layout *cache.Layout, now cache.Millis) {
 	n := len(j.items)
+	j.batch.Reset()
 	j.args, j.keys, j.calls = slices.Grow(j.args[:0], 3*n), slices.Grow(j.keys[:0], n), slices.Grow(j.calls[:0], n)
 	for i, it := range j.items {
 		from := len(j.args)
@@ -75,6 +76,7 @@ func (j *job) build(layout *cache.Layout, now cache.Millis) {
 		}
 		j.keys = append(j.keys, layout.Key(j.args[from+1]))
 		j.calls = append(j.calls, cache.Call{Cmd: it.cmd, Args: j.args[from:len(j.args):len(j.args)], Keys: j.keys[i : i+1], DB: it.db, Now: now})
+		j.batch.Add(&j.calls[i])
 	}
 }
 
@@ -82,10 +84,6 @@ func (j *job) build(layout *cache.Layout, now cache.Millis) {
 // their lookups.
 func (j *job) run(space *cache.Space, now cache.Millis) {
 	j.build(space.Layout(), now)
-	j.batch.Reset()
-	for i := range j.calls {
-		j.batch.Add(&j.calls[i])
-	}
 	space.Run(&j.batch)
 }
 
@@ -109,10 +107,6 @@ func (j *job) start(n *Node, ended func()) {
 
 // enter passes all commands to the journal of a node that stands alone. ended is called while all shard actors are held.
 func (j *job) enter(n *Node, ended func()) {
-	j.batch.Reset()
-	for i := range j.calls {
-		j.batch.Add(&j.calls[i])
-	}
 	j.busy = true
 	if len(j.calls) > 0 {
 		j.join.Add(1)

@@ -80,20 +80,20 @@ const (
 // dropped, because one that is already queued does the same work.
 type shardActor struct {
 	executor
-	owner   int
-	limits  limits
-	swept   time.Duration // total time of all sweeps
-	dropped uint64        // the last value of cache.Space.Dropped that was added to Node.garbage
-	due     job           // deletes expired keys
+	owner     int
+	limits    limits
+	swept     time.Duration // total time of all sweeps
+	dropped   uint64        // the last value of cache.Space.Dropped that was added to Node.garbage
+	due       job           // deletes expired keys
+	evictions job           // evicts keys
 
 	tracked *tracking.Table // clients that may hold copies of this actor's keys
 	watched *waiting.Table  // keys that clients watch
 	fetches *fetches        // keys that are loaded from their origins; nil: no key has an origin
 
 	// Only for a member of a cluster: see replicated.
-	judge     func(*cache.Call) cache.Verdict // space.Judge
-	evictions job
-	retrying  bool // a retry is on its way
+	judge    func(*cache.Call) cache.Verdict // space.Judge
+	retrying bool                            // a retry is on its way
 }
 
 // Receive implements actor.Receiver.
