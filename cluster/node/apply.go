@@ -251,9 +251,7 @@ func (a *shardActor) order(s *replicated, r *request) {
 	if a.node.holdBack(s, r) {
 		return
 	}
-	if a.limits.bytes != 0 {
-		a.makeRoom(r.batch) // or the writes that need memory are refused, before they are proposed
-	}
+	a.makeRoom(r.batch) // or the writes that need memory are refused, before they are proposed
 	if a.mayWait(s, r) {
 		return
 	}
@@ -436,9 +434,7 @@ func (a *shardActor) apply(s *replicated) {
 		a.node.tellShard(s.number, p)
 		return
 	}
-	if a.limits.bytes != 0 {
-		a.settle()
-	}
+	a.settle()
 	a.advance(s) // a transaction or the rest of a batch may wait for its next entry
 	a.complete()
 	a.node.deliver(s)

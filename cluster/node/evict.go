@@ -121,17 +121,23 @@ func (n *Node) fairShare(maxMemory int64) int64 {
 // counted returns the memory that is compared with maxmemory.
 func (a *shardActor) counted() int64 { return a.node.memory.counted(a.limits.bytes) }
 
-// settle runs after each round while maxmemory is set. It evicts whatever the round added beyond the limit.
+// settle runs after each round. If maxmemory is set, it evicts whatever the round added beyond the limit.
 func (a *shardActor) settle() {
+	if a.limits.bytes == 0 {
+		return
+	}
 	a.publishUsage()
 	if (a.limits.evicts || a.crowded()) && a.counted() > a.limits.bytes && !a.node.pauses.still() {
 		a.relieve(0, 0)
 	}
 }
 
-// makeRoom evicts items so that a batch fits under maxmemory. If that is impossible, the space refuses the commands of
+// makeRoom evicts items so that a batch fits under maxmemory, if it is set. If that is impossible, the space refuses the commands of
 // the batch that may need memory.
 func (a *shardActor) makeRoom(b *cache.Batch) {
+	if a.limits.bytes == 0 {
+		return
+	}
 	brings := demand(b, a.limits.bytes)
 	if brings == 0 {
 		return

@@ -174,9 +174,7 @@ func (j *journal) handle(m shardMessage) {
 			return
 		}
 		for _, a := range j.node.shards {
-			if a.limits.bytes != 0 {
-				a.makeRoom(m.batch) // or the writes that need memory are refused, before they are proposed
-			}
+			a.makeRoom(m.batch) // or the writes that need memory are refused, before they are proposed
 		}
 		if !j.mayWait(&j.replicated, m) {
 			j.add(m)
@@ -234,9 +232,7 @@ func (j *journal) apply() (done func()) {
 		return nil
 	}
 	for _, a := range j.node.shards {
-		if a.limits.bytes != 0 {
-			a.settle()
-		}
+		a.settle()
 	}
 	done = j.span.done
 	j.span, j.applying, j.failed = span{}, false, false

@@ -236,7 +236,7 @@ func (a *shardActor) loaded(m *loadedKey) {
 		e.fault = a.store(now, e.client, e.args)
 	}
 	a.loadEnded(e, now)
-	if a.limits.bytes != 0 && e.args != nil && e.guest == 0 {
+	if e.args != nil && e.guest == 0 {
 		a.settle()
 	}
 }
@@ -298,9 +298,7 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 	value := a.newValue(&k, &e.found, now)
 	if value != nil {
 		b := a.fetches.build(now, [][][]byte{loadCommand(k.Bytes, 0, value...)})
-		if a.limits.bytes != 0 {
-			a.makeRoom(b)
-		}
+		a.makeRoom(b)
 		room = a.space.Judge(b.Last) == cache.Accepted && room
 	}
 	switch {

@@ -143,9 +143,7 @@ func (a *shardActor) commandOf(v *newValue, now cache.Millis) [][]byte {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}
 		b := a.fetches.build(now, [][][]byte{load})
-		if a.limits.bytes != 0 {
-			a.makeRoom(b)
-		}
+		a.makeRoom(b)
 		if v.kept = a.space.Judge(b.First) == cache.Accepted; v.kept {
 			return load
 		}

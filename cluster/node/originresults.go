@@ -156,9 +156,7 @@ func (a *shardActor) install(c *change) {
 	now := a.node.now()
 	for i := range c.values {
 		a.store(now, c.client, a.commandOf(&c.values[i], now))
-		if a.limits.bytes != 0 {
-			a.settle()
-		}
+		a.settle()
 	}
 	a.keepStored(c)
 	a.node.wake(c)
