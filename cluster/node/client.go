@@ -257,7 +257,7 @@ func (c *Client) Start() Progress {
 			w.grow(1)
 		}
 		c.join.Add(1)
-		w.asks[0] = request{batch: w.round.Together(), shard: wholeOwner, done: &c.join, client: c}
+		w.asks[0] = request{batch: w.round.Together(), shard: Whole, done: &c.join, client: c}
 		c.node.journal.ref.Post(&w.posts[0])
 	case session.Walk:
 		c.stepWalk(w)
@@ -310,7 +310,7 @@ func (c *Client) spread(w *work) {
 // prepare makes the message that carries batch i to its target.
 func (w *work) prepare(i, target int, done *actor.Join) *request {
 	ask := &w.asks[i]
-	*ask = request{batch: w.round.Batch(i), owner: target, shard: wholeOwner, done: done, client: w.client}
+	*ask = request{batch: w.round.Batch(i), owner: target, shard: Whole, done: done, client: w.client}
 	if routes := w.round.Routes(); routes != nil {
 		ask.owner, ask.shard = w.node.layout.Owner(target), target
 		ask.first, ask.routes = ask.batch.First, routes
@@ -556,7 +556,7 @@ func (c *Client) resume(w *work, i int) bool {
 		_, shard := w.round.Transaction()
 		routed = shard >= 0
 	} else {
-		routed = w.kind != session.Hold && w.asks[i].shard != wholeOwner
+		routed = w.kind != session.Hold && w.asks[i].shard != Whole
 	}
 	if routed {
 		switch c.reroute(w, i) {

@@ -217,9 +217,6 @@ func (n *Node) report(s *replicated, b *backlog, keys []cache.Key, change string
 	r.batch.Add(&r.call)
 	r.join.Add(1)
 	r.request = request{batch: &r.batch, shard: s.number, done: &r.join}
-	if s.number == Whole {
-		r.shard = wholeOwner
-	}
 	n.tellShard(s.number, &r.request)
 	return r
 }

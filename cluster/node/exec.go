@@ -35,7 +35,7 @@ func (c *Client) startExec(w *work) {
 		w.grow(1)
 	}
 	ask := &w.asks[0]
-	*ask = request{batch: w.round.Together(), shard: wholeOwner, done: &c.join, client: c, watches: w.watches()}
+	*ask = request{batch: w.round.Together(), shard: Whole, done: &c.join, client: c, watches: w.watches()}
 	ask.slices = ask.batch.Slices()
 	if shard < 0 {
 		c.node.journal.ref.Post(&w.posts[0])

@@ -110,7 +110,7 @@ func (j *job) enter(n *Node, ended func()) {
 	j.busy = true
 	if len(j.calls) > 0 {
 		j.join.Add(1)
-		j.whole = request{batch: &j.batch, shard: wholeOwner, done: &j.join}
+		j.whole = request{batch: &j.batch, shard: Whole, done: &j.join}
 		n.tellShard(Whole, &j.whole)
 	}
 	j.join.OnZero(func() {

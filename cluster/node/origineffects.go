@@ -20,7 +20,7 @@ type effect struct {
 // meanwhile. The limits for loads and notices bound their number.
 type effects struct {
 	of      *fetches
-	shard   int // wholeOwner: the node stands alone
+	shard   int // Whole: the node stands alone
 	waiting []*effect
 	held    bool // the log has refused a notice: nothing is sent until the next sweep
 

@@ -60,9 +60,6 @@ func (l *fetches) installAll(out *outlet, changes []*origin.Change) {
 	m.batch.Whole = i > 1
 	m.join.Add(1)
 	m.request = request{batch: &m.batch, shard: out.log, done: &m.join}
-	if out.log == Whole {
-		m.request.shard = wholeOwner
-	}
 	n.tellShard(out.log, &m.request)
 	ref := n.shardRefs[l.actor.owner]
 	m.join.OnZero(func() { n.certain(ref, installEnded{m}, ref.Tell(installEnded{m})) })

@@ -61,7 +61,7 @@ func (n *Node) startFlights() {
 		l := a.fetches
 		l.writing = writing{keys: map[uint64]writtenKey{}, waiting: map[uint64][]origin.Waiter{}}
 		if n.journal != nil {
-			l.writing.effects = []*effects{{of: l, shard: wholeOwner}}
+			l.writing.effects = []*effects{{of: l, shard: Whole}}
 		}
 	}
 	if n.journal != nil {

@@ -20,7 +20,7 @@ type shardMessage interface{ toShard() }
 type request struct {
 	batch *cache.Batch
 	owner int // of the shard actor
-	shard int // of all keys in the batch; wholeOwner if the node stands alone
+	shard int // of all keys in the batch; Whole if the node stands alone
 	done  *actor.Join
 
 	client *Client // that has sent the batch; nil: the node itself has
@@ -40,9 +40,6 @@ type request struct {
 
 	turn // in a cluster
 }
-
-// wholeOwner is the value of request.shard for a batch whose keys may be in any shard of the owner.
-const wholeOwner = -1
 
 // walkStep asks a shard actor for one slice of a KEYS or SCAN.
 type walkStep struct {
