@@ -33,7 +33,7 @@ const roundBytes = 8 << 10
 // small returns the memory that the client is not charged for at once.
 func (c *Client) small() int64 {
 	n := c.public.buffers.small.Load()
-	if c.node.logged() && c.public.active.Load() < 0 {
+	if c.node.HasLog() && c.public.active.Load() < 0 {
 		n += roundBytes
 	}
 	return n

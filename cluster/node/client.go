@@ -144,7 +144,7 @@ func (c *Client) Buffer() []byte { return c.sess.Buffer() }
 func (c *Client) Filled(n int) {
 	c.plain, c.long = false, n > session.ShortBytes
 	c.sess.Filled(n)
-	if c.node.logged() || c.node.herd() {
+	if c.node.HasLog() || c.node.herd() {
 		c.sess.Compact() // the client keeps the buffer until its writes are in a log, or its keys are loaded
 	}
 	c.public.in.Add(int64(n))

@@ -57,9 +57,6 @@ const deliveryMessages = 8
 // deliver continues all deliveries of a log, if this node leads it. The caller may change the state of the log.
 func (n *Node) deliver(s *replicated) {
 	n.countUnsent(&s.backlogs)
-	if len(s.backlogs.all) == 0 {
-		return
-	}
 	for _, b := range s.backlogs.all {
 		if !s.leads {
 			b.delivery = delivery{}
@@ -236,11 +233,7 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 			n.leastBacklog = min(n.leastBacklog, lines[i].Backlog)
 		}
 	}
-	logs := n.replicated
-	if n.journal != nil {
-		logs = []*replicated{&n.journal.replicated}
-	}
-	for _, s := range logs { // each has a number of its own, because the names of its backlogs follow from the number
+	for _, s := range n.logs() { // each has a number of its own, because the names of its backlogs follow from the number
 		s.backlogs.own = behindWords(lines, n.sys.Uint64())
 		s.words = resp.AppendCommand(nil, append([][]byte{[]byte(behindRow.Name)}, s.backlogs.own...)...)
 	}
@@ -252,20 +245,15 @@ func (n *Node) backlogOf(key []byte) *origin.Backlog {
 		return nil
 	}
 	k := n.layout.Key(key)
-	s := n.journalOrShard(int(k.Shard))
-	line := n.shards[n.layout.Owner(int(k.Shard))].fetches.table.Line(key)
+	line := n.fetchesOf(&k).table.Line(key)
 	if line < 0 {
 		return nil
 	}
-	return s.backlogs.of(n.origins[line].line.Pattern, key)
-}
-
-// journalOrShard returns the state of the log that has a shard.
-func (n *Node) journalOrShard(shard int) *replicated {
+	log := int(k.Shard)
 	if n.journal != nil {
-		shard = Whole
+		log = Whole
 	}
-	return n.state(shard)
+	return n.state(log).backlogs.of(n.origins[line].line.Pattern, key)
 }
 
 // unsent completes a load if the newest value of the key is not in the origin yet.

@@ -48,7 +48,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 		HashFields: int(cfg.HashEntries), HashBytes: int(cfg.HashValue), SetIntegers: int(cfg.SetIntegers),
 		SortedSetMembers: int(cfg.SortedSetEntries), SortedSetBytes: int(cfg.SortedSetValue),
 	})
-	if !n.logged() { // otherwise replicas and a restart need the same bytes
+	if !n.HasLog() { // otherwise replicas and a restart need the same bytes
 		n.all.SetSketches(cache.Sketches{SparseBytes: int(max(1, cfg.SketchBytes)), Caches: true})
 	}
 	n.garbage.limit(cfg.MaxMemory)
@@ -253,7 +253,7 @@ const (
 // evictDownTo frees the memory of cleared databases and evicts items, until the actor uses at most the given number of
 // bytes or the total and ahead fit under maxmemory. Then it publishes the actor's usage.
 func (a *shardActor) evictDownTo(bytes, brings, ahead int64) outcome {
-	if a.node.logged() {
+	if a.node.HasLog() {
 		return a.proposeEvictions(bytes, ahead)
 	}
 	defer a.publishUsage()

@@ -61,7 +61,7 @@ func (n *Node) fullOrigin(b *cache.Batch) *originActor {
 		}
 		for i := range c.Keys {
 			k := &c.Keys[i]
-			line := n.shards[n.layout.Owner(int(k.Shard))].fetches.table.Line(k.Bytes)
+			line := n.fetchesOf(k).table.Line(k.Bytes)
 			if line >= 0 && c.InZero(i) && c.Alters(i) && n.origins[line].line.Behind && n.origins[line].backlog.Load() >= n.origins[line].line.Backlog {
 				return n.origins[line]
 			}

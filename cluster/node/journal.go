@@ -78,11 +78,8 @@ func journalMailbox(l *cache.Layout, origins int) int {
 // startJournal starts the journal. All shard actors exist.
 func (n *Node) startJournal() {
 	j := &journal{judge: n.all.Judge}
-	j.executor = executor{node: n, space: n.all, decoder: new(decoder)}
+	j.executor = executor{node: n, space: n.all, owners: n.owners, decoder: new(decoder)}
 	j.replicated = replicated{number: Whole, front: front{most: entryBytes}, backlogs: backlogs{whole: true}}
-	for o := range n.layout.Owners {
-		j.owners = append(j.owners, o)
-	}
 	j.ref = actor.Spawn(n.sys, "journal", journalMailbox(n.layout, len(n.ports.Origins)), actor.Receiver[shardMessage](j))
 	n.tokens = append(n.tokens, j.ref.Token())
 	n.journal = j
@@ -306,8 +303,18 @@ func (n *Node) state(shard int) *replicated {
 	return n.replicated[shard]
 }
 
-// HasLog reports whether the node orders its writes with a log: as a member of a cluster, or because of appendonly.
-func (n *Node) HasLog() bool { return n.logged() }
+// logs returns the states of all logs: those of the shards of a member, or that of the journal.
+func (n *Node) logs() []*replicated {
+	if n.journal != nil {
+		return []*replicated{&n.journal.replicated}
+	}
+	return n.replicated
+}
 
-// logged reports whether clients wait for a log until their writes take effect.
-func (n *Node) logged() bool { return n.replicated != nil || n.journal != nil }
+// inLog reports whether a key belongs to the log of a shard. The log Whole has all keys.
+func (n *Node) inLog(shard int, key []byte) bool {
+	return shard == Whole || n.layout.Shard(cache.Slot(key)) == shard
+}
+
+// HasLog reports whether clients wait for a log until their writes take effect: in a cluster, or because of appendonly.
+func (n *Node) HasLog() bool { return n.replicated != nil || n.journal != nil }

@@ -229,7 +229,7 @@ func (a *shardActor) loaded(m *loadedKey) {
 		a.decide(e, now)
 	}
 	if e.args != nil {
-		if a.node.logged() {
+		if a.node.HasLog() {
 			a.propose(e, now)
 			return
 		}
@@ -272,7 +272,7 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 func (a *shardActor) decide(e *effect, now cache.Millis) {
 	_, ahead := e.load.Ahead()
 	switch {
-	case a.node.logged() && a.node.pauses.still(): // a log accepts no changes then
+	case a.node.HasLog() && a.node.pauses.still(): // a log accepts no changes then
 	case origin.IsOutage(e.err) && ahead:
 		a.keepStale(e, now)
 	case origin.IsOutage(e.err):

@@ -130,7 +130,7 @@ func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	switch {
 	case !cached || !a.leads(&k):
 	case a.fetches.postpone(key):
-	case a.node.logged():
+	case a.node.HasLog():
 		release(waiting)
 		a.propose(&effect{args: del, ended: ended}, now)
 		return

@@ -54,7 +54,7 @@ type writtenKey struct {
 
 // startFlights prepares the fronts. The origins are known.
 func (n *Node) startFlights() {
-	if !n.logged() {
+	if !n.HasLog() {
 		return
 	}
 	for _, a := range n.shards {
@@ -323,9 +323,7 @@ func (f *flights) leadMoved(shard int, leads bool) {
 			l.actor.remember(shard)
 			continue
 		}
-		release(l.table.Forget(func(key string) bool {
-			return shard == Whole || f.node.layout.Shard(cache.Slot([]byte(key))) == shard
-		}))
+		release(l.table.Forget(func(key string) bool { return f.node.inLog(shard, []byte(key)) }))
 	}
 }
 

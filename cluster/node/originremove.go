@@ -56,7 +56,7 @@ func (a *nodeActor) removeOrigin(r *removal) {
 		for _, s := range a.node.shards {
 			s.fetches.remove(r.line)
 		}
-		a.node.logs(func(s *replicated) {
+		a.node.eachLed(func(s *replicated) {
 			if s.successions != nil {
 				s.successions[r.line] = nil
 			}

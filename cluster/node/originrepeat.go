@@ -47,7 +47,6 @@ func (h *repeats) add(m *notice, now cache.Millis) {
 // not report its changes at the moment may have changed, too.
 func (a *shardActor) remember(shard int) {
 	now, ended := a.node.now(), func() {}
-	of := func(key []byte) bool { return shard == Whole || a.node.layout.Shard(cache.Slot(key)) == shard }
 	lines := map[int]bool{} // those whose keys may all have changed
 	for i, o := range a.node.origins {
 		if o.line.Follow && o.unfollowed.Load() != nil {
@@ -62,12 +61,12 @@ func (a *shardActor) remember(shard int) {
 			lines[m.line] = true
 		}
 		for _, key := range m.keys {
-			if of(key) && a.fetches.table.Line(key) == m.line {
+			if a.node.inLog(shard, key) && a.fetches.table.Line(key) == m.line {
 				a.unload(key, now, ended)
 			}
 		}
 	}
 	if len(lines) > 0 {
-		a.makeStale(now, func(line int, key []byte) bool { return lines[line] && of(key) }, ended)
+		a.makeStale(now, func(line int, key []byte) bool { return lines[line] && a.node.inLog(shard, key) }, ended)
 	}
 }

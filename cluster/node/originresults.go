@@ -61,13 +61,13 @@ func (a *shardActor) storeEnded(m *storeOrder) {
 	switch {
 	case m.unsent:
 		ended = out.Unreachable(faultDown(a.node.origins[m.line].line, m.err))
-	case a.node.logged() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
+	case a.node.HasLog() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
 		a.node.succeedAgain(out)
 		return
 	default:
 		ended = out.End(m.refused, m.err)
 	}
-	if a.node.logged() {
+	if a.node.HasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {
 			if c.Result == origin.Accepted {
 				out.accepted = append(out.accepted, c)
@@ -111,7 +111,7 @@ func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Wai
 	switch all.Result {
 	case origin.Accepted:
 		figures.written.Add(1)
-		if !o.actor.node.logged() {
+		if !o.actor.node.HasLog() {
 			o.actor.install(c)
 		}
 	case origin.Refusal:

@@ -16,7 +16,7 @@ import (
 func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
 	release(a.fetches.table.Emptied())
 	var o *outdating
-	if a.node.logged() {
+	if a.node.HasLog() {
 		a.fetches.outdating++
 		o = &outdating{actor: a, ended: func() {
 			a.fetches.outdating--

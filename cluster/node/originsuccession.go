@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cache"
 	"duva/cluster/origin"
 )
 
@@ -143,12 +142,9 @@ func (n *Node) closed(s *replicated, order *storeOrder) {
 
 // announceOutboxes writes the outboxes of this leader to the log, and then opens them.
 func (n *Node) announceOutboxes(s *replicated, m *succession) {
-	of := func(key []byte) bool {
-		return s.number == Whole || n.layout.Shard(cache.Slot(key)) == s.number
-	}
 	number := 0
 	n.eachOutlet(s, m.line, func(a *shardActor, _ int, _ **outlet) { // earlier loads may have missed the last writes
-		release(a.fetches.table.Forget(func(key string) bool { return of([]byte(key)) }))
+		release(a.fetches.table.Forget(func(key string) bool { return n.inLog(s.number, []byte(key)) }))
 		number++
 	})
 	own := leaderOutboxes{n.origins[m.line].line.Pattern, int64(n.sys.Uint64() >> 1), number}
@@ -166,9 +162,7 @@ func (n *Node) open(s *replicated, m *succession, own leaderOutboxes, ran bool) 
 		return
 	}
 	n.eachOutlet(s, m.line, func(a *shardActor, i int, out **outlet) {
-		a.makeStale(n.now(), func(line int, key []byte) bool {
-			return line == m.line && (s.number == Whole || n.layout.Shard(cache.Slot(key)) == s.number)
-		}, func() {})
+		a.makeStale(n.now(), func(line int, key []byte) bool { return line == m.line && n.inLog(s.number, key) }, func() {})
 		(*out).name = own.name(i)
 		a.fetches.dispatch(*out)
 	})

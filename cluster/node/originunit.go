@@ -12,7 +12,7 @@ import (
 
 // Store implements cache.Origins. With a log, the front calls send: see flights.store.
 func (l *fetches) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
-	if l.outboxes == nil || l.actor.node.logged() {
+	if l.outboxes == nil || l.actor.node.HasLog() {
 		return cache.Unknown, ""
 	}
 	u := l.unit(space, first, whole)
@@ -164,7 +164,7 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		return next, ""
 	}
 	nothing := len(writes) == 0 && !pending
-	if nothing && !l.actor.node.logged() {
+	if nothing && !l.actor.node.HasLog() {
 		o.restore(u, out)
 		return cache.Unknown, ""
 	}

@@ -13,13 +13,10 @@ import (
 	"duva/resp"
 )
 
-// logs calls f for the log of each shard that this node leads. The caller holds all shard actors.
-func (n *Node) logs(f func(*replicated)) {
-	if n.journal != nil {
-		f(&n.journal.replicated)
-	}
-	for _, s := range n.replicated {
-		if s.leads {
+// eachLed calls f for the journal, or for the log of each shard that this node leads. The caller holds all shard actors.
+func (n *Node) eachLed(f func(*replicated)) {
+	for _, s := range n.logs() {
+		if s.leads || s.number == Whole {
 			f(s)
 		}
 	}
@@ -32,7 +29,7 @@ func (n *Node) countBacklogs() {
 			continue
 		}
 		unsent, bytes, aside, oldest := 0, int64(0), 0, int64(0)
-		n.logs(func(s *replicated) {
+		n.eachLed(func(s *replicated) {
 			for _, b := range s.backlogs.all {
 				if b.pattern != o.line.Pattern {
 					continue
@@ -83,11 +80,7 @@ func originWait(a *nodeActor, c *Client, call *cache.Call) {
 	if limit == 0 {
 		limit = longestPause
 	}
-	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit}
-	if a.node.journal != nil {
-		w.unread = []*replicated{&a.node.journal.replicated}
-	}
-	w.unread = append(w.unread, a.node.replicated...)
+	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit, unread: slices.Clone(a.node.logs())}
 	if n := w.missing(); n == 0 {
 		call.Reply.Int(0)
 		return
@@ -134,7 +127,7 @@ func (w *unsentWait) look() {
 // originRefused: ORIGIN REFUSED. It lists the writes that origins have refused, with their ids.
 func originRefused(a *nodeActor, _ *Client, call *cache.Call) {
 	var all []string
-	a.node.logs(func(s *replicated) {
+	a.node.eachLed(func(s *replicated) {
 		for i, b := range s.backlogs.all {
 			for _, u := range b.Refused() {
 				all = append(all, fmt.Sprintf("%d-%d-%d  %s  %s", s.number, i, u.Number, u.Name, u.Reason))
@@ -150,7 +143,7 @@ func (n *Node) findRefused(id string) (in *replicated, of *backlog, write *origi
 	if len(parts) != 3 {
 		return nil, nil, nil
 	}
-	n.logs(func(s *replicated) {
+	n.eachLed(func(s *replicated) {
 		i, err := strconv.Atoi(parts[1])
 		if strconv.Itoa(s.number) != parts[0] || err != nil || i < 0 || i >= len(s.backlogs.all) {
 			return

@@ -92,7 +92,7 @@ func newOutboxes(a *shardActor, lines []config.Origin) *outboxes {
 func (o *outboxes) outlet(line, log int) *outlet {
 	n := o.actor.node
 	out := &outlet{Outbox: origin.NewOutbox(n.origins[line].line.Together(), n.layout.Owners), line: line, log: log}
-	if !n.logged() { // another run of the server has other names, because its outboxes are empty at first
+	if !n.HasLog() { // another run of the server has other names, because its outboxes are empty at first
 		out.name = n.nodeActor.runID + "-" + strconv.Itoa(line) + "-" + strconv.Itoa(o.actor.owner)
 	}
 	return out

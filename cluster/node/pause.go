@@ -50,7 +50,7 @@ func (p *pauses) stops(b *cache.Batch) bool {
 // starves reports whether a batch must wait for the end of a pause because its next command needs keys of origins. The log does not
 // accept the loaded values before. A command that reads a single key gets its value all the same: see shardActor.lend.
 func (n *Node) starves(b *cache.Batch) bool {
-	return n.pauses.still() && n.logged() && b.Waits > 0 && b.Reader() == nil
+	return n.pauses.still() && n.HasLog() && b.Waits > 0 && b.Reader() == nil
 }
 
 // postpone adds a client to those that are woken when the pause ends. It returns false if the mode is no longer the
@@ -217,12 +217,8 @@ func timeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 // underWay returns a Join that completes when the writes of this node's clients that are in a log now have taken effect, or
 // nil if there are none. The caller holds the tokens of all actors.
 func (n *Node) underWay() *actor.Join {
-	states := n.replicated
-	if n.journal != nil {
-		states = []*replicated{&n.journal.replicated}
-	}
 	var entries *actor.Join
-	for _, s := range states {
+	for _, s := range n.logs() {
 		if s.writing() {
 			if entries == nil {
 				entries = new(actor.Join)

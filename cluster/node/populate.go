@@ -24,7 +24,7 @@ func debugPopulate(a *nodeActor, _ *Client, call *cache.Call) {
 	case err != nil || count < 0 || size < 0 || size > a.node.Config().MaxBulkLen:
 		call.Reply.Error(errNotPositive)
 		return
-	case a.node.logged():
+	case a.node.HasLog():
 		call.Reply.Error(errPopulateLog)
 		return
 	}

@@ -231,7 +231,7 @@ func (a *shardActor) sweep() {
 	a.tracked.Shrink(shrinkKeys)
 	a.expireChanges(now)
 	a.node.counts[a.owner].publish(a.space.Counts())
-	if a.node.logged() {
+	if a.node.HasLog() {
 		a.sweepLogged(now, still, more)
 		return
 	}

@@ -123,7 +123,7 @@ const slotsPerTarget = 4
 // rounds than reads, which would wait for it, too.
 func (s *Sharing) roundFor(c *Client) *sharedRound {
 	slot := slotsPerTarget * s.single.Target
-	if s.node.logged() && s.single.Cmd.Flags&cache.Write != 0 {
+	if s.node.HasLog() && s.single.Cmd.Flags&cache.Write != 0 {
 		if s.node.journal != nil {
 			slot = 0 // one log for all targets
 		}
