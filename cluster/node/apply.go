@@ -237,7 +237,7 @@ func (a *shardActor) order(s *replicated, r *request) {
 		a.finished.push(r) // it returns to its session
 		return
 	}
-	if reads := a.node.Config().Reads; reads != config.ReadsLinearizable && !r.writes() && !r.everywhere && !r.blocks() {
+	if reads := a.node.Config().Reads; reads != config.ReadsLinearizable && !hasWrite(r.batch) && !r.everywhere && !r.blocks() {
 		if reads == config.ReadsLocal {
 			a.read(s, r)
 			a.ran(r)

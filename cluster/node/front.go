@@ -145,16 +145,16 @@ func (f *front) add(r *request) {
 	r.last, r.until = nil, nil
 	if r.batch.Whole && r.batch.First.Answered() {
 		f.ready.push(r)
-	} else if r.writes() {
+	} else if hasWrite(r.batch) {
 		f.writes.push(r)
 	} else {
 		f.reads.push(r)
 	}
 }
 
-// writes reports whether a batch has a write.
-func (r *request) writes() bool {
-	for c := r.batch.First; c != nil; c = c.Next {
+// hasWrite reports whether a batch has a write.
+func hasWrite(b *cache.Batch) bool {
+	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd.Flags&cache.Write != 0 {
 			return true
 		}
@@ -268,9 +268,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 func (f *front) appendCall(b []byte, c *cache.Call, db *int) []byte {
 	if c.DB != *db {
 		*db = c.DB
-		b = resp.AppendArray(b, 2)
-		b = resp.AppendBulkString(b, selectRow.Name)
-		b = resp.AppendBulkString(b, strconv.Itoa(*db))
+		b = resp.AppendCommandString(b, selectRow.Name, strconv.Itoa(*db))
 	}
 	return resp.AppendCommand(b, f.texts.argsOf(c)...)
 }
@@ -320,6 +318,16 @@ func (f *front) fit(r *request, size int, judge func(*cache.Call) cache.Verdict)
 // proposed reports whether a call of a batch in an entry is in the entry itself.
 func proposed(c *cache.Call) bool {
 	return c.Cmd.Flags&cache.Write != 0 && c.Verdict == cache.Accepted
+}
+
+// refuse gives a verdict to the writes of a batch, or to all calls of a transaction, and places the batch.
+func (f *front) refuse(r *request, v cache.Verdict) {
+	for c := r.batch.First; c != nil; c = c.Next {
+		if r.batch.Whole || c.Cmd.Flags&cache.Write != 0 {
+			c.Verdict = v
+		}
+	}
+	f.refused(r)
 }
 
 // refused places a batch whose writes have all been refused. If it also reads, it waits like other reads.
@@ -404,15 +412,7 @@ func (f *front) ended(seed uint64, end End) {
 		f.held = true
 	case DiskFull:
 		for r := parts.pop(); r != nil; r = parts.pop() {
-			if r.batch.Whole {
-				r.batch.Refuse(cache.DiskFull)
-			}
-			for c := r.batch.First; c != nil; c = c.Next {
-				if c.Cmd.Flags&cache.Write != 0 {
-					c.Verdict = cache.DiskFull
-				}
-			}
-			f.refused(r)
+			f.refuse(r, cache.DiskFull)
 		}
 	case Unclear:
 		parts.add(&f.writes) // these wait for the same log, so they fail too

@@ -93,16 +93,8 @@ func (n *Node) releaseHeld(s *replicated) {
 			s.add(r)
 		case n.now()-r.batch.First.Now < o.line.Timeout.Milliseconds():
 			s.heldBack.push(r)
-		case r.batch.Whole:
-			r.batch.Refuse(cache.Backlog)
-			s.refused(r)
 		default:
-			for c := r.batch.First; c != nil; c = c.Next {
-				if c.Cmd.Flags&cache.Write != 0 {
-					c.Verdict = cache.Backlog
-				}
-			}
-			s.refused(r)
+			s.refuse(r, cache.Backlog)
 		}
 	}
 	if s.heldBack.first != nil {

@@ -35,17 +35,7 @@ func (p *pauses) now() session.Pause { return session.Pause(p.mode.Load()) }
 func (p *pauses) still() bool { return p.mode.Load() != 0 }
 
 // stops reports whether a batch must wait for the end of a pause.
-func (p *pauses) stops(b *cache.Batch) bool {
-	if !p.still() {
-		return false
-	}
-	for c := b.First; c != nil; c = c.Next {
-		if c.Cmd.Flags&cache.Write != 0 {
-			return true
-		}
-	}
-	return false
-}
+func (p *pauses) stops(b *cache.Batch) bool { return p.still() && hasWrite(b) }
 
 // starves reports whether a batch must wait for the end of a pause because its next command needs keys of origins. The log does not
 // accept the loaded values before. A command that reads a single key gets its value all the same: see shardActor.lend.
