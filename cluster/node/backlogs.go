@@ -251,7 +251,7 @@ func (l *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
 // unload deletes the copy of a key whose origin has another value.
 func unload(space *cache.Space, key []byte, now cache.Millis) {
 	keys := []cache.Key{space.Layout().Key(key)}
-	space.Do(&cache.Call{Cmd: &cache.Unload, Args: [][]byte{[]byte(cache.Unload.Name), key}, Keys: keys, Now: now, Reply: new(resp.Reply), Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard})
+	space.Do(&cache.Call{Cmd: &cache.Unload, Args: unloadCommand(key), Keys: keys, Now: now, Reply: new(resp.Reply), Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard})
 }
 
 // Names of the fields of a snapshot that have the backlogs: the place of a backlog, and a record of it. auxLeader has the arguments of a

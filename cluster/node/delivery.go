@@ -70,7 +70,7 @@ func (n *Node) deliver(s *replicated) {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
-			order := &storeOrder{line: b.to.number, owner: s.number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
+			order := &storeOrder{owner: s.number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
 			if order.refused, order.err = adapt(writes, b.to.line); order.err != nil {
 				n.tellShard(s.number, order)
 				continue

@@ -34,7 +34,7 @@ type fetches struct {
 	lent    []byte   // the key whose load answers clients in this turn, although its value is not stored: see shardActor.lend
 
 	batch cache.Batch
-	calls [3]cache.Call
+	call  cache.Call
 	keys  [1]cache.Key
 
 	guests   []guest   // in the order in which they leave the transit
@@ -280,7 +280,7 @@ func (a *shardActor) decide(e *effect, now cache.Millis) {
 	case e.err == nil && e.found.Exists:
 		a.keep(e, now)
 	case e.err == nil && ahead: // the row was deleted
-		e.args = [][]byte{[]byte(cache.Unload.Name), e.load.Key.Name}
+		e.args = unloadCommand(e.load.Key.Name)
 	}
 }
 
@@ -297,7 +297,7 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 	}
 	value := a.newValue(&k, &e.found, now)
 	if value != nil {
-		b := a.fetches.build(now, [][][]byte{loadCommand(k.Bytes, 0, value...)})
+		b := a.fetches.build(now, loadCommand(k.Bytes, 0, value...))
 		a.makeRoom(b)
 		room = a.space.Judge(b.Last) == cache.Accepted && room
 	}
@@ -347,14 +347,14 @@ func (a *shardActor) newValue(k *cache.Key, found *origin.Found, now cache.Milli
 // store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its error.
 func (a *shardActor) store(now cache.Millis, client int64, args [][]byte) (fault string) {
 	l := a.fetches
-	b := l.build(now, [][][]byte{args})
+	b := l.build(now, args)
 	b.Refuse(cache.Accepted)
 	b.First.Client = client
 	a.space.Run(b)
-	if first := &l.calls[0]; b.Reply.Failed(first.From, first.To) {
+	if b.Reply.Failed(l.call.From, l.call.To) {
 		fault, _ = cutFault(b.Reply.AppendTo(nil))
 	}
-	clear(l.calls[:])
+	l.call = cache.Call{}
 	return fault
 }
 
@@ -364,14 +364,12 @@ func cutFault(b []byte) (fault string, rest []byte) {
 	return strings.TrimPrefix(reply.Err(), "ERR "), b[n:]
 }
 
-// build makes a batch of commands for one key.
-func (l *fetches) build(now cache.Millis, commands [][][]byte) *cache.Batch {
-	l.keys[0] = l.actor.space.Layout().Key(commands[0][1])
+// build makes a batch of one command for one key.
+func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
+	l.keys[0] = l.actor.space.Layout().Key(args[1])
+	l.call = cache.Call{Cmd: entryCommands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
 	l.batch.Reset()
-	for i, args := range commands {
-		l.calls[i] = cache.Call{Cmd: entryCommands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
-		l.batch.Add(&l.calls[i])
-	}
+	l.batch.Add(&l.call)
 	return &l.batch
 }
 

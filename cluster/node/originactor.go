@@ -264,10 +264,8 @@ func infoOrigin(a *nodeActor, w *facts) {
 	a.node.countBacklogs()
 	origins := a.node.presentOrigins()
 	w.add("origins", len(origins))
-	if c := a.node.ports.Cluster; c != nil {
-		for _, f := range c.Info("origin") {
-			w.add(f[0], f[1])
-		}
+	if a.node.ports.Cluster != nil {
+		w.fromCluster(a, "origin")
 	}
 	for i, o := range origins {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()

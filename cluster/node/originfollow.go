@@ -15,10 +15,7 @@ import (
 // a notice may be lost with the connection. So when the notices begin again, everything loaded before becomes a stale copy.
 
 // follower implements origin.Follower for a line of the settings.
-type follower struct {
-	*originActor
-	number int // of the line
-}
+type follower struct{ *originActor }
 
 // notice has the keys of one shard actor that others have changed in the origin of a line.
 type notice struct {
@@ -34,11 +31,11 @@ func (*notice) toShard() {}
 
 // followOrigins asks the origins for notices. The node is complete.
 func (n *Node) followOrigins() {
-	for i, o := range n.origins {
+	for _, o := range n.origins {
 		if o.line.Follow {
 			lost := "they have not begun yet"
 			o.unfollowed.Store(&lost)
-			o.port.Follow(follower{o, i})
+			o.port.Follow(follower{o})
 		}
 	}
 }
@@ -126,16 +123,15 @@ func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	k := a.node.layout.Key(key)
 	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
 	waiting := a.fetches.table.Noticed(key)
-	del := [][]byte{[]byte(cache.Unload.Name), key}
 	switch {
 	case !cached || !a.leads(&k):
 	case a.fetches.postpone(key):
 	case a.node.HasLog():
 		release(waiting)
-		a.propose(&effect{args: del, ended: ended}, now)
+		a.propose(&effect{args: unloadCommand(key), ended: ended}, now)
 		return
 	default:
-		a.store(now, 0, del)
+		a.store(now, 0, unloadCommand(key))
 		a.announce() // clients with copies of the old value receive their invalidations first
 	}
 	release(waiting)

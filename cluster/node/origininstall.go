@@ -139,7 +139,7 @@ func (a *shardActor) commandOf(v *newValue, now cache.Millis) [][]byte {
 		if v.Payload != nil {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}
-		b := a.fetches.build(now, [][][]byte{load})
+		b := a.fetches.build(now, load)
 		a.makeRoom(b)
 		if v.kept = a.space.Judge(b.First) == cache.Accepted; v.kept {
 			return load

@@ -13,10 +13,10 @@ import (
 
 // storeOrder asks an originActor to store writes. The actor completes it and sends it back to the shard actor, or to the log.
 type storeOrder struct {
-	line, owner int
-	outbox      string // by which the origin knows the writes
-	from, to    uint64
-	writes      []origin.Write
+	owner    int
+	outbox   string // by which the origin knows the writes
+	from, to uint64
+	writes   []origin.Write
 
 	refused int
 	err     error
@@ -47,7 +47,7 @@ func (l *fetches) dispatch(out *outlet) {
 		return
 	}
 	a := l.actor.node.origins[out.line]
-	a.certain(a.ref.TellNext(&storeOrder{line: out.line, owner: l.actor.owner, outbox: out.name, from: from, to: to, writes: writes, out: out}))
+	a.certain(a.ref.TellNext(&storeOrder{owner: l.actor.owner, outbox: out.name, from: from, to: to, writes: writes, out: out}))
 }
 
 // storeEnded handles the end of a store.
@@ -60,7 +60,7 @@ func (a *shardActor) storeEnded(m *storeOrder) {
 	var ended []*origin.Change
 	switch {
 	case m.unsent:
-		ended = out.Unreachable(faultDown(a.node.origins[m.line].line, m.err))
+		ended = out.Unreachable(faultDown(a.node.origins[out.line].line, m.err))
 	case a.node.HasLog() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
 		a.node.succeedAgain(out)
 		return
@@ -122,7 +122,7 @@ func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Wai
 		if k := o.actor.node.layout.Key([]byte(key)); last {
 			o.draft.Drop(&k)
 		} else if all.Result != origin.Accepted { // with a log, there may be accepted values for the key
-			o.restoreKey(&k, *o.of(c.line, &k), o.actor.node.now())
+			o.restoreKey(&k, o.of(c.line, &k), o.actor.node.now())
 		}
 		waiting = append(waiting, readers...)
 	}

@@ -108,7 +108,7 @@ func (n *Node) succeed(s *replicated, m *succession) {
 	case m.closed == m.last.n:
 		n.announceOutboxes(s, m)
 	case o.line.Counts():
-		o.certain(o.ref.TellNext(&storeOrder{line: m.line, owner: s.number, outbox: m.last.name(m.closed), from: m.at, to: closedPosition, log: true, closes: m}))
+		o.certain(o.ref.TellNext(&storeOrder{owner: s.number, outbox: m.last.name(m.closed), from: m.at, to: closedPosition, log: true, closes: m}))
 	default:
 		m.closed = m.last.n
 		n.succeedAfter(s, m, o.line.Timeout)

@@ -118,7 +118,7 @@ const mostKeyBytes = cache.MaxReplicated / 2
 // send computes the new values of a unit, and sends them to the origin.
 func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	o, line, now := l.outboxes, l.actor.node.origins[u.line].line, u.first.Now
-	out := *o.of(u.line, u.key)
+	out := o.of(u.line, u.key)
 	if fault = u.collect(l.table, line.Pattern); fault != "" {
 		return cache.Failed, fault
 	}

@@ -98,12 +98,12 @@ func (o *outboxes) outlet(line, log int) *outlet {
 	return out
 }
 
-// of returns the place of the outlet for a key of a line.
-func (o *outboxes) of(line int, k *cache.Key) **outlet {
+// of returns the outlet for a key of a line.
+func (o *outboxes) of(line int, k *cache.Key) *outlet {
 	if o.actor.node.replicated == nil {
-		return &o.lines[line][0]
+		return o.lines[line][0]
 	}
-	return &o.lines[line][int(k.Shard)/o.actor.node.layout.Owners]
+	return o.lines[line][int(k.Shard)/o.actor.node.layout.Owners]
 }
 
 // latest returns the last value of a key that is on its way to the cache, or nil.
