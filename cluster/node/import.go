@@ -50,12 +50,7 @@ func (n *Node) Commands() *cache.Table { return n.shared.Table }
 func (n *Node) Layout() *cache.Layout { return n.layout }
 
 // DiskFree returns the free space in bytes of the disk with the server's files; 0: not known.
-func (n *Node) DiskFree() int64 {
-	if n.ports.Process == nil {
-		return 0
-	}
-	return n.ports.Process().DiskFree
-}
+func (n *Node) DiskFree() int64 { return n.ports.Process().DiskFree }
 
 // Clustered reports whether the node is a member of a cluster.
 func (n *Node) Clustered() bool { return n.ports.Cluster != nil }

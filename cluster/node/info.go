@@ -65,11 +65,8 @@ func (a *nodeActor) info(want []string) string {
 	if len(want) == 0 {
 		want = []string{"default"}
 	}
-	w := &facts{stats: a.base.sinceThen(a.node.shown().Stats())}
+	w := &facts{stats: a.base.sinceThen(a.node.shown().Stats()), process: a.node.ports.Process()}
 	w.now, w.elapsed = a.node.sys.Clocks()
-	if a.node.ports.Process != nil {
-		w.process = a.node.ports.Process()
-	}
 	for _, s := range sections {
 		asked := func(name string) bool {
 			name = strings.ToLower(name)

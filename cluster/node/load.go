@@ -33,16 +33,14 @@ func (a *nodeActor) beginJournal() {
 	j, loaded := a.node.ports.Journal, a.node.ports.Loaded
 	a.loads.unread = true
 	if err := a.node.readLibraries(); err != nil {
-		if loaded != nil {
-			loaded(err)
-		}
+		loaded(err)
 		return
 	}
 	if !j.Complete() {
 		a.beginLoad("", func(err error) {
 			if err == nil {
 				j.Filled()
-			} else if loaded != nil {
+			} else {
 				loaded(err)
 			}
 		})
@@ -60,9 +58,7 @@ func (a *nodeActor) journalRead(m journalRead) {
 	a.node.ports.Logger.Info("the server has read its log, and serves clients now", "keys", m.keys, "took", a.node.sys.Elapsed()-a.loads.began)
 	a.saves.saved = a.node.memory.changes()
 	a.node.shared.SetGate(session.Loading, false)
-	if loaded := a.node.ports.Loaded; loaded != nil {
-		loaded(nil)
-	}
+	a.node.ports.Loaded(nil)
 }
 
 // beginLoading notes that the keyspace is incomplete from now on.
@@ -97,9 +93,7 @@ func (a *nodeActor) loadEnded(m loadEnded) {
 			a.node.shared.SetGate(session.Loading, false)
 		}
 	}
-	if l.done != nil {
-		l.done(m.err)
-	}
+	l.done(m.err)
 }
 
 // dumpLoader reads a dump or a snapshot, and sends its items to the shard actors, which create them in parallel. It stops

@@ -231,7 +231,7 @@ var memoryCommands = []command{
 }
 
 func memoryStats(a *nodeActor, _ *Client, call *cache.Call) {
-	s, p := a.node.all.Stats(), a.process()
+	s, p := a.node.all.Stats(), a.node.ports.Process()
 	f, r := a.figures(&s, &p), call.Reply
 	type entry struct {
 		name  string
@@ -294,7 +294,7 @@ const (
 )
 
 func memoryDoctor(a *nodeActor, _ *Client, call *cache.Call) {
-	s, p := a.node.all.Stats(), a.process()
+	s, p := a.node.all.Stats(), a.node.ports.Process()
 	f := a.figures(&s, &p)
 	found := a.advice(true)
 	if f.used < doctorFrom {
@@ -334,12 +334,4 @@ func memoryMallocStats(_ *nodeActor, _ *Client, call *cache.Call) {
 	call.Reply.BulkString(fmt.Sprintf("heap: %d bytes in use, %d idle, %d of them returned to the system, %d objects\n"+
 		"allocated since the start: %d bytes, %d objects\nstacks: %d bytes; from the system: %d bytes\ncollections: %d, paused %d ns in all; the next at %d bytes\n",
 		m.HeapInuse, m.HeapIdle, m.HeapReleased, m.HeapObjects, m.TotalAlloc, m.Mallocs, m.StackInuse, m.Sys, m.NumGC, m.PauseTotalNs, m.NextGC))
-}
-
-// process returns the operating system's figures for this process.
-func (a *nodeActor) process() (p ProcessStats) {
-	if a.node.ports.Process != nil {
-		p = a.node.ports.Process()
-	}
-	return p
 }

@@ -53,7 +53,6 @@ type ProcessStats struct {
 	Supervisor           string        // "systemd", or empty if none supervises the process
 	UserCPU, SystemCPU   time.Duration // of the process
 	Executable, Platform string
-	ListenAddr           string
 	DiskFree             int64 // bytes that the process may still write to its directory; 0: not known
 }
 
@@ -137,6 +136,12 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	if ports.Logger == nil {
 		ports.Logger = slog.New(slog.DiscardHandler)
 	}
+	if ports.Process == nil {
+		ports.Process = func() ProcessStats { return ProcessStats{} }
+	}
+	if ports.Loaded == nil {
+		ports.Loaded = func(error) {}
+	}
 	layout := &cache.Layout{
 		Shards:    cfg.Shards,
 		Owners:    min(cfg.Shards, 2*cores),
@@ -146,11 +151,9 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n := &Node{sys: sys, ports: ports, layout: layout, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shared.Full = n.full
-	if log := ports.Logger; log != nil {
-		n.shared.Scripts.Log = func(level int, text string) {
-			levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}
-			log.Log(context.Background(), levels[level], "message of a script", "text", text)
-		}
+	n.shared.Scripts.Log = func(level int, text string) {
+		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}
+		n.ports.Logger.Log(context.Background(), levels[level], "message of a script", "text", text)
 	}
 	if n.ports.Replies.Bounds == nil {
 		n.ports.Replies.Bounds = new(resp.Bounds)

@@ -159,7 +159,7 @@ func (a *nodeActor) Receive(m nodeMessage) {
 
 func (a *nodeActor) tick() {
 	now := a.node.sys.Elapsed()
-	total, process := a.total(), a.process()
+	total, process := a.total(), a.node.ports.Process()
 	stoodStill := now-a.rates.at > 2*tickPeriod // the process or the machine was suspended
 	if passed := (now - a.rates.at).Milliseconds(); passed > 0 {
 		r := &a.rates
