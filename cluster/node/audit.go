@@ -61,8 +61,8 @@ func (c *Client) audit(subscriptions *[channelKinds]int) error {
 			}
 		}
 	}
-	if c.tracker != nil {
-		for _, p := range c.tracker.mode.Prefixes {
+	if t := c.public.tracker.Load(); t != nil {
+		for _, p := range t.mode.Prefixes {
 			prefixes += prefixBytes + len(p)
 		}
 	}

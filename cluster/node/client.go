@@ -43,7 +43,6 @@ type Client struct {
 	sess      session.Session
 	inbox     inbox
 	monitors  bool        // the client is in Node.monitors
-	tracker   *tracker    // nil: CLIENT TRACKING is off
 	watches   []watch     // the keys of WATCH
 	waits     bool        // the last command waits for a value: the round has ended without its reply
 	answered  bool        // EmitPushed has emitted the reply for which the client waited
@@ -78,7 +77,7 @@ type public struct {
 	stranger atomic.Bool  // the client has yet to authenticate: charged is part of memory.strangers
 	last     atomic.Pointer[cache.Command]
 	profile  atomic.Pointer[profile]
-	tracker  atomic.Pointer[tracker] // same as Client.tracker
+	tracker  atomic.Pointer[tracker] // nil: CLIENT TRACKING is off; commands of the client change it
 	blocked  atomic.Bool             // the client waits for the end of a pause; pauses sets it
 
 	subs    atomic.Pointer[subscriptions] // nil: no subscriptions; commands of the client change it
@@ -446,7 +445,7 @@ func (c *Client) Ready() bool { return c.join.Ready() }
 
 // Listens reports whether commands of other clients may cause messages to this client.
 func (c *Client) Listens() bool {
-	return c.Subscribed() || c.tracker != nil || c.monitors || c.sess.Monitoring()
+	return c.Subscribed() || c.public.tracker.Load() != nil || c.monitors || c.sess.Monitoring()
 }
 
 // More reports whether a walk or a long command has another slice to run. The driver may call Node.Yield then.

@@ -76,7 +76,6 @@ func (n *Node) setTracking(cfg *config.Config) {
 // client.
 func (n *Node) track(t *tracker) {
 	n.trackers[t.client.ID()] = t
-	t.client.tracker = t
 	t.client.public.tracker.Store(t)
 	n.tracking.Join(t.client.ID(), t.mode)
 	t.client.chargePrefixes(t.mode.Prefixes)
@@ -105,11 +104,10 @@ func (n *Node) forget(t *tracker) {
 
 // untrack ends the client's tracking when it disconnects or after a RESET. The driver calls it.
 func (c *Client) untrack() {
-	t := c.tracker
+	t := c.public.tracker.Load()
 	if t == nil {
 		return
 	}
-	c.tracker = nil
 	c.public.tracker.Store(nil)
 	c.chargePrefixes(nil)
 	new(actor.Hold).Start(func() { c.node.forget(t) }, c.node.shardTokens()...)
@@ -224,17 +222,16 @@ func (c *Client) pushThree(write func(r *resp.Reply)) bool {
 
 // clientTracking: CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]
 func clientTracking(a *nodeActor, c *Client, call *cache.Call) {
-	t := &tracker{client: c}
+	t, before := &tracker{client: c}, c.public.tracker.Load()
 	if fault := a.parseTracking(t, call); fault != "" {
 		call.Reply.Error(fault)
 		return
 	}
 	switch {
 	case cache.Is(call.Args[2], "off"):
-		if c.tracker != nil {
-			a.node.forget(c.tracker)
+		if before != nil {
+			a.node.forget(before)
 			c.chargePrefixes(nil)
-			c.tracker = nil
 			c.public.tracker.Store(nil)
 			c.sess.Track(0)
 		}
@@ -242,7 +239,7 @@ func clientTracking(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error(cache.ErrSyntax)
 		return
 	default:
-		if fault := t.follow(c.tracker); fault != "" {
+		if fault := t.follow(before); fault != "" {
 			call.Reply.Error(fault)
 			return
 		}
@@ -373,7 +370,7 @@ func collision(p, which, q string) string {
 
 // clientTrackingInfo: CLIENT TRACKINGINFO
 func clientTrackingInfo(_ *nodeActor, c *Client, call *cache.Call) {
-	r, t := call.Reply, c.tracker
+	r, t := call.Reply, c.public.tracker.Load()
 	flags, redirect, prefixes := []string{"off"}, int64(-1), []string(nil)
 	if t != nil {
 		flags, redirect, prefixes = []string{"on"}, t.redirect, t.mode.Prefixes
