@@ -133,6 +133,7 @@ func newWork(n *Node) *work {
 	}
 	w.runTogether, w.runNode = w.together, w.nodeCall
 	w.slow, w.late, w.show = w.recordSlow, w.recordLatency, w.appendLine
+	w.grow(1)
 	return w
 }
 
@@ -252,9 +253,6 @@ func (c *Client) Start() Progress {
 	case session.Exec:
 		c.startExec(w)
 	case session.Log:
-		if len(w.posts) == 0 {
-			w.grow(1)
-		}
 		c.join.Add(1)
 		w.asks[0] = request{batch: w.round.Together(), shard: Whole, done: &c.join, client: c}
 		c.node.journal.ref.Post(&w.posts[0])
@@ -269,8 +267,7 @@ func (c *Client) Start() Progress {
 			w.hold.Start(w.runNode, w.targetTokens()...)
 			break
 		}
-		w.tokens = append(w.tokens[:0], c.node.tokensFor(w.round.NodeCall().Cmd)...)
-		w.hold.Start(w.runNode, w.tokens...)
+		w.hold.Start(w.runNode, c.node.tokensFor(w.round.NodeCall().Cmd)...)
 	}
 	return Running
 }
@@ -606,7 +603,6 @@ func (c *Client) stop(w *work) {
 // finish releases the round's commands and replies.
 func (c *Client) finish() {
 	c.work.round.Reset()
-	c.work.tokens = c.work.tokens[:0]
 	c.public.active.Store(^c.public.active.Load())
 }
 

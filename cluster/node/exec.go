@@ -19,9 +19,6 @@ func (c *Client) startExec(w *work) {
 	}
 	writes, shard := w.round.Transaction()
 	if w.round.Away() {
-		if len(w.posts) == 0 {
-			w.grow(1)
-		}
 		w.asks[0] = request{first: w.round.Together().First, routes: w.round.Routes(), batch: w.round.Together(), shard: shard, far: true}
 		c.forwardExec(w)
 		return
@@ -30,9 +27,6 @@ func (c *Client) startExec(w *work) {
 	if shard < 0 && (c.node.journal == nil || !writes) {
 		w.hold.Start(w.runTogether, w.targetTokens()...)
 		return
-	}
-	if len(w.posts) == 0 {
-		w.grow(1)
 	}
 	ask := &w.asks[0]
 	*ask = request{batch: w.round.Together(), shard: Whole, done: &c.join, client: c, watches: w.watches()}
@@ -61,8 +55,7 @@ func (c *Client) stepExec(w *work) (more bool) {
 		return false
 	}
 	c.join.Add(1)
-	w.tokens = append(w.tokens[:0], c.node.tokensFor(w.round.NodeCall().Cmd)...)
-	w.hold.Start(w.runNode, w.tokens...)
+	w.hold.Start(w.runNode, c.node.tokensFor(w.round.NodeCall().Cmd)...)
 	return true
 }
 

@@ -146,7 +146,6 @@ func newSharedRound(n *Node) *sharedRound {
 	r := &sharedRound{work: newWork(n)}
 	r.shared, r.end = r, r.ended
 	r.join.Bind(n.sys)
-	r.grow(1)
 	return r
 }
 
