@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"time"
 
 	"duva/actor"
@@ -44,10 +43,7 @@ func (waitedInVain) toNode() {}
 // is under way.
 func (c *Client) block(call *cache.Call, queues *waiting.Queues[*waiter]) *waiter {
 	w := &waiter{client: c, queues: queues, proto: c.sess.Proto(), silent: c.work.round.Silent()}
-	w.call = cache.Call{Cmd: call.Cmd, DB: call.DB, Client: call.Client, Marks: call.Marks}
-	for _, arg := range call.Args {
-		w.call.Args = append(w.call.Args, bytes.Clone(arg))
-	}
+	w.call = cache.Call{Cmd: call.Cmd, Args: cloneArgs(call.Args), DB: call.DB, Client: call.Client, Marks: call.Marks}
 	keys, _ := call.Cmd.CountKeys(w.call.Args)
 	for i := range keys {
 		w.call.Keys = append(w.call.Keys, c.node.layout.Key(w.call.Args[call.Cmd.KeyAt(w.call.Args, i)]))

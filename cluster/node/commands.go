@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
@@ -90,6 +91,15 @@ func words(args [][]byte) []string {
 		list[i] = string(a)
 	}
 	return list
+}
+
+// cloneArgs copies arguments, which point into the buffer of a connection.
+func cloneArgs(args [][]byte) [][]byte {
+	copies := make([][]byte, len(args))
+	for i, a := range args {
+		copies[i] = bytes.Clone(a)
+	}
+	return copies
 }
 
 func matchGlob(pattern, text string) bool { return cache.Match([]byte(pattern), []byte(text), false) }

@@ -211,10 +211,7 @@ func (farAnswer) toNode() {}
 
 // waitFar makes the client wait for a value on another node. It must be called in a turn of the node actor.
 func (c *Client) waitFar(call *cache.Call) {
-	w := &farWait{client: c, since: c.node.sys.Elapsed(), silent: c.work.round.Silent(), call: cache.Call{Cmd: call.Cmd}}
-	for _, arg := range call.Args {
-		w.call.Args = append(w.call.Args, bytes.Clone(arg))
-	}
+	w := &farWait{client: c, since: c.node.sys.Elapsed(), silent: c.work.round.Silent(), call: cache.Call{Cmd: call.Cmd, Args: cloneArgs(call.Args)}}
 	if after := w.call.Timeout(); after > 0 {
 		w.until = c.node.sys.Elapsed() + time.Duration(min(after, longestPause.Milliseconds()))*time.Millisecond
 	}

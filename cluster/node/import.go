@@ -1,8 +1,6 @@
 package node
 
 import (
-	"bytes"
-
 	"duva/cache"
 	"duva/resp"
 )
@@ -36,11 +34,7 @@ func runImport(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ERR this server cannot import keys")
 		return
 	}
-	args := make([][]byte, len(call.Args))
-	for i, arg := range call.Args {
-		args[i] = bytes.Clone(arg)
-	}
-	a.node.runImport(args, c.later())
+	a.node.runImport(cloneArgs(call.Args), c.later())
 }
 
 // Commands returns the table of all commands.

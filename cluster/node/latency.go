@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -61,14 +62,7 @@ func (l *latencyLog) add(event string, at, millis int64) {
 }
 
 // names returns the names of the recorded events, sorted.
-func (l *latencyLog) names() (list []string) {
-	for _, name := range []string{slowCommand, slowFastCommand} {
-		if l.events[name] != nil {
-			list = append(list, name)
-		}
-	}
-	return list
-}
+func (l *latencyLog) names() []string { return slices.Sorted(maps.Keys(l.events)) }
 
 // small reports whether a call has little to do, whatever its keys contain. If it takes long, the machine or the disk is the cause.
 func small(call *cache.Call) bool {

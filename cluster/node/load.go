@@ -293,7 +293,7 @@ func (a *dumpLoader) stretch() {
 		if e.Kind != rdb.KindItem {
 			continue
 		}
-		if a.pause() || l.crowded(len(a.node.shardRefs)) {
+		if a.pause() || l.crowded() {
 			break // after a pause, loadMore resumes the reading; otherwise, returned does
 		}
 	}
@@ -324,14 +324,7 @@ func (a *dumpLoader) pause() bool {
 }
 
 // crowded reports whether a shard actor has loadAhead parts under way.
-func (l *loading) crowded(owners int) bool {
-	for o := range owners {
-		if l.away[o] >= loadAhead {
-			return true
-		}
-	}
-	return false
-}
+func (l *loading) crowded() bool { return slices.Max(l.away) >= loadAhead }
 
 // more sends a loadMore, unless one is in the mailbox already.
 func (a *dumpLoader) more() {
@@ -488,7 +481,7 @@ func (a *dumpLoader) returned(p *loadPart) {
 	l.spare = append(l.spare, p) // at most the parts that were under way at the same time
 	switch {
 	case !l.ended:
-		if !l.crowded(len(l.away)) {
+		if !l.crowded() {
 			a.more()
 		}
 	case l.all == 0 && !l.queued: // otherwise the queued loadMore ends the load

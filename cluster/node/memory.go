@@ -119,7 +119,7 @@ type figures struct {
 func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	m := &a.node.memory
 	a.countClients()
-	f := figures{clients: m.ofClients() + m.ofStrangers(), uncounted: m.ofStrangers(), startup: m.startup, tables: int64(s.TableBytes), rss: p.RSS}
+	f := figures{clients: m.ofClients() + m.ofStrangers(), uncounted: m.ofStrangers(), startup: m.startup, tables: int64(s.TableBytes), rss: p.RSS, keys: keysOf(s)}
 	if limit := a.node.Config().MaxMemory; limit > 0 {
 		f.uncounted += max(0, m.ofClients()-limit/2)
 	}
@@ -128,18 +128,14 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	}
 	if c := a.node.ports.Cluster; c != nil {
 		f.logs = c.Memory()
-		f.uncounted += f.logs
 	} else if j := a.node.ports.Journal; j != nil {
 		f.logs = j.Facts().Memory
-		f.uncounted += f.logs
 	}
+	f.uncounted += f.logs
 	f.used = int64(s.Used) + f.tracked + f.clients + f.logs
 	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs
 	m.saw(f.used)
 	f.peak = m.peak.Load()
-	for i := range s.Databases {
-		f.keys += int64(s.Databases[i].Keys)
-	}
 	return f
 }
 

@@ -192,7 +192,7 @@ func (a *shardActor) announce() (events bool) {
 	if !a.tracked.Pending() && !a.space.HasEvents() { // nearly always
 		return false
 	}
-	return a.node.announce([]int{a.owner})
+	return a.node.announce(a.owners)
 }
 
 // runTogether runs one batch on the shards of several owners. A transaction runs only if no watched key has changed. The

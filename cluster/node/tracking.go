@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -56,7 +57,7 @@ func (a *nodeActor) infoTracking(w *facts) {
 func (n *Node) trackedKeys(owner int, cfg *config.Config) int {
 	limit, owners := cfg.TrackingMaxKeys, int64(n.layout.Owners)
 	if limit == 0 {
-		return int(^uint(0) >> 1) // no limit
+		return math.MaxInt // no limit
 	}
 	part := limit / owners
 	if int64(owner) < limit%owners {

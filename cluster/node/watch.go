@@ -1,6 +1,8 @@
 package node
 
 import (
+	"slices"
+
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/waiting"
@@ -77,12 +79,7 @@ func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 
 // touched reports whether one of the watched keys has changed. The caller holds their owners.
 func touched(watches []watch, now cache.Millis) bool {
-	for _, w := range watches {
-		if w.Touched(now) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(watches, func(w watch) bool { return w.Touched(now) })
 }
 
 // unwatch ends the client's watches when its session has ended them, or when it disconnects. The driver calls it.
@@ -97,11 +94,8 @@ func (c *Client) unwatch() {
 	c.public.watched.Store(0)
 	var owners []actor.Token
 	for o, token := range n.shardTokens()[:n.layout.Owners] {
-		for _, w := range watches {
-			if w.owner == o {
-				owners = append(owners, token)
-				break
-			}
+		if slices.ContainsFunc(watches, func(w watch) bool { return w.owner == o }) {
+			owners = append(owners, token)
 		}
 	}
 	new(actor.Hold).Start(func() {
