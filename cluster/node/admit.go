@@ -18,10 +18,7 @@ const denied = "-DENIED Redis is running in protected mode because protected mod
 // send before the connection is closed. Protected mode refuses clients of other hosts while no password is set.
 func (n *Node) Admit(remote string) (refusal string) {
 	cfg := n.Config()
-	if !cfg.ProtectedMode || !n.Users().Default().NeedsNoPassword() {
-		return ""
-	}
-	if local(remote) {
+	if !cfg.ProtectedMode || !n.Users().Default().NeedsNoPassword() || local(remote) {
 		return ""
 	}
 	n.Rejected.Add(1)

@@ -282,7 +282,7 @@ type backlogImage struct {
 	leader  leaderOutboxes // if there is no Backlog
 }
 
-// add adds the next records of the backlogs to a part of the snapshot, up to its limit.
+// addBacklogs adds the next records of the backlogs to a part of the snapshot, up to its limit.
 func (s *snapshot) addBacklogs() {
 	for len(s.backlogs) > 0 && len(s.buf) < writeBytes {
 		b := &s.backlogs[0]

@@ -165,10 +165,7 @@ func clientKill(a *nodeActor, self *Client, call *cache.Call) {
 	var f killFilter
 	old := len(call.Args) == 3
 	if old {
-		f = killFilter{addr: string(call.Args[2]), me: true}
-		if f.addr == "" {
-			f.nobody = true
-		}
+		f = killFilter{addr: string(call.Args[2]), me: true, nobody: len(call.Args[2]) == 0}
 	} else if fault := f.parse(a.node.Users(), call.Args[2:]); fault != "" {
 		call.Reply.Error(fault)
 		return

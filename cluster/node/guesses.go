@@ -12,11 +12,9 @@ type guesses struct {
 	last  atomic.Pointer[string] // address of the client that sent the last wrong password
 }
 
-func (g *guesses) add(n int, address string) {
-	if n > 0 {
-		g.last.Store(&address)
-		g.count.Add(int64(n))
-	}
+func (g *guesses) add(address string) {
+	g.last.Store(&address)
+	g.count.Add(1)
 }
 
 // log writes a line if there were wrong passwords since the last call. The node actor calls it once a second.

@@ -42,7 +42,7 @@ type Ports struct {
 	Replies  session.Sizes               // sizes of the buffers for replies; zero: the defaults. The settings determine Bounds.Most
 	Cluster  Cluster                     // the node's replicas; nil: the node stands alone
 	Journal  Journal                     // the log of a node that stands alone; nil: it has none
-	Origins  []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them. A node with a log has none
+	Origins  []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 }
 
 // ProcessStats are the fields of INFO that only the operating system knows.

@@ -148,18 +148,16 @@ func gives(c *cache.Call) (kinds []cache.Kind, most int) {
 	case "list":
 		return poppable[:1], len(c.Args) - 2 // RPUSH adds this many, and no other command adds more
 	case "sorted-set", "geo":
-		kinds = poppable[1:2]
+		if c.Cmd.HasOneKey() { // ZADD
+			return poppable[1:2], len(c.Args) - 2
+		}
+		return poppable[1:2], mostPops
 	case "stream": // each group of consumers gets the entry
 		return poppable[2:], mostPops
 	case "generic": // RENAME, COPY, MOVE, RESTORE, SORT
-		kinds = poppable
-	default:
-		return nil, 0
+		return poppable, mostPops
 	}
-	if len(kinds) == 1 && c.Cmd.HasOneKey() { // ZADD
-		return kinds, len(c.Args) - 2
-	}
-	return kinds, mostPops
+	return nil, 0
 }
 
 // attach adds pops to a call that may create values for waiting clients. They run directly after it. attach returns the

@@ -376,12 +376,10 @@ func infoPersistence(a *nodeActor, w *facts) {
 	w.add("current_cow_peak", d.most.Load())
 	w.add("current_cow_size", d.copied.Load())
 	if s.running {
-		p := progress{done: d.items.Load(), total: d.total.Load()}
-		w.add("current_save_keys_processed", p.done)
-		w.add("current_save_keys_total", p.total)
+		w.add("current_save_keys_processed", d.items.Load())
+		w.add("current_save_keys_total", d.total.Load())
 	} else {
-		w.add("current_save_keys_processed", 0)
-		w.add("current_save_keys_total", 0)
+		w.zeros("current_save_keys_processed", "current_save_keys_total")
 	}
 	w.add("rdb_changes_since_last_save", w.stats.Changes+a.node.memory.library.Load()-s.saved)
 	w.add("rdb_bgsave_in_progress", flag(s.running))

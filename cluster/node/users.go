@@ -107,7 +107,7 @@ func (c *Client) noteDenials() {
 	defer d.mu.Unlock()
 	for _, denial := range list {
 		if denial.Reason == acl.Login {
-			c.node.guesses.add(1, c.addr)
+			c.node.guesses.add(c.addr)
 		}
 		d.log.Add(denial, now, client, c.node.keptDenials())
 	}

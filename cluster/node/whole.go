@@ -20,7 +20,7 @@ const (
 	markBytes  = 64      // at most, for MULTI with an index and EXEC
 )
 
-// fitWhole is request.fit for a transaction, which an entry contains as a whole or not at all. full is also true if the
+// fitWhole is front.fit for a transaction, which an entry contains as a whole or not at all. full is also true if the
 // transaction has to wait until other entries have been applied, or if writes in the same entry may change a watched key.
 func (f *front) fitWhole(r *request, e *proposal, size int, settled bool, judge func(*cache.Call) cache.Verdict) (_ int, full bool) {
 	b := r.batch
