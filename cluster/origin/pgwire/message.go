@@ -13,6 +13,7 @@ const (
 	kindBackendKey      = 'K'
 	kindBindComplete    = '2'
 	kindCommandComplete = 'C'
+	kindCloseComplete   = '3'
 	kindDataRow         = 'D'
 	kindEmptyQuery      = 'I'
 	kindError           = 'E'
@@ -226,6 +227,11 @@ func appendParse(out []byte, name, sql string) []byte {
 	out = end(appendInt16(out, 0), at)
 	at = len(out)
 	return end(appendText(append(begin(out, 'D'), 'S'), name), at)
+}
+
+// appendClose appends a request to forget a prepared statement, which need not exist.
+func appendClose(out []byte, name string) []byte {
+	return end(appendText(append(begin(out, 'C'), 'S'), name), len(out))
 }
 
 // appendExecute appends a request to run a prepared statement, and to return its first rows: all if rows is 0.

@@ -66,6 +66,7 @@ type Prepare struct {
 	step      func(out []byte) ([]byte, bool, error) // called when the server has answered everything
 	table     table
 	described []description // of the statements since the last step
+	named     []*statement  // those that the server may have prepared
 }
 
 type description struct {
@@ -108,15 +109,21 @@ func (p *Prepare) Receive(kind byte, body, out []byte) (answer []byte, done bool
 	case kindError:
 		p.Err = verdict(parseError(body))
 	case kindReady:
-		if p.Err != nil {
-			return out, true, nil
-		}
-		if out, done, err = p.step(out); errors.As(err, &origin.Refused{}) {
+		if p.Err == nil {
+			if out, done, err = p.step(out); !errors.As(err, &origin.Refused{}) {
+				return out, done, err
+			}
 			p.Err = err
+		}
+		if p.named == nil {
 			return out, true, nil
 		}
-		return out, done, err
-	case kindBindComplete, kindCommandComplete, kindNoData:
+		for _, s := range p.named { // otherwise their names would be taken at the next attempt
+			out = appendClose(out, s.name)
+		}
+		p.named = nil
+		return appendSync(out), false, nil
+	case kindBindComplete, kindCloseComplete, kindCommandComplete, kindNoData:
 	default:
 		err = unexpected(kind)
 	}
@@ -180,7 +187,7 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		add(&all.move, "move", movePosition)
 		add(&all.position, "position", readPosition)
 	}
-	p.described = nil
+	p.described, p.named = nil, list
 	p.step = func(out []byte) ([]byte, bool, error) {
 		if len(p.described) != len(list) {
 			return out, false, unexpected(kindReady)

@@ -325,3 +325,20 @@ func TestAStatementWithTooManyParametersIsRefused(t *testing.T) {
 		assert.Equal(t, tt.want == nil, p.Statements != nil)
 	}
 }
+
+// TestARefusedSourceLeavesNoStatements lets the server accept get and refuse set. If get remained, each further attempt on the connection
+// would fail because that name exists.
+func TestARefusedSourceLeavesNoStatements(t *testing.T) {
+	ready := message(kindReady, "I")
+	p := &Prepare{Source: Source{Get: "get", Set: "set", Del: "del", Stars: 1, Write: true, Name: "0"}}
+	p.Begin(nil)
+	in := described(1) + ready + described(1) + message(kindError, "C42P01\x00Mno such table\x00\x00") + ready
+	_, out, done, err := Continue(p, []byte(in), nil)
+	require.NoError(t, err)
+	require.False(t, done)
+	assert.Contains(t, string(out), message('C', "Sget0\x00"))
+	_, _, done, err = Continue(p, []byte(strings.Repeat(message('3', ""), 5)+ready), nil)
+	require.NoError(t, err)
+	assert.True(t, done)
+	assert.Equal(t, origin.Refused{Reason: "no such table"}, p.Err)
+}
