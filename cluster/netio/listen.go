@@ -69,8 +69,7 @@ func open(e config.Endpoint, cfg *config.Config, log *slog.Logger) (net.Listener
 	if e.Network == "unix" {
 		return openUnix(e.Address, fs.FileMode(cfg.UnixSocketPerm))
 	}
-	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: false}} // conn sets it, because the setting may change
-	l, err := lc.Listen(context.Background(), e.Network, e.Address)
+	l, err := net.Listen(e.Network, e.Address)
 	if err != nil || !e.TLS {
 		return l, err
 	}

@@ -123,8 +123,8 @@ func (s *Server) start(nc net.Conn) {
 		refuse(nc, refusal)
 		return
 	}
-	if tcp, ok := transport(nc).(*net.TCPConn); ok && cfg.TCPKeepalive > 0 {
-		_ = tcp.SetKeepAliveConfig(keepAlive(cfg))
+	if tcp, ok := transport(nc).(*net.TCPConn); ok {
+		_ = tcp.SetKeepAliveConfig(keepAlive(cfg)) // also for 0, because the listener has turned the probes on
 	}
 	c := s.conn(nc, remote, local)
 	if !s.enter(c) {
