@@ -146,7 +146,7 @@ func infoStats(a *nodeActor, w *facts) {
 	w.add("pubsub_channels", len(a.channels.of[exactChannel].list))
 	w.add("pubsub_patterns", len(a.channels.of[patterns].list))
 	w.add("pubsubshard_channels", len(a.channels.of[shardChannel].list))
-	w.zeros("pubsubshard_channels", "latest_fork_usec", "total_forks", "migrate_cached_sockets", "slave_expires_tracked_keys")
+	w.zeros("latest_fork_usec", "total_forks", "migrate_cached_sockets", "slave_expires_tracked_keys")
 	w.add("active_defrag_hits", w.stats.Moved)
 	a.infoTracking(w)
 	w.zeros("unexpected_error_replies")
