@@ -104,6 +104,26 @@ func (w *web) put(path, body string) (status int, answer string) {
 	return reply.StatusCode, string(text)
 }
 
+func TestARestoreReportsALibraryThatItCannotLoad(t *testing.T) {
+	library := func(function string) string {
+		return "#!lua name=lib\nredis.register_function('" + function + "', function() return 1 end)"
+	}
+	n := startNode(t, "tcp")
+	n.ask("FUNCTION", "LOAD", library("old"))
+	_, file := startHTTP(t, n).get("/api/backup")
+
+	to := startNode(t, "tcp", "--dir", t.TempDir(), "--requirepass", "p")
+	to.ask("AUTH", "p")
+	to.ask("FUNCTION", "LOAD", library("new"))
+	w := startHTTP(t, to)
+	status, text := w.put("/api/restore", file)
+	assert.Equal(t, http.StatusConflict, status, text)
+	assert.Contains(t, text, "Library 'lib' already exists")
+	status, text = w.put("/api/restore?replace", file)
+	assert.Equal(t, http.StatusOK, status, text)
+	assert.Equal(t, ":1\r\n", to.ask("FCALL", "old", "0"))
+}
+
 func TestABackupIsRestoredIntoAnEmptyServer(t *testing.T) {
 	n := startNode(t, "tcp")
 	n.ask("SET", "s", "v", "PX", "100000000")

@@ -77,10 +77,11 @@ func (s *Server) restore(ctx context.Context, dump io.Reader, replace bool) (key
 
 // loadAll loads a dump, and again if some commands have failed: their keys may have been changed or not.
 func (m *importing) loadAll(file spoolFile, size int64) error {
+	leftBefore := "" // the plan counts the libraries that any attempt has left out
 	for range restoreTries {
 		err := m.load(file, size)
 		m.mu.Lock()
-		failed, last := m.plan.Aside(), m.plan.LastError()
+		failed, left, last := m.plan.Aside(), m.plan.Left(), m.plan.LastError()
 		for _, key := range failed {
 			m.plan.Copied(key)
 		}
@@ -90,9 +91,12 @@ func (m *importing) loadAll(file spoolFile, size int64) error {
 			return errors.New("the restore was interrupted: some keys may be missing")
 		case err != nil:
 			return err
+		case len(failed) == 0 && left != leftBefore:
+			return fmt.Errorf("the keys are restored, but not all functions: %s", last)
 		case len(failed) == 0:
 			return nil
 		}
+		leftBefore = left
 		m.source.Replace = true // the keys of the last time exist
 		m.srv.log.Warn("the restore begins again, because some keys could not be written", "keys", len(failed), "error", last)
 	}
