@@ -20,8 +20,8 @@ import (
 // restWithin is the time within which a cluster without faults must come to rest.
 const restWithin = time.Minute
 
-// retryTime is the time within which a server notices that its disk has room again.
-const retryTime = 250 * time.Millisecond
+// tailTime is the time within which the last messages and notices of origins arrive.
+const tailTime = 250 * time.Millisecond
 
 // lookPeriod is the time between two looks at a cluster that should come to rest.
 const lookPeriod = 10 * time.Millisecond
@@ -41,7 +41,7 @@ func (w *World) peace() {
 			s.start()
 		}
 	}
-	w.pass(retryTime)
+	w.pass(tailTime)
 	w.until(restWithin, func() string { return cmp.Or(w.unrest(), w.uneven()) })
 	if w.Plan.Busy {
 		w.pass(calmTime)
@@ -159,7 +159,7 @@ func (w *World) unrestIn(g raft.Group) string {
 	}
 	a := leader.member.Audit()
 	r := &a.Groups[g]
-	if !r.View.Settled || r.View.Version != r.View.Committed || r.View.Commit != r.View.Last {
+	if !r.View.Settled || r.View.Refuses || r.View.Version != r.View.Committed || r.View.Commit != r.View.Last {
 		return fmt.Sprintf("%s is busy: %+v", leader.name, r.View)
 	}
 	var have []topology.Want
