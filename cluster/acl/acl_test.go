@@ -235,3 +235,12 @@ func TestTheDescriptionGivesTheSameRights(t *testing.T) {
 		}
 	}
 }
+
+// The lower case of these patterns has another length.
+func TestAPatternForReadingKeepsItsBytes(t *testing.T) {
+	for _, rule := range []string{"%R~\u212a*", "%W~\u023a", "%R~\xff\xff\xff"} {
+		users, err := newUsers().Set("u", rule)
+		require.NoError(t, err)
+		require.Equal(t, rule, users.Get("u").Selectors()[0].Keys)
+	}
+}

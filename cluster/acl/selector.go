@@ -73,12 +73,12 @@ func (s *selector) apply(c *Catalog, rule string, lenient bool) (fault string) {
 	case word[0] == '~':
 		return s.addKeys(anyUse, rule[1:])
 	case word[0] == '%':
-		letters, text, _ := strings.Cut(word[1:], "~")
-		allows, known := map[string]use{"r": reads, "w": writes, "rw": anyUse, "wr": anyUse}[letters]
+		letters, text, _ := strings.Cut(rule[1:], "~")
+		allows, known := map[string]use{"r": reads, "w": writes, "rw": anyUse, "wr": anyUse}[strings.ToLower(letters)]
 		if !known {
 			return badSyntax
 		}
-		return s.addKeys(allows, rule[len(rule)-len(text):])
+		return s.addKeys(allows, text)
 	case word[0] == '&':
 		return s.addChannels(rule[1:])
 	case word[0] == '+', word[0] == '-':
