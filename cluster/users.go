@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"strings"
-
 	"duva/cluster/acl"
 	"duva/cluster/topology"
 )
@@ -48,7 +46,7 @@ func (a *memberActor) learnUsers(next topology.Texts) {
 	a.keepTexts()
 	stored := make([]acl.Stored, len(changes))
 	for i, c := range changes {
-		stored[i] = acl.Stored{Name: c.Name, Rules: strings.Fields(c.Body), Deleted: c.Delete}
+		stored[i] = acl.Stored{Name: c.Name, Rules: acl.Words(c.Body), Deleted: c.Delete}
 	}
 	var faults []error
 	a.m.Node.UpdateUsers(func(present *acl.Users) (next *acl.Users, err error) {

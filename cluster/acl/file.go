@@ -28,7 +28,7 @@ func (us *Users) Load(file, text string) (*Users, error) {
 	n := 0
 	for line := range strings.Lines(text) {
 		n++
-		words := strings.Fields(line)
+		words := Words(line)
 		if len(words) == 0 {
 			continue
 		}

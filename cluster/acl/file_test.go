@@ -55,3 +55,11 @@ user ida (+get`
 		"WARNING: ACL errors detected, no change to the previously active ACL rules was performed",
 	}, " "))
 }
+
+func TestOnlyBlanksOfASCIISeparateRules(t *testing.T) {
+	users, err := newUsers().Set("a\u3000b", "~a\u00a0~*", "(~b\u2003c)")
+	require.NoError(t, err)
+	again, err := newUsers().Load("f", users.File())
+	require.NoError(t, err)
+	assert.Equal(t, users.File(), again.File())
+}

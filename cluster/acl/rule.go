@@ -70,5 +70,13 @@ func HidePasswords(rules []string) ([]string, error) {
 	return rules, err
 }
 
+// blanks separate rules. Other white space of Unicode may be part of a name or a pattern.
+const blanks = " \t\n\v\f\r"
+
+// Words splits a text such as that of User.Rules at its blanks.
+func Words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(blanks, r) })
+}
+
 // hasSpace reports whether a text has a byte that cannot be in a name or a pattern.
-func hasSpace(text string) bool { return strings.ContainsAny(text, " \t\n\v\f\r\x00") }
+func hasSpace(text string) bool { return strings.ContainsAny(text, blanks+"\x00") }

@@ -101,7 +101,7 @@ func (us *Users) apply(u *User, rule string, lenient bool) (fault string) {
 		return u.changePassword(rule)
 	case word[0] == '(' && word[len(word)-1] == ')':
 		s := us.catalog.newSelector(us.openChannels)
-		for part := range strings.FieldsSeq(rule[1 : len(rule)-1]) {
+		for _, part := range Words(rule[1 : len(rule)-1]) {
 			if fault = s.apply(us.catalog, part, lenient); fault != "" {
 				return fault
 			}

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"duva/cache"
 	"duva/cluster/acl"
@@ -77,7 +76,7 @@ func readACLFile(users *acl.Users, path string, files FindFile) (*acl.Users, err
 // userLines returns the users as lines of a settings file.
 func userLines(users *acl.Users) (lines []config.User) {
 	for _, u := range users.All() {
-		lines = append(lines, config.User{Name: u.Name(), Rules: strings.Fields(u.Rules())})
+		lines = append(lines, config.User{Name: u.Name(), Rules: acl.Words(u.Rules())})
 	}
 	return lines
 }
