@@ -63,3 +63,8 @@ func TestOnlyBlanksOfASCIISeparateRules(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, users.File(), again.File())
 }
+
+func TestAFirstArgumentCannotHideAnotherRule(t *testing.T) {
+	_, err := newUsers().Set("u", "+select|0 +@all")
+	assert.ErrorContains(t, err, "Syntax error")
+}

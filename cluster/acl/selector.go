@@ -183,7 +183,7 @@ func (s *selector) allowFirst(c *Catalog, name, arg string) (fault string) {
 		return unknownName
 	case strings.Contains(name, "|"):
 		return firstOfSub
-	case arg == "":
+	case arg == "", hasSpace(arg): // stored rules are split at blanks
 		return badSyntax
 	case cmd == nil: // only Redis has it
 	case cmd.Sub != nil:
