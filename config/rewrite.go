@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -152,10 +153,8 @@ func (s *Setting) fileValues(c *Config) (all []fileValue) {
 		return []fileValue{{quoted(text), forced}}
 	case Path:
 		return []fileValue{{quoted(text), true}}
-	case Percent:
-		return []fileValue{{text, true}}
 	}
-	return []fileValue{{text, forced}}
+	return []fileValue{{cmp.Or(text, `""`), forced || s.Kind == Percent}}
 }
 
 func quoted(text string) string { return string(AppendQuoted(nil, text)) }

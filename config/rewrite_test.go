@@ -131,3 +131,14 @@ func TestAppendQuotedIsReadBack(t *testing.T) {
 		assert.True(t, ok && len(words) == 1 && words[0] == text, "%q", text)
 	}
 }
+
+func TestEmptyValuesCanBeLoadedAfterRewrite(t *testing.T) {
+	file := `notify-keyspace-events ""` // as in the redis.conf that comes with Redis
+	c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": file}))
+	require.NoError(t, err)
+	c, err = c.Set("latency-tracking-info-percentiles", "")
+	require.NoError(t, err)
+	again, err := Load([]string{"f"}, nil, disk(map[string]string{"f": string(c.Rewrite([]byte(file)))}))
+	require.NoError(t, err)
+	assert.Empty(t, again.LatencyPercents)
+}
