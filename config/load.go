@@ -224,9 +224,9 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 		if !ok {
 			continue
 		}
-		if strings.Contains(value, "://") && variable != "DUVA_ORIGIN" {
+		if strings.Contains(value, "://") && !slices.Contains([]string{"ORIGIN", "REQUIREPASS", "USER"}, name) {
 			// Kubernetes sets DUVA_PORT=tcp://10.0.0.1:6379 for a service named duva.
-			l.warn("%s skipped: %s is not for Duva", variable, value)
+			l.warn("%s skipped: %s is not for Duva", variable, withoutPassword(value))
 			continue
 		}
 		a := assignment{strings.ToLower(strings.ReplaceAll(name, "_", "-")), []string{value}, variable}

@@ -385,3 +385,11 @@ func TestWordsAfterDoAreACommand(t *testing.T) {
 	_, err := Load([]string{"--do"}, nil, nil)
 	assert.ErrorContains(t, err, "want a command")
 }
+
+func TestAPasswordInTheEnvironmentMayLookLikeAURL(t *testing.T) {
+	c, err := Load(nil, []string{"DUVA_REQUIREPASS=a://b", "DUVA_USER=u ~https://*", "DUVA_URL=redis://:secret@host"}, nil)
+	require.NoError(t, err)
+	assert.Equal(t, "a://b", c.RequirePass)
+	assert.Equal(t, []User{{"u", []string{"~https://*"}}}, c.Users)
+	assert.Equal(t, []string{"DUVA_URL skipped: redis://xxxxx@host is not for Duva"}, c.Warnings)
+}
