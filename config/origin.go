@@ -144,10 +144,10 @@ func originTime(to *time.Duration, text string, least time.Duration) (want strin
 	unit, known := timeUnits[strings.ToLower(suffix)]
 	known = known || n == 0 && suffix == ""
 	const most = 365 * 24 * time.Hour
-	if ok = ok && known && n <= int64(most/time.Millisecond); ok {
+	if ok = ok && known && n <= int64(most/max(1, unit)); ok {
 		*to = time.Duration(n) * unit
 	}
-	return wanted(ok && least <= *to && *to <= most, "a time with its unit, such as 500ms or 30s")
+	return wanted(ok && least <= *to, "a time with its unit, such as 500ms or 30s")
 }
 
 // lineFault is a wrong line of the settings origin and user. Faults show only its first word, because the others may have a

@@ -117,3 +117,8 @@ func TestConfigSetSaysHowToChangeOrigins(t *testing.T) {
 	_, err := defaults().Set("origin", "user:* http://host/$1")
 	assert.EqualError(t, err, "CONFIG SET failed (possibly related to argument 'origin') - the server reads these lines only when it starts: restart it with the new ones, and in a cluster one node after the other")
 }
+
+func TestATimeOfAnOriginDoesNotOverflow(t *testing.T) {
+	all := faults(t, []string{"--origin", "a:*", "http://a/$1", "ttl", "5124096h"}, nil, nil) // 2^64 ns and 25 minutes
+	assert.ErrorContains(t, all, "for ttl")
+}
