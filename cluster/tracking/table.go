@@ -197,6 +197,9 @@ const keptText = 64 << 10
 // Take calls visit for each notice, in the order of the changes, and removes them all. key is nil if all
 // keys are invalid. It is valid only during the call. visit must not use the table.
 func (t *Table) Take(visit func(client int64, key []byte)) {
+	if t.text == nil {
+		t.text = []byte{} // the empty key must not be nil
+	}
 	for i := range t.notices {
 		n := &t.notices[i]
 		if n.everything {

@@ -251,3 +251,11 @@ func TestBytesAreTheMemoryOfATable(t *testing.T) {
 	table.Drop(10)
 	assert.Zero(t, table.Bytes())
 }
+
+func TestTheEmptyKeyDoesNotStandForAllKeys(t *testing.T) {
+	clients, table := newTable(unlimited)
+	clients.Join(7, tracking.Mode{})
+	table.Read(7, []byte{})
+	table.Changed(9, []byte{})
+	assert.Equal(t, "7:", invalidations(table))
+}
