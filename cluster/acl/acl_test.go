@@ -175,16 +175,6 @@ func TestUsersAreDeleted(t *testing.T) {
 	assert.EqualError(t, err, "The 'default' user cannot be removed")
 }
 
-func TestHiddenPasswordsMeanTheSame(t *testing.T) {
-	hidden, err := acl.HidePasswords([]string{"on", ">p", ">q", "<q", "(+get", "~a)"})
-	require.NoError(t, err)
-	assert.NotContains(t, strings.Join(hidden, " "), ">")
-	users, err := newUsers().Set("u", hidden...)
-	require.NoError(t, err)
-	assert.NotNil(t, users.Authenticate("u", []byte("p")))
-	assert.Nil(t, users.Authenticate("u", []byte("q")))
-}
-
 // randomRules returns rules that are all valid in this order.
 func randomRules(r *rand.Rand) (rules []string) {
 	all, categories := table.All(), cache.CategoryNames()

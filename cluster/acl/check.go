@@ -169,20 +169,10 @@ func (s *selector) allowsChannel(name []byte, isPattern bool) bool {
 
 // AllowsChannel reports whether the user may subscribe to a channel, or to a pattern of channels.
 func (u *User) AllowsChannel(name string, isPattern bool) bool {
-	for i := range u.selectors {
-		if u.selectors[i].allowsChannel([]byte(name), isPattern) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allowsChannel([]byte(name), isPattern) })
 }
 
 // isFull reports whether a set has all commands.
 func (c *Catalog) isFull(s commands) bool {
-	for _, cmd := range c.Table.All() {
-		if !s.has(cmd.ID) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.Table.All(), func(cmd *cache.Command) bool { return !s.has(cmd.ID) })
 }

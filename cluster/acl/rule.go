@@ -1,7 +1,7 @@
 package acl
 
 import (
-	"encoding/hex"
+	"fmt"
 	"strings"
 )
 
@@ -45,29 +45,9 @@ func joinSelectors(rules []string) ([]string, error) {
 		}
 	}
 	if open >= 0 {
-		return nil, &parenthesisError{rules[open]}
+		return nil, fmt.Errorf("Unmatched parenthesis in acl selector starting at '%s'.", rules[open]) // as in Redis
 	}
 	return joined, nil
-}
-
-// parenthesisError says that a selector has no end.
-type parenthesisError struct{ start string }
-
-func (e *parenthesisError) Error() string {
-	return "Unmatched parenthesis in acl selector starting at '" + e.start + "'."
-}
-
-// HidePasswords returns the rules with the hash of each password in its place, so that they can be stored, logged and
-// sent to other nodes. It reports wrong parentheses, but no other fault.
-func HidePasswords(rules []string) ([]string, error) {
-	rules, err := joinSelectors(rules)
-	for i, rule := range rules {
-		if strings.HasPrefix(rule, ">") || strings.HasPrefix(rule, "<") {
-			sum := hash([]byte(rule[1:]))
-			rules[i] = map[byte]string{'>': "#", '<': "!"}[rule[0]] + hex.EncodeToString(sum[:])
-		}
-	}
-	return rules, err
 }
 
 // blanks separate rules. Other white space of Unicode may be part of a name or a pattern.

@@ -12,7 +12,6 @@ type selector struct {
 	all     bool     // the last rule for all commands allowed them
 	rules   []string // the rules for commands after that, such as "-@dangerous" and "+info"
 	allowed commands // the result of these rules
-	every   bool     // allowed has all commands
 	firsts  []first
 
 	allKeys     bool
@@ -242,15 +241,10 @@ func (s *selector) channelRules() string {
 
 // String returns all rules of the selector.
 func (s *selector) String() string {
-	list := make([]string, 0, 4)
-	if keys := s.keyRules(); keys != "" {
-		list = append(list, keys)
+	reset := "resetchannels"
+	if s.allChannels {
+		reset = ""
 	}
-	if !s.allChannels {
-		list = append(list, "resetchannels")
-	}
-	if channels := s.channelRules(); channels != "" {
-		list = append(list, channels)
-	}
-	return strings.Join(append(list, s.commandRules()), " ")
+	parts := []string{s.keyRules(), reset, s.channelRules(), s.commandRules()}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 }

@@ -71,12 +71,7 @@ func (us *Users) change(old *User, lenient bool, rules ...string) (*User, error)
 			return nil, &RuleError{rule, fault}
 		}
 	}
-	u.free = false
-	for i := range u.selectors {
-		s := &u.selectors[i]
-		s.every = us.catalog.isFull(s.allowed)
-		u.free = u.free || s.every && s.allKeys && s.allChannels
-	}
+	u.free = slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allKeys && s.allChannels && us.catalog.isFull(s.allowed) })
 	if len(u.Rules()) > MaxRuleBytes {
 		return nil, errLongRules
 	}
