@@ -102,10 +102,7 @@ func (s *Session) refuse(r *Round, cmd *cache.Command, text string) {
 	case s.multi != nil:
 		s.multi.aborted = true
 	}
-	c := s.addOwn(r)
-	c.Cmd, c.refused = cmd, true
-	r.mine.Error(text)
-	c.To = r.mine.Mark()
+	s.addError(r, cmd, nil, text).refused = true
 	s.last = cmd
 }
 
@@ -140,7 +137,6 @@ func reset(s *Session, args [][]byte, out *resp.Reply) {
 	s.tracking, s.noTouch, s.noEvict, s.subscribed, s.monitor, s.readOnly = 0, false, false, false, false, false
 	s.mute = mute{lift: s.mute.off}
 	s.endMulti()
-	s.unwatch()
 	s.revision++
 	s.arrive()
 	out.Proto = 2

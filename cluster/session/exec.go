@@ -51,16 +51,12 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	}
 	s.last = cmd
 	t := s.multi
-	header := s.addOwn(r)
 	if t.aborted {
-		header.Cmd, header.Args = cmd, args
-		r.mine.Error(errAborted)
-		header.To = r.mine.Mark()
+		s.addError(r, cmd, args, errAborted)
 		s.endMulti()
-		s.unwatch()
 		return true
 	}
-	silent := header.silent
+	silent := s.addOwn(r).silent // the header
 	s.beginExec(r, t)
 	db := s.db
 	for i := range t.queue {
@@ -87,7 +83,6 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		slices.Sort(r.targets)
 	}
 	s.endMulti()
-	s.unwatch()
 	if r.routes != nil && r.exec.shard != nobody {
 		s.rerouteExec(r, false)
 	}
@@ -254,12 +249,13 @@ func (s *Session) StepExec(r *Round) (node bool) {
 		r.mine.Proto = s.proto
 		c.From = r.mine.Mark()
 		c.To = c.From
-		if c.Cmd != s.shared.exec {
-			if text := s.recheckStep(c); text != "" {
-				r.mine.Error(text)
-				c.refused, c.To = true, r.mine.Mark()
-				continue
-			}
+		if c.Cmd == s.shared.exec {
+			continue
+		}
+		if text := s.recheckStep(c); text != "" {
+			r.mine.Error(text)
+			c.refused, c.To = true, r.mine.Mark()
+			continue
 		}
 		switch c.Cmd.Scope {
 		case cache.ScopeNode:
@@ -271,12 +267,10 @@ func (s *Session) StepExec(r *Round) (node bool) {
 			r.mine.Error(errAlone)
 			c.To = r.mine.Mark()
 		default:
-			if c.Cmd != s.shared.exec {
-				c.Cmd.Handler.(handler)(s, c.Args, &r.mine)
-				s.mute.lift = false
-				c.DB = s.db
-				c.To = r.mine.End(c.From)
-			}
+			c.Cmd.Handler.(handler)(s, c.Args, &r.mine)
+			s.mute.lift = false
+			c.DB = s.db
+			c.To = r.mine.End(c.From)
 		}
 	}
 	s.tracking &^= cachingSaid

@@ -59,7 +59,6 @@ func discard(s *Session, _ [][]byte, out *resp.Reply) {
 		return
 	}
 	s.endMulti()
-	s.unwatch()
 	out.OK()
 }
 
@@ -72,8 +71,9 @@ func unwatch(s *Session, _ [][]byte, out *resp.Reply) {
 	out.OK()
 }
 
-// endMulti ends the transaction, if there is one.
+// endMulti ends WATCH for all keys, and the transaction if there is one.
 func (s *Session) endMulti() {
+	s.unwatch()
 	t := s.multi
 	if t == nil {
 		return
@@ -88,12 +88,6 @@ func (s *Session) endMulti() {
 	}
 	*t = transaction{queue: queue[:0]}
 	transactions.Put(t)
-}
-
-// showMulti notes that the transaction lasts longer than a round, so that others may see it.
-func (s *Session) showMulti() {
-	s.multi.shown = true
-	s.revision++
 }
 
 // Queued returns the number of commands that wait for EXEC and their memory, or -1 and 0 outside a transaction.
@@ -146,23 +140,9 @@ func (t *transaction) allFlags(own cache.Flags) cache.Flags {
 	return (own | t.any&^each) &^ (t.lacks & each)
 }
 
-// placing is the time at which a command runs that a client sends after MULTI.
-type placing uint8
-
-const (
-	queuedNow placing = iota // it waits for EXEC
-	atOnce                   // it runs at once
-	atExec                   // it is EXEC
-)
-
-func (s *Session) place(cmd *cache.Command) placing {
-	switch cmd.Name {
-	case "exec":
-		return atExec
-	case "multi", "discard", "quit", "reset":
-		return atOnce
-	}
-	return queuedNow
+// runsAtOnce reports whether a command does not wait for EXEC, although the client sends it after MULTI.
+func runsAtOnce(cmd *cache.Command) bool {
+	return cmd.Name == "multi" || cmd.Name == "discard" || cmd.Name == "quit" || cmd.Name == "reset"
 }
 
 // enqueue adds a command to the transaction.
@@ -176,10 +156,7 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 		s.refuse(r, cmd, cache.ErrMemory)
 		return
 	case cmd.Name == "watch": // unlike other errors, this one leaves the transaction intact
-		c := s.addOwn(r)
-		c.Cmd = cmd
-		r.mine.Error(errWatching)
-		c.To = r.mine.Mark()
+		s.addError(r, cmd, nil, errWatching)
 		return
 	}
 	if r.routes != nil {
@@ -222,7 +199,6 @@ func (t *transaction) locate(cmd *cache.Command, args [][]byte) {
 // discardFor ends the transaction because EXEC itself is refused, and returns the error for the client.
 func (s *Session) discardFor(text string) string {
 	s.endMulti()
-	s.unwatch()
 	return discarded(text)
 }
 

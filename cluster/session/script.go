@@ -138,10 +138,7 @@ func (s *Session) allowsScript(p *script.Script, args [][]byte) bool {
 func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
 	row, fault := s.prepare(cmd, args, r.routes, false)
 	if fault != "" {
-		c := s.addOwn(r)
-		c.Cmd, c.Args = cmd, args
-		r.mine.Error(fault)
-		c.To = r.mine.Mark()
+		s.addError(r, cmd, args, fault)
 		return true
 	}
 	return s.admitData(r, row, args, seed)

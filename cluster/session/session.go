@@ -277,8 +277,9 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	if r.kind == Hold {
 		slices.Sort(r.targets)
 	}
-	if s.multi != nil {
-		s.showMulti()
+	if s.multi != nil { // the transaction lasts longer than a round, so others may see it
+		s.multi.shown = true
+		s.revision++
 	}
 	return r.kind
 }
@@ -288,9 +289,7 @@ func (s *Session) protocolError(r *Round, err error) {
 	if !errors.As(err, &fault) {
 		panic("session: the parser failed with " + err.Error())
 	}
-	c := s.addOwn(r)
-	r.mine.Error("ERR " + fault.Error())
-	c.To = r.mine.Mark()
+	s.addError(r, nil, nil, "ERR "+fault.Error())
 	s.closing = true
 }
 
@@ -317,14 +316,12 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		s.refuse(r, cmd, errFixed)
 		return true
 	}
-	if s.multi != nil {
-		switch s.place(cmd) {
-		case queuedNow:
-			s.enqueue(r, cmd, args)
-			return true
-		case atExec:
+	if s.multi != nil && !runsAtOnce(cmd) {
+		if cmd == s.shared.exec {
 			return s.admitExec(r, cmd, args, seed)
 		}
+		s.enqueue(r, cmd, args)
+		return true
 	}
 	switch cmd.Scope {
 	case cache.ScopeKeys:
@@ -542,6 +539,14 @@ func (s *Session) addOwn(r *Round) *call {
 	if r.kind == Idle {
 		r.kind = Replied
 	}
+	return c
+}
+
+// addError adds a call whose reply is an error. cmd and args are for the statistics, and may be nil.
+func (s *Session) addError(r *Round, cmd *cache.Command, args [][]byte, text string) *call {
+	c := s.addOwn(r)
+	r.mine.Error(text)
+	c.Cmd, c.Args, c.To = cmd, args, r.mine.Mark()
 	return c
 }
 
