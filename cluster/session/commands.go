@@ -168,7 +168,7 @@ func (s *Session) chosen(args [][]byte) (db int, fault string) {
 	n, ok := cache.ParseInt(args[1])
 	switch {
 	case !ok:
-		return 0, "ERR value is not an integer or out of range"
+		return 0, cache.ErrNotInteger
 	case n != int64(int32(n)):
 		return 0, "ERR value is out of range, value must between -2147483648 and 2147483647"
 	case n != 0 && s.shared.Routes() != nil:
@@ -195,9 +195,11 @@ func clientGetName(s *Session, args [][]byte, out *resp.Reply) {
 	out.BulkString(s.name)
 }
 
+const errClientName = "ERR Client names cannot contain spaces, newlines or special characters."
+
 func clientSetName(s *Session, args [][]byte, out *resp.Reply) {
 	if !printable(args[2]) {
-		out.Error("ERR Client names cannot contain spaces, newlines or special characters.")
+		out.Error(errClientName)
 		return
 	}
 	s.name = string(args[2])
@@ -235,12 +237,7 @@ func Shown(arg []byte) string {
 // printable reports whether a name has only characters from '!' to '~'. Others would break the lines and fields of
 // CLIENT LIST.
 func printable(name []byte) bool {
-	for _, b := range name {
-		if b < '!' || b > '~' {
-			return false
-		}
-	}
-	return true
+	return !bytes.ContainsFunc(name, func(r rune) bool { return r < '!' || r > '~' })
 }
 
 // hello: HELLO [protover [AUTH username password] [SETNAME clientname]]
@@ -271,7 +268,7 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 			i += 3
 		case cache.Is(args[i], "setname") && left >= 1:
 			if !printable(args[i+1]) {
-				out.Error("ERR Client names cannot contain spaces, newlines or special characters.")
+				out.Error(errClientName)
 				return
 			}
 			name = string(args[i+1])

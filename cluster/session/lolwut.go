@@ -15,7 +15,7 @@ const lolwutWidth, lolwutHeight = 48, 6
 func lolwut(s *Session, args [][]byte, out *resp.Reply) {
 	if len(args) > 2 && cache.Is(args[1], "version") {
 		if _, ok := cache.ParseInt(args[2]); !ok {
-			out.Error("ERR value is not an integer or out of range")
+			out.Error(cache.ErrNotInteger)
 			return
 		}
 	}

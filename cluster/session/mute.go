@@ -35,13 +35,16 @@ func clientReply(s *Session, args [][]byte, out *resp.Reply) {
 }
 
 // clientNoEvict: CLIENT NO-EVICT ON|OFF
-func clientNoEvict(s *Session, args [][]byte, out *resp.Reply) {
+func clientNoEvict(s *Session, args [][]byte, out *resp.Reply) { s.turn(&s.noEvict, args, out) }
+
+// turn sets an option of the session by a command such as CLIENT NO-EVICT ON|OFF.
+func (s *Session) turn(option *bool, args [][]byte, out *resp.Reply) {
 	on := cache.Is(args[2], "on")
 	if !on && !cache.Is(args[2], "off") {
 		out.Error(cache.ErrSyntax)
 		return
 	}
-	s.noEvict = on
+	*option = on
 	s.revision++
 	out.OK()
 }

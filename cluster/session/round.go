@@ -166,18 +166,15 @@ func (r *Round) FinishFlush() {
 	if r.emitted > 0 {
 		return
 	}
-	flushed := true
-	for i := 1; i < len(r.calls) && flushed; i++ {
+	defer r.FinishNode()
+	for i := 1; i < len(r.calls); i++ {
 		c := &r.calls[i]
 		if src := &r.batches[c.by].Reply; src.Failed(c.From, c.To) {
 			r.mine.Join(src, c.From, c.To, math.MaxInt, math.MaxInt)
-			flushed = false
+			return
 		}
 	}
-	if flushed {
-		r.mine.OK()
-	}
-	r.FinishNode()
+	r.mine.OK()
 }
 
 // FinishNode ends the reply to NodeCall.

@@ -17,9 +17,14 @@ import (
 func (r *Round) Slow(limit time.Duration, f func(c *cache.Call, spent time.Duration)) {
 	switch r.kind {
 	case Spread, Hold, Exec:
-		r.slowOwn(limit, f)
+		// No other client waits for the commands that the session ran itself, so they count only if the limit asks for all commands.
+		if limit <= 0 && !r.reported[own+1] {
+			r.slowCalls(own, nil, &r.mine, 0, len(r.calls), limit, f)
+		}
 		for i := range r.used() {
-			r.slowBatch(i, limit, f)
+			if b := &r.batches[i]; b.Spent >= limit && !r.reported[i+1] {
+				r.slowCalls(i, b.First, &b.Reply, b.Spent, b.Ran, limit, f)
+			}
 		}
 	default:
 		if r.spent >= limit && !r.reported[own+1] {
@@ -32,20 +37,6 @@ func (r *Round) Slow(limit time.Duration, f func(c *cache.Call, spent time.Durat
 func (r *Round) Noted() {
 	for i := range 1 + r.used() {
 		r.reported[i] = true
-	}
-}
-
-// slowOwn reports the commands that the session ran itself. No other client waits for them, so it reports
-// them only if the limit asks for all commands.
-func (r *Round) slowOwn(limit time.Duration, f func(*cache.Call, time.Duration)) {
-	if limit <= 0 && !r.reported[own+1] {
-		r.slowCalls(own, nil, &r.mine, 0, len(r.calls), limit, f)
-	}
-}
-
-func (r *Round) slowBatch(n int, limit time.Duration, f func(*cache.Call, time.Duration)) {
-	if b := &r.batches[n]; b.Spent >= limit && !r.reported[n+1] {
-		r.slowCalls(n, b.First, &b.Reply, b.Spent, b.Ran, limit, f)
 	}
 }
 

@@ -34,8 +34,7 @@ type Tally struct {
 const (
 	tallyStripes = 8 // a power of two
 
-	// maxErrorCodes limits the number of error codes. A further code is not counted. Clients cannot invent
-	// codes, so this does not happen.
+	// maxErrorCodes limits the number of error codes. A further code is not counted. Only scripts can invent codes.
 	maxErrorCodes = 128
 )
 
@@ -191,10 +190,10 @@ func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) 
 		calls++
 	}
 	nanos := int64(0)
-	flush := func(by int) {
+	for by := own; by < r.used(); by++ {
 		n := r.alike[by+1]
 		if n == 0 {
-			return
+			continue
 		}
 		r.alike[by+1] = 0
 		share, measured := r.share(by)
@@ -202,9 +201,6 @@ func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) 
 		if tracking && measured {
 			counter.time(n, share)
 		}
-	}
-	for by := own; by < r.used(); by++ {
-		flush(by)
 	}
 	counter.calls.Add(calls)
 	counter.nanos.Add(nanos)
@@ -231,14 +227,11 @@ func (r *Round) share(by int) (share time.Duration, measured bool) {
 	case by != own:
 		b := &r.batches[by]
 		return b.Spent / time.Duration(max(1, b.Ran)), true
-	case r.measured():
+	case r.kind == Replied || r.kind >= Walk:
 		return r.spent / time.Duration(len(r.calls)), true
 	}
 	return 0, false
 }
-
-// measured reports whether the time of the commands that the session or the node ran is known.
-func (r *Round) measured() bool { return r.kind == Replied || r.kind >= Walk }
 
 // countFailure counts a call that was refused or returned an error.
 func (t *Tally) countFailure(stripe []counter, c *call, reply *resp.Reply, share time.Duration, track bool) {

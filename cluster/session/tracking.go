@@ -105,13 +105,4 @@ func clientCaching(s *Session, args [][]byte, out *resp.Reply) {
 }
 
 // clientNoTouch: CLIENT NO-TOUCH ON|OFF
-func clientNoTouch(s *Session, args [][]byte, out *resp.Reply) {
-	on := cache.Is(args[2], "on")
-	if !on && !cache.Is(args[2], "off") {
-		out.Error(cache.ErrSyntax)
-		return
-	}
-	s.noTouch = on
-	s.revision++
-	out.OK()
-}
+func clientNoTouch(s *Session, args [][]byte, out *resp.Reply) { s.turn(&s.noTouch, args, out) }
