@@ -1,7 +1,6 @@
 package tracking
 
 import (
-	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -115,6 +114,3 @@ func (c *Clients) below(key []byte, visit func(id int64)) {
 		}
 	}
 }
-
-// ids returns all clients in ascending order.
-func (c *Clients) ids() []int64 { return slices.Sorted(maps.Keys(c.modes)) }

@@ -1,6 +1,7 @@
 package tracking
 
 import (
+	"maps"
 	"math/bits"
 	"slices"
 )
@@ -94,10 +95,13 @@ func insert(ids []int64, id int64) (all []int64, added bool) {
 func (t *Table) Changed(by int64, key []byte) {
 	at := -1 // position of the key in text; -1: not there yet
 	t.clients.below(key, func(id int64) { at = t.notify(id, by, key, at) })
-	i, known := t.index[string(key)]
-	if !known {
-		return
+	if i, known := t.index[string(key)]; known {
+		t.invalidate(i, by, key, at)
 	}
+}
+
+// invalidate adds a notice for each client that has read the key at index i, and removes the key. See notify for by and at.
+func (t *Table) invalidate(i int, by int64, key []byte, at int) {
 	for _, id := range t.keys[i].ids {
 		if t.reads(id) {
 			at = t.notify(id, by, key, at)
@@ -153,7 +157,7 @@ func (t *Table) compact() {
 // removes all keys.
 func (t *Table) Emptied() {
 	t.Forget()
-	for _, id := range t.clients.ids() {
+	for _, id := range slices.Sorted(maps.Keys(t.clients.modes)) {
 		t.notices = append(t.notices, notice{client: id, everything: true})
 	}
 }
@@ -168,13 +172,7 @@ func (t *Table) Shrink(n int) { t.Drop(min(n, len(t.keys)-t.limit)) }
 func (t *Table) Drop(n int) {
 	for ; n > 0 && len(t.keys) > 0; n-- {
 		i := t.draw(len(t.keys))
-		key, at := []byte(t.keys[i].key), -1
-		for _, id := range t.keys[i].ids {
-			if t.reads(id) {
-				at = t.notify(id, 0, key, at)
-			}
-		}
-		t.forget(i)
+		t.invalidate(i, 0, []byte(t.keys[i].key), -1)
 	}
 }
 
