@@ -2,6 +2,7 @@ package origin
 
 import (
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -48,11 +49,7 @@ const (
 const writeBytes = 300
 
 func (u *Owed) size() int64 {
-	n := writeBytes + 2*len(u.Name) + len(u.Value) + len(u.Dump)
-	for _, f := range u.Fields {
-		n += len(f)
-	}
-	return int64(n)
+	return int64(writeBytes + 2*len(u.Name) + valueBytes(u.Value, u.Dump, u.Fields))
 }
 
 // NewBacklog returns an empty Backlog.
@@ -102,10 +99,7 @@ func (b *Backlog) append(u *Owed) {
 func (b *Backlog) Len() int { return len(b.unsent) }
 
 // Unsent returns the unsent writes from one number to another.
-func (b *Backlog) Unsent(from, to uint64) []*Owed { return b.unsent[b.after(from-1):b.after(to)] }
-
-// Until returns the number of unsent writes up to a number.
-func (b *Backlog) Until(number uint64) int { return b.after(number) }
+func (b *Backlog) Unsent(from, to uint64) []*Owed { return b.unsent[b.Until(from-1):b.Until(to)] }
 
 // Bytes returns the memory of the unsent writes.
 func (b *Backlog) Bytes() int64 { return b.bytes }
@@ -150,18 +144,12 @@ func (b *Backlog) Find(key []byte, now int64, lifetimes bool) (found Found, ok b
 // Arrived removes all writes up to a number, because the origin has them. It returns those whose keys have no newer one.
 func (b *Backlog) Arrived(number uint64) (last []*Owed) {
 	b.Stored = max(b.Stored, number)
-	return b.cut(b.after(number))
+	return b.cut(b.Until(number))
 }
 
-// after returns the number of unsent writes up to a number.
-func (b *Backlog) after(number uint64) int {
-	n, _ := slices.BinarySearchFunc(b.unsent, number+1, func(u *Owed, number uint64) int {
-		if u.Number < number {
-			return -1
-		}
-		return 1
-	})
-	return n
+// Until returns the number of unsent writes up to a number.
+func (b *Backlog) Until(number uint64) int {
+	return sort.Search(len(b.unsent), func(i int) bool { return b.unsent[i].Number > number })
 }
 
 // cut removes the first n writes.
@@ -187,7 +175,7 @@ func (b *Backlog) Refuse(from, to uint64, reason string) (last []*Owed) {
 	if len(b.unsent) == 0 || b.unsent[0].Number != from {
 		return nil // an earlier leader has reported the same
 	}
-	n := b.after(to)
+	n := b.Until(to)
 	for _, u := range b.unsent[:n] {
 		aside := *u
 		aside.Reason = reason

@@ -49,6 +49,15 @@ type Effect struct {
 	Deadline int64 // when the key expires in the origin; 0: never
 }
 
+// writeAt returns the write for a store that begins now.
+func (e *Effect) writeAt(now int64) Write {
+	w := e.Write
+	if e.Deadline != 0 {
+		w.TTL = time.Duration(max(1, e.Deadline-now)) * time.Millisecond
+	}
+	return w
+}
+
 // Result is the end of a change.
 type Result uint8
 
@@ -125,10 +134,7 @@ func (c *Change) size() int {
 	}
 	for i := range c.Writes {
 		w := &c.Writes[i]
-		n += len(w.Value) + len(w.Dump)
-		for _, f := range w.Fields {
-			n += len(f)
-		}
+		n += valueBytes(w.Value, w.Dump, w.Fields)
 	}
 	return n
 }
@@ -146,11 +152,7 @@ func (o *Outbox) Next(now int64) (from, to uint64, writes []Write, ok bool) {
 	}
 	for _, c := range o.changes[:o.sent] {
 		for i := range c.Writes {
-			w := c.Writes[i].Write
-			if d := c.Writes[i].Deadline; d != 0 {
-				w.TTL = time.Duration(max(1, d-now)) * time.Millisecond
-			}
-			writes = append(writes, w)
+			writes = append(writes, c.Writes[i].writeAt(now))
 		}
 	}
 	if !again { // other writes never have the same numbers, not even after a failure

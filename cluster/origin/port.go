@@ -27,11 +27,14 @@ type Found struct {
 }
 
 // Size returns the bytes of the value.
-func (f *Found) Size() (n int64) {
-	for _, field := range f.Fields {
-		n += int64(len(field))
+func (f *Found) Size() int64 { return int64(valueBytes(f.Value, f.Dump, f.Fields)) }
+
+func valueBytes(value, dump []byte, fields [][]byte) int {
+	n := len(value) + len(dump)
+	for _, field := range fields {
+		n += len(field)
 	}
-	return n + int64(len(f.Value)+len(f.Dump))
+	return n
 }
 
 // Write is a new value of a key, or its deletion.
@@ -53,8 +56,8 @@ func (r Refused) Error() string { return "refused: " + r.Reason }
 
 // IsOutage reports whether an error means that the origin does not work at the moment.
 func IsOutage(err error) bool {
-	var refused Refused
-	return err != nil && !errors.As(err, &refused)
+	_, refused := errors.AsType[Refused](err)
+	return err != nil && !refused
 }
 
 // ErrNotSent is part of the error of a store that the origin has certainly not received.

@@ -1,9 +1,6 @@
 package origin
 
-import (
-	"errors"
-	"time"
-)
+import "errors"
 
 // Sender passes the writes of a Backlog to the origin. The leader of the log has one, and forgets it when it ceases to lead. Next
 // returns a store, and End takes its result. The log then changes the Backlog: see Report.
@@ -54,17 +51,14 @@ func (s *Sender) Next(now int64) (name, from, to uint64, writes []Write, ok bool
 	waiting = waiting[:s.choose(waiting, last)]
 	writes = make([]Write, len(waiting))
 	for i, u := range waiting {
-		writes[i] = u.Write
-		if u.Deadline != 0 {
-			writes[i].TTL = time.Duration(max(1, u.Deadline-now)) * time.Millisecond
-		}
+		writes[i] = u.writeAt(now)
 	}
 	s.busy, s.to, s.sent = true, waiting[len(waiting)-1].Number, len(waiting)
 	return s.name.Name, max(s.has, s.name.After) - s.name.After, s.to - s.name.After, writes, true
 }
 
 // waiting returns the writes that the origin does not have.
-func (s *Sender) waiting() []*Owed { return s.of.unsent[s.of.after(s.has):] }
+func (s *Sender) waiting() []*Owed { return s.of.unsent[s.of.Until(s.has):] }
 
 // choose returns the number of writes in the next store. It divides a command only if the origin does not accept so many writes at a
 // time. last is the last write that may be among them.

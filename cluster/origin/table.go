@@ -221,8 +221,7 @@ func (f *Found) Final(line *config.Origin) bool {
 }
 
 func faultOf(name string, err error) string {
-	var refused Refused
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[Refused](err); ok {
 		return "ORIGIN " + refused.Error()
 	}
 	if err == ErrBusy {
