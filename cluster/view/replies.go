@@ -88,17 +88,14 @@ func (v *View) slots(out *resp.Reply) {
 
 // shards: CLUSTER SHARDS. There is one entry for each master, with or without slots.
 func (v *View) shards(out *resp.Reply) {
-	masters := 0
+	var masters []int
 	for i := range v.nodes {
 		if v.isMaster(i) {
-			masters++
+			masters = append(masters, i)
 		}
 	}
-	out.Array(masters)
-	for i := range v.nodes {
-		if !v.isMaster(i) {
-			continue
-		}
+	out.Array(len(masters))
+	for _, i := range masters {
 		out.Map(2)
 		out.BulkString("slots")
 		out.Array(2 * len(v.nodes[i].slots))

@@ -339,8 +339,7 @@ func (v *View) Replication() [][2]string {
 		"master_repl_offset", n.Offset, "second_repl_offset", -1, "repl_backlog_active", 0, "repl_backlog_size", 0,
 		"repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)...)
 	for s := range v.master {
-		r, here := v.Replicas[s]
-		if here {
+		if r, here := v.Replicas[s]; here {
 			all = append(all, pairs(fmt.Sprint("shard", s), fmt.Sprintf("role=%s,term=%d,hwm=%d,applied=%d", r.Role, r.Term, r.Commit, r.Applied))...)
 		}
 	}
@@ -406,12 +405,7 @@ func (v *View) Copies() (least int) {
 		if !v.Shards[s].Led || v.Shards[s].Leader != v.Self.ID {
 			continue
 		}
-		voters := 0
-		for _, m := range v.Have[s] {
-			if m.Voter {
-				voters++
-			}
-		}
+		_, voters, _ := v.voters(s)
 		if copies := voters / 2; least < 0 || copies < least {
 			least = copies
 		}
