@@ -62,12 +62,9 @@ func (e Events) String() string {
 			}
 		}
 	}
-	for _, last := range []struct {
-		event  Events
-		letter string
-	}{{ByKey, "K"}, {ByName, "E"}, {EventMissed, "m"}} {
-		if e&last.event != 0 {
-			text += last.letter
+	for _, last := range "KEm" {
+		if e&(1<<strings.IndexRune(eventLetters, last)) != 0 {
+			text += string(last)
 		}
 	}
 	return text

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,14 +33,11 @@ type Faults []Fault
 const maxFaultsShown = 100 // further faults are only counted
 
 func (f Faults) Error() string {
-	var lines []string
-	for _, fault := range f[:min(len(f), maxFaultsShown)] {
-		lines = append(lines, fault.Error())
-	}
+	text := join(f[:min(len(f), maxFaultsShown)], "\n", Fault.Error)
 	if more := len(f) - maxFaultsShown; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
+		text += fmt.Sprintf("\nand %d more", more)
 	}
-	return strings.Join(lines, "\n")
+	return text
 }
 
 // Load makes the first Config. Flags override the environment, which overrides the settings file, which
@@ -155,14 +153,18 @@ func (l *loader) fault(s *Setting, value, source string, err error) {
 	if errors.Is(err, errOneValue) {
 		problem = "want one value, " + s.want()
 	}
-	if s.Kind == Secret {
-		value = "(hidden)"
-	}
-	var wrong *lineFault
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*lineFault](err); ok {
 		value, problem = wrong.first, wrong.problem
 	}
 	l.bad[s] = true
+	l.refuse(s, value, source, problem)
+}
+
+// refuse adds a fault of a setting. It hides a secret value.
+func (l *loader) refuse(s *Setting, value, source, problem string) {
+	if s.Kind == Secret {
+		value = "(hidden)"
+	}
 	l.faults = append(l.faults, Fault{s.Name, value, source, problem})
 }
 
@@ -184,7 +186,7 @@ func (l *loader) unknownInFile(a assignment) {
 		l.faults = append(l.faults, Fault{a.name, strings.Join(a.words, " "), a.source, why + "; skipping this could let anybody in"})
 		return
 	}
-	if name := strings.ToLower(a.name); foreign[name] {
+	if name := strings.ToLower(a.name); slices.Contains(foreign, name) {
 		l.idle = append(l.idle, name)
 		return
 	}
@@ -206,7 +208,7 @@ func (l *loader) unknownInEnv(a assignment) { l.warn("unknown variable %s skippe
 // is probably a typing error, so the program does not start.
 func (l *loader) unknownFlag(a assignment) {
 	name := strings.ToLower(a.name)
-	if foreign[name] || unsafe[name] != "" {
+	if slices.Contains(foreign, name) || unsafe[name] != "" {
 		l.unknownInFile(a)
 		return
 	}
@@ -241,10 +243,7 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 		if s := lookup(a.name); s != nil {
 			other, twice := first[s]
 			if twice && other.words[0] != a.words[0] {
-				if s.Kind == Secret {
-					value = "(hidden)"
-				}
-				l.faults = append(l.faults, Fault{s.Name, value, variable, "contradicts " + other.source})
+				l.refuse(s, value, variable, "contradicts "+other.source)
 			}
 			first[s] = a
 		}
@@ -261,18 +260,12 @@ func (l *loader) finish() {
 	for i := range Settings {
 		s := &Settings[i]
 		if s.Later != "" && !l.bad[s] && s.text(c) != s.text(standard) {
-			value := s.text(c)
-			if s.Kind == Secret {
-				value = "(hidden)"
-			}
-			l.faults = append(l.faults, Fault{s.Name, value, l.given[s], s.refusal()})
+			l.refuse(s, s.text(c), l.given[s], s.refusal())
 		}
 	}
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
-		if f.Source = l.given[s]; f.Source == "" {
-			f.Source = "default"
-		}
+		f.Source = cmp.Or(l.given[s], "default")
 		if !l.bad[s] {
 			l.faults = append(l.faults, f)
 		}
@@ -295,11 +288,7 @@ func (l *loader) finish() {
 
 // refusal says why only the default is accepted.
 func (s *Setting) refusal() string {
-	value := s.Default
-	if value == "" {
-		value = `""`
-	}
-	return s.Later + ": only " + value + " is accepted in this version"
+	return s.Later + ": only " + cmp.Or(s.Default, `""`) + " is accepted in this version"
 }
 
 // maxPassword is the maximum length of the password in bytes. A HELLO with a longer one could exceed the

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -217,7 +218,7 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		set := originOptions[name]
 		switch {
 		case set == nil:
-			problems = append(problems, fmt.Sprintf("%s is no option; want one of %s", name, strings.Join(originOptionNames(), ", ")))
+			problems = append(problems, fmt.Sprintf("%s is no option; want one of %s", name, strings.Join(slices.Sorted(maps.Keys(originOptions)), ", ")))
 		case i+1 == len(words):
 			problems = append(problems, name+" has no value")
 		case seen[name] && name != "header":
@@ -230,15 +231,6 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		seen[name] = true
 	}
 	return o, append(problems, o.check()...)
-}
-
-func originOptionNames() []string {
-	var names []string
-	for name := range originOptions {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // isRedis reports whether the URL names a Redis server, or another one with its protocol.
@@ -401,13 +393,7 @@ func withoutSecrets(rest string) string {
 }
 
 // line returns the line as in a settings file, with its secrets. CONFIG REWRITE writes it.
-func (o *Origin) line() string {
-	quoted := make([]string, len(o.words))
-	for i, w := range o.words {
-		quoted[i] = word(w)
-	}
-	return strings.Join(quoted, " ")
-}
+func (o *Origin) line() string { return join(o.words, " ", word) }
 
 // String returns the line without its secrets.
 func (o *Origin) String() string {
@@ -446,8 +432,7 @@ func (c *Config) originFaults() []Fault {
 			}
 		}
 	}
-	switch {
-	case len(c.Origins) > maxOrigins:
+	if len(c.Origins) > maxOrigins {
 		fault(&c.Origins[maxOrigins], fmt.Sprintf("want at most %d lines", maxOrigins))
 	}
 	for i := range c.Origins {

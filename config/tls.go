@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -16,26 +17,19 @@ var errTLSVersion = errors.New("argument must be TLSv1.2, TLSv1.3 or both of the
 
 // parseTongues parses a list of TLS versions in any order.
 func parseTongues(words []string) (any, error) {
-	var two, three bool
+	var versions []string
 	for _, w := range words {
 		switch {
 		case strings.EqualFold(w, TLS12):
-			two = true
+			versions = append(versions, TLS12)
 		case strings.EqualFold(w, TLS13):
-			three = true
+			versions = append(versions, TLS13)
 		default:
 			return nil, errTLSVersion
 		}
 	}
-	switch {
-	case two && three:
-		return TLS12 + " " + TLS13, nil
-	case two:
-		return TLS12, nil
-	case three:
-		return TLS13, nil
-	}
-	return "", nil
+	slices.Sort(versions)
+	return strings.Join(slices.Compact(versions), " "), nil
 }
 
 // cipherIDs maps OpenSSL's names of the safe ciphers of TLS 1.2 to their numbers (IANA, TLS Cipher Suites).

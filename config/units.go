@@ -37,11 +37,8 @@ func parseMemory(text string) (int64, bool) {
 
 // splitUnit splits "15ms" into "15" and "ms".
 func splitUnit(text string) (digits, unit string) {
-	end := 0
-	for end < len(text) && '0' <= text[end] && text[end] <= '9' {
-		end++
-	}
-	return text[:end], text[end:]
+	unit = strings.TrimLeft(text, "0123456789")
+	return text[:len(text)-len(unit)], unit
 }
 
 var timeUnits = map[string]time.Duration{"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour}

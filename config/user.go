@@ -12,13 +12,7 @@ type User struct {
 }
 
 // line returns the user as in a settings file.
-func (u *User) line() string {
-	words := []string{word(u.Name)}
-	for _, rule := range u.Rules {
-		words = append(words, word(rule))
-	}
-	return strings.Join(words, " ")
-}
+func (u User) line() string { return join(append([]string{u.Name}, u.Rules...), " ", word) }
 
 // parseUsers parses one line, or several lines in one word: an environment variable has all of them.
 func parseUsers(words []string) (any, error) {

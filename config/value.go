@@ -66,16 +66,8 @@ func (s *Setting) parse(words []string) (any, error) {
 			return nil, errNotInteger
 		}
 		return int64(n), s.within(int64(n))
-	case Memory:
-		n, ok := parseMemory(text)
-		if !ok {
-			return nil, errNotMemory
-		}
-		return n, s.within(n)
-	case Part:
-		return parsePart(text)
-	case Share:
-		if strings.HasSuffix(text, "%") {
+	case Memory, Share:
+		if s.Kind == Share && strings.HasSuffix(text, "%") {
 			return parsePart(text)
 		}
 		n, ok := parseMemory(text)
@@ -83,6 +75,8 @@ func (s *Setting) parse(words []string) (any, error) {
 			return nil, errNotMemory
 		}
 		return n, s.within(n)
+	case Part:
+		return parsePart(text)
 	case Seconds, Millis:
 		return s.parseTime(text)
 	case YesNo:
@@ -333,37 +327,28 @@ func (s *Setting) text(c *Config) string {
 		return strconv.Itoa(*p)
 	case *[]string:
 		return strings.Join(*p, " ")
-	case *OutputLimits:
-		return p.String()
-	case *Events:
-		return p.String()
 	case *[]float64:
-		words := make([]string, len(*p))
-		for i, f := range *p {
-			words[i] = PercentText(f)
-		}
-		return strings.Join(words, " ")
+		return join(*p, " ", PercentText)
 	case *[]Origin:
-		lines := make([]string, len(*p))
-		for i := range *p {
-			lines[i] = (*p)[i].String()
-		}
-		return strings.Join(lines, "\n")
+		return join(*p, "\n", func(o Origin) string { return o.String() })
 	case *[]User: // CONFIG GET does not show them
-		lines := make([]string, len(*p))
-		for i := range *p {
-			lines[i] = (*p)[i].line()
-		}
-		return strings.Join(lines, "\n")
+		return join(*p, "\n", User.line)
 	case *[]SavePoint:
-		words := make([]string, len(*p))
-		for i, sp := range *p {
-			words[i] = sp.String()
-		}
-		return strings.Join(words, " ")
+		return join(*p, " ", SavePoint.String)
+	case fmt.Stringer:
+		return p.String()
 	default:
 		return fmt.Sprint(reflect.ValueOf(p).Elem().Interface())
 	}
+}
+
+// join returns the texts of all elements, with a separator between them.
+func join[T any](list []T, separator string, text func(T) string) string {
+	texts := make([]string, len(list))
+	for i := range list {
+		texts[i] = text(list[i])
+	}
+	return strings.Join(texts, separator)
 }
 
 // want describes the accepted values, for faults, the usage text and the README.
