@@ -264,7 +264,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 	return node.Ports{
 		Logger:   p.log,
 		Process:  machine.Stats,
-		Shutdown: func() { notify(p.shutdown) },
+		Shutdown: func() { notify(p.shutdown, struct{}{}) },
 		Purge:    collector.Purge,
 		Disk:     disk,
 		Files:    findFile,
@@ -324,12 +324,7 @@ type membership struct {
 // start starts the server: alone, with or without a log, or as a member of a cluster if the settings or an existing log ask
 // for one. failed gets the reason if the process must end later.
 func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, failed chan<- error) (n *node.Node, end membership, err error) {
-	stop := func(err error) {
-		select {
-		case failed <- err:
-		default: // the process ends already
-		}
-	}
+	stop := func(err error) { notify(failed, err) }
 	if cluster.HasJournal(ports.Disk) && !cfg.Member() {
 		cfg.KeepLog()
 	}
@@ -500,9 +495,10 @@ func tellSupervisor(log *slog.Logger, state string) {
 	}
 }
 
-func notify(c chan struct{}) {
+// notify sends a reason to stop, unless another one is waiting.
+func notify[T any](c chan<- T, reason T) {
 	select {
-	case c <- struct{}{}:
+	case c <- reason:
 	default: // the server is stopping already
 	}
 }
