@@ -234,3 +234,17 @@ func TestAPatternForReadingKeepsItsBytes(t *testing.T) {
 		require.Equal(t, rule, users.Get("u").Selectors()[0].Keys)
 	}
 }
+
+// The server cannot refuse requirepass, so the longest rules leave room for it.
+func TestTheDefaultUserAlwaysHasRoomForAPassword(t *testing.T) {
+	for n := acl.MaxRuleBytes - 120; n < acl.MaxRuleBytes; n++ {
+		users, err := newUsers().Set(acl.Default, "resetkeys", "~"+strings.Repeat("a", n))
+		if err != nil {
+			continue
+		}
+		users, err = acl.RequirePassword(users, "p")
+		require.NoError(t, err, n)
+		_, err = acl.RequirePassword(users, "")
+		require.NoError(t, err, n)
+	}
+}

@@ -72,7 +72,11 @@ func (us *Users) change(old *User, lenient bool, rules ...string) (*User, error)
 		}
 	}
 	u.free = slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allKeys && s.allChannels && us.catalog.isFull(s.allowed) })
-	if len(u.Rules()) > MaxRuleBytes {
+	longest := u
+	if u.name == Default && len(u.passwords) == 0 { // RequirePassword must not fail for lack of room
+		longest.noPass, longest.passwords = false, make([]digest, 1)
+	}
+	if len(longest.Rules()) > MaxRuleBytes {
 		return nil, errLongRules
 	}
 	return &u, nil
