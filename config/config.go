@@ -276,11 +276,14 @@ func (c *Config) KeepLog() {
 	}
 }
 
+// maxShards is the largest value of the setting shards.
+const maxShards = 256
+
 // AsAlone replaces the default of shards by a number that suits a server without a cluster: shard actors run best if each
 // has the same number of shards, and there are two of them for each core.
 func (c *Config) AsAlone(cores int) {
 	if !c.givenShards {
-		c.Shards = max(16, 2*cores)
+		c.Shards = min(max(16, 2*cores), maxShards)
 	}
 }
 

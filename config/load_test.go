@@ -356,6 +356,8 @@ func TestAServerAloneHasMoreShards(t *testing.T) {
 	assert.Equal(t, 16, c.Shards)
 	c.AsAlone(12)
 	assert.Equal(t, 24, c.Shards)
+	c.AsAlone(192)
+	assert.Equal(t, 256, c.Shards, "the setting allows no more")
 	c = load(t, "--shards", "5")
 	c.AsAlone(12)
 	assert.Equal(t, 5, c.Shards)

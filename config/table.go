@@ -129,7 +129,7 @@ var Settings = []Setting{
 	{Name: "threads", Aliases: []string{"io-threads"}, Group: "Keyspace", Kind: Number, Default: "0", Min: 0, Max: 1024,
 		Effect: "connections served at the same instant, at most one per core; 0 means one per core, or a single one as long as that is enough for a member of a cluster; fewer are better if the clients run on the same cores",
 		field:  func(c *Config) any { return &c.Threads }},
-	{Name: "shards", Group: "Keyspace", Kind: Number, Default: "12", Min: 1, Max: 256,
+	{Name: "shards", Group: "Keyspace", Kind: Number, Default: "12", Min: 1, Max: maxShards,
 		Effect: "number of parts of the key space; a cluster keeps the number with which it was created; the default of a server alone is 16, or two for each core if that is more",
 		field:  func(c *Config) any { return &c.Shards }},
 	{Name: "hz", Group: "Keyspace", Kind: Number, Default: "10", Min: 1, Max: 500, Runtime: true,
