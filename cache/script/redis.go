@@ -198,7 +198,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	return nil
 }
 
-// do runs a command on the keys of the script's space. It returns an error if a key is elsewhere.
+// do runs a command on the keys of the script's space. It returns an error if a key is elsewhere, or a cluster does not allow the command.
 func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 	if e.bounded && cmd.Scope == cache.ScopePatterns {
 		if option := cmd.Patterns(args); option != "" {
@@ -216,18 +216,23 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 		}
 		e.keys = append(e.keys, key)
 	}
-	if cmd.Flags&cache.Write != 0 && !e.writes {
-		e.writes = true
-		if e.long != nil {
-			e.store.runs.look(e)
-		}
-	}
 	e.calls++
 	c := &e.inner
 	*c = cache.Call{} // this is faster than one literal, which is created elsewhere and copied
 	c.Cmd, c.Args, c.Keys, c.Reply = cmd, args, e.keys, &e.reply
 	c.DB, c.Now, c.Seed, c.Client = e.db, e.call.Now, e.call.Seed+e.calls, e.call.Client
 	c.Marks, c.Verdict = e.marks, e.call.Verdict
+	if e.bounded {
+		if fault := e.checkBounds(c); fault != "" {
+			return fault
+		}
+	}
+	if cmd.Flags&cache.Write != 0 && !e.writes {
+		e.writes = true
+		if e.long != nil {
+			e.store.runs.look(e)
+		}
+	}
 	e.space.Do(c)
 	return ""
 }

@@ -31,6 +31,10 @@ func (s *server) eval(proto int8, args ...string) string {
 	for _, arg := range append([]string{"EVAL"}, args...) {
 		c.Args = append(c.Args, []byte(arg))
 	}
+	n, _ := c.Cmd.CountKeys(c.Args)
+	for _, key := range c.Args[3 : 3+n] {
+		c.Keys = append(c.Keys, s.space.Layout().Key(key))
+	}
 	s.space.Do(&c)
 	return string(c.Reply.AppendTo(nil))
 }
@@ -102,4 +106,23 @@ func TestAnEngineKeepsNoMemoryOfItsScripts(t *testing.T) {
 		}
 		assert.Less(t, heap()-before, 2_000_000, text)
 	}
+}
+
+// newMember returns a server whose scripts run as in a cluster. Its keys {a}0 to {a}19 are in another shard than {b}0.
+func newMember() *server {
+	s := newServer()
+	s.eval(2, "for i = 0, 19 do redis.call('SET', '{a}' .. i, i) end redis.call('SET', '{b}0', 0)", "0")
+	*s.space.Attachment(new(cache.Call)) = NewEngine(s.store, true)
+	return s
+}
+
+func TestInAClusterAScriptChangesOnlyItsShardOfDatabaseZero(t *testing.T) {
+	for _, command := range []string{"'FLUSHALL'", "'FLUSHDB'", "'SWAPDB', 0, 1", "'MOVE', '{a}0', 1", "'COPY', '{a}0', '{a}1', 'DB', 1"} {
+		s := newMember()
+		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "1", "{a}0"), "-ERR ", command)
+		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "0"), "-ERR ", command)
+		assert.Equal(t, 21, s.space.Stats().Databases[0].Keys, command)
+		assert.Zero(t, s.space.Stats().Databases[1].Keys, command)
+	}
+	assert.Equal(t, ":1\r\n", newMember().eval(2, "return redis.call('COPY', '{a}0', '{a}new', 'DB', 0)", "1", "{a}0"))
 }
