@@ -1,6 +1,12 @@
 package script
 
-import "duva/cache"
+import (
+	"bytes"
+	"slices"
+
+	"duva/cache"
+	"duva/resp"
+)
 
 // In a cluster a script is an entry in the log of one shard, and all replicas of this shard run it. The Space of an engine also has
 // other shards, which have logs of their own.
@@ -8,6 +14,7 @@ import "duva/cache"
 const (
 	errOtherShards   = "This Redis command is not allowed from script in cluster mode"
 	errOtherDatabase = "Scripts cannot use another database in cluster mode"
+	errDiffers       = "The reply of this command differs between replicas, so only read-only scripts can use it in cluster mode"
 )
 
 // checkBounds returns the error for a command that a script in a cluster must not run, or "".
@@ -19,6 +26,24 @@ func (e *Engine) checkBounds(c *cache.Call) string {
 		if c.Target() != 0 {
 			return errOtherDatabase
 		}
+	case "randomkey", "scan", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "memory|survey",
+		"cluster|getkeysinslot":
+		if !e.reads && len(e.call.Keys) > 0 { // a script without keys cannot write
+			return errDiffers
+		}
 	}
 	return ""
+}
+
+// doInShard runs a command without keys, such as DBSIZE, on the shard of the script alone. It sorts the reply of KEYS, whose order
+// differs between nodes.
+func (e *Engine) doInShard(c *cache.Call) {
+	e.space.Only(func(shard int) bool { return shard == int(e.call.Keys[0].Shard) }).Do(c)
+	if c.Cmd.Name != "keys" {
+		return
+	}
+	names, _, _ := resp.Decode(e.reply.AppendTo(nil))
+	slices.SortFunc(names.List, func(a, b resp.Value) int { return bytes.Compare(a.Text, b.Text) })
+	e.reply.Reset()
+	e.reply.Value(names)
 }

@@ -233,7 +233,11 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 			e.store.runs.look(e)
 		}
 	}
-	e.space.Do(c)
+	if e.bounded && n == 0 && len(e.call.Keys) > 0 {
+		e.doInShard(c)
+	} else {
+		e.space.Do(c)
+	}
 	return ""
 }
 

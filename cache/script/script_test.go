@@ -126,3 +126,15 @@ func TestInAClusterAScriptChangesOnlyItsShardOfDatabaseZero(t *testing.T) {
 	}
 	assert.Equal(t, ":1\r\n", newMember().eval(2, "return redis.call('COPY', '{a}0', '{a}new', 'DB', 0)", "1", "{a}0"))
 }
+
+// Each node has its own hash key, its own times of access and its own other shards.
+func TestInAClusterAScriptThatMayWriteSeesTheSameOnAllReplicas(t *testing.T) {
+	s := newMember()
+	assert.Equal(t, ":20\r\n", s.eval(2, "return redis.call('DBSIZE')", "1", "{a}0"))
+	assert.Equal(t, "+{a}0 {a}1 {a}2 {a}3 {a}4 {a}5 {a}6 {a}7 {a}8 {a}9\r\n", s.eval(2, "return {ok = table.concat(redis.call('KEYS', '{?}?'), ' ')}", "1", "{a}0"))
+	for _, command := range []string{"'RANDOMKEY'", "'SCAN', 0", "'OBJECT', 'IDLETIME', KEYS[1]"} {
+		text := "return redis.call(" + command + ")"
+		assert.Contains(t, s.eval(2, text, "1", "{a}0"), "differs between replicas", command)
+		assert.NotContains(t, s.eval(2, "#!lua flags=no-writes\n"+text, "1", "{a}0"), "-ERR", command)
+	}
+}
