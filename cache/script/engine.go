@@ -56,6 +56,8 @@ func NewEngine(store *Store, bounded bool) *Engine { return &Engine{store: store
 
 // start creates the interpreter, which most engines never need.
 func (e *Engine) start() {
+	e.reply.Bounds = new(resp.Bounds)
+	e.reply.Bounds.Most.Store(limits.Bytes) // the values of a longer reply would exceed the memory of the script anyway
 	e.state = lua.New()
 	e.openRedis()
 	e.state.SetGlobal("KEYS", lua.True) // with nil, the place would be free for ARGV

@@ -138,3 +138,16 @@ func TestInAClusterAScriptThatMayWriteSeesTheSameOnAllReplicas(t *testing.T) {
 		assert.NotContains(t, s.eval(2, "#!lua flags=no-writes\n"+text, "1", "{a}0"), "-ERR", command)
 	}
 }
+
+// limitBytes lowers the memory of scripts for one test.
+func limitBytes(t *testing.T, n int64) {
+	old := limits
+	limits.Bytes = n
+	t.Cleanup(func() { limits = old })
+}
+
+func TestTheReplyOfACommandInAScriptIsBounded(t *testing.T) { // scripts:L4
+	limitBytes(t, 1<<20)
+	reply := newServer().eval(2, "redis.call('SADD', 'k', 'a') return redis.call('SRANDMEMBER', 'k', -1e6)", "0")
+	assert.Contains(t, reply, "its reply needs more than 1048576 bytes")
+}
