@@ -138,8 +138,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else if len(results) == 0 {
 		c.Reply.Null()
 	} else {
-		w := writer{to: c.Reply, modern: e.reply.Proto == 3}
-		w.value(results[0], 0)
+		appendResult(c.Reply, results[0], e.reply.Proto == 3)
 	}
 	if e.long != nil {
 		e.store.runs.end(e)

@@ -151,10 +151,26 @@ const maxReplyDepth = 1000
 // writer converts the result of a script to its reply.
 type writer struct {
 	to     *resp.Reply
-	modern bool // the script has asked for RESP3
+	modern bool  // the script has asked for RESP3
+	most   int64 // the length of to at which the writer gives up
+}
+
+// appendResult appends the result of a script. A table may be in it many times, even in itself, so the reply can be much longer than
+// the memory of the script. The limit is the default one for replies to clients, but it also holds on replicas.
+func appendResult(to *resp.Reply, v lua.Value, modern bool) {
+	from := to.Mark()
+	w := writer{to: to, modern: modern, most: int64(to.Len()) + 2*limits.Bytes}
+	w.value(v, 0)
+	if int64(to.Len()) > w.most {
+		to.Truncate(from)
+		to.Error("ERR the result of the script is too long")
+	}
 }
 
 func (w *writer) value(v lua.Value, depth int) {
+	if w.to.Over() || int64(w.to.Len()) > w.most {
+		return
+	}
 	if text, ok := v.Text(); ok {
 		w.to.BulkString(text)
 	} else if f, ok := v.Float(); ok {

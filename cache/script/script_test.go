@@ -151,3 +151,9 @@ func TestTheReplyOfACommandInAScriptIsBounded(t *testing.T) { // scripts:L4
 	reply := newServer().eval(2, "redis.call('SADD', 'k', 'a') return redis.call('SRANDMEMBER', 'k', -1e6)", "0")
 	assert.Contains(t, reply, "its reply needs more than 1048576 bytes")
 }
+
+func TestAResultThatRepeatsItsTablesIsBounded(t *testing.T) { // scripts:L4
+	limitBytes(t, 1<<20)
+	reply := newServer().eval(2, "local t = {1} for i = 1, 20 do t = {t, t} end return t", "0")
+	assert.Equal(t, "-ERR the result of the script is too long\r\n", reply[:min(len(reply), 100)])
+}
