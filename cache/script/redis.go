@@ -160,12 +160,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		}
 	}
 	args := e.args
-	cmd := e.store.Table.Lookup(args[0])
-	if cmd != nil && cmd.Sub != nil && len(args) > 1 {
-		if sub := cmd.Subcommand(args[1]); sub != nil {
-			cmd = sub
-		}
-	}
+	cmd := e.store.Table.Find(args)
 	switch {
 	case cmd == nil:
 		return e.refuse(t, errUnknown, raises)

@@ -157,3 +157,7 @@ func TestAResultThatRepeatsItsTablesIsBounded(t *testing.T) { // scripts:L4
 	reply := newServer().eval(2, "local t = {1} for i = 1, 20 do t = {t, t} end return t", "0")
 	assert.Equal(t, "-ERR the result of the script is too long\r\n", reply[:min(len(reply), 100)])
 }
+
+func TestAnUnknownSubcommandIsAnUnknownCommand(t *testing.T) { // scripts:L1
+	assert.Contains(t, newServer().eval(2, "return redis.call('OBJECT', 'NOPE', 'k')", "0"), errUnknown)
+}
