@@ -1,8 +1,6 @@
 package script
 
 import (
-	"strconv"
-
 	"duva/cache"
 	"duva/resp"
 )
@@ -104,14 +102,14 @@ func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
 }
 
 func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
-	db, err := strconv.Atoi(string(args[1]))
+	db, ok := cache.ParseInt(args[1])
 	switch {
-	case err != nil:
-		out.Error("ERR value is not an integer or out of range")
-	case db < 0 || db >= e.space.Layout().Databases || db > 0 && e.bounded:
+	case !ok:
+		out.Error(cache.ErrNotInteger)
+	case db < 0 || db >= int64(e.space.Layout().Databases) || db > 0 && e.bounded:
 		out.Error("ERR DB index is out of range")
 	default:
-		e.db = db
+		e.db = int(db)
 		out.OK()
 	}
 }

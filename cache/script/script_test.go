@@ -161,3 +161,7 @@ func TestAResultThatRepeatsItsTablesIsBounded(t *testing.T) { // scripts:L4
 func TestAnUnknownSubcommandIsAnUnknownCommand(t *testing.T) { // scripts:L1
 	assert.Contains(t, newServer().eval(2, "return redis.call('OBJECT', 'NOPE', 'k')", "0"), errUnknown)
 }
+
+func TestSelectReadsItsNumberAsOutsideScripts(t *testing.T) { // scripts:L1
+	assert.Contains(t, newServer().eval(2, "return redis.call('SELECT', '+1')", "0"), cache.ErrNotInteger)
+}
