@@ -112,3 +112,22 @@ func TestStreamCommandsAllocateNothing(t *testing.T) { // types:T18
 		}), line)
 	}
 }
+
+// XTRIM can leave a node whose entries are all deleted, and XSETID can then make its id available again.
+func TestAnEmptyNodeDoesNotHoldSmallerIDs(t *testing.T) {
+	long := strings.Repeat("x", 5000) // needs a new node
+	for _, ids := range [][]string{{"5-0"}, {"1-0", "2-0"}} {
+		tc := newTestClient(t)
+		tc.do("XADD", "k", "5-0", "f", "v")
+		tc.do("XADD", "k", "6-0", "f", "v")
+		tc.do("XDEL", "k", "6-0")
+		tc.do("XTRIM", "k", "MINID", "6-0")
+		tc.do("XSETID", "k", "0-0")
+		for i, id := range ids {
+			tc.do("XADD", "k", id, "f", side(long, "v", i == len(ids)-1))
+		}
+		_, payload, _ := strings.Cut(strings.TrimSuffix(tc.do("DUMP", "k"), "\r\n"), "\r\n")
+		assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", payload), ids)
+		assert.Equal(t, ":1\r\n", tc.do("XDEL", "k", ids[0]), ids)
+	}
+}

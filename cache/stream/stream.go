@@ -110,6 +110,11 @@ func (s *Stream) Add(id ID, fields [][]byte) {
 	for _, text := range fields {
 		size += len(text)
 	}
+	if s.Length == 0 && s.Nodes > 0 && !s.nodeAt(s.Nodes).id.Less(id) {
+		// Trim has left a node with deleted entries only, and XSETID has lowered Last. The ids of the nodes must ascend.
+		s.m.Remove(1, s.Nodes)
+		s.Nodes = 0
+	}
 	if s.Nodes == 0 || !s.extend(id, fields, size) {
 		if s.Nodes > 0 {
 			s.m.Fit(s.Nodes)
