@@ -131,3 +131,12 @@ func TestAnEmptyNodeDoesNotHoldSmallerIDs(t *testing.T) {
 		assert.Equal(t, ":1\r\n", tc.do("XDEL", "k", ids[0]), ids)
 	}
 }
+
+func TestTheNumberOfAddedEntriesDoesNotOverflow(t *testing.T) {
+	tc := newTestClient(t)
+	tc.do("XADD", "k", "1-0", "f", "v")
+	tc.do("XSETID", "k", "1-0", "ENTRIESADDED", "9223372036854775807")
+	tc.do("XADD", "k", "2-0", "f", "v")
+	_, payload, _ := strings.Cut(strings.TrimSuffix(tc.do("DUMP", "k"), "\r\n"), "\r\n")
+	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", payload))
+}

@@ -3,6 +3,7 @@ package stream
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 
 	"duva/cache/types"
 	"duva/persist/rdb"
@@ -125,7 +126,7 @@ func (s *Stream) Add(id ID, fields [][]byte) {
 		s.Nodes++
 	}
 	s.Length++
-	s.Added++
+	s.Added = min(s.Added, math.MaxInt64-1) + 1 // XSETID can set any number, and a dump with a negative one is invalid
 	s.Last = id
 	if s.Length == 1 {
 		s.First = id
