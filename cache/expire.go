@@ -108,7 +108,7 @@ func runPExpireTime(s *Space, c *Call) {
 }
 
 // seconds rounds to the nearest second; half a second is rounded up.
-func seconds(t Millis) int64 { return (t + 500) / 1000 }
+func seconds(t Millis) int64 { return t/1000 + t%1000/500 }
 
 // appendDeadline appends the deadline of the key, converted by convert. The reply is -1 if the key has no deadline
 // and -2 if it does not exist.

@@ -110,3 +110,9 @@ func TestAverageTTLIsExact(t *testing.T) {
 	assert.Equal(t, Millis(0), st.AverageTTL(p.now+10_000))
 	assert.Zero(t, (&DatabaseStats{Keys: 5}).AverageTTL(p.now))
 }
+
+func TestTheLatestDeadlineIsRoundedWithoutOverflow(t *testing.T) {
+	tc := newTestClient(t)
+	tc.do("SET", "k", "v", "PXAT", "9223372036854775807")
+	assert.Equal(t, ":9223372036854776\r\n", tc.do("EXPIRETIME", "k"))
+}
