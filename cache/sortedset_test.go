@@ -1,6 +1,11 @@
 package cache
 
-import "strconv"
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 // score returns a number, or seldom another text.
 func (r randomly) score() string {
@@ -240,4 +245,13 @@ func (r randomly) joinCommand(key func() string) []string {
 		args = append(args, "WITHSCORES")
 	}
 	return args
+}
+
+// This test can only fail on processors for which Go fuses a multiplication and an addition, such as ARM.
+func TestAWeightedScoreIsRoundedBeforeItIsAdded(t *testing.T) {
+	tc := newTestClient(t)
+	tc.do("ZADD", "a", "-0.30000000000000004", "m")
+	tc.do("ZADD", "b", "0.1", "m")
+	tc.do("ZINTERSTORE", "sum", "2", "a", "b", "WEIGHTS", "1", "3")
+	assert.Equal(t, "$1\r\n0\r\n", tc.do("ZSCORE", "sum", "m"))
 }

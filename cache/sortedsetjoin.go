@@ -260,7 +260,7 @@ func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 				return true
 			}
 			if found {
-				score = r.aggregate.of(score, others[i].weight*other)
+				score = r.aggregate.of(score, float64(others[i].weight*other)) // the conversion rounds alike on all processors
 			}
 		}
 		return f(kept, score)
