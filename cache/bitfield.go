@@ -85,7 +85,7 @@ func nextFieldOperation(c *Call, args [][]byte, mode *overflow) (o fieldOperatio
 	}
 	if n == 4 {
 		if o.operand, ok = ParseInt(args[3]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return o, nil, false
 		}
 	}

@@ -99,7 +99,7 @@ func bitRange(c *Call, n int) (from, to int, ok bool) {
 	start, ok1 := ParseInt(c.Args[2])
 	end, ok2 := ParseInt(c.Args[3])
 	if !ok1 || !ok2 {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return 0, 0, false
 	}
 	if start < 0 && end < 0 && start > end { // Redis does not look at the unit then
@@ -124,7 +124,7 @@ func searchRange(c *Call, n int) (from, to int, ok bool) {
 	}
 	start, ok := ParseInt(c.Args[3])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return 0, 0, false
 	}
 	unit, ok := bitUnit(c, 5)
@@ -134,7 +134,7 @@ func searchRange(c *Call, n int) (from, to int, ok bool) {
 	end := int64(n) - 1
 	if len(c.Args) > 4 {
 		if end, ok = ParseInt(c.Args[4]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return 0, 0, false
 		}
 	}
@@ -211,7 +211,7 @@ func runBitCount(s *Space, c *Call) {
 func runBitPos(s *Space, c *Call) {
 	bit, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if bit&^1 != 0 {

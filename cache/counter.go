@@ -14,7 +14,7 @@ func runIncrBy(s *Space, c *Call) {
 	if n, ok := ParseInt(c.Args[2]); ok {
 		add(s, c, n)
 	} else {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 	}
 }
 
@@ -22,7 +22,7 @@ func runDecrBy(s *Space, c *Call) {
 	n, ok := ParseInt(c.Args[2])
 	switch {
 	case !ok:
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 	case n == math.MinInt64: // -n would overflow
 		c.Reply.Error(errDecrOverflow)
 	default:
@@ -48,7 +48,7 @@ func add(s *Space, c *Call, n int64) {
 		// APPEND and INCRBYFLOAT store integers as text.
 		var tmp [32]byte
 		if old, ok = ParseInt(it.bytes(&tmp)); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return
 		}
 	}

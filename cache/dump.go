@@ -96,7 +96,7 @@ func parseRestoreOptions(c *Call) (o restoreOptions, ok bool) {
 		}
 		args = args[1:]
 		if *n, ok = ParseInt(args[0]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return o, false
 		}
 		if *n < 0 || *n > most {
@@ -124,7 +124,7 @@ func runRestore(s *Space, c *Call) {
 	deadline, ok := ParseInt(c.Args[2])
 	switch {
 	case !ok:
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	case deadline < 0:
 		c.Reply.Error(errTTL)

@@ -42,7 +42,7 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 		case len(args) > 1 && Is(args[0], "count"):
 			n, ok := ParseInt(args[1])
 			if !ok {
-				c.Reply.Error(errNotInteger)
+				c.Reply.Error(ErrNotInteger)
 				return v, e, false
 			}
 			e.count = int(n)
@@ -89,7 +89,7 @@ func parsePick(c *Call, with string) (p pick, ok bool) {
 	p = pick{counted: true, count: int(n), pairs: len(c.Args) == 4 && Is(c.Args[3], with)}
 	switch {
 	case !ok:
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 	case n == math.MinInt64:
 		c.Reply.Error(errCount)
 	case len(c.Args) > 3 && !p.pairs:

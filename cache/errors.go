@@ -8,13 +8,10 @@ import (
 )
 
 // Error replies, in Redis's words.
-// ErrNotInteger is the error for an argument that should be an integer.
-const ErrNotInteger = "ERR value is not an integer or out of range"
-
 const (
 	ErrSyntax        = "ERR syntax error"
 	errWrongType     = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	errNotInteger    = ErrNotInteger
+	ErrNotInteger    = "ERR value is not an integer or out of range"
 	errNotPositive   = "ERR value is out of range, must be positive"
 	errNotFloat      = "ERR value is not a valid float"
 	errNotFinite     = "ERR increment would produce NaN or Infinity"

@@ -49,7 +49,7 @@ func expire(s *Space, c *Call, unit, base Millis) {
 	}
 	n, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if n > math.MaxInt64/unit || n < math.MinInt64/unit || n*unit > math.MaxInt64-base {

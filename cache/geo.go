@@ -268,7 +268,7 @@ func (r *geoRequest) parseOption(c *Call, z *types.SortedSet, args [][]byte, for
 	case Is(arg, "count") && left > 0:
 		var ok bool
 		if r.count, ok = ParseInt(args[1]); !ok {
-			return 0, errNotInteger
+			return 0, ErrNotInteger
 		} else if r.count <= 0 {
 			return 0, "ERR COUNT must be > 0"
 		}

@@ -156,7 +156,7 @@ func parseDatabase(s *Space, c *Call, arg []byte) (db int, ok bool) {
 	n, ok := ParseInt(arg)
 	switch {
 	case !ok:
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 	case n < math.MinInt32 || n > math.MaxInt32:
 		c.Reply.Error(errNotInt32)
 	case n < 0 || n >= int64(s.layout.Databases):

@@ -26,7 +26,7 @@ func (o *lcsOptions) parse(c *Call) (ok bool) {
 			o.lengths = true
 		case Is(args[0], "minmatchlen") && len(args) > 1:
 			if o.least, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(errNotInteger)
+				c.Reply.Error(ErrNotInteger)
 				return false
 			}
 			args = args[1:]

@@ -365,7 +365,7 @@ func parseRange(c *Call) (start, stop int64, ok bool) {
 	start, ok1 := ParseInt(c.Args[2])
 	stop, ok2 := ParseInt(c.Args[3])
 	if !ok1 || !ok2 {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return 0, 0, false
 	}
 	return start, stop, true
@@ -406,7 +406,7 @@ func runLIndex(s *Space, c *Call) {
 	}
 	index, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if rank, ok := rankOf(index, v.Len()); ok {
@@ -429,7 +429,7 @@ func runLSet(s *Space, c *Call) {
 	}
 	index, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	rank, ok := rankOf(index, o.Len())

@@ -46,7 +46,7 @@ func runLInsert(s *Space, c *Call) {
 func runLRem(s *Space, c *Call) {
 	count, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	k := &c.Keys[0]
@@ -123,7 +123,7 @@ func parsePositions(c *Call) (p positions, ok bool) {
 		case Is(args[0], "rank"):
 			switch {
 			case !ok:
-				fault = errNotInteger
+				fault = ErrNotInteger
 			case n == math.MinInt64:
 				fault = errCount
 			case n == 0:

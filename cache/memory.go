@@ -15,7 +15,7 @@ func MemoryUsage(s *Space, c *Call) {
 		}
 		switch n, ok := ParseInt(c.Args[i+1]); {
 		case !ok:
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return
 		case n < 0:
 			c.Reply.Error(ErrSyntax)

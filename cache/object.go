@@ -85,7 +85,7 @@ func runObjectHelp(s *Space, c *Call) {
 func (s *Space) Describe(c *Call) {
 	it, found := s.peek(c, &c.Keys[0])
 	if !found {
-		c.Reply.Error("ERR no such key")
+		c.Reply.Error(errNoKey)
 		return
 	}
 	idle := int64(0)

@@ -35,7 +35,7 @@ func parseSort(cmd *Command, args [][]byte) (r sortRequest, text string) {
 			r.offset, ok1 = ParseInt(args[1])
 			r.count, ok2 = ParseInt(args[2])
 			if !ok1 || !ok2 {
-				return r, errNotInteger
+				return r, ErrNotInteger
 			}
 			args = args[2:]
 		case Is(arg, "store") && left > 0 && cmd.StoreAt != 0:

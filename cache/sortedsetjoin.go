@@ -115,7 +115,7 @@ func (s *Space) openSources(c *Call, args [][]byte, keys []Key) (sources []joinS
 	n, ok := ParseInt(args[0])
 	switch {
 	case !ok:
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return nil, nil, false
 	case n < 1:
 		c.Reply.Error("ERR at least 1 input key is needed for '" + c.Cmd.Name + "' command")

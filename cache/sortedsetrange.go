@@ -53,7 +53,7 @@ func parseMemberBound(b []byte) (bound memberBound, ok bool) {
 func parseMemberRange(c *Call, order rangeOrder, from, to []byte) (r memberRange, ok bool) {
 	r.order = order
 	var other bool
-	text := errNotInteger
+	text := ErrNotInteger
 	switch order {
 	case byScore:
 		r.min, ok = parseBound(from)
@@ -138,7 +138,7 @@ func parseRangeRequest(c *Call, args [][]byte, order rangeOrder, back, store boo
 			r.offset, ok1 = ParseInt(options[1])
 			r.count, ok2 = ParseInt(options[2])
 			if !ok1 || !ok2 {
-				c.Reply.Error(errNotInteger)
+				c.Reply.Error(ErrNotInteger)
 				return r, false
 			}
 			options = options[2:]

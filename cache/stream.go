@@ -209,14 +209,14 @@ options:
 					return a, false
 				}
 			} else if a.how.Length, ok = ParseInt(args[i]); !ok {
-				return fail(errNotInteger)
+				return fail(ErrNotInteger)
 			} else if a.how.Length < 0 {
 				return fail(errMaxLenStream)
 			}
 		case more > 0 && Is(arg, "limit"):
 			i++
 			if a.how.Limit, ok = ParseInt(args[i]); !ok {
-				return fail(errNotInteger)
+				return fail(ErrNotInteger)
 			} else if a.how.Limit < 0 {
 				return fail(errLimitStream)
 			}
@@ -369,7 +369,7 @@ func runXSetID(s *Space, c *Call) {
 		switch {
 		case len(args) > 1 && Is(args[0], "entriesadded"):
 			if added, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(errNotInteger)
+				c.Reply.Error(ErrNotInteger)
 				return
 			} else if added < 0 {
 				c.Reply.Error(errAddedSign)

@@ -236,7 +236,7 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 			create = true
 		case len(args) > 1 && Is(args[0], "entriesread"):
 			if read, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(errNotInteger)
+				c.Reply.Error(ErrNotInteger)
 				return false, 0, false
 			} else if read < stream.Unknown {
 				c.Reply.Error(errEntriesRead)

@@ -100,7 +100,7 @@ func runXInfoStream(s *Space, c *Call) {
 		return
 	case len(options) == 3:
 		if count, ok = ParseInt(options[2]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return
 		} else if count < 0 {
 			count = shownInFull

@@ -45,7 +45,7 @@ func runXPending(s *Space, c *Call) {
 	idle, ok := int64(0), true
 	if Is(args[0], "idle") {
 		if idle, ok = ParseInt(args[1]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return
 		} else if len(args) < 5 {
 			c.Reply.Error(ErrSyntax)
@@ -55,7 +55,7 @@ func runXPending(s *Space, c *Call) {
 	}
 	count, ok := ParseInt(args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	from, to, ok := parseInterval(c, args[0], args[1])

@@ -144,7 +144,7 @@ func entriesBetween(s *Space, c *Call, back bool) {
 			return
 		}
 		if count, ok = ParseInt(args[1]); !ok {
-			c.Reply.Error(errNotInteger)
+			c.Reply.Error(ErrNotInteger)
 			return
 		}
 	}
@@ -200,7 +200,7 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 		case more > 0 && Is(arg, "count"):
 			i++
 			if o.count, ok = ParseInt(args[i]); !ok {
-				return fail(errNotInteger)
+				return fail(ErrNotInteger)
 			} else if o.count <= 0 {
 				o.count = math.MaxInt64
 			}

@@ -61,7 +61,7 @@ func expireOption(arg []byte) (unit Millis, absolute, known bool) {
 func parseExpire(c *Call, expire []byte, unit Millis, absolute bool) (deadline Millis, ok bool) {
 	n, ok := ParseInt(expire)
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return 0, false
 	}
 	if n <= 0 || n > math.MaxInt64/unit {

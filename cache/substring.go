@@ -38,7 +38,7 @@ func runAppend(s *Space, c *Call) {
 func runSetRange(s *Space, c *Call) {
 	offset, ok := ParseInt(c.Args[2])
 	if !ok {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if offset < 0 {
@@ -68,7 +68,7 @@ func runGetRange(s *Space, c *Call) {
 	start, ok1 := ParseInt(c.Args[2])
 	end, ok2 := ParseInt(c.Args[3])
 	if !ok1 || !ok2 {
-		c.Reply.Error(errNotInteger)
+		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	it, ok := s.readString(c, &c.Keys[0])

@@ -98,7 +98,7 @@ func walkScan(l *Layout, c *Call) *Walk {
 			return w.fail(ErrSyntax)
 		case Is(args[0], "count"):
 			if w.left, ok = ParseInt(args[1]); !ok {
-				return w.fail(errNotInteger)
+				return w.fail(ErrNotInteger)
 			}
 			if w.left < 1 {
 				return w.fail(ErrSyntax)
@@ -124,7 +124,7 @@ func WalkSlot(l *Layout, c *Call) *Walk {
 	}
 	switch {
 	case !ok:
-		return w.fail(errNotInteger)
+		return w.fail(ErrNotInteger)
 	case len(c.Args) > 3 && (slot < 0 || slot >= slots || w.most < 0):
 		return w.fail("ERR Invalid slot or number of keys")
 	case slot < 0 || slot >= slots:
