@@ -84,8 +84,7 @@ func nextFieldOperation(c *Call, args [][]byte, mode *overflow) (o fieldOperatio
 		return o, nil, false
 	}
 	if n == 4 {
-		if o.operand, ok = ParseInt(args[3]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if o.operand, ok = parseInteger(c, args[3]); !ok {
 			return o, nil, false
 		}
 	}

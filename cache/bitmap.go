@@ -96,10 +96,8 @@ func bitRange(c *Call, n int) (from, to int, ok bool) {
 		c.Reply.Error(ErrSyntax)
 		return 0, 0, false
 	}
-	start, ok1 := ParseInt(c.Args[2])
-	end, ok2 := ParseInt(c.Args[3])
-	if !ok1 || !ok2 {
-		c.Reply.Error(ErrNotInteger)
+	start, end, ok := parseRange(c)
+	if !ok {
 		return 0, 0, false
 	}
 	if start < 0 && end < 0 && start > end { // Redis does not look at the unit then
@@ -122,9 +120,8 @@ func searchRange(c *Call, n int) (from, to int, ok bool) {
 		c.Reply.Error(ErrSyntax)
 		return 0, 0, false
 	}
-	start, ok := ParseInt(c.Args[3])
+	start, ok := parseInteger(c, c.Args[3])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return 0, 0, false
 	}
 	unit, ok := bitUnit(c, 5)
@@ -133,8 +130,7 @@ func searchRange(c *Call, n int) (from, to int, ok bool) {
 	}
 	end := int64(n) - 1
 	if len(c.Args) > 4 {
-		if end, ok = ParseInt(c.Args[4]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if end, ok = parseInteger(c, c.Args[4]); !ok {
 			return 0, 0, false
 		}
 	}
@@ -209,9 +205,8 @@ func runBitCount(s *Space, c *Call) {
 }
 
 func runBitPos(s *Space, c *Call) {
-	bit, ok := ParseInt(c.Args[2])
+	bit, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if bit&^1 != 0 {

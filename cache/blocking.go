@@ -176,7 +176,7 @@ func (s *Space) firstOf(c *Call, kind Kind) (k *Key, it item, ok bool) {
 // is the first word. If an argument is invalid, parsePop appends the error to the reply.
 func parsePop(c *Call, one, other string) (first bool, n int, ok bool) {
 	args := c.Args[c.Cmd.CountAt:]
-	keys, ok := parsePositive(c, args[0], errNumKeys)
+	keys, ok := parseAtLeast(c, args[0], 1, errNumKeys)
 	if !ok {
 		return false, 0, false
 	}
@@ -191,7 +191,7 @@ func parsePop(c *Call, one, other string) (first bool, n int, ok bool) {
 	}
 	n = 1
 	if len(options) > 2 {
-		if n, ok = parsePositive(c, options[2], errCountNotPositive); !ok {
+		if n, ok = parseAtLeast(c, options[2], 1, errCountNotPositive); !ok {
 			return false, 0, false
 		}
 	}

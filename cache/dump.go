@@ -95,8 +95,7 @@ func parseRestoreOptions(c *Call) (o restoreOptions, ok bool) {
 			return o, false
 		}
 		args = args[1:]
-		if *n, ok = ParseInt(args[0]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if *n, ok = parseInteger(c, args[0]); !ok {
 			return o, false
 		}
 		if *n < 0 || *n > most {

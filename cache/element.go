@@ -40,9 +40,8 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 		case len(args) > 1 && Is(args[0], "match"):
 			e.globs = NewPattern(args[1])
 		case len(args) > 1 && Is(args[0], "count"):
-			n, ok := ParseInt(args[1])
+			n, ok := parseInteger(c, args[1])
 			if !ok {
-				c.Reply.Error(ErrNotInteger)
 				return v, e, false
 			}
 			e.count = int(n)

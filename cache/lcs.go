@@ -25,8 +25,7 @@ func (o *lcsOptions) parse(c *Call) (ok bool) {
 		case Is(args[0], "withmatchlen"):
 			o.lengths = true
 		case Is(args[0], "minmatchlen") && len(args) > 1:
-			if o.least, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(ErrNotInteger)
+			if o.least, ok = parseInteger(c, args[1]); !ok {
 				return false
 			}
 			args = args[1:]

@@ -134,18 +134,15 @@ func runLPop(s *Space, c *Call) { pop(s, c, true) }
 func runRPop(s *Space, c *Call) { pop(s, c, false) }
 
 func pop(s *Space, c *Call, left bool) {
-	n, counted := 1, len(c.Args) > 2
 	if len(c.Args) > 3 {
 		AppendWrongArity(c.Reply, c.Cmd)
 		return
 	}
-	if counted {
-		var ok bool
-		if n, ok = parseCount(c, c.Args[2]); !ok {
-			return
-		}
+	n, ok := parseCount(c)
+	if !ok {
+		return
 	}
-	k := &c.Keys[0]
+	k, counted := &c.Keys[0], len(c.Args) > 2
 	it, ok := s.findWrite(c, k, KindList)
 	switch {
 	case !ok:
@@ -208,26 +205,6 @@ func encodeList(r *resp.Reply, l *types.List, rank, n int, back bool, most int) 
 		return r.Len() < most
 	})
 	return done
-}
-
-// parseCount reads the number of elements to pop. If it is invalid, parseCount appends the error to the reply.
-func parseCount(c *Call, arg []byte) (n int, ok bool) {
-	count, ok := ParseInt(arg)
-	if !ok || count < 0 {
-		c.Reply.Error(errNotPositive)
-		return 0, false
-	}
-	return int(count), true
-}
-
-// parsePositive reads a number of at least 1. If it is invalid, parsePositive appends the error to the reply.
-func parsePositive(c *Call, arg []byte, fault string) (n int, ok bool) {
-	number, ok := ParseInt(arg)
-	if !ok || number < 1 {
-		c.Reply.Error(fault)
-		return 0, false
-	}
-	return int(number), true
 }
 
 // parseSide reads LEFT or RIGHT. If it is neither, parseSide appends the error to the reply.
@@ -360,17 +337,6 @@ func runLTrim(s *Space, c *Call) {
 	c.Reply.OK()
 }
 
-// parseRange reads the two indexes of a range. If one is invalid, parseRange appends the error to the reply.
-func parseRange(c *Call) (start, stop int64, ok bool) {
-	start, ok1 := ParseInt(c.Args[2])
-	stop, ok2 := ParseInt(c.Args[3])
-	if !ok1 || !ok2 {
-		c.Reply.Error(ErrNotInteger)
-		return 0, 0, false
-	}
-	return start, stop, true
-}
-
 // rankRange converts two indexes, of which negative ones count from the end, to a rank and a number of elements. size is
 // the length of the container.
 func rankRange(start, stop int64, size int) (rank, n int) {
@@ -404,9 +370,8 @@ func runLIndex(s *Space, c *Call) {
 		c.Reply.Null()
 		return
 	}
-	index, ok := ParseInt(c.Args[2])
+	index, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if rank, ok := rankOf(index, v.Len()); ok {
@@ -427,9 +392,8 @@ func runLSet(s *Space, c *Call) {
 		c.Reply.Error(errNoKey)
 		return
 	}
-	index, ok := ParseInt(c.Args[2])
+	index, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	rank, ok := rankOf(index, o.Len())

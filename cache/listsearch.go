@@ -44,9 +44,8 @@ func runLInsert(s *Space, c *Call) {
 }
 
 func runLRem(s *Space, c *Call) {
-	count, ok := ParseInt(c.Args[2])
+	count, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	k := &c.Keys[0]

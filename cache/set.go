@@ -182,18 +182,15 @@ func appendMembers(c *Call, m *types.Set, rank, n int) {
 
 // runSPop draws ranks from the call's seed, so that all replicas remove the same members.
 func runSPop(s *Space, c *Call) {
-	n, counted := 1, len(c.Args) > 2
 	if len(c.Args) > 3 {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
-	if counted {
-		var ok bool
-		if n, ok = parseCount(c, c.Args[2]); !ok {
-			return
-		}
+	n, ok := parseCount(c)
+	if !ok {
+		return
 	}
-	k := &c.Keys[0]
+	k, counted := &c.Keys[0], len(c.Args) > 2
 	var o opened
 	if !s.openWrite(c, k, KindSet, &o) {
 		return
@@ -426,23 +423,21 @@ func combine(s *Space, c *Call, f combination) {
 }
 
 func runSInterCard(s *Space, c *Call) {
-	keys, ok := ParseInt(c.Args[1])
-	switch {
-	case !ok || keys < 1:
-		c.Reply.Error(errNumKeys)
+	keys, ok := parseAtLeast(c, c.Args[1], 1, errNumKeys)
+	if !ok {
 		return
-	case keys > int64(len(c.Args)-2):
+	}
+	if keys > len(c.Args)-2 {
 		c.Reply.Error(errFewKeys)
 		return
 	}
-	limit := int64(0)
+	limit := 0
 	for args := c.Args[2+keys:]; len(args) > 0; args = args[2:] {
 		if len(args) < 2 || !Is(args[0], "limit") {
 			c.Reply.Error(ErrSyntax)
 			return
 		}
-		if limit, ok = ParseInt(args[1]); !ok || limit < 0 {
-			c.Reply.Error(errLimit)
+		if limit, ok = parseAtLeast(c, args[1], 0, errLimit); !ok {
 			return
 		}
 	}
@@ -450,12 +445,12 @@ func runSInterCard(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	n := int64(0)
+	n := 0
 	types.Intersection(sets, s.rest(c), func([]byte) bool {
 		n++
 		return n != limit
 	})
-	c.Reply.Int(n)
+	c.Reply.Int(int64(n))
 }
 
 // copiesToHashTable reports whether Redis keeps the difference of these sets in a hash table even if the result is small: it

@@ -236,12 +236,12 @@ func popScores(s *Space, c *Call, highest bool) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
-	n, form := 1, flatPairs
+	n, ok := parseCount(c)
+	if !ok {
+		return
+	}
+	form := flatPairs
 	if len(c.Args) == 3 {
-		var ok bool
-		if n, ok = parseCount(c, c.Args[2]); !ok {
-			return
-		}
 		form = withScores(c)
 	}
 	k := &c.Keys[0]

@@ -368,8 +368,7 @@ func runXSetID(s *Space, c *Call) {
 	for args := c.Args[3:]; len(args) > 0; args = args[2:] {
 		switch {
 		case len(args) > 1 && Is(args[0], "entriesadded"):
-			if added, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(ErrNotInteger)
+			if added, ok = parseInteger(c, args[1]); !ok {
 				return
 			} else if added < 0 {
 				c.Reply.Error(errAddedSign)

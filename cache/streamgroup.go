@@ -235,8 +235,7 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 		case creates && Is(args[0], "mkstream"):
 			create = true
 		case len(args) > 1 && Is(args[0], "entriesread"):
-			if read, ok = ParseInt(args[1]); !ok {
-				c.Reply.Error(ErrNotInteger)
+			if read, ok = parseInteger(c, args[1]); !ok {
 				return false, 0, false
 			} else if read < stream.Unknown {
 				c.Reply.Error(errEntriesRead)

@@ -99,8 +99,7 @@ func runXInfoStream(s *Space, c *Call) {
 		appendBadSubcommand(c)
 		return
 	case len(options) == 3:
-		if count, ok = ParseInt(options[2]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if count, ok = parseInteger(c, options[2]); !ok {
 			return
 		} else if count < 0 {
 			count = shownInFull

@@ -44,8 +44,7 @@ func runXPending(s *Space, c *Call) {
 	}
 	idle, ok := int64(0), true
 	if Is(args[0], "idle") {
-		if idle, ok = ParseInt(args[1]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if idle, ok = parseInteger(c, args[1]); !ok {
 			return
 		} else if len(args) < 5 {
 			c.Reply.Error(ErrSyntax)
@@ -53,9 +52,8 @@ func runXPending(s *Space, c *Call) {
 		}
 		args = args[2:]
 	}
-	count, ok := ParseInt(args[2])
+	count, ok := parseInteger(c, args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	from, to, ok := parseInterval(c, args[0], args[1])

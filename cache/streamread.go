@@ -143,8 +143,7 @@ func entriesBetween(s *Space, c *Call, back bool) {
 			c.Reply.Error(ErrSyntax)
 			return
 		}
-		if count, ok = ParseInt(args[1]); !ok {
-			c.Reply.Error(ErrNotInteger)
+		if count, ok = parseInteger(c, args[1]); !ok {
 			return
 		}
 	}

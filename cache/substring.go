@@ -36,9 +36,8 @@ func runAppend(s *Space, c *Call) {
 }
 
 func runSetRange(s *Space, c *Call) {
-	offset, ok := ParseInt(c.Args[2])
+	offset, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if offset < 0 {
@@ -65,10 +64,8 @@ func runSetRange(s *Space, c *Call) {
 // runGetRange replies with the bytes from start to end, both included. Negative positions count from the end of the
 // string.
 func runGetRange(s *Space, c *Call) {
-	start, ok1 := ParseInt(c.Args[2])
-	end, ok2 := ParseInt(c.Args[3])
-	if !ok1 || !ok2 {
-		c.Reply.Error(ErrNotInteger)
+	start, end, ok := parseRange(c)
+	if !ok {
 		return
 	}
 	it, ok := s.readString(c, &c.Keys[0])
