@@ -152,14 +152,7 @@ func bitUnit(c *Call, at int) (unit int, ok bool) {
 
 // clampBits converts two positions in a string of n bytes, both included, to bits. Negative positions count from the end.
 func clampBits(start, end int64, unit, n int) (from, to int) {
-	units := int64(8 * n / unit)
-	if start < 0 {
-		start = max(0, start+units)
-	}
-	if end < 0 {
-		end = max(0, end+units)
-	}
-	end = min(end, units-1)
+	start, end = clampRange(start, end, int64(8*n/unit))
 	if start > end {
 		return 0, 0
 	}

@@ -1,10 +1,6 @@
 package cache
 
-import (
-	"math"
-
-	"duva/resp"
-)
+import "duva/resp"
 
 // Commands that read and write parts of strings.
 
@@ -14,7 +10,7 @@ const maxStringBytes = 512 << 20
 // fits reports whether a string of length plus more bytes is short enough. If not, it appends the error to the
 // reply. Neither number is negative.
 func fits(c *Call, length int64, more int) bool {
-	if length > math.MaxInt64-int64(more) || length+int64(more) > maxStringBytes {
+	if length > maxStringBytes-int64(more) {
 		c.Reply.Error(errTooLong)
 		return false
 	}
@@ -72,7 +68,7 @@ func runGetRange(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	if !it.ok() {
+	if !it.ok() || start < 0 && end < 0 && start > end {
 		c.Reply.BulkString("")
 		return
 	}
@@ -95,12 +91,9 @@ func runGetRange(s *Space, c *Call) {
 	c.Reply.Bulk(it.bytes(&tmp)[start : end+1])
 }
 
-// clampRange converts the positions of GETRANGE to positions in a string of n bytes. If start > end, the range is
+// clampRange converts the positions of GETRANGE or BITCOUNT to positions among n units. If start > end, the range is
 // empty. As in Redis, an end before the string means its first byte: GETRANGE k 0 -100 returns one byte.
 func clampRange(start, end, n int64) (int64, int64) {
-	if start < 0 && end < 0 && start > end {
-		return 0, -1
-	}
 	if start < 0 {
 		start = max(0, start+n)
 	}
