@@ -1,6 +1,10 @@
 package cache
 
-import "duva/resp"
+import (
+	"bytes"
+
+	"duva/resp"
+)
 
 // Is reports whether an argument is the given word. Letters of either case are equal. The word consists of letters,
 // digits, '-' and '_' only.
@@ -62,4 +66,12 @@ func parseRange(c *Call) (start, stop int64, ok bool) {
 		return 0, 0, false
 	}
 	return start, stop, true
+}
+
+// untilZero returns the part of an argument that Redis sees where it treats the argument as a string of C.
+func untilZero(arg []byte) []byte {
+	if end := bytes.IndexByte(arg, 0); end >= 0 {
+		return arg[:end]
+	}
+	return arg
 }

@@ -1,6 +1,9 @@
 package cache
 
-import "encoding/binary"
+import (
+	"crypto/subtle"
+	"encoding/binary"
+)
 
 // BITOP combines strings bit by bit.
 
@@ -131,7 +134,7 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 		case op == bitOr:
 			orBits(part, b)
 		case op == bitXor:
-			xorBits(part, b)
+			subtle.XORBytes(part, part, b)
 		}
 	}
 	if op == bitNot {
@@ -139,7 +142,7 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 	}
 }
 
-// andBits, orBits and xorBits combine the beginning of a with b, which is not longer.
+// andBits and orBits combine the beginning of a with b, which is not longer.
 func andBits(a, b []byte) {
 	for ; len(b) >= 32; a, b = a[32:], b[32:] {
 		x, y := a[:32], b[:32]
@@ -163,19 +166,6 @@ func orBits(a, b []byte) {
 	}
 	for i, y := range b {
 		a[i] |= y
-	}
-}
-
-func xorBits(a, b []byte) {
-	for ; len(b) >= 32; a, b = a[32:], b[32:] {
-		x, y := a[:32], b[:32]
-		write8(x, read8(x)^read8(y))
-		write8(x[8:], read8(x[8:])^read8(y[8:]))
-		write8(x[16:], read8(x[16:])^read8(y[16:]))
-		write8(x[24:], read8(x[24:])^read8(y[24:]))
-	}
-	for i, y := range b {
-		a[i] ^= y
 	}
 }
 

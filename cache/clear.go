@@ -23,11 +23,7 @@ const (
 // flush deletes the items of the dicts for which drop returns true, in a time that does not depend on their number. If
 // no other items remain, all memory of the store is dropped. Otherwise Space.Free frees the memory of the items later.
 func (st *store) flush(drop func(*dict) bool) {
-	all := true
-	for _, d := range st.dicts {
-		all = all && (d.keys == 0 || drop(d))
-	}
-	if all {
+	if !slices.ContainsFunc(st.dicts, func(d *dict) bool { return d.keys > 0 && !drop(d) }) {
 		for _, d := range st.dicts {
 			st.changes += uint64(d.keys)
 		}

@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"bytes"
 	"strings"
 
 	"duva/resp"
@@ -135,9 +134,4 @@ func appendExpireError(c *Call) {
 }
 
 // shown returns the part of b that an error shows: at most limit bytes, and nothing from the first zero byte on.
-func shown(b []byte, limit int) []byte {
-	if nul := bytes.IndexByte(b, 0); nul >= 0 {
-		b = b[:nul]
-	}
-	return b[:min(len(b), limit)]
-}
+func shown(b []byte, limit int) []byte { return untilZero(b[:min(len(b), limit)]) }

@@ -81,7 +81,7 @@ func parseExpireOptions(c *Call, o *expireOptions) bool {
 		case Is(arg, "lt"):
 			o.lt = true
 		default:
-			c.Reply.Error(strings.TrimRight("ERR Unsupported option "+string(shown(arg, len(arg))), "\r\n"))
+			c.Reply.Error(strings.TrimRight("ERR Unsupported option "+string(untilZero(arg)), "\r\n"))
 			return false
 		}
 	}

@@ -1,6 +1,10 @@
 package cache
 
-import "duva/resp"
+import (
+	"slices"
+
+	"duva/resp"
+)
 
 const (
 	errStrings   = "ERR The specified keys must contain string values"
@@ -164,17 +168,11 @@ func (t *lcsTable) replyRanges(r *resp.Reply, o *lcsOptions) {
 		}
 		all = append(all, match{i, j, 1})
 	})
-	n := 0
-	for _, m := range all {
-		if int64(m.n) >= o.least {
-			all[n] = m
-			n++
-		}
-	}
+	all = slices.DeleteFunc(all, func(m match) bool { return int64(m.n) < o.least })
 	r.Map(2)
 	r.BulkString("matches")
-	r.Array(n)
-	for _, m := range all[:n] {
+	r.Array(len(all))
+	for _, m := range all {
 		if o.lengths {
 			r.Array(3)
 		} else {

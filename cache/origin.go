@@ -148,12 +148,7 @@ func (c *Call) needsKey(i int) bool {
 
 // readsOld reports whether one of the options of SET depends on the old value.
 func readsOld(options [][]byte) bool {
-	for _, o := range options {
-		if Is(o, "nx") || Is(o, "xx") || Is(o, "get") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(options, func(o []byte) bool { return Is(o, "nx") || Is(o, "xx") || Is(o, "get") })
 }
 
 // HasOrigins reports whether some keys may have an origin.

@@ -89,9 +89,7 @@ func parseBound(b []byte) (bound scoreBound, ok bool) {
 		bound.score = score
 		return bound, true
 	}
-	if end := bytes.IndexByte(b, 0); end >= 0 {
-		b = b[:end]
-	}
+	b = untilZero(b)
 	if len(b) == 0 {
 		return bound, true
 	}

@@ -243,9 +243,7 @@ func parseWeight(b []byte) (weight float64, ok bool) {
 	if weight, ok = parseShort(b); ok {
 		return weight, true
 	}
-	if end := bytes.IndexByte(b, 0); end >= 0 {
-		b = b[:end]
-	}
+	b = untilZero(b)
 	if len(b) == 0 {
 		return 0, true
 	}

@@ -100,9 +100,7 @@ func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 	if len(arg) > 127 {
 		return id, false
 	}
-	if end := bytes.IndexByte(arg, 0); end >= 0 { // the end of the text in C
-		arg = arg[:end]
-	}
+	arg = untilZero(arg)
 	switch string(arg) {
 	case "-":
 		return stream.ID{}, !strict
@@ -126,9 +124,6 @@ func parseUnsigned(arg []byte) (n uint64, ok bool) {
 	negative := false
 	if len(arg) > 0 && (arg[0] == '+' || arg[0] == '-') {
 		negative, arg = arg[0] == '-', arg[1:]
-	}
-	if len(arg) > 0 && arg[0] == '+' {
-		return 0, false
 	}
 	n, err := strconv.ParseUint(string(arg), 10, 64)
 	if negative {

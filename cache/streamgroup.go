@@ -58,7 +58,7 @@ func (s *Space) closeGroup(c *Call, k *Key, o *openedGroup) {
 
 // appendNoGroup appends the error for a missing group. format shows the key and then the group, as C does: up to a zero byte.
 func appendNoGroup(c *Call, format string, k *Key, group []byte) {
-	c.Reply.Error("NOGROUP " + fmt.Sprintf(format, shown(k.Bytes, len(k.Bytes)), shown(group, len(group))))
+	c.Reply.Error("NOGROUP " + fmt.Sprintf(format, untilZero(k.Bytes), untilZero(group)))
 }
 
 // takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen.

@@ -268,7 +268,7 @@ func (l *claim) parseOptions(c *Call, args [][]byte) (force bool, last stream.ID
 			last, ok = parseStrictID(c, args[1])
 			args = args[1:]
 		default:
-			c.Reply.Error("ERR Unrecognized XCLAIM option '" + string(shown(arg, len(arg))) + "'")
+			c.Reply.Error("ERR Unrecognized XCLAIM option '" + string(untilZero(arg)) + "'")
 			ok = false
 		}
 	}

@@ -186,21 +186,11 @@ func (p *syntaxParser) sequence(alternative bool) (args []Argument) {
 }
 
 func allPlain(args []Argument) bool {
-	for _, a := range args {
-		if a.Token != "" || a.Optional || a.Type == "oneof" {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(args, func(a Argument) bool { return a.Token != "" || a.Optional || a.Type == "oneof" })
 }
 
 func allOptional(args []Argument) bool {
-	for _, a := range args {
-		if !a.Optional {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(args, func(a Argument) bool { return !a.Optional })
 }
 
 // one reads a single required argument.
@@ -325,7 +315,7 @@ func argumentType(name string) string {
 	case "seconds", "milliseconds", "increment", "decrement", "offset", "start", "stop", "end", "cursor", "count", "index",
 		"index1", "index2", "db", "destination-db", "protover", "client-id", "timeout", "numkeys":
 		return "integer"
-	case "score", "min:double", "max:double":
+	case "score":
 		return "double"
 	}
 	return "string"

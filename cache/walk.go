@@ -1,8 +1,6 @@
 package cache
 
 import (
-	"bytes"
-	"math/bits"
 	"slices"
 	"strconv"
 
@@ -139,26 +137,19 @@ func WalkSlot(l *Layout, c *Call) *Walk {
 // parseCursor accepts the same text as strtoul: digits up to the first zero byte, with or without a sign. Empty
 // text is 0.
 func parseCursor(b []byte) (cursor uint64, ok bool) {
-	b, _, _ = bytes.Cut(b, []byte{0})
+	b = untilZero(b)
 	negative := len(b) > 1 && b[0] == '-'
 	if len(b) > 1 && (negative || b[0] == '+') {
 		b = b[1:]
 	}
-	for _, d := range b {
-		if d < '0' || d > '9' {
-			return 0, false
-		}
-		high, low := bits.Mul64(cursor, 10)
-		sum, carry := bits.Add64(low, uint64(d-'0'), 0)
-		if high+carry != 0 {
-			return 0, false
-		}
-		cursor = sum
+	if len(b) == 0 {
+		return 0, true
 	}
+	cursor, err := strconv.ParseUint(string(b), 10, 64)
 	if negative {
 		cursor = -cursor
 	}
-	return cursor, true
+	return cursor, err == nil
 }
 
 // A cursor is position * shards + shard. A position has 32 bits, so cursors stay below 2^46 and fit into a double,
