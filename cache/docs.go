@@ -2,6 +2,7 @@ package cache
 
 import (
 	"math/bits"
+	"slices"
 	"strings"
 
 	"duva/resp"
@@ -97,131 +98,74 @@ func appendWords(r *resp.Reply, words string) {
 // appendKeySpecs appends the key specifications: where the keys are and how the command uses them. There is one for
 // all keys, or one for each key if the command uses them differently.
 func appendKeySpecs(r *resp.Reply, c *Command) {
-	access := c.keyAccess()
+	access, notes := c.keyAccess(), strings.Split(c.KeyNotes, "|")
 	r.Set(len(access))
 	for i, words := range access {
-		n := 3
-		note := noteOf(c, i)
-		if note != "" {
-			n++
-		}
-		r.Map(n)
-		if n == 4 {
-			r.BulkString("notes")
-			r.BulkString(note)
+		noted, isLast := i < len(notes) && notes[i] != "", i == len(access)-1
+		r.Map(3 + countTrue(noted))
+		if noted {
+			appendTextField(r, "notes", notes[i])
 		}
 		r.BulkString("flags")
 		appendWords(r, words)
-
-		if i > 0 && c.Scope == ScopePatterns {
-			appendUnknownKeys(r)
-			continue
-		}
-		begin, counted := c.FirstKey+i*c.KeyStep, c.CountAt != 0 && i == len(access)-1
-		if counted {
-			begin = c.CountAt
-		}
-		r.BulkString("begin_search")
-		r.Map(2)
-		r.BulkString("type")
-		if c.StreamsFrom != 0 {
-			appendStreamKeys(r, c.StreamsFrom)
-			continue
-		}
-		if i > 0 && c.StoreAt != 0 {
-			r.BulkString("keyword")
-			r.BulkString("spec")
-			r.Map(2)
-			r.BulkString("keyword")
-			r.BulkString([...]string{"STORE", "STOREDIST"}[i-1])
-			r.BulkString("startfrom")
-			r.Int(int64(c.StoreAt))
-			begin = c.LastKey
-		} else {
-			r.BulkString("index")
-			r.BulkString("spec")
-			r.Map(1)
-			r.BulkString("index")
-			r.Int(int64(begin))
-		}
-
-		if counted {
-			appendCountedKeys(r)
-			continue
-		}
-		last := 0 // relative to the first key; negative: relative to the end
-		if i == len(access)-1 {
-			if last = c.LastKey; last > 0 {
-				last -= begin
+		switch {
+		case i > 0 && c.Scope == ScopePatterns: // the arguments do not name the keys, or anywhere
+			beginSpec(r, "begin_search", "unknown", 0)
+			beginSpec(r, "find_keys", "unknown", 0)
+		case c.StreamsFrom != 0:
+			appendKeyword(r, "STREAMS", c.StreamsFrom)
+			appendKeyRange(r, -1, 1, 2)
+		case i > 0 && c.StoreAt != 0:
+			appendKeyword(r, [...]string{"STORE", "STOREDIST"}[i-1], c.StoreAt)
+			appendKeyRange(r, 0, c.KeyStep, 0)
+		case isLast && c.CountAt != 0: // a number of keys, and then the keys
+			appendIndex(r, c.CountAt)
+			beginSpec(r, "find_keys", "keynum", 3)
+			appendIntField(r, "keynumidx", 0)
+			appendIntField(r, "firstkey", 1)
+			appendIntField(r, "keystep", 1)
+		default:
+			first, last := c.FirstKey+i*c.KeyStep, 0
+			if isLast {
+				if last = c.LastKey; last > 0 {
+					last -= first
+				}
 			}
+			appendIndex(r, first)
+			appendKeyRange(r, last, c.KeyStep, 0)
 		}
-		appendKeyRange(r, last, c.KeyStep, 0)
 	}
 }
 
-// noteOf returns the note in a key specification, or "".
-func noteOf(c *Command, i int) string {
-	if notes := strings.Split(c.KeyNotes, "|"); i < len(notes) {
-		return notes[i]
-	}
-	return ""
-}
-
-// appendUnknownKeys appends the part of a key specification that says: the arguments do not name the keys, or anywhere.
-func appendUnknownKeys(r *resp.Reply) {
-	for _, part := range [...]string{"begin_search", "find_keys"} {
-		r.BulkString(part)
-		r.Map(2)
-		r.BulkString("type")
-		r.BulkString("unknown")
-		r.BulkString("spec")
-		r.Map(0)
-	}
-}
-
-// appendCountedKeys appends the part of a key specification that says: a number of keys, and then the keys.
-func appendCountedKeys(r *resp.Reply) {
-	r.BulkString("find_keys")
+// beginSpec begins one of the two parts of a key specification. The caller appends its fields.
+func beginSpec(r *resp.Reply, part, kind string, fields int) {
+	r.BulkString(part)
 	r.Map(2)
-	r.BulkString("type")
-	r.BulkString("keynum")
+	appendTextField(r, "type", kind)
 	r.BulkString("spec")
-	r.Map(3)
-	for _, field := range [...]struct {
-		name  string
-		value int64
-	}{{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}} {
-		r.BulkString(field.name)
-		r.Int(field.value)
-	}
+	r.Map(fields)
 }
 
-// appendStreamKeys appends the end of a key specification that says: the first half of the arguments behind the word STREAMS.
-func appendStreamKeys(r *resp.Reply, from int) {
-	r.BulkString("keyword")
-	r.BulkString("spec")
-	r.Map(2)
-	r.BulkString("keyword")
-	r.BulkString("STREAMS")
-	r.BulkString("startfrom")
-	r.Int(int64(from))
-	appendKeyRange(r, -1, 1, 2)
+// appendIndex appends the part of a key specification that says: the search for the keys begins at a position.
+func appendIndex(r *resp.Reply, at int) {
+	beginSpec(r, "begin_search", "index", 1)
+	appendIntField(r, "index", at)
 }
 
-// appendKeyRange appends the part of a key specification that says how far the keys reach. A limit of 2 means the first half.
+// appendKeyword appends the part of a key specification that says: the keys begin behind a word.
+func appendKeyword(r *resp.Reply, word string, from int) {
+	beginSpec(r, "begin_search", "keyword", 2)
+	appendTextField(r, "keyword", word)
+	appendIntField(r, "startfrom", from)
+}
+
+// appendKeyRange appends the part of a key specification that says how far the keys reach. last is relative to the first key, or to the
+// end if it is negative. A limit of 2 means the first half.
 func appendKeyRange(r *resp.Reply, last, step, limit int) {
-	r.BulkString("find_keys")
-	r.Map(2)
-	r.BulkString("type")
-	r.BulkString("range")
-	r.BulkString("spec")
-	r.Map(3)
-	r.BulkString("lastkey")
-	r.Int(int64(last))
-	r.BulkString("keystep")
-	r.Int(int64(step))
-	r.BulkString("limit")
-	r.Int(int64(limit))
+	beginSpec(r, "find_keys", "range", 3)
+	appendIntField(r, "lastkey", last)
+	appendIntField(r, "keystep", step)
+	appendIntField(r, "limit", limit)
 }
 
 // appendDocs replies to COMMAND DOCS. It leaves out unknown names.
@@ -245,17 +189,11 @@ func (t *Table) appendDocs(names [][]byte, r *resp.Reply) {
 // AppendDocs appends the documentation of a command.
 func AppendDocs(r *resp.Reply, c *Command) {
 	args := parseSyntax(c.Syntax)
-	n := 4
-	for _, there := range [...]bool{c.Internal, c.ReplacedBy != "", c.ReplacedBy != "", c.ReplacedBy != "", len(args) > 0, len(c.Sub) > 0} {
-		if there {
-			n++
-		}
-	}
-	r.Map(n)
-	for _, pair := range [...][2]string{{"summary", c.Summary}, {"since", c.Since}, {"group", c.Group}, {"complexity", c.Complexity}} {
-		r.BulkString(pair[0])
-		r.BulkString(pair[1])
-	}
+	r.Map(4 + countTrue(c.Internal, c.ReplacedBy != "", c.ReplacedBy != "", c.ReplacedBy != "", len(args) > 0, len(c.Sub) > 0))
+	appendTextField(r, "summary", c.Summary)
+	appendTextField(r, "since", c.Since)
+	appendTextField(r, "group", c.Group)
+	appendTextField(r, "complexity", c.Complexity)
 	if c.Internal {
 		r.BulkString("doc_flags")
 		appendWords(r, "syscmd")
@@ -263,10 +201,8 @@ func AppendDocs(r *resp.Reply, c *Command) {
 	if c.ReplacedBy != "" {
 		r.BulkString("doc_flags")
 		appendWords(r, "deprecated")
-		r.BulkString("deprecated_since")
-		r.BulkString(c.DeprecatedSince)
-		r.BulkString("replaced_by")
-		r.BulkString(c.ReplacedBy)
+		appendTextField(r, "deprecated_since", c.DeprecatedSince)
+		appendTextField(r, "replaced_by", c.ReplacedBy)
 	}
 	if len(args) > 0 {
 		r.BulkString("arguments")
@@ -301,25 +237,15 @@ func appendArguments(r *resp.Reply, args []Argument, specs int, keys *int) {
 		if a.Type == "pattern" && specs > 1 { // the options of SORT with patterns have one specification together
 			isKey, *keys = true, 1
 		}
-		n := 2
-		for _, there := range [...]bool{isKey, a.Token != "", len(flags) > 0, len(a.Args) > 0} {
-			if there {
-				n++
-			}
-		}
-		r.Map(n)
-		r.BulkString("name")
-		r.BulkString(a.Name)
-		r.BulkString("type")
-		r.BulkString(a.Type)
+		r.Map(2 + countTrue(isKey, a.Token != "", len(flags) > 0, len(a.Args) > 0))
+		appendTextField(r, "name", a.Name)
+		appendTextField(r, "type", a.Type)
 		if isKey {
-			r.BulkString("key_spec_index")
-			r.Int(int64(min(*keys, specs-1)))
+			appendIntField(r, "key_spec_index", min(*keys, specs-1))
 			*keys++
 		}
 		if a.Token != "" {
-			r.BulkString("token")
-			r.BulkString(a.Token)
+			appendTextField(r, "token", a.Token)
 		}
 		if len(flags) > 0 {
 			r.BulkString("flags")
@@ -414,19 +340,11 @@ func (t *Table) appendKeys(args [][]byte, r *resp.Reply, flags bool) {
 // accessOf returns how the command in args uses a key. That is access, except for SET and BITFIELD: SET reads the old value only with the
 // option GET, and BITFIELD may only read.
 func (c *Command) accessOf(access string, args [][]byte) string {
-	if !strings.HasSuffix(access, " variable_flags") {
-		return access
+	switch {
+	case c.Name == "bitfield" && OnlyReadsFields(args):
+		return "RO access"
+	case c.Name == "set" && !slices.ContainsFunc(args[3:], func(arg []byte) bool { return Is(arg, "get") }):
+		return "OW update"
 	}
-	if c.Name == "bitfield" {
-		if OnlyReadsFields(args) {
-			return "RO access"
-		}
-		return strings.TrimSuffix(access, " variable_flags")
-	}
-	for _, arg := range args[3:] {
-		if Is(arg, "get") {
-			return strings.TrimSuffix(access, " variable_flags")
-		}
-	}
-	return "OW update"
+	return strings.TrimSuffix(access, " variable_flags")
 }

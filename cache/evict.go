@@ -252,11 +252,8 @@ func (f *candidates) add(c candidate) {
 var Evict = Command{
 	Name: "evict", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
 	Run: func(s *Space, c *Call) {
-		n := int64(0)
-		if deadline, ok := ParseInt(c.Args[2]); ok && s.evict(c, &c.Keys[0], deadline) {
-			n = 1
-		}
-		c.Reply.Int(n)
+		deadline, ok := ParseInt(c.Args[2])
+		c.Reply.Int(oneIf(ok && s.evict(c, &c.Keys[0], deadline)))
 	},
 }
 

@@ -143,11 +143,5 @@ func runPersist(s *Space, c *Call) {
 // the deadline again, because a SET, PERSIST or EXPIRE may have changed it in between.
 var ExpireDue = Command{
 	Name: "expiredue", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
-	Run: func(s *Space, c *Call) {
-		n := int64(0)
-		if s.removeDue(c, &c.Keys[0]) {
-			n = 1
-		}
-		c.Reply.Int(n)
-	},
+	Run: func(s *Space, c *Call) { c.Reply.Int(oneIf(s.removeDue(c, &c.Keys[0]))) },
 }

@@ -176,12 +176,7 @@ func searchPlaces(s *Space, c *Call, form geoForm) {
 		return
 	}
 	c.Reply.Array(len(found))
-	options := 0
-	for _, there := range [...]bool{r.distances, r.hashes, r.places} {
-		if there {
-			options++
-		}
-	}
+	options := countTrue(r.distances, r.hashes, r.places)
 	for i := range found {
 		f := &found[i]
 		if options > 0 {

@@ -189,15 +189,9 @@ func runHStrLen(s *Space, c *Call) {
 }
 
 func runHExists(s *Space, c *Call) {
-	v, ok := s.openRead(c, &c.Keys[0], KindHash)
-	if !ok {
-		return
-	}
-	h := v.AsHash()
-	if _, found := h.Get(c.Args[2]); found {
-		c.Reply.Int(1)
-	} else {
-		c.Reply.Int(0)
+	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
+		_, found := v.AsHash().Get(c.Args[2])
+		c.Reply.Int(oneIf(found))
 	}
 }
 

@@ -256,10 +256,8 @@ func runPFDebug(s *Space, c *Call) {
 			for _, value := range all {
 				c.Reply.Int(int64(value))
 			}
-		} else if dense {
-			c.Reply.Int(0)
 		} else {
-			c.Reply.Int(1)
+			c.Reply.Int(oneIf(!dense))
 		}
 	default:
 		c.Reply.Error("ERR Unknown PFDEBUG subcommand '" + string(shown(name, shownBytes)) + "'")

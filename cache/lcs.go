@@ -187,6 +187,5 @@ func (t *lcsTable) replyRanges(r *resp.Reply, o *lcsOptions) {
 			r.Int(int64(m.n))
 		}
 	}
-	r.BulkString("len")
-	r.Int(int64(t.length))
+	appendIntField(r, "len", t.length)
 }

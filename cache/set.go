@@ -125,16 +125,7 @@ func runSAdd(s *Space, c *Call) {
 func runSIsMember(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindSet); ok {
 		m := v.AsSet()
-		appendHas(c, m, c.Args[2])
-	}
-}
-
-// appendHas appends 1 to the reply if the set has the member, else 0.
-func appendHas(c *Call, m *types.Set, member []byte) {
-	if m.Has(member) {
-		c.Reply.Int(1)
-	} else {
-		c.Reply.Int(0)
+		c.Reply.Int(oneIf(m.Has(c.Args[2])))
 	}
 }
 
@@ -146,7 +137,7 @@ func runSMIsMember(s *Space, c *Call) {
 	m := v.AsSet()
 	c.Reply.Array(len(c.Args) - 2)
 	for _, member := range c.Args[2:] {
-		appendHas(c, m, member)
+		c.Reply.Int(oneIf(m.Has(member)))
 		s.pause(c, findWork)
 	}
 }
@@ -330,7 +321,7 @@ func runSMove(s *Space, c *Call) {
 	}
 	m := source.AsSet()
 	if string(from.Bytes) == string(to.Bytes) {
-		appendHas(c, m, member)
+		c.Reply.Int(oneIf(m.Has(member)))
 		return
 	}
 	if !m.Delete(member) {

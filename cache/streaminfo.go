@@ -33,10 +33,8 @@ func runXInfoGroups(s *Space, c *Call) {
 		r.Map(6)
 		r.BulkString("name")
 		r.Bulk(name)
-		r.BulkString("consumers")
-		r.Int(int64(st.Consumers(g)))
-		r.BulkString("pending")
-		r.Int(int64(st.PendingOf(g, stream.Consumer{})))
+		appendIntField(r, "consumers", st.Consumers(g))
+		appendIntField(r, "pending", st.PendingOf(g, stream.Consumer{}))
 		appendProgress(r, &st, g)
 	})
 }
@@ -77,10 +75,8 @@ func runXInfoConsumers(s *Space, c *Call) {
 		r.Map(3)
 		r.BulkString("name")
 		r.Bulk(name)
-		r.BulkString("pending")
-		r.Int(int64(st.PendingOf(g, consumer)))
-		r.BulkString("idle")
-		r.Int(max(0, c.Now-consumer.Seen))
+		appendIntField(r, "pending", st.PendingOf(g, consumer))
+		appendIntField(r, "idle", max(0, c.Now-consumer.Seen))
 	})
 }
 
@@ -109,26 +105,21 @@ func runXInfoStream(s *Space, c *Call) {
 	}
 	r := c.Reply
 	r.Map(10 - min(1, len(options)))
-	r.BulkString("length")
-	r.Int(st.Length)
-	r.BulkString("radix-tree-keys")
-	r.Int(int64(st.Nodes))
-	r.BulkString("radix-tree-nodes")
-	r.Int(int64(st.RadixNodes()))
+	appendIntField(r, "length", st.Length)
+	appendIntField(r, "radix-tree-keys", st.Nodes)
+	appendIntField(r, "radix-tree-nodes", st.RadixNodes())
 	r.BulkString("last-generated-id")
 	appendStreamID(r, st.Last)
 	r.BulkString("max-deleted-entry-id")
 	appendStreamID(r, st.Deleted)
-	r.BulkString("entries-added")
-	r.Int(st.Added)
+	appendIntField(r, "entries-added", st.Added)
 	r.BulkString("recorded-first-entry-id")
 	appendStreamID(r, st.First)
 	if len(options) > 0 {
 		s.appendFull(c, &v, &st, count)
 		return
 	}
-	r.BulkString("groups")
-	r.Int(int64(st.Groups))
+	appendIntField(r, "groups", st.Groups)
 	for _, end := range [...]struct {
 		name string
 		back bool
@@ -160,8 +151,7 @@ func (s *Space) appendFull(c *Call, v *types.Container, st *stream.Stream, count
 			r.Map(4)
 			r.BulkString("name")
 			r.Bulk(name)
-			r.BulkString("seen-time")
-			r.Int(consumer.Seen)
+			appendIntField(r, "seen-time", consumer.Seen)
 			appendPendingList(c, st, g, consumer, count)
 		})
 	})

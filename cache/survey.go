@@ -106,10 +106,8 @@ func (r *ranking) add(key []byte, it item, rank, size, elements int64) {
 // append appends the reply.
 func (s *survey) append(r *resp.Reply) {
 	r.Map(7)
-	r.BulkString("keys")
-	r.Int(s.all.keys)
-	r.BulkString("bytes")
-	r.Int(s.all.bytes)
+	appendIntField(r, "keys", s.all.keys)
+	appendIntField(r, "bytes", s.all.bytes)
 	r.BulkString("types")
 	kindsUsed := 0
 	for _, t := range s.types {
@@ -155,14 +153,10 @@ func (s *survey) appendPrefixes(r *resp.Reply) {
 
 func (s *surveyed) append(r *resp.Reply, label, name string) {
 	r.Map(4)
-	r.BulkString(label)
-	r.BulkString(name)
-	r.BulkString("keys")
-	r.Int(s.keys)
-	r.BulkString("bytes")
-	r.Int(s.bytes)
-	r.BulkString("elements")
-	r.Int(s.elements)
+	appendTextField(r, label, name)
+	appendIntField(r, "keys", s.keys)
+	appendIntField(r, "bytes", s.bytes)
+	appendIntField(r, "elements", s.elements)
 }
 
 func (r *ranking) append(to *resp.Reply) {
@@ -170,13 +164,9 @@ func (r *ranking) append(to *resp.Reply) {
 	to.Array(len(r.keys))
 	for _, k := range r.keys {
 		to.Map(4)
-		to.BulkString("key")
-		to.BulkString(k.key)
-		to.BulkString("type")
-		to.BulkString(kinds[k.kind].name)
-		to.BulkString("bytes")
-		to.Int(k.bytes)
-		to.BulkString("elements")
-		to.Int(k.elements)
+		appendTextField(to, "key", k.key)
+		appendTextField(to, "type", kinds[k.kind].name)
+		appendIntField(to, "bytes", k.bytes)
+		appendIntField(to, "elements", k.elements)
 	}
 }
