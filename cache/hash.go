@@ -12,13 +12,6 @@ import (
 
 // Hashes.
 
-func (it item) hashEncoding() string {
-	if it.s.meta&metaRaw != 0 {
-		return "hashtable"
-	}
-	return "listpack"
-}
-
 // hashForm returns the type that keeps the order: fields in the order of their arrival, or by hash.
 func hashForm(v *types.Container) rdb.Type {
 	if v.Large() {

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"encoding/binary"
 	"strconv"
 
@@ -123,15 +124,16 @@ func (it item) appendTo(r *resp.Reply) {
 	}
 }
 
-// stringEncoding returns the reply of OBJECT ENCODING.
-func (it item) stringEncoding() string {
-	switch {
+// encoding returns the reply of OBJECT ENCODING.
+func (it item) encoding() string {
+	switch row := it.row(); {
 	case it.s.meta&metaInt != 0:
 		return "int"
-	case it.s.meta&metaRaw != 0 || len(it.d.st.value(it.s)) > embeddedMax:
-		return "raw"
+	case it.s.meta&metaRaw != 0 || it.kind() == KindString && len(it.d.st.value(it.s)) > embeddedMax:
+		return cmp.Or(row.large, row.small)
+	default:
+		return row.small
 	}
-	return "embstr"
 }
 
 // idle returns the seconds since the last access. Under an LFU policy the result is meaningless.

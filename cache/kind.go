@@ -21,20 +21,20 @@ const (
 // kinds has one row for each type of value. All code that works on values of any type (TYPE, COPY, DUMP, cuts, ...)
 // uses the row, so a new type needs a structure, its own commands and a row here. See "New types of values" in doc.go.
 var kinds = [...]kindRow{
-	KindString: {name: "string", events: EventString, encoding: item.stringEncoding},
-	KindList:   {name: "list", events: EventList, encoding: item.listEncoding, shape: rdb.List, form: listForm, each: eachOfList, add: addToList},
-	KindHash:   {name: "hash", events: EventHash, encoding: item.hashEncoding, shape: rdb.Hash, form: hashForm, each: eachOfHash, add: addToHash, grown: loadedHashGrown},
-	KindSet:    {name: "set", events: EventSet, encoding: item.setEncoding, shape: rdb.Set, form: setForm, each: eachOfSet, add: addToSet, grown: loadedSetGrown},
-	KindSortedSet: {name: "zset", events: EventSortedSet, encoding: item.sortedSetEncoding, shape: rdb.SortedSet, form: sortedSetForm,
+	KindString: {name: "string", events: EventString, small: "embstr", large: "raw"},
+	KindList:   {name: "list", events: EventList, small: "quicklist", shape: rdb.List, form: listForm, each: eachOfList, add: addToList},
+	KindHash:   {name: "hash", events: EventHash, small: "listpack", large: "hashtable", shape: rdb.Hash, form: hashForm, each: eachOfHash, add: addToHash, grown: loadedHashGrown},
+	KindSet:    {name: "set", events: EventSet, small: "intset", large: "hashtable", shape: rdb.Set, form: setForm, each: eachOfSet, add: addToSet, grown: loadedSetGrown},
+	KindSortedSet: {name: "zset", events: EventSortedSet, small: "listpack", large: "skiplist", shape: rdb.SortedSet, form: sortedSetForm,
 		each: eachOfSortedSet, add: addToSortedSet, grown: loadedSortedSetGrown},
-	KindStream: {name: "stream", events: EventStream, encoding: item.streamEncoding, shape: rdb.Stream, form: streamForm, size: sizeOfStream, heavy: 16,
+	KindStream: {name: "stream", events: EventStream, small: "stream", shape: rdb.Stream, form: streamForm, size: sizeOfStream, heavy: 16,
 		each: eachOfStream, add: addToStream},
 }
 
 type kindRow struct {
-	name     string            // for TYPE and SCAN TYPE
-	encoding func(item) string // for OBJECT ENCODING
-	events   EventClass        // of the commands that change such a value
+	name         string     // for TYPE and SCAN TYPE
+	small, large string     // for OBJECT ENCODING; large is "" if there is only one name
+	events       EventClass // of the commands that change such a value
 
 	// The rest is for containers only. Elements have the form in which dumps contain them.
 	shape rdb.Shape                       // of the types in dumps that become this type

@@ -10,8 +10,6 @@ import (
 
 // Lists.
 
-func (it item) listEncoding() string { return "quicklist" }
-
 func listForm(*types.Container) rdb.Type { return rdb.TypeList }
 
 func eachOfList(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {

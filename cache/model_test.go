@@ -271,7 +271,7 @@ func (p *pair) same(key string, it item, want *modelItem) {
 		require.Equal(p.t, want.value, got, "value of %q", key)
 	}
 	require.Equal(p.t, len(want.value), it.length(), "length of %q", key)
-	require.Equal(p.t, want.encoding(), it.row().encoding(it), "encoding of %q", key)
+	require.Equal(p.t, want.encoding(), it.encoding(), "encoding of %q", key)
 	require.Equal(p.t, want.deadline, it.deadline(), "deadline of %q", key)
 	require.Equal(p.t, KindString, it.kind())
 	require.Equal(p.t, p.now/1000-want.used/1000, it.idle(p.now), "idle time of %q", key)

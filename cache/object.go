@@ -23,7 +23,7 @@ func findObject(s *Space, c *Call) (item, bool) {
 
 func runObjectEncoding(s *Space, c *Call) {
 	if it, found := findObject(s, c); found {
-		c.Reply.BulkString(it.row().encoding(it))
+		c.Reply.BulkString(it.encoding())
 	}
 }
 
@@ -93,7 +93,7 @@ func (s *Space) Describe(c *Call) {
 		idle = it.idle(c.Now)
 	}
 	c.Reply.Simple(fmt.Sprintf("Value at:0x%x refcount:%d encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",
-		uint64(it.s.ref), it.references(), it.row().encoding(it), it.serialized(), (c.Now/1000-idle)&(1<<24-1), idle))
+		uint64(it.s.ref), it.references(), it.encoding(), it.serialized(), (c.Now/1000-idle)&(1<<24-1), idle))
 }
 
 // serialized returns the length of the value in a dump without compression: for a string see rdbSaveStringObject of

@@ -11,13 +11,6 @@ import (
 
 // Sets.
 
-func (it item) setEncoding() string {
-	if it.s.meta&metaRaw != 0 {
-		return "hashtable"
-	}
-	return "intset"
-}
-
 // setForm returns the type that keeps the order: ascending integers, or members by hash.
 func setForm(v *types.Container) rdb.Type {
 	if m := v.AsSet(); m.Ascending() {

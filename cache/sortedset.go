@@ -10,13 +10,6 @@ import (
 
 // Sorted sets: their row in kinds, and the commands for single members.
 
-func (it item) sortedSetEncoding() string {
-	if it.s.meta&metaRaw != 0 {
-		return "skiplist"
-	}
-	return "listpack"
-}
-
 func sortedSetForm(*types.Container) rdb.Type { return rdb.TypeSortedSet }
 
 func eachOfSortedSet(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {

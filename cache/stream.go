@@ -13,8 +13,6 @@ import (
 
 // Streams: the commands that add and remove entries.
 
-func (it item) streamEncoding() string { return "stream" }
-
 func streamForm(*types.Container) rdb.Type { return rdb.TypeStream }
 
 func sizeOfStream(v *types.Container) int {
