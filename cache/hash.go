@@ -22,8 +22,7 @@ func hashForm(v *types.Container) rdb.Type {
 
 func eachOfHash(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 	var e rdb.Element
-	h := v.AsHash()
-	h.Each(rank, n, func(field, value []byte) bool {
+	v.AsHash().Each(rank, n, func(field, value []byte) bool {
 		e.Text, e.Value = field, value
 		return visit(&e)
 	})
@@ -42,8 +41,7 @@ func addToHash(v *types.Container, t rdb.Type, e *rdb.Element) bool {
 	if t == rdb.TypeHash {
 		h.ByHash() // it was ordered by hash, even if it has few fields now
 	}
-	added := h.Append(e.Text, e.Value)
-	return added
+	return h.Append(e.Text, e.Value)
 }
 
 var hashCommands = []Command{
@@ -146,8 +144,7 @@ func runHSetNX(s *Space, c *Call) {
 
 func runHGet(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		h := v.AsHash()
-		appendField(c, h, c.Args[2])
+		appendField(c, v.AsHash(), c.Args[2])
 	}
 }
 
@@ -175,8 +172,7 @@ func runHMGet(s *Space, c *Call) {
 
 func runHStrLen(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		h := v.AsHash()
-		value, _ := h.Get(c.Args[2])
+		value, _ := v.AsHash().Get(c.Args[2])
 		c.Reply.Int(int64(len(value)))
 	}
 }
@@ -219,8 +215,7 @@ func (p hashPart) reply(s *Space, c *Call) {
 
 // encode is an encoder.
 func (p hashPart) encode(r *resp.Reply, v *types.Container, rank, n, most int) (done int) {
-	h := v.AsHash()
-	h.Each(rank, n, func(field, value []byte) bool {
+	v.AsHash().Each(rank, n, func(field, value []byte) bool {
 		if p != onlyValues {
 			r.Bulk(field)
 		}

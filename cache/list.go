@@ -14,16 +14,14 @@ func listForm(*types.Container) rdb.Type { return rdb.TypeList }
 
 func eachOfList(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 	var e rdb.Element
-	l := v.AsList()
-	l.Each(rank, n, false, func(text []byte) bool {
+	v.AsList().Each(rank, n, false, func(text []byte) bool {
 		e.Text = text
 		return visit(&e)
 	})
 }
 
 func addToList(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
-	l := v.AsList()
-	l.Append(e.Text)
+	v.AsList().Append(e.Text)
 	return true
 }
 
@@ -290,8 +288,7 @@ func (s *Space) moveElement(c *Call, fromLeft, toLeft bool) {
 		var o opened
 		s.open(&o, from, it, KindList)
 		o.event = popped
-		l = o.AsList()
-		l.Remove(rank, 1)
+		o.AsList().Remove(rank, 1)
 		s.closeWrite(c, from, &o, 0)
 	}
 }
@@ -373,8 +370,7 @@ func runLIndex(s *Space, c *Call) {
 		return
 	}
 	if rank, ok := rankOf(index, v.Len()); ok {
-		l := v.AsList()
-		c.Reply.Bulk(l.Get(rank))
+		c.Reply.Bulk(v.AsList().Get(rank))
 	} else {
 		c.Reply.Null()
 	}
@@ -399,8 +395,7 @@ func runLSet(s *Space, c *Call) {
 		c.Reply.Error(errIndex)
 		return
 	}
-	l := o.AsList()
-	l.Set(rank, c.Args[3])
+	o.AsList().Set(rank, c.Args[3])
 	s.closeWrite(c, k, &o, 1)
 	c.Reply.OK()
 }

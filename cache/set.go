@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 
@@ -13,7 +14,7 @@ import (
 
 // setForm returns the type that keeps the order: ascending integers, or members by hash.
 func setForm(v *types.Container) rdb.Type {
-	if m := v.AsSet(); m.Ascending() {
+	if v.AsSet().Ascending() {
 		return rdb.TypeSetIntset
 	}
 	return rdb.TypeSet
@@ -21,21 +22,17 @@ func setForm(v *types.Container) rdb.Type {
 
 func eachOfSet(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 	var e rdb.Element
-	m := v.AsSet()
-	m.Each(rank, n, func(member []byte) bool {
+	v.AsSet().Each(rank, n, func(member []byte) bool {
 		e.Text = member
 		return visit(&e)
 	})
 }
 
-func addToSet(v *types.Container, t rdb.Type, e *rdb.Element) (added bool) {
-	m := v.AsSet()
+func addToSet(v *types.Container, t rdb.Type, e *rdb.Element) bool {
 	if t == rdb.TypeSet {
-		added = m.AddByHash(e.Text)
-	} else {
-		added = m.Add(e.Text)
+		return v.AsSet().AddByHash(e.Text)
 	}
-	return added
+	return v.AsSet().Add(e.Text)
 }
 
 // setGrown reports whether Redis would keep a set of this size with these members in a hash table.
@@ -117,8 +114,7 @@ func runSAdd(s *Space, c *Call) {
 
 func runSIsMember(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindSet); ok {
-		m := v.AsSet()
-		c.Reply.Int(oneIf(m.Has(c.Args[2])))
+		c.Reply.Int(oneIf(v.AsSet().Has(c.Args[2])))
 	}
 }
 
@@ -137,19 +133,14 @@ func runSMIsMember(s *Space, c *Call) {
 
 func runSMembers(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindSet); ok {
-		m := v.AsSet()
-		n := m.Len()
-		c.Reply.Set(n)
-		if done := encodeMembers(c.Reply, &m.Container, 0, n, c.most()); done < n {
-			s.remain(c, &c.Keys[0], &m.Container, done, n-done, 1, encodeMembers)
-		}
+		c.Reply.Set(v.Len())
+		s.replyMembers(c, v.AsSet())
 	}
 }
 
 // encodeMembers is an encoder.
 func encodeMembers(r *resp.Reply, v *types.Container, rank, n, most int) (done int) {
-	m := v.AsSet()
-	m.Each(rank, n, func(member []byte) bool {
+	v.AsSet().Each(rank, n, func(member []byte) bool {
 		r.Bulk(member)
 		done++
 		return r.Len() < most
@@ -157,11 +148,12 @@ func encodeMembers(r *resp.Reply, v *types.Container, rank, n, most int) (done i
 	return done
 }
 
-func appendMembers(c *Call, m *types.Set, rank, n int) {
-	m.Each(rank, n, func(member []byte) bool {
-		c.Reply.Bulk(member)
-		return true
-	})
+// replyMembers appends all members of a set. The rest of a long reply becomes the remainder of the call.
+func (s *Space) replyMembers(c *Call, m *types.Set) {
+	n := m.Len()
+	if done := encodeMembers(c.Reply, &m.Container, 0, n, c.most()); done < n {
+		s.remain(c, &c.Keys[0], &m.Container, done, n-done, 1, encodeMembers)
+	}
 }
 
 // runSPop draws ranks from the call's seed, so that all replicas remove the same members.
@@ -195,9 +187,7 @@ func runSPop(s *Space, c *Call) {
 	r := draws(c.Seed)
 	switch left := m.Len() - n; {
 	case left == 0:
-		if done := encodeMembers(c.Reply, &m.Container, 0, n, c.most()); done < n {
-			s.remain(c, k, &m.Container, done, n-done, 1, encodeMembers)
-		}
+		s.replyMembers(c, m)
 		m.Remove(0, n)
 	case left*popRatio < n || c.Job != nil:
 		s.popMost(c, k, n, &r)
@@ -293,8 +283,7 @@ func runSRandMember(s *Space, c *Call) {
 		return
 	}
 	if v, ok := s.openRead(c, &c.Keys[0], KindSet); ok {
-		m := v.AsSet()
-		p.run(s, c, m.Len(), func(rank, n int) { appendMembers(c, m, rank, n) })
+		p.run(s, c, v.Len(), func(rank, n int) { encodeMembers(c.Reply, &v, rank, n, math.MaxInt) })
 	}
 }
 

@@ -14,8 +14,7 @@ func sortedSetForm(*types.Container) rdb.Type { return rdb.TypeSortedSet }
 
 func eachOfSortedSet(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 	var e rdb.Element
-	z := v.AsSortedSet()
-	z.Each(rank, n, false, func(member []byte, score float64) bool {
+	v.AsSortedSet().Each(rank, n, false, func(member []byte, score float64) bool {
 		e.Text, e.Score = member, score
 		return visit(&e)
 	})
@@ -25,8 +24,7 @@ func addToSortedSet(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
 	if math.IsNaN(e.Score) {
 		return false
 	}
-	z := v.AsSortedSet()
-	z.Append(e.Text, e.Score)
+	v.AsSortedSet().Append(e.Text, e.Score)
 	return true
 }
 
@@ -175,8 +173,7 @@ func (s *Space) applyScores(c *Call, rule scoreRule, args [][]byte, width int, f
 
 func runZScore(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindSortedSet); ok {
-		z := v.AsSortedSet()
-		appendScoreOf(c, z, c.Args[2])
+		appendScoreOf(c, v.AsSortedSet(), c.Args[2])
 	}
 }
 
@@ -280,8 +277,7 @@ func (s *Space) prepareRemoval(c *Call, k *Key, o *opened, rank, n int) *types.R
 	if c.Job == nil {
 		return nil
 	}
-	z := o.AsSortedSet()
-	r := z.Prepare(rank, n)
+	r := o.AsSortedSet().Prepare(rank, n)
 	s.openWrite(c, k, KindSortedSet, o)
 	return r
 }
@@ -367,13 +363,9 @@ func (f memberForm) reply(s *Space, c *Call, k *Key, z *types.SortedSet, rank, n
 	if done == n {
 		return
 	}
-	step := 1
-	if back {
-		step = -1
-	}
+	step := side(-1, 1, back)
 	s.remain(c, k, &z.Container, rank+done*step, n-done, step, func(r *resp.Reply, v *types.Container, rank, n, most int) int {
-		z := v.AsSortedSet()
-		return f.encode(r, z, rank, n, back, most)
+		return f.encode(r, v.AsSortedSet(), rank, n, back, most)
 	})
 }
 

@@ -213,8 +213,7 @@ func countRange(s *Space, c *Call, order rangeOrder) {
 		return
 	}
 	if v, ok := s.openRead(c, &c.Keys[0], KindSortedSet); ok {
-		z := v.AsSortedSet()
-		_, n := r.find(z, false)
+		_, n := r.find(v.AsSortedSet(), false)
 		c.Reply.Int(int64(n))
 	}
 }
@@ -229,15 +228,13 @@ func removeRange(s *Space, c *Call, order rangeOrder) {
 	if !s.openWrite(c, k, KindSortedSet, &o) {
 		return
 	}
-	z := o.AsSortedSet()
-	rank, n := r.find(z, false)
+	rank, n := r.find(o.AsSortedSet(), false)
 	if n < o.Len() && s.takesLong(c, n*removalWork) {
 		return
 	}
 	if n > 0 {
 		removal := s.prepareRemoval(c, k, &o, rank, n)
-		z = o.AsSortedSet()
-		removeMembers(z, removal, rank, n)
+		removeMembers(o.AsSortedSet(), removal, rank, n)
 		s.closeWrite(c, k, &o, n)
 	}
 	c.Reply.Int(int64(n))
