@@ -47,6 +47,15 @@ func (s *Space) openGroup(c *Call, k *Key, name []byte, o *openedGroup) (found, 
 	return found, true
 }
 
+// needGroup is openGroup for a group that must exist. format is that of appendNoGroup.
+func (s *Space) needGroup(c *Call, k *Key, name []byte, o *openedGroup, format string) bool {
+	found, ok := s.openGroup(c, k, name, o)
+	if ok && !found {
+		appendNoGroup(c, format, k, name)
+	}
+	return found
+}
+
 // closeGroup stores a group without an event, if it has changed.
 func (s *Space) closeGroup(c *Call, k *Key, o *openedGroup) {
 	if o.changes > 0 {
@@ -82,13 +91,7 @@ func runXReadGroup(s *Space, c *Call) {
 	var few [4]stream.ID
 	after := few[:0]
 	for i := range c.Keys {
-		k := &c.Keys[i]
-		found, ok := s.openGroup(c, k, o.group, &g)
-		if !ok {
-			return
-		}
-		if !found {
-			appendNoGroup(c, noSuchGroup+" in XREADGROUP with GROUP option", k, o.group)
+		if !s.needGroup(c, &c.Keys[i], o.group, &g, noSuchGroup+" in XREADGROUP with GROUP option") {
 			return
 		}
 		id := stream.MaxID
@@ -265,12 +268,15 @@ func (s *Space) openForGroups(c *Call, creates bool) (o *openedStream, ok bool) 
 	return o, true
 }
 
-// findGroup returns the group that XGROUP names. If it does not exist, findGroup appends the error to the reply.
-func (o *openedStream) findGroup(c *Call) (g stream.Group, ok bool) {
+// openNamedGroup is openForGroups for the subcommands whose group must exist.
+func (s *Space) openNamedGroup(c *Call) (o *openedStream, g stream.Group, ok bool) {
+	if o, ok = s.openForGroups(c, false); !ok {
+		return nil, g, false
+	}
 	if g, ok = o.Group(c.Args[3]); !ok {
 		appendNoGroup(c, noSuchGroupForKey, &c.Keys[0], c.Args[3])
 	}
-	return g, ok
+	return o, g, ok
 }
 
 func runXGroupCreate(s *Space, c *Call) {
@@ -309,11 +315,7 @@ func runXGroupSetID(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	o, ok := s.openForGroups(c, false)
-	if !ok {
-		return
-	}
-	g, ok := o.findGroup(c)
+	o, g, ok := s.openNamedGroup(c)
 	if !ok {
 		return
 	}
@@ -349,11 +351,7 @@ func runXGroupDestroy(s *Space, c *Call) {
 }
 
 func runXGroupCreateConsumer(s *Space, c *Call) {
-	o, ok := s.openForGroups(c, false)
-	if !ok {
-		return
-	}
-	g, ok := o.findGroup(c)
+	o, g, ok := s.openNamedGroup(c)
 	if !ok {
 		return
 	}
@@ -367,11 +365,7 @@ func runXGroupCreateConsumer(s *Space, c *Call) {
 }
 
 func runXGroupDelConsumer(s *Space, c *Call) {
-	o, ok := s.openForGroups(c, false)
-	if !ok {
-		return
-	}
-	g, ok := o.findGroup(c)
+	o, g, ok := s.openNamedGroup(c)
 	if !ok {
 		return
 	}

@@ -196,14 +196,10 @@ func (l *claim) takeFrom(s *Space, c *Call, from stream.ID, count int64) (next s
 
 func runXClaim(s *Space, c *Call) {
 	k, l := &c.Keys[0], claim{name: c.Args[3], at: c.Now, count: -1}
-	found, ok := s.openGroup(c, k, c.Args[2], &l.openedGroup)
-	if !ok {
+	if !s.needGroup(c, k, c.Args[2], &l.openedGroup, noSuchGroup) {
 		return
 	}
-	if !found {
-		appendNoGroup(c, noSuchGroup, k, c.Args[2])
-		return
-	}
+	var ok bool
 	if l.idle, ok = ParseInt(c.Args[4]); !ok {
 		c.Reply.Error(errClaimIdle)
 		return
@@ -305,12 +301,7 @@ func runXAutoClaim(s *Space, c *Call) {
 		}
 	}
 	k := &c.Keys[0]
-	found, ok := s.openGroup(c, k, c.Args[2], &l.openedGroup)
-	if !ok {
-		return
-	}
-	if !found {
-		appendNoGroup(c, noSuchGroup, k, c.Args[2])
+	if !s.needGroup(c, k, c.Args[2], &l.openedGroup, noSuchGroup) {
 		return
 	}
 	mark := c.Reply.Mark()

@@ -297,8 +297,11 @@ func (s *Stream) Find(id ID) (e Entry, ok bool) {
 }
 
 // LastEntry returns the id of the last entry, or 0-0 if there is none.
-func (s *Stream) LastEntry() (id ID) {
-	s.Range(ID{}, MaxID, true, func(e *Entry) bool {
+func (s *Stream) LastEntry() ID { return s.outermost(true) }
+
+// outermost returns the id of the first or the last entry, or 0-0 if there is none.
+func (s *Stream) outermost(last bool) (id ID) {
+	s.Range(ID{}, MaxID, last, func(e *Entry) bool {
 		id = e.ID
 		return false
 	})
@@ -324,18 +327,9 @@ func (s *Stream) Delete(id ID) bool {
 		s.Deleted = id
 	}
 	if id == s.First {
-		s.findFirst()
+		s.First = s.outermost(false)
 	}
 	return true
-}
-
-// findFirst sets the id of the first entry.
-func (s *Stream) findFirst() {
-	s.First = ID{}
-	s.Range(ID{}, MaxID, false, func(e *Entry) bool {
-		s.First = e.ID
-		return false
-	})
 }
 
 // mark marks the entries at some positions of a node as deleted.
@@ -408,7 +402,7 @@ func (s *Stream) Trim(t Trim) (removed int64) {
 	}
 	s.Length = length
 	if removed > 0 {
-		s.findFirst()
+		s.First = s.outermost(false)
 	}
 	return removed
 }
