@@ -53,9 +53,7 @@ func runBitOp(s *Space, c *Call) {
 		items = append(items, it)
 	}
 	if length == 0 {
-		if s.remove(c, to) {
-			s.event(c, to, EventGeneric, "del")
-		}
+		s.delete(c, to)
 		c.Reply.Int(0)
 		return
 	}

@@ -181,8 +181,7 @@ func (s *Space) replace(c *Call, k *Key, kind Kind, v *types.Container, grown bo
 		s.put(c, c.DB, k, result, 0)
 		s.event(c, k, kinds[kind].events, eventOf(c))
 	} else if _, found := s.find(c, k); found {
-		s.remove(c, k)
-		s.event(c, k, EventGeneric, "del")
+		s.delete(c, k)
 	}
 }
 

@@ -147,9 +147,7 @@ func runRestore(s *Space, c *Call) {
 		if v.flags&metaKind != 0 {
 			s.store(k).containers.discard(v.b)
 		}
-		if s.remove(c, k) {
-			s.event(c, k, EventGeneric, "del")
-		}
+		s.delete(c, k)
 		c.Reply.OK()
 		return
 	}

@@ -10,13 +10,19 @@ import (
 // setDeadline sets the deadline of an item. If it has passed already, the item is deleted.
 func (s *Space) setDeadline(c *Call, k *Key, it item, deadline Millis) {
 	if deadline <= c.Now {
-		s.remove(c, k)
-		s.event(c, k, EventGeneric, "del")
+		s.delete(c, k)
 		return
 	}
 	it.setDeadline(deadline)
 	s.changed(c, k)
 	s.event(c, k, EventGeneric, "expire")
+}
+
+// persist removes the deadline of an item.
+func (s *Space) persist(c *Call, k *Key, it item) {
+	it.setDeadline(0)
+	s.changed(c, k)
+	s.event(c, k, EventGeneric, "persist")
 }
 
 // expireOptions are the conditions of EXPIRE on the current deadline of the key.
@@ -133,9 +139,7 @@ func runPersist(s *Space, c *Call) {
 		c.Reply.Int(0)
 		return
 	}
-	it.setDeadline(0)
-	s.changed(c, &c.Keys[0])
-	s.event(c, &c.Keys[0], EventGeneric, "persist")
+	s.persist(c, &c.Keys[0], it)
 	c.Reply.Int(1)
 }
 

@@ -287,19 +287,12 @@ func (s *Space) Load(l *Items, now Millis) error {
 	defer s.settleAll()
 	for i := l.Cursor(); i.Next(); {
 		k, c := s.layout.Key(i.Key), Call{DB: i.DB, Now: now, Marks: Unheard}
-		if i.Rank > 0 {
-			if !s.locate(i.DB, &k).ok() {
-				continue // the key has expired after its first part was loaded
-			}
-			if !s.loadElements(&c, &k, &i) {
-				return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
-			}
-			continue
-		}
-		if s.locate(i.DB, &k).ok() {
+		switch exists := s.locate(i.DB, &k).ok(); {
+		case i.Rank > 0 && !exists:
+			continue // the key has expired after its first part was loaded
+		case i.Rank == 0 && exists:
 			return fmt.Errorf("key %q is there twice in database %d", shown(i.Key, shownKey), i.DB)
-		}
-		if !s.admits(i.DB, &k, 1) {
+		case i.Rank == 0 && !s.admits(i.DB, &k, 1):
 			return fmt.Errorf("key %q in database %d: %s", shown(i.Key, shownKey), i.DB, errCrowded)
 		}
 		if i.Type == rdb.TypeString {

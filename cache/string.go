@@ -118,18 +118,12 @@ func (s *Space) readString(c *Call, k *Key) (it item, ok bool) {
 
 // appendOld appends the string of the key to the reply, or nil if the key does not exist.
 func (s *Space) appendOld(c *Call, k *Key) (it item, ok bool) {
-	if it, ok = s.readString(c, k); ok {
-		appendString(c, it)
-	}
-	return it, ok
-}
-
-func appendString(c *Call, it item) {
-	if it.ok() {
+	if it, ok = s.readString(c, k); ok && it.ok() {
 		it.appendTo(c.Reply)
-	} else {
+	} else if ok {
 		c.Reply.Null()
 	}
+	return it, ok
 }
 
 func runSet(s *Space, c *Call) {
@@ -213,8 +207,7 @@ func runGetSet(s *Space, c *Call) {
 
 func runGetDel(s *Space, c *Call) {
 	if it, ok := s.appendOld(c, &c.Keys[0]); ok && it.ok() {
-		s.remove(c, &c.Keys[0])
-		s.event(c, &c.Keys[0], EventGeneric, "del")
+		s.delete(c, &c.Keys[0])
 	}
 }
 
@@ -243,9 +236,7 @@ func runGetEX(s *Space, c *Call) {
 	case deadline != 0:
 		s.setDeadline(c, &c.Keys[0], it, deadline)
 	case o.persist && it.deadline() != 0:
-		it.setDeadline(0)
-		s.changed(c, &c.Keys[0])
-		s.event(c, &c.Keys[0], EventGeneric, "persist")
+		s.persist(c, &c.Keys[0], it)
 	}
 }
 

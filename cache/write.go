@@ -254,6 +254,14 @@ func (s *Space) remove(c *Call, k *Key) bool {
 	return live
 }
 
+// delete is remove with the event of DEL.
+func (s *Space) delete(c *Call, k *Key) (existed bool) {
+	if existed = s.remove(c, k); existed {
+		s.event(c, k, EventGeneric, "del")
+	}
+	return existed
+}
+
 // drop deletes the item of a key.
 func (s *Space) drop(c *Call, k *Key, it item) {
 	d, expired := it.d, it.due(c.Now)
