@@ -8,7 +8,6 @@ import (
 
 	"duva/cache"
 	"duva/cache/lua"
-	"duva/resp"
 )
 
 // Errors of Redis's script_lua.c and script.c.
@@ -81,14 +80,9 @@ func onlyText(values []lua.Value) (string, bool) {
 
 // withCode returns the text of an error. One without a code gets ERR, if it is a single word. As in Redis, the text has no line ends around it.
 func withCode(text string) string {
-	text = strings.TrimRight(text, "\r\n")
-	if len(text) > 0 && text[0] == '-' {
-		text = text[1:]
-	}
-	for i := range len(text) {
-		if text[i] == ' ' {
-			return text
-		}
+	text = strings.TrimPrefix(strings.TrimRight(text, "\r\n"), "-")
+	if strings.Contains(text, " ") {
+		return text
 	}
 	return "ERR " + text
 }
@@ -117,11 +111,7 @@ func (e *Engine) refuse(t *lua.Thread, text string, raises bool) error {
 	if err := t.Set(table, ignoreName, lua.True); err != nil {
 		return err
 	}
-	if !raises {
-		t.Return(table.Value())
-		return nil
-	}
-	return t.Raise(table.Value())
+	return deliver(t, table.Value(), raises)
 }
 
 // raise ends the script with an error, as redis.call does, unless raises is false.
@@ -133,11 +123,7 @@ func (e *Engine) raise(t *lua.Thread, text string, raises bool) error {
 	if err := t.Set(table, errName, lua.String(text)); err != nil {
 		return err
 	}
-	if !raises {
-		t.Return(table.Value())
-		return nil
-	}
-	return t.Raise(table.Value())
+	return deliver(t, table.Value(), raises)
 }
 
 // command runs a command of the script.
@@ -186,7 +172,12 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	if r.err != nil {
 		return r.err
 	}
-	if raises && r.failed {
+	return deliver(t, v, raises && r.failed)
+}
+
+// deliver raises a value as an error, or returns it to the script.
+func deliver(t *lua.Thread, v lua.Value, raises bool) error {
+	if raises {
 		return t.Raise(v)
 	}
 	t.Return(v)
@@ -251,8 +242,7 @@ func (e *Engine) replyBytes() []byte {
 	if !e.reply.HasParts() {
 		return e.reply.Buf
 	}
-	e.flat = e.flat[:0]
-	e.reply.Range(resp.Mark{}, e.reply.Mark(), func(b []byte) { e.flat = append(e.flat, b...) })
+	e.flat = e.reply.AppendTo(e.flat[:0])
 	return e.flat
 }
 

@@ -224,11 +224,7 @@ func (w *writer) table(t *lua.Table, depth int) {
 		}
 	}
 	if pairs, ok := t.Get(mapName).Table(); ok {
-		n := 0
-		for key, _ := pairs.Next(lua.Nil); !key.IsNil(); key, _ = pairs.Next(key) {
-			n++
-		}
-		w.to.Map(n)
+		w.to.Map(countKeys(pairs))
 		for key, v := pairs.Next(lua.Nil); !key.IsNil(); key, v = pairs.Next(key) {
 			w.value(key, depth)
 			w.value(v, depth)
@@ -236,11 +232,7 @@ func (w *writer) table(t *lua.Table, depth int) {
 		return
 	}
 	if members, ok := t.Get(setName).Table(); ok {
-		n := 0
-		for key, _ := members.Next(lua.Nil); !key.IsNil(); key, _ = members.Next(key) {
-			n++
-		}
-		w.to.Set(n)
+		w.to.Set(countKeys(members))
 		for key, _ := members.Next(lua.Nil); !key.IsNil(); key, _ = members.Next(key) {
 			w.value(key, depth)
 		}
@@ -254,4 +246,11 @@ func (w *writer) table(t *lua.Table, depth int) {
 	for i := 1; i <= n; i++ {
 		w.value(t.At(i), depth)
 	}
+}
+
+func countKeys(t *lua.Table) (n int) {
+	for key, _ := t.Next(lua.Nil); !key.IsNil(); key, _ = t.Next(key) {
+		n++
+	}
+	return n
 }

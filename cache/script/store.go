@@ -131,7 +131,7 @@ func (s *Store) Load(text []byte) (*Script, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
 	}
-	script := &Script{Text: []byte(string(text)), Digest: Digest(text), program: program, flags: f}
+	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f}
 	calls, complete := lua.Calls(rest, "redis", "KEYS")
 	script.examine(s.Table, calls, complete)
 
