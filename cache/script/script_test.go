@@ -1,11 +1,13 @@
 package script
 
 import (
+	"fmt"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/cache"
 	"duva/resp"
@@ -45,6 +47,17 @@ func TestScriptsWriteIntoTheLog(t *testing.T) {
 	s.store.Log = func(level int, text string) { lines = append(lines, string(rune('0'+level))+" "+text) }
 	assert.Equal(t, "$-1\r\n", s.eval(2, "redis.log(redis.LOG_WARNING, 'disk', 95, '%') redis.log(0, 'x')", "0"))
 	assert.Equal(t, []string{"3 disk 95 %", "0 x"}, lines)
+}
+
+// Some applications put their arguments into the text, so each call has a script of its own.
+func TestTheStoreLimitsTheNumberOfScripts(t *testing.T) {
+	store := NewStore(newTable())
+	for i := range maxScripts + 1 {
+		_, err := store.Load(fmt.Append(nil, "return ", i))
+		require.NoError(t, err)
+	}
+	scripts, _ := store.Size()
+	assert.Equal(t, 1, scripts)
 }
 
 func TestAScriptReadsAndWritesKeys(t *testing.T) {

@@ -55,9 +55,12 @@ type Store struct {
 	runs runs
 }
 
-// maxScripts limits the texts of all scripts. Beyond it, the store forgets all of them. Clients send a text again when they learn that the
-// server does not know it, as after a restart.
-const maxScripts = 64 << 20
+// Beyond one of these limits, the store forgets all scripts. Clients send a text again when they learn that the server does not know it,
+// as after a restart.
+const (
+	maxScripts = 50_000   // even a short script takes a kilobyte
+	maxTexts   = 64 << 20 // bytes of all texts
+)
 
 // NewStore returns an empty store.
 func NewStore(table *cache.Table) *Store {
@@ -144,7 +147,7 @@ func (s *Store) Load(text []byte) (*Script, error) {
 
 // grow counts the text of a new script. The caller holds the lock.
 func (s *Store) grow(bytes int) {
-	if s.bytes += bytes; s.bytes > maxScripts {
+	if s.bytes += bytes; s.bytes > maxTexts || len(s.byText)+len(s.libraries) >= maxScripts {
 		clear(s.byText)
 		clear(s.byName)
 		clear(s.libraries)
