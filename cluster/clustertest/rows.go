@@ -201,14 +201,16 @@ func (r *rows) check() {
 			want = fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)
 		}
 		for _, s := range r.w.servers {
-			r.w.soon(func() string { // a server tries an origin that was down again after a while
-				switch got := r.w.ask(s, "GET", key); {
-				case strings.HasPrefix(got, "-ORIGIN "):
-					return fmt.Sprintf("origin:O4: GET %s returns %q at rest", key, got)
-				case got != want && !strings.HasPrefix(got, "-MOVED "):
-					r.w.Failf("origin:O4: %s is %q at rest, and %q in its origin", key, got, want)
+			r.w.soon(func() string { // an origin may count as down, and its notices may wait for room on the disk
+				got := r.w.ask(s, "GET", key)
+				if got == want || strings.HasPrefix(got, "-MOVED ") {
+					return ""
 				}
-				return ""
+				why := fmt.Sprintf("origin:O4: %s is %q at rest, and %q in its origin", key, got, want)
+				if !r.follow && !strings.HasPrefix(got, "-ORIGIN ") { // the value would expire meanwhile
+					r.w.Failf("%s", why)
+				}
+				return why
 			})
 		}
 	}
