@@ -2,7 +2,9 @@ package script
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"strconv"
 
 	"duva/cache"
 	"duva/resp"
@@ -46,4 +48,25 @@ func (e *Engine) doInShard(c *cache.Call) {
 	slices.SortFunc(names.List, func(a, b resp.Value) int { return bytes.Compare(a.Text, b.Text) })
 	e.reply.Reset()
 	e.reply.Value(names)
+}
+
+// scanAll runs ZSCAN as a single step that returns all members in their order, as it does for a small set. The steps through a large
+// set differ between nodes.
+func (e *Engine) scanAll(c *cache.Call) {
+	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, c.Args[3:], [][]byte{[]byte("COUNT"), []byte("9223372036854775807")})
+	e.space.Do(c)
+	reply, _, _ := resp.Decode(e.reply.AppendTo(nil))
+	if reply.Kind == resp.KindError {
+		return
+	}
+	score := func(pair []resp.Value) float64 {
+		f, _ := strconv.ParseFloat(string(pair[1].Text), 64)
+		return f
+	}
+	pairs := slices.SortedFunc(slices.Chunk(reply.List[1].List, 2), func(a, b []resp.Value) int {
+		return cmp.Or(cmp.Compare(score(a), score(b)), bytes.Compare(a[0].Text, b[0].Text))
+	})
+	reply.List[1].List = slices.Concat(pairs...)
+	e.reply.Reset()
+	e.reply.Value(reply)
 }

@@ -21,6 +21,6 @@
 // # Same results everywhere
 //
 // Replicas run the same script instead of the commands that it has sent. So a script sees nothing that differs between nodes: the time is
-// that of the call, random numbers follow from the call's seed, and the limits count steps and bytes, not time. README.md names the
-// exceptions.
+// that of the call, random numbers follow from the call's seed, and the limits count steps and bytes, not time. README.md names the one
+// exception.
 package script

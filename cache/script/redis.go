@@ -219,9 +219,12 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 			e.store.runs.look(e)
 		}
 	}
-	if e.bounded && n == 0 && len(e.call.Keys) > 0 {
+	switch {
+	case e.bounded && n == 0 && len(e.call.Keys) > 0:
 		e.doInShard(c)
-	} else {
+	case e.bounded && !e.reads && cmd.Name == "zscan":
+		e.scanAll(c)
+	default:
 		e.space.Do(c)
 	}
 	return ""

@@ -178,3 +178,11 @@ func TestAnUnknownSubcommandIsAnUnknownCommand(t *testing.T) { // scripts:L1
 func TestSelectReadsItsNumberAsOutsideScripts(t *testing.T) { // scripts:L1
 	assert.Contains(t, newServer().eval(2, "return redis.call('SELECT', '+1')", "0"), cache.ErrNotInteger)
 }
+
+// The order of ZSCAN in a large set depends on the hash key of the node.
+func TestInAClusterZScanReturnsAllMembersInTheirOrder(t *testing.T) {
+	s := newMember()
+	s.eval(2, "for i = 1, 2000 do redis.call('ZADD', KEYS[1], -i, 'member ' .. i) end", "1", "{a}z")
+	const text = "local r = redis.call('ZSCAN', KEYS[1], 7, 'MATCH', '*000', 'COUNT', 5) return {ok = r[1] .. ': ' .. table.concat(r[2], ', ')}"
+	assert.Equal(t, "+0: member 2000, -2000, member 1000, -1000\r\n", s.eval(2, text, "1", "{a}z"))
+}
