@@ -70,7 +70,7 @@ func (w *World) retire(s *server) {
 		return
 	}
 	w.order(w.anyServer(), func(reply string) {
-		if reply != "+OK" {
+		if reply != "+OK" && reply != "" && !strings.HasPrefix(reply, "-UNKNOWN") { // without an outcome, the server may be drained
 			s.retires = false
 			return
 		}

@@ -50,7 +50,7 @@ func (c *client) drawForm(args []string) (f form) {
 		return f
 	}
 	f = form{eval: nodetest.AsScript(args, w.OneIn(2)), digest: w.OneIn(2), multi: w.OneIn(4)}
-	if !w.scriptsWrite() {
+	if !w.scriptsWrite() || args[0] == "OBJECT" { // its reply may differ between replicas
 		if f.eval = nodetest.AsScript(args, true); f.eval == nil || f.eval[0] != "EVAL_RO" {
 			return form{}
 		}
