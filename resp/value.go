@@ -104,59 +104,30 @@ func (r *Reply) Value(v Value) {
 		r.NullArray()
 	case v.Null:
 		r.Null()
+	case v.Kind == KindMap:
+		r.Map(len(v.List) / 2)
 	case v.Kind.isAggregate():
-		switch v.Kind {
-		case KindMap:
-			r.Map(len(v.List) / 2)
-		case KindSet:
-			r.Set(len(v.List))
-		case KindPush:
-			r.Push(len(v.List))
-		default:
-			r.Array(len(v.List))
-		}
-		for _, e := range v.List {
-			r.Value(e)
-		}
-	default:
-		r.scalar(v)
-	}
-}
-
-func (r *Reply) scalar(v Value) {
-	text := v.Text
-	switch v.Kind {
-	case KindInt:
+		r.aggregate(byte(v.Kind), len(v.List))
+	case v.Kind == KindInt:
 		r.Int(v.Int)
-		return
-	case KindBool:
+	case v.Kind == KindBool:
 		r.Bool(v.Int != 0)
-		return
-	case KindBulk:
-		r.Blob(text)
-		return
-	case KindError, KindSimple:
-		r.Buf = appendLine(append(r.Buf, byte(v.Kind)), string(text))
-		return
-	}
-	if r.Proto == 3 {
-		switch v.Kind {
-		case KindDouble, KindBigNumber:
-			r.Buf = appendLine(append(r.Buf, byte(v.Kind)), string(text))
-		default: // KindVerbatim, KindBulkError
-			r.Buf = appendNumber(r.Buf, byte(v.Kind), int64(len(text)))
-			r.Buf = append(r.Buf, text...)
-			r.Buf = append(r.Buf, '\r', '\n')
-		}
-		return
-	}
-	switch v.Kind {
-	case KindBulkError:
-		r.Error(string(text))
-	case KindVerbatim:
-		r.Bulk(text[min(4, len(text)):])
+	case v.Kind == KindBulk:
+		r.Blob(v.Text)
+	case v.Kind == KindError || v.Kind == KindSimple || r.Proto == 3 && v.Kind.isLine():
+		r.Buf = appendLine(append(r.Buf, byte(v.Kind)), string(v.Text))
+	case r.Proto == 3: // KindVerbatim, KindBulkError
+		r.Buf = appendNumber(r.Buf, byte(v.Kind), int64(len(v.Text)))
+		r.Buf = append(append(r.Buf, v.Text...), '\r', '\n')
+	case v.Kind == KindBulkError:
+		r.Error(string(v.Text))
+	case v.Kind == KindVerbatim:
+		r.Bulk(v.Text[min(4, len(v.Text)):])
 	default: // KindDouble, KindBigNumber
-		r.Bulk(text)
+		r.Bulk(v.Text)
+	}
+	for _, e := range v.List {
+		r.Value(e)
 	}
 }
 
