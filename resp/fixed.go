@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bytes"
 	"math"
 	"math/bits"
 	"strconv"
@@ -15,13 +16,8 @@ func (r *Reply) Fixed(f float64, digits int) {
 // Exact appends f with all digits that it has among the first 17 after the point: as a bulk string, in RESP3 as `,f`.
 func (r *Reply) Exact(f float64) {
 	var tmp [64]byte
-	text := appendFixed(tmp[:0], f, 17)
-	for text[len(text)-1] == '0' {
-		text = text[:len(text)-1]
-	}
-	if text[len(text)-1] == '.' {
-		text = text[:len(text)-1]
-	}
+	text := bytes.TrimRight(appendFixed(tmp[:0], f, 17), "0")
+	text = bytes.TrimSuffix(text, []byte("."))
 	if string(text) == "-0" {
 		text = text[1:]
 	}
@@ -50,16 +46,12 @@ func appendFixed(dst []byte, f float64, digits int) []byte {
 		return strconv.AppendFloat(dst, f, 'f', digits, 64)
 	}
 	high, low := bits.Mul64(mantissa, powers[digits])
-	var n, rest, half uint64 // rest and half are compared to round; beyond 64 bits the lower ones count only if the upper ones are equal
+	const half = 1 << 63
+	var n, rest uint64 // rest and half are compared to round; beyond 64 bits the lower ones count only if the upper ones are equal
 	if shift <= 64 {
-		n = high<<(64-shift) | low>>shift
-		rest, half = low<<(64-shift), 1<<63
-		if shift == 64 {
-			n = high
-		}
+		n, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
 	} else {
-		n = high >> (shift - 64)
-		rest, half = high<<(128-shift), 1<<63
+		n, rest = high>>(shift-64), high<<(128-shift)
 		if low != 0 {
 			rest |= 1
 		}
@@ -67,7 +59,7 @@ func appendFixed(dst []byte, f float64, digits int) []byte {
 	if rest > half || rest == half && n&1 == 1 {
 		n++
 	}
-	if f < 0 || math.Signbit(f) {
+	if math.Signbit(f) {
 		dst = append(dst, '-')
 	}
 	dst = strconv.AppendUint(dst, n/powers[digits], 10)

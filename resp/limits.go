@@ -1,6 +1,9 @@
 package resp
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 // OwnedBytes is the length from which an argument gets its own buffer. The parser never reuses such a buffer, so
 // the receiver may keep the argument without copying it.
@@ -29,15 +32,9 @@ const (
 )
 
 func (l Limits) withDefaults() Limits {
-	if l.MaxBulk == 0 {
-		l.MaxBulk = defaultMaxBulk
-	}
-	if l.MaxInline == 0 {
-		l.MaxInline = defaultMaxInline
-	}
-	if l.MaxArgs == 0 {
-		l.MaxArgs = defaultMaxArgs
-	}
+	l.MaxBulk = cmp.Or(l.MaxBulk, defaultMaxBulk)
+	l.MaxInline = cmp.Or(l.MaxInline, defaultMaxInline)
+	l.MaxArgs = cmp.Or(l.MaxArgs, defaultMaxArgs)
 	if l.Unauthenticated {
 		l.MaxInline = min(l.MaxInline, unauthenticatedBytes)
 	}
