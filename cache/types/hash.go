@@ -28,6 +28,13 @@ func pair(e []byte) (name, value []byte) {
 	return e[head:end:end], e[end:]
 }
 
+// pairEntry returns the entry for a name and a value. It is valid until the next call.
+func (s *Store) pairEntry(name, value []byte) []byte {
+	e := binary.AppendUvarint(s.buffer(), uint64(len(name)))
+	s.scratch = append(append(e, name...), value...)
+	return s.scratch
+}
+
 // find returns the hash of a field, a path to it or to the place for it, and whether it is there.
 func (h *Hash) find(p *path, field []byte) (k uint64, ok bool) {
 	k = uint64(h.s.hash(field))
@@ -76,7 +83,7 @@ func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 }
 
 // Set sets the value of a field, and reports whether the field is new.
-func (h *Hash) Set(field, value []byte) (added bool) { return h.set(h.entry(field, value)) }
+func (h *Hash) Set(field, value []byte) (added bool) { return h.set(h.s.pairEntry(field, value)) }
 
 // SetAll sets fields, each followed by its value, and returns how many of them are new. If there are many, it sets them in the
 // order of the hash.
@@ -116,15 +123,9 @@ func (h *Hash) setSorted(pairs [][]byte) (added int) {
 
 // Append is Set for many fields that usually arrive in the order of the hash.
 func (h *Hash) Append(field, value []byte) (added bool) {
-	e := h.entry(field, value)
+	e := h.s.pairEntry(field, value)
 	field = h.name(e)
 	return h.append(uint64(h.s.hash(field)), field, e) || h.set(e)
-}
-
-func (h *Hash) entry(field, value []byte) []byte {
-	e := binary.AppendUvarint(h.s.buffer(), uint64(len(field)))
-	h.s.scratch = append(append(e, field...), value...)
-	return h.s.scratch
 }
 
 func (h *Hash) set(e []byte) (added bool) {

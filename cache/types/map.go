@@ -58,7 +58,7 @@ func (m *Map) At(rank int) (k uint64, name, value []byte) {
 
 // Set sets the value of a key, and reports whether the key is new.
 func (m *Map) Set(k uint64, name, value []byte) (added bool) {
-	e := m.entry(name, value)
+	e := m.s.pairEntry(name, value)
 	var p path
 	if m.find(&p, k, m.name(e)) {
 		m.replace(&p, k, e)
@@ -66,13 +66,6 @@ func (m *Map) Set(k uint64, name, value []byte) (added bool) {
 	}
 	m.insert(&p, k, e)
 	return true
-}
-
-// entry returns the entry of a key. It is valid until the next call.
-func (m *Map) entry(name, value []byte) []byte {
-	e := binary.AppendUvarint(m.s.buffer(), uint64(len(name)))
-	m.s.scratch = append(append(e, name...), value...)
-	return m.s.scratch
 }
 
 // AddRun adds n ascending keys with the same value. The map must not have a key from the first to the last one: otherwise AddRun changes nothing
@@ -94,7 +87,7 @@ func (m *Map) AddRun(n int, key func(i int) (k uint64, name []byte), value []byt
 			m.find(&p, k, name)
 			bound = m.bound(&p)
 		}
-		b, e := m.at(p[0].block), m.entry(name, value)
+		b, e := m.at(p[0].block), m.s.pairEntry(name, value)
 		if p[0].block == 0 || p[0].i < count(b) || used(b)+cost(m.width, len(e)) <= m.s.leaf {
 			m.insert(&p, k, e)
 			p[0].i++
@@ -110,7 +103,7 @@ func (m *Map) AddRun(n int, key func(i int) (k uint64, name []byte), value []byt
 				break
 			}
 			k, name = key(i)
-			e = m.entry(name, value)
+			e = m.s.pairEntry(name, value)
 			more = k < bound && leaf.size()+cost(m.width, len(e)) <= m.s.leaf
 		}
 		m.insertLeaf(&p, leaf.take(), i-first)

@@ -3,8 +3,8 @@ package types
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"slices"
+	"sort"
 	"strconv"
 )
 
@@ -106,7 +106,7 @@ func (s *finder) has(hash uint64, member []byte) bool {
 	if s.leaf != 0 && hash < s.last {
 		b := m.at(s.leaf)
 		n := count(b)
-		i := search(n, func(i int) bool { return key(b, m.width, i) >= hash })
+		i := sort.Search(n, func(i int) bool { return key(b, m.width, i) >= hash })
 		for ; key(b, m.width, i) == hash; i++ { // it ends before the last member
 			if bytes.Equal(entry(b, m.width, i), member) {
 				return true
@@ -191,10 +191,7 @@ func (r *reader) member() []byte {
 		return r.text[:r.length]
 	}
 	b := r.m.at(r.path[0].block)
-	e := b[r.at : r.at+r.size]
-	if b[headBytes+r.m.width*count(b)+r.path[0].i] == long {
-		return e[4 : 4+binary.LittleEndian.Uint32(e)]
-	}
+	e, _ := entryAt(b, b[headBytes+r.m.width*count(b)+r.path[0].i], r.at)
 	return e
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"math"
+	"sort"
 )
 
 // These functions find elements, and visit them in their order.
@@ -123,16 +124,12 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 		low := lastBelow(b[headBytes:], itemBytes, count(b), k)
 		if low+1 < count(b) && itemAt(b, low+1).key == k {
 			tie = true
-			low += search(count(b)-1-low, func(i int) bool {
+			low += sort.Search(count(b)-1-low, func(i int) bool {
 				it := itemAt(b, low+1+i)
 				if it.key > k {
 					return true
 				}
-				first := t.at(it.child)
-				for range l - 1 {
-					first = t.at(itemAt(first, 0).child)
-				}
-				return t.compare(first, 0, k, name) >= 0
+				return t.compare(t.firstLeaf(it.child, l-1), 0, k, name) >= 0
 			})
 		}
 		p[l].block, p[l].i = block, low
@@ -146,7 +143,7 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 		order = t.compare(b, i, k, name)
 	}
 	if order < 0 { // it has the same key
-		i += search(n-i, func(j int) bool { return t.compare(b, i+j, k, name) >= 0 })
+		i += sort.Search(n-i, func(j int) bool { return t.compare(b, i+j, k, name) >= 0 })
 		if i < n {
 			order = t.compare(b, i, k, name)
 		}
@@ -165,6 +162,15 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 	return false
 }
 
+// firstLeaf returns the first leaf of the subtree that begins at a block of some height.
+func (t *Container) firstLeaf(block uint32, height int) []byte {
+	b := t.at(block)
+	for range height {
+		b = t.at(itemAt(b, 0).child)
+	}
+	return b
+}
+
 // bound returns the key from which on find chooses a leaf behind the one on a path. If there is none, bound returns the greatest key.
 func (t *Container) bound(p *path) uint64 {
 	for l := 1; l <= t.height; l++ {
@@ -173,20 +179,6 @@ func (t *Container) bound(p *path) uint64 {
 		}
 	}
 	return math.MaxUint64
-}
-
-// search returns the first i below n for which f is true, or n. If f is true for an i, it must be true for all greater
-// ones.
-func search(n int, f func(i int) bool) int {
-	low := 0
-	for low < n {
-		if i := (low + n) / 2; f(i) {
-			n = i
-		} else {
-			low = i + 1
-		}
-	}
-	return low
 }
 
 // scan calls f for at least n elements from a cursor on, and returns the cursor at which to continue, 0 at the end. A

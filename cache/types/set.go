@@ -3,6 +3,7 @@ package types
 import (
 	"bytes"
 	"encoding/binary"
+	"sort"
 	"strconv"
 )
 
@@ -62,7 +63,7 @@ func (m *Set) putNumber(i int, n int64) {
 
 // findNumber returns the place of a number, and whether it is there.
 func (m *Set) findNumber(n int64) (i int, ok bool) {
-	i = search(m.size, func(i int) bool { return m.number(i) >= n })
+	i = sort.Search(m.size, func(i int) bool { return m.number(i) >= n })
 	return i, i < m.size && m.number(i) == n
 }
 
@@ -162,28 +163,24 @@ func (m *Set) AddByHash(member []byte) bool {
 		m.convert()
 	}
 	k := uint64(m.s.hash(member))
-	if m.append(k, member, member) {
-		return true
-	}
-	var p path
-	if m.find(&p, k, member) {
-		return false
-	}
-	m.insert(&p, k, member)
-	return true
+	return m.append(k, member, member) || m.addHashed(k, member)
 }
 
 // convert orders the numbers by hash.
 func (m *Set) convert() {
 	old := Set{Container{s: m.s, run: bytes.Clone(m.run), size: m.size}}
 	m.reset()
-	old.Each(0, old.size, func(member []byte) bool {
-		var p path
-		k := uint64(m.s.hash(member))
-		m.find(&p, k, member)
-		m.insert(&p, k, member)
-		return true
-	})
+	old.Each(0, old.size, func(member []byte) bool { return m.addHashed(uint64(m.s.hash(member)), member) })
+}
+
+// addHashed adds a member with the hash k to a set that is ordered by hash, and reports whether the member is new.
+func (m *Set) addHashed(k uint64, member []byte) bool {
+	var p path
+	if m.find(&p, k, member) {
+		return false
+	}
+	m.insert(&p, k, member)
+	return true
 }
 
 // Delete removes a member, and reports whether it was there.

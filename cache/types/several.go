@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+	"sort"
 )
 
 // Functions that remove many elements bring them into the order of the tree first. Then they visit each leaf once and remove
@@ -210,7 +211,7 @@ func (z *SortedSet) deleteMembers(members [][]byte) (deleted int) {
 				break
 			}
 			o = uint32(byScore[0])
-			i = search(count(b), func(i int) bool { return z.compare(b, i, spots[o].key, members[o]) >= 0 })
+			i = sort.Search(count(b), func(i int) bool { return z.compare(b, i, spots[o].key, members[o]) >= 0 })
 			same = i < count(b) && z.compare(b, i, spots[o].key, members[o]) == 0
 		}
 		z.removeSome(&p, &gone)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
+	"sort"
 )
 
 // SortedSet has members with scores, ordered by score and then by member.
@@ -264,7 +266,7 @@ func (z *SortedSet) indexed(at *path, leaf uint32, member []byte) {
 func (z *SortedSet) shift(s *spot, k uint64, member []byte) bool {
 	b := z.at(s.leaf)
 	n, up := count(b), k > key(b, z.width, s.i)
-	to := search(n, func(i int) bool { return z.compare(b, i, k, member) >= 0 })
+	to := sort.Search(n, func(i int) bool { return z.compare(b, i, k, member) >= 0 })
 	if up {
 		to-- // the member itself comes before this place
 	}
@@ -369,20 +371,14 @@ func (z *SortedSet) BelowMember(text []byte, through bool) (rank int) {
 	block := z.root
 	for l := z.height; l > 0; l-- {
 		b := z.at(block)
-		i := search(count(b)-1, func(i int) bool {
-			first := z.at(itemAt(b, i+1).child)
-			for range l - 1 {
-				first = z.at(itemAt(first, 0).child)
-			}
-			return !before(first, 0)
-		})
+		i := sort.Search(count(b)-1, func(i int) bool { return !before(z.firstLeaf(itemAt(b, i+1).child, l-1), 0) })
 		for j := range i {
 			rank += below(b, j)
 		}
 		block = itemAt(b, i).child
 	}
 	b := z.at(block)
-	return rank + search(count(b), func(i int) bool { return !before(b, i) })
+	return rank + sort.Search(count(b), func(i int) bool { return !before(b, i) })
 }
 
 // Remove deletes n members from a rank on. The index of a large set changes, too, unless these are all members.
@@ -418,10 +414,8 @@ func (z *SortedSet) Scan(cursor uint64, n int, f func(member []byte, score float
 			last, leaves = k, leaves[:0]
 		}
 		leaf := binary.LittleEndian.Uint32(e)
-		for _, searched := range leaves {
-			if searched == leaf {
-				return
-			}
+		if slices.Contains(leaves, leaf) {
+			return
 		}
 		leaves = append(leaves, leaf)
 		b := z.at(leaf)
