@@ -33,6 +33,7 @@ type Host struct {
 	memory   atomic.Int64 // see Memory
 	stopped  atomic.Bool  // the disk failed
 	closing  atomic.Pointer[closing]
+	policy   atomic.Pointer[persist.Policy] // see SetFsync; nil: the log has it
 }
 
 // Options say which groups a node may hold and how its replicas behave.
@@ -287,8 +288,12 @@ func (h *Host) Disk() (waited time.Duration, full bool) {
 	return waited, h.full.Load()
 }
 
-// SetFsync changes the log's policy.
-func (h *Host) SetFsync(p persist.Policy) { h.log.Tell(newPolicy{p}) }
+// SetFsync changes the log's policy. Only the latest policy waits for the log actor, so that clients cannot fill its mailbox.
+func (h *Host) SetFsync(p persist.Policy) {
+	if h.policy.Swap(&p) == nil {
+		h.log.Tell(newPolicy{})
+	}
+}
 
 // Peer reports an event of another node to all groups: a change of its link, or a suspicion of the failure detector.
 // Such events are hints, and are dropped while too many messages wait.

@@ -204,3 +204,23 @@ func TestSnapshotsOfSeveralGroupsInterleave(t *testing.T) {
 	assert.False(t, taken(0))
 	assert.Equal(t, uint64(12<<20), b.snapped[1].Bytes)
 }
+
+// Each CONFIG SET sets the policy. A log actor whose mailbox is full of policies would lose the batch.
+func TestManyChangesOfThePolicyDoNotStopTheLog(t *testing.T) {
+	b := newBenchWith(t, 1, 1, withFsync(persist.FsyncAlways))
+	b.leads()
+	b.w.RunFor(100 * time.Millisecond)
+	before := b.host.driver.groups[0].view.Commit
+	b.disk.Watch = func(int, string, string) { b.w.Spend(10 * time.Millisecond) }
+	for i := range uint64(5) {
+		b.propose(0, i)
+		for range 20 {
+			for range 100 {
+				b.host.SetFsync(persist.FsyncAlways)
+			}
+			b.w.RunFor(time.Millisecond)
+		}
+	}
+	b.w.RunFor(2 * time.Second)
+	assert.Equal(t, before+5, b.host.driver.groups[0].view.Commit)
+}

@@ -99,10 +99,10 @@ type loadedEntries struct {
 type preparedSegment struct{ p *persist.Preparation }
 
 type (
-	logRest   struct{}                        // the log actor has nothing to do: it does not wait for its disk
-	logRetry  struct{}                        // a flush found no space on the disk some time ago
-	logTick   struct{}                        // arrives each second
-	newPolicy struct{ policy persist.Policy } // see Host.SetFsync
+	logRest   struct{} // the log actor has nothing to do: it does not wait for its disk
+	logRetry  struct{} // a flush found no space on the disk some time ago
+	logTick   struct{} // arrives each second
+	newPolicy struct{} // see Host.SetFsync
 )
 
 func (*batch) toLog()          {}
@@ -185,7 +185,7 @@ func (a *logActor) Receive(m logMessage) {
 		a.tick()
 	case newPolicy:
 		a.waitsForDisk()
-		a.check(a.log.SetFsync(m.policy))
+		a.check(a.log.SetFsync(*a.host.policy.Swap(nil)))
 	case ending:
 		a.ending = true
 	}
