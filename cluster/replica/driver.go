@@ -349,6 +349,9 @@ func (d *driver) learn(m message) {
 	case *snapContent:
 		m.group.replaceState(m)
 	case *snapNews:
+		if m.e.Kind == raft.SnapWanted {
+			m.group.wished.Store(false)
+		}
 		if m.epoch == 0 || m.epoch == m.group.epoch {
 			in := d.input(raft.InSnap)
 			in.Snap = m.e

@@ -22,6 +22,8 @@ type group struct {
 	commit atomic.Uint64
 	lease  atomic.Int64
 
+	wished atomic.Bool // a call of Host.Snapshot waits for the driver, so further ones need no message
+
 	// Calls that wait for the next drain. All proposals need only one Save, and all reads only one round of messages.
 	proposals []raft.Proposal
 	reads     []raft.Read

@@ -257,7 +257,7 @@ func (h *Host) call(m message) bool {
 // Snapshot asks a group to take a snapshot of its present state, unless it is taking one or nothing has changed since the
 // last one. Report shows the result.
 func (h *Host) Snapshot(id raft.Group) {
-	if g := h.find(id); g != nil && !h.over() {
+	if g := h.find(id); g != nil && !h.over() && !g.wished.Swap(true) {
 		h.driver.tell(&snapNews{group: g, e: raft.SnapEvent{Kind: raft.SnapWanted}})
 	}
 }

@@ -224,3 +224,14 @@ func TestManyChangesOfThePolicyDoNotStopTheLog(t *testing.T) {
 	b.w.RunFor(2 * time.Second)
 	assert.Equal(t, before+5, b.host.driver.groups[0].view.Commit)
 }
+
+// Each BGREWRITEAOF asks for a snapshot, and the driver may not get a processor meanwhile.
+func TestWishesForASnapshotDoNotFillTheMailbox(t *testing.T) {
+	b := newBench(t, 1, 1)
+	b.leads()
+	assert.NotPanics(t, func() {
+		for range b.host.opt.Limits.mailbox(1) + 1 {
+			b.host.Snapshot(0)
+		}
+	})
+}
