@@ -69,6 +69,10 @@ func (a *memberActor) edit(e *edit) {
 	}
 	known, name := a.of(e.kind)
 	entry := &topology.Entry{Kind: e.kind, Base: known.Version, Texts: changes}
+	if refusal := entry.CheckTexts(); refusal != "" {
+		a.edited(e, errors.New(refusal))
+		return
+	}
 	a.submit(entry, func(o editOutcome) {
 		switch {
 		case o.err == nil && o.refusal == "":

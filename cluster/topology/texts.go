@@ -139,6 +139,14 @@ func (l *limits) check(all []Text) string {
 	return ""
 }
 
+// CheckTexts returns the reason why no topology can have the texts that a UsersEntry or a LibrariesEntry sets, or "". Such an
+// entry must not be proposed, because ParseEntry may reject it.
+func (e *Entry) CheckTexts() (refusal string) {
+	none, l := new(Topology).of(e.Kind)
+	_, refusal = none.with(e.Texts, l)
+	return refusal
+}
+
 // changeTexts carries out a UsersEntry or a LibrariesEntry.
 func (t *Topology) changeTexts(e *Entry) (refusal string) {
 	texts, l := t.of(e.Kind)

@@ -1,0 +1,96 @@
+package cluster_test
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor"
+	"duva/cluster"
+	"duva/cluster/node"
+	"duva/cluster/node/nodetest"
+	"duva/cluster/peer"
+	"duva/config"
+	"duva/raft"
+)
+
+// lonely is a member that no other node answers. It is its own peer.Links.
+type lonely struct {
+	peer.Links
+	*nodetest.World
+	member     *cluster.Member
+	sys        *actor.System
+	timer      actor.Ref[func()]
+	processors int // in use, of 4; 0: the member has not chosen yet
+	busy       bool
+	used       time.Duration // processor time
+}
+
+func (*lonely) Keep([]peer.Address)            {}
+func (*lonely) Connections() []peer.Connection { return nil }
+func (*lonely) Fault(raft.NodeID) string       { return "" }
+func (*lonely) Line(string) peer.Line          { return nil }
+
+func (l *lonely) Ask(_ string, _ []byte, timeout time.Duration, reply func(peer.Identity, []byte, error)) {
+	actor.After(l.sys, timeout, l.timer, func() { reply(peer.Identity{}, nil, errors.New("no answer")) })
+}
+
+// Receive implements actor.Receiver, for the timeouts of Ask.
+func (*lonely) Receive(f func()) { f() }
+
+// runLonely runs a test with a member that has started with some settings a moment ago.
+func runLonely(t *testing.T, f func(t *testing.T, l *lonely), settings ...string) {
+	var byNode sync.Map // the seeds run at the same time
+	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		l := &lonely{sys: sys}
+		l.timer = actor.Spawn[func()](sys, "timeouts", 1, l)
+		m, err := cluster.Start(sys, cfg, cluster.Ports{
+			Node: ports, Disk: ports.Disk, Client: "10.0.0.1:7000", Peer: "10.0.0.1:17000", Log: smallSegments,
+			Links: func(peer.Handler) peer.Links { return l },
+			Stop:  func(err error) { t.Error(err) },
+			Processors: cluster.Processors{Most: 4, Set: func(n int) { l.processors = n }, Used: func() time.Duration {
+				if l.busy {
+					l.used += time.Second
+				}
+				return l.used
+			}},
+		})
+		require.NoError(t, err)
+		l.member = m
+		byNode.Store(m.Node, l)
+		ports.Loaded(nil)
+		return m.Node
+	}
+	nodetest.Run(t, nodetest.Options{Settings: append(settings, "--shards", "2"), Seeds: 2, Node: start}, func(t *testing.T, w *nodetest.World) {
+		found, _ := byNode.Load(w.Node)
+		l := found.(*lonely)
+		l.World = w
+		w.RunFor(2 * time.Second)
+		f(t, l)
+	})
+}
+
+// send sends a command over a connection of its own.
+func (l *lonely) send(args ...string) *nodetest.Pipeline { return l.Pipeline(args) }
+
+// reply waits for the reply to a command, and returns "" if there is none within 15 seconds.
+func (l *lonely) reply(p *nodetest.Pipeline) string {
+	l.RunUntil(p.Done, 15*time.Second)
+	return strings.Join(p.Replies, "")
+}
+
+func (l *lonely) do(args ...string) string { return l.reply(l.send(args...)) }
+
+// The other nodes could not even decode such an entry.
+func TestTextsThatAreFarTooLongAreRefused(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		library := "#!lua name=long\nredis.register_function('f', function() return 1 end)\n--" + strings.Repeat("x", 2<<20)
+		assert.Regexp(t, "^-ERR .*the limit is 2097152", l.do("FUNCTION", "LOAD", library))
+		assert.Regexp(t, "^-ERR .*the limit is 65536", l.do("ACL", "SETUSER", strings.Repeat("u", 70_000)))
+	}, "--cluster", "yes")
+}
