@@ -19,19 +19,19 @@ import (
 
 // journey is the state of this node while it joins, creates or leaves a cluster.
 type journey struct {
-	join       joining
-	targets    []string          // the addresses at which this node looks for its cluster
-	mayFound   bool              // it may create a cluster together with them
-	invited    bool              // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
-	joined     bool              // this run of the node has been a member
-	takesOver  bool              // the new cluster takes over a dump, and has no other member until that is complete
-	founders   int               // number of servers that form the cluster, until they have copies; 0: this node has not just created it
-	copied     time.Duration     // the latest time at which the cluster accepts commands, whether they have copies or not
-	forgotten  bool              // the cluster has removed this node
-	abandoned  bool              // this node leaves its cluster, to join another one
-	leaving    bool              // the process is about to end
-	idle       func()            // called after each report; may be nil
-	whenMember func(member bool) // called by publish, at least 5 times a second; may be nil
+	join      joining
+	targets   []string      // the addresses at which this node looks for its cluster
+	mayFound  bool          // it may create a cluster together with them
+	invited   bool          // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
+	joined    bool          // this run of the node has been a member
+	takesOver bool          // the new cluster takes over a dump, and has no other member until that is complete
+	founders  int           // number of servers that form the cluster, until they have copies; 0: this node has not just created it
+	copied    time.Duration // the latest time at which the cluster accepts commands, whether they have copies or not
+	forgotten bool          // the cluster has removed this node
+	abandoned bool          // this node leaves its cluster, to join another one
+	leaving   bool          // the process is about to end
+	idle      func()        // called after each report; may be nil
+	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
 }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.

@@ -94,3 +94,21 @@ func TestTextsThatAreFarTooLongAreRefused(t *testing.T) {
 		assert.Regexp(t, "^-ERR .*the limit is 65536", l.do("ACL", "SETUSER", strings.Repeat("u", 70_000)))
 	}, "--cluster", "yes")
 }
+
+func TestEachOfTwoResetsGetsAReply(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		first, second := l.send("CLUSTER", "RESET"), l.send("CLUSTER", "RESET")
+		replies := []string{l.reply(first), l.reply(second)}
+		assert.Contains(t, replies, "+OK")
+		assert.NotContains(t, replies, "")
+	}, "--cluster", "yes")
+}
+
+func TestAMeetThatIsReplacedGetsAReply(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		meet := l.send("CLUSTER", "MEET", "10.0.0.3", "7000")
+		l.RunFor(time.Second)
+		assert.Equal(t, "+OK", l.do("CLUSTER", "RESET"))
+		assert.Equal(t, "-ERR a later CLUSTER MEET or RESET has replaced this command", l.reply(meet))
+	}, "--join", "10.0.0.2:7000")
+}

@@ -136,9 +136,11 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 		a.seek(target, reply)
 		return
 	}
-	a.abandon(false, func() {
-		a.seek(target, reply)
-		a.lookForCluster()
+	a.withdraw(reply, func() {
+		a.abandon(false, func() {
+			a.seek(target, reply)
+			a.lookForCluster()
+		})
 	})
 }
 
@@ -146,16 +148,34 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 // after meetTime.
 func (a *memberActor) seek(target string, reply func(string)) {
 	a.targets, a.mayFound, a.invited = []string{target}, false, true
-	until := a.now() + meetTime
-	a.whenMember = func(member bool) {
-		if member {
-			reply("OK")
-		} else if a.now() > until {
-			reply(fmt.Sprintf("-ERR this node is not a member of the cluster of %s yet: %s", target, a.join.why))
-		} else {
-			return
-		}
-		a.whenMember = nil
+	a.expect(&arrival{reply, target, a.now() + meetTime})
+}
+
+// arrival is a CLUSTER MEET or RESET that waits until this node is a member.
+type arrival struct {
+	reply  func(string)
+	target string        // of MEET; "": the node creates a cluster, which takes as long as its disk needs
+	until  time.Duration // when MEET gets an error
+}
+
+// expect makes a command wait until this node is a member. An earlier one that still waits gets an error.
+func (a *memberActor) expect(next *arrival) {
+	if a.arrival != nil {
+		a.arrival.reply("-ERR a later CLUSTER MEET or RESET has replaced this command")
+	}
+	a.arrival = next
+}
+
+// arrive replies to the command that waits, if this node is a member or the time is over.
+func (a *memberActor) arrive(member bool) {
+	switch w := a.arrival; {
+	case w == nil:
+	case member:
+		a.arrival = nil
+		w.reply("OK")
+	case w.target != "" && a.now() > w.until:
+		a.arrival = nil
+		w.reply(fmt.Sprintf("-ERR this node is not a member of the cluster of %s yet: %s", w.target, a.join.why))
 	}
 }
 
@@ -183,18 +203,13 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 	}
 	create := func() {
 		a.create(false)
-		a.whenMember = func(member bool) {
-			if member {
-				a.whenMember = nil
-				reply("OK")
-			}
-		}
+		a.expect(&arrival{reply: reply})
 	}
 	if a.homeless() {
 		create()
 		return
 	}
-	a.abandon(hard, create)
+	a.withdraw(reply, func() { a.abandon(hard, create) })
 }
 
 // holds reports whether this node has a replica of a shard.
@@ -209,33 +224,36 @@ func (a *memberActor) holds() bool {
 
 // abandon ends all replicas of this node, deletes its log and resets the state of the actor. Afterwards it calls then.
 func (a *memberActor) abandon(newID bool, then func()) {
-	a.abandoned = true
-	a.publish() // clients get CLUSTERDOWN from now on
-	a.whenIdle(func() {
-		a.m.watch.Load().Leave()
-		host := a.m.logs.host.Swap(nil)
-		clear(a.reports) // this node has no replicas from now on
-		host.End("the node leaves its cluster", func(err error) {
-			a.m.certainly(answered{func(a *memberActor) {
-				if err == nil {
-					err = persist.Delete(a.m.ports.Disk)
-				}
-				if err == nil {
-					err = a.m.removeTexts()
-				}
-				if err != nil {
-					a.m.ports.Stop(fmt.Errorf("the log cannot be deleted: %w", err))
-					return
-				}
-				a.renew(newID)
-				then()
-			}})
-		})
+	a.m.watch.Load().Leave()
+	host := a.m.logs.host.Swap(nil)
+	clear(a.reports) // this node has no replicas from now on
+	host.End("the node leaves its cluster", func(err error) {
+		a.m.certainly(answered{func(a *memberActor) {
+			if err == nil {
+				err = persist.Delete(a.m.ports.Disk)
+			}
+			if err == nil {
+				err = a.m.removeTexts()
+			}
+			if err != nil {
+				a.m.ports.Stop(fmt.Errorf("the log cannot be deleted: %w", err))
+				return
+			}
+			a.renew(newID)
+			then()
+		}})
 	})
 }
 
-// whenIdle calls then when no write is under way in a log of this node. A report is 50 ms old at most.
-func (a *memberActor) whenIdle(then func()) {
+// withdraw stops serving clients, and calls then when no write is under way in a log of this node. A report is 50 ms old at
+// most. If another command has begun to do so, withdraw only replies with an error.
+func (a *memberActor) withdraw(reply func(string), then func()) {
+	if a.abandoned {
+		reply("-TRYAGAIN this node is leaving its cluster")
+		return
+	}
+	a.abandoned = true
+	a.publish() // clients get CLUSTERDOWN from now on
 	a.idle = func() {
 		for i := range a.reports {
 			if v := &a.reports[i].View; v.Applied < v.Last && v.Role == raft.Leader {

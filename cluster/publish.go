@@ -43,9 +43,7 @@ func (a *memberActor) publish() {
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
 	}
-	if a.whenMember != nil {
-		a.whenMember(r.Member)
-	}
+	a.arrive(r.Member)
 	a.keep()
 }
 
