@@ -112,3 +112,23 @@ func TestAMeetThatIsReplacedGetsAReply(t *testing.T) {
 		assert.Equal(t, "-ERR a later CLUSTER MEET or RESET has replaced this command", l.reply(meet))
 	}, "--join", "10.0.0.2:7000")
 }
+
+// The server is empty when another one invites it, but a write is in its log already.
+func TestAnInvitedServerKeepsAnAcknowledgedWrite(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		var answer []byte
+		l.Disk.Watch = func(_ int, what, _ string) {
+			if what == "sync" {
+				l.Disk.Watch = nil
+				l.After(0, func() {
+					l.member.Answer(peer.Identity{}, []byte(`{"Kind":"meet","Args":["10.0.0.2:7000"]}`), func(b []byte) { answer = b })
+				})
+				l.Spend(10 * time.Millisecond)
+			}
+		}
+		require.Equal(t, "+OK", l.do("SET", "k", "v"))
+		l.RunFor(time.Second)
+		assert.Equal(t, `"v"`, l.do("GET", "k"))
+		assert.Contains(t, string(answer), "-ERR the node is not an empty cluster of its own")
+	}, "--cluster", "yes")
+}

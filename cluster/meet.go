@@ -122,6 +122,8 @@ func (a *memberActor) readmit(node peer.Identity, reply func(string)) {
 	})
 }
 
+const notFree = "-ERR the node is not an empty cluster of its own"
+
 // free reports whether this node may join another cluster.
 func (a *memberActor) free() bool { return a.homeless() || a.alone() }
 
@@ -137,6 +139,12 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 		return
 	}
 	a.withdraw(reply, func() {
+		if !a.alone() { // a write was under way, and its client has been told that it succeeded
+			a.abandoned = false
+			a.publish()
+			reply(notFree)
+			return
+		}
 		a.abandon(false, func() {
 			a.seek(target, reply)
 			a.lookForCluster()

@@ -77,7 +77,7 @@ func (a *memberActor) answer(q asked) {
 		out.Dump, out.Free = !out.Member && a.m.hasDump(), a.free()
 	case askMeet:
 		if len(r.Args) != 1 || !a.free() {
-			out.Reply = "-ERR the node is not an empty cluster of its own"
+			out.Reply = notFree
 			break
 		}
 		a.moveTo(r.Args[0], func(text string) { q.reply(encode(answer{Reply: text})) })
