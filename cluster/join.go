@@ -36,16 +36,21 @@ type journey struct {
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
 type joining struct {
-	contacts []contact // the answers of this round
-	missing  int       // answers that have yet to come
-	rounds   int
-	why      string // the last reason for waiting
+	round  *round // the latest one
+	rounds int
+	why    string // the last reason for waiting
 
 	refusals int    // attempts to register that have failed
 	told     string // the reason of the last one that was logged
 
 	door  string        // the address to ask next; "": none is known
 	again time.Duration // when to register next
+}
+
+// round is one question to each address in join.
+type round struct {
+	contacts []contact
+	missing  int // answers that have yet to come
 }
 
 const aloneTime = 5 * time.Second // after the start: other members have connected by then
@@ -84,13 +89,14 @@ func (a *memberActor) lookForCluster() {
 		a.create(a.m.hasDump())
 		return
 	}
-	j := &a.join
-	j.contacts, j.missing, j.rounds = make([]contact, len(targets)), len(targets), j.rounds+1
+	r := &round{make([]contact, len(targets)), len(targets)}
+	a.join.round = r
+	a.join.rounds++
 	for i, target := range targets {
 		a.ask(config.PeerAddress(target), question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-			j.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, from: from, members: ans.Members}
-			if j.missing--; j.missing == 0 {
-				a.decide()
+			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, from: from, members: ans.Members}
+			if r.missing--; r.missing == 0 && r == a.join.round { // CLUSTER RESET may have ended the search
+				a.decide(r.contacts)
 			}
 		})
 	}
@@ -100,17 +106,17 @@ func (a *memberActor) lookForCluster() {
 func (a *memberActor) homeless() bool { return a.m.self.Load().Repl == [20]byte{} }
 
 // decide takes the next step after a round of answers.
-func (a *memberActor) decide() {
+func (a *memberActor) decide(contacts []contact) {
 	if !a.homeless() {
 		return
 	}
 	j := &a.join
-	next, to, why := form(a.self(), a.mayFound, j.contacts)
+	next, to, why := form(a.self(), a.mayFound, contacts)
 	switch next {
 	case stepFound:
 		nodes := map[raft.NodeID]bool{} // join may name a server twice
-		for i := range j.contacts {
-			nodes[j.contacts[i].node] = true
+		for i := range contacts {
+			nodes[contacts[i].node] = true
 		}
 		a.founders, a.copied = len(nodes), a.now()+copyTime
 		a.create(a.m.hasDump())

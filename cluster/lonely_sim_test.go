@@ -132,3 +132,14 @@ func TestAnInvitedServerKeepsAnAcknowledgedWrite(t *testing.T) {
 		assert.Contains(t, string(answer), "-ERR the node is not an empty cluster of its own")
 	}, "--cluster", "yes")
 }
+
+// The server has asked the address in join before the first reset. The question ends after the second one.
+func TestAnswersToAnEarlierSearchAreIgnored(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		l.RunFor(350 * time.Millisecond) // the third question has just left
+		assert.Equal(t, "+OK", l.do("CLUSTER", "RESET"))
+		assert.Equal(t, "+OK", l.do("CLUSTER", "RESET"))
+		l.RunFor(2 * time.Second)
+		assert.Equal(t, "+OK", l.do("SET", "k", "v"))
+	}, "--join", "10.0.0.2:7000")
+}
