@@ -143,3 +143,13 @@ func TestAnswersToAnEarlierSearchAreIgnored(t *testing.T) {
 		assert.Equal(t, "+OK", l.do("SET", "k", "v"))
 	}, "--join", "10.0.0.2:7000")
 }
+
+func TestAMemberTakesAllProcessorsAgainAfterAReset(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		require.Equal(t, 1, l.processors)
+		require.Equal(t, "+OK", l.do("CLUSTER", "RESET"))
+		l.busy = true
+		l.RunFor(time.Second)
+		assert.Equal(t, 4, l.processors)
+	}, "--cluster", "yes")
+}

@@ -290,7 +290,7 @@ func (a *memberActor) renew(newID bool) {
 	a.m.self.Store(&self)
 	a.leaveTexts()
 	fresh := newMemberActor(a.m)
-	fresh.routes, fresh.kept, fresh.joined = a.routes, a.kept, a.joined
+	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	*a = *fresh
 	a.connect(nil)
 	a.publish()
