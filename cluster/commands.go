@@ -113,6 +113,10 @@ func (a *memberActor) run(args []string, reply func(text string)) {
 		reply("-ERR " + strings.Join(args[:min(2, len(args))], " ") + " is not supported")
 		return
 	}
+	if len(args) < 3 && args[1] != "rebalance" && args[1] != "reshard" { // package node checks the commands of clients only
+		reply("-ERR wrong number of arguments")
+		return
+	}
 	if !leads(&a.reports[metaGroup].View) {
 		reply("-CLUSTERDOWN The meta group has no leader")
 		return

@@ -153,3 +153,17 @@ func TestAMemberTakesAllProcessorsAgainAfterAReset(t *testing.T) {
 		assert.Equal(t, 4, l.processors)
 	}, "--cluster", "yes")
 }
+
+// Clients cannot send these, because package node checks their arguments.
+func TestShortCommandsOfOtherNodesAreRefused(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		for _, name := range []string{"failover", "forget", "drain", "factor", "level"} {
+			var answer []byte
+			l.After(0, func() {
+				l.member.Answer(l.member.Self(), []byte(`{"Kind":"run","Args":["cluster","`+name+`"]}`), func(b []byte) { answer = b })
+			})
+			l.RunFor(time.Millisecond)
+			assert.Contains(t, string(answer), "-ERR wrong number of arguments", name)
+		}
+	}, "--cluster", "yes")
+}
