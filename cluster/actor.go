@@ -166,12 +166,15 @@ func (a *memberActor) Receive(msg memberMessage) {
 		news := false
 		n.led = n.led[:0]
 		for _, r := range msg.rows {
+			if int(r.group) >= len(a.leaders) {
+				continue
+			}
 			if r.group != metaGroup {
 				n.led = append(n.led, r.group)
 			}
 			news = a.leaders.heard(r.group, r.term, msg.from, a.now()) || news
 			a.tellRemoved(msg.from, &r)
-			if len(r.members) > 0 && int(r.group) < len(a.elsewhere) {
+			if len(r.members) > 0 {
 				a.elsewhere[r.group] = membership{r.members, r.highest != 0, msg.topo, a.now() + reportTerm}
 			}
 		}

@@ -142,7 +142,7 @@ func (a *memberActor) greet(who *peer.Identity) {
 // tellRemoved informs a replica of this node that the leader of its group has removed it, or that its addition was never
 // committed. A learner would not notice, because it sends nothing to which the group could answer.
 func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
-	if int(r.group) >= len(a.reports) || r.highest == 0 {
+	if r.highest == 0 {
 		return
 	}
 	self := a.reports[r.group].View.Self

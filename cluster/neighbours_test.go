@@ -35,3 +35,14 @@ func TestANodeWithoutTopologyFollowsNewAddresses(t *testing.T) { // cluster:N8
 	a.keep()
 	assert.Equal(t, []peer.Address{{Node: other, Peer: "10.0.1.2:17000"}}, links.kept)
 }
+
+// The groups in neighbour.led are used as indexes when the connection ends.
+func TestAPulseCannotNameAGroupThatDoesNotExist(t *testing.T) {
+	sys := actor.New(actor.Options{})
+	defer sys.Stop()
+	m := &Member{sys: sys, cfg: &config.Config{Shards: 2}}
+	m.self.Store(&peer.Identity{Node: raft.NodeID{1}})
+	a, other := newMemberActor(m), raft.NodeID{2}
+	a.Receive(pulsed{other, pulse{rows: []pulseRow{{group: group(2), term: 1}}}})
+	assert.Empty(t, a.neighbour(other).led)
+}
