@@ -117,7 +117,7 @@ func (a *memberActor) run(args []string, reply func(text string)) {
 		reply("-ERR wrong number of arguments")
 		return
 	}
-	if !leads(&a.reports[metaGroup].View) {
+	if !a.leadsMeta() {
 		reply("-CLUSTERDOWN The meta group has no leader")
 		return
 	}

@@ -188,7 +188,7 @@ func (a *memberActor) register() {
 		return
 	}
 	j.again = a.now() + registerTime
-	if leads(&a.reports[metaGroup].View) {
+	if a.leadsMeta() {
 		a.propose(&topology.Entry{Kind: topology.JoinEntry, Node: me}, func(string, error) {})
 		return
 	}

@@ -163,12 +163,23 @@ func (a *memberActor) await(f func(raft.Outcome)) (id uint64) {
 	return id
 }
 
+// leadsMeta reports whether this node leads the meta group.
+func (a *memberActor) leadsMeta() bool { return leads(&a.reports[metaGroup].View) }
+
+// proposeOwn proposes an entry for which no client waits. Only one of them is under way at a time: see busyProposing.
+func (a *memberActor) proposeOwn(e *topology.Entry) {
+	a.busyProposing = true
+	a.propose(e, func(refusal string, err error) {
+		a.busyProposing = false
+		if e.Kind == topology.PlaceEntry && (refusal != "" || err != nil) {
+			a.log.Info("new places for replicas were not accepted", "reason", refusal, "error", err)
+		}
+	})
+}
+
 // found proposes the first entry of the meta group, which creates the topology.
 func (a *memberActor) found() {
-	if a.topo.Version != 0 || !leads(&a.reports[metaGroup].View) || a.busyProposing {
-		return
+	if a.topo.Version == 0 && a.leadsMeta() && !a.busyProposing {
+		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.member(), Number: a.m.cfg.ReplicationFactor})
 	}
-	a.busyProposing = true
-	first := &topology.Entry{Kind: topology.CreateEntry, Node: a.member(), Number: a.m.cfg.ReplicationFactor}
-	a.propose(first, func(string, error) { a.busyProposing = false })
 }

@@ -57,25 +57,17 @@ func (a *memberActor) placing() *placement.Input {
 
 // plan proposes new places for the shards' replicas, if this node leads the meta group.
 func (a *memberActor) plan() {
-	if !leads(&a.reports[metaGroup].View) || a.topo.Version == 0 || a.busyProposing {
+	if !a.leadsMeta() || a.topo.Version == 0 || a.busyProposing {
 		return
 	}
-	places := placement.Plan(a.placing())
-	if len(places) == 0 {
-		return
+	if places := placement.Plan(a.placing()); len(places) > 0 {
+		a.proposeOwn(&topology.Entry{Kind: topology.PlaceEntry, Base: a.topo.Version, Places: places})
 	}
-	a.busyProposing = true
-	a.propose(&topology.Entry{Kind: topology.PlaceEntry, Base: a.topo.Version, Places: places}, func(refusal string, err error) {
-		a.busyProposing = false
-		if refusal != "" || err != nil {
-			a.log.Info("new places for replicas were not accepted", "reason", refusal, "error", err)
-		}
-	})
 }
 
 // raise proposes the next level if all members have known it for levelTime.
 func (a *memberActor) raise() {
-	if !leads(&a.reports[metaGroup].View) || a.busyProposing || a.topo.Version == 0 || a.now()-a.settled < levelTime {
+	if !a.leadsMeta() || a.busyProposing || a.topo.Version == 0 || a.now()-a.settled < levelTime {
 		return
 	}
 	next := a.topo.NextLevel()
@@ -83,8 +75,7 @@ func (a *memberActor) raise() {
 		return
 	}
 	a.log.Info("all nodes know the next level: the cluster begins to use it, and no node can return to an older release", "level", next)
-	a.busyProposing = true
-	a.propose(&topology.Entry{Kind: topology.LevelEntry, Number: next}, func(string, error) { a.busyProposing = false })
+	a.proposeOwn(&topology.Entry{Kind: topology.LevelEntry, Number: next})
 }
 
 // replaceTwins forgets a silent member if a new member has the same address. The disk of that server was emptied or
@@ -92,7 +83,7 @@ func (a *memberActor) raise() {
 // for replace-after. A member that has run before has only moved to that address, as containers do, and the silent one will
 // return with another address.
 func (a *memberActor) replaceTwins() {
-	if !leads(&a.reports[metaGroup].View) || a.busyProposing {
+	if !a.leadsMeta() || a.busyProposing {
 		return
 	}
 	for i := range a.topo.Members {
@@ -112,8 +103,7 @@ func (a *memberActor) replaceTwins() {
 			e.Kind, e.Node.Draining = topology.DrainEntry, true
 		}
 		a.log.Info("another node runs at the address of a silent member: the cluster removes the silent member", "node", idText(old.ID), "address", old.Peer)
-		a.busyProposing = true
-		a.propose(&e, func(string, error) { a.busyProposing = false })
+		a.proposeOwn(&e)
 		return
 	}
 }

@@ -87,7 +87,7 @@ func (a *memberActor) answer(q asked) {
 			out.Refusal = "the node belongs to another cluster: use CLUSTER RESET and CLUSTER MEET to move it"
 			break
 		}
-		if out.Leader == "" && leads(&a.reports[metaGroup].View) {
+		if out.Leader == "" && a.leadsMeta() {
 			a.admit(&r, q.reply)
 			return
 		}
