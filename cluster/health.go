@@ -81,8 +81,5 @@ func (m *Member) Facts() *findings.Cluster {
 	return f
 }
 
-// Memory implements node.Cluster.
-func (m *Member) Memory() int64 { return m.logs.Memory() }
-
 // Obstacle implements node.Cluster.
 func (m *Member) Obstacle() string { return *m.obstacle.Load() }

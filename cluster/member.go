@@ -49,13 +49,13 @@ type Ports struct {
 // Member is this server as a member of a cluster, or on its way to become one.
 type Member struct {
 	Node *node.Node
+	logs // implements the methods of node.Cluster that concern the logs of shards
 
 	sys      *actor.System
 	cfg      *config.Config
 	ports    Ports
 	log      *slog.Logger
 	links    *countedLinks
-	logs     logs
 	self     atomic.Pointer[peer.Identity]
 	view     atomic.Pointer[view.View]
 	obstacle atomic.Pointer[string]
@@ -246,17 +246,6 @@ func (m *Member) options(founder raft.NodeID) replica.Options {
 
 // metaGroup is the group whose state is the topology.
 const metaGroup raft.Group = 0
-
-// Propose implements node.Cluster.
-func (m *Member) Propose(shard int, id uint64, entry []byte) bool {
-	return m.logs.Propose(shard, id, entry)
-}
-
-// Confirm implements node.Cluster.
-func (m *Member) Confirm(shard int, id uint64) bool { return m.logs.Confirm(shard, id) }
-
-// Leased implements node.Cluster.
-func (m *Member) Leased(shard int, applied uint64) bool { return m.logs.Leased(shard, applied) }
 
 // Time implements node.Cluster.
 func (m *Member) Time(now time.Time, elapsed time.Duration) time.Time {
