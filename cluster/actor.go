@@ -185,10 +185,11 @@ func (a *memberActor) Receive(msg memberMessage) {
 		a.greet(&msg.who)
 	case linked:
 		n := a.neighbour(msg.node)
-		if n.linked = msg.up; !msg.up {
-			a.lose(msg.node, n)
+		if n.linked = msg.up; msg.up {
+			return
 		}
-		if !msg.up && a.leaders.lost(msg.node) {
+		a.lose(msg.node, n)
+		if a.leaders.lost(msg.node) {
 			a.publish() // clients wait for the next leader instead of being sent to this node
 		}
 	case asked:
@@ -279,7 +280,8 @@ func (a *memberActor) note(all []replica.Report, serves []serving) {
 func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
 
 // member returns this node as a member of the topology.
-func (a *memberActor) member() topology.Member {
-	self := a.m.self.Load()
-	return topology.Member{ID: self.Node, Life: self.Life, Highest: self.Level, Client: self.Client, Peer: self.Peer}
+func (a *memberActor) member() topology.Member { return memberOf(a.m.self.Load()) }
+
+func memberOf(who *peer.Identity) topology.Member {
+	return topology.Member{ID: who.Node, Life: who.Life, Highest: who.Level, Client: who.Client, Peer: who.Peer}
 }

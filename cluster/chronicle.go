@@ -127,12 +127,9 @@ func (c *chronicle) compareMembers(before *topology.Topology, note func(kind, te
 func (c *chronicle) comparePlaces(before *topology.Topology, note func(kind, text string)) {
 	for i := range c.topo.Members {
 		m := &c.topo.Members[i]
-		holds := func(t *topology.Topology, shard int) bool {
-			return slices.ContainsFunc(t.Shards[shard].Want, func(w topology.Want) bool { return w.Node == m.ID })
-		}
 		var gets []int
 		for s := range c.topo.Shards {
-			if holds(&c.topo, s) && !holds(before, s) {
+			if c.topo.Shards[s].Wants(m.ID) && !before.Shards[s].Wants(m.ID) {
 				gets = append(gets, s)
 			}
 		}

@@ -45,10 +45,10 @@ func (m *Member) Copies() int { return m.view.Load().Copies() }
 
 // Info implements node.Cluster.
 func (m *Member) Info(section string) [][2]string {
-	if section == "replication" {
+	switch section {
+	case "replication":
 		return m.view.Load().Replication()
-	}
-	if section == "origin" {
+	case "origin":
 		return m.originFacts()
 	}
 	return m.view.Load().Info()
@@ -65,15 +65,15 @@ func (a *memberActor) command(args []string, reply func(text string)) {
 	if len(args) > 1 && args[1] == "failover" {
 		args = append(args[:2], idText(a.self())) // the options make no difference: no write is ever lost
 	}
-	if a.runOwn(args, reply) {
-		return
-	}
-	leader := a.metaLeader()
-	if leader == "" {
+	if args[1] == "meet" { // each node decides about its own membership
+		a.meet(args, reply)
+	} else if args[1] == "reset" {
+		a.reset(args, reply)
+	} else if leader := a.metaLeader(); leader != "" {
+		a.runAt(leader, args, reply)
+	} else {
 		a.run(args, reply)
-		return
 	}
-	a.runAt(leader, args, reply)
 }
 
 // runAt sends a subcommand of changes to the node that leads the meta group.

@@ -80,13 +80,7 @@ func (a *memberActor) awaitCopies() {
 	}
 	enough := (min(a.founders, a.topo.Factor) - 1) | 1 // an odd number of replicas votes
 	for g := range a.reports {
-		voters := 0
-		for _, m := range a.have(raft.Group(g)) {
-			if m.Voter {
-				voters++
-			}
-		}
-		if a.topo.Version > 0 && voters >= enough {
+		if a.topo.Version > 0 && voters(a.have(raft.Group(g))) >= enough {
 			continue
 		}
 		if a.now() < a.copied {

@@ -43,17 +43,12 @@ func (a *memberActor) obstacle() string {
 		return ""
 	case me.Client != self.Client || me.Peer != self.Peer: // if the next node stopped now, it might never find this one again
 		return "the cluster does not know the new address of this node yet"
-	}
-	if a.founders > 0 {
+	case a.founders > 0:
 		return "the cluster is new, and its servers do not have all copies yet"
 	}
 	for s := range a.topo.Shards {
-		view, wanted := &a.reports[group(s)].View, false
-		for _, w := range a.topo.Shards[s].Want {
-			wanted = wanted || w.Node == a.self()
-		}
-		switch {
-		case !wanted:
+		switch view := &a.reports[group(s)].View; {
+		case !a.topo.Shards[s].Wants(self.Node):
 		case view.Self == 0:
 			return fmt.Sprintf("this node has no copy of shard %d yet", s)
 		case view.Role == raft.Halted:

@@ -101,8 +101,7 @@ func StartJournal(sys *actor.System, cfg *config.Config, ports JournalPorts) (*J
 	if err != nil {
 		return nil, fmt.Errorf("the log cannot be opened: %w", err)
 	}
-	err = fitness(log)
-	if err != nil {
+	if err := fitness(log); err != nil {
 		log.Close("the server cannot use the log")
 		return nil, err
 	}

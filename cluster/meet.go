@@ -8,24 +8,10 @@ import (
 
 	"duva/cache"
 	"duva/cluster/peer"
-	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
 	"duva/raft"
 )
-
-// runOwn runs a CLUSTER subcommand that each node decides itself. It returns false for all others.
-func (a *memberActor) runOwn(args []string, reply func(string)) bool {
-	switch args[1] {
-	case "meet":
-		a.meet(args, reply)
-	case "reset":
-		a.reset(args, reply)
-	default:
-		return false
-	}
-	return true
-}
 
 const meetTime = 10 * time.Second // for a node that joins by CLUSTER MEET to become a member
 
@@ -99,7 +85,7 @@ func ownTarget(self *peer.Identity) string {
 
 // readmit makes a removed node a member again.
 func (a *memberActor) readmit(node peer.Identity, reply func(string)) {
-	q := question{Kind: askJoin, Meet: true, Member: topology.Member{ID: node.Node, Life: node.Life, Highest: node.Level, Client: node.Client, Peer: node.Peer}}
+	q := question{Kind: askJoin, Meet: true, Member: memberOf(&node)}
 	then := func(refusal string) {
 		if refusal != "" {
 			reply("-ERR " + refusal)

@@ -152,19 +152,14 @@ func randomID(sys *actor.System) (id [20]byte) {
 // openLog opens the log on this server's disk. If there is none, it creates one for the given identity, or returns an
 // error that is fs.ErrNotExist if the identity is zero.
 func (m *Member) openLog(id persist.Identity) (*persist.Log, *persist.Report, error) {
-	opt := persist.Options{New: id, Lives: uint32(m.lives()), Boot: m.ports.Boot, Seed: m.sys.Uint64(), Fsync: policyOf(m.cfg.Fsync)}
+	opt := persist.Options{New: id, Boot: m.ports.Boot, Seed: m.sys.Uint64(), Fsync: policyOf(m.cfg.Fsync)}
+	if self := m.self.Load(); self != nil { // nil: the process is just starting
+		opt.Lives = uint32(self.Life)
+	}
 	if m.ports.Log != nil {
 		opt = m.ports.Log(opt)
 	}
 	return replica.Open(m.ports.Disk, opt)
-}
-
-// lives returns the number of this node's present life, or 0 before its first log is open.
-func (m *Member) lives() uint64 {
-	if self := m.self.Load(); self != nil {
-		return self.Life
-	}
-	return 0
 }
 
 // begin creates the log for the present identity, and starts the replicas. If this node creates the cluster, each group

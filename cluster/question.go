@@ -71,7 +71,7 @@ func (a *memberActor) answer(q asked) {
 		q.reply(encode(answer{Refusal: "the question cannot be read: the nodes run different versions"}))
 		return
 	}
-	out := answer{Member: a.m.self.Load().Repl != [20]byte{}, Members: a.addresses(), Leader: a.metaLeader()}
+	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader()}
 	switch r.Kind {
 	case askWho:
 		out.Dump, out.Free = !out.Member && a.m.hasDump(), a.free()

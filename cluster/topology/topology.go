@@ -86,6 +86,11 @@ func (t *Topology) Forgotten(id raft.NodeID) bool {
 // Compare orders node ids.
 func Compare(a, b raft.NodeID) int { return bytes.Compare(a[:], b[:]) }
 
+// Wants reports whether a node should hold the shard.
+func (s *Shard) Wants(id raft.NodeID) bool {
+	return slices.ContainsFunc(s.Want, func(w Want) bool { return w.Node == id })
+}
+
 // Preferred returns the preferred leader of the shard.
 func (s *Shard) Preferred() raft.NodeID {
 	for _, w := range s.Want {
