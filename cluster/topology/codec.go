@@ -137,8 +137,7 @@ func Decode(b []byte) (*Topology, error) {
 	if t.Level >= LibrariesLevel {
 		t.Libraries = d.texts()
 	}
-	err := d.end()
-	if err != nil {
+	if err := d.end(); err != nil {
 		return nil, err
 	}
 	return t, t.check()
@@ -154,9 +153,7 @@ func (t *Topology) Hash() uint64 {
 func appendMember(dst []byte, m *Member) []byte {
 	dst = binary.AppendUvarint(append(dst, m.ID[:]...), m.Life)
 	dst = binary.AppendVarint(dst, int64(m.Highest))
-	for _, s := range []string{m.Client, m.Peer} {
-		dst = append(binary.AppendUvarint(dst, uint64(len(s))), s...)
-	}
+	dst = appendString(appendString(dst, m.Client), m.Peer)
 	return appendBool(dst, m.Draining)
 }
 
@@ -183,11 +180,10 @@ func ParseTexts(b []byte, kind Kind) (Texts, error) {
 	return u, nil
 }
 
-func appendText(dst []byte, u *Text) []byte {
-	for _, s := range []string{u.Name, u.Body} {
-		dst = append(binary.AppendUvarint(dst, uint64(len(s))), s...)
-	}
-	return dst
+func appendText(dst []byte, u *Text) []byte { return appendString(appendString(dst, u.Name), u.Body) }
+
+func appendString(dst []byte, s string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
 }
 
 func appendWant(dst []byte, want []Want) []byte {
@@ -243,14 +239,10 @@ func (d *decoder) uvarint() uint64 {
 	return v
 }
 
+// varint reads a signed number, which binary.AppendVarint has written as 2n, or as -2n-1 if it is negative.
 func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.rest)
-	if n <= 0 {
-		d.fail()
-		return 0
-	}
-	d.rest = d.rest[n:]
-	return v
+	u := d.uvarint()
+	return int64(u>>1) ^ -int64(u&1)
 }
 
 // length reads the length of a list or string, which is at most limit. Each element has at least one byte.

@@ -101,13 +101,16 @@ func (s *Shard) Preferred() raft.NodeID {
 	return raft.NodeID{}
 }
 
+func hasVoter(want []Want) bool {
+	return slices.ContainsFunc(want, func(w Want) bool { return w.Voter })
+}
+
 // Apply applies the committed entry at the given index. It returns "" if the topology is now as the entry asks, and the
 // reason otherwise. A refused entry changes nothing.
 func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	next := *t
 	next.Members, next.Tombstones, next.Shards = slices.Clone(t.Members), slices.Clone(t.Tombstones), slices.Clone(t.Shards)
-	refusal = next.change(e)
-	if refusal != "" {
+	if refusal := next.change(e); refusal != "" {
 		return refusal
 	}
 	if !bytes.Equal(next.encodeNodes(), t.encodeNodes()) {
@@ -262,7 +265,7 @@ func (t *Topology) forget(e *Entry, i int) (refusal string) {
 		if len(want) == 0 {
 			return fmt.Sprintf("node %x is the last replica of shard %d: CLUSTER DRAIN it first", e.Node.ID, s)
 		}
-		if !slices.ContainsFunc(want, func(w Want) bool { return w.Voter }) {
+		if !hasVoter(want) {
 			want[0].Voter = true
 		}
 		t.Shards[s].Want = want
@@ -282,8 +285,7 @@ func (t *Topology) place(e *Entry) (refusal string) {
 			return fmt.Sprintf("there is no shard %d", p.Shard)
 		}
 		t.Shards[p.Shard].Want = slices.Clone(p.Want)
-		refusal = t.checkWant(p.Shard)
-		if refusal != "" {
+		if refusal := t.checkWant(p.Shard); refusal != "" {
 			return refusal
 		}
 	}
@@ -292,7 +294,6 @@ func (t *Topology) place(e *Entry) (refusal string) {
 
 // checkWant returns the reason why a shard cannot have its wanted replicas, or "".
 func (t *Topology) checkWant(shard int) string {
-	voters := 0
 	want := t.Shards[shard].Want
 	for i, w := range want {
 		if _, known := t.find(w.Node); !known {
@@ -301,11 +302,8 @@ func (t *Topology) checkWant(shard int) string {
 		if slices.ContainsFunc(want[:i], func(v Want) bool { return v.Node == w.Node }) {
 			return fmt.Sprintf("shard %d has node %x twice", shard, w.Node)
 		}
-		if w.Voter {
-			voters++
-		}
 	}
-	if voters == 0 {
+	if !hasVoter(want) {
 		return fmt.Sprintf("shard %d has no voter", shard)
 	}
 	return ""
