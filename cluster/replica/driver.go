@@ -180,10 +180,7 @@ const timerGrain = 100 * time.Microsecond
 const reportPeriod = 50 * raft.Millisecond
 
 func newDriver(h *Host) *driver {
-	d := &driver{host: h, batch: &batch{}, timer: timer{at: raft.Never}, stall: time.Second}
-	if s := h.opt.Raft.DiskStall; s != 0 {
-		d.stall = time.Duration(s)
-	}
+	d := &driver{host: h, batch: &batch{}, timer: timer{at: raft.Never}, stall: cmp.Or(time.Duration(h.opt.Raft.DiskStall), time.Second)}
 	for i, id := range h.opt.Groups {
 		d.groups = append(d.groups, &group{driver: d, id: id, place: i, state: h.opt.Ports.State(id)})
 	}
@@ -389,9 +386,7 @@ func (d *driver) handOver() {
 		bytes += u.bytes
 		d.batch.add(d.saving[n])
 	}
-	rest := copy(d.saving, d.saving[n:])
-	clear(d.saving[rest:])
-	d.saving = d.saving[:rest]
+	d.saving = slices.Delete(d.saving, 0, n)
 	b := d.batch
 	d.batch = nil
 	d.host.log.Tell(b)

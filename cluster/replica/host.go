@@ -148,15 +148,11 @@ func Open(disk vfs.Disk, opt persist.Options) (*persist.Log, *persist.Report, er
 // creates the replicas that Origin returns.
 func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
 	h := &Host{sys: sys, opt: opt, id: log.Identity()}
-	if h.opt.ChunkBytes == 0 {
-		h.opt.ChunkBytes = 256 << 10
-	}
+	h.opt.ChunkBytes = cmp.Or(opt.ChunkBytes, 256<<10)
 	h.opt.Limits, h.opt.LogLimits = opt.Limits.orDefaults(), opt.LogLimits.orDefaults()
 	h.opt.Raft.CacheBytes = cmp.Or(opt.Raft.CacheBytes, h.opt.Limits.CacheBytes/max(1, len(opt.Groups)))
 	h.opt.Raft.TailBytes = cmp.Or(opt.Raft.TailBytes, h.opt.Limits.TailBytes/max(1, len(opt.Groups)))
-	if h.opt.Ports.Log == nil {
-		h.opt.Ports.Log = slog.Default()
-	}
+	h.opt.Ports.Log = cmp.Or(opt.Ports.Log, slog.Default())
 	if h.opt.Ports.Clock == nil {
 		h.opt.Ports.Clock = sys.Elapsed
 	}
