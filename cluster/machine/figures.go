@@ -49,10 +49,7 @@ var machineBytes = sync.OnceValue(func() int64 { return systemBytes(os.DirFS("/"
 
 func systemBytes(root fs.FS) int64 {
 	var kilobytes int64
-	text, err := fs.ReadFile(root, "proc/meminfo")
-	if err != nil {
-		return 0
-	}
+	text, _ := fs.ReadFile(root, "proc/meminfo")
 	if _, err := fmt.Sscanf(string(text), "MemTotal: %d kB", &kilobytes); err != nil {
 		return 0
 	}
@@ -93,10 +90,7 @@ func memoryOf(root fs.FS) int64 {
 // residentBytes returns the resident memory of this process.
 func residentBytes() int64 {
 	var total, resident int64
-	text, err := os.ReadFile("/proc/self/statm")
-	if err != nil {
-		return 0
-	}
+	text, _ := os.ReadFile("/proc/self/statm")
 	if _, err := fmt.Sscan(string(text), &total, &resident); err != nil {
 		return 0
 	}
@@ -115,10 +109,7 @@ func freeBytes() int64 {
 // BootID returns the id of the running kernel. If it has changed since the last run, the log knows that bytes that were not
 // synced may be lost.
 func BootID() (id [16]byte) {
-	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return id
-	}
+	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	hex.Decode(id[:], bytes.ReplaceAll(bytes.TrimSpace(text), []byte("-"), nil))
 	return id
 }
