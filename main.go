@@ -329,7 +329,7 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		cfg.KeepLog()
 	}
 	switch {
-	case cfg.AppendOnly && !cfg.Member():
+	case cfg.AppendOnly && !cfg.Member() && !cluster.HasMembersLog(ports.Disk):
 		cfg.AsAlone(runtime.GOMAXPROCS(0))
 		j, err := cluster.StartJournal(sys, cfg, cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop})
 		if err != nil {

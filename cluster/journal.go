@@ -82,6 +82,12 @@ func HasJournal(disk vfs.Disk) bool {
 	return err == nil && id.Shards == 0
 }
 
+// HasMembersLog reports whether the disk has the log of a member of a cluster.
+func HasMembersLog(disk vfs.Disk) bool {
+	id, err := persist.Owner(disk)
+	return err == nil && id.Shards != 0
+}
+
 // StartJournal starts a server with a log of its own. If the disk has no log yet, the new one begins with the keys of
 // the dump.
 func StartJournal(sys *actor.System, cfg *config.Config, ports JournalPorts) (*Journal, error) {

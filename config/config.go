@@ -261,6 +261,7 @@ func (c *Config) Member() bool { return c.Cluster || len(c.Join) > 0 }
 // AsMember replaces defaults by those of a member of a cluster: each write is durable before its reply, and there are no
 // automatic dumps, because the log has all items.
 func (c *Config) AsMember() {
+	c.AppendOnly = true
 	if !c.givenFsync {
 		c.Fsync = FsyncAlways
 	}

@@ -32,7 +32,7 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 		err = next.LimitMemory(a.node.ports.Memory)
 	}
 	if err == nil && next.AppendOnly != a.node.Config().AppendOnly {
-		err = errAppendOnly(next.AppendOnly)
+		err = errAppendOnly(next.AppendOnly, a.node.ports.Cluster != nil)
 	}
 	if c := a.node.ports.Cluster; err == nil && next.RequirePass != a.node.Config().RequirePass && c != nil && c.OwnsDefault() {
 		err = errRequirePass
@@ -53,9 +53,11 @@ var errRequirePass = errors.New("CONFIG SET failed (possibly related to argument
 	"send ACL SETUSER default resetpass >password, which changes it on all nodes")
 
 // errAppendOnly returns the refusal to begin or to end the log of a running server, with the way to do it.
-func errAppendOnly(begin bool) error {
+func errAppendOnly(begin, member bool) error {
 	way := "only a start begins the log: run SAVE and SHUTDOWN, and start the server with --appendonly yes. It takes the keys over from the dump"
-	if !begin {
+	if member {
+		way = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
+	} else if !begin {
 		way = "only a start without the log ends it: run SAVE and SHUTDOWN, move the files super, log and snap away, and start the server with --appendonly no"
 	}
 	return errors.New("CONFIG SET failed (possibly related to argument 'appendonly') - " + way)
