@@ -19,7 +19,7 @@ const restoreTries = 3
 func (h *HTTP) restore(w http.ResponseWriter, r *http.Request, v *visitor) {
 	reason := v.mayReachAll(r.Context(), "DEL")
 	if v.left == 0 {
-		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret"
+		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret. If the server has no password, any one will do"
 	}
 	if reason != "" {
 		http.Error(w, reason, http.StatusForbidden)
