@@ -18,6 +18,9 @@ import (
 // Run implements node.Cluster. The published view answers the commands that change nothing. The member actor runs all
 // others, or sends them to the leader of the meta group.
 func (m *Member) Run(call *cache.Call, later func() (reply func(write func(*resp.Reply)))) {
+	if len(call.Args) > 1 && (cache.Is(call.Args[1], "addslots") || cache.Is(call.Args[1], "addslotsrange")) {
+		m.ref.Tell(answered{(*memberActor).claimSlots})
+	}
 	if m.view.Load().Run(call.Args, call.Reply) {
 		return
 	}
@@ -82,18 +85,18 @@ func (a *memberActor) runAt(leader string, args []string, reply func(text string
 		if err != nil || ans.Reply == "" {
 			ans.Reply = noAnswer
 		}
-		a.whenKnown(ans.Version, a.now()+time.Second, func() { reply(ans.Reply) })
+		known := func() bool { return a.topo.Version >= ans.Version } // so the next command of the client sees the effect of this one
+		a.when(known, a.now()+time.Second, func() { reply(ans.Reply) })
 	})
 }
 
-// whenKnown calls then when this node has the version of the topology, or at the time until. So the next command of the
-// client sees the effect of this one.
-func (a *memberActor) whenKnown(version raft.Index, until time.Duration, then func()) {
-	if a.topo.Version >= version || a.now() >= until {
+// when calls then as soon as a condition holds, or at the time until.
+func (a *memberActor) when(holds func() bool, until time.Duration, then func()) {
+	if holds() || a.now() >= until {
 		then()
 		return
 	}
-	a.later(5*time.Millisecond, func(a *memberActor) { a.whenKnown(version, until, then) })
+	a.later(5*time.Millisecond, func(a *memberActor) { a.when(holds, until, then) })
 }
 
 // changes are the CLUSTER subcommands that only the leader of the meta group can run.
@@ -176,6 +179,21 @@ func (a *memberActor) forget(args []string, reply func(string)) {
 		reply("-ERR Unknown node " + args[2])
 		return
 	}
+	asked := a.now()
+	a.when(func() bool { return a.heardSince(asked, id) }, asked+silentAfter, func() { a.forgetNow(id, reply) })
+}
+
+// heardSince reports whether all members but one have either sent a pulse since a time, or count as silent. Until then, a
+// member that has just died would count as a voter.
+func (a *memberActor) heardSince(since time.Duration, but raft.NodeID) bool {
+	silent := a.placing().Silent
+	return !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool {
+		return m.ID != but && m.ID != a.self() && a.neighbour(m.ID).heard <= since && !slices.Contains(silent, m.ID)
+	})
+}
+
+// forgetNow forgets a member, unless a group would lose its majority.
+func (a *memberActor) forgetNow(id raft.NodeID, reply func(string)) {
 	if why := placement.CheckForget(a.placing(), id, a.have); why != "" {
 		reply("-ERR " + why)
 		return

@@ -2,9 +2,13 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"duva/cluster/findings"
+	"duva/cluster/placement"
+	"duva/cluster/topology"
+	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -33,6 +37,8 @@ func (a *memberActor) obstacle() string {
 		return "the server is stopping"
 	case a.forgotten:
 		return "the cluster has removed this node"
+	case a.vacated:
+		return "this node was removed from its cluster and reset: CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	case me == nil && a.join.why != "":
 		return "this node is not a member of the cluster yet: " + a.join.why
 	case me == nil:
@@ -47,21 +53,58 @@ func (a *memberActor) obstacle() string {
 		return "the cluster is new, and its servers do not have all copies yet"
 	}
 	for s := range a.topo.Shards {
-		switch view := &a.reports[group(s)].View; {
+		switch v := &a.reports[group(s)].View; {
 		case !a.topo.Shards[s].Wants(self.Node):
-		case view.Self == 0:
+		case v.Self == 0:
 			return fmt.Sprintf("this node has no copy of shard %d yet", s)
-		case view.Role == raft.Halted:
+		case v.Role == raft.Halted:
 			return fmt.Sprintf("the copy of shard %d is damaged, and the cluster replaces it", s)
-		case view.Installing:
+		case v.Installing:
 			return fmt.Sprintf("this node still reads its copy of shard %d", s)
-		case view.Leader == 0:
+		case v.Leader == 0:
 			return fmt.Sprintf("shard %d has no leader", s)
-		case view.Commit > view.Applied+nearlyDone:
-			return fmt.Sprintf("the copy of shard %d lacks the last %d entries", s, view.Commit-view.Applied)
+		case v.Commit > v.Applied+nearlyDone:
+			return fmt.Sprintf("the copy of shard %d lacks the last %d entries", s, v.Commit-v.Applied)
 		}
 	}
+	if why := a.unplaced(me); why != "" {
+		return why
+	}
 	r.once = true
+	return ""
+}
+
+// unplaced returns the reason why a new member does not have its votes yet, or "". An operator who replaces one disk after the other
+// waits for that. If another member is dead, the votes may never come, so the new one does not wait for them.
+func (a *memberActor) unplaced(me *topology.Member) string {
+	t, staying := &a.topo, 0
+	if me.Life > 1 {
+		return ""
+	}
+	if slices.ContainsFunc(t.Members, func(m topology.Member) bool { return m.Peer == me.Peer && m.ID != me.ID }) {
+		return "the cluster has yet to remove the earlier id of this server"
+	}
+	for _, m := range t.Members {
+		if m.ID != me.ID && a.health(m.ID) == view.Dead {
+			return ""
+		}
+		if !m.Draining {
+			staying++
+		}
+	}
+	for s := range t.Shards {
+		want := t.Shards[s].Want
+		if len(want) < min(t.Factor, staying) {
+			return fmt.Sprintf("the cluster has yet to choose the nodes for shard %d", s)
+		}
+		if slices.Contains(want, topology.Want{Node: me.ID, Voter: true}) && !votes(&a.reports[group(s)]) {
+			return fmt.Sprintf("the copy of shard %d does not vote yet", s)
+		}
+	}
+	meta := slices.DeleteFunc(slices.Clone(a.reports[metaGroup].Config.Members), func(m raft.Member) bool { return t.Member(m.Node) == nil })
+	if voters(meta) < placement.MetaVoters(staying) {
+		return "the meta group does not have all its voters yet"
+	}
 	return ""
 }
 

@@ -29,6 +29,7 @@ type journey struct {
 	copied    time.Duration // the latest time at which the cluster accepts commands, whether they have copies or not
 	forgotten bool          // the cluster has removed this node
 	abandoned bool          // this node leaves its cluster, to join another one
+	vacated   bool          // it was removed from a cluster and reset: see claimSlots
 	leaving   bool          // the process is about to end
 	idle      func()        // called after each report; may be nil
 	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
@@ -260,7 +261,7 @@ func (a *memberActor) ask(address string, q question, then func(peer.Identity, a
 	case askMeet:
 		timeout += meetTime
 	case askRun:
-		timeout += forgetTime
+		timeout += silentAfter + forgetTime
 	}
 	a.m.links.Ask(address, encode(q), timeout, func(from peer.Identity, b []byte, err error) {
 		var ans answer

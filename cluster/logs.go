@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"duva/cluster/findings"
@@ -156,3 +157,8 @@ func (s shardState) Install(content io.Reader, done func(error)) {
 
 // Reset implements replica.StateMachine.
 func (s shardState) Reset() { s.node.ResetShard(s.shard) }
+
+// votes reports whether the replica is a voter of its group, as far as it knows.
+func votes(r *replica.Report) bool {
+	return slices.ContainsFunc(r.Config.Members, func(m raft.Member) bool { return m.Replica == r.View.Self && m.Voter })
+}

@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/peer"
+	"duva/cluster/placement"
 	"duva/config"
 	"duva/persist"
 	"duva/raft"
@@ -46,7 +47,7 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				reply(ans.Reply)
 			})
 		default:
-			reply("-ERR both nodes hold data or belong to larger clusters")
+			reply("-ERR both nodes hold data or belong to larger clusters: start the one that should join with an empty directory")
 		}
 	})
 }
@@ -194,8 +195,20 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 			a.reset(args, reply)
 		})
 		return
+	case a.vote() != "": // the groups remove the node within moments, unless they need it
+		a.when(func() bool { return a.vote() == "" }, a.now()+forgetTime, func() {
+			if group := a.vote(); group != "" {
+				reply("-TRYAGAIN " + group + " may still need the vote of this node: start the other nodes of its cluster. " +
+					"If they have removed it, stop this server and empty its directory")
+				return
+			}
+			a.reset(args, reply)
+		})
+		return
 	}
+	vacated := a.forgotten || a.vacated
 	create := func() {
+		a.vacated = vacated
 		a.create(false)
 		a.expect(&arrival{reply: reply})
 	}
@@ -204,6 +217,25 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		return
 	}
 	a.withdraw(reply, func() { a.abandon(hard, create) })
+}
+
+// claimSlots lets this node serve keys again after CLUSTER RESET. Clients and balancers of its former cluster may still have its
+// address, so it refuses their commands until it gets CLUSTER ADDSLOTS or meets another node, as a node of Redis does.
+func (a *memberActor) claimSlots() {
+	if a.vacated {
+		a.vacated = false
+		a.publish()
+	}
+}
+
+// vote returns the name of a group in which a replica of this node votes, or "".
+func (a *memberActor) vote() string {
+	for g := range a.reports {
+		if votes(&a.reports[g]) {
+			return placement.Name(raft.Group(g))
+		}
+	}
+	return ""
 }
 
 // holds reports whether this node has a replica of a shard.

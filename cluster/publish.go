@@ -19,11 +19,12 @@ func (a *memberActor) publish() {
 		a.m.failed.Store(a.history.failed)
 	}
 	a.awaitCopies()
+	a.vacated = a.vacated && len(a.topo.Members) < 2
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
 	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica(), Level: a.topo.Level, Shards: make([]session.Route, len(a.topo.Shards))}
 	for s := range r.Shards {
-		if a.founders > 0 { // commands wait as if the shard had no leader
+		if a.founders > 0 || a.vacated { // commands wait as if the shard had no leader
 			continue
 		}
 		own := &a.reports[group(s)].View

@@ -12,12 +12,15 @@ import (
 // maxMetaVoters is the largest number of voters in the meta group. Two of them may fail.
 const maxMetaVoters = 5
 
+// MetaVoters returns the number of voters that the meta group should have, for a number of members that are not being drained.
+func MetaVoters(staying int) int { return (min(max(staying, 1), maxMetaVoters) - 1) | 1 }
+
 // Meta returns the wanted replicas of the meta group: one on each member of the cluster, of which the largest odd number
 // up to 5 votes. The leader comes first, because no other one is preferred. If fewer should vote than before, those that do not
 // answer cease first. have are the present members of the group.
 // Its leader calls Meta before each NextStep, so the topology need not contain the result.
 func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Want) {
-	voters := 0
+	staying := 0
 	rank := func(id raft.NodeID) int {
 		votes := slices.ContainsFunc(have, func(m raft.Member) bool { return m.Node == id && m.Voter })
 		silent := slices.Contains(in.Silent, id)
@@ -38,12 +41,11 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 	for _, m := range in.Topology.Members {
 		want = append(want, topology.Want{Node: m.ID})
 		if !m.Draining {
-			voters++
+			staying++
 		}
 	}
 	slices.SortStableFunc(want, func(a, b topology.Want) int { return cmp.Compare(rank(a.Node), rank(b.Node)) })
-	voters = (min(max(voters, 1), maxMetaVoters) - 1) | 1
-	for i := range voters {
+	for i := range MetaVoters(staying) {
 		want[i].Voter = true
 	}
 	return want

@@ -1,0 +1,72 @@
+package clustertest
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// others returns all servers but one.
+func (w *World) others(one *server) []*server {
+	return slices.DeleteFunc(slices.Clone(w.servers), func(s *server) bool { return s == one })
+}
+
+func TestScenarioNoServerIsForgottenRightAfterAnotherOneHasDied(t *testing.T) { // cluster:N3
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		others := w.others(leader)
+		others[0].crash(true)
+		assert.Contains(t, w.talk(leader).do("CLUSTER", "FORGET", others[1].id()), "without a majority")
+	})
+}
+
+// One server is forgotten, and another one dies before the shard has removed the first one.
+func TestScenarioAForgottenServerIsNotResetWhileAShardNeedsItsVote(t *testing.T) { // cluster:I2
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		forgotten, dead := w.others(leader)[0], w.others(leader)[1]
+		w.talk(leader).send("CLUSTER", "FORGET", forgotten.id())
+		w.Await("the server is forgotten", time.Second, func() bool { return len(leader.member.Audit().Topology.Members) == 2 })
+		dead.crash(true)
+		w.pass(2 * time.Second)
+		assert.Contains(t, w.talk(forgotten).do("CLUSTER", "RESET"), "may still need the vote of this node")
+	})
+}
+
+// An operator replaces the disks of all servers, and waits for /readyz after each one.
+func TestScenarioAServerWithANewDiskIsReadyWhenItHasReplacedItsOldID(t *testing.T) { // cluster:I2
+	runQuiet(t, Plan{Servers: 3, Shards: 2, Factor: 3}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			s.crash(false)
+			s.newDisk(nil)
+			s.replaced = true
+			s.start()
+			w.until(restWithin, s.member.Obstacle)
+		}
+		w.until(restWithin, w.unrest)
+	})
+}
+
+// Clients and balancers may still have the address of a server that redis-cli --cluster del-node has removed and reset.
+func TestScenarioARemovedServerServesNoKeysAfterItsReset(t *testing.T) { // cluster:I6
+	runQuiet(t, Plan{Servers: 2, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
+		removed := w.others(w.leaderOf(0))[0]
+		c := w.talk(removed)
+		require.Equal(t, "+OK", c.do("CLUSTER", "RESET"))
+		assert.Contains(t, c.do("SET", "k", "v"), "-CLUSTERDOWN")
+		assert.Contains(t, removed.member.Obstacle(), "CLUSTER MEET")
+		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+		assert.Equal(t, "+OK", c.do("SET", "k", "v"))
+	})
+}
+
+func TestScenarioAMemberAlwaysHasALog(t *testing.T) {
+	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
+		c := w.talk(w.servers[0])
+		assert.Equal(t, `["appendonly" "yes"]`, c.do("CONFIG", "GET", "appendonly"))
+		assert.Contains(t, c.do("CONFIG", "SET", "appendonly", "no"), "a member of a cluster always has a log")
+	})
+}
