@@ -274,7 +274,7 @@ func (w *World) canLose(n *node) bool {
 			if m.Voter {
 				voters++
 			}
-			if o := w.nodes[m.Node[0]-1]; o.id != m.Node || !o.sure(raft.Group(g), m.Replica) || o.view(raft.Group(g)).Role == raft.Halted {
+			if !w.sound(raft.Group(g), m) {
 				return false
 			}
 		}

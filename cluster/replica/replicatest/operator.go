@@ -31,12 +31,29 @@ func (w *World) operate(kind FaultKind, g raft.Group, r *rand.Rand) {
 			ch.Kind, ch.Replica = raft.Promote, member.Replica
 		default:
 			ch.Kind, ch.Replica = raft.Remove, member.Replica
-			if votersOf(c) <= min(3, w.Plan.Voters) && member.Voter {
+			if member.Voter && (votersOf(c) <= min(3, w.Plan.Voters) || !w.canSpare(g, c, member)) {
 				return
 			}
 		}
 		w.change(l, g, ch)
 	}
+}
+
+// sound reports whether a member has its disk, and neither doubts its content nor has halted.
+func (w *World) sound(g raft.Group, m raft.Member) bool {
+	n := w.nodes[m.Node[0]-1]
+	return n.id == m.Node && n.sure(g, m.Replica) && n.view(g).Role != raft.Halted
+}
+
+// canSpare reports whether a majority of the other voters is sound. Otherwise the group could never elect a leader without this voter.
+func (w *World) canSpare(g raft.Group, c raft.Configuration, voter raft.Member) bool {
+	sound := 0
+	for _, m := range c.Members {
+		if m.Voter && m != voter && w.sound(g, m) {
+			sound++
+		}
+	}
+	return sound > (votersOf(c)-1)/2
 }
 
 // tellRemoved informs replicas that are no longer members, or whose addition was overwritten. On a real node the
