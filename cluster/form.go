@@ -16,6 +16,7 @@ type contact struct {
 	node   raft.NodeID
 	member bool // it belongs to a cluster
 	dump   bool // it has a dump, which the cluster should take over
+	claims bool // it is about to create a cluster
 
 	from    peer.Identity
 	members []peer.Address
@@ -34,9 +35,8 @@ const (
 // join a cluster that exists. why explains a wait to the operator.
 //
 // A node creates a cluster only if every address in the list has answered in the same round that it belongs to none, and
-// if one of them is the node's own. So a node whose disk was emptied joins its old cluster, and two nodes that start at
-// the same time never create two clusters: only the node with the lowest id creates one, or the only node that has a
-// dump.
+// if one of them is the node's own. So a node whose disk was emptied joins its old cluster. Of nodes that start at the same
+// time, the one with the lowest id creates the cluster, or the only one that has a dump.
 func form(self raft.NodeID, found bool, all []contact) (s step, to *contact, why string) {
 	var silent, entering, dumps []string
 	lowest, present := self, false
@@ -49,6 +49,8 @@ func form(self raft.NodeID, found bool, all []contact) (s step, to *contact, why
 			entering = append(entering, c.target)
 		case c.member:
 			return stepJoin, c, ""
+		case c.claims && c.node != self:
+			entering = append(entering, c.target)
 		case c.dump:
 			dumps, keeper = append(dumps, c.target), c.node
 			fallthrough

@@ -39,6 +39,7 @@ type journey struct {
 type joining struct {
 	round  *round // the latest one
 	rounds int
+	claims bool   // this node creates the cluster if the latest round agrees with the one before
 	why    string // the last reason for waiting
 
 	refusals int    // attempts to register that have failed
@@ -95,7 +96,7 @@ func (a *memberActor) lookForCluster() {
 	a.join.rounds++
 	for i, target := range targets {
 		a.ask(config.PeerAddress(target), question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, from: from, members: ans.Members}
+			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, claims: ans.Claims, from: from, members: ans.Members}
 			if r.missing--; r.missing == 0 && r == a.join.round { // CLUSTER RESET may have ended the search
 				a.decide(r.contacts)
 			}
@@ -107,12 +108,20 @@ func (a *memberActor) lookForCluster() {
 func (a *memberActor) homeless() bool { return a.m.self.Load().Repl == [20]byte{} }
 
 // decide takes the next step after a round of answers.
+//
+// The lowest id is not enough to create a cluster: a node that restarts draws a new id, so two nodes may each have the lowest one
+// that they know. Therefore a node first claims the creation, and then asks all others again. Of two nodes that do so, at least one
+// sees the claim of the other, and withdraws its own.
 func (a *memberActor) decide(contacts []contact) {
 	if !a.homeless() {
 		return
 	}
 	j := &a.join
 	next, to, why := form(a.self(), a.mayFound, contacts)
+	if j.claims = next == stepFound && !j.claims; j.claims {
+		a.lookForCluster()
+		return
+	}
 	switch next {
 	case stepFound:
 		nodes := map[raft.NodeID]bool{} // join may name a server twice

@@ -37,6 +37,7 @@ type answer struct {
 	Member  bool           // the answering node belongs to a cluster
 	Free    bool           // Who: it may join another cluster, because it is an empty cluster of its own or belongs to none
 	Dump    bool           // Who: it has a dump, and belongs to no cluster
+	Claims  bool           // Who: it is about to create a cluster
 	Members []peer.Address // Who, Join: the members of its cluster
 	Leader  string         // the address of the meta group's leader, if it is another node: ask there; "": it is not known
 	Refusal string         // the reason for a refusal, a sentence without a full stop; "": there is none
@@ -74,7 +75,7 @@ func (a *memberActor) answer(q asked) {
 	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader()}
 	switch r.Kind {
 	case askWho:
-		out.Dump, out.Free = !out.Member && a.m.hasDump(), a.free()
+		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free(), a.join.claims
 	case askMeet:
 		if len(r.Args) != 1 || !a.free() {
 			out.Reply = notFree

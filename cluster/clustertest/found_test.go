@@ -157,3 +157,20 @@ func TestScenarioTheFounderDiesAfterTheFirstWrite(t *testing.T) {
 		require.Equal(t, `"v"`, w.talk(w.successor(0, founder)).do("GET", "k"))
 	})
 }
+
+// A server without a log draws a new id at each start. Here one restarts after another one has compared its id, while both wait for the
+// answer of a third one. Each of the two may then have the lowest id that it knows.
+func TestScenarioAServerThatRestartsCreatesNoSecondCluster(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 40}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20})
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.servers[0].host.Pause(500 * time.Millisecond)
+		w.pass(100 * time.Millisecond)
+		w.servers[2].crash(false)
+		w.servers[2].start()
+		w.pass(time.Second)
+		require.Equal(t, 1, w.labels["log: cluster created"])
+	})
+}
