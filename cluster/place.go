@@ -88,7 +88,7 @@ func (a *memberActor) replaceTwins() {
 	}
 	for i := range a.topo.Members {
 		old := &a.topo.Members[i]
-		if !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return m.Peer == old.Peer && m.ID != old.ID && m.Life == 1 }) {
+		if !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return m.Peer == old.Peer && m.ID != old.ID && a.runsFirstLife(&m) }) {
 			continue
 		}
 		in := a.placing()
@@ -106,6 +106,13 @@ func (a *memberActor) replaceTwins() {
 		a.proposeOwn(&e)
 		return
 	}
+}
+
+// runsFirstLife reports whether a member has never restarted, and answers right now. Of two silent members at one address, either may
+// be the new one.
+func (a *memberActor) runsFirstLife(m *topology.Member) bool {
+	n := a.known[m.ID]
+	return m.Life == 1 && (m.ID == a.self() || n != nil && n.heard != 0 && a.now()-n.heard < leadTerm)
 }
 
 // outsider reports whether the cluster has removed this node, although some of its replicas may still have a vote.

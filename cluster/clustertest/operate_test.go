@@ -70,3 +70,20 @@ func TestScenarioAMemberAlwaysHasALog(t *testing.T) {
 		assert.Contains(t, c.do("CONFIG", "SET", "appendonly", "no"), "a member of a cluster always has a log")
 	})
 }
+
+// The old and the new id of a server have the same address. While both are silent, the cluster cannot know which one will return.
+func TestScenarioAServerWithANewDiskMayPause(t *testing.T) {
+	runQuiet(t, Plan{Servers: 5, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		s := w.others(leader)[0]
+		s.crash(false)
+		s.newDisk(nil)
+		s.start()
+		id := s.member.Self().Node
+		w.Await("the server joins", time.Second, func() bool { return leader.member.Audit().Topology.Member(id) != nil })
+		s.host.Pause(3 * time.Second)
+		w.pass(3 * time.Second)
+		require.Len(t, leader.member.Audit().Topology.Members, 6)
+		w.until(restWithin, w.unrest)
+	})
+}
