@@ -48,3 +48,20 @@ func TestScenarioAMissingKeyIsLoadedOnceInTheCluster(t *testing.T) { // origin:O
 		assert.Equal(t, 1, w.rows.loads["row:a"])
 	})
 }
+
+// A server learns the time of the cluster after its start. That must not make it forget that it has missed notices.
+func TestScenarioAServerWithAWrongClockLoadsRowsAgainAfterARestart(t *testing.T) { // origin:O4
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 1, Rows: 1, Follow: true}, func(t *testing.T, w *World) {
+		w.rows.change("row:a")
+		w.pass(time.Second)
+		s := w.leaderOf(0)
+		require.Equal(t, `"v1"`, w.talk(s).do("GET", "row:a"))
+		s.crash(false)
+		w.rows.change("row:a")
+		s.host.Ahead = -time.Hour
+		s.start()
+		w.until(restWithin, w.unrest)
+		w.pass(time.Second)
+		assert.Equal(t, `"v2"`, w.talk(s).do("GET", "row:a"))
+	})
+}

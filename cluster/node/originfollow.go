@@ -94,7 +94,7 @@ func (f follower) notify(owner int, m *notice) { f.certain(f.node.shardRefs[owne
 func (a *shardActor) noticed(m *notice) {
 	now := a.node.now()
 	if a.node.replicated != nil {
-		a.fetches.repeats.add(m, now)
+		a.fetches.repeats.add(m, a.node.sys.Elapsed())
 	}
 	left := 1 // effects under way, and this function
 	ended := func() {

@@ -2,8 +2,7 @@ package node
 
 import (
 	"slices"
-
-	"duva/cache"
+	"time"
 )
 
 // In a cluster all nodes receive the notices of an origin, but only the leader of a shard deletes the keys. It may die before the
@@ -18,16 +17,16 @@ type repeats struct {
 
 type repeatedNotice struct {
 	*notice
-	at cache.Millis
+	at time.Duration // by actor.System.Elapsed, because the time of a node jumps when it learns that of the cluster
 }
 
 const (
-	repeatFor    = 10_000 // milliseconds; a new leader is known long before
-	mostRepeated = 65_536 // keys; beyond that, the oldest notices count as ones about all keys of their lines
+	repeatFor    = 10 * time.Second // a new leader is known long before
+	mostRepeated = 65_536           // keys; beyond that, the oldest notices count as ones about all keys of their lines
 )
 
 // add remembers a notice.
-func (h *repeats) add(m *notice, now cache.Millis) {
+func (h *repeats) add(m *notice, now time.Duration) {
 	if m.line < 0 {
 		return
 	}
@@ -54,7 +53,7 @@ func (a *shardActor) remember(shard int) {
 		}
 	}
 	for _, m := range a.fetches.repeats.notices {
-		if m.at+repeatFor < now {
+		if m.at+repeatFor < a.node.sys.Elapsed() {
 			continue
 		}
 		if m.all {
