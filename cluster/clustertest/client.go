@@ -224,7 +224,8 @@ func (l *line) replied(r nodetest.Reply) {
 			return
 		case "UNKNOWN":
 			w.sometimes("reply: " + word)
-			c.unclear(false)
+			_, exact := c.script.(*private) // the write may follow later reads, which its model cannot predict
+			c.unclear(exact)
 			return
 		case "MISCONF", "OOM":
 			w.sometimes("reply: " + word)
