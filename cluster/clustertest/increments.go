@@ -127,9 +127,10 @@ func (c *incrementer) kind() string {
 func (w *World) checkIncrements() {
 	for _, key := range incremented {
 		for _, s := range w.servers {
-			number, count := w.ask(s, "GET", key), w.ask(s, "GET", countOf(key))
-			if number != count && !strings.HasPrefix(number, "-MOVED ") {
-				w.Failf("conv:M5: %s is %q after %q transactions", key, number, count)
+			text := w.ask(s, "MGET", key, countOf(key)) // at once, because a transaction may still be under way
+			both, _, _ := resp.Decode([]byte(text))
+			if !strings.HasPrefix(text, "-MOVED ") && (len(both.List) != 2 || both.List[0].String() != both.List[1].String()) {
+				w.Failf("conv:M5: %s and the number of its transactions are %q", key, text)
 			}
 		}
 	}
