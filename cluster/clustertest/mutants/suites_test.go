@@ -73,15 +73,16 @@ var suites = []*suite{
 		largest: 64,
 	},
 	{
-		of: []string{"cluster", "cluster/node", "cluster/session"}, dir: "cluster/clustertest", files: "users_test.go forward_test.go", random: "^TestSimulatedClustersKeepTheirPromises$",
+		of: []string{"cluster", "cluster/node", "cluster/session"}, dir: "cluster/clustertest", slow: clusters, random: clusters,
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },
 		atSeed:  regexp.MustCompile(`-sim\.seed=(\d+)`),
-		largest: 64,
+		largest: 100,
 	},
 }
 
 const (
 	crashes  = "TestEveryCrashLeavesALogThatStarts"
+	clusters = "^TestSimulatedClustersKeepTheirPromises$"
 	realTime = "^TestGroupsOnGoroutinesAndFiles$"
 )
 
