@@ -87,3 +87,15 @@ func TestScenarioAServerWithANewDiskMayPause(t *testing.T) {
 		w.until(restWithin, w.unrest)
 	})
 }
+
+// Two voters of the meta group become learners. For that the group removes their replicas, and adds new ones.
+func TestScenarioAServerThatCeasesToVoteRemainsAMember(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		require.Equal(t, "+OK", w.talk(leader).do("CLUSTER", "DRAIN", w.others(leader)[0].id()))
+		w.pass(3 * time.Second)
+		for label := range w.labels {
+			assert.NotContains(t, label, "the cluster has removed this node")
+		}
+	})
+}
