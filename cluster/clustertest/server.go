@@ -59,6 +59,7 @@ type server struct {
 	full  bool          // the disk has no room for further files
 	slow  time.Duration // of each sync, beside the usual time
 	fails string        // the next operation of this kind fails: write, sync or syncdir
+	frail bool          // the sync of a directory has failed, so a power cut may delete a file of the log
 	hurt  bool          // an operation has failed in this life, so the process may end
 }
 
@@ -87,7 +88,7 @@ func (s *server) newDisk(image *vfs.Image) {
 			s.w.sometimes("disk full")
 		case s.fails == what:
 			points = append(points, vfs.Point{Op: op, Kind: vfs.IOError})
-			s.fails, s.hurt = "", true
+			s.fails, s.hurt, s.frail = "", true, s.frail || what == "syncdir"
 			s.w.struck(s, "disk error: "+what)
 		}
 		s.disk.Faults.Points = points
