@@ -115,13 +115,14 @@ func DrawPlan(w *nodetest.World) Plan {
 }
 
 // settings returns the settings of a server. For the first ones, join has the addresses of all of them, and for later ones and those
-// that have moved it has the addresses of all others. So it has for the only first server after its disk was replaced, because it would create
+// that have moved it has the addresses of all others. So it has for the last of the first servers after its disk was replaced, because it would create
 // a second cluster otherwise.
 func (w *World) settings(of *server) []string {
 	p := &w.Plan
 	var join []string
+	last := !slices.ContainsFunc(w.servers, func(s *server) bool { return s != of && s.number < p.Servers }) // of the first ones
 	for _, s := range w.servers {
-		if later := of.number >= p.Servers || of.moved || of.replaced && p.Servers == 1; later && s != of || !later && s.number < p.Servers {
+		if later := of.number >= p.Servers || of.moved || of.replaced && last; later && s != of || !later && s.number < p.Servers {
 			join = append(join, clientAddress(s.seat, s.moves*w.renewed))
 		}
 	}
