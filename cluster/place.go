@@ -111,8 +111,11 @@ func (a *memberActor) replaceTwins() {
 // runsFirstLife reports whether a member has never restarted, and answers right now. Of two silent members at one address, either may
 // be the new one.
 func (a *memberActor) runsFirstLife(m *topology.Member) bool {
-	n := a.known[m.ID]
-	return m.Life == 1 && (m.ID == a.self() || n != nil && n.heard != 0 && a.now()-n.heard < leadTerm)
+	if m.ID == a.self() {
+		return a.member().Life == 1
+	}
+	n := a.known[m.ID] // it may know of a restart that the topology lacks
+	return m.Life == 1 && n != nil && n.life <= 1 && n.heard != 0 && a.now()-n.heard < leadTerm
 }
 
 // outsider reports whether the cluster has removed this node, although some of its replicas may still have a vote.
@@ -134,16 +137,19 @@ func (a *memberActor) step() {
 			continue
 		}
 		var want []topology.Want
-		if r.Group == metaGroup && !forgotten {
+		next := placement.NextStep
+		switch {
+		case forgotten:
+			next = placement.HandOver
+			for _, m := range a.topo.Members {
+				want = append(want, topology.Want{Node: m.ID})
+			}
+		case r.Group == metaGroup:
 			want = placement.Meta(a.placing(), a.self(), r.Config.Members)
-		} else if !forgotten {
+		default:
 			want = a.topo.Shards[shardOf(r.Group)].Want
 		}
 		g.Observe(now, r.View.Self, want, r.Members)
-		next := placement.NextStep
-		if forgotten {
-			next = placement.HandOver
-		}
 		if a.now() >= a.steps[i] && r.View.Version == r.View.Committed {
 			a.take(r.Group, r.View.Version, next(g))
 		}

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	"duva/cluster/topology"
@@ -121,20 +122,25 @@ func NextStep(g *Group) Step {
 }
 
 // HandOver is NextStep for a leader whose node the cluster has forgotten. The node does not learn the topology any more, so
-// another voter must lead the group and decide about its members.
-func HandOver(g *Group) Step {
+// another voter must lead the group and decide about its members. g.Want has the nodes that still belong to the cluster, as far as the
+// leader knows. It prefers them, because another forgotten node would hand the group back.
+func HandOver(g *Group) (step Step) {
 	voters, _, _ := g.count()
 	for i := range g.Members {
-		if m := &g.Members[i]; m.Replica != g.Self && m.Well != 0 && (m.Voter || voters == 1) {
-			kind := Transfer
-			if !m.Voter {
-				kind = Promote
-			}
-			step, _ := stepFor(kind, m)
-			return step
+		m := &g.Members[i]
+		if m.Replica == g.Self || m.Well == 0 || !m.Voter && voters > 1 {
+			continue
 		}
+		next := Step{Kind: Transfer, Node: m.Node, Replica: m.Replica}
+		if !m.Voter {
+			next.Kind = Promote
+		}
+		if g.wanted(m) != nil {
+			return next
+		}
+		step = cmp.Or(step, next)
 	}
-	return Step{}
+	return step
 }
 
 func stepFor(kind StepKind, m *Member) (Step, bool) {

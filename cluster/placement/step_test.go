@@ -342,6 +342,13 @@ func TestAForgottenLeaderHandsOver(t *testing.T) {
 	}
 }
 
+// A and B are both forgotten. If each chose the other, they would pass the lead back and forth for ever.
+func TestAForgottenLeaderPrefersAMember(t *testing.T) {
+	g := newGroup("ABC", "c", "")
+	g.observe()
+	assert.Equal(t, nodeOf('C'), HandOver(&g.Group).Node)
+}
+
 func TestLostReplicasAreReplaced(t *testing.T) {
 	g := newGroup("ABC", "ABC", "")
 	g.members[1].Lost, g.members[1].Caught = true, false
