@@ -182,10 +182,10 @@ func (w *World) whenSpared(s *server, f func()) {
 	}
 }
 
-// spares reports whether the cluster can lose the content of a server's disk now: all servers run, no other disk may lose files, and each group
+// spares reports whether the cluster can lose the content of a server's disk now: all servers run, no other disk may lose files or was set back, and each group
 // has a leader. If the server has a replica, there are two other voters at least, and they have all entries.
 func (w *World) spares(s *server) bool {
-	if !w.allMembers() || s.member.Audit().Topology.Factor < 3 || slices.ContainsFunc(w.servers, func(o *server) bool { return o != s && o.frail }) {
+	if !w.allMembers() || s.member.Audit().Topology.Factor < 3 || slices.ContainsFunc(w.servers, func(o *server) bool { return o != s && (o.frail || o.restored) }) {
 		return false
 	}
 	for g := range raft.Group(w.Plan.Shards + 1) {
