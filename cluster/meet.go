@@ -126,7 +126,7 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 		return
 	}
 	a.withdraw(reply, func() {
-		if !a.alone() { // a write was under way, and its client has been told that it succeeded
+		if !a.alone() { // a write was under way, and its client has the reply OK
 			a.abandoned = false
 			a.publish()
 			reply(notFree)
