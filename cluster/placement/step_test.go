@@ -254,7 +254,7 @@ func TestNodesDieBetweenSteps(t *testing.T) { // cluster:R2, cluster:R13
 	assert.Less(t, stuck, 500*60/5)
 }
 
-// C still counts as alive when the group is told to shrink. If B left first, A and C would be the voters, and they would never have a majority.
+// C still counts as alive when the group begins to shrink. If B left first, A and C would be the voters, and they would never have a majority.
 func TestAGroupThatShrinksDoesNotRelyOnAVoterThatHasJustDied(t *testing.T) { // cluster:I11
 	g := newGroup("ABC", "ABC", "")
 	require.Empty(t, g.run(t, nil))
