@@ -146,16 +146,19 @@ func damaged(err error) error {
 	return fmt.Errorf("the log is damaged: restore the files super, log and snap from a backup, or move them away to start with the dump: %w", err)
 }
 
-// logEnd logs that the last run of the server has not closed the log.
+// logEnd logs that the last run of the server has not closed the log, and damage at the end of the log.
 func logEnd(log *slog.Logger, r *persist.Report) {
 	if !r.Fresh && r.Reason == "" {
 		log.Warn("the last run of this server ended without a shutdown: unless somebody killed it, look in the log of the system for a crash, lack of memory or a power failure")
+	}
+	if r.TailDamaged {
+		log.Error("dropped the damaged end of the log: the last writes are lost unless other nodes have copies; check the disk, unless the power has just failed", "at", r.Torn)
 	}
 }
 
 func logReport(log *slog.Logger, r *persist.Report) {
 	logEnd(log, r)
-	if r.Torn != nil {
+	if r.Torn != nil && !r.TailDamaged {
 		log.Warn("dropped the incomplete end of the log: no client had received a reply to these writes, unless the power failed", "at", r.Torn)
 	}
 	if r.PowerCut {

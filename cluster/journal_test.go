@@ -21,3 +21,10 @@ func TestTheLogTellsThatTheLastRunWasKilled(t *testing.T) {
 		assert.Equal(t, tt.lines, strings.Count(log.String(), "ended without a shutdown"))
 	}
 }
+
+func TestTheLogDoesNotCallADamagedEndHarmless(t *testing.T) {
+	var log bytes.Buffer
+	logReport(slog.New(slog.NewTextHandler(&log, nil)), &persist.Report{Torn: &persist.Damage{File: "log/3.seg"}, TailDamaged: true})
+	assert.Regexp(t, `level=ERROR msg="dropped the damaged end of the log.*log/3.seg`, log.String())
+	assert.NotContains(t, log.String(), "no client had received a reply")
+}

@@ -480,11 +480,9 @@ func TestATornFlushDoesNotReplaceADamagedOne(t *testing.T) {
 	l, _ := open(t, disk, opt)
 	a := newToy(1)
 	flush(t, l, a.create(9))
-	require.NoError(t, l.Mark())
 	flush(t, l, a.add("torn"))
-	image := disk.Durable()
-	_, off := find(t, image, "torn")
-	image.Flip("log/1.seg", off, 1)
+	end := int(l.segment().end)
+	image := zeroed(disk.Durable(), end-512, end)
 	disk = vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
 	l, rep := open(t, disk, opt)
 	require.NotNil(t, rep.Torn)
@@ -508,7 +506,7 @@ func TestOldBytesInASegmentAreIgnored(t *testing.T) { // raft:D3
 	head := segmentHead{salt: 12345, id: small(1).New, number: 1, life: 1}
 	image.Put("log/1.seg", append(head.encode(), old[blockBytes:]...))
 	_, _, err := Open(vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
-	assert.EqualError(t, err, "log/1.seg: damage at offset 4096, flush 1, flush: expected flushes 1 to 1, found other bytes")
+	assert.EqualError(t, err, "log/1.seg: damage at offset 4096, flush 1, flush: expected flushes 1 to 2, found other bytes")
 }
 
 func TestMissingAndForeignSegments(t *testing.T) { // raft:D11
@@ -661,4 +659,95 @@ func TestLoadRefusesAnEarlierEntryOfTheSameIndex(t *testing.T) { // raft:D7
 	_, _, err := l.Load(1, 0, 100)
 	require.Error(t, err)
 	assert.Contains(t, err.Error(), "entry 1 of group 1: expected the entry that was written, found another history: chain ")
+}
+
+// unclosed returns the disk of a process that was killed after it had acknowledged the entries "one" and "two", in a
+// flush each. The second flush has two blocks. at is its offset in log/1.seg.
+func unclosed(t *testing.T, policy Policy) (image *vfs.Image, opt Options, at int) {
+	t.Helper()
+	disk := newSim()
+	opt = small(1)
+	opt.Fsync, opt.SegmentBytes = policy, 16*blockBytes
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	flush(t, l, a.add("one"))
+	at = int(l.segment().end)
+	flush(t, l, a.add("two"+strings.Repeat(".", blockBytes)))
+	opt.Seed = 2
+	return disk.Seen(), opt, at
+}
+
+// zeroed returns a copy of the image in which some bytes of log/1.seg were never written.
+func zeroed(image *vfs.Image, from, to int) *vfs.Image {
+	content, _ := image.Bytes("log/1.seg")
+	content = bytes.Clone(content)
+	clear(content[from:to])
+	image = image.Clone()
+	image.Put("log/1.seg", content)
+	return image
+}
+
+func TestDamageAtTheEndOfTheLogIsNeverSilent(t *testing.T) { // raft:I24
+	for _, policy := range []Policy{FsyncAlways, FsyncNo} {
+		image, opt, at := unclosed(t, policy)
+		for off := at - blockBytes; off < at+2*blockBytes; off += *stride {
+			damaged := image.Clone()
+			damaged.Flip("log/1.seg", off, 1<<(off%8))
+			l, _ := open(t, vfs.NewSim(damaged, vfs.Faults{}, vfs.Mildest), opt)
+			s := l.State(1)
+			require.True(t, s.Hard.Last == 2 || s.Doubt.Kind != NoDoubt, "policy %d, byte %d: entries are lost without a doubt", policy, off)
+		}
+	}
+}
+
+// A doubt delays elections, so an ordinary crash must not cause one.
+func TestAFlushThatLacksOneEndCausesNoDoubt(t *testing.T) {
+	image, opt, at := unclosed(t, FsyncAlways)
+	for _, missing := range [][2]int{{0, 512}, {0, blockBytes}, {512, 2 * blockBytes}, {blockBytes, 2 * blockBytes}} {
+		l, rep := open(t, vfs.NewSim(zeroed(image, at+missing[0], at+missing[1]), vfs.Faults{}, vfs.Mildest), opt)
+		assert.NotNil(t, rep.Torn, missing)
+		assert.Equal(t, Doubt{}, l.State(1).Doubt, missing)
+		assert.Equal(t, []string{"one"}, load(t, l, 1, 0), missing)
+	}
+}
+
+func TestAFlushThatHasASuccessorWasAcknowledged(t *testing.T) {
+	image, opt, at := unclosed(t, FsyncNo)
+	for _, from := range []int{at - blockBytes, at - 512} {
+		l, rep := open(t, vfs.NewSim(zeroed(image, from, at), vfs.Faults{}, vfs.Mildest), opt)
+		assert.NotNil(t, rep.Torn)
+		assert.Equal(t, Tail, l.State(1).Doubt.Kind)
+	}
+}
+
+func TestTheDoubtAboutTheEndSurvivesACrashOfTheStart(t *testing.T) {
+	for _, policy := range []Policy{FsyncAlways, FsyncNo} {
+		image, opt, at := unclosed(t, policy)
+		image.Flip("log/1.seg", at+1000, 1)
+		whole := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+		open(t, whole, opt)
+		for op := 1; op <= whole.Ops(); op++ {
+			disk := vfs.NewSim(image, vfs.Faults{Points: []vfs.Point{{Op: op, Kind: vfs.Crash}}}, vfs.Mildest)
+			Open(disk, opt)
+			l, _ := open(t, vfs.NewSim(disk.Seen(), vfs.Faults{}, vfs.Mildest), opt)
+			require.Equal(t, Tail, l.State(1).Doubt.Kind, "policy %d, crash in operation %d", policy, op)
+		}
+	}
+}
+
+// A Tail doubt says that term and vote are complete.
+func TestADamagedVoteInTheLastFlushEndsTheReplica(t *testing.T) { // raft:I8
+	disk := newSim()
+	opt := small(1)
+	opt.SegmentBytes = 16 * blockBytes
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	at := int(l.segment().end)
+	flush(t, l, a.vote(3))
+	image := disk.Durable()
+	image.Flip("log/1.seg", at+flushHeader+recordHeader, 1)
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }

@@ -72,7 +72,8 @@
 //	FsyncEverySec  the owner calls Sync every second
 //	FsyncNo        the log syncs when a segment is full
 //
-// Under every policy Flush syncs at once if it changes a term, a vote, a replica or a doubt.
+// Under every policy Flush syncs at once if it changes a term, a vote, a replica or a doubt. It then also moves the
+// watermark, so the flushes above the watermark contain no acknowledged change of this kind.
 //
 // Each life opens a new segment and writes there again, with their old numbers, all flushes that may not be durable:
 // after a process crash or a failed sync they may exist only in the page cache, and the system may never write them.
@@ -81,8 +82,12 @@
 // # Torn or damaged
 //
 // Let b be the first flush without an intact copy. It is damaged if a later flush or the watermark in the superblock
-// says that b was synced. Otherwise b was never acknowledged: the log drops b and all later flushes, which only exist
-// under weak policies. Nothing else shortens a log.
+// says that b was synced. Otherwise the log drops b and all later flushes, which only exist under weak policies.
+// Nothing else shortens a log.
+//
+// If b is the last flush and its beginning or its end is still zeros, a crash has interrupted its write, and it was
+// never acknowledged. In all other cases it may have been acknowledged and damaged later. One disk cannot decide this,
+// so every replica gets a Tail doubt, and its group decides.
 //
 // Damaged data affects the replica that the record names. A damaged record header may hide a record of any replica in
 // the flush: the header and trailer of a flush have a bit for each group mod 64. All these replicas are affected,
@@ -104,8 +109,9 @@
 // Each flush is one write, and the next flush begins after its sync. Overlapping writes would gain little, because a
 // flush contains all Saves that wait, and they would make a torn flush indistinguishable from a damaged one.
 //
-// If the last acknowledged flush is damaged after a crash, before a new life or the watermark records that it was
-// synced, the log takes it for torn and drops it. This needs two faults at once.
+// A torn flush causes no doubt, because a replica in doubt cannot elect a leader while another one is down. This has a
+// price: if the node crashes, and the disk also replaces the beginning or the end of its last acknowledged flush with
+// zeros, the log takes that flush for torn. Only a second sync for every write could detect that.
 //
 // The caller computes the chain (Options.Chain). The log only compares chains.
 package persist

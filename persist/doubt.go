@@ -101,6 +101,8 @@ func (s *scan) decide(files bool) error {
 			m.end(Doubt{Kind: Votes, From: m.Floor.Index + 1, To: m.Hard.Last, Cause: m.damage.Error()})
 		case s.rep.PowerCut && m.Replica != 0 && m.Doubt.Kind == NoDoubt:
 			m.Doubt = Doubt{Kind: Tail, From: m.Hard.Last + 1, Cause: "power cut"}
+		case s.rep.TailDamaged && m.Replica != 0 && m.Doubt.Kind == NoDoubt:
+			m.Doubt = Doubt{Kind: Tail, From: m.Hard.Last + 1, Cause: "damage at the end of the log"}
 		}
 		m.damage, m.suspect = nil, nil
 		m.staged, m.stagedDoubt = m.Replica, m.Doubt.Kind

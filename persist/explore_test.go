@@ -187,7 +187,7 @@ func (p *player) check(image *vfs.Image, boot byte) error {
 	}
 	got, found := states(l), false
 	for i := range got {
-		if tail := got[i].Doubt.Kind == Tail; tail != (rep.PowerCut && got[i].Replica != 0) {
+		if tail := got[i].Doubt.Kind == Tail; tail != ((rep.PowerCut || rep.TailDamaged) && got[i].Replica != 0) {
 			return fmt.Errorf("unexpected doubt %v of group %d", got[i].Doubt, got[i].Group)
 		}
 		got[i].Doubt = Doubt{}

@@ -157,10 +157,13 @@ func (l *Log) flush(flags uint16) error {
 	l.written += int64(len(l.buf))
 	l.number++
 	l.clear()
-	if l.opening == nil && (must || l.opt.Fsync == FsyncAlways) {
-		return l.Sync()
+	if l.opening != nil || !must && l.opt.Fsync != FsyncAlways {
+		return nil
 	}
-	return nil
+	if err := l.Sync(); err != nil || !must {
+		return err
+	}
+	return l.Mark() // a later start must not take a damaged vote for a torn write
 }
 
 func (l *Log) clear() {

@@ -14,24 +14,25 @@ import (
 
 // Report describes the log that Open found.
 type Report struct {
-	Fresh    bool
-	Life     uint32
-	Reason   string    // the reason given to Close; "" if the last life ended without it
-	PowerCut bool      // the power failed under a weak policy: every replica is in Tail doubt
-	Flushes  int       // number of intact flushes
-	Bytes    int64     // size of the intact flushes
-	Torn     *Damage   // the flush that a crash has cut off, which was never reported as durable; nil if there is none
-	Damages  []*Damage // all damage to durable bytes; the replicas of its Groups are in Votes doubt
+	Fresh       bool
+	Life        uint32
+	Reason      string    // the reason given to Close; "" if the last life ended without it
+	PowerCut    bool      // the power failed under a weak policy: every replica is in Tail doubt
+	Flushes     int       // number of intact flushes
+	Bytes       int64     // size of the intact flushes
+	Torn        *Damage   // the first fault in the end of the log, which Open has dropped; nil if there is none
+	TailDamaged bool      // that end may contain acknowledged flushes: every replica is in Tail doubt
+	Damages     []*Damage // all damage to durable bytes; the replicas of its Groups are in Votes doubt
 }
 
 // Open starts a life on the log on disk, and creates the log if there is none. It reads the whole log, begins a new
 // segment, and writes again there all flushes that may not be durable. When it returns, every State of the Log is
 // durable.
 //
-// Open drops a flush that a crash has cut off. If replicas are damaged, it gives them a Votes doubt and reports the
-// Damages. It fails if the disk fails, if another process uses the log, or if the log belongs to another version or
-// node. It also fails, with a *Damage, if a replica may be lost whose id no record names. Then it has changed none of
-// the existing files.
+// Open drops a flush that a crash has cut off. If acknowledged entries may be missing at the end, it gives all replicas
+// a Tail doubt. If replicas are damaged, it gives them a Votes doubt and reports the Damages. It fails if the disk
+// fails, if another process uses the log, or if the log belongs to another version or node. It also fails, with a
+// *Damage, if a replica may be lost whose id no record names. Then it has changed none of the existing files.
 //
 // If Options.New is the zero Identity, Open creates no log: without one it returns an error that is fs.ErrNotExist, and
 // leaves the disk unchanged.
@@ -131,11 +132,14 @@ func (l *Log) open(rep *Report) error {
 		return err
 	}
 	weak := l.super.policy != FsyncAlways || bad == 2
-	rep.PowerCut = weak && !rep.Fresh && l.super.boot != l.opt.Boot && !(l.super.clean && bad == 0)
+	closed := l.super.clean && bad == 0
+	rep.PowerCut = weak && !rep.Fresh && l.super.boot != l.opt.Boot && !closed
 	if err := s.replay(); err != nil {
 		return err
 	}
-	if l.super.clean && bad == 0 {
+	// The watermark of a closed log covers all flushes, and a power cut leaves any remains of those that were not synced.
+	rep.TailDamaged = l.super.tailDamaged || rep.TailDamaged && !closed && !rep.PowerCut
+	if closed {
 		rep.Reason = l.super.reason
 	}
 	l.super.life = max(s.life, l.opt.Lives) + 1 // the header of the new segment records it first, the superblock follows
@@ -224,6 +228,9 @@ func (l *Log) begin(s *scan) error {
 		if l.superFile, err = l.disk.Open(superName, vfs.Create); err != nil {
 			return err
 		}
+	}
+	if err := s.rememberTail(); err != nil {
+		return err
 	}
 	if len(s.again) == 0 {
 		if err := l.flush(0); err != nil { // only the table

@@ -414,7 +414,7 @@ func TestAPreparedSegmentIsUsedOnce(t *testing.T) {
 	assert.LessOrEqual(t, disk.Ops()-ops, 2*2+2, "two writes, two syncs, and a write and a sync of the superblock")
 	super, _, err := readSuper(disk)
 	require.NoError(t, err)
-	assert.Equal(t, l.Number()-2, super.watermark, "written when the new segment began")
+	assert.Equal(t, l.Number()-1, super.watermark, "written after the first flush of the new segment")
 	disk.Kill()
 	l, rep := open(t, disk, small(2))
 	assert.Empty(t, rep.Damages)

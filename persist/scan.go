@@ -1,6 +1,7 @@
 package persist
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 )
@@ -28,11 +29,14 @@ type found struct {
 	seg    *segment
 	off    int64
 	damage *Damage // nil if the whole flush is intact
+
+	unfinished bool // zeros are in the place of its trailer
 }
 
 type region struct {
 	seg        *segment
 	start, end int64
+	begun      bool // other bytes than zeros are in the place of a flush header at start
 }
 
 // read scans all segments. bad is the number of damaged slots in the superblock.
@@ -103,8 +107,8 @@ func (s *scan) flushesOf(seg *segment, p []byte) (intact int) {
 	for off := int64(blockBytes); off+blockBytes <= int64(len(p)); {
 		h, ok := parseHead(p[off:], seg.salt, seg.number, off)
 		if !ok {
-			if block := p[off : off+blockBytes]; sumOf(block) != zeroSum || !allZero(block) {
-				s.addRubbish(seg, off)
+			if block := p[off : off+blockBytes]; !allZero(block) {
+				s.addRubbish(seg, off, !allZero(block[:flushHeader]))
 			}
 			off += blockBytes
 			continue
@@ -115,6 +119,7 @@ func (s *scan) flushesOf(seg *segment, p []byte) (intact int) {
 				Expected: fmt.Sprintf("%d bytes", size), Found: fmt.Sprintf("%d, then the file ends", int64(len(p))-off)}
 		} else {
 			f.damage = checkFlush(p[off:off+size], &h, seg.number, off)
+			f.unfinished = allZero(p[off+size-flushTrailer : off+size])
 		}
 		if f.damage == nil {
 			intact++
@@ -127,16 +132,15 @@ func (s *scan) flushesOf(seg *segment, p []byte) (intact int) {
 	return intact
 }
 
-var zeroSum = sumOf(zeroBlock[:])
+// allZero reports whether p, which is a block at most, contains only zeros.
+func allZero(p []byte) bool { return bytes.Equal(p, zeroBlock[:len(p)]) }
 
-func allZero(p []byte) bool { return [blockBytes]byte(p) == zeroBlock }
-
-func (s *scan) addRubbish(seg *segment, off int64) {
+func (s *scan) addRubbish(seg *segment, off int64, begun bool) {
 	if n := len(s.rubbish); n > 0 && s.rubbish[n-1].seg == seg && s.rubbish[n-1].end == off {
 		s.rubbish[n-1].end += blockBytes
 		return
 	}
-	s.rubbish = append(s.rubbish, region{seg, off, off + blockBytes})
+	s.rubbish = append(s.rubbish, region{seg, off, off + blockBytes, begun})
 }
 
 // replay applies the intact flushes in the order of their numbers. A number occurs twice if a later life has written
@@ -189,7 +193,7 @@ func (s *scan) replay() error {
 		s.l.number = s.durable
 	}
 	s.l.durable = s.l.number
-	s.noteTorn(max(expected, s.l.number+1), prev)
+	s.examineTail(max(expected, s.l.number+1), prev)
 	return nil
 }
 
@@ -210,22 +214,6 @@ func (s *scan) choose(copies []int, from *uint64) (f *found) {
 	}
 	*from = original
 	return f
-}
-
-// noteTorn reports the flush that a crash has cut off after the last flush applied.
-func (s *scan) noteTorn(next uint64, last *found) {
-	for i := range s.flushes {
-		if f := &s.flushes[i]; f.damage != nil && f.number >= next && f.number > s.durable {
-			s.rep.Torn = f.damage
-			return
-		}
-	}
-	for _, gap := range s.rubbish {
-		if s.rep.Torn == nil && next > s.durable && between(gap, last, nil) {
-			s.rep.Torn = &Damage{File: segmentName(gap.seg.number), Offset: gap.start, Flush: next, Record: "flush header",
-				Expected: "a valid checksum, or zeros", Found: "other bytes"}
-		}
-	}
 }
 
 // reread reads an intact flush again and checks it again, because a disk may return other bytes now. Then this start

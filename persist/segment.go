@@ -167,9 +167,6 @@ func (l *Log) roll() error {
 		if err := l.Sync(); err != nil {
 			return err
 		}
-		if err := l.Mark(); err != nil {
-			return err
-		}
 	}
 	l.segments, l.prepared = append(l.segments, next), nil
 	l.buf, l.records = slices.Insert(l.buf, flushHeader, l.table...), l.records+rows

@@ -14,7 +14,7 @@ import (
 // it. The log writes to them alternately, so that a torn write leaves the other one intact.
 //
 //	magic u64 | version u32 | life u32 | generation u64 | replid 20 | node id 20 | shards u32 | boot id 16 | oldest u64 |
-//	watermark u64 | policy u8 | clean u8 | 0 u16 | reason u32 + bytes | 0 | crc u32 at 4092
+//	watermark u64 | policy u8 | clean u8 | tail damaged u8 | 0 u8 | reason u32 + bytes | 0 | crc u32 at 4092
 //
 // Version 1 had no number of shards.
 type super struct {
@@ -27,6 +27,8 @@ type super struct {
 	policy     Policy
 	clean      bool   // Close has ended the life
 	reason     string // the reason given to Close
+
+	tailDamaged bool // a start has found Report.TailDamaged, and its doubts may not be durable yet
 }
 
 const (
@@ -47,6 +49,9 @@ func (s *super) encode() []byte {
 	if s.clean {
 		p[len(p)-3] = 1
 	}
+	if s.tailDamaged {
+		p[len(p)-2] = 1
+	}
 	p = appendBytes(p, []byte(s.reason[:min(len(s.reason), maxReason)]))
 	p = append(p, zeroBlock[len(p):blockBytes-4]...)
 	return le.AppendUint32(p, sumOf(p))
@@ -66,7 +71,7 @@ func parseSuper(p []byte) (s super, ok bool, err error) {
 	copy(s.boot[:], c.take(16))
 	s.oldest, s.watermark = c.u64(), c.u64()
 	b := c.take(4)
-	s.policy, s.clean = Policy(min(b[0], byte(FsyncNo))), b[1] == 1
+	s.policy, s.clean, s.tailDamaged = Policy(min(b[0], byte(FsyncNo))), b[1] == 1, b[2] == 1
 	s.reason = string(c.bytes())
 	return s, true, nil
 }

@@ -54,7 +54,7 @@ type DoubtKind uint8
 
 const (
 	NoDoubt DoubtKind = iota
-	Tail              // entries at the end of the log, after a power cut under a weak policy
+	Tail              // entries at the end of the log, after a power cut under a weak policy, or damage there
 	Votes             // any part, also votes, after damage
 )
 

@@ -90,7 +90,7 @@ type DoubtKind uint8
 
 const (
 	NoDoubt DoubtKind = iota
-	Tail              // the last entries may be missing, after a power failure under a weak fsync policy; term and vote are complete
+	Tail              // the last entries may be missing, after a power failure under a weak fsync policy or damage; term and vote are complete
 	Votes             // any part may be missing, also votes (after damage or a broken promise): the replica must be replaced
 )
 
