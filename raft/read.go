@@ -1,7 +1,5 @@
 package raft
 
-import "slices"
-
 // readQueue holds waiting reads: on a leader they wait for a round, on a follower for the leader's answer, and on
 // both for the state machine. Options.ReadsMax limits it. One round confirms all waiting reads of a leader, and one
 // request to the leader covers all waiting reads of a follower.
@@ -23,7 +21,7 @@ type read struct {
 	node  NodeID
 	ask   Round
 	life  uint64
-	need  Round // leader: this round or a later one confirms the read; follower: the number of the request that covers it
+	need  Round // leader: this round or a later one confirms the read; follower: the number of the first request that covers it
 	index Index
 	known bool
 }
@@ -173,7 +171,8 @@ func (m *Machine) leaseUntil() Time {
 	return until
 }
 
-// askLeader sends a request for the reads that wait on a follower. Only one request is open at a time.
+// askLeader sends a request for the reads that wait on a follower. Only one request is open at a time. A read keeps the
+// number of the first request that covered it, so the answer to that one still counts after the request was repeated.
 func (m *Machine) askLeader() {
 	q := &m.reads
 	if q.open || m.leader == 0 || m.role != Follower {
@@ -181,33 +180,25 @@ func (m *Machine) askLeader() {
 	}
 	found := false
 	for i := range q.list {
-		if r := &q.list[i]; !r.known && r.need == 0 {
-			if !found {
-				found = true
-				q.number++
+		if r := &q.list[i]; !r.known {
+			found = true
+			if r.need == 0 {
+				r.need = q.number + 1
 			}
-			r.need = q.number
 		}
 	}
 	if found {
+		q.number++
 		q.open, q.asked = true, m.now
 		m.send(m.leader, m.leaderNode, &Message{Kind: MsgReadIndex, Round: q.number}, 0)
 	}
 }
 
-// onReadIndex queues a follower's request like a read. A follower has one request at a time: a new one replaces it.
+// onReadIndex queues a follower's request like a read. Its earlier requests stay in the queue: if a new one replaced them,
+// none would be answered while a round takes longer than the follower waits.
 func (m *Machine) onReadIndex(msg *Message) {
-	if m.role != Leader || m.peer(msg.From) == nil {
+	if m.role != Leader || m.peer(msg.From) == nil || len(m.reads.list) >= m.cfg.ReadsMax {
 		return // the follower asks again
-	}
-	for i := range m.reads.list {
-		if m.reads.list[i].from == msg.From {
-			m.reads.list = slices.Delete(m.reads.list, i, i+1)
-			break
-		}
-	}
-	if len(m.reads.list) >= m.cfg.ReadsMax {
-		return // it asks again
 	}
 	m.queueRead(read{from: msg.From, node: msg.Node, ask: msg.Round, life: msg.Life})
 }
@@ -249,9 +240,6 @@ func (m *Machine) expireReads() {
 	q := &m.reads
 	if q.open && m.now >= q.asked+m.cfg.Heartbeat {
 		q.open = false
-		for i := range q.list {
-			m.restartRead(&q.list[i])
-		}
 	}
 	n := 0
 	for i := range q.list {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -127,6 +128,16 @@ var reads = []scenario{
 		require.NotContains(t, w.outcomes, id)
 		l.crash(0)
 		require.Equal(t, Committed, w.wait(id).Result)
+	}},
+	{"a follower's read is answered although the answer takes longer than a heartbeat", func(t *testing.T) {
+		// At 15 ms the follower repeats its request before the answer comes, at 30 ms before the leader's round has ended.
+		for _, delay := range []Time{15, 30} {
+			w := newWorld(t, plan{voters: 3, seed: 2})
+			l := w.settled()
+			w.latency = func(*node, *node, *Message) Time { return delay * Millisecond }
+			w.commit("v")
+			assert.Equal(t, Committed, w.wait(w.nodes[(l.i+1)%3].read()).Result, "%d ms", delay)
+		}
 	}},
 	{"raft:R9 an answer to an earlier life's request confirms nothing", func(t *testing.T) {
 		s := newSolo(t, diskWith(stored{voters: 3, term: 1, commit: 1, log: logOf(1)}))
