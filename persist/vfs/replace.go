@@ -14,7 +14,7 @@ import (
 type Replacement struct {
 	disk      Disk
 	name      string
-	temporary string // the current name; "" once the file has its final one
+	temporary string // the current name; "" once the file has its final one, or was deleted
 	file      File   // nil after it was closed
 	size      int64  // bytes written
 	unsynced  int64  // bytes written since the last sync
@@ -98,13 +98,14 @@ func (r *Replacement) Commit() error {
 
 // Abort deletes the temporary file, unless Commit has already renamed it. After an error the temporary file may remain,
 // which does no harm: the next Replace deletes it.
-func (r *Replacement) Abort() error {
+func (r *Replacement) Abort() (err error) {
+	if r.temporary != "" { // first, because another writer may take the name once the file is closed
+		err = r.disk.Remove(r.temporary)
+		r.temporary = ""
+	}
 	if r.file != nil {
 		r.file.Close()
 		r.file = nil
 	}
-	if r.temporary == "" {
-		return nil
-	}
-	return r.disk.Remove(r.temporary)
+	return err
 }

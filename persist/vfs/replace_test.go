@@ -170,3 +170,34 @@ func TestALongFileIsSyncedInParts(t *testing.T) {
 	require.NoError(t, replaceDump(disk, make([]byte, 10<<20)))
 	assert.LessOrEqual(t, most, 64, "writes of 64 KiB between two syncs")
 }
+
+// closing is a disk that calls a function after it has closed a new file.
+type closing struct {
+	vfs.Disk
+	after func()
+}
+
+func (d closing) OpenNew(name, model string) (vfs.File, error) {
+	file, err := d.Disk.OpenNew(name, model)
+	return closingFile{file, d.after}, err
+}
+
+type closingFile struct {
+	vfs.File
+	after func()
+}
+
+func (f closingFile) Close() error {
+	defer f.after()
+	return f.File.Close()
+}
+
+// The name of a temporary file is free for other writers as soon as the file is closed.
+func TestAbortLeavesTheFileOfTheNextWriter(t *testing.T) {
+	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+	var next *vfs.Replacement
+	first, err := vfs.Replace(closing{disk, func() { next, _ = vfs.Replace(disk, "dump.rdb") }}, "dump.rdb")
+	require.NoError(t, err)
+	require.NoError(t, first.Abort())
+	require.NoError(t, next.Commit())
+}
