@@ -27,7 +27,6 @@ type Options struct {
 
 	Lease      bool // the leader may answer reads without asking the others: see View.Lease
 	LeaseDrift int  // 10: the difference in speed of two nodes' clocks, per mille, that leases allow for
-	LeaseSlack Time // 1 ms: subtracted from each lease
 
 	Whims Whims // for simulations; 0 in production
 }
@@ -43,38 +42,31 @@ const (
 	WhimStepDown                      // the leader resigns at a heartbeat
 )
 
-func orTime(v *Time, def Time) {
-	if *v == 0 {
-		*v = def
-	}
-}
-
-func orInt(v *int, def int) {
+func orDefault[T Time | int](v *T, def T) {
 	if *v == 0 {
 		*v = def
 	}
 }
 
 func (c Options) withDefaults() Options {
-	orTime(&c.Heartbeat, 50*Millisecond)
-	orTime(&c.ElectionMin, 150*Millisecond)
-	orTime(&c.ElectionMax, max(2*c.ElectionMin, 1))
-	orTime(&c.OutcomeTimeout, 1000*Millisecond)
-	orTime(&c.DiskStall, 1000*Millisecond)
-	orTime(&c.Unsure, 3000*Millisecond)
-	orTime(&c.LeaseSlack, Millisecond)
-	orInt(&c.Window, 2)
-	orInt(&c.AppendBytes, 1<<20)
-	orInt(&c.ChunkWindow, 2)
-	orInt(&c.TailBytes, 8<<20)
-	orInt(&c.CacheBytes, 4<<20)
-	orInt(&c.ReadsMax, 1<<16)
-	orInt(&c.PostponedMax, 1<<16)
-	orInt(&c.DataMax, MaxData)
-	orInt(&c.RunsMax, 64)
-	orInt(&c.RoundsMax, 8)
-	orInt(&c.SnapshotBytes, 16<<20)
-	orInt(&c.LeaseDrift, 10)
+	orDefault(&c.Heartbeat, 50*Millisecond)
+	orDefault(&c.ElectionMin, 150*Millisecond)
+	orDefault(&c.ElectionMax, max(2*c.ElectionMin, 1))
+	orDefault(&c.OutcomeTimeout, 1000*Millisecond)
+	orDefault(&c.DiskStall, 1000*Millisecond)
+	orDefault(&c.Unsure, 3000*Millisecond)
+	orDefault(&c.Window, 2)
+	orDefault(&c.AppendBytes, 1<<20)
+	orDefault(&c.ChunkWindow, 2)
+	orDefault(&c.TailBytes, 8<<20)
+	orDefault(&c.CacheBytes, 4<<20)
+	orDefault(&c.ReadsMax, 1<<16)
+	orDefault(&c.PostponedMax, 1<<16)
+	orDefault(&c.DataMax, MaxData)
+	orDefault(&c.RunsMax, 64)
+	orDefault(&c.RoundsMax, 8)
+	orDefault(&c.SnapshotBytes, 16<<20)
+	orDefault(&c.LeaseDrift, 10)
 	return c
 }
 

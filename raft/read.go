@@ -156,6 +156,9 @@ func (m *Machine) answerRead(r *read) bool {
 	return true
 }
 
+// leaseSlack is subtracted from each lease.
+const leaseSlack = Millisecond
+
 // leaseUntil returns the time until which no other leader can have been elected, or 0 without a lease. Voters refuse
 // other candidates for ElectionMin after a round was sent, so the lease is that long, less the possible difference of
 // the clocks.
@@ -164,7 +167,7 @@ func (m *Machine) leaseUntil() Time {
 		return 0
 	}
 	span := m.cfg.ElectionMin
-	until := m.lead.quorumSent + span - span*Time(m.cfg.LeaseDrift)/1000 - m.cfg.LeaseSlack
+	until := m.lead.quorumSent + span - span*Time(m.cfg.LeaseDrift)/1000 - leaseSlack
 	if until <= m.now {
 		return 0
 	}
