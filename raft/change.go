@@ -64,13 +64,6 @@ func (m *Machine) keepsUp(id ReplicaID) bool {
 	return p != nil && !p.lost && !p.unfit && p.doubt == NoDoubt && (p.caught || p.match == m.log.last)
 }
 
-// configChanged updates the leader's list of peers after the configuration in force has changed.
-func (m *Machine) configChanged() {
-	if m.role == Leader {
-		m.syncPeers()
-	}
-}
-
 // notifyRemoved sends Gone to the members that the newest committed configuration has removed, so that they do not
 // start elections. before is the version that was committed until now.
 func (m *Machine) notifyRemoved(before Index) {

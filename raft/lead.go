@@ -115,7 +115,6 @@ func (m *Machine) beat() {
 	m.nudgeTarget(true)
 	m.beginRound()
 	if idle {
-		m.log.trim(m.log.last, 0)
 		m.log.relax()
 	}
 }
@@ -151,17 +150,13 @@ func (m *Machine) roundAnswered(p *peer, r Round) {
 // answers, which may have been delayed.
 func (m *Machine) countRounds() {
 	l := &m.lead
-	if r := m.quorumOfRounds(); r > l.quorum {
+	if r := Round(m.quorumOf(uint64(l.round), func(p *peer) uint64 { return uint64(p.round) })); r > l.quorum {
 		l.quorum = r
 		m.reads.look = true
 		if r+roundsKept > l.round {
 			l.quorumSent = max(l.quorumSent, l.sent[r%roundsKept])
 		}
 	}
-}
-
-func (m *Machine) quorumOfRounds() Round {
-	return Round(m.quorumOf(uint64(m.lead.round), func(p *peer) uint64 { return uint64(p.round) }))
 }
 
 // alone reports whether this replica is the only voter.
@@ -207,7 +202,6 @@ func (m *Machine) onHeartbeat(msg *Message) {
 		return
 	}
 	if m.log.last == m.disk.tail {
-		m.log.trim(m.log.last, 0)
 		m.log.relax()
 	}
 	m.learnCommit(min(msg.Commit, m.checked))

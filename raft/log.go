@@ -148,8 +148,9 @@ func (l *entryLog) trim(to Index, budget int) {
 	}
 }
 
-// relax releases the memory of ents and chains if they are empty.
+// relax removes all entries from memory, and releases the memory of ents and chains.
 func (l *entryLog) relax() {
+	l.trim(l.last, 0)
 	if l.first > l.last && cap(l.ents) > 4 {
 		l.ents, l.chains, l.head = nil, nil, 0
 	}

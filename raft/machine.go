@@ -186,9 +186,12 @@ func (m *Machine) reply(to *Message, msg *Message, after Seq) { m.send(to.From, 
 func (m *Machine) config() *Configuration { return &m.configs[len(m.configs)-1] }
 
 // settledConfig returns the newest committed configuration.
-func (m *Machine) settledConfig() *Configuration {
+func (m *Machine) settledConfig() *Configuration { return m.configAt(m.commit) }
+
+// configAt returns the configuration that is in force at entry i, or the oldest known one if that is later.
+func (m *Machine) configAt(i Index) *Configuration {
 	k := len(m.configs) - 1
-	for k > 0 && m.configs[k].Version > m.commit {
+	for k > 0 && m.configs[k].Version > i {
 		k--
 	}
 	return &m.configs[k]

@@ -122,7 +122,6 @@ func (m *Machine) startReadRound() {
 	l := &m.lead
 	if int(l.round-l.quorum) < m.cfg.RoundsMax && (m.reads.want > l.round || m.whim(WhimExtraRound)) {
 		m.beginRound()
-		m.reads.look = true
 	}
 }
 

@@ -114,7 +114,6 @@ func (m *Machine) answering(msg *Message) *peer {
 	p.doubt, p.unfit = msg.Doubt, msg.Unfit
 	if p.doubt != NoDoubt {
 		p.match = 0
-		p.lost = p.lost || p.doubt == Votes
 	}
 	if p.lost {
 		return nil

@@ -74,7 +74,9 @@ func (m *Machine) appendEntry(e Entry) {
 			panic("raft: an invalid config entry in the log")
 		}
 		m.configs = append(m.configs, c)
-		m.configChanged()
+		if m.role == Leader {
+			m.syncPeers()
+		}
 	}
 }
 
@@ -95,13 +97,10 @@ func (m *Machine) truncate(to Index, chain uint64) {
 		}
 	}
 	d.marks = d.marks[:n]
-	if d.tail > to {
-		d.tail = to
-	}
+	d.tail = min(d.tail, to)
 	d.tailBytes = costOf(m.log.slice(max(d.tail, m.log.first-1), to))
 	for m.config().Version > to {
 		m.configs = m.configs[:len(m.configs)-1]
-		m.configChanged()
 	}
 	m.checked = min(m.checked, to)
 }
@@ -132,7 +131,7 @@ func (m *Machine) onSaved(seq Seq) {
 		n++
 	}
 	d.marks = append(d.marks[:0], d.marks[n:]...)
-	if m.role == Candidate && d.saved >= d.promised {
+	if m.role == Candidate {
 		m.countVotes()
 	}
 }

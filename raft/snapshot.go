@@ -42,14 +42,11 @@ func (m *Machine) orderCut() {
 	i := m.handed
 	term, ok := m.log.term(i)
 	chain, known := m.log.chain(i)
-	k := len(m.configs) - 1
-	for k > 0 && m.configs[k].Version > i {
-		k--
-	}
-	if !ok || !known || m.configs[k].Version > i {
+	config := m.configAt(i)
+	if !ok || !known || config.Version > i {
 		return
 	}
-	ref := SnapRef{Index: i, Term: term, Chain: chain, Config: m.configs[k]}
+	ref := SnapRef{Index: i, Term: term, Chain: chain, Config: *config}
 	m.snap.taking, m.snap.grown = true, 0
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: ref})
 }

@@ -57,7 +57,7 @@ func (m *Machine) transferTo(in *Transfer) {
 }
 
 func (m *Machine) beginTransfer(to ReplicaID) {
-	m.transfer = transfer{active: true, to: to, term: m.term, until: m.now + m.cfg.ElectionMax, holdAt: m.now + m.cfg.Heartbeat/2, postponed: m.transfer.postponed[:0]}
+	m.transfer = transfer{active: true, to: to, term: m.term, until: m.now + m.cfg.ElectionMax, holdAt: m.now + m.cfg.Heartbeat/2}
 }
 
 // furthest returns the voter with the longest log among those that could lead and have answered lately. Voters that did not take over
