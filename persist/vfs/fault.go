@@ -3,7 +3,6 @@ package vfs
 import (
 	"errors"
 	"math/rand/v2"
-	"time"
 )
 
 // Kind is a kind of fault in one operation of a Sim.
@@ -13,7 +12,6 @@ const (
 	Crash     Kind = iota + 1 // the power fails during the operation; see Sim.PowerCut
 	IOError                   // it fails with ErrIO; a write may happen in part, and a sync may lose changes: see Sim
 	NoSpace                   // an operation that needs space fails with ErrNoSpace; a write may happen in part
-	Slow                      // it takes longer, by Faults.Slow
 	Rot                       // a bit of the bytes to read flips, and remains so
 	Misdirect                 // a read or write uses another sector of the file, and reports success
 	kinds
@@ -31,9 +29,7 @@ type Faults struct {
 	Points   []Point
 	PerMille [kinds]int // probability of each kind, in each operation that can have it
 
-	Capacity int64         // size of the disk in bytes; 0 means no limit
-	Sync     time.Duration // duration of each Sync and SyncDir
-	Slow     time.Duration // additional duration of a slow operation
+	Capacity int64 // size of the disk in bytes; 0 means no limit
 
 	// Further effects of a power cut. Without them a page is in one of its states since the last sync.
 	Tears   []int // sectors of a page, 1 to 7, before which a write may tear; nil means none
@@ -85,16 +81,16 @@ func Each(limit int, run func(Pick)) int {
 
 // meets has the kinds of faults that each operation can have.
 var meets = map[string][]Kind{
-	"create":   {Crash, IOError, Slow, NoSpace},
-	"read":     {Crash, IOError, Slow, Rot, Misdirect},
-	"write":    {Crash, IOError, Slow, NoSpace, Misdirect},
-	"allocate": {Crash, IOError, Slow, NoSpace},
-	"truncate": {Crash, IOError, Slow},
-	"sync":     {Crash, IOError, Slow},
-	"rename":   {Crash, IOError, Slow},
-	"remove":   {Crash, IOError, Slow},
-	"mkdir":    {Crash, IOError, Slow, NoSpace},
-	"syncdir":  {Crash, IOError, Slow},
+	"create":   {Crash, IOError, NoSpace},
+	"read":     {Crash, IOError, Rot, Misdirect},
+	"write":    {Crash, IOError, NoSpace, Misdirect},
+	"allocate": {Crash, IOError, NoSpace},
+	"truncate": {Crash, IOError},
+	"sync":     {Crash, IOError},
+	"rename":   {Crash, IOError},
+	"remove":   {Crash, IOError},
+	"mkdir":    {Crash, IOError, NoSpace},
+	"syncdir":  {Crash, IOError},
 }
 
 // draw returns the fault of operation number n, or 0 if it has none.

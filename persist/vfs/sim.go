@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Sim is a disk in memory for tests. As on a real disk, the data that a process sees may be lost in a power cut until
@@ -35,7 +34,6 @@ type Sim struct {
 	handles []*simFile     // all open files, in the order of opening
 	off     bool           // the power is off, after a crash
 	ops     int
-	took    time.Duration
 }
 
 // nameOp is an operation on a directory that is not durable yet: node gets the name to and loses the name from. Either
@@ -81,9 +79,6 @@ func (s *Sim) load(image *Image) {
 // Ops returns the number of operations so far. Only operations that read or change the disk count.
 func (s *Sim) Ops() int { return s.ops }
 
-// Took returns the simulated time of all operations so far: see Faults.
-func (s *Sim) Took() time.Duration { return s.took }
-
 // begin counts an operation and returns its fault.
 func (s *Sim) begin(op, name string) (Kind, error) {
 	if s.off {
@@ -93,19 +88,11 @@ func (s *Sim) begin(op, name string) (Kind, error) {
 	if s.Watch != nil {
 		s.Watch(s.ops, op, name)
 	}
-	if op == "sync" || op == "syncdir" {
-		s.took += s.Faults.Sync
-	}
-	switch kind := s.Faults.draw(s.ops, op, s.pick); kind {
-	case Slow:
-		s.took += s.Faults.Slow
-		return 0, nil
-	case Crash:
+	kind := s.Faults.draw(s.ops, op, s.pick)
+	if kind == Crash {
 		s.off = true
-		return Crash, nil
-	default:
-		return kind, nil
 	}
+	return kind, nil
 }
 
 // end returns the error that a fault causes.

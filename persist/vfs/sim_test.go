@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -405,18 +404,10 @@ func TestAddedBytesMayHaveOldContent(t *testing.T) {
 	assert.Len(t, outcomes(t, s, "a"), 1, "after the sync the added bytes are zeros")
 }
 
-func TestTookAddsSimulatedTimes(t *testing.T) {
-	s := NewSim(nil, Faults{Sync: time.Millisecond, Slow: time.Second, Points: []Point{{2, Slow}}}, Mildest)
-	f := create(t, s, "a")
-	require.NoError(t, f.Sync())
-	require.NoError(t, s.SyncDir("."))
-	assert.Equal(t, time.Second+2*time.Millisecond, s.Took())
-}
-
 func TestTheSeedDecidesRandomFaults(t *testing.T) {
 	run := func(seed uint64) (story string) {
 		faults := Faults{Tears: AllTears}
-		for _, kind := range []Kind{Crash, IOError, NoSpace, Slow, Rot, Misdirect} {
+		for _, kind := range []Kind{Crash, IOError, NoSpace, Rot, Misdirect} {
 			faults.PerMille[kind] = 100
 		}
 		s := NewSim(nil, faults, Seeded(seed))
