@@ -57,14 +57,13 @@ func (m *Machine) unsure() bool {
 
 // agreement reports whether the voters may elect this replica although some of them are in Tail doubt. An election
 // timeout has passed, so the others had time to answer. A majority must be willing, sure or unsure, and nobody may
-// have a newer log. If more voters are in doubt than the group can spare, entries may be lost, as the fsync policy
-// allows. If fewer are, nothing may be lost: then every voter must have answered, because a silent one may hold the
-// missing entries.
+// have a newer log.
+//
+// An agreement may lose entries, because it ends the doubts before the entries are back. So it needs more voters in doubt
+// than the group can spare. If there are fewer, the sure voters are a majority and elect a leader by themselves.
 func (m *Machine) agreement() bool {
 	voters, doubtful := m.config().voters(), m.said(saysUnsure)
-	willing := m.said(saysYes) + doubtful
-	spared := (voters - 1) / 2
-	return doubtful > 0 && !m.ballot.newer && willing > voters/2 && (doubtful > spared || willing+m.said(saysNo) == voters)
+	return doubtful > (voters-1)/2 && m.said(saysYes)+doubtful > voters/2 && !m.ballot.newer
 }
 
 // agreed lists the other unsure voters. Their doubt ends when they grant their vote.

@@ -161,15 +161,16 @@ var doubts = []scenario{
 			}
 		}
 	}},
-	{"raft:D14 a minority in doubt does not agree while another voter is silent", func(t *testing.T) {
-		for _, spoke := range []bool{false, true} { // replicas 2 and 3 had an entry that 2 has lost; 3 is silent, or answers that it has none
+	{"raft:D14 a minority in doubt takes part in no election", func(t *testing.T) {
+		// Replica 2 has lost an entry. A vote would end its doubt before it has the entry again, and it could then elect replica 3.
+		for _, refuses := range []bool{false, true} { // replica 3 is silent, or refuses because it has just started
 			s := newSolo(t, diskWith(stored{voters: 3, term: 3, commit: 1, log: logOf(1)}))
 			s.timeout()
 			s.recv(Message{Kind: MsgPreVoteResp, From: 2, Round: s.m.ballot.number, Unsure: true, Doubt: Tail})
-			if spoke {
+			if refuses {
 				s.recv(Message{Kind: MsgPreVoteResp, From: 3, Round: s.m.ballot.number})
 			}
-			require.Equal(t, spoke, len(only(s.timeout(), MsgVote)) > 0)
+			require.Empty(t, only(s.timeout(), MsgVote))
 		}
 	}},
 	{"raft:G19 a replica in Votes doubt refuses everything and is replaced", func(t *testing.T) {

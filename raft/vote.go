@@ -19,7 +19,7 @@ type answer struct {
 type word uint8
 
 const (
-	saysNo word = iota // also recorded, because an agreement needs every voter's log
+	saysNo word = iota
 	saysYes
 	saysUnsure // yes to a pre-vote, from a replica in Tail doubt
 )
