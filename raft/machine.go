@@ -26,6 +26,7 @@ type Machine struct {
 	contact    Time // when the last message from a leader came
 	leaves     Time // the end of the time for which PeerLeaves counts
 	leaderless Time // since when no leader is known
+	voteTook   Time // how long the last vote since then has waited for the disk
 
 	out *Output // of the current Step
 }
@@ -256,12 +257,15 @@ const leavesFor = 1000 * Millisecond
 
 // resetElection starts a new election timeout of random length. A replica that would hand over the leadership at once waits
 // until the others have had their turn. It still leads if none of them can.
+//
+// Candidates split the votes if they start while the request of the first one still waits for its disk. So the timeouts
+// spread further on a slow disk.
 func (m *Machine) resetElection() {
 	m.electionAt = m.now + m.cfg.ElectionMin
 	if (m.now < m.leaves || m.disk.full) && !m.alone() {
 		m.electionAt += m.cfg.ElectionMax
 	}
-	if span := m.cfg.ElectionMax - m.cfg.ElectionMin; span > 0 {
+	if span := max(m.cfg.ElectionMax-m.cfg.ElectionMin, 4*m.voteTook); span > 0 {
 		m.electionAt += Time(m.random() % uint64(span))
 	}
 }

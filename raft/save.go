@@ -123,6 +123,10 @@ func (m *Machine) onSaved(seq Seq) {
 	if seq <= d.saved || seq > d.seq {
 		return
 	}
+	if d.saved < d.promised && seq >= d.promised && m.vote != 0 && m.leader == 0 {
+		m.voteTook = min(m.now-d.waiting, m.cfg.DiskStall)
+		m.resetElection() // the vote or the request for votes leaves only now
+	}
 	d.saved = seq
 	d.waiting = m.now
 	n := 0

@@ -206,6 +206,17 @@ var elections = []scenario{
 		require.True(t, one(t, s.recv(Message{Kind: MsgVote, Term: 2}), MsgVoteResp).Message.Granted)
 		require.Empty(t, s.timeout(), "but does not campaign")
 	}},
+	{"raft:E18 replicas elect a leader although a sync takes longer than the election timeout", func(t *testing.T) {
+		for _, fsync := range [][]Time{{160, 160, 160}, {800, 800, 800}, {1, 800, 800}, {1, 1, 500, 500, 500}} {
+			for seed := range uint64(8) {
+				w := newWorld(t, plan{voters: len(fsync), seed: seed})
+				for i, n := range w.nodes {
+					n.fsync = fsync[i] * Millisecond
+				}
+				w.until(fmt.Sprint("a leader with syncs of ", fsync, " ms, seed ", seed), func() bool { l := w.leader(); return l != nil && l.m.settled() })
+			}
+		}
+	}},
 	{"raft:E17 the only voter leads the first term in spite of a slow disk", func(t *testing.T) {
 		s := newSolo(t, diskWith(stored{voters: 1}))
 		for range 5 {

@@ -30,7 +30,7 @@ func (m *Machine) Hash() uint64 {
 	h.bytes(m.leaderNode[:])
 	h.add(uint64(m.led), uint64(m.commit), uint64(m.handed), uint64(m.applied), uint64(m.checked))
 	h.doubt(&m.doubt)
-	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.heal.goal), uint64(m.heal.term))
+	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
 	h.configs(m.configs)
 	h.log(&m.log)
 	h.disk(&m.disk)
@@ -116,7 +116,7 @@ func (h *digest) ballot(b *ballot) {
 	for _, a := range b.answers {
 		h.add(uint64(a.from), a.life, uint64(a.word))
 	}
-	h.flags(b.newer)
+	h.flags(b.newer, b.refused)
 }
 
 func (h *digest) lead(l *leadership) {

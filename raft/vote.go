@@ -7,6 +7,7 @@ type ballot struct {
 	number  Round // of the pre-vote; it only grows in this life, and answers to earlier ones do not count
 	answers []answer
 	newer   bool // a voter has a newer log: no agreement is possible
+	refused bool // a voter has refused its vote
 }
 
 // answer is a voter's answer to the candidacy.
@@ -34,6 +35,11 @@ func (m *Machine) wakeFollower() {
 		m.resetElection()
 		m.role = Follower
 		m.setLeader(0, NodeID{})
+	case m.disk.saved < m.disk.promised: // no message could leave
+		m.resetElection()
+	case m.role == Candidate && !m.ballot.refused: // the votes may wait for slow disks, and those of a new term would as well
+		m.resetElection()
+		m.askVotes(nil, 0)
 	case m.role == PreVoting && m.agreement():
 		m.campaign(m.ballot.agreed(), 0)
 	default:
@@ -161,13 +167,17 @@ func (m *Machine) campaign(agreed []Agreed, force Term) {
 	m.checked = m.commit
 	m.setLeader(0, NodeID{})
 	m.resetElection()
-	m.ballot.answers = append(m.ballot.answers[:0], answer{m.self, m.life, saysYes})
+	m.ballot.answers, m.ballot.refused = append(m.ballot.answers[:0], answer{m.self, m.life, saysYes}), false
+	m.askVotes(agreed, force)
+}
+
+func (m *Machine) askVotes(agreed []Agreed, force Term) {
 	m.toVoters(&Message{
 		Kind: MsgVote, Prev: m.log.last, PrevTerm: m.log.lastTerm(), Agreed: agreed, Force: force,
 	}, m.disk.seq)
 }
 
-// onVote answers a request for a vote (Raft, sections 5.2 and 5.4.1). Only a granted vote resets the election timeout.
+// onVote answers a request for a vote (Raft, sections 5.2 and 5.4.1). Only a new vote resets the election timeout.
 func (m *Machine) onVote(msg *Message) {
 	forced := msg.Force != 0 && msg.Force+1 == msg.Term && m.term <= msg.Force
 	if msg.Term < m.term || m.sticky() && !forced {
@@ -187,13 +197,17 @@ func (m *Machine) onVote(msg *Message) {
 		m.vote = msg.From
 		m.promise()
 		m.endDoubt()
+		m.resetElection()
 	}
-	m.resetElection()
 	m.reply(msg, &Message{Kind: MsgVoteResp, Granted: true}, 0)
 }
 
 func (m *Machine) onVoteResp(msg *Message) {
-	if m.role == Candidate && msg.Term == m.term && msg.Granted {
+	switch {
+	case m.role != Candidate:
+	case !msg.Granted:
+		m.ballot.refused = true
+	case msg.Term == m.term:
 		m.ballot.add(answer{msg.From, msg.Life, saysYes})
 		m.countVotes()
 	}
@@ -249,6 +263,6 @@ func (m *Machine) setLeader(leader ReplicaID, node NodeID) {
 	if leader == 0 {
 		m.leaderless = m.now
 	}
-	m.leader, m.leaderNode = leader, node
+	m.leader, m.leaderNode, m.voteTook = leader, node, 0
 	m.restartReads()
 }
