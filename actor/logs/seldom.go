@@ -34,8 +34,10 @@ func (s *Seldom) Count(now time.Time) (events int) {
 	if passed < s.pause {
 		return 0
 	}
-	if s.pause = min(2*s.pause, mostPause); passed > s.pause { // nothing has happened for a while
+	if passed > 2*s.pause { // nothing has happened for a while
 		s.pause = leastPause
+	} else {
+		s.pause = min(2*s.pause, mostPause)
 	}
 	events, s.count, s.last = s.count, 0, now
 	return events

@@ -23,8 +23,8 @@ func TestSeldomAllowsOneLineASecondAtFirst(t *testing.T) {
 func TestSeldomAllowsOneLineAMinuteIfTheEventsContinue(t *testing.T) {
 	var s logs.Seldom
 	now, lines, events := time.Now(), 0, 0
-	for i := range 36_000 { // ten each second, for an hour
-		if n := s.Count(now.Add(time.Duration(i) * 100 * time.Millisecond)); n > 0 {
+	for i := range 36_000 { // about ten each second, for an hour; no event comes exactly at the end of a pause
+		if n := s.Count(now.Add(time.Duration(i) * 100_001 * time.Microsecond)); n > 0 {
 			lines, events = lines+1, events+n
 		}
 	}
