@@ -236,6 +236,26 @@ func TestAForgottenNodeStaysForgotten(t *testing.T) { // seed:F6 gossip:G12
 	assert.NotContains(t, fmt.Sprint(w.trace), "n3 returned")
 }
 
+// A node that is not a member receives no packets, so it must not count that time as the silence of the others.
+func TestANewMemberDoesNotBlameTheOthers(t *testing.T) {
+	for _, links := range []bool{false, true} {
+		w := newWorld(t, 3, 1)
+		w.forget()
+		w.links = links
+		all := w.hosts[0].members
+		for _, members := range [][]Member{all[:2], all} {
+			for _, h := range w.hosts {
+				w.do(h, func(now Time) { h.machine.SetMembers(now, members, &h.out) })
+			}
+			if links {
+				w.linkBytes() // they arrive before the first packet
+			}
+			w.periods(50)
+		}
+		assert.Empty(t, w.trace)
+	}
+}
+
 // A lying member cannot make a node believe that another one is dead.
 func TestLiesKillNobody(t *testing.T) { // seed:F7 gossip:H12
 	w := newWorld(t, 4, 1)

@@ -228,10 +228,11 @@ func (m *Machine) receive(now Time, from netip.AddrPort, datagram []byte, out *O
 }
 
 // begin starts every call. If the last one was more than two periods ago, this node was paused and may have missed packets. Then the
-// times of the last signs of life move on by the length of the pause.
+// times of the last signs of life move on by the length of the pause. The time in which this node is not a member counts as a pause
+// too, because it receives no packets.
 func (m *Machine) begin(now Time, out *Output) {
 	out.To, out.Events = out.To[:0], out.Events[:0]
-	if pause := now - m.called; pause > 2*m.opt.Period {
+	if pause := now - m.called; pause > 2*m.opt.Period || !m.speaks {
 		for _, x := range m.others {
 			x.seen, x.packetAt = x.seen+pause, x.packetAt+pause
 		}
