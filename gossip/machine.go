@@ -87,8 +87,8 @@ type Machine struct {
 	left     bool
 	crowded  bool // Crowded was reported
 	nextBeat Time
-	called   Time // the time of the last call
-	plain    []byte
+	called   Time   // the time of the last call
+	plain    []byte // the last message that was sent, for its memory
 }
 
 // member is this node's knowledge of a member.
@@ -213,7 +213,8 @@ func (m *Machine) receive(now Time, from netip.AddrPort, datagram []byte, out *O
 		x.runAt = now + m.opt.Period/8
 		r = m.seal.run(h.sender, h.life, h.salt)
 	}
-	if m.plain, ok = m.seal.open(m.plain[:0], datagram, &r); !ok {
+	message, ok := m.seal.open(datagram, &r)
+	if !ok {
 		return
 	}
 	if other && (x == m.me || x.known && h.life == x.Life) {
@@ -224,7 +225,7 @@ func (m *Machine) receive(now Time, from netip.AddrPort, datagram []byte, out *O
 	r.seq = h.seq
 	x.run, x.packetAt = r, now
 	m.alive(x, now, now, out)
-	m.read(now, x, m.plain, out)
+	m.read(now, x, message, out)
 }
 
 // begin starts every call. If the last one was more than two periods ago, this node was paused and may have missed packets. Then the

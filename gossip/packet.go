@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -102,6 +103,7 @@ type protection struct {
 	// Reusable memory. Without it each packet would allocate, because the cipher is called through an interface.
 	nonce [12]byte
 	extra []byte
+	plain []byte
 }
 
 func newProtection(cluster string, secret []byte) protection {
@@ -158,14 +160,15 @@ func (p *protection) seal(b, message []byte, h header, r *run) []byte {
 	return r.cipher.Seal(b, p.nonce[:], message, p.extra)
 }
 
-// open appends the message of a datagram to b. It returns false if the datagram is not authentic.
-func (p *protection) open(b, datagram []byte, r *run) ([]byte, bool) {
+// open returns the message of a datagram, which is valid until the next call. It returns false if the datagram is not authentic.
+func (p *protection) open(datagram []byte, r *run) ([]byte, bool) {
 	if r.cipher == nil {
 		end := len(datagram) - crcBytes
-		return append(b, datagram[headerBytes:end]...), p.checksum(datagram[:end]) == binary.BigEndian.Uint32(datagram[end:])
+		return datagram[headerBytes:end], p.checksum(datagram[:end]) == binary.BigEndian.Uint32(datagram[end:])
 	}
 	p.prepare(datagram)
-	message, err := r.cipher.Open(b, p.nonce[:], datagram[headerBytes:], p.extra)
+	p.plain = slices.Grow(p.plain, len(datagram))
+	message, err := r.cipher.Open(p.plain, p.nonce[:], datagram[headerBytes:], p.extra)
 	return message, err == nil
 }
 

@@ -139,10 +139,14 @@ func TestPacketsOfEarlierReleasesAreRead(t *testing.T) {
 func TestAPacketAllocatesNothing(t *testing.T) {
 	eachProtection(t, func(t *testing.T, secret string) {
 		m1, m2 := pair(secret)
+		require.True(t, accepts(m1, beat(m2)))
 		out := Output{}
 		assert.Zero(t, testing.AllocsPerRun(1000, func() {
 			m2.Tick(m2.nextBeat, &out)
 			now := m1.called + period
+			out.Packet[headerBytes]++ // a damaged copy arrives first
+			m1.Receive(now, mallory, out.Packet, &out)
+			out.Packet[headerBytes]--
 			m1.Receive(now, mallory, out.Packet, &out)
 			if m1.others[0].packetAt != now {
 				panic("not accepted")
