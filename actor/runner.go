@@ -95,6 +95,13 @@ func (s *System) runReady() {
 	}
 }
 
+// handOverReady passes the mailboxes that TellNext has made ready to workers.
+func (s *System) handOverReady() {
+	if b := s.takeReady(); b != nil {
+		s.workers.start(b)
+	}
+}
+
 // turns runs the messages in b, whose token the runner owns. It ends when b is empty or the token has passed to a Hold
 // or to another goroutine. After Stop it runs nothing and keeps the token.
 func (r *runner) turns(b *mailbox) {
@@ -127,9 +134,7 @@ func (r *runner) renew(s *System) bool {
 		return false
 	}
 	r.handOver()
-	if b := s.takeReady(); b != nil {
-		s.workers.start(b)
-	}
+	s.handOverReady()
 	runtime.Gosched()
 	r.budget = foreignMax
 	return true
@@ -172,4 +177,5 @@ func (s *System) lost(actor string, value any) {
 		value = errGoexit
 	}
 	s.onPanic(actor, value, debug.Stack())
+	s.handOverReady() // the turn may have called TellNext
 }

@@ -79,6 +79,17 @@ func TestPanicLeavesTheRunnersOtherActorsAlive(t *testing.T) {
 	}
 }
 
+func TestPanicLeavesTheReceiverOfTellNextAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sys, _ := newFailing(t)
+		a, b := spawn(sys, "a"), spawn(sys, "b")
+		ran := false
+		a.Tell(func() { b.TellNext(func() { ran = true }); theFault() })
+		synctest.Wait()
+		assert.True(t, ran)
+	})
+}
+
 func TestPanicInAHoldLosesEveryHeldActor(t *testing.T) {
 	sys, failures := newFailing(t)
 	a, b, c := spawn(sys, "a"), spawn(sys, "b"), spawn(sys, "c")
