@@ -86,7 +86,7 @@ func (a *actor[M]) runNow(e *Envelope[M]) {
 	ended = true
 	a.count()
 	if !a.idle() {
-		a.drainOn()
+		a.drain(false)
 	}
 }
 
@@ -164,7 +164,7 @@ func (a *actor[M]) send(m M, timer bool, at place) {
 		a.pending = &l.node
 		switch at {
 		case here:
-			a.drainOn()
+			a.drain(false)
 		case next:
 			a.sys.follow(&a.mailbox)
 		default:

@@ -101,8 +101,7 @@ func (h *Hold) granted(b *mailbox) {
 func (h *Hold) deliver() { panic("actor: a Hold is not a message") }
 
 // advance takes the remaining tokens of h. If an actor is busy, h stays in its mailbox and belongs to the owner of that
-// token. Otherwise advance runs h's function and gives the tokens back. Mailboxes with waiting messages become work of
-// r.
+// token. Otherwise advance runs h's function.
 func (r *runner) advance(h *Hold) {
 	for h.at < len(h.on) {
 		b := h.on[h.at].b
@@ -112,6 +111,17 @@ func (r *runner) advance(h *Hold) {
 		h.granted(b)
 	}
 	r.runHeld(h)
+}
+
+// runHeld calls the function of h and gives the tokens back. Mailboxes with waiting messages become work of r. The sender
+// may reuse h before the function returns, so runHeld first copies the fields that are needed later.
+func (r *runner) runHeld(h *Hold) {
+	r.holding = h.held
+	run := h.run
+	h.held = nil
+	h.run = nil
+	h.on = nil
+	run()
 	for b := r.holding; b != nil; {
 		next := b.link
 		b.link = nil
@@ -122,17 +132,6 @@ func (r *runner) advance(h *Hold) {
 		b = next
 	}
 	r.holding = nil
-}
-
-// runHeld calls the function of h. The sender may reuse h before that function returns, so runHeld first copies the
-// fields that are needed later.
-func (r *runner) runHeld(h *Hold) {
-	r.holding = h.held
-	run := h.run
-	h.held = nil
-	h.run = nil
-	h.on = nil
-	run()
 }
 
 // heldNames returns the names of the held actors, for OnPanic.

@@ -70,26 +70,19 @@ func (j *Join) last(v int64) {
 //
 // Wait returns false if the Join is bound and its System has stopped. Actors may then still use the Join and the
 // messages, so the owner must never use them again.
-func (j *Join) Wait() bool {
-	if j.sys != nil {
-		j.sys.runReady()
-	}
-	return j.complete() || j.wait(yields)
-}
+func (j *Join) Wait() bool { return j.Ready() || j.wait(yields) }
 
 // WaitLong is Wait for work that takes longer than a few turns, for example because it waits for a disk. It parks the
 // goroutine at once: each yield would wake a thread of the process that finds nothing to do.
-func (j *Join) WaitLong() bool {
-	if j.sys != nil {
-		j.sys.runReady()
-	}
-	return j.complete() || j.wait(0)
-}
+func (j *Join) WaitLong() bool { return j.Ready() || j.wait(0) }
 
-// Ready is Wait for an owner that must not block: it reports whether all work is complete. If it is not, the owner calls OnZero.
+// Ready is Wait for an owner that must not block. It runs the messages of TellNext and reports whether all work is complete. If it
+// is not, the owner calls OnZero.
 func (j *Join) Ready() bool {
 	if j.sys != nil {
-		j.sys.runReady()
+		if b := j.sys.takeReady(); b != nil {
+			b.drain(false)
+		}
 	}
 	return j.complete()
 }

@@ -24,18 +24,9 @@ type runner struct {
 	ended   bool     // false in guard: a turn has panicked
 }
 
-// drainOn runs the messages that wait in b on the caller's stack. The caller owns the token.
-func (b *mailbox) drainOn() {
-	r := runner{budget: foreignMax}
-	defer r.guard()
-	r.turns(b)
-	r.drain(b.sys)
-	r.ended = true
-}
-
-// drainAlone is drainOn for a worker.
-func (b *mailbox) drainAlone() {
-	r := runner{budget: foreignMax, alone: true}
+// drain runs the messages that wait in b on the caller's stack. The caller owns the token. alone is true for a worker.
+func (b *mailbox) drain(alone bool) {
+	r := runner{budget: foreignMax, alone: alone}
 	defer r.guard()
 	r.turns(b)
 	r.drain(b.sys)
@@ -85,14 +76,6 @@ func (s *System) takeReady() *mailbox {
 		s.workers.start(other)
 	}
 	return b
-}
-
-// runReady runs the mailboxes that TellNext has made ready.
-func (s *System) runReady() {
-	b := s.takeReady()
-	if b != nil {
-		b.drainOn()
-	}
 }
 
 // handOverReady passes the mailboxes that TellNext has made ready to workers.

@@ -89,11 +89,4 @@ func (r *runner) grantSim(h *Hold, b *mailbox) {
 		return
 	}
 	r.runHeld(h)
-	for b := r.holding; b != nil; {
-		next := b.link
-		b.link = nil
-		b.count()
-		b.word.Store(nil)
-		b = next
-	}
 }

@@ -6,14 +6,12 @@ import "sync"
 // several times until the turns of an actor fit.
 type workers struct {
 	mu      sync.Mutex
-	idle    []*worker // the last one has worked most recently
+	idle    []worker // the last one has worked most recently
 	stopped bool
 }
 
-// worker is a goroutine that runs the actors to which nobody waits for an answer.
-type worker struct {
-	next chan *mailbox // has room for one; nil ends the worker
-}
+// worker is the channel on which an idle goroutine waits for its next actor. It has room for one. Closing it ends the goroutine.
+type worker chan *mailbox
 
 // idleMax is the number of idle workers that a System keeps. Further ones end.
 const idleMax = 16
@@ -30,32 +28,32 @@ func (w *workers) start(b *mailbox) {
 	one := w.idle[n-1]
 	w.idle = w.idle[:n-1]
 	w.mu.Unlock()
-	one.next <- b
+	one <- b
 }
 
 func (w *workers) run(b *mailbox) {
-	one := &worker{}
+	var one worker
 	for b != nil {
-		b.drainAlone()
-		if !w.rest(one) {
+		b.drain(true)
+		if one = w.rest(one); one == nil {
 			return
 		}
-		b = <-one.next
+		b = <-one
 	}
 }
 
-// rest adds a worker to the idle ones, and reports whether there was room.
-func (w *workers) rest(one *worker) bool {
+// rest adds a worker to the idle ones and returns it, or nil if there is no room. It creates the worker if one is nil.
+func (w *workers) rest(one worker) worker {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stopped || len(w.idle) == idleMax {
-		return false
+		return nil
 	}
-	if one.next == nil {
-		one.next = make(chan *mailbox, 1)
+	if one == nil {
+		one = make(worker, 1)
 	}
 	w.idle = append(w.idle, one)
-	return true
+	return one
 }
 
 // stop ends the idle workers.
@@ -64,7 +62,7 @@ func (w *workers) stop() {
 	defer w.mu.Unlock()
 	w.stopped = true
 	for _, one := range w.idle {
-		one.next <- nil
+		close(one)
 	}
 	w.idle = nil
 }
