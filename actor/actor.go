@@ -29,9 +29,6 @@ func Spawn[M any](s *System, name string, limit int, r Receiver[M]) Ref[M] {
 	return Ref[M]{a}
 }
 
-// Valid reports whether r addresses an actor.
-func (r Ref[M]) Valid() bool { return r.a != nil }
-
 // Name returns the name given to Spawn.
 func (r Ref[M]) Name() string { return r.a.name }
 

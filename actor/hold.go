@@ -1,15 +1,9 @@
 package actor
 
-import (
-	"cmp"
-	"time"
-)
+import "time"
 
 // Token identifies an actor that a Hold may take. Tokens are comparable.
 type Token struct{ b *mailbox }
-
-// Compare orders tokens by the creation of their actors, as Hold.Start requires.
-func (t Token) Compare(other Token) int { return cmp.Compare(t.b.id, other.b.id) }
 
 // Hold runs a function while it owns the run tokens of several actors. None of them runs a message meanwhile, so the
 // function may use the state of all.
@@ -29,8 +23,8 @@ type Hold struct {
 }
 
 // Start takes the tokens in on, and calls run once when it owns all of them. If all actors are idle, this happens
-// before Start returns. Otherwise run may be called later and on another goroutine. on must be in strictly ascending
-// order (Token.Compare) and must not change until run has been called.
+// before Start returns. Otherwise run may be called later and on another goroutine. on must be in the order in
+// which the actors were spawned, without duplicates, and must not change until run has been called.
 //
 // Start must not be called inside a turn. It does not allocate. run counts as a turn: it must not block or call Post or
 // Start. If run panics, none of the actors ever runs again.

@@ -158,9 +158,6 @@ func TestTokensOutOfOrderPanic(t *testing.T) {
 	for _, on := range [][]actor.Token{tokens(b, a), tokens(a, a), nil} {
 		assert.Panics(t, func() { hold.Start(func() {}, on...) })
 	}
-	on := tokens(b, a)
-	slices.SortFunc(on, actor.Token.Compare)
-	assert.Equal(t, tokens(a, b), on)
 }
 
 // account is the state of an actor in TestHoldsAndPostsTogether. It has no lock.
