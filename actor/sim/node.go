@@ -76,9 +76,6 @@ func (l *life) receiver(of actor.Token) *receiver {
 	return r
 }
 
-// Name returns the name given to World.Node.
-func (n *Node) Name() string { return n.name }
-
 // System returns the System of the present life, or of the last one after a crash.
 func (n *Node) System() *actor.System { return n.life.sys }
 
@@ -94,7 +91,7 @@ func (n *Node) Schedule(lane string, f func()) {
 
 // After is like World.After, for a timer that a crash of this node deletes.
 func (n *Node) After(d time.Duration, f func()) (stop func() bool) {
-	return n.w.after(n.life, d, f).stop
+	return n.w.after(n.life, d, f)
 }
 
 // Crash ends the node at once and deletes its actors, mailboxes, timers and lanes. Messages that it has already sent to
@@ -111,7 +108,7 @@ func (n *Node) Crash() {
 	ended := func(q *queue) bool { return q.life == l }
 	w.ready = slices.DeleteFunc(w.ready, ended)
 	w.blocked = slices.DeleteFunc(w.blocked, ended)
-	w.still.ends(l)
+	w.still.parked = slices.DeleteFunc(w.still.parked, ended)
 	maps.DeleteFunc(w.queues, func(r route, q *queue) bool { return ended(q) })
 	clear(l.lanes)
 	w.timers.heap.ends(l)
@@ -150,7 +147,7 @@ func (l *life) After(d time.Duration, f func()) (stop func() bool) {
 	if of := l.node.Timers; of != nil {
 		d = of(d)
 	}
-	return l.node.w.after(l, d, f).stop
+	return l.node.w.after(l, d, f)
 }
 
 // Wait runs the world until done returns true; see the package comment.

@@ -17,7 +17,7 @@ type stillness struct {
 // Spend makes the present turn take d of virtual time, like a write to a disk. The actor does nothing else for that
 // time, and messages that the turn sends from now on arrive after it. Outside of a turn, Spend does nothing.
 func (w *World) Spend(d time.Duration) {
-	if w.step == nil || !w.inTurn() || d <= 0 {
+	if !w.inTurn() || d <= 0 {
 		return
 	}
 	w.still.spent += d
@@ -139,9 +139,4 @@ func (w *World) nextTimer() time.Duration {
 		at = min(at, w.until(q))
 	}
 	return max(at, w.now)
-}
-
-// ends drops the parked queues of a life that has ended.
-func (s *stillness) ends(l *life) {
-	s.parked = slices.DeleteFunc(s.parked, func(q *queue) bool { return q.life == l })
 }

@@ -20,7 +20,7 @@ type echo struct {
 }
 
 func (e *echo) Receive(m int) {
-	e.got = append(e.got, e.w.Now().Sub(start))
+	e.got = append(e.got, e.w.Elapsed())
 	if m == 0 {
 		return
 	}
@@ -28,10 +28,9 @@ func (e *echo) Receive(m int) {
 	e.to.Tell(m - 1)
 }
 
-var start = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+const ms = time.Millisecond
 
 func TestLongTurnOccupiesItsActorAndDelaysItsMessages(t *testing.T) {
-	const ms = time.Millisecond
 	for seed := range uint64(20) {
 		w := sim.New(seed)
 		n := w.Node("n")
@@ -47,7 +46,6 @@ func TestLongTurnOccupiesItsActorAndDelaysItsMessages(t *testing.T) {
 }
 
 func TestPausedNodeRunsAllDueStepsAfterwards(t *testing.T) {
-	const ms = time.Millisecond
 	w := sim.New(7)
 	n := w.Node("n")
 	a, b := &echo{w: w}, &echo{w: w}
@@ -69,7 +67,6 @@ func TestPausedNodeRunsAllDueStepsAfterwards(t *testing.T) {
 }
 
 func TestTimersOfANodeMayBeLateAndEarly(t *testing.T) {
-	const ms = time.Millisecond
 	w := sim.New(7)
 	n := w.Node("n")
 	a := &echo{w: w}

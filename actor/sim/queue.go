@@ -116,7 +116,7 @@ func (w *World) send(of *life, d actor.Delivery) {
 		return
 	}
 	runs := d.Kind() == actor.KindPost || d.Kind() == actor.KindHold || d.Kind() == actor.KindTellHere // on the sender's stack
-	if runs && w.step != nil && w.inTurn() && d.Sent() {
+	if runs && w.inTurn() && d.Sent() {
 		panic("sim: " + d.Kind().String() + " to " + d.Actor() + " inside a turn; use Tell, or a lane (Schedule)")
 	}
 	to := d.To()
@@ -129,7 +129,7 @@ func (w *World) send(of *life, d actor.Delivery) {
 	if q == nil {
 		name := of.node.name + "/" + d.Actor()
 		q = &queue{name: name, hash: hashName(name), life: of, from: w.sender, to: of.receiver(to)}
-		if w.step != nil && w.inTurn() {
+		if w.inTurn() {
 			q.by = w.step.name
 		}
 		w.queues[r] = q
@@ -151,7 +151,5 @@ func (w *World) add(q *queue, d actor.Delivery) {
 	}
 }
 
-// inTurn reports whether the present step is a turn of an actor or of a Hold.
-func (w *World) inTurn() bool { return w.step.inTurn() }
-
-func (q *queue) inTurn() bool { return q.to != nil }
+// inTurn reports whether a turn of an actor or of a Hold is running.
+func (w *World) inTurn() bool { return w.step != nil && w.step.to != nil }

@@ -475,12 +475,11 @@ func theFault() { panic("fault") }
 
 func TestEndlessTellsAtOneInstantPanic(t *testing.T) {
 	w := sim.New(1)
-	w.StepsMax = 1000
 	ref := spawn(w.Node("n").System(), "a")
 	var again call
 	again = func() { ref.Tell(again) }
 	ref.Tell(again)
-	assert.PanicsWithValue(t, "sim: seed 1: more than 1000 steps at 0s, the next for n/a", w.Run)
+	assert.PanicsWithValue(t, "sim: seed 1: more than 1000000 steps at 0s, the next for n/a", w.Run)
 }
 
 func TestTheStopOfAFiredTimerStopsNoOther(t *testing.T) {

@@ -41,23 +41,17 @@ func (t *timer) fire() {
 	}
 }
 
-// use is one use of a timer, which can be stopped while the timer has this rank.
-type use struct {
-	w    *World
-	t    *timer // nil: the timer never started
-	rank uint64
-}
-
 // after starts a timer. It belongs to the given life, or to the world if of is nil.
-func (w *World) after(of *life, d time.Duration, f func()) use {
+func (w *World) after(of *life, d time.Duration, f func()) (stop func() bool) {
 	if of != nil && of.over {
-		return use{}
+		return func() bool { return false }
 	}
 	w.timers.made++
 	t := w.timers.unused()
 	t.rank, t.life, t.f = w.timers.made, of, f
 	w.timers.heap.push(w.now+max(d, 0), t)
-	return use{w, t, t.rank}
+	rank := t.rank
+	return func() bool { return t.rank == rank && w.timers.stop(t) }
 }
 
 // unused returns a timer that has fired, or a new one.
@@ -71,16 +65,12 @@ func (t *timers) unused() *timer {
 	return tm
 }
 
-// stop prevents that the timer fires, and reports whether it was in time.
-func (u use) stop() bool {
-	t := u.t
-	if t == nil || t.rank != u.rank {
-		return false
-	}
-	armed := t.f != nil
-	t.f = nil
-	if t.index >= 0 {
-		u.w.timers.heap.remove(t.index)
+// stop keeps a timer from firing, and reports whether it was in time.
+func (t *timers) stop(tm *timer) bool {
+	armed := tm.f != nil
+	tm.f = nil
+	if tm.index >= 0 {
+		t.heap.remove(tm.index)
 	}
 	return armed
 }

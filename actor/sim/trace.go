@@ -7,10 +7,8 @@ import (
 
 // These kinds of steps exist besides those of actor.Kind.
 const (
-	KindLane = "lane" // a function given to Schedule
-	KindFire = "fire" // a timer fires; the delivery of its message is a step of its own
-
-	holdKind = "hold"
+	laneKind = "lane" // a function given to Schedule
+	fireKind = "fire" // a timer fires; the delivery of its message is a step of its own
 )
 
 // Event describes one step for World.Observe.

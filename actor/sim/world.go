@@ -8,7 +8,8 @@ import (
 	"duva/actor"
 )
 
-// stepsMax is the default of World.StepsMax.
+// stepsMax limits the steps at one virtual instant: actors that send messages to each other without end would never
+// let the clock advance. Step panics beyond the limit.
 const stepsMax = 1_000_000
 
 // epoch is the virtual time at which every world starts.
@@ -23,10 +24,6 @@ type World struct {
 
 	// Observe is called before each step, unless it is nil.
 	Observe func(e Event)
-
-	// StepsMax limits the steps at one virtual instant: actors that send messages to each other without end would never
-	// let the clock advance. Step panics beyond the limit. New sets it to a million.
-	StepsMax int
 
 	seed  uint64
 	drawn *rand.Rand // chooses the steps
@@ -62,8 +59,6 @@ type route struct {
 // New returns an empty world. seed determines all its random choices.
 func New(seed uint64) *World {
 	return &World{
-		StepsMax: stepsMax,
-
 		seed:   seed,
 		drawn:  rand.New(rand.NewPCG(seed, 0)),
 		given:  rand.New(rand.NewPCG(seed, 1)),
@@ -90,14 +85,14 @@ func (w *World) Uint64() uint64 { return w.given.Uint64() }
 func (w *World) Schedule(lane string, f func()) { w.schedule(nil, lane, f) }
 
 // After runs f as a step of its own after d. stop prevents that, and reports whether it was in time.
-func (w *World) After(d time.Duration, f func()) (stop func() bool) {
-	return w.after(nil, d, f).stop
-}
+func (w *World) After(d time.Duration, f func()) (stop func() bool) { return w.after(nil, d, f) }
 
 // Step runs one event, drawn from all that can happen now. If there is none, it first moves the clock to the next
 // timer. It returns false if there is no timer either.
 func (w *World) Step() bool {
-	w.outside("Step")
+	if w.step != nil {
+		panic("sim: Step called inside a step of " + w.step.name)
+	}
 	for {
 		w.timers.due(w)
 		w.unpark()
@@ -188,12 +183,12 @@ func (w *World) clock(to time.Duration) {
 // run runs one event of q.
 func (w *World) run(q *queue, e event) {
 	w.instant++
-	if w.instant > w.StepsMax {
-		panic(fmt.Sprintf("sim: seed %d: more than %d steps at %v, the next for %s", w.seed, w.StepsMax, w.now, q.name))
+	if w.instant > stepsMax {
+		panic(fmt.Sprintf("sim: seed %d: more than %d steps at %v, the next for %s", w.seed, stepsMax, w.now, q.name))
 	}
-	kind := KindLane
+	kind := laneKind
 	if q.timer != nil {
-		kind = KindFire
+		kind = fireKind
 	} else if q.to != nil {
 		kind = e.message.Kind().String()
 	}
@@ -202,7 +197,7 @@ func (w *World) run(q *queue, e event) {
 		w.Observe(Event{At: w.now, Name: q.name, Kind: kind})
 	}
 	w.step, w.sender, q.running = q, q.sends(e), true
-	defer w.leave(q, kind)
+	defer w.leave(q, e.message.Kind())
 	switch {
 	case q.timer != nil:
 		q.timer.fire()
@@ -214,7 +209,7 @@ func (w *World) run(q *queue, e event) {
 }
 
 // leave ends a step, even if it panicked.
-func (w *World) leave(q *queue, kind string) {
+func (w *World) leave(q *queue, kind actor.Kind) {
 	q.running = false
 	w.still.spent = 0
 	w.step, w.sender = nil, sender{}
@@ -222,15 +217,8 @@ func (w *World) leave(q *queue, kind string) {
 		t.life, q.life, q.latest = nil, nil, nil // a dead node would keep its memory
 		w.timers.free = append(w.timers.free, t)
 	}
-	if kind == holdKind { // the Hold may have given tokens back
+	if kind == actor.KindHold { // the Hold may have given tokens back
 		w.ready = append(w.ready, w.blocked...)
 		w.blocked = w.blocked[:0]
-	}
-}
-
-// outside panics if a step is running. name is the function that must not be called in a step.
-func (w *World) outside(name string) {
-	if w.step != nil {
-		panic("sim: " + name + " called inside a step of " + w.step.name)
 	}
 }
