@@ -27,7 +27,6 @@ func eachWorld(t *testing.T, f func(t *testing.T, w *world)) {
 				}
 				w.forget()
 				f(t, w)
-				assert.Zero(t, w.early)
 			})
 		}
 	}

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"encoding/binary"
 	"net/netip"
 	"time"
 )
@@ -12,7 +11,7 @@ type Time = time.Duration
 // ID identifies a node for ever. Packets carry its first 8 bytes, so no two members of a cluster may have the same.
 type ID [20]byte
 
-func (id ID) short() uint64 { return binary.BigEndian.Uint64(id[:8]) }
+func (id ID) short() uint64 { return be.Uint64(id[:8]) }
 
 // Options describe this run of this node.
 type Options struct {

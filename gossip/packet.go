@@ -30,9 +30,10 @@ const (
 	reportsMax  = 64 // in a beat, so that it fits into a datagram. Further members are left out
 )
 
+var be = binary.BigEndian
+
 // appendBeat appends a beat of this node: its number, the period, and the latest beats that this node knows of, with their ages.
 func (m *Machine) appendBeat(now Time, b []byte) []byte {
-	be := binary.BigEndian
 	others := m.others[:min(len(m.others), reportsMax)]
 	b = be.AppendUint16(append(b, kindBeat), uint16(4+2+len(others)*reportBytes))
 	b = be.AppendUint16(be.AppendUint32(b, m.me.beat), uint16(m.opt.Period.Milliseconds()))
@@ -44,14 +45,12 @@ func (m *Machine) appendBeat(now Time, b []byte) []byte {
 }
 
 func appendLeave(b []byte, me *member) []byte {
-	be := binary.BigEndian
 	b = be.AppendUint64(be.AppendUint16(append(b, kindLeave), 16), me.ID.short())
 	return be.AppendUint32(be.AppendUint32(b, me.Life), 0)
 }
 
 // read processes the message of x in a packet.
 func (m *Machine) read(now Time, x *member, b []byte, out *Output) {
-	be := binary.BigEndian
 	if len(b) < headBytes || int(be.Uint16(b[1:])) > len(b)-headBytes {
 		return
 	}
@@ -123,8 +122,8 @@ func (p *protection) run(sender uint64, life, salt uint32) run {
 	if p.secret == nil {
 		return r
 	}
-	info := binary.BigEndian.AppendUint64([]byte("gossip1"), sender)
-	info = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(info, life), salt)
+	info := be.AppendUint64([]byte("gossip1"), sender)
+	info = be.AppendUint32(be.AppendUint32(info, life), salt)
 	key, err := hkdf.Key(sha256.New, p.secret, p.cluster, string(info), 32)
 	if err == nil {
 		var block cipher.Block
@@ -143,13 +142,11 @@ func (p *protection) parse(b []byte) (h header, ok bool) {
 	if len(b) < headerBytes+crcBytes || [8]byte(b) != p.start || b[24] != 0 || b[25] != 0 {
 		return h, false
 	}
-	be := binary.BigEndian
 	return header{be.Uint64(b[8:]), be.Uint32(b[16:]), be.Uint32(b[20:]), be.Uint64(b[24:])}, true
 }
 
 // seal appends the datagram of a message to b.
 func (p *protection) seal(b, message []byte, h header, r *run) []byte {
-	be := binary.BigEndian
 	b = be.AppendUint32(be.AppendUint32(be.AppendUint64(append(b, p.start[:]...), h.sender), h.life), h.salt)
 	b = be.AppendUint64(b, h.seq)
 	if r.cipher == nil {
@@ -164,7 +161,7 @@ func (p *protection) seal(b, message []byte, h header, r *run) []byte {
 func (p *protection) open(datagram []byte, r *run) ([]byte, bool) {
 	if r.cipher == nil {
 		end := len(datagram) - crcBytes
-		return datagram[headerBytes:end], p.checksum(datagram[:end]) == binary.BigEndian.Uint32(datagram[end:])
+		return datagram[headerBytes:end], p.checksum(datagram[:end]) == be.Uint32(datagram[end:])
 	}
 	p.prepare(datagram)
 	p.plain = slices.Grow(p.plain, len(datagram))

@@ -82,14 +82,11 @@ func TestForgedRunsDoNoHarm(t *testing.T) {
 	x, out := m1.index[node(2).short()], Output{}
 	known := x.run
 	_, forger := pair("another")
-	for i := range 1000 {
+	for range 1000 {
 		forger.opt.Life++
 		m1.Receive(m1.called, mallory, beat(forger), &out)
-		if i == 0 {
-			known.seq = x.seq
-			assert.Equal(t, m1.called+period/8, x.runAt)
-		}
 	}
+	assert.Equal(t, m1.called+period/8, x.runAt)
 	assert.Equal(t, known, x.run)
 	assert.True(t, accepts(m1, beat(m2)))
 	forger.opt.Life = 1<<32 - 1

@@ -45,8 +45,8 @@ type world struct {
 	cut   map[[2]int]bool // from, to: no packet passes
 	links bool            // each host receives bytes over TCP once in a period
 
-	sent, bytes     int
-	wrongful, early int // declarations of a running host that was not cut off, and declarations before the ttl
+	sent, bytes int
+	wrongful    int // declarations of a running host that was not cut off
 }
 
 type host struct {
@@ -241,7 +241,6 @@ func (w *world) happened(h *host, e Event) {
 		return
 	}
 	if silent := h.clock(w.now) - h.seen[e.ID]; silent < ttl { // gossip:C1
-		w.early++
 		w.t.Errorf("gossip:C1: n%d declares n%d dead %v after its last sign of life", h.i, of.i, silent)
 	}
 	if of.runs(w.now) && !w.cut[[2]int{of.i, h.i}] && !w.cut[[2]int{h.i, of.i}] {
