@@ -2,8 +2,8 @@
 // forged, changes the topology, a term, a vote or a leader.
 //
 // In every period each node sends a packet to each other one: a beat. It has the number of the beat, and for every other member the
-// number and the age of the latest beat that the sender knows of. So a node also learns from the others that a member is alive whose own
-// packets do not arrive.
+// number and the age of the latest beat that the sender knows of. So if the packets of a member do not arrive, a node still learns from
+// the others that it is alive.
 //
 //	m := gossip.New(options)
 //	m.SetMembers(now, members, &out)

@@ -8,7 +8,7 @@ import (
 // Time is a reading of the caller's monotonic clock, with any origin, or an interval.
 type Time = time.Duration
 
-// ID identifies a node for ever. Packets carry its first 8 bytes, so no two members of a cluster may have the same.
+// ID identifies a node for ever. Packets carry its first 8 bytes, so these must differ between the members of a cluster.
 type ID [20]byte
 
 func (id ID) short() uint64 { return be.Uint64(id[:8]) }
@@ -39,7 +39,7 @@ type Output struct {
 	Wake   Time // the latest time for the next call of Tick
 }
 
-// Event is news for people.
+// Event is a change that the caller should log.
 type Event struct {
 	Kind           EventKind
 	ID             ID
@@ -78,11 +78,11 @@ const (
 type Machine struct {
 	opt      Options
 	seal     protection
-	sealed   uint64             // packets so far
+	sealed   uint64             // the number of packets so far
 	me       *member            // this node, as the others see it
 	others   []*member          // in the order of the topology
 	index    map[uint64]*member // all of them, and this node; never iterated, because the order of a map is random
-	speaks   bool               // this node is a member, and has not left. Else it sends nothing and judges nobody
+	speaks   bool               // this node is a member, and has not left. Otherwise it sends nothing and declares nobody dead
 	left     bool
 	crowded  bool // Crowded was reported
 	nextBeat Time
@@ -177,7 +177,7 @@ func (m *Machine) Linked(now Time, id ID, life uint32, out *Output) {
 		if now-x.seen > limit/2 { // after a pause of either node, the first sign of life may come over TCP
 			x.packetAt = now
 		}
-		if now-x.packetAt > limit && !x.silent && m.speaks { // the others send nothing to a node that is no member
+		if now-x.packetAt > limit && !x.silent && m.speaks { // the others send nothing to a node that is not a member
 			x.silent = true
 			out.Events = append(out.Events, Event{Kind: Silent, ID: id})
 		}
@@ -268,7 +268,7 @@ func (m *Machine) end(now Time, out *Output) {
 // limit returns the time for which a member may be silent.
 func (m *Machine) limit(x *member) Time { return max(m.opt.TTL, 5*x.period) }
 
-// live starts a greater life of x. That is no sign of life, because it may come from the topology.
+// live starts a greater life of x. That is not a sign of life, because it may come from the topology.
 func (x *member) live(life uint32, now Time) {
 	if life <= x.Life {
 		return

@@ -70,7 +70,7 @@ func (m *Machine) read(now Time, x *member, b []byte, out *Output) {
 }
 
 // heard processes the report of another member that it knows of a beat of x. The report proves that x lived when it sent the beat, but
-// not that it lives now. Only a beat that is new to this node counts: else two members could confirm an old one to each other for ever.
+// not that it lives now. Only a beat that is new to this node counts. Otherwise two members could confirm an old one to each other for ever.
 func (m *Machine) heard(now Time, x *member, beat uint32, age Time, out *Output) {
 	if beat <= x.beat { // at ten beats a second, the counter wraps after 13 years
 		return

@@ -51,7 +51,7 @@ type Logger struct {
 	end    sync.Once
 }
 
-// Open opens the log and starts its goroutine. Close ends both.
+// Open opens the log and starts its goroutine, which runs until Close.
 func Open(o Options) (*Logger, error) {
 	l := &Logger{out: output{Writer: o.Output, name: o.File}, ending: make(chan struct{}), ended: make(chan struct{})}
 	if o.File != "" {

@@ -142,7 +142,7 @@ func TestOtherActorsRunWhenATurnYields(t *testing.T) {
 	assert.Len(t, far.got, 1)
 }
 
-// asker is an actor that reads a clock between two looks at what others have done.
+// asker is an actor that counts the steps of others before and after it reads a clock.
 type asker struct {
 	sys    *actor.System
 	others func() int
@@ -196,5 +196,5 @@ func TestAStepThatPanicsWithinAnotherLeavesTheWorldInOrder(t *testing.T) {
 	assert.PanicsWithValue(t, "fault", w.Run)
 	n.Schedule("c", func() { ran++ })
 	w.Run()
-	assert.Equal(t, 1, ran, "c, for a ended with b")
+	assert.Equal(t, 1, ran, "only c counts, because the panic of b also ended a")
 }

@@ -27,7 +27,7 @@ type queue struct {
 	timer *timer    // the timer, if the queue belongs to one
 
 	running bool   // its last event is under way
-	latest  *queue // the one to which its events have sent the latest message
+	latest  *queue // the queue to which its events last sent a message; saves a lookup
 
 	events []event
 	first  []event // the start of the array behind events, for reuse

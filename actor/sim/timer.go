@@ -17,7 +17,7 @@ type timer struct {
 type timers struct {
 	heap timerHeap
 	made uint64
-	free []*timer // they have fired and will be used again, so all timers are as many as ever ran at a time
+	free []*timer // timers that have fired, for reuse
 }
 
 // due turns every timer whose time has come into a step.
@@ -105,7 +105,7 @@ func (h *timerHeap) remove(i int) *timer {
 	return t
 }
 
-// settle puts x into the free position i, or where it belongs from there.
+// settle puts x into the free position i, and moves it down or up until the heap is in order.
 func (h timerHeap) settle(i int, x waiting) {
 	for child := 2*i + 1; child < len(h); child = 2*i + 1 {
 		if next := child + 1; next < len(h) && h[next].before(&h[child]) {

@@ -29,7 +29,7 @@ func (t *trace) add(at time.Duration, name uint64, kind string) {
 	t.steps++
 	t.mix(uint64(at))
 	t.mix(name)
-	t.mix(uint64(kind[0]) | uint64(kind[1])<<8) // the first two letters differ between all kinds
+	t.mix(uint64(kind[0]) | uint64(kind[1])<<8) // the first two letters tell the kinds apart, except for the two kinds of tell
 }
 
 func (t *trace) mix(x uint64) {
