@@ -25,10 +25,7 @@ func (n *node) Stepped(id raft.Group, m *raft.Machine, in *raft.Input, out *raft
 	if out.Halt != nil {
 		n.say("g%d HALTS: %v %+v", id, out.Halt.Kind, *out.Halt)
 		n.w.sometimes("replica halted")
-		// Under a weak fsync policy, a flipped bit in a flush that was not synced looks like a torn end of the log.
-		// This is the known gap of cluster/README.md. Delete the exception when package persist closes it.
-		forgot := out.Halt.Kind == raft.Forgotten && n.w.Plan.Fsync != persist.FsyncAlways
-		if !n.weather.rotten || out.Halt.Kind != raft.Damaged && !forgot {
+		if !n.weather.rotten || out.Halt.Kind != raft.Damaged {
 			r.fail("halts: %v %+v", out.Halt.Kind, *out.Halt)
 		}
 	}

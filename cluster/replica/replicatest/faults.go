@@ -2,8 +2,10 @@ package replicatest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"duva/persist"
@@ -225,25 +227,48 @@ func (n *node) endNow() {
 }
 
 // rot flips a bit of a file, and restarts the process in half of the cases. The groups notice the damage when they read
-// the file.
+// the file. Every other flip hits the end of the log, where damage resembles a torn write.
 func (n *node) rot(r *rand.Rand) {
 	image := n.disk.Seen()
 	names := image.Names()
 	name := names[r.IntN(len(names))]
+	atEnd := r.IntN(2) == 0
+	if atEnd {
+		name = newestSegment(image)
+	}
 	b, _ := image.Bytes(name)
 	written := len(bytes.TrimRight(b, "\x00"))
 	if written == 0 {
 		return
 	}
+	at := r.IntN(written)
+	if atEnd { // the records of a small flush fill only the beginning of its block
+		at = (written-1)&^(block-1) + at%256
+	}
 	n.mayLose()
 	n.weather.rotten, n.w.rotted = true, n
-	n.disk.Flip(name, r.IntN(written), 1<<r.IntN(8))
+	n.disk.Flip(name, at, 1<<r.IntN(8))
 	n.say("a bit of %s has flipped", name)
 	n.w.sometimes("bit flipped")
 	if r.IntN(2) == 0 {
 		n.kill("killed", false)
 		n.endNow()
 	}
+}
+
+// block is the unit in which the log writes. The header of a segment takes one block.
+const block = 4096
+
+// newestSegment returns the name of the last segment that contains a flush.
+func newestSegment(image *vfs.Image) (newest string) {
+	for _, name := range image.Names() {
+		b, _ := image.Bytes(name)
+		later := cmp.Or(cmp.Compare(len(name), len(newest)), cmp.Compare(name, newest)) > 0
+		if strings.HasPrefix(name, "log/") && later && len(bytes.TrimRight(b, "\x00")) > block {
+			newest = name
+		}
+	}
+	return newest
 }
 
 // canLose reports whether all groups can do without the contents of a node's disk. This is so if all nodes run, no

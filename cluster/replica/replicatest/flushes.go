@@ -40,7 +40,12 @@ func (f *flushesGhost) begin(n *node, number uint64, saves []persist.Save) {
 	f.since = append(f.since, flushGhost{number: number, hards: hards, at: n.w.now(), held: f.held})
 }
 
-func (f *flushesGhost) end() { f.since[len(f.since)-1].written = true }
+// end records that the newest flush is written. It may have been settled already, while the log moved its watermark.
+func (f *flushesGhost) end() {
+	if len(f.since) > 0 {
+		f.since[len(f.since)-1].written = true
+	}
+}
 
 // settle removes the flushes that are durable.
 func (f *flushesGhost) settle(durable uint64) {

@@ -140,6 +140,9 @@ func (n *node) start() {
 			w.Failf("n%d: raft:I24: damage on a disk without fault: %v", n.i, report.Damages[0])
 		}
 	}
+	if report.TailDamaged {
+		w.sometimes("end of the log damaged")
+	}
 	if report.Torn != nil {
 		w.sometimes("torn flush")
 	}

@@ -13,7 +13,7 @@ var labels = []string{
 	"membership changed", "change committed", "informed by the topology", "state shown under a lease", "unknown outcome", "client gone", "message doubled",
 	"old messages again", "killed", "power cut", "power cut under a weak policy", "blackout", "power cut in the middle of an operation", "torn flush", "disk error", "disk full", "empty disk",
 	"scan compared", "history judged", "entries deleted", "step of another group", "ambush: leader", "ambush: vote", "ambush: first commit",
-	"ambush: snapshot", "ambush: truncation", "bit flipped", "damage found",
+	"ambush: snapshot", "ambush: truncation", "bit flipped", "damage found", "end of the log damaged",
 	"message lost with its connection", "narrow link full", "actor paused", "early timer", "late timer", "disk error: read", "read gone astray", "write gone astray",
 	"late answers: log", "late answers: snapshotter", "late answers: state", "two faults at a time",
 }
