@@ -202,7 +202,7 @@ func (g *gossiper) act() {
 		g.publish()
 	}
 	if g.wake == 0 || g.out.Wake < g.wake {
-		if g.wake != 0 {
+		if g.stop != nil { // also after a tick: it may come from an earlier timer that was stopped too late
 			g.stop()
 		}
 		g.wake = max(g.out.Wake, g.now+time.Millisecond)
