@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"math/bits"
 	"os"
 	"sync/atomic"
 	"syscall"
@@ -27,6 +28,9 @@ var (
 // No other goroutine runs on this processor meanwhile. That is right for a copy to memory, but on a bad disk the kernel
 // may hold up the call. Then ordinary writes follow.
 func writeQuickly(f *os.File, p []byte, off int64) bool {
+	if bits.UintSize < 64 {
+		return false // the offset needs two arguments, whose places depend on the processor
+	}
 	began := time.Since(started)
 	if last := slow.Load(); len(p) == 0 || len(p) > quickBytes || last != 0 && began < time.Duration(last)+quickRest {
 		return false
