@@ -104,3 +104,59 @@ func TestRestoreSetsTheAccessData(t *testing.T) {
 	tc.do("RESTORE", "k", "0", payload, "IDLETIME", "5", "REPLACE")
 	assert.Equal(t, ":5\r\n", tc.do("OBJECT", "FREQ", "k"), "the counter of a new item")
 }
+
+// streamPayload returns the payload of a stream without groups. Each node is a list of milliseconds: those of its own id, and those of
+// its entries. They are negative for an entry that is deleted.
+func streamPayload(last uint64, nodes ...[]int64) string {
+	var enc rdb.Encoder
+	p := enc.AppendContainerPayload(nil, rdb.TypeStream, len(nodes)+2)
+	p = enc.AppendElement(p, &rdb.Element{Text: []byte{rdb.StreamStart}, Value: rdb.AppendNumbers(nil, uint64(len(nodes)))})
+	length := uint64(0)
+	for _, node := range nodes {
+		items := []int64{0, 0, 1, 7, 0} // the only name is 7
+		for _, ms := range node[1:] {
+			deleted := int64(0)
+			if ms < 0 {
+				ms, deleted = -ms, rdb.StreamEntryDeleted
+			}
+			items[deleted]++
+			items = append(items, rdb.StreamEntrySame|deleted, ms-node[0], 0, 8, 4)
+		}
+		length += uint64(items[0])
+		list := binary.LittleEndian.AppendUint16(make([]byte, 4), uint16(len(items)))
+		for _, n := range items {
+			list = rdb.AppendListpackInt(list, n)
+		}
+		list = append(list, 0xff)
+		binary.LittleEndian.PutUint32(list, uint32(len(list)))
+		id := binary.BigEndian.AppendUint64([]byte{rdb.StreamNode}, uint64(node[0]))
+		p = enc.AppendElement(p, &rdb.Element{Text: binary.BigEndian.AppendUint64(id, 0), Value: list})
+	}
+	return string(enc.AppendElement(p, &rdb.Element{Text: []byte{rdb.StreamHead}, Value: rdb.AppendNumbers(nil, length, last, 0, 0, 0, 0, 0, length, 0)}))
+}
+
+// Commands rely on the order of the ids. Without it they would damage the stream, and no dump with the stream could be loaded.
+func TestRestoreChecksTheIDsOfAStream(t *testing.T) {
+	const ok, bad = "+OK\r\n", "-" + errBadFormat + "\r\n"
+	for _, tt := range []struct{ name, payload, want string }{
+		{"ascending", streamPayload(9, []int64{5, 5, 6}, []int64{7, -7, 9}), ok},
+		{"XSETID went below deleted entries", streamPayload(7, []int64{5, 5, -20, 6, -21}, []int64{7, 7, -22}), ok},
+		{"XSETID went below a trimmed node", streamPayload(1, []int64{5, -5, -6}), ok},
+		{"the last id is before a node", streamPayload(4, []int64{5, 5}), bad},
+		{"the last id is before an entry", streamPayload(5, []int64{5, 5, 6}), bad},
+		{"an entry is there twice", streamPayload(9, []int64{5, 5, 5}), bad},
+		{"a deleted entry is too small", streamPayload(9, []int64{5, 7, -6}), bad},
+		{"an entry is before its node", streamPayload(9, []int64{5, 4}), bad},
+		{"an entry belongs to the next node", streamPayload(9, []int64{5, 5, 8}, []int64{7, 9}), bad},
+		{"an empty node follows an entry", streamPayload(9, []int64{5, 5}, []int64{7, -7}), bad},
+	} {
+		assert.Equal(t, tt.want, newTestClient(t).do("RESTORE", "k", "0", tt.payload), tt.name)
+	}
+}
+
+func TestRestoreRefusesALongZeroAfterTheNamesOfAStream(t *testing.T) {
+	p := streamPayload(5, []int64{5, 5})
+	body := strings.NewReplacer("\x1b\x1b", "\x1c\x1c", "\x07\x01\x00\x01", "\x07\x01\xc0\x00\x02").Replace(p[:len(p)-10]) // the sizes, and the zero
+	require.Len(t, body, len(p)-9)
+	assert.Equal(t, "-"+errBadFormat+"\r\n", newTestClient(t).do("RESTORE", "k", "0", sealed(body)))
+}

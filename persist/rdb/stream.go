@@ -110,9 +110,8 @@ type streamReader struct {
 	begun bool
 	part  StreamPart          // the last one that was read
 	nodes int64               // yet to come, like the following
-	live  int64               // entries in the nodes so far
-	first [2]uint64           // id of the first entry that is not deleted
-	top   [2]uint64           // last id; only for the oldest type
+	live  liveEntries         // in the nodes so far
+	top   streamID            // the last id, according to the head
 	last  [streamIDBytes]byte // the last id that was read
 
 	groups, pending, consumers, owned int64
@@ -219,14 +218,10 @@ func (r *streamReader) node(s *source, space *[]byte) (Element, error) {
 		return Element{}, err
 	}
 	s.at = at
-	live, first, err := checkStreamNode(r.last, s.bytes(list))
-	if err != nil {
+	node := streamID{binary.BigEndian.Uint64(r.last[:]), binary.BigEndian.Uint64(r.last[8:])}
+	if err := r.live.add(node, s.bytes(list)); err != nil {
 		return Element{}, err
 	}
-	if r.live == 0 {
-		r.first = first
-	}
-	r.live += live
 	e := r.element(StreamNode, r.last[:])
 	e.Value = s.bytes(list)
 	return e, nil
@@ -247,12 +242,14 @@ func (r *streamReader) head(s *source) (Element, error) {
 		}
 	}
 	if r.typ == typeStream1 {
-		v[firstMs], v[firstSeq], v[added] = r.first[0], r.first[1], v[length]
-		r.top = [2]uint64{v[lastMs], v[lastSeq]}
+		v[firstMs], v[firstSeq], v[added] = r.live.first[0], r.live.first[1], v[length]
 	}
 	s.at = from
-	if v[length] != uint64(r.live) || v[added] > math.MaxInt64 {
-		return Element{}, fmt.Errorf("%w stream: it announces %d entries and has %d", ErrPacked, v[length], r.live)
+	if v[length] != uint64(r.live.n) || v[added] > math.MaxInt64 {
+		return Element{}, fmt.Errorf("%w stream: it announces %d entries and has %d", ErrPacked, v[length], r.live.n)
+	}
+	if r.top = (streamID{v[lastMs], v[lastSeq]}); r.top.less(r.live.last) {
+		return Element{}, fmt.Errorf("%w stream: its last id is less than that of an entry", ErrPacked)
 	}
 	if most := s.size - s.offset(); v[groups] > math.MaxInt64 || s.size > 0 && int64(v[groups]) > most {
 		return Element{}, fmt.Errorf("%w: %d groups of a stream announced", ErrTruncated, v[groups])
@@ -268,7 +265,7 @@ func (r *streamReader) group(s *source, space *[]byte) (Element, error) {
 	if err != nil {
 		return Element{}, err
 	}
-	var id [2]uint64
+	var id streamID
 	for i := range id {
 		if id[i], err = s.length(); err != nil {
 			return Element{}, err
@@ -290,15 +287,15 @@ func (r *streamReader) group(s *source, space *[]byte) (Element, error) {
 }
 
 // readUntil returns the number of entries up to an id, or -1 if it is unknown. An old type does not have it.
-func (r *streamReader) readUntil(id [2]uint64) uint64 {
+func (r *streamReader) readUntil(id streamID) uint64 {
 	switch {
-	case r.live == 0 || id == [2]uint64{}:
+	case r.live.n == 0 || id == streamID{}:
 		return 0
 	case id == r.top:
-		return uint64(r.live)
-	case id == r.first:
+		return uint64(r.live.n)
+	case id == r.live.first:
 		return 1
-	case id[0] < r.first[0] || id[0] == r.first[0] && id[1] < r.first[1]:
+	case id.less(r.live.first):
 		return 0
 	}
 	return math.MaxUint64

@@ -1,7 +1,7 @@
 package rdb
 
 import (
-	"encoding/binary"
+	"cmp"
 	"fmt"
 )
 
@@ -50,31 +50,51 @@ func (c *nodeChecker) skip(n int64) {
 	}
 }
 
-// checkStreamNode returns the number of entries in a node that are not deleted, and the id of the first one.
-func checkStreamNode(id [streamIDBytes]byte, b []byte) (live int64, first [2]uint64, err error) {
+// streamID is the id of an entry or a node: milliseconds and a sequence number.
+type streamID [2]uint64
+
+func (id streamID) less(other streamID) bool {
+	return id[0] < other[0] || id[0] == other[0] && id[1] < other[1]
+}
+
+// liveEntries describes the entries of a stream that are not deleted.
+type liveEntries struct {
+	n           int64
+	first, last streamID // 0-0 if there are none
+}
+
+// add checks the next node of the stream and adds its entries.
+//
+// Commands find an entry by the order of the ids. So the id of a node or an entry must be greater than those of the live entries before it.
+// It may be less than that of a deleted one, because XSETID can lower the last id. Only the nodes before the first live entry may have
+// none, which XTRIM can cause.
+func (l *liveEntries) add(node streamID, b []byte) error {
 	var c nodeChecker
 	if err := c.open(listpack, b); err != nil {
-		return 0, first, err
+		return err
 	}
 	announced, deleted, fields := c.number(), c.number(), c.number()
 	if c.err == nil && (announced < 0 || deleted < 0 || fields < 0) {
-		return 0, first, c.damaged("a number is negative")
+		return c.damaged("a number is negative")
 	}
 	c.skip(fields)
-	if zero := c.number(); c.err == nil && zero != 0 {
-		return 0, first, c.damaged("%d instead of 0 after the names", zero)
+	if c.number(); c.err == nil && b[c.last] != 0 { // package stream relies on its shortest form
+		return c.damaged("the 0 after the names is missing")
 	}
-	gone := int64(0)
+	if c.err == nil && (!l.last.less(node) || announced == 0 && l.n > 0) {
+		return c.damaged("the node cannot follow the entry %d-%d", l.last[0], l.last[1])
+	}
+	live, gone := int64(0), int64(0)
 	for c.err == nil && c.at < len(b)-1 {
 		if b[c.at] >= 128 {
-			return 0, first, c.damaged("invalid flags")
+			return c.damaged("invalid flags")
 		}
 		flags, ms, seq := c.number(), c.number(), c.number()
 		items := fields + 3
 		if flags&StreamEntrySame == 0 {
 			n := c.number()
 			if c.err == nil && (n < 0 || n > int64(len(b))) {
-				return 0, first, c.damaged("an entry has %d fields", n)
+				return c.damaged("an entry has %d fields", n)
 			}
 			items = 2*n + 4
 			c.skip(2 * n)
@@ -82,26 +102,28 @@ func checkStreamNode(id [streamIDBytes]byte, b []byte) (live int64, first [2]uin
 			c.skip(fields)
 		}
 		if n := c.number(); c.err == nil && n != items {
-			return 0, first, c.damaged("an entry has %d items, not %d", items, n)
+			return c.damaged("an entry has %d items, not %d", items, n)
 		}
-		switch {
-		case flags&StreamEntryDeleted != 0:
+		id := streamID{node[0] + uint64(ms), node[1] + uint64(seq)}
+		if c.err == nil && (id.less(node) || !l.last.less(id)) {
+			return c.damaged("the entry %d-%d is out of order", id[0], id[1])
+		}
+		if flags&StreamEntryDeleted != 0 {
 			gone++
-		case live == 0:
-			first = [2]uint64{binary.BigEndian.Uint64(id[:]) + uint64(ms), binary.BigEndian.Uint64(id[8:]) + uint64(seq)}
-			live++
-		default:
-			live++
+			continue
 		}
+		l.first, l.last = cmp.Or(l.first, id), id
+		live++
 	}
 	if c.err != nil {
-		return 0, first, c.err
+		return c.err
 	}
 	if _, _, err := c.next(); err != nil { // the end
-		return 0, first, err
+		return err
 	}
 	if live != announced || gone != deleted {
-		return 0, first, fmt.Errorf("%w stream: a node announces %d entries and %d deleted ones, and has %d and %d", ErrPacked, announced, deleted, live, gone)
+		return fmt.Errorf("%w stream: a node announces %d entries and %d deleted ones, and has %d and %d", ErrPacked, announced, deleted, live, gone)
 	}
-	return live, first, nil
+	l.n += live
+	return nil
 }
