@@ -315,11 +315,14 @@ func runXTrim(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	removed := int64(0)
+	removed, nodes := int64(0), o.Nodes
 	if o.exists() {
 		removed = o.Trim(a.how)
 	}
-	if removed > 0 {
+	if removed == 0 { // a node without entries may be gone, which Redis does not count as a change
+		o.quiet, o.event = true, noEvent
+	}
+	if removed > 0 || o.Nodes < nodes {
 		s.closeStream(c, k, o, int(removed))
 	}
 	c.Reply.Int(removed)

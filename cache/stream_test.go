@@ -140,3 +140,15 @@ func TestTheNumberOfAddedEntriesDoesNotOverflow(t *testing.T) {
 	_, payload, _ := strings.Cut(strings.TrimSuffix(tc.do("DUMP", "k"), "\r\n"), "\r\n")
 	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", payload))
 }
+
+// XTRIM can leave a node that has only deleted entries. The next one removes this node, although it removes no entry.
+func TestTrimmingOnlyAnEmptyNodeIsStored(t *testing.T) {
+	tc := newTestClient(t)
+	for _, line := range []string{"XADD k 1 f " + strings.Repeat("v", 3000), "XADD k 3 f v", "XDEL k 3", "XTRIM k MINID 2"} {
+		tc.do(strings.Fields(line)...)
+	}
+	assert.Equal(t, ":0\r\n", tc.do("XTRIM", "k", "MINID", "4"))
+	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", bulk(t, tc.do("DUMP", "k"))))
+	assert.Contains(t, tc.do("XINFO", "STREAM", "k"), "radix-tree-keys\r\n:0\r\n")
+	assert.Equal(t, "$3\r\n5-0\r\n", tc.do("XADD", "k", "5", "f", "v"))
+}
