@@ -266,7 +266,7 @@ func (m *containers) parse(payload []byte) (value, error) {
 	if err == io.EOF {
 		_, err = r.Next() // the end
 	}
-	if err == nil && v.Len() == 0 {
+	if err == nil && (v.Len() == 0 || v.Twice()) {
 		err = errElement // Redis refuses an empty container, too
 	}
 	if err != nil {

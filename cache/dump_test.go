@@ -160,3 +160,29 @@ func TestRestoreRefusesALongZeroAfterTheNamesOfAStream(t *testing.T) {
 	require.Len(t, body, len(p)-9)
 	assert.Equal(t, "-"+errBadFormat+"\r\n", newTestClient(t).do("RESTORE", "k", "0", sealed(body)))
 }
+
+func TestRestoreRefusesASortedSetWithAMemberTwice(t *testing.T) {
+	var enc rdb.Encoder
+	early := enc.AppendContainerPayload(nil, rdb.TypeSortedSet, 700)
+	for i := range 700 {
+		early = enc.AppendElement(early, &rdb.Element{Text: []byte(strconv.Itoa(max(1, i)))})
+	}
+	assert.Equal(t, "-"+errBadFormat+"\r\n", newTestClient(t).do("RESTORE", "k", "0", string(early)), "while the set is small")
+
+	for _, n := range []int{2, 700, 5000} {
+		for _, last := range []float64{-1, 1e6} { // the score of the second one
+			for _, long := range []int{-1, n - 50} { // after a long member, the others join an existing index
+				p := enc.AppendContainerPayload(nil, rdb.TypeSortedSet, n)
+				for i := range n - 1 {
+					e := rdb.Element{Text: []byte(strconv.Itoa(i)), Score: float64(i)}
+					if i == long {
+						e.Text = append(e.Text, strings.Repeat("x", 30_000)...)
+					}
+					p = enc.AppendElement(p, &e)
+				}
+				p = enc.AppendElement(p, &rdb.Element{Text: []byte("0"), Score: last})
+				assert.Equal(t, "-"+errBadFormat+"\r\n", newTestClient(t).do("RESTORE", "k", "0", string(p)), "%d %v %d", n, last, long)
+			}
+		}
+	}
+}

@@ -333,6 +333,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 			old.flags = metaRaw
 		}
 	}
+	ok = ok && !v.Twice()
 	loaded := value{b: d.st.containers.end(&v), flags: uint32(kind) | old.flags}
 	if first {
 		s.put(c, c.DB, k, loaded, i.Deadline)

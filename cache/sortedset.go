@@ -21,11 +21,7 @@ func eachOfSortedSet(v *types.Container, rank, n int, visit func(*rdb.Element) b
 }
 
 func addToSortedSet(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
-	if math.IsNaN(e.Score) {
-		return false
-	}
-	v.AsSortedSet().Append(e.Text, e.Score)
-	return true
+	return !math.IsNaN(e.Score) && v.AsSortedSet().Append(e.Text, e.Score)
 }
 
 // sortedSetGrown reports whether Redis would keep a sorted set of this size with this member in a skip list.

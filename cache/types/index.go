@@ -52,14 +52,23 @@ func (t *Container) leavesOf(hashes []uint32) []uint32 {
 
 func (t *Container) closeIndex(x *Container) { t.index = index{x.root, x.height} }
 
-// Append is Set for a member that the set does not have. It is faster if many are appended in their order.
-func (z *SortedSet) Append(member []byte, score float64) {
+// Append is Set for a member that the set does not have. It is faster if many are appended in their order. It returns false if it
+// notices that the set has the member. Twice finds the other cases.
+func (z *SortedSet) Append(member []byte, score float64) (added bool) {
 	member = z.s.keep(member)
 	if k := scoreKey(score); z.append(k, member, member) {
 		z.unindexed++
-	} else {
-		z.Set(member, score)
+		return true
 	}
+	size := z.Len()
+	z.Set(member, score)
+	return z.Len() > size
+}
+
+// Twice reports whether SortedSet.Append has added a member twice. Such a set must be discarded.
+func (t *Container) Twice() bool {
+	t.flush()
+	return t.twice
 }
 
 // indexTail adds the last members of a sorted set to its index.
@@ -73,16 +82,44 @@ func (t *Container) indexTail() {
 	entries = t.sortEntries(entries)
 	if n == t.size {
 		t.replaceIndex(entries)
+		for i := 1; i < n; i++ {
+			if hash := entries[i] >> 32; hash == entries[i-1]>>32 && (i == n-1 || hash != entries[i+1]>>32) {
+				t.checkMembers(hash)
+			}
+		}
 		return
 	}
 	x := t.openIndex()
 	x.size -= n
+	var shared []uint64 // hashes of several members
 	for _, e := range entries {
 		var p path
-		x.find(&p, e>>32, nil)
+		if x.find(&p, e>>32, nil) {
+			shared = append(shared, e>>32)
+		}
 		x.insert(&p, e>>32, binary.LittleEndian.AppendUint32(make([]byte, 0, 4), uint32(e)))
 	}
 	t.closeIndex(&x)
+	for _, hash := range slices.Compact(shared) {
+		t.checkMembers(hash)
+	}
+}
+
+// checkMembers sets twice if the index has more entries with a hash than their leaves have different members with it.
+func (t *Container) checkMembers(hash uint64) {
+	x, members, entries := t.openIndex(), map[string]bool{}, 0
+	var p path
+	for ok := !t.twice && x.find(&p, hash, nil); ok && !t.twice && key(x.at(p[0].block), 4, p[0].i) == hash; ok = x.next(&p) {
+		b := t.at(leafAt(x.at(p[0].block), p[0].i))
+		for i := range count(b) {
+			if member := entry(b, t.width, i); uint64(t.s.secret(member)) == hash {
+				members[string(member)] = true
+			}
+		}
+		entries++
+		t.twice = len(members) < entries
+		p[0].i++
+	}
 }
 
 // appendEntries appends the entries of n members from a rank on.

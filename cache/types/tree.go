@@ -22,6 +22,7 @@ type Container struct {
 	pending   int  // elements in Store.tail: see append
 	unindexed int  // last members of a sorted set that are not in its index yet
 	unordered bool // an element has not arrived in its order, so append does not try again
+	twice     bool // a sorted set has a member twice: see Twice
 }
 
 // form says how the elements of a type lie in leaves.
