@@ -68,3 +68,22 @@ func TestAFirstArgumentCannotHideAnotherRule(t *testing.T) {
 	_, err := newUsers().Set("u", "+select|0 +@all")
 	assert.ErrorContains(t, err, "Syntax error")
 }
+
+// In a file, and in the rules that the nodes of a cluster exchange, such a rule would end its selector. Redis accepts it, and then
+// cannot load its own file.
+func TestARuleInASelectorCannotEndWithAParenthesis(t *testing.T) {
+	for _, rules := range [][]string{{"(~a) +get)"}, {"(+get", "&a))"}, {"(+select|a) +@read)"}} {
+		_, err := newUsers().Set("u", rules...)
+		assert.ErrorContains(t, err, "Syntax error", rules)
+	}
+}
+
+func TestUnusualPatternsSurviveAFile(t *testing.T) {
+	for _, rules := range [][]string{{"~a)", "(~b[)] ~(c)d +get)"}, {"%R~*", "%W~*", "~a"}} {
+		users, err := newUsers().Set("u", rules...)
+		require.NoError(t, err)
+		again, err := newUsers().Load("f", users.File())
+		require.NoError(t, err)
+		assert.Equal(t, users.File(), again.File())
+	}
+}

@@ -223,6 +223,9 @@ func (s *selector) keyRules() string {
 	list := make([]string, len(s.keys))
 	for i, k := range s.keys {
 		list[i] = map[use]string{reads: "%R~", writes: "%W~", anyUse: "~"}[k.allows] + k.text
+		if list[i] == "~*" && i < len(list)-1 { // no pattern may follow "~*"
+			list[i] = "%RW~*"
+		}
 	}
 	return strings.Join(list, " ")
 }

@@ -101,6 +101,9 @@ func (us *Users) apply(u *User, rule string, lenient bool) (fault string) {
 	case word[0] == '(' && word[len(word)-1] == ')':
 		s := us.catalog.newSelector(us.openChannels)
 		for _, part := range Words(rule[1 : len(rule)-1]) {
+			if strings.HasSuffix(part, ")") { // in the text of Rules, it would end the selector
+				return badSyntax
+			}
 			if fault = s.apply(us.catalog, part, lenient); fault != "" {
 				return fault
 			}
