@@ -101,3 +101,13 @@ func TestFunctionsGiveNoMoreRights(t *testing.T) { // scripts:L5
 		assert.Equal(t, tt.want, w.as("u").do(lines(tt.call)), "%s: %s", tt.rules, tt.library)
 	}
 }
+
+func TestAQueuedScriptIsNotStoredAfterTheUserHasLostTheRight(t *testing.T) {
+	w := newWorld()
+	w.set(t, "u", "on nopass +@all")
+	c := w.as("u")
+	assert.Equal(t, "+OK\r\n+QUEUED\r\n", c.do(lines("MULTI")+lines("SCRIPT LOAD return")))
+	w.set(t, "u", "-script|load")
+	assert.Contains(t, c.do(lines("EXEC")), "-"+errChanged)
+	assert.Equal(t, "*1\r\n:0\r\n", c.do(lines("SCRIPT EXISTS 63143b6f8007b98c53ca2149822777b3566f9241")))
+}
