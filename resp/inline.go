@@ -14,12 +14,12 @@ import (
 // line is not complete, or after an error.
 func (p *Parser) inline() bool {
 	in := &p.in
-	stop := min(in.end, in.pos+p.limits.MaxInline+1)
+	stop := min(in.end, in.pos+p.limits.maxInline()+1)
 	p.scanned = min(p.scanned, stop-in.pos) // SetLimits may have lowered the limit since the last scan
 	n := bytes.IndexByte(in.buf[in.pos+p.scanned:stop], '\n')
 	if n < 0 {
 		p.scanned = stop - in.pos
-		if p.scanned > p.limits.MaxInline {
+		if p.scanned > p.limits.maxInline() {
 			p.fail(errInlineTooBig)
 		}
 		return false

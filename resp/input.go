@@ -144,19 +144,6 @@ func (p *Parser) nextOwned() int {
 	return min(p.bulk, 2*len(p.own))
 }
 
-// Use parses bytes that are already in memory, such as the commands of a log entry. It replaces Buffer and Filled.
-// The arguments alias b, so the caller must not change b while it uses them. The next Buffer copies the bytes that
-// Next has not parsed. Use panics if the parser is not idle.
-func (p *Parser) Use(b []byte) {
-	if !p.Idle() {
-		panic(fmt.Sprintf("resp: use of %d bytes, %d are buffered", len(b), p.Buffered()))
-	}
-	p.Release()
-	p.SetLimits(p.limits)
-	p.in.buf, p.in.end = b, len(b)
-	p.foreign = true
-}
-
 // Release returns the buffers to the pool if the parser holds nothing, or an incomplete command of up to
 // smallBytes. Such a command moves to a buffer of its size. Otherwise Release does nothing. It ends the round like
 // Buffer. An idle connection then occupies only the memory of the Parser itself.

@@ -12,9 +12,7 @@ const OwnedBytes = 24 << 10
 // Limits restrict the commands of a client. A field that is 0 means the default, so the zero value is right for an
 // authenticated client.
 type Limits struct {
-	MaxBulk   int // bytes of one argument; default 512 MiB (proto-max-bulk-len)
-	MaxInline int // bytes of a line without its end; default 64 KiB
-	MaxArgs   int // arguments of one command; default math.MaxInt32
+	MaxBulk int // bytes of one argument; default 512 MiB (proto-max-bulk-len)
 
 	// Unauthenticated restricts a client before AUTH to commands of 10 arguments and 1 KiB in total. These limits
 	// have error texts of their own. Redis allows 16,384 bytes for each argument.
@@ -22,9 +20,9 @@ type Limits struct {
 }
 
 const (
-	defaultMaxBulk   = 512 << 20
-	defaultMaxInline = 64 << 10
-	defaultMaxArgs   = math.MaxInt32
+	defaultMaxBulk = 512 << 20
+	maxLine        = 64 << 10 // bytes without its end
+	maxArgs        = math.MaxInt32
 
 	unauthenticatedArgs   = 10
 	unauthenticatedBytes  = 1 << 10 // a password has at most 512 bytes
@@ -33,27 +31,29 @@ const (
 
 func (l Limits) withDefaults() Limits {
 	l.MaxBulk = cmp.Or(l.MaxBulk, defaultMaxBulk)
-	l.MaxInline = cmp.Or(l.MaxInline, defaultMaxInline)
-	l.MaxArgs = cmp.Or(l.MaxArgs, defaultMaxArgs)
-	if l.Unauthenticated {
-		l.MaxInline = min(l.MaxInline, unauthenticatedBytes)
-	}
 	return l
 }
 
-// maxNumber returns the maximum length of a line with a number. Redis accepts 64 KiB, whatever the limit of inline
-// commands is.
+// maxInline returns the maximum length of an inline command.
+func (l *Limits) maxInline() int {
+	if l.Unauthenticated {
+		return unauthenticatedBytes
+	}
+	return maxLine
+}
+
+// maxNumber returns the maximum length of a line with a number.
 func (l *Limits) maxNumber() int {
 	if l.Unauthenticated {
 		return unauthenticatedNumber
 	}
-	return defaultMaxInline
+	return maxLine
 }
 
 // multibulk checks the announced number of arguments.
 func (l *Limits) multibulk(n int64) *ProtocolError {
 	switch {
-	case n > int64(l.MaxArgs):
+	case n > maxArgs:
 		return errMultibulkLength
 	case l.Unauthenticated && n > unauthenticatedArgs:
 		return errMultibulkUnauth

@@ -40,7 +40,7 @@ func slowMultibulk(in []byte, l Limits) (args []string, rest []byte, err *Protoc
 	}
 	n, ok := slowLength(line[1:])
 	switch {
-	case !ok || n > int64(l.MaxArgs):
+	case !ok || n > maxArgs:
 		return nil, nil, &ProtocolError{"invalid multibulk length"}
 	case l.Unauthenticated && n > 10:
 		return nil, nil, &ProtocolError{"unauthenticated multibulk length"}
@@ -94,10 +94,11 @@ func slowLength(s string) (int64, bool) {
 
 func slowInline(in []byte, l Limits) (args []string, rest []byte, err *ProtocolError) {
 	i := bytes.IndexByte(in, '\n')
+	most := 64 << 10
 	if l.Unauthenticated {
-		l.MaxInline = 1024
+		most = 1024
 	}
-	if i > l.MaxInline || i < 0 && len(in) > l.MaxInline {
+	if i > most || i < 0 && len(in) > most {
 		return nil, nil, &ProtocolError{"too big inline request"}
 	}
 	if i < 0 {

@@ -26,11 +26,10 @@ type Parser struct {
 	past    int    // number of parsed bytes of the incomplete command, those in own included
 
 	limits Limits
-	// Limits of the fast path, derived from limits. They are 0 until the first Buffer, so that the slow path
-	// handles everything.
-	fastArgs, fastBulk uint
-	foreign            bool // args may refer to memory outside the pooled blocks: clear them after use, so that it can be freed
-	err                *ProtocolError
+	// The fast path takes arguments that are shorter than fastBulk, which is derived from limits. It is 0 until the first Buffer.
+	fastBulk uint
+	foreign  bool // args may refer to memory outside the pooled blocks: clear them after use, so that it can be freed
+	err      *ProtocolError
 }
 
 // argState says which part of the incomplete command comes next.
@@ -47,7 +46,6 @@ const (
 // So AUTH can lift the limits for the commands that follow it in a pipeline.
 func (p *Parser) SetLimits(l Limits) {
 	p.limits = l.withDefaults()
-	p.fastArgs = uint(min(9, p.limits.MaxArgs))
 	p.fastBulk = uint(min(OwnedBytes-1, p.limits.MaxBulk)) + 1
 	if l.Unauthenticated {
 		p.fastBulk = 1 // the slow path checks the total length of the command; only empty arguments cannot exceed it
@@ -66,7 +64,7 @@ func (p *Parser) Next() ([][]byte, error) {
 	if p.left == 0 {
 		// The fast path of begin: `*3\r\n`.
 		b, i := p.in.buf, p.in.pos
-		if i+4 <= p.in.end && b[i] == '*' && b[i+2] == '\r' && uint(b[i+1]-'1') < p.fastArgs && p.err == nil {
+		if i+4 <= p.in.end && b[i] == '*' && b[i+2] == '\r' && uint(b[i+1]-'1') < 9 && p.err == nil {
 			p.left = int(b[i+1] - '0')
 			p.in.pos = i + 4
 			p.past, p.scanned = 4, 0

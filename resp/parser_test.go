@@ -183,9 +183,7 @@ func TestLinesHaveALimit(t *testing.T) { // seed:P2
 	require.NoError(t, err)
 	require.Equal(t, [][]string{{in[:65536]}}, got)
 
-	p := new(Parser)
-	p.SetLimits(Limits{MaxInline: 10})
-	got, err = feed(p, []byte("0123456789\n0123456789a\n"), whole)
+	got, err = feed(new(Parser), []byte("0123456789\na"+in), whole)
 	assert.EqualError(t, err, "Protocol error: too big inline request")
 	assert.Equal(t, [][]string{{"0123456789"}}, got)
 }
@@ -205,8 +203,6 @@ func TestLimits(t *testing.T) { // seed:P2
 		{Limits{Unauthenticated: true}, strings.Repeat("x", 1025), "too big inline request"},
 		{Limits{Unauthenticated: true}, "*2147483648\r\n", "invalid multibulk length"},
 		{Limits{Unauthenticated: true}, "*1\r\n$536870913\r\n", "invalid bulk length"},
-		{Limits{MaxArgs: 3}, array(3), ""},
-		{Limits{MaxArgs: 3}, "*4\r\n", "invalid multibulk length"},
 		{Limits{MaxBulk: 5}, bulk(5), ""},
 		{Limits{MaxBulk: 5}, bulk(6), "invalid bulk length"},
 		{Limits{MaxBulk: 20000}, bulk(20000), ""},
@@ -419,30 +415,4 @@ func TestFilledRefusesMoreThanTheRoom(t *testing.T) {
 	n := len(p.Buffer())
 	assert.Panics(t, func() { p.Filled(n + 1) })
 	assert.Panics(t, func() { p.Filled(-1) })
-}
-
-func TestUseParsesInPlace(t *testing.T) {
-	in := conversation()
-	want, _, _ := slowParse(in, Limits{})
-	for _, cut := range []int{len(in), len(in) - 3, 30, 0} {
-		p := new(Parser)
-		b := bytes.Clone(in[:cut])
-		p.Use(b)
-		got, err := feed(p, in[cut:], whole)
-		require.NoError(t, err)
-		assert.True(t, assert.ObjectsAreEqual(want, got), "cut at %d", cut)
-		require.True(t, p.Idle())
-	}
-	p := new(Parser)
-	b := AppendCommandString(nil, "GET", "key")
-	p.Use(b)
-	args, err := p.Next()
-	require.NoError(t, err)
-	assert.Same(t, &b[len(b)-5], &args[1][0])
-	p.Use(b)
-	args, _ = p.Next()
-	assert.Len(t, args, 2)
-
-	give(t, p, "*1\r\n")
-	assert.Panics(t, func() { p.Use(b) })
 }

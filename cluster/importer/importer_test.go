@@ -278,7 +278,7 @@ func FuzzStream(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream []byte, cluster bool) {
 		p := NewPlan(commands, Target{Cluster: cluster, Layout: layout})
 		var in resp.Parser
-		in.Use(stream)
+		in.Filled(copy(in.Buffer(), stream))
 		for {
 			args, err := in.Next()
 			if err != nil || args == nil {
