@@ -286,7 +286,7 @@ func (n *Node) tokensFor(cmd *cache.Command) []actor.Token {
 func (n *Node) Connect(addr, laddr string) *Client {
 	c := &Client{node: n, addr: addr, laddr: laddr, created: n.sys.Elapsed()}
 	c.join.Bind(n.sys)
-	c.sess.Init(n.shared, n.nextClient.Add(1), resp.Limits{})
+	c.sess.Init(n.shared, n.nextClient.Add(1))
 	c.public.active.Store(int64(c.created))
 	return c
 }

@@ -133,16 +133,9 @@ type Session struct {
 	limits resp.Limits // of an authenticated client
 }
 
-// New starts the session of a new connection. id is unique in the node.
-func New(shared *Shared, id int64, limits resp.Limits) *Session {
-	s := new(Session)
-	s.Init(shared, id, limits)
-	return s
-}
-
-// Init starts a session in memory that the caller provides, as a field of a larger struct for example.
-func (s *Session) Init(shared *Shared, id int64, limits resp.Limits) {
-	*s = Session{shared: shared, id: id, proto: 2, revision: 1, limits: limits}
+// Init starts the session of a new connection. id is unique in the node.
+func (s *Session) Init(shared *Shared, id int64) {
+	*s = Session{shared: shared, id: id, proto: 2, revision: 1}
 	s.arrive()
 }
 

@@ -65,7 +65,9 @@ type client struct {
 }
 
 func (w *world) connect() *client {
-	return &client{world: w, Session: New(w.shared, 7, resp.Limits{})}
+	s := new(Session)
+	s.Init(w.shared, 7)
+	return &client{world: w, Session: s}
 }
 
 // feed passes bytes to the session, in pieces of at most step bytes, and runs each complete command.
