@@ -147,7 +147,9 @@ func (s shardState) Apply(entries []raft.Entry, done func()) {
 
 // Cut implements replica.StateMachine.
 func (s shardState) Cut(to func(p replica.Part, next func())) {
-	s.node.CutShard(s.shard, func(p node.CutPart, next func()) { to(replica.Part(p), next) })
+	s.node.CutShard(s.shard, func(p node.CutPart, next func()) {
+		to(replica.Part{Data: p.Data, Last: p.Last, State: p.State}, next)
+	})
 }
 
 // Install implements replica.StateMachine.
