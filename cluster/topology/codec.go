@@ -15,7 +15,7 @@ type Kind uint8
 const (
 	CreateEntry Kind = iota + 1
 	JoinEntry
-	NodeEntry
+	_ // no release writes this kind
 	DrainEntry
 	ForgetEntry
 	PlaceEntry
@@ -29,7 +29,7 @@ const (
 type Entry struct {
 	Kind   Kind
 	Time   int64        // Unix time in milliseconds, by the clock of the meta group's leader
-	Node   Member       // Create, Join, Node; Drain: ID and Draining; Forget: ID
+	Node   Member       // Create, Join; Drain: ID and Draining; Forget: ID
 	Meet   bool         // Join: a member's CLUSTER MEET asks for it, so a tombstone does not matter
 	Number int          // Create, Factor: the replication factor; Level: the level
 	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries: that of the texts

@@ -12,8 +12,7 @@
 //
 //	kind            effect
 //	CreateEntry     founds the cluster: one member, which has the only replica of each shard
-//	JoinEntry       adds a member without replicas
-//	NodeEntry       changes the life, level and addresses of a member
+//	JoinEntry       adds a member without replicas, or changes the life, level and addresses of a member
 //	DrainEntry      marks a member that should not hold replicas, or removes the mark
 //	ForgetEntry     removes a member; it cannot join again for a minute, unless CLUSTER MEET asks for it
 //	PlaceEntry      changes the wanted replicas of some shards

@@ -143,11 +143,9 @@ func (t *Topology) change(e *Entry) (refusal string) {
 			return t.join(e, i)
 		}
 		return t.update(i, e.Node)
-	case NodeEntry, DrainEntry:
+	case DrainEntry:
 		if !known {
 			return fmt.Sprintf("node %x is not a member", e.Node.ID)
-		} else if e.Kind == NodeEntry {
-			return t.update(i, e.Node)
 		}
 		return t.drain(i, e.Node.Draining)
 	case ForgetEntry:

@@ -50,7 +50,7 @@ func TestEntriesChangeTheTopology(t *testing.T) {
 
 	moved := with(member(2), func(m *Member) { m.Life, m.Client, m.Highest = 2, "[::1]:7000", 5 })
 	for i, e := range []Entry{
-		{Kind: NodeEntry, Node: moved},
+		{Kind: JoinEntry, Node: moved},
 		{Kind: FactorEntry, Number: 1},
 		{Kind: DrainEntry, Node: Member{ID: id(3), Draining: true}},
 		{Kind: PlaceEntry, Base: 22, Places: []Place{{Shard: 2, Want: voters(2, 1)}, {Shard: 0, Want: append(voters(2), Want{Node: id(3)})}}},
@@ -96,9 +96,8 @@ func TestEntriesWithoutEffectSayWhy(t *testing.T) {
 		{three, Entry{Kind: JoinEntry, Node: with(member(9), func(m *Member) { m.Client = "a b:1" })}, `has the invalid address "a b:1"`},
 		{forgotten, Entry{Kind: JoinEntry, Node: member(3), Time: 1_059_999}, node3 + "was forgotten less than 60 s ago: use CLUSTER MEET, or wait"},
 		{forgotten, Entry{Kind: JoinEntry, Node: member(3), Time: 999_000}, node3 + "was forgotten less than 60 s ago: use CLUSTER MEET, or wait"},
-		{forgotten, Entry{Kind: NodeEntry, Node: member(3)}, node3 + "is not a member"},
 		{forgotten, Entry{Kind: DrainEntry, Node: member(3)}, node3 + "is not a member"},
-		{three, Entry{Kind: NodeEntry, Node: with(member(3), func(m *Member) { m.Life = 0 })}, node3 + "has started again since"},
+		{three, Entry{Kind: JoinEntry, Node: with(member(3), func(m *Member) { m.Life = 0 })}, node3 + "has started again since"},
 		{three, Entry{Kind: DrainEntry, Node: Member{ID: id(3), Draining: true}},
 			"draining 0300000000000000000000000000000000000000 leaves 2 nodes for 3 replicas: add a node, or lower the number with CLUSTER FACTOR"},
 		{three, Entry{Kind: ForgetEntry, Node: member(4)}, "is not a member"},
@@ -189,7 +188,7 @@ func TestRandomEntriesKeepTheRules(t *testing.T) { // cluster:I9, cluster:N2
 			}
 		}
 	}
-	assert.Len(t, effects, 10, "some kinds never had an effect: %v", effects)
+	assert.Len(t, effects, 9, "some kinds never had an effect: %v", effects)
 }
 
 func TestOldTombstonesAreRemoved(t *testing.T) {
