@@ -21,7 +21,7 @@ func decode(t testing.TB, reply string) resp.Value {
 
 // allRows returns all commands and subcommands.
 func allRows() (rows []*Command) {
-	for _, c := range NewTable(Commands).Commands() {
+	for _, c := range NewTable(Commands).commands {
 		rows = append(append(rows, c), c.Sub...)
 	}
 	return rows

@@ -75,10 +75,6 @@ func (t *Table) copyRow(row, container *Command) *Command {
 // All returns all commands and subcommands by ID. The caller must not change the slice.
 func (t *Table) All() []*Command { return t.all }
 
-// Commands returns all commands in the order of their rows, without subcommands. The caller must not change the
-// slice.
-func (t *Table) Commands() []*Command { return t.commands }
-
 // Lookup returns the command with this name, or nil. Letters of either case are equal. It does not find
 // subcommands; see Resolve.
 func (t *Table) Lookup(name []byte) *Command {

@@ -96,9 +96,6 @@ func (s *Stream) Save() {
 	}
 }
 
-// Map returns the container with the stream.
-func (s *Stream) Map() *types.Map { return s.m }
-
 // nodeAt returns the node with a rank, which is 1 for the first one.
 func (s *Stream) nodeAt(rank int) node {
 	k, name, b := s.m.At(rank)

@@ -174,6 +174,3 @@ func (in *Input) Add(n int) {
 	}
 	in.buf = in.buf[:len(in.buf)+n]
 }
-
-// Begun reports whether a part of a frame has arrived.
-func (in *Input) Begun() bool { return len(in.buf) > in.at }

@@ -43,7 +43,7 @@ func TestFramesArriveWholeHoweverTheStreamIsCut(t *testing.T) {
 		for i := range got {
 			require.True(t, bytes.Equal(want[i], got[i]), "frame %d: the memory of a body is not used again", i)
 		}
-		assert.False(t, in.Begun())
+		assert.Len(t, in.buf, in.at, "no part of a frame is left")
 	}
 }
 

@@ -47,9 +47,6 @@ type Client struct {
 	called bool   // the node has a message for the client, or the connection must be closed
 }
 
-// Resting reports whether the client waits for an event from outside.
-func (c *Client) Resting() bool { return c.doing == None }
-
 // Gone reports whether the client has left the loop. All its events are ignored then.
 func (c *Client) Gone() bool { return c.doing == Leave || c.doing == Close }
 

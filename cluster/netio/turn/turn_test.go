@@ -133,7 +133,7 @@ func play(script []byte) error {
 		return fmt.Errorf("the client is not gone: %v", w.trace)
 	case gone:
 		return nil
-	case w.action != None || !w.c.Resting():
+	case w.action != None || w.c.doing != None:
 		return fmt.Errorf("the loop does not come to rest: %v", w.trace)
 	case w.input > 0 || w.ended || w.untold > 0:
 		return fmt.Errorf("the client rests, but %d bytes are unread, %d messages are not written, and its end is %t: %v", w.input, w.untold, w.ended, w.trace)
