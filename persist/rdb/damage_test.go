@@ -30,8 +30,8 @@ func everything(size int) []byte {
 	}
 	b = AppendSelect(b, 15)
 	b = compress.AppendString(b, bytes.Repeat([]byte("key"), 20), bytes.Repeat([]byte("v"), OwnedBytes), 0)
-	b = compress.AppendString(AppendIdle(b, 70), []byte("idle"), bytes.Repeat([]byte("0123456789"), 40), 1e12)
-	b = plain.AppendString(AppendFreq(b, 7), []byte("freq"), nil, 0)
+	b = compress.AppendString(append(b, opIdle, 0x40, 70), []byte("idle"), bytes.Repeat([]byte("0123456789"), 40), 1e12)
+	b = plain.AppendString(append(b, opFreq, 7), []byte("freq"), nil, 0)
 	b = append(b, "\xfd\x01\x00\x00\x00\x00\x01s\x01v\xf4\x01\x02\x03"...)
 	w.Write(b)
 	for i := 0; w.Bytes() < int64(size)-90; i++ {
@@ -83,7 +83,7 @@ func (c *contents) read(in io.Reader, size int64) error {
 		c.buf = make([]byte, bufferBytes)
 	}
 	c.all = c.all[:0]
-	r := Reader{src: source{r: in, buf: c.buf, size: size}, next: noHints}
+	r := Reader{src: source{r: in, buf: c.buf, size: size}}
 	for {
 		e, err := r.Next()
 		if err == io.EOF {
@@ -92,7 +92,7 @@ func (c *contents) read(in io.Reader, size int64) error {
 			return err
 		}
 		c.all = append(c.all, byte(e.Kind), byte(e.Type), byte(e.DB))
-		for _, n := range []int64{e.Deadline, e.Idle, int64(e.Freq), e.Items, e.Deadlines, int64(len(e.Key)), int64(len(e.Value))} {
+		for _, n := range []int64{e.Deadline, e.Items, e.Deadlines, int64(len(e.Key)), int64(len(e.Value))} {
 			c.all = binary.LittleEndian.AppendUint64(c.all, uint64(n))
 		}
 		c.all = append(append(c.all, e.Key...), e.Value...)

@@ -56,11 +56,12 @@
 //	FUNCTION   F5 source                a string: a library, before the first item
 //	SELECT     FE database              a length
 //	RESIZE     FB items deadlines       two lengths, hints
-//	item       [FC 8 bytes] [F8 idle | F9 freq] type key value
+//	item       [FC 8 bytes] type key value
 //
 // The Reader also reads these parts, which no Writer writes:
 //
 //	item       [FD 4 bytes] ...         deadline in seconds
+//	           [F8 idle | F9 freq] ...  hints for eviction, which it skips
 //	MODULE     F7 id values             lengths, each after the number of its form
 //	SLOT       F4 slot items deadlines  lengths, hints of Valkey
 //

@@ -27,26 +27,12 @@ func (e *Encoder) AppendString(dst, key, value []byte, deadline int64) []byte {
 	return e.appendString(dst, value)
 }
 
-// AppendNumber appends an item whose value is the text of a number.
-func (e *Encoder) AppendNumber(dst, key []byte, n int64, deadline int64) []byte {
-	dst = e.appendKey(dst, key, TypeString, deadline)
-	return appendNumber(dst, n)
-}
-
 // AppendHead appends an item without the bytes of its value. The caller writes them next, which saves a copy of a large
 // value.
 func (e *Encoder) AppendHead(dst, key []byte, valueBytes int, deadline int64) []byte {
 	dst = e.appendKey(dst, key, TypeString, deadline)
 	return appendLength(dst, uint64(valueBytes))
 }
-
-// AppendIdle appends the number of seconds since the last use of the next item.
-func AppendIdle(dst []byte, seconds int64) []byte {
-	return appendLength(append(dst, opIdle), uint64(max(0, seconds)))
-}
-
-// AppendFreq appends the logarithmic counter of uses of the next item.
-func AppendFreq(dst []byte, freq uint8) []byte { return append(dst, opFreq, freq) }
 
 // AppendFunction appends a library of functions. All of them come before the first item.
 func (e *Encoder) AppendFunction(dst, source []byte) []byte {

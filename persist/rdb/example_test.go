@@ -15,7 +15,7 @@ func Example() {
 	items := rdb.AppendSelect(nil, 3)
 	items = rdb.AppendResize(items, 2, 1)
 	items = enc.AppendString(items, []byte("greeting"), []byte("hello"), 0)
-	items = enc.AppendNumber(items, []byte("visits"), 200, 4_000_000_000_000)
+	items = enc.AppendString(items, []byte("visits"), []byte("200"), 4_000_000_000_000)
 	w.Write(items)
 	if err := w.Finish(); err != nil {
 		fmt.Println(err)

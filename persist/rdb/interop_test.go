@@ -201,12 +201,10 @@ func TestRedisLoadsOurFiles(t *testing.T) { // seed:D4
 					if it.db != db {
 						continue
 					}
-					if n, err := strconv.ParseInt(it.value, 10, 64); err == nil && strconv.FormatInt(n, 10) == it.value {
-						b = e.AppendNumber(AppendFreq(b, 5), []byte(it.key), n, it.deadline)
-					} else if len(it.value) > 100_000 {
+					if len(it.value) > 100_000 {
 						b = append(e.AppendHead(b, []byte(it.key), len(it.value), it.deadline), it.value...)
 					} else {
-						b = e.AppendString(AppendIdle(b, 100), []byte(it.key), []byte(it.value), it.deadline)
+						b = e.AppendString(b, []byte(it.key), []byte(it.value), it.deadline)
 					}
 				}
 				_, _ = w.Write(b)

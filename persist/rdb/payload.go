@@ -130,7 +130,7 @@ func NewPayloadReader(p []byte, most int, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{src: s, next: noHints, payload: true, containers: true, elements: container{seen: seen{seed: o.Seed}}}, nil
+	return &Reader{src: s, payload: true, containers: true, elements: container{seen: seen{seed: o.Seed}}}, nil
 }
 
 // payloadPart returns the item of a payload, and then its end.

@@ -29,7 +29,7 @@ const (
 	KindResize               // DB, Items, Deadlines: hints, which may be wrong
 	KindFunction             // Key: the name of a library of functions; Value: its source
 	KindModule               // Key: the name of a module, whose data the Reader has skipped
-	KindItem                 // Type, DB, Key, Value, Deadline, Idle, Freq; for a container Items instead of Value
+	KindItem                 // Type, DB, Key, Value, Deadline; for a container Items instead of Value
 	KindEnd                  // Checked
 )
 
@@ -44,8 +44,6 @@ type Event struct {
 	Key      []byte
 	Value    []byte
 	Deadline int64 // Unix milliseconds, 0 for none; earlier deadlines than 1 become 1
-	Idle     int64 // seconds since the last use, -1 if unknown
-	Freq     int   // logarithmic counter of uses, -1 if unknown
 
 	Items, Deadlines int64 // Items of a container: the announced number of its elements, -1 if unknown
 }
@@ -56,7 +54,7 @@ type Reader struct {
 	src     source
 	version int
 	db      int
-	next    Event // Deadline, Idle and Freq of the next item
+	due     int64 // deadline of the next item
 	ended   bool
 	key     text // key of the current item, for errors
 	err     error
@@ -71,15 +69,12 @@ type Reader struct {
 // NewReader returns a Reader that reads r to its end. r must contain nothing after the file.
 func NewReader(r io.Reader, o Options) *Reader {
 	return &Reader{
-		src:  source{r: r, buf: make([]byte, bufferBytes), size: o.Size, unchecked: o.Unchecked},
-		next: noHints,
+		src: source{r: r, buf: make([]byte, bufferBytes), size: o.Size, unchecked: o.Unchecked},
 
 		containers: o.Containers,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}
 }
-
-var noHints = Event{Idle: -1, Freq: -1}
 
 // Offset returns the number of bytes read so far, to show the progress.
 func (r *Reader) Offset() int64 { return r.src.offset() }
@@ -213,18 +208,16 @@ func (r *Reader) hint(op byte) (err error) {
 	switch op {
 	case opExpireMillis:
 		if n, err = s.fixed(8); err == nil {
-			r.next.Deadline = deadline(int64(n))
+			r.due = deadline(int64(n))
 		}
 	case opExpire:
 		if n, err = s.fixed(4); err == nil {
-			r.next.Deadline = deadline(int64(int32(n)) * 1000)
+			r.due = deadline(int64(int32(n)) * 1000)
 		}
 	case opIdle:
-		r.next.Idle, err = s.count()
+		_, err = s.count()
 	case opFreq:
-		if n, err = s.fixed(1); err == nil {
-			r.next.Freq = int(n)
-		}
+		_, err = s.fixed(1)
 	case opSlotInfo:
 		for range 3 {
 			if _, err = s.count(); err != nil {
@@ -306,8 +299,8 @@ func (r *Reader) item(e *Event) (err error) {
 		return fmt.Errorf("%v: %w", e.Type, ErrType)
 	}
 	e.Key = s.bytes(r.key)
-	e.Deadline, e.Idle, e.Freq = r.next.Deadline, r.next.Idle, r.next.Freq
-	r.next = noHints
+	e.Deadline = r.due
+	r.due = 0
 	return nil
 }
 

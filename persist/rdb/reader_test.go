@@ -54,12 +54,6 @@ func line(e Event) string {
 		if e.Deadline != 0 {
 			s += fmt.Sprintf(" due %d", e.Deadline)
 		}
-		if e.Idle >= 0 {
-			s += fmt.Sprintf(" idle %d", e.Idle)
-		}
-		if e.Freq >= 0 {
-			s += fmt.Sprintf(" freq %d", e.Freq)
-		}
 		return s
 	}
 	return fmt.Sprintf("end %v", e.Checked)
@@ -88,7 +82,7 @@ func TestFilesOfAllVersionsAreRead(t *testing.T) { // seed:D4
 		{"version 9 has use and modules' data",
 			ended(9, "\xf7\x81\x04\x20\xc4\x14\x61\xc8\x24\x00\x02\x01\x02\x0a\x01\x0b\x03\x00\x00\x80\x3f\x04\x00\x00\x00\x00\x00\x00\x00\x40\x05\x02hi\x00"+
 				"\xf8\x64\x00\x00\x01a\x01b\xf9\x05\xfc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01b\x01c\x00\x01c\x01d"),
-			[]string{"module BCDEFGHIJ", `0: "a" = "b" idle 9216`, `0: "b" = "c" due 1 freq 5`, `0: "c" = "d"`, "end true"}},
+			[]string{"module BCDEFGHIJ", `0: "a" = "b"`, `0: "b" = "c" due 1`, `0: "c" = "d"`, "end true"}},
 		{"version 10 has functions", ended(10, "\xf5\x1e#!lua name=lib engine=x\nreturn"), []string{`function lib: "#!lua name=lib engine=x\nreturn"`, "end true"}},
 		{"a function without a name", ended(10, "\xf5\x01x"), []string{`function : "x"`, "end true"}},
 		{"version 11, and slots of Valkey", ended(11, "\xfe\x00\xf4\x40\x64\x01\x00\x00\x01a\x01b"), []string{"select 0", `0: "a" = "b"`, "end true"}},

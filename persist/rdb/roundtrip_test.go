@@ -43,17 +43,15 @@ func TestTheReaderReturnsAllWrittenItems(t *testing.T) { // seed:D4
 				if r.IntN(50) == 0 {
 					most = 200_000
 				}
-				e := Event{Kind: KindItem, DB: db, Key: randomString(r, 100), Value: randomString(r, most), Idle: -1, Freq: -1}
+				e := Event{Kind: KindItem, DB: db, Key: randomString(r, 100), Value: randomString(r, most)}
 				if r.IntN(2) == 0 {
 					e.Deadline = 1 + r.Int64N(1<<62)
 				}
 				switch r.IntN(6) {
 				case 0:
-					e.Idle = r.Int64N(1 << 40)
-					b = AppendIdle(b, e.Idle)
+					b = appendLength(append(b, opIdle), r.Uint64N(1<<40))
 				case 1:
-					e.Freq = r.IntN(256)
-					b = AppendFreq(b, uint8(e.Freq))
+					b = append(b, opFreq, byte(r.IntN(256)))
 				}
 				if r.IntN(5) == 0 {
 					b = append(encoders[0].AppendHead(b, e.Key, len(e.Value), e.Deadline), e.Value...)
