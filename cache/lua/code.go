@@ -520,12 +520,15 @@ func (c *coder) list(values []expression) (r, n int) {
 // next evaluates an expression into a new register.
 func (c *coder) next(e expression) int {
 	r := c.free
-	if x, ok := e.(*call); ok {
-		c.call(x, 1)
-		return r
+	switch e := e.(type) {
+	case *call:
+		c.call(e, 1)
+	case *binaryNode, *index:
+		c.into(e, r) // the first operand may use r too, so a chain like a+b+c needs no register for each link
+		c.reserve(1)
+	default:
+		c.into(e, c.reserve(1))
 	}
-	c.reserve(1)
-	c.into(e, r)
 	return r
 }
 

@@ -12,6 +12,10 @@ const (
 	maxLevels   = 200
 )
 
+// maxHeight limits chains like a+b+c and a.b.c. The parser reads them in a loop, but each link makes the tree deeper, and the code
+// that walks the tree is recursive.
+const maxHeight = 10_000
+
 // parser builds the tree of a text. After an error the lexer returns only tokenEnd, so all its loops end.
 type parser struct {
 	lexer
@@ -19,6 +23,7 @@ type parser struct {
 	active   []*variable // the variables that are visible, of all open functions
 	loops    int         // open loops of the current function
 	levels   int
+	height   int // the most links on a path down from the current statement or expression
 }
 
 // parse returns the tree of a text.
@@ -83,6 +88,21 @@ func (p *parser) enter() {
 }
 
 func (p *parser) leave() { p.levels-- }
+
+// link counts a node that has the current expression as its child.
+func (p *parser) link() {
+	if p.height++; p.height > maxHeight {
+		p.fail("chunk has too many syntax levels", "")
+	}
+}
+
+// branch begins a part of the tree, whose height does not add to that of its siblings. The caller passes the result to join later.
+func (p *parser) branch() (siblings int) {
+	siblings, p.height = p.height, 0
+	return siblings
+}
+
+func (p *parser) join(siblings int) { p.height = max(p.height, siblings) }
 
 // tooMany fails because a function has more of something than Lua allows.
 func (p *parser) tooMany(limit int, what string) {
@@ -157,6 +177,7 @@ func (p *parser) statements() (body []statement) {
 }
 
 func (p *parser) statement() statement {
+	defer p.join(p.branch())
 	line := p.line
 	switch p.kind {
 	case tokenIf:
@@ -280,6 +301,7 @@ func (p *parser) functionStatement(line int) statement {
 		method = p.kind == ':'
 		p.advance()
 		target = &index{target, &constant{newString(p.name())}, p.before}
+		p.link()
 		if method {
 			break
 		}
@@ -417,6 +439,7 @@ func (p *parser) primary() (e expression) {
 		default:
 			return e
 		}
+		p.link()
 	}
 }
 
@@ -518,6 +541,7 @@ func (p *parser) expression() expression { return p.operators(0) }
 func (p *parser) operators(before int) (e expression) {
 	p.enter()
 	defer p.leave()
+	defer p.join(p.branch())
 	switch p.kind {
 	case tokenNot, '-', '#':
 		op := p.kind
@@ -534,6 +558,7 @@ func (p *parser) operators(before int) (e expression) {
 		}
 		p.advance()
 		right := p.operators(strength.right)
+		p.link()
 		switch op {
 		case tokenAnd, tokenOr:
 			if c, ok := inside(e).(*constant); ok && c.value.truth() == (op == tokenAnd) {
