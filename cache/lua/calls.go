@@ -303,6 +303,8 @@ func (f *finder) call(e *call) {
 		f.calls = append(f.calls, c)
 		return
 	}
-	f.expression(e.function)
+	if function.source == Unknown { // otherwise origin has looked at its parts
+		f.expression(e.function)
+	}
 	f.expressions(e.arguments)
 }

@@ -80,3 +80,10 @@ func showCalls(calls []Call, complete bool) string {
 	}
 	return strings.Join(shown, " ")
 }
+
+func TestCallsLooksAtEachExpressionOnce(t *testing.T) {
+	for _, around := range [][2]string{{"KEYS[", "]()"}, {"unpack(KEYS, ", ")()"}} {
+		calls, _ := Calls("return "+strings.Repeat(around[0], 10)+"redis.call('ping')"+strings.Repeat(around[1], 10), "redis", "KEYS")
+		assert.Equal(t, 1, len(calls), around[0])
+	}
+}
