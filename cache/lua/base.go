@@ -106,12 +106,14 @@ var baseLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		e := &Error{Value: a.at(0)}
-		e.Source, e.Line = t.position()
-		if level > 0 && (e.Value.n == kindString || e.Value.isNumber()) {
-			e.Value = newString(t.where(level) + string(appendValue(nil, e.Value)))
+		v := a.at(0)
+		if text, ok := v.ToText(); ok && level > 0 {
+			var err error
+			if v, err = t.NewString(t.where(level) + text); err != nil {
+				return err
+			}
 		}
-		return e
+		return t.Raise(v)
 	}},
 	{"gcinfo", func(t *Thread, _ Arguments) error {
 		t.Return(Number(0))
@@ -421,7 +423,7 @@ func (t *Thread) load(name, text string) error {
 	if err := t.state.work(256 * len(text)); err != nil {
 		return err
 	}
-	if err := t.state.charge(64 * len(text)); err != nil {
+	if err := t.state.charge(512 + 64*len(text)); err != nil {
 		return err
 	}
 	main, err := compile(name, text)

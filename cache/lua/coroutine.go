@@ -108,6 +108,9 @@ func (t *Thread) resume(co *Thread, arguments []Value) ([]Value, error) {
 	t.status, co.status = normal, running
 	defer func() { t.status = before }()
 	err := co.advance(arguments)
+	if cap(co.results) > kept { // the budget does not count this buffer
+		co.results = nil
+	}
 	switch {
 	case err == errYield:
 		co.status = suspended

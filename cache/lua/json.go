@@ -176,6 +176,9 @@ func (w *jsonWriter) fail(v Value, why string) error {
 }
 
 func (w *jsonWriter) value(v Value, depth int) error {
+	if err := w.t.fits(len(w.b)); err != nil {
+		return err
+	}
 	switch {
 	case v.n == kindString:
 		w.text(v.str().s)
@@ -201,9 +204,6 @@ func (w *jsonWriter) table(v Value, depth int) error {
 	}
 	t := v.table()
 	if err := w.t.state.work(64 * (len(t.list) + len(t.places))); err != nil {
-		return err
-	}
-	if err := w.t.fits(len(w.b)); err != nil {
 		return err
 	}
 	n, err := w.length(v)

@@ -1,6 +1,8 @@
 package lua
 
 import (
+	"errors"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -34,4 +36,53 @@ func TestTreesThatAreTooDeepAreRefused(t *testing.T) { // scripts:L4
 	}
 	_, err := Compile("@user_script", strings.Repeat("a.a = {a.a + 1} ", 20_000))
 	require.NoError(t, err, "a long program is not a deep one")
+}
+
+// assertExceeds checks that a program exceeds its limits.
+func assertExceeds(t *testing.T, text string, limits Limits) {
+	script, err := Compile("@user_script", text)
+	require.NoError(t, err, text)
+	_, err = New().Run(script, 0, limits, nil)
+	var e *Error
+	assert.True(t, errors.As(err, &e) && e.Final(), "%s: %v", text, err)
+}
+
+func TestScriptsAllocateLittleMoreThanTheirBudget(t *testing.T) { // scripts:L4
+	const (
+		budget = 1 << 20
+		long   = `local s, t = ('x'):rep(1e5), {} `
+		list   = long + `for i = 1, 150 do t[i] = s end `
+	)
+	for _, text := range []string{
+		long + `return s` + strings.Repeat("..s", 150),
+		long + `return s:gsub('.+', ('%0'):rep(150))`,
+		list + `return cjson.encode(t)`,
+		long + `for i = 1, 150 do t[i + 0.5] = s end return cjson.encode(t)`,
+		`cjson.encode_sparse_array(false, 0) return cjson.encode({[3e6] = 1})`,
+		list + `return cmsgpack.pack(t)`,
+		list + `return cmsgpack.pack(unpack(t))`,
+		list + `return struct.pack(('s'):rep(150), unpack(t))`,
+		long + `for i = 1, 150 do t[i] = select(2, pcall(error, s, 2)) end`,
+		long + `for i = 1, 150 do t[i] = select(2, pcall(assert, false, s)) end`,
+		long + `for i = 1, 1e5 do t[i] = loadstring('') end`,
+		long + `for i = 1, 1e5 do t[i] = s:gmatch('x') end`,
+		long + `for i = 1, 1e5 do t[i] = coroutine.wrap(function() end) t[i]() end`,
+		long + `for i = 1, 1024 do t[-i] = 1 end for i = 1, 1000 do t[-i] = nil t[-1024 - i] = 1 end`,
+		`for i = 1, 1e6 do local a, b, c if i == 0 then return function() a, b, c = 1 end end end`,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		assertExceeds(t, text, Limits{Steps: 1e7, Bytes: budget})
+		runtime.ReadMemStats(&after)
+		// A buffer that grows leaves four times its size as garbage.
+		assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(8*budget), text)
+	}
+}
+
+func TestCoroutinesKeepNoLongResults(t *testing.T) { // scripts:L4
+	script, err := Compile("@user_script", `local co = coroutine.create(function() ('x'):rep(7000):byte(1, -1) end) coroutine.resume(co) return co`)
+	require.NoError(t, err)
+	results, err := New().Run(script, 0, Limits{Steps: 1e6, Bytes: 1 << 20}, nil)
+	require.NoError(t, err)
+	assert.LessOrEqual(t, cap(results[0].thread().results), kept)
 }

@@ -49,6 +49,9 @@ var messageLibrary = []Function{
 }
 
 func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
+	if err := t.fits(len(b)); err != nil {
+		return b, err
+	}
 	switch {
 	case v.n == kindString:
 		s := v.str().s
@@ -74,9 +77,6 @@ func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
 	}
 	table := v.table()
 	if err := t.state.work(64 * (len(table.list) + len(table.places))); err != nil {
-		return b, err
-	}
-	if err := t.fits(len(b)); err != nil {
 		return b, err
 	}
 	n, isList := table.elements()

@@ -242,6 +242,9 @@ func (t *Thread) concat(at, n int) (Value, error) {
 		b := t.state.buffer[:0]
 		for _, part := range v[from:n] {
 			b = appendValue(b, part)
+			if err := t.fits(len(b)); err != nil {
+				return Nil, err
+			}
 		}
 		t.state.buffer = b
 		r, err := t.newBytes(b)

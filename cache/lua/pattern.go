@@ -24,6 +24,7 @@ const (
 const (
 	maxCaptures = 32
 	maxDepth    = 5000 // of the recursion, which grows with the pattern
+	matcherSize = 768  // in bytes, with the function that gmatch returns
 	escape      = '%'
 )
 

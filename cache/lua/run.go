@@ -85,9 +85,11 @@ func (t *Thread) rest() {
 	t.frames, t.nested, t.room, t.top = t.frames[:0], 0, 0, 0
 }
 
+// kept is the number of frames and of results for which a thread that does not run keeps its buffers.
+const kept = 64
+
 // release forgets all values. It keeps small buffers for the next run.
 func (t *Thread) release() {
-	const kept = 64 // frames and results
 	if len(t.stack) > 4*slack {
 		t.stack = nil
 	}
@@ -115,11 +117,11 @@ func (t *Thread) reserve(at, n int) error {
 	if need <= len(t.stack) {
 		return nil
 	}
-	size := max(2*len(t.stack), need, 4*slack)
-	if len(t.stack) > 0 { // the first part is free
-		if err := t.state.charge((size - len(t.stack)) * valueSize); err != nil {
-			return err
-		}
+	size := max(2*len(t.stack), need, slack+32)
+	if t == &t.state.main && len(t.stack) == 0 {
+		size = max(size, 4*slack) // this part is free, because it may be left from an earlier run
+	} else if err := t.state.charge((size - len(t.stack)) * valueSize); err != nil {
+		return err
 	}
 	stack := make([]Value, size)
 	copy(stack, t.stack)
@@ -305,6 +307,9 @@ begin:
 			box := t.state.memory.values.one()
 			*box = r[i.a]
 			r[i.a] = boxValue(box)
+			if err = t.state.charge(valueSize); err != nil {
+				return err
+			}
 		case opUnbox:
 			r[i.a] = *r[uint8(i.b)].box()
 		case opSetBox:

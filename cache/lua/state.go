@@ -360,7 +360,10 @@ func (t *Thread) failure(positioned bool, format string, values []any) error {
 	if e.Source, e.Line = t.position(); positioned && e.Line > 0 {
 		text = t.frames[len(t.frames)-1].function.proto.chunk + ":" + strconv.Itoa(e.Line) + ": " + text
 	}
-	e.Value = newString(text)
+	var err error
+	if e.Value, err = t.NewString(text); err != nil { // a script can catch the error and keep its text
+		return err
+	}
 	return e
 }
 

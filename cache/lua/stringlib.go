@@ -99,7 +99,7 @@ var stringLibrary = []Function{
 		for i := from; i <= to; i++ {
 			t.results = append(t.results, number(float64(text[i-1])))
 		}
-		return nil
+		return t.state.work(16 * len(t.results))
 	}},
 	{"char", func(t *Thread, a Arguments) error {
 		b := make([]byte, 0, 16)
@@ -273,6 +273,9 @@ func (m *matcher) replace(b []byte, replacement Value, s, e int) ([]byte, error)
 // expand appends a replacement in which %1 to %9 are captures, and %0 is the whole match.
 func (m *matcher) expand(b, replacement []byte, s, e int) ([]byte, error) {
 	for i := 0; i < len(replacement); i++ {
+		if err := m.t.fits(len(b)); err != nil {
+			return nil, err
+		}
 		c := replacement[i]
 		if c != escape {
 			b = append(b, c)
@@ -326,5 +329,5 @@ func gmatch(t *Thread, a Arguments) error {
 		t.Return(Nil)
 		return nil
 	}))
-	return nil
+	return t.state.charge(matcherSize)
 }

@@ -139,6 +139,9 @@ var structLibrary = []Function{
 				if option == 's' {
 					b = append(b, 0)
 				}
+				if err := t.fits(len(b)); err != nil {
+					return err
+				}
 			}
 		}
 		t.state.buffer = b

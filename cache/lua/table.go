@@ -354,12 +354,16 @@ func (t *Table) newPlaces(n int) []place {
 	return t.memory.places.some(n)
 }
 
-// resize gives the list and the places new sizes. It returns the number of bytes by which the table has grown.
+// resize gives the list and the places new sizes. It returns the number of bytes by which the table has grown. Places that are only
+// replaced count in full: a script can make this happen again and again by removing and adding keys.
 func (t *Table) resize(list, places int) int {
 	if places > 0 {
 		places = 1 << bits.Len(uint(places-1))
 	}
-	grown := (list-len(t.list))*valueSize + (places-len(t.places))*placeSize
+	grown := max(list-len(t.list), 0)*valueSize + places*placeSize
+	if places > len(t.places) {
+		grown -= len(t.places) * placeSize
+	}
 	oldList, oldPlaces := t.list, t.places
 	switch {
 	case list > cap(oldList):
@@ -386,5 +390,5 @@ func (t *Table) resize(list, places int) int {
 			t.set(p.key, p.value)
 		}
 	}
-	return max(grown, 0)
+	return grown
 }
