@@ -86,3 +86,17 @@ func TestCoroutinesKeepNoLongResults(t *testing.T) { // scripts:L4
 	require.NoError(t, err)
 	assert.LessOrEqual(t, cap(results[0].thread().results), kept)
 }
+
+func TestLibrariesCountTheirWork(t *testing.T) { // scripts:L4
+	for _, text := range []string{
+		`for i = 1, 1e5 do table.concat({}, '', 2^31 - 1) end`,
+		`local t = {} for i = 1, 500 do t[i + 1e6] = '' end for i = 1, 500 do table.concat(t, '', 1e6 + 1, 1e6 + 500) end`,
+		`return ('('):rep(3000):find('%b()')`,
+		`return ('x'):rep(3000):find('^[' .. ('y'):rep(3000) .. 'x]*$')`,
+		`local pattern = '[' .. ('y'):rep(1e4) .. ']' for i = 1, 500 do (''):match(pattern) end`,
+		`local s = ('x'):rep(2000) return (s .. 'y' .. s .. s):find('^(x*)y.-%1z')`,
+		`local t = {a = 1} for i = 1, 2048 do t[i] = i end for i = 1, 1000 do t[-i] = 1 t[-i] = nil end`,
+	} {
+		assertExceeds(t, text, Limits{Steps: 2e4, Bytes: 1 << 30})
+	}
+}

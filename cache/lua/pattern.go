@@ -24,6 +24,7 @@ const (
 const (
 	maxCaptures = 32
 	maxDepth    = 5000 // of the recursion, which grows with the pattern
+	longSet     = 64   // each look at a longer set counts as work
 	matcherSize = 768  // in bytes, with the function that gmatch returns
 	escape      = '%'
 )
@@ -33,6 +34,14 @@ func (m *matcher) fail(text string) int {
 		m.err = m.t.Errorf("%s", text)
 	}
 	return -1
+}
+
+// work counts the steps for n bytes. It reports whether the match may continue.
+func (m *matcher) work(n int) bool {
+	if m.err == nil {
+		m.err = m.t.state.work(n)
+	}
+	return m.err == nil
 }
 
 // newMatcher returns a matcher. As in Redis, a pattern ends at a zero byte.
@@ -56,10 +65,7 @@ func (m *matcher) match(s, p int) int {
 // matchRest is match without its limit of the depth.
 func (m *matcher) matchRest(s, p int) int {
 	for p < len(m.pattern) {
-		if err := m.t.state.step(); err != nil && m.err == nil {
-			m.err = err
-		}
-		if m.err != nil {
+		if !m.work(0) {
 			return -1
 		}
 		switch c := m.pattern[p]; {
@@ -157,10 +163,7 @@ func (m *matcher) longest(s, p, end int) int {
 	for m.single(s+n, p, end) {
 		n++
 	}
-	if err := m.t.state.work(n); err != nil {
-		m.err = err
-		return -1
-	}
+	m.work(n * min(end-p, longSet))
 	for ; n >= 0 && m.err == nil; n-- {
 		if e := m.match(s+n, end+1); e >= 0 {
 			return e
@@ -204,7 +207,7 @@ func (m *matcher) again(s, i int) int {
 		return m.fail("invalid capture index")
 	}
 	c := m.captures[i]
-	if c.length >= 0 && strings.HasPrefix(m.text[s:], m.text[c.from:c.from+c.length]) {
+	if c.length >= 0 && m.work(min(c.length, len(m.text)-s)) && strings.HasPrefix(m.text[s:], m.text[c.from:c.from+c.length]) {
 		return s + c.length
 	}
 	return -1
@@ -219,18 +222,19 @@ func (m *matcher) balance(s, p int) int {
 	if s >= len(m.text) || m.text[s] != opening {
 		return -1
 	}
-	open := 1
-	for i := s + 1; i < len(m.text); i++ {
-		switch m.text[i] {
+	open, end := 1, s+1
+	for ; open > 0 && end < len(m.text); end++ {
+		switch m.text[end] {
 		case closing:
-			if open--; open == 0 {
-				return i + 1
-			}
+			open--
 		case opening:
 			open++
 		}
 	}
-	return -1
+	if !m.work(end-s) || open > 0 {
+		return -1
+	}
+	return end
 }
 
 // classEnd returns the end of the class at p: a character, an escape or a set.
@@ -244,6 +248,7 @@ func (m *matcher) classEnd(p int) int {
 		}
 		return p + 1
 	case '[':
+		from := p
 		if p < len(m.pattern) && m.pattern[p] == '^' {
 			p++
 		}
@@ -255,6 +260,9 @@ func (m *matcher) classEnd(p int) int {
 			if m.pattern[p-1] == escape && p < len(m.pattern) {
 				p++
 			}
+		}
+		if p-from > longSet && !m.work(p-from) {
+			return -1
 		}
 		if p >= len(m.pattern) {
 			return m.fail("malformed pattern (missing ']')")
@@ -283,6 +291,9 @@ func (m *matcher) single(s, p, end int) bool {
 
 // inSet reports whether the set from p to its closing bracket contains a character.
 func (m *matcher) inSet(c byte, p, closing int) bool {
+	if closing-p > longSet && !m.work(closing-p) {
+		return false
+	}
 	found := true
 	if m.pattern[p+1] == '^' {
 		found = false

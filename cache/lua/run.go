@@ -399,7 +399,7 @@ begin:
 			}
 			table := r[i.a].table()
 			if last := int(i.d) - 1 + n; last > len(table.list) {
-				if err = t.grown(table.resize(last, len(table.places))); err != nil {
+				if err = t.grown(table, table.resize(last, len(table.places))); err != nil {
 					return err
 				}
 			}

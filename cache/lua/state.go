@@ -295,8 +295,8 @@ func (t *Thread) NewTable(list, others int) (*Table, error) {
 }
 
 // grown counts the memory of a table that has grown, and the work of moving its elements.
-func (t *Thread) grown(bytes int) error {
-	if err := t.state.work(4 * bytes); err != nil {
+func (t *Thread) grown(table *Table, bytes int) error {
+	if err := t.state.work(4*bytes + len(table.list)); err != nil {
 		return err
 	}
 	return t.state.charge(bytes)
@@ -305,7 +305,7 @@ func (t *Thread) grown(bytes int) error {
 // Set stores an element of a table. The key is neither nil nor NaN.
 func (t *Thread) Set(table *Table, key, value Value) error {
 	if grown := table.set(key, value); grown > 0 {
-		return t.grown(grown)
+		return t.grown(table, grown)
 	}
 	return nil
 }
@@ -318,7 +318,7 @@ func (t *Thread) insert(table *Table, key, value Value) error {
 		return nil
 	}
 	if grown += table.set(key, value); grown > 0 {
-		return t.grown(grown)
+		return t.grown(table, grown)
 	}
 	return nil
 }

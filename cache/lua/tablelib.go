@@ -11,7 +11,8 @@ var tableLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		if err := t.state.work(16 * (min(to, table.Len()) - from)); err != nil {
+		// The loop ends at the first missing element.
+		if err := t.state.work(16 * min(max(to-from, 0), len(table.list)+len(table.places))); err != nil {
 			return err
 		}
 		b := t.state.buffer[:0]
