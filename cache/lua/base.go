@@ -1,6 +1,7 @@
 package lua
 
 import (
+	"errors"
 	"math"
 	"strconv"
 	"strings"
@@ -436,22 +437,31 @@ func (t *Thread) load(name, text string) error {
 	return nil
 }
 
-// chunkName returns the name that errors show for a text, which has a number of characters at most if it is the text itself.
-func chunkName(name string, most int) string {
-	if name != "" && (name[0] == '=' || name[0] == '@') {
-		return name[1:]
+// Sizes of the buffers in which Lua builds the name of a text for an error.
+const (
+	syntaxNameSize  = 80
+	runtimeNameSize = 60
+)
+
+// chunkName returns the name that errors show for a text. It is shortened as Lua does for a buffer of the given size.
+func chunkName(name string, size int) string {
+	if short, ok := strings.CutPrefix(name, "="); ok {
+		return short[:min(len(short), size-1)]
 	}
-	line := name
-	if i := strings.IndexAny(name, "\n\r"); i >= 0 {
-		line = name[:i]
+	if file, ok := strings.CutPrefix(name, "@"); ok {
+		if extra := len(file) - (size - 8); extra > 0 {
+			return "..." + file[extra:]
+		}
+		return file
 	}
-	more := ""
-	if len(line) > most {
-		line, more = line[:most], "..."
-	} else if len(line) < len(name) {
-		more = "..."
+	line := name[:min(len(name), size-17)]
+	if i := strings.IndexAny(line, "\n\r"); i >= 0 {
+		line = line[:i]
 	}
-	return `[string "` + line + more + `"]`
+	if len(line) < len(name) {
+		line += "..."
+	}
+	return `[string "` + line + `"]`
 }
 
 // toText converts a value to a string.
@@ -491,22 +501,20 @@ func (v Value) String() string {
 // parseDigits converts a string with digits of any base, like C's strtoul.
 func parseDigits(text string, base int) Value {
 	text = strings.Trim(text, " \t\n\v\f\r")
-	negative := strings.HasPrefix(text, "-")
-	text = strings.TrimPrefix(strings.TrimPrefix(text, "-"), "+")
+	text, negative := strings.CutPrefix(text, "-")
+	if !negative {
+		text = strings.TrimPrefix(text, "+")
+	}
 	if base == 16 && len(text) > 2 && (text[:2] == "0x" || text[:2] == "0X") {
 		text = text[2:]
 	}
-	if text == "" || text[0] == '+' || text[0] == '-' || strings.IndexByte(text, '_') >= 0 {
-		return Nil
-	}
 	n, err := strconv.ParseUint(text, base, 64)
-	if err != nil {
-		if !strings.HasSuffix(err.Error(), "out of range") {
-			return Nil
-		}
+	switch {
+	case errors.Is(err, strconv.ErrRange):
 		return Number(math.MaxUint64)
-	}
-	if negative {
+	case err != nil:
+		return Nil
+	case negative:
 		n = -n
 	}
 	return Number(float64(n))

@@ -1,7 +1,6 @@
 package lua
 
 import (
-	"math"
 	"math/bits"
 	"strconv"
 )
@@ -9,7 +8,7 @@ import (
 // toBits returns the lowest 32 bits of a number, rounded to an integer.
 func toBits(f float64) uint32 {
 	// The sum has the integer in its lowest bits.
-	return uint32(math.Float64bits(f + 0x1.8p52))
+	return uint32(bitsOf(f + 0x1.8p52))
 }
 
 func (a *Arguments) bits(i int) uint32 { return toBits(a.number(i)) }

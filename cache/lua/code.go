@@ -28,7 +28,7 @@ func translate(source string, node *functionNode) (*prototype, *Error) {
 
 func newCoder(parent *coder, source string, node *functionNode) *coder {
 	return &coder{parent: parent, node: node, strings: map[string]int{}, numbers: map[float64]int{}, outer: map[*variable]int{},
-		to: &prototype{source: source, chunk: chunkName(source, 43), line: node.line, parameters: len(node.parameters), vararg: node.vararg}}
+		to: &prototype{source: source, chunk: chunkName(source, runtimeNameSize), line: node.line, parameters: len(node.parameters), vararg: node.vararg}}
 }
 
 func (c *coder) fail(line int, text string) {

@@ -59,7 +59,7 @@ func Compile(chunk, text string) (*Script, error) {
 }
 
 func compile(chunk, text string) (*prototype, *Error) {
-	tree, err := parse(chunkName(chunk, 63), text)
+	tree, err := parse(chunkName(chunk, syntaxNameSize), text)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ func find(t *Thread, a Arguments, captures bool) error {
 		return a.err
 	}
 	start = min(max(start, 0), len(text))
-	if !captures && (a.at(3).truth() || !strings.ContainsAny(pattern, "^$*+?.([%-")) {
+	if !captures && (a.at(3).truth() || !strings.ContainsAny(cString(pattern), "^$*+?.([%-")) {
 		if err := t.state.work(len(text)); err != nil {
 			return err
 		}

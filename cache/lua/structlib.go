@@ -169,6 +169,9 @@ var structLibrary = []Function{
 			if a.err == nil && (at < 0 || size > len(data) || at > len(data)-size) {
 				a.fail(1, "data string too short")
 			}
+			if len(a.Values)+len(results)+2 > 8000 { // as many as Lua's stack has room for
+				f.fail("stack overflow (too many results)")
+			}
 			if a.err != nil {
 				break
 			}

@@ -1246,3 +1246,18 @@ return 'a' < coroutine.create(function() end)
 
 return pcall(string.gsub, 'a', 'a', true, 'x'), tonumber('-nan') ~= nil, 2^-1.5
 --> true,false,true,0.353553390593274
+
+local s = ('b'):rep(7997) return select('#', struct.unpack(s, s)), pcall(struct.unpack, s .. 'b', s .. 'b')
+--> true,7998,false,"stack overflow (too many results)"
+
+return string.find('a\0.b', '\0.')
+--> true,2,3
+
+return tonumber('-+1', 16), tonumber('+-1', 16), tonumber('+1', 16), tonumber('1_0', 16), tonumber('', 16), tonumber('0x', 16)
+--> true,nil,nil,1,nil,nil,nil
+
+return bit.tobit(tonumber('nan')), bit.tobit(math.sqrt(-1)), bit.tobit(0/0)
+--> true,0,0,0
+
+local t = {} for _, first in ipairs{'=', '@', ''} do for _, n in ipairs{42, 43, 52, 53, 63, 72, 73, 90} do local name = first .. ('x'):rep(n - 1) .. 'y' t[#t + 1] = #select(2, loadstring('?', name)) .. ' ' .. select(2, pcall(loadstring('error("e")', name))):gsub('x+', string.len) end end return table.concat(t, ',')
+--> true,"72 41y:1: e,73 42y:1: e,82 51y:1: e,83 52y:1: e,93 59:1: e,102 59:1: e,103 59:1: e,109 59:1: e,72 41y:1: e,73 42y:1: e,82 51y:1: e,83 ...51y:1: e,93 ...51y:1: e,102 ...51y:1: e,105 ...51y:1: e,105 ...51y:1: e,83 [string \"41y\"]:1: e,84 [string \"42y\"]:1: e,93 [string \"43...\"]:1: e,94 [string \"43...\"]:1: e,104 [string \"43...\"]:1: e,107 [string \"43...\"]:1: e,107 [string \"43...\"]:1: e,107 [string \"43...\"]:1: e"
