@@ -114,7 +114,7 @@ func (h *histogram) estimate() uint64 {
 		z = 0.5 * (z + float64(h[value]))
 	}
 	z += float64(m * sigma(float64(h[0])/m))
-	return uint64(math.Round(alpha * m * m / z))
+	return uint64(min(math.Round(alpha*m*m/z), 1<<63)) // the limit is that of Redis on x86
 }
 
 func sigma(x float64) float64 {

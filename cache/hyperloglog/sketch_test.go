@@ -205,3 +205,14 @@ func BenchmarkSketch(b *testing.B) {
 		})
 	}
 }
+
+// The estimate is stored in the sketch, so it must not depend on how a processor converts a number that is too large.
+func TestHugeEstimatesAreThoseOfRedis(t *testing.T) {
+	for _, value := range []byte{mostZeros, mostZeros + 1} {
+		var all Registers
+		for i := range all {
+			all[i] = value
+		}
+		assert.Equal(t, uint64(1<<63), all.Count(), value)
+	}
+}
