@@ -14,15 +14,15 @@ type Function struct {
 }
 
 // native returns a function in Go as a value.
-func (s *State) native(name string, run Native) Value {
+func (s *State) native(run Native) Value {
 	s.ids++
-	return nativeValue(&nativeFunc{name: name, run: run, id: s.ids})
+	return nativeValue(&nativeFunc{run: run, id: s.ids})
 }
 
 // Register adds native functions to a table, in a fixed order.
 func (s *State) register(t *Table, functions []Function) {
 	for _, f := range functions {
-		t.set(String(f.Name), s.native(f.Name, f.Run))
+		t.set(String(f.Name), s.native(f.Run))
 	}
 }
 
@@ -521,7 +521,7 @@ func parseDigits(text string, base int) Value {
 }
 
 // ipairsStep is the iterator of ipairs.
-var ipairsStep = nativeValue(&nativeFunc{name: "ipairs", walks: walksList, run: func(t *Thread, a Arguments) error {
+var ipairsStep = nativeValue(&nativeFunc{walks: walksList, run: func(t *Thread, a Arguments) error {
 	i, table := a.integer(1)+1, a.table(0) // Redis's Lua checks the integer first
 	if a.err != nil {
 		return a.err

@@ -33,7 +33,7 @@ func newCoder(parent *coder, source string, node *functionNode) *coder {
 
 func (c *coder) fail(line int, text string) {
 	if c.err == nil {
-		c.err = &Error{Value: newString(c.to.chunk + ":" + strconv.Itoa(line) + ": " + text), compile: true}
+		c.err = &Error{Value: newString(c.to.chunk + ":" + strconv.Itoa(line) + ": " + text)}
 	}
 }
 
@@ -216,19 +216,21 @@ func (c *coder) statement(s statement) {
 		c.block(s.body)
 	case *whileLoop:
 		start := c.here()
-		end := c.jumps(s.condition, false)
-		c.loop(func() { c.block(s.body) }, func() { c.emit(s.line, instruction{op: opRepeat, d: int32(start)}) }, end)
+		c.loop(c.jumps(s.condition, false), func() {
+			c.block(s.body)
+			c.emit(s.line, instruction{op: opRepeat, d: int32(start)})
+		})
 	case *repeatLoop:
 		start := c.here()
 		free := c.free
-		c.loop(func() {
+		c.loop(nil, func() {
 			for _, s := range s.body {
 				c.statement(s)
 			}
 			end := c.jumps(s.condition, true)
 			c.emit(s.line, instruction{op: opRepeat, d: int32(start)})
 			c.patch(end)
-		}, func() {}, nil)
+		})
 		c.free = free
 	case *ifStatement:
 		var ends []int
@@ -253,16 +255,15 @@ func (c *coder) statement(s statement) {
 		test := c.emit(s.line, instruction{op: opJump})
 		start := c.here()
 		c.free = first + len(s.variables)
-		c.loop(func() {
+		c.loop(nil, func() {
 			for i, v := range s.variables {
 				c.declare(v, first+i)
 			}
 			c.block(s.body)
-		}, func() {
 			c.patch([]int{test})
 			c.emit(s.line, instruction{op: opEach, a: uint8(r), b: uint16(len(s.variables))})
 			c.emit(s.line, instruction{op: opAgain, a: uint8(r), d: int32(start)})
-		}, nil)
+		})
 		c.free = free
 	case *returnStatement:
 		c.returnValues(s)
@@ -272,11 +273,10 @@ func (c *coder) statement(s statement) {
 	}
 }
 
-// loop translates the body and the end of a loop. The jumps in end, and those of break, continue after it.
-func (c *coder) loop(body, again func(), end []int) {
+// loop calls body, which translates a loop. The jumps in end, and those of break, continue after the loop.
+func (c *coder) loop(end []int, body func()) {
 	c.breaks = append(c.breaks, end)
 	body()
-	again()
 	last := len(c.breaks) - 1
 	c.patch(c.breaks[last])
 	c.breaks = c.breaks[:last]
@@ -294,13 +294,12 @@ func (c *coder) countLoop(s *countLoop) {
 	variable := c.reserve(1)
 	prepare := c.emit(s.line, instruction{op: opPrepare, a: uint8(r)})
 	start := c.here()
-	c.loop(func() {
+	c.loop(nil, func() {
 		c.declare(s.variable, variable)
 		c.block(s.body)
-	}, func() {
 		c.patch([]int{prepare})
 		c.emit(s.line, instruction{op: opCount, a: uint8(r), d: int32(start)})
-	}, nil)
+	})
 	c.free = free
 }
 

@@ -68,7 +68,7 @@ var coroutineLibrary = []Function{
 			return a.wrong(0, "Lua function expected")
 		}
 		co, err := t.newCoroutine(f)
-		t.Return(t.state.native("wrap", func(t *Thread, a Arguments) error {
+		t.Return(t.state.native(func(t *Thread, a Arguments) error {
 			results, err := t.resume(co, a.Values)
 			if e, ok := err.(*Error); ok && !e.final && e.Value.n == kindString {
 				return t.Errorf("%s", e.Value.str().s)

@@ -91,7 +91,7 @@ func (l *lexer) fail(text, near string) {
 	if near != "" {
 		text += " near '" + near + "'"
 	}
-	l.err = &Error{Value: newString(text), compile: true}
+	l.err = &Error{Value: newString(text)}
 	l.kind, l.at = tokenEnd, len(l.text)
 }
 

@@ -13,7 +13,6 @@ type function struct {
 type Native func(t *Thread, a Arguments) error
 
 type nativeFunc struct {
-	name  string
 	run   Native
 	id    uint32
 	walks uint8 // loops do the work of these functions themselves
@@ -67,7 +66,6 @@ const (
 	maxFrames = 20000
 	maxNested = 200
 	slack     = 256 // places of the stack after the base of each frame
-	frameSize = 64
 )
 
 // Return sets the results of a native function.

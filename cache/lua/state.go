@@ -149,8 +149,7 @@ type Error struct {
 	Source string // the name of the text that was running, like @user_script, or ""
 	Line   int    // its line
 
-	compile bool // the text is no program
-	final   bool // the script cannot catch the error
+	final bool // the script cannot catch the error
 }
 
 // Raise returns an error with any value, as the function error does.

@@ -308,7 +308,7 @@ func gmatch(t *Thread, a Arguments) error {
 	}
 	m := newMatcher(t, text, pattern)
 	start := 0
-	t.Return(t.state.native("gmatch", func(t *Thread, _ Arguments) error {
+	t.Return(t.state.native(func(t *Thread, _ Arguments) error {
 		m.t = t
 		for s := start; s <= len(text); s++ {
 			m.level = 0
