@@ -149,12 +149,12 @@ var baseLibrary = []Function{
 		}
 		var b strings.Builder
 		for {
-			piece, err := t.first(t.Call(f))
+			piece, err := first(t.Call(f))
 			if err == nil && piece.n != kindNil && piece.n != kindString && !piece.isNumber() {
 				err = t.Errorf("reader function must return a string")
 			}
-			if e, ok := err.(*Error); ok && !e.final {
-				t.Return(Nil, e.Value)
+			if v, ok := catchable(err); ok {
+				t.Return(Nil, v)
 				return nil
 			} else if err != nil {
 				return err
@@ -223,18 +223,11 @@ var baseLibrary = []Function{
 	}},
 	{"rawset", func(t *Thread, a Arguments) error {
 		table, key, value := a.table(0), a.any(1), a.any(2)
-		switch {
-		case a.err != nil:
+		if a.err != nil {
 			return a.err
-		case table.frozen:
-			return t.readOnly()
-		case key.n == kindNil:
-			return t.failure(false, "table index is nil", nil)
-		case key.isNumber() && key.num() != key.num():
-			return t.failure(false, "table index is NaN", nil)
 		}
 		t.Return(a.Values[0])
-		return t.Set(table, key, value)
+		return t.rawSet(table, key, value)
 	}},
 	{"select", func(t *Thread, a Arguments) error {
 		if text, ok := a.at(0).Text(); ok && strings.HasPrefix(text, "#") {
@@ -299,9 +292,7 @@ var baseLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		text, err := t.toText(v)
-		t.Return(text)
-		return err
+		return t.returnOne(t.toText(v))
 	}},
 	{"type", func(t *Thread, a Arguments) error {
 		v := a.any(0)
@@ -339,28 +330,21 @@ var baseLibrary = []Function{
 			return a.err
 		}
 		results, err := t.Call(a.Values[0])
-		if err != nil {
-			e, ok := err.(*Error)
-			if !ok || e.final {
-				return err
-			}
-			v, err := t.first(t.Call(a.Values[1], e.Value))
-			if e, ok := err.(*Error); err != nil && (!ok || e.final) {
-				return err
-			} else if err != nil {
-				v = newString("error in error handling")
+		if v, ok := catchable(err); ok {
+			v, err = first(t.Call(a.Values[1], v))
+			if _, ok := catchable(err); ok {
+				v, err = newString("error in error handling"), nil
 			}
 			t.Return(False, v)
-			return nil
+			return err
+		} else if err != nil {
+			return err
 		}
 		t.Return(True)
 		t.results = append(t.results, results...)
 		return nil
 	}},
 }
-
-// readOnly returns the error of a native function that is to change a frozen table. It has no position.
-func (t *Thread) readOnly() error { return t.failure(false, "Attempt to modify a readonly table", nil) }
 
 // optionalText returns a string, or another one if the argument is missing or nil.
 func (a *Arguments) optionalText(i int, otherwise string) string {
@@ -373,22 +357,22 @@ func (a *Arguments) optionalText(i int, otherwise string) string {
 // caught returns false and the error to the script, unless the script must not catch it. As in Redis, an error of a command becomes
 // its text.
 func (t *Thread) caught(err error) error {
-	e, ok := err.(*Error)
-	if !ok || e.final {
+	v, ok := catchable(err)
+	if !ok {
 		return err
 	}
-	if e.Value.n != kindTable {
-		t.Return(False, e.Value)
+	if v.n != kindTable {
+		t.Return(False, v)
 		return nil
 	}
-	text, err := t.index(e.Value, errName)
+	text, err := t.index(v, errName)
 	if err != nil {
 		return err
 	}
 	if text.n == kindString || text.isNumber() {
 		t.Return(False, text)
 	} else {
-		t.Return(False, e.Value, text) // Redis returns its search for the text, too
+		t.Return(False, v, text) // Redis returns its search for the text, too
 	}
 	return nil
 }
@@ -467,7 +451,7 @@ func chunkName(name string, size int) string {
 // toText converts a value to a string.
 func (t *Thread) toText(v Value) (Value, error) {
 	if handler := t.state.event(v, eventText); handler.n != kindNil {
-		return t.first(t.Call(handler, v))
+		return first(t.Call(handler, v))
 	}
 	switch {
 	case v.n == kindString:

@@ -1,9 +1,6 @@
 package lua
 
-import (
-	"math/bits"
-	"strconv"
-)
+import "math/bits"
 
 // toBits returns the lowest 32 bits of a number, rounded to an integer.
 func toBits(f float64) uint32 {
@@ -64,22 +61,14 @@ var bitLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		text := formatHex(n < 0, x)
+		digits := "0123456789abcdef"
 		if n < 0 {
-			n = -max(n, -8)
+			digits, n = "0123456789ABCDEF", -max(n, -8)
 		}
-		t.Return(newString(text[8-min(n, 8):]))
-		return nil
+		var text [8]byte
+		for i := range text {
+			text[i] = digits[x>>(28-4*i)&15]
+		}
+		return t.returnOne(t.NewBytes(text[8-min(n, 8):]))
 	}},
-}
-
-// formatHex returns the eight digits of a number.
-func formatHex(upper bool, x uint32) string {
-	b := strconv.AppendUint(nil, 1<<32|uint64(x), 16)[1:]
-	for i, c := range b {
-		if upper && c >= 'a' {
-			b[i] = c - 'a' + 'A'
-		}
-	}
-	return string(b)
 }

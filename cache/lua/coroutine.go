@@ -22,11 +22,7 @@ func (t *Thread) waits(at, want int) { t.waiting.at, t.waiting.want = at, want }
 
 var coroutineLibrary = []Function{
 	{"create", func(t *Thread, a Arguments) error {
-		f := a.at(0)
-		if f.n != kindFunction {
-			return a.wrong(0, "Lua function expected")
-		}
-		co, err := t.newCoroutine(f)
+		co, err := t.newCoroutine(&a)
 		t.Return(threadValue(co))
 		return err
 	}},
@@ -36,8 +32,8 @@ var coroutineLibrary = []Function{
 			return a.err
 		}
 		results, err := t.resume(co, a.Values[1:])
-		if e, ok := err.(*Error); ok && !e.final {
-			t.Return(False, e.Value)
+		if v, ok := catchable(err); ok {
+			t.Return(False, v)
 			return nil
 		} else if err != nil {
 			return err
@@ -63,15 +59,11 @@ var coroutineLibrary = []Function{
 		return nil
 	}},
 	{"wrap", func(t *Thread, a Arguments) error {
-		f := a.at(0)
-		if f.n != kindFunction {
-			return a.wrong(0, "Lua function expected")
-		}
-		co, err := t.newCoroutine(f)
+		co, err := t.newCoroutine(&a)
 		t.Return(t.state.native(func(t *Thread, a Arguments) error {
 			results, err := t.resume(co, a.Values)
-			if e, ok := err.(*Error); ok && !e.final && e.Value.n == kindString {
-				return t.Errorf("%s", e.Value.str().s)
+			if v, ok := catchable(err); ok && v.n == kindString {
+				return t.Errorf("%s", v.str().s)
 			}
 			t.Return(results...)
 			return err
@@ -87,7 +79,12 @@ var coroutineLibrary = []Function{
 	}},
 }
 
-func (t *Thread) newCoroutine(body Value) (*Thread, error) {
+// newCoroutine returns a coroutine whose body is the first argument.
+func (t *Thread) newCoroutine(a *Arguments) (*Thread, error) {
+	body := a.at(0)
+	if body.n != kindFunction {
+		return nil, a.wrong(0, "Lua function expected")
+	}
 	t.state.ids++
 	co := &Thread{state: t.state, id: t.state.ids}
 	co.status, co.body = suspended, body

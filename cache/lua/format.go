@@ -55,8 +55,8 @@ func format(t *Thread, a Arguments) error {
 			b = quote(b, a.text(next))
 		case "s":
 			s := a.text(next)
-			if i := strings.IndexByte(s, 0); i >= 0 && len(s) < 100 { // the C function stops there
-				s = s[:i]
+			if len(s) < 100 { // Lua passes only short strings to the C function
+				s = cString(s)
 			}
 			if d.precision >= 0 && len(s) > d.precision {
 				s = s[:d.precision]
@@ -73,9 +73,7 @@ func format(t *Thread, a Arguments) error {
 			return err
 		}
 	}
-	v, err := t.newBytes(b)
-	t.Return(v)
-	return err
+	return t.returnOne(t.newBytes(b))
 }
 
 func magnitude(n int) uint64 {

@@ -2,6 +2,7 @@ package lua
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -67,12 +68,7 @@ func (a *Arguments) jsonChoice(i int, setting *int, names []string) {
 		*setting = int(v.n - kindFalse)
 	default:
 		text := a.text(i)
-		chosen := -1
-		for j, name := range names {
-			if name == text {
-				chosen = j
-			}
-		}
+		chosen := slices.Index(names, text)
 		if chosen < 0 {
 			a.fail(i, "invalid option '"+cString(text)+"'")
 			return
@@ -106,9 +102,7 @@ var jsonLibrary = []Function{
 		if err != nil {
 			return err
 		}
-		v, err := t.newBytes(w.b)
-		t.Return(v)
-		return err
+		return t.returnOne(t.newBytes(w.b))
 	}},
 	{"decode", func(t *Thread, a Arguments) error {
 		if len(a.Values) != 1 {
@@ -311,20 +305,9 @@ func (w *jsonWriter) text(s string) {
 		}
 		b = append(append(b, s[from:i]...), '\\')
 		from = i + 1
-		switch c {
-		case '\b':
-			b = append(b, 'b')
-		case '\t':
-			b = append(b, 't')
-		case '\n':
-			b = append(b, 'n')
-		case '\f':
-			b = append(b, 'f')
-		case '\r':
-			b = append(b, 'r')
-		case '"', '\\', '/':
-			b = append(b, c)
-		default:
+		if k := strings.IndexByte("\b\t\n\f\r\"\\/", c); k >= 0 {
+			b = append(b, `btnfr"\/`[k])
+		} else {
 			b = append(b, 'u', '0', '0', hex[c>>4], hex[c&15])
 		}
 	}

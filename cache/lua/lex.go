@@ -397,10 +397,7 @@ func isDecimal(s string) bool {
 
 // parseUnusual is parseNumber for all other strings.
 func parseUnusual(s string) (float64, bool) {
-	if i := strings.IndexByte(s, 0); i >= 0 {
-		s = s[:i]
-	}
-	s = strings.Trim(s, " \t\n\v\f\r")
+	s = strings.Trim(cString(s), " \t\n\v\f\r")
 	if len(s) == 0 || strings.IndexByte(s, '_') >= 0 {
 		return 0, false
 	}

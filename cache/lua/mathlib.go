@@ -123,6 +123,12 @@ var mathLibrary = []Function{
 // The next functions are not those of package math, whose results depend on the processor: some processors compute a product and a sum
 // in one step, and Exp is written in assembly. Each product here is rounded by a conversion.
 
+// The natural logarithm of 2, in two parts.
+const (
+	ln2High = 6.93147180369123816490e-01
+	ln2Low  = 1.90821492927058770002e-10
+)
+
 // exponential returns e^x.
 func exponential(x float64) float64 {
 	switch {
@@ -131,12 +137,8 @@ func exponential(x float64) float64 {
 	case x < -746:
 		return 0
 	}
-	const (
-		high = 6.93147180369123816490e-01 // ln 2 in two parts
-		low  = 1.90821492927058770002e-10
-	)
 	k := math.Round(x / math.Ln2)
-	r := x - float64(k*high) - float64(k*low)
+	r := x - float64(k*ln2High) - float64(k*ln2Low)
 	sum := 1.0
 	for i := 14.0; i > 0; i-- { // the series of e^r, for r up to 0.35
 		sum = 1 + float64(r*sum)/i
@@ -165,12 +167,8 @@ func logarithm(x float64) float64 {
 	for i := 25.0; i > 1; i -= 2 {
 		sum = float64(square * (1/i + sum))
 	}
-	const (
-		high = 6.93147180369123816490e-01
-		low  = 1.90821492927058770002e-10
-	)
 	k := float64(e)
-	return float64(k*high) + (float64(2*s) + (float64(2*s*sum) + float64(k*low)))
+	return float64(k*ln2High) + (float64(2*s) + (float64(2*s*sum) + float64(k*ln2Low)))
 }
 
 // power returns x^y.

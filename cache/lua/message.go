@@ -21,9 +21,7 @@ var messageLibrary = []Function{
 			}
 		}
 		t.state.buffer = b
-		v, err := t.newBytes(b)
-		t.Return(v)
-		return err
+		return t.returnOne(t.newBytes(b))
 	}},
 	{"unpack", func(t *Thread, a Arguments) error {
 		text := a.text(0)

@@ -99,7 +99,7 @@ type operandName struct {
 	name    string
 }
 
-// cString returns a text up to its first zero byte, as Redis's errors show it.
+// cString returns a text up to its first zero byte, as functions of C read it.
 func cString(s string) string {
 	s, _, _ = strings.Cut(s, "\x00")
 	return s

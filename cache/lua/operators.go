@@ -57,6 +57,14 @@ func (s *State) event(v Value, e event) Value {
 	return Nil
 }
 
+// eitherEvent returns a metamethod of x, or else that of y, or nil.
+func (s *State) eitherEvent(x, y Value, e event) Value {
+	if handler := s.event(x, e); handler.n != kindNil {
+		return handler
+	}
+	return s.event(y, e)
+}
+
 // unnamed is an operand without a name in the program.
 const unnamed = -1
 
@@ -101,7 +109,7 @@ func (t *Thread) index(o, key Value) (Value, error) {
 			return Nil, t.typeError("index", operand, o)
 		}
 		if handler.IsFunction() {
-			return t.first(t.Call(handler, o, key))
+			return first(t.Call(handler, o, key))
 		}
 		o, operand = handler, unnamed
 	}
@@ -109,7 +117,7 @@ func (t *Thread) index(o, key Value) (Value, error) {
 }
 
 // first returns the first result of a call.
-func (t *Thread) first(results []Value, err error) (Value, error) {
+func first(results []Value, err error) (Value, error) {
 	if err != nil || len(results) == 0 {
 		return Nil, err
 	}
@@ -123,20 +131,11 @@ func (t *Thread) setIndex(o, key, v Value) error {
 		var handler Value
 		if o.n == kindTable {
 			table := o.table()
-			if table.frozen {
-				return t.fault("Attempt to modify a readonly table")
-			}
-			if table.meta != nil && table.Get(key).n == kindNil {
+			if !table.frozen && table.meta != nil && table.Get(key).n == kindNil {
 				handler = t.state.event(o, eventNewIndex)
 			}
 			if handler.n == kindNil {
-				switch {
-				case key.n == kindNil:
-					return t.fault("table index is nil")
-				case key.isNumber() && key.num() != key.num():
-					return t.fault("table index is NaN")
-				}
-				return t.Set(table, key, v)
+				return t.rawSet(table, key, v)
 			}
 		} else if handler = t.state.event(o, eventNewIndex); handler.n == kindNil {
 			return t.typeError("index", operand, o)
@@ -149,6 +148,22 @@ func (t *Thread) setIndex(o, key, v Value) error {
 	}
 	return t.fault("loop in settable")
 }
+
+// rawSet does table[key] = v, without metamethods.
+func (t *Thread) rawSet(table *Table, key, v Value) error {
+	switch {
+	case table.frozen:
+		return t.readOnly()
+	case key.n == kindNil:
+		return t.fault("table index is nil")
+	case key.isNumber() && key.num() != key.num():
+		return t.fault("table index is NaN")
+	}
+	return t.Set(table, key, v)
+}
+
+// readOnly returns the error for a change of a frozen table.
+func (t *Thread) readOnly() error { return t.fault("Attempt to modify a readonly table") }
 
 // toNumber converts a number or a string to a number.
 func toNumber(v Value) (float64, bool) {
@@ -171,13 +186,8 @@ func (t *Thread) arithmetic(op opcode, x, y Value) (Value, error) {
 	if isNumber && bothNumbers {
 		return Number(compute(op, a, b)), nil
 	}
-	e := eventAdd + event(op-opAdd)
-	handler := t.state.event(x, e)
-	if handler.n == kindNil {
-		handler = t.state.event(y, e)
-	}
-	if handler.n != kindNil {
-		return t.first(t.Call(handler, x, y))
+	if handler := t.state.eitherEvent(x, y, eventAdd+event(op-opAdd)); handler.n != kindNil {
+		return first(t.Call(handler, x, y))
 	}
 	if isNumber {
 		return Nil, t.typeError("perform arithmetic on", 1, y)
@@ -216,17 +226,14 @@ func (t *Thread) concat(at, n int) (Value, error) {
 	for n > 1 {
 		x, y := v[n-2], v[n-1]
 		if !joins(x) || !joins(y) {
-			handler := t.state.event(x, eventConcat)
-			if handler.n == kindNil {
-				handler = t.state.event(y, eventConcat)
-			}
+			handler := t.state.eitherEvent(x, y, eventConcat)
 			if handler.n == kindNil {
 				if joins(x) {
 					return Nil, t.typeError("concatenate", n-1, y)
 				}
 				return Nil, t.typeError("concatenate", n-2, x)
 			}
-			r, err := t.first(t.Call(handler, x, y))
+			r, err := first(t.Call(handler, x, y))
 			if err != nil {
 				return Nil, err
 			}
@@ -290,14 +297,14 @@ func (t *Thread) newBytes(b []byte) (Value, error) {
 	return t.NewBytes(b)
 }
 
-// sameTables reports whether two tables are equal by their metamethod __eq.
-func (t *Thread) sameTables(x, y Value) (bool, error) {
-	handler := t.state.event(x, eventEqual)
-	if handler.n == kindNil || !equal(handler, t.state.event(y, eventEqual)) {
-		return false, nil
+// compare calls the metamethod for a comparison. known is false unless both values have the same one.
+func (t *Thread) compare(e event, x, y Value) (result, known bool, err error) {
+	handler := t.state.event(x, e)
+	if handler.n == kindNil || !equal(handler, t.state.event(y, e)) {
+		return false, false, nil
 	}
-	v, err := t.first(t.Call(handler, x, y))
-	return v.truth(), err
+	v, err := first(t.Call(handler, x, y))
+	return v.truth(), true, err
 }
 
 // less compares values that are not two numbers.
@@ -314,21 +321,13 @@ func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
 		a, b := x.str().s, y.str().s
 		return a < b || orEqual && a == b, nil
 	}
-	compare := func(e event, x, y Value) (result, known bool, err error) {
-		handler := t.state.event(x, e)
-		if handler.n == kindNil || !equal(handler, t.state.event(y, e)) {
-			return false, false, nil
-		}
-		v, err := t.first(t.Call(handler, x, y))
-		return v.truth(), true, err
-	}
 	if !orEqual {
-		if result, known, err := compare(eventLess, x, y); known || err != nil {
+		if result, known, err := t.compare(eventLess, x, y); known {
 			return result, err
 		}
-	} else if result, known, err := compare(eventAtMost, x, y); known || err != nil {
+	} else if result, known, err := t.compare(eventAtMost, x, y); known {
 		return result, err
-	} else if result, known, err := compare(eventLess, y, x); known || err != nil {
+	} else if result, known, err := t.compare(eventLess, y, x); known {
 		return !result, err
 	}
 	return false, t.fault("attempt to compare two %s values", x.typeName())

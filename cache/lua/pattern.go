@@ -46,10 +46,7 @@ func (m *matcher) work(n int) bool {
 
 // newMatcher returns a matcher. As in Redis, a pattern ends at a zero byte.
 func newMatcher(t *Thread, text, pattern string) *matcher {
-	if i := strings.IndexByte(pattern, 0); i >= 0 {
-		pattern = pattern[:i]
-	}
-	return &matcher{t: t, text: text, pattern: pattern}
+	return &matcher{t: t, text: text, pattern: cString(pattern)}
 }
 
 // match matches the pattern from p on with the text from s on. It returns the end of the match.

@@ -78,6 +78,12 @@ func (t *Thread) Return(values ...Value) {
 	t.results = append(t.results[:0], values...)
 }
 
+// returnOne sets the only result of a native function, and passes the error on.
+func (t *Thread) returnOne(v Value, err error) error {
+	t.Return(v)
+	return err
+}
+
 // rest ends all calls.
 func (t *Thread) rest() {
 	t.frames, t.nested, t.room, t.top = t.frames[:0], 0, 0, 0
@@ -499,7 +505,7 @@ begin:
 			same := false
 			if x.n == y.n && x.n == kindTable && x.p != y.p {
 				f.at = pc
-				if same, err = t.sameTables(*x, *y); err != nil {
+				if same, _, err = t.compare(eventEqual, *x, *y); err != nil {
 					return err
 				}
 				f = &t.frames[len(t.frames)-1]

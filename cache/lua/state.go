@@ -169,6 +169,14 @@ func (e *Error) Error() string {
 // Final reports whether the script had no way to catch the error: it had used up its budget, or Pause ended it.
 func (e *Error) Final() bool { return e.final }
 
+// catchable returns the value of an error. It reports whether err is an error that a script may catch.
+func catchable(err error) (Value, bool) {
+	if e, ok := err.(*Error); ok && !e.final {
+		return e.Value, true
+	}
+	return Nil, false
+}
+
 // errYield is no error. A coroutine that stops at a call of yield returns it.
 var errYield = errors.New("yield")
 

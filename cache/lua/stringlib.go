@@ -1,6 +1,9 @@
 package lua
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // relative converts a position in a string of n bytes. Negative ones count from the end.
 func relative(i, n int) int {
@@ -57,8 +60,8 @@ func find(t *Thread, a Arguments, captures bool) error {
 	return nil
 }
 
-// changed returns a native function that changes the bytes of a string.
-func changed(name string, change func(string) string) Function {
+// changed returns a native function that changes a copy of the bytes of a string.
+func changed(name string, change func([]byte)) Function {
 	return Function{name, func(t *Thread, a Arguments) error {
 		text := a.text(0)
 		if a.err != nil {
@@ -67,20 +70,20 @@ func changed(name string, change func(string) string) Function {
 		if err := t.state.work(len(text)); err != nil {
 			return err
 		}
-		v, err := t.NewString(change(text))
-		t.Return(v)
-		return err
+		t.state.buffer = append(t.state.buffer[:0], text...)
+		change(t.state.buffer)
+		return t.returnOne(t.NewBytes(t.state.buffer))
 	}}
 }
 
-// mapBytes applies a function to each byte.
-func mapBytes(f func(c byte) byte) func(string) string {
-	return func(text string) string {
-		b := []byte(text)
+// otherCase returns a function that changes the case of the 26 letters from a on.
+func otherCase(a byte) func([]byte) {
+	return func(b []byte) {
 		for i, c := range b {
-			b[i] = f(c)
+			if c-a < 26 {
+				b[i] ^= 'a' - 'A'
+			}
 		}
-		return string(b)
 	}
 }
 
@@ -113,9 +116,7 @@ var stringLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		v, err := t.newBytes(b)
-		t.Return(v)
-		return err
+		return t.returnOne(t.newBytes(b))
 	}},
 	{"dump", func(t *Thread, a Arguments) error {
 		if a.function(0); a.err != nil {
@@ -132,12 +133,7 @@ var stringLibrary = []Function{
 		t.Return(Number(float64(len(a.text(0)))))
 		return a.err
 	}},
-	changed("lower", mapBytes(func(c byte) byte {
-		if c-'A' < 26 {
-			c += 'a' - 'A'
-		}
-		return c
-	})),
+	changed("lower", otherCase('A')),
 	{"match", func(t *Thread, a Arguments) error { return find(t, a, true) }},
 	{"rep", func(t *Thread, a Arguments) error {
 		text, n := a.text(0), max(a.integer(1), 0)
@@ -150,17 +146,9 @@ var stringLibrary = []Function{
 		if err := t.state.work(len(text) * n); err != nil {
 			return err
 		}
-		v, err := t.NewString(strings.Repeat(text, n))
-		t.Return(v)
-		return err
+		return t.returnOne(t.NewString(strings.Repeat(text, n)))
 	}},
-	changed("reverse", func(text string) string {
-		b := []byte(text)
-		for i, j := 0, len(b)-1; i < j; i, j = i+1, j-1 {
-			b[i], b[j] = b[j], b[i]
-		}
-		return string(b)
-	}),
+	changed("reverse", slices.Reverse[[]byte]),
 	{"sub", func(t *Thread, a Arguments) error {
 		text := a.text(0)
 		from, to := relative(a.long(1), len(text)), relative(a.optionalLong(2, -1), len(text))
@@ -170,16 +158,9 @@ var stringLibrary = []Function{
 		if from, to = max(from, 1), min(to, len(text)); from > to {
 			from, to = 1, 0
 		}
-		v, err := t.NewString(text[from-1 : to])
-		t.Return(v)
-		return err
+		return t.returnOne(t.NewString(text[from-1 : to]))
 	}},
-	changed("upper", mapBytes(func(c byte) byte {
-		if c-'a' < 26 {
-			c -= 'a' - 'A'
-		}
-		return c
-	})),
+	changed("upper", otherCase('a')),
 }
 
 // gsub is string.gsub.
@@ -251,7 +232,7 @@ func (m *matcher) replace(b []byte, replacement Value, s, e int) ([]byte, error)
 		if captures, err = m.all(nil, s, e, true); err != nil {
 			return nil, err
 		}
-		v, err = m.t.first(m.t.Call(replacement, captures...))
+		v, err = first(m.t.Call(replacement, captures...))
 	case replacement.n == kindTable:
 		if v, err = m.capture(0, s, e); err == nil {
 			v, err = m.t.index(replacement, v)

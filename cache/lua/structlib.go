@@ -17,11 +17,7 @@ type structFormat struct {
 }
 
 func (a *Arguments) structFormat() *structFormat {
-	format := a.text(0)
-	if i := strings.IndexByte(format, 0); i >= 0 {
-		format = format[:i]
-	}
-	return &structFormat{a: a, rest: format, order: binary.LittleEndian, align: 1}
+	return &structFormat{a: a, rest: cString(a.text(0)), order: binary.LittleEndian, align: 1}
 }
 
 // digits reads a number, or returns another one if there is none.
@@ -148,9 +144,7 @@ var structLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		v, err := t.newBytes(b)
-		t.Return(v)
-		return err
+		return t.returnOne(t.newBytes(b))
 	}},
 	{"unpack", func(t *Thread, a Arguments) error {
 		f := a.structFormat()

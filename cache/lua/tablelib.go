@@ -30,9 +30,7 @@ var tableLibrary = []Function{
 			}
 		}
 		t.state.buffer = b
-		v, err := t.newBytes(b)
-		t.Return(v)
-		return err
+		return t.returnOne(t.newBytes(b))
 	}},
 	{"foreach", func(t *Thread, a Arguments) error {
 		table, f := a.table(0), a.function(1)
@@ -45,7 +43,7 @@ var tableLibrary = []Function{
 				t.Return() // the calls have left their results
 				return nil
 			}
-			if v, err := t.first(t.Call(f, next, value)); err != nil || v.n != kindNil {
+			if v, err := first(t.Call(f, next, value)); err != nil || v.n != kindNil {
 				t.Return(v)
 				return err
 			}
@@ -58,7 +56,7 @@ var tableLibrary = []Function{
 			return a.err
 		}
 		for i, n := 1, table.Len(); i <= n; i++ {
-			if v, err := t.first(t.Call(f, Number(float64(i)), table.At(i))); err != nil || v.n != kindNil {
+			if v, err := first(t.Call(f, Number(float64(i)), table.At(i))); err != nil || v.n != kindNil {
 				t.Return(v)
 				return err
 			}
@@ -199,7 +197,7 @@ func (s *sorter) less(x, y Value) bool {
 	var v Value
 	switch {
 	case s.compare.n != kindNil:
-		v, s.err = s.t.first(s.t.Call(s.compare, x, y))
+		v, s.err = first(s.t.Call(s.compare, x, y))
 		return s.err == nil && v.truth()
 	case x.isNumber() && y.isNumber():
 		return x.num() < y.num()
