@@ -218,32 +218,27 @@ func (w *jsonWriter) table(v Value, depth int) error {
 		return nil
 	}
 	w.b = append(w.b, '{')
-	first := true
-	for key := Nil; ; first = false {
-		next, element, _ := t.next(key)
-		if next.n == kindNil {
-			break
-		}
-		if !first {
+	start := len(w.b)
+	for key, element := range t.all {
+		if len(w.b) > start {
 			w.b = append(w.b, ',')
 		}
 		switch {
-		case next.isNumber():
+		case key.isNumber():
 			w.b = append(w.b, '"')
-			if err := w.number(next); err != nil {
+			if err := w.number(key); err != nil {
 				return err
 			}
 			w.b = append(w.b, '"')
-		case next.n == kindString:
-			w.text(next.str().s)
+		case key.n == kindString:
+			w.text(key.str().s)
 		default:
-			return w.fail(next, "table key must be a number or string")
+			return w.fail(key, "table key must be a number or string")
 		}
 		w.b = append(w.b, ':')
 		if err := w.value(element, depth); err != nil {
 			return err
 		}
-		key = next
 	}
 	w.b = append(w.b, '}')
 	return nil
@@ -252,16 +247,12 @@ func (w *jsonWriter) table(v Value, depth int) error {
 // length returns the length of a table that is a list, or -1 for one that is an object.
 func (w *jsonWriter) length(v Value) (int, error) {
 	most, n := 0.0, 0
-	for key := Nil; ; n++ {
-		next, _, _ := v.table().next(key)
-		if next.n == kindNil {
-			break
-		}
-		if !next.isNumber() || next.num() < 1 || next.num() != math.Floor(next.num()) {
+	for key := range v.table().all {
+		if !key.isNumber() || key.num() < 1 || key.num() != math.Floor(key.num()) {
 			return -1, nil
 		}
-		most = max(most, next.num())
-		key = next
+		most = max(most, key.num())
+		n++
 	}
 	if o := w.options; o.sparseRatio > 0 && most > float64(n*o.sparseRatio) && most > float64(o.sparseSafe) {
 		if !o.sparseConvert {

@@ -87,15 +87,13 @@ func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
 		return b, err
 	}
 	b = appendMessageSize(b, 0x80, 0xde, n)
-	for key := Nil; err == nil; {
-		next, element, _ := table.next(key)
-		if next.n == kindNil {
-			break
-		}
-		if b, err = t.appendMessage(b, next, depth+1); err == nil {
+	for key, element := range table.all {
+		if b, err = t.appendMessage(b, key, depth+1); err == nil {
 			b, err = t.appendMessage(b, element, depth+1)
 		}
-		key = next
+		if err != nil {
+			break
+		}
 	}
 	return b, err
 }
@@ -104,18 +102,15 @@ func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
 func (t *Table) elements() (n int, isList bool) {
 	most := 0.0
 	isList = true
-	for key := Nil; ; n++ {
-		next, _, _ := t.next(key)
-		if next.n == kindNil {
-			return n, isList && float64(n) == most
-		}
-		if f := next.num(); !next.isNumber() || f <= 0 || f != float64(int32(f)) {
+	for key := range t.all {
+		if f := key.num(); !key.isNumber() || f <= 0 || f != float64(int32(f)) {
 			isList = false
 		} else {
 			most = max(most, f)
 		}
-		key = next
+		n++
 	}
+	return n, isList && float64(n) == most
 }
 
 func appendMessageSize(b []byte, small, large byte, n int) []byte {

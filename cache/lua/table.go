@@ -221,6 +221,20 @@ func (t *Table) next(key Value) (k, v Value, ok bool) {
 	return Nil, Nil, true
 }
 
+// all yields the elements in the order of next. The table must not change meanwhile.
+func (t *Table) all(yield func(key, value Value) bool) {
+	for i, v := range t.list {
+		if v.n != kindNil && !yield(number(float64(i+1)), v) {
+			return
+		}
+	}
+	for i := range t.places {
+		if p := &t.places[i]; p.value.n != kindNil && !yield(p.key, p.value) {
+			return
+		}
+	}
+}
+
 // indexOf returns the position of a key in the order of next, or -1.
 func (t *Table) indexOf(key Value) int {
 	if key.isNumber() {

@@ -74,15 +74,10 @@ var tableLibrary = []Function{
 			return a.err
 		}
 		most := 0.0
-		for key := Nil; ; {
-			next, _, _ := table.next(key)
-			if next.n == kindNil {
-				break
+		for key := range table.all {
+			if key.isNumber() {
+				most = max(most, key.num())
 			}
-			if next.isNumber() {
-				most = max(most, next.num())
-			}
-			key = next
 		}
 		t.Return(Number(most))
 		return t.state.work(len(table.list) + len(table.places))
