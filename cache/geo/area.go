@@ -95,7 +95,7 @@ func (c cell) covers(from, to Place) bool {
 	return !(north.Latitude < to.Latitude) && !(south.Latitude > from.Latitude) && !(east.Longitude < to.Longitude) && !(west.Longitude > from.Longitude)
 }
 
-// neighbour returns the cell that is so many cells to the right and up. The world has no ends.
+// neighbour returns the cell that is so many cells to the right and up. It wraps around at the edges of the map.
 func (c cell) neighbour(right, up int) cell {
 	x, y := gather(c.bits>>1), gather(c.bits)
 	mask := uint32(1)<<c.steps - 1

@@ -2,8 +2,8 @@ package geo
 
 import "math"
 
-// Finder says which places are in a shape. Most of the places that it has to look at are outside, and it finds this out by comparing the
-// numbers of parts of the world.
+// Finder decides which places are in a shape. Most candidates are outside, and it rejects them by comparing the integer coordinates
+// of their cells.
 type Finder struct {
 	shape                Shape
 	from                 centre
@@ -24,7 +24,7 @@ func NewFinder(s Shape, measures bool) Finder {
 		f.radius = newReach(up)
 	}
 
-	// A way of this length, which begins at a latitude of the shape, comes no nearer to a pole than this.
+	// No path across the shape comes nearer to a pole than the latitude nearest.
 	const parts = 1 << most
 	up /= earthRadius * radian // now in degrees
 	nearest := math.Abs(s.Centre.Latitude) + up + right/(earthRadius*radian)
@@ -81,7 +81,7 @@ func newReach(length float64) reach {
 	return reach{length, 2}
 }
 
-// has reports whether a distance is allowed, which is given by its square. It computes the distance only if they are nearly equal.
+// has reports whether the distance for a square is within reach. It computes the distance only if the square is close to the limit.
 func (r *reach) has(square float64) bool {
 	const nearly = 1e-9
 	switch {

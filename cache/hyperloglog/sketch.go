@@ -39,7 +39,7 @@ func Valid(b []byte) bool {
 // Dense reports whether a sketch is dense. Then its length never changes.
 func Dense(b []byte) bool { return b[encodingAt] == dense }
 
-// Estimate returns the result of the last count, if no element has been added since.
+// Estimate returns the result of the last count. It reports whether no element has been added since.
 func Estimate(b []byte) (n uint64, ok bool) {
 	return binary.LittleEndian.Uint64(b[estimateAt:]), b[header-1]&outdated == 0
 }

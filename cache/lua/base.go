@@ -19,7 +19,7 @@ func (s *State) native(run Native) Value {
 	return nativeValue(&nativeFunc{run: run, id: s.ids})
 }
 
-// Register adds native functions to a table, in a fixed order.
+// register adds native functions to a table, in a fixed order.
 func (s *State) register(t *Table, functions []Function) {
 	for _, f := range functions {
 		t.set(String(f.Name), s.native(f.Run))

@@ -2,7 +2,7 @@ package lua
 
 import "testing"
 
-// programs are typical work. redis-server needs about as long for them as the names say, in milliseconds.
+// benchmarks are programs that do typical work.
 var benchmarks = []struct{ name, program string }{
 	{"Loop", `local n = 0 for i = 1, 3000000 do n = n + i % 7 end return n`},
 	{"Calls", `local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end return fib(27)`},

@@ -37,7 +37,7 @@ const show = `local function show(depth, ...) local out = {} for i = 1, select('
 
 func wrap(program string) string { return show + program + "\nend, 1, 'two', 3))" }
 
-// runHere is run for this package.
+// runHere runs a program with this package, and returns its result or its error as redis-server would.
 func runHere(s *State, program string) string {
 	script, err := Compile("@user_script", program)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// Limits are what one run of a script may use.
+// Limits are the budget of one run of a script.
 type Limits struct {
 	Steps int64 // see the package comment
 	Bytes int64
@@ -177,7 +177,7 @@ func catchable(err error) (Value, bool) {
 	return Nil, false
 }
 
-// errYield is no error. A coroutine that stops at a call of yield returns it.
+// errYield is not a failure. A coroutine returns it when it stops at a call of yield.
 var errYield = errors.New("yield")
 
 // step counts one step.
