@@ -50,7 +50,7 @@ func (g *group) load(o *loadOrder) {
 		return
 	}
 	d.loads++
-	d.host.log.Tell(o)
+	d.took(d.host.log.Tell(o))
 }
 
 // loadRefused repeats the orders that had to wait. It drops orders of an earlier replica or leadership.

@@ -207,9 +207,10 @@ func (d *driver) tell(m message) { d.took(d.ref.Tell(m)) }
 // tellNext does the same as tell, at the end of a turn.
 func (d *driver) tellNext(m message) { d.took(d.ref.TellNext(m)) }
 
+// took panics if a mailbox has refused a message for which it must have room.
 func (d *driver) took(ok bool) {
 	if !ok && !d.host.sys.Stopped() {
-		panic("replica: no room for news in the mailbox of the driver")
+		panic("replica: no room in the mailbox of the driver or of the log actor")
 	}
 }
 
@@ -389,7 +390,7 @@ func (d *driver) handOver() {
 	d.saving = slices.Delete(d.saving, 0, n)
 	b := d.batch
 	d.batch = nil
-	d.host.log.Tell(b)
+	d.took(d.host.log.Tell(b))
 }
 
 // returned notes that the Saves of a batch are durable. The log actor gets the next ones at once.

@@ -654,3 +654,14 @@ func TestTheWaitForTheDiskIncludesThePresentFlush(t *testing.T) {
 	assert.GreaterOrEqual(t, waited, 100*time.Millisecond)
 	assert.False(t, full)
 }
+
+func TestTheLogActorDoesNotFillItsOwnMailbox(t *testing.T) { // raft:I20
+	b := newBench(t, 1, 1)
+	b.leads()
+	b.node.Delay("log", "log")
+	for id := range uint64(2 * b.host.opt.Limits.logMailbox()) {
+		b.propose(0, id+1)
+		b.w.RunFor(time.Millisecond)
+		require.Equal(t, raft.Committed, b.done[id+1].Result, "proposal %d", id+1)
+	}
+}

@@ -147,6 +147,7 @@ type logActor struct {
 	slowest time.Duration // the longest flush since the last tick
 
 	idle      int  // ticks since the last flush
+	resting   bool // a logRest is in the mailbox
 	preparing bool // the segmentMaker prepares the next segment
 	noRoom    bool // the disk had no space for the last flush or segment
 	full      bool // the groups know that the disk is full
@@ -178,6 +179,7 @@ func (a *logActor) Receive(m logMessage) {
 	case preparedSegment:
 		a.prepared(m.p)
 	case logRest:
+		a.resting = false
 		a.host.flushing.Store(0)
 	case logRetry:
 		a.flush()
@@ -193,10 +195,10 @@ func (a *logActor) Receive(m logMessage) {
 }
 
 // waitsForDisk records when the log actor began to wait for its disk. The logRest that it sends itself clears the record
-// after this turn.
+// after this turn. Only one waits in the mailbox, so that the next batch always finds room.
 func (a *logActor) waitsForDisk() {
 	a.host.flushing.Store(max(1, int64(a.host.sys.Elapsed())))
-	a.host.log.Tell(logRest{})
+	a.resting = a.resting || a.host.log.Tell(logRest{})
 }
 
 // flush writes the Saves of the batch and reports them to their groups.

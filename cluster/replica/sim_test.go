@@ -276,9 +276,10 @@ func TestTheStateSurvivesARestart(t *testing.T) {
 
 func TestADiskErrorStopsTheNode(t *testing.T) {
 	b := newBench(t, 2, 3)
-	b.w.RunFor(100 * time.Millisecond)
+	b.w.RunFor(time.Second)
 	b.disk.Faults.PerMille[vfs.IOError] = 1000
 	b.sent = nil
+	b.host.Receive(&raft.Message{Kind: raft.MsgVote, From: 2, To: 1, Node: raft.NodeID{2}, Life: 1, Term: 1})
 	b.w.RunFor(5 * time.Second)
 	require.ErrorIs(t, b.stopped, vfs.ErrIO)
 	for _, m := range b.sent {
