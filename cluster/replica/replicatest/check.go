@@ -271,7 +271,11 @@ func (n *node) Leaves(id raft.Group, o *raft.Outgoing) {
 	}
 	switch {
 	case m.Kind == raft.MsgVote:
-		if m.Term == raft.Term(h.Term) && (raft.ReplicaID(h.Vote) != m.From || r.ends[o.After] < m.Prev) {
+		end := r.ends[o.After]
+		if o.After == 0 { // the candidate repeats its request
+			end = raft.Index(h.Last)
+		}
+		if m.Term == raft.Term(h.Term) && (raft.ReplicaID(h.Vote) != m.From || end < m.Prev) {
 			r.fail("raft:I9: %s, the disk has %+v", showMessage(m), *h)
 		}
 		r.votes(m.Term, m.From)
