@@ -37,6 +37,9 @@ func (s *Sim) Durable() *Image {
 // Survivors returns a possible content after a power cut now, as pick decides, and does not change the disk. Together
 // with Each it returns all possible contents.
 func (s *Sim) Survivors(pick Pick) *Image {
+	if s.Faults.Clean {
+		return s.Durable()
+	}
 	names := maps.Clone(s.durable)
 	for _, op := range s.pending {
 		if pick(2) == 0 {

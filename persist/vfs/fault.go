@@ -35,6 +35,8 @@ type Faults struct {
 	Tears   []int // sectors of a page, 1 to 7, before which a write may tear; nil means none
 	Garbage bool  // the sector at a tear may have neither old nor new bytes
 	Stale   bool  // bytes added to a file may have earlier content of the disk
+
+	Clean bool // a power cut loses all changes that were not synced, and has no further effects
 }
 
 // AllTears is a value for Faults.Tears: a write may tear at each sector.

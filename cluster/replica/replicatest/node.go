@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"duva/actor"
@@ -166,6 +167,8 @@ func (n *node) end() {
 	if n.power && (w.dark || w.canForget(n)) {
 		n.forgets()
 		n.kernel++
+		// The remains of a torn write may look like damage, and a group does not survive two damaged disks.
+		n.disk.Faults.Clean = w.rotted != nil || slices.ContainsFunc(w.nodes, func(o *node) bool { return o.wiped > 0 })
 		n.disk.PowerCut()
 		if n.w.Plan.Sabotage == SabotageDisk && n.old != nil {
 			n.disk = vfs.NewSim(n.old, n.disk.Faults, vfs.Seeded(n.w.Plan.Seed))

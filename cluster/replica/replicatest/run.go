@@ -222,17 +222,26 @@ func (w *World) peace() {
 	for g := range w.ghosts {
 		w.write(raft.Group(g))
 	}
-	if !w.until(w.level, levelWithin) {
-		w.Failf("raft:I26: not at rest: %s", w.unrest())
-	}
+	w.comeToRest("")
 	w.checkLogs()
 	w.allLead()
 	w.twoFaults()
-	if !w.until(w.level, levelWithin) {
-		w.Failf("raft:I26: not at rest after its last faults: %s", w.unrest())
-	}
+	w.comeToRest(" after its last faults")
 	w.checkFiles()
 	w.checkQueues()
+}
+
+// comeToRest waits until the world is level. A replica may find old damage only now, and must then be replaced.
+func (w *World) comeToRest(when string) {
+	if w.until(w.level, levelWithin) {
+		return
+	}
+	if w.rotted != nil {
+		w.repairAll()
+	}
+	if !w.until(w.level, levelWithin) {
+		w.Failf("raft:I26: not at rest%s: %s", when, w.unrest())
+	}
 }
 
 // write commits one write in a group. Time in which a member refuses writes does not count, up to cleanWithin: see
