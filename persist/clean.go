@@ -149,7 +149,7 @@ func (l *Log) Sweep(g Group) error {
 }
 
 // sweep deletes the files in a group's snapshot directory for which unneeded returns true.
-func (l *Log) sweep(g Group, goes func(name string) bool) error {
+func (l *Log) sweep(g Group, unneeded func(name string) bool) error {
 	dir := snapDir(g)
 	files, err := l.disk.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -157,7 +157,7 @@ func (l *Log) sweep(g Group, goes func(name string) bool) error {
 	}
 	removed := false
 	for _, f := range files {
-		if err == nil && !f.Dir && goes(f.Name) {
+		if err == nil && !f.Dir && unneeded(f.Name) {
 			err, removed = l.disk.Remove(dir+"/"+f.Name), true
 		}
 	}

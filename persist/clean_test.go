@@ -241,16 +241,15 @@ func TestGrownCountsEntriesSinceTheSnapshot(t *testing.T) {
 	l, _ := open(t, disk, small(1))
 	a := newToy(1)
 	flush(t, l, a.create(9), a.add(strings.Repeat("x", 1000)), a.add("one"))
-	assert.Equal(t, int64(1040+48), l.Grown(1))
+	assert.Equal(t, int64(1040+48), l.replicas[1].since)
 	s, err := a.snap(disk, 1)
 	require.NoError(t, err)
 	flush(t, l, s)
 	flush(t, l, a.add("two"))
-	assert.Equal(t, int64(2*48), l.Grown(1))
-	assert.Zero(t, l.Grown(7))
+	assert.Equal(t, int64(2*48), l.replicas[1].since)
 	disk.Kill()
 	l, _ = open(t, disk, small(2))
-	assert.Equal(t, int64(2*48), l.Grown(1))
+	assert.Equal(t, int64(2*48), l.replicas[1].since)
 }
 
 // The log does not ask for a large snapshot again after few entries, and its budget is larger.
@@ -267,9 +266,9 @@ func TestLargeSnapshotsAreRare(t *testing.T) {
 	s.Snap.Bytes = 5000
 	flush(t, l, s)
 	assert.Equal(t, opt.MaxBytes+10_000, l.Budget())
-	for l.Grown(1) < 4900 {
+	for l.replicas[1].since < 4900 {
 		flush(t, l, a.add(strings.Repeat("x", 60)))
-		require.Empty(t, l.Wanted(nil), "%d bytes of entries", l.Grown(1))
+		require.Empty(t, l.Wanted(nil), "%d bytes of entries", l.replicas[1].since)
 	}
 	flush(t, l, a.add(strings.Repeat("x", 100)))
 	assert.Equal(t, []Group{1}, l.Wanted(nil))

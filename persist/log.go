@@ -262,15 +262,6 @@ func (l *Log) State(g Group) *State {
 	return nil
 }
 
-// Grown returns the approximate size of a group's entries above its floor. When it is large enough, Wanted asks for a
-// snapshot.
-func (l *Log) Grown(g Group) int64 {
-	if m := l.replicas[g]; m != nil {
-		return m.since
-	}
-	return 0
-}
-
 // Groups returns all groups in the log, sorted.
 func (l *Log) Groups() []Group {
 	var all []Group

@@ -71,7 +71,7 @@ func New(cfg Options, boot Boot) *Machine {
 	m.handed, m.applied, m.checked = max(boot.Applied, boot.Floor.Index), boot.Applied, m.commit
 	m.disk.durable, m.disk.tail = m.log.last, m.log.last
 	m.snap.floor = boot.Floor.Index
-	m.snap.file, m.snap.grown = boot.Snap, boot.Grown
+	m.snap.file = boot.Snap
 	if boot.Snap != nil {
 		m.snap.installing = boot.Applied < boot.Snap.Index
 	}

@@ -86,7 +86,6 @@ type Boot struct {
 	Runs    []Run           // of the entries after Floor
 	Configs []Configuration // from the config entries after Floor, by Version
 	Snap    *SnapRef        // the file at Floor, if there is one
-	Grown   int             // bytes of the entries after Floor: they count towards the next snapshot
 	Applied Index           // the state machine's last entry: Floor.Index, or less if Snap is still being loaded (SnapInstalled follows)
 	Doubt   Doubt
 }
