@@ -751,3 +751,25 @@ func TestADamagedVoteInTheLastFlushEndsTheReplica(t *testing.T) { // raft:I8
 	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }
+
+// Without the record of its snapshot, the replica would continue after index 20 with an empty state.
+func TestAHardRecordDoesNotVouchForALostSnapshotRecord(t *testing.T) {
+	disk := newSim()
+	opt := small(1)
+	opt.SegmentBytes = 16 * blockBytes
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	a.h.Last, a.h.Chain, a.terms[20], a.chains[20] = 20, 7, 1, 7
+	installed, err := a.snap(disk, 20)
+	require.NoError(t, err)
+	installed.Reset = &Reset{Replica: 9, Point: Point{Index: 20, Term: 1, Chain: 7}}
+	flush(t, l, installed)
+	flush(t, l, a.add("later"))
+	require.NoError(t, l.Close(""))
+	image := disk.Durable()
+	name, off := find(t, image, "members") // follows the chain, length and sum of the snapshot, and its own length
+	image.Flip(name, off-28-recordHeader+9, 1)
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
+}

@@ -32,6 +32,7 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 	switch {
 	case r.kind == recReset && m.Replica == id:
 		m.damage = damage // an installed snapshot does not restore the replica's lost votes
+	case m.Floor.Index > 0 && m.Snap == nil: // the record of an installed snapshot is missing, and no hard record shows that
 	case r.kind == recHard && DoubtKind(r.flags) == m.Doubt.Kind:
 		m.suspect = nil // the record agrees with the log, so no earlier one is missing
 	}

@@ -62,9 +62,7 @@ func (g *group) boot(log *persist.Log) error {
 	b.Fence = raft.Fence{Repl: h.id.Repl, Group: g.id}
 	g.epoch = 1
 	g.given, g.want = b.Floor.Index, b.Floor.Index
-	if b.Snap == nil {
-		b.Applied = b.Floor.Index
-	} else if b.Doubt.Kind != raft.Votes {
+	if b.Snap != nil && b.Doubt.Kind != raft.Votes {
 		g.install = &snapTask{group: g, epoch: g.epoch, kind: snapInstall, order: raft.SnapOrder{Ref: *b.Snap}}
 	}
 	g.m = raft.New(h.opt.Raft, b)
