@@ -37,9 +37,6 @@ func (s *Sim) Durable() *Image {
 // Survivors returns a possible content after a power cut now, as pick decides, and does not change the disk. Together
 // with Each it returns all possible contents.
 func (s *Sim) Survivors(pick Pick) *Image {
-	if s.Faults.Clean {
-		return s.Durable()
-	}
 	names := maps.Clone(s.durable)
 	for _, op := range s.pending {
 		if pick(2) == 0 {
@@ -65,7 +62,7 @@ func (s *Sim) Flip(name string, off int, mask byte) { s.names[name].flip(off, ma
 // survive returns a possible content of the file after a power cut. Its size is one that the file had since the last
 // sync. Each page is in one of its states since then, or torn between the first and the last state.
 func (n *node) survive(f *Faults, pick Pick) []byte {
-	if len(n.pending) == 0 {
+	if len(n.pending) == 0 || f.Clean {
 		return n.durable.bytes()
 	}
 	size := n.sizes()

@@ -36,7 +36,7 @@ type Faults struct {
 	Garbage bool  // the sector at a tear may have neither old nor new bytes
 	Stale   bool  // bytes added to a file may have earlier content of the disk
 
-	Clean bool // a power cut loses all changes that were not synced, and has no further effects
+	Clean bool // a power cut or a failed sync loses all pending writes of a file, and tears none
 }
 
 // AllTears is a value for Faults.Tears: a write may tear at each sector.

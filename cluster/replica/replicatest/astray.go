@@ -23,7 +23,7 @@ func (d *weather) may(kind vfs.Kind, what, name string) bool {
 		if n.host == nil || !n.w.canLose(n) {
 			return false
 		}
-		n.mayLose()
+		n.diskFails()
 		d.rotten, n.w.rotted = true, n
 		if kind == vfs.Misdirect {
 			n.w.sometimes("read gone astray")

@@ -245,7 +245,7 @@ func (n *node) rot(r *rand.Rand) {
 	if atEnd { // the records of a small flush fill only the beginning of its block
 		at = (written-1)&^(block-1) + at%256
 	}
-	n.mayLose()
+	n.diskFails()
 	n.weather.rotten, n.w.rotted = true, n
 	n.disk.Flip(name, at, 1<<r.IntN(8))
 	n.say("a bit of %s has flipped", name)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"duva/actor"
@@ -143,6 +142,7 @@ func (n *node) start() {
 	}
 	if report.TailDamaged {
 		w.sometimes("end of the log damaged")
+		n.say("damage at the end of the log: %v", report.Torn)
 	}
 	if report.Torn != nil {
 		w.sometimes("torn flush")
@@ -167,8 +167,6 @@ func (n *node) end() {
 	if n.power && (w.dark || w.canForget(n)) {
 		n.forgets()
 		n.kernel++
-		// The remains of a torn write may look like damage, and a group does not survive two damaged disks.
-		n.disk.Faults.Clean = w.rotted != nil || slices.ContainsFunc(w.nodes, func(o *node) bool { return o.wiped > 0 })
 		n.disk.PowerCut()
 		if n.w.Plan.Sabotage == SabotageDisk && n.old != nil {
 			n.disk = vfs.NewSim(n.old, n.disk.Faults, vfs.Seeded(n.w.Plan.Seed))
@@ -203,9 +201,18 @@ func (n *node) mayLose() {
 	}
 }
 
+// diskFails prepares the world for the damage or loss of the node's disk. No write tears from then on, because its
+// remains may look like damage, and a group does not survive two damaged disks.
+func (n *node) diskFails() {
+	n.mayLose()
+	for _, o := range n.w.nodes {
+		o.disk.Faults.Clean = true
+	}
+}
+
 // wipe gives the node an empty disk, and therefore a new id.
 func (n *node) wipe() {
-	n.mayLose()
+	n.diskFails()
 	n.wiped++
 	n.id = raft.NodeID{byte(n.i + 1), byte(n.wiped)}
 	n.disk = vfs.NewSim(nil, n.disk.Faults, vfs.Seeded(n.w.Plan.Seed^uint64(n.i+1)<<32^uint64(n.wiped)<<40))
