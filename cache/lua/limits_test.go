@@ -79,6 +79,23 @@ func TestScriptsAllocateLittleMoreThanTheirBudget(t *testing.T) { // scripts:L4
 	}
 }
 
+func TestFramesCountAsMemory(t *testing.T) { // scripts:L4
+	const deep = `local function f(n) if n > 0 then f(n - 1) end end `
+	assertExceeds(t, `local function f() f() end for i = 1, 4 do coroutine.resume(coroutine.create(f)) end`, Limits{Steps: 1e7, Bytes: 4 << 20})
+
+	// Replicas have run other scripts before.
+	left := func(s *State, text string) int64 {
+		runHere(s, text+" return 1")
+		return s.bytes
+	}
+	for _, before := range []string{"f(10)", "f(60)", "f(500)"} {
+		s := New()
+		left(s, deep+before)
+		s.Release()
+		assert.Equal(t, left(New(), deep+"f(200)"), left(s, deep+"f(200)"), before)
+	}
+}
+
 func TestCoroutinesKeepNoLongResults(t *testing.T) { // scripts:L4
 	script, err := Compile("@user_script", `local co = coroutine.create(function() ('x'):rep(7000):byte(1, -1) end) coroutine.resume(co) return co`)
 	require.NoError(t, err)

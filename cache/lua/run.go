@@ -53,6 +53,8 @@ type frame struct {
 	tail     bool // the function that made the call has ended
 }
 
+const frameSize = 56
+
 // line returns the line of the instruction that runs.
 func (f *frame) line() int {
 	if i := f.at - 1; i >= 0 && i < len(f.function.proto.lines) {
@@ -261,8 +263,23 @@ func (t *Thread) enter(f *function, at, arguments, want int) error {
 	if arguments < p.parameters {
 		clear(t.stack[base+arguments : base+p.parameters])
 	}
+	if len(t.frames) == cap(t.frames) {
+		if err := t.moreFrames(); err != nil {
+			return err
+		}
+	}
 	t.frames = append(t.frames, frame{function: f, base: base, result: at, want: want, extra: extra})
 	return t.state.step()
+}
+
+// moreFrames doubles the room for frames. Unlike append, it chooses the same sizes on all machines.
+func (t *Thread) moreFrames() error {
+	n := max(2*len(t.frames), 4)
+	t.frames = append(make([]frame, 0, n), t.frames...)
+	if t == &t.state.main && n <= kept { // these are free, because they may be left from an earlier run
+		return nil
+	}
+	return t.state.charge(n * frameSize)
 }
 
 // value returns an operand: a register or a constant.
