@@ -30,6 +30,7 @@ func (a *Arguments) wrong(i int, text string) error {
 		if f.function.proto.code[f.at-1].op == opEach {
 			name = "(for generator)"
 		}
+		a.t.state.Spend(len(f.function.proto.names) * elementWork)
 		for _, n := range f.function.proto.names {
 			if n.at != f.at-1 || n.operand != 0 {
 				continue
@@ -99,7 +100,7 @@ func (a *Arguments) text(i int) string {
 		return v.str().s
 	}
 	if v.isNumber() {
-		return string(appendNumber(nil, v.num()))
+		return string(a.t.state.appendValue(nil, v))
 	}
 	a.expected(i, "string")
 	return ""
@@ -107,7 +108,7 @@ func (a *Arguments) text(i int) string {
 
 // number returns a number. Strings are converted.
 func (a *Arguments) number(i int) float64 {
-	f, ok := toNumber(a.at(i))
+	f, ok := a.t.state.ToNumber(a.at(i))
 	if !ok {
 		a.expected(i, "number")
 	}

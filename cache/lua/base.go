@@ -162,7 +162,7 @@ var baseLibrary = []Function{
 			if piece.n == kindNil || piece.n == kindString && piece.str().s == "" {
 				return t.load(name, b.String())
 			}
-			text := appendValue(nil, piece)
+			text := t.state.appendValue(nil, piece)
 			if err := t.state.charge(len(text)); err != nil {
 				return err
 			}
@@ -213,6 +213,7 @@ var baseLibrary = []Function{
 		return nil
 	}},
 	{"rawequal", func(t *Thread, a Arguments) error {
+		t.state.Spend(comparing(a.at(0), a.at(1)))
 		t.Return(Bool(equal(a.any(0), a.any(1))))
 		return a.err
 	}},
@@ -270,7 +271,7 @@ var baseLibrary = []Function{
 			if a.any(0); a.err != nil {
 				return a.err
 			}
-			if f, ok := toNumber(a.Values[0]); ok {
+			if f, ok := t.state.ToNumber(a.Values[0]); ok {
 				t.Return(Number(f))
 			} else {
 				t.Return(Nil)
@@ -285,7 +286,7 @@ var baseLibrary = []Function{
 			return a.err
 		}
 		t.Return(parseDigits(text, base))
-		return nil
+		return t.state.work(len(text) * elementWork)
 	}},
 	{"tostring", func(t *Thread, a Arguments) error {
 		v := a.any(0)
@@ -389,6 +390,7 @@ func (t *Thread) where(level int) string {
 				return ""
 			}
 		}
+		t.state.Spend(elementWork)
 		f := &t.frames[i]
 		if level--; level == 0 {
 			return f.function.proto.chunk + ":" + strconv.Itoa(f.line()) + ": "
@@ -457,7 +459,7 @@ func (t *Thread) toText(v Value) (Value, error) {
 	case v.n == kindString:
 		return v, nil
 	case v.isNumber():
-		t.state.buffer = appendNumber(t.state.buffer[:0], v.num())
+		t.state.buffer = t.state.appendValue(t.state.buffer[:0], v)
 		return t.NewBytes(t.state.buffer)
 	}
 	return t.NewString(v.String())

@@ -198,8 +198,8 @@ func (f *finder) origin(e expression) origin {
 	case *parens:
 		return f.origin(e.inside)
 	case *constant:
-		if e.value.n == kindString || e.value.isNumber() {
-			return origin{source: Constant, text: string(appendValue(nil, e.value))}
+		if text, ok := e.value.ToText(); ok {
+			return origin{source: Constant, text: text}
 		}
 	case *index:
 		if name, ok := e.key.(*constant); ok && f.isGlobal(e.object, f.table) && name.value.n == kindString {

@@ -16,6 +16,8 @@ type coder struct {
 	others  [kindString]int // nil, false and true, plus 1
 	outer   map[*variable]int
 	breaks  [][]int // for each open loop, the jumps to its end
+	run     int     // the most instructions that may run between the last step and the next instruction
+	runs    []int   // for each instruction, run after it
 	err     *Error
 }
 
@@ -55,11 +57,27 @@ func (c *coder) function() {
 	c.emit(c.node.last, instruction{op: opReturn, b: 1})
 }
 
+// maxRun is the number of instructions that may run without a step.
+const maxRun = 16
+
 // emit appends an instruction and returns its position.
 func (c *coder) emit(line int, i instruction) int {
 	c.to.code = append(c.to.code, i)
 	c.to.lines = append(c.to.lines, int32(line))
-	return len(c.to.code) - 1
+	if c.run++; i.op == opStep || i.op == opRepeat || i.op == opCall || i.op == opEach {
+		c.run = 0
+	}
+	c.runs = append(c.runs, c.run)
+	at := c.here() - 1
+	c.stepAfter(maxRun)
+	return at
+}
+
+// stepAfter appends a step if n instructions may have run since the last one.
+func (c *coder) stepAfter(n int) {
+	if c.run >= n {
+		c.emit(0, instruction{op: opStep})
+	}
 }
 
 func (c *coder) here() int { return len(c.to.code) }
@@ -68,7 +86,9 @@ func (c *coder) here() int { return len(c.to.code) }
 func (c *coder) patch(jumps []int) {
 	for _, j := range jumps {
 		c.to.code[j].d = int32(c.here())
+		c.run = max(c.run, c.runs[j])
 	}
+	c.stepAfter(maxRun)
 }
 
 // named records the name of an operand of the next instruction.
@@ -215,12 +235,14 @@ func (c *coder) statement(s statement) {
 	case *block:
 		c.block(s.body)
 	case *whileLoop:
+		c.stepAfter(1) // a short loop then needs no step in its body
 		start := c.here()
 		c.loop(c.jumps(s.condition, false), func() {
 			c.block(s.body)
 			c.emit(s.line, instruction{op: opRepeat, d: int32(start)})
 		})
 	case *repeatLoop:
+		c.stepAfter(1) // a short loop then needs no step in its body
 		start := c.here()
 		free := c.free
 		c.loop(nil, func() {
@@ -254,6 +276,7 @@ func (c *coder) statement(s statement) {
 		first := c.reserve(max(len(s.variables), 3)) // a call of the iterator needs three registers
 		test := c.emit(s.line, instruction{op: opJump})
 		start := c.here()
+		c.run = 0 // only the jump backwards leads here
 		c.free = first + len(s.variables)
 		c.loop(nil, func() {
 			for i, v := range s.variables {
@@ -294,6 +317,7 @@ func (c *coder) countLoop(s *countLoop) {
 	variable := c.reserve(1)
 	prepare := c.emit(s.line, instruction{op: opPrepare, a: uint8(r)})
 	start := c.here()
+	c.run = 0 // only the jump backwards leads here
 	c.loop(nil, func() {
 		c.declare(s.variable, variable)
 		c.block(s.body)

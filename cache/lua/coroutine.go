@@ -1,5 +1,7 @@
 package lua
 
+import "cmp"
+
 // coroutine is the state of a thread that is a coroutine.
 type coroutine struct {
 	status  string
@@ -55,8 +57,7 @@ var coroutineLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		t.Return(newString(co.status))
-		return nil
+		return t.returnOne(t.NewString(co.status))
 	}},
 	{"wrap", func(t *Thread, a Arguments) error {
 		co, err := t.newCoroutine(&a)
@@ -94,7 +95,8 @@ func (t *Thread) newCoroutine(a *Arguments) (*Thread, error) {
 // resume runs a coroutine until it yields or ends. It returns the values that the coroutine yields or returns.
 func (t *Thread) resume(co *Thread, arguments []Value) ([]Value, error) {
 	if co.status != suspended {
-		return nil, &Error{Value: newString("cannot resume " + co.status + " coroutine")}
+		text, err := t.NewString("cannot resume " + co.status + " coroutine")
+		return nil, cmp.Or(err, error(&Error{Value: text}))
 	}
 	if t.state.depth++; t.state.depth >= maxNested {
 		t.state.depth--

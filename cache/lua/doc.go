@@ -18,9 +18,10 @@
 //
 // # Limits
 //
-// A script has a budget of steps and one of bytes. A jump backwards, a call, and some amount of work in a library are a step each; bytes
-// are those of all strings and tables that the script creates. Every machine counts alike. A script that exceeds its budget ends with
-// an error that the script cannot catch.
+// A script has a budget of steps and one of bytes. A jump backwards, a call, and 16 instructions without either are a step each. An
+// operation whose time depends on its data counts work in fractions of a [Step]. Bytes are those of all strings, tables, functions, stacks
+// and call frames that the script creates. They also pay for work that happens once for each byte, such as the hash of a string. Every
+// machine counts alike. A script that exceeds its budget ends with an error that the script cannot catch.
 //
 // # Memory
 //

@@ -18,6 +18,7 @@ func format(t *Thread, a Arguments) error {
 	if a.err != nil {
 		return a.err
 	}
+	t.state.Spend(len(text) * elementWork)
 	b, next := []byte(nil), 1
 	for i := 0; i < len(text); i++ {
 		if text[i] != escape {
@@ -37,7 +38,7 @@ func format(t *Thread, a Arguments) error {
 		if i, wrong = d.parse(text, i); wrong != "" {
 			return t.Errorf("%s", wrong)
 		}
-		c := text[i:min(i+1, len(text))]
+		c, before := text[i:min(i+1, len(text))], len(b)
 		switch c {
 		case "c":
 			if v := byte(a.integer(next)); v != 0 {
@@ -50,7 +51,11 @@ func format(t *Thread, a Arguments) error {
 		case "o", "u", "x", "X":
 			b = d.unsigned(b, c[0], toUnsigned(a.number(next)))
 		case "e", "E", "f", "g", "G":
-			b = d.float(b, c[0], a.number(next))
+			f := a.number(next)
+			if f != 0 {
+				t.state.Spend(exactWork(f))
+			}
+			b = d.float(b, c[0], f)
 		case "q":
 			b = quote(b, a.text(next))
 		case "s":
@@ -69,6 +74,7 @@ func format(t *Thread, a Arguments) error {
 			return a.err
 		}
 		next++
+		t.state.Spend(numberWork + 4*(len(b)-before))
 		if err := t.fits(len(b)); err != nil {
 			return err
 		}

@@ -115,6 +115,7 @@ var jsonLibrary = []Function{
 		if len(text) >= 2 && (text[0] == 0 || text[1] == 0) {
 			return t.Errorf("JSON parser does not support UTF-16 or UTF-32")
 		}
+		t.state.Spend(len(text) * elementWork)
 		r := jsonReader{t: t, options: &t.state.json, text: text}
 		v, err := r.value(r.next())
 		if err != nil {
@@ -124,7 +125,7 @@ var jsonLibrary = []Function{
 			return r.unexpected("the end", end)
 		}
 		t.Return(v)
-		return t.state.work(len(text))
+		return nil
 	}},
 	{"encode_sparse_array", func(t *Thread, a Arguments) error {
 		a.atMost(3)
@@ -170,6 +171,7 @@ func (w *jsonWriter) fail(v Value, why string) error {
 }
 
 func (w *jsonWriter) value(v Value, depth int) error {
+	w.t.state.Spend(Step)
 	if err := w.t.fits(len(w.b)); err != nil {
 		return err
 	}
@@ -197,9 +199,6 @@ func (w *jsonWriter) table(v Value, depth int) error {
 		return w.t.Errorf("Cannot serialise, excessive nesting (%d)", depth)
 	}
 	t := v.table()
-	if err := w.t.state.work(64 * (len(t.list) + len(t.places))); err != nil {
-		return err
-	}
 	n, err := w.length(v)
 	if err != nil {
 		return err
@@ -281,6 +280,7 @@ func (w *jsonWriter) number(v Value) error {
 			return nil
 		}
 	}
+	w.t.state.Spend(numberWork)
 	w.b = appendDigits(w.b, f, w.options.precision)
 	return nil
 }
@@ -302,7 +302,9 @@ func (w *jsonWriter) text(s string) {
 			b = append(b, 'u', '0', '0', hex[c>>4], hex[c&15])
 		}
 	}
-	w.b = append(append(b, s[from:]...), '"')
+	b = append(append(b, s[from:]...), '"')
+	w.t.state.Spend(4 * (len(b) - len(w.b)))
+	w.b = b
 }
 
 // jsonKind is a kind of token. Errors show its name.
@@ -432,7 +434,7 @@ func (r *jsonReader) isInvalidNumber() bool {
 func (r *jsonReader) number(invalid bool) jsonToken {
 	token := jsonToken{kind: jsonNumber, at: r.at}
 	n := numberLength(r.text[r.at:])
-	f, ok := parseNumber(r.text[r.at : r.at+n])
+	f, ok := r.t.state.parseNumber(r.text[r.at : r.at+n])
 	if invalid || n == 0 || !ok {
 		token.kind = jsonWrongNumber
 		return token

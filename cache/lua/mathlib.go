@@ -30,6 +30,18 @@ func function2(name string, f func(x, y float64) float64) Function {
 	}}
 }
 
+// remainder returns a native function for math.Mod, whose time grows with the quotient.
+func remainder(name string) Function {
+	return Function{name, func(t *Thread, a Arguments) error {
+		y, x := a.number(1), a.number(0) // in the order of function2
+		if math.Abs(x) > math.Abs(y) {
+			t.state.Spend(exactWork(x / y))
+		}
+		t.Return(Number(math.Mod(x, y)))
+		return a.err
+	}}
+}
+
 // best returns a native function for the largest or the smallest of its arguments.
 func best(name string, better func(x, y float64) bool) Function {
 	return Function{name, func(t *Thread, a Arguments) error {
@@ -56,7 +68,7 @@ var mathLibrary = []Function{
 	function1("deg", func(x float64) float64 { return x / (math.Pi / 180) }),
 	function1("exp", exponential),
 	function1("floor", math.Floor),
-	function2("fmod", math.Mod),
+	remainder("fmod"),
 	{"frexp", func(t *Thread, a Arguments) error {
 		fraction, exponent := math.Frexp(a.number(0))
 		t.Return(Number(fraction), Number(float64(exponent)))
@@ -77,7 +89,7 @@ var mathLibrary = []Function{
 	function1("log", logarithm),
 	best("max", func(x, y float64) bool { return x > y }),
 	best("min", func(x, y float64) bool { return x < y }),
-	function2("mod", math.Mod),
+	remainder("mod"),
 	{"modf", func(t *Thread, a Arguments) error {
 		x := a.number(0)
 		whole := math.Trunc(x)

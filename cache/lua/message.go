@@ -47,6 +47,7 @@ var messageLibrary = []Function{
 }
 
 func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
+	t.state.Spend(Step)
 	if err := t.fits(len(b)); err != nil {
 		return b, err
 	}
@@ -74,9 +75,6 @@ func (t *Thread) appendMessage(b []byte, v Value, depth int) ([]byte, error) {
 		return append(b, 0xc0), nil
 	}
 	table := v.table()
-	if err := t.state.work(64 * (len(table.list) + len(table.places))); err != nil {
-		return b, err
-	}
 	n, isList := table.elements()
 	var err error
 	if isList {
@@ -193,7 +191,7 @@ func (t *Thread) unpackMessages(text string, limit, offset int) error {
 		}
 		t.results[0] = Number(float64(at))
 	}
-	return t.state.work(len(text))
+	return nil
 }
 
 // messageReader decodes MessagePack.
@@ -229,6 +227,7 @@ func (r *messageReader) number(n int) (x uint64) {
 }
 
 func (r *messageReader) value(depth int) Value {
+	r.t.state.Spend(Step)
 	head := r.take(1)
 	if r.err != nil {
 		return Nil

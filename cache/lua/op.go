@@ -38,6 +38,7 @@ const (
 	opConcat  // R[a] = R[b] .. to .. R[c]
 	opJump    // continue at d
 	opRepeat  // the same, backwards
+	opStep    // counts a step
 	opTest    // continue at d if the truth of R[b] is a
 	opEqual   // continue at d if the truth of RK[b] == RK[c] is a
 	opLess    // the same with <

@@ -3,6 +3,7 @@ package lua
 import (
 	"errors"
 	"math"
+	"strings"
 )
 
 // event is a metamethod.
@@ -73,6 +74,7 @@ func (t *Thread) typeError(action string, operand int, v Value) error {
 	name := ""
 	if len(t.frames) > 0 && t.room == 0 {
 		f := &t.frames[len(t.frames)-1]
+		t.state.Spend(len(f.function.proto.names) * elementWork)
 		name = f.function.proto.nameOf(f.at-1, operand)
 	}
 	if name == "" {
@@ -88,6 +90,7 @@ const maxChain = 100
 func (t *Thread) index(o, key Value) (Value, error) {
 	operand := 0
 	for range maxChain {
+		t.state.slice -= Step / 2
 		var handler Value
 		if o.n == kindTable {
 			table := o.table()
@@ -128,6 +131,7 @@ func first(results []Value, err error) (Value, error) {
 func (t *Thread) setIndex(o, key, v Value) error {
 	operand := 0
 	for range maxChain {
+		t.state.slice -= Step / 2
 		var handler Value
 		if o.n == kindTable {
 			table := o.table()
@@ -165,15 +169,34 @@ func (t *Thread) rawSet(table *Table, key, v Value) error {
 // readOnly returns the error for a change of a frozen table.
 func (t *Thread) readOnly() error { return t.fault("Attempt to modify a readonly table") }
 
-// toNumber converts a number or a string to a number.
-func toNumber(v Value) (float64, bool) {
+// ToNumber converts a number or a string to a number. It reports whether that is possible.
+func (s *State) ToNumber(v Value) (float64, bool) {
 	if v.isNumber() {
 		return v.num(), true
 	}
 	if v.n == kindString {
-		return parseNumber(v.str().s)
+		return s.parseNumber(v.str().s)
 	}
 	return 0, false
+}
+
+// parseNumber is the function parseNumber, and counts its work.
+func (s *State) parseNumber(text string) (float64, bool) {
+	s.Spend(len(text) * elementWork)
+	if f, ok := parseShort(text); ok {
+		return f, true
+	}
+	f, ok := parseNumber(text)
+	if s.Spend(numberWork); ok {
+		s.Spend(exactWork(f))
+	}
+	return f, ok
+}
+
+// exactWork returns the work of an exact computation with all digits of a number. It grows with the exponent.
+func exactWork(f float64) int {
+	exponent := int(math.Float64bits(f)>>52&0x7ff) - 1023
+	return max(exponent, -exponent) * Step / 2
 }
 
 // arithmetic computes x op y for values that are not two numbers.
@@ -181,8 +204,9 @@ func (t *Thread) arithmetic(op opcode, x, y Value) (Value, error) {
 	if op == opNegate {
 		y = x
 	}
-	a, isNumber := toNumber(x)
-	b, bothNumbers := toNumber(y)
+	t.state.Spend(Step)
+	a, isNumber := t.state.ToNumber(x)
+	b, bothNumbers := t.state.ToNumber(y)
 	if isNumber && bothNumbers {
 		return Number(compute(op, a, b)), nil
 	}
@@ -248,7 +272,7 @@ func (t *Thread) concat(at, n int) (Value, error) {
 		}
 		b := t.state.buffer[:0]
 		for _, part := range v[from:n] {
-			b = appendValue(b, part)
+			b = t.state.appendValue(b, part)
 			if err := t.fits(len(b)); err != nil {
 				return Nil, err
 			}
@@ -265,10 +289,12 @@ func (t *Thread) concat(at, n int) (Value, error) {
 }
 
 // appendValue appends a string or a number.
-func appendValue(b []byte, v Value) []byte {
+func (s *State) appendValue(b []byte, v Value) []byte {
 	if v.n == kindString {
+		s.Spend(len(v.str().s))
 		return append(b, v.str().s...)
 	}
+	s.Spend(numberWork)
 	return appendNumber(b, v.num())
 }
 
@@ -299,8 +325,9 @@ func (t *Thread) newBytes(b []byte) (Value, error) {
 
 // compare calls the metamethod for a comparison. known is false unless both values have the same one.
 func (t *Thread) compare(e event, x, y Value) (result, known bool, err error) {
-	handler := t.state.event(x, e)
-	if handler.n == kindNil || !equal(handler, t.state.event(y, e)) {
+	handler, other := t.state.event(x, e), t.state.event(y, e)
+	t.state.Spend(elementWork + comparing(handler, other))
+	if handler.n == kindNil || !equal(handler, other) {
 		return false, false, nil
 	}
 	v, err := first(t.Call(handler, x, y))
@@ -318,8 +345,9 @@ func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
 		return x.num() < y.num() || orEqual && x.num() == y.num(), nil
 	}
 	if x.n == kindString {
-		a, b := x.str().s, y.str().s
-		return a < b || orEqual && a == b, nil
+		t.state.Spend(elementWork + comparing(x, y))
+		order := strings.Compare(x.str().s, y.str().s)
+		return order < 0 || orEqual && order == 0, nil
 	}
 	if !orEqual {
 		if result, known, err := t.compare(eventLess, x, y); known {
@@ -336,7 +364,7 @@ func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
 // prepareLoop checks the start, the limit and the step of a counting loop, and moves the start one step back.
 func (t *Thread) prepareLoop(state []Value) error {
 	for i, name := range []string{"initial value", "limit", "step"} {
-		f, ok := toNumber(state[i])
+		f, ok := t.state.ToNumber(state[i])
 		if !ok {
 			return errors.New("'for' " + name + " must be a number")
 		}

@@ -24,7 +24,7 @@ const (
 const (
 	maxCaptures = 32
 	maxDepth    = 5000 // of the recursion, which grows with the pattern
-	longSet     = 64   // each look at a longer set counts as work
+	longSet     = 16   // each look at a longer set counts as work
 	matcherSize = 768  // in bytes, with the function that gmatch returns
 	escape      = '%'
 )
@@ -46,6 +46,7 @@ func (m *matcher) work(n int) bool {
 
 // newMatcher returns a matcher. As in Redis, a pattern ends at a zero byte.
 func newMatcher(t *Thread, text, pattern string) *matcher {
+	t.state.Spend(2*Step + len(pattern))
 	return &matcher{t: t, text: text, pattern: cString(pattern)}
 }
 
@@ -160,7 +161,7 @@ func (m *matcher) longest(s, p, end int) int {
 	for m.single(s+n, p, end) {
 		n++
 	}
-	m.work(n * min(end-p, longSet))
+	m.work(2 * n * min(end-p+1, longSet))
 	for ; n >= 0 && m.err == nil; n-- {
 		if e := m.match(s+n, end+1); e >= 0 {
 			return e
@@ -228,7 +229,7 @@ func (m *matcher) balance(s, p int) int {
 			open++
 		}
 	}
-	if !m.work(end-s) || open > 0 {
+	if !m.work(2*(end-s)) || open > 0 {
 		return -1
 	}
 	return end
@@ -258,7 +259,7 @@ func (m *matcher) classEnd(p int) int {
 				p++
 			}
 		}
-		if p-from > longSet && !m.work(p-from) {
+		if p-from > longSet && !m.work(2*(p-from)) {
 			return -1
 		}
 		if p >= len(m.pattern) {
@@ -288,7 +289,7 @@ func (m *matcher) single(s, p, end int) bool {
 
 // inSet reports whether the set from p to its closing bracket contains a character.
 func (m *matcher) inSet(c byte, p, closing int) bool {
-	if closing-p > longSet && !m.work(closing-p) {
+	if closing-p > longSet && !m.work(2*(closing-p)) {
 		return false
 	}
 	found := true

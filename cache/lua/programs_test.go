@@ -132,7 +132,7 @@ func FuzzRun(f *testing.F) {
 			shown := strconv.Itoa(len(results))
 			for _, v := range results {
 				if v.n == kindString || v.isNumber() {
-					shown += "," + string(appendValue(nil, v))
+					shown += "," + string(New().appendValue(nil, v))
 				}
 			}
 			return shown

@@ -118,6 +118,7 @@ func (t *Thread) release() {
 
 // reserve makes room for n values at a place of the stack, and for the registers of a function after them.
 func (t *Thread) reserve(at, n int) error {
+	t.state.Spend(n * elementWork)
 	need := at + n + slack
 	t.used = max(t.used, at+n)
 	if need <= len(t.stack) {
@@ -313,6 +314,7 @@ begin:
 		case opConstant:
 			r[i.a] = k[i.d]
 		case opNil:
+			t.state.slice -= 2 * (int64(i.b) - int64(i.a))
 			for j := int(i.a); j <= int(i.b); j++ {
 				r[uint8(j)] = Nil
 			}
@@ -475,6 +477,7 @@ begin:
 		case opPower:
 			if x, y := value(r, k, i.b), value(r, k, i.c); x.isNumber() && y.isNumber() {
 				r[i.a].n = math.Float64bits(power(x.num(), y.num())) ^ turn
+				t.state.slice -= numberWork
 				continue
 			}
 			goto arithmetic
@@ -507,11 +510,15 @@ begin:
 			pc = int(i.d)
 		case opRepeat:
 			pc = int(i.d)
-			if t.state.slice--; t.state.slice < 0 {
+			if t.state.slice -= Step; t.state.slice < 0 {
 				f.at = pc
 				if err = t.state.refill(); err != nil {
 					return err
 				}
+			}
+		case opStep:
+			if err = t.state.step(); err != nil {
+				return err
 			}
 		case opTest:
 			if r[uint8(i.b)].truth() == (i.a != 0) {
@@ -528,6 +535,7 @@ begin:
 				f = &t.frames[len(t.frames)-1]
 				r = t.registers(f.base)
 			} else {
+				t.state.Spend(comparing(*x, *y))
 				same = equal(*x, *y)
 			}
 			if same == (i.a != 0) {
@@ -599,6 +607,7 @@ begin:
 			n := int(i.b) - 1
 			if i.b == 0 {
 				n = t.top - from
+				t.state.Spend(n * elementWork)
 			}
 			to, want, outside := f.result, f.want, f.outside
 			t.frames = t.frames[:len(t.frames)-1]
@@ -632,7 +641,7 @@ begin:
 				r[i.a].n = math.Float64bits(at) ^ turn
 				r[i.a+3].n = math.Float64bits(at) ^ turn
 				pc = int(i.d)
-				if t.state.slice--; t.state.slice < 0 {
+				if t.state.slice -= Step; t.state.slice < 0 {
 					f.at = pc
 					if err = t.state.refill(); err != nil {
 						return err
@@ -738,6 +747,7 @@ func (t *Thread) dots(f *frame, i *instruction) error {
 		}
 		t.top = at + n
 	}
+	t.state.Spend(n)
 	to := t.stack[at : at+n]
 	clear(to[copy(to, t.stack[f.base-f.extra:f.base]):])
 	return nil

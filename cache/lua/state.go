@@ -26,8 +26,9 @@ type State struct {
 	main          Thread
 	ids           uint32 // of tables, functions and threads
 	depth         int    // calls of Go functions that have not returned, of all threads
-	steps         int64  // left in this run, without slice
-	slice         int64  // steps until the next look at steps and Pause
+	steps         int64  // work that is left in this run, without slice
+	slice         int64  // work until the next look at steps and Pause
+	trying        bool   // Try is running
 	bytes         int64  // left in this run
 	buffer        []byte // for strings that are being built
 	memory        memory
@@ -35,7 +36,16 @@ type State struct {
 	json          jsonOptions
 }
 
-const slice = 1 << 16 // steps between two calls of Pause
+// Step is the work of one step. The unit of work is the copy of one byte.
+const Step = 64
+
+// Amounts of work.
+const (
+	slice       = Step << 16 // between two calls of Pause
+	elementWork = Step / 4   // to move a value, to look at an element of a table, or to parse a byte
+	numberWork  = 3 * Step   // to convert a number to text, or to compute a power
+	errorWork   = 8 * Step   // to create an error
+)
 
 // New returns a state with the libraries of Redis's Lua, without its table redis.
 func New() *State {
@@ -70,22 +80,39 @@ func compile(chunk, text string) (*prototype, *Error) {
 // nil. The results are valid until Release or the next run.
 func (s *State) Run(script *Script, seed uint32, limits Limits, prepare func(*Thread) error) ([]Value, error) {
 	t := s.begin(seed, limits)
-	if prepare != nil {
-		if err := prepare(t); err != nil {
-			return nil, err
+	var results []Value
+	err := s.Try(func() (err error) {
+		if prepare != nil {
+			if err := prepare(t); err != nil {
+				return err
+			}
 		}
-	}
-	results, err := t.Call(functionValue(script.main))
+		results, err = t.Call(functionValue(script.main))
+		return err
+	})
 	t.rest()
-	if err != nil {
-		return nil, err
-	}
-	return results, nil
+	return results, err
+}
+
+// Try calls f and returns its error, or that of [State.Spend]. After a run, it lets the caller read the results with the remaining steps.
+func (s *State) Try(f func() error) (err error) {
+	s.trying = true
+	defer func() {
+		s.trying = false
+		switch r := recover().(type) {
+		case nil:
+		case *Error:
+			err = r
+		default:
+			panic(r)
+		}
+	}()
+	return f()
 }
 
 func (s *State) begin(seed uint32, limits Limits) *Thread {
-	s.slice, s.bytes = min(limits.Steps, slice), limits.Bytes
-	s.steps = limits.Steps - s.slice
+	s.slice, s.bytes = min(limits.Steps*Step, slice), limits.Bytes
+	s.steps, s.depth = limits.Steps*Step-s.slice, 0
 	s.random.seed(seed)
 	s.json = defaultJSON
 	s.ids = firstID
@@ -100,18 +127,22 @@ const firstID = 1 << 16
 // global variables; afterwards its functions have those of the state. If choose returns nil as the function, the run ends there.
 func (s *State) RunFunction(library *Script, globals *Table, seed uint32, limits Limits, choose func(*Thread) (f Value, arguments []Value, err error)) ([]Value, error) {
 	t, usual := s.begin(seed, limits), s.globals
-	defer t.rest()
 	s.globals = globals
-	_, err := t.Call(functionValue(library.main))
+	var results []Value
+	err := s.Try(func() error {
+		if _, err := t.Call(functionValue(library.main)); err != nil {
+			return err
+		}
+		s.globals = usual
+		f, arguments, err := choose(t)
+		if err == nil && !f.IsNil() {
+			results, err = t.Call(f, arguments...)
+		}
+		return err
+	})
 	s.globals = usual
-	if err != nil {
-		return nil, err
-	}
-	f, arguments, err := choose(t)
-	if err != nil || f.IsNil() {
-		return nil, err
-	}
-	return t.Call(f, arguments...)
+	t.rest()
+	return results, err
 }
 
 // Release ends the life of all values of the last runs, among them its results. The next run uses their memory again.
@@ -154,6 +185,7 @@ type Error struct {
 
 // Raise returns an error with any value, as the function error does.
 func (t *Thread) Raise(v Value) error {
+	t.state.Spend(errorWork)
 	e := &Error{Value: v}
 	e.Source, e.Line = t.position()
 	return e
@@ -182,18 +214,38 @@ var errYield = errors.New("yield")
 
 // step counts one step.
 func (s *State) step() error {
-	if s.slice--; s.slice < 0 {
+	if s.slice -= Step; s.slice < 0 {
 		return s.refill()
 	}
 	return nil
 }
 
-// work counts the steps of an operation on n bytes or elements.
+// work counts a step and n units of work.
 func (s *State) work(n int) error {
-	if s.slice -= int64(n)/64 + 1; s.slice < 0 {
+	if s.slice -= int64(n) + Step; s.slice < 0 {
 		return s.refill()
 	}
 	return nil
+}
+
+// Spend counts n units of work in code that returns no errors, such as the search in a table. If the script must end, Spend panics, and
+// [State.Try] recovers. Nobody uses the values of the script afterwards, so they may be incomplete.
+func (s *State) Spend(n int) {
+	if s.slice -= int64(n); s.slice < 0 {
+		s.refillOrPanic()
+	}
+}
+
+// refillOrPanic is a function of its own, so that the compiler inlines Spend.
+//
+//go:noinline
+func (s *State) refillOrPanic() {
+	if !s.trying {
+		return
+	}
+	if err := s.refill(); err != nil {
+		panic(err)
+	}
 }
 
 // refill begins the next slice of steps.
@@ -290,7 +342,7 @@ func (t *Thread) NewTable(list, others int) (*Table, error) {
 	s := t.state
 	s.ids++
 	table := s.memory.tables.one()
-	table.id, table.memory = s.ids, &s.memory
+	table.id, table.state = s.ids, s
 	if list > 0 {
 		table.list = s.memory.values.some(list)
 	}
@@ -303,7 +355,7 @@ func (t *Thread) NewTable(list, others int) (*Table, error) {
 
 // grown counts the memory of a table that has grown, and the work of moving its elements.
 func (t *Thread) grown(table *Table, bytes int) error {
-	if err := t.state.work(4*bytes + len(table.list)); err != nil {
+	if err := t.state.work(4*bytes + 4*len(table.list)); err != nil {
 		return err
 	}
 	return t.state.charge(bytes)
@@ -359,6 +411,7 @@ func (t *Thread) fault(format string, values ...any) error {
 
 // failure returns an error. If positioned is set, its text begins with the line of the running function.
 func (t *Thread) failure(positioned bool, format string, values []any) error {
+	t.state.Spend(errorWork)
 	text := format
 	if len(values) > 0 {
 		text = fmt.Sprintf(format, values...)

@@ -21,11 +21,9 @@ func find(t *Thread, a Arguments, captures bool) error {
 		return a.err
 	}
 	start = min(max(start, 0), len(text))
+	t.state.Spend(4 * len(pattern))
 	if !captures && (a.at(3).truth() || !strings.ContainsAny(cString(pattern), "^$*+?.([%-")) {
-		if err := t.state.work(len(text)); err != nil {
-			return err
-		}
-		if i := strings.Index(text[start:], pattern); i >= 0 {
+		if i := t.state.search(text[start:], pattern); i >= 0 {
 			t.Return(Number(float64(start+i+1)), Number(float64(start+i+len(pattern))))
 		} else {
 			t.Return(Nil)
@@ -58,6 +56,22 @@ func find(t *Thread, a Arguments, captures bool) error {
 	}
 	t.Return(Nil)
 	return nil
+}
+
+// search is strings.Index, and counts its work. For a long part, strings.Index may compare all of it at each position.
+func (s *State) search(text, part string) int {
+	head := part[:min(len(part), 32)]
+	for at := 0; ; at++ {
+		i := strings.Index(text[at:], head)
+		if i < 0 {
+			s.Spend(2 * (len(text) - at))
+			return -1
+		}
+		s.Spend(Step + 2*i + len(part)/4)
+		if at += i; strings.HasPrefix(text[at:], part) {
+			return at
+		}
+	}
 }
 
 // changed returns a native function that changes a copy of the bytes of a string.
@@ -238,7 +252,7 @@ func (m *matcher) replace(b []byte, replacement Value, s, e int) ([]byte, error)
 			v, err = m.t.index(replacement, v)
 		}
 	default:
-		return m.expand(b, appendValue(nil, replacement), s, e)
+		return m.expand(b, m.t.state.appendValue(nil, replacement), s, e)
 	}
 	switch {
 	case err != nil:
@@ -248,11 +262,12 @@ func (m *matcher) replace(b []byte, replacement Value, s, e int) ([]byte, error)
 	case v.n != kindString && !v.isNumber():
 		return nil, m.t.Errorf("invalid replacement value (a %s)", v.typeName())
 	}
-	return appendValue(b, v), nil
+	return m.t.state.appendValue(b, v), nil
 }
 
 // expand appends a replacement in which %1 to %9 are captures, and %0 is the whole match.
 func (m *matcher) expand(b, replacement []byte, s, e int) ([]byte, error) {
+	m.t.state.Spend(len(replacement) * elementWork)
 	for i := 0; i < len(replacement); i++ {
 		if err := m.t.fits(len(b)); err != nil {
 			return nil, err
@@ -269,13 +284,14 @@ func (m *matcher) expand(b, replacement []byte, s, e int) ([]byte, error) {
 		case !isDigit(replacement[i]):
 			b = append(b, replacement[i])
 		case replacement[i] == '0':
+			m.t.state.Spend(e - s)
 			b = append(b, m.text[s:e]...)
 		default:
 			v, err := m.capture(int(replacement[i]-'1'), s, e)
 			if err != nil {
 				return nil, err
 			}
-			b = appendValue(b, v)
+			b = m.t.state.appendValue(b, v)
 		}
 	}
 	return b, nil

@@ -17,7 +17,9 @@ type structFormat struct {
 }
 
 func (a *Arguments) structFormat() *structFormat {
-	return &structFormat{a: a, rest: cString(a.text(0)), order: binary.LittleEndian, align: 1}
+	text := a.text(0)
+	a.t.state.Spend(len(text) * Step)
+	return &structFormat{a: a, rest: cString(text), order: binary.LittleEndian, align: 1}
 }
 
 // digits reads a number, or returns another one if there is none.
@@ -131,6 +133,7 @@ var structLibrary = []Function{
 					a.fail(next, "string too short")
 					break
 				}
+				t.state.Spend(size)
 				b = append(b, s[:size]...)
 				if option == 's' {
 					b = append(b, 0)
@@ -196,6 +199,7 @@ var structLibrary = []Function{
 			case 's':
 				end := strings.IndexByte(data[at:], 0)
 				if end < 0 {
+					t.state.Spend(len(data) - at)
 					f.fail("unfinished string in data")
 					break
 				}

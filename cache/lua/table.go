@@ -15,10 +15,10 @@ type Table struct {
 	places []place // a power of two, or none
 	free   int     // all places from here on are taken
 	meta   *Table
-	memory *memory // nil: the table remains when the script has ended
-	id     uint32  // the hash of the table when it is a key
-	frozen bool    // scripts cannot change it
-	sealed bool    // scripts cannot read missing fields
+	state  *State // nil: the table remains when the script has ended
+	id     uint32 // the hash of the table when it is a key
+	frozen bool   // scripts cannot change it
+	sealed bool   // scripts cannot read missing fields
 }
 
 // place has an element. Elements whose keys have the same hash are chained.
@@ -33,11 +33,18 @@ const (
 	tableSize = 96
 )
 
+// spend counts work for the script that has created the table. The script chooses the keys, so chains and gaps may have any length.
+func (t *Table) spend(n int) {
+	if t.state != nil {
+		t.state.Spend(n)
+	}
+}
+
 // Len returns an n for which element n exists and n+1 does not, or 0.
 func (t *Table) Len() int {
 	n := len(t.list)
 	if n > 0 && t.list[n-1].n == kindNil {
-		return border(0, n, func(i int) bool { return t.list[i-1].n != kindNil })
+		return t.border(0, n, func(i int) bool { return t.list[i-1].n != kindNil })
 	}
 	if len(t.places) == 0 {
 		return n
@@ -48,14 +55,16 @@ func (t *Table) Len() int {
 		if high > math.MaxInt32 { // only a table that was built for it comes here
 			for low = 1; t.At(low).n != kindNil; low++ {
 			}
+			t.spend((low + 32) * elementWork)
 			return low - 1
 		}
 	}
-	return border(low, high, func(i int) bool { return t.At(i).n != kindNil })
+	return t.border(low, high, func(i int) bool { return t.At(i).n != kindNil })
 }
 
 // border returns an element between low, which exists or is 0, and high, which does not exist, whose successor does not exist.
-func border(low, high int, exists func(int) bool) int {
+func (t *Table) border(low, high int, exists func(int) bool) int {
+	t.spend(bits.Len(uint(high-low)) * elementWork)
 	for high-low > 1 {
 		if middle := (low + high) / 2; exists(middle) {
 			low = middle
@@ -122,6 +131,7 @@ func (t *Table) find(key Value) *Value {
 		if p.next == 0 {
 			return nil
 		}
+		t.spend(elementWork)
 	}
 }
 
@@ -136,6 +146,7 @@ func (t *Table) findNumber(f float64) *Value {
 		if p.next == 0 {
 			return nil
 		}
+		t.spend(elementWork)
 	}
 }
 
@@ -149,13 +160,18 @@ func (t *Table) findString(s *str) *Value {
 	}
 	for p := &t.places[hash&uint32(len(t.places)-1)]; ; p = &t.places[p.next-1] {
 		if p.key.n == kindString {
-			if k := p.key.str(); k == s || k.hash == hash && k.s == s.s {
+			if k := p.key.str(); k == s {
 				return &p.value
+			} else if k.hash == hash {
+				if t.spend(len(k.s) / 4); k.s == s.s {
+					return &p.value
+				}
 			}
 		}
 		if p.next == 0 {
 			return nil
 		}
+		t.spend(elementWork)
 	}
 }
 
@@ -212,17 +228,20 @@ func (t *Table) next(key Value) (k, v Value, ok bool) {
 		if t.list[i].n != kindNil {
 			return number(float64(i + 1)), t.list[i], true
 		}
+		t.spend(elementWork)
 	}
 	for i -= len(t.list); i < len(t.places); i++ {
 		if p := &t.places[i]; p.value.n != kindNil {
 			return p.key, p.value, true
 		}
+		t.spend(elementWork)
 	}
 	return Nil, Nil, true
 }
 
 // all yields the elements in the order of next. The table must not change meanwhile.
 func (t *Table) all(yield func(key, value Value) bool) {
+	t.spend((len(t.list) + len(t.places)) * elementWork)
 	for i, v := range t.list {
 		if v.n != kindNil && !yield(number(float64(i+1)), v) {
 			return
@@ -246,7 +265,9 @@ func (t *Table) indexOf(key Value) int {
 		return -1
 	}
 	for i := t.home(key); ; i = uint32(t.places[i].next - 1) {
-		if p := &t.places[i]; equal(p.key, key) {
+		p := &t.places[i]
+		t.spend(elementWork + comparing(p.key, key))
+		if equal(p.key, key) {
 			return len(t.list) + int(i)
 		} else if p.next == 0 {
 			return -1
@@ -290,6 +311,7 @@ func (t *Table) add(key Value) (*Value, int) {
 	// The element here belongs to another chain. It moves to the free place.
 	for uint32(t.places[other].next-1) != at {
 		other = uint32(t.places[other].next - 1)
+		t.spend(elementWork)
 	}
 	t.places[other].next = int32(free + 1)
 	t.places[free] = *home
@@ -355,17 +377,17 @@ func (t *Table) grow(key Value) int {
 }
 
 func (t *Table) newList(n int) []Value {
-	if t.memory == nil {
+	if t.state == nil {
 		return make([]Value, n)
 	}
-	return t.memory.values.some(n)
+	return t.state.memory.values.some(n)
 }
 
 func (t *Table) newPlaces(n int) []place {
-	if t.memory == nil {
+	if t.state == nil {
 		return make([]place, n)
 	}
-	return t.memory.places.some(n)
+	return t.state.memory.places.some(n)
 }
 
 // resize gives the list and the places new sizes. It returns the number of bytes by which the table has grown. Places that are only

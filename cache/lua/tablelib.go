@@ -11,17 +11,14 @@ var tableLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		// The loop ends at the first missing element.
-		if err := t.state.work(16 * min(max(to-from, 0), len(table.list)+len(table.places))); err != nil {
-			return err
-		}
 		b := t.state.buffer[:0]
 		for i := from; i <= to; i++ {
 			v := table.At(i)
 			if v.n != kindString && !v.isNumber() {
 				return t.Errorf("invalid value (%s) at index %d in table for 'concat'", v.typeName(), i)
 			}
-			b = appendValue(b, v)
+			t.state.Spend(elementWork + len(separator))
+			b = t.state.appendValue(b, v)
 			if i < to {
 				b = append(b, separator...)
 			}
@@ -80,7 +77,7 @@ var tableLibrary = []Function{
 			}
 		}
 		t.Return(Number(most))
-		return t.state.work(len(table.list) + len(table.places))
+		return nil
 	}},
 	{"insert", func(t *Thread, a Arguments) error {
 		table := a.table(0)

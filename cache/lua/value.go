@@ -43,7 +43,8 @@ var (
 // str is a string of Lua. Two equal strings may be different objects.
 type str struct {
 	s    string
-	hash uint32 // 0: not computed yet
+	hash uint32 // 0: see done
+	done bool   // the hash is computed
 }
 
 // Number returns a number.
@@ -86,9 +87,6 @@ func (v Value) IsFalse() bool          { return v.n == kindFalse }
 func (v Value) IsTrue() bool           { return v.n == kindTrue }
 func (v Value) Float() (float64, bool) { return v.num(), v.isNumber() }
 func (v Value) isObject() bool         { return v.n >= kindString && v.n < kinds && v.n != kindNull }
-
-// ToFloat returns a number, or that in the text of a string. It reports whether there is one.
-func (v Value) ToFloat() (float64, bool) { return toNumber(v) }
 
 // ToText returns the bytes of a string, or a number as Lua shows it. It reports whether v is one of them.
 func (v Value) ToText() (string, bool) {
@@ -170,6 +168,14 @@ func equal(a, b Value) bool {
 	return !a.isObject() || a.p == b.p
 }
 
+// comparing returns the work of comparing two values. Only strings need any.
+func comparing(a, b Value) int {
+	if a.n != kindString || b.n != kindString || a.p == b.p {
+		return 0
+	}
+	return min(len(a.str().s), len(b.str().s)) / 4
+}
+
 // hashOf returns the hash of a string, which determines its place in tables. It is that of Redis's Lua.
 func hashOf(s string) uint32 {
 	h := uint32(len(s))
@@ -181,8 +187,8 @@ func hashOf(s string) uint32 {
 
 // sum returns the hash, and remembers it.
 func (s *str) sum() uint32 {
-	if s.hash == 0 {
-		s.hash = hashOf(s.s)
+	if s.hash == 0 && !s.done {
+		s.hash, s.done = hashOf(s.s), true
 	}
 	return s.hash
 }

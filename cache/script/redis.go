@@ -279,7 +279,7 @@ func (e *Engine) log(t *lua.Thread, a lua.Arguments) error {
 	if len(a.Values) < 2 {
 		return e.raise(t, "ERR redis.log() requires two arguments or more.", true)
 	}
-	number, ok := a.Values[0].ToFloat()
+	number, ok := e.state.ToNumber(a.Values[0])
 	if !ok {
 		return e.raise(t, "ERR First argument must be a number (log level).", true)
 	}
@@ -303,7 +303,7 @@ func (e *Engine) setResp(t *lua.Thread, a lua.Arguments) error {
 	if len(a.Values) != 1 {
 		return e.raise(t, "ERR redis.setresp() requires one argument.", true)
 	}
-	number, _ := a.Values[0].ToFloat()
+	number, _ := e.state.ToNumber(a.Values[0])
 	version := toInteger(number)
 	if version != 2 && version != 3 {
 		return e.raise(t, "ERR RESP version must be 2 or 3.", true)
@@ -316,7 +316,7 @@ func (e *Engine) setRepl(t *lua.Thread, a lua.Arguments) error {
 	if len(a.Values) != 1 {
 		return e.raise(t, "ERR redis.set_repl() requires two arguments.", true)
 	}
-	if flags, _ := a.Values[0].ToFloat(); toInteger(flags)&^3 != 0 {
+	if flags, _ := e.state.ToNumber(a.Values[0]); toInteger(flags)&^3 != 0 {
 		return e.raise(t, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.", true)
 	}
 	return nil // replicas run the whole script
