@@ -138,7 +138,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else if len(results) == 0 {
 		c.Reply.Null()
 	} else {
-		appendResult(c.Reply, results[0], e.reply.Proto == 3)
+		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}
 	if e.long != nil {
 		e.store.runs.end(e)

@@ -187,7 +187,7 @@ func (e *Engine) registerFunction(t *lua.Thread, a lua.Arguments) error {
 	fault := ""
 	switch len(a.Values) {
 	case 1:
-		r, fault = namedRegistration(a.Values[0])
+		r, fault = e.namedRegistration(a.Values[0])
 	case 2:
 		name, ok := a.Values[0].ToText()
 		if !ok {
@@ -202,6 +202,7 @@ func (e *Engine) registerFunction(t *lua.Thread, a lua.Arguments) error {
 	if fault != "" {
 		return e.raise(t, "ERR "+fault, true)
 	}
+	e.state.Spend(4*len(r.name) + len(e.registered)*(4+len(r.name)/8))
 	if !validName(r.name) {
 		return e.raise(t, errLibraryName, true)
 	}
@@ -214,8 +215,14 @@ func (e *Engine) registerFunction(t *lua.Thread, a lua.Arguments) error {
 	return nil
 }
 
+// lower is strings.ToLower, and counts its work.
+func (e *Engine) lower(name string) string {
+	e.state.Spend(lua.Step * len(name) / 4)
+	return strings.ToLower(name)
+}
+
 // namedRegistration reads the table with which a library registers a function.
-func namedRegistration(v lua.Value) (r registration, fault string) {
+func (e *Engine) namedRegistration(v lua.Value) (r registration, fault string) {
 	table, ok := v.Table()
 	if !ok {
 		return r, "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments)."
@@ -226,7 +233,7 @@ func namedRegistration(v lua.Value) (r registration, fault string) {
 		if !ok {
 			return r, "named argument key given to redis.register_function is not a string"
 		}
-		switch strings.ToLower(name) {
+		switch e.lower(name) {
 		case "function_name":
 			if r.name, named = v.ToText(); !named {
 				return r, "function_name argument given to redis.register_function must be a string"
@@ -248,7 +255,7 @@ func namedRegistration(v lua.Value) (r registration, fault string) {
 			}
 			for i := 1; !list.At(i).IsNil(); i++ {
 				name, _ := list.At(i).ToText()
-				flag := flagNamed(strings.ToLower(name))
+				flag := flagNamed(e.lower(name))
 				if flag == 0 {
 					return r, "unknown flag given"
 				}

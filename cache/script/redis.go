@@ -34,13 +34,14 @@ func (e *Engine) openRedis() {
 		{Name: "sha1hex", Run: e.sha1hex},
 		{Name: "error_reply", Run: func(t *lua.Thread, a lua.Arguments) error {
 			if text, ok := onlyText(a.Values); ok {
+				e.state.Spend(4 * len(text))
 				return returnError(t, withCode(text))
 			}
 			return returnError(t, "ERR "+errReplyUse)
 		}},
 		{Name: "status_reply", Run: func(t *lua.Thread, a lua.Arguments) error {
 			if _, ok := onlyText(a.Values); ok {
-				return returnField(t, "ok", a.Values[0])
+				return returnField(t, okName, a.Values[0])
 			}
 			return returnError(t, "ERR "+errReplyUse)
 		}},
@@ -88,16 +89,22 @@ func withCode(text string) string {
 }
 
 // returnField returns a table with one field.
-func returnField(t *lua.Thread, name string, v lua.Value) error {
+func returnField(t *lua.Thread, name, v lua.Value) error {
 	table, err := t.NewTable(0, 1)
 	if err != nil {
 		return err
 	}
 	t.Return(table.Value())
-	return t.Set(table, lua.String(name), v)
+	return t.Set(table, name, v)
 }
 
-func returnError(t *lua.Thread, text string) error { return returnField(t, "err", lua.String(text)) }
+func returnError(t *lua.Thread, text string) error {
+	v, err := t.NewString(text)
+	if err != nil {
+		return err
+	}
+	return returnField(t, errName, v)
+}
 
 // refuse is raise for a command that does not run. Like the errors of commands, the error has a second field.
 func (e *Engine) refuse(t *lua.Thread, text string, raises bool) error {
@@ -105,7 +112,11 @@ func (e *Engine) refuse(t *lua.Thread, text string, raises bool) error {
 	if err != nil {
 		return err
 	}
-	if err := t.Set(table, errName, lua.String("ERR "+text)); err != nil {
+	v, err := t.NewString("ERR " + text)
+	if err != nil {
+		return err
+	}
+	if err := t.Set(table, errName, v); err != nil {
 		return err
 	}
 	if err := t.Set(table, ignoreName, lua.True); err != nil {
@@ -120,7 +131,11 @@ func (e *Engine) raise(t *lua.Thread, text string, raises bool) error {
 	if err != nil {
 		return err
 	}
-	if err := t.Set(table, errName, lua.String(text)); err != nil {
+	v, err := t.NewString(text)
+	if err != nil {
+		return err
+	}
+	if err := t.Set(table, errName, v); err != nil {
 		return err
 	}
 	return deliver(t, table.Value(), raises)
@@ -135,9 +150,11 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	e.args, e.digits = e.args[:0], e.digits[:0]
 	for _, v := range values {
 		if text, ok := v.Text(); ok {
+			e.state.Spend(lua.Step + len(text))
 			// The arguments need no copy: the cache copies short ones, and nobody changes long ones.
 			e.args = append(e.args, unsafe.Slice(unsafe.StringData(text), len(text)))
 		} else if f, ok := v.Float(); ok {
+			e.state.Spend(2 * lua.Step)
 			from := len(e.digits)
 			e.digits = appendArgument(e.digits, f)
 			e.args = append(e.args, e.digits[from:])
@@ -270,6 +287,7 @@ func (e *Engine) sha1hex(t *lua.Thread, a lua.Arguments) error {
 		return e.raise(t, "ERR wrong number of arguments", true)
 	}
 	text, _ := a.Values[0].ToText()
+	e.state.Spend(4 * (lua.Step + len(text)))
 	v, err := t.NewString(Digest([]byte(text)))
 	t.Return(v)
 	return err
@@ -287,13 +305,14 @@ func (e *Engine) log(t *lua.Thread, a lua.Arguments) error {
 	if level < 0 || level > 3 {
 		return e.raise(t, "ERR Invalid debug level.", true)
 	}
-	if e.store.Log != nil {
-		var words []string
-		for _, v := range a.Values[1:] {
-			if text, ok := v.ToText(); ok {
-				words = append(words, text)
-			}
+	var words []string
+	for _, v := range a.Values[1:] {
+		if text, ok := v.ToText(); ok {
+			e.state.Spend(lua.Step * (16 + len(text))) // also without a log, because other replicas may have one
+			words = append(words, text)
 		}
+	}
+	if e.store.Log != nil {
 		e.store.Log(int(level), strings.Clone(strings.Join(words, " "))) // Join may return a string of the script
 	}
 	return nil

@@ -150,24 +150,33 @@ const maxReplyDepth = 1000
 
 // writer converts the result of a script to its reply.
 type writer struct {
+	state  *lua.State
 	to     *resp.Reply
 	modern bool  // the script has asked for RESP3
 	most   int64 // the length of to at which the writer gives up
 }
 
 // appendResult appends the result of a script. A table may be in it many times, even in itself, so the reply can be much longer than
-// the memory of the script. The limit is the default one for replies to clients, but it also holds on replicas.
-func appendResult(to *resp.Reply, v lua.Value, modern bool) {
+// the memory of the script. The limit is the default one for replies to clients, but it also holds on replicas. The work counts as that of
+// the script.
+func appendResult(state *lua.State, to *resp.Reply, v lua.Value, modern bool) {
 	from := to.Mark()
-	w := writer{to: to, modern: modern, most: int64(to.Len()) + 2*limits.Bytes}
-	w.value(v, 0)
-	if int64(to.Len()) > w.most {
+	w := writer{state: state, to: to, modern: modern, most: int64(to.Len()) + 2*limits.Bytes}
+	err := state.Try(func() error {
+		w.value(v, 0)
+		return nil
+	})
+	if err != nil {
+		to.Truncate(from)
+		to.Error(errorText(err.(*lua.Error)))
+	} else if int64(to.Len()) > w.most {
 		to.Truncate(from)
 		to.Error("ERR the result of the script is too long")
 	}
 }
 
 func (w *writer) value(v lua.Value, depth int) {
+	w.state.Spend(lua.Step)
 	if w.to.Over() || int64(w.to.Len()) > w.most {
 		return
 	}
@@ -219,7 +228,7 @@ func (w *writer) table(t *lua.Table, depth int) {
 	if verbatim, ok := t.Get(verbatimName).Table(); ok {
 		format, hasFormat := verbatim.Get(formatName).Text()
 		if text, ok := verbatim.Get(stringName).Text(); ok && hasFormat {
-			w.to.Verbatim((format + "   ")[:3], text)
+			w.to.Verbatim((format[:min(len(format), 3)] + "   ")[:3], text)
 			return
 		}
 	}

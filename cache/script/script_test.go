@@ -186,3 +186,33 @@ func TestInAClusterZScanReturnsAllMembersInTheirOrder(t *testing.T) {
 	const text = "local r = redis.call('ZSCAN', KEYS[1], 7, 'MATCH', '*000', 'COUNT', 5) return {ok = r[1] .. ': ' .. table.concat(r[2], ', ')}"
 	assert.Equal(t, "+0: member 2000, -2000, member 1000, -1000\r\n", s.eval(2, text, "1", "{a}z"))
 }
+
+// limitSteps lowers the steps of scripts for one test.
+func limitSteps(t *testing.T, n int64) {
+	old := limits
+	limits.Steps = n
+	t.Cleanup(func() { limits = old })
+}
+
+func TestErrorRepliesCountAsMemory(t *testing.T) { // scripts:L4
+	limitBytes(t, 1<<20)
+	reply := newServer().eval(2, "local s, t = ('x'):rep(1e5), {} for i = 1, 100 do t[i] = redis.error_reply(s) end", "0")
+	assert.Contains(t, reply, "used up its memory")
+}
+
+func TestTheFunctionsOfRedisCountTheirWork(t *testing.T) { // scripts:L4
+	limitSteps(t, 50_000)
+	for _, call := range []string{"sha1hex(s)", "error_reply(s)", "log(0, s)", "setresp(ARGV[1])", "set_repl(s)", "call('EXISTS', s)", "pcall(s)"} {
+		text := "local s = ('\\n'):rep(1e5) for i = 1, 100 do redis." + call + " end"
+		assert.Contains(t, newServer().eval(2, text, "0", strings.Repeat("0", 1e5)+"2"), "used up its steps", call)
+	}
+	_, err := newServer().store.compile("#!lua name=many\nfor i = 1, 2e4 do redis.register_function('f' .. i, function() end) end")
+	assert.ErrorContains(t, err, "timeout")
+}
+
+func TestTheResultOfAScriptCountsAsWork(t *testing.T) { // scripts:L4
+	limitSteps(t, 100_000)
+	const text = "local t = {} for i = 1, 5000 do t[i] = 1 end for i = 1, 5000 do t[i] = nil end t = {map = t} for i = 1, 10 do t = {t, t} end return t"
+	reply := newServer().eval(2, text, "0")
+	assert.Equal(t, "-ERR script ended: it has used up its steps\r\n", reply[:min(len(reply), 100)])
+}
