@@ -773,3 +773,24 @@ func TestAHardRecordDoesNotVouchForALostSnapshotRecord(t *testing.T) {
 	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }
+
+// The scan cannot find the remains of the last flushes if their part of the file is gone.
+func TestAShortenedLastSegmentCausesADoubt(t *testing.T) {
+	image, opt, at := unclosed(t, FsyncAlways)
+	content, _ := image.Bytes("log/1.seg")
+	for _, size := range []int{at - blockBytes, at, at + 600} {
+		short := image.Clone()
+		short.Put("log/1.seg", content[:size])
+		l, _ := open(t, vfs.NewSim(short, vfs.Faults{}, vfs.Mildest), opt)
+		assert.Equal(t, Tail, l.State(1).Doubt.Kind, "%d bytes", size)
+	}
+
+	disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	l, _ := open(t, disk, opt) // copies the last flush, so the first segment still reaches the watermark
+	y := toy{g: 1, id: 9, h: l.State(1).Hard, terms: map[uint64]uint64{}, chains: map[uint64]uint64{}}
+	flush(t, l, y.add("three"))
+	image = disk.Durable()
+	image.Delete("log/2.seg")
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	assert.Equal(t, Tail, l.State(1).Doubt.Kind, "deleted")
+}

@@ -87,7 +87,8 @@
 //
 // If b is the last flush and its beginning or its end is still zeros, a crash has interrupted its write, and it was
 // never acknowledged. In all other cases it may have been acknowledged and damaged later. One disk cannot decide this,
-// so every replica gets a Tail doubt, and its group decides.
+// so every replica gets a Tail doubt, and its group decides. The same holds if the last segment is missing, or shorter
+// than the superblock says.
 //
 // Damaged data affects the replica that the record names. A damaged record header may hide a record of any replica in
 // the flush: the header and trailer of a flush have a bit for each group mod 64. All these replicas are affected,

@@ -14,7 +14,8 @@ import (
 // it. The log writes to them alternately, so that a torn write leaves the other one intact.
 //
 //	magic u64 | version u32 | life u32 | generation u64 | replid 20 | node id 20 | shards u32 | boot id 16 | oldest u64 |
-//	watermark u64 | policy u8 | clean u8 | tail damaged u8 | 0 u8 | reason u32 + bytes | 0 | crc u32 at 4092
+//	watermark u64 | policy u8 | clean u8 | tail damaged u8 | 0 u8 | reason u32 + bytes |
+//	segment u64 | segment bytes u64 | 0 | crc u32 at 4092
 //
 // Version 1 had no number of shards.
 type super struct {
@@ -27,6 +28,9 @@ type super struct {
 	policy     Policy
 	clean      bool   // Close has ended the life
 	reason     string // the reason given to Close
+
+	segment      uint64 // number of the segment that the log writes to; 0 if there is none yet
+	segmentBytes int64  // size of its file
 
 	tailDamaged bool // a start has found Report.TailDamaged, and its doubts may not be durable yet
 }
@@ -53,6 +57,7 @@ func (s *super) encode() []byte {
 		p[len(p)-2] = 1
 	}
 	p = appendBytes(p, []byte(s.reason[:min(len(s.reason), maxReason)]))
+	p = appendU64(appendU64(p, s.segment), uint64(s.segmentBytes))
 	p = append(p, zeroBlock[len(p):blockBytes-4]...)
 	return le.AppendUint32(p, sumOf(p))
 }
@@ -73,6 +78,7 @@ func parseSuper(p []byte) (s super, ok bool, err error) {
 	b := c.take(4)
 	s.policy, s.clean, s.tailDamaged = Policy(min(b[0], byte(FsyncNo))), b[1] == 1, b[2] == 1
 	s.reason = string(c.bytes())
+	s.segment, s.segmentBytes = c.u64(), int64(c.u64())
 	return s, true, nil
 }
 
@@ -116,6 +122,9 @@ func readSuper(disk vfs.Disk) (s super, bad int, err error) {
 
 // writeSuper writes the next generation to the older slot.
 func (l *Log) writeSuper() error {
+	if seg := l.segment(); seg != nil {
+		l.super.segment, l.super.segmentBytes = seg.number, seg.size
+	}
 	l.super.generation++
 	_, err := l.superFile.WriteAt(l.super.encode(), int64(l.super.generation%2)*blockBytes)
 	if err == nil {

@@ -14,6 +14,10 @@ func (s *scan) examineTail(next uint64, last *found) {
 		}
 		s.rep.TailDamaged = s.rep.TailDamaged || acknowledged
 	}
+	if want, got := s.l.super.segmentBytes, s.l.sizeOf(s.l.super.segment); got < want { // a crash never shortens a segment
+		note(&Damage{File: segmentName(s.l.super.segment), Offset: got, Flush: next, Record: "segment",
+			Expected: fmt.Sprintf("%d bytes", want), Found: fmt.Sprint(got)}, true)
+	}
 	if last == nil || last.number+1 == next { // otherwise the rubbish belongs to durable flushes, and salvage has reported it
 		for _, gap := range s.rubbish {
 			if between(gap, last, nil) {
@@ -33,6 +37,16 @@ func (s *scan) examineTail(next uint64, last *found) {
 				Expected: fmt.Sprintf("flush %d", next), Found: fmt.Sprintf("flush %d", f.number)}, true)
 		}
 	}
+}
+
+// sizeOf returns the size of the segment with this number, or 0 if there is none.
+func (l *Log) sizeOf(number uint64) int64 {
+	for _, seg := range l.segments {
+		if seg.number == number {
+			return seg.size
+		}
+	}
+	return 0
 }
 
 // rememberTail records a damaged tail in the superblock, before the new segment hides it. If this start is interrupted,
