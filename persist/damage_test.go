@@ -794,3 +794,22 @@ func TestAShortenedLastSegmentCausesADoubt(t *testing.T) {
 	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
 	assert.Equal(t, Tail, l.State(1).Doubt.Kind, "deleted")
 }
+
+// With the id of its predecessor in doubt, the next message of the leader would create the replica again, without its votes.
+func TestAReplicaWhoseResetIsDamagedKeepsItsID(t *testing.T) {
+	for _, off := range []int{9, recordHeader} { // in the header and in the data of the record
+		disk := newSim()
+		opt := small(1)
+		opt.SegmentBytes = 16 * blockBytes
+		l, _ := open(t, disk, opt)
+		a := newToy(1)
+		flush(t, l, a.create(9))
+		at := int(l.segment().end)
+		flush(t, l, a.create(10))
+		image := disk.Durable()
+		image.Flip("log/1.seg", at+flushHeader+off, 1)
+		l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+		assert.Equal(t, uint64(10), l.State(1).Replica)
+		assert.Equal(t, Votes, l.State(1).Doubt.Kind)
+	}
+}

@@ -16,9 +16,7 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 	}
 	m := s.l.replica(r.group)
 	if m.damage != nil && r.kind != recReset && r.kind != recDrop {
-		if r.kind == recHard && m.Replica == 0 { // the row of the replica was lost, but the record has its id
-			m.Replica = r.replica()
-		}
+		m.learnID(r)
 		return
 	}
 	damage, id := m.damage, m.Replica
@@ -27,6 +25,9 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 			cause = cmp.Or(m.suspect, &Damage{File: segmentName(seg.number), Offset: off, Record: r.String(), Expected: "a record that follows from the earlier ones", Found: err.Error()})
 		}
 		s.affect(m, cause)
+		if id != 0 {
+			m.learnID(r)
+		}
 		return
 	}
 	switch {
@@ -35,6 +36,14 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 	case m.Floor.Index > 0 && m.Snap == nil: // the record of an installed snapshot is missing, and no hard record shows that
 	case r.kind == recHard && DoubtKind(r.flags) == m.Doubt.Kind:
 		m.suspect = nil // the record agrees with the log, so no earlier one is missing
+	}
+}
+
+// learnID takes the id of a damaged replica from a hard record, because its row or its reset may be lost. If the doubt
+// had the id of an earlier replica, the leader would create this one again, without its votes.
+func (m *replica) learnID(r *record) {
+	if r.kind == recHard {
+		m.Replica = max(m.Replica, r.replica())
 	}
 }
 
