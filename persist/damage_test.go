@@ -813,3 +813,23 @@ func TestAReplicaWhoseResetIsDamagedKeepsItsID(t *testing.T) {
 		assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 	}
 }
+
+func TestAnInstalledSnapshotDoesNotVouchForALostDoubt(t *testing.T) {
+	disk := newSim()
+	opt := small(1)
+	opt.SegmentBytes = 16 * blockBytes
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	at := int(l.segment().end)
+	flush(t, l, &Save{Group: 1, Doubt: &Doubt{Kind: Tail}, Hard: a.h})
+	a.h.Last, a.h.Chain, a.terms[20], a.chains[20] = 20, 7, 1, 7
+	installed, err := a.snap(disk, 20)
+	require.NoError(t, err)
+	installed.Reset = &Reset{Replica: 9, Point: installed.Snap.Point}
+	flush(t, l, installed)
+	image := disk.Durable()
+	image.Flip("log/1.seg", at+flushHeader+9, 1)
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	assert.NotEqual(t, NoDoubt, l.State(1).Doubt.Kind)
+}

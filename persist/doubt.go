@@ -19,7 +19,7 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 		m.learnID(r)
 		return
 	}
-	damage, id := m.damage, m.Replica
+	damage, suspect, id := m.damage, m.suspect, m.Replica
 	if err := s.l.take(m, r, seg, off, joined); err != nil {
 		if cause == nil {
 			cause = cmp.Or(m.suspect, &Damage{File: segmentName(seg.number), Offset: off, Record: r.String(), Expected: "a record that follows from the earlier ones", Found: err.Error()})
@@ -32,7 +32,7 @@ func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Da
 	}
 	switch {
 	case r.kind == recReset && m.Replica == id:
-		m.damage = damage // an installed snapshot does not restore the replica's lost votes
+		m.damage, m.suspect = damage, suspect // an installed snapshot restores neither lost votes nor a lost doubt
 	case m.Floor.Index > 0 && m.Snap == nil: // the record of an installed snapshot is missing, and no hard record shows that
 	case r.kind == recHard && DoubtKind(r.flags) == m.Doubt.Kind:
 		m.suspect = nil // the record agrees with the log, so no earlier one is missing
