@@ -833,3 +833,20 @@ func TestAnInstalledSnapshotDoesNotVouchForALostDoubt(t *testing.T) {
 	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
 	assert.NotEqual(t, NoDoubt, l.State(1).Doubt.Kind)
 }
+
+func TestTheOnlyTableSurvivesTheLossOfTheSuperblock(t *testing.T) {
+	disk := newSim()
+	opt := small(1)
+	opt.Short = true
+	l, _ := open(t, disk, opt)
+	a, b := newToy(1), newToy(2)
+	flush(t, l, a.create(9), b.create(9))
+	flush(t, l, a.vote(3)) // begins the second segment
+	require.NoError(t, l.Clean())
+	image := disk.Durable()
+	require.Len(t, segmentsOf(image), 1)
+	image.Delete(superName)
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	require.Equal(t, []Group{1, 2}, l.Groups())
+	assert.Equal(t, a.h, l.State(1).Hard)
+}

@@ -169,6 +169,9 @@ func (s *scan) replay() error {
 		}
 		if prev == nil && f.flags&flagTable != 0 {
 			expected = n // the segments with the earlier flushes were deleted
+			if n > 1 {
+				s.durable = max(s.durable, n) // Clean has synced this flush, even if the watermark is lost
+			}
 		}
 		if n > expected {
 			if expected > s.durable {
