@@ -850,3 +850,22 @@ func TestTheOnlyTableSurvivesTheLossOfTheSuperblock(t *testing.T) {
 	require.Equal(t, []Group{1, 2}, l.Groups())
 	assert.Equal(t, a.h, l.State(1).Hard)
 }
+
+// The disk loses the write of a start to the superblock, which therefore still says that the log is closed.
+func TestAPowerCutIsNoticedInSpiteOfAnOldSuperblock(t *testing.T) {
+	disk := newSim()
+	opt := small(1)
+	opt.Fsync = FsyncEverySec
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	require.NoError(t, l.Close(""))
+	old, _ := disk.Durable().Bytes(superName)
+	l, _ = open(t, disk, opt)
+	flush(t, l, a.add("lost"))
+	image := disk.Durable()
+	image.Put(superName, old)
+	opt.Boot[0]++
+	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	assert.Equal(t, Tail, l.State(1).Doubt.Kind)
+}

@@ -132,7 +132,7 @@ func (l *Log) open(rep *Report) error {
 		return err
 	}
 	weak := l.super.policy != FsyncAlways || bad == 2
-	closed := l.super.clean && bad == 0
+	closed := l.super.clean && bad == 0 && s.life == l.super.life // the disk may have lost the write of a later life
 	rep.PowerCut = weak && !rep.Fresh && l.super.boot != l.opt.Boot && !closed
 	if err := s.replay(); err != nil {
 		return err
