@@ -114,6 +114,28 @@ var doubts = []scenario{
 			}
 		}
 	}},
+	{"raft:G18 an agreement survives the loss of its request for votes", func(t *testing.T) {
+		// The candidate has ended its own doubt, so the other replica is a minority in doubt and could never agree again.
+		for seed := range uint64(20) {
+			w := newWorld(t, plan{voters: 3, seed: seed})
+			w.commit("v")
+			w.level()
+			for _, n := range w.nodes {
+				n.powerCut(0)
+			}
+			lost := false
+			w.latency = func(_, to *node, msg *Message) Time {
+				if msg.Kind == MsgVote && to.up && !lost {
+					lost = true
+					return Never
+				}
+				return Millisecond
+			}
+			w.nodes[0].start()
+			w.nodes[1].start()
+			w.settled()
+		}
+	}},
 	{"raft:G18 a group of one agrees with itself", func(t *testing.T) {
 		w := newWorld(t, plan{voters: 1, seed: 1})
 		w.commit("v")

@@ -116,6 +116,10 @@ func (h *digest) ballot(b *ballot) {
 	for _, a := range b.answers {
 		h.add(uint64(a.from), a.life, uint64(a.word))
 	}
+	h.add(uint64(len(b.unsure)))
+	for _, a := range b.unsure {
+		h.add(uint64(a.Replica), a.Life)
+	}
 	h.flags(b.newer, b.refused)
 }
 

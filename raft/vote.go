@@ -8,6 +8,8 @@ type ballot struct {
 	answers []answer
 	newer   bool // a voter has a newer log: no agreement is possible
 	refused bool // a voter has refused its vote
+
+	unsure []Agreed // the voters whose doubt the request for votes ends; it never changes in place
 }
 
 // answer is a voter's answer to the candidacy.
@@ -39,7 +41,7 @@ func (m *Machine) wakeFollower() {
 		m.resetElection()
 	case m.role == Candidate && !m.ballot.refused: // the votes may wait for slow disks, and those of a new term would as well
 		m.resetElection()
-		m.askVotes(nil, 0)
+		m.askVotes(0)
 	case m.role == PreVoting && m.agreement():
 		m.campaign(m.ballot.agreed(), 0)
 	default:
@@ -168,12 +170,13 @@ func (m *Machine) campaign(agreed []Agreed, force Term) {
 	m.setLeader(0, NodeID{})
 	m.resetElection()
 	m.ballot.answers, m.ballot.refused = append(m.ballot.answers[:0], answer{m.self, m.life, saysYes}), false
-	m.askVotes(agreed, force)
+	m.ballot.unsure = agreed
+	m.askVotes(force)
 }
 
-func (m *Machine) askVotes(agreed []Agreed, force Term) {
+func (m *Machine) askVotes(force Term) {
 	m.toVoters(&Message{
-		Kind: MsgVote, Prev: m.log.last, PrevTerm: m.log.lastTerm(), Agreed: agreed, Force: force,
+		Kind: MsgVote, Prev: m.log.last, PrevTerm: m.log.lastTerm(), Agreed: m.ballot.unsure, Force: force,
 	}, m.disk.seq)
 }
 
