@@ -94,7 +94,8 @@
 // the flush: the header and trailer of a flush have a bit for each group mod 64. All these replicas are affected,
 // except those whose later hard record or row agrees with the records that could be read. An affected replica gets a
 // Votes doubt, which is durable, and its bytes stay on disk until it is dropped. If a replica may have been created in
-// the damaged bytes and no later record names it, Open fails.
+// the damaged bytes and no later record names it, Open fails. It cannot notice this if the bit of that group also belongs
+// to an older replica. The new replica is then forgotten, with the contents of its only flush.
 //
 // # Limits
 //
