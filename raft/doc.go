@@ -89,8 +89,8 @@
 // it had reported as durable. It starts in Tail doubt: it follows the leader, but neither votes nor counts for commits
 // until its log has caught up with the leader's. If too many replicas are in doubt to elect a leader, they agree on the
 // newest log among them after Options.Unsure. An entry survives this if one of the replicas that answer has it, unless
-// the new leader fails before the others have caught up. If one of three voters is in Tail doubt and another one is lost
-// for ever, the group never elects a leader.
+// the new leader fails before the others have caught up. If one of three voters is in Tail doubt and another one is silent,
+// the group waits for the silent one, because only that one may have the missing entries.
 //
 // A replica that may have lost votes as well, or that has found a contradiction (Evidence), is in Votes doubt and stays
 // there. It refuses every request, and the leader reports it as MemberStatus.Lost. The caller must remove it and add a

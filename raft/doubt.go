@@ -60,10 +60,10 @@ func (m *Machine) unsure() bool {
 // have a newer log.
 //
 // An agreement may lose entries, because it ends the doubts before the entries are back. So it needs more voters in doubt
-// than the group can spare. If there are fewer, the sure voters are a majority and elect a leader by themselves.
+// or halted than the group can spare. If there are fewer, the sure voters are a majority and elect a leader by themselves.
 func (m *Machine) agreement() bool {
 	voters, doubtful := m.config().voters(), m.said(saysUnsure)
-	return doubtful > (voters-1)/2 && m.said(saysYes)+doubtful > voters/2 && !m.ballot.newer
+	return doubtful+m.said(saysHalted) > (voters-1)/2 && m.said(saysYes)+doubtful > voters/2 && !m.ballot.newer
 }
 
 // agreed lists the other unsure voters. Their doubt ends when they grant their vote.

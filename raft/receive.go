@@ -13,6 +13,9 @@ func (m *Machine) receive(msg *Message) {
 	}
 	if msg.Doubt == Votes {
 		m.markLost(msg.From)
+		if msg.Kind == MsgPreVoteResp {
+			m.onPreVoteResp(msg)
+		}
 		return
 	}
 	if m.role == Halted {

@@ -195,6 +195,18 @@ var doubts = []scenario{
 			require.Empty(t, only(s.timeout(), MsgVote))
 		}
 	}},
+	{"raft:G19 a halted voter does not keep one in Tail doubt from voting", func(t *testing.T) {
+		w := newWorld(t, plan{voters: 3, seed: 2})
+		l := w.settled()
+		w.commit("v")
+		w.level()
+		l.step(Input{Kind: InDisk, Disk: DiskDamaged})
+		n := w.nodes[(l.i+1)%3]
+		n.powerCut(1)
+		n.start()
+		w.until("another leader", func() bool { n := w.leader(); return n != nil && n.m.settled() })
+		w.commit("w")
+	}},
 	{"raft:G19 a replica in Votes doubt refuses everything and is replaced", func(t *testing.T) {
 		w := newWorld(t, plan{voters: 3, seed: 2})
 		l := w.settled()

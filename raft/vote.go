@@ -25,6 +25,7 @@ const (
 	saysNo word = iota
 	saysYes
 	saysUnsure // yes to a pre-vote, from a replica in Tail doubt
+	saysHalted // no to a pre-vote, from a replica in Votes doubt
 )
 
 // wakeFollower handles an election timeout.
@@ -146,6 +147,8 @@ func (m *Machine) onPreVoteResp(msg *Message) {
 	}
 	a := answer{msg.From, msg.Life, saysNo}
 	switch {
+	case msg.Doubt == Votes:
+		a.word = saysHalted
 	case msg.Unsure || msg.Granted && msg.Doubt != NoDoubt:
 		a.word = saysUnsure
 	case msg.Granted:
