@@ -278,12 +278,12 @@ func (n *node) Leaves(id raft.Group, o *raft.Outgoing) {
 		if m.Term == raft.Term(h.Term) && (raft.ReplicaID(h.Vote) != m.From || end < m.Prev) {
 			r.fail("raft:I9: %s, the disk has %+v", showMessage(m), *h)
 		}
-		r.votes(m.Term, m.From)
+		r.votes(m, m.From)
 	case m.Kind == raft.MsgVoteResp && m.Granted:
 		if m.Term == raft.Term(h.Term) && raft.ReplicaID(h.Vote) != m.To {
 			r.fail("raft:I9: %s, the disk has %+v", showMessage(m), *h)
 		}
-		r.votes(m.Term, m.To)
+		r.votes(m, m.To)
 	case m.Kind == raft.MsgAppendResp && m.Granted && m.Term == raft.Term(h.Term):
 		if raft.Index(h.Last) < m.Match && r.ends[o.After] < m.Match {
 			r.fail("raft:I9: %s, the disk has %+v", showMessage(m), *h)
@@ -291,10 +291,11 @@ func (n *node) Leaves(id raft.Group, o *raft.Outgoing) {
 	}
 }
 
-func (r *replicaGhost) votes(t raft.Term, whom raft.ReplicaID) {
-	key := vote{r.self, t}
+// votes checks raft:I8. The sender may be a replica that was dropped while its message waited for the disk.
+func (r *replicaGhost) votes(m *raft.Message, whom raft.ReplicaID) {
+	key := vote{m.From, m.Term}
 	if old, ok := r.g.votes[key]; ok && old != whom {
-		r.fail("raft:I8: replica %x votes for %x and %x in term %d", r.self, old, whom, t)
+		r.fail("raft:I8: replica %x votes for %x and %x in term %d", m.From, old, whom, m.Term)
 	}
 	r.g.votes[key] = whom
 }

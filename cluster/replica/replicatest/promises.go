@@ -127,6 +127,9 @@ func (r *replicaGhost) checkTail(v *raft.View) {
 
 // checkID checks raft:I29: a replica's id exists on one disk only, and never again after the replica was dropped.
 func (r *replicaGhost) checkID(out *raft.Output, before, v *raft.View) {
+	if v.Role == raft.Halted && r.n.weather.rotten {
+		return // the damage may have hidden the record of a drop, and a halted replica only refuses
+	}
 	for i := range out.Send {
 		if from := out.Send[i].Message.From; from != 0 && from <= r.kept.tomb {
 			r.fail("raft:I29: replica %x sends a message, but all up to %x were dropped", from, r.kept.tomb)

@@ -134,7 +134,7 @@ func (w *World) twoFaults() {
 		l.weather.full, dead.absent = false, false
 		dead.start()
 		w.repairAll() // the start may have found damage from an earlier fault
-		w.until(w.level, levelWithin)
+		w.comeToRest(" after two faults")
 	}
 }
 

@@ -197,6 +197,7 @@ const (
 func (w *World) peace() {
 	w.healing = true
 	w.net.heal()
+	clear(w.net.last) // the backlog of a narrow link could hold up new messages for many seconds
 	for _, n := range w.nodes {
 		n.weather.calm()
 		n.calmActors()
