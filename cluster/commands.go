@@ -57,7 +57,10 @@ func (m *Member) Info(section string) [][2]string {
 	return m.view.Load().Info()
 }
 
-const noAnswer = "-UNKNOWN no answer from the meta group; the change may still happen"
+const (
+	noAnswer     = "-UNKNOWN no answer from the meta group; the change may still happen"
+	noMetaLeader = "-CLUSTERDOWN The meta group has no leader"
+)
 
 // command runs a command that changes the topology, or sends it to the node that leads the meta group. reply receives
 // the text of a simple string, or '-' and the text of an error.
@@ -121,7 +124,7 @@ func (a *memberActor) run(args []string, reply func(text string)) {
 		return
 	}
 	if !a.leadsMeta() {
-		reply("-CLUSTERDOWN The meta group has no leader")
+		reply(noMetaLeader)
 		return
 	}
 	changes[args[1]](a, args, reply)

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"encoding/base64"
 	"errors"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/peer"
+	"duva/cluster/topology"
 	"duva/config"
 	"duva/raft"
 )
@@ -165,5 +167,24 @@ func TestShortCommandsOfOtherNodesAreRefused(t *testing.T) {
 			l.RunFor(time.Millisecond)
 			assert.Contains(t, string(answer), "-ERR wrong number of arguments", name)
 		}
+	}, "--cluster", "yes")
+}
+
+// A node may still consider this one the leader of its meta group, although this one has been reset meanwhile.
+func TestNodesOfOtherClustersChangeNothing(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		user := topology.Entry{Kind: topology.UsersEntry, Texts: []topology.TextChange{{Text: topology.Text{Name: "app", Body: "on"}}}}
+		for _, question := range []string{
+			`{"Kind":"run","Args":["cluster","factor","1"]}`,
+			`{"Kind":"users","Entry":"` + base64.StdEncoding.EncodeToString(topology.AppendEntry(nil, &user)) + `"}`,
+		} {
+			var answer []byte
+			l.After(0, func() {
+				l.member.Answer(peer.Identity{Repl: [20]byte{1}}, []byte(question), func(b []byte) { answer = b })
+			})
+			l.RunFor(time.Second)
+			assert.Contains(t, string(answer), "-CLUSTERDOWN", question)
+		}
+		assert.Equal(t, `["default"]`, l.do("ACL", "USERS"))
 	}, "--cluster", "yes")
 }

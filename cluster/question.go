@@ -73,6 +73,11 @@ func (a *memberActor) answer(q asked) {
 		return
 	}
 	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader()}
+	stranger := q.from.Repl != a.m.self.Load().Repl
+	if stranger && (r.Kind == askRun || r.Kind == askTexts) { // the leader of its meta group had this address, or this node has been reset
+		q.reply(encode(answer{Reply: noMetaLeader}))
+		return
+	}
 	switch r.Kind {
 	case askWho:
 		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free(), a.join.claims
@@ -84,7 +89,7 @@ func (a *memberActor) answer(q asked) {
 		a.moveTo(r.Args[0], func(text string) { q.reply(encode(answer{Reply: text})) })
 		return
 	case askJoin:
-		if q.from.Repl != a.m.self.Load().Repl { // a restarted node asks the addresses in join while its own cluster has no leader
+		if stranger { // a restarted node asks the addresses in join while its own cluster has no leader
 			out.Refusal = "the node belongs to another cluster: use CLUSTER RESET and CLUSTER MEET to move it"
 			break
 		}
