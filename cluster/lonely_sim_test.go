@@ -188,3 +188,17 @@ func TestNodesOfOtherClustersChangeNothing(t *testing.T) {
 		assert.Equal(t, `["default"]`, l.do("ACL", "USERS"))
 	}, "--cluster", "yes")
 }
+
+// The report that lets the reset end the replicas does not show the proposal yet.
+func TestAChangeJustBeforeAResetGetsAReply(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		release := l.Delay("member", "replicas")
+		change := l.send("CLUSTER", "FACTOR", "1")
+		l.RunFor(time.Millisecond)
+		reset := l.send("CLUSTER", "RESET")
+		l.RunFor(200 * time.Millisecond)
+		release()
+		assert.Equal(t, "+OK", l.reply(reset))
+		assert.Regexp(t, "^-UNKNOWN", l.reply(change))
+	}, "--cluster", "yes")
+}

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -307,6 +309,9 @@ func (a *memberActor) renew(newID bool) {
 	}
 	a.m.self.Store(&self)
 	a.leaveTexts()
+	for _, id := range slices.Sorted(maps.Keys(a.waiting)) { // replicas that have ended report no outcomes
+		a.waiting[id](raft.Outcome{Result: raft.Unknown})
+	}
 	fresh := newMemberActor(a.m)
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	*a = *fresh

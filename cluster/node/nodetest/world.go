@@ -251,3 +251,6 @@ func (w *World) OneIn(n int) bool { return w.Rand.IntN(n) == 0 }
 
 // UpTo draws a duration between 0 and d, both included.
 func (w *World) UpTo(d time.Duration) time.Duration { return w.upTo(d) }
+
+// Delay holds back the messages from one actor of the node to another, until release is called.
+func (w *World) Delay(from, to string) (release func()) { return w.host.Delay(from, to) }
