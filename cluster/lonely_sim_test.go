@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"encoding/base64"
 	"errors"
+	"io/fs"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
+	"duva/persist/vfs"
 	"duva/raft"
 )
 
@@ -200,5 +202,25 @@ func TestAChangeJustBeforeAResetGetsAReply(t *testing.T) {
 		release()
 		assert.Equal(t, "+OK", l.reply(reset))
 		assert.Regexp(t, "^-UNKNOWN", l.reply(change))
+	}, "--cluster", "yes")
+}
+
+func TestAResetWaitsForTheFileOfTheUsers(t *testing.T) {
+	runLonely(t, func(t *testing.T, l *lonely) {
+		require.Equal(t, "+OK", l.do("ACL", "SETUSER", "first"))
+		release := l.Delay("member", "texts")
+		l.send("ACL", "SETUSER", "second")
+		l.RunFor(100 * time.Millisecond)
+		reset := l.send("CLUSTER", "RESET")
+		l.RunFor(500 * time.Millisecond)
+		release()
+		require.Equal(t, "+OK", l.reply(reset))
+		l.RunFor(time.Second)
+		_, err := vfs.ReadFile(l.Disk, "users", 1<<20)
+		assert.ErrorIs(t, err, fs.ErrNotExist, "the users of the former cluster are on the disk")
+		require.Equal(t, "+OK", l.do("ACL", "SETUSER", "third"))
+		file, err := vfs.ReadFile(l.Disk, "users", 1<<20)
+		require.NoError(t, err)
+		assert.Contains(t, string(file), "third")
 	}, "--cluster", "yes")
 }

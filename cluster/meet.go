@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"maps"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -256,7 +257,7 @@ func (a *memberActor) abandon(newID bool, then func()) {
 	host := a.m.logs.host.Swap(nil)
 	clear(a.reports) // this node has no replicas from now on
 	host.End("the node leaves its cluster", func(err error) {
-		a.m.certainly(answered{func(a *memberActor) {
+		remove := func() {
 			if err == nil {
 				err = persist.Delete(a.m.ports.Disk)
 			}
@@ -269,7 +270,8 @@ func (a *memberActor) abandon(newID bool, then func()) {
 			}
 			a.renew(newID)
 			then()
-		}})
+		}
+		a.m.certainly(answered{func(a *memberActor) { a.when(a.textsAtRest, math.MaxInt64, remove) }})
 	})
 }
 

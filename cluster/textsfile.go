@@ -41,6 +41,9 @@ func (a *memberActor) keepTexts() {
 	}
 }
 
+// textsAtRest reports whether no file is being written.
+func (a *memberActor) textsAtRest() bool { return !a.users.file.writing && !a.libraries.file.writing }
+
 // textsWriter writes the files, so that the member actor does not wait for the disk.
 //
 // Mailbox: one message for each file, since the member actor waits for the end of each write.
