@@ -129,22 +129,10 @@ func New(sys *actor.System, cfg *config.Config, ports Ports) *Node {
 
 // newNode starts a node. If wrap is not nil, the receiver that it returns replaces each shard actor: tests use this.
 func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor.Receiver[shardMessage]) actor.Receiver[shardMessage]) *Node {
-	cores := ports.Cores
-	if cores == 0 {
-		cores = runtime.GOMAXPROCS(0)
-	}
-	if ports.Logger == nil {
-		ports.Logger = slog.New(slog.DiscardHandler)
-	}
-	if ports.Process == nil {
-		ports.Process = func() ProcessStats { return ProcessStats{} }
-	}
-	if ports.Loaded == nil {
-		ports.Loaded = func(error) {}
-	}
+	ports.setDefaults()
 	layout := &cache.Layout{
 		Shards:    cfg.Shards,
-		Owners:    min(cfg.Shards, 2*cores),
+		Owners:    min(cfg.Shards, 2*ports.Cores),
 		Databases: cfg.Databases,
 		HashKey:   [2]uint64{sys.Uint64(), sys.Uint64()},
 	}
@@ -155,9 +143,6 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}
 		n.ports.Logger.Log(context.Background(), levels[level], "message of a script", "text", text)
 	}
-	if n.ports.Replies.Bounds == nil {
-		n.ports.Replies.Bounds = new(resp.Bounds)
-	}
 	n.tally = session.NewTally(n.shared.Table)
 	n.pool.New = func() any { return newWork(n) }
 	n.shares.New = func() any { return newSharedRound(n) }
@@ -167,42 +152,12 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	}
 	n.nodeRef = actor.Spawn[nodeMessage](sys, "node", nodeMailbox+publishedMessages, n.nodeActor)
 	n.tokens = append(n.tokens, n.nodeRef.Token())
-	keyspace := cache.NewKeyspace(*layout)
-	n.all = keyspace.All()
-	mailbox := shardMailbox
 	if ports.Cluster != nil {
 		n.replicated = newReplicated(layout.Shards)
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
-		mailbox += replicaMessages * (1 + layout.Shards/layout.Owners)
-	}
-	if len(ports.Origins) > 0 {
-		mailbox += origin.MostLoads(layout.Owners) + 5*len(ports.Origins) // for each line a notice, a store and an installation, and the last two again after a change of the lead
-		mailbox += 1 + layout.Shards/layout.Owners                        // effects
-		if ports.Cluster != nil {
-			mailbox += deliveryMessages * len(ports.Origins) * (1 + layout.Shards/layout.Owners)
-		}
 	}
 	n.shared.Scripts.Logged.Store(ports.Cluster != nil)
-	for o := range layout.Owners {
-		a := &shardActor{owner: o, executor: executor{node: n, space: keyspace.Owned(o), owners: []int{o}}, tracked: n.newTable(o, cfg)}
-		a.watched = waiting.New(a.space)
-		*a.space.Attachment(new(cache.Call)) = script.NewEngine(n.shared.Scripts, ports.Cluster != nil)
-		if ports.Cluster != nil {
-			a.judge, a.decoder = a.space.Judge, new(decoder)
-			for shard := o; shard < layout.Shards; shard += layout.Owners {
-				a.space.SetLed(shard, false)
-			}
-		}
-		var r actor.Receiver[shardMessage] = a
-		if wrap != nil {
-			r = wrap(r)
-		}
-		ref := actor.Spawn(sys, "shard", mailbox, r)
-		n.shardRefs = append(n.shardRefs, ref)
-		n.shards = append(n.shards, a)
-		n.owners = append(n.owners, o)
-		n.tokens = append(n.tokens, ref.Token())
-	}
+	n.startShards(cfg, wrap)
 	if ports.Journal != nil {
 		n.startJournal()
 	}
@@ -221,7 +176,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.files = actor.Spawn[fileTask](sys, "files", fileTasks, fileWorker{})
 	n.loader = &dumpLoader{node: n}
 	n.loaderRef = actor.Spawn[loaderMessage](sys, "dump loader", loaderMailbox(layout), n.loader)
-	n.startMessengers(cores)
+	n.startMessengers(ports.Cores)
 	for _, ref := range n.shardRefs { // the node is complete only now
 		ref.Tell(sweep{})
 	}
@@ -234,6 +189,65 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.nodeRef.Tell(tick{})
 	n.followOrigins()
 	return n
+}
+
+// setDefaults sets the fields that the caller may leave out, and that the node uses without a check.
+func (p *Ports) setDefaults() {
+	if p.Cores == 0 {
+		p.Cores = runtime.GOMAXPROCS(0)
+	}
+	if p.Logger == nil {
+		p.Logger = slog.New(slog.DiscardHandler)
+	}
+	if p.Process == nil {
+		p.Process = func() ProcessStats { return ProcessStats{} }
+	}
+	if p.Loaded == nil {
+		p.Loaded = func(error) {}
+	}
+	if p.Replies.Bounds == nil {
+		p.Replies.Bounds = new(resp.Bounds)
+	}
+}
+
+// startShards creates the keyspace and starts the shard actors. For wrap, see newNode.
+func (n *Node) startShards(cfg *config.Config, wrap func(actor.Receiver[shardMessage]) actor.Receiver[shardMessage]) {
+	keyspace, member := cache.NewKeyspace(*n.layout), n.ports.Cluster != nil
+	n.all = keyspace.All()
+	for o := range n.layout.Owners {
+		a := &shardActor{owner: o, executor: executor{node: n, space: keyspace.Owned(o), owners: []int{o}}, tracked: n.newTable(o, cfg)}
+		a.watched = waiting.New(a.space)
+		*a.space.Attachment(new(cache.Call)) = script.NewEngine(n.shared.Scripts, member)
+		if member {
+			a.judge, a.decoder = a.space.Judge, new(decoder)
+			for shard := o; shard < n.layout.Shards; shard += n.layout.Owners {
+				a.space.SetLed(shard, false)
+			}
+		}
+		var r actor.Receiver[shardMessage] = a
+		if wrap != nil {
+			r = wrap(r)
+		}
+		ref := actor.Spawn(n.sys, "shard", n.shardMessages(), r)
+		n.shardRefs = append(n.shardRefs, ref)
+		n.shards = append(n.shards, a)
+		n.owners = append(n.owners, o)
+		n.tokens = append(n.tokens, ref.Token())
+	}
+}
+
+// shardMessages returns the size of a shard actor's mailbox.
+func (n *Node) shardMessages() int {
+	size, origins := shardMailbox, len(n.ports.Origins)
+	shards := 1 + n.layout.Shards/n.layout.Owners // of one actor, at most
+	if n.ports.Cluster != nil {
+		size += (replicaMessages + deliveryMessages*origins) * shards
+	}
+	if origins > 0 {
+		size += origin.MostLoads(n.layout.Owners) + 5*origins // for each line a notice, a store and an installation, and the last two again after a change of the lead
+		size += shards                                        // effects
+	}
+	return size
 }
 
 // Config returns the current settings. They are immutable: CONFIG SET replaces them.
