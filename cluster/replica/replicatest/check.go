@@ -138,13 +138,22 @@ func (r *replicaGhost) appendConfig(e *raft.Entry) {
 		if p, ok := r.at(v.Commit); ok && p.term != v.Term {
 			r.fail("raft:I11: appends configuration %d before an entry of term %d is committed", e.Index, v.Term)
 		}
-		if old, ok := r.g.configs[r.config]; ok && votersApart(old, next) > 1 {
+		if old, ok := r.g.configs[placeKey{r.config, r.termAt(r.config)}]; ok && votersApart(old, next) > 1 {
 			r.fail("raft:I11: configuration %d differs from %d in more than one voter", e.Index, r.config)
 		}
 		r.n.w.sometimes("membership changed")
 	}
-	r.g.configs[e.Index] = next
+	r.g.configs[placeKey{e.Index, e.Term}] = next
 	r.config = e.Index
+}
+
+// termAt returns the term of entry i in the replica's history, or 0 if there is no such entry.
+func (r *replicaGhost) termAt(i raft.Index) raft.Term {
+	if i > 0 && i <= min(r.floor, r.g.known()) {
+		return r.g.committed[i-1].term
+	}
+	p, _ := r.at(i)
+	return p.term
 }
 
 // votersApart counts the voters that only one of two configurations has.

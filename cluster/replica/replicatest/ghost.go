@@ -22,16 +22,16 @@ type ghost struct {
 	w  *World
 	id raft.Group
 
-	leaders   map[raft.Term]string              // by term: the leader's replica and life
-	votes     map[vote]raft.ReplicaID           // raft:I8
-	chains    map[placeKey]uint64               // raft:I3
-	committed []place                           // [i-1] is entry i, recorded when the first machine considered it committed
-	when      []raft.Term                       // [i-1] is the term of that machine
-	states    map[raft.Index]uint64             // raft:I16
-	commands  map[uint64]raft.Index             // by id: the index at which it was first applied
-	configs   map[raft.Index]raft.Configuration // by version; the latest appended one, if several had the same version
-	homes     map[raft.ReplicaID]raft.NodeID    // raft:I29
-	settled   raft.Term                         // the highest term in which a leader has committed (raft:I13)
+	leaders   map[raft.Term]string            // by term: the leader's replica and life
+	votes     map[vote]raft.ReplicaID         // raft:I8
+	chains    map[placeKey]uint64             // raft:I3
+	committed []place                         // [i-1] is entry i, recorded when the first machine considered it committed
+	when      []raft.Term                     // [i-1] is the term of that machine
+	states    map[raft.Index]uint64           // raft:I16
+	commands  map[uint64]raft.Index           // by id: the index at which it was first applied
+	configs   map[placeKey]raft.Configuration // raft:I11
+	homes     map[raft.ReplicaID]raft.NodeID  // raft:I29
+	settled   raft.Term                       // the highest term in which a leader has committed (raft:I13)
 
 	ops    map[uint64]*op                   // all proposals
 	lost   map[raft.ReplicaID]persist.State // replicas on lost disks, whose copies had counted
@@ -50,7 +50,7 @@ type placeKey struct {
 
 func newGhost(w *World, id raft.Group) *ghost {
 	return &ghost{w: w, id: id, leaders: map[raft.Term]string{}, votes: map[vote]raft.ReplicaID{}, chains: map[placeKey]uint64{},
-		states: map[raft.Index]uint64{}, commands: map[uint64]raft.Index{}, configs: map[raft.Index]raft.Configuration{}, ops: map[uint64]*op{},
+		states: map[raft.Index]uint64{}, commands: map[uint64]raft.Index{}, configs: map[placeKey]raft.Configuration{}, ops: map[uint64]*op{},
 		homes: map[raft.ReplicaID]raft.NodeID{}, lost: map[raft.ReplicaID]persist.State{}}
 }
 
