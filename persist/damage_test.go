@@ -869,3 +869,26 @@ func TestAPowerCutIsNoticedInSpiteOfAnOldSuperblock(t *testing.T) {
 	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
 	assert.Equal(t, Tail, l.State(1).Doubt.Kind)
 }
+
+// Without the watermark, the start writes the last flush again. Only that flush shows that the deleted entries are not needed.
+func TestTheLossOfTheSuperblockAfterASnapshotIsNoDamage(t *testing.T) {
+	disk := newSim()
+	opt := small(1)
+	opt.Short, opt.SegmentBytes = true, 4*blockBytes
+	l, _ := open(t, disk, opt)
+	a := newToy(1)
+	flush(t, l, a.create(9))
+	for range 5 {
+		flush(t, l, a.add("entry"))
+	}
+	s, err := a.snap(disk, a.h.Last)
+	require.NoError(t, err)
+	flush(t, l, s)
+	require.NoError(t, l.Clean())
+	image := disk.Durable()
+	require.NotContains(t, image.Names(), "log/1.seg")
+	image.Delete("super")
+	l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	assert.Empty(t, rep.Damages)
+	assert.Equal(t, uint64(5), l.State(1).Floor.Index)
+}

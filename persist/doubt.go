@@ -88,9 +88,9 @@ func (s *scan) affect(m *replica, d *Damage) {
 	}
 }
 
-// decide determines which replicas are in doubt, because of damage or a power cut. files asks it to check their
-// snapshot files, too. That is possible only after all records were applied, because earlier ones may name deleted
-// files.
+// decide determines which replicas are in doubt, because of damage or a power cut. files asks it to check that their
+// entries and snapshot files exist, too. That is possible only after all records were applied, because earlier ones may
+// need deleted files.
 func (s *scan) decide(files bool) error {
 	if s.hidden != nil {
 		return s.report(s.hidden)
@@ -99,8 +99,8 @@ func (s *scan) decide(files bool) error {
 		if m.damage == nil && m.suspect != nil {
 			s.affect(m, m.suspect)
 		}
-		if m.damage == nil && m.Replica != 0 && m.Doubt.Kind != Votes {
-			if err := s.complete(m, files); err != nil {
+		if files && m.damage == nil && m.Replica != 0 && m.Doubt.Kind != Votes {
+			if err := s.complete(m); err != nil {
 				return err
 			}
 		}
@@ -120,13 +120,13 @@ func (s *scan) decide(files bool) error {
 	return nil
 }
 
-// complete checks that the entries of a replica exist, and if files is true also its snapshot file.
-func (s *scan) complete(m *replica, files bool) error {
+// complete checks that the entries and the snapshot file of a replica exist.
+func (s *scan) complete(m *replica) error {
 	if m.absent() {
 		s.affect(m, &Damage{File: "log", Record: fmt.Sprintf("entries of group %d", m.Group),
 			Expected: fmt.Sprintf("entries %d to %d", m.Floor.Index+1, m.Hard.Last), Found: fmt.Sprintf("entries from %d on", m.first)})
 	}
-	if m.Snap == nil || !files || m.damage != nil {
+	if m.Snap == nil || m.damage != nil {
 		return nil
 	}
 	name := SnapName(m.Group, m.Snap.Index, m.Snap.Term)
