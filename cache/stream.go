@@ -319,7 +319,7 @@ func runXTrim(s *Space, c *Call) {
 	if o.exists() {
 		removed = o.Trim(a.how)
 	}
-	if removed == 0 { // a node without entries may be gone, which Redis does not count as a change
+	if removed == 0 { // the trim may have deleted an empty node, which Redis does not count as a change
 		o.quiet, o.event = true, noEvent
 	}
 	if removed > 0 || o.Nodes < nodes {

@@ -774,7 +774,7 @@ func TestAHardRecordDoesNotVouchForALostSnapshotRecord(t *testing.T) {
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }
 
-// The scan cannot find the remains of the last flushes if their part of the file is gone.
+// A truncated or deleted segment leaves no remains of its last flushes, so only the superblock shows the loss.
 func TestAShortenedLastSegmentCausesADoubt(t *testing.T) {
 	image, opt, at := unclosed(t, FsyncAlways)
 	content, _ := image.Bytes("log/1.seg")

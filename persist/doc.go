@@ -112,8 +112,8 @@
 // flush contains all Saves that wait, and they would make a torn flush indistinguishable from a damaged one.
 //
 // A torn flush causes no doubt, because a replica in doubt cannot elect a leader while another one is down. This has a
-// price: if the node crashes, and the disk also replaces the beginning or the end of its last acknowledged flush with
-// zeros, the log takes that flush for torn. Only a second sync for every write could detect that.
+// price: if the node crashes, and the disk also loses its last acknowledged flush, or the beginning or the end of
+// it, the log takes that flush for torn. Only a second sync for every write could detect that.
 //
 // The caller computes the chain (Options.Chain). The log only compares chains.
 package persist

@@ -6,7 +6,7 @@ import "fmt"
 // that is missing, and last is nil if no flush was applied.
 //
 // A crash interrupts only the newest write, and usually the beginning or the end of that write is then missing. All
-// other remains may be acknowledged flushes that were damaged later.
+// other remains may be acknowledged flushes that were damaged later, so examineTail sets Report.TailDamaged for them.
 func (s *scan) examineTail(next uint64, last *found) {
 	note := func(d *Damage, acknowledged bool) {
 		if s.rep.Torn == nil {
