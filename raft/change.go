@@ -61,7 +61,7 @@ func (m *Machine) judgeAddition(ch *Change) (ReplicaID, Reason) {
 // would delay commits as a voter (Raft, section 4.2.1).
 func (m *Machine) keepsUp(id ReplicaID) bool {
 	p := m.peer(id)
-	return p != nil && !p.lost && !p.unfit && p.doubt == NoDoubt && (p.caught || p.match == m.log.last)
+	return p != nil && !p.lost && !p.unfit && !p.again && p.doubt == NoDoubt && (p.caught || p.match == m.log.last)
 }
 
 // notifyRemoved sends Gone to the members that the newest committed configuration has removed, so that they do not

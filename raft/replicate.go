@@ -21,6 +21,7 @@ type peer struct {
 	lost  bool   // gone for ever, or in Votes doubt: it must be replaced
 	doubt DoubtKind
 	unfit bool // it cannot lead now
+	again bool // it has restarted, and must acknowledge match again: its disk may have been set back
 
 	state  peerState
 	waits  bool             // probing: a message is unanswered; restoring: the leader must learn how many chunks are stored
@@ -107,6 +108,7 @@ func (m *Machine) answering(msg *Message) *peer {
 	}
 	if msg.Life > p.life {
 		if p.life != 0 {
+			p.again = true
 			p.reconnect()
 		}
 		p.life = msg.Life
@@ -239,7 +241,7 @@ func (m *Machine) onAppendResp(msg *Message) {
 		m.onRefused(p, msg)
 		return
 	}
-	p.moved = true
+	p.moved, p.again = true, p.again && msg.Match < p.match
 	n := 0
 	for _, last := range p.flight[:p.flying] {
 		if last > msg.Match {

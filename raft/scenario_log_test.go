@@ -236,6 +236,16 @@ var logs = []scenario{
 		s.step(Input{Kind: InReceive, Receive: s.fill(Message{Kind: MsgHeartbeat, Commit: 3})})
 		require.Equal(t, Forgotten, s.out.Halt.Kind)
 	}},
+	{"raft:D15 a peer that has restarted keeps up only after it has acknowledged entries again", func(t *testing.T) {
+		s := newSolo(t, diskWith(stored{voters: 3, term: 1, log: logOf(1, 1)}))
+		s.lead()
+		require.True(t, s.m.keepsUp(2))
+		last := s.m.log.last
+		s.recv(Message{Kind: MsgAppendResp, Life: 2, Round: s.m.lead.round, Prev: last, Match: 1, Runs: []Run{{1, 1}}})
+		require.False(t, s.m.keepsUp(2), "it will halt at the next heartbeat, so no other voter may be removed")
+		s.recv(Message{Kind: MsgAppendResp, Life: 3, Round: s.m.lead.round, Granted: true, Match: last})
+		require.True(t, s.m.keepsUp(2))
+	}},
 	{"raft:J13 applying an entry proposes nothing", func(t *testing.T) {
 		w := newWorld(t, plan{voters: 3, seed: 1})
 		l := w.settled()

@@ -141,7 +141,7 @@ func (h *digest) peer(p *peer) {
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))
 	}
-	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit)
+	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit, p.again)
 	h.file(p.file)
 }
 
