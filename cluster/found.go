@@ -78,7 +78,8 @@ func (a *memberActor) awaitCopies() {
 	if a.founders == 0 {
 		return
 	}
-	enough := (min(a.founders, a.topo.Factor) - 1) | 1 // an odd number of replicas votes
+	servers := min(a.founders, max(len(a.topo.Members), a.founders-len(a.topo.Tombstones))) // a forgotten server gets no copy
+	enough := (min(servers, a.topo.Factor) - 1) | 1                                         // an odd number of replicas votes
 	for g := range a.reports {
 		if a.topo.Version > 0 && voters(a.have(raft.Group(g))) >= enough {
 			continue

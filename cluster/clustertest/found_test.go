@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"duva/cluster/node/nodetest"
 	"duva/persist/vfs"
+	"duva/raft"
 )
 
 // The process that creates a cluster can end at each operation of its disk. The next life completes the creation: no other
@@ -155,6 +157,24 @@ func TestScenarioTheFounderDiesAfterTheFirstWrite(t *testing.T) {
 		})
 		founder.crash(false)
 		require.Equal(t, `"v"`, w.talk(w.successor(0, founder)).do("GET", "k"))
+	})
+}
+
+// An operator removes one of the servers that form a cluster before it has copies. The founder must not wait for them.
+func TestScenarioAFounderIsForgottenBeforeItHasCopies(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 4}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 5, Shards: 1, Factor: 5, SyncMax: time.Millisecond, Segment: 64 << 10, Snapshot: 8 << 10})
+		for _, s := range w.servers {
+			s.start()
+		}
+		require.True(t, w.RunUntil(func() bool { return w.leader(0) != nil && len(w.leader(0).member.Audit().Topology.Members) == 5 }, restWithin))
+		founder := w.leader(0)
+		last := w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return s.member.Audit().Groups[1].View.Role == raft.Vacant })]
+		last.crash(false)
+		w.remove(last)
+		w.forgetDead(last.id())
+		w.until(restWithin, founder.member.Obstacle)
+		require.Zero(t, w.labels["log: the new cluster accepts commands although a server has no copy yet: a write may be on too few disks"])
 	})
 }
 

@@ -127,6 +127,9 @@ func (w *World) unsettled() string {
 		if m := a.Topology.Member(s.member.Self().Node); m == nil || m.Client != s.client {
 			return s.name + " is no member with its present address"
 		}
+		if why := s.member.Obstacle(); why != "" {
+			return s.name + " is not ready: " + why
+		}
 	}
 	if n := len(first.Topology.Members); n != len(w.servers) {
 		return fmt.Sprintf("%d members", n)
