@@ -204,7 +204,7 @@ func (w *World) spares(s *server) bool {
 			v := &w.servers[i].member.Audit().Groups[g].View
 			switch {
 			case !m.Voter:
-			case v.Self != m.Replica || v.Role == raft.Halted || v.Doubt != raft.NoDoubt || v.Term != r.View.Term || v.Durable < r.View.Last:
+			case v.Self != m.Replica || v.Role == raft.Halted || v.Doubt != raft.NoDoubt || v.Term != r.View.Term || v.Durable < leader.member.AuditLast(g):
 				return false
 			case w.servers[i] != s:
 				others++

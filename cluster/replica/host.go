@@ -271,6 +271,9 @@ func (h *Host) Leased(id raft.Group, applied raft.Index) bool {
 	return until != 0 && uint64(applied) >= g.commit.Load() && h.now() < until
 }
 
+// AuditView returns the present view of a group, which may be newer than the last Report. Only simulations may call it, between two steps.
+func (h *Host) AuditView(id raft.Group) raft.View { return h.find(id).view }
+
 // Memory returns the size of the entries that the replicas keep in memory, as of the last report.
 func (h *Host) Memory() int64 { return h.memory.Load() }
 
