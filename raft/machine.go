@@ -68,13 +68,9 @@ func New(cfg Options, boot Boot) *Machine {
 		m.log.before = boot.Hard.Chain
 	}
 	m.commit = min(max(boot.Hard.Commit, boot.Floor.Index), m.log.last)
-	m.handed, m.applied, m.checked = max(boot.Applied, boot.Floor.Index), boot.Applied, m.commit
+	m.handed, m.checked = boot.Floor.Index, m.commit
 	m.disk.durable, m.disk.tail = m.log.last, m.log.last
-	m.snap.floor = boot.Floor.Index
-	m.snap.file = boot.Snap
-	if boot.Snap != nil {
-		m.snap.installing = boot.Applied < boot.Snap.Index
-	}
+	m.snap.floor, m.snap.file, m.snap.installing = boot.Floor.Index, boot.Snap, boot.Snap != nil
 	m.unanswered.next = Never
 	m.settle()
 	return m

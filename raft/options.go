@@ -85,7 +85,6 @@ type Boot struct {
 	Floor   Point           // the newest snapshot or, without one, the last Reset: the log begins after it
 	Runs    []Run           // of the entries after Floor
 	Configs []Configuration // from the config entries after Floor, by Version
-	Snap    *SnapRef        // the file at Floor, if there is one
-	Applied Index           // the state machine's last entry: Floor.Index, or less if Snap is still being loaded (SnapInstalled follows)
+	Snap    *SnapRef        // the file at Floor, if there is one; the caller loads it, and then reports SnapInstalled
 	Doubt   Doubt
 }

@@ -130,7 +130,7 @@ func (d *image) apply(s *Save) {
 }
 
 func (d *image) boot(b Boot) Boot {
-	b.Self, b.Tombstone, b.Hard, b.Floor, b.Snap, b.Doubt, b.Applied = d.self, d.tombstone, d.hard, d.floor, d.snap, d.doubt, d.floor.Index
+	b.Self, b.Tombstone, b.Hard, b.Floor, b.Snap, b.Doubt = d.self, d.tombstone, d.hard, d.floor, d.snap, d.doubt
 	term := d.floor.Term
 	for i := range d.entries {
 		e := &d.entries[i]
@@ -280,7 +280,7 @@ func (n *node) start() {
 		if f == nil || !f.ref.same(n.disk.snap) {
 			n.w.fail("n%d: there is no snapshot file for index %d, where its log begins", n.i, n.disk.floor.Index)
 		}
-		n.state = slices.Clone(f.state)
+		n.install(SnapOrder{Ref: *n.disk.snap})
 	}
 	n.w.logf("n%d starts life %d term %d last %d commit %d", n.i, n.life, n.disk.hard.Term, n.disk.last(), n.disk.hard.Commit)
 	n.step(Input{Kind: InWake})
