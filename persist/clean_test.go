@@ -166,7 +166,7 @@ func TestAStartDeletesFilesThatNoRecordNames(t *testing.T) { // raft:D11: also a
 	image.Put("snap/1/9-1.rdb.tmp", []byte("unfinished"))
 	image.Put("snap/3/4-1.rdb", []byte("of a replica that is not here"))
 	want := states(l)
-	disk = vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk = simOf(image)
 	l, rep := open(t, disk, opt)
 	assert.Empty(t, rep.Damages)
 	assert.Equal(t, want, states(l))
@@ -227,7 +227,7 @@ func TestSweepKeepsTheSnapshotThatTheDurableLogNames(t *testing.T) { // raft:D14
 	newest(2)
 	require.NoError(t, l.Sweep(1))
 	opt.Boot[0]++
-	_, rep := open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+	_, rep := open(t, simOf(disk.Durable()), opt)
 	assert.Empty(t, rep.Damages)
 
 	newest(3)
@@ -276,8 +276,7 @@ func TestLargeSnapshotsAreRare(t *testing.T) {
 
 func TestAStartDoesNotNeedADeletedSnapshot(t *testing.T) {
 	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
+	opt := roomy()
 	l, _ := open(t, disk, opt)
 	a := newToy(1)
 	flush(t, l, a.create(9), a.add("one", "two"))
@@ -309,7 +308,7 @@ func TestAReplicaIDIsNeverUsedAgain(t *testing.T) { // raft:C5, raft:G6, raft:G7
 		l.Append(newToy(1).create(120))
 		l.Flush()
 	})
-	l, _ = open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), small(3))
+	l, _ = open(t, simOf(disk.Durable()), small(3))
 	flush(t, l, a.create(121))
 	assert.Equal(t, uint64(121), l.State(1).Replica)
 	assert.Equal(t, uint64(120), l.State(1).Tombstone)
@@ -336,7 +335,7 @@ func TestTheNextStartSyncsTheNameOfTheSuperblock(t *testing.T) { // raft:D10, ra
 		flush(t, l, a.create(9), a.add("one"))
 		opt := small(3)
 		opt.Boot[0]++ // as after a power cut
-		l, rep := open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+		l, rep := open(t, simOf(disk.Durable()), opt)
 		assert.False(t, rep.PowerCut, "operation %d: %v", op, err)
 		assert.Equal(t, NoDoubt, l.State(1).Doubt.Kind, "operation %d: %v", op, err)
 	}

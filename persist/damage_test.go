@@ -23,7 +23,7 @@ var stride = flag.Int("persist.stride", 19, "distance between the bytes of the l
 // entries above the floors.
 func someLog(t *testing.T, policy Policy) (image *vfs.Image, want []State, texts map[Group][]string) {
 	t.Helper()
-	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+	disk := newSim()
 	opt := small(1)
 	opt.MaxBytes, opt.Fsync = 1<<30, policy
 	l, _ := open(t, disk, opt)
@@ -49,7 +49,7 @@ func someLog(t *testing.T, policy Policy) (image *vfs.Image, want []State, texts
 func checkStart(image *vfs.Image, want []State, texts map[Group][]string) (hit []Group, rep *Report, err error) {
 	opt := small(7)
 	opt.Boot[0] = 2
-	l, rep, err := Open(vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, rep, err := Open(simOf(image), opt)
 	var d *Damage
 	if errors.As(err, &d) {
 		return nil, nil, nil // the start was refused with the place of the damage
@@ -259,27 +259,21 @@ func TestAMissingAcknowledgedFlushIsDamage(t *testing.T) { // raft:D6
 }
 
 func TestAnInstalledSnapshotDoesNotRestoreLostVotes(t *testing.T) {
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	vote := int(l.segment().end)
 	flush(t, l, a.vote(3))
 	flush(t, l, &Save{Group: 1, Reset: &Reset{Replica: 9, Point: Point{Index: 50, Term: 1, Chain: 3}}, Hard: Hard{Term: 2, Vote: 3, Last: 50, Chain: 3}})
 	flush(t, l, newToy(2).create(9))
 	image := disk.Durable()
 	image.Flip("log/1.seg", vote+flushHeader+recordHeader+1, 1)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 	assert.Equal(t, uint64(50), l.State(1).Hard.Last)
 }
 
 func TestAPossiblyLostReplicaStopsTheStart(t *testing.T) {
 	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
+	opt := roomy()
 	l, _ := open(t, disk, opt)
 	other, a := newToy(1), newToy(5)
 	flush(t, l, other.create(9))
@@ -296,7 +290,7 @@ func TestAPossiblyLostReplicaStopsTheStart(t *testing.T) {
 		}
 	}
 	blot()
-	refused := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	refused := simOf(image)
 	_, _, err := Open(refused, small(2))
 	var d *Damage
 	require.ErrorAs(t, err, &d, "the flush may have created another replica")
@@ -307,7 +301,7 @@ func TestAPossiblyLostReplicaStopsTheStart(t *testing.T) {
 	flush(t, l, a.vote(6))
 	image = disk.Durable()
 	blot()
-	l, rep, err := Open(vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, rep, err := Open(simOf(image), small(2))
 	require.NoError(t, err)
 	assert.NotEmpty(t, rep.Damages)
 	assert.Equal(t, Votes, l.State(5).Doubt.Kind)
@@ -391,14 +385,14 @@ func TestALogWithoutSegmentsIsDamaged(t *testing.T) {
 	for _, name := range segmentsOf(image) {
 		image.Delete(name)
 	}
-	_, _, err := Open(vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	_, _, err := Open(simOf(image), small(2))
 	assert.EqualError(t, err, "log: damage at offset 0, flush 9, segments: expected flushes up to 9, found none")
 }
 
 func TestADiskThatReturnsOtherBytesStopsTheStart(t *testing.T) {
 	image, _, _ := someLog(t, FsyncAlways)
 	for _, off := range []int{9, flushHeader + 10, flushHeader + recordHeader + 1} { // in the flush header, a record header, and the data of a record
-		disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+		disk := simOf(image)
 		reads := 0
 		disk.Watch = func(_ int, op, name string) {
 			if op == "read" && name == "log/2.seg" {
@@ -417,8 +411,7 @@ func TestADiskThatReturnsOtherBytesStopsTheStart(t *testing.T) {
 // A damaged flush may have replaced entries by the same number of others.
 func TestTheChainShowsALostTruncation(t *testing.T) {
 	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
+	opt := roomy()
 	l, _ := open(t, disk, opt)
 	a, b := newToy(1), newToy(2)
 	flush(t, l, a.create(9), b.create(8))
@@ -436,7 +429,7 @@ func TestTheChainShowsALostTruncation(t *testing.T) {
 				image.Flip(name, at+10, 1)
 			}
 		}
-		l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+		l, rep := open(t, simOf(image), small(2))
 		assert.Equal(t, Votes, l.State(1).Doubt.Kind, "its hard record, or its row, has another chain")
 		assert.Equal(t, NoDoubt, l.State(2).Doubt.Kind)
 		require.Len(t, rep.Damages, 1)
@@ -463,7 +456,7 @@ func TestALostTailAfterDamageIsTorn(t *testing.T) {
 	_, off := find(t, image, "rots")
 	image.Flip("log/1.seg", off, 1)
 	image.Flip("log/1.seg", lost+9, 1)
-	l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, rep := open(t, simOf(image), opt)
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 	assert.Equal(t, Hard{Term: 1}, l.State(2).Hard)
 	assert.Len(t, rep.Damages, 1)
@@ -474,23 +467,19 @@ func TestALostTailAfterDamageIsTorn(t *testing.T) {
 // A start has dropped a torn flush and used its number again. If the new flush is damaged, the records of the torn one
 // must not replace its records.
 func TestATornFlushDoesNotReplaceADamagedOne(t *testing.T) {
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
+	opt := roomy()
 	flush(t, l, a.add("torn"))
 	end := int(l.segment().end)
 	image := zeroed(disk.Durable(), end-512, end)
-	disk = vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk = simOf(image)
 	l, rep := open(t, disk, opt)
 	require.NotNil(t, rep.Torn)
 	require.Equal(t, rep.Torn.Flush, l.Number(), "the flush with the table has the number of the torn one")
 	require.NoError(t, l.Mark())
 	image = disk.Durable()
 	image.Flip(segmentName(l.segment().number), 2*blockBytes-3, 1)
-	l, rep = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, rep = open(t, simOf(image), opt)
 	assert.Len(t, rep.Damages, 1)
 	assert.Equal(t, NoDoubt, l.State(1).Doubt.Kind)
 	assert.Zero(t, l.State(1).Hard.Last)
@@ -505,7 +494,7 @@ func TestOldBytesInASegmentAreIgnored(t *testing.T) { // raft:D3
 	old, _ := image.Bytes("log/1.seg")
 	head := segmentHead{salt: 12345, id: small(1).New, number: 1, life: 1}
 	image.Put("log/1.seg", append(head.encode(), old[blockBytes:]...))
-	_, _, err := Open(vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	_, _, err := Open(simOf(image), small(2))
 	assert.EqualError(t, err, "log/1.seg: damage at offset 4096, flush 1, flush: expected flushes 1 to 2, found other bytes")
 }
 
@@ -535,19 +524,19 @@ func TestMissingAndForeignSegments(t *testing.T) { // raft:D11
 	p[8] = 1
 	binary.LittleEndian.PutUint32(p[blockBytes-4:], sumOf(p[:blockBytes-4]))
 	future.Put(all[1], p)
-	_, _, err := Open(vfs.NewSim(future, vfs.Faults{}, vfs.Mildest), small(5))
+	_, _, err := Open(simOf(future), small(5))
 	require.ErrorIs(t, err, ErrVersion)
 	assert.EqualError(t, err, all[1]+": version 1, want 2: written by another version")
 
 	foreign := image.Clone()
-	other := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+	other := newSim()
 	opt := small(9)
 	opt.New.Node[0] = 77
 	l, _ := open(t, other, opt)
 	require.NoError(t, l.Close(""))
 	p, _ = other.Durable().Bytes("log/1.seg")
 	foreign.Put("log/1.seg", p)
-	_, _, err = Open(vfs.NewSim(foreign, vfs.Faults{}, vfs.Mildest), small(5))
+	_, _, err = Open(simOf(foreign), small(5))
 	assert.ErrorIs(t, err, ErrForeign)
 }
 
@@ -564,7 +553,7 @@ func TestOneIntactSlotOfTheSuperblockIsEnough(t *testing.T) { // raft:D4
 	}
 	damaged := image.Clone()
 	damaged.Delete("super")
-	disk := vfs.NewSim(damaged, vfs.Faults{}, vfs.Mildest)
+	disk := simOf(damaged)
 	opt := small(4)
 	opt.New.Node[3] = 99
 	l, rep := open(t, disk, opt)
@@ -600,7 +589,7 @@ func TestADoubtOutlivesItsCause(t *testing.T) { // raft:G19; seed:D3
 	image.Put("snap/1/1-1.rdb", []byte("an older one"))
 	image.Put("log/50.seg", make([]byte, 3*blockBytes)) // prepared and not used
 	image.Put("log/51.seg", bytes.Repeat([]byte("?"), 3*blockBytes))
-	disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk := simOf(image)
 	l, _ := open(t, disk, small(2))
 	require.Equal(t, Votes, l.State(1).Doubt.Kind)
 	_, err := disk.Stat("snap/1/1-1.rdb")
@@ -632,7 +621,7 @@ func TestADoubtOutlivesItsCause(t *testing.T) { // raft:G19; seed:D3
 
 func TestLoadReportsDamage(t *testing.T) {
 	image, _, _ := someLog(t, FsyncAlways)
-	disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk := simOf(image)
 	l, _ := open(t, disk, small(2))
 	name, off := find(t, disk.Seen(), "A4")
 	disk.Flip(name, off, 1)
@@ -694,7 +683,7 @@ func TestDamageAtTheEndOfTheLogIsNeverSilent(t *testing.T) { // raft:I24
 		for off := at - blockBytes; off < at+2*blockBytes; off += *stride {
 			damaged := image.Clone()
 			damaged.Flip("log/1.seg", off, 1<<(off%8))
-			l, _ := open(t, vfs.NewSim(damaged, vfs.Faults{}, vfs.Mildest), opt)
+			l, _ := open(t, simOf(damaged), opt)
 			s := l.State(1)
 			require.True(t, s.Hard.Last == 2 || s.Doubt.Kind != NoDoubt, "policy %d, byte %d: entries are lost without a doubt", policy, off)
 		}
@@ -725,12 +714,12 @@ func TestTheDoubtAboutTheEndSurvivesACrashOfTheStart(t *testing.T) {
 	for _, policy := range []Policy{FsyncAlways, FsyncNo} {
 		image, opt, at := unclosed(t, policy)
 		image.Flip("log/1.seg", at+1000, 1)
-		whole := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+		whole := simOf(image)
 		open(t, whole, opt)
 		for op := 1; op <= whole.Ops(); op++ {
 			disk := vfs.NewSim(image, vfs.Faults{Points: []vfs.Point{{Op: op, Kind: vfs.Crash}}}, vfs.Mildest)
 			Open(disk, opt)
-			l, _ := open(t, vfs.NewSim(disk.Seen(), vfs.Faults{}, vfs.Mildest), opt)
+			l, _ := open(t, simOf(disk.Seen()), opt)
 			require.Equal(t, Tail, l.State(1).Doubt.Kind, "policy %d, crash in operation %d", policy, op)
 		}
 	}
@@ -738,28 +727,18 @@ func TestTheDoubtAboutTheEndSurvivesACrashOfTheStart(t *testing.T) {
 
 // A Tail doubt says that term and vote are complete.
 func TestADamagedVoteInTheLastFlushEndsTheReplica(t *testing.T) { // raft:I8
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	at := int(l.segment().end)
 	flush(t, l, a.vote(3))
 	image := disk.Durable()
 	image.Flip("log/1.seg", at+flushHeader+recordHeader, 1)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }
 
 // Without the record of its snapshot, the replica would continue after index 20 with an empty state.
 func TestAHardRecordDoesNotVouchForALostSnapshotRecord(t *testing.T) {
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	a.h.Last, a.h.Chain, a.terms[20], a.chains[20] = 20, 7, 1, 7
 	installed, err := a.snap(disk, 20)
 	require.NoError(t, err)
@@ -770,7 +749,7 @@ func TestAHardRecordDoesNotVouchForALostSnapshotRecord(t *testing.T) {
 	image := disk.Durable()
 	name, off := find(t, image, "members") // follows the chain, length and sum of the snapshot, and its own length
 	image.Flip(name, off-28-recordHeader+9, 1)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 }
 
@@ -781,46 +760,36 @@ func TestAShortenedLastSegmentCausesADoubt(t *testing.T) {
 	for _, size := range []int{at - blockBytes, at, at + 600} {
 		short := image.Clone()
 		short.Put("log/1.seg", content[:size])
-		l, _ := open(t, vfs.NewSim(short, vfs.Faults{}, vfs.Mildest), opt)
+		l, _ := open(t, simOf(short), opt)
 		assert.Equal(t, Tail, l.State(1).Doubt.Kind, "%d bytes", size)
 	}
 
-	disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk := simOf(image)
 	l, _ := open(t, disk, opt) // copies the last flush, so the first segment still reaches the watermark
 	y := toy{g: 1, id: 9, h: l.State(1).Hard, terms: map[uint64]uint64{}, chains: map[uint64]uint64{}}
 	flush(t, l, y.add("three"))
 	image = disk.Durable()
 	image.Delete("log/2.seg")
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, _ = open(t, simOf(image), opt)
 	assert.Equal(t, Tail, l.State(1).Doubt.Kind, "deleted")
 }
 
 // With the id of its predecessor in doubt, the next message of the leader would create the replica again, without its votes.
 func TestAReplicaWhoseResetIsDamagedKeepsItsID(t *testing.T) {
 	for _, off := range []int{9, recordHeader} { // in the header and in the data of the record
-		disk := newSim()
-		opt := small(1)
-		opt.SegmentBytes = 16 * blockBytes
-		l, _ := open(t, disk, opt)
-		a := newToy(1)
-		flush(t, l, a.create(9))
+		disk, l, a := oneReplica(t)
 		at := int(l.segment().end)
 		flush(t, l, a.create(10))
 		image := disk.Durable()
 		image.Flip("log/1.seg", at+flushHeader+off, 1)
-		l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+		l, _ = open(t, simOf(image), small(2))
 		assert.Equal(t, uint64(10), l.State(1).Replica)
 		assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 	}
 }
 
 func TestAnInstalledSnapshotDoesNotVouchForALostDoubt(t *testing.T) {
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	at := int(l.segment().end)
 	flush(t, l, &Save{Group: 1, Doubt: &Doubt{Kind: Tail}, Hard: a.h})
 	a.h.Last, a.h.Chain, a.terms[20], a.chains[20] = 20, 7, 1, 7
@@ -830,7 +799,7 @@ func TestAnInstalledSnapshotDoesNotVouchForALostDoubt(t *testing.T) {
 	flush(t, l, installed)
 	image := disk.Durable()
 	image.Flip("log/1.seg", at+flushHeader+9, 1)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	assert.NotEqual(t, NoDoubt, l.State(1).Doubt.Kind)
 }
 
@@ -846,7 +815,7 @@ func TestTheOnlyTableSurvivesTheLossOfTheSuperblock(t *testing.T) {
 	image := disk.Durable()
 	require.Len(t, segmentsOf(image), 1)
 	image.Delete(superName)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	require.Equal(t, []Group{1, 2}, l.Groups())
 	assert.Equal(t, a.h, l.State(1).Hard)
 }
@@ -866,7 +835,7 @@ func TestAPowerCutIsNoticedInSpiteOfAnOldSuperblock(t *testing.T) {
 	image := disk.Durable()
 	image.Put(superName, old)
 	opt.Boot[0]++
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, _ = open(t, simOf(image), opt)
 	assert.Equal(t, Tail, l.State(1).Doubt.Kind)
 }
 
@@ -888,7 +857,7 @@ func TestTheLossOfTheSuperblockAfterASnapshotIsNoDamage(t *testing.T) {
 	image := disk.Durable()
 	require.NotContains(t, image.Names(), "log/1.seg")
 	image.Delete("super")
-	l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, rep := open(t, simOf(image), opt)
 	assert.Empty(t, rep.Damages)
 	assert.Equal(t, uint64(5), l.State(1).Floor.Index)
 }

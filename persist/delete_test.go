@@ -11,7 +11,7 @@ import (
 )
 
 func TestADeletedLogIsGoneAndLivesGoOn(t *testing.T) {
-	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+	disk := newSim()
 	l, _, err := Open(disk, Options{New: Identity{Node: [20]byte{1}}, SegmentBytes: 1 << 16})
 	require.NoError(t, err)
 	require.NoError(t, l.Close("test"))
@@ -26,7 +26,7 @@ func TestADeletedLogIsGoneAndLivesGoOn(t *testing.T) {
 
 func TestAFileWithTheNameOfADirectoryIsNamed(t *testing.T) {
 	for _, name := range []string{"log", "snap"} {
-		disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+		disk := newSim()
 		f, err := disk.Open(name, vfs.Create)
 		require.NoError(t, err)
 		require.NoError(t, f.Close())

@@ -175,7 +175,7 @@ func (p *player) snap(y *toy) error {
 // check opens the log that a crash has left. Its states must be those after one of the flushes from the last
 // acknowledged one on (raft:I28), and it must accept new entries.
 func (p *player) check(image *vfs.Image, boot byte) error {
-	disk := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	disk := simOf(image)
 	opt := p.opt
 	opt.Boot[0], opt.Seed = boot, 99
 	l, rep, err := Open(disk, opt)
@@ -297,7 +297,7 @@ func TestCrashesInRecovery(t *testing.T) {
 func TestAnErrorOfTheDiskEndsTheLife(t *testing.T) { // raft:D8, raft:D9, raft:L11; seed:X13
 	for _, kind := range []vfs.Kind{vfs.IOError, vfs.NoSpace} {
 		steps := history(vfs.Seeded(3))
-		whole := &player{disk: vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), opt: small(1)}
+		whole := &player{disk: newSim(), opt: small(1)}
 		require.NoError(t, whole.play(steps))
 		for op := 1; op <= whole.disk.Ops(); op++ {
 			for seed := range uint64(2) {

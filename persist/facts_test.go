@@ -11,12 +11,7 @@ import (
 )
 
 func TestAfterAFailedWriteNothingIsWritten(t *testing.T) { // raft:D9, raft:L11
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	disk.Faults.Points = []vfs.Point{{Op: disk.Ops() + 1, Kind: vfs.IOError}}
 	l.Append(a.add("one"))
 	require.ErrorIs(t, l.Flush(), vfs.ErrIO)
@@ -36,7 +31,7 @@ func TestTheWatermarkIsTheLastDurableFlush(t *testing.T) { // raft:D13
 	flush(t, l, a.create(9))
 	flush(t, l, a.add("not synced"))
 	require.NoError(t, l.Mark())
-	l, rep := open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+	l, rep := open(t, simOf(disk.Durable()), opt)
 	assert.Empty(t, rep.Damages)
 	assert.Equal(t, NoDoubt, l.State(1).Doubt.Kind)
 	assert.Empty(t, load(t, l, 1, 0))
@@ -54,7 +49,7 @@ func TestEveryFlushThatMayNotBeDurableIsWrittenAgain(t *testing.T) { // raft:G12
 	}
 	disk.Kill()
 	open(t, disk, opt)
-	l, _ = open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+	l, _ = open(t, simOf(disk.Durable()), opt)
 	assert.Equal(t, []string{"one", "two", "three"}, load(t, l, 1, 0))
 }
 
@@ -67,7 +62,7 @@ func TestANewLifeIsNotMarkedAsClosed(t *testing.T) { // raft:D14
 	require.NoError(t, l.Close("update"))
 	open(t, disk, opt)
 	opt.Boot[0] = 2
-	l, rep := open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+	l, rep := open(t, simOf(disk.Durable()), opt)
 	assert.True(t, rep.PowerCut)
 	assert.Empty(t, rep.Reason)
 	assert.Equal(t, Tail, l.State(1).Doubt.Kind)
@@ -125,7 +120,7 @@ func TestDamagedDataInTheLastFlushAffectsOnlyItsGroup(t *testing.T) { // raft:G2
 	image := disk.Durable()
 	segment, off := find(t, image, "rots")
 	image.Flip(segment, off, 1)
-	l, _ = open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+	l, _ = open(t, simOf(image), small(2))
 	assert.Equal(t, Votes, l.State(1).Doubt.Kind)
 	assert.Equal(t, NoDoubt, l.State(2).Doubt.Kind)
 	assert.Equal(t, NoDoubt, l.State(3).Doubt.Kind)

@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"slices"
 	"testing"
-
-	"duva/persist/vfs"
 )
 
 // FuzzDamagedSegment replaces a segment, or a part of one, by any bytes.
@@ -36,7 +34,7 @@ func FuzzRecords(f *testing.F) {
 	}
 	f.Add(slices.Concat([]byte{byte(recReset), 0, 5, 0, 0, 28}, make([]byte, 28), []byte{byte(recHard), 0, 5, 0, 0, 32}, make([]byte, 32)))
 	f.Fuzz(func(t *testing.T, p []byte) {
-		disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+		disk := newSim()
 		l, _, err := Open(disk, small(1))
 		if err != nil {
 			t.Fatal(err)

@@ -27,6 +27,26 @@ func small(seed uint64) Options {
 		Seed: seed, Chain: testChain}
 }
 
+// roomy is like small, but the first segment has room for many flushes.
+func roomy() Options {
+	opt := small(1)
+	opt.SegmentBytes = 16 * blockBytes
+	return opt
+}
+
+// simOf returns a disk without faults that has the content of an image.
+func simOf(image *vfs.Image) *vfs.Sim { return vfs.NewSim(image, vfs.Faults{}, vfs.Mildest) }
+
+func newSim() *vfs.Sim { return simOf(nil) }
+
+// oneReplica returns a new log with the options roomy, in which group 1 has replica 9.
+func oneReplica(t *testing.T) (*vfs.Sim, *Log, *toy) {
+	disk, a := newSim(), newToy(1)
+	l, _ := open(t, disk, roomy())
+	flush(t, l, a.create(9))
+	return disk, l, a
+}
+
 func open(t *testing.T, d vfs.Disk, opt Options) (*Log, *Report) {
 	t.Helper()
 	l, rep, err := Open(d, opt)
@@ -145,7 +165,7 @@ func load(t *testing.T, l *Log, g Group, after uint64) (all []string) {
 }
 
 func TestTheNextLifeFindsAllFlushes(t *testing.T) { // seed:A3, seed:X16
-	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
+	disk := newSim()
 	l, rep := open(t, disk, small(1))
 	assert.True(t, rep.Fresh)
 	assert.Equal(t, uint32(1), rep.Life)
@@ -180,7 +200,7 @@ func TestAClosedLogAndAFailedStartLeaveNoFileOpen(t *testing.T) { // raft:I20
 	require.NoError(t, p.log.Close(""))
 	assert.Empty(t, p.disk.Handles())
 	image := p.disk.Seen()
-	whole := vfs.NewSim(image, vfs.Faults{}, vfs.Mildest)
+	whole := simOf(image)
 	open(t, whole, small(2))
 	for op := 1; op <= whole.Ops(); op++ {
 		disk := vfs.NewSim(image, vfs.Faults{Points: []vfs.Point{{Op: op, Kind: vfs.IOError}}}, vfs.Mildest)

@@ -13,8 +13,6 @@ import (
 	"duva/persist/vfs"
 )
 
-func newSim() *vfs.Sim { return vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest) }
-
 func TestThePolicyDecidesWhichFlushesAreSynced(t *testing.T) { // seed:S10; raft:D14
 	for policy, want := range map[Policy][3]bool{FsyncAlways: {true, true, true}, FsyncEverySec: {true, false, true}, FsyncNo: {true, false, true}} {
 		opt := small(1)
@@ -54,7 +52,7 @@ func TestAChangeOfThePolicySyncsFirst(t *testing.T) { // raft:D14
 	flush(t, l, a.add("two"))
 	image := disk.Durable()
 	opt.Boot[0] = 2
-	l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+	l, rep := open(t, simOf(image), opt)
 	assert.False(t, rep.PowerCut, "the policy was FsyncAlways during the power cut")
 	assert.Equal(t, NoDoubt, l.State(1).Doubt.Kind)
 	assert.Equal(t, []string{"one", "two"}, load(t, l, 1, 0))
@@ -76,7 +74,7 @@ func TestAPowerCutUnderAWeakPolicyCausesDoubt(t *testing.T) { // raft:D14, raft:
 	assert.Equal(t, l.Number(), l.Durable(), "Open has written them again")
 	flush(t, l, a.add("two"))
 	opt.Boot[0] = 2
-	disk = vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest)
+	disk = simOf(disk.Durable())
 	l, rep = open(t, disk, opt)
 	assert.True(t, rep.PowerCut)
 	assert.Equal(t, Doubt{Kind: Tail, From: 2, Cause: "power cut"}, l.State(1).Doubt)
@@ -110,7 +108,7 @@ func TestBothSlotsHaveAWeakerPolicy(t *testing.T) { // raft:D4, raft:D14
 		image := disk.Durable()
 		image.Flip("super", slot*blockBytes+50, 1)
 		opt.Boot[0] = 2
-		l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), opt)
+		l, rep := open(t, simOf(image), opt)
 		assert.True(t, rep.PowerCut)
 		assert.Equal(t, Tail, l.State(1).Doubt.Kind)
 	}
@@ -132,7 +130,7 @@ func TestDroppedFlushesStayDropped(t *testing.T) {
 	image := disk.Seen()
 	p, _ := image.Bytes("log/1.seg")
 	image.Put("log/1.seg", append(append(append([]byte(nil), p[:at]...), make([]byte, blockBytes)...), p[at+blockBytes:]...))
-	disk = vfs.NewSim(image, vfs.Faults{}, vfs.Mildest) // the first of the four is lost, and the others exist
+	disk = simOf(image) // the first of the four is lost, and the others exist
 	opt.Boot[0] = 2
 	l, rep := open(t, disk, opt)
 	require.Empty(t, rep.Damages)
@@ -140,24 +138,19 @@ func TestDroppedFlushesStayDropped(t *testing.T) {
 	b := &toy{g: 1, id: 9, h: l.State(1).Hard, terms: map[uint64]uint64{}, chains: map[uint64]uint64{}}
 	flush(t, l, b.add("new"))
 	require.NoError(t, l.Sync())
-	l, rep = open(t, vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), opt)
+	l, rep = open(t, simOf(disk.Durable()), opt)
 	assert.Empty(t, rep.Damages)
 	assert.Equal(t, []string{"new"}, load(t, l, 1, 0))
 }
 
 func TestATornFlushIsReported(t *testing.T) { // seed:X16
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	at := l.segment().end
 	flush(t, l, a.add("one"))
 	for _, off := range []int64{at + 9, at + 100, at + blockBytes - 3} {
 		image := disk.Durable()
 		image.Flip("log/1.seg", int(off), 1) // looks like a torn flush, because nothing shows that it was durable
-		l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+		l, rep := open(t, simOf(image), small(2))
 		assert.Empty(t, rep.Damages)
 		require.NotNil(t, rep.Torn)
 		assert.Equal(t, "log/1.seg", rep.Torn.File)
@@ -165,14 +158,14 @@ func TestATornFlushIsReported(t *testing.T) { // seed:X16
 		assert.Equal(t, uint64(3), rep.Torn.Flush)
 		assert.Zero(t, l.State(1).Hard.Last)
 	}
-	marked := vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest)
+	marked := simOf(disk.Durable())
 	l.superFile, _ = marked.Open(superName, vfs.Write)
 	require.NoError(t, l.Mark()) // now the superblock shows it,
 	flush(t, l, a.add("two"))    // and here a later flush
 	for _, d := range []*vfs.Sim{marked, disk} {
 		image := d.Seen()
 		image.Flip("log/1.seg", int(at+100), 1)
-		l, rep := open(t, vfs.NewSim(image, vfs.Faults{}, vfs.Mildest), small(2))
+		l, rep := open(t, simOf(image), small(2))
 		assert.Nil(t, rep.Torn)
 		assert.Len(t, rep.Damages, 1)
 		assert.Equal(t, Votes, l.State(1).Doubt.Kind)
@@ -180,12 +173,7 @@ func TestATornFlushIsReported(t *testing.T) { // seed:X16
 }
 
 func TestAfterAnErrorNothingIsWritten(t *testing.T) { // raft:D8: a second sync that succeeds proves nothing
-	disk := newSim()
-	opt := small(1)
-	opt.SegmentBytes = 16 * blockBytes
-	l, _ := open(t, disk, opt)
-	a := newToy(1)
-	flush(t, l, a.create(9))
+	disk, l, a := oneReplica(t)
 	disk.Faults.Points = []vfs.Point{{Op: disk.Ops() + 2, Kind: vfs.IOError}}
 	l.Append(a.add("one"))
 	require.ErrorIs(t, l.Flush(), vfs.ErrIO)
@@ -228,8 +216,7 @@ func TestABrokenRulePanicsBeforeItIsWritten(t *testing.T) {
 		"persist: hard record of group 4: it is of replica 0, but the group has replica 0": func(a *toy) *Save { return &Save{Group: 4, Hard: a.h} },
 	} {
 		disk := newSim()
-		opt := small(1)
-		opt.SegmentBytes = 16 * blockBytes
+		opt := roomy()
 		l, _ := open(t, disk, opt)
 		a := newToy(1)
 		flush(t, l, a.create(90))
