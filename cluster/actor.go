@@ -238,7 +238,6 @@ func (a *memberActor) beat() {
 	a.replaceTwins()
 	a.plan()
 	a.raise()
-	a.part()
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}

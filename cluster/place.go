@@ -25,7 +25,6 @@ type moves struct {
 	groups    []placement.Group // by group: the members, if this node leads it
 	elsewhere []membership      // by group: the members, if another node leads it
 	nextLead  time.Duration     // the earliest time of the next transfer
-	parting   []parting         // forgotten nodes
 	news      []news            // steps that the log does not have yet
 }
 
@@ -248,36 +247,18 @@ func (a *memberActor) logStep(g raft.Group, s placement.Step, o raft.Outcome) {
 	a.log.Info("copies or leaders could not change yet; this node tries again", "of", placement.Name(g), "step", s.Kind, "node", idText(s.Node), "reason", why)
 }
 
-// parting is a forgotten node that may still have a vote in a group. The operator gets the reply to CLUSTER FORGET when it has
-// none, and may then switch it off.
-type parting struct {
-	node  raft.NodeID
-	topo  raft.Index // the version of the topology that a group's leader must follow: an older one could make the node a voter
-	until time.Duration
-	reply func(string)
-}
-
-// partLater replies to CLUSTER FORGET when no group needs the node any more.
+// partLater replies to CLUSTER FORGET when no group needs the node any more, so that the operator may switch it off.
 func (a *memberActor) partLater(id raft.NodeID, reply func(string)) {
-	a.moves.parting = append(a.moves.parting, parting{id, a.topo.Version, a.now() + forgetTime, reply})
-	a.part()
-}
-
-// part replies to the commands of partLater that have waited long enough.
-func (a *memberActor) part() {
-	a.moves.parting = slices.DeleteFunc(a.moves.parting, func(p parting) bool {
-		why, leader := a.needs(p.node, p.topo), a.metaLeader()
-		switch {
+	topo := a.topo.Version // a leader that follows an older topology could still make the node a voter
+	a.when(func() bool { return a.metaLeader() != "" || a.needs(id, topo) == "" }, a.now()+forgetTime, func() {
+		switch why, leader := a.needs(id, topo), a.metaLeader(); {
 		case leader != "": // this node has led the meta group, and does not learn the members of all groups any more
-			a.runAt(leader, []string{"cluster", "forget", idText(p.node)}, p.reply)
+			a.runAt(leader, []string{"cluster", "forget", idText(id)}, reply)
 		case why == "":
-			p.reply("OK")
-		case a.now() >= p.until:
-			p.reply("-TRYAGAIN the node is forgotten, but " + why)
+			reply("OK")
 		default:
-			return false
+			reply("-TRYAGAIN the node is forgotten, but " + why)
 		}
-		return true
 	})
 }
 
