@@ -122,6 +122,9 @@ func (a *memberActor) learn(t *topology.Topology) {
 		a.m.Node.Publish(versionChannel, strconv.AppendUint(nil, uint64(t.Version), 10))
 	}
 	if is := a.topo.Member(a.self()) != nil; is {
+		if a.forgotten {
+			a.log.Info("this node is a member of the cluster again")
+		}
 		a.forgotten = false
 	} else if was {
 		a.forgotten = true
