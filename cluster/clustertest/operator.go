@@ -80,22 +80,42 @@ func (w *World) retire(s *server) {
 }
 
 // forget sends CLUSTER FORGET until a node replies OK. Only then the server is switched off, because the cluster may need
-// it until then.
+// it until then. Half of the servers stay on, and are taken back.
 func (w *World) forget(s *server) {
 	if !w.membersWithout(s) { // the others may know only the address of this one
 		w.After(forgetPeriod, func() { w.forget(s) })
 		return
 	}
 	w.order(w.anyServer(), func(reply string) {
-		if reply == "+OK" {
+		switch {
+		case reply != "+OK":
+			w.drainRefused(s.id())
+			w.After(forgetPeriod, func() { w.forget(s) })
+		case w.OneIn(2):
+			w.After(w.upTo(2*time.Second), func() { w.takeBack(s) })
+		default:
 			w.sometimes("server removed")
 			s.crash(false)
 			w.remove(s)
+		}
+	}, "FORGET", s.id())
+}
+
+// takeBack sends CLUSTER MEET for a forgotten server until a member replies OK. The server keeps its id and its disk.
+func (w *World) takeBack(s *server) {
+	at := w.anyServer()
+	if at.retires || !w.membersWithout(s) {
+		w.After(forgetPeriod, func() { w.takeBack(s) })
+		return
+	}
+	w.order(at, func(reply string) {
+		if reply != "+OK" {
+			w.After(forgetPeriod, func() { w.takeBack(s) })
 			return
 		}
-		w.drainRefused(s.id())
-		w.After(forgetPeriod, func() { w.forget(s) })
-	}, "FORGET", s.id())
+		w.sometimes("server taken back")
+		s.retires = false
+	}, "MEET", s.peer.Addr().String(), "7000")
 }
 
 // drainRefused sends CLUSTER DRAIN for a node that the cluster refused to forget, as the refusal asks for it if a shard needs the node.
