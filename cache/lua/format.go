@@ -52,7 +52,7 @@ func format(t *Thread, a Arguments) error {
 			b = d.unsigned(b, c[0], toUnsigned(a.number(next)))
 		case "e", "E", "f", "g", "G":
 			f := a.number(next)
-			if f != 0 {
+			if f != 0 && math.Abs(f) <= maxFloat {
 				t.state.Spend(exactWork(f))
 			}
 			b = d.float(b, c[0], f)

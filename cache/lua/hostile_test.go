@@ -37,6 +37,7 @@ var hostile = []struct {
 	{"tonumber", longTexts, `tonumber(s)`, 1000},
 	{"tonumber with a base", `local s = ('0'):rep(1e5)`, `tonumber(s, 2)`, 1000},
 	{"tiny number", ``, `tonumber('4.9e-324')`, 100},
+	{"number that rounds to zero", ``, `tonumber('1e-325')`, 100},
 	{"arithmetic", longTexts, `x = s + 1`, 1000},
 	{"limit of a loop", longTexts, `for i = s, 0 do end`, 1000},
 	{"equal", longTexts, `x = s == z`, 100},
@@ -136,5 +137,21 @@ func TestSlowOperationsCountManySteps(t *testing.T) { // scripts:L4
 			n := strconv.Itoa(steps / h.steps)
 			assertExceeds(t, repeating(h.before, h.repeated, n), Limits{Steps: steps, Bytes: 1 << 30})
 		})
+	}
+}
+
+// assertCheap asserts that an operation counts at most 30 steps.
+func assertCheap(t *testing.T, before, repeated string) {
+	script, err := Compile("@user_script", repeating(before, repeated, "1000"))
+	require.NoError(t, err)
+	_, err = New().Run(script, 0, Limits{Steps: 30_000, Bytes: 1 << 30}, nil)
+	assert.NoError(t, err, repeated)
+}
+
+// Their bits have the extreme exponents, but they have no digits to compute.
+func TestZeroAndInfinityCountFewSteps(t *testing.T) { // scripts:L1
+	for _, repeated := range []string{`tonumber('-0')`, `tonumber('0.000000e+00')`, `tonumber('inf')`, `cjson.decode('-0.0')`, `('%f'):format(1/0)`,
+		`('%f'):format(0/0)`} {
+		assertCheap(t, ``, repeated)
 	}
 }

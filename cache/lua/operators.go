@@ -187,7 +187,8 @@ func (s *State) parseNumber(text string) (float64, bool) {
 		return f, true
 	}
 	f, ok := parseNumber(text)
-	if s.Spend(numberWork); ok {
+	s.Spend(numberWork)
+	if ok && strings.ContainsAny(text, "123456789") { // 0 and inf take no time, but 1e-325 and 1e309 have the same results and take long
 		s.Spend(exactWork(f))
 	}
 	return f, ok
