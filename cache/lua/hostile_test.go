@@ -43,6 +43,7 @@ var hostile = []struct {
 	{"equal", longTexts, `x = s == z`, 100},
 	{"rawequal", longTexts, `rawequal(s, z)`, 100},
 	{"at most", longTexts, `x = s <= z`, 100},
+	{"less than a longer string", longTexts + `z = z .. 1`, `x = s < z`, 100},
 	{"long metamethods", longTexts + `local a, b = setmetatable({}, {__eq = s}), setmetatable({}, {__eq = z:sub(2) .. 2})`, `x = a == b`, 100},
 	{"long key", longTexts + `local t = {[s] = 1}`, `x = t[z]`, 100},
 	{"next of a long key", longTexts + `local t = {[s] = 1}`, `next(t, z)`, 100},
@@ -153,5 +154,11 @@ func TestZeroAndInfinityCountFewSteps(t *testing.T) { // scripts:L1
 	for _, repeated := range []string{`tonumber('-0')`, `tonumber('0.000000e+00')`, `tonumber('inf')`, `cjson.decode('-0.0')`, `('%f'):format(1/0)`,
 		`('%f'):format(0/0)`} {
 		assertCheap(t, ``, repeated)
+	}
+}
+
+func TestStringsOfDifferentLengthsAreUnequalInFewSteps(t *testing.T) { // scripts:L1
+	for _, repeated := range []string{`x = s == z`, `rawequal(s, z)`} {
+		assertCheap(t, longTexts+`z = z .. 1`, repeated)
 	}
 }

@@ -346,8 +346,9 @@ func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
 		return x.num() < y.num() || orEqual && x.num() == y.num(), nil
 	}
 	if x.n == kindString {
-		t.state.Spend(elementWork + comparing(x, y))
-		order := strings.Compare(x.str().s, y.str().s)
+		a, b := x.str().s, y.str().s
+		t.state.Spend(elementWork + min(len(a), len(b))/4)
+		order := strings.Compare(a, b)
 		return order < 0 || orEqual && order == 0, nil
 	}
 	if !orEqual {

@@ -168,12 +168,12 @@ func equal(a, b Value) bool {
 	return !a.isObject() || a.p == b.p
 }
 
-// comparing returns the work of comparing two values. Only strings need any.
+// comparing returns the work of equal. Only two strings of the same length need any.
 func comparing(a, b Value) int {
-	if a.n != kindString || b.n != kindString || a.p == b.p {
+	if a.n != kindString || b.n != kindString || a.p == b.p || len(a.str().s) != len(b.str().s) {
 		return 0
 	}
-	return min(len(a.str().s), len(b.str().s)) / 4
+	return len(a.str().s) / 4
 }
 
 // hashOf returns the hash of a string, which determines its place in tables. It is that of Redis's Lua.
