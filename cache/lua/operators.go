@@ -307,6 +307,11 @@ func (t *Thread) fits(n int) error {
 	if n > maxString {
 		return t.state.final("script ended: a string is too long")
 	}
+	return t.Afford(n)
+}
+
+// Afford returns the error that ends the script if its budget has fewer than n bytes left. It does not count them.
+func (t *Thread) Afford(n int) error {
 	if int64(n) > t.state.bytes {
 		return t.state.charge(n)
 	}

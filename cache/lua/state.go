@@ -296,8 +296,8 @@ func (t *Thread) NewString(s string) (Value, error) {
 
 // NewBytes returns a string with a copy of the bytes.
 func (t *Thread) NewBytes(b []byte) (Value, error) {
-	if int64(len(b)) > t.state.bytes { // the string exceeds the budget, so it is not copied
-		return Nil, t.state.charge(len(b))
+	if err := t.Afford(len(b)); err != nil { // a string that exceeds the budget is not copied
+		return Nil, err
 	}
 	copied := t.state.memory.bytes.some(len(b))
 	copy(copied, b)

@@ -184,6 +184,9 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	} else if fault := e.do(cmd, args); fault != "" {
 		return e.refuse(t, fault, raises)
 	}
+	if err := t.Afford(e.reply.Len()); err != nil { // the reply may refer to a large value many times, and replyBytes copies each
+		return err
+	}
 	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
 	v := r.value(0)
 	if r.err != nil {

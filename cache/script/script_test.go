@@ -165,6 +165,18 @@ func TestTheReplyOfACommandInAScriptIsBounded(t *testing.T) { // scripts:L4
 	assert.Contains(t, reply, "its reply needs more than 1048576 bytes")
 }
 
+// The reply of a command refers to large values, so its own limit does not count them.
+func TestAReplyThatRepeatsALargeValueIsNotCopied(t *testing.T) { // scripts:L4
+	limitBytes(t, 1<<20)
+	const text = "redis.call('SET', 'k', ('x'):rep(5e5)) local t = {} for i = 1, 100 do t[i] = 'k' end redis.pcall('MGET', unpack(t))"
+	s := newServer()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	assert.Contains(t, s.eval(2, text, "0"), "used up its memory")
+	runtime.ReadMemStats(&after)
+	assert.Less(t, int(after.TotalAlloc-before.TotalAlloc), 10<<20)
+}
+
 func TestAResultThatRepeatsItsTablesIsBounded(t *testing.T) { // scripts:L4
 	limitBytes(t, 1<<20)
 	reply := newServer().eval(2, "local t = {1} for i = 1, 20 do t = {t, t} end return t", "0")
