@@ -232,14 +232,15 @@ func (s *State) work(n int) error {
 // [State.Try] recovers. Nobody uses the values of the script afterwards, so they may be incomplete.
 func (s *State) Spend(n int) {
 	if s.slice -= int64(n); s.slice < 0 {
-		s.refillOrPanic()
+		s.Check()
 	}
 }
 
-// refillOrPanic is a function of its own, so that the compiler inlines Spend.
+// Check looks at the steps and calls Pause now. If the script must end, Check panics like Spend. It counts no work.
+// It is not inlined, so that Spend is.
 //
 //go:noinline
-func (s *State) refillOrPanic() {
+func (s *State) Check() {
 	if !s.trying {
 		return
 	}

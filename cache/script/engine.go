@@ -30,7 +30,7 @@ type Engine struct {
 	marks   cache.Marks // of its calls
 	writes  bool        // it has changed a key, or will do so on other nodes: nothing may end it before its time
 	running string      // the name of the function; "": a script
-	long    *longRun    // nil: it has not run for long
+	long    longRun     // without a call: it has not run for long
 
 	keyNames             [][]byte   // KEYS
 	arguments            [][]byte   // ARGV
@@ -140,7 +140,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else {
 		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}
-	if e.long != nil {
+	if e.long.call != nil {
 		e.store.runs.end(e)
 	}
 	e.running = ""

@@ -9,8 +9,11 @@ import (
 	"duva/cache"
 )
 
-// runs has the scripts that have run for a millisecond or so, so that SCRIPT KILL and FUNCTION KILL can end them. Most scripts are shorter.
-// They are never here, because the lock would take them too much time.
+// callsPerCheck is the number of commands after which a script looks whether it was killed. Its steps do not tell how long they take.
+const callsPerCheck = 64
+
+// runs has the scripts that have run for a millisecond or so, or have called many commands, so that SCRIPT KILL and FUNCTION KILL can end
+// them. Most scripts are shorter. They are never here, because the lock would take them too much time.
 type runs struct {
 	mutex sync.Mutex
 	long  []*longRun
@@ -94,9 +97,9 @@ func (s *Store) Running() *Running {
 func (r *runs) look(e *Engine) (killed bool) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if e.long == nil {
-		e.long = &longRun{call: e.call, function: e.running}
-		r.long = append(r.long, e.long)
+	if e.long.call == nil {
+		e.long = longRun{call: e.call, function: e.running}
+		r.long = append(r.long, &e.long)
 	}
 	e.long.writes = e.writes
 	return e.long.killed && !e.writes
@@ -106,6 +109,6 @@ func (r *runs) look(e *Engine) (killed bool) {
 func (r *runs) end(e *Engine) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.long = slices.DeleteFunc(r.long, func(l *longRun) bool { return l == e.long })
-	e.long = nil
+	r.long = slices.DeleteFunc(r.long, func(l *longRun) bool { return l == &e.long })
+	e.long = longRun{}
 }

@@ -33,3 +33,15 @@ func TestRunningScriptsAreKilled(t *testing.T) {
 	assert.Equal(t, "$-1\r\n", s.eval(2, "redis.log(0, '')", "0"))
 	assert.Equal(t, []error{ErrNotBusy, ErrNotBusy}, errs, "a script that has just begun does not count")
 }
+
+// A command counts a few steps, however long it takes.
+func TestALoopOfCommandsIsKilledSoon(t *testing.T) {
+	s := newServer()
+	rounds := 0
+	s.store.Log = func(int, string) {
+		rounds++
+		_ = s.store.Kill()
+	}
+	assert.Contains(t, s.eval(2, "while true do redis.call('KEYS', '*') redis.log(0, '') end", "0"), errKilled.Error())
+	assert.Less(t, rounds, 200)
+}

@@ -222,7 +222,9 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 		}
 		e.keys = append(e.keys, key)
 	}
-	e.calls++
+	if e.calls++; e.calls%callsPerCheck == 0 {
+		e.state.Check()
+	}
 	c := &e.inner
 	*c = cache.Call{} // this is faster than one literal, which is created elsewhere and copied
 	c.Cmd, c.Args, c.Keys, c.Reply = cmd, args, e.keys, &e.reply
@@ -235,7 +237,7 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 	}
 	if cmd.Flags&cache.Write != 0 && !e.writes {
 		e.writes = true
-		if e.long != nil {
+		if e.long.call != nil {
 			e.store.runs.look(e)
 		}
 	}
