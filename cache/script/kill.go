@@ -102,7 +102,7 @@ func (r *runs) look(e *Engine) (killed bool) {
 		r.long = append(r.long, &e.long)
 	}
 	e.long.writes = e.writes
-	return e.long.killed && !e.writes
+	return e.long.killed
 }
 
 // end removes the script of an engine.

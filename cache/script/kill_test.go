@@ -45,3 +45,10 @@ func TestALoopOfCommandsIsKilledSoon(t *testing.T) {
 	assert.Contains(t, s.eval(2, "while true do redis.call('KEYS', '*') redis.log(0, '') end", "0"), errKilled.Error())
 	assert.Less(t, rounds, 200)
 }
+
+func TestAKilledScriptDoesNotBeginToWrite(t *testing.T) {
+	s := newServer()
+	s.store.Log = func(int, string) { assert.NoError(t, s.store.Kill()) }
+	assert.Contains(t, s.eval(2, "for i = 1, 1e5 do end redis.log(0, '') redis.pcall('SET', 'k', 1)", "0"), errKilled.Error())
+	assert.Equal(t, ":0\r\n", s.eval(2, "return redis.call('EXISTS', 'k')", "0"))
+}

@@ -238,7 +238,7 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) string {
 	if cmd.Flags&cache.Write != 0 && !e.writes {
 		e.writes = true
 		if e.long.call != nil {
-			e.store.runs.look(e)
+			e.state.Check() // either it ends here, or no later kill is accepted
 		}
 	}
 	switch {
