@@ -251,6 +251,7 @@ func (w *writer) table(t *lua.Table, depth int) {
 	for !t.At(n + 1).IsNil() {
 		n++
 	}
+	w.state.Spend(n * lua.Step / 8)
 	w.to.Array(n)
 	for i := 1; i <= n; i++ {
 		w.value(t.At(i), depth)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
+	"duva/cache/lua"
 	"duva/resp"
 )
 
@@ -227,4 +228,21 @@ func TestTheResultOfAScriptCountsAsWork(t *testing.T) { // scripts:L4
 	const text = "local t = {} for i = 1, 5000 do t[i] = 1 end for i = 1, 5000 do t[i] = nil end t = {map = t} for i = 1, 10 do t = {t, t} end return t"
 	reply := newServer().eval(2, text, "0")
 	assert.Equal(t, "-ERR script ended: it has used up its steps\r\n", reply[:min(len(reply), 100)])
+}
+
+// The length of a list is counted at each level before the first of its elements is written.
+func TestTheLengthOfAListInTheResultCountsAsWork(t *testing.T) { // scripts:L4
+	script, err := lua.Compile("@user_script", "local t = {} for i = 1, 1e5 do t[i] = 1 end t[1] = t return t")
+	require.NoError(t, err)
+	state := lua.New()
+	results, err := state.Run(script, 0, limits, nil)
+	require.NoError(t, err)
+	var reply resp.Reply
+	levels := 0
+	state.Pause = func() error {
+		levels = strings.Count(string(reply.Bytes()), "*")
+		return errKilled
+	}
+	appendResult(state, &reply, results[0], false)
+	assert.Less(t, levels, 20)
 }
