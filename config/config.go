@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"net"
@@ -247,13 +248,17 @@ func (c *Config) ClientsLimit() int64 {
 	return max(leastForClients, limit)
 }
 
-// PeerPort returns the port for other nodes: ClusterPort, or Port + 10000. It returns 0 if both are 0.
+// PeerPort returns the port for other nodes: ClusterPort, or the port for clients + 10000. It returns 0 if there is neither.
 func (c *Config) PeerPort() int {
-	if c.ClusterPort != 0 || c.Port == 0 {
+	clients := cmp.Or(c.Port, c.TLSPort)
+	if c.ClusterPort != 0 || clients == 0 {
 		return c.ClusterPort
 	}
-	return c.Port + 10000
+	return clients + 10000
 }
+
+// AnnouncedPort returns the port to which other nodes redirect clients.
+func (c *Config) AnnouncedPort() int { return cmp.Or(c.ClusterAnnouncePort, c.Port, c.TLSPort) }
 
 // Member reports whether the settings ask for a cluster. A restarted member may lack them: its log says so, too.
 func (c *Config) Member() bool { return c.Cluster || len(c.Join) > 0 }

@@ -279,6 +279,9 @@ func (l *loader) finish() {
 	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" {
 		l.warn("port 0 opens a free port beside the Unix socket; Redis would open none")
 	}
+	if c.Member() && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
+		l.warn("the cluster redirects clients to port %d, which has no TLS: for clients with TLS, set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)
+	}
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
 	if c.Member() {

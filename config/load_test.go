@@ -395,3 +395,16 @@ func TestAPasswordInTheEnvironmentMayLookLikeAURL(t *testing.T) {
 	assert.Equal(t, []User{{"u", []string{"~https://*"}}}, c.Users)
 	assert.Equal(t, []string{"DUVA_URL skipped: redis://xxxxx@host is not for Duva"}, c.Warnings)
 }
+
+func TestAMemberWithTLSAnnouncesAPortThatExists(t *testing.T) {
+	settings := []string{"--cluster", "--tls-port", "7001", "--tls-cert-file", "c", "--tls-key-file", "k", "--tls-auth-clients", "no"}
+	c, err := Load(append(settings, "--port", "0"), nil, nil)
+	require.NoError(t, err)
+	assert.Equal(t, []int{7001, 17001}, []int{c.AnnouncedPort(), c.PeerPort()})
+	assert.Empty(t, c.Warnings)
+
+	c, err = Load(append(settings, "--port", "7000"), nil, nil)
+	require.NoError(t, err)
+	assert.Equal(t, []int{7000, 17000}, []int{c.AnnouncedPort(), c.PeerPort()})
+	assert.Len(t, c.Warnings, 1)
+}

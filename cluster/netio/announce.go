@@ -1,7 +1,6 @@
 package netio
 
 import (
-	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -21,8 +20,7 @@ func Announced(cfg *config.Config, peerPort int) (client, peer string) {
 	if host == "" {
 		host = hostAddress()
 	}
-	port := cmp.Or(cfg.ClusterAnnouncePort, cfg.Port)
-	return net.JoinHostPort(host, strconv.Itoa(port)), net.JoinHostPort(host, strconv.Itoa(peerPort))
+	return net.JoinHostPort(host, strconv.Itoa(cfg.AnnouncedPort())), net.JoinHostPort(host, strconv.Itoa(peerPort))
 }
 
 // hostAddress returns the first address of this host that other hosts may reach, or 127.0.0.1 if it has none.

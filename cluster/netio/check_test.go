@@ -39,7 +39,7 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	for _, want := range []string{"tls-cert-file: ", "cluster-secret-file: ", "logfile: ", "bind: ", "maxmemory: the server needs up to 1140 MB, and the container or machine has 1024 MB"} {
 		assert.Contains(t, faults, want)
 	}
-	warnings, faults = check("--maxmemory", "0", "--join", "name.invalid:1")
+	warnings, faults = check("--maxmemory", "0", "--join", "name.invalid:1", "--port", "0")
 	assert.Empty(t, faults)
 	assert.Len(t, warnings, 2)
 }
