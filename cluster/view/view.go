@@ -272,6 +272,8 @@ func (v *View) Info() [][2]string {
 		"cluster_shards", len(v.master),
 		"cluster_shards_without_leader", v.Leaderless(),
 		"cluster_moves", len(v.moves()),
+		"cluster_level", v.Topology.Level,
+		"cluster_level_next", v.Topology.NextLevel(),
 	)
 }
 
