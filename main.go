@@ -198,8 +198,12 @@ func serve(cfg *config.Config, lines *logs.Logger, level *slog.LevelVar) int {
 		os.Exit(status)
 	}})
 	disk := vfs.OS(cfg.Dir)
-	defer claim(disk, cfg, p.log)()
-	if err := p.open(disk, level); err != nil {
+	release, err := claim(disk, cfg, p.log)
+	defer release()
+	if err == nil {
+		err = p.open(disk, level)
+	}
+	if err != nil {
 		p.log.Error("cannot start", "error", err)
 		return exitFailed
 	}
@@ -392,19 +396,24 @@ func warnUnwritable(log *slog.Logger) {
 	}
 }
 
-// claim locks the working directory until release, and warns if another server has locked it. As with
-// Redis, several servers may share a directory, but their dumps should have different names. If the
-// directory cannot be locked, claim does nothing.
-func claim(disk vfs.Disk, cfg *config.Config, log *slog.Logger) (release func() error) {
-	release, err := disk.Lock(".")
-	if errors.Is(err, vfs.ErrLocked) {
+// claim locks the working directory until release. As with Redis, servers without a log may share a directory, and the second
+// one gets a warning. A log would hide the dump of the other server at its next start, so claim returns an error then.
+// If the directory cannot be locked, claim does nothing.
+func claim(disk vfs.Disk, cfg *config.Config, log *slog.Logger) (release func() error, err error) {
+	release, err = disk.Lock(".")
+	if err == nil {
+		return release, nil
+	}
+	release = func() error { return nil }
+	switch {
+	case !errors.Is(err, vfs.ErrLocked):
+	case cfg.AppendOnly || persist.Exists(disk) == nil:
+		return release, fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
+	default:
 		log.Warn("another server uses this directory; if both use the same dbfilename, each overwrites the other's dump: change --dir or --dbfilename",
 			"dir", cfg.Dir, "dbfilename", cfg.DBFilename)
 	}
-	if err != nil {
-		return func() error { return nil }
-	}
-	return release
+	return release, nil
 }
 
 // interrupts detects a repeated SIGINT: somebody presses Ctrl-C again because the shutdown takes too long.

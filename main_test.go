@@ -902,6 +902,20 @@ func TestASecondServerInADirectoryLogsAWarning(t *testing.T) {
 	assert.NotContains(t, third.said.String(), warning, "the other servers have ended")
 }
 
+// A log would hide the dump of the first server at its next start.
+func TestASecondServerInADirectoryCreatesNoLog(t *testing.T) {
+	dir := t.TempDir()
+	first := startProgram(t, "--dir", dir)
+	for _, setting := range []string{"--appendonly", "--cluster"} {
+		var out bytes.Buffer
+		args := []string{"--dir", dir, setting, "yes", "--bind", "192.0.2.1"} // no host has this address, so the server ends in any case
+		assert.Equal(t, exitFailed, run(args, nil, &out, &out))
+		assert.Contains(t, out.String(), "a server with a log needs a directory of its own")
+	}
+	first.ask("SHUTDOWN NOSAVE")
+	<-first.ended
+}
+
 // TestConfigRewriteKeepsLinksAndPermissions is needed because a settings file often contains a password,
 // and is often a link to a file in another directory.
 func TestConfigRewriteKeepsLinksAndPermissions(t *testing.T) { // seed:C7
