@@ -20,7 +20,7 @@ import (
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("no server runs at this address; --do needs the settings of the server, such as --port: %w", err)
+		return fmt.Errorf("no server runs at this address; put the settings of the server, such as --port, before --do: %w", err)
 	}
 	if err != nil {
 		return err

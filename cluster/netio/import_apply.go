@@ -126,7 +126,7 @@ func (m *importing) failed(job *laneJob, fault string) {
 	switch {
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
-		m.obstacle = fmt.Errorf("the key %.100q exists here already; with REPLACE it is overwritten", args[1])
+		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it", args[1])
 	case job.checks:
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
 	default:
