@@ -3,6 +3,7 @@ package clustertest
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -139,7 +140,9 @@ func TestScenarioAServerDiesDuringADrain(t *testing.T) { // cluster:I11
 		drained.crash(true)
 		for i := range 20 { // keys of all shards
 			shard := ((cache.Slot([]byte{'a' + byte(i)})+1)*w.Plan.Shards - 1) / 16384
-			require.Equal(t, "+OK", w.talk(w.leaderOf(shard)).do("SET", string(rune('a'+i)), "v"))
+			w.soon(func() string { // the lead may just move to the preferred server
+				return strings.TrimPrefix(w.talk(w.successor(shard, drained)).do("SET", string(rune('a'+i)), "v"), "+OK")
+			})
 		}
 	})
 }
