@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -177,12 +176,8 @@ func (a *memberActor) enter(to *contact) {
 		return
 	}
 	a.join.door = config.PeerAddress(to.target)
-	a.connect(others(to.members, self.Node))
+	a.introduce(to.members)
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.target)
-}
-
-func others(all []peer.Address, self raft.NodeID) []peer.Address {
-	return slices.DeleteFunc(all, func(p peer.Address) bool { return p.Node == self })
 }
 
 // register asks the cluster to add this node with its present addresses, unless the topology has them already.
@@ -211,8 +206,11 @@ func (a *memberActor) register() {
 		j.again = 0 // a pulse will soon name the leader of the meta group
 		return
 	}
-	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.invited}, func(_ peer.Identity, ans answer, err error) {
+	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.invited}, func(from peer.Identity, ans answer, err error) {
 		j.door = ""
+		if a.topo.Version == 0 && from.Repl == a.m.self.Load().Repl {
+			a.introduce(ans.Members)
+		}
 		switch {
 		case err != nil:
 			a.waitReason(address, err.Error())
@@ -220,8 +218,6 @@ func (a *memberActor) register() {
 			a.waitReason(address, ans.Refusal)
 		case ans.Leader != "":
 			j.door, j.again = ans.Leader, 0
-		case ans.Members != nil && a.topo.Version == 0:
-			a.connect(others(ans.Members, me.ID))
 		}
 	})
 }

@@ -87,11 +87,7 @@ func (a *memberActor) keep() {
 	until := a.now() + partTime
 	if a.topo.Version == 0 { // a node that joins keeps its first connections until the topology arrives
 		for _, p := range a.kept {
-			n := a.neighbour(p.Node)
-			n.until = until
-			if n.life == 0 { // if the node has sent its address itself, that one is newer
-				n.address = p.Peer
-			}
+			a.neighbour(p.Node).until = until
 		}
 	}
 	for i := range a.topo.Members {
@@ -123,6 +119,18 @@ func (a *memberActor) keep() {
 		t := a.topo
 		w.SetTopology(&t)
 	}
+}
+
+// introduce connects a node without a topology to the members that another node has named.
+func (a *memberActor) introduce(members []peer.Address) {
+	for _, p := range members {
+		n := a.neighbour(p.Node)
+		n.until = a.now() + partTime
+		if n.life == 0 { // if the node has sent its address itself, that one is newer
+			n.address = p.Peer
+		}
+	}
+	a.keep()
 }
 
 // greet records the address of a node that has connected to this one or has answered it. The topology may lack this

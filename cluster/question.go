@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -43,6 +44,11 @@ type answer struct {
 	Refusal string         // the reason for a refusal, a sentence without a full stop; "": there is none
 	Reply   string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
+}
+
+// lists reports whether a node is a member of the answering node's cluster.
+func (a *answer) lists(id raft.NodeID) bool {
+	return slices.ContainsFunc(a.Members, func(p peer.Address) bool { return p.Node == id })
 }
 
 var errAnswer = errors.New("the answer cannot be read: the node runs another version")
@@ -96,6 +102,9 @@ func (a *memberActor) answer(q asked) {
 		if out.Leader == "" && a.leadsMeta() {
 			a.admit(&r, q.reply)
 			return
+		}
+		if out.Leader == "" && a.topo.Version != 0 {
+			out.Refusal = "the cluster has no leader: a majority of its members must run with their data before it accepts a node"
 		}
 	case askRun:
 		if out.Leader == "" {

@@ -171,6 +171,7 @@ func (s *stream) dial() {
 	s.wait = 0
 	if s.out.open++; s.out.open == 2 {
 		w.Tracef("%s: connected to %s", l.s.name, to.name)
+		w.sometimes("node connected")
 		l.handler.Link(s.out.to.Node, true)
 	}
 	if back := other.outs[who.Node]; back != nil {
