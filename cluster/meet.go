@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"duva/cache"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
+	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
 	"duva/raft"
@@ -33,13 +35,14 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 	}
 	address := config.PeerAddress(target)
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
+		same := from.Repl == a.m.self.Load().Repl
 		switch {
 		case err != nil:
 			reply("-ERR " + err.Error())
-		case from.Repl == a.m.self.Load().Repl && a.topo.Member(from.Node) != nil:
-			reply("OK")
-		case from.Repl == a.m.self.Load().Repl: // the cluster has removed it
-			a.readmit(from, reply)
+		case same && ans.lists(from.Node) && !ans.lists(a.self()): // the cluster has removed this node
+			a.readmit(a.member(), cmp.Or(ans.Leader, address), reply)
+		case same: // only the leader knows whether the cluster has removed the other node
+			a.readmit(memberOf(&from), a.metaLeader(), reply)
 		case a.alone():
 			a.moveTo(target, reply)
 		case ans.Free:
@@ -87,29 +90,32 @@ func ownTarget(self *peer.Identity) string {
 	return self.Client + "@" + port
 }
 
-// readmit makes a removed node a member again.
-func (a *memberActor) readmit(node peer.Identity, reply func(string)) {
-	q := question{Kind: askJoin, Meet: true, Member: memberOf(&node)}
-	then := func(refusal string) {
-		if refusal != "" {
-			reply("-ERR " + refusal)
-			return
+// readmit makes a node a member again, unless it is one. leader is the address of the meta group's leader, or "" if this node should lead it.
+func (a *memberActor) readmit(node topology.Member, leader string, reply func(string)) {
+	q := question{Kind: askJoin, Meet: true, Member: node}
+	then := func(_ peer.Identity, ans answer, err error) {
+		switch {
+		case err != nil:
+			reply("-ERR " + err.Error())
+		case ans.Refusal != "":
+			reply("-ERR " + ans.Refusal)
+		case !ans.lists(node.ID): // the leader has changed
+			reply(noMetaLeader)
+		default:
+			reply("OK")
 		}
-		reply("OK")
 	}
-	if leader := a.metaLeader(); leader != "" {
-		a.ask(leader, q, func(_ peer.Identity, ans answer, err error) {
-			if err != nil {
-				ans.Refusal = err.Error()
-			}
-			then(ans.Refusal)
+	switch {
+	case leader != "":
+		a.ask(leader, q, then)
+	case a.leadsMeta():
+		a.admit(&q, func(b []byte) {
+			ans, err := parseAnswer(b)
+			then(peer.Identity{}, ans, err)
 		})
-		return
+	default:
+		reply(noMetaLeader)
 	}
-	a.admit(&q, func(b []byte) {
-		ans, _ := parseAnswer(b)
-		then(ans.Refusal)
-	})
 }
 
 const notFree = "-ERR the node is not an empty cluster of its own"

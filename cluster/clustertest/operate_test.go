@@ -99,3 +99,48 @@ func TestScenarioAServerThatCeasesToVoteRemainsAMember(t *testing.T) {
 		}
 	})
 }
+
+// The log of a removed server says that CLUSTER MEET takes it back, so the operator may send the command to that server.
+func TestScenarioARemovedServerMeetsAMember(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		others := w.others(w.leader(0))
+		removed, member := others[0], others[1]
+		require.Equal(t, "+OK", w.talk(member).do("CLUSTER", "FORGET", removed.id()))
+		w.pass(w.upTo(10 * time.Second))
+		require.Equal(t, "+OK", w.talk(removed).do("CLUSTER", "MEET", member.peer.Addr().String(), "7000"))
+		w.until(restWithin, w.unrest)
+	})
+}
+
+// A member that is cut off has missed the removal of a server. It must not confirm that this server is a member.
+func TestScenarioAMemberWithAnOldTopologyConfirmsNoMeet(t *testing.T) {
+	runQuiet(t, Plan{Servers: 5, Shards: 1, Factor: 5}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		removed, late := w.others(leader)[0], w.others(leader)[1]
+		w.isolate(late)
+		w.talk(leader).do("CLUSTER", "FORGET", removed.id())
+		require.Len(t, leader.member.Audit().Topology.Members, 4)
+		delete(w.net.cuts, wire{late.number, removed.number})
+		delete(w.net.cuts, wire{removed.number, late.number})
+		assert.Contains(t, w.talk(late).do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"), "-CLUSTERDOWN")
+	})
+}
+
+// Two of three servers have lost their disks. They cannot join again, and must say why.
+func TestScenarioNewServersWaitQuietlyForAClusterWithoutMajority(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		for _, s := range w.servers[1:] {
+			s.crash(false)
+			s.newDisk(nil)
+		}
+		w.pass(time.Second)
+		for _, s := range w.servers[1:] {
+			s.start()
+		}
+		w.pass(5 * time.Second)
+		dialled := w.labels["node connected"]
+		w.pass(10 * time.Second)
+		assert.Equal(t, dialled, w.labels["node connected"], "the connections stay open")
+		assert.Contains(t, w.talk(w.servers[1]).do("HEALTH", "FINDINGS"), "a majority of its members")
+	})
+}

@@ -101,12 +101,16 @@ func (w *World) forget(s *server) {
 	}, "FORGET", s.id())
 }
 
-// takeBack sends CLUSTER MEET for a forgotten server until a member replies OK. The server keeps its id and its disk.
+// takeBack sends CLUSTER MEET to a forgotten server or to a member, until it replies OK. The server keeps its id and its disk.
 func (w *World) takeBack(s *server) {
 	at := w.anyServer()
-	if at.retires || !w.membersWithout(s) {
+	if at.retires || !at.up || at.member.Audit().Topology.Version == 0 {
 		w.After(forgetPeriod, func() { w.takeBack(s) })
 		return
+	}
+	other := s
+	if w.OneIn(2) {
+		at, other = s, at
 	}
 	w.order(at, func(reply string) {
 		if reply != "+OK" {
@@ -115,7 +119,7 @@ func (w *World) takeBack(s *server) {
 		}
 		w.sometimes("server taken back")
 		s.retires = false
-	}, "MEET", s.peer.Addr().String(), "7000")
+	}, "MEET", other.peer.Addr().String(), "7000")
 }
 
 // drainRefused sends CLUSTER DRAIN for a node that the cluster refused to forget, as the refusal asks for it if a shard needs the node.
