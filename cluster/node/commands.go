@@ -3,6 +3,8 @@ package node
 import (
 	"bytes"
 	"cmp"
+	"fmt"
+	build "runtime/debug"
 	"slices"
 	"strings"
 
@@ -15,8 +17,19 @@ import (
 // the client's side from 7.4 on.
 const RedisVersion = "7.4.0"
 
-// Version is the version of Duva.
-const Version = "0.1.0"
+// Version is the version of Duva. It ends with the commit if go build has recorded one, as in 0.1.0+40fd6d8.
+var Version = "0.1.0" + commit()
+
+func commit() string {
+	if info, ok := build.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				return fmt.Sprintf("+%.7s", s.Value)
+			}
+		}
+	}
+	return ""
+}
 
 const (
 	configFlags  = cache.Admin | cache.NoScript | cache.Loading | cache.Stale
