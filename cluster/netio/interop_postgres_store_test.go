@@ -18,9 +18,8 @@ import (
 
 // openWriter opens an origin that accepts writes.
 func openWriter(t testing.TB, line config.Origin) *originLine {
-	p := openOrigin(t, line).(*originLine)
-	p.source.Write = true
-	return p
+	line.Through = true
+	return openOrigin(t, line).(*originLine)
 }
 
 // store stores a batch and returns the index of the refused write and the error.
@@ -50,6 +49,16 @@ func TestPostgresStoresTheFieldsOfNewColumns(t *testing.T) { // origin:O5
 	_, err = store(o, "t", 1, 2, set(`{"a":"x","b":"y"}`, "1"))
 	require.NoError(t, err)
 	assert.Equal(t, "1|x|y", s.SQL("SELECT * FROM t"))
+}
+
+func TestPostgresLoadsNeedNoRightToWrite(t *testing.T) {
+	s := pgtest.Start(t)
+	s.SQL(`
+		REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+		CREATE USER app PASSWORD 'secret';
+		CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); GRANT SELECT ON t TO app`)
+	o := openWriter(t, config.Origin{URL: strings.Replace(s.URL(""), "postgres:secret", "app:secret", 1), Table: "t"})
+	assert.Equal(t, "1", loadAll(o, keyOf("1"))[0].String())
 }
 
 func TestPostgresStoresRows(t *testing.T) {

@@ -116,7 +116,7 @@ func (c *redisConn) follow(l *originLine, f origin.Follower) (err error) {
 // follow implements originConn with LISTEN. The notices come from triggers: see pgwire.Triggers.
 func (c *postgresConn) follow(l *originLine, f origin.Follower) error {
 	deadline := time.Now().Add(originConnect)
-	ready, refused, err := c.prepare(l, deadline)
+	ready, refused, err := c.prepare(l.source, deadline)
 	if refused != nil || err != nil {
 		return errors.Join(refused, err)
 	}
@@ -163,7 +163,7 @@ func (l *originLine) triggers() (sql string, err error) {
 	if !ok {
 		return "", origin.ErrNoTriggers
 	}
-	ready, refused, err := p.prepare(l, time.Now().Add(originConnect))
+	ready, refused, err := p.prepare(l.source, time.Now().Add(originConnect))
 	if refused != nil || err != nil {
 		return "", errors.Join(refused, err)
 	}

@@ -103,7 +103,7 @@ var errUnexpected = errors.New("the server sent an unexpected reply")
 
 // list implements originConn with the primary key of the table.
 func (c *postgresConn) list(l *originLine, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
-	ready, refused, err := c.prepare(l, deadline)
+	ready, refused, err := c.prepare(l.source, deadline)
 	if refused != nil || err != nil {
 		return nil, nil, errors.Join(refused, err)
 	}

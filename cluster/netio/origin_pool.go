@@ -148,7 +148,7 @@ func openLine(line config.Origin, earlier []origin.Origin, open func(running con
 	l := &originLine{timeout: line.Timeout, text: line.Pattern, pattern: origin.NewPattern(line.Pattern), size: batchKeys}
 	l.source = pgwire.Source{
 		Table: line.Table, Get: line.Get, Set: line.Set, Del: line.Del, As: line.As, Stars: strings.Count(line.Pattern, "*"),
-		Write: line.Writes(), Name: strconv.Itoa(len(earlier)),
+		Name: strconv.Itoa(len(earlier)),
 	}
 	for _, e := range earlier {
 		if e, ok := e.(*originLine); ok && e.url == line.URL {

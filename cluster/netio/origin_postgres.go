@@ -36,7 +36,7 @@ type postgresConn struct {
 	wire
 	host  pgurl.Host
 	login *pgwire.Login
-	ready map[*originLine]*pgwire.Statements
+	ready map[pgwire.Source]*pgwire.Statements
 	pool  *postgres
 }
 
@@ -68,7 +68,7 @@ func (p *postgres) dialHost(ctx context.Context, h pgurl.Host) (*postgresConn, e
 	if err != nil {
 		return nil, err
 	}
-	c := &postgresConn{wire: newWire(p.running, nc), host: h, pool: p, ready: map[*originLine]*pgwire.Statements{}}
+	c := &postgresConn{wire: newWire(p.running, nc), host: h, pool: p, ready: map[pgwire.Source]*pgwire.Statements{}}
 	nonce := make([]byte, 24)
 	_, _ = rand.Read(nonce) // it never fails
 	c.login = &pgwire.Login{Target: p.target, Password: p.target.Password(h, file), Nonce: nonce, Binding: binding}
@@ -82,16 +82,16 @@ func (p *postgres) dialHost(ctx context.Context, h pgurl.Host) (*postgresConn, e
 
 // prepare returns the statements of a line. refused is set if the server does not accept them, and err if the connection has
 // failed.
-func (c *postgresConn) prepare(l *originLine, deadline time.Time) (ready *pgwire.Statements, refused, err error) {
-	if ready = c.ready[l]; ready != nil {
+func (c *postgresConn) prepare(source pgwire.Source, deadline time.Time) (ready *pgwire.Statements, refused, err error) {
+	if ready = c.ready[source]; ready != nil {
 		return ready, nil, nil
 	}
-	prepare := &pgwire.Prepare{Source: l.source}
+	prepare := &pgwire.Prepare{Source: source}
 	if err = c.talk(prepare, func() time.Time { return deadline }); err != nil {
 		return nil, nil, err
 	}
 	if prepare.Err == nil {
-		c.ready[l] = prepare.Statements
+		c.ready[source] = prepare.Statements
 	}
 	return prepare.Statements, prepare.Err, nil
 }
@@ -172,7 +172,7 @@ func originTLS(t *pgurl.Target, h pgurl.Host) (*tls.Config, error) {
 
 // load implements originConn.
 func (c *postgresConn) load(batch []*originLoad) (rest []*originLoad, err error) {
-	ready, refused, err := c.prepare(batch[0].line, batch[0].deadline)
+	ready, refused, err := c.prepare(batch[0].line.source, batch[0].deadline)
 	if refused != nil {
 		fail(batch, nil, refused)
 		return nil, nil
@@ -198,9 +198,11 @@ func (c *postgresConn) load(batch []*originLoad) (rest []*originLoad, err error)
 	return batch[n:], err
 }
 
-// store implements originConn.
+// store implements originConn. Stores have statements of their own, so that loads work while the setup allows no writes.
 func (c *postgresConn) store(s *originStore) error {
-	ready, refused, err := c.prepare(s.line, s.deadline)
+	source := s.line.source
+	source.Write, source.Name = true, source.Name+"w"
+	ready, refused, err := c.prepare(source, s.deadline)
 	if refused != nil {
 		s.done(-1, refused)
 		return nil
