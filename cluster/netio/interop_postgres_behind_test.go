@@ -138,3 +138,42 @@ func TestWritesThroughALogSurviveKills(t *testing.T) { // origin:O5, origin:O8
 		}
 	}
 }
+
+// An administrator completes the setup step by step. No write is lost meanwhile, each error says what is missing, and reads work.
+func TestWritesWaitUntilTheSetupIsComplete(t *testing.T) { // origin:O7
+	s := pgtest.Start(t)
+	s.SQL(`
+		REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+		CREATE USER app PASSWORD 'secret';
+		CREATE TABLE users (id int PRIMARY KEY, name text);
+		INSERT INTO users VALUES (42, 'Ada');
+		GRANT SELECT ON users TO app`)
+	url := strings.Replace(s.URL(""), "postgres:secret", "app:secret", 1)
+	p := startProcess(t, "--dir", t.TempDir(), "--appendonly", "yes",
+		"--origin", "user:*", url, "table", "users", "write", "through", "timeout", "1m",
+		"--origin", "session:*", url, "table", "sessions", "write", "behind", "timeout", "1m")
+	require.Equal(t, "+OK\r\n", p.ask("SET", "session:7", `{"name":"Eve"}`))
+	require.Equal(t, ":1\r\n", p.ask("ORIGIN", "WAIT", "100"))
+	for i, step := range []struct{ behind, through, repair string }{
+		{"the right CREATE", "cannot create the table duva_position", "CREATE TABLE duva_position (outbox text PRIMARY KEY, seq bigint NOT NULL)"},
+		{`relation "sessions" does not exist`, "duva_position", "CREATE TABLE sessions (id int PRIMARY KEY, name text)"},
+		{"SELECT, INSERT and UPDATE on the table duva_position", "duva_position", "GRANT SELECT, INSERT, UPDATE ON duva_position TO app"},
+		{"SELECT, INSERT, UPDATE and DELETE on the table sessions", "DELETE on the table users", "GRANT SELECT, INSERT, UPDATE, DELETE ON users, sessions TO app"},
+	} {
+		p.until(step.behind, func() bool {
+			_, line, _ := strings.Cut(p.ask("ORIGIN", "LIST"), "session:*")
+			return strings.Contains(line, "up, but the last write has failed: ") && strings.Contains(line, step.behind)
+		})
+		for range 10 { // more than an origin may fail before it is down
+			assert.Regexp(t, `^-ORIGIN user:\* is down: .*`+step.through, p.ask("SET", "user:1", "{}"))
+		}
+		assert.Equal(t, "$-1\r\n", p.ask("GET", fmt.Sprint("user:", 100+i)))
+		assert.Equal(t, "*0\r\n", p.ask("ORIGIN", "REFUSED"))
+		s.SQL(step.repair)
+	}
+	assert.Equal(t, ":0\r\n", p.ask("ORIGIN", "WAIT", "60000"))
+	assert.Equal(t, "7|Eve", s.SQL("SELECT * FROM sessions"))
+	assert.Equal(t, "+OK\r\n", p.ask("SET", "user:2", `{"name":"Bob"}`))
+	assert.Equal(t, "2|Bob\n42|Ada", s.SQL("SELECT * FROM users ORDER BY id"))
+	assert.NotContains(t, p.ask("ORIGIN", "LIST"), "has failed")
+}

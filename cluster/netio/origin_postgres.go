@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"duva/cluster/origin"
 	"duva/cluster/origin/pgwire"
 	"duva/config/pgurl"
 )
@@ -204,17 +205,24 @@ func (c *postgresConn) store(s *originStore) error {
 	source.Write, source.Name = true, source.Name+"w"
 	ready, refused, err := c.prepare(source, s.deadline)
 	if refused != nil {
-		s.done(-1, refused)
+		if r, ok := errors.AsType[origin.Refused](refused); ok { // the database has not seen a write yet, so it has refused none
+			refused = origin.Unwritable(r)
+		}
+		fail(nil, []*originStore{s}, refused)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	talk := &pgwire.Stores{Statements: ready, Outbox: s.outbox, From: s.from, To: s.to, Writes: s.writes, Now: time.Now()}
-	s.sent = true
 	err = c.talk(talk, func() time.Time { return s.deadline })
+	c.used = c.used || err == nil
+	if err == nil && origin.IsUnwritable(talk.Err) { // the writes count as sent only if an earlier attempt may have stored them
+		fail(nil, []*originStore{s}, talk.Err)
+		return nil
+	}
+	s.sent = true
 	if err == nil {
-		c.used = true
 		s.done(talk.Refused, talk.Err)
 	} else if errors.Is(err, errNoAnswer) {
 		go c.cancel()

@@ -171,7 +171,7 @@ func (n *Node) delivered(s *replicated, m shardMessage) {
 			b.refusal = &r
 		case origin.Fails:
 			b.sender.Again()
-			n.deliverLater(s, b, storePause)
+			n.deliverLater(s, b, pauseAfter(m.err))
 		}
 	}
 	n.deliver(s)

@@ -63,6 +63,7 @@ type originActor struct {
 	removed                             atomic.Bool            // see removal
 	warned                              atomic.Int64           // when refusedLater has logged something; 0: never
 	shown                               atomic.Pointer[outage] // nil: the origin works
+	unstored                            atomic.Pointer[outage] // the failure of the last store; nil: it has not failed
 	found, absent, failed, joined, took atomic.Int64           // loads by result; clients that joined one; microseconds of all loads
 	notices                             atomic.Int64           // keys that others have changed in the origin
 	unfollowed                          atomic.Pointer[string] // the reason why it does not report changes; nil: it does, or need not
@@ -230,6 +231,9 @@ func (a *originActor) refusedLater(reason string) {
 func (a *originActor) state(now time.Duration) string {
 	if o := a.shown.Load(); o != nil {
 		return "down for " + (now - o.since).Truncate(time.Second).String() + ": " + o.err
+	}
+	if reason := a.storeFault(now); reason != "" {
+		return "up, but the last write has failed: " + reason
 	}
 	if reason := a.unfollowed.Load(); reason != nil {
 		return "up, but without notices of changes: " + *reason

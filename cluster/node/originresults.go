@@ -78,7 +78,7 @@ func (a *shardActor) storeEnded(m *storeOrder) {
 	a.changesEnded(ended)
 	l.install(out)
 	if out.Waits() {
-		actor.After(a.node.sys, storePause, a.node.shardRefs[a.owner], shardMessage(storeAgain{out}))
+		actor.After(a.node.sys, pauseAfter(m.err), a.node.shardRefs[a.owner], shardMessage(storeAgain{out}))
 		return
 	}
 	l.dispatch(out)
@@ -96,6 +96,15 @@ func (a *shardActor) changesEnded(ended []*origin.Change) {
 
 // storePause is the time between a failed store and its repetition.
 const storePause = 50 * time.Millisecond
+
+// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person repairs it, and each
+// attempt adds an error to the log of the database.
+func pauseAfter(err error) time.Duration {
+	if origin.IsUnwritable(err) {
+		return time.Second
+	}
+	return storePause
+}
 
 func faultDown(line *config.Origin, err error) string {
 	return "ORIGIN " + line.Pattern + " is down: " + err.Error()

@@ -44,14 +44,33 @@ func (a *originActor) beginStores(now time.Duration) {
 
 // storeEnded returns a store to the shard actor of its keys.
 func (a *originActor) storeEnded(m endedStore, now time.Duration) {
-	var elsewhere origin.Elsewhere
-	if errors.As(m.err, &elsewhere) {
-		a.ended(nil, now)
-	} else {
-		a.ended(m.err, now)
+	err := m.err
+	if errors.As(err, &origin.Elsewhere{}) {
+		err = nil
 	}
+	if origin.IsOutage(err) {
+		a.unstored.Store(&outage{now, err.Error()})
+	} else {
+		a.unstored.Store(nil)
+	}
+	if origin.IsUnwritable(err) { // the origin answers, so loads continue
+		err = nil
+	}
+	a.ended(err, now)
 	m.unsent = errors.Is(m.err, origin.ErrNotSent)
 	a.returnStore(m.storeOrder)
+}
+
+// storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one. Without a further
+// store nobody knows whether the fault is still there.
+const storeFaultTerm = 5 * time.Second
+
+// storeFault returns the error of the last store if it has failed a short time ago, and else "". Any actor may call it.
+func (a *originActor) storeFault(now time.Duration) string {
+	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.line.Timeout {
+		return o.err
+	}
+	return ""
 }
 
 func (a *originActor) returnStore(m *storeOrder) {

@@ -134,7 +134,7 @@ func (n *Node) closed(s *replicated, order *storeOrder) {
 	default:
 		fault := faultDown(n.origins[m.line].line, order.err)
 		n.eachOutlet(s, m.line, func(a *shardActor, _ int, out **outlet) { a.changesEnded((*out).Unreachable(fault)) })
-		n.succeedAfter(s, m, storePause)
+		n.succeedAfter(s, m, pauseAfter(order.err))
 		return
 	}
 	n.succeed(s, m)

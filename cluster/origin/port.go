@@ -54,6 +54,15 @@ type Refused struct{ Reason string }
 
 func (r Refused) Error() string { return "refused: " + r.Reason }
 
+// Unwritable is the error of a store that has changed nothing because of a fault in the setup of the origin, such as a missing right or
+// table. It concerns all writes, so they are sent again as after an outage. Loads may work meanwhile.
+type Unwritable struct{ Reason string }
+
+func (u Unwritable) Error() string { return u.Reason }
+
+// IsUnwritable reports whether an error is an Unwritable.
+func IsUnwritable(err error) bool { return errors.As(err, &Unwritable{}) }
+
 // IsOutage reports whether an error means that the origin does not work at the moment.
 func IsOutage(err error) bool {
 	_, refused := errors.AsType[Refused](err)

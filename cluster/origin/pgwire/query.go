@@ -67,6 +67,7 @@ type Prepare struct {
 	table     table
 	described []description // of the statements since the last step
 	named     []*statement  // those that the server may have prepared
+	creating  bool          // the server answers createPositions next
 }
 
 type description struct {
@@ -77,6 +78,7 @@ type description struct {
 // Begin implements Talk.
 func (p *Prepare) Begin(out []byte) []byte {
 	if p.Source.Write {
+		p.creating = true
 		out = appendExecute(appendParse(out, "", createPositions), "", nil, nil, 0)
 	}
 	if p.Source.Table == "" {
@@ -107,8 +109,15 @@ func (p *Prepare) Receive(kind byte, body, out []byte) (answer []byte, done bool
 			p.table.add(row)
 		}
 	case kindError:
-		p.Err = verdict(parseError(body))
+		problem := parseError(body)
+		if e, ok := problem.(*Error); ok && p.creating {
+			e.Message = "cannot create the table duva_position: " + e.Message + needs(e, "the right CREATE on the schema")
+		}
+		p.Err = verdict(problem)
+	case kindCommandComplete:
+		p.creating = false
 	case kindReady:
+		p.creating = false
 		if p.Err == nil {
 			if out, done, err = p.step(out); !errors.As(err, &origin.Refused{}) {
 				return out, done, err
@@ -123,7 +132,7 @@ func (p *Prepare) Receive(kind byte, body, out []byte) (answer []byte, done bool
 		}
 		p.named = nil
 		return appendSync(out), false, nil
-	case kindBindComplete, kindCloseComplete, kindCommandComplete, kindNoData:
+	case kindBindComplete, kindCloseComplete, kindNoData:
 	default:
 		err = unexpected(kind)
 	}

@@ -41,8 +41,8 @@ type Stores struct {
 	Writes     []origin.Write
 	Now        time.Time
 
-	// Err is the result: an origin.Refused, an origin.Elsewhere, another error if the server could not work, or nil.
-	// Refused is the index of the refused write, or -1.
+	// Err is the result: an origin.Refused, an origin.Elsewhere, an origin.Unwritable, another error if the server could not
+	// work, or nil. Refused is the index of the refused write, or -1.
 	Err     error
 	Refused int
 
@@ -157,14 +157,17 @@ const refusals = "21 " + // a query returns several rows
 func (s *Stores) fail(problem error) {
 	s.Err = problem
 	e, ok := problem.(*Error)
-	if !ok || len(e.Code) != 5 || !strings.Contains(refusals, e.Code[:2]) {
+	if ok && s.next == 0 && e.Code == "22012" { // see movePosition
+		s.Err = origin.Elsewhere{}
+		return
+	}
+	if !ok || s.next == 0 || len(e.Code) != 5 || !strings.Contains(refusals, e.Code[:2]) {
+		if !origin.IsOutage(verdict(problem)) {
+			s.Err = s.unwritable(e)
+		}
 		if s.next == 0 {
 			s.next = -1 // no reason to ask for the position
 		}
-		return
-	}
-	if s.next == 0 {
-		s.Err = origin.Elsewhere{}
 		return
 	}
 	if at := s.next - 1; at < len(s.Writes) && s.Writes[at].Delete && unfit(e) && len(s.needless) < mostNeedless {
@@ -179,6 +182,20 @@ func (s *Stores) fail(problem error) {
 		}
 	}
 	s.Err = origin.Refused{Reason: reason}
+}
+
+// unwritable explains a fault of the setup.
+func (s *Stores) unwritable(e *Error) origin.Unwritable {
+	reason := e.Message
+	switch {
+	case s.next == 0:
+		reason = "cannot use the table duva_position: " + reason + needs(e, "the rights SELECT, INSERT and UPDATE on the table duva_position")
+	case s.Statements.own:
+		reason += needs(e, "the rights for the statements set and del")
+	default:
+		reason += needs(e, "the rights SELECT, INSERT, UPDATE and DELETE on the table "+s.Statements.table.name)
+	}
+	return origin.Unwritable{Reason: reason}
 }
 
 // reason explains why a table has refused a write.

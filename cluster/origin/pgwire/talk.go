@@ -72,6 +72,14 @@ func verdict(err error) error {
 	return origin.Refused{Reason: e.Message}
 }
 
+// needs returns the end of a sentence that names the rights for a statement if the error says that one is missing, and else "".
+func needs(e *Error, rights string) string {
+	if e.Code != "42501" {
+		return ""
+	}
+	return "; the user needs " + rights
+}
+
 // outdated reports whether an error says that a prepared statement no longer fits the tables, or has vanished. A new
 // connection prepares it again.
 func outdated(err error) bool {
