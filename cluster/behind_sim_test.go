@@ -85,7 +85,7 @@ func TestTheWritesOfARemovedLineWait(t *testing.T) {
 	nodetest.Run(t, nodetest.Options{Settings: behind, Seeds: 1, Node: start}, func(t *testing.T, w *nodetest.World) {
 		w.Origin.Refuses = func(value string) bool { return value == "bad" }
 		assert.Equal(t, "+OK", w.Direct().Do("SET", "row:b", "bad").String())
-		assert.Equal(t, ":0", w.Direct().Do("ORIGIN", "WAIT", "60000").String())
+		assert.Equal(t, ":1", w.Direct().Do("ORIGIN", "WAIT", "60000").String())
 		w.Origin.Fails = 1
 		assert.Equal(t, "+OK", w.Direct().Do("SET", "row:a", "1").String())
 		said.Reset()

@@ -83,7 +83,7 @@ func TestRefusedWritesAreSetAside(t *testing.T) { // origin:O9
 				require.Equal(t, "OK", d.Text("SET", key, value))
 			}
 		}
-		assert.EqualValues(t, 0, d.Do("ORIGIN", "WAIT", "60000").Int)
+		assert.EqualValues(t, 2, d.Do("ORIGIN", "WAIT", "60000").Int, "the origin lacks the refused writes")
 		assert.Equal(t, map[string]string{"row:a": "2", "row:1": "1", "row:2": "2"}, w.Origin.Values)
 		list := d.Do("ORIGIN", "REFUSED").List
 		require.Len(t, list, 2)
@@ -115,7 +115,7 @@ func TestTheLogNamesRefusedWritesOnceAMinute(t *testing.T) { // origin:O9
 		for minute := range 2 {
 			for i := range 9 {
 				require.Equal(t, "OK", d.Text("SET", fmt.Sprint("row:", i), "x"))
-				assert.EqualValues(t, 0, d.Do("ORIGIN", "WAIT", "60000").Int)
+				assert.EqualValues(t, 9*minute+i+1, d.Do("ORIGIN", "WAIT", "60000").Int)
 			}
 			assert.Equal(t, minute+1, strings.Count(log.String(), "ORIGIN REFUSED lists them"))
 			w.RunFor(time.Minute)
@@ -133,7 +133,7 @@ func TestARefusedTransactionLeavesOtherWritesAlone(t *testing.T) { // origin:O9
 		replies := w.Pipeline(words("MULTI"), words("SET {k}other 1"), words("SET {k}row:bad bad"), words("EXEC")).Wait()
 		assert.Equal(t, "[+OK +OK]", replies[3])
 		w.Origin.Fails = 0
-		assert.EqualValues(t, 0, d.Do("ORIGIN", "WAIT", "60000").Int)
+		assert.EqualValues(t, 1, d.Do("ORIGIN", "WAIT", "60000").Int)
 		assert.Equal(t, map[string]string{"{k}row:good": "1"}, w.Origin.Values)
 	})
 }
@@ -164,7 +164,7 @@ func TestARefusedValueDoesNotReturn(t *testing.T) { // origin:O9
 		assert.Equal(t, "OK", d.Text("SET", "row:a", "bad"))
 		w.RunFor(w.UpTo(w.Origin.Slow))
 		reader := w.PingPong(words("FLUSHALL"), words("GET row:a"))
-		assert.EqualValues(t, 0, d.Do("ORIGIN", "WAIT", "60000").Int)
+		assert.EqualValues(t, 1, d.Do("ORIGIN", "WAIT", "60000").Int)
 		reader.Wait()
 		assert.Equal(t, "nil", d.Do("GET", "row:a").String())
 	})
@@ -176,7 +176,7 @@ func TestAValueThatTheOriginCannotHaveIsSetAside(t *testing.T) { // origin:O9
 		d := w.Direct()
 		assert.Equal(t, ":1", d.Do("RPUSH", "row:list", "x").String())
 		assert.Equal(t, "OK", d.Text("SET", "row:a", "1"))
-		assert.EqualValues(t, 0, d.Do("ORIGIN", "WAIT", "60000").Int)
+		assert.EqualValues(t, 1, d.Do("ORIGIN", "WAIT", "60000").Int)
 		assert.Equal(t, map[string]string{"row:a": "1"}, w.Origin.Values)
 		list := d.Do("ORIGIN", "REFUSED").List
 		require.Len(t, list, 1)

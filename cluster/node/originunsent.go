@@ -71,7 +71,8 @@ type backlogMark struct {
 const unsentPeriod = 10 * time.Millisecond // between two looks
 
 // originWait: ORIGIN WAIT milliseconds. It waits until the origins have all writes up to now, and returns the number of those that are
-// missing. It also counts the writes of shards that other nodes lead, because a shard may have no leader at the moment.
+// missing. Refused writes are missing, too, but it does not wait for them. It also counts the writes of shards that other nodes lead,
+// because a shard may have no leader at the moment.
 func originWait(a *nodeActor, c *Client, call *cache.Call) {
 	limit, ok := timeout(call, call.Args[2])
 	if !ok {
@@ -81,8 +82,8 @@ func originWait(a *nodeActor, c *Client, call *cache.Call) {
 		limit = longestPause
 	}
 	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit, unread: slices.Clone(a.node.logs())}
-	if n := w.missing(); n == 0 {
-		call.Reply.Int(0)
+	if unsent, refused := w.missing(); unsent == 0 {
+		call.Reply.Int(int64(refused))
 		return
 	}
 	w.reply = c.later()
@@ -93,8 +94,8 @@ func (w *unsentWait) later() {
 	new(actor.Hold).StartAfter(w.node.sys, unsentPeriod, w.look, w.node.shardTokens()...)
 }
 
-// missing returns the number of writes that have not arrived. Refused writes count as arrived.
-func (w *unsentWait) missing() (n int) {
+// missing returns the numbers of the writes that have not arrived: those that still may, and those that wait for ORIGIN RETRY or DROP.
+func (w *unsentWait) missing() (unsent, refused int) {
 	w.unread = slices.DeleteFunc(w.unread, func(s *replicated) bool {
 		if s.install != nil {
 			return false
@@ -104,24 +105,24 @@ func (w *unsentWait) missing() (n int) {
 		}
 		return true
 	})
-	n = len(w.unread)
+	unsent = len(w.unread)
 	for _, m := range w.marks {
 		if b := m.log.backlogs.find(m.pattern, m.piece); b != nil {
-			n += b.Until(m.last)
+			unsent, refused = unsent+b.Until(m.last), refused+len(b.Refused())
 		} else if m.log.install != nil {
-			n++ // the snapshot is being read
+			unsent++ // the snapshot is being read
 		}
 	}
-	return n
+	return unsent, refused
 }
 
 func (w *unsentWait) look() {
-	n := w.missing()
-	if n > 0 && w.node.sys.Elapsed() < w.until {
+	unsent, refused := w.missing()
+	if unsent > 0 && w.node.sys.Elapsed() < w.until {
 		w.later()
 		return
 	}
-	w.reply(func(r *resp.Reply) { r.Int(int64(n)) })
+	w.reply(func(r *resp.Reply) { r.Int(int64(unsent + refused)) })
 }
 
 // originRefused: ORIGIN REFUSED. It lists the writes that origins have refused, with their ids.
@@ -186,7 +187,7 @@ func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 // unsentCommands are the subcommands of ORIGIN for the option `write behind`.
 var unsentCommands = []command{
 	{run: originWait, shards: true, Command: cache.Command{Name: "origin|wait", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Summary: "Waits until the origins have all writes up to now, and returns the number of missing ones.", Syntax: "milliseconds:integer"}},
+		Summary: "Waits until the origins have all writes up to now, and returns the number of missing ones, including refused ones.", Syntax: "milliseconds:integer"}},
 	{run: originRefused, shards: true, Command: cache.Command{Name: "origin|refused", Flags: cache.Admin, Complexity: "O(N) where N is the number of refused writes",
 		Summary: "Returns the writes that origins have refused after the clients had their replies."}},
 	{run: changeRefused("retried"), shards: true, Command: cache.Command{Name: "origin|retry", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
