@@ -10,6 +10,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "In a cluster the other nodes serve its keys. After ten minutes they copy them to other nodes, if there are any."
 
+      # This also covers origins: a database that is down, stores no writes, or has refused some.
       - alert: DuvaFinding
         expr: duva_finding > 0
         for: 1m

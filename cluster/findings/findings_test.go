@@ -55,6 +55,9 @@ var causes = []struct {
 	{"disk-full", "the server refuses writes", func(_ int, f *Facts, s *Sample) { f.Disk.Full, s[DiskFree] = true, 1e6 }},
 	{"disk-nearly-full", "only 100 MB", func(_ int, _ *Facts, s *Sample) { s[DiskFree] = 1e8 }},
 	{"disk-slow", "for up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},
+	{"origin-down", "nor store writes: no answer.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}} }},
+	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},
+	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
 	{"replica-behind", "the last 50000", func(_ int, _ *Facts, s *Sample) { s[Behind] = 50_000 }},
 	{"certificate-ends", "ends in 240 h", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date + 10*24*3600*1000 }},
 	{"certificate-ended", "refuse to connect", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date - 1 }},
@@ -77,6 +80,7 @@ func TestEachFindingAppearsOnceForItsCause(t *testing.T) {
 		var during []Finding
 		b, began, ended := seconds(1800, func(i int, f *Facts, s *Sample) {
 			f.Cluster, f.Open, f.Evicts, f.SaveFailed, f.Slow, f.Hot, f.MaxMemory, f.Certificate, f.Disk, f.Stuck = nil, false, false, false, SlowCommand{}, HotKey{}, 1000, 0, Disk{}, Stuck{}
+			f.Origins = nil
 			if i >= 700 && i < 900 {
 				c.cause(i, f, s)
 			}

@@ -26,6 +26,7 @@ type Facts struct {
 	Slow        SlowCommand
 	Stuck       Stuck
 	Hot         HotKey
+	Origins     []Origin
 	Cluster     *Cluster // nil: the server stands alone
 }
 
@@ -42,6 +43,14 @@ type Stuck struct {
 	Address string
 	Bytes   int64
 	Time    time.Duration // for which it has read nothing
+}
+
+// Origin describes a database or service behind the cache.
+type Origin struct {
+	Pattern  string
+	Down     string // the reason why it does not work; "": it does
+	Unstored string // the reason why the last write has failed a short time ago; "": it has not
+	Refused  int64  // writes that wait for ORIGIN RETRY or DROP
 }
 
 // Cluster has the facts that only a member of a cluster knows.
@@ -267,6 +276,36 @@ var rules = []rule{
 		find: func(f *Facts, found func(string, string)) {
 			if times, worst := f.often(Flush, slowDisk); times >= slowFlushes {
 				found("", fmt.Sprintf("Writes wait for the disk of this server for up to %.0f ms.", worst/1000))
+			}
+		}},
+	{id: "origin-down", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
+		when:   "a database or service behind the cache has been down for 10 s; the server notices that only when it loads or writes keys",
+		advice: "Start the database or service, or repair the fault that the sentence names: the server then continues by itself.",
+		find: func(f *Facts, found func(string, string)) {
+			for _, o := range f.Origins {
+				if o.Down != "" {
+					found(o.Pattern, "The origin of "+o.Pattern+" is down, so it can neither load keys nor store writes: "+o.Down+".")
+				}
+			}
+		}},
+	{id: "origin-unwritable", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
+		when:   "the writes to an origin have failed for 10 s, for example because a right or a table is missing",
+		advice: "Repair the fault that the sentence names: the writes of write behind wait in the log until then, and ORIGIN LIST shows their number.",
+		find: func(f *Facts, found func(string, string)) {
+			for _, o := range f.Origins {
+				if o.Unstored != "" {
+					found(o.Pattern, "The origin of "+o.Pattern+" stores no writes: "+o.Unstored+".")
+				}
+			}
+		}},
+	{id: "origin-refused", severity: Critical,
+		when:   "an origin has refused writes of write behind, and they have been neither sent again nor dropped",
+		advice: "ORIGIN REFUSED lists the last ones with their reasons: repair the cause and send ORIGIN RETRY for each, or forget them with ORIGIN DROP.",
+		find: func(f *Facts, found func(string, string)) {
+			for _, o := range f.Origins {
+				if o.Refused > 0 {
+					found(o.Pattern, fmt.Sprintf("The origin of %s has refused writes whose clients had their replies already; the server keeps %d of them.", o.Pattern, o.Refused))
+				}
 			}
 		}},
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,

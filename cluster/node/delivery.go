@@ -56,7 +56,7 @@ const deliveryMessages = 8
 
 // deliver continues all deliveries of a log, if this node leads it. The caller may change the state of the log.
 func (n *Node) deliver(s *replicated) {
-	n.countUnsent(&s.backlogs)
+	n.countUnsent(&s.backlogs, s.leads || s.number == Whole)
 	for _, b := range s.backlogs.all {
 		if !s.leads {
 			b.delivery = delivery{}

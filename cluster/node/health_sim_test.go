@@ -113,3 +113,43 @@ func TestTheSurveyFindsLargeKeysAndPrefixes(t *testing.T) {
 		d.Close()
 	})
 }
+
+func TestFaultsOfAnOriginAreFindings(t *testing.T) {
+	for name, start := range steadyLogs {
+		if name == "alone" { // write behind needs a log
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			nodetest.Run(t, nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 2, Node: start}, func(t *testing.T, w *nodetest.World) {
+				waitForLog(w)
+				d := w.Direct()
+				later := func() string {
+					w.RunFor(20 * time.Second)
+					return d.Do("HEALTH", "FINDINGS").String()
+				}
+				w.Origin.Fails = 1
+				require.Equal(t, "OK", d.Text("SET", "row:a", "1"))
+				text := later()
+				assert.Contains(t, text, `"id" "origin-down" "severity" "critical"`)
+				assert.Equal(t, 1, strings.Count(text, "meaning"), text)
+
+				w.Origin.Fails, w.Origin.Unwritable = 0, "a right is missing"
+				require.Equal(t, "OK", d.Text("SET", "row:b", "bad"))
+				text = later()
+				assert.Contains(t, text, "The origin of *row:* stores no writes: a right is missing.")
+				assert.Equal(t, 1, strings.Count(text, "meaning"), text)
+				assert.Equal(t, "nil", d.Do("GET", "row:c").String(), "loads continue")
+
+				w.Origin.Unwritable, w.Origin.Refuses = "", func(value string) bool { return value == "bad" }
+				text = later()
+				assert.Contains(t, text, `"id" "origin-refused" "severity" "critical"`)
+				assert.Equal(t, 1, strings.Count(text, "meaning"), text)
+				assert.Equal(t, map[string]string{"row:a": "1"}, w.Origin.Values)
+
+				id, _, _ := strings.Cut(string(d.Do("ORIGIN", "REFUSED").List[0].Text), " ")
+				assert.Equal(t, "OK", d.Text("ORIGIN", "DROP", id))
+				assert.Equal(t, "[]", later())
+			})
+		})
+	}
+}

@@ -17,13 +17,16 @@ type lineMemory struct {
 	of      *originActor // nil: the settings have no such line
 	bytes   int64
 	counted int64 // in originActor.backlog
+
+	aside, countedAside int64 // the number of refused writes, and its part in originActor.aside
 }
 
-// countUnsent publishes how much memory the unsent and the refused writes of a log need.
-func (n *Node) countUnsent(l *backlogs) {
+// countUnsent publishes how much memory the unsent and the refused writes of a log need, and the number of the refused ones if this
+// node leads the log.
+func (n *Node) countUnsent(l *backlogs, leads bool) {
 	all := int64(0)
 	for i := range l.memory {
-		l.memory[i].bytes = 0
+		l.memory[i].bytes, l.memory[i].aside = 0, 0
 	}
 	for _, b := range l.all {
 		i := slices.IndexFunc(l.memory, func(m lineMemory) bool { return m.pattern == b.pattern })
@@ -32,6 +35,9 @@ func (n *Node) countUnsent(l *backlogs) {
 			l.memory = append(l.memory, lineMemory{pattern: b.pattern, of: n.receiver(b.pattern)})
 		}
 		l.memory[i].bytes += b.Bytes()
+		if leads {
+			l.memory[i].aside += int64(len(b.Refused()))
+		}
 		all += b.Bytes() + b.RefusedBytes()
 	}
 	if all != l.counted {
@@ -43,7 +49,10 @@ func (n *Node) countUnsent(l *backlogs) {
 		if m.of != nil && m.bytes != m.counted {
 			m.of.backlog.Add(m.bytes - m.counted)
 		}
-		m.counted = m.bytes
+		if m.of != nil && m.aside != m.countedAside {
+			m.of.aside.Add(m.aside - m.countedAside)
+		}
+		m.counted, m.countedAside = m.bytes, m.aside
 	}
 }
 

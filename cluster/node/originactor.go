@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/findings"
 	"duva/cluster/origin"
 	"duva/config"
 )
@@ -70,7 +71,8 @@ type originActor struct {
 	stale                               atomic.Int64           // how often a value was kept longer because the origin is down
 	outdated                            atomic.Int64           // how often a value has become a stale copy
 	written, refused, unsent            atomic.Int64           // changes that the origin has accepted, has refused, and does not have yet
-	unsentBytes, age, aside             atomic.Int64           // with `write behind`: see countBacklogs
+	unsentBytes, age                    atomic.Int64           // with `write behind`: see countBacklogs
+	aside                               atomic.Int64           // refused writes in the logs that this node leads
 	backlog                             atomic.Int64           // bytes of the unsent writes in all logs, also in those that another node leads
 }
 
@@ -239,6 +241,18 @@ func (a *originActor) state(now time.Duration) string {
 		return "up, but without notices of changes: " + *reason
 	}
 	return "up"
+}
+
+// originFacts describes the origins for the findings.
+func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
+	for _, a := range n.presentOrigins() {
+		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
+		if o := a.shown.Load(); o != nil {
+			f.Down = o.err
+		}
+		all = append(all, f)
+	}
+	return all
 }
 
 // originList: ORIGIN LIST

@@ -28,13 +28,13 @@ func (n *Node) countBacklogs() {
 		if !o.line.Behind {
 			continue
 		}
-		unsent, bytes, aside, oldest := 0, int64(0), 0, int64(0)
+		unsent, bytes, oldest := 0, int64(0), int64(0)
 		n.eachLed(func(s *replicated) {
 			for _, b := range s.backlogs.all {
 				if b.pattern != o.line.Pattern {
 					continue
 				}
-				unsent, bytes, aside = unsent+b.Len(), bytes+b.Bytes(), aside+len(b.Refused())
+				unsent, bytes = unsent+b.Len(), bytes+b.Bytes()
 				if at := b.Oldest(); at != 0 && (oldest == 0 || at < oldest) {
 					oldest = at
 				}
@@ -46,7 +46,6 @@ func (n *Node) countBacklogs() {
 		}
 		o.unsent.Store(int64(unsent))
 		o.unsentBytes.Store(bytes)
-		o.aside.Store(int64(aside))
 		o.age.Store(age)
 	}
 }

@@ -25,11 +25,12 @@ type Origin struct {
 	Fails int // one load or store in so many fails; 0: none
 	Size  int // least length of a loaded value
 
-	Values    map[string]string // the values that the node has written; nil if its settings do not allow that
-	Refuses   func(value string) bool
-	Stores    int               // transactions that have changed something
-	History   []string          // all values in the order in which they were stored: "key value"
-	positions map[string]uint64 // of outboxes
+	Values     map[string]string // the values that the node has written; nil if its settings do not allow that
+	Refuses    func(value string) bool
+	Unwritable string            // a fault of the setup, because of which all stores fail; "": there is none
+	Stores     int               // transactions that have changed something
+	History    []string          // all values in the order in which they were stored: "key value"
+	positions  map[string]uint64 // of outboxes
 }
 
 func newOrigin(w *World) *Origin {

@@ -14,6 +14,11 @@ import (
 // Store implements origin.Origin. The transaction takes effect at a random instant. If it fails, the node learns nothing about
 // that, and the transaction may even take effect after the error.
 func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, done func(refused int, err error)) {
+	if o.Unwritable != "" {
+		err := origin.Unwritable{Reason: o.Unwritable}
+		o.w.host.After(o.w.upTo(o.Slow), func() { done(-1, err) })
+		return
+	}
 	fails := o.Fails > 0 && o.w.oneIn(o.Fails)
 	if fails && o.w.oneIn(3) {
 		o.w.host.After(o.w.upTo(o.Slow), func() { done(-1, fmt.Errorf("connection refused (%w)", origin.ErrNotSent)) })
