@@ -143,7 +143,11 @@ func settle(cfg *config.Config) error {
 		}
 		cfg.MaxClients = limit
 	}
-	return cfg.LimitMemory(machine.Memory())
+	err = cfg.LimitMemory(machine.Memory())
+	if persist.Exists(vfs.OS(dir)) != nil {
+		err = errors.Join(err, cfg.CheckWithoutLog())
+	}
+	return err
 }
 
 // openLog opens the log. From then on the process survives the end of its terminal (SIGHUP) and of the

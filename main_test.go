@@ -1014,6 +1014,22 @@ func TestAServerAloneKeepsItsLog(t *testing.T) {
 	assert.Contains(t, out.String(), "start it with --appendonly yes")
 }
 
+func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {
+	for _, first := range [][]string{{"--appendonly", "yes"}, {"--cluster"}} {
+		args := []string{"--dir", t.TempDir(), "--origin", "a:*", "http://127.0.0.1:1/$1", "write", "behind"}
+		t.Chdir(".")
+		var out bytes.Buffer
+		require.Equal(t, exitUsage, run(append([]string{"--port", "0"}, args...), nil, &out, &out))
+		assert.Contains(t, out.String(), `origin is "a:*" (flag --origin); write behind needs a log`)
+		for _, more := range [][]string{first, nil} {
+			p := startProgram(t, slices.Concat(args, more)...)
+			assert.Contains(t, p.ask("CONFIG GET appendonly", "SHUTDOWN NOSAVE"), "yes")
+			<-p.ended
+		}
+		assert.Equal(t, 0, run(append(args, "--check"), nil, &out, &out), out.String())
+	}
+}
+
 func TestAServerThatCannotSaveSaysSoAtTheStart(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Chmod(dir, 0o500))

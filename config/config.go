@@ -131,6 +131,8 @@ type Config struct {
 
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
 
+	originSource string // where the setting origin was given: see CheckWithoutLog
+
 	loaded  *Config // as Load has returned it
 	settled *Config // the first snapshot in use; nil in that snapshot itself
 }

@@ -284,6 +284,7 @@ func (l *loader) finish() {
 	}
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
+	c.originSource = l.given[lookup("origin")]
 	if c.Member() {
 		c.AsMember()
 	}

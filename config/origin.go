@@ -435,10 +435,20 @@ func (c *Config) originFaults() []Fault {
 	if len(c.Origins) > maxOrigins {
 		fault(&c.Origins[maxOrigins], fmt.Sprintf("want at most %d lines", maxOrigins))
 	}
+	return all
+}
+
+// CheckWithoutLog returns the Faults that the settings have if the directory has no log yet, or nil. Load cannot know that. In a directory
+// with a log, the server continues with it whatever the defaults are.
+func (c *Config) CheckWithoutLog() error {
+	var all Faults
 	for i := range c.Origins {
 		if o := &c.Origins[i]; o.Behind && !c.AppendOnly && !c.Member() {
-			fault(o, "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster")
+			all = append(all, Fault{"origin", o.Pattern, c.originSource, "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster"})
 		}
+	}
+	if all == nil {
+		return nil
 	}
 	return all
 }

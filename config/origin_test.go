@@ -90,14 +90,12 @@ func TestWrongVariablesOfPostgresAreReportedWithAllOtherFaults(t *testing.T) { /
 }
 
 func TestOriginsThatContradictOthers(t *testing.T) {
-	for args, want := range map[string]string{
-		"--origin user:* http://a/$1 --origin user:*:orders http://b/$1": "no key reaches this line, because user:* stands before it",
-		"--origin user:* http://a/$1 write behind":                       "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster",
-	} {
-		all := faults(t, strings.Fields(args), nil, nil)
-		require.Len(t, all, 1)
-		assert.Contains(t, all[0].Problem, want)
-	}
+	all := faults(t, strings.Fields("--origin user:* http://a/$1 --origin user:*:orders http://b/$1"), nil, nil)
+	require.Len(t, all, 1)
+	assert.Contains(t, all[0].Problem, "no key reaches this line, because user:* stands before it")
+	behind := strings.Fields("--origin user:* http://a/$1 write behind")
+	assert.ErrorContains(t, load(t, behind...).CheckWithoutLog(), "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster")
+	assert.NoError(t, load(t, append(behind, "--appendonly", "yes")...).CheckWithoutLog())
 	load(t, "--origin", "user:*:orders", "http://b/$1", "--origin", "user:*", "http://a/$1")
 	assert.Equal(t, "want either table or get", faults(t, []string{"f"}, nil, map[string]string{"f": "origin user:* postgres://db/shop"})[0].Problem, "without a query nothing can use $1")
 }
