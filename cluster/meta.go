@@ -106,9 +106,12 @@ func (a *memberActor) replace(t *topology.Topology) {
 	}
 }
 
-// renewed accepts an older topology if the latest one has not come within renewTime.
+// renewed accepts an older topology if the latest one has not come within renewTime, and will not come. Either this node has no
+// new replica, or the meta group has lost entries under a weak fsync policy.
 func (a *memberActor) renewed() {
-	if a.since != 0 && a.now()-a.since >= renewTime {
+	leader := &a.elsewhere[metaGroup]
+	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
+	if a.since != 0 && a.now()-a.since >= renewTime && final {
 		a.since = 0
 		a.learn(&a.meta)
 	}
