@@ -182,6 +182,9 @@ func (p *Private) deadline() (word, number string) {
 	case 4:
 		return "PX", pick(p.w, "0", "-5", "soon", p.number(span))
 	case 5:
+		if p.long { // the time of a leader with a wrong clock is half a second off
+			now -= span
+		}
 		return "PXAT", p.number(now - 1) // in the past
 	}
 	return "PX", p.number(span)
