@@ -41,7 +41,9 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 			reply("-ERR " + err.Error())
 		case same && ans.lists(from.Node) && !ans.lists(a.self()): // the cluster has removed this node
 			a.readmit(a.member(), cmp.Or(ans.Leader, address), reply)
-		case same: // only the leader knows whether the cluster has removed the other node
+		case same && ans.lists(from.Node) && a.topo.Member(from.Node) != nil: // the answer has brought its address, even without a leader
+			reply("OK")
+		case same: // the cluster has removed the other node
 			a.readmit(memberOf(&from), a.metaLeader(), reply)
 		case a.alone():
 			a.moveTo(target, reply)
