@@ -89,7 +89,8 @@ func (n *Node) cutShard(s *snapshot) {
 	if shard != Whole { // else the slices come from one owner after the other
 		s.slice.owner = n.layout.Owner(shard)
 	}
-	n.tellShard(shard, &s.slice)
+	ref := n.journalOr(shard)
+	n.certain(ref, &s.slice, ref.Tell(&s.slice)) // not tellShard, because a backup calls this outside of a turn
 }
 
 // begin begins the cut of a snapshot.
