@@ -35,15 +35,15 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 	}
 	address := config.PeerAddress(target)
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-		same := from.Repl == a.m.self.Load().Repl
+		same, led := from.Repl == a.m.self.Load().Repl, a.metaLeader() != "" || a.leadsMeta()
 		switch {
 		case err != nil:
 			reply("-ERR " + err.Error())
 		case same && ans.lists(from.Node) && !ans.lists(a.self()): // the cluster has removed this node
 			a.readmit(a.member(), cmp.Or(ans.Leader, address), reply)
-		case same && ans.lists(from.Node) && a.topo.Member(from.Node) != nil: // the answer has brought its address, even without a leader
+		case same && !led && ans.lists(from.Node) && a.topo.Member(from.Node) != nil: // now the two know each other's new address
 			reply("OK")
-		case same: // the cluster has removed the other node
+		case same: // only the leader is sure to know whether the cluster has removed the other node
 			a.readmit(memberOf(&from), a.metaLeader(), reply)
 		case a.alone():
 			a.moveTo(target, reply)
