@@ -265,10 +265,11 @@ func (w *World) blackout() {
 // allMembers reports whether all servers run and belong to the cluster.
 func (w *World) allMembers() bool { return w.membersWithout(nil) }
 
-// membersWithout reports whether all servers but one run and belong to the cluster.
+// membersWithout reports whether all servers but one run and belong to the cluster. Others that are being removed do not count either,
+// because their removals would wait for each other.
 func (w *World) membersWithout(one *server) bool {
 	for _, s := range w.servers {
-		if s == one {
+		if s == one || one != nil && s.retires {
 			continue
 		}
 		if !s.up {
