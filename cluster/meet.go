@@ -39,12 +39,11 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		switch {
 		case err != nil:
 			reply("-ERR " + err.Error())
-		case same && ans.lists(from.Node) && !ans.lists(a.self()): // the cluster has removed this node
-			a.readmit(a.member(), cmp.Or(ans.Leader, address), reply)
-		case same && !led && ans.lists(from.Node) && a.topo.Member(from.Node) != nil: // now the two know each other's new address
-			reply("OK")
-		case same: // only the leader is sure to know whether the cluster has removed the other node
-			a.readmit(memberOf(&from), a.metaLeader(), reply)
+		case same && !led && ans.lists(from.Node) && ans.lists(a.self()) && a.topo.Member(from.Node) != nil:
+			reply("OK") // now the two know each other's new address
+		case same: // the cluster may have removed either node, and only the leader is sure to know
+			leader := cmp.Or(a.metaLeader(), ans.Leader, address)
+			a.readmit(memberOf(&from), leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 		case a.alone():
 			a.moveTo(target, reply)
 		case ans.Free:
@@ -92,32 +91,30 @@ func ownTarget(self *peer.Identity) string {
 	return self.Client + "@" + port
 }
 
-// readmit makes a node a member again, unless it is one. leader is the address of the meta group's leader, or "" if this node should lead it.
-func (a *memberActor) readmit(node topology.Member, leader string, reply func(string)) {
+// readmit makes a node a member again, unless it is one. It asks the node at the address leader, unless this node leads the meta group.
+// Afterwards it calls either fail with the text of an error, or then.
+func (a *memberActor) readmit(node topology.Member, leader string, fail func(string), then func()) {
 	q := question{Kind: askJoin, Meet: true, Member: node}
-	then := func(_ peer.Identity, ans answer, err error) {
+	ended := func(_ peer.Identity, ans answer, err error) {
 		switch {
 		case err != nil:
-			reply("-ERR " + err.Error())
+			fail("-ERR " + err.Error())
 		case ans.Refusal != "":
-			reply("-ERR " + ans.Refusal)
-		case !ans.lists(node.ID): // the leader has changed
-			reply(noMetaLeader)
+			fail("-ERR " + ans.Refusal)
+		case ans.Leader != "" || !ans.lists(node.ID): // that node does not lead
+			fail(noMetaLeader)
 		default:
-			reply("OK")
+			then()
 		}
 	}
-	switch {
-	case leader != "":
-		a.ask(leader, q, then)
-	case a.leadsMeta():
-		a.admit(&q, func(b []byte) {
-			ans, err := parseAnswer(b)
-			then(peer.Identity{}, ans, err)
-		})
-	default:
-		reply(noMetaLeader)
+	if !a.leadsMeta() {
+		a.ask(leader, q, ended)
+		return
 	}
+	a.admit(&q, func(b []byte) {
+		ans, err := parseAnswer(b)
+		ended(peer.Identity{}, ans, err)
+	})
 }
 
 const notFree = "-ERR the node is not an empty cluster of its own"

@@ -112,6 +112,25 @@ func TestScenarioARemovedServerMeetsAMember(t *testing.T) {
 	})
 }
 
+// A server was forgotten while it was down. When it returns, its old topology lacks the new member that sends MEET.
+func TestScenarioANewMemberMeetsAServerThatMissedItsRemoval(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leader(0)
+		removed := w.others(leader)[0]
+		removed.crash(false)
+		w.remove(removed)
+		added := w.newServer()
+		added.start()
+		w.forgetDead(removed.id())
+		w.until(restWithin, w.unrest)
+		w.servers = append(w.servers, removed)
+		removed.start()
+		w.Await("the server has read its topology", time.Second, func() bool { return removed.member.Audit().Topology.Version != 0 })
+		require.Equal(t, "+OK", w.talk(added).do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"))
+		w.until(restWithin, w.unrest)
+	})
+}
+
 // A member that is cut off has missed the removal of a server. It must not confirm that this server is a member.
 func TestScenarioAMemberWithAnOldTopologyConfirmsNoMeet(t *testing.T) {
 	runQuiet(t, Plan{Servers: 5, Shards: 1, Factor: 5}, func(t *testing.T, w *World) {
@@ -122,7 +141,7 @@ func TestScenarioAMemberWithAnOldTopologyConfirmsNoMeet(t *testing.T) {
 		require.Len(t, leader.member.Audit().Topology.Members, 4)
 		delete(w.net.cuts, wire{late.number, removed.number})
 		delete(w.net.cuts, wire{removed.number, late.number})
-		assert.Contains(t, w.talk(late).do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"), "-CLUSTERDOWN")
+		assert.Regexp(t, "^-", w.talk(late).do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"))
 	})
 }
 
