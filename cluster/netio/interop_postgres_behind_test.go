@@ -177,3 +177,22 @@ func TestWritesWaitUntilTheSetupIsComplete(t *testing.T) { // origin:O7
 	assert.Equal(t, "2|Bob\n42|Ada", s.SQL("SELECT * FROM users ORDER BY id"))
 	assert.NotContains(t, p.ask("ORIGIN", "LIST"), "has failed")
 }
+
+// A policy refuses a row with the code of a missing right. The other writes must not wait for that row.
+func TestAPolicyRefusesOnlyOneWrite(t *testing.T) {
+	s := pgtest.Start(t)
+	s.SQL(`
+		CREATE USER app PASSWORD 'secret';
+		CREATE TABLE users (id int PRIMARY KEY, name text);
+		ALTER TABLE users ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY named ON users USING (name <> 'Eve');
+		GRANT CREATE ON SCHEMA public TO app;
+		GRANT ALL ON users TO app`)
+	url := strings.Replace(s.URL(""), "postgres:secret", "app:secret", 1)
+	p := startProcess(t, "--dir", t.TempDir(), "--appendonly", "yes", "--origin", "{user}:*", url, "table", "users", "write", "behind", "timeout", "1m")
+	require.Equal(t, "+OK\r\n", p.ask("SET", "{user}:1", `{"name":"Eve"}`))
+	require.Equal(t, "+OK\r\n", p.ask("SET", "{user}:2", `{"name":"Bob"}`))
+	require.Equal(t, ":1\r\n", p.ask("ORIGIN", "WAIT", "20000"))
+	assert.Contains(t, p.ask("ORIGIN", "REFUSED"), "row-level security")
+	assert.Equal(t, "2|Bob", s.SQL("SELECT * FROM users"))
+}

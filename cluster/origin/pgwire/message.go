@@ -116,6 +116,7 @@ type Error struct {
 	Code    string // SQLSTATE
 	Message string // in one line
 	Fatal   bool   // the server has closed the connection
+	OfRow   bool   // a policy or a view does not accept the row. The Code of a policy is that of a missing right
 }
 
 func (e *Error) Error() string { return e.Message + " (SQLSTATE " + e.Code + ")" }
@@ -138,6 +139,8 @@ func parseError(body []byte) error {
 			e.Code = text
 		case 'M':
 			e.Message = oneLine(text)
+		case 'R': // the function in the server's source; unlike the message, it is the same in all languages
+			e.OfRow = text == "ExecWithCheckOptions"
 		}
 	}
 }

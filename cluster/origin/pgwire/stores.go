@@ -161,7 +161,7 @@ func (s *Stores) fail(problem error) {
 		s.Err = origin.Elsewhere{}
 		return
 	}
-	if !ok || s.next == 0 || len(e.Code) != 5 || !strings.Contains(refusals, e.Code[:2]) {
+	if !ok || s.next == 0 || len(e.Code) != 5 || !e.OfRow && !strings.Contains(refusals, e.Code[:2]) {
 		if !origin.IsOutage(verdict(problem)) {
 			s.Err = s.unwritable(e)
 		}
