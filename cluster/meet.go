@@ -35,15 +35,16 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 	}
 	address := config.PeerAddress(target)
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-		same, led := from.Repl == a.m.self.Load().Repl, a.metaLeader() != "" || a.leadsMeta()
 		switch {
 		case err != nil:
 			reply("-ERR " + err.Error())
-		case same && !led && ans.lists(from.Node) && ans.lists(a.self()) && a.topo.Member(from.Node) != nil:
-			reply("OK") // now the two know each other's new address
-		case same: // the cluster may have removed either node, and only the leader is sure to know
-			leader := cmp.Or(a.metaLeader(), ans.Leader, address)
-			a.readmit(memberOf(&from), leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
+		case from.Repl == a.m.self.Load().Repl: // the cluster may have removed either node, and only the leader is sure to know
+			// If the two nodes have only now learned each other's new address, they first have to elect one.
+			led := func() bool { return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.leadsMeta() }
+			a.when(led, a.now()+meetTime, func() {
+				leader := cmp.Or(a.metaLeader(), ans.Leader, address)
+				a.readmit(memberOf(&from), leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
+			})
 		case a.alone():
 			a.moveTo(target, reply)
 		case ans.Free:
