@@ -116,6 +116,7 @@ var rooms = []room{
 	{dir: "cluster/replica/replicatest", testOnly: true, why: "simulated Raft groups and their checkers"},
 	{dir: "cluster/clustertest", testOnly: true, why: "simulated clusters, with their clients, network and disks"},
 	{dir: "cluster/clustertest/mutants", why: "tests the tests, with patches of the sources"},
+	{dir: "cluster/internal/release", testOnly: true, why: "the promises of the release: exported names, stored data, upgrades"},
 	{dir: "cluster/machine", may: []string{"cluster", "cluster/node"}, why: "figures and limits of the operating system and the Go runtime"},
 	{dir: ".", may: []string{"actor", "actor/logs", "config", "cluster", "cluster/machine", "cluster/node", "cluster/origin", "cluster/peer", "cluster/netio", "persist", "persist/vfs"}, why: "starts and stops the program; decides nothing"},
 }
