@@ -24,6 +24,7 @@ type Call struct {
 	Client  int64 // id of the client, for the Watcher; 0: not identified
 	Marks   Marks
 	Verdict Verdict
+	Full    bool // the call is from a log entry that its leader proposed while no memory was left
 
 	From, To resp.Mark // start and end of this call's reply in Reply; set by Run
 

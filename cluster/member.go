@@ -25,7 +25,7 @@ import (
 )
 
 // Level is the highest level that this release knows: see topology.LevelEntry.
-const Level = 3
+const Level = node.Level
 
 // Ports connect a member with the process, the disk and the network. The simulator provides its own.
 type Ports struct {

@@ -58,9 +58,10 @@ type span struct {
 	place  uint64 // number of its commands that have run, without SELECT
 	db     int    // database of the commands in rest
 	texts  texts  // of the scripts in the entry so far
-	whole  bool   // rest begins inside a transaction
-	begun  bool   // ... of which a command has run
-	skips  bool   // ... which is not to run
+	terms  terms
+	whole  bool // rest begins inside a transaction
+	begun  bool // ... of which a command has run
+	skips  bool // ... which is not to run
 
 	decoded *decoder // has commands of the entry, one of which takes long and has run a slice only; or nil
 
@@ -269,6 +270,7 @@ func (a *shardActor) advance(s *replicated) {
 	}
 	for s.writes.first != nil && !a.gathers(s) {
 		seed, waiting := sys.Uint64(), s.writes.n
+		s.terms = terms{level: a.node.level(), full: a.limits.refusing}
 		entry := s.close(a.node.now(), seed, s.settles(), a.judge)
 		if entry == nil {
 			break
@@ -537,7 +539,7 @@ func (p *span) open(data []byte) {
 	p.seed = binary.LittleEndian.Uint64(data[8:])
 	p.rest = data[entryHeader:]
 	p.place, p.db, p.opened, p.whole, p.begun, p.skips = 0, 0, true, false, false, false
-	p.texts = texts{}
+	p.texts, p.terms = texts{}, terms{}
 }
 
 // runPart runs the calls of a batch that belong to the current entry. It returns false if one of them takes long and has run a
@@ -655,6 +657,12 @@ func (d *decoder) decode(space *cache.Space, s *replicated) (ok bool) {
 			}
 			continue
 		}
+		if cmd == levelRow {
+			if p.terms, ok = parseTerms(args); !ok {
+				return false
+			}
+			continue
+		}
 		if cmd == behindRow {
 			s.backlogs.follow(args[1:])
 			space.Record(s.backlogs.recorder())
@@ -693,6 +701,7 @@ func (d *decoder) decode(space *cache.Space, s *replicated) (ok bool) {
 			d.keys = append(d.keys, layout.Key(args[cmd.KeyAt(args, i)]))
 		}
 		d.calls[n] = cache.Call{Cmd: cmd, Args: args, Keys: d.keys[first:len(d.keys):len(d.keys)], DB: p.db, Now: p.time, Seed: p.seed + p.place, Verdict: cache.Accepted, Marks: cache.Unheard}
+		p.terms.impose(&d.calls[n])
 		if p.whole && p.follows {
 			d.calls[n].Marks |= cache.Joined
 		}
@@ -734,7 +743,7 @@ func (d *decoder) run(space *cache.Space, s *replicated) (ended bool) {
 // entryCommands are the commands that an entry may contain.
 var (
 	entryCommands = cache.NewTable(cache.Commands, script.Commands, []cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, {Name: "select", Arity: 2}, {Name: "multi", Arity: -1}, {Name: "exec", Arity: 1},
-		{Name: "behind", Arity: -2}, {Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"}})
+		{Name: "level", Arity: -2}, {Name: "behind", Arity: -2}, {Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"}})
 	selectRow = entryCommands.Lookup([]byte("select"))
 	multiRow  = entryCommands.Lookup([]byte("multi"))
 	execRow   = entryCommands.Lookup([]byte("exec"))

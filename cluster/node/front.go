@@ -32,6 +32,7 @@ type front struct {
 	most  int          // entryBytes; tests lower it
 	words []byte       // a behindRow for each entry, or nil
 	texts texts        // of the entry that close returns
+	terms terms        // of the next entry
 
 	writes  queue
 	entries [underWay]proposal
@@ -64,7 +65,7 @@ const (
 // Numbers are little-endian. time is in milliseconds since the epoch. All replicas run the commands at this time, and the
 // n-th command with the seed seed+n. seed also identifies the entry: see front.applied. The first commands are for
 // database 0, and those after a SELECT for another one. Commands between MULTI and EXEC are a transaction: see
-// front.fitWhole. The entry has the text of each script once: see texts.
+// front.fitWhole. The entry has the text of each script once: see texts. It begins with its level: see terms.
 
 // turn is the place of a request in a front. The zero value is right for a new request.
 type turn struct {
@@ -234,10 +235,11 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 	if f.flights != nil {
 		f.flights.closed(seed)
 	}
-	b := make([]byte, entryHeader, entryHeader+size)
+	terms := f.terms.encoded()
+	b := make([]byte, entryHeader, entryHeader+len(terms)+len(f.words)+size)
 	binary.LittleEndian.PutUint64(b, uint64(f.clock))
 	binary.LittleEndian.PutUint64(b[8:], seed)
-	b = append(b, f.words...)
+	b = append(append(b, terms...), f.words...)
 	f.texts = texts{}
 	db := 0
 	for r := e.parts.first; r != nil; r = r.next {
@@ -266,6 +268,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 
 // appendCall appends a call to an entry whose commands so far end in the database db.
 func (f *front) appendCall(b []byte, c *cache.Call, db *int) []byte {
+	f.terms.impose(c)
 	if c.DB != *db {
 		*db = c.DB
 		b = resp.AppendCommandString(b, selectRow.Name, strconv.Itoa(*db))

@@ -242,6 +242,7 @@ func (j *journal) propose() {
 		return
 	}
 	seed := j.node.sys.Uint64()
+	j.terms = terms{level: Level, full: j.node.full()}
 	entry := j.close(j.node.now(), seed, j.settles(), j.judge)
 	if entry != nil && !j.node.ports.Journal.Propose(Whole, seed, entry) {
 		j.ended(seed, Busy)
