@@ -99,6 +99,8 @@ func moduleAPI(t *testing.T, dir string) (lines []string) {
 		forTests := strings.HasSuffix(name, "test") || strings.Contains(path, "test/")
 		if strings.HasPrefix(path, "duva/") && name != "main" && !forTests && !strings.Contains(path, "/internal/") {
 			public = append(public, path)
+		}
+		if strings.HasPrefix(path, "duva") {
 			_, err := os.ReadDir(f[3]) // go test uses a cached result unless a directory that the test reads has changed
 			require.NoError(t, err)
 		}

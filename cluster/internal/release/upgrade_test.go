@@ -1,0 +1,149 @@
+//go:build processes
+
+package release
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster"
+	"duva/cluster/netio/porttest"
+)
+
+// commit is the release.
+const commit = "9c11453"
+
+// buildRelease builds the program of the release from the history of the repository, and returns its path.
+func buildRelease(t *testing.T) string {
+	dir := t.TempDir()
+	for _, args := range [][]string{
+		{"git", "-C", top, "archive", "-o", filepath.Join(dir, "sources.tar"), commit},
+		{"tar", "-C", dir, "-xf", filepath.Join(dir, "sources.tar")},
+		{"go", "build", "-C", dir, "-trimpath", "-o", "duva"},
+	} {
+		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
+		require.NoError(t, err, "%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.", args, out, commit)
+	}
+	return filepath.Join(dir, "duva")
+}
+
+// TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
+// clients write. No acknowledged write may be lost or applied twice.
+func TestProcessesUpgradeNodeByNode(t *testing.T) {
+	old, all := buildRelease(t), newServers(t, t.TempDir(), 3)
+	for _, s := range all {
+		s.start(old, joined(all)...)
+	}
+	awaitReady(all...)
+	all[0].fill(rounds[0], "0")
+	want := all[0].contents(rounds[:1], "0")
+
+	var ended atomic.Bool
+	var running sync.WaitGroup
+	stop := func() {
+		ended.Store(true)
+		running.Wait()
+	}
+	defer stop()
+	writers := make([]writer, 6)
+	for i := range writers {
+		running.Go(func() { writers[i].run(i, all, &ended) })
+	}
+	progress := func() {
+		for i := range writers {
+			goal := writers[i].count.Load() + 2*lists
+			all[2].await(func() error {
+				if writers[i].count.Load() < goal {
+					return fmt.Errorf("client %d cannot write", i)
+				}
+				return nil
+			})
+		}
+	}
+
+	progress()
+	for i, s := range all {
+		s.stop(syscall.SIGTERM)
+		progress()
+		s.start(porttest.Program(t), "--shutdown-delay", "100ms")
+		awaitReady(all...)
+		progress()
+		require.Equal(t, want, s.contents(rounds[:1], "0"), "with %d new nodes", i+1)
+	}
+	c, level := all[1].client(), strconv.Itoa(cluster.Level)
+	defer c.close()
+	all[1].await(func() error {
+		_, err := c.do("CLUSTER", "LEVEL", level)
+		return err
+	})
+	all[1].awaitText([]string{"CLUSTER", "INFO"}, "cluster_level:"+level)
+	progress()
+	all[0].stop(syscall.SIGKILL) // the copies on the other two must be complete
+	progress()
+	stop()
+	require.Equal(t, want, all[1].contents(rounds[:1], "0"))
+	for i := range writers {
+		writers[i].check(i, all[1])
+	}
+}
+
+// lists is the number of lists of each writer.
+const lists = 16
+
+// writer appends 0, 1, 2 and so on to its lists in turn. It sends no number twice.
+type writer struct {
+	count        atomic.Int64 // of acknowledged writes
+	acknowledged []bool       // by number
+}
+
+func listOf(writer, number int) string { return fmt.Sprintf("w%d:%d", writer, number%lists) }
+
+func (w *writer) run(id int, all []*server, ended *atomic.Bool) {
+	c := all[id%len(all)].client()
+	defer c.close()
+	for n := 0; !ended.Load(); n++ {
+		_, err := c.do("RPUSH", listOf(id, n), strconv.Itoa(n))
+		w.acknowledged = append(w.acknowledged, err == nil)
+		if err == nil {
+			w.count.Add(1)
+		} else {
+			c.home = all[n%len(all)].address()
+		}
+		<-time.After(4 * time.Millisecond)
+	}
+}
+
+// check compares the lists with the replies. A write without an acknowledgement may be missing, but not there twice.
+func (w *writer) check(id int, s *server) {
+	c := s.client()
+	defer c.close()
+	for list := range lists {
+		var want, found []int
+		for n := list; n < len(w.acknowledged); n += lists {
+			if w.acknowledged[n] {
+				want = append(want, n)
+			}
+		}
+		s.await(func() error {
+			v, err := c.do("LRANGE", listOf(id, list), "0", "-1")
+			for _, element := range v.List {
+				n, _ := strconv.Atoi(string(element.Text))
+				found = append(found, n)
+			}
+			return err
+		})
+		assert.Len(s.t, slices.Compact(slices.Sorted(slices.Values(found))), len(found), "%s has a number twice", listOf(id, list))
+		assert.Equal(s.t, want, slices.DeleteFunc(found, func(n int) bool { return !w.acknowledged[n] }), listOf(id, list))
+	}
+}
