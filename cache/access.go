@@ -4,7 +4,7 @@ package cache
 // does the same in robj.lru (evict.c): after a change of policy the bits are misread until the item is accessed
 // again.
 //
-//	LRU   | second of the last access, modulo 2^24 (194 days)                |
+//	LRU   | time of the last access: see stamp.go                            |
 //	LFU   | minute of the last access, modulo 2^16 (45 days) | counter 8     |
 //
 // The counter grows like a logarithm. An access increments it with the probability 1 / ((counter-5) x LogFactor +
@@ -14,19 +14,9 @@ const (
 	lfuInitial = 5 // counter of a new item, so that it is not evicted first
 	lfuMost    = 255
 
-	clockMask  = 1<<24 - 1
 	minuteMask = 1<<16 - 1
 	aheadMost  = 3600 // seconds; an access up to this far in the future means that the clock was set back
 )
-
-// idle returns the seconds since the last access. Under an LFU policy the result is meaningless.
-func (s *place) idle(now Millis) int64 {
-	n := (now/1000 - int64(s.meta>>metaClock)) & clockMask
-	if n > clockMask-aheadMost {
-		return 0
-	}
-	return n
-}
 
 func (s *place) setClock(bits uint32) { s.meta = s.meta&(1<<metaClock-1) | bits<<metaClock }
 
@@ -39,7 +29,7 @@ func (st *store) use(s *place, c *Call) {
 	case st.lfu:
 		st.count(s, c)
 	default:
-		s.setClock(uint32(c.Now / 1000))
+		s.setClock(st.stamp(c.Now))
 	}
 }
 

@@ -73,6 +73,7 @@ func (s *Space) Due(now Millis, limit int, visit func(db int, key []byte, deadli
 
 func (st *store) due(now Millis, limit int, visit func(db int, key []byte, deadline Millis)) (n int, all bool) {
 	st.sweepNow = now
+	st.age(now)
 	end := min(st.pageEnd, st.sweep+duePages)
 	for pn := st.sweep; pn < end; pn++ {
 		if *st.minimum(pn) > now || !st.leads(pn) {

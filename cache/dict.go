@@ -325,6 +325,9 @@ func (st *store) scratch() *moving {
 
 // load adds the items of a page.
 func (m *moving) load(st *store, pn uint32) {
+	if pn < st.unaged {
+		st.agePage(pn) // its items may move to a page that age has passed
+	}
 	p, h := st.pages.at(pn), st.head(pn)
 	due := &noDeadlines
 	if h.deadlines != 0 {

@@ -206,6 +206,6 @@ func (it item) restoreUse(c *Call, o restoreOptions) {
 	case st.lfu:
 		it.s.born(c.Now)
 	case o.idle >= 0:
-		it.s.setClock(uint32(c.Now/1000 - min(o.idle, clockMask-aheadMost)))
+		it.s.setClock(coarseStamp(c.Now - 1000*min(o.idle, coarseSeconds-aheadMost)))
 	}
 }

@@ -96,7 +96,7 @@ func TestRestoreSetsTheAccessData(t *testing.T) {
 	tc := newTestClient(t)
 	payload := sealed("\x00\x01a")
 	tc.do("RESTORE", "k", "0", payload, "IDLETIME", "9223372036854775807")
-	assert.Equal(t, ":16773615\r\n", tc.do("OBJECT", "IDLETIME", "k"), "the longest idle time that fits the 24 clock bits")
+	assert.Equal(t, ":16249328\r\n", tc.do("OBJECT", "IDLETIME", "k"), "the longest idle time that fits the 24 clock bits")
 
 	tc.all.SetEviction(Eviction{Order: LeastFrequent, Samples: 5, LogFactor: 10, DecayMinutes: 1})
 	tc.do("RESTORE", "k", "0", payload, "FREQ", "200", "REPLACE")

@@ -73,13 +73,35 @@ func (s *Space) Evictable() (n int) {
 
 func (st *store) evictable() (n int) {
 	for _, d := range st.dicts {
-		switch {
-		case !d.led():
-		case st.eviction.Volatile:
-			n += d.expires
-		default:
-			n += d.keys
+		if d.led() {
+			n += d.evictable()
 		}
+	}
+	return n
+}
+
+func (d *dict) evictable() int {
+	if d.st.eviction.Volatile {
+		return d.expires
+	}
+	return d.keys
+}
+
+// EvictableIn returns the number of items of a shard that the policy may evict, whichever node leads the shard.
+func (s *Space) EvictableIn(shard int) (n int) {
+	for _, d := range s.shards[shard].dicts {
+		if d != nil {
+			n += d.evictable()
+		}
+	}
+	return n
+}
+
+// Live returns the memory of the items and their tables in bytes. Unlike Used it counts no free cells, so each command changes it by
+// nearly the same amount on all replicas.
+func (s *Space) Live() (n int) {
+	for _, st := range s.stores {
+		n += st.slabs.used + st.blobBytes + st.tableBytes()
 	}
 	return n
 }
@@ -102,6 +124,12 @@ type candidate struct {
 type candidates struct {
 	n, limit int
 	best     [maxVictims]candidate
+
+	only *shard // to sample; nil: all shards that the node leads
+
+	samples int
+	idle    Millis              // the sum over all samples
+	counts  [lfuMost + 1]uint16 // of the samples, by frequency
 }
 
 // Victims visits up to limit items, at most 16, that the policy evicts next, in this order. The key is valid during
@@ -114,17 +142,25 @@ type candidates struct {
 // from one call are no worse than one.
 func (s *Space) Victims(now Millis, seed uint64, limit int, visit func(db int, key []byte, deadline Millis)) (n int) {
 	for _, st := range s.stores {
-		n += st.victims(now, seed, limit, visit)
+		for _, c := range st.sample(nil, now, seed, limit) {
+			visit(st.owner(c.pn).db, st.key(st.pages.at(c.pn).places[c.i].ref), st.deadline(c.pn, c.i))
+			n++
+		}
 	}
 	return n
 }
 
-func (st *store) victims(now Millis, seed uint64, limit int, visit func(db int, key []byte, deadline Millis)) int {
+// sample returns up to limit items of a shard that the policy evicts next, in this order. If only is nil, they are from all shards that
+// the node leads.
+func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candidate {
 	if st.evictable() == 0 {
-		return 0
+		return nil
 	}
 	found := &st.found
-	found.n, found.limit = 0, min(max(limit, 1), maxVictims)
+	found.n, found.limit, found.only, found.samples, found.idle = 0, min(max(limit, 1), maxVictims), only, 0, 0
+	if st.lfu {
+		clear(found.counts[:])
+	}
 	r, budget := draws(seed), duePages
 	for range found.limit * min(max(st.eviction.Samples, 1), maxSamples) {
 		pn, ok := st.samplePage(&r, &budget)
@@ -137,19 +173,14 @@ func (st *store) victims(now Millis, seed uint64, limit int, visit func(db int, 
 			st.sampleGroup(pn, uint32(r.below(groups)), seed, now)
 		}
 	}
-	for i := range found.n {
-		c := &found.best[i]
-		s := &st.pages.at(c.pn).places[c.i]
-		visit(st.owner(c.pn).db, st.key(s.ref), st.deadline(c.pn, c.i))
-	}
-	return found.n
+	return found.best[:found.n]
 }
 
 // samplePage returns a page with items that may be evicted: a random one or, if they are rare, the next one. budget
 // limits the number of pages that the search skips.
 func (st *store) samplePage(r *draws, budget *int) (uint32, bool) {
 	for range pageTries {
-		if pn := uint32(r.below(uint64(st.pageEnd))); st.hasVictims(pn) {
+		if pn := st.randomPage(r); st.hasVictims(pn) {
 			return pn, true
 		}
 	}
@@ -165,11 +196,22 @@ func (st *store) samplePage(r *draws, budget *int) (uint32, bool) {
 	return 0, false
 }
 
-func (st *store) hasVictims(pn uint32) bool {
-	if st.eviction.Volatile {
-		return *st.minimum(pn) != never && st.leads(pn) // the minimum of an unused page is never
+// randomPage returns a random page, if possible one of the shard that is sampled.
+func (st *store) randomPage(r *draws) uint32 {
+	if sh := st.found.only; sh != nil {
+		if d := sh.dict(0); d != nil && d.keys > 0 && len(sh.dicts) == 1 {
+			return d.pageOf(r.next())
+		}
 	}
-	return st.pages.inUse(pn) && st.head(pn).count > 0 && st.leads(pn)
+	return uint32(r.below(uint64(st.pageEnd)))
+}
+
+func (st *store) hasVictims(pn uint32) bool {
+	if st.eviction.Volatile && *st.minimum(pn) == never || !st.pages.inUse(pn) || st.head(pn).count == 0 {
+		return false
+	}
+	d := st.owner(pn)
+	return d.led() && (st.found.only == nil || d.shard == st.found.only)
 }
 
 // sampleGroup adds the items of one group of a page: the first group, starting with from, that has items to evict.
@@ -194,16 +236,29 @@ func (st *store) sampleGroup(pn, from uint32, salt uint64, now Millis) {
 
 // score rates how well an item suits eviction. Expired items come before all others.
 func (st *store) score(pn, i uint32, s *place, salt uint64, now Millis) uint64 {
+	use := st.note(s, now)
 	switch {
 	case s.meta&metaDeadline != 0 && st.deadline(pn, i) <= now:
 		return 1 << 63
-	case st.eviction.Order == LeastRecent:
-		return uint64(s.idle(now))
-	case st.eviction.Order == LeastFrequent:
-		return uint64(lfuMost-st.frequency(s, now))<<16 | uint64(s.unusedMinutes(now))
+	case st.eviction.Order != AtRandom:
+		return use
 	}
 	r := draws(salt ^ uint64(pn)<<7 ^ uint64(i)) // equal each time that the item is sampled
 	return r.next() >> 1
+}
+
+// note adds a sample to the statistics of the search. It returns a number that is the higher, the less the item is used.
+func (st *store) note(s *place, now Millis) uint64 {
+	found := &st.found
+	found.samples++
+	if st.lfu {
+		n := st.frequency(s, now)
+		found.counts[n]++
+		return uint64(lfuMost-n)<<16 | uint64(s.unusedMinutes(now))
+	}
+	idle := max(0, now-st.lastUse(s, now))
+	found.idle += idle
+	return uint64(idle)
 }
 
 // sampleDeadlines adds the items with a deadline of one page: this page or one of the next few, whichever has the
@@ -219,6 +274,7 @@ func (st *store) sampleDeadlines(pn uint32, now Millis) {
 	for i, s := range p.each {
 		if s.meta&metaDeadline != 0 {
 			first = min(first, lasts(due[i]))
+			st.note(s, now)
 			st.found.add(candidate{1<<63 - uint64(max(0, due[i])), pn, i})
 		}
 	}

@@ -137,4 +137,4 @@ func (it item) encoding() string {
 }
 
 // idle returns the seconds since the last access. Under an LFU policy the result is meaningless.
-func (it item) idle(now Millis) int64 { return it.s.idle(now) }
+func (it item) idle(now Millis) int64 { return max(0, now/1000-it.d.st.lastUse(it.s, now)/1000) }

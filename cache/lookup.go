@@ -38,7 +38,7 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 	case st.lfu:
 		st.count(it.s, c)
 	default:
-		it.s.setClock(uint32(c.Now / 1000))
+		it.s.setClock(st.stamp(c.Now))
 	}
 	return it, true
 }

@@ -69,6 +69,8 @@ type store struct {
 	events   []Event // since TakeEvents
 	refusing bool    // commands that need memory fail: see Space.SetRefusing
 	lfu      bool    // the policy is LFU, so places count accesses: see access.go
+	period   int64   // in which accesses get fine stamps: see stamp.go
+	unaged   uint32  // the pages below this number may have fine stamps of the period before
 
 	encodings Encodings
 	sketches  Sketches

@@ -60,7 +60,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	switch {
 	case ok && c.Marks&NoTouch != 0:
 	case !d.st.lfu:
-		place.setClock(uint32(c.Now / 1000))
+		place.setClock(d.st.stamp(c.Now))
 	case ok:
 		d.st.count(place, c)
 	default:

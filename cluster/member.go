@@ -63,6 +63,7 @@ type Member struct {
 	origins  uint32                 // see hashOrigins
 	differs  atomic.Pointer[string] // the address of a member with other origins; "" or nil: there is none
 	ref      actor.Ref[memberMessage]
+	linked   atomic.Bool                    // links is set
 	received atomic.Int64                   // messages of other nodes, for CLUSTER INFO
 	failed   atomic.Int64                   // see chronicle
 	outside  atomic.Int64                   // messages of other nodes that wait: see fromOutside
@@ -97,7 +98,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	}
 	self.Shards = cfg.Shards
 	m.self.Store(&self)
-	ports.Node.Cluster = m
+	ports.Node.Cluster, ports.Node.TellMemory = m, m.tellMemory
 	ports.Node.Apply = appliesFsync(&m.logs, ports.Node.Apply)
 	m.Node = node.New(sys, cfg, ports.Node)
 	m.logs = logs{node: m.Node, serves: make([]serving, cfg.Shards)}
@@ -129,6 +130,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 		}
 	}
 	m.links = &countedLinks{Links: ports.Links(m)}
+	m.linked.Store(true)
 	if log != nil {
 		if err := m.run(log, report, f); err != nil {
 			return nil, err
@@ -267,6 +269,8 @@ func (m *Member) Receive(from raft.NodeID, frames []peer.Frame) {
 			if channel, message, ok := parsePublished(f.Body); ok {
 				m.Node.Publish(channel, message)
 			}
+		case peer.Memory:
+			m.hearMemory(from, f.Body)
 		case peer.Pulse:
 			if p, err := parsePulse(f.Body); err == nil {
 				m.fromOutside(pulsed{from, p})
@@ -293,6 +297,8 @@ func (m *Member) Link(id raft.NodeID, up bool) {
 	e := raft.PeerEvent{Kind: raft.PeerDown, Node: id}
 	if up {
 		e.Kind = raft.PeerUp
+	} else {
+		m.hearMemory(id, nil)
 	}
 	if h := m.logs.host.Load(); h != nil {
 		h.Peer(e)

@@ -108,6 +108,22 @@ func (t *Container) Bytes() int {
 	return size
 }
 
+// RoughBytes estimates Bytes from one path to a leaf. It is exact if all blocks of a level are alike.
+func (t *Container) RoughBytes() int {
+	if t.root == 0 {
+		return 0
+	}
+	b, leaves := t.at(t.root), 1
+	for range t.height {
+		leaves *= count(b)
+		b = t.at(itemAt(b, (count(b)-1)/2).child)
+	}
+	if t.index.root != 0 {
+		leaves *= 2
+	}
+	return leaves * len(b)
+}
+
 func (t *Container) blockBytes(block uint32, height int) int {
 	b := t.at(block)
 	size := len(b)

@@ -16,6 +16,7 @@ import (
 type account struct {
 	connection    int
 	input, output int // buffers of at least chargedFrom bytes
+	storing       int // the part of input that the commands of the round store: see noteStoring
 	names         int // set by CLIENT SETNAME and CLIENT SETINFO
 	subscriptions int
 	prefixes      int // set by CLIENT TRACKING
@@ -43,8 +44,18 @@ func (c *Client) charge(part *int, bytes int) {
 	}
 }
 
+// noteStoring notes the bytes of the large values that the commands of a round store. The node makes room for them as for all writes,
+// so they do not also count against maxmemory as the client's input.
+func (c *Client) noteStoring(bytes int) {
+	if bytes != c.account.storing {
+		c.node.memory.storing.Add(int64(bytes - c.account.storing))
+		c.account.storing = bytes
+	}
+}
+
 // closeAccount sets the whole account to zero.
 func (c *Client) closeAccount() {
+	c.noteStoring(0)
 	c.node.memory.accountOf(c.public.stranger.Load()).Add(-c.public.charged.Swap(0))
 	c.account = account{}
 }

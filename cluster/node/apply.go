@@ -23,6 +23,7 @@ import (
 // replicated is the state that a shard actor keeps for one shard of a member.
 type replicated struct {
 	front
+	logMemory
 	gather gathering
 	number int
 
@@ -223,8 +224,7 @@ func (a *shardActor) receive(m shardMessage) {
 	case retry:
 		a.retrying = false
 		now := a.node.now()
-		for shard := a.owner; shard < len(a.node.replicated); shard += a.node.layout.Owners {
-			s := a.node.replicated[shard]
+		for s := range a.logs {
 			s.retry(now)
 			a.advance(s)
 		}
@@ -252,7 +252,6 @@ func (a *shardActor) order(s *replicated, r *request) {
 	if a.node.holdBack(s, r) {
 		return
 	}
-	a.makeRoom(r.batch) // or the writes that need memory are refused, before they are proposed
 	if a.mayWait(s, r) {
 		return
 	}
@@ -268,10 +267,15 @@ func (a *shardActor) advance(s *replicated) {
 	if a.node.pauses.still() {
 		s.back.add(&s.writes) // their clients wait for the end of the pause
 	}
-	for s.writes.first != nil && !a.gathers(s) {
-		seed, waiting := sys.Uint64(), s.writes.n
-		s.terms = terms{level: a.node.level(), full: a.limits.refusing}
+	for s.writes.first == nil && len(s.grants) > 0 || s.writes.first != nil && !a.gathers(s) {
+		seed := sys.Uint64()
+		a.allowShard(s)
+		waiting := s.writes.n
 		entry := s.close(a.node.now(), seed, s.settles(), a.judge)
+		if s.closed(sys.Elapsed()) {
+			a.publishUsage()
+			a.node.quotas.press()
+		}
 		if entry == nil {
 			break
 		}
@@ -415,6 +419,8 @@ func (a *executor) finish(events bool) {
 	for r := a.finished.pop(); r != nil; r = a.finished.pop() {
 		if r.waiter != nil {
 			r.waiter.popEnded(r.batch)
+		} else if r.evicts != nil {
+			a.evictionsEnded(r.evicts)
 		} else {
 			a.node.complete(r.done, events)
 		}
@@ -436,7 +442,13 @@ func (a *shardActor) apply(s *replicated) {
 		a.node.tellShard(s.number, p)
 		return
 	}
+	if a.limits.bytes == 0 && a.heard != nil {
+		a.publishUsage()
+	}
 	a.settle()
+	if s.evicting {
+		a.complete() // the next entry may need evictions too
+	}
 	a.advance(s) // a transaction or the rest of a batch may wait for its next entry
 	a.complete()
 	a.node.deliver(s)
@@ -468,6 +480,8 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 	p := &s.span
 	a.space.Record(s.backlogs.recorder())
 	defer a.space.Record(nil)
+	live := int64(a.space.Live())
+	defer func() { s.growing += int64(a.space.Live()) - live }()
 	for calls, bytes := 0, 0; len(p.entries) > 0; {
 		if (calls >= sliceCalls || bytes >= sliceBytes) && !p.whole {
 			return false
@@ -482,7 +496,11 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 			p.parts = s.applied(p.time, p.seed)
 			if p.parts.first != nil {
 				p.rest = nil
-				s.gather.back(p.parts.n+s.writes.n, a.node.sys.Elapsed())
+				clients := p.parts.n + s.writes.n
+				if p.parts.first.evicts != nil {
+					clients--
+				}
+				s.gather.back(clients, a.node.sys.Elapsed())
 				next(s)
 				s.backlogs.follow(s.backlogs.own)
 			} else {
@@ -505,7 +523,9 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 		}
 		calls += int(p.place-before) + 1
 		if p.parts.first == nil && len(p.rest) == 0 {
-			s.index = e.Index
+			after := a.weigh(s)
+			s.ledger.Add(e.Index, s.growing+after-live)
+			s.index, s.growing, s.opened, live = e.Index, 0, balance{}, after
 			p.entries, p.opened = p.entries[1:], false
 			if s.flights != nil {
 				s.flights.applied(p.seed)
@@ -580,7 +600,13 @@ func (a *executor) runPart(s *replicated, r *request) (ended bool) {
 	pauses := !b.Whole || len(r.pops) == 0 // else runPops begins the transaction
 	a.runPops(s, r)
 	b.Pauses = pauses
-	a.space.Run(b)
+	if s.allowance.space == nil {
+		a.space.Run(b)
+	} else {
+		before := a.space.Live()
+		a.space.Run(b)
+		s.allowance.learn(first, b.First, int64(a.space.Live()-before))
+	}
 	b.Pauses, b.Known = false, false
 	for c := first; c != b.First; c = c.Next {
 		s.note(a.space, c)

@@ -221,6 +221,7 @@ func (c *Client) Start() Progress {
 	}
 	if held := c.sess.Held(); held >= chargedFrom || c.account.input != 0 {
 		c.chargeInput(held)
+		c.noteStoring(min(c.account.input, w.round.Stores(chargedFrom)))
 	}
 	c.public.active.Store(^int64(began))
 	w.at, w.wide = 0, false
@@ -364,8 +365,9 @@ func (w *work) together() {
 		return
 	}
 	call := b.First
-	events := w.node.runTogether(b, owners, w.watches())
-	if call.Empty && call.Cmd.Flags&cache.Blocking != 0 && !b.Whole {
+	events, ok := w.node.runTogether(b, owners, w.watches())
+	w.wide = w.wide || !ok // resume runs the rest
+	if ok && call.Empty && call.Cmd.Flags&cache.Blocking != 0 && !b.Whole {
 		b.Reply.Truncate(call.From)
 		call.To, call.Empty = call.From, false
 		if w.wide {

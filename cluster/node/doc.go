@@ -10,6 +10,7 @@
 //	dumpLoader      reads a dump or a snapshot
 //	fileWorker      reads and writes the files of the settings, the users and the libraries of functions
 //	journal         orders the writes of a node that stands alone and has a log
+//	quotaActor      divides the memory of a member of a cluster among its shards
 //	originActor     loads keys from one database or service behind the cache
 //
 // # Clients
@@ -95,10 +96,12 @@
 //
 // # Memory
 //
-// Each shard actor publishes how much memory it uses. When the sum exceeds maxmemory, a shard actor that is about to run
-// a command that needs memory first evicts keys, chosen by maxmemory-policy. It evicts until it uses no more than its
-// fair share, and then asks the shard actors that use more than theirs. See limits. A client that sends large values
-// waits until there is room for the next one and until Go's collector has freed the evicted ones. See Client.MakeWay.
+// Each shard actor publishes how much memory it uses, and how cold the keys are that maxmemory-policy would evict next. When a write
+// needs memory beyond maxmemory, the coldest keys of the node are evicted, whichever actor has them. See limits. A node without a log
+// does so between the commands of a batch. With a log, the leader puts the evictions into the entry with the writes, and writes without
+// room wait. In a cluster each node divides its memory among the shards that it holds, and their leaders keep to these quotas. See
+// quotaActor and package quota. A client that sends large values waits until there is room for the next one and until Go's collector
+// has freed the evicted ones. See Client.MakeWay.
 //
 // The memory of clients counts too (see account), but no key is evicted for clients that have not authenticated. When
 // all clients together use more than maxmemory-clients, the node actor disconnects the largest ones. Node.Audit checks

@@ -34,6 +34,9 @@ type front struct {
 	texts texts        // of the entry that close returns
 	terms terms        // of the next entry
 
+	allowance allowance // of the next entry
+	opened    balance   // of the entry that is being applied, if this front has proposed it
+
 	writes  queue
 	entries [underWay]proposal
 	reads   queue
@@ -130,8 +133,9 @@ func (q *queue) precede(o *queue) {
 
 // proposal is an entry under way.
 type proposal struct {
-	seed  uint64
-	full  bool  // it had no room for all batches that waited
+	seed uint64
+	full bool // it had no room for all batches that waited
+	balance
 	parts queue // the batches whose commands it has; empty: there is no such entry
 }
 
@@ -209,6 +213,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 	for !full && f.writes.first != nil {
 		r := f.writes.first
 		before := size
+		f.allowance.entry.frees += r.frees
 		if r.batch.Whole {
 			size, full = f.fitWhole(r, e, size, settled, judge)
 		} else {
@@ -231,7 +236,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 	if size == 0 {
 		return nil
 	}
-	e.seed, e.full = seed, full
+	e.seed, e.full, e.balance = seed, full && !f.allowance.starved, f.allowance.entry
 	if f.flights != nil {
 		f.flights.closed(seed)
 	}
@@ -287,6 +292,15 @@ func (f *front) fit(r *request, size int, judge func(*cache.Call) cache.Verdict)
 		if c.Answered() {
 			r.last = c
 			continue
+		}
+		if c.Cmd.Flags&cache.Write != 0 && c.Verdict != cache.Unloaded {
+			switch f.allowance.admit(r, c) {
+			case waitsForRoom:
+				return size, true
+			case noRoom:
+				c.Verdict, r.last = cache.NoMemory, c
+				continue
+			}
 		}
 		if f.flights != nil && (f.lacking(r, c) || f.storing(r, c, judge)) {
 			return size, false
@@ -353,17 +367,27 @@ func (f *front) refused(r *request) {
 // then another node or an earlier process has proposed it, or this front has given it up.
 func (f *front) applied(time cache.Millis, seed uint64) (parts queue) {
 	f.clock = max(f.clock, time)
-	return f.take(seed)
+	parts, f.opened = f.take(seed)
+	return parts
 }
 
-func (f *front) take(seed uint64) (parts queue) {
+func (f *front) take(seed uint64) (parts queue, b balance) {
 	for i := range f.entries {
 		if e := &f.entries[i]; e.seed == seed && e.parts.first != nil {
-			parts, *e = e.parts, proposal{}
-			return parts
+			parts, b, *e = e.parts, e.balance, proposal{}
+			break
 		}
 	}
-	return parts
+	return parts, b
+}
+
+// underWay returns the balance of all entries that this front has proposed and that are not applied completely.
+func (f *front) underWay() balance {
+	sum := f.opened
+	for i := range f.entries {
+		sum.adds, sum.frees = sum.adds+f.entries[i].adds, sum.frees+f.entries[i].frees
+	}
+	return sum
 }
 
 // stamp gives the calls of a batch in an entry their time and seeds. place is the number of the entry's commands before
@@ -401,7 +425,7 @@ func (f *front) continues(r *request) {
 
 // ended handles an entry that will not be applied, or that this front will not recognize if it is applied.
 func (f *front) ended(seed uint64, end End) {
-	parts := f.take(seed)
+	parts, _ := f.take(seed)
 	parts.detach(end == Busy, f.leads)
 	if f.flights != nil && end != Unclear {
 		f.flights.dropped(seed)

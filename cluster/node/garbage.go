@@ -51,8 +51,8 @@ func (wayMaker) toShard() {}
 // and does not call it; there the limit is exceeded for a while.
 func (c *Client) MakeWay() {
 	n := c.node
-	if limit := c.exceeds(); limit != 0 {
-		n.evictForClients(limit)
+	if c.exceeds() != 0 {
+		n.evictForClients()
 	}
 	if n.mustCollect() {
 		n.collect()
@@ -76,13 +76,13 @@ func (c *Client) exceeds() (limit int64) {
 
 func (n *Node) mustCollect() bool { return n.garbage.tooMuch() && n.ports.Collect != nil }
 
-// evictForClients makes all shard actors evict that use more than their fair share, and waits for them.
-func (n *Node) evictForClients(limit int64) {
+// evictForClients makes the shard actors with the coldest keys evict, and waits for them.
+func (n *Node) evictForClients() {
 	var join actor.Join
 	join.Bind(n.sys)
-	share := n.fairShare(limit)
+	floor := n.memory.floor()
 	for o := range n.memory.owners {
-		if u := &n.memory.owners[o]; u.bytes.Load() > share && u.victim.Load() {
+		if u := &n.memory.owners[o]; u.victim.Load() && (n.replicated != nil || u.cold.Load() >= uint64(floor)) {
 			join.Add(1)
 			n.shardRefs[o].Post(&actor.Envelope[shardMessage]{Message: wayMaker{&join}})
 		}

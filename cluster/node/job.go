@@ -22,6 +22,8 @@ type job struct {
 	calls []cache.Call
 	batch cache.Batch
 
+	victims map[uint64]struct{} // the ids of the keys that it evicts
+
 	// Only if the node has a log:
 	parts []jobPart // by shard, in a cluster
 	whole request   // of a node that stands alone
@@ -45,7 +47,10 @@ type jobPart struct {
 
 var expireDue, evict = []byte(cache.ExpireDue.Name), []byte(cache.Evict.Name)
 
-func (j *job) reset() { j.text, j.items = j.text[:0], j.items[:0] }
+func (j *job) reset() {
+	j.text, j.items = j.text[:0], j.items[:0]
+	clear(j.victims)
+}
 
 // expire adds the deletion of an expired key.
 func (j *job) expire(db int, key []byte, _ cache.Millis) {
@@ -54,13 +59,21 @@ func (j *job) expire(db int, key []byte, _ cache.Millis) {
 	j.items = append(j.items, jobItem{&cache.ExpireDue, expireDue, db, from, len(j.text), len(j.text)})
 }
 
-// evict adds the eviction of a key.
-func (j *job) evict(db int, key []byte, deadline cache.Millis) {
+// evict adds the eviction of a key. It returns false if the job has it already.
+func (j *job) evict(v cache.Victim) bool {
+	if j.victims == nil {
+		j.victims = map[uint64]struct{}{}
+	}
+	if _, found := j.victims[v.ID]; found {
+		return false
+	}
+	j.victims[v.ID] = struct{}{}
 	from := len(j.text)
-	j.text = append(j.text, key...)
+	j.text = append(j.text, v.Key...)
 	to := len(j.text)
-	j.text = strconv.AppendInt(j.text, deadline, 10)
-	j.items = append(j.items, jobItem{&cache.Evict, evict, db, from, to, len(j.text)})
+	j.text = strconv.AppendInt(j.text, v.Deadline, 10)
+	j.items = append(j.items, jobItem{&cache.Evict, evict, v.DB, from, to, len(j.text)})
+	return true
 }
 
 // build makes a call of each command, and a batch of all calls.

@@ -170,9 +170,6 @@ func (j *journal) handle(m shardMessage) {
 		if j.node.holdBack(&j.replicated, m) {
 			return
 		}
-		for _, a := range j.node.shards {
-			a.makeRoom(m.batch) // or the writes that need memory are refused, before they are proposed
-		}
 		if !j.mayWait(&j.replicated, m) {
 			j.add(m)
 		}
@@ -242,8 +239,9 @@ func (j *journal) propose() {
 		return
 	}
 	seed := j.node.sys.Uint64()
-	j.terms = terms{level: Level, full: j.node.full()}
+	j.allowWhole()
 	entry := j.close(j.node.now(), seed, j.settles(), j.judge)
+	j.closed(j.node.sys.Elapsed())
 	if entry != nil && !j.node.ports.Journal.Propose(Whole, seed, entry) {
 		j.ended(seed, Busy)
 	}

@@ -20,6 +20,7 @@ type memory struct {
 
 	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account) and unsent pushes
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second
+	storing                      atomic.Int64 // the part of clients that their commands are about to store: see Client.noteStoring
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of these four; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
 }
@@ -37,10 +38,12 @@ func (m *memory) accountOf(stranger bool) *atomic.Int64 {
 type usage struct {
 	bytes   atomic.Int64  // shardActor.used
 	changes atomic.Uint64 // cache.Space.Changes
-	victim  atomic.Bool   // the policy allows the actor to evict some item
+	cold    atomic.Uint64 // the cache.Coldness of its keys, if the node stands alone
+	victim  atomic.Bool   // shardActor.evictable
+	freeing atomic.Bool   // shardActor.free has more to do
 	crowded atomic.Bool   // shardActor.crowded
 	asked   atomic.Bool   // a relief message is in the actor's mailbox
-	_       [36]byte      // fills a cache line, so that actors do not slow each other down
+	_       [24]byte      // fills a cache line, so that actors do not slow each other down
 }
 
 // changes returns the number of changes to the keyspace, as of each shard actor's last usage.
@@ -75,7 +78,40 @@ func (m *memory) ofStrangers() int64 { return m.strangers.Load() + m.smallStrang
 // counted returns the memory that is compared with maxmemory. Clients count for at most half of maxmemory. Without this
 // bound, a few subscribers that do not read their messages would cause the eviction of all keys.
 func (m *memory) counted(maxMemory int64) int64 {
-	return m.ofOwners() + m.unsent.Load() + min(m.ofClients(), maxMemory/2)
+	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory)
+}
+
+func (m *memory) countedClients(maxMemory int64) int64 {
+	return min(max(0, m.ofClients()-m.storing.Load()), maxMemory/2)
+}
+
+// evictable reports whether some key of the node may be evicted.
+func (m *memory) evictable() bool { return m.some(func(u *usage) bool { return u.victim.Load() }) }
+
+// freeing reports whether some actor is freeing the memory of deleted keys.
+func (m *memory) freeing() bool { return m.some(func(u *usage) bool { return u.freeing.Load() }) }
+
+// shrinking reports whether some actor can free memory without an eviction.
+func (m *memory) shrinking() bool {
+	return m.some(func(u *usage) bool { return u.freeing.Load() || u.crowded.Load() })
+}
+
+func (m *memory) some(is func(*usage) bool) bool {
+	for i := range m.owners {
+		if is(&m.owners[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// floor returns the least coldness of the keys that a node which stands alone evicts.
+func (m *memory) floor() cache.Coldness {
+	var coldest cache.Coldness
+	for i := range m.owners {
+		coldest = max(coldest, cache.Coldness(m.owners[i].cold.Load()))
+	}
+	return max(1, coldest.Floor())
 }
 
 // saw raises the peak to n if n is higher.
@@ -97,8 +133,17 @@ func (a *shardActor) publishUsage() {
 		a.dropped = d
 	}
 	if a.limits.bytes != 0 {
-		u.victim.Store(a.evictable() > 0)
+		evictable := a.evictable()
+		if evictable != (u.cold.Load() != 0) && a.node.replicated == nil {
+			a.measureAll()
+		}
+		u.victim.Store(evictable)
 		u.crowded.Store(a.crowded())
+	}
+	if a.heard != nil {
+		for s := range a.logs {
+			s.publishFigures()
+		}
 	}
 }
 
@@ -121,7 +166,7 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	a.countClients()
 	f := figures{clients: m.ofClients() + m.ofStrangers(), uncounted: m.ofStrangers(), startup: m.startup, tables: int64(s.TableBytes), rss: p.RSS, keys: keysOf(s)}
 	if limit := a.node.Config().MaxMemory; limit > 0 {
-		f.uncounted += max(0, m.ofClients()-limit/2)
+		f.uncounted += m.ofClients() - m.countedClients(limit)
 	}
 	for _, owner := range a.node.shards {
 		f.tracked += int64(owner.tracked.Bytes())

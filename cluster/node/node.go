@@ -25,24 +25,25 @@ import (
 // Ports connect a node with the process and the machine. The simulator provides its own. A function may be nil if its
 // comment says so.
 type Ports struct {
-	Logger   *slog.Logger                // nil: no log
-	Shutdown func()                      // SHUTDOWN calls it to stop the process
-	Process  func() ProcessStats         // measures the process for INFO; nil: INFO shows zeros
-	Apply    func(*config.Config) error  // applies new settings to the process before CONFIG SET changes the node; an error refuses them; may be nil
-	Purge    func(wait bool)             // returns free memory to the operating system, now or in the background; may be nil
-	Disk     vfs.Disk                    // holds the dumps in its top directory; nil: SAVE fails and nothing is loaded at start
-	Loaded   func(error)                 // called once if there is a Disk: nil when the dump is loaded, else the reason to end the process; may be nil
-	Collect  func()                      // runs Go's garbage collector and waits for its end; may be nil
-	Pace     func(used, maxMemory int64) // called once a second with the bytes in use and maxmemory; may be nil
-	Memory   int64                       // bytes that the container or the machine has; 0: not known
-	Files    FindFile                    // finds the files of the settings and of the users; nil: CONFIG REWRITE, ACL LOAD and ACL SAVE fail
-	Users    *acl.Users                  // see LoadUsers; nil: only "default", with the password of the settings
-	MaxOpen  int                         // highest maxclients that the limit of open files allows; 0: not known
-	Cores    int                         // processor cores; 0: runtime.GOMAXPROCS. Each has two shard actors
-	Replies  session.Sizes               // sizes of the buffers for replies; zero: the defaults. The settings determine Bounds.Most
-	Cluster  Cluster                     // the node's replicas; nil: the node stands alone
-	Journal  Journal                     // the log of a node that stands alone; nil: it has none
-	Origins  []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
+	Logger     *slog.Logger                // nil: no log
+	Shutdown   func()                      // SHUTDOWN calls it to stop the process
+	Process    func() ProcessStats         // measures the process for INFO; nil: INFO shows zeros
+	Apply      func(*config.Config) error  // applies new settings to the process before CONFIG SET changes the node; an error refuses them; may be nil
+	Purge      func(wait bool)             // returns free memory to the operating system, now or in the background; may be nil
+	Disk       vfs.Disk                    // holds the dumps in its top directory; nil: SAVE fails and nothing is loaded at start
+	Loaded     func(error)                 // called once if there is a Disk: nil when the dump is loaded, else the reason to end the process; may be nil
+	Collect    func()                      // runs Go's garbage collector and waits for its end; may be nil
+	Pace       func(used, maxMemory int64) // called once a second with the bytes in use and maxmemory; may be nil
+	Memory     int64                       // bytes that the container or the machine has; 0: not known
+	Files      FindFile                    // finds the files of the settings and of the users; nil: CONFIG REWRITE, ACL LOAD and ACL SAVE fail
+	Users      *acl.Users                  // see LoadUsers; nil: only "default", with the password of the settings
+	MaxOpen    int                         // highest maxclients that the limit of open files allows; 0: not known
+	Cores      int                         // processor cores; 0: runtime.GOMAXPROCS. Each has two shard actors
+	Replies    session.Sizes               // sizes of the buffers for replies; zero: the defaults. The settings determine Bounds.Most
+	Cluster    Cluster                     // the node's replicas; nil: the node stands alone
+	Journal    Journal                     // the log of a node that stands alone; nil: it has none
+	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
+	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 }
 
 // ProcessStats are the fields of INFO that only the operating system knows.
@@ -79,6 +80,7 @@ type Node struct {
 
 	replicated   []*replicated // by shard; each belongs to the shard's actor; nil: the node stands alone
 	journal      *journal      // nil: the node is a member of a cluster, or has no log
+	quotas       *quotaActor   // nil: the node stands alone
 	origins      []*originActor
 	loadWaits    atomic.Int64 // requests that wait for missing keys
 	leastBacklog int64        // the smallest value of the option backlog
@@ -154,6 +156,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.tokens = append(n.tokens, n.nodeRef.Token())
 	if ports.Cluster != nil {
 		n.replicated = newReplicated(layout.Shards)
+		n.startQuotas()
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
 	}
 	n.shared.Scripts.Logged.Store(ports.Cluster != nil)

@@ -298,8 +298,7 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 	value := a.newValue(&k, &e.found, now)
 	if value != nil {
 		b := a.fetches.build(now, loadCommand(k.Bytes, 0, value...))
-		a.makeRoom(b)
-		room = a.space.Judge(b.Last) == cache.Accepted && room
+		room = a.hasRoom(b.Last) && room
 	}
 	switch {
 	case !room:

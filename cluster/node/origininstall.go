@@ -140,8 +140,7 @@ func (a *shardActor) commandOf(v *newValue, now cache.Millis) [][]byte {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}
 		b := a.fetches.build(now, load)
-		a.makeRoom(b)
-		if v.kept = a.space.Judge(b.First) == cache.Accepted; v.kept {
+		if v.kept = a.hasRoom(b.First); v.kept {
 			return load
 		}
 	}

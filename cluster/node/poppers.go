@@ -37,7 +37,7 @@ func (a *executor) mayWait(s *replicated, r *request) bool {
 		return false // it is refused, because only its other key is written through
 	}
 	now := max(a.node.now(), s.clock)
-	if !a.space.Idle(c, now) || a.space.Judge(c) != cache.Accepted {
+	if !a.space.Idle(c, now) || a.space.Judge(c) != cache.Accepted || c.Cmd.Flags&cache.DenyOOM != 0 && a.node.full() {
 		return false
 	}
 	a.read(s, r)

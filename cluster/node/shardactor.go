@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/quota"
 	"duva/cluster/session"
 	"duva/cluster/tracking"
 	"duva/cluster/waiting"
@@ -26,9 +27,12 @@ type request struct {
 	client *Client // that has sent the batch; nil: the node itself has
 	waiter *waiter // the request is the pop of this client, which has been waiting; there is no done
 
-	wide    bool     // the batch has been returned, because it needs all shard actors: see waiter
+	wide    bool     // the batch has been returned, because it needs all shard actors: see waiter and Node.runWithin
 	watches []watch  // of a transaction, which runs only if none of these keys has changed
 	effects *effects // the request is one of these; nil: it is another one
+
+	evicts *replicated // the request has the evictions of this log, and no done; nil: it is another one
+	frees  int64       // bytes of these evictions
 
 	everywhere bool // the transaction runs while all shard actors are held: see executor.runEverywhere
 
@@ -82,15 +86,18 @@ type shardActor struct {
 	swept     time.Duration // total time of all sweeps
 	dropped   uint64        // the last value of cache.Space.Dropped that was added to Node.garbage
 	due       job           // deletes expired keys
-	evictions job           // evicts keys
+	evictions job           // evicts keys, if the node has no log
 
 	tracked *tracking.Table // clients that may hold copies of this actor's keys
 	watched *waiting.Table  // keys that clients watch
 	fetches *fetches        // keys that are loaded from their origins; nil: no key has an origin
 
 	// Only for a member of a cluster: see replicated.
-	judge    func(*cache.Call) cache.Verdict // space.Judge
-	retrying bool                            // a retry is on its way
+	judge     func(*cache.Call) cache.Verdict // space.Judge
+	retrying  bool                            // a retry is on its way
+	heard     *[]heardReport                  // the reports that the actor has read; nil: no node has had a maxmemory
+	ownReport *quota.Report                   // that of this node among them
+	measured  time.Duration                   // when the actor has sampled the coldness of its shards
 }
 
 // Receive implements actor.Receiver.
@@ -111,10 +118,7 @@ func (a *shardActor) Receive(m shardMessage) {
 			return
 		}
 		began := a.node.sys.Elapsed()
-		if m.batch.Whole {
-			m.batch.Refuse(judgeWhole(m.batch, m.watches, m.batch.First.Now, a.space.Judge))
-		}
-		a.run(m.batch)
+		a.run(m)
 		events := a.announce()
 		m.batch.Spent += a.node.sys.Elapsed() - began
 		if a.fetches != nil && a.fetches.any() && a.node.awaitLoads(m.batch, a.owners, m.done) {
@@ -175,16 +179,14 @@ func (a *shardActor) Receive(m shardMessage) {
 	}
 }
 
-// run runs a batch. If maxmemory is set, it evicts keys before the batch as far as necessary, and afterwards whatever the
-// batch added beyond the limit.
-func (a *shardActor) run(b *cache.Batch) {
-	if a.limits.bytes == 0 {
+// run runs the batch of a request within maxmemory.
+func (a *shardActor) run(r *request) {
+	r.wide = !a.node.runWithin(r.batch, a.owners, func(b *cache.Batch) {
+		if b.Whole {
+			b.Refuse(judgeWhole(b, r.watches, b.First.Now, a.space.Judge))
+		}
 		a.space.Run(b)
-		return
-	}
-	a.makeRoom(b)
-	a.space.Run(b)
-	a.settle()
+	})
 }
 
 // announce is Node.announce for the turn of one actor.
@@ -196,30 +198,21 @@ func (a *shardActor) announce() (events bool) {
 }
 
 // runTogether runs one batch on the shards of several owners. A transaction runs only if no watched key has changed. The
-// caller holds the tokens of all these owners. For events see announce.
-func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (events bool) {
-	limited := n.shards[owners[0]].limits.bytes != 0
-	if limited {
-		for _, o := range owners {
-			n.shards[o].makeRoom(b)
+// caller holds the tokens of all these owners. For events see announce, and for ok runWithin.
+func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (events, ok bool) {
+	ok = n.runWithin(b, owners, func(b *cache.Batch) {
+		if b.Whole {
+			b.Refuse(judgeWhole(b, watches, b.First.Now, n.all.Judge))
 		}
-	}
-	if b.Whole {
-		b.Refuse(judgeWhole(b, watches, b.First.Now, n.all.Judge))
-	}
-	if n.concerns(b) { // then the caller holds all shard actors
-		n.runServing(b)
-	} else {
+		if n.concerns(b) { // then the caller holds all shard actors
+			n.runServing(b)
+			return
+		}
 		b.Pauses = b.Whole
 		n.shown().Run(b)
 		b.Pauses = false
-	}
-	if limited {
-		for _, o := range owners {
-			n.shards[o].settle()
-		}
-	}
-	return n.announce(owners)
+	})
+	return n.announce(owners), ok
 }
 
 // sweep deletes expired keys and frees the memory of cleared databases. While there is more to do, the next slice queues
@@ -229,6 +222,10 @@ func (a *shardActor) sweep() {
 	still := a.node.pauses.still() || a.node.lazy.Load()
 	more := a.space.Free()
 	a.tracked.Shrink(shrinkKeys)
+	if a.limits.bytes != 0 {
+		a.measureAll()
+		a.node.askRelief(a.owner) // clients may have taken memory, or a pause may have ended
+	}
 	a.expireChanges(now)
 	a.node.counts[a.owner].publish(a.space.Counts())
 	if a.node.HasLog() {

@@ -61,9 +61,6 @@ func (a *shardActor) restore(m *loadPart) {
 		j.calls = append(j.calls, cache.Call{Cmd: row, Args: args, Keys: j.keys[i : i+1], DB: item.DB, Now: now})
 		j.parts[j.keys[i].Shard].batch.Add(&j.calls[i])
 	}
-	for i := range j.parts {
-		a.makeRoom(&j.parts[i].batch)
-	}
 	j.send(n, func() { a.restored(m) })
 	a.complete()
 }

@@ -31,6 +31,14 @@ func (f *front) fitWhole(r *request, e *proposal, size int, settled bool, judge 
 	}
 	verdict := judgeWhole(b, r.watches, f.clock, judge)
 	r.lacks = false
+	if verdict == cache.Accepted {
+		switch f.allowance.admit(r, b.First) {
+		case waitsForRoom:
+			return size, true
+		case noRoom:
+			verdict = cache.NoMemory
+		}
+	}
 	for c := b.First; c != nil && f.flights != nil && verdict == cache.Accepted; c = c.Next {
 		if f.lacking(r, c) {
 			return size, false

@@ -31,11 +31,13 @@ const (
 
 	RaftData // any other Raft message
 	Publish  // a message of a client for the subscribers on other nodes
+
+	Memory // on the connection Beat: the quotas and needs of a node's shards, for nodes that know level 4
 )
 
 // Purpose returns the connection that carries frames of this kind.
 func (k Kind) Purpose() Purpose {
-	if k < RaftData {
+	if k < RaftData || k == Memory {
 		return Beat
 	}
 	return Data

@@ -1,0 +1,83 @@
+package quota
+
+import "duva/cache"
+
+// ledgerEntries is the number of entries that a Ledger remembers. For a follower that lags further, the oldest one stands in, so that
+// node may exceed its limit by the growth in between, until it has caught up.
+const ledgerEntries = 128
+
+// Ledger records how much a replica has grown with each of its last entries. Only differences between its figures have a meaning. The zero
+// value is ready.
+type Ledger struct {
+	marks [ledgerEntries]mark // a ring
+	added int
+}
+
+type mark struct {
+	index uint64
+	grown int64 // after the entry
+}
+
+// Add records that an entry has been applied, and has made the replica grow by some bytes.
+func (l *Ledger) Add(index uint64, bytes int64) {
+	grown := l.Grown()
+	if l.added == 0 || index <= l.mark(0).index { // the first entry, or the replica has been reset
+		l.marks[0], l.added = mark{index - 1, grown}, 1
+	}
+	l.marks[l.added%ledgerEntries] = mark{index, grown + bytes}
+	l.added++
+}
+
+// Grown returns the growth up to now.
+func (l *Ledger) Grown() int64 { return l.mark(0).grown }
+
+// At returns the growth up to an index. For an index that is not applied yet, this is Grown.
+func (l *Ledger) At(index uint64) int64 {
+	ago := 0
+	for ago < min(l.added, ledgerEntries)-1 && l.mark(ago).index > index {
+		ago++
+	}
+	return l.mark(ago).grown
+}
+
+func (l *Ledger) mark(ago int) mark { return l.marks[(l.added-1-ago+ledgerEntries)%ledgerEntries] }
+
+// Grant is the quota of one node for one shard. Its figures are values that Ledger.Grown may reach.
+type Grant struct {
+	Report  *Report
+	Ceiling int64 // as the node allows now
+	Free    int64 // if the shard got all free memory of the node
+}
+
+// Grant translates the row of a report.
+func (l *Ledger) Grant(r *Report, row *Row) Grant {
+	at := l.At(row.Index)
+	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free}
+}
+
+// Room is the memory that all nodes together leave to a shard, in bytes.
+type Room struct {
+	Credit int64          // by which it may grow now; negative: it has to shrink
+	Floor  cache.Coldness // of the keys that may be evicted for more credit
+	Reach  int64          // by which it may grow after all possible evictions
+	Limit  int64          // the lowest maxmemory
+}
+
+// Unlimited is the Room of a shard on nodes without maxmemory.
+var Unlimited = Room{Credit: boundless, Floor: Never, Reach: boundless, Limit: boundless}
+
+// boundless is more than any memory, and far from an overflow.
+const boundless = 1 << 60
+
+// Within returns the room that is left if a grant holds too. evicts reports whether the policy of the leader evicts, and own whether the
+// shard has keys for that.
+func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
+	if credit := g.Ceiling - grown; credit < r.Credit {
+		r.Credit, r.Floor = credit, g.Report.Floor
+	}
+	if !own && !(evicts && g.Report.Evicts) {
+		r.Reach = min(r.Reach, g.Free-grown)
+	}
+	r.Limit = min(r.Limit, g.Report.Limit)
+	return r
+}

@@ -1,0 +1,90 @@
+package quota
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"duva/cache"
+)
+
+// Report is the news about its memory that a node sends to all others. Nobody changes a report.
+//
+//	+-----------+----------+-----------+-----------+======+
+//	| limit (8) | free (8) | floor (8) | flags (1) | rows |
+//	+-----------+----------+-----------+-----------+======+
+//	row: shard (2), leads (1), index (8), quota (8), cold (8), wants (8)
+//
+// Numbers are little-endian. Bit 0 of flags is Evicts, and bit 1 is Urgent.
+type Report struct {
+	Limit  int64          // maxmemory; 0: the node has none, and sets no quotas
+	Free   int64          // negative: the node exceeds its limit
+	Floor  cache.Coldness // see Divide
+	Evicts bool           // one of its shards has keys that may be evicted
+	Urgent bool           // writes wait for room, or the node exceeds its limit: the other nodes should report at once
+	Rows   []Row          // one for each shard that the node holds, in their order
+}
+
+// Row is the part of a report about one shard.
+type Row struct {
+	Shard int
+	Index uint64 // the last entry that the node has applied; Quota and Wants count from there
+	Quota int64
+	Leads bool
+	Need  // if the node leads the shard
+}
+
+const (
+	headBytes = 8 + 8 + 8 + 1
+	rowBytes  = 2 + 1 + 8 + 8 + 8 + 8
+)
+
+// Row returns the row about a shard, or nil if the node does not hold it.
+func (r *Report) Row(shard int) *Row {
+	for i := range r.Rows {
+		if r.Rows[i].Shard == shard {
+			return &r.Rows[i]
+		}
+	}
+	return nil
+}
+
+// Encode returns the bytes of a report.
+func (r *Report) Encode() []byte {
+	le := binary.LittleEndian
+	b := make([]byte, 0, headBytes+len(r.Rows)*rowBytes)
+	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(r.Limit)), uint64(r.Free)), uint64(r.Floor))
+	b = append(b, bit(r.Evicts)|bit(r.Urgent)<<1)
+	for _, row := range r.Rows {
+		b = append(le.AppendUint16(b, uint16(row.Shard)), bit(row.Leads))
+		b = le.AppendUint64(le.AppendUint64(b, row.Index), uint64(row.Quota))
+		b = le.AppendUint64(le.AppendUint64(b, uint64(row.Cold)), uint64(row.Wants))
+	}
+	return b
+}
+
+func bit(set bool) byte {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+// ErrLength is the error for bytes that cannot be a report.
+var ErrLength = errors.New("a report about memory has a wrong length")
+
+// Parse is the inverse of Encode. The report does not alias b.
+func Parse(b []byte) (*Report, error) {
+	if len(b) < headBytes || (len(b)-headBytes)%rowBytes != 0 {
+		return nil, ErrLength
+	}
+	le := binary.LittleEndian
+	r := &Report{Limit: int64(le.Uint64(b)), Free: int64(le.Uint64(b[8:])), Floor: cache.Coldness(le.Uint64(b[16:])), Evicts: b[24]&1 != 0, Urgent: b[24]&2 != 0}
+	r.Rows = make([]Row, 0, len(b)/rowBytes)
+	for b = b[headBytes:]; len(b) > 0; b = b[rowBytes:] {
+		r.Rows = append(r.Rows, Row{
+			Shard: int(le.Uint16(b)), Leads: b[2] != 0, Index: le.Uint64(b[3:]), Quota: int64(le.Uint64(b[11:])),
+			Need: Need{Cold: cache.Coldness(le.Uint64(b[19:])), Wants: int64(le.Uint64(b[27:]))},
+		})
+	}
+	return r, nil
+}

@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"duva/cluster/peer"
+	"duva/raft"
+)
+
+// memoryLevel is the first level whose nodes exchange reports about their memory. The reports change no entry's effect, so two nodes
+// that know the level do so before the cluster has reached it.
+const memoryLevel = 4
+
+// tellMemory implements node.Ports.TellMemory.
+func (m *Member) tellMemory(report []byte) {
+	if !m.linked.Load() {
+		return
+	}
+	self := m.self.Load().Node
+	for _, to := range m.view.Load().Topology.Members {
+		if to.ID != self && to.Highest >= memoryLevel {
+			m.links.Send(to.ID, peer.Memory, report)
+		}
+	}
+}
+
+// hearMemory passes the report of a member to the node: see node.Node.HearMemory. A node that has been removed limits no shard.
+func (m *Member) hearMemory(from raft.NodeID, report []byte) {
+	if report != nil && m.view.Load().Topology.Member(from) == nil {
+		return
+	}
+	if err := m.Node.HearMemory(from, report); err != nil {
+		m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
+	}
+}

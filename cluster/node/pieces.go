@@ -1,0 +1,188 @@
+package node
+
+import "duva/cache"
+
+// A node without a log keeps to maxmemory for each command, as Redis does. It runs a batch in pieces: each piece has the calls for
+// which there is room, by their estimates. Between two pieces it evicts keys, or finds out that it has to refuse the next call. A
+// transaction is one piece, and a script ends its piece.
+//
+// If the coldest keys belong to other actors, a piece may exceed the limit by a slack while these evict. Beyond the slack, the batch
+// returns to its client and continues while all shard actors are held. So no write outruns the evictions.
+
+// slackPart makes the slack a 64th of maxmemory.
+const slackPart = 64
+
+// runWithin runs a batch by calls of run, and keeps to maxmemory. The caller holds the owners. It returns false if the rest of the batch
+// needs all shard actors.
+func (n *Node) runWithin(b *cache.Batch, owners []int, run func(*cache.Batch)) (ok bool) {
+	if n.shards[owners[0]].limits.bytes == 0 {
+		run(b)
+		return true
+	}
+	for b.First != nil {
+		rest, refused, ok := n.piece(b, owners)
+		if !ok {
+			return false
+		}
+		last := b.First
+		for last.Next != rest {
+			last = last.Next
+		}
+		last.Next = nil
+		n.refuse(owners, refused)
+		run(b)
+		n.refuse(owners, false)
+		stopped := b.First != nil
+		if last.Next = rest; !stopped {
+			b.First = rest
+		}
+		for _, o := range owners {
+			n.shards[o].settle()
+		}
+		if stopped {
+			break
+		}
+	}
+	return true
+}
+
+// refuse makes the commands that need memory fail, or work again.
+func (n *Node) refuse(owners []int, refusing bool) {
+	for _, o := range owners {
+		n.shards[o].space.SetRefusing(refusing)
+	}
+}
+
+// piece makes room for the next piece of a batch, and returns the first call behind it. If refused is true, there is no memory for the
+// piece. ok is false if the room can only be made while all shard actors are held.
+func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, ok bool) {
+	limit := n.shards[owners[0]].limits.bytes
+	evicts := n.memory.evictable() && !n.pauses.still()
+	room := func() int64 {
+		if evicts {
+			return limit + limit/slackPart - n.memory.counted(limit)
+		}
+		return limit - n.memory.counted(limit)
+	}
+	if rest = n.fitting(b, room(), limit); rest != b.First {
+		return rest, false, true
+	}
+	if rest = nil; !b.Whole {
+		rest = b.First.Next
+	}
+	first := n.growth(b.First, rest)
+	if max(first.Brings, first.Value) >= limit { // the value could never stay, but many keys would be evicted for it
+		return rest, true, true
+	}
+	if n.askCrowded() && first.Brings < chargedFrom {
+		return rest, false, true
+	}
+	freed := n.evictAmong(owners, max(first.Brings, min(n.growth(b.First, nil).Brings, limit/slackPart)), evicts)
+	if next := n.fitting(b, max(room(), freed/2), limit); next != b.First { // after maxmemory was lowered, writes continue
+		return next, false, true
+	}
+	if evicts && len(owners) < len(n.shards) {
+		return nil, false, false
+	}
+	small := first.Brings < chargedFrom // as in Redis, it may exceed the limit
+	return rest, !small || n.memory.counted(limit) > limit && !n.memory.evictable(), true
+}
+
+// fitting returns the first call of a batch for which some bytes do not suffice, or nil.
+func (n *Node) fitting(b *cache.Batch, bytes, limit int64) *cache.Call {
+	if b.Whole {
+		if g := n.growth(b.First, nil); g.Brings > max(0, bytes) || g.Value >= limit {
+			return b.First
+		}
+		return nil
+	}
+	spent := int64(0)
+	for c := b.First; c != nil; c = c.Next {
+		g := n.all.Growth(c)
+		switch {
+		case g.Brings == 0:
+		case spent+g.Brings > bytes || g.Value >= limit:
+			return c
+		case g.Unknown:
+			return c.Next
+		case g.Copies:
+			spent += spent + g.Most
+		default:
+			spent += g.Most
+		}
+	}
+	return nil
+}
+
+// growth returns the bytes that the calls from first up to end bring, and the longest value that one of them pads.
+func (n *Node) growth(first, end *cache.Call) (sum cache.Growth) {
+	for c := first; c != end; c = c.Next {
+		g := n.all.Growth(c)
+		sum.Brings, sum.Value = sum.Brings+g.Brings, max(sum.Value, g.Value)
+	}
+	return sum
+}
+
+// evictAmong makes room for some bytes among the keys of the owners, and returns the bytes that it has freed. It stops when it has
+// freed twice as many, so that a turn stays short.
+func (n *Node) evictAmong(owners []int, ahead int64, evicts bool) (freed int64) {
+	limit := n.shards[owners[0]].limits.bytes
+	before := n.memory.counted(limit)
+	for _, o := range owners {
+		a := n.shards[o]
+		for a.counted()+ahead > limit && a.free() { // the reply depends on all the memory that this frees
+			a.publishUsage()
+		}
+	}
+	freed = max(0, before-n.memory.counted(limit))
+	for misses := 0; evicts && misses < len(owners) && freed < 2*ahead && n.memory.counted(limit)+ahead > limit; {
+		a := n.coldestOf(owners)
+		if a == nil {
+			break
+		}
+		bytes := a.evict(ahead)
+		if freed += bytes; bytes == 0 {
+			misses++
+		}
+	}
+	return freed
+}
+
+// evict evicts the actor's share of the coldest keys, until the total and ahead fit under maxmemory or the turn has done enough. It
+// returns the bytes of these keys. If more must be evicted, the actors with the coldest keys continue in their next turns.
+func (a *shardActor) evict(ahead int64) (freed int64) {
+	n, j := a.node, &a.evictions
+	for items, measured := 0, false; items < reliefKeys; {
+		excess := a.counted() + ahead - a.limits.bytes
+		if excess <= 0 {
+			return freed
+		}
+		j.reset()
+		bytes := int64(0)
+		if floor := n.memory.floor(); cache.Coldness(n.memory.owners[a.owner].cold.Load()) >= floor {
+			bytes = a.choose(j, cache.AllShards, floor, excess, searchedKeys)
+		} else {
+			measured = true // the next sweep is early enough
+		}
+		if bytes == 0 && measured {
+			break
+		}
+		if measured = bytes == 0; measured {
+			a.measureAll()
+			continue
+		}
+		j.run(a.space, n.now())
+		a.publishUsage()
+		freed, items = freed+bytes, items+len(j.items)
+	}
+	floor := n.memory.floor()
+	for o := range n.memory.owners {
+		if cache.Coldness(n.memory.owners[o].cold.Load()) >= floor && (o != a.owner || freed > 0) {
+			n.askRelief(o)
+		}
+	}
+	return freed
+}
+
+// searchedKeys is the number of keys after which evict deletes those that it has found, so that it does not find them again.
+const searchedKeys = 16

@@ -1,0 +1,176 @@
+package node
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/quota"
+)
+
+// quotaActor divides the memory of a member among its shards, and exchanges reports about it with the other members: see package quota.
+// It holds no shard actor, so a busy shard delays no other one. The shard actors publish their figures in shardFigures, and read the
+// reports from heard. While no member has a maxmemory, the actor does nothing.
+//
+// Mailbox: a report that finds it full is dropped, because the next one replaces it.
+type quotaActor struct {
+	node *Node
+	ref  actor.Ref[quotaMessage]
+
+	heard  atomic.Pointer[[]heardReport] // the last report of each node that is still valid, this one's included; never nil
+	urgent atomic.Bool                   // an urgentReport is on its way
+
+	limited  time.Duration // until when some member is known to have a maxmemory
+	sent     time.Duration // when the last report left
+	ticking  bool          // a reportDue of the period is on its way
+	hurrying bool          // an earlier one is on its way
+	presses  bool          // the next report is urgent
+}
+
+// heardReport is a report, with the node that has sent it. The zero id stands for this node.
+type heardReport struct {
+	*quota.Report
+	from  [20]byte
+	until time.Duration
+}
+
+// quotaMessage is a message to the quotaActor.
+type quotaMessage interface{ toQuotas() }
+
+type (
+	reportDue    struct{ early bool }
+	urgentReport struct{} // writes of this node wait for room, it exceeds its limit, or its limit has changed
+)
+
+func (heardReport) toQuotas()  {}
+func (reportDue) toQuotas()    {}
+func (urgentReport) toQuotas() {}
+
+const (
+	reportPeriod = 100 * time.Millisecond
+	reportRest   = 4 * time.Millisecond // the least time between two reports
+	reportTerm   = time.Second          // for which a report is valid. So long a silent node may keep a shard from growing
+	quotaMailbox = 1024
+)
+
+// shardFigures has the figures of one shard of a member for the quotaActor. The shard's actor publishes them.
+type shardFigures struct {
+	index atomic.Uint64 // of the last entry whose memory the actor has published
+	leads atomic.Bool
+	cold  atomic.Uint64 // quota.Need.Cold
+	wants atomic.Int64  // quota.Need.Wants
+}
+
+func (n *Node) startQuotas() {
+	n.quotas = &quotaActor{node: n, sent: -reportRest}
+	n.quotas.heard.Store(new([]heardReport))
+	n.quotas.ref = actor.Spawn[quotaMessage](n.sys, "quotas", quotaMailbox, n.quotas)
+}
+
+// HearMemory passes on the bytes that another member has given to Ports.TellMemory. Without bytes, it reports that the member cannot be
+// reached, so that no write waits for its memory. Any goroutine may call it.
+func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
+	m := heardReport{from: from}
+	if report != nil {
+		if m.Report, err = quota.Parse(report); err != nil {
+			return err
+		}
+	}
+	n.quotas.ref.Tell(m)
+	return nil
+}
+
+// press causes an urgent report. Any goroutine may call it.
+func (q *quotaActor) press() {
+	if q.urgent.CompareAndSwap(false, true) && !q.ref.Tell(urgentReport{}) {
+		q.urgent.Store(false)
+	}
+}
+
+// Receive implements actor.Receiver.
+func (q *quotaActor) Receive(m quotaMessage) {
+	now := q.node.sys.Elapsed()
+	switch m := m.(type) {
+	case heardReport:
+		q.hear(m, now)
+		if m.Report != nil && m.Urgent {
+			q.hurry(now)
+		}
+	case urgentReport:
+		q.urgent.Store(false)
+		q.presses = true
+		q.hurry(now)
+	case reportDue:
+		if m.early {
+			q.hurrying = false
+		} else {
+			q.ticking = false
+		}
+		q.report(now)
+	}
+	if !q.ticking && now < q.limited {
+		q.ticking = true
+		actor.After(q.node.sys, reportPeriod-now%reportPeriod, q.ref, quotaMessage(reportDue{})) // together with the sweeps
+	}
+}
+
+// hurry sends the next report as soon as reportRest allows.
+func (q *quotaActor) hurry(now time.Duration) {
+	switch rest := q.sent + reportRest - now; {
+	case q.hurrying:
+	case rest <= 0:
+		q.report(now)
+	default:
+		q.hurrying = true
+		actor.After(q.node.sys, rest, q.ref, quotaMessage(reportDue{early: true}))
+	}
+}
+
+// hear replaces the report of a node, drops those that are too old, and lets the shard actors read the others.
+func (q *quotaActor) hear(m heardReport, now time.Duration) {
+	before := *q.heard.Load()
+	heard := slices.DeleteFunc(slices.Clone(before), func(h heardReport) bool { return h.from == m.from || h.until <= now })
+	if m.Report != nil {
+		m.until = now + reportTerm
+		heard = append(heard, m)
+		if m.Limit != 0 {
+			q.limited = m.until + reportPeriod // a last turn drops the report
+		}
+	}
+	q.heard.Store(&heard)
+	for owner := range q.node.shards {
+		q.node.askRelief(owner)
+	}
+}
+
+// report divides the memory of this node, and sends the result to all members.
+func (q *quotaActor) report(now time.Duration) {
+	n, routes := q.node, q.node.shared.Routes()
+	r := &quota.Report{Limit: n.Config().MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.presses}
+	q.sent, q.presses = now, false
+	var needs []quota.Need
+	for shard, s := range n.replicated {
+		if leads := s.published.leads.Load(); leads || routes != nil && routes.Shards[shard].Held {
+			need := quota.Need{Cold: cache.Coldness(s.published.cold.Load()), Wants: s.published.wants.Load()}
+			r.Rows = append(r.Rows, quota.Row{Shard: shard, Index: s.published.index.Load(), Leads: leads, Need: need})
+			needs = append(needs, need)
+		}
+	}
+	if r.Limit != 0 {
+		used, quotas := n.memory.counted(r.Limit), make([]int64, len(needs))
+		r.Free = r.Limit - used
+		r.Floor = quota.Divide(r.Limit, used, needs, quotas)
+		for i, bytes := range quotas {
+			if n.memory.freeing() { // memory is about to be free without any eviction
+				bytes = max(0, bytes)
+			}
+			r.Rows[i].Quota = bytes
+		}
+	}
+	if tell := n.ports.TellMemory; tell != nil {
+		tell(r.Encode())
+	}
+	q.hear(heardReport{Report: r}, now)
+}
