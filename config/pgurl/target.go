@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Target is a database, and the way to connect to it.
@@ -21,11 +22,49 @@ type Target struct {
 	password    string // "": it is in the password file, or there is none
 	Application string // the name that pg_stat_activity shows
 
-	// TLS is disable, prefer, require, verify-ca or verify-full. The rest are names of files: the certificates of trusted
-	// authorities ("": those of the system), and the client's own certificate with its key.
+	// TLS is disable, allow, prefer, require, verify-ca or verify-full. The rest are names of files: the certificates of trusted
+	// authorities, and the client's own certificate with its key. "" stands for the usual file in the directory .postgresql.
 	TLS, Roots, Certificate, Key string
 
 	PasswordFile string // "": .pgpass in the home directory
+
+	// The zero values of all further fields are the defaults.
+
+	Service   string   // the section of the service file that has further parameters: see ParseService
+	Addresses []string // numeric, for each of the Hosts; "": its name is resolved
+	Kind      string   // of server that is wanted: target_session_attrs
+	Shuffled  bool     // hosts and their addresses are tried in a random order
+
+	Timeout   time.Duration // to open a session at one address
+	KeepAlive KeepAlive
+
+	Encoding, TimeZone, DateStyle string // of the session
+
+	Binding string // channel_binding: disable, prefer or require
+	methods string // require_auth: see Accepts
+
+	SystemRoots         bool   // the trusted authorities are those of the system
+	Revoked, RevokedDir string // a file and a directory with lists of revoked certificates
+	CertificateMode     string // disable, allow or require
+	DirectTLS           bool   // the handshake begins without a question
+	NoServerName        bool   // the handshake does not name the host
+	LeastTLS, MostTLS   uint16 // versions as in the handshake
+}
+
+// KeepAlive has the settings for the probes of TCP on a silent connection.
+type KeepAlive struct {
+	Off            bool
+	Idle, Interval time.Duration
+	Count          int
+}
+
+// Accepts reports whether the server may use a kind of authentication: none, password, md5 or scram-sha-256.
+func (t *Target) Accepts(method string) bool {
+	listed := strings.Split(t.methods, ",")
+	if t.methods == "" || t.methods[0] == '!' {
+		return !slices.Contains(listed, "!"+method)
+	}
+	return slices.Contains(listed, method)
 }
 
 // Host is a server, or the directory of its Unix socket.
@@ -50,28 +89,6 @@ const defaultPort = "5432"
 // localHosts are tried if the URL names no host. libpq has one of them built in, which differs between its packages.
 var localHosts = []string{"/var/run/postgresql", "/tmp", "localhost"}
 
-// parameter is a parameter of a URL, with the environment variable that has its default.
-type parameter struct {
-	name, variable string
-	set            func(t *Target, value string)
-}
-
-var parameters = []parameter{
-	{"host", "PGHOST", nil},
-	{"port", "PGPORT", nil},
-	{"dbname", "PGDATABASE", func(t *Target, v string) { t.Database = v }},
-	{"user", "PGUSER", func(t *Target, v string) { t.User = v }},
-	{"password", "PGPASSWORD", func(t *Target, v string) { t.password = v }},
-	{"passfile", "PGPASSFILE", func(t *Target, v string) { t.PasswordFile = v }},
-	{"application_name", "PGAPPNAME", func(t *Target, v string) { t.Application = v }},
-	{"options", "PGOPTIONS", func(t *Target, v string) { t.Options = v }},
-	{"sslmode", "PGSSLMODE", func(t *Target, v string) { t.TLS = v }},
-	{"sslrootcert", "PGSSLROOTCERT", func(t *Target, v string) { t.Roots = v }},
-	{"sslcert", "PGSSLCERT", func(t *Target, v string) { t.Certificate = v }},
-	{"sslkey", "PGSSLKEY", func(t *Target, v string) { t.Key = v }},
-	{"connect_timeout", "", nil}, // accepted because many URLs contain it; the timeout of the origin counts
-}
-
 // Parse reads a URL as libpq does:
 //
 //	postgres://user:password@host:port,host:port/database?parameter=value&..
@@ -79,6 +96,11 @@ var parameters = []parameter{
 // Every part after :// may be missing. getenv returns environment variables, and account is the name of the operating system's
 // user. Errors do not contain parts of the URL that may be secret.
 func Parse(text string, getenv func(string) string, account string) (*Target, error) {
+	return parse(text, nil, getenv, account)
+}
+
+// parse is Parse with defaults, which have precedence over the environment.
+func parse(text string, defaults map[string]string, getenv func(string) string, account string) (*Target, error) {
 	scheme, rest, found := strings.Cut(text, "://")
 	if scheme = strings.ToLower(scheme); !found || scheme != "postgres" && scheme != "postgresql" {
 		return nil, errors.New("the URL must begin with postgres://")
@@ -93,9 +115,13 @@ func Parse(text string, getenv func(string) string, account string) (*Target, er
 		login, hosts = place[:i], place[i+1:]
 	}
 	user, password, _ := strings.Cut(login, ":")
+	names, ports := splitHosts(hosts)
+	if _, err := url.PathUnescape(names); err != nil {
+		return nil, errors.New("the URL has a host with a wrong percent encoding")
+	}
 	values := map[string]string{}
-	for _, v := range []struct{ name, value string }{{"user", user}, {"password", password}, {"dbname", database}} {
-		if err := decode(values, v.name, v.value); err != nil {
+	for _, v := range [][2]string{{"user", user}, {"password", password}, {"dbname", database}, {"host", names}, {"port", ports}} {
+		if err := decode(values, v[0], v[1]); err != nil {
 			return nil, err
 		}
 	}
@@ -104,16 +130,24 @@ func Parse(text string, getenv func(string) string, account string) (*Target, er
 	}
 	t := &Target{}
 	for _, p := range parameters {
-		value := values[p.name]
+		value := cmp.Or(values[p.name], defaults[p.name])
 		if value == "" && p.variable != "" {
 			value = getenv(p.variable)
 		}
-		if values[p.name] = value; p.set != nil {
-			p.set(t, value)
+		if values[p.name] = value; value == "" || p.set == nil {
+			continue
+		}
+		if want := p.set(t, value); want != "" {
+			return nil, fmt.Errorf("%s must be %s", p.name, want)
 		}
 	}
-	if err := t.setHosts(hosts, values["host"], values["port"]); err != nil {
+	if err := t.setHosts(values["host"], values["hostaddr"], values["port"]); err != nil {
 		return nil, err
+	}
+	t.Application = cmp.Or(t.Application, values["fallback_application_name"])
+	t.TimeZone, t.DateStyle = unlessDefault(getenv("PGTZ")), unlessDefault(getenv("PGDATESTYLE"))
+	if t.TLS == "" && values["requiressl"] == "1" {
+		t.TLS = "require"
 	}
 	return t, t.complete(account)
 }
@@ -143,12 +177,11 @@ func parseQuery(values map[string]string, query string) error {
 		if name == "ssl" && value == "true" { // libpq accepts this for the sake of JDBC
 			name, value = "sslmode", "require"
 		}
-		if !slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name }) {
-			var known []string
-			for _, p := range parameters {
-				known = append(known, p.name)
-			}
-			return fmt.Errorf("the URL has an unknown parameter; known are %s", strings.Join(known, ", "))
+		if !known(name) && strings.Contains(query, "@") { // the name may be a part of the password
+			return errors.New("the URL has an unknown parameter before an @; write a ? in a password as %3F")
+		}
+		if !known(name) {
+			return fmt.Errorf("the URL has the unknown parameter %.40q; want only parameters of libpq", name)
 		}
 		if err := decode(values, name, value); err != nil {
 			return err
@@ -157,30 +190,39 @@ func parseQuery(values map[string]string, query string) error {
 	return nil
 }
 
-// setHosts sets the hosts from the part of the URL between @ and /, or else from the parameters host and port.
-func (t *Target) setHosts(place, names, ports string) error {
-	if place != "" {
-		for part := range strings.SplitSeq(place, ",") {
-			name, port := part, ""
-			if j := strings.LastIndexByte(part, ':'); j > strings.LastIndexByte(part, ']') {
-				name, port = part[:j], part[j+1:]
-			}
-			plain, err := url.PathUnescape(strings.TrimSuffix(strings.TrimPrefix(name, "["), "]"))
-			if err != nil {
-				return errors.New("the URL has a host with a wrong percent encoding")
-			}
-			t.Hosts = append(t.Hosts, Host{plain, port})
+// splitHosts divides the part of the URL between @ and / into the values of the parameters host and port.
+func splitHosts(place string) (names, ports string) {
+	var allNames, allPorts []string
+	for part := range strings.SplitSeq(place, ",") {
+		name, port := part, ""
+		if j := strings.LastIndexByte(part, ':'); j > strings.LastIndexByte(part, ']') {
+			name, port = part[:j], part[j+1:]
 		}
-	} else {
-		for name := range strings.SplitSeq(cmp.Or(names, strings.Join(localHosts, ",")), ",") {
-			t.Hosts = append(t.Hosts, Host{Name: name})
+		if name == "" && port != "" {
+			name = "localhost"
+		}
+		allNames, allPorts = append(allNames, strings.TrimSuffix(strings.TrimPrefix(name, "["), "]")), append(allPorts, port)
+	}
+	if !slices.ContainsFunc(allPorts, func(port string) bool { return port != "" }) {
+		allPorts = nil
+	}
+	return strings.Join(allNames, ","), strings.Join(allPorts, ",")
+}
+
+// setHosts sets the hosts from the parameters host, hostaddr and port, which are lists with commas.
+func (t *Target) setHosts(names, addresses, ports string) error {
+	for name := range strings.SplitSeq(cmp.Or(names, addresses, strings.Join(localHosts, ",")), ",") {
+		t.Hosts = append(t.Hosts, Host{Name: cmp.Or(name, "localhost")})
+	}
+	if addresses != "" {
+		if t.Addresses = strings.Split(addresses, ","); len(t.Addresses) != len(t.Hosts) {
+			return fmt.Errorf("hostaddr has %d addresses for %d hosts", len(t.Addresses), len(t.Hosts))
 		}
 	}
 	numbers := strings.Split(ports, ",") // the last one counts for all further hosts
 	for i := range t.Hosts {
 		h := &t.Hosts[i]
-		h.Name = cmp.Or(h.Name, "localhost")
-		h.Port = cmp.Or(h.Port, numbers[min(i, len(numbers)-1)], defaultPort)
+		h.Port = cmp.Or(numbers[min(i, len(numbers)-1)], defaultPort)
 		if port, err := strconv.ParseUint(h.Port, 10, 16); err != nil || port == 0 {
 			return errors.New("the URL has a port that is not a number from 1 to 65535; write an @, : or / in a password as %40, %3A or %2F")
 		}
@@ -188,28 +230,22 @@ func (t *Target) setHosts(place, names, ports string) error {
 	return nil
 }
 
-// complete sets defaults and checks the values.
+// complete sets defaults and checks the values that depend on each other.
 func (t *Target) complete(account string) error {
 	t.User = cmp.Or(t.User, account)
 	t.Database = cmp.Or(t.Database, t.User)
 	t.Application = cmp.Or(t.Application, "duva")
-	switch t.TLS {
-	case "", "allow":
-		t.TLS = "prefer"
-	case "disable", "prefer", "require", "verify-ca", "verify-full":
-	default:
-		return errors.New("sslmode must be disable, allow, prefer, require, verify-ca or verify-full")
-	}
 	if t.Roots == "system" {
-		t.Roots = ""
-		if t.TLS != "verify-full" {
-			return errors.New("sslrootcert=system needs sslmode=verify-full")
-		}
-	} else if t.Roots != "" && t.TLS == "require" {
-		t.TLS = "verify-ca" // as in libpq: with the file of an authority, the certificate is checked
+		t.Roots, t.SystemRoots, t.TLS = "", true, cmp.Or(t.TLS, "verify-full")
 	}
-	if (t.Certificate == "") != (t.Key == "") {
-		return errors.New("sslcert and sslkey need each other")
+	t.TLS = cmp.Or(t.TLS, "prefer")
+	switch {
+	case t.SystemRoots && t.TLS != "verify-full":
+		return errors.New("sslrootcert=system needs sslmode=verify-full")
+	case t.DirectTLS && slices.Contains([]string{"disable", "allow", "prefer"}, t.TLS):
+		return errors.New("sslnegotiation=direct needs sslmode=require, verify-ca or verify-full")
+	case t.MostTLS != 0 && t.MostTLS < cmp.Or(t.LeastTLS, tls12):
+		return errors.New("ssl_max_protocol_version is below ssl_min_protocol_version")
 	}
 	return nil
 }
