@@ -37,7 +37,11 @@ type Origin struct {
 	// with a Table.
 	Set, Del string
 
-	Follow bool // changes that others make in the origin are seen
+	// Expires is the column of PostgreSQL that says when a row expires. "no": there is none; "": expires_at, if it exists.
+	Expires string
+
+	Follow    bool   // changes that others make in the origin are seen
+	FollowURL string // of PostgreSQL, for the connection that listens; "": URL. It may contain a password
 
 	Headers []string // for HTTP: "Name: value"; may be secret
 
@@ -73,9 +77,13 @@ var originOptions = map[string]func(o *Origin, value string) (want string){
 		return wanted(ok && 1 <= n && n <= 1000, "1 to 1000")
 	},
 	"follow": func(o *Origin, v string) string {
-		o.Follow = v == "yes"
-		return wanted(o.Follow || v == "no", "yes or no")
+		if strings.Contains(v, "://") {
+			o.FollowURL = v
+		}
+		o.Follow = v == "yes" || o.FollowURL != ""
+		return wanted(o.Follow || v == "no", "yes or no, or a URL of PostgreSQL")
 	},
+	"expires": func(o *Origin, v string) string { o.Expires = v; return wanted(v != "", "the name of a column, or no") },
 	"header": func(o *Origin, v string) string {
 		name, _, ok := strings.Cut(v, ":")
 		o.Headers = append(o.Headers, v)
@@ -279,6 +287,9 @@ func (o *Origin) check() (problems []string) {
 		return []string{"want a URL such as http://prices.local/v1/$1"}
 	}
 	o.Shown = scheme + "://" + withoutSecrets(rest)
+	if !o.Counts() && o.Expires+o.FollowURL != "" {
+		return []string{"expires, and follow with a URL, are options for PostgreSQL"}
+	}
 	uses := o.Get
 	switch strings.ToLower(scheme) {
 	case "http", "https":
@@ -299,6 +310,9 @@ func (o *Origin) check() (problems []string) {
 	case "postgres", "postgresql":
 		if _, err := pgurl.Parse(o.URL, completing, ""); err != nil {
 			problems = append(problems, err.Error())
+		}
+		if _, err := pgurl.Parse(o.FollowURL, completing, ""); err != nil && o.FollowURL != "" {
+			problems = append(problems, "follow: "+err.Error())
 		}
 		if (o.Table == "") == (o.Get == "") {
 			return append(problems, "want either table or get")
@@ -349,7 +363,7 @@ func (l *loader) checkPostgres(env []string) {
 
 // completing returns variables of the environment that contradict no URL of PostgreSQL: see checkPostgres for the real ones.
 func completing(name string) string {
-	return map[string]string{"PGSSLMODE": "verify-full", "PGSSLCERT": "file", "PGSSLKEY": "file"}[name]
+	return map[string]string{"PGSSLMODE": "verify-full"}[name]
 }
 
 // checkStars compares the stars of the pattern with the references to them in text.
@@ -403,6 +417,9 @@ func (o *Origin) String() string {
 		if strings.EqualFold(o.words[i], "header") {
 			name, _, _ := strings.Cut(value, ":")
 			value = name + ": (hidden)"
+		}
+		if scheme, rest, ok := strings.Cut(value, "://"); ok && value == o.FollowURL {
+			value = scheme + "://" + withoutSecrets(rest)
 		}
 		shown = append(shown, o.words[i], word(value))
 	}

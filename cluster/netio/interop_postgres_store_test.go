@@ -71,10 +71,10 @@ func TestPostgresStoresRows(t *testing.T) {
 	refused, err := store(o, "users", 0, 3, set(`{"id":1,"name":"Ada","age":36,"twice":0}`, "1"), set(`{"name":"Bob","age":5}`, "2"), set(`{"name":"Eve"}`, "3"))
 	require.NoError(t, err)
 	assert.Equal(t, -1, refused)
-	assert.Equal(t, "1|Ada|36|72\n2|Bob|5|10\n3|Eve||", rows())
+	assert.Equal(t, "1|Ada|36|72\n2|Bob|5|10\n3|Eve|7|14", rows())
 	_, err = store(o, "users", 3, 5, set(`{"name":"Zoe"}`, "2"), del("3"))
 	require.NoError(t, err)
-	want := "1|Ada|36|72\n2|Zoe||"
+	want := "1|Ada|36|72\n2|Zoe|5|10"
 	assert.Equal(t, want, rows())
 
 	for _, tt := range []struct {

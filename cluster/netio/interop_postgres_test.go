@@ -217,7 +217,7 @@ func TestPostgresUsesTLS(t *testing.T) {
 		{"127.0.0.1", "sslmode=disable", "false"},
 		{"127.0.0.1", "sslmode=require", "true"},
 		{"127.0.0.1", "sslmode=require&sslrootcert=" + others, "unknown authority"},
-		{"127.0.0.1", "sslmode=verify-ca", "unknown authority"},
+		{"127.0.0.1", "sslmode=verify-ca", "needs the certificate of an authority"},
 		{"localhost", "sslmode=verify-ca&sslrootcert=" + roots, "true"},
 		{"localhost", "sslmode=verify-full&sslrootcert=" + roots, "localhost"},
 		{"127.0.0.1", "sslmode=verify-full&sslrootcert=" + others, "unknown authority"},
@@ -309,6 +309,10 @@ func TestRecordedConversationsAreStillTrue(t *testing.T) {
 		}
 		postgresTalks(t, s, "login-"+method, login())
 	}
+	opening := &pgwire.Login{Target: target}
+	session := &pgwire.Session{Login: opening}
+	postgresTalks(t, s, "login-trust session", opening, session)
+	assert.Equal(t, &pgwire.Session{Login: opening, Direct: true}, session)
 	s.SQL(`\c shop
 		CREATE TABLE users (id int PRIMARY KEY, name text); INSERT INTO users VALUES (42, 'Ada'), (43, 'Bob'); ALTER TABLE users OWNER TO ada`)
 	prepare := func() *pgwire.Prepare {
@@ -344,14 +348,25 @@ func TestRecordedConversationsAreStillTrue(t *testing.T) {
 	} {
 		again := prepare()
 		again.Source.Write = true
-		postgresTalks(t, s, tt.name, again, &pgwire.Stores{Statements: writer.Statements, Outbox: "o", From: tt.from, To: tt.to, Writes: tt.writes})
+		postgresTalks(t, s, tt.name, again, &storesAfter{again, &pgwire.Stores{Outbox: "o", From: tt.from, To: tt.to, Writes: tt.writes}})
 	}
 	assert.Equal(t, "43|Bob\n7|Eve", s.SQL(`\c shop
 		SELECT * FROM users ORDER BY name`))
 }
 
-// postgresTalks carries out Talks on a new connection, and writes the last one to a file of testdata.
-func postgresTalks(t *testing.T, s *pgtest.Server, name string, talks ...pgwire.Talk) {
+// storesAfter are Stores with the statements of an earlier Talk on their connection.
+type storesAfter struct {
+	prepare *pgwire.Prepare
+	*pgwire.Stores
+}
+
+func (s *storesAfter) Begin(out []byte) []byte {
+	s.Statements = s.prepare.Statements
+	return s.Stores.Begin(out)
+}
+
+// postgresTalks carries out Talks on a new connection, and writes the last ones to files of testdata, one for each word of names.
+func postgresTalks(t *testing.T, s *pgtest.Server, names string, talks ...pgwire.Talk) {
 	conn, err := net.Dial("unix", s.Dir+"/.s.PGSQL."+s.Port)
 	require.NoError(t, err)
 	defer conn.Close()
@@ -360,14 +375,14 @@ func postgresTalks(t *testing.T, s *pgtest.Server, name string, talks ...pgwire.
 		require.NoError(t, err)
 		talks = append([]pgwire.Talk{&pgwire.Login{Target: target, Nonce: make([]byte, 24)}}, talks...)
 	}
-	var text strings.Builder
-	for _, talk := range talks {
-		text.Reset()
+	files := strings.Fields(names)
+	for i, talk := range talks {
+		var text strings.Builder
 		fmt.Fprintf(&text, "# PostgreSQL %s, recorded by TestRecordedConversationsAreStillTrue\n", s.SQL("SHOW server_version"))
 		converse(t, conn, &text, talk)
-	}
-	if *record {
-		require.NoError(t, os.WriteFile("../origin/pgwire/testdata/"+name+".txt", []byte(text.String()), 0o644))
+		if at := i + len(files) - len(talks); *record && at >= 0 {
+			require.NoError(t, os.WriteFile("../origin/pgwire/testdata/"+files[at]+".txt", []byte(text.String()), 0o644))
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 const (
 	followPulse = 2 * time.Second // a silent connection is tested after this time, and dead after another one
+	followCheck = time.Second     // between two checks of the triggers while notices arrive
 	followAgain = time.Second     // from the end of a connection to the next one
 )
 
@@ -20,7 +22,7 @@ const (
 func (l *originLine) Follow(f origin.Follower) {
 	go func() {
 		for l.running.Err() == nil {
-			c, err := l.dial()
+			c, err := l.listen()
 			if err == nil {
 				err = c.follow(l, f)
 				c.close()
@@ -115,6 +117,11 @@ func (c *redisConn) follow(l *originLine, f origin.Follower) (err error) {
 
 // follow implements originConn with LISTEN. The notices come from triggers: see pgwire.Triggers.
 func (c *postgresConn) follow(l *originLine, f origin.Follower) error {
+	if c.pooled {
+		if err := c.tryNotices(); err != nil {
+			return err
+		}
+	}
 	deadline := time.Now().Add(originConnect)
 	ready, refused, err := c.prepare(l.source, deadline)
 	if refused != nil || err != nil {
@@ -127,25 +134,66 @@ func (c *postgresConn) follow(l *originLine, f origin.Follower) error {
 	if listen.Err != nil {
 		return listen.Err
 	}
-	await(f.Began)
+	began, gap, checked := true, "", time.Now()
+	check := func() error {
+		checked = time.Now()
+		return c.send(listen.AppendCheck(c.out[:0]), checked.Add(followPulse))
+	}
 	read := func() error {
-		keys, all, used, err := pgwire.Notices(c.in)
+		keys, all, used, err := listen.Notices(c.in)
 		if err != nil {
 			return err
 		}
 		c.in = append(c.in[:0], c.in[used:]...)
 		switch {
-		case all:
+		case all || began || gap != "" && listen.Gap == nil:
+			began, gap = false, ""
 			await(f.Began)
 		case len(keys) > 0:
 			await(func(done func()) { f.Changed(keys, done) })
 		}
+		if listen.Err != nil {
+			return listen.Err
+		}
+		if listen.Gap != nil && listen.Gap.Error() != gap {
+			gap = listen.Gap.Error()
+			f.Lost(listen.Gap)
+		}
+		if len(keys) > 0 && time.Since(checked) > followCheck {
+			if err := check(); err != nil {
+				return err
+			}
+		}
 		return c.more()
 	}
-	return readNotices(c.until, read, func() error {
-		_, err := c.Write(pgwire.AppendPing(nil))
-		return originReason(err)
-	})
+	return readNotices(c.until, read, check)
+}
+
+var errPooledNotices = errors.New("notices do not arrive, as behind PgBouncer in transaction mode; give the option follow a URL that leads to the database itself")
+
+// tryNotices returns an error unless a notice from another connection arrives on this one.
+func (c *postgresConn) tryNotices() error {
+	if err := c.run(pgwire.TrialListen, time.Now().Add(originConnect)); err != nil {
+		return err
+	}
+	other, err := c.pool.dialAddress(c.at, "any")
+	if err != nil {
+		return err
+	}
+	defer other.close()
+	if err := other.run(pgwire.TrialNotify, time.Now().Add(originConnect)); err != nil {
+		return err
+	}
+	err = c.until(time.Now().Add(followPulse))
+	for arrived := false; err == nil && !arrived; {
+		if _, arrived, _, err = pgwire.Notices(c.in); err == nil && !arrived {
+			err = c.more()
+		}
+	}
+	if errors.Is(err, errNoAnswer) {
+		err = errPooledNotices
+	}
+	return cmp.Or(err, c.run(pgwire.TrialEnd, time.Now().Add(originConnect)))
 }
 
 // Triggers implements origin.Origin.

@@ -7,9 +7,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"duva/cluster/origin"
@@ -30,6 +31,8 @@ type httpOrigin struct {
 	transport   http.Transport
 	open        context.Context // ends when the origin is closed
 	close       context.CancelFunc
+	rest        atomic.Pointer[httpRest] // nil: the service has never asked for one
+	headless    atomic.Bool              // the service does not know the method HEAD
 
 	// Each connection has a goroutine for loads. It stays, because a new one would have to grow its stack for each load.
 	mu      sync.Mutex
@@ -37,6 +40,12 @@ type httpOrigin struct {
 	waiting []httpLoad // the node bounds their number
 	workers int
 	idle    int // workers that wait for a load
+}
+
+// httpRest is a time in which the service gets no requests, because it has replied with Retry-After.
+type httpRest struct {
+	until time.Time
+	err   error // of all requests meanwhile
 }
 
 type httpLoad struct {
@@ -58,6 +67,9 @@ func openHTTP(line config.Origin) *httpOrigin {
 		name, value, _ := strings.Cut(h, ":")
 		o.headers.Add(name, strings.TrimSpace(value))
 	}
+	if o.headers.Get("Accept-Encoding") == "" { // without the header, a service may use any coding
+		o.headers.Set("Accept-Encoding", "identity")
+	}
 	if u, err := url.Parse(o.base); err == nil && u.User != nil && o.headers.Get("Authorization") == "" {
 		password, _ := u.User.Password()
 		r := http.Request{Header: o.headers}
@@ -67,7 +79,7 @@ func openHTTP(line config.Origin) *httpOrigin {
 	o.transport = http.Transport{
 		MaxConnsPerHost: line.Connections, MaxIdleConnsPerHost: line.Connections, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
-		Protocols: new(http.Protocols),
+		Protocols: new(http.Protocols), Proxy: http.ProxyFromEnvironment,
 	}
 	o.transport.Protocols.SetHTTP1(true) // without HTTP/2 the number of connections limits the number of requests
 	o.open, o.close = context.WithCancel(context.Background())
@@ -111,46 +123,103 @@ func (o *httpOrigin) work() {
 }
 
 func (o *httpOrigin) load(key origin.Key, deadline time.Time) (found origin.Found, err error) {
-	target, ok := o.target(key)
-	if !ok {
-		return origin.Found{Unasked: true}, nil
-	}
 	ctx, cancel := context.WithDeadline(o.open, deadline)
 	defer cancel()
-	request, err := o.request(ctx, http.MethodGet, target, nil)
+	request, err := o.request(ctx, http.MethodGet, key, nil)
+	if err == errNoPath {
+		return origin.Found{Unasked: true}, nil
+	}
 	if err != nil {
 		return origin.Found{Unasked: true}, err
 	}
-	reply, err := o.transport.RoundTrip(request)
+	reply, err := o.send(request)
 	if err != nil {
-		return found, o.fault(err)
+		return found, err
 	}
 	defer reply.Body.Close()
-	switch reply.StatusCode {
-	case http.StatusOK, http.StatusNonAuthoritativeInfo, http.StatusNoContent:
-	case http.StatusNotFound, http.StatusGone:
-		_, _ = io.CopyN(io.Discard, reply.Body, 4<<10) // so that the connection can be used again
-		return found, nil
-	default:
-		_, _ = io.CopyN(io.Discard, reply.Body, 4<<10)
-		reason := fmt.Sprintf("the service replied %q", reply.Status)
-		if refusesKey(reply.StatusCode) {
-			return found, origin.Refused{Reason: reason}
-		}
-		return found, errors.New(reason)
+	if exists, err := outcome(reply); !exists {
+		discard(reply)
+		return found, err
 	}
-	value, err := io.ReadAll(io.LimitReader(reply.Body, maxOriginValue+1))
-	if err != nil {
+	if found.Value, err = readValue(reply); err != nil {
 		return found, o.fault(err)
 	}
-	if len(value) > maxOriginValue {
-		return found, origin.Refused{Reason: fmt.Sprintf("the value has more than %d bytes", maxOriginValue)}
-	}
-	return origin.Found{Exists: true, Value: value, TTL: lifetime(reply.Header)}, nil
+	found.Exists = true
+	found.TTL, found.Firm = freshness(reply.Header, time.Now())
+	return found, nil
 }
 
-// request returns a request with the headers of the line.
-func (o *httpOrigin) request(ctx context.Context, method, target string, body io.Reader) (*http.Request, error) {
+// outcome returns the meaning of the status for a load.
+func outcome(reply *http.Response) (exists bool, err error) {
+	switch reply.StatusCode {
+	case http.StatusOK, http.StatusNonAuthoritativeInfo, http.StatusNoContent:
+		return true, nil
+	case http.StatusNotFound, http.StatusGone:
+		return false, nil
+	}
+	reason := fmt.Sprintf("the service replied %q", reply.Status)
+	if refusesKey(reply.StatusCode) {
+		return false, origin.Refused{Reason: reason}
+	}
+	return false, errors.New(reason)
+}
+
+// discard reads a short body, so that the connection can be used again.
+func discard(reply *http.Response) { _, _ = io.CopyN(io.Discard, reply.Body, 4<<10) }
+
+// Check implements origin.Checker. It asks for the headers of a key, because other paths of a service may not exist, or may be
+// answered by a proxy before it.
+func (o *httpOrigin) Check(key origin.Key, done func(error)) {
+	go func() { done(o.check(key)) }()
+}
+
+func (o *httpOrigin) check(key origin.Key) error {
+	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
+	defer cancel()
+	method := http.MethodHead
+	if o.headless.Load() {
+		method = http.MethodGet
+	}
+	request, err := o.request(ctx, method, key, nil)
+	if err != nil {
+		return err
+	}
+	reply, err := o.send(request)
+	if err != nil {
+		return err
+	}
+	defer reply.Body.Close()
+	discard(reply)
+	if code := reply.StatusCode; method == http.MethodHead && (code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
+		o.headless.Store(true)
+		return nil
+	}
+	_, err = outcome(reply)
+	return err
+}
+
+// send sends a request, unless the service has asked for a rest.
+func (o *httpOrigin) send(request *http.Request) (*http.Response, error) {
+	if r := o.rest.Load(); r != nil && time.Now().Before(r.until) {
+		return nil, r.err
+	}
+	reply, err := o.transport.RoundTrip(request)
+	if err != nil {
+		return nil, o.fault(err)
+	}
+	now := time.Now()
+	if rest := restAfter(reply, now); rest > 0 {
+		o.rest.Store(&httpRest{now.Add(rest), fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, rest.Round(time.Second))})
+	}
+	return reply, nil
+}
+
+// request returns a request for a key with the headers of the line. Its error is an origin.Refused.
+func (o *httpOrigin) request(ctx context.Context, method string, key origin.Key, body io.Reader) (*http.Request, error) {
+	target, err := o.target(key)
+	if err != nil {
+		return nil, err
+	}
 	if len(target) > maxOriginURL {
 		return nil, origin.Refused{Reason: "the key is too long for a URL"}
 	}
@@ -178,24 +247,51 @@ func refusesKey(status int) bool {
 	return status/100 == 4
 }
 
-// target returns the URL of a key. ok is false if no such key can exist, because its path would lead to another place, for
-// example to the list of all keys if a star matches nothing.
-func (o *httpOrigin) target(key origin.Key) (_ string, ok bool) {
-	for _, star := range key.Stars {
-		if len(star) == 0 {
-			return "", false
-		}
+var (
+	// errNoPath is the error for a key that cannot exist, because its path would lead to another place, for example to the list of all
+	// keys if a star matches nothing.
+	errNoPath error = origin.Refused{Reason: "the key leads to another path"}
+
+	// errSlash is the error for a key with a slash in its path. Many servers decode %2F before they look at the path.
+	errSlash error = origin.Refused{Reason: "a star that stands in the path of a URL cannot match a slash or backslash; give the pattern a star for each segment"}
+)
+
+// target returns the URL of a key.
+func (o *httpOrigin) target(key origin.Key) (string, error) {
+	if slices.ContainsFunc(key.Stars, func(star []byte) bool { return len(star) == 0 }) {
+		return "", errNoPath
 	}
-	path := fill(o.path, key.Stars, url.PathEscape)
-	for segment := range strings.SplitSeq(path, "/") {
-		if segment == "." || segment == ".." {
-			return "", false
-		}
-	}
-	if o.query != "" {
+	slash := false
+	path := fill(o.path, key.Stars, func(star string) string {
+		slash = slash || strings.ContainsAny(star, `/\`)
+		return url.PathEscape(star)
+	})
+	switch {
+	case slash:
+		return "", errSlash
+	case climbs(path):
+		return "", errNoPath
+	case o.query != "":
 		path += "?" + fill(o.query, key.Stars, url.QueryEscape)
 	}
-	return o.base + path, true
+	return o.base + path, nil
+}
+
+// separators decodes the characters that give a path its structure, and the percent sign.
+var separators = strings.NewReplacer("%25", "%", "%2e", ".", "%2f", "/", "%5c", "/", "%3b", ";", "%20", " ", "%00", ";")
+
+// climbs reports whether some server would read a segment of a path as . or .. instead of a name. A proxy and the server behind it
+// may both decode the path, servlet containers cut a segment off at a semicolon, and Windows ignores dots and spaces at its end.
+func climbs(path string) bool {
+	if strings.Contains(path, "%") {
+		path = separators.Replace(separators.Replace(strings.ToLower(path)))
+	}
+	for segment := range strings.SplitSeq(path, "/") {
+		if name, _, _ := strings.Cut(segment, ";"); segment != "" && strings.Trim(name, ". ") == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // fill replaces $1, $2, ... by the escaped texts of the stars.
@@ -226,29 +322,6 @@ func (o *httpOrigin) fault(err error) error {
 		return fmt.Errorf("no answer within %s", o.line.Timeout)
 	}
 	return err
-}
-
-// lifetime returns the TTL of origin.Found that the headers of a reply give.
-func lifetime(h http.Header) time.Duration {
-	given, shared := time.Duration(0), false
-	for directive := range strings.SplitSeq(strings.ToLower(strings.Join(h.Values("Cache-Control"), ",")), ",") {
-		name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
-		switch name {
-		case "no-store", "no-cache":
-			return -1
-		case "max-age", "s-maxage":
-			seconds, err := strconv.ParseUint(strings.Trim(value, `"`), 10, 31)
-			if err != nil || shared && name == "max-age" {
-				continue // s-maxage has precedence in a shared cache
-			}
-			age, _ := strconv.ParseUint(h.Get("Age"), 10, 31)
-			shared = name == "s-maxage"
-			if given = time.Duration(int64(seconds)-int64(age)) * time.Second; given <= 0 {
-				given = -1
-			}
-		}
-	}
-	return given
 }
 
 // Follow implements origin.Origin. The settings exclude it.

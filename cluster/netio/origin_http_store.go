@@ -3,6 +3,7 @@ package netio
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"unicode/utf8"
 
 	"duva/cluster/origin"
 )
@@ -29,13 +31,7 @@ func (o *httpOrigin) Store(outbox string, _, to uint64, writes []origin.Write, d
 
 // store changes a key. A service that has seen the id before can reply without changing the key again.
 func (o *httpOrigin) store(w *origin.Write, id string) error {
-	target, ok := o.target(w.Key)
-	switch {
-	case !ok && w.Delete:
-		return nil
-	case !ok:
-		return origin.Refused{Reason: "the key leads to another path"}
-	case w.Fields != nil:
+	if w.Fields != nil {
 		return origin.Refused{Reason: "a web service can have strings only"}
 	}
 	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
@@ -44,16 +40,22 @@ func (o *httpOrigin) store(w *origin.Write, id string) error {
 	if w.Delete {
 		method, body = http.MethodDelete, nil
 	}
-	request, err := o.request(ctx, method, target, body)
+	request, err := o.request(ctx, method, w.Key, body)
+	if err == errNoPath && w.Delete {
+		return nil
+	}
 	if err != nil {
 		return err
+	}
+	if !w.Delete && request.Header.Get("Content-Type") == "" {
+		request.Header.Set("Content-Type", mediaType(w.Value))
 	}
 	request.Header.Set("Idempotency-Key", id)
 	var sent atomic.Bool
 	trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
-	reply, err := o.transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	reply, err := o.send(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
-		if err = o.fault(err); !sent.Load() {
+		if !sent.Load() {
 			err = notSent{err}
 		}
 		return err
@@ -68,4 +70,15 @@ func (o *httpOrigin) store(w *origin.Write, id string) error {
 		return origin.Refused{Reason: strings.TrimSpace(reply.Status + " " + reason)}
 	}
 	return fmt.Errorf("the service replied %q", reply.Status)
+}
+
+// mediaType returns the Content-Type of a value if the line has no such header.
+func mediaType(value []byte) string {
+	switch start := bytes.TrimSpace(value); {
+	case !utf8.Valid(value) || bytes.IndexByte(value, 0) >= 0:
+		return "application/octet-stream"
+	case len(start) > 0 && (start[0] == '{' || start[0] == '[') && json.Valid(value):
+		return "application/json"
+	}
+	return "text/plain; charset=utf-8"
 }

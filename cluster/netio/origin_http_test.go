@@ -65,7 +65,7 @@ func TestHTTPReplies(t *testing.T) { // origin:O14
 		fault string
 	}{
 		{"price:a", exists("GET /v1/a?x=a Bearer t", 0), ""},
-		{"price:a b/../?#%00\x00&", exists("GET /v1/a%20b%2F..%2F%3F%23%2500%00&?x=a+b%2F..%2F%3F%23%2500%00%26 Bearer t", 0), ""},
+		{"price:a b..?#%00\x00&", exists("GET /v1/a%20b..%3F%23%2500%00&?x=a+b..%3F%23%2500%00%26 Bearer t", 0), ""},
 		{"price:..", origin.Found{Unasked: true}, ""},
 		{"price:", origin.Found{Unasked: true}, ""},
 		{"price:.", origin.Found{Unasked: true}, ""},

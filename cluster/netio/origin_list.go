@@ -1,7 +1,9 @@
 package netio
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 	"time"
 
 	"duva/cluster/origin"
@@ -31,7 +33,7 @@ func (l *originLine) list(glob string, after []byte) (keys [][]byte, next []byte
 		}
 		used := c.state().used
 		keys, next, err = c.list(l, glob, after, time.Now().Add(max(l.timeout, leastListTime)))
-		if err == nil || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Refused{}) {
+		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
 			l.giveBack(c)
 			return keys, next, err
 		}
@@ -114,8 +116,17 @@ func (c *postgresConn) list(l *originLine, _ string, after []byte, deadline time
 	if err = c.talk(talk, func() time.Time { return deadline }); err != nil {
 		return nil, nil, err
 	}
+	var unnamed origin.Unnamed
 	for _, row := range talk.Rows {
-		keys = append(keys, l.pattern.Key(row))
+		key := l.pattern.Key(row)
+		if stars, _ := l.pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {
+			keys = append(keys, key)
+		} else {
+			unnamed.Keys = append(unnamed.Keys, key)
+		}
+	}
+	if talk.Err == nil && unnamed.Keys != nil {
+		return keys, talk.Next, unnamed
 	}
 	return keys, talk.Next, talk.Err
 }

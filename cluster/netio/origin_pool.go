@@ -63,6 +63,8 @@ type originConn interface {
 	list(line *originLine, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
 	// follow reports changes until the connection fails: see origin.Follower.
 	follow(line *originLine, f origin.Follower) error
+	// ping asks for an answer that costs the server nearly nothing.
+	ping(deadline time.Time) error
 	close()
 	state() *wire
 }
@@ -125,6 +127,7 @@ type originLine struct {
 	timeout time.Duration
 	text    string // of the pattern
 	pattern origin.Pattern
+	listen  dialer // for the connection of Follow
 
 	// originPool.mu protects the following.
 	closed bool
@@ -137,6 +140,7 @@ type originLoad struct {
 	key      origin.Key
 	deadline time.Time
 	done     func(origin.Found, error)
+	check    bool // it is a ping, and has no key
 }
 
 // dialer opens a connection to a database.
@@ -148,7 +152,7 @@ func openLine(line config.Origin, earlier []origin.Origin, open func(running con
 	l := &originLine{timeout: line.Timeout, text: line.Pattern, pattern: origin.NewPattern(line.Pattern), size: batchKeys}
 	l.source = pgwire.Source{
 		Table: line.Table, Get: line.Get, Set: line.Set, Del: line.Del, As: line.As, Stars: strings.Count(line.Pattern, "*"),
-		Name: strconv.Itoa(len(earlier)),
+		Name: strconv.Itoa(len(earlier)), Expires: line.Expires,
 	}
 	for _, e := range earlier {
 		if e, ok := e.(*originLine); ok && e.url == line.URL {
@@ -164,6 +168,12 @@ func openLine(line config.Origin, earlier []origin.Origin, open func(running con
 			return nil, fmt.Errorf("origin %s: %w", line.Pattern, err)
 		}
 	}
+	if l.listen = l.dial; line.FollowURL != "" {
+		var err error
+		if l.listen, err = open(l.running, line.FollowURL); err != nil {
+			return nil, fmt.Errorf("origin %s: follow: %w", line.Pattern, err)
+		}
+	}
 	l.lines++
 	l.most = max(l.most, line.Connections)
 	return l, nil
@@ -171,14 +181,25 @@ func openLine(line config.Origin, earlier []origin.Origin, open func(running con
 
 // Load implements origin.Origin.
 func (l *originLine) Load(key origin.Key, done func(origin.Found, error)) {
+	l.add(&originLoad{key: key, done: done})
+}
+
+// Check implements origin.Checker.
+func (l *originLine) Check(_ origin.Key, done func(error)) {
+	l.add(&originLoad{check: true, done: func(_ origin.Found, err error) { done(err) }})
+}
+
+// add adds a load to the queue.
+func (l *originLine) add(w *originLoad) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
 	if l.closed {
-		go done(origin.Found{}, origin.ErrClosed)
+		go w.done(origin.Found{}, origin.ErrClosed)
 		return
 	}
-	l.waiting = append(l.waiting, &originLoad{l, key, now.Add(l.timeout), done})
+	w.line, w.deadline = l, now.Add(l.timeout)
+	l.waiting = append(l.waiting, w)
 	l.start(now)
 }
 
@@ -306,6 +327,10 @@ func (p *originPool) work(c originConn) {
 		switch {
 		case store != nil:
 			err = c.store(store)
+		case batch != nil && batch[0].check:
+			if err = c.ping(batch[0].deadline); err == nil {
+				batch[0].done(origin.Found{}, nil)
+			}
 		case batch != nil:
 			line, start := batch[0].line, time.Now()
 			batch, err = c.load(batch)
@@ -335,6 +360,13 @@ func (p *originPool) usable(c originConn) originConn {
 	p.open--
 	c.close()
 	return nil
+}
+
+// replaceConnections makes the pool close its present connections instead of using them again.
+func (p *originPool) replaceConnections() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.broken = time.Now()
 }
 
 // giveUp ends a goroutine that gets no connection. It returns the loads and stores that have to fail: none if other
@@ -373,9 +405,9 @@ func (p *originPool) take(c originConn) ([]*originLoad, *originStore) {
 		}
 		return nil, nil
 	}
-	line, n, size := p.waiting[0].line, 0, 0
+	first, n, size := p.waiting[0], 0, 0
 	return remove(&p.waiting, func(w *originLoad) bool {
-		if w.line != line || n == line.size || n > 0 && size > batchBytes {
+		if w.line != first.line || n == first.line.size || n > 0 && (size > batchBytes || w.check || first.check) {
 			return false
 		}
 		size += len(w.key.Name) + 64

@@ -64,7 +64,7 @@ func TestPostgresConnectionsAreReplaced(t *testing.T) {
 		<-done
 		return found, err
 	}
-	line.URL = "postgres://ada@" + replay(t, "login-trust", "prepare", "load", "load") + "/shop?sslmode=disable"
+	line.URL = "postgres://ada@" + replay(t, "login-trust", "session", "prepare", "load", "load") + "/shop?sslmode=disable"
 	all, err := OpenOrigins([]config.Origin{line})
 	require.NoError(t, err)
 	o := all[0]
@@ -77,7 +77,7 @@ func TestPostgresConnectionsAreReplaced(t *testing.T) {
 	_, err = load(o)
 	assert.Equal(t, origin.ErrClosed, err)
 
-	line.URL = "postgres://ada@" + replay(t, "login-trust", "prepare") + "/shop?sslmode=disable"
+	line.URL = "postgres://ada@" + replay(t, "login-trust", "session", "prepare") + "/shop?sslmode=disable"
 	all, err = OpenOrigins([]config.Origin{line})
 	require.NoError(t, err)
 	o = all[0]

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"duva/cluster/origin"
-	"duva/config/pgurl"
 	"duva/resp"
 )
 
@@ -60,14 +59,27 @@ func newRedisServer(text string) (*redisServer, error) {
 	}
 	q := u.Query()
 	if strings.EqualFold(u.Scheme, "rediss") {
-		mode := "verify-full"
-		if q.Has("insecure") {
-			mode = "require"
-		}
-		target := &pgurl.Target{TLS: mode, Roots: q.Get("cacert"), Certificate: q.Get("cert"), Key: q.Get("key")}
-		s.tls, err = originTLS(target, pgurl.Host{Name: host})
+		s.tls, err = redisTLS(host, q)
 	}
 	return s, err
+}
+
+// redisTLS returns the settings of a handshake for the parameters of a URL.
+func redisTLS(host string, q url.Values) (cfg *tls.Config, err error) {
+	cfg = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: q.Has("insecure")}
+	if name := q.Get("cacert"); name != "" {
+		if cfg.RootCAs, err = readRoots(name); err != nil {
+			return nil, err
+		}
+	}
+	if name := q.Get("cert"); name != "" {
+		pair, err := tls.LoadX509KeyPair(name, q.Get("key"))
+		if err != nil {
+			return nil, err
+		}
+		cfg.Certificates = []tls.Certificate{pair}
+	}
+	return cfg, nil
 }
 
 // redisConn is a connection to a Redis server.
@@ -173,6 +185,18 @@ func (c *redisConn) ask(args ...string) (resp.Value, error) {
 		err = errors.New(v.Err())
 	}
 	return v, err
+}
+
+// ping implements originConn. A user without the right to PING gets a refusal, which shows as well that the server works.
+func (c *redisConn) ping(deadline time.Time) error {
+	if err := c.send(resp.AppendCommandString(c.out[:0], "PING"), deadline); err != nil {
+		return err
+	}
+	v, err := c.replyWithin(mostAnswer)
+	if code, _, _ := strings.Cut(v.Err(), " "); err == nil && (code == "LOADING" || code == "MASTERDOWN" || code == "BUSY") {
+		err = errors.New(v.Err())
+	}
+	return err
 }
 
 // load implements originConn.

@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"bytes"
 	"slices"
 	"sort"
 	"time"
@@ -49,7 +50,7 @@ const (
 const writeBytes = 300
 
 func (u *Owed) size() int64 {
-	return int64(writeBytes + 2*len(u.Name) + valueBytes(u.Value, u.Dump, u.Fields))
+	return int64(writeBytes + 2*len(u.Name) + valueBytes(u.Value, u.Dump, u.Fields) + valueBytes(nil, nil, u.Changed))
 }
 
 // NewBacklog returns an empty Backlog.
@@ -97,6 +98,14 @@ func (b *Backlog) append(u *Owed) {
 
 // Len returns the number of unsent writes.
 func (b *Backlog) Len() int { return len(b.unsent) }
+
+// First returns the oldest unsent write, or nil.
+func (b *Backlog) First() *Owed {
+	if len(b.unsent) == 0 {
+		return nil
+	}
+	return b.unsent[0]
+}
 
 // Unsent returns the unsent writes from one number to another.
 func (b *Backlog) Unsent(from, to uint64) []*Owed { return b.unsent[b.Until(from-1):b.Until(to)] }
@@ -181,7 +190,32 @@ func (b *Backlog) Refuse(from, to uint64, reason string) (last []*Owed) {
 		aside.Reason = reason
 		b.setAside(&aside)
 	}
+	for _, u := range b.unsent[:n] {
+		if b.Newest(u.Name).Number > to {
+			b.passOn(u, n)
+		}
+	}
 	return b.cut(n)
+}
+
+// passOn adds the fields of a refused write to the next write of its key from a place on. The value in the cache contains both, so the
+// origin has to store both or refuse both.
+func (b *Backlog) passOn(refused *Owed, from int) {
+	at := from + slices.IndexFunc(b.unsent[from:], func(u *Owed) bool { return bytes.Equal(u.Name, refused.Name) })
+	old := b.unsent[at]
+	if !old.Partial {
+		return
+	}
+	next := *old
+	next.Partial, next.Changed = refused.Partial, nil
+	if next.Partial {
+		next.Changed = slices.Concat(old.Changed, slices.DeleteFunc(slices.Clone(refused.Changed), old.Changes))
+	}
+	b.unsent[at] = &next
+	b.bytes += next.size() - old.size()
+	if b.Newest(old.Name) == old {
+		b.newest[string(old.Name)] = &next
+	}
 }
 
 func (b *Backlog) setAside(u *Owed) {

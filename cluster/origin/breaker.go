@@ -75,5 +75,14 @@ func (b *Breaker) End(now time.Duration, failed bool) (changed bool) {
 // Unasked notes the end of a load for which the origin was not asked.
 func (b *Breaker) Unasked() { b.running-- }
 
+// Idle reports whether no load is under way.
+func (b *Breaker) Idle() bool { return b.running == 0 }
+
+// Failing reports whether the last load has failed.
+func (b *Breaker) Failing() bool { return b.failures > 0 }
+
+// Brink reports whether the origin is down after one more failure.
+func (b *Breaker) Brink() bool { return !b.down && b.failures == downAfter-1 }
+
 // Down reports whether the origin is down, and since when.
 func (b *Breaker) Down() (since time.Duration, down bool) { return b.since, b.down }

@@ -9,7 +9,7 @@ type Follower interface {
 	Began(done func())
 	// Changed reports changes of keys. The receiver owns their memory.
 	Changed(keys [][]byte, done func())
-	// Lost reports that changes are not reported any more. The origin tries again.
+	// Lost reports that some or all changes are not reported any more. The origin tries again.
 	Lost(err error)
 }
 

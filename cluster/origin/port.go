@@ -1,7 +1,10 @@
 package origin
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 )
 
@@ -24,6 +27,9 @@ type Found struct {
 
 	// Unasked reports whether the result follows from the key alone. It says nothing about whether the origin works.
 	Unasked bool
+
+	// Firm reports whether the origin forbids the use of the value after its TTL, even while the origin is down.
+	Firm bool
 }
 
 // Size returns the bytes of the value.
@@ -46,6 +52,16 @@ type Write struct {
 	Dump   []byte        // any value but a string, for an origin that can have values of all types: as in Found
 	TTL    time.Duration // 0: the key does not expire
 	Keep   bool          // TTL has no meaning, and the key keeps the lifetime that it has in the origin
+
+	// Partial means that the commands have set or deleted only the fields in Changed. The write still has the whole value, but an
+	// origin that can leave the other fields as they are does so, because others may have changed them there.
+	Partial bool
+	Changed [][]byte
+}
+
+// Changes reports whether the write sets or deletes a field.
+func (w *Write) Changes(field []byte) bool {
+	return !w.Partial || slices.ContainsFunc(w.Changed, func(name []byte) bool { return bytes.Equal(name, field) })
 }
 
 // Refused is the error of a load or store that the origin understood and refused. Any other error means that the origin
@@ -80,6 +96,20 @@ var ErrBusy = errors.New("busy")
 
 // ErrNoList is the error of an origin that cannot list its keys.
 var ErrNoList = errors.New("the origin cannot list its keys")
+
+// Unnamed is the error of a List that has left out rows, because their keys stand for other rows or for none. This happens if a column
+// contains the text that follows its star in the pattern. The other results of the List are valid.
+type Unnamed struct{ Keys [][]byte }
+
+func (u Unnamed) Error() string {
+	return fmt.Sprintf("the key %.100q does not lead back to its row, because a column contains a separator of the pattern", u.Keys[0])
+}
+
+// Checker is an Origin that can find out whether it works, at less cost than a load.
+type Checker interface {
+	// Check calls done as Load does. key is one that the origin has had.
+	Check(key Key, done func(error))
+}
 
 // Origin is the port to the origin of one line in the settings. Its methods return at once. They may be called from any
 // goroutine, while earlier calls are under way.

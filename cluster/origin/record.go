@@ -8,9 +8,10 @@ import "encoding/binary"
 //
 // and each other one has a write, the refused ones last:
 //
-//	| flags (1) | number | time | deadline | reason | key | dump | value | or | number of fields | field | value | field | ...
+//	| flags (1) | number | time | deadline | reason | key | dump | changed | value | or | number of fields | field | value | field | ...
 //
-// Numbers are varints. Before each text stands its length.
+// Numbers are varints. Before each text stands its length. changed is a number and so many fields. Only partial writes have it, and they
+// exist from level 4 of a cluster on.
 
 const (
 	flagDelete = 1 << iota
@@ -19,6 +20,7 @@ const (
 	flagJoined
 	flagRefused
 	flagDump
+	flagPartial
 )
 
 // Records returns the number of records from which Restore makes the same Backlog.
@@ -42,7 +44,7 @@ func (b *Backlog) AppendRecord(out []byte, i int) []byte {
 
 func (u *Owed) append(out []byte, flags byte) []byte {
 	flags |= bit(u.Delete, flagDelete) | bit(u.Fields != nil, flagFields) | bit(u.Keep, flagKeep) | bit(u.Joined, flagJoined) | bit(u.Dump != nil, flagDump)
-	out = append(out, flags)
+	out = append(out, flags|bit(u.Partial, flagPartial))
 	out = binary.AppendUvarint(out, u.Number)
 	out = binary.AppendUvarint(out, uint64(u.At))
 	out = binary.AppendUvarint(out, uint64(u.Deadline))
@@ -50,12 +52,19 @@ func (u *Owed) append(out []byte, flags byte) []byte {
 	if u.Dump != nil {
 		out = appendText(out, u.Dump)
 	}
+	if u.Partial {
+		out = appendTexts(out, u.Changed)
+	}
 	if u.Fields == nil {
 		return appendText(out, u.Value)
 	}
-	out = binary.AppendUvarint(out, uint64(len(u.Fields)))
-	for _, f := range u.Fields {
-		out = appendText(out, f)
+	return appendTexts(out, u.Fields)
+}
+
+func appendTexts(out []byte, texts [][]byte) []byte {
+	out = binary.AppendUvarint(out, uint64(len(texts)))
+	for _, text := range texts {
+		out = appendText(out, text)
 	}
 	return out
 }
@@ -93,19 +102,15 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 	if flags&flagDump != 0 {
 		u.Dump = r.text()
 	}
+	if u.Partial = flags&flagPartial != 0; u.Partial {
+		u.Changed = r.texts()
+	}
 	if flags&flagFields == 0 {
 		if u.Value = r.text(); len(u.Value) == 0 && (u.Delete || u.Dump != nil) {
 			u.Value = nil
 		}
 	} else {
-		n := r.number()
-		if n > uint64(len(record)) {
-			return false
-		}
-		u.Fields = make([][]byte, n)
-		for i := range u.Fields {
-			u.Fields[i] = r.text()
-		}
+		u.Fields = r.texts()
 	}
 	var fits bool
 	if u.Stars, fits = pattern.Match(nil, u.Name); !fits || !r.ended() {
@@ -149,4 +154,17 @@ func (r *recordReader) text() []byte {
 	text := r.rest[:n:n]
 	r.rest = r.rest[n:]
 	return text
+}
+
+func (r *recordReader) texts() [][]byte {
+	n := r.number()
+	if n > uint64(len(r.rest)) {
+		r.ok = false
+		return nil
+	}
+	all := make([][]byte, n)
+	for i := range all {
+		all[i] = r.text()
+	}
+	return all
 }

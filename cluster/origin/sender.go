@@ -13,6 +13,11 @@ type Sender struct {
 	busy bool
 	most int
 
+	// After several failures in a row a store has one command, and twice as many writes after each success. So if a single write makes
+	// the origin fail, all those before it arrive.
+	failures int
+	window   int // writes beyond which a store gets no further command
+
 	// The origin has refused the store with these writes as a whole.
 	alone uint64 // it did not say which write is wrong, so each command up to this number is sent alone
 	bad   uint64 // number of the first write of the wrong command
@@ -37,7 +42,7 @@ const (
 
 // NewSender returns a Sender for an origin that accepts so many writes in one store.
 func NewSender(of *Backlog, most int) *Sender {
-	return &Sender{of: of, has: of.Stored, most: min(most, MostWrites)}
+	return &Sender{of: of, has: of.Stored, most: min(most, MostWrites), window: MostWrites}
 }
 
 // Next returns the next store, with the arguments for Origin.Store. ok is false if there is none, or if one is under way.
@@ -72,7 +77,7 @@ func (s *Sender) choose(waiting []*Owed, last uint64) (n int) {
 			n = i
 		}
 		bytes += u.size()
-		full := i == s.most || bytes > storeBytes || waiting[0].Number <= s.alone || u.Number == s.bad
+		full := i == s.most || i >= s.window || bytes > storeBytes || waiting[0].Number <= s.alone || u.Number == s.bad
 		if full && n > 0 {
 			return n
 		}
@@ -90,6 +95,7 @@ func (s *Sender) End(refused int, err error) (r Report) {
 	switch {
 	case err == nil:
 		s.has, s.busy = s.to, false
+		s.failures, s.window = 0, min(2*s.window, MostWrites)
 		return Report{Kind: Arrives, To: s.to}
 	case errors.As(err, &elsewhere):
 		// An earlier store has arrived, perhaps one of another leader.
@@ -102,8 +108,16 @@ func (s *Sender) End(refused int, err error) (r Report) {
 	case errors.As(err, &refusal):
 		return s.refuse(refused, refusal)
 	}
+	if s.failures++; s.failures >= shrinkAfter {
+		s.window = 1
+	}
 	return Report{Kind: Fails}
 }
+
+const shrinkAfter = 2 // failures in a row
+
+// Busy reports whether a store is under way, or the Sender waits for Again.
+func (s *Sender) Busy() bool { return s.busy }
 
 // refuse finds the command with the refused write. If other writes come before it, they are sent first.
 func (s *Sender) refuse(refused int, refusal Refused) Report {

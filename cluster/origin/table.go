@@ -177,6 +177,16 @@ func (t *Table) Wait(key []byte, w Waiter) bool {
 	return true
 }
 
+// Outcome returns the result of a key's last load if it has found no value. fault is "" if the key does not exist. ok is false if the
+// table knows no such result.
+func (t *Table) Outcome(key []byte) (fault string, ok bool) {
+	e := t.keys[string(key)]
+	if e == nil || e.until == 0 {
+		return "", false
+	}
+	return e.fault, true
+}
+
 // Loading reports whether a key is being loaded.
 func (t *Table) Loading(key []byte) bool {
 	e := t.keys[string(key)]

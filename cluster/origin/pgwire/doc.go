@@ -2,7 +2,8 @@
 // of the server and returns those of the client. Sockets, TLS and time are in package netio.
 //
 // There are only a few types. A [Talk] is one task on a connection: [Login] opens a session, [Prepare] prepares the statements
-// of a [Source], [Loads] loads many keys in one pipeline, and [Stores] writes many in one transaction. They are used like this:
+// of a [Source], [Loads] loads many keys in one pipeline, and [Stores] writes many in one transaction. [Session] asks for the kind of
+// server, and [Listen] for notices of changes. They are used like this:
 //
 //	out := talk.Begin(nil)
 //	for {
@@ -17,6 +18,14 @@
 //
 // The server makes the values: a single column as text, several as JSON. So no type but bytea needs code here. The
 // parameters are always sent apart from the statement, so a key cannot change the meaning of the statement.
+//
+// A write to a table has a statement for its form: the columns that it gives, and those that it changes. Each value is a parameter
+// with the type of its column, so the server reads the same text that it has written for a load.
+//
+// # Poolers
+//
+// A pooler may run each transaction in another session, in which a name stands for the statement of another client. With
+// [Source.Pooled], each pipeline parses its statements again, without names.
 //
 // # Limits
 //

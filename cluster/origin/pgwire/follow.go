@@ -1,8 +1,6 @@
 package pgwire
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
@@ -29,12 +27,14 @@ func Triggers(s *Statements, pattern string) string {
 		}
 		return text
 	}
-	name := quoteName(triggerName(pattern))
-	// The text of a key must not depend on the settings of the session that changes the row. A notice has less than 8,000 bytes,
+	// The text of a key must be the same as in this session, whichever session changes the row. A notice has less than 8,000 bytes,
 	// and more would make the change fail. Without a key it concerns all.
+	//
+	// A partition gets the trigger for rows from its parent, but not that for TRUNCATE. ENABLE ALWAYS makes the triggers run in sessions
+	// with the replication role, too, such as those of logical replication.
 	return fmt.Sprintf(`BEGIN;
 CREATE OR REPLACE FUNCTION %[1]s() RETURNS trigger LANGUAGE plpgsql
-SET timezone = 'UTC' SET datestyle = 'ISO' SET intervalstyle = 'postgres' SET bytea_output = 'hex' AS $duva$BEGIN
+%[5]s AS $duva$BEGIN
 	IF TG_OP = 'TRUNCATE' THEN
 		PERFORM pg_notify('%[2]s', '');
 	ELSE
@@ -42,12 +42,29 @@ SET timezone = 'UTC' SET datestyle = 'ISO' SET intervalstyle = 'postgres' SET by
 	END IF;
 	RETURN NULL;
 END$duva$;
-DROP TRIGGER IF EXISTS %[1]s ON %[5]s;
-CREATE TRIGGER %[1]s AFTER INSERT OR UPDATE OR DELETE ON %[5]s FOR EACH ROW EXECUTE FUNCTION %[1]s();
-DROP TRIGGER IF EXISTS %[6]s ON %[5]s;
-CREATE TRIGGER %[6]s AFTER TRUNCATE ON %[5]s FOR EACH STATEMENT EXECUTE FUNCTION %[1]s();
+DO $duva$DECLARE
+	rows name := %[6]s;
+	whole name := %[7]s;
+	t regclass;
+BEGIN
+	FOR t IN %[8]s SELECT oid FROM tree JOIN pg_class USING (oid) WHERE relkind <> 'f' ORDER BY depth LOOP
+		IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = t AND tgname = rows) THEN
+			EXECUTE format('CREATE TRIGGER %%I AFTER INSERT OR UPDATE OR DELETE ON %%s FOR EACH ROW EXECUTE FUNCTION %%1$I()', rows, t);
+		END IF;
+		IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = t AND tgname = whole) THEN
+			EXECUTE format('CREATE TRIGGER %%I AFTER TRUNCATE ON %%s FOR EACH STATEMENT EXECUTE FUNCTION %%I()', whole, t, rows);
+		END IF;
+		EXECUTE format('ALTER TABLE %%s ENABLE ALWAYS TRIGGER %%I, ENABLE ALWAYS TRIGGER %%I', t, rows, whole);
+	END LOOP;
+END$duva$;
 COMMIT;
-`, name, Channel, key("NEW"), key("OLD"), s.table.name, quoteName("all "+triggerName(pattern)))
+`, quoteName(triggerName(pattern)), Channel, key("NEW"), key("OLD"), s.table.settings,
+		literal(triggerName(pattern)), literal("all "+triggerName(pattern)), treeOf(literal(s.table.path)+"::regclass"))
+}
+
+// treeOf returns a WITH clause for tree: a table with all its partitions, and all tables that inherit from it.
+func treeOf(table string) string {
+	return "WITH RECURSIVE tree (oid, depth) AS (SELECT " + table + "::oid, 0 UNION SELECT inhrelid, depth + 1 FROM pg_inherits JOIN tree ON inhparent = oid)"
 }
 
 // triggerName returns a name for each pattern that PostgreSQL does not cut off.
@@ -63,72 +80,3 @@ func triggerName(pattern string) string {
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
-
-// Listen begins to listen for changes. If the line has a table, its trigger must exist.
-type Listen struct {
-	Err error // the reason why there will be no notices
-
-	table, trigger string
-	found          bool
-}
-
-// NewListen returns the Talk for a line with a pattern.
-func NewListen(s *Statements, pattern string) *Listen {
-	if s.own {
-		return &Listen{}
-	}
-	return &Listen{table: s.table.name, trigger: triggerName(pattern)}
-}
-
-// Begin implements Talk.
-func (l *Listen) Begin(out []byte) []byte {
-	out = appendExecute(appendParse(out, "", "LISTEN "+Channel), "", nil, nil, 0)
-	if l.table != "" {
-		out = appendParse(out, "", "SELECT FROM pg_trigger WHERE tgrelid = $1::text::regclass AND tgname = $2::text::name AND tgenabled <> 'D'")
-		out = appendExecute(out, "", []Arg{{Value: []byte(l.table)}, {Value: []byte(l.trigger)}}, nil, 0)
-	}
-	return appendSync(out)
-}
-
-// Receive implements Talk.
-func (l *Listen) Receive(kind byte, body, out []byte) (answer []byte, done bool, err error) {
-	switch kind {
-	case kindDataRow:
-		l.found = true
-	case kindError:
-		l.Err = verdict(parseError(body))
-	case kindReady:
-		if l.Err == nil && l.table != "" && !l.found {
-			l.Err = errors.New("the table " + l.table + " has no trigger: see ORIGIN SQL")
-		}
-		return out, true, nil
-	}
-	return out, false, nil
-}
-
-// Notices returns the keys in the messages of a connection that listens. all means that any key may have changed. The caller
-// keeps the input after the first used bytes.
-func Notices(in []byte) (keys [][]byte, all bool, used int, err error) {
-	for {
-		kind, body, n, err := scan(in[used:], loginBytes)
-		if n == 0 || err != nil {
-			return keys, all, used, err
-		}
-		used += n
-		switch kind {
-		case kindError:
-			return keys, all, used, parseError(body)
-		case kindNotification:
-			if len(body) < 4 {
-				return keys, all, used, unexpected(kind)
-			}
-			_, key, _ := bytes.Cut(body[4:], []byte{0}) // after the process and the channel
-			key, _, _ = bytes.Cut(key, []byte{0})
-			all = all || len(key) == 0
-			keys = append(keys, bytes.Clone(key))
-		}
-	}
-}
-
-// AppendPing appends a request that the server answers at once.
-func AppendPing(out []byte) []byte { return appendSync(out) }

@@ -32,14 +32,14 @@ func (t *table) list(first bool, most int) string {
 	var names, texts, after []string
 	for i, c := range t.key {
 		names, texts = append(names, "t."+c.name), append(texts, "t."+c.name+"::text")
-		after = append(after, fmt.Sprintf("($1::text::text[])[%d]::%s", i+1, c.kind))
+		after = append(after, fmt.Sprintf("($1::text::text[])[%d]::%s", i+1, c.exact))
 	}
 	where := ""
 	if !first {
 		where = " WHERE (" + strings.Join(names, ", ") + ") > (" + strings.Join(after, ", ") + ")"
 	}
 	all := strings.Join(texts, ", ")
-	return fmt.Sprintf("SELECT %s, ARRAY[%[1]s]::text FROM %s t%s ORDER BY %s LIMIT %d", all, t.name, where, strings.Join(names, ", "), most)
+	return fmt.Sprintf("SELECT %s, ARRAY[%[1]s]::text FROM %s t%s ORDER BY %s LIMIT %d", all, t.path, where, strings.Join(names, ", "), most)
 }
 
 // Begin implements Talk.
@@ -48,7 +48,7 @@ func (l *List) Begin(out []byte) []byte {
 	if l.after != nil {
 		args = []Arg{{Value: l.after}}
 	}
-	return appendSync(appendExecute(appendParse(out, "", l.sql), "", args, nil, 0))
+	return appendSync(appendRun(out, l.sql, args...))
 }
 
 // Receive implements Talk.

@@ -24,6 +24,7 @@ type Loads struct {
 	Answers    []Answer // of the first keys; the others have not arrived yet
 
 	found    origin.Found
+	bound    bool // the server has accepted the key of the next answer
 	got      bool // the row of the next answer has arrived
 	apart    bool // each key is a pipeline of its own
 	awaiting int  // pipelines that the server has not finished
@@ -32,10 +33,13 @@ type Loads struct {
 
 // Begin implements Talk. It appends the requests for all keys without an answer.
 func (l *Loads) Begin(out []byte) []byte {
+	var p pipeline
+	var room [8]Arg
+	get := &l.Statements.get.statement
 	for _, key := range l.Keys[len(l.Answers):] {
-		out = l.Statements.get.execute(out, 1, key.Stars...)
+		out = p.execute(out, get, 1, l.Statements.appendKey(room[:0], get, key.Stars))
 		if l.apart {
-			out = appendSync(out)
+			out, p = appendSync(out), pipeline{}
 			l.awaiting++
 		}
 	}
@@ -49,7 +53,11 @@ func (l *Loads) Begin(out []byte) []byte {
 // Receive implements Talk.
 func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, err error) {
 	switch kind {
+	case kindParseComplete:
+	case kindParameters, kindRowDescription:
+		err = l.Statements.get.verify(kind, body)
 	case kindBindComplete:
+		l.bound = true
 	case kindDataRow:
 		if l.got {
 			return out, false, unexpected(kind) // one row was requested
@@ -66,7 +74,7 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 		if outdated(problem) {
 			return out, false, verdict(problem)
 		}
-		if unfit(problem) {
+		if !l.bound && unfit(problem) {
 			problem = nil // no such key can exist
 		}
 		err = l.answer(Answer{Err: verdict(problem)})
@@ -93,6 +101,6 @@ func (l *Loads) answer(a Answer) error {
 		return unexpected(kindCommandComplete)
 	}
 	l.Answers = append(l.Answers, a)
-	l.found, l.got = origin.Found{}, false
+	l.found, l.bound, l.got = origin.Found{}, false, false
 	return nil
 }

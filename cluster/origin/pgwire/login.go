@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	"crypto/md5"
 	"crypto/sha256"
 	"crypto/sha512"
@@ -11,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"duva/config/pgurl"
 )
@@ -36,8 +38,12 @@ type Login struct {
 	// intercepts the connection. nil means that there is no TLS, or no hash.
 	Binding []byte
 
-	scram *scram
-	key   []byte // process id and secret, for a request to cancel a statement
+	Accepted bool // the server has accepted the user
+
+	scram  *scram
+	method string // of the authentication, as in pgurl.Target.Accepts; "": the server has asked for none
+	bound  bool   // SCRAM uses the Binding
+	key    []byte // process id and secret, for a request to cancel a statement
 }
 
 // Begin implements Talk.
@@ -45,8 +51,9 @@ func (l *Login) Begin(out []byte) []byte {
 	at := len(out)
 	out = appendInt32(append(out, 0, 0, 0, 0), protocolVersion)
 	for _, p := range [][2]string{
-		{"user", l.Target.User}, {"database", l.Target.Database}, {"client_encoding", "UTF8"},
+		{"user", l.Target.User}, {"database", l.Target.Database}, {"client_encoding", cmp.Or(l.Target.Encoding, "UTF8")},
 		{"application_name", l.Target.Application}, {"options", l.Target.Options},
+		{"timezone", l.Target.TimeZone}, {"datestyle", l.Target.DateStyle},
 	} {
 		if p[1] != "" {
 			out = appendText(appendText(out, p[0]), p[1])
@@ -95,14 +102,18 @@ func (l *Login) authenticate(body, out []byte) ([]byte, error) {
 	if f.bad {
 		return out, f.err(kindAuthentication)
 	}
+	if err := l.allow(method); err != nil {
+		return out, err
+	}
 	if l.Password == "" && method != authOK {
-		return out, errors.New("the server asks for a password, but neither the URL nor PGPASSWORD nor the password file has one")
+		return out, ErrNoPassword
 	}
 	switch method {
 	case authOK:
 		if l.scram != nil && !l.scram.proved {
 			return out, errors.New("the server did not prove that it knows the password")
 		}
+		l.Accepted = true
 		return out, nil
 	case authCleartext:
 		return l.appendPassword(out, l.Password), nil
@@ -127,6 +138,41 @@ func (l *Login) authenticate(body, out []byte) ([]byte, error) {
 	return out, fmt.Errorf("the server wants the authentication method %d (GSSAPI or SSPI); want password, md5 or scram-sha-256", method)
 }
 
+// ErrNoPassword is the error of a Login without a password if the server wants one.
+var ErrNoPassword = errors.New("the server asks for a password, but neither the URL nor PGPASSWORD nor the password file has one")
+
+var errUnbound = errors.New("channel_binding=require needs TLS and the authentication SCRAM-SHA-256-PLUS, which the server does not offer")
+
+// methodNames has the names of the kinds of authentication in the parameter require_auth.
+var methodNames = map[int32]string{authCleartext: "password", authMD5: "md5", authSASL: "scram-sha-256"}
+
+// allow returns an error if the settings forbid the next step of the authentication. The server has not received a password then.
+func (l *Login) allow(step int32) error {
+	if name, ok := methodNames[step]; ok {
+		l.method = name
+	} else if step != authOK {
+		return nil
+	}
+	if method := cmp.Or(l.method, "none"); !l.Target.Accepts(method) {
+		return fmt.Errorf("the server wants the authentication %s, which require_auth does not allow", method)
+	}
+	if l.Target.Binding == "require" && step != authSASL && (step != authOK || !l.bound) {
+		return errUnbound
+	}
+	return nil
+}
+
+// Explain adds the probable cause to an error of the login if the server's message does not name it.
+func (l *Login) Explain(err error) error {
+	const wrongPassword = "28P01"
+	e, ok := err.(*Error)
+	if !ok || e.Code != wrongPassword || l.scram == nil || utf8.RuneCountInString(l.Password) == len(l.Password) {
+		return err
+	}
+	return fmt.Errorf("%w; the password has characters outside ASCII, which Duva does not normalize with SASLprep as psql does: "+
+		"write it in the Unicode form NFKC, without special spaces and invisible characters", err)
+}
+
 // appendPassword appends a message with the next step of the authentication.
 func (l *Login) appendPassword(out []byte, text string) []byte {
 	at := len(out)
@@ -145,12 +191,15 @@ func (l *Login) beginSCRAM(f *fields, out []byte) ([]byte, error) {
 	const plain, plus = "SCRAM-SHA-256", "SCRAM-SHA-256-PLUS"
 	l.scram = &scram{password: l.Password, nonce: hex.EncodeToString(l.Nonce)}
 	name := plain
+	able := l.Binding != nil && l.Target.Binding != "disable"
 	switch {
-	case l.Binding != nil && slices.Contains(offered, plus):
-		name, l.scram.header, l.scram.binding = plus, "p=tls-server-end-point,,", l.Binding
+	case able && slices.Contains(offered, plus):
+		name, l.scram.header, l.scram.binding, l.bound = plus, "p=tls-server-end-point,,", l.Binding, true
+	case l.Target.Binding == "require":
+		return out, errUnbound
 	case !slices.Contains(offered, plain):
 		return out, fmt.Errorf("the server wants the authentication %s; want %s", oneLine(strings.Join(offered, ", ")), plain)
-	case l.Binding != nil:
+	case able:
 		l.scram.header = "y,,"
 	default:
 		l.scram.header = "n,,"

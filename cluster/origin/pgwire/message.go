@@ -117,6 +117,11 @@ type Error struct {
 	Message string // in one line
 	Fatal   bool   // the server has closed the connection
 	OfRow   bool   // a policy or a view does not accept the row. The Code of a policy is that of a missing right
+
+	raised    bool // by RAISE in a function
+	within    bool // the server was busy with a parameter or a function, and not with the statement itself
+	parameter bool // the text about that mentions a parameter
+	placed    bool // the error has a place in the text of a statement
 }
 
 func (e *Error) Error() string { return e.Message + " (SQLSTATE " + e.Code + ")" }
@@ -140,7 +145,11 @@ func parseError(body []byte) error {
 		case 'M':
 			e.Message = oneLine(text)
 		case 'R': // the function in the server's source; unlike the message, it is the same in all languages
-			e.OfRow = text == "ExecWithCheckOptions"
+			e.OfRow, e.raised = text == "ExecWithCheckOptions", text == "exec_stmt_raise"
+		case 'W':
+			e.within, e.parameter = true, strings.Contains(text, "$")
+		case 'P', 'p':
+			e.placed = true
 		}
 	}
 }
@@ -160,7 +169,15 @@ type column struct {
 	kind int32 // the OID of its type
 }
 
-const kindBytea = 17
+// OIDs of types.
+const (
+	kindBytea       = 17
+	kindText        = 25
+	kindVarchar     = 1043
+	kindDate        = 1082
+	kindTimestamp   = 1114
+	kindTimestampTZ = 1184
+)
 
 // parseColumns reads a RowDescription.
 func parseColumns(body []byte) ([]column, error) {
@@ -230,6 +247,11 @@ func appendParse(out []byte, name, sql string) []byte {
 	out = end(appendInt16(out, 0), at)
 	at = len(out)
 	return end(appendText(append(begin(out, 'D'), 'S'), name), at)
+}
+
+// appendRun appends the requests to run a statement once.
+func appendRun(out []byte, sql string, args ...Arg) []byte {
+	return appendExecute(appendParse(out, "", sql), "", args, nil, 0)
 }
 
 // appendClose appends a request to forget a prepared statement, which need not exist.

@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -25,18 +26,68 @@ type Source struct {
 
 	// Name distinguishes the statements of several Sources on one connection.
 	Name string
+
+	// Expires is the column that says when a row expires. It is not part of the value. "no" means that there is none, and "" that it
+	// is expires_at if there is such a column with a fitting type.
+	Expires string
+
+	// Pooled means that each transaction may run in another session of the server, so no statement is kept there.
+	Pooled bool
 }
 
-// lifetime is the column that says when a row expires. It is not part of the value.
-const lifetime = "expires_at"
+// deadlineColumn returns the name of the column for Source.Expires, or "".
+func deadlineColumn(option string) string {
+	if option == "no" {
+		return ""
+	}
+	return cmp.Or(option, "expires_at")
+}
 
 // Statements are the prepared statements of a connection.
 type Statements struct {
+	source         Source
 	get            query
 	table          table // unless own is set
 	own            bool  // get, set and del are the user's
 	set, del       statement
 	move, position statement // of the outbox
+
+	// For the writes to a table.
+	layout statement             // sameLayout
+	sets   map[string]*statement // by row.form; mostForms at most
+}
+
+// mostForms is the number of statements for writes that a connection keeps for one table. Writes with other forms are parsed each time.
+const mostForms = 64
+
+// setOf returns the statement that writes a row to the table.
+func (s *Statements) setOf(r *row) *statement {
+	form := r.form()
+	set := s.sets[form]
+	if set != nil {
+		return set
+	}
+	set = &statement{sql: r.sql()}
+	if len(s.sets) < mostForms {
+		set.name, s.sets[form] = s.nameOf("set"+strconv.Itoa(len(s.sets))+"-"), set
+	}
+	return set
+}
+
+// nameOf returns the name under which the server keeps a statement, or "" if it cannot.
+func (s *Statements) nameOf(kind string) string {
+	if s.source.Pooled {
+		return ""
+	}
+	return kind + s.source.Name
+}
+
+// appendKey appends the arguments of get or del.
+func (s *Statements) appendKey(args []Arg, of *statement, stars [][]byte) []Arg {
+	if s.own {
+		return of.appendArgs(args, stars...)
+	}
+	return appendKey(args, stars)
 }
 
 // hashes reports whether the values of a table are hashes.
@@ -45,16 +96,8 @@ func (s *Statements) hashes() bool { return !s.own && s.get.names != nil }
 // query loads a key.
 type query struct {
 	statement
-	sql     string
 	names   [][]byte // the fields of a hash; nil if the value is a string
 	expires bool     // the last column has the seconds until the row expires
-}
-
-// statement is a prepared statement. A parameter or column of the type bytea is sent as bytes, and all others as text.
-type statement struct {
-	name    string
-	params  []bool // whether a parameter is sent as bytes
-	columns []bool // the same for the columns of the result
 }
 
 // Prepare prepares the statements of a Source. It asks the server for the columns of the table and of the result first.
@@ -70,23 +113,17 @@ type Prepare struct {
 	creating  bool          // the server answers createPositions next
 }
 
-type description struct {
-	params  []int32
-	columns []column
-}
-
 // Begin implements Talk.
 func (p *Prepare) Begin(out []byte) []byte {
 	if p.Source.Write {
 		p.creating = true
-		out = appendExecute(appendParse(out, "", createPositions), "", nil, nil, 0)
+		out = appendRun(out, createPositions)
 	}
 	if p.Source.Table == "" {
 		return p.describe(out, p.Source.Get)
 	}
 	p.step = p.useTable
-	out = appendParse(out, "", tableColumns)
-	return appendSync(appendExecute(out, "", []Arg{{Value: []byte(p.Source.Table)}}, nil, 0))
+	return appendSync(appendRun(out, tableColumns, Arg{Value: []byte(p.Source.Table)}))
 }
 
 // Receive implements Talk.
@@ -151,6 +188,9 @@ func (p *Prepare) useTable(out []byte) ([]byte, bool, error) {
 	case len(t.key) != p.Source.Stars:
 		return out, false, refuse("the primary key of the table %s has %d columns, but the pattern has %d stars", t.name, len(t.key), p.Source.Stars)
 	}
+	if err := p.table.setDeadline(p.Source.Expires); err != nil {
+		return out, false, err
+	}
 	return p.describe(out, p.table.get()), false, nil
 }
 
@@ -168,31 +208,39 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		return out, false, unexpected(kindReady)
 	}
 	d := p.described[len(p.described)-1]
-	if len(d.params) > p.Source.Stars {
+	own, deadline := p.Source.Table == "", p.table.deadline
+	if own && len(d.params) > p.Source.Stars {
 		return out, false, refuse("the query has %d parameters, but the pattern has %d stars", len(d.params), p.Source.Stars)
 	}
-	q, err := shape(get, p.Source.As, d.columns)
+	if own {
+		var err error
+		if deadline, err = deadlineAmong(d.columns, p.Source.Expires); err != nil {
+			return out, false, err
+		}
+	}
+	q, err := shape(get, p.Source.As, deadline, d.columns)
 	if err != nil {
 		return out, false, err
 	}
-	all := &Statements{get: *q, table: p.table, own: p.Source.Table == ""}
+	all := &Statements{source: p.Source, get: *q, table: p.table, own: own, sets: map[string]*statement{}}
 	var list []*statement
 	add := func(s *statement, name, sql string) {
-		s.name = name + p.Source.Name
+		s.name, s.sql = all.nameOf(name), sql
 		out = appendParse(out, s.name, sql)
 		list = append(list, s)
 	}
 	add(&all.get.statement, "get", q.sql)
 	if p.Source.Write {
-		set, del := p.Source.Set, p.Source.Del
-		if !all.own {
-			set, del = p.table.set(q.names != nil), p.table.del()
-		}
-		if set == "" || del == "" {
+		switch {
+		case !own:
+			add(&all.layout, "layout", sameLayout)
+			add(&all.del, "del", p.table.del())
+		case p.Source.Set == "" || p.Source.Del == "":
 			return out, false, refuse("writes need table, or both set and del")
+		default:
+			add(&all.set, "set", p.Source.Set)
+			add(&all.del, "del", p.Source.Del)
 		}
-		add(&all.set, "set", set)
-		add(&all.del, "del", del)
 		add(&all.move, "move", movePosition)
 		add(&all.position, "position", readPosition)
 	}
@@ -207,7 +255,7 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		if n, most := len(all.set.params), p.Source.Stars+2; n > most { // the stars, the value and the deadline
 			return out, false, refuse("the statement set has %d parameters; want at most %d", n, most)
 		}
-		if n, most := len(all.del.params), p.Source.Stars; n > most {
+		if n, most := len(all.del.params), p.Source.Stars; own && n > most {
 			return out, false, refuse("the statement del has %d parameters; want at most %d", n, most)
 		}
 		p.Statements = all
@@ -216,32 +264,26 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 	return appendSync(out), false, nil
 }
 
-func (s *statement) describe(d *description) {
-	for _, kind := range d.params {
-		s.params = append(s.params, kind == kindBytea)
+// deadlineAmong returns the column of a user's query that says when a row expires, or "": see Source.Expires.
+func deadlineAmong(columns []column, option string) (string, error) {
+	name := deadlineColumn(option)
+	times := []int32{kindTimestampTZ, kindTimestamp, kindDate, kindText, kindVarchar}
+	switch {
+	case slices.ContainsFunc(columns, func(c column) bool { return c.name == name && slices.Contains(times, c.kind) }):
+		return name, nil
+	case name != "" && option != "":
+		return "", refuse("the option expires needs a column %q with a time in the result of the query", name)
 	}
-	for _, c := range d.columns {
-		s.columns = append(s.columns, c.kind == kindBytea)
-	}
-}
-
-// execute appends a request to run the statement with the first arguments, as many as it has parameters.
-func (s *statement) execute(out []byte, rows int, values ...[]byte) []byte {
-	var room [8]Arg
-	args := room[:0]
-	for i, binary := range s.params {
-		args = append(args, Arg{values[i], binary})
-	}
-	return appendExecute(out, s.name, args, s.columns, rows)
+	return "", nil
 }
 
 // shape returns a query whose result has the form that query.found reads. The server makes the JSON and computes the time
 // left, so the clocks of the two machines may differ.
-func shape(get, as string, columns []column) (*query, error) {
-	q := &query{sql: get}
+func shape(get, as, deadline string, columns []column) (*query, error) {
+	q := &query{statement: statement{sql: get}}
 	var values []string
 	for _, c := range columns {
-		if c.name == lifetime {
+		if c.name == deadline {
 			q.expires = true
 			continue
 		}
@@ -264,12 +306,12 @@ func shape(get, as string, columns []column) (*query, error) {
 		q.names = nil
 	}
 	list := strings.Join(values, ", ")
-	const left = ", extract(epoch FROM q." + lifetime + "::timestamptz) - extract(epoch FROM now())"
+	left := ", extract(epoch FROM q." + quoteName(deadline) + "::timestamptz) - extract(epoch FROM now())"
 	switch {
 	case as == "json" && q.expires:
-		q.sql = "SELECT row_to_json(r)" + left + " FROM (" + get + "\n) q, LATERAL (SELECT " + list + ") r"
+		q.sql = "SELECT row_to_json(r.*)" + left + " FROM (" + get + "\n) q, LATERAL (SELECT " + list + ") r"
 	case as == "json":
-		q.sql = "SELECT row_to_json(q) FROM (" + get + "\n) q"
+		q.sql = "SELECT row_to_json(q.*) FROM (" + get + "\n) q"
 	case q.expires:
 		q.sql = "SELECT " + list + left + " FROM (" + get + "\n) q"
 	}
@@ -288,7 +330,7 @@ func (q *query) found(row [][]byte) (origin.Found, error) {
 		if f.TTL, expired = timeLeft(string(row[len(row)-1])); expired {
 			return origin.Found{}, nil
 		}
-		row = row[:len(row)-1]
+		f.Firm, row = f.TTL > 0, row[:len(row)-1]
 	}
 	if q.names == nil {
 		f.Exists, f.Value = row[0] != nil, slices.Clone(row[0])

@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,9 +28,6 @@ ON CONFLICT (outbox) DO UPDATE SET seq = $3 WHERE p.seq = $2 RETURNING 1) SELECT
 	readPosition = `SELECT seq FROM duva_position WHERE outbox = $1`
 )
 
-// keepLifetime is a deadline that leaves the column expires_at as it is: see table.set.
-var keepLifetime = []byte("-infinity")
-
 // Stores writes a batch of origin.MostWrites at most in one transaction. The server's answers to so many fit into the
 // buffers of the sockets, so the client need not read before it has written everything.
 type Stores struct {
@@ -46,8 +42,15 @@ type Stores struct {
 	Err     error
 	Refused int
 
-	next   int // the statement that the server answers next: 0 is that for the position
-	asking bool
+	// ReadOnly reports whether the server has refused the transaction because it is no primary. A new connection may lead to one.
+	ReadOnly bool
+
+	pipeline pipeline
+	next     int  // the statement that the server answers next: see firstWrite
+	bound    bool // the server has accepted its arguments
+	asking   bool
+	misfit   error // the reason why the table cannot have the last write of the pipeline; nil: it can, as far as the client knows
+	last     int   // the index of that write
 
 	// Deletions of keys that cannot exist, such as user:x for an int. The server has rolled the transaction back because of the last
 	// one, so the transaction runs again without them if repeats is true.
@@ -58,39 +61,62 @@ type Stores struct {
 // mostNeedless bounds the repetitions of a transaction, so that its time is sufficient. Further such deletions are refused.
 const mostNeedless = 10
 
+// failure ends a transaction in the place of a write that the table cannot have. The statements before it still run, because
+// they may show that the batch was stored before, or that the table has other columns by now.
+var failure = &statement{sql: "SELECT 1 / 0"}
+
+// firstWrite returns the number of statements before the writes: that for the position, and with a table that for its layout.
+func (s *Stores) firstWrite() int {
+	if s.Statements.table.layout == "" {
+		return 1
+	}
+	return 2
+}
+
 // Begin implements Talk.
 func (s *Stores) Begin(out []byte) []byte {
-	s.Refused = -1
+	s.Refused, s.pipeline = -1, pipeline{}
+	all := s.Statements
 	number := func(n uint64) []byte { return strconv.AppendUint(nil, n, 10) }
-	out = s.Statements.move.execute(out, 0, []byte(s.Outbox), number(s.From), number(s.To))
-	for i := range s.Writes {
-		w := &s.Writes[i]
-		if slices.Contains(s.needless, i) {
-			out = s.Statements.position.execute(out, 0, []byte(s.Outbox)) // it changes nothing, and the others keep their places
-			continue
+	out = s.pipeline.execute(out, &all.move, 0, []Arg{{Value: []byte(s.Outbox)}, {Value: number(s.From)}, {Value: number(s.To)}})
+	if s.firstWrite() > 1 {
+		out = s.pipeline.execute(out, &all.layout, 0, []Arg{{Value: []byte(all.source.Table)}, {Value: []byte(all.table.layout)}})
+	}
+	var args []Arg
+	for s.last = range s.Writes {
+		var next *statement
+		next, args, s.misfit = s.statementOf(s.last, args[:0])
+		if out = s.pipeline.execute(out, next, 0, args); s.misfit != nil {
+			break
 		}
-		if w.Delete {
-			out = s.Statements.del.execute(out, 0, w.Stars...)
-			continue
-		}
-		value := w.Value
-		switch {
-		case w.Fields != nil:
-			value = appendArray(nil, w.Fields)
-		case s.Statements.hashes():
-			value = []byte("a string") // the server refuses it: see reason
-		}
-		var deadline []byte
-		switch {
-		case w.Keep && !s.Statements.own:
-			deadline = keepLifetime
-		case !w.Keep && w.TTL > 0:
-			deadline = s.Now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)
-		}
-		args := append(append(make([][]byte, 0, len(w.Stars)+2), w.Stars...), value, deadline)
-		out = s.Statements.set.execute(out, 0, args...)
 	}
 	return appendSync(out)
+}
+
+// statementOf returns the statement for a write, and appends its arguments. misfit is the reason if the statement is failure.
+func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit error) {
+	all, w := s.Statements, &s.Writes[i]
+	switch {
+	case slices.Contains(s.needless, i): // it changes nothing, and the others keep their places
+		return &all.position, append(args, Arg{Value: []byte(s.Outbox)}), nil
+	case w.Delete:
+		return &all.del, all.appendKey(args, &all.del, w.Stars), nil
+	case !all.own:
+		r, misfit := all.table.rowOf(w, all.hashes(), s.Now)
+		if misfit != nil {
+			return failure, args, misfit
+		}
+		return all.setOf(r), r.appendArgs(appendKey(args, w.Stars)), nil
+	}
+	value := w.Value
+	if w.Fields != nil {
+		value = appendArray(nil, w.Fields)
+	}
+	var deadline []byte
+	if !w.Keep && w.TTL > 0 {
+		deadline = s.Now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)
+	}
+	return &all.set, all.set.appendArgs(args, append(slices.Clip(w.Stars), value, deadline)...), nil
 }
 
 // appendArray appends an array of texts as the server reads it.
@@ -115,27 +141,32 @@ func appendArray(out []byte, texts [][]byte) []byte {
 // Receive implements Talk.
 func (s *Stores) Receive(kind byte, body, out []byte) (answer []byte, done bool, err error) {
 	switch kind {
+	case kindCloseComplete, kindParseComplete, kindParameters, kindRowDescription, kindNoData:
 	case kindBindComplete:
+		s.bound = true
 	case kindDataRow:
 		if s.asking {
 			err = s.position(body)
 		}
 	case kindCommandComplete, kindEmptyQuery:
-		s.next++
+		s.next, s.bound = s.next+1, false
 	case kindError:
 		problem := parseError(body)
-		if s.asking || outdated(problem) {
+		e, ok := problem.(*Error)
+		if !ok || len(e.Code) != 5 || s.asking || outdated(e) {
 			return out, false, problem
 		}
-		s.fail(problem)
+		err = s.fail(e)
 	case kindReady:
-		if s.repeats {
-			s.next, s.repeats = 0, false
+		switch {
+		case s.repeats:
+			s.next, s.bound, s.repeats = 0, false, false
 			return s.Begin(out), false, nil
-		}
-		if s.next == 0 && !s.asking {
-			s.asking = true
-			return appendSync(s.Statements.position.execute(out, 0, []byte(s.Outbox))), false, nil
+		case s.next == 0 && !s.asking:
+			s.asking, s.pipeline = true, pipeline{}
+			return appendSync(s.pipeline.execute(out, &s.Statements.position, 0, []Arg{{Value: []byte(s.Outbox)}})), false, nil
+		case s.Err == nil:
+			s.pipeline.succeeded()
 		}
 		return out, true, nil
 	default:
@@ -144,50 +175,67 @@ func (s *Stores) Receive(kind byte, body, out []byte) (answer []byte, done bool,
 	return out, false, err
 }
 
-// refusals are the classes of errors that concern a single write. All others may end by themselves, or when somebody has repaired the
-// database, so the writes are sent again.
-const refusals = "21 " + // a query returns several rows
-	"22 " + // data
-	"23 " + // a constraint
-	"44 " + // a view does not show the row
-	"54 " + // a limit, such as the length of a key in an index
-	"P0" // an error that a function has raised
+const (
+	divisionByZero = "22012"
+	readOnly       = "25006"
+)
 
-// fail notes why the server has rolled the transaction back.
-func (s *Stores) fail(problem error) {
-	s.Err = problem
-	e, ok := problem.(*Error)
-	if ok && s.next == 0 && e.Code == "22012" { // see movePosition
-		s.Err = origin.Elsewhere{}
-		return
+// setupFaults are the classes of errors that concern all writes until somebody repairs the database.
+var setupFaults = []string{
+	"0A",       // not supported
+	"0L", "0P", // grantors and roles
+	"26",       // a prepared statement is missing
+	"3D", "3F", // a database or schema is missing
+	"42", // syntax, rights, or a missing object
+	"HV", // a foreign table
+}
+
+// ofValue reports whether an error concerns only the write that has caused it. Functions may raise any code, so this is true for all
+// errors that are not known to be outages or faults of the setup. Such writes are set aside and can be sent again, whereas a write
+// that is repeated holds up all later ones.
+func (s *Stores) ofValue(e *Error) bool {
+	class := e.Code[:2]
+	switch {
+	case e.OfRow:
+		return true
+	case e.raised || !s.bound && e.parameter: // some types report a wrong text as an internal error, or as one of syntax
+		return class == "XX" || !origin.IsOutage(verdict(e))
+	case e.Code == "42601": // the syntax of a value, such as a tsvector, unless it has a place in a statement
+		return !e.placed
 	}
-	if !ok || s.next == 0 || len(e.Code) != 5 || !e.OfRow && !strings.Contains(refusals, e.Code[:2]) {
-		if !origin.IsOutage(verdict(problem)) {
+	return !origin.IsOutage(verdict(e)) && !slices.Contains(setupFaults, class)
+}
+
+// fail notes why the server has rolled the transaction back. It returns an error if the connection has to end.
+func (s *Stores) fail(e *Error) error {
+	at := s.next - s.firstWrite() // the write; a constraint may be checked after the last one
+	switch {
+	case s.next == 0 && e.Code == divisionByZero: // see movePosition
+		s.Err = origin.Elsewhere{}
+	case at < 0 && e.Code == divisionByZero: // see sameLayout
+		return errChanged
+	case at < 0 || !s.ofValue(e):
+		s.Err, s.ReadOnly = e, e.Code == readOnly
+		if s.ReadOnly || !origin.IsOutage(verdict(e)) {
 			s.Err = s.unwritable(e)
 		}
-		if s.next == 0 {
-			s.next = -1 // no reason to ask for the position
-		}
-		return
+		s.next = -1 // no reason to ask for the position
+	case at >= len(s.Writes):
+		s.Err = origin.Refused{Reason: e.Message}
+	case s.Writes[at].Delete && !s.bound && unfit(e) && len(s.needless) < mostNeedless:
+		s.repeats, s.needless = true, append(s.needless, at)
+	default:
+		s.Refused, s.Err = at, s.refusal(e, at)
 	}
-	if at := s.next - 1; at < len(s.Writes) && s.Writes[at].Delete && unfit(e) && len(s.needless) < mostNeedless {
-		s.Err, s.repeats, s.needless = nil, true, append(s.needless, at)
-		return
-	}
-	reason := e.Message
-	if s.next <= len(s.Writes) { // a constraint may be checked after the last write
-		s.Refused = s.next - 1
-		if !s.Statements.own {
-			reason = s.reason(e, &s.Writes[s.Refused])
-		}
-	}
-	s.Err = origin.Refused{Reason: reason}
+	return nil
 }
 
 // unwritable explains a fault of the setup.
 func (s *Stores) unwritable(e *Error) origin.Unwritable {
 	reason := e.Message
 	switch {
+	case e.Code == readOnly:
+		reason += "; if the URL has several hosts, add target_session_attrs=read-write"
 	case s.next == 0:
 		reason = "cannot use the table duva_position: " + reason + needs(e, "the rights SELECT, INSERT and UPDATE on the table duva_position")
 	case s.Statements.own:
@@ -198,23 +246,22 @@ func (s *Stores) unwritable(e *Error) origin.Unwritable {
 	return origin.Unwritable{Reason: reason}
 }
 
-// reason explains why a table has refused a write.
-func (s *Stores) reason(e *Error, w *origin.Write) string {
-	if _, after, ok := strings.Cut(e.Message, noColumn); ok {
-		name, _, _ := strings.Cut(after, noColumn)
-		return fmt.Sprintf("the table %s has no column %.100q", s.Statements.table.name, name)
+// refusal explains why the server has refused a write.
+func (s *Stores) refusal(e *Error, at int) error {
+	t := &s.Statements.table
+	if s.misfit != nil && at == s.last {
+		return s.misfit
 	}
-	switch hashes := s.Statements.hashes(); {
-	case e.Code == "22012":
-		return "the value has another primary key than the key, or the key has another form than the column"
-	case !w.Delete && hashes && w.Fields == nil:
-		return "the keys of this line are hashes"
-	case !w.Delete && !hashes && w.Fields != nil:
-		return "the keys of this line are JSON objects; with the option as hash they are hashes"
-	case !w.Delete && strings.HasSuffix(e.Message, " json") || !w.Delete && strings.Contains(e.Message, " populate_"):
-		return "the value is no JSON object with the columns of the table " + s.Statements.table.name
+	if _, after, ok := strings.Cut(e.Message, identityMark); ok {
+		number, _, _ := strings.Cut(after, ":")
+		if i, err := strconv.Atoi(number); err == nil && 0 <= i && i < len(t.fields) {
+			return t.unchangeable(&t.fields[i])
+		}
 	}
-	return e.Message
+	if e.Code == divisionByZero && !s.Statements.own && !e.within {
+		return refuse("the value has another primary key than the key, or the key has another form than the column")
+	}
+	return origin.Refused{Reason: e.Message}
 }
 
 // position reads the answer to the question for the position. The transaction may have been stored before.

@@ -2,95 +2,120 @@ package pgwire
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// table has the columns of a table, as the catalogue describes them. All names are in quotes where SQL needs them.
+// table has the columns of a table, as the catalogue describes them.
 type table struct {
-	name    string
-	key     []field // the columns of the primary key, in its order
-	others  []string
-	expires bool // it has the column expires_at, which is not in others
+	name string // as people write it
+	path string // with its schema. Statements use it, because the name alone may be that of a subquery, too
+
+	fields   []field        // the columns of the primary key in its order, and then the others
+	key      []field        // the first fields
+	places   map[string]int // in fields, by their plain names
+	deadline string         // the plain name of the column that says when a row expires; "": there is none
+
+	layout   string // changes when the columns do: see layoutOf
+	settings string // of the session, as far as the text of a key depends on them
 }
 
-type field struct{ name, kind string }
+// field is a column of a table.
+type field struct {
+	plain, name string // name is in quotes
+	kind        string // its type without a length. A cast to the type with its length would cut a value off
+	exact       string // its type with the length
+	output      string // the function that makes its text. A domain has that of its base type
 
-// tableColumns returns the columns of a table that can be written, those of the primary key first. Its parameter is a name
-// as in SQL, so it cannot contain anything else.
-const tableColumns = `SELECT a.attrelid::regclass, quote_ident(a.attname), format_type(a.atttypid, a.atttypmod), k.place IS NOT NULL
-FROM pg_attribute a LEFT JOIN (pg_index i CROSS JOIN unnest(i.indkey::int2[]) WITH ORDINALITY k (number, place))
-ON i.indrelid = a.attrelid AND i.indisprimary AND k.number = a.attnum
-WHERE a.attrelid = $1::text::regclass AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
+	required  bool // NOT NULL
+	filled    bool // it has a default
+	identity  bool // GENERATED ALWAYS AS IDENTITY: an UPDATE cannot set it
+	generated bool // from other columns: no statement can set it
+}
+
+func (f *field) isJSON() bool { return f.output == "json_out" || f.output == "jsonb_out" }
+
+// layoutOf returns an expression for a hash of the columns that a table has.
+func layoutOf(table string) string {
+	return `(SELECT hashtextextended(string_agg(concat_ws(' ', attrelid, attname, atttypid, atttypmod, attnotnull, atthasdef, attidentity, attgenerated),
+',' ORDER BY attnum), 0) FROM pg_attribute WHERE attrelid = ` + table + ` AND attnum > 0)`
+}
+
+// keySettings are the settings on which the text of a key may depend.
+var keySettings = []string{"TimeZone", "DateStyle", "IntervalStyle", "bytea_output", "extra_float_digits"}
+
+// tableColumns returns the columns of a table, those of the primary key first. Its parameter is a name as in SQL, so it cannot
+// contain anything else.
+var tableColumns = `SELECT c.oid::regclass, format('%s.%I', c.relnamespace::regnamespace, c.relname), ` + layoutOf("$1::text::regclass") + `,
+(SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM unnest('{` + strings.Join(keySettings, ",") + `}'::text[]) s),
+a.attname, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), y.typoutput, k.place IS NOT NULL, a.attnotnull OR y.typnotnull,
+a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> ''
+FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type y ON y.oid = a.atttypid
+LEFT JOIN (pg_index i CROSS JOIN unnest(i.indkey::int2[]) WITH ORDINALITY k (number, place))
+ON i.indrelid = c.oid AND i.indisprimary AND k.number = a.attnum AND k.place <= i.indnkeyatts
+WHERE c.oid = $1::text::regclass AND a.attnum > 0 AND NOT a.attisdropped
 ORDER BY k.place, a.attnum`
+
+// sameLayout fails with a division by zero if the table $1 does not have the layout $2.
+var sameLayout = "SELECT 1 / (" + layoutOf("$1::text::regclass") + " = $2::bigint)::int"
 
 // add adds a row of tableColumns.
 func (t *table) add(row [][]byte) {
-	if len(row) != 4 {
+	if len(row) != 13 {
 		return
 	}
-	t.name = string(row[0])
-	name, kind := string(row[1]), string(row[2])
-	switch {
-	case string(row[3]) == "t":
-		t.key = append(t.key, field{name, kind})
-	case name == lifetime:
-		t.expires = true
-	default:
-		t.others = append(t.others, name)
+	text := func(i int) string { return string(row[i]) }
+	is := func(i int) bool { return text(i) == "t" }
+	t.name, t.path, t.layout, t.settings = text(0), text(1), text(2), text(3)
+	if t.places == nil {
+		t.places = map[string]int{}
+	}
+	t.places[text(4)] = len(t.fields)
+	t.fields = append(t.fields, field{
+		plain: text(4), name: quoteName(text(4)), kind: text(5), exact: text(6), output: text(7),
+		required: is(9), filled: is(10), identity: is(11), generated: is(12),
+	})
+	if is(8) {
+		t.key = t.fields
 	}
 }
 
-// where returns the condition for the row of a key. A row has one key only: its columns as the server writes them. So the
-// key user:042 is absent if the row is that of user:42. Otherwise a change of one key would leave an old value under the
-// other.
+// setDeadline chooses the column that says when a row expires: see Source.Expires.
+func (t *table) setDeadline(option string) error {
+	name := deadlineColumn(option)
+	at, ok := t.places[name]
+	switch {
+	case ok && at >= len(t.key) && slices.Contains([]string{"timestamptz_out", "timestamp_out"}, t.fields[at].output):
+		t.deadline = name
+	case name != "" && option != "":
+		return refuse("the option expires needs a column %q with the type timestamptz or timestamp outside the primary key of the table %s", name, t.name)
+	}
+	return nil
+}
+
+// where returns the condition for the row of a key. Each star is a parameter twice: with the type of its column, so that the server
+// refuses a key that does not fit before it reads a row, and after all of these as text.
+//
+// A row has one key only: its columns as the server writes them. So the key user:042 is absent if the row is that of user:42.
+// Otherwise a change of one key would leave an old value under the other.
 func (t *table) where() string {
 	var all []string
 	for i, c := range t.key {
-		all = append(all, fmt.Sprintf("t.%s = $%d::text::%s AND t.%[1]s::text = $%[2]d", c.name, i+1, c.kind))
+		all = append(all, fmt.Sprintf(`t.%s = $%d::%s AND t.%[1]s::text = $%[4]d::text COLLATE "C"`, c.name, i+1, c.kind, len(t.key)+i+1))
 	}
-	return " FROM " + t.name + " t WHERE " + strings.Join(all, " AND ")
+	return " WHERE " + strings.Join(all, " AND ")
 }
 
-func (t *table) get() string { return "SELECT t.*" + t.where() }
+func (t *table) get() string { return "SELECT t.* FROM " + t.path + " t" + t.where() }
 
-func (t *table) del() string { return "DELETE" + t.where() }
+func (t *table) del() string { return "DELETE FROM " + t.path + " t" + t.where() }
 
-// noColumn surrounds the name of a field for which the table has no column, in the error of the statement set.
-const noColumn = "duva-column:"
-
-// set returns the statement that inserts or replaces the row of a key. After the stars it has the parameters value and, if
-// the table has the column expires_at, deadline. The deadline -infinity leaves the column as it is. The division fails if the key has another form than that of the
-// row, or if the value contains another key. A cast fails if the value has a field without a column.
-func (t *table) set(hash bool) string {
-	value, deadline := len(t.key)+1, len(t.key)+2
-	record := fmt.Sprintf("$%d::json", value)
-	if hash {
-		record = fmt.Sprintf("json_object($%d::text[])", value)
+// appendKey appends the arguments for where.
+func appendKey(args []Arg, stars [][]byte) []Arg {
+	for range 2 {
+		for _, star := range stars {
+			args = append(args, Arg{Value: star})
+		}
 	}
-	var names, values, keys, same, changes []string
-	for i, c := range t.key {
-		star := fmt.Sprintf("$%d::text", i+1)
-		names, keys = append(names, c.name), append(keys, c.name)
-		values = append(values, star+"::"+c.kind)
-		same = append(same, fmt.Sprintf("%s::%s::text = %[1]s AND coalesce(r.%[3]s::text, %[1]s) = %[1]s", star, c.kind, c.name))
-	}
-	for _, name := range t.others {
-		names, values = append(names, name), append(values, "r."+name)
-	}
-	if t.expires {
-		at := fmt.Sprintf("$%d::timestamptz", deadline)
-		names, values = append(names, lifetime), append(values, "nullif("+at+", '-infinity')")
-		changes = append(changes, fmt.Sprintf("%s = CASE %s WHEN '-infinity' THEN %s.%[1]s ELSE %[2]s END", lifetime, at, t.name))
-	}
-	for _, name := range t.others {
-		changes = append(changes, name+" = EXCLUDED."+name)
-	}
-	action := "NOTHING"
-	if len(changes) > 0 {
-		action = "UPDATE SET " + strings.Join(changes, ", ")
-	}
-	return "INSERT INTO " + t.name + " (" + strings.Join(names, ", ") + ") OVERRIDING SYSTEM VALUE SELECT " + strings.Join(values, ", ") +
-		" FROM json_populate_record(NULL::" + t.name + ", " + record + ") r WHERE 1 / (" + strings.Join(same, " AND ") + ")::int = 1" +
-		" AND (SELECT ('" + noColumn + "' || k || '" + noColumn + "')::int FROM json_object_keys(" + record + ") k WHERE NOT to_jsonb(r) ? k LIMIT 1) IS NULL" +
-		" ON CONFLICT (" + strings.Join(keys, ", ") + ") DO " + action + " RETURNING *" // the server refuses the statement once the table has other columns: see outdated
+	return args
 }

@@ -84,7 +84,7 @@ func needs(e *Error, rights string) string {
 // connection prepares it again.
 func outdated(err error) bool {
 	e, ok := err.(*Error)
-	if !ok {
+	if !ok || e.within {
 		return false
 	}
 	switch e.Code {
@@ -97,8 +97,9 @@ func outdated(err error) bool {
 	return false
 }
 
-// unfit reports whether an error says that the text of a parameter does not fit its type, such as x for an int. Other errors in
-// the data, such as a division by zero, say nothing about the existence of a key.
+// unfit reports whether an error before BindComplete says that the text of a parameter does not fit its type, such as x for an int.
+// Other errors, such as a division by zero, say nothing about the existence of a key. Neither do any errors after BindComplete, because
+// the server reads rows then.
 func unfit(err error) bool {
 	e, ok := err.(*Error)
 	if !ok {
@@ -108,6 +109,8 @@ func unfit(err error) bool {
 	case "22P02", // invalid text
 		"22P03", // invalid binary representation
 		"22P05", // the character has no equivalent in the encoding of the database
+		"22001", // too long for a domain
+		"23514", // the check of a domain fails
 		"22003", // number out of range
 		"22007", // invalid date or time
 		"22008", // date or time out of range

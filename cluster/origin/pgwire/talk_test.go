@@ -121,9 +121,6 @@ func TestRecordedConversations(t *testing.T) {
 }
 
 func TestRecordedStores(t *testing.T) {
-	prepare := &Prepare{Source: Source{Table: "users", Stars: 1, Name: "0", Write: true}}
-	c := &conversation{t: t, name: "prepare", lines: read(t, "prepare-writes.txt"), piece: 5}
-	require.NoError(t, c.run(prepare))
 	key := func(star string) origin.Key { return origin.Key{Stars: [][]byte{[]byte(star)}} }
 	eve := []byte(`{"name":"Eve"}`)
 	first := []origin.Write{{Key: key("7"), Value: eve}, {Key: key("42"), Delete: true}}
@@ -139,7 +136,10 @@ func TestRecordedStores(t *testing.T) {
 		{"store-again", 0, 2, first, -1, nil},
 		{"store-elsewhere", 0, 1, []origin.Write{{Key: key("7"), Delete: true}}, -1, origin.Elsewhere{Last: 2}},
 	} {
-		c := &conversation{t: t, name: tt.name, lines: read(t, tt.name+".txt"), piece: 5}
+		prepare := &Prepare{Source: Source{Table: "users", Stars: 1, Name: "0", Write: true}}
+		c := &conversation{t: t, name: "prepare", lines: read(t, "prepare-writes.txt"), piece: 5}
+		require.NoError(t, c.run(prepare))
+		c = &conversation{t: t, name: tt.name, lines: read(t, tt.name+".txt"), piece: 5}
 		s := &Stores{Statements: prepare.Statements, Outbox: "o", From: tt.from, To: tt.to, Writes: tt.writes}
 		require.NoError(t, c.run(s), tt.name)
 		assert.Equal(t, tt.refused, s.Refused, tt.name)
@@ -282,6 +282,8 @@ func FuzzServer(f *testing.F) {
 			&Prepare{Source: Source{Table: "t", Stars: 1, Write: true}},
 			&Loads{Statements: &Statements{get: query{names: [][]byte{[]byte("a")}, statement: statement{columns: make([]bool, 2)}, expires: true}}, Keys: make([]origin.Key, 3)},
 			&Stores{Statements: &Statements{}, Writes: make([]origin.Write, 2)},
+			&Session{Login: &Login{}},
+			&Listen{table: "t"},
 		} {
 			out, rest := talk.Begin(nil), in
 			for {

@@ -30,6 +30,23 @@ type Server struct {
 // PostgreSQL is not installed or cannot run here, as in a container without a second user.
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
+	return start(t, settings, func(s *Server) error {
+		return s.try("initdb", "-D", s.Dir+"/data", "-A", "scram-sha-256", "-U", "postgres", "--pwfile", s.File("password", "secret\n"),
+			"-E", "UTF8", "--locale", "C.UTF-8", "--no-sync", "--no-instructions")
+	})
+}
+
+// Standby starts a standby of the server.
+func (s *Server) Standby() *Server {
+	s.t.Helper()
+	return start(s.t, nil, func(standby *Server) error {
+		return standby.try("pg_basebackup", "-D", standby.Dir+"/data", "-d", s.URL(""), "--no-sync", "--write-recovery-conf", "--checkpoint", "fast")
+	})
+}
+
+// start starts a server whose directory data is made by create.
+func start(t testing.TB, settings []string, create func(*Server) error) *Server {
+	t.Helper()
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(found) == 0 {
 		t.Skip("PostgreSQL is not installed: apt-get install postgresql")
@@ -45,8 +62,7 @@ func Start(t testing.TB, settings ...string) *Server {
 		require.NoError(t, os.Chown(dir, uid, gid))
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	if err := s.try("initdb", "-D", dir+"/data", "-A", "scram-sha-256", "-U", "postgres", "--pwfile", s.File("password", "secret\n"),
-		"-E", "UTF8", "--locale", "C.UTF-8", "--no-sync", "--no-instructions"); err != nil {
+	if err := create(s); err != nil {
 		t.Skip("PostgreSQL cannot run here: ", err)
 	}
 	settings = append([]string{"fsync = off", "listen_addresses = '127.0.0.1'", "unix_socket_directories = '" + dir + "'"}, settings...)

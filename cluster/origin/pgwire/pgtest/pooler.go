@@ -1,0 +1,65 @@
+package pgtest
+
+import (
+	"fmt"
+	"net"
+	"os/exec"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/netio/porttest"
+)
+
+// Pooler starts PgBouncer before the server, and returns its URL. mode is session or transaction. It gives each transaction the session
+// that has been idle for the longest time. Pooler skips the test if PgBouncer is not installed.
+func (s *Server) Pooler(mode string) string {
+	s.t.Helper()
+	port := strconv.Itoa(porttest.Free(s.t, 1)[0])
+	settings := s.File("pgbouncer-"+port, fmt.Sprintf(`[databases]
+postgres = host=127.0.0.1 port=%s
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = %s
+unix_socket_dir =
+auth_type = scram-sha-256
+auth_file = %s
+pool_mode = %s
+server_round_robin = 1
+`, s.Port, port, s.File("pgbouncer-users", `"postgres" "secret"`+"\n"), mode))
+	args := []string{settings}
+	if s.root {
+		args = append(args, "--user", "postgres")
+	}
+	Serve(s.t, port, "pgbouncer", args...)
+	return "postgres://postgres:secret@127.0.0.1:" + port + "/postgres"
+}
+
+// Serve starts a program that ends with the test, and waits until it listens on a port of 127.0.0.1. It skips the test if the program
+// is not installed.
+func Serve(t testing.TB, port, program string, args ...string) {
+	t.Helper()
+	path, err := exec.LookPath(program)
+	if err != nil {
+		if path, err = exec.LookPath("/usr/sbin/" + program); err != nil {
+			t.Skipf("%s is not installed: apt-get install %[1]s", program)
+		}
+	}
+	cmd := exec.Command(path, args...)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	require.Eventually(t, func() bool {
+		conn, err := net.Dial("tcp", "127.0.0.1:"+port)
+		return err == nil && conn.Close() == nil
+	}, time.Minute, 10*time.Millisecond, "%s does not listen", program)
+}
+
+// Psql returns the command for a query with psql. Its environment is that of the test.
+func (s *Server) Psql(url, query string) *exec.Cmd {
+	return exec.Command(s.bin+"/psql", url, "-XAtqw", "-c", query)
+}
