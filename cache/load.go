@@ -82,7 +82,7 @@ func (c *Call) Fate(i int) Fate {
 		return Unclear // an option may be wrong
 	case a.fate != Unclear:
 		return a.fate
-	case c.Cmd.Name == ExpireDue.Name:
+	case c.Cmd.Name == ExpireDue.Name, c.Cmd.Name == Spare.Name:
 		return Kept // nobody has seen the key any more
 	case c.Cmd.Name == "expire" || c.Cmd.Name == "pexpire":
 		if n, ok := ParseInt(c.Args[2]); ok && n > 0 {

@@ -62,7 +62,7 @@ type demand struct {
 const describing = " exists touch type ttl pttl expiretime pexpiretime expire pexpire expireat pexpireat persist object|encoding object|freq object|idletime object|refcount "
 
 // internal has the commands with which the shard actor changes the cache. They never need a key of an origin.
-const internal = " expiredue evict load outdate "
+const internal = " expiredue evict load outdate spare "
 
 // setDemand sets the demand of a new row in a Table.
 func (c *Command) setDemand() {

@@ -108,6 +108,25 @@ var Outdate = Command{
 	},
 }
 
+// Spare takes the place of ExpireDue while an origin is down: spare key end. It makes a stale copy of an expired value from the origin,
+// which is deleted at the time end. Any other value stays as it is, because a client may have written it meanwhile. The shard actor issues
+// this command from level 4 on; clients cannot.
+var Spare = Command{
+	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
+	Run: func(s *Space, c *Call) {
+		end, ok := ParseInt(c.Args[2])
+		if !ok {
+			panic("cache: spare " + strconv.Quote(string(c.Args[2])))
+		}
+		k := &c.Keys[0]
+		if it := s.locate(0, k); it.ok() && it.due(c.Now) && it.deadline() > 0 && it.s.meta&metaLoaded != 0 {
+			it.setDeadline(-end)
+			s.changed(c, k)
+		}
+		c.Reply.OK()
+	},
+}
+
 // HasStale reports whether there is a stale copy of a key.
 func (s *Space) HasStale(k *Key, now Millis) bool { return s.staleCopy(k, now).ok() }
 

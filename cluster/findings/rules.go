@@ -51,6 +51,8 @@ type Origin struct {
 	Down     string // the reason why it does not work; "": it does
 	Unstored string // the reason why the last write has failed a short time ago; "": it has not
 	Refused  int64  // writes that wait for ORIGIN RETRY or DROP
+
+	Unfollowed string // the reason why it does not report all changes; "": it does, or need not
 }
 
 // Cluster has the facts that only a member of a cluster knows.
@@ -279,7 +281,7 @@ var rules = []rule{
 			}
 		}},
 	{id: "origin-down", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
-		when:   "a database or service behind the cache has been down for 10 s; the server notices that only when it loads or writes keys",
+		when:   "a database or service behind the cache has been down for 10 s; the server notices that when it loads or writes keys, and while it has keys of the origin",
 		advice: "Start the database or service, or repair the fault that the sentence names: the server then continues by itself.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
@@ -290,7 +292,7 @@ var rules = []rule{
 		}},
 	{id: "origin-unwritable", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
 		when:   "the writes to an origin have failed for 10 s, for example because a right or a table is missing",
-		advice: "Repair the fault that the sentence names: the writes of write behind wait in the log until then, and ORIGIN LIST shows their number.",
+		advice: "Repair the fault that the sentence names: the writes of write behind wait in the log until then, and ORIGIN LIST shows their number. If a single write is the cause, find it with ORIGIN UNSENT and remove it with ORIGIN DROP.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Unstored != "" {
@@ -305,6 +307,16 @@ var rules = []rule{
 			for _, o := range f.Origins {
 				if o.Refused > 0 {
 					found(o.Pattern, fmt.Sprintf("The origin of %s has refused writes whose clients had their replies already; the server keeps %d of them.", o.Pattern, o.Refused))
+				}
+			}
+		}},
+	{id: "origin-unfollowed", severity: Warning, after: 10 * time.Second, rest: 5 * time.Second,
+		when:   "an origin with the option follow has not reported all changes for 10 s, for example because a migration has removed a trigger",
+		advice: "Repair the fault that the sentence names: ORIGIN SQL returns the statements that create the triggers.",
+		find: func(f *Facts, found func(string, string)) {
+			for _, o := range f.Origins {
+				if o.Unfollowed != "" {
+					found(o.Pattern, "Clients may read old values of "+o.Pattern+", because its origin does not report all changes: "+o.Unfollowed+".")
 				}
 			}
 		}},

@@ -20,6 +20,7 @@ type delivery struct {
 	arrived uint64         // number of the last write that the origin has. The log learns it from the next report
 	refusal *origin.Report // of the first writes after it; nil: there is none
 	report  *backlogReport // on its way through the log; nil: there is none
+	failure error          // of the last store; nil: it has not failed
 	later   bool           // a deliverAgain is on its way, because a store has failed
 	missed  bool           // the settings have no such origin, and the server has logged that
 }
@@ -51,8 +52,8 @@ func (deliverAgain) toShard() {}
 func (reportEnded) toShard()  {}
 
 // deliveryMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, a deliverAgain, a report and
-// its end, and as many from the last time that this node has led the shard.
-const deliveryMessages = 8
+// its end, as many from the last time that this node has led the shard, and a step of a headDrop.
+const deliveryMessages = 9
 
 // deliver continues all deliveries of a log, if this node leads it. The caller may change the state of the log.
 func (n *Node) deliver(s *replicated) {
@@ -66,7 +67,7 @@ func (n *Node) deliver(s *replicated) {
 			continue
 		}
 		n.inform(s, b)
-		if b.later || b.refusal != nil {
+		if b.later || b.refusal != nil || b.dropping {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
@@ -161,8 +162,10 @@ func (n *Node) delivered(s *replicated, m shardMessage) {
 		if b.sender != m.sender {
 			break
 		}
+		b.failure = nil
 		switch r := b.sender.End(m.refused, m.err); r.Kind {
 		case origin.Arrives:
+			b.to.caches(m.writes[0].Name, b.to.usualDeadline())
 			b.to.written.Add(int64(r.To - max(b.arrived, b.Stored)))
 			b.arrived = r.To
 		case origin.Refuses:
@@ -170,6 +173,7 @@ func (n *Node) delivered(s *replicated, m shardMessage) {
 			b.to.refusedLater(r.Reason)
 			b.refusal = &r
 		case origin.Fails:
+			b.failure = m.err
 			b.sender.Again()
 			n.deliverLater(s, b, pauseAfter(m.err))
 		}

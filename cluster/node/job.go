@@ -45,7 +45,7 @@ type jobPart struct {
 	batch cache.Batch
 }
 
-var expireDue, evict = []byte(cache.ExpireDue.Name), []byte(cache.Evict.Name)
+var expireDue, evict, spare = []byte(cache.ExpireDue.Name), []byte(cache.Evict.Name), []byte(cache.Spare.Name)
 
 func (j *job) reset() {
 	j.text, j.items = j.text[:0], j.items[:0]
@@ -68,12 +68,20 @@ func (j *job) evict(v cache.Victim) bool {
 		return false
 	}
 	j.victims[v.ID] = struct{}{}
-	from := len(j.text)
-	j.text = append(j.text, v.Key...)
-	to := len(j.text)
-	j.text = strconv.AppendInt(j.text, v.Deadline, 10)
-	j.items = append(j.items, jobItem{&cache.Evict, evict, v.DB, from, to, len(j.text)})
+	j.addWithTime(&cache.Evict, evict, v.DB, v.Key, v.Deadline)
 	return true
+}
+
+// spare adds the command that keeps an expired value as a stale copy until the time end.
+func (j *job) spare(key []byte, end cache.Millis) { j.addWithTime(&cache.Spare, spare, 0, key, end) }
+
+// addWithTime adds a command whose arguments are a key and a time.
+func (j *job) addWithTime(cmd *cache.Command, name []byte, db int, key []byte, at cache.Millis) {
+	from := len(j.text)
+	j.text = append(j.text, key...)
+	to := len(j.text)
+	j.text = strconv.AppendInt(j.text, at, 10)
+	j.items = append(j.items, jobItem{cmd, name, db, from, to, len(j.text)})
 }
 
 // build makes a call of each command, and a batch of all calls.

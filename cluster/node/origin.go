@@ -43,6 +43,8 @@ type fetches struct {
 	writing  writing   // only if the node has a log
 	repeats  repeats
 
+	firm      []*origin.Firm  // by line
+	missed    [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
 	postponed map[string]bool // keys with notices that have to be handled again: see postpone
 	outdating int             // number of calls of makeStale whose commands are on their way through the log
 }
@@ -72,10 +74,14 @@ func (n *Node) startOrigins(lines []config.Origin) {
 		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports.Origins[i], size: firstSize}
 		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*n.layout.Owners*(1+origin.MostLoads(n.layout.Owners)), a)
 		n.origins = append(n.origins, a)
+		a.watch()
 	}
 	n.startBacklogs(lines)
 	for _, a := range n.shards {
 		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
+		for range lines {
+			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
+		}
 	}
 	n.startFlights()
 	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].fetches })
@@ -126,7 +132,12 @@ func (l *fetches) begin(load origin.Load) {
 func (l *fetches) Written(k *cache.Key) { release(l.table.Written(k.Bytes)) }
 
 // Emptied implements cache.Origins.
-func (l *fetches) Emptied() { release(l.table.Emptied()) }
+func (l *fetches) Emptied() {
+	for _, o := range l.actor.node.origins {
+		o.gaps.Add(1)
+	}
+	release(l.table.Emptied())
+}
 
 func release(waiting []origin.Waiter) {
 	for _, w := range waiting {
@@ -263,6 +274,13 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 	case exists && !e.found.Final(a.node.origins[e.load.Line].line):
 		table.Keep(&e.load, now, e.deadline)
 	}
+	if current && exists && e.args != nil && e.fault == "" {
+		k := a.space.Layout().Key(e.load.Key.Name)
+		a.fetches.cached(e.load.Line, &k, e.deadline, e.found.Firm || e.found.TTL < 0 || e.guest != 0 || e.found.Final(a.node.origins[e.load.Line].line))
+	}
+	if e.guest != 0 {
+		a.node.origins[e.load.Line].gaps.Add(1)
+	}
 	a.leave(e.loadedKey, e.guest)
 	a.announce() // clients with copies of an older value receive their invalidations first
 	release(waiting)
@@ -387,7 +405,7 @@ func (a *shardActor) refresh(now cache.Millis) {
 func (a *shardActor) keepStale(e *effect, now cache.Millis) {
 	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
 	before, _ := e.load.Ahead()
-	if !a.space.InUse(&k, before, 0, now) {
+	if !a.space.InUse(&k, before, 0, now) || a.fetches.firm[e.load.Line].Has(k.Hash, before) {
 		return
 	}
 	if deadline, ok := a.fetches.table.Extend(&e.load, now, line.line.Stale); ok {

@@ -25,24 +25,13 @@ type endedLoad struct {
 	began time.Duration
 }
 
-// endedProbe has the result of a load that finds out whether the origin works again. Its value is not used.
-type endedProbe struct {
-	found origin.Found
-	err   error
-}
-
-// probeAgain asks an originActor for the next probe.
-type probeAgain struct{}
-
-func (wantedKey) toOrigin()  {}
-func (endedLoad) toOrigin()  {}
-func (endedProbe) toOrigin() {}
-func (probeAgain) toOrigin() {}
+func (wantedKey) toOrigin() {}
+func (endedLoad) toOrigin() {}
 
 // originActor passes loads and stores to one origin, and decides how many it gets while it recovers from a failure.
 //
 // Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and
-// each backlog, has one store. The breaker bounds the number of probes.
+// each backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
 type originActor struct {
 	node    *Node
 	ref     actor.Ref[originMessage]
@@ -54,11 +43,24 @@ type originActor struct {
 	size    int64        // of the largest values lately: see measure
 	again   bool         // a beginAgain is on its way
 	stores  []*storeOrder
-	last    error      // the error of the last failure
-	probed  origin.Key // of the last load or store: probes load it
-	probing bool       // a probeAgain is on its way
-	leaving bool       // an ORIGIN REMOVE is under way; changes only while all shard actors are held
-	filled  int64      // the value of outdated when the last ORIGIN FILL of all keys began. The node actor changes it
+	last    error // the error of the last failure
+
+	witnesses origin.Witnesses
+	heard     time.Duration // when the last load, store or check ended
+	checks    int           // under way
+	probing   bool          // a probeAgain is on its way
+	verifying bool          // a probe decides whether the origin is down: see keyEnded
+
+	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
+	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
+	warmed     bool  // an ORIGIN FILL of all keys has begun. The node actor changes it
+	filled     int64 // the value of outdated when the last such command began that has succeeded; the same
+
+	// Other actors may use the following, too.
+	failingSince atomic.Int64               // Unix milliseconds: see fails; 0: the origin works
+	cachedUntil  atomic.Int64               // the last deadline of a value of the line in the cache
+	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
+	gaps         atomic.Int64               // how often keys may have left the cache, apart from evictions and stale copies
 
 	// Other actors may read the following, for INFO and ORIGIN LIST.
 	removed                             atomic.Bool            // see removal
@@ -102,22 +104,16 @@ func (a *originActor) Receive(m originMessage) {
 	case beginAgain:
 		a.again = false
 	case endedLoad:
-		if !m.found.Unasked {
-			a.probed = m.load.Key
-		}
 		a.measure(m.loadedKey)
 		a.count(m, now)
 		a.answer(m.loadedKey)
 	case endedProbe:
-		a.loadEnded(&m.found, m.err, now)
+		a.probeEnded(&m, now)
 	case probeAgain:
 		a.probeAgain(now)
 	case *storeOrder:
 		a.stores = append(a.stores, m)
 	case endedStore:
-		if len(m.writes) > 0 {
-			a.probed = m.writes[0].Key
-		}
 		a.storeEnded(m, now)
 	}
 	a.beginStores(now)
@@ -132,10 +128,11 @@ func (a *originActor) begin(now time.Duration) {
 			return
 		}
 		m := a.next()
-		if permission == origin.Probe {
-			a.probe(m.load.Key)
-		}
 		if permission != origin.Now {
+			a.witnesses.Wanted(m.load.Key)
+			if permission == origin.Probe {
+				a.probeNext()
+			}
 			m.err = a.last
 			a.failed.Add(1)
 			a.answer(m)
@@ -147,23 +144,6 @@ func (a *originActor) begin(now time.Duration) {
 			a.certain(a.ref.Tell(endedLoad{m, now}))
 		})
 	}
-}
-
-// probe loads a key to find out whether the origin works again. No client waits for that.
-func (a *originActor) probe(key origin.Key) {
-	a.port.Load(key, func(found origin.Found, err error) { a.certain(a.ref.Tell(endedProbe{found, err})) })
-}
-
-// probeAgain probes the origin while no client does, so that it works again before the first one needs it.
-func (a *originActor) probeAgain(now time.Duration) {
-	if _, down := a.breaker.Down(); !down || a.node.sys.Stopped() || a.removed.Load() {
-		a.probing = false
-		return
-	}
-	if a.probed.Name != nil && a.breaker.Begin(now) == origin.Probe {
-		a.probe(a.probed)
-	}
-	actor.After(a.node.sys, origin.ProbeEvery, a.ref, originMessage(probeAgain{}))
 }
 
 // answer returns a load to the shard actor of the key.
@@ -180,22 +160,20 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	default:
 		a.absent.Add(1)
 	}
-	a.loadEnded(&m.found, m.err, now)
-}
-
-func (a *originActor) loadEnded(found *origin.Found, err error, now time.Duration) {
-	if found.Unasked {
+	if m.found.Unasked {
 		a.breaker.Unasked()
 		return
 	}
-	a.ended(err, now)
+	a.keyEnded(m.load.Key, m.err, now)
 }
 
 // ended notes the end of a load or store that the breaker has allowed.
 func (a *originActor) ended(err error, now time.Duration) {
 	failed := origin.IsOutage(err)
-	if failed {
+	if a.heard = now; failed {
 		a.last = err
+	} else {
+		a.failingSince.Store(0)
 	}
 	if !a.breaker.End(now, failed) {
 		return
@@ -215,10 +193,8 @@ func (a *originActor) ended(err error, now time.Duration) {
 	}
 	a.node.ports.Logger.Warn(text, "pattern", a.line.Pattern, "url", a.line.Shown, "error", err)
 	a.shown.Store(&outage{since, err.Error()})
-	if !a.probing {
-		a.probing = true
-		actor.After(a.node.sys, origin.ProbeEvery, a.ref, originMessage(probeAgain{}))
-	}
+	a.fails()
+	a.watch()
 }
 
 // refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any actor may call it.
@@ -249,6 +225,8 @@ func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
 		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
 		if o := a.shown.Load(); o != nil {
 			f.Down = o.err
+		} else if reason := a.unfollowed.Load(); reason != nil {
+			f.Unfollowed = *reason
 		}
 		all = append(all, f)
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,17 +21,40 @@ import (
 //	    ^                                                                       |
 //	    +------------------------------ fillNext <------------------------------+
 type fill struct {
-	glob  string
-	lines []int  // origins that are left, the present one first
-	after []byte // position in the present one
-	last  bool   // it has no further page
-	began int64  // the value of originActor.outdated before its first page; -1: it has failed, or the command does not load all of its keys
-	able  bool   // an origin can list its keys
-	fault error  // of the first origin that has failed; the others go on
-	parts []*fillPart
-	n     int // keys loaded so far
-	done  func(error)
+	glob   string
+	lines  []int  // origins that are left, the present one first
+	after  []byte // position in the present one
+	last   bool   // it has no further page
+	began  int64  // the value of originActor.outdated before its first page; -1: it has failed, or the command does not load all of its keys
+	able   bool   // an origin can list its keys
+	fault  error  // of the first origin or key that has failed; the others go on
+	parts  []*fillPart
+	left   int // keys of the page that the last round has not completed
+	rounds int // in a row that have completed no key
+	n      int // keys loaded so far
+
+	losses int64       // the result of Node.losses at the beginning
+	of     []int       // the lines to which that refers
+	done   func(error) // is called while all actors are held
 }
+
+// newFill makes a fill the one under way. The caller holds all actors.
+func (a *nodeActor) newFill(glob string, lines []int, done func(error)) *fill {
+	a.fill = &fill{glob: glob, lines: lines, of: lines, losses: a.node.losses(lines), done: done}
+	return a.fill
+}
+
+// losses returns a number that grows whenever keys of some lines may have left the cache although their origins have them. The caller
+// holds all shard actors.
+func (n *Node) losses(lines []int) int64 {
+	sum := int64(n.all.Counts().Evicted)
+	for _, line := range lines {
+		sum += n.origins[line].outdated.Load() + n.origins[line].gaps.Load()
+	}
+	return sum
+}
+
+var errKeysLost = errors.New("keys have left the cache meanwhile, because the memory is full, a database was emptied, or they became stale")
 
 // fillPage has some keys of an origin.
 type fillPage struct {
@@ -50,16 +74,19 @@ type fillPart struct {
 	keys [][]byte
 	done *actor.Join
 
-	n    int      // keys that were loaded
-	left [][]byte // keys for which there were too many loads
+	n     int      // keys that were loaded
+	left  [][]byte // keys that have to be tried again: there were too many loads, or a client has changed them
+	fault error    // of the first key that cannot be loaded
 }
 
 func (*fillPart) toShard() {}
 
-// fillPause is the time after which ORIGIN FILL tries again if there are too many loads.
-const fillPause = 10 * time.Millisecond
+const (
+	fillPause  = 10 * time.Millisecond // after which ORIGIN FILL tries keys again
+	mostRounds = 1000                  // in a row that complete no key; then the command fails
+)
 
-// originFill: ORIGIN FILL pattern. There is one at a time.
+// originFill: ORIGIN FILL pattern. There is one at a time. It begins while all actors are held.
 func originFill(a *nodeActor, c *Client, call *cache.Call) {
 	if a.fill != nil {
 		call.Reply.Error("ORIGIN another FILL is under way")
@@ -69,18 +96,19 @@ func originFill(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ORIGIN the settings have no origin")
 		return
 	}
-	f := &fill{glob: string(call.Args[2])}
+	glob, able := string(call.Args[2]), false
+	var lines []int
 	for i, o := range a.node.origins {
 		switch {
 		case o.removed.Load():
-		case overlap(o.line.Pattern, f.glob):
-			f.lines = append(f.lines, i)
+		case overlap(o.line.Pattern, glob):
+			lines = append(lines, i)
 		default:
-			f.able = true // it has no such keys
+			able = true // it has no such keys
 		}
 	}
-	f.done = c.laterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
-	a.fill = f
+	f := a.newFill(glob, lines, nil)
+	f.able, f.done = able, c.laterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
 	a.fillNext()
 }
 
@@ -96,11 +124,12 @@ func overlap(line, glob string) bool {
 
 // skip leaves out the rest of the present origin, because it does not work.
 func (f *fill) skip(fault error) {
-	if f.fault == nil {
-		f.fault = fault
-	}
-	f.able, f.last, f.began = true, true, -1
+	f.lacks(fault)
+	f.able, f.last = true, true
 }
+
+// lacks notes that a key of the present origin is left out.
+func (f *fill) lacks(fault error) { f.fault, f.began = cmp.Or(f.fault, fault), -1 }
 
 // fillNext begins the next step, or ends the command.
 func (a *nodeActor) fillNext() {
@@ -109,8 +138,18 @@ func (a *nodeActor) fillNext() {
 	for _, p := range f.parts {
 		f.n += p.n
 		left = append(left, p.left...)
+		if p.fault != nil {
+			f.lacks(p.fault)
+		}
 	}
-	f.parts = nil
+	if f.rounds++; len(left) != f.left {
+		f.rounds = 0
+	}
+	if len(left) > 0 && f.rounds >= mostRounds {
+		f.lacks(fmt.Errorf("the cache does not keep the key %.100q, or it is written all the time", left[0]))
+		left = nil
+	}
+	f.parts, f.left = nil, len(left)
 	if f.last && len(left) == 0 {
 		if f.began >= 0 {
 			a.node.origins[f.lines[0]].filled = f.began
@@ -129,7 +168,8 @@ func (a *nodeActor) fillNext() {
 		a.endFill(fmt.Errorf("the memory is full after %d keys", f.n))
 	case a.node.origins[f.lines[0]].shown.Load() != nil:
 		o := a.node.origins[f.lines[0]]
-		f.skip(fmt.Errorf("%s is %s", o.line.Pattern, o.state(a.node.sys.Elapsed())))
+		f.fault = fmt.Errorf("%s is %s", o.line.Pattern, o.state(a.node.sys.Elapsed())) // it explains the failures of keys before
+		f.skip(f.fault)
 		a.fillNext()
 	case len(left) > 0:
 		actor.After(a.node.sys, fillPause, a.node.nodeRef, nodeMessage(&fillPage{keys: left, next: f.after}))
@@ -137,7 +177,7 @@ func (a *nodeActor) fillNext() {
 		if o := a.node.origins[f.lines[0]]; f.after == nil {
 			f.began = -1
 			if f.glob == "*" || f.glob == o.line.Pattern {
-				f.began = o.outdated.Load()
+				f.began, o.warmed = o.outdated.Load(), true
 			}
 		}
 		a.node.origins[f.lines[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
@@ -150,7 +190,12 @@ func (a *nodeActor) fillNext() {
 func (a *nodeActor) filled(m *fillPage) {
 	f := a.fill
 	f.after, f.last = m.next, m.next == nil
-	switch {
+	switch unnamed, some := errors.AsType[origin.Unnamed](m.err); {
+	case some:
+		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !cache.Match([]byte(f.glob), key, false) })
+		if len(unnamed.Keys) > 0 {
+			f.lacks(unnamed)
+		}
 	case errors.Is(m.err, origin.ErrNoList):
 		a.fillNext()
 		return
@@ -193,9 +238,15 @@ func (p *fillPart) refuse(keys [][]byte) {
 	}
 }
 
+// endFill ends the command. It has not succeeded if keys may have left the cache while others were loaded.
 func (a *nodeActor) endFill(err error) {
-	a.fill.done(err)
-	a.fill = nil
+	new(actor.Hold).StartAfter(a.node.sys, 0, func() {
+		f := a.fill
+		if a.fill = nil; err == nil && a.node.losses(f.of) != f.losses {
+			err = fmt.Errorf("%w; %d keys were loaded", errKeysLost, f.n)
+		}
+		f.done(err)
+	}, a.node.tokens...)
 }
 
 // fill begins to load those keys that the cache does not have.
@@ -203,22 +254,36 @@ func (a *shardActor) fill(p *fillPart) {
 	now := a.node.now()
 	for i, key := range p.keys {
 		k := a.space.Layout().Key(key)
-		if !a.leads(&k) || a.space.Exists(0, &k, now) || a.fetches.writing.has(&k) {
+		switch {
+		case !a.leads(&k) || a.space.Exists(0, &k, now):
 			p.done.Done()
 			continue
-		}
-		if a.fetches.table.Busy() {
+		case a.fetches.writing.has(&k):
+			p.refuse(p.keys[i : i+1])
+			continue
+		case a.fetches.table.Busy():
 			p.refuse(p.keys[i:])
 			return
 		}
-		state, load, _ := a.fetches.table.Ask(key, now)
+		state, load, fault := a.fetches.table.Ask(key, now)
 		if state == origin.Begins {
 			a.fetches.begin(load)
 		}
 		if !a.fetches.table.Wait(key, &filling{a, p, k}) {
-			p.done.Done()
+			p.without(key, fault)
 		}
 	}
+}
+
+// without completes a key that has no value, because it does not exist or because of a fault.
+func (p *fillPart) without(key []byte, fault string) {
+	switch {
+	case strings.HasSuffix(fault, " is busy"):
+		p.left = append(p.left, key)
+	case fault != "" && p.fault == nil:
+		p.fault = fmt.Errorf("the key %.100q was left out: %s", key, strings.TrimPrefix(fault, "ORIGIN "))
+	}
+	p.done.Done()
 }
 
 // filling waits for a key of a fillPart.
@@ -230,8 +295,13 @@ type filling struct {
 
 // Done implements origin.Waiter. The caller holds the owner of the key.
 func (f *filling) Done() {
-	if f.actor.space.Exists(0, &f.key, f.actor.node.now()) {
+	switch fault, ended := f.actor.fetches.table.Outcome(f.key.Bytes); {
+	case f.actor.space.Exists(0, &f.key, f.actor.node.now()):
 		f.of.n++
+		f.of.done.Done()
+	case ended:
+		f.of.without(f.key.Bytes, fault)
+	default: // the load is outdated
+		f.of.refuse([][]byte{f.key.Bytes})
 	}
-	f.of.done.Done()
 }

@@ -42,6 +42,9 @@ func (n *Node) followOrigins() {
 
 // Began implements origin.Follower.
 func (f follower) Began(done func()) {
+	if f.line.KeepsLifetimes() { // the server may have further keys by now
+		f.gaps.Add(1)
+	}
 	join := new(actor.Join)
 	join.Add(1 + len(f.node.shards))
 	for owner := range f.node.shards {
@@ -123,6 +126,9 @@ func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	k := a.node.layout.Key(key)
 	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
 	waiting := a.fetches.table.Noticed(key)
+	if line := a.fetches.table.Line(key); line >= 0 && a.leads(&k) {
+		a.fetches.miss(line, key)
+	}
 	switch {
 	case !cached || !a.leads(&k):
 	case a.fetches.postpone(key):

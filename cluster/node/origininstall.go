@@ -156,6 +156,11 @@ func (a *shardActor) keepStored(c *change) {
 	for i := range c.values {
 		if v := &c.values[i]; v.kept {
 			a.fetches.table.Keep(&origin.Load{Line: c.line, Key: origin.Key{Name: v.key.Bytes}}, a.node.now(), v.Deadline)
+			if !v.same {
+				a.fetches.cached(c.line, &v.key, v.Deadline, v.firm)
+			}
+		} else if v.Exists {
+			a.fetches.miss(c.line, v.key.Bytes)
 		}
 	}
 	if len(c.values) > 0 {

@@ -245,7 +245,7 @@ func (f *flights) writes(c *cache.Call, now cache.Millis) {
 	if len(c.Keys) == 0 {
 		for _, o := range f.owners {
 			l := f.node.shards[o].fetches
-			release(l.table.Emptied())
+			l.Emptied()
 			l.writing.emptied = f.open()
 		}
 		f.next.whole = true
@@ -365,7 +365,12 @@ func (f *flights) applies(c *cache.Call) {
 	k := &c.Keys[0]
 	l := f.node.fetchesOf(k)
 	deadline, _ := cache.ParseInt(c.Args[2])
-	if line := l.table.Line(k.Bytes); line >= 0 && !l.actor.node.origins[line].line.KeepsLifetimes() {
+	line := l.table.Line(k.Bytes)
+	if line < 0 {
+		return
+	}
+	o := l.actor.node.origins[line]
+	if o.caches(k.Bytes, deadline); !o.line.KeepsLifetimes() {
 		l.table.Keep(&origin.Load{Line: line, Key: origin.Key{Name: k.Bytes}}, c.Now, deadline)
 	}
 }

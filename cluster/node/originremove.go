@@ -1,8 +1,11 @@
 package node
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"duva/actor"
@@ -11,18 +14,28 @@ import (
 
 // removal is an ORIGIN REMOVE under way. New writes of the line's keys wait until the origin has all earlier ones. Then the cache is the
 // only place of these keys.
+//
+// If the keys move here from a Redis server, a fill comes first. It finds those that the server has got or the cache has lost since the last
+// ORIGIN FILL. Keys that others change during that fill are loaded again afterwards: see fetches.miss.
 type removal struct {
-	line  int
-	until time.Duration // by actor.System.Elapsed
-	done  func(error)
+	line   int
+	force  bool          // keys may be left out
+	fills  bool          // a fill has to come first
+	losses int64         // the result of Node.losses at the beginning
+	until  time.Duration // by actor.System.Elapsed; 0: the wait for the writes has not begun
+	done   func(error)
 }
 
 const removePause = time.Millisecond // between two looks at the number of changes under way
 
-// originRemove: ORIGIN REMOVE pattern. It runs while all shard actors are held.
+// originRemove: ORIGIN REMOVE pattern [FORCE]. It runs while all shard actors are held.
 func originRemove(a *nodeActor, c *Client, call *cache.Call) {
 	line := slices.IndexFunc(a.node.origins, func(o *originActor) bool { return !o.removed.Load() && o.line.Pattern == string(call.Args[2]) })
+	force := len(call.Args) == 4 && cache.Is(call.Args[3], "force")
 	switch {
+	case len(call.Args) > 3 && !force:
+		call.Reply.Error("ERR syntax error")
+		return
 	case line < 0:
 		call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
 		return
@@ -32,26 +45,101 @@ func originRemove(a *nodeActor, c *Client, call *cache.Call) {
 	case a.fill != nil:
 		call.Reply.Error("ORIGIN a FILL is under way")
 		return
+	case slices.ContainsFunc(a.node.origins, func(o *originActor) bool { return o.leaving || o.completing }):
+		call.Reply.Error("ORIGIN another REMOVE is under way")
+		return
 	}
-	a.node.origins[line].leaving = true
-	a.removeOrigin(&removal{line, a.node.sys.Elapsed() + 2*a.node.origins[line].line.Timeout, c.laterOK("ORIGIN ")})
+	o := a.node.origins[line]
+	r := &removal{line: line, force: force, losses: a.node.losses([]int{line}), done: c.laterOK("ORIGIN ")}
+	r.fills = !force && o.line.KeepsLifetimes() && (o.line.Through || o.warmed)
+	if o.completing = r.fills && !a.hasStale(o); o.completing {
+		a.complete(r)
+		a.fillNext()
+		return
+	}
+	a.removeOrigin(r)
+}
+
+// hasStale reports whether values of a line may have become stale copies since the last ORIGIN FILL. Clients would not see them any more.
+func (a *nodeActor) hasStale(o *originActor) bool {
+	return a.outdating() || isEntire(o.line) && o.outdated.Load() != o.filled
+}
+
+// outdating reports whether commands that make stale copies are on their way through the log.
+func (a *nodeActor) outdating() bool {
+	return slices.ContainsFunc(a.node.shards, func(s *shardActor) bool { return s.fetches.outdating > 0 })
+}
+
+// complete prepares a fill of the line, after which the removal continues.
+func (a *nodeActor) complete(r *removal) {
+	a.newFill(globOf(a.node.origins[r.line].line.Pattern), []int{r.line}, func(err error) {
+		if err != nil {
+			a.endRemoval(r, keptBecause(err))
+			return
+		}
+		a.removeOrigin(r)
+	})
+}
+
+// globOf returns the glob pattern for the keys that fit the pattern of a line.
+var globOf = strings.NewReplacer(`\`, `\\`, "?", `\?`, "[", `\[`).Replace
+
+func keptBecause(err error) error {
+	return fmt.Errorf("the line stays, because the cache may lack keys of the origin: %w; try again, or add FORCE to go on without them", err)
+}
+
+// mostMissed is the number of keys in fetches.missed. If there are more, ORIGIN REMOVE fails.
+const mostMissed = 10_000
+
+// miss notes that the origin of a line may have a value for a key that the cache lacks.
+func (l *fetches) miss(line int, key []byte) {
+	switch o := l.actor.node.origins[line]; {
+	case !o.completing:
+	case len(l.missed) < mostMissed:
+		l.missed = append(l.missed, bytes.Clone(key))
+	default:
+		o.gaps.Add(1)
+	}
+}
+
+// takeMissed returns the keys of all calls of miss since the last time. The caller holds all shard actors.
+func (n *Node) takeMissed() (keys [][]byte) {
+	for _, s := range n.shards {
+		keys, s.fetches.missed = append(keys, s.fetches.missed...), nil
+	}
+	return keys
 }
 
 // removeOrigin removes a line if its origin has all writes, or looks again later. The caller holds the tokens of all actors.
 func (a *nodeActor) removeOrigin(r *removal) {
-	o := a.node.origins[r.line]
+	o, now := a.node.origins[r.line], a.node.sys.Elapsed()
+	if r.until == 0 {
+		o.leaving, r.until = true, now+2*o.line.Timeout
+	}
 	unsent := o.unsent.Load()
-	outdating := slices.ContainsFunc(a.node.shards, func(s *shardActor) bool { return s.fetches.outdating > 0 })
-	if (unsent > 0 || outdating) && a.node.sys.Elapsed() < r.until {
+	if (unsent > 0 || a.outdating() || a.fill != nil) && now < r.until {
 		new(actor.Hold).StartAfter(a.node.sys, removePause, func() { a.removeOrigin(r) }, a.node.tokens...)
 		return
 	}
 	var err error
-	switch {
+	switch missed, unfollowed := a.node.takeMissed(), o.unfollowed.Load(); {
 	case unsent > 0:
 		err = fmt.Errorf("%s does not have %d writes yet", o.line.Pattern, unsent)
-	case outdating || isEntire(o.line) && o.outdated.Load() != o.filled: // clients would not see the stale copies any more
+	case a.fill != nil:
+		err = errors.New("a FILL is under way")
+	case !r.force && a.hasStale(o):
 		err = fmt.Errorf("the cache has to load keys of %s again: use ORIGIN FILL %[1]s first", o.line.Pattern)
+	case r.fills && (!o.completing || a.node.losses([]int{r.line}) != r.losses):
+		err = keptBecause(errKeysLost)
+	case r.fills && unfollowed != nil:
+		err = keptBecause(errors.New("it does not report its changes: " + *unfollowed))
+	case missed != nil && now >= r.until:
+		err = keptBecause(errors.New("others still change its keys"))
+	case missed != nil:
+		a.complete(r)
+		a.fill.began = -1
+		a.filled(&fillPage{keys: missed})
+		return
 	default:
 		for _, s := range a.node.shards {
 			s.fetches.remove(r.line)
@@ -66,7 +154,14 @@ func (a *nodeActor) removeOrigin(r *removal) {
 		a.node.apply(a.node.Config().WithoutOrigin(o.line.Pattern))
 		a.node.ports.Logger.Info("an origin was removed", "pattern", o.line.Pattern, "url", o.line.Shown)
 	}
-	o.leaving = false
+	a.endRemoval(r, err)
+}
+
+// endRemoval lets the writes continue that wait for a removal, and answers its client. The caller holds the tokens of all actors.
+func (a *nodeActor) endRemoval(r *removal, err error) {
+	o := a.node.origins[r.line]
+	o.leaving, o.completing = false, false
+	a.node.takeMissed()
 	for _, s := range a.node.shards {
 		s.fetches.outboxes.resume(r.line)
 	}

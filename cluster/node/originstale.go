@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"strconv"
+	"time"
 
 	"duva/actor"
 	"duva/cache"
@@ -31,7 +32,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 		if o == nil {
 			n++
 			a.node.origins[line].outdated.Add(1)
-			return a.endOfStale(line, now, deadline), true
+			return a.endOfStale(line, key, now, deadline), true
 		}
 		if k := a.node.layout.Key(key); a.leads(&k) {
 			n++
@@ -69,7 +70,7 @@ func (o *outdating) next(now cache.Millis) {
 			continue
 		}
 		line := a.fetches.table.Line(key)
-		end := a.endOfStale(line, now, deadline)
+		end := a.endOfStale(line, key, now, deadline)
 		all = append(all, &effect{args: [][]byte{outdate, key, strconv.AppendInt(nil, end, 10)}, ended: func() {
 			a.node.origins[line].outdated.Add(1)
 			if o.left--; o.left == 0 {
@@ -89,10 +90,10 @@ func (o *outdating) next(now cache.Millis) {
 var outdate = []byte(cache.Outdate.Name)
 
 // endOfStale returns when the stale copy of a value is deleted. deadline is that of the value; 0: it has none.
-func (a *shardActor) endOfStale(line int, now, deadline cache.Millis) cache.Millis {
+func (a *shardActor) endOfStale(line int, key []byte, now, deadline cache.Millis) cache.Millis {
 	o := a.node.origins[line].line
 	end := now + o.Stale.Milliseconds()
-	if deadline > 0 && o.KeepsLifetimes() {
+	if deadline > 0 && (o.KeepsLifetimes() || a.fetches.firm[line].Has(a.node.layout.Key(key).Hash, deadline)) {
 		end = min(end, deadline)
 	}
 	return end
@@ -114,7 +115,7 @@ func (a *shardActor) outdate(items *cache.Items) {
 		k := a.node.layout.Key(i.Key)
 		switch l := a.node.origins[line].line; {
 		case l.Through || l.Follow && i.Loaded:
-			a.space.Outdate(&k, now, a.endOfStale(line, now, i.Deadline))
+			a.space.Outdate(&k, now, a.endOfStale(line, i.Key, now, i.Deadline))
 			a.node.origins[line].outdated.Add(1)
 		case i.Loaded:
 			a.space.Loaded(&k, now)
@@ -122,15 +123,56 @@ func (a *shardActor) outdate(items *cache.Items) {
 	}
 }
 
+// cached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline.
+func (l *fetches) cached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
+	o := l.actor.node.origins[line]
+	o.caches(k.Bytes, deadline)
+	if firm && deadline != 0 && !o.line.KeepsLifetimes() {
+		l.firm[line].Add(k.Hash, deadline, l.actor.node.now())
+	} else {
+		l.firm[line].Remove(k.Hash)
+	}
+}
+
+// sparedUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it does not.
+func (a *shardActor) sparedUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
+	line := a.fetches.table.Line(key)
+	if line < 0 || deadline <= 0 {
+		return 0, false
+	}
+	if end = a.node.origins[line].staleUntil(); end <= now || a.node.level() < markedLevel {
+		return 0, false
+	}
+	k := a.node.layout.Key(key)
+	return end, a.space.IsLoaded(&k) && !a.fetches.firm[line].Has(k.Hash, deadline)
+}
+
+// expire adds an item whose deadline has passed to the job of the sweep.
+func (a *shardActor) expire(db int, key []byte, deadline cache.Millis) {
+	if a.fetches != nil && db == 0 {
+		if end, ok := a.sparedUntil(key, deadline, a.node.now()); ok {
+			a.due.spare(key, end)
+			return
+		}
+	}
+	a.due.expire(db, key, deadline)
+}
+
 // revive puts the stale copy of a key into use again, because its origin is down.
 func (a *shardActor) revive(e *effect, now cache.Millis) {
 	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
 	payload, end, ok := a.space.StaleCopy(&k, now)
+	if !ok { // the value may have expired since the last sweep
+		var deadline cache.Millis
+		if payload, deadline, ok = a.space.Hidden(&k, now); ok {
+			end, ok = a.sparedUntil(k.Bytes, deadline, now)
+		}
+	}
 	if !ok {
 		return
 	}
-	if deadline, ok := a.fetches.table.Extend(&e.load, now, line.line.Stale); ok {
-		e.deadline = min(deadline, end)
+	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
+		e.deadline = deadline
 		e.args = loadCommand(k.Bytes, e.deadline, []byte("dump"), payload)
 		line.stale.Add(1)
 	}
@@ -167,12 +209,12 @@ func originStale(a *nodeActor, c *Client, call *cache.Call) {
 
 // originKeyCommands are the subcommands of ORIGIN that concern all keys of a pattern.
 var originKeyCommands = []command{
-	{run: originFill, Command: cache.Command{Name: "origin|fill", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the origins",
+	{run: originFill, shards: true, Command: cache.Command{Name: "origin|fill", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the origins",
 		Summary: "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.", Syntax: "pattern:pattern"}},
 	{run: originStale, Command: cache.Command{Name: "origin|stale", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the cache",
 		Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their number.", Syntax: "pattern:pattern"}},
-	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys being loaded",
-		Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache.", Syntax: "pattern:string"}},
+	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
+		Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
 	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)",
 		Summary: "Returns SQL for the triggers that the option follow needs. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
 }

@@ -28,7 +28,8 @@ func (a *originActor) beginStores(now time.Duration) {
 		case len(m.writes) == 0: // the store itself is the probe
 			permission = origin.Now
 		default:
-			a.probe(m.writes[0].Key)
+			a.witnesses.Wanted(m.writes[0].Key)
+			a.probeNext()
 		}
 		if permission != origin.Now {
 			m.unsent, m.err = true, a.last
@@ -56,7 +57,11 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 	if origin.IsUnwritable(err) { // the origin answers, so loads continue
 		err = nil
 	}
-	a.ended(err, now)
+	if len(m.writes) > 0 {
+		a.keyEnded(m.writes[0].Key, err, now)
+	} else {
+		a.ended(err, now)
+	}
 	m.unsent = errors.Is(m.err, origin.ErrNotSent)
 	a.returnStore(m.storeOrder)
 }

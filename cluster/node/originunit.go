@@ -70,6 +70,8 @@ type unitKey struct {
 	*cache.Key
 	deadline cache.Millis // before the calls
 	changed  bool
+	replaced bool     // a call may have changed more than fields of a hash
+	fields   [][]byte // that the other calls have set or deleted
 }
 
 func (u *unit) each(f func(*cache.Call)) {
@@ -103,7 +105,9 @@ func (u *unit) collect(table *origin.Table, name string) (fault string) {
 				u.keys = append(u.keys, unitKey{Key: k})
 				length += len(k.Bytes)
 			}
-			u.keys[at].changed = u.keys[at].changed || deletes // the origin may have it in any case
+			if deletes { // the origin may have it in any case
+				u.keys[at].changed, u.keys[at].replaced = true, true
+			}
 		}
 	})
 	if length > mostKeyBytes {
@@ -217,9 +221,12 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		if !ok {
 			fault = "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
 		}
+		fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
 		for _, k := range changed {
 			if at, known := u.places[string(k.Bytes)]; known {
-				u.keys[at].changed = true
+				of := &u.keys[at]
+				of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
+				fields = nil // a call may report its key several times
 			}
 		}
 		c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
@@ -232,6 +239,9 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		v := newValue{key: *k.Key, DraftValue: o.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
 		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		if v.Exists && !k.replaced {
+			w.Partial, w.Changed = true, k.fields
+		}
 		switch {
 		case !v.Exists:
 		case types == config.AllTypes:
@@ -241,9 +251,9 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		case v.Deadline == 0:
 			v.Deadline = new(origin.Found).Deadline(line, now, o.actor.node.sys.Uint64())
 		case v.Deadline == k.deadline:
-			w.Keep = true // this may be the lifetime of the copy in the cache
+			w.Keep, v.same = true, true // this may be the lifetime of the copy in the cache
 		default:
-			w.Deadline = v.Deadline
+			w.Deadline, v.firm = v.Deadline, true
 		}
 		c.values, writes = append(c.values, v), append(writes, w)
 	}

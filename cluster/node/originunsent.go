@@ -130,7 +130,7 @@ func originRefused(a *nodeActor, _ *Client, call *cache.Call) {
 	a.node.eachLed(func(s *replicated) {
 		for i, b := range s.backlogs.all {
 			for _, u := range b.Refused() {
-				all = append(all, fmt.Sprintf("%d-%d-%d  %s  %s", s.number, i, u.Number, u.Name, u.Reason))
+				all = append(all, fmt.Sprintf("%s  %s  %s", writeID(s, i, u), u.Name, u.Reason))
 			}
 		}
 	})
@@ -191,6 +191,8 @@ var unsentCommands = []command{
 		Summary: "Returns the writes that origins have refused after the clients had their replies."}},
 	{run: changeRefused("retried"), shards: true, Command: cache.Command{Name: "origin|retry", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
 		Summary: "Sends a refused write to its origin again.", Syntax: "id:string"}},
-	{run: changeRefused("dropped"), shards: true, Command: cache.Command{Name: "origin|drop", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Summary: "Forgets a refused write.", Syntax: "id:string"}},
+	{run: originDrop, shards: true, Command: cache.Command{Name: "origin|drop", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
+		Summary: "Forgets a refused write, or one that ORIGIN UNSENT lists.", Syntax: "id:string"}},
+	{run: originUnsent, shards: true, Command: cache.Command{Name: "origin|unsent", Flags: cache.Admin, Complexity: "O(N) where N is the number of shards",
+		Summary: "Returns the first write of each backlog, and the reason why its origin does not have it yet."}},
 }

@@ -60,6 +60,8 @@ type newValue struct {
 	key cache.Key
 	cache.DraftValue
 	kept bool // there was memory for it
+	firm bool // a client has given it its deadline: see origin.Firm
+	same bool // it has the deadline of the value before it
 }
 
 // newOutboxes returns nil if no origin accepts writes.

@@ -25,6 +25,11 @@ type Origin struct {
 	Fails int // one load or store in so many fails; 0: none
 	Size  int // least length of a loaded value
 
+	Checks    int                      // how often the node has asked whether the origin works
+	Broken    map[string]bool          // keys whose loads and stores fail as if the origin were down
+	Lifetimes map[string]time.Duration // of rows that must not be used afterwards
+	Partial   []string                 // the stored writes that change only some fields: "key field field .."
+
 	Values     map[string]string // the values that the node has written; nil if its settings do not allow that
 	Refuses    func(value string) bool
 	Unwritable string            // a fault of the setup, because of which all stores fail; "": there is none
@@ -60,7 +65,7 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 		o.w.host.After(0, func() { done(origin.Found{Unasked: true}, nil) })
 		return
 	}
-	fails := o.Fails > 0 && o.w.oneIn(o.Fails)
+	fault := o.fault(name)
 	read, back := o.w.upTo(o.Slow/2), o.w.upTo(o.Slow/2)
 	o.w.host.After(read, func() {
 		text, ok := o.text(o.rows[name])
@@ -69,19 +74,37 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 		}
 		o.w.host.After(back, func() {
 			switch {
-			case fails:
-				done(origin.Found{}, errors.New("connection refused"))
+			case fault != nil:
+				done(origin.Found{}, fault)
 			case strings.HasPrefix(text, dumped):
 				done(origin.Found{Exists: true, Dump: []byte(text[len(dumped):])}, nil)
 			case ok:
 				value := make([]byte, max(len(text), o.Size))
 				copy(value, text)
-				done(origin.Found{Exists: true, Value: value}, nil)
+				done(origin.Found{Exists: true, Value: value, TTL: o.Lifetimes[name], Firm: o.Lifetimes[name] > 0}, nil)
 			default:
 				done(origin.Found{}, nil)
 			}
 		})
 	})
+}
+
+// Check implements origin.Checker.
+func (o *Origin) Check(key origin.Key, done func(error)) {
+	o.Checks++
+	err := o.fault(string(key.Name))
+	o.w.host.After(o.w.upTo(o.Slow), func() { done(err) })
+}
+
+// fault returns the error of the next request for a key, or nil.
+func (o *Origin) fault(key string) error {
+	switch {
+	case o.Broken[key]:
+		return errors.New("internal error")
+	case o.Fails > 0 && o.w.oneIn(o.Fails):
+		return errors.New("connection refused")
+	}
+	return nil
 }
 
 // List implements origin.Origin. A page has two keys.

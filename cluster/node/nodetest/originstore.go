@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,6 +18,10 @@ func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, do
 	if o.Unwritable != "" {
 		err := origin.Unwritable{Reason: o.Unwritable}
 		o.w.host.After(o.w.upTo(o.Slow), func() { done(-1, err) })
+		return
+	}
+	if slices.ContainsFunc(writes, func(w origin.Write) bool { return o.Broken[string(w.Name)] }) {
+		o.w.host.After(o.w.upTo(o.Slow), func() { done(-1, errors.New("internal error")) })
 		return
 	}
 	fails := o.Fails > 0 && o.w.oneIn(o.Fails)
@@ -72,6 +77,9 @@ func (o *Origin) commit(outbox string, from, to uint64, writes []origin.Write) (
 	}
 	o.Values, o.History = next, history
 	for _, w := range writes {
+		if w.Partial {
+			o.Partial = append(o.Partial, fmt.Sprintf("%s %s", w.Name, bytes.Join(w.Changed, []byte(" "))))
+		}
 		o.notice(string(w.Name)) // a database reports all changes, and Redis only those of others
 	}
 	o.positions[outbox] = to
