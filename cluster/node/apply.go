@@ -398,7 +398,7 @@ func (a *shardActor) sweepLogged(now cache.Millis, still, more bool) {
 	}
 	if !still {
 		a.due.reset()
-		more = a.space.Due(now, proposedItems, a.due.expire) || more
+		more = a.space.Due(now, proposedItems, a.expire) || more
 		a.due.start(a.node, func() { a.sweepAgain(more && !a.due.refused()) })
 	} else {
 		a.sweepAgain(more)
@@ -768,7 +768,7 @@ func (d *decoder) run(space *cache.Space, s *replicated) (ended bool) {
 
 // entryCommands are the commands that an entry may contain.
 var (
-	entryCommands = cache.NewTable(cache.Commands, script.Commands, []cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, {Name: "select", Arity: 2}, {Name: "multi", Arity: -1}, {Name: "exec", Arity: 1},
+	entryCommands = cache.NewTable(cache.Commands, script.Commands, []cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.Spare, {Name: "select", Arity: 2}, {Name: "multi", Arity: -1}, {Name: "exec", Arity: 1},
 		{Name: "level", Arity: -2}, {Name: "behind", Arity: -2}, {Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"}})
 	selectRow = entryCommands.Lookup([]byte("select"))
 	multiRow  = entryCommands.Lookup([]byte("multi"))

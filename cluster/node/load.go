@@ -185,6 +185,7 @@ func (a *shardActor) load(m *loadPart) {
 		m.err = errReplaced
 	} else {
 		m.err = a.space.Load(&m.items, a.node.sys.NowMillis())
+		a.cachesItems(&m.items)
 		if m.into == nil {
 			a.outdate(&m.items)
 		} else {

@@ -234,7 +234,7 @@ func (a *shardActor) sweep() {
 	}
 	if !still {
 		a.due.reset()
-		more = a.space.Due(now, sweepItems, a.due.expire) || more
+		more = a.space.Due(now, sweepItems, a.expire) || more
 		a.due.run(a.space, now)
 		if a.fetches != nil {
 			a.dismiss(now)
