@@ -56,11 +56,19 @@ type container struct {
 func (c *container) begin(s *source, t Type) (items int64, err error) {
 	c.typ, c.layout, c.packed = t, t.layout(), packed{}
 	c.open = true
+	if t == typeExpiringHash || t == typeExpiringListpack {
+		if _, err := s.fixed(8); err != nil { // the first deadline, which may be stale
+			return 0, err
+		}
+	}
 	if c.form != 0 && !c.nodes {
 		c.left = 1
 		err := c.unpack(s)
 		if err != nil || c.packed.count < 0 {
 			return -1, err
+		}
+		if t == typeExpiringListpack {
+			return int64(c.packed.count / 3), nil
 		}
 		if c.shape == Hash || c.shape == SortedSet {
 			return int64(c.packed.count / 2), nil
@@ -94,6 +102,9 @@ func (c *container) next(s *source) (e Element, err error) {
 	}
 	c.left--
 	s.begin()
+	if c.typ == typeExpiringHash || c.typ == typeValkeyHash {
+		return c.lastingField(s)
+	}
 	name, err := s.text(&c.textSpace)
 	if err != nil {
 		return Element{}, err
@@ -255,6 +266,9 @@ func (c *container) element() (e Element, ok bool, err error) {
 	switch {
 	case c.shape == Hash:
 		e.Value = second.bytes(&c.valueSpace)
+		if c.typ == typeExpiringListpack {
+			err = p.noDeadline(e.Text)
+		}
 	case second.number:
 		e.Score = float64(second.n)
 	default:

@@ -7,7 +7,7 @@ import (
 
 // The causes of an *Error, beside the errors of the io.Reader.
 var (
-	ErrMagic     = errors.New("not an RDB file: it does not begin with REDIS and four digits")
+	ErrMagic     = errors.New("not an RDB file: it does not begin with REDIS and four digits, or VALKEY and three")
 	ErrVersion   = errors.New("RDB version is not supported")
 	ErrTruncated = errors.New("the file ends too early")
 	ErrTrailing  = errors.New("bytes after the end")

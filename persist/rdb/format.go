@@ -2,16 +2,18 @@ package rdb
 
 import "strconv"
 
-// Version is the version of the files written, that of Redis 7.0. MaxVersion is the highest version that can be read,
-// that of Redis 7.4 and 8.0.
+// Version is the version of the files written, that of Redis 7.0. MaxVersion is the highest version whose types the
+// Reader knows, that of Redis 8.8. It also reads later versions, up to the first type or opcode that it does not know.
 const (
 	Version    = 10
-	MaxVersion = 12
+	MaxVersion = 14
 )
 
 const (
 	magic         = "REDIS"
 	magicBytes    = len(magic) + 4 // with the four digits of the version
+	valkeyMagic   = "VALKEY"       // three digits follow
+	valkeyVersion = 80             // the first version in which Valkey gives its own meanings to the types from 22 on
 	sumVersion    = 5              // the first version with a checksum
 	checksumBytes = 8
 )
@@ -109,6 +111,11 @@ var layouts = [...]layout{
 	19: {shape: Stream, least: 2 * streamIDBytes},
 	20: {shape: Set, form: listpack},
 	21: {shape: Stream, least: 2 * streamIDBytes},
+	22: {shape: Hash, least: 2 + 8},
+	24: {shape: Hash, least: 1 + 2},
+	25: {shape: Hash, form: listpack},
+	26: {shape: Stream, least: 2 * streamIDBytes},
+	27: {shape: Stream, least: 2 * streamIDBytes},
 }
 
 func (t Type) layout() layout {
@@ -121,7 +128,7 @@ func (t Type) layout() layout {
 // Shape returns the kind of container that the type stands for.
 func (t Type) Shape() Shape { return t.layout().shape }
 
-// typeNames has the names of all types up to RDB version 11, and of some later ones. Source: redis src/rdb.h.
+// typeNames has the names of all types up to MaxVersion. Source: redis src/rdb.h.
 var typeNames = [...]string{
 	0:  "a string",
 	1:  "a list",
@@ -144,11 +151,17 @@ var typeNames = [...]string{
 	19: "a stream (version 2)",
 	20: "a set (listpack)",
 	21: "a stream (version 3)",
-	22: "a hash whose fields have deadlines (release candidate of Redis 7.4)",
+	22: "a hash whose fields have deadlines (Valkey, or a release candidate of Redis 7.4)",
 	23: "a hash whose fields have deadlines (listpack, release candidate of Redis 7.4)",
 	24: "a hash whose fields have deadlines",
 	25: "a hash whose fields have deadlines (listpack)",
+	26: "a stream (version 4)",
+	27: "a stream (version 5)",
+	28: "an array",
 }
+
+// Recent reports whether the type came after those of Redis 7.2.
+func (t Type) Recent() bool { return t > typeStream3 }
 
 // known reports whether files up to MaxVersion may contain the type.
 func (t Type) known() bool { return int(t) < len(typeNames) && typeNames[t] != "" }

@@ -12,7 +12,7 @@ import (
 //	| type | value | version (2) | CRC-64 of all before (8) |
 //	+------+-------+-------------+-------------------------+
 //
-// Both have their least significant byte first. A reader needs no version, because each type has one format. So payloads of
+// Both have their least significant byte first. The version only tells the types of Valkey from those of Redis. So payloads of
 // later servers can be read if their type is known. Source: redis src/cluster.c, createDumpPayload.
 const footerBytes = 2 + checksumBytes
 
@@ -69,9 +69,6 @@ func ParseFunctionsPayload(p []byte, most int) (sources [][]byte, err error) {
 	s, err := payloadSource(p, most, nil)
 	if err != nil {
 		return nil, err
-	}
-	if PayloadVersion(p) > Version {
-		return nil, ErrPayload
 	}
 	for s.from < s.to {
 		op, err := s.byte()
@@ -130,7 +127,7 @@ func NewPayloadReader(p []byte, most int, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{src: s, payload: true, containers: true, elements: container{seen: seen{seed: o.Seed}}}, nil
+	return &Reader{src: s, version: PayloadVersion(p), payload: true, containers: true, elements: container{seen: seen{seed: o.Seed}}}, nil
 }
 
 // payloadPart returns the item of a payload, and then its end.

@@ -12,6 +12,10 @@ type Options struct {
 	Size      int64 // size of the file in bytes, 0 if unknown; longer strings are refused before they are read
 	Unchecked bool  // skip the check of the checksum, as rdbchecksum no requires
 
+	// Preamble means that the file is the beginning of an append-only file, so other bytes may follow. After KindEnd,
+	// Reader.Offset is their position.
+	Preamble bool
+
 	Containers bool   // read containers (lists, streams, ...), too; otherwise they are an error
 	Seed       uint64 // a secret number, so that nobody can make the search for equal elements slow
 
@@ -60,6 +64,7 @@ type Reader struct {
 	err     error
 
 	payload    bool // the input is a DUMP payload
+	preamble   bool
 	containers bool
 	elements   container // those of the last item
 
@@ -71,6 +76,7 @@ func NewReader(r io.Reader, o Options) *Reader {
 	return &Reader{
 		src: source{r: r, buf: make([]byte, bufferBytes), size: o.Size, unchecked: o.Unchecked},
 
+		preamble:   o.Preamble,
 		containers: o.Containers,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}
@@ -173,12 +179,16 @@ func (r *Reader) read() (Event, error) {
 	}
 }
 
-// header reads the first five letters and the version.
+// header reads the name of the server and the version.
 func (r *Reader) header() error {
 	s := &r.src
 	err := s.need(magicBytes)
 	head := s.buf[:min(s.to, magicBytes)]
-	if name := head[:min(len(head), len(magic))]; string(name) != magic[:len(name)] {
+	server := magic
+	if len(head) > 0 && head[0] == valkeyMagic[0] {
+		server = valkeyMagic
+	}
+	if name := head[:min(len(head), len(server))]; string(name) != server[:len(name)] {
 		s.at = 0
 		return ErrMagic
 	}
@@ -186,15 +196,15 @@ func (r *Reader) header() error {
 		return err
 	}
 	version := 0
-	for _, c := range head[len(magic):] {
+	for _, c := range head[len(server):] {
 		if c < '0' || c > '9' {
 			return ErrMagic
 		}
 		version = 10*version + int(c-'0')
 	}
-	if version < 1 || version > MaxVersion {
-		s.at = int64(len(magic))
-		return fmt.Errorf("%w: %d, the newest supported version is %d", ErrVersion, version, MaxVersion)
+	if version < 1 {
+		s.at = int64(len(server))
+		return fmt.Errorf("%w: %d", ErrVersion, version)
 	}
 	s.from += magicBytes
 	r.version = version
@@ -267,7 +277,10 @@ func (r *Reader) pair() (a, b []byte, err error) {
 // containers, it returns an error after the key.
 func (r *Reader) item(e *Event) (err error) {
 	s := &r.src
-	if !e.Type.known() {
+	if !r.knows(e.Type) {
+		if r.version > MaxVersion && !r.payload && e.Type < leastOpcode { // not damage, but a new type: its key comes next
+			r.key, _ = s.text(&r.keySpace)
+		}
 		s.at = e.Offset
 		return fmt.Errorf("%w %d", ErrOpcode, e.Type)
 	}
@@ -283,7 +296,7 @@ func (r *Reader) item(e *Event) (err error) {
 			return err
 		}
 		e.Value = s.bytes(value)
-	case r.containers && e.Type.Shape() != NoContainer:
+	case r.containers && e.Type.Shape() != NoContainer && (e.Type != typeValkeyHash || r.version >= valkeyVersion):
 		if r.key.other == nil { // the buffer moves while the elements are read
 			r.keySpace = append(r.keySpace[:0], s.bytes(r.key)...)
 			r.key = text{other: r.keySpace}
@@ -291,9 +304,7 @@ func (r *Reader) item(e *Event) (err error) {
 		if e.Items, err = r.elements.begin(s, e.Type); err != nil {
 			return err
 		}
-		if e.Type.Shape() == Stream {
-			e.Type = TypeStream // the elements are the same for all types of streams
-		}
+		e.Type = e.Type.plain()
 	default:
 		s.at = e.Offset
 		return fmt.Errorf("%v: %w", e.Type, ErrType)
@@ -319,6 +330,9 @@ func (r *Reader) end() (checked bool, err error) {
 		}
 	}
 	r.ended = true
+	if r.preamble {
+		return checked, nil
+	}
 	s.begin()
 	switch err := s.need(1); {
 	case err == nil:

@@ -51,6 +51,8 @@ func Number(value []byte, i int) uint64 { return binary.LittleEndian.Uint64(valu
 const (
 	typeStream1 = 15 // groups have no counters
 	typeStream3 = 21 // consumers have two times
+	typeStream4 = 26 // the state of XADD IDMP follows the groups
+	typeStream5 = 27 // the entries that XNACK has released follow the consumers of each group
 )
 
 // streamEncoder appends a stream. Two numbers in the file come later than in the elements.
@@ -117,6 +119,7 @@ type streamReader struct {
 	groups, pending, consumers, owned int64
 	all                               int64 // consumers of the group
 	unowned                           int64 // pending entries of the group without a consumer so far
+	inGroup                           bool  // the end of a group has yet to be read
 
 	text, value []byte
 }
@@ -153,7 +156,7 @@ func (r *streamReader) next(s *source, space *[]byte) (Element, error) {
 		if err != nil {
 			return Element{}, err
 		}
-		if r.consumers, r.all, r.part = n, n, StreamConsumer; n == 0 && r.unowned > 0 {
+		if r.consumers, r.all, r.part = n, n, StreamConsumer; n == 0 && r.unowned > 0 && r.typ < typeStream5 {
 			return Element{}, fmt.Errorf("%w stream: a group has pending entries, but no consumer", ErrPacked)
 		}
 		return r.next(s, space)
@@ -163,9 +166,19 @@ func (r *streamReader) next(s *source, space *[]byte) (Element, error) {
 		return r.element(StreamOwned, id), err
 	case r.consumers > 0:
 		return r.consumer(s, space)
+	case r.inGroup:
+		if err := r.noneReleased(s); err != nil {
+			return Element{}, err
+		}
+		return r.next(s, space)
 	case r.groups > 0:
 		r.groups--
+		r.inGroup = r.typ >= typeStream5
 		return r.group(s, space)
+	case r.typ >= typeStream4:
+		if err := noProducers(s, space); err != nil {
+			return Element{}, err
+		}
 	}
 	return Element{}, io.EOF
 }
@@ -310,7 +323,7 @@ func (r *streamReader) consumer(s *source, space *[]byte) (Element, error) {
 	}
 	seen, err := s.fixed(8)
 	active := seen
-	if err == nil && r.typ == typeStream3 {
+	if err == nil && r.typ >= typeStream3 {
 		active, err = s.fixed(8)
 	}
 	if err != nil {
@@ -321,8 +334,8 @@ func (r *streamReader) consumer(s *source, space *[]byte) (Element, error) {
 	}
 	s.at = at
 	r.consumers--
-	if r.unowned -= r.owned; r.unowned < 0 || r.consumers == 0 && r.unowned > 0 {
-		return Element{}, fmt.Errorf("%w stream: the consumers of a group have not the entries that are pending", ErrPacked)
+	if r.unowned -= r.owned; r.unowned < 0 || r.consumers == 0 && r.unowned > 0 && r.typ < typeStream5 {
+		return Element{}, errUnowned
 	}
 	return r.element(StreamConsumer, s.bytes(name), seen, active, uint64(r.owned), uint64(r.all)), nil
 }
