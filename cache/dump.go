@@ -131,7 +131,7 @@ func runRestore(s *Space, c *Call) {
 	case deadline > 0 && !o.absolute:
 		deadline = c.Now + min(deadline, math.MaxInt64-c.Now)
 	}
-	if c.Marks&Loaded == 0 && rdb.PayloadVersion(c.Args[3]) > rdb.Version { // as in Redis; an origin may be a later server
+	if c.Marks&Legacy != 0 && needsLevel4(c) {
 		appendPayloadError(c, rdb.ErrPayload)
 		return
 	}
@@ -158,6 +158,13 @@ func runRestore(s *Space, c *Call) {
 	}
 	s.event(c, k, EventGeneric, "restore")
 	c.Reply.OK()
+}
+
+// needsLevel4 reports whether earlier levels refuse the payload of a RESTORE: it has a recent type, or a client has sent it with a
+// later version.
+func needsLevel4(c *Call) bool {
+	p := c.Args[3]
+	return c.Marks&Loaded == 0 && rdb.PayloadVersion(p) > rdb.Version || holdsElements(p) && rdb.Type(p[0]).Recent()
 }
 
 // parsePayload converts a payload of DUMP to the value of a key.
