@@ -12,22 +12,26 @@
 //
 // # Keys that are copied at the end
 //
-// Some commands of the stream cannot run here: the keys belong to several slots of a cluster, or there was no leader at that moment. A
-// Plan then puts their keys aside. IMPORT FINISH copies these keys with DUMP and RESTORE, when the source accepts no more writes. So
+// Some commands of the stream cannot run here: the keys belong to several slots of a cluster, or there was no leader at that moment. Others
+// come late: a key has expired here, but the source still had it. A Plan then puts their keys aside, and those of later commands that
+// use them. IMPORT FINISH copies these keys with DUMP, when the source accepts no more writes. So
 // later commands for them may run or fail: their values do not matter.
 //
-// A command that this server does not know, such as those of modules, is recorded, and so is a FUNCTION LOAD that fails here. FINISH
+// Many commands of later versions of Redis have an equivalent here. A command without one, such as those of modules, is recorded, and so is a FUNCTION LOAD that fails here. FINISH
 // refuses to complete the import then, unless it is forced. The first lane runs all commands for functions, so they keep their order.
 //
 // # Limits
 //
 // A Plan puts at most MaxAside keys aside and then fails, because copying more would stop the writes for too long. It records
-// the names of at most maxNames commands.
+// the names of at most maxNames commands. It needs some 30 bytes for each key that has a deadline.
 //
 // # Design
 //
 // If the source has lost its history, the import fails instead of beginning again by itself. A replica would delete all of its keys
 // then. If the source was restarted without its dump, it has no keys, and those here may be the only copy.
+//
+// Keys expire by the clock of this server, unlike on a replica of Redis, which waits for the DEL of its master. That would need a
+// mode of the keyspace on which all replicas of a cluster agree, and which ends even if the importing node dies.
 //
 // The keys of the dump are created by ordinary commands, not by RESTORE. So a large list does not delay other clients, and the
 // source may be a later version of Redis.

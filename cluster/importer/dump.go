@@ -55,6 +55,7 @@ type Dump struct {
 	item     rdb.Event  // the container under way
 	elements bool       // it has further elements
 	expires  bool       // its deadline has yet to be set
+	modules  []string   // whose data it has skipped, up to maxNames
 
 	text []byte   // the arguments of the present command, one after the other
 	ends []int    // their ends in text
@@ -67,8 +68,15 @@ func NewDump(in io.Reader, size int64, replace bool) *Dump {
 }
 
 // NewCopy returns a Dump of one key, whose value is a DUMP payload. deadline is its Unix time in milliseconds, or 0. The value
-// replaces that of a key that exists already.
+// replaces that of a key that exists already. If the value is damaged or not supported, the error comes before any command.
 func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
+	trial, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{})
+	for err == nil {
+		_, err = trial.Next()
+	}
+	if err != io.EOF {
+		return nil, err
+	}
 	in, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{})
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
 }
@@ -112,6 +120,9 @@ func (d *Dump) take() (args [][]byte, err error) {
 			d.args = append(d.args, []byte("REPLACE"))
 		}
 		return append(d.args, e.Value), nil
+	case e.Kind == rdb.KindModule && len(d.modules) < maxNames:
+		d.modules = append(d.modules, string(e.Key))
+		return nil, nil
 	case e.Kind != rdb.KindItem:
 		return nil, nil
 	case e.Type.Shape() == rdb.Stream:

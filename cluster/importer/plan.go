@@ -37,14 +37,29 @@ type Plan struct {
 	target Target
 	db     int // that the stream has selected
 
-	aside map[Key]struct{} // keys to copy at the end
+	aside map[Key]stay     // keys to copy at the end
 	left  map[string]int64 // effects that no copy can replace, by command: how often they occurred
 	last  string           // the last error of a command
+
+	deadlines map[int]map[uint64]cache.Millis // by database and the hash of the key: see Ended
+
+	// Scratch space.
+	same [][][]byte
+	args [][]byte
+	keys []place
 }
+
+// stay says how long a key remains aside.
+type stay uint8
+
+const (
+	untilReplaced stay = iota // a later command may give it its whole value
+	untilCopied               // a command for it has not passed its lane, or may still take effect
+)
 
 // NewPlan returns the plan for a server with the commands of a table.
 func NewPlan(table *cache.Table, target Target) *Plan {
-	return &Plan{table: table, target: target, aside: map[Key]struct{}{}, left: map[string]int64{}}
+	return &Plan{table: table, target: target, aside: map[Key]stay{}, left: map[string]int64{}, deadlines: map[int]map[uint64]cache.Millis{}}
 }
 
 // Add appends the jobs of the next command in the stream. An error ends the import.
@@ -66,8 +81,25 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 		p.db = db
 		return to, nil // only a command that uses the database may fail
 	}
+	var lacks string
+	if p.same, lacks = equivalent(name, args, p.same[:0]); lacks != "" {
+		p.Leave(lacks)
+	}
+	for _, args := range p.same {
+		var err error
+		if to, err = p.route(name, args, to); err != nil {
+			return to, err
+		}
+	}
+	return to, nil
+}
+
+// route appends the jobs of a command. name is that of the source's command, whose equivalent it is.
+func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	cmd := p.table.Find(args)
 	switch {
+	case cmd == nil && changesFirstKey(name) && len(args) > 1:
+		return to, cmp.Or(p.target.allows(p.db), p.setAside(p.db, args[1:2]))
 	case cmd == nil, !cmd.AllowsArity(len(args)), !follows(cmd):
 		p.Leave(name)
 		return to, nil
@@ -78,10 +110,6 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 		return to, err
 	}
 	if !p.target.Cluster {
-		if name == "swapdb" && len(p.aside) > 0 { // they would be in other databases
-			p.Leave(name)
-			return to, nil
-		}
 		return append(to, Job{DB: p.db, Args: args}), nil
 	}
 	keys := keysOf(cmd, args)
@@ -132,11 +160,20 @@ func together(keys [][]byte) bool {
 // setAside makes FINISH copy keys of a database.
 func (p *Plan) setAside(db int, keys [][]byte) error {
 	for _, key := range keys {
-		if len(p.aside) >= MaxAside {
-			return fmt.Errorf("more than %d keys could not be written; the last error is: %s", MaxAside, cmp.Or(p.last, "none"))
+		if err := p.putAside(Key{db, string(key)}, untilCopied); err != nil {
+			return err
 		}
-		p.aside[Key{db, string(key)}] = struct{}{}
 	}
+	return nil
+}
+
+func (p *Plan) putAside(key Key, until stay) error {
+	before, ok := p.aside[key]
+	if !ok && len(p.aside) >= MaxAside {
+		return fmt.Errorf("more than %d keys could not be written, or expired here before their next command came; the last error is: %s",
+			MaxAside, cmp.Or(p.last, "none"))
+	}
+	p.aside[key] = max(before, until)
 	return nil
 }
 

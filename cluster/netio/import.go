@@ -44,6 +44,7 @@ type importing struct {
 	got      int64      // bytes of the dump that have arrived
 	keys     int64      // keys of the dump
 	obstacle error      // why the dump must not be loaded
+	evicted  evictions  // before the import
 	result   finished   // of FINISH
 }
 
@@ -173,6 +174,10 @@ func (m *importing) begin() (*redisConn, error) {
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.close)
+	evicted, _ := m.countEvictions() // all evictions of a server that is missing count
+	m.mu.Lock()
+	m.evicted = evicted
+	m.mu.Unlock()
 	m.openLanes()
 	return m.askDump()
 }

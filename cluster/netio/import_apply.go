@@ -119,20 +119,24 @@ func (m *importing) apply() error {
 	}
 }
 
-// failed handles a command of a lane that has not succeeded. For an EXISTS without a fault, the key exists.
-func (m *importing) failed(job *laneJob, fault string) {
+// replied handles the end of a command in a lane. For an EXISTS without a fault, the key exists.
+func (m *importing) replied(job *laneJob, fault string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	var err error
 	switch {
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
 		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it", args[1])
 	case job.checks:
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
-	default:
-		if err := m.plan.Failed(job.db, job.command, fault); err != nil {
-			m.endLocked(importFailed, err)
-		}
+	case m.stream != nil:
+		err = m.plan.Ended(job.db, job.command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.node.Now()})
+	case fault != "": // in a restore no command follows that could come late
+		err = m.plan.Failed(job.db, job.command, fault)
+	}
+	if err != nil {
+		m.endLocked(importFailed, err)
 	}
 }
 

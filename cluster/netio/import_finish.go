@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 
 	"duva/cluster/importer"
 	"duva/cluster/origin"
+	"duva/persist/rdb"
 	"duva/resp"
 )
 
@@ -40,22 +42,16 @@ func (f finished) write(to *resp.Reply) {
 func (m *importing) finish(most time.Duration, force bool) (done finished, err error) {
 	m.mu.Lock()
 	state := m.state
-	var left string
 	if state == importFollows {
-		if left = m.plan.Left(); left == "" || force {
-			m.state = importFinishes
-		}
+		m.state = importFinishes
 	}
 	m.mu.Unlock()
-	switch {
-	case state != importFollows:
+	if state != importFollows {
 		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
-	case left != "" && !force:
-		return done, fmt.Errorf("this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
 	}
 	c, err := m.server.connect()
 	if err == nil {
-		done, err = m.takeOver(c, most)
+		done, err = m.takeOver(c, most, force)
 		c.close()
 	}
 	if err != nil {
@@ -65,16 +61,23 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	m.mu.Lock()
 	m.result = done
 	m.mu.Unlock()
-	m.end(importFinished, nil)
+	if !m.end(importFinished, nil) {
+		return done, errors.New("the import has ended meanwhile: see IMPORT STATUS. CONFIG SET min-replicas-to-write 0 at the source allows writes again")
+	}
 	m.srv.log.Info("import finished: the source refuses writes now", "source", m.server.address, "keys", done.keys, "paused", done.paused)
 	return done, nil
 }
 
 // takeOver makes the source refuse writes, and completes the keys here. First the writes wait there, so that their clients get no
 // error for an attempt that fails.
-func (m *importing) takeOver(c *redisConn, most time.Duration) (done finished, err error) {
+func (m *importing) takeOver(c *redisConn, most time.Duration, force bool) (done finished, err error) {
 	if _, err := m.catchUp(c, time.Now().Add(beforePause)); err != nil {
 		return done, err
+	}
+	if !force { // spare the source a pause in vain
+		if err := m.missing(); err != nil {
+			return done, err
+		}
 	}
 	before, err := c.setting("min-replicas-to-write")
 	if err != nil {
@@ -95,7 +98,10 @@ func (m *importing) takeOver(c *redisConn, most time.Duration) (done finished, e
 	if err = c.refuseWrites(); err == nil {
 		// A write may have slipped in before, if the pause was over. There can be none from now on.
 		if done.keys, err = m.catchUp(c, until); err == nil {
-			done.copied, err = m.copyAside(c, until)
+			done.copied, err = m.copyAside(c, until, force)
+		}
+		if err == nil && !force {
+			err = m.missing()
 		}
 	}
 	if err != nil {
@@ -146,13 +152,14 @@ func (c *redisConn) refuseWrites() error {
 	return err
 }
 
-// copyAside copies the keys whose commands could not run here: see importer.Plan.
-func (m *importing) copyAside(c *redisConn, until time.Time) (copied int64, err error) {
+// copyAside copies the keys whose commands could not run here: see importer.Plan. With force it leaves a key as it is here if
+// this server cannot hold its value.
+func (m *importing) copyAside(c *redisConn, until time.Time, force bool) (copied int64, err error) {
 	m.mu.Lock()
 	keys := m.plan.Aside()
 	m.mu.Unlock()
 	for part := range slices.Chunk(keys, copiedAtOnce) {
-		if err := m.copyKeys(c, part, until); err != nil {
+		if err := m.copyKeys(c, part, until, force); err != nil {
 			return copied, err
 		}
 		copied += int64(len(part))
@@ -169,7 +176,7 @@ func (m *importing) copyAside(c *redisConn, until time.Time) (copied int64, err 
 }
 
 // copyKeys copies the present values of some keys.
-func (m *importing) copyKeys(c *redisConn, keys []importer.Key, until time.Time) error {
+func (m *importing) copyKeys(c *redisConn, keys []importer.Key, until time.Time, force bool) error {
 	c.out = c.out[:0]
 	for _, key := range keys {
 		c.out = resp.AppendCommandString(c.out, "SELECT", strconv.Itoa(key.DB))
@@ -195,10 +202,13 @@ func (m *importing) copyKeys(c *redisConn, keys []importer.Key, until time.Time)
 		if err != nil {
 			return fmt.Errorf("key %.100q: %w", key.Name, err)
 		}
-		m.mu.Lock()
-		m.plan.Copied(key) // before its commands, which may fail
-		m.mu.Unlock()
-		if err := m.copyKey(key, found); err != nil {
+		switch err := m.copyKey(key, found); {
+		case errors.Is(err, rdb.ErrType) && force:
+			m.srv.log.Warn("import leaves out the last writes of a key", "key", key.Name, "error", err)
+			m.copied(key)
+		case errors.Is(err, rdb.ErrType):
+			return fmt.Errorf("key %.100q: %w; FINISH FORCE leaves out its last writes", key.Name, errors.Unwrap(err))
+		case err != nil:
 			return fmt.Errorf("key %.100q: %w", key.Name, err)
 		}
 	}
@@ -206,10 +216,11 @@ func (m *importing) copyKeys(c *redisConn, keys []importer.Key, until time.Time)
 	return nil
 }
 
-// copyKey gives a key the value that it has at the source. RESTORE would refuse the payload of a later version of Redis.
+// copyKey gives a key the value that it has at the source.
 func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 	name := []byte(key.Name)
 	if !found.Exists {
+		m.copied(key)
 		return m.put(key.DB, [][]byte{[]byte("DEL"), name})
 	}
 	deadline := int64(0)
@@ -220,5 +231,13 @@ func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 	if err != nil {
 		return err
 	}
+	m.copied(key)
 	return m.create(d)
+}
+
+// copied takes a key from those that are aside. Call it before the commands that copy the key: if they fail, it returns there.
+func (m *importing) copied(key importer.Key) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.plan.Copied(key)
 }

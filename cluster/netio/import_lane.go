@@ -42,6 +42,7 @@ type lane struct {
 type laneJob struct {
 	db      int
 	offset  int64  // the stream is applied up to here while the command runs
+	queued  int64  // when it entered the lane, as a Unix time in milliseconds
 	checks  bool   // it is an EXISTS, which must find nothing
 	command []byte // in the form of resp.AppendCommand
 }
@@ -84,7 +85,7 @@ func (l *lane) put(job laneJob, args [][]byte) error {
 func (l *lane) add(job laneJob, args [][]byte) {
 	from := len(l.out)
 	l.out = resp.AppendCommand(l.out, args...)
-	job.command = l.out[from:]
+	job.command, job.queued = l.out[from:], l.m.srv.node.Now()
 	l.next = append(l.next, job)
 }
 
@@ -163,23 +164,23 @@ func (l *lane) read(c *redisConn) {
 		l.mu.Unlock()
 		if err != nil || len(sent) == 0 {
 			for _, job := range sent {
-				l.m.failed(&job, errLaneLost)
+				l.m.replied(&job, errLaneLost)
 			}
 			l.change(func() { l.sent, l.lost = nil, true })
 			signal(l.m.moved)
 			return
 		}
-		// A job stays in the lane until its failure is recorded: see importing.appliedLocked.
+		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
 		job, fault := sent[0], v.Err()
 		if strings.HasPrefix(fault, "MOVED ") {
 			again = append(again, job)
 		} else {
 			for _, earlier := range again { // the node leads the shard again, and has left these out
-				l.m.failed(&earlier, "another command came first")
+				l.m.replied(&earlier, "another command came first")
 			}
 			again = nil
-			if fault != "" || job.checks && v.Int > 0 {
-				l.m.failed(&job, fault)
+			if !job.checks || fault != "" || v.Int > 0 {
+				l.m.replied(&job, fault)
 			}
 		}
 		l.mu.Lock()

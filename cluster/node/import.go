@@ -43,6 +43,9 @@ func (n *Node) Commands() *cache.Table { return n.shared.Table }
 // Layout returns the division of the keyspace.
 func (n *Node) Layout() *cache.Layout { return n.layout }
 
+// Now returns the time by which keys expire.
+func (n *Node) Now() cache.Millis { return n.now() }
+
 // DiskFree returns the free space in bytes of the disk with the server's files; 0: not known.
 func (n *Node) DiskFree() int64 { return n.ports.Process().DiskFree }
 

@@ -1,0 +1,206 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// A command runs here later than at the source, while the dump is being loaded by minutes. A key may have expired here in between,
+// although the source still had it and perhaps gave it a new deadline. So a Plan notes the deadline of each key, and puts the keys
+// of a late command aside. Most of them return soon, because the source sends DEL for each key that expires there.
+
+const (
+	// clockMargin is the time in milliseconds by which the clock of another node may be ahead of this one.
+	clockMargin = 100
+
+	// maxDeadlines limits the keys with a deadline in a database. Each takes some 30 bytes. Beyond it the import fails.
+	maxDeadlines = 1 << 28
+)
+
+// Result is the end of a command in a lane.
+type Result struct {
+	Fault      string       // the error reply, or the reason why there is no reply; "": the command has run
+	Sent, Came cache.Millis // it has run between these times
+}
+
+// place is a key of a command.
+type place struct {
+	db   int
+	name []byte
+	hash uint64
+}
+
+// Ended handles the result of a command, given in the form of resp.AppendCommand. The results of each lane come in their order. An
+// error ends the import.
+func (p *Plan) Ended(db int, command []byte, r Result) error {
+	p.args, _, _ = resp.CutCommand(p.args[:0], command)
+	args, cmd := p.args, p.table.Find(p.args)
+	if cmd == nil || cmd.Flags&cache.Write == 0 {
+		return nil
+	}
+	keys := p.places(db, cmd, args)
+	doubtful := func(k place) bool {
+		_, aside := p.aside[Key{k.db, string(k.name)}]
+		deadline, ok := p.deadlines[k.db][k.hash]
+		return aside || ok && deadline <= r.Came+clockMargin
+	}
+	switch {
+	case r.Fault == "" && overwrites(cmd, args):
+		for _, k := range keys {
+			p.replaced(k)
+		}
+	case slices.ContainsFunc(keys, doubtful): // the other keys may have received a wrong value from it
+		for _, k := range keys {
+			if err := p.putAside(Key{k.db, string(k.name)}, untilReplaced); err != nil {
+				return err
+			}
+		}
+		if aboutValue(r.Fault) {
+			return nil
+		}
+	}
+	if r.Fault != "" {
+		return p.Failed(db, command, r.Fault)
+	}
+	return p.noteDeadlines(db, cmd, args, keys, r.Sent)
+}
+
+// places returns the keys of a command. The destination of MOVE and COPY is the second one.
+func (p *Plan) places(db int, cmd *cache.Command, args [][]byte) []place {
+	keys := p.keys[:0]
+	n, valid := cmd.CountKeys(args)
+	for i := 0; valid && i < n; i++ {
+		name := args[cmd.KeyAt(args, i)]
+		keys = append(keys, place{db, name, p.target.Key(name).Hash})
+	}
+	switch cmd.Name {
+	case "move":
+		keys = append(keys, keys[0])
+		keys[1].db = number(args[2])
+	case "copy":
+		if at := slices.IndexFunc(args[3:], func(arg []byte) bool { return cache.Is(arg, "db") }); at >= 0 && 4+at < len(args) {
+			keys[1].db = number(args[4+at])
+		}
+	}
+	p.keys = keys
+	return keys
+}
+
+func number(arg []byte) int {
+	n, _ := cache.ParseInt(arg)
+	return int(n)
+}
+
+// overwrites reports whether the values and deadlines of a command's keys do not depend on the earlier ones.
+func overwrites(cmd *cache.Command, args [][]byte) bool {
+	switch cmd.Name {
+	case "set":
+		return len(args) == 3 || isLifetime(args[3])
+	case "del", "unlink", "mset", "setex", "psetex", "getset", "restore":
+		return true
+	}
+	return false
+}
+
+// aboutValue reports whether an error means that a command has had no effect, because a key is missing or has another value.
+func aboutValue(fault string) bool {
+	code, _, _ := strings.Cut(fault, " ")
+	return code == "ERR" || code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "BUSYKEY"
+}
+
+// replaced notes that a key has the same value as at the source, and no deadline.
+func (p *Plan) replaced(k place) {
+	delete(p.deadlines[k.db], k.hash)
+	if until, ok := p.aside[Key{k.db, string(k.name)}]; ok && until == untilReplaced {
+		delete(p.aside, Key{k.db, string(k.name)})
+	}
+}
+
+// noteDeadlines follows the deadlines that a command has set or moved. A key may lose its deadline in other ways, too. Then it is at worst
+// copied without need.
+func (p *Plan) noteDeadlines(db int, cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
+	switch cmd.Name {
+	case "flushall", "flushdb":
+		flushed := func(other int) bool { return other == db || cmd.Name == "flushall" }
+		maps.DeleteFunc(p.deadlines, func(db int, _ map[uint64]cache.Millis) bool { return flushed(db) })
+		maps.DeleteFunc(p.aside, func(k Key, until stay) bool { return flushed(k.DB) && until == untilReplaced })
+	case "swapdb":
+		return p.swap(number(args[1]), number(args[2]))
+	case "persist":
+		delete(p.deadlines[db], keys[0].hash)
+	case "rename", "renamenx", "move", "copy":
+		deadline, ok := p.deadlines[db][keys[0].hash]
+		if cmd.Name != "copy" {
+			delete(p.deadlines[db], keys[0].hash)
+		}
+		if ok {
+			return p.noteDeadline(keys[1], deadline)
+		}
+		delete(p.deadlines[keys[1].db], keys[1].hash)
+	default:
+		if deadline, ok := deadlineOf(cmd, args, now); ok {
+			return p.noteDeadline(keys[0], deadline)
+		}
+	}
+	return nil
+}
+
+func (p *Plan) noteDeadline(k place, deadline cache.Millis) error {
+	if p.deadlines[k.db] == nil {
+		p.deadlines[k.db] = map[uint64]cache.Millis{}
+	}
+	if len(p.deadlines[k.db]) >= maxDeadlines {
+		return fmt.Errorf("more than %d keys of the source have a deadline: start with its dump instead", maxDeadlines)
+	}
+	p.deadlines[k.db][k.hash] = deadline
+	return nil
+}
+
+// swap follows a SWAPDB. Keys that are aside are copied in both databases, because later commands may have put them there already.
+func (p *Plan) swap(a, b int) error {
+	p.deadlines[a], p.deadlines[b] = p.deadlines[b], p.deadlines[a]
+	for _, k := range p.Aside() {
+		if k.DB == a || k.DB == b {
+			if err := p.putAside(Key{a + b - k.DB, k.Name}, p.aside[k]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// deadlineOf returns the deadline that a command gives its key if it runs at the time now.
+func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
+	at, seconds, absolute := 2, false, false
+	switch cmd.Name {
+	case "expire", "setex", "expireat":
+		seconds, absolute = true, cmd.Name == "expireat"
+	case "pexpire", "psetex", "pexpireat":
+		absolute = cmd.Name == "pexpireat"
+	case "restore":
+		if number(args[at]) == 0 {
+			return 0, false
+		}
+		absolute = slices.ContainsFunc(args[4:], func(arg []byte) bool { return cache.Is(arg, "absttl") })
+	case "set", "getex":
+		if at = len(args) - 1; at < 3 || cmd.Name == "set" && at < 4 || !isLifetime(args[at-1]) {
+			return 0, false
+		}
+		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")
+	default:
+		return 0, false
+	}
+	deadline, ok = cache.ParseInt(args[at])
+	if seconds {
+		deadline *= 1000
+	}
+	if !absolute {
+		deadline += now
+	}
+	return deadline, ok
+}
