@@ -7,7 +7,7 @@ import (
 
 // This file reads the parts that are not items: functions, and the data of modules.
 
-// function reads a library of functions. Its name is in the first line: #!lua name=mylib.
+// function reads a library of functions.
 func (r *Reader) function() (name, code []byte, err error) {
 	s := &r.src
 	t, err := s.text(&r.valueSpace)
@@ -15,13 +15,18 @@ func (r *Reader) function() (name, code []byte, err error) {
 		return nil, nil, err
 	}
 	code = s.bytes(t)
+	return LibraryName(code), code, nil
+}
+
+// LibraryName returns the name of a library of functions, which is in the first line of its source: #!lua name=mylib.
+func LibraryName(code []byte) (name []byte) {
 	line, _, _ := bytes.Cut(code, []byte("\n"))
 	for _, word := range bytes.Fields(line) {
 		if value, ok := bytes.CutPrefix(word, []byte("name=")); ok {
 			name = value
 		}
 	}
-	return name, code, nil
+	return name
 }
 
 // The forms of values in the data of a module. Source: redis src/rdb.h.

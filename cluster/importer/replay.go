@@ -1,0 +1,283 @@
+package importer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"duva/cache"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// Replay runs the append-only files of Redis on a keyspace of its own, and writes the result as a dump. No key expires meanwhile,
+// because a later command may give it a new deadline. It is not safe for concurrent use.
+type Replay struct {
+	Modules []string // names of modules whose data were skipped; they are not keys
+
+	table     *cache.Table
+	space     *cache.Space
+	libraries map[string][]byte // sources of functions, by the name of the library
+	now       cache.Millis
+	ran       uint64 // number of commands
+
+	// Scratch space.
+	same  [][][]byte
+	keys  []cache.Key
+	reply resp.Reply
+}
+
+// beforeDeadlines is a time at which no key has expired.
+const beforeDeadlines cache.Millis = 1
+
+// NewReplay returns a Replay with an empty keyspace. hashKey is random.
+func NewReplay(databases int, hashKey [2]uint64, now cache.Millis) *Replay {
+	const shards = 16 // each owner holds up to 32 GiB
+	space := cache.NewKeyspace(cache.Layout{Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey}).All()
+	return &Replay{table: cache.NewTable(cache.Commands), space: space, libraries: map[string][]byte{}, now: now}
+}
+
+// Read runs the next file: a dump, commands, or a dump and then commands. It returns the number of bytes at the end that it has left
+// out, because they are only the beginning of a command or a transaction. After an error the Replay cannot be used.
+func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
+	var head [1]byte
+	if _, err := file.ReadAt(head[:], 0); size > 0 && err != nil {
+		return 0, err
+	}
+	from := int64(0)
+	if head[0] == 'R' || head[0] == 'V' { // REDIS or VALKEY
+		if from, err = r.readDump(io.NewSectionReader(file, 0, size), size); err != nil {
+			return 0, err
+		}
+	}
+	complete, err := r.readCommands(io.NewSectionReader(file, from, size-from), from)
+	return size - complete, err
+}
+
+// readDump creates the keys of a dump, and returns its length.
+func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
+	d := &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Preamble: true})}
+	for {
+		db, args, err := d.Next()
+		switch {
+		case err == io.EOF:
+			r.Modules = append(r.Modules, d.modules...)
+			return d.in.Offset(), nil
+		case err != nil:
+			return 0, err
+		}
+		if err := r.run(db, args); err != nil {
+			return 0, fmt.Errorf("offset %d: %w", d.item.Offset, err)
+		}
+	}
+}
+
+// readCommands runs commands that begin at an offset of their file. It returns the offset up to which they are complete.
+func (r *Replay) readCommands(in io.Reader, offset int64) (complete int64, err error) {
+	var p resp.Parser
+	s := commandStream{replay: r}
+	for read, complete := offset, offset; ; {
+		n, err := in.Read(p.Buffer())
+		if err != nil && err != io.EOF {
+			return 0, err
+		}
+		if n == 0 {
+			return complete, nil
+		}
+		p.Filled(n)
+		read += int64(n)
+		for {
+			args, err := p.Next()
+			if err != nil {
+				return 0, fmt.Errorf("offset %d: the file is damaged (%w); redis-check-aof --fix cuts it there", offset, err)
+			}
+			if args == nil {
+				break
+			}
+			if err := s.take(args); err != nil {
+				return 0, fmt.Errorf("offset %d: %w", offset, err)
+			}
+			if offset = read - int64(p.Buffered()); !s.inside {
+				complete = offset
+			}
+		}
+	}
+}
+
+// commandStream has the state that the commands of a file change, like those of a connection.
+type commandStream struct {
+	replay *Replay
+	db     int
+	inside bool   // a transaction has begun
+	queued []byte // its commands, in the form of resp.AppendCommand
+}
+
+func (s *commandStream) take(args [][]byte) error {
+	switch name := args[0]; {
+	case bytes.HasPrefix(name, []byte("#")): // a note, such as the time
+	case cache.Is(name, "multi"):
+		s.inside = true
+	case cache.Is(name, "exec"):
+		for rest := s.queued; len(rest) > 0; {
+			args, rest, _ = resp.CutCommand(nil, rest)
+			if err := s.run(args); err != nil {
+				return err
+			}
+		}
+		s.inside, s.queued = false, nil // the keyspace may keep large arguments
+	case s.inside:
+		s.queued = resp.AppendCommand(s.queued, args...)
+	default:
+		return s.run(args)
+	}
+	return nil
+}
+
+func (s *commandStream) run(args [][]byte) error {
+	if !cache.Is(args[0], "select") {
+		return s.replay.run(s.db, args)
+	}
+	db, ok := cache.ParseInt(args[len(args)-1])
+	if !ok || db < 0 || db > math.MaxInt32 {
+		return fmt.Errorf("the file is damaged: SELECT %.20q", args[1:])
+	}
+	s.db = int(db)
+	return nil
+}
+
+// run runs a command of the files.
+func (r *Replay) run(db int, args [][]byte) error {
+	name := strings.ToLower(string(args[0][:min(len(args[0]), maxID)]))
+	switch name {
+	case "ping", "publish", "spublish":
+		return nil
+	case "function":
+		return r.function(args)
+	case "eval", "evalsha":
+		return errors.New("the file has a script instead of its effects: send BGREWRITEAOF to Redis, which replaces them by the keys")
+	}
+	if err := (Target{Layout: r.space.Layout()}).allows(db); err != nil {
+		return err
+	}
+	var lacks string
+	if r.same, lacks = equivalent(name, args, r.same[:0]); lacks != "" {
+		return errNoEquivalent(args, "it does not support "+lacks)
+	}
+	for _, same := range r.same {
+		cmd := r.table.Find(same)
+		if cmd == nil || !cmd.AllowsArity(len(same)) || !follows(cmd) {
+			return errNoEquivalent(args, "it does not know the command in this form")
+		}
+		if fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err(); fault != "" {
+			return errNoEquivalent(args, fault)
+		}
+	}
+	return nil
+}
+
+func errNoEquivalent(args [][]byte, reason string) error {
+	return fmt.Errorf("this server cannot run %.64q (%s): delete such keys in Redis and send BGREWRITEAOF there, or use IMPORT with FINISH FORCE",
+		args[:min(2, len(args))], reason)
+}
+
+// timeFor returns the time at which a command runs. Only streams and times to live need the present one, as far as the key lives then.
+func (r *Replay) timeFor(db int, cmd *cache.Command, args [][]byte) cache.Millis {
+	early, _ := deadlineOf(cmd, args, beforeDeadlines)
+	if late, _ := deadlineOf(cmd, args, r.now); early == late && cmd.Group != "stream" {
+		return beforeDeadlines
+	}
+	now := r.now
+	for _, key := range keysOf(cmd, args) {
+		ask := command("PEXPIRETIME", key)
+		if deadline := r.do(db, r.table.Find(ask), ask, beforeDeadlines).Int; deadline > 0 {
+			now = min(now, deadline-1)
+		}
+	}
+	return now
+}
+
+// do runs a command on the keyspace and returns its reply.
+func (r *Replay) do(db int, cmd *cache.Command, args [][]byte, now cache.Millis) resp.Value {
+	r.keys = r.keys[:0]
+	for _, key := range keysOf(cmd, args) {
+		r.keys = append(r.keys, r.space.Layout().Key(key))
+	}
+	r.ran++
+	r.reply.Reset()
+	r.space.Do(&cache.Call{Cmd: cmd, Args: args, Keys: r.keys, DB: db, Now: now, Seed: r.ran, Reply: &r.reply})
+	if r.ran%freePeriod == 0 {
+		for r.space.Free() {
+		}
+	}
+	v, _, _ := resp.Decode(r.reply.AppendTo(nil))
+	return v
+}
+
+// freePeriod is the number of commands after which the memory of deleted containers and databases is freed.
+const freePeriod = 1024
+
+// function runs FUNCTION LOAD, DELETE, FLUSH or RESTORE. They have succeeded in Redis, so a library replaces one with its name.
+func (r *Replay) function(args [][]byte) (err error) {
+	var sources [][]byte
+	last := args[len(args)-1]
+	switch {
+	case len(args) > 1 && cache.Is(args[1], "flush"):
+		clear(r.libraries)
+	case len(args) > 2 && cache.Is(args[1], "delete"):
+		delete(r.libraries, string(last))
+	case len(args) > 2 && cache.Is(args[1], "load"):
+		sources = append(sources, bytes.Clone(last))
+	case len(args) > 2 && cache.Is(args[1], "restore"):
+		if cache.Is(last, "flush") {
+			clear(r.libraries)
+		}
+		sources, err = rdb.ParseFunctionsPayload(args[2], mostValue)
+	default:
+		return errNoEquivalent(args, "it does not know the command in this form")
+	}
+	for _, source := range sources {
+		r.libraries[string(rdb.LibraryName(source))] = source
+	}
+	return err
+}
+
+// WriteDump writes the libraries and keys, also the expired ones, and returns the number of keys.
+func (r *Replay) WriteDump(to io.Writer, header rdb.Header) (keys int64, err error) {
+	out, enc := rdb.NewWriter(to, true), rdb.Encoder{Compress: true}
+	buf := rdb.AppendHeader(nil, header)
+	for _, name := range slices.Sorted(maps.Keys(r.libraries)) {
+		buf = enc.AppendFunction(buf, r.libraries[name])
+	}
+	var items cache.Items
+	cut, db := r.space.Cut(), -1
+	for owner := range r.space.Layout().Owners {
+		for done := false; !done; items.Reset() {
+			done = cut.Step(owner, &items)
+			for c := items.Cursor(); c.Next(); {
+				if c.DB != db {
+					buf, db = rdb.AppendSelect(buf, c.DB), c.DB
+				}
+				if c.Type == rdb.TypeString {
+					buf, keys = enc.AppendString(buf, c.Key, c.Value, c.Deadline), keys+1
+					continue
+				}
+				if c.Rank == 0 {
+					buf, keys = enc.AppendContainer(buf, c.Key, c.Type, c.Size, c.Deadline), keys+1
+				}
+				for c.NextElement() {
+					buf = enc.AppendElement(buf, &c.Element)
+				}
+			}
+			if _, err := out.Write(buf); err != nil {
+				return 0, err
+			}
+			buf = buf[:0]
+		}
+	}
+	return keys, out.Finish()
+}

@@ -1,0 +1,104 @@
+package importer
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+func appendOnly(lines string) (file []byte) {
+	for line := range strings.SplitSeq(lines, "; ") {
+		file = resp.AppendCommand(file, words(line)...)
+	}
+	return file
+}
+
+// replayed runs a file at the time 5000, and returns the commands that create the resulting keys, sorted.
+func replayed(t *testing.T, file []byte) (commands []string, left int64, err error) {
+	r := NewReplay(16, [2]uint64{1, 2}, 5000)
+	if left, err = r.Read(bytes.NewReader(file), int64(len(file))); err != nil {
+		return nil, 0, err
+	}
+	var dump bytes.Buffer
+	_, err = r.WriteDump(&dump, rdb.Header{})
+	require.NoError(t, err)
+	commands = all(t, NewDump(&dump, int64(dump.Len()), false))
+	slices.Sort(commands)
+	return commands, left, nil
+}
+
+func TestAppendOnlyFilesBecomeADump(t *testing.T) {
+	for lines, want := range map[string]string{
+		"SELECT 2; SET a 1; MULTI; INCR a; SELECT 3; RPUSH l x; EXEC":    "2 SET a 2; 3 RPUSH l x",
+		"SET a 1 PXAT 10; INCR a; PEXPIREAT a 9000":                      "0 SET a 2 PXAT 9000",
+		"HSET h a 1; PEXPIREAT h 10; HSETEX h FIELDS 1 b 2; PERSIST h":   "0 HSET h a 1 b 2",
+		"SETEX a 2 v; SET b v PXAT 10; EXPIRE b 9":                       "0 SET a v PXAT 7000; 0 SET b v PXAT 9009",
+		"XADD s 1-1 a 1; PEXPIREAT s 10; XGROUP CREATE s g 0; DEL s":     "",
+		"FUNCTION LOAD name=a; FUNCTION LOAD name=b; FUNCTION DELETE a":  "0 FUNCTION LOAD name=b",
+		"SET a 1; FLUSHALL; SCRIPT LOAD x; PUBLISH channel m; SET b new": "0 SET b new",
+	} {
+		got, left, err := replayed(t, appendOnly(lines))
+		require.NoError(t, err, lines)
+		assert.Zero(t, left, lines)
+		assert.Equal(t, want, strings.Join(got, "; "), lines)
+	}
+}
+
+func TestCommandsFollowAPreambleAndNotes(t *testing.T) {
+	got, _, err := replayed(t, slices.Concat(dump(t), []byte("#TS:1700000000\r\n"), appendOnly("SELECT 1; APPEND s 2; DEL l x z; PERSIST h")))
+	require.NoError(t, err)
+	assert.Equal(t, []string{"1 HSET h f v", "1 SET s v2 PXAT 99"}, got)
+}
+
+func TestAnIncompleteEndIsLeftOut(t *testing.T) {
+	first, rest := appendOnly("SET a 1"), appendOnly("MULTI; INCR a; INCR b; EXEC")
+	for n := range len(rest) {
+		got, left, err := replayed(t, slices.Concat(first, rest[:n]))
+		require.NoError(t, err, n)
+		assert.EqualValues(t, n, left)
+		assert.Equal(t, []string{"0 SET a 1"}, got, n)
+	}
+}
+
+func TestACommandWithoutAnEquivalentIsRefused(t *testing.T) {
+	for lines, want := range map[string]string{
+		"JSON.SET doc $ 1":           `offset 27: this server cannot run ["JSON.SET" "doc"]`,
+		"HPEXPIREAT h 7 FIELDS 1 f":  `["HPEXPIREAT" "h"] (it does not support deadlines of fields)`,
+		"MULTI; LPUSH a x; EXEC":     `["LPUSH" "a"] (WRONGTYPE`,
+		"EVAL return 0":              "BGREWRITEAOF",
+		"SELECT 16; SET a 1":         "--databases 17",
+		"SELECT x":                   "damaged",
+		"FUNCTION RESTORE something": "checksum",
+	} {
+		_, _, err := replayed(t, appendOnly("SET a 1; "+lines))
+		assert.ErrorContains(t, err, want, lines)
+	}
+	_, _, err := replayed(t, append(appendOnly("SET a 1"), "*2\r\nnonsense\r\n"...))
+	assert.ErrorContains(t, err, "offset 27: the file is damaged")
+}
+
+func TestManifestListsTheBaseFirst(t *testing.T) {
+	files, err := ParseManifest("# note\nfile a.1 seq 1 type h\nfile \"a b.2\" seq 2 type i startoffset 0\r\nfile a.rdb seq 2 type b\nfile a.3 seq 3 type i\n")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"a.rdb", "a b.2", "a.3"}, files)
+	for _, text := range []string{"", "nonsense", "file ../a seq 1 type b", "file a seq 1 type x", "file a type b\nfile b type b"} {
+		_, err := ParseManifest(text)
+		assert.Error(t, err, text)
+	}
+}
+
+// FuzzReplay reads any bytes as an append-only file. If they are accepted, the result is a valid dump.
+func FuzzReplay(f *testing.F) {
+	for _, lines := range []string{"MULTI; MSETEX 1 a 1 EX 5; EXEC", "XADD s IDMP p MAXLEN; XACKDEL s", "SET a 1; COPY a b DB 1; MOVE a 2", "HSETEX h FIELDS 1 a b"} {
+		f.Add(appendOnly(lines))
+	}
+	f.Add(dump(f))
+	f.Fuzz(func(t *testing.T, file []byte) { _, _, _ = replayed(t, file) })
+}
