@@ -135,12 +135,17 @@ var errBacksUp = errors.New("another backup is under way")
 
 // copyShard writes the dump of a shard of which this node has a copy.
 func (s *Server) copyShard(shard int, w io.Writer) error {
+	return s.copyParts(func(to func(node.CutPart, func())) bool { return s.node.BackupShard(shard, to) }, w)
+}
+
+// copyParts writes the dump that a function such as node.Node.BackupAll begins.
+func (s *Server) copyParts(begin func(to func(node.CutPart, func())) bool, w io.Writer) error {
 	type part struct {
 		node.CutPart
 		next func()
 	}
 	parts := make(chan part, 1) // the next part comes only after next
-	if !s.node.BackupShard(shard, func(p node.CutPart, next func()) { parts <- part{p, next} }) {
+	if !begin(func(p node.CutPart, next func()) { parts <- part{p, next} }) {
 		return errBacksUp
 	}
 	var err error

@@ -141,6 +141,7 @@ func keepAlive(cfg *config.Config) net.KeepAliveConfig {
 // conn makes the conn for a new connection.
 func (s *Server) conn(nc net.Conn, remote, local string) *conn {
 	c := &conn{srv: s, nc: nc, client: s.node.Connect(remote, local), remote: remote}
+	c.client.AllowSync()
 	c.side.Lock()
 	c.out = output{nc: nc, limit: c.limitWrite, client: c.client}
 	_, c.out.sealed = nc.(*tls.Conn)

@@ -62,25 +62,47 @@ func (n *Node) CutShard(shard int, to func(part CutPart, next func())) {
 // the time, and the index of the last entry of the shard's log, and it has no state of the log. BackupShard returns false, and nothing
 // follows, if another backup is under way on this node.
 func (n *Node) BackupShard(shard int, to func(part CutPart, next func())) bool {
-	if !n.backingUp.CompareAndSwap(false, true) {
-		return false
+	s := n.newBackup(shard, to)
+	if s != nil {
+		n.cutShard(s)
 	}
-	n.cutShard(&snapshot{shard: shard, backup: true, to: func(part CutPart, next func()) {
+	return s != nil
+}
+
+// newBackup returns the snapshot for a backup, or nil if another one is under way.
+func (n *Node) newBackup(shard int, to func(part CutPart, next func())) *snapshot {
+	if !n.backingUp.CompareAndSwap(false, true) {
+		return nil
+	}
+	return &snapshot{shard: shard, backup: true, to: func(part CutPart, next func()) {
 		if part.Last {
 			n.backingUp.Store(false)
 		}
 		to(part, next)
-	}})
-	return true
+	}}
 }
 
 // BackupHeader returns the beginning of a file that includes the dumps of all shards. It has the libraries of functions.
 func (n *Node) BackupHeader() []byte {
-	b := rdb.AppendHeader(nil, rdb.Header{RedisVersion: RedisVersion, Created: n.sys.NowMillis() / 1000, Aux: []rdb.Aux{{Name: "duva-version", Value: Version}}})
-	return appendLibraries(b, new(rdb.Encoder), n.Libraries())
+	return appendLibraries(rdb.AppendHeader(nil, DumpHeader(n.sys.NowMillis())), new(rdb.Encoder), n.Libraries())
+}
+
+// AuxVersion is the name of the field with Version in the header of a dump. The dumps of Redis have none.
+const AuxVersion = "duva-version"
+
+// DumpHeader returns the header of a dump that names no history.
+func DumpHeader(now cache.Millis) rdb.Header {
+	return rdb.Header{RedisVersion: RedisVersion, Created: now / 1000, Aux: []rdb.Aux{{Name: AuxVersion, Value: Version}}}
 }
 
 func (n *Node) cutShard(s *snapshot) {
+	n.prepareSnapshot(s)
+	ref := n.journalOr(s.shard)
+	n.certain(ref, &s.slice, ref.Tell(&s.slice)) // not tellShard, because a backup calls this outside of a turn
+}
+
+// prepareSnapshot begins the file of a snapshot, and addresses its first slice.
+func (n *Node) prepareSnapshot(s *snapshot) {
 	shard := s.shard
 	s.db = -1
 	s.out = rdb.NewWriter(s, true)
@@ -89,8 +111,6 @@ func (n *Node) cutShard(s *snapshot) {
 	if shard != Whole { // else the slices come from one owner after the other
 		s.slice.owner = n.layout.Owner(shard)
 	}
-	ref := n.journalOr(shard)
-	n.certain(ref, &s.slice, ref.Tell(&s.slice)) // not tellShard, because a backup calls this outside of a turn
 }
 
 // begin begins the cut of a snapshot.

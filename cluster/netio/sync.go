@@ -1,0 +1,102 @@
+package netio
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"time"
+
+	"duva/cluster/node"
+	"duva/persist/rdb"
+)
+
+// The reply to SYNC has one of two forms. After an error in the middle the connection ends early, which redis-cli reports.
+//
+//	$EOF:<mark> CRLF dump <mark>      the mark has 40 random characters
+//	$<length> CRLF dump               for old clients; the dump passes through a file
+
+// sendSync sends the dump for which the client has asked. A client that does not read is cut off after client-write-timeout.
+func (c *conn) sendSync(ask node.Sync) {
+	began, to := time.Now(), &syncOutput{out: &c.out}
+	var err error
+	if ask.Marked {
+		err = c.srv.syncMarked(ask, to)
+	} else {
+		err = c.srv.syncCounted(ask, to)
+	}
+	switch {
+	case err == nil:
+		c.srv.log.Info("backup sent", "address", c.remote, "bytes", to.bytes, "took", time.Since(began))
+	case to.bytes == 0:
+		c.out.write(fmt.Appendf(nil, "-ERR no backup: %v\r\n", err))
+	default:
+		c.srv.log.Warn("the backup is incomplete", "address", c.remote, "bytes", to.bytes, "error", err)
+	}
+}
+
+// syncOutput writes to a client. It sends head before the first bytes, so an error can still be the reply until then.
+type syncOutput struct {
+	out   *output
+	head  []byte
+	bytes int64
+}
+
+// Write implements io.Writer.
+func (o *syncOutput) Write(b []byte) (int, error) {
+	o.out.write(o.head)
+	o.out.write(b)
+	o.head, o.bytes = nil, o.bytes+int64(len(b))
+	return len(b), o.out.err
+}
+
+func (s *Server) syncMarked(ask node.Sync, to *syncOutput) error {
+	var random [20]byte
+	rand.Read(random[:])
+	mark := hex.AppendEncode(nil, random[:])
+	to.head = fmt.Appendf(nil, "$EOF:%s\r\n", mark)
+	if err := s.writeSync(ask, to); err != nil {
+		return err
+	}
+	_, err := to.Write(mark)
+	return err
+}
+
+func (s *Server) syncCounted(ask node.Sync, to *syncOutput) error {
+	file, err := newSpoolFile(s.node.Config().Dir)
+	if err != nil {
+		return err
+	}
+	defer file.close()
+	err = s.writeSync(ask, file)
+	size, seekErr := file.Seek(0, io.SeekCurrent)
+	if err = cmp.Or(err, seekErr); err != nil {
+		return err
+	}
+	to.head = fmt.Appendf(nil, "$%d\r\n", size)
+	_, err = io.Copy(to, io.NewSectionReader(file, 0, size))
+	return err
+}
+
+// writeSync writes the libraries and the keys of this node. As in a cluster of Redis, those of a member are the ones that it leads:
+// redis-cli --cluster backup asks each leader.
+func (s *Server) writeSync(ask node.Sync, w io.Writer) error {
+	if !ask.Functions && !s.node.Clustered() {
+		return s.copyParts(s.node.BackupAll, w)
+	}
+	var led []int
+	for shard := range s.node.Layout().Shards {
+		if _, here := s.node.Leader(shard); here && !ask.Functions {
+			led = append(led, shard)
+		}
+	}
+	out := rdb.NewWriter(w, true)
+	out.Write(s.node.BackupHeader())
+	for _, shard := range led {
+		if err := s.includeShard(s.running, shard, out); err != nil {
+			return fmt.Errorf("shard %d: %w", shard, err)
+		}
+	}
+	return out.Finish()
+}

@@ -1,0 +1,57 @@
+package netio
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestSyncSendsADumpAndEnds(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, network string) {
+		n := startNode(t, network, "--dir", t.TempDir())
+		want := map[string]string{}
+		for i := range 300 {
+			key := strconv.Itoa(i)
+			want["0:"+key] = strings.Repeat(key, 10*i)
+			n.ask("SET", key, want["0:"+key])
+		}
+		for options, want := range map[string]map[string]string{"": want, "capa eof rdb-only 1": want, "capa eof rdb-filter-only functions": {}} {
+			c := n.dial()
+			require.Equal(t, "+OK\r\n", c.do(strings.Fields("REPLCONF "+options)...))
+			c.send(request("SYNC"))
+			head, file, _ := strings.Cut(c.rest(), "\r\n")
+			if options == "" {
+				assert.Equal(t, "$"+strconv.Itoa(len(file)), head)
+			} else {
+				require.Equal(t, head, "$EOF:"+file[len(file)-40:])
+				file = file[:len(file)-40]
+			}
+			items, _, err := readBackup(file)
+			require.NoError(t, err, options)
+			assert.Equal(t, want, items, options)
+		}
+	})
+}
+
+func TestAReplicaGetsAnErrorInsteadOfADump(t *testing.T) {
+	n := startNode(t, "tcp")
+	for _, first := range []string{"REPLCONF listening-port 6380", "PSYNC ? -1"} {
+		c := n.dial()
+		assert.Contains(t, c.do(strings.Fields(first)...), "Redis cannot be its replica")
+		assert.Contains(t, c.do("SYNC"), "Redis cannot be its replica", "a replica tries this next")
+	}
+}
+
+func TestSyncNeedsTheRightToReadAllKeys(t *testing.T) {
+	n := startNode(t, "tcp", "--dir", t.TempDir())
+	for keys, want := range map[string]string{"~app:*": "-NOPERM", "%W~*": "-NOPERM", "%R~*": "$"} {
+		require.Equal(t, "+OK\r\n", n.ask("ACL", "SETUSER", "ann", "reset", "on", "nopass", "+sync", keys))
+		c := n.dial()
+		c.do("AUTH", "ann", "x")
+		c.send(request("SYNC") + request("QUIT"))
+		assert.True(t, strings.HasPrefix(c.rest(), want), keys)
+	}
+}
