@@ -37,7 +37,7 @@ func (sh *Shared) refusal(cmd *cache.Command, flags cache.Flags) string {
 	switch {
 	case sh.Refuses(NoWrites) && flags&cache.Write != 0:
 		return errNoWrites
-	case sh.Refuses(Loading) && flags&cache.Loading == 0 && cmd != sh.ping:
+	case sh.Refuses(Loading) && flags&cache.Loading == 0:
 		return ErrLoading
 	}
 	return ""

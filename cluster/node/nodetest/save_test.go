@@ -224,7 +224,7 @@ func TestSimulatedNodeRefusesADamagedDump(t *testing.T) { // seed:D3, seed:X19, 
 		assert.Equal(t, "LOADING Redis is loading the dataset in memory", d.Text("SAVE"))
 		assert.Equal(t, "LOADING Redis is loading the dataset in memory", d.Text("DEBUG", "RELOAD"))
 		assert.Equal(t, "LOADING Redis is loading the dataset in memory", d.Text("DEBUG", "RELOAD", "NOSAVE"))
-		assert.Equal(t, "PONG", d.Text("PING"))
+		assert.Equal(t, "LOADING Redis is loading the dataset in memory", d.Text("PING"), "a readiness probe must keep clients away")
 		assert.Equal(t, "1", field(d.Text("INFO", "persistence"), "loading"))
 		assert.Empty(t, d.Send(resp.AppendCommandString(nil, "SHUTDOWN", "SAVE")), "the node stops")
 		w.RunFor(10 * time.Second)
