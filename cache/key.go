@@ -183,6 +183,7 @@ func runFlushDB(s *Space, c *Call) {
 		return
 	}
 	s.flush(c.DB)
+	s.noteWiped()
 	c.Reply.OK()
 }
 
@@ -192,6 +193,7 @@ func runFlushAll(s *Space, c *Call) {
 		return
 	}
 	s.Clear()
+	s.noteWiped()
 	c.Reply.OK()
 }
 

@@ -88,6 +88,7 @@ func (a *nodeActor) loadEnded(m loadEnded) {
 		if m.replID != "" {
 			a.replID = m.replID
 		}
+		a.saves.hasKeys = m.loaded > 0
 		a.saves.saved = a.node.memory.changes() // all loaded items are in the dump already
 		if !l.unread {
 			a.node.shared.SetGate(session.Loading, false)

@@ -29,6 +29,8 @@ type saves struct {
 	again    bool          // a save point repeats a dump that failed: the log has only news about it
 	took     time.Duration
 	good     int64 // number of good dumps
+	hasKeys  bool  // the dump on the disk may have keys
+	cutKeys  bool  // the running dump has keys
 	copied   int64 // most bytes that shard actors copied for the last dump
 
 	waiting []func(error) // called with the result of the next dump, which begins as soon as possible; at most one for each client
@@ -59,6 +61,7 @@ func (s *saves) ended(now time.Duration, date cache.Millis, err error) {
 	s.tried = now
 	s.failed = err != nil
 	s.took = now - s.began
+	s.hasKeys = s.cutKeys || s.hasKeys && err != nil
 	if err == nil {
 		s.saved = s.changes
 		s.last = now
@@ -137,6 +140,7 @@ func (a *nodeActor) beginSave() {
 	now, elapsed := a.node.sys.Clocks()
 	s.running = true
 	s.began = elapsed
+	s.cutKeys = keysOf(&stats) > 0
 	s.changes = stats.Changes + a.node.memory.library.Load()
 	if !s.again {
 		a.node.ports.Logger.Info("saving a dump", "keys", keysOf(&stats))

@@ -1,0 +1,21 @@
+package cache
+
+import "slices"
+
+// noteWiped records that a command has deleted all keys of all databases. The store of the first owner has the record.
+func (s *Space) noteWiped() {
+	if !slices.ContainsFunc(s.stores, func(st *store) bool {
+		return slices.ContainsFunc(st.dicts, func(d *dict) bool { return d.keys > 0 })
+	}) {
+		s.stores[0].wiped = true
+	}
+}
+
+// TakeWiped reports whether FLUSHALL or FLUSHDB has left no key since the last call. Call it for the first owner of the
+// command's Space.
+func (s *Space) TakeWiped() bool {
+	st := s.stores[0]
+	wiped := st.wiped
+	st.wiped = false
+	return wiped
+}
