@@ -179,6 +179,8 @@ type process struct {
 	origins   []origin.Origin
 	sys       *actor.System
 
+	crowded error // why the directory must have no log; nil: no other server uses it
+
 	again    interrupts
 	now      func() time.Time
 	signals  chan os.Signal // if the buffer is full, further signals are dropped; they would change nothing
@@ -202,7 +204,7 @@ func serve(cfg *config.Config, lines *logs.Logger, level *slog.LevelVar) int {
 		os.Exit(status)
 	}})
 	disk := vfs.OS(cfg.Dir)
-	release, err := claim(disk, cfg, p.log)
+	release, err := p.claim(disk)
 	defer release()
 	if err == nil {
 		err = p.open(disk, level)
@@ -244,7 +246,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	ports := p.ports(disk, level)
 	p.origins, ports.Origins = origins, origins
 	ports.Users = users
-	p.node, p.member, err = start(p.sys, p.cfg, ports, p.log, p.failed)
+	p.node, p.member, err = start(p.sys, p.cfg, ports, p.log, p.failed, p.crowded)
 	if err != nil {
 		listeners.Close()
 		web.Close()
@@ -329,27 +331,34 @@ type membership struct {
 	secret       []byte
 }
 
+// alone returns the membership of a server that stands alone.
+func alone(j *cluster.Journal) membership {
+	return membership{leave: func() {}, close: func() { j.Close("the process ends") }}
+}
+
 // start starts the server: alone, with or without a log, or as a member of a cluster if the settings or an existing log ask
-// for one. failed gets the reason if the process must end later.
-func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, failed chan<- error) (n *node.Node, end membership, err error) {
+// for one. failed gets the reason if the process must end later. For crowded see process.
+func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, failed chan<- error, crowded error) (n *node.Node, end membership, err error) {
 	stop := func(err error) { notify(failed, err) }
 	if cluster.HasJournal(ports.Disk) && !cfg.Member() {
 		cfg.KeepLog()
 	}
+	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
 	switch {
 	case cfg.AppendOnly && !cfg.Member() && !cluster.HasMembersLog(ports.Disk):
 		cfg.AsAlone(runtime.GOMAXPROCS(0))
-		j, err := cluster.StartJournal(sys, cfg, cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop})
+		j, err := cluster.StartJournal(sys, cfg, journal)
 		if err != nil {
 			return nil, end, err
 		}
-		return j.Node, membership{leave: func() {}, close: func() { j.Close("the process ends") }}, nil
+		return j.Node, alone(j), nil
 	case persist.Exists(ports.Disk) != nil && !cfg.Member():
 		if len(cfg.Save) > 0 {
 			warnUnwritable(log)
 		}
 		cfg.AsAlone(runtime.GOMAXPROCS(0))
-		return node.New(sys, cfg, ports), membership{leave: func() {}, close: func() {}}, nil
+		j := cluster.StartAlone(sys, cfg, journal, crowded)
+		return j.Node, alone(j), nil
 	}
 	secret, err := netio.ReadSecret(cfg.ClusterSecretFile)
 	if err != nil {
@@ -403,20 +412,22 @@ func warnUnwritable(log *slog.Logger) {
 // claim locks the working directory until release. As with Redis, servers without a log may share a directory, and the second
 // one gets a warning. A log would hide the dump of the other server at its next start, so claim returns an error then.
 // If the directory cannot be locked, claim does nothing.
-func claim(disk vfs.Disk, cfg *config.Config, log *slog.Logger) (release func() error, err error) {
+func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
+	cfg, log := p.cfg, p.log
 	release, err = disk.Lock(".")
 	if err == nil {
 		return release, nil
 	}
 	release = func() error { return nil }
-	switch {
-	case !errors.Is(err, vfs.ErrLocked):
-	case cfg.AppendOnly || persist.Exists(disk) == nil:
-		return release, fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
-	default:
-		log.Warn("another server uses this directory; if both use the same dbfilename, each overwrites the other's dump: change --dir or --dbfilename",
-			"dir", cfg.Dir, "dbfilename", cfg.DBFilename)
+	if !errors.Is(err, vfs.ErrLocked) {
+		return release, nil
 	}
+	p.crowded = fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
+	if cfg.AppendOnly || persist.Exists(disk) == nil {
+		return release, p.crowded
+	}
+	log.Warn("another server uses this directory; if both use the same dbfilename, each overwrites the other's dump: change --dir or --dbfilename",
+		"dir", cfg.Dir, "dbfilename", cfg.DBFilename)
 	return release, nil
 }
 

@@ -24,7 +24,7 @@ func (c *Client) startExec(w *work) {
 		return
 	}
 	c.join.Add(1)
-	if shard < 0 && (c.node.journal == nil || !writes) {
+	if shard < 0 && (!c.node.shared.Logged() || !writes) {
 		w.hold.Start(w.runTogether, w.targetTokens()...)
 		return
 	}
@@ -32,6 +32,7 @@ func (c *Client) startExec(w *work) {
 	*ask = request{batch: w.round.Together(), shard: Whole, done: &c.join, client: c, watches: w.watches()}
 	ask.slices = ask.batch.Slices()
 	if shard < 0 {
+		dropSlices(ask.batch)
 		c.node.journal.ref.Post(&w.posts[0])
 		return
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // nodeMessage is a message to the nodeActor: connected, gone, tick, tooManyBytes, pauseOver, sleepOver, waitedLong, waitedInVain,
-// copiesWait, lateReply, dumpEnded, loadEnded, takeOver, journalRead, leadsMoved, usersChanged, happened, completed or published.
+// copiesWait, lateReply, dumpEnded, loadEnded, flushed, firstSnapshot, takeOver, journalRead, leadsMoved, usersChanged, happened, completed or published.
 type nodeMessage interface{ toNode() }
 
 type connected struct{ client *Client }
@@ -48,6 +48,7 @@ type nodeActor struct {
 	saves       saves
 	ending      ending
 	loads       loads
+	logStart    logStart
 	fill        *fill // ORIGIN FILL; nil: none is under way
 	past        totals
 	base        baseline
@@ -113,6 +114,10 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		a.saveEnded(m)
 	case loadEnded:
 		a.loadEnded(m)
+	case flushed:
+		a.flushed(m)
+	case firstSnapshot:
+		a.firstSnapshot(m)
 	case takeOver:
 		a.beginLoad(m.mark, m.done)
 	case published:

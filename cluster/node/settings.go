@@ -31,8 +31,9 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 	if err == nil {
 		err = next.LimitMemory(a.node.ports.Memory)
 	}
-	if err == nil && next.AppendOnly != a.node.Config().AppendOnly {
-		err = errAppendOnly(next.AppendOnly, a.node.ports.Cluster != nil)
+	changesLog := err == nil && next.AppendOnly != a.node.Config().AppendOnly
+	if changesLog {
+		err = a.refusesAppendOnly(next.AppendOnly)
 	}
 	if c := a.node.ports.Cluster; err == nil && next.RequirePass != a.node.Config().RequirePass && c != nil && c.OwnsDefault() {
 		err = errRequirePass
@@ -40,28 +41,26 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 	if err == nil && a.node.ports.Apply != nil {
 		err = a.node.ports.Apply(next)
 	}
+	if err == nil && changesLog {
+		if err = a.beginLog(next); err != nil && a.node.ports.Apply != nil {
+			err = errors.Join(err, a.node.ports.Apply(a.node.Config()))
+		}
+	}
 	if err != nil {
 		call.Reply.Error("ERR " + err.Error())
 		return
 	}
 	a.node.apply(next)
 	c.noteCommand(findings.SettingEvent, call)
+	if a.logStart.incomplete && slices.ContainsFunc(call.Args, func(arg []byte) bool { return cache.Is(arg, "appendonly") || cache.Is(arg, "append-only") }) {
+		a.logStart.waiting = append(a.logStart.waiting, c.laterOK("ERR "))
+		return
+	}
 	call.Reply.OK()
 }
 
 var errRequirePass = errors.New("CONFIG SET failed (possibly related to argument 'requirepass') - the cluster has the user 'default': " +
 	"send ACL SETUSER default resetpass >password, which changes it on all nodes")
-
-// errAppendOnly returns the refusal to begin or to end the log of a running server, with the way to do it.
-func errAppendOnly(begin, member bool) error {
-	way := "only a start begins the log: run SAVE and SHUTDOWN, and start the server with --appendonly yes. It takes the keys over from the dump"
-	if member {
-		way = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
-	} else if !begin {
-		way = "only a start without the log ends it: run SAVE and SHUTDOWN, move the files super, log and snap away, and start the server with --appendonly no"
-	}
-	return errors.New("CONFIG SET failed (possibly related to argument 'appendonly') - " + way)
-}
 
 // replyMax limits the memory of the reply to one command where client-output-buffer-limit does not.
 const replyMax = 1 << 30

@@ -1,0 +1,110 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+
+	"duva/cache"
+	"duva/cluster/session"
+	"duva/cluster/waiting"
+	"duva/config"
+	"duva/persist/vfs"
+)
+
+// CONFIG SET appendonly yes begins the log of a running node. Its journal exists from the start, but has no work until then, because
+// the list of tokens cannot change. All writes pass the journal from one instant on, at which the command holds all actors. Rounds
+// that were planned before return to their clients, which send them there: see bypassesLog. The first snapshot adds the earlier
+// keys to the log, while clients continue to write. Then the log is complete, and the command replies.
+
+// BeginLog creates a log for a running node, with the settings cfg. The log calls the node from then on, as one that was there at the
+// start. It calls snapshotted after each attempt to write its first snapshot, from any goroutine. After an error there is no log.
+type BeginLog func(cfg *config.Config, snapshotted func(error)) (Journal, error)
+
+// logStart is the state of a log that CONFIG SET has begun. The node actor owns it.
+type logStart struct {
+	incomplete bool
+	waiting    []func(error) // called with the result of the next snapshot; at most one for each client
+}
+
+// firstSnapshot is the result of an attempt to complete a new log.
+type firstSnapshot struct{ err error }
+
+func (firstSnapshot) toNode() {}
+
+const appendOnlyFailed = "CONFIG SET failed (possibly related to argument 'appendonly') - "
+
+// refusesAppendOnly returns the reason why the setting appendonly cannot change now, with another way, or nil.
+func (a *nodeActor) refusesAppendOnly(begin bool) error {
+	var reason string
+	switch n := a.node; {
+	case n.ports.Cluster != nil:
+		reason = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
+	case !begin:
+		reason = "only a start without the log ends it: run SAVE and SHUTDOWN, move the files super, log and snap away, and start the server with --appendonly no"
+	case n.spare == nil:
+		reason = "a server with origins begins its log only at a start: run SAVE and SHUTDOWN, and start the server with --appendonly yes. It takes the keys over from the dump"
+	case a.loads.reloading || n.shared.Refuses(session.Loading):
+		reason = "the server is loading its dump: try again when PING replies PONG"
+	default:
+		return nil
+	}
+	return errors.New(appendOnlyFailed + reason)
+}
+
+// beginLog makes all writes pass a new log. After an error nothing has changed. The caller holds the tokens of all actors, which
+// wait for the disk meanwhile: for a few syncs of small files.
+func (a *nodeActor) beginLog(cfg *config.Config) error {
+	n := a.node
+	err := vfs.WriteFile(n.ports.Disk, librariesFile, dumpLibraries(n.Libraries()))
+	var log Journal
+	if n.journal = n.spare; err == nil { // the log calls the journal at once
+		log, err = n.ports.BeginLog(cfg, func(err error) { n.certainly(firstSnapshot{err}) })
+	}
+	if err != nil {
+		n.journal = nil
+		_ = n.ports.Disk.Remove(librariesFile) // it does not exist if the disk refuses all files
+		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
+	}
+	n.ports.Journal = log
+	n.journal.queues, n.queues = n.queues, waiting.Queues[*waiter]{}
+	n.journal.queues.Each(func(p *waiting.Place[*waiter]) { p.Client.queues = &n.journal.queues })
+	n.all.SetSketches(cache.Sketches{})
+	n.shared.SetLogged(true)
+	a.logStart.incomplete = true
+	n.ports.Logger.Info("the log begins; it is complete when it has a snapshot of the keys")
+	return nil
+}
+
+// firstSnapshot replies to the clients that wait for the new log.
+func (a *nodeActor) firstSnapshot(m firstSnapshot) {
+	waiting := a.logStart.waiting
+	a.logStart = logStart{incomplete: m.err != nil}
+	if m.err == nil {
+		a.node.ports.Logger.Info("the log is complete")
+	}
+	for _, done := range waiting {
+		done(m.err)
+	}
+}
+
+// bypassesLog reports whether a batch for the shard actors has a write that must pass the journal, because the log has begun since
+// its round was planned.
+func (n *Node) bypassesLog(b *cache.Batch) bool {
+	return n.spare != nil && n.shared.Logged() && hasWrite(b)
+}
+
+// divert sends batch i of the round to the journal.
+func (c *Client) divert(w *work, i int) {
+	w.asks[i] = request{batch: w.round.Batch(i), shard: Whole, done: &c.join, client: c}
+	dropSlices(w.asks[i].batch)
+	c.node.journal.ref.Post(&w.posts[i])
+}
+
+// dropSlices discards the work of long commands that have begun without a log. They have changed no key yet, and must run with the
+// time and the seed of their entry.
+func dropSlices(b *cache.Batch) {
+	if first, last := b.First, b.Last; b.Slices() > 0 {
+		b.Abandon()
+		b.First, b.Last = first, last
+	}
+}
