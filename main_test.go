@@ -105,7 +105,7 @@ var rooms = []room{
 	{dir: "cluster/liveness", may: []string{"actor", "gossip", "raft", "cluster/peer", "cluster/topology"},
 		why: "runs gossip: sockets are in netio, and what follows from a death is decided elsewhere"},
 	{dir: "cluster/netio/turn", core: true, pure: true, why: "when a loop serves which client; the loop and its sockets are in netio"},
-	{dir: "cluster/netio", may: []string{"cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "cluster/origin/pgwire", "cluster/importer", "persist/rdb", "resp", "config", "config/pgurl"},
+	{dir: "cluster/netio", may: []string{"cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "cluster/origin/pgwire", "cluster/importer", "persist/rdb", "persist/vfs", "resp", "config", "config/pgurl"},
 		why: "the only code with sockets; reads and writes bytes, decides nothing"},
 	{dir: "cluster", may: []string{"cluster/findings", "actor", "gossip", "raft", "persist", "persist/vfs", "config", "resp", "cache", "cache/script", "cluster/node", "cluster/session", "cluster/acl",
 		"cluster/replica", "cluster/peer", "cluster/topology", "cluster/placement", "cluster/view", "cluster/liveness"},

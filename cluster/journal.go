@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -21,8 +22,8 @@ import (
 // a cluster, with only one group, which has only one voter and contains the whole keyspace: so a command over the keys of
 // several shards is one entry. Its identity names no shards.
 //
-// A new log is complete when it has its first snapshot. Until then it has no change of a client, and each start begins
-// with the dump again.
+// A new log is complete when it has its first snapshot. Until then each start begins with the dump again. It leaves out the
+// entries, which only a log that CONFIG SET has begun has by then: the keys before them are missing.
 type Journal struct {
 	Node *node.Node
 
@@ -30,7 +31,10 @@ type Journal struct {
 	logs   logs
 	filled atomic.Bool // the node has the keyspace with which the log begins
 
-	complete bool // the log had a snapshot at the start
+	leads atomic.Bool // the entries of earlier runs have passed
+
+	complete    bool        // the log had a snapshot at the start
+	snapshotted func(error) // see node.BeginLog; nil: the log was there at the start, or has its first snapshot
 
 	// Only the driver of the replica uses these: see report.
 	serving serving
@@ -91,7 +95,32 @@ func HasMembersLog(disk vfs.Disk) bool {
 // StartJournal starts a server with a log of its own. If the disk has no log yet, the new one begins with the keys of
 // the dump.
 func StartJournal(sys *actor.System, cfg *config.Config, ports JournalPorts) (*Journal, error) {
+	j := newJournal(sys, &ports)
+	log, err := j.open(cfg, &ports)
+	if err != nil {
+		return nil, err
+	}
+	ports.Node.Journal = j
+	j.Node = node.New(sys, cfg, ports.Node)
+	j.logs.node = j.Node
+	if err := j.start(log, &ports); err != nil {
+		return nil, err
+	}
+	return j, nil
+}
+
+// newJournal returns a Journal without a node and a log, and completes its ports.
+func newJournal(sys *actor.System, ports *JournalPorts) *Journal {
+	j := &Journal{sys: sys}
+	j.took.Store(-1)
 	ports.Growth = cmp.Or(ports.Growth, 64<<20)
+	ports.Node.Apply = appliesFsync(&j.logs, ports.Node.Apply)
+	return j
+}
+
+// open opens the log, or creates it.
+func (j *Journal) open(cfg *config.Config, ports *JournalPorts) (*persist.Log, error) {
+	sys := j.sys
 	opt := persist.Options{
 		New:  persist.Identity{Repl: randomID(sys), Node: randomID(sys)},
 		Boot: ports.Boot, Seed: sys.Uint64(), Fsync: policyOf(cfg.Fsync), SegmentBytes: journalSegment, SnapshotBytes: int64(ports.Growth), Short: true,
@@ -112,22 +141,21 @@ func StartJournal(sys *actor.System, cfg *config.Config, ports JournalPorts) (*J
 		return nil, err
 	}
 	logReport(ports.Node.Logger, report)
-	j := &Journal{sys: sys}
-	j.took.Store(-1)
 	if s := log.State(persist.Group(everything)); s != nil && s.Snap != nil {
 		j.complete, j.floor = true, raft.Index(s.Snap.Index)
 		j.base.Store(int64(s.Snap.Bytes))
 	}
-	ports.Node.Journal = j
-	ports.Node.Apply = appliesFsync(&j.logs, ports.Node.Apply)
-	j.Node = node.New(sys, cfg, ports.Node)
-	j.logs.node = j.Node
-	host, err := replica.New(sys, log, j.options(log.Identity().Node, &ports))
+	return log, nil
+}
+
+// start starts the replica, which passes the content of the log to the node.
+func (j *Journal) start(log *persist.Log, ports *JournalPorts) error {
+	host, err := replica.New(j.sys, log, j.options(log.Identity().Node, ports))
 	if err != nil {
-		return nil, fmt.Errorf("the log cannot be used: %w", err)
+		return fmt.Errorf("the log cannot be used: %w", err)
 	}
 	j.logs.host.Store(host)
-	return j, nil
+	return nil
 }
 
 // fitness returns the reason why a server that stands alone must not use a log, or nil.
@@ -216,13 +244,28 @@ func (j *Journal) report(v *raft.View) {
 			j.rewrites.Add(1)
 			j.base.Store(j.copied.Load())
 			j.added.Add(-j.before)
+		} else if j.snapshotted != nil {
+			j.snapshotted(errFirstSnapshot)
 		}
 	}
 	j.floor = v.Floor
 	j.serving.note(v, true)
+	j.leads.Store(j.serving.leads)
 	host := j.logs.host.Load()
 	switch {
-	case j.opened || !j.serving.leads || host == nil:
+	case !j.serving.leads || host == nil:
+	case j.snapshotted != nil && j.floor != 0:
+		j.snapshotted(nil)
+		j.snapshotted = nil
+	case j.snapshotted != nil: // the node has all keys, and its clients need not wait for the snapshot
+		if !j.opened {
+			j.opened = true
+			j.Node.Lead(node.Whole, true)
+		}
+		if !j.taking {
+			host.Snapshot(everything)
+		}
+	case j.opened:
 	case j.floor != 0:
 		j.opened = true
 		j.Node.Lead(node.Whole, true)
@@ -245,7 +288,7 @@ func (j *Journal) Complete() bool { return j.complete }
 // Filled implements node.Journal.
 func (j *Journal) Filled() {
 	j.filled.Store(true)
-	if h := j.logs.host.Load(); h != nil {
+	if h := j.logs.host.Load(); h != nil && j.leads.Load() {
 		h.Snapshot(everything) // else the next report asks for it
 	}
 }
@@ -272,7 +315,12 @@ func (j *Journal) Facts() node.JournalFacts {
 }
 
 // Close writes the rest of the log and closes it. No client may be connected any more.
-func (j *Journal) Close(reason string) error { return j.logs.host.Load().Close(reason) }
+func (j *Journal) Close(reason string) error {
+	if h := j.logs.host.Load(); h != nil {
+		return h.Close(reason)
+	}
+	return nil
+}
 
 // journalState is the keyspace as the state machine of the only group. It counts bytes for INFO.
 type journalState struct {
@@ -282,6 +330,12 @@ type journalState struct {
 
 // Apply implements replica.StateMachine.
 func (s journalState) Apply(entries []raft.Entry, done func()) {
+	if !s.j.complete && !s.j.opened { // from a run that has ended before the first snapshot
+		entries = slices.Clone(entries)
+		for i := range entries {
+			entries[i].Data = nil
+		}
+	}
 	n := int64(0)
 	for i := range entries {
 		n += int64(len(entries[i].Data))
@@ -295,7 +349,7 @@ var errNotFilled = errors.New("the dump is not loaded yet")
 // Cut implements replica.StateMachine.
 func (s journalState) Cut(to func(p replica.Part, next func())) {
 	j := s.j
-	if !j.complete && !j.filled.Load() {
+	if !j.complete && !(j.filled.Load() && j.serving.leads) {
 		to(replica.Part{Err: errNotFilled}, nil)
 		return
 	}

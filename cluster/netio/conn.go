@@ -94,6 +94,9 @@ func (c *conn) drive() {
 			return
 		}
 	}
+	if errors.Is(c.err, io.EOF) && c.client.Sync().Asked {
+		c.sendSync(c.client.Sync())
+	}
 	nc := c.nc
 	if c.out.err != nil { // perhaps the client does not read: then crypto/tls would try for 5 s to send a close_notify
 		nc = transport(nc)

@@ -394,7 +394,7 @@ func (l *loop) runRounds(c *conn) turn.Event {
 		}
 	}
 	switch {
-	case !c.send():
+	case !c.send(), c.client.Sync().Asked:
 		return turn.Special
 	case c.client.Closing():
 		c.err = io.EOF

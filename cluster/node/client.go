@@ -50,6 +50,7 @@ type Client struct {
 	copies    *copiesWait // belongs to the node actor; nil: the client does not wait in WAIT
 	far       *farWait    // belongs to the node actor; nil: the client does not wait on another node
 	line      Line        // to the node that watches keys for the client; nil: none does
+	sync      Sync        // changed by the client's commands
 	switched  bool        // the client has changed from RESP3 back to RESP2
 
 	search   time.Duration // when a client with far stops looking for the leader; 0: it has found it; belongs to the node actor
@@ -360,7 +361,7 @@ func (w *work) together() {
 			return
 		}
 	}
-	if w.node.pauses.stops(b) {
+	if w.node.pauses.stops(b) || w.node.bypassesLog(b) {
 		w.client.join.Done()
 		return
 	}
@@ -380,7 +381,7 @@ func (w *work) together() {
 	if w.node.awaitLoads(b, owners, &w.client.join) {
 		return
 	}
-	w.node.complete(&w.client.join, events)
+	w.node.shards[owners[0]].completeRun(&w.client.join, events)
 }
 
 func (w *work) nodeCall() {
@@ -583,6 +584,8 @@ func (c *Client) resume(w *work, i int) bool {
 	switch {
 	case w.kind == session.Log:
 		c.node.journal.ref.Post(&w.posts[0])
+	case c.node.bypassesLog(w.round.Batch(i)):
+		c.divert(w, i)
 	case w.kind == session.Hold:
 		w.hold.Start(w.runTogether, w.targetTokens()...)
 	case w.asks[i].wide:

@@ -76,14 +76,13 @@ func journalMailbox(l *cache.Layout, origins int) int {
 }
 
 // startJournal starts the journal. All shard actors exist.
-func (n *Node) startJournal() {
+func (n *Node) startJournal() *journal {
 	j := &journal{judge: n.all.Judge}
 	j.executor = executor{node: n, space: n.all, owners: n.owners, decoder: new(decoder)}
 	j.replicated = replicated{number: Whole, front: front{most: entryBytes}, backlogs: backlogs{whole: true}}
 	j.ref = actor.Spawn(n.sys, "journal", journalMailbox(n.layout, len(n.ports.Origins)), actor.Receiver[shardMessage](j))
 	n.tokens = append(n.tokens, j.ref.Token())
-	n.journal = j
-	n.shared.SetLogged(true)
+	return j
 }
 
 // Receive implements actor.Receiver. It collects messages for the next turn.
@@ -258,7 +257,7 @@ const errRewriting = "ERR Background append only file rewriting already in progr
 func bgrewriteaof(a *nodeActor, _ *Client, call *cache.Call) {
 	switch j := a.node.ports.Journal; {
 	case j == nil:
-		call.Reply.Error("ERR there is no log to rewrite: start the server with --appendonly yes")
+		call.Reply.Error("ERR there is no log to rewrite: send CONFIG SET appendonly yes")
 	case a.node.shared.Refuses(session.Loading):
 		call.Reply.Error(session.ErrLoading)
 	case !j.Rewrite():
@@ -316,4 +315,4 @@ func (n *Node) inLog(shard int, key []byte) bool {
 }
 
 // HasLog reports whether clients wait for a log until their writes take effect: in a cluster, or because of appendonly.
-func (n *Node) HasLog() bool { return n.replicated != nil || n.journal != nil }
+func (n *Node) HasLog() bool { return n.replicated != nil || n.shared.Logged() }

@@ -44,6 +44,8 @@ type Ports struct {
 	Journal    Journal                     // the log of a node that stands alone; nil: it has none
 	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
 	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
+
+	BeginLog BeginLog // creates a Journal for a node that has started without one; may be nil
 }
 
 // ProcessStats are the fields of INFO that only the operating system knows.
@@ -81,6 +83,7 @@ type Node struct {
 	replicated   []*replicated // by shard; each belongs to the shard's actor; nil: the node stands alone
 	journal      *journal      // nil: the node is a member of a cluster, or has no log
 	quotas       *quotaActor   // nil: the node stands alone
+	spare        *journal      // becomes journal when CONFIG SET begins a log; nil: it cannot
 	origins      []*originActor
 	loadWaits    atomic.Int64 // requests that wait for missing keys
 	leastBacklog int64        // the smallest value of the option backlog
@@ -162,7 +165,10 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.shared.Scripts.Logged.Store(ports.Cluster != nil)
 	n.startShards(cfg, wrap)
 	if ports.Journal != nil {
-		n.startJournal()
+		n.journal = n.startJournal()
+		n.shared.SetLogged(true)
+	} else if ports.BeginLog != nil && len(ports.Origins) == 0 {
+		n.spare = n.startJournal()
 	}
 	if len(ports.Origins) > 0 {
 		n.startOrigins(cfg.Origins)

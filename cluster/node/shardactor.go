@@ -104,7 +104,7 @@ type shardActor struct {
 func (a *shardActor) Receive(m shardMessage) {
 	switch m := m.(type) {
 	case *request:
-		if a.node.pauses.stops(m.batch) {
+		if a.node.pauses.stops(m.batch) || a.node.bypassesLog(m.batch) {
 			m.done.Done()
 			return
 		}
@@ -124,7 +124,7 @@ func (a *shardActor) Receive(m shardMessage) {
 		if a.fetches != nil && a.fetches.any() && a.node.awaitLoads(m.batch, a.owners, m.done) {
 			return
 		}
-		a.node.complete(m.done, events)
+		a.completeRun(m.done, events)
 	case *walkStep:
 		began := a.node.sys.Elapsed()
 		m.walk.Step(a.space)

@@ -167,9 +167,7 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 	if writesScript(cmd) {
 		t.any |= cache.Write
 	}
-	if cmd != s.shared.ping { // it is allowed in any state
-		t.lacks |= ^cmd.Flags
-	}
+	t.lacks |= ^cmd.Flags
 	c := s.addOwn(r)
 	r.mine.Simple("QUEUED")
 	c.To = r.mine.Mark()

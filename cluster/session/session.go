@@ -32,7 +32,6 @@ type Shared struct {
 	logged   atomic.Bool            // see SetLogged
 	forwards atomic.Bool            // see ForwardCommands
 	fixed    atomic.Bool            // see FixDatabase
-	ping     *cache.Command         // allowed while the dump is being loaded
 
 	swapDB, move, copy *cache.Command // restricted in a cluster
 	exec, selectDB     *cache.Command // special in transactions
@@ -59,7 +58,6 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 		Version: version,
 	}
 	sh.users.Store(acl.New(catalog))
-	sh.ping = sh.Table.Lookup([]byte("ping"))
 	sh.exec, sh.selectDB, sh.watch = sh.Table.Lookup([]byte("exec")), sh.Table.Lookup([]byte("select")), sh.Table.Lookup([]byte("watch"))
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
@@ -80,6 +78,9 @@ func (sh *Shared) SetLogged(yes bool) {
 	sh.logged.Store(yes)
 	sh.Scripts.Logged.Store(yes)
 }
+
+// Logged reports whether the node has a log of its own.
+func (sh *Shared) Logged() bool { return sh.logged.Load() }
 
 // FixDatabase sets whether SWAPDB is refused for database 0, because its keys have origins that would miss the new values.
 func (sh *Shared) FixDatabase(yes bool) { sh.fixed.Store(yes) }
