@@ -140,7 +140,11 @@ func (p *pick) run(s *Space, c *Call, size int, visit func(rank, n int)) {
 			s.pause(c, pickWork)
 		}
 	default:
+		var ahead forecast
 		for i := 0; i < n && !c.Reply.Over(); i++ {
+			if ahead.due(c) && c.Marks&Legacy == 0 {
+				expectPicks(c, n-i, size, visit)
+			}
 			visit(int(r.below(uint64(size))), 1)
 			s.pause(c, pickWork)
 		}

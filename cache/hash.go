@@ -164,7 +164,11 @@ func runHMGet(s *Space, c *Call) {
 	}
 	h := v.AsHash()
 	c.Reply.Array(len(c.Args) - 2)
-	for _, field := range c.Args[2:] {
+	var ahead forecast
+	for i, field := range c.Args[2:] {
+		if ahead.due(c) {
+			c.Reply.Expect(s.copiedFields(c, h, c.Args[2+i:]))
+		}
 		appendField(c, h, field)
 		s.pause(c, findWork)
 	}

@@ -125,9 +125,12 @@ func runSort(s *Space, c *Call) {
 	}
 	c.Reply.Array(n * max(1, len(r.get)))
 	p := patternLookup{s: s, c: c}
-	for _, element := range list {
+	var ahead forecast
+	for i, element := range list {
 		if len(r.get) == 0 {
 			c.Reply.Blob(element)
+		} else if ahead.due(c) {
+			c.Reply.Expect(p.copied(r.get, list[i:]))
 		}
 		for _, pattern := range r.get {
 			switch value, ok := p.find(pattern, element); {
@@ -279,6 +282,7 @@ type patternLookup struct {
 	name   []byte
 	digits [32]byte
 	stays  bool // the last value never changes
+	peeks  bool // lookups change no counters and cause no events
 }
 
 // find returns the value for a pattern and an element. The value is valid until the next call.
@@ -300,8 +304,11 @@ func (p *patternLookup) find(pattern, element []byte) (value []byte, ok bool) {
 	if j := p.c.Job; j != nil {
 		j.name(k.Hash)
 	}
-	missed := p.c.missed // says whether the call has missed a key of its arguments
-	it, found := p.s.lookupRead(p.c, &k)
+	missed, lookup := p.c.missed, p.s.lookupRead // missed says whether the call has missed a key of its arguments
+	if p.peeks {
+		lookup = p.s.find
+	}
+	it, found := lookup(p.c, &k)
 	p.c.missed = missed
 	switch {
 	case !found:

@@ -242,7 +242,11 @@ func runGetEX(s *Space, c *Call) {
 
 func runMGet(s *Space, c *Call) {
 	c.Reply.Array(len(c.Keys))
+	var ahead forecast
 	for i := range c.Keys {
+		if ahead.due(c) {
+			c.Reply.Expect(s.copiedStrings(c, c.Keys[i:]))
+		}
 		s.reach(c, i)
 		it, found := s.lookupRead(c, &c.Keys[i])
 		if found && it.kind() == KindString {

@@ -110,6 +110,23 @@ func (r *Reply) Recycle() {
 	}
 }
 
+// Expect announces that the current reply will copy at least n more bytes. If these exceed Bounds.Most, the reply is Over at once, before
+// memory is spent on it.
+func (r *Reply) Expect(n int64) {
+	if r.Bounds == nil || r.over {
+		return
+	}
+	piece := r.Bounds.piece()
+	if most := r.Bounds.Most.Load(); most == 0 || n <= most+int64(piece-r.Held()) {
+		return
+	}
+	if len(r.Buf) > 0 {
+		r.held += len(r.Buf)
+		r.seal(len(r.Buf))
+	}
+	r.Buf, r.from, r.over = make([]byte, 0, piece), 0, true
+}
+
 // Over reports whether the current reply is longer than Bounds.Most. Everything that is appended to it is discarded.
 func (r *Reply) Over() bool { return r.over }
 
