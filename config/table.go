@@ -112,7 +112,7 @@ var Settings = []Setting{
 		Effect: "number of databases",
 		field:  func(c *Config) any { return &c.Databases }},
 	{Name: "client-query-buffer-limit", Group: "Clients", Kind: Memory, Default: "1gb", Min: 1 << 20, Max: math.MaxInt64, Runtime: true,
-		Effect: "close a connection whose unfinished command grows beyond this",
+		Effect: "close a connection whose unfinished command grows beyond this, or that sends more than this before it reads its replies",
 		field:  func(c *Config) any { return &c.QueryBufferLimit }},
 	{Name: "proto-max-bulk-len", Group: "Clients", Kind: Memory, Default: "512mb", Min: 1 << 20, Max: math.MaxInt64, Runtime: true,
 		Effect: "longest argument of a command",

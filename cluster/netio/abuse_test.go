@@ -80,7 +80,7 @@ func flood(n *testNode, p *testClient, id int64, in string, times int) (sent int
 
 func TestTheServerStopsReadingFromAClientThatNeverReads(t *testing.T) { // seed:Q7
 	onBothPaths(t, func(t *testing.T, network string) {
-		n := startNode(t, network)
+		n := startNode(t, network, "--client-query-buffer-limit", "1mb")
 		n.ask("SET", "k", strings.Repeat("v", 1000))
 		before := heap()
 		p := n.dial()

@@ -22,7 +22,8 @@ type conn struct {
 	nc     net.Conn // nil: a loop drives the connection. It changes under Server.mu
 	client *node.Client
 	out    output
-	remote string // address of the client
+	ahead  *readAhead // nil: no write has blocked yet
+	remote string     // address of the client
 	phase  phase
 	member member
 
@@ -197,6 +198,9 @@ func (c *conn) loop() { // seed:A6
 	}
 	for !c.done {
 		switch {
+		case c.hasAhead():
+			c.rounds()
+			continue
 		case direct:
 			err = raw.Read(c.readable)
 		case c.client.Postponed():
@@ -228,6 +232,9 @@ func (c *conn) loop() { // seed:A6
 // park lets messengers write while the connection waits for input. It returns true if there are messages already, or if a loop
 // has to continue. Then the connection must not wait.
 func (c *conn) park() (called bool) {
+	if c.hasAhead() {
+		return true
+	}
 	c.rest()
 	if c.mayJoin() {
 		c.member.joins = true
@@ -263,7 +270,7 @@ func (c *conn) deliver() bool {
 // emit is the callback of RawConn.Control.
 func (c *conn) emit(fd uintptr) {
 	c.client.EmitPushed(c.out.get())
-	c.passed = c.out.try(fd) && !c.client.Resume(c.unread)
+	c.passed = c.out.try(fd) && !c.client.Resume(c.unread || c.ahead != nil && c.ahead.bytes > 0)
 }
 
 // readable is the callback of RawConn.Read. It serves the client until nothing is left to read, and returns
@@ -277,6 +284,9 @@ func (c *conn) readable(fd uintptr) bool {
 	for spins := 0; ; {
 		if c.client.Postponed() {
 			return c.left(fd)
+		}
+		if c.hasAhead() {
+			return true
 		}
 		n, more, errno := recvFD(fd, c.client.Buffer())
 		switch {
@@ -330,6 +340,7 @@ func (c *conn) left(fd uintptr) bool {
 func (c *conn) rest() {
 	c.client.Release()
 	c.out.release()
+	c.dropAhead()
 }
 
 // readPlain reads once, and serves the client, on a connection without the raw path. An idle connection waits for a
@@ -363,8 +374,12 @@ func (c *conn) run(n int) {
 // rounds runs all complete commands and writes the replies. The last command may wait for a value and receive it at once. Then
 // rounds continues with the commands behind it.
 func (c *conn) rounds() {
-	for c.runInput(); c.client.Answered() && !c.done; {
-		c.runInput()
+	for c.runInput(); !c.done; c.runInput() {
+		if c.hasAhead() {
+			c.feedAhead()
+		} else if !c.client.Answered() {
+			return
+		}
 	}
 }
 

@@ -94,9 +94,9 @@
 //
 // # Back-pressure
 //
-// The server does not read from a client while replies wait to be written, and it writes the replies of a round before
-// it runs the next one. So unread replies take only the kernel's socket buffers and the memory of one round. A client
-// that reads nothing for client-write-timeout is disconnected.
+// The server writes the replies of a round before it runs the next one. So unread replies take only the kernel's socket buffers and the
+// memory of one round. While a write blocks, the server keeps the client's further input, up to client-query-buffer-limit: see readAhead.
+// A client that reads nothing for client-write-timeout is disconnected.
 //
 // # Design
 //

@@ -86,12 +86,7 @@ func (c *conn) join() bool {
 	fd := -1
 	if c.srv.loops.choose(c) {
 		if raw, err := c.nc.(*net.TCPConn).SyscallConn(); err == nil {
-			_ = raw.Control(func(own uintptr) { // the runtime's poller must not watch the socket any more, so net.Conn gets closed
-				copied, _, errno := syscall.RawSyscall(syscall.SYS_FCNTL, own, syscall.F_DUPFD_CLOEXEC, 0)
-				if errno == 0 {
-					fd = int(copied)
-				}
-			})
+			fd = duplicate(raw) // the runtime's poller must not watch the socket any more, so net.Conn gets closed
 		}
 	}
 	if fd < 0 {

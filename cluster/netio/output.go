@@ -26,6 +26,7 @@ type output struct {
 	raw    bool         // the callback of the RawConn is running
 	sealed bool         // nc is a TLS connection
 	limit  func()       // sets the deadline of the next write
+	of     *conn        // reads ahead while a write blocks; nil: nobody does
 	client *node.Client // counts the written bytes for CLIENT LIST and INFO
 	reply  *resp.Reply  // data to write; nil: none
 	wrote  bool         // some bytes were written since the last read
@@ -55,14 +56,15 @@ func (o *output) flush() {
 	o.client.Waiting(0, 0)
 }
 
-// wait prepares a write that may block until the client reads.
-func (o *output) wait() {
+// wait prepares a write that may block until the client reads. It reports whether the connection reads ahead meanwhile.
+func (o *output) wait() (reads bool) {
 	if o.reply != nil { // nil: the message about a panic, which does not belong to a round
 		// The reply refers to memory of the round, or to values in the cache, which occupy no extra memory.
 		referred := o.reply.Len() - len(o.reply.Buf)
 		o.client.Waiting(o.reply.Len(), cap(o.reply.Buf)+max(min(referred, pooledOutput), o.client.Unwritten()))
 	}
 	o.limit()
+	return o.of != nil && o.of.beginAhead()
 }
 
 func (o *output) write(p []byte) {
@@ -78,14 +80,14 @@ func (o *output) write(p []byte) {
 		p = p[n:]
 	}
 	for o.err == nil && len(p) > 0 {
-		o.wait()
+		reads := o.wait()
 		piece := p
 		if o.sealed {
 			piece = p[:min(len(p), tlsPiece)]
 		}
 		n, err := o.nc.Write(piece)
 		p = p[n:]
-		o.took(n, err)
+		o.took(n, err, reads)
 	}
 }
 
@@ -111,7 +113,10 @@ func (o *output) try(fd uintptr) (all bool) {
 }
 
 // took records the result of a write. A timeout is an error only if the client has taken nothing at all.
-func (o *output) took(n int, err error) {
+func (o *output) took(n int, err error, reads bool) {
+	if reads {
+		o.of.endAhead()
+	}
 	o.written(n)
 	if n == 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 		o.err = err
@@ -135,9 +140,9 @@ func (o *output) gather() {
 		return
 	}
 	for o.err == nil && len(segments) > 0 {
-		o.wait()
+		reads := o.wait()
 		n, err := segments.WriteTo(o.nc) // removes the written part
-		o.took(int(n), err)
+		o.took(int(n), err, reads)
 	}
 }
 

@@ -145,3 +145,14 @@ func pause(length time.Duration) {
 	t := syscall.NsecToTimespec(int64(length))
 	_, _, _ = syscall.RawSyscall(syscall.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&t)), 0, 0)
 }
+
+// duplicate returns another descriptor for a socket, or -1.
+func duplicate(socket syscall.RawConn) (fd int) {
+	fd = -1
+	_ = socket.Control(func(own uintptr) {
+		if copied, _, errno := syscall.RawSyscall(syscall.SYS_FCNTL, own, syscall.F_DUPFD_CLOEXEC, 0); errno == 0 {
+			fd = int(copied)
+		}
+	})
+	return fd
+}

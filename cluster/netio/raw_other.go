@@ -15,6 +15,8 @@ func tellRest(uintptr) {}
 func recvFD(uintptr, []byte) (int, bool, syscall.Errno) { panic("netio: no raw reads on this system") }
 func writeFD(uintptr, []byte) (int, syscall.Errno)      { panic("netio: no raw writes on this system") }
 
+func duplicate(syscall.RawConn) int { panic("netio: no raw reads on this system") }
+
 func recvPacketFD(uintptr, []byte) (int, netip.AddrPort, syscall.Errno) {
 	panic("netio: no raw reads on this system")
 }

@@ -16,6 +16,7 @@ import (
 type account struct {
 	connection    int
 	input, output int // buffers of at least chargedFrom bytes
+	ahead         int // see Client.ReadAhead
 	storing       int // the part of input that the commands of the round store: see noteStoring
 	names         int // set by CLIENT SETNAME and CLIENT SETINFO
 	subscriptions int

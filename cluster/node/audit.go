@@ -68,7 +68,7 @@ func (c *Client) audit(subscriptions *[channelKinds]int) error {
 	}
 	p := profileOf(&c.sess)
 	return compare([]sum{
-		{"charges", c.public.charged.Load(), int64(a.connection + a.input + a.output + a.names + a.subscriptions + a.prefixes + a.watches)},
+		{"charges", c.public.charged.Load(), int64(a.connection + a.input + a.ahead + a.output + a.names + a.subscriptions + a.prefixes + a.watches)},
 		{"names", int64(a.names), int64(len(p.name) + len(p.libName) + len(p.libVer))},
 		{"subscriptions", int64(a.subscriptions), int64(own)},
 		{"prefixes", int64(a.prefixes), int64(prefixes)},

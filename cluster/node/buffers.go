@@ -21,6 +21,7 @@ const chargedFrom = 64 << 10
 // writes here.
 type buffers struct {
 	query, free   atomic.Int64 // input that has not run yet; free space behind it
+	ahead         atomic.Int64 // further input, which the driver keeps: see Client.ReadAhead
 	waiting, kept atomic.Int64 // replies that the connection has not accepted yet; size of their buffers
 	small         atomic.Int64 // part of the buffers that the client is not charged for at once: see chargedFrom
 }
@@ -80,6 +81,20 @@ func (c *Client) chargeInput(bytes int) {
 	c.charge(&c.account.input, bytes)
 }
 
+// ReadAhead charges the client for input that the driver keeps while the client does not read its replies. It reports whether
+// client-query-buffer-limit allows more. The driver may call it from another goroutine while it waits for a write.
+func (c *Client) ReadAhead(bytes int) (more bool) {
+	c.charge(&c.account.ahead, bytes)
+	set(&c.public.buffers.ahead, bytes)
+	return int64(bytes) < c.node.Config().QueryBufferLimit
+}
+
+// DisconnectForInput is Disconnect for a client that exceeds client-query-buffer-limit.
+func (c *Client) DisconnectForInput(reason string) {
+	c.node.queryDisconnects.Add(1)
+	c.Disconnect(reason)
+}
+
 // queued returns the number of bytes in the client's inbox.
 func (c *Client) queued() int64 {
 	if !c.inbox.full.Load() {
@@ -92,7 +107,7 @@ func (c *Client) queued() int64 {
 
 // input returns the size of the client's input buffers.
 func (c *Client) input() int64 {
-	return c.public.buffers.query.Load() + c.public.buffers.free.Load()
+	return c.public.buffers.query.Load() + c.public.buffers.free.Load() + c.public.buffers.ahead.Load()
 }
 
 func (c *Client) output() int64 { return c.public.buffers.kept.Load() + c.queued() }

@@ -88,7 +88,7 @@ func (c *Client) describe(text []byte, now time.Duration, call *cache.Call) []by
 		cmd = last.Name
 	}
 	b, subs := &c.public.buffers, c.public.subs.Load()
-	query, args := b.query.Load(), 0
+	query, args := b.query.Load()+b.ahead.Load(), 0
 	if call != nil {
 		query += int64(len(resp.AppendCommand(nil, call.Args...)))
 		for _, arg := range call.Args {
