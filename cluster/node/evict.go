@@ -98,6 +98,7 @@ func (a *shardActor) settle() {
 	if a.limits.bytes == 0 {
 		return
 	}
+	a.free()
 	a.publishUsage()
 	n := a.node
 	if a.counted() <= a.limits.bytes || n.pauses.still() || n.askCrowded() || !n.memory.evictable() {
@@ -122,8 +123,8 @@ func (a *shardActor) relief() {
 			a.tracked.Drop(reliefKeys)
 			n.askRelief(a.owner)
 		}
-		a.free()
 	}
+	a.free()
 	switch {
 	case n.quotas != nil:
 		a.relieveShards()
@@ -134,10 +135,12 @@ func (a *shardActor) relief() {
 }
 
 // free frees a slice of the memory of deleted containers and cleared databases, and reports whether there was one. Then the actor continues
-// in its next turn, and evicts nothing meanwhile.
+// in its next turn, and no actor evicts meanwhile.
 func (a *shardActor) free() bool {
 	freed := a.space.Free()
-	a.node.memory.owners[a.owner].freeing.Store(freed)
+	if freeing := &a.node.memory.owners[a.owner].freeing; freeing.Load() != freed {
+		freeing.Store(freed)
+	}
 	if freed {
 		a.node.askRelief(a.owner)
 	}
@@ -199,7 +202,7 @@ func (n *Node) coldestOf(owners []int) (a *shardActor) {
 // choose adds the eviction of keys of a shard, or of cache.AllShards, to a job, until they have the given bytes or the job has so many items.
 // It takes only keys whose coldness reaches floor, and returns their bytes.
 func (a *shardActor) choose(j *job, shard int, floor cache.Coldness, bytes int64, items int) (chosen int64) {
-	if !a.limits.evicts || a.free() {
+	if !a.limits.evicts || a.free() || a.node.memory.freeing() {
 		return 0
 	}
 	now := a.node.now()
