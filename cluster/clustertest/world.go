@@ -62,6 +62,9 @@ type Plan struct {
 	Clocks                  bool          // wall clocks jump
 	ReplaceAfter            time.Duration // the setting replace-after; 0: the default
 
+	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
+	Policy string // maxmemory-policy for Memory
+
 	Patience          time.Duration // after which half of the clients close a connection without a reply; 0: never
 	Think             time.Duration // the longest time between a reply and the next command, outside of a rush: see pace
 	SyncMax           time.Duration // the longest time that a disk needs to sync
@@ -143,7 +146,11 @@ func (w *World) settings(of *server) []string {
 		all = append(all, throughSetting)
 	}
 	if p.Hoarders > 0 {
-		all = append(all, "--maxmemory", "2mb", "--maxmemory-policy", w.policy())
+		unequal := int(w.Seed()/8%2) * (of.number % 3) << 19
+		all = append(all, "--maxmemory", strconv.Itoa(2<<20-unequal), "--maxmemory-policy", w.policy())
+	}
+	if p.Memory != nil {
+		all = append(all, "--maxmemory", strconv.Itoa(p.Memory[of.number]), "--maxmemory-policy", p.Policy)
 	}
 	return all
 }
