@@ -41,6 +41,8 @@ type fakeCluster struct {
 	late time.Duration // the longest delay of routes after a change of a leader; 0: there are no routes
 	full bool          // the disk is full
 
+	level int // of the routes; 0: level 3
+
 	forwarded []string // commands for other nodes
 	answers   []string // of these nodes; none: the connection is lost when a command has been sent
 }
@@ -104,7 +106,7 @@ func (c *fakeCluster) lead(shard int, leads bool) {
 		return
 	}
 	c.after(c.late, func() {
-		to := &session.Routes{Member: true, Level: 3, Shards: make([]session.Route, len(c.shards))}
+		to := &session.Routes{Member: true, Level: max(c.level, 3), Shards: make([]session.Route, len(c.shards))}
 		for i, s := range c.shards {
 			to.Shards[i] = session.Route{Led: s.leads, Held: true}
 		}

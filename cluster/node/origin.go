@@ -289,7 +289,7 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 // decide sets the effect of a load on the cache.
 func (a *shardActor) decide(e *effect, now cache.Millis) {
 	_, ahead := e.load.Ahead()
-	switch {
+	switch k := a.space.Layout().Key(e.load.Key.Name); {
 	case a.node.HasLog() && a.node.pauses.still(): // a log accepts no changes then
 	case origin.IsOutage(e.err) && ahead:
 		a.keepStale(e, now)
@@ -297,7 +297,7 @@ func (a *shardActor) decide(e *effect, now cache.Millis) {
 		a.revive(e, now)
 	case e.err == nil && e.found.Exists:
 		a.keep(e, now)
-	case e.err == nil && ahead: // the row was deleted
+	case e.err == nil && (ahead || a.space.HasStale(&k, now)): // the row was deleted
 		e.args = unloadCommand(e.load.Key.Name)
 	}
 }

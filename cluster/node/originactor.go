@@ -44,11 +44,13 @@ type originActor struct {
 	again   bool         // a beginAgain is on its way
 	stores  []*storeOrder
 	last    error // the error of the last failure
+	guessed bool  // the log says that a column counts as the lifetime although the line does not name it
 
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
 	checks    int           // under way
 	probing   bool          // a probeAgain is on its way
+	suspect   bool          // the last load, store or check has failed, so the next check does not wait until the origin is idle
 	verifying bool          // a probe decides whether the origin is down: see keyEnded
 
 	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
@@ -160,6 +162,11 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	default:
 		a.absent.Add(1)
 	}
+	if m.found.Firm && a.line.Counts() && a.line.Expires == "" && !a.guessed {
+		a.guessed = true
+		a.node.ports.Logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent and SET clears it; "+
+			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.line.Pattern)
+	}
 	if m.found.Unasked {
 		a.breaker.Unasked()
 		return
@@ -170,7 +177,7 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 // ended notes the end of a load or store that the breaker has allowed.
 func (a *originActor) ended(err error, now time.Duration) {
 	failed := origin.IsOutage(err)
-	if a.heard = now; failed {
+	if a.heard, a.suspect = now, failed; failed {
 		a.last = err
 	} else {
 		a.failingSince.Store(0)

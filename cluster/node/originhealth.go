@@ -76,7 +76,7 @@ func (a *originActor) probe(key origin.Key) {
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.heard > checkEvery-origin.ProbeEvery
-	if !ok || a.line.Stale == 0 || a.cachedUntil.Load() < a.node.now() || a.checks >= mostChecks || !idle && !a.breaker.Failing() {
+	if !ok || a.line.Stale == 0 || a.cachedUntil.Load() < a.node.now() || a.checks >= mostChecks || !idle && !a.suspect {
 		return
 	}
 	key, ok := a.witnesses.Good()
@@ -85,7 +85,7 @@ func (a *originActor) check(now time.Duration) {
 		a.witnesses.Answered(key)
 	}
 	if a.breaker.Begin(now) == origin.Now {
-		a.checks++
+		a.checks, a.suspect = a.checks+1, a.failingSince.Load() != 0
 		checker.Check(key, func(err error) { a.certain(a.ref.Tell(endedProbe{key: key, err: err, check: true})) })
 	}
 }
@@ -104,6 +104,10 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 	case origin.IsOutage(m.err):
 		a.witnesses.Doubt(m.key)
 		a.fails()
+	case m.check && a.failingSince.Load() == 0: // loads may fail all the same, for example on a locked table, so their failures still count
+		a.heard = now
+		a.breaker.Unasked()
+		return
 	case m.err == nil:
 		a.witnesses.Answered(m.key)
 	}

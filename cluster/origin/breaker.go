@@ -78,9 +78,6 @@ func (b *Breaker) Unasked() { b.running-- }
 // Idle reports whether no load is under way.
 func (b *Breaker) Idle() bool { return b.running == 0 }
 
-// Failing reports whether the last load has failed.
-func (b *Breaker) Failing() bool { return b.failures > 0 }
-
 // Brink reports whether the origin is down after one more failure.
 func (b *Breaker) Brink() bool { return !b.down && b.failures == downAfter-1 }
 

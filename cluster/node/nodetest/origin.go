@@ -26,6 +26,7 @@ type Origin struct {
 	Size  int // least length of a loaded value
 
 	Checks    int                      // how often the node has asked whether the origin works
+	Answers   bool                     // all checks succeed
 	Broken    map[string]bool          // keys whose loads and stores fail as if the origin were down
 	Lifetimes map[string]time.Duration // of rows that must not be used afterwards
 	Partial   []string                 // the stored writes that change only some fields: "key field field .."
@@ -92,7 +93,10 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 // Check implements origin.Checker.
 func (o *Origin) Check(key origin.Key, done func(error)) {
 	o.Checks++
-	err := o.fault(string(key.Name))
+	var err error
+	if !o.Answers {
+		err = o.fault(string(key.Name))
+	}
 	o.w.host.After(o.w.upTo(o.Slow), func() { done(err) })
 }
 
