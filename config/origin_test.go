@@ -120,3 +120,17 @@ func TestATimeOfAnOriginDoesNotOverflow(t *testing.T) {
 	all := faults(t, []string{"--origin", "a:*", "http://a/$1", "ttl", "5124096h"}, nil, nil) // 2^64 ns and 25 minutes
 	assert.ErrorContains(t, all, "for ttl")
 }
+
+func TestFollowMayHaveAURLOfItsOwn(t *testing.T) {
+	c, err := Load([]string{"--origin a:* postgres://pooler/shop table a expires no follow postgres://app:s3cret@db/shop"}, nil, nil)
+	require.NoError(t, err)
+	o := c.Origins[0]
+	assert.Equal(t, []any{true, "postgres://app:s3cret@db/shop", "no"}, []any{o.Follow, o.FollowURL, o.Expires})
+	assert.Equal(t, "a:* postgres://pooler/shop table a expires no follow postgres://app:xxxxx@db/shop", o.String())
+	for line, want := range map[string]string{
+		"a:* postgres://db/shop table a follow redis://db": "follow: the URL must begin with postgres://",
+		"a:* redis://old follow postgres://db":             "options for PostgreSQL",
+	} {
+		assert.Contains(t, faults(t, []string{"--origin " + line}, nil, nil)[0].Problem, want)
+	}
+}

@@ -95,7 +95,7 @@ type hostFault struct {
 }
 
 func (all hostFaults) Error() string {
-	if !slices.ContainsFunc(all, func(f hostFault) bool { return f.err != all[0].err }) {
+	if !slices.ContainsFunc(all, func(f hostFault) bool { return f.err.Error() != all[0].err.Error() }) {
 		return all[0].err.Error()
 	}
 	var texts []string
