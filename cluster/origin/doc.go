@@ -54,7 +54,11 @@
 //
 // A value that clients use is loaded again before it expires ([Table.Refresh]), so nobody waits for it. If its origin is down
 // then, the value stays longer ([Table.Extend]). A table does not wait for the first read after the deadline: the value would
-// be gone by then, and the client would have to wait.
+// be gone by then, and the client would have to wait. Values in a [Firm] never stay longer.
+//
+// # Outages
+//
+// Failures in a row may be those of single keys. [Witnesses] has the keys with which the server asks whether the origin itself works.
 //
 // # Limits
 //
