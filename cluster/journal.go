@@ -62,7 +62,7 @@ type JournalPorts struct {
 	Log  func(persist.Options) persist.Options // changes the options of the log; may be nil
 	Stop func(error)                           // the log's disk has failed: the process must end
 
-	Growth int // bytes after which a snapshot replaces the log; 0: 64 MiB, like auto-aof-rewrite-min-size of Redis
+	Growth int // bytes after which a snapshot replaces the log at the latest; 0: 64 MiB, like auto-aof-rewrite-min-size of Redis
 }
 
 // everything is the group of a Journal.
@@ -150,7 +150,7 @@ func (j *Journal) open(cfg *config.Config, ports *JournalPorts) (*persist.Log, e
 
 // start starts the replica, which passes the content of the log to the node.
 func (j *Journal) start(log *persist.Log, ports *JournalPorts) error {
-	host, err := replica.New(j.sys, log, j.options(log.Identity().Node, ports))
+	host, err := j.logs.start(j.sys, log, j.options(log.Identity().Node, ports))
 	if err != nil {
 		return fmt.Errorf("the log cannot be used: %w", err)
 	}
@@ -194,11 +194,12 @@ func logReport(log *slog.Logger, r *persist.Report) {
 	}
 }
 
-// appliesFsync returns the function for node.Ports.Apply that also changes the policy of the log.
+// appliesFsync returns the function for node.Ports.Apply that also changes the policy and the limit of the log.
 func appliesFsync(l *logs, next func(*config.Config) error) func(*config.Config) error {
 	return func(c *config.Config) error {
 		if h := l.host.Load(); h != nil {
 			h.SetFsync(policyOf(c.Fsync))
+			h.SetDiskLimit(c.MaxDisk)
 		}
 		if next == nil {
 			return nil

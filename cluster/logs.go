@@ -5,9 +5,11 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"duva/actor"
 	"duva/cluster/findings"
 	"duva/cluster/node"
 	"duva/cluster/replica"
+	"duva/persist"
 	"duva/raft"
 )
 
@@ -27,7 +29,22 @@ func shardOf(g raft.Group) int { return int(g) - 1 }
 // Propose implements node.Cluster.
 func (l *logs) Propose(shard int, id uint64, entry []byte) bool {
 	h := l.host.Load()
-	return h != nil && h.Propose(group(shard), raft.Proposal{ID: id, Data: entry, Sum: replica.Sum(entry)})
+	return h != nil && h.Submit(group(shard), raft.Proposal{ID: id, Data: entry, Sum: replica.Sum(entry)}, effectOf)
+}
+
+// effectOf returns the effect of an entry on the size of the data.
+func effectOf(entry []byte) replica.Effect {
+	return [...]replica.Effect{node.NoRelief: replica.Adds, node.Deletes: replica.Deletes, node.Empties: replica.Empties}[node.ReliefOf(entry)]
+}
+
+// start starts the replicas of a log, with the limits in the node's settings.
+func (l *logs) start(sys *actor.System, log *persist.Log, opt replica.Options) (*replica.Host, error) {
+	opt.Ports.Data = l.node.DataBytes
+	host, err := replica.New(sys, log, opt)
+	if err == nil {
+		host.SetDiskLimit(l.node.Config().MaxDisk)
+	}
+	return host, err
 }
 
 // Confirm implements node.Cluster.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -17,31 +18,23 @@ func (l *Log) Bytes() (n int64) {
 	return n
 }
 
-// Budget returns the size that the segments should not exceed: MaxBytes and twice the size of all snapshots.
-func (l *Log) Budget() int64 {
-	n := l.opt.MaxBytes
-	for _, m := range l.order {
-		if m.Snap != nil {
-			n += 2 * int64(m.Snap.Bytes)
-		}
-	}
-	return n
-}
+// Budget returns the size that the segments should not exceed even if snapshots fail for a while: MaxBytes and twice the size of all
+// snapshots.
+func (l *Log) Budget() int64 { return l.opt.MaxBytes + 2*l.snapshots().all }
 
 // Overfull reports whether the log takes twice its budget, because snapshots have failed for long. The node should then
 // refuse writes of clients.
 func (l *Log) Overfull() bool { return l.Bytes() >= 2*l.Budget() }
 
-// pressed reports whether the log should delete old segments: above three quarters of its budget, or when the disk has
-// no room for another segment.
-func (l *Log) pressed() bool { return l.noRoom || l.excess() > 0 }
+// cramped reports whether the disk is full, so that the log should delete all that it can.
+func (l *Log) cramped() bool { return l.noRoom || !l.fits() }
 
-// excess returns the number of bytes by which the log exceeds three quarters of its budget.
-func (l *Log) excess() int64 { return l.Bytes() - l.Budget()/4*3 }
+// excess returns the number of bytes by which the log exceeds three quarters of its aim.
+func (l *Log) excess() int64 { return l.Bytes() - l.aim()/4*3 }
 
 // Wanted appends the groups that should take a snapshot now: those with many entries since their last snapshot and,
-// when the log nears its budget, those with entries in its oldest quarter. Wanted does not name a group again before
-// the log has written another half of its budget. But if the log is too long or the disk is full, clients cannot write,
+// when the log nears its aim, those with entries in its oldest quarter. Wanted does not name a group again before
+// the log has written another half of its aim. But if the log is too long or the disk is full, clients cannot write,
 // and Wanted names the group again at the next call.
 func (l *Log) Wanted(all []Group) []Group {
 	replicas := int64(0)
@@ -52,18 +45,19 @@ func (l *Log) Wanted(all []Group) []Group {
 	}
 	base := min(l.opt.SnapshotBytes, l.opt.MaxBytes/(4*max(replicas, 1)))
 	old := l.segments[max(1, len(l.segments)/4)-1].number
-	again := (l.noRoom || l.Overfull()) && l.written == l.wanted
+	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.aim()/2
+	again := (room.Full || room.Long || room.Short) && l.written == l.wanted
 	l.wanted = l.written
 	for _, m := range l.order {
 		if m.Replica == 0 || m.Doubt.Kind == Votes || m.Hard.Last == m.Floor.Index ||
-			m.asked > 0 && l.written-m.asked < l.Budget()/2 && !again {
+			m.asked > 0 && l.written-m.asked < pause && !again {
 			continue
 		}
 		limit := base
 		if m.Snap != nil {
 			limit = max(base, int64(m.Snap.Bytes))
 		}
-		if m.since > limit || l.pressed() && m.oldest().number <= old {
+		if m.since > limit || pressed && m.oldest().number <= old {
 			m.asked = max(l.written, 1)
 			all = append(all, m.Group)
 		}
@@ -71,13 +65,16 @@ func (l *Log) Wanted(all []Group) []Group {
 	return all
 }
 
-// Clean deletes the oldest segments while the log nears its budget, or always with Options.Short, if no replica needs them. A replica needs the
+// Clean deletes the oldest segments while the log nears its aim, or always with Options.Short, if no replica needs them. A replica needs the
 // entries above its floor; the rest of its state is in the table of each later segment. A replica in Votes doubt keeps
 // all segments, as evidence. After a crash at any point the log can still be opened. Clean syncs three times, however many segments it
 // deletes: with two syncs for each, the log of a slow disk would stand still for seconds.
 func (l *Log) Clean() error {
+	if err := l.tighten(); err != nil {
+		return err
+	}
 	n, excess := 0, l.excess()
-	for n < len(l.segments)-1 && (l.opt.Short || l.noRoom || excess > 0) && !l.pinned(l.segments[n]) {
+	for n < len(l.segments)-1 && (l.opt.Short || l.cramped() || excess > 0) && !l.pinned(l.segments[n]) {
 		excess -= l.segments[n].size
 		n++
 	}
@@ -88,15 +85,13 @@ func (l *Log) Clean() error {
 }
 
 func (l *Log) pinned(seg *segment) bool {
-	for _, m := range l.order {
-		if m.Doubt.Kind == Votes {
-			return true
-		}
-		if oldest := m.oldest(); oldest != nil && oldest.number <= seg.number {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.order, func(m *replica) bool { return m.pins(seg) })
+}
+
+// pins reports whether the replica needs a segment.
+func (m *replica) pins(seg *segment) bool {
+	oldest := m.oldest()
+	return m.Doubt.Kind == Votes || oldest != nil && oldest.number <= seg.number
 }
 
 // deleteOldest deletes the first n segments.

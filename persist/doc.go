@@ -21,7 +21,8 @@
 //	}
 //
 // The owner also calls Prepare to create the next segment in advance, Sync every second under FsyncEverySec, Mark after
-// a second without writes, and Sweep to delete old snapshots.
+// a second without writes, and Sweep to delete old snapshots. It calls Measure every second, and appends only the entries
+// that Room allows: so the log follows the size of the data and of the disk, and always has room for its snapshots.
 //
 // # Terms
 //

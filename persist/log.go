@@ -23,8 +23,8 @@ type Options struct {
 	New           Identity // the identity of a new log, if not zero; an existing log keeps its own
 	Lives         uint32   // lives of the node on a log that was deleted: those on a new log follow them
 	Boot          [16]byte // id of the running kernel; if it has changed, the page cache is lost
-	SegmentBytes  int64    // size of a segment, 64 MiB by default; a larger flush gets a segment of its own size
-	MaxBytes      int64    // budget of the log without its share for snapshots, 1 GiB by default; see Budget
+	SegmentBytes  int64    // greatest size of a segment, 64 MiB by default; a larger flush gets a segment of its own size
+	MaxBytes      int64    // 1 GiB by default; see Budget. The log aims at less, which follows the data and the disk: see Room
 	SnapshotBytes int64    // 16 MiB by default; Wanted asks for a snapshot when a group's entries exceed it
 	FlushBytes    int      // 1 GiB by default; Append panics if more bytes than this wait for Flush
 	BufferBytes   int      // 8 MiB by default; Flush releases a larger buffer
@@ -67,6 +67,9 @@ type Log struct {
 	written int64  // bytes of all flushes of this life
 	wanted  int64  // written at the last call of Wanted
 	noRoom  bool   // the disk has no room for another segment
+
+	space    space
+	measured int64 // written at the last call of Measure
 }
 
 func (l *Log) segment() *segment {
@@ -130,9 +133,10 @@ func (l *Log) Flush() error {
 	return l.flush(0)
 }
 
+// flush writes the appended records. With flagTable it begins a new segment in any case.
 func (l *Log) flush(flags uint16) error {
 	seg := l.segment()
-	if seg == nil || seg.end+flushBytes(int64(l.Pending())) > seg.size {
+	if seg == nil || flags&flagTable != 0 || seg.end+flushBytes(int64(l.Pending())) > seg.size {
 		if err := l.roll(); err != nil {
 			if !errors.Is(err, vfs.ErrNoSpace) {
 				l.err = err

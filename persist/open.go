@@ -34,6 +34,8 @@ type Report struct {
 // fails, if another process uses the log, or if the log belongs to another version or node. It also fails, with a
 // *Damage, if a replica may be lost whose id no record names. Then it has changed none of the existing files.
 //
+// If the disk is full, Open takes the space for the new segment from the unused parts of the log's own files.
+//
 // If Options.New is the zero Identity, Open creates no log: without one it returns an error that is fs.ErrNotExist, and
 // leaves the disk unchanged.
 func Open(disk vfs.Disk, opt Options) (*Log, *Report, error) {
@@ -43,8 +45,17 @@ func Open(disk vfs.Disk, opt Options) (*Log, *Report, error) {
 	opt.FlushBytes = cmp.Or(opt.FlushBytes, 1<<30)
 	opt.BufferBytes = cmp.Or(opt.BufferBytes, 8<<20)
 	opt.LoadBytes = cmp.Or(opt.LoadBytes, 256<<10)
+	l, rep, err := openLog(disk, opt, false)
+	if errors.Is(err, vfs.ErrNoSpace) {
+		return openLog(disk, opt, true)
+	}
+	return l, rep, err
+}
+
+// openLog is one attempt of Open. cramped means that the disk is full.
+func openLog(disk vfs.Disk, opt Options, cramped bool) (*Log, *Report, error) {
 	l := &Log{disk: disk, opt: opt, rand: rand.New(rand.NewPCG(opt.Seed, 0x10651)), replicas: map[Group]*replica{},
-		buf: make([]byte, flushHeader, blockBytes)}
+		buf: make([]byte, flushHeader, blockBytes), space: space{unlimited, unlimited}}
 	rep := &Report{}
 	if opt.New == (Identity{}) {
 		if err := Exists(disk); err != nil {
@@ -65,7 +76,7 @@ func Open(disk vfs.Disk, opt Options) (*Log, *Report, error) {
 		return nil, nil, err
 	}
 	l.unlock = unlock
-	if err := l.open(rep); err != nil {
+	if err := l.open(rep, cramped); err != nil {
 		l.release()
 		return nil, nil, err
 	}
@@ -121,7 +132,7 @@ func Delete(disk vfs.Disk) error {
 
 var errNone = fmt.Errorf("log: %w", fs.ErrNotExist)
 
-func (l *Log) open(rep *Report) error {
+func (l *Log) open(rep *Report, cramped bool) error {
 	bad, err := l.openSuper(rep)
 	if err != nil {
 		return err
@@ -131,16 +142,22 @@ func (l *Log) open(rep *Report) error {
 	if err := s.read(bad); err != nil {
 		return err
 	}
-	weak := l.super.policy != FsyncAlways || bad == 2
-	closed := l.super.clean && bad == 0 && s.life == l.super.life // the disk may have lost the write of a later life
-	rep.PowerCut = weak && !rep.Fresh && l.super.boot != l.opt.Boot && !closed
+	s.weak = l.super.policy != FsyncAlways || bad == 2
+	s.closed = l.super.clean && bad == 0 && s.life == l.super.life // the disk may have lost the write of a later life
+	rep.PowerCut = s.weak && !rep.Fresh && l.super.boot != l.opt.Boot && !s.closed
 	if err := s.replay(); err != nil {
 		return err
 	}
 	// The watermark of a closed log covers all flushes, and a power cut leaves any remains of those that were not synced.
-	rep.TailDamaged = l.super.tailDamaged || rep.TailDamaged && !closed && !rep.PowerCut
-	if closed {
+	rep.TailDamaged = l.super.tailDamaged || rep.TailDamaged && !s.closed && !rep.PowerCut
+	if s.closed {
 		rep.Reason = l.super.reason
+	}
+	if cramped {
+		if err := s.makeRoom(); err != nil {
+			return err
+		}
+		l.Measure(0)
 	}
 	l.super.life = max(s.life, l.opt.Lives) + 1 // the header of the new segment records it first, the superblock follows
 	rep.Life = l.super.life
@@ -174,7 +191,9 @@ func (l *Log) open(rep *Report) error {
 	if err := s.discard(); err != nil {
 		return err
 	}
-	return l.sweepAll()
+	err = l.sweepAll()
+	l.Measure(0)
+	return err
 }
 
 // openSuper reads the superblock and lists the segments. If it finds neither, it creates a new log, beginning with the

@@ -15,6 +15,9 @@ type scan struct {
 	last uint64 // segment of the last flush applied
 	buf  []byte // the bytes read last; each read uses it again
 
+	weak   bool // the last life may have had a weak policy
+	closed bool // it has ended with Close
+
 	flushes []found
 	rubbish []region // blocks without an intact flush header that are not zeros
 	durable uint64   // flushes up to this number were durable, as later ones and the superblock show

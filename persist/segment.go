@@ -117,9 +117,18 @@ func (p *Preparation) Run() {
 		p.seg, p.err = p.make()
 		return
 	}
-	if p.err = lengthen(p.seg.file, p.size); p.err == nil {
-		p.seg.size = p.size
+	p.err = p.seg.grow(p.size)
+}
+
+// grow makes a prepared segment longer. If the disk has room for only a part, grow leaves that room to others.
+func (s *segment) grow(size int64) error {
+	err := lengthen(s.file, size)
+	if err == nil {
+		s.size = size
+	} else if errors.Is(err, vfs.ErrNoSpace) {
+		s.shorten(s.size)
 	}
+	return err
 }
 
 func (p *Preparation) make() (*segment, error) {
@@ -176,7 +185,7 @@ func (l *Log) roll() error {
 // nextSegment returns a new segment of at least size bytes.
 func (l *Log) nextSegment(size int64) (*segment, error) {
 	if l.prepared == nil {
-		p := l.preparation(max(size, min(l.opt.SegmentBytes, hurriedBytes)))
+		p := l.preparation(max(size, l.affordable(min(l.opt.SegmentBytes, hurriedBytes))))
 		p.Run()
 		if err := l.Prepared(p); err != nil {
 			return nil, err
@@ -184,14 +193,9 @@ func (l *Log) nextSegment(size int64) (*segment, error) {
 	}
 	seg := l.prepared
 	if seg.size < size {
-		err := seg.file.Allocate(size)
-		if err == nil {
-			err = seg.file.Sync()
-		}
-		if err != nil {
+		if err := seg.grow(size); err != nil {
 			return nil, err
 		}
-		seg.size = size
 	}
 	return seg, nil
 }
@@ -205,15 +209,16 @@ const hurriedBytes = 4 << 20
 // The next segment grows twice as fast as the current one fills. If it were written at once, all flushes during that time
 // would wait for the disk.
 func (l *Log) Prepare() *Preparation {
-	size, step := l.opt.SegmentBytes, max(l.opt.SegmentBytes/preparedParts, 4*blockBytes)
+	size, step := l.segmentBytes(), max(l.opt.SegmentBytes/preparedParts, 4*blockBytes)
 	if s := l.segment(); s != nil {
 		size = min(size, (2*s.end/step+1)*step)
 	}
+	if size = l.affordable(size); size < 2*blockBytes || l.prepared != nil && l.prepared.size >= size {
+		l.noRoom = false // Room tells whether the disk is full
+		return nil
+	}
 	if l.prepared == nil {
 		return l.preparation(size)
-	}
-	if l.prepared.size >= size {
-		return nil
 	}
 	p := &Preparation{disk: l.disk, size: size, seg: l.prepared}
 	l.prepared = nil

@@ -24,6 +24,7 @@ type Input struct {
 	Kind     InputKind
 	Receive  Message    // from a peer; the caller has checked the frame's CRC, the machine checks the content
 	Propose  []Proposal // commands, all in one Save
+	Frees    bool       // with Propose: the commands make room on the disk, so a leader appends them even after DiskFull
 	Read     []Read
 	Change   Change
 	Transfer Transfer

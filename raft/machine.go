@@ -101,7 +101,7 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	case InReceive:
 		m.receive(&in.Receive)
 	case InPropose:
-		m.propose(in.Propose)
+		m.propose(in.Propose, in.Frees)
 	case InRead:
 		m.readAll(in.Read)
 	case InChange:

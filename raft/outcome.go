@@ -34,8 +34,8 @@ func (m *Machine) refuseAll(ps []Proposal, why Reason) {
 	}
 }
 
-// propose appends commands to a leader's log, postpones them during a transfer, or refuses them.
-func (m *Machine) propose(ps []Proposal) {
+// propose appends commands to a leader's log, postpones them during a transfer, or refuses them. frees is Input.Frees.
+func (m *Machine) propose(ps []Proposal, frees bool) {
 	switch {
 	case m.postpones():
 		m.postpone(ps)
@@ -43,7 +43,7 @@ func (m *Machine) propose(ps []Proposal) {
 		m.refuseAll(ps, Lost)
 	case m.role != Leader:
 		m.refuseAll(ps, NotLeader)
-	case m.disk.full:
+	case m.disk.full && !frees:
 		m.refuseAll(ps, DiskRefuses)
 	case m.stalled(): // the disk may write again soon, or another node leads then
 		m.refuseAll(ps, Busy)

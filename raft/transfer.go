@@ -178,7 +178,7 @@ func (m *Machine) endTransfer() {
 	if m.role == Leader && m.stalled() && !m.alone() {
 		m.resign()
 	}
-	m.propose(t.postponed)
+	m.propose(t.postponed, false)
 }
 
 func (t *transfer) abandon(m *Machine) {

@@ -16,6 +16,7 @@
 //	shards := log.Identity().Shards              // now the state machines can be made
 //	host, err := replica.New(sys, log, options)
 //	host.Propose(group, proposal)                // ends with one call of Ports.Done
+//	host.Submit(group, proposal, effect)         // the same for clients, who wait while the disk is short of room
 //	err = host.Close("SIGTERM")
 //
 // # Actors

@@ -155,6 +155,10 @@ type driver struct {
 	loads   int      // reads under way in the log actor
 	refused []*loadOrder
 
+	room      allowance
+	unwritten int64 // size of the entries in the Saves that are not durable yet, roughly
+	cuts      cutQueue
+
 	due     []raft.Time // by place: the next deadline of the group's machine
 	timer   timer
 	stall   time.Duration
@@ -222,6 +226,13 @@ func (d *driver) Receive(m message) {
 	case *proposed:
 		d.asks(m.group)
 		m.group.proposals = append(m.group.proposals, m.Proposal)
+	case *submitted:
+		d.asks(m.group)
+		m.group.waiting = append(m.group.waiting, m)
+	case allowance:
+		d.room = m
+	case *wishes:
+		d.cuts.add(m)
 	case *asked:
 		d.asks(m.group)
 		m.group.reads = append(m.group.reads, m.Read)
@@ -259,7 +270,7 @@ func (d *driver) Receive(m message) {
 
 // asks notes that a group has calls.
 func (d *driver) asks(g *group) {
-	if len(g.proposals)+len(g.reads)+len(g.others) == 0 {
+	if len(g.proposals)+len(g.waiting)+len(g.reads)+len(g.others) == 0 {
 		d.asking = append(d.asking, g)
 	}
 }
@@ -284,7 +295,7 @@ func (d *driver) drain() {
 		for i := range r.all {
 			in := d.input(raft.InReceive)
 			in.Receive = r.all[i]
-			if g := d.host.find(in.Receive.Fence.Group); g != nil {
+			if g := d.host.find(in.Receive.Fence.Group); g != nil && d.hasRoomFor(&in.Receive) {
 				g.step(in)
 			}
 		}
@@ -298,7 +309,8 @@ func (d *driver) drain() {
 	d.peers.Add(-int64(peers))
 	d.calls.Add(-int64(calls))
 	d.saved, d.news, d.hints = emptied(d.saved), emptied(d.news), d.hints[:0]
-	d.received, d.asking = emptied(d.received), emptied(d.asking)
+	d.received, d.asking = emptied(d.received), slices.DeleteFunc(d.asking, func(g *group) bool { return len(g.waiting) == 0 })
+	d.beginCuts()
 
 	now := d.host.now()
 	for i, at := range d.due {
@@ -400,6 +412,7 @@ func (d *driver) returned(b *batch) {
 		g.reported = b.parts[i].seq
 		d.saved = append(d.saved, g)
 	}
+	d.room, d.unwritten = b.room, d.unwritten-int64(b.bytes)
 	b.reset()
 	d.batch = b
 	if d.ending {
@@ -497,7 +510,7 @@ func (d *driver) forget() {
 		}
 	}
 	for _, g := range d.asking {
-		g.proposals, g.reads, g.others = nil, nil, nil
+		g.proposals, g.waiting, g.reads, g.others = nil, nil, nil, nil
 	}
 	d.news, d.hints, d.received, d.asking, d.saved = nil, nil, nil, nil, nil
 }

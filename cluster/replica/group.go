@@ -26,6 +26,7 @@ type group struct {
 
 	// Calls that wait for the next drain. All proposals need only one Save, and all reads only one round of messages.
 	proposals []raft.Proposal
+	waiting   []*submitted // these may also wait for room: see stepWaiting
 	reads     []raft.Read
 	others    []*called
 
@@ -94,7 +95,7 @@ func (g *group) stepCalls() (n int) {
 		g.step(&c.in)
 	}
 	g.proposals, g.reads, g.others = emptied(g.proposals), emptied(g.reads), emptied(g.others)
-	return n
+	return n + g.stepWaiting()
 }
 
 // step passes one input to the machine and carries out its outputs.
@@ -174,7 +175,9 @@ func (g *group) save(s *raft.Save) {
 	if g.unsaved.empty() {
 		g.driver.saving = append(g.driver.saving, g)
 	}
+	before := g.unsaved.bytes
 	g.unsaved.put(saveOf(g.id, s), s.Seq)
+	g.driver.unwritten += int64(g.unsaved.bytes - before)
 }
 
 // void empties the state after the replica was removed.

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"log/slog"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,10 @@ type Host struct {
 	stopped  atomic.Bool  // the disk failed
 	closing  atomic.Pointer[closing]
 	policy   atomic.Pointer[persist.Policy] // see SetFsync; nil: the log has it
+
+	diskLimit atomic.Int64 // see SetDiskLimit
+	cutting   atomic.Bool  // a snapshot that the log has asked for is under way
+	cutFailed atomic.Bool  // the last snapshot of this node's own has failed
 }
 
 // Options say which groups a node may hold and how its replicas behave.
@@ -78,6 +83,9 @@ type Ports struct {
 	// configuration, at the beginning and end of a snapshot, and when a new leader has applied all earlier entries. The
 	// reports are ascending by group, and belong to the receiver. Report may be nil.
 	Report func([]Report)
+
+	// Data returns the size of all states, on any goroutine. When it has fallen much, the groups take new snapshots. Data may be nil.
+	Data func() int64
 
 	// Stop is called once, after the log's disk has failed. The process must then end without writing.
 	Stop func(err error)
@@ -152,6 +160,7 @@ func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
 	h.opt.Limits, h.opt.LogLimits = opt.Limits.orDefaults(), opt.LogLimits.orDefaults()
 	h.opt.Raft.CacheBytes = cmp.Or(opt.Raft.CacheBytes, h.opt.Limits.CacheBytes/max(1, len(opt.Groups)))
 	h.opt.Raft.TailBytes = cmp.Or(opt.Raft.TailBytes, h.opt.Limits.TailBytes/max(1, len(opt.Groups)))
+	h.opt.Raft.SnapshotBytes = cmp.Or(opt.Raft.SnapshotBytes, math.MaxInt) // the log asks for snapshots: see cutQueue
 	h.opt.Ports.Log = cmp.Or(opt.Ports.Log, slog.Default())
 	if h.opt.Ports.Clock == nil {
 		h.opt.Ports.Clock = sys.Elapsed
@@ -164,6 +173,8 @@ func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
 	}
 	d := newDriver(h)
 	h.driver = d
+	room := log.Room()
+	d.room = allowance{entries: room.Entries, last: room.Last}
 	h.log = actor.Spawn(sys, "log", h.opt.Limits.logMailbox(), actor.Receiver[logMessage](newLogActor(h, log)))
 	h.snaps = actor.Spawn(sys, "snapshotter", len(d.groups)*h.opt.Limits.SnapTasks, actor.Receiver[snapMessage](&snapshotter{host: h, files: map[raft.Group]*snapFile{}}))
 	d.ref = actor.Spawn(sys, "replicas", h.opt.Limits.mailbox(len(d.groups)), actor.Receiver[message](d))
@@ -352,7 +363,7 @@ func (h *Host) diskNews(e raft.DiskEvent) message {
 		log.Warn("the disk of the log does not write: it is overloaded or broken, or the machine has stood still. This server leads no keys meanwhile")
 	case raft.DiskFull:
 		h.full.Store(true)
-		log.Error("the disk of the log is full: make room. This server accepts no writes until then")
+		log.Error("the disk of the log is full: make room, raise maxdisk, or delete keys. This server accepts no other writes until then")
 	case raft.DiskRoom:
 		h.full.Store(false)
 		log.Info("the disk of the log has room again")

@@ -11,13 +11,15 @@ import (
 	"duva/raft"
 )
 
-// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, logRest, logTick, newPolicy or ending.
+// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, logRest, logTick, logWatch, newPolicy or ending.
 type logMessage interface{ toLog() }
 
 // batch holds the Saves of one flush. There is one: the driver fills it, the log actor writes it and sends it back.
 type batch struct {
 	saves []persist.Save
 	parts []savedPart
+	bytes int       // size of the entries, roughly
+	room  allowance // after the flush
 }
 
 // savedPart describes the Saves of a group in a batch.
@@ -38,11 +40,12 @@ func (b *batch) add(g *group) {
 	}
 	b.saves = append(b.saves, g.unsaved.saves...)
 	b.parts = append(b.parts, p)
+	b.bytes += g.unsaved.bytes
 	g.unsaved.saves, g.unsaved.bytes = emptied(g.unsaved.saves), 0
 }
 
 // reset empties the batch. An idle log must not keep the entries in memory.
-func (b *batch) reset() { b.saves, b.parts = emptied(b.saves), emptied(b.parts) }
+func (b *batch) reset() { b.saves, b.parts, b.bytes = emptied(b.saves), emptied(b.parts), 0 }
 
 // unsaved holds the Saves of a group until the next flush.
 type unsaved struct {
@@ -149,10 +152,13 @@ type logActor struct {
 	idle      int  // ticks since the last flush
 	resting   bool // a logRest is in the mailbox
 	preparing bool // the segmentMaker prepares the next segment
-	noRoom    bool // the disk had no space for the last flush or segment
-	full      bool // the groups know that the disk is full
 	checked   uint64
 	maker     actor.Ref[*persist.Preparation]
+
+	allowed  allowance // the last one that the driver has got
+	watching bool      // a logWatch is on its way
+	stuck    int       // see watch
+	peak     int64     // the greatest size of the data since watchData has asked for snapshots
 }
 
 func newLogActor(h *Host, log *persist.Log) *logActor {
@@ -183,6 +189,8 @@ func (a *logActor) Receive(m logMessage) {
 		a.host.flushing.Store(0)
 	case logRetry:
 		a.flush()
+	case logWatch:
+		a.watch()
 	case logTick:
 		a.tick()
 	case newPolicy:
@@ -215,7 +223,6 @@ func (a *logActor) flush() {
 			a.tellSaved()
 			return
 		}
-		a.noRoom = true
 		a.tellRoom()
 		actor.After(a.host.sys, a.limits.Retry, a.host.log, logMessage(logRetry{}))
 		return
@@ -234,6 +241,7 @@ func (a *logActor) flush() {
 func (a *logActor) tellSaved() (files bool) {
 	b := a.batch
 	a.batch = nil
+	b.room = a.allow()
 	var old []*group
 	for _, p := range b.parts {
 		if p.void {
@@ -262,23 +270,26 @@ func (a *logActor) sweep(g *group) {
 }
 
 // checks reports whether it is time to look for segments to delete.
-func (a *logActor) checks() bool { return a.log.Number() >= a.checked+a.limits.Check }
+func (a *logActor) checks() bool { return a.log.Number() >= a.checked+a.limits.Check || a.log.Stale() }
 
 // keepHouse prepares the next segment, asks groups for snapshots and deletes old segments.
 func (a *logActor) keepHouse(files bool) {
-	a.prepare()
 	if files || a.checks() {
 		a.checked = a.log.Number()
-		for _, id := range a.log.Wanted(nil) {
-			if g := a.host.find(raft.Group(id)); g != nil {
-				g.driver.tell(&snapNews{group: g, e: raft.SnapEvent{Kind: raft.SnapWanted}})
-			}
+		if files || a.log.Stale() {
+			a.log.Measure(a.host.diskLimit.Load())
 		}
+		a.wish(a.log.Wanted(nil))
+		before := a.log.Bytes()
 		if a.check(a.log.Clean()) {
 			return
 		}
+		if a.log.Bytes() < before {
+			a.stuck = 0
+		}
 		a.tellRoom()
 	}
+	a.prepare()
 }
 
 // tick does the periodic work that does not depend on new Saves.
@@ -286,8 +297,9 @@ func (a *logActor) tick() {
 	actor.After(a.host.sys, time.Second, a.host.log, logMessage(logTick{}))
 	a.host.slowest.Store(int64(a.slowest))
 	a.slowest = 0
-	a.prepare()
-	if a.log.Fsync() == persist.FsyncEverySec && a.log.Durable() < a.log.Number() {
+	a.watchData()
+	// On a full disk, a start has no room to write many flushes again.
+	if (a.log.Fsync() == persist.FsyncEverySec || a.allowed.full) && a.log.Durable() < a.log.Number() {
 		a.waitsForDisk()
 		if a.check(a.log.Sync()) {
 			return
@@ -297,9 +309,9 @@ func (a *logActor) tick() {
 	if a.idle == 2 && a.check(a.log.Mark()) {
 		return
 	}
-	if a.idle == 2 || a.full {
-		a.keepHouse(true)
-	}
+	a.log.Measure(a.host.diskLimit.Load())
+	a.tellRoom()
+	a.keepHouse(a.idle == 2 || a.allowed.full)
 }
 
 // check reports whether err is an error of the log. If so, it stops the node.
@@ -354,25 +366,8 @@ func (a *logActor) prepare() {
 // before the log is full: leaders resign early, and votes and truncations still fit.
 func (a *logActor) prepared(p *persist.Preparation) {
 	a.preparing = false
-	err := a.log.Prepared(p)
-	a.noRoom = errors.Is(err, vfs.ErrNoSpace)
-	if !a.noRoom && a.check(err) {
-		return
-	}
-	a.tellRoom()
-}
-
-// tellRoom reports to the groups when the disk becomes full or the log too long, and when this ends.
-func (a *logActor) tellRoom() {
-	full := a.noRoom || a.log.Overfull()
-	if full == a.full {
-		return
-	}
-	a.full = full
-	if full {
-		a.host.driver.tell(a.host.diskNews(raft.DiskFull))
-	} else {
-		a.host.driver.tell(a.host.diskNews(raft.DiskRoom))
+	if err := a.log.Prepared(p); errors.Is(err, vfs.ErrNoSpace) || !a.check(err) {
+		a.tellRoom()
 	}
 }
 

@@ -53,6 +53,7 @@ func (s *snapshotter) part(p *snapPart) {
 	case !p.part.Last && p.part.Err == nil:
 		p.next()
 	case t.err != nil:
+		s.host.cutFailed.Store(t.err != errStopped)
 		s.failed(&t.snapTask, t.err)
 	default:
 		s.taken(t, p.part.State)
@@ -91,6 +92,7 @@ func (s *snapshotter) write(t *taking, p *Part) error {
 func (s *snapshotter) taken(t *taking, state uint64) {
 	if err := t.file.Commit(); err != nil {
 		t.fail(err)
+		s.host.cutFailed.Store(true)
 		s.failed(&t.snapTask, err)
 		return
 	}
@@ -100,7 +102,7 @@ func (s *snapshotter) taken(t *taking, state uint64) {
 	ref.Chunks = uint32(max(1, (t.bytes+int64(s.host.opt.ChunkBytes)-1)/int64(s.host.opt.ChunkBytes)))
 	f.own = work{}
 	s.verify(&f.own, name, &ref, func(chunks []uint32, err error) {
-		if err != nil {
+		if s.host.cutFailed.Store(err != nil && err != errStopped); err != nil {
 			s.failed(&t.snapTask, errors.Join(err, s.host.opt.Ports.Disk.Remove(name)))
 			return
 		}

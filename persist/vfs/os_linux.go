@@ -7,15 +7,6 @@ import (
 	"syscall"
 )
 
-// again repeats a system call until no signal interrupts it.
-func again(call func() error) error {
-	for {
-		if err := call(); err != syscall.EINTR {
-			return err
-		}
-	}
-}
-
 // datasync syncs a file. Every acknowledged write waits for it, so it must not allocate: it repeats the call without a
 // closure.
 func datasync(f *os.File) error {
@@ -38,14 +29,6 @@ func reserve(f *os.File, off, size int64) error {
 	err := again(func() error { return syscall.Fallocate(int(f.Fd()), 0, off, size) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
-	}
-	return err
-}
-
-func flock(f *os.File) error {
-	err := again(func() error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) })
-	if err == syscall.EWOULDBLOCK {
-		return ErrLocked
 	}
 	return err
 }

@@ -1,0 +1,91 @@
+package replica
+
+import (
+	"slices"
+
+	"duva/persist"
+	"duva/raft"
+)
+
+// The log asks for the snapshots of all groups at about the same time. The driver takes them in turn, because each needs space on the
+// disk beside the one that it replaces, and buffers in memory.
+
+// cutsAtOnce is the greatest number of small snapshots that are taken at the same time for the log.
+const cutsAtOnce = 3
+
+// wishes asks the driver for snapshots.
+type wishes struct {
+	all      []wish
+	together int64 // see persist.Log.Together
+}
+
+// wish names a group, and the size of its last snapshot.
+type wish struct {
+	group *group
+	bytes int64
+}
+
+func (*wishes) toDriver() {}
+
+// wish asks for the snapshots of groups.
+func (a *logActor) wish(groups []persist.Group) {
+	if len(groups) == 0 {
+		return
+	}
+	m := &wishes{together: a.log.Together()}
+	for _, id := range groups {
+		w := wish{group: a.host.find(raft.Group(id))}
+		if s := a.log.State(id).Snap; s != nil {
+			w.bytes = int64(s.Bytes)
+		}
+		if w.group != nil {
+			m.all = append(m.all, w)
+		}
+	}
+	a.host.driver.tell(m)
+}
+
+// cutQueue has the groups that wait for their turn to take a snapshot, and those that have it. A group is in it once at most.
+type cutQueue struct {
+	waiting  []wish
+	running  []wish
+	together int64
+}
+
+func (q *cutQueue) add(m *wishes) {
+	q.together = m.together
+	for _, w := range m.all {
+		same := func(other wish) bool { return other.group == w.group }
+		if !slices.ContainsFunc(q.waiting, same) && !slices.ContainsFunc(q.running, same) {
+			q.waiting = append(q.waiting, w)
+		}
+	}
+}
+
+// hasRoom reports whether the first group that waits may begin.
+func (q *cutQueue) hasRoom() bool {
+	bytes := q.waiting[0].bytes
+	for _, w := range q.running {
+		bytes += w.bytes
+	}
+	return len(q.running) == 0 || len(q.running) < cutsAtOnce && bytes <= q.together
+}
+
+// beginCuts begins the snapshots whose turn has come.
+func (d *driver) beginCuts() {
+	q := &d.cuts
+	if len(q.waiting)+len(q.running) == 0 {
+		return
+	}
+	q.running = slices.DeleteFunc(q.running, func(w wish) bool { return !w.group.view.Taking })
+	for len(q.waiting) > 0 && q.hasRoom() {
+		w := q.waiting[0]
+		q.waiting = slices.Delete(q.waiting, 0, 1)
+		in := d.input(raft.InSnap)
+		in.Snap.Kind = raft.SnapWanted
+		if w.group.step(in); w.group.view.Taking {
+			q.running = append(q.running, w)
+		}
+	}
+	d.host.cutting.Store(len(q.running) > 0)
+}

@@ -1,0 +1,181 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"duva/actor"
+	"duva/persist"
+	"duva/raft"
+)
+
+// The log actor tells the driver how much room the disk has, and the driver admits entries accordingly:
+//
+//	the log is too long      writes of clients wait in the driver until snapshots have shortened it
+//	the disk is full         they fail, unless they delete keys; other nodes take the lead if they can
+//	its last blocks remain   only entries that delete all keys are appended, on leaders and on followers
+//
+// So the records of snapshots always find room, and a node can delete its way out of a full disk.
+
+// Effect is the effect of a command on the size of the data.
+type Effect uint8
+
+const (
+	Adds    Effect = iota // the data may grow
+	Deletes               // it cannot grow
+	Empties               // all of it is deleted, or a whole database
+)
+
+// Submit is Propose for the commands of clients, which wait while the log is too long. The driver calls effect only if the disk is short
+// of room.
+func (h *Host) Submit(id raft.Group, p raft.Proposal, effect func(data []byte) Effect) bool {
+	g := h.find(id)
+	return g != nil && h.driver.admit(&submitted{g, p, effect}, 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
+}
+
+// submitted is a proposal of Submit.
+type submitted struct {
+	group *group
+	raft.Proposal
+	effect func(data []byte) Effect
+}
+
+// SetDiskLimit sets the most that the log and the snapshots should take together, in bytes. With 0 they are limited only by the disk.
+// It takes effect within a second.
+func (h *Host) SetDiskLimit(bytes int64) { h.diskLimit.Store(bytes) }
+
+// allowance is the room that the log actor gives to the driver.
+type allowance struct {
+	entries, last int64 // see persist.Room
+	waits         bool  // the commands of clients must wait
+	full          bool  // they must fail, unless they delete
+}
+
+func (*submitted) toDriver() {}
+func (allowance) toDriver()  {}
+
+// stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
+// are while the log is too long.
+func (g *group) stepWaiting() (n int) {
+	d, leads := g.driver, g.view.Role == raft.Leader
+	if d.room.waits && leads {
+		return 0
+	}
+	for _, s := range g.waiting {
+		bytes := int64(len(s.Data))
+		fits := func(room int64) bool { return d.unwritten+bytes <= room }
+		if !leads || !d.room.full && fits(d.room.entries) {
+			g.propose(s.Proposal, false)
+			continue
+		}
+		switch effect := s.effect(s.Data); {
+		case effect == Deletes && fits(d.room.entries), effect == Empties && fits(d.room.last):
+			g.propose(s.Proposal, true)
+		case !d.room.full && bytes <= d.room.entries: // there may be room after the next flush
+			g.refuse(s.ID, raft.Busy)
+		default:
+			g.refuse(s.ID, raft.DiskRefuses)
+		}
+	}
+	n, g.waiting = len(g.waiting), emptied(g.waiting)
+	return n
+}
+
+func (g *group) propose(p raft.Proposal, frees bool) {
+	g.proposals = append(g.proposals, p)
+	in := g.driver.input(raft.InPropose)
+	in.Propose, in.Frees = g.proposals, frees
+	g.step(in)
+	g.proposals = emptied(g.proposals)
+}
+
+// refuse ends a proposal that the machine has not seen.
+func (g *group) refuse(id uint64, why raft.Reason) {
+	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
+}
+
+// shortCommands is the most that the commands in a message may have to be appended to the last blocks of a disk: enough for FLUSHALL.
+const shortCommands = 256
+
+// hasRoomFor reports whether the disk has room for the entries in a message of a leader. If not, the driver drops the message, and
+// the leader repeats it.
+func (d *driver) hasRoomFor(m *raft.Message) bool {
+	bytes := int64(0)
+	for i := range m.Entries {
+		if e := &m.Entries[i]; e.Kind == raft.Command {
+			bytes += int64(len(e.Data))
+		}
+	}
+	return bytes == 0 || d.unwritten+bytes <= d.room.entries || bytes <= shortCommands && d.unwritten+bytes <= d.room.last
+}
+
+const (
+	watchPeriod = 100 * time.Millisecond // between two looks at a log that is too long
+	stuckAfter  = 5                      // looks without a snapshot under way, after which writes stop waiting for one
+)
+
+// logWatch makes the log actor look at a log that is too long. No flush causes that while the writes wait.
+type logWatch struct{}
+
+func (logWatch) toLog() {}
+
+// watch counts the time for which no snapshot shortens a log that is too long. That happens if snapshots fail, or if a replica needs
+// old entries, because it is damaged or its group has no leader.
+func (a *logActor) watch() {
+	a.watching = false
+	if !a.host.cutting.Load() || a.host.cutFailed.Load() {
+		a.stuck++
+	} else if a.stuck < stuckAfter {
+		a.stuck = 0
+	}
+	a.keepHouse(true)
+}
+
+// allow returns the present allowance, and reports to the groups when the disk becomes full, and when this ends.
+func (a *logActor) allow() allowance {
+	r := a.log.Room()
+	long := r.Long || r.Short
+	if !long {
+		a.stuck = 0
+	}
+	stuck := a.stuck >= stuckAfter
+	full := r.Full || a.batch != nil || r.Short && stuck
+	if long && !stuck && !a.watching {
+		a.watching = true
+		actor.After(a.host.sys, watchPeriod, a.host.log, logMessage(logWatch{}))
+	}
+	if full != a.allowed.full {
+		news := raft.DiskRoom
+		if full {
+			news = raft.DiskFull
+		}
+		a.host.driver.tell(a.host.diskNews(news))
+	}
+	a.allowed = allowance{entries: r.Entries, last: r.Last, waits: long && !stuck && !full, full: full}
+	return a.allowed
+}
+
+// tellRoom sends the allowance to the driver, if it has changed.
+func (a *logActor) tellRoom() {
+	const plenty = 1 << 30 // changes of so much room do not matter before the next flush
+	old := a.allowed
+	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
+		min(now.entries, plenty) != min(old.entries, plenty) {
+		a.host.driver.tell(now)
+	}
+}
+
+// shrinkBytes is the least amount by which the data must shrink before the snapshots are replaced for that reason.
+const shrinkBytes = 8 << 20
+
+// watchData asks for new snapshots after a quarter of the data has been deleted, so that the files shrink, too.
+func (a *logActor) watchData() {
+	if a.host.opt.Ports.Data == nil {
+		return
+	}
+	data := a.host.opt.Ports.Data()
+	if a.peak = max(a.peak, data); data < a.peak-a.peak/4-shrinkBytes {
+		a.peak = data
+		a.wish(slices.DeleteFunc(a.log.Groups(), func(g persist.Group) bool { return a.log.State(g).Snap == nil }))
+	}
+}

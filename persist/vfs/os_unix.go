@@ -1,0 +1,35 @@
+//go:build linux || darwin || freebsd || dragonfly
+
+package vfs
+
+import (
+	"os"
+	"syscall"
+)
+
+// again repeats a system call until no signal interrupts it.
+func again(call func() error) error {
+	for {
+		if err := call(); err != syscall.EINTR {
+			return err
+		}
+	}
+}
+
+func flock(f *os.File) error {
+	err := again(func() error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) })
+	if err == syscall.EWOULDBLOCK {
+		return ErrLocked
+	}
+	return err
+}
+
+// Free returns the free space of the file system, without the part that is reserved for root. Some file systems, such as ramfs, report
+// no size.
+func (d osDisk) Free() (bytes int64, known bool) {
+	var s syscall.Statfs_t
+	if again(func() error { return syscall.Statfs(d.top, &s) }) != nil || s.Blocks == 0 {
+		return 0, false
+	}
+	return int64(min(max(0, float64(s.Bavail)*float64(s.Bsize)), 1<<60)), true
+}
