@@ -71,6 +71,7 @@ type Config struct {
 
 	AppendOnly bool
 	Fsync      Fsync
+	MaxDisk    int64 // bytes of the log and its snapshots; 0 means no limit
 
 	// Process.
 	LogLevel  slog.Level

@@ -206,6 +206,9 @@ var Settings = []Setting{
 		Values: []string{"everysec", "always", "no"},
 		Effect: "when the log is synced to the disk: before each reply (always, the default in a cluster), once a second, or whenever the system does it (no)",
 		field:  func(c *Config) any { return &c.Fsync }},
+	{Name: "maxdisk", Group: "Files", Kind: Memory, Default: "0", Min: 0, Max: math.MaxInt64, Runtime: true,
+		Effect: "limit for the files of the log and its snapshots, which then behave as on a disk of this size; 0 means that only the free space limits them",
+		field:  func(c *Config) any { return &c.MaxDisk }},
 
 	{Name: "loglevel", Group: "Process", Kind: Level, Default: "info", Runtime: true,
 		Values: []string{"debug", "info", "warn", "error"},

@@ -37,6 +37,8 @@ type front struct {
 	allowance allowance // of the next entry
 	opened    balance   // of the entry that is being applied, if this front has proposed it
 
+	relief Relief // the least that the writes in the next entry must offer: see diskRefused
+
 	writes  queue
 	entries [underWay]proposal
 	reads   queue
@@ -206,6 +208,9 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 	e := f.slot()
 	if e == nil {
 		return nil
+	}
+	if f.relief != NoRelief {
+		judge = f.relieving(judge)
 	}
 	size, full := 0, false
 	f.clock = max(f.clock, now)
@@ -438,9 +443,7 @@ func (f *front) ended(seed uint64, end End) {
 		f.back.add(&parts)
 		f.held = true
 	case DiskFull:
-		for r := parts.pop(); r != nil; r = parts.pop() {
-			f.refuse(r, cache.DiskFull)
-		}
+		f.diskRefused(&parts)
 	case Unclear:
 		parts.add(&f.writes) // these wait for the same log, so they fail too
 		f.failAll(&parts)
