@@ -17,8 +17,6 @@ import (
 const (
 	errTimeout         = "ERR timeout is not a float or out of range"
 	errTimeoutNegative = "ERR timeout is negative"
-	errStreamGone      = "UNBLOCKED the stream key no longer exists"
-	errGroupGone       = "NOGROUP the consumer group this client was blocked on no longer exists"
 )
 
 // Blocks reports whether a command with these arguments may wait for a value.
@@ -270,24 +268,49 @@ func (s *Space) peekStream(db int, k *Key, now Millis) (st stream.Stream, ok boo
 }
 
 // Ready reports whether a waiting call that reads streams can be served because of one of its keys. If fault is not empty, it is the
-// error that the client gets: the stream or the group does not exist any more. Ready changes no counters.
+// error that the client gets: that of the same command sent again, as since Redis 7.2. Ready changes no counters.
 func (s *Space) Ready(c *Call, key int, now Millis) (ready bool, fault string) {
+	if !s.wakes(c, key, now) {
+		return false, ""
+	}
+	for i := range c.Keys {
+		k := &c.Keys[i]
+		if kind, exists := s.KindOf(c.DB, k, now); exists && kind != KindStream {
+			return true, errWrongType
+		}
+		if c.Cmd.Flags&Write == 0 {
+			continue
+		}
+		name := c.Args[c.groupAt()]
+		st, found := s.peekStream(c.DB, k, now)
+		if found {
+			_, found = st.Group(name)
+		}
+		if !found {
+			return true, noGroupText(noGroupToRead, k, name)
+		}
+	}
+	return true, ""
+}
+
+// wakes reports whether a key ends the wait of a call that reads streams: it has new entries, or the call's group is gone.
+func (s *Space) wakes(c *Call, key int, now Millis) bool {
 	k, group := &c.Keys[key], c.Cmd.Flags&Write != 0
 	st, exists := s.peekStream(c.DB, k, now)
 	var after stream.ID
 	switch {
 	case !exists:
-		return group, errStreamGone
+		return group
 	case group:
 		g, ok := st.Group(c.Args[c.groupAt()])
 		if !ok {
-			return true, errGroupGone
+			return true
 		}
 		after = g.Last
 	default:
 		after, _ = parseID(c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys)+key], 0, true)
 	}
-	return after.Less(st.LastEntry()), ""
+	return after.Less(st.LastEntry())
 }
 
 // groupAt returns the position of the group in the arguments of XREADGROUP.

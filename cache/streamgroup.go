@@ -20,6 +20,7 @@ const (
 // The error for a missing group depends on the command.
 const (
 	noSuchGroup       = "No such key '%s' or consumer group '%s'"
+	noGroupToRead     = noSuchGroup + " in XREADGROUP with GROUP option"
 	noSuchGroupForKey = "No such consumer group '%[2]s' for key name '%[1]s'"
 )
 
@@ -67,7 +68,11 @@ func (s *Space) closeGroup(c *Call, k *Key, o *openedGroup) {
 
 // appendNoGroup appends the error for a missing group. format shows the key and then the group, as C does: up to a zero byte.
 func appendNoGroup(c *Call, format string, k *Key, group []byte) {
-	c.Reply.Error("NOGROUP " + fmt.Sprintf(format, untilZero(k.Bytes), untilZero(group)))
+	c.Reply.Error(noGroupText(format, k, group))
+}
+
+func noGroupText(format string, k *Key, group []byte) string {
+	return "NOGROUP " + fmt.Sprintf(format, untilZero(k.Bytes), untilZero(group))
 }
 
 // takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen.
@@ -91,7 +96,7 @@ func runXReadGroup(s *Space, c *Call) {
 	var few [4]stream.ID
 	after := few[:0]
 	for i := range c.Keys {
-		if !s.needGroup(c, &c.Keys[i], o.group, &g, noSuchGroup+" in XREADGROUP with GROUP option") {
+		if !s.needGroup(c, &c.Keys[i], o.group, &g, noGroupToRead) {
 			return
 		}
 		id := stream.MaxID

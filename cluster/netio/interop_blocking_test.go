@@ -4,6 +4,7 @@ package netio
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -184,13 +185,20 @@ var readingScripts = []string{
 func TestClientsWaitAsInRedis(t *testing.T)           { waitAsInRedis(t, blockingScripts) } // conv:B1, conv:B4
 func TestClientsWaitForStreamsAsInRedis(t *testing.T) { waitAsInRedis(t, readingScripts) }
 
+// streamGone matches the errors of a waiting XREADGROUP, whose texts have changed since Redis 7.0. Package node tests the later ones.
+var streamGone = regexp.MustCompile(`(UNBLOCKED the stream key|NOGROUP the consumer group this client was blocked on) no longer exists|` +
+	`NOGROUP No such key '\w+' or consumer group '\w+' in XREADGROUP with GROUP option|WRONGTYPE Operation against a key holding the wrong kind of value`)
+
 func waitAsInRedis(t *testing.T, scripts []string) {
 	redis, alone, logged := startRedis(t), startNode(t, "unix"), startProcess(t, "--appendonly", "yes", "--fsync", "no")
 	for _, script := range scripts {
 		for _, proto := range []string{"2", "3"} {
-			want := converseAll(t, "unix", redis, proto, script)
-			assert.Equal(t, want, converseAll(t, "unix", alone.addr.String(), proto, script), "RESP%s: %s", proto, script)
-			assert.Equal(t, want, converseAll(t, "tcp", logged.addr.String(), proto, script), "with a log, RESP%s: %s", proto, script)
+			converse := func(network, address string) string {
+				return streamGone.ReplaceAllString(converseAll(t, network, address, proto, script), "the stream is gone")
+			}
+			want := converse("unix", redis)
+			assert.Equal(t, want, converse("unix", alone.addr.String()), "RESP%s: %s", proto, script)
+			assert.Equal(t, want, converse("tcp", logged.addr.String()), "with a log, RESP%s: %s", proto, script)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"time"
 
 	"duva/actor"
@@ -203,6 +204,27 @@ func (n *Node) serve(first *cache.Call) {
 			filled = n.queues.Filled(n.all, &c, filled) // BLMOVE may have created a value for another client
 		}
 		w.end(&reply)
+	}
+}
+
+// runOwn runs the deletions of a node without a log. If clients wait for one of the keys, they are served soon after the present turn:
+// a stream may have taken their group with it.
+func (a *shardActor) runOwn(j *job, now cache.Millis) {
+	j.run(a.space, now)
+	n := a.node
+	if n.queues.Len() == 0 {
+		return
+	}
+	var awaited []cache.Key
+	for i := range j.calls {
+		if c := &j.calls[i]; n.queues.Concerns(c) {
+			awaited = append(awaited, n.layout.Key(bytes.Clone(c.Keys[0].Bytes)))
+		}
+	}
+	if awaited != nil {
+		new(actor.Hold).StartAfter(n.sys, 0, func() {
+			n.serve(&cache.Call{Cmd: &cache.ExpireDue, Keys: awaited, Now: n.now()})
+		}, n.shardTokens()...)
 	}
 }
 

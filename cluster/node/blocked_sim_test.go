@@ -162,13 +162,28 @@ func readEntries(t *testing.T, w *nodetest.World) {
 		assert.Equal(t, entry(0), p.Wait())
 	}
 
-	late := wait("XREADGROUP GROUP g c BLOCK 0 STREAMS {s} >")
-	w.Pipeline(words("XGROUP DESTROY {s} g")).Wait()
-	assert.Equal(t, []string{"-NOGROUP the consumer group this client was blocked on no longer exists"}, late.Wait())
-	w.Pipeline(words("XGROUP CREATE {s} g $")).Wait()
-	late = wait("XREADGROUP GROUP g c BLOCK 0 STREAMS {s} >")
-	w.Pipeline(words("DEL {s}")).Wait()
-	assert.Equal(t, []string{"-UNBLOCKED the stream key no longer exists"}, late.Wait())
+	const noGroup, wrongType = "-NOGROUP No such key '{s}' or consumer group 'g' in XREADGROUP with GROUP option", "-WRONGTYPE Operation against a key holding the wrong kind of value"
+	for _, tt := range []struct{ command, want string }{
+		{"XGROUP DESTROY {s} g", noGroup}, {"DEL {s}", noGroup}, {"PEXPIRE {s} 50", noGroup}, {"SET {s} text", wrongType},
+	} {
+		w.Pipeline(words("XGROUP CREATE {s} g $ MKSTREAM")).Wait()
+		late := wait("XREADGROUP GROUP g c BLOCK 5000 STREAMS {s} >")
+		w.Pipeline(words(tt.command)).Wait()
+		assert.Equal(t, []string{tt.want}, late.Wait(), tt.command)
+	}
+	late := wait("XREAD BLOCK 5000 STREAMS {s}1 {s}2 $ $")
+	w.PingPong(words("SET {s}1 text"), words("XADD {s}2 1 n 1")).Wait()
+	assert.Equal(t, []string{wrongType}, late.Wait())
+}
+
+func TestAnEvictedStreamEndsTheWaitOfItsConsumers(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Seeds: 4}, func(t *testing.T, w *nodetest.World) {
+		w.Pipeline(words("XGROUP CREATE s g $ MKSTREAM")).Wait()
+		consumer := w.Pipeline(words("XREADGROUP GROUP g c BLOCK 5000 STREAMS s >"))
+		w.RunFor(100 * time.Millisecond)
+		w.Pipeline(words("CONFIG SET maxmemory-policy allkeys-lru maxmemory 1")).Wait()
+		assert.Contains(t, consumer.Wait()[0], "NOGROUP")
+	})
 }
 
 // No other client takes an element between the command that creates it and the pop of a client that has been waiting.

@@ -171,7 +171,7 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 			a.measureAll()
 			continue
 		}
-		j.run(a.space, n.now())
+		a.runOwn(j, n.now())
 		a.publishUsage()
 		freed, items = freed+bytes, items+len(j.items)
 	}
