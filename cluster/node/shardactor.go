@@ -235,7 +235,7 @@ func (a *shardActor) sweep() {
 	if !still {
 		a.due.reset()
 		more = a.space.Due(now, sweepItems, a.expire) || more
-		a.due.run(a.space, now)
+		a.runOwn(&a.due, now)
 		if a.fetches != nil {
 			a.dismiss(now)
 			a.refresh(now)
