@@ -215,8 +215,10 @@ func (l *backlogs) change(space *cache.Space, args [][]byte, now cache.Millis, s
 	case "arrived":
 		ttl, _ := cache.ParseInt(args[5])
 		for i, u := range b.Arrived(uint64(number)) {
-			if !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0 {
-				k := space.Layout().Key(u.Name)
+			switch k := space.Layout().Key(u.Name); {
+			case u.Partial && u.Keep: // the hash is a copy again, which clients get while the origin is down
+				space.Loaded(&k, now)
+			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
 				short := (seed + uint64(i)*0x9e3779b97f4a7c15) >> 32 % uint64(ttl/10+1) // copies of the same age expire apart
 				space.Expire(&k, now, now+ttl-int64(short))
 			}

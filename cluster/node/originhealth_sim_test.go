@@ -91,6 +91,18 @@ func TestTheKeysOfAnIdleOriginOutliveIt(t *testing.T) { // origin:O12
 	})
 }
 
+func TestAHashThatWasWrittenBehindOutlivesItsOrigin(t *testing.T) { // origin:O12
+	inEachMode(t, writesBehind("ttl 10s"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+		for range 2 {
+			do("HINCRBY row:1 a 1")
+			require.Equal(t, ":0", do("ORIGIN WAIT 1000"))
+		}
+		w.Origin.Fails = 1
+		w.RunFor(20 * time.Second)
+		assert.Equal(t, `"2"`, do("HGET row:1 a"))
+	})
+}
+
 func TestAStaleCopyEndsWithItsRow(t *testing.T) {
 	inEachMode(t, withOrigin("ttl 1h"), func(t *testing.T, w *nodetest.World, do func(string) string) {
 		w.Origin.Change("row:a")
