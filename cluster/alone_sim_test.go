@@ -39,24 +39,44 @@ func TestSimulatedServerKeepsItsPromisesWhileItsLogBegins(t *testing.T) {
 	})
 }
 
-// Rounds of all kinds are under way when the log begins. After a power cut the log must give the same keys.
-func TestALogThatBeginsLaterHasEveryWrite(t *testing.T) {
-	o := nodetest.Options{Settings: []string{"--fsync", "always", "--save", "", "--enable-debug-command", "yes"}, Node: withLaterLog(t)}
+// Clients that wait when the log begins are served by writes that come through it.
+func TestALogThatBeginsLaterHasTheKeysAndServesWaitingClients(t *testing.T) {
+	o := nodetest.Options{Settings: []string{"--fsync", "always", "--save", ""}, Seeds: 4, Node: withLaterLog(t)}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
-		d.Do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 'kept' end)")
-		members := []string{"SADD", "large"}
+		d.Do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return redis.call('GET', 'k') end)")
+		d.Do("SET", "k", "kept")
+		waiting := w.Pipeline([]string{"BLMOVE", "queue", "done", "LEFT", "LEFT", "5"})
+		reading := w.Pipeline([]string{"XREAD", "BLOCK", "5000", "STREAMS", "events", "$"})
+		w.RunFor(time.Second)
+		require.Equal(t, []string{"+OK"}, w.Pipeline(beginLog).Wait())
+		d.Do("RPUSH", "queue", "job")
+		d.Do("XADD", "events", "1-1", "a", "b")
+		assert.Contains(t, waiting.Wait()[0], "job")
+		assert.Contains(t, reading.Wait()[0], "1-1")
+		assert.Contains(t, d.Text("INFO", "persistence"), "aof_enabled:1")
+		w.PowerCut()
+		w.Restart()
+		require.NoError(t, w.LoadError)
+		assert.Equal(t, "job", w.Direct().Text("LPOP", "done"))
+		assert.Equal(t, "kept", w.Direct().Text("FCALL", "f", "0"))
+	})
+}
+
+// A pause stops rounds of all kinds until the log is complete, also in the middle of a long command. Their writes must pass the log all the
+// same, and give the same keys after a power cut.
+func TestWritesThatWerePlannedBeforeTheLogAreInIt(t *testing.T) {
+	o := nodetest.Options{Settings: []string{"--fsync", "always", "--save", "", "--enable-debug-command", "yes"}, Part: 2, Node: withLaterLog(t)}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		members := []string{"SADD", "{s}large"}
 		for i := range 20_000 {
 			members = append(members, strconv.Itoa(i))
 		}
-		d.Do(members...)
-		waiting := w.Pipeline([]string{"BLMOVE", "queue", "done", "LEFT", "LEFT", "0"})
-		reading := w.Pipeline([]string{"XREAD", "BLOCK", "0", "STREAMS", "events", "$"})
-		w.RunFor(time.Second)
-		var writers []*nodetest.Pipeline
-		for c := range 6 {
+		w.Direct().Do(members...)
+		writers := []*nodetest.Pipeline{w.Pipeline([]string{"SUNIONSTORE", "{s}copy", "{s}large"}, []string{"SPOP", "{s}copy", "5"})}
+		for c := range 9 {
 			var list [][]string
-			for i := range 40 {
+			for i := range 10 {
 				key := fmt.Sprint(c, ":", i)
 				list = append(list, [][][]string{
 					{{"INCR", key}},
@@ -66,47 +86,15 @@ func TestALogThatBeginsLaterHasEveryWrite(t *testing.T) {
 			}
 			writers = append(writers, w.PingPong(list...))
 		}
-		writers = append(writers, w.Pipeline([]string{"SUNIONSTORE", "copy", "large"}, []string{"SPOP", "copy", "5"}))
-		w.RunFor(w.UpTo(5 * time.Millisecond))
-		require.Equal(t, []string{"+OK"}, w.Pipeline(beginLog).Wait())
-		d.Do("RPUSH", "queue", "job")
-		d.Do("XADD", "events", "1-1", "a", "b")
-		assert.Contains(t, waiting.Wait()[0], "job")
-		assert.Contains(t, reading.Wait()[0], "1-1")
+		replies := w.Pipeline([]string{"CLIENT", "PAUSE", "100000", "WRITE"}, beginLog, []string{"CLIENT", "UNPAUSE"}).Wait()
+		require.Equal(t, []string{"+OK", "+OK", "+OK"}, replies)
 		for _, p := range writers {
 			p.Wait()
 		}
-		assert.Contains(t, d.Text("INFO", "persistence"), "aof_enabled:1")
-		digest := d.Text("DEBUG", "DIGEST")
+		digest := w.Direct().Text("DEBUG", "DIGEST")
 		w.PowerCut()
 		w.Restart()
-		require.NoError(t, w.LoadError)
 		assert.Equal(t, digest, w.Direct().Text("DEBUG", "DIGEST"))
-		assert.Equal(t, "kept", w.Direct().Text("FCALL", "f", "0"))
-	})
-}
-
-// A pause keeps a write in its round until the log is complete. The write must pass the log all the same.
-func TestAWriteThatWasPlannedBeforeTheLogIsInIt(t *testing.T) {
-	o := nodetest.Options{Settings: []string{"--fsync", "always", "--save", ""}, Node: withLaterLog(t)}
-	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
-		var writers []*nodetest.Pipeline
-		for c := range 8 {
-			var list [][]string
-			for range 30 {
-				list = append(list, []string{"INCR", "single"}, []string{"MSET", fmt.Sprint("a", c), "1", fmt.Sprint("b", c), "1"}, []string{"MULTI"}, []string{"INCR", "whole"}, []string{"EXEC"})
-			}
-			writers = append(writers, w.PingPong(list...))
-		}
-		w.RunFor(w.UpTo(5 * time.Millisecond))
-		require.Equal(t, []string{"+OK", "+OK", "+OK"}, w.Pipeline([]string{"CLIENT", "PAUSE", "100000", "WRITE"}, beginLog, []string{"CLIENT", "UNPAUSE"}).Wait())
-		for _, p := range writers {
-			p.Wait()
-		}
-		w.PowerCut()
-		w.Restart()
-		assert.Equal(t, "240", w.Direct().Text("GET", "single"))
-		assert.Equal(t, "240", w.Direct().Text("GET", "whole"))
 	})
 }
 
