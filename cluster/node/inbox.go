@@ -119,7 +119,7 @@ func (c *Client) within(n int, now time.Duration) bool {
 		in.reason = overHard
 	case limit.Soft == 0 || queued <= limit.Soft:
 		in.over = 0
-	case in.over == 0:
+	case in.over == 0 || queued-int64(n) <= limit.Soft: // the client may have caught up since the last look
 		in.over = now
 	case now-in.over > limit.SoftFor:
 		in.reason = overSoft
