@@ -192,6 +192,7 @@ func (n *Node) serve(first *cache.Call) {
 			continue
 		}
 		w := p.Client
+		n.pushInvalidations(n.owners) // those of earlier writes precede the reply
 		if w.Reader != nil && w.client.DisconnectReason() == "" && w.read(n.all, key, last.Now) {
 			continue
 		}

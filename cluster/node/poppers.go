@@ -70,6 +70,7 @@ func (a *executor) offer(s *replicated) {
 	if len(s.filled) == 0 {
 		return
 	}
+	a.node.pushInvalidations(a.owners) // those of earlier writes precede the replies to readers of streams
 	now, pops := max(a.node.now(), s.clock), queue{}
 	for _, q := range s.filled {
 		for range q.Most(a.space, mostPops) {
@@ -265,6 +266,7 @@ func (a *executor) runPops(s *replicated, r *request) {
 
 // runPop runs the pop of a waiting client, which is a part of the current entry.
 func (a *executor) runPop(s *replicated, r *request) {
+	a.node.pushInvalidations(a.owners) // those of earlier writes precede the reply
 	w, c := r.waiter, r.batch.First
 	kind, ready := a.space.KindOf(c.DB, &c.Keys[0], c.Now)
 	ready = ready && kind == w.Kind
