@@ -44,8 +44,16 @@ const (
 
 func newContainers(st *store) *containers {
 	m := &containers{st: st, streams: stream.NewMemory()}
-	m.Store = types.NewStore(m, elementHash, func(b []byte) uint32 { return uint32(hash(b, st.layout.HashKey)) })
+	m.Store = types.NewStore(m, elementHash, func(b []byte) uint32 { return uint32(hash(b, st.indexKey)) })
 	return m
+}
+
+// SetIndexKey sets the key of the hash by which large sorted sets find their members, and which orders ZSCAN. At first it is
+// Layout.HashKey. Replicas with the same key accept the cursors of each other. The Space must have no items.
+func (s *Space) SetIndexKey(key [2]uint64) {
+	for _, st := range s.stores {
+		st.indexKey = key
+	}
 }
 
 // elementHash gives the order of large hashes and sets. It is part of no file, but replicas with different versions of the

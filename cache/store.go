@@ -28,6 +28,7 @@ type store struct {
 
 	slabs      slabs
 	containers *containers
+	indexKey   [2]uint64 // see Space.SetIndexKey
 	pages      pool[page]
 	heads      []*[headBlock]head // by page number
 	minima     []*[headBlock]Millis
@@ -104,7 +105,7 @@ type blob struct {
 }
 
 func newStore(l *Layout, shards []*shard) *store {
-	st := &store{layout: l, shards: shards, maxDepth: maxDepth, encodings: defaultEncodings}
+	st := &store{layout: l, shards: shards, indexKey: l.HashKey, maxDepth: maxDepth, encodings: defaultEncodings}
 	st.slabs.init(st.recordMoved)
 	st.containers = newContainers(st)
 	return st

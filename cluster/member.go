@@ -184,6 +184,7 @@ func (m *Member) run(log *persist.Log, report *persist.Report, f founding) error
 	self := *m.self.Load()
 	self.Life = uint64(log.Life())
 	m.self.Store(&self)
+	m.Node.Joined(self.Repl)
 	host, err := m.logs.start(m.sys, log, m.options(f.node))
 	if err == nil && f.node != (raft.NodeID{}) && !f.dump {
 		err = m.founded()

@@ -48,7 +48,7 @@ const leafBytes = 1<<10 - 8
 // NewStore returns a store whose blocks take up to 1 KiB.
 //
 // Large hashes and sets are ordered by hash, so it must be the same function on all replicas for ever. The function
-// secret should differ between nodes, so that nobody can choose members of sorted sets with equal results.
+// secret should differ between clusters, so that nobody can choose members of sorted sets with equal results.
 func NewStore(m Memory, hash, secret func([]byte) uint32) *Store {
 	return &Store{
 		memory: m, hash: hash, secret: secret,

@@ -87,6 +87,17 @@ type (
 	}
 )
 
+// joined gives a shard actor the id of its cluster, before the first entry.
+type joined struct{ cluster [20]byte }
+
+// Joined reports that a member has become part of a cluster, or has started as one. Its shards are empty, and its replicas start afterwards.
+// All members then order large sorted sets alike, so ZSCAN continues after a failover.
+func (n *Node) Joined(cluster [20]byte) {
+	for owner := range n.shards {
+		n.tellShard(owner, joined{cluster})
+	}
+}
+
 // retry asks a shard actor to repeat the proposals and questions that its replicas have refused.
 type retry struct{}
 
@@ -94,6 +105,7 @@ func (*span) toShard()         {}
 func (proposalEnded) toShard() {}
 func (readConfirmed) toShard() {}
 func (leadChanged) toShard()   {}
+func (joined) toShard()        {}
 func (retry) toShard()         {}
 
 const (
@@ -221,6 +233,8 @@ func (a *shardActor) receive(m shardMessage) {
 		a.node.delivered(a.node.replicated[m.shard], m)
 	case logTurn:
 		m.then()
+	case joined:
+		a.space.SetIndexKey([2]uint64{binary.LittleEndian.Uint64(m.cluster[:]), binary.LittleEndian.Uint64(m.cluster[8:])})
 	case retry:
 		a.retrying = false
 		now := a.node.now()
