@@ -30,7 +30,8 @@ type Call struct {
 
 	// Divisible allows the call to leave the end of a long reply as its Remainder, which follows the reply.
 	Divisible bool
-	Empty     bool // a command such as BLPOP has found no value
+	Spent     time.Duration // by a call of a transaction: see Batch.Clock
+	Empty     bool          // a command such as BLPOP has found no value
 	Remainder *Remainder
 
 	// Job is set while the call runs in slices. Its batch stops at the call until the last slice has run.
@@ -60,6 +61,9 @@ type Batch struct {
 
 	// Known means that Run does not ask origins for missing keys: the shard actor has done so before it wrote the calls to a log.
 	Known bool
+
+	// Clock makes Run measure the time of each call of a transaction, except for those with the flag Fast. It may be nil.
+	Clock func() time.Duration
 
 	prepared *preparation // of the transaction before it begins; nil: no call has been prepared
 
@@ -109,6 +113,10 @@ func (s *Space) Run(b *Batch) {
 	if b.Whole && b.Pauses && !origins && !s.prepare(b) {
 		return
 	}
+	timed, last := b.Whole && b.Clock != nil, time.Duration(0)
+	if timed {
+		last = b.Clock()
+	}
 	for c := b.First; c != nil; {
 		end := s.stage(c)
 		for ; c != end; c = c.Next {
@@ -143,6 +151,10 @@ func (s *Space) Run(b *Batch) {
 				}
 			case !s.runLoaded(b, c):
 				return
+			}
+			if timed && c.Cmd.Flags&Fast == 0 {
+				now := b.Clock()
+				c.Spent, last = now-last, now
 			}
 			b.Ran++
 			if c.Remainder != nil {

@@ -115,6 +115,7 @@ type Node struct {
 	pool       sync.Pool // of *work
 	shares     sync.Pool // of *sharedRound
 	nextClient atomic.Int64
+	elapsed    func() time.Duration // sys.Elapsed, stored so that a transaction allocates nothing for it
 
 	published         atomic.Int64 // bytes of the messages that wait in Publish
 	CertificateEnds   atomic.Int64 // when the TLS certificate of the client port ends, as a Unix time in milliseconds; 0: there is none
@@ -141,7 +142,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		Databases: cfg.Databases,
 		HashKey:   [2]uint64{sys.Uint64(), sys.Uint64()},
 	}
-	n := &Node{sys: sys, ports: ports, layout: layout, trackers: map[int64]*tracker{}}
+	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shared.Full = n.full
 	n.shared.Scripts.Log = func(level int, text string) {

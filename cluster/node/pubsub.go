@@ -57,6 +57,7 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 			call.Reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
 			return
 		}
+		c.work.round.Unmute()
 		channels := words(call.Args[1:])
 		if subs := c.public.subs.Load(); end && len(channels) == 0 && subs != nil {
 			channels = slices.Sorted(maps.Keys(subs.of[kind]))

@@ -19,6 +19,9 @@ func (m *mute) next() bool {
 	return silent
 }
 
+// Unmute sends the reply to NodeCall in spite of CLIENT REPLY. As in Redis, confirmations of subscriptions count as messages.
+func (r *Round) Unmute() { r.calls[r.alone].silent = false }
+
 // clientReply: CLIENT REPLY ON|OFF|SKIP
 func clientReply(s *Session, args [][]byte, out *resp.Reply) {
 	switch {

@@ -13,10 +13,14 @@ import (
 // Only the time of a whole batch is measured; most batches have one command. It is divided evenly among the
 // commands. If the batch was slow but no share reaches the limit, Slow reports only the command that moved
 // the most bytes (arguments and reply), with the time of the whole batch: other clients had to wait that
-// long. The time of a walk is the sum of its slices.
+// long. The time of a walk is the sum of its slices. The commands of a transaction have times of their own.
 func (r *Round) Slow(limit time.Duration, f func(c *cache.Call, spent time.Duration)) {
 	switch r.kind {
-	case Spread, Hold, Exec:
+	case Exec:
+		if !r.reported[own+1] {
+			r.slowQueued(limit, f)
+		}
+	case Spread, Hold, Log:
 		// No other client waits for the commands that the session ran itself, so they count only if the limit asks for all commands.
 		if limit <= 0 && !r.reported[own+1] {
 			r.slowCalls(own, nil, &r.mine, 0, len(r.calls), limit, f)
@@ -29,6 +33,33 @@ func (r *Round) Slow(limit time.Duration, f func(c *cache.Call, spent time.Durat
 	default:
 		if r.spent >= limit && !r.reported[own+1] {
 			r.slowCalls(own, nil, &r.mine, r.spent, len(r.calls), limit, f)
+		}
+	}
+}
+
+// slowQueued passes the slow commands of a complete transaction to f, in their order. The work that a long command has done before the
+// transaction began counts for the first such command.
+func (r *Round) slowQueued(limit time.Duration, f func(*cache.Call, time.Duration)) {
+	before := r.batches[0].Spent
+	if before < limit && r.spent < limit {
+		return
+	}
+	for i := range r.calls {
+		if c := &r.calls[i]; c.by != own {
+			before -= c.Spent
+		}
+	}
+	for i := range r.calls {
+		c := &r.calls[i]
+		if c.refused || c.Cmd == nil || c.Cmd.Flags&cache.SkipSlowlog != 0 {
+			continue
+		}
+		spent := c.Spent
+		if c.Cmd.Long {
+			spent, before = spent+max(0, before), 0
+		}
+		if spent >= limit {
+			f(&c.Call, spent)
 		}
 	}
 }

@@ -155,7 +155,12 @@ func (t *Tally) fault(code []byte) {
 }
 
 // Spend adds to the time taken by the session's own commands, by the walk, or by the node.
-func (r *Round) Spend(d time.Duration) { r.spent += d }
+func (r *Round) Spend(d time.Duration) {
+	r.spent += d
+	if r.kind == Exec {
+		r.calls[r.alone].Spent += d
+	}
+}
 
 // Count counts the commands of the round that have been run, for the client with this id. Call it before
 // each Emit, while all replies are still in the round.
