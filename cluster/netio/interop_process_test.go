@@ -101,6 +101,7 @@ func realPath(t *testing.T, p *process) string {
 func TestMillionUnreadRepliesStayInTheSocket(t *testing.T) { // seed:Q7
 	p := startProcess(t)
 	p.ask("SET", "k", strings.Repeat("v", 1000))
+	p.ask("CONFIG", "SET", "client-query-buffer-limit", "1mb")
 	before := p.resident()
 	c := p.dial()
 	id := c.id()
