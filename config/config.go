@@ -56,6 +56,8 @@ type Config struct {
 	SortedSetEntries, SortedSetValue int64
 	SketchBytes                      int64
 
+	StreamNodeEntries int64 // the most entries in a node of a stream; 0: only its bytes limit it
+
 	// Origins are in the order of their lines: the first one whose pattern fits a key counts.
 	Origins []Origin
 
@@ -72,6 +74,8 @@ type Config struct {
 	AppendOnly bool
 	Fsync      Fsync
 	MaxDisk    int64 // bytes of the log and its snapshots; 0 means no limit
+
+	AppendDirName, AppendFileName string // of the append-only files of Redis
 
 	// Process.
 	LogLevel  slog.Level
@@ -98,6 +102,7 @@ type Config struct {
 	TLSCertFile, TLSKeyFile string
 	TLSCACertFile           string
 	TLSAuthClients          TLSAuth
+	TLSCluster              bool   // connections between nodes use TLS
 	TLSProtocols            string // "TLSv1.2", "TLSv1.3" or both; "": both
 	TLSCiphers              string // for TLS 1.2: OpenSSL's names, separated by ':'; "": Go's default. See TLSCipherSuites
 	TLSCipherSuites13       string // always ""
@@ -133,6 +138,9 @@ type Config struct {
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
+
+	foreignValues map[string]string // of settings that only Redis has, by name; a change replaces the map
+	places        places
 
 	loaded  *Config // as Load has returned it
 	settled *Config // the first snapshot in use; nil in that snapshot itself

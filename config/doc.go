@@ -4,7 +4,7 @@
 // There are only a few types. A Setting is a row of the table Settings. A Config has the values of all settings at one
 // moment. A Fault is a reason why the node cannot start. A program uses them like this:
 //
-//	cfg, err := config.Load(os.Args[1:], os.Environ(), os.ReadFile)
+//	cfg, err := config.LoadFrom(os.Args[1:], os.Environ(), config.Files{Read: os.ReadFile, Glob: filepath.Glob})
 //	switch {
 //	case errors.Is(err, config.ErrHelp):
 //		fmt.Print(config.Usage())
@@ -33,10 +33,10 @@
 //
 // Names, units, file syntax and error texts are Redis's where Redis has the setting, because operators and their tools
 // know them. Two things are stricter. An unknown flag ends the start, unless redis-server has it; in a file it is only a
-// warning, so that a redis.conf works unchanged. And all faults are reported at once.
+// warning, so that a redis.conf works unchanged, unless the line is garbled or resembles a setting that protects the server. And all faults are reported at once.
 //
 // The table also has settings of features that do not exist yet. Their field Later says why only the default is
-// accepted. So no setting is accepted and then ignored.
+// accepted. The settings that only Redis has are in lists of their own: see foreignSetting.
 //
 // The values are plain typed fields, because hot code reads them. The table accesses them through a function in each row
 // and a little reflection, only while settings change. Struct tags could hold the same facts, but only as long strings

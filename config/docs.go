@@ -18,6 +18,7 @@ Times take ms, s, m, h; memory takes kb, mb, gb.
   -h, --help       print this text
   -v, --version    print the version
   --completion     print completions for a shell: bash, zsh or fish
+  --include FILE   read further settings from a file, or from all files that match a pattern
   --healthcheck    check whether the server with these settings responds; exit with 0 or 1
   --check          check the settings and the files, names and memory that they need; exit with 0 or 2
   --do COMMAND...  run a command on the server with these settings, with its password: --do CLUSTER NODES

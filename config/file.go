@@ -17,6 +17,8 @@ type assignment struct {
 	name   string // as given
 	words  []string
 	source string // "flag --port", "DUVA_PORT", "duva.conf:12"
+
+	included bool // it is in a file that another file or a flag includes
 }
 
 // fileReader reads a settings file and the files that it includes. The syntax is Redis's:
@@ -28,13 +30,17 @@ type assignment struct {
 //	include other.conf
 type fileReader struct {
 	read   func(string) ([]byte, error)
+	glob   func(string) ([]string, error) // see Files
 	files  int
+	depth  int               // of the file that is being read; 0: it is not included
+	dir    string            // the latest value of the setting dir
+	found  map[string]string // the paths of the included names that begin at dir
+	signed bool              // CONFIG REWRITE has written the settings file
 	result []assignment
 	faults Faults
 }
 
-// file reads one file. As in Redis, names in include lines are relative to the working directory. source is
-// the place that names the file.
+// file reads one file. source is the place that names the file.
 func (r *fileReader) file(name, source string) {
 	fault := func(format string, args ...any) {
 		r.faults = append(r.faults, Fault{Setting: "file", Value: name, Source: source, Problem: fmt.Sprintf(format, args...)})
@@ -54,8 +60,13 @@ func (r *fileReader) file(name, source string) {
 		fault("want at most %d bytes", maxFileBytes)
 		return
 	}
+	text, err := PlainText(data)
+	if err != nil {
+		fault("%v", err)
+		return
+	}
 	number := 0
-	for line := range strings.Lines(string(data)) {
+	for line := range strings.Lines(text) {
 		number++
 		r.line(line, fmt.Sprintf("%s:%d", name, number))
 	}
@@ -64,23 +75,57 @@ func (r *fileReader) file(name, source string) {
 func (r *fileReader) line(line, source string) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
+		r.signed = r.signed || line == signature && r.depth == 0
 		return
 	}
 	words, ok := splitWords(line)
-	switch {
-	case !ok:
-		r.faults = append(r.faults, Fault{Setting: "line", Value: firstWord(line), Source: source, Problem: "unbalanced quotes"})
-	case len(words) == 0 || words[0] == "":
-		r.faults = append(r.faults, Fault{Setting: "line", Value: firstWord(line), Source: source, Problem: "want the name of a setting"})
-	case strings.EqualFold(words[0], "include"):
-		if len(words) != 2 {
-			r.faults = append(r.faults, Fault{Setting: "include", Value: line, Source: source, Problem: "want one file"})
-			return
-		}
-		r.file(words[1], source)
-	default:
-		r.result = append(r.result, assignment{words[0], words[1:], source})
+	problem := garbled(line)
+	if problem == "" && !ok {
+		problem = "unbalanced quotes"
 	}
+	if problem != "" {
+		r.faults = append(r.faults, Fault{Setting: "line", Value: knownName(line), Source: source, Problem: problem})
+		return
+	}
+	r.add(assignment{name: words[0], words: words[1:], source: source})
+}
+
+// garbled returns the reason why a line does not have the form of a setting, or "".
+func garbled(line string) string {
+	first, _, _ := resp.NextWord([]byte(line))
+	name := leadingName(string(first))
+	rest := string(first[len(name):])
+	switch {
+	case Invisible(rest) != "":
+		return "it has " + Invisible(rest) + ": type the line again"
+	case strings.HasPrefix(rest, "=") || strings.HasPrefix(rest, ":"):
+		return "want a blank between the name and the value, not " + rest[:1]
+	case name == "" || rest != "":
+		return "want the name of a setting; a comment begins with #"
+	}
+	if name = canonical(name); name == "user" || name == "requirepass" { // any text is a valid name or password
+		if i := strings.IndexAny(line, `"'`); i >= 0 {
+			line = line[:i]
+		}
+		if what := Invisible(line); what != "" {
+			return "it has " + what + ": type the line again, or put the word in quotes"
+		}
+	}
+	return ""
+}
+
+// leadingName returns the longest start of text that could be the name of a setting. Those of modules have dots.
+func leadingName(text string) string {
+	rest := strings.TrimLeft(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.")
+	return text[:len(text)-len(rest)]
+}
+
+// knownName returns the name of the setting with which a line begins. Faults show no more, because any other word may be a password.
+func knownName(line string) string {
+	if name := leadingName(line); lookup(canonical(name)) != nil || lookupForeign(name) != nil {
+		return name
+	}
+	return "(hidden)"
 }
 
 // firstWord returns the first word of a line. Faults show no more, because the rest may be a password.

@@ -51,11 +51,11 @@ func TestFileLines(t *testing.T) {
 
 func TestFileFaults(t *testing.T) {
 	for _, tt := range []struct{ text, want string }{
-		{"port 1 # x", `port is "1 # x" (f:1); want one value, 0 to 65535`},
+		{"port 1 # x", `port is "1 # x" (f:1); want one value, 0 to 65535; a comment needs a line of its own`},
 		{"\nport", `port is "" (f:2); want one value, 0 to 65535`},
-		{"include", `include is "include" (f:1); want one file`},
+		{"include", `include is "" (f:1); want one file`},
 		{"include nosuch", `file is "nosuch" (f:1); cannot be read: open nosuch: file does not exist`},
-		{`""`, `line is "\"\"" (f:1); want the name of a setting`},
+		{`""`, `line is "(hidden)" (f:1); want the name of a setting; a comment begins with #`},
 		{`requirepass "secret`, `line is "requirepass" (f:1); unbalanced quotes`},
 		{strings.Repeat("#", maxFileBytes+1), `file is "f" (command line); want at most 4194304 bytes`},
 	} {

@@ -73,7 +73,7 @@ func parseFlags(args []string) flagList {
 			f.faults = append(f.faults, Fault{"completion", strings.Join(words, " "), "flag --completion", "want bash, zsh or fish"})
 			continue
 		}
-		f.result = append(f.result, assignment{name, words, "flag --" + name})
+		f.result = append(f.result, assignment{name: name, words: words, source: "flag --" + name})
 	}
 	return f
 }

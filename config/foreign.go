@@ -1,34 +1,155 @@
 package config
 
-import "strings"
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
 
-// foreign holds the settings of redis-server 7.0 that Duva does not have. Skipping them does no harm, so a command
-// line written for redis-server starts Duva too, with a warning for each. The settings in unsafe are not here.
-var foreign = strings.Fields(`
-	active-defrag-cycle-max active-defrag-cycle-min active-defrag-ignore-bytes
-	active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper active-expire-effort
-	activedefrag activerehashing always-show-logo aof-disable-auto-gc aof-load-truncated
-	aof-rewrite-incremental-fsync aof-timestamp-enabled aof-use-rdb-preamble aof_rewrite_cpulist appenddirname
-	appendfilename auto-aof-rewrite-min-size auto-aof-rewrite-percentage bgsave_cpulist bind-source-addr bio_cpulist
-	busy-reply-threshold cluster-allow-pubsubshard-when-down cluster-allow-reads-when-down
-	cluster-allow-replica-migration cluster-announce-bus-port cluster-announce-hostname cluster-announce-tls-port
-	cluster-config-file cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout
-	cluster-preferred-endpoint-type cluster-replica-no-failover cluster-replica-validity-factor
-	cluster-require-full-coverage cluster-slave-no-failover cluster-slave-validity-factor crash-log-enabled
-	crash-memcheck-enabled disable-thp dynamic-hz enable-module-command enable-protected-configs
-	ignore-warnings io-threads-do-reads jemalloc-bg-thread lazyfree-lazy-eviction
-	lazyfree-lazy-expire lazyfree-lazy-server-del lazyfree-lazy-user-del lazyfree-lazy-user-flush
-	list-compress-depth list-max-listpack-size list-max-ziplist-size lua-time-limit masterauth masteruser
-	maxmemory-eviction-tenacity min-replicas-max-lag min-replicas-to-write min-slaves-max-lag min-slaves-to-write
-	no-appendfsync-on-rewrite oom-score-adj oom-score-adj-values pidfile proc-title-template
-	propagation-error-behavior rdb-del-sync-files rdb-save-incremental-fsync repl-backlog-size repl-backlog-ttl
-	repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync repl-diskless-sync-delay
-	repl-diskless-sync-max-replicas repl-ping-replica-period repl-ping-slave-period repl-timeout replica-announce-ip
-	replica-announce-port replica-announced replica-ignore-disk-write-errors replica-ignore-maxmemory
-	replica-lazy-flush replica-priority replica-read-only replica-serve-stale-data sanitize-dump-payload
-	server_cpulist set-proc-title shutdown-on-sigint shutdown-on-sigterm shutdown-timeout
-	slave-announce-ip slave-announce-port slave-ignore-maxmemory slave-lazy-flush slave-priority slave-read-only
-	slave-serve-stale-data socket-mark-id stream-node-max-bytes stream-node-max-entries supervised syslog-enabled
-	syslog-facility syslog-ident tls-ca-cert-dir tls-client-cert-file tls-client-key-file tls-client-key-file-pass
-	tls-cluster tls-dh-params-file tls-key-file-pass tls-replication tls-session-cache-size
-	tls-session-cache-timeout tls-session-caching`)
+// foreignSetting is a setting of Redis 7.0 to 8.8 or Valkey 9.1 that Duva does not have. Files, flags and variables may give it, and the
+// server skips it with a warning. The settings in unsafe are not among them.
+type foreignSetting struct {
+	Setting       // has Name, Aliases, Kind and Default; Runtime is false if CONFIG GET and SET do not know it
+	promises bool // another value than the default promises something that Duva does not do
+}
+
+// The lists have the names of each setting, separated by commas, and its default in Redis. The default also shows the kind of the value:
+// yes or no, a number, memory with the unit b, or any text.
+const (
+	// harmlessSettings tune parts of Redis that Duva does not have. CONFIG SET stores their values and CONFIG GET returns them, because
+	// frameworks and operators send these commands.
+	harmlessSettings = `
+	active-defrag-cycle-max=25 active-defrag-cycle-min=1 active-defrag-cycle-us=500 active-defrag-ignore-bytes=104857600b
+	active-defrag-max-scan-fields=1000 active-defrag-threshold-lower=10 active-defrag-threshold-upper=100 active-expire-effort=1
+	activedefrag=no activerehashing=yes aof-disable-auto-gc=no aof-load-corrupt-tail-max-size=0b aof-load-truncated=yes
+	aof-rewrite-incremental-fsync=yes aof-timestamp-enabled=no aof-use-rdb-preamble=yes array-slice-size=4096 array-sparse-kmax=10
+	array-sparse-kmin=5 auto-aof-rewrite-min-size=67108864b auto-aof-rewrite-percentage=100 availability-zone=
+	busy-reply-threshold,lua-time-limit=5000 cluster-allow-pubsubshard-when-down=yes cluster-allow-reads-when-down=no
+	cluster-allow-replica-migration=yes cluster-announce-human-nodename= cluster-blacklist-ttl=60 cluster-compatibility-sample-ratio=0
+	cluster-config-save-behavior=sync cluster-link-sendbuf-limit=0b cluster-manual-failover-timeout=5000 cluster-migration-barrier=1
+	cluster-node-timeout=15000 cluster-replica-validity-factor,cluster-slave-validity-factor=10 cluster-require-full-coverage=yes
+	cluster-slot-migration-handoff-max-lag-bytes=1048576b cluster-slot-migration-log-max-len=1000
+	cluster-slot-migration-write-pause-timeout=10000 cluster-slot-stats-enabled=no commandlog-execution-slower-than=10000
+	commandlog-large-reply-max-len=128 commandlog-large-request-max-len=128 commandlog-reply-larger-than=1048576
+	commandlog-request-larger-than=1048576 commandlog-slow-execution-max-len=128 crash-log-enabled=yes crash-memcheck-enabled=yes
+	dual-channel-replication-enabled=no dynamic-hz=yes extended-redis-compatibility=no ignore-warnings= jemalloc-bg-thread=yes
+	key-memory-histograms=no lazyfree-lazy-eviction=no lazyfree-lazy-expire=no lazyfree-lazy-server-del=no lazyfree-lazy-user-del=no
+	lazyfree-lazy-user-flush=no list-compress-depth=0 list-max-listpack-size,list-max-ziplist-size=-2 locale-collate=
+	log-timestamp-format=legacy lookahead=16 masterauth,primaryauth= masteruser,primaryuser= max-new-connections-per-cycle=10
+	max-new-tls-connections-per-cycle=1 maxmemory-eviction-tenacity=10 min-replicas-max-lag,min-slaves-max-lag=10
+	no-appendfsync-on-rewrite=no prefetch-batch-max-size=16 proc-title-template= propagation-error-behavior=ignore
+	rdb-save-incremental-fsync=yes rdb-version-check=strict repl-backlog-size=1048576b repl-backlog-ttl=3600 repl-disable-tcp-nodelay=no
+	repl-diskless-load=disabled repl-diskless-sync=yes repl-diskless-sync-delay=5 repl-diskless-sync-max-replicas=0
+	repl-ping-replica-period,repl-ping-slave-period=10 repl-timeout=60 replica-announce-ip,slave-announce-ip=
+	replica-announce-port,slave-announce-port=0 replica-announced=yes replica-full-sync-buffer-limit=0b
+	replica-ignore-disk-write-errors=no replica-ignore-maxmemory,slave-ignore-maxmemory=yes replica-lazy-flush,slave-lazy-flush=no
+	replica-priority,slave-priority=100 replica-read-only,slave-read-only=yes replica-serve-stale-data,slave-serve-stale-data=yes
+	sanitize-dump-payload=clients set-max-listpack-entries=128 set-max-listpack-value=64b shutdown-timeout=10
+	slot-migration-max-failover-repl-bytes=0 stream-idmp-duration=100 stream-idmp-maxsize=100 stream-node-max-bytes=4096b
+	tls-auto-reload-interval=0 tls-session-cache-size=20480 tls-session-cache-timeout=300 tls-session-caching=yes
+	vset-force-single-threaded-execution=no`
+
+	// promisingSettings protect data or access, or choose addresses. CONFIG SET accepts only their defaults.
+	promisingSettings = `
+	bind-source-addr= cluster-announce-bus-port=0 cluster-announce-client-ipv4= cluster-announce-client-ipv6=
+	cluster-announce-client-port=0 cluster-announce-client-tls-port=0 cluster-announce-hostname= cluster-announce-tls-port=0
+	cluster-preferred-endpoint-type=ip cluster-replica-no-failover,cluster-slave-no-failover=no hide-user-data-from-log=no import-mode=no
+	min-replicas-to-write,min-slaves-to-write=0 rdb-del-sync-files=no shutdown-on-sigint=default shutdown-on-sigterm=default
+	slowlog-entry-max-argc=32 slowlog-entry-max-string-len=128 tls-auth-clients-user=off tls-ca-cert-dir= tls-client-cert-file=
+	tls-client-key-file= tls-client-key-file-pass= tls-dh-params-file= tls-key-file-pass= tls-replication=no`
+
+	// startSettings concern the process, are for tests of Redis, or are obsolete. CONFIG GET and SET do not know them.
+	startSettings = `
+	always-show-logo aof-rewrite-cpulist bgsave-cpulist bio-cpulist cluster-config-file cluster-databases cluster-message-gossip-perc
+	cluster-ping-interval cluster-slot-migration-max-archived-tasks cluster-slot-migration-sync-buffer-drain-timeout debug-context disable-thp
+	enable-debug-assert enable-module-command enable-protected-configs events-per-io-thread hash-seed io-threads-always-active
+	io-threads-do-reads lazyexpire-nested-arbitrary-keys list-max-ziplist-entries list-max-ziplist-value
+	loading-process-events-interval-bytes loadmodule lua-enable-deprecated-api lua-enable-insecure-api lua-replicate-commands
+	min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp oom-score-adj
+	oom-score-adj-values pidfile rdb-key-save-delay rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp repl-rdb-channel
+	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident unixsocketgroup use-exit-on-panic
+	watchdog-period`
+)
+
+// foreign has the settings of the three lists, in their order.
+var foreign = slices.Concat(parseForeign(harmlessSettings, false), parseForeign(promisingSettings, true), parseForeign(startSettings, false))
+
+// parseForeign parses one of the lists.
+func parseForeign(list string, promises bool) (all []*foreignSetting) {
+	for entry := range strings.FieldsSeq(list) {
+		list, value, known := strings.Cut(entry, "=")
+		names := strings.Split(list, ",")
+		s := Setting{Name: names[0], Aliases: names[1:], Kind: Text, Default: value, Runtime: known, Max: math.MaxInt64}
+		digits, inBytes := strings.CutSuffix(value, "b")
+		switch _, number := parseInt(digits); {
+		case value == "yes" || value == "no":
+			s.Kind = YesNo
+		case number && inBytes:
+			s.Kind, s.Default = Memory, digits
+		case number:
+			s.Kind, s.Min = Number, math.MinInt64
+		case IsSecret(s.Name):
+			s.Kind = Secret
+		}
+		all = append(all, &foreignSetting{s, promises})
+	}
+	return all
+}
+
+// IsSecret reports whether the value of a setting may have a password. The setting may be one that only Redis has.
+func IsSecret(name string) bool {
+	return slices.Contains([]string{"requirepass", "origin", "masterauth", "primaryauth", "tls-key-file-pass", "tls-client-key-file-pass"}, strings.ToLower(name))
+}
+
+// foreignNamed maps each name to its setting.
+var foreignNamed = func() map[string]*foreignSetting {
+	m := map[string]*foreignSetting{}
+	for _, f := range foreign {
+		for _, name := range f.Names() {
+			m[name] = f
+		}
+	}
+	return m
+}()
+
+func lookupForeign(name string) *foreignSetting { return foreignNamed[canonical(name)] }
+
+// canonical returns a name of a setting as the tables spell it.
+func canonical(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "-")) }
+
+// text returns the value for CONFIG GET.
+func (f *foreignSetting) text(c *Config) string {
+	if value, given := c.foreignValues[f.Name]; given {
+		return value
+	}
+	return f.Default
+}
+
+const maxForeignBytes = 4096 // of a value; longer ones are refused
+
+// put stores a value in c, or returns the reason why it is refused. It does not change the Config from which c was copied.
+func (f *foreignSetting) put(c *Config, text string) error {
+	value, err := f.parse([]string{text})
+	if err != nil {
+		return err
+	}
+	switch v := value.(type) {
+	case int64:
+		text = strconv.FormatInt(v, 10)
+	case bool:
+		text = strings.ToLower(text)
+	}
+	switch {
+	case len(text) > maxForeignBytes:
+		return fmt.Errorf("argument must be at most %d bytes", maxForeignBytes)
+	case f.promises && !strings.EqualFold(text, f.Default):
+		return fmt.Errorf("Duva does not have this feature of Redis, so the value can only be %q", f.Default)
+	}
+	values := map[string]string{}
+	maps.Copy(values, c.foreignValues)
+	values[f.Name], c.foreignValues = text, values
+	return nil
+}

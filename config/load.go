@@ -48,20 +48,31 @@ func (f Faults) Error() string {
 // The error is ErrHelp, ErrVersion, a WantCompletion, or Faults. With --check, Faults come with a Config that has defaults in
 // place of the wrong values, so that the caller can look for more faults.
 func Load(args, env []string, readFile func(name string) ([]byte, error)) (*Config, error) {
+	return LoadFrom(args, env, Files{Read: readFile})
+}
+
+// LoadFrom is Load for a caller that can also list files, so that include accepts patterns.
+func LoadFrom(args, env []string, files Files) (*Config, error) {
 	flags := parseFlags(args)
 	if flags.wants != nil {
 		return nil, flags.wants
 	}
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
+	r := fileReader{read: files.Read, glob: files.Glob}
 	if flags.file != "" {
-		r := fileReader{read: readFile}
 		r.file(flags.file, "command line")
-		l.faults = append(l.faults, r.faults...)
-		l.apply(r.result, l.unknownInFile)
 		l.config.File = flags.file
 	}
-	l.apply(l.environment(env, readFile), l.unknownInEnv)
-	l.apply(flags.result, l.unknownFlag)
+	inFile := r.result
+	inFlags := r.flags(flags.result)
+	l.faults, l.config.places.found = append(l.faults, r.faults...), r.found
+	l.apply(inFile, l.unknownInFile)
+	if r.signed {
+		l.rewritten = l.config.Users
+	}
+	l.apply(l.environment(env, files.Read), l.unknownInEnv)
+	l.apply(inFlags, l.unknownFlag)
+	l.warnOfPasswords(env)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.checkPostgres(env)
 	l.finish()
@@ -96,6 +107,20 @@ type loader struct {
 	given  map[*Setting]string // where the effective value was given
 	bad    map[*Setting]bool   // settings with a fault, which need no further checks
 	idle   []string            // names of settings that only Redis has: see foreign
+
+	rewritten []User // those of a settings file that CONFIG REWRITE has written, unless a flag or variable has replaced them
+}
+
+// withoutCopies returns the users so far, without the lines that CONFIG REWRITE has written for users of a flag or variable.
+func (l *loader) withoutCopies(given []User) []User {
+	all := l.config.Users
+	for _, u := range given {
+		same := func(other User) bool { return other.Name == u.Name }
+		if slices.ContainsFunc(l.rewritten, same) && l.config.UserSource(u.Name) == "" {
+			all, l.rewritten = slices.DeleteFunc(slices.Clone(all), same), slices.DeleteFunc(slices.Clone(l.rewritten), same)
+		}
+	}
+	return all
 }
 
 // apply sets the values from one source, in order. A later value replaces an earlier one, but the lines of
@@ -104,7 +129,7 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 	var points []SavePoint
 	var origins []Origin
 	for _, a := range all {
-		s := lookup(strings.ReplaceAll(a.name, "_", "-"))
+		s := lookup(canonical(a.name))
 		if s == nil {
 			unknown(a)
 			continue
@@ -114,6 +139,8 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 			l.fault(s, strings.Join(a.words, " "), a.source, err)
 			continue
 		}
+		users, _ := value.([]User)
+		l.config.places.note(s, a, users)
 		if s.Kind == Points {
 			if more := value.([]SavePoint); len(more) == 0 {
 				points = nil
@@ -127,15 +154,19 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 			value = slices.Clone(origins)
 		}
 		if s.Kind == Users { // those of all sources: a flag must not remove the restrictions in the file
-			value = slices.Concat(l.config.Users, value.([]User))
+			value = slices.Concat(l.withoutCopies(users), users)
 		}
 		s.put(l.config, value)
 		l.given[s] = a.source
 	}
 }
 
-// lenient accepts forms that CONFIG SET does not: true and false, and no value, which means yes.
+// lenient accepts forms that CONFIG SET does not: true and false, and no value, which means yes. It also accepts
+// `""` as no save points, which is what --save "" becomes if no shell removes the quotes.
 func (s *Setting) lenient(words []string) []string {
+	if s.Kind == Points && len(words) == 1 && (words[0] == `""` || words[0] == "''") {
+		return nil
+	}
 	if s.Kind != YesNo || len(words) > 1 {
 		return words
 	}
@@ -152,6 +183,9 @@ func (l *loader) fault(s *Setting, value, source string, err error) {
 	problem := "want " + s.want()
 	if errors.Is(err, errOneValue) {
 		problem = "want one value, " + s.want()
+	}
+	if strings.Contains(value, " #") {
+		problem += "; a comment needs a line of its own"
 	}
 	if wrong, ok := errors.AsType[*lineFault](err); ok {
 		value, problem = wrong.first, wrong.problem
@@ -179,42 +213,6 @@ func (l *loader) warn(format string, args ...any) {
 	}
 }
 
-// unknownInFile skips a setting that Duva does not have, with a warning, so that a redis.conf works
-// unchanged. It refuses settings that restrict access, because skipping them would be unsafe.
-func (l *loader) unknownInFile(a assignment) {
-	if why := unsafe[strings.ToLower(a.name)]; why != "" {
-		l.faults = append(l.faults, Fault{a.name, strings.Join(a.words, " "), a.source, why + "; skipping this could let anybody in"})
-		return
-	}
-	if name := strings.ToLower(a.name); slices.Contains(foreign, name) {
-		l.idle = append(l.idle, name)
-		return
-	}
-	l.warn("unknown setting %s skipped (%s)%s", a.name, a.source, hint("", a.name))
-}
-
-// hint returns a question about the setting with a similar name, or "". The name follows the prefix.
-func hint(prefix, name string) string {
-	near := nearest(name)
-	if near == "" {
-		return ""
-	}
-	return "; did you mean " + prefix + near + "?"
-}
-
-func (l *loader) unknownInEnv(a assignment) { l.warn("unknown variable %s skipped", a.source) }
-
-// unknownFlag skips a flag of redis-server that Duva does not need, with a warning. Any other unknown flag
-// is probably a typing error, so the program does not start.
-func (l *loader) unknownFlag(a assignment) {
-	name := strings.ToLower(a.name)
-	if slices.Contains(foreign, name) || unsafe[name] != "" {
-		l.unknownInFile(a)
-		return
-	}
-	l.faults = append(l.faults, Fault{"argument", "--" + a.name, "command line", "unknown flag" + hint("--", a.name)})
-}
-
 // environment returns the DUVA_ variables. They have no order, so different values for two names of one
 // setting are a fault. A secret may also be the content of a file: DUVA_REQUIREPASS_FILE=/run/secrets/password.
 func (l *loader) environment(env []string, readFile func(string) ([]byte, error)) []assignment {
@@ -231,14 +229,22 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 			l.warn("%s skipped: %s is not for Duva", variable, withoutPassword(value))
 			continue
 		}
-		a := assignment{strings.ToLower(strings.ReplaceAll(name, "_", "-")), []string{value}, variable}
+		a := assignment{name: canonical(name), words: []string{value}, source: variable}
 		if secret := lookup(strings.TrimSuffix(a.name, "-file")); lookup(a.name) == nil && secret != nil && secret.Kind == Secret {
 			text, err := readFile(value)
 			if err != nil {
 				l.faults = append(l.faults, Fault{secret.Name, value, variable, "cannot read the file: " + err.Error()})
 				continue
 			}
-			a = assignment{secret.Name, []string{strings.TrimRight(string(text), "\r\n")}, variable}
+			password, err := passwordIn(text)
+			if err != nil {
+				l.faults = append(l.faults, Fault{"file", value, variable, err.Error()})
+				continue
+			}
+			if strings.TrimSpace(password) != password {
+				l.warn("the password in %s (%s) begins or ends with a blank, which clients must send too", value, variable)
+			}
+			a = assignment{name: secret.Name, words: []string{password}, source: variable}
 		}
 		if s := lookup(a.name); s != nil {
 			other, twice := first[s]
@@ -322,6 +328,9 @@ func (c *Config) contradictions() []Fault {
 		all = append(all, Fault{Setting: "cluster-port", Value: fmt.Sprint(c.PeerPort()), Problem: "want another port than clients use"})
 	}
 	all = append(all, c.tlsFaults()...)
+	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" {
+		all = append(all, Fault{Setting: "tls-ca-cert-file", Problem: "want a file, since tls-cluster is set: it has the authority that signs the certificates of the nodes"})
+	}
 	all = append(all, c.originFaults()...)
 	all = append(all, c.userFaults()...)
 	if c.HTTPPort != 0 && (c.HTTPPort == c.Port || c.HTTPPort == c.TLSPort) {
@@ -338,6 +347,8 @@ func (c *Config) tlsFaults() []Fault {
 	case c.TLSPort != 0:
 	case c.HTTPTLS && c.HTTPPort != 0:
 		cause = "want a file, since http-tls is set"
+	case c.TLSCluster && c.Member():
+		cause = "want a file, since tls-cluster is set"
 	default:
 		return nil
 	}

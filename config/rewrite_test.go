@@ -98,7 +98,7 @@ func TestRewriteKeepsUnknownLines(t *testing.T) {
 	})
 	require.NoError(t, err)
 	got := withoutAlways(string(cfg.Rewrite([]byte(file))))
-	assert.Equal(t, "include other.conf\nactiverehashing yes\nhz 20\n# ??? not balanced \"\n"+generated+"timeout 9\n", got)
+	assert.Equal(t, "include other.conf\nactiverehashing yes\nhz 20\n# ??? not balanced \"\n"+generated, got)
 }
 
 func TestRewriteKeepsPortZero(t *testing.T) {

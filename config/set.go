@@ -9,7 +9,7 @@ import (
 type Pair struct{ Name, Value string }
 
 // Get returns the settings that match any of the patterns, each once, in the order of the table (CONFIG
-// GET).
+// GET). Settings that only Redis has come last.
 //
 // As in Redis, a pattern with *, ? or [ is matched against names and aliases in lower case. Any other
 // pattern is a name, and the reply repeats its spelling. match(pattern, text) does the matching; both
@@ -30,11 +30,7 @@ func (c *Config) Get(match func(pattern, text string) bool, patterns ...string) 
 		}
 	}
 	var found []Pair
-	for i := range Settings {
-		s := &Settings[i]
-		if s.Kind == Users {
-			continue // as in Redis: ACL LIST shows them
-		}
+	add := func(s *Setting, text func(*Config) string) {
 		for _, name := range s.Names() {
 			as, ok := asked[name]
 			for _, g := range globs {
@@ -47,8 +43,18 @@ func (c *Config) Get(match func(pattern, text string) bool, patterns ...string) 
 				}
 			}
 			if ok {
-				found = append(found, Pair{as.text, s.text(c)})
+				found = append(found, Pair{as.text, text(c)})
 			}
+		}
+	}
+	for i := range Settings {
+		if s := &Settings[i]; s.Kind != Users { // as in Redis: ACL LIST shows them
+			add(s, s.text)
+		}
+	}
+	for _, f := range foreign {
+		if f.Runtime {
+			add(&f.Setting, f.text)
 		}
 	}
 	return found
@@ -82,6 +88,9 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 	seen := map[*Setting]bool{}
 	for i := 0; i < len(pairs); i += 2 {
 		s := lookup(pairs[i])
+		if f := lookupForeign(pairs[i]); f != nil && f.Runtime {
+			s = &f.Setting
+		}
 		switch {
 		case s == nil || s.Kind == Users:
 			return nil, &SetError{Name: pairs[i]}
@@ -97,6 +106,12 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 	next := *c
 	next.settled = c.firstInForce()
 	for i := 0; i < len(pairs); i += 2 {
+		if f := lookupForeign(pairs[i]); f != nil {
+			if err := f.put(&next, pairs[i+1]); err != nil {
+				return nil, &SetError{strings.ToLower(pairs[i]), err.Error()}
+			}
+			continue
+		}
 		s := lookup(pairs[i])
 		value, err := s.parse(pairs[i+1 : i+2])
 		if err != nil {

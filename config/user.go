@@ -12,7 +12,14 @@ type User struct {
 }
 
 // line returns the user as in a settings file.
-func (u User) line() string { return join(append([]string{u.Name}, u.Rules...), " ", word) }
+func (u User) line() string {
+	return join(append([]string{u.Name}, u.Rules...), " ", func(text string) string {
+		if Invisible(text) != "" {
+			return quoted(text)
+		}
+		return word(text)
+	})
+}
 
 // parseUsers parses one line, or several lines in one word: an environment variable has all of them.
 func parseUsers(words []string) (any, error) {

@@ -1,0 +1,99 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Files gives LoadFrom access to files. Relative names begin at the directory in which the program was started.
+type Files struct {
+	Read func(name string) ([]byte, error)      // like os.ReadFile
+	Glob func(pattern string) ([]string, error) // like filepath.Glob; nil: a pattern is the name of a single file
+}
+
+// include reads the files of an include line or flag. As in Redis, a relative name begins at the setting dir if an earlier line has
+// given it, and a pattern may match no file. If dir has no such file, the name begins at the working directory.
+func (r *fileReader) include(words []string, source string) {
+	if len(words) != 1 || words[0] == "" {
+		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source, Problem: "want one file"})
+		return
+	}
+	name := words[0]
+	if inDir := path.Join(r.dir, name); r.dir != "" && !path.IsAbs(name) && r.exists(inDir) {
+		if r.found == nil {
+			r.found = map[string]string{}
+		}
+		r.found[name], name = inDir, inDir
+	}
+	names, err := r.expand(name)
+	if err != nil {
+		r.faults = append(r.faults, Fault{Setting: "include", Value: name, Source: source, Problem: err.Error()})
+	}
+	r.depth++
+	for _, name := range names {
+		r.file(name, source)
+	}
+	r.depth--
+}
+
+// exists reports whether there is a file with a name, or one that matches it.
+func (r *fileReader) exists(name string) bool {
+	if r.isPattern(name) {
+		names, _ := r.expand(name)
+		return len(names) > 0
+	}
+	_, err := r.read(name)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func (r *fileReader) isPattern(name string) bool {
+	return r.glob != nil && strings.ContainsAny(name, "*?[")
+}
+
+// expand returns the files that a name stands for, in the order of their names. As in a shell, a wildcard does not match hidden files,
+// which editors leave behind.
+func (r *fileReader) expand(name string) ([]string, error) {
+	if !r.isPattern(name) {
+		return []string{name}, nil
+	}
+	if _, err := r.read(name); err == nil {
+		return []string{name}, nil
+	}
+	// Glob ignores a directory that it may not read, whose files may have the password.
+	if dir := path.Dir(name); !r.isPattern(dir) {
+		if _, err := r.read(dir); errors.Is(err, fs.ErrPermission) {
+			return nil, err
+		}
+	}
+	names, err := r.glob(name)
+	hidden := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
+	if !hidden(name) {
+		names = slices.DeleteFunc(names, hidden)
+	}
+	return names, err
+}
+
+// flags returns the flags, with the lines of the included files in the place of each --include.
+func (r *fileReader) flags(all []assignment) []assignment {
+	r.result = nil
+	for _, a := range all {
+		r.add(a)
+	}
+	return r.result
+}
+
+// add adds a line or a flag to the result.
+func (r *fileReader) add(a assignment) {
+	switch name := strings.ToLower(a.name); {
+	case name == "include":
+		r.include(a.words, a.source)
+		return
+	case name == "dir" && len(a.words) == 1:
+		r.dir = a.words[0]
+	}
+	a.included = r.depth > 0
+	r.result = append(r.result, a)
+}

@@ -1,0 +1,138 @@
+package config
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+const byteOrderMark = "\ufeff"
+
+// Marks at the start of a file in UTF-16.
+var (
+	littleMark = []byte{0xff, 0xfe}
+	bigMark    = []byte{0xfe, 0xff}
+)
+
+var (
+	lineEnds     = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+	rareLineEnds = strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
+)
+
+// PlainText returns the text of a file that a person has saved: in UTF-8, without byte order marks, and with \n at the ends of lines.
+// The file may be in UTF-16 if it begins with a byte order mark. Other bytes that are not UTF-8 stay as they are, because a password may
+// have any. The error names the line and the cause, and has nothing of the content.
+func PlainText(data []byte) (string, error) {
+	text := string(data)
+	if order := utf16Order(data); order != nil {
+		if len(data)%2 != 0 {
+			return "", errors.New("it begins in UTF-16 and ends in another encoding: save it as UTF-8")
+		}
+		units := make([]uint16, len(data)/2)
+		for i := range units {
+			units[i] = order.Uint16(data[2*i:])
+		}
+		text = string(utf16.Decode(units))
+		if line := lineWith(text, isAppendedASCII); line > 0 {
+			return "", fmt.Errorf("it begins in UTF-16 and continues in another encoding in line %d: save it as UTF-8", line)
+		}
+	}
+	if text = lineEnds.Replace(text); !strings.Contains(text, "\n") {
+		text = rareLineEnds.Replace(text)
+	}
+	if line := lineWith(text, func(line string) bool { return strings.Contains(line, "\x00") }); line > 0 {
+		return "", fmt.Errorf("line %d has zero bytes, as UTF-32 has, or UTF-16 without a byte order mark: save it as UTF-8", line)
+	}
+	var plain strings.Builder
+	for line := range strings.Lines(text) { // files that were joined with cat have further marks
+		plain.WriteString(strings.TrimLeft(line, byteOrderMark))
+	}
+	return plain.String(), nil
+}
+
+// utf16Order returns the byte order that the mark at the start of data announces, or nil.
+func utf16Order(data []byte) binary.ByteOrder {
+	switch {
+	case bytes.HasPrefix(data, littleMark):
+		return binary.LittleEndian
+	case bytes.HasPrefix(data, bigMark):
+		return binary.BigEndian
+	}
+	return nil
+}
+
+// isAppendedASCII reports whether a line that was read as UTF-16 is really ASCII, which a shell has appended to the file. Each of its
+// characters then consists of two bytes of ASCII, and the last one has the line end.
+func isAppendedASCII(line string) bool {
+	last, _ := utf8.DecodeLastRuneInString(line)
+	return (last>>8 == '\n' || last&0xff == '\n') && !strings.ContainsFunc(line, func(r rune) bool { return r < 0x100 || r&0x8080 != 0 })
+}
+
+// lineWith returns the number of the first line for which has is true, or 0.
+func lineWith(text string, has func(line string) bool) int {
+	number := 0
+	for line := range strings.Lines(text) {
+		if number++; has(line) {
+			return number
+		}
+	}
+	return 0
+}
+
+// Invisible describes the first character of text that looks like a blank or like nothing, but is not an ASCII blank. It returns "" if
+// there is none. Text that is copied from a web page often has such characters.
+func Invisible(text string) string {
+	for i, r := range text {
+		switch {
+		case r == '\u00a0', r == utf8.RuneError && text[i] == 0xa0: // the byte is that of Latin-1
+			return "a no-break space (U+00A0)"
+		case r >= utf8.RuneSelf && (unicode.IsSpace(r) || unicode.Is(unicode.Cf, r)):
+			return fmt.Sprintf("an invisible character (%U)", r)
+		}
+	}
+	return ""
+}
+
+// passwordIn returns the password in a file, which has nothing else but line ends.
+func passwordIn(data []byte) (string, error) {
+	text, err := PlainText(data)
+	if err != nil {
+		return "", err
+	}
+	switch text = strings.Trim(text, "\n"); {
+	case strings.TrimSpace(text) == "":
+		return "", errors.New("it is empty, and the server would have no password")
+	case strings.Contains(text, "\n"):
+		return "", errors.New("it has several lines: remove all but the password, also comments")
+	case Invisible(text) != "":
+		return "", fmt.Errorf("the password has %s: remove it", Invisible(text))
+	}
+	return text, nil
+}
+
+// SecretIn returns the secret of a cluster in the content of its file. Files that differ only in their encoding, line ends, comments and
+// blanks around the lines give the same secret. Random bytes are a secret as they are. The result is empty if the file has no secret.
+func SecretIn(data []byte) []byte {
+	data = bytes.TrimSpace(data)
+	whole := data
+	if bytes.HasPrefix(data, bigMark) && len(data)%2 != 0 && data[len(data)-1] == 0 { // TrimSpace has removed half of a line end
+		whole = data[:len(data)-1]
+	}
+	text, err := PlainText(whole)
+	if err != nil || !utf8.ValidString(text) {
+		return data
+	}
+	var lines []string
+	for line := range strings.Lines(text) {
+		line = strings.TrimFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+		if line != "" && line != "#" && !strings.HasPrefix(line, "# ") { // a secret may begin with #
+			lines = append(lines, line)
+		}
+	}
+	return []byte(strings.Join(lines, "\n"))
+}

@@ -1,0 +1,148 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// guards are the settings that protect the server. If the server skipped a misspelled one, it could run without the protection.
+var guards = strings.Fields(`requirepass user aclfile acl-pubsub-default include bind protected-mode rename-command unixsocketperm
+	enable-debug-command http-bind http-console http-tls cluster-secret-file
+	tls-port tls-cluster tls-auth-clients tls-cert-file tls-key-file tls-ca-cert-file tls-protocols tls-ciphers`)
+
+// otherWords maps the names that other programs use for a guard to its name here.
+var otherWords = map[string]string{
+	"password": "requirepass", "pass": "requirepass", "passwd": "requirepass", "auth": "requirepass", "acl": "aclfile",
+	"secret": "cluster-secret-file", "cluster-secret": "cluster-secret-file", "tls": "tls-port", "ssl": "tls-port",
+}
+
+// misspelledGuard returns the guard that an unknown name probably means, or "".
+func misspelledGuard(name string) string {
+	name = canonical(name)
+	if meant := nearest(name); meant != "" && !slices.Contains(guards, meant) {
+		return ""
+	}
+	for _, guard := range guards {
+		short := len(guard) <= len("bind") // two changes make any short word another one
+		if d := distance(name, guard); d <= 1 || d == 2 && (!short || sameLetters(name, guard)) {
+			return guard
+		}
+	}
+	return ""
+}
+
+func sameLetters(a, b string) bool {
+	return slices.Equal(slices.Sorted(slices.Values([]byte(a))), slices.Sorted(slices.Values([]byte(b))))
+}
+
+// meantGuard is misspelledGuard for a line of a file, where a blank may also be missing or surplus.
+func meantGuard(a assignment) string {
+	name := canonical(a.name)
+	if guard := misspelledGuard(name); guard != "" {
+		return guard
+	}
+	if strings.Contains(name, "requirepass") {
+		return "requirepass"
+	}
+	if len(a.words) > 0 {
+		first := canonical(a.words[0])
+		for _, guard := range guards {
+			if guard == name+first || guard == name+"-"+first {
+				return guard
+			}
+		}
+	}
+	return otherWords[name]
+}
+
+// unknownInFile skips a setting that Duva does not have, with a warning, so that the file of a later Redis works unchanged. It refuses
+// the line if skipping it could be unsafe. No message shows a value, or a word that may be a password.
+func (l *loader) unknownInFile(a assignment) {
+	if l.skipForeign(a) {
+		return
+	}
+	switch guard := meantGuard(a); {
+	case guard != "":
+		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown setting; did you mean " + guard + "? " + mustNotSkip})
+	case len(a.words) == 0:
+		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown word; want the name of a setting, a blank and a value"})
+	default:
+		l.warn("unknown setting %s skipped (%s)%s", a.name, a.source, hint("", a.name))
+	}
+}
+
+const mustNotSkip = "skipping this could let anybody in"
+
+// skipForeign handles a setting that only Redis has, and reports whether a is one.
+func (l *loader) skipForeign(a assignment) bool {
+	name := canonical(a.name)
+	if why := unsafe[name]; why != "" {
+		l.faults = append(l.faults, Fault{a.name, strings.Join(a.words[:min(1, len(a.words))], ""), a.source, why + "; " + mustNotSkip})
+		return true
+	}
+	f := lookupForeign(name)
+	if f == nil {
+		return false
+	}
+	if err := f.put(l.config, strings.Join(a.words, " ")); err != nil && f.promises {
+		l.warn("%s skipped (%s): %v", name, a.source, err)
+		return true
+	}
+	l.idle = append(l.idle, name)
+	return true
+}
+
+// hint returns a question about the setting with a similar name, or "". The name follows the prefix.
+func hint(prefix, name string) string {
+	near := nearest(name)
+	if near == "" {
+		return ""
+	}
+	return "; did you mean " + prefix + near + "?"
+}
+
+// unknownInEnv skips a variable with a warning, because other programs may use the prefix, too. It refuses a misspelled guard.
+func (l *loader) unknownInEnv(a assignment) {
+	if l.skipForeign(a) {
+		return
+	}
+	guard := misspelledGuard(a.name)
+	if strings.HasPrefix(a.name, "requirepass") || misspelledGuard(strings.TrimSuffix(a.name, "-file")) == "requirepass" {
+		guard = "requirepass"
+	}
+	if guard == "" {
+		l.warn("unknown variable %s skipped", a.source)
+		return
+	}
+	l.faults = append(l.faults, Fault{"variable", a.source, "environment", "unknown setting; did you mean " + guard + "? " + mustNotSkip})
+}
+
+// unknownFlag skips a flag of redis-server that Duva does not need, with a warning. Any other unknown flag
+// is probably a typing error, so the program does not start.
+func (l *loader) unknownFlag(a assignment) {
+	if a.included {
+		l.unknownInFile(a)
+	} else if name := leadingName(a.name); !l.skipForeign(a) {
+		l.faults = append(l.faults, Fault{"argument", "--" + name, "command line", "unknown flag" + hint("--", name)})
+	}
+}
+
+// passwordVariables give a password to the images of Redis and Valkey.
+var passwordVariables = []string{"REDIS_PASSWORD", "REDIS_PASSWORD_FILE", "VALKEY_PASSWORD", "VALKEY_PASSWORD_FILE"}
+
+// warnOfPasswords warns if the environment has a password that is meant for Redis, and the server has none.
+func (l *loader) warnOfPasswords(env []string) {
+	c := l.config
+	if c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" }) {
+		return
+	}
+	for _, entry := range env {
+		switch variable, value, _ := strings.Cut(entry, "="); {
+		case variable == "DUVA_REQUIREPASS" && value == "":
+			l.warn("the server has no password, because DUVA_REQUIREPASS is empty")
+		case value == "":
+		case slices.Contains(passwordVariables, variable), (variable == "REDIS_ARGS" || variable == "VALKEY_EXTRA_FLAGS") && strings.Contains(value, "requirepass"):
+			l.warn("the server has no password, because it does not read %s: set DUVA_REQUIREPASS or DUVA_REQUIREPASS_FILE", variable)
+		}
+	}
+}
