@@ -18,7 +18,7 @@ func (us *Users) File() string {
 	return b.String()
 }
 
-// Load returns the users of a file, which has one line for each user: "user NAME RULES". If the file does not name
+// Load returns the users of a file, which has one line for each user: "user NAME RULES". Lines that begin with # are comments. If the file does not name
 // "default", this user may do everything. Clients of a user who is also in the file stay connected. The error has all faults
 // in the words of Redis, and no passwords.
 func (us *Users) Load(file, text string) (*Users, error) {
@@ -29,7 +29,7 @@ func (us *Users) Load(file, text string) (*Users, error) {
 	for line := range strings.Lines(text) {
 		n++
 		words := Words(line)
-		if len(words) == 0 {
+		if len(words) == 0 || words[0][0] == '#' {
 			continue
 		}
 		if len(words) < 2 || words[0] != "user" {

@@ -18,7 +18,7 @@ func TestAFileGivesTheUsersThatItWasWrittenFrom(t *testing.T) {
 	assert.Equal(t, users.File(), again.File())
 }
 
-// The expected text is that of redis-server 7.0.15, except for line 15, which crashes it.
+// The expected text is that of redis-server 7.0.15, except for line 15, which crashes it, and for the comment, which later releases accept.
 func TestAFileWithWrongLinesIsRefused(t *testing.T) {
 	file := `user alice on >pw
 foo
@@ -41,7 +41,6 @@ user ida (+get`
 		"f:2 should start with user keyword followed by the username.",
 		"f:3: Error in applying operation '+bar': Unknown command or category name in ACL.",
 		"WARNING: Duplicate user 'bob' found on line 5.",
-		"f:6 should start with user keyword followed by the username.",
 		"f:7 should start with user keyword followed by the username.",
 		"WARNING: Duplicate user 'alice' found on line 8.",
 		"f:9: Syntax error.",

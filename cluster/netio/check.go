@@ -122,7 +122,8 @@ func inDir(err error) error {
 	return fmt.Errorf("%w; relative names begin at dir, which is %s", err, dir)
 }
 
-// ReadSecret returns the secret of the cluster: the file without blanks and line ends around it. An empty name means none.
+// ReadSecret returns the file with the secret of the cluster, without blanks and line ends around it. An empty name means none. Releases
+// before level 4 use these bytes as the secret, and later ones the result of config.SecretIn.
 func ReadSecret(name string) ([]byte, error) {
 	if name == "" {
 		return nil, nil
@@ -131,8 +132,8 @@ func ReadSecret(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster-secret-file: %w", inDir(err))
 	}
-	if b = bytes.TrimSpace(b); len(b) == 0 {
-		return nil, fmt.Errorf("cluster-secret-file: %s is empty", name)
+	if b = bytes.TrimSpace(b); len(config.SecretIn(b)) == 0 {
+		return nil, fmt.Errorf("cluster-secret-file: %s is empty, or has only comments", name)
 	}
 	return b, nil
 }

@@ -5,9 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -150,7 +152,14 @@ func (k *keys) look() (seen [3]stamp) {
 }
 
 func (k *keys) load() (m material, err error) {
-	m.pair, err = tls.LoadX509KeyPair(k.cert, k.key)
+	cert, err := readPEM(k.cert)
+	if err != nil {
+		return m, inDir(err)
+	}
+	key, err := readPEM(k.key)
+	if err == nil {
+		m.pair, err = tls.X509KeyPair(cert, key)
+	}
 	if err == nil && k.roots != "" {
 		m.clients, err = readRoots(k.roots)
 	}
@@ -205,7 +214,7 @@ func transport(nc net.Conn) net.Conn {
 
 // readRoots returns the certificates of the authorities in a file.
 func readRoots(name string) (*x509.CertPool, error) {
-	text, err := os.ReadFile(name)
+	text, err := readPEM(name)
 	if err != nil {
 		return nil, err
 	}
@@ -214,4 +223,21 @@ func readRoots(name string) (*x509.CertPool, error) {
 		return nil, errors.New(name + ": the file has no certificate")
 	}
 	return roots, nil
+}
+
+// readPEM returns a file with certificates or a key in the strict form that package pem needs.
+func readPEM(name string) ([]byte, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	text, err := config.PlainText(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: want a text in PEM, but %w", name, err)
+	}
+	var strict []byte
+	for line := range strings.Lines(text) {
+		strict = append(strict, strings.TrimSpace(line)+"\n"...)
+	}
+	return strict, nil
 }

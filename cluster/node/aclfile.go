@@ -3,6 +3,8 @@ package node
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"duva/cache"
 	"duva/cluster/acl"
@@ -23,12 +25,17 @@ const (
 // LoadUsers returns the users that a server begins with: those of the setting aclfile, or those of the lines with the
 // setting user. An error names all faults, but no passwords.
 func LoadUsers(cfg *config.Config, files FindFile) (*acl.Users, error) {
-	users, err := settingsUsers(acl.New(catalog), cfg)
+	return loadUsers(acl.New(catalog), cfg, files)
+}
+
+// loadUsers is LoadUsers. Of users it takes only the commands that they know.
+func loadUsers(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users, error) {
+	users, err := settingsUsers(users, cfg)
 	if err != nil {
 		return nil, err
 	}
 	if cfg.ACLFile != "" {
-		return readACLFile(users, cfg.ACLFile, files)
+		return readACLFile(users, cfg, files)
 	}
 	var faults []error
 	for _, line := range cfg.Users {
@@ -60,17 +67,60 @@ func (n *Node) BareUsers() *acl.Users {
 	return users
 }
 
-// readACLFile returns the users in a file.
-func readACLFile(users *acl.Users, path string, files FindFile) (*acl.Users, error) {
+// readACLFile returns the users in the file of the setting aclfile. If the file does not name the user "default", that user has the
+// password of requirepass. Redis drops the password then, and so opens the server.
+func readACLFile(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users, error) {
+	path := cfg.ACLFile
 	disk, name, err := files(path)
-	var text []byte
+	var data []byte
 	if err == nil {
-		text, err = vfs.ReadFile(disk, name, maxACLBytes)
+		data, err = vfs.ReadFile(disk, name, maxACLBytes)
+	}
+	var text string
+	if err == nil {
+		text, err = config.PlainText(data)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("Error loading ACLs, opening file '%s': %w", path, err)
 	}
-	return users.Load(path, string(text))
+	lines, namesDefault := strings.Split(text, "\n"), false
+	for i, line := range lines {
+		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") {
+			line = ""
+		}
+		if what := config.Invisible(line); what != "" && !isSavedUser(users, line) {
+			return nil, fmt.Errorf("%s:%d has %s: type the line again, or give such a password by its hash", path, i+1, what)
+		}
+		words := acl.Words(line)
+		lines[i], namesDefault = line, namesDefault || len(words) > 1 && words[1] == acl.Default
+	}
+	if users, err = users.Load(path, strings.Join(lines, "\n")); err != nil || namesDefault {
+		return users, err
+	}
+	return acl.RequirePassword(users, cfg.RequirePass)
+}
+
+// isSavedUser reports whether a line is exactly as ACL SAVE writes it. Its names and patterns may have any characters.
+func isSavedUser(users *acl.Users, line string) bool {
+	loaded, err := users.Load("", line)
+	return err == nil && slices.ContainsFunc(loaded.All(), func(u *acl.User) bool { return u.String() == line })
+}
+
+// rewrittenUsers returns the users for CONFIG REWRITE. It returns an error if the next start would undo a change of a user, because
+// the line of that user is not in the settings file itself.
+func (n *Node) rewrittenUsers() ([]config.User, error) {
+	cfg, present := n.Config(), n.Users()
+	given, err := loadUsers(present, cfg, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range given.All() {
+		now := present.Get(u.Name())
+		if source := cfg.UserSource(u.Name()); source != "" && (now == nil || now.Rules() != u.Rules()) {
+			return nil, fmt.Errorf("the user %s has changed, and its line is not in this file (%s): change the line there and restart, or move it to this file", u.Name(), source)
+		}
+	}
+	return userLines(present), nil
 }
 
 // userLines returns the users as lines of a settings file.
@@ -90,7 +140,7 @@ func aclLoad(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	done := c.laterOK("ERR ")
 	n.withFiles(func() {
-		next, err := readACLFile(n.Users(), path, n.ports.Files)
+		next, err := readACLFile(n.Users(), n.Config(), n.ports.Files)
 		if err != nil {
 			done(err)
 			return
