@@ -84,6 +84,26 @@ func TestBrowserKeyboard(t *testing.T) {
 	b.await(textIs("health", "does not answer"))
 }
 
+func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
+	s, page := startAlone(t)
+	c := newClient(s, 0)
+	defer c.close()
+	_, _, err := c.ask(s.addresses[0], "SET", "k", "of database 0")
+	require.NoError(t, err)
+	b := startBrowser(t)
+	b.open("http://"+page+"/#shell", 1280, "light")
+	b.await(visible + "!!document.querySelector('#figures svg')")
+	b.eval("document.getElementById('command').focus()")
+	for i, step := range []struct{ line, want string }{
+		{"SELECT 3", "OK"}, {"GET k", "(nil)"}, {"SELECT 99", "out of range"}, {"GET k", "(nil)"}, {"select 0", "OK"}, {"GET k", "of database 0"},
+		{"MULTI", "connection of its own"}, {"WATCH k", "connection of its own"}, {"AUTH ann secret", "connection of its own"},
+	} {
+		b.press(step.line + "\r")
+		b.await(fmt.Sprintf("!!document.querySelectorAll('#out pre')[%d]?.textContent.includes(%q)", i, step.want))
+	}
+	assert.Empty(t, b.faults)
+}
+
 // users has the commands of README.md that make a user for an application, and one for a colleague who only looks.
 var users = regexp.MustCompile(`redis-cli (?:-p \d+ )?(ACL SETUSER (?:app|viewer) (?:.*\\\n)*.*)`)
 

@@ -19,7 +19,7 @@ var inspections = func() map[string]bool {
 		pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub
 		cluster|count-failure-reports cluster|countkeysinslot cluster|getkeysinslot cluster|info cluster|keyslot cluster|links cluster|moves
 		cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots
-		origin|list`) {
+		script|exists origin|list`) {
 		m[name] = true
 	}
 	return m
@@ -30,7 +30,7 @@ var inspections = func() map[string]bool {
 func (n *Node) Changes(args [][]byte) string {
 	cmd := n.shared.Table.Find(args)
 	switch {
-	case cmd == nil, cmd.Flags&cache.ReadOnly != 0, cmd.Scope == cache.ScopeSession, inspections[cmd.Name], strings.HasSuffix(cmd.Name, "|help"):
+	case cmd == nil, cmd.Flags&cache.ReadOnly != 0, concernsConnection(cmd), inspections[cmd.Name], strings.HasSuffix(cmd.Name, "|help"):
 		return ""
 	case !cmd.AllowsArity(len(args)):
 		return cmd.Name
@@ -39,6 +39,11 @@ func (n *Node) Changes(args [][]byte) string {
 		return cmd.Name + " " + string(args[cmd.KeyAt(args, 0)])
 	}
 	return cmd.Name
+}
+
+// concernsConnection reports whether a command concerns only its own connection. The session runs SCRIPT too, but all clients share the scripts.
+func concernsConnection(cmd *cache.Command) bool {
+	return cmd.Scope == cache.ScopeSession && !strings.HasPrefix(cmd.Name, "script|")
 }
 
 // Converses reports whether a command has other replies than a single one, or messages after it. A client that sends a command and

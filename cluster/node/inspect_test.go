@@ -34,6 +34,12 @@ func TestOnlyCommandsThatMayChangeSomethingAreChanges(t *testing.T) {
 		"PUBLISH c m":         "publish",
 		"SHUTDOWN":            "shutdown",
 		"CLUSTER FORGET node": "cluster|forget",
+		"SCRIPT EXISTS a":     "",
+		"SCRIPT FLUSH":        "script|flush",
+		"SCRIPT LOAD text":    "script|load",
+		"SCRIPT KILL":         "script|kill",
+		"FUNCTION FLUSH":      "function|flush",
+		"FUNCTION KILL":       "function|kill",
 		"DEBUG SLEEP 1":       "debug",
 	} {
 		assert.Equal(t, want, n.Changes(fields(command)), command)

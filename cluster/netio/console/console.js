@@ -564,6 +564,10 @@ function lines(v, indent = '') {
 
 const past = []; // the last 200 commands
 let place = 0;
+let selected = 0; // the database of the shell
+
+// Each command of the shell has a connection of its own. These commands would change that connection and nothing else.
+const fleeting = /^(multi|exec|discard|watch|unwatch|auth|hello .+|reset|quit|readonly|readwrite|asking|client (setname|setinfo|no-evict|no-touch|caching))( |$)/;
 
 function print(...parts) {
   $('out').append(...parts);
@@ -579,10 +583,19 @@ $('line').onsubmit = guarded(async e => {
   if (line !== past.at(-1)) past.push(line);
   place = past.splice(0, past.length - 200) && past.length;
   $('command').value = $('hint').textContent = '';
-  print(el('p', {}, '> ' + line));
-  let [result] = await run([command]);
-  if (result.reply?.error?.startsWith('LOCKED') && changes === 'locked' && await unlock()) [result] = await run([command]);
-  if (result.reply?.error?.startsWith('CONFIRM') && await confirmed(`Run ${line.split(' ')[0].toUpperCase()}?`, 'This cannot be undone.', 'Run', location.host)) [result] = await run([command], {confirm: location.host});
+  const prompt = $('line').querySelector('label'), db = selected, [name, argument] = command.map(w => text(w).toLowerCase());
+  print(el('p', {}, `${prompt.textContent} ${line}`));
+  if (fleeting.test(argument === undefined ? name : `${name} ${argument}`)) {
+    return print(el('pre', {className: 'bad'}, lines({error: 'ERR this command needs a connection of its own, for example that of redis-cli'})));
+  }
+  let [result] = await run([command], {db});
+  if (result.reply?.error?.startsWith('LOCKED') && changes === 'locked' && await unlock()) [result] = await run([command], {db});
+  const question = name === 'flushdb' ? `Run FLUSHDB on database ${db}?` : `Run ${name.toUpperCase()}?`;
+  if (result.reply?.error?.startsWith('CONFIRM') && await confirmed(question, 'This cannot be undone.', 'Run', location.host)) [result] = await run([command], {db, confirm: location.host});
+  if (name === 'select' && result.reply === 'OK') {
+    selected = Number(argument);
+    prompt.textContent = selected ? `[${selected}]>` : '>';
+  }
   print(el('pre', {className: result.reply?.error ? 'bad' : ''}, lines(result.reply)), el('small', {}, micros(result.us)));
 });
 
