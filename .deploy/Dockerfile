@@ -1,4 +1,5 @@
-# The image contains only a static binary and an empty directory for its files. It has no shell, and the user is just a number.
+# The image contains only a static binary, the public certificate authorities for origins with TLS, and an empty directory for its files.
+# It has no shell, and the user is just a number.
 #
 #   docker build -t duva -f .deploy/Dockerfile .
 #   docker run -p 127.0.0.1:6379:6379 -v duva:/data -e DUVA_REQUIREPASS=secret duva
@@ -11,6 +12,7 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /duva . && mkdir /data
 
 FROM scratch
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /duva /duva
 COPY --from=build --chown=65534:65534 /data /data
 WORKDIR /data
