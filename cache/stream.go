@@ -236,10 +236,17 @@ options:
 		return fail(errNoTrim)
 	case a.limited && !a.how.Nodes:
 		return fail(errLimitExact)
-	case !a.limited && a.how.Nodes:
-		a.how.Limit = stream.DefaultLimit
 	}
 	return a, true
+}
+
+// trimming returns the arguments for trimming a stream whose nodes have a limit.
+func (a *addition) trimming(nodes StreamNodes) stream.Trim {
+	how := a.how
+	if how.Nodes && !a.limited {
+		how.Limit = nodes.TrimLimit()
+	}
+	return how
 }
 
 func runXAdd(s *Space, c *Call) {
@@ -272,10 +279,11 @@ func runXAdd(s *Space, c *Call) {
 	if !o.exists() {
 		o.Create()
 	}
+	o.NodeLimit = s.store(k).streamNodes
 	o.Add(id, c.Args[a.fieldsAt:])
 	trimmed := int64(0)
 	if a.trim {
-		trimmed = o.Trim(a.how)
+		trimmed = o.Trim(a.trimming(o.NodeLimit))
 	}
 	s.closeStream(c, k, o, 1)
 	if trimmed > 0 {
@@ -317,7 +325,7 @@ func runXTrim(s *Space, c *Call) {
 	}
 	removed, nodes := int64(0), o.Nodes
 	if o.exists() {
-		removed = o.Trim(a.how)
+		removed = o.Trim(a.trimming(s.store(k).streamNodes))
 	}
 	if removed == 0 { // the trim may have deleted an empty node, which Redis does not count as a change
 		o.quiet, o.event = true, noEvent

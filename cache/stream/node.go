@@ -180,16 +180,15 @@ func (e *Entry) skip() int {
 	return at
 }
 
-// The limits of a node: stream-node-max-bytes and stream-node-max-entries of Redis. They are no settings, because replicas must
-// have the same nodes.
+// The limits of a node: the defaults of stream-node-max-bytes and stream-node-max-entries in Redis. See NodeLimit.
 const (
 	nodeBytes   = 4096
 	nodeEntries = 100
 )
 
 // full reports whether an entry with this many bytes needs a new node.
-func (n *node) full(bytes int) bool {
-	return len(n.b)+bytes >= nodeBytes || n.live+n.deleted >= nodeEntries
+func (n *node) full(bytes int, limit NodeLimit) bool {
+	return len(n.b)+bytes >= nodeBytes || n.live+n.deleted >= limit.entries()
 }
 
 // appendEntry appends an entry with names, or without them if the node has the same.

@@ -14,6 +14,8 @@ type Stream struct {
 	m *types.Map
 	Head
 	memory *Memory
+
+	NodeLimit NodeLimit // for Add; it is not stored
 }
 
 // Memory is working memory for one open stream at a time, so that its functions allocate nothing.
@@ -135,7 +137,7 @@ func (s *Stream) extend(id ID, fields [][]byte, size int) bool {
 	var n node
 	same, buf := false, s.memory.text[:0]
 	b := s.m.Extend(s.Nodes, func(k uint64, name, value []byte) int {
-		if n = openNode(idOf(k, name, idBits, seqBits), value); n.full(size) {
+		if n = openNode(idOf(k, name, idBits, seqBits), value); n.full(size, s.NodeLimit) {
 			return 0
 		}
 		if int(n.fields) == len(fields)/2 {
