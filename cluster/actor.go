@@ -233,6 +233,7 @@ func (a *memberActor) beat() {
 	a.compareOrigins()
 	a.pulse(false)
 	a.found()
+	a.closeDoor()
 	a.register()
 	a.findLost()
 	a.replaceTwins()

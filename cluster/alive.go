@@ -7,6 +7,7 @@ import (
 	"duva/cluster/liveness"
 	"duva/cluster/peer"
 	"duva/cluster/view"
+	"duva/config"
 	"duva/gossip"
 	"duva/raft"
 )
@@ -14,7 +15,7 @@ import (
 // watchNodes starts the failure detector. It needs the number of the node's life, which comes from the log.
 func (m *Member) watchNodes(self peer.Identity) {
 	m.watch.Store(liveness.Start(m.sys, liveness.Options{
-		Self: self, Secret: m.ports.Secret, Period: m.cfg.Heartbeat, TTL: m.cfg.TTL,
+		Self: self, Secret: config.SecretIn(m.ports.Secret), Period: m.cfg.Heartbeat, TTL: m.cfg.TTL,
 	}, liveness.Ports{
 		Log: m.log, Packets: m.ports.Packets,
 		Changed: func(raft.NodeID, bool) { m.ref.Tell(answered{(*memberActor).publish}) },

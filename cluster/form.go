@@ -18,6 +18,8 @@ type contact struct {
 	dump   bool // it has a dump, which the cluster should take over
 	claims bool // it is about to create a cluster
 
+	locked, encrypted bool // see peer.Door
+
 	from    peer.Identity
 	members []peer.Address
 }

@@ -116,6 +116,7 @@ func (m *Member) Facts() *findings.Cluster {
 	}
 	f := v.Facts()
 	f.Ahead, f.Disk, f.Elections = m.clock.ahead(m.sys.Clocks()), m.logs.disk(), m.failed.Load()
+	f.Door = m.doorFacts(v.Topology)
 	return f
 }
 

@@ -95,7 +95,8 @@ func (a *memberActor) lookForCluster() {
 	a.join.rounds++
 	for i, target := range targets {
 		a.ask(config.PeerAddress(target), question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, claims: ans.Claims, from: from, members: ans.Members}
+			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, claims: ans.Claims, from: from, members: ans.Members,
+				locked: ans.Locked, encrypted: ans.Encrypted}
 			if r.missing--; r.missing == 0 && r == a.join.round { // CLUSTER RESET may have ended the search
 				a.decide(r.contacts)
 			}
@@ -147,6 +148,7 @@ func (a *memberActor) create(dump bool) {
 	self := *a.m.self.Load()
 	self.Repl = randomID(a.m.sys)
 	a.m.self.Store(&self)
+	a.m.presume(a.m.wantsLock(), true)
 	err := a.m.markFounding(dump)
 	if err == nil && dump {
 		a.takeOver()
@@ -169,6 +171,7 @@ func (a *memberActor) enter(to *contact) {
 			to.target, to.from.Shards, self.Shards, to.from.Shards))
 		return
 	}
+	a.m.presume(to.locked, to.encrypted)
 	self.Repl = to.from.Repl
 	a.m.self.Store(&self)
 	if err := a.m.begin(founding{}); err != nil {

@@ -72,16 +72,20 @@ type Member struct {
 
 	ownUsers    *acl.Users  // those of the settings: see roster
 	ownsDefault atomic.Bool // see OwnsDefault
+	door        door
 	textsFile   actor.Ref[fileContent]
 }
 
 // Start starts the server. If Ports.Disk has the log of a member, the server continues as that member. Else it first
 // joins the cluster of cfg.Join, or creates one.
 func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) {
-	if ports.Packets != nil {
-		ports.Packets = &datagrams{Packets: ports.Packets}
-	}
 	m := &Member{sys: sys, cfg: cfg, ports: ports, log: ports.Node.Logger, origins: hashOrigins(cfg.Origins)}
+	if ports.Packets != nil {
+		if len(ports.Secret) == 0 {
+			ports.Packets = sealedPackets{ports.Packets, m}
+		}
+		m.ports.Packets = &datagrams{Packets: ports.Packets}
+	}
 	self := peer.Identity{Node: randomID(sys), Salt: uint32(sys.Uint64()), Level: cmp.Or(ports.Level, Level), Client: ports.Client, Peer: ports.Peer}
 	cfg.AsMember() // a restarted member may have been started without the settings cluster and join
 	log, report, err := m.openLog(persist.Identity{})
@@ -98,6 +102,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	}
 	self.Shards = cfg.Shards
 	m.self.Store(&self)
+	m.presume(log == nil, log == nil)
 	ports.Node.Cluster, ports.Node.TellMemory = m, m.tellMemory
 	ports.Node.Apply = appliesFsync(&m.logs, ports.Node.Apply)
 	m.Node = node.New(sys, cfg, ports.Node)
@@ -106,17 +111,23 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	m.textsFile = actor.Spawn[fileContent](sys, "texts", len(textFiles), textsWriter{m})
 	m.actor = newMemberActor(m)
 	if log != nil {
-		users, err := m.readTexts(usersFile, topology.UsersEntry)
+		users, err := readTexts(ports.Disk, self.Repl, usersFile, topology.UsersEntry)
 		if err != nil {
 			return nil, err
 		}
-		libraries, err := m.readTexts(librariesFile, topology.LibrariesEntry)
+		libraries, err := readTexts(ports.Disk, self.Repl, librariesFile, topology.LibrariesEntry)
 		if err != nil {
 			return nil, err
 		}
+		door, err := readTexts(ports.Disk, self.Repl, doorFile, topology.DoorEntry)
+		if err != nil {
+			return nil, err
+		}
+		m.actor.door.file.version = door.Version
 		m.actor.users.file.version, m.actor.libraries.file.version = users.Version, libraries.Version
 		m.actor.learnUsers(users)
 		m.actor.learnLibraries(libraries)
+		m.actor.learnDoor(door)
 	}
 	m.actor.publish() // clients may come before the actor's first turn
 	m.ref = actor.Spawn[memberMessage](sys, "member", memberMailbox, m.actor)

@@ -97,6 +97,7 @@ func (a *memberActor) replace(t *topology.Topology) {
 	a.meta = *t
 	a.learnUsers(t.Users)
 	a.learnLibraries(t.Libraries)
+	a.learnDoor(t.Door)
 	switch {
 	case t.Version >= a.topo.Version:
 		a.since = 0

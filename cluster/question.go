@@ -19,7 +19,7 @@ type question struct {
 	Member topology.Member // Join: the node that wants to join, or has a new address
 	Meet   bool            // Join: because of CLUSTER MEET
 	Args   []string        // Run: a CLUSTER command
-	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry or LibrariesEntry
+	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry, LibrariesEntry or DoorEntry
 }
 
 type questionKind string
@@ -35,15 +35,16 @@ const (
 // answer is the answer to a question. A comment that begins with Who, Join, Run or Meet names the kinds of question that
 // set the field.
 type answer struct {
-	Member  bool           // the answering node belongs to a cluster
-	Free    bool           // Who: it may join another cluster, because it is an empty cluster of its own or belongs to none
-	Dump    bool           // Who: it has a dump, and belongs to no cluster
-	Claims  bool           // Who: it is about to create a cluster
-	Members []peer.Address // Who, Join: the members of its cluster
-	Leader  string         // the address of the meta group's leader, if it is another node: ask there; "": it is not known
-	Refusal string         // the reason for a refusal, a sentence without a full stop; "": there is none
-	Reply   string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
-	Version raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
+	Member            bool           // the answering node belongs to a cluster
+	Free              bool           // Who: it may join another cluster, because it is an empty cluster of its own or belongs to none
+	Dump              bool           // Who: it has a dump, and belongs to no cluster
+	Claims            bool           // Who: it is about to create a cluster
+	Locked, Encrypted bool           // Who: see peer.Door
+	Members           []peer.Address // Who, Join: the members of its cluster
+	Leader            string         // the address of the meta group's leader, if it is another node: ask there; "": it is not known
+	Refusal           string         // the reason for a refusal, a sentence without a full stop; "": there is none
+	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
+	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -87,6 +88,8 @@ func (a *memberActor) answer(q asked) {
 	switch r.Kind {
 	case askWho:
 		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free(), a.join.claims
+		door := a.m.Door()
+		out.Locked, out.Encrypted = door.Locked, door.Encrypted
 	case askMeet:
 		if len(r.Args) != 1 || !a.free() {
 			out.Reply = notFree

@@ -9,7 +9,7 @@ import (
 	"duva/raft"
 )
 
-// The topology has texts that are the same on all nodes: the rules of the users, and the libraries of functions.
+// The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, and those of door.go.
 
 const (
 	editTime  = 5 * time.Second       // after which a client that changes texts gets an error
@@ -18,8 +18,9 @@ const (
 
 // roster has the texts of the cluster on this node.
 type roster struct {
-	users, libraries texts
-	edits            []*edit // changes for which clients wait, at most one for each client. The first one is under way
+	users, libraries, door texts
+	doorAgain              time.Duration // the earliest time of the next proposal for door
+	edits                  []*edit       // changes for which clients wait, at most one for each client. The first one is under way
 }
 
 // texts are the users or the libraries.
@@ -30,8 +31,11 @@ type texts struct {
 
 // of returns the texts that entries of a kind change, and their name.
 func (r *roster) of(kind topology.Kind) (*texts, string) {
-	if kind == topology.LibrariesEntry {
+	switch kind {
+	case topology.LibrariesEntry:
 		return &r.libraries, "libraries"
+	case topology.DoorEntry:
+		return &r.door, "demands"
 	}
 	return &r.users, "users"
 }
@@ -112,6 +116,7 @@ func (a *memberActor) leaveTexts() {
 	a.edits = nil
 	a.leaveUsers()
 	a.leaveLibraries()
+	a.m.presume(true, true)
 }
 
 // editOutcome is the end of a proposal of texts. err is errUnknown if the proposal may still take effect.
@@ -147,7 +152,7 @@ const noOutcome = "noOutcome" // the Reply to askTexts if the entry may still ta
 // answerTexts proposes an entry with texts for another node.
 func (a *memberActor) answerTexts(entry []byte, reply func(answer)) {
 	e, err := topology.ParseEntry(entry)
-	if err != nil || e.Kind != topology.UsersEntry && e.Kind != topology.LibrariesEntry {
+	if err != nil || e.Kind != topology.UsersEntry && e.Kind != topology.LibrariesEntry && e.Kind != topology.DoorEntry {
 		reply(answer{Refusal: "the change cannot be read: the nodes run different versions"})
 		return
 	}

@@ -18,12 +18,13 @@ import (
 const (
 	usersFile     = "users"
 	librariesFile = "libraries"
+	doorFile      = "door"
 )
 
 var textFiles = []struct {
 	name string
 	kind topology.Kind
-}{{usersFile, topology.UsersEntry}, {librariesFile, topology.LibrariesEntry}}
+}{{usersFile, topology.UsersEntry}, {librariesFile, topology.LibrariesEntry}, {doorFile, topology.DoorEntry}}
 
 // keeping is the state of a file.
 type keeping struct {
@@ -42,7 +43,9 @@ func (a *memberActor) keepTexts() {
 }
 
 // textsAtRest reports whether no file is being written.
-func (a *memberActor) textsAtRest() bool { return !a.users.file.writing && !a.libraries.file.writing }
+func (a *memberActor) textsAtRest() bool {
+	return !a.users.file.writing && !a.libraries.file.writing && !a.door.file.writing
+}
 
 // textsWriter writes the files, so that the member actor does not wait for the disk.
 //
@@ -82,15 +85,14 @@ func (m *Member) removeTexts() (err error) {
 	return err
 }
 
-// readTexts returns the texts in a file. There are none if the file belongs to another cluster.
-func (m *Member) readTexts(name string, kind topology.Kind) (topology.Texts, error) {
-	b, err := vfs.ReadFile(m.ports.Disk, name, 16<<20)
+// readTexts returns the texts in a file. There are none if the file belongs to another cluster than repl.
+func readTexts(disk vfs.Disk, repl [20]byte, name string, kind topology.Kind) (topology.Texts, error) {
+	b, err := vfs.ReadFile(disk, name, 16<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return topology.Texts{}, nil
 	} else if err != nil {
 		return topology.Texts{}, err
 	}
-	repl := m.self.Load().Repl
 	if len(b) < len(repl) || [20]byte(b) != repl {
 		return topology.Texts{}, nil
 	}

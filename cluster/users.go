@@ -44,10 +44,7 @@ func (a *memberActor) learnUsers(next topology.Texts) {
 	a.users.Texts = next
 	a.m.ownsDefault.Store(next.Has(acl.Default))
 	a.keepTexts()
-	stored := make([]acl.Stored, len(changes))
-	for i, c := range changes {
-		stored[i] = acl.Stored{Name: c.Name, Rules: acl.Words(c.Body), Deleted: c.Delete}
-	}
+	stored := storedUsers(changes)
 	var faults []error
 	a.m.Node.UpdateUsers(func(present *acl.Users) (next *acl.Users, err error) {
 		if first {
@@ -59,6 +56,15 @@ func (a *memberActor) learnUsers(next topology.Texts) {
 	for _, err := range faults {
 		a.log.Error("this version cannot read the rules of a user, who may do nothing on this node", "error", err)
 	}
+}
+
+// storedUsers converts changes of texts to changes of users.
+func storedUsers(changes []topology.TextChange) []acl.Stored {
+	stored := make([]acl.Stored, len(changes))
+	for i, c := range changes {
+		stored[i] = acl.Stored{Name: c.Name, Rules: acl.Words(c.Body), Deleted: c.Delete}
+	}
+	return stored
 }
 
 // userChanges returns the changes that turn the users old into next. Rules contain no passwords, but their hashes.

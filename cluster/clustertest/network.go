@@ -181,9 +181,9 @@ func (s *stream) dial() {
 
 // shake runs a handshake with the real frames. It returns the identity of the dialling node.
 func shake(from, to *links, opt peer.Options) (who peer.Identity, err error) {
-	opt.Self = from.handler.Self()
+	opt.Self, opt.Door = from.handler.Self(), peer.DoorOf(from.handler)
 	dialling, frame := peer.Dial(opt)
-	dialled := peer.Accept(peer.Options{Self: to.handler.Self()})
+	dialled := peer.Accept(peer.Options{Self: to.handler.Self(), Door: peer.DoorOf(to.handler)})
 	for side := dialled; len(frame) > 0; {
 		in := peer.Input{Limit: peer.HandshakeMax}
 		var kind peer.Kind

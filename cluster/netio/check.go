@@ -33,6 +33,10 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	if (cfg.TLSPort != 0 || cfg.HTTPTLS) && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" {
 		add("tls-cert-file", checkKeys(cfg, time.Now()))
 	}
+	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && cfg.TLSCACertFile != "" {
+		_, err := peerKeys(cfg, nil)
+		faults = append(faults, err)
+	}
 	_, err := ReadSecret(cfg.ClusterSecretFile)
 	faults = append(faults, err)
 	origins, err := OpenOrigins(cfg.Origins)

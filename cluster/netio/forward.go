@@ -45,6 +45,9 @@ const (
 func (p *Peers) SetServer(s *Server) {
 	s.peers = p
 	p.server.Store(s)
+	if p.keys != nil && p.prefersTLS.Load() {
+		p.keys.follow(s.node)
+	}
 }
 
 // Forward implements peer.Links.
@@ -313,7 +316,7 @@ func (p *Peers) takeRelay(address string, proto int8) *relay {
 // hungUp reports whether the other node has closed an idle relay. The next command would be lost, and nobody could tell whether the node has
 // run it.
 func (r *relay) hungUp() (end bool) {
-	raw, err := r.conn.(syscall.Conn).SyscallConn()
+	raw, err := transport(r.conn).(syscall.Conn).SyscallConn()
 	if err != nil || !haveRaw {
 		return err != nil
 	}

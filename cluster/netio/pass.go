@@ -11,6 +11,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"duva/config"
 )
 
 const (
@@ -34,7 +36,7 @@ type seals struct{ aead cipher.AEAD }
 // newSeals derives the key from the secret of the cluster. Without one, the key is random, so only this run of the server can read
 // its passes.
 func newSeals(secret []byte) seals {
-	if len(secret) == 0 {
+	if secret = config.SecretIn(secret); len(secret) == 0 {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // it never fails
 	}

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -23,9 +24,16 @@ import (
 // ListenPeers opens the port for other nodes on all addresses of the configuration. If that port is 0, the system chooses
 // a free one: see Port.
 func ListenPeers(cfg *config.Config, log *slog.Logger) (Listeners, error) {
+	keys, err := peerKeys(cfg, log)
+	if err != nil {
+		return nil, err
+	}
 	ls, err := openAll(cfg.PeerEndpoints(), cfg, log)
 	if err == nil && len(ls) == 0 {
 		return nil, errors.New("no address for other nodes to listen on")
+	}
+	for i := 0; i < len(ls) && keys != nil; i++ {
+		ls[i] = &peerListener{ls[i], keys}
 	}
 	return ls, err
 }
@@ -37,6 +45,8 @@ func ListenPeers(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 type Peers struct {
 	handler   peer.Handler
 	secret    []byte
+	oldSecret []byte // see peer.Options
+	keys      *keys  // nil: this node has no certificates
 	log       *slog.Logger
 	listeners Listeners
 	running   context.Context // until Close
@@ -54,18 +64,26 @@ type Peers struct {
 
 	server atomic.Pointer[Server] // see SetServer
 
+	prefersTLS atomic.Bool // dial tries TLS first
+
 	complaint  string // the last logged reason for closing a connection, and its time
 	complained time.Time
 
 	failedAccepts, refused logs.Seldom
 }
 
-// NewPeers starts to serve the listeners. Close closes them. secret is that of the cluster; it may be empty.
+// NewPeers starts to serve the listeners. Close closes them. secret is the result of ReadSecret; it may be empty.
 func NewPeers(listeners Listeners, handler peer.Handler, secret []byte, log *slog.Logger) *Peers {
-	p := &Peers{handler: handler, secret: secret, log: log, listeners: listeners,
+	p := &Peers{handler: handler, secret: config.SecretIn(secret), oldSecret: secret, log: log, listeners: listeners,
 		incoming: map[*incoming]struct{}{}, runs: map[raft.NodeID]peer.Identity{}}
 	p.running, p.stop = context.WithCancel(context.Background())
 	p.links.Store(&map[raft.NodeID]*link{})
+	for _, l := range listeners {
+		if with, ok := l.(*peerListener); ok {
+			p.keys = with.keys
+			p.prefersTLS.Store(p.keys.config().TLSCluster)
+		}
+	}
 	for _, l := range listeners {
 		p.wg.Go(func() { p.accept(l) })
 	}
@@ -86,10 +104,10 @@ func (p *Peers) Close() {
 	p.wg.Wait()
 }
 
-// Keep implements peer.Links. It also closes incoming connections from nodes of another cluster than this node's, so the
-// node calls it after it has joined or left a cluster.
+// Keep implements peer.Links. It also closes incoming connections from nodes of another cluster than this node's, and those
+// without TLS if the node demands it. So the node calls it after it has joined or left a cluster, and when it begins to demand TLS.
 func (p *Peers) Keep(peers []peer.Address) {
-	self := p.handler.Self()
+	self, door := p.handler.Self(), peer.DoorOf(p.handler)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	old, links := *p.links.Load(), make(map[raft.NodeID]*link, len(peers))
@@ -112,7 +130,7 @@ func (p *Peers) Keep(peers []peer.Address) {
 		}
 	}
 	for in := range p.incoming {
-		if in.member && in.peer.Repl != self.Repl {
+		if in.member && in.peer.Repl != self.Repl || door.Encrypted && in.plain.Load() {
 			in.end()
 		}
 	}
@@ -151,7 +169,7 @@ func (p *Peers) Connections() []peer.Connection {
 	defer p.mu.Unlock()
 	for in := range p.incoming {
 		if in.member {
-			all = append(all, peer.Connection{Node: in.peer.Node, Since: in.since})
+			all = append(all, peer.Connection{Node: in.peer.Node, Since: in.since, Encrypted: !in.plain.Load()})
 		}
 	}
 	return all
@@ -248,8 +266,8 @@ func (p *Peers) ask(address string, request []byte, timeout time.Duration) (from
 	return from, answer, nil
 }
 
-// dial opens a connection and completes the handshake.
-func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net.Conn, *peer.Input, peer.Identity, error) {
+// dialOnce opens a connection, with TLS if opt.Encrypted is set, and completes the handshake.
+func (p *Peers) dialOnce(ctx context.Context, address string, opt peer.Options) (net.Conn, *peer.Input, peer.Identity, error) {
 	d := net.Dialer{Timeout: handshakeTime}
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -259,12 +277,19 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 	defer stop()
 	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
 	prepare(conn)
-	opt.Self, opt.Secret, opt.Nonce = p.handler.Self(), p.secret, nonce()
+	if opt.Encrypted {
+		m := p.keys.current()
+		conn = tls.Client(conn, m.forNode())
+	}
+	opt.Self, opt.Secret, opt.OldSecret, opt.Nonce = p.handler.Self(), p.secret, p.oldSecret, nonce()
 	h, hello := peer.Dial(opt)
 	in := &peer.Input{Limit: peer.HandshakeMax}
 	if err := shake(conn, in, h, hello); err != nil {
 		_ = conn.Close()
-		return nil, nil, h.Peer, reasonOf(err)
+		if err = reasonOf(err); opt.Encrypted {
+			err = tlsFailure(err)
+		}
+		return nil, nil, h.Peer, err
 	}
 	if !stop() && ctx.Err() != nil {
 		_ = conn.Close()

@@ -26,6 +26,8 @@ const (
 type incoming struct {
 	peers  *Peers
 	conn   net.Conn
+	stream net.Conn      // conn, or TLS over it: see open
+	plain  atomic.Bool   // stream is conn
 	place  *list.Element // in Peers.strangers; nil: the connection is no longer a stranger's
 	member bool          // it carries frames: the purpose is Beat or Data
 	ending atomic.Bool   // end was called
@@ -86,7 +88,7 @@ func (in *incoming) serve() {
 		p.strangers.Remove(in.place)
 	}
 	p.mu.Unlock()
-	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.As(err, new(syscall.Errno)) {
+	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || in.ending.Load() && !in.plain.Load() || errors.Is(err, net.ErrClosed) || errors.As(err, new(syscall.Errno)) {
 		return // the network has failed, or the other end has closed the connection: the link to that node reports it
 	}
 	p.complain(in.conn.RemoteAddr(), reasonOf(err))
@@ -116,11 +118,16 @@ func (p *Peers) complain(from net.Addr, reason error) {
 // run completes the handshake, and then serves the connection according to its purpose. It returns the reason for the
 // end.
 func (in *incoming) run() error {
-	p, conn := in.peers, in.conn
-	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
-	prepare(conn)
-	h := peer.Accept(peer.Options{Self: p.handler.Self(), Secret: p.secret, Nonce: nonce()})
+	_ = in.conn.SetDeadline(time.Now().Add(handshakeTime))
+	prepare(in.conn)
 	input := &peer.Input{Limit: peer.HandshakeMax}
+	if err := in.open(input); err != nil {
+		return err
+	}
+	p, conn := in.peers, in.stream
+	h := peer.Accept(peer.Options{
+		Self: p.handler.Self(), Secret: p.secret, OldSecret: p.oldSecret, Nonce: nonce(), Door: peer.DoorOf(p.handler), Encrypted: !in.plain.Load(),
+	})
 	if err := shake(conn, input, h, nil); err != nil {
 		return err
 	}
@@ -210,14 +217,14 @@ func (p *Peers) forgetRuns() {
 // receive passes frames to the node until the connection ends.
 func (in *incoming) receive(input *peer.Input) error {
 	input.Limit = peer.MaxBody
-	if haveRaw {
+	if haveRaw && in.plain.Load() {
 		return in.receiveRaw(input)
 	}
 	for {
 		if err := in.frames(input); err != nil {
 			return err
 		}
-		n, err := in.conn.Read(input.Room())
+		n, err := in.stream.Read(input.Room())
 		input.Add(n)
 		if err != nil && n == 0 {
 			return err
@@ -299,7 +306,7 @@ func (in *incoming) readable(fd uintptr, input *peer.Input) error {
 func (in *incoming) answer(input *peer.Input) error {
 	_ = in.conn.SetDeadline(time.Now().Add(handshakeTime))
 	input.Limit = questionBytes
-	kind, request, err := readFrame(in.conn, input)
+	kind, request, err := readFrame(in.stream, input)
 	if err != nil {
 		return err
 	}
@@ -318,7 +325,7 @@ func (in *incoming) answer(input *peer.Input) error {
 	select {
 	case b := <-answers:
 		_ = in.conn.SetDeadline(time.Now().Add(handshakeTime))
-		_, err = in.conn.Write(peer.AppendFrame(nil, peer.Answer, b))
+		_, err = in.stream.Write(peer.AppendFrame(nil, peer.Answer, b))
 	case <-timeout.C:
 	case <-in.peers.running.Done():
 	}

@@ -139,7 +139,7 @@ type outlet struct {
 
 	mu      sync.Mutex
 	open    bool
-	conn    syscall.RawConn
+	conn    syscall.RawConn       // nil: the connection uses TLS
 	some    func(fd uintptr) bool // waiting.writeSome
 	asleep  bool                  // the writing goroutine waits for wake. Until then flush writes
 	wake    chan struct{}         // has room for one value
@@ -152,7 +152,7 @@ type outlet struct {
 func (o *outlet) state() (c peer.Connection, open bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c = peer.Connection{Node: o.link.node, To: true, Since: o.since, Used: o.waiting.bytes, Allocated: o.waiting.bytes}
+	c = peer.Connection{Node: o.link.node, To: true, Encrypted: o.conn == nil, Since: o.since, Used: o.waiting.bytes, Allocated: o.waiting.bytes}
 	for _, b := range o.waiting.free {
 		c.Allocated += cap(b)
 	}
@@ -184,7 +184,7 @@ func (o *outlet) flush() {
 	if !o.asleep || o.waiting.bytes == 0 {
 		return
 	}
-	if haveRaw {
+	if haveRaw && o.conn != nil {
 		_ = o.conn.Write(o.some) // the writing goroutine will get any error too
 	}
 	if len(o.waiting.parts) > 0 {
@@ -258,9 +258,12 @@ func (o *outlet) run() {
 // serve writes frames until the connection ends.
 func (o *outlet) serve(conn net.Conn, in *peer.Input) error {
 	defer context.AfterFunc(o.link.running, func() { _ = conn.Close() })()
-	raw, err := conn.(syscall.Conn).SyscallConn()
-	if err != nil {
-		return err
+	var raw syscall.RawConn
+	var err error
+	if socket, plain := conn.(syscall.Conn); plain {
+		if raw, err = socket.SyscallConn(); err != nil {
+			return err
+		}
 	}
 	o.start(raw)
 	ended := make(chan error, 1)

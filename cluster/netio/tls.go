@@ -38,6 +38,15 @@ type tlsListener struct {
 
 // secure makes l a listener for TLS. It returns an error if the certificate files are unusable.
 func secure(l net.Listener, cfg *config.Config, log *slog.Logger) (*tlsListener, error) {
+	k, err := loadKeys(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	return &tlsListener{l, k}, nil
+}
+
+// loadKeys reads the certificate files of the settings.
+func loadKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	k := &keys{
 		cert: cfg.TLSCertFile, key: cfg.TLSKeyFile, roots: cfg.TLSCACertFile,
 		config: func() *config.Config { return cfg }, log: log, now: time.Now,
@@ -47,7 +56,7 @@ func secure(l net.Listener, cfg *config.Config, log *slog.Logger) (*tlsListener,
 	if k.good, err = k.load(); err != nil {
 		return nil, err
 	}
-	return &tlsListener{l, k}, nil
+	return k, nil
 }
 
 // Accept implements net.Listener.
@@ -171,10 +180,16 @@ func (k *keys) load() (m material, err error) {
 func (ls Listeners) follow(n *node.Node) {
 	for _, l := range ls {
 		if t, ok := l.(*tlsListener); ok {
-			t.keys.config, t.keys.ends = n.Config, &n.CertificateEnds
-			n.CertificateEnds.Store(t.keys.good.pair.Leaf.NotAfter.UnixMilli())
+			t.keys.follow(n)
 		}
 	}
+}
+
+func (k *keys) follow(n *node.Node) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.config, k.ends = n.Config, &n.CertificateEnds
+	n.CertificateEnds.Store(k.good.pair.Leaf.NotAfter.UnixMilli())
 }
 
 // shake does the TLS handshake, if the connection uses TLS. It ends early when the server stops.

@@ -123,10 +123,11 @@ func (a *nodeActor) sample(now, passed time.Duration, total totals, p *ProcessSt
 // judge updates the findings, and writes a line to the log for each that begins or ends.
 func (a *nodeActor) judge(now time.Duration, p *ProcessStats, cluster *findings.Cluster) {
 	cfg := a.node.Config()
+	exposed := a.node.Users().Default().Open() && slices.ContainsFunc(cfg.Bind, outside)
 	began, ended := a.watched.book.Update(&findings.Facts{
 		Now: now, Date: a.node.sys.NowMillis(), History: &a.watched.history, Cluster: cluster,
 		MaxMemory: cfg.MaxMemory, Evicts: cfg.MaxMemoryPolicy != config.NoEviction, Machine: a.node.ports.Memory,
-		MaxClients: cfg.MaxClients, Open: !cfg.ProtectedMode && a.node.Users().Default().Open() && slices.ContainsFunc(cfg.Bind, outside),
+		MaxClients: cfg.MaxClients, Open: exposed && !cfg.ProtectedMode, Protected: exposed && cfg.ProtectedMode,
 		Stores: len(cfg.Save) > 0 || a.node.HasLog(), Disk: a.watched.disk, SaveFailed: a.saves.failed, Guarded: a.node.shared.Refuses(session.NoWrites),
 		Certificate: a.node.CertificateEnds.Load(), Origins: a.node.originFacts(now),
 		Slow: a.node.slowest.recent(now), Stuck: a.stuck(now), Hot: a.node.hotKeys.tick(now),

@@ -6,6 +6,7 @@
 //
 //	Links, Handler  the two sides of a node's network
 //	Identity        the facts that a node states about itself
+//	Door            what a node demands from others
 //	Sender          encodes Raft messages and passes them to Links
 //	Input           splits the bytes of a connection into frames
 //	Handshake       the first frames of a connection, seen from one end
@@ -32,12 +33,17 @@
 //	hello   ------------------->            version, purpose, identity, nonce
 //	        <-------------------  welcome   identity, nonce, proof
 //	ready   ------------------->            proof
+//	        <-------------------  ready     only with keys: the proof of one of them
 //	frames  ------------------->
 //
-// A proof is HMAC-SHA256(secret of the cluster, role, hello, welcome). Without a secret it is empty, and anybody who can
-// reach the port can take part. Instead of the next frame either end may send a refusal, which contains a sentence for
-// people, and close the connection. The proofs protect only the handshake: somebody who can change the packets between
-// two nodes can change the later frames too.
+// A proof is HMAC-SHA256(secret of the cluster, role, hello, welcome). Without a secret, nodes of DoorLevel prove keys instead:
+// the dialler all that it knows, and the acceptor one that both know, if there is any. The Door of each node says whether it
+// needs such a key. If neither does, anybody who can reach the port can take part. The key for a password is its SHA-256, so
+// here the hashes in ACL LIST are worth as much as the passwords.
+//
+// Instead of the next frame either end may send a refusal, which contains a sentence for people, and close the connection.
+// The proofs protect only the handshake: without TLS, somebody who can change the packets between two nodes can change the
+// later frames too.
 //
 // # Limits
 //

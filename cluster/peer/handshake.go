@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
@@ -36,8 +37,9 @@ const (
 	OtherCluster                   // it belongs to another cluster
 	OtherNode                      // another node runs at the address
 	WrongSecret
-	Outdated // a later run of the node is known, or another run on a copy of its data directory
-	Busy     // too many connections, or the node stops
+	Outdated    // a later run of the node is known, or another run on a copy of its data directory
+	Busy        // too many connections, or the node stops
+	Unencrypted // the node demands TLS
 	reasonsEnd
 )
 
@@ -81,6 +83,10 @@ type Options struct {
 	Nonce   [16]byte
 	Purpose Purpose     // Dial only
 	Expect  raft.NodeID // Dial only: the node that should answer; zero: any
+
+	OldSecret []byte // replaces Secret if a node is below DoorLevel: those releases read the file in another way. Empty: no difference
+	Door      Door
+	Encrypted bool // the connection uses TLS
 }
 
 // Handshake is one end of a handshake.
@@ -115,12 +121,14 @@ func (h *Handshake) Next(kind Kind, body []byte) (send []byte, err error) {
 	}
 	var r *Refusal
 	switch {
-	case h.dialled && kind == welcome:
+	case h.dialled && kind == ready && h.welcome != nil:
+		r = h.admitted(body)
+	case h.dialled && kind == welcome && h.welcome == nil:
 		send, r = h.welcomed(body)
 	case !h.dialled && kind == hello && h.hello == nil:
 		send, r = h.greeted(body)
 	case !h.dialled && kind == ready && h.hello != nil:
-		r = h.confirmed(body)
+		send, r = h.confirmed(body)
 	default:
 		return nil, refuse(NotANode, "the other end sent a frame of kind %d during the handshake", kind)
 	}
@@ -143,7 +151,10 @@ func (h *Handshake) greeted(body []byte) ([]byte, *Refusal) {
 	if !parseIdentity(body[head:], &h.Peer) || h.Purpose < Beat || h.Purpose > Copy {
 		return nil, refuse(NotANode, "the hello of the dialling node is malformed")
 	}
-	if r := compareSecrets(body[6], h.secured()); r != nil {
+	if h.opt.Door.Encrypted && !h.opt.Encrypted {
+		return nil, refuse(Unencrypted, "the dialled node accepts only TLS (tls-cluster), and the dialling node does not use it")
+	}
+	if r := cmp.Or(compareSecrets(body[6], h.secured()), h.checkRelease()); r != nil {
 		return nil, r
 	}
 	if h.Purpose != Ask {
@@ -155,14 +166,14 @@ func (h *Handshake) greeted(body []byte) ([]byte, *Refusal) {
 	return AppendFrame(nil, welcome, append(h.proof("dialled"), h.welcome...)), nil
 }
 
-// welcomed handles the welcome of the dialled node, and returns the frame that ends the handshake.
+// welcomed handles the welcome of the dialled node, and returns the ready.
 func (h *Handshake) welcomed(body []byte) ([]byte, *Refusal) {
 	const head = sha256.Size + 2 + 16
 	if len(body) < head || body[sha256.Size] != Version || !parseIdentity(body[head:], &h.Peer) {
 		return nil, refuse(NotANode, "the welcome of the dialled node is malformed")
 	}
 	h.welcome = append(h.welcome, body[sha256.Size:]...)
-	if r := compareSecrets(h.secured(), body[sha256.Size+1]); r != nil {
+	if r := cmp.Or(compareSecrets(h.secured(), body[sha256.Size+1]), h.checkRelease()); r != nil {
 		return nil, r
 	}
 	if !hmac.Equal(body[:sha256.Size], h.proof("dialled")) {
@@ -176,17 +187,23 @@ func (h *Handshake) welcomed(body []byte) ([]byte, *Refusal) {
 			return nil, r
 		}
 	}
+	if h.provesKeys() {
+		return AppendFrame(nil, ready, h.keyProofs()), nil
+	}
 	h.Done = true
 	return AppendFrame(nil, ready, h.proof("dialling")), nil
 }
 
-// confirmed checks the proof of the dialling node.
-func (h *Handshake) confirmed(body []byte) *Refusal {
+// confirmed checks the proofs of the dialling node, and returns the frame to be sent, if any.
+func (h *Handshake) confirmed(body []byte) ([]byte, *Refusal) {
+	if h.provesKeys() {
+		return h.admit(body)
+	}
 	if !hmac.Equal(body, h.proof("dialling")) {
-		return refuse(WrongSecret, "the two nodes have different secrets (cluster-secret-file)")
+		return nil, refuse(WrongSecret, "the two nodes have different secrets (cluster-secret-file)")
 	}
 	h.Done = true
-	return nil
+	return nil, nil
 }
 
 func (h *Handshake) secured() byte {
@@ -201,7 +218,15 @@ func (h *Handshake) proof(role string) []byte {
 	if len(h.opt.Secret) == 0 {
 		return make([]byte, sha256.Size)
 	}
-	mac := hmac.New(sha256.New, h.opt.Secret)
+	if len(h.opt.OldSecret) > 0 && min(h.opt.Self.Level, h.Peer.Level) < DoorLevel {
+		return h.sign(h.opt.OldSecret, role)
+	}
+	return h.sign(h.opt.Secret, role)
+}
+
+// sign returns a proof of a secret or a key that is valid only for one role in this handshake.
+func (h *Handshake) sign(secret []byte, role string) []byte {
+	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte(role))
 	mac.Write(binary.LittleEndian.AppendUint32([]byte{0}, uint32(len(h.hello))))
 	mac.Write(h.hello)

@@ -23,6 +23,7 @@ const (
 	LevelEntry
 	UsersEntry
 	LibrariesEntry
+	DoorEntry
 )
 
 // Entry is one change of the topology. The comments name the kinds that use a field; it is zero in the others.
@@ -32,9 +33,9 @@ type Entry struct {
 	Node   Member       // Create, Join; Drain: ID and Draining; Forget: ID
 	Meet   bool         // Join: a member's CLUSTER MEET asks for it, so a tombstone does not matter
 	Number int          // Create, Factor: the replication factor; Level: the level
-	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries: that of the texts
+	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries, Door: that of the texts
 	Places []Place      // Place
-	Texts  []TextChange // Users, Libraries: each name once
+	Texts  []TextChange // Users, Libraries, Door: each name once
 }
 
 // Place changes the wanted replicas of one shard.
@@ -95,6 +96,9 @@ func (t *Topology) Encode() []byte {
 	if t.Level >= LibrariesLevel {
 		dst = AppendTexts(dst, &t.Libraries)
 	}
+	if t.Level >= DoorLevel {
+		dst = AppendTexts(dst, &t.Door)
+	}
 	return dst
 }
 
@@ -136,6 +140,9 @@ func Decode(b []byte) (*Topology, error) {
 	}
 	if t.Level >= LibrariesLevel {
 		t.Libraries = d.texts()
+	}
+	if t.Level >= DoorLevel {
+		t.Door = d.texts()
 	}
 	if err := d.end(); err != nil {
 		return nil, err

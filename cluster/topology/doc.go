@@ -20,6 +20,7 @@
 //	LevelEntry      raises the level: the format and behaviour on which the releases of all members agree
 //	UsersEntry      adds, changes and deletes users
 //	LibrariesEntry  does the same for libraries of functions
+//	DoorEntry       does the same for the texts that protect the cluster port
 //
 // An entry that cannot have its effect changes nothing, and Apply returns the reason. Every entry may be repeated, so a
 // node that gets no answer may propose the same entry again.

@@ -21,6 +21,8 @@ const (
 	UsersLevel = 2
 	// LibrariesLevel is the same for libraries of functions.
 	LibrariesLevel = 3
+	// DoorLevel is the same for the protection of the cluster port.
+	DoorLevel = 4
 )
 
 // Texts are texts with names that all nodes have: the rules of the users, or the libraries of functions. A copy is a snapshot: entries
@@ -49,6 +51,7 @@ type limits struct {
 var (
 	userLimits    = limits{"user", "users", "rules", UsersLevel, MaxUsers, MaxUserBytes}
 	libraryLimits = limits{"library", "libraries", "text", LibrariesLevel, MaxUsers, maxTextsBytes}
+	doorLimits    = limits{"demand", "demands", "text", DoorLevel, 16, 1 << 10}
 )
 
 // of returns the texts that an entry of a kind changes, or nil.
@@ -58,6 +61,8 @@ func (t *Topology) of(kind Kind) (*Texts, *limits) {
 		return &t.Users, &userLimits
 	case LibrariesEntry:
 		return &t.Libraries, &libraryLimits
+	case DoorEntry:
+		return &t.Door, &doorLimits
 	}
 	return nil, nil
 }

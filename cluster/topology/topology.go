@@ -31,6 +31,7 @@ type Topology struct {
 	Shards     []Shard
 	Users      Texts // with a version of their own, so that new users do not disturb the placement of replicas
 	Libraries  Texts // likewise
+	Door       Texts // likewise: what the members demand from nodes that connect to them
 }
 
 // Member is a node of the cluster.
@@ -122,6 +123,9 @@ func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	if !slices.Equal(next.Libraries.List, t.Libraries.List) {
 		next.Libraries.Version = index
 	}
+	if !slices.Equal(next.Door.List, t.Door.List) {
+		next.Door.Version = index
+	}
 	*t = next
 	return ""
 }
@@ -163,7 +167,7 @@ func (t *Topology) change(e *Entry) (refusal string) {
 		t.Factor = e.Number
 	case LevelEntry:
 		return t.raise(e.Number)
-	case UsersEntry, LibrariesEntry:
+	case UsersEntry, LibrariesEntry, DoorEntry:
 		return t.changeTexts(e)
 	default:
 		return fmt.Sprintf("unknown entry of kind %d", e.Kind)
@@ -351,7 +355,7 @@ func (t *Topology) check() error {
 			return fmt.Errorf("topology: %s", fault)
 		}
 	}
-	for _, kind := range []Kind{UsersEntry, LibrariesEntry} {
+	for _, kind := range []Kind{UsersEntry, LibrariesEntry, DoorEntry} {
 		texts, l := t.of(kind)
 		if fault := l.check(texts.List); fault != "" {
 			return fmt.Errorf("topology: %s", fault)

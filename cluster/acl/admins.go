@@ -1,0 +1,28 @@
+package acl
+
+import (
+	"crypto/sha256"
+	"slices"
+)
+
+// Admins returns the SHA-256 of the passwords that give all rights: those of the users who may run ACL SETUSER. Those of the default user come
+// first. guarded reports whether the server asks for passwords at all, and nobody gets all rights without one.
+func (us *Users) Admins() (passwords [][sha256.Size]byte, guarded bool) {
+	setUser := us.catalog.Table.LookupFull([]byte("acl|setuser"))
+	for _, u := range us.list {
+		guarded = guarded || len(u.passwords) > 0
+		if !u.enabled || !slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allowed.has(setUser.ID) }) {
+			continue
+		}
+		if u.noPass {
+			return nil, false
+		}
+		for _, sum := range u.passwords {
+			passwords = append(passwords, sum)
+			if u.name == Default {
+				passwords[0], passwords[len(passwords)-1] = sum, passwords[0]
+			}
+		}
+	}
+	return passwords, guarded || !us.Default().Open()
+}

@@ -1,0 +1,112 @@
+package clustertest
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/node/nodetest"
+	"duva/cluster/topology"
+)
+
+// runWithPasswords starts three servers of a level, each with its password. f begins when they are at rest.
+func runWithPasswords(t *testing.T, level int, passwords [3]string, f func(t *testing.T, w *World)) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20})
+		for i, s := range w.servers {
+			s.level, s.flags = level, []string{"--requirepass", passwords[i]}
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		f(t, w)
+	})
+}
+
+// joins starts a new server with a password, and reports whether it becomes a member. If not, it disappears again.
+func (w *World) joins(password string) bool {
+	s := w.newServer()
+	s.flags = []string{"--requirepass", password}
+	s.start()
+	w.pass(3 * time.Second)
+	if w.servers[0].member.Audit().Topology.Member(s.member.Self().Node) != nil {
+		w.until(restWithin, w.unrest)
+		return true
+	}
+	s.crash(false)
+	w.servers = w.servers[:len(w.servers)-1]
+	return false
+}
+
+// admin returns a connection of the default user.
+func (w *World) admin(t *testing.T, s *server, password string) *talk {
+	c := w.talk(s)
+	require.Equal(t, "+OK", c.do("AUTH", password))
+	return c
+}
+
+func TestScenarioOnlyThePasswordOfAnAdministratorLetsAServerJoin(t *testing.T) {
+	runWithPasswords(t, 0, [3]string{"s3cret", "s3cret", "s3cret"}, func(t *testing.T, w *World) {
+		c := w.admin(t, w.servers[0], "s3cret")
+		require.Equal(t, "+OK", c.do("ACL", "SETUSER", "app", "on", ">limited", "~*", "+@all", "-@dangerous"))
+		require.Equal(t, "+OK", c.do("ACL", "SETUSER", "former", "off", ">retired", "~*", "+@all"))
+		for _, password := range []string{"", "wrong", "limited", "retired"} {
+			assert.False(t, w.joins(password), "with the password %q", password)
+		}
+		assert.NotContains(t, c.do("HEALTH", "FINDINGS"), "cluster-port-open")
+		assert.True(t, w.joins("s3cret"))
+	})
+}
+
+func TestScenarioThePasswordChangesServerByServer(t *testing.T) {
+	runWithPasswords(t, 0, [3]string{"old", "old", "old"}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			s.crash(true)
+			s.flags = []string{"--requirepass", "new"}
+			s.start()
+			assert.True(t, s.member.Door().Locked, "from its first moment")
+			w.until(restWithin, w.unrest)
+		}
+		assert.False(t, w.joins("old"))
+		assert.True(t, w.joins("new"))
+	})
+}
+
+func TestScenarioTheFirstPasswordShutsOutNoServerThatIsDown(t *testing.T) {
+	runWithPasswords(t, 0, [3]string{}, func(t *testing.T, w *World) {
+		w.servers[2].crash(false)
+		w.pass(time.Second)
+		c := w.talk(w.servers[0])
+		require.Equal(t, "+OK", c.do("ACL", "SETUSER", "default", ">s3cret"))
+		w.pass(5 * time.Second)
+		assert.Contains(t, c.do("HEALTH", "FINDINGS"), "cannot ask other nodes for the password yet: it has no connection to "+w.servers[2].client)
+		w.servers[2].start()
+		w.until(restWithin, w.unrest)
+		w.pass(3 * time.Second)
+		assert.NotContains(t, c.do("HEALTH", "FINDINGS"), "cluster-port-open")
+		assert.False(t, w.joins(""))
+	})
+}
+
+func TestScenarioAnUpgradeClosesTheClusterPort(t *testing.T) {
+	runWithPasswords(t, topology.DoorLevel-1, [3]string{"s3cret", "its own", "s3cret"}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			s.crash(false)
+			s.level = 0
+			s.start()
+			w.until(restWithin, w.unrest)
+		}
+		w.pass(5 * time.Second)
+		c := w.admin(t, w.servers[0], "s3cret")
+		assert.Regexp(t, `cluster-port-open.*critical.*the cluster has level 3`, c.do("HEALTH", "FINDINGS"))
+		require.Equal(t, "+OK", c.do("CLUSTER", "LEVEL", strconv.Itoa(topology.DoorLevel)))
+		w.pass(3 * time.Second)
+		assert.NotContains(t, c.do("HEALTH", "FINDINGS"), "cluster-port-open")
+		assert.False(t, w.joins(""))
+		w.servers[1].crash(true)
+		w.servers[1].start()
+		w.until(restWithin, w.unrest)
+	})
+}

@@ -1,0 +1,25 @@
+package findings
+
+// Door describes the protection of the cluster port.
+type Door struct {
+	Unguarded   bool   // other nodes need no secret, password or certificate
+	Unlocked    string // the reason why they need no password, although clients do; "": that is not so
+	Unencrypted string // the reason why they need no TLS, although tls-cluster is set; likewise
+}
+
+func findOpenPort(f *Facts, found func(string, string)) {
+	const open = "Anybody who reaches the cluster port of this server can join and read all keys"
+	switch {
+	case f.Cluster == nil:
+	case f.Cluster.Door.Unlocked != "":
+		found("", open+", because the server cannot ask other nodes for the password yet: "+f.Cluster.Door.Unlocked+".")
+	case f.Cluster.Door.Unguarded && f.Protected:
+		found("", open+", because protected mode refuses only clients.")
+	}
+}
+
+func findUnencrypted(f *Facts, found func(string, string)) {
+	if f.Cluster != nil && f.Cluster.Door.Unencrypted != "" {
+		found("", "This server cannot demand TLS from other nodes yet: "+f.Cluster.Door.Unencrypted+".")
+	}
+}

@@ -1,0 +1,147 @@
+package netio
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+
+	"duva/cluster/peer"
+	"duva/config"
+)
+
+// The cluster port takes connections with and without TLS, so that a running cluster can change from one to the other node by node:
+//
+//	node                       dials                             accepts
+//	without certificates       without TLS                       no TLS
+//	with certificates          with TLS once a node demands it   both
+//	with tls-cluster           with TLS, or else without         both
+//	with peer.Door.Encrypted   with TLS                          only TLS
+
+// peerListener is a listener for other nodes, with the certificates of this node.
+type peerListener struct {
+	net.Listener
+	keys *keys
+}
+
+// peerKeys returns the certificates for connections between nodes, or nil if this node has none. They must be usable if tls-cluster is set.
+func peerKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
+	var k *keys
+	err := errors.New("want tls-cert-file, tls-key-file and tls-ca-cert-file")
+	if cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && cfg.TLSCACertFile != "" {
+		k, err = loadKeys(cfg, log)
+	}
+	if !cfg.TLSCluster {
+		return k, nil
+	}
+	if err == nil {
+		err = k.good.verifyOwn()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("tls-cluster: %w", err)
+	}
+	return k, nil
+}
+
+// forNode returns the settings for a connection to or from another node. Both ends present the certificate that they also show to clients.
+func (m *material) forNode() *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,
+		Certificates:         []tls.Certificate{m.pair},
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &m.pair, nil },
+		ClientAuth:           tls.RequireAnyClientCert,
+		InsecureSkipVerify:   true, // VerifyConnection takes its place
+		VerifyConnection:     func(s tls.ConnectionState) error { return m.verifyNode(s.PeerCertificates) },
+	}
+}
+
+// verifyNode returns an error unless the authority has signed a certificate for a server. One that is only for clients is not enough. As in
+// Redis, the names in the certificate do not matter, because addresses of nodes change.
+func (m *material) verifyNode(chain []*x509.Certificate) error {
+	if len(chain) == 0 {
+		return errors.New("the other node has no certificate")
+	}
+	opt := x509.VerifyOptions{Roots: m.clients, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+	for _, c := range chain[1:] {
+		opt.Intermediates.AddCert(c)
+	}
+	if _, err := chain[0].Verify(opt); err != nil {
+		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by an authority in tls-ca-cert-file: %w", err)
+	}
+	return nil
+}
+
+// verifyOwn returns an error if a node with the same authority would refuse this node's certificate.
+func (m *material) verifyOwn() error {
+	chain, err := x509.ParseCertificates(slices.Concat(m.pair.Certificate...))
+	if err != nil {
+		return err
+	}
+	return m.verifyNode(chain)
+}
+
+// dial opens a connection and completes the handshake, with or without TLS.
+func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net.Conn, *peer.Input, peer.Identity, error) {
+	opt.Door = peer.DoorOf(p.handler)
+	opt.Encrypted = p.keys != nil && (opt.Door.Encrypted || p.prefersTLS.Load())
+	conn, in, who, err := p.dialOnce(ctx, address, opt)
+	refusal, refused := errors.AsType[*peer.Refusal](err)
+	switch {
+	case refused && refusal.Reason == peer.Unencrypted && p.keys != nil:
+		p.prefersTLS.Store(true)
+	case errors.Is(err, errTLS) && !opt.Door.Encrypted:
+	default:
+		return conn, in, who, err
+	}
+	opt.Encrypted = !opt.Encrypted
+	conn, in, who, again := p.dialOnce(ctx, address, opt)
+	if refusal, refused = errors.AsType[*peer.Refusal](again); refused && refusal.Reason == peer.Unencrypted {
+		return nil, nil, who, err // it says why TLS has failed
+	}
+	return conn, in, who, again
+}
+
+var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-key-file and tls-ca-cert-file from the same authority")
+
+// tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
+func tlsFailure(err error) error {
+	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, errNoAnswer) {
+		return err
+	}
+	return fmt.Errorf("%w (%v)", errTLS, err)
+}
+
+// open finds out from the first bytes whether the other node uses TLS, and sets stream. Without TLS, it puts these bytes into input.
+func (in *incoming) open(input *peer.Input) error {
+	// TLS begins with the type 22 and the version 3.x. The third byte of a hello is 0, because it is a part of its length.
+	var first [3]byte
+	if _, err := io.ReadFull(in.conn, first[:]); err != nil {
+		return err
+	}
+	if first[0] != 22 || first[1] != 3 || first[2] == 0 {
+		in.plain.Store(true)
+		in.stream = in.conn
+		input.Add(copy(input.Room(), first[:]))
+		return nil
+	}
+	if in.peers.keys == nil {
+		return errors.New("the other end uses TLS, and this node lacks tls-cert-file, tls-key-file or tls-ca-cert-file")
+	}
+	m := in.peers.keys.current()
+	in.stream = tls.Server(&begun{in.conn.(*net.TCPConn), io.MultiReader(bytes.NewReader(first[:]), in.conn)}, m.forNode())
+	return nil
+}
+
+// begun is a connection whose first bytes have been read already. Read returns them again.
+type begun struct {
+	*net.TCPConn
+	whole io.Reader
+}
+
+func (b *begun) Read(p []byte) (int, error) { return b.whole.Read(p) }
