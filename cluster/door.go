@@ -117,20 +117,23 @@ func (a *memberActor) closeDoor() {
 }
 
 // doorChanges returns the texts that are missing, as far as no member would be shut out by them. A member that is connected learns the key
-// over that connection.
+// over that connection. It deletes tlsText when no member uses TLS any more, so that TLS can be turned on node by node once more.
 func (a *memberActor) doorChanges() (changes []topology.TextChange) {
 	m := a.m
 	needsKey := len(m.ports.Secret) == 0 && !a.door.Has(keyText) && (m.cfg.TLSCluster || m.wantsLock())
-	needsTLS := m.cfg.TLSCluster && !a.door.Has(tlsText)
-	if !needsKey && !needsTLS || a.topo.Level < topology.DoorLevel || a.topo.Member(a.self()) == nil {
+	differs := m.cfg.TLSCluster != a.door.Has(tlsText)
+	if !needsKey && !differs || a.topo.Level < topology.DoorLevel || a.topo.Member(a.self()) == nil {
 		return nil
 	}
 	absent, plain := m.unready(&a.topo)
-	if needsKey && len(absent) == 0 {
+	if len(absent) > 0 {
+		return nil
+	}
+	if needsKey {
 		changes = append(changes, topology.TextChange{Text: topology.Text{Name: keyText, Body: rand.Text()}})
 	}
-	if needsTLS && len(absent)+len(plain) == 0 {
-		changes = append(changes, topology.TextChange{Text: topology.Text{Name: tlsText}})
+	if on := m.cfg.TLSCluster; differs && (on && len(plain) == 0 || !on && len(plain) == len(a.topo.Members)-1) {
+		changes = append(changes, topology.TextChange{Text: topology.Text{Name: tlsText}, Delete: !on})
 	}
 	return changes
 }

@@ -2,12 +2,14 @@ package clustertest
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/topology"
 )
@@ -101,12 +103,47 @@ func TestScenarioAnUpgradeClosesTheClusterPort(t *testing.T) {
 		w.pass(5 * time.Second)
 		c := w.admin(t, w.servers[0], "s3cret")
 		assert.Regexp(t, `cluster-port-open.*critical.*the cluster has level 3`, c.do("HEALTH", "FINDINGS"))
+		assert.Contains(t, warnings(w.servers[0]), "the cluster port is open: anybody")
 		require.Equal(t, "+OK", c.do("CLUSTER", "LEVEL", strconv.Itoa(topology.DoorLevel)))
 		w.pass(3 * time.Second)
 		assert.NotContains(t, c.do("HEALTH", "FINDINGS"), "cluster-port-open")
 		assert.False(t, w.joins(""))
+		assert.Empty(t, warnings(w.servers[0]))
 		w.servers[1].crash(true)
 		w.servers[1].start()
 		w.until(restWithin, w.unrest)
+	})
+}
+
+// warnings returns what --check says about the cluster port of a server.
+func warnings(s *server) string {
+	return strings.Join(cluster.CheckDoor(s.member.Node.Config(), s.member.Node.Users(), s.disk), "\n")
+}
+
+func TestScenarioTLSIsTurnedOnAndOffServerByServer(t *testing.T) {
+	certificates := strings.Fields("--tls-cert-file c --tls-key-file k --tls-ca-cert-file a")
+	encrypted := append([]string{"--tls-cluster"}, certificates...)
+	runWithPasswords(t, 0, [3]string{}, func(t *testing.T, w *World) {
+		restart := func(s *server, flags []string) {
+			s.crash(false)
+			s.flags = flags
+			s.start()
+			w.until(restWithin, w.unrest)
+			w.pass(4 * time.Second)
+		}
+		for range 2 {
+			for i, s := range w.servers {
+				restart(s, encrypted)
+				last, first := i == len(w.servers)-1, w.servers[0]
+				assert.Equal(t, last, first.member.Door().Encrypted, "after server %d", i)
+				assert.Equal(t, !last, strings.Contains(w.talk(first).do("HEALTH", "FINDINGS"), "cluster-unencrypted"), "after server %d", i)
+			}
+			assert.False(t, w.joins(""), "without TLS")
+			for _, flags := range [][]string{certificates, nil} {
+				for _, s := range w.servers {
+					restart(s, flags)
+				}
+			}
+		}
 	})
 }

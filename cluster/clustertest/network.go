@@ -179,11 +179,20 @@ func (s *stream) dial() {
 	}
 }
 
+// usesTLS reports whether connections between two servers count as encrypted: both have certificates, and one has tls-cluster.
+func usesTLS(a, b *server) bool {
+	has := func(s *server, flag string) bool { return slices.Contains(s.flags, flag) }
+	return has(a, "--tls-cert-file") && has(b, "--tls-cert-file") && (has(a, "--tls-cluster") || has(b, "--tls-cluster"))
+}
+
 // shake runs a handshake with the real frames. It returns the identity of the dialling node.
 func shake(from, to *links, opt peer.Options) (who peer.Identity, err error) {
 	opt.Self, opt.Door = from.handler.Self(), peer.DoorOf(from.handler)
+	if opt.Encrypted = usesTLS(from.s, to.s); opt.Door.Encrypted && !opt.Encrypted {
+		return who, errRefused
+	}
 	dialling, frame := peer.Dial(opt)
-	dialled := peer.Accept(peer.Options{Self: to.handler.Self(), Door: peer.DoorOf(to.handler)})
+	dialled := peer.Accept(peer.Options{Self: to.handler.Self(), Door: peer.DoorOf(to.handler), Encrypted: opt.Encrypted})
 	for side := dialled; len(frame) > 0; {
 		in := peer.Input{Limit: peer.HandshakeMax}
 		var kind peer.Kind
@@ -546,7 +555,7 @@ func (l *links) Connections() (all []peer.Connection) {
 	all = make([]peer.Connection, 0, len(streams))
 	for _, s := range streams {
 		if s.open {
-			all = append(all, peer.Connection{Node: s.out.to.Node, To: true})
+			all = append(all, peer.Connection{Node: s.out.to.Node, To: true, Encrypted: usesTLS(l.s, s.to.s)})
 		}
 	}
 	return all
