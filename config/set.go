@@ -9,7 +9,7 @@ import (
 type Pair struct{ Name, Value string }
 
 // Get returns the settings that match any of the patterns, each once, in the order of the table (CONFIG
-// GET). Settings that only Redis has come last.
+// GET). Settings that only Redis has come last, and a pattern finds only those that were given a value.
 //
 // As in Redis, a pattern with *, ? or [ is matched against names and aliases in lower case. Any other
 // pattern is a name, and the reply repeats its spelling. match(pattern, text) does the matching; both
@@ -30,7 +30,7 @@ func (c *Config) Get(match func(pattern, text string) bool, patterns ...string) 
 		}
 	}
 	var found []Pair
-	add := func(s *Setting, text func(*Config) string) {
+	add := func(s *Setting, text func(*Config) string, globs []ask) {
 		for _, name := range s.Names() {
 			as, ok := asked[name]
 			for _, g := range globs {
@@ -49,12 +49,15 @@ func (c *Config) Get(match func(pattern, text string) bool, patterns ...string) 
 	}
 	for i := range Settings {
 		if s := &Settings[i]; s.Kind != Users { // as in Redis: ACL LIST shows them
-			add(s, s.text)
+			add(s, s.text, globs)
 		}
 	}
 	for _, f := range foreign {
-		if f.Runtime {
-			add(&f.Setting, f.text)
+		switch _, given := c.foreignValues[f.Name]; {
+		case f.Runtime && given:
+			add(&f.Setting, f.text, globs)
+		case f.Runtime:
+			add(&f.Setting, f.text, nil)
 		}
 	}
 	return found

@@ -93,10 +93,9 @@ func TestGet(t *testing.T) { // seed:C7
 		{[]string{"DIR", "DI?"}, []Pair{{"DIR", "/data"}}},
 		{[]string{"MAXC*"}, []Pair{{"maxclients", "5"}}},
 		{[]string{"max*", "dir", "maxclients", "no*such"}, []Pair{
-			{"maxclients", "5"}, {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"maxmemory-clients", "0"}, {"maxmemory-samples", "5"}, {"dir", "/data"},
-			{"max-new-connections-per-cycle", "10"}, {"max-new-tls-connections-per-cycle", "1"}, {"maxmemory-eviction-tenacity", "10"}}},
+			{"maxclients", "5"}, {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"maxmemory-clients", "0"}, {"maxmemory-samples", "5"}, {"dir", "/data"}}},
 		{[]string{"appendfs*"}, []Pair{{"appendfsync", "everysec"}}},
-		{[]string{"slaveo*", "replicaof"}, []Pair{{"replicaof", ""}, {"slaveof", ""}}},
+		{[]string{"slave*", "replicaof"}, []Pair{{"replicaof", ""}, {"slaveof", ""}}},
 		{[]string{"save", "appendonly"}, []Pair{{"save", "3600 1 300 100 60 10000"}, {"appendonly", "no"}}}, // redis-benchmark asks for these
 		{[]string{"client-query-buffer-limit"}, []Pair{{"client-query-buffer-limit", "1073741824"}}},
 		{[]string{"tcp-keepalive"}, []Pair{{"tcp-keepalive", "300"}}},
