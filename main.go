@@ -47,7 +47,7 @@ func main() { os.Exit(run(os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
 
 // run starts the node, waits for a signal or SHUTDOWN, and stops the node. It returns the exit status.
 func run(args, env []string, stdout, stderr io.Writer) int {
-	cfg, err := config.Load(args, env, os.ReadFile)
+	cfg, err := config.LoadFrom(args, env, config.Files{Read: os.ReadFile, Glob: filepath.Glob})
 	var completion config.WantCompletion
 	switch {
 	case errors.Is(err, config.ErrHelp):
@@ -99,8 +99,9 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 // check reports all faults of the settings, and of the files, names and memory that they need. err is the error of config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	faults := []error{err, settle(cfg)}
-	_, err = node.LoadUsers(cfg, findFile)
+	users, err := node.LoadUsers(cfg, findFile)
 	faults = append(faults, err)
+	cfg.Warnings = append(cfg.Warnings, cluster.CheckDoor(cfg, users, vfs.OS(cfg.Dir))...)
 	faults = append(faults, netio.Check(cfg, machine.Memory())...)
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)

@@ -117,6 +117,7 @@ var rooms = []room{
 	{dir: "cluster/replica/replicatest", testOnly: true, why: "simulated Raft groups and their checkers"},
 	{dir: "cluster/clustertest", testOnly: true, why: "simulated clusters, with their clients, network and disks"},
 	{dir: "cluster/clustertest/mutants", why: "tests the tests, with patches of the sources"},
+	{dir: "cluster/internal/saved", testOnly: true, why: "the ways in which people save the files that the server reads"},
 	{dir: "cluster/internal/release", testOnly: true, why: "the promises of the release: exported names, stored data, upgrades"},
 	{dir: "cluster/machine", may: []string{"cluster", "cluster/node"}, why: "figures and limits of the operating system and the Go runtime"},
 	{dir: ".", may: []string{"actor", "actor/logs", "config", "cluster", "cluster/machine", "cluster/node", "cluster/origin", "cluster/peer", "cluster/netio", "persist", "persist/vfs"}, why: "starts and stops the program; decides nothing"},
@@ -1103,13 +1104,14 @@ func deployed(t *testing.T, file, setting string) (env []string) {
 
 func TestDeploymentFilesHaveValidSettings(t *testing.T) {
 	noFile := func(string) ([]byte, error) { return nil, nil }
+	password := func(string) ([]byte, error) { return []byte("s3cret\n"), nil }
 	for file, setting := range map[string]string{
 		"Dockerfile":      `\b(DUVA_\w+)="(.*)"`,
 		"compose.yaml":    `\b(DUVA_\w+): "?([^"}\s]+)`,
 		"kubernetes.yaml": `name: (DUVA_\w+), value: "(.*)"`,
 	} {
 		env := deployed(t, file, setting)
-		cfg, err := config.Load(nil, env, noFile)
+		cfg, err := config.Load(nil, env, password)
 		require.NoError(t, err, "%s: %q", file, env)
 		assert.Empty(t, cfg.Warnings, file)
 	}

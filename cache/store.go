@@ -76,7 +76,9 @@ type store struct {
 
 	encodings Encodings
 	sketches  Sketches
-	spare     []byte // memory for the next value of BITOP or PFADD: see store.lend
+
+	streamNodes StreamNodes
+	spare       []byte // memory for the next value of BITOP or PFADD: see store.lend
 
 	hits, misses              uint64 // see Stats, also for the following
 	expired, evicted          uint64

@@ -30,6 +30,7 @@ type server struct {
 	host   *sim.Node
 	seat   int // the server whose addresses it has: its own number, unless two servers have exchanged their addresses
 	disk   *vfs.Sim
+	flags  []string // further settings of its next start
 
 	// The addresses for clients and for other nodes; see locate.
 	client string
@@ -146,7 +147,7 @@ func (s *server) start() {
 	}
 	s.up, s.dying, s.fails, s.hurt = true, nil, "", false
 	w.Tracef("%s starts life %d", s.name, s.lives)
-	cfg, err := config.Load(w.settings(s), nil, nil)
+	cfg, err := config.Load(append(w.settings(s), s.flags...), nil, nil)
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}

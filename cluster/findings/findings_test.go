@@ -45,6 +45,9 @@ var causes = []struct {
 	}},
 	{"clock-wrong", "is 700 ms behind those", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Ahead: -700 * time.Millisecond} }},
 	{"no-password", "delete all keys", func(_ int, f *Facts, _ *Sample) { f.Open = true }},
+	{"cluster-port-open", "for the password yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unlocked: "level 3"}} }},
+	{"cluster-port-open", "protected mode", func(_ int, f *Facts, _ *Sample) { f.Protected, f.Cluster = true, &Cluster{Door: Door{Unguarded: true}} }},
+	{"cluster-unencrypted", "yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unencrypted: "level 3"}} }},
 	{"memory-full", "refuses writes", func(_ int, _ *Facts, s *Sample) { s[Memory] = 1000 }},
 	{"memory-nearly-full", "95 % of maxmemory are in use, and the server refuses writes when it is full: in 66 s if", func(_ int, _ *Facts, s *Sample) { s[Memory] = 950 }},
 	{"hits-lost", "keys that clients still read", func(i int, f *Facts, s *Sample) {

@@ -19,6 +19,7 @@ type Facts struct {
 	MaxClients  int
 	Certificate int64 // the end of the certificate for TLS, as a Unix time in milliseconds; 0: there is none
 	Open        bool  // anybody who reaches the server may use it
+	Protected   bool  // protected mode refuses the clients of other hosts, although they can reach the server
 	Stores      bool  // the server writes dumps or a log
 	Disk        Disk  // of the log
 	SaveFailed  bool  // the last dump failed
@@ -69,6 +70,7 @@ type Cluster struct {
 	Elections int64 // since the start of this node: see Figure
 	Behind    int64 // committed entries that the slowest replica of this node has not applied
 	Disk      Disk
+	Door      Door
 }
 
 // Node is another member of the cluster.
@@ -203,6 +205,12 @@ var rules = []rule{
 				found("", "Anybody who reaches the port of this server can read and delete all keys.")
 			}
 		}},
+	{id: "cluster-port-open", severity: Critical, after: 3 * time.Second, find: findOpenPort,
+		when:   "clients need a password, or protected mode refuses them, but other nodes need neither a password nor a secret",
+		advice: "With a password, upgrade and start all nodes, and send CLUSTER LEVEL 4. Without one, set it on all nodes. Or give all nodes the same cluster-secret-file."},
+	{id: "cluster-unencrypted", severity: Warning, after: 3 * time.Second, find: findUnencrypted,
+		when:   "tls-cluster is set, but the server still talks to other nodes without TLS",
+		advice: "Start all nodes with tls-cluster and certificates of the same authority. After an upgrade, send CLUSTER LEVEL 4."},
 	{id: "memory-full", severity: Critical, memory: true, rest: 5 * time.Second,
 		when:   "the memory in use exceeds maxmemory, and the policy is noeviction",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",

@@ -505,6 +505,7 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 			s.index, p.entries = e.Index, p.entries[1:]
 			continue
 		}
+		a.space.SetStreamNodes(streamNodesOf(e.Data))
 		if !p.opened {
 			p.open(e.Data)
 			p.parts = s.applied(p.time, p.seed)

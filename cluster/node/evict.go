@@ -36,7 +36,8 @@ func (n *Node) setMemory(cfg *config.Config) {
 		HashFields: int(cfg.HashEntries), HashBytes: int(cfg.HashValue), SetIntegers: int(cfg.SetIntegers),
 		SortedSetMembers: int(cfg.SortedSetEntries), SortedSetBytes: int(cfg.SortedSetValue),
 	})
-	if !n.HasLog() { // otherwise replicas and a restart need the same bytes
+	n.all.SetStreamNodes(cache.StreamNodesOf(cfg.StreamNodeEntries)) // an entry of a log brings its own value
+	if !n.HasLog() {                                                 // otherwise replicas and a restart need the same bytes
 		n.all.SetSketches(cache.Sketches{SparseBytes: int(max(1, cfg.SketchBytes)), Caches: true})
 	}
 	n.garbage.limit(cfg.MaxMemory)

@@ -159,6 +159,8 @@ func metricsOf(info string, began int64) string {
 		line = strings.TrimRight(line, "\r\n")
 		if name, ok := strings.CutPrefix(line, "# "); ok {
 			section = name
+		} else if at := strings.LastIndexByte(line, ':'); at >= 0 && section == "Errorstats" { // a script chooses the name
+			lines = append(lines, infoLine{section, line[:at], line[at+1:]})
 		} else if name, value, ok := strings.Cut(line, ":"); ok {
 			lines = append(lines, infoLine{section, name, value})
 			fields[name] = value
@@ -180,9 +182,11 @@ func metricsOf(info string, began int64) string {
 	return b.String()
 }
 
+// writeLabelled writes the metrics of labelled. Names that differ only in invalid bytes have the same label, so their values add up.
 func writeLabelled(b *strings.Builder, lines []infoLine) {
 	for _, m := range labelled {
-		first := true
+		var labels []string
+		sums := map[string]float64{}
 		for _, l := range lines {
 			label, ok := strings.CutPrefix(l.name, m.prefix)
 			if l.section != m.section || !ok {
@@ -190,13 +194,19 @@ func writeLabelled(b *strings.Builder, lines []infoLine) {
 			}
 			for pair := range strings.SplitSeq(l.value, ",") {
 				if key, value, _ := strings.Cut(pair, "="); key == m.key {
-					if first {
-						m.head(b, "redis_")
+					text := quoted(label)
+					if _, known := sums[text]; !known {
+						labels = append(labels, text)
 					}
-					first = false
-					m.sample(b, "redis_", m.label+"="+quoted(label), number(value)/m.divide)
+					sums[text] += number(value) / m.divide
 				}
 			}
+		}
+		if len(labels) > 0 {
+			m.head(b, "redis_")
+		}
+		for _, text := range labels {
+			m.sample(b, "redis_", m.label+"="+text, sums[text])
 		}
 	}
 }
@@ -241,7 +251,10 @@ func (m *metric) sample(b *strings.Builder, space, labels string, value float64)
 
 var escapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-func quoted(label string) string { return `"` + escapes.Replace(label) + `"` }
+// quoted returns the value of a label. Prometheus rejects the whole page if one of them is not UTF-8.
+func quoted(label string) string {
+	return `"` + escapes.Replace(strings.ToValidUTF8(label, "\ufffd")) + `"`
+}
 
 // number converts a field of INFO. As in redis_exporter, "ok" is 1. Any other text that is not a number is 0.
 func number(text string) float64 {

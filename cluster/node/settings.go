@@ -150,7 +150,9 @@ func (n *Node) tryRewrite() error {
 		return err
 	}
 	if cfg.ACLFile == "" && n.ports.Cluster == nil { // a cluster keeps its users itself
-		cfg.Users = userLines(n.Users())
+		if cfg.Users, err = n.rewrittenUsers(); err != nil {
+			return err
+		}
 	}
 	return vfs.WriteFile(disk, name, cfg.Rewrite(old))
 }

@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/config"
 )
 
 // slowLog holds the commands of SLOWLOG: those that took at least slowlog-log-slower-than. See session.Round.Slow for
@@ -105,7 +106,7 @@ func secrets(call *cache.Call) func(i int) bool {
 		return func(i int) bool { return i > 1 } // as in Redis
 	case "config|set":
 		return func(i int) bool {
-			return i > 2 && i%2 == 1 && (cache.Is(args[i-1], "requirepass") || cache.Is(args[i-1], "origin"))
+			return i > 2 && i%2 == 1 && config.IsSecret(string(args[i-1]))
 		}
 	}
 	return func(int) bool { return false }

@@ -72,6 +72,7 @@ type Line interface {
 type Connection struct {
 	Node      raft.NodeID
 	To        bool // this node has opened it
+	Encrypted bool // with TLS
 	Since     time.Time
 	Allocated int // bytes of its buffers for frames that wait
 	Used      int // bytes of these frames
