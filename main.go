@@ -6,6 +6,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -112,6 +113,43 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintln(stdout, "the settings are valid")
 	return 0
+}
+
+// checkAppendOnly reads the append-only files of Redis that the next start would take over. It adds warnings to cfg.
+func checkAppendOnly(cfg *config.Config) error {
+	files, warning, err := netio.FindAppendOnly(cfg, lastLogged(cfg))
+	var warnings []string
+	if warning != "" {
+		warnings = append(warnings, warning)
+	}
+	if files != nil {
+		warnings, err = files.Check()
+	}
+	cfg.Warnings = append(cfg.Warnings, warnings...)
+	return err
+}
+
+// takeOverAppendOnly turns the append-only files of a Redis into the dump, at the first start in its directory. A signal interrupts it.
+func takeOverAppendOnly(cfg *config.Config, log *slog.Logger) error {
+	files, warning, err := netio.FindAppendOnly(cfg, lastLogged(cfg))
+	if warning != "" {
+		log.Warn(warning)
+	}
+	if files == nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	return files.TakeOver(ctx, log)
+}
+
+// lastLogged returns when a server has last written the superblock of a log in its directory, or zero if there is none.
+func lastLogged(cfg *config.Config) time.Time {
+	info, err := os.Stat(filepath.Join(cfg.Dir, "super"))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // settle completes the settings with values that only the operating system knows.
@@ -234,6 +272,10 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		return fmt.Errorf("cannot listen: %w", err)
 	}
 	p.cfg.Port = listeners.Port()
+	if err := takeOverAppendOnly(p.cfg, p.log); err != nil { // only now: a Redis that still runs here has the port
+		listeners.Close()
+		return err
+	}
 	origins, err := netio.OpenOrigins(p.cfg.Origins)
 	if err != nil {
 		listeners.Close()

@@ -1,0 +1,77 @@
+package netio
+
+import (
+	"net"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// pausedSource is a Redis server that accepts one more write just before CLIENT PAUSE.
+type pausedSource struct {
+	dump, stream, last string
+	replica            chan net.Conn
+}
+
+func (s *pausedSource) serve(c net.Conn) {
+	defer c.Close()
+	var in resp.Parser
+	for offset := len(s.stream); ; {
+		args, _ := in.Next()
+		if args == nil {
+			n, err := c.Read(in.Buffer())
+			if err != nil {
+				return
+			}
+			in.Filled(n)
+			continue
+		}
+		reply := "+OK\r\n"
+		switch command := string(args[0]) + " " + string(args[min(1, len(args)-1)]); command {
+		case "INFO INFO":
+			reply = bulk("role:master\r\nmaster_repl_offset:" + strconv.Itoa(offset) + "\r\n")
+		case "PSYNC ?":
+			reply = "+FULLRESYNC history 0\r\n$" + strconv.Itoa(len(s.dump)) + "\r\n" + s.dump + s.stream
+			s.replica <- c
+		case "REPLCONF ACK":
+			reply = ""
+		case "CONFIG GET":
+			reply = request(string(args[2]), "1")
+		case "CLIENT PAUSE":
+			select {
+			case replica := <-s.replica:
+				offset += len(s.last)
+				_, _ = replica.Write([]byte(s.last))
+			default:
+			}
+		}
+		_, _ = c.Write([]byte(reply))
+	}
+}
+
+func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
+	var many strings.Builder
+	for i := range 200 {
+		many.WriteString(request("SET", strconv.Itoa(i), strings.Repeat("x", 100_000)))
+	}
+	for _, tt := range []struct{ stream, last, want string }{
+		{last: request("JSON.SET", "doc", "$", "1"), want: "does not support some writes of the source (json.set 1)"},
+		{stream: many.String(), want: "keys were evicted here"},
+	} {
+		s := &pausedSource{dump: dumpWith(t, rdb.Header{}, "1"), stream: tt.stream, last: tt.last, replica: make(chan net.Conn, 1)}
+		l := listenAnywhere(t)
+		go acceptAll(l, func() bool { return false }, func(c net.Conn) { go s.serve(c) }, func(error) {})
+		n := startNode(t, "tcp", "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru")
+		host, port, _ := net.SplitHostPort(l.Addr().String())
+		require.Equal(t, "+OK\r\n", n.ask("IMPORT", "FROM", host, port))
+		n.log.wait(t, "import follows")
+		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), tt.want)
+		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000", "FORCE"), "copied_at_the_end")
+	}
+}
