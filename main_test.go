@@ -1004,6 +1004,23 @@ func TestAnEchoOfSIGINTDoesNotHurry(t *testing.T) {
 	assert.True(t, i.hurry(syscall.SIGINT, now.Add(echo)))
 }
 
+func TestTheProgramTakesOverTheAppendOnlyFileOfRedisOnce(t *testing.T) {
+	t.Chdir(".") // the program changes the working directory, and the test restores it
+	dir := t.TempDir()
+	file := filepath.Join(dir, "appendonly.aof")
+	require.NoError(t, os.WriteFile(file, []byte("*2\r\n$6\r\nBF.ADD\r\n$1\r\nk\r\n"), 0o644))
+	var out bytes.Buffer
+	assert.Equal(t, exitUsage, run([]string{"--check", "--dir", dir}, nil, &out, &out))
+	assert.Contains(t, out.String(), `appendonly.aof: offset 0: this server cannot run ["BF.ADD" "k"]`)
+
+	require.NoError(t, os.WriteFile(file, []byte("*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n"), 0o644))
+	for _, want := range []string{"+OK\r\n:2\r\n", "+OK\r\n:3\r\n"} {
+		p := startProgram(t, "--dir", dir)
+		assert.Equal(t, want, p.ask("CONFIG SET appendonly yes", "INCR k", "SHUTDOWN NOSAVE"))
+		<-p.ended
+	}
+}
+
 // A directory that has a log needs no setting: the server continues with it.
 func TestAServerAloneKeepsItsLog(t *testing.T) {
 	dir := t.TempDir()
