@@ -93,7 +93,7 @@ func TestGet(t *testing.T) { // seed:C7
 		{[]string{"DIR", "DI?"}, []Pair{{"DIR", "/data"}}},
 		{[]string{"MAXC*"}, []Pair{{"maxclients", "5"}}},
 		{[]string{"max*", "dir", "maxclients", "no*such"}, []Pair{
-			{"maxclients", "5"}, {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"maxmemory-clients", "0"}, {"maxmemory-samples", "5"}, {"dir", "/data"}}},
+			{"maxclients", "5"}, {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"maxmemory-clients", "0"}, {"maxmemory-samples", "5"}, {"dir", "/data"}, {"maxdisk", "0"}}},
 		{[]string{"appendfs*"}, []Pair{{"appendfsync", "everysec"}}},
 		{[]string{"slave*", "replicaof"}, []Pair{{"replicaof", ""}, {"slaveof", ""}}},
 		{[]string{"save", "appendonly"}, []Pair{{"save", "3600 1 300 100 60 10000"}, {"appendonly", "no"}}}, // redis-benchmark asks for these
