@@ -18,8 +18,8 @@ import (
 	"duva/cluster/netio/porttest"
 )
 
-// startAlone starts a server that belongs to no cluster. It returns its address for clients, and that of the page.
-func startAlone(t testing.TB, settings ...string) (s *servers, page string) {
+// startWithPage starts a server that belongs to no cluster. It returns its address for clients, and that of the page.
+func startWithPage(t testing.TB, settings ...string) (s *servers, page string) {
 	s = prepare(t, 1)
 	ports := porttest.Free(t, 2)
 	s.addresses, s.web = []string{porttest.Address(ports[0])}, []string{porttest.Address(ports[1])}
@@ -40,7 +40,7 @@ func textIs(id, want string) string {
 
 // TestBrowserKeyboard goes from the login to a value and to a change, with the keyboard alone.
 func TestBrowserKeyboard(t *testing.T) {
-	s, page := startAlone(t, "--requirepass", "secret")
+	s, page := startWithPage(t, "--requirepass", "secret")
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
 	b.await("document.activeElement.name === 'password'")
@@ -85,7 +85,7 @@ func TestBrowserKeyboard(t *testing.T) {
 }
 
 func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
-	s, page := startAlone(t)
+	s, page := startWithPage(t)
 	c := newClient(s, 0)
 	defer c.close()
 	_, _, err := c.ask(s.addresses[0], "SET", "k", "of database 0")
@@ -109,7 +109,7 @@ var users = regexp.MustCompile(`redis-cli (?:-p \d+ )?(ACL SETUSER (?:app|viewer
 
 // TestBrowserRights logs in as users who may not see everything.
 func TestBrowserRights(t *testing.T) {
-	s, page := startAlone(t, "--requirepass", "secret")
+	s, page := startWithPage(t, "--requirepass", "secret")
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
 	c := newClient(s, 0)
