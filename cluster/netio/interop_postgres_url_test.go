@@ -142,6 +142,7 @@ local all app trust
 		})
 	}
 	assert.ErrorContains(t, sessionOf(names.Replace("postgres://accent:a%C2%A0b@PRIMARY/postgres")).err, "SASLprep")
+	assert.Equal(t, "primary app tls", sessionOf(names.Replace("postgres://app@PRIMARY/postgres?passfile=")+s.File("saved", "\ufeff*:*:*:app:secret\r\n")).String())
 
 	// The primary stops to accept writes, and the standby takes its place.
 	o := openWriter(t, config.Origin{URL: names.Replace("postgres://postgres:secret@PRIMARY,STANDBY/postgres?target_session_attrs=read-write"), Table: "t"})

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"duva/cluster/origin/pgwire"
+	"duva/config"
 	"duva/config/pgurl"
 )
 
@@ -249,16 +250,28 @@ func readPasswords(name string) (text string, ignored error) {
 	if info.Mode().Perm()&0o077 != 0 {
 		return "", fmt.Errorf("others can read the password file %s; use chmod 600", name)
 	}
-	content, err := os.ReadFile(name)
-	return string(content), err
+	return readPlainText(name)
+}
+
+// readPlainText returns the text of a file that a person has saved.
+func readPlainText(name string) (string, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	text, err := config.PlainText(data)
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", name, err)
+	}
+	return text, nil
 }
 
 // readServices returns the texts of the user's service file and of the system's, as far as they can be read.
 func readServices() (texts []string) {
 	system := filepath.Join(cmp.Or(os.Getenv("PGSYSCONFDIR"), "/etc/postgresql-common"), "pg_service.conf")
 	for _, name := range []string{cmp.Or(os.Getenv("PGSERVICEFILE"), inHome(".pg_service.conf")), system} {
-		if text, err := os.ReadFile(name); err == nil {
-			texts = append(texts, string(text))
+		if text, err := readPlainText(name); err == nil {
+			texts = append(texts, text)
 		}
 	}
 	return texts

@@ -83,12 +83,25 @@ func postgresTLS(t *pgurl.Target, h pgurl.Host) (cfg *tls.Config, err error) {
 		return cfg, nil
 	}
 	key, _ := postgresFile(t.Key, "postgresql.key")
-	pair, err := tls.LoadX509KeyPair(certificate, key)
+	pair, err := readKeyPair(certificate, key)
 	if err != nil {
 		return nil, fmt.Errorf("read the certificate %s and its key %s, which must not be encrypted: %w", certificate, key, err)
 	}
 	cfg.Certificates = []tls.Certificate{pair}
 	return cfg, nil
+}
+
+// readKeyPair reads the certificate of a client and its key.
+func readKeyPair(certificate, key string) (tls.Certificate, error) {
+	certificateText, err := readPEM(certificate)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	keyText, err := readPEM(key)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(certificateText, keyText)
 }
 
 // serverCheck returns the check of the server's certificate, or nil if there is none. With a file of authorities, each mode checks
@@ -155,7 +168,7 @@ func readRevoked(t *pgurl.Target) (lists []*x509.RevocationList, err error) {
 		names = append(names, name)
 	}
 	for _, name := range names {
-		text, err := os.ReadFile(name)
+		text, err := readPEM(name)
 		if err != nil {
 			return nil, err
 		}

@@ -73,7 +73,7 @@ func redisTLS(host string, q url.Values) (cfg *tls.Config, err error) {
 		}
 	}
 	if name := q.Get("cert"); name != "" {
-		pair, err := tls.LoadX509KeyPair(name, q.Get("key"))
+		pair, err := readKeyPair(name, q.Get("key"))
 		if err != nil {
 			return nil, err
 		}
