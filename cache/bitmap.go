@@ -189,6 +189,7 @@ func runBitCount(s *Space, c *Call) {
 	}
 	var tmp [32]byte
 	total := 0
+	s.examined(c, (to-from)/bitsPerWork)
 	for from < to {
 		b, first, last := s.nextBits(c, k, it, &tmp, from, to)
 		total += countOnes(b, first, last)
@@ -220,7 +221,7 @@ func runBitPos(s *Space, c *Call) {
 		return
 	}
 	var tmp [32]byte
-	at := -1
+	at, start := -1, from
 	if bit == 0 && from < to && len(c.Args) < 5 {
 		at = to // all bits behind the string are 0
 	}
@@ -228,10 +229,12 @@ func runBitPos(s *Space, c *Call) {
 		b, first, last := s.nextBits(c, k, it, &tmp, from, to)
 		if found := findBit(b, first, last, bit == 1); found >= 0 {
 			at = from + found - first
+			from = at
 			break
 		}
 		from += last - first
 	}
+	s.examined(c, (from-start)/bitsPerWork)
 	c.Reply.Int(int64(at))
 }
 

@@ -17,7 +17,14 @@ type elementScan struct {
 	count  int
 	globs  Pattern
 	found  int // number of bulk strings in the reply
+	work   int // of all matches, in the unit of Pattern.work
 	from   resp.Mark
+}
+
+// matches reports whether the reply contains an element.
+func (e *elementScan) matches(name []byte) bool {
+	e.work += e.globs.work(name)
+	return e.globs.Match(name)
 }
 
 // beginScan reads the arguments and opens the container. If there is nothing to scan, it appends the whole reply and
@@ -161,6 +168,7 @@ func (e *elementScan) run(s *Space, c *Call, scan func(cursor uint64, n int) (ne
 		s.pause(c, 2*part)
 		next = scan(next, min(left, part))
 	}
+	s.examined(c, e.work*matchWork)
 	e.finish(c, next)
 }
 

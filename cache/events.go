@@ -9,8 +9,18 @@ type Event struct {
 	Key  string
 	Seed uint64 // of the call; within a batch it increases
 
-	Channel string // not empty: Key is a message for this channel, and no key
+	Channel string // of a message
+	Message MessageKind
 }
+
+// MessageKind says whether an event is a message that a script has sent. Its Key is the text of the message then.
+type MessageKind uint8
+
+const (
+	NoMessage    MessageKind = iota
+	PlainMessage             // PUBLISH
+	ShardMessage             // SPUBLISH
+)
 
 // EventClass is a class of events, or a set of classes.
 type EventClass uint16
@@ -70,9 +80,18 @@ func (s *Space) TakeEvents(to []Event) []Event {
 
 // Message notes a message that a script has sent. The owner of the call's first key keeps it, so messages and events stay in order.
 func (s *Space) Message(c *Call, channel, message string) {
+	s.message(c, PlainMessage, channel, message)
+}
+
+// ShardMessage is Message for a shard channel.
+func (s *Space) ShardMessage(c *Call, channel, message string) {
+	s.message(c, ShardMessage, channel, message)
+}
+
+func (s *Space) message(c *Call, kind MessageKind, channel, message string) {
 	if c.Marks&Unheard == 0 {
 		st := s.storeOf(c)
-		st.events = append(st.events, Event{Key: message, Channel: channel, Seed: c.Seed})
+		st.events = append(st.events, Event{Key: message, Channel: channel, Message: kind, Seed: c.Seed})
 	}
 }
 

@@ -380,9 +380,11 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 	}
 	finder := geo.NewFinder(r.shape, r.order != 0 || r.distances || r.storesDist)
 	var copies keeper
+	seen := 0
 	for _, area := range areas[:len(list)] {
 		for rank, end := area.from, area.from+area.n; rank < end && len(found) < most; rank += searchPart {
 			z.Each(rank, min(searchPart, end-rank), false, func(member []byte, score float64) bool {
+				seen++
 				distance, inside := finder.Find(score)
 				if inside {
 					if c.Job != nil {
@@ -395,6 +397,7 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 			s.pause(c, 2*searchPart)
 		}
 	}
+	s.examined(c, seen*placeWork)
 	return s.choose(c, r, found), true
 }
 

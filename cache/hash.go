@@ -332,7 +332,7 @@ func runHScan(s *Space, c *Call) {
 	}
 	h := v.AsHash()
 	visit := func(field, value []byte) {
-		if e.globs.Match(field) {
+		if e.matches(field) {
 			c.Reply.Bulk(field)
 			c.Reply.Bulk(value)
 			e.found += 2

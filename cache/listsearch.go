@@ -91,14 +91,17 @@ func runLRem(s *Space, c *Call) {
 // compares n elements at most, and pauses if the call is a job.
 func (s *Space) search(c *Call, l *types.List, e []byte, n int, back bool, f func(rank int) bool) {
 	const part = 4 << 10 // elements
-	more := true
+	more, compared := true, n
 	for done := 0; more && done < n; done += part {
 		l.Search(e, side(l.Len()-1-done, done, back), min(part, n-done), back, func(rank int) bool {
-			more = f(rank)
+			if more = f(rank); !more {
+				compared = side(l.Len()-rank, rank+1, back)
+			}
 			return more
 		})
 		s.pause(c, part/4)
 	}
+	s.examined(c, compared*(side(3*compareWork, compareWork, back)+len(e)/(8*bytesPerWork))) // most elements differ in their length or their first bytes
 }
 
 // positions has the options of LPOS.

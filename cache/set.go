@@ -330,7 +330,7 @@ func runSScan(s *Space, c *Call) {
 	}
 	m := v.AsSet()
 	visit := func(member []byte) {
-		if e.globs.Match(member) {
+		if e.matches(member) {
 			c.Reply.Bulk(member)
 			e.found++
 		}

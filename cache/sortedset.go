@@ -391,7 +391,8 @@ func runZScan(s *Space, c *Call) {
 	z := v.AsSortedSet()
 	var text [32]byte
 	visit := func(member []byte, score float64) {
-		if e.globs.Match(member) {
+		e.work += findWork // the index leads to a leaf, which is searched
+		if e.matches(member) {
 			c.Reply.Bulk(member)
 			c.Reply.Bulk(resp.AppendDouble(text[:0], score))
 			e.found += 2

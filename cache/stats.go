@@ -82,6 +82,33 @@ func (s *Space) Stats() Stats {
 	return t
 }
 
+// Add adds the counters of other shards. Both have the same number of databases.
+func (t *Stats) Add(o *Stats) {
+	for i, db := range o.Databases {
+		t.Databases[i].Keys += db.Keys
+		t.Databases[i].Expires += db.Expires
+		t.Databases[i].deadlines += db.deadlines
+	}
+	t.Hits += o.Hits
+	t.Misses += o.Misses
+	t.Expired += o.Expired
+	t.Evicted += o.Evicted
+	t.Changes += o.Changes
+	t.Pages += o.Pages
+	t.Splits += o.Splits
+	t.Merges += o.Merges
+	t.Reordered += o.Reordered
+	t.SlabBytes += o.SlabBytes
+	t.SlabUsed += o.SlabUsed
+	t.Chunks += o.Chunks
+	t.Moved += o.Moved
+	t.Blobs += o.Blobs
+	t.BlobBytes += o.BlobBytes
+	t.TableBytes += o.TableBytes
+	t.Bytes += o.Bytes
+	t.Used += o.Used
+}
+
 // Counts has the figures of a Space that are cheap enough to be measured all the time.
 type Counts struct{ Hits, Misses, Expired, Evicted, Keys uint64 }
 

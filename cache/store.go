@@ -61,6 +61,7 @@ type store struct {
 
 	attachment any // see Space.Attachment
 
+	work    Work   // see Space.examined
 	changes uint64 // see Stats.Changes
 	wiped   bool   // see Space.TakeWiped
 	fetched byte   // prevents the compiler from removing the reads of fetch

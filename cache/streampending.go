@@ -35,6 +35,7 @@ func runXPending(s *Space, c *Call) {
 	if len(args) == 0 {
 		if st, g, ok := s.readGroup(c, c.Args[2]); ok {
 			appendPendingSummary(c.Reply, &st, g)
+			s.examined(c, st.Consumers(g)*scoreWork)
 		}
 		return
 	}
@@ -78,6 +79,7 @@ func runXPending(s *Space, c *Call) {
 				return false
 			}
 			if idle != 0 && c.Now-p.Time < idle {
+				s.examined(c, combineWork)
 				return true
 			}
 			n++
@@ -136,6 +138,7 @@ type claim struct {
 // take gives a pending entry to the consumer and appends it to the reply. If the entry does not exist any more, it is no longer
 // pending.
 func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
+	s.examined(c, scoreWork)
 	e, exists := l.Find(p.ID)
 	if !exists {
 		if l.Acknowledge(l.group, p.ID) {

@@ -33,6 +33,7 @@ type Walk struct {
 	position uint64               // ... at this position
 	left     int64                // number of items still to visit; practically unlimited for KEYS
 	slice    int                  // number of items in the next slice
+	work     int                  // of all slices so far, in the unit of Pattern.work
 	end      int                  // the walk ends before this shard
 	in       func(shard int) bool // see Only
 
@@ -81,6 +82,7 @@ func RunWalk(s *Space, c *Call) {
 		w.Step(s)
 	}
 	w.Finish()
+	s.examined(c, w.work*matchWork)
 }
 
 func walkScan(l *Layout, c *Call) *Walk {
@@ -156,8 +158,18 @@ func parseCursor(b []byte) (cursor uint64, ok bool) {
 // which some clients use for them. Cursor 0 is the start of the walk; in a reply it means that the walk is
 // complete.
 
-// seek moves the walk to a cursor. For a number that cannot be a cursor, the walk is complete at once.
+// Scripts that a log repeats visit the keys in another order. Their cursors are these numbers, which Lua prints with all digits.
+const (
+	FirstScriptCursor = 1 << 46
+	ScriptCursors     = 1 << 44 // their number
+)
+
+// seek moves the walk to a cursor. For one of a script, the walk begins again, so that it misses no key. For a number that cannot be a
+// cursor, the walk is complete at once.
 func (w *Walk) seek(cursor uint64) {
+	if cursor-FirstScriptCursor < ScriptCursors {
+		cursor = 0
+	}
 	n := uint64(w.layout.Shards)
 	w.shard, w.position = int(cursor%n), cursor/n
 	if w.position >= 1<<32 {
@@ -225,6 +237,7 @@ func (w *Walk) Step(s *Space) {
 		}
 	})
 	w.left -= int64(visited)
+	w.work += work
 	if int64(w.found) == w.most {
 		w.left = 0
 	}

@@ -1,0 +1,276 @@
+package cache
+
+import (
+	"bytes"
+	"math/bits"
+
+	"duva/cache/stream"
+	"duva/persist/rdb"
+)
+
+// Work is an estimate of the time that a command takes, in nanoseconds of a typical processor. Scripts have a budget of it.
+//
+// All replicas must end a script at the same command. So Work follows only from the arguments and from the content of keys, and never from
+// their layout in memory, which differs after a snapshot. It is a part of the effect of log entries: another estimate needs a new level.
+//
+// Work leaves out what a script counts by itself: the length of the arguments and of the reply. It also leaves out the removal of elements,
+// because a script can remove only those that exist or that it has added.
+type Work = int
+
+// Amounts of work.
+const (
+	bytesPerWork = 4   // to copy or compare
+	bitsPerWork  = 128 // to count or search
+
+	compareWork   = 3      // for an element of a list that is searched
+	copyWork      = 40     // for an element that is copied with its neighbours
+	matchWork     = 40     // for each unit of Pattern.work
+	combineWork   = 80     // for a member of a set in a union, an intersection or a difference
+	scoreWork     = 250    // the same for a sorted set, and for a member that is added to one
+	placeWork     = 100    // for a member whose distance is computed
+	sortWork      = 15     // for an element, and each doubling of their number
+	keyWork       = 150    // for a key or an element that is looked up
+	cellWork      = 3      // for a cell in the table of LCS
+	floatWork     = 1500   // for arithmetic with the precision of long double
+	exponentWork  = 30_000 // for the conversion of a number whose exponent may have four digits
+	nodeWork      = 2_000  // to search a node of a stream
+	registersWork = 40_000
+	databasesWork = 2_000
+	selfTestWork  = 1_000_000_000
+)
+
+// Cost estimates the work of a command. The zero value is right for a command that looks at no more than its arguments and its reply,
+// or that counts the rest while it runs: see Space.examined.
+type Cost struct {
+	before func(m meter) // looks at the keys that the command is about to read
+	after  func(m meter) // looks at the key that it has written
+}
+
+// CostOf returns the cost of a command.
+func CostOf(cmd *Command) Cost {
+	switch cmd.Name {
+	case "sunion", "sunionstore":
+		return Cost{before: func(m meter) { m.all(combineWork) }}
+	case "zunion", "zunionstore":
+		return Cost{before: func(m meter) { m.all(scoreWork) }}
+	case "sinter", "sinterstore", "sintercard":
+		return Cost{before: func(m meter) { m.probes(m.smallest(), combineWork) }}
+	case "zinter", "zinterstore", "zintercard":
+		return Cost{before: func(m meter) { m.probes(m.smallest(), scoreWork) }}
+	case "sdiff", "sdiffstore":
+		return Cost{before: func(m meter) { m.probes(&m.sources()[0], combineWork) }}
+	case "zdiff", "zdiffstore":
+		return Cost{before: func(m meter) { m.probes(&m.sources()[0], scoreWork) }}
+	case "copy":
+		return Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], copyWork) }}
+	case "dump":
+		return Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], combineWork) }}
+	case "rename", "renamenx":
+		return Cost{before: meter.rename}
+	case "sort", "sort_ro":
+		return Cost{before: meter.sort, after: meter.stored}
+	case "georadius", "georadiusbymember":
+		return Cost{after: meter.stored}
+	case "restore", "zrangestore", "geosearchstore":
+		return Cost{after: meter.created}
+	case "bitop":
+		return Cost{before: func(m meter) { m.all(0) }, after: meter.created}
+	case "lcs":
+		return Cost{before: meter.lcs}
+	case "pfcount", "pfmerge", "pfdebug":
+		return fixed(registersWork)
+	case "pfselftest":
+		return fixed(selfTestWork)
+	case "incrbyfloat", "hincrbyfloat":
+		return Cost{before: meter.float, after: meter.digits}
+	case "xinfo|stream":
+		return Cost{before: meter.nodes}
+	case "flushall", "flushdb", "swapdb", "dbsize", "keys", "scan", "randomkey":
+		return fixed(databasesWork)
+	case "zincrby", "zrandmember":
+		return fixed(2 * scoreWork)
+	case "xadd", "xtrim", "xdel":
+		return Cost{before: meter.entries}
+	case "zadd", "geoadd", "sadd", "hset", "hmset", "zmscore", "smismember", "hmget", "geopos", "geohash", "pfadd", "xclaim":
+		return Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
+	}
+	return Cost{}
+}
+
+// fixed returns the cost of a command that takes the same time for each of its keys.
+func fixed(work Work) Cost {
+	return Cost{before: func(m meter) { m.spend(work * max(1, len(m.call.Keys))) }}
+}
+
+// examined counts work of a call that depends on how far it has to search.
+func (s *Space) examined(c *Call, work Work) { s.storeOf(c).work += work }
+
+// meter passes the work of a call to spend, which may panic to end the script.
+type meter struct {
+	space *Space
+	call  *Call
+	spend func(Work)
+}
+
+// sources returns the keys that a command combines.
+func (m meter) sources() []Key {
+	if m.call.Cmd.Flags&Write != 0 && len(m.call.Keys) > 1 {
+		return m.call.Keys[1:]
+	}
+	return m.call.Keys
+}
+
+// all counts a command that reads all elements of its sources.
+func (m meter) all(each Work) {
+	sources := m.sources()
+	for i := range sources {
+		m.weigh(&sources[i], each)
+	}
+}
+
+// smallest returns the first source with the fewest elements.
+func (m meter) smallest() *Key {
+	sources := m.sources()
+	least, fewest := 0, m.elements(&sources[0])
+	for i := range sources {
+		if n := m.elements(&sources[i]); n < fewest {
+			least, fewest = i, n
+		}
+	}
+	return &sources[least]
+}
+
+// elements returns the number of elements in a list, a hash, a set or a sorted set, and otherwise 0.
+func (m meter) elements(k *Key) int {
+	it, ok := m.space.find(m.call, k)
+	if !ok || it.kind() == KindString || it.kind() == KindStream {
+		return 0
+	}
+	v := it.container()
+	return v.Len()
+}
+
+// probes counts a command that looks for the elements of one key in all of its sources.
+func (m meter) probes(k *Key, each Work) {
+	if it, ok := m.space.find(m.call, k); ok {
+		m.spend(it.extent().work(each) * len(m.sources()))
+	}
+}
+
+// weigh counts the elements and the bytes of a key.
+func (m meter) weigh(k *Key, each Work) {
+	if it, ok := m.space.find(m.call, k); ok {
+		m.spend(it.extent().work(each))
+	}
+}
+
+// created counts the value of the first key, which the command has built.
+func (m meter) created() { m.weigh(&m.call.Keys[0], scoreWork) }
+
+// stored counts the value that the option STORE has built.
+func (m meter) stored() {
+	if len(m.call.Keys) > 1 {
+		m.weigh(&m.call.Keys[1], keyWork)
+	}
+}
+
+// rename counts a copy unless both names have the same slot, because they may have different owners on some node.
+func (m meter) rename() {
+	if keys := m.call.Keys; Slot(keys[0].Bytes) != Slot(keys[1].Bytes) {
+		m.weigh(&keys[0], copyWork)
+	}
+}
+
+// sort counts the comparisons of SORT, and a lookup of each element for each option.
+func (m meter) sort() {
+	k, options := &m.call.Keys[0], m.call.Args[2:]
+	each := sortWork*bits.Len(uint(m.elements(k))) + keyWork*(len(options)/2)
+	for _, option := range options {
+		each += len(option) / bytesPerWork
+	}
+	m.weigh(k, each)
+}
+
+// lcs counts the table of LCS, unless the command refuses its size.
+func (m meter) lcs() {
+	if cells := m.length(&m.call.Keys[0]) * m.length(&m.call.Keys[1]); cells <= maxStringBytes/4 {
+		m.spend(cells * cellWork)
+	}
+}
+
+// float counts the addition of the last argument.
+func (m meter) float() {
+	number := m.call.Args[len(m.call.Args)-1]
+	m.spend(floatWork + sortWork*len(number))
+	if at := bytes.IndexAny(number, "eEpP"); at >= 0 && len(number)-at > len("e-99") {
+		m.spend(exponentWork)
+	}
+}
+
+// digits counts the conversion of the number in the reply.
+func (m meter) digits() { m.spend(sortWork * m.call.Reply.Len()) }
+
+// entries counts a command that adds an entry to a stream or removes some. A removal searches a node.
+func (m meter) entries() {
+	if args := m.call.Args; m.call.Cmd.Name != "xadd" || Is(args[2], "maxlen") || Is(args[2], "minid") || Is(args[2], "nomkstream") {
+		m.spend(nodeWork)
+	}
+	m.spend(scoreWork)
+}
+
+// countedNodes is the greatest number of nodes that XINFO STREAM visits.
+const countedNodes = 10_000
+
+// nodes counts the visit of the nodes of a stream. A snapshot keeps the nodes, because they determine how XTRIM with ~ works.
+func (m meter) nodes() {
+	if it, ok := m.space.find(m.call, &m.call.Keys[0]); ok && it.kind() == KindStream {
+		v := it.container()
+		entries, _ := stream.Open(&v, nil)
+		m.spend(min(entries.Nodes, countedNodes) * combineWork)
+	}
+}
+
+// length returns the length of a string, and otherwise 0.
+func (m meter) length(k *Key) int {
+	if it, ok := m.space.find(m.call, k); ok && it.kind() == KindString {
+		return it.length()
+	}
+	return 0
+}
+
+// extent is the size of a value as clients can see it.
+type extent struct{ elements, bytes int }
+
+// work returns the work of a command that reads all bytes, and needs some work for each element. A command that needs more
+// for an element also hashes or compares its bytes.
+func (x extent) work(each Work) Work {
+	return x.elements*each + x.bytes/bytesPerWork*(1+each/combineWork)
+}
+
+// extent reads all elements of a container.
+func (it item) extent() (x extent) {
+	if it.kind() == KindString {
+		return extent{bytes: it.length()}
+	}
+	v := it.container()
+	it.row().each(&v, 0, it.row().len(&v), func(e *rdb.Element) bool {
+		if it.kind() != KindStream || e.Text[0] != rdb.StreamNode { // a node also has the bytes of deleted entries
+			x.elements++
+			x.bytes += len(e.Text) + len(e.Value)
+		}
+		return true
+	})
+	if it.kind() != KindStream {
+		return x
+	}
+	var digits [20]byte
+	entries, _ := stream.Open(&v, nil)
+	entries.Range(stream.ID{}, stream.MaxID, false, func(e *stream.Entry) bool {
+		for x.elements++; e.Fields > 0; x.elements++ {
+			name, value := e.Next()
+			x.bytes += len(name.Bytes(digits[:0])) + len(value.Bytes(digits[:0]))
+		}
+		return true
+	})
+	return x
+}

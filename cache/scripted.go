@@ -1,0 +1,114 @@
+package cache
+
+import "duva/persist/rdb"
+
+// This file has the ways in which scripts use a Space.
+
+// DoScripted is Do for a call that a script makes. It passes the work of the call to spend, as far as possible before the call runs. spend
+// may panic to end the script: the call has then run completely or not at all.
+func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
+	m, st, work := meter{s, c, spend}, s.storeOf(c), 0
+	if cost.before != nil {
+		cost.before(m)
+	}
+	if c.Cmd.demand.writes && st.origins != nil {
+		for i := range c.Keys {
+			if c.InZero(i) && c.Alters(i) {
+				s.store(&c.Keys[i]).origins.Written(&c.Keys[i])
+			}
+		}
+		s.overwrites(c)
+	}
+	grows := c.Cmd.Flags&Write != 0 && (c.Cmd.Reach != 0 || c.Cmd.Categories&CategoryBitmap != 0)
+	if grows { // a few bytes of arguments can add megabytes
+		work -= m.length(&c.Keys[0]) / bytesPerWork
+	}
+	st.work = 0
+	s.Do(c)
+	if grows {
+		work = max(0, work+m.length(&c.Keys[0])/bytesPerWork)
+	}
+	if work += st.work; work > 0 {
+		spend(work)
+	}
+	if cost.after != nil && !c.Reply.Failed(c.From, c.To) {
+		cost.after(m)
+	}
+	if c.Cmd.Long && c.Cmd.Flags&Write != 0 {
+		s.store(&c.Keys[0]).freeContainers() // no sweep runs during a script
+	}
+}
+
+// freeContainers frees the memory of deleted containers, as much as 32 slices of Free do.
+func (st *store) freeContainers() {
+	for range 32 {
+		freed := st.containers.Store.Free(freeBlocks)
+		for st.slabs.released != noRef {
+			st.slabs.settle()
+		}
+		if !freed {
+			return
+		}
+	}
+}
+
+// Remember notifies the Watcher that a client may keep a copy of a key.
+func (s *Space) Remember(client int64, k Key) {
+	if w := s.store(&k).watcher; w != nil {
+		w.Read(client, k.Bytes)
+	}
+}
+
+// Leads reports whether this node leads the shard of a key, which the view has.
+func (s *Space) Leads(k *Key) bool { return !s.shards[k.Shard].follows }
+
+// Portrait describes a value by its content alone, so it is equal on all replicas.
+type Portrait struct {
+	Bytes    int    // an estimate for MEMORY USAGE
+	Encoding string // for OBJECT ENCODING, with the default settings
+	Work     Work   // that it took to read the value
+}
+
+// Estimates for Portrait.Bytes, beside the bytes of keys and values.
+const (
+	itemOverhead    = 32
+	elementOverhead = 8
+)
+
+// Portray describes the first key of a call, and reports whether it exists. It records no access.
+func (s *Space) Portray(c *Call) (p Portrait, exists bool) {
+	it, exists := s.find(c, &c.Keys[0])
+	if !exists {
+		return p, false
+	}
+	x := it.extent()
+	p.Bytes = itemOverhead + len(c.Keys[0].Bytes) + x.bytes + x.elements*elementOverhead
+	p.Encoding, p.Work = it.usualEncoding(), x.elements*copyWork
+	return p, true
+}
+
+// usualEncoding returns the encoding that a new key with the same value would have with the default settings.
+func (it item) usualEncoding() string {
+	row := it.row()
+	if it.kind() == KindString {
+		if it.length() > embeddedMax {
+			return row.large
+		}
+		var digits [32]byte
+		if _, ok := ParseInt(it.bytes(&digits)); ok {
+			return "int"
+		}
+		return row.small
+	}
+	grown := false
+	if v := it.container(); row.grown != nil {
+		row.each(&v, 0, v.Len(), func(e *rdb.Element) bool {
+			grown = row.grown(&defaultEncodings, rdb.TypeHash, v.Len(), e) // only for this type does the length of a field count
+			return !grown
+		})
+	}
+	if grown {
+		return row.large
+	}
+	return row.small
+}
