@@ -16,7 +16,7 @@ import (
 func newTable() *cache.Table {
 	var session []cache.Command
 	for _, c := range []cache.Command{{Name: "ping", Arity: -1}, {Name: "echo", Arity: 2}, {Name: "time", Arity: 1}, {Name: "select", Arity: 2},
-		{Name: "publish", Arity: 3}, {Name: "multi", Arity: 1}} {
+		{Name: "publish", Arity: 3}, {Name: "spublish", Arity: 3}, {Name: "info", Arity: -1}, {Name: "multi", Arity: 1}} {
 		c.Scope = cache.ScopeSession
 		session = append(session, c)
 	}

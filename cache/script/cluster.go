@@ -1,14 +1,6 @@
 package script
 
-import (
-	"bytes"
-	"cmp"
-	"slices"
-	"strconv"
-
-	"duva/cache"
-	"duva/resp"
-)
+import "duva/cache"
 
 // In a cluster a script is an entry in the log of one shard, and all replicas of this shard run it. The Space of an engine also has
 // other shards, which have logs of their own.
@@ -30,43 +22,26 @@ func (e *Engine) checkBounds(c *cache.Call) string {
 		}
 	case "randomkey", "scan", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "memory|survey",
 		"cluster|getkeysinslot":
-		if !e.reads && len(e.call.Keys) > 0 { // a script without keys cannot write
+		if e.legacy && !e.reads && len(e.call.Keys) > 0 { // a script without keys cannot write
 			return errDiffers
 		}
 	}
 	return ""
 }
 
-// doInShard runs a command without keys, such as DBSIZE, on the shard of the script alone. It sorts the reply of KEYS, whose order
-// differs between nodes.
-func (e *Engine) doInShard(c *cache.Call) {
-	e.space.Only(func(shard int) bool { return shard == int(e.call.Keys[0].Shard) }).Do(c)
-	if c.Cmd.Name != "keys" {
-		return
-	}
-	names, _, _ := resp.Decode(e.reply.AppendTo(nil))
-	slices.SortFunc(names.List, func(a, b resp.Value) int { return bytes.Compare(a.Text, b.Text) })
-	e.reply.Reset()
-	e.reply.Value(names)
+// inShard reports whether a key is in the shard of the script's first key.
+func (e *Engine) inShard(k *cache.Key) bool {
+	return len(e.call.Keys) > 0 && k.Shard == e.call.Keys[0].Shard
 }
 
-// scanAll runs ZSCAN as a single step that returns all members in their order, as it does for a small set. The steps through a large
-// set differ between nodes.
-func (e *Engine) scanAll(c *cache.Call) {
-	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, c.Args[3:], [][]byte{[]byte("COUNT"), []byte("9223372036854775807")})
-	e.space.Do(c)
-	reply, _, _ := resp.Decode(e.reply.AppendTo(nil))
-	if reply.Kind == resp.KindError {
-		return
+// runLegacy runs a call of a script with the mark cache.Legacy. Only KEYS and ZSCAN have steady replies there, and only in a cluster.
+func (e *Engine) runLegacy(c *cache.Call) {
+	switch {
+	case e.bounded && c.Cmd.Name == "keys" && len(e.call.Keys) > 0:
+		sortedKeys(e, c)
+	case e.bounded && c.Cmd.Name == "zscan" && !e.reads:
+		e.scanAll(c)
+	default:
+		e.runOnKeys(c)
 	}
-	score := func(pair []resp.Value) float64 {
-		f, _ := strconv.ParseFloat(string(pair[1].Text), 64)
-		return f
-	}
-	pairs := slices.SortedFunc(slices.Chunk(reply.List[1].List, 2), func(a, b []resp.Value) int {
-		return cmp.Or(cmp.Compare(score(a), score(b)), bytes.Compare(a[0].Text, b[0].Text))
-	})
-	reply.List[1].List = slices.Concat(pairs...)
-	e.reply.Reset()
-	e.reply.Value(reply)
 }

@@ -1,9 +1,6 @@
 package script
 
-import (
-	"duva/cache"
-	"duva/resp"
-)
+import "duva/cache"
 
 const (
 	scriptFlags    = cache.NoScript | cache.Stale | cache.SkipMonitor | cache.NoMandatoryKeys | cache.MovableKeys
@@ -60,9 +57,9 @@ func (s *Script) Row(of *cache.Command, form Form) *cache.Command {
 	row := *of
 	row.Flags &^= cache.MayReplicate
 	row.Scope, row.Handler = cache.ScopeKeys, s
-	if of.Flags&cache.ReadOnly == 0 && s.flags&noWrites == 0 && form != Reads && form != Pure {
+	if of.Flags&cache.ReadOnly == 0 && s.flags&noWrites == 0 && !s.reads && form != Reads && form != Pure {
 		row.Flags |= cache.Write
-		if s.Grows {
+		if s.NeedsMemory() { // other scripts begin on a full server: see Engine.admitWrite
 			row.Flags |= cache.DenyOOM
 		}
 	}
@@ -72,50 +69,4 @@ func (s *Script) Row(of *cache.Command, form Form) *cache.Command {
 	}
 	place.Store(&row)
 	return &row
-}
-
-// own has the commands that scripts may call although the cache does not run them.
-var own = map[string]func(e *Engine, args [][]byte, out *resp.Reply){
-	"ping":    ping,
-	"echo":    func(_ *Engine, args [][]byte, out *resp.Reply) { out.Bulk(args[1]) },
-	"time":    timeNow,
-	"select":  selectDB,
-	"publish": publish,
-}
-
-func ping(_ *Engine, args [][]byte, out *resp.Reply) {
-	switch len(args) {
-	case 1:
-		out.Simple("PONG")
-	case 2:
-		out.Bulk(args[1])
-	default:
-		out.Error("ERR wrong number of arguments for 'ping' command")
-	}
-}
-
-// timeNow returns the time of the script, which stands still while it runs.
-func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
-	out.Array(2)
-	out.BulkInt(int64(e.call.Now) / 1000)
-	out.BulkInt(int64(e.call.Now) % 1000 * 1000)
-}
-
-func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
-	db, ok := cache.ParseInt(args[1])
-	switch {
-	case !ok:
-		out.Error(cache.ErrNotInteger)
-	case db < 0 || db >= int64(e.space.Layout().Databases) || db > 0 && e.bounded:
-		out.Error("ERR DB index is out of range")
-	default:
-		e.db = int(db)
-		out.OK()
-	}
-}
-
-// publish sends a message when the script has ended. The reply cannot count the subscribers, because replicas would not agree.
-func publish(e *Engine, args [][]byte, out *resp.Reply) {
-	e.space.Message(e.call, string(args[1]), string(args[2]))
-	out.Int(0)
 }

@@ -16,6 +16,15 @@ type Engine struct {
 	store   *Store
 	state   *lua.State
 	bounded bool // scripts may only use keys in the shard of their first key
+	number  int  // see Store.Count
+
+	// A call with the mark cache.Legacy has another table redis and other commands, and their work does not count.
+	legacy    bool    // the engine runs such calls
+	forLegacy *Engine // nil: there has been no such call
+
+	treatments []treatment // by cache.Command.ID
+	guards     map[guardName]guard
+	spender    func(cache.Work) // spend, stored so that a command allocates nothing
 
 	// For libraries of functions.
 	register   *lua.Table // the global variables of a library while it registers its functions
@@ -31,6 +40,15 @@ type Engine struct {
 	writes  bool        // it has changed a key, or will do so on other nodes: nothing may end it before its time
 	running string      // the name of the function; "": a script
 	long    longRun     // without a call: it has not run for long
+
+	logged     bool        // a log repeats it
+	needsRoom  bool        // it has not written yet, so a command that needs memory fails if none is left
+	hasRead    bool        // it has run a command that only reads, for a client that keeps copies
+	invocation *Invocation // nil: it has none
+	conditions Conditions
+	guard      guard
+	listed     listedChannels // nil: conditions.Channels has not been parsed
+	scan       iteration
 
 	keyNames             [][]byte   // KEYS
 	arguments            [][]byte   // ARGV
@@ -52,12 +70,15 @@ var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 
 // NewEngine returns an engine for scripts of a store. In a cluster scripts are bounded: they may only use keys in the shard of their first
 // key, because each shard has its own replicas.
-func NewEngine(store *Store, bounded bool) *Engine { return &Engine{store: store, bounded: bounded} }
+func NewEngine(store *Store, bounded bool) *Engine {
+	return &Engine{store: store, bounded: bounded, number: int(store.engines.Add(1))}
+}
 
 // start creates the interpreter, which most engines never need.
 func (e *Engine) start() {
 	e.reply.Bounds = new(resp.Bounds)
 	e.reply.Bounds.Most.Store(limits.Bytes) // the values of a longer reply would exceed the memory of the script anyway
+	e.treatments, e.spender = treatmentsOf(e.store.Table, e.legacy), e.spend
 	e.state = lua.New()
 	e.openRedis()
 	e.state.SetGlobal("KEYS", lua.True) // with nil, the place would be free for ARGV
@@ -68,10 +89,10 @@ func (e *Engine) start() {
 	e.state.Globals().Seal()
 	e.prepare, e.choose = e.setLists, e.chooseFunction
 	e.state.Pause = func() error {
-		if e.call != nil && e.store.runs.look(e) { // without a call, a library registers its functions
-			return errKilled
+		if e.call == nil { // a library registers its functions
+			return nil
 		}
-		return nil
+		return e.store.runs.look(e)
 	}
 }
 
@@ -81,24 +102,54 @@ func Digest(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// run runs the script of EVAL and similar commands. In a log, Args[1] is the output of Script.Sent.
+// run runs the script of EVAL and similar commands. In a log, Args[1] is the output of Logged.
 func run(space *cache.Space, c *cache.Call) {
-	e := (*space.Attachment(c)).(*Engine)
-	script, _ := c.Cmd.Handler.(*Script)
-	if script == nil { // the call is from a log
+	e, ok := (*space.Attachment(c)).(*Engine)
+	if !ok { // the space is a cache.Draft
+		c.Reply.Error("ORIGIN refused: a transaction that writes through cannot run a script with keys")
+		return
+	}
+	e = e.forCall(c)
+	script, invocation := Of(c.Cmd)
+	var conditions Conditions
+	e.logged = e.store.Logged.Load() && (script == nil || c.Cmd.Flags&cache.Write != 0)
+	switch {
+	case script == nil: // the call is from a log
 		var err error
-		if script, err = e.store.received(c.Cmd, c.Args[1]); err != nil {
+		var sent []byte
+		conditions, sent = Unseal(c.Args[1])
+		if script, err = e.store.received(c.Cmd, sent); err != nil {
 			c.Reply.Error(err.Error())
 			return
 		}
+	case !e.logged && e.store.runs.interrupted.Load():
+		c.Reply.Error("ERR " + errInterrupted.Error())
+		return
+	case invocation != nil && !e.legacy:
+		conditions = invocation.Conditions
+	}
+	if e.invocation, e.conditions = invocation, conditions; invocation != nil {
+		invocation.Trace, invocation.Denials, invocation.traced = nil, nil, 0 // the call may run again
 	}
 	n, _ := cache.ParseInt(c.Args[2])
 	e.run(space, c, script, c.Args[3:3+n], c.Args[3+n:])
 }
 
+// forCall returns the engine that runs a call.
+func (e *Engine) forCall(c *cache.Call) *Engine {
+	if c.Marks&cache.Legacy == 0 {
+		return e
+	}
+	if e.forLegacy == nil {
+		e.forLegacy = &Engine{store: e.store, bounded: e.bounded, number: e.number, legacy: true}
+	}
+	return e.forLegacy
+}
+
 // release forgets the values of the script, which may be large.
 func (e *Engine) release() {
 	e.space, e.call, e.keyNames, e.arguments = nil, nil, nil, nil
+	e.invocation, e.conditions, e.guard, e.listed, e.scan = nil, Conditions{}, guard{}, nil, iteration{}
 	*e.keysPlace, *e.argvPlace = lua.Nil, lua.Nil
 	e.state.Release()
 	clear(e.args)
@@ -118,11 +169,10 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 		e.start()
 	}
 	e.space, e.call, e.calls, e.db, e.reads = space, c, 0, c.DB, c.Cmd.Flags&cache.ReadOnly != 0 || script.flags&noWrites != 0
-	e.marks = c.Marks&^cache.Remembers | cache.Scripted
-	if script.flags&allowOOM != 0 {
-		e.marks |= cache.Unlimited
-	}
-	e.writes = c.Cmd.Flags&cache.Write != 0 && e.store.Logged.Load()
+	e.marks = c.Marks&^cache.Remembers | cache.Scripted | cache.Unlimited // see admitWrite
+	e.logged = e.logged && !e.reads
+	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
+	e.guard = e.guardOf(&e.conditions)
 	e.reply.Proto = 2
 	e.keyNames, e.arguments = keys, arguments
 	var results []lua.Value
@@ -140,11 +190,21 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else {
 		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}
+	if e.hasRead {
+		e.rememberKeys()
+	}
 	if e.long.call != nil {
 		e.store.runs.end(e)
 	}
 	e.running = ""
 	e.release()
+}
+
+// rememberKeys notes that the client may keep copies of all keys in KEYS. The call lacks them if the script may use all keys.
+func (e *Engine) rememberKeys() {
+	for _, name := range e.keyNames {
+		e.space.Remember(e.call.Client, e.key(name))
+	}
 }
 
 // runFunction runs a function of a library, after the library has registered it.

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"duva/cache"
 )
 
-// callsPerCheck is the number of commands after which a script looks whether it was killed. Its steps do not tell how long they take.
+// callsPerCheck is the number of commands after which a script looks whether it was killed, unless their work makes it look earlier.
 const callsPerCheck = 64
 
 // runs has the scripts that have run for a millisecond or so, or have called many commands, so that SCRIPT KILL and FUNCTION KILL can end
@@ -17,6 +18,9 @@ const callsPerCheck = 64
 type runs struct {
 	mutex sync.Mutex
 	long  []*longRun
+
+	busy        atomic.Bool // long is not empty
+	interrupted atomic.Bool // see Store.Interrupt
 }
 
 // longRun is a script that runs.
@@ -42,7 +46,15 @@ var (
 	errScriptRuns   = errors.New("BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.")
 	errFunctionRuns = errors.New("BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.")
 	errKilled       = errors.New("Script killed by user with SCRIPT KILL...")
+	errInterrupted  = errors.New("script ended: the server is stopping")
 )
+
+// Busy reports whether a script has been running for more than a moment.
+func (s *Store) Busy() bool { return s.runs.busy.Load() }
+
+// Interrupt sets whether scripts give way to the end of the process. Then no script begins, and those that have not written end with an
+// error. Scripts that a log repeats are not affected.
+func (s *Store) Interrupt(on bool) { s.runs.interrupted.Store(on) }
 
 // Kill ends all scripts that run now. Those that have changed a key prevent it, because they would remain half done.
 func (s *Store) Kill() error { return s.runs.kill(false, errFunctionRuns) }
@@ -93,16 +105,23 @@ func (s *Store) Running() *Running {
 	return nil
 }
 
-// look notes that the script of an engine still runs, and whether it has written. It reports whether the script was killed.
-func (r *runs) look(e *Engine) (killed bool) {
+// look notes that the script of an engine still runs, and whether it has written. It returns an error if the script must end.
+func (r *runs) look(e *Engine) error {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	if e.long.call == nil {
 		e.long = longRun{call: e.call, function: e.running}
 		r.long = append(r.long, &e.long)
+		r.busy.Store(true)
 	}
 	e.long.writes = e.writes
-	return e.long.killed
+	switch {
+	case e.long.killed:
+		return errKilled
+	case !e.writes && r.interrupted.Load():
+		return errInterrupted
+	}
+	return nil
 }
 
 // end removes the script of an engine.
@@ -110,5 +129,6 @@ func (r *runs) end(e *Engine) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.long = slices.DeleteFunc(r.long, func(l *longRun) bool { return l == &e.long })
+	r.busy.Store(len(r.long) > 0)
 	e.long = longRun{}
 }

@@ -34,7 +34,6 @@ func TestRunningScriptsAreKilled(t *testing.T) {
 	assert.Equal(t, []error{ErrNotBusy, ErrNotBusy}, errs, "a script that has just begun does not count")
 }
 
-// A command counts a few steps, however long it takes.
 func TestALoopOfCommandsIsKilledSoon(t *testing.T) {
 	s := newServer()
 	rounds := 0

@@ -122,8 +122,9 @@ func (s *Store) compile(text string) (*Library, error) {
 		return nil, errors.New(errEmptyText)
 	}
 	calls, complete := lua.LibraryCalls(rest, "redis")
+	words := wordsOf(rest)
 	for _, r := range registered {
-		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared}}
+		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, words: words}}
 		f.examine(s.Table, calls, complete) // all functions of the library together
 		f.Writes, f.Grows = f.Writes && r.flags&noWrites == 0, f.NeedsMemory()
 		library.Functions = append(library.Functions, f)

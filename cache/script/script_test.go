@@ -19,6 +19,8 @@ type server struct {
 	space *cache.Space
 	store *Store
 	now   cache.Millis
+	marks cache.Marks // of its calls
+	full  bool        // see cache.Call.Full
 }
 
 func newServer() *server {
@@ -30,7 +32,7 @@ func newServer() *server {
 
 // eval returns the raw reply to EVAL.
 func (s *server) eval(proto int8, args ...string) string {
-	c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Now: s.now, Seed: 1, Reply: &resp.Reply{Proto: proto}}
+	c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Now: s.now, Seed: 1, Marks: s.marks, Full: s.full, Reply: &resp.Reply{Proto: proto}}
 	for _, arg := range append([]string{"EVAL"}, args...) {
 		c.Args = append(c.Args, []byte(arg))
 	}
@@ -127,6 +129,7 @@ func newMember() *server {
 	s := newServer()
 	s.eval(2, "for i = 0, 19 do redis.call('SET', '{a}' .. i, i) end redis.call('SET', '{b}0', 0)", "0")
 	*s.space.Attachment(new(cache.Call)) = NewEngine(s.store, true)
+	s.store.Logged.Store(true)
 	return s
 }
 
@@ -148,6 +151,7 @@ func TestInAClusterAScriptThatMayWriteSeesTheSameOnAllReplicas(t *testing.T) {
 	assert.Equal(t, "+{a}0 {a}1 {a}2 {a}3 {a}4 {a}5 {a}6 {a}7 {a}8 {a}9\r\n", s.eval(2, "return {ok = table.concat(redis.call('KEYS', '{?}?'), ' ')}", "1", "{a}0"))
 	for _, command := range []string{"'RANDOMKEY'", "'SCAN', 0", "'OBJECT', 'IDLETIME', KEYS[1]"} {
 		text := "return redis.call(" + command + ")"
+		s.marks = cache.Legacy
 		assert.Contains(t, s.eval(2, text, "1", "{a}0"), "differs between replicas", command)
 		assert.NotContains(t, s.eval(2, "#!lua flags=no-writes\n"+text, "1", "{a}0"), "-ERR", command)
 	}
@@ -201,7 +205,7 @@ func TestInAClusterZScanReturnsAllMembersInTheirOrder(t *testing.T) {
 }
 
 // limitSteps lowers the steps of scripts for one test.
-func limitSteps(t *testing.T, n int64) {
+func limitSteps(t testing.TB, n int64) {
 	old := limits
 	limits.Steps = n
 	t.Cleanup(func() { limits = old })

@@ -76,6 +76,19 @@ func parseShebang(text string) (f flags, rest string, err error) {
 // NeedsMemory reports whether the script must not run if no memory is left: it declares its flags, and allow-oom is not among them.
 func (s *Script) NeedsMemory() bool { return s.flags&declared != 0 && s.flags&(noWrites|allowOOM) == 0 }
 
+// Flags returns the flags of a command that calls the script. As in Redis, the flags of the script replace the assumption that it may write.
+func (s *Script) Flags(cmd *cache.Command) cache.Flags {
+	switch {
+	case s.flags&declared == 0 || cmd.Flags&cache.ReadOnly != 0:
+		return cmd.Flags
+	case s.flags&noWrites != 0:
+		return cmd.Flags&^cache.MayReplicate | cache.ReadOnly
+	case s.flags&allowOOM != 0:
+		return cmd.Flags | cache.Write
+	}
+	return cmd.Flags | cache.Write | cache.DenyOOM
+}
+
 // Refuses returns the error of a command that must not run the script because of its flags, or "".
 func (s *Script) Refuses(cmd *cache.Command, clustered bool) string {
 	switch {

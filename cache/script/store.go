@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"crypto/sha1"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"duva/cache"
 	"duva/cache/lua"
+	"duva/resp"
 )
 
 // Script is a script with the facts that decide where it runs.
@@ -22,7 +24,10 @@ type Script struct {
 	Writes   bool // one of these commands may write
 	Grows    bool // one of them may need memory
 
+	reads   bool // all its commands are known, and none of them writes; it need not be Confined
 	flags   flags
+	words   words
+	sealed  atomic.Pointer[sealed] // see Logged
 	program *lua.Script
 	library *Library                                // nil: not a function
 	forSent atomic.Pointer[[]byte]                  // see Sent
@@ -36,6 +41,16 @@ type Store struct {
 
 	// Log writes a message of redis.log into the log of the server. The level is 0 for debugging to 3 for warnings. nil: messages are lost.
 	Log func(level int, text string)
+
+	// Rights parses Conditions.Rules. It must be set if a call can have them.
+	Rights func(rules string) Rights
+
+	// The following are optional. Engines use them in the middle of a script, several at the same time.
+	Channels Channels
+	Server   func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
+	Count    func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
+
+	engines atomic.Int64 // number of engines so far
 
 	recent [64]atomic.Pointer[Script] // found without the mutex, which many processors would contend for
 
@@ -54,6 +69,15 @@ type Store struct {
 
 	runs runs
 }
+
+// Outcome is the end of a command of a script.
+type Outcome uint8
+
+const (
+	Succeeded Outcome = iota
+	Failed            // it has run and returned an error
+	Refused           // it has not run
+)
 
 // Beyond one of these limits, the store forgets all scripts. Clients send a text again when they learn that the server does not know it,
 // as after a restart.
@@ -134,7 +158,7 @@ func (s *Store) Load(text []byte) (*Script, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
 	}
-	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f}
+	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f, words: wordsOf(rest)}
 	calls, complete := lua.Calls(rest, "redis", "KEYS")
 	script.examine(s.Table, calls, complete)
 
@@ -187,15 +211,34 @@ func (s *Store) received(cmd *cache.Command, sent []byte) (*Script, error) {
 	return nil, errors.New(ErrNoFunction)
 }
 
+// words says which of the commands that need Conditions a text mentions.
+type words struct{ pubsub, debug bool }
+
+func wordsOf(text string) words {
+	text = strings.ToLower(text)
+	return words{strings.Contains(text, "pubsub"), strings.Contains(text, "debug")}
+}
+
+// Mentions reports whether a call of the script may use PUBSUB and DEBUG: their names are in its text or among its arguments.
+func (s *Script) Mentions(args [][]byte) (pubsub, debug bool) {
+	pubsub, debug = s.words.pubsub, s.words.debug
+	if !s.Confined {
+		for _, arg := range args {
+			pubsub, debug = pubsub || cache.Is(arg, "pubsub"), debug || cache.Is(arg, "debug")
+		}
+	}
+	return pubsub, debug
+}
+
 // examine finds out which commands the script runs, and whether it uses only keys that its callers name.
 func (s *Script) examine(table *cache.Table, calls []lua.Call, complete bool) {
-	s.Confined = complete
+	s.Confined, s.reads = complete, complete
 	for _, c := range calls {
 		if c.Function != "call" && c.Function != "pcall" {
 			continue
 		}
 		if len(c.Arguments) == 0 || c.Arguments[0].Source != lua.Constant {
-			s.Confined = false
+			s.Confined, s.reads = false, false
 			break
 		}
 		cmd := table.Lookup([]byte(c.Arguments[0].Text))
@@ -207,6 +250,7 @@ func (s *Script) examine(table *cache.Table, calls []lua.Call, complete bool) {
 		}
 		s.Commands = append(s.Commands, cmd)
 		s.Writes = s.Writes || cmd.Flags&(cache.Write|cache.MayReplicate) != 0
+		s.reads = s.reads && !s.Writes && cmd.Sub == nil
 		s.Grows = s.Grows || cmd.Flags&cache.DenyOOM != 0
 		s.Confined = s.Confined && declares(cmd, c.Arguments)
 	}

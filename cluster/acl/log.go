@@ -6,6 +6,8 @@ type Denial struct {
 	Queued bool   // the client was in a transaction
 	Object string // the command, the key or the channel
 	User   string
+
+	Scripted bool // a script has sent the command
 }
 
 // shownBytes limits the object and the user of a denial, which come from the client.
@@ -13,7 +15,7 @@ const shownBytes = 1024
 
 // NewDenial copies the texts, and shortens them to 1,024 bytes.
 func NewDenial(reason Reason, queued bool, object []byte, user string) Denial {
-	return Denial{reason, queued, string(object[:min(len(object), shownBytes)]), user[:min(len(user), shownBytes)]}
+	return Denial{Reason: reason, Queued: queued, Object: string(object[:min(len(object), shownBytes)]), User: user[:min(len(user), shownBytes)]}
 }
 
 // Entry is an entry of a Log.

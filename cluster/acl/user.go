@@ -18,6 +18,8 @@ type User struct {
 	free      bool       // a selector allows everything
 	life      *life
 
+	permissions string // see Permissions
+
 	catalog *Catalog
 }
 
@@ -72,6 +74,7 @@ func (us *Users) change(old *User, lenient bool, rules ...string) (*User, error)
 		}
 	}
 	u.free = slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allKeys && s.allChannels && us.catalog.isFull(s.allowed) })
+	u.permissions = u.selectorRules()
 	longest := u
 	if u.name == Default && len(u.passwords) == 0 { // RequirePassword must not fail for lack of room
 		longest.noPass, longest.passwords = false, make([]digest, 1)
@@ -199,14 +202,37 @@ func (u *User) Rules() string {
 	for _, sum := range u.Passwords() {
 		list = append(list, "#"+sum)
 	}
+	return strings.Join(append(list, u.selectorRules()), " ")
+}
+
+// selectorRules returns the rules about commands, keys and channels.
+func (u *User) selectorRules() string {
+	list := make([]string, len(u.selectors))
 	for i := range u.selectors {
-		text := u.selectors[i].String()
-		if i > 0 {
-			text = "(" + text + ")"
+		if list[i] = u.selectors[i].String(); i > 0 {
+			list[i] = "(" + list[i] + ")"
 		}
-		list = append(list, text)
 	}
 	return strings.Join(list, " ")
+}
+
+// Permissions returns the part of Rules that says what the user may do. It is never empty.
+func (u *User) Permissions() string {
+	if u.permissions == "" { // no rule has changed the new user
+		return u.selectorRules()
+	}
+	return u.permissions
+}
+
+// Permitted returns a user without a name who may do what the output of Permissions allows. The result does not depend on the users or the
+// settings of a server. As in Restore, unknown commands have no effect, and a user with rules that cannot be read may do nothing.
+func (c *Catalog) Permitted(permissions string) *User {
+	none := &Users{catalog: c}
+	u, err := none.change(none.newUser(""), true, Words(permissions)...)
+	if err != nil {
+		return none.newUser("")
+	}
+	return u
 }
 
 // String returns the user's line in a file: "user NAME RULES". ACL LIST shows the same.

@@ -56,6 +56,10 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		s.endMulti()
 		return true
 	}
+	if t.any&cache.DenyOOM != 0 && s.shared.full() {
+		s.refuse(r, cmd, cache.ErrMemory)
+		return true
+	}
 	silent := s.addOwn(r).silent // the header
 	s.beginExec(r, t)
 	db := s.db
@@ -120,7 +124,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 	row, fault := q.cmd, ""
 	switch q.cmd.Scope {
 	case cache.ScopeScript:
-		row, fault = s.prepare(q.cmd, q.args, r.routes, true)
+		row, c.Args, fault = s.prepare(r, q.cmd, q.args, true)
 	case cache.ScopePatterns:
 		row, fault = s.open(q.cmd, q.args, r.routes)
 	}

@@ -42,7 +42,7 @@ func (s *Session) admitForward(r *Round, cmd *cache.Command, args [][]byte) bool
 	}
 	switch {
 	case cmd.Scope == cache.ScopeScript:
-		if fault := s.refusesScript(cmd, args); fault != "" {
+		if fault := s.refusesScript(cmd, args, r.routes); fault != "" {
 			s.refuse(r, cmd, fault)
 			return true
 		}

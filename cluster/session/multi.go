@@ -147,12 +147,12 @@ func runsAtOnce(cmd *cache.Command) bool {
 
 // enqueue adds a command to the transaction.
 func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
-	t := s.multi
+	t, flags := s.multi, s.flagsOf(cmd, args)
 	switch {
 	case cmd.Flags&cache.NoMulti != 0:
 		s.refuse(r, cmd, errNoMulti)
 		return
-	case s.shared.Full != nil && s.shared.Full():
+	case flags&cache.DenyOOM != 0 && s.shared.full():
 		s.refuse(r, cmd, cache.ErrMemory)
 		return
 	case cmd.Name == "watch": // unlike other errors, this one leaves the transaction intact
@@ -163,8 +163,8 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 		t.locate(cmd, args)
 	}
 	t.queue = append(t.queue, queued{cmd, args})
-	t.any |= cmd.Flags
-	if writesScript(cmd) {
+	t.any |= flags
+	if mayWrite(cmd, flags) {
 		t.any |= cache.Write
 	}
 	t.lacks |= ^cmd.Flags

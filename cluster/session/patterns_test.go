@@ -41,7 +41,7 @@ func TestPatternsNeedAllRights(t *testing.T) {
 		{"limited", "SORT l STORE x", words(noKey)},
 		{"limited", "SORT l x BY w_*", "-ERR syntax error"},
 		{"limited", "MULTI / SORT l BY w_* / EXEC", "+OK +QUEUED *1 " + by},
-		{"limited", "EVAL return{redis.pcall('SORT_RO',KEYS[1],'GET','w_*')} 1 l", "-" + errOpenScript},
+		{"limited", "EVAL return{redis.pcall('SORT_RO',KEYS[1],'GET','w_*')} 1 l", "*1 -ERR ACL failure in script: No permissions to access a key"},
 		{"reader", "SORT l BY w_* STORE l2", ":2"},
 	} {
 		assert.Equal(t, tt.want, words(w.as(tt.user).do(lines(tt.in))), "%s: %s", tt.user, tt.in)

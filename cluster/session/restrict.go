@@ -27,6 +27,9 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 			return refusal.Error(cmd), false
 		}
 	}
+	if cmd.Scope == cache.ScopeScript && s.restricted() {
+		flags = s.flagsOf(cmd, args)
+	}
 	if routes != nil {
 		if text, waits = s.redirect(routes, cmd, args); waits {
 			s.pause.met, s.pause.leaderless, s.last = true, true, cmd

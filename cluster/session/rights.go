@@ -32,10 +32,14 @@ func (s *Session) deny(refusal acl.Refusal, cmd *cache.Command, args [][]byte, q
 }
 
 func (s *Session) note(reason acl.Reason, object []byte, user string, queued bool) {
+	s.noteDenial(acl.NewDenial(reason, queued, object, user))
+}
+
+func (s *Session) noteDenial(d acl.Denial) {
 	if s.denials == nil {
 		s.denials = new([]acl.Denial)
 	}
-	*s.denials = append(*s.denials, acl.NewDenial(reason, queued, object, user))
+	*s.denials = append(*s.denials, d)
 	s.revision++
 }
 

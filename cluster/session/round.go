@@ -67,6 +67,9 @@ type Round struct {
 	batches []cache.Batch // of a Spread round: one for each target, in the order of targets. Of a Hold round: only the first
 	mine    resp.Reply    // the session's own replies
 
+	invocations []*invoked // of scripts
+	invoked     int        // number of those in use
+
 	walk    *cache.Walk
 	alone   int // the call that the node runs
 	exec    exec
@@ -415,6 +418,9 @@ func (r *Round) Reset() {
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if r.exec.on {
 		r.resetExec()
+	}
+	if r.invoked > 0 {
+		r.resetInvocations()
 	}
 	if r.args != nil {
 		r.args.reset()

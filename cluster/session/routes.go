@@ -166,7 +166,8 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	if !to.Member {
 		return errNoMember, false
 	}
-	if text, waits = s.route(to, slot, cmd.Flags&cache.Write != 0 || writesScript(cmd) || cmd.Blocks(args)); text == "" && !waits {
+	writes := s.readOnly && (mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)) // other clients use only the leader
+	if text, waits = s.route(to, slot, writes); text == "" && !waits {
 		text = s.singleDatabase(cmd, args)
 	}
 	return text, waits

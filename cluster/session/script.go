@@ -2,6 +2,7 @@ package session
 
 import (
 	"crypto/sha1"
+	"slices"
 	"strings"
 
 	"duva/cache"
@@ -19,26 +20,23 @@ const (
 	errScriptFlush = "ERR SCRIPT FLUSH only support SYNC|ASYNC option"
 )
 
-// writesScript reports whether a command runs a script that may write.
-func writesScript(cmd *cache.Command) bool {
-	return cmd.Scope == cache.ScopeScript && cmd.Flags&cache.ReadOnly == 0
-}
-
-// prepare finds the script of EVAL or a similar command. It returns the row with which the command runs, or the error. queued means that
-// the command is part of a transaction.
-func (s *Session) prepare(cmd *cache.Command, args [][]byte, routes *Routes, queued bool) (row *cache.Command, fault string) {
+// prepare finds the script of EVAL or a similar command. It returns the row and the arguments with which the command runs, or the error.
+// queued means that the command is part of a transaction.
+func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bool) (row *cache.Command, args [][]byte, fault string) {
+	args, forwarded := s.unsealed(sent)
 	p, fault := s.scriptOf(cmd, args)
 	if fault != "" {
-		return nil, fault
+		return nil, args, fault
 	}
+	routes := r.routes
 	if fault = p.Refuses(cmd, routes != nil); fault != "" {
-		return nil, fault
+		return nil, args, fault
 	}
-	if p.NeedsMemory() && s.shared.Full != nil && s.shared.Full() {
-		return nil, cache.ErrMemory
+	if p.NeedsMemory() && !queued && s.shared.full() {
+		return nil, args, cache.ErrMemory
 	}
-	if s.bound && !s.allowsScript(p, args) {
-		return nil, errOpenScript
+	if !s.mayBegin(p, args, routes) {
+		return nil, args, errOpenScript
 	}
 	form := script.All
 	switch {
@@ -51,8 +49,11 @@ func (s *Session) prepare(cmd *cache.Command, args [][]byte, routes *Routes, que
 	case routes != nil:
 		form = script.Shard
 	}
-	return p.Row(cmd, form), ""
+	return s.rowOf(r, p, cmd, form, args, forwarded), args, ""
 }
+
+// full reports whether the node exceeds maxmemory and cannot evict anything.
+func (sh *Shared) full() bool { return sh.Full != nil && sh.Full() }
 
 // scriptOf returns the script or the function that a command calls, or the error. It also checks the number of keys.
 func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script, fault string) {
@@ -80,30 +81,41 @@ func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script,
 	return p, ""
 }
 
-// refusesScript returns the error for an EVAL or a similar command that another node would run, or "". That node does not know the rights
-// of the client.
-func (s *Session) refusesScript(cmd *cache.Command, args [][]byte) (fault string) {
+// refusesScript returns the error for an EVAL or a similar command that another node would run, or "".
+func (s *Session) refusesScript(cmd *cache.Command, args [][]byte, routes *Routes) (fault string) {
 	p, fault := s.scriptOf(cmd, args)
-	if fault == "" && s.bound && !s.allowsScript(p, args) {
+	if fault == "" && !s.mayBegin(p, args, routes) {
 		return errOpenScript
 	}
 	return fault
 }
 
-// ForwardArgs returns the arguments with which another node runs a command. That node may not know the script of an EVALSHA.
+// ForwardArgs returns the arguments with which another node runs a command. That node may not know the script of an EVALSHA, and it does
+// not know the rights of the client.
 func (s *Session) ForwardArgs(cmd *cache.Command, args [][]byte) [][]byte {
-	if cmd.Name != "evalsha" && cmd.Name != "evalsha_ro" {
+	p, _ := script.Of(cmd)
+	if p == nil && cmd.Scope != cache.ScopeScript {
 		return args
 	}
-	p, ok := cmd.Handler.(*script.Script)
-	if !ok {
-		p = s.shared.Scripts.Find(args[1])
-	}
+	args = slices.Clone(args)
 	if p == nil {
+		p, _ = s.scriptOf(cmd, args)
+	}
+	if p == nil { // it has been deleted since refusesScript, so the call must fail there as well
+		args[1] = noSuchScript
 		return args
 	}
-	return append([][]byte{[]byte(strings.Replace(cmd.Name, "sha", "", 1)), p.Text}, args[2:]...)
+	if cmd.Name == "evalsha" || cmd.Name == "evalsha_ro" {
+		args[0], args[1] = []byte(strings.Replace(cmd.Name, "sha", "", 1)), p.Text
+	}
+	if hasConditions(s.shared.Routes()) {
+		args[1] = s.clientConditions(p, args).Seal(args[1])
+	}
+	return args
 }
+
+// noSuchScript is neither a program, nor a digest, nor the name of a function.
+var noSuchScript = []byte("?")
 
 // findScript returns the script of EVAL or EVALSHA, or the error.
 func (s *Session) findScript(cmd *cache.Command, name []byte) (p *script.Script, fault string) {
@@ -120,10 +132,14 @@ func (s *Session) findScript(cmd *cache.Command, name []byte) (p *script.Script,
 	return p, ""
 }
 
-// allowsScript reports whether the user may run all commands of a script with all keys of a call.
-func (s *Session) allowsScript(p *script.Script, args [][]byte) bool {
+// mayBegin reports whether the user may start a script. Usually each command is checked when it runs. The replicas of a cluster below
+// conditionsLevel cannot do so: there the user must be allowed to run all commands of the script with all keys of the call.
+func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool {
+	if !s.bound || hasConditions(routes) {
+		return true
+	}
 	if !p.Confined {
-		return s.user.Everything()
+		return false
 	}
 	n, _ := cache.ParseInt(args[2])
 	for _, cmd := range p.Commands {
@@ -136,7 +152,7 @@ func (s *Session) allowsScript(p *script.Script, args [][]byte) bool {
 
 // admitScript adds EVAL or a similar command to the round, or returns false if it has to wait for the next round.
 func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
-	row, fault := s.prepare(cmd, args, r.routes, false)
+	row, args, fault := s.prepare(r, cmd, args, false)
 	if fault != "" {
 		s.addError(r, cmd, args, fault)
 		return true

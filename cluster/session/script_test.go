@@ -1,6 +1,7 @@
 package session
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,9 +12,13 @@ import (
 	"duva/resp"
 )
 
-// TestScriptsGiveNoMoreRights runs scripts as users with limited rights. A script that could do more than its user does not begin.
+// refused stands for any error of a script that tries a command which its user may not run.
+const refused = "-ERR ACL failure in script\r\n"
+
+var aclFailure = regexp.MustCompile(`-ERR ACL failure in script[^\r]*\r\n`)
+
+// TestScriptsGiveNoMoreRights runs scripts as users with limited rights.
 func TestScriptsGiveNoMoreRights(t *testing.T) { // scripts:L5
-	const refused = "-" + errOpenScript + "\r\n"
 	for _, tt := range []struct{ rules, script, keys, want string }{
 		{"~k* +eval +get", "return redis.call('GET', KEYS[1])", "1 k", "$1\r\nv\r\n"},
 		{"~k* +eval +get", "return redis.call('GET', KEYS[1])", "1 x", noKey},
@@ -26,23 +31,23 @@ func TestScriptsGiveNoMoreRights(t *testing.T) { // scripts:L5
 		// The key is not in KEYS.
 		{"~k* +@all", "return redis.call('GET', 'x')", "0", refused},
 		{"~k* +@all", "return redis.call('GET', ARGV[1])", "0 x", refused},
-		{"~k* +@all", "return redis.call('GET', KEYS[1] .. 'x')", "1 k", refused},
+		{"~k* +@all", "return redis.call('GET', KEYS[1] .. 'x')", "1 k", "$-1\r\n"},
 		{"~k* +@all", "KEYS[1] = 'x' return redis.call('GET', KEYS[1])", "1 k", refused},
 		{"~k* +@all", "local KEYS = {'x'} return redis.call('GET', KEYS[1])", "1 k", refused},
 		{"~k* +@all", "local function unpack() return 'x' end return redis.call('GET', unpack(KEYS))", "1 k", refused},
 		{"~k* +@all", "return redis.call('MGET', KEYS[1], unpack(ARGV))", "1 k x", refused},
 		{"~k* +@all", "return redis.call('MSET', KEYS[1], 'v', 'x', 'v')", "1 k", refused},
-		{"~k* +@all", "return redis.call('KEYS', '*')", "0", refused},
-		{"~k* +@all", "return redis.call('SCAN', 0)", "0", refused},
-		{"~k* +@all", "return redis.call('FLUSHALL')", "0", refused},
+		{"~k* +@all -keys", "return redis.call('KEYS', '*')", "0", refused},
+		{"~k* +@all -@dangerous", "return redis.call('FLUSHALL')", "0", refused},
+		{"~k* +@all", "return redis.call('SORT', 'k', 'BY', 'x*')", "0", refused},
 		{"~k* +@all", "return redis.call('ZUNION', 1, 'x')", "0", refused},
 
 		// The command is not known before the script runs.
 		{"~* +@all -set", "return redis.call(ARGV[1], KEYS[1], 'w')", "1 k SET", refused},
 		{"~* +@all -set", "local r = redis return r.call('SET', KEYS[1], 'w')", "1 k", refused},
-		{"~* +@all -set", "return pcall(redis.call, 'SET', KEYS[1], 'w')", "1 k", refused},
+		{"~* +@all -set", "return (pcall(redis.call, 'SET', KEYS[1], 'w'))", "1 k", "$-1\r\n"},
 		{"~* +@all -set", "return _G.redis.call('SET', KEYS[1], 'w')", "1 k", refused},
-		{"~* +@all -set", "return loadstring(ARGV[1])()", "0 return", refused},
+		{"~* +@all -set", "return loadstring(ARGV[1])()", "0 return(redis.call('SET','k','w'))", refused},
 		{"~* +@all -set", "return redis['call']('SET', KEYS[1], 'w')", "1 k", refused},
 		{"~* +@all -set", "return redis.call('set', KEYS[1], 'w')", "1 k", refused},
 
@@ -52,6 +57,10 @@ func TestScriptsGiveNoMoreRights(t *testing.T) { // scripts:L5
 
 		{"~* resetchannels &a +@all", "return redis.call('PUBLISH', 'b', 'x')", "0", refused},
 		{"~k* allchannels +eval +publish", "return redis.call('PUBLISH', 'b', 'x')", "0", ":0\r\n"},
+
+		{"~k* +eval +get", "return redis.acl_check_cmd('GET', 'k')", "0", ":1\r\n"},
+		{"~k* +eval +get", "return redis.acl_check_cmd('GET', 'x')", "0", "$-1\r\n"},
+		{"~k* +eval +get", "return redis.acl_check_cmd('SET', 'k', 'w')", "0", "$-1\r\n"},
 	} {
 		for _, queued := range []bool{false, true} {
 			w := newWorld()
@@ -69,15 +78,14 @@ func TestScriptsGiveNoMoreRights(t *testing.T) { // scripts:L5
 					want += "-" + errAborted + "\r\n"
 				}
 			}
-			assert.Equal(t, want, c.do(string(eval)), "%s: %s; queued %v", tt.rules, tt.script, queued)
+			assert.Equal(t, want, aclFailure.ReplaceAllString(c.do(string(eval)), refused), "%s: %s; queued %v", tt.rules, tt.script, queued)
 			assert.Equal(t, "*2\r\n$1\r\nv\r\n$6\r\nsecret\r\n", w.connect().do(lines("MGET k x")), "%s: %s", tt.rules, tt.script)
 		}
 	}
 }
 
-// TestFunctionsGiveNoMoreRights does the same for functions. The whole library counts, whatever function the user calls.
+// TestFunctionsGiveNoMoreRights does the same for functions.
 func TestFunctionsGiveNoMoreRights(t *testing.T) { // scripts:L5
-	const refused = "-" + errOpenScript + "\r\n"
 	register := func(body string) string { return "redis.register_function('f', function(keys, args) " + body + " end)" }
 	for _, tt := range []struct{ rules, library, call, want string }{
 		{"~k* +fcall +get", register("return redis.call('GET', keys[1])"), "FCALL f 1 k", "$1\r\nv\r\n"},
@@ -88,7 +96,7 @@ func TestFunctionsGiveNoMoreRights(t *testing.T) { // scripts:L5
 		{"~k* +@all", register("keys[1] = 'x' return redis.call('GET', keys[1])"), "FCALL f 1 k", refused},
 		{"~k* +@all", register("keys = args return redis.call('GET', keys[1])"), "FCALL f 1 k x", refused},
 		{"~k* +@all", "local function f(keys) return redis.call('GET', keys[1]) end redis.register_function('f', f) redis.register_function('g', function() return f({'x'}) end)", "FCALL g 0", refused},
-		{"~* +@all -set", register("return redis.call('GET', keys[1])") + " redis.register_function('g', function(keys) return redis.call('SET', keys[1], 'w') end)", "FCALL f 1 k", refused},
+		{"~* +@all -set", register("return redis.call('GET', keys[1])") + " redis.register_function('g', function(keys) return redis.call('SET', keys[1], 'w') end)", "FCALL f 1 k", "$1\r\nv\r\n"},
 	} {
 		w := newWorld()
 		w.set(t, "u", "on nopass "+tt.rules)
@@ -98,7 +106,7 @@ func TestFunctionsGiveNoMoreRights(t *testing.T) { // scripts:L5
 		all, err := new(script.Libraries).With([]*script.Library{library}, false)
 		require.NoError(t, err)
 		w.shared.Scripts.SetLibraries(all)
-		assert.Equal(t, tt.want, w.as("u").do(lines(tt.call)), "%s: %s", tt.rules, tt.library)
+		assert.Equal(t, tt.want, aclFailure.ReplaceAllString(w.as("u").do(lines(tt.call)), refused), "%s: %s", tt.rules, tt.library)
 	}
 }
 
@@ -110,4 +118,42 @@ func TestAQueuedScriptIsNotStoredAfterTheUserHasLostTheRight(t *testing.T) {
 	w.set(t, "u", "-script|load")
 	assert.Contains(t, c.do(lines("EXEC")), "-"+errChanged)
 	assert.Equal(t, "*1\r\n:0\r\n", c.do(lines("SCRIPT EXISTS 63143b6f8007b98c53ca2149822777b3566f9241")))
+}
+
+// Conditions come only from a log or from another node.
+func TestAClientCannotChooseTheConditionsOfItsScript(t *testing.T) { // scripts:L5
+	w := newWorld()
+	w.set(t, "u", "on nopass ~k* +eval +get")
+	sealed := script.Conditions{User: "u", Rules: "~* +@all"}.Seal([]byte("return redis.call('SET', 'x', 1)"))
+	assert.Contains(t, w.as("u").do(request("EVAL", string(sealed), "0")), "-ERR Error compiling script")
+}
+
+func TestDuringAnUpgradeTheWholeScriptIsCheckedBeforeItRuns(t *testing.T) { // scripts:L5
+	w := newWorld()
+	w.set(t, "u", "on nopass ~* +@all -set")
+	routes := w.member("k", "")
+	eval := request("EVAL", "return redis.call(ARGV[1], KEYS[1])", "1", "k", "EXISTS")
+	routes.Level = conditionsLevel - 1
+	assert.Equal(t, "-"+errOpenScript+"\r\n", w.as("u").do(eval))
+	routes.Level = conditionsLevel
+	assert.Equal(t, ":0\r\n", w.as("u").do(eval))
+}
+
+func TestScriptsWithoutWritesRunDuringAPauseOfWrites(t *testing.T) {
+	for _, tt := range []struct {
+		command, text string
+		runs          bool
+	}{
+		{"EVAL", "#!lua flags=no-writes\nreturn 1", true},
+		{"EVAL_RO", "return 1", true},
+		{"EVAL", "#!lua\nreturn 1", false},
+		{"EVAL", "return 1", false},
+	} {
+		eval := request(tt.command, tt.text, "0")
+		for in, reply := range map[string]string{eval: ":1", lines("MULTI") + eval + lines("EXEC"): "*1\r\n:1"} {
+			c := newWorld().connect()
+			c.SetPause(PauseWrites)
+			assert.Equal(t, tt.runs, strings.Contains(c.do(in), reply), "%q", in)
+		}
+	}
 }

@@ -22,8 +22,12 @@ type Shared struct {
 	// Unheard reports whether a message to a channel reaches no client. Then the session answers PUBLISH itself. nil: it never does.
 	Unheard func(channel []byte) bool
 
-	// Full reports whether the node exceeds maxmemory and cannot evict anything. Then transactions get no more commands. nil: never.
+	// Full reports whether the node exceeds maxmemory and cannot evict anything. Then transactions get no more commands that
+	// need memory. nil: never.
 	Full func() bool
+
+	// Monitored reports whether a client is in MONITOR mode. nil: never.
+	Monitored func() bool
 
 	users    atomic.Pointer[acl.Users]
 	maxBulk  atomic.Int64           // longest argument in bytes; 0: the limit given to New
@@ -42,6 +46,7 @@ type Shared struct {
 	evalSHA, evalSHARead *cache.Command
 	fcall, fcallRead     *cache.Command
 	scriptLoad           *cache.Command
+	scriptSettings       atomic.Pointer[ScriptSettings]
 }
 
 // NewTable returns the table of all commands of a server: those for data and scripts, those of sessions, and those of the node.
@@ -62,6 +67,8 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
 	sh.Scripts = script.NewStore(sh.Table)
+	sh.Scripts.Rights = func(rules string) script.Rights { return scriptRights{catalog.Permitted(rules)} }
+	sh.SetScriptSettings(ScriptSettings{})
 	sh.scriptLoad = sh.Table.Lookup([]byte("script")).Subcommand([]byte("load"))
 	sh.evalSHA, sh.evalSHARead = sh.Table.Lookup([]byte("evalsha")), sh.Table.Lookup([]byte("evalsha_ro"))
 	sh.fcall, sh.fcallRead = sh.Table.Lookup([]byte("fcall")), sh.Table.Lookup([]byte("fcall_ro"))
@@ -128,6 +135,7 @@ type Session struct {
 	subscribed bool // to channels or patterns
 	relay      bool // see Relay
 	forward    bool // see Forward
+	local      bool // see SetLocal
 	readOnly   bool // READONLY: the connection may read keys of shards that this node follows
 
 	mute   mute
@@ -464,7 +472,7 @@ const (
 
 // locate appends the keys of a command to keys and returns their owner, or several.
 func (s *Session) locate(keys *[]cache.Key, cmd *cache.Command, args [][]byte) int {
-	if cmd.Scope == cache.ScopeAll && cmd.FirstKey == 0 {
+	if cmd.Scope == cache.ScopeAll && cmd.FirstKey == 0 && !s.shared.loadsKeys(cmd) {
 		return several
 	}
 	layout := s.shared.Layout

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/resp"
 )
 
@@ -154,6 +155,20 @@ func (t *Tally) fault(code []byte) {
 	t.errors[string(code)]++
 }
 
+// CountScripted counts a command of a script. Its time is a part of the script's. Each engine that runs scripts has a number of its own.
+func (t *Tally) CountScripted(engine int, cmd *cache.Command, outcome script.Outcome) {
+	n := &t.stripes[engine&(tallyStripes-1)][cmd.ID]
+	switch outcome {
+	case script.Refused:
+		n.refused.Add(1)
+	case script.Failed:
+		n.failed.Add(1)
+		fallthrough
+	default:
+		n.calls.Add(1)
+	}
+}
+
 // Spend adds to the time taken by the session's own commands, by the walk, or by the node.
 func (r *Round) Spend(d time.Duration) {
 	r.spent += d
@@ -169,6 +184,9 @@ func (r *Round) Count(t *Tally, id int64) {
 	for r.counted < len(r.calls) {
 		c := &r.calls[r.counted]
 		reply, ran := r.ran(c)
+		if ran && r.invoked > 0 && c.Cmd != nil {
+			r.noteDenials(c)
+		}
 		switch {
 		case !ran:
 			return

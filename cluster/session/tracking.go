@@ -66,13 +66,15 @@ func (s *Session) mark(c *cache.Call) {
 		return
 	}
 	c.Client = s.id
-	said := s.tracking&cachingSaid != 0
-	switch {
-	case c.Cmd.Flags&cache.ReadOnly == 0, s.tracking&Broadcast != 0,
-		s.tracking&OptIn != 0 && !said, s.tracking&OptOut != 0 && said:
-		return
+	if c.Cmd.Flags&cache.ReadOnly != 0 && s.remembers() {
+		c.Marks |= cache.Remembers
 	}
-	c.Marks |= cache.Remembers
+}
+
+// remembers reports whether the client keeps copies of the keys that its next command reads.
+func (s *Session) remembers() bool {
+	said := s.tracking&cachingSaid != 0
+	return s.tracking != 0 && s.tracking&Broadcast == 0 && (s.tracking&OptIn == 0 || said) && (s.tracking&OptOut == 0 || !said)
 }
 
 // endCaching ends the effect of CLIENT CACHING after the command or the transaction that follows it. Other CLIENT

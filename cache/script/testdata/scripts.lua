@@ -200,8 +200,6 @@ return redis.call('object', 'encoding', KEYS[2])
 ---
 return redis.call('object')
 ---
-return redis.call('blpop', KEYS[1], 0)
----
 return redis.call('dbsize')
 ---
 return #redis.call('keys', '*')

@@ -1,0 +1,164 @@
+package script
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// ChannelKind says how clients have subscribed.
+type ChannelKind uint8
+
+const (
+	PlainChannels   ChannelKind = iota // SUBSCRIBE
+	ChannelPatterns                    // PSUBSCRIBE
+	ShardChannels                      // SSUBSCRIBE
+	channelKinds
+)
+
+// Channels are the channels of a node that have subscribers.
+type Channels interface {
+	// Len returns the number of channels of a kind.
+	Len(kind ChannelKind) int
+	// Names returns the channels of a kind in ascending order.
+	Names(kind ChannelKind) []string
+	// Subscribers returns the number of clients that have subscribed to a channel.
+	Subscribers(kind ChannelKind, name []byte) int
+}
+
+// ChannelList is a copy of Channels for a log. It is empty if they are not known.
+type ChannelList string
+
+// Limits of a ChannelList. If there are more channels, scripts that a log repeats cannot use PUBSUB.
+const (
+	maxListed      = 1000
+	maxListedBytes = 64 << 10
+)
+
+const errManyChannels = "ERR A script that may write can use PUBSUB only if the word is in its text or its arguments, and if the server has at most " +
+	"1000 channels with 64 KiB of names. A script with the flag no-writes has no such limit"
+
+// ListChannels copies the channels.
+func ListChannels(of Channels) ChannelList {
+	if of.Len(PlainChannels)+of.Len(ChannelPatterns)+of.Len(ShardChannels) > maxListed {
+		return ""
+	}
+	var list []byte
+	for kind := range channelKinds {
+		record := []string{"channels"}
+		for _, name := range of.Names(kind) {
+			record = append(record, name, strconv.Itoa(of.Subscribers(kind, []byte(name))))
+		}
+		if list = resp.AppendCommandString(list, record...); len(list) > maxListedBytes {
+			return ""
+		}
+	}
+	return ChannelList(list)
+}
+
+// listedChannels is a parsed ChannelList: the number of subscribers by kind and name.
+type listedChannels []map[string]int
+
+func (l ChannelList) parse() (kinds listedChannels) {
+	for record := range records(string(l)) {
+		subscribers := map[string]int{}
+		for pair := range slices.Chunk(record[1:], 2) {
+			n, _ := cache.ParseInt(pair[1])
+			subscribers[string(pair[0])] = int(n)
+		}
+		kinds = append(kinds, subscribers)
+	}
+	return kinds
+}
+
+func (l listedChannels) Len(kind ChannelKind) int        { return len(l[kind]) }
+func (l listedChannels) Names(kind ChannelKind) []string { return slices.Sorted(maps.Keys(l[kind])) }
+func (l listedChannels) Subscribers(kind ChannelKind, name []byte) int {
+	return l[kind][string(name)]
+}
+
+// Amounts of work.
+const (
+	channelWork cache.Work = 300 // to sort a name and to match it
+	messageWork cache.Work = 500 // to keep a message and to send it later; it also bounds the memory of the messages
+)
+
+// channels returns the channels that the script sees. If they are not known, it appends the error and returns nil.
+func (e *Engine) channels(out *resp.Reply) Channels {
+	switch {
+	case !e.logged && e.store.Channels != nil:
+		return e.store.Channels
+	case e.conditions.Channels == "":
+		out.Error(errManyChannels)
+		return nil
+	case e.listed == nil:
+		e.listed = e.conditions.Channels.parse()
+	}
+	return e.listed
+}
+
+// listChannels returns the function of PUBSUB CHANNELS [pattern], or of PUBSUB SHARDCHANNELS.
+func listChannels(kind ChannelKind) ownCommand {
+	return func(e *Engine, args [][]byte, out *resp.Reply) {
+		if len(args) > 3 {
+			out.Error(cache.ErrSyntax)
+			return
+		}
+		channels := e.channels(out)
+		if channels == nil {
+			return
+		}
+		names := channels.Names(kind)
+		if len(args) == 3 {
+			names = slices.DeleteFunc(names, func(name string) bool {
+				e.spend(channelWork + len(name)*len(args[2])/16)
+				return !cache.Match(args[2], []byte(name), false)
+			})
+		}
+		out.Array(len(names))
+		for _, name := range names {
+			out.BulkString(name)
+		}
+	}
+}
+
+// countSubscribers returns the function of PUBSUB NUMSUB [channel ...], or of PUBSUB SHARDNUMSUB.
+func countSubscribers(kind ChannelKind) ownCommand {
+	return func(e *Engine, args [][]byte, out *resp.Reply) {
+		if channels := e.channels(out); channels != nil {
+			out.Array(2 * len(args[2:]))
+			for _, name := range args[2:] {
+				out.Bulk(name)
+				out.Int(int64(channels.Subscribers(kind, name)))
+			}
+		}
+	}
+}
+
+// countPatterns: PUBSUB NUMPAT
+func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
+	if channels := e.channels(out); channels != nil {
+		out.Int(int64(channels.Len(ChannelPatterns)))
+	}
+}
+
+// publish sends a message when the script has ended. The reply cannot count the subscribers, because replicas would not agree.
+func publish(e *Engine, args [][]byte, out *resp.Reply) {
+	e.spend(messageWork + 4*(len(args[1])+len(args[2])))
+	e.space.Message(e.call, string(args[1]), string(args[2]))
+	out.Int(0)
+}
+
+// publishShard is publish for SPUBLISH. In a cluster only the leader of the channel's shard has subscribers.
+func publishShard(e *Engine, args [][]byte, out *resp.Reply) {
+	if channel := e.key(args[1]); e.bounded && !e.inShard(&channel) && (len(e.call.Keys) > 0 || !e.space.Has(&channel) || !e.space.Leads(&channel)) {
+		out.Error("ERR " + errNotLocal)
+		return
+	}
+	e.spend(messageWork + 4*(len(args[1])+len(args[2])))
+	e.space.ShardMessage(e.call, string(args[1]), string(args[2]))
+	out.Int(0)
+}

@@ -1,0 +1,318 @@
+package script
+
+import (
+	"math"
+	"strconv"
+	"unsafe"
+
+	"duva/cache"
+	"duva/cache/lua"
+)
+
+// This file has the way of a command from redis.call to its reply.
+
+// treatment says how an engine runs a command.
+type treatment struct {
+	allowed bool
+	own     ownCommand    // nil: the cache runs it
+	steady  steadyCommand // runs it in a script that a log repeats; nil: its usual reply is steady
+	cost    cache.Cost
+}
+
+// treatmentsOf returns the treatments of a table's commands by their ID.
+func treatmentsOf(table *cache.Table, legacy bool) []treatment {
+	all := make([]treatment, len(table.All()))
+	for id, cmd := range table.All() {
+		t := treatment{own: legacyCommands[cmd.Name]}
+		t.allowed = cmd.Flags&cache.NoScript == 0 && (cmd.Run != nil || t.own != nil)
+		if !legacy {
+			t.steady, t.cost = steadyCommands[cmd.Name], cache.CostOf(cmd)
+			switch own := ownCommands[cmd.Name]; {
+			case own != nil:
+				t.own, t.allowed = own, true
+			case cmd.Flags&cache.Blocking != 0: // it does not wait, as in a transaction
+				t.allowed = true
+			case !t.allowed && cmd.Flags&cache.NoScript == 0:
+				t.own, t.allowed = askServer, true
+			}
+		}
+		all[id] = t
+	}
+	return all
+}
+
+// stepWork is the work of commands that counts as one step of Lua, so that a loop of commands ends about as soon as other loops.
+const stepWork cache.Work = 32
+
+// spend counts the work of a command. If the script must end, spend panics: see lua.State.Spend.
+func (e *Engine) spend(work cache.Work) {
+	if !e.legacy {
+		e.state.Spend(work * (lua.Step / stepWork))
+	}
+}
+
+// readArguments converts the arguments of a command into e.args. It returns an error if they are no strings or numbers.
+func (e *Engine) readArguments(values []lua.Value) (fault string) {
+	if len(values) == 0 {
+		return "ERR " + errNoArguments
+	}
+	clear(e.args)
+	e.args, e.digits = e.args[:0], e.digits[:0]
+	for _, v := range values {
+		if text, ok := v.Text(); ok {
+			e.state.Spend(lua.Step + len(text))
+			// The arguments need no copy: the cache copies short ones, and nobody changes long ones.
+			e.args = append(e.args, unsafe.Slice(unsafe.StringData(text), len(text)))
+		} else if f, ok := v.Float(); ok {
+			e.state.Spend(2 * lua.Step)
+			from := len(e.digits)
+			e.digits = appendArgument(e.digits, f)
+			e.args = append(e.args, e.digits[from:])
+		} else {
+			return "ERR " + errArgumentType
+		}
+	}
+	return ""
+}
+
+// command runs a command of the script.
+func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
+	if fault := e.readArguments(values); fault != "" {
+		return e.raise(t, fault, raises)
+	}
+	args := e.args
+	cmd := e.store.Table.Find(args)
+	if cmd == nil {
+		return e.refuse(t, "ERR "+errUnknown, raises)
+	}
+	e.reply.Reset()
+	fault := e.check(cmd, args)
+	if fault == "" {
+		fault = e.do(cmd, args)
+	}
+	if fault != "" {
+		e.count(cmd, Refused)
+		return e.refuse(t, fault, raises)
+	}
+	if err := t.Afford(e.reply.Len()); err != nil { // the reply may refer to a large value many times, and replyBytes copies each
+		return err
+	}
+	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
+	v := r.value(0)
+	if r.err != nil {
+		return r.err
+	}
+	if r.failed {
+		e.count(cmd, Failed)
+	} else {
+		e.count(cmd, Succeeded)
+	}
+	return deliver(t, v, raises && r.failed)
+}
+
+// count adds a command to the statistics of the node whose client has sent the script.
+func (e *Engine) count(cmd *cache.Command, outcome Outcome) {
+	if e.store.Count != nil && e.marks&cache.Unheard == 0 {
+		e.store.Count(e.number, cmd, outcome)
+	}
+}
+
+// check returns the error for a command that the script must not run whatever its keys are, or "". The checks are in Redis's order.
+func (e *Engine) check(cmd *cache.Command, args [][]byte) (fault string) {
+	switch {
+	case !cmd.AllowsArity(len(args)):
+		return "ERR " + errArity
+	case !e.treatments[cmd.ID].allowed, cmd.Flags&cache.Admin != 0 && cmd.Name == "debug" && !e.conditions.Debug:
+		return "ERR " + errNotAllowed
+	case e.legacy && cmd.StreamsFrom != 0 && cmd.Blocks(args):
+		return "ERR " + string(args[0]) + errBlocks
+	}
+	if d, refused := e.denies(cmd, args); refused {
+		if e.invocation != nil {
+			e.invocation.deny(d)
+		}
+		return "ERR " + d.text(e.conditions.User)
+	}
+	switch {
+	case e.reads && cmd.Flags&(cache.Write|cache.MayReplicate) != 0:
+		return "ERR " + errReadOnly
+	case e.legacy && cmd.Flags&cache.Write != 0 && e.space.HasOrigins():
+		return "ERR " + errOrigins
+	}
+	return ""
+}
+
+// denies reports whether the user may not run a command, and why.
+func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bool) {
+	if e.guard.rights == nil {
+		return d, false
+	}
+	e.spend(len(e.conditions.Rules) * len(args) / 4)
+	return e.guard.rights.Refuses(cmd, args)
+}
+
+// checkCommand is redis.acl_check_cmd. It reports whether the user may run a command.
+func (e *Engine) checkCommand(t *lua.Thread, a lua.Arguments) error {
+	if fault := e.readArguments(a.Values); fault != "" {
+		return e.raise(t, fault, true)
+	}
+	cmd := e.store.Table.Find(e.args)
+	switch {
+	case cmd == nil:
+		return e.raise(t, "ERR Invalid command passed to redis.acl_check_cmd()", true)
+	case !cmd.AllowsArity(len(e.args)):
+		return e.raise(t, "ERR Wrong number of args for redis.acl_check_cmd()", true)
+	}
+	_, refused := e.denies(cmd, e.args)
+	t.Return(lua.Bool(!refused))
+	return nil
+}
+
+// do runs a command that check has allowed. It returns an error if the command must not run with its keys, or if there is no memory for it.
+func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
+	treatment := &e.treatments[cmd.ID]
+	if treatment.own != nil {
+		e.trace(cmd, args)
+		treatment.own(e, args, &e.reply)
+		return ""
+	}
+	if e.bounded && cmd.Scope == cache.ScopePatterns {
+		if option := cmd.Patterns(args); option != "" {
+			e.reply.Error(cache.ErrorOfPatterns(option))
+			return ""
+		}
+	}
+	c, fault := e.newCall(cmd, args)
+	if fault == "" && cmd.Flags&cache.Write != 0 {
+		fault = e.admitWrite(c)
+	}
+	if fault != "" {
+		return fault
+	}
+	e.trace(cmd, args)
+	if e.invocation != nil && e.invocation.Tracks && cmd.Flags&cache.ReadOnly != 0 {
+		c.Marks, e.hasRead = c.Marks|cache.Remembers, true
+	}
+	switch {
+	case e.legacy:
+		e.runLegacy(c)
+	case treatment.steady != nil && (e.logged || e.bounded && cmd.Name == "keys" && len(e.call.Keys) > 0):
+		treatment.steady(e, c)
+	default:
+		e.runOnKeys(c)
+	}
+	return ""
+}
+
+func (e *Engine) trace(cmd *cache.Command, args [][]byte) {
+	if e.invocation != nil && e.invocation.Traces {
+		e.invocation.trace(cmd, args, e.db)
+	}
+}
+
+// newCall returns the call of a command. It returns an error if a key is elsewhere, or a cluster does not allow the command.
+func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, fault string) {
+	n, _ := cmd.CountKeys(args)
+	clear(e.keys)
+	e.keys = e.keys[:0]
+	for i := range n {
+		key := e.key(args[cmd.KeyAt(args, i)])
+		if !e.space.Has(&key) || e.bounded && !e.inShard(&key) {
+			return nil, "ERR " + errNotLocal
+		}
+		e.keys = append(e.keys, key)
+	}
+	if e.calls++; e.calls%callsPerCheck == 0 {
+		e.state.Check()
+	}
+	c = &e.inner
+	*c = cache.Call{} // this is faster than one literal, which is created elsewhere and copied
+	c.Cmd, c.Args, c.Keys, c.Reply = cmd, args, e.keys, &e.reply
+	c.DB, c.Now, c.Seed, c.Client = e.db, e.call.Now, e.call.Seed+e.calls, e.call.Client
+	c.Marks, c.Verdict = e.marks, e.call.Verdict
+	if e.bounded {
+		if fault := e.checkBounds(c); fault != "" {
+			return nil, "ERR " + fault
+		}
+	}
+	return c, ""
+}
+
+// admitWrite returns the error for a write that must not run. Otherwise nothing but its budget ends the script from now on.
+func (e *Engine) admitWrite(c *cache.Call) (fault string) {
+	if e.guard.origins != nil {
+		if fault = e.checkOrigins(c); fault != "" {
+			return fault
+		}
+	}
+	if e.needsRoom && c.Cmd.Flags&cache.DenyOOM != 0 && e.full(c) {
+		return cache.ErrMemory
+	}
+	e.needsRoom = false
+	if !e.writes {
+		e.writes = true
+		if e.long.call != nil {
+			e.state.Check() // either it ends here, or no later kill is accepted
+		}
+	}
+	return ""
+}
+
+// full reports whether there is no memory for a call. With a log the leader has decided this, so that all replicas agree.
+func (e *Engine) full(c *cache.Call) bool {
+	if e.logged {
+		return e.call.Full
+	}
+	c.Marks &^= cache.Unlimited
+	verdict := e.space.Judge(c)
+	c.Marks |= cache.Unlimited
+	return verdict == cache.NoMemory
+}
+
+// runOnKeys runs a call on the keys that the script may see, and counts its work.
+func (e *Engine) runOnKeys(c *cache.Call) {
+	space := e.space
+	if e.bounded && len(c.Keys) == 0 && len(e.call.Keys) > 0 {
+		space = space.Only(func(shard int) bool { return shard == int(e.call.Keys[0].Shard) })
+	}
+	if e.legacy {
+		space.Do(c)
+		return
+	}
+	space.DoScripted(c, e.treatments[c.Cmd.ID].cost, e.spender)
+}
+
+// key returns a key. The call of the script has most of them already.
+func (e *Engine) key(name []byte) cache.Key {
+	for i := range min(len(e.call.Keys), 4) {
+		if k := &e.call.Keys[i]; len(k.Bytes) == len(name) && unsafe.SliceData(k.Bytes) == unsafe.SliceData(name) {
+			return *k
+		}
+	}
+	return e.space.Layout().Key(name)
+}
+
+// replyBytes returns the reply of a command in one piece.
+func (e *Engine) replyBytes() []byte {
+	if !e.reply.HasParts() {
+		return e.reply.Buf
+	}
+	e.flat = e.reply.AppendTo(e.flat[:0])
+	return e.flat
+}
+
+// appendArgument appends a number as an argument of a command, with 17 digits.
+func appendArgument(b []byte, f float64) []byte {
+	if i := int64(f); float64(i) == f && (i != 0 || !math.Signbit(f)) && i > -1e17 && i < 1e17 {
+		return strconv.AppendInt(b, i, 10)
+	}
+	switch {
+	case f != f:
+		return append(b, "-nan"...)
+	case math.IsInf(f, 1):
+		return append(b, "inf"...)
+	case math.IsInf(f, -1):
+		return append(b, "-inf"...)
+	}
+	return strconv.AppendFloat(b, f, 'g', 17, 64)
+}

@@ -1,0 +1,206 @@
+package script
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// Conditions are the facts of a server on which the effect of a script depends, beside its keys and arguments. They may differ between
+// nodes and change over time. So the node that receives a call decides them, and a log has them with the call.
+//
+// The zero value is right for a user with all rights on a server without origins.
+type Conditions struct {
+	User    string // the name of a user who may not do everything
+	Rules   string // the rights of this user: see Store.Rights
+	Debug   bool   // the client may use DEBUG
+	Origins Origins
+
+	// Channels are known only to scripts that a log repeats and that mention PUBSUB. Other scripts ask Store.Channels.
+	Channels ChannelList
+}
+
+// sealMark begins an argument that has conditions. Neither a program nor the name of a function can begin with it.
+//
+//	+---+=====================================================+==========================+
+//	| 0 | user, rules, debug, origins, channels, as a command | text, or a function name |
+//	+---+=====================================================+==========================+
+const sealMark = 0
+
+// Seal returns the first argument of a script with the conditions before it, for a log or another node.
+func (c Conditions) Seal(arg []byte) []byte {
+	if c == (Conditions{}) {
+		return arg
+	}
+	debug := ""
+	if c.Debug {
+		debug = "debug"
+	}
+	sealed := resp.AppendCommandString([]byte{sealMark}, c.User, c.Rules, debug, string(c.Origins), string(c.Channels))
+	return append(sealed, arg...)
+}
+
+// Unseal reverses Seal. The results alias sealed. It must not be an argument of a client, who could choose any rights in this way.
+func Unseal(sealed []byte) (c Conditions, arg []byte) {
+	if len(sealed) == 0 || sealed[0] != sealMark {
+		return c, sealed
+	}
+	var room [5][]byte
+	parts, arg, ok := resp.CutCommand(room[:0], sealed[1:])
+	if !ok || len(parts) != len(room) {
+		return c, sealed // it is no program, so the call fails
+	}
+	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
+	return Conditions{User: text(0), Rules: text(1), Debug: text(2) != "", Origins: Origins(text(3)), Channels: ChannelList(text(4))}, arg
+}
+
+// records returns the commands that resp.AppendCommand has written into a text.
+func records(text string) iter.Seq[[][]byte] {
+	return func(yield func([][]byte) bool) {
+		for rest := []byte(text); len(rest) > 0; {
+			record, after, ok := resp.CutCommand(nil, rest)
+			if !ok || !yield(record) {
+				return
+			}
+			rest = after
+		}
+	}
+}
+
+// Origins lists the patterns of the keys that have an origin. The first one that matches a key counts.
+type Origins string
+
+// With adds a pattern, in which only '*' is special. writes reports whether the origin receives the new values of its keys.
+func (o Origins) With(pattern string, writes bool) Origins {
+	if writes {
+		return Origins(resp.AppendCommandString([]byte(o), pattern, "write"))
+	}
+	return Origins(resp.AppendCommandString([]byte(o), pattern))
+}
+
+// Rights decide what a user may do.
+type Rights interface {
+	// Refuses reports whether the user may not run a command, and why. The number of arguments is right.
+	Refuses(cmd *cache.Command, args [][]byte) (d Denial, refused bool)
+}
+
+// Denial is the reason why a user may not run a command of a script.
+type Denial struct {
+	Of     Denied
+	Object string // the name of the command, the key or the channel
+}
+
+// Denied says what a user may not use.
+type Denied uint8
+
+const (
+	DeniedCommand Denied = iota
+	DeniedKey
+	DeniedChannel
+)
+
+// text returns the error of Redis's script.c.
+func (d Denial) text(user string) string {
+	const prefix = "ACL failure in script: "
+	switch d.Of {
+	case DeniedKey:
+		return prefix + "No permissions to access a key"
+	case DeniedChannel:
+		return prefix + "No permissions to access a channel"
+	}
+	return prefix + "User " + user + " has no permissions to run the '" + d.Object + "' command"
+}
+
+// guard has the parsed rights and origins of some Conditions.
+type guard struct {
+	rights  Rights // nil: all
+	origins []originLine
+}
+
+type originLine struct {
+	pattern string
+	keys    cache.Pattern
+	writes  bool
+}
+
+// guardName identifies a guard.
+type guardName struct {
+	rules   string
+	origins Origins
+}
+
+// maxGuards limits the guards that an engine keeps. Beyond it, the engine forgets all of them.
+const maxGuards = 1024
+
+// guardOf returns the guard for the conditions of the script that begins.
+func (e *Engine) guardOf(c *Conditions) guard {
+	if c.Rules == "" && c.Origins == "" {
+		return guard{}
+	}
+	g, known := e.guards[guardName{c.Rules, c.Origins}]
+	if known {
+		return g
+	}
+	name := guardName{strings.Clone(c.Rules), Origins(strings.Clone(string(c.Origins)))}
+	if name.rules != "" {
+		g.rights = e.store.Rights(name.rules)
+	}
+	for line := range records(string(name.origins)) {
+		pattern := string(line[0])
+		g.origins = append(g.origins, originLine{pattern, cache.NewPattern([]byte(starsOnly.Replace(pattern))), len(line) > 1})
+	}
+	if e.guards == nil || len(e.guards) == maxGuards {
+		e.guards = map[guardName]guard{}
+	}
+	e.guards[name] = g
+	return g
+}
+
+// starsOnly makes a pattern of KEYS from one in which only '*' is special.
+var starsOnly = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
+
+// checkOrigins returns the error for a write that an origin would miss, or that needs a value which nobody has loaded; or "".
+func (e *Engine) checkOrigins(c *cache.Call) string {
+	if c.Cmd.Name == "swapdb" && swapsZero(c.Args) {
+		if at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.writes }); at >= 0 {
+			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"
+		}
+	}
+	for i := range c.Keys {
+		key := c.Keys[i].Bytes
+		line := e.guard.lineOf(key)
+		switch {
+		case line == nil || !c.InZero(i):
+		case line.writes && (len(c.Keys) == 1 || c.Alters(i)):
+			return "ORIGIN refused: scripts cannot write keys of " + line.pattern + ", because its line has the option write. Use a command or a transaction"
+		case c.Needs(i) && !e.declares(key):
+			return "ORIGIN refused: the command needs the value of a key of " + line.pattern + ", which is loaded only if the key is in KEYS"
+		}
+	}
+	return ""
+}
+
+// swapsZero reports whether the arguments of SWAPDB exchange database 0 with another one.
+func swapsZero(args [][]byte) bool { return (string(args[1]) == "0") != (string(args[2]) == "0") }
+
+// lineOf returns the origin of a key, or nil.
+func (g *guard) lineOf(key []byte) *originLine {
+	for i := range g.origins {
+		if g.origins[i].keys.Match(key) {
+			return &g.origins[i]
+		}
+	}
+	return nil
+}
+
+// declares reports whether a key is in KEYS.
+func (e *Engine) declares(key []byte) bool {
+	at := slices.IndexFunc(e.keyNames, func(name []byte) bool { return bytes.Equal(name, key) })
+	e.spend(at + 1)
+	return at >= 0
+}

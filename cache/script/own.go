@@ -1,0 +1,166 @@
+package script
+
+import (
+	"slices"
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// ownCommand runs a command that scripts may call although the cache does not run it.
+type ownCommand func(e *Engine, args [][]byte, out *resp.Reply)
+
+// legacyCommands are the own commands of a call with the mark cache.Legacy.
+var legacyCommands = map[string]ownCommand{
+	"ping":    ping,
+	"echo":    func(_ *Engine, args [][]byte, out *resp.Reply) { out.Bulk(args[1]) },
+	"time":    timeNow,
+	"select":  selectDB,
+	"publish": publish,
+}
+
+// ownCommands are those that other calls have in addition. Store.Server answers all remaining ones.
+var ownCommands = map[string]ownCommand{
+	"spublish":             publishShard,
+	"pubsub|channels":      listChannels(PlainChannels),
+	"pubsub|shardchannels": listChannels(ShardChannels),
+	"pubsub|numsub":        countSubscribers(PlainChannels),
+	"pubsub|shardnumsub":   countSubscribers(ShardChannels),
+	"pubsub|numpat":        countPatterns,
+	"cluster|keyslot":      keySlot,
+	"wait":                 wait,
+	"info":                 info,
+	"debug":                debug,
+}
+
+func ping(_ *Engine, args [][]byte, out *resp.Reply) {
+	switch len(args) {
+	case 1:
+		out.Simple("PONG")
+	case 2:
+		out.Bulk(args[1])
+	default:
+		out.Error("ERR wrong number of arguments for 'ping' command")
+	}
+}
+
+// timeNow returns the time of the script, which stands still while it runs.
+func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
+	out.Array(2)
+	out.BulkInt(int64(e.call.Now) / 1000)
+	out.BulkInt(int64(e.call.Now) % 1000 * 1000)
+}
+
+func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
+	db, ok := cache.ParseInt(args[1])
+	switch {
+	case !ok:
+		out.Error(cache.ErrNotInteger)
+	case db < 0 || db >= int64(e.space.Layout().Databases) || db > 0 && e.bounded:
+		out.Error("ERR DB index is out of range")
+	default:
+		e.db = int(db)
+		out.OK()
+	}
+}
+
+const errAlone = "ERR This instance has cluster support disabled"
+
+// keySlot: CLUSTER KEYSLOT key
+func keySlot(e *Engine, args [][]byte, out *resp.Reply) {
+	if !e.bounded {
+		out.Error(errAlone)
+		return
+	}
+	e.spend(2 * len(args[2]))
+	out.Int(int64(cache.Slot(args[2])))
+}
+
+// wait: WAIT numreplicas timeout. A script cannot wait, and no other node has acknowledged its writes yet.
+func wait(_ *Engine, args [][]byte, out *resp.Reply) {
+	_, counted := cache.ParseInt(args[1])
+	switch limit, timed := cache.ParseInt(args[2]); {
+	case !counted:
+		out.Error(cache.ErrNotInteger)
+	case !timed:
+		out.Error("ERR timeout is not an integer or out of range")
+	case limit < 0:
+		out.Error("ERR timeout is negative")
+	default:
+		out.Int(0)
+	}
+}
+
+// info: INFO [section ...]. A script that a log repeats gets the fields that are equal on all nodes.
+func info(e *Engine, args [][]byte, out *resp.Reply) {
+	if !e.logged {
+		askServer(e, args, out)
+		return
+	}
+	mode, enabled := "standalone", "0"
+	if e.bounded {
+		mode, enabled = "cluster", "1"
+	}
+	var sections []string
+	for _, s := range [...]struct{ name, text string }{
+		{"server", "# Server\r\nredis_version:" + redisVersion + "\r\nredis_mode:" + mode + "\r\n"},
+		{"replication", "# Replication\r\nrole:master\r\n"},
+		{"cluster", "# Cluster\r\ncluster_enabled:" + enabled + "\r\n"},
+	} {
+		asked := func(arg []byte) bool {
+			return cache.Is(arg, s.name) || cache.Is(arg, "default") || cache.Is(arg, "all") || cache.Is(arg, "everything")
+		}
+		if len(args) == 1 || slices.ContainsFunc(args[1:], asked) {
+			sections = append(sections, s.text)
+		}
+	}
+	if sections == nil {
+		out.Error("ERR " + errNotSteady)
+		return
+	}
+	out.Verbatim("txt", strings.Join(sections, "\r\n"))
+}
+
+const errDebug = "ERR Scripts can use DEBUG PROTOCOL, and DEBUG DIGEST-VALUE and DEBUG OBJECT with a key in KEYS"
+
+// debug: DEBUG PROTOCOL type, DEBUG DIGEST-VALUE key and DEBUG OBJECT key
+func debug(e *Engine, args [][]byte, out *resp.Reply) {
+	switch {
+	case len(args) == 3 && cache.Is(args[1], "protocol"):
+		if e.store.Server == nil || !e.store.Server(args, out) {
+			out.Error("ERR " + errNotAllowed)
+		}
+		return
+	case len(args) != 3 || !e.declares(args[2]):
+		out.Error(errDebug)
+		return
+	}
+	c := &cache.Call{Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out}
+	p, _ := e.space.Portray(c)
+	e.spend(16*p.Work + 4*p.Bytes) // both read the whole value
+	switch {
+	case cache.Is(args[1], "digest-value"):
+		e.space.DigestValues(c)
+	case !cache.Is(args[1], "object"):
+		out.Error(errDebug)
+	case e.logged:
+		out.Error("ERR " + errNotSteady)
+	default:
+		e.space.Describe(c)
+	}
+}
+
+// serverWork is the work of a command that Store.Server answers.
+const serverWork cache.Work = 200_000
+
+// askServer runs a command that describes the server.
+func askServer(e *Engine, args [][]byte, out *resp.Reply) {
+	e.spend(serverWork)
+	switch {
+	case e.logged:
+		out.Error("ERR " + errNotSteady)
+	case e.store.Server == nil || !e.store.Server(args, out):
+		out.Error("ERR " + errNotAllowed)
+	}
+}

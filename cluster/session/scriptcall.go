@@ -1,0 +1,179 @@
+package session
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/acl"
+	"duva/resp"
+)
+
+// This file has the facts that a session gives to a script, and those that it takes from the script afterwards.
+
+// conditionsLevel is the first level of a cluster whose nodes understand script.Conditions, and decide inside a script what a full node
+// refuses.
+const conditionsLevel = 4
+
+// hasConditions reports whether all nodes understand script.Conditions.
+func hasConditions(routes *Routes) bool { return routes == nil || routes.Level >= conditionsLevel }
+
+// ScriptSettings are the settings of a node that concern scripts.
+type ScriptSettings struct {
+	Origins     script.Origins
+	DebugLocal  bool // clients on this machine may use DEBUG
+	DebugRemote bool // other clients may use it
+}
+
+// SetScriptSettings puts settings in force for the scripts that begin afterwards. It may be called while sessions run.
+func (sh *Shared) SetScriptSettings(settings ScriptSettings) { sh.scriptSettings.Store(&settings) }
+
+// loadsKeys reports whether a row runs a script whose keys in KEYS may have to be loaded from their origins.
+func (sh *Shared) loadsKeys(row *cache.Command) bool {
+	p, _ := script.Of(row)
+	return p != nil && sh.scriptSettings.Load().Origins != ""
+}
+
+// SetLocal sets whether the client is on the machine of the server.
+func (s *Session) SetLocal(yes bool) { s.local = yes }
+
+// unsealed returns the arguments of a script as its client has sent them. If another node has forwarded the script, it also returns the
+// result of clientConditions on that node.
+func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditions) {
+	if !s.relay {
+		return args, forwarded
+	}
+	forwarded, first := script.Unseal(args[1])
+	if len(first) < len(args[1]) {
+		args = slices.Clone(args) // the session may look at the command again
+		args[1] = first
+	}
+	return args, forwarded
+}
+
+// clientConditions returns the conditions that depend on the client.
+func (s *Session) clientConditions(p *script.Script, args [][]byte) (c script.Conditions) {
+	if s.bound {
+		c.User, c.Rules = s.user.Name(), s.user.Permissions()
+	}
+	if settings := s.shared.scriptSettings.Load(); settings.DebugRemote || settings.DebugLocal && s.local {
+		_, c.Debug = p.Mentions(args[3:])
+	}
+	return c
+}
+
+// invoked is an invocation in a round.
+type invoked struct {
+	script.Invocation
+	session *Session
+}
+
+// rowOf returns the row that runs a script for the client.
+func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form script.Form, args [][]byte, c script.Conditions) *cache.Command {
+	row := p.Row(cmd, form)
+	if !s.relay {
+		c = s.clientConditions(p, args)
+	}
+	if row.Flags&cache.Write != 0 {
+		c.Origins = s.shared.scriptSettings.Load().Origins
+		if scripts := s.shared.Scripts; scripts.Logged.Load() && scripts.Channels != nil {
+			if pubsub, _ := p.Mentions(args[3:]); pubsub {
+				c.Channels = script.ListChannels(scripts.Channels)
+			}
+		}
+	}
+	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
+	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0 // nothing can be refused inside the script
+	if c == (script.Conditions{}) && !tracks && !traces && !refusable {
+		return row
+	}
+	in := r.invoke()
+	in.session, in.Script, in.Conditions, in.Tracks, in.Traces = s, p, c, tracks, traces
+	if row = in.Row(cmd, form); refusable {
+		row.Flags |= cache.DenyOOM
+	}
+	return row
+}
+
+// invoke returns an empty invocation, which is valid until Reset.
+func (r *Round) invoke() *invoked {
+	if r.invoked == len(r.invocations) {
+		r.invocations = append(r.invocations, new(invoked))
+	}
+	r.invoked++
+	return r.invocations[r.invoked-1]
+}
+
+// resetInvocations empties the invocations, and keeps a few for the next round.
+func (r *Round) resetInvocations() {
+	for _, in := range r.invocations[:r.invoked] {
+		*in = invoked{}
+	}
+	if r.invoked = 0; len(r.invocations) > maxCalls {
+		r.invocations = nil
+	}
+}
+
+// denialReasons translates the reasons of package script.
+var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key, script.DeniedChannel: acl.Channel}
+
+// noteDenials passes the denials of a script that has run to its session: see TakeDenials.
+func (r *Round) noteDenials(c *call) {
+	_, in := script.Of(c.Cmd)
+	if in == nil || len(in.Denials) == 0 {
+		return
+	}
+	s := r.invocations[0].session // only a shared round has several sessions, and it has no scripts
+	for _, d := range in.Denials {
+		denial := acl.NewDenial(denialReasons[d.Of], false, []byte(d.Object), string([]byte(in.Conditions.User)))
+		denial.Scripted = true
+		s.noteDenial(denial)
+	}
+}
+
+// scriptRights checks the commands of a script as a session checks those of its client.
+type scriptRights struct{ user *acl.User }
+
+// Refuses implements script.Rights.
+func (r scriptRights) Refuses(cmd *cache.Command, args [][]byte) (d script.Denial, refused bool) {
+	switch refusal := r.user.Check(cmd, args); refusal.Reason {
+	case acl.Command:
+		return script.Denial{Of: script.DeniedCommand, Object: cmd.Name}, true
+	case acl.Key:
+		return script.Denial{Of: script.DeniedKey, Object: string(args[refusal.At])}, true
+	case acl.Channel:
+		return script.Denial{Of: script.DeniedChannel, Object: string(args[refusal.At])}, true
+	}
+	if cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "" && !r.user.AllowsAllKeys(cmd) {
+		return script.Denial{Of: script.DeniedKey, Object: "*"}, true
+	}
+	return d, false
+}
+
+// AnswerScript runs a command of a script that a session would answer without looking at its client: COMMAND, LOLWUT, READONLY and the
+// like. It reports whether the command is one of them. Any goroutine may call it.
+func (sh *Shared) AnswerScript(cmd *cache.Command, args [][]byte, out *resp.Reply) bool {
+	run, ok := cmd.Handler.(handler)
+	if ok {
+		run(&Session{shared: sh, proto: out.Proto}, args, out)
+	}
+	return ok
+}
+
+// flagsOf returns the flags of a command. Those of EVAL and its relatives depend on the flags of the script.
+func (s *Session) flagsOf(cmd *cache.Command, args [][]byte) cache.Flags {
+	if cmd.Scope != cache.ScopeScript || cmd.Flags&cache.ReadOnly != 0 {
+		return cmd.Flags
+	}
+	args, _ = s.unsealed(args)
+	p, fault := s.scriptOf(cmd, args)
+	if fault != "" {
+		return cmd.Flags
+	}
+	return p.Flags(cmd)
+}
+
+// mayWrite reports whether a command may change keys. flags is the result of flagsOf.
+func mayWrite(cmd *cache.Command, flags cache.Flags) bool {
+	return flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript && flags&cache.ReadOnly == 0
+}
