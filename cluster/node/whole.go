@@ -120,7 +120,7 @@ func (e *proposal) changes(watches []watch) bool {
 		for c := r.batch.First; ; c = c.Next {
 			if proposed(c) {
 				looks += 1 + len(c.Keys)*len(watches)
-				if len(c.Keys) == 0 || looks > wholeLooks || names(c, watches) {
+				if len(c.Keys) == 0 || c.Cmd.Undeclared || c.Cmd.Scope == cache.ScopeAll || looks > wholeLooks || names(c, watches) {
 					return true
 				}
 			}
