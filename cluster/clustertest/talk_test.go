@@ -151,7 +151,7 @@ func TestWaitWithoutALimitEndsWhenTheClusterHasGrown(t *testing.T) {
 		require.Empty(t, c.replies)
 		w.newServer().start()
 		w.newServer().start()
-		require.Equal(t, ":1", c.reply(0))
+		require.Contains(t, []string{":1", ":2"}, c.reply(0))
 	})
 }
 

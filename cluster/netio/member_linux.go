@@ -57,7 +57,7 @@ const adoptTries = 100
 // mayJoin reports whether a loop can serve a client that waits for input.
 func (c *conn) mayJoin() bool {
 	m := &c.member
-	if c.srv.count.Load() < c.srv.loopsFrom || m.never || c.srv.stopping.Load() {
+	if c.srv.count.Load() < c.srv.loopsFrom || m.never || c.srv.stopping.Load() || c.srv.node.RunsScript() { // the script may occupy the loop
 		return false
 	}
 	if _, tcp := c.nc.(*net.TCPConn); !tcp {
@@ -76,7 +76,7 @@ func (c *conn) mayJoin() bool {
 
 // special reports whether the client needs a goroutine of its own.
 func (c *conn) special() bool {
-	return c.client.Postponed() || c.client.Listens() || c.client.Obstructed() || c.done
+	return c.client.Postponed() || c.client.Listens() || c.client.Obstructed() || c.client.Observes() || c.done
 }
 
 // join passes the client to its loop. It returns false if that is impossible. Then the goroutine has to continue.

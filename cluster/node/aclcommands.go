@@ -201,6 +201,9 @@ func appendDenial(r *resp.Reply, e *acl.Entry, now int64) {
 	if e.Queued {
 		context = "multi"
 	}
+	if e.Scripted {
+		context = "lua"
+	}
 	r.Map(7)
 	r.BulkString("count")
 	r.Int(e.Count)

@@ -1,6 +1,9 @@
 package node
 
-import "duva/cache"
+import (
+	"duva/cache"
+	"duva/cache/script"
+)
 
 // allowance decides which writes may enter the next entry of a log while memory is limited. They run later and on several nodes, so it
 // works with estimates: see cache.Growth. If the estimate of a write is high, the writes behind it wait until it has been applied and
@@ -43,7 +46,7 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum cache.Growth, ref
 		if g.Copies {
 			g.Most += w.ahead + sum.Most
 		}
-		if known, ok := w.learned[c.Cmd]; g.Unknown && ok {
+		if known, ok := w.learned[script.Shared(c.Cmd)]; g.Unknown && ok {
 			g.Most = max(g.Most, known)
 		} else if g.Unknown {
 			sum.Unknown = true
@@ -120,7 +123,7 @@ func (w *allowance) learn(first, end *cache.Call, bytes int64) {
 	}
 	for c := first; c != end && unknown > 0; c = c.Next {
 		if c.Cmd.GrowthUnknown() {
-			w.learned[c.Cmd] = max(bytes/unknown, w.learned[c.Cmd]*3/4)
+			w.learned[script.Shared(c.Cmd)] = max(bytes/unknown, w.learned[script.Shared(c.Cmd)]*3/4)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"duva/cache"
@@ -16,6 +17,7 @@ import (
 type channels struct {
 	of    [channelKinds]directory
 	heard heard
+	shown sync.RWMutex // the node actor locks it while it changes of, because scripts read that on other goroutines
 }
 
 // heard counts the channels and patterns that have subscribers. Any goroutine may read it, so PUBLISH to a channel without
@@ -111,6 +113,8 @@ func (h *channels) add(c *Client, kind channelKind, name string) {
 	case own[name] != nil:
 		return
 	}
+	h.shown.Lock()
+	defer h.shown.Unlock()
 	ch := h.of[kind].open(name)
 	if len(ch.subscribers) == 0 {
 		h.heard.count(kind, ch.name, 1)
@@ -131,6 +135,8 @@ func (h *channels) drop(subs *subscriptions, kind channelKind, name string) {
 	delete(subs.of[kind], name)
 	subs.lens[kind].Add(-1)
 	subs.bytes.Add(-int64(subscriptionBytes + len(name)))
+	h.shown.Lock()
+	defer h.shown.Unlock()
 	ch := s.channel
 	ch.subscribers = removeAt(ch.subscribers, s.at)
 	if s.at < len(ch.subscribers) {

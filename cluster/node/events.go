@@ -57,8 +57,12 @@ func (n *Node) complete(done *actor.Join, events bool) {
 func (a *nodeActor) publishEvents(events []cache.Event) {
 	which := a.node.Config().Events
 	for _, e := range events {
-		if e.Channel != "" {
+		switch e.Message {
+		case cache.PlainMessage:
 			a.publish([]byte(e.Channel), []byte(e.Key))
+			continue
+		case cache.ShardMessage:
+			a.channels.publishShard(e.Channel, []byte(e.Key))
 			continue
 		}
 		db := strconv.Itoa(e.DB)

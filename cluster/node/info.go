@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/resp"
 )
 
 // section is one section of INFO.
@@ -40,7 +41,8 @@ var sections = []section{
 // facts collects the text of INFO, lines of "name:value", and holds the figures that several sections need.
 type facts struct {
 	strings.Builder
-	stats   cache.Stats
+	shards  report      // the sum of all
+	stats   cache.Stats // since CONFIG RESETSTAT
 	process ProcessStats
 	now     time.Time
 	elapsed time.Duration // since the start of the node
@@ -56,16 +58,24 @@ func (w *facts) zeros(names ...string) {
 func (w *facts) add(name string, value any) { fmt.Fprintf(w, "%s:%v\r\n", name, value) }
 
 // info: INFO [section ...]. "all" and "everything" select every section. "default", and no argument, select most.
-func info(a *nodeActor, _ *Client, call *cache.Call) {
-	call.Reply.Verbatim("txt", a.info(words(call.Args[1:])))
+func info(a *nodeActor, c *Client, call *cache.Call) {
+	want, reply := words(call.Args[1:]), c.later()
+	a.node.inquire(func() { reply(func(r *resp.Reply) { r.Verbatim("txt", a.info(want)) }) })
 }
 
-// info returns the text of the given sections. The caller holds the tokens of all actors.
+// info returns the text of the given sections, with the last reports of the shard actors. The caller holds the token of the node actor.
 func (a *nodeActor) info(want []string) string {
+	w := &facts{shards: a.node.reported(), process: a.node.ports.Process()}
+	w.stats = a.base.sinceThen(w.shards.stats)
+	a.node.publishBacklogs(w.shards.backlogs)
+	return a.writeSections(w, sections, want)
+}
+
+// writeSections returns the text of those sections that the arguments of INFO select.
+func (a *nodeActor) writeSections(w *facts, sections []section, want []string) string {
 	if len(want) == 0 {
 		want = []string{"default"}
 	}
-	w := &facts{stats: a.base.sinceThen(a.node.shown().Stats()), process: a.node.ports.Process()}
 	w.now, w.elapsed = a.node.sys.Clocks()
 	for _, s := range sections {
 		asked := func(name string) bool {
@@ -112,7 +122,7 @@ func infoClients(a *nodeActor, w *facts) {
 	w.add("client_recent_max_input_buffer", slices.Max(a.recent.input[:]))
 	w.add("client_recent_max_output_buffer", slices.Max(a.recent.output[:]))
 	w.add("blocked_clients", a.blocked())
-	w.add("tracking_clients", len(a.node.trackers))
+	w.add("tracking_clients", w.shards.trackers)
 	watching, watched := 0, int64(0)
 	for _, c := range a.clients {
 		if n := c.public.watched.Load(); n > 0 {
@@ -138,7 +148,7 @@ func infoStats(a *nodeActor, w *facts) {
 	w.add("client_query_buffer_limit_disconnections", a.node.queryDisconnects.Load()-base.queryDisconnects)
 	w.add("client_output_buffer_limit_disconnections", a.node.outputDisconnects.Load()-base.outputDisconnects)
 	w.add("expired_keys", w.stats.Expired)
-	w.add("expire_cycle_cpu_milliseconds", (a.swept() - base.swept).Milliseconds())
+	w.add("expire_cycle_cpu_milliseconds", (w.shards.swept - base.swept).Milliseconds())
 	w.add("evicted_keys", w.stats.Evicted)
 	w.add("evicted_clients", a.evictedClients-base.evictedClients)
 	w.add("keyspace_hits", w.stats.Hits)
@@ -172,7 +182,7 @@ func infoReplication(a *nodeActor, w *facts) {
 
 // infoCommands are the commands for INFO and ROLE.
 var infoCommands = []command{
-	{run: info, shards: true, Command: cache.Command{Name: "info", Flags: cache.Loading | cache.Stale, Categories: cache.CategoryDangerous, Tips: "nondeterministic_output request_policy:all_shards response_policy:special", Group: "server", Since: "1.0.0", Complexity: "O(1)",
+	{run: info, Command: cache.Command{Name: "info", Flags: cache.Loading | cache.Stale, Categories: cache.CategoryDangerous, Tips: "nondeterministic_output request_policy:all_shards response_policy:special", Group: "server", Since: "1.0.0", Complexity: "O(1)",
 		Summary: "Returns information and statistics about the server.", Syntax: "[section ...]"}},
 	{run: inCluster(role), Command: cache.Command{Name: "role", Flags: cache.NoScript | cache.Loading | cache.Stale | cache.Fast, Categories: cache.CategoryAdmin | cache.CategoryDangerous,
 		Group: "server", Since: "2.8.12", Complexity: "O(1)", Summary: "Returns the role of the server in replication, and its replicas."}},
@@ -235,7 +245,7 @@ func infoDuva(a *nodeActor, w *facts) {
 	a.infoActors(w)
 }
 
-// infoActors adds up the counters of all actors. The caller holds their tokens, so the counters stand still.
+// infoActors adds up the counters of all actors. Those of a busy actor may be behind.
 func (a *nodeActor) infoActors(w *facts) {
 	var ran, dropped uint64
 	var waiting int
@@ -249,14 +259,6 @@ func (a *nodeActor) infoActors(w *facts) {
 	w.add("actor_messages", ran)
 	w.add("mailbox_waiting", waiting)
 	w.add("mailbox_dropped", dropped)
-}
-
-// swept returns the time that shard actors have spent in sweeps for expired keys.
-func (a *nodeActor) swept() (d time.Duration) {
-	for _, s := range a.node.shards {
-		d += s.swept
-	}
-	return d
 }
 
 // human formats a size as Redis does, such as 919.46K.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"duva/actor"
 	"duva/cluster/session"
@@ -109,9 +110,8 @@ var instanceLabels = []string{"role", "redis_version", "redis_mode", "os", "maxm
 func (n *Node) Metrics() (text string, ok bool) {
 	var info string
 	var more strings.Builder
-	if !n.inTurn(func() {
+	if !n.awaitReports() || !n.holding(n.nodeToken(), func() {
 		info = n.nodeActor.info([]string{"all"})
-		n.countBacklogs()
 		n.nodeActor.writeFindings(&more)
 	}) {
 		return "", false
@@ -120,12 +120,14 @@ func (n *Node) Metrics() (text string, ok bool) {
 	return metricsOf(info, n.nodeActor.began) + more.String(), true
 }
 
-// Obstacle waits until every actor has had a turn, and returns the reason why clients should not connect to this server
-// now, or "".
+// Obstacle returns the reason why clients should not connect to this server now, or "". A busy shard actor is such a reason only after
+// unreadyTime.
 func (n *Node) Obstacle() string {
 	switch {
-	case !n.inTurn(func() {}):
+	case !n.awaitReports():
 		return "the server has stopped"
+	case n.busyTime() >= unreadyTime:
+		return "a shard has not answered for " + n.busyTime().Round(time.Second).String()
 	case n.shared.Refuses(session.Loading):
 		return "the dump is being loaded"
 	case n.ports.Cluster != nil:
@@ -136,7 +138,10 @@ func (n *Node) Obstacle() string {
 
 // inTurn runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has stopped. Do
 // not call it from a turn of an actor.
-func (n *Node) inTurn(f func()) bool {
+func (n *Node) inTurn(f func()) bool { return n.holding(n.tokens, f) }
+
+// holding is inTurn for some tokens.
+func (n *Node) holding(tokens []actor.Token, f func()) bool {
 	var hold actor.Hold
 	var join actor.Join
 	join.Bind(n.sys)
@@ -144,7 +149,7 @@ func (n *Node) inTurn(f func()) bool {
 	hold.Start(func() {
 		f()
 		join.Done()
-	}, n.tokens...)
+	}, tokens...)
 	return join.Wait()
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/config"
 )
 
@@ -116,13 +117,36 @@ func (c *Client) pushLines(b []byte) {
 	})
 }
 
-// appendLine appends a command in the format of MONITOR:
+// appendLine appends a command in the format of MONITOR. The commands of a script follow its line:
 //
-//	+1700000000.123456 [0 127.0.0.1:1234] "set" "k" "v"
+//	+1700000000.123456 [0 127.0.0.1:1234] "eval" "return redis.call('get', KEYS[1])" "1" "k"
+//	+1700000000.123456 [0 lua] "get" "k"
 func (w *work) appendLine(call *cache.Call) {
-	if call.Cmd.Flags&(cache.Admin|cache.SkipMonitor) != 0 {
+	p, invocation := script.Of(call.Cmd)
+	if p == nil && !monitored(call.Cmd) {
 		return
 	}
+	c := w.sender(call)
+	if path, ok := strings.CutSuffix(c.laddr, ":0"); ok { // a Unix socket: it has no port
+		w.appendLineOf("unix:"+path, call)
+	} else {
+		w.appendLineOf(c.addr, call)
+	}
+	if invocation == nil {
+		return
+	}
+	for _, t := range invocation.Trace {
+		if monitored(t.Cmd) {
+			w.appendLineOf("lua", &cache.Call{Cmd: t.Cmd, Args: t.Args, DB: t.DB})
+		}
+	}
+}
+
+// monitored reports whether monitors see a command.
+func monitored(cmd *cache.Command) bool { return cmd.Flags&(cache.Admin|cache.SkipMonitor) == 0 }
+
+// appendLineOf appends the line of one command.
+func (w *work) appendLineOf(sender string, call *cache.Call) {
 	b, micros := append(w.lines, '+'), w.node.sys.Now().UnixMicro()
 	b = strconv.AppendInt(b, micros/1e6, 10)
 	b = append(b, '.')
@@ -130,12 +154,7 @@ func (w *work) appendLine(call *cache.Call) {
 	b = append(b, " ["...)
 	b = strconv.AppendInt(b, int64(call.DB), 10)
 	b = append(b, ' ')
-	c := w.sender(call)
-	if path, ok := strings.CutSuffix(c.laddr, ":0"); ok { // a Unix socket: it has no port
-		b = append(append(b, "unix:"...), path...)
-	} else {
-		b = append(b, c.addr...)
-	}
+	b = append(b, sender...)
 	b = append(b, ']')
 	hidden := secrets(call)
 	for i, arg := range call.Args {

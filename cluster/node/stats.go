@@ -30,14 +30,16 @@ func (b *baseline) sinceThen(s cache.Stats) cache.Stats {
 
 // resetStats: CONFIG RESETSTAT
 func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
-	s := a.node.all.Stats()
+	a.node.reportAll()
+	shards := a.node.reported()
+	s := &shards.stats
 	a.base = baseline{
 		totals:            a.total(),
 		connections:       a.connections,
 		outputDisconnects: a.node.outputDisconnects.Load(),
 		queryDisconnects:  a.node.queryDisconnects.Load(),
 		evictedClients:    a.evictedClients,
-		swept:             a.swept(),
+		swept:             shards.swept,
 		rejected:          a.node.Rejected.Load(),
 		hits:              s.Hits,
 		misses:            s.Misses,

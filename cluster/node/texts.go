@@ -9,7 +9,8 @@ import (
 )
 
 // texts are the texts of scripts and libraries in an entry. The entry has each of them once, in the first call that runs it. In further
-// calls of the same script or function, a number takes its place. A number cannot be a text: it is no program.
+// calls of the same script or function, a number takes its place. A number cannot be a text: it is no program. A text begins with the
+// conditions of its call, if there are any: see script.Conditions.
 //
 // An entry does not refer to texts outside of it. It may be read much later, by a node that starts again or that has been away. The library
 // may have been replaced or deleted then, and a snapshot may have removed the earlier entries. The libraries of a cluster also have another
@@ -24,12 +25,12 @@ type texts struct {
 
 // argsOf returns the arguments with which an entry has a call. They are valid until the next call of argsOf.
 func (t *texts) argsOf(c *cache.Call) [][]byte {
-	p, ok := c.Cmd.Handler.(*script.Script)
-	if !ok {
+	sent := script.Logged(c)
+	if sent == nil {
 		return c.Args
 	}
 	t.args = append(t.args[:0], c.Args...)
-	t.args[1] = p.Sent()
+	t.args[1] = sent
 	for i, known := range t.list[:t.n] {
 		if bytes.Equal(known, t.args[1]) {
 			t.args[1] = strconv.AppendInt(t.number[:0], int64(i), 10)

@@ -43,14 +43,9 @@ func (n *Node) newTable(owner int, cfg *config.Config) *tracking.Table {
 
 // infoTracking adds the fields of INFO stats about CLIENT TRACKING. The caller holds the tokens of all shard actors.
 func (a *nodeActor) infoTracking(w *facts) {
-	keys, items := 0, 0
-	for _, s := range a.node.shards {
-		keys += s.tracked.Keys()
-		items += s.tracked.Items()
-	}
-	w.add("tracking_total_keys", keys)
-	w.add("tracking_total_items", items)
-	w.add("tracking_total_prefixes", a.node.tracking.Prefixes())
+	w.add("tracking_total_keys", w.shards.trackedKeys)
+	w.add("tracking_total_items", w.shards.trackedItems)
+	w.add("tracking_total_prefixes", w.shards.prefixes)
 }
 
 // trackedKeys returns one shard actor's part of tracking-table-max-keys.

@@ -9,9 +9,17 @@ import (
 	"duva/resp"
 )
 
-// waitForCopies: WAIT numreplicas timeout. In a cluster each write is on the disks of a majority before its client gets
-// the reply. So the reply is the number of other nodes that surely have every write, and it comes at once unless the client
-// asks for more. Then the client waits until the cluster has grown, or until its timeout. A transaction never waits.
+// Acknowledger is a Cluster that can tell how far the followers of this node are.
+type Acknowledger interface {
+	// Acknowledged counts the other nodes that have the writes which this node had acknowledged at one instant, as far as they hold the
+	// shards of these writes. While a replica lacks one, the count is that of the shard with the fewest copies. The first call has no marks
+	// and sets the instant; later calls pass the marks that done has received. done is called once, perhaps in a turn of another actor.
+	Acknowledged(marks []uint64, done func(marks []uint64, nodes int))
+}
+
+// waitForCopies: WAIT numreplicas timeout. In a cluster each write is on the disks of a majority before its client gets the reply. If the
+// client asks for no more, it gets this number at once. Otherwise it waits until the other followers have the writes, or until its timeout.
+// A transaction never waits.
 func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	wanted, ok := cache.ParseInt(call.Args[1])
 	if !ok {
@@ -30,10 +38,10 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	if limit == 0 {
 		limit = longestPause
 	}
-	w := &copiesWait{client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent()}
+	w := &copiesWait{client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent(), pause: firstLook}
 	c.copies, c.waits = w, true
 	c.public.blocked.Store(true)
-	a.lookLater(w)
+	a.node.countCopies(w)
 }
 
 // copiesWait is a client that waits in WAIT. Its round has ended without a reply, as in BLPOP.
@@ -42,23 +50,46 @@ type copiesWait struct {
 	wanted int64
 	until  time.Duration
 	silent bool // the client has turned replies off
+
+	// These belong to the Acknowledger until it sends the copiesWait to the node actor.
+	marks        []uint64
+	acknowledged int64
+	counted      bool          // acknowledged is new; otherwise the pause has ended
+	pause        time.Duration // until the next count
 }
 
 func (*copiesWait) toNode() {}
 
-// copiesPeriod is the time between two looks at the number of copies.
-const copiesPeriod = time.Second
+// The pause between two counts of the copies doubles from firstLook to copiesPeriod.
+const (
+	firstLook    = 200 * time.Microsecond
+	copiesPeriod = 250 * time.Millisecond
+)
 
-func (a *nodeActor) lookLater(w *copiesWait) {
-	actor.After(a.node.sys, min(w.until-a.node.sys.Elapsed(), copiesPeriod), a.node.nodeRef, nodeMessage(w))
+// countCopies counts the copies of the client's writes, and then sends the wait to the node actor.
+func (n *Node) countCopies(w *copiesWait) {
+	w.counted = true
+	cluster, ok := n.ports.Cluster.(Acknowledger)
+	if !ok {
+		n.certainly(w)
+		return
+	}
+	cluster.Acknowledged(w.marks, func(marks []uint64, nodes int) {
+		w.marks, w.acknowledged = marks, int64(nodes)
+		n.certainly(w)
+	})
 }
 
 // look ends the wait if there are enough copies now or the client's time is over.
 func (a *nodeActor) look(w *copiesWait) {
-	switch copies := a.node.copies(); {
+	left := w.until - a.node.sys.Elapsed()
+	switch copies := max(a.node.copies(), w.acknowledged); {
 	case w.client.copies != w || a.clients[w.client.ID()] != w.client: // it was unblocked, or has disconnected
-	case copies < w.wanted && a.node.sys.Elapsed() < w.until:
-		a.lookLater(w)
+	case !w.counted:
+		a.node.countCopies(w)
+	case copies < w.wanted && left > 0:
+		actor.After(a.node.sys, min(left, w.pause), a.node.nodeRef, nodeMessage(w))
+		w.counted, w.pause = false, min(2*w.pause, copiesPeriod)
 	default:
 		w.end(func(r *resp.Reply) { r.Int(copies) })
 	}

@@ -391,6 +391,9 @@ func (v *View) followers() (all []*node) {
 	return all
 }
 
+// Followers returns connected_slaves of INFO replication.
+func (v *View) Followers() int { return len(v.followers()) }
+
 // pairs returns names and values, which alternate in the list, as texts.
 func pairs(list ...any) (all [][2]string) {
 	for i := 0; i < len(list); i += 2 {

@@ -31,6 +31,9 @@ func AsScript(args []string, declared bool) []string {
 	}
 	if !declared || n == 0 || len(args) > 30 {
 		eval := []string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}
+		if cmd.Name == "scan" { // a script that a log repeats has cursors of its own, and the client passes the cursor to other commands
+			eval[0] = "EVAL_RO"
+		}
 		if n > 0 {
 			eval = []string{"EVAL", eval[1], "1", args[cmd.KeyAt(raw, 0)]}
 		}

@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// Acknowledged implements node.Acknowledger. The marks are the commit indexes by shard, and 0 for a shard that another node leads.
+func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes int)) {
+	host, view := m.logs.host.Load(), m.view.Load()
+	if host == nil {
+		done(marks, 0)
+		return
+	}
+	host.Inspect(func(reports []replica.Report) {
+		if marks == nil {
+			marks = commitMarks(reports, len(view.Shards))
+		}
+		least, complete := acknowledgedBy(reports, marks)
+		if complete {
+			least = max(least, view.Followers())
+		}
+		done(marks, least)
+	})
+}
+
+// commitMarks returns the commit index of each shard that this node leads.
+func commitMarks(reports []replica.Report, shards int) []uint64 {
+	marks := make([]uint64, shards)
+	for i := range reports {
+		if r := &reports[i]; r.Group != metaGroup && shardOf(r.Group) < shards && r.View.Role == raft.Leader {
+			marks[shardOf(r.Group)] = uint64(r.View.Commit)
+		}
+	}
+	return marks
+}
+
+// acknowledgedBy returns how many other replicas have reached the mark of their shard, in the shard with the fewest. complete reports
+// whether all have. Nothing is known about a shard that this node has ceased to lead.
+func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, complete bool) {
+	least, complete = -1, true
+	for i := range reports {
+		r := &reports[i]
+		if r.Group == metaGroup || shardOf(r.Group) >= len(marks) || marks[shardOf(r.Group)] == 0 {
+			continue
+		}
+		reached := 0
+		for _, member := range r.Members {
+			if member.Replica != r.View.Self && uint64(member.Match) >= marks[shardOf(r.Group)] {
+				reached++
+			}
+		}
+		complete = complete && reached == len(r.Members)-1
+		if least < 0 || reached < least {
+			least = reached
+		}
+	}
+	return max(0, least), complete && least >= 0
+}

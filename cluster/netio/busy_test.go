@@ -1,0 +1,44 @@
+package netio
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// stall is a log that stops a script in redis.log until the test lets it continue.
+type stall struct{ stopped, continues chan struct{} }
+
+func (s stall) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "message of a script") {
+		close(s.stopped)
+		<-s.continues
+	}
+	return len(line), nil
+}
+
+func TestMonitoringDoesNotWaitForABusyShard(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, network string) {
+		t.Parallel()
+		log := stall{make(chan struct{}), make(chan struct{})}
+		n := startNodeWith(t, network, slog.New(slog.NewTextHandler(log, nil)))
+		early, busy := n.dial(), n.dial()
+		require.Equal(t, "+OK\r\n", busy.do("SET", "k", "v"))
+		require.Contains(t, early.do("INFO"), "db0:keys=1,")
+		require.False(t, n.node.Busy())
+
+		busy.send(request("EVAL", "for i = 1, 1e5 do end redis.log(redis.LOG_WARNING, 'stop') return redis.call('DBSIZE')", "0"))
+		<-log.stopped
+		assert.Contains(t, early.do("INFO", "all"), "db0:keys=1,")
+		assert.Contains(t, n.dial().do("INFO"), "db0:keys=1,")
+		metrics, _ := n.node.Metrics()
+		assert.Contains(t, metrics, `redis_db_keys{db="db0"} 1`)
+		assert.Empty(t, n.node.Obstacle())
+		assert.True(t, n.node.Busy())
+		close(log.continues)
+		assert.Equal(t, ":1\r\n", busy.read())
+	})
+}

@@ -1,0 +1,242 @@
+package node
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+)
+
+// Monitoring must work while a shard actor is busy, for example with a script of several seconds. So INFO, /metrics and /readyz do not
+// hold the shard actors. They ask each of them for a report, and take its previous one if it does not answer in time.
+
+// Times of reports.
+const (
+	reportPatience = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
+	reportAge      = time.Second            // an actor that is not busy renews its report at least so often
+	unreadyTime    = 30 * time.Second       // a node is not ready while an actor has been busy for so long; no single script is
+)
+
+// report has the figures of a shard actor at one instant. It never changes.
+type report struct {
+	at    time.Duration // by actor.System.Elapsed
+	stats cache.Stats   // of the shards that commands without keys see
+	swept time.Duration
+
+	trackedBytes, trackedKeys, trackedItems int
+	backlogs                                []backlogSum // by origin; nil: no line has `write behind`
+
+	// The holder of any shard actor may read the sources of these. Only the report of the first actor has them.
+	trackers, prefixes int
+	logFailed          bool
+}
+
+// backlogSum describes the writes that an origin does not have yet.
+type backlogSum struct {
+	writes, bytes int64
+	oldest        cache.Millis // 0: there is none
+}
+
+func (s *backlogSum) add(o backlogSum) {
+	s.writes, s.bytes = s.writes+o.writes, s.bytes+o.bytes
+	if o.oldest != 0 && (s.oldest == 0 || o.oldest < s.oldest) {
+		s.oldest = o.oldest
+	}
+}
+
+// reporter passes the reports of a shard actor to other goroutines.
+type reporter struct {
+	last atomic.Pointer[report]
+
+	mu      sync.Mutex
+	hold    actor.Hold
+	since   time.Duration // when hold was started
+	waiting []*inquiry    // empty: hold has not been started. It does not grow while the actor is busy
+}
+
+// inquiry waits for the reports of all shard actors that are not busy.
+type inquiry struct {
+	left atomic.Int64
+	once sync.Once
+	then func()
+}
+
+func (q *inquiry) answered() {
+	if q.left.Add(-1) == 0 {
+		q.once.Do(q.then)
+	}
+}
+
+// inquire renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an actor. That takes
+// reportPatience at most. Any goroutine may call it, also in a turn.
+func (n *Node) inquire(then func()) {
+	q := &inquiry{then: then}
+	q.left.Store(int64(len(n.shards)) + 1)
+	for _, a := range n.shards {
+		if !a.ask(q) {
+			q.answered()
+		}
+	}
+	actor.After(n.sys, reportPatience, n.impatient, q)
+	q.answered()
+}
+
+// impatience is an actor that ends inquiries. It has no other work, so it is never busy.
+type impatience struct{}
+
+// Receive implements actor.Receiver.
+func (impatience) Receive(q *inquiry) { q.once.Do(q.then) }
+
+// ask makes the actor answer an inquiry. It returns false if the actor is known to be busy.
+func (a *shardActor) ask(q *inquiry) bool {
+	r, now := &a.reporter, a.node.sys.Elapsed()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case len(r.waiting) == 0:
+		r.since = now
+		r.hold.StartAfter(a.node.sys, 0, a.answer, a.node.shardRefs[a.owner].Token())
+	case now-r.since >= reportPatience:
+		return false
+	}
+	r.waiting = append(r.waiting, q)
+	return true
+}
+
+// answer renews the report for the inquiries that wait.
+func (a *shardActor) answer() {
+	r := &a.reporter
+	r.mu.Lock()
+	waiting := r.waiting
+	r.waiting = nil
+	r.mu.Unlock()
+	a.report()
+	for _, q := range waiting {
+		q.answered()
+	}
+}
+
+// busyTime returns the longest time for which a shard actor has not answered an inquiry.
+func (n *Node) busyTime() (longest time.Duration) {
+	for _, a := range n.shards {
+		a.reporter.mu.Lock()
+		if len(a.reporter.waiting) > 0 {
+			longest = max(longest, n.sys.Elapsed()-a.reporter.since)
+		}
+		a.reporter.mu.Unlock()
+	}
+	return longest
+}
+
+// awaitReports is inquire for a caller that is not in a turn. It returns false if the node has stopped.
+func (n *Node) awaitReports() bool {
+	var join actor.Join
+	join.Bind(n.sys)
+	join.Add(1)
+	n.inquire(join.Done)
+	return join.Wait() && !n.sys.Stopped()
+}
+
+// Busy reports whether a shard actor does not answer within half a second. Do not call it from a turn of an actor.
+func (n *Node) Busy() bool { return n.awaitReports() && n.busyTime() >= reportPatience }
+
+// RunsScript reports whether a script has been running for more than a moment. Any goroutine may call it.
+func (n *Node) RunsScript() bool { return n.shared.Scripts.Busy() }
+
+// reportWhenDue renews the report of the actor if it is old.
+func (a *shardActor) reportWhenDue() {
+	if last := a.reporter.last.Load(); last == nil || a.node.sys.Elapsed()-last.at >= reportAge {
+		a.report()
+	}
+}
+
+// reportAll renews all reports. The caller holds the tokens of all shard actors.
+func (n *Node) reportAll() {
+	for _, a := range n.shards {
+		a.report()
+	}
+}
+
+// report renews the report of the actor.
+func (a *shardActor) report() {
+	n, space := a.node, a.space
+	if routes := n.shared.Routes(); routes != nil {
+		space = space.Only(routes.Shows)
+	}
+	r := &report{
+		at: n.sys.Elapsed(), stats: space.Stats(), swept: a.swept,
+		trackedBytes: a.tracked.Bytes(), trackedKeys: a.tracked.Keys(), trackedItems: a.tracked.Items(),
+	}
+	if a.owner == 0 {
+		r.trackers, r.prefixes, r.logFailed = len(n.trackers), n.tracking.Prefixes(), n.journal != nil && n.journal.failed
+	}
+	if n.behind {
+		r.backlogs = a.sumBacklogs()
+	}
+	a.reporter.last.Store(r)
+}
+
+// sumBacklogs adds up the backlogs of the logs that the actor leads, by origin. The first actor reports those of the journal.
+func (a *shardActor) sumBacklogs() []backlogSum {
+	n := a.node
+	sums := make([]backlogSum, len(n.origins))
+	for i, s := range n.logs() {
+		if n.layout.Owner(i) != a.owner || !s.leads && s.number != Whole {
+			continue
+		}
+		for _, b := range s.backlogs.all {
+			for line, o := range n.origins {
+				if b.pattern == o.line.Pattern {
+					sums[line].add(backlogSum{int64(b.Len()), b.Bytes(), b.Oldest()})
+				}
+			}
+		}
+	}
+	return sums
+}
+
+// reported returns the sum of the last reports.
+func (n *Node) reported() (sum report) {
+	sum.stats.Databases, sum.backlogs = make([]cache.DatabaseStats, n.layout.Databases), make([]backlogSum, len(n.origins))
+	for _, a := range n.shards {
+		r := a.reporter.last.Load()
+		if r == nil { // the actor has had no turn yet
+			continue
+		}
+		sum.stats.Add(&r.stats)
+		sum.swept += r.swept
+		sum.trackedBytes += r.trackedBytes
+		sum.trackedKeys += r.trackedKeys
+		sum.trackedItems += r.trackedItems
+		for line, b := range r.backlogs {
+			sum.backlogs[line].add(b)
+		}
+		if a.owner == 0 {
+			sum.trackers, sum.prefixes, sum.logFailed = r.trackers, r.prefixes, r.logFailed
+		}
+	}
+	return sum
+}
+
+// publishBacklogs publishes how many writes each origin with `write behind` does not have yet.
+func (n *Node) publishBacklogs(sums []backlogSum) {
+	for line, o := range n.origins {
+		if sum := sums[line]; o.line.Behind {
+			age := int64(0)
+			if sum.oldest != 0 {
+				age = max(0, n.now()-sum.oldest)
+			}
+			o.unsent.Store(sum.writes)
+			o.unsentBytes.Store(sum.bytes)
+			o.age.Store(age)
+		}
+	}
+}
+
+// Observes reports whether the last command of the client was INFO. Its driver must not share a goroutine with clients that run scripts.
+func (c *Client) Observes() bool {
+	last := c.sess.Last()
+	return last != nil && last.Name == "info"
+}

@@ -1,0 +1,117 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/session"
+	"duva/config"
+	"duva/resp"
+)
+
+// A script runs in the turn of a shard actor. This file has what it may learn about the rest of the node there, without the token of the
+// node actor.
+
+// serveScripts connects the scripts with the node.
+func (n *Node) serveScripts() {
+	scripts := n.shared.Scripts
+	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
+	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
+}
+
+// setScripts puts the settings for scripts in force.
+func (n *Node) setScripts(cfg *config.Config) {
+	settings := session.ScriptSettings{DebugLocal: cfg.DebugCommand != config.AllowedNo}
+	settings.DebugRemote = settings.DebugLocal && cfg.DebugCommand != config.AllowedLocal
+	for i := range cfg.Origins {
+		settings.Origins = settings.Origins.With(cfg.Origins[i].Pattern, cfg.Origins[i].Writes())
+	}
+	n.shared.SetScriptSettings(settings)
+}
+
+// answerScript runs a command of a script that describes the server. It reports false if the command needs an actor.
+func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
+	call := &cache.Call{Cmd: n.shared.Table.Find(args), Args: args, Reply: out}
+	switch name := call.Cmd.Name; name {
+	case "info":
+		n.infoForScript(call)
+	case "debug":
+		debugProtocol(nil, nil, call)
+	case "slowlog|get", "slowlog|len", "slowlog|reset", "memory|malloc-stats", // they have locks of their own
+		"cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "cluster|links", "cluster|moves", "cluster|myid", "cluster|myshardid",
+		"cluster|replicas", "cluster|slaves", "cluster|count-failure-reports": // they read a view that never changes
+		n.nodeActor.run(nil, call)
+	default:
+		if !strings.HasSuffix(name, "|help") {
+			return n.shared.AnswerScript(call.Cmd, args, out)
+		}
+		containerHelp(n.nodeActor, nil, call)
+	}
+	return true
+}
+
+// scriptSections are the sections of INFO in a script. They need no actor's token.
+var scriptSections = []section{
+	{name: "Server", write: infoServer},
+	{name: "Memory", write: infoMemoryLimit},
+	{name: "Replication", write: infoRole},
+	{name: "CPU", write: infoCPU},
+	{name: "Commandstats", write: infoCommandStats, asked: true},
+	{name: "Errorstats", write: infoErrorStats},
+	{name: "Cluster", write: infoCluster},
+}
+
+func (n *Node) infoForScript(call *cache.Call) {
+	w := &facts{process: n.ports.Process()}
+	if text := n.nodeActor.writeSections(w, scriptSections, words(call.Args[1:])); text != "" {
+		call.Reply.Verbatim("txt", text)
+		return
+	}
+	call.Reply.Error("ERR INFO in a script has only the sections server, memory, replication, cpu, commandstats, errorstats and cluster")
+}
+
+// infoMemoryLimit writes the fields of the section Memory that shard actors publish.
+func infoMemoryLimit(a *nodeActor, w *facts) {
+	cfg := a.node.Config()
+	w.add("used_memory", a.node.memory.total())
+	w.add("used_memory_rss", w.process.RSS)
+	w.add("maxmemory", cfg.MaxMemory)
+	w.add("maxmemory_policy", cfg.MaxMemoryPolicy)
+}
+
+// infoRole writes the section Replication without the id of a server that stands alone, which the node actor owns.
+func infoRole(a *nodeActor, w *facts) {
+	if a.node.ports.Cluster != nil {
+		w.fromCluster(a, "replication")
+		return
+	}
+	w.add("role", "master")
+	w.add("connected_slaves", 0)
+}
+
+// scriptKinds translates the kinds of channels of package script.
+var scriptKinds = [...]channelKind{script.PlainChannels: exactChannel, script.ChannelPatterns: patterns, script.ShardChannels: shardChannel}
+
+// Len implements script.Channels.
+func (h *channels) Len(kind script.ChannelKind) int {
+	h.shown.RLock()
+	defer h.shown.RUnlock()
+	return len(h.of[scriptKinds[kind]].list)
+}
+
+// Names implements script.Channels.
+func (h *channels) Names(kind script.ChannelKind) []string {
+	h.shown.RLock()
+	defer h.shown.RUnlock()
+	return slices.Sorted(maps.Keys(h.of[scriptKinds[kind]].byName))
+}
+
+// Subscribers implements script.Channels.
+func (h *channels) Subscribers(kind script.ChannelKind, name []byte) int {
+	h.shown.RLock()
+	defer h.shown.RUnlock()
+	return h.of[scriptKinds[kind]].subscribers(name)
+}
