@@ -342,8 +342,7 @@ func (p *process) stop(status int) int {
 	stopped := make(chan struct{})
 	go func() {
 		p.member.leave()
-		p.server.Shutdown(shutdownGrace)
-		p.operators.Shutdown(shutdownGrace)
+		p.closeConnections()
 		p.member.close()
 		p.sys.Stop()
 		for _, o := range p.origins {
@@ -364,6 +363,31 @@ func (p *process) stop(status int) int {
 		}
 	}
 }
+
+// closeConnections lets the clients finish their commands. It does not wait for them while a shard is busy, because a script may occupy the
+// goroutine of a connection for seconds. The log or the last dump has every write that was acknowledged.
+func (p *process) closeConnections() {
+	closed := make(chan struct{})
+	go func() {
+		p.server.Shutdown(shutdownGrace)
+		p.operators.Shutdown(shutdownGrace)
+		close(closed)
+	}()
+	for {
+		select {
+		case <-closed:
+			return
+		case <-time.After(busyPeriod):
+			if p.node.Busy() {
+				p.log.Warn("a shard is busy, so the server stops without waiting for its clients")
+				return
+			}
+		}
+	}
+}
+
+// busyPeriod is the time between two looks at the shards while clients finish their commands.
+const busyPeriod = 250 * time.Millisecond
 
 // membership ends this run of a member: leave passes its leads to other nodes, and close closes its log. For a server alone
 // leave does nothing, and close only closes the log of --appendonly yes. serve lets the server run commands that other nodes

@@ -59,6 +59,10 @@
 // A shard actor may keep a request and complete it much later: a round ends when its [actor.Join] reports that all
 // requests are complete. So a replicated write waits for its log.
 //
+// # Monitoring
+//
+// INFO, the metrics and the test of readiness do not hold the shard actors, because a script may occupy one for seconds. See inquire.
+//
 // # Functions
 //
 // Clients call functions of libraries, which are in the dumps. A node with a log has them in a file of their own, and the members of a

@@ -282,7 +282,7 @@ func (a *nodeActor) infoJournal(w *facts) {
 	w.add("aof_current_rewrite_time_sec", seconds(f.Running, f.Rewriting))
 	w.add("aof_last_bgrewrite_status", okOrErr(!f.RewriteFailed))
 	w.add("aof_rewrites", f.Rewrites)
-	w.add("aof_last_write_status", okOrErr(!a.watched.disk.Full && (j == nil || !j.failed)))
+	w.add("aof_last_write_status", okOrErr(!a.watched.disk.Full && !w.shards.logFailed))
 	if j != nil {
 		w.add("aof_current_size", f.Base+f.Added)
 		w.add("aof_base_size", f.Base)

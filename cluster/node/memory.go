@@ -160,7 +160,7 @@ type figures struct {
 	keys                int64
 }
 
-// figures computes the figures. The caller holds the tokens of all shard actors.
+// figures computes the figures. It uses the last reports of the shard actors.
 func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	m := &a.node.memory
 	a.countClients()
@@ -168,9 +168,7 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	if limit := a.node.Config().MaxMemory; limit > 0 {
 		f.uncounted += m.ofClients() - m.countedClients(limit)
 	}
-	for _, owner := range a.node.shards {
-		f.tracked += int64(owner.tracked.Bytes())
-	}
+	f.tracked = int64(a.node.reported().trackedBytes)
 	if c := a.node.ports.Cluster; c != nil {
 		f.logs = c.Memory()
 	} else if j := a.node.ports.Journal; j != nil {
@@ -272,6 +270,7 @@ var memoryCommands = []command{
 }
 
 func memoryStats(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.reportAll()
 	s, p := a.node.all.Stats(), a.node.ports.Process()
 	f, r := a.figures(&s, &p), call.Reply
 	type entry struct {
@@ -335,6 +334,7 @@ const (
 )
 
 func memoryDoctor(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.reportAll()
 	s, p := a.node.all.Stats(), a.node.ports.Process()
 	f := a.figures(&s, &p)
 	found := a.advice(true)

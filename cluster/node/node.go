@@ -109,6 +109,7 @@ type Node struct {
 	tracking tracking.Clients        // the same clients, as the tables of the shard actors see them
 
 	messengers []actor.Ref[*Client]
+	impatient  actor.Ref[*inquiry]
 
 	tokens     []actor.Token // the node actor's token, then those of the shard actors and of the journal: see nodeToken
 	commands   map[*cache.Command]*command
@@ -153,6 +154,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.pool.New = func() any { return newWork(n) }
 	n.shares.New = func() any { return newSharedRound(n) }
 	n.nodeActor = newNodeActor(n)
+	n.serveScripts()
 	if ports.Cluster == nil { // otherwise other nodes may have subscribers
 		n.shared.Unheard = n.nodeActor.channels.heard.none
 	}
@@ -186,6 +188,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.files = actor.Spawn[fileTask](sys, "files", fileTasks, fileWorker{})
 	n.loader = &dumpLoader{node: n}
 	n.loaderRef = actor.Spawn[loaderMessage](sys, "dump loader", loaderMailbox(layout), n.loader)
+	n.impatient = actor.Spawn[*inquiry](sys, "inquiries", 0, impatience{})
 	n.startMessengers(ports.Cores)
 	for _, ref := range n.shardRefs { // the node is complete only now
 		ref.Tell(sweep{})
@@ -311,6 +314,7 @@ func (n *Node) Connect(addr, laddr string) *Client {
 	c := &Client{node: n, addr: addr, laddr: laddr, created: n.sys.Elapsed()}
 	c.join.Bind(n.sys)
 	c.sess.Init(n.shared, n.nextClient.Add(1))
+	c.sess.SetLocal(local(addr))
 	c.public.active.Store(int64(c.created))
 	return c
 }

@@ -264,7 +264,6 @@ func originList(a *nodeActor, _ *Client, call *cache.Call) {
 
 // infoOrigin has a line for each origin.
 func infoOrigin(a *nodeActor, w *facts) {
-	a.node.countBacklogs()
 	origins := a.node.presentOrigins()
 	w.add("origins", len(origins))
 	if a.node.ports.Cluster != nil {

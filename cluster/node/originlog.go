@@ -258,7 +258,7 @@ func (f *flights) writes(c *cache.Call, now cache.Millis) {
 			continue
 		}
 		alters, fate := c.Alters(i), c.Fate(i)
-		if alters {
+		if alters || c.Cmd.Handler != nil { // a script may change each of its keys
 			release(l.table.Written(k.Bytes))
 		} else if fate == cache.Kept {
 			continue

@@ -24,30 +24,8 @@ func (n *Node) eachLed(f func(*replicated)) {
 
 // countBacklogs publishes how many writes each origin does not have yet. The caller holds all shard actors.
 func (n *Node) countBacklogs() {
-	for _, o := range n.origins {
-		if !o.line.Behind {
-			continue
-		}
-		unsent, bytes, oldest := 0, int64(0), int64(0)
-		n.eachLed(func(s *replicated) {
-			for _, b := range s.backlogs.all {
-				if b.pattern != o.line.Pattern {
-					continue
-				}
-				unsent, bytes = unsent+b.Len(), bytes+b.Bytes()
-				if at := b.Oldest(); at != 0 && (oldest == 0 || at < oldest) {
-					oldest = at
-				}
-			}
-		})
-		age := int64(0)
-		if oldest != 0 {
-			age = max(0, n.now()-oldest)
-		}
-		o.unsent.Store(int64(unsent))
-		o.unsentBytes.Store(bytes)
-		o.age.Store(age)
-	}
+	n.reportAll()
+	n.publishBacklogs(n.reported().backlogs)
 }
 
 // unsentWait is an ORIGIN WAIT. It looks at the backlogs again and again.

@@ -28,6 +28,7 @@ type saves struct {
 	fault    error         // the reason that the log has for it
 	again    bool          // a save point repeats a dump that failed: the log has only news about it
 	took     time.Duration
+	putOff   int   // number of ticks for which a save point has been due
 	good     int64 // number of good dumps
 	hasKeys  bool  // the dump on the disk may have keys
 	cutKeys  bool  // the running dump has keys
@@ -40,6 +41,9 @@ type saves struct {
 
 // retryAfter is the time that a save point waits after a failed dump: CONFIG_BGSAVE_RETRY_DELAY in Redis's server.h.
 const retryAfter = 5 * time.Second
+
+// mostPutOff is the number of ticks for which a save point gives way to scripts.
+const mostPutOff = 30
 
 // due returns the save point that asks for a dump now. changes comes from the last usage of each shard actor, so it may
 // be lower than the count of the last dump.
@@ -86,7 +90,7 @@ var saveCommands = []command{
 	{run: lastsave, Command: cache.Command{Name: "lastsave", Flags: cache.Loading | cache.Stale | cache.Fast, Categories: cache.CategoryAdmin | cache.CategoryDangerous,
 		Tips: "nondeterministic_output", Group: "server", Since: "1.0.0", Complexity: "O(1)",
 		Summary: "Returns the Unix time of the last complete dump, in seconds."}},
-	{run: shutdown, shards: true, Command: cache.Command{Name: "shutdown", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.NoMulti | cache.AllowBusy, Group: "server", Since: "1.0.0", Complexity: "O(1)",
+	{run: shutdown, Command: cache.Command{Name: "shutdown", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.NoMulti | cache.AllowBusy, Group: "server", Since: "1.0.0", Complexity: "O(1)",
 		Summary: "Stops the server.", Syntax: "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"}},
 }
 
@@ -240,6 +244,10 @@ func (a *nodeActor) saveWhenDue(now time.Duration) {
 	}
 	changes := a.node.memory.changes()
 	if p, ok := a.saves.due(a.node.Config().Save, now, changes); ok {
+		if a.saves.putOff++; a.node.RunsScript() && a.saves.putOff <= mostPutOff {
+			return // while a dump waits for the script, it would hold the node actor and all other shards
+		}
+		a.saves.putOff = 0
 		if a.saves.again = a.saves.failed; !a.saves.again {
 			a.node.ports.Logger.Info("a save point asks for a dump", "changes", changes-a.saves.saved, "after", p.After)
 		}
@@ -300,6 +308,10 @@ func (n *Node) SavesAtEnd() bool {
 // SaveAtEnd makes the last dump before the process stops, and waits for it. If another dump is under way, it waits for
 // that one first. A failure is an error only if the process would lose changes. Do not call it from a turn of an actor.
 func (n *Node) SaveAtEnd() (err error) {
+	if n.skipsLastDump() {
+		return nil
+	}
+	defer n.shared.Scripts.Interrupt(false)
 	var join actor.Join
 	join.Bind(n.sys)
 	join.Add(1)
@@ -350,7 +362,7 @@ func shutdown(a *nodeActor, c *Client, call *cache.Call) {
 		a.shutdown(c)
 	default:
 		reply := c.later()
-		a.saveAtEnd(false, func(err error) {
+		done := func(err error) {
 			reply(func(r *resp.Reply) {
 				if err != nil && !(force && err != errCalledOff) {
 					r.Error("ERR Errors trying to SHUTDOWN. Check logs.")
@@ -358,7 +370,8 @@ func shutdown(a *nodeActor, c *Client, call *cache.Call) {
 				}
 				a.shutdown(c)
 			})
-		})
+		}
+		new(actor.Hold).StartAfter(a.node.sys, 0, func() { a.saveAtEnd(false, done) }, a.node.tokens...)
 	}
 }
 

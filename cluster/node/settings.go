@@ -85,6 +85,7 @@ func (n *Node) apply(cfg *config.Config) {
 	n.setMemory(cfg)
 	n.setTracking(cfg)
 	n.setEvents(cfg.Events)
+	n.setScripts(cfg)
 	n.nodeActor.guardWrites()
 }
 

@@ -92,6 +92,8 @@ type shardActor struct {
 	watched *waiting.Table  // keys that clients watch
 	fetches *fetches        // keys that are loaded from their origins; nil: no key has an origin
 
+	reporter reporter
+
 	// Only for a member of a cluster: see replicated.
 	judge     func(*cache.Call) cache.Verdict // space.Judge
 	retrying  bool                            // a retry is on its way
@@ -228,6 +230,7 @@ func (a *shardActor) sweep() {
 	}
 	a.expireChanges(now)
 	a.node.counts[a.owner].publish(a.space.Counts())
+	a.reportWhenDue()
 	if a.node.HasLog() {
 		a.sweepLogged(now, still, more)
 		return

@@ -55,6 +55,8 @@ type (
 	drain  struct{}                // makes the driver step all inputs that arrived before it
 	tick   struct{ number uint64 } // arrives when the timer with this number ends
 	ending struct{}                // see Host.End: it passes the driver, the snapshotter and the log actor
+
+	inspection func([]Report) // see Host.Inspect
 )
 
 func (*received) toDriver()      {}
@@ -73,6 +75,7 @@ func (*loadedEntries) toDriver() {}
 func (drain) toDriver()          {}
 func (tick) toDriver()           {}
 func (ending) toDriver()         {}
+func (inspection) toDriver()     {}
 
 // received has messages of a peer that have arrived together. Their memory is used again, because a message has 350 bytes.
 type received struct{ all []raft.Message }
@@ -254,6 +257,9 @@ func (d *driver) Receive(m message) {
 		if !d.host.over() {
 			d.drain()
 		}
+		return
+	case inspection:
+		m(d.reports())
 		return
 	case ending:
 		d.ending = true
@@ -459,9 +465,13 @@ func (d *driver) report(now raft.Time) {
 		bytes += g.m.Bytes()
 	}
 	d.host.memory.Store(int64(bytes))
-	if d.host.opt.Ports.Report == nil {
-		return
+	if d.host.opt.Ports.Report != nil {
+		d.host.opt.Ports.Report(d.reports())
 	}
+}
+
+// reports describes all replicas.
+func (d *driver) reports() []Report {
 	all := make([]Report, len(d.groups))
 	for i, g := range d.groups {
 		all[i] = Report{Group: g.id, View: g.view, Config: g.m.Configuration()}
@@ -469,7 +479,7 @@ func (d *driver) report(now raft.Time) {
 			all[i].Members = g.m.Members(make([]raft.MemberStatus, 0, len(all[i].Config.Members)))
 		}
 	}
-	d.host.opt.Ports.Report(all)
+	return all
 }
 
 // queues returns the lengths of the queues for Watch.

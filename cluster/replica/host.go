@@ -269,6 +269,9 @@ func (h *Host) Snapshot(id raft.Group) {
 	}
 }
 
+// Inspect passes the present reports of all replicas to f, in a turn of the driver. Each client has at most one such call under way.
+func (h *Host) Inspect(f func([]Report)) { actor.After(h.sys, 0, h.driver.ref, message(inspection(f))) }
+
 // Leased reports whether the state of a group that contains the entry `applied` is linearizable now, because this node
 // leads the group with a lease. Call it after the state was read. It reads atomics only, and needs Options.Raft.Lease.
 func (h *Host) Leased(id raft.Group, applied raft.Index) bool {
