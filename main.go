@@ -103,6 +103,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	users, err := node.LoadUsers(cfg, findFile)
 	faults = append(faults, err)
 	cfg.Warnings = append(cfg.Warnings, cluster.CheckDoor(cfg, users, vfs.OS(cfg.Dir))...)
+	faults = append(faults, checkAppendOnly(cfg))
 	faults = append(faults, netio.Check(cfg, machine.Memory())...)
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
