@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server has no memory for the writes of its clients. As a follower it executes all writes that the leader has accepted.
+// A server has no memory for the writes of its clients. As a follower it executes all writes that the leader has accepted while it was away.
+// Then the leader refuses further ones.
 func TestScenarioAFollowerWithoutMemoryAppliesAllWrites(t *testing.T) { // cluster:I14
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		full, value := w.leaderOf(0), strings.Repeat("v", 10_000)
@@ -20,13 +21,16 @@ func TestScenarioAFollowerWithoutMemoryAppliesAllWrites(t *testing.T) { // clust
 		require.Contains(t, c.do("SET", "k2", value), "-OOM")
 		w.isolate(full)
 		next := w.successor(0, full)
-		w.net.heal()
+		w.pass(2 * time.Second)
 		c = w.talk(next)
 		for i := range 50 {
 			require.Equal(t, "+OK", c.do("SET", "{k}"+strconv.Itoa(i), value))
 			require.Equal(t, ":1", c.do("COPY", "{k}"+strconv.Itoa(i), "{k}copy"+strconv.Itoa(i)))
 			require.Equal(t, "+OK", c.do("RENAME", "{k}"+strconv.Itoa(i), "{k}new"+strconv.Itoa(i)))
 		}
+		w.net.heal()
+		w.pass(calmTime)
+		require.Contains(t, w.talk(w.leaderOf(0)).do("SET", "k2", "v"), "-OOM")
 		w.compare()
 	})
 }
