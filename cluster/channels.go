@@ -18,14 +18,21 @@ const versionChannel = "__cluster__:topology"
 //	+--------------------+=========+=========+
 //
 // A node that is not connected misses the message, and all other nodes miss a message that is longer than peer.MaxBody.
-func (m *Member) Publish(channel, message []byte) {
+func (m *Member) Publish(channel, message []byte) { m.publishAs(peer.Publish, channel, message) }
+
+// publishShard implements node.Ports.PublishShard.
+func (m *Member) publishShard(channel, message []byte) {
+	m.publishAs(peer.PublishShard, channel, message)
+}
+
+func (m *Member) publishAs(kind peer.Kind, channel, message []byte) {
 	body := make([]byte, 4, 4+len(channel)+len(message))
 	binary.LittleEndian.PutUint32(body, uint32(len(channel)))
 	body = append(append(body, channel...), message...)
 	self := m.self.Load().Node
 	for _, to := range m.view.Load().Topology.Members {
 		if to.ID != self {
-			m.links.Send(to.ID, peer.Publish, body)
+			m.links.Send(to.ID, kind, body)
 		}
 	}
 }
@@ -50,6 +57,11 @@ func (m *Member) Forward(shard int, proto int8, command []byte, waits bool, repl
 	}
 	reply(nil, false, errors.New("no leader of the slot is known"))
 	return func(string) {}
+}
+
+// forwardTo implements node.Ports.ForwardTo.
+func (m *Member) forwardTo(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error)) {
+	m.links.Forward(peer, proto, command, false, reply)
 }
 
 // Line implements node.Cluster.

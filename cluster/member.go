@@ -104,6 +104,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	m.self.Store(&self)
 	m.presume(log == nil, log == nil)
 	ports.Node.Cluster, ports.Node.TellMemory = m, m.tellMemory
+	ports.Node.ForwardTo, ports.Node.PublishShard = m.forwardTo, m.publishShard
 	ports.Node.Apply = appliesFsync(&m.logs, ports.Node.Apply)
 	m.Node = node.New(sys, cfg, ports.Node)
 	m.logs = logs{node: m.Node, serves: make([]serving, cfg.Shards)}
@@ -280,6 +281,10 @@ func (m *Member) Receive(from raft.NodeID, frames []peer.Frame) {
 		case peer.Publish:
 			if channel, message, ok := parsePublished(f.Body); ok {
 				m.Node.Publish(channel, message)
+			}
+		case peer.PublishShard:
+			if channel, message, ok := parsePublished(f.Body); ok {
+				m.Node.PublishShard(channel, message)
 			}
 		case peer.Memory:
 			m.hearMemory(from, f.Body)

@@ -36,7 +36,12 @@ func (a *memberActor) publish() {
 			}
 		}
 	}
-	if r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || !slices.Equal(r.Shards, a.routes.Shards) {
+	for _, m := range a.topo.Members {
+		if m.ID != a.self() && a.neighbour(m.ID).linked {
+			r.Peers = append(r.Peers, m.Peer)
+		}
+	}
+	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || !slices.Equal(r.Shards, a.routes.Shards) {
 		if r.Member && !a.joined && !a.takesOver && a.m.ports.Node.Loaded != nil {
 			a.joined = true
 			a.m.ports.Node.Loaded(nil)

@@ -506,6 +506,9 @@ func (c *Client) Emit(out *resp.Reply) (more bool) {
 			return true
 		}
 	}
+	if c.sess.Divided() {
+		return c.emitPart(w)
+	}
 	w.round.Count(c.node.tally, c.ID())
 	if list := c.node.monitors.Load(); list != nil {
 		if c.monitors {

@@ -150,8 +150,9 @@
 // a transaction have the same slot, and the watched keys are in the same shard. Commands that take long, such as SUNIONSTORE of
 // large sets, do most of their work before the transaction begins, while other clients are served: see [cache.Job].
 //
-// With --redirect forward, the leader of the keys runs the batch, between MULTI and EXEC. It also watches the keys, on a connection that
-// belongs to the client until EXEC (Line). So it alone can tell whether they have changed, and a new leader never runs the transaction.
+// With --redirect forward, the session divides commands for all keys between the shards (divide.go in package session). For a
+// transaction, the leader of the keys runs the batch, between MULTI and EXEC. It also watches the keys, on a connection that belongs to
+// the client until EXEC (Line). So it alone can tell whether they have changed, and a new leader never runs the transaction.
 //
 // # Origins
 //

@@ -62,7 +62,7 @@ func (a *nodeActor) publishEvents(events []cache.Event) {
 			a.publish([]byte(e.Channel), []byte(e.Key))
 			continue
 		case cache.ShardMessage:
-			a.channels.publishShard(e.Channel, []byte(e.Key))
+			a.publishShard([]byte(e.Channel), []byte(e.Key))
 			continue
 		}
 		db := strconv.Itoa(e.DB)

@@ -7,6 +7,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/session"
 	"duva/resp"
 )
 
@@ -109,9 +110,9 @@ func (c *Client) forwardNext(w *work, b *cache.Batch) {
 // forwardCall sends a command to the leader of its shard and appends the answer to the reply of the call. Then it calls done. If there is no
 // answer, the reply is unchanged, and fault and unclear are those of unanswered.
 func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear bool)) {
-	shard, command := c.node.shardOf(call), resp.AppendCommand(nil, c.sess.ForwardArgs(call.Cmd, call.Args)...)
+	command, peer := resp.AppendCommand(nil, c.sess.ForwardArgs(call.Cmd, call.Args)...), c.sess.PartPeer()
 	isWatch := call.Cmd.Name == "watch"
-	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch // a script may write
+	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && peer == "" // a script may write
 	reply := func(answer []byte, sent bool, err error) {
 		if err == nil && bytes.HasPrefix(answer, []byte("-MOVED ")) {
 			sent, err = false, errDeposed
@@ -123,6 +124,11 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 		call.Reply.Raw(answer)
 		done("", false)
 	}
+	if peer != "" {
+		c.node.ports.ForwardTo(peer, c.sess.Proto(), command, reply)
+		return
+	}
+	shard := c.node.shardOf(call)
 	if !isWatch {
 		c.node.ports.Cluster.Forward(shard, c.sess.Proto(), command, false, reply)
 		return
@@ -182,9 +188,17 @@ func (c *Client) forwardExec(w *work) {
 	line.Forward(c.sess.Proto(), commands, n, reply)
 }
 
-// shardOf returns the shard of a call's first key.
-func (n *Node) shardOf(call *cache.Call) int {
-	return n.layout.Shard(cache.Slot(call.Args[call.Cmd.KeyAt(call.Args, 0)]))
+// shardOf returns the shard of a call: see session.ShardOf.
+func (n *Node) shardOf(call *cache.Call) int { return session.ShardOf(n.layout, call.Cmd, call.Args) }
+
+// emitPart is the end of Emit for a round with a part of a divided command: see session.Session.Divided.
+func (c *Client) emitPart(w *work) (more bool) {
+	if c.sess.EmitPart(w.round) {
+		return true
+	}
+	c.endPatience()
+	c.finish()
+	return false
 }
 
 // farWait is a client whose command, such as BLPOP, waits on the leader of its shard. As in WAIT, its round has ended without

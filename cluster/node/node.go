@@ -45,6 +45,11 @@ type Ports struct {
 	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
 	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 
+	// ForwardTo is Cluster.Forward for the member at an address of session.Routes.Peers. PublishShard is Cluster.Publish for a shard
+	// channel, and ends in Node.PublishShard. Both may be nil if there are no other members.
+	ForwardTo    func(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error))
+	PublishShard func(channel, message []byte)
+
 	BeginLog BeginLog // creates a Journal for a node that has started without one; may be nil
 }
 

@@ -122,7 +122,11 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		a.beginLoad(m.mark, m.done)
 	case published:
 		a.node.published.Add(-int64(len(m.message)))
-		a.channels.publish(m.channel, m.message)
+		if m.shard {
+			a.channels.publishShard(m.channel, m.message)
+		} else {
+			a.channels.publish(m.channel, m.message)
+		}
 	case journalRead:
 		a.journalRead(m)
 	case tooManyBytes:

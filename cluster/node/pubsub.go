@@ -114,9 +114,18 @@ func (a *nodeActor) publish(channel, message []byte) int {
 	return a.channels.publish(string(channel), message)
 }
 
-// publishShard: SPUBLISH shardchannel message. In a cluster the leader of the channel's slot runs it, and has all subscribers.
+// publishShard: SPUBLISH shardchannel message. In a cluster the leader of the channel's slot runs it.
 func publishShard(a *nodeActor, _ *Client, call *cache.Call) {
-	call.Reply.Int(int64(a.channels.publishShard(string(call.Args[1]), call.Args[2])))
+	call.Reply.Int(int64(a.publishShard(call.Args[1], call.Args[2])))
+}
+
+// publishShard sends a message to the subscribers of a shard channel, and returns the number of those of this node. Other nodes have
+// some only with --redirect forward.
+func (a *nodeActor) publishShard(channel, message []byte) int {
+	if n := a.node; n.ports.PublishShard != nil && n.shared.Spreads(n.shared.Routes()) {
+		n.ports.PublishShard(channel, message)
+	}
+	return a.channels.publishShard(string(channel), message)
 }
 
 // leadsMoved makes the node actor compare the shard channels with the routes.
@@ -126,7 +135,7 @@ func (leadsMoved) toNode() {}
 
 // dropShardChannels ends the subscriptions to shard channels that other nodes now lead.
 func (a *nodeActor) dropShardChannels() {
-	if routes := a.node.shared.Routes(); routes != nil {
+	if routes := a.node.shared.Routes(); routes != nil && !a.node.shared.Spreads(routes) {
 		a.channels.dropShards(func(slot int) bool { return routes.Shards[a.node.layout.Shard(slot)].Led })
 	}
 }
@@ -135,6 +144,7 @@ func (a *nodeActor) dropShardChannels() {
 type published struct {
 	channel string
 	message []byte
+	shard   bool // the channel is a shard channel
 }
 
 func (published) toNode() {}
@@ -147,9 +157,16 @@ const (
 
 // Publish sends a message to the subscribers of this node. The node keeps message, which must not change. Any goroutine may
 // call Publish.
-func (n *Node) Publish(channel string, message []byte) {
-	size := int64(len(message))
-	if waiting := n.published.Add(size); waiting > publishedBytes && waiting > size || !n.nodeRef.Tell(published{channel, message}) {
+func (n *Node) Publish(channel string, message []byte) { n.passOn(published{channel, message, false}) }
+
+// PublishShard is Publish for a shard channel.
+func (n *Node) PublishShard(channel string, message []byte) {
+	n.passOn(published{channel, message, true})
+}
+
+func (n *Node) passOn(m published) {
+	size := int64(len(m.message))
+	if waiting := n.published.Add(size); waiting > publishedBytes && waiting > size || !n.nodeRef.Tell(m) {
 		n.published.Add(-size)
 	}
 }

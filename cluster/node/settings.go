@@ -86,6 +86,7 @@ func (n *Node) apply(cfg *config.Config) {
 	n.setTracking(cfg)
 	n.setEvents(cfg.Events)
 	n.setScripts(cfg)
+	n.nodeActor.dropShardChannels() // redirect may have changed
 	n.nodeActor.guardWrites()
 }
 

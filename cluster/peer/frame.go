@@ -32,7 +32,8 @@ const (
 	RaftData // any other Raft message
 	Publish  // a message of a client for the subscribers on other nodes
 
-	Memory // on the connection Beat: the quotas and needs of a node's shards, for nodes that know level 4
+	Memory       // on the connection Beat: the quotas and needs of a node's shards, for nodes that know level 4
+	PublishShard // on the connection Data: Publish for a shard channel, from level 4 on
 )
 
 // Purpose returns the connection that carries frames of this kind.

@@ -26,7 +26,7 @@ func (s *Session) Forward() { s.forward = true }
 // forwards reports whether a command is forwarded that would get the error text. A client with CLIENT TRACKING gets MOVED,
 // because only the leader can notify it of changes.
 func (s *Session) forwards(text string) bool {
-	return (s.forward || s.shared.forwards.Load()) && !s.relay && s.tracking == 0 && strings.HasPrefix(text, "MOVED ")
+	return (s.forward || s.shared.forwards.Load()) && !s.relay && (s.tracking == 0 || s.division != nil) && strings.HasPrefix(text, "MOVED ")
 }
 
 // travels reports whether another node can run a command with keys for the client. SSUBSCRIBE and SUNSUBSCRIBE cannot, because they

@@ -21,7 +21,7 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 	if flags&cache.NoAuth == 0 && s.Locked() {
 		return errNoAuth, false
 	}
-	if s.bound {
+	if s.bound && s.division == nil { // the whole command has been checked
 		if refusal := s.user.Check(cmd, args); refusal.Reason != acl.Allowed {
 			s.deny(refusal, cmd, args, s.multi != nil)
 			return refusal.Error(cmd), false

@@ -56,7 +56,7 @@ func (s *Session) Recheck(cmd *cache.Command, args [][]byte) (text string) {
 
 // recheck returns the error for a command that the user may not run, or "". queued means that it is part of a transaction.
 func (s *Session) recheck(cmd *cache.Command, args [][]byte, queued bool) (text string) {
-	if !s.bound {
+	if !s.bound || s.division != nil {
 		return ""
 	}
 	refusal := s.user.Check(cmd, args)

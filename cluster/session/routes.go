@@ -12,10 +12,11 @@ import (
 // Routes say where the commands for the keys of each shard run, as this node knows it. They never change: a new table
 // replaces the old one. A node that stands alone has none.
 type Routes struct {
-	Member  bool    // false: the node is not a member of the cluster yet, or any longer
-	Replica bool    // clients see this node as a replica: it refuses writes without keys, such as FLUSHALL
-	Level   int     // of the cluster: see cache.Command.Level
-	Shards  []Route // by shard
+	Member  bool     // false: the node is not a member of the cluster yet, or any longer
+	Replica bool     // clients see this node as a replica: it refuses writes without keys, such as FLUSHALL
+	Level   int      // of the cluster: see cache.Command.Level
+	Shards  []Route  // by shard
+	Peers   []string // where the other members that this node is connected to expect nodes
 }
 
 // Route says where the commands for the keys of one shard run.
@@ -150,6 +151,10 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	keys, _ := cmd.CountKeys(args)
 	if keys == 0 {
 		switch {
+		case isPart(cmd) && !to.Member:
+			return errNoMember, false
+		case isPart(cmd):
+			return s.route(to, s.shared.Layout.FirstSlot(ShardOf(s.shared.Layout, cmd, args)), true)
 		case cmd == s.shared.swapDB:
 			return errSwapDB, false
 		case to.Replica && cmd.Flags&cache.Write != 0 && cmd.Scope != cache.ScopeNode: // every node can change the libraries of functions
@@ -157,9 +162,12 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		}
 		return "", false
 	}
+	if s.hearsAll(to, cmd) {
+		return "", false
+	}
 	slot := cache.Slot(args[cmd.KeyAt(args, 0)])
 	for i := 1; i < keys; i++ {
-		if cache.Slot(args[cmd.KeyAt(args, i)]) != slot {
+		if !s.together(cmd, slot, cache.Slot(args[cmd.KeyAt(args, i)])) {
 			return errCrossSlot, false
 		}
 	}

@@ -138,8 +138,10 @@ type Session struct {
 	local      bool // see SetLocal
 	readOnly   bool // READONLY: the connection may read keys of shards that this node follows
 
-	mute   mute
-	limits resp.Limits // of an authenticated client
+	mute mute
+
+	division *division   // the command whose parts the session runs; nil: none
+	limits   resp.Limits // of an authenticated client
 }
 
 // Init starts the session of a new connection. id is unique in the node.
@@ -229,7 +231,9 @@ func (s *Session) Hangup() { s.closing = true }
 // Repeat makes the session run a command again, before all others, because it has had no effect and no reply. args belong to
 // the session. silent reports whether CLIENT REPLY drops the reply.
 func (s *Session) Repeat(args [][]byte, silent bool) {
-	s.held, s.mute.skip = args, silent && !s.mute.off
+	if s.held = args; s.division == nil {
+		s.mute.skip = silent && !s.mute.off
+	}
 }
 
 // Next fills the round with commands from the input. micros is the time in microseconds since the Unix
@@ -252,7 +256,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	}
 	proto := s.proto // all replies of a batch use one protocol, so HELLO ends the round
 	for !s.closing && s.proto == proto && r.kind < Walk && len(r.calls) < maxCalls && r.heldKeys < maxHoldKeys &&
-		r.mine.Held() < r.sizes.Batch && !(s.monitor && len(r.calls) > 0) {
+		r.mine.Held() < r.sizes.Batch && !((s.monitor || s.division != nil) && len(r.calls) > 0) {
 		args := s.held
 		s.held = nil
 		if args == nil {
@@ -297,7 +301,14 @@ func (s *Session) protocolError(r *Round, err error) {
 
 // admit adds a command to the round. It returns false if the command has to wait for the next round.
 func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
+	if s.division != nil && s.division.ended {
+		s.concludeDivision(r)
+		return true
+	}
 	cmd := s.shared.Table.Lookup(args[0])
+	if cmd == nil && r.routes != nil {
+		cmd = s.part(args)
+	}
 	if cmd == nil || cmd.Sub != nil || !cmd.AllowsArity(len(args)) {
 		if cmd = s.resolve(r, args); cmd == nil {
 			return true
@@ -305,7 +316,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 	}
 	if r.routes != nil || s.restricted() {
 		switch text, waits := s.restriction(r.routes, cmd, args); {
-		case text != "" && s.multi == nil && s.shared.travels(cmd) && s.forwards(text):
+		case r.routes != nil && !waits && s.divides(r.routes, cmd, args, text):
+			return s.divide(r, cmd, args)
+		case text == "" && !waits && s.PartPeer() != "", text != "" && s.multi == nil && s.shared.travels(cmd) && s.forwards(text):
 			return s.admitForward(r, cmd, args)
 		case text != "":
 			s.refuse(r, cmd, text)
@@ -428,7 +441,10 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	first := len(r.keys)
 	target := s.locate(&r.keys, cmd, args)
 	if r.routes != nil {
-		if target = shardOf(r.keys[first:]); r.kind == Hold && target != several {
+		if target = shardOf(r.keys[first:]); cmd.Scope == cache.ScopeKeys && !cmd.HasKeys() && isPart(cmd) {
+			target = ShardOf(s.shared.Layout, cmd, args)
+		}
+		if r.kind == Hold && target != several {
 			r.keys = r.keys[:first]
 			return false // a Hold round runs beside the shards' logs
 		}
@@ -461,6 +477,7 @@ func (s *Session) addData(r *Round, cmd *cache.Command, args [][]byte, keys []ca
 	if s.tracking != 0 || s.noTouch {
 		s.mark(&c.Call)
 	}
+	c.refused = r.routes != nil && cmd.FirstKey == 0 && isPart(cmd) // the statistics have no such command
 	return c
 }
 
@@ -554,7 +571,7 @@ func (s *Session) addError(r *Round, cmd *cache.Command, args [][]byte, text str
 
 func (s *Session) add(r *Round) *call {
 	c := r.addCall()
-	if s.mute != (mute{}) {
+	if s.mute != (mute{}) && s.division == nil {
 		c.silent = s.mute.next()
 		r.silence = true
 	}

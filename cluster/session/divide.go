@@ -1,0 +1,216 @@
+package session
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// With --redirect forward, a client knows one node only, and must never get that node's part of a result as the whole. So the session
+// divides a command for all keys, for keys of several shards, or about all subscribers. It runs the parts one after another, as if the
+// client had sent them: each on this node or on the leader of its shard, with the usual waits for a leader. Their replies do not leave,
+// but are joined into one.
+//
+//	DBSIZE      -> shardsize 0, shardsize 1, ...     the sum
+//	MGET a b c  -> MGET a c, MGET b                  the values in the order of the keys
+//	PUBSUB ...  -> the same command on each node     the sums, or all names
+//
+// The first part that fails ends the command with its error. The parts before it have taken effect.
+
+// dividedLevel is the first level on which a node accepts parts from another one.
+const dividedLevel = 4
+
+const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
+
+// division is a divided command that is under way.
+type division struct {
+	cmd    *cache.Command
+	args   [][]byte // copies
+	silent bool     // CLIENT REPLY drops the reply
+	joiner
+
+	peer    string     // the node that runs the present part; "": the part decides
+	emitted resp.Reply // scratch memory for the reply to the present part
+	reply   []byte     // as far as it has been emitted
+	bytes   int64      // of all replies to parts
+	fault   string     // that has ended the command
+	ended   bool       // the next round has the reply
+}
+
+// joiner plans the parts of a command, and joins their replies.
+type joiner interface {
+	// next returns the next part and the node for it, which may be "". args is nil after the last part.
+	next() (args [][]byte, peer string)
+	// add takes the reply to that part, which is no error.
+	add(reply resp.Value)
+	// join appends the reply to the whole command.
+	join(to *resp.Reply)
+}
+
+// seesWhole reports whether the client takes this node for the whole cluster. Sessions of other nodes and of the server's own tools
+// address single nodes.
+func (s *Session) seesWhole() bool {
+	return s.shared.forwards.Load() && !s.relay && !s.forward && s.division == nil
+}
+
+// needsAll reports whether a command without keys needs shards or subscribers of other nodes.
+func needsAll(to *Routes, cmd *cache.Command) bool {
+	switch cmd.Name {
+	case "dbsize", "keys", "scan", "randomkey", "flushall", "flushdb":
+		return cmd.Name == "scan" && len(to.Peers) > 0 || slices.ContainsFunc(to.Shards, func(r Route) bool { return !r.Led })
+	case "pubsub|channels", "pubsub|shardchannels", "pubsub|numsub", "pubsub|shardnumsub", "pubsub|numpat":
+		return len(to.Peers) > 0
+	}
+	return false
+}
+
+// splits reports whether a command does the same for each of its keys, so that it can be divided between shards.
+func splits(cmd *cache.Command) bool {
+	switch cmd.Name {
+	case "mget", "mset", "exists", "touch", "del", "unlink":
+		return true
+	}
+	return false
+}
+
+// divides reports whether the session divides a command. text is the error that the command would get otherwise.
+func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
+	switch {
+	case !s.seesWhole() || !to.Member:
+		return false
+	case text == errCrossSlot:
+		return s.multi == nil && s.tracking == 0 && to.Level >= dividedLevel && splits(cmd) && (len(args)-1)%cmd.KeyStep == 0
+	}
+	return (text == "" || text == errReplica) && needsAll(to, cmd)
+}
+
+// divide begins a divided command. It returns false if the round has other commands.
+func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte) bool {
+	switch {
+	case s.multi != nil:
+		s.refuse(r, cmd, errWholeQueued)
+		return true
+	case len(r.calls) > 0:
+		return false
+	case cmd.Flags&cache.Write != 0 && !splits(cmd) && !cache.AllowsFlush(args):
+		s.addError(r, cmd, args, cache.ErrSyntax)
+		return true
+	}
+	d := &division{cmd: cmd, silent: s.mute.next()}
+	for _, arg := range args {
+		d.args = append(d.args, bytes.Clone(arg))
+	}
+	d.joiner = newJoiner(s.shared.Layout, r.routes, cmd, d.args, int(s.micros))
+	s.division = d
+	s.nextPart()
+	return true
+}
+
+// nextPart makes the next part the next command of the session, or the reply if there is none.
+func (s *Session) nextPart() {
+	d := s.division
+	if d.fault == "" {
+		s.held, d.peer = d.next()
+	}
+	if d.ended = s.held == nil; d.ended {
+		s.held = d.args
+	}
+}
+
+// concludeDivision adds the reply to a divided command to the round.
+func (s *Session) concludeDivision(r *Round) {
+	d := s.division
+	c := s.addOwn(r)
+	c.Cmd, c.Args, c.silent, r.silence = d.cmd, d.args, d.silent, d.silent
+	if d.fault != "" {
+		r.mine.Error(d.fault)
+	} else {
+		d.join(&r.mine)
+	}
+	c.To = r.mine.End(c.From)
+	s.division, s.last = nil, d.cmd
+}
+
+// Divided reports whether the present round has a part of a divided command. The driver then calls EmitPart in place of Round.Emit, and
+// neither counts nor shows the round.
+func (s *Session) Divided() bool { return s.division != nil }
+
+// PartPeer returns the address of the node that has to run the present part, or "" if the part's keys or shard decide that.
+func (s *Session) PartPeer() string {
+	if s.division == nil {
+		return ""
+	}
+	return s.division.peer
+}
+
+// EmitPart is Round.Emit for a part: the session keeps the reply. All replies together have the limit of a single one.
+func (s *Session) EmitPart(r *Round) (more bool) {
+	d := s.division
+	more = r.Emit(&d.emitted)
+	d.bytes += int64(d.emitted.Len())
+	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
+		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
+	} else {
+		d.reply = d.emitted.AppendTo(d.reply)
+	}
+	d.emitted.Reset()
+	if more {
+		return true
+	}
+	switch reply, _, err := resp.Decode(d.reply); {
+	case d.fault != "":
+	case err != nil || len(d.reply) == 0: // the client is being disconnected
+		d.fault = "UNKNOWN the outcome of this command is not known"
+	case reply.Kind == resp.KindError && bytes.HasPrefix(reply.Text, []byte("ERR unknown command")):
+		d.fault = "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
+	case reply.Kind == resp.KindError:
+		d.fault = string(reply.Text)
+	default:
+		d.add(reply)
+	}
+	d.reply = nil // the joiner may keep parts of it
+	s.nextPart()
+	return false
+}
+
+// part returns the row of a command in cache.Parts, or nil if the session may not run it or it names no shard.
+func (s *Session) part(args [][]byte) *cache.Command {
+	i := slices.IndexFunc(cache.Parts, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
+	if i < 0 || !s.relay && s.division == nil || s.multi != nil {
+		return nil
+	}
+	if shard, ok := cache.ParseInt(args[1]); !ok || shard < 0 || shard >= int64(s.shared.Layout.Shards) {
+		return nil
+	}
+	return cache.Parts[i]
+}
+
+func isPart(cmd *cache.Command) bool { return slices.Contains(cache.Parts, cmd) }
+
+// ShardOf returns the shard of a command for one shard: that of its first key, or the one that a part names.
+func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
+	if isPart(cmd) {
+		shard, _ := cache.ParseInt(args[1])
+		return int(shard)
+	}
+	return layout.Shard(cache.Slot(args[cmd.KeyAt(args, 0)]))
+}
+
+// hearsAll reports whether the session may subscribe to the shard channels of all slots: the leaders then pass their messages on.
+func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
+	return cmd.Flags&cache.PubSub != 0 && cmd != s.shared.spublish && s.shared.Spreads(to)
+}
+
+// Spreads reports whether shard channels have subscribers on all nodes, because clients take each node for the whole cluster.
+func (sh *Shared) Spreads(to *Routes) bool {
+	return to != nil && to.Level >= dividedLevel && sh.forwards.Load()
+}
+
+// together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.
+func (s *Session) together(cmd *cache.Command, a, b int) bool {
+	layout := s.shared.Layout
+	return a == b || (s.relay || s.division != nil) && s.multi == nil && splits(cmd) && layout.Shard(a) == layout.Shard(b)
+}

@@ -1,0 +1,214 @@
+package session
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// This file has the joiners for all divided commands.
+
+// newJoiner returns the joiner for a command. RANDOMKEY begins with the shard that chance selects.
+func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, chance int) joiner {
+	switch cmd.Name {
+	case "dbsize":
+		return &eachShard{part: "shardsize", shards: layout.Shards, result: resp.Value{Kind: resp.KindInt}}
+	case "randomkey":
+		return &eachShard{part: "shardrandomkey", shards: layout.Shards, first: chance % layout.Shards}
+	case "flushall", "flushdb":
+		return &eachShard{part: cache.ClearShard.Name, shards: layout.Shards}
+	case "scan":
+		return &scanning{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
+	case "keys":
+		return &scanning{layout: layout, cursor: []byte("0"), options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
+	}
+	if splits(cmd) {
+		return splitKeys(layout, cmd, args)
+	}
+	return &eachNode{args: args, peers: append([]string{""}, to.Peers...), lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}
+}
+
+// eachShard runs one command of cache.Parts on each shard. It adds up numbers, and ends with the first key that it gets.
+type eachShard struct {
+	part          string
+	shards, first int
+	done          int
+	result        resp.Value
+}
+
+func (e *eachShard) next() ([][]byte, string) {
+	if e.done == e.shards || e.result.Kind == resp.KindBulk && !e.result.Null {
+		return nil, ""
+	}
+	return [][]byte{[]byte(e.part), strconv.AppendInt(nil, int64((e.first+e.done)%e.shards), 10)}, ""
+}
+
+func (e *eachShard) add(reply resp.Value) {
+	reply.Int += e.result.Int
+	e.result = reply
+	e.done++
+}
+
+func (e *eachShard) join(to *resp.Reply) { appendPlain(to, e.result) }
+
+// appendPlain appends a number, a string or null.
+func appendPlain(to *resp.Reply, v resp.Value) {
+	if v.Null {
+		to.Null()
+	} else {
+		to.Value(v)
+	}
+}
+
+// scanEnough is the number of keys from which on a SCAN that has reached the end of a shard does not begin the next one.
+const scanEnough = 10
+
+// scanning runs SCAN, or KEYS as a complete scan.
+type scanning struct {
+	layout  *cache.Layout
+	cursor  []byte
+	options [][]byte
+	enough  int // 0: the command is KEYS
+
+	ended bool
+	keys  [][]byte
+	seen  map[string]bool // in the present shard, which begins again if its leader changes
+}
+
+func (s *scanning) next() ([][]byte, string) {
+	if s.ended {
+		return nil, ""
+	}
+	shard := strconv.AppendInt(nil, int64(s.layout.ShardOfCursor(s.cursor)), 10)
+	return append([][]byte{[]byte("shardscan"), shard, s.cursor}, s.options...), ""
+}
+
+func (s *scanning) add(reply resp.Value) {
+	if s.seen == nil {
+		s.seen = map[string]bool{}
+	}
+	for _, key := range reply.List[1].List {
+		if !s.seen[string(key.Text)] {
+			s.seen[string(key.Text)], s.keys = true, append(s.keys, key.Text)
+		}
+	}
+	before := s.layout.ShardOfCursor(s.cursor)
+	s.cursor = reply.List[0].Text
+	within := s.layout.ShardOfCursor(s.cursor) == before
+	if !within {
+		s.seen = nil
+	}
+	s.ended = string(s.cursor) == "0" || s.enough != 0 && (within || len(s.keys) >= s.enough)
+}
+
+func (s *scanning) join(to *resp.Reply) {
+	if s.enough != 0 {
+		to.Array(2)
+		to.Bulk(s.cursor)
+	}
+	to.Array(len(s.keys))
+	for _, key := range s.keys {
+		to.Bulk(key)
+	}
+}
+
+// splitting runs a command such as MGET or DEL once for each shard of its keys.
+type splitting struct {
+	parts  [][][]byte
+	places [][]int // of the keys of each part among all keys
+	done   int
+
+	values []resp.Value // of MGET
+	result resp.Value   // of the other commands
+}
+
+func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitting {
+	s, numbers := new(splitting), map[int]int{}
+	keys := (len(args) - 1) / cmd.KeyStep
+	for place := range keys {
+		own := args[1+place*cmd.KeyStep:][:cmd.KeyStep]
+		shard := layout.Shard(cache.Slot(own[0]))
+		n, known := numbers[shard]
+		if !known {
+			n, numbers[shard] = len(s.parts), len(s.parts)
+			s.parts, s.places = append(s.parts, [][]byte{args[0]}), append(s.places, nil)
+		}
+		s.parts[n], s.places[n] = append(s.parts[n], own...), append(s.places[n], place)
+	}
+	if cmd.Name == "mget" {
+		s.values = make([]resp.Value, keys)
+	}
+	return s
+}
+
+func (s *splitting) next() ([][]byte, string) {
+	if s.done == len(s.parts) {
+		return nil, ""
+	}
+	return s.parts[s.done], ""
+}
+
+func (s *splitting) add(reply resp.Value) {
+	for i, value := range reply.List {
+		s.values[s.places[s.done][i]] = value
+	}
+	reply.Int += s.result.Int
+	s.result = reply
+	s.done++
+}
+
+func (s *splitting) join(to *resp.Reply) {
+	if s.values == nil {
+		appendPlain(to, s.result)
+		return
+	}
+	to.Array(len(s.values))
+	for _, value := range s.values {
+		appendPlain(to, value)
+	}
+}
+
+// eachNode runs a subcommand of PUBSUB on all nodes. It unites lists of names, and adds up numbers.
+type eachNode struct {
+	args  [][]byte
+	peers []string // that have not replied yet; "" is this node
+	lists bool     // the reply is a list of names
+
+	names  map[string]bool
+	result resp.Value
+}
+
+func (e *eachNode) next() ([][]byte, string) {
+	if len(e.peers) == 0 {
+		return nil, ""
+	}
+	return e.args, e.peers[0]
+}
+
+func (e *eachNode) add(reply resp.Value) {
+	e.peers = e.peers[1:]
+	for i := range reply.List {
+		if e.lists {
+			e.names[string(reply.List[i].Text)] = true
+		} else if i < len(e.result.List) {
+			reply.List[i].Int += e.result.List[i].Int
+		}
+	}
+	reply.Int += e.result.Int
+	e.result = reply
+}
+
+func (e *eachNode) join(to *resp.Reply) {
+	if !e.lists {
+		to.Value(e.result)
+		return
+	}
+	to.Array(len(e.names))
+	for _, name := range slices.Sorted(maps.Keys(e.names)) {
+		to.BulkString(name)
+	}
+}
