@@ -39,6 +39,10 @@ func (r Ref[M]) Busy() bool { return r.a.word.Load() != nil }
 // Token returns the token with which a Hold takes this actor.
 func (r Ref[M]) Token() Token { return Token{&r.a.mailbox} }
 
+// Detach makes a worker run the messages that wait for the actor when the present turn ends, instead of a goroutine that has other duties,
+// such as the reader of a socket. Only the actor itself may call it, in its turn. Before long work, it calls Detach and sends itself a message.
+func (r Ref[M]) Detach() { r.a.detach = true }
+
 // Envelope carries a message whose sender waits for its completion. The sender owns the envelope, but must not touch it
 // from Post until the message is completed, usually by Join.Done. An envelope is in one mailbox at a time.
 type Envelope[M any] struct {

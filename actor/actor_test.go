@@ -66,6 +66,15 @@ func TestTellNeverRunsTheReceiverOnTheCaller(t *testing.T) {
 	assert.NotEqual(t, goid(), <-ran)
 }
 
+func TestDetachFreesTheCallerFromTheNextMessage(t *testing.T) {
+	r, ran := spawn(newSystem(t), "a"), make(chan int, 1)
+	r.TellHere(func() {
+		r.Detach()
+		r.TellNext(func() { ran <- goid() })
+	})
+	assert.NotEqual(t, goid(), <-ran)
+}
+
 func TestTellHereRunsAnIdleActorOnTheCaller(t *testing.T) {
 	sys := newSystem(t)
 	r := spawn(sys, "a")

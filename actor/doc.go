@@ -66,6 +66,7 @@
 //	TellHere     yes                no                may run this message and 64 others
 //	Tell, After  yes                yes               returns at once
 //	TellNext     no                 yes               returns at once; this goroutine may run the message after the turn
+//	Detach       no                 its own only      returns at once; a worker runs the messages that wait
 //	Join.Wait    yes                no                runs messages of TellNext, and then blocks
 //	Join.Done    yes                yes               may call the function given to OnZero
 //

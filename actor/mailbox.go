@@ -40,7 +40,8 @@ type mailbox struct {
 	pending *node    // nodes taken from word that have not run yet, the oldest first
 	link    *mailbox // the next in a runner's list of work or in a Hold's list of tokens
 	ran     uint64   // the number of messages that have run
-	_       [40]byte // puts the fields below, which senders read, on their own cache line
+	detach  bool     // see Ref.Detach
+	_       [39]byte // puts the fields below, which senders read, on their own cache line
 
 	// These fields never change after Spawn.
 	sys   *System

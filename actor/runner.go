@@ -89,6 +89,9 @@ func (s *System) handOverReady() {
 // or to another goroutine. After Stop it runs nothing and keeps the token.
 func (r *runner) turns(b *mailbox) {
 	for !b.sys.Stopped() {
+		if b.detach {
+			b.detach, r.budget = false, 0
+		}
 		if r.budget == 0 && !r.renew(b.sys) {
 			b.release()
 			return

@@ -30,7 +30,7 @@ func (t *texts) argsOf(c *cache.Call) [][]byte {
 		return c.Args
 	}
 	t.args = append(t.args[:0], c.Args...)
-	t.args[1] = sent
+	t.args[0], t.args[1] = scriptNames[c.Cmd.Name], sent
 	for i, known := range t.list[:t.n] {
 		if bytes.Equal(known, t.args[1]) {
 			t.args[1] = strconv.AppendInt(t.number[:0], int64(i), 10)
@@ -40,6 +40,15 @@ func (t *texts) argsOf(c *cache.Call) [][]byte {
 	t.add(t.args[1])
 	return t.args
 }
+
+// scriptNames has the names of the commands that run scripts, in lower case: see mayRunScript.
+var scriptNames = func() map[string][]byte {
+	names := map[string][]byte{}
+	for i := range script.Commands {
+		names[script.Commands[i].Name] = []byte(script.Commands[i].Name)
+	}
+	return names
+}()
 
 func (t *texts) add(text []byte) {
 	if t.n < len(t.list) {

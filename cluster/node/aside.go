@@ -1,0 +1,45 @@
+package node
+
+import (
+	"bytes"
+
+	"duva/cache/script"
+)
+
+// News from a replica usually runs on the goroutine that reads the messages of another node. A script of seconds would cut this node off
+// there, with all its shards. So a shard actor moves to a worker before it runs the scripts of a span, or those of reads that have been
+// confirmed.
+
+// stepAside makes a worker continue with news from a replica, after the messages that wait.
+func (a *shardActor) stepAside(shard int, m shardMessage) {
+	a.node.shardRefs[a.owner].Detach()
+	a.node.tellShard(shard, m)
+}
+
+// searchedBytes limits the search for scripts in a span. Waking a worker takes less time than a longer search.
+const searchedBytes = 32 << 10
+
+// mayRunScript reports whether some entries may contain a script.
+func mayRunScript(entries []Entry) bool {
+	searched := 0
+	for _, e := range entries {
+		if searched += len(e.Data); searched > searchedBytes || bytes.Contains(e.Data, []byte("eval")) || bytes.Contains(e.Data, []byte("fcall")) {
+			return true
+		}
+	}
+	return false
+}
+
+// asksForScript reports whether the reads of a question contain a script.
+func (f *front) asksForScript(id uint64) bool {
+	for i := range f.asks {
+		for r := f.asks[i].reads.first; r != nil && f.asks[i].id == id; r = r.next {
+			for c := r.batch.First; c != nil; c = c.Next {
+				if p, _ := script.Of(c.Cmd); p != nil {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
