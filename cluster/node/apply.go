@@ -80,6 +80,7 @@ type (
 		shard int
 		id    uint64
 		end   End
+		aside bool // see stepAside
 	}
 	leadChanged struct {
 		shard int
@@ -141,7 +142,7 @@ func (n *Node) Ended(shard int, id uint64, end End) {
 
 // Confirmed answers Cluster.Confirm.
 func (n *Node) Confirmed(shard int, id uint64, end End) {
-	n.tellShard(shard, readConfirmed{shard, id, end})
+	n.tellShard(shard, readConfirmed{shard: shard, id: id, end: end})
 }
 
 // Lead reports that this node has begun to lead a shard, or no longer does. Its leadership begins after the entries of
@@ -198,6 +199,11 @@ func (a *shardActor) receive(m shardMessage) {
 		s.settled()
 	case readConfirmed:
 		s := a.node.replicated[m.shard]
+		if !m.aside && m.end == Fresh && s.asksForScript(m.id) {
+			m.aside = true
+			a.stepAside(m.shard, m)
+			return
+		}
 		s.confirmed(m.id, m.end)
 		a.advance(s)
 	case leadChanged:
@@ -443,8 +449,12 @@ func (a *executor) finish(events bool) {
 
 // apply applies a slice of a span. The rest queues behind the requests that have arrived meanwhile.
 func (a *shardActor) apply(s *replicated) {
-	p := &s.span
+	p, begins := &s.span, !s.applying
 	s.applying = true
+	if begins && mayRunScript(p.entries) {
+		a.stepAside(s.number, p)
+		return
+	}
 	if !s.used.Load() && slices.ContainsFunc(p.entries, func(e Entry) bool { return len(e.Data) > 0 }) {
 		s.used.Store(true)
 	}
