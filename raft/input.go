@@ -123,4 +123,5 @@ const (
 	DiskFull                         // there is no room for another segment: leaders refuse writes and transfer the leadership
 	DiskRoom                         // there is room again after DiskFull
 	DiskDamaged                      // entries or a snapshot of this replica are damaged: it halts and has to be replaced
+	DiskBusy                         // a long write is under way, and has not taken too long for its length: Options.DiskStall begins anew
 )

@@ -159,6 +159,24 @@ func (m *Machine) countRounds() {
 	}
 }
 
+// answers reports whether a peer has answered a heartbeat lately.
+func (m *Machine) answers(p *peer) bool { return !p.lost && m.now <= p.roundSent+m.cfg.ElectionMax }
+
+// cramped reports whether voters have full disks, and the others that answer are no majority.
+func (m *Machine) cramped() bool {
+	full, roomy := 0, 1
+	for i := range m.lead.peers {
+		switch p := &m.lead.peers[i]; {
+		case !p.voter || !m.answers(p):
+		case p.full:
+			full++
+		default:
+			roomy++
+		}
+	}
+	return full > 0 && roomy <= m.config().voters()/2
+}
+
 // alone reports whether this replica is the only voter.
 func (m *Machine) alone() bool { return m.config().voter(m.self) && m.config().voters() == 1 }
 
@@ -205,7 +223,7 @@ func (m *Machine) onHeartbeat(msg *Message) {
 		m.log.relax()
 	}
 	m.learnCommit(min(msg.Commit, m.checked))
-	m.reply(msg, &Message{Kind: MsgHeartbeatResp, Round: msg.Round, Granted: msg.Granted}, 0)
+	m.reply(msg, &Message{Kind: MsgHeartbeatResp, Round: msg.Round, Granted: msg.Granted, Unsure: m.disk.full}, 0)
 	m.askProbe()
 }
 
@@ -215,7 +233,8 @@ func (m *Machine) onHeartbeatResp(msg *Message) {
 		return
 	}
 	m.roundAnswered(p, msg.Round)
-	if p.beats > 0 && (p.state != restoring || p.beats >= restoreBeats) { // a message was lost, or the peer's disk is slow
+	p.full = msg.Unsure
+	if p.beats > 0 && m.now >= p.patience && (p.state != restoring || p.beats >= restoreBeats) { // a message was lost, or the peer's disk is slow
 		p.beats = 0
 		p.probe()
 	}

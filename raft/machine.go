@@ -95,6 +95,9 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	m.now = max(m.now, now)
 	m.out = out
 	m.log.trim(m.disk.tail, m.cfg.CacheBytes)
+	if m.cfg.Frugal {
+		m.log.trim(m.unneeded(), 0)
+	}
 	switch in.Kind {
 	case InWake:
 		m.wake()
@@ -123,6 +126,17 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	}
 	m.emit()
 	m.out = nil
+}
+
+// unneeded returns the index up to which the entries are applied here, and are on all peers that answer.
+func (m *Machine) unneeded() Index {
+	to := min(m.disk.tail, m.applied)
+	for i := range m.lead.peers {
+		if p := &m.lead.peers[i]; m.answers(p) && p.state != restoring {
+			to = min(to, p.match)
+		}
+	}
+	return to
 }
 
 // wake handles all deadlines that have passed.
@@ -219,6 +233,7 @@ func (m *Machine) View() View {
 	if m.role == Leader {
 		v.Settled = m.settled()
 		v.Lease = m.leaseUntil()
+		v.Cramped = m.cramped()
 	}
 	return v
 }

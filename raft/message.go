@@ -46,8 +46,7 @@ func (k MessageKind) String() string {
 //	HeartbeatResp                                                  the term
 //	SnapResp                                                       the term; installed: the reset
 //
-// The heartbeats of many groups travel as the rows of one frame. An answer that only repeats the Term and Round of its
-// row, without Doubt, travels as a single bit. So a HeartbeatResp must use no other field.
+// The heartbeats of many groups travel together, so a HeartbeatResp has only the Round and flags.
 type Message struct {
 	Kind  MessageKind
 	Fence Fence
@@ -64,7 +63,7 @@ type Message struct {
 	Commit   Index  // Append, Heartbeat, ReadIndexResp: the commit index; in a Heartbeat at most the index that To has acknowledged
 	Match    Index  // AppendResp: the logs are equal up to here; refused: where Runs end; SnapResp, ReadIndexResp, ProbeResp
 	Granted  bool   // PreVoteResp, VoteResp, AppendResp, SnapResp: yes; ReadIndexResp: Match is valid; Heartbeat(Resp): the answer may leave later
-	Unsure   bool   // PreVoteResp: yes, but the sender may have forgotten entries
+	Unsure   bool   // PreVoteResp: yes, but the sender may have forgotten entries; HeartbeatResp: its disk is full
 	Doubt    DoubtKind
 	Unfit    bool // the sender cannot lead now: see Machine.unfit
 	Force    Term // Vote: the leader of this term asked the sender to take over; 0: no leader did

@@ -25,6 +25,8 @@ type Options struct {
 
 	SnapshotBytes int // 16 MiB: growth of the log that triggers a snapshot, or the length of the last snapshot if that is more
 
+	Frugal bool // entries leave the memory as soon as they are applied and no peer lacks them, even within CacheBytes
+
 	Lease      bool // the leader may answer reads without asking the others: see View.Lease
 	LeaseDrift int  // 10: the difference in speed of two nodes' clocks, per mille, that leases allow for
 

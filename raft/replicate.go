@@ -21,6 +21,7 @@ type peer struct {
 	lost  bool   // gone for ever, or in Votes doubt: it must be replaced
 	doubt DoubtKind
 	unfit bool // it cannot lead now
+	full  bool // its disk is full
 	again bool // it has restarted, and must acknowledge match again: its disk may have been set back
 
 	state  peerState
@@ -33,6 +34,7 @@ type peer struct {
 
 	moved     bool // it has acknowledged something since the last heartbeat
 	beats     int  // heartbeats without progress although it lacks entries
+	patience  Time // until when a long message may be on its way, so that it is not repeated
 	round     Round
 	roundSent Time // when that round was sent
 
@@ -174,12 +176,19 @@ func (m *Machine) fitting(ents []Entry) []Entry {
 	return ents
 }
 
+// beatBytes is the length of entries that a busy network and disk handle between two heartbeats. Heartbeats overtake a longer message,
+// so their answers do not show that it was lost.
+const beatBytes = 512 << 10
+
 func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 	prev := p.next - 1
 	term, _ := m.log.term(prev)
 	m.send(p.id, p.node, &Message{
 		Kind: MsgAppend, Round: m.lead.round, Prev: prev, PrevTerm: term, Chain: chain, Commit: m.commit, Entries: ents,
 	}, 0)
+	if beats := costOf(ents) / beatBytes; beats > 0 {
+		p.patience = max(p.patience, m.now+Time(beats)*m.cfg.Heartbeat)
+	}
 	if p.state == probing {
 		p.waits = true
 		return
@@ -249,7 +258,9 @@ func (m *Machine) onAppendResp(msg *Message) {
 			n++
 		}
 	}
-	p.flying = n
+	if p.flying = n; msg.Match == m.log.last {
+		p.patience = 0
+	}
 	if p.doubt == NoDoubt && msg.Match > p.match {
 		p.match = msg.Match
 		m.noteProgress(p)

@@ -178,6 +178,8 @@ func (m *Machine) onDisk(e DiskEvent) {
 		m.handOver()
 	case DiskFull:
 		m.disk.full = true
+	case DiskBusy:
+		m.disk.waiting = m.now
 	case DiskWell:
 		m.disk.stalled = false
 	case DiskRoom:

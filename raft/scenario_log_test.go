@@ -105,6 +105,18 @@ var logs = []scenario{
 		s.recv(Message{Kind: MsgReadIndexResp, From: 3, Granted: true, Commit: 4})
 		require.Equal(t, Index(1), s.m.commit, "compared with the leader of another term")
 	}},
+	{"raft:L5 a candidate forgets what it has compared with the last leader", func(t *testing.T) {
+		ents := logOf(1, 2, 2, 2)
+		s := newSolo(t, diskWith(stored{voters: 3, term: 2, commit: 1, log: ents}))
+		s.recv(Message{Kind: MsgAppend, Prev: 4, PrevTerm: 2, Chain: chainOf(ents), Commit: 1})
+		s.timeout()
+		s.recv(Message{Kind: MsgPreVoteResp, Round: s.m.ballot.number, Granted: true})
+		require.Equal(t, Candidate, s.m.role)
+		s.recv(Message{Kind: MsgHeartbeat, From: 3, Commit: 4}) // another candidate has won the same term
+		s.recv(Message{Kind: MsgReadIndexResp, From: 3, Granted: true, Commit: 4})
+		require.Equal(t, ReplicaID(3), s.m.leader)
+		require.Equal(t, Index(1), s.m.commit, "its entries 2 to 4 may differ from ours")
+	}},
 	{"raft:L5 a heartbeat commits only entries that its receiver has acknowledged", func(t *testing.T) {
 		s := newSolo(t, diskWith(stored{voters: 3, term: 1}))
 		s.lead()

@@ -158,6 +158,7 @@ type View struct {
 	Doubt      DoubtKind
 	Lease      Time // reads may be answered while the clock is below this; 0: there is no lease
 	Refuses    bool // the replica refuses writes, because its disk is full or stalled
+	Cramped    bool // the leader lacks a majority because of full disks, on which only commands that make room can be committed for long
 	Settled    bool // a leader that has committed an entry of its term: it may answer reads and change the members
 	Installing bool // the state machine is loading a snapshot
 	Taking     bool // a snapshot of this replica is being written

@@ -153,6 +153,7 @@ type driver struct {
 	out raft.Output // of the present Step
 
 	batch   *batch   // the Saves for the next flush; nil while the log actor has it
+	writing int      // size of the entries in the batch that the log actor has
 	saving  []*group // the groups with Saves for it, in order of arrival
 	saved   []*group // the groups with Saves that have become durable since the last drain
 	loads   int      // reads under way in the log actor
@@ -407,7 +408,7 @@ func (d *driver) handOver() {
 	}
 	d.saving = slices.Delete(d.saving, 0, n)
 	b := d.batch
-	d.batch = nil
+	d.batch, d.writing = nil, bytes
 	d.took(d.host.log.Tell(b))
 }
 
@@ -420,7 +421,7 @@ func (d *driver) returned(b *batch) {
 	}
 	d.room, d.unwritten = b.room, d.unwritten-int64(b.bytes)
 	b.reset()
-	d.batch = b
+	d.batch, d.writing = b, 0
 	if d.ending {
 		d.goOnEnding()
 		return
@@ -428,11 +429,17 @@ func (d *driver) returned(b *batch) {
 	d.handOver()
 }
 
+// stallBytes is the length of a flush for which it gets the time of raft.Options.DiskStall once more.
+const stallBytes = 8 << 20
+
 // watchDisk reports to the groups when a flush takes longer than the limit, and when it ends.
 func (d *driver) watchDisk() {
 	since := d.host.flushing.Load()
+	waited := d.host.sys.Elapsed() - time.Duration(since)
 	switch {
-	case d.stalled == 0 && since != 0 && d.host.sys.Elapsed()-time.Duration(since) >= d.stall:
+	case d.stalled == 0 && since != 0 && d.writing >= stallBytes && waited/time.Duration(1+d.writing/stallBytes) < d.stall:
+		d.news = append(d.news, diskNews{raft.DiskBusy})
+	case d.stalled == 0 && since != 0 && waited >= d.stall:
 		d.stalled = since
 		d.news = append(d.news, d.host.diskNews(raft.DiskStalled))
 	case d.stalled != 0 && since != d.stalled:

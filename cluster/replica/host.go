@@ -161,6 +161,7 @@ func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
 	h.opt.Raft.CacheBytes = cmp.Or(opt.Raft.CacheBytes, h.opt.Limits.CacheBytes/max(1, len(opt.Groups)))
 	h.opt.Raft.TailBytes = cmp.Or(opt.Raft.TailBytes, h.opt.Limits.TailBytes/max(1, len(opt.Groups)))
 	h.opt.Raft.SnapshotBytes = cmp.Or(opt.Raft.SnapshotBytes, math.MaxInt) // the log asks for snapshots: see cutQueue
+	h.opt.Raft.Frugal = true
 	h.opt.Ports.Log = cmp.Or(opt.Ports.Log, slog.Default())
 	if h.opt.Ports.Clock == nil {
 		h.opt.Ports.Clock = sys.Elapsed

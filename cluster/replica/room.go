@@ -13,6 +13,7 @@ import (
 //
 //	the log is too long      writes of clients wait in the driver until snapshots have shortened it
 //	the disk is full         they fail, unless they delete keys; other nodes take the lead if they can
+//	most followers are full  they fail in the same way
 //	its last blocks remain   only entries that delete all keys are appended, on leaders and on followers
 //
 // So the records of snapshots always find room, and a node can delete its way out of a full disk.
@@ -61,17 +62,18 @@ func (g *group) stepWaiting() (n int) {
 	if d.room.waits && leads {
 		return 0
 	}
+	full := d.room.full || g.view.Cramped
 	for _, s := range g.waiting {
 		bytes := int64(len(s.Data))
 		fits := func(room int64) bool { return d.unwritten+bytes <= room }
-		if !leads || !d.room.full && fits(d.room.entries) {
+		if !leads || !full && fits(d.room.entries) {
 			g.propose(s.Proposal, false)
 			continue
 		}
 		switch effect := s.effect(s.Data); {
 		case effect == Deletes && fits(d.room.entries), effect == Empties && fits(d.room.last):
 			g.propose(s.Proposal, true)
-		case !d.room.full && bytes <= d.room.entries: // there may be room after the next flush
+		case !full && bytes <= d.room.entries: // there may be room after the next flush
 			g.refuse(s.ID, raft.Busy)
 		default:
 			g.refuse(s.ID, raft.DiskRefuses)
