@@ -129,7 +129,7 @@ func appendSave(dst []byte, s *Save, replica uint64, doubt DoubtKind) ([]byte, i
 	for i := range s.Entries {
 		e := &s.Entries[i]
 		begin(recordKind(e.Kind), 0, e.Index, e.Term)
-		dst = sealSum(append(dst, e.Data...), at, e.Sum)
+		dst = sealSum(appendData(dst, e.Data), at, e.Sum)
 	}
 	if s.Snap != nil {
 		begin(recSnap, 0, s.Snap.Index, s.Snap.Term)
@@ -147,6 +147,26 @@ func appendSave(dst []byte, s *Save, replica uint64, doubt DoubtKind) ([]byte, i
 	dst = appendU64(appendU64(dst, s.Hard.Vote), s.Hard.Commit)
 	return seal(appendU64(appendU64(dst, s.Hard.Chain), replica), at), n
 }
+
+// longData is the length of the steps in which appendData copies a long entry.
+const longData = 1 << 20
+
+// appendData appends the data of an entry. Go cannot interrupt a single copy, so a long one would keep the node from its heartbeats.
+// A buffer that grows for a long entry gets room for the rest of the flush, so that the entry is not copied again.
+func appendData(dst, data []byte) []byte {
+	if len(data) > longData && cap(dst)-len(dst) < len(data) {
+		dst = append(make([]byte, 0, len(dst)+len(data)+longData), dst...)
+	}
+	for len(data) > longData {
+		dst, data = appendStep(dst, data[:longData]), data[longData:]
+	}
+	return append(dst, data...)
+}
+
+// appendStep is append. The scheduler can interrupt a goroutine at its call.
+//
+//go:noinline
+func appendStep(dst, data []byte) []byte { return append(dst, data...) }
 
 func appendSnap(dst []byte, s *Snap) []byte {
 	dst = appendU64(appendU64(appendU64(dst, s.Chain), s.Bytes), s.Sum)

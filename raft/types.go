@@ -39,8 +39,8 @@ const (
 	entryKindsEnd
 )
 
-// MaxData is the largest size of an entry's data, in bytes.
-const MaxData = 64 << 20
+// MaxData is the largest size of an entry's data, in bytes: 64 MiB, and room for the caller's header.
+const MaxData = 65 << 20
 
 // Entry is an element of the log. Its Data never changes: machines, messages and disks share it.
 type Entry struct {

@@ -11,6 +11,7 @@ import (
 // Limits of the garbage that the process keeps.
 const (
 	leastGarbage = 16 << 20 // bytes; collecting less is not worth the time
+	tightGarbage = 4 << 20  // ... unless maxmemory is so low that leastGarbage would be a large part of the process
 	garbagePart  = 8        // an eighth of the memory in use
 	heapMargin   = 12 << 20 // bytes beyond maxmemory for the process's own data, and free cells between records
 )
@@ -43,7 +44,7 @@ func (c *Collector) pace(used, maxMemory int64) {
 	}
 	live, other := heapInUse()
 	// Every change stops the program for a moment, so ignore small ones.
-	if next := garbagePercent(max(used, live)); differs(next, c.percent) && os.Getenv("GOGC") == "" {
+	if next := garbagePercent(max(used, live), maxMemory); differs(next, c.percent) && os.Getenv("GOGC") == "" {
 		c.percent = next
 		debug.SetGCPercent(int(next))
 	}
@@ -69,11 +70,19 @@ func (b *background) run(task func()) {
 // differs reports whether two numbers differ by more than a tenth.
 func differs(a, b int64) bool { return math.Abs(float64(a)-float64(b)) > float64(b)/10 }
 
+// garbageFor returns the least garbage that may accumulate under a setting maxmemory.
+func garbageFor(maxMemory int64) int64 {
+	if maxMemory == 0 {
+		return leastGarbage
+	}
+	return min(leastGarbage, max(tightGarbage, maxMemory/garbagePart))
+}
+
 // garbagePercent returns how much garbage may accumulate before a collection, in percent of the memory in
-// use: an eighth, or leastGarbage if that is more. A collection is cheap, because the collector does not
+// use: an eighth, or garbageFor if that is more. A collection is cheap, because the collector does not
 // look into records.
-func garbagePercent(used int64) int64 {
-	return min(100, max(100/garbagePart, 100*leastGarbage/max(1, used)))
+func garbagePercent(used, maxMemory int64) int64 {
+	return min(100, max(100/garbagePart, 100*garbageFor(maxMemory)/max(1, used)))
 }
 
 // heapLimit returns the size at which the collector runs regardless of the percentage. It keeps the process
@@ -84,7 +93,7 @@ func garbagePercent(used int64) int64 {
 // collection found in use. other is the memory of the process beside the heap.
 func heapLimit(maxMemory, live, other int64) int64 {
 	limit := maxMemory + maxMemory/8 + heapMargin
-	if maxMemory == 0 || maxMemory >= 1<<60 || limit < live+live/garbagePart+leastGarbage+other {
+	if maxMemory == 0 || maxMemory >= 1<<60 || limit < live+live/garbagePart+garbageFor(maxMemory)+other {
 		return math.MaxInt64
 	}
 	return limit

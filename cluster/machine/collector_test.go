@@ -20,7 +20,7 @@ func TestTheLimitOfTheHeapIsFarAboveTheLiveHeap(t *testing.T) {
 	} {
 		got := heapLimit(tt.maxMemory, tt.live, tt.other)
 		assert.Equal(t, tt.want, got)
-		assert.Greater(t, float64(got), float64(tt.live)*(1+float64(garbagePercent(tt.live))/100)+float64(tt.other), "the percentage must start a collection before the limit does: %v", tt)
+		assert.Greater(t, float64(got), float64(tt.live)*(1+float64(garbagePercent(tt.live, tt.maxMemory))/100)+float64(tt.other), "the percentage must start a collection before the limit does: %v", tt)
 	}
 }
 

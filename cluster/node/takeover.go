@@ -11,6 +11,7 @@ import (
 	"duva/cache"
 	"duva/cluster/session"
 	"duva/persist/rdb"
+	"duva/resp"
 )
 
 // A new cluster takes over the dump of the server that creates it. The dumpLoader reads the dump as at the start of a
@@ -38,44 +39,65 @@ const restoreAgain = 20 * time.Millisecond
 
 var (
 	loadRow     = entryCommands.Lookup([]byte(cache.Load.Name))
-	restoreRow  = entryCommands.Lookup([]byte("restore"))
 	restoreName = []byte("restore")
 	restoreHow  = [][]byte{[]byte("REPLACE"), []byte("ABSTTL")}
 )
 
 // restore proposes the items of a part. The part returns to the dumpLoader when all of them have been applied.
 func (a *shardActor) restore(m *loadPart) {
-	n, j, count := a.node, &m.job, m.items.Len()
+	n, j := a.node, &m.job
 	now := n.now()
 	j.clear(n)
-	j.keys, j.calls = make([]cache.Key, 0, count), make([]cache.Call, 0, count)
+	var commands [][][]byte
+	var databases []int
 	var enc rdb.Encoder
 	for item := m.items.Cursor(); item.Next(); {
-		args := append([][]byte{restoreName, item.Key, strconv.AppendInt(nil, item.Deadline, 10), item.AppendPayload(nil, &enc)}, restoreHow...)
-		row := restoreRow
-		if deadline, ok := a.fromOrigin(&item, now); ok {
-			row, args = loadRow, loadCommand(item.Key, deadline, []byte("dump"), args[3])
+		for _, args := range a.commandsOf(&item, &enc, now) {
+			commands, databases = append(commands, args), append(databases, item.DB)
 		}
-		i := len(j.keys)
-		j.keys = append(j.keys, n.layout.Key(item.Key))
-		j.calls = append(j.calls, cache.Call{Cmd: row, Args: args, Keys: j.keys[i : i+1], DB: item.DB, Now: now})
-		j.parts[j.keys[i].Shard].batch.Add(&j.calls[i])
+	}
+	j.keys, j.calls = make([]cache.Key, 0, 2*len(commands)), make([]cache.Call, len(commands))
+	for i, args := range commands {
+		row, first := entryCommands.Find(args), len(j.keys)
+		for _, key := range args[row.FirstKey : row.LastKey+1] {
+			j.keys = append(j.keys, n.layout.Key(key))
+		}
+		j.calls[i] = cache.Call{Cmd: row, Args: args, Keys: j.keys[first:], DB: databases[i], Now: now}
+		j.parts[j.keys[first].Shard].batch.Add(&j.calls[i])
 	}
 	j.send(n, func() { a.restored(m) })
 	a.complete()
+}
+
+// commandsOf returns the commands that create an item: one, unless the value is too long for an entry. Then it counts as the value of a client.
+func (a *shardActor) commandsOf(item *cache.Cursor, enc *rdb.Encoder, now cache.Millis) [][][]byte {
+	args := append([][]byte{restoreName, item.Key, strconv.AppendInt(nil, item.Deadline, 10), item.AppendPayload(nil, enc)}, restoreHow...)
+	if resp.CommandLen(args) > cache.MaxReplicated-entrySlack && !a.writesBehind(item) {
+		return cache.InParts(args)
+	}
+	if deadline, ok := a.fromOrigin(item, now); ok {
+		args = loadCommand(item.Key, deadline, []byte("dump"), args[3])
+	}
+	return [][][]byte{args}
+}
+
+// writesBehind reports whether an origin would receive an item that is written like the value of a client.
+func (a *shardActor) writesBehind(item *cache.Cursor) bool {
+	if item.DB != 0 || a.fetches == nil {
+		return false
+	}
+	line := a.fetches.table.Line(item.Key)
+	return line >= 0 && a.node.origins[line].line.Behind
 }
 
 // fromOrigin reports whether an item of a dump must be stored as a value that was loaded from its origin, and returns its deadline. This
 // concerns all items of lines with `write behind`, because clients have written the present values of their keys to the origin. It
 // must not receive those of the dump again.
 func (a *shardActor) fromOrigin(item *cache.Cursor, now cache.Millis) (deadline cache.Millis, ok bool) {
-	if item.DB != 0 || item.Loaded || a.fetches == nil {
+	if item.Loaded || !a.writesBehind(item) {
 		return item.Deadline, item.DB == 0 && item.Loaded
 	}
 	line := a.fetches.table.Line(item.Key)
-	if line < 0 || !a.node.origins[line].line.Behind {
-		return 0, false
-	}
 	if ttl := a.node.origins[line].line.TTL.Milliseconds(); item.Deadline == 0 && ttl > 0 {
 		return now + ttl, true
 	}
@@ -94,7 +116,7 @@ func (a *shardActor) restored(m *loadPart) {
 			case len(line) == 0 || line[0] != '-':
 			case bytes.HasPrefix(line, []byte("-CLUSTERDOWN")), bytes.HasPrefix(line, []byte("-UNKNOWN")):
 				again = true
-			default:
+			case m.err == nil: // the first error is the cause
 				m.err = fmt.Errorf("a key cannot be written: %s", line[1:])
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"duva/cluster/internal/bulk"
 	"duva/raft"
 )
 
@@ -69,9 +70,12 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Head returns the part of a frame before its body.
-func Head(kind Kind, body []byte) (head [HeadBytes]byte) {
-	binary.LittleEndian.PutUint32(head[:], uint32(len(body)))
-	binary.LittleEndian.PutUint32(head[4:], sum(kind, body))
+func Head(kind Kind, body []byte) (head [HeadBytes]byte) { return HeadOf(kind, body, nil) }
+
+// HeadOf is Head for a body that consists of two parts.
+func HeadOf(kind Kind, begin, end []byte) (head [HeadBytes]byte) {
+	binary.LittleEndian.PutUint32(head[:], uint32(len(begin)+len(end)))
+	binary.LittleEndian.PutUint32(head[4:], crc32.Update(sum(kind, begin), castagnoli, end))
 	head[8] = byte(kind)
 	return head
 }
@@ -166,7 +170,7 @@ func (in *Input) move(have int) {
 	if in.lent || cap(buf) < size {
 		buf = make([]byte, have, size)
 	}
-	copy(buf[:have], in.buf[in.at:])
+	bulk.Copy(buf[:have], in.buf[in.at:])
 	in.buf, in.at, in.lent = buf[:have], 0, false
 }
 

@@ -58,6 +58,22 @@ type Links interface {
 	Connections() []Connection
 }
 
+// Joiner is implemented by Links that can send a body in two parts. So they do not copy a long entry for each follower, which would keep
+// the sender from its heartbeats.
+type Joiner interface {
+	// QueueJoined is Queue for the body that consists of begin and end. It treats begin as Queue treats a body. end must never change.
+	QueueJoined(to raft.NodeID, kind Kind, begin, end []byte)
+}
+
+// QueueJoined calls the method of a Joiner, or else copies both parts.
+func QueueJoined(links Links, to raft.NodeID, kind Kind, begin, end []byte) {
+	if j, ok := links.(Joiner); ok {
+		j.QueueJoined(to, kind, begin, end)
+	} else {
+		links.Queue(to, kind, slices.Concat(begin, end))
+	}
+}
+
 // Line carries WATCH and transactions of one client. They need a connection of their own, because their effects last from one command to
 // the next.
 type Line interface {
@@ -112,8 +128,13 @@ type Sender struct {
 // Send encodes m and queues it until Flush. The answer to an idle heartbeat waits for another message to the same node, or for
 // the next pulse: otherwise each idle node would wake the others once more for every heartbeat.
 func (s *Sender) Send(to raft.NodeID, m *raft.Message) {
-	s.buf = AppendMessage(s.buf[:0], m)
-	s.Links.Queue(to, kindOf(m), s.buf)
+	var end []byte
+	if s.buf, end = appendBegin(s.buf[:0], m); len(end) >= Shared {
+		QueueJoined(s.Links, to, kindOf(m), s.buf, end)
+	} else {
+		s.buf = append(s.buf, end...)
+		s.Links.Queue(to, kindOf(m), s.buf)
+	}
 	if len(s.buf) >= Shared {
 		s.buf = nil
 	}

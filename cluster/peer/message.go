@@ -45,6 +45,12 @@ const (
 // AppendMessage appends the encoding of m to dst. Its Node must be the node that sends it, and the indexes of its entries
 // must follow Prev without gaps, as in all messages of a raft.Machine.
 func AppendMessage(dst []byte, m *raft.Message) []byte {
+	dst, end := appendBegin(dst, m)
+	return append(dst, end...)
+}
+
+// appendBegin appends the encoding of m without its end. The end is the data of the last entry or of a chunk, if nothing follows that.
+func appendBegin(dst []byte, m *raft.Message) (_, end []byte) {
 	dst = append(dst, byte(m.Kind))
 	dst = append(dst, m.Fence.Repl[:4]...)
 	has := fieldsOf(m)
@@ -52,9 +58,22 @@ func AppendMessage(dst []byte, m *raft.Message) []byte {
 		dst = binary.AppendUvarint(dst, v)
 	}
 	for ; has != 0; has &= has - 1 {
-		dst = appendField(dst, m, has&-has)
+		if field := has & -has; field != isUnfit { // it has no bytes, so the data before it can be the end
+			dst, end = appendField(append(dst, end...), m, field), endOf(m, field)
+		}
 	}
-	return dst
+	return dst, end
+}
+
+// endOf returns the bytes at the end of a field, which appendField leaves out.
+func endOf(m *raft.Message, field uint64) []byte {
+	switch field {
+	case hasEntries:
+		return m.Entries[len(m.Entries)-1].Data
+	case hasData:
+		return m.Data
+	}
+	return nil
 }
 
 // fieldsOf returns a bit for each field of m that is not zero.
@@ -108,7 +127,9 @@ func appendField(dst []byte, m *raft.Message, field uint64) []byte {
 			e := &m.Entries[i]
 			dst = append(binary.AppendUvarint(dst, uint64(e.Term)), byte(e.Kind))
 			dst = binary.LittleEndian.AppendUint32(dst, e.Sum)
-			dst = appendBytes(dst, e.Data)
+			if dst = binary.AppendUvarint(dst, uint64(len(e.Data))); i < len(m.Entries)-1 {
+				dst = append(dst, e.Data...)
+			}
 		}
 		return dst
 	case hasCut:
@@ -140,9 +161,9 @@ func appendField(dst []byte, m *raft.Message, field uint64) []byte {
 	case hasSubject:
 		return binary.AppendUvarint(dst, uint64(m.Subject))
 	case hasData:
-		return appendBytes(dst, m.Data)
+		return binary.AppendUvarint(dst, uint64(len(m.Data)))
 	}
-	return dst // isGranted, isUnsure, isUnfit: the bit is the value
+	return dst // isGranted, isUnsure: the bit is the value
 }
 
 func appendSnap(dst []byte, s *raft.SnapRef) []byte {

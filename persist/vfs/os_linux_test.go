@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -53,4 +54,15 @@ func TestFilesAreSyncedAtTheSameTime(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+// No read can show a sync. But the system refuses to sync a pipe, so the error shows that the call was made.
+func TestFilesAreSyncedWithoutTheSyncer(t *testing.T) {
+	r, w, err := os.Pipe()
+	require.NoError(t, err)
+	defer r.Close()
+	defer w.Close()
+	theSyncer.mu.Lock() // it declines as it does where io_submit is not allowed
+	defer theSyncer.mu.Unlock()
+	assert.ErrorIs(t, datasync(w), syscall.EINVAL)
 }

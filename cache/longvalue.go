@@ -1,0 +1,123 @@
+package cache
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strconv"
+
+	"duva/resp"
+)
+
+// A value can be longer than the longest command that a server accepts: it may have grown by many commands, or come from a dump. The
+// command that creates such a value travels in parts, which wait in a hash of the same slot:
+//
+//	HSET {7}duva:parts:1f0c 0 <the first bytes of the command>
+//	PEXPIRE {7}duva:parts:1f0c 3600000
+//	HSET {7}duva:parts:1f0c 1 <the next ones>
+//	PEXPIRE {7}duva:parts:1f0c 3600000
+//	RESTORE-PARTS key {7}duva:parts:1f0c 2
+//
+// The name of the hash has a digest of the command, so each step may be repeated. The key changes only with the last one. If that
+// never comes, the hash expires.
+
+const (
+	commandPartBytes = 256 << 10 // a part has less than three times as much, which is below the least proto-max-bulk-len
+	partsTime        = "3600000" // milliseconds
+)
+
+// RestoreParts is the last of the commands that InParts returns. Redis has no such command.
+var RestoreParts = Command{
+	Name: "restore-parts", Syntax: "key parts:key count:integer", Level: 4, Flags: Write | Admin | NoScript, Categories: CategoryKeyspace | CategoryDangerous,
+	KeyAccess: "RW update|RW access delete", Run: runRestoreParts,
+	Group: "generic", Since: "7.4.0", Complexity: "O(N) where N is the length of the value",
+	Summary: "Writes a value that is too long for one command, from the parts that an import or a restore has put into a hash",
+}
+
+// partable has the commands that may travel in parts: those that create the keys of a dump.
+var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool {
+	return !slices.Contains([]string{"set", "restore", "rpush", "sadd", "hset", "zadd"}, c.Name)
+}))
+
+// Partable reports whether InParts can divide a command.
+func Partable(args [][]byte) bool {
+	cmd := partable.Find(args)
+	return cmd != nil && cmd.AllowsArity(len(args))
+}
+
+// InParts returns short commands that together have the effect of a long one, which must be Partable. Their keys have the slot of its
+// key. Only the last one changes that key, and it fails if another one has failed. They share the memory of args.
+func InParts(args [][]byte) (commands [][][]byte) {
+	parts, digest := partsOf(args), sha256.New()
+	for _, part := range parts {
+		digest.Write(part)
+	}
+	name := []byte(hashTagFor(Slot(args[1])) + "duva:parts:" + hex.EncodeToString(digest.Sum(nil)[:16]))
+	for i, part := range parts {
+		commands = append(commands, [][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part}, [][]byte{[]byte("PEXPIRE"), name, []byte(partsTime)})
+	}
+	return append(commands, [][]byte{[]byte("RESTORE-PARTS"), args[1], name, []byte(strconv.Itoa(len(parts)))})
+}
+
+// partsOf returns a command in the form of resp.AppendCommand, in parts. It does not copy long arguments.
+func partsOf(args [][]byte) (parts [][]byte) {
+	short := []byte("*" + strconv.Itoa(len(args)) + "\r\n")
+	for _, arg := range args {
+		short = append(short, "$"+strconv.Itoa(len(arg))+"\r\n"...)
+		if len(arg) >= commandPartBytes {
+			parts, short = slices.AppendSeq(append(parts, short), slices.Chunk(arg, commandPartBytes)), nil
+		} else if short = append(short, arg...); len(short) >= commandPartBytes {
+			parts, short = append(parts, short), nil
+		}
+		short = append(short, "\r\n"...)
+	}
+	return append(parts, short)
+}
+
+// hashTagFor returns a hash tag with a slot.
+func hashTagFor(slot int) string {
+	for n := 0; ; n++ {
+		if tag := "{" + strconv.Itoa(n) + "}"; Slot([]byte(tag)) == slot {
+			return tag
+		}
+	}
+}
+
+// runRestoreParts runs the command in the parts, and deletes them. It needs no room, because the value takes their place.
+func runRestoreParts(s *Space, c *Call) {
+	count, ok := parseInteger(c, c.Args[3])
+	if !ok {
+		return
+	}
+	v, ok := s.openRead(c, &c.Keys[1], KindHash)
+	if !ok {
+		return
+	}
+	var parts [][]byte
+	for i := range min(count, int64(v.Len())) {
+		if part, found := v.AsHash().Get(strconv.AppendInt(nil, i, 10)); found {
+			parts = append(parts, part)
+		}
+	}
+	if int64(len(parts)) != count || count == 0 {
+		s.delete(c, &c.Keys[1])
+		c.Reply.Error("ERR parts of the value are missing: they could not be written, or were evicted")
+		return
+	}
+	joined := bytes.Join(parts, nil)
+	args, rest, ok := resp.CutCommand(nil, joined)
+	if !ok || len(rest) > 0 || !Partable(args) || !bytes.Equal(args[1], c.Args[1]) {
+		c.Reply.Error("ERR the parts are not a command that creates this key")
+		return
+	}
+	for i, arg := range args {
+		if len(arg) >= resp.OwnedBytes && len(arg) < len(joined)-len(joined)/16 {
+			args[i] = bytes.Clone(arg) // the cache keeps it, and must not keep the others
+		}
+	}
+	s.delete(c, &c.Keys[1])
+	inner := *c
+	inner.Cmd, inner.Args, inner.Keys = partable.Find(args), args, c.Keys[:1]
+	inner.Cmd.Run(s, &inner)
+}
