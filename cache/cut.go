@@ -6,6 +6,7 @@ import (
 
 	"duva/cache/types"
 	"duva/persist/rdb"
+	"duva/resp"
 )
 
 // Cut is a point-in-time view of a keyspace, or of one of its shards. It is written to a file or sent to a replica
@@ -144,6 +145,7 @@ func (p *cutPart) empty() *Items {
 func (p *cutPart) take(into *Items, d *dict, pn uint32) {
 	db, page := int(p.bases[d.number])-1, d.st.pages.at(pn)
 	d.st.fetch(page)
+	into.buf = slices.Grow(into.buf, d.stringBytes(pn))
 	for i := range page.each {
 		p.taken++
 		it := d.item(pn, i)
@@ -160,6 +162,17 @@ func (p *cutPart) take(into *Items, d *dict, pn uint32) {
 		}
 		into.add(it, db)
 	}
+}
+
+// stringBytes returns the room that the strings of a page need in Items. A buffer that grew with each of them would leave five times
+// as much garbage, which is megabytes for a page of long strings.
+func (d *dict) stringBytes(pn uint32) (n int) {
+	for i := range d.st.pages.at(pn).each {
+		if it := d.item(pn, i); it.kind() == KindString && it.length() < resp.OwnedBytes {
+			n += itemHeader + len(it.key()) + it.length()
+		}
+	}
+	return n
 }
 
 // takeLarge takes the next elements of large containers.

@@ -210,3 +210,9 @@ func (l *countedLinks) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 	l.sent.Add(1)
 	l.Links.Queue(to, kind, body)
 }
+
+// QueueJoined implements peer.Joiner.
+func (l *countedLinks) QueueJoined(to raft.NodeID, kind peer.Kind, begin, end []byte) {
+	l.sent.Add(1)
+	peer.QueueJoined(l.Links, to, kind, begin, end)
+}
