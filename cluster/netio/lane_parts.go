@@ -1,9 +1,6 @@
 package netio
 
-import (
-	"duva/cluster/importer"
-	"duva/resp"
-)
+import "duva/resp"
 
 // keptArgument is the length up to which the arguments of a command in parts stay for importing.replied, which needs keys, options
 // and deadlines.
@@ -11,11 +8,6 @@ const keptArgument = 64
 
 // noEffect stands for a part: if it fails, so does the command that joins the parts.
 var noEffect = resp.AppendCommandString(nil, "PING")
-
-// inParts returns the commands that replace one which the servers may refuse for its length, or nil.
-func (m *importing) inParts(args [][]byte) [][][]byte {
-	return importer.InParts(args, m.srv.node.Config().MaxBulkLen, m.srv.node.HasLog())
-}
 
 // putParts is put for a command that is too long.
 func (l *lane) putParts(job laneJob, args [][]byte, parts [][][]byte) error {

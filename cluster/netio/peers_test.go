@@ -149,6 +149,19 @@ func TestFramesOfOneTurnKeepTheirOrder(t *testing.T) {
 	}
 }
 
+func TestAFrameInTwoPartsArrivesAsOne(t *testing.T) {
+	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
+	got := make(chan string, 3)
+	b.receive = func(_ raft.NodeID, _ peer.Kind, body []byte) { got <- string(body) }
+	a.meet(b)
+	long := strings.Repeat("-", peer.Shared)
+	a.QueueJoined(b.id, peer.RaftData, []byte("short"), []byte(long))
+	a.QueueJoined(b.id, peer.RaftData, []byte(long), []byte(long+"!"))
+	a.Queue(b.id, peer.RaftData, []byte("next"))
+	a.Flush(b.id)
+	require.Equal(t, []string{"short" + long, long + long + "!", "next"}, []string{<-got, <-got, <-got})
+}
+
 // TestQueuedFramesKeepTheirOrder also fills the socket, because the receiver reads nothing while it is blocked.
 func TestQueuedFramesKeepTheirOrder(t *testing.T) {
 	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
