@@ -45,6 +45,7 @@ type importing struct {
 	keys     int64      // keys of the dump
 	obstacle error      // why the dump must not be loaded
 	evicted  evictions  // before the import
+	changes  bool       // load has begun to write keys; only its goroutine uses this
 	result   finished   // of FINISH
 }
 

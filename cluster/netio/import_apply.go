@@ -38,6 +38,7 @@ func (m *importing) load(dump io.ReaderAt, size int64) error {
 		return fmt.Errorf("no key has changed: %w", err)
 	}
 	m.enter(importLoads)
+	m.changes = true
 	if err := m.create(importer.NewDump(io.NewSectionReader(dump, 0, size), size, m.source.Replace)); err != nil {
 		return err
 	}
@@ -124,6 +125,10 @@ func (m *importing) replied(job *laneJob, fault string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var err error
+	command := job.command
+	if job.standsFor != nil {
+		command = job.standsFor
+	}
 	switch {
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
@@ -131,9 +136,9 @@ func (m *importing) replied(job *laneJob, fault string) {
 	case job.checks:
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
 	case m.stream != nil:
-		err = m.plan.Ended(job.db, job.command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.node.Now()})
+		err = m.plan.Ended(job.db, command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.node.Now()})
 	case fault != "": // in a restore no command follows that could come late
-		err = m.plan.Failed(job.db, job.command, fault)
+		err = m.plan.Failed(job.db, command, fault)
 	}
 	if err != nil {
 		m.endLocked(importFailed, err)

@@ -45,6 +45,8 @@ type laneJob struct {
 	queued  int64  // when it entered the lane, as a Unix time in milliseconds
 	checks  bool   // it is an EXISTS, which must find nothing
 	command []byte // in the form of resp.AppendCommand
+
+	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
 }
 
 // openLane starts the lane for a shard.
@@ -65,6 +67,9 @@ func (l *lane) change(f func()) {
 
 // put adds a command for a job without one. It waits while too many wait.
 func (l *lane) put(job laneJob, args [][]byte) error {
+	if parts := l.m.srv.node.InParts(args); parts != nil && job.standsFor == nil {
+		return l.putParts(job, args, parts)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for !l.ended && (len(l.out) >= laneBytes || len(l.next) >= laneJobs) {
@@ -75,7 +80,7 @@ func (l *lane) put(job laneJob, args [][]byte) error {
 	}
 	if job.db != l.db {
 		l.db = job.db
-		l.add(job, [][]byte{[]byte("SELECT"), strconv.AppendInt(nil, int64(job.db), 10)})
+		l.add(laneJob{db: job.db, offset: job.offset, checks: job.checks}, [][]byte{[]byte("SELECT"), strconv.AppendInt(nil, int64(job.db), 10)})
 	}
 	l.add(job, args)
 	l.moved.Broadcast()

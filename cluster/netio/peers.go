@@ -191,6 +191,13 @@ func (p *Peers) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 	}
 }
 
+// QueueJoined implements peer.Joiner.
+func (p *Peers) QueueJoined(to raft.NodeID, kind peer.Kind, begin, end []byte) {
+	if l := (*p.links.Load())[to]; l != nil {
+		l.outlet(kind.Purpose()).addJoined(kind, begin, end)
+	}
+}
+
 // Flush implements peer.Links.
 func (p *Peers) Flush(to raft.NodeID) {
 	if l := (*p.links.Load())[to]; l != nil {

@@ -160,11 +160,14 @@ func (o *outlet) state() (c peer.Connection, open bool) {
 }
 
 // add adds a frame to those that wait, unless it is too long for any node.
-func (o *outlet) add(kind peer.Kind, body []byte) {
-	head := peer.Head(kind, body)
+func (o *outlet) add(kind peer.Kind, body []byte) { o.addJoined(kind, body, nil) }
+
+// addJoined is add for a body in two parts. It does not copy the second one.
+func (o *outlet) addJoined(kind peer.Kind, begin, end []byte) {
+	head, length := peer.HeadOf(kind, begin, end), len(begin)+len(end)
 	o.mu.Lock()
-	full := o.waiting.bytes > 0 && o.waiting.bytes+len(body) > o.limit
-	if !o.open || full || len(body) > peer.MaxBody {
+	full := o.waiting.bytes > 0 && o.waiting.bytes+length > o.limit
+	if !o.open || full || length > peer.MaxBody {
 		o.dropped++
 		o.mu.Unlock()
 		if full {
@@ -172,7 +175,11 @@ func (o *outlet) add(kind peer.Kind, body []byte) {
 		}
 		return
 	}
-	o.waiting.add(head, body)
+	o.waiting.add(head, begin)
+	if len(end) > 0 {
+		o.waiting.parts = append(o.waiting.parts, end[:len(end):len(end)])
+		o.waiting.bytes += len(end)
+	}
 	o.mu.Unlock()
 }
 

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/bulk"
 	"duva/cluster/waiting"
 	"duva/config"
 	"duva/resp"
@@ -744,7 +744,7 @@ func (d *decoder) decode(space *cache.Space, s *replicated) (ok bool) {
 		}
 		for i, arg := range args {
 			if len(arg) >= resp.OwnedBytes {
-				args[i] = bytes.Clone(arg) // the cache keeps it, and must not keep the entry
+				args[i] = bulk.Clone(arg) // the cache keeps it, and must not keep the entry
 			}
 		}
 		keys, _ := cmd.CountKeys(args)
@@ -793,7 +793,7 @@ func (d *decoder) run(space *cache.Space, s *replicated) (ended bool) {
 
 // entryCommands are the commands that an entry may contain.
 var (
-	entryCommands = cache.NewTable(cache.Commands, script.Commands, []cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.Spare, {Name: "select", Arity: 2}, {Name: "multi", Arity: -1}, {Name: "exec", Arity: 1},
+	entryCommands = cache.NewTable(cache.Commands, script.Commands, []cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.RestoreParts, cache.Spare, {Name: "select", Arity: 2}, {Name: "multi", Arity: -1}, {Name: "exec", Arity: 1},
 		{Name: "level", Arity: -2}, {Name: "behind", Arity: -2}, {Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"}})
 	selectRow = entryCommands.Lookup([]byte("select"))
 	multiRow  = entryCommands.Lookup([]byte("multi"))

@@ -51,7 +51,7 @@ var commands = slices.Concat(configCommands, infoCommands, slowlogCommands, memo
 	saveCommands, latencyCommands, pubsubCommands, clientCommands, pauseCommands, trackingCommands, clusterCommands, waitCommands, watchCommands, importCommands, syncCommands, originCommands, originKeyCommands, unsentCommands, blockedCommands, healthCommands, hotKeyCommands, aclCommands, functionCommands)
 
 // Commands are the rows of the node's commands, without those of CLIENT.
-var Commands = rows(commands)
+var Commands = append(rows(commands), cache.RestoreParts)
 
 // All nodes of a process share these, because to make them takes a millisecond.
 var (

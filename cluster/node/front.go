@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/bulk"
 	"duva/cluster/waiting"
 	"duva/resp"
 )
@@ -246,7 +247,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 		f.flights.closed(seed)
 	}
 	terms := f.terms.encoded()
-	b := make([]byte, entryHeader, entryHeader+len(terms)+len(f.words)+size)
+	b := bulk.Make(entryHeader, entryHeader+len(terms)+len(f.words)+size)
 	binary.LittleEndian.PutUint64(b, uint64(f.clock))
 	binary.LittleEndian.PutUint64(b[8:], seed)
 	b = append(append(b, terms...), f.words...)
@@ -313,7 +314,7 @@ func (f *front) fit(r *request, size int, judge func(*cache.Call) cache.Verdict)
 		if c.Cmd.Flags&cache.Write != 0 && c.Verdict != cache.Unloaded {
 			length := resp.CommandLen(f.texts.argsOf(c))
 			c.Verdict = judge(c)
-			if length > cache.MaxReplicated {
+			if f.tooLong(length) {
 				c.Verdict = cache.TooLong
 			}
 			if c.DB != 0 {

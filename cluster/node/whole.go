@@ -59,7 +59,7 @@ func (f *front) fitWhole(r *request, e *proposal, size int, settled bool, judge 
 	switch {
 	case r.tries >= wholeTries:
 		verdict = cache.Touched
-	case length > cache.MaxReplicated:
+	case f.tooLong(length):
 		verdict = cache.TooLong
 	}
 	b.Refuse(verdict)
