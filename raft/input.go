@@ -41,6 +41,7 @@ type Proposal struct {
 	ID   uint64
 	Data []byte
 	Sum  uint32 // CRC-32C of Data
+	Term Term   // the only term in which the entry may be appended; 0: any
 }
 
 // Read asks for a moment at which the state machine contains every entry that was committed when the read was asked (ReadIndex). Its

@@ -31,6 +31,10 @@ type Options struct {
 	LeaseDrift int  // 10: the difference in speed of two nodes' clocks, per mille, that leases allow for
 
 	Whims Whims // for simulations; 0 in production
+
+	// Announce makes a leader send each new commit index at once, and not with the next entry or heartbeat. It is for followers whose
+	// clients wait until an entry is applied.
+	Announce bool
 }
 
 // Whims are places where a simulation makes the machine do something legal but rare. A whim that is switched on

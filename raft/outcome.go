@@ -57,6 +57,8 @@ func (m *Machine) propose(ps []Proposal, frees bool) {
 func (m *Machine) proposeOne(p *Proposal) {
 	e := Entry{Index: m.log.last + 1, Term: m.term, Kind: Command, Sum: p.Sum, Data: p.Data}
 	switch {
+	case p.Term != 0 && p.Term != m.term:
+		m.done(Outcome{ID: p.ID, Of: OfProposal, Result: NotExecuted, Why: NotLeader})
 	case len(p.Data) > m.cfg.DataMax:
 		m.done(Outcome{ID: p.ID, Of: OfProposal, Result: NotExecuted, Why: TooLarge})
 	case m.disk.tailBytes > 0 && m.disk.tailBytes+e.cost() > m.cfg.TailBytes:

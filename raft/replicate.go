@@ -48,6 +48,8 @@ type peer struct {
 	chunk uint32   // next one to send
 	acked uint32   // chunks below this one are stored there
 	rests bool     // the file could not be read: send nothing before the next probe
+
+	told Index // the last commit index that Options.Announce or an Append has sent
 }
 
 // probe starts to find out again which entries or chunks the peer has. next stays as the first guess.
@@ -137,6 +139,10 @@ func (m *Machine) feedAll() {
 		if p.state == restoring && !p.lost {
 			m.feedFile(p)
 		}
+		if commit := min(m.commit, p.match); m.cfg.Announce && commit > p.told && !p.lost {
+			p.told = commit
+			m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: commit, Granted: true}, 0)
+		}
 	}
 	m.nudgeTarget(false)
 }
@@ -194,6 +200,7 @@ func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 		return
 	}
 	p.next += Index(len(ents))
+	p.told = min(m.commit, p.next-1)
 	p.flight[p.flying] = p.next - 1
 	p.flying++
 }
