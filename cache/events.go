@@ -119,9 +119,12 @@ func (s *Space) event(c *Call, k *Key, class EventClass, name string) {
 	s.eventIn(c, c.DB, k, class, name)
 }
 
+// Hear makes calls with the mark Unheard note their keyspace events all the same, or ends that. Their messages remain unheard.
+func (s *Space) Hear(on bool) { s.hearing = on }
+
 // eventIn is event for another database. The owner of the first key keeps all events of a call, so they stay in order.
 func (s *Space) eventIn(c *Call, db int, k *Key, class EventClass, name string) {
-	if s.store(k).notify&class != 0 && c.Marks&Unheard == 0 {
+	if s.store(k).notify&class != 0 && (c.Marks&Unheard == 0 || s.hearing) {
 		st := s.store(&c.Keys[0])
 		st.events = append(st.events, Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed})
 	}

@@ -70,7 +70,8 @@ type Space struct {
 	layout   *Layout
 	shards   []*shard // by number; nil: not part of this view
 	stores   []*store
-	sweeping int // index of the store where Due continues
+	sweeping int  // index of the store where Due continues
+	hearing  bool // see Hear
 
 	record    *record // &recording, or nil if there is no Recorder
 	recording record

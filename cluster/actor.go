@@ -119,7 +119,7 @@ func newMemberActor(m *Member) *memberActor {
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
 		moves:      moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1)},
-		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster},
+		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
 		leaders:    make(leaders, shards+1), reports: make([]replica.Report, shards+1), serves: make([]serving, shards),
 	}
 }

@@ -160,15 +160,14 @@ func (a *memberActor) create(dump bool) {
 		a.m.ports.Stop(err)
 		return
 	}
-	a.log.Info("cluster created", "node", idText(self.Node), "shards", self.Shards)
+	a.log.Info("cluster created", "node", idText(self.Node), "shards", a.m.cfg.Shards, "replicated", a.m.cfg.Replicated)
 }
 
 // enter begins to join the cluster of a node that has answered.
 func (a *memberActor) enter(to *contact) {
 	self := *a.m.self.Load()
 	if to.from.Shards != self.Shards {
-		a.m.ports.Stop(fmt.Errorf("the cluster of %s has %d shards, and this server was started with %d: start it again with --shards %d",
-			to.target, to.from.Shards, self.Shards, to.from.Shards))
+		a.m.ports.Stop(otherLayout(to.target, to.from.Shards, self.Shards))
 		return
 	}
 	a.m.presume(to.locked, to.encrypted)

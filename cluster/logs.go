@@ -28,8 +28,13 @@ func shardOf(g raft.Group) int { return int(g) - 1 }
 
 // Propose implements node.Cluster.
 func (l *logs) Propose(shard int, id uint64, entry []byte) bool {
+	return l.proposeIn(0, shard, id, entry)
+}
+
+// proposeIn is Propose for an entry that may only be appended in a term; 0: in any.
+func (l *logs) proposeIn(term raft.Term, shard int, id uint64, entry []byte) bool {
 	h := l.host.Load()
-	return h != nil && h.Submit(group(shard), raft.Proposal{ID: id, Data: entry, Sum: replica.Sum(entry)}, effectOf)
+	return h != nil && h.Submit(group(shard), raft.Proposal{ID: id, Data: entry, Sum: replica.Sum(entry), Term: term}, effectOf)
 }
 
 // effectOf returns the effect of an entry on the size of the data.
@@ -154,7 +159,7 @@ type shardState struct {
 func (s shardState) Apply(entries []raft.Entry, done func()) {
 	all := make([]node.Entry, len(entries))
 	for i := range entries {
-		all[i].Index = uint64(entries[i].Index)
+		all[i].Index, all[i].Term = uint64(entries[i].Index), uint64(entries[i].Term)
 		if entries[i].Kind == raft.Command { // the others are Raft's own and only count
 			all[i].Data = entries[i].Data
 		}

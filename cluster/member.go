@@ -63,6 +63,7 @@ type Member struct {
 	origins  uint32                 // see hashOrigins
 	differs  atomic.Pointer[string] // the address of a member with other origins; "" or nil: there is none
 	ref      actor.Ref[memberMessage]
+	reign    atomic.Pointer[reign]          // of a replicated server; nil: no leader is known
 	linked   atomic.Bool                    // links is set
 	received atomic.Int64                   // messages of other nodes, for CLUSTER INFO
 	failed   atomic.Int64                   // see chronicle
@@ -96,11 +97,18 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 			log.Close("the server is no member of a cluster")
 			return nil, errJournal
 		}
-		self.Node, self.Repl, cfg.Shards = id.Node, id.Repl, id.Shards
+		if cfg.Replicated && id.Shards != replicatedShards {
+			log.Close("the server is a member of a sharded cluster")
+			return nil, errSharded
+		}
+		self.Node, self.Repl, cfg.Shards, cfg.Replicated = id.Node, id.Repl, id.Shards, id.Shards == replicatedShards
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
-	self.Shards = cfg.Shards
+	if self.Shards = cfg.Shards; cfg.Replicated {
+		self.Shards, cfg.Shards = replicatedShards, 1
+		ports.Node.Submitter = submitter{m}
+	}
 	m.self.Store(&self)
 	m.presume(log == nil, log == nil)
 	ports.Node.Cluster, ports.Node.TellMemory = m, m.tellMemory
@@ -224,10 +232,11 @@ func policyOf(f config.Fsync) persist.Policy {
 func (m *Member) options(founder raft.NodeID) replica.Options {
 	self := m.self.Load()
 	opt := replica.Options{Raft: m.ports.Raft}
-	for g := range raft.Group(self.Shards + 1) {
+	for g := range raft.Group(m.cfg.Shards + 1) {
 		opt.Groups = append(opt.Groups, g)
 	}
 	opt.Raft.Lease = true // for --reads lease, which CONFIG SET may choose at any time
+	opt.Raft.Announce = m.cfg.Replicated
 	opt.Origin = func(raft.Group) (raft.Point, bool) { return raft.Origin(1, founder), founder == self.Node }
 	sender := peer.Sender{Links: m.links}
 	opt.Ports = replica.Ports{
@@ -247,6 +256,7 @@ func (m *Member) options(founder raft.NodeID) replica.Options {
 			m.logs.ended(g, &o)
 		},
 		Report: func(all []replica.Report) {
+			m.noteReign(all)
 			m.logs.noteLeads(all, m.clock.known())
 			m.ref.TellNext(reported{all, slices.Clone(m.logs.serves)})
 		},
@@ -286,6 +296,8 @@ func (m *Member) Receive(from raft.NodeID, frames []peer.Frame) {
 			if channel, message, ok := parsePublished(f.Body); ok {
 				m.Node.PublishShard(channel, message)
 			}
+		case peer.Submit, peer.Declined:
+			m.receiveSubmit(from, f)
 		case peer.Memory:
 			m.hearMemory(from, f.Body)
 		case peer.Pulse:

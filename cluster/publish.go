@@ -2,11 +2,15 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"duva/cluster/session"
 	"duva/cluster/view"
 	"duva/raft"
 )
+
+// silentTime is the time without a pulse after which commands for all nodes leave a node out, so that they do not wait for it.
+const silentTime = time.Second
 
 // publish makes the present knowledge available to clients: the replies about the cluster, and the node that runs the
 // commands for each shard.
@@ -22,7 +26,7 @@ func (a *memberActor) publish() {
 	a.vacated = a.vacated && len(a.topo.Members) < 2
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica(), Level: a.topo.Level, Shards: make([]session.Route, len(a.topo.Shards))}
+	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Shards: make([]session.Route, len(a.topo.Shards))}
 	for s := range r.Shards {
 		if a.founders > 0 || a.vacated { // commands wait as if the shard had no leader
 			continue
@@ -37,7 +41,7 @@ func (a *memberActor) publish() {
 		}
 	}
 	for _, m := range a.topo.Members {
-		if m.ID != a.self() && a.neighbour(m.ID).linked {
+		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < silentTime {
 			r.Peers = append(r.Peers, m.Peer)
 		}
 	}

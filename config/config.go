@@ -110,6 +110,7 @@ type Config struct {
 
 	// Cluster.
 	Cluster             bool
+	Replicated          bool
 	Join                []string // host:port[@cluster-port] of members, or of the nodes that form a cluster; see PeerAddress
 	ClusterSecretFile   string
 	ReplicationFactor   int
@@ -272,7 +273,7 @@ func (c *Config) PeerPort() int {
 func (c *Config) AnnouncedPort() int { return cmp.Or(c.ClusterAnnouncePort, c.Port, c.TLSPort) }
 
 // Member reports whether the settings ask for a cluster. A restarted member may lack them: its log says so, too.
-func (c *Config) Member() bool { return c.Cluster || len(c.Join) > 0 }
+func (c *Config) Member() bool { return c.Cluster || c.Replicated || len(c.Join) > 0 }
 
 // AsMember replaces defaults by those of a member of a cluster: each write is durable before its reply, and there are no
 // automatic dumps, because the log has all items.

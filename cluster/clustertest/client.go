@@ -118,7 +118,7 @@ func (c *client) send() {
 		l.line = w.Line(to.host, to.member.Node, func() time.Duration { return w.net.delay() }, l.replied, l.lost)
 		c.lines[to] = l
 		to.lines = append(to.lines, l)
-		if c.readonly {
+		if c.readonly && !w.Plan.Replicated {
 			l.skips = 1
 			l.line.Send(resp.AppendCommandString(nil, "READONLY"))
 		}
@@ -249,6 +249,9 @@ func (l *line) replied(r nodetest.Reply) {
 func (c *client) moved(slot, address string) {
 	w := c.w
 	w.sometimes("reply: MOVED")
+	if w.Plan.Replicated {
+		w.Failf("%s: a replicated server replies MOVED to %q", c.name, c.args)
+	}
 	if slot != strconv.Itoa(c.slot()) {
 		w.Failf("%s: MOVED names slot %s, but %q has slot %d", c.name, slot, c.args, c.slot())
 	}

@@ -102,6 +102,9 @@ func (j *jobs) check() {
 				}
 				left[n] = true
 			}
+			if j.w.Plan.Replicated {
+				break // each server has all elements
+			}
 		}
 	}
 	missing := 0

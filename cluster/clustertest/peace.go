@@ -287,6 +287,10 @@ func (w *World) checkRoutes() {
 		name, value, moved := "r"+strconv.Itoa(key), "", ""
 		for _, s := range w.servers {
 			text := w.ask(s, "GET", name)
+			if w.Plan.Replicated && (value == "" || text == value) && !strings.HasPrefix(text, "-") { // each node serves all keys
+				value = text
+				continue
+			}
 			if strings.HasPrefix(text, "-") {
 				if moved == "" {
 					moved = text

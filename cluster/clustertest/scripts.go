@@ -12,6 +12,8 @@ type form struct {
 	eval   []string // nil: as it is
 	digest bool     // the client sends only the digest of the script
 	multi  bool     // ... in a transaction of its own
+
+	behind [][]string // the client sends a transaction, with these commands behind its own
 }
 
 // scriptsWrite reports whether clients send scripts that write. Scripts cannot write on servers with origins.
@@ -40,6 +42,9 @@ return redis.call('LLEN', other)`
 // drawForm draws the form of a command.
 func (c *client) drawForm(args []string) (f form) {
 	w := c.w
+	if b, ok := c.script.(*banker); ok {
+		return form{behind: b.behind}
+	}
 	if !w.Plan.Scripts || !w.OneIn(3) {
 		return f
 	}
@@ -61,6 +66,15 @@ func (c *client) drawForm(args []string) (f form) {
 // sendForm sends the client's command in its form.
 func (l *line) sendForm() {
 	f, args := l.c.form, l.c.args
+	if f.behind != nil {
+		b := resp.AppendCommandString(resp.AppendCommandString(nil, "MULTI"), args...)
+		for _, args := range f.behind {
+			b = resp.AppendCommandString(b, args...)
+		}
+		l.parts, l.refusal = 3+len(f.behind), ""
+		l.line.Send(resp.AppendCommandString(b, "EXEC"))
+		return
+	}
 	if f.eval == nil {
 		l.line.Send(resp.AppendCommandString(nil, args...))
 		return

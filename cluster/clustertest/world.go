@@ -58,6 +58,7 @@ type Plan struct {
 	Behind                  int  // keys whose writes a database receives later
 	Through                 int  // ... before the replies
 	Reads                   string
+	Replicated              bool          // the servers have --replicated, and there is one shard
 	Busy                    bool          // clients hardly rest, and the cluster must stay at rest for some seconds in the end
 	Clocks                  bool          // wall clocks jump
 	ReplaceAfter            time.Duration // the setting replace-after; 0: the default
@@ -104,6 +105,9 @@ func DrawPlan(w *nodetest.World) Plan {
 	if w.Seed()%5 == 0 && p.Hoarders == 0 {
 		p.Consumers = 5
 	}
+	if p.Replicated = w.Seed()%7 < 2; p.Replicated {
+		p.Shards = 1
+	}
 	p.Scripts = w.Seed()/4%2 == 0
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
@@ -130,6 +134,9 @@ func (w *World) settings(of *server) []string {
 		}
 	}
 	all := []string{"--cluster", "yes", "--join", strings.Join(join, ","), "--shards", strconv.Itoa(p.Shards), "--replication-factor", strconv.Itoa(p.Factor)}
+	if p.Replicated {
+		all = append(all, "--replicated", "yes")
+	}
 	if p.Reads != "" {
 		all = append(all, "--reads", p.Reads)
 	}
@@ -254,6 +261,10 @@ func (w *World) run() {
 	}
 	for i := range w.Plan.Readers {
 		w.newClient("reader"+strconv.Itoa(i), &sharer{r: &w.registers, reads: true}).readonly = true
+	}
+	for i := 0; w.Plan.Replicated && i < 3; i++ {
+		name := "banker" + strconv.Itoa(i)
+		w.newClient(name, &banker{w: w, name: name})
 	}
 	for range w.Plan.Copiers {
 		w.newCopier()

@@ -194,9 +194,14 @@ func (a *shardActor) receive(m shardMessage) {
 		a.apply(a.node.replicated[m.shard])
 	case proposalEnded:
 		s := a.node.replicated[m.shard]
-		s.ended(m.id, m.end)
+		a.entryEnded(s, m.id, m.end)
 		a.advance(s)
 		s.settled()
+	case declined:
+		a.node.fromPeers.Add(-1)
+		a.receive(proposalEnded(m))
+	case submission:
+		a.receiveGuest(a.node.replicated[0], m)
 	case readConfirmed:
 		s := a.node.replicated[m.shard]
 		if !m.aside && m.end == Fresh && s.asksForScript(m.id) {
@@ -208,17 +213,17 @@ func (a *shardActor) receive(m shardMessage) {
 		a.advance(s)
 	case leadChanged:
 		s := a.node.replicated[m.shard]
-		if s.leads && !m.leads {
+		if s.leads && !m.leads && !a.node.Replicated() {
 			a.tracked.Emptied() // this node does not learn in time of changes by the next leader
 		}
 		s.lead(m.leads)
-		if !m.leads {
+		if !s.proposes() {
 			s.dismiss()
 		}
 		s.flights.leadMoved(m.shard, m.leads)
 		a.node.leadOrigins(s, m.leads)
 		a.node.deliver(s)
-		a.space.SetLed(m.shard, m.leads)
+		a.space.SetLed(m.shard, s.proposes())
 		a.advance(s)
 	case *install:
 		a.replace(a.node.replicated[m.shard], m)
@@ -300,9 +305,13 @@ func (a *shardActor) advance(s *replicated) {
 			break
 		}
 		s.gather.left(waiting-s.writes.n, sys.Elapsed())
-		if !cluster.Propose(s.number, seed, entry) {
+		if !a.proposeEntry(s, seed, entry) {
 			s.ended(seed, Busy)
 		}
+		a.admitGuests(s)
+	}
+	if len(s.guests) == 0 && !s.front.writing() && s.settles() {
+		a.admitGuests(s) // no transaction waits for the log any more
 	}
 	for s.reads.first != nil {
 		id := sys.Uint64()
@@ -416,9 +425,14 @@ func (a *shardActor) sweepLogged(now cache.Millis, still, more bool) {
 		a.sendAgain(now)
 		a.unloadPostponed(now)
 	}
+	expires := true
+	if a.node.Replicated() {
+		a.giveUp(a.node.replicated[0])
+		expires = a.node.replicated[0].leads
+	}
 	if !still {
 		a.due.reset()
-		more = a.space.Due(now, proposedItems, a.expire) || more
+		more = a.space.Due(now, proposedItems, a.expire) && expires || more
 		a.due.start(a.node, func() { a.sweepAgain(more && !a.due.refused()) })
 	} else {
 		a.sweepAgain(more)
@@ -511,6 +525,7 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 			return false
 		}
 		e := &p.entries[0]
+		s.fence(e.Term)
 		if len(e.Data) == 0 {
 			s.index, p.entries = e.Index, p.entries[1:]
 			continue
@@ -660,6 +675,8 @@ func (a *executor) runDecoded(s *replicated) (ended bool) {
 	} else if !d.decode(a.space, s) {
 		panic(fmt.Sprintf("node: entry %d of shard %d is damaged: %.80q", p.entries[0].Index, s.number, p.rest))
 	}
+	a.space.Hear(a.node.Replicated()) // each node of a replicated server publishes all keyspace events
+	defer a.space.Hear(false)
 	if !d.run(a.space, s) {
 		if p.decoded == nil {
 			p.decoded, a.decoder = d, new(decoder) // for the other shards

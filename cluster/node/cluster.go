@@ -103,4 +103,5 @@ func (e End) String() string {
 type Entry struct {
 	Index uint64
 	Data  []byte
+	Term  uint64
 }

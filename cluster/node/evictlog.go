@@ -109,7 +109,10 @@ func (a *shardActor) allowShard(s *replicated) {
 	switch {
 	case room == quota.Unlimited:
 		s.allowance = allowance{}
-	case s.leads && !s.held && s.slot() != nil:
+	case (s.leads || s.submits && s.writes.first != nil) && !s.held && s.slot() != nil:
+		if a.node.Replicated() {
+			room.Floor = 1 // no other shard could give way
+		}
 		a.allow(s, room, free, func(bytes int64, items int) int64 {
 			if room.Floor == quota.Never || a.node.pauses.still() {
 				return 0

@@ -44,9 +44,12 @@ func (c *Client) forward(w *work) {
 		return
 	}
 	c.forwardCall(call, func(fault string, unclear bool) {
-		if unclear {
+		switch {
+		case unclear:
 			c.Disconnect(fault)
-		} else {
+		case fault != "" && c.sess.PartPeer() != "":
+			call.Reply.Error(fault) // no other node can stand in for this one
+		default:
 			w.unrun = fault
 		}
 		w.round.Spend(c.node.sys.Elapsed() - began)
@@ -110,7 +113,7 @@ func (c *Client) forwardNext(w *work, b *cache.Batch) {
 // forwardCall sends a command to the leader of its shard and appends the answer to the reply of the call. Then it calls done. If there is no
 // answer, the reply is unchanged, and fault and unclear are those of unanswered.
 func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear bool)) {
-	command, peer := resp.AppendCommand(nil, c.sess.ForwardArgs(call.Cmd, call.Args)...), c.sess.PartPeer()
+	command, peer := c.sess.AppendForwarded(nil, call.DB, c.sess.ForwardArgs(call.Cmd, call.Args)), c.sess.PartPeer()
 	isWatch := call.Cmd.Name == "watch"
 	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && peer == "" // a script may write
 	reply := func(answer []byte, sent bool, err error) {
@@ -231,7 +234,7 @@ func (c *Client) waitFar(call *cache.Call) {
 	}
 	c.far, c.waits = w, true
 	c.public.blocked.Store(true)
-	w.end = c.node.ports.Cluster.Forward(c.node.shardOf(call), c.sess.Proto(), resp.AppendCommand(nil, call.Args...), true, func(answer []byte, sent bool, err error) {
+	w.end = c.node.ports.Cluster.Forward(c.node.shardOf(call), c.sess.Proto(), c.sess.AppendForwarded(nil, call.DB, call.Args), true, func(answer []byte, sent bool, err error) {
 		c.node.certainly(farAnswer{wait: w, answer: answer, sent: sent, err: err})
 	})
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/binary"
 	"strconv"
+	"time"
 
 	"duva/cache"
 	"duva/cluster/internal/bulk"
@@ -26,14 +27,15 @@ import (
 //
 // Each client has at most one batch for a shard, so the number of batches that wait is at most that of the clients.
 type front struct {
-	leads bool         // this node leads the shard
-	held  bool         // the replica has refused something: nothing is proposed or asked until retry
-	clock cache.Millis // time of the newest entry that was proposed or applied
-	index uint64       // of the last entry that has been applied completely
-	most  int          // entryBytes; tests lower it
-	words []byte       // a behindRow for each entry, or nil
-	texts texts        // of the entry that close returns
-	terms terms        // of the next entry
+	leads   bool         // this node leads the shard
+	submits bool         // it closes entries as a follower too: see Submitter
+	held    bool         // the replica has refused something: nothing is proposed or asked until retry
+	clock   cache.Millis // time of the newest entry that was proposed or applied
+	index   uint64       // of the last entry that has been applied completely
+	most    int          // entryBytes; tests lower it
+	words   []byte       // a behindRow for each entry, or nil
+	texts   texts        // of the entry that close returns
+	terms   terms        // of the next entry
 
 	allowance allowance // of the next entry
 	opened    balance   // of the entry that is being applied, if this front has proposed it
@@ -48,6 +50,9 @@ type front struct {
 	queues waiting.Queues[*waiter] // clients that wait for values; empty unless this node leads the shard
 
 	flights *flights // nil: no key has an origin
+
+	guests map[uint64][20]byte // the nodes whose entries this leader has passed on to its log, by the ids of these entries
+	lobby  []submission        // further ones, which wait: see receiveGuest
 
 	ready queue // batches to run now
 	back  queue // batches to return to their sessions, which find out where to run them
@@ -139,7 +144,9 @@ type proposal struct {
 	seed uint64
 	full bool // it had no room for all batches that waited
 	balance
-	parts queue // the batches whose commands it has; empty: there is no such entry
+	term  uint64        // in which it was submitted
+	until time.Duration // when the front gives it up, if it was submitted
+	parts queue         // the batches whose commands it has; empty: there is no such entry
 }
 
 // question is a Confirm under way.
@@ -201,7 +208,7 @@ func (f *front) close(now cache.Millis, seed uint64, settled bool, judge func(*c
 	switch {
 	case f.held || f.writes.first == nil:
 		return nil
-	case !f.leads:
+	case !f.proposes():
 		f.back.add(&f.writes)
 		f.held = true
 		return nil
@@ -373,6 +380,7 @@ func (f *front) refused(r *request) {
 // then another node or an earlier process has proposed it, or this front has given it up.
 func (f *front) applied(time cache.Millis, seed uint64) (parts queue) {
 	f.clock = max(f.clock, time)
+	delete(f.guests, seed)
 	parts, f.opened = f.take(seed)
 	return parts
 }
@@ -432,7 +440,7 @@ func (f *front) continues(r *request) {
 // ended handles an entry that will not be applied, or that this front will not recognize if it is applied.
 func (f *front) ended(seed uint64, end End) {
 	parts, _ := f.take(seed)
-	parts.detach(end == Busy, f.leads)
+	parts.detach(end == Busy, f.proposes())
 	if f.flights != nil && end != Unclear {
 		f.flights.dropped(seed)
 	}
@@ -504,6 +512,9 @@ func (f *front) confirmed(id uint64, end End) {
 			break
 		}
 	}
+	if f.submits && end != Fresh {
+		end = Busy // the node asks the next leader
+	}
 	switch end {
 	case Fresh:
 		f.ready.add(&reads)
@@ -524,8 +535,8 @@ func (f *front) confirmed(id uint64, end End) {
 // lead notes whether this node leads the shard. When the node ceases to lead, it returns the batches that are in no
 // entry. The others wait until their entries end.
 func (f *front) lead(leads bool) {
-	f.leads, f.held = leads, !leads
-	if !leads {
+	f.leads = leads
+	if f.held = !f.proposes(); f.held {
 		f.back.add(&f.writes)
 	}
 }
@@ -534,8 +545,12 @@ func (f *front) lead(leads bool) {
 // too long fail.
 func (f *front) retry(now cache.Millis) {
 	f.held = false
+	patience := longestWait
+	if f.submits {
+		patience = submitPatience
+	}
 	for _, q := range [...]*queue{&f.writes, &f.reads} {
-		for q.first != nil && q.first.batch.First.Now+longestWait.Milliseconds() < now {
+		for q.first != nil && q.first.batch.First.Now+patience.Milliseconds() < now {
 			f.fail(q.pop())
 		}
 	}

@@ -50,6 +50,8 @@ type Ports struct {
 	ForwardTo    func(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error))
 	PublishShard func(channel, message []byte)
 
+	Submitter Submitter // the other nodes of a replicated server; nil: the node stands alone, or its cluster is sharded
+
 	BeginLog BeginLog // creates a Journal for a node that has started without one; may be nil
 }
 
@@ -121,6 +123,7 @@ type Node struct {
 	pool       sync.Pool // of *work
 	shares     sync.Pool // of *sharedRound
 	nextClient atomic.Int64
+	fromPeers  atomic.Int64         // messages that wait: see tellFromPeer
 	elapsed    func() time.Duration // sys.Elapsed, stored so that a transaction allocates nothing for it
 
 	published         atomic.Int64 // bytes of the messages that wait in Publish
@@ -168,6 +171,11 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	if ports.Cluster != nil {
 		n.replicated = newReplicated(layout.Shards)
 		n.startQuotas()
+		if n.Replicated() {
+			// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
+			n.replicated[0].submits = len(ports.Origins) == 0
+			n.shared.SetReplicated(n.replicated[0].submits)
+		}
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
 	}
 	n.shared.Scripts.Logged.Store(ports.Cluster != nil)
@@ -235,11 +243,11 @@ func (n *Node) startShards(cfg *config.Config, wrap func(actor.Receiver[shardMes
 	for o := range n.layout.Owners {
 		a := &shardActor{owner: o, executor: executor{node: n, space: keyspace.Owned(o), owners: []int{o}}, tracked: n.newTable(o, cfg)}
 		a.watched = waiting.New(a.space)
-		*a.space.Attachment(new(cache.Call)) = script.NewEngine(n.shared.Scripts, member)
+		*a.space.Attachment(new(cache.Call)) = script.NewEngine(n.shared.Scripts, member && !n.Replicated())
 		if member {
 			a.judge, a.decoder = a.space.Judge, new(decoder)
 			for shard := o; shard < n.layout.Shards; shard += n.layout.Owners {
-				a.space.SetLed(shard, false)
+				a.space.SetLed(shard, n.replicated[shard].submits) // such a front evicts for its own writes
 			}
 		}
 		var r actor.Receiver[shardMessage] = a
@@ -260,6 +268,9 @@ func (n *Node) shardMessages() int {
 	shards := 1 + n.layout.Shards/n.layout.Owners // of one actor, at most
 	if n.ports.Cluster != nil {
 		size += (replicaMessages + deliveryMessages*origins) * shards
+		if n.Replicated() {
+			size += 2 * mostGuests // from the peers, and their ends from the replica
+		}
 	}
 	if origins > 0 {
 		size += origin.MostLoads(n.layout.Owners) + 5*origins // for each line a notice, a store and an installation, and the last two again after a change of the lead

@@ -30,7 +30,7 @@ const mostPops = 64
 // returns false if the command must pass the log.
 func (a *executor) mayWait(s *replicated, r *request) bool {
 	c := r.batch.First
-	if !s.leads || r.batch.Whole || c.Cmd.Flags&cache.Write == 0 || !c.Cmd.Blocks(c.Args) {
+	if !s.proposes() || r.batch.Whole || c.Cmd.Flags&cache.Write == 0 || !c.Cmd.Blocks(c.Args) {
 		return false
 	}
 	if s.flights != nil && !a.node.fetchesOf(&c.Keys[0]).Entire(&c.Keys[0]) && s.flights.through(c, false) {
@@ -53,7 +53,7 @@ func (a *executor) blockIf(s *replicated, r *request, c *cache.Call) {
 	r.batch.Reply.Truncate(c.From)
 	c.To, c.Empty = c.From, false
 	w := r.client.block(c, &s.queues)
-	if !s.leads {
+	if !s.proposes() {
 		w.again()
 	}
 }
@@ -284,7 +284,7 @@ func (a *executor) runPop(s *replicated, r *request) {
 		s.note(a.space, c)
 		return
 	}
-	w.stay(s.leads)
+	w.stay(s.proposes())
 }
 
 // stay returns a client to its place after a pop that has found nothing or will not run.

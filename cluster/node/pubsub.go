@@ -101,8 +101,13 @@ func appendSubscription(to *resp.Reply, kind, channel string, count int64) {
 	to.Int(count)
 }
 
-// publish: PUBLISH channel message. As in Redis Cluster, the reply counts the subscribers of this node only.
-func publish(a *nodeActor, _ *Client, call *cache.Call) {
+// publish: PUBLISH channel message. As in Redis Cluster, the reply counts the subscribers of this node only. In a replicated server, the
+// session runs the command on each node.
+func publish(a *nodeActor, c *Client, call *cache.Call) {
+	if c.sess.PublishesHere() {
+		call.Reply.Int(int64(a.channels.publish(string(call.Args[1]), call.Args[2])))
+		return
+	}
 	call.Reply.Int(int64(a.publish(call.Args[1], call.Args[2])))
 }
 
@@ -115,7 +120,11 @@ func (a *nodeActor) publish(channel, message []byte) int {
 }
 
 // publishShard: SPUBLISH shardchannel message. In a cluster the leader of the channel's slot runs it.
-func publishShard(a *nodeActor, _ *Client, call *cache.Call) {
+func publishShard(a *nodeActor, c *Client, call *cache.Call) {
+	if c.sess.PublishesHere() {
+		call.Reply.Int(int64(a.channels.publishShard(string(call.Args[1]), call.Args[2])))
+		return
+	}
 	call.Reply.Int(int64(a.publishShard(call.Args[1], call.Args[2])))
 }
 

@@ -162,7 +162,7 @@ func (n *Node) reportAll() {
 // report renews the report of the actor.
 func (a *shardActor) report() {
 	n, space := a.node, a.space
-	if routes := n.shared.Routes(); routes != nil {
+	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {
 		space = space.Only(routes.Shows)
 	}
 	r := &report{

@@ -27,7 +27,9 @@ func (waitedLong) toNode() {}
 func (n *Node) SetRoutes(r *session.Routes) {
 	n.pauses.mu.Lock()
 	n.shared.SetRoutes(r)
-	n.scope.Store(n.all.Only(r.Shows))
+	if !n.Replicated() {
+		n.scope.Store(n.all.Only(r.Shows))
+	}
 	woken := n.pauses.take(func(c *Client) bool { return c.until != 0 })
 	n.pauses.mu.Unlock()
 	wakeAll(woken)

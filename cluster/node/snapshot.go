@@ -223,6 +223,11 @@ func (a *shardActor) replace(s *replicated, m shardMessage) {
 	}
 	s.install, _ = m.(*install)
 	s.used.Store(s.install != nil)
+	s.endSubmitted(Unclear, func(*proposal) bool { return true }) // the snapshot may contain them
+	if s.submits {
+		s.dismiss() // it may have values for them
+		defer a.advance(s)
+	}
 	s.index = 0 // until the next entry has been applied, a lease allows no reads
 	a.space.ClearShard(s.number)
 	s.backlogs.clear()

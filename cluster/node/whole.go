@@ -107,7 +107,7 @@ func (f *front) besides(e *proposal) bool {
 			return true
 		}
 	}
-	return false
+	return len(f.guests) > 0
 }
 
 // changes reports whether writes in an entry may change one of the watched keys.

@@ -35,6 +35,8 @@ const (
 
 	Memory       // on the connection Beat: the quotas and needs of a node's shards, for nodes that know level 4
 	PublishShard // on the connection Data: Publish for a shard channel, from level 4 on
+	Submit       // on the connection Data: an entry that a follower of a replicated server asks the leader to append
+	Declined     // on the connection Data: the leader has not appended such an entry
 )
 
 // Purpose returns the connection that carries frames of this kind.

@@ -171,7 +171,7 @@ func (s *Session) chosen(args [][]byte) (db int, fault string) {
 		return 0, cache.ErrNotInteger
 	case n != int64(int32(n)):
 		return 0, "ERR value is out of range, value must between -2147483648 and 2147483647"
-	case n != 0 && s.shared.Routes() != nil:
+	case n != 0 && s.sharded(s.shared.Routes()):
 		return 0, errSelect
 	case n < 0 || n >= int64(s.shared.Layout.Databases):
 		return 0, "ERR DB index is out of range"

@@ -44,7 +44,7 @@ type division struct {
 type joiner interface {
 	// next returns the next part and the node for it, which may be "". args is nil after the last part.
 	next() (args [][]byte, peer string)
-	// add takes the reply to that part, which is no error.
+	// add takes the reply to that part, which is no error. Only a node that cannot be reached may give one.
 	add(reply resp.Value)
 	// join appends the reply to the whole command.
 	join(to *resp.Reply)
@@ -79,6 +79,9 @@ func splits(cmd *cache.Command) bool {
 // divides reports whether the session divides a command. text is the error that the command would get otherwise.
 func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	switch {
+	case s.whole():
+		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && len(to.Peers) > 0 || needsAll(to, cmd))
+		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || cmd.Name == "scan" || cmd.Name == "keys")
 	case !s.seesWhole() || !to.Member:
 		return false
 	case text == errCrossSlot:
@@ -166,7 +169,7 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 		d.fault = "UNKNOWN the outcome of this command is not known"
 	case reply.Kind == resp.KindError && bytes.HasPrefix(reply.Text, []byte("ERR unknown command")):
 		d.fault = "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
-	case reply.Kind == resp.KindError:
+	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = string(reply.Text)
 	default:
 		d.add(reply)
@@ -192,6 +195,9 @@ func isPart(cmd *cache.Command) bool { return slices.Contains(cache.Parts, cmd) 
 
 // ShardOf returns the shard of a command for one shard: that of its first key, or the one that a part names.
 func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
+	if layout.Shards == 1 {
+		return 0
+	}
 	if isPart(cmd) {
 		shard, _ := cache.ParseInt(args[1])
 		return int(shard)
@@ -206,7 +212,7 @@ func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 
 // Spreads reports whether shard channels have subscribers on all nodes, because clients take each node for the whole cluster.
 func (sh *Shared) Spreads(to *Routes) bool {
-	return to != nil && to.Level >= dividedLevel && sh.forwards.Load()
+	return to != nil && to.Level >= dividedLevel && (sh.forwards.Load() || sh.mode != sharded)
 }
 
 // together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.

@@ -65,6 +65,9 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	db := s.db
 	for i := range t.queue {
 		q, c := &t.queue[i], r.addCall()
+		if s.relay && s.whole() {
+			db = q.db
+		}
 		c.Args, c.DB, c.silent = q.args, db, silent
 		c.Now, c.Seed = s.micros/1000, seed+uint64(i)
 		if s.admitQueued(r, c, q); q.cmd == s.shared.selectDB && s.allows(q.cmd, q.args) {
@@ -101,7 +104,9 @@ func (s *Session) beginExec(r *Round, t *transaction) {
 	if s.watches != nil {
 		e.watched, e.at = true, s.watches.at
 	}
-	if t.slot == noSlot && r.routes != nil && (t.any&cache.Write != 0 || e.at != "") { // FLUSHALL: any shard can be the first to be emptied
+	if s.whole() {
+		e.slot = 0
+	} else if t.slot == noSlot && r.routes != nil && (t.any&cache.Write != 0 || e.at != "") { // FLUSHALL: any shard can be the first to be emptied
 		shard := max(0, slices.IndexFunc(r.routes.Shards, func(to Route) bool { return to.Led }))
 		if s.watches != nil {
 			shard = s.watches.shard
@@ -132,7 +137,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		row = denied(q.cmd, fault)
 	}
 	c.Cmd = row
-	if row.Run == nil || r.routes == nil && row.Group == "cluster" {
+	if row.Run == nil || !s.sharded(r.routes) && row.Group == "cluster" {
 		c.by = own
 		return
 	}
@@ -141,7 +146,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		c.Cmd = row
 	}
 	r.exec.writes = r.exec.writes || row.Flags&cache.Write != 0
-	if r.routes != nil && row.Scope != cache.ScopeKeys && row.Scope != cache.ScopePatterns {
+	if s.sharded(r.routes) && row.Scope != cache.ScopeKeys && row.Scope != cache.ScopePatterns {
 		r.exec.wide = true
 		if row.Flags&cache.Write != 0 && cache.AllowsFlush(q.args) {
 			r.exec.flushes = append(r.exec.flushes, flush{len(r.calls) - 1, queued{cmd: row, args: q.args}})
@@ -161,8 +166,10 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 }
 
 // redirectExec is redirect for a transaction with keys of a slot.
-func (s *Session) redirectExec(to *Routes, slot int, writes bool) (text string, waits bool) {
+func (s *Session) redirectExec(to *Routes, slot int, writes, watched bool) (text string, waits bool) {
 	switch {
+	case s.whole():
+		return s.routeWhole(to, watched || writes && s.shared.mode != submitting)
 	case slot == noSlot:
 		return "", false
 	case slot == manySlots:
@@ -182,7 +189,7 @@ func (s *Session) rerouteExec(r *Round, giveUp bool) (waits, forward bool) {
 	}
 	text := errNoMember
 	if r.routes != nil { // else the node has left the cluster
-		text, waits = s.redirectExec(r.routes, r.exec.slot, r.exec.writes)
+		text, waits = s.redirectExec(r.routes, r.exec.slot, r.exec.writes, r.exec.watched)
 	}
 	e, at := &r.exec, ""
 	if e.away = s.forwards(text); e.away {
@@ -196,10 +203,22 @@ func (s *Session) rerouteExec(r *Round, giveUp bool) (waits, forward bool) {
 	case waits:
 	case e.watched && at != e.at:
 		r.Touch()
+	case e.away && s.tracking != 0 && remembers(&r.batches[0]):
+		r.FailExec(errNoCopy)
 	case e.away && e.wide:
 		r.FailExec(errWideElsewhere)
 	}
 	return waits, e.away
+}
+
+// remembers reports whether the client keeps copies of values that a batch reads.
+func remembers(b *cache.Batch) bool {
+	for c := b.First; c != nil; c = c.Next {
+		if c.Marks&cache.Remembers != 0 && c.Cmd.Flags&cache.ReadOnly != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Transaction describes the transaction of an Exec round: whether it writes, and in a cluster the shard of its keys. shard is

@@ -26,7 +26,8 @@ func (s *Session) Forward() { s.forward = true }
 // forwards reports whether a command is forwarded that would get the error text. A client with CLIENT TRACKING gets MOVED,
 // because only the leader can notify it of changes.
 func (s *Session) forwards(text string) bool {
-	return (s.forward || s.shared.forwards.Load()) && !s.relay && (s.tracking == 0 || s.division != nil) && strings.HasPrefix(text, "MOVED ")
+	asked := (s.forward || s.shared.forwards.Load()) && (s.tracking == 0 || s.division != nil)
+	return (asked || s.whole()) && !s.relay && strings.HasPrefix(text, "MOVED ")
 }
 
 // travels reports whether another node can run a command with keys for the client. SSUBSCRIBE and SUNSUBSCRIBE cannot, because they
@@ -50,7 +51,7 @@ func (s *Session) admitForward(r *Round, cmd *cache.Command, args [][]byte) bool
 		return true
 	}
 	c := s.addOwn(r)
-	c.Cmd, c.Args, c.Reply = cmd, args, &r.mine
+	c.Cmd, c.Args, c.DB, c.Reply = cmd, args, s.db, &r.mine
 	r.kind, s.last = Forward, cmd
 	return true
 }
@@ -76,7 +77,7 @@ func (s *Session) AppendExec(to []byte, r *Round) (_ []byte, n int) {
 	to, n = resp.AppendCommandString(to, "MULTI"), 1
 	for c := r.batches[0].First; c != nil; c = c.Next {
 		if !isDenied(c.Cmd) {
-			to = resp.AppendCommand(to, s.ForwardArgs(c.Cmd, c.Args)...)
+			to = s.AppendForwarded(to, c.DB, s.ForwardArgs(c.Cmd, c.Args))
 			n++
 		}
 	}

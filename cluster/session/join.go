@@ -172,7 +172,7 @@ func (s *splitting) join(to *resp.Reply) {
 	}
 }
 
-// eachNode runs a subcommand of PUBSUB on all nodes. It unites lists of names, and adds up numbers.
+// eachNode runs PUBLISH or a subcommand of PUBSUB on all nodes. It unites lists of names, and adds up numbers.
 type eachNode struct {
 	args  [][]byte
 	peers []string // that have not replied yet; "" is this node
@@ -190,7 +190,9 @@ func (e *eachNode) next() ([][]byte, string) {
 }
 
 func (e *eachNode) add(reply resp.Value) {
-	e.peers = e.peers[1:]
+	if e.peers = e.peers[1:]; reply.Kind == resp.KindError {
+		return // messages do not reach its subscribers either
+	}
 	for i := range reply.List {
 		if e.lists {
 			e.names[string(reply.List[i].Text)] = true

@@ -23,6 +23,7 @@ type transaction struct {
 type queued struct {
 	cmd  *cache.Command
 	args [][]byte
+	db   int // that was selected when the command arrived; only that of a forwarded command counts
 }
 
 const queuedBytes = 32 // the size of a queued
@@ -162,7 +163,7 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 	if r.routes != nil {
 		t.locate(cmd, args)
 	}
-	t.queue = append(t.queue, queued{cmd, args})
+	t.queue = append(t.queue, queued{cmd, args, s.db})
 	t.any |= flags
 	if mayWrite(cmd, flags) {
 		t.any |= cache.Write

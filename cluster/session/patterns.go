@@ -9,7 +9,7 @@ func (s *Session) open(cmd *cache.Command, args [][]byte, routes *Routes) (row *
 	switch {
 	case option == "":
 		return cmd, ""
-	case routes != nil:
+	case s.sharded(routes):
 		return nil, cache.ErrorOfPatterns(option)
 	case s.bound && !s.user.AllowsAllKeys(cmd):
 		return nil, "ERR " + option + " option of SORT denied due to insufficient ACL permissions."

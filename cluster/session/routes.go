@@ -113,7 +113,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 
 // Mode returns the name by which clients know whether the node belongs to a cluster.
 func (sh *Shared) Mode() string {
-	if sh.Routes() == nil {
+	if sh.Routes() == nil || sh.mode != sharded {
 		return "standalone"
 	}
 	return "cluster"
@@ -121,7 +121,7 @@ func (sh *Shared) Mode() string {
 
 // readOnly: READONLY and READWRITE
 func readOnly(s *Session, args [][]byte, out *resp.Reply) {
-	if s.shared.Routes() == nil {
+	if !s.sharded(s.shared.Routes()) {
 		out.Error(errAlone)
 		return
 	}
@@ -132,7 +132,7 @@ func readOnly(s *Session, args [][]byte, out *resp.Reply) {
 
 // asking: ASKING. Clients send it after an ASK redirection, which no node returns.
 func asking(s *Session, _ [][]byte, out *resp.Reply) {
-	if s.shared.Routes() == nil {
+	if !s.sharded(s.shared.Routes()) {
 		out.Error(errAlone)
 		return
 	}
@@ -146,7 +146,10 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		return fmt.Sprintf("ERR %s needs level %d, the cluster has %d", strings.ToUpper(cmd.Name), cmd.Level, to.Level), false
 	}
 	if cmd == s.shared.exec && s.multi != nil {
-		return s.redirectExec(to, s.multi.slot, s.multi.any&cache.Write != 0)
+		return s.redirectExec(to, s.multi.slot, s.multi.any&cache.Write != 0, s.watches != nil)
+	}
+	if s.whole() {
+		return s.redirectWhole(to, cmd, args)
 	}
 	keys, _ := cmd.CountKeys(args)
 	if keys == 0 {

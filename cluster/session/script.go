@@ -28,8 +28,8 @@ func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bo
 	if fault != "" {
 		return nil, args, fault
 	}
-	routes := r.routes
-	if fault = p.Refuses(cmd, routes != nil); fault != "" {
+	routes, bounded := r.routes, s.sharded(r.routes)
+	if fault = p.Refuses(cmd, bounded); fault != "" {
 		return nil, args, fault
 	}
 	if p.NeedsMemory() && !queued && s.shared.full() {
@@ -40,13 +40,13 @@ func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bo
 	}
 	form := script.All
 	switch {
-	case routes != nil && string(args[2]) == "0" && !queued:
+	case bounded && string(args[2]) == "0" && !queued:
 		form = script.Pure
-	case routes != nil && string(args[2]) == "0" || p.Confined && !p.Writes:
+	case bounded && string(args[2]) == "0" || p.Confined && !p.Writes:
 		form = script.Reads
 	case p.Confined:
 		form = script.Writes
-	case routes != nil:
+	case bounded:
 		form = script.Shard
 	}
 	return s.rowOf(r, p, cmd, form, args, forwarded), args, ""

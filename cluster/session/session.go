@@ -30,8 +30,9 @@ type Shared struct {
 	Monitored func() bool
 
 	users    atomic.Pointer[acl.Users]
-	maxBulk  atomic.Int64           // longest argument in bytes; 0: the limit given to New
-	gate     atomic.Uint32          // a Gate
+	maxBulk  atomic.Int64  // longest argument in bytes; 0: the limit given to New
+	gate     atomic.Uint32 // a Gate
+	mode     mode
 	routes   atomic.Pointer[Routes] // nil: the node stands alone
 	logged   atomic.Bool            // see SetLogged
 	forwards atomic.Bool            // see ForwardCommands
@@ -140,6 +141,7 @@ type Session struct {
 
 	mute mute
 
+	borrowed bool        // db is that of a forwarded command: see unwrap
 	division *division   // the command whose parts the session runs; nil: none
 	limits   resp.Limits // of an authenticated client
 }
@@ -268,6 +270,9 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			if args == nil {
 				break
 			}
+			if s.relay {
+				args = s.unwrap(args)
+			}
 		}
 		if !s.admit(r, args, seed) {
 			s.held = args
@@ -344,7 +349,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 	case cache.ScopeAll:
-		if r.routes != nil && cmd.Flags&cache.Write != 0 {
+		if s.sharded(r.routes) && cmd.Flags&cache.Write != 0 {
 			if len(r.calls) > 0 {
 				return false
 			}
@@ -381,7 +386,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 		switch {
-		case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && r.routes == nil:
+		case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && !s.sharded(r.routes):
 			s.refuse(r, cmd, errAlone)
 			return true
 		case cmd == s.shared.watch && s.answerWatch(r, cmd, args, ""):
@@ -440,7 +445,9 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	}
 	first := len(r.keys)
 	target := s.locate(&r.keys, cmd, args)
-	if r.routes != nil {
+	if s.whole() {
+		target = 0
+	} else if r.routes != nil {
 		if target = shardOf(r.keys[first:]); cmd.Scope == cache.ScopeKeys && !cmd.HasKeys() && isPart(cmd) {
 			target = ShardOf(s.shared.Layout, cmd, args)
 		}
@@ -539,7 +546,7 @@ func (s *Session) admitAlone(r *Round, cmd *cache.Command, args [][]byte, seed u
 		return
 	}
 	r.walk = cmd.Walk(s.shared.Layout, &c.Call)
-	if r.routes != nil {
+	if s.sharded(r.routes) {
 		r.walk.Only(r.routes.Shows)
 	}
 	if r.walk.Done() { // nothing to visit: the reply is an error

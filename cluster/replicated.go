@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"duva/cluster/node"
+	"duva/cluster/peer"
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// A replicated server is a cluster with a single shard, whose nodes all accept writes: see node.Submitter. This file carries the entries
+// of the followers to the leader, and its refusals back.
+//
+//	Submit    | term (8) | entry |
+//	Declined  | id (8) | node.End (1) |
+
+// replicatedShards stands for the number of shards in the identity of a replicated server, on disk and in the handshake. No sharded cluster
+// has so many, so the two modes refuse each other, and so do releases that know only one.
+const replicatedShards = 1<<16 + 1
+
+var errSharded = errors.New("the directory has the log of a sharded cluster, which cannot become replicated: start the server without " +
+	"--replicated, or take a backup and restore it into new nodes")
+
+// otherLayout returns the error for a server that cannot join the cluster of a target, because their numbers of shards differ.
+func otherLayout(target string, theirs, ours int) error {
+	switch {
+	case theirs == replicatedShards:
+		return fmt.Errorf("the nodes of %s are replicated, and this server was started for a sharded cluster: start it again with --replicated", target)
+	case ours == replicatedShards:
+		return fmt.Errorf("the cluster of %s is sharded, and this server was started with --replicated: start it again with --cluster --shards %d instead", target, theirs)
+	}
+	return fmt.Errorf("the cluster of %s has %d shards, and this server was started with %d: start it again with --shards %d", target, theirs, ours, theirs)
+}
+
+// reign is a term of the only shard, and its leader. It never changes.
+type reign struct {
+	term   raft.Term
+	leader raft.NodeID
+}
+
+// noteReign publishes the leader that this node's replica follows. It runs in turns of the replicas' driver.
+func (m *Member) noteReign(reports []replica.Report) {
+	for i := range reports {
+		v := &reports[i].View
+		switch known := m.reign.Load(); {
+		case !m.cfg.Replicated || reports[i].Group == metaGroup:
+		case v.Leader == 0:
+			m.reign.Store(nil)
+		case known == nil || known.term != v.Term:
+			next := &reign{v.Term, v.Node}
+			if v.Leader == v.Self {
+				next.leader = m.self.Load().Node
+			}
+			m.reign.Store(next)
+		}
+	}
+}
+
+// submitter implements node.Submitter.
+type submitter struct{ *Member }
+
+// Submit implements node.Submitter.
+func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok bool) {
+	r := s.reign.Load()
+	switch {
+	case r == nil || leads != (r.leader == s.self.Load().Node):
+		return 0, false
+	case leads:
+		return uint64(r.term), s.Append(uint64(r.term), id, entry)
+	}
+	body := binary.LittleEndian.AppendUint64(make([]byte, 0, 8+len(entry)), uint64(r.term))
+	s.links.Send(r.leader, peer.Submit, append(body, entry...))
+	return uint64(r.term), true
+}
+
+// Append implements node.Submitter.
+func (s submitter) Append(term, id uint64, entry []byte) bool {
+	return s.logs.proposeIn(raft.Term(term), 0, id, entry)
+}
+
+// Decline implements node.Submitter.
+func (s submitter) Decline(to [20]byte, id uint64, end node.End) {
+	s.links.Send(to, peer.Declined, append(binary.LittleEndian.AppendUint64(nil, id), byte(end)))
+}
+
+// receiveSubmit handles a frame of the kind Submit or Declined.
+func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
+	if !m.cfg.Replicated || len(f.Body) <= 8 || !m.linked.Load() {
+		return
+	}
+	number, rest := binary.LittleEndian.Uint64(f.Body), f.Body[8:]
+	switch end := node.End(rest[0]); {
+	case f.Kind == peer.Submit:
+		m.Node.Submitted(from, number, rest)
+	case end == node.Busy || end == node.DiskFull:
+		m.Node.Declined(number, end)
+	}
+}

@@ -1,0 +1,100 @@
+package session
+
+import (
+	"strconv"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// A node of a replicated server has routes with a single shard, but its clients must not notice: they use all databases, and keys of any
+// slots together, and never get MOVED. Nearly all commands run on the node's own copy. The session forwards these to the leader:
+//
+//   - WATCH and its transaction, because only the leader knows which entry comes next;
+//   - the parts of SCAN and KEYS, so that a cursor is valid at each node;
+//   - all commands for keys if the node has no copy, and all writes if keys have origins.
+
+// mode says how a node is part of a cluster.
+type mode uint8
+
+const (
+	sharded    mode = iota // or the node stands alone
+	replicated             // writes go to the leader
+	submitting             // replicated, and each node accepts writes
+)
+
+// SetReplicated makes the node part of a replicated server. submits reports whether it accepts writes as a follower. Call it before the
+// first session begins.
+func (sh *Shared) SetReplicated(submits bool) {
+	if sh.mode = replicated; submits {
+		sh.mode = submitting
+	}
+}
+
+// sharded reports whether routes are those of a cluster whose clients have to keep to slots.
+func (s *Session) sharded(to *Routes) bool { return to != nil && s.shared.mode == sharded }
+
+// whole reports whether the node is part of a replicated server.
+func (s *Session) whole() bool { return s.shared.mode != sharded }
+
+const errNoCopy = "ERR client-side caching needs a command that runs on this node, but only the leader can run this one: connect to the leader"
+
+// redirectWhole is redirect for a replicated server.
+func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
+	switch {
+	case cmd == s.shared.watch, isPart(cmd):
+		return s.routeWhole(to, true)
+	case cmd.Scope == cache.ScopeSession, cmd.Scope == cache.ScopeNode, cmd.Scope == cache.ScopeWalk:
+		return "", false
+	}
+	writes := mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)
+	text, waits = s.routeWhole(to, writes && s.shared.mode != submitting)
+	if !writes && s.tracking != 0 && s.multi == nil && s.forwards(text) {
+		return errNoCopy, false
+	}
+	return text, waits
+}
+
+// routeWhole is route for a replicated server. With atLeader, no follower may run the commands.
+func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool) {
+	switch {
+	case !to.Member:
+		return errNoMember, false
+	case to.Shards[0].Held && !atLeader && !s.pause.misses:
+		return "", false
+	}
+	return s.route(to, 0, true)
+}
+
+// inDatabase is the first word of a command that a node of a replicated server forwards: INDB number command. Many clients share the
+// connection, so SELECT would not do.
+const inDatabase = "indb"
+
+// AppendForwarded appends a command that another node is to run in a database.
+func (s *Session) AppendForwarded(to []byte, db int, args [][]byte) []byte {
+	if db == 0 || !s.whole() {
+		return resp.AppendCommand(to, args...)
+	}
+	return resp.AppendCommand(to, append([][]byte{[]byte(inDatabase), strconv.AppendInt(nil, int64(db), 10)}, args...)...)
+}
+
+// unwrap returns the command that another node has sent, without inDatabase. Its database stays selected until the next command arrives,
+// because the session may have to repeat it.
+func (s *Session) unwrap(args [][]byte) [][]byte {
+	if s.borrowed {
+		s.db, s.borrowed = 0, false
+	}
+	if len(args) < 3 || !cache.Is(args[0], inDatabase) {
+		return args
+	}
+	db, ok := cache.ParseInt(args[1])
+	if !ok || db < 0 || db >= int64(s.shared.Layout.Databases) {
+		return args
+	}
+	s.db, s.borrowed = int(db), true
+	return args[2:]
+}
+
+// PublishesHere reports whether a message of the session is for the subscribers of this node only, because it is a part of a divided
+// command.
+func (s *Session) PublishesHere() bool { return s.whole() && (s.relay || s.division != nil) }
