@@ -25,7 +25,7 @@ const (
 	compareWork   = 3      // for an element of a list that is searched
 	copyWork      = 40     // for an element that is copied with its neighbours
 	matchWork     = 40     // for each unit of Pattern.work
-	combineWork   = 80     // for a member of a set in a union, an intersection or a difference
+	combineWork   = 125    // for a member of a set in a union, an intersection or a difference
 	scoreWork     = 250    // the same for a sorted set, and for a member that is added to one
 	placeWork     = 100    // for a member whose distance is computed
 	sortWork      = 15     // for an element, and each doubling of their number
