@@ -90,5 +90,6 @@ func (c *check) end(err error) {
 		c.file.Close()
 		c.file = nil
 	}
+	c.buf = nil // the check of each group stays until the next one
 	c.then(c.chunks, err)
 }
