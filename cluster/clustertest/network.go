@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"duva/cluster/node/nodetest"
@@ -24,6 +25,8 @@ type network struct {
 
 	short map[wire]bool          // wires that lose long packets, as a wrong MTU does: a connection with a long frame ends
 	clogs map[wire]time.Duration // delays of the connections for data, while those for heartbeats are as fast as ever
+
+	relayed map[string]int64 // by the hash tags that clients have entered: when another node ran the last forwarded command, as Reply.At
 }
 
 // wire is the way from one server to another.
@@ -432,7 +435,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 		return func(string) {}
 	}
 	var c *line
-	greeted := proto < 3
+	greeted, plain := proto < 3, string(command)
 	c = &line{to: to, orphan: func(string) { finish(nil, true, errTimeout) }}
 	c.line = w.Line(to.host, to.member.Node, w.net.delay, func(r nodetest.Reply) {
 		if !greeted {
@@ -440,6 +443,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 			return
 		}
 		answer := bytes.Clone(r.Raw)
+		w.net.note(plain, r)
 		c.orphan = nil
 		c.line.Close()
 		w.After(w.net.delay(), func() { finish(answer, true, nil) })
@@ -455,6 +459,20 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 		if how == "" && c.orphan != nil {
 			c.orphan = nil
 			c.line.Close()
+		}
+	}
+}
+
+// note records when another node has run a command, if its client wants to know.
+func (n *network) note(command string, r nodetest.Reply) {
+	for _, refusal := range []string{"-MOVED", "-TRYAGAIN", "-NOSCRIPT"} {
+		if bytes.HasPrefix(r.Raw, []byte(refusal)) {
+			return
+		}
+	}
+	for tag := range n.relayed {
+		if strings.Contains(command, "{"+tag+"}") {
+			n.relayed[tag] = r.At
 		}
 	}
 }

@@ -15,7 +15,8 @@ import (
 type private struct {
 	w      *World
 	name   string
-	number int // counts the sets of keys
+	number int    // counts the sets of keys
+	tag    string // the hash tag of the present set
 	draw   *nodetest.Private
 	models []*nodetest.Model
 }
@@ -32,13 +33,21 @@ func newPrivate(w *World, name string) *private {
 // anew makes the client use new keys.
 func (p *private) anew() {
 	p.number++
-	p.draw = nodetest.NewClustered(p.w.World, fmt.Sprintf("%s.%d", p.name, p.number), p.w.Plan.Clocks)
+	delete(p.w.net.relayed, p.tag)
+	p.tag = fmt.Sprintf("%s.%d", p.name, p.number)
+	p.draw = nodetest.NewClustered(p.w.World, p.tag, p.w.Plan.Clocks)
 	p.models = []*nodetest.Model{p.draw.Model}
 }
 
-func (p *private) next() []string { return p.draw.Draw() }
+func (p *private) next() []string {
+	p.w.net.relayed[p.tag] = 0
+	return p.draw.Draw()
+}
 
 func (p *private) replied(args []string, r nodetest.Reply) {
+	if at := p.w.net.relayed[p.tag]; at != 0 { // the command ran at the time of another node
+		r.At = at
+	}
 	var first error
 	p.models = slices.DeleteFunc(p.models, func(m *nodetest.Model) bool {
 		err := m.Judge(args, r)

@@ -220,7 +220,7 @@ func newWorld(bare *nodetest.World, p Plan) *World {
 		w.through = newThrough(w)
 	}
 	w.Observe = w.look // it traces no messages between actors, because they would hide the rest of the trace
-	w.net = network{w: w, cuts: map[wire]bool{}, short: map[wire]bool{}, clogs: map[wire]time.Duration{}}
+	w.net = network{w: w, cuts: map[wire]bool{}, short: map[wire]bool{}, clogs: map[wire]time.Duration{}, relayed: map[string]int64{}}
 	for range p.Servers {
 		w.newServer()
 	}

@@ -160,6 +160,9 @@ func (f *front) add(r *request) {
 	r.last, r.until = nil, nil
 	if r.batch.Whole && r.batch.First.Answered() {
 		f.ready.push(r)
+	} else if r.effects != nil && r.effects.urgent {
+		r.next = nil
+		f.writes.precede(&queue{r, r, 1})
 	} else if hasWrite(r.batch) {
 		f.writes.push(r)
 	} else {

@@ -23,6 +23,7 @@ type effects struct {
 	shard   int // Whole: the node stands alone
 	waiting []*effect
 	held    bool // the log has refused a notice: nothing is sent until the next sweep
+	urgent  bool // the batch has such a notice, and precedes the writes of clients, which could be in its way again
 
 	sent    []*effect
 	calls   []cache.Call
@@ -83,8 +84,11 @@ func (s *effects) judge(c *cache.Call) cache.Verdict {
 	switch k := &c.Keys[0]; {
 	case e.loadedKey != nil && !l.table.Current(&e.load):
 		return cache.Touched // the load is outdated
-	case c.Cmd.Name == cache.Outdate.Name && (l.writing.has(k) || !l.actor.space.IsLoaded(k)):
+	case c.Cmd.Name != cache.Outdate.Name:
+	case !l.actor.space.IsLoaded(k):
 		return cache.Touched // the value is from a client
+	case l.writing.has(k):
+		return cache.Down // an earlier call may write the key, or may not, as a script does: the effect is sent again
 	}
 	return cache.Accepted
 }
@@ -94,7 +98,7 @@ func (a *shardActor) effectsEnded(s *effects) {
 	now, sent, ran := a.timeIn(s.shard), s.sent, true
 	replies := s.batch.Reply.AppendTo(nil)
 	calls, keys, first := s.calls, s.keys, s.batch.First // the end of a notice may send the next batch
-	s.sent = nil
+	s.sent, s.urgent = nil, false
 	for i, e := range sent {
 		c := &calls[i]
 		if ran = ran && c != first; ran {
@@ -128,7 +132,9 @@ func (a *shardActor) unstored(e *effect, never bool) {
 // sendAgain sends the notices that the log has refused.
 func (a *shardActor) sendAgain(now cache.Millis) {
 	for _, s := range a.fetches.writing.effects {
-		s.held = false
+		if s.held {
+			s.urgent, s.held = true, false
+		}
 		s.send(now)
 	}
 }
