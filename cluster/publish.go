@@ -17,6 +17,7 @@ const silentTime = time.Second
 func (a *memberActor) publish() {
 	v := view.New(a.state())
 	a.m.view.Store(v)
+	a.showSentinels(v)
 	if a.topo.Member(a.self()) != nil && !a.leaving {
 		a.logSuccessors()
 		a.history.compare(v, a.now(), a.m.Node.Note)
@@ -63,6 +64,7 @@ func (a *memberActor) state() view.State {
 	s := view.State{
 		Topology: &topo, Self: a.member(), Repl: a.m.self.Load().Repl, TTL: a.m.cfg.TTL.Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
+		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why
@@ -96,6 +98,7 @@ func (a *memberActor) state() view.State {
 		}
 		s.Nodes[id] = view.Node{
 			Health: a.health(id), Linked: n.linked, Fault: fault, Heard: a.m.sys.NowMillis() - (now - n.heard).Milliseconds(), Offset: n.offset,
+			SentinelPort: n.sentinelPort,
 		}
 	}
 	return s

@@ -136,11 +136,11 @@ type bundled struct {
 	peer string // host:port for other nodes; "": this node
 }
 
-// members returns the nodes of the cluster by CLUSTER NODES, or this node alone.
+// members returns the nodes of the cluster by CLUSTER MEMBERS, or this node alone.
 func (s *Server) members(ctx context.Context) (all []bundled) {
 	v := s.attendant()
 	defer v.close()
-	list, err := v.answer(ctx, "CLUSTER", "NODES")
+	list, err := v.answer(ctx, "CLUSTER", "MEMBERS")
 	if err == nil && list.Err() == "" && s.peers != nil {
 		for line := range strings.Lines(string(list.Text)) {
 			fields := strings.Fields(line) // id host:port@cluster-port flags ...
@@ -176,7 +176,7 @@ func (s *Server) diagnose(ctx context.Context, w io.Writer, key []byte) error {
 		commands []string
 	}{
 		{"info.txt", []string{"INFO everything"}},
-		{"cluster.txt", []string{"CLUSTER INFO", "CLUSTER NODES", "CLUSTER MOVES"}},
+		{"cluster.txt", []string{"CLUSTER INFO", "CLUSTER MEMBERS", "CLUSTER MOVES"}},
 		{"latency.txt", []string{"LATENCY LATEST", "LATENCY HISTOGRAM"}},
 		{"samples.txt", []string{"HEALTH SAMPLES SECONDS", "HEALTH SAMPLES MINUTES"}},
 		{"findings.txt", []string{"HEALTH FINDINGS"}},

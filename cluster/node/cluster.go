@@ -36,7 +36,7 @@ type Cluster interface {
 	// Copies returns the number of other nodes that surely have every acknowledged write of this node's clients on disk.
 	Copies() int
 
-	// Run executes a CLUSTER subcommand, FAILOVER, REPLICAOF or ROLE in a turn of the node actor. later postpones the
+	// Run executes a CLUSTER subcommand, FAILOVER, REPLICAOF, ROLE or SENTINEL in a turn of the node actor. later postpones the
 	// reply: the function that it returns may be called from any goroutine, once.
 	Run(call *cache.Call, later func() (reply func(write func(*resp.Reply))))
 

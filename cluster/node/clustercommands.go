@@ -42,6 +42,7 @@ var clusterCommands = append(clusterRows([]cache.Command{
 	{Name: "level", Flags: clusterChange, Since: "7.0.0", Syntax: "level:integer", Summary: "Allows the commands and formats of a newer release, which all nodes must have."},
 	{Name: "links", Flags: cache.Stale, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of nodes.", Summary: "Returns the connections to and from other nodes."},
 	{Name: "meet", Flags: clusterChange, Syntax: "ip port:integer [cluster_bus_port:integer]", Summary: "Joins another node with this one in a cluster."},
+	{Name: "members", Flags: cache.Stale, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of nodes.", Summary: "Does the same as NODES, and also on a replicated server."},
 	{Name: "moves", Flags: clusterAdmin, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of shards.", Summary: "Returns the shards whose replicas are moving."},
 	{Name: "myid", Flags: cache.Stale, Summary: "Returns the id of this node."},
 	{Name: "myshardid", Flags: cache.Stale, Since: "7.2.0", Summary: "Returns the id of this node's master, or its own if it is a master."},

@@ -70,6 +70,9 @@ func (c *Client) forwarded(w *work) (complete bool) {
 		c.finish()
 		return false
 	case c.patience != 0 && c.node.sys.Elapsed() >= c.patience:
+		if c.node.Replicated() {
+			w.unrun = cache.NoLeader.Fault(nil)
+		}
 		w.round.NodeCall().Reply.Error(w.unrun)
 		w.round.FinishNode()
 		w.unrun = ""

@@ -96,6 +96,7 @@ func (s *Session) Locked() bool { return !s.inside && !s.shared.users.Load().Def
 
 // refuse replies to a command with an error instead of running it.
 func (s *Session) refuse(r *Round, cmd *cache.Command, text string) {
+	text = s.worded(text)
 	switch {
 	case cmd == s.shared.exec:
 		text = s.discardFor(text)

@@ -14,6 +14,7 @@ var commands = map[string]func(v *View, args [][]byte, out *resp.Reply){
 	"slots":                 func(v *View, _ [][]byte, out *resp.Reply) { v.slots(out) },
 	"shards":                func(v *View, _ [][]byte, out *resp.Reply) { v.shards(out) },
 	"nodes":                 func(v *View, _ [][]byte, out *resp.Reply) { out.Verbatim("txt", v.lines()) },
+	"members":               func(v *View, _ [][]byte, out *resp.Reply) { out.Verbatim("txt", v.lines()) },
 	"info":                  (*View).info,
 	"links":                 (*View).links,
 	"moves":                 (*View).showMoves,
@@ -28,6 +29,13 @@ var commands = map[string]func(v *View, args [][]byte, out *resp.Reply){
 // cluster. args are those of the command. For other commands Run returns false and appends nothing.
 func (v *View) Run(args [][]byte, out *resp.Reply) bool {
 	name := strings.ToLower(string(args[0]))
+	if v.Replicated && refuseAsOne(args, out) {
+		return true
+	}
+	if name == "sentinel" {
+		SentinelReplies{View: v}.Sentinel(args, out)
+		return true
+	}
 	if name == "role" {
 		v.role(out)
 		return true
@@ -266,7 +274,7 @@ func (v *View) showMoves(_ [][]byte, out *resp.Reply) {
 // role: ROLE.
 func (v *View) role(out *resp.Reply) {
 	n := &v.nodes[v.self]
-	if v.Replica() {
+	if v.showsReplica() {
 		master := &v.nodes[n.master]
 		state := "connected"
 		if n.Health == Loading {

@@ -1,0 +1,28 @@
+package node
+
+import "duva/cache"
+
+// sentinelCommands are the commands with which a client of Sentinel finds the master. The port Cluster runs them. Unlike in Redis they are
+// not for administrators only, because applications send them as their usual user.
+var sentinelCommands = []command{
+	{run: containerHelp, Command: cache.Command{Name: "sentinel", Group: "sentinel", Since: "2.8.4",
+		Summary: "A container for commands with which clients of Sentinel find the nodes of a replicated server."}},
+	sentinelCommand("ckquorum", "master-name", "Returns an error unless enough nodes answer to elect a leader."),
+	sentinelCommand("get-master-addr-by-name", "master-name", "Returns the address of the leader."),
+	sentinelCommand("master", "master-name", "Describes the leader."),
+	sentinelCommand("masters", "", "Describes the leader, in a list."),
+	sentinelCommand("myid", "", "Returns the id of this node."),
+	sentinelCommand("replicas", "master-name", "Describes the followers."),
+	sentinelCommand("sentinels", "master-name", "Describes the other nodes as Sentinels."),
+	sentinelCommand("slaves", "master-name", "Does the same as REPLICAS."),
+	helpCommand("sentinel", ""),
+}
+
+func sentinelCommand(name, syntax, summary string) command {
+	return command{run: inCluster(noSentinel), Command: cache.Command{Name: "sentinel|" + name, Flags: cache.NoScript | cache.Loading | cache.Stale,
+		Categories: cache.CategoryConnection, Tips: changing, Complexity: "O(N) where N is the number of nodes.", Syntax: syntax, Summary: summary}}
+}
+
+func noSentinel(_ *nodeActor, _ *Client, call *cache.Call) {
+	call.Reply.Error("ERR SENTINEL needs a replicated server: start the nodes with --replicated")
+}

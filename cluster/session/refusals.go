@@ -1,0 +1,23 @@
+package session
+
+import "duva/cache"
+
+// adviceReplicated follows CROSSSLOT for a client that knows no clusters, and so cannot keep to slots.
+const adviceReplicated = ": give the keys the same {tag}, or run the nodes with --replicated, which has no such limit"
+
+// worded returns an error in the words that suit the session's client. The first word stays, because libraries decide by it whether to try
+// again.
+func (s *Session) worded(text string) string {
+	switch {
+	case s.whole() && text == errNoLeader:
+		return cache.NoLeader.Fault(nil)
+	case s.whole() && text == errNoMember:
+		return "CLUSTERDOWN this node has not joined the other nodes yet, or has left them: see HEALTH FINDINGS"
+	case (text == errCrossSlot || text == errWatchBeside) && s.shared.forwards.Load():
+		return text + adviceReplicated
+	}
+	return text
+}
+
+// Relays reports whether the session stands for another node: see Relay.
+func (s *Session) Relays() bool { return s.relay }
