@@ -1,17 +1,16 @@
-# A cluster of three nodes on one machine, to try it and for tests:
+# Three replicated nodes on one machine, to try it and for tests:
 #
 #   export DUVA_PASSWORD=secret
 #   docker compose -f .deploy/compose.yaml up --build --detach
 #   until redis-cli -a secret SET greeting hello | grep OK; do sleep 1; done
 #
-# Any client works at any of the ports 6379, 6380 and 6381: each node forwards commands for the keys of the others. The
+# Any client works at any of the ports 6379, 6380 and 6381: each node has all keys, and acts as a single Redis. The
 # console is at http://127.0.0.1:9121, and at the ports 9122 and 9123. One container may stop at a time. In production, the
 # nodes belong on different machines: see kubernetes.yaml and duva.service.
 x-settings: &settings
   DUVA_REQUIREPASS: ${DUVA_PASSWORD:?choose a password}
-  DUVA_CLUSTER: "yes"
+  DUVA_REPLICATED: "yes"
   DUVA_JOIN: duva1:6379,duva2:6379,duva3:6379
-  DUVA_REDIRECT: forward
   DUVA_HTTP_PORT: "9121"
   DUVA_HTTP_BIND: "*"
 

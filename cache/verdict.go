@@ -27,6 +27,7 @@ const (
 	Unloaded  // a key cannot be loaded from its origin
 	Backlog   // an origin has not received the writes of other clients yet, and there is no room for further ones
 	Touched   // a key that the client watches has changed, so EXEC runs nothing
+	NoLeader  // Down in a replicated server, whose clients know no slots
 )
 
 // MaxReplicated is the length of the longest command that a log accepts, in bytes.
@@ -38,6 +39,7 @@ var verdictTexts = [...]string{
 	DiskFull:  "MISCONF Errors writing to the AOF file: No space left on device",
 	Uncertain: "UNKNOWN the outcome of this write is not known",
 	Down:      "CLUSTERDOWN Hash slot not served",
+	NoLeader:  "CLUSTERDOWN there is no leader, so the command has not run: a majority of the nodes must run and reach each other",
 	Unloaded:  "ORIGIN a key cannot be loaded at the moment",
 	Backlog:   "ORIGIN too many writes wait for the origin, which is slow or down: see ORIGIN LIST",
 	Touched:   "EXECABORT a watched key has changed",

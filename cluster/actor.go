@@ -12,6 +12,7 @@ import (
 	"duva/cluster/replica"
 	"duva/cluster/session"
 	"duva/cluster/topology"
+	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -87,6 +88,8 @@ const (
 // memberActor owns the topology, and everything else that this node knows about the cluster. It publishes the replies to
 // clients' questions about the cluster, and the routes of their commands.
 type memberActor struct {
+	lastLed *view.View // the last view of a replicated server with a leader; nil: there was none
+
 	m   *Member
 	log *slog.Logger
 
@@ -186,6 +189,7 @@ func (a *memberActor) Receive(msg memberMessage) {
 	case linked:
 		n := a.neighbour(msg.node)
 		if n.linked = msg.up; msg.up {
+			a.m.tellSentinelPort(msg.node)
 			return
 		}
 		a.lose(msg.node, n)

@@ -118,6 +118,13 @@ func (a *memberActor) decide(contacts []contact) {
 	}
 	j := &a.join
 	next, to, why := form(a.self(), a.mayFound, contacts)
+	if outvoted, err := mixedModes(a.m.self.Load().Shards, contacts); err != nil && next != stepJoin {
+		if outvoted {
+			a.m.ports.Stop(err)
+			return
+		}
+		next, why = stepWait, err.Error()
+	}
 	if j.claims = next == stepFound && !j.claims; j.claims {
 		a.lookForCluster()
 		return
@@ -169,6 +176,9 @@ func (a *memberActor) enter(to *contact) {
 	if to.from.Shards != self.Shards {
 		a.m.ports.Stop(otherLayout(to.target, to.from.Shards, self.Shards))
 		return
+	}
+	if a.m.cfg.Replicated && a.m.hasDump() {
+		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
 	}
 	a.m.presume(to.locked, to.encrypted)
 	self.Repl = to.from.Repl

@@ -29,13 +29,13 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		reply("-ERR " + fault)
 		return
 	}
-	if a.homeless() {
-		a.moveTo(target, reply)
-		return
-	}
 	address := config.PeerAddress(target)
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-		switch {
+		switch shards := a.m.self.Load().Shards; {
+		case err == nil && otherMode(from.Shards, shards):
+			reply("-ERR " + otherLayout(target, from.Shards, shards).Error())
+		case a.homeless():
+			a.moveTo(target, reply)
 		case err != nil:
 			reply("-ERR " + err.Error())
 		case from.Repl == a.m.self.Load().Repl: // the cluster may have removed either node, and only the leader is sure to know

@@ -42,6 +42,7 @@ type Ports struct {
 	Stop    func(error)      // the log's disk has failed, or another process has this node's identity: the process must end
 
 	Processors Processors
+	Sentinel   SentinelPort // nil: there is none
 
 	Client, Peer string // the addresses that clients and other nodes should use, host:port
 }
@@ -298,6 +299,8 @@ func (m *Member) Receive(from raft.NodeID, frames []peer.Frame) {
 			}
 		case peer.Submit, peer.Declined:
 			m.receiveSubmit(from, f)
+		case peer.SentinelPort:
+			m.hearSentinelPort(from, f.Body)
 		case peer.Memory:
 			m.hearMemory(from, f.Body)
 		case peer.Pulse:

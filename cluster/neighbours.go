@@ -71,6 +71,8 @@ type neighbour struct {
 	linked  bool          // there is a connection to it
 	led     []raft.Group  // the shards that it led when it sent its last pulse
 	origins uint32        // see hashOrigins
+
+	sentinelPort int // see hearSentinelPort
 }
 
 // neighbour returns the record of another node, and creates it if there is none.

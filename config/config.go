@@ -111,6 +111,8 @@ type Config struct {
 	// Cluster.
 	Cluster             bool
 	Replicated          bool
+	SentinelMasterName  string
+	SentinelPort        int      // 0: none
 	Join                []string // host:port[@cluster-port] of members, or of the nodes that form a cluster; see PeerAddress
 	ClusterSecretFile   string
 	ReplicationFactor   int
@@ -348,6 +350,14 @@ func (c *Config) Endpoints() []Endpoint {
 		all = append(all, Endpoint{Network: "unix", Address: c.UnixSocket})
 	}
 	return all
+}
+
+// SentinelEndpoints returns the addresses for sentinel-port. They use TLS if all clients must.
+func (c *Config) SentinelEndpoints() []Endpoint {
+	if c.SentinelPort == 0 {
+		return nil
+	}
+	return endpoints(c.Bind, c.SentinelPort, c.Port == 0 && c.TLSPort != 0)
 }
 
 // HTTPEndpoints returns the addresses for HTTP. There are none if HTTPPort is 0.

@@ -269,6 +269,8 @@ func (l *loader) finish() {
 			l.refuse(s, s.text(c), l.given[s], s.refusal())
 		}
 	}
+	given := func(name string) bool { return l.given[lookup(name)] != "" }
+	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
 		f.Source = cmp.Or(l.given[s], "default")
@@ -288,8 +290,6 @@ func (l *loader) finish() {
 	if c.Member() && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
 		l.warn("the cluster redirects clients to port %d, which has no TLS: for clients with TLS, set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)
 	}
-	given := func(name string) bool { return l.given[lookup(name)] != "" }
-	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
 	c.originSource = l.given[lookup("origin")]
 	if c.Member() {
 		c.AsMember()
@@ -328,6 +328,7 @@ func (c *Config) contradictions() []Fault {
 		all = append(all, Fault{Setting: "cluster-port", Value: fmt.Sprint(c.PeerPort()), Problem: "want another port than clients use"})
 	}
 	all = append(all, c.tlsFaults()...)
+	all = append(all, c.replicatedFaults()...)
 	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" {
 		all = append(all, Fault{Setting: "tls-ca-cert-file", Problem: "want a file, since tls-cluster is set: it has the authority that signs the certificates of the nodes"})
 	}

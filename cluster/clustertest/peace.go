@@ -270,7 +270,11 @@ func (w *World) ask(s *server, args ...string) (reply string) {
 func (w *World) unlike() string {
 	slots := ""
 	for _, s := range w.servers {
-		text := w.ask(s, "CLUSTER", "SLOTS")
+		question := []string{"CLUSTER", "SLOTS"}
+		if w.Plan.Replicated {
+			question = []string{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"}
+		}
+		text := w.ask(s, question...)
 		if slots == "" {
 			slots = text
 		}

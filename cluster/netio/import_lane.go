@@ -105,7 +105,7 @@ func (l *lane) run() {
 			continue
 		}
 		c := &redisConn{wire: wire{Conn: nc}, server: l.m.server}
-		l.change(func() { l.sent, l.again = l.again, nil }) // before the connection can end
+		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before the connection can end
 		l.m.srv.wg.Go(func() { l.read(c) })
 		l.write(c)
 		_ = nc.Close()
@@ -122,12 +122,25 @@ func (l *lane) run() {
 	}
 }
 
+// selecting returns jobs for a new connection, with a SELECT wherever their database changes.
+func selecting(jobs []laneJob) (all []laneJob) {
+	db := 0
+	for _, job := range jobs {
+		if job.db != db {
+			db = job.db
+			all = append(all, laneJob{db: db, offset: job.offset, queued: job.queued, checks: job.checks, command: resp.AppendCommandString(nil, "SELECT", strconv.Itoa(db))})
+		}
+		all = append(all, job)
+	}
+	return all
+}
+
 // write sends the commands until the connection ends, or until all have replies after some were refused.
 func (l *lane) write(c *redisConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var out []byte
-	for _, job := range l.sent { // refused on the last connection; only in a cluster, so no other database was selected
+	for _, job := range l.sent { // refused on the last connection
 		out = append(out, job.command...)
 	}
 	for !l.lost && !l.ended {

@@ -80,14 +80,14 @@ func (s *Server) syncCounted(ask node.Sync, to *syncOutput) error {
 }
 
 // writeSync writes the libraries and the keys of this node. As in a cluster of Redis, those of a member are the ones that it leads:
-// redis-cli --cluster backup asks each leader.
+// redis-cli --cluster backup asks each leader. Each node of a replicated server sends all keys.
 func (s *Server) writeSync(ask node.Sync, w io.Writer) error {
 	if !ask.Functions && !s.node.Clustered() {
 		return s.copyParts(s.node.BackupAll, w)
 	}
 	var led []int
 	for shard := range s.node.Layout().Shards {
-		if _, here := s.node.Leader(shard); here && !ask.Functions {
+		if _, here := s.node.Leader(shard); (here || s.node.Replicated()) && !ask.Functions {
 			led = append(led, shard)
 		}
 	}

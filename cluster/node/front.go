@@ -476,6 +476,8 @@ func (f *front) fail(r *request) {
 	for c := r.batch.First; c != nil; c = c.Next {
 		if uncertain && proposed(c) {
 			c.Verdict = cache.Uncertain
+		} else if f.submits {
+			c.Verdict = cache.NoLeader
 		} else {
 			c.Verdict = cache.Down
 		}

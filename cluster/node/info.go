@@ -209,7 +209,7 @@ func infoCluster(a *nodeActor, w *facts) {
 		w.add("cluster_enabled", 0)
 		return
 	}
-	w.add("cluster_enabled", 1)
+	w.add("cluster_enabled", flag(!a.node.Replicated()))
 	w.fromCluster(a, "cluster")
 }
 

@@ -17,8 +17,9 @@ var inspections = func() map[string]bool {
 		memory|doctor memory|malloc-stats memory|stats
 		latency|latest latency|history latency|graph latency|histogram latency|doctor
 		pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub
-		cluster|count-failure-reports cluster|countkeysinslot cluster|getkeysinslot cluster|info cluster|keyslot cluster|links cluster|moves
+		cluster|count-failure-reports cluster|countkeysinslot cluster|getkeysinslot cluster|info cluster|keyslot cluster|links cluster|members cluster|moves
 		cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots
+		sentinel|ckquorum sentinel|get-master-addr-by-name sentinel|master sentinel|masters sentinel|myid sentinel|replicas sentinel|sentinels sentinel|slaves
 		script|exists origin|list`) {
 		m[name] = true
 	}

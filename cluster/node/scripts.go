@@ -41,7 +41,7 @@ func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 	case "debug":
 		debugProtocol(nil, nil, call)
 	case "slowlog|get", "slowlog|len", "slowlog|reset", "memory|malloc-stats", // they have locks of their own
-		"cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "cluster|links", "cluster|moves", "cluster|myid", "cluster|myshardid",
+		"cluster|info", "cluster|nodes", "cluster|members", "cluster|slots", "cluster|shards", "cluster|links", "cluster|moves", "cluster|myid", "cluster|myshardid",
 		"cluster|replicas", "cluster|slaves", "cluster|count-failure-reports": // they read a view that never changes
 		n.nodeActor.run(nil, call)
 	default:

@@ -38,7 +38,7 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	if limit == 0 {
 		limit = longestPause
 	}
-	w := &copiesWait{client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent(), pause: firstLook}
+	w := &copiesWait{client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent(), relayed: c.sess.Relays(), pause: firstLook}
 	c.copies, c.waits = w, true
 	c.public.blocked.Store(true)
 	a.node.countCopies(w)
@@ -46,10 +46,11 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 
 // copiesWait is a client that waits in WAIT. Its round has ended without a reply, as in BLPOP.
 type copiesWait struct {
-	client *Client
-	wanted int64
-	until  time.Duration
-	silent bool // the client has turned replies off
+	client  *Client
+	wanted  int64
+	until   time.Duration
+	silent  bool // the client has turned replies off
+	relayed bool // the client is another node, so its wait is not passed on
 
 	// These belong to the Acknowledger until it sends the copiesWait to the node actor.
 	marks        []uint64
@@ -69,6 +70,10 @@ const (
 // countCopies counts the copies of the client's writes, and then sends the wait to the node actor.
 func (n *Node) countCopies(w *copiesWait) {
 	w.counted = true
+	if n.Replicated() && !w.relayed && !n.shared.Routes().Shards[0].Led {
+		n.askLeaderForCopies(w)
+		return
+	}
 	cluster, ok := n.ports.Cluster.(Acknowledger)
 	if !ok {
 		n.certainly(w)

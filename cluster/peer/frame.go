@@ -37,11 +37,12 @@ const (
 	PublishShard // on the connection Data: Publish for a shard channel, from level 4 on
 	Submit       // on the connection Data: an entry that a follower of a replicated server asks the leader to append
 	Declined     // on the connection Data: the leader has not appended such an entry
+	SentinelPort // on the connection Beat: the setting sentinel-port of a node of a replicated server
 )
 
 // Purpose returns the connection that carries frames of this kind.
 func (k Kind) Purpose() Purpose {
-	if k < RaftData || k == Memory {
+	if k < RaftData || k == Memory || k == SentinelPort {
 		return Beat
 	}
 	return Data

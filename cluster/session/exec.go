@@ -197,9 +197,9 @@ func (s *Session) rerouteExec(r *Round, giveUp bool) (waits, forward bool) {
 	}
 	switch {
 	case text != "":
-		r.FailExec(text)
+		r.FailExec(s.worded(text))
 	case giveUp:
-		r.FailExec(errNoLeader)
+		r.FailExec(s.worded(errNoLeader))
 	case waits:
 	case e.watched && at != e.at:
 		r.Touch()

@@ -104,7 +104,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 		}
 		c.refused = true
 		c.From = b.Reply.Mark()
-		b.Reply.Error(text)
+		b.Reply.Error(s.worded(text))
 		c.To = b.Reply.End(c.From)
 		b.First = c.Next
 	}

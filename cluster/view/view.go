@@ -28,6 +28,9 @@ type State struct {
 	TTL      int64                 // milliseconds after which gossip reports a silent node as dead
 	Sent     int64                 // messages to other nodes
 	Received int64                 // messages from other nodes
+
+	Replicated bool   // the node is part of a replicated server
+	MasterName string // by which clients of Sentinel ask for the leader
 }
 
 // Shard has the leader of a shard.
@@ -53,6 +56,8 @@ type Node struct {
 	Fault  string // the reason why there is none; "": not known
 	Heard  int64  // Unix time in milliseconds of its last answer
 	Offset int64  // the sum of the applied indexes of its replicas
+
+	SentinelPort int // its setting sentinel-port; 0: it has none, or has not told it
 }
 
 // Link is a connection to or from another node.
@@ -314,7 +319,7 @@ func (v *View) live() (n int) {
 func (v *View) Replication() [][2]string {
 	n := &v.nodes[v.self]
 	all := pairs("role", "master")
-	if v.Replica() {
+	if v.showsReplica() {
 		master := &v.nodes[n.master]
 		status := "up"
 		if master.Health >= Suspect {
@@ -340,6 +345,7 @@ func (v *View) Replication() [][2]string {
 	all = append(all, pairs("master_failover_state", "no-failover", "master_replid", hex(v.Repl), "master_replid2", strings.Repeat("0", 40),
 		"master_repl_offset", n.Offset, "second_repl_offset", -1, "repl_backlog_active", 0, "repl_backlog_size", 0,
 		"repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)...)
+	all = append(all, v.leaderFields()...)
 	for s := range v.master {
 		if r, here := v.Replicas[s]; here {
 			all = append(all, pairs(fmt.Sprint("shard", s), fmt.Sprintf("role=%s,term=%d,hwm=%d,applied=%d", r.Role, r.Term, r.Commit, r.Applied))...)
@@ -378,11 +384,11 @@ func (v *View) moves() (all []move) {
 	return all
 }
 
-// followers returns the other nodes that answer and hold a shard which this node leads.
+// followers returns the other nodes that answer and hold a shard which this node leads, or any shard of a replicated server.
 func (v *View) followers() (all []*node) {
 	for i := range v.nodes {
 		for s, master := range v.master {
-			if i != v.self && master == v.self && v.nodes[i].Health < Suspect && v.holds(i, s) {
+			if i != v.self && (master == v.self || v.Replicated) && v.nodes[i].Health < Suspect && v.holds(i, s) {
 				all = append(all, &v.nodes[i])
 				break
 			}
@@ -407,7 +413,7 @@ func pairs(list ...any) (all [][2]string) {
 func (v *View) Copies() (least int) {
 	least = -1
 	for s := range v.Shards {
-		if !v.Shards[s].Led || v.Shards[s].Leader != v.Self.ID {
+		if !v.Shards[s].Led || v.Shards[s].Leader != v.Self.ID && !v.Replicated {
 			continue
 		}
 		_, voters, _ := v.voters(s)

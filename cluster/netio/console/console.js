@@ -164,6 +164,8 @@ function meet(reply) {
   if (!list.length) list.push({id: '', name: location.host, here: true, listed: true});
   nodes = list.map(n => Object.assign(nodes.find(o => o.id === n.id) ?? {}, n)).sort((a, b) => a.name < b.name ? -1 : 1);
 }
+// holdsOwn reports whether the keys of a node count. Each node of a replicated server has all of them.
+const holdsOwn = n => n.here || listing === 'NODES';
 const where = n => n.here ? {} : {node: n.id};
 
 // all runs f for each node that answers. A node whose answer fails counts as dead until the next time.
@@ -180,19 +182,24 @@ const all = f => Promise.all(nodes.filter(n => n.alive).map(async n => {
 
 const kept = 900; // samples of a node: 15 minutes by second
 let span = 'SECONDS', period = 0;
+let listing = 'NODES'; // a replicated server refuses that, so that libraries take it for a single Redis
 
 // look asks all nodes for their state in one request. What changes slowly is asked for once in 5 s, because INFO stops all other commands for a
 // moment. All browsers do that in the same second, so that the server can give them the same answer.
 async function look() {
   const asked = nodes.filter(n => n.listed), now = Math.floor(Date.now() / 5000), whole = now !== period || asked.some(n => !n.info);
   period = now;
-  const commands = [['CLUSTER', 'NODES'], ['HEALTH', 'FINDINGS'], ['HEALTH', 'SAMPLES', 'SECONDS', String(asked.every(n => n.rows) ? 10 : kept)]];
+  const commands = [['CLUSTER', listing], ['HEALTH', 'FINDINGS'], ['HEALTH', 'SAMPLES', 'SECONDS', String(asked.every(n => n.rows) ? 10 : kept)]];
   if (whole) commands.push(['INFO', 'server', 'memory', 'replication', 'keyspace', 'cluster'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET'], ['HEALTH', 'EVENTS', '20']);
   else if (nodes.length > 1) commands.push(['INFO', 'replication']);
   if (whole && span === 'MINUTES') commands.push(['HEALTH', 'SAMPLES', 'MINUTES']);
   const r = await post('look', asked.length ? {nodes: asked.map(n => n.here ? '' : n.id), commands} : {nodes: [''], commands: commands.slice(0, 1)});
   showRights(r.headers.get('Duva-User'), r.headers.get('Duva-Changes'));
   const answers = await r.json(), own = Math.max(0, asked.findIndex(n => n.here));
+  if (listing === 'NODES' && /support disabled/.test(answers[own][0].reply.error)) {
+    listing = 'MEMBERS';
+    return look();
+  }
   meet(answers[own][0].reply);
   if (nodes.some(n => n.listed && !asked.includes(n))) return look(); // at the start, and when a node joins or returns
 
@@ -257,7 +264,7 @@ function overview() {
   const worst = problems[0]?.severity;
   const living = nodes.filter(n => n.alive).length;
   if (problems.length) say(worst, `${problems.length === 1 ? '1 thing needs' : problems.length + ' things need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes answer` : ''}`);
-  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and all ${here.info.cluster_shards} shards have a leader` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
+  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
   $('attention').hidden = !problems.length;
   $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
   $('attention').lastElementChild.replaceChildren(...problems.map(p => el('li', {}, el('span', {className: p.severity}, '▲ '), p.meaning, el('small', {}, (p.since ? `Since ${clock(p.since)}. ` : '') + p.advice))));
@@ -278,7 +285,7 @@ function figures(here) {
   const span60 = (name, join) => { const s = span; span = 'SECONDS'; const list = series(name, join).slice(-60); span = s; return list; };
   const calls = span60('calls'), hits = span60('hits'), misses = span60('misses'), p99 = span60('p99_usec', Math.max);
   const rates = hits.map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null), known = rates.filter(r => r !== null);
-  const databases = nodes.filter(n => n.alive && n.info).flatMap(n => Object.entries(n.info).filter(([k]) => /^db\d+$/.test(k)).map(([, v]) => fields(v.split(','), '=')));
+  const databases = nodes.filter(n => n.alive && n.info && holdsOwn(n)).flatMap(n => Object.entries(n.info).filter(([k]) => /^db\d+$/.test(k)).map(([, v]) => fields(v.split(','), '=')));
   const keys = databases.reduce((t, d) => t + Number(d.keys), 0), expiring = databases.reduce((t, d) => t + Number(d.expires), 0), limit = sum(i => i.maxmemory);
   const select = $('find').elements.db, names = Object.keys(here.info).filter(k => /^db\d+$/.test(k));
   select.hidden = names.length < 2;
@@ -287,7 +294,7 @@ function figures(here) {
   if (p99.length) list.push(['99 % within', micros(last(p99)), `half within ${micros(last(span60('p50_usec', Math.max)))}`, p99]);
   list.push(['Hit rate', known.length ? last(known).toFixed(1) + ' %' : '–', known.length ? `${short(last(misses))} misses/s` : 'no reads in the last minute', known],
     ['Memory', bytes(last(span60('memory_bytes'))), limit ? `of ${bytes(limit)}` : 'no limit', span60('memory_bytes')],
-    ['Keys', short(keys), expiring ? `${expiring < keys / 100 ? '< 1' : Math.round(100 * expiring / keys)} % expire` : 'none expires', span60('keys')],
+    ['Keys', short(keys), expiring ? `${expiring < keys / 100 ? '< 1' : Math.round(100 * expiring / keys)} % expire` : 'none expires', span60('keys', here.info.replicated && Math.max)],
     ['Clients', short(last(span60('clients'))), `${short(last(span60('blocked_clients')))} waiting`, span60('clients')]);
   $('figures').replaceChildren(...list.map(([name, value, note, line]) => {
     const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg'), low = Math.min(...line), high = Math.max(...line);
@@ -336,7 +343,7 @@ let surveys = [], by = 'Keys'; // the reply of each node to MEMORY SURVEY, and w
 $('survey').onclick = guarded(async () => {
   $('survey').disabled = true;
   try {
-    surveys = (await all(async n => plain((await ask([['MEMORY', 'SURVEY']], where(n)))[0]))).filter(s => s);
+    surveys = (await all(async n => holdsOwn(n) && plain((await ask([['MEMORY', 'SURVEY']], where(n)))[0]))).filter(s => s);
     big();
   } finally {
     $('survey').disabled = false;
