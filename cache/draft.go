@@ -125,6 +125,9 @@ func (d *Draft) Deadline(k *Key, now Millis) Millis {
 	return deadline
 }
 
+// Has reports whether a key exists.
+func (d *Draft) Has(k *Key, now Millis) bool { return d.space.Exists(0, k, now) }
+
 // Put creates a key that the draft does not have. The value may be one that does not exist.
 func (d *Draft) Put(k *Key, v *DraftValue) {
 	if !v.Exists {

@@ -185,6 +185,8 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 	c, fault := e.newCall(cmd, args)
 	if fault == "" && cmd.Flags&cache.Write != 0 {
 		fault = e.admitWrite(c)
+	} else if fault == "" && e.guard.origins != nil {
+		fault = e.checkLoaded(c)
 	}
 	if fault != "" {
 		return fault

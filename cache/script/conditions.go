@@ -179,10 +179,28 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 		case line.writes && (len(c.Keys) == 1 || c.Alters(i)):
 			return "ORIGIN refused: scripts cannot write keys of " + line.pattern + ", because its line has the option write. Use a command or a transaction"
 		case c.Needs(i) && !e.declares(key):
-			return "ORIGIN refused: the command needs the value of a key of " + line.pattern + ", which is loaded only if the key is in KEYS"
+			return line.undeclared()
 		}
 	}
 	return ""
+}
+
+// checkLoaded returns the error for a read of a key that the cache lacks and nobody has tried to load; or "".
+func (e *Engine) checkLoaded(c *cache.Call) string {
+	for i := range c.Keys {
+		k := &c.Keys[i]
+		if !c.InZero(i) || !c.Needs(i) {
+			continue
+		}
+		if line := e.guard.lineOf(k.Bytes); line != nil && !e.declares(k.Bytes) && !e.space.Exists(0, k, c.Now) {
+			return line.undeclared()
+		}
+	}
+	return ""
+}
+
+func (l *originLine) undeclared() string {
+	return "ORIGIN refused: the command needs the value of a key of " + l.pattern + ", which is loaded only if the key is in KEYS"
 }
 
 // swapsZero reports whether the arguments of SWAPDB exchange database 0 with another one.

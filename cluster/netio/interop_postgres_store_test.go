@@ -111,7 +111,7 @@ func TestPostgresStoresRows(t *testing.T) {
 	assert.NoError(t, err)
 	assert.Equal(t, "1|Ada|36|72", rows())
 
-	o = openWriter(t, config.Origin{URL: s.URL(""), Table: "sessions", As: "hash", Pattern: "s:*:*"})
+	o = openWriter(t, config.Origin{URL: s.URL(""), Table: "sessions", As: "hash", Expires: "expires_at", Pattern: "s:*:*"})
 	w := origin.Write{Key: keyOf("x", "y"), Fields: [][]byte{[]byte(`Da"ta`), []byte(`a"\,{}' b`)}, TTL: time.Hour}
 	_, err = store(o, "sessions", 0, 1, w)
 	require.NoError(t, err)

@@ -49,7 +49,7 @@ func TestWritesAreRowsBeforeTheirReplies(t *testing.T) { // origin:O5, origin:O1
 		{[]string{"HSET", "session:a", "a\"b", "c"}, "-ORIGIN refused: the table sessions has no column \"a\\\"b\"\r\n", "", ""},
 		{[]string{"SET", "session:a", "{}"}, "-ORIGIN refused: the keys of this line are hashes\r\n", "", ""},
 		{[]string{"HSET", "session:b", "user", "Bob"}, ":1\r\n", `SELECT "user", expires_at IS NULL FROM sessions WHERE id = 'b'`, "Bob|t"},
-		{[]string{"HDEL", "session:b", "user", "id"}, ":1\r\n", `SELECT count(*) FROM sessions`, "1"},
+		{[]string{"HDEL", "session:b", "user", "id"}, ":2\r\n", `SELECT count(*), count("user") FROM sessions`, "2|1"},
 
 		{[]string{"INCRBY", "n:a", "5"}, ":5\r\n", "SELECT n FROM counters", "5"},
 		{[]string{"SET", "n:a", "x"}, "-ORIGIN refused: invalid input syntax for type bigint: \"x\"\r\n", "SELECT n FROM counters", "5"},

@@ -58,6 +58,9 @@ func (c *postgresConn) ping(deadline time.Time) error { return c.run("SELECT 1",
 func (c *postgresConn) load(batch []*originLoad) (rest []*originLoad, err error) {
 	ready, refused, err := c.prepare(batch[0].line.source, batch[0].deadline)
 	if refused != nil {
+		if r, ok := errors.AsType[origin.Refused](refused); ok {
+			refused = origin.Unreadable(r)
+		}
 		fail(batch, nil, refused)
 		return nil, nil
 	}
@@ -108,6 +111,9 @@ func (c *postgresConn) store(s *originStore) error {
 		return nil
 	}
 	s.sent = true
+	if err == nil && talk.Err == nil {
+		c.readBack(ready, s)
+	}
 	if err == nil {
 		s.done(talk.Refused, talk.Err)
 	} else if errors.Is(err, errNoAnswer) {

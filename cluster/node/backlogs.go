@@ -135,7 +135,7 @@ func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same b
 	w := origin.Owed{At: c.Now}
 	w.Write = origin.Write{Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload}
 	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // this may be the lifetime of the copy in the cache
-	if v.Fields != nil && c.Marks&cache.Legacy == 0 {
+	if (v.Fields != nil || c.Cmd.Name == "hdel") && c.Marks&cache.Legacy == 0 {
 		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
 	}
 	b := l.find(line.text, l.piece(k.Bytes))
@@ -182,9 +182,9 @@ func (l *backlogs) of(pattern string, key []byte) *origin.Backlog {
 
 // backlogRow is a command that reports the end of writes to all replicas:
 //
-//	backlog arrived    pattern piece number ttl       the origin has all writes up to a number; the copies expire after ttl
+//	backlog arrived    pattern piece number ttl ..    the origin has all writes up to a number; the copies expire after ttl. See rowsOf
 //	backlog refused    pattern piece from to reason
-//	backlog retried    pattern piece number 0         ORIGIN RETRY
+//	backlog retried    pattern piece number checks    ORIGIN RETRY; from level 4 on, checks is 1: see origin.Backlog.Retry
 //	backlog dropped    pattern piece number 0         ORIGIN DROP
 //	backlog led        pattern 0 id number            see leaderOutboxes
 //
@@ -214,7 +214,11 @@ func (l *backlogs) change(space *cache.Space, args [][]byte, now cache.Millis, s
 	switch string(args[1]) {
 	case "arrived":
 		ttl, _ := cache.ParseInt(args[5])
-		for i, u := range b.Arrived(uint64(number)) {
+		last := b.Arrived(uint64(number))
+		if !storeRows(space, last, args[6:], now) {
+			return false
+		}
+		for i, u := range last {
 			switch k := space.Layout().Key(u.Name); {
 			case u.Partial && u.Keep: // the hash is a copy again, which clients get while the origin is down
 				space.Loaded(&k, now)
@@ -229,7 +233,12 @@ func (l *backlogs) change(space *cache.Space, args [][]byte, now cache.Millis, s
 			unload(space, u.Name, now)
 		}
 	case "retried":
-		if u := b.Forget(uint64(number)); u != nil {
+		if string(args[5]) == "1" {
+			b.Lead(l.leader, slices.Index(l.all, b))
+			if u := b.Retry(uint64(number), now); u != nil {
+				unload(space, u.Name, now)
+			}
+		} else if u := b.Forget(uint64(number)); u != nil {
 			again := *u
 			again.At, again.Joined, again.Reason = now, false, ""
 			b.Lead(l.leader, slices.Index(l.all, b))
@@ -256,8 +265,13 @@ func (l *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
 
 // unload deletes the copy of a key whose origin has another value.
 func unload(space *cache.Space, key []byte, now cache.Millis) {
-	keys := []cache.Key{space.Layout().Key(key)}
-	space.Do(&cache.Call{Cmd: &cache.Unload, Args: unloadCommand(key), Keys: keys, Now: now, Reply: new(resp.Reply), Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard})
+	changeCopy(space, &cache.Unload, unloadCommand(key), now)
+}
+
+// changeCopy runs a command for one key that is no write of a client.
+func changeCopy(space *cache.Space, cmd *cache.Command, args [][]byte, now cache.Millis) {
+	keys := []cache.Key{space.Layout().Key(args[1])}
+	space.Do(&cache.Call{Cmd: cmd, Args: args, Keys: keys, Now: now, Reply: new(resp.Reply), Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard})
 }
 
 // Names of the fields of a snapshot that have the backlogs: the place of a backlog, and a record of it. auxLeader has the arguments of a

@@ -22,6 +22,7 @@ type delivery struct {
 	report  *backlogReport // on its way through the log; nil: there is none
 	failure error          // of the last store; nil: it has not failed
 	later   bool           // a deliverAgain is on its way, because a store has failed
+	rows    laterRows      // that differ from their writes
 	missed  bool           // the settings have no such origin, and the server has logged that
 }
 
@@ -71,6 +72,7 @@ func (n *Node) deliver(s *replicated) {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
+			b.rows.ask(writes)
 			order := &storeOrder{owner: s.number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
 			if order.refused, order.err = adapt(writes, b.to.line); order.err != nil {
 				n.tellShard(s.number, order)
@@ -167,6 +169,7 @@ func (n *Node) delivered(s *replicated, m shardMessage) {
 		case origin.Arrives:
 			b.to.caches(m.writes[0].Name, b.to.usualDeadline())
 			b.to.written.Add(int64(r.To - max(b.arrived, b.Stored)))
+			b.takeRows(m, r.To)
 			b.arrived = r.To
 		case origin.Refuses:
 			b.to.refused.Add(int64(r.To - r.From + 1))
@@ -189,7 +192,8 @@ func (n *Node) inform(s *replicated, b *backlog) {
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	switch {
 	case b.arrived > b.Stored:
-		b.report = n.report(s, b, nil, "arrived", number(b.arrived), strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10))
+		keys, rows := n.rowsOf(b)
+		b.report = n.report(s, b, keys, "arrived", append([]string{number(b.arrived), strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10)}, rows...)...)
 	case b.refusal != nil:
 		var keys []cache.Key
 		for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {

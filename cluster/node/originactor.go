@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"sync/atomic"
@@ -72,6 +73,7 @@ type originActor struct {
 	found, absent, failed, joined, took atomic.Int64           // loads by result; clients that joined one; microseconds of all loads
 	notices                             atomic.Int64           // keys that others have changed in the origin
 	unfollowed                          atomic.Pointer[string] // the reason why it does not report changes; nil: it does, or need not
+	unreadable                          atomic.Pointer[string] // the fault of the setup for which the last load was refused; nil: there is none
 	stale                               atomic.Int64           // how often a value was kept longer because the origin is down
 	outdated                            atomic.Int64           // how often a value has become a stale copy
 	written, refused, unsent            atomic.Int64           // changes that the origin has accepted, has refused, and does not have yet
@@ -164,8 +166,15 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	}
 	if m.found.Firm && a.line.Counts() && a.line.Expires == "" && !a.guessed {
 		a.guessed = true
-		a.node.ports.Logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent and SET clears it; "+
+		a.node.ports.Logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
 			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.line.Pattern)
+	}
+	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
+		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
+			a.node.ports.Logger.Warn("an origin refuses all loads; repair the database or the line", "pattern", a.line.Pattern, "url", a.line.Shown, "error", u.Reason)
+		}
+	} else if m.err == nil {
+		a.unreadable.Store(nil)
 	}
 	if m.found.Unasked {
 		a.breaker.Unasked()
@@ -217,6 +226,9 @@ func (a *originActor) state(now time.Duration) string {
 	if o := a.shown.Load(); o != nil {
 		return "down for " + (now - o.since).Truncate(time.Second).String() + ": " + o.err
 	}
+	if reason := a.unreadable.Load(); reason != nil {
+		return "up, but no key can be loaded: " + *reason
+	}
 	if reason := a.storeFault(now); reason != "" {
 		return "up, but the last write has failed: " + reason
 	}
@@ -232,6 +244,8 @@ func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
 		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
 		if o := a.shown.Load(); o != nil {
 			f.Down = o.err
+		} else if reason := a.unreadable.Load(); reason != nil {
+			f.Down = *reason
 		} else if reason := a.unfollowed.Load(); reason != nil {
 			f.Unfollowed = *reason
 		}

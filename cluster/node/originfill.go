@@ -96,19 +96,15 @@ func originFill(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ORIGIN the settings have no origin")
 		return
 	}
-	glob, able := string(call.Args[2]), false
+	glob := string(call.Args[2])
 	var lines []int
 	for i, o := range a.node.origins {
-		switch {
-		case o.removed.Load():
-		case overlap(o.line.Pattern, glob):
+		if !o.removed.Load() && overlap(o.line.Pattern, glob) {
 			lines = append(lines, i)
-		default:
-			able = true // it has no such keys
 		}
 	}
 	f := a.newFill(glob, lines, nil)
-	f.able, f.done = able, c.laterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
+	f.able, f.done = lines == nil, c.laterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
 	a.fillNext()
 }
 
@@ -159,7 +155,7 @@ func (a *nodeActor) fillNext() {
 	limit := a.node.Config().MaxMemory
 	switch {
 	case len(f.lines) == 0 && !f.able:
-		a.endFill(origin.ErrNoList)
+		a.endFill(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table", origin.ErrNoList, a.node.origins[f.of[0]].line.Pattern))
 	case len(f.lines) == 0 && f.fault != nil && f.n > 0:
 		a.endFill(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
 	case len(f.lines) == 0:

@@ -135,7 +135,7 @@ func (a *shardActor) installAgain(m *installation) {
 func (a *shardActor) commandOf(v *newValue, now cache.Millis) [][]byte {
 	key := v.key.Bytes
 	if v.Exists && !a.fetches.table.Disputed(key) {
-		load := loadCommand(key, v.Deadline, []byte("string"), v.Text)
+		load := loadCommand(key, v.Deadline, valueOf(v.Text, v.Fields)...)
 		if v.Payload != nil {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}

@@ -65,7 +65,9 @@ func (a *shardActor) storeEnded(m *storeOrder) {
 		a.node.succeedAgain(out)
 		return
 	default:
-		ended = out.End(m.refused, m.err)
+		if ended = out.End(m.refused, m.err); m.err == nil {
+			l.takeRows(out, ended, m.writes)
+		}
 	}
 	if a.node.HasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {

@@ -69,8 +69,11 @@ type unit struct {
 type unitKey struct {
 	*cache.Key
 	deadline cache.Millis // before the calls
+	existed  bool         // the same
+	created  bool         // the calls have made a new value, or deleted the last fields
 	changed  bool
 	replaced bool     // a call may have changed more than fields of a hash
+	emptied  bool     // the last call that has changed it has deleted fields
 	fields   [][]byte // that the other calls have set or deleted
 }
 
@@ -138,9 +141,9 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		switch {
 		case out.Has(k.Bytes) && out.Stuck():
 			return cache.Failed, "ORIGIN " + line.Pattern + " is down: an earlier write has no answer yet"
-		case l.table.Changing(k.Bytes):
+		case l.table.Changing(k.Bytes) && !l.table.Closed(k.Bytes):
 			pending = pending || out.Has(k.Bytes)
-		case k.changed && !u.space.Exists(0, k.Key, now): // the reply to DEL says whether the key existed
+		case l.table.Closed(k.Bytes), k.changed && !u.space.Exists(0, k.Key, now): // the reply to DEL says whether the key existed
 			if n, f := l.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
 				next, fault = n, f
 			}
@@ -188,7 +191,9 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		if !nothing {
 			l.actor.watched.Touch(0, k.Key)
 		}
-		l.table.Sent(k.Bytes)
+		if l.table.Sent(k.Bytes); k.created && line.Table != "" && line.As == "hash" { // the row gets defaults: see takeRows
+			l.table.Close(k.Bytes)
+		}
 	}
 	if nothing { // an entry shows that this node still leads the shard, so the reply is right
 		all.Result = origin.Accepted
@@ -209,7 +214,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		if !o.actor.fetches.table.Changing(k.Bytes) {
 			o.draft.Take(u.space, k.Key, now)
 		}
-		k.deadline = o.draft.Deadline(k.Key, now)
+		k.deadline, k.existed = o.draft.Deadline(k.Key, now), o.draft.Has(k.Key, now)
 	}
 	c = &change{line: u.line, client: u.first.Client}
 	u.each(func(call *cache.Call) {
@@ -226,20 +231,23 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			if at, known := u.places[string(k.Bytes)]; known {
 				of := &u.keys[at]
 				of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
+				of.emptied = call.Cmd.Name == "hdel"
 				fields = nil // a call may report its key several times
 			}
 		}
 		c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
 	})
 	types := line.Types()
-	for _, k := range u.keys {
+	for i := range u.keys {
+		k := &u.keys[i]
 		if !k.changed {
 			continue
 		}
 		v := newValue{key: *k.Key, DraftValue: o.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
 		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
-		if v.Exists && !k.replaced {
+		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
+		if (v.Exists || k.emptied) && !k.replaced {
 			w.Partial, w.Changed = true, k.fields
 		}
 		switch {

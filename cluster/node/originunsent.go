@@ -135,6 +135,8 @@ func (n *Node) findRefused(id string) (in *replicated, of *backlog, write *origi
 	return in, of, write
 }
 
+const errOvertaken = "ORIGIN refused: the key has a newer write, which this one would overwrite; use ORIGIN DROP, and write the value again if you want it"
+
 // changeRefused returns the function of ORIGIN RETRY or DROP. change is that of a backlogRow.
 func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, c *Client, call *cache.Call) {
@@ -147,16 +149,29 @@ func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 			call.Reply.Error("ORIGIN the settings of this node have no line " + b.pattern + " with write behind, so the write stays refused")
 			return
 		}
-		reply := c.later()
-		r := a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, change, strconv.FormatUint(u.Number, 10), "0")
+		if change == "retried" && !b.CanRetry(u) {
+			call.Reply.Error(errOvertaken)
+			return
+		}
+		reply, checks := c.later(), "0"
+		if change == "retried" && a.node.level() >= markedLevel { // a client's write may enter the log first
+			checks = "1"
+		}
+		r := a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, change, strconv.FormatUint(u.Number, 10), checks)
 		r.join.OnZero(func() {
-			reply(func(to *resp.Reply) {
-				if r.ran() {
-					to.OK()
-				} else {
-					to.Error("TRYAGAIN the log does not accept the change at the moment")
-				}
-			})
+			a.node.tellShard(s.number, logTurn{func() {
+				stays := slices.ContainsFunc(b.Refused(), func(o *origin.Owed) bool { return o.Number == u.Number })
+				reply(func(to *resp.Reply) {
+					switch {
+					case !r.ran():
+						to.Error("TRYAGAIN the log does not accept the change at the moment")
+					case stays && checks == "1":
+						to.Error(errOvertaken)
+					default:
+						to.OK()
+					}
+				})
+			}})
 		})
 	}
 }

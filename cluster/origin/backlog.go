@@ -38,6 +38,9 @@ type Owed struct {
 	At     int64  // when it took effect in the cache
 	Joined bool   // it belongs to the same command or transaction as the write before it
 	Reason string // of the origin that has refused it
+
+	outdated bool // a refused write: the origin has a newer one of the key
+	retried  bool // an unsent write: it was refused before, see Retry
 }
 
 // A Backlog keeps so many refused writes, and so many bytes of them. It forgets the oldest ones, but never the newest.
@@ -153,6 +156,7 @@ func (b *Backlog) Find(key []byte, now int64, lifetimes bool) (found Found, ok b
 // Arrived removes all writes up to a number, because the origin has them. It returns those whose keys have no newer one.
 func (b *Backlog) Arrived(number uint64) (last []*Owed) {
 	b.Stored = max(b.Stored, number)
+	b.overtake(b.unsent[:b.Until(number)])
 	return b.cut(b.Until(number))
 }
 
@@ -187,7 +191,7 @@ func (b *Backlog) Refuse(from, to uint64, reason string) (last []*Owed) {
 	n := b.Until(to)
 	for _, u := range b.unsent[:n] {
 		aside := *u
-		aside.Reason = reason
+		aside.Reason, aside.outdated, aside.retried = reason, u.retried && b.overtaken(u, to), false
 		b.setAside(&aside)
 	}
 	for _, u := range b.unsent[:n] {
@@ -203,7 +207,7 @@ func (b *Backlog) Refuse(from, to uint64, reason string) (last []*Owed) {
 func (b *Backlog) passOn(refused *Owed, from int) {
 	at := from + slices.IndexFunc(b.unsent[from:], func(u *Owed) bool { return bytes.Equal(u.Name, refused.Name) })
 	old := b.unsent[at]
-	if !old.Partial {
+	if !old.Partial || old.Delete {
 		return
 	}
 	next := *old

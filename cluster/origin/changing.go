@@ -6,6 +6,7 @@ type changing struct {
 	changes  int
 	fault    string // if a change takes too long: the error for clients that need the key
 	disputed bool   // others may have changed the key in the origin meanwhile
+	closed   bool   // see Close
 	waiting  []Waiter
 }
 
@@ -49,6 +50,15 @@ func (t *Table) Noticed(key []byte) (waiting []Waiter) {
 		c.disputed = true
 	}
 	return t.Written(key)
+}
+
+// Close notes that the value of a key is known only after the end of its changes, so that no further one can begin with it.
+func (t *Table) Close(key []byte) { t.changing[string(key)].closed = true }
+
+// Closed reports whether Close was called for the present changes of a key.
+func (t *Table) Closed(key []byte) bool {
+	c := t.changing[string(key)]
+	return c != nil && c.closed
 }
 
 // Changing reports whether a key has changes on their way to its origin.

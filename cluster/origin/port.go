@@ -57,7 +57,15 @@ type Write struct {
 	// origin that can leave the other fields as they are does so, because others may have changed them there.
 	Partial bool
 	Changed [][]byte
+
+	// Differs means that a load would return something else than the write has, for example the defaults of a new row. The caller of
+	// Origin.Store may set it, and so may the origin before a store succeeds. The origin then sets Row, too, if it can.
+	Differs bool
+	Row     *Found // the key after the whole store
 }
+
+// Emptied reports whether the commands have deleted the last fields of a hash, and not the key as such. A row may have further columns.
+func (w *Write) Emptied() bool { return w.Delete && w.Partial }
 
 // Changes reports whether the write sets or deletes a field.
 func (w *Write) Changes(field []byte) bool {
@@ -69,6 +77,14 @@ func (w *Write) Changes(field []byte) bool {
 type Refused struct{ Reason string }
 
 func (r Refused) Error() string { return "refused: " + r.Reason }
+
+// Unreadable is a Refused that concerns all keys, because of a fault in the setup of the origin, such as a missing right or table.
+type Unreadable Refused
+
+func (u Unreadable) Error() string { return Refused(u).Error() }
+
+// Unwrap returns the Refused.
+func (u Unreadable) Unwrap() error { return Refused(u) }
 
 // Unwritable is the error of a store that has changed nothing because of a fault in the setup of the origin, such as a missing right or
 // table. It concerns all writes, so they are sent again as after an outage. Loads may work meanwhile.

@@ -21,6 +21,7 @@ const (
 	flagRefused
 	flagDump
 	flagPartial
+	flagOvertaken // Owed.outdated or Owed.retried. Releases that do not know it ignore it
 )
 
 // Records returns the number of records from which Restore makes the same Backlog.
@@ -44,7 +45,7 @@ func (b *Backlog) AppendRecord(out []byte, i int) []byte {
 
 func (u *Owed) append(out []byte, flags byte) []byte {
 	flags |= bit(u.Delete, flagDelete) | bit(u.Fields != nil, flagFields) | bit(u.Keep, flagKeep) | bit(u.Joined, flagJoined) | bit(u.Dump != nil, flagDump)
-	out = append(out, flags|bit(u.Partial, flagPartial))
+	out = append(out, flags|bit(u.Partial, flagPartial)|bit(u.outdated || u.retried, flagOvertaken))
 	out = binary.AppendUvarint(out, u.Number)
 	out = binary.AppendUvarint(out, uint64(u.At))
 	out = binary.AppendUvarint(out, uint64(u.Deadline))
@@ -117,9 +118,11 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 		return false
 	}
 	if flags&flagRefused != 0 {
+		u.outdated = flags&flagOvertaken != 0
 		b.setAside(u)
 		return true
 	}
+	u.retried = flags&flagOvertaken != 0
 	if u.Number > b.Last || len(b.unsent) > 0 && b.unsent[len(b.unsent)-1].Number >= u.Number {
 		return false
 	}

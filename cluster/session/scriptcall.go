@@ -74,8 +74,8 @@ func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form scr
 	if !s.relay {
 		c = s.clientConditions(p, args)
 	}
+	c.Origins = s.shared.scriptSettings.Load().Origins
 	if row.Flags&cache.Write != 0 {
-		c.Origins = s.shared.scriptSettings.Load().Origins
 		if scripts := s.shared.Scripts; scripts.Logged.Load() && scripts.Channels != nil {
 			if pubsub, _ := p.Mentions(args[3:]); pubsub {
 				c.Channels = script.ListChannels(scripts.Channels)

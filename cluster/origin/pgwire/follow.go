@@ -28,7 +28,8 @@ func Triggers(s *Statements, pattern string) string {
 		return text
 	}
 	// The text of a key must be the same as in this session, whichever session changes the row. A notice has less than 8,000 bytes,
-	// and more would make the change fail. Without a key it concerns all.
+	// and more would make the change fail. Without a key it concerns all. That is also the notice after an error, for example because a
+	// migration has renamed a column of the key: the application's write must succeed.
 	//
 	// A partition gets the trigger for rows from its parent, but not that for TRUNCATE. ENABLE ALWAYS makes the triggers run in sessions
 	// with the replication role, too, such as those of logical replication.
@@ -40,6 +41,9 @@ CREATE OR REPLACE FUNCTION %[1]s() RETURNS trigger LANGUAGE plpgsql
 	ELSE
 		PERFORM pg_notify('%[2]s', CASE WHEN octet_length(k) < 8000 THEN k ELSE '' END) FROM (SELECT %[3]s UNION SELECT %[4]s) r (k) WHERE k IS NOT NULL;
 	END IF;
+	RETURN NULL;
+EXCEPTION WHEN OTHERS THEN
+	PERFORM pg_notify('%[2]s', '');
 	RETURN NULL;
 END$duva$;
 DO $duva$DECLARE

@@ -8,12 +8,16 @@ import (
 // inspection describes the table $1 and its triggers with the name $2. The first column changes whenever rows may have changed
 // without a notice: when a table or partition is replaced, added, removed, emptied or gets other columns, and when a trigger is
 // switched off or on. The others name a table without the trigger, one whose trigger does not always run, and say whether the
-// trigger makes keys with other settings than this session. The settings count only for keys whose text depends on them.
+// trigger makes keys with other settings than this session, or from other columns than those of the primary key. The settings count
+// only for keys whose text depends on them.
 var inspection = treeOf("to_regclass($1::text)") + `
 SELECT hashtextextended(string_agg(concat_ws(' ', c.oid, c.relfilenode, g.oid, g.xmin, ` + layoutOf("c.oid") + `), ',' ORDER BY c.oid), 0),
 min(c.oid::regclass::text) FILTER (WHERE g.oid IS NULL OR g.tgenabled IN ('D', 'R')),
 min(c.oid::regclass::text) FILTER (WHERE g.tgenabled = 'O'),
-bool_or(NOT coalesce(p.proconfig, '{}') @> ARRAY(SELECT s || '=' || current_setting(s) FROM unnest($3::text[]) s))
+bool_or(NOT coalesce(p.proconfig, '{}') @> ARRAY(SELECT s || '=' || current_setting(s) FROM unnest($3::text[]) s)),
+bool_or(ARRAY(SELECT replace(m[1], '""', '"') FROM regexp_matches(p.prosrc, '[(]NEW[)][.]"((?:[^"]|"")*)"', 'g') m) COLLATE "C" <>
+ARRAY(SELECT a.attname::text FROM pg_index i CROSS JOIN unnest(i.indkey::int2[]) WITH ORDINALITY k (number, place) JOIN pg_attribute a
+ON a.attrelid = i.indrelid AND a.attnum = k.number WHERE i.indrelid = to_regclass($1::text) AND i.indisprimary AND k.place <= i.indnkeyatts ORDER BY k.place))
 FROM tree JOIN pg_class c USING (oid) LEFT JOIN pg_trigger g ON g.tgrelid = c.oid AND g.tgname = $2::text::name LEFT JOIN pg_proc p ON p.oid = g.tgfoid`
 
 // settingsOfOutput has the settings on which the text of a type depends, by the function that makes it.
@@ -75,7 +79,7 @@ func (l *Listen) Receive(kind byte, body, out []byte) (answer []byte, done bool,
 // inspect reads the result of an inspection, and sets Err and Gap. changed reports whether it differs from the last one.
 func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	row, err := parseRow(nil, body)
-	if err != nil || len(row) != 4 {
+	if err != nil || len(row) != 5 {
 		return false, unexpected(kindDataRow)
 	}
 	const cure = "see ORIGIN SQL"
@@ -85,6 +89,8 @@ func (l *Listen) inspect(body []byte) (changed bool, err error) {
 		l.Err = fmt.Errorf("the table %s does not exist", l.table)
 	case row[1] != nil:
 		l.Err = fmt.Errorf("the table %s has no trigger: %s", row[1], cure)
+	case string(row[4]) == "t":
+		l.Gap = fmt.Errorf("the trigger of the table %s was made for another primary key: %s", l.table, cure)
 	case string(row[3]) == "t":
 		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s", l.table, cure)
 	case row[2] != nil:

@@ -77,6 +77,9 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 		if !l.bound && unfit(problem) {
 			problem = nil // no such key can exist
 		}
+		if e, ok := problem.(*Error); ok && e.Code == "42501" && !e.within { // a right is missing
+			problem = origin.Unreadable{Reason: e.Message}
+		}
 		err = l.answer(Answer{Err: verdict(problem)})
 	case kindReady:
 		l.awaiting--

@@ -292,5 +292,8 @@ func appendFormat(out []byte, binary bool) []byte {
 	return append(out, 0, 0)
 }
 
+// appendFlush asks for the answers so far. Unlike a Sync, it does not end the transaction.
+func appendFlush(out []byte) []byte { return append(out, 'H', 0, 0, 0, 4) }
+
 // appendSync appends the end of a pipeline. The server answers it with ReadyForQuery.
 func appendSync(out []byte) []byte { return append(out, 'S', 0, 0, 0, 4) }

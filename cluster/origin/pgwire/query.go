@@ -28,7 +28,7 @@ type Source struct {
 	Name string
 
 	// Expires is the column that says when a row expires. It is not part of the value. "no" means that there is none, and "" that it
-	// is expires_at if there is such a column with a fitting type.
+	// is expires_at if there is such a column with a fitting type. Only writes with a deadline change it then: see row.spares.
 	Expires string
 
 	// Pooled means that each transaction may run in another session of the server, so no statement is kept there.
@@ -150,6 +150,9 @@ func (p *Prepare) Receive(kind byte, body, out []byte) (answer []byte, done bool
 		if e, ok := problem.(*Error); ok && p.creating {
 			e.Message = "cannot create the table duva_position: " + e.Message + needs(e, "the right CREATE on the schema")
 		}
+		if e, ok := problem.(*Error); ok && e.Code == "42P01" && p.table.name == "" && hasBareCapitals(p.Source.Table) {
+			e.Message += "; PostgreSQL reads capitals as small letters unless they are in double quotes: table '" + quoteName(p.Source.Table) + "'"
+		}
 		p.Err = verdict(problem)
 	case kindCommandComplete:
 		p.creating = false
@@ -174,6 +177,11 @@ func (p *Prepare) Receive(kind byte, body, out []byte) (answer []byte, done bool
 		err = unexpected(kind)
 	}
 	return out, false, err
+}
+
+// hasBareCapitals reports whether a name has capitals, and neither quotes nor a schema.
+func hasBareCapitals(name string) bool {
+	return name != strings.ToLower(name) && !strings.ContainsAny(name, `".`)
 }
 
 func refuse(format string, args ...any) error {

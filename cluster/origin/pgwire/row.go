@@ -19,6 +19,9 @@ type row struct {
 	hash  bool
 	cells []cell // for each of the table's fields
 	keep  bool   // the write leaves the deadline as it is
+
+	partial bool // the write concerns only some columns
+	emptied bool // it has deleted the last fields that the cache knows
 }
 
 // cell is the effect of a write on one column.
@@ -42,14 +45,14 @@ const (
 
 // rowOf returns the effect of a write, or the reason why the table cannot have its value.
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
-	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep}
+	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
 	var err error
 	switch {
-	case hash && w.Fields == nil:
+	case hash && w.Fields == nil && !r.emptied:
 		err = refuse("the keys of this line are hashes")
 	case hash:
 		err = r.readHash(w)
-	case w.Fields != nil:
+	case w.Fields != nil || r.emptied:
 		err = refuse("the keys of this line are JSON objects; with the option as hash they are hashes")
 	default:
 		err = r.readJSON(w.Value)
@@ -64,12 +67,12 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 			*c = cell{}
 		case f.plain == t.deadline && !w.Keep && w.TTL > 0:
 			*c = cell{source: asExpiry, changes: true, value: now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)}
-		case w.Partial:
-			c.changes = w.Changes([]byte(f.plain))
-		case c.source != lacking:
+		case !w.Changes([]byte(f.plain)):
+			*c = cell{} // also in a new row: the field in the cache may be that of a deleted one
+		case w.Partial, c.source != lacking:
 			c.changes = true
 		case f.plain == t.deadline:
-			c.changes = !w.Keep && !f.required
+			c.changes = !w.Keep && !f.required && !t.guessed
 		default:
 			c.changes = !f.filled
 		}
@@ -152,8 +155,10 @@ func (r *row) form() string {
 		}
 		form = append(form, letter)
 	}
-	if r.keep {
-		form = append(form, '=')
+	for i, set := range [...]bool{r.keep, r.partial, r.emptied} {
+		if set {
+			form = append(form, '0'+byte(i))
+		}
 	}
 	return string(form)
 }
@@ -213,7 +218,7 @@ const identityMark = "duva-identity:"
 // The division fails if the key has another form than its column, or if the value contains another key.
 func (r *row) sql() string {
 	t := r.table
-	var keys, names, values, fits, changes, renewals, conflicts []string
+	var keys, names, values, fits, changes, renewals, conflicts, unchanged []string
 	exists := "1"
 	parameter := 2 * len(t.key)
 	for i, c := range r.cells {
@@ -249,39 +254,41 @@ func (r *row) sql() string {
 			exists += fmt.Sprintf(" * CASE WHEN %s THEN 1 ELSE ('%s%d:' || t.%s)::int END", same, identityMark, i, f.name)
 		case same != "":
 			changes = append(changes, fmt.Sprintf("%s = CASE WHEN %s THEN t.%[1]s ELSE %[3]s END", f.name, same, value))
-			conflicts = append(conflicts, f.name+" = "+value)
+			conflicts, unchanged = append(conflicts, f.name+" = "+value), append(unchanged, same)
 		default:
 			changes, conflicts = append(changes, f.name+" = "+value), append(conflicts, f.name+" = "+value)
+			unchanged = append(unchanged, fmt.Sprintf("t.%s::text IS NOT DISTINCT FROM %s::text", f.name, value))
 		}
 	}
 	onConflict := "NOTHING" // somebody else has inserted the row at the same time
 	if conflicts != nil {
 		onConflict = "UPDATE SET " + strings.Join(conflicts, ", ")
 	}
-	return r.updates(changes, renewals) + fmt.Sprintf(`INSERT INTO %s AS t (%s) OVERRIDING SYSTEM VALUE SELECT %s
-WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) = 0 END
-ON CONFLICT (%s) DO %s`,
-		t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists, t.where(), strings.Join(keys, ", "), onConflict)
+	absent := "= 0"
+	if !r.inserts() {
+		absent = "< 0" // never, but the checks run
+	}
+	steps, with := r.updates(changes, renewals)
+	return fmt.Sprintf(`WITH %[9]sadded AS (INSERT INTO %[1]s AS t (%s) OVERRIDING SYSTEM VALUE SELECT %s
+WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) %[10]s END
+ON CONFLICT (%[7]s) DO %s%[11]s)
+`, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists, t.where(), strings.Join(keys, ", "), onConflict,
+		with, absent, r.returning(true)) + r.outcome(append(steps, "added"), unchanged)
 }
 
-// updates returns the WITH clause that changes an existing row. A row that has expired belongs to an earlier value of the key, so
-// renewals replace all of its columns.
-func (r *row) updates(changes, renewals []string) string {
-	var all []string
-	update := func(name string, assignments []string, condition string) {
+// updates returns the parts of a WITH clause that change an existing row, and their names. renewals replace all of its columns: see renews.
+func (r *row) updates(changes, renewals []string) (names []string, with string) {
+	update := func(name string, assignments []string, end string) {
 		if assignments != nil {
-			all = append(all, name+" AS (UPDATE "+r.table.path+" t SET "+strings.Join(assignments, ", ")+r.table.where()+condition+")")
+			names = append(names, name)
+			with += name + " AS (UPDATE " + r.table.path + " t SET " + strings.Join(assignments, ", ") + r.table.where() + end + "),\n"
 		}
 	}
-	if r.table.deadline == "" || r.keep {
-		update("changed", changes, "")
+	if r.renews() {
+		update("changed", changes, " AND "+r.table.expired()+" IS NOT TRUE"+r.returning(false))
+		update("renewed", renewals, " AND "+r.table.expired()+r.returning(true))
 	} else {
-		expired := " AND (t." + quoteName(r.table.deadline) + " <= now())"
-		update("changed", changes, expired+" IS NOT TRUE")
-		update("renewed", renewals, expired)
+		update("changed", changes, r.returning(false))
 	}
-	if all == nil {
-		return ""
-	}
-	return "WITH " + strings.Join(all, ",\n") + "\n"
+	return names, with
 }

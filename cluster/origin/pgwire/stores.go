@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,6 +52,8 @@ type Stores struct {
 	asking   bool
 	misfit   error // the reason why the table cannot have the last write of the pipeline; nil: it can, as far as the client knows
 	last     int   // the index of that write
+	open     bool  // the pipeline lacks its Sync, which commits, until the server has said how many rows each set has changed
+	idle     int   // the first write whose set has changed no row; -1: there is none
 
 	// Deletions of keys that cannot exist, such as user:x for an int. The server has rolled the transaction back because of the last
 	// one, so the transaction runs again without them if repeats is true.
@@ -75,7 +78,7 @@ func (s *Stores) firstWrite() int {
 
 // Begin implements Talk.
 func (s *Stores) Begin(out []byte) []byte {
-	s.Refused, s.pipeline = -1, pipeline{}
+	s.Refused, s.idle, s.pipeline = -1, -1, pipeline{}
 	all := s.Statements
 	number := func(n uint64) []byte { return strconv.AppendUint(nil, n, 10) }
 	out = s.pipeline.execute(out, &all.move, 0, []Arg{{Value: []byte(s.Outbox)}, {Value: number(s.From)}, {Value: number(s.To)}})
@@ -90,8 +93,29 @@ func (s *Stores) Begin(out []byte) []byte {
 			break
 		}
 	}
+	if s.open = all.own && len(s.Writes) > 0; s.open {
+		return appendFlush(out)
+	}
 	return appendSync(out)
 }
+
+// completed notes the end of a statement. After the last one of an open pipeline, it appends the end of the transaction.
+func (s *Stores) completed(tag, out []byte) []byte {
+	if at := s.next - s.firstWrite(); s.open && at >= 0 && s.idle < 0 && !s.deletes(at) && changedNoRow(tag) {
+		s.idle = at
+	}
+	s.next, s.bound = s.next+1, false
+	if !s.open || s.next < s.firstWrite()+len(s.Writes) {
+		return out
+	}
+	if s.open = false; s.idle >= 0 {
+		out = s.pipeline.execute(out, failure, 0, nil)
+	}
+	return appendSync(out)
+}
+
+// deletes reports whether a write deletes its row. One that deletes the last fields of a hash does not, because the row may have more.
+func (s *Stores) deletes(i int) bool { return s.Writes[i].Delete && !s.Writes[i].Emptied() }
 
 // statementOf returns the statement for a write, and appends its arguments. misfit is the reason if the statement is failure.
 func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit error) {
@@ -99,7 +123,7 @@ func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit e
 	switch {
 	case slices.Contains(s.needless, i): // it changes nothing, and the others keep their places
 		return &all.position, append(args, Arg{Value: []byte(s.Outbox)}), nil
-	case w.Delete:
+	case s.deletes(i):
 		return &all.del, all.appendKey(args, &all.del, w.Stars), nil
 	case !all.own:
 		r, misfit := all.table.rowOf(w, all.hashes(), s.Now)
@@ -109,7 +133,7 @@ func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit e
 		return all.setOf(r), r.appendArgs(appendKey(args, w.Stars)), nil
 	}
 	value := w.Value
-	if w.Fields != nil {
+	if w.Fields != nil || w.Emptied() {
 		value = appendArray(nil, w.Fields)
 	}
 	var deadline []byte
@@ -147,16 +171,20 @@ func (s *Stores) Receive(kind byte, body, out []byte) (answer []byte, done bool,
 	case kindDataRow:
 		if s.asking {
 			err = s.position(body)
+		} else if at := s.next - s.firstWrite(); !s.Statements.own && 0 <= at && at < len(s.Writes) && !s.deletes(at) {
+			s.Writes[at].Differs = s.Writes[at].Differs || !bytes.HasSuffix(body, []byte("0")) // see row.outcome
 		}
 	case kindCommandComplete, kindEmptyQuery:
-		s.next, s.bound = s.next+1, false
+		out = s.completed(body, out)
 	case kindError:
 		problem := parseError(body)
 		e, ok := problem.(*Error)
 		if !ok || len(e.Code) != 5 || s.asking || outdated(e) {
 			return out, false, problem
 		}
-		err = s.fail(e)
+		if err = s.fail(e); s.open {
+			out, s.open = appendSync(out), false
+		}
 	case kindReady:
 		switch {
 		case s.repeats:
@@ -214,6 +242,8 @@ func (s *Stores) fail(e *Error) error {
 		s.Err = origin.Elsewhere{}
 	case at < 0 && e.Code == divisionByZero: // see sameLayout
 		return errChanged
+	case s.idle >= 0 && e.Code == divisionByZero && at == len(s.Writes): // see completed
+		s.Refused, s.Err = s.idle, refuse("the statement set has changed no row")
 	case at < 0 || !s.ofValue(e):
 		s.Err, s.ReadOnly = e, e.Code == readOnly
 		if s.ReadOnly || !origin.IsOutage(verdict(e)) {
@@ -222,7 +252,7 @@ func (s *Stores) fail(e *Error) error {
 		s.next = -1 // no reason to ask for the position
 	case at >= len(s.Writes):
 		s.Err = origin.Refused{Reason: e.Message}
-	case s.Writes[at].Delete && !s.bound && unfit(e) && len(s.needless) < mostNeedless:
+	case s.deletes(at) && !s.bound && unfit(e) && len(s.needless) < mostNeedless:
 		s.repeats, s.needless = true, append(s.needless, at)
 	default:
 		s.Refused, s.Err = at, s.refusal(e, at)
@@ -252,6 +282,9 @@ func (s *Stores) refusal(e *Error, at int) error {
 	if s.misfit != nil && at == s.last {
 		return s.misfit
 	}
+	if refusal := t.marked(e); refusal != nil {
+		return refusal
+	}
 	if _, after, ok := strings.Cut(e.Message, identityMark); ok {
 		number, _, _ := strings.Cut(after, ":")
 		if i, err := strconv.Atoi(number); err == nil && 0 <= i && i < len(t.fields) {
@@ -276,6 +309,9 @@ func (s *Stores) position(body []byte) error {
 	}
 	if s.Err = (origin.Elsewhere{Last: last}); last == s.To {
 		s.Err = nil
+		for i := range s.Writes { // the answers to the first attempt are lost
+			s.Writes[i].Differs = s.Writes[i].Differs || s.Statements.hashes() && !s.deletes(i)
+		}
 	}
 	return nil
 }

@@ -15,6 +15,8 @@ type table struct {
 	key      []field        // the first fields
 	places   map[string]int // in fields, by their plain names
 	deadline string         // the plain name of the column that says when a row expires; "": there is none
+	guessed  bool           // the line does not name that column, so it may be an ordinary one
+	ruled    bool           // the table has rules
 
 	layout   string // changes when the columns do: see layoutOf
 	settings string // of the session, as far as the text of a key depends on them
@@ -49,7 +51,7 @@ var keySettings = []string{"TimeZone", "DateStyle", "IntervalStyle", "bytea_outp
 var tableColumns = `SELECT c.oid::regclass, format('%s.%I', c.relnamespace::regnamespace, c.relname), ` + layoutOf("$1::text::regclass") + `,
 (SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM unnest('{` + strings.Join(keySettings, ",") + `}'::text[]) s),
 a.attname, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), y.typoutput, k.place IS NOT NULL, a.attnotnull OR y.typnotnull,
-a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> ''
+a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> '', c.relhasrules
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type y ON y.oid = a.atttypid
 LEFT JOIN (pg_index i CROSS JOIN unnest(i.indkey::int2[]) WITH ORDINALITY k (number, place))
 ON i.indrelid = c.oid AND i.indisprimary AND k.number = a.attnum AND k.place <= i.indnkeyatts
@@ -61,12 +63,12 @@ var sameLayout = "SELECT 1 / (" + layoutOf("$1::text::regclass") + " = $2::bigin
 
 // add adds a row of tableColumns.
 func (t *table) add(row [][]byte) {
-	if len(row) != 13 {
+	if len(row) != 14 {
 		return
 	}
 	text := func(i int) string { return string(row[i]) }
 	is := func(i int) bool { return text(i) == "t" }
-	t.name, t.path, t.layout, t.settings = text(0), text(1), text(2), text(3)
+	t.name, t.path, t.layout, t.settings, t.ruled = text(0), text(1), text(2), text(3), is(13)
 	if t.places == nil {
 		t.places = map[string]int{}
 	}
@@ -86,7 +88,7 @@ func (t *table) setDeadline(option string) error {
 	at, ok := t.places[name]
 	switch {
 	case ok && at >= len(t.key) && slices.Contains([]string{"timestamptz_out", "timestamp_out"}, t.fields[at].output):
-		t.deadline = name
+		t.deadline, t.guessed = name, option == ""
 	case name != "" && option != "":
 		return refuse("the option expires needs a column %q with the type timestamptz or timestamp outside the primary key of the table %s", name, t.name)
 	}
@@ -107,8 +109,6 @@ func (t *table) where() string {
 }
 
 func (t *table) get() string { return "SELECT t.* FROM " + t.path + " t" + t.where() }
-
-func (t *table) del() string { return "DELETE FROM " + t.path + " t" + t.where() }
 
 // appendKey appends the arguments for where.
 func appendKey(args []Arg, stars [][]byte) []Arg {
