@@ -18,9 +18,9 @@ import (
 // limit, and the spare part is for entries that were under way by then, and for deletions.
 
 const (
-	leanBytes    = 64 << 20  // length at which the log aims if there is no data, unless Options.MaxBytes is less
-	leastSegment = 2 << 20   // size of the segments on a disk with little room, unless Options.SegmentBytes is less
-	reserveBytes = 512 << 10 // see reserve
+	leanBytes    = 64 << 20 // length at which the log aims if there is no data, unless Options.MaxBytes is less
+	leastSegment = 2 << 20  // size of the segments on a disk with little room, unless Options.SegmentBytes is less
+	reserveBytes = 1 << 20  // see reserve
 
 	unlimited = math.MaxInt64 / 4 // more than any disk has; sums of it do not overflow
 )
@@ -49,7 +49,7 @@ func (l *Log) Room() Room {
 		writable = max(writable, seg.size-seg.end)
 	}
 	r := Room{Long: live >= l.aim()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
-		Entries: max(0, writable-2*l.reserve()), Last: max(0, writable-l.reserve())}
+		Entries: max(0, writable-l.reserve()), Last: max(0, writable-l.reserve()/8)}
 	if l.fits() && live >= usable/2 {
 		r.Entries = 0
 	}
@@ -72,7 +72,7 @@ func (l *Log) Measure(limit int64) {
 		segments, snapshots = l.sizeOfDir("log"), l.sizeOfDir("snap")
 	}
 	l.space = space{min(l.space.total, free+segments+snapshots), segments + max(0, free-l.spare())}
-	if p := l.prepared; p != nil && free < l.spare() && p.size >= 3*l.reserve()+l.spare() {
+	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
 		p.shorten(p.size - l.spare()) // after FLUSHALL, the snapshots need a few blocks
 	}
 }
@@ -144,11 +144,11 @@ func (l *Log) segmentBytes() int64 {
 }
 
 // spare returns the space that stays free for the snapshots of empty shards.
-func (l *Log) spare() int64 { return l.reserve() / 2 &^ (blockBytes - 1) }
+func (l *Log) spare() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
 
-// reserve returns the space that stays in the segments for the next start and its elections. As much stays for entries that empty
-// the shards.
-func (l *Log) reserve() int64 { return min(reserveBytes, l.opt.SegmentBytes/8) }
+// reserve returns the space in the segments that other entries leave for starts, their elections, and entries that empty the
+// shards. Those may take nearly all of it, because they end the shortage.
+func (l *Log) reserve() int64 { return min(reserveBytes, l.opt.SegmentBytes/4) }
 
 // affordable returns the size of a further segment that the disk has room for: wanted, or less.
 func (l *Log) affordable(wanted int64) int64 {

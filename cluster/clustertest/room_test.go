@@ -142,6 +142,11 @@ func TestSimulatedSmallDisks(t *testing.T) { // raft:D9
 
 		w.squeeze()
 		c.fill()
+		for range 1000 { // these use up their room, unless snapshots make more
+			if c.do("DEL", "none") != ":0" {
+				break
+			}
+		}
 		w.squeeze()
 		c.restart()
 		w.until(restWithin, w.unled)
