@@ -348,7 +348,7 @@ func (x *explorer) apply(c *cosmos, a act) *cosmos {
 	case propose:
 		d.left.proposals--
 		data := []byte{byte(d.left.proposals)}
-		x.step(&d, i, Input{Kind: InPropose, Propose: []Proposal{{1, data, crc32c(data)}}})
+		x.step(&d, i, Input{Kind: InPropose, Propose: []Proposal{{ID: 1, Data: data, Sum: crc32c(data)}}})
 	case remove:
 		d.left.changes--
 		id := p.m.config().Members[a.k].Replica
