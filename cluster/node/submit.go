@@ -79,6 +79,9 @@ func (n *Node) tellFromPeer(m shardMessage) bool {
 // proposes reports whether the front closes entries.
 func (f *front) proposes() bool { return f.leads || f.submits }
 
+// sharded reports whether the node is a member of a cluster whose clients know that.
+func (n *Node) sharded() bool { return n.ports.Cluster != nil && !n.Replicated() }
+
 // proposeEntry passes an entry that the front has closed to the log, and reports whether it is on its way.
 func (a *shardActor) proposeEntry(s *replicated, id uint64, entry []byte) bool {
 	if !s.submits {
@@ -108,11 +111,12 @@ func (a *shardActor) receiveGuest(s *replicated, g submission) {
 
 // admitGuests passes the waiting entries of other nodes to the log.
 func (a *shardActor) admitGuests(s *replicated) {
-	port := a.node.ports.Submitter
+	port, routes := a.node.ports.Submitter, a.node.shared.Routes()
+	open := s.leads && routes != nil && routes.Shards[0].Led // a new cluster serves no client until its nodes have their copies
 	for _, g := range s.lobby {
 		s.clock = max(s.clock, a.node.now())
 		binary.LittleEndian.PutUint64(g.entry, uint64(s.clock)) // so the times of entries never fall
-		if !s.leads || a.node.pauses.still() || !port.Append(g.term, g.id(), g.entry) {
+		if !open || a.node.pauses.still() || !port.Append(g.term, g.id(), g.entry) {
 			port.Decline(g.from, g.id(), Busy)
 			continue
 		}

@@ -37,7 +37,7 @@ func (s *Session) sharded(to *Routes) bool { return to != nil && s.shared.mode =
 // whole reports whether the node is part of a replicated server.
 func (s *Session) whole() bool { return s.shared.mode != sharded }
 
-const errNoCopy = "ERR client-side caching needs a command that runs on this node, but only the leader can run this one: connect to the leader"
+const errNoCopy = "ERR client-side caching needs the key on this node, which has no complete copy or cannot load it from its origin: try again, or connect to the leader"
 
 // redirectWhole is redirect for a replicated server.
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {

@@ -30,6 +30,7 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 	if cmd.Scope == cache.ScopeScript && s.restricted() {
 		flags = s.flagsOf(cmd, args)
 	}
+	listens := s.subscribed && s.proto < 3 && !mayWhileSubscribed(cmd)
 	if routes != nil {
 		if text, waits = s.redirect(routes, cmd, args); waits {
 			s.pause.met, s.pause.leaderless, s.last = true, true, cmd
@@ -37,11 +38,11 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 		if s.multi != nil && cmd.Flags&cache.PubSub == 0 && s.forwards(text) {
 			text = "" // the leader runs the whole transaction
 		}
-		if text != "" || waits {
+		if (text != "" || waits) && !(listens && s.forwards(text)) {
 			return text, waits
 		}
 	}
-	if s.subscribed && s.proto < 3 && !mayWhileSubscribed(cmd) {
+	if listens {
 		return errSubscribed(cmd), false
 	}
 	if text = s.shared.refusal(cmd, flags); text != "" {
