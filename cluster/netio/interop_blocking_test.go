@@ -190,7 +190,7 @@ var streamGone = regexp.MustCompile(`(UNBLOCKED the stream key|NOGROUP the consu
 	`NOGROUP No such key '\w+' or consumer group '\w+' in XREADGROUP with GROUP option|WRONGTYPE Operation against a key holding the wrong kind of value`)
 
 func waitAsInRedis(t *testing.T, scripts []string) {
-	redis, alone, logged := startRedis(t), startNode(t, "unix"), startProcess(t, "--appendonly", "yes", "--fsync", "no")
+	redis, alone, logged := startRedis(t), startCompared(t, "unix"), startProcess(t, "--appendonly", "yes", "--fsync", "no")
 	for _, script := range scripts {
 		for _, proto := range []string{"2", "3"} {
 			converse := func(network, address string) string {

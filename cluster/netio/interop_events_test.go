@@ -59,7 +59,7 @@ func eventTalk(dial func() *testClient, letters string) (all []string) {
 
 func TestEventsAreThoseOfRedis(t *testing.T) { // conv:P1
 	redis := startRedis(t)
-	n := startNode(t, "unix")
+	n := startCompared(t, "unix")
 	for _, letters := range []string{"KEAmn", "K$", "Ex", "Eg", "A", ""} {
 		want := eventTalk(func() *testClient { return dial(t, "unix", redis) }, letters)
 		assert.Equal(t, want, eventTalk(n.dial, letters), letters)

@@ -48,7 +48,7 @@ func TestFunctionsReplyAsInRedis(t *testing.T) { // scripts:L1
 
 // FUNCTION DUMP and FUNCTION RESTORE exchange libraries with Redis in both directions.
 func TestLibrariesAreExchangedWithRedis(t *testing.T) {
-	redis, ours := dial(t, "unix", startRedis(t, redisSettings...)), startNode(t, "unix", ourSettings...).dial()
+	redis, ours := dial(t, "unix", startRedis(t, redisSettings...)), startCompared(t, "unix", ourSettings...).dial()
 	for _, way := range [][2]*testClient{{redis, ours}, {ours, redis}} {
 		from, to := way[0], way[1]
 		for i, name := range []string{"small", "large"} {
@@ -71,7 +71,7 @@ func TestLibrariesAreExchangedWithRedis(t *testing.T) {
 
 // The errors of all subcommands of FUNCTION and SCRIPT, and of the commands that run scripts, are those of Redis for any number of arguments.
 func TestScriptsAndFunctionsRefuseArgumentsAsRedisDoes(t *testing.T) { // scripts:L1
-	redis, ours := dial(t, "unix", startRedis(t, redisSettings...)), startNode(t, "unix", ourSettings...).dial()
+	redis, ours := dial(t, "unix", startRedis(t, redisSettings...)), startCompared(t, "unix", ourSettings...).dial()
 	lib := "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
 	prepare := func(library string) {
 		for _, p := range []*testClient{redis, ours} {

@@ -12,7 +12,7 @@ import (
 // gets the reply before the message.
 func TestChannelsAreThoseOfRedis(t *testing.T) {
 	redis := startRedis(t)
-	n := startNode(t, "unix")
+	n := startCompared(t, "unix")
 	for _, proto := range []string{"2", "3"} {
 		want := channelTalk(t, func() *testClient { return dial(t, "unix", redis) }, proto)
 		assert.Equal(t, want, channelTalk(t, n.dial, proto), "RESP%s", proto)

@@ -71,6 +71,9 @@ func same(args []string, want, got string) (ok bool, want2, got2 string) {
 		return want == got, want, got
 	}
 	name := strings.ToLower(args[0])
+	if atFollower && name == "role" { // it lists the other nodes
+		return strings.HasPrefix(got, "*3\r\n$6\r\nmaster\r\n"), want, got
+	}
 	o, found := leftOpen[name]
 	if len(args) > 1 {
 		sub := strings.ToLower(args[1])
@@ -147,6 +150,9 @@ func pairs(reply string) string {
 	v := decoded(reply)
 	var all []string
 	for i := 0; i+1 < len(v.List); i += 2 {
+		if name := strings.ToLower(string(v.List[i].Text)); atFollower && (name == "port" || name == "appendonly") {
+			continue // a member needs both
+		}
 		all = append(all, v.List[i].String()+"="+v.List[i+1].String())
 	}
 	slices.Sort(all)
@@ -191,6 +197,8 @@ func facts(reply string) string {
 			line = times.ReplaceAllString(line, "")
 		case strings.HasPrefix(name, "db"):
 			line, _, _ = strings.Cut(line, ",avg_ttl")
+		case atFollower && name == "connected_slaves":
+			continue
 		case slices.Contains([]string{"loading", "role", "connected_slaves", "redis_mode", "cluster_enabled", "maxmemory_policy", "connected_clients", "blocked_clients"}, name):
 		default:
 			continue

@@ -43,7 +43,7 @@ func TestScriptsReplyAsInRedis(t *testing.T) { // scripts:L1
 
 // testScriptConversations compares the replies to conversations in which a character stands for a space within a word.
 func testScriptConversations(t *testing.T, conversations []string, space string) {
-	redis, n := startRedis(t, redisSettings...), startNode(t, "unix", ourSettings...)
+	redis, n := startRedis(t, redisSettings...), startCompared(t, "unix", ourSettings...)
 	for _, conversation := range conversations {
 		for _, proto := range []string{"2", "3"} {
 			for _, pipelined := range []bool{false, true} {

@@ -139,7 +139,7 @@ func history(steps []step, at int) string {
 
 // play sends the steps one by one, and waits for the replies to each.
 func (s *stream) play(t *testing.T, network string, steps []step) {
-	p := startNode(t, network, ourSettings...).dial()
+	p := startCompared(t, network, ourSettings...).dial()
 	for i := range steps {
 		p.send(string(steps[i].bytes))
 		s.compare(t, p, steps[i:i+1])
@@ -148,7 +148,7 @@ func (s *stream) play(t *testing.T, network string, steps []step) {
 
 // send sends the input in pieces of the given sizes, and reads the replies at the same time.
 func (s *stream) send(t *testing.T, network string, steps []step, size func() int) {
-	p := startNode(t, network, ourSettings...).dial()
+	p := startCompared(t, network, ourSettings...).dial()
 	var all []byte
 	for i := range steps {
 		all = append(all, steps[i].bytes...)

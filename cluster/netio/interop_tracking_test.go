@@ -17,7 +17,7 @@ import (
 
 func TestTrackingCommandsReplyAsInRedis(t *testing.T) {
 	redis := startRedis(t)
-	n := startNode(t, "unix")
+	n := startCompared(t, "unix")
 	for _, script := range []string{
 		"TRACKING; TRACKING foo; TRACKING ON foo; TRACKING foo bar; TRACKING OFF; TRACKING OFF OPTIN OPTOUT BCAST; TRACKINGINFO x; GETREDIR x; CACHING; CACHING YES NO",
 		"TRACKING ON REDIRECT; TRACKING ON REDIRECT x; TRACKING ON REDIRECT 999999; TRACKING ON REDIRECT 0; TRACKING ON REDIRECT -1; TRACKING OFF REDIRECT 999999; TRACKINGINFO",
@@ -83,7 +83,7 @@ func heard(t *testing.T, p *testClient) (keys []string) {
 
 func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 	redis := startRedis(t)
-	n := startNode(t, "unix")
+	n := startCompared(t, "unix")
 	// Two intended differences are not tested. In Redis, SWAPDB sends no invalidations, and SET of an
 	// expired key sends one although the key did not exist for clients.
 	//
@@ -142,7 +142,7 @@ func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 // broadcasts. So both servers must agree on which commands change a key.
 func TestChangesAreThoseOfRedis(t *testing.T) {
 	redis := startRedis(t)
-	n := startNode(t, "unix")
+	n := startCompared(t, "unix")
 	g := &generator{rand.New(rand.NewPCG(3, 4))}
 	type side struct{ writer, hearer *testClient }
 	var sides []side
