@@ -29,6 +29,11 @@
 // an entry. The leader of each shard's group then changes its members one by one until they are as wanted
 // (placement.NextStep). No node coordinates a move, so none has to survive it.
 //
+// # A replicated server
+//
+// With --replicated there is one shard with all databases, and clients do not learn that there is a cluster. Followers submit
+// the writes of their clients to the leader as entries: see node.Submitter.
+//
 // # A server alone
 //
 // With --appendonly yes a server that stands alone uses the same log, with a single group. This group has one voter and
