@@ -3,6 +3,7 @@
 package netio
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -62,10 +63,14 @@ func TestTheCacheHasTheRowsThatWritesLeave(t *testing.T) {
 				{"HLEN|a:6", ":0"},
 				{"HLEN|a:7", ":4"},
 			})
+			c, pipeline := p.dial(), []byte(nil)
+			for id := range 10 { // without a pause for the database
+				key := fmt.Sprint("a:", 100+id)
+				assert.Equal(t, ":1\r\n:105\r\n", c.do("HSET", key, "name", "N")+c.do("HINCRBY", key, "credits", "5"))
+			}
 			if tt.write == "behind" {
 				return
 			}
-			c, pipeline := p.dial(), []byte(nil)
 			for _, command := range []string{"DEL a:7", "HSET a:7 name N", "HINCRBY a:7 credits 5"} {
 				pipeline = resp.AppendCommandString(pipeline, strings.Fields(command)...)
 			}
