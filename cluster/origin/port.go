@@ -67,6 +67,16 @@ type Write struct {
 // Emptied reports whether the commands have deleted the last fields of a hash, and not the key as such. A row may have further columns.
 func (w *Write) Emptied() bool { return w.Delete && w.Partial }
 
+// HasField reports whether the value is a hash with a field.
+func (w *Write) HasField(name []byte) bool {
+	for pair := range slices.Chunk(w.Fields, 2) {
+		if bytes.Equal(pair[0], name) {
+			return true
+		}
+	}
+	return false
+}
+
 // Changes reports whether the write sets or deletes a field.
 func (w *Write) Changes(field []byte) bool {
 	return !w.Partial || slices.ContainsFunc(w.Changed, func(name []byte) bool { return bytes.Equal(name, field) })
