@@ -16,16 +16,16 @@ import (
 // network connects hosts, which are network namespaces. The process of the test has a connection to each of them, so
 // clients reach all servers, whatever happens between these.
 type network struct {
-	t     *testing.T
+	t     testing.TB
 	hosts int
 }
 
 // insideVariable is set in the process that may create namespaces.
 const insideVariable = "DUVA_TEST_NETWORK"
 
-// inNetwork runs the test again in a process that may create network namespaces, and returns nil. In that process it
-// returns the network. It skips the test if the machine allows no namespaces.
-func inNetwork(t *testing.T, hosts int) *network {
+// inNetwork runs the test or benchmark again in a process that may create network namespaces, and returns nil. In that
+// process it returns the network. It skips the test if the machine allows no namespaces.
+func inNetwork(t testing.TB, hosts int) *network {
 	enter := []string{"unshare", "--user", "--map-root-user", "--net", "--mount"}
 	if os.Getenv(insideVariable) == "" {
 		if out, err := exec.Command(enter[0], append(enter[1:], "ip", "link", "add", "hub", "type", "bridge")...).CombinedOutput(); err != nil {
@@ -34,6 +34,12 @@ func inNetwork(t *testing.T, hosts int) *network {
 		args := append(append(enter[1:], os.Args...), "-test.run", "^"+t.Name()+"$")
 		cmd := exec.Command(enter[0], args...)
 		cmd.Env = append(os.Environ(), insideVariable+"=yes")
+		if _, ok := t.(*testing.B); ok { // its results belong in the output, and a log would be cut short
+			cmd.Args = append(cmd.Args, "-test.run", "^$", "-test.bench", "^"+t.Name()+"$", "-test.count", "1")
+			cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+			require.NoError(t, cmd.Run())
+			return nil
+		}
 		out, err := cmd.CombinedOutput()
 		t.Logf("%s", out)
 		require.NoError(t, err)
