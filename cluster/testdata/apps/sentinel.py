@@ -1,0 +1,18 @@
+# redis-py asks Sentinels for the master, and adds numbers to a set until it is killed. It prints those that were acknowledged.
+#
+#   python sentinel.py key sentinel...
+import itertools
+import sys
+import time
+
+import redis
+
+key, *addresses = sys.argv[1:]
+master = redis.Sentinel([(host, int(port)) for host, port in (a.split(":") for a in addresses)]).master_for("mymaster")
+for number in itertools.count():
+    try:
+        master.sadd(key, number)
+        print("wrote", number, flush=True)
+    except (redis.ConnectionError, redis.TimeoutError) as error:
+        print(error, flush=True)
+    time.sleep(0.02)
