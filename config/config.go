@@ -140,6 +140,8 @@ type Config struct {
 
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
 
+	givenFactor bool // see FirstFactor
+
 	originSource string // where the setting origin was given: see CheckWithoutLog
 
 	foreignValues map[string]string // of settings that only Redis has, by name; a change replaces the map

@@ -271,6 +271,7 @@ func (l *loader) finish() {
 	}
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
+	c.givenFactor = given("replication-factor")
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
 		f.Source = cmp.Or(l.given[s], "default")

@@ -6,6 +6,15 @@ import (
 	"strings"
 )
 
+// FirstFactor returns the replication factor of a cluster that a number of servers create. Unless it is given, all servers of a replicated
+// one have a copy.
+func (c *Config) FirstFactor(servers int) int {
+	if !c.Replicated || c.givenFactor {
+		return c.ReplicationFactor
+	}
+	return min(max(servers, c.ReplicationFactor), int(lookup("replication-factor").Max))
+}
+
 // replicatedFaults returns the contradictions between the settings of a replicated server and others.
 func (c *Config) replicatedFaults() (all []Fault) {
 	if c.Replicated && c.givenShards && c.Shards != 1 {

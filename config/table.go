@@ -331,7 +331,7 @@ var Settings = []Setting{
 		Effect: "file with the secret that the nodes of a cluster share; without one, a node that joins needs the password of the cluster, if it has any",
 		field:  func(c *Config) any { return &c.ClusterSecretFile }},
 	{Name: "replication-factor", Group: "Cluster", Kind: Number, Default: "3", Min: 1, Max: 9,
-		Effect: "number of nodes that hold each shard, for a new cluster; CLUSTER FACTOR changes it later",
+		Effect: "number of nodes that hold each shard, for a new cluster; with replicated, the default is at least the number of its servers. CLUSTER FACTOR changes it later",
 		field:  func(c *Config) any { return &c.ReplicationFactor }},
 	{Name: "cluster-port", Group: "Cluster", Kind: Number, Default: "0", Min: 0, Max: 65535,
 		Effect: "port for other nodes, TCP and UDP; 0 means port + 10000; if port is 0, it means tls-port + 10000, or a free port",
