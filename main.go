@@ -16,6 +16,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -102,8 +103,11 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	faults := []error{err, settle(cfg)}
 	users, err := node.LoadUsers(cfg, findFile)
 	faults = append(faults, err)
-	cfg.Warnings = append(cfg.Warnings, cluster.CheckDoor(cfg, users, vfs.OS(cfg.Dir))...)
-	faults = append(faults, checkAppendOnly(cfg))
+	disk := vfs.OS(cfg.Dir)
+	ofPassword, passwordFault := cluster.CheckPassword(cfg, users, disk)
+	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
+	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), ofPassword, ofKeys)
+	faults = append(faults, passwordFault, keysFault, cluster.CheckLog(*cfg, disk))
 	faults = append(faults, netio.Check(cfg, machine.Memory())...)
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
@@ -116,41 +120,11 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// checkAppendOnly reads the append-only files of Redis that the next start would take over. It adds warnings to cfg.
-func checkAppendOnly(cfg *config.Config) error {
-	files, warning, err := netio.FindAppendOnly(cfg, lastLogged(cfg))
-	var warnings []string
-	if warning != "" {
-		warnings = append(warnings, warning)
-	}
-	if files != nil {
-		warnings, err = files.Check()
-	}
-	cfg.Warnings = append(cfg.Warnings, warnings...)
-	return err
-}
-
-// takeOverAppendOnly turns the append-only files of a Redis into the dump, at the first start in its directory. A signal interrupts it.
-func takeOverAppendOnly(cfg *config.Config, log *slog.Logger) error {
-	files, warning, err := netio.FindAppendOnly(cfg, lastLogged(cfg))
-	if warning != "" {
-		log.Warn(warning)
-	}
-	if files == nil {
-		return err
-	}
+// enterDirectory is netio.EnterDirectory, which a signal interrupts.
+func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Disk, error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	return files.TakeOver(ctx, log)
-}
-
-// lastLogged returns when a server has last written the superblock of a log in its directory, or zero if there is none.
-func lastLogged(cfg *config.Config) time.Time {
-	info, err := os.Stat(filepath.Join(cfg.Dir, "super"))
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
+	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
 }
 
 // settle completes the settings with values that only the operating system knows.
@@ -268,12 +242,19 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	if err != nil {
 		return err
 	}
+	warnings, err := cluster.CheckPassword(p.cfg, users, disk)
+	if err != nil {
+		return err
+	}
+	for _, w := range warnings {
+		p.log.Warn(w)
+	}
 	listeners, err := netio.Listen(p.cfg, p.log)
 	if err != nil {
 		return fmt.Errorf("cannot listen: %w", err)
 	}
 	p.cfg.Port = listeners.Port()
-	if err := takeOverAppendOnly(p.cfg, p.log); err != nil { // only now: a Redis that still runs here has the port
+	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // only now: a Redis that still runs here has the port
 		listeners.Close()
 		return err
 	}

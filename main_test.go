@@ -9,6 +9,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"errors"
 	"flag"
 	"go/ast"
 	"go/importer"
@@ -1019,6 +1020,193 @@ func TestTheProgramTakesOverTheAppendOnlyFileOfRedisOnce(t *testing.T) {
 		p := startProgram(t, "--dir", dir)
 		assert.Equal(t, want, p.ask("CONFIG SET appendonly yes", "INCR k", "SHUTDOWN NOSAVE"))
 		<-p.ended
+	}
+}
+
+// redisDump returns a dump as Redis writes it, in which a key of a database has the value 1.
+func redisDump(t *testing.T, db int, key string) string {
+	var file strings.Builder
+	w := rdb.NewWriter(&file, true)
+	_, err := w.Write(new(rdb.Encoder).AppendString(rdb.AppendSelect(rdb.AppendHeader(nil, rdb.Header{}), db), []byte(key), []byte("1"), 0))
+	require.NoError(t, errors.Join(err, w.Finish()))
+	return file.String()
+}
+
+// directory is the directory of a server that a test starts several times.
+type directory struct {
+	t    *testing.T
+	path string
+}
+
+func newDirectory(t *testing.T) directory {
+	t.Chdir(".") // the program changes the working directory, and the test restores it
+	return directory{t, t.TempDir()}
+}
+
+// write writes a file. Its time is long ago, as after a copy.
+func (d directory) write(name, text string) {
+	name = filepath.Join(d.path, name)
+	require.NoError(d.t, os.WriteFile(name, []byte(text), 0o644))
+	require.NoError(d.t, os.Chtimes(name, time.Unix(1000, 0), time.Unix(1000, 0)))
+}
+
+func (d directory) read(name string) string {
+	text, err := os.ReadFile(filepath.Join(d.path, name))
+	require.NoError(d.t, err)
+	return string(text)
+}
+
+// serve runs the server for one command and a last dump. It returns the reply and the log.
+func (d directory) serve(command string, args ...string) (reply, log string) {
+	p := startProgram(d.t, append([]string{"--dir", d.path}, args...)...)
+	reply = p.ask(command, "SHUTDOWN SAVE")
+	<-p.ended
+	return reply, p.said.String()
+}
+
+// check returns the output of --check.
+func (d directory) check(args ...string) string {
+	var out bytes.Buffer
+	run(append([]string{"--check", "--dir", d.path}, args...), nil, &out, &out)
+	return out.String()
+}
+
+func TestADumpOfRedisBesideALogIsReportedAndKept(t *testing.T) {
+	d := newDirectory(t)
+	d.write("dump.rdb", redisDump(t, 0, "first"))
+	p := startProgram(t, "--dir", d.path, "--appendonly", "yes")
+	p.ask("SHUTDOWN NOSAVE")
+	<-p.ended
+	_, log := d.serve("PING")
+	assert.NotContains(t, log, "Redis has written", "the log has the keys of this dump")
+	assert.NoFileExists(t, filepath.Join(d.path, "dump.rdb.redis"))
+
+	for _, kept := range []string{"dump.rdb.redis", "dump.rdb.redis.2"} {
+		d.write("dump.rdb", redisDump(t, 0, kept))
+		assert.Contains(t, d.check(), "Redis has written dump.rdb")
+		_, log = d.serve("PING")
+		assert.Contains(t, log, "Redis has written dump.rdb")
+		assert.Equal(t, redisDump(t, 0, kept), d.read(kept))
+	}
+	assert.Equal(t, redisDump(t, 0, "dump.rdb.redis"), d.read("dump.rdb.redis"))
+}
+
+func TestADumpThatRedisWritesWhileTheServerRunsIsKept(t *testing.T) {
+	d := newDirectory(t)
+	p := startProgram(t, "--dir", d.path)
+	d.write("dump.rdb", redisDump(t, 0, "later"))
+	p.ask("SHUTDOWN SAVE")
+	<-p.ended
+	assert.Contains(t, p.said.String(), "dump.rdb.redis")
+	assert.Equal(t, redisDump(t, 0, "later"), d.read("dump.rdb.redis"))
+}
+
+const incrementOld = "*2\r\n$4\r\nINCR\r\n$3\r\nold\r\n"
+
+func TestWritesOfRedisAfterTheTakeoverAreReportedAtEachStart(t *testing.T) {
+	for _, appendOnly := range []string{"yes", "no"} {
+		d := newDirectory(t)
+		d.write("appendonly.aof", incrementOld)
+		d.serve("PING", "--appendonly", appendOnly)
+		assert.NotContains(t, d.check(), "appendonly.aof")
+		d.write("appendonly.aof", incrementOld+incrementOld)
+		for range 2 {
+			_, log := d.serve("PING")
+			assert.Contains(t, log, "Redis has written appendonly.aof since")
+		}
+	}
+}
+
+func TestAppendOnlyKeysDoNotReturnAfterARestore(t *testing.T) {
+	for dump, want := range map[string]string{redisDump(t, 0, "backup"): "*1\r\n$6\r\nbackup\r\n", "": "*0\r\n"} {
+		d := newDirectory(t)
+		d.write("appendonly.aof", incrementOld)
+		d.serve("PING", "--appendonly", "yes")
+		for _, name := range []string{"super", "log", "snap", "dump.rdb"} {
+			require.NoError(t, os.RemoveAll(filepath.Join(d.path, name)))
+		}
+		if dump != "" {
+			d.write("dump.rdb", dump)
+		}
+		keys, log := d.serve("KEYS *", "--appendonly", "yes")
+		assert.Equal(t, want, keys)
+		assert.Contains(t, log, "does not load appendonly.aof again")
+	}
+}
+
+func TestCheckFindsKeysThatTheStartCannotLoad(t *testing.T) {
+	fields, err := os.ReadFile("testdata/dumps/recent/redis-8.8-fieldttl.rdb")
+	require.NoError(t, err)
+	third := "*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n" + incrementOld
+	for _, tt := range []struct{ file, text, args, want string }{
+		{"dump.rdb", string(fields), "", "dump.rdb: rdb: offset"},
+		{"dump.rdb", redisDump(t, 0, "k")[:20], "", "dump.rdb: rdb: offset"},
+		{"dump.rdb", redisDump(t, 3, "k"), "--cluster", "database 3, but a cluster has only database 0"},
+		{"dump.rdb", redisDump(t, 3, "k"), "--databases 2", "database 3, but the setting databases is 2"},
+		{"dump.rdb", redisDump(t, 3, "k"), "", "the settings are valid"},
+		{"appendonly.aof", third, "--cluster", "database 3, but a cluster has only database 0"},
+		{"appendonly.aof", third + "*1\r\n$7\r\nFLUSHDB\r\n", "--cluster", "the settings are valid"},
+	} {
+		d := newDirectory(t)
+		d.write(tt.file, tt.text)
+		assert.Contains(t, d.check(strings.Fields(tt.args)...), tt.want)
+	}
+	d := newDirectory(t)
+	d.serve("PING", "--appendonly", "yes")
+	assert.Contains(t, d.check("--cluster"), "the log of a server that stands alone")
+	assert.Contains(t, d.check("--appendonly", "no"), "the log of a server that stands alone")
+	assert.Contains(t, d.check(), "the settings are valid")
+}
+
+func TestAMemberDoesNotStartWithoutItsPassword(t *testing.T) {
+	d := newDirectory(t)
+	secret := filepath.Join(d.path, "secret")
+	d.write("secret", "the secret of the cluster")
+	// serveUntil runs a member with a password until --check without one has a text.
+	serveUntil := func(command, text string, args ...string) {
+		p := startProgram(t, append([]string{"--dir", d.path, "--requirepass", "pw", "--shards", "1", "--shutdown-delay", "0"}, args...)...)
+		p.ask("AUTH pw", command)
+		assert.Eventually(t, func() bool { return strings.Contains(d.check(), text) }, 10*time.Second, 20*time.Millisecond)
+		p.ask("AUTH pw", "SHUTDOWN NOSAVE")
+		<-p.ended
+	}
+	for _, args := range [][]string{{"--cluster"}, {"--cluster-secret-file", secret}} {
+		serveUntil("PING", "has had a password", args...)
+		require.Contains(t, d.check(), `CONFIG SET requirepass ""`)
+		var out bytes.Buffer
+		assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", d.path}, nil, &out, &out))
+		assert.Contains(t, out.String(), "has had a password")
+		assert.Contains(t, d.check("--requirepass", "another"), "the settings are valid")
+		serveUntil(`CONFIG SET requirepass ""`, "the settings are valid", args...)
+	}
+}
+
+func TestAPasswordWithoutEffectGivesAWarning(t *testing.T) {
+	d := newDirectory(t)
+	d.write("users.acl", "user default on nopass ~* +@all\n")
+	for _, args := range [][]string{{"--aclfile", "users.acl"}, {"--user", "default on nopass ~* +@all"}} {
+		assert.NotContains(t, d.check(args...), "requirepass has no effect")
+		args = append(args, "--requirepass", "pw")
+		assert.Contains(t, d.check(args...), "requirepass has no effect")
+		_, log := d.serve("PING", args...)
+		assert.Contains(t, log, "requirepass has no effect")
+	}
+}
+
+func TestUsersOfValkeyAreAcceptedOrTheRuleIsNamed(t *testing.T) {
+	d := newDirectory(t)
+	for rules, want := range map[string]string{
+		"on nopass sanitize-payload ~* &* alldbs +@all (~a alldbs +get)": "the settings are valid",
+		"on nopass ~* resetdbs +@all":                                    "Syntax error in rule 4, 'resetdbs'",
+		"on >pw ~* db=0,1 +@all":                                         "Syntax error in rule 4, 'db='",
+		"on hidden ~*":                                                   "Syntax error in rule 2",
+		"on >half hidden ~*":                                             "Syntax error in rule 3",
+	} {
+		d.write("users.acl", "user app "+rules)
+		for _, out := range []string{d.check("--aclfile", "users.acl"), d.check("--user", "app "+rules)} {
+			assert.Contains(t, out, want)
+			assert.NotContains(t, out, "hidden")
+		}
 	}
 }
 

@@ -238,6 +238,7 @@ func (a *memberActor) beat() {
 	a.pulse(false)
 	a.found()
 	a.closeDoor()
+	a.keepGuard()
 	a.register()
 	a.findLost()
 	a.replaceTwins()

@@ -73,7 +73,8 @@ func form(self raft.NodeID, found bool, all []contact) (s step, to *contact, why
 	case !present:
 		return stepWait, nil, "join does not name this server: add its own address to the list"
 	case len(dumps) > 1:
-		return stepWait, nil, "several servers have a dump: " + strings.Join(dumps, ", ") + "; delete all but one, which the cluster then takes over"
+		return stepWait, nil, "several servers have a dump: " + strings.Join(dumps, ", ") + "; the cluster takes over only one. Move the others out of their directories, and keep them: " +
+			"if they have other keys, as with the masters of a Redis Cluster, send each to /api/restore afterwards"
 	case len(dumps) == 1:
 		lowest = keeper
 	}

@@ -92,6 +92,20 @@ func HasMembersLog(disk vfs.Disk) bool {
 	return err == nil && id.Shards != 0
 }
 
+// CheckLog returns the error with which a server would refuse the log in its directory because of its settings.
+func CheckLog(cfg config.Config, disk vfs.Disk) error {
+	if cfg.KeepLog(); HasJournal(disk) && (cfg.Member() || !cfg.AppendOnly) {
+		return errJournal
+	}
+	return nil
+}
+
+// HasKeys reports whether the disk has a log from which the server gets its keys. Otherwise the server begins with the dump.
+func HasKeys(disk vfs.Disk) bool {
+	snapshots, _ := disk.List("snap")
+	return persist.Exists(disk) == nil && (len(snapshots) > 0 || !HasJournal(disk))
+}
+
 // StartJournal starts a server with a log of its own. If the disk has no log yet, the new one begins with the keys of
 // the dump.
 func StartJournal(sys *actor.System, cfg *config.Config, ports JournalPorts) (*Journal, error) {

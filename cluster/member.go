@@ -133,7 +133,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 		if err != nil {
 			return nil, err
 		}
-		m.actor.door.file.version = door.Version
+		m.actor.door.file.version, m.actor.guard.repl = door.Version, readGuard(ports.Disk)
 		m.actor.users.file.version, m.actor.libraries.file.version = users.Version, libraries.Version
 		m.actor.learnUsers(users)
 		m.actor.learnLibraries(libraries)

@@ -20,7 +20,8 @@ const (
 type roster struct {
 	users, libraries, door texts
 	doorAgain              time.Duration // the earliest time of the next proposal for door
-	edits                  []*edit       // changes for which clients wait, at most one for each client. The first one is under way
+	guard                  guard
+	edits                  []*edit // changes for which clients wait, at most one for each client. The first one is under way
 }
 
 // texts are the users or the libraries.

@@ -64,8 +64,8 @@ func (us *Users) Load(file, text string) (*Users, error) {
 	return next, nil
 }
 
-// faults returns the reasons why a new user cannot have these rules: all unknown names, and the first other reason. Only
-// unknown names are shown, because other rules may have a password.
+// faults returns the reasons why a new user cannot have these rules: all unknown names, and the first other reason. It
+// shows no rule that may have a password.
 func (us *Users) faults(name string, rules []string) (all []string) {
 	u, other := us.newUser(name), false
 	joined, err := joinSelectors(rules)
@@ -83,7 +83,7 @@ func (us *Users) faults(name string, rules []string) (all []string) {
 		case !other:
 			other = true
 			if wrong != nil {
-				err = errors.New(wrong.Reason)
+				err = errors.New(wrong.Public(rules))
 			}
 			all = append(all, err.Error())
 		}

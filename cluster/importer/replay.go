@@ -246,6 +246,16 @@ func (r *Replay) function(args [][]byte) (err error) {
 	return err
 }
 
+// LastDatabase returns the highest number of a database that has keys, or 0.
+func (r *Replay) LastDatabase() (last int) {
+	for db, stats := range r.space.Stats().Databases {
+		if stats.Keys > 0 {
+			last = db
+		}
+	}
+	return last
+}
+
 // WriteDump writes the libraries and keys, also the expired ones, and returns the number of keys.
 func (r *Replay) WriteDump(to io.Writer, header rdb.Header) (keys int64, err error) {
 	out, enc := rdb.NewWriter(to, true), rdb.Encoder{Compress: true}

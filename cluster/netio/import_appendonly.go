@@ -2,6 +2,7 @@ package netio
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -16,15 +17,11 @@ import (
 	"duva/cluster/importer"
 	"duva/cluster/node"
 	"duva/config"
-	"duva/persist/rdb"
 	"duva/persist/vfs"
 )
 
 // A server that starts in the directory of a Redis takes over its append-only files: it turns them into a dump, which it then loads
-// like any other. The files do not change. Later starts leave them out, because the directory has a dump or a log of this server.
-
-// redisDumpSuffix is added to the name of Redis's last dump, which the new one would replace.
-const redisDumpSuffix = ".redis"
+// like any other. The files do not change. Later starts leave them out: see takenFile.
 
 // AppendOnly is a set of append-only files of Redis that the server has to take over.
 type AppendOnly struct {
@@ -32,32 +29,43 @@ type AppendOnly struct {
 	name    string   // of the manifest, or of the only file
 	files   []string // in the order in which they are read
 	changed time.Time
+	stamp   string // covers the names and sizes of the files, because Redis only appends to them or replaces them
 }
 
-// FindAppendOnly returns the append-only files in the directory of the server, or nil if it has none or starts without them. logged is
-// the time at which the server has last used a log of its own there, or zero. A warning is about files that may have newer keys.
-func FindAppendOnly(cfg *config.Config, logged time.Time) (a *AppendOnly, warning string, err error) {
+// FindAppendOnly returns the append-only files in the directory of the server, or nil if it has none or starts without them. logged reports
+// whether the directory has a log with the keys of the server. The warnings are about files that the server leaves out.
+func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []string, err error) {
 	a = &AppendOnly{cfg: cfg}
 	err = a.list()
 	dump, missing := os.Stat(a.path(cfg.DBFilename))
-	own := logged
-	if own.IsZero() && missing == nil && ownDump(a.path(cfg.DBFilename)) {
-		own = dump.ModTime()
-	}
+	own, _ := inspectDump(a.path(cfg.DBFilename))
+	own = own || logged
+	before := readTaken(cfg.Dir).appendOnly
+	known := before != "" && before == a.stamp
+	var warning string
 	switch {
-	case !own.IsZero() && a.changed.After(own):
-		return nil, fmt.Sprintf("Redis has written %s since this server ran here, but the server continues with its own keys; to start with "+
-			"those of Redis instead, move %s, super, log and snap away", a.name, cfg.DBFilename), nil
-	case !own.IsZero():
-		return nil, "", nil
+	case own && (known || a.name == ""):
+		return nil, nil, nil
 	case a.name == "":
-		return nil, a.others(), err
+		return nil, a.others(), nil
+	case own:
+		warning = fmt.Sprintf("Redis has written %s since the server took it over", a.name)
+		if before == "" {
+			warning = fmt.Sprintf("the server has never loaded %s of Redis", a.name)
+		}
+		warning += fmt.Sprintf(", and the server continues with its own keys; to start with those of Redis instead, stop it and move %s, super, "+
+			"log and snap away; to end this warning, move %s away", cfg.DBFilename, a.name)
+	case known:
+		warning = fmt.Sprintf("the server does not load %s again, because it has taken over these keys before; to return to them, stop it and "+
+			"move %s, %s, super, log and snap away", a.name, takenFile, cfg.DBFilename)
 	case !cfg.AppendOnly && missing == nil && !a.changed.After(dump.ModTime()):
-		return nil, fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name), nil
+		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
 	case err != nil:
-		return nil, "", a.fault(a.name, err)
+		return nil, nil, a.fault(a.name, err)
+	default:
+		return a, nil, nil
 	}
-	return a, "", nil
+	return nil, []string{warning}, nil
 }
 
 func (a *AppendOnly) path(name string) string { return filepath.Join(a.cfg.Dir, name) }
@@ -75,7 +83,8 @@ func (a *AppendOnly) list() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		info, err := os.Stat(a.path(single))
 		if a.name = ""; err == nil && info.Mode().IsRegular() {
-			a.name, a.files, a.changed = single, []string{single}, info.ModTime()
+			a.name = single
+			a.add(single, info)
 		}
 		return nil
 	}
@@ -88,40 +97,29 @@ func (a *AppendOnly) list() error {
 		if err != nil {
 			return err
 		}
-		if a.files = append(a.files, filepath.Join(dir, name)); info.ModTime().After(a.changed) {
-			a.changed = info.ModTime()
-		}
+		a.add(filepath.Join(dir, name), info)
 	}
 	return err
 }
 
-// others returns a warning about an append-only file that the settings do not name, or "".
-func (a *AppendOnly) others() string {
-	for _, pattern := range []string{"*.aof", "*/*.incr.aof"} {
-		if found, _ := fs.Glob(os.DirFS(a.cfg.Dir), pattern); len(found) > 0 {
-			return fmt.Sprintf("the server does not load %s: if it has the keys of your Redis, stop the server with SHUTDOWN NOSAVE, move its "+
-				"files away, and start it with the appenddirname and appendfilename of that Redis", found[0])
-		}
+// add adds the next file.
+func (a *AppendOnly) add(name string, info fs.FileInfo) {
+	a.files = append(a.files, name)
+	a.stamp = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %q %d", a.stamp, name, info.Size())))
+	if info.ModTime().After(a.changed) {
+		a.changed = info.ModTime()
 	}
-	return ""
 }
 
-// ownDump reports whether a dump is from this server, and not from Redis.
-func ownDump(path string) bool {
-	f, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	for r := rdb.NewReader(f, rdb.Options{}); ; {
-		e, err := r.Next()
-		if err != nil || e.Kind != rdb.KindAux {
-			return false
-		}
-		if string(e.Key) == node.AuxVersion {
-			return true
+// others returns a warning about an append-only file that the settings do not name.
+func (a *AppendOnly) others() []string {
+	for _, pattern := range []string{"*.aof", "*/*.incr.aof"} {
+		if found, _ := fs.Glob(os.DirFS(a.cfg.Dir), pattern); len(found) > 0 {
+			return []string{fmt.Sprintf("the server does not load %s: if it has the keys of your Redis, stop the server with SHUTDOWN NOSAVE, move its "+
+				"files away, and start it with the appenddirname and appendfilename of that Redis", found[0])}
 		}
 	}
+	return nil
 }
 
 // Check reads all files, and returns the error that TakeOver would return because of them.
@@ -141,7 +139,10 @@ func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 	for _, w := range warnings {
 		log.Warn(w)
 	}
-	keys, err := a.writeDump(keyspace)
+	keys, err := a.writeDump(keyspace, log)
+	if err == nil {
+		err = taken{appendOnly: a.stamp}.write(a.cfg.Dir)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot write the keys of %s to %s: %w", a.name, a.cfg.DBFilename, err)
 	}
@@ -164,6 +165,9 @@ func (a *AppendOnly) replay(ctx context.Context) (r *importer.Replay, warnings [
 		case left > 0:
 			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed this write", left, name))
 		}
+	}
+	if err := allowsDatabase(a.cfg, r.LastDatabase()); err != nil {
+		return nil, nil, a.fault(a.name, err)
 	}
 	for _, module := range r.Modules {
 		warnings = append(warnings, fmt.Sprintf("data of the module %s are left out: modules are not supported", module))
@@ -189,18 +193,12 @@ func (a *AppendOnly) read(ctx context.Context, r *importer.Replay, name string) 
 	return left, err
 }
 
-func (a *AppendOnly) writeDump(r *importer.Replay) (keys int64, err error) {
-	disk, name := vfs.OS(a.cfg.Dir), a.cfg.DBFilename
-	file, err := vfs.Replace(disk, name)
+func (a *AppendOnly) writeDump(r *importer.Replay, log *slog.Logger) (keys int64, err error) {
+	file, err := vfs.Replace(keepRedisDumps(a.cfg, "", log), a.cfg.DBFilename)
 	if err != nil {
 		return 0, err
 	}
 	keys, err = r.WriteDump(file, node.DumpHeader(time.Now().UnixMilli()))
-	if err == nil {
-		if err = disk.Rename(name, name+redisDumpSuffix); errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
-	}
 	if err != nil {
 		return 0, errors.Join(err, file.Abort())
 	}

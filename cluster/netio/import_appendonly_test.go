@@ -45,7 +45,7 @@ func dumpWith(t *testing.T, header rdb.Header, value string) string {
 func TestTheFirstStartTakesOverAppendOnlyFiles(t *testing.T) {
 	old, more := dumpWith(t, rdb.Header{}, "old"), request("APPEND", "k", " and new")
 	cfg := redisDirectory(t, "yes", "dump.rdb", old, manifestFile, manifestLines, "appendonlydir/base", old, "appendonlydir/more", more+"*3\r\n$3\r\nSE")
-	files, _, err := FindAppendOnly(cfg, time.Time{})
+	files, _, err := FindAppendOnly(cfg, false)
 	require.NoError(t, err)
 	warnings, err := files.Check()
 	require.NoError(t, err)
@@ -62,7 +62,7 @@ func TestTheFirstStartTakesOverAppendOnlyFiles(t *testing.T) {
 	assert.Equal(t, old, read("dump.rdb.redis"))
 	assert.Equal(t, more+"*3\r\n$3\r\nSE", read("appendonlydir/more"))
 
-	files, warning, err := FindAppendOnly(cfg, time.Time{})
+	files, warning, err := FindAppendOnly(cfg, false)
 	require.NoError(t, err)
 	assert.Nil(t, files, "the next start would undo the writes since this one")
 	assert.Empty(t, warning)
@@ -73,7 +73,7 @@ func TestAppendOnlyFilesNeverReplaceNewerKeys(t *testing.T) {
 	for _, tt := range []struct {
 		why, appendOnly string
 		files           []string
-		logged          time.Time
+		logged          bool
 		taken           bool
 		warning         string
 	}{
@@ -82,11 +82,12 @@ func TestAppendOnlyFilesNeverReplaceNewerKeys(t *testing.T) {
 		{why: "an older dump", appendOnly: "no", files: []string{"dump.rdb", theirs, "appendonly.aof", commands}, taken: true},
 		{why: "a newer dump", appendOnly: "no", files: []string{"appendonly.aof", commands, "dump.rdb", theirs}, warning: "which is older"},
 		{why: "as in Redis", appendOnly: "yes", files: []string{"appendonly.aof", commands, "dump.rdb", theirs}, taken: true},
-		{why: "an own dump", appendOnly: "yes", files: []string{"dump.rdb", ours, "appendonly.aof", commands}, warning: "Redis has written appendonly.aof since"},
-		{why: "an own log", appendOnly: "yes", files: []string{"appendonly.aof", commands}, logged: time.Unix(2000, 0)},
+		{why: "an own dump", appendOnly: "yes", files: []string{"dump.rdb", ours, "appendonly.aof", commands}, warning: "has never loaded appendonly.aof"},
+		{why: "an own log", appendOnly: "yes", files: []string{"appendonly.aof", commands}, logged: true, warning: "has never loaded"},
 		{why: "another name", appendOnly: "yes", files: []string{"aof/6379.aof.1.incr.aof", commands}, warning: "appenddirname"},
 	} {
-		files, warning, err := FindAppendOnly(redisDirectory(t, tt.appendOnly, tt.files...), tt.logged)
+		files, warnings, err := FindAppendOnly(redisDirectory(t, tt.appendOnly, tt.files...), tt.logged)
+		warning := strings.Join(warnings, "")
 		require.NoError(t, err, tt.why)
 		assert.Equal(t, tt.taken, files != nil, tt.why)
 		assert.Equal(t, tt.warning == "", warning == "", "%s: %s", tt.why, warning)
@@ -102,7 +103,7 @@ func TestIncompleteAppendOnlyFilesAreRefused(t *testing.T) {
 		`appendonly.aof: offset 0: this server `: {"appendonly.aof", request("BF.ADD", "k", "1")},
 	} {
 		cfg := redisDirectory(t, "yes", files...)
-		found, _, err := FindAppendOnly(cfg, time.Time{})
+		found, _, err := FindAppendOnly(cfg, false)
 		if err == nil {
 			err = found.TakeOver(t.Context(), slog.New(slog.DiscardHandler))
 		}

@@ -117,7 +117,7 @@ func TestAppendOnlyFilesOfRecentServersGiveEqualKeys(t *testing.T) {
 			s.write(2)
 			cfg, err := config.Load([]string{"--dir", s.dir}, nil, nil)
 			require.NoError(t, err)
-			files, _, err := FindAppendOnly(cfg, time.Time{})
+			files, _, err := FindAppendOnly(cfg, false)
 			require.NoError(t, err)
 			require.NoError(t, files.TakeOver(t.Context(), slog.New(slog.DiscardHandler)))
 			dump, err := os.Open(filepath.Join(s.dir, "dump.rdb"))

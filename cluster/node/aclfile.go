@@ -42,7 +42,7 @@ func loadUsers(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users
 		next, err := users.Set(line.Name, append([]string{"reset"}, line.Rules...)...)
 		var rule *acl.RuleError
 		if errors.As(err, &rule) {
-			err = errors.New(rule.Reason) // the rule may have a password
+			err = errors.New(rule.Public(line.Rules))
 		}
 		if err != nil {
 			faults = append(faults, fmt.Errorf("user %s: %w", line.Name, err))
