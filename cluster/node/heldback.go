@@ -79,9 +79,9 @@ func (n *Node) fullOrigin(b *cache.Batch) *originActor {
 	return nil
 }
 
-// holdBack makes a request wait if an origin has no room for its writes.
+// holdBack makes a request wait if an origin has no room for its writes, or may have a value that it needs: see awaitsRow.
 func (n *Node) holdBack(s *replicated, r *request) bool {
-	if r.client == nil || n.fullOrigin(r.batch) == nil {
+	if r.client == nil || n.fullOrigin(r.batch) == nil && !n.awaitsRow(s, r) {
 		return false
 	}
 	if s.heldBack.first == nil {
@@ -98,6 +98,8 @@ func (n *Node) releaseHeld(s *replicated) {
 	for r := held.pop(); r != nil; r = held.pop() {
 		o := n.fullOrigin(r.batch)
 		switch {
+		case o == nil && n.awaitsRow(s, r):
+			s.heldBack.push(r)
 		case o == nil || !s.leads:
 			s.add(r)
 		case n.now()-r.batch.First.Now < o.line.Timeout.Milliseconds():
