@@ -136,7 +136,7 @@ func (h *digest) lead(l *leadership) {
 
 func (h *digest) peer(p *peer) {
 	h.add(uint64(p.id), p.life, uint64(p.doubt), uint64(p.state), uint64(p.loads), uint64(p.match), uint64(p.next), uint64(p.flying),
-		uint64(p.beats), uint64(p.patience), uint64(p.round), uint64(p.roundSent), uint64(p.goal), uint64(p.goalAt), uint64(p.chunk), uint64(p.acked))
+		uint64(p.beats), uint64(p.patience), uint64(p.told), uint64(p.round), uint64(p.roundSent), uint64(p.goal), uint64(p.goalAt), uint64(p.chunk), uint64(p.acked))
 	h.bytes(p.node[:])
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))
@@ -173,7 +173,7 @@ func (h *digest) requests(m *Machine) {
 	h.flags(t.active, t.asked, t.sent)
 	h.add(t.id, uint64(t.to), uint64(t.term), uint64(t.until), uint64(t.holdAt), uint64(t.bytes), uint64(len(t.postponed)))
 	for _, p := range t.postponed {
-		h.add(p.ID, uint64(p.Sum), uint64(len(p.Data)))
+		h.add(p.ID, uint64(p.Sum), uint64(p.Term), uint64(len(p.Data)))
 	}
 }
 

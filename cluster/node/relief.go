@@ -18,13 +18,16 @@ var emptyingRows = [...]*cache.Command{
 	entryCommands.Lookup([]byte("flushall")), entryCommands.Lookup([]byte("flushdb")), entryCommands.Lookup([]byte(cache.ClearShard.Name)),
 }
 
-func reliefOf(cmd *cache.Command) Relief {
+// reliefOf returns the relief of a write. It goes by the arguments, which are the same in a call and in its entry: the call of a script
+// has another row.
+func reliefOf(args [][]byte) Relief {
+	cmd := entryCommands.Find(args)
 	for _, row := range emptyingRows {
 		if cmd == row {
 			return Empties
 		}
 	}
-	if cmd.Flags&cache.DenyOOM != 0 || cmd.Scope == cache.ScopeScript {
+	if cmd == nil || cmd.Flags&cache.DenyOOM != 0 || cmd.Scope == cache.ScopeScript {
 		return NoRelief
 	}
 	return Deletes
@@ -39,8 +42,8 @@ func ReliefOf(entry []byte) Relief {
 		if args, rest, ok = resp.CutCommand(args[:0], rest); !ok {
 			return NoRelief
 		}
-		if cmd := entryCommands.Find(args); cmd.Flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript {
-			least = min(least, reliefOf(cmd))
+		if cmd := entryCommands.Find(args); cmd == nil || cmd.Flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript {
+			least = min(least, reliefOf(args))
 		}
 	}
 	return least
@@ -51,7 +54,7 @@ func (r *request) reliefs() (least, most Relief) {
 	least = Empties
 	for c := r.batch.First; ; c = c.Next {
 		if proposed(c) {
-			least, most = min(least, reliefOf(c.Cmd)), max(most, reliefOf(c.Cmd))
+			least, most = min(least, reliefOf(c.Args)), max(most, reliefOf(c.Args))
 		}
 		if c == r.last {
 			return least, most
@@ -86,7 +89,7 @@ func (f *front) relieving(judge func(*cache.Call) cache.Verdict) func(*cache.Cal
 	least := f.relief
 	f.relief = NoRelief
 	return func(c *cache.Call) cache.Verdict {
-		if c.Cmd.Flags&cache.Write != 0 && reliefOf(c.Cmd) < least {
+		if c.Cmd.Flags&cache.Write != 0 && reliefOf(c.Args) < least {
 			return cache.DiskFull
 		}
 		return judge(c)
