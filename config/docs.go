@@ -50,7 +50,9 @@ func Table() string {
 	for i := range Settings {
 		s := &Settings[i]
 		runtime := "-"
-		if s.Runtime {
+		if s.OnlyTo != "" {
+			runtime = "only to `" + s.OnlyTo + "`"
+		} else if s.Runtime {
 			runtime = "yes"
 		}
 		effect := s.Effect

@@ -76,6 +76,9 @@ func (r *fileReader) line(line, source string) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
 		r.signed = r.signed || line == signature && r.depth == 0
+		if guard := guardBehind(line); guard != "" {
+			r.faults = append(r.faults, gluedFault(guard, source))
+		}
 		return
 	}
 	words, ok := splitWords(line)

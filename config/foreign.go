@@ -17,7 +17,7 @@ type foreignSetting struct {
 }
 
 // The lists have the names of each setting, separated by commas, and its default in Redis. The default also shows the kind of the value:
-// yes or no, a number, memory with the unit b, or any text.
+// yes or no, a number, memory with the unit b, or any text, in which + stands for a blank.
 const (
 	// harmlessSettings tune parts of Redis that Duva does not have. CONFIG SET stores their values and CONFIG GET returns them, because
 	// frameworks and operators send these commands.
@@ -40,7 +40,8 @@ const (
 	lazyfree-lazy-user-flush=no list-compress-depth=0 list-max-listpack-size,list-max-ziplist-size=-2 locale-collate=
 	log-timestamp-format=legacy lookahead=16 masterauth,primaryauth= masteruser,primaryuser= max-new-connections-per-cycle=10
 	max-new-tls-connections-per-cycle=1 maxmemory-eviction-tenacity=10 min-replicas-max-lag,min-slaves-max-lag=10
-	no-appendfsync-on-rewrite=no prefetch-batch-max-size=16 proc-title-template= propagation-error-behavior=ignore
+	no-appendfsync-on-rewrite=no oom-score-adj-values=0+200+800
+	prefetch-batch-max-size=16 proc-title-template= propagation-error-behavior=ignore
 	rdb-save-incremental-fsync=yes rdb-version-check=strict repl-backlog-size=1048576b repl-backlog-ttl=3600 repl-disable-tcp-nodelay=no
 	repl-diskless-load=disabled repl-diskless-sync=yes repl-diskless-sync-delay=5 repl-diskless-sync-max-replicas=0
 	repl-ping-replica-period,repl-ping-slave-period=10 repl-timeout=60 replica-announce-ip,slave-announce-ip=
@@ -57,7 +58,8 @@ const (
 	bind-source-addr= cluster-announce-bus-port=0 cluster-announce-client-ipv4= cluster-announce-client-ipv6=
 	cluster-announce-client-port=0 cluster-announce-client-tls-port=0 cluster-announce-hostname= cluster-announce-tls-port=0
 	cluster-preferred-endpoint-type=ip cluster-replica-no-failover,cluster-slave-no-failover=no hide-user-data-from-log=no import-mode=no
-	min-replicas-to-write,min-slaves-to-write=0 rdb-del-sync-files=no shutdown-on-sigint=default shutdown-on-sigterm=default
+	min-replicas-to-write,min-slaves-to-write=0 oom-score-adj=no
+	rdb-del-sync-files=no shutdown-on-sigint=default shutdown-on-sigterm=default
 	slowlog-entry-max-argc=32 slowlog-entry-max-string-len=128 tls-auth-clients-user=off tls-ca-cert-dir= tls-client-cert-file=
 	tls-client-key-file= tls-client-key-file-pass= tls-dh-params-file= tls-key-file-pass= tls-replication=no`
 
@@ -68,8 +70,8 @@ const (
 	enable-debug-assert enable-module-command enable-protected-configs events-per-io-thread hash-seed io-threads-always-active
 	io-threads-do-reads lazyexpire-nested-arbitrary-keys list-max-ziplist-entries list-max-ziplist-value
 	loading-process-events-interval-bytes loadmodule lua-enable-deprecated-api lua-enable-insecure-api lua-replicate-commands
-	min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp oom-score-adj
-	oom-score-adj-values pidfile rdb-key-save-delay rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp repl-rdb-channel
+	min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
+	pidfile rdb-key-save-delay rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp repl-rdb-channel
 	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident unixsocketgroup use-exit-on-panic
 	watchdog-period`
 )
@@ -82,7 +84,7 @@ func parseForeign(list string, promises bool) (all []*foreignSetting) {
 	for entry := range strings.FieldsSeq(list) {
 		list, value, known := strings.Cut(entry, "=")
 		names := strings.Split(list, ",")
-		s := Setting{Name: names[0], Aliases: names[1:], Kind: Text, Default: value, Runtime: known, Max: math.MaxInt64}
+		s := Setting{Name: names[0], Aliases: names[1:], Kind: Text, Default: strings.ReplaceAll(value, "+", " "), Runtime: known, Max: math.MaxInt64}
 		digits, inBytes := strings.CutSuffix(value, "b")
 		switch _, number := parseInt(digits); {
 		case value == "yes" || value == "no":

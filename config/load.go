@@ -72,6 +72,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	}
 	l.apply(l.environment(env, files.Read), l.unknownInEnv)
 	l.apply(inFlags, l.unknownFlag)
+	l.refuseOtherWords()
 	l.warnOfPasswords(env)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.checkPostgres(env)
@@ -107,6 +108,8 @@ type loader struct {
 	given  map[*Setting]string // where the effective value was given
 	bad    map[*Setting]bool   // settings with a fault, which need no further checks
 	idle   []string            // names of settings that only Redis has: see foreign
+
+	skipped []assignment // unknown variables
 
 	rewritten []User // those of a settings file that CONFIG REWRITE has written, unless a flag or variable has replaced them
 }

@@ -131,3 +131,57 @@ func TestARewrittenFileWithIncludesGivesThePresentSettings(t *testing.T) {
 		assert.ElementsMatch(t, c.Users, again.Users)
 	}
 }
+
+func TestAGuardWithinASkippedLineIsRefused(t *testing.T) {
+	for line, guard := range map[string]string{
+		"jemalloc-bg-thread yesrequirepass s3cret":          "requirepass",
+		"jemalloc-bg-thread yes requirepass s3cret":         "requirepass",
+		"pidfile /run/redis.pidaclfile users.acl":           "aclfile",
+		"masterauth xrequirepass s3cret":                    "requirepass",
+		"of-a-later-redis 1user default on >s3cret":         "user",
+		"# ignore-warnings ARM64-COW-BUGrequirepass s3cret": "requirepass",
+		"CONFIG SET requirepass s3cret":                     "requirepass",
+		"redis-server --requirepass=s3cret":                 "requirepass",
+		"config set protected-mode yes":                     "protected-mode",
+	} {
+		_, err := Load([]string{"f"}, nil, disk(map[string]string{"f": "port 7\n" + line}))
+		if assert.ErrorContains(t, err, "(f:2); it has "+guard+" within", line) {
+			assert.NotContains(t, err.Error(), "s3cret")
+		}
+	}
+	_, err := Load(nil, []string{"DUVA_ARGS=--requirepass s3cret"}, nil)
+	assert.ErrorContains(t, err, "it has requirepass within")
+	for _, line := range []string{
+		"# requirepass foobared", "#requirepass x", "# see --requirepass too", `# the "requirepass" setting`, "masteruser superuser",
+		"masterauth myrequirepass", "loadmodule x.so user app",
+	} {
+		_, err := Load([]string{"f"}, nil, disk(map[string]string{"f": line}))
+		assert.NoError(t, err, line)
+	}
+}
+
+func TestAPasswordInAVariableWithAnotherNameIsRefused(t *testing.T) {
+	for env, want := range map[string]string{
+		"DUVA_PASSWORD=s3cret":                         "did you mean DUVA_REQUIREPASS?",
+		"DUVA_PASSWORD_FILE=s3cret":                    "did you mean DUVA_REQUIREPASS_FILE?",
+		"DUVA_CLUSTER_SECRET=s3cret":                   "did you mean DUVA_CLUSTER_SECRET_FILE?",
+		"DUVA_PASSWORD=":                               "",
+		"DUVA_PASSWORD=s3cret DUVA_REQUIREPASS=s3cret": "",
+	} {
+		_, err := Load(nil, strings.Fields(env), nil)
+		if want == "" {
+			assert.NoError(t, err, env)
+		} else if assert.ErrorContains(t, err, want) {
+			assert.NotContains(t, err.Error(), "s3cret")
+		}
+	}
+}
+
+func TestSetKnowsTheSettingsOfRedisForTheProcess(t *testing.T) {
+	c, err := load(t).Set("oom-score-adj", "no", "oom-score-adj-values", "0 100 500")
+	require.NoError(t, err)
+	assert.Equal(t, []Pair{{"oom-score-adj-values", "0 100 500"}}, c.Get(glob, "oom-score-adj-values"))
+	assert.Equal(t, []Pair{{"oom-score-adj-values", "0 200 800"}}, load(t).Get(glob, "oom-score-adj-values"))
+	_, err = c.Set("oom-score-adj", "yes")
+	assert.ErrorContains(t, err, `the value can only be "no"`)
+}

@@ -50,6 +50,7 @@ type Setting struct {
 	Values  []string          // for Choice and Level, in the order of the error text
 	Also    map[string]string // maps other accepted words to one of Values
 	Runtime bool              // CONFIG SET may change it
+	OnlyTo  string            // the only value to which CONFIG SET may change it; "": any
 	Refusal string            // error of CONFIG SET if it may not; "" stands for Redis's "can't set immutable config"
 	Effect  string            // one sentence, no full stop
 	Later   string            // why only the default is accepted yet; "" if the setting works
@@ -203,7 +204,7 @@ var Settings = []Setting{
 	{Name: "key-load-delay", Group: "Files", Kind: Number, Default: "0", Min: math.MinInt32, Max: math.MaxInt32, Runtime: true,
 		Effect: "for tests of clients: microseconds of delay for each key while a dump is loaded; -n means 1 microsecond for n keys",
 		field:  func(c *Config) any { return &c.KeyLoadDelay }},
-	{Name: "appendonly", Aliases: []string{"append-only"}, Group: "Files", Kind: YesNo, Default: "no", Runtime: true,
+	{Name: "appendonly", Aliases: []string{"append-only"}, Group: "Files", Kind: YesNo, Default: "no", Runtime: true, OnlyTo: "yes",
 		Effect: "write every change to a log on disk, which the server reads at start; the default is yes in a directory that has such a log, and in a cluster",
 		field:  func(c *Config) any { return &c.AppendOnly }},
 	{Name: "appenddirname", Group: "Files", Kind: Name, Default: "appendonlydir",

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // guards are the settings that protect the server. If the server skipped a misspelled one, it could run without the protection.
@@ -73,11 +74,15 @@ func (l *loader) unknownInFile(a assignment) {
 
 const mustNotSkip = "skipping this could let anybody in"
 
-// skipForeign handles a setting that only Redis has, and reports whether a is one.
+// skipForeign handles a setting that only Redis has, and reports whether a is one. It also refuses any other unknown setting that hides a guard.
 func (l *loader) skipForeign(a assignment) bool {
 	name := canonical(a.name)
 	if why := unsafe[name]; why != "" {
 		l.faults = append(l.faults, Fault{a.name, strings.Join(a.words[:min(1, len(a.words))], ""), a.source, why + "; " + mustNotSkip})
+		return true
+	}
+	if guard := guardWithin(a); guard != "" {
+		l.faults = append(l.faults, gluedFault(guard, a.source))
 		return true
 	}
 	f := lookupForeign(name)
@@ -112,6 +117,7 @@ func (l *loader) unknownInEnv(a assignment) {
 	}
 	if guard == "" {
 		l.warn("unknown variable %s skipped", a.source)
+		l.skipped = append(l.skipped, a)
 		return
 	}
 	l.faults = append(l.faults, Fault{"variable", a.source, "environment", "unknown setting; did you mean " + guard + "? " + mustNotSkip})
@@ -127,13 +133,38 @@ func (l *loader) unknownFlag(a assignment) {
 	}
 }
 
+// refuseOtherWords refuses a variable such as DUVA_PASSWORD if the server lacks the password or secret that it probably means. Otherwise
+// the variable may be for a script, which passes its value on.
+func (l *loader) refuseOtherWords() {
+	for _, a := range l.skipped {
+		name, inFile := strings.CutSuffix(a.name, "-file")
+		meant := ""
+		switch guard := otherWords[name]; {
+		case a.words[0] == "":
+		case guard == "requirepass" && !l.config.namesPassword() && inFile:
+			meant = "DUVA_REQUIREPASS_FILE"
+		case guard == "requirepass" && !l.config.namesPassword():
+			meant = "DUVA_REQUIREPASS"
+		case guard == "cluster-secret-file" && l.config.ClusterSecretFile == "":
+			meant = "DUVA_CLUSTER_SECRET_FILE"
+		}
+		if meant != "" {
+			l.faults = append(l.faults, Fault{"variable", a.source, "environment", "unknown setting; did you mean " + meant + "? " + mustNotSkip})
+		}
+	}
+}
+
+// namesPassword reports whether the settings decide on the password of the user default.
+func (c *Config) namesPassword() bool {
+	return c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" })
+}
+
 // passwordVariables give a password to the images of Redis and Valkey.
 var passwordVariables = []string{"REDIS_PASSWORD", "REDIS_PASSWORD_FILE", "VALKEY_PASSWORD", "VALKEY_PASSWORD_FILE"}
 
 // warnOfPasswords warns if the environment has a password that is meant for Redis, and the server has none.
 func (l *loader) warnOfPasswords(env []string) {
-	c := l.config
-	if c.RequirePass != "" || c.ACLFile != "" || slices.ContainsFunc(c.Users, func(u User) bool { return u.Name == "default" }) {
+	if l.config.namesPassword() {
 		return
 	}
 	for _, entry := range env {
@@ -145,4 +176,46 @@ func (l *loader) warnOfPasswords(env []string) {
 			l.warn("the server has no password, because it does not read %s: set DUVA_REQUIREPASS or DUVA_REQUIREPASS_FILE", variable)
 		}
 	}
+}
+
+// A line that is appended to a file without a final line end becomes a part of the last line. If the server skips that line, it also skips
+// the new setting. The same happens to a command that somebody has pasted into the file, such as CONFIG SET requirepass.
+
+// guardWithin returns a guard that is hidden in the values of a setting that the server would skip, or "".
+func guardWithin(a assignment) string {
+	words := strings.Fields(strings.ToLower(strings.Join(a.words, " ")))
+	for i, word := range words {
+		last := i == len(words)-1
+		if strings.Contains(word, "requirepass") && !(last && IsSecret(a.name)) {
+			return "requirepass"
+		}
+		if last || canonical(a.name) == "loadmodule" { // a module has arguments of its own
+			continue
+		}
+		if i := slices.IndexFunc(guards, func(guard string) bool { return strings.HasSuffix(word, guard) }); i >= 0 {
+			return guards[i]
+		}
+	}
+	return ""
+}
+
+// guardBehind returns a guard that is glued to the end of a comment with its value, or "". The redis.conf of Redis ends with a comment.
+func guardBehind(comment string) string {
+	words := strings.Fields(comment)
+	if len(words) < 2 {
+		return ""
+	}
+	for _, guard := range []string{"requirepass", "aclfile", "cluster-secret-file"} {
+		if before, ok := strings.CutSuffix(words[len(words)-2], guard); ok && before != "" {
+			if end := rune(before[len(before)-1]); unicode.IsLetter(end) || unicode.IsDigit(end) || end == '.' {
+				return guard
+			}
+		}
+	}
+	return ""
+}
+
+// gluedFault is the fault of a line that hides a guard.
+func gluedFault(guard, source string) Fault {
+	return Fault{"line", "(hidden)", source, "it has " + guard + " within it, which needs a line or a variable of its own; " + mustNotSkip}
 }
