@@ -39,7 +39,8 @@ func TestOnlyOneOfManyNewNodesCreatesTheCluster(t *testing.T) { // cluster:N1
 		{"another has a dump", a, true, list(func(all []contact) { all[1].dump = true }), stepWait, "another server creates the cluster"},
 		{"this one has a dump", b, true, list(func(all []contact) { all[1].dump = true }), stepFound, ""},
 		{"two have a dump", a, true, list(func(all []contact) { all[0].dump, all[1].dump = true, true }), stepWait,
-			"several servers have a dump: a, b; delete all but one, which the cluster then takes over"},
+			"several servers have a dump: a, b; the cluster takes over only one. Move the others out of their directories, and keep them: " +
+				"if they have other keys, as with the masters of a Redis Cluster, send each to /api/restore afterwards"},
 	} {
 		s, to, why := form(tt.self, tt.found, tt.all)
 		assert.Equal(t, tt.want, s, tt.name)

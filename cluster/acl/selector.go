@@ -67,6 +67,7 @@ func (s *selector) apply(c *Catalog, rule string, lenient bool) (fault string) {
 		s.allowAll(c, true)
 	case word == "nocommands", word == "-@all":
 		s.allowAll(c, false)
+	case word == "alldbs": // Valkey writes it for users who may use all databases, as all users may here
 	case word == "":
 		return badSyntax
 	case word[0] == '~':
