@@ -47,12 +47,12 @@ func (a *memberActor) publish() {
 		}
 	}
 	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || !slices.Equal(r.Shards, a.routes.Shards) {
-		if r.Member && !a.joined && !a.takesOver && a.m.ports.Node.Loaded != nil {
-			a.joined = true
-			a.m.ports.Node.Loaded(nil)
-		}
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
+	}
+	if r.Member && !a.joined && !a.takesOver && a.m.ports.Node.Loaded != nil {
+		a.joined = true
+		a.m.ports.Node.Loaded(nil)
 	}
 	a.arrive(r.Member)
 	a.keep()
