@@ -1,0 +1,173 @@
+package netio
+
+import (
+	"cmp"
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/actor/logs"
+	"duva/cluster/internal/sentinel"
+	"duva/cluster/node"
+	"duva/cluster/view"
+	"duva/config"
+	"duva/resp"
+)
+
+// Limits of a connection to the sentinel-port, whose clients have given no password. A connection that exceeds one is closed.
+const (
+	sentinelWord    = 1 << 10  // bytes of an argument
+	sentinelCommand = 16 << 10 // bytes of an unfinished command
+	sentinelBacklog = 16       // messages that wait for the client
+	sentinelStall   = 10 * time.Second
+)
+
+// Sentinel serves the port of the setting sentinel-port. It implements cluster.SentinelPort.
+type Sentinel struct {
+	listeners Listeners
+	log       *slog.Logger
+	view      atomic.Pointer[view.View]
+	wg        sync.WaitGroup
+	failures  logs.Seldom
+
+	mu     sync.Mutex
+	conns  map[*sentinelConn]struct{}
+	lastID int64
+	closed bool
+}
+
+// sentinelConn is a connection to the sentinel-port. One goroutine reads its commands, and another one writes its messages.
+type sentinelConn struct {
+	nc       net.Conn
+	messages chan []byte
+
+	mu      sync.Mutex // is held until the output of a step of the session is written, so replies and messages stay in order
+	session sentinel.Session
+}
+
+// ListenSentinel opens the sentinel-port. If the settings have none, the result serves nobody.
+func ListenSentinel(cfg *config.Config, log *slog.Logger) (*Sentinel, error) {
+	ls, err := openAll(cfg.SentinelEndpoints(), cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	return &Sentinel{listeners: ls, log: log, conns: map[*sentinelConn]struct{}{}}, nil
+}
+
+// Show replaces the view from which the port answers.
+func (s *Sentinel) Show(v *view.View) { s.view.Store(v) }
+
+// Switched passes a message to all connections.
+func (s *Sentinel) Switched(message []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.conns {
+		select {
+		case c.messages <- message:
+		default: // its client asks for the master again when it has reconnected
+			_ = transport(c.nc).Close()
+		}
+	}
+}
+
+// Start begins to accept connections. Call Show first. The node decides who may connect.
+func (s *Sentinel) Start(n *node.Node) {
+	s.listeners.follow(n)
+	failed := func(err error) {
+		if count := s.failures.Count(time.Now()); count > 0 {
+			s.log.Warn("cannot accept a connection to the sentinel-port", "error", err, "failures", count)
+		}
+	}
+	for _, l := range s.listeners {
+		s.log.Info("listening as a Sentinel", "address", l.Addr().String())
+		s.wg.Go(func() { acceptAll(l, func() bool { return false }, func(nc net.Conn) { s.admit(n, nc) }, failed) })
+	}
+}
+
+// admit serves a new connection, or refuses it. The port has a quarter of maxclients, so that it leaves file descriptors for the others.
+func (s *Sentinel) admit(n *node.Node, nc net.Conn) {
+	refusal := n.Admit(nc.RemoteAddr().String())
+	if refusal == "" && !s.enter(nc, max(16, cmp.Or(n.Config().MaxClients, 40_000)/4)) {
+		refusal = "-ERR max number of clients reached\r\n"
+	}
+	if refusal != "" {
+		refuse(nc, refusal)
+	}
+}
+
+// enter starts the goroutines of a connection. It returns false if the port has most connections already, or is closed.
+func (s *Sentinel) enter(nc net.Conn, most int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || len(s.conns) >= most {
+		return false
+	}
+	s.lastID++
+	c := &sentinelConn{nc: nc, messages: make(chan []byte, sentinelBacklog), session: sentinel.Session{ID: s.lastID, Version: node.RedisVersion}}
+	s.conns[c] = struct{}{}
+	s.wg.Go(func() {
+		for message := range c.messages {
+			c.step(func(out *resp.Reply) { c.session.Switched(message, out) })
+		}
+	})
+	s.wg.Go(func() {
+		s.read(c)
+		_ = transport(nc).Close()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.conns, c)
+		close(c.messages)
+	})
+	return true
+}
+
+// read runs the commands of a connection until it ends.
+func (s *Sentinel) read(c *sentinelConn) {
+	var in resp.Parser
+	in.SetLimits(resp.Limits{MaxBulk: sentinelWord})
+	for open := true; open; {
+		switch args, err := in.Next(); {
+		case err != nil:
+			c.step(func(out *resp.Reply) { out.Error("ERR " + err.Error()) })
+			return
+		case args != nil:
+			open = c.step(func(out *resp.Reply) { c.session.Run(s.view.Load(), args, out) })
+		case in.Buffered()+in.Table() > sentinelCommand:
+			return
+		default:
+			n, err := c.nc.Read(in.Buffer())
+			in.Filled(n)
+			open = err == nil
+		}
+	}
+}
+
+// step writes the output of a call of the session, and reports whether the connection stays open.
+func (c *sentinelConn) step(call func(*resp.Reply)) (open bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var out resp.Reply
+	if call(&out); out.Len() == 0 {
+		return true
+	}
+	_ = c.nc.SetWriteDeadline(time.Now().Add(sentinelStall))
+	if _, err := c.nc.Write(out.AppendTo(nil)); err != nil || c.session.Closing() {
+		_ = transport(c.nc).Close()
+		return false
+	}
+	return true
+}
+
+// Close closes the port and its connections.
+func (s *Sentinel) Close() {
+	s.listeners.Close()
+	s.mu.Lock()
+	s.closed = true
+	for c := range s.conns {
+		_ = transport(c.nc).Close()
+	}
+	s.mu.Unlock()
+	s.wg.Wait()
+}
