@@ -389,10 +389,13 @@ func alone(j *cluster.Journal) membership {
 // for one. failed gets the reason if the process must end later. For crowded see process.
 func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, failed chan<- error, crowded error) (n *node.Node, end membership, err error) {
 	stop := func(err error) { notify(failed, err) }
+	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
+	if err := cluster.HandOver(func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal); err != nil {
+		return nil, end, err
+	}
 	if cluster.HasJournal(ports.Disk) && !cfg.Member() {
 		cfg.KeepLog()
 	}
-	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
 	switch {
 	case cfg.AppendOnly && !cfg.Member() && !cluster.HasMembersLog(ports.Disk):
 		cfg.AsAlone(runtime.GOMAXPROCS(0))
@@ -422,6 +425,12 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		listeners.Close()
 		return nil, end, fmt.Errorf("cannot open the UDP port for other nodes: %w", err)
 	}
+	sentinel, err := netio.ListenSentinel(cfg, log)
+	if err != nil {
+		listeners.Close()
+		packets.Close()
+		return nil, end, fmt.Errorf("cannot open the sentinel-port: %w", err)
+	}
 	var processors cluster.Processors // zero: the member keeps those of the setting threads
 	if cfg.Threads == 0 {
 		processors = machine.Processors()
@@ -436,15 +445,18 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		},
 		Packets: packets, Secret: secret,
 		Disk: ports.Disk, Boot: machine.BootID(), Client: client, Peer: peerAddress,
-		Stop: stop, Processors: processors,
+		Stop: stop, Processors: processors, Sentinel: sentinel,
 	})
 	if err != nil {
+		sentinel.Close()
 		listeners.Close()
 		packets.Close()
 		return nil, end, err
 	}
 	log.Info("listening for other nodes", "address", peerAddress)
+	sentinel.Start(m.Node)
 	return m.Node, membership{secret: secret, serve: peers.SetServer, leave: m.Leave, close: func() {
+		sentinel.Close()
 		m.Close("the process ends")
 		peers.Close()
 		packets.Close()

@@ -106,7 +106,8 @@ var rooms = []room{
 	{dir: "cluster/liveness", may: []string{"actor", "gossip", "raft", "cluster/peer", "cluster/topology"},
 		why: "runs gossip: sockets are in netio, and what follows from a death is decided elsewhere"},
 	{dir: "cluster/netio/turn", core: true, pure: true, why: "when a loop serves which client; the loop and its sockets are in netio"},
-	{dir: "cluster/netio", may: []string{"cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "cluster/origin/pgwire", "cluster/importer", "persist/rdb", "persist/vfs", "resp", "config", "config/pgurl"},
+	{dir: "cluster/internal/sentinel", may: []string{"resp", "cache", "cluster/view"}, core: true, why: "the commands of the sentinel-port; its sockets are in netio"},
+	{dir: "cluster/netio", may: []string{"cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "cluster/origin/pgwire", "cluster/importer", "persist/rdb", "persist/vfs", "resp", "config", "config/pgurl"},
 		why: "the only code with sockets; reads and writes bytes, decides nothing"},
 	{dir: "cluster", may: []string{"cluster/findings", "actor", "gossip", "raft", "persist", "persist/vfs", "config", "resp", "cache", "cache/script", "cluster/node", "cluster/session", "cluster/acl",
 		"cluster/replica", "cluster/peer", "cluster/topology", "cluster/placement", "cluster/view", "cluster/liveness"},
@@ -1221,6 +1222,35 @@ func TestAServerAloneKeepsItsLog(t *testing.T) {
 	var out bytes.Buffer
 	assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", dir, "--appendonly", "no"}, nil, &out, &out))
 	assert.Contains(t, out.String(), "start it with --appendonly yes")
+}
+
+// The server has a dump, or a log of its own. A replicated one takes over all databases and functions, and has them after a restart.
+func TestAServerAloneBecomesReplicated(t *testing.T) {
+	for _, keeps := range [][2]string{{"no", "SHUTDOWN SAVE"}, {"yes", "SHUTDOWN NOSAVE"}} {
+		dir := t.TempDir()
+		p := startProgram(t, "--dir", dir, "--appendonly", keeps[0])
+		p.ask("INCR k", "SELECT 9", "SET k nine", `FUNCTION LOAD "#!lua name=l\nredis.register_function('f', function() return 7 end)"`, keeps[1])
+		<-p.ended
+		for _, count := range []string{":2", ":3"} {
+			p = startProgram(t, "--dir", dir, "--replicated")
+			assert.Equal(t, count+"\r\n+OK\r\n$4\r\nnine\r\n:7\r\n", p.ask("INCR k", "SELECT 9", "GET k", "FCALL f 0", "SHUTDOWN NOSAVE"), "appendonly %s", keeps[0])
+			<-p.ended
+		}
+	}
+}
+
+// The process has ended while it deleted the log whose keys it had written to the dump.
+func TestAnInterruptedHandOverIsCompleted(t *testing.T) {
+	dir := t.TempDir()
+	p := startProgram(t, "--dir", dir, "--appendonly", "yes")
+	p.ask("INCR k", "SHUTDOWN SAVE")
+	<-p.ended
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "handover"), nil, 0o644))
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "snap")))
+	p = startProgram(t, "--dir", dir, "--replicated")
+	assert.Equal(t, ":2\r\n", p.ask("INCR k", "SHUTDOWN NOSAVE"))
+	<-p.ended
+	assert.NoFileExists(t, filepath.Join(dir, "handover"))
 }
 
 func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {

@@ -76,8 +76,8 @@ const (
 var (
 	errMembersLog = errors.New("this directory has the log of a member of a cluster: start the server with --cluster instead of --appendonly, " +
 		"or move the files super, log and snap away")
-	errJournal = errors.New("this directory has the log of a server that stands alone: start it with --appendonly yes. To begin " +
-		"a cluster with its keys, or to use no log, run SAVE there, stop it, and move the files super, log and snap away; the dump is loaded then")
+	errJournal = errors.New("this directory has the log of a server that stands alone: start it with --appendonly yes, or with --replicated. To begin " +
+		"a sharded cluster with its keys, or to use no log, run SAVE there, stop it, and move the files super, log and snap away; the dump is loaded then")
 )
 
 // HasJournal reports whether the disk has the log of a server that stands alone.

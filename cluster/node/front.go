@@ -556,7 +556,11 @@ func (f *front) retry(now cache.Millis) {
 	}
 	for _, q := range [...]*queue{&f.writes, &f.reads} {
 		for q.first != nil && q.first.batch.First.Now+patience.Milliseconds() < now {
-			f.fail(q.pop())
+			r := q.pop()
+			if f.submits {
+				r.last = nil // an entry that had its calls has ended as Busy, so none of them will run
+			}
+			f.fail(r)
 		}
 	}
 }

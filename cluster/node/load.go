@@ -202,6 +202,8 @@ func (a *dumpLoader) Receive(m loaderMessage) {
 	switch m := m.(type) {
 	case *loadPart:
 		a.returned(m)
+	case librariesOffered:
+		a.offered(m)
 	case loadMore:
 		a.load.queued = false
 		a.stretch()
@@ -494,6 +496,10 @@ func (a *dumpLoader) returned(p *loadPart) {
 // end closes the file and reports the result to the node actor, or to the shard actor for a snapshot.
 func (a *dumpLoader) end() {
 	l := a.load
+	if l.mark != "" && l.result.err == nil && len(l.libraries) > 0 {
+		a.offerLibraries(0)
+		return
+	}
 	if l.file != nil {
 		l.file.Close()
 	}
