@@ -196,7 +196,7 @@ func TestForwardedCommands(t *testing.T) {
 				require.Equal(t, ":1", three.do("RPUSH", key, "x"))
 				require.Equal(t, `["`+key+`" "x"]`, c.do("BLPOP", key, "0"))
 			}
-			require.Equal(t, "-CROSSSLOT Keys in request don't hash to the same slot", c.do("RENAME", "foo", "bar"))
+			require.Regexp(t, "^-CROSSSLOT Keys in request don't hash to the same slot: .*--replicated", c.do("RENAME", "foo", "bar"))
 			three.do("CLIENT", "TRACKING", "ON")
 			for _, key := range []string{"foo", "bar"} {
 				if strings.HasPrefix(three.do("GET", key), "-MOVED") {
