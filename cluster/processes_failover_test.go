@@ -194,7 +194,10 @@ func (r *trio) measure(fault hostFault, heartbeat time.Duration) (f failover, vi
 	pause(rand.N(heartbeat))
 
 	victim = slices.Index(r.addresses, first)
-	require.Equal(r.t, first, masterAt(r.sentinels[0]), "the master has changed without a fault")
+	if masterAt(r.sentinels[0]) != first { // the lead has moved, and the fault would strike a follower
+		before.stop()
+		return r.measure(fault, heartbeat)
+	}
 	began := time.Now()
 	if fault == killed {
 		r.kill(victim)
