@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/peer"
 	"duva/cluster/session"
 	"duva/cluster/view"
 	"duva/raft"
@@ -47,6 +48,7 @@ func (a *memberActor) publish() {
 		}
 	}
 	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || !slices.Equal(r.Shards, a.routes.Shards) {
+		a.abandonSilent(r.Peers)
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
 	}
@@ -102,4 +104,13 @@ func (a *memberActor) state() view.State {
 		}
 	}
 	return s
+}
+
+// abandonSilent ends the commands of a replicated server's clients that wait for a node which has just fallen silent.
+func (a *memberActor) abandonSilent(heard []string) {
+	for _, address := range a.routes.Peers {
+		if links, ok := a.m.links.Links.(peer.Abandoner); ok && a.m.cfg.Replicated && !slices.Contains(heard, address) {
+			links.Abandon(address)
+		}
+	}
 }

@@ -164,7 +164,7 @@ func (l *line) lost() {
 	}
 	l.busy = false
 	c.w.Tracef("%s has lost the connection to %s", c.name, l.to.name)
-	c.unclear(false)
+	c.unclear(c.w.Plan.forwards()) // the command may wait at the leader
 }
 
 // abandon closes the connection because the reply takes too long. The node may still execute the command.

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,6 +68,33 @@ func TestScenarioAFollowerWithoutAMajorityReturnsNoOldValue(t *testing.T) {
 		w.net.heal()
 		w.until(restWithin, w.unrest)
 		require.Equal(t, `"new"`, cut.do("GET", "k"))
+	})
+}
+
+func TestScenarioATrackingClientForgetsWhatTheLeaderHasReadForIt(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		_, followers := w.roles()
+		c := w.talk(followers[0])
+		c.do("HELLO", "3")
+		c.do("CLIENT", "TRACKING", "ON")
+		c.do("SET", "k", "v")
+		c.do("WATCH", "k")
+		require.Equal(t, `["v"]`, c.exec("GET k"))
+		w.pass(10 * time.Millisecond)
+		require.Equal(t, []string{`["v"]`, `>["invalidate" ["k"]]`}, c.replies[len(c.replies)-2:])
+	})
+}
+
+func TestScenarioAllReplicatedNodesKnowALoadedScript(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		digest := strings.Trim(w.talk(w.servers[1]).do("SCRIPT", "LOAD", "return 7"), `"`)
+		for _, s := range w.servers {
+			require.Equal(t, ":7", w.talk(s).do("EVALSHA", digest, "0"), s.name)
+		}
+		require.Equal(t, "+OK", w.talk(w.servers[2]).do("SCRIPT", "FLUSH"))
+		for _, s := range w.servers {
+			require.Equal(t, "[:0]", w.talk(s).do("SCRIPT", "EXISTS", digest), s.name)
+		}
 	})
 }
 

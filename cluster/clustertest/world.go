@@ -445,3 +445,8 @@ func (w *World) isolate(s *server) {
 		}
 	}
 }
+
+// forwards reports whether the nodes of a replicated server pass on commands instead of entries: with origins, or without a copy.
+func (p *Plan) forwards() bool {
+	return p.Replicated && (p.Rows > 0 || p.Behind > 0 || p.Through > 0 || p.Servers > p.Factor)
+}

@@ -56,7 +56,11 @@ func (p *Peers) Forward(address string, proto int8, command []byte, waits bool, 
 	if waits {
 		id = new(atomic.Int64)
 	}
-	ctx, cancel := context.WithCancel(p.running)
+	parent := p.running
+	if !waits {
+		parent = p.patienceWith(address)
+	}
+	ctx, cancel := context.WithCancel(parent)
 	end = func(how string) {
 		if how == "" {
 			cancel()
@@ -78,6 +82,37 @@ func (p *Peers) Forward(address string, proto int8, command []byte, waits bool, 
 		reply(answer, sent, err)
 	})
 	return end
+}
+
+// attention ends the commands under way to one node.
+type attention struct {
+	ctx context.Context
+	end context.CancelFunc
+}
+
+// patienceWith returns the context of the commands for a node.
+func (p *Peers) patienceWith(address string) context.Context {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	a, ok := p.attended[address]
+	if !ok {
+		if p.attended == nil {
+			p.attended = map[string]attention{}
+		}
+		a.ctx, a.end = context.WithCancel(p.running)
+		p.attended[address] = a
+	}
+	return a.ctx
+}
+
+// Abandon implements peer.Abandoner.
+func (p *Peers) Abandon(address string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a, ok := p.attended[address]; ok {
+		a.end()
+		delete(p.attended, address)
+	}
 }
 
 // forward sends a command and returns the reply. If the command may wait for a value, id is not nil: forward stores the number
@@ -245,7 +280,7 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 	if l.ended {
 		return nil, false, net.ErrClosed
 	}
-	ctx, cancel := context.WithTimeout(l.peers.running, forwardTime)
+	ctx, cancel := context.WithTimeout(l.peers.patienceWith(l.address), forwardTime)
 	defer cancel()
 	r := l.relay
 	l.relay, l.ended = nil, true // unless all succeeds

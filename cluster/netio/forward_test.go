@@ -3,8 +3,10 @@ package netio
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/cluster/peer"
 	"duva/resp"
@@ -114,4 +116,20 @@ func TestForwardedTransactions(t *testing.T) {
 	n.server.Shutdown(0)
 	assert.NotContains(t, send(one, 2, "MULTI", "EXEC"), "*")
 	assert.Contains(t, send(one, 2, "MULTI", "EXEC"), "closed")
+}
+
+func TestAbandonEndsTheCommandsForASilentNode(t *testing.T) {
+	a, silent := newTestPeer(t, 1), listenAnywhere(t)
+	ended := make(chan error)
+	a.Forward(silent.Addr().String(), 2, resp.AppendCommandString(nil, "PING"), false, func(_ []byte, _ bool, err error) { ended <- err })
+	conn, err := silent.Accept()
+	require.NoError(t, err)
+	defer conn.Close()
+	a.Abandon(silent.Addr().String())
+	select {
+	case err := <-ended:
+		assert.Error(t, err)
+	case <-time.After(patience / 2):
+		t.Error("the command still waits")
+	}
 }

@@ -40,9 +40,8 @@ func startFollower(t testing.TB, network string, settings ...string) *testNode {
 	if i := slices.Index(settings, "--requirepass"); i >= 0 {
 		follower.ask("AUTH", settings[i+1])
 	}
-	follower.ask("CLIENT", "TRACKING", "ON") // only a node with a copy answers such a client
 	follower.until("three complete copies", func() bool {
-		return strings.Count(follower.ask("CLUSTER", "MEMBERS"), "slave ") == 2 && follower.ask("EXISTS", "k") == ":0\r\n"
+		return strings.Count(follower.ask("CLUSTER", "MEMBERS"), "slave ") == 2 && follower.ask("CLUSTER", "MOVES") == "*0\r\n" && follower.ask("WAIT", "2", "10") == ":2\r\n"
 	})
 	require.Contains(t, follower.ask("CLUSTER", "MEMBERS"), "myself,slave ")
 	require.NoError(t, follower.control.Close())

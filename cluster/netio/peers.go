@@ -61,6 +61,7 @@ type Peers struct {
 	questions int                           // connections for Ask, in both directions
 	runs      map[raft.NodeID]peer.Identity // the latest run of each node that has connected
 	relays    []*relay                      // idle connections for Forward
+	attended  map[string]attention          // by the addresses of the nodes to which commands were forwarded
 
 	server atomic.Pointer[Server] // see SetServer
 

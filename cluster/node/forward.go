@@ -128,6 +128,7 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 			return
 		}
 		call.Reply.Raw(answer)
+		c.untracked(call)
 		done("", false)
 	}
 	if peer != "" {
@@ -150,6 +151,30 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 	c.line.Forward(c.sess.Proto(), command, 1, reply)
 }
 
+// untracked makes a client with CLIENT TRACKING forget the values that another node has read for it. This node cannot tell when they
+// change, because its own copy may be ahead of the reply, or missing. The invalidation follows the reply.
+func (c *Client) untracked(call *cache.Call) {
+	t, script := c.public.tracker.Load(), call.Cmd.Scope == cache.ScopeScript
+	if t == nil || !script && (call.Cmd.Flags&cache.ReadOnly == 0 || !call.Cmd.HasKeys()) {
+		return
+	}
+	m := untrackedKeys{by: t}
+	if n, _ := call.Cmd.CountKeys(call.Args); !script { // a script may have read any key
+		for i := range n {
+			m.keys = append(m.keys, string(call.Args[call.Cmd.KeyAt(call.Args, i)]))
+		}
+	}
+	c.node.certainly(m)
+}
+
+// untrackedKeys asks the node actor to send an invalidation.
+type untrackedKeys struct {
+	by   *tracker
+	keys []string // nil: all
+}
+
+func (untrackedKeys) toNode() {}
+
 // hangUp closes the connection on which another node watches keys for the client.
 func (c *Client) hangUp() {
 	if c.line != nil {
@@ -171,6 +196,9 @@ func (c *Client) forwardExec(w *work) {
 	reply := func(answer []byte, sent bool, err error) {
 		ran := false
 		if err == nil {
+			for call := w.round.Together().First; call != nil; call = call.Next {
+				c.untracked(call)
+			}
 			ran = w.round.AnswerExec(answer)
 		} else if fault, unclear := unanswered(err, sent, writes); unclear {
 			w.round.LoseExec()

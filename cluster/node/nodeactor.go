@@ -144,6 +144,8 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		a.dropShardChannels()
 	case *copiesWait:
 		a.look(m)
+	case untrackedKeys:
+		m.by.send(m.keys)
 	case farAnswer:
 		m.wait.ended(m)
 	case waitedInVain:

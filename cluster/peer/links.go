@@ -151,3 +151,9 @@ func (s *Sender) Flush() {
 	}
 	s.queued = s.queued[:0]
 }
+
+// Abandoner is implemented by Links whose forwarded commands would otherwise wait for seconds if a node stands still.
+type Abandoner interface {
+	// Abandon ends the commands that are under way to an address with an error, except those that wait for a value.
+	Abandon(address string)
+}

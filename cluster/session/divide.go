@@ -81,7 +81,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	switch {
 	case s.whole():
 		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && len(to.Peers) > 0 || needsAll(to, cmd))
-		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || cmd.Name == "scan" || cmd.Name == "keys")
+		scripts := (cmd.Name == "script|load" || cmd.Name == "script|flush") && len(to.Peers) > 0 // the next connection may reach another node
+		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || scripts || cmd.Name == "scan" || cmd.Name == "keys")
 	case !s.seesWhole() || !to.Member:
 		return false
 	case text == errCrossSlot:

@@ -203,22 +203,10 @@ func (s *Session) rerouteExec(r *Round, giveUp bool) (waits, forward bool) {
 	case waits:
 	case e.watched && at != e.at:
 		r.Touch()
-	case e.away && s.tracking != 0 && remembers(&r.batches[0]):
-		r.FailExec(errNoCopy)
 	case e.away && e.wide:
 		r.FailExec(errWideElsewhere)
 	}
 	return waits, e.away
-}
-
-// remembers reports whether the client keeps copies of values that a batch reads.
-func remembers(b *cache.Batch) bool {
-	for c := b.First; c != nil; c = c.Next {
-		if c.Marks&cache.Remembers != 0 && c.Cmd.Flags&cache.ReadOnly != 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // Transaction describes the transaction of an Exec round: whether it writes, and in a cluster the shard of its keys. shard is

@@ -37,8 +37,6 @@ func (s *Session) sharded(to *Routes) bool { return to != nil && s.shared.mode =
 // whole reports whether the node is part of a replicated server.
 func (s *Session) whole() bool { return s.shared.mode != sharded }
 
-const errNoCopy = "ERR client-side caching needs the key on this node, which has no complete copy or cannot load it from its origin: try again, or connect to the leader"
-
 // redirectWhole is redirect for a replicated server.
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	switch {
@@ -48,11 +46,7 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 		return "", false
 	}
 	writes := mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)
-	text, waits = s.routeWhole(to, writes && s.shared.mode != submitting)
-	if !writes && s.tracking != 0 && s.multi == nil && s.forwards(text) {
-		return errNoCopy, false
-	}
-	return text, waits
+	return s.routeWhole(to, writes && s.shared.mode != submitting)
 }
 
 // routeWhole is route for a replicated server. With atLeader, no follower may run the commands.
