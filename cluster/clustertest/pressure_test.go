@@ -175,3 +175,25 @@ func TestScenarioAFullFollowerStopsTheWritesOfItsShards(t *testing.T) {
 		}
 	})
 }
+
+// Keys with a lifetime in shards that a full node does not hold can make no room there.
+func TestScenarioNoWriteWaitsForKeysOfOtherShards(t *testing.T) {
+	p := Plan{Servers: 5, Shards: 12, Factor: 3, Policy: "volatile-lru", Memory: []int{3 << 20, 30 << 20, 30 << 20, 30 << 20, 30 << 20}}
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		w.until(restWithin, w.unrest)
+		c := w.plain(w.servers[1])
+		for i := range 100 {
+			require.Equal(t, "+OK", c.do("SETEX", fmt.Sprint("volatile", i), "1000", "x"))
+		}
+		refused := 0
+		for i := 0; refused < 3; i++ {
+			require.Less(t, i, 200, "no write is refused")
+			began := w.Elapsed()
+			if reply := c.do("SET", fmt.Sprint("lasting", i), strings.Repeat("v", 200_000)); strings.HasPrefix(reply, "-OOM") {
+				refused++
+			}
+			require.Less(t, w.Elapsed()-began, time.Second, "the write waits in simulated time")
+		}
+	})
+}

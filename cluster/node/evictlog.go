@@ -23,6 +23,7 @@ type logMemory struct {
 
 	growing int64         // bytes that the entry which is being applied has added so far
 	stuck   time.Duration // since when writes wait although nothing is admitted or evicted; 0: they do not
+	eased   int64         // the most free memory that the fullest node has had since then
 
 	// Only in a cluster:
 	ledger    quota.Ledger
@@ -106,6 +107,7 @@ func (a *executor) weigh(s *replicated) int64 {
 func (a *shardActor) allowShard(s *replicated) {
 	s.terms = terms{level: a.node.level(), nodes: a.node.streamNodes()}
 	room, free := a.roomOf(s)
+	s.noteEasing(a.node.sys.Elapsed())
 	switch {
 	case room == quota.Unlimited:
 		s.allowance = allowance{}
@@ -126,6 +128,19 @@ func (a *shardActor) allowShard(s *replicated) {
 		})
 	default:
 		s.allowance.starved = false
+	}
+}
+
+// noteEasing lets waiting writes wait on as long as the fullest node gains memory, by the evictions of other shards.
+func (s *replicated) noteEasing(now time.Duration) {
+	free := quota.Unlimited.Credit
+	for _, g := range s.grants {
+		free = min(free, g.Report.Free)
+	}
+	if s.stuck == 0 {
+		s.eased = free
+	} else if free > s.eased {
+		s.stuck, s.eased = now, free
 	}
 }
 
