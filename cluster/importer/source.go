@@ -86,6 +86,24 @@ func Position(info string) (offset, keys int64, err error) {
 	return offset, keys, nil
 }
 
+// Count is the number of keys in all databases of one or more servers.
+type Count struct {
+	All     int64
+	Lasting int64 // those without a deadline
+}
+
+// Add adds the keys of a server, by the facts of its INFO.
+func (c *Count) Add(facts map[string]string) {
+	for db, keys := range keyCounts(facts) {
+		var expires int64
+		_, rest, _ := strings.Cut(facts[fmt.Sprintf("db%d", db)], ",")
+		if _, err := fmt.Sscanf(rest, "expires=%d", &expires); err != nil {
+			expires = keys
+		}
+		c.All, c.Lasting = c.All+keys, c.Lasting+keys-expires
+	}
+}
+
 // allows returns an error if the target lacks a database that the source uses.
 func (to Target) allows(db int) error {
 	switch {

@@ -44,8 +44,9 @@ type importing struct {
 	got      int64      // bytes of the dump that have arrived
 	keys     int64      // keys of the dump
 	obstacle error      // why the dump must not be loaded
-	evicted  evictions  // before the import
 	changes  bool       // load has begun to write keys; only its goroutine uses this
+	before   census     // before the import
+	flushes  int64      // FLUSHALL and FLUSHDB that the lanes have got
 	result   finished   // of FINISH
 }
 
@@ -175,9 +176,9 @@ func (m *importing) begin() (*redisConn, error) {
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.close)
-	evicted, _ := m.countEvictions() // all evictions of a server that is missing count
+	before, _ := m.takeCensus() // all evictions of a server that is missing count
 	m.mu.Lock()
-	m.evicted = evicted
+	m.before = before
 	m.mu.Unlock()
 	m.openLanes()
 	return m.askDump()

@@ -104,6 +104,11 @@ func (m *importing) apply() error {
 			}
 			m.mu.Lock()
 			jobs, err = m.plan.Add(args, jobs[:0])
+			for i := range jobs {
+				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {
+					m.flushes++
+				}
+			}
 			m.mu.Unlock()
 			for i := 0; err == nil && i < len(jobs); i++ {
 				err = m.lanes[jobs[i].Lane].put(laneJob{db: jobs[i].DB, offset: handled}, jobs[i].Args)

@@ -25,16 +25,25 @@ var beforePause = 10 * time.Second
 type finished struct {
 	keys, copied int64
 	paused       time.Duration
+	users        []string // of the source, which this server lacks
+	undo         string   // the value of min-replicas-to-write that allows writes at the source again
 }
 
 func (f finished) write(to *resp.Reply) {
-	to.Map(3)
+	to.Map(3 + min(1, len(f.users)))
 	to.BulkString("keys")
 	to.Int(f.keys)
 	to.BulkString("copied_at_the_end")
 	to.Int(f.copied)
 	to.BulkString("paused_ms")
 	to.Int(f.paused.Milliseconds())
+	if len(f.users) > 0 {
+		to.BulkString("users_not_copied")
+		to.Array(len(f.users))
+		for _, name := range f.users {
+			to.BulkString(name)
+		}
+	}
 }
 
 // finish ends the import when this server has every write of the source, which accepts no further ones from then on. After an
@@ -51,7 +60,13 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	}
 	c, err := m.server.connect()
 	if err == nil {
-		done, err = m.takeOver(c, most, force)
+		users := m.missingUsers(c)
+		if done, err = m.takeOver(c, most, force); err == nil {
+			if err = m.srv.node.Preserve(); err != nil {
+				err = c.allowWrites(done.undo, fmt.Errorf("the keys cannot be saved here: %w", err))
+			}
+		}
+		done.users = users
 		c.close()
 	}
 	if err != nil {
@@ -65,6 +80,9 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 		return done, errors.New("the import has ended meanwhile: see IMPORT STATUS. CONFIG SET min-replicas-to-write 0 at the source allows writes again")
 	}
 	m.srv.log.Info("import finished: the source refuses writes now", "source", m.server.address, "keys", done.keys, "paused", done.paused)
+	if len(done.users) > 0 {
+		m.srv.log.Warn("an import copies no users: create them with ACL SETUSER", "missing", done.users)
+	}
 	return done, nil
 }
 
@@ -75,12 +93,11 @@ func (m *importing) takeOver(c *redisConn, most time.Duration, force bool) (done
 		return done, err
 	}
 	if !force { // spare the source a pause in vain
-		if err := m.missing(); err != nil {
+		if err := m.missing(importer.Count{}); err != nil {
 			return done, err
 		}
 	}
-	before, err := c.setting("min-replicas-to-write")
-	if err != nil {
+	if done.undo, err = c.setting("min-replicas-to-write"); err != nil {
 		return done, err
 	}
 	began := time.Now()
@@ -97,31 +114,43 @@ func (m *importing) takeOver(c *redisConn, most time.Duration, force bool) (done
 	}
 	if err = c.refuseWrites(); err == nil {
 		// A write may have slipped in before, if the pause was over. There can be none from now on.
-		if done.keys, err = m.catchUp(c, until); err == nil {
+		var source importer.Count
+		if source, err = m.catchUp(c, until); err == nil {
 			done.copied, err = m.copyAside(c, until, force)
 		}
-		if err == nil && !force {
-			err = m.missing()
+		if done.keys = source.All; err == nil && !force {
+			err = m.missing(source)
+		} else if err == nil {
+			if here, unknown := m.takeCensus(); unknown == nil {
+				done.keys = min(source.All, here.keys.All)
+			}
 		}
 	}
 	if err != nil {
-		if _, undo := c.ask("CONFIG", "SET", "min-replicas-to-write", before); undo != nil {
-			err = fmt.Errorf("%w; the source may refuse writes until you send CONFIG SET min-replicas-to-write %s there", err, before)
-		}
+		err = c.allowWrites(done.undo, err)
 	}
 	return done, err
 }
 
+// allowWrites undoes refuseWrites because of an error, which it returns.
+func (c *redisConn) allowWrites(replicas string, cause error) error {
+	if _, err := c.ask("CONFIG", "SET", "min-replicas-to-write", replicas); err != nil {
+		return fmt.Errorf("%w; the source may refuse writes until you send CONFIG SET min-replicas-to-write %s there", cause, replicas)
+	}
+	return cause
+}
+
 // catchUp waits until everything has taken effect here that the source has written until now. It returns the number of keys there.
-func (m *importing) catchUp(c *redisConn, until time.Time) (keys int64, err error) {
+func (m *importing) catchUp(c *redisConn, until time.Time) (keys importer.Count, err error) {
 	info, err := c.ask("INFO")
 	if err != nil {
-		return 0, err
+		return keys, err
 	}
 	if err := importer.Judge(string(info.Text), m.target); err != nil {
-		return 0, err
+		return keys, err
 	}
-	offset, keys, err := importer.Position(string(info.Text))
+	keys.Add(importer.Facts(string(info.Text)))
+	offset, _, err := importer.Position(string(info.Text))
 	if err == nil {
 		err = m.await(until, func() bool { return m.applied() >= offset })
 	}

@@ -16,6 +16,8 @@ import (
 // pausedSource is a Redis server that accepts one more write just before CLIENT PAUSE.
 type pausedSource struct {
 	dump, stream, last string
+	keyspace           string // lines of INFO
+	users              []string
 	replica            chan net.Conn
 }
 
@@ -35,7 +37,9 @@ func (s *pausedSource) serve(c net.Conn) {
 		reply := "+OK\r\n"
 		switch command := string(args[0]) + " " + string(args[min(1, len(args)-1)]); command {
 		case "INFO INFO":
-			reply = bulk("role:master\r\nmaster_repl_offset:" + strconv.Itoa(offset) + "\r\n")
+			reply = bulk("role:master\r\nmaster_repl_offset:" + strconv.Itoa(offset) + "\r\n" + s.keyspace)
+		case "ACL USERS":
+			reply = request(s.users...)
 		case "PSYNC ?":
 			reply = "+FULLRESYNC history 0\r\n$" + strconv.Itoa(len(s.dump)) + "\r\n" + s.dump + s.stream
 			s.replica <- c

@@ -67,7 +67,7 @@ func (s *Server) restore(ctx context.Context, dump io.Reader, replace bool) (key
 		return 0, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.countEvictions() // all evictions of a server that is missing count
+	before, _ := m.takeCensus() // all evictions of a server that is missing count
 	if err = m.loadAll(file, size); err == nil {
 		err = m.keptAll(before)
 	}
@@ -101,9 +101,9 @@ func (s *Server) newRestore(replace bool) (*importing, error) {
 }
 
 // keptAll returns an error if servers have evicted keys since an earlier count.
-func (m *importing) keptAll(before evictions) error {
-	now, _ := m.countEvictions() // a server that is missing has failed after it had all keys
-	if n := now.since(before); n > 0 {
+func (m *importing) keptAll(before census) error {
+	now, _ := m.takeCensus() // a server that is missing has failed after it had all keys
+	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?replace", errRestored, n)
 	}
 	return nil

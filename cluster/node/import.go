@@ -37,6 +37,15 @@ func runImport(a *nodeActor, c *Client, call *cache.Call) {
 	a.node.runImport(cloneArgs(call.Args), c.later())
 }
 
+// Preserve makes the present keys survive a crash, if the server has save points and no log: it writes a dump and waits for it. Do not call
+// it from a turn of an actor.
+func (n *Node) Preserve() error {
+	if n.HasLog() || !n.SavesAtEnd() {
+		return nil
+	}
+	return n.awaitDump(n.nodeActor.saveSoon)
+}
+
 // Commands returns the table of all commands.
 func (n *Node) Commands() *cache.Table { return n.shared.Table }
 

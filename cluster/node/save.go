@@ -312,11 +312,16 @@ func (n *Node) SaveAtEnd() (err error) {
 		return nil
 	}
 	defer n.shared.Scripts.Interrupt(false)
+	return n.awaitDump(func(done func(error)) { n.nodeActor.saveAtEnd(true, done) })
+}
+
+// awaitDump runs begin while it holds the tokens of all actors, and waits for the result of its dump.
+func (n *Node) awaitDump(begin func(done func(error))) (err error) {
 	var join actor.Join
 	join.Bind(n.sys)
 	join.Add(1)
 	begun := n.inTurn(func() {
-		n.nodeActor.saveAtEnd(true, func(e error) {
+		begin(func(e error) {
 			err = e
 			join.Done()
 		})
