@@ -88,14 +88,16 @@ type (
 	}
 )
 
-// joined gives a shard actor the id of its cluster, before the first entry.
-type joined struct{ cluster [20]byte }
-
 // Joined reports that a member has become part of a cluster, or has started as one. Its shards are empty, and its replicas start afterwards.
 // All members then order large sorted sets alike, so ZSCAN continues after a failover.
 func (n *Node) Joined(cluster [20]byte) {
-	for owner := range n.shards {
-		n.tellShard(owner, joined{cluster})
+	n.indexKey.Store(&[2]uint64{binary.LittleEndian.Uint64(cluster[:]), binary.LittleEndian.Uint64(cluster[8:])})
+}
+
+// adoptIndexKey gives the space the key of Node.Joined. The actor calls it before its shards receive items.
+func (a *shardActor) adoptIndexKey() {
+	if key := a.node.indexKey.Load(); key != nil {
+		a.space.SetIndexKey(*key)
 	}
 }
 
@@ -106,7 +108,6 @@ func (*span) toShard()         {}
 func (proposalEnded) toShard() {}
 func (readConfirmed) toShard() {}
 func (leadChanged) toShard()   {}
-func (joined) toShard()        {}
 func (retry) toShard()         {}
 
 const (
@@ -191,6 +192,7 @@ func (a *shardActor) receive(m shardMessage) {
 	case *request:
 		a.order(a.node.replicated[m.shard], m)
 	case *span:
+		a.adoptIndexKey()
 		a.apply(a.node.replicated[m.shard])
 	case proposalEnded:
 		s := a.node.replicated[m.shard]
@@ -226,6 +228,7 @@ func (a *shardActor) receive(m shardMessage) {
 		a.space.SetLed(m.shard, s.proposes())
 		a.advance(s)
 	case *install:
+		a.adoptIndexKey()
 		a.replace(a.node.replicated[m.shard], m)
 	case resetShard:
 		a.replace(a.node.replicated[m.shard], m)
@@ -244,13 +247,12 @@ func (a *shardActor) receive(m shardMessage) {
 		a.node.delivered(a.node.replicated[m.shard], m)
 	case logTurn:
 		m.then()
-	case joined:
-		a.space.SetIndexKey([2]uint64{binary.LittleEndian.Uint64(m.cluster[:]), binary.LittleEndian.Uint64(m.cluster[8:])})
 	case retry:
 		a.retrying = false
 		now := a.node.now()
 		for s := range a.logs {
 			s.retry(now)
+			a.returnUnheld(s)
 			a.advance(s)
 		}
 	}

@@ -123,8 +123,9 @@ type Node struct {
 	pool       sync.Pool // of *work
 	shares     sync.Pool // of *sharedRound
 	nextClient atomic.Int64
-	fromPeers  atomic.Int64         // messages that wait: see tellFromPeer
-	elapsed    func() time.Duration // sys.Elapsed, stored so that a transaction allocates nothing for it
+	fromPeers  atomic.Int64              // messages that wait: see tellFromPeer
+	indexKey   atomic.Pointer[[2]uint64] // see Joined
+	elapsed    func() time.Duration      // sys.Elapsed, stored so that a transaction allocates nothing for it
 
 	published         atomic.Int64 // bytes of the messages that wait in Publish
 	CertificateEnds   atomic.Int64 // when the TLS certificate of the client port ends, as a Unix time in milliseconds; 0: there is none

@@ -159,6 +159,14 @@ func (f *front) endSubmitted(end End, chosen func(*proposal) bool) {
 	}
 }
 
+// returnUnheld returns the batches that wait in the front of a follower which has lost its copy. Their sessions forward them to the leader.
+func (a *shardActor) returnUnheld(s *replicated) {
+	if routes := a.node.shared.Routes(); s.submits && !s.leads && routes != nil && !routes.Shards[0].Held {
+		s.back.add(&s.writes)
+		s.back.add(&s.reads)
+	}
+}
+
 // giveUp ends the entries whose outcome has not become known in time, for example because the connection to the leader has lost them.
 func (a *shardActor) giveUp(s *replicated) {
 	if now := a.node.sys.Elapsed(); s.submits && s.front.writing() {
