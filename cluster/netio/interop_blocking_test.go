@@ -192,6 +192,9 @@ var streamGone = regexp.MustCompile(`(UNBLOCKED the stream key|NOGROUP the consu
 func waitAsInRedis(t *testing.T, scripts []string) {
 	redis, alone, logged := startRedis(t), startCompared(t, "unix"), startProcess(t, "--appendonly", "yes", "--fsync", "no")
 	for _, script := range scripts {
+		if atFollower && strings.Contains(script, " WAIT 1 ") {
+			continue // it has replicas
+		}
 		for _, proto := range []string{"2", "3"} {
 			converse := func(network, address string) string {
 				return streamGone.ReplaceAllString(converseAll(t, network, address, proto, script), "the stream is gone")

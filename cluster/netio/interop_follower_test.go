@@ -41,9 +41,12 @@ func startFollower(t testing.TB, network string, settings ...string) *testNode {
 		follower.ask("AUTH", settings[i+1])
 	}
 	follower.until("three complete copies", func() bool {
-		return strings.Count(follower.ask("CLUSTER", "MEMBERS"), "slave ") == 2 && follower.ask("CLUSTER", "MOVES") == "*0\r\n" && follower.ask("WAIT", "2", "10") == ":2\r\n"
+		follower.ask("GET", "k") // the node that runs it counts the miss
+		return !strings.Contains(follower.ask("INFO", "stats"), "keyspace_misses:0\r") &&
+			strings.Count(follower.ask("CLUSTER", "MEMBERS"), "slave ") == 2 && follower.ask("CLUSTER", "MOVES") == "*0\r\n"
 	})
 	require.Contains(t, follower.ask("CLUSTER", "MEMBERS"), "myself,slave ")
+	follower.ask("CONFIG", "RESETSTAT")
 	require.NoError(t, follower.control.Close())
 	if network == "unix" {
 		return &testNode{t: t, network: network, addr: socket}
