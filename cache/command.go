@@ -70,6 +70,16 @@ type Command struct {
 	// effect. 0: every cluster allows it.
 	Level int
 
+	// OptionLevel returns the level that the options of a call need, and the name of the option that needs it; 0: Level suffices. It
+	// is nil if all options are as old as the command. Run must treat an option of level 4 as unknown in a call with the mark Legacy.
+	OptionLevel func(args [][]byte) (level int, option string)
+
+	// LegacyArity is the arity for calls with the mark Legacy; 0: the same as Arity.
+	LegacyArity int
+
+	legacy   *Command // see ForLegacy; nil: the same row
+	isLegacy bool     // this row is the legacy of another one
+
 	ID     int    // index in Table.All; set by NewTable
 	demand demand // likewise
 
@@ -256,7 +266,7 @@ func (c *Command) streamsAt(args [][]byte) int {
 			return i + 1
 		case Is(arg, "group"):
 			i += 2
-		case Is(arg, "count"), Is(arg, "block"):
+		case Is(arg, "count"), Is(arg, "block"), Is(arg, "claim") && !c.isLegacy:
 			i++
 		case !Is(arg, "noack"):
 			return 0

@@ -64,6 +64,7 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	t.all = append(t.all, &c)
 	c.derive(container)
 	c.setDemand()
+	c.deriveLegacy()
 	if c.Scope == ScopePatterns {
 		open := c
 		open.Scope = ScopeAll
