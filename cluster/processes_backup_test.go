@@ -21,6 +21,7 @@ import (
 
 	"duva/cluster/netio/porttest"
 	"duva/persist/rdb"
+	"duva/resp/redistest"
 )
 
 // TestProcessesBackup takes a backup of four servers, none of which has all keys, while clients write. Then redis-server and new
@@ -136,7 +137,7 @@ func keysOf(t *testing.T, file []byte) map[string]bool {
 func redisLoads(t *testing.T, file []byte) (size string) {
 	dir, port := t.TempDir(), porttest.Free(t, 1)[0]
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), file, 0o600))
-	redis := exec.Command("redis-server", "--port", strconv.Itoa(port), "--dir", dir, "--save", "")
+	redis := exec.Command(redistest.Redis(t), "--port", strconv.Itoa(port), "--dir", dir, "--save", "")
 	require.NoError(t, redis.Start())
 	defer func() {
 		_ = redis.Process.Kill()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/netio/porttest"
+	"duva/resp/redistest"
 )
 
 // A cluster imports the keys of a redis-server whose clients write all the time, and loses a node meanwhile. Each write counts, so a
@@ -20,7 +21,7 @@ func TestProcessesImport(t *testing.T) {
 	const keys = 40
 	s := startServers(t, 3)
 	source := porttest.Free(t, 1)[0]
-	redis := exec.Command("redis-server", "--port", strconv.Itoa(source), "--save", "", "--dir", t.TempDir())
+	redis := exec.Command(redistest.Redis(t), "--port", strconv.Itoa(source), "--save", "", "--dir", t.TempDir())
 	require.NoError(t, redis.Start())
 	t.Cleanup(func() {
 		_ = redis.Process.Kill()

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -26,12 +27,14 @@ import (
 func startRedis(t *testing.T, args ...string) func(in string) string {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "s")
-	cmd := exec.Command("redis-server", append([]string{"--port", "0", "--unixsocket", path, "--save", "", "--dir", dir}, args...)...)
+	program := os.Getenv("REDIS8") // package redistest imports this one
+	require.NotEmpty(t, program, "this test needs redis-server 8.8.0: set the variable REDIS8 to its path")
+	cmd := exec.Command(program, append([]string{"--port", "0", "--unixsocket", path, "--save", "", "--dir", dir}, args...)...)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
-	for buf, seen := make([]byte, 4096), ""; !strings.Contains(seen, "ready to accept"); {
+	for buf, seen := make([]byte, 4096), ""; !strings.Contains(seen, "Ready to accept"); {
 		n, err := out.Read(buf)
 		require.NoError(t, err, seen)
 		seen += string(buf[:n])

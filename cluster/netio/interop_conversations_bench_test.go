@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/resp/redistest"
 )
 
 // rival is a server in a process of its own: this program or redis-server.
@@ -95,7 +97,7 @@ func besideRedis(b *testing.B, settings ...string) *rival {
 	address := l.Addr().String()
 	_ = l.Close()
 	_, port, _ := net.SplitHostPort(address)
-	cmd := exec.Command("redis-server", append([]string{"--port", port, "--save", "", "--dir", b.TempDir()}, settings...)...)
+	cmd := exec.Command(redistest.Redis(b), append([]string{"--port", port, "--save", "", "--dir", b.TempDir()}, settings...)...)
 	start(b, cmd, "Ready to accept connections")
 	return &rival{b: b, pid: cmd.Process.Pid, address: address}
 }

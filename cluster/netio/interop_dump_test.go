@@ -17,6 +17,7 @@ import (
 
 	"duva/cluster/netio/porttest"
 	"duva/persist/rdb"
+	"duva/resp/redistest"
 )
 
 // fillContainers writes small and large containers of each type. Some have long elements.
@@ -105,7 +106,7 @@ func TestRedisLoadsOurDumps(t *testing.T) { // seed:D4, seed:C5, types:T14
 			fillDatabases(p)
 			want := contents(p)
 			require.Equal(t, "+OK\r\n", p.do("SAVE"))
-			out, err := exec.Command("redis-check-rdb", filepath.Join(dir, "dump.rdb")).CombinedOutput()
+			out, err := exec.Command(redistest.Tool(t, "redis-check-rdb"), filepath.Join(dir, "dump.rdb")).CombinedOutput()
 			require.NoError(t, err, string(out))
 			assert.Contains(t, string(out), "RDB looks OK!")
 			redis := dial(t, "unix", startRedis(t, "--dir", dir, "--enable-debug-command", "yes"))

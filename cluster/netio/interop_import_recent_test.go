@@ -18,6 +18,7 @@ import (
 
 	"duva/cluster/netio/porttest"
 	"duva/config"
+	"duva/resp/redistest"
 )
 
 // recentServers are the variables with the paths of Redis 8.8 and Valkey 9.1, and commands that only they have. # is a number.
@@ -38,12 +39,13 @@ type recentServer struct {
 func onRecentServers(t *testing.T, test func(*testing.T, recentServer), args ...string) {
 	for variable, own := range recentServers {
 		t.Run(variable, func(t *testing.T) {
-			if os.Getenv(variable) == "" {
-				t.Skipf("set %s to the path of the server", variable)
+			program := redistest.Redis
+			if variable == "VALKEY9" {
+				program = redistest.Valkey
 			}
 			dir, port := t.TempDir(), strconv.Itoa(porttest.Free(t, 1)[0])
 			settings := []string{"--bind", "127.0.0.1", "--port", port, "--dir", dir, "--save", "", "--enable-debug-command", "yes"}
-			start(t, exec.Command(os.Getenv(variable), append(settings, args...)...), "Ready to accept")
+			start(t, exec.Command(program(t), append(settings, args...)...), "Ready to accept")
 			s := recentServer{dial(t, "tcp", "127.0.0.1:"+port), "127.0.0.1:" + port, dir, own}
 			fillContainers(s.testClient)
 			s.do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM")
@@ -137,7 +139,7 @@ func TestRedisCliTakesABackup(t *testing.T) {
 	n := startNode(t, "tcp")
 	n.ask("SET", "greeting", "hello")
 	path := filepath.Join(t.TempDir(), "copy.rdb")
-	out, err := exec.Command("redis-cli", "-u", fmt.Sprint("redis://", n.addr), "--rdb", path).CombinedOutput()
+	out, err := exec.Command(redistest.Tool(t, "redis-cli"), "-u", fmt.Sprint("redis://", n.addr), "--rdb", path).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	file, err := os.ReadFile(path)
 	require.NoError(t, err)

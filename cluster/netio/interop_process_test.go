@@ -13,6 +13,7 @@ import (
 
 	"duva/cluster/netio/porttest"
 
+	"duva/resp/redistest"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -73,19 +74,19 @@ func TestRedisToolsRunWithoutWarnings(t *testing.T) {
 		{"DBSIZE", "1"}, {"-3 HELLO", "server redis"}, {"PING", "PONG"}, {"--scan", "k"}, {"--bigkeys", "Biggest string found"},
 		{"INFO server", "redis_version:7."}, {"CLIENT LIST", "cmd=client|list"}, {"COMMAND DOCS get", "summary"}, {"-n 1 DBSIZE", "0"},
 	} {
-		out := p.run("redis-cli", strings.Fields(tt[0])...)
+		out := p.run(redistest.Tool(t, "redis-cli"), strings.Fields(tt[0])...)
 		assert.Contains(t, strings.TrimSpace(out), tt[1], "redis-cli %s", tt[0])
 		assert.NotContains(t, strings.ToLower(out), "error", "redis-cli %s", tt[0])
 	}
 	// In interactive mode redis-cli first asks for COMMAND DOCS.
-	cmd := exec.Command("redis-cli", "-h", p.host, "-p", p.port)
+	cmd := exec.Command(redistest.Tool(t, "redis-cli"), "-h", p.host, "-p", p.port)
 	cmd.Stdin = strings.NewReader("SET \"a b\" 1\nINCR \"a b\"\nHELP GET\nHELLO 3\nGET none\n")
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	assert.Contains(t, string(out), "OK\n2\n")
 
 	for _, args := range []string{"-t set,get,incr,mset -P 16 -q", "-t set,get -c 1", "-t ping,mset,get -c 200 -d 1000 --csv", "-t set -r 1000 --threads 2", "-3 -t get,set -P 100 -q"} {
-		out := p.run("redis-benchmark", append([]string{"-n", "20000"}, strings.Fields(args)...)...)
+		out := p.run(redistest.Tool(t, "redis-benchmark"), append([]string{"-n", "20000"}, strings.Fields(args)...)...)
 		for _, bad := range []string{"warn", "error", "could not", "fail"} {
 			assert.NotContains(t, strings.ToLower(out), bad, "redis-benchmark %s", args)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/resp"
+	"duva/resp/redistest"
 )
 
 // oldRedis starts a redis-server that has keys of all types, and returns a client and its address. The address is that of a
@@ -82,7 +83,7 @@ func TestOriginFillCopiesAllKeysOfARedisServer(t *testing.T) { // origin:O18
 	assert.Equal(t, digest, p.do("DEBUG", "DIGEST"))
 
 	require.Equal(t, "+OK\r\n", p.do("SAVE"))
-	out, err := exec.Command("redis-check-rdb", filepath.Join(dir, "dump.rdb")).CombinedOutput()
+	out, err := exec.Command(redistest.Tool(t, "redis-check-rdb"), filepath.Join(dir, "dump.rdb")).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	assert.Contains(t, string(out), "AUX FIELD duva-loaded = '1'")
 	other := dial(t, "unix", startRedis(t, "--dir", dir, "--enable-debug-command", "yes"))

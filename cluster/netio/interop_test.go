@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/resp/redistest"
 )
 
 // These tests compare Duva with a real redis-server. Some start the program as users do:
@@ -24,8 +26,8 @@ func startRedis(t testing.TB, args ...string) (socket string) {
 	dir, err := os.MkdirTemp("", "redis") // t.TempDir is too long for a socket's name
 	require.NoError(t, err)
 	socket = filepath.Join(dir, "s")
-	cmd := exec.Command("redis-server", append([]string{"--port", "0", "--unixsocket", socket, "--save", "", "--dir", dir}, args...)...)
-	start(t, cmd, "ready to accept")
+	cmd := exec.Command(redistest.Redis(t), append([]string{"--port", "0", "--unixsocket", socket, "--save", "", "--dir", dir}, args...)...)
+	start(t, cmd, "Ready to accept")
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return socket
 }

@@ -23,6 +23,7 @@ import (
 
 	"duva/cache/script"
 	"duva/resp"
+	"duva/resp/redistest"
 )
 
 // mirror is a server that sends each command of its clients to redis-server and to Duva. It compares the replies, and regularly
@@ -69,10 +70,10 @@ func startMirror(t *testing.T) *mirror {
 	out, err := exec.Command("gcc", "-x", "c", "-O1", "-shared", "-fPIC", "-o", library, "testdata/clients/clock.c.txt").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	m.address[0] = filepath.Join(dir, "s")
-	redis := exec.Command("redis-server", "--port", "0", "--unixsocket", m.address[0], "--save", "", "--enable-debug-command", "yes", "--dir", dir,
+	redis := exec.Command(redistest.Redis(t), "--port", "0", "--unixsocket", m.address[0], "--save", "", "--enable-debug-command", "yes", "--dir", dir,
 		"--hash-max-listpack-value", "1000000") // the order of small hashes is defined
 	redis.Env = append(os.Environ(), "LD_PRELOAD="+library, "TEST_CLOCK="+m.clock.Name())
-	start(t, redis, "ready to accept")
+	start(t, redis, "Ready to accept")
 
 	wallClock = func() time.Time { return time.UnixMicro(m.micros.Load()) }
 	m.address[1] = startNode(t, "unix", "--save", "", "--enable-debug-command", "yes").addr.String()

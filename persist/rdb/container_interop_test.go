@@ -15,6 +15,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/resp/redistest"
 )
 
 // integers and texts have an element of each form of a listpack, and the limits of the forms.
@@ -179,7 +181,7 @@ func TestRedisLoadsOurContainers(t *testing.T) {
 		}
 		require.NoError(t, w.Finish())
 		require.NoError(t, file.Close())
-		out, err := exec.Command("redis-check-rdb", file.Name()).CombinedOutput()
+		out, err := exec.Command(redistest.Tool(t, "redis-check-rdb"), file.Name()).CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		require.Contains(t, string(out), "6 keys read")
 

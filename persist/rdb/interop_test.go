@@ -212,7 +212,7 @@ func TestRedisLoadsOurFiles(t *testing.T) { // seed:D4
 			require.NoError(t, w.Finish())
 			require.NoError(t, file.Close())
 
-			out, err := exec.Command("redis-check-rdb", file.Name()).CombinedOutput()
+			out, err := exec.Command(redistest.Tool(t, "redis-check-rdb"), file.Name()).CombinedOutput()
 			require.NoError(t, err, "%s", out)
 			require.Contains(t, string(out), "RDB looks OK")
 			require.Contains(t, string(out), "1000 keys read")

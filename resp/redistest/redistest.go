@@ -1,10 +1,12 @@
-// Package redistest starts redis-server for tests that compare replies. Only tests with the build tag interop import it.
+// Package redistest starts Redis 8.8 and Valkey 9.1 for tests that compare replies. The variables REDIS8 and VALKEY9 have the paths of
+// the servers. Only tests behind a build tag import the package.
 package redistest
 
 import (
 	"bufio"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -15,7 +17,7 @@ import (
 	"duva/resp"
 )
 
-// Server is a redis-server that runs for one test, with one connection to it.
+// Server is a server that runs for one test, with one connection to it.
 type Server struct {
 	t    testing.TB
 	conn net.Conn
@@ -25,11 +27,20 @@ type Server struct {
 // patience is the time that redis-server has for a reply.
 const patience = time.Minute
 
-// Start starts redis-server with additional arguments.
-func Start(t testing.TB, args ...string) *Server {
-	dir := t.TempDir()
+// Start starts Redis with additional arguments.
+func Start(t testing.TB, args ...string) *Server { return start(t, Redis(t), args) }
+
+// StartValkey starts Valkey with additional arguments. It is the oracle for the commands that Redis lacks.
+func StartValkey(t testing.TB, args ...string) *Server { return start(t, Valkey(t), args) }
+
+func start(t testing.TB, program string, args []string) *Server {
+	dir, err := os.MkdirTemp("", "redis") // t.TempDir may be too long for the name of a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "s")
-	cmd := exec.Command("redis-server", append([]string{"--port", "0", "--unixsocket", socket, "--save", "", "--dir", dir}, args...)...)
+	cmd := exec.Command(program, append([]string{"--port", "0", "--unixsocket", socket, "--save", "", "--dir", dir}, args...)...)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -41,14 +52,13 @@ func Start(t testing.TB, args ...string) *Server {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	// redis-server logs "The server is now ready to accept connections at ..." when it listens.
 	lines := bufio.NewScanner(out)
-	for lines.Scan() && !strings.Contains(lines.Text(), "eady to accept connections") {
+	for lines.Scan() && !strings.Contains(lines.Text(), "Ready to accept connections") {
 	}
 	go io.Copy(io.Discard, out)
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
-		t.Fatalf("redis-server does not listen: %v", err)
+		t.Fatalf("%s does not listen: %v", program, err)
 	}
 	t.Cleanup(func() { conn.Close() })
 	return &Server{t: t, conn: conn, in: bufio.NewReader(conn)}
