@@ -3,7 +3,7 @@ package cache
 import "strings"
 
 // Command is one row of the command table. The arity check, routing, access flags, COMMAND INFO and DOCS, the hints
-// of redis-cli and the list in the README all come from this row.
+// of redis-cli and the reference in .docs all come from this row.
 //
 // Rows are literals. They do not change while the program runs.
 type Command struct {
