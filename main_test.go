@@ -1,16 +1,13 @@
 package main
 
 // These tests check the rules of the source code: which package may import which, where goroutines start,
-// what a core must not use, which files are in the top directory, and that the generated parts of the
-// README files are up to date. The packages' documentation explains the design; the reason for each rule is
-// next to it.
+// what a core must not use, and which files are in the top directory. The packages' documentation explains
+// the design; the reason for each rule is next to it.
 
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
-	"flag"
 	"go/ast"
 	"go/importer"
 	"go/parser"
@@ -20,7 +17,6 @@ import (
 	"io/fs"
 	stdlog "log"
 	"log/slog"
-	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -42,17 +38,13 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/findings"
 	"duva/cluster/machine"
 	"duva/cluster/netio/porttest"
 	"duva/cluster/node"
-	"duva/cluster/session"
 	"duva/config"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
 )
-
-var update = flag.Bool("update", false, "rewrite the generated parts of the README files: go test . -run Readme -update")
 
 // room is a package of this module with the packages of this module that it may import, and the reason.
 // Packages that do not exist yet are checked as soon as they have a file.
@@ -119,6 +111,7 @@ var rooms = []room{
 	{dir: "cluster/replica/replicatest", testOnly: true, why: "simulated Raft groups and their checkers"},
 	{dir: "cluster/clustertest", testOnly: true, why: "simulated clusters, with their clients, network and disks"},
 	{dir: "cluster/clustertest/mutants", why: "tests the tests, with patches of the sources"},
+	{dir: "cluster/internal/manual", testOnly: true, why: "the manual: its links, ids, generated pages and examples"},
 	{dir: "cluster/internal/saved", testOnly: true, why: "the ways in which people save the files that the server reads"},
 	{dir: "cluster/internal/bulk", core: true, why: "copies long values in steps, so that heartbeats pass"},
 	{dir: "cluster/internal/release", testOnly: true, why: "the promises of the release: exported names, stored data, upgrades"},
@@ -521,140 +514,6 @@ func TestModuleNeedsTestifyAlone(t *testing.T) {
 			assert.True(t, strings.HasPrefix(line, "github.com/stretchr/testify "), line)
 		}
 	}
-}
-
-// generated lists the parts of documents that are made from the program's tables.
-var generated = []struct {
-	file, name string
-	part       func() string
-}{
-	{"config/README.md", "settings", config.Table},
-	{"cache/README.md", "commands", commandList},
-	{"cluster/README.md", "findings", findings.Table},
-}
-
-// TestReadmesAreFresh compares the generated parts of the documents with the tables. The flag -update
-// rewrites them.
-func TestReadmesAreFresh(t *testing.T) { // seed:X34
-	for _, g := range generated {
-		text, err := os.ReadFile(g.file)
-		require.NoError(t, err)
-		want := replacePart(t, text, g.name, g.part())
-		if *update && !bytes.Equal(text, want) {
-			require.NoError(t, os.WriteFile(g.file, want, 0o644))
-			continue
-		}
-		have := strings.Split(string(text), "\n")
-		for i, line := range strings.Split(string(want), "\n") {
-			if i >= len(have) || line != have[i] {
-				require.Fail(t, g.file+" is stale: go test . -run Readme -update", "line %d lacks: %s", i+1, line)
-			}
-		}
-		assert.Len(t, text, len(want))
-	}
-}
-
-// TestReadmeIsAFrontPage checks that README.md is short and that its links lead to files.
-func TestReadmeIsAFrontPage(t *testing.T) {
-	text, err := os.ReadFile("README.md")
-	require.NoError(t, err)
-	assert.LessOrEqual(t, len(text), 6<<10, "README.md is a front page: move details into the README.md of a package")
-	for _, link := range regexp.MustCompile(`\]\(([^)#:]+)\)`).FindAllStringSubmatch(string(text), -1) {
-		assert.FileExists(t, link[1])
-	}
-}
-
-// TestCommandsCanBePasted is needed because zsh, the shell of macOS, passes a comment behind a command to the command.
-func TestCommandsCanBePasted(t *testing.T) {
-	for _, name := range []string{"README.md", "cluster/README.md", "cluster/origin/README.md", "cluster/netio/README.md", "config/README.md"} {
-		text, err := os.ReadFile(name)
-		require.NoError(t, err)
-		assert.NotRegexp(t, `(?m)^    +[^#\s].* # `, string(text), name)
-	}
-}
-
-// id matches the id of a requirement, an invariant or a scenario, such as seed:C10.
-var id = regexp.MustCompile(`\b(?:seed|raft|gossip|cluster|types|conv|scripts|origin|ops):[A-Z]{1,2}[0-9]+\b`)
-
-// TestEachIDIsExplained looks up every id that a Go file or a mutant cites in the tables of the README files.
-func TestEachIDIsExplained(t *testing.T) {
-	explained, cited := map[string]bool{}, map[string]string{}
-	err := filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			if d != nil && d.Name() == ".git" {
-				return filepath.SkipDir
-			}
-			return err
-		}
-		isMutant := path.Ext(name) == ".txt" && strings.Contains(filepath.ToSlash(name), "/mutants/")
-		if d.Name() != "README.md" && path.Ext(name) != ".go" && !isMutant {
-			return nil
-		}
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		for line := range strings.Lines(string(text)) {
-			for _, found := range id.FindAllString(line, -1) {
-				if d.Name() != "README.md" {
-					cited[found] = name
-				} else if strings.HasPrefix(line, "| `"+found+"` |") {
-					explained[found] = true
-				}
-			}
-		}
-		return nil
-	})
-	require.NoError(t, err)
-	for found, name := range cited {
-		assert.True(t, explained[found], "%s cites %s, which no README.md explains in a row of a table", name, found)
-	}
-}
-
-func replacePart(t *testing.T, text []byte, name, part string) []byte {
-	begin, end := "<!-- "+name+":begin -->\n", "<!-- "+name+":end -->\n"
-	before, rest, ok := strings.Cut(string(text), begin)
-	_, after, also := strings.Cut(rest, end)
-	require.True(t, ok && also, "the document lacks %s or %s", begin, end)
-	return []byte(before + begin + part + end + after)
-}
-
-// commandList returns the tables of commands for cache/README.md, one for each group.
-func commandList() string {
-	groups := map[string][]*cache.Command{}
-	for _, table := range [][]cache.Command{cache.Commands, session.Commands, node.Commands} {
-		for i := range table {
-			groups[table[i].Group] = append(groups[table[i].Group], &table[i])
-		}
-	}
-	var b strings.Builder
-	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		rows := groups[group]
-		slices.SortFunc(rows, func(a, b *cache.Command) int { return cmp.Compare(a.Name, b.Name) })
-		title := strings.ReplaceAll(strings.ToUpper(group[:1])+strings.ReplaceAll(group[1:], "-", " "), "Hyperloglog", "HyperLogLog")
-		b.WriteString("\n**" + title + "**\n\n| command | |\n|---|---|\n")
-		for _, row := range rows {
-			if len(row.Sub) == 0 {
-				writeCommand(&b, row)
-			}
-			for _, sub := range row.Sub {
-				if !strings.HasSuffix(sub.Name, "|help") {
-					writeCommand(&b, sub)
-				}
-			}
-		}
-	}
-	b.WriteString("\n")
-	return b.String()
-}
-
-// argumentType matches the type of an argument, which only COMMAND DOCS uses: the end of increment:double.
-var argumentType = regexp.MustCompile(`([a-z0-9]):[a-z]+`)
-
-func writeCommand(b *strings.Builder, c *cache.Command) {
-	name := strings.ToUpper(strings.ReplaceAll(c.Name, "|", " "))
-	syntax := strings.TrimSpace(name + " " + argumentType.ReplaceAllString(c.Syntax, "$1"))
-	b.WriteString("| `" + strings.ReplaceAll(syntax, "|", `\|`) + "` | " + strings.TrimSuffix(c.Summary, ".") + " |\n")
 }
 
 func TestWrongSettingsEndTheProgramBeforeAnythingIsOpened(t *testing.T) { // seed:S13
