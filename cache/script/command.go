@@ -81,7 +81,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		return e.raise(t, fault, raises)
 	}
 	args := e.args
-	cmd := e.store.Table.Find(args)
+	cmd := e.find(args)
 	if cmd == nil {
 		return e.refuse(t, "ERR "+errUnknown, raises)
 	}
@@ -108,6 +108,25 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		e.count(cmd, Succeeded)
 	}
 	return deliver(t, v, raises && r.failed)
+}
+
+// find returns the row of a command that the script calls, or nil.
+//
+// A script with the mark cache.Legacy does not know the commands and options of level 4. It gets the same errors as on a replica of an
+// earlier release, because it can store them. If it fails after such a command, its client gets the true reason, e.tooNew.
+func (e *Engine) find(args [][]byte) *cache.Command {
+	cmd := e.store.Table.Find(args)
+	if !e.legacy {
+		return cmd
+	}
+	e.tooNew = ""
+	if cmd == nil {
+		return nil
+	}
+	if cmd.AllowsArity(len(args)) {
+		e.tooNew = cmd.LegacyRefusal(args)
+	}
+	return cmd.ForLegacy()
 }
 
 // count adds a command to the statistics of the node whose client has sent the script.
@@ -156,7 +175,7 @@ func (e *Engine) checkCommand(t *lua.Thread, a lua.Arguments) error {
 	if fault := e.readArguments(a.Values); fault != "" {
 		return e.raise(t, fault, true)
 	}
-	cmd := e.store.Table.Find(e.args)
+	cmd := e.find(e.args)
 	switch {
 	case cmd == nil:
 		return e.raise(t, "ERR Invalid command passed to redis.acl_check_cmd()", true)

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"crypto/sha1"
 	"encoding/hex"
 	"strconv"
@@ -21,6 +22,7 @@ type Engine struct {
 	// A call with the mark cache.Legacy has another table redis and other commands, and their work does not count.
 	legacy    bool    // the engine runs such calls
 	forLegacy *Engine // nil: there has been no such call
+	tooNew    string  // see find
 
 	treatments []treatment // by cache.Command.ID
 	guards     map[guardName]guard
@@ -184,7 +186,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 		results, err = e.state.Run(script.program, uint32(c.Seed>>32), limits, e.prepare)
 	}
 	if err != nil {
-		c.Reply.Error(failure(err.(*lua.Error), script.Digest))
+		c.Reply.Error(cmp.Or(e.tooNew, failure(err.(*lua.Error), script.Digest)))
 	} else if len(results) == 0 {
 		c.Reply.Null()
 	} else {
@@ -196,7 +198,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	if e.long.call != nil {
 		e.store.runs.end(e)
 	}
-	e.running = ""
+	e.running, e.tooNew = "", ""
 	e.release()
 }
 

@@ -1,9 +1,7 @@
 package session
 
 import (
-	"fmt"
 	"strconv"
-	"strings"
 
 	"duva/cache"
 	"duva/resp"
@@ -142,8 +140,8 @@ func asking(s *Session, _ [][]byte, out *resp.Reply) {
 // redirect returns the error for a command that this node of a cluster must not run, or "". waits reports whether the
 // command has to wait until a leader of its shard is known.
 func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
-	if cmd.Level > to.Level && to.Member {
-		return fmt.Sprintf("ERR %s needs level %d, the cluster has %d", strings.ToUpper(cmd.Name), cmd.Level, to.Level), false
+	if text = cmd.Refusal(args, to.Level); text != "" && to.Member {
+		return text, false
 	}
 	if cmd == s.shared.exec && s.multi != nil {
 		return s.redirectExec(to, s.multi.slot, s.multi.any&cache.Write != 0, s.watches != nil)
