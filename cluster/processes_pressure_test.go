@@ -229,7 +229,7 @@ func fillCluster(b *testing.B, limits []int, size int) {
 }
 
 // BenchmarkHitRate reads keys by a Zipf distribution with the exponent 0.99 and sets those that are missing, at 10,000 reads a second.
-// The same keys go to Redis (the program in $REDIS8), to a server alone, and to a cluster of three, all with the same maxmemory and
+// The same keys go to Redis ($REDIS8), Valkey (if $VALKEY9 is set), a server alone and a cluster of three, all with the same maxmemory and
 // allkeys-lru. The keys have eight times that size. It reports the hits in percent of the last two thirds of the reads.
 func BenchmarkHitRate(b *testing.B) {
 	redis := os.Getenv("REDIS8")
@@ -241,6 +241,9 @@ func BenchmarkHitRate(b *testing.B) {
 			targets := map[string][]string{
 				"redis": startAlone(b, redis), "alone": startAlone(b, porttest.Program(b)),
 				"cluster": startLimited(b, slices.Repeat([]int{*pressureLimit}, 3)).addresses,
+			}
+			if valkey := os.Getenv("VALKEY9"); valkey != "" {
+				targets["valkey"] = startAlone(b, valkey)
 			}
 			pipers, hits := map[string]*piper{}, map[string]int{}
 			for name, addresses := range targets {
