@@ -1,5 +1,5 @@
 // Package config has the settings of a node. One table defines them all. Flags, settings file, environment, CONFIG GET
-// and SET, the usage text and the list in README.md use this table.
+// and SET, the usage text and the list in the manual use this table.
 //
 // There are only a few types. A Setting is a row of the table Settings. A Config has the values of all settings at one
 // moment. A Fault is a reason why the node cannot start. A program uses them like this:

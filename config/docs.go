@@ -42,7 +42,7 @@ A secret may also be in a file: DUVA_REQUIREPASS_FILE=/run/secrets/password.
 	return b.String()
 }
 
-// Table returns the list of settings in Markdown, for config/README.md.
+// Table returns the list of settings in Markdown, for .docs/reference/settings.md.
 func Table() string {
 	var b strings.Builder
 	b.WriteString("| setting (and other names) | default | values | CONFIG SET | effect |\n")

@@ -351,7 +351,7 @@ func join[T any](list []T, separator string, text func(T) string) string {
 	return strings.Join(texts, separator)
 }
 
-// want describes the accepted values, for faults, the usage text and the README.
+// want describes the accepted values, for faults, the usage text and the manual.
 func (s *Setting) want() string {
 	switch s.Kind {
 	case Number:

@@ -10,7 +10,7 @@
 //	pace      the times at which clients send commands
 //	ghost     the facts that must never change
 //
-// README.md describes all simulations, and the commands that repeat a failure.
+// .docs/dev/testing.md describes all simulations, and the commands that repeat a failure.
 //
 // # Checks
 //

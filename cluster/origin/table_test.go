@@ -236,7 +236,7 @@ func TestValuesInUseAreLoadedAhead(t *testing.T) { // origin:O16
 		deadline := (&origin.Found{}).Deadline(line, 0, seed)
 		table.Keep(&load, 0, deadline)
 		loads := table.Refresh(deadline-1, func([]byte, int64, int64) bool { return true })
-		if assert.Len(t, loads, 1, "README.md promises this for a ttl of 5 seconds") {
+		if assert.Len(t, loads, 1, ".docs/origins.md promises this for a ttl of 5 seconds") {
 			table.End(&loads[0], &origin.Found{Exists: true}, nil, 0)
 		}
 	}
