@@ -96,6 +96,12 @@
 // there. It refuses every request, and the leader reports it as MemberStatus.Lost. The caller must remove it and add a
 // new replica on its node.
 //
+// # Replicas without a disk
+//
+// With Options.Volatile a replica ends with its process, so it cannot forget a vote. It keeps entries only while another
+// replica may lack them. A peer that needs older ones gets a stream: a snapshot that is sent while it is cut, and that
+// the leader does not keep. If a majority has ended, which [Survives] tells, the group can only begin anew: see [Restart].
+//
 // # Limits
 //
 // The package does not encode messages, know addresses, choose members, interpret commands or remember clients. It

@@ -5,6 +5,9 @@ func (m *Machine) onAppend(msg *Message) {
 	if !wellFormed(msg) || !m.acceptLeader(msg) {
 		return
 	}
+	if m.overfull() {
+		return
+	}
 	prev, ents := msg.Prev, msg.Entries
 	if prev <= m.commit { // committed entries are here already
 		if !m.agrees(msg, prev, msg.PrevTerm) {

@@ -16,6 +16,7 @@ const (
 	InSnap                      // Snap
 	InPeer                      // Peer
 	InDisk                      // Disk
+	InRestart                   // Restart
 )
 
 // Input is one event. The machine keeps the Data of proposals and entries, which must not change any more, and no other
@@ -34,6 +35,7 @@ type Input struct {
 	Snap     SnapEvent
 	Peer     PeerEvent
 	Disk     DiskEvent
+	Restart  *Restart
 }
 
 // Proposal asks for a command to be committed. The caller chooses ID and finds it again in Outcome.ID.
@@ -97,6 +99,7 @@ type SnapEvent struct {
 	Ref   SnapRef
 	Chunk uint32
 	Peer  ReplicaID // SnapFailed: the peer it could not be sent to; 0: the replica's own snapshot failed
+	Last  bool      // SnapStored: the chunk ends a stream
 }
 
 // PeerEventKind is a kind of PeerEvent.

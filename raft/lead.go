@@ -110,12 +110,13 @@ func (m *Machine) beat() {
 			p.probe()
 		}
 		m.noteProgress(p)
+		m.watchStream(p)
 		idle = idle && (p.match == m.log.last || p.lost || p.roundSent+m.cfg.ElectionMax < m.now) // a dead peer is served from the log later
 	}
 	m.nudgeTarget(true)
 	m.beginRound()
 	if idle {
-		m.log.relax()
+		m.relax()
 	}
 }
 
@@ -129,7 +130,7 @@ func (m *Machine) beginRound() {
 	for i := range l.peers {
 		p := &l.peers[i]
 		idle := len(m.reads.list) == 0 && p.match == m.log.last // nobody waits for the answer
-		m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: l.round, Commit: min(m.commit, p.match), Granted: idle}, 0)
+		m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: l.round, Commit: min(m.commit, p.match), Match: m.advertised(), Granted: idle}, 0)
 	}
 	m.countRounds()
 }
@@ -220,8 +221,9 @@ func (m *Machine) onHeartbeat(msg *Message) {
 		return
 	}
 	if m.log.last == m.disk.tail {
-		m.log.relax()
+		m.relax()
 	}
+	m.discarded = msg.Match
 	m.learnCommit(min(msg.Commit, m.checked))
 	m.reply(msg, &Message{Kind: MsgHeartbeatResp, Round: msg.Round, Granted: msg.Granted, Unsure: m.disk.full}, 0)
 	m.askProbe()

@@ -50,6 +50,8 @@ type replica struct {
 	doubt   Doubt
 	snap    snapshots
 	heal    healing
+
+	discarded Index // a volatile leader has discarded the entries up to here
 }
 
 // New returns the machine of the replica that boot describes, or of a place without a replica.
@@ -94,7 +96,11 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	out.reset()
 	m.now = max(m.now, now)
 	m.out = out
-	m.log.trim(m.disk.tail, m.cfg.CacheBytes)
+	if m.cfg.Volatile {
+		m.discard()
+	} else {
+		m.log.trim(m.disk.tail, m.cfg.CacheBytes)
+	}
 	if m.cfg.Frugal {
 		m.log.trim(m.unneeded(), 0)
 	}
@@ -123,6 +129,8 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 		m.onPeer(&in.Peer)
 	case InDisk:
 		m.onDisk(in.Disk)
+	case InRestart:
+		m.restart(in.Restart)
 	}
 	m.emit()
 	m.out = nil
@@ -155,6 +163,9 @@ func (m *Machine) wake() {
 
 // emit collects the work that follows from the new state.
 func (m *Machine) emit() {
+	if m.cfg.Volatile && m.role == Candidate { // no InSaved follows its own vote
+		m.countVotes()
+	}
 	m.advanceCommit()
 	m.leaveIfRemoved()
 	m.watchTransfer()
@@ -234,6 +245,7 @@ func (m *Machine) View() View {
 		v.Settled = m.settled()
 		v.Lease = m.leaseUntil()
 		v.Cramped = m.cramped()
+		v.Taking = v.Taking || m.cfg.Volatile && m.streams()
 	}
 	return v
 }

@@ -61,7 +61,7 @@ type Message struct {
 	PrevTerm Term   // the term of Prev
 	Chain    uint64 // Append, Evidence: hash of the log up to Prev
 	Commit   Index  // Append, Heartbeat, ReadIndexResp: the commit index; in a Heartbeat at most the index that To has acknowledged
-	Match    Index  // AppendResp: the logs are equal up to here; refused: where Runs end; SnapResp, ReadIndexResp, ProbeResp
+	Match    Index  // AppendResp: the logs are equal up to here; refused: where Runs end; SnapResp, ReadIndexResp, ProbeResp; Heartbeat: see advertised
 	Granted  bool   // PreVoteResp, VoteResp, AppendResp, SnapResp: yes; ReadIndexResp: Match is valid; Heartbeat(Resp): the answer may leave later
 	Unsure   bool   // PreVoteResp: yes, but the sender may have forgotten entries; HeartbeatResp: its disk is full
 	Doubt    DoubtKind

@@ -35,6 +35,11 @@ type Options struct {
 	// Announce makes a leader send each new commit index at once, and not with the next entry or heartbeat. It is for followers whose
 	// clients wait until an entry is applied.
 	Announce bool
+
+	// Volatile makes a replica without a disk, which must never start again with its id. Its Saves are durable at once, and it emits only
+	// those that replace the state. It orders no loads. CacheBytes limits the entries that it keeps for silent peers.
+	Volatile     bool
+	BacklogBytes int // 64 MiB: entries that a volatile replica keeps for peers that answer; a peer that needs older ones gets a stream
 }
 
 // Whims are places where a simulation makes the machine do something legal but rare. A whim that is switched on
@@ -66,6 +71,7 @@ func (c Options) withDefaults() Options {
 	orDefault(&c.ChunkWindow, 2)
 	orDefault(&c.TailBytes, 8<<20)
 	orDefault(&c.CacheBytes, 4<<20)
+	orDefault(&c.BacklogBytes, 64<<20)
 	orDefault(&c.ReadsMax, 1<<16)
 	orDefault(&c.PostponedMax, 1<<16)
 	orDefault(&c.DataMax, MaxData)

@@ -50,6 +50,10 @@ type peer struct {
 	rests bool     // the file could not be read: send nothing before the next probe
 
 	told Index // the last commit index that Options.Announce or an Append has sent
+
+	// Only a volatile leader keeps these times.
+	heard Time // when it last answered, or became a peer
+	fed   Time // restoring: when it last acknowledged a chunk, or its stream began
 }
 
 // probe starts to find out again which entries or chunks the peer has. next stays as the first guess.
@@ -82,6 +86,9 @@ func (m *Machine) syncPeers() {
 			continue
 		}
 		p := peer{id: v.Replica, node: v.Node, next: m.log.last + 1, goal: m.log.last, goalAt: m.now, moved: true}
+		if m.cfg.Volatile {
+			p.heard = m.now
+		}
 		if old := m.peer(v.Replica); old != nil {
 			p = *old
 		}
@@ -118,6 +125,9 @@ func (m *Machine) answering(msg *Message) *peer {
 		p.life = msg.Life
 	}
 	p.doubt, p.unfit = msg.Doubt, msg.Unfit
+	if m.cfg.Volatile {
+		p.heard = m.now
+	}
 	if p.doubt != NoDoubt {
 		p.match = 0
 	}
@@ -141,7 +151,7 @@ func (m *Machine) feedAll() {
 		}
 		if commit := min(m.commit, p.match); m.cfg.Announce && commit > p.told && !p.lost {
 			p.told = commit
-			m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: commit, Granted: true}, 0)
+			m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: commit, Match: m.advertised(), Granted: true}, 0)
 		}
 	}
 	m.nudgeTarget(false)

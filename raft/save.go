@@ -39,6 +39,9 @@ func (m *Machine) save() *Save {
 		m.disk.seq++
 		m.out.save.Seq = m.disk.seq
 		m.out.Save = &m.out.save
+		if m.cfg.Volatile {
+			m.disk.saved = m.disk.seq
+		}
 	}
 	return m.out.Save
 }
@@ -52,6 +55,10 @@ func (m *Machine) promise() {
 // markLast records the end of the log after the Save of this Step.
 func (m *Machine) markLast() {
 	d := &m.disk
+	if m.cfg.Volatile {
+		d.durable = m.log.last
+		return
+	}
 	if n := len(d.marks); n > 0 && d.marks[n-1].seq == d.seq {
 		d.marks[n-1].last = m.log.last
 	} else {
@@ -155,6 +162,10 @@ func (m *Machine) moveTail() {
 func (m *Machine) finishSave() {
 	s := m.out.Save
 	if s == nil {
+		return
+	}
+	if m.cfg.Volatile && s.Reset == nil && !s.Drop {
+		m.out.Save = nil
 		return
 	}
 	if s.appended {

@@ -56,12 +56,14 @@ func (m *Machine) onSnap(e *SnapEvent) {
 	mine := in != nil && in.same(&e.Ref)
 	switch {
 	case m.role == Vacant || m.role == Halted:
+	case e.Kind == SnapWanted && m.cfg.Volatile:
+		m.beginStream(e.Ref.Sum)
 	case e.Kind == SnapWanted:
 		m.orderCut()
 	case e.Kind == SnapTaken:
 		m.onTaken(&e.Ref)
 	case e.Kind == SnapStored && mine && e.Chunk == m.snap.stored && e.Chunk < m.snap.received:
-		m.onStored()
+		m.onStored(e.Last)
 	case e.Kind == SnapComplete && mine && m.snap.finishing:
 		m.install()
 	case e.Kind == SnapInstalled && m.snap.installing && m.snap.file.same(&e.Ref):
@@ -103,7 +105,7 @@ func (m *Machine) keepFile(ref SnapRef) {
 
 // feedFile sends snapshot chunks to a peer that needs entries which the log has deleted.
 func (m *Machine) feedFile(p *peer) {
-	if p.rests {
+	if p.rests || p.file == nil && m.cfg.Volatile {
 		return
 	}
 	if p.file == nil {
@@ -142,7 +144,7 @@ func (m *Machine) onSnapChunk(msg *Message) {
 	if s.installing || s.finishing && !s.incoming.same(ref) {
 		return
 	}
-	if s.incoming == nil || !s.incoming.same(ref) && (ref.Index > s.incoming.Index || s.source != msg.Term) {
+	if s.incoming == nil || !s.incoming.same(ref) && (ref.Index > s.incoming.Index || s.source != msg.Term || ref.supersedes(s.incoming)) {
 		mine := *ref
 		s.incoming, s.received, s.stored = &mine, 0, 0
 	}
@@ -157,10 +159,10 @@ func (m *Machine) onSnapChunk(msg *Message) {
 	m.reply(msg, &Message{Kind: MsgSnapResp, Snap: s.incoming, Chunk: s.stored}, 0)
 }
 
-func (m *Machine) onStored() {
+func (m *Machine) onStored(last bool) {
 	s := &m.snap
 	s.stored++
-	if s.stored == s.incoming.Chunks {
+	if s.stored == s.incoming.Chunks || last {
 		s.finishing = true
 		m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapFinish, Ref: *s.incoming})
 	}
@@ -222,6 +224,9 @@ func (m *Machine) onSnapResp(msg *Message) {
 		p.waits, p.flying = false, 0
 	case p.file == nil || msg.Snap == nil || !p.file.same(msg.Snap) || msg.Chunk > p.file.Chunks:
 	case msg.Chunk > p.acked:
+		if m.cfg.Volatile {
+			p.fed = m.now
+		}
 		p.acked = msg.Chunk
 		p.chunk = max(p.chunk, msg.Chunk)
 		p.waits = false

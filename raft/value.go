@@ -28,7 +28,7 @@ func (m *Machine) Hash() uint64 {
 	h.bytes(m.node[:])
 	h.add(uint64(m.self), uint64(m.tombstone), uint64(m.role), uint64(m.term), uint64(m.vote), uint64(m.leader))
 	h.bytes(m.leaderNode[:])
-	h.add(uint64(m.led), uint64(m.commit), uint64(m.handed), uint64(m.applied), uint64(m.checked))
+	h.add(uint64(m.led), uint64(m.commit), uint64(m.handed), uint64(m.applied), uint64(m.checked), uint64(m.discarded))
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
 	h.configs(m.configs)
@@ -137,6 +137,7 @@ func (h *digest) lead(l *leadership) {
 func (h *digest) peer(p *peer) {
 	h.add(uint64(p.id), p.life, uint64(p.doubt), uint64(p.state), uint64(p.loads), uint64(p.match), uint64(p.next), uint64(p.flying),
 		uint64(p.beats), uint64(p.patience), uint64(p.told), uint64(p.round), uint64(p.roundSent), uint64(p.goal), uint64(p.goalAt), uint64(p.chunk), uint64(p.acked))
+	h.add(uint64(p.heard), uint64(p.fed))
 	h.bytes(p.node[:])
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))
