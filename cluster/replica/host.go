@@ -39,6 +39,8 @@ type Host struct {
 	diskLimit atomic.Int64 // see SetDiskLimit
 	cutting   atomic.Bool  // a snapshot that the log has asked for is under way
 	cutFailed atomic.Bool  // the last snapshot of this node's own has failed
+
+	volatile *volatile // nil: the Host has a log
 }
 
 // Options say which groups a node may hold and how its replicas behave.
@@ -117,6 +119,8 @@ type Report struct {
 	View    raft.View
 	Config  raft.Configuration
 	Members []raft.MemberStatus // only on the leader
+
+	Standing raft.Standing // only in Ports.Report of a volatile Host
 }
 
 // StateMachine is the replicated state of a group. The driver calls the methods in its turns, and they must take effect
@@ -155,17 +159,8 @@ func Open(disk vfs.Disk, opt persist.Options) (*persist.Log, *persist.Report, er
 // New starts the replicas in a log that Open has returned, which then belongs to the Host. If the log is new, New first
 // creates the replicas that Origin returns.
 func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
-	h := &Host{sys: sys, opt: opt, id: log.Identity()}
-	h.opt.ChunkBytes = cmp.Or(opt.ChunkBytes, 256<<10)
-	h.opt.Limits, h.opt.LogLimits = opt.Limits.orDefaults(), opt.LogLimits.orDefaults()
-	h.opt.Raft.CacheBytes = cmp.Or(opt.Raft.CacheBytes, h.opt.Limits.CacheBytes/max(1, len(opt.Groups)))
-	h.opt.Raft.TailBytes = cmp.Or(opt.Raft.TailBytes, h.opt.Limits.TailBytes/max(1, len(opt.Groups)))
-	h.opt.Raft.SnapshotBytes = cmp.Or(opt.Raft.SnapshotBytes, math.MaxInt) // the log asks for snapshots: see cutQueue
+	h := newHost(sys, log.Identity(), opt)
 	h.opt.Raft.Frugal = true
-	h.opt.Ports.Log = cmp.Or(opt.Ports.Log, slog.Default())
-	if h.opt.Ports.Clock == nil {
-		h.opt.Ports.Clock = sys.Elapsed
-	}
 	if err := h.begin(log); err != nil {
 		return nil, err
 	}
@@ -190,6 +185,21 @@ func New(sys *actor.System, log *persist.Log, opt Options) (*Host, error) {
 	d.ref.Tell(tick{})
 	h.log.Tell(logTick{})
 	return h, nil
+}
+
+// newHost returns a Host without actors, with the defaults of its options.
+func newHost(sys *actor.System, id persist.Identity, opt Options) *Host {
+	h := &Host{sys: sys, opt: opt, id: id}
+	h.opt.ChunkBytes = cmp.Or(opt.ChunkBytes, 256<<10)
+	h.opt.Limits, h.opt.LogLimits = opt.Limits.orDefaults(), opt.LogLimits.orDefaults()
+	h.opt.Raft.CacheBytes = cmp.Or(opt.Raft.CacheBytes, h.opt.Limits.CacheBytes/max(1, len(opt.Groups)))
+	h.opt.Raft.TailBytes = cmp.Or(opt.Raft.TailBytes, h.opt.Limits.TailBytes/max(1, len(opt.Groups)))
+	h.opt.Raft.SnapshotBytes = cmp.Or(opt.Raft.SnapshotBytes, math.MaxInt) // the log asks for snapshots: see cutQueue
+	h.opt.Ports.Log = cmp.Or(opt.Ports.Log, slog.Default())
+	if h.opt.Ports.Clock == nil {
+		h.opt.Ports.Clock = sys.Elapsed
+	}
+	return h
 }
 
 // begin creates the node's first replicas in a new log, with one flush.
@@ -289,8 +299,13 @@ func (h *Host) Leased(id raft.Group, applied raft.Index) bool {
 // AuditView returns the present view of a group, which may be newer than the last Report. Only simulations may call it, between two steps.
 func (h *Host) AuditView(id raft.Group) raft.View { return h.find(id).view }
 
-// Memory returns the size of the entries that the replicas keep in memory, as of the last report.
-func (h *Host) Memory() int64 { return h.memory.Load() }
+// Memory returns the size of the entries that the replicas keep in memory, as of the last report, and of their streams.
+func (h *Host) Memory() int64 {
+	if v := h.volatile; v != nil {
+		return h.memory.Load() + v.buffered.Load()
+	}
+	return h.memory.Load()
+}
 
 // Disk returns the longest time that the log has waited for its disk within the last second, or waits now, and whether the
 // disk has no room for the log.

@@ -89,10 +89,10 @@ var (
 	errNewer   = errors.New("a newer snapshot has replaced this one") // the raft machine then sends the newer one
 )
 
-// snapReader reads a snapshot file from its beginning.
+// snapReader reads a snapshot file, or a stream, from its beginning.
 type snapReader struct {
-	*io.SectionReader
-	file vfs.File
+	io.Reader
+	file io.Closer
 }
 
 // Close closes the file. It does nothing if r is nil.

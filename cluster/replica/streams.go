@@ -1,0 +1,249 @@
+package replica
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/raft"
+)
+
+// streamer replaces the snapshotter in a volatile Host. It sends the parts of a cut as the peer takes them, so a sender holds only a few
+// chunks. A receiver collects a whole stream before it replaces its state, and frees each chunk when the state machine has read it.
+//
+// The data of a chunk ends with one more byte, which is 1 in the last chunk of a stream and 0 in the others.
+//
+// Its mailbox has the same bounds as that of the snapshotter.
+type streamer struct {
+	*volatile
+	out      outflow
+	in       map[raft.Group]*inflow
+	sweeping bool // a streamSweep is on its way
+	ended    bool
+}
+
+// outflow is the stream that this node sends.
+type outflow struct {
+	number  uint64   // 0: there is none
+	first   uint32   // the number of chunks[0]
+	chunks  [][]byte // that the peer may still ask for
+	whole   bool     // the last of them ends the stream
+	more    func()   // asks the cut for its next part; nil: a part is on its way, or none follows
+	waiting []*snapTask
+}
+
+// inflow is a stream that this node receives.
+type inflow struct {
+	last *snapTask // that has stored a chunk
+	idle bool      // none has come since the last sweep
+	chunkReader
+}
+
+type (
+	streamEnded struct{} // volatile.current has changed
+	streamSweep struct{} // it is time to drop the inflows that have stopped
+)
+
+func (streamEnded) toSnapshotter() {}
+func (streamSweep) toSnapshotter() {}
+
+// sweepPeriod is the time without a chunk after which an inflow is dropped, at the earliest.
+const sweepPeriod = 10 * time.Second
+
+func newStreamer(v *volatile) *streamer { return &streamer{volatile: v, in: map[raft.Group]*inflow{}} }
+
+// Receive implements actor.Receiver.
+func (s *streamer) Receive(m snapMessage) {
+	if _, ends := m.(ending); ends {
+		s.ended = true
+		s.current.Store(0)
+		actor.After(s.host.sys, 0, s.host.log, logMessage(ending{}))
+	}
+	if number := s.current.Load(); number != s.out.number {
+		s.out.end(&s.buffered)
+		s.out.number = number
+	}
+	switch m := m.(type) {
+	case *snapPart:
+		s.part(m)
+	case *snapTask:
+		if !s.ended {
+			s.do(m)
+		}
+	case streamSweep:
+		s.sweep()
+	}
+}
+
+func (s *streamer) do(t *snapTask) {
+	g, ref := t.group.id, &t.order.Ref
+	in := s.in[g]
+	if in != nil && !sameFile(&in.last.order.Ref, ref) {
+		in = nil
+	}
+	switch {
+	case t.kind == snapSend && ref.Sum == s.out.number:
+		s.out.waiting = append(slices.DeleteFunc(s.out.waiting, func(w *snapTask) bool { return w.order.Chunk == t.order.Chunk }), t)
+		s.send()
+	case t.kind == snapStore:
+		s.store(in, t)
+	case t.kind == snapFinish && in != nil:
+		t.tell(raft.SnapEvent{Kind: raft.SnapComplete, Ref: *ref})
+	case t.kind == snapFinish:
+		t.failed()
+	case t.kind == snapInstall:
+		content := &snapContent{group: t.group, epoch: t.epoch, ref: *ref}
+		if in != nil {
+			content.file = &snapReader{in, in}
+			delete(s.in, g)
+		}
+		t.group.driver.tell(content)
+	case t.kind == snapForget:
+		s.drop(g)
+	}
+}
+
+// part adds the next part of a cut to the outflow. The cut of a stream that has ended runs to its end, because it would remain otherwise.
+func (s *streamer) part(p *snapPart) {
+	o, ends := &s.out, p.part.Last || p.part.Err != nil
+	if p.of.order.Ref.Sum != o.number || p.part.Err != nil { // after an error the stream stagnates, and the machine ends it
+		if !ends {
+			p.next()
+		}
+		return
+	}
+	for data, more := p.part.Data, true; more; {
+		n := min(len(data), s.host.opt.ChunkBytes)
+		chunk := append(append(make([]byte, 0, n+1), data[:n]...), 0)
+		if data, more = data[n:], n < len(data); ends && !more {
+			chunk[n] = 1
+		}
+		o.chunks = append(o.chunks, chunk)
+		s.buffered.Add(int64(len(chunk)))
+	}
+	if o.whole = ends; !ends {
+		o.more = p.next
+	}
+	s.send()
+}
+
+// send sends the chunks that the machine has ordered, and asks the cut for those that are missing.
+func (s *streamer) send() {
+	o, window := &s.out, uint32(s.host.opt.Raft.ChunkWindow)
+	o.waiting = slices.DeleteFunc(o.waiting, func(t *snapTask) bool {
+		chunk, end := t.order.Chunk, o.first+uint32(len(o.chunks))
+		if o.whole && chunk == end { // the answer to a repeated last chunk tells whether the peer has installed the stream
+			chunk--
+		}
+		switch {
+		case chunk >= end:
+			return o.whole
+		case chunk < o.first:
+			t.failed()
+			return true
+		}
+		out := t.order.Out
+		out.Message.Chunk, out.Message.Data = chunk, o.chunks[chunk-o.first]
+		t.group.driver.tell(&chunkRead{t.group, t.epoch, out})
+		for ; o.first+2*window < chunk; o.first++ { // the peer has acknowledged all but a window of chunks; a late answer may name fewer
+			s.buffered.Add(-int64(len(o.chunks[0])))
+			o.chunks = slices.Delete(o.chunks, 0, 1)
+		}
+		return true
+	})
+	if more := o.more; more != nil && len(o.waiting) > 0 {
+		o.more = nil
+		more()
+	}
+}
+
+// end drops the outflow, and subtracts its bytes from a sum.
+func (o *outflow) end(buffered *atomic.Int64) {
+	for _, chunk := range o.chunks {
+		buffered.Add(-int64(len(chunk)))
+	}
+	if o.more != nil {
+		o.more()
+	}
+	*o = outflow{}
+}
+
+// store adds a chunk to its inflow. Chunk 0 begins a new one.
+func (s *streamer) store(in *inflow, t *snapTask) {
+	g, data := t.group.id, t.order.Data
+	if t.order.Chunk == 0 {
+		s.drop(g)
+		in = &inflow{last: t, chunkReader: chunkReader{buffered: &s.buffered}}
+		s.in[g] = in
+		s.sweepLater()
+	}
+	if in == nil || len(data) == 0 || int(t.order.Chunk) != len(in.chunks) {
+		t.failed()
+		return
+	}
+	n := len(data) - 1
+	in.last, in.idle, in.chunks = t, false, append(in.chunks, data[:n])
+	s.buffered.Add(int64(n))
+	t.tell(raft.SnapEvent{Kind: raft.SnapStored, Ref: t.order.Ref, Chunk: t.order.Chunk, Last: data[n] == 1})
+}
+
+func (s *streamer) drop(g raft.Group) {
+	if in := s.in[g]; in != nil {
+		in.Close()
+		delete(s.in, g)
+	}
+}
+
+func (s *streamer) sweepLater() {
+	if !s.sweeping && len(s.in) > 0 {
+		s.sweeping = true
+		actor.After(s.host.sys, sweepPeriod, s.host.snaps, snapMessage(streamSweep{}))
+	}
+}
+
+// sweep drops the inflows whose senders have given up.
+func (s *streamer) sweep() {
+	for _, g := range slices.Sorted(maps.Keys(s.in)) {
+		in := s.in[g]
+		if in.idle {
+			s.drop(g)
+			in.last.failed()
+		}
+		in.idle = true
+	}
+	s.sweeping = false
+	s.sweepLater()
+}
+
+// chunkReader reads chunks one after the other, and frees those that it has read.
+type chunkReader struct {
+	chunks   [][]byte
+	buffered *atomic.Int64 // includes their bytes
+}
+
+// Read implements io.Reader.
+func (r *chunkReader) Read(p []byte) (int, error) {
+	for len(r.chunks) > 0 && len(r.chunks[0]) == 0 {
+		r.chunks[0] = nil
+		r.chunks = r.chunks[1:]
+	}
+	if len(r.chunks) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(p, r.chunks[0])
+	r.chunks[0] = r.chunks[0][n:]
+	r.buffered.Add(-int64(n))
+	return n, nil
+}
+
+// Close implements io.Closer.
+func (r *chunkReader) Close() error {
+	for _, chunk := range r.chunks {
+		r.buffered.Add(-int64(len(chunk)))
+	}
+	r.chunks = nil
+	return nil
+}
