@@ -107,7 +107,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	ofPassword, passwordFault := cluster.CheckPassword(cfg, users, disk)
 	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
 	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), ofPassword, ofKeys)
-	faults = append(faults, passwordFault, keysFault, cluster.CheckLog(*cfg, disk))
+	faults = append(faults, passwordFault, keysFault, cluster.CheckLog(*cfg, disk), cluster.CheckStorage(cfg, disk))
 	faults = append(faults, netio.Check(cfg, machine.Memory())...)
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
@@ -122,6 +122,9 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 
 // enterDirectory is netio.EnterDirectory, which a signal interrupts.
 func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Disk, error) {
+	if cfg.InMemory() {
+		return vfs.Discard, nil
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
@@ -475,6 +478,9 @@ func warnUnwritable(log *slog.Logger) {
 // If the directory cannot be locked, claim does nothing.
 func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
+	if cfg.InMemory() { // such nodes may share a directory
+		return func() error { return nil }, cluster.CheckStorage(cfg, disk)
+	}
 	release, err = disk.Lock(".")
 	if err == nil {
 		return release, nil

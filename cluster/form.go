@@ -19,6 +19,7 @@ type contact struct {
 	claims bool // it is about to create a cluster
 
 	locked, encrypted bool // see peer.Door
+	led, removed      bool // see answer
 
 	from    peer.Identity
 	members []peer.Address

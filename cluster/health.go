@@ -84,6 +84,9 @@ func (a *memberActor) unplaced(me *topology.Member) string {
 	if slices.ContainsFunc(t.Members, func(m topology.Member) bool { return m.Peer == me.Peer && m.ID != me.ID }) {
 		return "the cluster has yet to remove the earlier id of this server"
 	}
+	if why := a.uncopied(); why != "" {
+		return why
+	}
 	for _, m := range t.Members {
 		if m.ID != me.ID && a.health(m.ID) == view.Dead {
 			return ""
@@ -116,7 +119,7 @@ func (m *Member) Facts() *findings.Cluster {
 	}
 	f := v.Facts()
 	f.Ahead, f.Disk, f.Elections = m.clock.ahead(m.sys.Clocks()), m.logs.disk(), m.failed.Load()
-	f.Door = m.doorFacts(v.Topology)
+	f.Door, f.Emptied = m.doorFacts(v.Topology), m.emptiedLately()
 	return f
 }
 

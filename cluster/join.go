@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +33,8 @@ type journey struct {
 	leaving   bool          // the process is about to end
 	idle      func()        // called after each report; may be nil
 	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
+
+	census census // of a cluster in memory
 }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
@@ -46,6 +49,9 @@ type joining struct {
 
 	door  string        // the address to ask next; "": none is known
 	again time.Duration // when to register next
+
+	caller string        // the last member that has looked for a node at this address, as a target: see called
+	quiet  time.Duration // the earliest time at which a node in memory creates a cluster
 }
 
 // round is one question to each address in join.
@@ -90,13 +96,19 @@ func (a *memberActor) lookForCluster() {
 		a.create(a.m.hasDump())
 		return
 	}
+	if a.join.rounds == 0 {
+		a.join.quiet = a.now() + quietTime
+	}
+	if a.join.caller != "" && a.now() < a.join.quiet {
+		targets = append(slices.Clone(targets), a.join.caller)
+	}
 	r := &round{make([]contact, len(targets)), len(targets)}
 	a.join.round = r
 	a.join.rounds++
 	for i, target := range targets {
 		a.ask(config.PeerAddress(target), question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
 			r.contacts[i] = contact{target: target, err: err, node: from.Node, member: ans.Member, dump: ans.Dump, claims: ans.Claims, from: from, members: ans.Members,
-				locked: ans.Locked, encrypted: ans.Encrypted}
+				locked: ans.Locked, encrypted: ans.Encrypted, led: ans.Led, removed: ans.Removed}
 			if r.missing--; r.missing == 0 && r == a.join.round { // CLUSTER RESET may have ended the search
 				a.decide(r.contacts)
 			}
@@ -118,6 +130,11 @@ func (a *memberActor) decide(contacts []contact) {
 	}
 	j := &a.join
 	next, to, why := form(a.self(), a.mayFound, contacts)
+	longest := time.Second
+	if a.m.cfg.InMemory() { // each start of a node waits here
+		next, to, why = a.formVolatile(contacts)
+		longest = censusPeriod
+	}
 	if outvoted, err := mixedModes(a.m.self.Load().Shards, contacts); err != nil && next != stepJoin {
 		if outvoted {
 			a.m.ports.Stop(err)
@@ -145,7 +162,7 @@ func (a *memberActor) decide(contacts []contact) {
 			j.why = why
 		}
 		a.publish()
-		wait := min(time.Second, time.Duration(j.rounds)*100*time.Millisecond)
+		wait := min(longest, time.Duration(j.rounds)*100*time.Millisecond)
 		a.later(wait, (*memberActor).lookForCluster)
 	}
 }
@@ -156,6 +173,7 @@ func (a *memberActor) create(dump bool) {
 	self.Repl = randomID(a.m.sys)
 	a.m.self.Store(&self)
 	a.m.presume(a.m.wantsLock(), true)
+	a.census.begin(a.now())
 	err := a.m.markFounding(dump)
 	if err == nil && dump {
 		a.takeOver()
@@ -181,6 +199,7 @@ func (a *memberActor) enter(to *contact) {
 		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
 	}
 	a.m.presume(to.locked, to.encrypted)
+	a.census.begin(a.now())
 	self.Repl = to.from.Repl
 	a.m.self.Store(&self)
 	if err := a.m.begin(founding{}); err != nil {

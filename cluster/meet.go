@@ -13,6 +13,7 @@ import (
 	"duva/cache"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
+	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
@@ -262,7 +263,7 @@ func (a *memberActor) abandon(newID bool, then func()) {
 	a.m.watch.Load().Leave()
 	host := a.m.logs.host.Swap(nil)
 	clear(a.reports) // this node has no replicas from now on
-	host.End("the node leaves its cluster", func(err error) {
+	a.m.endHost(host, func(err error) {
 		remove := func() {
 			if err == nil {
 				err = persist.Delete(a.m.ports.Disk)
@@ -279,6 +280,16 @@ func (a *memberActor) abandon(newID bool, then func()) {
 		}
 		a.m.certainly(answered{func(a *memberActor) { a.when(a.textsAtRest, math.MaxInt64, remove) }})
 	})
+}
+
+// endHost ends the replicas of a node that leaves its cluster. The clients of a node in memory may wait for them, and get their outcomes first.
+func (m *Member) endHost(host *replica.Host, done func(error)) {
+	end := func() { host.End("the node leaves its cluster", done) }
+	if m.cfg.InMemory() {
+		host.AfterCalls(end)
+	} else {
+		end()
+	}
 }
 
 // withdraw stops serving clients, and calls then when no write is under way in a log of this node. A report is 50 ms old at

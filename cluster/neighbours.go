@@ -161,6 +161,11 @@ func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
 		return
 	}
 	fence := raft.Fence{Repl: a.m.self.Load().Repl, Group: r.group}
+	if a.m.cfg.InMemory() {
+		if fence.Branch = raft.BranchOf(r.term); fence.Branch != a.reports[r.group].Standing.Branch {
+			return // each branch gives the same ids again
+		}
+	}
 	a.m.logs.host.Load().Receive(&raft.Message{Kind: raft.MsgGone, Fence: fence, To: self, Node: from, Subject: self})
 }
 

@@ -20,6 +20,8 @@ type question struct {
 	Meet   bool            // Join: because of CLUSTER MEET
 	Args   []string        // Run: a CLUSTER command
 	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry, LibrariesEntry or DoorEntry
+
+	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 }
 
 type questionKind string
@@ -30,6 +32,8 @@ const (
 	askRun   questionKind = "run"   // run a command that the leader of the meta group decides
 	askTexts questionKind = "users" // propose the Entry, if you lead the meta group
 	askMeet  questionKind = "meet"  // leave your own empty cluster, and join that of the target in Args, which is written as in the setting join
+
+	askCensus questionKind = "census" // describe your replicas, if you belong to the same cluster in memory
 )
 
 // answer is the answer to a question. A comment that begins with Who, Join, Run or Meet names the kinds of question that
@@ -45,6 +49,10 @@ type answer struct {
 	Refusal           string         // the reason for a refusal, a sentence without a full stop; "": there is none
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
+
+	Led     bool       // the answering node knows a leader of the meta group
+	Removed bool       // its cluster has removed it
+	Census  *testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -79,7 +87,7 @@ func (a *memberActor) answer(q asked) {
 		q.reply(encode(answer{Refusal: "the question cannot be read: the nodes run different versions"}))
 		return
 	}
-	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader()}
+	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader(), Led: a.metaLed(), Removed: a.forgotten}
 	stranger := q.from.Repl != a.m.self.Load().Repl
 	if stranger && (r.Kind == askRun || r.Kind == askTexts) { // the leader of its meta group had this address, or this node has been reset
 		q.reply(encode(answer{Reply: noMetaLeader}))
@@ -90,6 +98,10 @@ func (a *memberActor) answer(q asked) {
 		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free(), a.join.claims
 		door := a.m.Door()
 		out.Locked, out.Encrypted = door.Locked, door.Encrypted
+	case askCensus:
+		if a.m.cfg.InMemory() {
+			out.Census = a.answerCensus(&q.from, &r)
+		}
 	case askMeet:
 		if len(r.Args) != 1 || !a.free() {
 			out.Reply = notFree

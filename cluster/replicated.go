@@ -26,7 +26,10 @@ var errSharded = errors.New("the directory has the log of a sharded cluster, whi
 
 // otherLayout returns the error for a server that cannot join the cluster of a target, because their numbers of shards differ.
 func otherLayout(target string, theirs, ours int) error {
-	switch {
+	if theirs&memoryMark != ours&memoryMark {
+		return fmt.Errorf("the cluster of %s has storage %s, and this server was started with storage %s: all nodes need the same --storage", target, storageOf(theirs), storageOf(ours))
+	}
+	switch theirs, ours = theirs&^memoryMark, ours&^memoryMark; {
 	case theirs == replicatedShards:
 		return fmt.Errorf("the nodes of %s are replicated, and this server was started for a sharded cluster: start it again with --replicated", target)
 	case ours == replicatedShards:

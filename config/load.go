@@ -275,6 +275,9 @@ func (l *loader) finish() {
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
 	c.givenFactor = given("replication-factor")
+	if c.InMemory() && !given("replace-after") {
+		c.ReplaceAfter = replaceInMemory
+	}
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
 		f.Source = cmp.Or(l.given[s], "default")
@@ -333,6 +336,7 @@ func (c *Config) contradictions() []Fault {
 	}
 	all = append(all, c.tlsFaults()...)
 	all = append(all, c.replicatedFaults()...)
+	all = append(all, c.storageFaults()...)
 	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" {
 		all = append(all, Fault{Setting: "tls-ca-cert-file", Problem: "want a file, since tls-cluster is set: it has the authority that signs the certificates of the nodes"})
 	}

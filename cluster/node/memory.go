@@ -13,6 +13,7 @@ import (
 // actors read the sums to keep to maxmemory; INFO shows them.
 type memory struct {
 	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see backlogs
+	logs    atomic.Int64  // see Node.CountLogs
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
@@ -78,8 +79,15 @@ func (m *memory) ofStrangers() int64 { return m.strangers.Load() + m.smallStrang
 // counted returns the memory that is compared with maxmemory. Clients count for at most half of maxmemory. Without this
 // bound, a few subscribers that do not read their messages would cause the eviction of all keys.
 func (m *memory) counted(maxMemory int64) int64 {
-	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory)
+	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory)
 }
+
+// CountLogs reports the memory of the entries and snapshots of a node without a disk, which counts towards maxmemory. Any goroutine may call it.
+func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }
+
+// countedLogs returns the part of these bytes that counts. Without a bound, a node that receives a snapshot of all its keys would have
+// them evicted.
+func (m *memory) countedLogs(maxMemory int64) int64 { return min(m.logs.Load(), maxMemory/4) }
 
 func (m *memory) countedClients(maxMemory int64) int64 {
 	return min(max(0, m.ofClients()-m.storing.Load()), maxMemory/2)
@@ -154,7 +162,7 @@ type figures struct {
 	uncounted           int64 // the part of used that maxmemory does not count
 	tables              int64 // pages, deadlines, directories
 	tracked             int64 // the tables for CLIENT TRACKING
-	logs                int64 // entries of the replicated logs, for other nodes; their limits do not depend on maxmemory
+	logs                int64 // entries of the replicated logs, for other nodes; they count towards maxmemory only without a disk
 	allocated           int64 // used, and the free cells of the allocator that used leaves out
 	rss                 int64
 	keys                int64
@@ -174,7 +182,7 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 	} else if j := a.node.ports.Journal; j != nil {
 		f.logs = j.Facts().Memory
 	}
-	f.uncounted += f.logs
+	f.uncounted += max(0, f.logs-m.countedLogs(a.node.Config().MaxMemory))
 	f.used = int64(s.Used) + f.tracked + f.clients + f.logs
 	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs
 	m.saw(f.used)

@@ -1,0 +1,339 @@
+package cluster
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// A group in memory that has lost its majority cannot continue, and its survivors may lack acknowledged writes. So it begins anew, without
+// keys. A census finds out when that is due and when it is safe. It asks the address of each member:
+//
+//	the member answers    its answer describes its replicas
+//	another node answers  the member has ended, because an address has one process at a time
+//	nobody answers        nothing is known, and the census has no result: the member may still serve clients behind a partition
+//
+// A group is lost if two censuses in a row find the same replicas, and none of them can be elected. For a shard, the leader of the meta group
+// takes the census, closes the shard, and opens it when all members have dropped their replicas: see topology.Shard.Closed. For the meta
+// group each survivor does so itself. It drops all replicas, and leaves the cluster when all others have dropped theirs. Until then it keeps
+// the new processes from creating a cluster.
+
+const (
+	censusPeriod  = 250 * time.Millisecond
+	strandedTime  = 3 * time.Second // after which a node without a topology gives up a cluster that has no leader
+	newcomersTime = 5 * time.Second // for which a closed shard waits until the new processes are members, so that it begins with all its copies
+	silenceTime   = 5 * time.Second // without a result, after which the log names the addresses that do not answer
+)
+
+// census is the state of the search for lost groups.
+type census struct {
+	next      time.Duration // when to ask again
+	last      *count        // the latest one with a result; nil: none
+	roll      roll          // from another survivor, which has a later topology than this node
+	dissolved bool          // the meta group is lost, and this node drops its replicas
+
+	entered  time.Duration // when this node entered the cluster
+	led      time.Duration // when it last knew a leader of the meta group, or entered
+	held     time.Duration // since when closed shards wait for newcomers; 0: they do not
+	answered time.Duration // when a census last had a result, or was not needed
+	told     string        // the silent addresses that the log has named since then
+}
+
+// begin notes that this node has entered a cluster.
+func (c *census) begin(now time.Duration) { *c = census{entered: now, led: now, answered: now} }
+
+// roll has the members of a version of the topology.
+type roll struct {
+	version raft.Index
+	members []peer.Address
+}
+
+// testimony is the answer of a member to a census.
+type testimony struct {
+	Version raft.Index      // of its topology
+	Groups  []raft.Standing // by group
+}
+
+// count is one census.
+type count struct {
+	repl         [20]byte
+	version      raft.Index // of the topology whose members it asks
+	began, ended time.Duration
+	missing      int // answers that have yet to come
+
+	witnesses map[raft.NodeID]testimony // the members that have answered, and this node
+	silent    []string                  // addresses
+	newcomers []raft.NodeID             // the nodes that have answered in place of members
+	led       bool                      // a witness knows a leader of the meta group
+	newer     roll                      // the latest one among those of the witnesses
+}
+
+// standings returns the replicas of a group, in the order of their nodes.
+func (c *count) standings(g raft.Group) (all []raft.Standing) {
+	for _, id := range slices.SortedFunc(maps.Keys(c.witnesses), topology.Compare) {
+		all = append(all, c.witnesses[id].Groups[g])
+	}
+	return all
+}
+
+// allIn reports whether all witnesses are in the given branch of a group.
+func (c *count) allIn(g raft.Group, branch uint32) bool {
+	return !slices.ContainsFunc(c.standings(g), func(s raft.Standing) bool { return s.Branch != branch })
+}
+
+// lost reports whether a group can never have a leader again. The answers of one census come at different times, but if they equal those of
+// the census before, they were all true at one moment.
+func (c *count) lost(g raft.Group, before *count) bool {
+	all := c.standings(g)
+	return before != nil && before.version == c.version && reflect.DeepEqual(before.standings(g), all) && !raft.Survives(all)
+}
+
+// takeCensus asks all members if a group needs that, and otherwise calls the silent ones.
+func (a *memberActor) takeCensus() {
+	if !a.m.cfg.InMemory() {
+		return
+	}
+	a.followBranches()
+	c, now := &a.census, a.now()
+	if a.metaLed() {
+		c.led = now
+	}
+	if now < c.next || a.forgotten || a.leaving || a.abandoned {
+		return
+	}
+	c.next = now + censusPeriod
+	switch {
+	case a.topo.Version == 0:
+		if now > c.led+strandedTime && !votes(&a.reports[metaGroup]) {
+			a.startOver()
+		}
+	case c.dissolved || !a.metaLed() || a.leadsMeta() && a.someShardUnled():
+		a.askAll()
+	default:
+		c.last, c.held, c.answered, c.told = nil, 0, now, ""
+		for _, p := range a.addresses() {
+			if p.Node != a.self() && now-a.neighbour(p.Node).heard > callAfter {
+				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
+			}
+		}
+	}
+}
+
+// metaLed reports whether this node knows a leader of the meta group.
+func (a *memberActor) metaLed() bool {
+	_, known := a.leaders.of(metaGroup, a.now())
+	return known
+}
+
+func (a *memberActor) someShardUnled() bool {
+	return slices.ContainsFunc(a.leaders[group(0):], func(l lead) bool { return a.now() >= l.until })
+}
+
+// testify returns the answer of this node to a census.
+func (a *memberActor) testify() *testimony {
+	t := &testimony{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
+	for g := range t.Groups {
+		t.Groups[g] = a.reports[g].Standing
+	}
+	return t
+}
+
+// answerCensus handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
+func (a *memberActor) answerCensus(from *peer.Identity, q *question) *testimony {
+	switch {
+	case a.homeless():
+		a.called(from)
+		return nil
+	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
+		return nil
+	case q.Dissolved && (a.forgotten || a.topo.Version == 0) && !a.metaLed() && !a.abandoned: // it takes no census of its own
+		defer a.startOver()
+	}
+	return a.testify()
+}
+
+// askAll begins a census.
+func (a *memberActor) askAll() {
+	r := a.census.roll
+	if r.version <= a.topo.Version {
+		r = roll{a.topo.Version, a.addresses()}
+	}
+	c := &count{repl: a.m.self.Load().Repl, version: r.version, began: a.now(), missing: len(r.members) + 1}
+	c.witnesses = map[raft.NodeID]testimony{a.self(): *a.testify()}
+	done := func() {
+		if c.missing--; c.missing == 0 && c.repl == a.m.self.Load().Repl && !a.abandoned {
+			c.ended = a.now()
+			a.judge(c)
+		}
+	}
+	for _, p := range r.members {
+		if p.Node == a.self() {
+			done()
+			continue
+		}
+		a.ask(p.Peer, question{Kind: askCensus, Dissolved: a.census.dissolved}, func(from peer.Identity, ans answer, err error) {
+			c.add(p, &from, &ans, err, len(a.reports))
+			done()
+		})
+	}
+	done()
+}
+
+// add records the answer from the address of a member.
+func (c *count) add(member peer.Address, from *peer.Identity, ans *answer, err error, groups int) {
+	switch t := ans.Census; {
+	case err != nil:
+		c.silent = append(c.silent, member.Peer)
+	case from.Node != member.Node || from.Repl != c.repl:
+		c.newcomers = append(c.newcomers, from.Node)
+	case t == nil || len(t.Groups) != groups: // it is too busy to answer, or is leaving
+		c.silent = append(c.silent, member.Peer)
+	default:
+		c.witnesses[member.Node], c.led = *t, c.led || ans.Led
+		if t.Version > max(c.version, c.newer.version) {
+			c.newer = roll{t.Version, ans.Members}
+		}
+	}
+}
+
+// judge acts on a census whose answers have all come.
+func (a *memberActor) judge(c *count) {
+	state, before := &a.census, a.census.last
+	switch {
+	case state.dissolved && c.led: // the cluster has continued with members that this node has never known
+		a.startOver()
+		return
+	case c.newer.version > state.roll.version:
+		state.roll = c.newer
+		return
+	case c.version < max(state.roll.version, a.topo.Version):
+		return
+	case len(c.silent) > 0:
+		a.tellSilent(c.silent)
+		return
+	case before != nil && c.began < before.ended:
+		return
+	}
+	state.last, state.answered, state.told = c, a.now(), ""
+	switch {
+	case state.dissolved:
+		if c.allIn(metaGroup, dissolvedBranch) && allShardsIn(c, len(a.topo.Shards), dissolvedBranch) {
+			a.startOver()
+		}
+	case a.leadsMeta():
+		a.renewShards(c, before)
+	case !c.led && c.lost(metaGroup, before):
+		a.log.Error("the cluster has lost the majority of its nodes: all keys are deleted, and the nodes in join form a new cluster")
+		a.dissolve()
+	}
+}
+
+func allShardsIn(c *count, shards int, branch uint32) bool {
+	for s := range shards {
+		if !c.allIn(group(s), branch) {
+			return false
+		}
+	}
+	return true
+}
+
+// tellSilent names the addresses that keep the censuses from having a result, once that has lasted for a while.
+func (a *memberActor) tellSilent(silent []string) {
+	slices.Sort(silent)
+	list := strings.Join(silent, ",")
+	if a.now() < a.census.answered+silenceTime || list == a.census.told {
+		return
+	}
+	a.census.told = list
+	advice := "if they are gone for good, restart all nodes without them in join, which deletes all keys"
+	if a.leadsMeta() {
+		advice = "if they are gone for good, send CLUSTER FORGET for each, which deletes the keys of these shards"
+	}
+	a.log.Warn("shards or the cluster have no leader, and wait for nodes that do not answer: start them, or repair the network; "+advice, "addresses", list)
+}
+
+// renewShards closes the shards that are lost, and opens those of which no member has a replica any more.
+func (a *memberActor) renewShards(c, before *count) {
+	if a.busyProposing || c.version != a.topo.Version {
+		return
+	}
+	var places []topology.Place
+	for i := range a.topo.Shards {
+		switch s := &a.topo.Shards[i]; {
+		case !c.allIn(group(i), s.Branch+firstBranch):
+		case s.Closed() && !a.awaitsNewcomers(c):
+			places = append(places, topology.Place{Shard: i, Want: foundersOf(&a.topo, i, c)})
+		case !s.Closed() && c.lost(group(i), before):
+			places = append(places, topology.Place{Shard: i})
+		}
+	}
+	if len(places) > 0 {
+		a.proposeOwn(&topology.Entry{Kind: topology.BranchEntry, Base: c.version, Places: places})
+	}
+}
+
+// awaitsNewcomers reports whether closed shards should wait, because they would have too few copies without the nodes that are joining.
+func (a *memberActor) awaitsNewcomers(c *count) bool {
+	joining := slices.ContainsFunc(c.newcomers, func(id raft.NodeID) bool { return a.topo.Member(id) == nil })
+	if !joining || len(c.witnesses) >= a.topo.Factor {
+		return false
+	}
+	if a.census.held == 0 {
+		a.census.held = a.now()
+	}
+	return a.now() < a.census.held+newcomersTime
+}
+
+// foundersOf returns the first replicas of a shard that begins anew: an odd number of the members that have answered. It prefers those that
+// should hold the shard, and avoids those that are being drained. Placement evens out the shares later.
+func foundersOf(t *topology.Topology, shard int, c *count) (want []topology.Want) {
+	var wanted, others, draining []raft.NodeID
+	for i := range t.Members {
+		m := &t.Members[(shard+i)%len(t.Members)]
+		switch _, runs := c.witnesses[m.ID]; {
+		case !runs:
+		case m.Draining:
+			draining = append(draining, m.ID)
+		case t.Shards[shard].Wants(m.ID):
+			wanted = append(wanted, m.ID)
+		default:
+			others = append(others, m.ID)
+		}
+	}
+	all := slices.Concat(wanted, others, draining)
+	for _, id := range all[:min(len(all), (min(len(all), t.Factor)-1)|1)] {
+		want = append(want, topology.Want{Node: id, Voter: true})
+	}
+	return want
+}
+
+// dissolve drops all replicas of this node, and with them all keys.
+func (a *memberActor) dissolve() {
+	if !a.census.dissolved && a.topo.Version != 0 {
+		shards := make([]int, len(a.topo.Shards))
+		for s := range shards {
+			shards[s] = s
+		}
+		a.recordEmptied(shards)
+	}
+	a.census.dissolved = true
+	a.followBranches()
+}
+
+// startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does, with a new id.
+func (a *memberActor) startOver() {
+	targets, mayFound := a.targets, a.mayFound
+	a.dissolve()
+	a.abandoned = true
+	a.publish()
+	a.abandon(true, func() {
+		a.targets, a.mayFound = targets, mayFound
+		a.lookForCluster()
+	})
+}

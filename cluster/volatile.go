@@ -1,0 +1,208 @@
+package cluster
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/peer"
+	"duva/cluster/placement"
+	"duva/cluster/replica"
+	"duva/cluster/topology"
+	"duva/cluster/view"
+	"duva/config"
+	"duva/persist"
+	"duva/persist/vfs"
+	"duva/raft"
+)
+
+// With --storage memory a node has no log and writes no file. Each start is a new node with a new id, so no replica can forget a vote. The
+// cluster replaces the old id as it does after the loss of a disk. census.go handles the groups that lose their majority.
+
+// The branches of a volatile replica. A node begins in branch 0, in which no group runs, and stays there until it knows a better one. For
+// shards that is topology.Shard.Branch + firstBranch.
+const (
+	firstBranch     = 1
+	dissolvedBranch = math.MaxUint32 // of all groups, after the meta group has lost its majority
+)
+
+// CheckStorage returns an error if a node without files would start in a directory that has keys. It must not load them, because their
+// values are old, and must not pretend that they are safe.
+func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
+	if !cfg.InMemory() {
+		return nil
+	}
+	if persist.Exists(disk) == nil {
+		return fmt.Errorf("the directory %s has the log of a server, which storage memory cannot use: start the server without --storage memory, "+
+			"or choose another --dir", cfg.Dir)
+	}
+	for _, name := range []string{cfg.DBFilename, cfg.AppendDirName, cfg.AppendFileName} {
+		if _, err := disk.Stat(name); err == nil {
+			return fmt.Errorf("the directory %s has %s, which storage memory never loads, because each restart would bring old values back: "+
+				"move it away or choose another --dir, and send a dump to /api/restore if the cluster needs its keys", cfg.Dir, name)
+		}
+	}
+	return nil
+}
+
+// withStorage returns the ports of a node with the given settings. A node in memory discards the files of a member, and takes no dumps.
+func (p Ports) withStorage(cfg *config.Config) Ports {
+	if cfg.InMemory() {
+		p.Disk, p.Node.Disk = vfs.Discard, nil
+	}
+	return p
+}
+
+// runVolatile starts the replicas of a node in memory. If founder is not zero, it is this node, and all groups begin here.
+func (m *Member) runVolatile(founder raft.NodeID) {
+	self := *m.self.Load()
+	self.Life = 1
+	m.self.Store(&self)
+	m.Node.Joined(self.Repl)
+	opt := m.options(founder)
+	report := opt.Ports.Report
+	opt.Ports.Report = func(all []replica.Report) {
+		m.Node.CountLogs(m.logs.Memory())
+		report(all)
+	}
+	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
+	host := replica.NewVolatile(m.sys, id, opt, func() int64 { return m.Node.Config().MaxMemory })
+	if founder == (raft.NodeID{}) {
+		host.Restart(metaGroup, raft.Restart{Branch: firstBranch})
+	} else {
+		for _, g := range opt.Groups {
+			host.Restart(g, raft.Restart{Branch: firstBranch, Founders: []raft.NodeID{founder}})
+		}
+	}
+	m.logs.host.Store(host)
+	m.watchNodes(self)
+}
+
+// followBranches moves the replicas of this node to the branches of the topology. It repeats an order until a report shows its effect.
+func (a *memberActor) followBranches() {
+	host := a.m.logs.host.Load()
+	for g := range a.reports {
+		next := raft.Restart{Branch: dissolvedBranch}
+		if !a.census.dissolved {
+			if raft.Group(g) == metaGroup || a.topo.Version == 0 {
+				continue
+			}
+			s := &a.topo.Shards[shardOf(raft.Group(g))]
+			next = raft.Restart{Branch: s.Branch + firstBranch, Founders: s.Founders}
+		}
+		if a.reports[g].Standing.Branch < next.Branch {
+			host.Restart(raft.Group(g), next)
+		}
+	}
+}
+
+// noteEmptied tells the operator about the shards that lose their keys between the known topology and the next one.
+func (a *memberActor) noteEmptied(next *topology.Topology) {
+	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
+	var shards []int
+	for s := range next.Shards {
+		if a.topo.Version != 0 && closings(next, s) > closings(&a.topo, s) {
+			shards = append(shards, s)
+		}
+	}
+	if len(shards) > 0 {
+		a.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew", "of", listed(shards))
+		a.recordEmptied(shards)
+	}
+}
+
+// emptiedTerm is the time for which a finding tells of an emptied shard.
+const emptiedTerm = 10 * time.Minute
+
+// recordEmptied records the loss of the keys of some shards for the events and the findings.
+func (a *memberActor) recordEmptied(shards []int) {
+	until := make([]time.Duration, len(a.topo.Shards))
+	if before := a.m.emptied.Load(); before != nil {
+		copy(until, *before)
+	}
+	for _, s := range shards {
+		until[s] = a.now() + emptiedTerm
+	}
+	a.m.emptied.Store(&until)
+	a.m.Node.Note(findings.EmptiedEvent, "A majority of the nodes has ended, so all keys of "+listed(shards)+" are deleted.")
+}
+
+// emptiedLately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7".
+func (m *Member) emptiedLately() string {
+	until := m.emptied.Load()
+	if until == nil {
+		return ""
+	}
+	return view.List(len(*until), func(s int) bool { return m.sys.Elapsed() < (*until)[s] })
+}
+
+// uncopied returns the reason why the loss of one more node could empty a shard, or "". A new node in memory is not ready until then, so
+// that a rolling restart loses nothing. If a member stays dead, the node waits no longer than the cluster needs to replace that member.
+func (a *memberActor) uncopied() string {
+	const copyTime = 10 * time.Second
+	dead := slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return a.health(m.ID) == view.Dead })
+	if !a.m.cfg.InMemory() || dead && a.now() > a.census.entered+a.m.Node.Config().ReplaceAfter+copyTime {
+		return ""
+	}
+	for i := range a.reports {
+		g := raft.Group(i)
+		have, live := a.have(g), 0
+		for _, m := range have {
+			if m.Voter && a.topo.Member(m.Node) != nil && (m.Node == a.self() || a.now()-a.neighbour(m.Node).heard < callAfter) {
+				live++
+			}
+		}
+		wanted := 1
+		if g != metaGroup {
+			wanted = len(slices.DeleteFunc(slices.Clone(a.topo.Shards[shardOf(g)].Want), func(w topology.Want) bool { return !w.Voter }))
+		}
+		settled := a.elsewhere[g].settled
+		if v := &a.reports[g].View; leads(v) {
+			settled = v.Version == v.Committed
+		}
+		if live < max(wanted, voters(have)) || !settled {
+			return placement.Name(g) + " does not have all its copies yet"
+		}
+	}
+	return ""
+}
+
+// A new process does not know whether its address has belonged to a cluster that still runs, and join need not name the nodes of that cluster.
+// So members call the addresses of those that are silent, and a node creates a cluster only after quietTime without a call.
+const (
+	callAfter = 400 * time.Millisecond // without a pulse
+	quietTime = 1500 * time.Millisecond
+)
+
+// called notes that a member of some cluster looks for a node at the address of this one, which belongs to no cluster.
+func (a *memberActor) called(by *peer.Identity) {
+	if by.Shards == a.m.self.Load().Shards {
+		a.join.caller, a.join.quiet = ownTarget(by), a.now()+quietTime
+	}
+}
+
+// formVolatile is form for a node in memory. It joins only a cluster that has a leader, because the others are about to dissolve or to
+// recover. The first contacts are those of the targets, and that of the caller may follow.
+func (a *memberActor) formVolatile(all []contact) (s step, to *contact, why string) {
+	var counted []contact
+	var leaderless *contact
+	for i := range all {
+		switch c := &all[i]; {
+		case c.removed || i >= len(a.targets) && !c.member:
+		case c.member && !c.led && c.from.Shards == a.m.self.Load().Shards:
+			leaderless = c
+		default:
+			counted = append(counted, *c)
+		}
+	}
+	switch s, to, why = form(a.self(), a.mayFound, counted); {
+	case s == stepJoin:
+	case leaderless != nil:
+		return stepWait, nil, "the cluster of " + leaderless.target + " has no leader: it continues or begins anew when a node runs at each of its addresses"
+	case s == stepFound && a.now() < a.join.quiet:
+		return stepWait, nil, "an earlier cluster may still look for this address"
+	}
+	return s, to, why
+}

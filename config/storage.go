@@ -1,0 +1,52 @@
+package config
+
+import (
+	"fmt"
+	"time"
+)
+
+// Storage says where the nodes of a cluster keep their keys and their logs.
+type Storage string
+
+// The kinds of storage.
+const (
+	StorageDisk   Storage = "disk"
+	StorageMemory Storage = "memory"
+)
+
+// InMemory reports whether the server is a node of a cluster without files.
+func (c *Config) InMemory() bool { return c.Storage == StorageMemory }
+
+// replaceInMemory is the default of replace-after in such a cluster. A node that has ended brings no data back, so waiting saves no copy.
+const replaceInMemory = 30 * time.Second
+
+// storageFaults returns the contradictions between storage memory and other settings.
+func (c *Config) storageFaults() (all []Fault) {
+	if !c.InMemory() {
+		return nil
+	}
+	const noFiles = " beside storage memory, because the nodes write no file"
+	switch {
+	case !c.Member():
+		return []Fault{{Setting: "storage", Value: string(c.Storage), Problem: `want cluster or replicated, too; a server alone writes no file with save ""`}}
+	case len(c.Join) == 0:
+		all = append(all, Fault{Setting: "join", Problem: "want the addresses of all nodes beside storage memory, this one included: " +
+			"a node remembers nothing, and would create a second cluster when it starts again"})
+	}
+	if c.AppendOnly {
+		all = append(all, Fault{Setting: "appendonly", Value: "yes", Problem: "want no" + noFiles})
+	}
+	if len(c.Save) > 0 && (c.givenSave || c.settled != nil) {
+		all = append(all, Fault{Setting: "save", Value: join(c.Save, " ", SavePoint.String), Problem: `want ""` + noFiles})
+	}
+	if c.MaxDisk != 0 {
+		all = append(all, Fault{Setting: "maxdisk", Value: fmt.Sprint(c.MaxDisk), Problem: "want 0" + noFiles})
+	}
+	for i := range c.Origins {
+		if o := &c.Origins[i]; o.Behind {
+			all = append(all, Fault{Setting: "origin", Value: o.Pattern, Problem: "write behind needs a log on disk, and storage memory would lose the " +
+				"writes that wait: use write through, or storage disk"})
+		}
+	}
+	return all
+}
