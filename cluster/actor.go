@@ -244,6 +244,7 @@ func (a *memberActor) beat() {
 	a.replaceTwins()
 	a.plan()
 	a.raise()
+	a.takeCensus()
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}

@@ -76,11 +76,14 @@ type Member struct {
 	ownsDefault atomic.Bool // see OwnsDefault
 	door        door
 	textsFile   actor.Ref[fileContent]
+
+	emptied atomic.Pointer[[]time.Duration] // by shard: until when a finding tells of the loss of its keys; nil: none has lost them
 }
 
 // Start starts the server. If Ports.Disk has the log of a member, the server continues as that member. Else it first
 // joins the cluster of cfg.Join, or creates one.
 func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) {
+	ports = ports.withStorage(cfg)
 	m := &Member{sys: sys, cfg: cfg, ports: ports, log: ports.Node.Logger, origins: hashOrigins(cfg.Origins)}
 	if ports.Packets != nil {
 		if len(ports.Secret) == 0 {
@@ -106,8 +109,8 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
-	if self.Shards = cfg.Shards; cfg.Replicated {
-		self.Shards, cfg.Shards = replicatedShards, 1
+	if self.Shards = cfg.Shards | storageMark(cfg); cfg.Replicated {
+		self.Shards, cfg.Shards = replicatedShards|storageMark(cfg), 1
 		ports.Node.Submitter = submitter{m}
 	}
 	m.self.Store(&self)
@@ -188,6 +191,10 @@ func (m *Member) openLog(id persist.Identity) (*persist.Log, *persist.Report, er
 // begin creates the log for the present identity, and starts the replicas. If this node creates the cluster, each group
 // begins here.
 func (m *Member) begin(f founding) error {
+	if m.cfg.InMemory() {
+		m.runVolatile(f.node)
+		return nil
+	}
 	self := m.self.Load()
 	log, report, err := m.openLog(persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards})
 	if err != nil {

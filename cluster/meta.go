@@ -112,6 +112,9 @@ func (a *memberActor) replace(t *topology.Topology) {
 func (a *memberActor) renewed() {
 	leader := &a.elsewhere[metaGroup]
 	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
+	if a.m.cfg.InMemory() && !a.metaLed() { // a census needs the members
+		return
+	}
 	if a.since != 0 && a.now()-a.since >= renewTime && final {
 		a.since = 0
 		a.learn(&a.meta)
@@ -121,6 +124,7 @@ func (a *memberActor) renewed() {
 // learn replaces the known topology, and notes whether the cluster has removed this node.
 func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
+	a.noteEmptied(t)
 	a.topo = *t
 	if t.Version != version {
 		a.m.Node.Publish(versionChannel, strconv.AppendUint(nil, uint64(t.Version), 10))

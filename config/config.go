@@ -111,6 +111,7 @@ type Config struct {
 	// Cluster.
 	Cluster             bool
 	Replicated          bool
+	Storage             Storage
 	SentinelMasterName  string
 	SentinelPort        int      // 0: none
 	Join                []string // host:port[@cluster-port] of members, or of the nodes that form a cluster; see PeerAddress
@@ -282,7 +283,7 @@ func (c *Config) Member() bool { return c.Cluster || c.Replicated || len(c.Join)
 // AsMember replaces defaults by those of a member of a cluster: each write is durable before its reply, and there are no
 // automatic dumps, because the log has all items.
 func (c *Config) AsMember() {
-	c.AppendOnly = true
+	c.AppendOnly = !c.InMemory()
 	if !c.givenFsync {
 		c.Fsync = FsyncAlways
 	}

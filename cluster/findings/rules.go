@@ -63,6 +63,7 @@ type Cluster struct {
 	Apart      []Node        // those that answer other members, but not this one
 	Leaderless string        // shards without a leader, such as "0-3,7"; "": all have one
 	Incomplete string        // shards with fewer live copies than wanted, in the same form
+	Emptied    string        // shards in memory that have lost their keys lately, in the same form
 	Spare      int           // how many more nodes may fail, whichever they are, until some shard loses its majority
 	Ahead      time.Duration // by which the clock of this node differs from most others
 
@@ -147,6 +148,9 @@ var rules = []rule{
 				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
 			}
 		}},
+	{id: "shard-emptied", severity: Warning, find: findEmptied,
+		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
+		advice: "Expect misses, and that locks and counters are gone. To avoid this, restart one node at a time, and wait for its /readyz before the next."},
 	{id: "node-dead", severity: Warning, after: 2 * time.Second, rest: 2 * time.Second,
 		when:   "a member of the cluster does not answer",
 		advice: "Start the node again, or repair the fault that the sentence names; if the node is lost, add a new one and send CLUSTER FORGET with the id of the old one.",

@@ -120,6 +120,8 @@ func bgsave(a *nodeActor, _ *Client, call *cache.Call) {
 // refusesSave returns the reason why no dump may begin now, or "".
 func (a *nodeActor) refusesSave() (fault string) {
 	switch {
+	case a.node.Config().InMemory():
+		return "ERR a node with storage memory writes no file: download a dump from /api/backup instead"
 	case a.node.shared.Refuses(session.Loading): // loading began after the session checked the command: see session.Gate
 		return session.ErrLoading
 	case a.saves.running:

@@ -24,6 +24,7 @@ const (
 	UsersEntry
 	LibrariesEntry
 	DoorEntry
+	BranchEntry // has the fields of PlaceEntry
 )
 
 // Entry is one change of the topology. The comments name the kinds that use a field; it is zero in the others.
@@ -117,7 +118,7 @@ func (t *Topology) encodeNodes() []byte {
 	}
 	dst = binary.AppendUvarint(dst, uint64(len(t.Shards)))
 	for _, s := range t.Shards {
-		dst = appendWant(dst, s.Want)
+		dst = t.appendBranch(appendWant(dst, s.Want), &s)
 	}
 	return dst
 }
@@ -133,7 +134,7 @@ func Decode(b []byte) (*Topology, error) {
 		t.Tombstones = append(t.Tombstones, Tombstone{ID: d.id(), At: d.varint()})
 	}
 	for range d.length(MaxShards) {
-		t.Shards = append(t.Shards, Shard{Want: d.want()})
+		t.Shards = append(t.Shards, d.shard(t.Level))
 	}
 	if t.Level >= UsersLevel {
 		t.Users = d.texts()

@@ -53,6 +53,9 @@ type Tombstone struct {
 // Shard has the nodes that should hold a shard.
 type Shard struct {
 	Want []Want // at least one votes; the first voter is the preferred leader
+
+	Branch   uint32        // how often the shard was closed or opened: see Closed
+	Founders []raft.NodeID // the first voters after it was last opened
 }
 
 // Want is a wanted replica.
@@ -160,6 +163,8 @@ func (t *Topology) change(e *Entry) (refusal string) {
 		}
 	case PlaceEntry:
 		return t.place(e)
+	case BranchEntry:
+		return t.branch(e)
 	case FactorEntry:
 		if e.Number < 1 || e.Number > MaxFactor {
 			return fmt.Sprintf("the replication factor must be 1 to %d", MaxFactor)
