@@ -25,68 +25,59 @@ func (l *Log) Load(g Group, after uint64, max int) (entries []Entry, chain uint6
 	if i < 0 {
 		return nil, 0, ErrGone
 	}
+	chain = m.stretches[i].chain
 	for size := 0; i < len(m.stretches) && (size < max || len(entries) == 0); i++ {
-		s := &m.stretches[i]
-		p, err := l.read(s.seg, s.off, s.bytes, nil)
-		if err != nil {
-			return nil, 0, err
-		}
-		before := s.chain
-		end, err := l.walk(m, i, p, func(e Entry) bool {
+		err := l.walk(m, i, func(e Entry) {
 			if e.Index <= after {
-				before = l.opt.Chain(before, e.Index, e.Term, e.Kind, e.Sum)
-				return true
+				chain = l.opt.Chain(chain, e.Index, e.Term, e.Kind, e.Sum)
+				return
 			}
-			size += recordHeader + len(e.Data)
-			if size > max && len(entries) > 0 {
-				return false
+			if size += recordHeader + len(e.Data); size <= max || len(entries) == 0 {
+				entries = append(entries, e)
 			}
-			entries = append(entries, e)
-			return true
 		})
 		if err != nil {
 			return nil, 0, err
-		}
-		if len(entries) > 0 && entries[0].Index >= s.first {
-			chain = before
-		}
-		if !end {
-			break
 		}
 	}
 	return entries, chain, nil
 }
 
-// walk checks the entries of stretch number i, whose bytes are p, and passes them to yield. It reports whether yield
-// has accepted all of them. Then it also compares their chain with that of the next stretch.
-func (l *Log) walk(m *replica, i int, p []byte, yield func(Entry) bool) (end bool, err error) {
+// walk reads and checks the entries of stretch number i, and passes them to visit. Then it compares their chain with that of the next
+// stretch. After an error the entries must not be used.
+func (l *Log) walk(m *replica, i int, visit func(Entry)) error {
 	s := &m.stretches[i]
-	chain, at := s.chain, 0
-	for k := range s.count {
-		index := s.first + uint64(k)
-		var r record
-		ok := parseRecord(p[at:], &r) && r.isEntry() && r.group == m.Group && r.index == index
-		if !ok || sumOf(r.data) != r.sum {
-			return false, l.badEntry(m, s, at, index, "other bytes")
+	chain, index, room := s.chain, s.first, make([]byte, s.bytes)
+	for _, part := range s.pieces[:s.used] {
+		p, err := l.read(s.seg, int64(part.off), int64(part.bytes), room)
+		if err != nil {
+			return err
 		}
-		if !yield(Entry{r.index, r.term, r.sum, EntryKind(r.kind), r.data}) {
-			return false, nil
+		room = room[part.bytes:]
+		at := 0
+		for range part.count {
+			var r record
+			ok := parseRecord(p[at:], &r) && r.isEntry() && r.group == m.Group && r.index == index
+			if !ok || sumOf(r.data) != r.sum {
+				return badEntry(m, s.seg, int64(part.off)+int64(at), index, "other bytes")
+			}
+			visit(Entry{r.index, r.term, r.sum, EntryKind(r.kind), r.data})
+			chain = l.opt.Chain(chain, r.index, r.term, EntryKind(r.kind), r.sum)
+			at, index = at+r.size(), index+1
 		}
-		chain = l.opt.Chain(chain, r.index, r.term, EntryKind(r.kind), r.sum)
-		at += r.size()
 	}
 	want := m.Hard.Chain
 	if i+1 < len(m.stretches) {
 		want = m.stretches[i+1].chain
 	}
 	if chain != want {
-		return false, l.badEntry(m, s, 0, s.first, fmt.Sprintf("another history: chain %016x for %016x", chain, want))
+		return badEntry(m, s.seg, int64(s.pieces[0].off), s.first, fmt.Sprintf("another history: chain %016x for %016x", chain, want))
 	}
-	return true, nil
+	return nil
 }
 
-func (l *Log) badEntry(m *replica, s *stretch, at int, index uint64, found string) *Damage {
-	return &Damage{File: segmentName(s.seg.number), Offset: s.off + int64(at), Record: fmt.Sprintf("entry %d of group %d", index, m.Group),
+func badEntry(m *replica, seg *segment, off int64, index uint64, found string) *Damage {
+	return &Damage{File: segmentName(seg.number), Offset: off, Record: fmt.Sprintf("entry %d of group %d", index, m.Group),
 		Expected: "the entry that was written", Found: found, Groups: []Group{m.Group}}
 }
 
@@ -132,16 +123,11 @@ func (l *Log) chainAt(m *replica, index uint64) (uint64, error) {
 	if index == s.last() && i+1 < len(m.stretches) {
 		return m.stretches[i+1].chain, nil
 	}
-	p, err := l.read(s.seg, s.off, s.bytes, nil)
-	if err != nil {
-		return 0, err
-	}
 	chain := s.chain
-	_, err = l.walk(m, i, p, func(e Entry) bool {
+	err := l.walk(m, i, func(e Entry) {
 		if e.Index <= index {
 			chain = l.opt.Chain(chain, e.Index, e.Term, e.Kind, e.Sum)
 		}
-		return e.Index < index
 	})
 	return chain, err
 }

@@ -21,18 +21,70 @@ type replica struct {
 	suspect *Damage // damage that may have hidden one of its records; nil after a later record has disproved it
 }
 
-// stretch is a run of entries of a group that follow each other on disk. Load reads a whole stretch, so its size is
-// limited to Options.LoadBytes and one entry.
+// stretch is a run of entries of a group in one segment. Load reads and checks a whole stretch, so its size is limited
+// to Options.LoadBytes and one entry.
+//
+// A flush often has only one short entry of a group. So a stretch has several pieces, each of which takes a few bytes of memory.
 type stretch struct {
-	first uint64
-	chain uint64 // chain before the first entry
-	seg   *segment
-	off   int64 // offset in the segment
-	bytes int64 // size; it may include truncated entries, which count does not
-	count int
+	first  uint64
+	chain  uint64 // chain before the first entry
+	seg    *segment
+	bytes  int64 // of all pieces
+	count  int   // of all pieces
+	used   int   // number of pieces
+	pieces [16]piece
+}
+
+// piece is a run of entries that follow each other on disk.
+type piece struct {
+	off   uint32 // offset in the segment
+	bytes uint32 // size; it may include truncated entries, which count does not
+	count uint32
 }
 
 func (s *stretch) last() uint64 { return s.first + uint64(s.count) - 1 }
+
+// takes reports whether the stretch has room for an entry of size bytes. limit is Options.LoadBytes.
+func (s *stretch) takes(seg *segment, size, limit int64, joined bool) bool {
+	if joined {
+		return s.bytes < limit
+	}
+	return s.seg == seg && s.used < len(s.pieces) && s.bytes+size <= limit/4
+}
+
+// add adds an entry. It continues the last piece if it is joined to it.
+func (s *stretch) add(off, size int64, joined bool) {
+	if !joined || s.used == 0 {
+		s.pieces[s.used] = piece{off: uint32(off)}
+		s.used++
+	}
+	p := &s.pieces[s.used-1]
+	p.bytes, p.count = p.bytes+uint32(size), p.count+1
+	s.bytes, s.count = s.bytes+size, s.count+1
+}
+
+// truncate deletes the entries above an index of the stretch.
+func (s *stretch) truncate(to uint64) {
+	for s.last() > to {
+		p := &s.pieces[s.used-1]
+		n := min(p.count, uint32(s.last()-to))
+		p.count, s.count = p.count-n, s.count-int(n)
+		if p.count == 0 {
+			s.bytes, s.used = s.bytes-int64(p.bytes), s.used-1
+		}
+	}
+}
+
+// bytesAbove returns the size of the pieces that have entries above an index.
+func (s *stretch) bytesAbove(index uint64) (bytes int64) {
+	next := s.first
+	for _, p := range s.pieces[:s.used] {
+		if next += uint64(p.count); next-1 > index {
+			bytes += int64(p.bytes)
+		}
+	}
+	return bytes
+}
 
 // maxIndex is the highest index that a record may contain.
 const maxIndex = 1 << 62
@@ -54,15 +106,13 @@ func (m *replica) entry(l *Log, r *record, seg *segment, off int64, joined bool)
 		return rule(r, "term %d after %d", r.term, m.LastTerm)
 	}
 	size := int64(r.size())
-	if n := len(m.stretches); joined && n > 0 && m.first <= m.Hard.Last && m.stretches[n-1].bytes < l.opt.LoadBytes {
-		m.stretches[n-1].count++
-		m.stretches[n-1].bytes += size
-	} else {
-		if m.first > m.Hard.Last { // no entries on disk so far
-			m.stretches, m.first = m.stretches[:0], r.index
-		}
-		m.stretches = append(m.stretches, stretch{first: r.index, chain: m.Hard.Chain, seg: seg, off: off, bytes: size, count: 1})
+	if m.first > m.Hard.Last { // no entries on disk so far
+		m.stretches, m.first = m.stretches[:0], r.index
 	}
+	if n := len(m.stretches); n == 0 || !m.stretches[n-1].takes(seg, size, l.opt.LoadBytes, joined) {
+		m.stretches = append(m.stretches, stretch{first: r.index, chain: m.Hard.Chain, seg: seg})
+	}
+	m.stretches[len(m.stretches)-1].add(off, size, joined)
 	if r.term > m.LastTerm || len(m.Runs) == 0 {
 		m.Runs = append(m.Runs, Run{r.term, r.index})
 	}
@@ -85,7 +135,7 @@ func (m *replica) truncate(r *record) error {
 	}
 	for n := len(m.stretches); n > 0 && m.stretches[n-1].last() > to; n = len(m.stretches) {
 		if s := &m.stretches[n-1]; s.first <= to {
-			s.count = int(to - s.first + 1)
+			s.truncate(to)
 			break
 		}
 		m.stretches = m.stretches[:n-1]
@@ -163,10 +213,8 @@ func (m *replica) snap(r *record) error {
 	if s.Index == m.Hard.Last {
 		m.Runs = nil
 	}
-	for _, s := range m.stretches {
-		if s.last() > m.Floor.Index {
-			m.since += s.bytes
-		}
+	for i := len(m.stretches) - 1; i >= 0 && m.stretches[i].last() > s.Index; i-- {
+		m.since += m.stretches[i].bytesAbove(s.Index)
 	}
 	return nil
 }
