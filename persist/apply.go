@@ -12,7 +12,7 @@ func (l *Log) apply(seg *segment) (must bool, err error) {
 	joined := false
 	for at := flushHeader; at < len(l.buf); {
 		var r record
-		if !parseRecord(l.buf[at:], &r) {
+		if !decodeRecord(l.buf[at:], &r) {
 			panic(fmt.Sprintf("persist: no record at %d of %d", at, len(l.buf)))
 		}
 		off := seg.end + int64(at)

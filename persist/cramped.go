@@ -33,7 +33,7 @@ func (s *scan) makeRoom() error {
 			continue
 		}
 		kept = append(kept, seg)
-		if err := s.cutOff(seg, max(used[seg], blockBytes)); err != nil {
+		if err := s.cutOff(seg, max(wholeBlocks(used[seg]), blockBytes)); err != nil {
 			return err
 		}
 	}

@@ -526,7 +526,7 @@ func TestMissingAndForeignSegments(t *testing.T) { // raft:D11
 	future.Put(all[1], p)
 	_, _, err := Open(simOf(future), small(5))
 	require.ErrorIs(t, err, ErrVersion)
-	assert.EqualError(t, err, all[1]+": version 1, want 2: written by another version")
+	assert.EqualError(t, err, all[1]+": version 1, want 2 or 3: written by another version")
 
 	foreign := image.Clone()
 	other := newSim()

@@ -80,7 +80,7 @@ func TestAFlushIsValidOnlyAtItsPlace(t *testing.T) { // raft:D3, raft:D7
 	for _, at := range []place{{8, 5, 2 * blockBytes}, {7, 6, 2 * blockBytes}, {7, 5, 3 * blockBytes}} {
 		_, ok := parseHead(p, at.salt, at.segment, at.offset)
 		assert.False(t, ok, "%+v", at)
-		_, _, ok = parseTrailer(p, at.salt, at.segment, at.offset+int64(len(p)))
+		_, _, ok = parseTrailer(p, at.salt, 0, at.segment, at.offset+int64(len(p)))
 		assert.False(t, ok, "%+v", at)
 		moved := h
 		moved.salt = at.salt

@@ -6,8 +6,9 @@ import (
 	"hash/crc32"
 )
 
-// A flush is the content of one write and one sync. It starts and ends at multiples of 4 KiB. So the log never
-// overwrites a block with acknowledged bytes, and a scan finds the next flush after a damaged one.
+// A flush is the content of one write. A padded flush starts and ends at multiples of 4 KiB. A packed one has no zeros, and starts
+// where the last one ends, or at the next multiple of 4 KiB if the log has synced in between. So the log never overwrites a block
+// with durable bytes.
 //
 //	header 48   magic u32 | salt u32 | number u64 | synced u32 | bytes u32 | records u32 | saves u16 | flags u16 |
 //	            groups u64 | life u32 | crc u32
@@ -28,6 +29,7 @@ const (
 
 	flagTable    = 1 // its first records are the table of the segment
 	flagReissued = 2 // a later life has written this flush again, see Open
+	flagPacked   = 4 // it has no zeros; all flushes of a packed segment have this flag
 )
 
 type flushHead struct {
@@ -43,11 +45,18 @@ type flushHead struct {
 }
 
 // size returns the size of the whole flush.
-func (h *flushHead) size() int64 { return flushBytes(int64(h.bytes)) }
+func (h *flushHead) size() int64 { return flushBytes(int64(h.bytes), h.flags) }
 
-func flushBytes(records int64) int64 {
-	return (flushHeader + records + flushTrailer + blockBytes - 1) &^ (blockBytes - 1)
+// flushBytes returns the size of a flush with these flags and so many bytes of records.
+func flushBytes(records int64, flags uint16) int64 {
+	if flags&flagPacked != 0 {
+		return flushHeader + records + flushTrailer
+	}
+	return wholeBlocks(flushHeader + records + flushTrailer)
 }
+
+// wholeBlocks rounds a size or an offset up to a multiple of 4 KiB.
+func wholeBlocks(n int64) int64 { return (n + blockBytes - 1) &^ (blockBytes - 1) }
 
 // place is the position of a flush on disk.
 type place struct {
@@ -67,7 +76,7 @@ func (p place) sum(b []byte) uint32 {
 }
 
 // sealFlush completes a flush. p has room for the header, and then the records. sealFlush fills in the header, pads the
-// records with zeros and appends the trailer.
+// records with zeros unless the flush is packed, and appends the trailer.
 func sealFlush(p []byte, h *flushHead, segment uint64, offset int64) []byte {
 	h.bytes = uint32(len(p) - flushHeader)
 	le := binary.LittleEndian
@@ -104,7 +113,7 @@ var zeroBlock [blockBytes]byte
 // 0 if unknown.
 func parseHead(p []byte, salt uint32, segment uint64, offset int64) (h flushHead, ok bool) {
 	le := binary.LittleEndian
-	if len(p) < blockBytes || le.Uint32(p) != flushMagic {
+	if len(p) < flushHeader || le.Uint32(p) != flushMagic {
 		return h, false
 	}
 	h = flushHead{le.Uint32(p[4:]), le.Uint64(p[8:]), le.Uint32(p[16:]), le.Uint32(p[20:]), le.Uint32(p[24:]), le.Uint16(p[28:]),
@@ -117,10 +126,10 @@ func parseHead(p []byte, salt uint32, segment uint64, offset int64) (h flushHead
 
 // parseTrailer reads the trailer of a flush whose header is damaged. The trailer is at the end of p, which ends at
 // offset end of the segment. parseTrailer returns the offset at which the flush begins, and reports whether the trailer
-// is intact.
-func parseTrailer(p []byte, salt uint32, segment uint64, end int64) (h flushHead, offset int64, ok bool) {
+// is intact. flags are those that all flushes of the segment have.
+func parseTrailer(p []byte, salt uint32, flags uint16, segment uint64, end int64) (h flushHead, offset int64, ok bool) {
 	t, le := p[len(p)-flushTrailer:], binary.LittleEndian
-	h = flushHead{salt: salt, number: le.Uint64(t), groups: le.Uint64(t[8:]), bytes: le.Uint32(t[16:]), records: le.Uint32(t[20:])}
+	h = flushHead{salt: salt, flags: flags, number: le.Uint64(t), groups: le.Uint64(t[8:]), bytes: le.Uint32(t[16:]), records: le.Uint32(t[20:])}
 	offset = end - h.size()
 	return h, offset, offset >= blockBytes && le.Uint32(t[24:]) == crc32.Update(place{salt, segment, offset}.sum(make([]byte, 20)), castagnoli, t[:24])
 }

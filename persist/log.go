@@ -14,7 +14,7 @@ type Policy uint8
 
 const (
 	FsyncAlways   Policy = iota // before Flush returns
-	FsyncEverySec               // when the caller calls Sync, which it does every second
+	FsyncEverySec               // when the caller calls Sync or BeginSync, which it does every second
 	FsyncNo                     // when a segment is full
 )
 
@@ -30,6 +30,7 @@ type Options struct {
 	BufferBytes   int      // 8 MiB by default; Flush releases a larger buffer
 	LoadBytes     int64    // 256 KiB by default; Load reads about this many bytes at once
 	Short         bool     // Clean deletes each segment as soon as no replica here needs it: there are no peers that may lack its entries
+	Packed        bool     // weak policies write packed segments, which older releases cannot read; a log that has one sets this itself
 	Fsync         Policy
 	Seed          uint64 // source of the segments' salts; must differ for each life
 
@@ -136,7 +137,7 @@ func (l *Log) Flush() error {
 // flush writes the appended records. With flagTable it begins a new segment in any case.
 func (l *Log) flush(flags uint16) error {
 	seg := l.segment()
-	if seg == nil || flags&flagTable != 0 || seg.end+flushBytes(int64(l.Pending())) > seg.size {
+	if seg == nil || flags&flagTable != 0 || !seg.holds(l.Pending()) {
 		if err := l.roll(); err != nil {
 			if !errors.Is(err, vfs.ErrNoSpace) {
 				l.err = err
@@ -151,7 +152,7 @@ func (l *Log) flush(flags uint16) error {
 		return err
 	}
 	h := flushHead{salt: seg.salt, number: l.number + 1, synced: uint32(l.number + 1 - l.durable), records: l.records,
-		saves: uint16(min(l.saves, 1<<16-1)), flags: flags, groups: l.groups, life: l.super.life}
+		saves: uint16(min(l.saves, 1<<16-1)), flags: flags | seg.flags(), groups: l.groups, life: l.super.life}
 	l.buf = sealFlush(l.buf, &h, seg.number, seg.end)
 	if _, err := seg.file.WriteAt(l.buf, seg.end); err != nil {
 		l.err = fmt.Errorf("log: %w", err)
@@ -188,7 +189,15 @@ func (l *Log) Sync() error {
 		return l.err
 	}
 	l.durable = l.number
+	l.endBlock()
 	return nil
+}
+
+// endBlock makes the next flush begin in a new block, because a torn write may damage all of its block.
+func (l *Log) endBlock() {
+	seg := l.segment()
+	gap := wholeBlocks(seg.end) - seg.end
+	seg.end, l.written = seg.end+gap, l.written+gap
 }
 
 // Number returns the number of the last flush written, and Durable that of the last flush known to be durable.

@@ -97,10 +97,12 @@ func parseRecord(p []byte, r *record) bool {
 	if len(p) < recordHeader || p[12] == 0 || p[12] >= byte(recordKinds) {
 		return false
 	}
+	return binary.LittleEndian.Uint32(p[8:]) == headerSum(p[:recordHeader]) && decodeRecord(p, r)
+}
+
+// decodeRecord is parseRecord for a record whose header is known to be intact.
+func decodeRecord(p []byte, r *record) bool {
 	le := binary.LittleEndian
-	if le.Uint32(p[8:]) != headerSum(p[:recordHeader]) {
-		return false
-	}
 	n := int64(le.Uint32(p))
 	if recordHeader+(n+7)&^7 > int64(len(p)) {
 		return false

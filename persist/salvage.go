@@ -77,14 +77,16 @@ func (s *scan) trailers(gap region, from, to uint64) (all []found) {
 	if gap.seg.salt == 0 {
 		return nil // the segment's header is damaged, and no trailer can be checked without the salt
 	}
-	var block [blockBytes]byte
-	start := gap.start
-	for end := start + blockBytes; end <= gap.end; end += blockBytes {
-		p, err := s.l.read(gap.seg, end-blockBytes, blockBytes, block[:])
-		if err != nil {
-			return all
-		}
-		h, off, ok := parseTrailer(p, gap.seg.salt, gap.seg.number, end)
+	p, err := s.l.read(gap.seg, gap.start, gap.end-gap.start, nil)
+	if err != nil {
+		return nil
+	}
+	start, least, step := gap.start, int64(blockBytes), int64(blockBytes)
+	if gap.seg.packed {
+		least, step = flushHeader+flushTrailer, wordBytes
+	}
+	for end := start + least; end <= gap.end; end += step {
+		h, off, ok := parseTrailer(p[:end-gap.start], gap.seg.salt, gap.seg.flags(), gap.seg.number, end)
 		if ok && off >= start && h.number >= from && h.number <= to {
 			all = append(all, found{flushHead: h, seg: gap.seg, off: off, damage: &Damage{File: segmentName(gap.seg.number), Offset: off,
 				Flush: h.number, Record: "flush header", Expected: "a valid checksum", Found: "other bytes"}})

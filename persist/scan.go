@@ -2,6 +2,8 @@ package persist
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"fmt"
 	"slices"
 )
@@ -14,12 +16,13 @@ type scan struct {
 	life uint32 // the highest life in a header
 	last uint64 // segment of the last flush applied
 	buf  []byte // the bytes read last; each read uses it again
+	held region // the place of buf, if reread has filled it
 
 	weak   bool // the last life may have had a weak policy
 	closed bool // it has ended with Close
 
 	flushes []found
-	rubbish []region // blocks without an intact flush header that are not zeros
+	rubbish []region // bytes outside of the flushes with an intact header that are not zeros
 	durable uint64   // flushes up to this number were durable, as later ones and the superblock show
 	again   []found  // flushes after durable, which may exist only in the page cache
 
@@ -33,7 +36,7 @@ type found struct {
 	off    int64
 	damage *Damage // nil if the whole flush is intact
 
-	unfinished bool // zeros are in the place of its trailer
+	unfinished bool // zeros are in the place of its last checksums
 }
 
 type region struct {
@@ -67,6 +70,7 @@ func (s *scan) read(bad int) error {
 	for i := range s.flushes {
 		f := &s.flushes[i]
 		s.life = max(s.life, f.life)
+		l.opt.Packed = l.opt.Packed || f.flags&flagPacked != 0
 		s.durable = max(s.durable, f.number-min(f.number, uint64(f.synced)))
 	}
 	return nil
@@ -94,45 +98,96 @@ func (s *scan) segment(seg *segment, owner bool) (known bool, err error) {
 			head.id.Node, head.id.Repl, head.id.Shards, l.super.id.Node, l.super.id.Repl, l.super.id.Shards, ErrForeign)
 	}
 	if ok {
-		seg.salt, s.life = head.salt, max(s.life, head.life)
+		seg.salt, seg.packed, s.life = head.salt, head.packed, max(s.life, head.life)
+		l.opt.Packed = l.opt.Packed || seg.packed
 	}
 	before := len(s.flushes) + len(s.rubbish)
-	intact := s.flushesOf(seg, s.buf)
+	intact := s.rep.Flushes
+	if ok && !seg.packed {
+		s.walkBlocks(seg, s.buf)
+	} else {
+		s.search(seg, s.buf)
+	}
 	seg.blank = len(s.flushes)+len(s.rubbish) == before
-	if !ok && intact > 0 { // without any intact flush, a crash has interrupted the creation of the segment
+	if !ok && s.rep.Flushes > intact { // without any intact flush, a crash has interrupted the creation of the segment
 		s.report(&Damage{File: segmentName(seg.number), Record: "segment header", Expected: "a valid checksum", Found: "other bytes"})
 	}
 	return ok, nil
 }
 
-// flushesOf finds the flushes of a segment, whose bytes are p, and returns the number of intact ones.
-func (s *scan) flushesOf(seg *segment, p []byte) (intact int) {
+// walkBlocks finds the flushes of a padded segment, whose bytes are p.
+func (s *scan) walkBlocks(seg *segment, p []byte) {
 	for off := int64(blockBytes); off+blockBytes <= int64(len(p)); {
-		h, ok := parseHead(p[off:], seg.salt, seg.number, off)
-		if !ok {
-			if block := p[off : off+blockBytes]; !allZero(block) {
-				s.addRubbish(seg, off, !allZero(block[:flushHeader]))
-			}
-			off += blockBytes
+		if h, ok := parseHead(p[off:], seg.salt, seg.number, off); ok {
+			off = s.add(found{flushHead: h, seg: seg, off: off}, p)
 			continue
 		}
-		f := found{flushHead: h, seg: seg, off: off}
-		if size := h.size(); off+size > int64(len(p)) {
-			f.damage = &Damage{File: segmentName(seg.number), Offset: off, Flush: h.number, Record: "flush",
-				Expected: fmt.Sprintf("%d bytes", size), Found: fmt.Sprintf("%d, then the file ends", int64(len(p))-off)}
-		} else {
-			f.damage = checkFlush(p[off:off+size], &h, seg.number, off)
-			f.unfinished = allZero(p[off+size-flushTrailer : off+size])
+		if block := p[off : off+blockBytes]; !allZero(block) {
+			s.addRubbish(seg, off, !allZero(block[:flushHeader]))
 		}
-		if f.damage == nil {
-			intact++
-			s.rep.Flushes++
-			s.rep.Bytes += h.size()
-		}
-		s.flushes = append(s.flushes, f)
-		off += h.size()
+		off += blockBytes
 	}
-	return intact
+}
+
+// search finds the flushes of a segment that is packed or whose header is damaged. After a gap or damage it looks for the magic number.
+// A value may contain that, too, but not with the checksum of the salt and the place.
+func (s *scan) search(seg *segment, p []byte) {
+	end := int64(blockBytes) // of the last flush
+	for off := end; off < int64(len(p)); {
+		if h, ok := parseHead(p[off:], seg.salt, seg.number, off); ok {
+			s.addGap(seg, p[:off], end)
+			end = s.add(found{flushHead: h, seg: seg, off: off}, p)
+			off = end
+			continue
+		}
+		next := bytes.Index(p[off+1:], flushMagicBytes)
+		if next < 0 {
+			break
+		}
+		off += 1 + int64(next)
+	}
+	s.addGap(seg, p, end)
+}
+
+var flushMagicBytes = binary.LittleEndian.AppendUint32(nil, flushMagic)
+
+// wordBytes is the alignment of records and packed flushes. A write is never torn within a word.
+const wordBytes = 8
+
+// addGap records the bytes of p from offset start on as rubbish, unless they are zeros. A flush may have begun at start or, after a
+// sync, in the next block. It does not count as begun if a crash has cut off its header.
+func (s *scan) addGap(seg *segment, p []byte, start int64) {
+	if start >= int64(len(p)) {
+		return
+	}
+	gap := p[start:]
+	for len(gap) > blockBytes && allZero(gap[len(gap)-blockBytes:]) {
+		gap = gap[:len(gap)-blockBytes]
+	}
+	if gap = bytes.TrimRight(gap, "\x00"); len(gap) == 0 {
+		return
+	}
+	end := min(start+int64(padded(len(gap))), int64(len(p)))
+	begins := func(off int64) bool { return off+flushHeader <= end && !allZero(p[off:off+wordBytes]) }
+	s.rubbish = append(s.rubbish, region{seg, start, end, begins(start) || begins(wholeBlocks(start))})
+}
+
+// add checks and records a flush with an intact header, and returns the offset of its end. p are the bytes of its segment.
+func (s *scan) add(f found, p []byte) (end int64) {
+	end = f.off + f.size()
+	if end > int64(len(p)) {
+		f.damage = &Damage{File: segmentName(f.seg.number), Offset: f.off, Flush: f.number, Record: "flush",
+			Expected: fmt.Sprintf("%d bytes", f.size()), Found: fmt.Sprintf("%d, then the file ends", int64(len(p))-f.off)}
+	} else {
+		f.damage = checkFlush(p[f.off:end], &f.flushHead, f.seg.number, f.off)
+		f.unfinished = allZero(p[end-wordBytes : end])
+	}
+	if f.damage == nil {
+		s.rep.Flushes++
+		s.rep.Bytes += f.size()
+	}
+	s.flushes = append(s.flushes, f)
+	return end
 }
 
 // allZero reports whether p, which is a block at most, contains only zeros.
@@ -151,22 +206,23 @@ func (s *scan) addRubbish(seg *segment, off int64, begun bool) {
 // numbers. If one lies in an earlier segment than its predecessor, a later life has dropped it and used its number
 // again.
 func (s *scan) replay() error {
-	numbers := []uint64{}
-	copies := map[uint64][]int{}
+	order := make([]int, 0, len(s.flushes)) // of the intact flushes that remain
 	for i := range s.flushes {
-		if f := &s.flushes[i]; f.damage == nil {
-			if copies[f.number] == nil {
-				numbers = append(numbers, f.number)
-			}
-			copies[f.number] = append(copies[f.number], i)
+		if s.flushes[i].damage == nil {
+			order = append(order, i)
 		}
 	}
-	slices.Sort(numbers)
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(s.flushes[a].number, s.flushes[b].number), a-b) })
 	var prev *found
 	from := uint64(0) // segment of the last flush that was not a later copy
 	expected := uint64(1)
-	for _, n := range numbers {
-		f := s.choose(copies[n], &from)
+	for len(order) > 0 {
+		n, copies := s.flushes[order[0]].number, 1
+		for copies < len(order) && s.flushes[order[copies]].number == n {
+			copies++
+		}
+		f := s.choose(order[:copies], &from)
+		order = order[copies:]
 		if f == nil {
 			continue
 		}
@@ -222,14 +278,24 @@ func (s *scan) choose(copies []int, from *uint64) (f *found) {
 	return f
 }
 
+// aheadBytes is the size of the reads of packed flushes, most of which are too short for a read of their own.
+const aheadBytes = 256 << 10
+
 // reread reads an intact flush again and checks it again, because a disk may return other bytes now. Then this start
 // fails, and the next one treats the flush as damaged.
 func (s *scan) reread(f *found) ([]byte, error) {
-	p, err := s.l.read(f.seg, f.off, f.size(), s.buf)
-	if err != nil {
-		return nil, err
+	if f.seg != s.held.seg || f.off < s.held.start || f.off+f.size() > s.held.end {
+		n := f.size()
+		if f.flags&flagPacked != 0 {
+			n = max(n, min(aheadBytes, f.seg.size-f.off))
+		}
+		p, err := s.l.read(f.seg, f.off, n, s.buf)
+		if err != nil {
+			return nil, err
+		}
+		s.buf, s.held = p, region{seg: f.seg, start: f.off, end: f.off + n}
 	}
-	s.buf = p
+	p := s.buf[f.off-s.held.start:][:f.size()]
 	h, ok := parseHead(p, f.salt, f.seg.number, f.off)
 	if !ok || h != f.flushHead {
 		return nil, &Damage{File: segmentName(f.seg.number), Offset: f.off, Flush: f.number, Record: "flush header", Expected: "the header read before", Found: "other bytes"}
@@ -258,7 +324,7 @@ func (s *scan) records(p []byte, seg *segment, off int64) {
 	joins, joined := Group(0), false
 	for at := 0; at < len(p); {
 		var r record
-		if !parseRecord(p[at:], &r) {
+		if !decodeRecord(p[at:], &r) {
 			panic(fmt.Sprintf("persist: no record at %d of an intact flush", at))
 		}
 		s.record(&r, seg, off+int64(at), joined && joins == r.group, nil)

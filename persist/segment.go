@@ -9,15 +9,19 @@ import (
 	"duva/persist/vfs"
 )
 
-// A segment is one file of the log: a header of 4 KiB, then flushes. The log fills it with zeros before it uses it. The
-// first flush begins with a table of all replicas, so that the log can delete earlier segments.
+// A segment is one file of the log: a header of 4 KiB, then flushes. The first flush begins with a table of all
+// replicas, so that the log can delete earlier segments.
+//
+// The flushes of version 2 are padded, and the log fills the file with zeros before it uses it, which makes each sync cheaper. The
+// flushes of version 3 are packed, and the log only reserves the space.
 //
 //	magic u64 | version u32 | salt u32 | replid 20 | node id 20 | shards u32 | number u64 | life u32 | 0 |
 //	crc u32 at 4092
 const (
-	segmentMagic   = 0x316765732d617664 // "dva-seg1"
-	segmentVersion = 2
-	maxSegment     = 4<<30 - blockBytes // offsets in a segment have 32 bits
+	segmentMagic  = 0x316765732d617664 // "dva-seg1"
+	paddedVersion = 2
+	packedVersion = 3
+	maxSegment    = 4<<30 - blockBytes // offsets in a segment have 32 bits
 )
 
 func segmentName(number uint64) string { return fmt.Sprintf("log/%d.seg", number) }
@@ -56,6 +60,20 @@ type segment struct {
 	salt   uint32
 	file   vfs.File // nil until first used, then open until the segment is deleted
 	blank  bool     // a scan found only zeros after the header
+	packed bool
+}
+
+// flags returns the flags that all flushes of the segment have.
+func (s *segment) flags() uint16 {
+	if s.packed {
+		return flagPacked
+	}
+	return 0
+}
+
+// holds reports whether the segment has room for a flush with so many bytes of records.
+func (s *segment) holds(records int) bool {
+	return s.end+flushBytes(int64(records), s.flags()) <= s.size
 }
 
 type segmentHead struct {
@@ -63,12 +81,16 @@ type segmentHead struct {
 	id     Identity
 	number uint64
 	life   uint32
+	packed bool
 }
 
 func (h *segmentHead) encode() []byte {
 	p, le := make([]byte, blockBytes), binary.LittleEndian
 	le.PutUint64(p, segmentMagic)
-	le.PutUint32(p[8:], segmentVersion)
+	le.PutUint32(p[8:], paddedVersion)
+	if h.packed {
+		le.PutUint32(p[8:], packedVersion)
+	}
 	le.PutUint32(p[12:], h.salt)
 	h.id.encode(p[:16])
 	le.PutUint64(p[60:], h.number)
@@ -93,14 +115,15 @@ func parseSegment(p []byte, number uint64) (h segmentHead, ok bool, err error) {
 	if le.Uint64(p) != segmentMagic || le.Uint32(p[blockBytes-4:]) != sumOf(p[:blockBytes-4]) {
 		return h, false, nil
 	}
-	if v := le.Uint32(p[8:]); v != segmentVersion {
-		return h, false, fmt.Errorf("%s: version %d, want %d: %w", segmentName(number), v, segmentVersion, ErrVersion)
+	v := le.Uint32(p[8:])
+	if v != paddedVersion && v != packedVersion {
+		return h, false, fmt.Errorf("%s: version %d, want %d or %d: %w", segmentName(number), v, paddedVersion, packedVersion, ErrVersion)
 	}
-	h = segmentHead{salt: le.Uint32(p[12:]), number: le.Uint64(p[60:]), life: le.Uint32(p[68:]), id: parseIdentity(p[16:])}
+	h = segmentHead{salt: le.Uint32(p[12:]), number: le.Uint64(p[60:]), life: le.Uint32(p[68:]), id: parseIdentity(p[16:]), packed: v == packedVersion}
 	return h, h.number == number && h.salt != 0, nil
 }
 
-// Preparation is the work of creating the next segment, or of making it longer: it fills the file with zeros, and syncs the
+// Preparation is the work of creating the next segment, or of making it longer: it takes the space on the disk, and syncs the
 // file and its name. Run does not use the Log, so another actor may call it while the Log continues. Afterwards pass the Preparation
 // to Log.Prepared.
 type Preparation struct {
@@ -122,7 +145,7 @@ func (p *Preparation) Run() {
 
 // grow makes a prepared segment longer. If the disk has room for only a part, grow leaves that room to others.
 func (s *segment) grow(size int64) error {
-	err := lengthen(s.file, size)
+	err := lengthen(s.file, size, s.packed)
 	if err == nil {
 		s.size = size
 	} else if errors.Is(err, vfs.ErrNoSpace) {
@@ -138,7 +161,7 @@ func (p *Preparation) make() (*segment, error) {
 	}
 	_, err = f.WriteAt(p.head.encode(), 0)
 	if err == nil {
-		err = lengthen(f, p.size)
+		err = lengthen(f, p.size, p.head.packed)
 	}
 	if err == nil {
 		err = p.disk.SyncDir("log")
@@ -148,11 +171,15 @@ func (p *Preparation) make() (*segment, error) {
 		p.disk.Remove(segmentName(p.head.number)) // frees the space at once; the next start would also delete it
 		return nil, err
 	}
-	return &segment{number: p.head.number, size: p.size, end: blockBytes, salt: p.head.salt, file: f}, nil
+	return &segment{number: p.head.number, size: p.size, end: blockBytes, salt: p.head.salt, file: f, packed: p.head.packed}, nil
 }
 
-func lengthen(f vfs.File, size int64) error {
-	if err := f.Allocate(size); err != nil {
+func lengthen(f vfs.File, size int64, packed bool) error {
+	extend := vfs.File.Allocate
+	if packed {
+		extend = vfs.Reserve
+	}
+	if err := extend(f, size); err != nil {
 		return err
 	}
 	return f.Sync()
@@ -168,7 +195,7 @@ func (l *Log) roll() error {
 			rows++
 		}
 	}
-	next, err := l.nextSegment(blockBytes + flushBytes(int64(len(l.table)+l.Pending())))
+	next, err := l.nextSegment(blockBytes + flushBytes(int64(len(l.table)+l.Pending()), 0))
 	if err != nil {
 		return fmt.Errorf("next segment: %w", err)
 	}
@@ -232,7 +259,16 @@ const preparedParts = 32
 func (l *Log) preparation(size int64) *Preparation {
 	l.numbered++
 	return &Preparation{disk: l.disk, size: min(size, maxSegment),
-		head: segmentHead{salt: l.rand.Uint32() | 1, id: l.super.id, number: l.numbered, life: l.super.life}}
+		head: segmentHead{salt: l.rand.Uint32() | 1, id: l.super.id, number: l.numbered, life: l.super.life, packed: l.packs()}}
+}
+
+// Pack sets Options.Packed. It takes effect with the next segment that the log creates.
+func (l *Log) Pack() { l.opt.Packed = true }
+
+// packs reports whether a new segment is packed. A start that follows a weak policy may have to write many short flushes again, which
+// would take too much room if they were padded.
+func (l *Log) packs() bool {
+	return l.opt.Packed && (l.opt.Fsync != FsyncAlways || l.opening != nil && l.opening.weak)
 }
 
 // Prepared adds the segment of a Preparation whose Run has ended. ErrNoSpace means that the disk has no room for the

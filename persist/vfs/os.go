@@ -237,7 +237,7 @@ var locked sync.Map // keys: *os.File
 type osFile struct {
 	*os.File
 	sync      func(*os.File) error
-	allocated *atomic.Int64 // Allocate has extended the file to this size
+	allocated *atomic.Int64 // Allocate or Reserve has extended the file to this size
 }
 
 func (f osFile) Size() (int64, error) {
@@ -266,15 +266,20 @@ func (f osFile) Sync() error {
 // zeros are the bytes that Allocate writes at once.
 var zeros [1 << 20]byte
 
-func (f osFile) Allocate(size int64) error {
+func (f osFile) Allocate(size int64) error { return f.extend(size, true) }
+func (f osFile) Reserve(size int64) error  { return f.extend(size, false) }
+
+// extend takes the space for a file of size bytes. It writes zeros there if fill is true, or if the system cannot reserve space.
+func (f osFile) extend(size int64, fill bool) error {
 	old, err := f.Size()
 	if err != nil || size <= old {
 		return err
 	}
-	if err := reserve(f.File, old, size-old); err != nil {
+	reserved, err := reserve(f.File, old, size-old)
+	if err != nil {
 		return &fs.PathError{Op: "allocate", Path: f.Name(), Err: err}
 	}
-	for at := old; at < size; {
+	for at := old; at < size && (fill || !reserved); {
 		n, err := f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at)
 		if err != nil {
 			return err

@@ -23,14 +23,13 @@ func datasync(f *os.File) error {
 	}
 }
 
-// reserve reserves space for size bytes, if possible in one piece. If the file system does not support that, the zeros
-// that Allocate writes take the space.
-func reserve(f *os.File, off, size int64) error {
-	err := again(func() error { return syscall.Fallocate(int(f.Fd()), 0, off, size) })
+// reserve reserves space for size bytes, if possible in one piece. It reports whether the file system supports that.
+func reserve(f *os.File, off, size int64) (reserved bool, err error) {
+	err = again(func() error { return syscall.Fallocate(int(f.Fd()), 0, off, size) })
 	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }
 
 // copyAccess gives an open file the owner, group and permissions of another file, as far as the system allows. Only

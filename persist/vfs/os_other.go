@@ -12,7 +12,7 @@ func datasync(f *os.File) error { return f.Sync() }
 func writeQuickly(*os.File, []byte, int64) bool { return false }
 
 // reserve does nothing: the zeros that Allocate writes take the space.
-func reserve(*os.File, int64, int64) error { return nil }
+func reserve(*os.File, int64, int64) (reserved bool, err error) { return false, nil }
 
 // copyAccess gives an open file the permissions of another file.
 func copyAccess(f *os.File, from fs.FileInfo) { _ = f.Chmod(from.Mode().Perm()) }
