@@ -20,6 +20,18 @@ type check struct {
 	buf    []byte   // the last chunk
 	chunks []uint32 // CRC-32C of each chunk so far
 	then   func(chunks []uint32, err error)
+
+	own           bool   // see readBack
+	written, read uint32 // if own: CRC-32C of the bytes that were written, and of those read so far
+}
+
+// matches reports whether the whole file has the expected checksum. If the file is new, it completes its record.
+func (c *check) matches() bool {
+	if c.own {
+		c.ref.Sum = c.sum.Sum64()
+		return c.read == c.written
+	}
+	return c.sum.Sum64() == c.ref.Sum
 }
 
 // chunkOf returns the range of bytes that a chunk has in its file.
@@ -36,16 +48,26 @@ const sliceBytes = 4 << 20
 
 // verify reads a file, compares it with its record, and calls then with the checksums of its chunks.
 func (s *snapshotter) verify(w *work, name string, r *raft.SnapRef, then func(chunks []uint32, err error)) {
+	s.begin(w, name, &check{ref: r, then: then})
+}
+
+// readBack is verify for a file that this node has just written, and sets the Sum of its record. It compares the CRC-32C of the bytes,
+// which the processor computes ten times as fast as the CRC-64 of the record.
+func (s *snapshotter) readBack(w *work, name string, r *raft.SnapRef, written uint32, then func(chunks []uint32, err error)) {
+	s.begin(w, name, &check{ref: r, then: then, own: true, written: written})
+}
+
+// begin opens the file of a check, and verifies its first slice.
+func (s *snapshotter) begin(w *work, name string, c *check) {
 	w.stop()
-	c := &check{ref: r, sum: crc64.New(crcTable), then: then}
-	w.check = c
+	w.check, c.sum = c, crc64.New(crcTable)
 	file, err := s.host.opt.Ports.Disk.Open(name, vfs.Read)
 	if err != nil {
 		c.end(err)
 		return
 	}
 	c.file = file
-	if size, err := file.Size(); err != nil || uint64(size) != r.Bytes {
+	if size, err := file.Size(); err != nil || uint64(size) != c.ref.Bytes {
 		c.end(errors.Join(err, errSnapshot))
 		return
 	}
@@ -59,7 +81,7 @@ func (s *snapshotter) proceed(c *check) {
 	}
 	for read := uint64(0); read < sliceBytes; {
 		if len(c.chunks) == int(c.ref.Chunks) {
-			if c.sum.Sum64() != c.ref.Sum {
+			if !c.matches() {
 				c.end(errSnapshot)
 				return
 			}
@@ -77,6 +99,9 @@ func (s *snapshotter) proceed(c *check) {
 			return
 		}
 		c.sum.Write(c.buf)
+		if c.own {
+			c.read = crc32.Update(c.read, castagnoli, c.buf)
+		}
 		c.chunks = append(c.chunks, crc32.Checksum(c.buf, castagnoli))
 		read += to - from
 		s.host.sys.Yield() // clients must not wait for a whole slice

@@ -2,8 +2,7 @@ package replica
 
 import (
 	"errors"
-	"hash"
-	"hash/crc64"
+	"hash/crc32"
 	"path"
 
 	"duva/persist/vfs"
@@ -14,7 +13,8 @@ import (
 type taking struct {
 	snapTask
 	file  *vfs.Replacement // nil before the first part, and after an error
-	sum   hash.Hash64
+	begun bool
+	sum   uint32 // CRC-32C of the bytes so far
 	bytes int64
 	err   error // the file failed: further parts are ignored
 }
@@ -65,7 +65,7 @@ func (s *snapshotter) write(t *taking, p *Part) error {
 	if p.Err != nil {
 		return p.Err
 	}
-	if t.sum == nil {
+	if !t.begun {
 		f := s.fileOf(t.group.id)
 		if t.epoch < f.epoch {
 			return errStopped
@@ -80,10 +80,10 @@ func (s *snapshotter) write(t *taking, p *Part) error {
 		if err != nil {
 			return err
 		}
-		t.file, t.sum = file, crc64.New(crcTable)
+		t.file, t.begun = file, true
 	}
 	n, err := t.file.Write(p.Data)
-	t.sum.Write(p.Data[:n])
+	t.sum = crc32.Update(t.sum, castagnoli, p.Data[:n])
 	t.bytes += int64(n)
 	return err
 }
@@ -98,10 +98,10 @@ func (s *snapshotter) taken(t *taking, state uint64) {
 	}
 	t.file = nil
 	f, name, ref := s.fileOf(t.group.id), nameOf(t.group.id, &t.order.Ref), t.order.Ref
-	ref.Bytes, ref.Sum, ref.State = uint64(t.bytes), t.sum.Sum64(), state
+	ref.Bytes, ref.State = uint64(t.bytes), state
 	ref.Chunks = uint32(max(1, (t.bytes+int64(s.host.opt.ChunkBytes)-1)/int64(s.host.opt.ChunkBytes)))
 	f.own = work{}
-	s.verify(&f.own, name, &ref, func(chunks []uint32, err error) {
+	s.readBack(&f.own, name, &ref, t.sum, func(chunks []uint32, err error) {
 		if s.host.cutFailed.Store(err != nil && err != errStopped); err != nil {
 			s.failed(&t.snapTask, errors.Join(err, s.host.opt.Ports.Disk.Remove(name)))
 			return
