@@ -138,6 +138,7 @@ func (j *Journal) open(cfg *config.Config, ports *JournalPorts) (*persist.Log, e
 	opt := persist.Options{
 		New:  persist.Identity{Repl: randomID(sys), Node: randomID(sys)},
 		Boot: ports.Boot, Seed: sys.Uint64(), Fsync: policyOf(cfg.Fsync), SegmentBytes: journalSegment, SnapshotBytes: int64(ports.Growth), Short: true,
+		Packs: func() bool { return true }, // a server alone has the highest level
 	}
 	if ports.Log != nil {
 		opt = ports.Log(opt)

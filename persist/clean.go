@@ -32,18 +32,11 @@ func (l *Log) cramped() bool { return l.noRoom || !l.fits() }
 // excess returns the number of bytes by which the log exceeds three quarters of its aim.
 func (l *Log) excess() int64 { return l.Bytes() - l.aim()/4*3 }
 
-// Wanted appends the groups that should take a snapshot now: those with many entries since their last snapshot and,
+// Wanted appends the groups that should take a snapshot now: those whose entries would take long to replay and,
 // when the log nears its aim, those with entries in its oldest quarter. Wanted does not name a group again before
 // the log has written another half of its aim. But if the log is too long or the disk is full, clients cannot write,
 // and Wanted names the group again at the next call.
 func (l *Log) Wanted(all []Group) []Group {
-	replicas := int64(0)
-	for _, m := range l.order {
-		if m.Replica != 0 {
-			replicas++
-		}
-	}
-	base := min(l.opt.SnapshotBytes, l.opt.MaxBytes/(4*max(replicas, 1)))
 	old := l.segments[max(1, len(l.segments)/4)-1].number
 	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.aim()/2
 	again := (room.Full || room.Long || room.Short) && l.written == l.wanted
@@ -53,11 +46,7 @@ func (l *Log) Wanted(all []Group) []Group {
 			m.asked > 0 && l.written-m.asked < pause && !again {
 			continue
 		}
-		limit := base
-		if m.Snap != nil {
-			limit = max(base, int64(m.Snap.Bytes))
-		}
-		if m.since > limit || pressed && m.oldest().number <= old {
+		if m.since > l.replayLimit(m) || pressed && m.oldest().number <= old {
 			m.asked = max(l.written, 1)
 			all = append(all, m.Group)
 		}
@@ -65,11 +54,23 @@ func (l *Log) Wanted(all []Group) []Group {
 	return all
 }
 
+// replayLimit returns the size of the entries above which a start would spend too long on a replica. Loading a large snapshot takes long
+// anyway, so it allows more entries.
+func (l *Log) replayLimit(m *replica) int64 {
+	if m.Snap == nil {
+		return l.opt.SnapshotBytes
+	}
+	return max(l.opt.SnapshotBytes, 2*int64(m.Snap.Bytes))
+}
+
 // Clean deletes the oldest segments while the log nears its aim, or always with Options.Short, if no replica needs them. A replica needs the
 // entries above its floor; the rest of its state is in the table of each later segment. A replica in Votes doubt keeps
 // all segments, as evidence. After a crash at any point the log can still be opened. Clean syncs three times, however many segments it
 // deletes: with two syncs for each, the log of a slow disk would stand still for seconds.
 func (l *Log) Clean() error {
+	if l.syncing.file != nil {
+		return l.err
+	}
 	if err := l.tighten(); err != nil {
 		return err
 	}

@@ -266,7 +266,7 @@ func TestLargeSnapshotsAreRare(t *testing.T) {
 	s.Snap.Bytes = 5000
 	flush(t, l, s)
 	assert.Equal(t, opt.MaxBytes+10_000, l.Budget())
-	for l.replicas[1].since < 4900 {
+	for l.replicas[1].since < 9900 {
 		flush(t, l, a.add(strings.Repeat("x", 60)))
 		require.Empty(t, l.Wanted(nil), "%d bytes of entries", l.replicas[1].since)
 	}

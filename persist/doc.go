@@ -20,8 +20,8 @@
 //		err = log.Clean()
 //	}
 //
-// The owner also calls Prepare to create the next segment in advance, Sync every second under FsyncEverySec, Mark after
-// a second without writes, and Sweep to delete old snapshots. It calls Measure every second, and appends only the entries
+// The owner also calls Prepare to create the next segment in advance, Sync or BeginSync every second under FsyncEverySec, Mark
+// after a second without writes, and Sweep to delete old snapshots. It calls Measure every second, and appends only the entries
 // that Room allows: so the log follows the size of the data and of the disk, and always has room for its snapshots.
 //
 // # Terms
@@ -38,10 +38,10 @@
 //
 //	lock                      locked by the process
 //	super                     the superblock, two slots of 4 KiB: identity, life, oldest segment, watermark, policy
-//	log/<number>.seg          the segments: up to 64 MiB each, filled with zeros before use
+//	log/<number>.seg          the segments: up to 64 MiB each
 //	snap/<group>/<index>-<term>.rdb
 //
-//	segment                                    flush
+//	segment                                    padded flush
 //	+------------------------------+           +-----------+ 4 KiB boundary
 //	| header, 4 KiB                |           | header 48 | number, synced, bytes, groups, crc
 //	+------------------------------+           | records   | each: header 40, data, 0 to 7 zeros
@@ -50,6 +50,13 @@
 //	| flush                        |           | trailer 32| number, groups, crc of all headers
 //	+------------------------------+           +-----------+ 4 KiB boundary
 //	| zeros                        |
+//
+// A segment of version 2 has padded flushes and is filled with zeros before use, so that a sync writes one block and no metadata.
+// Under the weak policies the log creates segments of version 3 if Options.Packs allows it. Their space is only reserved, and their
+// flushes are packed: they have no zeros, and only the first one after a sync begins at a boundary. A log may have both versions.
+//
+//	| flush | flush | flush | zeros   | flush | flush | flush | flush | flush | zeros
+//	^ boundary              ^ sync    ^ boundary                  ^ boundary
 //
 // All numbers are little-endian, and all checksums are CRC-32C. The comments of flushHeader, recordHeader, segmentMagic
 // and super show the fields. The data of a record has its own checksum. The checksums of a flush's header and trailer
@@ -70,7 +77,7 @@
 // # Durable
 //
 //	FsyncAlways    Flush syncs before it returns
-//	FsyncEverySec  the owner calls Sync every second
+//	FsyncEverySec  the owner syncs every second, and may go on writing meanwhile: see Syncing
 //	FsyncNo        the log syncs when a segment is full
 //
 // Under every policy Flush syncs at once if it changes a term, a vote, a replica or a doubt. It then also moves the
@@ -109,7 +116,7 @@
 // Writing and scanning apply the same records with the same code (take, in apply.go). A scan therefore finds the state
 // that the log had when it wrote them.
 //
-// Each flush is one write, and the next flush begins after its sync. Overlapping writes would gain little, because a
+// Each flush is one write, and under FsyncAlways the next flush begins after its sync. Overlapping writes would gain little, because a
 // flush contains all Saves that wait, and they would make a torn flush indistinguishable from a damaged one.
 //
 // A torn flush causes no doubt, because a replica in doubt cannot elect a leader while another one is down. This has a

@@ -59,11 +59,16 @@ type player struct {
 	after map[uint64][]State // the states after each flush, by its number
 	acked uint64             // number of the last flush known to be durable
 	lives uint64
+
+	packsFrom uint64 // the first life that may write packed segments; 0: none may
 }
 
 func (p *player) open() error {
 	p.lives++
 	p.opt.Seed = p.lives
+	if p.lives == p.packsFrom {
+		p.opt.Packs = yes
+	}
 	l, rep, err := Open(p.disk, p.opt)
 	if err != nil {
 		return err
@@ -148,6 +153,9 @@ func (p *player) step(s step, text string) error {
 		p.opt.Fsync = (p.opt.Fsync + 1) % 3
 		defer func() { p.acked = p.log.Durable() }()
 		return p.log.SetFsync(p.opt.Fsync)
+	case "sync":
+		defer func() { p.acked = p.log.Durable() }()
+		return p.log.Sync()
 	case "kill":
 		p.disk.Kill()
 		return p.open()

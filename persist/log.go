@@ -25,14 +25,17 @@ type Options struct {
 	Boot          [16]byte // id of the running kernel; if it has changed, the page cache is lost
 	SegmentBytes  int64    // greatest size of a segment, 64 MiB by default; a larger flush gets a segment of its own size
 	MaxBytes      int64    // 1 GiB by default; see Budget. The log aims at less, which follows the data and the disk: see Room
-	SnapshotBytes int64    // 16 MiB by default; Wanted asks for a snapshot when a group's entries exceed it
+	SnapshotBytes int64    // 64 MiB by default; Wanted asks for a snapshot when a group's entries exceed it and twice its last snapshot
 	FlushBytes    int      // 1 GiB by default; Append panics if more bytes than this wait for Flush
 	BufferBytes   int      // 8 MiB by default; Flush releases a larger buffer
 	LoadBytes     int64    // 256 KiB by default; Load reads about this many bytes at once
 	Short         bool     // Clean deletes each segment as soon as no replica here needs it: there are no peers that may lack its entries
-	Packed        bool     // weak policies write packed segments, which older releases cannot read; a log that has one sets this itself
 	Fsync         Policy
 	Seed          uint64 // source of the segments' salts; must differ for each life
+
+	// Packs reports whether the log may write packed segments under a weak policy, although older releases cannot read them. The
+	// log calls it for each new segment, unless Open has found a packed one. nil means no.
+	Packs func() bool
 
 	// Chain returns the hash of a log's prefix with one more entry, from the hash before it. The hash of an empty log
 	// is 0. A node uses raft.NextChain.
@@ -63,11 +66,16 @@ type Log struct {
 	records uint32
 	saves   int
 	groups  uint64
+	weighty bool   // an appended Save changes more than entries: see Waits
 	number  uint64 // number of the last flush written
 	durable uint64 // number of the last flush known to be durable
 	written int64  // bytes of all flushes of this life
 	wanted  int64  // written at the last call of Wanted
 	noRoom  bool   // the disk has no room for another segment
+	packed  bool   // Open has found a packed segment
+
+	syncing Syncing // the sync under way; zero if there is none
+	synced  int64   // written when the last sync began
 
 	space    space
 	measured int64 // written at the last call of Measure
@@ -99,6 +107,7 @@ func (l *Log) Append(s *Save) {
 		panic(fmt.Sprintf("persist: %d bytes wait for a flush", len(l.buf)))
 	}
 	m := l.replica(s.Group)
+	l.weighty = l.weighty || m.weighs(s)
 	switch {
 	case s.Drop != 0:
 		m.staged, m.stagedDoubt = 0, NoDoubt
@@ -176,28 +185,7 @@ func (l *Log) clear() {
 		l.buf = make([]byte, flushHeader, blockBytes)
 	}
 	l.buf = l.buf[:flushHeader]
-	l.records, l.saves, l.groups = 0, 0, 0
-}
-
-// Sync makes all flushes durable. After an error they may be lost, and the node must stop.
-func (l *Log) Sync() error {
-	if l.err != nil || l.durable == l.number {
-		return l.err
-	}
-	if err := l.segment().file.Sync(); err != nil {
-		l.err = fmt.Errorf("log: %w", err)
-		return l.err
-	}
-	l.durable = l.number
-	l.endBlock()
-	return nil
-}
-
-// endBlock makes the next flush begin in a new block, because a torn write may damage all of its block.
-func (l *Log) endBlock() {
-	seg := l.segment()
-	gap := wholeBlocks(seg.end) - seg.end
-	seg.end, l.written = seg.end+gap, l.written+gap
+	l.records, l.saves, l.groups, l.weighty = 0, 0, 0, false
 }
 
 // Number returns the number of the last flush written, and Durable that of the last flush known to be durable.

@@ -41,7 +41,7 @@ type Report struct {
 func Open(disk vfs.Disk, opt Options) (*Log, *Report, error) {
 	opt.SegmentBytes = max(cmp.Or(opt.SegmentBytes, 64<<20), 2*blockBytes)
 	opt.MaxBytes = cmp.Or(opt.MaxBytes, 1<<30)
-	opt.SnapshotBytes = cmp.Or(opt.SnapshotBytes, 16<<20)
+	opt.SnapshotBytes = cmp.Or(opt.SnapshotBytes, 64<<20)
 	opt.FlushBytes = cmp.Or(opt.FlushBytes, 1<<30)
 	opt.BufferBytes = cmp.Or(opt.BufferBytes, 8<<20)
 	opt.LoadBytes = cmp.Or(opt.LoadBytes, 256<<10)

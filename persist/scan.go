@@ -70,7 +70,7 @@ func (s *scan) read(bad int) error {
 	for i := range s.flushes {
 		f := &s.flushes[i]
 		s.life = max(s.life, f.life)
-		l.opt.Packed = l.opt.Packed || f.flags&flagPacked != 0
+		l.packed = l.packed || f.flags&flagPacked != 0
 		s.durable = max(s.durable, f.number-min(f.number, uint64(f.synced)))
 	}
 	return nil
@@ -99,7 +99,7 @@ func (s *scan) segment(seg *segment, owner bool) (known bool, err error) {
 	}
 	if ok {
 		seg.salt, seg.packed, s.life = head.salt, head.packed, max(s.life, head.life)
-		l.opt.Packed = l.opt.Packed || seg.packed
+		l.packed = l.packed || seg.packed
 	}
 	before := len(s.flushes) + len(s.rubbish)
 	intact := s.rep.Flushes

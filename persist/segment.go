@@ -262,13 +262,11 @@ func (l *Log) preparation(size int64) *Preparation {
 		head: segmentHead{salt: l.rand.Uint32() | 1, id: l.super.id, number: l.numbered, life: l.super.life, packed: l.packs()}}
 }
 
-// Pack sets Options.Packed. It takes effect with the next segment that the log creates.
-func (l *Log) Pack() { l.opt.Packed = true }
-
 // packs reports whether a new segment is packed. A start that follows a weak policy may have to write many short flushes again, which
 // would take too much room if they were padded.
 func (l *Log) packs() bool {
-	return l.opt.Packed && (l.opt.Fsync != FsyncAlways || l.opening != nil && l.opening.weak)
+	weak := l.opt.Fsync != FsyncAlways || l.opening != nil && l.opening.weak
+	return weak && (l.packed || l.opt.Packs != nil && l.opt.Packs())
 }
 
 // Prepared adds the segment of a Preparation whose Run has ended. ErrNoSpace means that the disk has no room for the

@@ -11,7 +11,8 @@ import (
 	"duva/raft"
 )
 
-// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, logRest, logTick, logWatch, newPolicy or ending.
+// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, syncEnded, logRest, logRetry, logTick, logWatch,
+// newPolicy or ending.
 type logMessage interface{ toLog() }
 
 // batch holds the Saves of one flush. There is one: the driver fills it, the log actor writes it and sends it back.
@@ -137,7 +138,7 @@ func (l *Limits) logMailbox() int { return l.Loads + 16 }
 // Mailbox: the driver bounds its reads, and there is one batch. If the disk is slow, the raft machines refuse proposals
 // at their byte limits, and still answer heartbeats.
 //
-// Its turns wait for the disk. An error of the disk stops the node: see Host.fail.
+// Its turns wait for the disk, except for the sync of each second: see syncer. An error of the disk stops the node: see Host.fail.
 type logActor struct {
 	host   *Host
 	log    *persist.Log
@@ -155,6 +156,9 @@ type logActor struct {
 	checked   uint64
 	maker     actor.Ref[*persist.Preparation]
 
+	sync   syncState
+	syncer actor.Ref[*persist.Syncing]
+
 	allowed  allowance // the last one that the driver has got
 	watching bool      // a logWatch is on its way
 	stuck    int       // see watch
@@ -162,7 +166,11 @@ type logActor struct {
 }
 
 func newLogActor(h *Host, log *persist.Log) *logActor {
-	return &logActor{host: h, log: log, limits: h.opt.LogLimits, maker: actor.Spawn(h.sys, "segmentMaker", 2, actor.Receiver[*persist.Preparation](segmentMaker{h}))}
+	return &logActor{
+		host: h, log: log, limits: h.opt.LogLimits,
+		maker:  actor.Spawn(h.sys, "segmentMaker", 2, actor.Receiver[*persist.Preparation](segmentMaker{h})),
+		syncer: actor.Spawn(h.sys, "syncer", 2, actor.Receiver[*persist.Syncing](syncer{h})),
+	}
 }
 
 // Receive implements actor.Receiver.
@@ -184,9 +192,11 @@ func (a *logActor) Receive(m logMessage) {
 		a.load(m)
 	case preparedSegment:
 		a.prepared(m.p)
+	case syncEnded:
+		a.synced(m.s)
 	case logRest:
 		a.resting = false
-		a.host.flushing.Store(0)
+		a.host.flushing.Store(a.sync.began)
 	case logRetry:
 		a.flush()
 	case logWatch:
@@ -194,8 +204,7 @@ func (a *logActor) Receive(m logMessage) {
 	case logTick:
 		a.tick()
 	case newPolicy:
-		a.waitsForDisk()
-		a.check(a.log.SetFsync(*a.host.policy.Swap(nil)))
+		a.setPolicy()
 	case ending:
 		a.ending = true
 	}
@@ -203,15 +212,24 @@ func (a *logActor) Receive(m logMessage) {
 }
 
 // waitsForDisk records when the log actor began to wait for its disk. The logRest that it sends itself clears the record
-// after this turn. Only one waits in the mailbox, so that the next batch always finds room.
+// after this turn. Only one waits in the mailbox, so that the next batch always finds room. The record of a sync stays until it ends.
 func (a *logActor) waitsForDisk() {
-	a.host.flushing.Store(max(1, int64(a.host.sys.Elapsed())))
-	a.resting = a.resting || a.host.log.Tell(logRest{})
+	if !a.sync.running() {
+		a.host.flushing.Store(a.now())
+		a.resting = a.resting || a.host.log.Tell(logRest{})
+	}
 }
+
+// now returns the present time as a value of Host.flushing.
+func (a *logActor) now() int64 { return max(1, int64(a.host.sys.Elapsed())) }
 
 // flush writes the Saves of the batch and reports them to their groups.
 func (a *logActor) flush() {
 	a.idle = 0
+	if a.sync.running() && (a.log.Waits() || a.sync.overdue(a.now())) {
+		a.sync.batch, a.batch = a.batch, nil
+		return
+	}
 	a.waitsForDisk()
 	w := a.host.opt.Ports.Watch
 	if w != nil {
@@ -234,6 +252,9 @@ func (a *logActor) flush() {
 		w.Flushed(a.log)
 	}
 	a.keepHouse(a.tellSaved())
+	if a.log.Fsync() == persist.FsyncEverySec && a.log.Behind() {
+		a.beginSync()
+	}
 }
 
 // tellSaved sends the batch back, and deletes snapshot files that are no longer needed. It reports whether there are
@@ -298,20 +319,20 @@ func (a *logActor) tick() {
 	a.host.slowest.Store(int64(a.slowest))
 	a.slowest = 0
 	a.watchData()
-	// On a full disk, a start has no room to write many flushes again.
-	if (a.log.Fsync() == persist.FsyncEverySec || a.allowed.full) && a.log.Durable() < a.log.Number() {
-		a.waitsForDisk()
-		if a.check(a.log.Sync()) {
-			return
-		}
+	if a.sync.running() {
+		a.sync.next = true
+	} else {
+		a.idle++
 	}
-	a.idle++
 	if a.idle == 2 && a.check(a.log.Mark()) {
 		return
 	}
 	a.log.Measure(a.host.diskLimit.Load())
 	a.tellRoom()
 	a.keepHouse(a.idle == 2 || a.allowed.full)
+	if a.log.Fsync() == persist.FsyncEverySec || a.allowed.full { // on a full disk, a start has no room to write many flushes again
+		a.beginSync()
+	}
 }
 
 // check reports whether err is an error of the log. If so, it stops the node.
@@ -323,10 +344,10 @@ func (a *logActor) check(err error) bool {
 	return err != nil
 }
 
-// end closes the log after the driver and the snapshotter have ended. It first waits for the segmentMaker, because the
-// next owner of the directory may create a segment of the same name.
+// end closes the log after the driver and the snapshotter have ended. It first waits for the syncer, and for the segmentMaker,
+// because the next owner of the directory may create a segment of the same name.
 func (a *logActor) end() {
-	if !a.ending || a.ended || a.preparing {
+	if !a.ending || a.ended || a.preparing || a.sync.running() {
 		return
 	}
 	a.ended = true

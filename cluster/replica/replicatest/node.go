@@ -118,6 +118,7 @@ func (n *node) start() {
 		New: persist.Identity{Repl: replID, Node: n.id, Shards: p.Groups}, Boot: n.boot(),
 		SegmentBytes: p.SegmentBytes, MaxBytes: p.logMax(), SnapshotBytes: p.SnapshotLog,
 		BufferBytes: p.Limits.BufferBytes, LoadBytes: int64(p.Limits.LoadBytes), Fsync: p.fsync(), Seed: p.Seed<<8 ^ uint64(n.i)<<4 ^ n.lives,
+		Packs: func() bool { return n.lives > p.Seed%3 }, // so logs have segments of both kinds
 	})
 	if err == nil {
 		n.host, err = replica.New(n.sim.System(), log, opt)

@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"time"
+
+	"duva/persist"
+)
+
+// Under FsyncEverySec the syncer waits for the disk, and the log actor goes on writing. The log allows one sync at a time, so a flush
+// that needs its own, a new policy and the end wait until the syncer has finished. All flushes wait for a sync that takes more than
+// a second. So a slow disk sets the pace, and a power cut loses two seconds at most.
+
+// syncState is the log actor's part of a sync that the syncer runs. The zero value means that there is none.
+type syncState struct {
+	began  int64  // see Host.flushing
+	next   bool   // the next sync is due
+	batch  *batch // its Saves are appended, and its flush waits for the sync
+	policy bool   // a new policy waits for it
+}
+
+func (s *syncState) running() bool { return s.began != 0 }
+
+// overdue reports whether the sync has taken so long that all flushes must wait for it.
+func (s *syncState) overdue(now int64) bool { return time.Duration(now-s.began) >= time.Second }
+
+// syncEnded returns a sync that the syncer has run.
+type syncEnded struct{ s *persist.Syncing }
+
+func (syncEnded) toLog() {}
+
+// syncer syncs the log. Its turns wait for the disk. Its mailbox has one message at most.
+type syncer struct{ host *Host }
+
+func (s syncer) Receive(sync *persist.Syncing) {
+	sync.Run()
+	s.host.log.Tell(syncEnded{sync})
+}
+
+// beginSync orders a sync from the syncer, unless one is under way or all flushes are durable.
+func (a *logActor) beginSync() {
+	if a.ended || a.sync.running() || a.log.Durable() == a.log.Number() {
+		return
+	}
+	a.sync.began = a.now()
+	a.host.flushing.Store(a.sync.began)
+	a.syncer.Tell(a.log.BeginSync())
+}
+
+// synced ends a sync, and does the work that has waited for it.
+func (a *logActor) synced(s *persist.Syncing) {
+	ended := a.sync
+	a.sync = syncState{}
+	a.host.flushing.Store(0)
+	if a.check(a.log.Synced(s)) {
+		return
+	}
+	if ended.policy {
+		a.setPolicy()
+	}
+	if ended.batch != nil {
+		a.batch = ended.batch
+		a.flush()
+	}
+	if !a.ended {
+		a.keepHouse(true) // Clean does nothing during a sync
+	}
+	if ended.next {
+		a.beginSync()
+	}
+}
+
+// setPolicy passes the latest policy to the log.
+func (a *logActor) setPolicy() {
+	if a.sync.running() {
+		a.sync.policy = true
+		return
+	}
+	a.waitsForDisk()
+	a.check(a.log.SetFsync(*a.host.policy.Swap(nil)))
+}
