@@ -52,6 +52,9 @@ func (d *weather) operation(op int, what, name string) {
 		took := 50*time.Microsecond + time.Duration(d.rand.Int64N(int64(d.syncMax))) + d.stall
 		n.w.sim.Spend(took)
 		n.flushes.held += took
+		if strings.HasPrefix(name, "log/") {
+			n.flushes.syncEnd = max(n.flushes.syncEnd, n.w.now()+took)
+		}
 		d.stall = 0
 	}
 	if kind, ok := d.fail[what]; ok && d.may(kind, what, name) {

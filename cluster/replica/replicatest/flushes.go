@@ -16,6 +16,7 @@ type flushesGhost struct {
 	since   []flushGhost                   // the later flushes, in order
 	cut     bool                           // the power has failed since the last life began
 	held    time.Duration                  // how long slow disks and pauses have kept the node from working
+	syncEnd time.Duration                  // when the last sync of a segment ends; held includes all of it from its beginning
 }
 
 type flushGhost struct {
@@ -37,7 +38,8 @@ func (f *flushesGhost) begin(n *node, number uint64, saves []persist.Save) {
 	for i := range saves {
 		hards[saves[i].Group] = saves[i].Hard
 	}
-	f.since = append(f.since, flushGhost{number: number, hards: hards, at: n.w.now(), held: f.held})
+	ahead := max(0, f.syncEnd-n.w.now()) // the next sync can begin only then
+	f.since = append(f.since, flushGhost{number: number, hards: hards, at: n.w.now(), held: f.held - ahead})
 }
 
 // end records that the newest flush is written. It may have been settled already, while the log moved its watermark.
