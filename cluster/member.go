@@ -178,7 +178,7 @@ func randomID(sys *actor.System) (id [20]byte) {
 // openLog opens the log on this server's disk. If there is none, it creates one for the given identity, or returns an
 // error that is fs.ErrNotExist if the identity is zero.
 func (m *Member) openLog(id persist.Identity) (*persist.Log, *persist.Report, error) {
-	opt := persist.Options{New: id, Boot: m.ports.Boot, Seed: m.sys.Uint64(), Fsync: policyOf(m.cfg.Fsync)}
+	opt := persist.Options{New: id, Boot: m.ports.Boot, Seed: m.sys.Uint64(), Fsync: policyOf(m.cfg.Fsync), Packs: m.packs}
 	if self := m.self.Load(); self != nil { // nil: the process is just starting
 		opt.Lives = uint32(self.Life)
 	}
