@@ -11,8 +11,8 @@ import (
 	"duva/raft"
 )
 
-// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, syncEnded, logRest, logRetry, logTick, logWatch,
-// newPolicy or ending.
+// logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, *syncOrder, syncEnded, logRest, logRetry, logTick,
+// logWatch, newPolicy or ending.
 type logMessage interface{ toLog() }
 
 // batch holds the Saves of one flush. There is one: the driver fills it, the log actor writes it and sends it back.
@@ -158,6 +158,7 @@ type logActor struct {
 
 	sync   syncState
 	syncer actor.Ref[*persist.Syncing]
+	orders []*syncOrder // wait for a sync, the oldest first
 
 	allowed  allowance // the last one that the driver has got
 	watching bool      // a logWatch is on its way
@@ -175,6 +176,10 @@ func newLogActor(h *Host, log *persist.Log) *logActor {
 
 // Receive implements actor.Receiver.
 func (a *logActor) Receive(m logMessage) {
+	if o, ok := m.(*syncOrder); ok { // it gets an answer even after the end
+		a.order(o)
+		return
+	}
 	if a.ended {
 		return
 	}
@@ -340,6 +345,7 @@ func (a *logActor) check(err error) bool {
 	if err != nil && !a.ended {
 		a.ended = true
 		a.host.fail(err)
+		a.serveOrders()
 	}
 	return err != nil
 }

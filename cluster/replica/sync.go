@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
+	"duva/actor"
 	"duva/persist"
 )
 
@@ -27,6 +29,38 @@ func (s *syncState) overdue(now int64) bool { return time.Duration(now-s.began) 
 type syncEnded struct{ s *persist.Syncing }
 
 func (syncEnded) toLog() {}
+
+// Sync makes all flushes durable that were written so far, whatever the policy. Then it calls done, in a turn of the log actor. synced is
+// false if the log has ended or failed. The caller bounds the number of calls under way.
+func (h *Host) Sync(done func(synced bool)) {
+	actor.After(h.sys, 0, h.log, logMessage(&syncOrder{done: done})) // a timer's message finds room in a full mailbox
+}
+
+// syncOrder is a call of Host.Sync.
+type syncOrder struct {
+	number uint64 // of the last flush that must be durable
+	done   func(synced bool)
+}
+
+func (*syncOrder) toLog() {}
+
+// order accepts a call of Host.Sync.
+func (a *logActor) order(o *syncOrder) {
+	o.number = a.log.Number()
+	a.orders = append(a.orders, o)
+	a.serveOrders()
+}
+
+// serveOrders ends the calls of Host.Sync whose flushes are durable or never will be, and begins a sync for the others.
+func (a *logActor) serveOrders() {
+	for len(a.orders) > 0 && (a.ended || a.orders[0].number <= a.log.Durable()) {
+		a.orders[0].done(!a.ended)
+		a.orders = slices.Delete(a.orders, 0, 1)
+	}
+	if len(a.orders) > 0 {
+		a.beginSync()
+	}
+}
 
 // syncer syncs the log. Its turns wait for the disk. Its mailbox has one message at most.
 type syncer struct{ host *Host }
@@ -67,6 +101,7 @@ func (a *logActor) synced(s *persist.Syncing) {
 	if ended.next {
 		a.beginSync()
 	}
+	a.serveOrders()
 }
 
 // setPolicy passes the latest policy to the log.

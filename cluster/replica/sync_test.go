@@ -66,3 +66,17 @@ func TestASnapshotAPolicyAndTheEndWaitForTheSync(t *testing.T) { // raft:D14
 		})
 	}
 }
+
+func TestSyncCoversTheFlushesDuringAnEarlierSync(t *testing.T) {
+	b := inSlowSync(t, 300*time.Millisecond)
+	b.propose(0, 2)
+	b.w.RunFor(time.Millisecond)
+	var results []bool
+	b.host.Sync(func(synced bool) { results = append(results, synced && b.disk.Durable().Equal(b.disk.Seen())) })
+	b.w.RunFor(400 * time.Millisecond)
+	b.host.End("test", func(error) {})
+	b.w.RunFor(time.Second)
+	b.host.Sync(func(synced bool) { results = append(results, synced) })
+	b.w.RunFor(time.Millisecond)
+	assert.Equal(t, []bool{true, false}, results)
+}
