@@ -326,14 +326,20 @@ func (a *memberActor) dissolve() {
 	a.followBranches()
 }
 
-// startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does, with a new id.
+// startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does.
+//
+// A node that has never had an entry keeps its id. It has promised nothing, and it may find the same cluster again, whose connections to
+// the old id would bring it the entries of another replica.
 func (a *memberActor) startOver() {
 	targets, mayFound := a.targets, a.mayFound
+	newID := a.census.dissolved || a.forgotten || a.reports[metaGroup].View.Last > 0
 	a.dissolve()
 	a.abandoned = true
 	a.publish()
-	a.abandon(true, func() {
-		a.targets, a.mayFound = targets, mayFound
-		a.lookForCluster()
+	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
+		a.abandon(newID, func() {
+			a.targets, a.mayFound = targets, mayFound
+			a.lookForCluster()
+		})
 	})
 }
