@@ -258,6 +258,9 @@ func (l logs) WithGroup(string) slog.Handler                    { return l }
 
 func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
+	if l.s.w.emptied == "" && strings.Contains(r.Message, "lost the majority") {
+		l.s.w.emptied = l.s.name + " logs: " + r.Message
+	}
 	if l.s.w.Tracing() {
 		text := ""
 		r.Attrs(func(a slog.Attr) bool {

@@ -37,6 +37,7 @@ type (
 	indexOf struct {
 		cluster clusterID
 		shard   int
+		branch  uint32
 		index   uint64
 	}
 	stateOf struct {
@@ -127,14 +128,15 @@ func (s *server) lookAtTopology(t *topology.Topology) {
 func (s *server) lookAtShard(id clusterID, shard int) {
 	w := s.w
 	index, whole := s.member.Node.AuditIndex(shard)
-	if !whole || index == 0 || s.applied[shard] == index {
+	branch, known := s.branchOf(shard, index)
+	if !whole || !known || index == 0 || s.applied[shard] == index {
 		return
 	}
 	s.applied[shard] = index
 	if index%stateEvery != w.Seed()%stateEvery {
 		return
 	}
-	at, state := indexOf{id, shard, index}, stateOf{s.member.Node.AuditState(shard, &w.items), s.name}
+	at, state := indexOf{id, shard, branch, index}, stateOf{s.member.Node.AuditState(shard, &w.items), s.name}
 	other, known := w.ghost.states[at]
 	switch {
 	case !known:

@@ -39,6 +39,9 @@ type World struct {
 	healing      bool        // the faults have ended, and the clients send no new commands
 	labels       map[string]int
 
+	reshaped bool   // the operator has added or removed a server in memory
+	emptied  string // the first line of a log about keys that a cluster in memory has deleted; "": there is none
+
 	Commands, Answered, Frames int
 }
 
@@ -62,6 +65,9 @@ type Plan struct {
 	Busy                    bool          // clients hardly rest, and the cluster must stay at rest for some seconds in the end
 	Clocks                  bool          // wall clocks jump
 	ReplaceAfter            time.Duration // the setting replace-after; 0: the default
+
+	Volatile bool // the servers have --storage memory
+	Reckless bool // ... and majorities of them may end
 
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
@@ -137,6 +143,9 @@ func (w *World) settings(of *server) []string {
 	if p.Replicated {
 		all = append(all, "--replicated", "yes")
 	}
+	if p.Volatile {
+		all = append(all, "--storage", "memory")
+	}
 	if p.Reads != "" {
 		all = append(all, "--reads", p.Reads)
 	}
@@ -169,10 +178,13 @@ func (w *World) policy() string {
 }
 
 // Run runs a cluster for each seed.
-func Run(t *testing.T, plan func(*nodetest.World) Plan) {
+func Run(t *testing.T, plan func(*nodetest.World) Plan) { runSeeds(t, 100, plan) }
+
+// runSeeds is Run with the usual number of seeds.
+func runSeeds(t *testing.T, usual int, plan func(*nodetest.World) Plan) {
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
-		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100}, func(t *testing.T, bare *nodetest.World) {
+		nodetest.Run(t, nodetest.Options{Bare: true, Usual: usual}, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, plan(bare))
 			w.run()
 			t.Logf("%+v: %d commands, %d frames, %d steps, %v, trace %x", w.Plan, w.Commands, w.Frames, w.Steps(), w.Elapsed(), w.TraceHash())
@@ -246,6 +258,9 @@ func (w *World) run() {
 	for _, s := range w.servers {
 		w.After(w.upTo(500*time.Millisecond), s.start)
 	}
+	if w.Plan.Volatile && !w.OneIn(4) { // such a cluster takes seconds to form, and most faults should strike later
+		w.until(restWithin, w.unsettled)
+	}
 	w.registers = registers{w: w, calls: make([][]replicatest.Call, w.Plan.Keys)}
 	for i := range w.Plan.Hoarders { // they would evict keys of the private clients
 		name := "hoarder" + strconv.Itoa(i)
@@ -262,9 +277,12 @@ func (w *World) run() {
 	for i := range w.Plan.Readers {
 		w.newClient("reader"+strconv.Itoa(i), &sharer{r: &w.registers, reads: true}).readonly = true
 	}
-	for i := 0; w.Plan.Replicated && i < 3; i++ {
+	for i := 0; w.Plan.Replicated && !w.Plan.Reckless && i < 3; i++ {
 		name := "banker" + strconv.Itoa(i)
 		w.newClient(name, &banker{w: w, name: name})
+	}
+	if w.Plan.Reckless {
+		w.newVersioners()
 	}
 	for range w.Plan.Copiers {
 		w.newCopier()
@@ -307,6 +325,7 @@ func (w *World) run() {
 	}
 	w.pass(w.Plan.Duration)
 	w.peace()
+	w.lookAtLosses()
 	w.registers.judge()
 	if w.Plan.Incrementers > 0 && !w.Failed() {
 		w.checkIncrements()
@@ -343,6 +362,10 @@ func (w *World) strike() {
 	s := w.anyServer()
 	if l := w.leader(raft.Group(w.Rand.IntN(w.Plan.Shards + 1))); l != nil && w.OneIn(2) { // half of all faults strike a leader
 		s = l
+	}
+	if w.Plan.Volatile {
+		w.strikeVolatile(s)
+		return
 	}
 	switch w.Rand.IntN(21) {
 	case 12:

@@ -1,0 +1,210 @@
+package clustertest
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cluster/node/nodetest"
+	"duva/raft"
+	"duva/resp"
+)
+
+// A world with --storage memory has one of two operators. A careful one ends a process only while all are ready, and then nothing may be
+// lost: the clients and checks are those of worlds with disks. A reckless one ends any processes at any time. Then keys may vanish, but no
+// old value may return, and the cluster must come to rest by itself.
+
+// DrawVolatilePlan draws a plan with --storage memory from the world's seed.
+func DrawVolatilePlan(w *nodetest.World) Plan {
+	one := func(of ...int) int { return of[w.Rand.IntN(len(of))] }
+	p := DrawPlan(w)
+	p.Volatile, p.Behind, p.SyncMax, p.Duration = true, 0, 0, p.Duration*3/2
+	if w.OneIn(3) {
+		p.Servers, p.Factor = max(3, p.Servers), max(3, p.Factor)
+		return p
+	}
+	return Plan{
+		Volatile: true, Reckless: true, Servers: one(1, 2, 3, 3, 4, 5, 5, 5, 6), Shards: p.Shards, Factor: one(1, 2, 3, 3, 3, 5), Replicated: p.Replicated,
+		Keys: 3, Copiers: p.Copiers, Reads: p.Reads, Think: max(p.Think, 100*time.Millisecond), Patience: p.Patience, Loss: p.Loss, Duration: p.Duration, Faults: p.Faults,
+	}
+}
+
+// strikeVolatile carries out a random fault in a world without disks. A server keeps its address, because only that tells the others of its end.
+func (w *World) strikeVolatile(s *server) {
+	switch n := w.Rand.IntN(16); {
+	case n < 5 && w.Plan.Reckless:
+		for range 1 + w.Rand.IntN(3) {
+			s.restart()
+			s = w.anyServer()
+		}
+	case n < 5:
+		w.whenReady(s.restart)
+	case n == 5 && w.Plan.Reckless:
+		w.changeFactor(1 + w.Rand.IntN(5))
+	case n == 5:
+		w.whenReady(func() { w.reshaped = true; w.grow() })
+	case n == 6 && !w.Plan.Reckless:
+		w.whenReady(func() {
+			if len(w.servers) > 3 && slices.Contains(w.servers, s) {
+				w.reshaped = true
+				w.retire(s)
+			}
+		})
+	case n < 8:
+		w.order(s, func(string) {}, "FAILOVER")
+	case n < 10:
+		w.strikeNetwork(s)
+	case n < 14:
+		w.split()
+	default:
+		w.struck(s, "paused")
+		s.host.Pause(w.upTo(4 * time.Second))
+	}
+}
+
+// restart ends the process of a server, and starts another one later.
+func (s *server) restart() {
+	if s.up && slices.Contains(s.w.servers, s) {
+		s.crash(s.w.OneIn(2))
+		s.replaced = !s.w.Plan.Reckless
+		s.startLater()
+	}
+}
+
+// split cuts the wires between two random sets of servers, for longer than a census needs.
+func (w *World) split() {
+	w.sometimes("split")
+	sides := w.Uint64()
+	for _, a := range w.servers {
+		for _, b := range w.servers {
+			if (sides>>a.number^sides>>b.number)&1 != 0 {
+				w.Tracef("---- fault: %s does not reach %s", a.name, b.name)
+				w.net.cuts[wire{a.number, b.number}] = true
+			}
+		}
+	}
+	w.After(w.upTo(6*time.Second), w.net.heal)
+}
+
+// whenReady calls f as soon as all servers are ready, unless the faults end before. After a change of the members it also waits until the
+// copies have moved.
+func (w *World) whenReady(f func()) {
+	unready := func(s *server) bool { return !s.up || s.member.Obstacle() != "" }
+	switch {
+	case w.healing:
+	case slices.ContainsFunc(w.servers, unready) || w.reshaped && w.unsettled()+w.uneven() != "":
+		w.After(10*time.Millisecond, func() { w.whenReady(f) })
+	default:
+		f()
+	}
+}
+
+// branchOf returns the branch to which the items of a shard belong if they contain the entry with an index. It returns false if the reports
+// of the server are too old to tell.
+func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
+	if !s.w.Plan.Reckless {
+		return 0, true
+	}
+	a := s.member.Audit()
+	r := &a.Groups[shard+1]
+	return r.Standing.Branch, r.Standing.Branch == a.Topology.Shards[shard].Branch+1 && r.View.Applied >= raft.Index(index)
+}
+
+// lookAtLosses checks cluster:I16: a cluster in memory empties no shard as long as only a minority has ended, and it writes no file.
+func (w *World) lookAtLosses() {
+	if !w.Plan.Volatile {
+		return
+	}
+	for _, s := range w.servers {
+		if files, _ := s.disk.List("."); len(files) > 0 {
+			w.Failf("cluster:I16: %s has written %v", s.name, files)
+		}
+	}
+	if w.emptied != "" && !w.Plan.Reckless {
+		w.Failf("cluster:I16: although no majority has ended, %s", w.emptied)
+	}
+}
+
+// versions checks cluster:I15: no read returns a value that an acknowledged write has replaced before the read began, whatever was lost in
+// between. Each write has a value of its own, which is its number.
+type versions struct {
+	w      *World
+	moment int
+	writes []versionWrite
+}
+
+// versionWrite is a write with the moments of its call and its reply.
+type versionWrite struct {
+	key           string
+	called, acked int // acked is 0 without the reply OK: the write may take effect at any later time
+	refused       bool
+}
+
+func (v *versions) now() int {
+	v.moment++
+	return v.moment
+}
+
+// fault returns the reason why a read that began at a moment must not return a value, or "".
+func (v *versions) fault(key string, called int, value string) string {
+	n, err := strconv.Atoi(value)
+	if err != nil || n < 0 || n >= len(v.writes) || v.writes[n].key != key || v.writes[n].refused {
+		return "nobody has written that"
+	}
+	old := &v.writes[n]
+	for i, next := range v.writes {
+		if next.key == key && old.acked != 0 && next.called > old.acked && next.acked != 0 && next.acked < called {
+			return "the acknowledged write of " + strconv.Itoa(i) + " has replaced that"
+		}
+	}
+	return ""
+}
+
+// versioner is the script of a client that writes and reads versions.
+type versioner struct {
+	*versions
+	reads  bool // it never writes
+	called int
+	write  int // the number of the command under way, if it writes
+}
+
+func (c *versioner) next() []string {
+	key := "r" + strconv.Itoa(c.w.Rand.IntN(c.w.Plan.Keys))
+	if c.called, c.write = c.now(), -1; c.reads || c.w.OneIn(2) {
+		return []string{"GET", key}
+	}
+	c.write, c.writes = len(c.writes), append(c.writes, versionWrite{key: key, called: c.called})
+	return []string{"SET", key, strconv.Itoa(c.write)}
+}
+
+func (c *versioner) replied(args []string, r nodetest.Reply) {
+	switch v := &r.Value; {
+	case c.write >= 0 && string(r.Raw) == "+OK\r\n":
+		c.writes[c.write].acked = c.now()
+	case c.write >= 0 || v.Kind != resp.KindBulk:
+		c.w.Failf("%q returns %v", args, v)
+	case v.Null:
+		c.w.sometimes("version missing")
+	default:
+		c.w.sometimes("version judged")
+		if fault := c.fault(args[1], c.called, string(v.Text)); fault != "" {
+			c.w.Failf("cluster:I15: %q returns %v, but %s", args, v, fault)
+		}
+	}
+}
+
+func (c *versioner) unclear([]string, time.Duration, bool) {}
+
+func (c *versioner) refused() {
+	if c.write >= 0 {
+		c.writes[c.write].refused = true
+	}
+}
+
+// newVersioners adds the clients of a reckless world.
+func (w *World) newVersioners() {
+	v := &versions{w: w}
+	for i := range 6 {
+		w.newClient("versioner"+strconv.Itoa(i), &versioner{versions: v, reads: i >= 3}).readonly = i == 5
+	}
+}
