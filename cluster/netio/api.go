@@ -28,7 +28,8 @@ func (h *HTTP) api(m *http.ServeMux) {
 	protection := http.NewCrossOriginProtection() // refuses what the pages of other sites send
 	for pattern, f := range map[string]http.HandlerFunc{
 		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.enter(h.unlock), "POST /api/lock": h.lock,
-		"POST /api/run": h.enter(h.run), "POST /api/look": h.enter(h.look), "PUT /api/restore": h.enter(h.restore),
+		"POST /api/run": h.enter(h.run), "POST /api/look": h.enter(h.look), "POST /api/edit": h.enter(h.edit),
+		"PUT /api/restore": h.enter(h.restore),
 	} {
 		m.Handle(pattern, protection.Handler(f))
 	}

@@ -59,6 +59,8 @@
 //	POST /api/unlock                                           204: the browser may change something for 10 min
 //	POST /api/look    {"nodes": [""], "commands": [["INFO"]]}  [[{"reply": "...", "us": 35}]]; see HTTP.look
 //	POST /api/run     {"db": 0, "commands": [["GET", "k"]]}    [{"reply": "v", "us": 35}]
+//	POST /api/edit    {"key": "k", "expect": [{"command": ["GET", "k"], "reply": "v"}], "commands": [["SET", "k", "w", "KEEPTTL"]]}
+//	                                                           {}, {"unmet": 0} or {"error": "..."}; see edit
 //
 // A request runs its commands as a client of its own, with the rights of its user. In a cluster, all nodes answer for all keys.
 // Requests with Basic authentication need neither login nor unlock:
