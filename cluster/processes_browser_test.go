@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
@@ -132,6 +133,27 @@ func (b *browser) open(url string, width int, scheme string) {
 	b.do("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 640})
 	b.do("Emulation.setEmulatedMedia", map[string]any{"features": []any{map[string]any{"name": "prefers-color-scheme", "value": scheme}}})
 	b.do("Page.navigate", map[string]any{"url": url})
+}
+
+// reload loads the page again, and returns when the old one is gone.
+func (b *browser) reload() {
+	b.t.Helper()
+	b.eval("window.old = true")
+	b.do("Page.reload", nil)
+	b.await("!window.old")
+}
+
+// click clicks the element that matches a selector and has a text or a label, as soon as the page shows it.
+func (b *browser) click(selector, label string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`(e => !!e && (e.click(), true))([...document.querySelectorAll(%q)].find(e => e.checkVisibility() && !e.disabled &&
+		[e.textContent, e.ariaLabel].includes(%q)))`, selector, label))
+}
+
+// fill replaces the text of the input that matches a selector, as soon as the page shows it.
+func (b *browser) fill(selector, text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf("(e => !!e?.checkVisibility() && (e.value = %q, e.dispatchEvent(new Event('input', {bubbles: true}))))(document.querySelector(%q))", text, selector))
 }
 
 // eval returns the value of an expression in the page. It waits for promises.

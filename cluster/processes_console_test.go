@@ -4,9 +4,8 @@ package cluster
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -73,7 +72,7 @@ func TestBrowserKeyboard(t *testing.T) {
 	b.await("document.activeElement.name === 'match'")
 	b.press("*\r")
 	b.await("document.querySelectorAll('#list button').length === 1")
-	b.eval("document.querySelector('#list button').focus()")
+	b.await("(document.querySelector('#list button').focus(), document.activeElement.matches('#list button'))")
 	b.press("\r")
 	b.await(textIs("key", hostile) + " && " + textIs("value", "ff 00 3c 73 63 72 69 70 74 3e"))
 	b.picture("keys")
@@ -104,21 +103,14 @@ func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
 	assert.Empty(t, b.faults)
 }
 
-// users has the commands of README.md that make a user for an application, and one for a colleague who only looks.
-var users = regexp.MustCompile(`redis-cli (?:-p \d+ )?(ACL SETUSER (?:app|viewer) (?:.*\\\n)*.*)`)
-
 // TestBrowserRights logs in as users who may not see everything.
 func TestBrowserRights(t *testing.T) {
 	s, page := startWithPage(t, "--requirepass", "secret")
-	readme, err := os.ReadFile("README.md")
-	require.NoError(t, err)
 	c := newClient(s, 0)
 	defer c.close()
 	commands := [][]string{{"AUTH", "secret"}, {"XADD", "app:stream", "1-1", "<b>", "v"}, {"XGROUP", "CREATE", "app:stream", "mail", "0"}, {"SET", "other", "secret value"}}
-	for _, m := range users.FindAllSubmatch(readme, -1) {
-		commands = append(commands, strings.Fields(strings.NewReplacer("'", "", "\\\n", " ").Replace(string(m[1]))))
-	}
-	require.Len(t, commands, 6)
+	commands = append(commands, strings.Fields("ACL SETUSER app on >s3cret ~app:* +@all -@dangerous"),
+		strings.Fields("ACL SETUSER viewer on >s3cret %R~* +@read +info +health +command +cluster|nodes +cluster|members +client|list +client|id +slowlog|get +hotkeys|get"))
 	for _, command := range commands {
 		v, _, err := c.ask(s.addresses[0], command...)
 		require.NoError(t, err)
@@ -170,9 +162,31 @@ func TestBrowserCluster(t *testing.T) {
 	b.await(visible + alive)
 	b.await("document.querySelectorAll('#map i.leader').length === 12")
 	b.picture("cluster")
+	checkKeysOfAllNodes(b, s.addresses[0])
+	checkCommandsOfOneNode(b, s.addresses)
+
+	// Only the node that dies gets requests, so the peak in the chart is its own.
+	busy, err := dialPlain(s.addresses[2])
+	require.NoError(t, err)
+	const pings, peakShown = 4000, "[...document.querySelectorAll('#calls text.y')].some(e => e.textContent.endsWith('k'))"
+	b.eval("location.hash = 'overview'")
+	s.await(func() bool {
+		require.NoError(t, busy.send(slices.Repeat([][]string{{"PING"}}, pings)...))
+		for range pings {
+			_, err := busy.receive()
+			require.NoError(t, err)
+		}
+		return b.eval(peakShown) == true
+	}, "the chart does not show the requests")
 	s.kill(2)
 	b.await(textIs("attention", "does not answer") + " && " + textIs("map", "does not answer"))
 	b.await("document.querySelectorAll('#map i.leader').length === 12") // the others have taken over
+	b.await(textIs("attention", "On "+min(s.addresses[0], s.addresses[1])+", "+max(s.addresses[0], s.addresses[1])+": The node "+s.addresses[2]))
+	pastShown := textIs("legend", s.addresses[2]+" (down)") + " && " + peakShown + " && document.querySelectorAll('#calls text.x').length > 1"
+	b.await(pastShown)
+	b.picture("dead")
+	b.reload()
+	b.await(pastShown)
 	for _, view := range []string{"overview", "keys", "clients", "shell"} {
 		for _, width := range []int{390, 1280} {
 			b.open("http://"+s.web[0]+"/#"+view, width, "light")

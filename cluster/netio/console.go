@@ -1,8 +1,10 @@
 package netio
 
 import (
+	"bytes"
 	"embed"
 	"net/http"
+	"time"
 
 	"duva/config"
 )
@@ -17,11 +19,17 @@ var page embed.FS
 const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; " +
 	"frame-ancestors 'none'; require-trusted-types-for 'script'"
 
+// pageFiles has the files of each address of the page. The scripts are joined in this order, so that a browser never gets parts of
+// different releases from the nodes behind a balancer.
+var pageFiles = map[string][]string{
+	"GET /{$}":         {"index.html"},
+	"GET /console.css": {"console.css"},
+	"GET /console.js":  {"console.js", "nodes.js", "charts.js", "overview.js", "keys.js", "value.js", "edit.js", "clients.js", "shell.js", "views.js"},
+}
+
 // console serves the page. Its files are public; only the API knows anything about the server.
 func (h *HTTP) console(m *http.ServeMux) {
-	for pattern, name := range map[string]string{
-		"GET /{$}": "console/index.html", "GET /console.css": "console/console.css", "GET /console.js": "console/console.js",
-	} {
+	for pattern, names := range pageFiles {
 		m.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if h.server.node.Config().HTTPConsole == config.ConsoleNo {
 				http.NotFound(w, r)
@@ -32,7 +40,11 @@ func (h *HTTP) console(m *http.ServeMux) {
 			header.Set("X-Content-Type-Options", "nosniff")
 			header.Set("Referrer-Policy", "no-referrer")
 			header.Set("Cache-Control", "no-cache") // another version of the server has other files
-			http.ServeFileFS(w, r, page, name)
+			var text []byte
+			for _, name := range names {
+				text = append(text, must(page.ReadFile("console/"+name))...)
+			}
+			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(text))
 		})
 	}
 	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })

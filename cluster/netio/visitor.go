@@ -27,6 +27,7 @@ type visitor struct {
 	never  bool     // the setting http-console allows no changes
 
 	confirmed bool // the request may have ruinous commands
+	inCluster bool // the server has other nodes, also if the user may not list them
 }
 
 // errOverdue ends a command that still waits at the end of its request.
@@ -43,14 +44,14 @@ func (s *Server) visit(r *http.Request) *visitor {
 
 // newVisitor connects a client. prepare gives it its role before the node knows it. The caller closes the visitor.
 func (s *Server) newVisitor(remote, local string, prepare func(*node.Client)) *visitor {
-	v := &visitor{node: s.node, client: s.node.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
+	v := &visitor{node: s.node, client: s.node.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote, inCluster: s.peers != nil}
 	prepare(v.client)
 	v.client.OnWake(func() { signal(v.woken) })
 	v.client.Open()
 	return v
 }
 
-// describe writes the header of an answer in JSON. It has the user and the permission for changes, for the console.
+// describe writes the header of an answer in JSON. It has the user, the permission for changes and the version, for the console.
 func (v *visitor) describe(header http.Header) {
 	state := strconv.FormatInt(v.left, 10)
 	switch {
@@ -60,6 +61,10 @@ func (v *visitor) describe(header http.Header) {
 		state = "locked"
 	}
 	header.Set("Duva-Changes", state)
+	header.Set("Duva-Version", node.Version)
+	if v.inCluster {
+		header.Set("Duva-Cluster", "yes")
+	}
 	if v.user != "" {
 		header.Set("Duva-User", url.PathEscape(v.user))
 	}

@@ -1,0 +1,142 @@
+// The past of the nodes, and the charts that show it.
+
+// A span is the time that the charts cover. A slot is the number of a second or of a minute since 1970.
+const spans = {SECONDS: {title: '15 min', step: 1000, kept: 900}, MINUTES: {title: '24 h', step: 60000, kept: 1440}};
+const recorded = ['calls', 'errors', 'hits', 'misses', 'p50_usec', 'p99_usec', 'longest_usec', 'memory_bytes', 'keys', 'clients', 'blocked_clients'];
+let span = 'SECONDS';
+
+// pasts has the samples of each node by its name: {shift, SECONDS: {slot: figures}, MINUTES: {slot: figures}}. A node loses its own samples
+// when it dies, so the page keeps them until they leave the span, also through a reload.
+let pasts = {};
+try {
+  pasts = JSON.parse(sessionStorage.pasts ?? '{}');
+} catch { /* the browser allows no storage */ }
+addEventListener('pagehide', () => {
+  try {
+    sessionStorage.pasts = JSON.stringify(pasts);
+  } catch { /* there is no room, so the next page begins with the samples of the living nodes */ }
+});
+
+// lacking returns how many samples to ask the nodes for. There are only two answers, so that browsers send the same question.
+const few = 10, isCurrent = (n, unit) => Date.now() - n.collected?.[unit] < (few - 2) * spans[unit].step;
+const lacking = (list, unit) => list.every(n => isCurrent(n, unit)) ? few : spans[unit].kept;
+
+// collect adds a reply to HEALTH SAMPLES to the past of a node.
+function collect(n, unit, {from, names, rows}) {
+  const {step} = spans[unit], past = pasts[n.name] ??= {shift: 0, SECONDS: {}, MINUTES: {}}, end = from + step * rows.length;
+  if (unit === 'SECONDS' && rows.length) {
+    // The shift moves the node's samples to whole seconds, and to the browser's time if the clocks are far apart.
+    const far = time => Math.abs(Date.now() - time) > 15000, shifted = end + past.shift;
+    if (far(shifted) || Math.abs(shifted - 1000 * Math.round(shifted / 1000)) > 400) past.shift = 1000 * Math.round((far(end) ? Date.now() : end) / 1000) - end;
+  }
+  const first = Math.round((from + past.shift) / step) + 1, columns = recorded.map(name => names.indexOf(name));
+  rows.forEach((row, i) => { past[unit][first + i] = columns.map(c => row[c] ?? 0); });
+  if (rows.length !== few || isCurrent(n, unit)) n.collected = {...n.collected, [unit]: Date.now()};
+  if (rows.length) n.newest = {...n.newest, [unit]: first + rows.length - 1};
+}
+
+// forgetOld deletes the samples that have left their span, and the nodes that have no others.
+function forgetOld() {
+  for (const [name, past] of Object.entries(pasts)) {
+    for (const [unit, {step, kept}] of Object.entries(spans)) {
+      const oldest = Date.now() / step - kept - 30;
+      for (const slot in past[unit]) if (slot < oldest) delete past[unit][slot]; else break; // numbers come in their order
+    }
+    if (!Object.keys(past.SECONDS).length && !Object.keys(past.MINUTES).length) delete pasts[name];
+  }
+}
+
+// slotsOf returns the slots to show, at most count. They end where all nodes that answer have a sample, so that the last sum is complete.
+function slotsOf(unit, count = spans[unit].kept) {
+  const newest = nodes.filter(n => n.alive && n.newest?.[unit]).map(n => n.newest[unit]);
+  if (!newest.length) return [];
+  const end = Math.max(Math.min(...newest), Math.max(...newest) - 3);
+  const first = Math.max(end - count + 1, Math.min(end, ...Object.values(pasts).map(past => Number(Object.keys(past[unit])[0] ?? end))));
+  return Array.from({length: end - first + 1}, (_, i) => first + i);
+}
+
+const add = (a, b) => a + b;
+
+// series returns a figure of some nodes together for each slot: the sum, or the highest value. It is null where none of them has a sample.
+function series(unit, slots, figure, join = add, of = Object.values(pasts)) {
+  const column = recorded.indexOf(figure);
+  return slots.map(slot => of.reduce((all, past) => past[unit][slot] ? join(all ?? 0, past[unit][slot][column]) : all, null));
+}
+
+function shape(tag, attributes, ...kids) {
+  const e = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const [name, value] of Object.entries(attributes)) e.setAttribute(name, value);
+  e.append(...kids);
+  return e;
+}
+
+// trace returns the path through some values. It has a gap where a value is null, and a dot for a value between two gaps.
+const trace = (values, x, y) => values.map((v, i) => v === null ? '' : `${(values[i - 1] ?? null) === null ? 'M' : 'L'}${x(i).toFixed(1)},${y(v).toFixed(1)}h0`).join('');
+
+// spark returns a small line without axes. Changes of less than a twentieth stay small.
+function spark(values) {
+  const known = values.filter(v => v !== null), low = Math.min(...known), high = Math.max(...known), range = Math.max(high - low, high / 20, 1);
+  const d = known.length < 2 ? '' : trace(values, i => 100 * i / (values.length - 1), v => 29 - 27 * (v - low) / range);
+  return shape('svg', {viewBox: '0 0 100 31', preserveAspectRatio: 'none', 'aria-hidden': true}, shape('path', {d}));
+}
+
+// A scale has the values that the vertical axis names, and returns the height of a value from 0 to 1.
+function linearScale(high) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, high / 4))), step = power * [1, 2, 5, 10].find(m => 4 * m * power >= high);
+  const ticks = Array.from({length: Math.max(1, Math.ceil(high / step)) + 1}, (_, i) => i * step);
+  return {ticks, height: v => v / ticks.at(-1), label: short};
+}
+function timeScale(high) {
+  const powers = Math.max(2, Math.ceil(Math.log10(Math.max(1, high))));
+  return {ticks: Array.from({length: powers + 1}, (_, i) => 10 ** i), height: v => Math.log10(Math.max(1, v)) / powers, label: v => micros(v).replace('.0', '')};
+}
+
+// chart draws a figure with both axes. layers are [{name, values}], each a line or, with a floor, an area. describe returns the text for a slot.
+function chart(figure, slots, scale, layers, describe) {
+  const svg = figure.querySelector('svg'), note = figure.querySelector('b'), {width, height} = svg.getBoundingClientRect(), {step} = spans[span];
+  const left = 48, right = width - 6, top = 8, bottom = height - 20, end = slots.at(-1) ?? Math.floor(Date.now() / step), length = Math.max(59, slots.length - 1);
+  if (right <= left) return; // the view is hidden
+  const across = slot => right - (right - left) * (end - slot) / length, x = i => across(slots[i]), y = v => bottom - (bottom - top) * scale.height(v);
+  const parts = scale.ticks.flatMap(v => [shape('path', {class: 'grid', d: `M${left},${Math.round(y(v)) + .5}H${right}`}), shape('text', {class: 'y', x: left - 6, y: y(v) + 4}, scale.label(v))]);
+  const every = [10, 15, 30, 60, 120, 180, 360, 720].find(n => n * (right - left) / length >= 70) ?? 720, zone = new Date().getTimezoneOffset() * 60000 / step;
+  for (let slot = end - length; slot <= end; slot++) {
+    if ((slot - zone) % every) continue;
+    parts.push(shape('path', {class: 'grid', d: `M${Math.round(across(slot)) + .5},${bottom}v4`}));
+    if (across(slot) < width - 28) parts.push(shape('text', {class: 'x', x: across(slot), y: height - 3}, clock(slot * step).slice(0, every * step < 60000 ? 8 : 5)));
+  }
+  for (const {name, values, floor} of slots.length ? layers : []) {
+    if (floor) parts.push(shape('path', {class: 'area ' + name, d: trace(values, x, y) + floor.map((v, i) => `L${x(i).toFixed(1)},${y(v).toFixed(1)}`).reverse().join('') + 'Z'}));
+    parts.push(shape('path', {class: name, d: trace(floor && layers.length > 1 ? values.map((v, i) => v > floor[i] ? v : null) : values, x, y)}));
+  }
+  const cursor = shape('path', {class: 'at'});
+  svg.replaceChildren(...parts, cursor);
+  const point = () => {
+    const i = slots.length - 1 - Math.round((right - figure.pointer) / (right - left) * length), inside = i in slots;
+    cursor.setAttribute('d', inside ? `M${x(i)},${top}V${bottom}` : '');
+    note.textContent = inside ? `${clock(slots[i] * step)}: ${describe(i)}` : slots.length ? '' : 'no samples yet';
+  };
+  svg.onpointermove = e => { figure.pointer = e.clientX - svg.getBoundingClientRect().left; point(); };
+  svg.onpointerleave = () => { figure.pointer = undefined; point(); };
+  point();
+}
+
+// traffic draws the requests of each node on top of each other, and the latency of the slowest node.
+function traffic() {
+  const slots = slotsOf(span), names = Object.keys(pasts).sort().filter(name => slots.some(slot => pasts[name][span][slot]));
+  let calls = slots.map(() => 0);
+  const layers = names.map((name, i) => {
+    const floor = calls;
+    calls = series(span, slots, 'calls', add, [pasts[name]]).map((v, j) => floor[j] + v);
+    return {name: 'node' + i % 6, values: calls, floor};
+  });
+  $('legend').replaceChildren(...names.length < 2 ? [] : names.map((name, i) => el('em', {className: layers[i].name}, name + (nodes.some(n => n.name === name && n.alive) ? '' : ' (down)'))));
+  $('slowest').hidden = names.length < 2;
+  chart($('calls'), slots, linearScale(Math.max(0, ...calls)), layers, i => short(calls[i]) + '/s');
+
+  const [p50, p99, longest] = ['p50_usec', 'p99_usec', 'longest_usec'].map(name => series(span, slots, name, Math.max).map((v, i) => calls[i] || v ? v : null));
+  chart($('times'), slots, timeScale(Math.max(0, ...p99, ...longest)), [{name: 'longest', values: longest}, {name: 'p50', values: p50}, {name: 'p99', values: p99}],
+    i => p99[i] === null ? 'no requests' : [p50, p99, longest].map(l => micros(l[i])).join(', '));
+  for (const button of $('span').children) button.ariaPressed = String(button.value === span);
+}
+$('span').append(...Object.entries(spans).map(([value, {title}]) => el('button', {value, onclick: () => { span = value; traffic(); }}, title)));
+addEventListener('resize', traffic);

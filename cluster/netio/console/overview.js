@@ -1,0 +1,101 @@
+// The overview: findings, figures, the map of the cluster, and lists.
+
+// gather returns the findings of all nodes, the critical ones first, each with the names of the nodes that report it. Nodes that describe the
+// same other node share a finding even if their words differ.
+function gather() {
+  const problems = new Map();
+  for (const n of nodes.filter(n => n.alive)) {
+    for (const f of n.findings ?? []) {
+      const id = JSON.stringify([f.id, f.subject, f.id === 'node-dead' || f.meaning]);
+      problems.set(id, {...f, nodes: [...problems.get(id)?.nodes ?? [], n.name]});
+    }
+  }
+  return [...problems.values()].sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
+}
+
+function overview() {
+  const here = nodes.find(n => n.here);
+  const problems = gather();
+  const worst = problems[0]?.severity;
+  const living = nodes.filter(n => n.alive).length;
+  if (problems.length) say(worst, `${problems.length === 1 ? '1 thing needs' : problems.length + ' things need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes answer` : ''}`);
+  else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes answer`);
+  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
+  $('attention').hidden = !problems.length;
+  $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
+  $('attention').lastElementChild.replaceChildren(...problems.map(p => el('li', {}, el('span', {className: p.severity}, '▲ '), el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, (p.since ? `Since ${clock(p.since)}. ` : '') + p.advice))));
+
+  figures();
+  if (nodes.length > 1) map();
+  $('cluster').hidden = nodes.length === 1;
+  const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
+  const events = merged('events').map(({e}) => e).sort((a, b) => b.time - a.time);
+  const same = e => e.text.replace(/, after .* without a leader/, ''); // several nodes report an election, each with a slightly different time
+  rows($('events').lastElementChild, events.filter((e, i) => events.findIndex(o => same(o) === same(e) && o.time - e.time < 5000) === i).slice(0, 5).map(e => [el('span', {className: 'words'}, e.text), clock(e.time)]), 'Nothing has happened since the start.');
+  rows($('hot').lastElementChild, merged('hot').sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), 'No key is used often.');
+  rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
+  traffic(); // last, because the other panels decide on its size
+}
+
+function figures() {
+  const slots = slotsOf('SECONDS', 60), minute = (name, join) => series('SECONDS', slots, name, join), now = (name, join) => minute(name, join).at(-1) ?? 0;
+  const misses = minute('misses'), rates = minute('hits').map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null), rate = rates.findLast(r => r !== null);
+  const counts = [...databases().values()], keys = counts.reduce((t, d) => t + d.keys, 0), expiring = counts.reduce((t, d) => t + d.expires, 0);
+  const limit = nodes.reduce((t, n) => t + (n.alive && Number(n.info?.maxmemory) || 0), 0);
+  const expiry = !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '< 1' : Math.round(100 * expiring / keys)} % expire` : 'none expires';
+  const tiles = [
+    ['Requests/s', short(now('calls')), `${short(now('errors'))} failed/s`, minute('calls')],
+    ['Latency p99', now('calls') ? micros(now('p99_usec', Math.max)) : '–', now('calls') ? `p50 ${micros(now('p50_usec', Math.max))}` : 'no requests', minute('p99_usec', Math.max)],
+    ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + ' %', rate === undefined ? 'no reads in the last minute' : `${short(now('misses'))} misses/s`, rates.filter(r => r !== null)],
+    ['Memory', bytes(now('memory_bytes')), limit ? `of ${bytes(limit)}` : 'no limit', minute('memory_bytes')],
+    ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
+    ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
+  ];
+  $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {}, note), spark(line))));
+}
+
+// map shows the shards of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
+function map() {
+  const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, `Shards 0 to ${nodes.find(n => n.here).info.cluster_shards - 1}`), el('th', {className: 'n'}, 'Requests/s'));
+  $('map').replaceChildren(head, ...nodes.map(n => {
+    const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
+    if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'does not answer'));
+    const cells = Array.from({length: Number(n.info.cluster_shards)}, (_, s) => {
+      const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
+      return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `shard ${s}: ${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
+    });
+    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells)), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('calls')] ?? 0)));
+  }));
+}
+
+let surveys = [], by = 'Keys'; // the reply of each node to MEMORY SURVEY, and what the panel shows of them
+
+$('survey').onclick = guarded(async () => {
+  $('survey').disabled = true;
+  try {
+    surveys = (await all(async n => holders().includes(n) && plain((await ask([['MEMORY', 'SURVEY']], where(n)))[0]))).filter(s => s);
+    big();
+  } finally {
+    $('survey').disabled = false;
+  }
+});
+
+// big shows where the memory is: in which keys, in keys with which prefix, or in which types.
+function big() {
+  const summed = (list, name) => { // the nodes' sums together
+    const sums = new Map();
+    for (const e of surveys.flatMap(s => s[list] ?? [])) {
+      const id = text(e[name]), sum = sums.get(id) ?? {name: e[name], keys: 0, bytes: 0};
+      sums.set(id, {...sum, keys: sum.keys + e.keys, bytes: sum.bytes + e.bytes});
+    }
+    return [...sums.values()];
+  };
+  const many = e => `${short(e.keys)} key${e.keys === 1 ? '' : 's'}`;
+  const lists = {
+    Keys: () => surveys.flatMap(s => s.largest ?? []).map(e => [link(e.key), e.type, e.bytes]),
+    Prefixes: () => [...summed('prefixes', 'prefix').map(e => [el('button', {onclick: () => seek(raw(e.name) + ':', 0)}, text(e.name) + ':'), many(e), e.bytes]), ...summed('others', 'prefix').map(e => ['other keys', many(e), e.bytes])],
+    Types: () => summed('types', 'type').map(e => [e.name, many(e), e.bytes]),
+  };
+  rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), surveys.find(s => s.error)?.error ?? 'There are no keys.');
+  $('by').replaceChildren(...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));
+}

@@ -1,0 +1,147 @@
+// The command line.
+
+// words splits a line as redis-cli does: "a \x00" and 'b'. It returns null if a quote is open.
+function words(line) {
+  const list = [], encoder = new TextEncoder(), escapes = {n: 10, r: 13, t: 9, b: 8, a: 7};
+  for (let i = 0; ;) {
+    while (line[i] === ' ') i++;
+    if (i >= line.length) return list;
+    const arg = [];
+    for (let quote = ''; ; i++) {
+      const c = line[i];
+      if (c === undefined && quote) return null;
+      if (c === undefined || c === ' ' && !quote) break;
+      if (c === quote) quote = '';
+      else if (!quote && (c === '"' || c === "'")) quote = c;
+      else if (quote === '"' && c === '\\' && /^x[0-9a-f]{2}/i.test(line.slice(i + 1))) { arg.push(parseInt(line.slice(i + 2, i + 4), 16)); i += 3; }
+      else if (quote && c === '\\' && line[i + 1] !== undefined && (quote === '"' || line[i + 1] === "'")) arg.push(...escapes[line[++i]] && quote === '"' ? [escapes[line[i]]] : encoder.encode(line[i]));
+      else { const whole = String.fromCodePoint(line.codePointAt(i)); arg.push(...encoder.encode(whole)); i += whole.length - 1; }
+    }
+    try { list.push(new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(new Uint8Array(arg))); } catch { list.push({bytes: btoa(String.fromCharCode(...arg))}); }
+  }
+}
+
+// lines writes a reply as redis-cli does.
+function lines(v, indent = '') {
+  if (v === null) return '(nil)';
+  const pairs = Array.isArray(v) ? null : v.map, list = pairs ?? v;
+  if (typeof v === 'number') return Number.isInteger(v) ? `(integer) ${v}` : `(double) ${v}`;
+  if (typeof v === 'boolean') return `(${v})`;
+  if (v.error !== undefined) return `(error) ${v.error}`;
+  if (/^(OK|PONG|QUEUED)$/.test(v)) return v;
+  if (!Array.isArray(list)) return indent || !/\n/.test(v) ? v.cut ? text(v) : `"${text(v)}"` : text(v, true).replaceAll('\\r', '');
+  if (!list.length) return pairs ? '(empty map)' : '(empty array)';
+  const width = String(list.length).length, inner = indent + ' '.repeat(width + 2);
+  return list.map((e, i) => (i ? indent : '') + String(i + 1).padStart(width) + (pairs ? `# ${lines(e[0], inner)} => ${lines(e[1], inner)}` : `) ${lines(e, inner)}`)).join('\n');
+}
+
+const past = []; // the last 200 commands
+let place = 0;
+let selected = 0; // the database of the shell
+
+// Each command of the shell has a connection of its own. These commands would change that connection and nothing else.
+const fleeting = /^(multi|exec|discard|watch|unwatch|auth|hello .+|reset|quit|readonly|readwrite|asking|client (setname|setinfo|no-evict|no-touch|caching))( |$)/;
+
+// In a cluster these commands concern only the node that runs them. Those of ofShards do so only if the cluster is sharded.
+const ofNode = new RegExp('^(info|role|save|bgsave|bgrewriteaof|lastsave|shutdown|debug|(config|slowlog|latency|hotkeys|health|import|origin) (?!help|sql)\\S+|' +
+  'client (list|kill|pause|unpause|unblock)|memory (doctor|stats|purge|malloc-stats)|acl (log|save)|script (kill|exists)|function (kill|stats)|' +
+  'cluster (reset|failover|replicate|saveconfig|myid|myshardid|links|countkeysinslot|getkeysinslot))( |$)');
+const ofShards = /^(dbsize|keys|scan|randomkey|flushall|flushdb|memory survey|script (load|flush)|pubsub (?!help)\S+|(eval|evalsha|fcall)(_ro)? \S+ 0)( |$)/;
+
+// concernsOneNode reports whether a command would leave out the other nodes.
+function concernsOneNode(command) {
+  const start = command.slice(0, 3).map(w => text(w).toLowerCase().replace(/\s/g, '_')).join(' ');
+  return inCluster && (ofNode.test(start) || sharded && ofShards.test(start));
+}
+
+// offerNodes says that the command on the line concerns one node, and lets the user choose which.
+function offerNodes() {
+  const select = $('on'), choices = [...nodes.map(n => [n.here ? '' : n.id, n.name + (n.here ? ' (this node)' : '')]), ...nodes.length > 1 ? [['*', 'each node']] : []];
+  $('scope').hidden = !concernsOneNode(words($('command').value) ?? []);
+  if (choices.map(c => c[0]).join() === [...select.options].map(o => o.value).join()) return;
+  select.replaceChildren(...choices.map(([value, title]) => el('option', {value}, title)));
+  select.value = '';
+}
+$('command').addEventListener('input', offerNodes);
+
+function print(...parts) {
+  $('out').append(...parts);
+  while ($('out').children.length > 500) $('out').firstElementChild.remove();
+  $('out').scrollTop = $('out').scrollHeight;
+}
+
+$('line').onsubmit = guarded(async e => {
+  e.preventDefault();
+  const line = $('command').value.trim(), command = words(line);
+  if (!line) return;
+  if (!nodes.length) await look();
+  if (!command) return void ($('hint').textContent = 'A quotation mark is missing.');
+  if (line !== past.at(-1)) past.push(line);
+  place = past.splice(0, past.length - 200) && past.length;
+  $('command').value = $('hint').textContent = '';
+  $('scope').hidden = true;
+  const prompt = $('line').querySelector('label'), db = selected, [name, argument] = command.map(w => text(w).toLowerCase());
+  print(el('p', {}, `${prompt.textContent} ${line}`));
+  if (fleeting.test(argument === undefined ? name : `${name} ${argument}`)) {
+    return print(el('pre', {className: 'bad'}, lines({error: 'ERR this command needs a connection of its own, for example that of redis-cli'})));
+  }
+  const here = nodes.filter(n => n.here), local = concernsOneNode(command), choice = local ? $('on').value : '';
+  const targets = choice === '*' ? [...nodes.filter(n => !n.here), ...here] : choice ? nodes.filter(n => n.id === choice) : here; // SHUTDOWN ends this node last
+  const reach = !local ? '' : choice === '*' ? 'This command runs on each node, one after the other.' : `This command concerns only the node ${targets[0]?.name}, not the whole cluster.`;
+  if (local) print(el('small', {className: 'warning'}, reach));
+  const options = {db};
+  for (const n of targets) {
+    const result = await runAsking(n, command, options, reach);
+    if (name === 'select' && result.reply === 'OK') {
+      selected = Number(argument);
+      prompt.textContent = selected ? `[${selected}]>` : '>';
+    }
+    print(el('pre', {className: result.reply?.error ? 'bad' : ''}, lines(result.reply)), el('small', {}, (local ? `${n.name}, ` : '') + micros(result.us)));
+    if (/^(LOCKED|CONFIRM) /.test(result.reply?.error)) break;
+  }
+});
+
+// runAsking runs a command, and asks the user if the server wants that. A confirmation stays in options, for the next node.
+async function runAsking(n, command, options, reach) {
+  const name = text(command[0]).toUpperCase(), question = name === 'FLUSHDB' ? `Run FLUSHDB on database ${options.db}?` : `Run ${name}?`;
+  let result = await runAt(n, command, options);
+  if (result.reply?.error?.startsWith('LOCKED') && changes === 'locked' && await unlock(reach)) result = await runAt(n, command, options);
+  if (!result.reply?.error?.startsWith('CONFIRM') || !await confirmed(question, `${reach} It cannot be undone.`.trim(), 'Run', location.host)) return result;
+  options.confirm = location.host;
+  return runAt(n, command, options);
+}
+
+$('command').onkeydown = e => {
+  const step = {ArrowUp: -1, ArrowDown: 1}[e.key];
+  if (!step || !past.length) return;
+  e.preventDefault();
+  place = Math.min(past.length, Math.max(0, place + step));
+  e.target.value = past[place] ?? '';
+  offerNodes();
+};
+
+// syntax writes the arguments of COMMAND DOCS in the usual way: key [EX seconds | PX milliseconds] [field value ...]
+function syntax(list, between = ' ') {
+  return list.map(a => {
+    let s = a.arguments ? syntax(a.arguments, a.type === 'oneof' ? ' | ' : ' ') : a.type === 'pure-token' ? '' : a.display_text ?? a.name;
+    if (a.token) s = a.token + (s ? ' ' + s : '');
+    if (a.flags?.includes('multiple')) s += ` [${s} ...]`;
+    return a.flags?.includes('optional') ? `[${s}]` : a.type === 'oneof' && !a.token ? `<${s}>` : s;
+  }).join(between);
+}
+
+const docs = Object.create(null);
+$('command').oninput = guarded(async () => {
+  const [name, sub] = ($('command').value.match(/\S+/g) ?? []).map(w => w.toLowerCase());
+  $('hint').textContent = '';
+  if (!name || !/^[a-z_.-]+$/.test(name)) return;
+  docs[name] ??= ask([['COMMAND', 'DOCS', name]]).then(r => plain(r[0])[name]);
+  let about = await docs[name], title = name;
+  if (!about || !$('command').value.trim().toLowerCase().startsWith(name)) return;
+  if (about.subcommands) {
+    const chosen = about.subcommands[`${name}|${sub}`];
+    if (!chosen) return void ($('hint').textContent = `${name.toUpperCase()} ${Object.keys(about.subcommands).map(s => s.split('|')[1].toUpperCase()).join(' | ')}`);
+    [about, title] = [chosen, `${name} ${sub}`];
+  }
+  $('hint').replaceChildren(el('b', {}, `${title.toUpperCase()} ${syntax(about.arguments ?? [])}`), el('br'), about.summary);
+});
