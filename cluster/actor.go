@@ -112,6 +112,8 @@ type memberActor struct {
 
 	crew crew // see employ
 
+	databasesOnDisk keptDatabases
+
 	clocks []int64 // see compareClocks
 }
 
@@ -239,6 +241,7 @@ func (a *memberActor) beat() {
 	a.found()
 	a.closeDoor()
 	a.keepGuard()
+	a.keepDatabases()
 	a.register()
 	a.findLost()
 	a.replaceTwins()
@@ -286,7 +289,11 @@ func (a *memberActor) note(all []replica.Report, serves []serving) {
 func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
 
 // member returns this node as a member of the topology.
-func (a *memberActor) member() topology.Member { return memberOf(a.m.self.Load()) }
+func (a *memberActor) member() topology.Member {
+	me := memberOf(a.m.self.Load())
+	me.Traits = a.traits()
+	return me
+}
 
 func memberOf(who *peer.Identity) topology.Member {
 	return topology.Member{ID: who.Node, Life: who.Life, Highest: who.Level, Client: who.Client, Peer: who.Peer}

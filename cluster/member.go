@@ -113,6 +113,11 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 		self.Shards, cfg.Shards = replicatedShards|storageMark(cfg), 1
 		ports.Node.Submitter = submitter{m}
 	}
+	databases := readDatabases(ports.Disk, self.Repl)
+	if databases.number != 0 && databases.number != cfg.Databases {
+		m.log.Warn("the setting databases has no effect, because the cluster of this server has its number already", "setting", cfg.Databases, "cluster", databases.number)
+		cfg.Databases = databases.number
+	}
 	m.self.Store(&self)
 	m.presume(log == nil, log == nil)
 	ports.Node.Cluster, ports.Node.TellMemory = m, m.tellMemory
@@ -123,6 +128,7 @@ func Start(sys *actor.System, cfg *config.Config, ports Ports) (*Member, error) 
 	m.ownUsers = m.Node.Users()
 	m.textsFile = actor.Spawn[fileContent](sys, "texts", len(textFiles), textsWriter{m})
 	m.actor = newMemberActor(m)
+	m.actor.databasesOnDisk.clusterDatabases = databases
 	if log != nil {
 		users, err := readTexts(ports.Disk, self.Repl, usersFile, topology.UsersEntry)
 		if err != nil {

@@ -144,6 +144,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 // propose proposes an entry of the meta group. then gets the reason why it had no effect, or an error.
 func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err error)) {
 	e.Time = a.m.sys.NowMillis()
+	a.hideTraits(e)
 	data := topology.AppendEntry(nil, e)
 	id := a.await(func(o raft.Outcome) {
 		switch o.Result {

@@ -91,6 +91,10 @@ type Config struct {
 	LatencyTracking   bool  // keep a histogram of the times of each command
 	LatencyPercents   []float64
 
+	// Limits of COMMANDLOG.
+	LargeRequest, LargeReply             int64 // bytes; negative: no command is large
+	LargeRequestMaxLen, LargeReplyMaxLen int64 // entries
+
 	// Access.
 	ProtectedMode           bool
 	DebugCommand            Allowed
@@ -120,6 +124,7 @@ type Config struct {
 	ClusterPort         int    // 0: see PeerPort
 	ClusterAnnounceIP   string // "": the address that peers see
 	ClusterAnnouncePort int    // 0: Port
+	AvailabilityZone    string // "": none
 	Heartbeat           time.Duration
 	TTL                 time.Duration // a peer is dead after this time without a message
 	ReplaceAfter        time.Duration

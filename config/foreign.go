@@ -26,15 +26,13 @@ const (
 	active-defrag-max-scan-fields=1000 active-defrag-threshold-lower=10 active-defrag-threshold-upper=100 active-expire-effort=1
 	activedefrag=no activerehashing=yes aof-disable-auto-gc=no aof-load-corrupt-tail-max-size=0b aof-load-truncated=yes
 	aof-rewrite-incremental-fsync=yes aof-timestamp-enabled=no aof-use-rdb-preamble=yes array-slice-size=4096 array-sparse-kmax=10
-	array-sparse-kmin=5 auto-aof-rewrite-min-size=67108864b auto-aof-rewrite-percentage=100 availability-zone=
+	array-sparse-kmin=5 auto-aof-rewrite-min-size=67108864b auto-aof-rewrite-percentage=100
 	busy-reply-threshold,lua-time-limit=5000 cluster-allow-pubsubshard-when-down=yes cluster-allow-reads-when-down=no
 	cluster-allow-replica-migration=yes cluster-announce-human-nodename= cluster-blacklist-ttl=60 cluster-compatibility-sample-ratio=0
 	cluster-config-save-behavior=sync cluster-link-sendbuf-limit=0b cluster-manual-failover-timeout=5000 cluster-migration-barrier=1
 	cluster-node-timeout=15000 cluster-replica-validity-factor,cluster-slave-validity-factor=10 cluster-require-full-coverage=yes
 	cluster-slot-migration-handoff-max-lag-bytes=1048576b cluster-slot-migration-log-max-len=1000
-	cluster-slot-migration-write-pause-timeout=10000 cluster-slot-stats-enabled=no commandlog-execution-slower-than=10000
-	commandlog-large-reply-max-len=128 commandlog-large-request-max-len=128 commandlog-reply-larger-than=1048576
-	commandlog-request-larger-than=1048576 commandlog-slow-execution-max-len=128 crash-log-enabled=yes crash-memcheck-enabled=yes
+	cluster-slot-migration-write-pause-timeout=10000 cluster-slot-stats-enabled=no crash-log-enabled=yes crash-memcheck-enabled=yes
 	dual-channel-replication-enabled=no dynamic-hz=yes extended-redis-compatibility=no ignore-warnings= jemalloc-bg-thread=yes
 	key-memory-histograms=no lazyfree-lazy-eviction=no lazyfree-lazy-expire=no lazyfree-lazy-server-del=no lazyfree-lazy-user-del=no
 	lazyfree-lazy-user-flush=no list-compress-depth=0 list-max-listpack-size,list-max-ziplist-size=-2 locale-collate=

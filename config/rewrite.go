@@ -228,7 +228,7 @@ func (s *Setting) fileValues(c *Config) (all []fileValue) {
 			return nil
 		}
 		return []fileValue{{quoted(text), true}}
-	case Text, Name, Address, Targets, Tongues, Ciphers:
+	case Text, Name, Address, Label, Targets, Tongues, Ciphers:
 		return []fileValue{{quoted(text), forced}}
 	case Path:
 		return []fileValue{{quoted(text), true}}

@@ -165,7 +165,7 @@ func (c *Config) Public() (all []Pair) {
 		value := s.text(c)
 		switch s.Kind {
 		case Number, Octal, Memory, Part, Share, Seconds, Millis, YesNo, Choice, Level, Text, Name, Hosts, Targets, Points, Output, Percent,
-			Tongues, Ciphers, Letters, Path, Address, Lines: // the text of Lines has no secrets
+			Tongues, Ciphers, Letters, Path, Address, Label, Lines: // the text of Lines has no secrets
 		default:
 			if value != "" {
 				value = "(hidden)"

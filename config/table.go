@@ -36,13 +36,14 @@ const (
 	Secret  Kind = "hidden text"     // like Text, but never shown in faults or the log
 	Path    Kind = "path"            // not empty
 	Address Kind = "name or address" // may be empty
+	Label   Kind = "short text"      // at most maxLabel bytes, without control characters; may be empty
 )
 
 // Setting is one row of the table.
 type Setting struct {
 	Name    string
 	Aliases []string // further names, accepted wherever Name is
-	Group   string   // heading in usage and README
+	Group   string   // heading in usage and the manual
 	Kind    Kind
 	Default string
 	Min     int64 // range of Number, Memory (bytes), Seconds and Millis (in the unit of the kind)
@@ -66,7 +67,7 @@ const (
 )
 
 // Settings is the only list of settings. Flags, files, the environment, CONFIG GET and SET, the usage text
-// and the README use it. It never changes at run time.
+// and the manual use it. It never changes at run time.
 var Settings = []Setting{
 	{Name: "bind", Aliases: []string{"host"}, Group: "Network", Kind: Hosts, Default: "127.0.0.1", Runtime: true,
 		Effect: "addresses to listen on: names, IP addresses, `*` (all of IPv4) or `::*` (all of IPv6); `-` before an address makes it optional",
@@ -100,7 +101,7 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.HTTPTLS }},
 	{Name: "http-console", Group: "Network", Kind: Choice, Default: "yes", Runtime: true,
 		Values: []string{"yes", "readonly", "no"},
-		Effect: "serve the console, a page for operators, at `/` of http-port; it asks for the password of the clients; with readonly it changes nothing",
+		Effect: "serve the console, a page for operators, at `/` of http-port; it asks for the password of the clients; with readonly it changes nothing; no also removes `/api`, with backup and restore",
 		field:  func(c *Config) any { return &c.HTTPConsole }},
 	{Name: "http-pprof", Group: "Network", Kind: YesNo, Default: "no", Runtime: true,
 		Effect: "serve Go profiles at `/debug/pprof/` of http-port",
@@ -110,7 +111,7 @@ var Settings = []Setting{
 		Effect: "largest number of connections; 0 means as many as the limit of open files allows; at the limit, clients that have not given the password are disconnected first",
 		field:  func(c *Config) any { return &c.MaxClients }},
 	{Name: "databases", Group: "Clients", Kind: Number, Default: "16", Min: 1, Max: 1024,
-		Effect: "number of databases",
+		Effect: "number of databases; all nodes of a cluster need the same number, and it cannot change later",
 		field:  func(c *Config) any { return &c.Databases }},
 	{Name: "client-query-buffer-limit", Group: "Clients", Kind: Memory, Default: "1gb", Min: 1 << 20, Max: math.MaxInt64, Runtime: true,
 		Effect: "close a connection whose unfinished command grows beyond this, or that sends more than this before it reads its replies",
@@ -236,12 +237,24 @@ var Settings = []Setting{
 	{Name: "notify-keyspace-events", Group: "Process", Kind: Letters, Runtime: true,
 		Effect: "events that are published on channels: K, E or both for the channels, and A for all classes of events, or some of g$lshzxetdnm as in Redis",
 		field:  func(c *Config) any { return &c.Events }},
-	{Name: "slowlog-log-slower-than", Group: "Process", Kind: Number, Default: "10000", Min: -1, Max: math.MaxInt64, Runtime: true,
+	{Name: "slowlog-log-slower-than", Aliases: []string{"commandlog-execution-slower-than"}, Group: "Process", Kind: Number, Default: "10000", Min: -1, Max: math.MaxInt64, Runtime: true,
 		Effect: "SLOWLOG records commands that take at least this many microseconds; -1 means none, 0 all",
 		field:  func(c *Config) any { return &c.SlowlogSlowerThan }},
-	{Name: "slowlog-max-len", Group: "Process", Kind: Number, Default: "128", Min: 0, Max: math.MaxInt64, Runtime: true,
+	{Name: "slowlog-max-len", Aliases: []string{"commandlog-slow-execution-max-len"}, Group: "Process", Kind: Number, Default: "128", Min: 0, Max: math.MaxInt64, Runtime: true,
 		Effect: "number of commands that SLOWLOG keeps",
 		field:  func(c *Config) any { return &c.SlowlogMaxLen }},
+	{Name: "commandlog-request-larger-than", Group: "Process", Kind: Number, Default: "1048576", Min: -1, Max: math.MaxInt64, Runtime: true,
+		Effect: "COMMANDLOG records commands of at least this many bytes; -1 means none, 0 all",
+		field:  func(c *Config) any { return &c.LargeRequest }},
+	{Name: "commandlog-large-request-max-len", Group: "Process", Kind: Number, Default: "128", Min: 0, Max: math.MaxInt64, Runtime: true,
+		Effect: "number of large commands that COMMANDLOG keeps",
+		field:  func(c *Config) any { return &c.LargeRequestMaxLen }},
+	{Name: "commandlog-reply-larger-than", Group: "Process", Kind: Number, Default: "1048576", Min: -1, Max: math.MaxInt64, Runtime: true,
+		Effect: "COMMANDLOG records commands whose reply has at least this many bytes; -1 means none, 0 all",
+		field:  func(c *Config) any { return &c.LargeReply }},
+	{Name: "commandlog-large-reply-max-len", Group: "Process", Kind: Number, Default: "128", Min: 0, Max: math.MaxInt64, Runtime: true,
+		Effect: "number of commands with large replies that COMMANDLOG keeps",
+		field:  func(c *Config) any { return &c.LargeReplyMaxLen }},
 	{Name: "latency-monitor-threshold", Group: "Process", Kind: Number, Default: "0", Min: 0, Max: math.MaxInt64, Runtime: true,
 		Effect: "LATENCY records commands that take at least this many milliseconds; 0 means none",
 		field:  func(c *Config) any { return &c.LatencyThreshold }},
@@ -271,7 +284,7 @@ var Settings = []Setting{
 		Effect: "number of entries that ACL LOG keeps",
 		field:  func(c *Config) any { return &c.ACLLogMaxLen }},
 	{Name: "user", Group: "Access", Kind: Users, Default: "",
-		Effect: "a user with the rules of ACL SETUSER, one line for each; a line for the user default replaces requirepass; in a cluster only the server that creates it uses these lines",
+		Effect: "a user with the rules of ACL SETUSER, one line for each; a line for the user default replaces requirepass; in a cluster each node uses its own lines until the first ACL command changes the users of all",
 		field:  func(c *Config) any { return &c.Users }},
 	{Name: "aclfile", Group: "Access", Kind: Text, Default: "",
 		Effect: "file with all users, instead of lines with the setting user; ACL LOAD reads it again, and ACL SAVE writes it",
@@ -352,6 +365,9 @@ var Settings = []Setting{
 	{Name: "ttl", Group: "Cluster", Kind: Millis, Default: "1500", Min: 30, Max: 3_600_000,
 		Effect: "a node that is silent for this long counts as dead; at least 3 x hf",
 		field:  func(c *Config) any { return &c.TTL }},
+	{Name: "availability-zone", Group: "Cluster", Kind: Label, Default: "", Runtime: true,
+		Effect: "zone of this server, such as a data centre or a rack: clients can prefer a near replica, and the replicas of a shard are placed in different zones; `\"\"` means none",
+		field:  func(c *Config) any { return &c.AvailabilityZone }},
 	{Name: "replace-after", Group: "Cluster", Kind: Millis, Default: "10m", Min: 1000, Max: 30 * 86_400_000, Runtime: true,
 		Effect: "a node that is dead for longer is replaced: other nodes receive copies of its shards; the default is 30 s with storage memory",
 		field:  func(c *Config) any { return &c.ReplaceAfter }},

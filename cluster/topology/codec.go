@@ -48,13 +48,23 @@ type Place struct {
 // maxAddress is the longest address: a name of 253 bytes, a colon and a port.
 const maxAddress = 259
 
+// maxZone is the longest name of a zone.
+const maxZone = 255
+
+// withTraits is added to the kind of an entry that ends with the traits of its node. Releases below TraitsLevel cannot read such an entry.
+const withTraits = 0x80
+
 // ErrFormat is the error for bytes that are not an encoded entry or topology.
 var ErrFormat = errors.New("topology: invalid encoding")
 
 // AppendEntry appends the encoding of e to dst: all fields in order. Numbers are varints, lists and strings begin with
 // their length.
 func AppendEntry(dst []byte, e *Entry) []byte {
-	dst = append(dst, byte(e.Kind))
+	kind := byte(e.Kind)
+	if e.Node.Traits != (Traits{}) {
+		kind |= withTraits
+	}
+	dst = append(dst, kind)
 	dst = binary.AppendVarint(dst, e.Time)
 	dst = appendMember(dst, &e.Node)
 	dst = appendBool(dst, e.Meet)
@@ -70,13 +80,17 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 			dst = appendBool(appendText(dst, &e.Texts[i].Text), e.Texts[i].Delete)
 		}
 	}
+	if kind&withTraits != 0 {
+		dst = appendTraits(dst, e.Node.Traits)
+	}
 	return dst
 }
 
 // ParseEntry decodes the output of AppendEntry. The entry does not share memory with b.
 func ParseEntry(b []byte) (Entry, error) {
 	d := decoder{rest: b}
-	e := Entry{Kind: Kind(d.byte()), Time: d.varint(), Node: d.member(), Meet: d.bool(), Number: int(d.varint()), Base: raft.Index(d.uvarint())}
+	kind := d.byte()
+	e := Entry{Kind: Kind(kind &^ withTraits), Time: d.varint(), Node: d.member(), Meet: d.bool(), Number: int(d.varint()), Base: raft.Index(d.uvarint())}
 	for range d.length(MaxShards) {
 		e.Places = append(e.Places, Place{Shard: int(d.varint()), Want: d.want()})
 	}
@@ -84,6 +98,9 @@ func ParseEntry(b []byte) (Entry, error) {
 		for range d.length(2 * MaxUsers) { // it may delete all of them and set as many others
 			e.Texts = append(e.Texts, TextChange{Text: d.named(), Delete: d.bool()})
 		}
+	}
+	if kind&withTraits != 0 {
+		e.Node.Traits = d.traits()
 	}
 	return e, d.end()
 }
@@ -120,6 +137,12 @@ func (t *Topology) encodeNodes() []byte {
 	for _, s := range t.Shards {
 		dst = t.appendBranch(appendWant(dst, s.Want), &s)
 	}
+	if t.Level >= TraitsLevel {
+		dst = binary.AppendVarint(dst, int64(t.Databases))
+		for i := range t.Members {
+			dst = appendTraits(dst, t.Members[i].Traits)
+		}
+	}
 	return dst
 }
 
@@ -135,6 +158,12 @@ func Decode(b []byte) (*Topology, error) {
 	}
 	for range d.length(MaxShards) {
 		t.Shards = append(t.Shards, d.shard(t.Level))
+	}
+	if t.Level >= TraitsLevel {
+		t.Databases = int(d.varint())
+		for i := range t.Members {
+			t.Members[i].Traits = d.traits()
+		}
 	}
 	if t.Level >= UsersLevel {
 		t.Users = d.texts()
@@ -163,6 +192,10 @@ func appendMember(dst []byte, m *Member) []byte {
 	dst = binary.AppendVarint(dst, int64(m.Highest))
 	dst = appendString(appendString(dst, m.Client), m.Peer)
 	return appendBool(dst, m.Draining)
+}
+
+func appendTraits(dst []byte, t Traits) []byte {
+	return binary.AppendVarint(appendString(dst, t.Zone), int64(t.Databases))
 }
 
 // AppendTexts appends the encoding of texts to dst.
@@ -273,6 +306,8 @@ func (d *decoder) text(limit int) string { return string(d.take(d.length(limit))
 func (d *decoder) member() Member {
 	return Member{ID: d.id(), Life: d.uvarint(), Highest: int(d.varint()), Client: d.text(maxAddress), Peer: d.text(maxAddress), Draining: d.bool()}
 }
+
+func (d *decoder) traits() Traits { return Traits{Zone: d.text(maxZone), Databases: int(d.varint())} }
 
 func (d *decoder) named() Text { return Text{Name: d.text(MaxUserBytes), Body: d.text(maxTextsBytes)} }
 

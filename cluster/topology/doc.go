@@ -1,5 +1,5 @@
-// Package topology implements the state that all members of a cluster agree on: the members and their addresses, the
-// replication factor, the nodes that should hold each shard, the users, and the libraries of functions. The meta group
+// Package topology implements the state that all members of a cluster agree on: the members with their addresses and zones, the
+// replication factor, the number of databases, the nodes that should hold each shard, the users, and the libraries of functions. The meta group
 // replicates it like any other state: its log contains entries, and every member applies them in order.
 //
 //	t := topology.New(shards)
@@ -12,7 +12,7 @@
 //
 //	kind            effect
 //	CreateEntry     founds the cluster: one member, which has the only replica of each shard
-//	JoinEntry       adds a member without replicas, or changes the life, level and addresses of a member
+//	JoinEntry       adds a member without replicas, or changes the life, level, addresses and traits of a member
 //	DrainEntry      marks a member that should not hold replicas, or removes the mark
 //	ForgetEntry     removes a member; it cannot join again for a minute, unless CLUSTER MEET asks for it
 //	PlaceEntry      changes the wanted replicas of some shards

@@ -15,6 +15,9 @@ const (
 	// MaxFactor is the largest replication factor.
 	MaxFactor = 9
 
+	// TraitsLevel is the lowest level on which a topology has the Traits of the members, and Databases.
+	TraitsLevel = 4
+
 	banMillis = 60_000 // a forgotten node cannot join again for this long, since it may not know yet that it is forgotten
 
 	// maxTombstones is the largest number of tombstones. Beyond it the oldest is removed, so that node may join early.
@@ -26,6 +29,7 @@ type Topology struct {
 	Version    raft.Index // of the last entry that changed anything but the texts; 0: no cluster is founded yet
 	Level      int
 	Factor     int         // the number of replicas that each shard should have
+	Databases  int         // the number on which all members have agreed; it never changes. 0: they have not, so only database 0 is in use
 	Members    []Member    // by id
 	Tombstones []Tombstone // in the order of their entries
 	Shards     []Shard
@@ -42,6 +46,14 @@ type Member struct {
 	Client   string // host:port for clients
 	Peer     string // host:port for other nodes
 	Draining bool   // it should not hold replicas
+	Traits
+}
+
+// Traits are the settings of a member that concern the whole cluster. They are zero below TraitsLevel, and afterwards until the member
+// has announced them.
+type Traits struct {
+	Zone      string // its availability-zone; "": it has none
+	Databases int
 }
 
 // Tombstone names a member that was removed.
@@ -105,6 +117,25 @@ func (s *Shard) Preferred() raft.NodeID {
 	return raft.NodeID{}
 }
 
+// NeededZone returns the zone without which the wanted voters of a shard have no majority, or "" if there is none.
+func (t *Topology) NeededZone(shard int) string {
+	var zones []string
+	votes := map[string]int{}
+	for _, w := range t.Shards[shard].Want {
+		if w.Voter {
+			zone := t.Member(w.Node).Zone
+			zones = append(zones, zone)
+			votes[zone]++
+		}
+	}
+	for _, zone := range zones {
+		if zone != "" && 2*votes[zone] >= len(zones) {
+			return zone
+		}
+	}
+	return ""
+}
+
 func hasVoter(want []Want) bool {
 	return slices.ContainsFunc(want, func(w Want) bool { return w.Voter })
 }
@@ -117,6 +148,7 @@ func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	if refusal := next.change(e); refusal != "" {
 		return refusal
 	}
+	next.agreeOnDatabases()
 	if !bytes.Equal(next.encodeNodes(), t.encodeNodes()) {
 		next.Version = index
 	}
@@ -232,9 +264,26 @@ func (t *Topology) update(i int, m Member) (refusal string) {
 			return fmt.Sprintf("node %x has the invalid address %q", m.ID, address)
 		}
 	}
+	if t.Level < TraitsLevel {
+		m.Traits = Traits{}
+	} else if m.Traits == (Traits{}) { // the proposer has not known the level yet, or speaks for another node
+		m.Traits = old.Traits
+	}
+	if t.Databases != 0 && m.Databases != 0 && m.Databases != t.Databases {
+		return fmt.Sprintf("the cluster has %d databases, and node %x has %d: start it again with --databases %d", t.Databases, m.ID, m.Databases, t.Databases)
+	}
 	m.Draining = old.Draining
 	*old = m
 	return ""
+}
+
+// agreeOnDatabases sets the number of databases as soon as all members have announced the same one. A replica with another number could
+// not apply an entry, or would give it another effect.
+func (t *Topology) agreeOnDatabases() {
+	first := t.Members[0].Databases
+	if t.Databases == 0 && !slices.ContainsFunc(t.Members, func(m Member) bool { return m.Databases != first }) {
+		t.Databases = first
+	}
 }
 
 // validAddress reports whether s is host:port. Clients split the output of CLUSTER NODES at blanks, commas and at signs.

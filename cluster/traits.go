@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"duva/actor"
+	"duva/cluster/topology"
+	"duva/persist/vfs"
+)
+
+// A member announces its zone and its number of databases together with its addresses: see register. Releases below
+// topology.TraitsLevel cannot read an entry with them, so no entry has them until the cluster has that level.
+
+// traits returns what this node announces. A node without a topology does not know the level, so it leaves the decision to the proposer.
+func (a *memberActor) traits() topology.Traits {
+	if a.topo.Version != 0 && a.topo.Level < topology.TraitsLevel {
+		return topology.Traits{}
+	}
+	return topology.Traits{Zone: a.m.Node.Config().AvailabilityZone, Databases: a.m.cfg.Databases}
+}
+
+// hideTraits removes the traits from an entry unless all members can read them.
+func (a *memberActor) hideTraits(e *topology.Entry) {
+	level := a.topo.Level
+	if e.Kind == topology.CreateEntry {
+		level = e.Node.Highest
+	}
+	if level < topology.TraitsLevel {
+		e.Node.Traits = topology.Traits{}
+	}
+}
+
+// databasesFile has the id of a cluster and its number of databases. A node needs that number before it reads its log, which has the
+// topology. The number then replaces the setting, as the number of shards does.
+const databasesFile = "databases"
+
+// keptDatabases is the state of databasesFile.
+type keptDatabases struct {
+	clusterDatabases               // the content; zero: there is no file
+	writing          bool          // the writer is busy
+	again            time.Duration // the earliest time of the next attempt after an error
+	writer           *actor.Ref[clusterDatabases]
+}
+
+// clusterDatabases is the number of databases of a cluster.
+type clusterDatabases struct {
+	cluster string // its id
+	number  int
+}
+
+// readDatabases returns the content of databasesFile, or zero if there is none for the cluster with the given id.
+func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
+	text, _ := vfs.ReadFile(disk, databasesFile, 64)
+	if _, err := fmt.Sscanln(string(text), &d.cluster, &d.number); err != nil || d.cluster != idText(repl) || d.number < 1 {
+		return clusterDatabases{}
+	}
+	return d
+}
+
+// databases returns the number of databases of the cluster, or 0 if the members have not agreed on one. After a start, the file
+// knows it earlier than the topology.
+func (a *memberActor) databases() int {
+	if k := &a.databasesOnDisk; a.topo.Databases == 0 && k.cluster == idText(a.m.self.Load().Repl) {
+		return k.number
+	}
+	return a.topo.Databases
+}
+
+// keepDatabases writes databasesFile once the members have agreed on the number.
+func (a *memberActor) keepDatabases() {
+	k := &a.databasesOnDisk
+	if a.topo.Databases != a.m.cfg.Databases || k.writing || a.now() < k.again {
+		return
+	}
+	want := clusterDatabases{idText(a.m.self.Load().Repl), a.topo.Databases}
+	if want == k.clusterDatabases {
+		return
+	}
+	if k.writer == nil {
+		k.writer = new(actor.Spawn[clusterDatabases](a.m.sys, "databases", 1, databasesWriter{a.m}))
+	}
+	k.writing = k.writer.Tell(want)
+}
+
+// databasesWriter writes databasesFile, so that the member actor does not wait for the disk.
+//
+// Mailbox: one message, since the member actor waits for the end of each write.
+type databasesWriter struct{ m *Member }
+
+// Receive implements actor.Receiver.
+func (w databasesWriter) Receive(d clusterDatabases) {
+	err := vfs.WriteFile(w.m.ports.Disk, databasesFile, fmt.Appendln(nil, d.cluster, d.number))
+	w.m.certainly(answered{func(a *memberActor) {
+		k := &a.databasesOnDisk
+		k.writing = false
+		if err != nil {
+			a.log.Warn("the file "+databasesFile+" cannot be written; the node tries again", "error", err)
+			k.again = a.now() + time.Minute
+			return
+		}
+		k.clusterDatabases = d
+	}})
+}
