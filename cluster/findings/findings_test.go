@@ -43,6 +43,11 @@ var causes = []struct {
 			s[Elections] = 1
 		}
 	}},
+	{"zone-needed", "if the zone a failed, because it has most of their votes: 0-3.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Zones: Zones{Needed: []NeededZone{{"a", "0-3"}}}}
+	}},
+	{"zone-unknown", "of its own: n3:6379.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Zones: Zones{Without: []string{"n3:6379"}}} }},
+	{"zone-unknown", "level is below 4", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Zones: Zones{Ignored: true}} }},
 	{"clock-wrong", "is 700 ms behind those", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Ahead: -700 * time.Millisecond} }},
 	{"no-password", "delete all keys", func(_ int, f *Facts, _ *Sample) { f.Open = true }},
 	{"cluster-port-open", "for the password yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unlocked: "level 3"}} }},

@@ -72,6 +72,7 @@ type Cluster struct {
 	Behind    int64 // committed entries that the slowest replica of this node has not applied
 	Disk      Disk
 	Door      Door
+	Zones     Zones
 }
 
 // Node is another member of the cluster.
@@ -189,6 +190,14 @@ var rules = []rule{
 				found("", "These shards have fewer copies than wanted: "+f.Cluster.Incomplete+"; "+survives(f.Cluster)+".")
 			}
 		}},
+	{id: "zone-needed", severity: Warning, after: time.Minute, rest: 5 * time.Second,
+		when:   "for a minute, one availability zone has had most votes of a shard",
+		advice: "Run nodes in at least three zones, with a replication factor of 3; a factor of 5 needs two nodes in two of the zones.",
+		find:   findNeededZones},
+	{id: "zone-unknown", severity: Warning, after: time.Minute, rest: 5 * time.Second,
+		when:   "for a minute, some nodes have had an availability-zone, and the cluster has not known that of each node",
+		advice: "Set availability-zone on all nodes. After an upgrade, send CLUSTER LEVEL 4.",
+		find:   findUnknownZones},
 	{id: "clock-wrong", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
 		when:   "the clock differs from those of most members by 500 ms",
 		advice: "Let a time service such as chrony set the clock of this machine.",
@@ -506,7 +515,7 @@ func length(d time.Duration) string {
 	return fmt.Sprintf("%.0f h", d.Hours())
 }
 
-// Table returns the table of all findings for cluster/README.md.
+// Table returns the table of all findings for the manual.
 func Table() string {
 	var b strings.Builder
 	b.WriteString("\n| id | severity | when | advice |\n|---|---|---|---|\n")

@@ -16,6 +16,12 @@
 // A node that joins n others gets its share of the replicas, and nothing else moves. If a node leaves, only its replicas
 // move. Nothing moves merely because a node does not answer.
 //
+// # Zones
+//
+// The replicas of a shard, and among them the voters, are spread as evenly as possible over the zones of the members. This comes before
+// equal shares, so the nodes of a small zone hold more. A member without a zone counts as a zone of its own. With three zones and
+// three replicas, each shard therefore survives the loss of any zone.
+//
 // # Steps
 //
 // There is no coordinator and no list of steps. The leader of each group compares the wanted replicas with the members and

@@ -17,7 +17,7 @@ func MetaVoters(staying int) int { return (min(max(staying, 1), maxMetaVoters) -
 
 // Meta returns the wanted replicas of the meta group: one on each member of the cluster, of which the largest odd number
 // up to 5 votes. The leader comes first, because no other one is preferred. If fewer should vote than before, those that do not
-// answer cease first. have are the present members of the group.
+// answer cease first. The votes are spread over the zones. have are the present members of the group.
 // Its leader calls Meta before each NextStep, so the topology need not contain the result.
 func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Want) {
 	staying := 0
@@ -45,8 +45,25 @@ func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Wa
 		}
 	}
 	slices.SortStableFunc(want, func(a, b topology.Want) int { return cmp.Compare(rank(a.Node), rank(b.Node)) })
+	fit := slices.IndexFunc(want, func(w topology.Want) bool { return rank(w.Node) >= 4 }) // the first one that votes only for lack of others
+	if fit < 0 {
+		fit = len(want)
+	}
+	votes := map[string]int{} // by zone
+	crowd := func(w topology.Want) int { return votes[in.Topology.Member(w.Node).Zone] }
 	for i := range MetaVoters(staying) {
-		want[i].Voter = true
+		best := i
+		for j := i + 1; j < fit; j++ {
+			if crowd(want[j]) < crowd(want[best]) {
+				best = j
+			}
+		}
+		voter := topology.Want{Node: want[best].Node, Voter: true}
+		copy(want[i+1:best+1], want[i:best])
+		want[i] = voter
+		if zone := in.Topology.Member(voter.Node).Zone; zone != "" {
+			votes[zone]++
+		}
 	}
 	return want
 }

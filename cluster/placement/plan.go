@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 
@@ -14,7 +15,7 @@ type Input struct {
 	Silent   []raft.NodeID // members that do not answer now: they get no further replicas and leaders
 	Dead     []raft.NodeID // members that have not answered for so long that others take their places
 	Absent   []raft.NodeID // silent members, for some seconds: others take the places for which they lack the data
-	Even     bool          // also even out replicas and preferred leaders, so that all nodes have equal shares
+	Even     bool          // also even out replicas and preferred leaders, so that all zones and then all nodes have equal shares
 
 	// Have returns the members of a group as its leader has reported them lately, or nil. It may be nil.
 	Have func(raft.Group) []raft.Member
@@ -25,10 +26,16 @@ func Plan(in *Input) []topology.Place {
 	p := newPlan(in)
 	for s := range p.shards {
 		p.complete(in.Topology, s)
+		if in.Even {
+			p.separate(s)
+		}
 	}
 	p.spreadReplicas(in.Even)
 	for s := range p.shards {
 		p.vote(s)
+		if in.Even {
+			p.separateVoters(s)
+		}
 	}
 	if in.Even {
 		p.spreadLeaders(false)
@@ -41,6 +48,7 @@ func Plan(in *Input) []topology.Place {
 type nodes uint32
 
 func (n nodes) has(i int) bool { return n>>i&1 != 0 }
+func (n nodes) len() int       { return bits.OnesCount32(uint32(n)) }
 
 // seat is a wanted replica.
 type seat struct {
@@ -55,6 +63,7 @@ type plan struct {
 	take    nodes // those that may get further replicas and leaders
 	drained nodes
 	absent  nodes
+	near    []nodes // by node: the others in its zone
 	have    func(raft.Group) []raft.Member
 	shards  [][]seat // the first voter is the preferred leader
 	load    []int    // replicas of each node
@@ -62,7 +71,7 @@ type plan struct {
 
 func newPlan(in *Input) *plan {
 	t := in.Topology
-	p := &plan{count: len(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
+	p := &plan{count: len(t.Members), near: zonesOf(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
 	index := make(map[raft.NodeID]int, p.count)
 	for i, m := range t.Members {
 		index[m.ID] = i
@@ -98,6 +107,16 @@ func (p *plan) holders(shard int) (n nodes) {
 	return n
 }
 
+// voters returns the nodes that should vote in the shard.
+func (p *plan) voters(shard int) (n nodes) {
+	for _, w := range p.shards[shard] {
+		if w.voter {
+			n |= 1 << w.node
+		}
+	}
+	return n
+}
+
 func (p *plan) remove(shard, i int) {
 	p.load[p.shards[shard][i].node]--
 	p.shards[shard] = slices.Delete(p.shards[shard], i, i+1)
@@ -121,7 +140,7 @@ func (p *plan) stays(t *topology.Topology, shard int, w seat) bool {
 // complete gives the shard as many replicas as the factor and the number of nodes allow, and replaces those that cannot
 // stay. If no other node can take the place of such a node, it stays.
 func (p *plan) complete(t *topology.Topology, shard int) {
-	replicas := max(1, min(t.Factor, p.count-bits.OnesCount32(uint32(p.drained))))
+	replicas := max(1, min(t.Factor, p.count-p.drained.len()))
 	for len(p.shards[shard]) > replicas {
 		p.remove(shard, p.dispensable(shard))
 	}
@@ -129,7 +148,7 @@ func (p *plan) complete(t *topology.Topology, shard int) {
 		if p.stays(t, shard, p.shards[shard][i]) {
 			continue
 		}
-		to := p.emptiest(p.take &^ p.holders(shard))
+		to, _ := p.newcomer(shard, p.holders(shard)&p.stay&^(1<<p.shards[shard][i].node))
 		if to >= 0 {
 			p.remove(shard, i)
 			p.add(shard, to)
@@ -137,7 +156,7 @@ func (p *plan) complete(t *topology.Topology, shard int) {
 		}
 	}
 	for len(p.shards[shard]) < replicas {
-		to := p.emptiest(p.take &^ p.holders(shard))
+		to, _ := p.newcomer(shard, p.holders(shard))
 		if to < 0 {
 			break
 		}
@@ -146,18 +165,18 @@ func (p *plan) complete(t *topology.Topology, shard int) {
 }
 
 // dispensable returns the replica to be removed first: one on a node that is dead or drained, else one on a node that does
-// not answer, else a learner, else the one on the node with most replicas.
+// not answer, else one in the zone with most replicas, else a learner, else the one on the node with most replicas.
 func (p *plan) dispensable(shard int) (best int) {
 	rank := func(w seat) int {
-		r := p.load[w.node]
+		r := p.load[w.node] + p.crowd(w.node, p.holders(shard))<<11
 		if !w.voter {
 			r += 1 << 10
 		}
 		if !p.take.has(w.node) {
-			r += 1 << 11
+			r += 1 << 16
 		}
 		if !p.stay.has(w.node) {
-			r += 1 << 12
+			r += 1 << 17
 		}
 		return r
 	}
@@ -181,36 +200,27 @@ func (p *plan) emptiest(set nodes) int {
 }
 
 // vote turns learners into voters until the largest odd number of replicas votes: first those on nodes that answer, and
-// of these the oldest, since they have the data already. It never turns a voter into a learner: that would cost a copy of
+// of these in the zones with the fewest votes, and of these the oldest, since they have the data already. It never turns a voter into a learner: that would cost a copy of
 // the data.
 func (p *plan) vote(shard int) {
 	seats := p.shards[shard]
-	voters := 0
-	for _, w := range seats {
-		if w.voter {
-			voters++
-		}
-	}
-	for _, from := range []nodes{p.take, ^nodes(0)} {
-		for i := range seats {
-			if !seats[i].voter && voters < (len(seats)-1)|1 && from.has(seats[i].node) {
-				seats[i].voter = true
-				voters++
-			}
-		}
+	for voters := p.voters(shard); voters.len() < (len(seats)-1)|1; voters = p.voters(shard) {
+		learners := p.holders(shard) &^ voters
+		best, _ := p.apart(cmp.Or(learners&p.take, learners), voters)
+		seats[slices.IndexFunc(seats, func(w seat) bool { return best.has(w.node) })].voter = true
 	}
 }
 
-// spreadReplicas evens out the number of replicas per node. Unless all may move, only fresh ones do.
+// spreadReplicas evens out the number of replicas per node. Unless all may move, only fresh ones do. None moves to a
+// zone that has more replicas of its shard.
 func (p *plan) spreadReplicas(all bool) {
 	p.spread(p.load, flow{
-		ways: func(shard int) (from, to nodes) {
-			for _, w := range p.shards[shard] {
-				if w.fresh || all && p.stay.has(w.node) {
-					from |= 1 << w.node
-				}
+		ways: func(shard int, w seat) (to nodes) {
+			if !w.fresh && !(all && p.stay.has(w.node)) {
+				return 0
 			}
-			return from, p.take &^ p.holders(shard)
+			others := p.holders(shard) &^ (1 << w.node)
+			return p.within(p.take&^p.holders(shard), others, p.crowd(w.node, others))
 		},
 		cost: func(shard, from, _ int) int {
 			i := p.seat(shard, from)
@@ -257,13 +267,14 @@ func (p *plan) spreadLeaders(swap bool) {
 		load[p.leader(s)]++
 	}
 	p.spread(load, flow{
-		ways: func(shard int) (from, to nodes) {
-			for _, w := range p.shards[shard] {
-				if w.voter || swap {
-					to |= 1 << w.node
-				}
+		ways: func(shard int, w seat) (to nodes) {
+			switch {
+			case w.node != p.leader(shard):
+				return 0
+			case swap:
+				return p.holders(shard) & p.take
 			}
-			return 1 << p.leader(shard), to & p.take
+			return p.voters(shard) & p.take
 		},
 		cost: func(shard, _, to int) (cost int) {
 			if !p.shards[shard][p.seat(shard, to)].voter {
@@ -291,12 +302,7 @@ func (p *plan) lead(shard, i int) {
 	seats := p.shards[shard]
 	w := seats[i]
 	if !w.voter {
-		for j := len(seats) - 1; j >= 0; j-- {
-			if seats[j].voter {
-				seats[j].voter = false
-				break
-			}
-		}
+		seats[p.mostCrowdedVoter(shard, p.voters(shard)|1<<w.node)].voter = false
 		w.voter = true
 	}
 	copy(seats[1:i+1], seats[:i])
@@ -305,23 +311,29 @@ func (p *plan) lead(shard, i int) {
 
 // flow describes how load may move between nodes.
 type flow struct {
-	ways func(shard int) (from, to nodes) // one unit of the shard's load may move from any node of one set to any of the other
-	cost func(shard, from, to int) int    // the cheapest shard moves
-	move func(shard, from, to int)        // also updates the load
+	ways func(shard int, from seat) (to nodes) // one unit of the shard's load may move from the node of the seat to any of these
+	cost func(shard, from, to int) int         // the cheapest shard moves
+	move func(shard, from, to int)             // also updates the load
 }
 
 // spread moves load from the node with most to the node with least until they differ by less than 2. If no shard can
 // move between the two, one moves to a third node and another one from there.
 func (p *plan) spread(load []int, f flow) {
-	from, to := make([]nodes, len(p.shards)), make([]nodes, len(p.shards))
+	ways := make([]nodes, len(p.shards)*p.count) // by shard, and then by the node that gives
+	update := func(shard int) {
+		clear(ways[shard*p.count:][:p.count])
+		for _, w := range p.shards[shard] {
+			ways[shard*p.count+w.node] = f.ways(shard, w)
+		}
+	}
 	for s := range p.shards {
-		from[s], to[s] = f.ways(s)
+		update(s)
 	}
 	for {
 		next := make([]nodes, p.count) // the nodes to which each node can give load
-		for s, givers := range from {
-			for ; givers != 0; givers &= givers - 1 {
-				next[bits.TrailingZeros32(uint32(givers))] |= to[s]
+		for s, seats := range p.shards {
+			for _, w := range seats {
+				next[w.node] |= ways[s*p.count+w.node]
 			}
 		}
 		path := p.path(load, next)
@@ -332,7 +344,7 @@ func (p *plan) spread(load []int, f flow) {
 			giver, taker := path[i-1], path[i]
 			best, least := -1, 0
 			for s := range p.shards {
-				if !from[s].has(giver) || !to[s].has(taker) {
+				if !ways[s*p.count+giver].has(taker) {
 					continue
 				}
 				cost := f.cost(s, giver, taker)
@@ -341,7 +353,7 @@ func (p *plan) spread(load []int, f flow) {
 				}
 			}
 			f.move(best, giver, taker)
-			from[best], to[best] = f.ways(best)
+			update(best)
 		}
 	}
 }

@@ -25,6 +25,7 @@ func (v *View) Facts() *findings.Cluster {
 		live, _, known := v.voters(s)
 		return known && live < v.Topology.Factor
 	})
+	f.Zones = v.zoneFacts()
 	f.Spare = len(v.nodes)
 	for s := range v.Shards {
 		if live, all, known := v.voters(s); known {

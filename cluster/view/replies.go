@@ -89,7 +89,8 @@ func (v *View) slots(out *resp.Reply) {
 			out.BulkString(n.host)
 			out.Int(n.portNumber())
 			out.BulkString(n.id)
-			out.Map(0)
+			out.Map(n.zoneFields())
+			n.appendZone(out)
 		}
 	}
 }
@@ -127,7 +128,7 @@ func (v *View) shardNode(out *resp.Reply, i int) {
 	if v.isMaster(i) {
 		role = "master"
 	}
-	out.Map(7)
+	out.Map(7 + n.zoneFields())
 	out.BulkString("id")
 	out.BulkString(n.id)
 	out.BulkString("port")
@@ -142,6 +143,7 @@ func (v *View) shardNode(out *resp.Reply, i int) {
 	out.Int(n.Offset)
 	out.BulkString("health")
 	out.BulkString([...]string{Online: "online", Loading: "loading", Suspect: "online", Dead: "fail"}[n.Health])
+	n.appendZone(out)
 }
 
 // lines returns the text of CLUSTER NODES.
