@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"fmt"
+	"slices"
+
 	"duva/cluster/acl"
 	"duva/cluster/topology"
 )
@@ -9,6 +12,9 @@ import (
 // takes over all users of the node that is asked, and from then on the settings of the nodes have no effect. Only the user
 // "default" stays as each node's requirepass demands, until somebody changes it.
 
+// databaseRulesLevel is the lowest level on which all nodes can read a user who may not use all databases.
+const databaseRulesLevel = 4
+
 // ChangeUsers implements node.Cluster.
 func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done func(error)) {
 	m.certainly(&edit{kind: topology.UsersEntry, done: done, changes: func(a *memberActor) ([]topology.TextChange, error) {
@@ -16,6 +22,9 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 		next, err := change(present)
 		if err != nil {
 			return nil, err
+		}
+		if a.topo.Level < databaseRulesLevel && slices.ContainsFunc(next.All(), (*acl.User).LimitsDatabases) {
+			return nil, fmt.Errorf("the rules db= and resetdbs need level %d, the cluster has %d", databaseRulesLevel, a.topo.Level)
 		}
 		if a.users.Version == 0 {
 			present = a.m.Node.BareUsers()

@@ -6,21 +6,42 @@ import (
 	"duva/cache"
 )
 
-// Reason says why a user may not run a command. A greater value is a more precise reason.
+// Reason says why a user may not run a command. A greater value is a more precise reason, but Database is the least
+// precise one.
 type Reason uint8
 
 const (
-	Allowed Reason = iota
-	Command        // the command or subcommand is not allowed
-	Key            // one of the keys is not allowed
-	Channel        // one of the channels is not allowed
-	Login          // the password or the name of the user is wrong
+	Allowed  Reason = iota
+	Command         // the command or subcommand is not allowed
+	Key             // one of the keys is not allowed
+	Channel         // one of the channels is not allowed
+	Login           // the password or the name of the user is wrong
+	Database        // the selected database, or one that the command names, is not allowed
 )
 
 // Refusal is the result of a check.
 type Refusal struct {
 	Reason Reason
-	At     int // the position of the key or channel among the arguments
+	At     int // the position of the key, channel or database among the arguments; 0: the command does not name it
+}
+
+// Object returns the name of what is not allowed, or that of the command.
+func (r Refusal) Object(cmd *cache.Command, args [][]byte) []byte {
+	if r.At == 0 {
+		return []byte(cmd.Name)
+	}
+	return args[r.At]
+}
+
+// outranks reports whether a refusal is more precise than another one.
+func (r Refusal) outranks(other Refusal) bool {
+	switch {
+	case r.Reason == other.Reason:
+		return r.At > other.At
+	case r.Reason == Database:
+		return other.Reason == Allowed
+	}
+	return r.Reason > other.Reason || other.Reason == Database
 }
 
 // Error returns the reply to a command that is not allowed, or "".
@@ -32,6 +53,8 @@ func (r Refusal) Error(cmd *cache.Command) string {
 		return "NOPERM this user has no permissions to access one of the keys used as arguments"
 	case Channel:
 		return "NOPERM this user has no permissions to access one of the channels used as arguments"
+	case Database:
+		return "NOPERM No permissions to access database"
 	}
 	return ""
 }
@@ -43,6 +66,8 @@ func (r Refusal) Change() string {
 		return "no permission to execute the command or subcommand"
 	case Key:
 		return "no permission to touch the specified keys"
+	case Database:
+		return "no permission to access the database"
 	}
 	return "no permission to access one of the channels used as arguments"
 }
@@ -56,46 +81,60 @@ func (r Refusal) Explain(cmd *cache.Command, args [][]byte) string {
 		return "This user has no permissions to access the '" + string(args[r.At]) + "' key"
 	case Channel:
 		return "This user has no permissions to access the '" + string(args[r.At]) + "' channel"
+	case Database:
+		if r.At == 0 {
+			return "This user has no permissions to access the databases of the '" + cmd.Name + "' command"
+		}
+		return "This user has no permissions to access database " + string(args[r.At])
 	}
 	return ""
 }
 
-// Everything reports whether the user may run all commands with all keys and channels.
+// Everything reports whether the user may run all commands with all keys, channels and databases.
 func (u *User) Everything() bool { return u.free }
 
-// Check reports whether the user may run a command. The number of arguments must be right.
+// Check is CheckIn for database 0.
+func (u *User) Check(cmd *cache.Command, args [][]byte) Refusal { return u.CheckIn(0, cmd, args) }
+
+// CheckIn reports whether the user may run a command while a database is selected. The number of arguments must be right.
 //
 // If no selector allows the command, the refusal is the most precise one, as in Redis: a key that is not allowed counts
 // more than a command, and a later argument counts more than an earlier one.
-func (u *User) Check(cmd *cache.Command, args [][]byte) Refusal {
+func (u *User) CheckIn(db int, cmd *cache.Command, args [][]byte) Refusal {
 	var worst Refusal
 	for i := range u.selectors {
-		r := u.selectors[i].check(u.catalog, cmd, args)
+		r := u.selectors[i].check(u.catalog, db, cmd, args)
 		if r.Reason == Allowed {
 			return r
 		}
-		if r.Reason > worst.Reason || r.Reason == worst.Reason && r.At > worst.At {
+		if r.outranks(worst) {
 			worst = r
 		}
 	}
 	return worst
 }
 
-// AllowsInScript reports whether the user may run a command of a script, which may use any of some keys, and any channels.
+// AllowsInScript reports whether the user may run a command of a script, which may use any of some keys, and any channels. The
+// script runs in database 0.
 func (u *User) AllowsInScript(cmd *cache.Command, keys [][]byte) bool {
 	needs := anyUse
 	if cmd.Flags&cache.Write == 0 {
 		needs = reads
 	}
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
-		if !s.allowed.has(cmd.ID) || cmd.Flags&cache.PubSub != 0 && !s.allChannels {
+		if !s.allowed.has(cmd.ID) || !s.allowsDatabase(0) || cmd.Flags&cache.PubSub != 0 && !s.allChannels {
 			return false
 		}
 		return s.allKeys || !slices.ContainsFunc(keys, func(key []byte) bool { return !s.allowsKey(needs, key) })
 	})
 }
 
-func (s *selector) check(c *Catalog, cmd *cache.Command, args [][]byte) Refusal {
+func (s *selector) check(c *Catalog, db int, cmd *cache.Command, args [][]byte) Refusal {
+	if s.someDatabases {
+		if at, ok := s.checkDatabases(db, cmd, args); !ok {
+			return Refusal{Database, at}
+		}
+	}
 	if !s.allowed.has(cmd.ID) && cmd.Flags&cache.NoAuth == 0 && !s.allowsFirst(cmd, args) {
 		return Refusal{Reason: Command}
 	}
@@ -125,12 +164,15 @@ func (s *selector) check(c *Catalog, cmd *cache.Command, args [][]byte) Refusal 
 	return Refusal{}
 }
 
-// AllowsAllKeys reports whether the user may run a command with every key. Only a selector with the pattern * allows this. The command
-// has a single key.
-func (u *User) AllowsAllKeys(cmd *cache.Command) bool {
+// AllowsAllKeys reports whether the user may run a command with every key of every database. Only a selector with the pattern * allows
+// this. The command has a single key.
+func (u *User) AllowsAllKeys(cmd *cache.Command) bool { return u.AllowsAllKeysIn(everyDatabase, cmd) }
+
+// AllowsAllKeysIn is AllowsAllKeys for one database.
+func (u *User) AllowsAllKeysIn(db int, cmd *cache.Command) bool {
 	needs := u.catalog.uses[cmd.ID][0]
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
-		return s.allowed.has(cmd.ID) && (s.allKeys ||
+		return s.allowed.has(cmd.ID) && s.allowsDatabase(db) && (s.allKeys ||
 			slices.ContainsFunc(s.keys, func(k keyPattern) bool { return k.text == "*" && k.allows&needs == needs }))
 	})
 }

@@ -1,4 +1,4 @@
-// Package acl decides what the users of a server may do, as in Redis 7.0.
+// Package acl decides what the users of a server may do, as in Redis.
 //
 // A [User] has passwords and rights. The rights come from rules such as "+@read", "-keys" or "~app:*", which an
 // administrator sends with ACL SETUSER or writes into a file. [Users] are all users of a server. Both never change:
@@ -8,7 +8,7 @@
 //	next, err := users.Set("app", "on", ">secret", "~app:*", "+@read", "+@write")
 //	user := next.Authenticate("app", []byte("secret")) // nil: wrong
 //	if !user.Everything() {
-//		refusal := user.Check(cmd, args)
+//		refusal := user.CheckIn(db, cmd, args)
 //	}
 //
 // # Rules
@@ -24,10 +24,12 @@
 //	allkeys resetkeys              allow all keys; forget all patterns
 //	&pattern                       allow channels
 //	allchannels resetchannels      allow all channels; forget all patterns
+//	db=0,3                         allow only these databases, as in Valkey
+//	alldbs resetdbs                allow all databases, as for a new user; allow none
 //	(rules)                        one more selector
 //	clearselectors reset           remove these selectors; return to the state of a new user
 //
-// A selector is a set of rules for commands, keys and channels. A user may run a command if one of their selectors
+// A selector is a set of rules for commands, keys, channels and databases. A user may run a command if one of their selectors
 // allows all of it.
 //
 // # Design

@@ -2,9 +2,9 @@ package acl
 
 import "slices"
 
-// ReadsAllKeys reports whether a selector of the user has a pattern for reading every key, whatever its commands are.
+// ReadsAllKeys reports whether a selector of the user has a pattern for reading every key of every database, whatever its commands are.
 func (u *User) ReadsAllKeys() bool {
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
-		return s.allKeys || slices.ContainsFunc(s.keys, func(k keyPattern) bool { return k.text == "*" && k.allows&reads != 0 })
+		return !s.someDatabases && (s.allKeys || slices.ContainsFunc(s.keys, func(k keyPattern) bool { return k.text == "*" && k.allows&reads != 0 }))
 	})
 }

@@ -24,10 +24,16 @@ type Entry struct {
 	Count  int64  // of equal denials
 	At     int64  // the time of the last one, in milliseconds
 	Client string // the client of the last one, as in CLIENT LIST
+
+	ID      int64 // counts the entries since the start
+	Created int64 // the time of the first denial
 }
 
 // Log has the latest denials, for ACL LOG. The zero value is an empty log.
-type Log struct{ entries []Entry } // newest first
+type Log struct {
+	entries []Entry // newest first
+	next    int64   // the ID of the next entry
+}
 
 // Redis src/acl.c: equal denials within this time are one entry, if it is among the newest ones.
 const (
@@ -37,17 +43,18 @@ const (
 
 // Add adds a denial. The log then has at most the given number of entries.
 func (l *Log) Add(d Denial, at int64, client string, most int) {
-	entry := Entry{Denial: d, Count: 1, At: at, Client: client}
+	entry := Entry{Denial: d, Count: 1, At: at, Client: client, ID: l.next, Created: at}
 	place := len(l.entries) // where the entries before it move by one
 	for i := range l.entries[:min(place, sameEntries)] {
 		if old := &l.entries[i]; old.Denial == d && at-old.At <= sameMillis {
-			entry.Count += old.Count
+			entry.Count, entry.ID, entry.Created = old.Count+1, old.ID, old.Created
 			place = i
 			break
 		}
 	}
 	if place == len(l.entries) {
 		l.entries = append(l.entries, Entry{})
+		l.next++
 	}
 	copy(l.entries[1:place+1], l.entries[:place])
 	l.entries[0] = entry
@@ -66,4 +73,6 @@ func (l *Log) Trim(most int) {
 func (l *Log) Entries() []Entry { return l.entries }
 
 // String returns the reason as ACL LOG shows it.
-func (r Reason) String() string { return [...]string{"none", "command", "key", "channel", "auth"}[r] }
+func (r Reason) String() string {
+	return [...]string{"none", "command", "key", "channel", "auth", "database"}[r]
+}

@@ -7,7 +7,7 @@ import (
 	"duva/cache"
 )
 
-// selector is a set of rules for commands, keys and channels. It is immutable once its user is complete.
+// selector is a set of rules for commands, keys, channels and databases. It is immutable once its user is complete.
 type selector struct {
 	all     bool     // the last rule for all commands allowed them
 	rules   []string // the rules for commands after that, such as "-@dangerous" and "+info"
@@ -18,6 +18,9 @@ type selector struct {
 	keys        []keyPattern
 	allChannels bool
 	channels    []pattern
+
+	someDatabases bool  // only these are allowed:
+	databases     []int // in ascending order; the list is never changed
 }
 
 // first allows a command with this first argument.
@@ -67,7 +70,10 @@ func (s *selector) apply(c *Catalog, rule string, lenient bool) (fault string) {
 		s.allowAll(c, true)
 	case word == "nocommands", word == "-@all":
 		s.allowAll(c, false)
-	case word == "alldbs": // Valkey writes it for users who may use all databases, as all users may here
+	case word == "alldbs", word == "resetdbs":
+		s.someDatabases, s.databases = word == "resetdbs", nil
+	case strings.HasPrefix(word, "db="):
+		return s.setDatabases(word[len("db="):])
 	case word == "":
 		return badSyntax
 	case word[0] == '~':
@@ -134,7 +140,7 @@ func (s *selector) allow(c *Catalog, name string, yes, lenient bool) (fault stri
 	switch {
 	case isCategory:
 		chosen := cache.CategoryNamed([]byte(category))
-		if chosen == 0 {
+		if chosen == 0 && category != "array" { // only Redis has that one, and all its commands
 			fault = unknownName
 		}
 		for _, cmd := range c.Table.All() {
@@ -249,6 +255,6 @@ func (s *selector) String() string {
 	if s.allChannels {
 		reset = ""
 	}
-	parts := []string{s.keyRules(), reset, s.channelRules(), s.commandRules()}
+	parts := []string{s.keyRules(), reset, s.channelRules(), s.databaseRules(), s.commandRules()}
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 }

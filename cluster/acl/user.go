@@ -73,7 +73,9 @@ func (us *Users) change(old *User, lenient bool, rules ...string) (*User, error)
 			return nil, &RuleError{rule, fault}
 		}
 	}
-	u.free = slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allKeys && s.allChannels && us.catalog.isFull(s.allowed) })
+	u.free = slices.ContainsFunc(u.selectors, func(s selector) bool {
+		return s.allKeys && s.allChannels && !s.someDatabases && us.catalog.isFull(s.allowed)
+	})
 	u.permissions = u.selectorRules()
 	longest := u
 	if u.name == Default && len(u.passwords) == 0 { // RequirePassword must not fail for lack of room

@@ -51,25 +51,29 @@ func aclGetUser(a *nodeActor, _ *Client, call *cache.Call) {
 		r.Null()
 		return
 	}
-	r.Map(6)
+	selectors, databases := user.Selectors(), user.Databases()
+	r.Map(6 + min(1, len(databases[0])))
 	r.BulkString("flags")
 	flags := user.Flags()
 	r.Set(len(flags))
 	appendStrings(r, flags...)
 	r.BulkString("passwords")
 	appendList(r, user.Passwords())
-	selectors := user.Selectors()
-	appendSelector(r, selectors[0])
+	appendSelector(r, selectors[0], databases[0])
 	r.BulkString("selectors")
 	r.Array(len(selectors) - 1)
-	for _, s := range selectors[1:] {
-		r.Map(3)
-		appendSelector(r, s)
+	for i := 1; i < len(selectors); i++ {
+		r.Map(3 + min(1, len(databases[i])))
+		appendSelector(r, selectors[i], databases[i])
 	}
 }
 
-func appendSelector(r *resp.Reply, s acl.Selector) {
+// appendSelector appends the fields of a selector. As in Redis, there is none for databases if it allows all.
+func appendSelector(r *resp.Reply, s acl.Selector, databases string) {
 	appendStrings(r, "commands", s.Commands, "keys", s.Keys, "channels", s.Channels)
+	if databases != "" {
+		appendStrings(r, "databases", databases)
+	}
 }
 
 // aclList returns the function of ACL LIST and ACL USERS, which show a text for each user.
@@ -116,7 +120,7 @@ func aclCat(a *nodeActor, _ *Client, call *cache.Call) {
 }
 
 // aclDryRun: ACL DRYRUN username command [arg ...]
-func aclDryRun(a *nodeActor, _ *Client, call *cache.Call) {
+func aclDryRun(a *nodeActor, c *Client, call *cache.Call) {
 	args := call.Args[3:]
 	user, cmd := a.node.Users().Get(string(call.Args[2])), a.node.shared.Table.Find(args)
 	switch {
@@ -130,7 +134,7 @@ func aclDryRun(a *nodeActor, _ *Client, call *cache.Call) {
 		cache.AppendWrongArity(call.Reply, cmd)
 		return
 	}
-	refusal := user.Check(cmd, args)
+	refusal := user.CheckIn(c.sess.DB(), cmd, args)
 	if refusal.Reason != acl.Allowed {
 		call.Reply.BulkString(refusal.Explain(cmd, args))
 		return
@@ -204,13 +208,19 @@ func appendDenial(r *resp.Reply, e *acl.Entry, now int64) {
 	if e.Scripted {
 		context = "lua"
 	}
-	r.Map(7)
+	r.Map(10)
 	r.BulkString("count")
 	r.Int(e.Count)
 	appendStrings(r, "reason", e.Reason.String(), "context", context, "object", e.Object, "username", e.User, "age-seconds")
 	r.Double(float64(now-e.At) / 1000)
 	r.BulkString("client-info")
 	r.BulkString(e.Client)
+	r.BulkString("entry-id")
+	r.Int(e.ID)
+	r.BulkString("timestamp-created")
+	r.Int(e.Created)
+	r.BulkString("timestamp-last-updated")
+	r.Int(e.At)
 }
 
 const (

@@ -49,6 +49,7 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 	a.rates.samples = [rateSamples]totals{}
 	a.node.tally.Reset()
+	a.node.denials.resetCounts()
 	call.Reply.OK()
 }
 

@@ -91,8 +91,27 @@ func (c *Client) recheck(call *cache.Call) (refused bool) {
 
 // denials holds the log of ACL LOG. Drivers of clients add to it, so it has a lock.
 type denials struct {
-	mu  sync.Mutex
-	log acl.Log
+	mu     sync.Mutex
+	log    acl.Log
+	counts [acl.Database + 1]int64 // by reason, since CONFIG RESETSTAT
+}
+
+// info writes the counts of the denials.
+func (d *denials) info(w *facts) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	w.add("acl_access_denied_auth", d.counts[acl.Login])
+	w.add("acl_access_denied_cmd", d.counts[acl.Command])
+	w.add("acl_access_denied_key", d.counts[acl.Key])
+	w.add("acl_access_denied_channel", d.counts[acl.Channel])
+	w.add("acl_access_denied_db", d.counts[acl.Database])
+}
+
+// resetCounts sets the counts to 0, and keeps the log.
+func (d *denials) resetCounts() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	clear(d.counts[:])
 }
 
 // noteDenials adds what the client was not allowed to do to the log.
@@ -109,6 +128,7 @@ func (c *Client) noteDenials() {
 		if denial.Reason == acl.Login {
 			c.node.guesses.add(c.addr)
 		}
+		d.counts[denial.Reason]++
 		d.log.Add(denial, now, client, c.node.keptDenials())
 	}
 }

@@ -1,0 +1,93 @@
+package acl
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cache"
+)
+
+// everyDatabase stands for the number of a database where all are needed.
+const everyDatabase = -1
+
+// setDatabases applies the rule db=, which replaces the databases of the selector by a list such as "0,3".
+func (s *selector) setDatabases(list string) (fault string) {
+	var databases []int
+	for text := range strings.SplitSeq(list, ",") {
+		db, err := strconv.ParseInt(text, 10, 64)
+		switch {
+		case err != nil:
+			return badSyntax
+		case db < 0 || db > math.MaxInt32:
+			return "The provided database ID is out of range"
+		}
+		databases = append(databases, int(db))
+	}
+	slices.Sort(databases)
+	s.someDatabases, s.databases = true, slices.Compact(databases)
+	return ""
+}
+
+// databaseRules returns the rule for databases. It is empty if all are allowed, so that Redis and earlier releases can read the user.
+func (s *selector) databaseRules() string {
+	switch {
+	case !s.someDatabases:
+		return ""
+	case len(s.databases) == 0:
+		return "resetdbs"
+	}
+	numbers := make([]string, len(s.databases))
+	for i, db := range s.databases {
+		numbers[i] = strconv.Itoa(db)
+	}
+	return "db=" + strings.Join(numbers, ",")
+}
+
+// Databases returns the rule for databases of each of the Selectors. It is "" for one that allows all.
+func (u *User) Databases() []string {
+	list := make([]string, len(u.selectors))
+	for i := range u.selectors {
+		list[i] = u.selectors[i].databaseRules()
+	}
+	return list
+}
+
+// LimitsDatabases reports whether a selector of the user does not allow all databases.
+func (u *User) LimitsDatabases() bool {
+	return slices.ContainsFunc(u.selectors, func(s selector) bool { return s.someDatabases })
+}
+
+func (s *selector) allowsDatabase(db int) bool {
+	return !s.someDatabases || slices.Contains(s.databases, db)
+}
+
+// checkDatabases reports whether the selector allows all databases that a command uses while db is selected. If not, at is as in Refusal.
+func (s *selector) checkDatabases(db int, cmd *cache.Command, args [][]byte) (at int, ok bool) {
+	var named []int // positions of the databases among the arguments
+	selected := cmd.AllCategories()&(cache.CategoryKeyspace|cache.CategoryRead|cache.CategoryWrite) != 0 ||
+		cmd.Scope == cache.ScopeWalk || cmd.HasKeys() && cmd.Flags&cache.PubSub == 0
+	switch cmd.Name {
+	case "flushall", "cluster|flushslot":
+		return 0, false
+	case "select":
+		named = []int{1}
+	case "swapdb":
+		named, selected = []int{1, 2}, false
+	case "move":
+		named = []int{2}
+	case "copy":
+		for i := 4; i < len(args); i++ {
+			if cache.Is(args[i-1], "db") {
+				named = append(named, i)
+			}
+		}
+	}
+	for _, at := range named {
+		if n, isNumber := cache.ParseInt(args[at]); isNumber && (n > math.MaxInt32 || n < 0 || !s.allowsDatabase(int(n))) { // else the command fails
+			return at, false
+		}
+	}
+	return 0, !selected || s.allowsDatabase(db)
+}
