@@ -58,18 +58,55 @@ func (st *store) detach(d *dict) {
 	st.cleared = append(st.cleared, cleared{dict: d})
 }
 
-// ClearShard deletes all items of a shard: clearshard number. FLUSHALL and FLUSHDB become such commands in a cluster, one
-// in the log of each shard; clients cannot issue them.
-var ClearShard = Command{
-	Name: "clearshard", Arity: 2, Flags: Write,
-	Run: func(s *Space, c *Call) {
-		shard, ok := ParseInt(c.Args[1])
-		if !ok || shard < 0 || shard >= int64(s.layout.Shards) {
-			panic("cache: clearshard " + strconv.Quote(string(c.Args[1])))
-		}
+// ClearShard deletes all items of a shard, or those of one database, or those of one slot in all databases:
+//
+//	clearshard number [DB database | SLOT slot]
+//
+// FLUSHALL, FLUSHDB and CLUSTER FLUSHSLOT become such commands in a cluster, one in the log of each shard; clients cannot issue them.
+// The options need level 4.
+var ClearShard = Command{Name: "clearshard", Arity: -2, Flags: Write, Run: runClearShard}
+
+func runClearShard(s *Space, c *Call) {
+	shard, ok := ParseInt(c.Args[1])
+	if !ok || shard < 0 || shard >= int64(s.layout.Shards) {
+		panic("cache: clearshard " + strconv.Quote(string(c.Args[1])))
+	}
+	sh := s.shards[shard]
+	switch n, ok := ParseInt(c.Args[len(c.Args)-1]); {
+	case len(c.Args) == 2:
 		s.ClearShard(int(shard))
-		c.Reply.OK()
-	},
+	case len(c.Args) == 4 && ok && Is(c.Args[2], "db"):
+		sh.st.flush(func(d *dict) bool { return d.shard == sh && int64(d.db) == n })
+		sh.st.emptied()
+	case len(c.Args) == 4 && ok && Is(c.Args[2], "slot"):
+		s.clearSlot(int(shard), int(n))
+	default:
+		c.Reply.Error(ErrSyntax)
+		return
+	}
+	c.Reply.OK()
+}
+
+// clearSlot deletes the items of a slot in all databases, also those past their deadline. No index finds them, so it takes a time that
+// grows with the keys of the shard.
+func (s *Space) clearSlot(shard, slot int) {
+	st := s.shards[shard].st
+	for db := range s.layout.Databases {
+		for slice, done := (scan{shard: shard, db: db, limit: sliceWork}), false; !done; {
+			var keys []Key
+			slice.from, done = s.scanShard(slice, func(key []byte, _ item) {
+				if Slot(key) == slot {
+					keys = append(keys, s.layout.Key(slices.Clone(key)))
+				}
+			})
+			for i := range keys {
+				it := s.locate(db, &keys[i])
+				it.d.remove(it.pn, it.i)
+				st.changes++
+			}
+		}
+	}
+	st.emptied()
 }
 
 // Free frees a slice of the memory of deleted containers, and of databases and shards that were cleared. It reports

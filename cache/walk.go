@@ -47,6 +47,7 @@ type Walk struct {
 	cursor bool      // the reply begins with a cursor: SCAN
 	count  bool      // the reply is only the number of keys
 	survey *survey   // the reply is this one: MEMORY SURVEY
+	census *census   // the reply is this one: CLUSTER SLOT-STATS
 	err    string    // the error to reply instead
 }
 
@@ -224,6 +225,10 @@ func (w *Walk) Step(s *Space) {
 			work += w.survey.add(key, it)
 			return
 		}
+		if w.census != nil {
+			w.census.keys[Slot(key)]++
+			return
+		}
 		if w.slots && (Slot(key) != w.slot || int64(w.found) == w.most) {
 			return
 		}
@@ -242,6 +247,9 @@ func (w *Walk) Step(s *Space) {
 		w.left = 0
 	}
 	w.position = next
+	if done && w.census != nil {
+		done = w.nextDatabase(s)
+	}
 	if done {
 		w.shard, w.position = w.shard+1, 0
 		w.skip()
@@ -263,6 +271,10 @@ func (w *Walk) Finish() {
 	}
 	if w.survey != nil {
 		w.survey.append(w.reply)
+		return
+	}
+	if w.census != nil {
+		w.census.append(w.reply)
 		return
 	}
 	var room [64]byte

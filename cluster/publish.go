@@ -28,7 +28,7 @@ func (a *memberActor) publish() {
 	a.vacated = a.vacated && len(a.topo.Members) < 2
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Shards: make([]session.Route, len(a.topo.Shards))}
+	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.topo.Shards))}
 	for s := range r.Shards {
 		if a.founders > 0 || a.vacated { // commands wait as if the shard had no leader
 			continue
@@ -47,7 +47,7 @@ func (a *memberActor) publish() {
 			r.Peers = append(r.Peers, m.Peer)
 		}
 	}
-	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || !slices.Equal(r.Shards, a.routes.Shards) {
+	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
 		a.abandonSilent(r.Peers)
 		a.routes = r
 		a.m.Node.SetRoutes(&r)

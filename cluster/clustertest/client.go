@@ -25,6 +25,7 @@ type client struct {
 	since    time.Duration
 	tries    int
 	patience time.Duration // the longest time for a reply; 0: any
+	db       int           // that it selects on each connection
 	readonly bool          // it reads from any replica: see CLIENT READONLY
 }
 
@@ -118,8 +119,12 @@ func (c *client) send() {
 		l.line = w.Line(to.host, to.member.Node, func() time.Duration { return w.net.delay() }, l.replied, l.lost)
 		c.lines[to] = l
 		to.lines = append(to.lines, l)
+		if c.db != 0 {
+			l.skips++
+			l.line.Send(resp.AppendCommandString(nil, "SELECT", strconv.Itoa(c.db)))
+		}
 		if c.readonly && !w.Plan.Replicated {
-			l.skips = 1
+			l.skips++
 			l.line.Send(resp.AppendCommandString(nil, "READONLY"))
 		}
 	}

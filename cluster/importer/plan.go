@@ -120,17 +120,17 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	case len(keys) == 0:
 		return append(to, Job{Args: args}), nil
 	case together(keys):
-		return append(to, Job{Lane: p.target.Lane(keys[0]), Args: args}), nil
+		return append(to, Job{Lane: p.target.Lane(keys[0]), DB: p.db, Args: args}), nil
 	}
 	switch name {
 	case "del", "unlink":
 		for _, key := range keys {
-			to = append(to, Job{Lane: p.target.Lane(key), Args: [][]byte{args[0], key}})
+			to = append(to, Job{Lane: p.target.Lane(key), DB: p.db, Args: [][]byte{args[0], key}})
 		}
 		return to, nil
 	case "mset":
 		for i := 1; i+1 < len(args); i += 2 {
-			to = append(to, Job{Lane: p.target.Lane(args[i]), Args: [][]byte{[]byte("SET"), args[i], args[i+1]}})
+			to = append(to, Job{Lane: p.target.Lane(args[i]), DB: p.db, Args: [][]byte{[]byte("SET"), args[i], args[i+1]}})
 		}
 		return to, nil
 	}

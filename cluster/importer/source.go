@@ -11,7 +11,8 @@ import (
 
 // Target is the server into which the keys come.
 type Target struct {
-	Cluster bool // it is a member of a cluster, which has only database 0
+	Cluster      bool // it is a member of a sharded cluster
+	AllDatabases bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
 	*cache.Layout
 }
 
@@ -107,8 +108,8 @@ func (c *Count) Add(facts map[string]string) {
 // allows returns an error if the target lacks a database that the source uses.
 func (to Target) allows(db int) error {
 	switch {
-	case db > 0 && to.Cluster:
-		return fmt.Errorf("the source has keys in database %d, but a cluster has only database 0", db)
+	case db > 0 && to.Cluster && !to.AllDatabases:
+		return fmt.Errorf("the source has keys in database %d, but a cluster has only database 0 until it has level 4, and the same setting databases on all nodes", db)
 	case db >= to.Databases:
 		return fmt.Errorf("the source has keys in database %d, but this server has %d databases: start it with --databases %d", db, to.Databases, db+1)
 	}

@@ -127,10 +127,7 @@ func checkDump(cfg *config.Config) error {
 
 // allowsDatabase returns an error if the server cannot have keys in a database.
 func allowsDatabase(cfg *config.Config, db int) error {
-	switch {
-	case db > 0 && cfg.Member():
-		return fmt.Errorf("there are keys in database %d, but a cluster has only database 0", db)
-	case db >= cfg.Databases:
+	if db >= cfg.Databases {
 		return fmt.Errorf("there are keys in database %d, but the setting databases is %d", db, cfg.Databases)
 	}
 	return nil

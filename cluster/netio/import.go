@@ -126,7 +126,7 @@ func (s *Server) beginImport(source importer.Source) error {
 
 // newImport makes the next import of the server, unless another one is under way.
 func (s *Server) newImport(source importer.Source, server *redisServer, state importState) (*importing, error) {
-	target := importer.Target{Cluster: s.node.Clustered() && !s.node.Replicated(), Layout: s.node.Layout()}
+	target := importer.Target{Cluster: s.node.Clustered() && !s.node.Replicated(), AllDatabases: s.node.HasAllDatabases(), Layout: s.node.Layout()}
 	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.node.Commands(), target),
 		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	m.running, m.cancel = context.WithCancel(s.running)

@@ -33,6 +33,8 @@ var clusterCommands = append(clusterRows([]cache.Command{
 	{Name: "drain", Flags: clusterChange, Since: "7.0.0", Syntax: "node-id [OFF]", Summary: "Moves all replicas from a node to others, so that it can be forgotten. OFF ends that."},
 	{Name: "factor", Flags: clusterChange, Since: "7.0.0", Syntax: "replicas:integer", Summary: "Changes the number of nodes that hold each shard."},
 	{Name: "failover", Flags: clusterChange, Syntax: "[FORCE|TAKEOVER]", Summary: "Makes this node the leader of shards that its master leads."},
+	{Name: "flushslot", Flags: cache.Write | cache.Admin | cache.NoScript | cache.NoAsyncLoading, Categories: cache.CategoryKeyspace, Since: "9.0.0", Level: 4,
+		Complexity: "O(N) where N is the number of keys in the shard.", Syntax: "slot:integer [ASYNC|SYNC]", Summary: "Deletes the keys of a slot in all databases."},
 	{Name: "flushslots", Flags: clusterChange, Summary: "Returns an error, because no slot can change its shard."},
 	{Name: "forget", Flags: clusterChange, Syntax: "node-id", Summary: "Removes a node from the cluster."},
 	{Name: "getkeysinslot", Flags: cache.Stale, Scope: cache.ScopeWalk, Walk: cache.WalkSlot, Tips: changing, Complexity: "O(N) where N is the number of keys in the shard.", Syntax: "slot:integer count",
@@ -57,16 +59,22 @@ var clusterCommands = append(clusterRows([]cache.Command{
 	{Name: "setslot", Arity: -4, Flags: clusterChange, Syntax: "slot:integer <IMPORTING node-id|MIGRATING node-id|NODE node-id|STABLE>", Summary: "Returns an error, except for STABLE, because no slot can change its shard."},
 	{Name: "shards", Flags: cache.Stale, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of nodes.", Summary: "Returns the masters with their slots and replicas."},
 	{Name: "slaves", Flags: clusterAdmin, Tips: changing, Syntax: "node-id", ReplacedBy: "`CLUSTER REPLICAS`", DeprecatedSince: "5.0.0", Summary: "Returns the replicas of a master."},
+	{Name: "slot-stats", Arity: -4, Flags: cache.Stale | cache.NoScript, Scope: cache.ScopeWalk, Walk: cache.WalkSlotStats, Since: "8.2.0", Tips: changing + " request_policy:all_shards",
+		Complexity: "O(N) where N is the number of keys in the shards of the slots.", Syntax: "<SLOTSRANGE start-slot:integer end-slot:integer|ORDERBY metric [LIMIT limit:integer] [ASC|DESC]>",
+		Summary: "Returns the number of keys in slots of this node."},
 	{Name: "slots", Flags: cache.Stale, Tips: changing, Complexity: "O(N) where N is the number of nodes.", ReplacedBy: "`CLUSTER SHARDS`", DeprecatedSince: "7.0.0",
 		Summary: "Returns the ranges of slots with their master and replicas."},
 	{Name: "help", Flags: cache.Loading | cache.Stale, Since: "5.0.0", Summary: "Returns a description of the subcommands."},
 }),
+	command{run: needsShards, Command: cache.Command{Name: "clusterscan", Flags: cache.ReadOnly | cache.NoScript, Categories: cache.CategoryKeyspace, Group: "cluster", Since: "9.1.0",
+		FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "not_key", Tips: changing + " request_policy:special response_policy:special", Complexity: "O(N) where N is the number of keys visited.",
+		Syntax: "cursor:string [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot:integer]", Summary: "Iterates over the keys of the whole cluster."}},
 	command{run: inCluster(failover), Command: cache.Command{Name: "failover", Flags: cache.Admin | cache.NoScript | cache.Stale, Group: "server", Since: "6.2.0", Complexity: "O(1)",
-		Summary: "Makes a replica the master. In a cluster, use CLUSTER FAILOVER instead.", Syntax: "[TO host port:integer [FORCE]] [ABORT] [TIMEOUT milliseconds]"}},
+		Summary: "Returns an error. To move the lead, use CLUSTER FAILOVER.", Syntax: "[TO host port:integer [FORCE]] [ABORT] [TIMEOUT milliseconds]"}},
 	command{run: inCluster(replicaOf), Command: cache.Command{Name: "replicaof", Flags: clusterChange | cache.NoScript, Group: "server", Since: "5.0.0", Complexity: "O(1)",
-		Summary: "Makes this server a replica of another one.", Syntax: "<host port:integer|NO ONE>"}},
+		Summary: "Returns an error, except for NO ONE. To copy a Redis, use IMPORT; to join a cluster, the setting join.", Syntax: "<host port:integer|NO ONE>"}},
 	command{run: inCluster(replicaOf), Command: cache.Command{Name: "slaveof", Flags: clusterChange | cache.NoScript, Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		ReplacedBy: "`REPLICAOF`", DeprecatedSince: "5.0.0", Summary: "Makes this server a replica of another one.", Syntax: "<host port:integer|NO ONE>"}},
+		ReplacedBy: "`REPLICAOF`", DeprecatedSince: "5.0.0", Summary: "Returns an error, except for NO ONE. To copy a Redis, use IMPORT; to join a cluster, the setting join.", Syntax: "<host port:integer|NO ONE>"}},
 )
 
 // clusterRows completes the rows of CLUSTER. The first one is the container.
@@ -78,6 +86,9 @@ func clusterRows(rows []cache.Command) (list []command) {
 		run := clusterCommand
 		if row.Walk != nil {
 			run, row.Run = nil, cache.RunWalk
+		}
+		if row.Flags&cache.Write != 0 {
+			run = needsShards
 		}
 		row.Scope = cmp.Or(row.Scope, cache.ScopeNode)
 		row.Group = "cluster"
@@ -101,6 +112,9 @@ func clusterCommand(a *nodeActor, c *Client, call *cache.Call) {
 		a.node.ports.Cluster.Run(call, c.later)
 	}
 }
+
+// needsShards answers a command that the session runs itself in a sharded cluster.
+func needsShards(_ *nodeActor, _ *Client, call *cache.Call) { call.Reply.Error(errAlone) }
 
 // inCluster returns a function that passes a command to the cluster, or calls alone if the node is not a member of one.
 func inCluster(alone func(*nodeActor, *Client, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {

@@ -62,8 +62,8 @@ func (c *Client) stepExec(w *work) (more bool) {
 }
 
 // A transaction in a cluster is an entry of one shard. If it has commands such as DBSIZE, the shard actor runs it while it holds
-// all others. FLUSHALL empties the transaction's shard with this entry, and the others afterwards, but before the reply. The
-// commands behind it see the other shards empty already.
+// all others. FLUSHALL or FLUSHDB empties the transaction's shard with this entry, and the others afterwards, but before the reply. The
+// commands behind it see these databases of the other shards empty already.
 
 // runEverywhere runs a transaction with commands that use all shards. The caller holds all shard actors.
 func (a *executor) runEverywhere(s *replicated, r *request) {
@@ -73,18 +73,23 @@ func (a *executor) runEverywhere(s *replicated, r *request) {
 		space.Record(s.backlogs.recorder())
 		return space
 	}
-	space := only(func(shard int) bool { return shard == s.number || routes.Shows(shard) })
+	all, own := only(func(shard int) bool { return shard == s.number || routes.Shows(shard) }), only(func(shard int) bool { return shard == s.number })
+	space, emptied := all, map[int]bool{}
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd == &cache.ClearShard {
-			rest := c.Next
+			emptied[session.ClearedDatabase(c)] = true
+		}
+		rest, next := c.Next, all
+		if rest != nil && (emptied[session.AllDatabases] || emptied[rest.DB]) {
+			next = own
+		}
+		if rest == nil || next != space {
 			c.Next = nil
 			space.Run(b)
-			c.Next, b.First = rest, rest
-			space = only(func(shard int) bool { return shard == s.number })
+			if c.Next = rest; rest != nil {
+				b.First, space = rest, next
+			}
 		}
-	}
-	if b.First != nil {
-		space.Run(b)
 	}
 }
 
@@ -101,9 +106,8 @@ func (a *shardActor) everywhere(f func()) {
 // this, it tries again.
 func (c *Client) flushOthers(w *work, after time.Duration) {
 	j := new(job)
-	_, first := w.round.Transaction()
 	new(actor.Hold).StartAfter(c.node.sys, after, func() {
-		j.flush(c.node, first, func() {
+		j.flush(c.node, w.round, func() {
 			if j.returned(c.node) {
 				c.flushOthers(w, retryPeriod)
 				return
@@ -112,6 +116,30 @@ func (c *Client) flushOthers(w *work, after time.Duration) {
 			c.join.Done()
 		})
 	}, c.node.shardTokens()...)
+}
+
+// flush repeats the flushes of a transaction on all other shards that this node leads. ended is called as in start. The caller holds all
+// shard actors.
+func (j *job) flush(n *Node, r *session.Round, ended func()) {
+	j.clear(n)
+	j.calls = nil
+	var shards []int // of the calls
+	_, first := r.Transaction()
+	for shard, s := range n.replicated {
+		if !s.leads || shard == first {
+			continue
+		}
+		for _, args := range r.Clearings(shard) {
+			j.calls, shards = append(j.calls, cache.Call{Cmd: &cache.ClearShard, Args: args, Now: n.now()}), append(shards, shard)
+		}
+	}
+	for i, shard := range shards {
+		j.parts[shard].batch.Add(&j.calls[i])
+	}
+	j.send(n, ended)
+	for _, a := range n.shards {
+		a.complete()
+	}
 }
 
 // judgeWhole refuses a transaction if a watched key has changed, or if there is no memory for one of its calls. The caller

@@ -51,6 +51,8 @@ var Commands = []cache.Command{
 				Syntax: "connection-name", Summary: "Sets the name of the connection"},
 			{Name: "client|setinfo", Handler: handler(clientSetInfo), Flags: always | cache.NoScript, Since: "7.2.0", Complexity: "O(1)",
 				Syntax: "<LIB-NAME libname|LIB-VER libver>", Summary: "Sets the name or the version of the client library"},
+			{Name: "client|capa", Handler: handler(clientCapa), Flags: always | cache.NoScript | cache.AllowBusy, Since: "8.0.0", Complexity: "O(1)",
+				Syntax: "capability [capability ...]", Summary: "Notes what the client can handle"},
 			{Name: "client|list", Flags: always | cache.NoScript | cache.Admin, Scope: cache.ScopeNode,
 				Complexity: "O(N) where N is the number of client connections.", Tips: "nondeterministic_output", Syntax: "[TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id ...]", Summary: "Lists the open connections"},
 			{Name: "client|info", Flags: always | cache.NoScript, Scope: cache.ScopeNode, Since: "6.2.0", Complexity: "O(1)",
@@ -171,7 +173,7 @@ func (s *Session) chosen(args [][]byte) (db int, fault string) {
 		return 0, cache.ErrNotInteger
 	case n != int64(int32(n)):
 		return 0, "ERR value is out of range, value must between -2147483648 and 2147483647"
-	case n != 0 && s.sharded(s.shared.Routes()):
+	case n != 0 && s.oneDatabase(s.shared.Routes()):
 		return 0, errSelect
 	case n < 0 || n >= int64(s.shared.Layout.Databases):
 		return 0, "ERR DB index is out of range"
@@ -227,6 +229,19 @@ func clientSetInfo(s *Session, args [][]byte, out *resp.Reply) {
 	s.revision++
 	out.OK()
 }
+
+// clientCapa: CLIENT CAPA capability [capability ...]. As in Valkey, unknown ones are ignored. The only known one has no effect but on
+// CLIENT LIST, because the followers of a replicated server accept writes and never redirect a client.
+func clientCapa(s *Session, args [][]byte, out *resp.Reply) {
+	for _, capability := range args[2:] {
+		s.redirects = s.redirects || cache.Is(capability, "redirect")
+	}
+	s.revision++
+	out.OK()
+}
+
+// Redirects reports whether the client has sent CLIENT CAPA redirect.
+func (s *Session) Redirects() bool { return s.redirects }
 
 // Shown returns the part of an argument that Redis shows in an error: all bytes before the first zero byte.
 func Shown(arg []byte) string {
@@ -287,7 +302,11 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 	}
 	s.proto, s.name, out.Proto = proto, name, proto
 	s.revision++
-	out.Map(7)
+	zone := ""
+	if s.shared.Zone != nil {
+		zone = s.shared.Zone()
+	}
+	out.Map(7 + min(1, len(zone)))
 	out.BulkString("server")
 	out.BulkString("redis")
 	out.BulkString("version")
@@ -306,6 +325,10 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 	}
 	out.BulkString("modules")
 	out.Array(0)
+	if zone != "" {
+		out.BulkString("availability_zone")
+		out.BulkString(zone)
+	}
 }
 
 func help(s *Session, args [][]byte, out *resp.Reply) {

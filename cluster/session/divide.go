@@ -83,6 +83,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && len(to.Peers) > 0 || needsAll(to, cmd))
 		scripts := (cmd.Name == "script|load" || cmd.Name == "script|flush") && len(to.Peers) > 0 // the next connection may reach another node
 		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || scripts || cmd.Name == "scan" || cmd.Name == "keys")
+	case cmd == s.shared.clusterScan, cmd == s.shared.flushSlot:
+		return s.dividesForSlot(to, cmd, args, text)
 	case !s.seesWhole() || !to.Member:
 		return false
 	case text == errCrossSlot:
@@ -99,16 +101,27 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte) bool {
 		return true
 	case len(r.calls) > 0:
 		return false
-	case cmd.Flags&cache.Write != 0 && !splits(cmd) && !cache.AllowsFlush(args):
-		s.addError(r, cmd, args, cache.ErrSyntax)
-		return true
 	}
-	d := &division{cmd: cmd, silent: s.mute.next()}
+	d := &division{cmd: cmd}
 	for _, arg := range args {
 		d.args = append(d.args, bytes.Clone(arg))
 	}
-	d.joiner = newJoiner(s.shared.Layout, r.routes, cmd, d.args, int(s.micros))
-	s.division = d
+	fault := ""
+	switch layout := s.shared.Layout; {
+	case cmd == s.shared.clusterScan:
+		d.joiner, fault = newSlotScanning(layout, d.args)
+	case cmd == s.shared.flushSlot:
+		d.joiner, fault = newSlotFlush(layout, d.args)
+	case cmd.Flags&cache.Write != 0 && !splits(cmd) && !cache.AllowsFlush(args):
+		fault = cache.ErrSyntax
+	default:
+		d.joiner = newJoiner(layout, r.routes, cmd, d.args, s.db, int(s.micros))
+	}
+	if fault != "" {
+		s.addError(r, cmd, args, fault)
+		return true
+	}
+	d.silent, s.division = s.mute.next(), d
 	s.nextPart()
 	return true
 }

@@ -37,8 +37,8 @@ type exec struct {
 
 // flush is a FLUSHALL or FLUSHDB in a transaction. In a cluster it becomes the command that empties the transaction's shard.
 type flush struct {
-	call int // its number
-	queued
+	call   int // its number
+	queued     // with the result of flushedDatabase
 }
 
 // runExec ends the batch of a transaction. It exists for its Verdict, which is that of the transaction.
@@ -65,12 +65,12 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	db := s.db
 	for i := range t.queue {
 		q, c := &t.queue[i], r.addCall()
-		if s.relay && s.whole() {
+		if s.relay {
 			db = q.db
 		}
 		c.Args, c.DB, c.silent = q.args, db, silent
 		c.Now, c.Seed = s.micros/1000, seed+uint64(i)
-		if s.admitQueued(r, c, q); q.cmd == s.shared.selectDB && s.allows(q.cmd, q.args) {
+		if s.admitQueued(r, c, q); q.cmd == s.shared.selectDB && s.allowsIn(db, q.cmd, q.args) {
 			if chosen, fault := s.chosen(q.args); fault == "" {
 				db = chosen
 			}
@@ -131,7 +131,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 	case cache.ScopeScript:
 		row, c.Args, fault = s.prepare(r, q.cmd, q.args, true)
 	case cache.ScopePatterns:
-		row, fault = s.open(q.cmd, q.args, r.routes)
+		row, fault = s.open(c.DB, q.cmd, q.args, r.routes)
 	}
 	if fault != "" {
 		row = denied(q.cmd, fault)
@@ -141,7 +141,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		c.by = own
 		return
 	}
-	if text := s.recheck(row, q.args, true); text != "" {
+	if text := s.recheck(c.DB, row, q.args, true); text != "" {
 		row, c.refused = denied(row, text), true
 		c.Cmd = row
 	}
@@ -149,8 +149,9 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 	if s.sharded(r.routes) && row.Scope != cache.ScopeKeys && row.Scope != cache.ScopePatterns {
 		r.exec.wide = true
 		if row.Flags&cache.Write != 0 && cache.AllowsFlush(q.args) {
-			r.exec.flushes = append(r.exec.flushes, flush{len(r.calls) - 1, queued{cmd: row, args: q.args}})
-			c.Cmd, c.Args = &cache.ClearShard, clearShard(r.exec.shard)
+			db := flushedDatabase(r.routes, row, c.DB)
+			r.exec.flushes = append(r.exec.flushes, flush{len(r.calls) - 1, queued{cmd: row, args: q.args, db: db}})
+			c.Cmd, c.Args = &cache.ClearShard, clearShard(r.exec.shard, db)
 		}
 	}
 	first := len(r.keys)
@@ -223,6 +224,17 @@ func (r *Round) Wide() bool { return r.exec.wide }
 // others that this node leads, and call Flushed.
 func (r *Round) Flushes() bool {
 	return len(r.exec.flushes) > 0 && r.exec.fault == "" && r.calls[len(r.calls)-1].Verdict <= cache.Accepted
+}
+
+// Clearings returns the commands that repeat the flushes of the transaction on another shard.
+func (r *Round) Clearings(shard int) (commands [][][]byte) {
+	done := map[int]bool{}
+	for _, f := range r.exec.flushes {
+		if !done[f.db] && !done[AllDatabases] {
+			commands, done[f.db] = append(commands, clearShard(shard, f.db)), true
+		}
+	}
+	return commands
 }
 
 // Flushed reports that the other shards are empty, or that this is not certain.

@@ -10,17 +10,17 @@ import (
 	"duva/resp"
 )
 
-// This file has the joiners for all divided commands.
+// This file has the joiners for the divided commands, but for those of slots.go.
 
-// newJoiner returns the joiner for a command. RANDOMKEY begins with the shard that chance selects.
-func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, chance int) joiner {
+// newJoiner returns the joiner for a command in a database. RANDOMKEY begins with the shard that chance selects.
+func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {
 	switch cmd.Name {
 	case "dbsize":
 		return &eachShard{part: "shardsize", shards: layout.Shards, result: resp.Value{Kind: resp.KindInt}}
 	case "randomkey":
 		return &eachShard{part: "shardrandomkey", shards: layout.Shards, first: chance % layout.Shards}
 	case "flushall", "flushdb":
-		return &eachShard{part: cache.ClearShard.Name, shards: layout.Shards}
+		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], shards: layout.Shards}
 	case "scan":
 		return &scanning{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
 	case "keys":
@@ -35,6 +35,7 @@ func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]by
 // eachShard runs one command of cache.Parts on each shard. It adds up numbers, and ends with the first key that it gets.
 type eachShard struct {
 	part          string
+	options       [][]byte
 	shards, first int
 	done          int
 	result        resp.Value
@@ -44,7 +45,7 @@ func (e *eachShard) next() ([][]byte, string) {
 	if e.done == e.shards || e.result.Kind == resp.KindBulk && !e.result.Null {
 		return nil, ""
 	}
-	return [][]byte{[]byte(e.part), strconv.AppendInt(nil, int64((e.first+e.done)%e.shards), 10)}, ""
+	return append([][]byte{[]byte(e.part), number((e.first + e.done) % e.shards)}, e.options...), ""
 }
 
 func (e *eachShard) add(reply resp.Value) {

@@ -16,6 +16,7 @@ type transaction struct {
 	any     cache.Flags // flags that at least one queued command has
 	lacks   cache.Flags // flags that at least one queued command does not have
 	slot    int         // of all keys, in a cluster; or noSlot or manySlots
+	db      int         // that is selected after the last queued command
 	aborted bool        // a command was refused, so EXEC runs nothing
 	shown   bool        // CLIENT LIST may show the transaction
 }
@@ -49,7 +50,7 @@ func multi(s *Session, _ [][]byte, out *resp.Reply) {
 		return
 	}
 	s.multi = transactions.Get().(*transaction)
-	s.multi.slot = noSlot
+	s.multi.slot, s.multi.db = noSlot, s.db
 	out.OK()
 }
 
@@ -164,6 +165,11 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 		t.locate(cmd, args)
 	}
 	t.queue = append(t.queue, queued{cmd, args, s.db})
+	if cmd == s.shared.selectDB {
+		if db, fault := s.chosen(args); fault == "" {
+			t.db = db
+		}
+	}
 	t.any |= flags
 	if mayWrite(cmd, flags) {
 		t.any |= cache.Write

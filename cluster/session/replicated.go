@@ -60,13 +60,13 @@ func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool
 	return s.route(to, 0, true)
 }
 
-// inDatabase is the first word of a command that a node of a replicated server forwards: INDB number command. Many clients share the
+// inDatabase is the first word of a command that a node forwards: INDB number command. Many clients share the
 // connection, so SELECT would not do.
 const inDatabase = "indb"
 
 // AppendForwarded appends a command that another node is to run in a database.
 func (s *Session) AppendForwarded(to []byte, db int, args [][]byte) []byte {
-	if db == 0 || !s.whole() {
+	if db == 0 {
 		return resp.AppendCommand(to, args...)
 	}
 	return resp.AppendCommand(to, append([][]byte{[]byte(inDatabase), strconv.AppendInt(nil, int64(db), 10)}, args...)...)

@@ -22,7 +22,7 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 		return errNoAuth, false
 	}
 	if s.bound && s.division == nil { // the whole command has been checked
-		if refusal := s.user.Check(cmd, args); refusal.Reason != acl.Allowed {
+		if refusal := s.user.CheckIn(s.nextDatabase(), cmd, args); refusal.Reason != acl.Allowed {
 			s.deny(refusal, cmd, args, s.multi != nil)
 			return refusal.Error(cmd), false
 		}

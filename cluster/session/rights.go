@@ -9,9 +9,20 @@ import (
 const errChanged = "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 	"This command is no longer allowed for the following reason: "
 
-// allows reports whether the user may run a command.
-func (s *Session) allows(cmd *cache.Command, args [][]byte) bool {
-	return !s.bound || s.user.Check(cmd, args).Reason == acl.Allowed
+// allows reports whether the user may run a command in the selected database.
+func (s *Session) allows(cmd *cache.Command, args [][]byte) bool { return s.allowsIn(s.db, cmd, args) }
+
+// allowsIn reports whether the user may run a command in a database.
+func (s *Session) allowsIn(db int, cmd *cache.Command, args [][]byte) bool {
+	return !s.bound || s.user.CheckIn(db, cmd, args).Reason == acl.Allowed
+}
+
+// nextDatabase returns the database in which the next command will run. A transaction may have a SELECT that has not run yet.
+func (s *Session) nextDatabase() int {
+	if s.multi != nil {
+		return s.multi.db
+	}
+	return s.db
 }
 
 // TakeDenials returns the wrong passwords and the commands that the user may not run, since the last call.
@@ -24,11 +35,7 @@ func (s *Session) TakeDenials() (list []acl.Denial) {
 
 // deny notes that the user may not run a command. queued means that it is part of a transaction.
 func (s *Session) deny(refusal acl.Refusal, cmd *cache.Command, args [][]byte, queued bool) {
-	object := []byte(cmd.Name)
-	if refusal.Reason != acl.Command {
-		object = args[refusal.At]
-	}
-	s.note(refusal.Reason, object, s.user.Name(), queued)
+	s.note(refusal.Reason, refusal.Object(cmd, args), s.user.Name(), queued)
 }
 
 func (s *Session) note(reason acl.Reason, object []byte, user string, queued bool) {
@@ -51,15 +58,15 @@ func (s *Session) Recheck(cmd *cache.Command, args [][]byte) (text string) {
 		return ""
 	}
 	s.follow(users)
-	return s.recheck(cmd, args, false)
+	return s.recheck(s.db, cmd, args, false)
 }
 
-// recheck returns the error for a command that the user may not run, or "". queued means that it is part of a transaction.
-func (s *Session) recheck(cmd *cache.Command, args [][]byte, queued bool) (text string) {
+// recheck returns the error for a command that the user may not run in a database, or "". queued means that it is part of a transaction.
+func (s *Session) recheck(db int, cmd *cache.Command, args [][]byte, queued bool) (text string) {
 	if !s.bound || s.division != nil {
 		return ""
 	}
-	refusal := s.user.Check(cmd, args)
+	refusal := s.user.CheckIn(db, cmd, args)
 	if refusal.Reason == acl.Allowed {
 		return ""
 	}
@@ -76,7 +83,7 @@ func (s *Session) recheckStep(c *call) (text string) {
 	if users := s.shared.users.Load(); users != s.users {
 		s.follow(users)
 	}
-	return s.recheck(c.Cmd, c.Args, true)
+	return s.recheck(s.db, c.Cmd, c.Args, true)
 }
 
 // RecheckBatch checks the rest of batch n again, which its shard has not run. Commands that the user may not run any longer become
@@ -94,7 +101,7 @@ func (s *Session) RecheckBatch(r *Round, n int) {
 		if !waits || c.by != n || c.refused || c.Job != nil || c.Answered() || c.Cmd == s.shared.exec {
 			continue
 		}
-		if text := s.recheck(c.Cmd, c.Args, r.kind == Exec); text != "" {
+		if text := s.recheck(c.DB, c.Cmd, c.Args, r.kind == Exec); text != "" {
 			c.Cmd, c.Keys, c.refused = denied(c.Cmd, text), nil, true
 		}
 	}

@@ -41,6 +41,8 @@ type call struct {
 	by      int  // the number of the batch that has the call, or own
 	silent  bool // drop the reply
 	refused bool // not run; Cmd may still be set, for the statistics
+
+	replied uint32 // bytes of a reply with a remainder so far, at most math.MaxUint32: see Sized
 }
 
 // Round has the commands that a session wants to run, and their replies. The session's driver owns it, and
@@ -58,6 +60,7 @@ type Round struct {
 	counted  int         // calls that Count has counted
 	alike    []int64     // scratch space of Count: calls by own, then by batch; all zero between its calls
 	shown    int         // calls that Ran has passed to f
+	sized    int         // calls that Sized has looked at
 	reported []bool      // whether Slow has reported the calls by own, then by batch
 	spent    time.Duration
 
@@ -270,6 +273,7 @@ func (r *Round) Remainder() *cache.Remainder {
 	if rest.Done() || r.at != rest.Part.Mark() {
 		return nil
 	}
+	r.calls[r.emitted].addReplied(rest.Part.Len())
 	rest.Part.Recycle()
 	r.at = resp.Mark{}
 	return rest
@@ -413,7 +417,7 @@ func (r *Round) Reset() {
 	}
 	r.kind, r.calls, r.keys, r.heldKeys, r.emitted = Idle, r.calls[:0], r.keys[:0], 0, 0
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
-	r.counted, r.shown, r.spent, r.silence = 0, 0, 0, false
+	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if r.exec.on {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"strconv"
 
 	"duva/cache"
@@ -15,6 +16,9 @@ type Routes struct {
 	Level   int      // of the cluster: see cache.Command.Level
 	Shards  []Route  // by shard
 	Peers   []string // where the other members that this node is connected to expect nodes
+
+	// Databases is the number of databases on which all members have agreed. 0: they have not, and a sharded cluster has only database 0.
+	Databases int
 }
 
 // Route says where the commands for the keys of one shard run.
@@ -42,11 +46,8 @@ const (
 	errNoMember = "CLUSTERDOWN The cluster is down"
 	errNoLeader = "CLUSTERDOWN Hash slot not served"
 	errReplica  = "READONLY You can't write against a read only replica."
-	errSelect   = "ERR SELECT is not allowed in cluster mode"
 	errSwapDB   = "ERR SWAPDB is not allowed in cluster mode"
-	errMove     = "ERR MOVE is not allowed in cluster mode"
 	errAlone    = "ERR This instance has cluster support disabled"
-	errCopy     = "ERR Copying to another database is not allowed in cluster mode"
 )
 
 // SetRoutes puts new routes in force, from the next round of each session on. nil: the node stands alone.
@@ -149,9 +150,14 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	if s.whole() {
 		return s.redirectWhole(to, cmd, args)
 	}
+	if s.db != 0 && cmd.Scope != cache.ScopeSession && s.oneDatabase(to) { // the client has selected it before this node was a member
+		return errSelect, false
+	}
 	keys, _ := cmd.CountKeys(args)
 	if keys == 0 {
 		switch {
+		case cmd == s.shared.flushSlot:
+			return s.routeFlushSlot(to, args)
 		case isPart(cmd) && !to.Member:
 			return errNoMember, false
 		case isPart(cmd):
@@ -176,8 +182,8 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		return errNoMember, false
 	}
 	writes := s.readOnly && (mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)) // other clients use only the leader
-	if text, waits = s.route(to, slot, writes); text == "" && !waits {
-		text = s.singleDatabase(cmd, args)
+	if text, waits = s.route(to, slot, writes); s.oneDatabase(to) && !waits && (text == "" || s.forwards(text)) {
+		text = cmp.Or(s.singleDatabase(cmd, args), text)
 	}
 	return text, waits
 }
@@ -197,40 +203,6 @@ func (s *Session) route(to *Routes, slot int, writes bool) (text string, waits b
 	return "", true
 }
 
-// singleDatabase returns the error for a command that would use a database other than 0, or "". A cluster has only
-// this one.
-func (s *Session) singleDatabase(cmd *cache.Command, args [][]byte) string {
-	switch cmd {
-	case s.shared.move:
-		return errMove
-	case s.shared.copy:
-		if s.copiesElsewhere(args[3:]) {
-			return errCopy
-		}
-	}
-	return ""
-}
-
-// copiesElsewhere reports whether the options of COPY name another database. It reports false if they are wrong: the
-// command itself returns the error then.
-func (s *Session) copiesElsewhere(options [][]byte) bool {
-	db := int64(0)
-	for ; len(options) > 0; options = options[1:] {
-		switch {
-		case cache.Is(options[0], "replace"):
-		case cache.Is(options[0], "db") && len(options) > 1:
-			options = options[1:]
-			var ok bool
-			if db, ok = cache.ParseInt(options[0]); !ok || db < 0 || db >= int64(s.shared.Layout.Databases) {
-				return false
-			}
-		default:
-			return false
-		}
-	}
-	return db != 0
-}
-
 // admitFlush fills the round with a FLUSHALL or FLUSHDB. It deletes the items of the shards that this node leads, and each
 // of them has a log of its own.
 func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
@@ -247,17 +219,12 @@ func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
 			continue
 		}
 		c := r.addCall()
-		c.Cmd, c.Args = &cache.ClearShard, clearShard(shard)
+		c.Cmd, c.Args = &cache.ClearShard, clearShard(shard, flushedDatabase(r.routes, cmd, s.db))
 		c.Now, c.Client = s.micros/1000, s.id
 		c.silent, c.refused = true, true // for the statistics there is only the client's command
 		c.by = r.need(shard)
 		r.batch(c, s.proto)
 	}
-}
-
-// clearShard returns the arguments of the command that empties a shard.
-func clearShard(shard int) [][]byte {
-	return [][]byte{[]byte(cache.ClearShard.Name), strconv.AppendInt(nil, int64(shard), 10)}
 }
 
 // shardOf returns the shard of a command's keys, or several if it has none. redirect has refused commands with keys of

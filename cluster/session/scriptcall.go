@@ -75,6 +75,7 @@ func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form scr
 		c = s.clientConditions(p, args)
 	}
 	c.Origins = s.shared.scriptSettings.Load().Origins
+	c.OneDatabase = hasConditions(r.routes) && s.shared.OneDatabase(r.routes)
 	if row.Flags&cache.Write != 0 {
 		if scripts := s.shared.Scripts; scripts.Logged.Load() && scripts.Channels != nil {
 			if pubsub, _ := p.Mentions(args[3:]); pubsub {
@@ -115,7 +116,8 @@ func (r *Round) resetInvocations() {
 }
 
 // denialReasons translates the reasons of package script.
-var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key, script.DeniedChannel: acl.Channel}
+var denialReasons = [...]acl.Reason{script.DeniedCommand: acl.Command, script.DeniedKey: acl.Key, script.DeniedChannel: acl.Channel,
+	script.DeniedDatabase: acl.Database}
 
 // noteDenials passes the denials of a script that has run to its session: see TakeDenials.
 func (r *Round) noteDenials(c *call) {
@@ -135,16 +137,18 @@ func (r *Round) noteDenials(c *call) {
 type scriptRights struct{ user *acl.User }
 
 // Refuses implements script.Rights.
-func (r scriptRights) Refuses(cmd *cache.Command, args [][]byte) (d script.Denial, refused bool) {
-	switch refusal := r.user.Check(cmd, args); refusal.Reason {
+func (r scriptRights) Refuses(db int, cmd *cache.Command, args [][]byte) (d script.Denial, refused bool) {
+	switch refusal := r.user.CheckIn(db, cmd, args); refusal.Reason {
 	case acl.Command:
 		return script.Denial{Of: script.DeniedCommand, Object: cmd.Name}, true
 	case acl.Key:
 		return script.Denial{Of: script.DeniedKey, Object: string(args[refusal.At])}, true
+	case acl.Database:
+		return script.Denial{Of: script.DeniedDatabase, Object: string(refusal.Object(cmd, args))}, true
 	case acl.Channel:
 		return script.Denial{Of: script.DeniedChannel, Object: string(args[refusal.At])}, true
 	}
-	if cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "" && !r.user.AllowsAllKeys(cmd) {
+	if cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "" && !r.user.AllowsAllKeysIn(db, cmd) {
 		return script.Denial{Of: script.DeniedKey, Object: "*"}, true
 	}
 	return d, false

@@ -29,6 +29,9 @@ type Shared struct {
 	// Monitored reports whether a client is in MONITOR mode. nil: never.
 	Monitored func() bool
 
+	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
+	Zone func() string
+
 	users    atomic.Pointer[acl.Users]
 	maxBulk  atomic.Int64  // longest argument in bytes; 0: the limit given to New
 	gate     atomic.Uint32 // a Gate
@@ -38,10 +41,11 @@ type Shared struct {
 	forwards atomic.Bool            // see ForwardCommands
 	fixed    atomic.Bool            // see FixDatabase
 
-	swapDB, move, copy *cache.Command // restricted in a cluster
-	exec, selectDB     *cache.Command // special in transactions
-	watch              *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
-	publish, spublish  *cache.Command
+	swapDB, move, copy     *cache.Command // restricted in a cluster
+	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see slots.go
+	exec, selectDB         *cache.Command // special in transactions
+	watch                  *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
+	publish, spublish      *cache.Command
 
 	Scripts              *script.Store
 	evalSHA, evalSHARead *cache.Command
@@ -67,6 +71,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.exec, sh.selectDB, sh.watch = sh.Table.Lookup([]byte("exec")), sh.Table.Lookup([]byte("select")), sh.Table.Lookup([]byte("watch"))
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
+	sh.clusterScan, sh.flushSlot = sh.Table.Lookup([]byte("clusterscan")), sh.Table.LookupFull([]byte("cluster|flushslot"))
 	sh.Scripts = script.NewStore(sh.Table)
 	sh.Scripts.Rights = func(rules string) script.Rights { return scriptRights{catalog.Permitted(rules)} }
 	sh.SetScriptSettings(ScriptSettings{})
@@ -133,6 +138,7 @@ type Session struct {
 	tracking   Tracking
 	noTouch    bool
 	noEvict    bool
+	redirects  bool // CLIENT CAPA redirect
 	subscribed bool // to channels or patterns
 	relay      bool // see Relay
 	forward    bool // see Forward
@@ -220,7 +226,7 @@ func (s *Session) Name() string { return s.name }
 // Library returns the library's name and version that CLIENT SETINFO has set.
 func (s *Session) Library() (name, version string) { return s.libName, s.libVer }
 
-// Revision returns a number that changes whenever DB, Proto, Name, Library, Tracking, NoTouch, NoEvict,
+// Revision returns a number that changes whenever DB, Proto, Name, Library, Tracking, NoTouch, NoEvict, Redirects,
 // ReadOnly, User or Locked change, or the client is denied something: see TakeDenials. It is never 0.
 func (s *Session) Revision() uint32 { return s.revision }
 
@@ -409,6 +415,10 @@ func (s *Session) resolve(r *Round, args [][]byte) *cache.Command {
 	cmd := s.shared.Table.Resolve(args, &r.mine)
 	if cmd != nil {
 		return cmd
+	}
+	if text := omission(args); text != "" {
+		r.mine.Truncate(before)
+		r.mine.Error(text)
 	}
 	c := s.addOwn(r)
 	c.From = before

@@ -1,0 +1,48 @@
+package session
+
+import "strings"
+
+// The reasons why commands of Redis and Valkey are left out.
+const (
+	noArrays     = "Duva has no arrays: use a list or a hash"
+	noMigration  = "no slot ever changes its shard, and the cluster moves the shards itself: see CLUSTER MOVES"
+	noRedisLinks = "Duva does not replicate to Redis. To copy the keys of a Redis server, send IMPORT FROM host port"
+)
+
+// omitted has the commands of Redis and Valkey that are left out on purpose. They have no rows, so that libraries which ask COMMAND do
+// not count on them.
+var omitted = func() map[string]string {
+	reasons := map[string]string{}
+	for reason, names := range map[string]string{
+		noArrays: "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset",
+		noMigration: "trimslots restore-asking cluster|migration cluster|syncslots cluster|migrateslots cluster|getslotmigrations " +
+			"cluster|cancelslotmigrations",
+		noRedisLinks: "replconf client|import-source",
+		"use DUMP and RESTORE, or IMPORT FROM for all keys of a server": "migrate",
+		"Duva cannot load modules":                                      "module|load module|loadex module|unload",
+		"Duva has no debugger for scripts":                              "script|debug",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			reasons[name] = reason
+		}
+	}
+	return reasons
+}()
+
+// longestOmitted is more than the length of any word in omitted.
+const longestOmitted = 32
+
+// omission returns the error for a command that is left out on purpose, or "". It begins like the error for any unknown command, which
+// libraries look for.
+func omission(args [][]byte) string {
+	word := func(i int) string { return strings.ToLower(string(args[i][:min(len(args[i]), longestOmitted)])) }
+	if reason := omitted[word(0)]; reason != "" {
+		return "ERR unknown command '" + string(args[0]) + "': " + reason
+	}
+	if len(args) > 1 {
+		if reason := omitted[word(0)+"|"+word(1)]; reason != "" {
+			return "ERR unknown subcommand '" + string(args[1]) + "': " + reason
+		}
+	}
+	return ""
+}

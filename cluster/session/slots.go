@@ -1,0 +1,169 @@
+package session
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"sync"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// CLUSTER FLUSHSLOT and CLUSTERSCAN name a slot in place of a key. The session turns each of them into a part for the shard of that slot,
+// like a divided command. So they wait for a leader and are forwarded in the same way.
+
+// routeFlushSlot is route for CLUSTER FLUSHSLOT.
+func (s *Session) routeFlushSlot(to *Routes, args [][]byte) (text string, waits bool) {
+	slot, ok := cache.ParseSlot(args[2])
+	switch {
+	case !to.Member:
+		return errNoMember, false
+	case !ok:
+		return "", false // newSlotFlush has the error
+	}
+	return s.route(to, slot, true)
+}
+
+// dividesForSlot is divides for these commands. Each node answers the first CLUSTERSCAN, because its cursor names no slot.
+func (s *Session) dividesForSlot(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
+	begins := cmd == s.shared.clusterScan && string(args[1]) == "0"
+	return to.Member && (text == "" || s.forwards(text) || begins && strings.HasPrefix(text, "MOVED "))
+}
+
+// newSlotFlush returns the joiner for CLUSTER FLUSHSLOT slot [ASYNC|SYNC], or an error reply.
+func newSlotFlush(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
+	slot, ok := cache.ParseSlot(args[2])
+	switch {
+	case len(args) > 4:
+		return nil, "ERR unknown subcommand or wrong number of arguments for '" + string(args[1]) + "'. Try CLUSTER HELP."
+	case !ok:
+		return nil, cache.ErrSlot
+	case !cache.AllowsFlush(args[2:]):
+		return nil, cache.ErrSyntax
+	}
+	return &slotFlush{args: [][]byte{[]byte(cache.ClearShard.Name), number(layout.Shard(slot)), []byte("slot"), number(slot)}}, ""
+}
+
+// slotFlush runs CLUSTER FLUSHSLOT.
+type slotFlush struct {
+	args [][]byte // of the only part; nil: it has run
+}
+
+func (f *slotFlush) next() ([][]byte, string) { return f.args, "" }
+func (f *slotFlush) add(resp.Value)           { f.args = nil }
+func (f *slotFlush) join(to *resp.Reply)      { to.OK() }
+
+// slotScanning runs CLUSTERSCAN. A cursor has Valkey's form, so that clients find its node as they would for a key:
+//
+//	0-{tag}-position
+//
+// The tag has a slot of the shard in which the scan continues. The position is a cursor of shardscan: see cache.Parts.
+type slotScanning struct {
+	layout  *cache.Layout
+	only    int      // the option SLOT, or noSlot
+	options [][]byte // the others
+
+	slot     int // of the cursor; noSlot: the scan is complete
+	position []byte
+	runs     bool // the part has yet to run
+	keys     []resp.Value
+}
+
+// newSlotScanning returns the joiner for CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot], or an error reply.
+func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault string) {
+	s := &slotScanning{layout: layout, only: noSlot}
+	if fault = s.parseOptions(args[2:]); fault != "" {
+		return nil, fault
+	}
+	if string(args[1]) == "0" {
+		s.slot = max(0, s.only)
+		s.position = number(layout.Shard(s.slot))
+		return s, ""
+	}
+	_, position, found := bytes.Cut(args[1], []byte("}-"))
+	if _, err := strconv.ParseUint(string(position), 10, 64); err != nil || !found || !bytes.Contains(args[1], []byte("-{")) {
+		return nil, "ERR Invalid cursor"
+	}
+	s.slot, s.position, s.runs = cache.Slot(args[1]), position, true
+	if s.only != noSlot && s.only != s.slot {
+		return nil, "ERR Cursor slot mismatch with SLOT argument"
+	}
+	return s, ""
+}
+
+func (s *slotScanning) parseOptions(args [][]byte) (fault string) {
+	for ; len(args) >= 2; args = args[2:] {
+		switch {
+		case cache.Is(args[0], "slot") && s.only != noSlot:
+			return "ERR SLOT option can only be specified once"
+		case cache.Is(args[0], "slot"):
+			slot, ok := cache.ParseSlot(args[1])
+			if !ok {
+				return cache.ErrSlot
+			}
+			s.only = slot
+			continue
+		case cache.Is(args[0], "count"):
+			if count, ok := cache.ParseInt(args[1]); !ok {
+				return cache.ErrNotInteger
+			} else if count < 1 {
+				return cache.ErrSyntax
+			}
+		case !cache.Is(args[0], "match") && !cache.Is(args[0], "type"):
+			return cache.ErrSyntax
+		}
+		s.options = append(s.options, args[0], args[1])
+	}
+	if len(args) > 0 {
+		return cache.ErrSyntax
+	}
+	return ""
+}
+
+func (s *slotScanning) next() ([][]byte, string) {
+	shard := number(s.layout.Shard(max(0, s.slot)))
+	switch {
+	case !s.runs:
+		return nil, ""
+	case s.only != noSlot:
+		return append([][]byte{[]byte("slotscan"), shard, number(s.only), s.position}, s.options...), ""
+	}
+	return append([][]byte{[]byte("shardscan"), shard, s.position}, s.options...), ""
+}
+
+func (s *slotScanning) add(reply resp.Value) {
+	s.position, s.keys, s.runs = reply.List[0].Text, reply.List[1].List, false
+	switch shard := s.layout.ShardOfCursor(s.position); {
+	case string(s.position) == "0", s.only != noSlot && shard != s.layout.Shard(s.only):
+		s.slot = noSlot
+	case s.only == noSlot:
+		s.slot = s.layout.FirstSlot(shard)
+	}
+}
+
+func (s *slotScanning) join(to *resp.Reply) {
+	to.Array(2)
+	if s.slot == noSlot {
+		to.BulkString("0")
+	} else {
+		to.BulkString("0-{" + strconv.Itoa(int(slotTags()[s.slot])) + "}-" + string(s.position))
+	}
+	to.Array(len(s.keys))
+	for _, key := range s.keys {
+		to.Bulk(key.Text)
+	}
+}
+
+// slotTags returns for each slot the lowest positive number whose digits have that slot. The first call takes some milliseconds.
+var slotTags = sync.OnceValue(func() *[16384]int32 {
+	tags := new([16384]int32)
+	var digits []byte
+	for n, missing := int32(1), len(tags); missing > 0; n++ {
+		digits = strconv.AppendInt(digits[:0], int64(n), 10)
+		if slot := cache.Slot(digits); tags[slot] == 0 {
+			tags[slot], missing = n, missing-1
+		}
+	}
+	return tags
+})
