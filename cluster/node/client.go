@@ -91,7 +91,7 @@ type profile struct {
 	db                    int
 	proto                 int8
 	noTouch, noEvict      bool
-	readOnly              bool
+	readOnly, redirects   bool
 	monitor               bool
 	queued, queuedBytes   int       // commands that wait for EXEC, and their memory; -1 and 0: no transaction
 	user                  *acl.User // perhaps in an earlier state; nil: the client stands for another node
@@ -121,6 +121,7 @@ type work struct {
 	runTogether, runNode func() // method values, stored so that a round allocates none
 	slow, late           func(*cache.Call, time.Duration)
 	show                 func(*cache.Call)
+	large                func(c *cache.Call, request, reply int64)
 	lines                []byte // the round's commands, formatted for monitors
 
 	shared *sharedRound // the round is this one, and client is nil; nil: it is one of client
@@ -134,6 +135,7 @@ func newWork(n *Node) *work {
 	}
 	w.runTogether, w.runNode = w.together, w.nodeCall
 	w.slow, w.late, w.show = w.recordSlow, w.recordLatency, w.appendLine
+	w.large = w.recordSizes
 	w.grow(1)
 	return w
 }
@@ -641,7 +643,7 @@ func (c *Client) publish() {
 
 func profileOf(s *session.Session) profile {
 	libName, libVer := s.Library()
-	p := profile{name: s.Name(), libName: libName, libVer: libVer, db: s.DB(), proto: s.Proto(), noTouch: s.NoTouch(), noEvict: s.NoEvict(), readOnly: s.ReadOnly(), monitor: s.Monitoring(), user: s.User()}
+	p := profile{name: s.Name(), libName: libName, libVer: libVer, db: s.DB(), proto: s.Proto(), noTouch: s.NoTouch(), noEvict: s.NoEvict(), readOnly: s.ReadOnly(), redirects: s.Redirects(), monitor: s.Monitoring(), user: s.User()}
 	p.queued, p.queuedBytes = s.Queued()
 	return p
 }

@@ -8,12 +8,10 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/acl"
-	"duva/cluster/session"
 	"duva/resp"
 )
 
-// clientList: CLIENT LIST [TYPE normal|master|replica|pubsub] [ID id ...]
+// clientList: CLIENT LIST [filter value ...]. See clientFilter.
 func clientList(a *nodeActor, self *Client, call *cache.Call) {
 	self.publish()
 	self.publishBuffers()
@@ -47,32 +45,24 @@ func clientInfo(a *nodeActor, c *Client, call *cache.Call) {
 
 // chosen returns the clients that the arguments of CLIENT LIST select, and an error reply or "".
 func (a *nodeActor) chosen(asks *Client, args [][]byte) (list []*Client, fault string) {
-	switch {
-	case len(args) == 0:
-		return a.byID(asks), ""
-	case len(args) == 2 && cache.Is(args[0], "type"):
-		switch kind := strings.ToLower(string(args[1])); kind {
-		case "normal", "pubsub":
-			list = a.byID(asks)
-			return slices.DeleteFunc(list, func(c *Client) bool { return c.Subscribed() != (kind == "pubsub") }), ""
-		case "master", "replica", "slave":
-			return nil, "" // other nodes do not connect as clients
-		default:
-			return nil, unknownType(string(args[1]))
-		}
-	case len(args) > 1 && cache.Is(args[0], "id"):
-		for _, arg := range args[1:] {
-			id, ok := cache.ParseInt(arg)
-			if !ok {
-				return nil, "ERR Invalid client ID"
+	if len(args) > 1 && cache.Is(args[0], "id") {
+		switch ids := leadingNumbers(args[1:]); {
+		case len(ids) == len(args)-1: // as in Redis, the clients are in the order of the arguments
+			for _, id := range ids {
+				if c := a.clients[id]; c != nil && (c.DisconnectReason() == "" || c == asks) {
+					list = append(list, c)
+				}
 			}
-			if c := a.clients[id]; c != nil && (c.DisconnectReason() == "" || c == asks) {
-				list = append(list, c)
-			}
+			return list, ""
+		case len(ids) == 0, len(ids) == len(args)-2:
+			return nil, "ERR Invalid client ID"
 		}
-		return list, ""
 	}
-	return nil, cache.ErrSyntax
+	f := clientFilter{}
+	if fault = f.parse(asks, args); fault != "" {
+		return nil, fault
+	}
+	return slices.DeleteFunc(a.byID(asks), func(c *Client) bool { return !f.matches(c) }), ""
 }
 
 // describe appends the client's line of CLIENT LIST: the fields of Redis 7.0 in its order, then newer ones. It reads only
@@ -80,10 +70,7 @@ func (a *nodeActor) chosen(asks *Client, args [][]byte) (list []*Client, fault s
 // bytes count as unread input. rbs is the size of the reply buffer and rbp its used part; a client has one only while
 // its connection does not accept all replies.
 func (c *Client) describe(text []byte, now time.Duration, call *cache.Call) []byte {
-	p, cmd := c.public.profile.Load(), "NULL"
-	if p == nil {
-		p = &profile{proto: 2, queued: -1}
-	}
+	p, cmd := c.shownProfile(), "NULL"
 	if last := c.public.last.Load(); last != nil {
 		cmd = last.Name
 	}
@@ -100,8 +87,24 @@ func (c *Client) describe(text []byte, now time.Duration, call *cache.Call) []by
 	text = fmt.Appendf(text, " qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=%d rbp=%d obl=%d oll=%d omem=%d tot-mem=%d",
 		query, b.free.Load(), args, p.queuedBytes, b.kept.Load(), b.waiting.Load(), b.waiting.Load(), min(1, c.queued()), c.output(), c.memory())
 	text = fmt.Appendf(text, " events=r cmd=%s user=%s redir=%d resp=%d", cmd, c.userName(), c.redirection(), p.proto)
-	return fmt.Appendf(text, " lib-name=%s lib-ver=%s tot-net-in=%d tot-net-out=%d tot-cmds=%d watch=%d\n",
-		p.libName, p.libVer, c.public.in.Load(), c.public.out.Load(), c.public.commands.Load(), c.public.watched.Load())
+	return fmt.Appendf(text, " lib-name=%s lib-ver=%s tot-net-in=%d tot-net-out=%d tot-cmds=%d watch=%d capa=%s\n",
+		p.libName, p.libVer, c.public.in.Load(), c.public.out.Load(), c.public.commands.Load(), c.public.watched.Load(), p.capabilities())
+}
+
+// shownProfile returns the profile that other clients see. It is that of a new connection until the first round has ended.
+func (c *Client) shownProfile() *profile {
+	if p := c.public.profile.Load(); p != nil {
+		return p
+	}
+	return &profile{proto: 2, queued: -1}
+}
+
+// capabilities returns a letter for each capability of CLIENT CAPA.
+func (p *profile) capabilities() string {
+	if p.redirects {
+		return "r"
+	}
+	return ""
 }
 
 // flags returns the client's flags of CLIENT LIST in Redis's order, or N if there are none: O monitor, P subscriber,
@@ -145,34 +148,24 @@ func (c *Client) flags(p *profile) string {
 	return cmp.Or(flags, "N")
 }
 
-// killFilter selects the clients that CLIENT KILL disconnects. A client must match all conditions.
-type killFilter struct {
-	id          int64 // 0: any
-	addr, laddr string
-	nobody      bool   // the command names a type that no client of this node has
-	kind        string // normal or pubsub; "": any
-	user        string // "": any
-	me          bool   // the caller matches too
-	age         int64  // minimum age in seconds; 0: any
-}
-
 // clientKill: CLIENT KILL addr
-// or CLIENT KILL [ID id] [TYPE type] [ADDR addr] [LADDR addr] [USER name] [SKIPME yes|no] [MAXAGE seconds] ...
+// or CLIENT KILL filter value [filter value ...]. See clientFilter.
 //
 // CLIENT LIST omits a killed client at once. Its connection is closed after the round under way. The caller itself
 // receives its reply first.
 func clientKill(a *nodeActor, self *Client, call *cache.Call) {
-	var f killFilter
-	old := len(call.Args) == 3
+	f, args := clientFilter{"skipme": func(c *Client) bool { return c != self }}, call.Args[2:]
+	old := len(args) == 1
 	if old {
-		f = killFilter{addr: string(call.Args[2]), me: true, nobody: len(call.Args[2]) == 0}
-	} else if fault := f.parse(a.node.Users(), call.Args[2:]); fault != "" {
+		f, args = clientFilter{}, [][]byte{[]byte("addr"), args[0]}
+	}
+	if fault := f.parse(self, args); fault != "" {
 		call.Reply.Error(fault)
 		return
 	}
-	killed, now := 0, a.node.sys.Elapsed()
+	killed := 0
 	for _, c := range a.byID(nil) {
-		if !f.means(c, self, now) {
+		if !f.matches(c) {
 			continue
 		}
 		killed++
@@ -190,80 +183,6 @@ func clientKill(a *nodeActor, self *Client, call *cache.Call) {
 	default:
 		call.Reply.OK()
 	}
-}
-
-func (f *killFilter) parse(users *acl.Users, args [][]byte) (fault string) {
-	for ; len(args) >= 2; args = args[2:] {
-		value := string(args[1])
-		switch strings.ToLower(string(args[0])) {
-		case "id":
-			id, ok := cache.ParseInt(args[1])
-			if !ok || id < 1 {
-				return "ERR client-id should be greater than 0"
-			}
-			f.id = id
-		case "type":
-			switch strings.ToLower(value) {
-			case "normal", "pubsub":
-				f.nobody, f.kind = false, strings.ToLower(value)
-			case "master", "replica", "slave":
-				f.nobody = true
-			default:
-				return unknownType(value)
-			}
-		case "addr":
-			f.addr = value
-		case "laddr":
-			f.laddr = value
-		case "user":
-			if f.user = value; users.Get(value) == nil {
-				return "ERR No such user '" + session.Shown([]byte(value)) + "'"
-			}
-		case "skipme":
-			switch strings.ToLower(value) {
-			case "yes":
-				f.me = false
-			case "no":
-				f.me = true
-			default:
-				return cache.ErrSyntax
-			}
-		case "maxage":
-			age, ok := cache.ParseInt(args[1])
-			if !ok {
-				return "ERR maxage is not an integer or out of range"
-			}
-			if age <= 0 {
-				return "ERR maxage should be greater than 0"
-			}
-			f.age = age
-		default:
-			return cache.ErrSyntax
-		}
-	}
-	if len(args) > 0 {
-		return cache.ErrSyntax
-	}
-	return ""
-}
-
-func (f *killFilter) means(c, self *Client, now time.Duration) bool {
-	switch {
-	case f.nobody,
-		f.kind != "" && c.Subscribed() != (f.kind == "pubsub"),
-		f.id != 0 && c.ID() != f.id,
-		f.user != "" && c.userName() != f.user,
-		f.addr != "" && c.addr != f.addr,
-		f.laddr != "" && c.laddr != f.laddr,
-		f.age != 0 && int64((now-c.created)/time.Second) < f.age,
-		!f.me && c == self:
-		return false
-	}
-	return true
-}
-
-func unknownType(kind string) (fault string) {
-	return "ERR Unknown client type '" + session.Shown([]byte(kind)) + "'"
 }
 
 // clientCommands are the commands for CLIENT LIST, INFO and KILL.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"duva/cache"
@@ -13,6 +14,8 @@ import (
 type hotKeys struct {
 	mu sync.Mutex
 	findings.HotKeys
+
+	survey atomic.Pointer[hotSurvey] // since HOTKEYS START; nil: there is none. The node actor changes it
 }
 
 // tick ends a window if it is over, and returns the hottest key of the last one.
@@ -39,6 +42,11 @@ func (w *work) noteKeys() {
 // hotKeysGet: HOTKEYS GET
 func hotKeysGet(a *nodeActor, _ *Client, call *cache.Call) {
 	h, r := &a.node.hotKeys, call.Reply
+	if s := h.survey.Load(); s != nil {
+		h.running(a.node) // ends it if its time is over
+		s.append(a.node, r)
+		return
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	list := h.Keys()
@@ -56,19 +64,29 @@ func hotKeysGet(a *nodeActor, _ *Client, call *cache.Call) {
 
 func hotKeysReset(a *nodeActor, _ *Client, call *cache.Call) {
 	h := &a.node.hotKeys
+	if h.running(a.node) != nil {
+		call.Reply.Error("ERR hotkey tracking session in progress, stop tracking first")
+		return
+	}
+	h.survey.Store(nil)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.Reset(a.node.sys.Elapsed())
 	call.Reply.OK()
 }
 
-// hotKeyCommands are the commands for HOTKEYS, which Valkey has too.
+// hotKeyCommands are the commands for HOTKEYS.
 var hotKeyCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "hotkeys", Group: "server", Since: "7.0.0",
 		Summary: "A container for commands about the keys that clients use most."}},
 	{run: hotKeysGet, Command: cache.Command{Name: "hotkeys|get", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Returns up to 64 keys that clients have used most in the last 10 seconds, with their calls per second."}},
+		Summary: "Returns the report of HOTKEYS START. Without one, returns up to 64 keys that clients have used most in the last 10 seconds."}},
+	{run: hotKeysStart, Command: cache.Command{Name: "hotkeys|start", Arity: -2, Flags: cache.Admin | cache.NoScript, Tips: "request_policy:special", Since: "8.6.0", Complexity: "O(1)",
+		Syntax:  "METRICS count [CPU] [NET] [COUNT k:integer] [DURATION seconds] [SAMPLE ratio:integer] [SLOTS count slot:integer [slot:integer ...]]",
+		Summary: "Begins to measure the processor time and the traffic that each key causes."}},
+	{run: hotKeysStop, Command: cache.Command{Name: "hotkeys|stop", Flags: cache.Admin | cache.NoScript, Tips: "request_policy:special", Since: "8.6.0", Complexity: "O(1)",
+		Summary: "Ends the measurement of HOTKEYS START, and keeps its report."}},
 	helpCommand("hotkeys", ""),
 	{run: hotKeysReset, Command: cache.Command{Name: "hotkeys|reset", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
-		Summary: "Deletes the counts of HOTKEYS GET."}},
+		Summary: "Deletes the counts and the report of HOTKEYS GET."}},
 }

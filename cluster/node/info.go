@@ -113,6 +113,7 @@ func infoServer(a *nodeActor, w *facts) {
 	w.add("configured_hz", cfg.Hz)
 	w.add("executable", w.process.Executable)
 	w.add("config_file", cfg.File)
+	w.add("availability_zone", cfg.AvailabilityZone)
 }
 
 func infoClients(a *nodeActor, w *facts) {
@@ -123,12 +124,14 @@ func infoClients(a *nodeActor, w *facts) {
 	w.add("client_recent_max_output_buffer", slices.Max(a.recent.output[:]))
 	w.add("blocked_clients", a.blocked())
 	w.add("tracking_clients", w.shards.trackers)
-	watching, watched := 0, int64(0)
+	subscribers, watching, watched := 0, 0, int64(0)
 	for _, c := range a.clients {
+		subscribers += flag(c.Subscribed())
 		if n := c.public.watched.Load(); n > 0 {
 			watching, watched = watching+1, watched+n
 		}
 	}
+	w.add("pubsub_clients", subscribers)
 	w.add("watching_clients", watching)
 	w.add("total_watched_keys", watched)
 }
@@ -163,6 +166,7 @@ func infoStats(a *nodeActor, w *facts) {
 	w.add("total_error_replies", a.errorReplies())
 	w.add("total_reads_processed", t.reads-base.reads)
 	w.add("total_writes_processed", t.writes-base.writes)
+	a.node.denials.info(w)
 }
 
 func infoReplication(a *nodeActor, w *facts) {

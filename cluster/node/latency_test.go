@@ -87,16 +87,16 @@ func TestSlowCommandsAreLatencyEvents(t *testing.T) {
 	assert.Equal(t, []string{slowCommand, slowFastCommand}, n.latency.names())
 	assert.EqualValues(t, 5, n.latency.events[slowCommand].worst)
 	assert.EqualValues(t, 3, n.latency.events[slowFastCommand].worst)
-	require.Len(t, n.slowLog.entries, 1)
-	assert.Equal(t, []string{"SET", "k", "w"}, n.slowLog.entries[0].args)
+	require.Len(t, n.commandLogs[slowCommands].entries, 1)
+	assert.Equal(t, []string{"SET", "k", "w"}, n.commandLogs[slowCommands].entries[0].args)
 
 	// If the replies of a batch are written in several pieces, the batch still counts once.
 	run(0, "SET large "+strings.Repeat("v", 2000))
 	long := "MGET" + strings.Repeat(" large", 40)
 	run(6*time.Millisecond, long, "PING", long, "GET k", long, "GET k")
-	require.Len(t, n.slowLog.entries, 2)
+	require.Len(t, n.commandLogs[slowCommands].entries, 2)
 	assert.Positive(t, pieces)
-	assert.Equal(t, "MGET", n.slowLog.entries[1].args[0])
+	assert.Equal(t, "MGET", n.commandLogs[slowCommands].entries[1].args[0])
 }
 
 func TestLatencyGraphLooksAsInRedis(t *testing.T) { // redis-server 7.0 drew this graph from the same samples

@@ -68,20 +68,20 @@ type ProcessStats struct {
 
 // Node is one server: its actors, and the state that they and the clients share.
 type Node struct {
-	sys      *actor.System
-	ports    Ports
-	layout   *cache.Layout
-	shared   *session.Shared
-	tally    *session.Tally
-	slowLog  slowLog
-	latency  latencyLog
-	slowest  slowest
-	hotKeys  hotKeys
-	events   events
-	pauses   pauses
-	monitors atomic.Pointer[[]*Client]     // clients in MONITOR mode, read once per round; nil: none
-	lazy     atomic.Bool                   // DEBUG SET-ACTIVE-EXPIRE 0: sweeps delete no expired keys
-	config   atomic.Pointer[config.Config] // only the node actor changes it
+	sys         *actor.System
+	ports       Ports
+	layout      *cache.Layout
+	shared      *session.Shared
+	tally       *session.Tally
+	commandLogs [logKinds]commandLog
+	latency     latencyLog
+	slowest     slowest
+	hotKeys     hotKeys
+	events      events
+	pauses      pauses
+	monitors    atomic.Pointer[[]*Client]     // clients in MONITOR mode, read once per round; nil: none
+	lazy        atomic.Bool                   // DEBUG SET-ACTIVE-EXPIRE 0: sweeps delete no expired keys
+	config      atomic.Pointer[config.Config] // only the node actor changes it
 
 	shardRefs []actor.Ref[shardMessage] // addresses of the shard actors
 	shards    []*shardActor             // the shard actors themselves, for functions that hold their tokens
@@ -155,6 +155,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shared.Full = n.full
+	n.shared.Zone = func() string { return n.Config().AvailabilityZone }
 	n.shared.Scripts.Log = func(level int, text string) {
 		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}
 		n.ports.Logger.Log(context.Background(), levels[level], "message of a script", "text", text)

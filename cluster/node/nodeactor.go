@@ -47,6 +47,7 @@ type nodeActor struct {
 	purgeRest   time.Duration // time between that and the one after it
 	saves       saves
 	ending      ending
+	syncs       syncs
 	loads       loads
 	logStart    logStart
 	fill        *fill // ORIGIN FILL; nil: none is under way
@@ -144,6 +145,8 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		a.dropShardChannels()
 	case *copiesWait:
 		a.look(m)
+	case diskNews:
+		m(a)
 	case untrackedKeys:
 		m.by.send(m.keys)
 	case farAnswer:

@@ -83,7 +83,7 @@ var saveCommands = []command{
 		Summary: "Writes a dump and replies when it is complete. The server continues to serve other clients."}},
 	{run: bgsave, shards: true, Command: cache.Command{Name: "bgsave", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading,
 		Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Summary: "Begins a dump and replies at once.", Syntax: "[SCHEDULE]"}},
+		Summary: "Begins a dump and replies at once, or cancels such a dump.", Syntax: "[SCHEDULE|CANCEL]"}},
 	{run: bgrewriteaof, shards: true, Command: cache.Command{Name: "bgrewriteaof", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading,
 		Group: "server", Since: "1.0.0", Complexity: "O(1)",
 		Summary: "Replaces the log of --appendonly yes by a snapshot of the keyspace, in the background."}},
@@ -104,9 +104,11 @@ func save(a *nodeActor, c *Client, call *cache.Call) {
 	a.beginSave()
 }
 
-// bgsave: BGSAVE [SCHEDULE]. SCHEDULE makes no difference, because a dump never has to wait for a rewrite of a log.
+// bgsave: BGSAVE [SCHEDULE|CANCEL]. SCHEDULE makes no difference, because a dump never has to wait for a rewrite of a log.
 func bgsave(a *nodeActor, _ *Client, call *cache.Call) {
 	switch fault := a.refusesSave(); {
+	case len(call.Args) == 2 && cache.Is(call.Args[1], "cancel"):
+		a.cancelSave(call.Reply)
 	case len(call.Args) > 2, len(call.Args) == 2 && !cache.Is(call.Args[1], "schedule"):
 		call.Reply.Error(cache.ErrSyntax)
 	case fault != "":
@@ -114,6 +116,22 @@ func bgsave(a *nodeActor, _ *Client, call *cache.Call) {
 	default:
 		a.beginSave()
 		call.Reply.Simple("Background saving started")
+	}
+}
+
+// errCancelled is the result of a dump that BGSAVE CANCEL has ended. It is no failure.
+var errCancelled = errors.New("the dump was cancelled")
+
+// cancelSave ends the dump under way at its next slice, and leaves the previous file. A dump that has written its last slice is completed.
+func (a *nodeActor) cancelSave(r *resp.Reply) {
+	switch s := &a.saves; {
+	case !s.running:
+		r.Error("ERR Background saving is currently not in progress or scheduled")
+	case len(s.done) > 0:
+		r.Error("ERR the dump under way cannot be cancelled, because SAVE, FLUSHALL or the end of the server waits for it")
+	default:
+		a.node.saver.cancelled.Store(true)
+		r.Simple("Background saving cancelled")
 	}
 }
 
@@ -144,6 +162,7 @@ func (a *nodeActor) beginSave() {
 	}
 	stats := a.node.all.Stats()
 	now, elapsed := a.node.sys.Clocks()
+	a.node.saver.cancelled.Store(false)
 	s.running = true
 	s.began = elapsed
 	s.cutKeys = keysOf(&stats) > 0
@@ -269,9 +288,14 @@ func (dumpEnded) toNode() {}
 func (a *nodeActor) saveEnded(m dumpEnded) {
 	s, log := &a.saves, a.node.ports.Logger
 	now, elapsed := a.node.sys.Clocks()
-	s.ended(elapsed, now.UnixMilli(), m.err)
+	cancelled := errors.Is(m.err, errCancelled)
+	if s.running = false; !cancelled {
+		s.ended(elapsed, now.UnixMilli(), m.err)
+	}
 	s.copied = m.copied
 	switch {
+	case cancelled:
+		log.Info("the dump was cancelled; the previous file is unchanged")
 	case m.err == nil:
 		log.Info("saved", "bytes", m.bytes, "took", s.took)
 	case !s.again || innermost(m.err) != s.fault:
@@ -353,6 +377,9 @@ func shutdown(a *nodeActor, c *Client, call *cache.Call) {
 			now = true
 		case "force":
 			force = true
+		case "safe", "failover": // of Valkey
+			call.Reply.Error("ERR syntax error: SHUTDOWN needs no " + strings.ToUpper(string(arg)) + ", because a member of a cluster always hands its shards over before it stops")
+			return
 		default:
 			call.Reply.Error(cache.ErrSyntax)
 			return

@@ -38,9 +38,11 @@ func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 	switch name := call.Cmd.Name; name {
 	case "info":
 		n.infoForScript(call)
+	case "waitaof":
+		waitForDisksInScript(call)
 	case "debug":
 		debugProtocol(nil, nil, call)
-	case "slowlog|get", "slowlog|len", "slowlog|reset", "memory|malloc-stats", // they have locks of their own
+	case "slowlog|get", "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|len", "commandlog|reset", "memory|malloc-stats", // they have locks of their own
 		"cluster|info", "cluster|nodes", "cluster|members", "cluster|slots", "cluster|shards", "cluster|links", "cluster|moves", "cluster|myid", "cluster|myshardid",
 		"cluster|replicas", "cluster|slaves", "cluster|count-failure-reports": // they read a view that never changes
 		n.nodeActor.run(nil, call)

@@ -11,19 +11,20 @@ import (
 	"duva/config"
 )
 
-// slowLog holds the commands of SLOWLOG: those that took at least slowlog-log-slower-than. See session.Round.Slow for
-// the measurement. It holds the last slowlog-max-len commands, with at most 5 KB each. Drivers of clients add to it,
-// so it has a lock; slow commands are rare.
-type slowLog struct {
+// commandLog holds the commands of SLOWLOG, or of another log of COMMANDLOG. Slow commands are those that took at least
+// slowlog-log-slower-than: see session.Round.Slow for the measurement. A log holds the last commands, as many as its setting allows, with at
+// most 5 KB each. Drivers of clients add to it, so it has a lock; such commands are rare.
+type commandLog struct {
 	mu      sync.Mutex
 	entries []slowEntry // oldest first
 	next    int64       // id of the next entry
 }
 
 type slowEntry struct {
-	id, at, micros int64 // at is in seconds since 1970
-	args           []string
-	addr, name     string
+	id, at     int64 // at is in seconds since 1970
+	amount     int64 // microseconds or bytes
+	args       []string
+	addr, name string
 }
 
 // An entry shows at most slowArgs arguments and slowArgBytes bytes of each, as in Redis.
@@ -33,7 +34,7 @@ const (
 	redacted     = "(redacted)"
 )
 
-// noteSlow adds the slow commands of the round to SLOWLOG and LATENCY, and to the findings.
+// noteSlow adds the slow and the large commands of the round to COMMANDLOG, LATENCY, HOTKEYS and the findings.
 func (w *work) noteSlow() {
 	cfg := w.node.Config()
 	if limit := cfg.SlowlogSlowerThan; limit >= 0 {
@@ -44,22 +45,28 @@ func (w *work) noteSlow() {
 		limit = min(limit, time.Duration(min(threshold, 1000))*time.Millisecond)
 	}
 	w.round.Slow(limit, w.late)
+	w.noteSizes(cfg)
 }
 
 func (w *work) recordSlow(call *cache.Call, spent time.Duration) {
+	w.record(slowCommands, call, spent.Microseconds())
+}
+
+// record adds a command of the round to a log.
+func (w *work) record(kind logKind, call *cache.Call, amount int64) {
 	c := w.sender(call)
-	e := slowEntry{at: w.node.sys.NowMillis() / 1000, micros: spent.Microseconds(), args: shownArgs(call), addr: c.addr, name: c.sess.Name()}
-	l := &w.node.slowLog
+	e := slowEntry{at: w.node.sys.NowMillis() / 1000, amount: amount, args: shownArgs(call), addr: c.addr, name: c.sess.Name()}
+	l := &w.node.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e.id = l.next
 	l.next++
 	l.entries = append(l.entries, e)
-	l.trim(w.node.Config().SlowlogMaxLen)
+	l.trim(kind.kept(w.node.Config()))
 }
 
 // trim drops the oldest entries until at most the given number is left.
-func (l *slowLog) trim(most int64) {
+func (l *commandLog) trim(most int64) {
 	if n := int64(len(l.entries)) - most; n > 0 {
 		clear(l.entries[:n])
 		l.entries = l.entries[n:]
@@ -114,30 +121,33 @@ func secrets(call *cache.Call) func(i int) bool {
 
 // slowlogGet: SLOWLOG GET [count]
 func slowlogGet(a *nodeActor, _ *Client, call *cache.Call) {
-	count := int64(10)
 	switch len(call.Args) {
 	case 2:
+		a.node.showLog(slowCommands, []byte("10"), call)
 	case 3:
-		n, ok := cache.ParseInt(call.Args[2])
-		if !ok || n < -1 {
-			call.Reply.Error("ERR count should be greater than or equal to -1")
-			return
-		}
-		count = n
+		a.node.showLog(slowCommands, call.Args[2], call)
 	default:
 		appendSubcommandSyntax(call)
+	}
+}
+
+// showLog replies with the latest entries of a log. most is the argument with their number.
+func (n *Node) showLog(kind logKind, most []byte, call *cache.Call) {
+	count, ok := cache.ParseInt(most)
+	if !ok || count < -1 {
+		call.Reply.Error("ERR count should be greater than or equal to -1")
 		return
 	}
-	l := &a.node.slowLog
+	l := &n.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(a.node.Config().SlowlogMaxLen)
-	n := len(l.entries)
+	l.trim(kind.kept(n.Config()))
+	shown := len(l.entries)
 	if count >= 0 {
-		n = int(min(count, int64(n)))
+		shown = int(min(count, int64(shown)))
 	}
-	call.Reply.Array(n)
-	for i := range n {
+	call.Reply.Array(shown)
+	for i := range shown {
 		l.entries[len(l.entries)-1-i].append(call)
 	}
 }
@@ -147,22 +157,25 @@ func (e *slowEntry) append(call *cache.Call) {
 	r.Array(6)
 	r.Int(e.id)
 	r.Int(e.at)
-	r.Int(e.micros)
+	r.Int(e.amount)
 	appendList(r, e.args)
 	r.BulkString(e.addr)
 	r.BulkString(e.name)
 }
 
-func slowlogLen(a *nodeActor, _ *Client, call *cache.Call) {
-	l := &a.node.slowLog
+func slowlogLen(a *nodeActor, _ *Client, call *cache.Call)   { a.node.countLog(slowCommands, call) }
+func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) { a.node.resetLog(slowCommands, call) }
+
+func (n *Node) countLog(kind logKind, call *cache.Call) {
+	l := &n.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(a.node.Config().SlowlogMaxLen)
+	l.trim(kind.kept(n.Config()))
 	call.Reply.Int(int64(len(l.entries)))
 }
 
-func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) {
-	l := &a.node.slowLog
+func (n *Node) resetLog(kind logKind, call *cache.Call) {
+	l := &n.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil

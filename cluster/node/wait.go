@@ -44,13 +44,14 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	a.node.countCopies(w)
 }
 
-// copiesWait is a client that waits in WAIT. Its round has ended without a reply, as in BLPOP.
+// copiesWait is a client that waits in WAIT or WAITAOF. Its round has ended without a reply, as in BLPOP.
 type copiesWait struct {
 	client  *Client
 	wanted  int64
 	until   time.Duration
-	silent  bool // the client has turned replies off
-	relayed bool // the client is another node, so its wait is not passed on
+	silent  bool      // the client has turned replies off
+	relayed bool      // the client is another node, so its wait is not passed on
+	disks   *diskWait // nil: the command is WAIT
 
 	// These belong to the Acknowledger until it sends the copiesWait to the node actor.
 	marks        []uint64
@@ -89,15 +90,36 @@ func (n *Node) countCopies(w *copiesWait) {
 func (a *nodeActor) look(w *copiesWait) {
 	left := w.until - a.node.sys.Elapsed()
 	switch copies := max(a.node.copies(), w.acknowledged); {
-	case w.client.copies != w || a.clients[w.client.ID()] != w.client: // it was unblocked, or has disconnected
+	case a.isOver(w):
 	case !w.counted:
 		a.node.countCopies(w)
+	case w.disks != nil:
+		a.syncCopies(w, copies)
 	case copies < w.wanted && left > 0:
-		actor.After(a.node.sys, min(left, w.pause), a.node.nodeRef, nodeMessage(w))
-		w.counted, w.pause = false, min(2*w.pause, copiesPeriod)
+		a.lookAgain(w, min(left, w.pause))
 	default:
 		w.end(func(r *resp.Reply) { r.Int(copies) })
 	}
+}
+
+// isOver reports whether a wait has ended already: its client has its reply, was unblocked, or has disconnected.
+func (a *nodeActor) isOver(w *copiesWait) bool {
+	return w.client.copies != w || a.clients[w.client.ID()] != w.client
+}
+
+// lookAgain counts the copies again after a pause.
+func (a *nodeActor) lookAgain(w *copiesWait, pause time.Duration) {
+	actor.After(a.node.sys, pause, a.node.nodeRef, nodeMessage(w))
+	w.counted, w.pause = false, min(2*w.pause, copiesPeriod)
+}
+
+// giveUp ends the wait with the numbers that are known.
+func (w *copiesWait) giveUp() {
+	if w.disks != nil {
+		w.end(w.disks.append)
+		return
+	}
+	w.end(func(r *resp.Reply) { r.Int(w.client.node.copies()) })
 }
 
 // end ends the wait with a reply.

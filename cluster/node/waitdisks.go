@@ -1,0 +1,217 @@
+package node
+
+import (
+	"bytes"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/session"
+	"duva/config"
+	"duva/resp"
+)
+
+// WAITAOF waits until writes are synced to disks. A write is in the log of its node before its client gets the reply, so one sync of that
+// log suffices, whatever the setting fsync says. For other nodes, the command first counts the copies as WAIT does, and then asks all
+// nodes to sync their logs.
+
+// LogSyncer is a Cluster or a Journal that can sync its log on request.
+type LogSyncer interface {
+	// SyncLog makes all entries durable that the log has written. done is called once, perhaps in a turn of another actor. The node
+	// waits for that before its next call.
+	SyncLog(done func(synced bool))
+}
+
+// diskWait is the part of a copiesWait that only WAITAOF has. It belongs to the node actor.
+type diskWait struct {
+	needsLocal bool
+	syncing    bool  // the sync of this node's log is under way
+	local      bool  // that log is synced
+	asking     bool  // the other nodes have yet to be counted, or to answer
+	others     int64 // number of other nodes whose copies are synced
+}
+
+// append appends the reply.
+func (d *diskWait) append(r *resp.Reply) {
+	r.Array(2)
+	r.Int(int64(flag(d.local)))
+	r.Int(d.others)
+}
+
+// diskNews runs a function in a turn of the node actor.
+type diskNews func(*nodeActor)
+
+func (diskNews) toNode() {}
+
+// parseWaitAOF parses WAITAOF numlocal numreplicas timeout. If the arguments are wrong, it replies with the error and returns nil.
+func parseWaitAOF(call *cache.Call) *copiesWait {
+	local, isNumber := cache.ParseInt(call.Args[1])
+	wanted, counted := cache.ParseInt(call.Args[2])
+	switch {
+	case !isNumber:
+		call.Reply.Error(cache.ErrNotInteger)
+	case local < 0 || local > 1:
+		call.Reply.Error("ERR value is out of range, value must between 0 and 1")
+	case !counted || wanted < 0:
+		call.Reply.Error("ERR value is out of range, must be positive")
+	default:
+		if limit, ok := timeout(call, call.Args[3]); ok {
+			return &copiesWait{wanted: wanted, until: limit, pause: firstLook, disks: &diskWait{needsLocal: local == 1}}
+		}
+	}
+	return nil
+}
+
+// waitForDisksInScript is WAITAOF in a script, whose writes are on no disk before it ends.
+func waitForDisksInScript(call *cache.Call) {
+	if w := parseWaitAOF(call); w != nil {
+		w.disks.append(call.Reply)
+	}
+}
+
+// waitForDisks: WAITAOF numlocal numreplicas timeout. A transaction never waits.
+func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
+	n, w := a.node, parseWaitAOF(call)
+	if w == nil {
+		return
+	}
+	d, log := w.disks, n.logSyncer()
+	switch {
+	case log == nil && d.needsLocal:
+		call.Reply.Error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+		return
+	case c.work.kind == session.Exec:
+		d.local = log != nil && n.Config().Fsync == config.FsyncAlways
+		d.append(call.Reply)
+		return
+	case c.sess.Relays() && log != nil: // many clients share its connection, so it has no wait of its own
+		reply := c.later()
+		a.syncLog(func(synced bool) {
+			d.local = synced
+			reply(d.append)
+		})
+		return
+	case log == nil && w.wanted == 0:
+		d.append(call.Reply)
+		return
+	}
+	if w.until == 0 {
+		w.until = longestPause
+	}
+	w.client, w.until, w.silent = c, n.sys.Elapsed()+w.until, c.work.round.Silent()
+	c.copies, c.waits = w, true
+	c.public.blocked.Store(true)
+	d.asking = true
+	n.countCopies(w)
+	a.watchDisks(w)
+}
+
+// logSyncer returns the log of the node, or nil if it has none.
+func (n *Node) logSyncer() (log LogSyncer) {
+	if n.ports.Cluster != nil {
+		log, _ = n.ports.Cluster.(LogSyncer)
+	} else if n.HasLog() {
+		log, _ = n.ports.Journal.(LogSyncer)
+	}
+	return log
+}
+
+// watchDisks syncs the log for a wait unless that is done, and ends the wait when its time is over. It repeats itself until then.
+func (a *nodeActor) watchDisks(w *copiesWait) {
+	d, left := w.disks, w.until-a.node.sys.Elapsed()
+	switch {
+	case a.isOver(w):
+		return
+	case left <= 0:
+		w.giveUp()
+		return
+	case !d.local && !d.syncing && a.node.logSyncer() != nil:
+		d.syncing = true
+		a.syncLog(func(synced bool) {
+			d.syncing, d.local = false, synced
+			a.endIfSynced(w)
+		})
+	}
+	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(diskNews(func(a *nodeActor) { a.watchDisks(w) })))
+}
+
+// endIfSynced ends a wait whose client has what it has asked for.
+func (a *nodeActor) endIfSynced(w *copiesWait) {
+	if d := w.disks; !a.isOver(w) && !d.syncing && !d.asking && (d.local || !d.needsLocal) {
+		w.end(d.append)
+	}
+}
+
+var (
+	syncRequest = resp.AppendCommandString(nil, "WAITAOF", "1", "0", "0")
+	syncedReply = []byte("*2\r\n:1\r\n")
+)
+
+// syncCopies asks the other nodes to sync their logs, after a number of them have got the writes. It is not known which ones these are, so
+// each node that fails counts as one of them.
+func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
+	n, d := a.node, w.disks
+	conclude := func() {
+		if d.asking = d.others < w.wanted; d.asking {
+			a.lookAgain(w, w.pause)
+		}
+		a.endIfSynced(w)
+	}
+	var peers []string
+	if routes := n.shared.Routes(); routes != nil && copies > d.others {
+		peers = routes.Peers
+	}
+	if len(peers) == 0 {
+		conclude()
+		return
+	}
+	missing, sure := len(peers), min(copies, int64(len(peers)))
+	for _, peer := range peers {
+		n.ports.ForwardTo(peer, 2, syncRequest, func(answer []byte, _ bool, err error) {
+			synced := err == nil && bytes.HasPrefix(answer, syncedReply)
+			n.certainly(diskNews(func(*nodeActor) {
+				sure -= int64(flag(!synced))
+				if missing--; missing == 0 {
+					d.others = max(d.others, sure)
+					conclude()
+				}
+			}))
+		})
+	}
+}
+
+// syncs has the functions that wait for a sync of the log: at most one for each client. The node actor owns it.
+type syncs struct {
+	running bool
+	next    []func(synced bool) // they share the sync after the running one, which may have begun before their writes
+}
+
+// syncLog syncs the log, and then calls done in a turn of the node actor.
+func (a *nodeActor) syncLog(done func(synced bool)) {
+	a.syncs.next = append(a.syncs.next, done)
+	a.beginSync()
+}
+
+func (a *nodeActor) beginSync() {
+	s := &a.syncs
+	if s.running || len(s.next) == 0 {
+		return
+	}
+	waiting := s.next
+	*s = syncs{running: true}
+	a.node.logSyncer().SyncLog(func(synced bool) {
+		a.node.certainly(diskNews(func(a *nodeActor) {
+			s.running = false
+			for _, done := range waiting {
+				done(synced)
+			}
+			a.beginSync()
+		}))
+	})
+}
+
+// waitDiskCommands has the row of WAITAOF. It needs level 4, because the nodes send it to each other.
+var waitDiskCommands = []command{
+	{run: waitForDisks, Command: cache.Command{Name: "waitaof", Categories: cache.CategoryConnection | cache.CategoryBlocking, Group: "generic", Since: "7.2.0", Level: 4,
+		Complexity: "O(1)", Syntax: "numlocal:integer numreplicas:integer timeout:integer", Tips: "request_policy:all_shards response_policy:agg_min",
+		Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."}},
+}
