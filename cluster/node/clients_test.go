@@ -22,7 +22,7 @@ func TestClientInfoHasTheFieldsOfRedis(t *testing.T) {
 	for _, field := range regexp.MustCompile(`([a-z-]+)=`).FindAllStringSubmatch(line, -1) {
 		names = append(names, field[1])
 	}
-	assert.Equal(t, redis+" lib-name lib-ver tot-net-in tot-net-out tot-cmds watch", strings.Join(names, " "))
+	assert.Equal(t, redis+" lib-name lib-ver tot-net-in tot-net-out tot-cmds watch capa", strings.Join(names, " "))
 	assert.Contains(t, line, " qbuf=26 ", "the command that runs is in the query buffer")
 	assert.Contains(t, line, " argv-mem=10 ", "the arguments are CLIENT and INFO")
 

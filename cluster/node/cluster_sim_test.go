@@ -107,6 +107,9 @@ func (c *fakeCluster) lead(shard int, leads bool) {
 	}
 	c.after(c.late, func() {
 		to := &session.Routes{Member: true, Level: max(c.level, 3), Shards: make([]session.Route, len(c.shards))}
+		if to.Level >= 4 {
+			to.Databases = c.node.Layout().Databases
+		}
 		for i, s := range c.shards {
 			to.Shards[i] = session.Route{Led: s.leads, Held: true}
 		}

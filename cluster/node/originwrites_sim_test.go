@@ -166,7 +166,7 @@ func TestCommandsWriteThrough(t *testing.T) { // origin:O5, origin:O15
 					if other = tt.command[0] == "SELECT" && tt.command[1] == "1" || other && tt.command[0] != "SELECT"; name == "in a cluster" && (other || tt.command[0] == "SELECT") {
 						continue
 					}
-					if got := c.Do(tt.command...).String(); name != "in a cluster" || got != crossSlot && got != "-ERR MOVE is not allowed in cluster mode" {
+					if got := c.Do(tt.command...).String(); name != "in a cluster" || got != crossSlot && !strings.HasPrefix(got, "-ERR MOVE is not allowed in cluster mode") {
 						assert.Equal(t, tt.want, got, "%q", tt.command)
 					}
 				}

@@ -1,0 +1,19 @@
+package findings
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestHeavyKeysSurviveManyLightOnes(t *testing.T) {
+	var h Heaviest
+	for i := range 3 * mostWeighed {
+		h.Add([]byte(strconv.Itoa(i)), 1)
+		h.Add([]byte("hot"), 2)
+		h.Add([]byte("warm"), 1)
+	}
+	assert.Equal(t, []Weight{{"hot", 6 * mostWeighed}, {"warm", 3 * mostWeighed}}, h.Top(2))
+	assert.LessOrEqual(t, len(h.sums), mostWeighed)
+}
