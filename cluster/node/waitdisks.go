@@ -105,11 +105,13 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 	a.watchDisks(w)
 }
 
-// logSyncer returns the log of the node, or nil if it has none.
+// logSyncer returns the log of the node, or nil if it has none on a disk.
 func (n *Node) logSyncer() (log LogSyncer) {
-	if n.ports.Cluster != nil {
+	switch {
+	case n.Config().InMemory():
+	case n.ports.Cluster != nil:
 		log, _ = n.ports.Cluster.(LogSyncer)
-	} else if n.HasLog() {
+	case n.HasLog():
 		log, _ = n.ports.Journal.(LogSyncer)
 	}
 	return log
