@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Errors of wrong values. CONFIG SET returns them, so the texts are Redis's where it has one.
@@ -25,6 +26,7 @@ var (
 	errNotTime    = errors.New("argument couldn't be parsed into a time")
 	errOneValue   = errors.New("argument must be a single value")
 	errNoPath     = errors.New("argument must be a path")
+	errNoLabel    = errors.New("argument must have at most 255 bytes, and no control characters")
 	errNoAddress  = errors.New("argument must be a host name or an address")
 	errNoHostPort = errors.New("argument must be host:port")
 )
@@ -103,9 +105,16 @@ func (s *Setting) parse(words []string) (any, error) {
 		if text != "" && !isHost(text) {
 			return nil, errNoAddress
 		}
+	case Label:
+		if len(text) > maxLabel || strings.ContainsFunc(text, unicode.IsControl) {
+			return nil, errNoLabel
+		}
 	}
 	return text, nil
 }
+
+// maxLabel is the greatest length of a value of the kind Label.
+const maxLabel = 255
 
 // MemoryPart is an amount of memory in bytes, or a percentage of other memory as a negative number.
 type MemoryPart int64

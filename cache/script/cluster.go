@@ -17,7 +17,7 @@ func (e *Engine) checkBounds(c *cache.Call) string {
 	case "flushall", "flushdb", "swapdb":
 		return errOtherShards
 	case "move", "copy":
-		if c.Target() != 0 {
+		if e.oneDatabase() && c.Target() != 0 {
 			return errOtherDatabase
 		}
 	case "randomkey", "scan", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "memory|survey",
@@ -28,6 +28,9 @@ func (e *Engine) checkBounds(c *cache.Call) string {
 	}
 	return ""
 }
+
+// oneDatabase reports whether the script runs in a cluster that has only database 0.
+func (e *Engine) oneDatabase() bool { return e.bounded && (e.legacy || e.conditions.OneDatabase) }
 
 // inShard reports whether a key is in the shard of the script's first key.
 func (e *Engine) inShard(k *cache.Key) bool {

@@ -167,7 +167,7 @@ func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bo
 		return d, false
 	}
 	e.spend(len(e.conditions.Rules) * len(args) / 4)
-	return e.guard.rights.Refuses(cmd, args)
+	return e.guard.rights.Refuses(e.db, cmd, args)
 }
 
 // checkCommand is redis.acl_check_cmd. It reports whether the user may run a command.

@@ -21,6 +21,9 @@ type Conditions struct {
 	Debug   bool   // the client may use DEBUG
 	Origins Origins
 
+	// OneDatabase is set in a cluster whose nodes have not agreed on the number of databases.
+	OneDatabase bool
+
 	// Channels are known only to scripts that a log repeats and that mention PUBSUB. Other scripts ask Store.Channels.
 	Channels ChannelList
 }
@@ -28,7 +31,7 @@ type Conditions struct {
 // sealMark begins an argument that has conditions. Neither a program nor the name of a function can begin with it.
 //
 //	+---+=====================================================+==========================+
-//	| 0 | user, rules, debug, origins, channels, as a command | text, or a function name |
+//	| 0 | user, rules, flags, origins, channels, as a command | text, or a function name |
 //	+---+=====================================================+==========================+
 const sealMark = 0
 
@@ -37,11 +40,14 @@ func (c Conditions) Seal(arg []byte) []byte {
 	if c == (Conditions{}) {
 		return arg
 	}
-	debug := ""
+	flags := ""
 	if c.Debug {
-		debug = "debug"
+		flags = "debug"
 	}
-	sealed := resp.AppendCommandString([]byte{sealMark}, c.User, c.Rules, debug, string(c.Origins), string(c.Channels))
+	if c.OneDatabase {
+		flags += "0"
+	}
+	sealed := resp.AppendCommandString([]byte{sealMark}, c.User, c.Rules, flags, string(c.Origins), string(c.Channels))
 	return append(sealed, arg...)
 }
 
@@ -56,7 +62,8 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 		return c, sealed // it is no program, so the call fails
 	}
 	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
-	return Conditions{User: text(0), Rules: text(1), Debug: text(2) != "", Origins: Origins(text(3)), Channels: ChannelList(text(4))}, arg
+	return Conditions{User: text(0), Rules: text(1), Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
+		Origins: Origins(text(3)), Channels: ChannelList(text(4))}, arg
 }
 
 // records returns the commands that resp.AppendCommand has written into a text.
@@ -86,7 +93,7 @@ func (o Origins) With(pattern string, writes bool) Origins {
 // Rights decide what a user may do.
 type Rights interface {
 	// Refuses reports whether the user may not run a command, and why. The number of arguments is right.
-	Refuses(cmd *cache.Command, args [][]byte) (d Denial, refused bool)
+	Refuses(db int, cmd *cache.Command, args [][]byte) (d Denial, refused bool)
 }
 
 // Denial is the reason why a user may not run a command of a script.
@@ -102,6 +109,7 @@ const (
 	DeniedCommand Denied = iota
 	DeniedKey
 	DeniedChannel
+	DeniedDatabase
 )
 
 // text returns the error of Redis's script.c.
@@ -112,6 +120,8 @@ func (d Denial) text(user string) string {
 		return prefix + "No permissions to access a key"
 	case DeniedChannel:
 		return prefix + "No permissions to access a channel"
+	case DeniedDatabase:
+		return prefix + "No permissions to access database"
 	}
 	return prefix + "User " + user + " has no permissions to run the '" + d.Object + "' command"
 }

@@ -57,7 +57,7 @@ func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
 	switch {
 	case !ok:
 		out.Error(cache.ErrNotInteger)
-	case db < 0 || db >= int64(e.space.Layout().Databases) || db > 0 && e.bounded:
+	case db < 0 || db >= int64(e.space.Layout().Databases) || db > 0 && e.oneDatabase():
 		out.Error("ERR DB index is out of range")
 	default:
 		e.db = int(db)

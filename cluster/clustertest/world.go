@@ -48,6 +48,7 @@ type World struct {
 // Plan holds the choices that follow from the seed.
 type Plan struct {
 	Servers, Shards, Factor int
+	Zones                   int  // number of availability zones, over which the servers are dealt; 0: they have none
 	Private, Sharers, Keys  int  // clients with keys of their own, clients that share keys, and the number of these keys
 	Readers, Copiers        int  // clients that read the shared keys: from any replica, and with CLIENT TRACKING
 	Hoarders                int  // clients that write more than maxmemory
@@ -114,6 +115,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	if p.Replicated = w.Seed()%7 < 2; p.Replicated {
 		p.Shards = 1
 	}
+	p.Zones = []int{0, 3, 2}[w.Seed()/2%3]
 	p.Scripts = w.Seed()/4%2 == 0
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
@@ -146,6 +148,9 @@ func (w *World) settings(of *server) []string {
 	if p.Volatile {
 		all = append(all, "--storage", "memory")
 	}
+	if p.Zones > 0 {
+		all = append(all, "--availability-zone", of.zone())
+	}
 	if p.Reads != "" {
 		all = append(all, "--reads", p.Reads)
 	}
@@ -170,6 +175,9 @@ func (w *World) settings(of *server) []string {
 	}
 	return all
 }
+
+// zone returns the setting availability-zone of a server in a world with zones.
+func (s *server) zone() string { return "z" + strconv.Itoa(s.number%s.w.Plan.Zones) }
 
 // policy returns the setting maxmemory-policy.
 func (w *World) policy() string {
@@ -269,7 +277,7 @@ func (w *World) run() {
 	}
 	for i := range w.Plan.Private {
 		name := "private" + strconv.Itoa(i)
-		w.newClient(name, newPrivate(w, name))
+		w.newClient(name, newPrivate(w, name)).db = int(w.Seed()+uint64(i)) % 3
 	}
 	for i := range w.Plan.Sharers {
 		w.newClient("sharer"+strconv.Itoa(i), &sharer{r: &w.registers})

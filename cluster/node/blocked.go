@@ -278,7 +278,7 @@ func clientUnblock(a *nodeActor, _ *Client, call *cache.Call) {
 	case c.copies != nil && withError:
 		c.copies.end(fault)
 	case c.copies != nil:
-		c.copies.end(func(r *resp.Reply) { r.Int(a.node.copies()) })
+		c.copies.giveUp()
 	case withError:
 		var r resp.Reply
 		fault(&r)

@@ -23,6 +23,8 @@ type dumpSaver struct {
 	node *Node
 	save *dumping // nil: no dump is under way
 
+	cancelled atomic.Bool // by BGSAVE CANCEL: the dump under way ends with errCancelled
+
 	// Progress, for INFO.
 	items, total atomic.Int64 // of the running dump
 	copied, most atomic.Int64 // bytes that shard actors have copied for the dump and still hold, and the most so far
@@ -183,6 +185,9 @@ const auxLoaded = "duva-loaded"
 // slice writes the items of a slice and asks the shard actor for the next one.
 func (a *dumpSaver) slice(m *cutSlice) {
 	d := a.save
+	if d.err == nil && a.cancelled.Load() {
+		d.err = errCancelled
+	}
 	if d.err == nil && d.partial && m.owner != d.owner {
 		d.held = append(d.held, m)
 		return

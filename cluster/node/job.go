@@ -146,22 +146,6 @@ func (j *job) refused() bool {
 	return slices.ContainsFunc(j.calls, func(c cache.Call) bool { return c.Verdict > cache.Accepted })
 }
 
-// flush empties all shards that this node leads but one. ended is called as in start. The caller holds all shard actors.
-func (j *job) flush(n *Node, but int, ended func()) {
-	j.clear(n)
-	j.calls = make([]cache.Call, len(n.replicated))
-	for shard, s := range n.replicated {
-		if s.leads && shard != but {
-			j.calls[shard] = cache.Call{Cmd: &cache.ClearShard, Args: [][]byte{[]byte(cache.ClearShard.Name), strconv.AppendInt(nil, int64(shard), 10)}, Now: n.now()}
-			j.parts[shard].batch.Add(&j.calls[shard])
-		}
-	}
-	j.send(n, ended)
-	for _, a := range n.shards {
-		a.complete()
-	}
-}
-
 // returned reports whether a command has not run, although this node still leads its shard.
 func (j *job) returned(n *Node) bool {
 	routes := n.shared.Routes()

@@ -377,9 +377,6 @@ func (a *dumpLoader) item(e *rdb.Event) error {
 	if databases := a.node.layout.Databases; e.DB >= databases {
 		return fmt.Errorf("offset %d: key %q is in database %d, but the setting databases is %d", e.Offset, e.Key[:min(len(e.Key), 128)], e.DB, databases)
 	}
-	if e.DB > 0 && l.mark != "" && !a.node.Replicated() {
-		return fmt.Errorf("offset %d: key %q is in database %d, but a cluster has only database 0; with --replicated the nodes have all databases", e.Offset, e.Key[:min(len(e.Key), 128)], e.DB)
-	}
 	shard := a.node.layout.Shard(cache.Slot(e.Key))
 	switch {
 	case l.into == nil:
