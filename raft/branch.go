@@ -12,14 +12,14 @@ const branchTerms = 1 << 27
 // BranchOf returns the branch to which a term of a volatile group belongs.
 func BranchOf(t Term) uint32 { return uint32(t / branchTerms) }
 
-// Restart moves a place to a later branch. It drops the replica that is there. A Restart for the present branch or an earlier one does nothing.
+// Restart moves a volatile place to a later branch, and drops the replica that is there. For the present branch or an earlier one it does nothing.
 type Restart struct {
 	Branch   uint32
 	Founders []NodeID // the first voters, in the same order on all nodes; the place gets a replica if its node is among them
 }
 
 func (m *Machine) restart(r *Restart) {
-	if r.Branch <= m.fence.Branch {
+	if r == nil || !m.cfg.Volatile || r.Branch <= m.fence.Branch {
 		return
 	}
 	if m.self != 0 {

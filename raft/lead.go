@@ -110,7 +110,7 @@ func (m *Machine) beat() {
 			p.probe()
 		}
 		m.noteProgress(p)
-		m.watchStream(p)
+		m.watchPeer(p)
 		idle = idle && (p.match == m.log.last || p.lost || p.roundSent+m.cfg.ElectionMax < m.now) // a dead peer is served from the log later
 	}
 	m.nudgeTarget(true)

@@ -117,11 +117,17 @@ func (m *Machine) beginStream(number uint64) {
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: *p.file})
 }
 
-// watchStream ends the stream of a peer that does not take it, because the cut and the entries after it occupy memory. The leader then
-// looks for the end of the peer's log again. That also creates the peer's replica, if it has none yet.
-func (m *Machine) watchStream(p *peer) {
-	if m.cfg.Volatile && p.state == restoring && (m.silent(p) || p.file != nil && m.now > p.fed+stagnantIn) {
+// watchPeer runs at each heartbeat of a volatile leader. It ends a stream that the peer does not take, because the cut and the entries after
+// it occupy memory, and looks for the end of the peer's log again. It also probes a silent peer now and then: a learner that has never had an
+// entry may have been dropped, and only an Append creates it again.
+func (m *Machine) watchPeer(p *peer) {
+	switch silent := m.silent(p); {
+	case !m.cfg.Volatile:
+	case p.state == restoring && (silent || p.file != nil && m.now > p.fed+stagnantIn):
 		p.state, p.file, p.next, p.waits, p.flying = probing, nil, m.log.last+1, false, 0
+	case silent && p.beats >= restoreBeats:
+		p.beats = 0
+		p.probe()
 	}
 }
 

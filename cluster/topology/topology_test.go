@@ -45,7 +45,7 @@ func TestEntriesChangeTheTopology(t *testing.T) {
 	assert.Equal(t, &Topology{
 		Version: 7, Level: 4, Factor: 3,
 		Members: []Member{member(1), member(2), member(3)},
-		Shards:  []Shard{{voters(1)}, {voters(1)}, {voters(1)}, {voters(1)}},
+		Shards:  []Shard{{Want: voters(1)}, {Want: voters(1)}, {Want: voters(1)}, {Want: voters(1)}},
 	}, top)
 
 	moved := with(member(2), func(m *Member) { m.Life, m.Client, m.Highest = 2, "[::1]:7000", 5 })
@@ -65,7 +65,7 @@ func TestEntriesChangeTheTopology(t *testing.T) {
 		Version: 24, Level: 4, Factor: 1,
 		Members:    []Member{member(1), with(member(3), func(m *Member) { m.Draining = true })},
 		Tombstones: []Tombstone{{ID: id(2), At: 1000}},
-		Shards:     []Shard{{voters(3)}, {voters(1)}, {voters(1)}, {voters(1)}}, // the learner of shard 0 votes now, because each shard needs a voter
+		Shards:     []Shard{{Want: voters(3)}, {Want: voters(1)}, {Want: voters(1)}, {Want: voters(1)}}, // the learner of shard 0 votes now, because each shard needs a voter
 	}, top)
 	assert.Nil(t, top.Member(id(2)))
 	assert.True(t, top.Forgotten(id(2)))
