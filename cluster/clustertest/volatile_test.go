@@ -14,7 +14,7 @@ import (
 )
 
 func TestSimulatedClustersInMemoryKeepTheirPromises(t *testing.T) { // cluster:I15, cluster:I16
-	runSeeds(t, 24, DrawVolatilePlan)
+	runSeeds(t, 10, DrawVolatilePlan)
 }
 
 func TestAReplacedVersionIsFound(t *testing.T) { // cluster:I15

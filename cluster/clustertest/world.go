@@ -186,13 +186,13 @@ func (w *World) policy() string {
 }
 
 // Run runs a cluster for each seed.
-func Run(t *testing.T, plan func(*nodetest.World) Plan) { runSeeds(t, 100, plan) }
+func Run(t *testing.T, plan func(*nodetest.World) Plan) { runSeeds(t, 1, plan) }
 
-// runSeeds is Run with the usual number of seeds.
-func runSeeds(t *testing.T, usual int, plan func(*nodetest.World) Plan) {
+// runSeeds is Run for one in so many seeds.
+func runSeeds(t *testing.T, part int, plan func(*nodetest.World) Plan) {
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
-		nodetest.Run(t, nodetest.Options{Bare: true, Usual: usual}, func(t *testing.T, bare *nodetest.World) {
+		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: part}, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, plan(bare))
 			w.run()
 			t.Logf("%+v: %d commands, %d frames, %d steps, %v, trace %x", w.Plan, w.Commands, w.Frames, w.Steps(), w.Elapsed(), w.TraceHash())
