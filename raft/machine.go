@@ -96,14 +96,7 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	out.reset()
 	m.now = max(m.now, now)
 	m.out = out
-	if m.cfg.Volatile {
-		m.discard()
-	} else {
-		m.log.trim(m.disk.tail, m.cfg.CacheBytes)
-	}
-	if m.cfg.Frugal {
-		m.log.trim(m.unneeded(), 0)
-	}
+	m.trimLog()
 	switch in.Kind {
 	case InWake:
 		m.wake()
@@ -134,6 +127,18 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	}
 	m.emit()
 	m.out = nil
+}
+
+// trimLog removes entries from memory, as far as the options ask for that.
+func (m *Machine) trimLog() {
+	if m.cfg.Volatile {
+		m.discard()
+	} else {
+		m.log.trim(m.disk.tail, m.cfg.CacheBytes)
+	}
+	if m.cfg.Frugal {
+		m.log.trim(m.unneeded(), 0)
+	}
 }
 
 // unneeded returns the index up to which the entries are applied here, and are on all peers that answer.
