@@ -15,6 +15,8 @@ type Element struct {
 	Value []byte  // of a field, or of a part of a stream
 	Score float64 // of a member of a sorted set; a damaged file may contain NaN
 
+	Deadline int64 // of a field of TypeExpiringHash, in Unix milliseconds; 0: none
+
 	// Twice reports whether an equal element came earlier, which only a damaged or malicious file contains. It is never
 	// set for lists, which may have equal elements, nor for the types 2 to 5, whose elements are not in memory
 	// together: there the caller finds the earlier element when it adds this one.
@@ -47,6 +49,7 @@ type container struct {
 	packed packed // current packed value, whose form is 0 if there is none
 	at     int64  // offset of the current packed value
 	seen   seen   // elements of the current packed value
+	first  uint64 // the time from which the deadlines of fields count, in the type 24
 	stream streamReader
 
 	space, textSpace, valueSpace []byte // memory for strings that must be decoded
@@ -56,8 +59,8 @@ type container struct {
 func (c *container) begin(s *source, t Type) (items int64, err error) {
 	c.typ, c.layout, c.packed = t, t.layout(), packed{}
 	c.open = true
-	if t == typeExpiringHash || t == typeExpiringListpack {
-		if _, err := s.fixed(8); err != nil { // the first deadline, which may be stale
+	if t == TypeExpiringHash || t == typeExpiringListpack {
+		if c.first, err = s.fixed(8); err != nil {
 			return 0, err
 		}
 	}
@@ -102,8 +105,8 @@ func (c *container) next(s *source) (e Element, err error) {
 	}
 	c.left--
 	s.begin()
-	if c.typ == typeExpiringHash || c.typ == typeValkeyHash {
-		return c.lastingField(s)
+	if c.typ == TypeExpiringHash || c.typ == typeValkeyHash {
+		return c.expiringField(s)
 	}
 	name, err := s.text(&c.textSpace)
 	if err != nil {
@@ -267,7 +270,7 @@ func (c *container) element() (e Element, ok bool, err error) {
 	case c.shape == Hash:
 		e.Value = second.bytes(&c.valueSpace)
 		if c.typ == typeExpiringListpack {
-			err = p.noDeadline(e.Text)
+			e.Deadline, err = p.deadline()
 		}
 	case second.number:
 		e.Score = float64(second.n)

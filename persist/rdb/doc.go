@@ -1,5 +1,5 @@
-// Package rdb encodes and decodes RDB files, the snapshots of Redis. It writes files that Redis 7.0 reads, and reads
-// the files of Redis from 2.0 on, and of Valkey. It opens no file and knows no keyspace.
+// Package rdb encodes and decodes RDB files, the snapshots of Redis. It writes files of the lowest version that holds their
+// values, and reads the files of Redis from 2.0 on, and of Valkey. It opens no file and knows no keyspace.
 //
 // There are only a few types. An [Encoder] appends items to bytes. A [Writer] writes these bytes in chunks, and the
 // checksum. A [Reader] reads a file and returns its parts as [Event]s.
@@ -85,14 +85,14 @@
 //	               12 ziplist, 17 listpack
 //	stream         15, 19*, 21  nodes (listpacks), and groups of consumers: see StreamPart
 //
-// The types 22 and 24 to 27 are in recent.go.
+// The types 22*, 24* and 25, hashes whose fields have deadlines, are in expiring.go. The types 26 and 27 are in recent.go.
 //
 // Deadlines (Unix milliseconds), numbers and the checksum have their least significant byte first. A checksum of zero
 // means that there is none, and files of versions 1 to 4 end with FF. Source: redis src/rdb.h, src/rdb.c.
 //
 // # Limits
 //
-// The Reader refuses a file with a module value, an array, a field that has a deadline, or a stream with state of XNACK or XADD IDMP.
+// The Reader refuses a file with a module value, an array, or a stream with state of XNACK or XADD IDMP.
 // It accepts any version, and refuses the first type or opcode that it does not know. Without Options.Containers it
 // also refuses one with any other container. Its error has key and type. If it left them out, they would be lost without
 // notice. Functions and the separate data of modules are events, which the caller may report. Bytes after the end are an error.

@@ -12,6 +12,7 @@ import (
 // The zero value is valid. An Encoder that compresses takes 32 KiB.
 type Encoder struct {
 	Compress bool // compress strings of more than 20 bytes if that saves space, as rdbcompression requires
+	Valkey   bool // write TypeExpiringHash in the form of Valkey, for a file of VersionValkey
 
 	lzf  *compressor
 	open unfinished
@@ -63,7 +64,7 @@ func (e *Encoder) appendKey(dst, key []byte, t Type, deadline int64) []byte {
 	if deadline != 0 {
 		dst = binary.LittleEndian.AppendUint64(append(dst, opExpireMillis), uint64(deadline))
 	}
-	return e.appendString(append(dst, byte(t)), key)
+	return e.appendString(append(dst, byte(e.written(t))), key)
 }
 
 // appendString appends a string in its shortest form.

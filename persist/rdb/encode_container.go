@@ -32,7 +32,7 @@ func (e *Encoder) AppendContainer(dst, key []byte, t Type, elements int, deadlin
 // AppendContainerPayload appends the beginning of the DUMP payload of a container. The elements follow as after
 // AppendContainer. After the last one, AppendElement also appends the checksum.
 func (e *Encoder) AppendContainerPayload(dst []byte, t Type, elements int) []byte {
-	dst = append(dst, byte(t))
+	dst = append(dst, byte(e.written(t)))
 	return e.begin(dst, unfinished{typ: t, left: elements, payload: true, sum: checksum(0, dst[len(dst)-1:])})
 }
 
@@ -50,7 +50,9 @@ func (e *Encoder) begin(dst []byte, u unfinished) []byte {
 		u.packed = append(u.packed, make([]byte, intsetHead)...)
 	case TypeHashListpack:
 		u.packed = append(u.packed, make([]byte, listpackHead)...)
-	case TypeStream:
+	case TypeExpiringHash:
+		dst = e.beginExpiring(dst, u.count)
+	case TypeStream, TypeStreamExtended:
 	default:
 		panic(fmt.Sprintf("rdb: an Encoder does not write %v", u.typ))
 	}
@@ -89,7 +91,9 @@ func (e *Encoder) AppendElement(dst []byte, el *Element) []byte {
 	case TypeHashListpack:
 		u.packed = AppendListpack(u.packed, el.Text)
 		u.packed = AppendListpack(u.packed, el.Value)
-	case TypeStream:
+	case TypeExpiringHash:
+		dst = e.appendExpiring(dst, el)
+	case TypeStream, TypeStreamExtended:
 		dst = u.stream.append(e, dst, el)
 	default:
 		dst = e.appendString(dst, el.Text)
@@ -129,11 +133,11 @@ func (e *Encoder) finish(dst []byte, from int) []byte {
 		binary.LittleEndian.PutUint32(u.packed, uint32(len(u.packed)))
 		binary.LittleEndian.PutUint16(u.packed[4:], uint16(min(2*u.count, countUnknown)))
 		dst = e.appendString(dst, u.packed)
-	case TypeStream:
+	case TypeStream, TypeStreamExtended:
 		dst = u.stream.end(dst)
 	}
 	if u.payload {
-		return appendFooter(dst, from, u.sum)
+		return appendFooter(dst, from, u.sum, e.versionFor(u.typ))
 	}
 	return dst
 }

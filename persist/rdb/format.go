@@ -2,18 +2,25 @@ package rdb
 
 import "strconv"
 
-// Version is the version of the files written, that of Redis 7.0. MaxVersion is the highest version whose types the
-// Reader knows, that of Redis 8.8. It also reads later versions, up to the first type or opcode that it does not know.
+// A file or payload gets the lowest version that holds its values, so that as many servers as possible load it.
 const (
-	Version    = 10
-	MaxVersion = 14
+	Version         = 10 // that of Redis 7.0
+	VersionExpiring = 12 // that of Redis 7.4, for TypeExpiringHash
+	VersionExtended = 14 // that of Redis 8.8, for TypeStreamExtended
+
+	// VersionValkey is that of Valkey 9, which gives its own meanings to the types from 22 on. It holds TypeExpiringHash, but not
+	// TypeStreamExtended: see Encoder.Valkey.
+	VersionValkey = 80
 )
+
+// MaxVersion is the highest version whose types the Reader knows, that of Redis 8.8. It also reads later versions, up to the first
+// type or opcode that it does not know.
+const MaxVersion = 14
 
 const (
 	magic         = "REDIS"
 	magicBytes    = len(magic) + 4 // with the four digits of the version
 	valkeyMagic   = "VALKEY"       // three digits follow
-	valkeyVersion = 80             // the first version in which Valkey gives its own meanings to the types from 22 on
 	sumVersion    = 5              // the first version with a checksum
 	checksumBytes = 8
 )
@@ -70,6 +77,9 @@ const (
 	TypeSetIntset    Type = 11 // integers, ascending
 	TypeHashListpack Type = 16 // fields in the order of their arrival
 	TypeStream       Type = 19
+
+	TypeExpiringHash   Type = 24 // fields may have deadlines
+	TypeStreamExtended Type = 27 // with state of XNACK or XADD IDMP
 )
 
 // Shape is the kind of container that a type stands for.

@@ -3,6 +3,8 @@ package rdb
 import (
 	"errors"
 	"io"
+	"strconv"
+	"strings"
 )
 
 // endBytes is the size of the end of a file: opEnd and the checksum.
@@ -13,9 +15,9 @@ var errIncomplete = errors.New("rdb: the included file has no end")
 
 // Included receives a whole file, part by part, whose items and facts become a part of another file.
 type Included struct {
-	to    *Writer
-	begin int    // bytes of the beginning that have arrived
-	held  []byte // the last bytes, which may be the end
+	to   *Writer
+	head []byte // the bytes of the beginning that have arrived
+	held []byte // the last bytes, which may be the end
 }
 
 // Include returns the receiver of a file to include. The caller closes it before it writes anything else.
@@ -24,8 +26,8 @@ func (w *Writer) Include() *Included { return &Included{to: w} }
 // Write implements io.Writer.
 func (f *Included) Write(p []byte) (int, error) {
 	all := len(p)
-	skip := min(magicBytes-f.begin, len(p))
-	f.begin, p = f.begin+skip, p[skip:]
+	skip := min(magicBytes-len(f.head), len(p))
+	f.head, p = append(f.head, p[:skip]...), p[skip:]
 	if pass := len(f.held) + len(p) - endBytes; pass > 0 {
 		old := min(pass, len(f.held))
 		f.to.Write(f.held[:old])
@@ -35,6 +37,12 @@ func (f *Included) Write(p []byte) (int, error) {
 	}
 	f.held = append(f.held, p...)
 	return all, f.to.err
+}
+
+// Version returns the version of the included file, or 0 if its beginning has not arrived or is damaged.
+func (f *Included) Version() int {
+	version, _ := strconv.Atoi(strings.TrimPrefix(strings.TrimPrefix(string(f.head), magic), valkeyMagic))
+	return version
 }
 
 // Close returns an error if the file was not complete, or could not be written.

@@ -20,19 +20,19 @@ const footerBytes = 2 + checksumBytes
 func (e *Encoder) AppendPayload(dst, value []byte) []byte {
 	from := len(dst)
 	dst = e.appendString(append(dst, byte(TypeString)), value)
-	return appendFooter(dst, from, 0)
+	return appendFooter(dst, from, 0, Version)
 }
 
 // AppendNumberPayload appends the DUMP payload of a string that is the text of a number.
 func (e *Encoder) AppendNumberPayload(dst []byte, n int64) []byte {
 	from := len(dst)
 	dst = appendNumber(append(dst, byte(TypeString)), n)
-	return appendFooter(dst, from, 0)
+	return appendFooter(dst, from, 0, Version)
 }
 
 // appendFooter appends the end of a payload. sum is the checksum of the bytes before an index.
-func appendFooter(dst []byte, from int, sum uint64) []byte {
-	dst = binary.LittleEndian.AppendUint16(dst, Version)
+func appendFooter(dst []byte, from int, sum uint64, version int) []byte {
+	dst = binary.LittleEndian.AppendUint16(dst, uint16(version))
 	return binary.LittleEndian.AppendUint64(dst, checksum(sum, dst[from:]))
 }
 
@@ -59,7 +59,7 @@ func (e *Encoder) AppendFunctionsPayload(dst []byte, sources [][]byte) []byte {
 	for _, source := range sources {
 		dst = e.AppendFunction(dst, source)
 	}
-	return appendFooter(dst, from, 0)
+	return appendFooter(dst, from, 0, Version)
 }
 
 // ParseFunctionsPayload returns the libraries in a payload of FUNCTION DUMP. It refuses compressed ones of more than most bytes before

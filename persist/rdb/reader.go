@@ -296,7 +296,7 @@ func (r *Reader) item(e *Event) (err error) {
 			return err
 		}
 		e.Value = s.bytes(value)
-	case r.containers && e.Type.Shape() != NoContainer && (e.Type != typeValkeyHash || r.version >= valkeyVersion):
+	case r.containers && e.Type.Shape() != NoContainer && (e.Type != typeValkeyHash || r.version >= VersionValkey):
 		if r.key.other == nil { // the buffer moves while the elements are read
 			r.keySpace = append(r.keySpace[:0], s.bytes(r.key)...)
 			r.key = text{other: r.keySpace}

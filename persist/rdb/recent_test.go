@@ -36,6 +36,8 @@ func recentItems(t *testing.T, name string) (map[string]string, error) {
 			for _, el := range all {
 				if e.Type == TypeStream {
 					text += fmt.Sprint(el.Text[0])
+				} else if el.Deadline != 0 {
+					text += fmt.Sprintf("%s=%s@%d,", el.Text, el.Value, el.Deadline)
 				} else {
 					text += fmt.Sprintf("%s=%s,", el.Text, el.Value)
 				}
@@ -55,9 +57,10 @@ func TestDumpsOfRedis8AndValkey9AreRead(t *testing.T) {
 		assert.Equal(t, "f=v,n=1,", items["0 hash"], server)
 		assert.Equal(t, "012344566", items["0 stream"], "%s: a node, and a group with a consumer of two entries", server)
 
-		_, err = recentItems(t, server+"-fieldttl")
-		assert.ErrorIs(t, err, ErrType, server)
-		assert.ErrorContains(t, err, `fieldttl": a hash whose field "a" has a deadline: not supported`, server)
+		items, err = recentItems(t, server+"-fieldttl")
+		require.NoError(t, err, server)
+		assert.ElementsMatch(t, []string{"a=1@4102444800000", "b=2", ""}, strings.Split(items["0 fieldttl"], ","), server)
+		assert.Contains(t, items["0 bigfieldttl"], "x@4102444800000,", server)
 	}
 }
 
@@ -66,15 +69,14 @@ func TestRecentHashesWithoutDeadlinesAreRead(t *testing.T) {
 	for _, tt := range []struct {
 		body    string
 		version uint16
-		want    Type
 	}{
-		{"\x16\x01\x01f\x01v" + none, 80, TypeHash},
-		{"\x18" + stale + "\x01\x00\x01f\x01v", 12, TypeHash},
-		{"\x19" + stale + "\x0f\x0f\x00\x00\x00\x03\x00\x81f\x02\x81v\x02\x00\x01\xff", 12, TypeHashListpack},
+		{"\x16\x01\x01f\x01v" + none, 80},
+		{"\x18" + stale + "\x01\x00\x01f\x01v", 12},
+		{"\x19" + stale + "\x0f\x0f\x00\x00\x00\x03\x00\x81f\x02\x81v\x02\x00\x01\xff", 12},
 	} {
 		item, all, err := readPayload(payload(tt.body, tt.version))
 		require.NoError(t, err, "type %d", tt.body[0])
-		assert.Equal(t, tt.want, item.Type)
+		assert.Equal(t, TypeExpiringHash, item.Type)
 		assert.EqualValues(t, 1, item.Items)
 		assert.Equal(t, []Element{{Text: []byte("f"), Value: []byte("v")}}, all)
 	}
@@ -82,16 +84,11 @@ func TestRecentHashesWithoutDeadlinesAreRead(t *testing.T) {
 	assert.ErrorIs(t, err, ErrType, "in Redis the type 22 has another form")
 }
 
-// The payloads are from Redis 8.8.0, and the last one from Valkey 9.1.0.
+// The payloads are from Redis 8.8.0.
 func TestStateThatWouldBeLostIsRefused(t *testing.T) {
 	for _, tt := range []struct{ want, payload string }{
 		{"an array", "1c030000030568656c6c6f0101010000000000000002020000000000000c400e003fd05988df966db0"},
 		{"a module value", "0781bde72da2bb1eb4000202020102500102000502653105027f000209020102800100000102000220020002000210020002813f8000003f800000000e000e9cd7bc5e89512a"},
-		{"a stream with ids of XADD IDMP", "1b0110000001a2b0c07c8900000000000000001d1d0000000a00010100010101816b0200010201000100018176020401ff0181000001a2b0c07c890081000001a2b0c07c89000000010040644064010270310102693181000001a2b0c07c890001000e009448baf76dbee614"},
-		{"a stream with entries that XNACK has released", "1b0110000000000000000100000000000000011c1c0000000a00010100010101816102000102010001000101010401ff0101010101000001010167010101010000000000000001000000000000000100000000000000000101026331847cc0b0a2010000847cc0b0a2010000000100000000000000010000000000000001406440640000000e007a7868e53fe85c2e"},
-		{`a hash whose field "a" has a deadline`, "1800d8c32cbb03000002000162c002010161c3094046017878e039000178780e00b928836720705a29"},
-		{`a hash whose field "a" has a deadline`, "1900d8c32cbb0300001d1d00000006008161020101f400d8c32cbb0300000981620202010001ff0e00fc8995e33a83163c"},
-		{`a hash whose field "a" has a deadline`, "16020161c00100d8c32cbb0300000162c002ffffffffffffffff50005f5f2bc0a7e3b8d3"},
 	} {
 		p, err := hex.DecodeString(tt.payload)
 		require.NoError(t, err)

@@ -94,7 +94,16 @@ type Header struct {
 // Aux is a named value, which should be printable.
 type Aux struct{ Name, Value string }
 
-// AppendHeader appends the beginning of a file.
+// SetVersion changes the version in the beginning of a file, which AppendHeader has appended to an empty slice.
+func SetVersion(file []byte, version int) {
+	text := fmt.Sprintf("%s%04d", magic, version)
+	if version >= VersionValkey {
+		text = fmt.Sprintf("%s%03d", valkeyMagic, version)
+	}
+	copy(file[:magicBytes], text)
+}
+
+// AppendHeader appends the beginning of a file of Version. For another one, call SetVersion.
 func AppendHeader(dst []byte, h Header) []byte {
 	dst = fmt.Appendf(dst, "%s%04d", magic, Version)
 	dst = AppendAux(dst, "redis-ver", h.RedisVersion)
