@@ -81,6 +81,17 @@ func (t *Container) AsSortedSet() *SortedSet {
 // AsMap returns the container as a map.
 func (t *Container) AsMap() *Map { return (*Map)(unsafe.Pointer(t.as(&mapForm))) }
 
+// AsExpiringHash returns the container as a hash whose fields may have deadlines.
+func (t *Container) AsExpiringHash() *ExpiringHash {
+	if !t.expiring && t.root == 0 {
+		t.run = t.run[:used(t.run)] // without the summary
+	}
+	return (*ExpiringHash)(unsafe.Pointer(t.as(&expiringForm)))
+}
+
+// Expiring reports whether the container was last used as an ExpiringHash.
+func (t *Container) Expiring() bool { return t.expiring }
+
 func (t *Container) as(f *form) *Container {
 	if t.form == *f {
 		return t

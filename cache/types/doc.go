@@ -27,6 +27,7 @@
 //	            small, in order of         large, ordered by     bytes for an element beside its own 10, 20
 //	list        rank                       rank                  1.3, 1.7
 //	hash        arrival, up to 512 fields  hash, field           8.1, 9.4
+//	  deadlines hash, field                hash, field           30 with a deadline, 18 without
 //	set         hash, member               hash, member          6.2, 7.0
 //	  integers  value, up to 512           hash, member
 //	sorted set  score, member, up to 128   score, member         20.2, 21.0, with the score and an index

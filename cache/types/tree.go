@@ -31,6 +31,7 @@ type form struct {
 	pairs        bool  // an entry is a name with a value: see pair
 	keyed        bool  // only the keys of elements are compared, so elements may be equal
 	runs         bool  // many elements arrive directly behind the one before, also in the middle: a full leaf is split there
+	expiring     bool  // the value ends with a summary: see ExpiringHash
 	most         int32 // bytes of a small container; 0: those of a leaf
 }
 
@@ -82,6 +83,9 @@ func (t *Container) Value() []byte {
 		if t.small == fewBytes && t.width > fewBytes {
 			return append(t.run, 0) // as looks for this byte
 		}
+		if t.expiring {
+			return t.appendSummary(t.run)
+		}
 		return t.run
 	}
 	b := append(t.run[:0], large&0xff, large>>8, byte(t.height), byte(t.index.height))
@@ -89,6 +93,9 @@ func (t *Container) Value() []byte {
 	b = binary.LittleEndian.AppendUint32(b, t.history)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.size))
 	t.run = binary.LittleEndian.AppendUint32(b, t.index.root)
+	if t.expiring {
+		return t.appendSummary(t.run)
+	}
 	return t.run
 }
 

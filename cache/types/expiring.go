@@ -1,0 +1,275 @@
+package types
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// ExpiringHash is a hash whose fields may have deadlines. It knows no clock: an expired field stays until somebody deletes it. The
+// fields have the order of a large [Hash], and the same cursors. An index of the deadlines follows them in the same tree:
+//
+//	        key                                            name                   value
+//	field   hash of the field (32 bits)                    field                  deadline (6; 0: none), value
+//	index   1 | deadline (46) | upper 17 bits of the hash  lower 2 bytes of hash  none
+//
+// So the index takes 12 bytes for a field of any length. If two fields agree in deadline and hash, the name of the later entry
+// continues with its field. Len counts the entries of both kinds.
+//
+// The stored value ends with a summary, so that the keyspace need not open the hash: see [Deadlines].
+type ExpiringHash struct{ Container }
+
+var expiringForm = form{small: 8, large: 8, pairs: true, expiring: true}
+
+// MaxDeadline is the latest deadline of a field, as in Redis. In Unix milliseconds it lies in the year 4199.
+const MaxDeadline = 1<<46 - 1
+
+const (
+	indexStart    = 1 << 63
+	indexHashBits = 17
+	deadlineBytes = 6
+	summaryBytes  = 2 * deadlineBytes
+)
+
+func indexKey(deadline int64, hash uint64) uint64 {
+	return indexStart | uint64(deadline)<<indexHashBits | hash>>(32-indexHashBits)
+}
+
+func indexDeadline(k uint64) int64 { return int64(k &^ indexStart >> indexHashBits) }
+
+// indexHash returns the hash of the field to which an entry of the index belongs.
+func indexHash(k uint64, name []byte) uint64 {
+	return k&(1<<indexHashBits-1)<<(32-indexHashBits) | uint64(binary.BigEndian.Uint16(name))
+}
+
+func readDeadline(b []byte) int64 {
+	return int64(binary.LittleEndian.Uint32(b)) | int64(binary.LittleEndian.Uint16(b[4:]))<<32
+}
+
+func appendDeadline(b []byte, deadline int64) []byte {
+	return binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(deadline)), uint16(deadline>>32))
+}
+
+// fieldOf returns the parts of the entry of a field.
+func fieldOf(e []byte) (field, value []byte, deadline int64) {
+	field, value = pair(e)
+	return field, value[deadlineBytes:], readDeadline(value)
+}
+
+// Deadlines returns the summary in the stored value of an ExpiringHash. first is the earliest deadline, or 0 if no field has one. end is
+// the latest deadline if all fields have one, and otherwise 0.
+func Deadlines(value []byte) (first, end int64) {
+	summary := value[len(value)-summaryBytes:]
+	return readDeadline(summary), readDeadline(summary[deadlineBytes:])
+}
+
+// appendSummary appends the numbers that Deadlines returns.
+func (t *Container) appendSummary(value []byte) []byte {
+	var first, end int64
+	var p path
+	t.find(&p, indexStart, nil)
+	if fields := t.rank(&p); fields < t.size {
+		t.next(&p)
+		first = indexDeadline(key(t.at(p[0].block), t.width, p[0].i))
+		if t.size == 2*fields {
+			t.seek(&p, t.size-1)
+			end = indexDeadline(key(t.at(p[0].block), t.width, p[0].i))
+		}
+	}
+	return appendDeadline(appendDeadline(value, first), end)
+}
+
+// rankOf returns the number of entries whose keys are below k.
+func (h *ExpiringHash) rankOf(k uint64) int {
+	var p path
+	h.find(&p, k, nil)
+	return h.rank(&p)
+}
+
+// rankAfter returns the rank of the first entry of the index whose deadline is later than now.
+func (h *ExpiringHash) rankAfter(now int64) int {
+	if now >= MaxDeadline {
+		return h.Len()
+	}
+	return h.rankOf(indexKey(max(0, now+1), 0))
+}
+
+// Fields returns the number of fields, the expired ones included.
+func (h *ExpiringHash) Fields() int { return h.rankOf(indexStart) }
+
+// Count returns the number of fields whose deadline is later than now or that have none, and the number of the others.
+func (h *ExpiringHash) Count(now int64) (living, expired int) {
+	fields := h.Fields()
+	expired = h.rankAfter(now) - fields
+	return fields - expired, expired
+}
+
+// NextDeadline returns the earliest deadline that is later than now, or 0 if there is none.
+func (h *ExpiringHash) NextDeadline(now int64) int64 {
+	rank := h.rankAfter(now)
+	if rank == h.Len() {
+		return 0
+	}
+	var p path
+	h.seek(&p, rank)
+	return indexDeadline(key(h.at(p[0].block), h.width, p[0].i))
+}
+
+// Get returns the value of a field and its deadline, or 0. The value is valid until the next change of any container.
+func (h *ExpiringHash) Get(field []byte) (value []byte, deadline int64, ok bool) {
+	var p path
+	if !h.find(&p, uint64(h.s.hash(field)), field) {
+		return nil, 0, false
+	}
+	_, value, deadline = fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
+	return value, deadline, true
+}
+
+// Set sets the value and the deadline of a field. It returns the deadline that the field had, and reports whether the field is new.
+// The field must not be a part of this hash's memory.
+func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, added bool) {
+	e := append(appendDeadline(h.s.pairEntry(field, nil), deadline), value...)
+	h.s.scratch = e
+	k := uint64(h.s.hash(field))
+	var p path
+	if added = !h.find(&p, k, field); added {
+		h.insert(&p, k, e)
+	} else {
+		_, _, old = fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
+		h.replace(&p, k, e)
+	}
+	h.reindex(k, field, old, deadline)
+	return old, added
+}
+
+// SetDeadline changes the deadline of a field that exists; 0 removes it.
+func (h *ExpiringHash) SetDeadline(field []byte, deadline int64) {
+	k := uint64(h.s.hash(field))
+	var p path
+	if !h.find(&p, k, field) {
+		panic("types: a deadline for a field that does not exist")
+	}
+	_, stored := pair(entry(h.edit(p[0].block), h.width, p[0].i))
+	old := readDeadline(stored)
+	appendDeadline(stored[:0], deadline)
+	h.reindex(k, field, old, deadline)
+}
+
+// Delete removes a field, and reports whether it was there.
+func (h *ExpiringHash) Delete(field []byte) bool {
+	k := uint64(h.s.hash(field))
+	var p path
+	if !h.find(&p, k, field) {
+		return false
+	}
+	_, _, old := fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
+	h.remove(&p, 1)
+	h.reindex(k, field, old, 0)
+	return true
+}
+
+// reindex moves a field in the index from one deadline to another. Either may be 0.
+func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
+	if old == deadline {
+		return
+	}
+	var p path
+	short := [2]byte{byte(hash >> 8), byte(hash)}
+	if old != 0 {
+		k := indexKey(old, hash)
+		h.s.scratch = append(append(h.s.buffer(), short[:]...), field...)
+		if !h.find(&p, k, h.s.scratch) && !h.find(&p, k, short[:]) {
+			panic("types: the index lacks the deadline of a field")
+		}
+		h.remove(&p, 1)
+	}
+	if deadline != 0 {
+		k := indexKey(deadline, hash)
+		e := h.s.pairEntry(short[:], nil)
+		if h.find(&p, k, short[:]) {
+			name := slices.Concat(short[:], field)
+			e = h.s.pairEntry(name, nil)
+			h.find(&p, k, name)
+		}
+		h.insert(&p, k, e)
+	}
+}
+
+// eachIndexed calls f with the rank of each field that has the deadline and the hash of an entry of the index, until f returns false.
+func (h *ExpiringHash) eachIndexed(k uint64, name []byte, f func(p *path, field []byte) bool) {
+	hash := indexHash(k, name)
+	var p path
+	for h.find(&p, hash, nil); h.next(&p) && key(h.at(p[0].block), h.width, p[0].i) == hash; p[0].i++ {
+		if field, _, deadline := fieldOf(entry(h.at(p[0].block), h.width, p[0].i)); deadline == indexDeadline(k) && !f(&p, field) {
+			return
+		}
+	}
+}
+
+// FirstExpired appends the field with the earliest deadline to dst, if this is not later than now. Among equal deadlines the order of the
+// fields decides, so the result depends on the content alone.
+func (h *ExpiringHash) FirstExpired(dst []byte, now int64) (_ []byte, ok bool) {
+	var p path
+	if h.find(&p, indexStart, nil); !h.next(&p) {
+		return dst, false
+	}
+	b := h.at(p[0].block)
+	if k := key(b, h.width, p[0].i); indexDeadline(k) <= now {
+		h.eachIndexed(k, h.name(entry(b, h.width, p[0].i)), func(_ *path, field []byte) bool {
+			dst, ok = append(dst, field...), true
+			return false
+		})
+	}
+	return dst, ok
+}
+
+// lookupCost is the number of fields that Each visits while one is looked up.
+const lookupCost = 32
+
+// ExpiredRanks returns the ranks of the fields whose deadline is not later than now, in ascending order.
+func (h *ExpiringHash) ExpiredRanks(now int64) (ranks []int) {
+	living, expired := h.Count(now)
+	if expired*lookupCost > living {
+		rank := 0
+		h.Each(0, living+expired, func(_, _ []byte, deadline int64) bool {
+			if deadline != 0 && deadline <= now {
+				ranks = append(ranks, rank)
+			}
+			rank++
+			return len(ranks) < expired
+		})
+		return ranks
+	}
+	h.each(living+expired, expired, false, func(k uint64, e []byte) bool {
+		h.eachIndexed(k, h.name(e), func(p *path, _ []byte) bool {
+			ranks = append(ranks, h.rank(p))
+			return true
+		})
+		return true
+	})
+	slices.Sort(ranks)
+	return slices.Compact(ranks)
+}
+
+// Each calls f for n fields from a rank on, until f returns false. The range must be within Fields. f must not change the hash.
+func (h *ExpiringHash) Each(rank, n int, f func(field, value []byte, deadline int64) bool) {
+	h.each(rank, n, false, func(_ uint64, e []byte) bool { return f(fieldOf(e)) })
+}
+
+// Scan is [Hash.Scan] of a large hash.
+func (h *ExpiringHash) Scan(cursor uint64, n int, f func(field, value []byte, deadline int64)) (next uint64) {
+	rank, last := 0, uint64(0)
+	if cursor > 0 {
+		rank = h.rankOf(cursor - 1)
+	}
+	h.each(rank, h.Fields()-rank, false, func(k uint64, e []byte) bool {
+		if n <= 0 && k != last {
+			next = k + 1
+			return false
+		}
+		f(fieldOf(e))
+		last = k
+		n--
+		return true
+	})
+	return next
+}
