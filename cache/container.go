@@ -22,11 +22,14 @@ func (s *Space) openRead(c *Call, k *Key, kind Kind) (v types.Container, ok bool
 	switch {
 	case !found:
 		m.OpenIn(&v, m.none[:0])
-	case it.kind() != kind:
+	case it.kind() != kind && it.kind().named() != kind:
 		c.Reply.Error(errWrongType)
 		return v, false
 	default:
 		m.OpenIn(&v, it.d.st.value(it.s))
+		if it.kind() == kindExpiringHash {
+			v.AsExpiringHash()
+		}
 		if c.Job != nil {
 			v.Detach()
 		}
@@ -53,6 +56,10 @@ func removalFrom(kind Kind) func(*Space, *Call) {
 		}
 		switch kind {
 		case KindHash:
+			if s.needsEditor(k, &o) {
+				s.deleteFields(c, &o)
+				return
+			}
 			n = o.AsHash().DeleteAll(c.Args[2:])
 		case KindSet:
 			n = o.AsSet().DeleteAll(c.Args[2:])
@@ -113,7 +120,7 @@ func (s *Space) findWrite(c *Call, k *Key, kind Kind) (it item, ok bool) {
 	if !found {
 		return it, true
 	}
-	if it.kind() != kind {
+	if it.kind() != kind && it.kind().named() != kind.named() {
 		c.Reply.Error(errWrongType)
 		return it, false
 	}
@@ -131,6 +138,10 @@ func (s *Space) open(o *opened, k *Key, it item, kind Kind) {
 		stored = st.value(it.s)
 	}
 	st.containers.beginIn(&o.Container, stored)
+	if it.ok() && it.kind() == kindExpiringHash {
+		o.kind = kindExpiringHash
+		o.AsExpiringHash()
+	}
 }
 
 // closeWrite stores a container after n of its elements have changed. If it has no elements any more, closeWrite deletes the key.
@@ -147,12 +158,13 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 		s.put(c, c.DB, k, changed, 0)
 		n-- // put counts one
 	case v.Len() == 0:
-		o.it.s.meta &^= metaKind // its elements are gone already
+		o.it.disown() // its elements are gone already
 		s.remove(c, k)
 		n--
 	default:
-		o.it.s.meta &^= metaKind // if the record is replaced, the old one has no elements to free
+		o.it.disown() // if the record is replaced, the old one has no elements to free
 		o.it.d.setValue(o.it.pn, o.it.i, k.Bytes, changed)
+		o.it.adopt()
 		if o.quiet {
 			s.changedQuietly(c.DB, k)
 		} else {
@@ -200,6 +212,8 @@ func (s *Space) copyContainer(it item, to *Key) value {
 		old = old.AsSortedSet().Container
 	case KindStream:
 		old = old.AsMap().Container
+	case kindExpiringHash:
+		old = old.AsExpiringHash().Container
 	}
 	m := s.store(to).containers
 	v := m.begin(nil)
@@ -208,16 +222,22 @@ func (s *Space) copyContainer(it item, to *Key) value {
 	return value{b: m.end(&v), flags: flags}
 }
 
-// containerPayload returns a container as DUMP does. After each part it calls rest, which may take the bytes so far and return an
-// empty buffer.
-func containerPayload(kind Kind, v *types.Container, enc *rdb.Encoder, rest func([]byte) []byte) []byte {
+// containerPayload returns a container as DUMP does, without the fields that have expired at the time now. After each part it calls
+// rest, which may take the bytes so far and return an empty buffer.
+func containerPayload(kind Kind, v *types.Container, now Millis, enc *rdb.Encoder, rest func([]byte) []byte) []byte {
 	row := &kinds[kind]
 	n := row.len(v)
-	p := enc.AppendContainerPayload(nil, row.form(v), n)
+	form, living := row.form(v), n
+	if kind == kindExpiringHash {
+		form, living = formAt(v.AsExpiringHash(), now), countFields(v, now)
+	}
+	p := enc.AppendContainerPayload(nil, form, living)
 	part := dumpedElements / max(1, row.heavy)
 	for rank := 0; rank < n; rank += part {
 		row.each(v, rank, min(part, n-rank), func(e *rdb.Element) bool {
-			p = enc.AppendElement(p, e)
+			if lives(e.Deadline, now) {
+				p = enc.AppendElement(p, e)
+			}
 			return true
 		})
 		if rank+part < n {
@@ -254,13 +274,14 @@ func (m *containers) parse(payload []byte) (value, error) {
 	if !ok {
 		return value{}, &rdb.Error{Err: fmt.Errorf("%v: %w", item.Type, rdb.ErrType)}
 	}
-	v, row, grown := m.begin(nil), &kinds[kind], false
+	v, row, grown, n := m.begin(nil), &kinds[kind], false, 0
 	for err == nil {
 		var e rdb.Element
 		if e, err = r.Element(); err == nil && (e.Twice || !row.add(&v, compact(item.Type), &e)) {
 			err = errElement
 		}
-		grown = grown || err == nil && row.grown != nil && row.grown(&m.st.encodings, item.Type, v.Len(), &e)
+		n++
+		grown = grown || err == nil && row.grown != nil && row.grown(&m.st.encodings, item.Type, n, &e)
 		v.Rest(1)
 	}
 	if err == io.EOF {

@@ -30,8 +30,13 @@ import (
 // the remaining memory to the cut. Nor does the clearing of one database or shard, whose memory stays until the cut
 // has taken it.
 type Cut struct {
-	parts []cutPart // by owner; only the holder of the owner may use its part
+	parts   []cutPart // by owner; only the holder of the owner may use its part
+	version int
 }
+
+// Version returns the lowest version of a dump that holds the items: rdb.Version, rdb.VersionExpiring or rdb.VersionExtended. Any
+// goroutine may call it.
+func (c *Cut) Version() int { return c.version }
 
 // cutPart is the part of a cut that belongs to one owner.
 type cutPart struct {
@@ -71,7 +76,7 @@ const (
 func (s *Space) Cut() *Cut {
 	c := &Cut{parts: make([]cutPart, s.layout.Owners)}
 	for owner, st := range s.stores {
-		c.parts[owner].begin(st, st.dicts)
+		c.version = max(c.version, c.parts[owner].begin(st, st.dicts))
 	}
 	return c
 }
@@ -85,11 +90,13 @@ func (s *Space) CutShard(shard int) *Cut {
 	sh := s.shards[shard]
 	p := &c.parts[s.layout.Owner(shard)]
 	p.ended = false
-	p.begin(sh.st, sh.dicts)
+	c.version = p.begin(sh.st, sh.dicts)
 	return c
 }
 
-func (p *cutPart) begin(st *store, dicts []*dict) {
+// begin returns the lowest version of a dump that holds the items of the part.
+func (p *cutPart) begin(st *store, dicts []*dict) (version int) {
+	version = rdb.Version
 	st.epoch++
 	p.store, p.epoch = st, st.epoch
 	p.bases = make([]uint32, len(st.dicts))
@@ -98,9 +105,11 @@ func (p *cutPart) begin(st *store, dicts []*dict) {
 			p.dicts = append(p.dicts, d)
 			p.bases[d.number] = uint32(d.db) + 1
 			p.total += d.keys
+			version = max(version, d.version())
 		}
 	}
 	st.cuts = append(st.cuts, p)
+	return version
 }
 
 // needs reports whether the cut has not walked a dict completely.

@@ -59,6 +59,9 @@ const duePages = 64 << 10
 //
 // Stale copies are visited when they have to be deleted. Due deletes nothing, and visit must not change the Space. The owner of the shard issues an ExpireDue command for
 // each key. Due visits an item again in the next sweep if it still exists.
+//
+// A hash with expired fields is visited with the deadline 0. If it has more of them than ExpireDue deletes, it may be visited several
+// times, and there is more to do until the owner has run these commands.
 func (s *Space) Due(now Millis, limit int, visit func(db int, key []byte, deadline Millis)) (more bool) {
 	for left := max(limit, 1); s.sweeping < len(s.stores); s.sweeping++ {
 		n, all := s.stores[s.sweeping].due(now, left, visit)
@@ -68,7 +71,10 @@ func (s *Space) Due(now Millis, limit int, visit func(db int, key []byte, deadli
 		left -= n
 	}
 	s.sweeping = 0
-	return false
+	for _, st := range s.stores {
+		more, st.fieldBacklog = more || st.fieldBacklog, false
+	}
+	return more
 }
 
 func (st *store) due(now Millis, limit int, visit func(db int, key []byte, deadline Millis)) (n int, all bool) {
@@ -76,14 +82,20 @@ func (st *store) due(now Millis, limit int, visit func(db int, key []byte, deadl
 	st.age(now)
 	end := min(st.pageEnd, st.sweep+duePages)
 	for pn := st.sweep; pn < end; pn++ {
-		if *st.minimum(pn) > now || !st.leads(pn) {
+		keys, fields := *st.minimum(pn) <= now, !lives(st.fieldMinimum(pn), now)
+		if !keys && !fields || !st.leads(pn) {
 			continue
 		}
 		if n >= limit {
 			st.sweep = pn
 			return n, false
 		}
-		n += st.openDue(pn, now, visit)
+		if keys {
+			n += st.openDue(pn, now, visit)
+		}
+		if fields {
+			n += st.openFieldsDue(pn, now, visit)
+		}
 	}
 	if end < st.pageEnd {
 		st.sweep = end

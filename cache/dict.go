@@ -29,6 +29,7 @@ type dict struct {
 	keys      int
 	expires   int    // keys with a deadline
 	deadlines uint64 // sum of the deadlines, modulo 2^64
+	census
 }
 
 // maxDepth limits the directory to 2^26 entries of 4 bytes. Only if 124 keys agree in 26 bits of a keyed hash would
@@ -154,6 +155,9 @@ func (d *dict) remove(pn, i uint32) {
 	d.clearDeadline(pn, i)
 	h, p := d.st.head(pn), d.st.pages.at(pn)
 	s := p.places[i&(pagePlaces-1)]
+	if Kind(s.meta&metaKind) >= KindStream {
+		d.item(pn, i).count(-1)
+	}
 	if hasUnused(p.control[i>>3&(groups-1)]) {
 		p.setControl(i, 0) // no search has continued past this group
 	} else {
@@ -362,6 +366,9 @@ func (m *moving) store(st *store, a, b uint32, bit uint8) {
 		if s.meta&metaDeadline != 0 {
 			st.putDeadline(pn, i, m.deadlines[n&(pagePlaces-1)])
 		}
+		if Kind(s.meta&metaKind) == kindExpiringHash {
+			st.owner(pn).item(pn, i).coverFields()
+		}
 	}
 	st.settle(a)
 	if a != b {
@@ -375,6 +382,7 @@ func (st *store) empty(pn uint32) {
 	h := st.head(pn)
 	h.count, h.stale, h.due = 0, 0, 0
 	*st.minimum(pn) = never
+	st.clearFieldMinimum(pn)
 }
 
 // settle completes a page after items have moved to it. It frees an array of deadlines that is not needed any more.
@@ -383,7 +391,7 @@ func (st *store) settle(pn uint32) {
 	if st.head(pn).due == 0 {
 		st.dropDeadlines(pn)
 	}
-	if *st.minimum(pn) <= st.sweepNow {
+	if *st.minimum(pn) <= st.sweepNow || !lives(st.fieldMinimum(pn), st.sweepNow) {
 		st.sweep = min(st.sweep, pn)
 	}
 }

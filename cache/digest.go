@@ -41,7 +41,7 @@ func (d *digest) String() string { return hex.EncodeToString(d[:]) }
 var objectTypes = [...]uint32{rdb.List: 1, rdb.Set: 2, rdb.SortedSet: 3, rdb.Hash: 4, rdb.Stream: 6}
 
 // digest adds the value and the existence of a deadline.
-func (it item) digest(d *digest) {
+func (it item) digest(d *digest, now Millis) {
 	row := it.row()
 	d.number(objectTypes[row.shape])
 	switch it.kind() {
@@ -52,7 +52,10 @@ func (it item) digest(d *digest) {
 		it.digestStream(d)
 	default:
 		v := it.container()
-		row.each(&v, 0, v.Len(), func(e *rdb.Element) bool {
+		row.each(&v, 0, row.len(&v), func(e *rdb.Element) bool {
+			if !lives(e.Deadline, now) {
+				return true
+			}
 			var pair digest
 			switch row.shape {
 			case rdb.List:
@@ -62,6 +65,9 @@ func (it item) digest(d *digest) {
 			case rdb.Hash:
 				pair.follow(e.Text)
 				pair.follow(e.Value)
+				if e.Deadline != 0 {
+					pair.add([]byte("!!hexpire!!"))
+				}
 				d.merge(pair)
 			case rdb.SortedSet:
 				pair.follow(e.Text)
@@ -104,7 +110,7 @@ func (s *Space) Digest(c *Call) {
 				d.visitPage(pn, c.Now, func(key []byte, it item) {
 					var one digest
 					one.follow(key)
-					it.digest(&one)
+					it.digest(&one, c.Now)
 					all.merge(one)
 				})
 			}
@@ -119,7 +125,7 @@ func (s *Space) DigestValues(c *Call) {
 	for i := range c.Keys {
 		var d digest
 		if it, found := s.peek(c, &c.Keys[i]); found {
-			it.digest(&d)
+			it.digest(&d, c.Now)
 		}
 		c.Reply.Simple(d.String())
 	}

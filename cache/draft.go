@@ -90,6 +90,8 @@ type DraftValue struct {
 	Fields   [][]byte // a hash: field, value, field, value, ...
 	Payload  []byte   // any other value than a string, in the format of DUMP
 	Deadline Millis   // 0: none
+
+	ExpiringFields bool // a field of the hash has a deadline, which only Payload contains
 }
 
 // Value returns the value of a key.
@@ -107,12 +109,14 @@ func (s *Space) copyOf(k *Key, now Millis, enc *rdb.Encoder) (v DraftValue) {
 		v.Text = append([]byte{}, it.bytes(&digits)...)
 		return v
 	}
-	v.Payload = bytes.Clone(it.payload(enc))
-	if it.kind() == KindHash {
+	v.Payload = bytes.Clone(it.payloadAt(enc, now))
+	if it.kind().named() == KindHash {
 		c := it.container()
-		h := c.AsHash()
-		h.Each(0, h.Len(), func(field, value []byte) bool {
-			v.Fields = append(v.Fields, bytes.Clone(field), append([]byte{}, value...))
+		it.row().each(&c, 0, it.row().len(&c), func(e *rdb.Element) bool {
+			if lives(e.Deadline, now) {
+				v.Fields = append(v.Fields, bytes.Clone(e.Text), append([]byte{}, e.Value...))
+				v.ExpiringFields = v.ExpiringFields || e.Deadline != 0
+			}
 			return true
 		})
 	}

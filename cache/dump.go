@@ -27,11 +27,15 @@ func runDump(s *Space, c *Call) {
 		c.Reply.Null()
 		return
 	}
-	enc := &it.d.st.payloads
-	enc.Compress = true
+	valkey := it.d.st.valkeyDumps && c.Marks&Scripted == 0 // the settings of replicas may differ
 	if c.Job != nil && it.kind() != KindString {
-		s.dumpSlowly(c, it)
-	} else if p := it.payload(enc); len(p) < resp.BlobBytes {
+		s.dumpSlowly(c, it, valkey)
+		return
+	}
+	enc := &it.d.st.payloads
+	enc.Compress, enc.Valkey = true, valkey
+	p := it.payloadAt(enc, c.Now)
+	if enc.Valkey = false; len(p) < resp.BlobBytes {
 		c.Reply.Bulk(p)
 	} else {
 		c.Reply.Blob(p)
@@ -40,11 +44,11 @@ func runDump(s *Space, c *Call) {
 
 // dumpSlowly replies with the payload of a large container. It keeps the parts in several buffers: copying them to one would take
 // too long.
-func (s *Space) dumpSlowly(c *Call, it item) {
+func (s *Space) dumpSlowly(c *Call, it item, valkey bool) {
 	const partBytes = 64 << 10
 	var parts [][]byte
-	enc, v := &rdb.Encoder{Compress: true}, s.source(c, it) // other calls use the encoder of the store meanwhile
-	last := containerPayload(it.kind(), &v, enc, func(p []byte) []byte {
+	enc, v := &rdb.Encoder{Compress: true, Valkey: valkey}, s.source(c, it) // other calls use the encoder of the store meanwhile
+	last := containerPayload(it.kind(), &v, c.Now, enc, func(p []byte) []byte {
 		if len(p) >= partBytes {
 			parts = append(parts, p)
 			p = make([]byte, 0, partBytes+partBytes/4)
@@ -55,11 +59,21 @@ func (s *Space) dumpSlowly(c *Call, it item) {
 	c.Reply.Blobs(append(parts, last))
 }
 
-// payload returns the value as DUMP does.
-func (it item) payload(enc *rdb.Encoder) []byte {
+// SetValkeyDumps makes DUMP write hashes with deadlines of fields in the form of Valkey, or in that of Redis.
+func (s *Space) SetValkeyDumps(on bool) {
+	for _, st := range s.stores {
+		st.valkeyDumps = on
+	}
+}
+
+// payload returns the value in the format of DUMP, with its expired fields.
+func (it item) payload(enc *rdb.Encoder) []byte { return it.payloadAt(enc, 0) }
+
+// payloadAt returns the value as DUMP does at the time now.
+func (it item) payloadAt(enc *rdb.Encoder, now Millis) []byte {
 	if it.kind() != KindString {
 		v := it.container()
-		return containerPayload(it.kind(), &v, enc, func(p []byte) []byte { return p })
+		return containerPayload(it.kind(), &v, now, enc, func(p []byte) []byte { return p })
 	}
 	if n, ok := it.integer(); ok {
 		return enc.AppendNumberPayload(nil, n)
@@ -165,6 +179,14 @@ func runRestore(s *Space, c *Call) {
 func needsLevel4(c *Call) bool {
 	p := c.Args[3]
 	return c.Marks&Loaded == 0 && rdb.PayloadVersion(p) > rdb.Version || holdsElements(p) && rdb.Type(p[0]).Recent()
+}
+
+// restoreLevel is the OptionLevel of RESTORE.
+func restoreLevel(args [][]byte) (level int, option string) {
+	if p := args[3]; holdsElements(p) && rdb.Type(p[0]).Recent() {
+		return 4, "a value of Redis 7.4 or later"
+	}
+	return 0, ""
 }
 
 // parsePayload converts a payload of DUMP to the value of a key.

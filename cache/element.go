@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
+	"strings"
 
 	"duva/cache/types"
 	"duva/resp"
@@ -19,6 +20,8 @@ type elementScan struct {
 	found  int // number of bulk strings in the reply
 	work   int // of all matches, in the unit of Pattern.work
 	from   resp.Mark
+
+	namesOnly bool // the option NOVALUES of HSCAN, or NOSCORES of ZSCAN
 }
 
 // matches reports whether the reply contains an element.
@@ -43,6 +46,15 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 		return v, e, false
 	}
 	for args := c.Args[3:]; len(args) > 0; args = args[2:] {
+		for len(args) > 0 && c.Marks&Legacy == 0 && isNamesOnly(args[0]) {
+			if !e.omitValues(c, kind, args[0]) {
+				return v, e, false
+			}
+			args = args[1:]
+		}
+		if len(args) == 0 {
+			break
+		}
 		switch {
 		case len(args) > 1 && Is(args[0], "match"):
 			e.globs = NewPattern(args[1])
@@ -64,6 +76,32 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 		return v, e, false
 	}
 	return v, e, true
+}
+
+func isNamesOnly(option []byte) bool { return Is(option, "novalues") || Is(option, "noscores") }
+
+// omitValues reads the option NOVALUES or NOSCORES. If it belongs to another command, omitValues appends the error to the reply.
+func (e *elementScan) omitValues(c *Call, kind Kind, option []byte) (ok bool) {
+	switch values := Is(option, "novalues"); {
+	case values && kind != KindHash:
+		c.Reply.Error("ERR NOVALUES option can only be used in HSCAN")
+	case !values && kind != KindSortedSet:
+		c.Reply.Error("ERR NOSCORES option can only be used in ZSCAN")
+	default:
+		e.namesOnly = true
+		return true
+	}
+	return false
+}
+
+// elementScanLevel is the OptionLevel of HSCAN and ZSCAN.
+func elementScanLevel(args [][]byte) (level int, option string) {
+	for at := 3; at < len(args); at += 2 {
+		if isNamesOnly(args[at]) {
+			return 4, strings.ToUpper(string(args[at]))
+		}
+	}
+	return 0, ""
 }
 
 // finish puts the next cursor and the number of strings before the elements in the reply.

@@ -1,6 +1,11 @@
 package cache
 
-import "cmp"
+import (
+	"cmp"
+	"iter"
+	"strconv"
+	"strings"
+)
 
 // Event is something that has happened to a key. Clients learn of it by keyspace notifications.
 type Event struct {
@@ -8,6 +13,10 @@ type Event struct {
 	DB   int
 	Key  string
 	Seed uint64 // of the call; within a batch it increases
+
+	// Fields has the fields of a hash that the event concerns, each with its length: "1:a,2:bc". It is empty unless the Space collects
+	// EventFields.
+	Fields string
 
 	Channel string // of a message
 	Message MessageKind
@@ -41,6 +50,13 @@ const (
 	EventMissed
 
 	EveryEvent = 1<<iota - 1
+)
+
+// Further classes, which EveryEvent does not include.
+const (
+	EventOverwritten EventClass = (EveryEvent + 1) << iota // another value has replaced that of a key
+	EventTypeChanged                                       // and it has another type
+	EventFields                                            // no class of its own: events of hashes name their fields
 )
 
 // eventNames has the events of commands that are not named after their command.
@@ -117,6 +133,40 @@ func (s *Space) replacing(c *Call, db int, k *Key) {
 // event notes that something has happened to a key in the database of the call. Commands call it after the change.
 func (s *Space) event(c *Call, k *Key, class EventClass, name string) {
 	s.eventIn(c, c.DB, k, class, name)
+}
+
+// fieldEvent notes an event about fields of a hash, if it concerns any.
+func (s *Space) fieldEvent(c *Call, db int, k *Key, e *fieldEvent) {
+	if e.count == 0 {
+		return
+	}
+	st := s.store(&c.Keys[0])
+	before := len(st.events)
+	if s.eventIn(c, db, k, EventHash, e.name); len(st.events) > before {
+		st.events[before].Fields = string(e.fields)
+	}
+}
+
+// appendEventField adds a field to a list in the form of Event.Fields.
+func appendEventField(list, field []byte) []byte {
+	if len(list) > 0 {
+		list = append(list, ',')
+	}
+	return append(append(strconv.AppendInt(list, int64(len(field)), 10), ':'), field...)
+}
+
+// EachField returns the fields in Fields.
+func (e *Event) EachField() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for list := e.Fields; list != ""; {
+			digits, rest, _ := strings.Cut(list, ":")
+			n, _ := strconv.Atoi(digits)
+			if !yield(rest[:n]) {
+				return
+			}
+			list = strings.TrimPrefix(rest[n:], ",")
+		}
+	}
 }
 
 // Hear makes calls with the mark Unheard note their keyspace events all the same, or ends that. Their messages remain unheard.

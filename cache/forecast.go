@@ -33,12 +33,12 @@ func (s *Space) copiedStrings(c *Call, keys []Key) (bytes int64) {
 	return bytes
 }
 
-// copiedFields returns the bytes of the values of some fields.
-func (s *Space) copiedFields(c *Call, h *types.Hash, fields [][]byte) (bytes int64) {
+// copiedFields returns the bytes of the values of some fields. It calls rest after each field, with its work.
+func copiedFields(v *types.Container, fields [][]byte, now Millis, rest func(work int)) (bytes int64) {
 	for _, field := range fields {
-		value, _ := h.Get(field)
+		value, _, _ := getField(v, field, now)
 		bytes += int64(len(value))
-		s.pause(c, findWork)
+		rest(findWork)
 	}
 	return bytes
 }

@@ -44,7 +44,9 @@ func addToHash(v *types.Container, t rdb.Type, e *rdb.Element) bool {
 	return h.Append(e.Text, e.Value)
 }
 
-var hashCommands = []Command{
+var hashCommands = slices.Concat(plainHashCommands, fieldCommands)
+
+var plainHashCommands = []Command{
 	{Name: "hdel", Syntax: "key field [field ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: removalFrom(KindHash),
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Deletes fields of a hash"},
 	{Name: "hexists", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHExists,
@@ -60,7 +62,7 @@ var hashCommands = []Command{
 		Group: "hash", Since: "2.6.0", Complexity: "O(log(N))", Summary: "Increments the numeric value of a field by a floating point number"},
 	{Name: "hkeys", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHKeys,
 		Group: "hash", Since: "2.0.0", Complexity: "O(N)", Summary: "Returns all fields of a hash", Tips: "nondeterministic_output_order"},
-	{Name: "hlen", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindHash),
+	{Name: "hlen", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: runHLen,
 		Group: "hash", Since: "2.0.0", Complexity: "O(1)", Summary: "Returns the number of fields in a hash"},
 	{Name: "hmget", Syntax: "key field [field ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runHMGet,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of several fields"},
@@ -70,7 +72,7 @@ var hashCommands = []Command{
 	{Name: "hrandfield", Syntax: "key [count [WITHVALUES]]", Flags: ReadOnly, KeyAccess: "RO access", Run: runHRandField,
 		Group: "hash", Since: "6.2.0", Complexity: "O(log(N)) for each field", Summary: "Returns random fields of a hash, each once, or with a negative count perhaps more often",
 		Tips: "nondeterministic_output"},
-	{Name: "hscan", Syntax: "key cursor [MATCH pattern] [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runHScan,
+	{Name: "hscan", Syntax: "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", Flags: ReadOnly, KeyAccess: "RO access", OptionLevel: elementScanLevel, Run: runHScan,
 		Group: "hash", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the fields of a hash and their values",
 		Tips: "nondeterministic_output"},
 	{Name: "hset", Syntax: "key field value [field value ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW update", Run: runHSet,
@@ -113,6 +115,12 @@ func setFields(s *Space, c *Call) (added int, ok bool) {
 	if !s.openMany(c, k, KindHash, &o) {
 		return 0, false
 	}
+	if s.needsEditor(k, &o) {
+		e := s.editor(c, &o)
+		added = e.setAll(fields)
+		e.close()
+		return added, true
+	}
 	h := o.AsHash()
 	for left := fields; len(left) > 0; {
 		some := c.part(left)
@@ -131,26 +139,37 @@ func runHSetNX(s *Space, c *Call) {
 	if !s.openWrite(c, k, KindHash, &o) {
 		return
 	}
-	h := o.AsHash()
-	if _, taken := h.Get(c.Args[2]); taken {
+	if _, _, taken := getField(&o.Container, c.Args[2], c.Now); taken {
 		c.Reply.Int(0)
 		return
 	}
-	h.Set(c.Args[2], c.Args[3])
-	o.grown = o.grown || hashGrown(s.encodings(k), h.Len(), c.Args[2:]...)
-	s.closeWrite(c, k, &o, 1)
+	s.setField(c, &o, c.Args[3], 0)
 	c.Reply.Int(1)
+}
+
+// deleteFields completes HDEL for a hash that needs an editor.
+func (s *Space) deleteFields(c *Call, o *opened) {
+	e := s.editor(c, o)
+	deleted := e.deleteAll(c.Args[2:])
+	e.close()
+	c.Reply.Int(int64(deleted))
+}
+
+func runHLen(s *Space, c *Call) {
+	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
+		c.Reply.Int(int64(countFields(&v, c.Now)))
+	}
 }
 
 func runHGet(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		appendField(c, v.AsHash(), c.Args[2])
+		appendField(c, &v, c.Args[2])
 	}
 }
 
 // appendField appends the value of a field to the reply, or nil if there is no such field.
-func appendField(c *Call, h *types.Hash, field []byte) {
-	if value, ok := h.Get(field); ok {
+func appendField(c *Call, v *types.Container, field []byte) {
+	if value, _, ok := getField(v, field, c.Now); ok {
 		c.Reply.Bulk(value)
 	} else {
 		c.Reply.Null()
@@ -162,28 +181,27 @@ func runHMGet(s *Space, c *Call) {
 	if !ok || v.Len() > 0 && s.takesMany(c) {
 		return
 	}
-	h := v.AsHash()
 	c.Reply.Array(len(c.Args) - 2)
 	var ahead forecast
 	for i, field := range c.Args[2:] {
 		if ahead.due(c) {
-			c.Reply.Expect(s.copiedFields(c, h, c.Args[2+i:]))
+			c.Reply.Expect(copiedFields(&v, c.Args[2+i:], c.Now, func(work int) { s.pause(c, work) }))
 		}
-		appendField(c, h, field)
+		appendField(c, &v, field)
 		s.pause(c, findWork)
 	}
 }
 
 func runHStrLen(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		value, _ := v.AsHash().Get(c.Args[2])
+		value, _, _ := getField(&v, c.Args[2], c.Now)
 		c.Reply.Int(int64(len(value)))
 	}
 }
 
 func runHExists(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		_, found := v.AsHash().Get(c.Args[2])
+		_, _, found := getField(&v, c.Args[2], c.Now)
 		c.Reply.Int(oneIf(found))
 	}
 }
@@ -206,26 +224,39 @@ func (p hashPart) reply(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	n := v.Len()
-	if p == fieldsAndValues {
-		c.Reply.Map(n)
-	} else {
-		c.Reply.Array(n)
+	if v.Expiring() {
+		p.replyLiving(s, c, &v)
+		return
 	}
+	n := v.Len()
+	p.header(c.Reply, n)
 	if done := p.encode(c.Reply, &v, 0, n, c.most()); done < n {
 		s.remain(c, &c.Keys[0], &v, done, n-done, 1, p.encode)
+	}
+}
+
+// header begins a reply about n fields.
+func (p hashPart) header(r *resp.Reply, n int) {
+	if p == fieldsAndValues {
+		r.Map(n)
+	} else {
+		r.Array(n)
+	}
+}
+
+func (p hashPart) append(r *resp.Reply, field, value []byte) {
+	if p != onlyValues {
+		r.Bulk(field)
+	}
+	if p != onlyFields {
+		r.Bulk(value)
 	}
 }
 
 // encode is an encoder.
 func (p hashPart) encode(r *resp.Reply, v *types.Container, rank, n, most int) (done int) {
 	v.AsHash().Each(rank, n, func(field, value []byte) bool {
-		if p != onlyValues {
-			r.Bulk(field)
-		}
-		if p != onlyFields {
-			r.Bulk(value)
-		}
+		p.append(r, field, value)
 		done++
 		return r.Len() < most
 	})
@@ -243,9 +274,9 @@ func runHIncrBy(s *Space, c *Call) {
 	if !s.openWrite(c, k, KindHash, &o) {
 		return
 	}
-	h := o.AsHash()
 	old := int64(0)
-	if value, found := h.Get(c.Args[2]); found {
+	value, deadline, found := getField(&o.Container, c.Args[2], c.Now)
+	if found {
 		if old, ok = ParseInt(value); !ok {
 			c.Reply.Error(errHashInteger)
 			return
@@ -257,7 +288,7 @@ func runHIncrBy(s *Space, c *Call) {
 		return
 	}
 	var text [20]byte
-	s.setField(c, &o, h, strconv.AppendInt(text[:0], sum, 10))
+	s.setField(c, &o, strconv.AppendInt(text[:0], sum, 10), deadline)
 	c.Reply.Int(sum)
 }
 
@@ -275,9 +306,9 @@ func runHIncrByFloat(s *Space, c *Call) {
 	if !s.openWrite(c, &c.Keys[0], KindHash, &o) {
 		return
 	}
-	h := o.AsHash()
 	old := new(big.Float)
-	if value, found := h.Get(c.Args[2]); found {
+	value, deadline, found := getField(&o.Container, c.Args[2], c.Now)
+	if found {
 		if old, ok = parseFloat(value); !ok {
 			c.Reply.Error(errHashFloat)
 			return
@@ -289,13 +320,21 @@ func runHIncrByFloat(s *Space, c *Call) {
 		return
 	}
 	text := appendFloat(nil, sum)
-	s.setField(c, &o, h, text)
+	s.setField(c, &o, text, deadline)
 	c.Reply.Bulk(text)
 }
 
-// setField completes HINCRBY and HINCRBYFLOAT: it sets the field that the command names.
-func (s *Space) setField(c *Call, o *opened, h *types.Hash, value []byte) {
+// setField completes HSETNX, HINCRBY and HINCRBYFLOAT: it sets the field that the command names.
+func (s *Space) setField(c *Call, o *opened, value []byte, deadline Millis) {
 	k := &c.Keys[0]
+	if s.needsEditor(k, o) {
+		e := s.editor(c, o)
+		e.set(c.Args[2], value, deadline)
+		e.note(&e.written, eventOf(c), c.Args[2])
+		e.close()
+		return
+	}
+	h := o.AsHash()
 	h.Set(c.Args[2], value)
 	o.grown = o.grown || hashGrown(s.encodings(k), h.Len(), c.Args[2], value)
 	s.closeWrite(c, k, o, 1)
@@ -310,19 +349,28 @@ func runHRandField(s *Space, c *Call) {
 	if !ok {
 		return
 	}
+	if v.Expiring() {
+		p.pickLiving(s, c, v.AsExpiringHash())
+		return
+	}
 	h := v.AsHash()
 	p.run(s, c, h.Len(), func(rank, n int) {
 		h.Each(rank, n, func(field, value []byte) bool {
-			if p.pairs && c.Reply.Proto == 3 {
-				c.Reply.Array(2)
-			}
-			c.Reply.Bulk(field)
-			if p.pairs {
-				c.Reply.Bulk(value)
-			}
+			p.appendField(c.Reply, field, value)
 			return true
 		})
 	})
+}
+
+// appendField appends a field that HRANDFIELD has chosen.
+func (p *pick) appendField(r *resp.Reply, field, value []byte) {
+	if p.pairs && r.Proto == 3 {
+		r.Array(2)
+	}
+	r.Bulk(field)
+	if p.pairs {
+		r.Bulk(value)
+	}
 }
 
 func runHScan(s *Space, c *Call) {
@@ -330,13 +378,20 @@ func runHScan(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	h := v.AsHash()
 	visit := func(field, value []byte) {
-		if e.matches(field) {
-			c.Reply.Bulk(field)
+		if !e.matches(field) {
+			return
+		}
+		c.Reply.Bulk(field)
+		if e.found++; !e.namesOnly {
 			c.Reply.Bulk(value)
-			e.found += 2
+			e.found++
 		}
 	}
+	if v.Expiring() {
+		e.scanLiving(s, c, v.AsExpiringHash(), visit)
+		return
+	}
+	h := v.AsHash()
 	e.run(s, c, func(cursor uint64, n int) uint64 { return h.Scan(cursor, n, visit) })
 }

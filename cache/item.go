@@ -46,8 +46,23 @@ func (it item) change() {
 	it.d.st.changes++
 }
 
-// due reports whether the item has expired at the given time.
+// due reports whether the item has expired at the given time, or each field of its hash has. An item without any deadline costs one
+// comparison, because metaDeadline is a higher bit than the kind.
 func (it item) due(now Millis) bool {
+	return it.s.meta&(metaDeadline|metaKind) >= uint32(kindExpiringHash) && it.passed(now)
+}
+
+func (it item) passed(now Millis) bool {
+	if it.kind() == kindExpiringHash {
+		if _, end := it.fieldDeadlines(); !lives(end, now) {
+			return true
+		}
+	}
+	return it.keyDue(now)
+}
+
+// keyDue reports whether the deadline of the key has passed.
+func (it item) keyDue(now Millis) bool {
 	return it.s.meta&metaDeadline != 0 && it.deadline() <= now
 }
 

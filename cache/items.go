@@ -20,6 +20,7 @@ import (
 //
 //	value    | rank of the first element (4) | elements of the whole container (4) | element | element | ...
 //	element  | length (varint) | text |      then in a hash or stream | length (varint) | value |, in a sorted set | score (8) |
+//	         and in the type rdb.TypeExpiringHash, behind the value | deadline (8) |
 //
 // A long container has several records, one after the other, which may be in several Items. No other items of the same
 // source are between them.
@@ -109,9 +110,12 @@ func (l *Items) AddContainer(db int, key []byte, t rdb.Type, rank, size int, dea
 func (l *Items) AddElement(e *rdb.Element) {
 	from, record := len(l.buf), l.buf[l.last:]
 	l.buf = append(binary.AppendUvarint(l.buf, uint64(len(e.Text))), e.Text...)
-	switch rdb.Type(record[20] &^ typeLoaded).Shape() {
+	switch t := rdb.Type(record[20] &^ typeLoaded); t.Shape() {
 	case rdb.Hash, rdb.Stream:
 		l.buf = append(binary.AppendUvarint(l.buf, uint64(len(e.Value))), e.Value...)
+		if t == rdb.TypeExpiringHash {
+			l.buf = binary.LittleEndian.AppendUint64(l.buf, uint64(e.Deadline))
+		}
 	case rdb.SortedSet:
 		l.buf = binary.LittleEndian.AppendUint64(l.buf, math.Float64bits(e.Score))
 	}
@@ -209,6 +213,10 @@ func (c *Cursor) NextElement() bool {
 	switch c.Type.Shape() {
 	case rdb.Hash, rdb.Stream:
 		c.Element.Value = c.text()
+		if c.Type == rdb.TypeExpiringHash {
+			c.Element.Deadline = Millis(binary.LittleEndian.Uint64(c.elements))
+			c.elements = c.elements[8:]
+		}
 	case rdb.SortedSet:
 		c.Element.Score = math.Float64frombits(binary.LittleEndian.Uint64(c.elements))
 		c.elements = c.elements[8:]
@@ -255,7 +263,7 @@ func (l *Items) State() (sum uint64) {
 		key = mix(key^uint64(c.Type), uint64(c.Deadline)^stateSalt)
 		for c.NextElement() {
 			e := &c.Element
-			sum += hash(e.Text, [2]uint64{hash(e.Value, [2]uint64{key, math.Float64bits(e.Score)}), uint64(c.Rank)})
+			sum += hash(e.Text, [2]uint64{hash(e.Value, [2]uint64{key, math.Float64bits(e.Score) ^ uint64(e.Deadline)}), uint64(c.Rank)})
 		}
 	}
 	return sum
@@ -329,7 +337,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	v, row, ok := d.st.containers.begin(old.b), &kinds[kind], true
 	for ok && i.NextElement() {
 		ok = row.add(&v, i.Type, &i.Element)
-		if ok && old.flags == 0 && row.grown != nil && row.grown(&d.st.encodings, i.Type, v.Len(), &i.Element) {
+		if ok && old.flags == 0 && row.grown != nil && row.grown(&d.st.encodings, i.Type, i.Rank, &i.Element) {
 			old.flags = metaRaw
 		}
 	}
@@ -338,7 +346,10 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	if first {
 		s.put(c, c.DB, k, loaded, i.Deadline)
 	} else {
+		it := d.item(pn, place)
+		it.disown()
 		d.setValue(pn, place, k.Bytes, loaded)
+		it.adopt()
 	}
 	return ok
 }

@@ -41,6 +41,7 @@ type Job struct {
 	hashes []uint64        // of its keys
 	named  map[uint64]bool // the hashes of the keys that patterns have named so far; usually nil
 	exist  int             // number of its keys that exist
+	until  Millis          // the next deadline of a field that the command may see
 	result types.Container // the elements that the command has built so far
 	built  bool            // result is set
 	work   int             // since the last pause, without that for the result
@@ -177,9 +178,9 @@ func (s *Space) runLong(c *Call) {
 	s.endJob(c)
 }
 
-// dropChanged ends the job of a call if one of its keys has changed, and reports whether it has. The call then runs in one piece.
+// dropChanged ends the job of a call if one of its keys has changed or has lost an expired field, and reports whether it has. The call then runs in one piece.
 func (s *Space) dropChanged(c *Call) bool {
-	if !c.Job.changed.Load() {
+	if !c.Job.changed.Load() && c.Now < c.Job.until {
 		if exist, _ := s.sizeOf(c); exist == c.Job.exist {
 			return false
 		}
@@ -210,7 +211,7 @@ func (s *Space) runSlice(c *Call) {
 }
 
 func (s *Space) beginJob(c *Call) *Job {
-	j := &Job{reply: resp.Reply{Proto: c.Reply.Proto, Bounds: c.Reply.Bounds}}
+	j := &Job{reply: resp.Reply{Proto: c.Reply.Proto, Bounds: c.Reply.Bounds}, until: never}
 	j.next, j.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
 			if j.stopping {
@@ -222,6 +223,7 @@ func (s *Space) beginJob(c *Call) *Job {
 	})
 	for i := range c.Keys {
 		j.hashes = append(j.hashes, c.Keys[i].Hash)
+		j.until = min(j.until, s.NextFieldDeadline(c.DB, &c.Keys[i], c.Now))
 	}
 	s.eachStore(c, func(st *store) { st.jobs = append(st.jobs, j) })
 	c.Job = j

@@ -16,6 +16,8 @@ const (
 	KindSet
 	KindSortedSet
 	KindStream
+
+	kindExpiringHash // a hash whose fields may have deadlines; outside this package it is a KindHash
 )
 
 // kinds has one row for each type of value. All code that works on values of any type (TYPE, COPY, DUMP, cuts, ...)
@@ -29,6 +31,8 @@ var kinds = [...]kindRow{
 		each: eachOfSortedSet, add: addToSortedSet, grown: loadedSortedSetGrown},
 	KindStream: {name: "stream", events: EventStream, small: "stream", shape: rdb.Stream, form: streamForm, size: sizeOfStream, heavy: 16,
 		each: eachOfStream, add: addToStream},
+	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", shape: rdb.Hash, form: expiringHashForm,
+		size: sizeOfExpiringHash, each: eachOfExpiringHash, add: addToExpiringHash, grown: loadedExpiringHashGrown},
 }
 
 type kindRow struct {
@@ -60,6 +64,14 @@ type kindRow struct {
 
 func (it item) kind() Kind { return Kind(it.s.meta & metaKind) }
 
+// named returns the kind that clients know by the same name.
+func (k Kind) named() Kind {
+	if k == kindExpiringHash {
+		return KindHash
+	}
+	return k
+}
+
 // row returns the row of the item's type.
 func (it item) row() *kindRow { return &kinds[it.kind()] }
 
@@ -89,6 +101,9 @@ func Loads(t rdb.Type) bool {
 
 // kindOf returns the type of a value that has a type in a dump, and reports whether there is one.
 func kindOf(t rdb.Type) (Kind, bool) {
+	if t == rdb.TypeExpiringHash {
+		return kindExpiringHash, true
+	}
 	for kind := range kinds {
 		if kinds[kind].shape == t.Shape() {
 			return Kind(kind), t == rdb.TypeString || kinds[kind].shape != rdb.NoContainer

@@ -96,7 +96,7 @@ func runRestoreParts(s *Space, c *Call) {
 	}
 	var parts [][]byte
 	for i := range min(count, int64(v.Len())) {
-		if part, found := v.AsHash().Get(strconv.AppendInt(nil, i, 10)); found {
+		if part, _, found := getField(&v, strconv.AppendInt(nil, i, 10), c.Now); found {
 			parts = append(parts, part)
 		}
 	}

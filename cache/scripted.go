@@ -102,13 +102,17 @@ func (it item) usualEncoding() string {
 	}
 	grown := false
 	if v := it.container(); row.grown != nil {
-		row.each(&v, 0, v.Len(), func(e *rdb.Element) bool {
-			grown = row.grown(&defaultEncodings, rdb.TypeHash, v.Len(), e) // only for this type does the length of a field count
+		n := row.len(&v)
+		row.each(&v, 0, n, func(e *rdb.Element) bool {
+			grown = row.grown(&defaultEncodings, rdb.TypeHash, n, e) // only for this type does the length of a field count
 			return !grown
 		})
 	}
-	if grown {
+	if grown && row.large != "" {
 		return row.large
+	}
+	if first, _ := it.fieldDeadlines(); first == 0 {
+		row = &kinds[it.kind().named()]
 	}
 	return row.small
 }

@@ -163,7 +163,7 @@ func (w *stages) descend(all []staged) {
 	n := 0
 	for i := range all {
 		e := &all[i]
-		if e.place.meta&metaKind == 0 {
+		if kind := Kind(e.place.meta & metaKind); kind == KindString || kind >= KindStream { // the leaves of these have wider keys
 			continue
 		}
 		value := e.d.st.value(e.place)

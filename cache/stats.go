@@ -11,6 +11,8 @@ type Stats struct {
 	Evicted      uint64 // items evicted
 	Changes      uint64 // number of times that an item was created, changed or deleted
 
+	ExpiredFields uint64 // fields of hashes deleted after their deadline
+
 	Pages     int    // pages of 128 places
 	Splits    uint64 // pages split in two
 	Merges    uint64 // pairs of pages merged
@@ -33,6 +35,8 @@ type DatabaseStats struct {
 	Keys    int
 	Expires int // keys with a deadline
 
+	ExpiringHashes int // hashes in which a field has a deadline
+
 	deadlines uint64 // sum of the deadlines, modulo 2^64
 }
 
@@ -54,6 +58,7 @@ func (s *Space) Stats() Stats {
 		t.Hits += st.hits
 		t.Misses += st.misses
 		t.Expired += st.expired
+		t.ExpiredFields += st.expiredFields
 		t.Evicted += st.evicted
 		t.Changes += st.changes
 		t.Pages += st.pages.live
@@ -74,6 +79,7 @@ func (s *Space) Stats() Stats {
 			db := &t.Databases[d.db]
 			db.Keys += d.keys
 			db.Expires += d.expires
+			db.ExpiringHashes += d.expiringHashes
 			db.deadlines += d.deadlines
 		}
 	}
@@ -87,11 +93,13 @@ func (t *Stats) Add(o *Stats) {
 	for i, db := range o.Databases {
 		t.Databases[i].Keys += db.Keys
 		t.Databases[i].Expires += db.Expires
+		t.Databases[i].ExpiringHashes += db.ExpiringHashes
 		t.Databases[i].deadlines += db.deadlines
 	}
 	t.Hits += o.Hits
 	t.Misses += o.Misses
 	t.Expired += o.Expired
+	t.ExpiredFields += o.ExpiredFields
 	t.Evicted += o.Evicted
 	t.Changes += o.Changes
 	t.Pages += o.Pages
@@ -143,6 +151,7 @@ func (st *store) bytes() int { return st.slabs.allocated + st.blobBytes + st.tab
 func (st *store) tableBytes() int {
 	n := st.pages.bytes() + st.deadlines.bytes() + st.blobs.bytes() + st.containers.cells.bytes() + st.dirBytes
 	n += len(st.heads) * headBlock * int(unsafe.Sizeof(head{})+unsafe.Sizeof(Millis(0)))
+	n += len(st.fieldMinima) * headBlock * int(unsafe.Sizeof(Millis(0)))
 	n += 8*(cap(st.heads)+cap(st.minima)+cap(st.dicts)+len(st.shards)) + len(st.dicts)*int(unsafe.Sizeof(dict{}))
 	n += cap(st.slabs.memory)*int(unsafe.Sizeof([]byte(nil))) + cap(st.slabs.chunks)*int(unsafe.Sizeof(chunk{}))
 	return n

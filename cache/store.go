@@ -46,6 +46,9 @@ type store struct {
 	sweep    uint32 // page where Due continues
 	sweepNow Millis // the time of that sweep
 
+	fieldMinima  []*[headBlock]Millis // by page number, as far as needed: see fieldsweep.go
+	fieldBacklog bool                 // that sweep leaves expired fields behind
+
 	stages   stages      // scratch memory for batches
 	order    []sortKey   // scratch memory for sorting
 	moving   moving      // scratch memory for splits and merges
@@ -78,11 +81,14 @@ type store struct {
 	encodings Encodings
 	sketches  Sketches
 
+	valkeyDumps bool // see Space.SetValkeyDumps
+
 	streamNodes StreamNodes
 	spare       []byte // memory for the next value of BITOP or PFADD: see store.lend
 
 	hits, misses              uint64 // see Stats, also for the following
 	expired, evicted          uint64
+	expiredFields             uint64
 	splits, merges, reordered uint64
 
 	eviction Eviction
@@ -134,7 +140,7 @@ func (st *store) reset() {
 	st.containers = newContainers(st)
 	st.pages = pool[page]{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
-	st.deadlines = pool[deadlines]{}
+	st.deadlines, st.fieldMinima = pool[deadlines]{}, nil
 	st.blobs, st.blobBytes = pool[blob]{}, 0
 	st.dirBytes = 0
 	st.sweep, st.sampled = 0, 0
@@ -175,6 +181,7 @@ func (st *store) newPage(d *dict, depth uint8) uint32 {
 
 func (st *store) freePage(d *dict, pn uint32) {
 	st.dropDeadlines(pn)
+	st.clearFieldMinimum(pn)
 	st.pages.give(pn)
 	d.pages--
 }

@@ -50,11 +50,14 @@ func (s *survey) add(key []byte, it item) (work int) {
 	if it.kind() != KindString {
 		v := it.container()
 		elements = int64(v.Len())
+		if it.kind() == kindExpiringHash {
+			elements = int64(it.row().len(&v))
+		}
 		work += int(elements >> 12) // it.memory visits each leaf
 		s.longest.add(key, it, elements, size, elements)
 	}
 	s.all.add(size, elements)
-	s.types[it.kind()].add(size, elements)
+	s.types[it.kind().named()].add(size, elements)
 	s.largest.add(key, it, size, size, elements)
 	end := bytes.IndexByte(key[:min(len(key), surveyPrefix+1)], ':')
 	if end < 0 {

@@ -28,6 +28,7 @@ const (
 	Backlog   // an origin has not received the writes of other clients yet, and there is no room for further ones
 	Touched   // a key that the client watches has changed, so EXEC runs nothing
 	NoLeader  // Down in a replicated server, whose clients know no slots
+	Lasting   // the call gives deadlines to fields, which the origin of its key cannot have
 )
 
 // MaxReplicated is the length of the longest command that a log accepts, in bytes.
@@ -42,6 +43,7 @@ var verdictTexts = [...]string{
 	NoLeader:  "CLUSTERDOWN there is no leader, so the command has not run: a majority of the nodes must run and reach each other",
 	Unloaded:  "ORIGIN a key cannot be loaded at the moment",
 	Backlog:   "ORIGIN too many writes wait for the origin, which is slow or down: see ORIGIN LIST",
+	Lasting:   "ORIGIN refused: " + RefusedFieldDeadlines,
 	Touched:   "EXECABORT a watched key has changed",
 }
 
@@ -57,10 +59,31 @@ func (v Verdict) Fault(c *Call) string {
 	return verdictTexts[v]
 }
 
+// RefusedFieldDeadlines is the reason for the verdict Lasting.
+const RefusedFieldDeadlines = "fields of a hash can have deadlines only if its origin is a Redis server"
+
+// FieldGuard is an optional interface of Origins.
+type FieldGuard interface {
+	// Lasting reports whether a call gives deadlines to fields, although the origin that receives its key cannot have them.
+	Lasting(c *Call) bool
+}
+
+// lasting asks the FieldGuard of a call's key. The call of a script is not judged so, because replicas may have other origins.
+func (s *Space) lasting(c *Call) bool {
+	if len(c.Keys) == 0 || c.DB != 0 || c.Marks&Scripted != 0 {
+		return false
+	}
+	guard, ok := s.store(&c.Keys[0]).origins.(FieldGuard)
+	return ok && guard.Lasting(c)
+}
+
 // Judge decides whether there is memory for a call. There are three reasons to refuse it: SetRefusing is in force for an
 // owner of the keys, such an owner has almost used up its 32 GiB of addressable records, or there is no room for one of
-// the keys in its page.
+// the keys in its page. Judge also gives the verdict Lasting.
 func (s *Space) Judge(c *Call) Verdict {
+	if c.Cmd.Level != 0 && s.lasting(c) {
+		return Lasting
+	}
 	needs := c.Cmd.Flags&DenyOOM != 0
 	if !needs && !c.Cmd.Renames {
 		return Accepted

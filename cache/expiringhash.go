@@ -1,0 +1,185 @@
+package cache
+
+import (
+	"cmp"
+	"sort"
+
+	"duva/cache/types"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// A hash becomes a types.ExpiringHash when one of its fields gets a deadline, and stays one until it is deleted. So other hashes pay
+// nothing for deadlines. No command sees a field after its deadline, and a hash without a living field does not exist: see item.due.
+//
+// This file reads such hashes, which changes nothing. fieldeditor.go changes them, and fieldsweep.go deletes their expired fields.
+//
+// A dump has a hash without deadlines as a large plain one, whatever its kind. So replicas may differ in the kind, and no effect of a command
+// may depend on it.
+
+// lives reports whether a field with a deadline, or 0, exists at the time now.
+func lives(deadline, now Millis) bool { return deadline == 0 || deadline > now }
+
+// fieldDeadlines returns types.Deadlines of a value, which are 0 unless it is an expiring hash.
+func (it item) fieldDeadlines() (first, end Millis) {
+	if it.kind() != kindExpiringHash {
+		return 0, 0
+	}
+	return types.Deadlines(it.d.st.value(it.s))
+}
+
+// nextFieldDeadline returns the time after now at which the next field of a hash expires, or never.
+func (it item) nextFieldDeadline(now Millis) Millis {
+	first, _ := it.fieldDeadlines()
+	if !lives(first, now) {
+		v := it.container()
+		first = v.AsExpiringHash().NextDeadline(now)
+	}
+	return cmp.Or(first, never)
+}
+
+// NextFieldDeadline returns the time after now at which the value of a key changes by itself, because a field of a hash expires. It
+// returns math.MaxInt64 if there is none.
+func (s *Space) NextFieldDeadline(db int, k *Key, now Millis) Millis {
+	if it, ok := s.findAt(db, k, now); ok {
+		return it.nextFieldDeadline(now)
+	}
+	return never
+}
+
+// hash returns the container of a hash for the functions below. It is valid until the next change.
+func (it item) hash() types.Container {
+	v := it.container()
+	if it.kind() == kindExpiringHash {
+		v.AsExpiringHash()
+	}
+	return v
+}
+
+// field returns the value of a field for a call that has not opened the hash.
+func (it item) field(c *Call, field []byte) (value []byte, ok bool) {
+	v := it.hash()
+	value, deadline, ok := getField(&v, field, c.Now)
+	if j := c.Job; j != nil && deadline != 0 {
+		j.until = min(j.until, deadline)
+	}
+	return value, ok
+}
+
+// getField returns the value of a living field of either kind of hash, and its deadline or 0.
+func getField(v *types.Container, field []byte, now Millis) (value []byte, deadline Millis, ok bool) {
+	if !v.Expiring() {
+		value, ok = v.AsHash().Get(field)
+		return value, 0, ok
+	}
+	if value, deadline, ok = v.AsExpiringHash().Get(field); !lives(deadline, now) {
+		return nil, 0, false
+	}
+	return value, deadline, ok
+}
+
+// countFields returns the number of living fields of either kind of hash.
+func countFields(v *types.Container, now Millis) int {
+	if !v.Expiring() {
+		return v.Len()
+	}
+	living, _ := v.AsExpiringHash().Count(now)
+	return living
+}
+
+// replyLiving is hashPart.reply for an expiring hash. Its remainder keeps the time of the call, because the header has the count.
+func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
+	living, expired := v.AsExpiringHash().Count(c.Now)
+	s.examined(c, expired*compareWork)
+	p.header(c.Reply, living)
+	rest := livingFields{part: p, now: c.Now, end: living + expired}
+	if done := rest.encode(c.Reply, v, 0, living, c.most()); done < living {
+		kept := rest
+		s.remain(c, &c.Keys[0], v, done, living-done, 1, kept.encode)
+	}
+}
+
+// livingFields encodes the fields of an expiring hash that exist at one time.
+type livingFields struct {
+	part      hashPart
+	now       Millis
+	next, end int // ranks among all fields
+}
+
+// encode is an encoder that continues where it has stopped.
+func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, most int) (done int) {
+	v.AsExpiringHash().Each(l.next, l.end-l.next, func(field, value []byte, deadline Millis) bool {
+		if l.next++; lives(deadline, l.now) {
+			l.part.append(r, field, value)
+			done++
+		}
+		return done < n && (done == 0 || r.Len() < most)
+	})
+	return done
+}
+
+// pickLiving is pick.run for an expiring hash.
+func (p *pick) pickLiving(s *Space, c *Call, h *types.ExpiringHash) {
+	expired := h.ExpiredRanks(c.Now)
+	s.examined(c, len(expired)*keyWork)
+	fields := h.Fields()
+	p.run(s, c, fields-len(expired), func(rank, n int) {
+		rank += sort.Search(len(expired), func(i int) bool { return expired[i]-i > rank })
+		h.Each(rank, fields-rank, func(field, value []byte, deadline Millis) bool {
+			if lives(deadline, c.Now) {
+				p.appendField(c.Reply, field, value)
+				n--
+			}
+			return n > 0
+		})
+	})
+}
+
+// wholeScan is the number of fields up to which HSCAN returns a hash with deadlines at once, as it does with a small plain one.
+const wholeScan = 512
+
+// scanLiving is elementScan.run for an expiring hash.
+func (e *elementScan) scanLiving(s *Space, c *Call, h *types.ExpiringHash, visit func(field, value []byte)) {
+	if fields := h.Fields(); e.cursor == 0 && fields <= wholeScan && fields < h.Len() {
+		e.count = max(e.count, fields)
+	}
+	e.run(s, c, func(cursor uint64, n int) uint64 {
+		return h.Scan(cursor, n, func(field, value []byte, deadline Millis) {
+			if lives(deadline, c.Now) {
+				visit(field, value)
+			}
+		})
+	})
+}
+
+// The functions of the row in kinds. They include expired fields, because the log deletes these on all replicas.
+
+func expiringHashForm(v *types.Container) rdb.Type { return formAt(v.AsExpiringHash(), 0) }
+
+// formAt returns the type in a dump of the fields that live at the time now.
+func formAt(h *types.ExpiringHash, now Millis) rdb.Type {
+	if h.NextDeadline(now) == 0 {
+		return rdb.TypeHash
+	}
+	return rdb.TypeExpiringHash
+}
+
+func sizeOfExpiringHash(v *types.Container) int { return v.AsExpiringHash().Fields() }
+
+func eachOfExpiringHash(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
+	var e rdb.Element
+	v.AsExpiringHash().Each(rank, n, func(field, value []byte, deadline Millis) bool {
+		e.Text, e.Value, e.Deadline = field, value, deadline
+		return visit(&e)
+	})
+}
+
+// addToExpiringHash shortens the deadlines after the year 4199, which only Valkey allows.
+func addToExpiringHash(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
+	_, added := v.AsExpiringHash().Set(e.Text, e.Value, min(e.Deadline, types.MaxDeadline))
+	return added
+}
+
+func loadedExpiringHashGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) bool {
+	return hashGrown(limits, size, e.Text, e.Value)
+}

@@ -1,0 +1,387 @@
+package cache
+
+import (
+	"math"
+
+	"duva/cache/types"
+)
+
+// Commands that set and read the deadlines of fields.
+
+// Replies for a single field.
+const (
+	fieldMissing   = -2
+	fieldLasts     = -1 // it has no deadline
+	fieldUnchanged = 0  // the condition is false
+	fieldChanged   = 1
+	fieldDeleted   = 2 // the deadline has passed already
+)
+
+const (
+	errFieldsPosition   = "ERR Mandatory argument FIELDS is missing or not at the right position"
+	errFieldsPositive   = "ERR Number of fields must be a positive integer"
+	errFieldsMatch      = "ERR The `numfields` parameter must match the number of arguments"
+	errFieldsTwice      = "ERR FIELDS keyword specified multiple times"
+	errFieldsMissing    = "ERR missing FIELDS argument"
+	errFieldsShort      = "ERR FIELDS requires at least numfields and one field argument"
+	errFieldsAboveZero  = "ERR Parameter `numFields` should be greater than 0"
+	errFieldsNumber     = "ERR invalid number of fields"
+	errFieldsArity      = "ERR wrong number of arguments"
+	errFieldConditions  = "ERR Multiple condition flags specified"
+	errFieldExistence   = "ERR Only one of FXX or FNX arguments can be specified"
+	errFieldTimeMissing = "ERR missing expire time"
+	errFieldTimeBelow   = "ERR invalid expire time, must be >= 0"
+)
+
+// parseFieldList reads the arguments "FIELDS count field ..." behind the key. If they are invalid, it appends the error to the reply.
+func parseFieldList(c *Call) (fields [][]byte, ok bool) {
+	switch n, ok := ParseInt(c.Args[3]); {
+	case !Is(c.Args[2], "fields"):
+		c.Reply.Error(errFieldsPosition)
+	case !ok || n < 1:
+		c.Reply.Error(errFieldsPositive)
+	case n != int64(len(c.Args)-4):
+		c.Reply.Error(errFieldsMatch)
+	default:
+		return c.Args[4:], true
+	}
+	return nil, false
+}
+
+// cutFields reads "count field ..." at the beginning of some arguments, where each field takes width of them. invalid is the error for a
+// wrong count.
+func cutFields(c *Call, args [][]byte, width int, invalid string) (fields [][]byte, ok bool) {
+	switch n, ok := ParseInt(args[0]); {
+	case !ok || n < 1 || n > math.MaxInt32:
+		c.Reply.Error(invalid)
+	case int(n)*width >= len(args):
+		c.Reply.Error(errFieldsArity)
+	default:
+		return args[1 : 1+int(n)*width], true
+	}
+	return nil, false
+}
+
+// parseFieldDeadline returns base plus an argument times unit. If that is invalid, it appends the error to the reply.
+func parseFieldDeadline(c *Call, arg []byte, unit, base Millis) (deadline Millis, ok bool) {
+	switch n, ok := parseInteger(c, arg); {
+	case !ok:
+	case n < 0:
+		c.Reply.Error(errFieldTimeBelow)
+	case n > (types.MaxDeadline-base)/unit:
+		appendExpireError(c)
+	default:
+		return base + n*unit, true
+	}
+	return 0, false
+}
+
+func appendUnknownArgument(c *Call, arg []byte) {
+	c.Reply.Error("ERR unknown argument: " + string(shown(arg, shownKey)))
+}
+
+func runHExpire(s *Space, c *Call)    { expireFields(s, c, 1000, c.Now) }
+func runHPExpire(s *Space, c *Call)   { expireFields(s, c, 1, c.Now) }
+func runHExpireAt(s *Space, c *Call)  { expireFields(s, c, 1000, 0) }
+func runHPExpireAt(s *Space, c *Call) { expireFields(s, c, 1, 0) }
+
+// expireFields sets the deadline of fields to base plus Args[2] times unit.
+func expireFields(s *Space, c *Call, unit, base Millis) {
+	var e fieldEditor
+	if s.openFields(c, &e) {
+		e.expireFields(c, unit, base)
+		e.close()
+	}
+}
+
+func (e *fieldEditor) expireFields(c *Call, unit, base Millis) {
+	deadline, ok := parseFieldDeadline(c, c.Args[2], unit, base)
+	if !ok {
+		return
+	}
+	fields, condition, ok := parseExpireFields(c)
+	if !ok {
+		return
+	}
+	if e.kind == KindHash && deadline > c.Now && condition.allows(0, deadline) && e.anyField(fields, 1) && !e.allowDeadlines() {
+		return
+	}
+	c.Reply.Array(len(fields))
+	for _, field := range fields {
+		switch _, old, ok := e.get(field); {
+		case !ok:
+			c.Reply.Int(fieldMissing)
+		case !condition.allows(old, deadline):
+			c.Reply.Int(fieldUnchanged)
+		case deadline <= c.Now:
+			e.delete(field)
+			c.Reply.Int(fieldDeleted)
+		default:
+			e.setDeadline(field, deadline)
+			c.Reply.Int(fieldChanged)
+		}
+	}
+}
+
+// parseExpireFields reads the arguments of HEXPIRE behind the time. Like Valkey, it accepts XX together with GT or LT.
+func parseExpireFields(c *Call) (fields [][]byte, o expireOptions, ok bool) {
+	for args := c.Args[3:]; len(args) > 0; args = args[1:] {
+		switch arg := args[0]; {
+		case Is(arg, "fields") && fields != nil:
+			c.Reply.Error(errFieldsTwice)
+			return nil, o, false
+		case Is(arg, "fields") && len(args) < 3:
+			c.Reply.Error(errFieldsShort)
+			return nil, o, false
+		case Is(arg, "fields"):
+			if fields, ok = cutFields(c, args[1:], 1, errFieldsAboveZero); !ok {
+				return nil, o, false
+			}
+			args = args[1+len(fields):]
+		case Is(arg, "nx"):
+			o.nx = true
+		case Is(arg, "xx"):
+			o.xx = true
+		case Is(arg, "gt"):
+			o.gt = true
+		case Is(arg, "lt"):
+			o.lt = true
+		default:
+			appendUnknownArgument(c, arg)
+			return nil, o, false
+		}
+	}
+	switch {
+	case fields == nil:
+		c.Reply.Error(errFieldsMissing)
+	case o.nx && (o.xx || o.gt || o.lt), o.gt && o.lt:
+		c.Reply.Error(errFieldConditions)
+	default:
+		return fields, o, true
+	}
+	return nil, o, false
+}
+
+func runHTTL(s *Space, c *Call)         { appendFieldDeadlines(s, c, 1000, c.Now) }
+func runHPTTL(s *Space, c *Call)        { appendFieldDeadlines(s, c, 1, c.Now) }
+func runHExpireTime(s *Space, c *Call)  { appendFieldDeadlines(s, c, 1000, 0) }
+func runHPExpireTime(s *Space, c *Call) { appendFieldDeadlines(s, c, 1, 0) }
+
+// appendFieldDeadlines replies with the time from base to the deadline of each field, rounded up to whole units.
+func appendFieldDeadlines(s *Space, c *Call, unit, base Millis) {
+	v, ok := s.openRead(c, &c.Keys[0], KindHash)
+	if !ok || v.Len() > 0 && s.takesMany(c) {
+		return
+	}
+	fields, ok := parseFieldList(c)
+	if !ok {
+		return
+	}
+	c.Reply.Array(len(fields))
+	for _, field := range fields {
+		switch _, deadline, ok := getField(&v, field, c.Now); {
+		case !ok:
+			c.Reply.Int(fieldMissing)
+		case deadline == 0:
+			c.Reply.Int(fieldLasts)
+		default:
+			c.Reply.Int((deadline - base + unit - 1) / unit)
+		}
+		s.pause(c, findWork)
+	}
+}
+
+func runHPersist(s *Space, c *Call) {
+	var e fieldEditor
+	if s.openFields(c, &e) {
+		e.persistFields(c)
+		e.close()
+	}
+}
+
+func (e *fieldEditor) persistFields(c *Call) {
+	fields, ok := parseFieldList(c)
+	if !ok {
+		return
+	}
+	c.Reply.Array(len(fields))
+	for _, field := range fields {
+		switch _, deadline, ok := e.get(field); {
+		case !ok:
+			c.Reply.Int(fieldMissing)
+		case deadline == 0:
+			c.Reply.Int(fieldLasts)
+		default:
+			e.setDeadline(field, 0)
+			c.Reply.Int(fieldChanged)
+		}
+	}
+}
+
+func runHGetDel(s *Space, c *Call) {
+	var e fieldEditor
+	if s.openFields(c, &e) {
+		e.takeFields(c)
+		e.close()
+	}
+}
+
+func (e *fieldEditor) takeFields(c *Call) {
+	fields, ok := parseFieldList(c)
+	if !ok {
+		return
+	}
+	c.Reply.Array(len(fields))
+	for _, field := range fields {
+		if value, _, ok := e.get(field); ok {
+			c.Reply.Bulk(value)
+			e.delete(field)
+		} else {
+			c.Reply.Null()
+		}
+	}
+}
+
+// fieldOptions are the arguments of HGETEX and HSETEX.
+type fieldOptions struct {
+	fields   [][]byte // of HSETEX each is followed by its value
+	expires  bool     // the fields get the deadline
+	deadline Millis
+	other    bool // PERSIST of HGETEX, or KEEPTTL of HSETEX
+
+	fnx, fxx bool // none of the fields may exist, or all must
+	nx, xx   bool // the same for the key, as in Valkey
+}
+
+// lifetimeOption returns the unit and the base of the time behind an option, and reports whether it is EX, PX, EXAT or PXAT.
+func lifetimeOption(option []byte, now Millis) (unit, base Millis, ok bool) {
+	switch {
+	case Is(option, "ex"):
+		return 1000, now, true
+	case Is(option, "px"):
+		return 1, now, true
+	case Is(option, "exat"):
+		return 1000, 0, true
+	}
+	return 1, 0, Is(option, "pxat")
+}
+
+// parse reads the arguments of HSETEX if sets is true, and otherwise those of HGETEX. If they are invalid, it appends the error to the reply.
+func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
+	width, other, errTwice := 1, "persist", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified"
+	if sets {
+		width, other, errTwice = 2, "keepttl", "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
+	}
+	fail := func(fault string) bool {
+		c.Reply.Error(fault)
+		return false
+	}
+	for args := c.Args[2:]; len(args) > 0; args = args[1:] {
+		arg := args[0]
+		switch unit, base, timed := lifetimeOption(arg, c.Now); {
+		case Is(arg, "fields") && o.fields != nil:
+			return fail(errFieldsTwice)
+		case Is(arg, "fields") && len(args) < 2:
+			AppendWrongArity(c.Reply, c.Cmd)
+			return false
+		case Is(arg, "fields"):
+			if o.fields, ok = cutFields(c, args[1:], width, errFieldsNumber); !ok {
+				return false
+			}
+			args = args[1+len(o.fields):]
+		case (timed || Is(arg, other)) && (o.expires || o.other):
+			return fail(errTwice)
+		case timed && len(args) < 2:
+			return fail(errFieldTimeMissing)
+		case timed:
+			if o.deadline, o.expires = parseFieldDeadline(c, args[1], unit, base); !o.expires {
+				return false
+			}
+			args = args[1:]
+		case Is(arg, other):
+			o.other = true
+		case sets && (Is(arg, "fnx") || Is(arg, "fxx")):
+			if o.fnx || o.fxx {
+				return fail(errFieldExistence)
+			}
+			o.fnx, o.fxx = Is(arg, "fnx"), Is(arg, "fxx")
+		case sets && (Is(arg, "nx") || Is(arg, "xx")):
+			if o.nx, o.xx = o.nx || Is(arg, "nx"), o.xx || Is(arg, "xx"); o.nx && o.xx {
+				return fail(ErrSyntax)
+			}
+		default:
+			appendUnknownArgument(c, arg)
+			return false
+		}
+	}
+	return o.fields != nil || fail(errFieldsMissing)
+}
+
+func runHGetEX(s *Space, c *Call) {
+	var e fieldEditor
+	if s.openFields(c, &e) {
+		e.getAndExpire(c)
+		e.close()
+	}
+}
+
+func (e *fieldEditor) getAndExpire(c *Call) {
+	var o fieldOptions
+	if !o.parse(c, false) || e.kind == KindHash && o.deadline > c.Now && e.anyField(o.fields, 1) && !e.allowDeadlines() {
+		return
+	}
+	c.Reply.Array(len(o.fields))
+	var ahead forecast
+	for i, field := range o.fields {
+		if ahead.due(c) && (!o.expires || o.deadline > c.Now) { // otherwise the reply repeats no value
+			c.Reply.Expect(copiedFields(&e.Container, o.fields[i:], c.Now, e.Rest))
+		}
+		value, old, ok := e.get(field)
+		if !ok {
+			c.Reply.Null()
+			continue
+		}
+		c.Reply.Bulk(value)
+		if o.expires {
+			e.expire(field, o.deadline)
+		} else if o.other && old != 0 {
+			e.setDeadline(field, 0)
+		}
+	}
+}
+
+func runHSetEX(s *Space, c *Call) {
+	var o fieldOptions
+	var e fieldEditor
+	if o.parse(c, true) && s.openFields(c, &e) {
+		e.setAndExpire(c, &o)
+		e.close()
+	}
+}
+
+func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
+	if o.nx && e.exists() || o.xx && !e.exists() || o.fnx && e.anyField(o.fields, 2) || o.fxx && !e.allFields(o.fields, 2) {
+		c.Reply.Int(0)
+		return
+	}
+	if o.deadline > c.Now && !e.allowDeadlines() {
+		return
+	}
+	passed := o.expires && o.deadline <= c.Now
+	for i := 0; i < len(o.fields); i += 2 {
+		field, deadline := o.fields[i], o.deadline
+		if o.other {
+			_, deadline, _ = e.get(field)
+		} else if passed {
+			deadline = 0
+		}
+		e.set(field, o.fields[i+1], deadline)
+		e.note(&e.written, "hset", field)
+		if passed {
+			e.delete(field)
+		} else if o.expires {
+			e.note(&e.last, "hexpire", field)
+		}
+	}
+	c.Reply.Int(1)
+}

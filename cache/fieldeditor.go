@@ -1,0 +1,205 @@
+package cache
+
+// fieldEditor changes single fields of a hash of either kind, and notes them for events. It is slower than the methods of a
+// types.Hash, so HSET and the like use it only where needsEditor says so.
+//
+//	var e fieldEditor
+//	if !s.openFields(c, &e) { return }
+//	if a field will get a deadline && !e.allowDeadlines() { return }
+//	e.set(...), e.setDeadline(...), e.delete(...), e.note(...)
+//	e.close()
+type fieldEditor struct {
+	opened
+	s *Space
+	c *Call
+
+	changes int
+	expired fieldEvent // fields that the call has replaced after their deadline
+	written fieldEvent // fields that have new values
+	last    fieldEvent // fields that it has deleted, or whose deadlines it has changed
+}
+
+// fieldEvent is an event about some fields of a hash.
+type fieldEvent struct {
+	name   string
+	count  int
+	fields []byte // in the form of Event.Fields; empty unless the store collects EventFields
+}
+
+// noteField adds a field to an event.
+func (st *store) noteField(to *fieldEvent, name string, field []byte) {
+	to.name = name
+	to.count++
+	if st.notify&EventFields != 0 {
+		to.fields = appendEventField(to.fields, field)
+	}
+}
+
+// needsEditor reports whether a command has to change an open hash through a fieldEditor.
+func (s *Space) needsEditor(k *Key, o *opened) bool {
+	return o.kind == kindExpiringHash || s.store(k).notify&EventFields != 0
+}
+
+// editor returns an editor for a hash from openWrite or openMany. It takes the place of o.
+func (s *Space) editor(c *Call, o *opened) fieldEditor { return fieldEditor{opened: *o, s: s, c: c} }
+
+// openFields is openMany for the hash of a call.
+func (s *Space) openFields(c *Call, e *fieldEditor) bool {
+	e.s, e.c = s, c
+	return s.openMany(c, &c.Keys[0], KindHash, &e.opened)
+}
+
+func (e *fieldEditor) store() *store { return e.s.store(&e.c.Keys[0]) }
+
+// note adds a field to one of the editor's events.
+func (e *fieldEditor) note(to *fieldEvent, name string, field []byte) {
+	e.store().noteField(to, name, field)
+}
+
+// get returns the value of a living field and its deadline. A job may pause before.
+func (e *fieldEditor) get(field []byte) (value []byte, deadline Millis, ok bool) {
+	e.Rest(findWork)
+	return getField(&e.Container, field, e.c.Now)
+}
+
+// allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet, and must set a
+// deadline afterwards. If the result is false, the hash is large: the command returns at once, and runs again as a job.
+func (e *fieldEditor) allowDeadlines() bool {
+	if e.kind == kindExpiringHash {
+		return true
+	}
+	s, c, st := e.s, e.c, e.store()
+	if s.takesLong(c, e.Len()*fillWork) {
+		return false
+	}
+	e.kind = kindExpiringHash
+	it, found := s.find(c, &c.Keys[0]) // a job may have paused
+	if !found {
+		e.AsExpiringHash()
+		return true
+	}
+	const part = 256 // fields
+	plain := s.source(c, it)
+	st.containers.beginIn(&e.Container, nil)
+	h := e.AsExpiringHash()
+	for rank, n := 0, plain.Len(); rank < n; rank += part {
+		plain.AsHash().Each(rank, min(part, n-rank), func(field, value []byte) bool {
+			h.Set(field, value, 0)
+			return true
+		})
+		h.Rest(fillWork * part)
+	}
+	if c.Job == nil { // otherwise closeMany does so
+		st.containers.discard(st.value(it.s))
+	}
+	return true
+}
+
+// set sets the value and the deadline of a field, and reports whether the field is new.
+func (e *fieldEditor) set(field, value []byte, deadline Millis) (added bool) {
+	e.Rest(findWork)
+	if e.kind == KindHash {
+		added = e.AsHash().Set(field, value)
+	} else if old, isNew := e.AsExpiringHash().Set(field, value, deadline); isNew {
+		added = true
+	} else if added = !lives(old, e.c.Now); added {
+		e.note(&e.expired, "hexpired", field)
+	}
+	e.grown = e.grown || hashGrown(&e.store().encodings, 0, field, value)
+	e.changes++
+	return added
+}
+
+// setDeadline changes the deadline of a living field of an expiring hash; 0 removes it.
+func (e *fieldEditor) setDeadline(field []byte, deadline Millis) {
+	e.AsExpiringHash().SetDeadline(field, deadline)
+	e.changes++
+	if deadline == 0 {
+		e.note(&e.last, "hpersist", field)
+	} else {
+		e.note(&e.last, "hexpire", field)
+	}
+}
+
+// expire gives a living field a deadline, or deletes the field if the deadline has passed.
+func (e *fieldEditor) expire(field []byte, deadline Millis) {
+	if deadline > e.c.Now {
+		e.setDeadline(field, deadline)
+	} else {
+		e.delete(field)
+	}
+}
+
+// delete deletes a living field.
+func (e *fieldEditor) delete(field []byte) {
+	if e.kind == KindHash {
+		e.AsHash().Delete(field)
+	} else {
+		e.AsExpiringHash().Delete(field)
+	}
+	e.changes++
+	e.note(&e.last, "hdel", field)
+}
+
+// close stores the changes and publishes their events. A command must call it even if it has changed nothing.
+func (e *fieldEditor) close() {
+	s, c, k, st := e.s, e.c, &e.c.Keys[0], e.store()
+	if e.written.count > 0 && !e.grown && e.Len() > st.encodings.HashFields {
+		e.grown = countFields(&e.Container, 0) > st.encodings.HashFields
+	}
+	e.event = noEvent
+	empty := e.Len() == 0
+	s.closeMany(c, k, &e.opened, e.changes)
+	st.expiredFields += uint64(e.expired.count)
+	if st.notify == 0 || e.changes == 0 {
+		return
+	}
+	for _, event := range [...]*fieldEvent{&e.expired, &e.written, &e.last} {
+		s.fieldEvent(c, c.DB, k, event)
+	}
+	if empty {
+		s.event(c, k, EventGeneric, "del")
+	}
+}
+
+// setAll is HSET: it sets fields, each followed by its value, and returns how many of them are new.
+func (e *fieldEditor) setAll(pairs [][]byte) (added int) {
+	for i := 0; i < len(pairs); i += 2 {
+		if e.set(pairs[i], pairs[i+1], 0) {
+			added++
+		}
+		e.note(&e.written, "hset", pairs[i])
+	}
+	return added
+}
+
+// deleteAll is HDEL: it deletes fields, and returns how many of them existed.
+func (e *fieldEditor) deleteAll(fields [][]byte) (deleted int) {
+	for _, field := range fields {
+		if _, _, ok := e.get(field); ok {
+			e.delete(field)
+			deleted++
+		}
+	}
+	return deleted
+}
+
+// anyField reports whether one of some fields exists. They are step arguments apart.
+func (e *fieldEditor) anyField(fields [][]byte, step int) bool {
+	for i := 0; i < len(fields); i += step {
+		if _, _, ok := e.get(fields[i]); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// allFields reports whether each of some fields exists. They are step arguments apart.
+func (e *fieldEditor) allFields(fields [][]byte, step int) bool {
+	for i := 0; i < len(fields); i += step {
+		if _, _, ok := e.get(fields[i]); !ok {
+			return false
+		}
+	}
+	return true
+}
