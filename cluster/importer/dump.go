@@ -17,6 +17,8 @@ const (
 	chunkBytes    = 64 << 10
 
 	mostValue = 512 << 20 // bytes of a compressed string, as in Redis
+
+	lastFieldDeadline = 1<<46 - 1 // that commands accept, as in Redis; Valkey has later ones
 )
 
 // Check reads a dump to its end before any key changes. It returns an error if the dump is damaged or has keys that the target
@@ -55,7 +57,9 @@ type Dump struct {
 	item     rdb.Event  // the container under way
 	elements bool       // it has further elements
 	expires  bool       // its deadline has yet to be set
-	modules  []string   // whose data it has skipped, up to maxNames
+	held     bool       // next has been read, and belongs to the next command
+	next     rdb.Element
+	modules  []string // whose data it has skipped, up to maxNames
 
 	text []byte   // the arguments of the present command, one after the other
 	ends []int    // their ends in text
@@ -167,12 +171,22 @@ func (d *Dump) stream() ([][]byte, error) {
 	return args, nil
 }
 
-// chunk returns the command that adds the next elements, or nil if there are none.
+// element returns the next element of the container.
+func (d *Dump) element() (rdb.Element, error) {
+	if d.held {
+		d.held = false
+		return d.next, nil
+	}
+	return d.in.Element()
+}
+
+// chunk returns the command that adds the next elements, or nil if there are none. The fields of one command have the same deadline.
 func (d *Dump) chunk() ([][]byte, error) {
 	shape := d.item.Type.Shape()
 	d.text, d.ends = d.text[:0], d.ends[:0]
+	deadline := int64(0)
 	for range chunkElements {
-		el, err := d.in.Element()
+		el, err := d.element()
 		if err == io.EOF {
 			d.elements = false
 			break
@@ -183,6 +197,11 @@ func (d *Dump) chunk() ([][]byte, error) {
 		if el.Twice || math.IsNaN(el.Score) {
 			return nil, fmt.Errorf("key %.100q: the element %.100q is damaged", d.item.Key, el.Text)
 		}
+		if len(d.ends) > 0 && el.Deadline != deadline {
+			d.next, d.held = el, true
+			break
+		}
+		deadline = el.Deadline
 		if shape == rdb.SortedSet {
 			d.add(resp.AppendDouble(d.text, el.Score))
 		}
@@ -198,6 +217,10 @@ func (d *Dump) chunk() ([][]byte, error) {
 		return nil, nil
 	}
 	args, from := d.begin(adders[shape]), 0
+	if deadline != 0 {
+		args = append(d.begin("HSETEX"), []byte("PXAT"), strconv.AppendInt(nil, min(deadline, lastFieldDeadline), 10),
+			[]byte("FIELDS"), strconv.AppendInt(nil, int64(len(d.ends)/2), 10))
+	}
 	for _, end := range d.ends {
 		args = append(args, d.text[from:end])
 		from = end

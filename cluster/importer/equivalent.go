@@ -7,10 +7,7 @@ import (
 )
 
 // What a command of the source does, but its equivalent does not.
-const (
-	lacksFieldDeadlines = "deadlines of fields"
-	lacksProducerIDs    = "ids of producers"
-)
+const lacksProducerIDs = "ids of producers"
 
 // equivalent appends commands of this server that have the effect which a command had at the source. name is in lower case. Most
 // commands are their own equivalent. If a part of the effect is missing, lacks names it.
@@ -38,18 +35,18 @@ func equivalent(name string, args [][]byte, to [][][]byte) (_ [][][]byte, lacks 
 		}
 	case "hsetex":
 		if options, fields, ok := cutList(args[2:], "fields", 2); ok {
-			if slices.ContainsFunc(options, isLifetime) {
-				lacks = lacksFieldDeadlines
+			options = slices.DeleteFunc(slices.Clone(options), func(option []byte) bool { return isAny(option, "nx", "xx", "fnx", "fxx") })
+			if list := args[len(args)-len(fields)-2:]; len(options) > 0 {
+				args = slices.Concat(args[:2], options, list)
+			} else {
+				args = append(command("HSET", key), fields...)
 			}
-			args = append(command("HSET", key), fields...)
 		}
 	case "hgetdel":
 		if _, fields, ok := cutList(args[2:], "fields", 1); ok {
 			args = append(command("HDEL", key), fields...)
 		}
-	case "hexpire", "hpexpire", "hexpireat", "hpexpireat":
-		return to, lacksFieldDeadlines
-	case "hpersist", "pfcount", "script": // no field has a deadline here, and the others fill caches
+	case "pfcount", "script": // they fill caches
 		return to, ""
 	case "xadd", "xtrim":
 		args, lacks = plainStreamOptions(args)

@@ -47,7 +47,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 	doubtful := func(k place) bool {
 		_, aside := p.aside[Key{k.db, string(k.name)}]
 		deadline, ok := p.deadlines[k.db][k.hash]
-		return aside || ok && deadline <= r.Came+clockMargin
+		return aside || ok && deadline <= r.Came+clockMargin || p.lacksFields(cmd, args, k, r.Came+clockMargin)
 	}
 	switch {
 	case r.Fault == "" && overwrites(cmd, args):
@@ -116,6 +116,7 @@ func aboutValue(fault string) bool {
 // replaced notes that a key has the same value as at the source, and no deadline.
 func (p *Plan) replaced(k place) {
 	delete(p.deadlines[k.db], k.hash)
+	delete(p.deadlines[k.db], k.fields().hash)
 	if until, ok := p.aside[Key{k.db, string(k.name)}]; ok && until == untilReplaced {
 		delete(p.aside, Key{k.db, string(k.name)})
 	}
@@ -124,6 +125,9 @@ func (p *Plan) replaced(k place) {
 // noteDeadlines follows the deadlines that a command has set or moved. A key may lose its deadline in other ways, too. Then it is at worst
 // copied without need.
 func (p *Plan) noteDeadlines(db int, cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
+	if err := p.noteFieldDeadlines(cmd, args, keys, now); err != nil {
+		return err
+	}
 	switch cmd.Name {
 	case "flushall", "flushdb":
 		flushed := func(other int) bool { return other == db || cmd.Name == "flushall" }
@@ -195,7 +199,12 @@ func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline c
 	default:
 		return 0, false
 	}
-	deadline, ok = cache.ParseInt(args[at])
+	return timeOf(args[at], seconds, absolute, now)
+}
+
+// timeOf returns the deadline that an argument stands for at the time now.
+func timeOf(arg []byte, seconds, absolute bool, now cache.Millis) (deadline cache.Millis, ok bool) {
+	deadline, ok = cache.ParseInt(arg)
 	if seconds {
 		deadline *= 1000
 	}

@@ -1,0 +1,76 @@
+package importer
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/persist/rdb"
+)
+
+// A field of a hash may have expired here before a late command, as a key may. So a Plan notes the earliest deadline that a hash has
+// had in any field. After that time it puts the hash aside, unless the command has the same effect with and without the field.
+
+// fields returns the place under which the Plan notes the deadlines of a key's fields.
+func (k place) fields() place {
+	k.hash = ^k.hash
+	return k
+}
+
+// lacksFields reports whether the effect of a command depends on fields of a key that may have expired here by the time now.
+func (p *Plan) lacksFields(cmd *cache.Command, args [][]byte, k place, now cache.Millis) bool {
+	if first, ok := p.deadlines[k.db][k.fields().hash]; !ok || first > now {
+		return false
+	}
+	_, expires := p.deadlines[k.db][k.hash] // if all fields have expired here, the key has lost its deadline
+	switch cmd.Name {
+	case "hdel":
+		return false
+	case "hset", "hmset", "hsetnx":
+		return expires
+	case "hsetex":
+		options, _, ok := cutList(args[2:], "fields", 2)
+		return expires || !ok || slices.ContainsFunc(options, func(option []byte) bool { return cache.Is(option, "keepttl") })
+	}
+	return true
+}
+
+// noteFieldDeadlines follows the deadlines of fields that a command has set or moved.
+func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
+	switch cmd.Name {
+	case "rename", "renamenx", "move", "copy":
+		if first, ok := p.deadlines[keys[0].db][keys[0].fields().hash]; ok {
+			return p.noteDeadline(keys[1].fields(), first)
+		}
+		return nil
+	}
+	deadline, ok := fieldDeadlineOf(cmd, args, now)
+	if !ok {
+		return nil
+	}
+	k := keys[0].fields()
+	if first, ok := p.deadlines[k.db][k.hash]; ok {
+		deadline = min(deadline, first)
+	}
+	return p.noteDeadline(k, deadline)
+}
+
+// fieldDeadlineOf returns a time that is not later than the deadlines that a command gives to fields if it runs at the time now.
+func fieldDeadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
+	at, seconds, absolute := 2, false, false
+	switch cmd.Name {
+	case "restore":
+		return now, rdb.HasFieldDeadlines(args[3])
+	case "hexpire", "hexpireat":
+		seconds, absolute = true, cmd.Name == "hexpireat"
+	case "hpexpire", "hpexpireat":
+		absolute = cmd.Name == "hpexpireat"
+	case "hsetex", "hgetex":
+		if at = 3 + slices.IndexFunc(args[2:], func(arg []byte) bool { return isLifetime(arg) || cache.Is(arg, "fields") }); !isLifetime(args[at-1]) {
+			return 0, false
+		}
+		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")
+	default:
+		return 0, false
+	}
+	return timeOf(args[at], seconds, absolute, now)
+}
