@@ -8,7 +8,8 @@ import (
 )
 
 func TestEventsAreShownInRedissOrder(t *testing.T) {
-	for given, shown := range map[string]string{"": "", "KEA": "AKE", "EKg$lshzxetd": "AKE", "mEn$g": "g$nEm", "nAK": "AK", "Ex": "xE"} {
+	for given, shown := range map[string]string{"": "", "KEA": "AKE", "EKg$lshzxetd": "AKE", "mEn$g": "g$nEm", "nAK": "AK", "Ex": "xE",
+		"VSKmcong$h": "g$hnocKmSV", "ITAo": "AoTI"} {
 		e, err := parseEvents(given)
 		require.NoError(t, err)
 		assert.Equal(t, shown, e.String(), given)

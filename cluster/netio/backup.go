@@ -96,20 +96,63 @@ func (s *steady) Write(b []byte) (int, error) {
 
 // writeBackup writes a dump of all shards.
 func (s *Server) writeBackup(ctx context.Context, w io.Writer) (size int64, err error) {
-	out := rdb.NewWriter(w, true)
-	out.Write(s.node.BackupHeader())
-	for shard := range s.node.Layout().Shards {
-		if err := s.includeShard(ctx, shard, out); err != nil {
+	shards := make([]int, s.node.Layout().Shards)
+	for shard := range shards {
+		shards[shard] = shard
+	}
+	return s.writeShards(ctx, shards, w)
+}
+
+// writeShards writes a dump of some shards.
+func (s *Server) writeShards(ctx context.Context, shards []int, w io.Writer) (size int64, err error) {
+	version, err := s.backupVersion(ctx, shards)
+	if err != nil {
+		return 0, err
+	}
+	wanted := node.RedisItems
+	if version == rdb.VersionValkey {
+		wanted = node.ValkeyItems
+	}
+	out, header := rdb.NewWriter(w, true), s.node.BackupHeader()
+	rdb.SetVersion(header, version)
+	out.Write(header)
+	for _, shard := range shards {
+		// Redis loads a value of a later version than the header has, if it knows the type. Valkey has other types.
+		got, err := s.includeShard(ctx, shard, wanted, out)
+		if err == nil && wanted == node.ValkeyItems && got != version {
+			err = errors.New("a stream has begun to use XNACK or XADD IDMP, which the format of Valkey cannot hold: repeat the backup")
+		}
+		if err != nil {
 			return out.Bytes(), fmt.Errorf("shard %d: %w", shard, err)
 		}
 	}
 	return out.Bytes(), out.Finish()
 }
 
-// includeShard adds the dump of a shard. While the shard has no leader, it waits.
-func (s *Server) includeShard(ctx context.Context, shard int, out *rdb.Writer) error {
+// backupVersion asks shards for the version that their values need, and returns that of a backup.
+func (s *Server) backupVersion(ctx context.Context, shards []int) (version int, err error) {
+	version = rdb.Version
+	if !s.node.HoldsRecentValues() { // then other nodes may not know the question
+		return version, nil
+	}
+	for _, shard := range shards {
+		least, err := s.includeShard(ctx, shard, node.OnlyVersion, rdb.NewWriter(io.Discard, false))
+		if err != nil {
+			return 0, fmt.Errorf("shard %d: %w", shard, err)
+		}
+		version = max(version, least)
+	}
+	return s.node.DumpVersion(version), nil
+}
+
+// includeShard adds the dump of a shard, and returns its version. While the shard has no leader, it waits.
+func (s *Server) includeShard(ctx context.Context, shard int, wanted node.BackupPart, out *rdb.Writer) (version int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, backupLeader)
 	defer cancel()
+	request := binary.LittleEndian.AppendUint32(nil, uint32(shard))
+	if wanted != node.RedisItems {
+		request = append(request, byte(wanted))
+	}
 	for {
 		before := out.Bytes()
 		into := out.Include()
@@ -117,15 +160,15 @@ func (s *Server) includeShard(ctx context.Context, shard int, out *rdb.Writer) e
 		err := fmt.Errorf("no leader is known")
 		switch {
 		case here:
-			err = s.copyShard(shard, into)
+			err = s.copyShard(shard, wanted, into)
 		case address != "" && s.peers != nil:
-			err = s.peers.fetch(s.running, address, binary.LittleEndian.AppendUint32(nil, uint32(shard)), into)
+			err = s.peers.fetch(s.running, address, request, into)
 		}
 		if err == nil {
-			return into.Close()
+			return into.Version(), into.Close()
 		}
 		if out.Bytes() != before || !sleep(ctx, 100*time.Millisecond) {
-			return err
+			return 0, err
 		}
 	}
 }
@@ -134,8 +177,8 @@ func (s *Server) includeShard(ctx context.Context, shard int, out *rdb.Writer) e
 var errBacksUp = errors.New("another backup is under way")
 
 // copyShard writes the dump of a shard of which this node has a copy.
-func (s *Server) copyShard(shard int, w io.Writer) error {
-	return s.copyParts(func(to func(node.CutPart, func())) bool { return s.node.BackupShard(shard, to) }, w)
+func (s *Server) copyShard(shard int, wanted node.BackupPart, w io.Writer) error {
+	return s.copyParts(func(to func(node.CutPart, func())) bool { return s.node.BackupShardAs(shard, wanted, to) }, w)
 }
 
 // copyParts writes the dump that a function such as node.Node.BackupAll begins.
@@ -166,7 +209,7 @@ func (s *Server) copyParts(begin func(to func(node.CutPart, func())) bool, w io.
 }
 
 // A connection with the purpose peer.Copy carries one Request, and then a file in Answers. The file is the dump of the shard whose number is
-// in the Request, or a bundle about the node if the Request is a key for hashes. Each Answer begins with one of these bytes.
+// in the Request, from level 4 on perhaps with a node.BackupPart behind it, or a bundle about the node if the Request is a key for hashes. Each Answer begins with one of these bytes.
 const (
 	copyPart   = iota
 	copyEnd    // there is no more
@@ -183,7 +226,9 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 	to := &copySender{conn: conn}
 	switch {
 	case kind == peer.Request && len(request) == 4:
-		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), to)
+		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.RedisItems, to)
+	case kind == peer.Request && len(request) == 5 && node.BackupPart(request[4]) <= node.OnlyVersion:
+		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.BackupPart(request[4]), to)
 	case kind == peer.Request && len(request) == hashKey:
 		err = s.diagnose(s.running, to, request)
 	default:
@@ -195,14 +240,14 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 	return to.answer(copyEnd, nil)
 }
 
-func (s *Server) sendShard(shard int, to io.Writer) error {
+func (s *Server) sendShard(shard int, wanted node.BackupPart, to io.Writer) error {
 	if shard >= s.node.Layout().Shards {
 		return errors.New("there is no such shard")
 	}
 	if _, here := s.node.Leader(shard); !here {
 		return errors.New("the node does not lead the shard")
 	}
-	return s.copyShard(shard, to)
+	return s.copyShard(shard, wanted, to)
 }
 
 // copySender sends the parts of a dump as frames.

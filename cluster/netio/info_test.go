@@ -61,7 +61,7 @@ func TestInfoCountsTheKeys(t *testing.T) { // seed:C10
 		n.ask(strings.Fields(args)...)
 	}
 	text := n.ask("INFO", "keyspace", "stats")
-	assert.Regexp(t, `\r\ndb0:keys=2,expires=1,avg_ttl=(999\d{6}|1000000000)\r\ndb7:keys=2,expires=0,avg_ttl=0\r\n`, text)
+	assert.Regexp(t, `\r\ndb0:keys=2,expires=1,avg_ttl=(999\d{6}|1000000000),subexpiry=0\r\ndb7:keys=2,expires=0,avg_ttl=0,subexpiry=0\r\n`, text)
 	assert.Contains(t, text, "\r\nkeyspace_hits:1\r\nkeyspace_misses:1\r\n")
 	n.ask("FLUSHALL")
 	assert.NotContains(t, n.ask("INFO", "keyspace"), "db")

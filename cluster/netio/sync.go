@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"duva/cluster/node"
-	"duva/persist/rdb"
 )
 
 // The reply to SYNC has one of two forms. After an error in the middle the connection ends early, which redis-cli reports.
@@ -91,12 +90,6 @@ func (s *Server) writeSync(ask node.Sync, w io.Writer) error {
 			led = append(led, shard)
 		}
 	}
-	out := rdb.NewWriter(w, true)
-	out.Write(s.node.BackupHeader())
-	for _, shard := range led {
-		if err := s.includeShard(s.running, shard, out); err != nil {
-			return fmt.Errorf("shard %d: %w", shard, err)
-		}
-	}
-	return out.Finish()
+	_, err := s.writeShards(s.running, led, w)
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
+	"duva/persist/rdb"
 	"duva/resp"
 )
 
@@ -94,6 +95,8 @@ func adapt(writes []origin.Write, line *config.Origin) (refused int, err error) 
 			w.Fields, w.Keep = nil, false
 		case !w.Delete && w.Value == nil && (w.Fields == nil || types == "strings"):
 			return i, origin.Refused{Reason: line.Pattern + " can have " + types + " only"}
+		case rdb.HasFieldDeadlines(w.Dump):
+			return i, origin.Refused{Reason: cache.RefusedFieldDeadlines}
 		default:
 			w.Dump = nil
 		}

@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/config"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
 	"duva/resp"
@@ -146,6 +147,7 @@ func (a *dumpSaver) begin(m beginDump) {
 	if d.err == nil {
 		d.out = rdb.NewWriter(d.file, cfg.RDBChecksum)
 		d.buf = d.head(d.buf, &m)
+		d.setVersion(a.node.DumpVersion(m.cut.Version()))
 		d.write()
 	}
 	for o := range owners {
@@ -170,6 +172,25 @@ func (d *dumping) head(b []byte, m *beginDump) []byte {
 		}
 	}
 	return b
+}
+
+// DumpVersion returns the version of a dump or backup by the setting dump-format. least is the lowest version of Redis that holds
+// its values.
+func (n *Node) DumpVersion(least int) int {
+	switch {
+	case least == rdb.Version || n.Config().DumpFormat != config.FormatValkey:
+		return least
+	case least > rdb.VersionExpiring:
+		n.ports.Logger.Warn("the dump has the format of Redis despite dump-format valkey: Valkey cannot hold streams that use XNACK or XADD IDMP")
+		return least
+	}
+	return rdb.VersionValkey
+}
+
+// setVersion sets the version of the file. Its header must still be in buf.
+func (e *encoding) setVersion(version int) {
+	rdb.SetVersion(e.buf, version)
+	e.enc.Valkey = version == rdb.VersionValkey
 }
 
 // Names of the fields that identify the history of a dump.

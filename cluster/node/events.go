@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/actor"
 	"duva/cache"
@@ -21,10 +22,22 @@ func (completed) toNode() {}
 
 // setEvents makes the keyspace collect the events that notify-keyspace-events selects. The caller holds the tokens of all
 // shard actors.
-func (n *Node) setEvents(e config.Events) {
-	classes := cache.EventClass(e) & cache.EveryEvent
-	if e&(config.ByKey|config.ByName) == 0 {
-		classes = 0
+func (n *Node) setEvents(cfg *config.Config) {
+	classes := cache.EventClass(cfg.Events) & cache.EveryEvent
+	if cfg.MoreEvents&config.EventOverwritten != 0 {
+		classes |= cache.EventOverwritten
+	}
+	if cfg.MoreEvents&config.EventTypeChanged != 0 {
+		classes |= cache.EventTypeChanged
+	}
+	if cfg.Events&(config.ByKey|config.ByName) == 0 {
+		classes &= cache.EventHash // only these have other channels
+		if cfg.MoreEvents&config.FieldChannels == 0 {
+			classes = 0
+		}
+	}
+	if classes&cache.EventHash != 0 && cfg.MoreEvents&config.FieldChannels != 0 {
+		classes |= cache.EventFields
 	}
 	n.all.Notify(classes)
 }
@@ -55,7 +68,8 @@ func (n *Node) complete(done *actor.Join, events bool) {
 
 // publishEvents publishes events to the subscribers of this node. In a cluster, clients subscribe on each master.
 func (a *nodeActor) publishEvents(events []cache.Event) {
-	which := a.node.Config().Events
+	cfg := a.node.Config()
+	which := cfg.Events
 	for _, e := range events {
 		switch e.Message {
 		case cache.PlainMessage:
@@ -72,5 +86,26 @@ func (a *nodeActor) publishEvents(events []cache.Event) {
 		if which&config.ByName != 0 {
 			a.channels.publish("__keyevent@"+db+"__:"+e.Name, []byte(e.Key))
 		}
+		if e.Fields != "" {
+			a.publishFields(&e, db, cfg.MoreEvents)
+		}
+	}
+}
+
+// publishFields publishes an event of a hash on the channels that name its fields.
+func (a *nodeActor) publishFields(e *cache.Event, db string, which config.MoreEvents) {
+	if which&config.FieldsByKey != 0 {
+		a.channels.publish("__subkeyspace@"+db+"__:"+e.Key, []byte(e.Name+"|"+e.Fields))
+	}
+	if which&config.FieldsByName != 0 {
+		a.channels.publish("__subkeyevent@"+db+"__:"+e.Name, []byte(strconv.Itoa(len(e.Key))+":"+e.Key+"|"+e.Fields))
+	}
+	if which&config.FieldsByField != 0 && !strings.Contains(e.Key, "\n") { // the name of the channel would be ambiguous
+		for field := range e.EachField() {
+			a.channels.publish("__subkeyspaceitem@"+db+"__:"+e.Key+"\n"+field, []byte(e.Name))
+		}
+	}
+	if which&config.FieldsByBoth != 0 {
+		a.channels.publish("__subkeyspaceevent@"+db+"__:"+e.Name+"|"+e.Key, []byte(e.Fields))
 	}
 }

@@ -67,6 +67,7 @@ var metrics = []metric{
 	{"instantaneous_input_kbps", "instantaneous_input_kbps", gauge, "Kilobytes received per second, recently"},
 	{"instantaneous_output_kbps", "instantaneous_output_kbps", gauge, "Kilobytes sent per second, recently"},
 	{"expired_keys", "expired_keys_total", counter, "Keys expired"},
+	{"expired_subkeys", "expired_subkeys_total", counter, "Fields of hashes expired"},
 	{"evicted_keys", "evicted_keys_total", counter, "Keys evicted because of maxmemory"},
 	{"evicted_clients", "evicted_clients_total", counter, "Clients disconnected because of maxmemory-clients"},
 	{"keyspace_hits", "keyspace_hits_total", counter, "Reads that found their key"},

@@ -47,6 +47,16 @@ func (l *fetches) Entire(k *cache.Key) bool {
 	return line >= 0 && isEntire(l.actor.node.origins[line].line)
 }
 
+// Lasting implements cache.FieldGuard.
+func (l *fetches) Lasting(c *cache.Call) bool {
+	n := l.table.Line(c.Keys[0].Bytes)
+	if n < 0 {
+		return false
+	}
+	line := l.actor.node.origins[n].line
+	return line.Writes() && line.Types() != config.AllTypes && origin.ExpiresFields(c.Cmd.Name, c.Args)
+}
+
 // anyEntire reports whether Entire is true for a key of a call: BLMOVE may name it second.
 func (l *fetches) anyEntire(c *cache.Call) bool {
 	return l.entire && slices.ContainsFunc(c.Keys, func(k cache.Key) bool { return l.Entire(&k) })
@@ -226,12 +236,15 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		if !ok {
 			fault = "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
 		}
+		if o.actor.fetches.Lasting(call) {
+			fault = cache.Lasting.Fault(call)
+		}
 		fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
 		for _, k := range changed {
 			if at, known := u.places[string(k.Bytes)]; known {
 				of := &u.keys[at]
 				of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
-				of.emptied = call.Cmd.Name == "hdel"
+				of.emptied = origin.DeletesFields(call.Cmd.Name)
 				fields = nil // a call may report its key several times
 			}
 		}
@@ -256,6 +269,8 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			w.Dump, w.Deadline = v.Payload, v.Deadline
 		case v.Text == nil && (v.Fields == nil || types == "strings"):
 			fault = "ORIGIN refused: " + line.Pattern + " can have " + types + " only"
+		case v.ExpiringFields:
+			fault = cache.Lasting.Fault(u.first)
 		case v.Deadline == 0:
 			v.Deadline = new(origin.Found).Deadline(line, now, o.actor.node.sys.Uint64())
 		case v.Deadline == k.deadline:

@@ -84,7 +84,8 @@ func (n *Node) apply(cfg *config.Config) {
 	n.tally.Track(cfg.LatencyTracking)
 	n.setMemory(cfg)
 	n.setTracking(cfg)
-	n.setEvents(cfg.Events)
+	n.setEvents(cfg)
+	n.all.SetValkeyDumps(cfg.DumpFormat == config.FormatValkey)
 	n.setScripts(cfg)
 	n.nodeActor.dropShardChannels() // redirect may have changed
 	n.nodeActor.guardWrites()

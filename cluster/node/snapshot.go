@@ -37,7 +37,18 @@ type snapshot struct {
 
 	backlogs []backlogImage // that are not in a part yet
 	backup   bool           // see BackupShard
+	wanted   BackupPart     // of a backup of one shard
+	begun    bool           // the header has its version
 }
+
+// BackupPart says which form of a shard's dump the backup of all shards needs.
+type BackupPart uint8
+
+const (
+	RedisItems  BackupPart = iota // the dump in the format of Redis
+	ValkeyItems                   // the dump in the format of Valkey, if its values allow that
+	OnlyVersion                   // a dump without items, which has the version that RedisItems would have
+)
 
 func (*snapshot) toSaver() {}
 
@@ -62,8 +73,14 @@ func (n *Node) CutShard(shard int, to func(part CutPart, next func())) {
 // the time, and the index of the last entry of the shard's log, and it has no state of the log. BackupShard returns false, and nothing
 // follows, if another backup is under way on this node.
 func (n *Node) BackupShard(shard int, to func(part CutPart, next func())) bool {
+	return n.BackupShardAs(shard, RedisItems, to)
+}
+
+// BackupShardAs is BackupShard for any form of the dump.
+func (n *Node) BackupShardAs(shard int, wanted BackupPart, to func(part CutPart, next func())) bool {
 	s := n.newBackup(shard, to)
 	if s != nil {
+		s.wanted, s.slice.abandon = wanted, wanted == OnlyVersion
 		n.cutShard(s)
 	}
 	return s != nil
@@ -82,10 +99,14 @@ func (n *Node) newBackup(shard int, to func(part CutPart, next func())) *snapsho
 	}}
 }
 
-// BackupHeader returns the beginning of a file that includes the dumps of all shards. It has the libraries of functions.
+// BackupHeader returns the beginning of a file that includes the dumps of all shards. It has the libraries of functions, and
+// rdb.Version.
 func (n *Node) BackupHeader() []byte {
 	return appendLibraries(rdb.AppendHeader(nil, DumpHeader(n.sys.NowMillis())), new(rdb.Encoder), n.Libraries())
 }
+
+// HoldsRecentValues reports whether the level in force allows values that a dump of rdb.Version cannot hold.
+func (n *Node) HoldsRecentValues() bool { return n.level() >= markedLevel }
 
 // AuxVersion is the name of the field with Version in the header of a dump. The dumps of Redis have none.
 const AuxVersion = "duva-version"
@@ -136,9 +157,25 @@ func (s *snapshot) Write(b []byte) (int, error) {
 
 // resume encodes the slice that a shard actor has filled.
 func (a *dumpSaver) resume(s *snapshot) {
+	if !s.begun {
+		s.begun = true
+		s.setVersion(a.versionOf(s))
+	}
 	s.state += s.slice.items.State()
 	s.items = s.slice.items.Cursor()
 	a.continues(s)
+}
+
+// versionOf returns the version of a snapshot whose cut has begun.
+func (a *dumpSaver) versionOf(s *snapshot) int {
+	switch least := s.slice.cut.Version(); {
+	case s.backup && s.shard == Whole:
+		return a.node.DumpVersion(least)
+	case s.wanted == ValkeyItems && least <= rdb.VersionExpiring:
+		return rdb.VersionValkey
+	default:
+		return least
+	}
 }
 
 // continues encodes items until a part is complete, and passes it to the replica. If it needs more items, it asks the

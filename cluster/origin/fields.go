@@ -1,6 +1,10 @@
 package origin
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+	"strconv"
+)
 
 // FieldsOf returns the fields of a hash that a command sets or deletes. args are those of the command, with its name first. ok is false
 // if the command may change the value in another way.
@@ -14,9 +18,59 @@ func FieldsOf(command string, args [][]byte) (fields [][]byte, ok bool) {
 		for _, field := range args[2:] {
 			fields = append(fields, slices.Clone(field))
 		}
-	case "expire", "pexpire", "expireat", "pexpireat":
+	case "hsetex", "hgetdel":
+		_, list := cutFields(command, args)
+		for i := 0; i < len(list); i += fieldWidth(command) {
+			fields = append(fields, slices.Clone(list[i]))
+		}
+	case "hpersist", "hgetex", "expire", "pexpire", "expireat", "pexpireat":
 	default:
 		return nil, false
 	}
 	return fields, true
+}
+
+// DeletesFields reports whether a command changes a hash only by deleting some of its fields.
+func DeletesFields(command string) bool { return command == "hdel" || command == "hgetdel" }
+
+// ExpiresFields reports whether a command gives deadlines to fields of a hash. A table cannot have them: after a deadline the next write
+// would set the column to NULL.
+func ExpiresFields(command string, args [][]byte) bool {
+	switch command {
+	case "hexpire", "hpexpire", "hexpireat", "hpexpireat":
+		return true
+	case "hsetex", "hgetex":
+		options, _ := cutFields(command, args)
+		return slices.ContainsFunc(options, func(o []byte) bool { return isWord(o, "ex", "px", "exat", "pxat") })
+	}
+	return false
+}
+
+// fieldWidth returns the number of arguments for each field behind the word FIELDS.
+func fieldWidth(command string) int {
+	if command == "hsetex" {
+		return 2
+	}
+	return 1
+}
+
+// cutFields divides the arguments behind the key into the options, and the list behind "FIELDS count". Both are empty if the arguments are
+// wrong.
+func cutFields(command string, args [][]byte) (options, list [][]byte) {
+	args = args[2:]
+	at := slices.IndexFunc(args, func(arg []byte) bool { return isWord(arg, "fields") })
+	if at < 0 || at+1 == len(args) {
+		return nil, nil
+	}
+	list = args[at+2:]
+	n, err := strconv.Atoi(string(args[at+1]))
+	if err != nil || n < 0 || n > len(list)/fieldWidth(command) {
+		return nil, nil
+	}
+	n *= fieldWidth(command)
+	return slices.Concat(args[:at], list[n:]), list[:n]
+}
+
+func isWord(arg []byte, words ...string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return bytes.EqualFold(arg, []byte(word)) })
 }

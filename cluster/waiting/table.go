@@ -26,7 +26,8 @@ type Watch struct {
 	client  int64
 	db      int
 	key     cache.Key
-	existed bool // when the client began to watch the key
+	until   cache.Millis // when the next field of its hash expires
+	existed bool         // when the client began to watch the key
 	touched bool
 }
 
@@ -45,7 +46,7 @@ func (t *Table) Watch(client int64, db int, key *cache.Key, now cache.Millis) *W
 	if slices.ContainsFunc(t.watched[at], func(w *Watch) bool { return w.client == client }) {
 		return nil
 	}
-	w := &Watch{table: t, client: client, db: db, key: *key, existed: t.space.Exists(db, key, now)}
+	w := &Watch{table: t, client: client, db: db, key: *key, existed: t.space.Exists(db, key, now), until: t.space.NextFieldDeadline(db, key, now)}
 	w.key.Bytes = bytes.Clone(key.Bytes)
 	t.watched[at] = append(t.watched[at], w)
 	t.len++
@@ -68,9 +69,9 @@ func (t *Table) Unwatch(w *Watch) {
 	t.watched[at] = slices.Delete(all, i, i+1)
 }
 
-// Touched reports whether the key has changed since the client began to watch it, or has expired by now.
+// Touched reports whether the key has changed since the client began to watch it, or it or one of its fields has expired by now.
 func (w *Watch) Touched(now cache.Millis) bool {
-	return w.touched || w.existed && !w.table.space.Exists(w.db, &w.key, now)
+	return w.touched || now >= w.until || w.existed && !w.table.space.Exists(w.db, &w.key, now)
 }
 
 // Hash returns the hash of the key: see cache.Key.
