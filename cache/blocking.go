@@ -233,7 +233,7 @@ func (s *Space) KindOf(db int, k *Key, now Millis) (kind Kind, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	return it.kind(), true
+	return it.kind().named(), true
 }
 
 // noEntries replies that no stream has new entries for XREAD or XREADGROUP. If its client waits, it waits for entries behind the present

@@ -113,7 +113,7 @@ var generalCommands = []Command{
 	{Name: "renamenx", Syntax: "key newkey", Flags: Write | Fast, Renames: true, KeyAccess: "RW access delete|OW insert", Run: runRenameNX,
 		Group: "generic", Since: "1.0.0", Complexity: "O(1)", Summary: "Renames a key if the new name does not exist"},
 	{Name: "restore", Syntax: "key ttl:integer serialized-value:string [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency:integer]",
-		Long: true, Flags: Write | DenyOOM, Categories: CategoryKeyspace | CategoryDangerous, KeyAccess: "OW update", Run: runRestore,
+		Long: true, Flags: Write | DenyOOM, Categories: CategoryKeyspace | CategoryDangerous, KeyAccess: "OW update", OptionLevel: restoreLevel, Run: runRestore,
 		Group: "generic", Since: "2.6.0", Complexity: "O(N) where N is the length of the value", Summary: "Creates a key from a value that DUMP returned, here or in Redis"},
 	{Name: "scan", Syntax: "cursor [MATCH pattern] [COUNT count] [TYPE type]", Flags: ReadOnly, Scope: ScopeWalk, Walk: walkScan, Run: RunWalk,
 		Group: "generic", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the keys of the database",

@@ -312,9 +312,8 @@ func (p *patternLookup) find(pattern, element []byte) (value []byte, ok bool) {
 	p.c.missed = missed
 	switch {
 	case !found:
-	case field != nil && it.kind() == KindHash:
-		v := it.container()
-		return v.AsHash().Get(field)
+	case field != nil && it.kind().named() == KindHash:
+		return it.field(p.c, field)
 	case field == nil && it.kind() == KindString:
 		if value = it.shared(); value != nil {
 			p.stays = true

@@ -236,7 +236,7 @@ func (w *Walk) Step(s *Space) {
 			w.found++
 			return
 		}
-		if (w.only == anyKind || w.only == int(it.kind())) && w.globs.Match(key) {
+		if (w.only == anyKind || w.only == int(it.kind().named())) && w.globs.Match(key) {
 			w.found++
 			w.reply.Bulk(key)
 		}

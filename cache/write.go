@@ -35,10 +35,10 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	d := s.shards[k.Shard].need(db)
 	d.st.changes++
 	pn, i, ok := d.find(k.Hash, k.Bytes)
-	if d.st.notify != 0 {
+	if d.st.notify != 0 || d.expiringHashes != 0 {
 		expired := ok && d.item(pn, i).due(c.Now)
 		if expired {
-			s.eventIn(c, db, k, EventExpired, "expired")
+			s.lapsed(c, db, k, d.item(pn, i))
 		}
 		if !ok || expired {
 			s.eventIn(c, db, k, EventNew, "new")
@@ -48,6 +48,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 		d.touch(pn)
 		if it := d.item(pn, i); it.kind() != KindString {
 			d.st.containers.discard(d.st.value(it.s))
+			it.disown()
 		}
 		d.setValue(pn, i, k.Bytes, v)
 	} else {
@@ -55,6 +56,9 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 		place := d.item(pn, i).s
 		r, flags := d.st.newRecord(k.Bytes, v)
 		place.ref, place.meta = r, flags
+	}
+	if v.flags&metaKind != 0 {
+		d.item(pn, i).adopt()
 	}
 	place := d.item(pn, i).s
 	switch {
@@ -264,13 +268,12 @@ func (s *Space) delete(c *Call, k *Key) (existed bool) {
 
 // drop deletes the item of a key.
 func (s *Space) drop(c *Call, k *Key, it item) {
-	d, expired := it.d, it.due(c.Now)
+	d := it.d
+	if it.due(c.Now) && s.lapsed(c, c.DB, k, it) {
+		d.st.expired++
+	}
 	d.remove(it.pn, it.i)
 	d.st.changes++
-	if expired {
-		d.st.expired++
-		s.event(c, k, EventExpired, "expired")
-	}
 	s.changed(c, k)
 }
 
@@ -346,7 +349,7 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 	it.d.touch(it.pn) // a cut may note a view in the value
 	s.put(c, toDB, to, value{b: it.d.st.value(it.s), flags: it.s.meta & (metaKind | metaRaw)}, it.deadline())
 	it, _ = s.find(c, from) // put may have moved it
-	it.s.meta &^= metaKind  // its elements belong to the other key now
+	it.disown()             // its elements belong to the other key now
 	s.remove(c, from)
 	return true
 }

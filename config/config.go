@@ -68,6 +68,7 @@ type Config struct {
 
 	StopWrites     bool // refuse writes after a failed dump
 	RDBCompression bool
+	DumpFormat     string // FormatRedis or FormatValkey
 	RDBChecksum    bool
 	KeyLoadDelay   int // microseconds for each key; -n: 1 microsecond for n keys
 
@@ -129,7 +130,8 @@ type Config struct {
 	TTL                 time.Duration // a peer is dead after this time without a message
 	ReplaceAfter        time.Duration
 	ShutdownDelay       time.Duration
-	Events              Events // of keyspace notifications
+	Events              Events     // of keyspace notifications
+	MoreEvents          MoreEvents // of the same setting
 	Reads               Reads
 	Redirect            Redirect
 

@@ -312,6 +312,10 @@ func (s *Setting) put(c *Config, value any) {
 		change.applyTo(s.field(c).(*OutputLimits))
 		return
 	}
+	if l, ok := value.(letters); ok {
+		c.Events, c.MoreEvents = l.events, l.more
+		return
+	}
 	to := reflect.ValueOf(s.field(c)).Elem()
 	to.Set(reflect.ValueOf(value).Convert(to.Type()))
 }
@@ -344,6 +348,8 @@ func (s *Setting) text(c *Config) string {
 		return join(*p, "\n", User.line)
 	case *[]SavePoint:
 		return join(*p, " ", SavePoint.String)
+	case *Events:
+		return letters{*p, c.MoreEvents}.String()
 	case fmt.Stringer:
 		return p.String()
 	default:

@@ -150,6 +150,7 @@ func infoStats(a *nodeActor, w *facts) {
 	w.zeros("sync_full", "sync_partial_ok", "sync_partial_err")
 	w.add("client_query_buffer_limit_disconnections", a.node.queryDisconnects.Load()-base.queryDisconnects)
 	w.add("client_output_buffer_limit_disconnections", a.node.outputDisconnects.Load()-base.outputDisconnects)
+	w.add("expired_subkeys", w.stats.ExpiredFields)
 	w.add("expired_keys", w.stats.Expired)
 	w.add("expire_cycle_cpu_milliseconds", (w.shards.swept - base.swept).Milliseconds())
 	w.add("evicted_keys", w.stats.Evicted)
@@ -227,7 +228,7 @@ func (w *facts) fromCluster(a *nodeActor, section string) {
 func infoKeyspace(_ *nodeActor, w *facts) {
 	for i := range w.stats.Databases {
 		if db := &w.stats.Databases[i]; db.Keys > 0 {
-			w.add(fmt.Sprintf("db%d", i), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d", db.Keys, db.Expires, db.AverageTTL(w.now.UnixMilli())))
+			w.add(fmt.Sprintf("db%d", i), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d,subexpiry=%d", db.Keys, db.Expires, db.AverageTTL(w.now.UnixMilli()), db.ExpiringHashes))
 		}
 	}
 }
