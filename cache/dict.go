@@ -29,7 +29,7 @@ type dict struct {
 	keys      int
 	expires   int    // keys with a deadline
 	deadlines uint64 // sum of the deadlines, modulo 2^64
-	census
+	recentValues
 }
 
 // maxDepth limits the directory to 2^26 entries of 4 bytes. Only if 124 keys agree in 26 bits of a keyed hash would

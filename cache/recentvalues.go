@@ -2,15 +2,15 @@ package cache
 
 import "duva/persist/rdb"
 
-// census counts the values of a dict that a dump of rdb.Version cannot hold. The header of a file comes first, so the version has to be
+// recentValues counts the values of a dict that a dump of rdb.Version cannot hold. The header of a file comes first, so the version has to be
 // known before the values are read.
-type census struct {
+type recentValues struct {
 	expiringHashes  int // in which a field has a deadline
 	extendedStreams int // that have had state of XNACK or XADD IDMP; metaRaw marks them
 }
 
 // version returns the lowest version of a dump that holds the values.
-func (n census) version() int {
+func (n recentValues) version() int {
 	switch {
 	case n.extendedStreams > 0:
 		return rdb.VersionExtended
@@ -20,7 +20,7 @@ func (n census) version() int {
 	return rdb.Version
 }
 
-// count adds the value of an item to the census of its dict if sign is 1, and removes it if sign is -1.
+// count adds the value of an item to the recentValues of its dict if sign is 1, and removes it if sign is -1.
 func (it item) count(sign int) {
 	switch it.kind() {
 	case KindStream:
