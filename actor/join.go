@@ -80,9 +80,7 @@ func (j *Join) WaitLong() bool { return j.Ready() || j.wait(0) }
 // is not, the owner calls OnZero.
 func (j *Join) Ready() bool {
 	if j.sys != nil {
-		if b := j.sys.takeReady(); b != nil {
-			b.drain(false)
-		}
+		j.sys.runReady()
 	}
 	return j.complete()
 }

@@ -64,7 +64,7 @@ func (s *System) follow(b *mailbox) {
 }
 
 // takeReady returns the first mailbox that TellNext has made ready, with its token, or nil if there is none. If there are
-// several, workers run the others at the same time.
+// several, workers run the others at the same time. During a batch they stay ready instead.
 func (s *System) takeReady() *mailbox {
 	if s.ready.Load() == nil {
 		return nil
@@ -73,14 +73,18 @@ func (s *System) takeReady() *mailbox {
 	for b != nil && b.link != nil {
 		other := b
 		b, other.link = other.link, nil
-		s.workers.start(other)
+		if s.Batching() {
+			s.follow(other)
+		} else {
+			s.workers.start(other)
+		}
 	}
 	return b
 }
 
 // handOverReady passes the mailboxes that TellNext has made ready to workers.
 func (s *System) handOverReady() {
-	if b := s.takeReady(); b != nil {
+	for b := s.takeReady(); b != nil; b = s.takeReady() {
 		s.workers.start(b)
 	}
 }

@@ -39,6 +39,7 @@ type System struct {
 	clock   func() time.Time // nil: time.Now
 
 	workers workers
+	batches batches
 
 	makeYielder sync.Once
 	yielder     *yielder

@@ -13,7 +13,7 @@ func After[M any](s *System, d time.Duration, r Ref[M], m M) (stop func()) {
 		cancel := s.sched.After(d, fire)
 		return func() { cancel() }
 	}
-	t := time.AfterFunc(d, func() { growStack(0); fire() })
+	t := time.AfterFunc(d, func() { growStack(0); s.rescueBatch(); fire() })
 	return func() { t.Stop() }
 }
 

@@ -1,6 +1,9 @@
 package actor
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // workers are goroutines without work. They keep their stacks: a new goroutine would begin with a small one, and copy it
 // several times until the turns of an actor fit.
@@ -8,6 +11,9 @@ type workers struct {
 	mu      sync.Mutex
 	idle    []worker // the last one has worked most recently
 	stopped bool
+
+	started atomic.Uint64 // counts the calls of start
+	busy    atomic.Int32  // workers that have an actor to run
 }
 
 // worker is the channel on which an idle goroutine waits for its next actor. It has room for one. Closing it ends the goroutine.
@@ -18,6 +24,8 @@ const idleMax = 16
 
 // start makes a worker run the messages of b, whose token the caller passes on.
 func (w *workers) start(b *mailbox) {
+	w.started.Add(1)
+	w.busy.Add(1)
 	w.mu.Lock()
 	n := len(w.idle)
 	if n == 0 {
@@ -35,6 +43,7 @@ func (w *workers) run(b *mailbox) {
 	var one worker
 	for b != nil {
 		b.drain(true)
+		w.busy.Add(-1)
 		if one = w.rest(one); one == nil {
 			return
 		}
