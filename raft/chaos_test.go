@@ -133,6 +133,9 @@ func chaosConfig(r *rand.Rand) Options {
 	if r.IntN(3) == 0 {
 		c.Whims = Whims(r.IntN(16))
 	}
+	if r.IntN(2) == 0 {
+		c.Lag, c.Frugal, c.Announce = Time(1+r.IntN(10))*Millisecond, true, r.IntN(2) == 0
+	}
 	return c
 }
 

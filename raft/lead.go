@@ -15,6 +15,9 @@ type leadership struct {
 	reached  Index // the commit index at progress
 	progress Time  // the latest heartbeat at which the commit index had risen, or all entries were committed
 
+	catchUpAt Time // when the spares get what is withheld from them; 0: nothing is
+	caughtUp  Time // when they last did
+
 	offerAt Time // while the disk is full: when the leader next offers the leadership to another voter
 	noLease bool // TimeoutNow was sent in this term: another leader may be elected at any moment
 }
@@ -59,6 +62,9 @@ func (m *Machine) wakeLeader() {
 		m.resign()
 	case m.disk.full && m.now >= m.lead.offerAt && m.settled() && !m.transfer.active:
 		m.offer()
+	}
+	if m.role == Leader && m.lead.catchUpAt != 0 && m.now >= m.lead.catchUpAt {
+		m.catchUp()
 	}
 	if m.role == Leader && m.now >= m.lead.nextBeat {
 		m.beat()
@@ -114,25 +120,32 @@ func (m *Machine) beat() {
 		idle = idle && (p.match == m.log.last || p.lost || p.roundSent+m.cfg.ElectionMax < m.now) // a dead peer is served from the log later
 	}
 	m.nudgeTarget(true)
-	m.beginRound()
+	m.beginRound(true)
 	if idle {
 		m.relax()
 	}
 }
 
-// beginRound sends a heartbeat to every peer. The answers of a majority confirm that this replica still led when the
-// round was sent.
-func (m *Machine) beginRound() {
+// beginRound sends a heartbeat to every peer, but to the spares only if all is set. The answers of a majority confirm that this replica still
+// led when the round was sent.
+func (m *Machine) beginRound(all bool) {
 	l := &m.lead
 	l.round++
 	m.reads.look = true
 	l.sent[l.round%roundsKept] = m.now
 	for i := range l.peers {
-		p := &l.peers[i]
-		idle := len(m.reads.list) == 0 && p.match == m.log.last // nobody waits for the answer
-		m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: l.round, Commit: min(m.commit, p.match), Match: m.advertised(), Granted: idle}, 0)
+		if p := &l.peers[i]; all || !p.lag.spare {
+			m.sendRound(p)
+		}
 	}
 	m.countRounds()
+}
+
+// sendRound sends a heartbeat with the newest round.
+func (m *Machine) sendRound(p *peer) {
+	p.lag.round = m.lead.round
+	idle := len(m.reads.list) == 0 && p.match == m.log.last // nobody waits for the answer
+	m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: min(m.commit, p.match), Match: m.advertised(), Granted: idle}, 0)
 }
 
 // roundAnswered records that p has answered round r.

@@ -174,6 +174,9 @@ func (m *Machine) emit() {
 	m.advanceCommit()
 	m.leaveIfRemoved()
 	m.watchTransfer()
+	if m.role == Leader {
+		m.chooseSpares()
+	}
 	m.serveReads()
 	m.feedAll()
 	if m.role != Vacant && m.role != Halted && !m.snap.installing {
@@ -227,6 +230,8 @@ func (m *Machine) configAt(i Index) *Configuration {
 func (m *Machine) nextWake() Time {
 	at := min(m.unanswered.next, m.nextReadWake(), m.transfer.deadline())
 	switch {
+	case m.role == Leader && m.lead.catchUpAt != 0:
+		at = min(at, m.lead.nextBeat, m.lead.catchUpAt)
 	case m.role == Leader:
 		at = min(at, m.lead.nextBeat)
 	case m.role != Vacant && m.role != Halted:

@@ -36,6 +36,10 @@ type Options struct {
 	// clients wait until an entry is applied.
 	Announce bool
 
+	// Lag is the longest time for which a leader withholds messages from the followers that a majority does not need. 0: it serves all at once.
+	// It needs Frugal.
+	Lag Time
+
 	// Volatile makes a replica without a disk, which must never start again with its id. Its Saves are durable at once, and it emits only
 	// those that replace the state. It orders no loads. CacheBytes limits the entries that it keeps for silent peers.
 	Volatile     bool

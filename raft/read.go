@@ -121,7 +121,7 @@ func (m *Machine) serveReads() {
 func (m *Machine) startReadRound() {
 	l := &m.lead
 	if int(l.round-l.quorum) < m.cfg.RoundsMax && (m.reads.want > l.round || m.whim(WhimExtraRound)) {
-		m.beginRound()
+		m.beginRound(false)
 	}
 }
 
@@ -202,6 +202,7 @@ func (m *Machine) onReadIndex(msg *Message) {
 	if m.role != Leader || m.peer(msg.From) == nil || len(m.reads.list) >= m.cfg.ReadsMax {
 		return // the follower asks again
 	}
+	m.noteWaiting(m.peer(msg.From))
 	m.queueRead(read{from: msg.From, node: msg.Node, ask: msg.Round, life: msg.Life})
 }
 

@@ -226,7 +226,11 @@ func (m *Machine) onPeer(e *PeerEvent) {
 		return
 	}
 	for i := range m.lead.peers {
-		if p := &m.lead.peers[i]; m.role == Leader && p.node == e.Node {
+		switch p := &m.lead.peers[i]; {
+		case m.role != Leader || p.node != e.Node:
+		case e.Kind == PeerWaits:
+			m.noteWaiting(p)
+		default:
 			p.reconnect()
 		}
 	}

@@ -50,6 +50,7 @@ type peer struct {
 	rests bool     // the file could not be read: send nothing before the next probe
 
 	told Index // the last commit index that Options.Announce or an Append has sent
+	lag  lagging
 
 	// Only a volatile leader keeps these times.
 	heard Time // when it last answered, or became a peer
@@ -144,13 +145,14 @@ func (m *Machine) feedAll() {
 	}
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
-		for !p.lost && p.state != restoring && m.feed(p) {
+		for !p.lost && p.state != restoring && !m.withholds(p) && m.feed(p) {
 		}
+		m.repeatRound(p)
 		if p.state == restoring && !p.lost {
 			m.feedFile(p)
 		}
-		if commit := min(m.commit, p.match); m.cfg.Announce && commit > p.told && !p.lost {
-			p.told = commit
+		if commit := min(m.commit, p.match); m.cfg.Announce && commit > p.told && !p.lost && !m.withholdsCommit(p) {
+			p.told, p.lag.told = commit, m.now
 			m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: commit, Match: m.advertised(), Granted: true}, 0)
 		}
 	}
@@ -208,6 +210,9 @@ func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 	if p.state == probing {
 		p.waits = true
 		return
+	}
+	if p.lag.fed = m.now; p.flying == 0 {
+		p.lag.asked = m.now
 	}
 	p.next += Index(len(ents))
 	p.told = min(m.commit, p.next-1)
@@ -274,6 +279,9 @@ func (m *Machine) onAppendResp(msg *Message) {
 			p.flight[n] = last
 			n++
 		}
+	}
+	if n < p.flying {
+		p.lag.asked = m.now
 	}
 	if p.flying = n; msg.Match == m.log.last {
 		p.patience = 0

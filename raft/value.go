@@ -125,6 +125,7 @@ func (h *digest) ballot(b *ballot) {
 
 func (h *digest) lead(l *leadership) {
 	h.add(uint64(l.noop), uint64(l.since), uint64(l.nextBeat), uint64(l.round), uint64(l.quorum), uint64(l.quorumSent), uint64(l.reached), uint64(l.progress), uint64(l.offerAt), uint64(len(l.peers)))
+	h.add(uint64(l.catchUpAt), uint64(l.caughtUp))
 	h.flags(l.noLease)
 	for _, t := range l.sent {
 		h.add(uint64(t))
@@ -143,6 +144,8 @@ func (h *digest) peer(p *peer) {
 		h.add(uint64(i))
 	}
 	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit, p.again, p.full)
+	h.add(uint64(p.lag.fed), uint64(p.lag.told), uint64(p.lag.asked), uint64(p.lag.round), uint64(p.lag.late), uint64(p.lag.waited))
+	h.flags(p.lag.spare)
 	h.file(p.file)
 }
 
