@@ -30,7 +30,7 @@ const (
 
 	// Frames on the connection Data.
 
-	RaftData // any other Raft message
+	RaftData // any Raft message
 	Publish  // a message of a client for the subscribers on other nodes
 
 	Memory       // on the connection Beat: the quotas and needs of a node's shards, for nodes that know level 4
@@ -150,6 +150,9 @@ func (in *Input) Next() (kind Kind, body []byte, err error) {
 	in.lent = true
 	return kind, body, nil
 }
+
+// Awaited returns the length of the frame that is not complete yet, as far as it is known.
+func (in *Input) Awaited() int { return in.want }
 
 // Room returns memory for the next bytes of the connection, after Next has returned kind 0.
 func (in *Input) Room() []byte {

@@ -74,6 +74,18 @@ func QueueJoined(links Links, to raft.NodeID, kind Kind, begin, end []byte) {
 	}
 }
 
+// Gauge is implemented by Links that know whether frames have to wait.
+type Gauge interface {
+	// Congested reports whether the connection Data to a node is closed, or has long frames to send.
+	Congested(to raft.NodeID) bool
+}
+
+// Congested calls the method of a Gauge, or else returns false.
+func Congested(links Links, to raft.NodeID) bool {
+	g, ok := links.(Gauge)
+	return ok && g.Congested(to)
+}
+
 // Line carries WATCH and transactions of one client. They need a connection of their own, because their effects last from one command to
 // the next.
 type Line interface {
@@ -127,13 +139,25 @@ type Sender struct {
 
 // Send encodes m and queues it until Flush. The answer to an idle heartbeat waits for another message to the same node, or for
 // the next pulse: otherwise each idle node would wake the others once more for every heartbeat.
-func (s *Sender) Send(to raft.NodeID, m *raft.Message) {
+func (s *Sender) Send(to raft.NodeID, m *raft.Message) { s.send(to, kindOf(m), m) }
+
+// SendRoutine is Send for a short message that may use the connection Data, so that it shares a packet with entries. It does so unless that
+// connection is congested.
+func (s *Sender) SendRoutine(to raft.NodeID, m *raft.Message) {
+	if Congested(s.Links, to) {
+		s.Send(to, m)
+	} else {
+		s.send(to, RaftData, m)
+	}
+}
+
+func (s *Sender) send(to raft.NodeID, kind Kind, m *raft.Message) {
 	var end []byte
 	if s.buf, end = appendBegin(s.buf[:0], m); len(end) >= Shared {
-		QueueJoined(s.Links, to, kindOf(m), s.buf, end)
+		QueueJoined(s.Links, to, kind, s.buf, end)
 	} else {
 		s.buf = append(s.buf, end...)
-		s.Links.Queue(to, kindOf(m), s.buf)
+		s.Links.Queue(to, kind, s.buf)
 	}
 	if len(s.buf) >= Shared {
 		s.buf = nil

@@ -147,10 +147,15 @@ type driver struct {
 	hints    []raft.PeerEvent
 	received []*received
 	asking   []*group // the groups with calls
-	draining bool     // a drain is in the mailbox
+	draining bool     // a drain is on its way
 
-	in  raft.Input  // of the present Step
-	out raft.Output // of the present Step
+	unflushed              bool // Ports.Send may have kept messages
+	flushing               bool // a flushPeers is on its way
+	drainLater, flushLater postponable
+
+	in      raft.Input  // of the present Step
+	out     raft.Output // of the present Step
+	stepped raft.Time   // of the present Step
 
 	batch   *batch   // the Saves for the next flush; nil while the log actor has it
 	writing int      // size of the entries in the batch that the log actor has
@@ -259,6 +264,9 @@ func (d *driver) Receive(m message) {
 			d.drain()
 		}
 		return
+	case flushPeers:
+		d.flush()
+		return
 	case inspection:
 		m(d.reports())
 		return
@@ -270,8 +278,8 @@ func (d *driver) Receive(m message) {
 	}
 	if d.host.over() {
 		d.forget()
-	} else if !d.draining {
-		d.draining = d.ref.Tell(drain{})
+	} else {
+		d.drainSoon()
 	}
 }
 
@@ -325,9 +333,7 @@ func (d *driver) drain() {
 			d.groups[i].step(d.input(raft.InWake))
 		}
 	}
-	if f := d.host.opt.Ports.Flush; f != nil {
-		f() // the other nodes write the entries at the same time as this one
-	}
+	d.flushSoon()
 	d.input(raft.InWake) // an idle driver must not keep the last message in memory
 	d.handOver()
 	if d.changed || d.reportAt <= now {

@@ -34,6 +34,8 @@ type group struct {
 	reported raft.Seq // Saves up to here are durable, but the machine may not know it yet
 	saved    raft.Seq
 	held     []raft.Outgoing // messages that wait for the disk, in order
+	vital    raft.Time       // see vitalDue
+	giveAt   raft.Time       // see lingers
 
 	state    StateMachine
 	epoch    uint64 // counts the states of this group: raised when the state becomes void or a snapshot replaces it
@@ -105,7 +107,8 @@ func (g *group) step(in *raft.Input) {
 	}
 	d := g.driver
 	h, out := d.host, &d.out
-	g.m.Step(h.now(), in, out)
+	d.stepped = h.now()
+	g.m.Step(d.stepped, in, out)
 	d.due[g.place] = out.Wake
 	g.publish(&out.View)
 	if w := h.opt.Ports.Watch; w != nil {
@@ -121,7 +124,9 @@ func (g *group) step(in *raft.Input) {
 	for i := range out.Snap {
 		g.snapOrder(&out.Snap[i])
 	}
-	g.give()
+	if !g.lingers(in) {
+		g.give()
+	}
 	for _, l := range out.Load {
 		g.load(&loadOrder{group: g, after: l.After, bytes: l.Bytes, epoch: g.epoch, term: out.View.Term})
 	}
@@ -205,7 +210,12 @@ func (g *group) leave(o *raft.Outgoing) {
 	if w := g.driver.host.opt.Ports.Watch; w != nil {
 		w.Leaves(g.id, o)
 	}
-	g.driver.host.opt.Ports.Send(o.Node, &o.Message)
+	ports := &g.driver.host.opt.Ports
+	if g.driver.unflushed = true; ports.SendRoutine != nil && g.routine(&o.Message) {
+		ports.SendRoutine(o.Node, &o.Message)
+	} else {
+		ports.Send(o.Node, &o.Message)
+	}
 }
 
 // release sends the held messages whose Saves are durable, and continues snapshot tasks that waited for a Save.

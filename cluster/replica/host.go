@@ -71,6 +71,9 @@ type Ports struct {
 	// its entries and chunks, which never changes.
 	Send func(to raft.NodeID, m *raft.Message)
 
+	// SendRoutine replaces Send for short messages on which no leadership depends. They may wait behind entries. It may be nil.
+	SendRoutine func(to raft.NodeID, m *raft.Message)
+
 	// Flush is called after all messages of a turn have been passed to Send, which may keep them until then. Flush may
 	// be nil if Send does not do so.
 	Flush func()
@@ -295,6 +298,9 @@ func (h *Host) Leased(id raft.Group, applied raft.Index) bool {
 	until := raft.Time(g.lease.Load())
 	return until != 0 && uint64(applied) >= g.commit.Load() && h.now() < until
 }
+
+// Committed returns the commit index of a group as far as this node knows it.
+func (h *Host) Committed(id raft.Group) raft.Index { return raft.Index(h.find(id).commit.Load()) }
 
 // AuditView returns the present view of a group, which may be newer than the last Report. Only simulations may call it, between two steps.
 func (h *Host) AuditView(id raft.Group) raft.View { return h.find(id).view }

@@ -150,6 +150,9 @@ func drawFaults(r *rand.Rand, p *Plan) (f Faults) {
 	f.Drop, f.Duplicate, f.Slow, f.Reorder, f.Disconnect = upTo(200), upTo(200), upTo(100), r.IntN(2) == 0, upTo(200)
 	f.SyncMax = time.Duration([]int{100, 1000, 20_000}[r.IntN(3)]) * time.Microsecond
 	f.Drift = int64(upTo(100_000))
+	if p.Seed%2 == 0 {
+		p.Raft.Lag = 5 * raft.Millisecond
+	}
 	if p.Raft.Lease {
 		f.Drift = min(f.Drift, 4000) // so two clocks differ by less than Options.LeaseDrift
 	}

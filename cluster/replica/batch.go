@@ -1,0 +1,94 @@
+package replica
+
+import (
+	"duva/actor"
+	"duva/raft"
+)
+
+// A node that reads many sockets in one turn of its loop opens a batch: see actor.System.BeginBatch. The driver then drains once for all
+// inputs, and sends its messages at the very end, so that the answers of a quick disk leave in the same packets as the new entries.
+
+// postponable is a message of the driver to itself, which may wait for a stage of a batch.
+type postponable struct {
+	envelope actor.Envelope[message]
+	post     func()
+}
+
+// flushPeers makes the driver call Ports.Flush.
+type flushPeers struct{}
+
+func (flushPeers) toDriver() {}
+
+// postpone lets a message wait for a stage of an open batch, and reports whether there is one. The last message of p must have arrived.
+func (d *driver) postpone(p *postponable, stage actor.Stage, m message) bool {
+	if p.post == nil {
+		p.envelope.Message, p.post = m, func() { d.ref.Post(&p.envelope) }
+	}
+	return d.host.sys.Postpone(stage, p.post)
+}
+
+// drainSoon causes a drain, unless one is on its way.
+func (d *driver) drainSoon() {
+	d.draining = d.draining || d.postpone(&d.drainLater, actor.Decide, drain{}) || d.ref.Tell(drain{})
+}
+
+// flushSoon sends the messages that Ports.Send has kept: at once, so that the other nodes write the entries at the same time as this one, or
+// at the end of a batch.
+func (d *driver) flushSoon() {
+	if !d.unflushed || d.flushing {
+		return
+	}
+	if d.flushing = d.postpone(&d.flushLater, actor.Emit, flushPeers{}); !d.flushing {
+		d.flush()
+	}
+}
+
+func (d *driver) flush() {
+	d.flushing, d.unflushed = false, false
+	if f := d.host.opt.Ports.Flush; f != nil && !d.host.over() {
+		f()
+	}
+}
+
+// vitalPeriod is the time between two heartbeats, or their answers, that a group sends as vital messages.
+const vitalPeriod = 25 * raft.Millisecond
+
+// routine reports whether a message may take the way of the entries: see Ports.SendRoutine. Votes never do, nor the periodic heartbeats and
+// as many answers, on which the leadership depends.
+func (g *group) routine(m *raft.Message) bool {
+	d := g.driver
+	switch m.Kind {
+	case raft.MsgAppendResp, raft.MsgReadIndex, raft.MsgReadIndexResp:
+		return true
+	case raft.MsgHeartbeat:
+		return d.in.Kind != raft.InWake || !g.vitalDue(d.stepped)
+	case raft.MsgHeartbeatResp:
+		return !g.vitalDue(d.stepped)
+	}
+	return false
+}
+
+// vitalDue reports whether the Step at the time now is the first one in its vitalPeriod that asks.
+func (g *group) vitalDue(now raft.Time) bool {
+	if now/vitalPeriod != g.vital/vitalPeriod {
+		g.vital = now
+	}
+	return g.vital == now
+}
+
+// lingers reports whether a follower leaves its new entries for the next multiple of raft.Options.Lag, because many entries in one span cost
+// less. The driver then wakes the group at that time.
+func (g *group) lingers(in *raft.Input) bool {
+	d := g.driver
+	opt := &d.host.opt.Raft
+	streams := in.Kind == raft.InSaved || in.Kind == raft.InApplied || in.Kind == raft.InReceive && (in.Receive.Kind == raft.MsgAppend || in.Receive.Kind == raft.MsgHeartbeat)
+	if opt.Lag == 0 || opt.Announce || g.view.Role != raft.Follower || g.want <= g.given {
+		return false
+	}
+	if streams && d.stepped < g.giveAt {
+		d.due[g.place] = min(d.due[g.place], g.giveAt)
+		return true
+	}
+	g.giveAt = (d.stepped/opt.Lag + 1) * opt.Lag
+	return false
+}
