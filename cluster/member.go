@@ -52,25 +52,26 @@ type Member struct {
 	Node *node.Node
 	logs // implements the methods of node.Cluster that concern the logs of shards
 
-	sys      *actor.System
-	cfg      *config.Config
-	ports    Ports
-	log      *slog.Logger
-	links    *countedLinks
-	self     atomic.Pointer[peer.Identity]
-	view     atomic.Pointer[view.View]
-	obstacle atomic.Pointer[string]
-	clock    clock
-	origins  uint32                 // see hashOrigins
-	differs  atomic.Pointer[string] // the address of a member with other origins; "" or nil: there is none
-	ref      actor.Ref[memberMessage]
-	reign    atomic.Pointer[reign]          // of a replicated server; nil: no leader is known
-	linked   atomic.Bool                    // links is set
-	received atomic.Int64                   // messages of other nodes, for CLUSTER INFO
-	failed   atomic.Int64                   // see chronicle
-	outside  atomic.Int64                   // messages of other nodes that wait: see fromOutside
-	watch    atomic.Pointer[liveness.Watch] // nil: the node is no member yet
-	actor    *memberActor                   // for Audit
+	sys        *actor.System
+	cfg        *config.Config
+	ports      Ports
+	log        *slog.Logger
+	links      *countedLinks
+	self       atomic.Pointer[peer.Identity]
+	view       atomic.Pointer[view.View]
+	obstacle   atomic.Pointer[string]
+	clock      clock
+	origins    uint32                 // see hashOrigins
+	differs    atomic.Pointer[string] // the address of a member with other origins; "" or nil: there is none
+	ref        actor.Ref[memberMessage]
+	reign      atomic.Pointer[reign] // of a replicated server; nil: no leader is known
+	submitters submitters
+	linked     atomic.Bool                    // links is set
+	received   atomic.Int64                   // messages of other nodes, for CLUSTER INFO
+	failed     atomic.Int64                   // see chronicle
+	outside    atomic.Int64                   // messages of other nodes that wait: see fromOutside
+	watch      atomic.Pointer[liveness.Watch] // nil: the node is no member yet
+	actor      *memberActor                   // for Audit
 
 	ownUsers    *acl.Users  // those of the settings: see roster
 	ownsDefault atomic.Bool // see OwnsDefault
@@ -251,11 +252,12 @@ func (m *Member) options(founder raft.NodeID) replica.Options {
 	}
 	opt.Raft.Lease = true // for --reads lease, which CONFIG SET may choose at any time
 	opt.Raft.Announce = m.cfg.Replicated
+	opt.Raft.Lag = cmp.Or(opt.Raft.Lag, 5*raft.Millisecond)
 	opt.Origin = func(raft.Group) (raft.Point, bool) { return raft.Origin(1, founder), founder == self.Node }
 	sender := peer.Sender{Links: m.links}
 	opt.Ports = replica.Ports{
 		Disk: m.ports.Disk, Log: m.log, Clock: m.ports.Clock, Stop: m.ports.Stop,
-		Send: sender.Send, Flush: sender.Flush,
+		Send: sender.Send, SendRoutine: sender.SendRoutine, Flush: sender.Flush,
 		State: func(g raft.Group) replica.StateMachine {
 			if g == metaGroup {
 				return metaState{m}

@@ -218,6 +218,9 @@ func (l *countedLinks) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 	l.Links.Queue(to, kind, body)
 }
 
+// Congested implements peer.Gauge.
+func (l *countedLinks) Congested(to raft.NodeID) bool { return peer.Congested(l.Links, to) }
+
 // QueueJoined implements peer.Joiner.
 func (l *countedLinks) QueueJoined(to raft.NodeID, kind peer.Kind, begin, end []byte) {
 	l.sent.Add(1)

@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
+	"time"
 
 	"duva/cluster/node"
 	"duva/cluster/peer"
@@ -89,6 +92,38 @@ func (s submitter) Decline(to [20]byte, id uint64, end node.End) {
 	s.links.Send(to, peer.Declined, append(binary.LittleEndian.AppendUint64(nil, id), byte(end)))
 }
 
+// Committed implements node.Submitter.
+func (s submitter) Committed() uint64 {
+	if h := s.logs.host.Load(); h != nil {
+		return uint64(h.Committed(group(0)))
+	}
+	return 0
+}
+
+// submitters has the followers that have submitted entries in the present period.
+type submitters struct {
+	mu     sync.Mutex
+	period time.Duration
+	nodes  []raft.NodeID // at most all members
+}
+
+// waitingPeriod is the time after which the replicas learn again that clients of a follower wait.
+const waitingPeriod = 250 * time.Millisecond
+
+// noteWaiting makes the leader serve a follower at once, because its clients wait for their entries.
+func (m *Member) noteWaiting(follower raft.NodeID) {
+	s, h := &m.submitters, m.logs.host.Load()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if period := m.sys.Elapsed() / waitingPeriod; period != s.period {
+		s.period, s.nodes = period, s.nodes[:0]
+	}
+	if h != nil && !slices.Contains(s.nodes, follower) {
+		s.nodes = append(s.nodes, follower)
+		h.Peer(raft.PeerEvent{Kind: raft.PeerWaits, Node: follower})
+	}
+}
+
 // receiveSubmit handles a frame of the kind Submit or Declined.
 func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	if !m.cfg.Replicated || len(f.Body) <= 8 || !m.linked.Load() {
@@ -97,6 +132,7 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	number, rest := binary.LittleEndian.Uint64(f.Body), f.Body[8:]
 	switch end := node.End(rest[0]); {
 	case f.Kind == peer.Submit:
+		m.noteWaiting(from)
 		m.Node.Submitted(from, number, rest)
 	case end == node.Busy || end == node.DiskFull:
 		m.Node.Declined(number, end)

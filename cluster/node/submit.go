@@ -27,6 +27,9 @@ type Submitter interface {
 
 	// Decline tells that node that its entry will never be applied. end is Busy or DiskFull.
 	Decline(to [20]byte, id uint64, end End)
+
+	// Committed returns the commit index as far as this node knows it. Any goroutine may call it.
+	Committed() uint64
 }
 
 const (

@@ -59,10 +59,32 @@ func (a *shardActor) observe() {
 
 // watchKeys: WATCH key [key ...]. The caller holds the owners of the keys.
 func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
-	layout, bytes := a.node.layout, c.account.watches
+	n := a.node
+	if !n.Replicated() || n.replicated[0].index >= n.ports.Submitter.Committed() {
+		c.watch(call)
+		call.Reply.OK()
+		return
+	}
+	// A follower may have acknowledged a write that this leader has not applied yet. It is no change after the WATCH.
+	done, committed, until := c.laterOK(""), n.ports.Submitter.Committed(), n.sys.Elapsed()+submitPatience
+	var look func()
+	look = func() {
+		if n.replicated[0].index < committed && n.sys.Elapsed() < until {
+			new(actor.Hold).StartAfter(n.sys, firstLook, look, n.shardTokens()...)
+			return
+		}
+		c.watch(call)
+		done(nil)
+	}
+	new(actor.Hold).StartAfter(n.sys, 0, look, n.shardTokens()...)
+}
+
+// watch begins to watch the keys of a call. The caller holds their owners.
+func (c *Client) watch(call *cache.Call) {
+	layout, bytes := c.node.layout, c.account.watches
 	for i := range call.Keys {
 		k := &call.Keys[i]
-		owner := a.node.shards[layout.Owner(int(k.Shard))]
+		owner := c.node.shards[layout.Owner(int(k.Shard))]
 		if w := owner.watched.Watch(c.ID(), call.DB, k, call.Now); w != nil {
 			c.watches = append(c.watches, watch{w, owner.owner})
 			bytes += waiting.WatchBytes + 2*len(k.Bytes)
@@ -74,7 +96,6 @@ func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	c.charge(&c.account.watches, bytes)
 	c.public.watched.Store(int64(len(c.watches)))
-	call.Reply.OK()
 }
 
 // touched reports whether one of the watched keys has changed. The caller holds their owners.
