@@ -234,6 +234,10 @@ func (a *shardActor) receive(m shardMessage) {
 		a.replace(a.node.replicated[m.shard], m)
 	case installed:
 		a.installed(a.node.replicated[m.of.shard], m)
+	case collected:
+		s := a.node.replicated[m.shard]
+		s.gather.postponed = false
+		a.advance(s)
 	case gathered:
 		s := a.node.replicated[m.shard]
 		s.gather.timed = false
@@ -282,8 +286,9 @@ func (a *shardActor) order(s *replicated, r *request) {
 	if a.mayWait(s, r) {
 		return
 	}
-	s.add(r)
-	a.advance(s)
+	if s.add(r); !a.postpone(s) {
+		a.advance(s)
+	}
 }
 
 // advance proposes the next entry of a shard and asks for its next reads, if the front allows that. Then it runs or

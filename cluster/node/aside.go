@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"duva/cache/script"
+	"duva/config"
 )
 
 // News from a replica usually runs on the goroutine that reads the messages of another node. A script of seconds would cut this node off
@@ -14,6 +15,11 @@ import (
 func (a *shardActor) stepAside(shard int, m shardMessage) {
 	a.node.shardRefs[a.owner].Detach()
 	a.node.tellShard(shard, m)
+}
+
+// scriptsStepAside reports whether all scripts run on workers, because each waits for news from a replica.
+func (n *Node) scriptsStepAside() bool {
+	return n.replicated != nil && n.Config().Reads == config.ReadsLinearizable
 }
 
 // searchedBytes limits the search for scripts in a span. Waking a worker takes less time than a longer search.

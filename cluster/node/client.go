@@ -17,6 +17,7 @@ type Progress uint8
 const (
 	NeedInput Progress = iota // nothing to run: read more input, or close the connection if Closing
 	Running                   // a round is under way: call Wait, then Emit
+	Lengthy                   // only from StartBrief: the next round may take long, and Start begins it
 )
 
 // Client is one connection as the node sees it: its session, and the messages that carry its rounds to the actors.
@@ -37,6 +38,7 @@ type Client struct {
 	published uint32 // revision of the session that public.profile shows
 	account   account
 	stopped   bool // a pause or the lack of a leader has stopped the round under way
+	lengthy   bool // StartBrief has parsed a round, and has not begun it
 	plain     bool // the session was Plain when it had run all commands: see Sharing
 	long      bool // the last read or write was too long for a shared round
 	unwritten int  // see Unwritten
@@ -193,7 +195,16 @@ func (c *Client) Buffered() int { return c.sess.Buffered() }
 func (c *Client) ID() int64 { return c.sess.ID() }
 
 // Start parses the input into the next round and starts it, or continues a round that a pause has stopped.
-func (c *Client) Start() Progress {
+func (c *Client) Start() Progress { return c.start(false) }
+
+// StartBrief is Start for a driver that has other duties. It does not begin a round that may occupy its goroutine for long, such as a script.
+func (c *Client) StartBrief() Progress { return c.start(true) }
+
+func (c *Client) start(brief bool) Progress {
+	if c.lengthy {
+		c.lengthy = false
+		return c.begin(c.work)
+	}
 	if c.stopped {
 		return c.restart()
 	}
@@ -241,14 +252,25 @@ func (c *Client) Start() Progress {
 		case !c.Postponed():
 		case c.sess.Leaderless():
 			if !c.awaitLeader(routes, longestWait) {
-				return c.Start() // the routes have changed meanwhile
+				return c.start(brief) // the routes have changed meanwhile
 			}
 		case !c.node.pauses.postpone(c, c.sess.Paused()):
-			return c.Start() // the pause has changed meanwhile
+			return c.start(brief) // the pause has changed meanwhile
 		}
 		return NeedInput
 	case session.Replied:
 		w.round.Spend(c.node.sys.Elapsed() - began)
+		return Running
+	}
+	if c.lengthy = brief && w.round.Lengthy(c.node.scriptsStepAside()); c.lengthy {
+		return Lengthy
+	}
+	return c.begin(w)
+}
+
+// begin sends the requests of a round.
+func (c *Client) begin(w *work) Progress {
+	switch w.kind {
 	case session.Spread, session.Flush:
 		c.spread(w)
 	case session.Hold:

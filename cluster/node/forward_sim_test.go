@@ -101,11 +101,13 @@ func TestCommandsAreForwardedWhenTheirShardMoves(t *testing.T) {
 			{[][]string{words("MULTI"), words("LLEN b"), words("EXEC")}, queued + "*1\r\n:1\r\n", "[:1]"},
 			{[][]string{words("SET b 1")}, "+OK\r\n", "+OK"},
 		} {
+			c.elsewhere = 0
 			w.Node.SetRoutes(routes(here))
 			c.lead(w.Node.ShardOf("b"), true)
 			w.Run()
 			w.Pipeline(words("DEL b"), words("RPUSH b x")).Wait()
 			c.lead(w.Node.ShardOf("b"), false)
+			c.elsewhere = 1 // no read is confirmed either
 			p := w.Pipeline(tt.commands...)
 			w.RunFor(5 * time.Millisecond)
 			assert.Less(t, len(p.Replies), len(tt.commands))

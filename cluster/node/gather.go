@@ -12,11 +12,15 @@ import (
 // need another entry.
 //
 // So a shard expects as many batches as the last entry had and as waited at its end. It waits for them at most twice as long
-// as that entry took.
+// as that entry took. This is for clients with goroutines of their own. A loop collects the writes of its clients in a batch instead.
 type gathering struct {
 	expected int
 	proposed time.Duration // when the last entry left, by actor.System.Elapsed
 	returned time.Duration // when it came back
+
+	postponed bool                         // a collected message is on its way
+	collected actor.Envelope[shardMessage] // carries it
+	post      func()                       // sends it
 
 	timed bool // a gathered message is on its way
 	vain  int  // waits after which most of the expected batches were missing, one after the other
@@ -33,6 +37,21 @@ const (
 type gathered struct{ shard int }
 
 func (gathered) toShard() {}
+
+// collected makes a shard actor advance a shard, because all requests of a batch have arrived.
+type collected struct{ shard int }
+
+func (collected) toShard() {}
+
+// postpone makes a shard advance when all requests of an open batch have arrived, and reports whether there is such a batch.
+func (a *shardActor) postpone(s *replicated) bool {
+	g := &s.gather
+	if g.post == nil {
+		g.collected.Message, g.post = collected{s.number}, func() { a.node.shardRefs[a.owner].Post(&g.collected) }
+	}
+	g.postponed = g.postponed || a.node.sys.Postpone(actor.Collect, g.post)
+	return g.postponed
+}
 
 // wait returns how long n waiting batches should wait for others.
 func (g *gathering) wait(n int, now time.Duration) time.Duration {
@@ -63,7 +82,7 @@ func (g *gathering) back(n int, now time.Duration) { g.expected, g.returned = n,
 
 // gathers reports whether the writes that wait for a shard's log should wait for others.
 func (a *shardActor) gathers(s *replicated) bool {
-	if s.front.writing() {
+	if s.front.writing() || a.node.sys.Batching() {
 		return false
 	}
 	wait := s.gather.wait(s.writes.n, a.node.sys.Elapsed())

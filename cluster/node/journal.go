@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -80,6 +81,8 @@ func (n *Node) startJournal() *journal {
 	j := &journal{judge: n.all.Judge}
 	j.executor = executor{node: n, space: n.all, owners: n.owners, decoder: new(decoder)}
 	j.replicated = replicated{number: Whole, front: front{most: entryBytes}, backlogs: backlogs{whole: true}}
+	j.news.prepare(j, false)
+	j.closing.prepare(j, true)
 	j.ref = actor.Spawn(n.sys, "journal", journalMailbox(n.layout, len(n.ports.Origins)), actor.Receiver[shardMessage](j))
 	n.tokens = append(n.tokens, j.ref.Token())
 	return j
@@ -98,27 +101,46 @@ func (j *journal) Receive(m shardMessage) {
 // turns is a Hold that causes turns of the journal.
 type turns struct {
 	hold   actor.Hold
-	called atomic.Bool // hold has been started, and its turn has not begun
+	called atomic.Bool // a turn has been ordered, and has not begun
+	run    func()      // the turn
+
+	inBatch func() // starts a turn that runs no script, on the goroutine of a batch
+}
+
+// prepare sets the functions of t.
+func (t *turns) prepare(j *journal, closing bool) {
+	t.run = func() {
+		t.called.Store(false)
+		j.turn(closing)
+	}
+	brief := func() {
+		if j.mayRunScript() {
+			t.hold.StartAfter(j.node.sys, 0, t.run, j.node.shardTokens()...)
+		} else {
+			t.run()
+		}
+	}
+	t.inBatch = func() { t.hold.Start(brief, j.node.shardTokens()...) }
+}
+
+// mayRunScript reports whether the entries that the next turn applies may contain a script.
+func (j *journal) mayRunScript() bool {
+	arrived := slices.ContainsFunc(j.arrived, func(m shardMessage) bool { return m == shardMessage(&j.span) })
+	return (j.applying || arrived) && mayRunScript(j.span.entries)
 }
 
 // soon causes a turn.
 func (j *journal) soon() {
-	if j.news.called.CompareAndSwap(false, true) {
-		j.news.hold.StartAfter(j.node.sys, 0, func() {
-			j.news.called.Store(false)
-			j.turn(false)
-		}, j.node.shardTokens()...)
+	if t := &j.news; t.called.CompareAndSwap(false, true) && !j.node.sys.Postpone(actor.Collect, t.inBatch) {
+		t.hold.StartAfter(j.node.sys, 0, t.run, j.node.shardTokens()...)
 	}
 }
 
 // closeSoon causes a turn that closes an entry. The turn first waits for the clients that are sending at the moment, so
 // that they can add their writes: an entry costs as much work as some twenty writes.
 func (j *journal) closeSoon() {
-	if j.closing.called.CompareAndSwap(false, true) {
-		j.closing.hold.StartPatiently(j.node.sys, func() {
-			j.closing.called.Store(false)
-			j.turn(true)
-		}, j.node.shardTokens()...)
+	if t := &j.closing; t.called.CompareAndSwap(false, true) && !j.node.sys.Postpone(actor.Collect, t.inBatch) {
+		t.hold.StartPatiently(j.node.sys, t.run, j.node.shardTokens()...)
 	}
 }
 

@@ -302,6 +302,9 @@ func (n *Node) now() cache.Millis {
 // Yield lets other goroutines run between two slices of a walk: see actor.System.Yield.
 func (n *Node) Yield() { n.sys.Yield() }
 
+// System returns the system of the node's actors, for a driver that serves its clients in batches.
+func (n *Node) System() *actor.System { return n.sys }
+
 func (n *Node) sweepPeriod() time.Duration { return time.Second / time.Duration(n.Config().Hz) }
 
 // untilSweep returns the time until the next sweep. All shard actors sweep at the same multiples of the period, and so do

@@ -11,6 +11,9 @@ import (
 // round saves.
 const ShortBytes = 1 << 10
 
+// loggedBytes replaces ShortBytes on a node with a log, where a round saves an entry, too.
+const loggedBytes = 8 << 10
+
 // Single is a command that can join a shared round. It may be used again and again.
 type Single struct {
 	Cmd    *cache.Command
@@ -30,7 +33,7 @@ func (s *Session) Plain() bool {
 // Aim parses the input of a session that is Plain. It returns false, and the session has not changed, unless the input is a
 // single short command whose keys have one target. All other commands, wrong ones for example, need a round of their own.
 func (s *Session) Aim(a *Single, input []byte) bool {
-	if len(input) > ShortBytes || s.shared.gate.Load() != 0 || s.shared.users.Load() != s.users {
+	if len(input) > ShortBytes && (len(input) > loggedBytes || !s.shared.Logged() && s.shared.routes.Load() == nil) || s.shared.gate.Load() != 0 || s.shared.users.Load() != s.users {
 		return false
 	}
 	args, rest, ok := resp.CutCommand(a.args[:0], input)
@@ -93,7 +96,7 @@ func (a *arguments) copy(args [][]byte) [][]byte {
 		size += len(arg)
 	}
 	if cap(a.text)-len(a.text) < size { // the earlier arguments stay where they are
-		a.text = make([]byte, 0, max(2*cap(a.text), ShortBytes))
+		a.text = make([]byte, 0, max(2*cap(a.text), size, ShortBytes))
 	}
 	first := len(a.list)
 	for _, arg := range args {
@@ -166,4 +169,15 @@ func (r *Round) Number(c *cache.Call) int {
 		}
 	}
 	panic("session: the call is not in the round")
+}
+
+// Lengthy reports whether a command of the round may keep the goroutine that starts it for long: a command for the node that is not fast, or a
+// script, unless scripts run elsewhere.
+func (r *Round) Lengthy(scriptsElsewhere bool) bool {
+	for i := range r.calls {
+		if cmd := r.calls[i].Cmd; cmd != nil && (cmd.Scope == cache.ScopeNode && cmd.Flags&cache.Fast == 0 || cmd.Scope == cache.ScopeScript && !scriptsElsewhere) {
+			return true
+		}
+	}
+	return false
 }
