@@ -38,8 +38,6 @@ type conn struct {
 	side   sync.Mutex
 	parked bool            // the goroutine of the connection does not own side
 	unread bool            // while the client waits for a value: there may be unread input
-	events uint64          // the last value of node.Woken
-	social int             // reads until the connection may poll
 	passed bool            // the result of deliver
 	socket syscall.RawConn // nil: messengers never write
 
@@ -55,15 +53,6 @@ const (
 	running               // the actors have the requests of the round
 	emitting              // some replies were emitted, and more follow
 )
-
-// spinTries limits how often a connection polls for input before it waits, about 30 us in all. It polls
-// only while hardly any other client is connected, and never for a subscriber, because a polling connection
-// does not notice the messages for its client.
-const spinTries = 100
-
-// sociable is the number of reads without polling after a client was sent a message or a value for which it had waited. The
-// goroutine of that client may need the processor.
-const sociable = 64
 
 // cutOff is the reason for which the server has ended a connection.
 type cutOff string
@@ -205,6 +194,9 @@ func (c *conn) loop() { // seed:A6
 			err = raw.Read(c.readable)
 		case c.client.Postponed():
 			err = raw.Read(c.left)
+		case c.out.sealed && c.mayJoin():
+			c.rest()
+			c.member.joins = true
 		default:
 			err = c.readPlain()
 		}
@@ -281,7 +273,7 @@ func (c *conn) readable(fd uintptr) bool {
 	c.out.fd, c.out.raw = fd, true
 	defer func() { c.out.raw = false }()
 	c.out.flush() // the rest of a message that a messenger has begun
-	for spins := 0; ; {
+	for {
 		if c.client.Postponed() {
 			return c.left(fd)
 		}
@@ -292,9 +284,7 @@ func (c *conn) readable(fd uintptr) bool {
 		switch {
 		case errno == syscall.EINTR:
 		case errno == syscall.EAGAIN:
-			if spins++; spins > spinTries || !c.polls() || c.client.Subscribed() || c.client.Called() {
-				return c.park()
-			}
+			return c.park()
 		case errno != 0:
 			c.rest()
 			c.end(errno)
@@ -304,24 +294,15 @@ func (c *conn) readable(fd uintptr) bool {
 		default:
 			// more does not report a reset. If the client has reset the connection before this read, a
 			// write or the next read fails.
-			c.unread, c.social = more, max(0, c.social-1)
-			if c.run(n); !more && c.out.wrote && !c.done && !c.polls() {
+			c.unread = more
+			if c.run(n); !more && c.out.wrote && !c.done {
 				return c.park()
 			}
-			spins = 0
 		}
 		if c.done {
 			return true
 		}
 	}
-}
-
-// polls reports whether the connection polls for input after a read.
-func (c *conn) polls() bool {
-	if now := c.srv.node.Woken(); now != c.events {
-		c.events, c.social = now, sociable
-	}
-	return c.social == 0 && c.srv.few()
 }
 
 // left is the callback of RawConn.Read while the client's command waits for something else than input. The
@@ -366,6 +347,7 @@ func (c *conn) readPlain() error {
 
 // run runs the commands that the last n bytes have completed, and writes the replies.
 func (c *conn) run(n int) {
+	c.srv.loops.stir()
 	c.out.wrote = false
 	c.client.Filled(n)
 	c.rounds()

@@ -3,6 +3,7 @@ package netio
 import (
 	"io"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -13,20 +14,21 @@ import (
 	"duva/cluster/node"
 )
 
-// loop serves many plain TCP clients on one goroutine. It never blocks while it serves them: package turn says how, and which
+// loop serves many TCP clients on one goroutine. It never blocks while it serves them: package turn says how, and which
 // clients get a goroutine of their own instead.
 type loop struct {
-	srv   *Server
-	poll  int                // an epoll descriptor, with the sockets of the clients and the bell
-	gate  *os.File           // an epoll descriptor that contains poll: see sleep
-	wait  syscall.RawConn    // of gate
-	bell  int                // an eventfd, which ends sleep
-	taken bool               // gate is empty, and will report nothing until sleep arms it
-	armed bool               // sleep has armed gate
-	arm   func(uintptr) bool // armGate, stored so that sleep allocates nothing
-	conns []*conn            // by descriptor
-	later []*conn            // clients that continue in the next turn
-	spare []*conn            // memory for the next value of later
+	srv    *Server
+	poll   int                // an epoll descriptor, with the sockets of the clients and the bell
+	gate   *os.File           // an epoll descriptor that contains poll: see sleep
+	wait   syscall.RawConn    // of gate
+	bell   int                // an eventfd, which ends sleep
+	taken  bool               // gate is empty, and will report nothing until sleep arms it
+	armed  bool               // sleep has armed gate
+	arm    func(uintptr) bool // armGate, stored so that sleep allocates nothing
+	conns  []*conn            // by descriptor
+	guests map[int]*guest     // by descriptor
+	later  []*conn            // clients that continue in the next turn
+	spare  []*conn            // memory for the next value of later
 
 	sharing *node.Sharing // runs the short commands of all clients that are ready
 	events  [turnEvents]syscall.EpollEvent
@@ -37,12 +39,15 @@ type loop struct {
 	gives  *loop        // takes every second client of the next turn that has events
 	given  bool         // the last client stays
 
-	asleep atomic.Bool
-	rung   atomic.Bool // there is something in the following fields
-	mu     sync.Mutex
-	calls  []*seat   // clients that the node has called, each once
-	joins  []joining // new clients
-	over   bool      // the loop must end
+	answering []*seat // memory for the next value of calls
+
+	asleep  atomic.Bool
+	rung    atomic.Bool // there is something in the following fields
+	mu      sync.Mutex
+	calls   []*seat   // clients that the node has called, each once
+	joins   []joining // new clients
+	invited []*guest  // new connections of peers
+	over    bool      // the loop must end
 }
 
 // joining is a client that enters a loop. The loop owns both from then on.
@@ -58,7 +63,7 @@ const turnEvents = 128
 const inputBytes = 16 << 10
 
 func newLoop(srv *Server) (*loop, error) {
-	l := &loop{srv: srv, poll: -1, bell: -1}
+	l := &loop{srv: srv, poll: -1, bell: -1, guests: map[int]*guest{}}
 	l.arm = l.armGate
 	l.sharing = srv.node.Share(l.ring)
 	gate, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
@@ -90,6 +95,9 @@ func newLoop(srv *Server) (*loop, error) {
 }
 
 func (l *loop) close() {
+	for _, g := range l.guests {
+		l.dismiss(g, nil)
+	}
 	_ = l.gate.Close()
 	for _, fd := range []int{l.poll, l.bell} {
 		if fd >= 0 {
@@ -128,46 +136,86 @@ func (l *loop) ring() {
 func (l *loop) run() {
 	defer l.close()
 	var pace turn.Pace
-	began := l.srv.loops.began
-	for {
-		if l.rung.Swap(false) && l.answer() {
+	sys, began := l.srv.node.System(), l.srv.loops.began
+	for events := 0; ; {
+		pace.Logged = l.srv.node.HasLog()
+		clients, over := l.turn(l.events[:events], pace.Logged)
+		if over {
 			return
 		}
-		later := l.later
-		l.later, l.spare = l.spare, nil
-		for _, c := range later {
-			l.step(c, turn.Next)
-		}
-		clear(later)
-		l.spare = later[:0]
-		n := pollFD(l.poll, l.events[:])
-		for _, e := range l.events[:n] {
-			if c := l.conns[e.Fd]; c != nil {
-				event := turn.Readable
-				if e.Events&^syscall.EPOLLIN != 0 {
-					event = turn.HungUp
-				}
-				l.step(c, event)
-			}
-		}
-		l.share()
 		now := time.Since(began)
-		if n > 0 {
+		if clients > 0 {
 			l.gives = nil
 		}
 		if load, ok := pace.Load(now); ok {
 			l.balance(load, now)
 		}
-		switch pace.Turn(now, n, len(l.later) > 0) {
+		pace.Alone = !sys.Working() && now-time.Duration(l.srv.loops.stirred.Load()) > turn.RestTime
+		pace.Clients = int(l.srv.count.Load())
+		switch pace.Turn(now, clients, len(l.later) > 0 || l.rung.Load()) {
 		case turn.Yield:
-			l.srv.node.Yield()
+			sys.Yield()
 		case turn.Pause:
-			pause(turn.PauseTime)
+			if pause(turn.PauseTime); pace.Logged && sys.Working() {
+				sys.Yield() // the disk may have synced meanwhile
+			}
+		case turn.Linger:
+			events = l.linger()
+			pace.Lingered(now, time.Since(began))
+			continue
 		case turn.Sleep:
 			l.sleep()
 			pace.Slept(now, time.Since(began))
 		}
+		events = pollFD(l.poll, l.events[:])
 	}
+}
+
+// turn serves all clients and peers that have something to do. It returns the number of clients among the events, and whether the loop must end.
+//
+// With a log the turn is a batch: it first reads all input. Then the shards close their entries, the replicas step, the log is written, and
+// each peer gets one write. The replies leave last.
+func (l *loop) turn(events []syscall.EpollEvent, batch bool) (clients int, over bool) {
+	sys := l.srv.node.System()
+	if batch {
+		sys.BeginBatch()
+		defer sys.EndBatch()
+	}
+	later := l.later
+	l.later, l.spare = l.spare, nil
+	for _, c := range later {
+		l.step(c, turn.Next)
+	}
+	clear(later)
+	l.spare = later[:0]
+	for _, e := range events {
+		if c := l.conns[e.Fd]; c != nil {
+			event := turn.Readable
+			if e.Events&^syscall.EPOLLIN != 0 {
+				event = turn.HungUp
+			}
+			l.step(c, event)
+			clients++
+		} else if g := l.guests[int(e.Fd)]; g != nil {
+			l.hear(g, e.Events)
+		}
+	}
+	if l.sharing.Send(); batch {
+		sys.RunBatch()
+	}
+	over = l.rung.Swap(false) && l.answer()
+	l.share()
+	return clients, over
+}
+
+// linger waits for events without letting go of the processor, for turn.LingerTime at most. It returns their number.
+func (l *loop) linger() int {
+	l.asleep.Store(true)
+	defer l.asleep.Store(false)
+	if l.rung.Load() {
+		return pollFD(l.poll, l.events[:])
+	}
+	return waitFD(l.poll, l.events[:], turn.LingerTime)
 }
 
 // balance looks for another loop that can take some clients if this one has too much to do. Few loops are faster than many: more
@@ -176,7 +224,7 @@ func (l *loop) balance(load int, now time.Duration) {
 	if load >= turn.HalfLoad {
 		l.worked.Store(int64(now))
 	}
-	if load >= l.srv.fullLoad {
+	if load >= l.srv.fullLoad && runtime.GOMAXPROCS(0) > 1 {
 		l.gives = l.srv.loops.idle(l, now)
 	}
 }
@@ -184,9 +232,12 @@ func (l *loop) balance(load int, now time.Duration) {
 // answer looks at the clients that other goroutines have reported. It returns true if the loop must end.
 func (l *loop) answer() (over bool) {
 	l.mu.Lock()
-	calls, joins, over := l.calls, l.joins, l.over
-	l.calls, l.joins = nil, nil
+	calls, joins, invited, over := l.calls, l.joins, l.invited, l.over
+	l.calls, l.joins, l.invited = l.answering, nil, nil
 	l.mu.Unlock()
+	for _, g := range invited {
+		l.host(g)
+	}
 	for _, j := range joins {
 		l.admit(j.c, j.fd)
 	}
@@ -203,6 +254,8 @@ func (l *loop) answer() (over bool) {
 			l.step(c, turn.Called)
 		}
 	}
+	clear(calls)
+	l.answering = calls[:0]
 	return over
 }
 
@@ -248,6 +301,8 @@ func (l *loop) admit(c *conn, fd int) {
 	c.client.OnWake(c.member.seat.call)
 	if syscall.EpollCtl(l.poll, syscall.EPOLL_CTL_ADD, fd, &syscall.EpollEvent{Events: edges, Fd: int32(fd)}) != nil {
 		l.leave(c)
+	} else if c.member.sealed != nil {
+		l.step(c, turn.Readable) // crypto/tls may have read ahead
 	}
 }
 
@@ -256,7 +311,11 @@ func (l *loop) step(c *conn, e turn.Event) {
 	defer func() {
 		if v := recover(); v != nil {
 			l.srv.log.Error("panic in a session", "client", c.client.ID(), "panic", v, "stack", string(debug.Stack()))
-			_, _ = writeFD(uintptr(c.member.seat.fd), []byte("-ERR internal error; the connection is closed\r\n"))
+			if last := []byte("-ERR internal error; the connection is closed\r\n"); c.member.sealed != nil {
+				c.writeSealed(last)
+			} else {
+				_, _ = writeFD(uintptr(c.member.seat.fd), last)
+			}
 			// The descriptor stays open, so that no other client gets it: a shared round may still have a command of this one.
 			_ = syscall.Shutdown(c.member.seat.fd, syscall.SHUT_RDWR)
 			l.conns[c.member.seat.fd] = nil
@@ -306,19 +365,13 @@ func (l *loop) read(c *conn) turn.Event {
 		buffer = c.client.Buffer()
 		m.buffers = true
 	}
-	n, errno := readFD(uintptr(m.seat.fd), buffer)
-	for errno == syscall.EINTR {
-		n, errno = readFD(uintptr(m.seat.fd), buffer)
-	}
+	n, more, err := m.read(buffer)
 	switch {
-	case errno == syscall.EAGAIN:
-		return turn.Empty
-	case errno != 0:
-		c.err = errno
+	case err != nil:
+		c.err = err
 		return turn.Ended
 	case n == 0:
-		c.err = io.EOF
-		return turn.Ended
+		return turn.Empty
 	case !shares:
 		c.client.Filled(n)
 	case l.sharing.Add(c.client, m.seat.fd, buffer[:n]):
@@ -327,10 +380,35 @@ func (l *loop) read(c *conn) turn.Event {
 		m.buffers = true
 		c.client.Feed(buffer[:n])
 	}
-	if n == len(buffer) {
+	if more {
 		return turn.Filled
 	}
 	return turn.Input
+}
+
+// read reads input of a client, if it has any, and reports whether there may be more.
+func (m *member) read(buffer []byte) (n int, more bool, err error) {
+	if m.sealed != nil {
+		return m.readSealed(buffer)
+	}
+	return readSome(m.seat.fd, buffer)
+}
+
+// readSome reads from a socket, if it has input, and reports whether there may be more.
+func readSome(fd int, buffer []byte) (n int, more bool, err error) {
+	for {
+		switch n, errno := readFD(uintptr(fd), buffer); {
+		case errno == syscall.EINTR:
+		case errno == syscall.EAGAIN:
+			return 0, false, nil
+		case errno != 0:
+			return 0, false, errno
+		case n == 0:
+			return 0, false, io.EOF
+		default:
+			return n, n == len(buffer), nil
+		}
+	}
 }
 
 // share runs the shared rounds, and writes the replies of all that are complete.
@@ -359,6 +437,12 @@ func (l *loop) share() {
 
 // reply writes the reply of a shared round.
 func (l *loop) reply(c *conn, out []byte) turn.Event {
+	if c.member.sealed != nil {
+		if !c.writeSealed(out) {
+			return turn.Special
+		}
+		return l.answered(c)
+	}
 	n, errno := writeFD(uintptr(c.member.seat.fd), out)
 	if errno == 0 {
 		c.client.Written(n)
@@ -378,7 +462,15 @@ func (l *loop) runRounds(c *conn) turn.Event {
 		return turn.Waits
 	}
 	c.member.buffers = true
-	for c.phase == running || c.client.Start() == node.Running {
+	for {
+		if c.phase != running {
+			progress := l.start(c)
+			if progress == node.Lengthy {
+				return turn.Special
+			} else if progress != node.Running {
+				break
+			}
+		}
 		if c.phase == between && !c.client.Ready() {
 			c.phase = running
 			c.client.OnDone(c.member.seat.done)
@@ -403,9 +495,17 @@ func (l *loop) runRounds(c *conn) turn.Event {
 	return l.answered(c)
 }
 
+// start starts the next round of a client.
+func (l *loop) start(c *conn) node.Progress {
+	if l.srv.brief() {
+		return c.client.StartBrief()
+	}
+	return c.client.Start()
+}
+
 // answered says how a client continues that has got all its replies.
 func (l *loop) answered(c *conn) turn.Event {
-	if c.special() || l.srv.count.Load() < l.srv.loopsFrom {
+	if c.special() {
 		return turn.Special
 	}
 	if l.gives != nil {
@@ -440,12 +540,23 @@ func (c *conn) send() bool {
 	if c.out.reply == nil || c.out.reply.Len() == 0 {
 		return true
 	}
-	return !c.out.reply.HasParts() && c.out.try(uintptr(c.member.seat.fd))
+	if c.out.reply.HasParts() {
+		return false
+	}
+	if c.member.sealed == nil {
+		return c.out.try(uintptr(c.member.seat.fd))
+	}
+	all := c.writeSealed(c.out.reply.Buf)
+	c.out.release()
+	return all
 }
 
 // drop closes the connection of a client.
 func (l *loop) drop(c *conn) {
 	l.conns[c.member.seat.fd] = nil
+	if c.member.sealed != nil {
+		_ = c.member.sealed.CloseWrite()
+	}
 	_ = syscall.Close(c.member.seat.fd)
 	c.out.release()
 	c.gone()

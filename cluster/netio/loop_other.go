@@ -2,12 +2,27 @@
 
 package netio
 
+import (
+	"net"
+	"syscall"
+
+	"duva/cluster/peer"
+)
+
 // member is empty: on this system each client has a goroutine.
 type member struct{ never, joins, left bool }
 
 type loops struct{}
 
-func (*loops) stop() {}
+func (*loops) prepare(*Server) {}
+func (*loops) stop()           {}
+func (*loops) stir()           {}
 
 func (c *conn) mayJoin() bool { return false }
 func (c *conn) join() bool    { panic("netio: no loops on this system") }
+
+func (*incoming) mayVisit(*peer.Input) bool                { return false }
+func (*incoming) visit(syscall.RawConn, *peer.Input) error { panic("netio: no loops on this system") }
+
+func carry(socket net.Conn) net.Conn { return socket }
+func socketOf(nc net.Conn) net.Conn  { return nc }

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"crypto/tls"
 	"net"
 	"os"
 	"runtime"
@@ -26,6 +27,9 @@ type member struct {
 	buffers bool  // the client may hold buffers
 	seat    *seat // nil: none yet
 	next    *loop // not nil: the client leaves its loop for this one, which finds unread input by itself
+
+	sealed  *tls.Conn // nil: the client speaks no TLS, or has never been in a loop
+	carrier *carrier  // of sealed
 }
 
 // seat is the place of a client in one loop. The client keeps it while it has a goroutine, and gets a new one if it changes the loop:
@@ -57,10 +61,10 @@ const adoptTries = 100
 // mayJoin reports whether a loop can serve a client that waits for input.
 func (c *conn) mayJoin() bool {
 	m := &c.member
-	if c.srv.count.Load() < c.srv.loopsFrom || m.never || c.srv.stopping.Load() || c.srv.node.RunsScript() { // the script may occupy the loop
+	if m.never || c.srv.stopping.Load() || c.srv.node.RunsScript() { // the script may occupy the loop
 		return false
 	}
-	if _, tcp := c.nc.(*net.TCPConn); !tcp {
+	if _, tcp := transport(c.nc).(*net.TCPConn); !tcp {
 		return false
 	}
 	if c.stranger || c.special() {
@@ -85,7 +89,7 @@ func (c *conn) join() bool {
 	m.joins = false
 	fd := -1
 	if c.srv.loops.choose(c) {
-		if raw, err := c.nc.(*net.TCPConn).SyscallConn(); err == nil {
+		if raw, err := transport(c.nc).(*net.TCPConn).SyscallConn(); err == nil {
 			fd = duplicate(raw) // the runtime's poller must not watch the socket any more, so net.Conn gets closed
 		}
 	}
@@ -94,8 +98,12 @@ func (c *conn) join() bool {
 		return false
 	}
 	nc := c.nc
+	if sealed, ok := nc.(*tls.Conn); ok {
+		m.sealed, m.carrier = sealed, sealed.NetConn().(*carrier)
+		m.carrier.fd = fd
+	}
 	c.setSocket(nil)
-	_ = nc.Close()
+	_ = transport(nc).Close()
 	m.seat.loop.add(joining{c, fd})
 	return true
 }
@@ -106,14 +114,59 @@ func (c *conn) setSocket(nc net.Conn) {
 	c.nc, c.out.nc, c.socket = nc, nc, nil
 }
 
-// loops are the loops of a server, one for each processor. They start with the first client.
+// loops are the loops of a server, one for each processor. They start with the first client or peer.
 type loops struct {
-	mu    sync.Mutex
-	all   []*loop
-	began time.Time
-	last  int          // the loop that has got the last client, if all are busy
-	moves atomic.Int64 // how often clients have changed the loop; for tests
-	wg    sync.WaitGroup
+	srv     *Server
+	number  int          // of loops
+	stirred atomic.Int64 // when a connection with a goroutine has last had input, in nanoseconds since began
+
+	mu      sync.Mutex
+	all     []*loop
+	stopped bool
+	began   time.Time
+	last    int          // the loop that has got the last client, if all are busy
+	moves   atomic.Int64 // how often clients have changed the loop; for tests
+	wg      sync.WaitGroup
+}
+
+func (s *loops) prepare(srv *Server) {
+	s.srv, s.number, s.began = srv, runtime.GOMAXPROCS(0), time.Now()
+}
+
+// start starts the loops, unless they have been started. It returns false if there are none. The caller holds mu.
+func (s *loops) start() bool {
+	if s.all != nil || s.stopped {
+		return s.all != nil
+	}
+	for range s.number {
+		l, err := newLoop(s.srv)
+		if err != nil {
+			s.srv.log.Warn("cannot start a loop; each client gets a goroutine", "error", err)
+			break
+		}
+		s.all = append(s.all, l)
+	}
+	for _, l := range s.all {
+		s.wg.Go(l.run)
+	}
+	return s.all != nil
+}
+
+// first returns the loop that reads the messages of other nodes, or nil if there are no loops.
+func (s *loops) first() *loop {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.start() {
+		return nil
+	}
+	return s.all[0]
+}
+
+// stir notes that a connection with a goroutine has input. Such connections need a processor that asks the runtime's poller.
+func (s *loops) stir() {
+	if now := int64(time.Since(s.began)); now-s.stirred.Load() > int64(time.Millisecond) {
+		s.stirred.Store(now)
+	}
 }
 
 // choose gives a client a seat in a loop, unless it has one. It returns false if there are no loops.
@@ -123,22 +176,12 @@ func (s *loops) choose(c *conn) bool {
 	if c.member.seat != nil {
 		return true
 	}
-	if s.all == nil {
-		s.began = time.Now()
-		for range runtime.GOMAXPROCS(0) {
-			l, err := newLoop(c.srv)
-			if err != nil {
-				c.srv.log.Warn("cannot start a loop; each client gets a goroutine", "error", err)
-				break
-			}
-			s.all = append(s.all, l)
-		}
-		for _, l := range s.all {
-			s.wg.Go(l.run)
-		}
-	}
-	if len(s.all) == 0 {
+	if !s.start() {
 		return false
+	}
+	if s.srv.node.HasLog() { // the more clients a loop has, the more of them share an entry. It passes clients on when it is full
+		c.member.seat = newSeat(s.all[0], c)
+		return true
 	}
 	l := s.resting(nil, time.Since(s.began))
 	if l == nil {
@@ -169,7 +212,7 @@ func (s *loops) resting(but *loop, now time.Duration) *loop {
 func (s *loops) stop() {
 	s.mu.Lock()
 	all := s.all
-	s.all = nil
+	s.all, s.stopped = nil, true
 	s.mu.Unlock() // before the wait: a busy loop may still call idle
 	for _, l := range all {
 		l.mu.Lock()
@@ -194,6 +237,7 @@ func (l *loop) leave(c *conn) {
 		return
 	}
 	m.left, m.calm = true, calmRounds
+	l.srv.loops.stir()
 	go c.resume(fd)
 }
 
@@ -213,7 +257,14 @@ func (c *conn) resume(fd int) {
 		return
 	}
 	_ = nc.(*net.TCPConn).SetKeepAliveConfig(keepAlive(c.srv.node.Config()))
+	if m := &c.member; m.sealed != nil {
+		m.carrier.use(nc)
+		nc = m.sealed
+	}
 	c.setSocket(nc)
 	c.client.OnWake(c.waker())
+	if c.member.sealed != nil {
+		c.sendUnsent()
+	}
 	c.drive()
 }

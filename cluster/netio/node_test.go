@@ -89,7 +89,7 @@ func startNodeWith(t testing.TB, network string, log *slog.Logger, settings ...s
 	n.node = node.New(sys, cfg, node.Ports{Logger: log, Origins: origins, Shutdown: func() { n.shutdown <- struct{}{} }})
 	n.server = NewServer(n.node, listeners, log)
 	if network == "loop" {
-		n.server.loopsFrom, n.server.fullLoad = 0, 0 // busy loops pass clients on
+		n.server.fullLoad = 0 // busy loops pass clients on
 	}
 	n.turns = actor.Spawn(sys, "test", 1024, turns{})
 	served := make(chan struct{})

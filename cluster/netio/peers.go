@@ -199,6 +199,19 @@ func (p *Peers) QueueJoined(to raft.NodeID, kind peer.Kind, begin, end []byte) {
 	}
 }
 
+// stir notes that a goroutine waits for the input of another node: see loops.stir.
+func (p *Peers) stir() {
+	if s := p.server.Load(); s != nil {
+		s.loops.stir()
+	}
+}
+
+// Congested implements peer.Gauge.
+func (p *Peers) Congested(to raft.NodeID) bool {
+	l := (*p.links.Load())[to]
+	return l == nil || l.data.congested()
+}
+
 // Flush implements peer.Links.
 func (p *Peers) Flush(to raft.NodeID) {
 	if l := (*p.links.Load())[to]; l != nil {

@@ -36,6 +36,7 @@ type incoming struct {
 	peer    peer.Identity
 	since   time.Time
 	arrived []peer.Frame // since the last read; frames reuses it
+	reads   int          // see calm
 }
 
 func (p *Peers) accept(l net.Listener) {
@@ -225,6 +226,9 @@ func (in *incoming) receive(input *peer.Input) error {
 			return err
 		}
 		n, err := in.stream.Read(input.Room())
+		if in.purpose == peer.Data {
+			in.peers.stir()
+		}
 		input.Add(n)
 		if err != nil && n == 0 {
 			return err
@@ -263,17 +267,30 @@ func (in *incoming) receiveRaw(input *peer.Input) error {
 	}
 	_ = raw.Control(tellRest)
 	var end error
+	visits := false
 	readable := func(fd uintptr) bool {
 		end = in.readable(fd, input)
-		return end != nil
+		visits = end == nil && in.mayVisit(input) && in.calm()
+		return end != nil || visits
 	}
 	for {
 		_ = in.conn.SetReadDeadline(time.Now().Add(resetTime))
-		err = raw.Read(readable)
-		if end != nil || !errors.Is(err, os.ErrDeadlineExceeded) {
+		if err = raw.Read(readable); err == nil && visits {
+			end = in.visit(raw, input)
+		}
+		if end != nil || err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return errors.Join(end, err)
 		}
 	}
+}
+
+// calmReads is the number of reads after which a connection tries again to enter a loop.
+const calmReads = 16
+
+// calm counts a read, and reports whether it is time to enter a loop.
+func (in *incoming) calm() bool {
+	in.reads++
+	return in.reads%calmReads == 0
 }
 
 // readable serves a connection until nothing is left to read. Then it returns nil. After end was called, it reads until the

@@ -159,6 +159,16 @@ func (o *outlet) state() (c peer.Connection, open bool) {
 	return c, o.open
 }
 
+// congestedBytes is the length of the waiting frames from which on short messages take the other connection.
+const congestedBytes = 256 << 10
+
+// congested reports whether a new frame would not leave soon.
+func (o *outlet) congested() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return !o.asleep || o.waiting.bytes >= congestedBytes
+}
+
 // add adds a frame to those that wait, unless it is too long for any node.
 func (o *outlet) add(kind peer.Kind, body []byte) { o.addJoined(kind, body, nil) }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"math"
 	"net"
 	"os"
 	"sync"
@@ -36,10 +35,9 @@ type Server struct {
 	// RecentLog returns the last lines of the log, for bundles; nil: there is none. Set it before Serve.
 	RecentLog func() []byte
 
-	peers     *Peers // the other nodes; nil: the server stands alone. See Peers.SetServer
-	loops     loops
-	loopsFrom int64 // number of connections from which on loops serve clients; with few, goroutines are faster, because they can poll
-	fullLoad  int   // of a loop, in percent: with more it passes clients to another one
+	peers    *Peers // the other nodes; nil: the server stands alone. See Peers.SetServer
+	loops    loops
+	fullLoad int // of a loop, in percent: with more it passes clients to another one
 
 	mu        sync.Mutex
 	conns     map[*conn]struct{}
@@ -49,16 +47,10 @@ type Server struct {
 	failedAccepts, failedHandshakes, lost logs.Seldom
 }
 
-// manyClients is the number of connections from which on loops serve clients. With fewer, goroutines are faster, because they can
-// poll. A node with a log uses no loops: its clients wait for the log, and a busy loop would delay the messages of other nodes.
-const manyClients = 3
-
 // NewServer makes a server for the clients that connect to listeners. The server closes them on Shutdown.
 func NewServer(n *node.Node, listeners Listeners, log *slog.Logger) *Server {
 	s := &Server{node: n, log: log, listeners: listeners, conns: map[*conn]struct{}{}, fullLoad: turn.FullLoad}
-	if s.loopsFrom = math.MaxInt64; !n.HasLog() {
-		s.loopsFrom = manyClients
-	}
+	s.loops.prepare(s)
 	s.running, s.stop = context.WithCancel(context.Background())
 	n.SetImport(s.startImport)
 	return s
@@ -207,9 +199,12 @@ func (s *Server) noStranger(c *conn) {
 	s.strangers.Remove(c.place)
 }
 
-// few reports whether there are so few connections that polling does not slow down anybody. If one of two clients waits for a
-// value, polling for the other one would delay the delivery.
-func (s *Server) few() bool { return s.count.Load() <= 2 && !s.node.Awaited() }
+// fewClients is the number of connections up to which no script runs in a loop, so that each of them can send SCRIPT KILL.
+const fewClients = 2
+
+// brief reports whether loops must leave scripts and slow commands for the node to goroutines. With a log they must, because the loop may
+// serve the other nodes.
+func (s *Server) brief() bool { return s.count.Load() <= fewClients || s.node.HasLog() }
 
 // forget removes a connection that has ended from the list. It logs only ends that neither the client nor
 // the server wanted, and cut-off clients.

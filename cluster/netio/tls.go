@@ -65,7 +65,7 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tls.Server(nc, &tls.Config{GetConfigForClient: l.keys.forClient}), nil
+	return tls.Server(carry(nc), &tls.Config{GetConfigForClient: l.keys.forClient}), nil
 }
 
 // keys has the current certificate, its key and the roots for client certificates. If the files change and
@@ -222,7 +222,7 @@ var errCertificate = errors.New("the certificate of this server has ended: renew
 // transport returns the connection below TLS, or nc itself if it does not use TLS.
 func transport(nc net.Conn) net.Conn {
 	if t, ok := nc.(*tls.Conn); ok {
-		return t.NetConn()
+		return socketOf(t.NetConn())
 	}
 	return nc
 }

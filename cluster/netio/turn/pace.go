@@ -7,7 +7,17 @@ import "time"
 // Many clients that send one command at a time make a loop sleep after every few requests. To sleep and to be woken then takes more
 // time than the requests. So a busy loop pauses for some microseconds instead, while further requests arrive. The clients gain, too:
 // they do not have to wake the server.
+//
+// A loop that has just served a client lingers instead of sleeping: it waits in the kernel, as a server in C does, and not in the Go scheduler,
+// which needs five system calls for that.
 type Pace struct {
+	Logged  bool // the node has a log, so that each turn costs as much as many requests
+	Alone   bool // no other goroutine waits for input, so the loop may keep its processor while it waits
+	Clients int  // the number of connections
+
+	active time.Duration // the last turn with events
+	dense  bool          // the one before it was less than LingerTime earlier
+
 	began   time.Duration // of the present window
 	yielded time.Duration
 	served  int           // events in the window
@@ -27,6 +37,7 @@ const (
 	Yield                 // let other goroutines run first
 	Pause                 // wait for PauseTime without letting go of the processor
 	Sleep                 // wait for the next event, and then call Slept
+	Linger                // wait for the next event for LingerTime without letting go of the processor, and then call Lingered
 )
 
 const (
@@ -40,14 +51,26 @@ const (
 // PauseTime is the length of a pause. Longer pauses save more time, but clients wait longer for their replies.
 const PauseTime = 50 * time.Microsecond
 
+// LingerTime is the longest time for which a loop lingers.
+const LingerTime = time.Millisecond
+
+// With a log, a loop pauses if it has loggedClients, and loggedEvents in a window.
+const (
+	loggedClients = 8
+	loggedEvents  = 6
+)
+
 // Turn returns how to continue after a turn with some events. more reports whether clients wait for the next turn.
 func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 	p.served += events
 	if events > 0 {
-		p.paused = false
+		p.paused, p.dense, p.active = false, now-p.active < LingerTime, now
 	}
 	if past := now - p.began; past >= window {
 		p.busy = p.served >= busyEvents && p.asleep*100 <= past*mostSleep
+		if p.Logged {
+			p.busy = p.Clients >= loggedClients && p.served >= loggedEvents*int(past/window)
+		}
 		p.began, p.served, p.asleep = now, 0, 0
 	}
 	switch {
@@ -63,7 +86,9 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 		p.paused = true
 		p.idle += PauseTime
 		return Pause
-	case events > 0:
+	case p.Alone && p.dense && now-p.active < LingerTime:
+		return Linger
+	case events > 0 && !p.Logged:
 		return Continue
 	}
 	return Sleep
@@ -71,9 +96,14 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 
 // Slept reports that the loop has slept. Other goroutines could run meanwhile.
 func (p *Pace) Slept(from, to time.Duration) {
+	p.Lingered(from, to)
+	p.yielded = to
+}
+
+// Lingered reports that the loop has lingered.
+func (p *Pace) Lingered(from, to time.Duration) {
 	p.asleep += to - from
 	p.idle += to - from
-	p.yielded = to
 }
 
 const (

@@ -53,3 +53,29 @@ func TestOnlyABusyLoopPauses(t *testing.T) {
 		})
 	}
 }
+
+func TestALoopLingersOnlyForAClientThatReturnsSoon(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		alone   bool
+		gap     time.Duration // between two requests
+		lingers bool
+	}{
+		{"a busy client", true, 100 * time.Microsecond, true},
+		{"a slow client", true, 5 * LingerTime, false},
+		{"other goroutines wait for input", false, 100 * time.Microsecond, false},
+	} {
+		p, now, lingered := Pace{Alone: tt.alone, Clients: 1}, time.Second, false
+		for range 100 {
+			lingered = lingered || p.Turn(now, 1, false) == Linger || p.Turn(now, 0, false) == Linger
+			p.Slept(now, now+tt.gap)
+			now += tt.gap
+		}
+		if lingered != tt.lingers {
+			t.Errorf("%s: lingered: %t", tt.name, lingered)
+		}
+		if p.Turn(now+LingerTime, 0, false) != Sleep {
+			t.Errorf("%s: a loop without clients does not sleep", tt.name)
+		}
+	}
+}
