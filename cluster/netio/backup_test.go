@@ -80,10 +80,10 @@ func TestOnlyOneBackupAtATime(t *testing.T) {
 	}()
 	<-blocked
 	var second bytes.Buffer
-	assert.ErrorIs(t, n.server.copyShard(0, &second), errBacksUp)
+	assert.ErrorIs(t, n.server.copyShard(0, node.RedisItems, &second), errBacksUp)
 	close(release)
 	require.NoError(t, <-ended)
-	assert.NoError(t, n.server.copyShard(0, &second))
+	assert.NoError(t, n.server.copyShard(0, node.RedisItems, &second))
 }
 
 type writerFunc func([]byte) (int, error)
