@@ -21,6 +21,11 @@ func (r *Reply) Exact(f float64) {
 	if string(text) == "-0" {
 		text = text[1:]
 	}
+	r.Decimal(text)
+}
+
+// Decimal appends a floating point number that is given as text: as a bulk string, in RESP3 as `,text`.
+func (r *Reply) Decimal(text []byte) {
 	if r.Proto != 3 {
 		r.Bulk(text)
 		return

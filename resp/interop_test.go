@@ -70,7 +70,10 @@ func answer(in string, l Limits) string {
 		case c[0] == "ECHO" || c[0] == "EVAL":
 			r.Error("ERR wrong number of arguments for '" + strings.ToLower(c[0]) + "' command")
 		default:
-			e := fmt.Sprintf("ERR unknown command '%.128s', with args beginning with: ", c[0])
+			e := fmt.Sprintf("ERR unknown command '%.128s'", c[0])
+			if len(c) > 1 {
+				e += ", with args beginning with: "
+			}
 			for _, a := range c[1:] {
 				e += "'" + a + "' "
 			}
@@ -101,9 +104,10 @@ func TestRedisGivesTheSameErrors(t *testing.T) { // seed:P2, seed:P3
 	} {
 		assert.Equal(t, answer(echo+in+echo, Limits{}), ask(echo+in+echo), "%.60q", in)
 	}
-	// Redis accepts a longer line if its end arrives with the same read, so these lines have no end.
+	// Redis accepts a longer line if its end arrives with the same read, so these lines have no end. It
+	// overlooks their length if they follow another command in the same read.
 	for _, in := range []string{"*" + long, "*1\r\n$" + long, "*2\r\n$1\r\na\r\n$" + long, long} {
-		assert.Equal(t, answer(echo+in, Limits{}), ask(echo+in), "%.60q", in)
+		assert.Equal(t, answer(in, Limits{}), ask(in), "%.60q", in)
 	}
 }
 
