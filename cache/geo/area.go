@@ -2,13 +2,14 @@ package geo
 
 import "math"
 
-// Shape is a circle or a box in which to search.
+// Shape is a circle, a box or a polygon in which to search.
 type Shape struct {
 	Centre        Place
 	Radius        float64 // of a circle
 	Width, Height float64 // of a box
 	Box           bool
-	Unit          float64 // length of the unit of these numbers, in metres
+	Polygon       *Polygon // nil for a circle or a box
+	Unit          float64  // length of the unit of these numbers, in metres
 }
 
 // Range has the scores of the places in a cell: from Min on, and less than Max.
@@ -17,6 +18,9 @@ type Range struct{ Min, Max float64 }
 // Areas appends the ranges of scores that have all places in the shape, in the order in which Redis searches them. They have other
 // places, too.
 func (s *Shape) Areas(list []Range) []Range {
+	if s.Polygon != nil {
+		return s.Polygon.areas(list)
+	}
 	from, to := s.bounds()
 	steps := s.steps()
 	middle := s.Centre.cell(steps, MaxLatitude)

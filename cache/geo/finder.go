@@ -16,6 +16,9 @@ type Finder struct {
 // NewFinder returns a Finder for a shape. With measures set, it returns distances.
 func NewFinder(s Shape, measures bool) Finder {
 	f := Finder{shape: s, from: newCentre(s.Centre), measures: measures}
+	if s.Polygon != nil {
+		return f
+	}
 	right, up := s.Radius*s.Unit, s.Radius*s.Unit
 	if s.Box {
 		right, up = s.Width*s.Unit/2, s.Height*s.Unit/2
@@ -48,6 +51,13 @@ func (f *Finder) far(bits uint64) bool {
 
 // Find reports whether the place for a score is in the shape, and returns its distance from the centre in metres.
 func (f *Finder) Find(score float64) (distance float64, ok bool) {
+	if f.shape.Polygon != nil {
+		p := At(score)
+		if ok = f.shape.Polygon.has(p); ok && f.measures {
+			distance = Distance(f.shape.Centre, p)
+		}
+		return distance, ok
+	}
 	if bits := integer(score); bits>>(2*most) == 0 && f.far(bits) {
 		return 0, false
 	}

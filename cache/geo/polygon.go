@@ -1,0 +1,82 @@
+package geo
+
+import "math"
+
+// Polygon is an area whose edges are straight on a map of longitudes and latitudes, as in Valkey. So no edge crosses the 180th meridian. A
+// place is inside if a ray from it crosses an odd number of edges.
+type Polygon struct {
+	vertices []Place
+	from, to Place // the corners of the rectangle around it
+}
+
+// NewPolygon returns the shape for three or more valid places, and keeps the slice. The centre of the shape is their mean on the
+// sphere.
+func NewPolygon(vertices []Place) Shape {
+	p := &Polygon{vertices: vertices, from: vertices[0], to: vertices[0]}
+	var x, y, z float64
+	for _, v := range vertices {
+		p.from = Place{min(p.from.Longitude, v.Longitude), min(p.from.Latitude, v.Latitude)}
+		p.to = Place{max(p.to.Longitude, v.Longitude), max(p.to.Latitude, v.Latitude)}
+		longitude, latitude := float64(v.Longitude*radian), float64(v.Latitude*radian)
+		cos := Cos(latitude)
+		x, y, z = x+float64(cos*Cos(longitude)), y+float64(cos*Sin(longitude)), z+Sin(latitude)
+	}
+	centre := Place{direction(x, y) / radian, direction(norm(x, y), z) / radian}
+	return Shape{Centre: centre, Polygon: p, Unit: 1}
+}
+
+// Vertices returns the number of vertices. The time to test a place grows with it.
+func (p *Polygon) Vertices() int { return len(p.vertices) }
+
+func norm(x, y float64) float64 { return math.Sqrt(float64(x*x) + float64(y*y)) }
+
+// direction returns the angle of a vector, from -pi to pi. It is 0 for the vector without a length.
+func direction(x, y float64) float64 {
+	length, angle := norm(x, y), 0.
+	switch {
+	case length == 0:
+	case math.Abs(y) <= math.Abs(x):
+		angle = Asin(math.Abs(y) / length)
+	default: // the sine is nearly constant here
+		angle = halfPi - Asin(math.Abs(x)/length)
+	}
+	if x < 0 {
+		angle = 2*halfPi - angle
+	}
+	return math.Copysign(angle, y)
+}
+
+// has reports whether a place is inside.
+func (p *Polygon) has(at Place) (inside bool) {
+	if at.Longitude < p.from.Longitude || at.Longitude > p.to.Longitude || at.Latitude < p.from.Latitude || at.Latitude > p.to.Latitude {
+		return false
+	}
+	b := p.vertices[len(p.vertices)-1]
+	for _, a := range p.vertices {
+		if (a.Latitude > at.Latitude) != (b.Latitude > at.Latitude) {
+			crossing := float64((b.Longitude-a.Longitude)*(at.Latitude-a.Latitude))/(b.Latitude-a.Latitude) + a.Longitude
+			inside = inside != (at.Longitude < crossing)
+		}
+		b = a
+	}
+	return inside
+}
+
+// areas appends the ranges of the smallest cells of which three by three cover the polygon.
+func (p *Polygon) areas(list []Range) []Range {
+	const last = 1<<most - 1 // a place at the end of the world is in the cell behind it
+	from, to := p.from.cell(most, MaxLatitude).bits, p.to.cell(most, MaxLatitude).bits
+	west, south := min(gather(from>>1), last), min(gather(from), last)
+	east, north := min(gather(to>>1), last), min(gather(to), last)
+	shift := 0
+	for ; east-west > 2 || north-south > 2; shift += 2 {
+		west, south, east, north = west/2, south/2, east/2, north/2
+	}
+	for x := west; x <= east; x++ {
+		for y := south; y <= north; y++ {
+			bits := spread(x)<<1 | spread(y)
+			list = append(list, Range{float64(bits << shift), float64((bits + 1) << shift)})
+		}
+	}
+	return list
+}
