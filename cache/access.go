@@ -5,6 +5,7 @@ package cache
 // again.
 //
 //	LRU   | time of the last access: see stamp.go                            |
+//	LRM   | time of the last write, in the same format                       |
 //	LFU   | minute of the last access, modulo 2^16 (45 days) | counter 8     |
 //
 // The counter grows like a logarithm. An access increments it with the probability 1 / ((counter-5) x LogFactor +
@@ -20,8 +21,22 @@ const (
 
 func (s *place) setClock(bits uint32) { s.meta = s.meta&(1<<metaClock-1) | bits<<metaClock }
 
-// use records an access to the item by a call.
+// use records an access to the item by a call that writes it.
 func (it item) use(c *Call) { it.d.st.use(it.s, c) }
+
+// look records an access that does not change the item.
+func (it item) look(c *Call) {
+	if it.d.st.eviction.Order != LeastModified {
+		it.use(c)
+	}
+}
+
+// modified records a change after look, or after lookupRead.
+func (it item) modified(c *Call) {
+	if it.d.st.eviction.Order == LeastModified {
+		it.use(c)
+	}
+}
 
 func (st *store) use(s *place, c *Call) {
 	switch {

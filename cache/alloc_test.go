@@ -28,6 +28,7 @@ var hotCommands = []string{
 	"INCRBY n 100000", "DECR n", "MGET a b c none k", "MSET a 1 b 2 c xyz", "DEL none", "DEL k a", "EXISTS k none", "EXPIRE b 100", "TTL b", "STRLEN b",
 	"APPEND none2 x", "GETRANGE c 0 1", "SETEX b 100 v", "GETSET b v", "PERSIST b", "TYPE b", "OBJECT ENCODING b", "GETEX b PX 100000",
 	"SETBIT c 3 1", "SETBIT n 3 0", "GETBIT c 3", "BITCOUNT c", "BITPOS c 1 1 -1 BIT", "BITFIELD c INCRBY u5 3 7 GET i3 9", "BITFIELD_RO n GET u8 0",
+	"SET k v IFEQ v EX 100", "SET k w IFDEQ 0123456789abcdef", "DIGEST k", "DELEX k IFEQ w", "DELIFEQ k w", "MSETEX 2 a 1 b 2 XX EX 100", "INCREX n UBOUND 100 EX 100 ENX",
 	"PFADD h a b", "PFADD h2 a", "PFADD dense a b", "PFCOUNT h", "PFCOUNT h dense",
 }
 

@@ -86,56 +86,87 @@ func runGetBit(s *Space, c *Call) {
 	c.Reply.Int(int64(b[0] >> (7 - at%8) & 1))
 }
 
-// bitRange reads the arguments start, end and BYTE|BIT of BITCOUNT for a string of n bytes. It returns the first bit of the range and
-// the one after its last. An empty range is 0, 0.
-func bitRange(c *Call, n int) (from, to int, ok bool) {
-	if len(c.Args) == 2 {
-		return 0, 8 * n, true
-	}
-	if len(c.Args) != 4 && len(c.Args) != 5 {
-		c.Reply.Error(ErrSyntax)
-		return 0, 0, false
-	}
-	start, end, ok := parseRange(c)
-	if !ok {
-		return 0, 0, false
-	}
-	if start < 0 && end < 0 && start > end { // Redis does not look at the unit then
-		return 0, 0, true
-	}
-	unit, ok := bitUnit(c, 4)
-	if !ok {
-		return 0, 0, false
-	}
-	from, to = clampBits(start, end, unit, n)
-	return from, to, true
+// bitSpan has the optional arguments of BITCOUNT and BITPOS. Both ends are included, and negative ones count from the end of the string.
+type bitSpan struct {
+	start, end int64
+	unit       int // bits
 }
 
-// searchRange is bitRange for BITPOS, where the end is optional and Redis checks the arguments in another order.
-func searchRange(c *Call, n int) (from, to int, ok bool) {
+var allBits = bitSpan{0, -1, 8}
+
+// bitCountLevel is the OptionLevel of BITCOUNT.
+func bitCountLevel(args [][]byte) (level int, option string) {
+	if len(args) == 3 {
+		return 4, "a start but no end"
+	}
+	return 0, ""
+}
+
+// parseCountSpan reads the arguments start, end and BYTE|BIT of BITCOUNT. If they are invalid, it appends the error to the reply.
+func parseCountSpan(c *Call) (r bitSpan, ok bool) {
+	r, legacy := allBits, c.Marks&Legacy != 0
+	switch n := len(c.Args); {
+	case n == 2:
+		return r, true
+	case n == 3 && !legacy:
+		r.start, ok = parseInteger(c, c.Args[2])
+		return r, ok
+	case n == 3, n > 5:
+		c.Reply.Error(ErrSyntax)
+		return r, false
+	}
+	if r.start, r.end, ok = parseRange(c); !ok {
+		return r, false
+	}
+	backwards := r.start < 0 && r.end < 0 && r.start > r.end
+	if !backwards || !legacy { // level 3 does not look at the unit then
+		r.unit, ok = bitUnit(c, 4)
+	}
+	if backwards { // it is empty even if both ends are before the string
+		r.start, r.end = 1, 0
+	}
+	return r, ok
+}
+
+// parseSearchSpan is parseCountSpan for BITPOS, where Redis checks the arguments in another order.
+func parseSearchSpan(c *Call) (r bitSpan, ok bool) {
+	r = allBits
 	if len(c.Args) == 3 {
-		return 0, 8 * n, true
+		return r, true
 	}
 	if len(c.Args) > 6 {
 		c.Reply.Error(ErrSyntax)
-		return 0, 0, false
+		return r, false
 	}
-	start, ok := parseInteger(c, c.Args[3])
-	if !ok {
-		return 0, 0, false
+	if r.start, ok = parseInteger(c, c.Args[3]); !ok {
+		return r, false
 	}
-	unit, ok := bitUnit(c, 5)
-	if !ok {
-		return 0, 0, false
+	if r.unit, ok = bitUnit(c, 5); ok && len(c.Args) > 4 {
+		r.end, ok = parseInteger(c, c.Args[4])
 	}
-	end := int64(n) - 1
-	if len(c.Args) > 4 {
-		if end, ok = parseInteger(c, c.Args[4]); !ok {
-			return 0, 0, false
+	return r, ok
+}
+
+// readBits returns the item of the call's key, and the bits from..to that its arguments select. ok is false if it has appended an error
+// to the reply. On level 3 the arguments are only checked if the key holds a string.
+func (s *Space) readBits(c *Call, parse func(*Call) (bitSpan, bool)) (it item, from, to int, ok bool) {
+	var r bitSpan
+	legacy := c.Marks&Legacy != 0
+	if !legacy {
+		if r, ok = parse(c); !ok {
+			return it, 0, 0, false
 		}
 	}
-	from, to = clampBits(start, end, unit, n)
-	return from, to, true
+	if it, ok = s.readString(c, &c.Keys[0]); !ok || !it.ok() {
+		return it, 0, 0, ok
+	}
+	if legacy {
+		if r, ok = parse(c); !ok {
+			return it, 0, 0, false
+		}
+	}
+	from, to = clampBits(r.start, r.end, r.unit, it.length())
+	return it, from, to, true
 }
 
 // bitUnit returns the number of bits in the unit that an optional argument names.
@@ -175,15 +206,7 @@ func (s *Space) nextBits(c *Call, k *Key, it item, tmp *[32]byte, from, to int) 
 
 func runBitCount(s *Space, c *Call) {
 	k := &c.Keys[0]
-	it, ok := s.readString(c, k)
-	if !ok {
-		return
-	}
-	if !it.ok() {
-		c.Reply.Int(0)
-		return
-	}
-	from, to, ok := bitRange(c, it.length())
+	it, from, to, ok := s.readBits(c, parseCountSpan)
 	if !ok {
 		return
 	}
@@ -208,16 +231,12 @@ func runBitPos(s *Space, c *Call) {
 		return
 	}
 	k := &c.Keys[0]
-	it, ok := s.readString(c, k)
+	it, from, to, ok := s.readBits(c, parseSearchSpan)
 	if !ok {
 		return
 	}
 	if !it.ok() {
 		c.Reply.Int(-bit)
-		return
-	}
-	from, to, ok := searchRange(c, it.length())
-	if !ok {
 		return
 	}
 	var tmp [32]byte

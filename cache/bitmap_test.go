@@ -35,8 +35,8 @@ func (r randomly) bitmap(key func() string) []string {
 	case 7, 8:
 		return append([]string{"BITPOS", k, bit()}, r.bitPositions()...)
 	case 9, 10:
-		args := []string{"BITOP", []string{"AND", "or", "XOR", "NOT", "NOT", "nor"}[r.IntN(5+r.IntN(2))], key(), k}
-		for range r.IntN(3) {
+		args := []string{"BITOP", []string{"AND", "or", "XOR", "NOT", "NOT", "DIFF", "diff1", "ANDOR", "ONE", "nor"}[r.IntN(9+r.IntN(2))], key(), k}
+		for range r.IntN(4) {
 			args = append(args, key())
 		}
 		return args

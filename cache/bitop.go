@@ -14,10 +14,20 @@ const (
 	bitOr
 	bitXor
 	bitNot
+
+	// These need level 4.
+
+	bitDiff  // the bits of the first string that no other has
+	bitDiff1 // the bits of the others that the first one lacks
+	bitAndOr // the bits of the first one that another has, too
+	bitOne   // the bits that exactly one string has
 )
 
+var bitOperations = [...]string{bitAnd: "AND", bitOr: "OR", bitXor: "XOR", bitNot: "NOT",
+	bitDiff: "DIFF", bitDiff1: "DIFF1", bitAndOr: "ANDOR", bitOne: "ONE"}
+
 func bitOperationNamed(name []byte) (op bitOperation, ok bool) {
-	for op, known := range [...]string{bitAnd: "and", bitOr: "or", bitXor: "xor", bitNot: "not"} {
+	for op, known := range &bitOperations {
 		if Is(name, known) {
 			return bitOperation(op), true
 		}
@@ -25,18 +35,30 @@ func bitOperationNamed(name []byte) (op bitOperation, ok bool) {
 	return 0, false
 }
 
+// bitOpLevel is the OptionLevel of BITOP.
+func bitOpLevel(args [][]byte) (level int, option string) {
+	if op, _ := bitOperationNamed(args[1]); op > bitNot {
+		return 4, bitOperations[op]
+	}
+	return 0, ""
+}
+
 // stepBytes is the length of the parts in which BITOP combines strings, so that the result stays in the cache of the processor.
 const stepBytes = 16 << 10
 
 func runBitOp(s *Space, c *Call) {
 	op, ok := bitOperationNamed(c.Args[1])
-	if !ok {
+	if !ok || op > bitNot && c.Marks&Legacy != 0 {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
 	to, sources := &c.Keys[0], c.Keys[1:]
 	if op == bitNot && len(sources) > 1 {
 		c.Reply.Error("ERR BITOP NOT must be called with a single source key.")
+		return
+	}
+	if op > bitNot && op != bitOne && len(sources) < 2 {
+		c.Reply.Error("ERR BITOP " + bitOperations[op] + " must be called with at least two source keys.")
 		return
 	}
 	length := 0
@@ -116,13 +138,27 @@ func (st *store) reuse(b []byte) {
 // combineBits writes a part of the result of BITOP, which begins at the offset from.
 func combineBits(op bitOperation, part []byte, sources []item, from int) {
 	var tmp [32]byte
-	for i, it := range sources {
-		var b []byte
-		if it.ok() {
-			var at int
-			b, at = it.part(&tmp, from)
-			b = b[min(from-at, len(b)):min(from-at+len(part), len(b))]
+	switch op {
+	case bitOne:
+		combineOnce(part, sources, from)
+		return
+	case bitDiff, bitDiff1, bitAndOr: // the first string and the union of the others
+		combineBits(bitOr, part, sources[1:], from)
+		first := sources[0].window(&tmp, from, len(part))
+		if op == bitDiff1 { // x &^ y is (x | y) ^ y
+			orBits(part, first)
+			subtle.XORBytes(part, part, first)
+			return
 		}
+		andBits(part, first)
+		clear(part[len(first):])
+		if op == bitDiff { // y &^ x is (x & y) ^ y
+			subtle.XORBytes(part, part, first)
+		}
+		return
+	}
+	for i, it := range sources {
+		b := it.window(&tmp, from, len(part))
 		switch {
 		case i == 0:
 			clear(part[copy(part, b):])
@@ -138,6 +174,39 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 	if op == bitNot {
 		notBits(part)
 	}
+}
+
+// combineOnce is combineBits for ONE: the bits that an odd number of strings have, without those that several have.
+func combineOnce(part []byte, sources []item, from int) {
+	if len(sources) <= 2 {
+		combineBits(bitXor, part, sources, from)
+		return
+	}
+	const step = 1 << 10
+	var tmp [32]byte
+	for ; len(part) > 0; part, from = part[min(step, len(part)):], from+step {
+		var several, both [step]byte
+		odd := part[:min(step, len(part))]
+		clear(odd)
+		for _, it := range sources {
+			b := it.window(&tmp, from, len(odd))
+			andBits(both[:copy(both[:], b)], odd[:len(b)])
+			orBits(several[:], both[:len(b)])
+			subtle.XORBytes(odd, odd, b)
+		}
+		orBits(odd, several[:len(odd)])
+		subtle.XORBytes(odd, odd, several[:])
+	}
+}
+
+// window returns up to n bytes of a string from an offset on, which do not cross a multiple of stepBytes. The zero item has none. See
+// item.bytes for tmp.
+func (it item) window(tmp *[32]byte, from, n int) []byte {
+	if !it.ok() {
+		return nil
+	}
+	b, at := it.part(tmp, from)
+	return b[min(from-at, len(b)):min(from-at+n, len(b))]
 }
 
 // andBits and orBits combine the beginning of a with b, which is not longer.

@@ -21,7 +21,7 @@ type Command struct {
 	FirstKey, LastKey, KeyStep int
 
 	// CountAt is the position of an argument with the number of the keys that follow it; 0: none. FirstKey is then the
-	// destination of ZUNIONSTORE, or 0.
+	// destination of ZUNIONSTORE, or 0. A KeyStep of 2 means that a value follows each key.
 	CountAt int
 
 	// StreamsFrom is the first position that the word STREAMS can have; 0: the command has no such word. The keys are the first
@@ -128,7 +128,7 @@ const (
 	Module
 	Admin
 	PubSub
-	NoScript
+	NoScript // with Blocking it holds only for scripts with the mark Legacy, and COMMAND INFO omits it
 	Blocking
 	Loading
 	Stale
@@ -230,7 +230,7 @@ func (c *Command) CountKeys(args [][]byte) (n int, valid bool) {
 		return 1, false
 	}
 	if c.CountAt != 0 {
-		most := len(args) - c.CountAt - 1
+		most := (len(args) - c.CountAt - 1) / max(1, c.KeyStep)
 		count, ok := ParseInt(args[c.CountAt])
 		valid = ok && (count > 0 || count == 0 && c.Flags&NoMandatoryKeys != 0) && count <= int64(most)
 		n = min(1, most)
@@ -304,7 +304,7 @@ func (c *Command) KeyAt(args [][]byte, i int) int {
 	case c.CountAt == 0:
 		return c.FirstKey + i*c.KeyStep
 	case c.FirstKey == 0:
-		return c.CountAt + 1 + i
+		return c.CountAt + 1 + i*max(1, c.KeyStep)
 	case i == 0:
 		return c.FirstKey
 	}

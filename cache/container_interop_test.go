@@ -53,6 +53,7 @@ func TestContainersAgreeWithRedis(t *testing.T) { // types:T1, types:T14, types:
 					if p.IntN(100) == 0 {
 						args = args[:1+p.IntN(len(args))]
 					}
+					args = forRedis(args)
 					batch = append(batch, args)
 					if drawn[args[0]] {
 						break // the others may depend on what was drawn
@@ -67,6 +68,23 @@ func TestContainersAgreeWithRedis(t *testing.T) { // types:T1, types:T14, types:
 			}
 		})
 	}
+}
+
+// forRedis changes the few calls for which Redis is no oracle.
+func forRedis(args []string) []string {
+	switch {
+	case args[0] == "BITCOUNT" && len(args) == 3: // see TestRepliesAgreeWithValkey
+		return append(args, "-1")
+	case (args[0] == "LSET" || args[0] == "LINDEX") && len(args) > 2 && len(args[2]) > 10: // Redis keeps only 32 bits of the index in a listpack
+		args[2] = "1000000"
+	case args[0] == "SORT" && slices.Contains(args, "GET"): // it may store empty strings, which Redis does not sort: see lenient.txt
+		for i := 1; i < len(args); i++ {
+			if strings.EqualFold(args[i-1], "store") {
+				args[i] = "stored"
+			}
+		}
+	}
+	return args
 }
 
 // peers are the two servers.
@@ -178,6 +196,10 @@ func (p *peers) sameElements(args []string, want, got string, small bool) bool {
 	case "SORT", "SORT_RO": // the test has cut off STORE: without it, the order of a set is not defined
 		by := slices.Index(args, "BY") + 1
 		return by > 0 && by < len(args) && !strings.Contains(args[by], "*") && strings.HasPrefix(args[1], "set:")
+	case "GEOPOS", "GEOSEARCH", "GEORADIUS", "GEORADIUS_RO", "GEORADIUSBYMEMBER", "GEORADIUSBYMEMBER_RO":
+		return almostEqual(decode(p.t, want), decode(p.t, got))
+	case "OBJECT": // Redis makes a shrinking list a listpack only at half the limit
+		return bulkOf(want) == "quicklist" && bulkOf(got) == "listpack"
 	case "XPENDING", "XINFO":
 		a, b := decode(p.t, want), decode(p.t, got)
 		return sameTimes(a, b, 0)
@@ -187,7 +209,11 @@ func (p *peers) sameElements(args []string, want, got string, small bool) bool {
 	default:
 		return false
 	}
-	if small && args[0][:2] != "SI" && args[0][:2] != "SU" && args[0][:2] != "SD" && len(want) < 8<<10 && !strings.Contains(p.redis.do("OBJECT", "ENCODING", args[1]), "hashtable") {
+	ordered := "listpack"
+	if args[0][0] == 'S' { // Redis keeps other small sets in the order of their arrival, and Duva by hash
+		ordered = "intset"
+	}
+	if small && args[0][:2] != "SI" && args[0][:2] != "SU" && args[0][:2] != "SD" && len(want) < 8<<10 && strings.Contains(p.redis.do("OBJECT", "ENCODING", args[1]), ordered) {
 		return false
 	}
 	a, b := decode(p.t, want), decode(p.t, got)
@@ -208,23 +234,35 @@ func sorted(v resp.Value, pairs int) (s []string) {
 	return s
 }
 
-// compareAll compares the whole content. Redis keeps the score -0 in large sorted sets, so compareAll deletes these first, in
-// both databases that the commands use.
+// compareAll compares the whole content of both databases that the commands use. The digest of a sorted set depends on the digits of
+// its scores, so compareAll compares key by key if the digests differ.
 func (p *peers) compareAll() {
+	p.ours.now = time.Now().UnixMilli()
+	whole := resp.Reply{}
+	p.ours.all.Digest(&Call{Now: p.ours.now, Reply: &whole})
+	if p.redis.do("DEBUG", "DIGEST") == string(whole.AppendTo(nil)) {
+		return
+	}
+	sortedSets := 0
 	for _, db := range []int{1, 0} {
 		p.redis.do("SELECT", strconv.Itoa(db))
 		p.ours.db = db
+		p.compare([][]string{{"KEYS", "*"}})
 		for _, key := range keysOf(p.redis.do("KEYS", "*")) {
-			if strings.Contains(p.redis.do("ZRANGE", key, "0", "0", "BYSCORE", "WITHSCORES"), "-0\r\n") {
-				p.redis.do("DEL", key)
-				p.ours.do("DEL", key)
+			p.compare([][]string{{"PEXPIRETIME", key}})
+			if p.redis.do("TYPE", key) == "+zset\r\n" {
+				p.compare([][]string{{"ZRANGE", key, "0", "-1", "WITHSCORES"}})
+				sortedSets++
+				continue
+			}
+			r := resp.Reply{Proto: p.ours.proto}
+			p.ours.all.DigestValues(&Call{Args: [][]byte{nil, nil, []byte(key)}, Keys: []Key{p.ours.all.Layout().Key([]byte(key))}, DB: db, Now: p.ours.now, Reply: &r})
+			if want, got := p.redis.do("DEBUG", "DIGEST-VALUE", key), string(r.AppendTo(nil)); want != got {
+				p.fail([]string{"DEBUG", "DIGEST-VALUE", key}, want, got)
 			}
 		}
 	}
-	p.ours.now = time.Now().UnixMilli()
-	r := resp.Reply{}
-	p.ours.all.Digest(&Call{Now: p.ours.now, Reply: &r})
-	require.Equal(p.t, p.redis.do("DEBUG", "DIGEST"), string(r.AppendTo(nil)), "after\n%s", strings.Join(p.past[max(0, len(p.past)-25):], "\n"))
+	require.NotZero(p.t, sortedSets, "the digests of the keyspace differ")
 }
 
 // compareDumps moves a value from each server to the other one.
@@ -277,7 +315,7 @@ func (tc *testClient) pipeline(batch [][]string) (replies []string) {
 	return replies
 }
 
-// sameScores reports whether two replies differ only in the format of scores: Redis 7.0 prints up to 17 digits, and -0. It
+// sameScores reports whether two replies differ only in the format of scores: Redis does not always find the shortest digits, and prints -0. It
 // also ignores the order of ZSCAN.
 func (p *peers) sameScores(args []string, want, got string) bool {
 	a, b := decode(p.t, want), decode(p.t, got)
@@ -340,21 +378,43 @@ func TestEncodingsFollowTheSettings(t *testing.T) { // types:T5
 	key := func() string { return fmt.Sprint("key:", r.IntN(6)) }
 	for range 4000 {
 		if r.IntN(30) == 0 {
-			fields, bytes, integers := r.IntN(6), r.IntN(12), r.IntN(5)
+			fields, bytes, integers := r.IntN(6), r.IntN(12), 2+r.IntN(5) // Redis converts a set even for a SADD of more members that are all there
+			members := 2 + r.IntN(integers-1)                             // with more, Redis would keep some sets of integers in listpacks
 			redis.do("CONFIG", "SET", "hash-max-listpack-entries", strconv.Itoa(fields), "hash-max-listpack-value", strconv.Itoa(bytes),
-				"set-max-intset-entries", strconv.Itoa(integers))
+				"set-max-intset-entries", strconv.Itoa(integers), "set-max-listpack-entries", strconv.Itoa(members), "set-max-listpack-value", strconv.Itoa(1+bytes))
 			limits := defaultEncodings
 			limits.HashFields, limits.HashBytes, limits.SetIntegers = fields, bytes, integers
+			limits.SetMembers, limits.SetBytes = members, 1+bytes
 			ours.all.SetEncodings(limits)
 		}
 		k, e := key(), strconv.Itoa(r.IntN(8))
+		var done []string
 		for _, args := range [][]string{
 			[][]string{{"HSET", "h" + k, e, r.element()}, {"HDEL", "h" + k, e}, {"HINCRBY", "h" + k, "n" + e, "100"}, {"HSETNX", "h" + k, e, "12345678"},
 				{"SADD", "s" + k, e}, {"SADD", "s" + k, e, "x" + e}, {"SREM", "s" + k, e, "x" + e}, {"SMOVE", "s" + k, "s" + key(), e},
 				{"SUNIONSTORE", "s" + k, "s" + key(), "s" + key()}, {"COPY", "s" + k, "s" + key(), "REPLACE"}, {"RENAME", "h" + k, "h" + key()}, {"DEL", "h" + k, "s" + k}}[r.IntN(12)],
 			{"OBJECT", "ENCODING", "h" + k}, {"OBJECT", "ENCODING", "s" + k},
 		} {
-			require.Equal(t, redis.do(args...), ours.do(args...), "%.200q", args)
+			done = append(done, args...)
+			require.Equal(t, redis.do(args...), ours.do(args...), "%.200q with %+v", done, ours.all.stores[0].encodings)
+		}
+	}
+}
+
+func TestListsOutgrowAListpackAsInRedis(t *testing.T) {
+	redis, ours := startRedis(t), newTestClient(t)
+	r := randomly{rand.New(rand.NewPCG(*interopSeed, 6))}
+	for key := range 10 {
+		for encoding := ""; !strings.Contains(encoding, "quicklist"); {
+			element := []string{strconv.FormatInt(int64(r.Uint64())>>r.IntN(64), 10), strings.Repeat("x", r.IntN(200))}[r.IntN(2)]
+			calls := [][]string{{"RPUSH", strconv.Itoa(key), element}, {"OBJECT", "ENCODING", strconv.Itoa(key)}}
+			want, got := redis.pipeline(calls), ours.pipeline(calls)
+			if want[1] != got[1] { // Redis estimates the size of the new element by its text, and errs by a few bytes
+				calls[0][2] = strings.Repeat("x", 12)
+				want, got = redis.pipeline(calls), ours.pipeline(calls)
+			}
+			encoding = got[1]
+			require.Equal(t, want[1], encoding)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func (r randomly) picks(name, key string) []string {
 }
 
 func (r randomly) scan(name, key string) []string {
-	args := []string{name, key, []string{"0", "0", "0", "0", "x", "+0", ""}[r.IntN(7)]}
+	args := []string{name, key, []string{"0", "0", "0", "0", "x", "+0"}[r.IntN(6)]}
 	for range r.IntN(3) {
 		args = append(args, [][]string{{"MATCH", "*1*"}, {"match", "field:?"}, {"COUNT", "10000"}, {"count", r.number()}, {"TYPE", "x"}, {"MATCH"}}[r.IntN(6)]...)
 	}

@@ -43,21 +43,17 @@ func add(s *Space, c *Call, n int64) {
 		c.Reply.Int(n)
 		return
 	}
-	old, encoded := it.integer()
-	if !encoded {
-		// APPEND and INCRBYFLOAT store integers as text.
-		var tmp [32]byte
-		if old, ok = ParseInt(it.bytes(&tmp)); !ok {
-			c.Reply.Error(ErrNotInteger)
-			return
-		}
+	old, ok := it.counter()
+	if !ok {
+		c.Reply.Error(ErrNotInteger)
+		return
 	}
 	sum := old + n
 	if (sum > old) != (n > 0) && n != 0 {
 		c.Reply.Error(errOverflow)
 		return
 	}
-	if encoded {
+	if it.s.meta&metaInt != 0 {
 		it.setInteger(sum)
 		it.use(c)
 		s.changed(c, k)
@@ -66,6 +62,18 @@ func add(s *Space, c *Call, n int64) {
 	}
 	s.event(c, k, EventString, "incrby")
 	c.Reply.Int(sum)
+}
+
+// counter returns the integer in a string, and reports whether it is one. The zero item has 0.
+func (it item) counter() (n int64, ok bool) {
+	if !it.ok() {
+		return 0, true
+	}
+	if n, ok = it.integer(); ok {
+		return n, true
+	}
+	var tmp [32]byte
+	return ParseInt(it.bytes(&tmp)) // APPEND and INCRBYFLOAT store integers as text
 }
 
 // runIncrByFloat stores the sum as text even if it is an integer. Redis does the same, and OBJECT ENCODING shows

@@ -56,10 +56,17 @@ func AppendInfo(r *resp.Reply, c *Command) {
 	r.Array(10)
 	r.BulkString(c.Name)
 	r.Int(int64(c.Arity))
-	appendBits(r, uint32(c.Flags&^MayReplicate), flagNames[:], "")
+	flags, step := c.Flags&^MayReplicate, c.KeyStep
+	if flags&Blocking != 0 {
+		flags &^= NoScript
+	}
+	if c.FirstKey == 0 {
+		step = 0
+	}
+	appendBits(r, uint32(flags), flagNames[:], "")
 	r.Int(int64(c.FirstKey))
 	r.Int(int64(c.LastKey))
-	r.Int(int64(c.KeyStep))
+	r.Int(int64(step))
 	appendBits(r, uint32(c.AllCategories()), categoryNames[:], "@")
 	tips := strings.Fields(c.Tips)
 	r.Set(len(tips))
@@ -123,7 +130,7 @@ func appendKeySpecs(r *resp.Reply, c *Command) {
 			beginSpec(r, "find_keys", "keynum", 3)
 			appendIntField(r, "keynumidx", 0)
 			appendIntField(r, "firstkey", 1)
-			appendIntField(r, "keystep", 1)
+			appendIntField(r, "keystep", max(1, c.KeyStep))
 		default:
 			first, last := c.FirstKey+i*c.KeyStep, 0
 			if isLast {
@@ -237,9 +244,13 @@ func appendArguments(r *resp.Reply, args []Argument, specs int, keys *int) {
 		if a.Type == "pattern" && specs > 1 { // the options of SORT with patterns have one specification together
 			isKey, *keys = true, 1
 		}
-		r.Map(2 + countTrue(isKey, a.Token != "", len(flags) > 0, len(a.Args) > 0))
+		shown := a.Type != "oneof" && a.Type != "block"
+		r.Map(2 + countTrue(shown, isKey, a.Token != "", len(flags) > 0, len(a.Args) > 0))
 		appendTextField(r, "name", a.Name)
 		appendTextField(r, "type", a.Type)
+		if shown {
+			appendTextField(r, "display_text", a.Name)
+		}
 		if isKey {
 			appendIntField(r, "key_spec_index", min(*keys, specs-1))
 			*keys++
@@ -337,14 +348,18 @@ func (t *Table) appendKeys(args [][]byte, r *resp.Reply, flags bool) {
 	}
 }
 
-// accessOf returns how the command in args uses a key. That is access, except for SET and BITFIELD: SET reads the old value only with the
-// option GET, and BITFIELD may only read.
+// accessOf returns how the command in args uses a key. That is access, except for SET, DELEX and BITFIELD: the first two read the old value
+// only with some options, and BITFIELD may only read.
 func (c *Command) accessOf(access string, args [][]byte) string {
 	switch {
 	case c.Name == "bitfield" && OnlyReadsFields(args):
 		return "RO access"
-	case c.Name == "set" && !slices.ContainsFunc(args[3:], func(arg []byte) bool { return Is(arg, "get") }):
-		return "OW update"
+	case c.Name == "delex" && !slices.ContainsFunc(args[2:], isComparison):
+		return "RM delete"
+	case c.Name != "set" || slices.ContainsFunc(args[3:], func(arg []byte) bool { return Is(arg, "get") }):
+		return strings.TrimSuffix(access, " variable_flags")
+	case slices.ContainsFunc(args[3:], isComparison):
+		return "RW update"
 	}
-	return strings.TrimSuffix(access, " variable_flags")
+	return "OW update"
 }

@@ -46,11 +46,11 @@ func TestCommandDocsShowTheSyntax(t *testing.T) {
 	tc := newTestClient(t)
 	tc.proto = 3
 	assert.Equal(t, `{"expire" {"summary" "Sets a key's time to live in seconds" "since" "1.0.0" "group" "generic" "complexity" "O(1)" `+
-		`"arguments" [{"name" "key" "type" "key" "key_spec_index" :0} {"name" "seconds" "type" "integer"} `+
-		`{"name" "nx_xx_gt_lt" "type" "oneof" "flags" ~[+optional] "arguments" [{"name" "nx" "type" "pure-token" "token" "NX"} `+
-		`{"name" "xx" "type" "pure-token" "token" "XX"} {"name" "gt" "type" "pure-token" "token" "GT"} {"name" "lt" "type" "pure-token" "token" "LT"}]}]}}`,
+		`"arguments" [{"name" "key" "type" "key" "display_text" "key" "key_spec_index" :0} {"name" "seconds" "type" "integer" "display_text" "seconds"} `+
+		`{"name" "nx_xx_gt_lt" "type" "oneof" "flags" ~[+optional] "arguments" [{"name" "nx" "type" "pure-token" "display_text" "nx" "token" "NX"} `+
+		`{"name" "xx" "type" "pure-token" "display_text" "xx" "token" "XX"} {"name" "gt" "type" "pure-token" "display_text" "gt" "token" "GT"} {"name" "lt" "type" "pure-token" "display_text" "lt" "token" "LT"}]}]}}`,
 		tc.command("DOCS", "nope", "EXPIRE").String())
-	assert.Contains(t, tc.command("DOCS", "rename").String(), `{"name" "newkey" "type" "key" "key_spec_index" :1}`)
+	assert.Contains(t, tc.command("DOCS", "rename").String(), `{"name" "newkey" "type" "key" "display_text" "newkey" "key_spec_index" :1}`)
 	assert.Len(t, tc.command("docs").List, 2*len(Commands))
 	docs := tc.command("docs", "object|help", "object").List
 	require.Len(t, docs, 4)

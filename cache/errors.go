@@ -79,7 +79,10 @@ func AppendUnknownCommand(r *resp.Reply, args [][]byte) {
 	var b strings.Builder
 	b.WriteString("ERR unknown command '")
 	b.Write(shown(args[0], shownBytes))
-	b.WriteString("', with args beginning with: ")
+	b.WriteByte('\'')
+	if len(args) > 1 {
+		b.WriteString(", with args beginning with: ")
+	}
 	for i, n := 1, 0; i < len(args) && n < shownBytes; i++ {
 		arg := shown(args[i], shownBytes-n)
 		b.WriteByte('\'')
@@ -110,7 +113,7 @@ func AppendHelp(r *resp.Reply, container string, lines ...string) {
 		r.Simple(line)
 	}
 	r.Simple("HELP")
-	r.Simple("    Prints this help.")
+	r.Simple("    Print this help.")
 }
 
 // AppendContainerHelp appends the reply to the HELP subcommand, made from the rows of the subcommands.

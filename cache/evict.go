@@ -22,6 +22,7 @@ const (
 	LeastFrequent
 	AtRandom
 	NearestDeadline // among items with a deadline
+	LeastModified   // as LeastRecent, but reads do not count
 )
 
 // SetEviction sets the policy. It changes the stores, so the caller must hold the tokens of all shard actors.

@@ -14,6 +14,7 @@ func (s *Space) setDeadline(c *Call, k *Key, it item, deadline Millis) {
 		return
 	}
 	it.setDeadline(deadline)
+	it.modified(c)
 	s.changed(c, k)
 	s.event(c, k, EventGeneric, "expire")
 }
@@ -21,6 +22,7 @@ func (s *Space) setDeadline(c *Call, k *Key, it item, deadline Millis) {
 // persist removes the deadline of an item.
 func (s *Space) persist(c *Call, k *Key, it item) {
 	it.setDeadline(0)
+	it.modified(c)
 	s.changed(c, k)
 	s.event(c, k, EventGeneric, "persist")
 }
@@ -65,7 +67,7 @@ func expire(s *Space, c *Call, unit, base Millis) {
 	deadline := n*unit + base
 	it, found := s.find(c, &c.Keys[0])
 	if found {
-		it.use(c)
+		it.look(c)
 	}
 	if !found || !o.allows(it.deadline(), deadline) {
 		c.Reply.Int(0)
@@ -133,7 +135,7 @@ func appendDeadline(s *Space, c *Call, convert func(Millis) Millis) {
 func runPersist(s *Space, c *Call) {
 	it, found := s.find(c, &c.Keys[0])
 	if found {
-		it.use(c)
+		it.look(c)
 	}
 	if !found || it.deadline() == 0 {
 		c.Reply.Int(0)

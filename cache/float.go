@@ -18,6 +18,12 @@ const (
 	maxExponent = 1 << 20
 )
 
+// The limits of the finite numbers. Nobody may change them.
+var (
+	greatestLongDouble = scaleBinary(new(big.Int).SetUint64(1<<longDoubleBits-1), longDoubleMaxExp-longDoubleBits)
+	leastLongDouble    = new(big.Float).Neg(greatestLongDouble)
+)
+
 // parseFloat accepts the same text as strtold, but no blanks and nothing after the number: 10, +.5, 1e-3, 0x1.8p3,
 // -inf. It rejects NaN and numbers out of range.
 func parseFloat(b []byte) (*big.Float, bool) {

@@ -61,11 +61,19 @@ func runGeoAdd(s *Space, c *Call) {
 }
 
 func runGeoPos(s *Space, c *Call) {
-	eachPlace(s, c, func(p geo.Place) {
-		c.Reply.Array(2)
-		c.Reply.Exact(p.Longitude)
-		c.Reply.Exact(p.Latitude)
-	}, c.Reply.NullArray)
+	eachPlace(s, c, func(p geo.Place) { appendPlace(c, p) }, c.Reply.NullArray)
+}
+
+// appendPlace appends a longitude and a latitude. A script can store their digits, which are more on level 3.
+func appendPlace(c *Call, p geo.Place) {
+	c.Reply.Array(2)
+	for _, degrees := range [...]float64{p.Longitude, p.Latitude} {
+		if c.Marks&Legacy != 0 {
+			c.Reply.Exact(degrees)
+		} else {
+			c.Reply.Double(degrees)
+		}
+	}
 }
 
 func runGeoHash(s *Space, c *Call) {
@@ -190,10 +198,7 @@ func searchPlaces(s *Space, c *Call, form geoForm) {
 			c.Reply.Int(int64(f.score))
 		}
 		if r.places {
-			p := geo.At(f.score)
-			c.Reply.Array(2)
-			c.Reply.Exact(p.Longitude)
-			c.Reply.Exact(p.Latitude)
+			appendPlace(c, geo.At(f.score))
 		}
 		s.pause(c, 2)
 	}
@@ -231,7 +236,7 @@ func (r *geoRequest) parse(c *Call, z *types.SortedSet, form geoForm) (text stri
 		return "ERR GEOSEARCHSTORE is not compatible with WITHDIST, WITHHASH and WITHCOORD options"
 	case r.stores && (r.distances || r.hashes || r.places):
 		return "ERR STORE option in GEORADIUS is not compatible with WITHDIST, WITHHASH and WITHCOORD options"
-	case form >= geoSearch && !r.from:
+	case form >= geoSearch && !r.from && r.shape.Polygon == nil:
 		return "ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + string(shown(c.Args[0], shownBytes))
 	case form >= geoSearch && !r.by:
 		return "ERR exactly one of BYRADIUS and BYBOX can be specified for " + string(shown(c.Args[0], shownBytes))
@@ -275,6 +280,10 @@ func (r *geoRequest) parseOption(c *Call, z *types.SortedSet, args [][]byte, for
 		r.storesDist = true
 	case !searches:
 		return 0, ErrSyntax
+	case Is(arg, "bypolygon") && left > 1 && !r.from && (!r.by || r.shape.Polygon != nil) && c.Marks&Legacy == 0:
+		return r.parsePolygon(args[1:])
+	case r.shape.Polygon != nil:
+		return 0, ErrSyntax
 	default:
 		return r.parseArea(z, args)
 	}
@@ -302,6 +311,25 @@ func (r *geoRequest) parseArea(z *types.SortedSet, args [][]byte) (n int, text s
 		return 4, r.parseBox(args[1:])
 	}
 	return 0, ErrSyntax
+}
+
+// parsePolygon is parseOption for BYPOLYGON. args begins with the number of vertices.
+func (r *geoRequest) parsePolygon(args [][]byte) (n int, text string) {
+	count, ok := ParseInt(args[0])
+	switch {
+	case !ok || count != int64(int32(count)):
+		return 0, "ERR invalid number of vertices"
+	case count < 3 || count > int64(len(args)-1)/2:
+		return 0, "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices"
+	}
+	vertices := make([]geo.Place, count)
+	for i := range vertices {
+		if vertices[i], text = parsePlace(args[1+2*i:]); text != "" {
+			return 0, text
+		}
+	}
+	r.by, r.shape = true, geo.NewPolygon(vertices)
+	return 2 + 2*len(vertices), ""
 }
 
 func (r *geoRequest) parseCentre(args [][]byte) (text string) {
@@ -372,7 +400,12 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 	if r.any {
 		most = int(min(int64(total), r.count))
 	}
-	if !r.any && s.takesLong(c, total) {
+	weight := 1 // of the test of a place
+	if r.shape.Polygon != nil {
+		weight += r.shape.Polygon.Vertices() / placeVertices
+	}
+	part := max(1, searchPart/weight)
+	if (!r.any || weight > 1) && s.takesLong(c, total*weight) {
 		if c.Cmd.Flags&Write != 0 {
 			s.store(k).hits--
 		}
@@ -382,8 +415,8 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 	var copies keeper
 	seen := 0
 	for _, area := range areas[:len(list)] {
-		for rank, end := area.from, area.from+area.n; rank < end && len(found) < most; rank += searchPart {
-			z.Each(rank, min(searchPart, end-rank), false, func(member []byte, score float64) bool {
+		for rank, end := area.from, area.from+area.n; rank < end && len(found) < most; rank += part {
+			z.Each(rank, min(part, end-rank), false, func(member []byte, score float64) bool {
 				seen++
 				distance, inside := finder.Find(score)
 				if inside {
@@ -394,14 +427,17 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 				}
 				return len(found) < most
 			})
-			s.pause(c, 2*searchPart)
+			s.pause(c, 2*part*weight)
 		}
 	}
-	s.examined(c, seen*placeWork)
+	s.examined(c, seen*weight*placeWork)
 	return s.choose(c, r, found), true
 }
 
-const searchPart = 1 << 8 // members
+const (
+	searchPart    = 1 << 8 // members
+	placeVertices = 64     // the test of so many edges of a polygon takes as long as a distance
+)
 
 // choose sorts the places, and returns as many as the request wants.
 func (s *Space) choose(c *Call, r *geoRequest, found []foundPlace) []foundPlace {

@@ -9,7 +9,7 @@ var hyperLogLogCommands = []Command{
 		Group: "hyperloglog", Since: "2.8.9", Complexity: "O(N) where N is the number of keys", Summary: "Estimates the number of different elements in the union of HyperLogLogs"},
 	{Name: "pfdebug", Syntax: "subcommand key", Flags: Write | DenyOOM | Admin, Level: 3, Internal: true, KeyAccess: "RW access", Run: runPFDebug,
 		Group: "hyperloglog", Since: "2.8.9", Complexity: "N/A", Summary: "Returns details of a HyperLogLog for tests"},
-	{Name: "pfmerge", Syntax: "destkey:key sourcekey:key [sourcekey:key ...]", Arity: -2,
+	{Name: "pfmerge", Syntax: "destkey:key [sourcekey:key ...]", FirstKey: 1, LastKey: -1, KeyStep: 1,
 		Flags: Write | DenyOOM, Level: 3, KeyAccess: "RW access insert|RO access", Run: runPFMerge,
 		Group: "hyperloglog", Since: "2.8.9", Complexity: "O(N) where N is the number of keys", Summary: "Stores the union of HyperLogLogs"},
 	{Name: "pfselftest", Flags: Admin, Internal: true, Run: runPFSelfTest,

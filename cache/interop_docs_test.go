@@ -27,13 +27,28 @@ func allRows() (rows []*Command) {
 	return rows
 }
 
+// oracles are the servers whose rows are compared.
+type oracles struct{ redis, valkey *redisServer }
+
+func startOracles(t *testing.T) oracles { return oracles{startRedis(t), startValkey(t)} }
+
+// of returns Valkey for a command that Redis lacks, or that has an option which Redis lacks.
+func (o oracles) of(c *Command) *redisServer {
+	switch c.Name {
+	case "delifeq", "bitcount", "geosearch", "geosearchstore":
+		return o.valkey
+	}
+	return o.redis
+}
+
 func TestCommandInfoAgreesWithRedis(t *testing.T) {
-	redis, ours := startRedis(t), newTestClient(t)
+	oracles, ours := startOracles(t), newTestClient(t)
 	for _, proto := range []string{"2", "3"} {
-		redis.do("HELLO", proto)
+		oracles.redis.do("HELLO", proto)
+		oracles.valkey.do("HELLO", proto)
 		ours.proto = int8(proto[0] - '0')
 		for _, c := range allRows() {
-			want := redis.do("COMMAND", "INFO", c.Name)
+			want := oracles.of(c).do("COMMAND", "INFO", c.Name)
 			got := ours.commandReply("INFO", c.Name)
 			if len(c.Sub) > 0 { // the order of subcommands does not matter, so compare each of them by itself
 				w, g := decode(t, want), decode(t, got)
@@ -64,12 +79,11 @@ func (tc *testClient) commandReply(args ...string) string {
 	return string(r.AppendTo(nil))
 }
 
-// The comparison leaves out the summaries, the versions of single arguments, and the names of words and of groups of
-// arguments.
+// The comparison leaves out the summaries, the versions of single arguments, and their names, for which clients show display_text.
 func TestCommandDocsAgreeWithRedis(t *testing.T) {
-	redis, ours := startRedis(t), newTestClient(t)
+	oracles, ours := startOracles(t), newTestClient(t)
 	for _, c := range allRows() {
-		want, got := decode(t, redis.do("COMMAND", "DOCS", c.Name)), decode(t, ours.commandReply("DOCS", c.Name))
+		want, got := decode(t, oracles.of(c).do("COMMAND", "DOCS", c.Name)), decode(t, ours.commandReply("DOCS", c.Name))
 		require.Len(t, want.List, 2, c.Name)
 		require.Len(t, got.List, 2, c.Name)
 		assert.Equal(t, comparable(want.List[1]), comparable(got.List[1]), c.Name)
@@ -79,16 +93,12 @@ func TestCommandDocsAgreeWithRedis(t *testing.T) {
 // comparable formats the documentation of a command or argument without the parts that may differ from Redis.
 func comparable(v resp.Value) string {
 	var b strings.Builder
-	group := false
-	for i := 0; i < len(v.List); i += 2 {
-		group = group || string(v.List[i].Text) == "arguments" && string(v.List[0].Text) == "name"
-	}
 	for i := 0; i < len(v.List); i += 2 {
 		name, value := string(v.List[i].Text), v.List[i+1]
 		switch {
 		case name == "summary" || name == "complexity" || name == "history" || name == "subcommands":
 		case v.List[0].String() == `"name"` && name == "since":
-		case name == "name" && (group || v.List[3].String() == `"pure-token"`):
+		case name == "name", name == "display_text" && v.List[3].String() == `"pure-token"`:
 		case name == "arguments":
 			b.WriteString("(")
 			for _, a := range value.List {
@@ -110,7 +120,8 @@ func TestCommandRepliesAgreeWithRedis(t *testing.T) {
 		"GETKEYS nope x", "GETKEYS DBSIZE x", "GETKEYS OBJECT ENCODING k", "GETKEYS OBJECT ENCODING", "GETKEYS OBJECT foo k",
 		"GETKEYS SCAN 0", "GETKEYSANDFLAGS MSET a b c d", "GETKEYSANDFLAGS RENAME a b", "GETKEYSANDFLAGS SET k v", "GETKEYSANDFLAGS SET k v EX 3 GET",
 		"GETKEYSANDFLAGS BITFIELD k", "GETKEYSANDFLAGS BITFIELD k OVERFLOW SAT GET u8 0", "GETKEYSANDFLAGS BITFIELD k GET u8 0 SET u8 0 1", "GETKEYSANDFLAGS BITFIELD k GET u8", "GETKEYS COPY a",
-		"GETKEYS DEL a b c",
+		"GETKEYS DEL a b c", "GETKEYS MSETEX 2 a b c d EX 1", "GETKEYS MSETEX 2 a b", "GETKEYSANDFLAGS SET k v IFEQ w", "GETKEYSANDFLAGS SET k v IFEQ w GET",
+		"GETKEYSANDFLAGS DELEX k", "GETKEYSANDFLAGS DELEX k IFNE v",
 	} {
 		for _, proto := range []string{"2", "3"} {
 			redis.do("HELLO", proto)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/persist/rdb"
+	"duva/resp"
 	"duva/resp/redistest"
 )
 
@@ -80,7 +81,7 @@ func TestRepliesAgreeWithRedis(t *testing.T) { // seed:C1, seed:C2, seed:C3, see
 		}
 		// Redis counts a key with a deadline in the past until it is accessed. Duva deletes it at once.
 		if len(args) > 4 {
-			redis.do("EXISTS", args[1])
+			redis.do(append([]string{"EXISTS"}, args[1:]...)...)
 		}
 	}
 	for db := range 3 {
@@ -129,8 +130,8 @@ func sameReply(args []string, want, got string) bool {
 		b, errB := rdb.ParsePayload([]byte(bulkOf(got)), maxStringBytes)
 		return errA == nil && errB == nil && string(a) == string(b) // the compression may differ
 	case "object":
-		// In Redis a copy of a shared integer is not shared. Duva reports both as shared.
-		return want == ":1\r\n" && got == ":2147483647\r\n"
+		// In Redis a string stays raw if it moves to a key that is short enough for embstr.
+		return bulkOf(want) == "raw" && bulkOf(got) == "embstr"
 	}
 	return false
 }
@@ -229,17 +230,47 @@ func (g *generator) expiry() []string {
 }
 
 func (g *generator) setOptions() (args []string) {
-	for range g.IntN(3) {
-		switch g.IntN(3) {
+	for range g.IntN(4) {
+		switch g.IntN(4) {
 		case 0:
 			args = append(args, g.pick("NX", "XX", "nx"))
 		case 1:
 			args = append(args, g.pick("GET", "get"))
 		case 2:
 			args = append(args, g.expiry()...)
+		case 3:
+			args = append(args, g.condition()...)
 		}
 	}
+	if slices.Contains(args, "short") { // after the reply of GET, Redis sends the error for such a digest as a second reply
+		args = slices.DeleteFunc(args, func(arg string) bool { return strings.EqualFold(arg, "get") })
+	}
 	return args
+}
+
+// condition returns an option such as IFEQ with its value. Most values are those that the keys often have.
+func (g *generator) condition() []string {
+	word := g.pick("one", "two", "three")
+	if g.IntN(2) == 0 {
+		return []string{g.pick("IFEQ", "ifeq", "IFNE", "IF"), g.pick(word, word, g.value())}
+	}
+	digest := fmt.Sprintf(g.pick("%016x", "%016X"), xxh3([]byte(word)))
+	return []string{g.pick("IFDEQ", "IFDNE"), g.pick(digest, digest, digest, "no digest at all", "short")}
+}
+
+// increment returns an INCREX.
+func (g *generator) increment() []string {
+	args, by, number := []string{"INCREX", g.pick("number", "float", g.key())}, "BYINT", g.integer
+	if g.IntN(3) == 0 {
+		by, number = "BYFLOAT", g.float
+	}
+	options := [][]string{{by, number()}, {"LBOUND", number()}, {"ubound", number()}, {"SATURATE"}, g.expiry(), {"ENX"}}
+	options = slices.DeleteFunc(options, func(o []string) bool { return o[0] != "BYFLOAT" && g.IntN(5) > 1 })
+	if len(options) > 0 && g.IntN(20) == 0 {
+		options = append(options, options[g.IntN(len(options))])
+	}
+	g.Shuffle(len(options), func(i, j int) { options[i], options[j] = options[j], options[i] })
+	return append(args, slices.Concat(options...)...)
 }
 
 func (g *generator) repeat(f func() []string) (args []string) {
@@ -276,7 +307,7 @@ func (g *generator) wellFormed() []string {
 		}
 		return args
 	}
-	switch g.IntN(52) {
+	switch g.IntN(64) {
 	case 0, 1, 2, 3, 4:
 		return append([]string{"SET", k(), v()}, g.setOptions()...)
 	case 5:
@@ -322,7 +353,7 @@ func (g *generator) wellFormed() []string {
 	case 33:
 		return []string{"KEYS", g.pattern()}
 	case 34:
-		args := []string{"SCAN", g.pick("0", "0", "0", "", "+0", "-0", "x", " 0", "99999999999999999999", "0x")}
+		args := []string{"SCAN", g.pick("0", "0", "0", "+0", "-0", "x", "99999999999999999999", "0x")}
 		for _, o := range [][]string{{"MATCH", g.pattern()}, {"TYPE", g.pick("string", "STRING", "hash", "foo")}, {g.pick("MATCH", "TYPE", "COUNT", "FOO")}} {
 			if g.IntN(3) == 0 {
 				args = append(args, o...)
@@ -360,6 +391,18 @@ func (g *generator) wellFormed() []string {
 		return []string{"PERSIST", k()}
 	case 48:
 		return []string{"DUMP", k()}
+	case 49:
+		return []string{g.pick("DIGEST", "DELEX"), k()}
+	case 50, 51:
+		return append([]string{"DELEX", k()}, g.condition()...)
+	case 52, 53:
+		return append([]string{"SET", k(), g.pick("one", "two", "three")}, g.condition()...)
+	case 54, 55:
+		pairs := g.repeat(func() []string { return []string{k(), v()} })
+		count := strconv.Itoa(len(pairs) / 2)
+		return slices.Concat([]string{"MSETEX", g.pick(count, count, count, count, i())}, pairs, g.setOptions())
+	case 56, 57, 58, 59, 60:
+		return g.increment()
 	}
 	return g.restore(k(), v())
 }
@@ -406,20 +449,35 @@ func (g *generator) flush() []string {
 func (s *redisServer) choose(db string)   { s.do("SELECT", db) }
 func (s *redisServer) pass(time.Duration) { s.t.Fatal("time cannot be passed to redis-server") }
 
-// TestScriptsAgreeWithRedis runs the scripts against redis-server, so that their replies are not our opinion.
+// TestScriptsAgreeWithRedis runs the scripts against redis-server, or against valkey-server, so that their replies are not our opinion.
 func TestScriptsAgreeWithRedis(t *testing.T) {
 	redis := startRedis(t)
 	for _, file := range scripts(t) {
-		s := readScript(t, file)
-		if strings.Contains(s.String(), "\n.pass ") {
+		s, name := readScript(t, file), filepath.Base(file)
+		if strings.Contains(s.String(), "\n.pass ") || name == "lenient.txt" {
 			continue
 		}
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			redis.do("FLUSHALL")
-			redis.choose("0")
+		t.Run(name, func(t *testing.T) {
+			oracle := redis
+			if name == "valkey.txt" {
+				oracle = startValkey(t)
+			}
+			oracle.do("FLUSHALL")
+			oracle.choose("0")
 			for _, e := range s {
-				assert.Equal(t, strings.Join(e.replies, "\n"), strings.Join(e.play(t, redis), "\n"), "replies to\n%s", strings.Join(e.commands, "\n"))
+				assert.Equal(t, strings.Join(e.replies, "\n"), strings.Join(e.play(t, olderDumps{oracle}), "\n"), "replies to\n%s", strings.Join(e.commands, "\n"))
 			}
 		})
 	}
+}
+
+// olderDumps gives the replies of DUMP the version that Duva writes, which is the lowest one that holds the value.
+type olderDumps struct{ *redisServer }
+
+func (s olderDumps) do(args ...string) string {
+	reply := s.redisServer.do(args...)
+	if text, err := rdb.ParsePayload([]byte(bulkOf(reply)), maxStringBytes); err == nil {
+		return string(resp.AppendBulk(nil, new(rdb.Encoder).AppendPayload(nil, text)))
+	}
+	return reply
 }

@@ -71,3 +71,18 @@ func wordsOfLevel4(from int, words ...string) func([][]byte) (int, string) {
 		return 0, ""
 	}
 }
+
+// wordOfLevel4 is wordsOfLevel4 for one word, in a command that has free text behind the option valued.
+func wordOfLevel4(from int, word, valued string) func([][]byte) (int, string) {
+	return func(args [][]byte) (level int, option string) {
+		for i := from; i < len(args); i++ {
+			if Is(args[i], word) {
+				return 4, strings.ToUpper(word)
+			}
+			if Is(args[i], valued) {
+				i++
+			}
+		}
+		return 0, ""
+	}
+}

@@ -33,11 +33,11 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 		return it, false
 	}
 	st.hits++
-	switch { // a copy of store.use, which the compiler does not inline
+	switch { // a copy of item.look, which the compiler does not inline
 	case c.Marks&NoTouch != 0:
 	case st.lfu:
 		st.count(it.s, c)
-	default:
+	case st.eviction.Order != LeastModified:
 		it.s.setClock(st.stamp(c.Now))
 	}
 	return it, true

@@ -7,8 +7,7 @@ import (
 
 // OBJECT and DEBUG OBJECT: how a value is stored and used.
 
-// sharedIntegers is OBJ_SHARED_INTEGERS of redis server.h. Redis keeps one shared object for each integer below it,
-// and OBJECT REFCOUNT returns the largest int for them. Here each value has one owner, but the reply is the same.
+// sharedIntegers is the limit below which OBJECT REFCOUNT returns the largest int on level 3, as Redis 7.0 does for its shared integers.
 const sharedIntegers = 10000
 
 // findObject is peek for OBJECT: if the key does not exist, it appends nil to the reply.
@@ -23,19 +22,19 @@ func findObject(s *Space, c *Call) (item, bool) {
 
 func runObjectEncoding(s *Space, c *Call) {
 	if it, found := findObject(s, c); found {
-		c.Reply.BulkString(it.encoding())
+		c.Reply.BulkString(it.shownEncoding(c))
 	}
 }
 
 func runObjectRefCount(s *Space, c *Call) {
 	if it, found := findObject(s, c); found {
-		c.Reply.Int(it.references())
+		c.Reply.Int(it.references(c))
 	}
 }
 
 // references returns the reply of OBJECT REFCOUNT.
-func (it item) references() int64 {
-	if n, ok := it.integer(); ok && 0 <= n && n < sharedIntegers {
+func (it item) references(c *Call) int64 {
+	if n, ok := it.integer(); ok && 0 <= n && n < sharedIntegers && c.Marks&Legacy != 0 {
 		return math.MaxInt32
 	}
 	return 1
@@ -93,7 +92,7 @@ func (s *Space) Describe(c *Call) {
 		idle = it.idle(c.Now)
 	}
 	c.Reply.Simple(fmt.Sprintf("Value at:0x%x refcount:%d encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",
-		uint64(it.s.ref), it.references(), it.encoding(), it.serialized(), (c.Now/1000-idle)&(1<<24-1), idle))
+		uint64(it.s.ref), it.references(c), it.shownEncoding(c), it.serialized(), (c.Now/1000-idle)&(1<<24-1), idle))
 }
 
 // serialized returns the length of the value in a dump without compression: for a string see rdbSaveStringObject of

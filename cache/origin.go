@@ -92,8 +92,9 @@ func demandOf(c *Command) (a demand) {
 	a.writes = c.Flags&Write != 0
 	a.keeps = c.Name == "copy" || c.Name == "restore"
 	a.moves = c.Name == "copy" || c.Name == "move"
+	conditional := c.Name == "delifeq" || c.Name == "msetex" // their words of access do not show it
 	for list := range strings.SplitSeq(c.KeyAccess, "|") {
-		if strings.HasPrefix(list, "R") && !strings.HasPrefix(list, "RM") || strings.Contains(list, "insert") || a.keeps {
+		if strings.HasPrefix(list, "R") && !strings.HasPrefix(list, "RM") || strings.Contains(list, "insert") || a.keeps || conditional {
 			a.needs |= 1 << a.lists
 		}
 		if !strings.HasPrefix(list, "RO") {
@@ -143,12 +144,15 @@ func (c *Call) needsKey(i int) bool {
 	if a.keeps && i == len(c.Keys)-1 {
 		return !slices.ContainsFunc(c.Args[3:], func(option []byte) bool { return Is(option, "replace") })
 	}
+	if c.Cmd.Name == "msetex" {
+		return readsOld(c.Args[2+2*len(c.Keys):])
+	}
 	return c.Cmd.Name != "set" || len(c.Args) > 3 && readsOld(c.Args[3:])
 }
 
-// readsOld reports whether one of the options of SET depends on the old value.
+// readsOld reports whether one of the options of SET or MSETEX depends on the old value.
 func readsOld(options [][]byte) bool {
-	return slices.ContainsFunc(options, func(o []byte) bool { return Is(o, "nx") || Is(o, "xx") || Is(o, "get") })
+	return slices.ContainsFunc(options, func(o []byte) bool { return Is(o, "nx") || Is(o, "xx") || Is(o, "get") || isComparison(o) })
 }
 
 // HasOrigins reports whether some keys may have an origin.
@@ -336,7 +340,7 @@ func (s *Space) loadWhole(b *Batch) (ready bool) {
 }
 
 // InUse reports whether a key has a certain deadline, and was read or written in a later second than since. It is always
-// false with an LFU policy, because the cache does not know the time of the last access then.
+// false with an LFU policy, because the cache does not know the time of the last access then. With LeastModified only writes count.
 func (s *Space) InUse(k *Key, deadline, since, now Millis) bool {
 	it, ok := s.findAt(0, k, now)
 	return ok && it.deadline() == deadline && !it.d.st.lfu && now/1000-it.idle(now) > since/1000

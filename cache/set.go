@@ -35,16 +35,29 @@ func addToSet(v *types.Container, t rdb.Type, e *rdb.Element) bool {
 	return v.AsSet().Add(e.Text)
 }
 
-// setGrown reports whether Redis would keep a set of this size with these members in a hash table.
-func setGrown(e *Encodings, size int, members ...[]byte) bool {
-	return size > e.SetIntegers || slices.ContainsFunc(members, func(member []byte) bool {
-		_, ok := ParseInt(member)
-		return !ok
-	})
+// setGrown reports whether Redis would keep a set of this size in a hash table after it has added these members. integers is false
+// if the other members are known not to be integers alone.
+func setGrown(e *Encodings, size int, integers bool, members ...[]byte) bool {
+	long := false
+	for _, member := range members {
+		if integers {
+			_, integers = ParseInt(member)
+		}
+		long = long || len(member) > e.SetBytes
+	}
+	if integers {
+		return size > e.SetIntegers
+	}
+	return long || size > e.SetMembers
+}
+
+// grownBy is setGrown for a set that has the members. Redis makes room for all of them, even if they repeat.
+func grownBy(e *Encodings, m *types.Set, members ...[]byte) bool {
+	return setGrown(e, max(m.Len(), len(members)), m.Ascending() || m.Len() > mostAscending, members...)
 }
 
 func loadedSetGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) bool {
-	return setGrown(limits, size, e.Text)
+	return setGrown(limits, size, true, e.Text)
 }
 
 var setCommands = []Command{
@@ -64,7 +77,7 @@ var setCommands = []Command{
 		Long: true, Least: true, Flags: ReadOnly | MovableKeys, KeyAccess: "RO access", Run: runSInterCard,
 		Group: "set", Since: "7.0.0", Complexity: "O(N*log(M)) where N is the size of the smallest set, and M of the largest", Summary: "Returns the number of members that all sets have"},
 	{Name: "sinterstore", Syntax: "destination key [key ...]",
-		Long: true, Least: true, Flags: Write | DenyOOM, KeyAccess: "RW update|RO access", Run: runSInterStore,
+		Long: true, Least: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSInterStore,
 		Group: "set", Since: "1.0.0", Complexity: "O(N*log(M)) where N is the size of the smallest set, and M of the largest", Summary: "Stores the members that all sets have"},
 	{Name: "sismember", Syntax: "key member", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runSIsMember,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N))", Summary: "Returns whether a set has a member"},
@@ -106,7 +119,7 @@ func runSAdd(s *Space, c *Call) {
 		members = members[len(some):]
 	}
 	if n > 0 {
-		o.grown = o.grown || setGrown(s.encodings(k), m.Len(), c.Args[2:]...)
+		o.grown = o.grown || grownBy(s.encodings(k), m, c.Args[2:]...)
 	}
 	s.closeMany(c, k, &o, n)
 	c.Reply.Int(int64(n))
@@ -263,7 +276,7 @@ func (s *Space) popMost(c *Call, k *Key, n int, r *draws) {
 			} else {
 				kept.AddByHash(member)
 			}
-			grown = grown || drawn && setGrown(s.encodings(k), kept.Len(), member)
+			grown = grown || drawn && grownBy(s.encodings(k), kept, member)
 		} else {
 			c.Reply.Bulk(member)
 		}
@@ -316,7 +329,7 @@ func runSMove(s *Space, c *Call) {
 	s.openWrite(c, to, KindSet, &destination)
 	m = destination.AsSet()
 	if m.Add(member) {
-		destination.grown = destination.grown || setGrown(s.encodings(to), m.Len(), member)
+		destination.grown = destination.grown || grownBy(s.encodings(to), m, member)
 		destination.event = "sadd"
 		s.closeWrite(c, to, &destination, 1)
 	}
@@ -441,7 +454,7 @@ func copiesToHashTable(limits *Encodings, sets []types.Set) bool {
 	}
 	grown := false
 	first.Each(0, first.Len(), func(member []byte) bool {
-		grown = setGrown(limits, first.Len(), member)
+		grown = grownBy(limits, first, member)
 		return !grown
 	})
 	return grown
@@ -458,12 +471,12 @@ func combineAndStore(s *Space, c *Call, f combination, startsGrown func(*Encodin
 	v := s.store(k).containers.begin(nil)
 	m, grown := v.AsSet(), startsGrown != nil && startsGrown(s.encodings(k), sets)
 	f(sets, m.Rest, func(member []byte) bool {
-		grown = grown || setGrown(s.encodings(k), m.Len()+1, member)
 		if m.Ascending() || m.Len() == 0 {
 			m.Add(member)
 		} else {
 			m.AddByHash(member)
 		}
+		grown = grown || grownBy(s.encodings(k), m, member)
 		return true
 	})
 	s.replace(c, k, KindSet, &m.Container, grown)

@@ -12,13 +12,13 @@ import (
 func (r randomly) sortCommand(key func() string) []string {
 	number := func() string {
 		if r.IntN(200) == 0 { // after a number out of range, redis-server also refuses valid ones
-			return []string{"", " 7", "x", "0x10", "inf", "nan", "1 "}[r.IntN(7)]
+			return []string{"x", "inf", "nan", "1 "}[r.IntN(4)] // see lenient.txt for others
 		}
 		return strconv.FormatFloat(float64(r.IntN(400)-200)/[]float64{1, 1, 1, 4}[r.IntN(4)], 'g', -1, 64)
 	}
 	element := func() string {
 		if r.IntN(100) == 0 {
-			return strings.ReplaceAll(r.element(), "\x00", "0") // Redis ignores the bytes behind a zero byte
+			return "e" + strings.ReplaceAll(r.element(), "\x00", "0") // Redis ignores the bytes behind a zero byte
 		}
 		return strconv.Itoa(r.IntN(70))
 	}

@@ -140,7 +140,7 @@ func (s *Space) applyScores(c *Call, rule scoreRule, args [][]byte, width int, f
 				return 0, false
 			case !exists:
 				added++
-				o.grown = o.grown || sortedSetGrown(limits, z.Len()+1, member)
+				o.grown = o.grown || sortedSetGrown(limits, max(z.Len()+1, len(args)/width), member) // Redis makes room for all arguments
 			case score != old:
 				updated++
 			}
@@ -198,17 +198,34 @@ func runZRank(s *Space, c *Call)    { appendRank(s, c, false) }
 func runZRevRank(s *Space, c *Call) { appendRank(s, c, true) }
 
 func appendRank(s *Space, c *Call, back bool) {
+	scored := len(c.Args) > 3
+	switch {
+	case len(c.Args) > 4:
+		AppendWrongArity(c.Reply, c.Cmd)
+		return
+	case scored && !Is(c.Args[3], "withscore"):
+		c.Reply.Error(ErrSyntax)
+		return
+	}
 	v, ok := s.openRead(c, &c.Keys[0], KindSortedSet)
 	if !ok {
 		return
 	}
 	z := v.AsSortedSet()
 	rank, found := z.Rank(c.Args[2])
+	if back {
+		rank = z.Len() - 1 - rank
+	}
 	switch {
+	case !found && scored:
+		c.Reply.NullArray()
 	case !found:
 		c.Reply.Null()
-	case back:
-		c.Reply.Int(int64(z.Len() - 1 - rank))
+	case scored:
+		score, _ := z.Score(c.Args[2])
+		c.Reply.Array(2)
+		c.Reply.Int(int64(rank))
+		c.Reply.Double(score)
 	default:
 		c.Reply.Int(int64(rank))
 	}

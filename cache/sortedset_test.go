@@ -63,7 +63,8 @@ func (r randomly) sortedSetCommand(key func() string) []string {
 	case 9:
 		return members("ZREM", key())
 	case 10:
-		return []string{[]string{"ZSCORE", "ZRANK", "ZREVRANK"}[r.IntN(3)], key(), r.member()}
+		args := []string{[]string{"ZSCORE", "ZRANK", "ZREVRANK"}[r.IntN(3)], key(), r.member()}
+		return append(args, [][]string{nil, {"WITHSCORE"}, {"withscore"}, {"x"}, {"WITHSCORE", "x"}}[r.IntN(2+r.IntN(4))]...)
 	case 11:
 		return members("ZMSCORE", key())
 	case 12:
@@ -239,7 +240,7 @@ func (r randomly) joinCommand(key func() string) []string {
 		}
 	}
 	if r.IntN(3) == 0 && name != "ZDIFF" || r.IntN(50) == 0 {
-		args = append(args, "AGGREGATE", []string{"SUM", "min", "MAX", "x"}[r.IntN(r.IntN(4)+1)])
+		args = append(args, "AGGREGATE", []string{"SUM", "COUNT", "min", "MAX", "x"}[r.IntN(r.IntN(4)+2)])
 	}
 	if r.IntN(3) == 0 {
 		args = append(args, "WITHSCORES")

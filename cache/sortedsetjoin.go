@@ -60,11 +60,33 @@ const (
 	aggregateSum aggregate = iota
 	aggregateMin
 	aggregateMax
+	aggregateCount // the sum, where each score counts as 1
 )
+
+// aggregateLevel returns the OptionLevel of a command with AGGREGATE, whose number of keys is at a position.
+func aggregateLevel(countAt int) func([][]byte) (int, string) {
+	return func(args [][]byte) (level int, option string) {
+		keys, _ := ParseInt(args[countAt])
+		for i := countAt + 1 + int(min(max(keys, 0), int64(len(args)))); i+1 < len(args); i++ {
+			if Is(args[i], "aggregate") && Is(args[i+1], "count") {
+				return 4, "AGGREGATE COUNT"
+			}
+		}
+		return 0, ""
+	}
+}
+
+// weighted returns what a member with a score contributes to the result.
+func (a aggregate) weighted(score, weight float64) float64 {
+	if a == aggregateCount {
+		return weight
+	}
+	return float64(weight * score) // the conversion rounds alike on all processors
+}
 
 func (a aggregate) of(score, other float64) float64 {
 	switch {
-	case a == aggregateSum:
+	case a == aggregateSum, a == aggregateCount:
 		return orZero(score + other)
 	case a == aggregateMin && other < score, a == aggregateMax && other > score:
 		return other
@@ -206,6 +228,8 @@ func (r *joinRequest) parseAggregate(arg []byte) string {
 		r.aggregate = aggregateMin
 	case Is(arg, "max"):
 		r.aggregate = aggregateMax
+	case Is(arg, "count") && r.c.Marks&Legacy == 0:
+		r.aggregate = aggregateCount
 	default:
 		return ErrSyntax
 	}
@@ -230,7 +254,7 @@ func (r *joinRequest) run() *joined {
 		for i := range r.sources {
 			j := &r.sources[i]
 			r.each(j, func(member []byte, score float64) bool {
-				result.combine(member, orZero(j.weight*score), r.aggregate)
+				result.combine(member, orZero(r.aggregate.weighted(score, j.weight)), r.aggregate)
 				return true
 			})
 		}
@@ -252,7 +276,7 @@ func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 	r.each(first, func(member []byte, score float64) bool {
 		kept = append(kept[:0], member...)
 		if r.kind == joinInter {
-			score = orZero(first.weight * score)
+			score = orZero(r.aggregate.weighted(score, first.weight))
 		}
 		for i := range others {
 			other, found := others[i].score(kept)
@@ -260,7 +284,7 @@ func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 				return true
 			}
 			if found {
-				score = r.aggregate.of(score, float64(others[i].weight*other)) // the conversion rounds alike on all processors
+				score = r.aggregate.of(score, r.aggregate.weighted(other, others[i].weight))
 			}
 		}
 		return f(kept, score)

@@ -4,42 +4,71 @@ import "math"
 
 // Commands that set and get whole strings.
 
-// stringOptions are the options of SET and GETEX.
+// stringOptions are the options of SET, MSETEX and GETEX.
 type stringOptions struct {
 	nx, xx, get, keep, persist bool
 	expire                     []byte // the number after EX, PX, EXAT or PXAT; nil: none
 	unit                       Millis // unit of expire in milliseconds
 	absolute                   bool   // expire is a Unix time, not a time to live
+	condition                  condition
 }
 
-// parseStringOptions reads the options of SET, or those of GETEX. Only one of EX, PX, EXAT, PXAT, KEEPTTL and
-// PERSIST may occur. It may be repeated; then the last one counts.
-func parseStringOptions(args [][]byte, forSet bool) (o stringOptions, ok bool) {
+// stringForm says which options a command takes beside EX, PX, EXAT and PXAT.
+type stringForm uint8
+
+const (
+	takesPersist    stringForm = iota // GETEX
+	takesNXAndXX                      // MSETEX: these two and KEEPTTL
+	takesGet                          // SET with the mark Legacy: GET, too
+	takesConditions                   // SET: IFEQ and its like, too
+)
+
+// parse reads the options, and reports whether they are valid. Only one of EX, PX, EXAT, PXAT, KEEPTTL and
+// PERSIST may occur. It may be repeated; then the last one counts. The same holds for conditions.
+func (o *stringOptions) parse(args [][]byte, form stringForm) bool {
+	sets := form != takesPersist
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
 		switch {
-		case forSet && Is(arg, "nx") && !o.xx:
+		case sets && Is(arg, "nx") && !o.xx:
 			o.nx = true
-		case forSet && Is(arg, "xx") && !o.nx:
+		case sets && Is(arg, "xx") && !o.nx:
 			o.xx = true
-		case forSet && Is(arg, "get"):
+		case form >= takesGet && Is(arg, "get"):
 			o.get = true
-		case forSet && Is(arg, "keepttl") && o.expire == nil:
+		case sets && Is(arg, "keepttl") && o.expire == nil:
 			o.keep = true
-		case !forSet && Is(arg, "persist") && o.expire == nil:
+		case !sets && Is(arg, "persist") && o.expire == nil:
 			o.persist = true
-		default:
-			unit, absolute, known := expireOption(arg)
-			if !known || len(args) == 0 || o.keep || o.persist ||
-				o.expire != nil && (o.unit != unit || o.absolute != absolute) {
-				return o, false
-			}
-			o.expire, o.unit, o.absolute = args[0], unit, absolute
+		case len(args) > 0 && o.parseValued(arg, args[0], form):
 			args = args[1:]
+		default:
+			return false
 		}
 	}
-	return o, true
+	return true
+}
+
+// parseValued is parse for one option that has a value.
+func (o *stringOptions) parseValued(option, value []byte, form stringForm) bool {
+	if unit, absolute, known := expireOption(option); known {
+		other := o.expire != nil && (o.unit != unit || o.absolute != absolute)
+		o.expire, o.unit, o.absolute = value, unit, absolute
+		return !other && !o.keep && !o.persist
+	}
+	before := o.condition.comparison
+	o.condition = condition{comparisonNamed(option), value}
+	return form == takesConditions && o.condition.comparison != noComparison && !o.nx && !o.xx &&
+		(before == noComparison || before == o.condition.comparison)
+}
+
+// deadline returns the deadline that the options set, or 0. If it is invalid, deadline appends the error to the reply.
+func (o *stringOptions) deadline(c *Call) (deadline Millis, ok bool) {
+	if o.expire == nil {
+		return 0, true
+	}
+	return parseExpire(c, o.expire, o.unit, o.absolute)
 }
 
 func expireOption(arg []byte) (unit Millis, absolute, known bool) {
@@ -82,7 +111,7 @@ func parseExpire(c *Call, expire []byte, unit Millis, absolute bool) (deadline M
 // putString sets a string. If the deadline has passed already, it deletes the key instead and returns false.
 func (s *Space) putString(c *Call, k *Key, v []byte, deadline Millis) (set bool) {
 	if deadline != 0 && deadline <= c.Now {
-		s.remove(c, k)
+		s.delete(c, k)
 		return false
 	}
 	s.set(c, k, v, deadline)
@@ -133,42 +162,54 @@ func runSet(s *Space, c *Call) {
 		c.Reply.OK()
 		return
 	}
-	o, ok := parseStringOptions(c.Args[3:], true)
-	if !ok {
+	var o stringOptions
+	form := takesConditions
+	if c.Marks&Legacy != 0 {
+		form = takesGet
+	}
+	if !o.parse(c.Args[3:], form) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
-	var deadline Millis
-	if o.expire != nil {
-		if deadline, ok = parseExpire(c, o.expire, o.unit, o.absolute); !ok {
-			return
-		}
+	deadline, ok := o.deadline(c)
+	if !ok {
+		return
 	}
 	if o.get {
 		if _, ok := s.appendOld(c, k); !ok {
 			return
 		}
 	}
-	old, found := s.find(c, k)
-	if o.nx && found || o.xx && !found {
-		if found {
-			old.use(c)
+	var old item
+	if o.nx || o.xx || o.keep || o.condition.comparison != noComparison {
+		old, _ = s.find(c, k)
+	}
+	allowed := !(o.nx && old.ok() || o.xx && !old.ok())
+	if allowed && o.condition.comparison != noComparison {
+		var fault string
+		if allowed, fault = o.condition.holds(s, c, old); fault != "" {
+			c.Reply.Truncate(c.From) // the reply of GET
+			c.Reply.Error(fault)
+			return
+		}
+	}
+	if !allowed {
+		if old.ok() {
+			old.look(c)
 		}
 		if !o.get {
 			c.Reply.Null()
 		}
 		return
 	}
-	if o.keep && found {
+	if o.keep && old.ok() {
 		deadline = old.deadline()
 	}
-	set := s.putString(c, k, c.Args[2], deadline)
-	s.event(c, k, EventString, "set")
-	if o.expire != nil {
-		s.event(c, k, EventGeneric, "expire")
-	}
-	if !set {
-		s.event(c, k, EventExpired, "expired")
+	if s.putString(c, k, c.Args[2], deadline) {
+		s.event(c, k, EventString, "set")
+		if o.expire != nil {
+			s.event(c, k, EventGeneric, "expire")
+		}
 	}
 	if !o.get {
 		c.Reply.OK()
@@ -212,8 +253,8 @@ func runGetDel(s *Space, c *Call) {
 }
 
 func runGetEX(s *Space, c *Call) {
-	o, ok := parseStringOptions(c.Args[2:], false)
-	if !ok {
+	var o stringOptions
+	if !o.parse(c.Args[2:], takesPersist) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
@@ -225,11 +266,9 @@ func runGetEX(s *Space, c *Call) {
 		c.Reply.Null()
 		return
 	}
-	var deadline Millis
-	if o.expire != nil {
-		if deadline, ok = parseExpire(c, o.expire, o.unit, o.absolute); !ok {
-			return
-		}
+	deadline, ok := o.deadline(c)
+	if !ok {
+		return
 	}
 	it.appendTo(c.Reply)
 	switch {

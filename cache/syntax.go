@@ -71,6 +71,9 @@ func (c *Command) derive(container *Command) {
 		switch {
 		case i > 0 && args[i-1].Name == "numkeys":
 			c.CountAt = at - 1
+			if a.Type == "block" {
+				c.KeyStep = len(a.Args)
+			}
 		case a.Type == "block" && a.Multiple && a.Args[0].Type == "key": // key value [key value ...]
 			c.FirstKey, c.LastKey, c.KeyStep = at, -1, len(a.Args)
 		case a.Type == "key" && !a.Optional:
@@ -186,7 +189,7 @@ func (p *syntaxParser) sequence(alternative bool) (args []Argument) {
 }
 
 func allPlain(args []Argument) bool {
-	return !slices.ContainsFunc(args, func(a Argument) bool { return a.Token != "" || a.Optional || a.Type == "oneof" })
+	return !slices.ContainsFunc(args, func(a Argument) bool { return a.Token != "" || a.Optional || a.Args != nil })
 }
 
 func allOptional(args []Argument) bool {

@@ -1,0 +1,24 @@
+package cache
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestOnlyWritesCountForTheLeastModified(t *testing.T) {
+	for line, writes := range map[string]bool{
+		"GET k": false, "TOUCH k": false, "LRANGE l 0 -1": false, "SET k w NX": false, "SET k w IFEQ x": false, "EXPIRE k 100 XX": false,
+		"PERSIST k": false, "GETEX k": false, "INCREX k UBOUND 0": false,
+		"SET k w": true, "INCR k": true, "APPEND k w": true, "RPUSH l b": true, "EXPIRE k 100": true, "GETEX k EX 100": true, "INCREX k": true,
+	} {
+		tc, args := newTestClient(t), strings.Fields(line)
+		tc.all.SetEviction(Eviction{Order: LeastModified})
+		tc.do("SET", "k", "1")
+		tc.do("RPUSH", "l", "a")
+		tc.now += 60_000
+		tc.do(args...)
+		assert.Equal(t, side(":0\r\n", ":60\r\n", writes), tc.do("OBJECT", "IDLETIME", args[1]), line)
+	}
+}
