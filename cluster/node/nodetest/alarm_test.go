@@ -52,7 +52,7 @@ func TestModelRejectsWrongReplies(t *testing.T) {
 		{"any key", []string{"SET a:k v"}, 2000, "RANDOMKEY", []string{"$3\r\na:k\r\n"}, []string{"$3\r\na:l\r\n", "$-1\r\n"}},
 		{"a walk", []string{"SET a:k v"}, 2000, "SCAN 0", []string{"*2\r\n$1\r\n0\r\n*1\r\n$3\r\na:k\r\n", "*2\r\n$1\r\n7\r\n*0\r\n"},
 			[]string{"*2\r\n$1\r\n0\r\n*0\r\n", "*2\r\n$1\r\n0\r\n*2\r\n$3\r\na:k\r\n$3\r\na:k\r\n", "*2\r\n$1\r\n0\r\n*2\r\n$3\r\na:k\r\n$3\r\na:l\r\n"}},
-		{"an unknown command", nil, 2000, "NOSUCH", []string{"-ERR unknown command 'NOSUCH', with args beginning with: \r\n"}, []string{"+OK\r\n"}},
+		{"an unknown command", nil, 2000, "NOSUCH", []string{"-ERR unknown command 'NOSUCH'\r\n"}, []string{"+OK\r\n"}},
 		{"a wrong number of arguments", nil, 2000, "GET", []string{"-ERR wrong number of arguments for 'get' command\r\n"}, []string{"$-1\r\n"}},
 		{"another protocol", []string{"HELLO 3"}, 2000, "GET a:k", []string{"_\r\n"}, []string{"$-1\r\n"}},
 	} {

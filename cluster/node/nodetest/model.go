@@ -128,7 +128,10 @@ func (c *call) run() {
 	}
 	switch n := len(c.args); {
 	case !ok:
-		text := "ERR unknown command '" + c.args[0] + "', with args beginning with: "
+		text := "ERR unknown command '" + c.args[0] + "'"
+		if n > 1 {
+			text += ", with args beginning with: "
+		}
 		for _, a := range c.args[1:] {
 			text += "'" + a + "' "
 		}

@@ -64,10 +64,10 @@ func (c *call) encoding() {
 	}
 	n, err := strconv.ParseInt(e.value, 10, 64)
 	switch {
-	case e.raw || len(e.value) > 44:
-		c.out.BulkString("raw")
-	case err == nil && strconv.FormatInt(n, 10) == e.value:
+	case !e.raw && err == nil && strconv.FormatInt(n, 10) == e.value:
 		c.out.BulkString("int")
+	case e.raw || len(c.args[2])+len(e.value) > 41:
+		c.out.BulkString("raw")
 	default:
 		c.out.BulkString("embstr")
 	}

@@ -49,7 +49,11 @@ func modelStrings() map[string]modelCommand {
 			}
 			c.out.OK()
 		}},
-		"msetnx": {-3, (*call).msetnx},
+		"msetnx":  {-3, (*call).msetnx},
+		"msetex":  {-4, (*call).msetex},
+		"increx":  {-2, (*call).increx},
+		"delex":   {-2, func(c *call) { c.deleteIf(c.args[2], c.args[3]) }},
+		"delifeq": {3, func(c *call) { c.deleteIf("IFEQ", c.args[2]) }},
 		"mget": {-2, func(c *call) {
 			c.out.Array(len(c.args) - 1)
 			for _, k := range c.args[1:] {
@@ -79,9 +83,9 @@ func (c *call) when(word, number string) (deadline int64, ok bool) {
 	return n, true
 }
 
-// setCommand runs SET key value [NX|XX] [GET] [EX|PX|EXAT|PXAT number|KEEPTTL]. The options are in capitals.
+// setCommand runs SET key value [NX|XX|IFEQ value|IFNE value] [GET] [EX|PX|EXAT|PXAT number|KEEPTTL]. The options are in capitals.
 func (c *call) setCommand() {
-	var nx, xx, get, keep bool
+	var nx, xx, get, keep, unmet bool
 	var deadline int64
 	for i := 3; i < len(c.args); i++ {
 		switch word := c.args[i]; word {
@@ -89,6 +93,9 @@ func (c *call) setCommand() {
 			nx = true
 		case "XX":
 			xx = true
+		case "IFEQ", "IFNE":
+			i++
+			unmet = !c.get(c.args[1]).meets(word, c.args[i])
 		case "GET":
 			get = true
 		case "KEEPTTL":
@@ -109,7 +116,7 @@ func (c *call) setCommand() {
 		return
 	}
 	old := c.get(c.args[1])
-	done := !(nx && old != nil || xx && old == nil)
+	done := !(nx && old != nil || xx && old == nil || unmet)
 	switch {
 	case get:
 		c.bulk(old)

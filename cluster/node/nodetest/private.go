@@ -141,7 +141,7 @@ func (p *Private) value() string {
 	case 6:
 		return pick(p.w, "", "9223372036854775807", "-9223372036854775808", "007", "1.5", "+1", "a\x00b\r\n")
 	case 7, 8:
-		return text(40 + r.IntN(10)) // the encoding changes at 44 bytes
+		return text(25 + r.IntN(20)) // the encoding changes at 41 bytes with the key
 	case 9:
 		return text(r.IntN(3000))
 	}
@@ -201,7 +201,9 @@ func (p *Private) draw() []string {
 		return p.drawSet()
 	case n < 20:
 		return p.drawLarge()
-	case n < 32:
+	case n < 26:
+		return p.drawConditional()
+	case n < 35:
 		return []string{"GET", p.key()}
 	case n < 45:
 		return p.drawString()

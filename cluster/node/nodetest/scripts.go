@@ -75,7 +75,7 @@ func ByDigest(eval []string) []string {
 // Exact reports whether a script returns the result of a command unchanged, whatever the values are. Scripts round numbers over 2^53.
 func Exact(args []string) bool {
 	switch args[0] {
-	case "INCR", "DECR", "INCRBY", "DECRBY":
+	case "INCR", "DECR", "INCRBY", "DECRBY", "INCREX":
 		return false
 	}
 	return true
