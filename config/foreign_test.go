@@ -22,13 +22,13 @@ func TestForeignSettingsAreNotOursAndAcceptTheirDefaults(t *testing.T) {
 }
 
 func TestFlagsOfLaterReleasesOfRedisAreAccepted(t *testing.T) {
-	c := load(t, "--locale-collate", "C", "--set-max-listpack-entries", "64", "--bgsave_cpulist", "1", "--loglevel", "nothing", "--save", `""`,
+	c := load(t, "--locale-collate", "C", "--list-compress-depth", "64", "--bgsave_cpulist", "1", "--loglevel", "nothing", "--save", `""`,
 		"--log-format", "logfmt", "--hide-user-data-from-log", "yes")
 	assert.Empty(t, c.Save)
-	assert.Equal(t, []Pair{{"set-max-listpack-entries", "64"}, {"hide-user-data-from-log", "no"}}, c.Get(glob, "set-max-listpack-e*", "hide-user-data-from-log", "lazyfree-*"))
+	assert.Equal(t, []Pair{{"list-compress-depth", "64"}, {"hide-user-data-from-log", "no"}}, c.Get(glob, "list-compress-d*", "hide-user-data-from-log", "lazyfree-*"))
 	assert.Equal(t, []string{
 		`hide-user-data-from-log skipped (flag --hide-user-data-from-log): Duva does not have this feature of Redis, so the value can only be "no"`,
-		"these settings have an effect only in Redis: locale-collate set-max-listpack-entries bgsave-cpulist",
+		"these settings have an effect only in Redis: locale-collate list-compress-depth bgsave-cpulist",
 	}, c.Warnings)
 }
 

@@ -67,7 +67,7 @@ func TestCommandsOfLaterVersionsHaveEquivalents(t *testing.T) {
 		{line: "SET a nx XX GET PXAT 7", same: "SET a nx PXAT 7"},
 		{line: "DELEX a IFEQ 3", same: "DEL a"},
 		{line: "MSETEX 2 x 1 y 2 NX PXAT 7", same: "SET x 1 PXAT 7; SET y 2 PXAT 7"},
-		{line: "MSETEX 9 x 1", left: "msetex 1"},
+		{line: "MSETEX 9 x 1", same: "MSETEX 9 x 1"},
 		{line: "HSETEX h KEEPTTL FIELDS 1 a 2.5", same: "HSET h a 2.5"},
 		{line: "HSETEX h FXX PXAT 7 FIELDS 1 e 4", same: "HSET h e 4", left: "deadlines of fields 1"},
 		{line: "HPEXPIREAT h 7 FIELDS 1 c", left: "deadlines of fields 1"},

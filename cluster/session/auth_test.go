@@ -12,7 +12,7 @@ func TestNothingRunsBeforeThePassword(t *testing.T) { // seed:P4
 	w.shared.RequirePassword("sécret")
 	c := w.connect()
 	for _, tt := range [][2]string{
-		{"foo", "-ERR unknown command 'foo', with args beginning with: \r\n"},
+		{"foo", "-ERR unknown command 'foo'\r\n"},
 		{"GET", "-ERR wrong number of arguments for 'get' command\r\n"},
 		{"SET k v", "-NOAUTH Authentication required.\r\n"},
 		{"CLIENT ID", "-NOAUTH Authentication required.\r\n"},

@@ -34,7 +34,7 @@ func TestUsersRunOnlyWhatTheyMay(t *testing.T) {
 	w.set(t, "u", "on nopass ~k* +@all -del -config|get")
 	c := w.as("u")
 	for _, tt := range [][2]string{
-		{"foo", "-ERR unknown command 'foo', with args beginning with: \r\n"},
+		{"foo", "-ERR unknown command 'foo'\r\n"},
 		{"DEL", "-ERR wrong number of arguments for 'del' command\r\n"},
 		{"DEL x", strings.Replace(noCommand, "%s", "del", 1)},
 		{"SET x v", noKey},
