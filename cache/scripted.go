@@ -83,7 +83,7 @@ func (s *Space) Portray(c *Call) (p Portrait, exists bool) {
 	}
 	x := it.extent()
 	p.Bytes = itemOverhead + len(c.Keys[0].Bytes) + x.bytes + x.elements*elementOverhead
-	p.Encoding, p.Work = it.usualEncoding(), x.elements*copyWork
+	p.Encoding, p.Work = it.refine(it.usualEncoding(), &defaultEncodings), x.elements*copyWork
 	return p, true
 }
 

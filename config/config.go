@@ -53,6 +53,7 @@ type Config struct {
 	// Sizes up to which OBJECT ENCODING shows a compact encoding.
 	HashEntries, HashValue           int64
 	SetIntegers                      int64
+	SetEntries, SetValue             int64
 	SortedSetEntries, SortedSetValue int64
 	SketchBytes                      int64
 
@@ -200,6 +201,8 @@ const (
 	VolatileLFU    Policy = "volatile-lfu"
 	VolatileRandom Policy = "volatile-random"
 	VolatileTTL    Policy = "volatile-ttl"
+	AllKeysLRM     Policy = "allkeys-lrm"
+	VolatileLRM    Policy = "volatile-lrm"
 )
 
 // Fsync says when to sync the log: before each reply, once a second, or whenever the operating system does.

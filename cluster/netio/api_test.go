@@ -72,7 +72,7 @@ func TestOperatorsRunCommands(t *testing.T) {
 	n.ask("SET", "n", "9007199254740992")
 	b := startBrowser(t, n)
 	assert.Equal(t, []string{`"\u003cb\u003eü\u003c/b\u003e"`, `{"bytes":"/g=="}`, `{"map":[["f","v"]]}`, `1.5`, `null`, `"9007199254740993"`, `1`,
-		`{"error":"ERR unknown command 'NONE', with args beginning with: "}`, `[]`, `{"error":"ERR the command is empty"}`}, b.unlocked().run(
+		`{"error":"ERR unknown command 'NONE'"}`, `[]`, `{"error":"ERR the command is empty"}`}, b.unlocked().run(
 		`["GET", "text"]`, `["GET", {"bytes": "Yv8="}]`, `["HGETALL", "hash"]`, `["ZSCORE", "z", "m"]`, `["GET", "none"]`, `["INCR", "n"]`, `["EXISTS", "n"]`,
 		`["NONE"]`, `["KEYS", "none*"]`, `[]`))
 	status, answer := b.post("/api/run", `{"db": 3, "commands": [["SET", "k", "v"], ["DBSIZE"]]}`)

@@ -771,6 +771,9 @@ func (d *decoder) decode(space *cache.Space, s *replicated) (ok bool) {
 				args[i] = bulk.Clone(arg) // the cache keeps it, and must not keep the entry
 			}
 		}
+		if p.terms.level < markedLevel && cmd.ForLegacy() != nil {
+			cmd = cmd.ForLegacy() // it finds the keys as the leader did
+		}
 		keys, _ := cmd.CountKeys(args)
 		for i := range keys {
 			d.keys = append(d.keys, layout.Key(args[cmd.KeyAt(args, i)]))

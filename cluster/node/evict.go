@@ -34,6 +34,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 	n.all.SetEviction(evictionOf(cfg))
 	n.all.SetEncodings(cache.Encodings{
 		HashFields: int(cfg.HashEntries), HashBytes: int(cfg.HashValue), SetIntegers: int(cfg.SetIntegers),
+		SetMembers: int(cfg.SetEntries), SetBytes: int(cfg.SetValue),
 		SortedSetMembers: int(cfg.SortedSetEntries), SortedSetBytes: int(cfg.SortedSetValue),
 	})
 	n.all.SetStreamNodes(cache.StreamNodesOf(cfg.StreamNodeEntries)) // an entry of a log brings its own value
@@ -69,9 +70,11 @@ func evictionOf(cfg *config.Config) cache.Eviction {
 		e.Order = cache.AtRandom
 	case config.VolatileTTL:
 		e.Order = cache.NearestDeadline
+	case config.AllKeysLRM, config.VolatileLRM:
+		e.Order = cache.LeastModified
 	}
 	switch cfg.MaxMemoryPolicy {
-	case config.VolatileLRU, config.VolatileLFU, config.VolatileRandom, config.VolatileTTL:
+	case config.VolatileLRU, config.VolatileLFU, config.VolatileRandom, config.VolatileTTL, config.VolatileLRM:
 		e.Volatile = true
 	}
 	return e

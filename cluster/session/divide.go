@@ -67,10 +67,10 @@ func needsAll(to *Routes, cmd *cache.Command) bool {
 	return false
 }
 
-// splits reports whether a command does the same for each of its keys, so that it can be divided between shards.
+// splits reports whether calls of a command can be divided between shards: see cache.Command.Separable.
 func splits(cmd *cache.Command) bool {
 	switch cmd.Name {
-	case "mget", "mset", "exists", "touch", "del", "unlink":
+	case "mget", "mset", "msetex", "exists", "touch", "del", "unlink":
 		return true
 	}
 	return false
@@ -88,7 +88,7 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	case !s.seesWhole() || !to.Member:
 		return false
 	case text == errCrossSlot:
-		return s.multi == nil && s.tracking == 0 && to.Level >= dividedLevel && splits(cmd) && (len(args)-1)%cmd.KeyStep == 0
+		return s.multi == nil && s.tracking == 0 && to.Level >= dividedLevel && cmd.Separable(args)
 	}
 	return (text == "" || text == errReplica) && needsAll(to, cmd)
 }

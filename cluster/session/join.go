@@ -125,20 +125,23 @@ type splitting struct {
 
 	values []resp.Value // of MGET
 	result resp.Value   // of the other commands
+	counts bool         // an integer in the reply is a number of keys
 }
 
 func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitting {
-	s, numbers := new(splitting), map[int]int{}
-	keys := (len(args) - 1) / cmd.KeyStep
+	s, numbers := &splitting{counts: cmd.Name != "msetex"}, map[int]int{}
+	keys, _ := cmd.CountKeys(args)
 	for place := range keys {
-		own := args[1+place*cmd.KeyStep:][:cmd.KeyStep]
-		shard := layout.Shard(cache.Slot(own[0]))
+		shard := layout.Shard(cache.Slot(args[cmd.KeyAt(args, place)]))
 		n, known := numbers[shard]
 		if !known {
-			n, numbers[shard] = len(s.parts), len(s.parts)
-			s.parts, s.places = append(s.parts, [][]byte{args[0]}), append(s.places, nil)
+			n, numbers[shard] = len(s.places), len(s.places)
+			s.places = append(s.places, nil)
 		}
-		s.parts[n], s.places[n] = append(s.parts[n], own...), append(s.places[n], place)
+		s.places[n] = append(s.places[n], place)
+	}
+	for _, places := range s.places {
+		s.parts = append(s.parts, cmd.Part(args, places))
 	}
 	if cmd.Name == "mget" {
 		s.values = make([]resp.Value, keys)
@@ -157,7 +160,9 @@ func (s *splitting) add(reply resp.Value) {
 	for i, value := range reply.List {
 		s.values[s.places[s.done][i]] = value
 	}
-	reply.Int += s.result.Int
+	if s.counts {
+		reply.Int += s.result.Int
+	}
 	s.result = reply
 	s.done++
 }

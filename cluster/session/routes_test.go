@@ -38,7 +38,7 @@ func TestCommandsForOtherNodesAreRefusedInRedissOrder(t *testing.T) {
 		{"GET bar", "-MOVED 5061 10.0.0.2:7000"},
 		{"SET bar 1 / PING / GET foo / INCR {bar}2", "-MOVED 5061 10.0.0.2:7000 +PONG $1 1 -MOVED 5061 10.0.0.2:7000"},
 		{"MGET foo bar / MGET bar foo / MSET bar 1 hello 2 / RENAME foo bar", strings.Repeat("-CROSSSLOT Keys in request don't hash to the same slot ", 4)},
-		{"GET / SET bar / NOSUCH", "-ERR wrong number of arguments for 'get' command -ERR wrong number of arguments for 'set' command -ERR unknown command 'NOSUCH', with args beginning with: "},
+		{"GET / SET bar / NOSUCH", "-ERR wrong number of arguments for 'get' command -ERR wrong number of arguments for 'set' command -ERR unknown command 'NOSUCH'"},
 		{"SELECT 0 / SELECT 1 / SELECT 99 / SELECT -1 / SELECT x", "+OK " + strings.Repeat("-"+errSelect+" ", 3) + "-ERR value is not an integer or out of range"},
 		{"SWAPDB 0 1 / SWAPDB x 1", strings.Repeat("-ERR SWAPDB is not allowed in cluster mode ", 2)},
 		{"MOVE foo 1 / MOVE foo x / MOVE bar 1", strings.Repeat("-"+errMove+" ", 2) + "-MOVED 5061 10.0.0.2:7000"},
