@@ -31,7 +31,8 @@ func AsScript(args []string, declared bool) []string {
 	}
 	if !declared || n == 0 || len(args) > 30 {
 		eval := []string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}
-		if cmd.Name == "scan" { // a script that a log repeats has cursors of its own, and the client passes the cursor to other commands
+		// A script that a log repeats has cursors of its own, which the client would pass to other commands, and sees only usual encodings.
+		if cmd.Name == "scan" || cmd.Name == "object|encoding" {
 			eval[0] = "EVAL_RO"
 		}
 		if n > 0 {
