@@ -294,7 +294,8 @@ func (m *Member) Self() peer.Identity { return *m.self.Load() }
 // Receive implements peer.Handler.
 func (m *Member) Receive(from raft.NodeID, frames []peer.Frame) {
 	m.received.Add(int64(len(frames)))
-	messages := make([]raft.Message, 0, 4) // on the stack
+	var room [16]raft.Message
+	messages := room[:0]
 	for _, f := range frames {
 		switch f.Kind {
 		case peer.Raft, peer.RaftData:

@@ -218,6 +218,19 @@ func (l *countedLinks) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 	l.Links.Queue(to, kind, body)
 }
 
+// QueueCopy implements peer.Copier.
+func (l *countedLinks) QueueCopy(to raft.NodeID, kind peer.Kind, begin, end []byte) {
+	if c, ok := l.Links.(peer.Copier); ok {
+		l.sent.Add(1)
+		c.QueueCopy(to, kind, begin, end)
+		return
+	}
+	if len(begin) >= peer.Shared {
+		begin = slices.Clone(begin)
+	}
+	l.QueueJoined(to, kind, begin, end)
+}
+
 // Congested implements peer.Gauge.
 func (l *countedLinks) Congested(to raft.NodeID) bool { return peer.Congested(l.Links, to) }
 

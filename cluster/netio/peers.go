@@ -195,7 +195,14 @@ func (p *Peers) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 // QueueJoined implements peer.Joiner.
 func (p *Peers) QueueJoined(to raft.NodeID, kind peer.Kind, begin, end []byte) {
 	if l := (*p.links.Load())[to]; l != nil {
-		l.outlet(kind.Purpose()).addJoined(kind, begin, end)
+		l.outlet(kind.Purpose()).addJoined(kind, begin, end, len(begin) >= peer.Shared)
+	}
+}
+
+// QueueCopy implements peer.Copier.
+func (p *Peers) QueueCopy(to raft.NodeID, kind peer.Kind, begin, end []byte) {
+	if l := (*p.links.Load())[to]; l != nil {
+		l.outlet(kind.Purpose()).addJoined(kind, begin, end, false)
 	}
 }
 

@@ -170,10 +170,12 @@ func (o *outlet) congested() bool {
 }
 
 // add adds a frame to those that wait, unless it is too long for any node.
-func (o *outlet) add(kind peer.Kind, body []byte) { o.addJoined(kind, body, nil) }
+func (o *outlet) add(kind peer.Kind, body []byte) {
+	o.addJoined(kind, body, nil, len(body) >= peer.Shared)
+}
 
-// addJoined is add for a body in two parts. It does not copy the second one.
-func (o *outlet) addJoined(kind peer.Kind, begin, end []byte) {
+// addJoined is add for a body in two parts. It does not copy the second one, nor the first one if that is shared.
+func (o *outlet) addJoined(kind peer.Kind, begin, end []byte, shared bool) {
 	head, length := peer.HeadOf(kind, begin, end), len(begin)+len(end)
 	o.mu.Lock()
 	full := o.waiting.bytes > 0 && o.waiting.bytes+length > o.limit
@@ -185,11 +187,12 @@ func (o *outlet) addJoined(kind peer.Kind, begin, end []byte) {
 		}
 		return
 	}
-	o.waiting.add(head, begin)
-	if len(end) > 0 {
-		o.waiting.parts = append(o.waiting.parts, end[:len(end):len(end)])
-		o.waiting.bytes += len(end)
+	if o.waiting.copy(head[:]); shared {
+		o.waiting.refer(begin)
+	} else {
+		o.waiting.copy(begin)
 	}
+	o.waiting.refer(end)
 	o.mu.Unlock()
 }
 
@@ -334,37 +337,40 @@ const (
 	freeBuffers = 4
 )
 
-func (b *batch) add(head [peer.HeadBytes]byte, body []byte) {
-	b.bytes += len(head) + len(body)
-	long := len(body) >= peer.Shared
-	need := len(head)
-	if !long {
-		need += len(body)
+// copy adds a copy of p.
+func (b *batch) copy(p []byte) {
+	b.bytes += len(p)
+	for len(p) > 0 {
+		last := len(b.parts) - 1
+		if last < 0 || len(b.parts[last]) == cap(b.parts[last]) {
+			b.parts = append(b.parts, b.buffer())
+			last++
+		}
+		n := min(len(p), cap(b.parts[last])-len(b.parts[last]))
+		b.parts[last], p = append(b.parts[last], p[:n]...), p[n:]
 	}
-	last := len(b.parts) - 1
-	if last < 0 || cap(b.parts[last])-len(b.parts[last]) < need {
-		b.parts = append(b.parts, b.buffer(need))
-		last++
-	}
-	b.parts[last] = append(b.parts[last], head[:]...)
-	if long {
-		b.parts = append(b.parts, body[:len(body):len(body)])
-		return
-	}
-	b.parts[last] = append(b.parts[last], body...)
 }
 
-// buffer returns an empty buffer with room for at least need bytes.
-func (b *batch) buffer(need int) []byte {
+// refer adds p, which never changes. The room that is left in the last buffer takes the bytes after it.
+func (b *batch) refer(p []byte) {
+	if len(p) == 0 {
+		return
+	}
+	before := b.parts[len(b.parts)-1] // has the head of the frame at least
+	b.parts = append(b.parts, p[:len(p):len(p)], before[len(before):])
+	b.bytes += len(p)
+}
+
+// buffer returns an empty buffer.
+func (b *batch) buffer() []byte {
 	var buf []byte
-	if n := len(b.free); n > 0 && cap(b.free[n-1]) >= need {
+	switch n := len(b.free); {
+	case n > 0:
 		buf, b.free = b.free[n-1], b.free[:n-1]
-	} else {
-		size := nextBuffer
-		if len(b.parts) == 0 && need <= firstBuffer {
-			size = firstBuffer
-		}
-		buf = make([]byte, 0, size)
+	case len(b.parts) == 0:
+		buf = make([]byte, 0, firstBuffer)
+	default:
+		buf = make([]byte, 0, nextBuffer)
 	}
 	b.owned = append(b.owned, buf)
 	return buf
@@ -375,14 +381,17 @@ func (b *batch) buffer(need int) []byte {
 func (b *batch) writeSome(fd uintptr) bool {
 	done := 0
 	for done < len(b.parts) {
-		n, errno := writeFD(fd, b.parts[done])
-		if errno != 0 && errno != syscall.EINTR {
+		n, errno := writeParts(fd, b.parts[done:])
+		if errno == syscall.EINTR {
+			continue
+		} else if errno != 0 {
 			break
 		}
-		if n = max(0, n); n < len(b.parts[done]) {
+		for ; done < len(b.parts) && n >= len(b.parts[done]); done++ {
+			n -= len(b.parts[done])
+		}
+		if n > 0 {
 			b.parts[done] = b.parts[done][n:]
-		} else {
-			done++
 		}
 	}
 	rest := copy(b.parts, b.parts[done:])

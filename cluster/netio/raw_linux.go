@@ -49,6 +49,26 @@ func writeFD(fd uintptr, p []byte) (int, syscall.Errno) {
 	return int(n), errno
 }
 
+// writeParts is writeFD for the first parts of a list, which is not empty.
+func writeParts(fd uintptr, parts [][]byte) (int, syscall.Errno) {
+	if len(parts) == 1 {
+		return writeFD(fd, parts[0])
+	}
+	var iov [32]syscall.Iovec
+	used := min(len(parts), len(iov))
+	for i, p := range parts[:used] {
+		iov[i].Base = unsafe.SliceData(p)
+		iov[i].SetLen(len(p))
+	}
+	msg := syscall.Msghdr{Iov: &iov[0]}
+	setCount(&msg.Iovlen, used)
+	n, _, errno := syscall.RawSyscall(syscall.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&msg)), syscall.MSG_NOSIGNAL)
+	return int(n), errno
+}
+
+// setCount sets a field whose type depends on the processor.
+func setCount[T uint32 | uint64](field *T, n int) { *field = T(n) }
+
 // recvPacketFD reads a packet from a non-blocking UDP socket. The call is raw for another reason than that of recvFD: an
 // ordinary system call wakes a thread of the Go scheduler, which then polls every 20 us for a while. In an idle node that
 // took a fifth of the processor time.

@@ -30,3 +30,4 @@ func hungUp(fd uintptr) bool {
 	n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
 	return err == nil && n == 0 || err == syscall.ECONNRESET
 }
+func writeParts(uintptr, [][]byte) (int, syscall.Errno) { panic("netio: no raw writes on this system") }

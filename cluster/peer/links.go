@@ -74,6 +74,15 @@ func QueueJoined(links Links, to raft.NodeID, kind Kind, begin, end []byte) {
 	}
 }
 
+// Copier is implemented by Links that have buffers of their own, so that a sender can use its buffer again.
+type Copier interface {
+	// QueueCopy is Joiner.QueueJoined, but copies begin whatever its length.
+	QueueCopy(to raft.NodeID, kind Kind, begin, end []byte)
+}
+
+// keptBytes is the length of the longest message for which a Sender uses its buffer again.
+const keptBytes = 256 << 10
+
 // Gauge is implemented by Links that know whether frames have to wait.
 type Gauge interface {
 	// Congested reports whether the connection Data to a node is closed, or has long frames to send.
@@ -153,13 +162,20 @@ func (s *Sender) SendRoutine(to raft.NodeID, m *raft.Message) {
 
 func (s *Sender) send(to raft.NodeID, kind Kind, m *raft.Message) {
 	var end []byte
-	if s.buf, end = appendBegin(s.buf[:0], m); len(end) >= Shared {
+	s.buf, end = appendBegin(s.buf[:0], m)
+	if len(end) < Shared {
+		s.buf, end = append(s.buf, end...), nil
+	}
+	copier, copies := s.Links.(Copier)
+	switch {
+	case copies && len(s.buf) <= keptBytes:
+		copier.QueueCopy(to, kind, s.buf, end)
+	case end != nil:
 		QueueJoined(s.Links, to, kind, s.buf, end)
-	} else {
-		s.buf = append(s.buf, end...)
+	default:
 		s.Links.Queue(to, kind, s.buf)
 	}
-	if len(s.buf) >= Shared {
+	if cap(s.buf) > 2*keptBytes || len(s.buf) > keptBytes || !copies && len(s.buf) >= Shared {
 		s.buf = nil
 	}
 	later := m.Kind == raft.MsgHeartbeatResp && m.Granted
