@@ -293,6 +293,8 @@ func checkCommandsOfOneNode(b *browser, addresses []string) {
 	b.picture("one-node")
 	b.eval("document.getElementById('line').requestSubmit()")
 	b.await("document.querySelectorAll('#out pre').length === 4")
+	b.eval("location.hash = 'overview'")
+	b.await(`[...document.querySelectorAll('#events .words')].some(e => /^On .*slowlog-max-len/.test(e.textContent))`)
 	for _, address := range addresses {
 		assert.Equal(b.t, []string{"slowlog-max-len", "77"}, textsOf(dialBackstage(b.t, address).do("CONFIG", "GET", "slowlog-max-len")))
 	}

@@ -29,12 +29,21 @@ function overview() {
   if (nodes.length > 1) map();
   $('cluster').hidden = nodes.length === 1;
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
-  const events = merged('events').map(({e}) => e).sort((a, b) => b.time - a.time);
-  const same = e => e.text.replace(/, after .* without a leader/, ''); // several nodes report an election, each with a slightly different time
-  rows($('events').lastElementChild, events.filter((e, i) => events.findIndex(o => same(o) === same(e) && o.time - e.time < 5000) === i).slice(0, 5).map(e => [el('span', {className: 'words'}, e.text), clock(e.time)]), 'Nothing has happened since the start.');
+  rows($('events').lastElementChild, latestEvents(merged('events')), 'Nothing has happened since the start.');
   rows($('hot').lastElementChild, merged('hot').sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), 'No key is used often.');
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
   traffic(); // last, because the other panels decide on its size
+}
+
+// latestEvents returns the rows for some [{n, e}]. An event that several nodes report appears once. One that names no node gets the names of those nodes.
+function latestEvents(reports) {
+  const same = e => e.text.replace(/, after .* without a leader/, ''), events = []; // each node has a slightly different time for an election
+  for (const {n, e} of reports.sort((a, b) => b.e.time - a.e.time)) {
+    const known = events.find(o => same(o) === same(e) && o.time - e.time < 5000);
+    known ? known.nodes.add(n.name) : events.push({...e, nodes: new Set([n.name])});
+  }
+  const origin = e => nodes.length === 1 || nodes.some(n => e.text.includes(n.name)) ? '' : `On ${[...e.nodes].sort().join(', ')}: `;
+  return events.slice(0, 5).map(e => [el('span', {className: 'words'}, origin(e) + e.text), clock(e.time)]);
 }
 
 function figures() {
