@@ -5,8 +5,8 @@ const held = {keys: 50000, bytes: 16 << 20}; // a search ends when the page has 
 const siblings = 100; // rows of a folder that appear at a time
 const unfolded = 30; // up to this number of keys all folders are open at first
 
-// search is {query, pattern, part, type, db, total: keys of the database at its start, nodes: those still to be searched, cursor, count,
-// looked, keys, bytes, about: type and TTL by key, folders: {open, rows} by prefix, notes, busy}
+// search is {query, pattern, part, type, db, total: keys of the database at its start, nodes: those still to be searched, scan: the command,
+// cursor, count, looked, keys, bytes, about: type and TTL by key, folders: {open, rows} by prefix, notes, busy}
 let search = null;
 
 // goTo shows the view of the keys with a database.
@@ -65,9 +65,8 @@ function startSearch() {
   const {match, type, db} = $('find').elements, old = search;
   const same = old?.query === match.value && old.type === type.value && old.db === Number(db.value);
   search = {query: match.value, ...parseQuery(match.value), type: type.value, db: Number(db.value), total: keysIn(Number(db.value)),
-    nodes: nodes.filter(n => sharded ? n.alive : n.here), cursor: '0', count: 500, looked: 0, keys: new Set(), bytes: 0,
+    nodes: nodes.filter(n => n.here), scan: sharded ? 'CLUSTERSCAN' : 'SCAN', cursor: '0', count: 500, looked: 0, keys: new Set(), bytes: 0,
     about: new Map(), stale: same ? old.about : new Map(), folders: same ? old.folders : new Map(), notes: new Set(), quiet: same};
-  if (sharded && unlisted) search.notes.add('Only the keys that this node leads are listed, because this user may not run CLUSTER NODES.');
   return continueSearch();
 }
 $('find').onsubmit = e => { e.preventDefault(); startSearch(); };
@@ -94,6 +93,10 @@ const continueSearch = guarded(async () => {
       await scanOnce(s);
       if (s === search && !s.quiet) summarize(s);
     }
+  } catch (e) {
+    if (e.status !== 400) throw e;
+    s.notes.add(e.message); // for example, the user may not select the database
+    s.nodes = [];
   } finally {
     s.busy = s.quiet = false;
     if (s === search) summarize(s);
@@ -112,14 +115,15 @@ async function findExact(s) {
 
 // scanOnce asks one node for keys. While it finds few, it looks at more keys at a time, which the server does in small slices.
 async function scanOnce(s) {
-  const n = s.nodes[0], command = ['SCAN', s.cursor, 'MATCH', wire(s.pattern), 'COUNT', String(s.count), ...s.type ? ['TYPE', s.type] : []];
+  const n = s.nodes[0], command = [s.scan, s.cursor, 'MATCH', wire(s.pattern), 'COUNT', String(s.count), ...s.type ? ['TYPE', s.type] : []];
   const {reply} = await runAt(n, command, {db: s.db});
   if (reply.cut && s.count > 1) {
     s.count = Math.ceil(s.count / 10);
     return;
   }
+  if (reply.error && s.scan === 'CLUSTERSCAN') return scanEachNode(s);
   if (reply.error || reply.cut) {
-    s.notes.add(`${sharded ? `The keys of ${n.name} are missing` : 'The keys cannot be listed'}: ${reply.error ?? 'a name is too long for this page'}`);
+    s.notes.add(`${sharded && !unlisted ? `Keys of ${n.name} are missing` : 'The keys cannot be listed'}: ${reply.error ?? 'a name is too long for this page'}`);
     s.cursor = '0';
   } else {
     for (const key of reply[1]) keep(s, raw(key));
@@ -130,15 +134,21 @@ async function scanOnce(s) {
   if (s.cursor === '0') s.nodes.shift();
 }
 
+// scanEachNode begins again with SCAN, because CLUSTERSCAN has failed: the user may not run it, the cluster is being upgraded, or a shard has no leader.
+function scanEachNode(s) {
+  Object.assign(s, {scan: 'SCAN', nodes: nodes.filter(n => n.alive), cursor: '0', looked: 0});
+  if (unlisted) s.notes.add('The keys that other nodes lead are missing, because this user may not run CLUSTER NODES.');
+  for (const n of nodes.filter(n => !n.alive)) s.notes.add(`${n.name} does not answer. Keys that it still leads are missing.`);
+}
+
 function summarize(s) {
   const all = s.pattern === '*' && !s.type, found = plural(s.keys.size, 'key'), complete = !s.nodes.length;
   const progress = s.total ? ` in about ${Math.min(99, Math.ceil(100 * s.looked / s.total))} % of ${short(s.total)}` : ' so far';
   let line = !complete ? (all && s.total > s.keys.size ? `${s.keys.size.toLocaleString('en')} of ${short(s.total)} keys` : found + progress) + (s.busy ? ' …' : '')
     : s.keys.size ? found : s.notes.size ? '' : all ? (keysIn(s.db) !== null && !databases().size ? 'The server has no keys.' : 'This database has no keys.') : 'No key found.';
   if (!complete && isFull(s)) line += '. The page holds no more: narrow the search.';
-  const dead = sharded ? nodes.filter(n => !n.alive).map(n => `${n.name} does not answer. Keys that it still leads are missing.`) : [];
   $('found').textContent = line;
-  $('gaps').textContent = [...s.notes, ...dead].join('\n');
+  $('gaps').textContent = [...s.notes].join('\n');
   $('more').hidden = complete || isFull(s) || s.busy;
   $('list').ariaBusy = String(s.busy);
 }

@@ -43,9 +43,9 @@ let selected = 0; // the database of the shell
 const fleeting = /^(multi|exec|discard|watch|unwatch|auth|hello .+|reset|quit|readonly|readwrite|asking|client (setname|setinfo|no-evict|no-touch|caching))( |$)/;
 
 // In a cluster these commands concern only the node that runs them. Those of ofShards do so only if the cluster is sharded.
-const ofNode = new RegExp('^(info|role|save|bgsave|bgrewriteaof|lastsave|shutdown|debug|(config|slowlog|latency|hotkeys|health|import|origin) (?!help|sql)\\S+|' +
+const ofNode = new RegExp('^(info|role|save|bgsave|bgrewriteaof|lastsave|shutdown|debug|(config|slowlog|commandlog|latency|hotkeys|health|import|origin) (?!help|sql)\\S+|' +
   'client (list|kill|pause|unpause|unblock)|memory (doctor|stats|purge|malloc-stats)|acl (log|save)|script (kill|exists)|function (kill|stats)|' +
-  'cluster (reset|failover|replicate|saveconfig|myid|myshardid|links|countkeysinslot|getkeysinslot))( |$)');
+  'cluster (reset|failover|replicate|saveconfig|myid|myshardid|links|countkeysinslot|getkeysinslot|slot-stats))( |$)');
 const ofShards = /^(dbsize|keys|scan|randomkey|flushall|flushdb|memory survey|script (load|flush)|pubsub (?!help)\S+|(eval|evalsha|fcall)(_ro)? \S+ 0)( |$)/;
 
 // concernsOneNode reports whether a command would leave out the other nodes.
