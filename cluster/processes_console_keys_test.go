@@ -168,16 +168,21 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 	b.saved("Value", "X"+long[1:1<<16])
 	assert.True(t, long[:1<<16]+"X"+long[1<<16+1:] == c.text("GET", "long"))
 
+	c.do("HEXPIREAT", "hash", strconv.Itoa(deadline), "FIELDS", "1", "f\xfe")
 	b.openKey("hash")
 	b.await(textIs("value", "2.0 MB, too long"))
 	b.click("#value button", `Edit field f\xfe`)
 	b.saved("Value", "new")
 	assert.Equal(t, "new", c.text("HGET", "hash", "f\xfe"))
+	assert.EqualValues(t, deadline, c.do("HEXPIRETIME", "hash", "FIELDS", "1", "f\xfe").List[0].Int)
 	b.click("#change", "Add")
 	b.save("Field", "large", "Value", "v")
 	b.await(textIs("objection", "this field exists already"))
 	b.saved("Field", "small")
-	assert.Equal(t, "v", c.text("HGET", "hash", "small"))
+	b.click("#value button", "Edit field small")
+	b.await(draftIs("v"))
+	b.saved("Value", "w")
+	assert.Equal(t, "w", c.text("HGET", "hash", "small"))
 
 	b.openKey("list")
 	b.await(textIs("value", "2.0 MB, too long"))
@@ -253,17 +258,20 @@ func TestBrowserReplicated(t *testing.T) {
 	assert.Empty(t, b.faults)
 }
 
-// checkKeysOfAllNodes lists and edits keys that belong to all nodes of a cluster. It leaves the page unlocked.
+// checkKeysOfAllNodes lists and edits keys of database 5 that belong to all nodes of a cluster. It leaves the page unlocked.
 func checkKeysOfAllNodes(b *browser, address string) {
 	c := dialBackstage(b.t, address)
 	c.do("CONFIG", "SET", "redirect", "forward")
 	c.do("FLUSHALL")
+	c.do("SELECT", "5")
 	keys := strings.Fields("a b c d e f g h i j k l")
 	for _, key := range keys {
 		c.do("SADD", key, "old")
 		c.do("EXPIRE", key, "5000")
 	}
 	b.eval("location.hash = 'keys'")
+	b.await("!!document.querySelector('[name=db] [value=\"5\"]')")
+	b.fill("[name=db]", "5")
 	b.await(treeIs(keys...))
 	b.allowChanges()
 	for _, key := range keys[:4] {
