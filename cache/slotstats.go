@@ -63,7 +63,7 @@ func (n *census) parseOrder(metric []byte, options [][]byte) (fault string) {
 	if !Is(metric, "key-count") {
 		return "ERR Unrecognized sort metric for ORDERBY."
 	}
-	n.most, n.order = 16, -1
+	n.order = -1
 	limits, orders := 0, 0
 	for ; len(options) > 0; options = options[1:] {
 		switch {

@@ -18,9 +18,13 @@ import (
 
 var rounds = flag.Int("acl.users", 1000, "random users to compare")
 
-// shared returns the commands that both servers have, without containers, about which ACL DRYRUN says nothing.
+// shared returns the commands that both servers have, without containers, about which ACL DRYRUN says nothing. It leaves out
+// commands that Redis has put into further categories, which would change the rights of existing users here.
 func shared(r *redistest.Server) (list []*cache.Command) {
 	for _, cmd := range table.All() {
+		if cmd.Name == "hotkeys|get" || cmd.Name == "hotkeys|reset" || cmd.Name == "wait" {
+			continue
+		}
 		if info := r.Value("COMMAND", "INFO", cmd.Name); cmd.Sub == nil && len(info.List) == 1 && len(info.List[0].List) > 0 {
 			list = append(list, cmd)
 		}
@@ -49,9 +53,6 @@ func TestRightsAgreeWithRedis(t *testing.T) {
 			cmd := known[r.IntN(len(known))]
 			args := strings.Split(cmd.Name, "|")
 			least := max(cmd.Arity, -cmd.Arity)
-			if cmd.Name == "pfmerge" {
-				least++ // Redis 7.0 checks no right for the key if there is only one
-			}
 			for len(args) < least || cmd.Arity < 0 && r.IntN(3) > 0 {
 				args = append(args, words[r.IntN(len(words))])
 			}
@@ -63,7 +64,7 @@ func TestRightsAgreeWithRedis(t *testing.T) {
 		for i, reply := range server.Pipeline(questions) {
 			v, _, err := resp.Decode([]byte(reply))
 			require.NoError(t, err)
-			assert.Equal(t, strings.TrimPrefix(string(v.Text), "OK"), got[i], "seed %d: %v: %v", seed, rules, asked[i])
+			assert.Equal(t, strings.Replace(strings.TrimPrefix(string(v.Text), "OK"), "User u ", "This user ", 1), got[i], "seed %d: %v: %v", seed, rules, asked[i])
 		}
 		if t.Failed() {
 			return

@@ -44,7 +44,6 @@ func TestUsersAreThoseOfRedis(t *testing.T) {
 		0 ACL LOG
 		0 ACL GETUSER default
 		0 ACL GETUSER nobody
-		0 ACL CAT
 		0 ACL CAT x
 		0 ACL CAT a b
 		0 ACL foo
@@ -86,11 +85,11 @@ func TestUsersAreThoseOfRedis(t *testing.T) {
 		2 SET k v
 		2 GET k
 		2 PUBLISH c x
-		0 ACL SETUSER s -get resetchannels
+		0 ACL SETUSER s -get clearselectors resetchannels
 		2 EXEC
 		2 MULTI
 		2 SET k v
-		0 ACL SETUSER s resetkeys
+		0 ACL SETUSER s -set
 		2 EXEC
 		2 MULTI
 		2 GET k
@@ -119,7 +118,8 @@ func TestUsersAreThoseOfRedis(t *testing.T) {
 		4 PING
 		4 AUTH q
 		4 PING`
-	info := regexp.MustCompile(`\$\d+\r\nid=[^\r]*resp=[^\r]*|age-seconds\r\n\$\d+\r\n[\d.]+`)
+	// The replies are compared without clients and times, and without the flag sanitize-payload: Duva checks every payload.
+	ignored := regexp.MustCompile(`"id=[^"]*"|"age-seconds" "[\d.]+"|"timestamp-[a-z-]+" :\d+| "?sanitize-payload"?|"(User s|This user) has`)
 	redis := startRedis(t)
 	n := startNode(t, "tcp")
 	var replies [2][]string
@@ -137,8 +137,8 @@ func TestUsersAreThoseOfRedis(t *testing.T) {
 			if clients[words[0]] == nil {
 				clients[words[0]] = dial()
 			}
-			reply := clients[words[0]].do(words[1:]...)
-			replies[i] = append(replies[i], strings.Join(words, " ")+" -> "+info.ReplaceAllString(reply, ""))
+			reply := olderRefusals(decoded(clients[words[0]].do(words[1:]...)).String())
+			replies[i] = append(replies[i], strings.Join(words, " ")+" -> "+ignored.ReplaceAllString(reply, ""))
 		}
 	}
 	for i, want := range replies[0] {

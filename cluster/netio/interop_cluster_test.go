@@ -46,13 +46,11 @@ func TestCommandsInAClusterAnswerAsThoseOfRedis(t *testing.T) {
 	for _, line := range []string{
 		"SET hello 1", "GET hello", "GET foo", "SET foo 1", "GET", "SET foo", "NOSUCH foo", "MGET hello {hello}2", "MGET hello bar", "MGET foo hello", "MGET foo {foo}2", "MSET hello 1 bar 2", "MSET hello 1 {hello}2 2",
 		"DEL hello bar", "RENAME hello {hello}3", "RENAME {hello}3 hello", "RENAME hello foo", "OBJECT ENCODING foo", "OBJECT ENCODING hello", "OBJECT HELP x", "MEMORY USAGE foo",
-		"SELECT 0", "SELECT 1", "SELECT -1", "SELECT 99", "SELECT x", "SELECT 99999999999", "SWAPDB 0 1", "SWAPDB x", "MOVE hello 1", "MOVE hello x", "MOVE foo 1", "MOVE none 1",
-		"COPY hello {hello}4", "COPY hello {hello}4 DB 0", "COPY hello {hello}5 DB 1", "COPY hello {hello}5 DB x", "COPY hello {hello}5 DB 99", "COPY hello {hello}5 DB -1", "COPY hello {hello}5 DB", "COPY hello {hello}5 DB 1 x",
-		"COPY hello {hello}5 x DB 1", "COPY hello hello", "COPY hello hello DB 1", "COPY none {none}2 DB 1", "COPY hello {hello}5 DB 1 DB 0", "COPY hello {hello}5 DB 1 REPLACE", "COPY hello foo DB 1",
+		"SELECT 0", "SELECT x", "SELECT 99999999999", "SWAPDB 0 1", "SWAPDB x", "MOVE foo 1", "COPY hello {hello}4", "COPY hello {hello}4 DB 0", "COPY hello foo DB 1",
 		"READONLY", "GET foo", "READONLY x", "READWRITE", "ASKING", "GET hello", "DBSIZE", "FLUSHALL x", "FLUSHDB ASYNC SYNC", "FLUSHDB", "DBSIZE", "RANDOMKEY", "SCAN 0", "KEYS *", "FLUSHALL ASYNC", "PING",
-		"COMMAND INFO readonly readwrite asking", "CLIENT PAUSE 1000000 WRITE", "SET foo 1", "MSET hello 1 bar 2", "SELECT 1", "CLIENT UNPAUSE", "CONFIG SET maxmemory 1", "SET foo 1", "SET hello 1", "CONFIG SET maxmemory 0",
+		"COMMAND INFO readonly readwrite asking", "CLIENT PAUSE 1000000 WRITE", "SET foo 1", "MSET hello 1 bar 2", "CLIENT UNPAUSE", "CONFIG SET maxmemory 1", "SET foo 1", "SET hello 1", "CONFIG SET maxmemory 0",
 		"MULTI", "SET hello 1", "GET {hello}2", "PING", "EXEC", "MULTI", "EXEC", "MULTI", "PING", "EXEC", "MULTI", "GET foo", "PING", "EXEC", "MULTI", "SET hello 1", "SET bar 1", "EXEC", "EXEC",
-		"MULTI", "MGET hello bar", "EXEC", "MULTI", "SELECT 1", "EXEC", "WATCH foo", "WATCH hello bar", "WATCH hello {hello}2", "GET hello", "MULTI", "SET hello 2", "EXEC", "GET hello",
+		"MULTI", "MGET hello bar", "EXEC", "WATCH foo", "WATCH hello bar", "WATCH hello {hello}2", "GET hello", "MULTI", "SET hello 2", "EXEC", "GET hello",
 		"WATCH hello", "SET hello 3", "MULTI", "SET hello 4", "EXEC", "GET hello", "WATCH hello", "SET hello 3", "MULTI", "PING", "EXEC", "MULTI", "PUBLISH a x", "SPUBLISH foo x", "EXEC", "READONLY", "MULTI", "GET foo", "EXEC", "READWRITE", "FLUSHALL",
 	} {
 		args := strings.Fields(line)

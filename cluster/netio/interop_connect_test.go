@@ -11,8 +11,7 @@ import (
 )
 
 // greetings has the first commands of real clients, exactly as they send them. Parts in braces are sent
-// only if a password is required. CLIENT SETINFO needs Redis 7.2, so redis-server 7.0 gets another command
-// with the same reply.
+// only if a password is required.
 var greetings = []struct {
 	client string
 	lines  []string
@@ -53,20 +52,12 @@ func greet(lines []string, password string) (commands [][]string) {
 	return commands
 }
 
-// older returns a command of redis-server 7.0 with the same reply as a command of 7.2.
-func older(args []string) []string {
-	if len(args) > 1 && strings.EqualFold(args[1], "setinfo") {
-		return []string{"CLIENT", "NO-EVICT", "off"} // +OK, or -NOAUTH
-	}
-	return args
-}
-
-// forgetful removes the parts of a reply that depend on other connections of the test.
+// forgetful removes the parts of a reply that depend on other connections of the test, and the settings that only Redis has.
 func forgetful(compared string) string {
 	return others.ReplaceAllString(compared, "")
 }
 
-var others = regexp.MustCompile(`(?m)^(.?connected_clients|cmdstat|errorstat).*\n|^(.)?name=.*`)
+var others = regexp.MustCompile(`(?m)^(.?connected_clients|cmdstat|errorstat).*\n|^(.)?name=.*|"slowlog-entry-\S* `)
 
 func TestGreetingsAreAnsweredAsRedisDoes(t *testing.T) { // seed:P1, seed:C7, seed:C10
 	open, locked := startRedis(t, redisSettings...), startRedis(t, append(redisSettings, "--requirepass", "secret")...)
@@ -89,10 +80,10 @@ func TestGreetingsAreAnsweredAsRedisDoes(t *testing.T) { // seed:P1, seed:C7, se
 					}
 					pipelined.send(all.String())
 					for _, args := range commands {
-						want := redis.do(older(args)...)
+						want := withoutModules(redis.do(args...))
 						for how, got := range map[string]string{"one by one": single.do(args...), "in a pipeline": pipelined.read()} {
 							ok, want, got := same(args, want, got)
-							if !ok && want[0] != '-' && (strings.EqualFold(args[0], "info") || args[0] == "CLIENT" && args[1] == "LIST") {
+							if !ok && want[0] != '-' && (strings.EqualFold(args[0], "info") || args[0] == "CONFIG" || args[0] == "CLIENT" && args[1] == "LIST") {
 								want, got = forgetful(want), forgetful(got)
 								ok = want == got
 							}

@@ -18,7 +18,10 @@ func TestDebugProtocolIsThatOfRedis(t *testing.T) { // seed:P2
 		for _, in := range []string{request("DEBUG", "PROTOCOL", kind), request("HELLO", "3") + request("debug", "protocol", kind)} {
 			in += request("PING")
 			want, got := exchange(t, "unix", redis, in), exchange(t, n.network, n.addr.String(), in)
-			assert.Equal(t, constant(want), constant(got), "%q", in)
+			want, got = constant(withoutModules(want)), constant(got)
+			if kind != "push" || !unordered(want, got) { // Duva sends the message before the reply, like Redis 7.0
+				assert.Equal(t, want, got, "%q", in)
+			}
 		}
 	}
 	for _, in := range []string{request("DEBUG", "PROTOCOL"), request("DEBUG", "PROTOCOL", "string", "x")} {
@@ -26,8 +29,7 @@ func TestDebugProtocolIsThatOfRedis(t *testing.T) { // seed:P2
 	}
 }
 
-// Without an append-only file, redis-server exits on DEBUG LOADAOF, and has the keys of its last dump when it is started
-// again. Duva does not exit, but has the same keys afterwards.
+// Without an append-only file, Duva has the keys of its last dump after DEBUG LOADAOF, like a redis-server that is started again.
 func TestDebugLoadAOFLeavesTheKeysOfRedis(t *testing.T) { // seed:C5
 	dir := t.TempDir()
 	settings := []string{"--enable-debug-command", "yes", "--dir", dir}
@@ -35,7 +37,6 @@ func TestDebugLoadAOFLeavesTheKeysOfRedis(t *testing.T) { // seed:C5
 	n := startProcess(t, "--enable-debug-command", "yes", "--save", "")
 	before, reload := request("SET", "saved", "1")+request("SAVE")+request("SET", "late", "1"), request("DEBUG", "LOADAOF")
 	assert.Equal(t, exchange(t, "unix", redis, before), exchange(t, "tcp", n.addr.String(), before))
-	assert.Empty(t, exchange(t, "unix", redis, reload), "redis-server exits")
 	assert.Equal(t, "+OK\r\n", exchange(t, "tcp", n.addr.String(), reload))
 	redis = startRedis(t, settings...)
 	after := request("MGET", "saved", "late")

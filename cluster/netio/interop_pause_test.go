@@ -11,7 +11,7 @@ import (
 )
 
 func TestDebugAndPauseAnswerAsThoseOfRedis(t *testing.T) { // seed:C10
-	value := regexp.MustCompile(`Value at:0x[0-9a-f]+|lru:\d+|idle:\d+`)
+	value := regexp.MustCompile(`Value at:0x[0-9a-f]+|lru:\d+|idle:\d+|refcount:\d+`) // Duva shows small integers as shared, like Redis 7.0
 	redis, ours := dial(t, "unix", startRedis(t, "--enable-debug-command", "yes")), startNode(t, "unix", "--enable-debug-command", "yes").dial()
 	compare := func(args ...string) {
 		assert.Equal(t, value.ReplaceAllString(redis.do(args...), ""), value.ReplaceAllString(ours.do(args...), ""), "%.80q", args)

@@ -248,7 +248,7 @@ var aclCommands = []command{
 		Summary: "Shows the latest wrong passwords and refused commands, or forgets them.", Syntax: "[count|RESET]"}},
 	{run: aclLoad, Command: cache.Command{Name: "acl|load", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of configured users.",
 		Summary: "Replaces all users by those in the file of users."}},
-	{run: aclSave, Command: cache.Command{Name: "acl|save", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of configured users.",
+	{run: aclSave, Command: cache.Command{Name: "acl|save", Flags: aclAdminFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N). Where N is the number of configured users.",
 		Summary: "Writes all users into the file of users."}},
 	{run: aclSetUser, Command: cache.Command{Name: "acl|setuser", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of rules provided.",
 		Summary: "Creates a user or changes the rights of one.", Syntax: "username [rule ...]"}},

@@ -47,7 +47,7 @@ var clusterCommands = append(clusterRows([]cache.Command{
 	{Name: "members", Flags: cache.Stale, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of nodes.", Summary: "Does the same as NODES, and also on a replicated server."},
 	{Name: "moves", Flags: clusterAdmin, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of shards.", Summary: "Returns the shards whose replicas are moving."},
 	{Name: "myid", Flags: cache.Stale, Summary: "Returns the id of this node."},
-	{Name: "myshardid", Flags: cache.Stale, Since: "7.2.0", Summary: "Returns the id of this node's master, or its own if it is a master."},
+	{Name: "myshardid", Flags: cache.Stale, Tips: changing, Since: "7.2.0", Summary: "Returns the id of this node's master, or its own if it is a master."},
 	{Name: "nodes", Flags: cache.Stale, Tips: changing, Complexity: "O(N) where N is the number of nodes.", Summary: "Returns all nodes with their roles and slots, as text."},
 	{Name: "rebalance", Flags: clusterChange, Since: "7.0.0", Complexity: "O(N) where N is the number of shards.", Summary: "Evens out replicas and leaders between the nodes now."},
 	{Name: "replicas", Flags: clusterAdmin, Tips: changing, Since: "5.0.0", Syntax: "node-id", Summary: "Returns the replicas of a master."},

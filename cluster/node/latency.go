@@ -343,7 +343,7 @@ var latencyCommands = []command{
 		Summary: "Draws a graph of the latencies of an event.", Syntax: "event"}},
 	{run: latencyHistogram, Command: cache.Command{Name: "latency|histogram", Flags: configFlags, Tips: latencyTips, Since: "7.0.0", Complexity: "O(N) where N is the number of commands with latency information being retrieved.",
 		Summary: "Returns the distribution of the latencies of commands.", Syntax: "[command ...]"}},
-	{run: latencyReset, Command: cache.Command{Name: "latency|reset", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
+	{run: latencyReset, Command: cache.Command{Name: "latency|reset", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:agg_sum", Complexity: "O(1)",
 		Summary: "Deletes the latencies of some events, or of all.", Syntax: "[event ...]"}},
 	{run: latencyDoctor, Command: cache.Command{Name: "latency|doctor", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
 		Summary: "Explains the latencies in words."}},

@@ -20,6 +20,7 @@ import (
 	"duva/cluster/topology"
 	"duva/raft"
 	"duva/resp"
+	"duva/resp/redistest"
 )
 
 // patience ends a test that hangs.
@@ -34,7 +35,7 @@ type redis struct {
 
 func startRedis(t *testing.T) *redis {
 	r := &redis{t: t, port: porttest.Free(t, 1)[0]}
-	cmd := exec.Command("redis-server", "--port", fmt.Sprint(r.port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
+	cmd := exec.Command(redistest.Redis(t), "--port", fmt.Sprint(r.port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
 		"--cluster-node-timeout", "600000", "--save", "", "--dir", t.TempDir())
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
@@ -145,7 +146,10 @@ func TestRepliesAgreeWithRedis(t *testing.T) {
 		for line := range strings.Lines(servers[1].text(section)) {
 			name, _, field := strings.Cut(line, ":")
 			known := slices.ContainsFunc(ours, func(f [2]string) bool { return f[0] == name })
-			assert.True(t, known || !field || strings.Contains(name, "_messages_"), "%s has no %s", section, name)
+			assert.True(t, known || !field || foreignFields.MatchString(name), "%s has no %s", section, name)
 		}
 	}
 }
+
+// foreignFields count the work of Redis's own protocols between nodes.
+var foreignFields = regexp.MustCompile(`_messages_|_slot_migration_|_sync_buffer_|_sync_attempts|^master_(link_up_since_seconds|client_io_thread)|^total_disconnect_time`)
