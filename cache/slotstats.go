@@ -17,8 +17,8 @@ func ParseSlot(arg []byte) (slot int, ok bool) {
 	return int(n), ok && n >= 0 && n < slots
 }
 
-// census counts the keys of each slot in all databases.
-type census struct {
+// slotCensus counts the keys of each slot in all databases.
+type slotCensus struct {
 	first, last int // the slots that the reply may have
 	most        int // number of slots in the reply
 	order       int // by the number of keys: 1 ascending, -1 descending; 0: by slot
@@ -31,7 +31,7 @@ type census struct {
 // keys of the shards with these slots.
 func WalkSlotStats(l *Layout, c *Call) *Walk {
 	w := newWalk(l, c)
-	n := &census{last: slots - 1, most: slots}
+	n := &slotCensus{last: slots - 1, most: slots}
 	switch {
 	case Is(c.Args[2], "slotsrange") && len(c.Args) == 5:
 		w.err = n.parseRange(c.Args[3], c.Args[4])
@@ -46,7 +46,7 @@ func WalkSlotStats(l *Layout, c *Call) *Walk {
 	return w
 }
 
-func (n *census) parseRange(first, last []byte) (fault string) {
+func (n *slotCensus) parseRange(first, last []byte) (fault string) {
 	var firstOK, lastOK bool
 	n.first, firstOK = ParseSlot(first)
 	n.last, lastOK = ParseSlot(last)
@@ -59,7 +59,7 @@ func (n *census) parseRange(first, last []byte) (fault string) {
 	return ""
 }
 
-func (n *census) parseOrder(metric []byte, options [][]byte) (fault string) {
+func (n *slotCensus) parseOrder(metric []byte, options [][]byte) (fault string) {
 	if !Is(metric, "key-count") {
 		return "ERR Unrecognized sort metric for ORDERBY."
 	}
@@ -103,7 +103,7 @@ func (w *Walk) nextDatabase(s *Space) (complete bool) {
 	return true
 }
 
-func (n *census) append(r *resp.Reply) {
+func (n *slotCensus) append(r *resp.Reply) {
 	slices.SortStableFunc(n.visited, func(a, b int) int { return n.order * cmp.Compare(n.keys[a], n.keys[b]) })
 	shown := n.visited[:min(len(n.visited), n.most)]
 	r.Array(len(shown))

@@ -42,13 +42,13 @@ type Walk struct {
 	most  int64 // number of keys in the reply; further ones are left out
 
 	reply  *resp.Reply
-	from   resp.Mark // the position of the first key in reply
-	found  int       // number of keys in reply
-	cursor bool      // the reply begins with a cursor: SCAN
-	count  bool      // the reply is only the number of keys
-	survey *survey   // the reply is this one: MEMORY SURVEY
-	census *census   // the reply is this one: CLUSTER SLOT-STATS
-	err    string    // the error to reply instead
+	from   resp.Mark   // the position of the first key in reply
+	found  int         // number of keys in reply
+	cursor bool        // the reply begins with a cursor: SCAN
+	count  bool        // the reply is only the number of keys
+	survey *survey     // the reply is this one: MEMORY SURVEY
+	census *slotCensus // the reply is this one: CLUSTER SLOT-STATS
+	err    string      // the error to reply instead
 }
 
 const (

@@ -54,11 +54,11 @@ var Commands = []cache.Command{
 			{Name: "client|capa", Handler: handler(clientCapa), Flags: always | cache.NoScript | cache.AllowBusy, Since: "8.0.0", Complexity: "O(1)",
 				Syntax: "capability [capability ...]", Summary: "Notes what the client can handle"},
 			{Name: "client|list", Flags: always | cache.NoScript | cache.Admin, Scope: cache.ScopeNode,
-				Complexity: "O(N) where N is the number of client connections.", Tips: "nondeterministic_output", Syntax: "[TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id ...]", Summary: "Lists the open connections"},
+				Complexity: "O(N) where N is the number of client connections.", Tips: "nondeterministic_output", Syntax: "[TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id ...] " + clientFilters, Summary: "Lists the open connections; NOT- before a filter other than MAXAGE, IDLE and SKIPME inverts it"},
 			{Name: "client|info", Flags: always | cache.NoScript, Scope: cache.ScopeNode, Since: "6.2.0", Complexity: "O(1)",
 				Tips: "nondeterministic_output", Summary: "Returns information about the connection"},
 			{Name: "client|kill", Arity: -3, Flags: always | cache.NoScript | cache.Admin, Scope: cache.ScopeNode,
-				Complexity: "O(N) where N is the number of client connections", Syntax: "<address|[ID client-id] [TYPE <NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>] [USER username] [ADDR address] [LADDR address] [SKIPME <YES|NO>] [MAXAGE maxage]>", Summary: "Closes connections"},
+				Complexity: "O(N) where N is the number of client connections", Syntax: "<address|[ID client-id] [TYPE <NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>] " + clientFilters + ">", Summary: "Closes connections"},
 			{Name: "client|pause", Flags: always | cache.NoScript | cache.Admin, Scope: cache.ScopeNode, Since: "2.9.50", Complexity: "O(1)",
 				Syntax: "timeout [WRITE|ALL]", Summary: "Suspends the commands of all clients, or only writes, for a time in milliseconds"},
 			{Name: "client|unpause", Flags: always | cache.NoScript | cache.Admin, Scope: cache.ScopeNode, Since: "6.2.0", Complexity: "O(N) Where N is the number of paused clients",
@@ -117,6 +117,10 @@ const (
 	always    = cache.Loading | cache.Stale
 	handshake = cache.NoScript | cache.Fast | cache.NoAuth | cache.AllowBusy
 )
+
+// clientFilters is the syntax of the filters that CLIENT LIST and CLIENT KILL share, beside ID and TYPE.
+const clientFilters = "[USER username] [ADDR address] [LADDR address] [SKIPME <YES|NO>] [MAXAGE maxage] [IDLE seconds] [IP ip] [NAME name] " +
+	"[LIB-NAME libname] [LIB-VER libver] [DB db:integer] [FLAGS flags] [CAPA capabilities]"
 
 // handler is the type of Command.Handler in the rows of this package. It runs the command and appends the reply.
 type handler func(s *Session, args [][]byte, out *resp.Reply)

@@ -70,5 +70,5 @@
 //
 // In a cluster, [Routes] say for each shard whether this node runs its commands. The session answers all others itself,
 // with MOVED for example. The keys of one command are in one slot there, so only commands without keys need a Hold
-// round.
+// round. A key has the same slot in each database: see databases.go.
 package session
