@@ -168,6 +168,7 @@ func TestCopiesEndWithTheLead(t *testing.T) {
 			w.isolate(leader)
 			require.Equal(t, `>["invalidate" nil]`, c.reply(3))
 			w.net.heal()
+			w.pass(time.Second) // the server may be about to lose its other shard, too
 			w.until(restWithin, w.unrest)
 		}
 	})
