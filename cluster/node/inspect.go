@@ -9,16 +9,16 @@ import (
 // inspections are the commands of the node that show its state and change nothing. All commands named help do so, too.
 var inspections = func() map[string]bool {
 	m := map[string]bool{}
-	for name := range strings.FieldsSeq(`info role lastsave wait
+	for name := range strings.FieldsSeq(`info role lastsave wait waitaof module|list
 		client|list client|info client|trackinginfo client|getredir
 		acl|cat acl|dryrun acl|genpass acl|getuser acl|list acl|users acl|whoami
 		hotkeys|get import|status config|get health|events health|findings health|samples
-		slowlog|get slowlog|len
+		slowlog|get slowlog|len commandlog|get commandlog|len
 		memory|doctor memory|malloc-stats memory|stats
 		latency|latest latency|history latency|graph latency|histogram latency|doctor
 		pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub
 		cluster|count-failure-reports cluster|countkeysinslot cluster|getkeysinslot cluster|info cluster|keyslot cluster|links cluster|members cluster|moves
-		cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots
+		cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots cluster|slot-stats
 		sentinel|ckquorum sentinel|get-master-addr-by-name sentinel|master sentinel|masters sentinel|myid sentinel|replicas sentinel|sentinels sentinel|slaves
 		script|exists origin|list`) {
 		m[name] = true

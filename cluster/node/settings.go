@@ -168,9 +168,9 @@ var configCommands = []command{
 		Summary: "Returns the settings whose names match.", Syntax: "parameter [parameter ...]"}},
 	{run: configSet, shards: true, Command: cache.Command{Name: "config|set", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N) where N is the number of settings given.",
 		Summary: "Changes settings: all that are given, or none if one is invalid.", Syntax: "parameter value [parameter value ...]"}},
-	{run: resetStats, shards: true, Command: cache.Command{Name: "config|resetstat", Flags: configFlags, Complexity: "O(1)",
+	{run: resetStats, shards: true, Command: cache.Command{Name: "config|resetstat", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
 		Summary: "Sets the counters of INFO to zero."}},
-	{run: configRewrite, Command: cache.Command{Name: "config|rewrite", Flags: configFlags, Since: "2.8.0", Complexity: "O(1)",
+	{run: configRewrite, Command: cache.Command{Name: "config|rewrite", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Since: "2.8.0", Complexity: "O(1)",
 		Summary: "Writes the settings to the settings file."}},
 	helpCommand("config", "5.0.0"),
 }
