@@ -170,7 +170,7 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 
 	c.do("HEXPIREAT", "hash", strconv.Itoa(deadline), "FIELDS", "1", "f\xfe")
 	b.openKey("hash")
-	b.await(textIs("value", "2.0 MB, too long"))
+	b.await(textIs("value", "2.0 MB, too long") + " && !!document.querySelector('#value small[title^=expires]')")
 	b.click("#value button", `Edit field f\xfe`)
 	b.saved("Value", "new")
 	assert.Equal(t, "new", c.text("HGET", "hash", "f\xfe"))

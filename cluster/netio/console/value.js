@@ -125,6 +125,7 @@ async function readLargeFields(i, at) {
     if (value?.error || i !== item) return {error: value?.error ?? 'Another key is open.'};
     if (value !== null) rows.push([raw(field), value.cut ? value : raw(value)]);
   }
+  await addDeadlines(i, rows);
   return {rows, next: cursor === '0' ? null : cursor};
 }
 
