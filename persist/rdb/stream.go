@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 )
 
 // StreamPart says what an element of a stream is. It is the first byte of Element.Text. The elements of a stream have this
@@ -18,8 +19,14 @@ import (
 //	Pending   id of the entry          time of the last delivery; number of deliveries
 //	Consumer  name                     times of the last attempt and of the last success; pending entries; consumers of the group
 //	Owned     id of a pending entry
+//	Released  id of a pending entry    released entries of the group
+//	Window                             seconds for which the name of a message is kept; most names of a producer; producers
+//	Producer  name                     its messages
+//	Message   name                     id of its entry
+//	Counters                           messages with a name that were added; duplicates
 //
-// The pending entries of a group follow it, then each consumer with the ids of its own. An id is two numbers: milliseconds and
+// The pending entries of a group follow it, then each consumer with the ids of its own, and then those that XNACK has released. The parts
+// from Window on are the state of XADD IDMP. A stream whose state is the initial one has none of them. An id is two numbers: milliseconds and
 // a sequence number. In Text, they have 16 bytes with the most significant first.
 type StreamPart = byte
 
@@ -32,7 +39,26 @@ const (
 	StreamPending
 	StreamConsumer
 	StreamOwned
+	StreamReleased
+	StreamWindow
+	StreamProducer
+	StreamMessage
+	StreamCounters
 )
+
+// The window of XADD IDMP that a stream has if its dump states none, and the greatest one that Redis loads.
+const (
+	StreamWindowSeconds, MaxStreamWindowSeconds = 100, 86400
+	StreamWindowNames, MaxStreamWindowNames     = 100, 10000
+)
+
+// StreamType returns the oldest type that holds the elements of a stream.
+func StreamType(parts []Element) Type {
+	if slices.ContainsFunc(parts, func(e Element) bool { return e.Text[0] >= StreamReleased }) {
+		return TypeStreamExtended
+	}
+	return TypeStream
+}
 
 const streamIDBytes = 16
 
@@ -55,14 +81,20 @@ const (
 	typeStream5 = 27 // the entries that XNACK has released follow the consumers of each group
 )
 
-// streamEncoder appends a stream. Two numbers in the file come later than in the elements.
+// streamEncoder appends a stream. A file has the length of a list before it, also if it is empty, but the elements have it within its items.
 type streamEncoder struct {
-	pending   uint64 // pending entries of the group that are yet to come
-	uncounted bool   // the number of the group's consumers comes after them
+	typ        Type
+	pending    uint64 // pending entries of the group that are yet to come
+	uncounted  bool   // the number of the group's consumers comes after them
+	unreleased bool   // the number of the group's released entries is yet to come
+	counted    bool   // the state of XADD IDMP is complete
 }
 
 func (u *streamEncoder) append(e *Encoder, dst []byte, el *Element) []byte {
 	part, text, v := el.Text[0], el.Text[1:], el.Value
+	if part >= StreamReleased && u.typ != typeStream5 {
+		panic(fmt.Sprintf("rdb: %v cannot hold the part %d", u.typ, part))
+	}
 	if u.uncounted && u.pending == 0 {
 		consumers := uint64(0)
 		if part == StreamConsumer {
@@ -71,37 +103,60 @@ func (u *streamEncoder) append(e *Encoder, dst []byte, el *Element) []byte {
 		dst = appendLength(dst, consumers)
 		u.uncounted = false
 	}
+	if u.unreleased && (part == StreamGroup || part >= StreamReleased) {
+		released := uint64(0)
+		if part == StreamReleased {
+			released = Number(v, 0)
+		}
+		dst = appendLength(dst, released)
+		u.unreleased = false
+	}
 	switch part {
 	case StreamNode:
 		dst = e.appendString(dst, text)
 		dst = e.appendString(dst, v)
-	case StreamStart, StreamHead:
-		for i := range len(v) / 8 {
-			dst = appendLength(dst, Number(v, i))
-		}
+	case StreamStart, StreamHead, StreamWindow, StreamCounters:
+		dst = appendLengths(dst, v)
+		u.counted = part == StreamCounters
 	case StreamGroup:
-		dst = e.appendString(dst, text)
-		for i := range 4 {
-			dst = appendLength(dst, Number(v, i))
-		}
-		u.pending, u.uncounted = Number(v, 3), true
+		dst = appendLengths(e.appendString(dst, text), v)
+		u.pending, u.uncounted, u.unreleased = Number(v, 3), true, u.typ == typeStream5
 	case StreamPending:
 		dst = append(append(dst, text...), v[:8]...)
 		dst = appendLength(dst, Number(v, 1))
 		u.pending--
 	case StreamConsumer:
 		dst = append(e.appendString(dst, text), v[:8]...)
+		if u.typ >= typeStream3 {
+			dst = append(dst, v[8:16]...)
+		}
 		dst = appendLength(dst, Number(v, 2))
-	case StreamOwned:
+	case StreamOwned, StreamReleased:
 		dst = append(dst, text...)
+	case StreamProducer, StreamMessage:
+		dst = appendLengths(e.appendString(dst, text), v)
 	}
 	return dst
 }
 
-// end appends the number of consumers of the last group if it has none.
+// appendLengths appends all numbers in the Value of an element.
+func appendLengths(dst, value []byte) []byte {
+	for i := range len(value) / 8 {
+		dst = appendLength(dst, Number(value, i))
+	}
+	return dst
+}
+
+// end appends the lists at the end that are empty, and the initial state of XADD IDMP if the stream has no other.
 func (u *streamEncoder) end(dst []byte) []byte {
 	if u.uncounted {
-		return append(dst, 0)
+		dst = append(dst, 0)
+	}
+	if u.unreleased {
+		dst = append(dst, 0)
+	}
+	if u.typ == typeStream5 && !u.counted {
+		dst = append(appendLength(appendLength(dst, StreamWindowSeconds), StreamWindowNames), 0, 0, 0)
 	}
 	return dst
 }
@@ -120,6 +175,10 @@ type streamReader struct {
 	all                               int64 // consumers of the group
 	unowned                           int64 // pending entries of the group without a consumer so far
 	inGroup                           bool  // the end of a group has yet to be read
+	released, allReleased             int64 // entries of the group without a consumer
+
+	producers, messages int64
+	counters            []uint64 // those of XADD IDMP, if they were read before their turn
 
 	text, value []byte
 }
@@ -131,6 +190,8 @@ func (r *streamReader) begin(t Type, nodes int64) {
 // next returns the next element, or io.EOF after the last one.
 func (r *streamReader) next(s *source, space *[]byte) (Element, error) {
 	switch {
+	case r.part >= StreamWindow:
+		return r.idempotence(s, space)
 	case !r.begun:
 		r.begun = true
 		return r.element(StreamStart, nil, uint64(r.nodes)), nil
@@ -167,18 +228,25 @@ func (r *streamReader) next(s *source, space *[]byte) (Element, error) {
 	case r.consumers > 0:
 		return r.consumer(s, space)
 	case r.inGroup:
-		if err := r.noneReleased(s); err != nil {
+		s.begin()
+		n, err := s.announced("parts of a stream", streamIDBytes)
+		if err != nil {
 			return Element{}, err
 		}
+		if r.inGroup, r.released, r.allReleased = false, n, n; n != r.unowned {
+			return Element{}, errUnowned
+		}
 		return r.next(s, space)
+	case r.released > 0:
+		r.released--
+		id, err := r.id(s)
+		return r.element(StreamReleased, id, uint64(r.allReleased)), err
 	case r.groups > 0:
 		r.groups--
 		r.inGroup = r.typ >= typeStream5
 		return r.group(s, space)
 	case r.typ >= typeStream4:
-		if err := noProducers(s, space); err != nil {
-			return Element{}, err
-		}
+		return r.window(s)
 	}
 	return Element{}, io.EOF
 }

@@ -69,23 +69,52 @@ func TestOtherTypesOfStreams(t *testing.T) {
 	assert.Equal(t, []string{`0 "" 0`, `2 "" 0 7 1 0 0 0 0 0 1`, `3 "g" 5 0 2 0`, `5 "c" 5 6 0 1`}, streamLines(all))
 }
 
+// extendedStream is a stream of the type 27 without entries. Of two pending entries XNACK has released the second one. A producer has sent one
+// message, and sent it again.
+const extendedStream = "\x00\x00\x02\x00\x00\x00\x02\x00\x02\x01\x01g\x02\x00\x02\x02" + id1 + time9 + "\x01" + id2 + time0 + "\x01" +
+	"\x01\x01c" + time9 + time0 + "\x01" + id1 + "\x01" + id2 + "\x0a\x05\x01\x01p\x01\x01m\x02\x00\x01\x01"
+
+const (
+	time0, time9 = "\x00\x00\x00\x00\x00\x00\x00\x00", "\x09\x00\x00\x00\x00\x00\x00\x00"
+	id1, id2     = "\x00\x00\x00\x00\x00\x00\x00\x01" + time0, "\x00\x00\x00\x00\x00\x00\x00\x02" + time0
+)
+
+func TestStateOfXNackAndIDMPIsReadAndWritten(t *testing.T) {
+	want := payload("\x1b"+extendedStream, VersionExtended)
+	_, all, err := readPayload(want)
+	require.NoError(t, err)
+	assert.Equal(t, []string{`5 "c" 9 0 1 1`, fmt.Sprintf("6 %q", id1), fmt.Sprintf("7 %q 1", id2), `8 "" 10 5 1`, `9 "p" 1`, `10 "m" 2 0`, `11 "" 1 1`}, streamLines(all)[5:])
+	var e Encoder
+	p := e.AppendContainerPayload(nil, StreamType(all), len(all))
+	for i := range all {
+		p = e.AppendElement(p, &all[i])
+	}
+	assert.Equal(t, want, p)
+	for n := range len(extendedStream) {
+		_, _, err = readPayload(payload("\x1b"+extendedStream[:n], VersionExtended))
+		assert.Error(t, err, "%d bytes", n)
+	}
+	for _, damage := range [][2]string{{"\x01" + id2 + "\x0a", "\x00\x0a"}, {"\x0a\x05", "\x0a\x00"}} { // an entry of nobody; no room for names
+		_, _, err = readPayload(payload("\x1b"+strings.Replace(extendedStream, damage[0], damage[1], 1), VersionExtended))
+		assert.ErrorIs(t, err, ErrPacked, "%q", damage)
+	}
+}
+
 // FuzzStream reads damaged streams. What is accepted can be written and read again.
 func FuzzStream(f *testing.F) { // types:T15
 	f.Add(uint8(1), []byte(streamOfRedis))
 	f.Add(uint8(0), []byte("\x00\x00\x07\x01\x01\x01g\x05\x00\x00\x00"))
+	f.Add(uint8(4), []byte(extendedStream))
 	f.Fuzz(func(t *testing.T, kind uint8, value []byte) {
-		typ := []Type{typeStream1, TypeStream, typeStream3}[kind%3]
+		typ := []Type{typeStream1, TypeStream, typeStream3, typeStream4, typeStream5}[kind%5]
 		_, all, err := readPayload(payload(string([]byte{byte(typ)})+string(value), Version))
 		if err != nil {
 			require.ErrorAs(t, err, new(*Error))
 			return
 		}
-		var e Encoder
-		p := e.AppendContainerPayload(nil, TypeStream, len(all))
+		e := Encoder{ActiveTimes: true}
+		p := e.AppendContainerPayload(nil, StreamType(all), len(all))
 		for i := range all {
-			if all[i].Text[0] == StreamConsumer {
-				copy(all[i].Value[8:], all[i].Value[:8]) // the second time is not written
-			}
 			p = e.AppendElement(p, &all[i])
 		}
 		_, again, err := readPayload(p)
