@@ -7,15 +7,41 @@ import (
 	"duva/persist/rdb"
 )
 
+// span is a range of ranks in the map.
+type span struct{ first, n int }
+
+// spans returns where the elements are, in the order of a dump: the entries with the head, the groups, and the state of XADD IDMP.
+func (s *Stream) spans() (all [3]span) {
+	all[0].n = s.Nodes + 2
+	all[1].first, all[1].n = s.between(key{k: sectionGroup << sectionAt}, key{k: sectionName << sectionAt})
+	if s.idempotent {
+		all[2].first, all[2].n = s.between(key{k: kindWindow}, key{k: kindProducerName})
+	}
+	return all
+}
+
 // Size returns the number of elements that Each visits.
 func (s *Stream) Size() int {
-	n, _ := s.m.Rank(sectionName<<sectionAt, nil)
-	return n
+	all := s.spans()
+	return all[0].n + all[1].n + all[2].n
 }
 
 // Each calls visit for n elements of the stream from a rank on, in the form of package rdb, until visit returns false. The
-// numbers of groups and consumers are not in them.
+// numbers of groups, consumers and producers are not in them.
 func (s *Stream) Each(rank, n int, visit func(*rdb.Element) bool) {
+	for _, part := range s.spans() {
+		if some := min(n, part.n-rank); some > 0 {
+			if !s.each(part.first+rank, some, visit) {
+				return
+			}
+			n -= some
+		}
+		rank = max(0, rank-part.n)
+	}
+}
+
+// each is Each for ranks of the map. It returns the last result of visit.
+func (s *Stream) each(rank, n int, visit func(*rdb.Element) bool) (more bool) {
 	var text [1 + 16]byte
 	var long, value []byte
 	var e rdb.Element
@@ -30,6 +56,11 @@ func (s *Stream) Each(rank, n int, visit func(*rdb.Element) bool) {
 			}
 			e.Text, e.Value = appendID(append(text[:0], rdb.StreamNode), idOf(k, name, idBits, seqBits)), v
 		case section:
+			if k != kindHead {
+				long, value = s.appendIdempotence(long[:0], value[:0], k, name, v)
+				e.Text, e.Value = long, value
+				break
+			}
 			h := &s.Head
 			value = rdb.AppendNumbers(value[:0], uint64(h.Length), h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq,
 				uint64(h.Added), uint64(h.Groups))
@@ -47,18 +78,40 @@ func (s *Stream) Each(rank, n int, visit func(*rdb.Element) bool) {
 				g := Group{number: group}
 				c, _ := s.Consumer(g, v)
 				long = append(append(long[:0], rdb.StreamConsumer), v...)
-				value = rdb.AppendNumbers(value[:0], uint64(c.Seen), uint64(c.Seen), uint64(s.PendingOf(g, c)), uint64(s.Consumers(g)))
+				value = rdb.AppendNumbers(value[:0], uint64(c.Seen), uint64(c.Active), uint64(s.PendingOf(g, c)), uint64(s.Consumers(g)))
 				e.Text, e.Value = long, value
 			case consumer == 0:
 				p := readPending(id, v)
 				value = rdb.AppendNumbers(value[:0], uint64(p.Time), uint64(p.Count))
 				e.Text, e.Value = appendID(append(text[:0], rdb.StreamPending), id), value
+			case consumer == nobody:
+				value = rdb.AppendNumbers(value[:0], uint64(s.Released(Group{number: group})))
+				e.Text, e.Value = append(append(text[:0], rdb.StreamReleased), v...), value
 			default:
 				e.Text, e.Value = appendID(append(text[:0], rdb.StreamOwned), id), nil
 			}
 		}
-		return visit(&e)
+		more = visit(&e)
+		return more
 	})
+	return more
+}
+
+// appendIdempotence appends the text and the value of the element for a key from kindWindow to kindCounters.
+func (s *Stream) appendIdempotence(text, value []byte, k uint64, name, v []byte) (_, _ []byte) {
+	switch {
+	case k == kindWindow:
+		d := s.idempotence()
+		return append(text, rdb.StreamWindow), rdb.AppendNumbers(value, uint64(d.Seconds), uint64(d.Names), uint64(d.Producers))
+	case k == kindCounters:
+		d := s.idempotence()
+		return append(text, rdb.StreamCounters), rdb.AppendNumbers(value, uint64(d.Added), uint64(d.Duplicates))
+	case len(name) == 0:
+		p, _ := s.producer(v)
+		return append(append(text, rdb.StreamProducer), v...), rdb.AppendNumbers(value, p.count)
+	}
+	id := readID(v)
+	return append(append(text, rdb.StreamMessage), v[idBytes:]...), rdb.AppendNumbers(value, id.Ms, id.Seq)
 }
 
 func appendID(dst []byte, id ID) []byte {
@@ -83,6 +136,9 @@ func Load(v *types.Container, memory *Memory, e *rdb.Element) bool {
 		return added
 	}
 	s, _ := Open(v, memory)
+	if part >= rdb.StreamWindow {
+		return s.loadIdempotence(part, text, e.Value)
+	}
 	end, _ := m.Rank(sectionName<<sectionAt, nil)
 	last, name, _ := m.At(end - 1)
 	group, consumer, _ := owner(last, name)
@@ -102,13 +158,18 @@ func Load(v *types.Container, memory *Memory, e *rdb.Element) bool {
 		if _, twice := s.Consumer(g, text); twice {
 			return false
 		}
-		s.AddConsumer(g, text, int64(rdb.Number(e.Value, 0)))
-	case rdb.StreamOwned:
+		s.addConsumer(g, text, int64(rdb.Number(e.Value, 0)), int64(rdb.Number(e.Value, 1)))
+	case rdb.StreamOwned, rdb.StreamReleased:
 		p, ok := s.Pending(g, readID(text))
 		if !ok || p.consumer != 0 {
 			return false
 		}
-		s.Deliver(g, Consumer{number: consumer}, p)
+		if part == rdb.StreamOwned {
+			s.Deliver(g, Consumer{number: consumer}, p)
+			break
+		}
+		s.Release(g, p)
+		s.Save()
 	}
 	return true
 }

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"duva/persist/rdb"
@@ -11,15 +12,20 @@ type Group struct {
 	Last ID    // the last id delivered
 	Read int64 // entries read, -1 if unknown
 
-	number uint32
+	number  uint32
+	ordered bool // see Order
 }
 
 // Consumer is a consumer in a group.
 type Consumer struct {
-	Seen int64 // when the consumer has last tried to get an entry
+	Seen   int64 // when the consumer has last tried to get an entry
+	Active int64 // when it has last got a new one or claimed one; Never if it has not
 
 	number uint32 // 0: none
 }
+
+// Never is the value of Consumer.Active before the first entry.
+const Never = -1
 
 // Pending is an entry that a consumer has received but not acknowledged.
 type Pending struct {
@@ -28,6 +34,7 @@ type Pending struct {
 	Count int64 // deliveries
 
 	consumer uint32
+	stored   int64 // the Time in the stream, or the position of a released entry
 }
 
 // Group returns the group with a name.
@@ -43,20 +50,24 @@ func (s *Stream) Group(name []byte) (g Group, ok bool) {
 // appendGroup appends the value of a group's name.
 func appendGroup(dst []byte, g Group) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, g.number)
-	return rdb.AppendNumbers(dst, g.Last.Ms, g.Last.Seq, uint64(g.Read))
+	dst = rdb.AppendNumbers(dst, g.Last.Ms, g.Last.Seq, uint64(g.Read))
+	if g.ordered {
+		return append(dst, 1)
+	}
+	return append(dst, 0)
 }
 
 func readGroup(v []byte) Group {
 	n := func(i int) uint64 { return rdb.Number(v[4:], i) }
-	return Group{ID{n(0), n(1)}, int64(n(2)), binary.LittleEndian.Uint32(v)}
+	return Group{ID{n(0), n(1)}, int64(n(2)), binary.LittleEndian.Uint32(v), v[len(v)-1] != 0}
 }
 
 // Unknown is the value of Group.Read if it is unknown.
 const Unknown = -1
 
-// hasGap reports whether XDEL may have deleted an entry between others, at or behind an id.
+// hasGap reports whether XDEL may have deleted an entry at or behind an id.
 func (s *Stream) hasGap(id ID) bool {
-	return s.Length > 0 && s.Deleted != ID{} && !s.Deleted.Less(s.First) && !s.Deleted.Less(id)
+	return s.Length > 0 && s.Deleted != ID{} && !s.Deleted.Less(id) && !(s.Legacy && s.Deleted.Less(s.First))
 }
 
 // readUntil returns how many entries have ever been added up to an id, or Unknown.
@@ -64,7 +75,11 @@ func (s *Stream) readUntil(id ID) int64 {
 	switch {
 	case s.Added == 0:
 		return 0
-	case s.Length == 0 && !s.Last.Less(id), id == s.Last:
+	case s.Length == 0 && !s.Last.Less(id):
+		return s.Added
+	case !s.Legacy && id != ID{} && id.Less(s.Deleted):
+		return Unknown
+	case id == s.Last:
 		return s.Added
 	case s.Last.Less(id), s.Deleted != ID{} && !s.Deleted.Less(s.First):
 		return Unknown
@@ -78,7 +93,11 @@ func (s *Stream) readUntil(id ID) int64 {
 
 // Advance notes that a group has delivered an entry behind its last one.
 func (s *Stream) Advance(g *Group, id ID) {
-	if g.Read != Unknown && !s.hasGap(id) {
+	counted := !g.Last.Less(s.First) && !s.hasGap(g.Last) // no entry between the two is gone
+	if s.Legacy {
+		counted = !s.hasGap(id)
+	}
+	if g.Read != Unknown && counted {
 		g.Read++
 	} else if s.Added > 0 {
 		g.Read = s.readUntil(id)
@@ -90,8 +109,12 @@ func (s *Stream) Advance(g *Group, id ID) {
 // more than there are.
 func (s *Stream) Lag(g Group) (n int64, known bool) {
 	read := g.Read
-	if s.Added == 0 {
+	switch {
+	case s.Added == 0:
 		return 0, true
+	case s.Legacy:
+	case s.Length == 0, g.Last.Less(s.First) && s.Deleted.Less(s.First):
+		return s.Length, true
 	}
 	if read == Unknown || s.hasGap(g.Last) {
 		read = s.readUntil(g.Last)
@@ -109,7 +132,7 @@ func (s *Stream) AddGroup(name []byte, last ID, read int64) (g Group) {
 	}
 	k := ownedKey(g.number, 0, ID{})
 	s.m.Set(k.k, k.name(), name)
-	var room [28]byte
+	var room [29]byte
 	k = nameKey(0, name)
 	s.m.Set(k.k, k.name(), appendGroup(room[:0], g))
 	s.Groups++
@@ -127,6 +150,8 @@ func (s *Stream) SetGroup(g Group, name []byte) {
 func (s *Stream) DeleteGroup(g Group, name []byte) {
 	k := nameKey(0, name)
 	s.m.Delete(k.k, k.name())
+	s.released -= uint32(s.Released(g))
+	s.removeBetween(deliveryKey(g.number, 0, ID{}), deliveryKey(g.number+1, 0, ID{}))
 	s.removeBetween(nameKey(g.number+1, nil), nameKey(g.number+2, nil))
 	s.removeBetween(ownedKey(g.number, 0, ID{}), ownedKey(g.number+1, 0, ID{}))
 	s.Groups--
@@ -166,11 +191,19 @@ func (s *Stream) Consumer(g Group, name []byte) (c Consumer, ok bool) {
 }
 
 func readConsumer(v []byte) Consumer {
-	return Consumer{int64(binary.LittleEndian.Uint64(v[4:])), binary.LittleEndian.Uint32(v)}
+	return Consumer{int64(rdb.Number(v[4:], 0)), int64(rdb.Number(v[4:], 1)), binary.LittleEndian.Uint32(v)}
 }
 
-// Name returns the name of the consumer of a pending entry.
+// appendConsumer appends the value of a consumer's name.
+func appendConsumer(dst []byte, c Consumer) []byte {
+	return rdb.AppendNumbers(binary.LittleEndian.AppendUint32(dst, c.number), uint64(c.Seen), uint64(c.Active))
+}
+
+// Name returns the name of the consumer of a pending entry. That of a released entry is empty.
 func (s *Stream) Name(g Group, p Pending) []byte {
+	if p.Released() {
+		return nil
+	}
 	k := ownedKey(g.number, p.consumer, ID{})
 	name, ok := s.m.Get(k.k, k.name())
 	if !ok {
@@ -181,28 +214,61 @@ func (s *Stream) Name(g Group, p Pending) []byte {
 
 // AddConsumer adds a consumer whose name is new.
 func (s *Stream) AddConsumer(g Group, name []byte, seen int64) (c Consumer) {
-	k := ownedKey(g.number+1, 0, ID{})
+	if s.Legacy {
+		return s.addConsumer(g, name, seen, seen)
+	}
+	return s.addConsumer(g, name, seen, Never)
+}
+
+func (s *Stream) addConsumer(g Group, name []byte, seen, active int64) (c Consumer) {
+	k := ownedKey(g.number, nobody, ID{})
 	end, _ := s.m.Rank(k.k, k.name())
 	last, text, _ := s.m.At(end - 1)
 	_, before, _ := owner(last, text)
-	c = Consumer{Seen: seen, number: before + 1}
+	c = Consumer{Seen: seen, Active: active, number: before + 1}
 	k = ownedKey(g.number, c.number, ID{})
 	s.m.Set(k.k, k.name(), name)
-	var room [12]byte
+	var room [20]byte
 	k = nameKey(g.number+1, name)
-	s.m.Set(k.k, k.name(), binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(room[:0], c.number), uint64(seen)))
+	s.m.Set(k.k, k.name(), appendConsumer(room[:0], c))
 	return c
 }
 
 // See stores when the consumer with a name was seen. ok is false if there is none.
 func (s *Stream) See(g Group, name []byte, seen int64) (c Consumer, ok bool) {
+	return s.see(g, name, seen, s.Legacy)
+}
+
+// SeeActive is See for a consumer that gets entries.
+func (s *Stream) SeeActive(g Group, name []byte, seen int64) (c Consumer, ok bool) {
+	return s.see(g, name, seen, true)
+}
+
+func (s *Stream) see(g Group, name []byte, seen int64, active bool) (c Consumer, ok bool) {
 	k := nameKey(g.number+1, name)
 	v, ok := s.m.Edit(k.k, k.name())
 	if !ok {
 		return c, false
 	}
-	binary.LittleEndian.PutUint64(v[4:], uint64(seen))
-	return readConsumer(v), true
+	c = readConsumer(v)
+	if c.Seen = seen; active {
+		c.Active = seen
+	}
+	appendConsumer(v[:0], c)
+	return c, true
+}
+
+// ForgetActiveTimes gives each consumer one time, as with Legacy.
+func (s *Stream) ForgetActiveTimes() {
+	first := nameKey(1, nil)
+	for rank, _ := s.m.Rank(first.k, first.name()); rank < s.m.Len(); rank++ {
+		k, name, v := s.m.At(rank)
+		if c := readConsumer(v); c.Active != c.Seen {
+			c.Active = c.Seen
+			v, _ = s.m.Edit(k, bytes.Clone(name))
+			appendConsumer(v[:0], c)
+		}
+	}
 }
 
 // DeleteConsumer deletes a consumer with its pending entries, and returns their number.
@@ -215,6 +281,12 @@ func (s *Stream) DeleteConsumer(g Group, c Consumer, name []byte) (pending int) 
 		ids = append(ids, id)
 		return true
 	})
+	if g.ordered {
+		for _, id := range ids {
+			p, _ := s.Pending(g, id)
+			s.unorder(g, p)
+		}
+	}
 	s.removePending(g.number, 0, ids)
 	s.removeBetween(own, next)
 	k := nameKey(g.number+1, name)
@@ -237,7 +309,8 @@ func (s *Stream) EachConsumer(g Group, f func(name []byte, c Consumer)) {
 	})
 }
 
-// The value of a pending entry has the number of its consumer, the time of the last delivery, and the number of deliveries.
+// The value of a pending entry has the number of its consumer, the time of the last delivery, and the number of deliveries. A released
+// entry has its position in place of the time.
 
 func appendPending(dst []byte, p Pending) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(p.Time))
@@ -247,7 +320,11 @@ func appendPending(dst []byte, p Pending) []byte {
 func readPending(id ID, v []byte) Pending {
 	consumer, n := binary.Uvarint(v[8:])
 	count, _ := binary.Uvarint(v[8+n:])
-	return Pending{ID: id, Time: int64(binary.LittleEndian.Uint64(v)), Count: int64(count), consumer: uint32(consumer)}
+	p := Pending{ID: id, Count: int64(count), consumer: uint32(consumer), stored: int64(binary.LittleEndian.Uint64(v))}
+	if !p.Released() {
+		p.Time = p.stored
+	}
+	return p
 }
 
 // Pending returns the pending entry with an id.
@@ -263,15 +340,16 @@ func (s *Stream) Pending(g Group, id ID) (p Pending, ok bool) {
 	return readPending(id, v), true
 }
 
-// Deliver makes entries pending ones of a consumer. Their ids ascend. Each of them is the result of Pending or EachPending with new numbers, or
+// Deliver makes entries pending ones of a consumer. Their ids differ. Each of them is the result of Pending or EachPending with new numbers, or
 // else the group must not have it among its pending ones.
 func (s *Stream) Deliver(g Group, c Consumer, entries ...Pending) {
 	for len(entries) > 0 {
-		before, ids := entries[0].consumer, s.memory.ids[:0]
-		for _, p := range entries {
-			if p.consumer != before {
+		before, time, ids := entries[0].consumer, entries[0].Time, s.memory.ids[:0]
+		for i, p := range entries {
+			if p.consumer != before || p.Time != time || i > 0 && p.ID.Less(ids[i-1]) {
 				break
 			}
+			s.unorder(g, p)
 			p.consumer = c.number
 			var room [32]byte
 			k := ownedKey(g.number, 0, p.ID)
@@ -279,10 +357,10 @@ func (s *Stream) Deliver(g Group, c Consumer, entries ...Pending) {
 			ids = append(ids, p.ID)
 		}
 		s.memory.ids, entries = ids, entries[len(ids):]
-		if before == c.number {
+		if s.order(g, time, ids); before == c.number {
 			continue
 		}
-		if before != 0 {
+		if before != 0 && before != nobody {
 			s.removePending(g.number, before, ids)
 		}
 		if !s.addPending(g.number, c.number, ids, nil) {
@@ -325,11 +403,13 @@ func (s *Stream) DeliverNew(g Group, c Consumer, ids []ID, time int64) {
 	first := Pending{Time: time, Count: 1, consumer: c.number}
 	if s.addPending(g.number, 0, ids, appendPending(room[:0], first)) {
 		s.addPending(g.number, c.number, ids, nil)
+		s.order(g, time, ids)
 		return
 	}
 	for _, id := range ids { // after XGROUP SETID, a consumer may have some of them already
 		p, _ := s.Pending(g, id)
-		s.Deliver(g, c, Pending{id, time, 1, p.consumer})
+		p.ID, p.Time, p.Count = id, time, 1
+		s.Deliver(g, c, p)
 	}
 }
 
@@ -350,8 +430,7 @@ func (s *Stream) Acknowledge(g Group, id ID) bool {
 	}
 	k := ownedKey(g.number, 0, id)
 	s.m.Delete(k.k, k.name())
-	k = ownedKey(g.number, p.consumer, id)
-	s.m.Delete(k.k, k.name())
+	s.disown(g, p)
 	return true
 }
 

@@ -49,7 +49,7 @@ func (id ID) near(low, high ID) bool {
 // key is a key of the map: a number and a name.
 //
 //	node, start   0 | milliseconds 56, sequence number 6
-//	head          1
+//	head, others  1 | kind 3 | the rest depends on the kind
 //	group         2 | group 4 | consumer 8 | milliseconds 42, sequence number 8
 //	name          3 | group 14 | first 6 bytes of the name                           group 0: the name of a group
 //
@@ -77,6 +77,21 @@ const (
 	sectionNode, section = 0, 1 // of the head
 	sectionGroup         = 2
 	sectionName          = 3
+)
+
+// The kinds of keys in the section of the head. Those up to kindCounters are elements of a dump. The others are indexes, which follow from the rest.
+const (
+	kindHead         uint64 = section<<sectionAt | iota<<kindAt
+	kindWindow              // has the value of an Idempotence
+	kindProducer            // with the number of a producer: has its name; with a position as the name: has the id and the name of a message
+	kindCounters            // has no value: it gives the last element of a dump a rank
+	kindProducerName        // with the name of a producer: has the value of a producer
+	kindMessageName         // with the number of a producer and the name of a message: has the id of the entry
+	kindAge                 // with the time of a producer's first message, and its name
+	kindDelivery            // with the number of a group, the time of a delivery, and the id of the entry
+
+	kindAt   = 59
+	kindMask = 1<<kindAt - 1
 )
 
 func (k *key) name() []byte {
@@ -125,7 +140,7 @@ func nodeKey(id ID) (k key) {
 	return k
 }
 
-var headKey = key{k: section << sectionAt}
+var headKey = key{k: kindHead}
 
 // ownedKey returns the key of something in a group. Consumer 0 stands for the group itself. The id 0-0, which no entry has, gives the key
 // of the group or consumer, and others those of its entries.

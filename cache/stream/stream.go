@@ -16,7 +16,18 @@ type Stream struct {
 	memory *Memory
 
 	NodeLimit NodeLimit // for Add; it is not stored
+
+	// Legacy selects the rules of Redis 7.0: a consumer has one time only, and the counters of a group may be wrong after a deletion.
+	// It is not stored.
+	Legacy bool
+
+	// These two are stored with the head.
+	released   uint32 // pending entries of all groups that have no consumer
+	idempotent bool   // the stream has keys for XADD IDMP
 }
+
+// Extended reports whether the stream has state of XNACK or XADD IDMP, which only the dumps of Redis 8.8 can hold.
+func (s *Stream) Extended() bool { return s.released > 0 || s.idempotent }
 
 // Memory is working memory for one open stream at a time, so that its functions allocate nothing.
 type Memory struct {
@@ -25,6 +36,11 @@ type Memory struct {
 	key   key    // the one that is added
 	ids   []ID   // of entries that Deliver moves
 	spots *[1 << spotBits]spot
+
+	name      []byte        // of a producer
+	content   [idBytes]byte // see NameOf
+	groups    []Group       // see readers
+	positions []int         // of the entries of a node that are trimmed
 }
 
 // NewMemory returns memory that also remembers where entries are. The zero Memory does not.
@@ -75,7 +91,8 @@ func Open(v *types.Container, memory *Memory) (s Stream, exists bool) {
 		return s, false
 	}
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(b[8*i:]) }
-	s.Head = Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(n(8)), uint32(n(9))}
+	s.Head = Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(uint32(n(8))), uint32(n(9))}
+	s.idempotent, s.released = n(8)>>32 != 0, uint32(n(9)>>32)
 	return s, true
 }
 
@@ -91,9 +108,12 @@ func (s *Stream) Save() {
 	if !ok {
 		panic("stream: the head is missing")
 	}
-	h := &s.Head
+	h, idempotent := &s.Head, uint64(0)
+	if s.idempotent {
+		idempotent = 1
+	}
 	for i, n := range [...]uint64{uint64(h.Length), h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq, uint64(h.Added),
-		uint64(h.Nodes), uint64(h.Groups)} {
+		idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
 		binary.LittleEndian.PutUint64(b[8*i:], n)
 	}
 }
@@ -351,6 +371,15 @@ type Trim struct {
 	Limit  int64 // ... this many entries; 0: no limit
 }
 
+// covers reports whether all entries of a node are to be removed from a stream with a length.
+func (t *Trim) covers(n *node, length int64) bool {
+	if !t.ByID {
+		return length-n.live >= t.Length
+	}
+	last, _ := n.before(n.end())
+	return last.ID.Less(t.ID)
+}
+
 // DefaultLimit is the Limit of Redis for a Trim of entire nodes.
 const DefaultLimit = 100 * nodeEntries
 
@@ -363,12 +392,7 @@ func (s *Stream) Trim(t Trim) (removed int64) {
 		if t.Limit > 0 && removed+n.live > t.Limit {
 			break
 		}
-		entire := length-n.live >= t.Length
-		if t.ByID {
-			last, _ := n.before(n.end())
-			entire = last.ID.Less(t.ID)
-		}
-		if entire {
+		if t.covers(&n, length) {
 			nodes++
 			length -= n.live
 			removed += n.live

@@ -1,0 +1,316 @@
+package stream
+
+import (
+	"duva/persist/rdb"
+)
+
+// This file has the state of XADD IDMP. A producer gives each message a name, which Redis calls its idempotent id. The stream remembers the
+// latest names of each producer with the ids of their entries, so that a message that is sent again is not added again.
+
+// Window limits the names that a stream remembers.
+type Window struct {
+	Seconds int64 // from the time in the id of the entry
+	Names   int64 // for each producer
+}
+
+// DefaultWindow is the window of a stream for which none was set.
+var DefaultWindow = Window{rdb.StreamWindowSeconds, rdb.StreamWindowNames}
+
+// Idempotence has the window of a stream and its counters.
+type Idempotence struct {
+	Window
+	Producers, Remembered int64 // producers and their names
+	Added, Duplicates     int64 // messages with a name that were ever added, and that were recognised
+	Expired               int64 // names that are stored, but do not count; only Stream.Idempotence sets it
+
+	numbers uint64 // the greatest number that a producer has had
+}
+
+// idempotence returns the stored numbers, which count expired names, too.
+func (s *Stream) idempotence() Idempotence {
+	if !s.idempotent {
+		return Idempotence{Window: DefaultWindow}
+	}
+	v, _ := s.m.Get(kindWindow, nil)
+	n := func(i int) int64 { return int64(rdb.Number(v, i)) }
+	return Idempotence{Window{n(0), n(1)}, n(2), n(3), n(4), n(5), 0, uint64(n(6))}
+}
+
+// setIdempotence stores the numbers. A stream with the initial ones has no keys for them, so that it fits into an older dump.
+func (s *Stream) setIdempotence(d Idempotence) {
+	initial := d == Idempotence{Window: DefaultWindow, numbers: d.numbers}
+	if initial {
+		if s.idempotent {
+			s.removeBetween(key{k: kindWindow}, key{k: kindDelivery})
+		}
+		s.idempotent = false
+		return
+	}
+	s.storeIdempotence(d)
+}
+
+func (s *Stream) storeIdempotence(d Idempotence) {
+	const size = 7 * 8
+	if !s.idempotent {
+		s.m.Set(kindWindow, nil, make([]byte, size))
+		s.m.Set(kindCounters, nil, nil)
+		s.idempotent = true
+	}
+	v, _ := s.m.Edit(kindWindow, nil)
+	rdb.AppendNumbers(v[:0], uint64(d.Seconds), uint64(d.Names), uint64(d.Producers), uint64(d.Remembered), uint64(d.Added), uint64(d.Duplicates), d.numbers)
+}
+
+// Idempotence returns the numbers at a time: names that have expired do not count.
+func (s *Stream) Idempotence(now int64) Idempotence {
+	d := s.idempotence()
+	if d.Producers == 0 {
+		return d
+	}
+	first, n := s.between(key{k: kindAge}, key{k: kindDelivery})
+	s.m.Each(first, n, false, func(k uint64, name, _ []byte) bool {
+		if !d.expired(k&kindMask, now) {
+			return false
+		}
+		p, _ := s.producer(name)
+		from := p.key(p.first)
+		rank, _ := s.m.Rank(from.k, from.name())
+		left := p.count
+		s.m.Each(rank, int(p.count), false, func(_ uint64, _, v []byte) bool {
+			if !d.expired(readID(v).Ms, now) {
+				return false
+			}
+			left--
+			return true
+		})
+		if d.Expired += int64(p.count - left); left == 0 {
+			d.Producers--
+		}
+		return true
+	})
+	d.Remembered -= d.Expired
+	return d
+}
+
+// Window returns the window of the stream.
+func (s *Stream) Window() Window { return s.idempotence().Window }
+
+// expired reports whether the name of an entry with a time in its id has expired.
+func (w Window) expired(ms uint64, now int64) bool {
+	return now >= w.Seconds*1000 && ms <= uint64(now-w.Seconds*1000)
+}
+
+// SetWindow changes the window. If it is another one than before, the stream forgets all names.
+func (s *Stream) SetWindow(w Window) {
+	d := s.idempotence()
+	if d.Window == w {
+		return
+	}
+	s.removeBetween(key{k: kindProducer}, key{k: kindCounters})
+	s.removeBetween(key{k: kindProducerName}, key{k: kindDelivery})
+	d.Window, d.Producers, d.Remembered = w, 0, 0
+	s.setIdempotence(d)
+}
+
+// producer is the value of a producer's name. Its messages have the positions from first on.
+type producer struct {
+	number       uint64
+	first, count uint64
+	oldest       uint64 // the time in the id of the first message, as in the key of kindAge; 0 if there is none
+}
+
+// numberAt is the position of a producer's number in its keys. The bits below it take the hash of a name.
+const numberAt = 12
+
+// key returns the key of the message at a position.
+func (p *producer) key(position uint64) (k key) {
+	k.k = kindProducer | p.number<<numberAt
+	k.add(position)
+	return k
+}
+
+// lookup returns the number of the key under which the name of a message has the id of its entry.
+func (p *producer) lookup(name []byte) uint64 {
+	return kindMessageName | p.number<<numberAt | spread(name)>>(64-numberAt)
+}
+
+func producerKey(name []byte) uint64 { return kindProducerName | spread(name)>>(64-kindAt) }
+
+// spread is the hash FNV-1a with a last multiplication. It only saves comparisons of names: no order of a reply or a dump depends on it.
+func spread(name []byte) uint64 {
+	h := uint64(0xcbf29ce484222325)
+	for _, c := range name {
+		h = (h ^ uint64(c)) * 0x100000001b3
+	}
+	return h * 0x9e3779b97f4a7c15
+}
+
+func (s *Stream) producer(name []byte) (p producer, ok bool) {
+	v, ok := s.m.Get(producerKey(name), name)
+	if !ok {
+		return p, false
+	}
+	return producer{rdb.Number(v, 0), rdb.Number(v, 1), rdb.Number(v, 2), rdb.Number(v, 3)}, true
+}
+
+// addProducer adds a producer without messages.
+func (s *Stream) addProducer(d *Idempotence, name []byte) producer {
+	d.numbers++
+	d.Producers++
+	p := producer{number: d.numbers}
+	var room [32]byte
+	s.m.Set(producerKey(name), name, rdb.AppendNumbers(room[:0], p.number, 0, 0, 0))
+	s.m.Set(kindProducer|p.number<<numberAt, nil, name)
+	s.m.Set(kindAge, name, nil)
+	return p
+}
+
+// setProducer stores a producer, or removes it if it has no messages.
+func (s *Stream) setProducer(d *Idempotence, name []byte, p producer) {
+	if p.count == 0 {
+		s.m.Delete(producerKey(name), name)
+		s.m.Delete(kindProducer|p.number<<numberAt, nil)
+		s.m.Delete(kindAge|p.oldest, name)
+		d.Producers--
+		return
+	}
+	if oldest := min(s.oldest(&p).Ms, kindMask); oldest != p.oldest {
+		s.m.Delete(kindAge|p.oldest, name)
+		s.m.Set(kindAge|oldest, name, nil)
+		p.oldest = oldest
+	}
+	v, _ := s.m.Edit(producerKey(name), name)
+	rdb.AppendNumbers(v[:0], p.number, p.first, p.count, p.oldest)
+}
+
+// oldest returns the id of the entry of a producer's first message.
+func (s *Stream) oldest(p *producer) ID {
+	k := p.key(p.first)
+	v, _ := s.m.Get(k.k, k.name())
+	return readID(v)
+}
+
+// dropOldest forgets the first message of a producer.
+func (s *Stream) dropOldest(d *Idempotence, p *producer) {
+	k := p.key(p.first)
+	v, _ := s.m.Get(k.k, k.name())
+	name := append(s.memory.text[:0], v[idBytes:]...)
+	s.memory.text = name
+	s.m.Delete(p.lookup(name), name)
+	s.m.Delete(k.k, k.name())
+	p.first++
+	p.count--
+	d.Remembered--
+}
+
+// expire forgets the first messages of a producer as long as they have expired, but no more than most. It returns their number.
+func (s *Stream) expire(d *Idempotence, name []byte, p *producer, now, most int64) (n int64) {
+	for ; n < most && p.count > 0 && d.expired(s.oldest(p).Ms, now); n++ {
+		s.dropOldest(d, p)
+	}
+	s.setProducer(d, name, *p)
+	return n
+}
+
+// sweptNames is the most names that one Sweep forgets. It is more than an entry can add, so that expired names do not pile up.
+const sweptNames = 8
+
+// Sweep frees the memory of a few names that have expired, and so that of producers that send no more.
+func (s *Stream) Sweep(now int64) {
+	if !s.idempotent {
+		return
+	}
+	d := s.idempotence()
+	left := int64(sweptNames)
+	for left > 0 && d.Producers > 0 {
+		rank, _ := s.m.Rank(kindAge, nil)
+		k, stored, _ := s.m.At(rank)
+		if !d.expired(k&kindMask, now) {
+			break
+		}
+		name := append(s.memory.name[:0], stored...)
+		s.memory.name = name
+		p, _ := s.producer(name)
+		left -= max(1, s.expire(&d, name, &p, now, left))
+	}
+	if left < sweptNames {
+		s.setIdempotence(d)
+	}
+}
+
+// Recall returns the id of the entry for which a producer has used a name. It forgets the names of the producer that have expired.
+func (s *Stream) Recall(producerName, name []byte, now int64) (id ID, ok bool) {
+	p, ok := s.producer(producerName)
+	if !ok {
+		return id, false
+	}
+	if d := s.idempotence(); d.expired(p.oldest, now) {
+		s.expire(&d, producerName, &p, now, d.Names)
+		s.setIdempotence(d)
+	}
+	v, ok := s.m.Get(p.lookup(name), name)
+	if !ok {
+		return id, false
+	}
+	return readID(v), true
+}
+
+// CountDuplicate counts a message that Recall has recognised.
+func (s *Stream) CountDuplicate() {
+	d := s.idempotence()
+	d.Duplicates++
+	s.storeIdempotence(d)
+}
+
+// Remember stores the id of the entry for a name that Recall does not know. If the producer has too many names then, it loses its first one.
+func (s *Stream) Remember(producerName, name []byte, id ID) {
+	d := s.idempotence()
+	d.Added++
+	s.remember(&d, producerName, name, id)
+	s.storeIdempotence(d)
+}
+
+// remember is Remember without the counter. It returns false if the producer has the name already.
+func (s *Stream) remember(d *Idempotence, producerName, name []byte, id ID) bool {
+	p, ok := s.producer(producerName)
+	if !ok {
+		p = s.addProducer(d, producerName)
+	}
+	v := append(appendID(s.memory.text[:0], id), name...)
+	s.memory.text = v
+	if !s.m.Set(p.lookup(name), name, v[:idBytes]) {
+		return false
+	}
+	k := p.key(p.first + p.count)
+	s.m.Set(k.k, k.name(), v)
+	d.Remembered++
+	if p.count++; int64(p.count) > d.Names {
+		s.dropOldest(d, &p)
+	}
+	s.setProducer(d, producerName, p)
+	return true
+}
+
+// loadIdempotence is Load for the elements from rdb.StreamWindow on.
+func (s *Stream) loadIdempotence(part rdb.StreamPart, text, value []byte) bool {
+	d, n := s.idempotence(), func(i int) int64 { return int64(rdb.Number(value, i)) }
+	switch part {
+	case rdb.StreamWindow:
+		d.Window = Window{n(0), n(1)}
+	case rdb.StreamProducer:
+		if _, twice := s.producer(text); twice {
+			return false
+		}
+		s.addProducer(&d, text)
+	case rdb.StreamMessage:
+		stored, _ := s.m.Get(kindProducer|d.numbers<<numberAt, nil)
+		s.memory.name = append(s.memory.name[:0], stored...)
+		if !s.remember(&d, s.memory.name, text, ID{uint64(n(0)), uint64(n(1))}) {
+			return false
+		}
+	case rdb.StreamCounters:
+		d.Added, d.Duplicates = n(0), n(1)
+	}
+	s.storeIdempotence(d)
+	s.Save()
+	return true
+}

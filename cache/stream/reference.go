@@ -1,0 +1,122 @@
+package stream
+
+// References says how the deletion of an entry treats the groups that refer to it.
+type References uint8
+
+const (
+	KeepReferences   References = iota // KEEPREF: the entry stays pending in them
+	DeleteReferences                   // DELREF: the entry is not pending in any group afterwards
+	OnlyAcknowledged                   // ACKED: the entry stays until all groups have delivered it, and none has it pending
+)
+
+// readers are all groups of a stream.
+type readers struct {
+	groups    []Group
+	delivered ID // all groups have delivered the entries up to this id
+}
+
+// readers returns the groups. The result is valid until the next call.
+func (s *Stream) readers() readers {
+	r := readers{s.memory.groups[:0], MaxID}
+	s.EachGroup(func(_ []byte, g Group) {
+		if r.groups = append(r.groups, g); g.Last.Less(r.delivered) {
+			r.delivered = g.Last
+		}
+	})
+	s.memory.groups = r.groups
+	return r
+}
+
+// needs reports whether a group has not delivered an entry yet, or has it pending.
+func (s *Stream) needs(r readers, id ID) bool {
+	if r.delivered.Less(id) {
+		return true
+	}
+	for _, g := range r.groups {
+		if _, ok := s.Pending(g, id); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// forget removes an entry from the pending ones of all groups, and reports whether one had it.
+func (s *Stream) forget(r readers, id ID) (found bool) {
+	for _, g := range r.groups {
+		found = s.Acknowledge(g, id) || found
+	}
+	return found
+}
+
+// Outcome is the result of Discard.
+type Outcome uint8
+
+const (
+	Missing   Outcome = iota // the entry does not exist
+	Forgotten                // the entry does not exist, but it was pending until now
+	Deleted
+	Needed // the entry stays because of OnlyAcknowledged; it may not exist
+)
+
+// Discard is Delete with a rule for the groups.
+func (s *Stream) Discard(id ID, how References) Outcome {
+	otherwise := Missing
+	switch {
+	case how == OnlyAcknowledged && s.needs(s.readers(), id):
+		return Needed
+	case how == DeleteReferences && s.forget(s.readers(), id):
+		otherwise = Forgotten
+	}
+	if s.Delete(id) {
+		return Deleted
+	}
+	return otherwise
+}
+
+// TrimWith is Trim with a rule for the groups. An entry that has to stay does not protect those behind it, and it counts for the Length to keep.
+// As in Redis, only KeepReferences spares a part of a node because of Nodes. lookups is the number of searches for an entry in a group.
+func (s *Stream) TrimWith(t Trim, how References) (removed int64, lookups int) {
+	if how == KeepReferences {
+		return s.Trim(t), 0
+	}
+	r := s.readers()
+	for rank, entire := 1, true; entire && rank <= s.Nodes && (t.ByID || s.Length > t.Length); {
+		n := s.nodeAt(rank)
+		entire = t.covers(&n, s.Length)
+		if t.Limit > 0 && removed+n.live > t.Limit || how == OnlyAcknowledged && r.delivered.Less(n.id) {
+			break
+		}
+		gone, ids := s.memory.positions[:0], s.memory.ids[:0]
+		for at := n.first; at < n.end(); {
+			e := n.entry(at)
+			if t.ByID && !e.ID.Less(t.ID) || !t.ByID && s.Length <= t.Length {
+				break
+			}
+			if !e.deleted() {
+				if lookups += max(1, len(r.groups)); how != OnlyAcknowledged || !s.needs(r, e.ID) {
+					gone, ids = append(gone, at), append(ids, e.ID)
+					s.Length--
+				}
+			}
+			at = e.skip()
+		}
+		s.memory.positions, s.memory.ids = gone, ids
+		removed += int64(len(gone))
+		// Only the first node may be empty: see Add.
+		if int64(len(gone)) == n.live && (entire || rank > 1) {
+			s.m.Remove(rank, 1)
+			s.Nodes--
+		} else if rank++; len(gone) > 0 {
+			s.mark(&n, gone)
+		}
+		if how == DeleteReferences {
+			for _, id := range ids {
+				s.forget(r, id)
+			}
+		}
+	}
+	if removed > 0 {
+		s.First = s.outermost(false)
+	}
+	return removed, lookups
+}
