@@ -30,7 +30,10 @@ func (c *Command) timeoutAt(args [][]byte) int {
 	case c.CountAt != 0:
 		return 1
 	case c.StreamsFrom != 0: // 0 without BLOCK; the last of several counts
-		return c.optionAt(args, "block")
+		if c.streamsAt(args) == 0 {
+			return 0
+		}
+		return optionAt(args, "block")
 	}
 	return len(args) - 1
 }
@@ -281,19 +284,14 @@ func (s *Space) Ready(c *Call, key int, now Millis) (ready bool, fault string) {
 		if c.Cmd.Flags&Write == 0 {
 			continue
 		}
-		name := c.Args[c.groupAt()]
-		st, found := s.peekStream(c.DB, k, now)
-		if found {
-			_, found = st.Group(name)
-		}
-		if !found {
-			return true, noGroupText(noGroupToRead, k, name)
+		if _, _, found := s.peekGroup(c, i, now); !found {
+			return true, noGroupText(noGroupToRead, k, c.Args[c.groupAt()])
 		}
 	}
 	return true, ""
 }
 
-// wakes reports whether a key ends the wait of a call that reads streams: it has new entries, or the call's group is gone.
+// wakes reports whether a key ends the wait of a call that reads streams: it has entries for the call, or the call's group is gone.
 func (s *Space) wakes(c *Call, key int, now Millis) bool {
 	k, group := &c.Keys[key], c.Cmd.Flags&Write != 0
 	st, exists := s.peekStream(c.DB, k, now)
@@ -306,20 +304,61 @@ func (s *Space) wakes(c *Call, key int, now Millis) bool {
 		if !ok {
 			return true
 		}
+		if idle, claims := c.Claims(); claims {
+			if at, ok := claimableAt(&st, g, idle); ok && at <= now {
+				return true
+			}
+		}
 		after = g.Last
 	default:
-		after, _ = parseID(c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys)+key], 0, true)
+		if id, ok := parseID(c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys)+key], 0, true); ok { // else it is +, for which any entry will do
+			after = id
+		}
 	}
 	return after.Less(st.LastEntry())
 }
 
+// Claims reports whether a call is XREADGROUP CLAIM, and returns the milliseconds after which it takes a pending entry.
+func (c *Call) Claims() (idle int64, ok bool) {
+	if !c.Reads() {
+		return 0, false
+	}
+	at := optionAt(c.Args, "claim")
+	if at == 0 {
+		return 0, false
+	}
+	idle, ok = ParseInt(c.Args[at])
+	return idle, ok && idle >= 0
+}
+
+// ClaimableAt returns the time from which a waiting call can claim an entry of one of its keys. ok is false if the passing of time alone
+// will not serve it.
+func (s *Space) ClaimableAt(c *Call, key int, now Millis) (at Millis, ok bool) {
+	idle, ok := c.Claims()
+	if !ok {
+		return 0, false
+	}
+	st, g, ok := s.peekGroup(c, key, now)
+	if !ok {
+		return 0, false
+	}
+	return claimableAt(&st, g, idle)
+}
+
+// peekGroup returns the group for which XREADGROUP reads one of its keys. It changes no counters.
+func (s *Space) peekGroup(c *Call, key int, now Millis) (st stream.Stream, g stream.Group, ok bool) {
+	if st, ok = s.peekStream(c.DB, &c.Keys[key], now); ok {
+		g, ok = st.Group(c.Args[c.groupAt()])
+	}
+	return st, g, ok
+}
+
 // groupAt returns the position of the group in the arguments of XREADGROUP.
-func (c *Call) groupAt() int { return c.Cmd.optionAt(c.Args, "group") }
+func (c *Call) groupAt() int { return optionAt(c.Args, "group") }
 
 // optionAt returns the position behind an option of XREAD or XREADGROUP, or 0. If the option is repeated, the last one counts.
-func (c *Command) optionAt(args [][]byte, name string) (at int) {
-	end := c.streamsAt(args) - 1
-	for i := 1; i < end; i++ {
+func optionAt(args [][]byte, name string) (at int) {
+	for i := 1; i < len(args)-1 && !Is(args[i], "streams"); i++ {
 		if Is(args[i], name) {
 			at = i + 1
 		}
@@ -344,8 +383,10 @@ func (s *Space) Idle(c *Call, now Millis) bool {
 		return !slices.ContainsFunc(c.Awaited(), func(k Key) bool { return s.Exists(c.DB, &k, now) })
 	}
 	ids := c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys):]
+	_, claims := c.Claims()
 	for i := range c.Keys {
-		if ready, _ := s.Ready(c, i, now); ready || string(ids[i]) != ">" {
+		st, g, ok := s.peekGroup(c, i, now)
+		if !ok || string(ids[i]) != ">" || claims && !g.Ordered() || !waitsUnnoticed(&st, g, c.Args[c.groupAt()+1], now) || s.wakes(c, i, now) {
 			return false
 		}
 	}

@@ -91,7 +91,8 @@ func CostOf(cmd *Command) Cost {
 		return fixed(2 * scoreWork)
 	case "xadd", "xtrim", "xdel":
 		return Cost{before: meter.entries}
-	case "zadd", "geoadd", "sadd", "hset", "hmset", "zmscore", "smismember", "hmget", "geopos", "geohash", "pfadd", "xclaim":
+	case "zadd", "geoadd", "sadd", "hset", "hmset", "zmscore", "smismember", "hmget", "geopos", "geohash", "pfadd", "xclaim",
+		"hsetex", "hgetex", "hgetdel", "hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist", "httl", "hpttl", "hexpiretime", "hpexpiretime":
 		return Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
 	}
 	return Cost{}

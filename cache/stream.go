@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"strconv"
 
@@ -13,7 +14,17 @@ import (
 
 // Streams: the commands that add and remove entries.
 
-func streamForm(*types.Container) rdb.Type { return rdb.TypeStream }
+func streamForm(v *types.Container) rdb.Type {
+	if st, _ := stream.Open(v, nil); st.Extended() {
+		return rdb.TypeStreamExtended
+	}
+	return rdb.TypeStream
+}
+
+// loadedStreamGrown reports whether an element needs rdb.TypeStreamExtended.
+func loadedStreamGrown(_ *Encodings, _ rdb.Type, _ int, e *rdb.Element) bool {
+	return e.Text[0] >= rdb.StreamReleased
+}
 
 func sizeOfStream(v *types.Container) int {
 	st, _ := stream.Open(v, nil)
@@ -27,6 +38,14 @@ func eachOfStream(v *types.Container, rank, n int, visit func(*rdb.Element) bool
 
 func addToStream(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
 	return stream.Load(v, nil, e)
+}
+
+// withoutActiveTimes returns a stream from a payload as a call with the mark Legacy loads it. The result is valid until the next begin.
+func (m *containers) withoutActiveTimes(value []byte) []byte {
+	v := m.begin(value)
+	st, _ := stream.Open(&v, nil)
+	st.ForgetActiveTimes()
+	return m.end(&v)
 }
 
 // digestStream adds the entries of a stream. The digest of Redis contains nothing else.
@@ -60,6 +79,7 @@ const (
 	errMaxLenStream = "ERR The MAXLEN argument must be >= 0."
 	errLimitStream  = "ERR The LIMIT argument must be >= 0."
 	errSetIDDeleted = "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id"
+	errSetIDBelow   = "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
 	errSetIDTop     = "ERR The ID specified in XSETID is smaller than the target stream top item"
 	errSetIDAdded   = "ERR The entries_added specified in XSETID is smaller than the target stream length"
 	errAddedSign    = "ERR entries_added must be positive"
@@ -71,7 +91,7 @@ type openedStream struct {
 	stream.Stream
 }
 
-// openStream is openWrite for a stream. If the key does not exist, the command may call Create. The result is valid until the
+// openStream is openWrite for a stream. If the key does not exist, the command may call createStream. The result is valid until the
 // next call.
 func (s *Space) openStream(c *Call, k *Key) (o *openedStream, ok bool) {
 	m := s.store(k).containers
@@ -83,12 +103,14 @@ func (s *Space) openStream(c *Call, k *Key) (o *openedStream, ok bool) {
 		return nil, false
 	}
 	o.Stream, _ = stream.Open(&o.Container, &m.streams)
+	o.Legacy = c.Marks&Legacy != 0
 	return o, true
 }
 
 // closeStream stores a stream after n changes.
 func (s *Space) closeStream(c *Call, k *Key, o *openedStream, n int) {
 	o.Save()
+	o.grown = o.Extended()
 	s.closeWrite(c, k, &o.opened, n)
 }
 
@@ -171,25 +193,26 @@ type addition struct {
 	auto     bool // the whole id is to be chosen
 	autoSeq  bool // or only its second part
 	fieldsAt int
+
+	references stream.References
+	newOption  string // the first option that level 3 lacks, or ""
+	message    message
 }
 
-// parseAddition reads the arguments of XADD or XTRIM. If they are invalid, it appends the error to the reply.
-func parseAddition(c *Call, adds bool) (a addition, ok bool) {
-	fail := func(text string) (addition, bool) {
-		c.Reply.Error(text)
-		return a, false
-	}
-	i, args := 2, c.Args
+// parseAddition reads the arguments of XADD or XTRIM, and returns an error or "". With legacy set it knows only the options of level 3.
+func parseAddition(args [][]byte, adds, legacy bool) (a addition, fault string) {
+	i, chosen, ok := 2, false, false
 options:
 	for ; i < len(args); i++ {
-		more := len(args) - 1 - i
-		switch arg := args[i]; {
-		case adds && string(arg) == "*":
+		arg, more := args[i], len(args)-1-i
+		if adds && string(arg) == "*" {
 			a.auto = true
-			break options
+			break
+		}
+		switch references, refers := referencesOf(arg); {
 		case more > 0 && (Is(arg, "maxlen") || Is(arg, "minid")):
 			if a.trim {
-				return fail(errTwoTrims)
+				return a, errTwoTrims
 			}
 			a.trim, a.how.ByID, a.how.Nodes = true, Is(arg, "minid"), false
 			if sign := string(args[i+1]); more > 1 && (sign == "~" || sign == "=") {
@@ -198,60 +221,90 @@ options:
 			}
 			i++
 			if a.how.ByID {
-				if a.how.ID, ok = parseStrictID(c, args[i]); !ok {
-					return a, false
+				if a.how.ID, ok = parseID(args[i], 0, true); !ok {
+					return a, errStreamID
 				}
 			} else if a.how.Length, ok = ParseInt(args[i]); !ok {
-				return fail(ErrNotInteger)
+				return a, ErrNotInteger
 			} else if a.how.Length < 0 {
-				return fail(errMaxLenStream)
+				return a, errMaxLenStream
 			}
 		case more > 0 && Is(arg, "limit"):
 			i++
 			if a.how.Limit, ok = ParseInt(args[i]); !ok {
-				return fail(ErrNotInteger)
+				return a, ErrNotInteger
 			} else if a.how.Limit < 0 {
-				return fail(errLimitStream)
+				return a, errLimitStream
 			}
 			a.limited = true
 		case adds && Is(arg, "nomkstream"):
 			a.noCreate = true
+		case refers && !chosen && !legacy:
+			a.references, chosen = references, true
+			a.newOption = cmp.Or(a.newOption, [...]string{"KEEPREF", "DELREF", "ACKED"}[references])
+		case adds && !legacy && (more > 0 && Is(arg, "idmpauto") || more > 1 && Is(arg, "idmp")):
+			option, values := "IDMP", 2
+			if Is(arg, "idmpauto") {
+				option, values = "IDMPAUTO", 1
+			}
+			a.newOption = cmp.Or(a.newOption, option)
+			if fault = a.message.parse(args[i+1:][:values]); fault != "" {
+				return a, fault
+			}
+			i += values
 		case adds:
 			if ms, auto := bytes.CutSuffix(arg, []byte("-*")); auto && !bytes.Contains(ms, []byte("-")) {
 				arg, a.autoSeq = ms, true
 			}
-			if a.id, ok = parseStrictID(c, arg); !ok {
-				return a, false
+			if a.id, ok = parseID(arg, 0, true); !ok {
+				return a, errStreamID
+			} else if a.message.producer != nil {
+				return a, errNamedID
 			}
 			break options
 		default:
-			return fail(ErrSyntax)
+			return a, ErrSyntax
 		}
 	}
 	a.fieldsAt = i + 1
 	switch {
 	case a.how.Limit > 0 && !a.trim:
-		return fail(errLimitAlone)
+		return a, errLimitAlone
 	case !adds && !a.trim:
-		return fail(errNoTrim)
+		return a, errNoTrim
 	case a.limited && !a.how.Nodes:
-		return fail(errLimitExact)
+		return a, errLimitExact
 	}
-	return a, true
+	return a, ""
 }
 
-// trimming returns the arguments for trimming a stream whose nodes have a limit.
-func (a *addition) trimming(nodes StreamNodes) stream.Trim {
+// additionLevel returns the OptionLevel of XADD or XTRIM.
+func additionLevel(adds bool) func([][]byte) (int, string) {
+	return func(args [][]byte) (level int, option string) {
+		if a, _ := parseAddition(args, adds, false); a.newOption != "" {
+			return 4, a.newOption
+		}
+		return 0, ""
+	}
+}
+
+// trimStream removes the oldest entries, and returns their number.
+func (s *Space) trimStream(c *Call, o *openedStream, a *addition) int64 {
 	how := a.how
 	if how.Nodes && !a.limited {
-		how.Limit = nodes.TrimLimit()
+		how.Limit = s.store(&c.Keys[0]).streams.Nodes.TrimLimit()
 	}
-	return how
+	removed, lookups := o.TrimWith(how, a.references)
+	if a.newOption != "" {
+		s.examined(c, nodeWork+int(o.Groups)*copyWork+lookups*keyWork)
+	}
+	return removed
 }
 
 func runXAdd(s *Space, c *Call) {
-	a, ok := parseAddition(c, true)
-	if !ok {
+	a, fault := parseAddition(c.Args, true, c.Marks&Legacy != 0)
+	if fault != "" {
+		c.Reply.Error(fault)
 		return
 	}
 	if n := len(c.Args) - a.fieldsAt; n < 2 || n%2 == 1 {
@@ -271,19 +324,34 @@ func runXAdd(s *Space, c *Call) {
 		c.Reply.Null()
 		return
 	}
+	fields, m := c.Args[a.fieldsAt:], &a.message
+	if m.producer != nil {
+		if m.name == nil {
+			m.name = stream.NameOf(fields, &s.store(k).containers.streams)
+		}
+		if s.repeats(c, o, m) {
+			return
+		}
+	}
 	id, fault := a.next(c, o.Last)
 	if fault != "" {
+		if m.producer != nil {
+			s.closeUnheard(c, o, 0) // repeats may have forgotten names
+		}
 		c.Reply.Error(fault)
 		return
 	}
 	if !o.exists() {
-		o.Create()
+		s.createStream(k, o)
 	}
-	o.NodeLimit = s.store(k).streamNodes
-	o.Add(id, c.Args[a.fieldsAt:])
+	o.NodeLimit = s.store(k).streams.Nodes
+	o.Add(id, fields)
+	if o.Sweep(c.Now); m.producer != nil {
+		o.Remember(m.producer, m.name, id)
+	}
 	trimmed := int64(0)
 	if a.trim {
-		trimmed = o.Trim(a.trimming(o.NodeLimit))
+		trimmed = s.trimStream(c, o, &a)
 	}
 	s.closeStream(c, k, o, 1)
 	if trimmed > 0 {
@@ -314,8 +382,9 @@ func (a *addition) next(c *Call, last stream.ID) (id stream.ID, fault string) {
 }
 
 func runXTrim(s *Space, c *Call) {
-	a, ok := parseAddition(c, false)
-	if !ok {
+	a, fault := parseAddition(c.Args, false, c.Marks&Legacy != 0)
+	if fault != "" {
+		c.Reply.Error(fault)
 		return
 	}
 	k := &c.Keys[0]
@@ -325,7 +394,7 @@ func runXTrim(s *Space, c *Call) {
 	}
 	removed, nodes := int64(0), o.Nodes
 	if o.exists() {
-		removed = o.Trim(a.trimming(s.store(k).streamNodes))
+		removed = s.trimStream(c, o, &a)
 	}
 	if removed == 0 { // the trim may have deleted an empty node, which Redis does not count as a change
 		o.quiet, o.event = true, noEvent
@@ -398,6 +467,9 @@ func runXSetID(s *Space, c *Call) {
 	switch {
 	case !o.exists():
 		c.Reply.Error(errNoKey)
+		return
+	case !o.Legacy && id.Less(o.Deleted):
+		c.Reply.Error(errSetIDBelow)
 		return
 	case o.Length > 0 && id.Less(o.LastEntry()):
 		c.Reply.Error(errSetIDTop)

@@ -34,7 +34,7 @@ func TestLongRepliesOfStreamsShowOneInstant(t *testing.T) { // types:T10
 	}
 }
 
-// Clients that watch a stream learn of its entries, but not of its groups. The events are those of redis-server 7.0.15.
+// Clients that watch a stream learn of its entries, but not of its groups. The events are those of redis-server 8.8.
 func TestChangesOfStreamsAreReportedAsInRedis(t *testing.T) {
 	table := NewTable(Commands)
 	for _, tt := range []struct {
@@ -57,17 +57,28 @@ func TestChangesOfStreamsAreReportedAsInRedis(t *testing.T) {
 		{"XREADGROUP GROUP g c STREAMS k >", "", false},
 		{"XREADGROUP GROUP g new STREAMS k >", "xgroup-createconsumer", false},
 		{"XREADGROUP GROUP g c STREAMS k 0", "", false},
-		{"XREADGROUP GROUP g2 d STREAMS k >", "", false},
+		{"XREADGROUP GROUP g2 d STREAMS k >", "xgroup-createconsumer", false},
 		{"XREADGROUP GROUP g2 d STREAMS missing >", "keymiss", false},
 		{"XACK k g 1-1", "", false},
 		{"XACK missing g 1-1", "keymiss", false},
 		{"XCLAIM k g d 0 1-1", "xgroup-createconsumer", false},
-		{"XCLAIM k g d 0 99-1", "", false},
+		{"XCLAIM k g d 0 99-1", "xgroup-createconsumer", false},
 		{"XAUTOCLAIM k g d 0 0", "xgroup-createconsumer", false},
 		{"XREAD STREAMS missing 0", "keymiss keymiss", false},
 		{"XINFO STREAM missing", "keymiss", false},
 		{"XADD fresh MAXLEN 0 1-1 a b", "new xadd xtrim", true},
 		{"XSETID k 10-0", "xsetid", false},
+		{"XDELEX k IDS 1 1-1", "xdel", true},
+		{"XDELEX k ACKED IDS 1 1-1", "", false},
+		{"XDELEX missing IDS 1 1-1", "", false},
+		{"XACKDEL k g IDS 1 1-1", "xdel", true},
+		{"XACKDEL k g IDS 1 3-1", "", false},
+		{"XACKDEL missing g IDS 1 1-1", "keymiss", false},
+		{"XNACK k g FAIL IDS 1 1-1", "", false},
+		{"XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS k >", "xgroup-createconsumer", false},
+		{"XADD k IDMP p m * a b", "xadd", true},
+		{"XCFGSET k IDMP-MAXSIZE 5", "", false},
+		{"XIDMPRECORD k p m 1-1", "", false},
 	} {
 		space := NewKeyspace(Layout{Shards: 1, Owners: 1, Databases: 16, HashKey: [2]uint64{1, 2}}).All()
 		for line := range strings.SplitSeq("XADD k 1-1 a b;XADD k 2-1 a b;XADD k 3-1 a b;XGROUP CREATE k g 0;XGROUP CREATE k g2 $;XREADGROUP GROUP g c COUNT 2 STREAMS k >", ";") {
@@ -99,7 +110,8 @@ func TestIDsComeFromTheCall(t *testing.T) { // types:T19
 }
 
 func TestStreamCommandsAllocateNothing(t *testing.T) { // types:T18
-	for _, line := range []string{"XADD k * f v", "XADD k MAXLEN ~ 100 * f v g 12345", "XACK k g 1-1", "XREADGROUP GROUP g c COUNT 1 STREAMS k >"} {
+	for _, line := range []string{"XADD k * f v", "XADD k MAXLEN ~ 100 * f v g 12345", "XACK k g 1-1", "XREADGROUP GROUP g c COUNT 1 STREAMS k >",
+		"XREADGROUP GROUP g c COUNT 1 CLAIM 0 STREAMS k >", "XADD k IDMPAUTO p * f v", "XADD k DELREF MAXLEN 300 * f v", "XACKDEL k g ACKED IDS 1 1-1"} {
 		tc := newTestClient(t)
 		for range 300 {
 			tc.do("XADD", "k", "*", "f", "v")

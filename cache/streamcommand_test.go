@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -62,6 +63,97 @@ func (r randomly) trimming() (args []string) {
 	if r.IntN(6) == 0 {
 		args = append(args, "LIMIT", strconv.Itoa(r.IntN(400)-1))
 	}
+	return append(args, r.references()...)
+}
+
+func (r randomly) references() []string {
+	return [][]string{nil, {"KEEPREF"}, {"DELREF"}, {"acked"}, {"ACKED", "DELREF"}}[min(4, r.IntN(49)/12)]
+}
+
+// countedIDs returns the word IDS, a number, and mostly that many ids.
+func (r randomly) countedIDs(id func() string) []string {
+	n := 1 + r.IntN(5)
+	args := []string{"IDS", strconv.Itoa(n)}
+	if r.IntN(30) == 0 {
+		args[1] = r.count()
+	}
+	for range n {
+		args = append(args, id())
+	}
+	return args
+}
+
+// settlingCommand returns a command that deletes or releases some entries.
+func (r randomly) settlingCommand(k string, id func() string) []string {
+	switch r.IntN(4) {
+	case 0:
+		return slices.Concat([]string{"XDELEX", k}, r.references(), r.countedIDs(id))
+	case 1:
+		return slices.Concat([]string{"XACKDEL", k, r.group()}, r.references(), r.countedIDs(id))
+	}
+	args := append([]string{"XNACK", k, r.group(), []string{"SILENT", "fail", "FATAL", "x"}[min(3, r.IntN(40)/13)]}, r.countedIDs(id)...)
+	for range r.IntN(3) {
+		args = append(args, [][]string{{"FORCE"}, {"RETRYCOUNT", strconv.Itoa(r.IntN(9) - 1)}, {"RETRYCOUNT"}}[min(2, r.IntN(21)/10)]...)
+	}
+	return args
+}
+
+// timedStreamCommand returns commands whose results depend on the exact time, too. id returns one that the stream is likely to have.
+func (r randomly) timedStreamCommand(key, id func() string) []string {
+	switch r.IntN(8) {
+	case 0:
+		args := []string{"XREADGROUP", "GROUP", r.group(), r.consumer(), "CLAIM", []string{"0", "1", "5", "50", "100000", "9223372036854775807", "-1", "x"}[r.IntN(50)/7]}
+		if r.IntN(4) > 0 {
+			args = append(args, "COUNT", strconv.Itoa(r.IntN(8)))
+		}
+		if r.IntN(10) == 0 {
+			args = append(args, "NOACK")
+		}
+		if one, other := key(), key(); one != other && r.IntN(4) == 0 {
+			return append(args, "STREAMS", one, other, ">", []string{">", "0"}[r.IntN(2)])
+		}
+		return append(args, "STREAMS", key(), ">")
+	case 1:
+		return r.settlingCommand(key(), id)
+	}
+	return r.streamCommand(key)
+}
+
+// producerCommand returns a command for streams whose ids come from the clock. With auto set, some messages have no name.
+func (r randomly) producerCommand(k string, id func() string, auto bool) []string {
+	word := func(prefix string, n int) string {
+		if r.IntN(60) == 0 {
+			return ""
+		}
+		return prefix + strconv.Itoa(r.IntN(n))
+	}
+	switch r.IntN(40) {
+	case 0:
+		args := []string{"XCFGSET", k}
+		for range r.IntN(3) {
+			args = append(args, [][]string{{"IDMP-DURATION", []string{"86400", "86400", "5000", "86401", "0"}[r.IntN(5)]}, {"idmp-maxsize", r.count()}}[r.IntN(2)]...)
+		}
+		return args
+	case 1, 2, 3:
+		return []string{"XIDMPRECORD", k, word("p", 4), word("m", 12), id()}
+	case 4, 5, 6:
+		return []string{"XINFO", "STREAM", k}
+	case 7:
+		return [][]string{{"XDEL", k, id()}, {"XGROUP", "CREATE", k, "g", "0", "MKSTREAM"}, {"XADD", k, "IDMP", "p", "m", "5-5", "f", "v"}, {"DEL", k}}[r.IntN(16)/5]
+	}
+	args := []string{"XADD", k}
+	if r.IntN(10) == 0 {
+		args = append(args, "MAXLEN", strconv.Itoa(r.IntN(50)))
+	}
+	if auto && r.IntN(2) == 0 {
+		args = append(args, "IDMPAUTO", word("p", 4))
+	} else if r.IntN(10) > 0 {
+		args = append(args, "IDMP", word("p", 4), word("m", 12))
+	}
+	args = append(args, "*")
+	for range 1 + r.IntN(2) {
+		args = append(args, []string{"a", "ab"}[r.IntN(2)], []string{"bc", "c"}[r.IntN(2)])
+	}
 	return args
 }
 
@@ -113,7 +205,9 @@ func (r randomly) streamCommand(key func() string) []string {
 		}
 		return args
 	}
-	switch r.IntN(40) {
+	switch r.IntN(43) {
+	case 40, 41, 42:
+		return r.settlingCommand(k, r.streamID)
 	case 0:
 		if r.IntN(2) == 0 {
 			return []string{"DEL", k}
@@ -150,7 +244,11 @@ func (r randomly) streamCommand(key func() string) []string {
 		}
 		return args
 	case 11:
-		return []string{"XGROUP", "SETID", k, r.group(), []string{"$", "0", r.streamID()}[r.IntN(3)]}
+		args := []string{"XGROUP", "SETID", k, r.group(), []string{"$", "0", r.streamID()}[r.IntN(3)]}
+		if r.IntN(4) == 0 {
+			args = append(args, "ENTRIESREAD", strconv.Itoa(r.IntN(300)-3))
+		}
+		return args
 	case 12:
 		if r.IntN(8) == 0 {
 			return []string{"XGROUP", "DESTROY", k, r.group()}

@@ -32,6 +32,15 @@ type openedGroup struct {
 	group   stream.Group
 	name    []byte
 	changes int
+	touched bool // it has changed in a way that is not worth a dump
+}
+
+// open finds a group in an open stream, and reports whether it exists.
+func (g *openedGroup) open(o *openedStream, name []byte) (found bool) {
+	o.quiet = true
+	*g = openedGroup{openedStream: o, name: name}
+	g.group, found = o.Group(name)
+	return found
 }
 
 // openGroup opens a group and counts a hit or miss, as for a reading command. found is false if the key or the group does not
@@ -40,12 +49,8 @@ func (s *Space) openGroup(c *Call, k *Key, name []byte, o *openedGroup) (found, 
 	if _, found := s.lookupRead(c, k); !found {
 		return false, true
 	}
-	if o.openedStream, ok = s.openStream(c, k); !ok {
-		return false, false
-	}
-	o.quiet, o.changes, o.name = true, 0, name
-	o.group, found = o.Group(name)
-	return found, true
+	st, ok := s.openStream(c, k)
+	return ok && o.open(st, name), ok
 }
 
 // needGroup is openGroup for a group that must exist. format is that of appendNoGroup.
@@ -59,7 +64,7 @@ func (s *Space) needGroup(c *Call, k *Key, name []byte, o *openedGroup, format s
 
 // closeGroup stores a group without an event, if it has changed.
 func (s *Space) closeGroup(c *Call, k *Key, o *openedGroup) {
-	if o.changes > 0 {
+	if o.changes > 0 || o.touched {
 		o.SetGroup(o.group, o.name)
 		o.event = noEvent
 		s.closeStream(c, k, o.openedStream, o.changes)
@@ -75,16 +80,35 @@ func noGroupText(format string, k *Key, group []byte) string {
 	return "NOGROUP " + fmt.Sprintf(format, untilZero(k.Bytes), untilZero(group))
 }
 
-// takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen.
-func (s *Space) takeConsumer(c *Call, k *Key, o *openedGroup, name []byte) (consumer stream.Consumer) {
-	consumer, ok := o.See(o.group, name, c.Now)
+// takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen, and with active set
+// that it has got entries.
+func (s *Space) takeConsumer(c *Call, k *Key, o *openedGroup, name []byte, active bool) (consumer stream.Consumer) {
+	ok := false
+	if o.touched = true; active {
+		consumer, ok = o.SeeActive(o.group, name, c.Now)
+	} else {
+		consumer, ok = o.See(o.group, name, c.Now)
+	}
 	if ok {
 		return consumer
 	}
 	consumer = o.AddConsumer(o.group, name, c.Now)
+	if active {
+		consumer, _ = o.SeeActive(o.group, name, c.Now)
+	}
 	o.changes++
 	s.event(c, k, EventStream, eventNewConsumer)
 	return consumer
+}
+
+// seenLately is the age in milliseconds up to which a consumer that begins to wait keeps the time of its last attempt. So a consumer that waits
+// after each entry causes no second entry in a log.
+const seenLately = 1000
+
+// waitsUnnoticed reports whether a consumer exists, and would stay as it is if it began to wait.
+func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now Millis) bool {
+	consumer, ok := st.Consumer(g, name)
+	return ok && now-consumer.Seen < seenLately
 }
 
 func runXReadGroup(s *Space, c *Call) {
@@ -100,11 +124,11 @@ func runXReadGroup(s *Space, c *Call) {
 			return
 		}
 		id := stream.MaxID
-		switch arg := o.ids[i]; string(arg) {
-		case "$":
-			c.Reply.Error(errDollar)
+		switch arg := o.ids[i]; {
+		case string(arg) == "$", string(arg) == "+" && !g.Legacy:
+			c.Reply.Error(fmt.Sprintf(errMeaningless, arg))
 			return
-		case ">":
+		case string(arg) == ">":
 		default:
 			if id, ok = parseStrictID(c, arg); !ok {
 				return
@@ -122,11 +146,13 @@ func runXReadGroup(s *Space, c *Call) {
 		}
 		if after[i] != stream.MaxID {
 			s.deliverAgain(c, k, &g, &o, after[i])
-		} else if !s.deliver(c, k, &g, &o, i == len(c.Keys)-1) {
-			continue
+			served++
+		} else if s.deliver(c, k, &g, &o, i == len(c.Keys)-1) {
+			served++
+		} else if !g.Legacy && !(o.blocks && waitsUnnoticed(&g.Stream, g.group, o.consumer, c.Now)) {
+			s.takeConsumer(c, k, &g, o.consumer, false)
 		}
 		s.closeGroup(c, k, &g)
-		served++
 	}
 	if served == 0 {
 		s.noEntries(c)
@@ -135,11 +161,11 @@ func runXReadGroup(s *Space, c *Call) {
 	c.insertStreams(from, served)
 }
 
-// deliver replies with entries that the group has not delivered yet. It returns false if there are none. Nothing may follow them in the reply
-// if last is set: then a long reply has a remainder.
+// deliver replies with entries that the consumer claims, and those that the group has not delivered yet. It returns false if there are none.
+// Nothing may follow them in the reply if last is set: then a long reply has a remainder.
 func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) bool {
-	first, ok := g.group.Last.Next()
-	if !ok || !g.group.Last.Less(g.Last) {
+	fresh := g.group.Last.Less(g.Last)
+	if !fresh && !o.claims {
 		return false
 	}
 	most := math.MaxInt
@@ -148,30 +174,39 @@ func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) 
 	}
 	start := c.Reply.Mark()
 	c.beginStream(k)
-	from, encoded := c.Reply.Mark(), 0
+	from, claimed, encoded := c.Reply.Mark(), 0, 0
+	if o.claims {
+		claimed = s.claimIdle(c, k, g, o)
+	}
 	var few [16]stream.ID
-	ids := few[:0]
-	g.Range(first, stream.MaxID, false, func(e *stream.Entry) bool {
-		if ids = append(ids, e.ID); c.Reply.Len() < most {
-			appendEntry(c.Reply, e)
-			encoded++
-		}
-		return int64(len(ids)) < o.count
-	})
-	if len(ids) == 0 {
+	ids, rest := few[:0], entryRange{to: stream.MaxID, claims: o.claims}
+	if first, _ := g.group.Last.Next(); fresh && int64(claimed) < o.count {
+		g.Range(first, stream.MaxID, false, func(e *stream.Entry) bool {
+			if ids = append(ids, e.ID); c.Reply.Len() < most {
+				rest.appendEntry(c.Reply, e)
+				encoded++
+			}
+			return int64(claimed+len(ids)) < o.count
+		})
+	}
+	if claimed+len(ids) == 0 {
 		c.Reply.Truncate(start)
 		return false
 	}
-	c.Reply.InsertArray(from, len(ids))
-	consumer := s.takeConsumer(c, k, g, o.consumer)
+	c.Reply.InsertArray(from, claimed+len(ids))
+	if g.changes++; len(ids) == 0 {
+		return true
+	}
+	consumer := s.takeConsumer(c, k, g, o.consumer, !o.silent)
 	for _, id := range ids {
 		g.Advance(&g.group, id)
 	}
-	if g.changes++; !o.silent {
+	if !o.silent {
 		g.DeliverNew(g.group, consumer, ids, c.Now)
 	}
 	if encoded < len(ids) {
-		rest := entryRange{ids[encoded], stream.MaxID, false, int64(len(ids) - encoded)}
+		rest := rest // the only one that stays in memory
+		rest.from, rest.left = ids[encoded], int64(len(ids)-encoded)
 		s.remain(c, k, &g.Container, 0, 1, 1, rest.encode)
 	}
 	return true
@@ -180,7 +215,7 @@ func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) 
 // deliverAgain replies with pending entries of a consumer, behind an id.
 func (s *Space) deliverAgain(c *Call, k *Key, g *openedGroup, o *reading, after stream.ID) {
 	c.beginStream(k)
-	consumer := s.takeConsumer(c, k, g, o.consumer)
+	consumer := s.takeConsumer(c, k, g, o.consumer, false)
 	g.changes++
 	var pending []stream.Pending
 	if first, ok := after.Next(); ok {
@@ -193,7 +228,7 @@ func (s *Space) deliverAgain(c *Call, k *Key, g *openedGroup, o *reading, after 
 	for _, p := range pending {
 		if e, ok := g.Find(p.ID); ok {
 			appendEntry(c.Reply, &e)
-			p.Time, p.Count = c.Now, p.Count+1
+			p.Time, p.Count = c.Now, oneMore(c, p.Count)
 			g.Deliver(g.group, consumer, p)
 			continue
 		}
@@ -284,6 +319,14 @@ func (s *Space) openNamedGroup(c *Call) (o *openedStream, g stream.Group, ok boo
 	return o, g, ok
 }
 
+// plausible limits the option ENTRIESREAD to the number of entries that the stream has ever had.
+func (o *openedStream) plausible(read int64) int64 {
+	if o.Legacy {
+		return read
+	}
+	return min(read, o.Added)
+}
+
 func runXGroupCreate(s *Space, c *Call) {
 	create, read, ok := parseGroupOptions(c, true)
 	if !ok {
@@ -308,9 +351,9 @@ func runXGroupCreate(s *Space, c *Call) {
 		return
 	}
 	if !o.exists() {
-		o.Create()
+		s.createStream(&c.Keys[0], o)
 	}
-	o.AddGroup(c.Args[3], last, read)
+	o.AddGroup(c.Args[3], last, o.plausible(read))
 	s.closeStream(c, &c.Keys[0], o, 1)
 	c.Reply.OK()
 }
@@ -328,7 +371,7 @@ func runXGroupSetID(s *Space, c *Call) {
 		appendBadSubcommand(c)
 		return
 	}
-	g.Last, g.Read = o.Last, read
+	g.Last, g.Read = o.Last, o.plausible(read)
 	if string(c.Args[4]) != "$" {
 		if g.Last, ok = parseID(c.Args[4], 0, false); !ok {
 			c.Reply.Error(errStreamID)

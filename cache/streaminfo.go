@@ -18,6 +18,7 @@ func (s *Space) readStream(c *Call, v *types.Container) (st stream.Stream, ok bo
 	if st, ok = s.stream(&c.Keys[0], v); !ok {
 		c.Reply.Error(errNoKey)
 	}
+	st.Legacy = c.Marks&Legacy != 0
 	return st, ok
 }
 
@@ -72,12 +73,27 @@ func runXInfoConsumers(s *Space, c *Call) {
 	r := c.Reply
 	r.Array(st.Consumers(g))
 	st.EachConsumer(g, func(name []byte, consumer stream.Consumer) {
-		r.Map(3)
+		r.Map(fieldsOf(&st, 3, 1))
 		r.BulkString("name")
 		r.Bulk(name)
 		appendIntField(r, "pending", st.PendingOf(g, consumer))
 		appendIntField(r, "idle", max(0, c.Now-consumer.Seen))
+		switch {
+		case st.Legacy:
+		case consumer.Active == stream.Never:
+			appendIntField(r, "inactive", -1)
+		default:
+			appendIntField(r, "inactive", max(0, c.Now-consumer.Active))
+		}
 	})
+}
+
+// fieldsOf returns the number of fields in a map, of which some are unknown to calls with the mark Legacy.
+func fieldsOf(st *stream.Stream, old, recent int) int {
+	if st.Legacy {
+		return old
+	}
+	return old + recent
 }
 
 const shownInFull = 10 // entries that XINFO STREAM FULL shows without COUNT
@@ -104,7 +120,7 @@ func runXInfoStream(s *Space, c *Call) {
 		}
 	}
 	r := c.Reply
-	r.Map(10 - min(1, len(options)))
+	r.Map(fieldsOf(&st, 10-min(1, len(options)), 6))
 	appendIntField(r, "length", st.Length)
 	appendIntField(r, "radix-tree-keys", st.Nodes)
 	appendIntField(r, "radix-tree-nodes", st.RadixNodes())
@@ -115,6 +131,16 @@ func runXInfoStream(s *Space, c *Call) {
 	appendIntField(r, "entries-added", st.Added)
 	r.BulkString("recorded-first-entry-id")
 	appendStreamID(r, st.First)
+	if !st.Legacy {
+		d := st.Idempotence(c.Now)
+		s.examined(c, int(d.Expired)*copyWork)
+		appendIntField(r, "idmp-duration", d.Seconds)
+		appendIntField(r, "idmp-maxsize", d.Names)
+		appendIntField(r, "pids-tracked", d.Producers)
+		appendIntField(r, "iids-tracked", d.Remembered)
+		appendIntField(r, "iids-added", d.Added)
+		appendIntField(r, "iids-duplicates", d.Duplicates)
+	}
 	if len(options) > 0 {
 		s.appendFull(c, &v, &st, count)
 		return
@@ -140,7 +166,7 @@ func (s *Space) appendFull(c *Call, v *types.Container, st *stream.Stream, count
 	r.BulkString("groups")
 	r.Array(int(st.Groups))
 	st.EachGroup(func(name []byte, g stream.Group) {
-		r.Map(7)
+		r.Map(fieldsOf(st, 7, 1))
 		r.BulkString("name")
 		r.Bulk(name)
 		appendProgress(r, st, g)
@@ -148,10 +174,13 @@ func (s *Space) appendFull(c *Call, v *types.Container, st *stream.Stream, count
 		r.BulkString("consumers")
 		r.Array(st.Consumers(g))
 		st.EachConsumer(g, func(name []byte, consumer stream.Consumer) {
-			r.Map(4)
+			r.Map(fieldsOf(st, 4, 1))
 			r.BulkString("name")
 			r.Bulk(name)
 			appendIntField(r, "seen-time", consumer.Seen)
+			if !st.Legacy {
+				appendIntField(r, "active-time", consumer.Active)
+			}
 			appendPendingList(c, st, g, consumer, count)
 		})
 	})
@@ -163,6 +192,9 @@ func appendPendingList(c *Call, st *stream.Stream, g stream.Group, of stream.Con
 	r.BulkString("pel-count")
 	all := int64(st.PendingOf(g, of))
 	r.Int(all)
+	if of == (stream.Consumer{}) && !st.Legacy {
+		appendIntField(r, "nacked-count", st.Released(g))
+	}
 	r.BulkString("pending")
 	left := min(count, all)
 	r.Array(int(left))

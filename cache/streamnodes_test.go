@@ -10,7 +10,7 @@ import (
 func TestTheSizeOfNodesDecidesHowFarAStreamIsTrimmed(t *testing.T) {
 	for setting, want := range map[int64]string{100: ":200\r\n", 7: ":238\r\n", 1: ":100\r\n", 0: ":0\r\n"} {
 		tc := newTestClient(t)
-		tc.all.SetStreamNodes(StreamNodesOf(setting))
+		tc.all.SetStreamSettings(StreamSettingsOf(setting, 100, 100))
 		for range 250 {
 			tc.do("XADD", "s", "1-*", "f", "v")
 		}

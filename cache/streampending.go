@@ -78,7 +78,7 @@ func runXPending(s *Space, c *Call) {
 			if to.Less(p.ID) {
 				return false
 			}
-			if idle != 0 && c.Now-p.Time < idle {
+			if idle != 0 && c.Now-p.Time < idle && !p.Released() {
 				s.examined(c, combineWork)
 				return true
 			}
@@ -86,7 +86,11 @@ func runXPending(s *Space, c *Call) {
 			c.Reply.Array(4)
 			appendStreamID(c.Reply, p.ID)
 			c.Reply.Bulk(st.Name(g, p))
-			c.Reply.Int(max(0, c.Now-p.Time))
+			if p.Released() {
+				c.Reply.Int(-1)
+			} else {
+				c.Reply.Int(max(0, c.Now-p.Time))
+			}
 			c.Reply.Int(p.Count)
 			return int64(n) < count
 		})
@@ -147,7 +151,7 @@ func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
 		}
 		return
 	}
-	if !forced && l.idle > 0 && c.Now-p.Time < l.idle {
+	if !forced && l.idle > 0 && c.Now-p.Time < l.idle && !p.Released() {
 		return
 	}
 	if l.claimed++; l.justID {
@@ -156,15 +160,23 @@ func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
 		appendEntry(c.Reply, &e)
 	}
 	if !l.known {
-		l.consumer, l.known = s.takeConsumer(c, &c.Keys[0], &l.openedGroup, l.name), true
+		l.consumer, l.known = s.takeConsumer(c, &c.Keys[0], &l.openedGroup, l.name, true), true
 	}
 	if p.Time = l.at; l.count >= 0 {
 		p.Count = l.count
 	} else if !l.justID {
-		p.Count++
+		p.Count = oneMore(c, p.Count)
 	}
 	l.taken = append(l.taken, p)
 	l.changes++
+}
+
+// close stores the group. The consumer was seen, even if it has got nothing.
+func (l *claim) close(s *Space, c *Call) {
+	if !l.known && !l.Legacy {
+		s.takeConsumer(c, &c.Keys[0], &l.openedGroup, l.name, false)
+	}
+	s.closeGroup(c, &c.Keys[0], &l.openedGroup)
 }
 
 // deliver gives the consumer the entries that it has taken.
@@ -236,7 +248,7 @@ func runXClaim(s *Space, c *Call) {
 		}
 	}
 	c.Reply.InsertArray(from, l.claimed)
-	s.closeGroup(c, k, &l.openedGroup)
+	l.close(s, c)
 }
 
 // parseOptions reads the arguments of XCLAIM behind the ids. If they are invalid, it appends the error to the reply.
@@ -315,5 +327,5 @@ func runXAutoClaim(s *Space, c *Call) {
 	for _, id := range l.gone {
 		appendStreamID(c.Reply, id)
 	}
-	s.closeGroup(c, k, &l.openedGroup)
+	l.close(s, c)
 }

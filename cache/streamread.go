@@ -25,6 +25,19 @@ func runXLen(s *Space, c *Call) {
 // appendEntry appends an entry: its id, and then the names and values of its fields.
 func appendEntry(r *resp.Reply, e *stream.Entry) {
 	r.Array(2)
+	appendFields(r, e)
+}
+
+// appendClaimed appends an entry as XREADGROUP CLAIM does: with the milliseconds since its last delivery, and the number of deliveries so far.
+func appendClaimed(r *resp.Reply, e *stream.Entry, idle, deliveries int64) {
+	r.Array(4)
+	appendFields(r, e)
+	r.Int(idle)
+	r.Int(deliveries)
+}
+
+// appendFields appends the id of an entry and the array of its fields.
+func appendFields(r *resp.Reply, e *stream.Entry) {
 	appendStreamID(r, e.ID)
 	r.Array(2 * e.Fields)
 	for e.Fields > 0 {
@@ -47,6 +60,15 @@ type entryRange struct {
 	from, to stream.ID
 	back     bool
 	left     int64
+	claims   bool // they are new entries in the reply of XREADGROUP CLAIM
+}
+
+func (q *entryRange) appendEntry(r *resp.Reply, e *stream.Entry) {
+	if q.claims {
+		appendClaimed(r, e, 0, 0)
+	} else {
+		appendEntry(r, e)
+	}
 }
 
 // append appends entries until the reply has a length of most bytes. It returns their number.
@@ -56,7 +78,7 @@ func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) 
 	}
 	st.Range(q.from, q.to, q.back, func(e *stream.Entry) bool {
 		id := e.ID
-		appendEntry(r, e)
+		q.appendEntry(r, e)
 		q.left--
 		n++
 		if q.left == 0 || r.Len() < most {
@@ -156,18 +178,24 @@ func entriesBetween(s *Space, c *Call, back bool) {
 		c.Reply.NullArray()
 		return
 	}
-	s.appendRange(c, &c.Keys[0], &v, &st, entryRange{from, to, back, max(0, count)}, true)
+	s.appendRange(c, &c.Keys[0], &v, &st, entryRange{from: from, to: to, back: back, left: max(0, count)}, true)
 }
 
 const (
 	errGroupOption  = "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead."
 	errNoAckOption  = "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead."
+	errClaimOption  = "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead."
+	errIdleNumber   = "ERR min-idle-time is not an integer or out of range"
+	errIdleSign     = "ERR min-idle-time must be a positive integer"
 	errMissingGroup = "ERR Missing GROUP option for XREADGROUP"
-	errDollar       = "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, " +
-		"or use the > ID to get new messages. The $ ID would just return an empty result set."
-	errNewEntries = "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option."
-	errUnbalanced = "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."
-	errMillis     = "ERR timeout is not an integer or out of range"
+	errMeaningless  = "ERR The %[1]s ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, " +
+		"or use the > ID to get new messages. The %[1]s ID would just return an empty result set."
+	errNewEntries       = "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option."
+	errUnbalanced       = "ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$' must be specified."
+	errUnbalancedGroup  = "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified."
+	errUnbalancedLegacy = "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."
+	errMillisRange      = "ERR timeout is out of range"
+	errMillis           = "ERR timeout is not an integer or out of range"
 )
 
 // reading has the options of XREAD or XREADGROUP.
@@ -175,6 +203,9 @@ type reading struct {
 	group, consumer []byte // nil: XREAD
 	count           int64  // of entries in each stream
 	silent          bool   // the entries do not become pending
+	blocks          bool   // the command has the option BLOCK
+	claims          bool   // pending entries come first, if ...
+	idle            int64  // ... they were delivered this many milliseconds ago
 	ids             [][]byte
 }
 
@@ -185,7 +216,7 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 		c.Reply.Error(text)
 		return o, false
 	}
-	args := c.Args
+	args, legacy := c.Args, c.Marks&Legacy != 0
 	for i := 1; i < len(args); i++ {
 		more := len(args) - 1 - i
 		switch arg := args[i]; {
@@ -195,6 +226,19 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 				return fail(errMillis)
 			} else if n < 0 {
 				return fail(errTimeoutNegative)
+			} else if n > math.MaxInt64-c.Now && !legacy {
+				return fail(errMillisRange)
+			}
+			o.blocks = true
+		case more > 0 && Is(arg, "claim") && !legacy:
+			if !grouped {
+				return fail(errClaimOption)
+			}
+			i++
+			if o.idle, o.claims = ParseInt(args[i]); !o.claims {
+				return fail(errIdleNumber)
+			} else if o.idle < 0 {
+				return fail(errIdleSign)
 			}
 		case more > 0 && Is(arg, "count"):
 			i++
@@ -204,7 +248,13 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 				o.count = math.MaxInt64
 			}
 		case more > 0 && Is(arg, "streams"):
-			if more%2 == 1 {
+			switch {
+			case more%2 == 0:
+			case legacy:
+				return fail(errUnbalancedLegacy)
+			case grouped:
+				return fail(errUnbalancedGroup)
+			default:
 				return fail(errUnbalanced)
 			}
 			o.ids = args[i+1+more/2:]
@@ -228,6 +278,14 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 		}
 	}
 	return fail(ErrSyntax)
+}
+
+// readingLevel is the OptionLevel of XREADGROUP.
+func readingLevel(args [][]byte) (level int, option string) {
+	if optionAt(args, "claim") > 0 {
+		return 4, "CLAIM"
+	}
+	return 0, ""
 }
 
 // insertStreams puts the head of the reply of XREAD or XREADGROUP before the entries of n streams.
@@ -259,11 +317,16 @@ func runXRead(s *Space, c *Call) {
 		if !ok {
 			return
 		}
-		switch arg := o.ids[i]; string(arg) {
-		case "$":
+		switch arg := o.ids[i]; {
+		case string(arg) == "+" && c.Marks&Legacy == 0: // the last entry
+			st, _ := s.stream(&c.Keys[i], &v)
+			if st.Length > 0 {
+				after[i], _ = st.LastEntry().Before()
+			}
+		case string(arg) == "$":
 			st, _ := s.stream(&c.Keys[i], &v)
 			after[i] = st.Last
-		case ">":
+		case string(arg) == ">":
 			c.Reply.Error(errNewEntries)
 			return
 		default:
@@ -298,6 +361,6 @@ func runXRead(s *Space, c *Call) {
 		v := it.container()
 		st, _ := s.stream(k, &v)
 		c.beginStream(k)
-		s.appendRange(c, k, &v, &st, entryRange{from, stream.MaxID, false, o.count}, i == last)
+		s.appendRange(c, k, &v, &st, entryRange{from: from, to: stream.MaxID, left: o.count}, i == last)
 	}
 }

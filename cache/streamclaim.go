@@ -1,0 +1,156 @@
+package cache
+
+import (
+	"math"
+
+	"duva/cache/stream"
+)
+
+// Streams: XNACK releases pending entries, and XREADGROUP CLAIM delivers these, and those that have been pending for too long.
+
+const (
+	errNackMode    = "ERR mode must be SILENT, FAIL, or FATAL"
+	errNackIDs     = "ERR syntax error, expected IDS keyword"
+	errNackCount   = "ERR numids must be a positive integer"
+	errNackTooFew  = "ERR number of IDs doesn't match numids"
+	errNackRetries = "ERR Invalid RETRYCOUNT value, must be >= 0"
+)
+
+// release has the arguments of XNACK.
+type release struct {
+	ids    [][]byte
+	count  int64 // the new number of deliveries, or -1: it follows from the old one
+	silent bool  // the last delivery does not count
+	force  bool  // entries that are not pending are released, too
+}
+
+// parseRelease reads the arguments of XNACK, and returns an error or "".
+func parseRelease(args [][]byte) (r release, fault string) {
+	r.count, r.silent = -1, Is(args[0], "silent")
+	if Is(args[0], "fatal") {
+		r.count = math.MaxInt64
+	} else if !r.silent && !Is(args[0], "fail") {
+		return r, errNackMode
+	}
+	for args = args[1:]; len(args) > 0; {
+		switch arg, more := args[0], len(args) > 1; {
+		case more && Is(arg, "ids"):
+			n, ok := ParseInt(args[1])
+			if !ok || n < 1 {
+				return r, errNackCount
+			} else if n > int64(len(args)-2) {
+				return r, errNackTooFew
+			}
+			r.ids, args = args[2:2+n], args[2+n:]
+		case more && Is(arg, "retrycount"):
+			n, ok := ParseInt(args[1])
+			if !ok {
+				return r, ErrNotInteger
+			} else if n < 0 {
+				return r, errNackRetries
+			}
+			r.count, args = n, args[2:]
+		case Is(arg, "force"):
+			r.force, args = true, args[1:]
+		default:
+			return r, "ERR Unrecognized XNACK option '" + string(untilZero(arg)) + "'"
+		}
+	}
+	if r.ids == nil {
+		return r, errNackIDs
+	}
+	return r, ""
+}
+
+func runXNack(s *Space, c *Call) {
+	k, g := &c.Keys[0], openedGroup{}
+	o, ok := s.openStream(c, k)
+	if !ok {
+		return
+	}
+	if !g.open(o, c.Args[2]) {
+		appendNoGroup(c, noSuchGroup, k, c.Args[2])
+		return
+	}
+	r, fault := parseRelease(c.Args[3:])
+	if fault != "" {
+		c.Reply.Error(fault)
+		return
+	}
+	var few [8]stream.ID
+	ids, ok := parseIDs(c, few[:0], r.ids)
+	if !ok {
+		return
+	}
+	for _, id := range ids {
+		s.examined(c, 2*scoreWork)
+		p, pending := g.Pending(g.group, id)
+		if !pending && (!r.force || !s.hasEntry(c, &g.Stream, id)) {
+			continue
+		}
+		if p.ID = id; r.count >= 0 {
+			p.Count = r.count
+		} else if r.silent && p.Count > 0 {
+			p.Count--
+		}
+		g.Release(g.group, p)
+		g.changes++
+	}
+	c.Reply.Int(int64(g.changes))
+	s.closeGroup(c, k, &g)
+}
+
+// hasEntry reports whether an entry exists, and counts the search.
+func (s *Space) hasEntry(c *Call, st *stream.Stream, id stream.ID) bool {
+	s.examined(c, nodeWork)
+	_, ok := st.Find(id)
+	return ok
+}
+
+// claimIdle delivers pending entries that have been idle for long enough, and appends them to the reply. It returns their number. An entry that
+// was deleted stays with its consumer.
+func (s *Space) claimIdle(c *Call, k *Key, g *openedGroup, o *reading) int {
+	if !g.group.Ordered() {
+		g.Order(&g.group)
+		g.touched = true
+	}
+	var few [16]stream.Pending
+	claimed := few[:0]
+	g.EachOldest(g.group, func(p stream.Pending) bool {
+		if c.Now-p.Time < o.idle {
+			return false
+		}
+		s.examined(c, 2*scoreWork)
+		if e, ok := g.Find(p.ID); ok {
+			appendClaimed(c.Reply, &e, c.Now-p.Time, p.Count)
+			p.Time, p.Count = c.Now, oneMore(c, p.Count)
+			claimed = append(claimed, p)
+		}
+		return int64(len(claimed)) < o.count
+	})
+	if len(claimed) > 0 {
+		g.Deliver(g.group, s.takeConsumer(c, k, g, o.consumer, true), claimed...)
+	}
+	return len(claimed)
+}
+
+// oneMore returns the number of deliveries after another one. XNACK FATAL sets the greatest number, which stays.
+func oneMore(c *Call, deliveries int64) int64 {
+	if deliveries == math.MaxInt64 && c.Marks&Legacy == 0 {
+		return deliveries
+	}
+	return deliveries + 1
+}
+
+// claimableAt returns the first time at which a group has an entry that has been pending for some milliseconds. ok is false if that
+// never happens without another command.
+func claimableAt(st *stream.Stream, g stream.Group, idle int64) (at Millis, ok bool) {
+	st.EachOldest(g, func(p stream.Pending) bool {
+		_, exists := st.Find(p.ID)
+		if exists {
+			at, ok = p.Time+idle, p.Time <= math.MaxInt64-idle
+		}
+		return !exists
+	})
+	return at, ok
+}
