@@ -30,6 +30,10 @@ type waiter struct {
 	stop   func()        // stops the timer; nil: the client waits for ever
 	until  time.Duration // when the timer fires, by actor.System.Elapsed
 
+	// A client of XREADGROUP CLAIM asks again at the time due, when a pending entry has been idle for long enough.
+	due        cache.Millis
+	stopRemind func() // nil: there is no such time
+
 	// With a log the client may be Away: its pop is under way. ending is then the reply if the pop finds nothing, because the
 	// client's time is over or it was unblocked.
 	ending *resp.Reply
@@ -40,9 +44,9 @@ type waitedInVain struct{ w *waiter }
 
 func (waitedInVain) toNode() {}
 
-// block makes the client of a call wait that has found no value. The caller holds the owners of the queues, and the client's round
+// block makes the client of a call wait that has found no value in a Space. The caller holds the owners of the queues, and the client's round
 // is under way.
-func (c *Client) block(call *cache.Call, queues *waiting.Queues[*waiter]) *waiter {
+func (c *Client) block(space *cache.Space, call *cache.Call, queues *waiting.Queues[*waiter]) *waiter {
 	w := &waiter{client: c, queues: queues, proto: c.sess.Proto(), silent: c.work.round.Silent()}
 	w.call = cache.Call{Cmd: call.Cmd, Args: cloneArgs(call.Args), DB: call.DB, Client: call.Client, Marks: call.Marks}
 	keys, _ := call.Cmd.CountKeys(w.call.Args)
@@ -52,6 +56,10 @@ func (c *Client) block(call *cache.Call, queues *waiting.Queues[*waiter]) *waite
 	w.Place = waiting.Place[*waiter]{Client: w, DB: call.DB, Keys: w.call.Awaited(), Kind: call.Cmd.Awaits()}
 	if w.call.Reads() {
 		w.Reader = &w.call
+	}
+	if _, claims := w.call.Claims(); claims {
+		w.Remind = w.remind
+		w.Plan(space, call.Now)
 	}
 	if after := call.Timeout(); after > 0 {
 		left := time.Duration(min(after, longestPause.Milliseconds())) * time.Millisecond
@@ -65,6 +73,39 @@ func (c *Client) block(call *cache.Call, queues *waiting.Queues[*waiter]) *waite
 	return w
 }
 
+// remind makes the client ask again at a time, unless it will do so earlier. The caller holds the owners of the queues.
+func (w *waiter) remind(at cache.Millis) {
+	if w.stopRemind != nil && w.due <= at {
+		return
+	}
+	w.forgetReminder()
+	n := w.client.node
+	left := time.Duration(min(max(1, at-n.now()), longestPause.Milliseconds())) * time.Millisecond
+	w.due, w.stopRemind = at, actor.After(n.sys, left, n.nodeRef, nodeMessage(claimDue{w}))
+}
+
+func (w *waiter) forgetReminder() {
+	if w.stopRemind != nil {
+		w.stopRemind()
+		w.stopRemind = nil
+	}
+}
+
+// claimDue is the reminder of a client that claims pending entries.
+type claimDue struct{ w *waiter }
+
+func (claimDue) toNode() {}
+
+// claimAgain makes the client ask again after its reminder. If its command is under way, it may find nothing, so the reminder is repeated.
+func (w *waiter) claimAgain() {
+	const retryMillis = 10
+	if w.forgetReminder(); w.Away {
+		w.remind(w.client.node.now() + retryMillis)
+	} else if !w.gone() {
+		w.again()
+	}
+}
+
 // leave ends the wait without a reply. The caller holds the owners of the queues.
 func (w *waiter) leave() {
 	if w.client.waiter != w {
@@ -74,6 +115,7 @@ func (w *waiter) leave() {
 	if w.stop != nil {
 		w.stop()
 	}
+	w.forgetReminder()
 	w.client.waiter = nil
 	w.client.node.waiters.Add(-1)
 	w.client.public.blocked.Store(false)

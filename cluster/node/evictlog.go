@@ -105,7 +105,7 @@ func (a *executor) weigh(s *replicated) int64 {
 
 // allowShard is executor.allow for a shard of a member. It does nothing while no entry can be closed.
 func (a *shardActor) allowShard(s *replicated) {
-	s.terms = terms{level: a.node.level(), nodes: a.node.streamNodes()}
+	s.terms = terms{level: a.node.level(), streams: streamSettingsOf(a.node.Config())}
 	room, free := a.roomOf(s)
 	s.noteEasing(a.node.sys.Elapsed())
 	switch {
@@ -259,7 +259,7 @@ func (a *shardActor) relieveShards() {
 // allowWhole is executor.allow for the journal, which holds all shard actors.
 func (j *journal) allowWhole() {
 	n := j.node
-	j.terms = terms{level: Level, nodes: n.streamNodes()}
+	j.terms = terms{level: Level, streams: streamSettingsOf(n.Config())}
 	limit := n.shards[0].limits.bytes
 	if limit == 0 {
 		j.allowance = allowance{}

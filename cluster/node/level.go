@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cache/stream"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -26,14 +28,14 @@ func (n *Node) level() int {
 // terms are the conditions under which the commands of an entry run. The leader decides them for all replicas, and writes them as the
 // first command of the entry:
 //
-//	LEVEL 4 [FULL] [NODES limit]
+//	LEVEL 4 [FULL] [NODES limit] [IDMP seconds names]
 //
 // A release that does not know this command stops at it, and so never gives an entry another effect.
 type terms struct {
 	level int
 	full  bool // no memory was left: see cache.Call.Full
 
-	nodes cache.StreamNodes // by the settings of the leader
+	streams cache.StreamSettings // by the settings of the leader
 }
 
 var (
@@ -49,12 +51,18 @@ func (t terms) encoded() []byte {
 	switch {
 	case t.level < markedLevel:
 		return nil
-	case t.nodes != 0:
+	case t.streams != cache.StreamSettings{}:
 		words := []string{"level", strconv.Itoa(Level)}
 		if t.full {
 			words = append(words, "full")
 		}
-		return resp.AppendCommandString(nil, append(words, "nodes", strconv.FormatInt(int64(t.nodes), 10))...)
+		if nodes := t.streams.Nodes; nodes != 0 {
+			words = append(words, "nodes", strconv.FormatInt(int64(nodes), 10))
+		}
+		if w := t.streams.Window; w != (stream.Window{}) {
+			words = append(words, "idmp", strconv.FormatInt(w.Seconds, 10), strconv.FormatInt(w.Names, 10))
+		}
+		return resp.AppendCommandString(nil, words...)
 	case t.full:
 		return fullTerms
 	}
@@ -68,30 +76,37 @@ func parseTerms(args [][]byte) (t terms, ok bool) {
 	if t.full = len(args) > 0 && cache.Is(args[0], "full"); t.full {
 		args = args[1:]
 	}
-	if len(args) == 2 && cache.Is(args[0], "nodes") {
+	if len(args) >= 2 && cache.Is(args[0], "nodes") {
 		nodes, number := cache.ParseInt(args[1])
-		t.nodes, args, ok = cache.StreamNodes(nodes), nil, ok && number
+		t.streams.Nodes, args, ok = stream.NodeLimit(nodes), args[2:], ok && number
+	}
+	if len(args) == 3 && cache.Is(args[0], "idmp") {
+		seconds, _ := cache.ParseInt(args[1])
+		names, _ := cache.ParseInt(args[2])
+		t.streams.Window, args, ok = stream.Window{Seconds: seconds, Names: names}, nil, ok && seconds > 0 && names > 0
 	}
 	return t, ok && len(args) == 0 && level >= markedLevel && level <= Level
 }
 
-// streamNodesOf returns the limit for the nodes of streams that the terms of an entry state.
-func streamNodesOf(entry []byte) cache.StreamNodes {
+// streamSettingsIn returns the settings of streams that the terms of an entry state.
+func streamSettingsIn(entry []byte) (none cache.StreamSettings) {
+	const name = "\r\n$5\r\nlevel\r\n" // behind "*" and the one digit of the number of words
 	commands := entry[entryHeader:]
-	if bytes.HasPrefix(commands, usualTerms) || !bytes.Contains(commands[:min(len(commands), len(fullTerms)+16)], []byte("nodes")) {
-		return 0
+	if bytes.HasPrefix(commands, usualTerms) || len(commands) < 2 || !bytes.HasPrefix(commands[2:], []byte(name)) {
+		return none
 	}
-	args, _, ok := resp.CutCommand(nil, commands)
-	if !ok || len(args) < 2 || !cache.Is(args[0], "level") {
-		return 0
+	var room [8][]byte
+	args, _, ok := resp.CutCommand(room[:0], commands)
+	if !ok || len(args) < 2 {
+		return none
 	}
 	t, _ := parseTerms(args) // the decoder reports damage
-	return t.nodes
+	return t.streams
 }
 
-// streamNodes returns the setting stream-node-max-entries of this node.
-func (n *Node) streamNodes() cache.StreamNodes {
-	return cache.StreamNodesOf(n.Config().StreamNodeEntries)
+// streamSettingsOf returns the settings of streams in a configuration.
+func streamSettingsOf(cfg *config.Config) cache.StreamSettings {
+	return cache.StreamSettingsOf(cfg.StreamNodeEntries, cfg.StreamIDMPDuration, cfg.StreamIDMPMaxSize)
 }
 
 // impose marks a call of an entry with the terms.

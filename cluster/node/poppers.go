@@ -40,7 +40,7 @@ func (a *executor) mayWait(s *replicated, r *request) bool {
 	if !a.space.Idle(c, now) || a.space.Judge(c) != cache.Accepted || c.Cmd.Flags&cache.DenyOOM != 0 && a.node.full() {
 		return false
 	}
-	a.read(s, r)
+	a.readAt(s, r, now) // at another time the command might change something
 	a.ran(r)
 	return true
 }
@@ -52,7 +52,7 @@ func (a *executor) blockIf(s *replicated, r *request, c *cache.Call) {
 	}
 	r.batch.Reply.Truncate(c.From)
 	c.To, c.Empty = c.From, false
-	w := r.client.block(c, &s.queues)
+	w := r.client.block(a.space, c, &s.queues)
 	if !s.proposes() {
 		w.again()
 	}
@@ -283,6 +283,9 @@ func (a *executor) runPop(s *replicated, r *request) {
 		w.end(&r.batch.Reply)
 		s.note(a.space, c)
 		return
+	}
+	if w.Reader != nil {
+		a.space.Run(r.batch) // as on the replicas: the consumer has been seen
 	}
 	w.stay(s.proposes())
 }

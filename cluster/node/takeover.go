@@ -50,7 +50,7 @@ func (a *shardActor) restore(m *loadPart) {
 	j.clear(n)
 	var commands [][][]byte
 	var databases []int
-	var enc rdb.Encoder
+	enc := rdb.Encoder{ActiveTimes: true}
 	for item := m.items.Cursor(); item.Next(); {
 		for _, args := range a.commandsOf(&item, &enc, now) {
 			commands, databases = append(commands, args), append(databases, item.DB)

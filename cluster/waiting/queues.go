@@ -21,6 +21,8 @@ type Queue[C any] struct {
 	db     int
 	key    cache.Key
 	places []*Place[C]
+
+	claimers int // places with Remind
 }
 
 // Place is the place of one client in the queues of all its keys.
@@ -31,6 +33,10 @@ type Place[C any] struct {
 	Kind   cache.Kind  // type of the values that the client can pop
 	Reader *cache.Call // the call of a client that reads streams; nil: it can pop any value of the type
 	Away   bool        // the client keeps its place, but Next passes over it
+
+	// Remind is set for a reader that claims pending entries. It receives a time at which the client can be served although no command has
+	// created a value. An earlier reminder may have become void.
+	Remind func(at cache.Millis)
 
 	number uint64
 }
@@ -56,6 +62,9 @@ func (q *Queues[C]) Join(p *Place[C]) {
 		}
 		if n := len(at.places); n == 0 || at.places[n-1] != p { // the command may name a key twice
 			at.places = append(at.places, p)
+			if p.Remind != nil {
+				at.claimers++
+			}
 		}
 	}
 }
@@ -80,6 +89,9 @@ func (q *Queues[C]) Leave(p *Place[C]) {
 		}
 		if j := slices.Index(at.places, p); j >= 0 {
 			at.places = slices.Delete(at.places, j, j+1)
+			if p.Remind != nil {
+				at.claimers--
+			}
 		}
 		if len(at.places) > 0 {
 			continue
@@ -136,6 +148,7 @@ func (q *Queues[C]) Filled(space *cache.Space, c *cache.Call, list []*Queue[C]) 
 	}
 	add := func(some []*Queue[C]) {
 		for _, at := range some {
+			at.remind(space, c.Now)
 			if at.next(space, c.Now) != nil && !slices.Contains(list, at) {
 				list = append(list, at)
 			}
@@ -148,6 +161,32 @@ func (q *Queues[C]) Filled(space *cache.Space, c *cache.Call, list []*Queue[C]) 
 		add(q.sorted())
 	}
 	return list
+}
+
+// remind tells the clients that claim pending entries of the key when they can do so.
+func (at *Queue[C]) remind(space *cache.Space, now cache.Millis) {
+	if at.claimers == 0 {
+		return
+	}
+	for _, p := range at.places {
+		if p.Remind != nil {
+			p.remind(space, at.numberIn(p), now)
+		}
+	}
+}
+
+// remind calls Remind if there is a time at which the client can claim an entry of one of its keys.
+func (p *Place[C]) remind(space *cache.Space, key int, now cache.Millis) {
+	if at, ok := space.ClaimableAt(p.Reader, key, now); ok {
+		p.Remind(at)
+	}
+}
+
+// Plan calls Remind, if it is set, for a client that has just found nothing to claim at a time.
+func (p *Place[C]) Plan(space *cache.Space, now cache.Millis) {
+	for key := 0; p.Remind != nil && key < len(p.Keys); key++ {
+		p.remind(space, key, now)
+	}
 }
 
 // next returns the first client that can pop a value from the key now, or nil.
