@@ -223,7 +223,7 @@ func TestDumpBecomesCommands(t *testing.T) {
 		got := all(t, NewDump(bytes.NewReader(file), int64(len(file)), replace))
 		restored := got[len(got)-1]
 		got = got[:len(got)-1]
-		assert.True(t, strings.HasPrefix(restored, "1 RESTORE x 55 \x13") && strings.HasSuffix(restored, " REPLACE") == replace, "%q", restored)
+		assert.True(t, strings.HasPrefix(restored, "1 RESTORE x 55 \x15") && strings.HasSuffix(restored, " REPLACE") == replace, "%q", restored)
 		want := []string{"1 SET s v PXAT 99", "1 DEL h", "1 HSET h f v", "1 PEXPIREAT h 77", "1 DEL l", "1 RPUSH l" + strings.Repeat(" x", chunkElements), "1 RPUSH l x", "1 DEL z", "1 ZADD z 0.1 m"}
 		if !replace {
 			want = []string{want[0], want[2], want[3], want[5], want[6], want[8]}

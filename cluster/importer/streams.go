@@ -1,0 +1,72 @@
+package importer
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/cache/stream"
+)
+
+// streamOptions are the options of an XADD or XTRIM that a source has passed on.
+type streamOptions struct {
+	trim           [][]byte // those for trimming
+	producer, name []byte   // of IDMP; IDMPAUTO has no name
+	entry          [][]byte // the id and the fields
+}
+
+func parseStreamOptions(args [][]byte) (o streamOptions) {
+	exact := true
+	for len(args) > 0 {
+		n := 1
+		switch arg := args[0]; {
+		case isAny(arg, "keepref", "nomkstream"): // the default, and a condition
+		case isAny(arg, "delref", "acked"):
+			o.trim = append(o.trim, arg)
+		case len(args) > 1 && isAny(arg, "maxlen", "minid"):
+			if n = 2; len(args) > 2 && isAny(args[1], "=", "~") {
+				n, exact = 3, string(args[1]) == "="
+			}
+			o.trim = append(o.trim, args[:n]...)
+		case len(args) > 1 && cache.Is(arg, "limit"): // a source replaces ~ by the exact result, but leaves the limit, which needs ~
+			if n = 2; !exact {
+				o.trim = append(o.trim, args[:n]...)
+			}
+		case len(args) > 1 && cache.Is(arg, "idmpauto"):
+			n, o.producer = 2, args[1]
+		case len(args) > 2 && cache.Is(arg, "idmp"):
+			n, o.producer, o.name = 3, args[1], args[2]
+		default:
+			o.entry = args
+			return o
+		}
+		args = args[n:]
+	}
+	return o
+}
+
+// appendStreamChange is equivalent for XADD and XTRIM. A source passes on a message of a producer with the id that its entry has got, which
+// XADD does not accept from a client. If the id is still *, the message was a duplicate.
+func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
+	key, o := args[1], parseStreamOptions(args[2:])
+	if o.producer == nil {
+		return append(to, slices.Concat(args[:2], o.trim, o.entry))
+	}
+	if len(o.entry) < 3 || len(o.entry)%2 == 0 {
+		return append(to, args) // it fails
+	}
+	if string(o.entry[0]) == "*" {
+		return to
+	}
+	if o.name == nil {
+		o.name = stream.NameOf(o.entry[1:], nil)
+	}
+	to = append(to, slices.Concat(args[:2], o.entry), command("XIDMPRECORD", key, o.producer, o.name, o.entry[0]))
+	if slices.ContainsFunc(o.trim, func(arg []byte) bool { return isAny(arg, "maxlen", "minid") }) { // last, because it may remove the entry
+		to = append(to, append(command("XTRIM", key), o.trim...))
+	}
+	return to
+}
+
+// harmless reports whether a command has failed without a loss. A stream may still remember a name that the source had forgotten, because the
+// servers have other settings or clocks. It then recognises the message all the same.
+func harmless(fault string) bool { return fault == cache.ErrOtherEntry }
