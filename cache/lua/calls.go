@@ -1,5 +1,10 @@
 package lua
 
+import (
+	"slices"
+	"strings"
+)
+
 // A script can be examined before it runs: which functions of a global table it calls, and where the arguments come from. A server
 // can conclude which keys the script will use.
 
@@ -26,14 +31,15 @@ const (
 	Elements        // some or all elements of the list
 )
 
-// Calls returns all calls of functions of a global table in a program, such as redis.call. list is the name of a global list, such as KEYS.
-// complete is false if the program may call more functions, or may change the list.
+// Calls returns all calls of functions of a global table in a program, such as redis.call. If the table has several names, blanks
+// separate them. list is the name of a global list, such as KEYS. complete is false if the program may call more functions, or may change
+// the list.
 func Calls(text, table, list string) (calls []Call, complete bool) {
 	tree, err := parse("", text)
 	if err != nil {
 		return nil, false
 	}
-	f := &finder{table: table, list: list, known: map[*variable]origin{}, complete: true}
+	f := &finder{table: strings.Fields(table), list: list, known: map[*variable]origin{}, complete: true}
 	f.block(tree.body)
 	return f.calls, f.complete
 }
@@ -47,7 +53,7 @@ func LibraryCalls(text, table string) (calls []Call, complete bool) {
 	}
 	registered, others := map[*variable]bool{}, map[*variable]bool{}
 	for range 2 { // the first time, the finder learns which local functions are registered, and not used otherwise
-		f := &finder{table: table, known: map[*variable]origin{}, complete: true, lists: map[*variable]bool{}}
+		f := &finder{table: strings.Fields(table), known: map[*variable]origin{}, complete: true, lists: map[*variable]bool{}}
 		f.registered, f.others, f.only = map[*variable]bool{}, map[*variable]bool{}, func(v *variable) bool { return registered[v] && !others[v] }
 		f.block(tree.body)
 		calls, complete, registered, others = f.calls, f.complete, f.registered, f.others
@@ -57,10 +63,11 @@ func LibraryCalls(text, table string) (calls []Call, complete bool) {
 
 // finder walks through the tree of a script. Variables that never change may stand for a function of the table or an element of the list.
 type finder struct {
-	table, list string
-	known       map[*variable]origin
-	calls       []Call
-	complete    bool
+	table    []string // its names
+	list     string
+	known    map[*variable]origin
+	calls    []Call
+	complete bool
 
 	// Only for libraries.
 	lists              map[*variable]bool     // the parameters that are lists
@@ -185,6 +192,11 @@ func (f *finder) walksList(values []expression) bool {
 	return ok && (f.isGlobal(c.function, "ipairs") || f.isGlobal(c.function, "pairs")) && len(c.arguments) == 1 && f.isList(c.arguments[0])
 }
 
+func (f *finder) isTable(e expression) bool {
+	g, ok := e.(*global)
+	return ok && slices.Contains(f.table, g.name.str().s)
+}
+
 func (f *finder) isGlobal(e expression, name string) bool {
 	g, ok := e.(*global)
 	return ok && g.name.str().s == name
@@ -202,7 +214,7 @@ func (f *finder) origin(e expression) origin {
 			return origin{source: Constant, text: text}
 		}
 	case *index:
-		if name, ok := e.key.(*constant); ok && f.isGlobal(e.object, f.table) && name.value.n == kindString {
+		if name, ok := e.key.(*constant); ok && f.isTable(e.object) && name.value.n == kindString {
 			return origin{function: name.value.str().s}
 		}
 		if f.isList(e.object) {
@@ -227,8 +239,7 @@ func (f *finder) expressions(list []expression) {
 func (f *finder) expression(e expression) {
 	switch e := e.(type) {
 	case *global:
-		switch e.name.str().s {
-		case f.table, f.list, "_G", "load", "loadstring":
+		if name := e.name.str().s; f.isTable(e) || name == f.list || name == "_G" || name == "load" || name == "loadstring" {
 			f.complete = false // the script uses it in a way that the finder does not follow
 		}
 	case *localName:

@@ -18,6 +18,7 @@ type jsonOptions struct {
 	keepBuffer              bool
 	encodeInvalid           int // of invalidNumbers
 	decodeInvalid           bool
+	markArrays              bool
 }
 
 var defaultJSON = jsonOptions{sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, precision: 14, keepBuffer: true,
@@ -33,6 +34,37 @@ func (s *State) openJSON() {
 	library.set(newString("null"), Null)
 	library.set(newString("_NAME"), newString("cjson"))
 	library.set(newString("_VERSION"), newString("2.1.0"))
+}
+
+// arrayMark is the field in the metatable of a table that cjson encodes as an array, even if it is empty.
+var arrayMark = String("__is_cjson_array")
+
+// MarkJSONArrays adds cjson.decode_array_with_array_mt of Redis 8, and makes cjson.encode respect the metatables that it causes.
+func (s *State) MarkJSONArrays() {
+	s.marksArrays = true
+	s.register(s.globals.Field("cjson").table(), []Function{{"decode_array_with_array_mt", func(t *Thread, a Arguments) error {
+		a.atMost(1)
+		a.jsonBool(0, &t.state.json.markArrays)
+		return a.err
+	}}})
+}
+
+// markArray gives a table a read-only metatable with arrayMark.
+func (t *Thread) markArray(array *Table) (err error) {
+	if array.meta, err = t.NewTable(0, 1); err == nil {
+		err = t.Set(array.meta, arrayMark, True)
+		array.meta.Freeze()
+	}
+	return err
+}
+
+// marked reports whether a table is an array whatever its keys are.
+func (w *jsonWriter) marked(t *Table) bool {
+	if !w.t.state.marksArrays || t.meta == nil {
+		return false
+	}
+	mark := t.meta.Get(arrayMark)
+	return !mark.IsNil() && !mark.IsFalse()
 }
 
 // jsonInteger returns a function that changes a number of the settings.
@@ -199,11 +231,14 @@ func (w *jsonWriter) table(v Value, depth int) error {
 		return w.t.Errorf("Cannot serialise, excessive nesting (%d)", depth)
 	}
 	t := v.table()
-	n, err := w.length(v)
-	if err != nil {
+	n, marked := 0, w.marked(t)
+	var err error
+	if marked {
+		n = t.Len()
+	} else if n, err = w.length(v); err != nil {
 		return err
 	}
-	if n > 0 {
+	if n > 0 || marked {
 		w.b = append(w.b, '[')
 		for i := 1; i <= n; i++ {
 			if i > 1 {
@@ -593,6 +628,10 @@ func (r *jsonReader) value(token jsonToken) (Value, error) {
 	object, end, expected := token.kind == jsonObject, jsonArrayEnd, "comma or array end"
 	if object {
 		end, expected = jsonObjectEnd, "comma or object end"
+	} else if r.options.markArrays {
+		if err := r.t.markArray(table); err != nil {
+			return Nil, err
+		}
 	}
 	if token = r.next(); token.kind == end {
 		return tableValue(table), nil

@@ -34,6 +34,7 @@ type State struct {
 	memory        memory
 	random        random
 	json          jsonOptions
+	marksArrays   bool // see MarkJSONArrays
 }
 
 // Step is the work of one step. The unit of work is the copy of one byte.
@@ -248,6 +249,9 @@ func (s *State) Check() {
 		panic(err)
 	}
 }
+
+// Left returns the units of work that the running script may still spend.
+func (s *State) Left() int64 { return s.steps + s.slice }
 
 // refill begins the next slice of steps.
 func (s *State) refill() error {

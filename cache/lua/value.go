@@ -128,7 +128,7 @@ var names = map[string]*str{}
 
 func init() {
 	add := func(name string) { names[name] = &str{s: name, hash: hashOf(name)} }
-	for _, name := range []string{"KEYS", "ARGV", "redis", "call", "pcall", "coroutine", "table", "string", "math", "bit", "struct", "cjson",
+	for _, name := range []string{"KEYS", "ARGV", "redis", "server", "call", "pcall", "coroutine", "table", "string", "math", "bit", "struct", "cjson",
 		"cmsgpack"} {
 		add(name)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/lua"
+	"duva/resp"
 )
 
 // This file has the way of a command from redis.call to its reply.
@@ -66,7 +67,7 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 		} else if f, ok := v.Float(); ok {
 			e.state.Spend(2 * lua.Step)
 			from := len(e.digits)
-			e.digits = appendArgument(e.digits, f)
+			e.digits = appendArgument(e.digits, f, e.legacy)
 			e.args = append(e.args, e.digits[from:])
 		} else {
 			return "ERR " + errArgumentType
@@ -322,18 +323,20 @@ func (e *Engine) replyBytes() []byte {
 	return e.flat
 }
 
-// appendArgument appends a number as an argument of a command, with 17 digits.
-func appendArgument(b []byte, f float64) []byte {
-	if i := int64(f); float64(i) == f && (i != 0 || !math.Signbit(f)) && i > -1e17 && i < 1e17 {
-		return strconv.AppendInt(b, i, 10)
+// appendArgument appends a number as an argument of a command, with the fewest digits that read back as the number. With legacy set it
+// has 17 digits, as in Redis 7.0.
+func appendArgument(b []byte, f float64, legacy bool) []byte {
+	whole := math.Abs(f) <= 1<<62
+	if legacy {
+		whole = math.Abs(f) < 1e17 && (f != 0 || !math.Signbit(f))
 	}
 	switch {
+	case whole && float64(int64(f)) == f:
+		return strconv.AppendInt(b, int64(f), 10)
 	case f != f:
 		return append(b, "-nan"...)
-	case math.IsInf(f, 1):
-		return append(b, "inf"...)
-	case math.IsInf(f, -1):
-		return append(b, "-inf"...)
+	case !legacy || math.IsInf(f, 0):
+		return resp.AppendDouble(b, f)
 	}
 	return strconv.AppendFloat(b, f, 'g', 17, 64)
 }

@@ -142,6 +142,11 @@ func (e *Engine) forCall(c *cache.Call) *Engine {
 	if c.Marks&cache.Legacy == 0 {
 		return e
 	}
+	return e.legacyEngine()
+}
+
+// legacyEngine returns the engine for calls with the mark cache.Legacy.
+func (e *Engine) legacyEngine() *Engine {
 	if e.forLegacy == nil {
 		e.forLegacy = &Engine{store: e.store, bounded: e.bounded, number: e.number, legacy: true}
 	}

@@ -17,6 +17,9 @@ type Library struct {
 	Text      string
 	Functions []*Function // in the order in which the library registers them
 
+	// Level is the lowest level of a cluster whose nodes can load the library: 4 if it needs the name server for that, and otherwise 0.
+	Level int
+
 	program *lua.Script
 }
 
@@ -112,7 +115,6 @@ func (s *Store) compile(text string) (*Library, error) {
 	defer s.loader.Unlock()
 	if s.loader.engine == nil {
 		s.loader.engine = NewEngine(s, false)
-		s.loader.engine.start()
 	}
 	registered, err := s.loader.engine.load(program)
 	if err != nil {
@@ -121,7 +123,12 @@ func (s *Store) compile(text string) (*Library, error) {
 	if len(registered) == 0 {
 		return nil, errors.New(errEmptyText)
 	}
-	calls, complete := lua.LibraryCalls(rest, "redis")
+	if strings.Contains(rest, "server") {
+		if _, err := s.loader.engine.legacyEngine().load(program); err != nil {
+			library.Level = 4
+		}
+	}
+	calls, complete := lua.LibraryCalls(rest, tableNames)
 	words := wordsOf(rest)
 	for _, r := range registered {
 		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, words: words}}
@@ -148,6 +155,9 @@ var loadLimits = lua.Limits{Steps: 5_000_000, Bytes: 64 << 20}
 
 // load runs a library, and returns the functions that it registers.
 func (e *Engine) load(program *lua.Script) ([]registration, error) {
+	if e.state == nil {
+		e.start()
+	}
 	defer func() {
 		e.registered = nil
 		e.state.Release()
@@ -179,6 +189,9 @@ func (e *Engine) openRegister() {
 	addConstants(table)
 	table.Seal()
 	e.register.SetField(lua.String("redis"), table.Value())
+	if !e.legacy {
+		e.register.SetField(lua.String("server"), table.Value())
+	}
 	e.register.Seal()
 }
 

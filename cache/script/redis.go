@@ -20,7 +20,10 @@ const (
 	errReplyUse     = "wrong number or type of arguments"
 )
 
-// openRedis adds the table redis.
+// tableNames are the global variables that have the table redis. The second one is from Valkey. Calls with the mark cache.Legacy lack it.
+const tableNames = "redis server"
+
+// openRedis adds the table redis, and what Redis has added to the libraries of Lua since 7.0.
 func (e *Engine) openRedis() {
 	functions := []lua.Function{
 		{Name: "call", Run: func(t *lua.Thread, a lua.Arguments) error { return e.command(t, a.Values, true) }},
@@ -58,6 +61,28 @@ func (e *Engine) openRedis() {
 	table := e.state.Library("redis", functions)
 	addConstants(table)
 	table.Freeze()
+	if !e.legacy {
+		e.state.SetGlobal("server", table.Value())
+		e.state.Library("os", []lua.Function{{Name: "clock", Run: e.clock}}).Freeze()
+		e.state.MarkJSONArrays()
+	}
+}
+
+// stepsPerSecond is the speed of the interpreter on a typical processor.
+const stepsPerSecond = 50e6
+
+// clock is os.clock. It estimates the seconds since the script began from its steps, because all replicas must get the same result.
+func (e *Engine) clock(t *lua.Thread, _ lua.Arguments) error {
+	t.Return(lua.Number(float64(limits.Steps*lua.Step-e.state.Left()) / (lua.Step * stepsPerSecond)))
+	return nil
+}
+
+// wording returns the text of an error. A script can store it, so a call with the mark cache.Legacy gets that of Redis 7.0.
+func (e *Engine) wording(text, legacy string) string {
+	if e.legacy {
+		return legacy
+	}
+	return text
 }
 
 const redisVersion = "7.4.0"
@@ -173,7 +198,7 @@ func (e *Engine) log(t *lua.Thread, a lua.Arguments) error {
 	}
 	level := toInteger(number)
 	if level < 0 || level > 3 {
-		return e.raise(t, "ERR Invalid debug level.", true)
+		return e.raise(t, e.wording("ERR Invalid log level.", "ERR Invalid debug level."), true)
 	}
 	var words []string
 	for _, v := range a.Values[1:] {
@@ -203,7 +228,7 @@ func (e *Engine) setResp(t *lua.Thread, a lua.Arguments) error {
 
 func (e *Engine) setRepl(t *lua.Thread, a lua.Arguments) error {
 	if len(a.Values) != 1 {
-		return e.raise(t, "ERR redis.set_repl() requires two arguments.", true)
+		return e.raise(t, "ERR redis.set_repl() requires "+e.wording("one argument.", "two arguments."), true)
 	}
 	if flags, _ := e.state.ToNumber(a.Values[0]); toInteger(flags)&^3 != 0 {
 		return e.raise(t, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.", true)

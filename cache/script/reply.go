@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
+	"strings"
 
 	"duva/cache"
 	"duva/cache/lua"
@@ -210,10 +211,12 @@ func toInteger(f float64) int64 {
 // table appends a table: an error, a status, one of the types of RESP3, or a list.
 func (w *writer) table(t *lua.Table, depth int) {
 	if text, ok := t.Get(errName).Text(); ok {
+		text, _, _ = strings.Cut(text, "\x00")
 		w.to.Error(text)
 		return
 	}
 	if text, ok := t.Get(okName).Text(); ok {
+		text, _, _ = strings.Cut(text, "\x00")
 		w.to.Simple(text)
 		return
 	}

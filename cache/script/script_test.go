@@ -61,6 +61,7 @@ func TestTheStoreLimitsTheNumberOfScripts(t *testing.T) {
 	}
 	scripts, _ := store.Size()
 	assert.Equal(t, 1, scripts)
+	assert.EqualValues(t, maxScripts, store.Evicted())
 }
 
 func TestAScriptReadsAndWritesKeys(t *testing.T) {

@@ -60,6 +60,7 @@ type Store struct {
 	byText    map[string]*Script
 	byName    map[string]*Script  // by digest
 	libraries map[string]*Library // by text
+	evicted   int64               // see Evicted
 	bytes     int                 // of all texts
 
 	loader struct { // of libraries
@@ -117,6 +118,20 @@ func (s *Store) Size() (scripts, bytes int) {
 	return len(s.byText), s.bytes
 }
 
+// Evicted returns the number of scripts that the store has forgotten because of its limits.
+func (s *Store) Evicted() int64 {
+	s.mutex.RLock()
+	defer s.mutex.RUnlock()
+	return s.evicted
+}
+
+// ResetEvicted sets that number to 0.
+func (s *Store) ResetEvicted() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.evicted = 0
+}
+
 // Find returns the script with a digest, or nil. Letters of either case are equal.
 func (s *Store) Find(digest []byte) *Script {
 	var lower [2 * sha1.Size]byte
@@ -159,7 +174,7 @@ func (s *Store) Load(text []byte) (*Script, error) {
 		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
 	}
 	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f, words: wordsOf(rest)}
-	calls, complete := lua.Calls(rest, "redis", "KEYS")
+	calls, complete := lua.Calls(rest, tableNames, "KEYS")
 	script.examine(s.Table, calls, complete)
 
 	s.mutex.Lock()
@@ -172,6 +187,7 @@ func (s *Store) Load(text []byte) (*Script, error) {
 // grow counts the text of a new script. The caller holds the lock.
 func (s *Store) grow(bytes int) {
 	if s.bytes += bytes; s.bytes > maxTexts || len(s.byText)+len(s.libraries) >= maxScripts {
+		s.evicted += int64(len(s.byText))
 		clear(s.byText)
 		clear(s.byName)
 		clear(s.libraries)

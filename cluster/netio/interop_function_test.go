@@ -3,6 +3,7 @@
 package netio
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +37,7 @@ var functionConversations = []string{
 	library("lib", "redis.register_function{}") + "; " + library("lib", "redis.register_function{1}") + "; " + library("lib", "redis.register_function{function_name={}}") + "; " + library("lib", "redis.register_function{function_name='a'}") + "; " + library("lib", "redis.register_function{callback=1}") + "; " + library("lib", "redis.register_function{callback=redis.log}") + "; " + library("lib", "redis.register_function{flags=1}") + "; " + library("lib", "redis.register_function{flags={'x'}}") + "; " + library("lib", "redis.register_function{flags={{}}}") + "; " + library("lib", "redis.register_function{description={}}"),
 	library("lib", "redis.register_function('f', function() end) redis.register_function('f', function() end)") + "; " + library("a", "redis.register_function('f', function() end)") + "; " + library("b", "redis.register_function('f', function() end)") + "; " + library("b", "redis.register_function('F', function() end)") + "; FUNCTION STATS; FUNCTION LOAD #!lua~name=a\nredis.register_function('g',redis.log)",
 	"FUNCTION LOAD x; FUNCTION LOAD x y; FUNCTION LOAD REPLACE; FUNCTION LOAD #!lua; FUNCTION LOAD #!lua\nx; FUNCTION LOAD #!lua~name=\nx; FUNCTION LOAD #!lua~name=a~name=b\nx; FUNCTION LOAD #!lua~foo=a\nx; FUNCTION LOAD #!lua~name=a-b\nx; FUNCTION LOAD #!js~name=a\nx; FUNCTION LOAD #!~lua~name=b\nx; FUNCTION LOAD #!js\nx; FUNCTION LOAD #!js~name=a-b\nx",
-	"FUNCTION; FUNCTION x; FUNCTION LOAD; FUNCTION LIST x; FUNCTION LIST LIBRARYNAME; FUNCTION LIST WITHCODE WITHCODE; FUNCTION DELETE; FUNCTION DELETE a; FUNCTION FLUSH x; FUNCTION FLUSH SYNC x; FUNCTION FLUSH ASYNC; FUNCTION KILL; FUNCTION KILL x; FUNCTION STATS x; FUNCTION DUMP; FUNCTION RESTORE; FUNCTION RESTORE x; FUNCTION RESTORE x y; FUNCTION RESTORE x y z",
+	"FUNCTION; FUNCTION x; FUNCTION LOAD; FUNCTION LIST x; FUNCTION LIST LIBRARYNAME; FUNCTION LIST WITHCODE WITHCODE; FUNCTION DELETE; FUNCTION DELETE a; FUNCTION FLUSH x; FUNCTION FLUSH SYNC x; FUNCTION FLUSH ASYNC; FUNCTION KILL; FUNCTION KILL x; FUNCTION STATS x; FUNCTION RESTORE; FUNCTION RESTORE x; FUNCTION RESTORE x y; FUNCTION RESTORE x y z",
 	function("return 1") + "; FUNCTION DELETE lib; FCALL f 0; FUNCTION LIST; " + function("return 1") + "; FUNCTION FLUSH; FCALL f 0; FUNCTION LIST; MULTI; " + function("return 1") + "; FUNCTION LIST; EXEC; FCALL f 0",
 	"WATCH a; " + function("redis.call('SET', keys[1], 1)") + "; FCALL f 1 a; MULTI; PING; EXEC; WATCH a; " + function("return redis.call('GET', keys[1])") + "; FCALL f 1 a; MULTI; PING; EXEC",
 	"CONFIG SET maxmemory 1; " + function("return 1") + "; CONFIG SET maxmemory 0; " + function("return 1") + "; CONFIG SET maxmemory 1; FCALL f 0; CONFIG SET maxmemory 0; " + library("lib", "redis.register_function{function_name='f', callback=function(keys) return redis.call('SET', keys[1], 1) end, flags={'allow-oom'}}") + "; CONFIG SET maxmemory 1; FCALL f 1 a; CONFIG SET maxmemory 0",
@@ -107,6 +108,10 @@ func TestScriptsAndFunctionsRefuseArgumentsAsRedisDoes(t *testing.T) { // script
 	}
 	prepare(lib)
 	for _, command := range commands {
+		// The version in a payload differs. And redis-server copies an unknown argument of LIST into its error with the line end.
+		if len(command) == 2 && command[1] == "DUMP" || slices.Contains(command, "LIST") && slices.Contains(command, lib) {
+			continue
+		}
 		if assert.Equal(t, redis.do(command...), ours.do(command...), "%q", command); strings.EqualFold(command[0], "function") {
 			prepare(lib)
 		}

@@ -23,12 +23,25 @@ const librariesFile = "functions"
 func (n *Node) changeLibraries(change func(*script.Libraries) (*script.Libraries, error), done func(error)) {
 	switch {
 	case n.ports.Cluster != nil:
-		n.ports.Cluster.ChangeLibraries(change, done)
+		n.ports.Cluster.ChangeLibraries(func(present *script.Libraries) (*script.Libraries, error) { return n.withinLevel(change(present)) }, done)
 	case n.journal != nil:
 		n.withFiles(func() { done(n.setLibraries(change(n.Libraries()))) }, done)
 	default:
 		done(n.setLibraries(change(n.Libraries())))
 	}
+}
+
+// withinLevel refuses libraries that some nodes of the cluster may be unable to load. An error of the caller remains.
+func (n *Node) withinLevel(next *script.Libraries, err error) (*script.Libraries, error) {
+	if err != nil {
+		return nil, err
+	}
+	for _, library := range next.All() {
+		if level := n.level(); library.Level > level {
+			return nil, fmt.Errorf("the name server in the library %s needs level %d, the cluster has %d: write redis in its place", library.Name, library.Level, level)
+		}
+	}
+	return next, nil
 }
 
 // setLibraries replaces the libraries. If the node has a log, they are on its disk before they are in force. An error of the caller remains.

@@ -20,7 +20,7 @@ var inspections = func() map[string]bool {
 		cluster|count-failure-reports cluster|countkeysinslot cluster|getkeysinslot cluster|info cluster|keyslot cluster|links cluster|members cluster|moves
 		cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots cluster|slot-stats
 		sentinel|ckquorum sentinel|get-master-addr-by-name sentinel|master sentinel|masters sentinel|myid sentinel|replicas sentinel|sentinels sentinel|slaves
-		script|exists origin|list`) {
+		script|exists script|show origin|list`) {
 		m[name] = true
 	}
 	return m

@@ -181,6 +181,15 @@ func scriptExists(s *Session, args [][]byte, out *resp.Reply) {
 	}
 }
 
+// scriptShow: SCRIPT SHOW sha1
+func scriptShow(s *Session, args [][]byte, out *resp.Reply) {
+	if p := s.shared.Scripts.Find(args[2]); p != nil {
+		out.Bulk(p.Text)
+	} else {
+		out.Error("NOSCRIPT No matching script.")
+	}
+}
+
 // scriptFlush: SCRIPT FLUSH [ASYNC|SYNC]
 func scriptFlush(s *Session, args [][]byte, out *resp.Reply) {
 	if len(args) > 3 || len(args) == 3 && !cache.Is(args[2], "async") && !cache.Is(args[2], "sync") {
@@ -209,6 +218,8 @@ var scriptCommands = cache.Command{Name: "script", Scope: cache.ScopeSession, Gr
 			Complexity: "O(N) with N being the length in bytes of the script body.", Tips: "request_policy:all_nodes response_policy:all_succeeded", Syntax: "script", Summary: "Stores a script and returns its SHA-1 digest"},
 		{Name: "script|exists", Handler: handler(scriptExists), Flags: cache.NoScript,
 			Complexity: "O(N) with N being the number of scripts to check (so checking a single script is an O(1) operation).", Tips: "request_policy:all_shards response_policy:agg_logical_and", Syntax: "sha1 [sha1 ...]", Summary: "Reports whether the server has some scripts"},
+		{Name: "script|show", Handler: handler(scriptShow), Flags: cache.NoScript | cache.Stale, Since: "8.0.0",
+			Complexity: "O(1)", Syntax: "sha1", Summary: "Returns the text of a script that the server has"},
 		{Name: "script|flush", Handler: handler(scriptFlush), Flags: cache.NoScript,
 			Complexity: "O(N) with N being the number of scripts in cache", Tips: "request_policy:all_nodes response_policy:all_succeeded", Syntax: "[ASYNC|SYNC]", Summary: "Deletes all scripts"},
 		{Name: "script|kill", Handler: handler(scriptKill), Flags: cache.NoScript | cache.AllowBusy,

@@ -205,3 +205,17 @@ return redis.call('dbsize')
 return #redis.call('keys', '*')
 ---
 redis.call('flushall') return redis.call('scan', 0)
+---
+local r = {} for _, n in ipairs{1e17, 2^62, 2^62 + 2^11, -2^63, 5e18, 1e21, 0 * -1, 1e-5, 1e-7, 5e-324, 1/3} do r[#r + 1] = redis.call('echo', n) end return r
+---
+return {{err = 'E a\0b'}, {ok = 'a\0b'}}
+---
+return redis.set_repl()
+---
+local began = os.clock() for i = 1, 1e6 do end return {os.clock() > began, os.clock() - began < 100, {pcall(function() os.x = 1 end)}}
+---
+cjson.decode_array_with_array_mt(true) local t = cjson.decode('{"a":[],"b":[1],"c":{}}') t.b.x = 1
+local r = {cjson.encode(t.a), cjson.encode(t.b), cjson.encode(t.c), {pcall(function() getmetatable(t.a).x = 1 end)}}
+cjson.decode_array_with_array_mt(false) return {r, cjson.encode(cjson.decode('[]'))}
+---
+return {cjson.encode(setmetatable({a = 1}, {__is_cjson_array = 1})), cjson.encode(setmetatable({}, {__is_cjson_array = false}))}
