@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"duva/cluster/node/nodetest"
@@ -9,12 +10,14 @@ import (
 )
 
 // consumers share the numbered entries of a stream as a group. A client that has lost a reply finds its entries among those that it has
-// yet to acknowledge. No entry may be lost or delivered as a new one twice, whichever leaders die.
+// yet to acknowledge. No entry may be lost or delivered as a new one twice, whichever leaders die. A producer that has lost
+// a reply sends its message again, if it has named it with IDMP.
 type consumers struct {
 	w       *World
 	created bool            // the group exists
 	state   []entryState    // by number
 	acked   map[string]acks // by id
+	deleted map[int]bool    // by number: a client may have deleted the entry
 }
 
 type entryState uint8
@@ -41,7 +44,15 @@ type consumer struct {
 	*consumers
 	name string
 	adds bool
-	todo []string // ids of entries to acknowledge
+	todo []received // entries to acknowledge
+
+	names  bool     // the stream remembers the names of messages for the whole run
+	repeat []string // the named message whose outcome is not known
+}
+
+type received struct {
+	id     string
+	number int
 }
 
 func (c *consumer) next() []string {
@@ -49,17 +60,25 @@ func (c *consumer) next() []string {
 	switch {
 	case !c.created:
 		return []string{"XGROUP", "CREATE", entries, "g", "0", "MKSTREAM"}
+	case c.repeat != nil:
+		return c.repeat
+	case c.adds && !c.names && r.IntN(4) == 0:
+		return []string{"XCFGSET", entries, "IDMP-DURATION", "86400"}
 	case c.adds:
 		c.state = append(c.state, entrySent)
-		return []string{"XADD", entries, "*", "n", strconv.Itoa(len(c.state) - 1)}
+		n := strconv.Itoa(len(c.state) - 1)
+		if c.names && r.IntN(4) > 0 {
+			c.repeat = []string{"XADD", entries, "IDMP", c.name, n, "*", "n", n}
+			return c.repeat
+		}
+		return []string{"XADD", entries, "*", "n", n}
 	case len(c.todo) > 0:
-		id := c.todo[0]
-		c.todo = c.todo[1:]
-		c.acked[id] = acks{c.acked[id].sent + 1, c.acked[id].done}
-		return []string{"XACK", entries, "g", id}
+		return c.settle()
 	}
 	count := strconv.Itoa(1 + r.IntN(4))
-	switch r.IntN(5) {
+	switch r.IntN(6) {
+	case 3:
+		return []string{"XREADGROUP", "GROUP", "g", c.name, "COUNT", count, "BLOCK", strconv.Itoa(1 + r.IntN(400)), "CLAIM", staleMillis, "STREAMS", entries, ">"}
 	case 0:
 		return []string{"XREADGROUP", "GROUP", "g", c.name, "COUNT", count, "STREAMS", entries, "0"}
 	case 1:
@@ -70,21 +89,43 @@ func (c *consumer) next() []string {
 	return []string{"XREADGROUP", "GROUP", "g", c.name, "COUNT", count, "BLOCK", strconv.Itoa(1 + r.IntN(400)), "STREAMS", entries, ">"}
 }
 
+// settle returns the command that acknowledges or releases the next entry.
+func (c *consumer) settle() []string {
+	e, how := c.todo[0], c.w.Rand.IntN(6)
+	if c.todo = c.todo[1:]; how == 0 {
+		return []string{"XNACK", entries, "g", "FAIL", "IDS", "1", e.id}
+	}
+	if c.acked[e.id] = (acks{c.acked[e.id].sent + 1, c.acked[e.id].done}); how > 1 {
+		return []string{"XACK", entries, "g", e.id}
+	}
+	if c.deleted == nil {
+		c.deleted = map[int]bool{}
+	}
+	c.deleted[e.number] = true
+	return []string{"XACKDEL", entries, "g", "ACKED", "IDS", "1", e.id}
+}
+
 func (c *consumer) replied(args []string, r nodetest.Reply) {
 	switch {
 	case args[0] == "XGROUP":
 		c.created = true
+	case r.Kind == resp.KindError && strings.Contains(string(r.Text), " needs level 4,"): // the cluster is being upgraded
 	case r.Kind == resp.KindError:
 		c.w.Failf("types:T23: the reply to %q is %q", args, r.Raw)
+	case args[0] == "XCFGSET":
+		c.names = true
+	case args[0] == "XNACK":
 	case args[0] == "XADD":
-		if n, _ := strconv.Atoi(args[4]); c.state[n] == entrySent {
+		c.repeat = nil
+		if n, _ := strconv.Atoi(args[len(args)-1]); c.state[n] == entrySent {
 			c.state[n] = entryAdded
 		}
-	case args[0] == "XACK":
-		switch id, a := args[3], c.acked[args[3]]; {
-		case r.Int == 1 && a.done:
+	case args[0] == "XACK", args[0] == "XACKDEL":
+		id, found := args[len(args)-1], r.Int == 1 || len(r.List) == 1 && r.List[0].Int == 1
+		switch a := c.acked[id]; {
+		case found && a.done:
 			c.w.Failf("types:T23: XACK has removed the entry %s twice", id)
-		case r.Int == 1:
+		case found:
 			c.acked[id] = acks{a.sent, true}
 			c.w.sometimes("entry: acknowledged")
 		case a.sent == 1:
@@ -99,10 +140,10 @@ func (c *consumer) replied(args []string, r nodetest.Reply) {
 	}
 }
 
-// receive notes entries that the client has received.
-func (c *consumer) receive(args []string, list []resp.Value, fresh bool) {
+// receive notes entries that the client has received. With reads set they are new, except for those that CLAIM shows with earlier deliveries.
+func (c *consumer) receive(args []string, list []resp.Value, reads bool) {
 	for _, e := range list {
-		id := string(e.List[0].Text)
+		id, fresh := string(e.List[0].Text), reads && (len(e.List) == 2 || e.List[3].Int == 0)
 		n, err := strconv.Atoi(string(e.List[1].List[1].Text))
 		if err != nil || fresh && c.state[n] == entryDelivered {
 			c.w.Failf("types:T23: %q returns the entry %s with the number %d as a new one, but a client has received it before", args, id, n)
@@ -114,7 +155,7 @@ func (c *consumer) receive(args []string, list []resp.Value, fresh bool) {
 		} else {
 			c.w.sometimes("entry: delivered again")
 		}
-		c.todo = append(c.todo, id)
+		c.todo = append(c.todo, received{id, n})
 	}
 }
 
@@ -162,7 +203,7 @@ func (c *consumers) check() {
 		found[n] = true
 	}
 	for n, state := range c.state {
-		if state != entrySent && !found[n] {
+		if state != entrySent && !found[n] && !c.deleted[n] {
 			c.w.Failf("types:T23: the entry with the number %d is not in the stream", n)
 		}
 	}

@@ -1,10 +1,14 @@
 package clustertest
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/cluster/node/nodetest"
 )
 
 // Each server has another stream-node-max-entries, and has the default again when it replays its log.
@@ -31,5 +35,99 @@ func TestScenarioReplicasTrimAStreamAsItsLeaderDoes(t *testing.T) {
 		w.until(restWithin, w.unrest)
 		require.Equal(t, ":20", w.talk(w.leaderOf(0)).do("XLEN", "s"))
 		w.compare()
+	})
+}
+
+// Each server has other settings for IDMP, and has the defaults again when it replays its log.
+func TestScenarioReplicasRememberMessagesAsTheirLeaderDoes(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		c := w.talk(w.leaderOf(0))
+		for _, s := range w.servers {
+			require.Equal(t, "+OK", w.talk(s).do("CONFIG", "SET", "stream-idmp-duration", "1", "stream-idmp-maxsize", "1"))
+		}
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "stream-idmp-duration", "5000", "stream-idmp-maxsize", "3"))
+		id := c.do("XADD", "s", "IDMP", "p", "first", "*", "f", "v")
+		c.do("XADD", "s", "IDMP", "p", "second", "*", "f", "v")
+		w.pass(2 * time.Second)
+		require.Equal(t, id, c.do("XADD", "s", "IDMP", "p", "first", "*", "f", "v"))
+		w.pass(time.Second)
+		w.compare()
+		for _, s := range w.servers {
+			s.crash(false)
+		}
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		require.Equal(t, id, w.talk(w.leaderOf(0)).do("XADD", "s", "IDMP", "p", "first", "*", "f", "v"))
+		w.pass(time.Second)
+		w.compare()
+	})
+}
+
+// Claims depend on the times of pending entries and on the order of released ones, and scripts can read the times of consumers.
+func TestScenarioASnapshotKeepsAllStateOfAStream(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 5, Segment: 64 << 10, Snapshot: 16 << 10}, func(t *testing.T, w *World) {
+		c := w.talk(w.leaderOf(0))
+		all := func(lines string) {
+			for line := range strings.SplitSeq(lines, ";") {
+				require.NotRegexp(t, "^-", c.do(strings.Fields(line)...), line)
+			}
+		}
+		for _, k := range []string{"plain", "extended"} {
+			all(strings.ReplaceAll("XADD # 1 f v; XADD # 2 f v; XADD # 3 f v; XGROUP CREATE # g 0; XGROUP CREATECONSUMER # g idle;"+
+				"XREADGROUP GROUP g c CLAIM 0 STREAMS # >", "#", k))
+		}
+		all("XNACK extended g FAIL IDS 2 3 1; XADD extended IDMPAUTO p * f v")
+		for i := range 300 { // until the log is cut
+			c.do("SET", "filler", strings.Repeat("x", 2000)+strconv.Itoa(i))
+		}
+		added := w.newServer()
+		added.start()
+		w.pass(5 * time.Second)
+		w.until(restWithin, w.unrest)
+		c = w.talk(w.leaderOf(0))
+		all("XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS extended >; XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS plain >; XADD extended IDMPAUTO p * f v")
+		w.pass(time.Second)
+		w.compare()
+		require.NotZero(t, added.member.Audit().Groups[1].View.Floor, "the new server has received no snapshot")
+	})
+}
+
+// Consumers use the commands of level 4 all the time, while the servers are upgraded one after the other and the level rises.
+func TestScenarioConsumersGoOnDuringAnUpgrade(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20,
+			Think: 100 * time.Millisecond, Patience: 5 * time.Second})
+		for _, s := range w.servers {
+			s.level = 3
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		c := w.talk(w.leaderOf(0))
+		require.Equal(t, "-ERR XADD with IDMP needs level 4, the cluster has 3", c.do("XADD", "s", "IDMP", "p", "m", "*", "f", "v"))
+		const library = "#!lua name=l\nserver.register_function('f', function() end)"
+		require.Contains(t, c.do("FUNCTION", "LOAD", library), "the name server in the library l needs level 4")
+
+		group := &consumers{w: w, acked: map[string]acks{}}
+		for i := range 5 {
+			name := "consumer" + strconv.Itoa(i)
+			w.newClient(name, &consumer{consumers: group, name: name, adds: i < 2})
+		}
+		for _, s := range w.servers {
+			w.pass(time.Second)
+			s.crash(false)
+			s.level = 4
+			s.start()
+			w.pass(2 * time.Second)
+		}
+		w.until(restWithin, func() string { return strings.TrimPrefix(w.talk(w.leader(0)).do("CLUSTER", "LEVEL", "4"), "+OK") })
+		w.pass(3 * time.Second)
+		w.peace()
+		group.check()
+		w.compare()
+		c = w.talk(w.leaderOf(0))
+		require.Regexp(t, `"iids-added" :[1-9]`, c.do("XINFO", "STREAM", entries))
+		require.Equal(t, `"l"`, c.do("FUNCTION", "LOAD", library))
 	})
 }
