@@ -339,7 +339,7 @@ func sameTimes(a, b resp.Value, depth int) bool {
 	}
 	for i := range a.List {
 		x, y := a.List[i], b.List[i]
-		idle := depth == 1 && i > 0 && x.Kind == resp.KindInt && (len(a.List) == 4 && i == 2 || string(a.List[i-1].Text) == "idle")
+		idle := depth == 1 && i > 0 && x.Kind == resp.KindInt && (len(a.List) == 4 && i == 2 || string(a.List[i-1].Text) == "idle" || string(a.List[i-1].Text) == "inactive")
 		if idle {
 			x.Int, y.Int = x.Int+1e12, y.Int+1e12
 		}

@@ -157,6 +157,9 @@ func runRestore(s *Space, c *Call) {
 		appendPayloadError(c, err)
 		return
 	}
+	if c.Marks&Legacy != 0 && Kind(v.flags&metaKind) == KindStream {
+		v.b = s.store(k).containers.withoutActiveTimes(v.b)
+	}
 	if deadline != 0 && deadline <= c.Now {
 		if v.flags&metaKind != 0 {
 			s.store(k).containers.discard(v.b)

@@ -30,7 +30,7 @@ var kinds = [...]kindRow{
 	KindSortedSet: {name: "zset", events: EventSortedSet, small: "listpack", large: "skiplist", shape: rdb.SortedSet, form: sortedSetForm,
 		each: eachOfSortedSet, add: addToSortedSet, grown: loadedSortedSetGrown},
 	KindStream: {name: "stream", events: EventStream, small: "stream", shape: rdb.Stream, form: streamForm, size: sizeOfStream, heavy: 16,
-		each: eachOfStream, add: addToStream},
+		each: eachOfStream, add: addToStream, grown: loadedStreamGrown},
 	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", shape: rdb.Hash, form: expiringHashForm,
 		size: sizeOfExpiringHash, each: eachOfExpiringHash, add: addToExpiringHash, grown: loadedExpiringHashGrown},
 }

@@ -83,8 +83,8 @@ type store struct {
 
 	valkeyDumps bool // see Space.SetValkeyDumps
 
-	streamNodes StreamNodes
-	spare       []byte // memory for the next value of BITOP or PFADD: see store.lend
+	streams StreamSettings
+	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend
 
 	hits, misses              uint64 // see Stats, also for the following
 	expired, evicted          uint64

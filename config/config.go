@@ -57,7 +57,9 @@ type Config struct {
 	SortedSetEntries, SortedSetValue int64
 	SketchBytes                      int64
 
-	StreamNodeEntries int64 // the most entries in a node of a stream; 0: only its bytes limit it
+	StreamNodeEntries  int64 // the most entries in a node of a stream; 0: only its bytes limit it
+	StreamIDMPDuration int64 // seconds for which a new stream remembers a message of XADD IDMP
+	StreamIDMPMaxSize  int64 // the most messages that it remembers for each producer
 
 	// Origins are in the order of their lines: the first one whose pattern fits a key counts.
 	Origins []Origin

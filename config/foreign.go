@@ -47,7 +47,7 @@ const (
 	replica-ignore-disk-write-errors=no replica-ignore-maxmemory,slave-ignore-maxmemory=yes replica-lazy-flush,slave-lazy-flush=no
 	replica-priority,slave-priority=100 replica-read-only,slave-read-only=yes replica-serve-stale-data,slave-serve-stale-data=yes
 	sanitize-dump-payload=clients shutdown-timeout=10
-	slot-migration-max-failover-repl-bytes=0 stream-idmp-duration=100 stream-idmp-maxsize=100 stream-node-max-bytes=4096b
+	slot-migration-max-failover-repl-bytes=0 stream-node-max-bytes=4096b
 	tls-auto-reload-interval=0 tls-session-cache-size=20480 tls-session-cache-timeout=300 tls-session-caching=yes
 	vset-force-single-threaded-execution=no`
 

@@ -159,8 +159,8 @@ func (d *Dump) stream() ([][]byte, error) {
 		}
 		all = append(all, rdb.Element{Text: bytes.Clone(e.Text), Value: bytes.Clone(e.Value)})
 	}
-	var enc rdb.Encoder
-	payload := enc.AppendContainerPayload(nil, rdb.TypeStream, len(all))
+	enc := rdb.Encoder{ActiveTimes: true}
+	payload := enc.AppendContainerPayload(nil, rdb.StreamType(all), len(all))
 	for i := range all {
 		payload = enc.AppendElement(payload, &all[i])
 	}

@@ -6,16 +6,13 @@ import (
 	"duva/cache"
 )
 
-// What a command of the source does, but its equivalent does not.
-const lacksProducerIDs = "ids of producers"
-
 // equivalent appends commands of this server that have the effect which a command had at the source. name is in lower case. Most
-// commands are their own equivalent. If a part of the effect is missing, lacks names it.
+// commands are their own equivalent.
 //
 // A source passes on only commands that have changed something, so their conditions were true there and are left out.
-func equivalent(name string, args [][]byte, to [][][]byte) (_ [][][]byte, lacks string) {
+func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 	if len(args) < 2 {
-		return append(to, args), ""
+		return append(to, args)
 	}
 	key := args[1]
 	switch name {
@@ -31,7 +28,7 @@ func equivalent(name string, args [][]byte, to [][][]byte) (_ [][][]byte, lacks 
 			for pair := range slices.Chunk(args[2:2+2*n], 2) {
 				to = append(to, append(command("SET", pair...), options...))
 			}
-			return to, ""
+			return to
 		}
 	case "hsetex":
 		if options, fields, ok := cutList(args[2:], "fields", 2); ok {
@@ -47,24 +44,11 @@ func equivalent(name string, args [][]byte, to [][][]byte) (_ [][][]byte, lacks 
 			args = append(command("HDEL", key), fields...)
 		}
 	case "pfcount", "script": // they fill caches
-		return to, ""
+		return to
 	case "xadd", "xtrim":
-		args, lacks = plainStreamOptions(args)
-	case "xdelex":
-		if options, ids, ok := cutList(args[2:], "ids", 1); ok && keepsReferences(options) {
-			args = append(command("XDEL", key), ids...)
-		}
-	case "xackdel": // it deletes only pending entries, so of several it is not known which
-		if options, ids, ok := cutList(args[min(3, len(args)):], "ids", 1); ok && keepsReferences(options) && len(ids) == 1 {
-			return append(to, command("XACK", key, args[2], ids[0]), command("XDEL", key, ids[0])), ""
-		}
+		return appendStreamChange(to, args)
 	}
-	return append(to, args), lacks
-}
-
-// changesFirstKey reports whether a command that this server lacks changes only the key in its first argument.
-func changesFirstKey(name string) bool {
-	return name == "xdelex" || name == "xackdel" || name == "xnack"
+	return append(to, args)
 }
 
 func command(name string, args ...[]byte) [][]byte { return append([][]byte{[]byte(name)}, args...) }
@@ -98,36 +82,4 @@ func cutList(args [][]byte, word string, width int64) (options, list [][]byte, o
 	}
 	n, _ := cache.ParseInt(args[at+1])
 	return args[:at], args[at+2:], n*width == int64(len(args)-at-2)
-}
-
-// keepsReferences reports whether the options of a command that deletes entries of a stream leave the groups unchanged.
-func keepsReferences(options [][]byte) bool {
-	return len(options) == 0 || len(options) == 1 && cache.Is(options[0], "keepref")
-}
-
-// plainStreamOptions removes KEEPREF, which is the default, and the ids of producers from XADD or XTRIM.
-func plainStreamOptions(args [][]byte) (_ [][]byte, lacks string) {
-	for i := 2; i < len(args); {
-		drop := 0
-		switch arg := args[i]; {
-		case cache.Is(arg, "keepref"):
-			drop = 1
-		case cache.Is(arg, "idmpauto"):
-			drop, lacks = 2, lacksProducerIDs
-		case cache.Is(arg, "idmp"):
-			drop, lacks = 3, lacksProducerIDs
-		case cache.Is(arg, "nomkstream"):
-			i++
-		case isAny(arg, "maxlen", "minid", "limit"):
-			if i += 2; i <= len(args) && isAny(args[i-1], "=", "~") {
-				i++
-			}
-		default: // the id of the new entry
-			return args, lacks
-		}
-		if drop > 0 {
-			args = slices.Concat(args[:i], args[min(i+drop, len(args)):])
-		}
-	}
-	return args, lacks
 }

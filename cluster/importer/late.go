@@ -40,7 +40,7 @@ type place struct {
 func (p *Plan) Ended(db int, command []byte, r Result) error {
 	p.args, _, _ = resp.CutCommand(p.args[:0], command)
 	args, cmd := p.args, p.table.Find(p.args)
-	if cmd == nil || cmd.Flags&cache.Write == 0 {
+	if cmd == nil || cmd.Flags&cache.Write == 0 || harmless(r.Fault) {
 		return nil
 	}
 	keys := p.places(db, cmd, args)

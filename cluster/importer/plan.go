@@ -81,10 +81,7 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 		p.db = db
 		return to, nil // only a command that uses the database may fail
 	}
-	var lacks string
-	if p.same, lacks = equivalent(name, args, p.same[:0]); lacks != "" {
-		p.Leave(lacks)
-	}
+	p.same = equivalent(name, args, p.same[:0])
 	for _, args := range p.same {
 		var err error
 		if to, err = p.route(name, args, to); err != nil {
@@ -98,8 +95,6 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	cmd := p.table.Find(args)
 	switch {
-	case cmd == nil && changesFirstKey(name) && len(args) > 1:
-		return to, cmp.Or(p.target.allows(p.db), p.setAside(p.db, args[1:2]))
 	case cmd == nil, !cmd.AllowsArity(len(args)), !follows(cmd):
 		p.Leave(name)
 		return to, nil

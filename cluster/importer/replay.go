@@ -164,16 +164,13 @@ func (r *Replay) run(db int, args [][]byte) error {
 	if err := (Target{Layout: r.space.Layout()}).allows(db); err != nil {
 		return err
 	}
-	var lacks string
-	if r.same, lacks = equivalent(name, args, r.same[:0]); lacks != "" {
-		return errNoEquivalent(args, "it does not support "+lacks)
-	}
+	r.same = equivalent(name, args, r.same[:0])
 	for _, same := range r.same {
 		cmd := r.table.Find(same)
 		if cmd == nil || !cmd.AllowsArity(len(same)) || !follows(cmd) {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
-		if fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err(); fault != "" {
+		if fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err(); fault != "" && !harmless(fault) {
 			return errNoEquivalent(args, fault)
 		}
 	}

@@ -25,7 +25,8 @@ import (
 var recentServers = map[string]string{
 	"REDIS8": "SET c:# 1, SET c:# 2 IFEQ 1, SET c:# 3 IFNE 1 KEEPTTL, DELEX c:# IFEQ 3, MSETEX 2 x:# 1 y:# 2 NX EX 1000, INCREX n BYINT 2 EX 1000, " +
 		"HSETEX h FNX FIELDS 2 a# 1 b# 2, HINCRBYFLOAT h a# 1.5, HGETDEL h FIELDS 1 b#, XADD s KEEPREF MAXLEN 20 #-1 a 1, XADD s #-2 a 1, XADD s #-3 a 1, " +
-		"XREADGROUP GROUP g c STREAMS s >, XACKDEL s g IDS 1 #-1, XDELEX s IDS 1 #-2",
+		"XREADGROUP GROUP g c STREAMS s >, XACKDEL s g IDS 1 #-1, XDELEX s IDS 1 #-2, XNACK s g SILENT IDS 1 #-3, " +
+		"XADD named IDMP p m# * a 1, XADD named IDMP p m# * a 1, XADD named ACKED IDMPAUTO q MAXLEN ~ 9 * a #, XCFGSET named IDMP-DURATION 5000",
 	"VALKEY9": "SET c:# 1, SET c:# 2 IFEQ 1, DELIFEQ c:# 2, MSETEX 2 x:# 1 y:# 2 NX EX 1000, " +
 		"HSETEX h FNX FIELDS 2 a# 1 b# 2, HINCRBYFLOAT h a# 1.5, HGETDEL h FIELDS 1 b#, XADD s MAXLEN 20 #-1 a 1, XREADGROUP GROUP g c STREAMS s >",
 }
@@ -63,6 +64,18 @@ func (s recentServer) write(round int) {
 	}
 }
 
+// knowsMessages checks that a node recognises the messages that Redis has received from producers in a round.
+func (s recentServer) knowsMessages(n *testNode, round int) {
+	if !strings.Contains(s.own, "IDMP") {
+		return
+	}
+	for _, line := range []string{"XADD named IDMP p m# * a 1", "XADD named IDMPAUTO q * a #"} {
+		id := n.ask(strings.Fields(strings.ReplaceAll(line, "#", strconv.Itoa(round)))...)
+		assert.Contains(s.t, s.do("XREVRANGE", "named", "+", "-", "COUNT", "2"), id, line)
+		assert.Equal(s.t, s.do("XLEN", "named"), n.ask("XLEN", "named"), line)
+	}
+}
+
 func TestImportUnderWritesEndsWithEqualKeys(t *testing.T) {
 	onRecentServers(t, func(t *testing.T, s recentServer) {
 		n := startNode(t, "tcp", "--enable-debug-command", "yes")
@@ -72,10 +85,11 @@ func TestImportUnderWritesEndsWithEqualKeys(t *testing.T) {
 		}
 		n.importing("state:following")
 		s.write(52)
-		s.do("XDELEX", "s", "DELREF", "IDS", "1", "52-3") // these two have no equivalent, and only Redis has them
+		s.do("XDELEX", "s", "DELREF", "IDS", "1", "52-3") // only Redis has these two
 		s.do("BITOP", "ONE", "one", "bits", "inverted")
 		require.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "copied_at_the_end")
 		n.equals(s.testClient)
+		s.knowsMessages(n, 52)
 		for _, line := range []string{"PEXPIRETIME x:52", "XPENDING s g"} {
 			assert.Equal(t, s.do(strings.Fields(line)...), n.ask(strings.Fields(line)...), line)
 		}
@@ -128,6 +142,7 @@ func TestAppendOnlyFilesOfRecentServersGiveEqualKeys(t *testing.T) {
 			_, err = n.server.restore(t.Context(), dump, false)
 			require.NoError(t, err)
 			n.equals(s.testClient)
+			s.knowsMessages(n, 2)
 			if preamble == "yes" { // otherwise Redis itself loses the pending entries that were deleted
 				assert.Equal(t, s.do("XPENDING", "s", "g"), n.ask("XPENDING", "s", "g"))
 			}

@@ -358,9 +358,11 @@ func (a *executor) ran(r *request) {
 }
 
 // read runs a batch that changes nothing: its writes, if it has any, fail.
-func (a *executor) read(s *replicated, r *request) {
+func (a *executor) read(s *replicated, r *request) { a.readAt(s, r, max(a.node.now(), s.clock)) }
+
+// readAt is read at a given time.
+func (a *executor) readAt(s *replicated, r *request, now cache.Millis) {
 	began := a.node.sys.Elapsed()
-	now := max(a.node.now(), s.clock)
 	b, first := r.batch, r.batch.First
 	for c := b.First; c != nil; c = c.Next {
 		c.Now = now
@@ -537,7 +539,7 @@ func (a *executor) slice(s *replicated, next func(*replicated)) (ended bool) {
 			s.index, p.entries = e.Index, p.entries[1:]
 			continue
 		}
-		a.space.SetStreamNodes(streamNodesOf(e.Data))
+		a.space.SetStreamSettings(streamSettingsIn(e.Data))
 		if !p.opened {
 			p.open(e.Data)
 			p.parts = s.applied(p.time, p.seed)

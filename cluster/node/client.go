@@ -396,7 +396,7 @@ func (w *work) together() {
 		b.Reply.Truncate(call.From)
 		call.To, call.Empty = call.From, false
 		if w.wide {
-			w.client.block(call, w.node.waitingClients())
+			w.client.block(w.node.all, call, w.node.waitingClients())
 		} else {
 			b.First, b.Ran, w.wide = call, 0, true
 		}

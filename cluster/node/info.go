@@ -155,6 +155,7 @@ func infoStats(a *nodeActor, w *facts) {
 	w.add("expire_cycle_cpu_milliseconds", (w.shards.swept - base.swept).Milliseconds())
 	w.add("evicted_keys", w.stats.Evicted)
 	w.add("evicted_clients", a.evictedClients-base.evictedClients)
+	w.add("evicted_scripts", a.node.shared.Scripts.Evicted())
 	w.add("keyspace_hits", w.stats.Hits)
 	w.add("keyspace_misses", w.stats.Misses)
 	w.add("pubsub_channels", len(a.channels.of[exactChannel].list))

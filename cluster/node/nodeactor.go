@@ -153,6 +153,8 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		m.wait.ended(m)
 	case waitedInVain:
 		m.w.whileStill(m.w.giveUp)
+	case claimDue:
+		m.w.whileStill(m.w.claimAgain)
 	case waitedLong:
 		a.node.endWaits()
 	case lateReply:

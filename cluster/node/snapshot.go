@@ -138,6 +138,7 @@ func (n *Node) prepareSnapshot(s *snapshot) {
 func (a *shardActor) begin(s *snapshot) *cache.Cut {
 	switch {
 	case !s.backup:
+		s.enc.ActiveTimes = true
 		s.backlogs = a.node.replicated[s.shard].backlogs.images()
 	default:
 		s.buf = rdb.AppendAux(s.buf, "duva-shard", strconv.Itoa(s.shard))

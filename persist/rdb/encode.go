@@ -14,6 +14,10 @@ type Encoder struct {
 	Compress bool // compress strings of more than 20 bytes if that saves space, as rdbcompression requires
 	Valkey   bool // write TypeExpiringHash in the form of Valkey, for a file of VersionValkey
 
+	// ActiveTimes keeps the time at which each consumer of a TypeStream has last got an entry. Redis 7.0 cannot load such a stream, and the version
+	// does not show it, so this is for files and payloads that only this server reads.
+	ActiveTimes bool
+
 	lzf  *compressor
 	open unfinished
 }

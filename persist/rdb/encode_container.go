@@ -53,6 +53,7 @@ func (e *Encoder) begin(dst []byte, u unfinished) []byte {
 	case TypeExpiringHash:
 		dst = e.beginExpiring(dst, u.count)
 	case TypeStream, TypeStreamExtended:
+		u.stream.typ = e.written(u.typ)
 	default:
 		panic(fmt.Sprintf("rdb: an Encoder does not write %v", u.typ))
 	}

@@ -34,7 +34,7 @@ func recentItems(t *testing.T, name string) (map[string]string, error) {
 				return nil, err
 			}
 			for _, el := range all {
-				if e.Type == TypeStream {
+				if e.Type.Shape() == Stream {
 					text += fmt.Sprint(el.Text[0])
 				} else if el.Deadline != 0 {
 					text += fmt.Sprintf("%s=%s@%d,", el.Text, el.Value, el.Deadline)
