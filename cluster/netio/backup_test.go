@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/node"
 	"duva/persist/rdb"
 )
 
