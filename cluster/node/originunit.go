@@ -236,9 +236,6 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		if !ok {
 			fault = "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
 		}
-		if o.actor.fetches.Lasting(call) {
-			fault = cache.Lasting.Fault(call)
-		}
 		fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
 		for _, k := range changed {
 			if at, known := u.places[string(k.Bytes)]; known {
