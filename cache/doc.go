@@ -78,6 +78,12 @@
 // Other commands that read or remove many elements run in slices, such as SUNION, LREM, DUMP, and SPOP with a large count. So do
 // commands that name thousands of elements, such as SADD: see [Job].
 //
+// # Deadlines of fields
+//
+// The first deadline of a field converts its hash to another kind, so other hashes pay nothing. Reads hide expired fields by the time of
+// their call, and a hash without living fields does not exist. [Space.Due] names hashes with expired fields like expired keys. See
+// expiringhash.go.
+//
 // # Bitmaps and HyperLogLogs
 //
 // Both are strings. Bitmap commands work on 8 bytes at once, and run in slices if a string has several megabytes. Package hyperloglog
