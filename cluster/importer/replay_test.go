@@ -70,7 +70,6 @@ func TestAnIncompleteEndIsLeftOut(t *testing.T) {
 func TestACommandWithoutAnEquivalentIsRefused(t *testing.T) {
 	for lines, want := range map[string]string{
 		"JSON.SET doc $ 1":           `offset 27: this server cannot run ["JSON.SET" "doc"]`,
-		"HPEXPIREAT h 7 FIELDS 1 f":  `["HPEXPIREAT" "h"] (it does not support deadlines of fields)`,
 		"MULTI; LPUSH a x; EXEC":     `["LPUSH" "a"] (WRONGTYPE`,
 		"EVAL return 0":              "BGREWRITEAOF",
 		"SELECT 16; SET a 1":         "--databases 17",

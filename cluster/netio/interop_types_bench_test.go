@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// BenchmarkTypes compares commands for streams, bitmaps and HyperLogLogs with redis-server, in pipelines of 16 from 50 clients. The metrics are
+// BenchmarkTypes compares commands for streams, bitmaps, HyperLogLogs and deadlines of fields with redis-server, in pipelines of 16 from 50 clients. The metrics are
 // ratios: below 1, this program needs less.
 //
 //	go test -tags interop ./cluster/netio -run - -bench Types -benchtime 1x
@@ -20,6 +20,11 @@ func BenchmarkTypes(b *testing.B) {
 		p.pipeline(entries, func(i int) string { return request("XADD", "backlog", "*", "field", "0123456789") })
 		for _, line := range []string{"XGROUP CREATE backlog g 0 MKSTREAM", "XGROUP CREATE queue g 0 MKSTREAM", "SETRANGE large 1048575 x", "SETRANGE a 999 x", "SETRANGE b 999 y"} {
 			p.do(strings.Fields(line)...)
+		}
+		for key, n := range map[string]int{"few": 10, "many": 50_000} {
+			p.pipeline(n, func(i int) string {
+				return request("HSETEX", key, "PX", strconv.Itoa(9e6+i), "FIELDS", "1", strconv.Itoa(i), "01234567890123456789")
+			})
 		}
 		for key, n := range map[string]int{"sparse": 400, "dense": 20_000} {
 			p.pipeline(n, func(i int) string { return request("PFADD", key, strconv.Itoa(i)) })
@@ -45,6 +50,14 @@ func BenchmarkTypes(b *testing.B) {
 		{"PFADD sparse #", 400, 0},
 		{"PFADD dense #", 20_000, 0},
 		{"PFCOUNT sparse", 1, 0},
+		{"HSETEX few EX 9000 FIELDS 1 # 01234567890123456789", 10, 0},
+		{"HSETEX many EX 9000 FIELDS 1 # 01234567890123456789", 50_000, 0},
+		{"HEXPIRE few 9000 FIELDS 1 #", 10, 0},
+		{"HEXPIRE many 9000 FIELDS 1 #", 50_000, 0},
+		{"HGETEX many EX 9000 FIELDS 1 #", 50_000, 0},
+		{"HTTL many FIELDS 1 #", 50_000, 0},
+		{"HGET many #", 50_000, 0},
+		{"HSETEX many EX 9000 FIELDS 1 new# 1; HGETDEL many FIELDS 1 new#", 50_000, 0},
 	} {
 		b.Run(bb.line, func(b *testing.B) {
 			input := ""
