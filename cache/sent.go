@@ -44,8 +44,15 @@ func (s *Space) completeWhole(c *Call) {
 
 // send passes the new values of a call to their origin. The result is Unknown if they have none.
 func (s *Space) send(c *Call) (next Absence, fault string) {
-	if !c.Cmd.demand.writes || c.Verdict == Unjudged && s.Judge(c) > Accepted {
+	if !c.Cmd.demand.writes {
 		return Unknown, ""
+	}
+	if c.Verdict == Unjudged {
+		if v := s.Judge(c); v == Lasting { // Run would not judge a call that needs no memory
+			return Failed, v.Fault(c)
+		} else if v > Accepted {
+			return Unknown, ""
+		}
 	}
 	return s.store(&c.Keys[0]).origins.Store(s, c, false)
 }
