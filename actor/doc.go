@@ -72,6 +72,12 @@
 //
 // Package sim panics on a forbidden call. The real runtime does not notice it.
 //
+// # Batches
+//
+// A goroutine that has input for many actors at once may open a batch (System.BeginBatch). Actors then postpone work that is cheaper for
+// all inputs together (System.Postpone), and that goroutine runs it at the end, stage by stage. A batch owns no token while it waits. If its
+// goroutine stalls, the next timer runs the work.
+//
 // # The run token
 //
 // The state of a mailbox is a single word: idle, running, or running with a list of messages (see mailbox in the

@@ -119,6 +119,9 @@
 // Leases are off by default, because Go's monotonic clock stops while a computer is suspended. A read without a lease
 // needs one round of heartbeats, which all waiting reads share.
 //
+// A leader may serve only a majority at once: see Options.Lag. It withholds the entries itself, instead of letting the network layer delay
+// messages, because many entries in one message cost the other followers one Step and one Save.
+//
 // Three common features are left out. Joint consensus: changes of one member at a time are enough to reach every
 // placement, and joint consensus would add a second majority to every rule. Flow control by rates: two unanswered
 // messages per peer, while further entries collect for the next one, adapt by themselves. Sleeping groups: they need

@@ -18,28 +18,31 @@
 // information is essential: the poller is edge-triggered, and a client may send and close before a single edge.
 //
 // The kernel does not report a reset in this way, but a successful write proves that there was none. So the extra read
-// is needed only if the input got no reply, and on Unix sockets. TLS and other systems use the plain net.Conn. While at most
-// two clients are connected, the callback polls for some tens of microseconds before it waits, because a wake-up would
-// then cost more than the rest of the request.
+// is needed only if the input got no reply, and on Unix sockets. TLS and other systems use the plain net.Conn.
 //
 // # Loops
 //
-// With one command at a time, most of the work is to wake up, read and write. So if there are three or more connections, loops serve
-// those with plain TCP. A loop reads from all clients that are ready, runs their commands in shared rounds (node.Sharing), and writes
-// the replies. That takes a fifth to a half less processor time for each request than goroutines do. An idle client in a loop needs no goroutine.
+// With one command at a time, most of the work is to wake up, read and write. So loops serve the clients of TCP, with or without TLS (see
+// carrier). A loop reads from all clients that are ready, runs their commands in shared rounds (node.Sharing), and writes the replies. That takes
+// a fifth to a half less processor time for each request than goroutines do. An idle client in a loop needs no goroutine.
 //
 //	goroutine --- waits for input, and is not special ---> loop
 //	          <-- subscribes, waits for a value, does not take its replies, runs a long command ---
 //
 // A client that has left its loop returns after 64 reads without such a need. A loop never blocks, and lets other
-// goroutines run once a millisecond. While it is busy it does not sleep between two requests, but pauses for 50 us. Package turn
-// makes these decisions.
+// goroutines run once a millisecond. While it is busy it does not sleep between two requests, but pauses for 50 us. For a single
+// busy client it waits in the kernel, without the Go scheduler. Package turn makes these decisions.
 //
 // There is a loop for each processor, but new clients enter the first one that has little to do. Two loops with 25 clients each took
 // 17 to 50 % more processor time than one with 50, because they sleep and wake up more often. A loop that is busy for 90 % of the time
 // passes clients to one that is idle for at least half of it.
 //
-// TLS connections, Unix sockets and nodes with a log use no loops.
+// With a log, a socket write or a flush costs as much as many commands. So each turn of a loop is a batch (actor.System.BeginBatch), all clients
+// enter the first loop until it is full, and that loop also reads the entries and answers of other nodes (see guest):
+//
+//	read clients and peers --> close one entry for each shard --> step the replicas, apply --> write the log --> write once to each peer --> reply
+//
+// Scripts and slow commands for the node would keep that loop from the other nodes, so their clients leave it. Unix sockets use no loops.
 //
 // # TLS
 //
