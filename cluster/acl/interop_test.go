@@ -56,8 +56,11 @@ func TestRightsAgreeWithRedis(t *testing.T) {
 			for len(args) < least || cmd.Arity < 0 && r.IntN(3) > 0 {
 				args = append(args, words[r.IntN(len(words))])
 			}
-			asked = append(asked, args)
 			argv := split(strings.Join(args, " "))
+			if _, valid := cmd.CountKeys(argv); !valid && cmd.Name == "msetex" {
+				continue // it fails on both servers, but Redis checks some of its keys first
+			}
+			asked = append(asked, args)
 			got = append(got, users.Get("u").Check(cmd, argv).Explain(cmd, argv))
 			questions = append(questions, append([]string{"ACL", "DRYRUN", "u"}, args...))
 		}
