@@ -95,7 +95,7 @@ func runBitOp(s *Space, c *Call) {
 	if !inCell(len(to.Bytes), length) {
 		old = s.unshared(c, to)
 	}
-	s.put(c, c.DB, to, value{b: result, flags: metaRaw, own: true}, 0)
+	s.overwrite(c, to, value{b: result, flags: metaRaw, own: true}, 0)
 	st.reuse(old)
 	s.event(c, to, EventString, "set")
 	c.Reply.Int(int64(length))

@@ -35,7 +35,7 @@ func startOracles(t *testing.T) oracles { return oracles{startRedis(t), startVal
 // of returns Valkey for a command that Redis lacks, or that has an option which Redis lacks.
 func (o oracles) of(c *Command) *redisServer {
 	switch c.Name {
-	case "delifeq", "bitcount", "geosearch", "geosearchstore":
+	case "delifeq", "zscan", "bitcount", "geosearch", "geosearchstore":
 		return o.valkey
 	}
 	return o.redis

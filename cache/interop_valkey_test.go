@@ -37,7 +37,7 @@ func TestRepliesAgreeWithValkey(t *testing.T) {
 		case 4:
 			args = append([]string{"GEOSEARCHSTORE", key(), "places"}, r.polygon()...)
 		case 5:
-			args = []string{"ZRANGE", key(), "0", "-1", "WITHSCORES"}
+			args = [][]string{{"ZRANGE", key(), "0", "-1", "WITHSCORES"}, {"ZSCAN", key(), "0", "NOSCORES", "MATCH", "*7", "COUNT", "1000"}}[r.IntN(2)]
 		default:
 			args = append(append([]string{"GEOSEARCH", "places"}, r.polygon()...), "WITHDIST", "WITHHASH", []string{"ASC", "DESC"}[r.IntN(2)])
 		}

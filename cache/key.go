@@ -56,19 +56,21 @@ func runRename(s *Space, c *Call) {
 		c.Reply.Error(errNoKey)
 		return
 	}
+	old := s.occupant(c, c.DB, &c.Keys[1])
 	if s.move(c, &c.Keys[0], &c.Keys[1], c.DB) {
-		s.renamed(c)
+		s.renamed(c, old)
 		c.Reply.OK()
 	} else {
 		c.Reply.Error(errCrowded)
 	}
 }
 
-// renamed notes the events of a RENAME.
-func (s *Space) renamed(c *Call) {
+// renamed notes the events of a RENAME. old is the occupant of the new name.
+func (s *Space) renamed(c *Call, old string) {
 	if from, to := &c.Keys[0], &c.Keys[1]; !bytes.Equal(from.Bytes, to.Bytes) {
 		s.event(c, from, EventGeneric, "rename_from")
 		s.event(c, to, EventGeneric, "rename_to")
+		s.overwrote(c, c.DB, to, old)
 	}
 }
 
@@ -82,7 +84,7 @@ func runRenameNX(s *Space, c *Call) {
 		return
 	}
 	if s.move(c, &c.Keys[0], &c.Keys[1], c.DB) {
-		s.renamed(c)
+		s.renamed(c, "")
 		c.Reply.Int(1)
 	} else {
 		c.Reply.Error(errCrowded)
@@ -119,8 +121,10 @@ func runCopy(s *Space, c *Call) {
 		c.Reply.Int(0)
 		return
 	}
+	old := s.occupant(c, db, to)
 	if s.copyItem(c, from, to, db) {
 		s.eventIn(c, db, to, EventGeneric, "copy_to")
+		s.overwrote(c, db, to, old)
 		c.Reply.Int(1)
 	} else {
 		c.Reply.Error(errCrowded)

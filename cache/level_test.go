@@ -59,6 +59,7 @@ func TestCallsOfLevel4AreRefusedBelowItAndKeepTheirLegacyReplies(t *testing.T) {
 		{"BITCOUNT k 1", "BITCOUNT with a start but no end", syntax},
 		{"ZRANK z a WITHSCORE", "ZRANK with WITHSCORE", arity},
 		{"ZREVRANK z a WITHSCORE", "ZREVRANK with WITHSCORE", arity},
+		{"ZSCAN z 0 COUNT 5 NOSCORES", "ZSCAN with NOSCORES", syntax},
 		{"ZUNION 1 z AGGREGATE COUNT", "ZUNION with AGGREGATE COUNT", syntax},
 		{"ZINTERSTORE d 1 z WEIGHTS 2 AGGREGATE COUNT", "ZINTERSTORE with AGGREGATE COUNT", syntax},
 		{"GEOSEARCHSTORE d z BYPOLYGON 3 0 0 4 0 0 4", "GEOSEARCHSTORE with BYPOLYGON", syntax},

@@ -409,10 +409,14 @@ func runZScan(s *Space, c *Call) {
 	var text [32]byte
 	visit := func(member []byte, score float64) {
 		e.work += findWork // the index leads to a leaf, which is searched
-		if e.matches(member) {
-			c.Reply.Bulk(member)
+		if !e.matches(member) {
+			return
+		}
+		c.Reply.Bulk(member)
+		e.found++
+		if !e.namesOnly {
 			c.Reply.Bulk(resp.AppendDouble(text[:0], score))
-			e.found += 2
+			e.found++
 		}
 	}
 	e.run(s, c, func(cursor uint64, n int) uint64 { return z.Scan(cursor, n, visit) })

@@ -81,7 +81,7 @@ var sortedSetCommands = []Command{
 	{Name: "zrevrank", Syntax: "key member [WITHSCORE]", OptionLevel: wordsOfLevel4(3, "withscore"), LegacyArity: 3,
 		Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runZRevRank,
 		Group: "sorted-set", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Returns the rank of a member, which is 0 for the highest score"},
-	{Name: "zscan", Syntax: "key cursor [MATCH pattern] [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runZScan,
+	{Name: "zscan", Syntax: "key cursor [MATCH pattern] [COUNT count] [NOSCORES]", OptionLevel: elementScanLevel, Flags: ReadOnly, KeyAccess: "RO access", Run: runZScan,
 		Group: "sorted-set", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the members of a sorted set and their scores",
 		Tips: "nondeterministic_output"},
 	{Name: "zscore", Syntax: "key member", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runZScore,

@@ -9,7 +9,7 @@ import (
 // set stores a string under a key. A string that looks like an integer is stored as a number. v is copied unless it
 // has resp.OwnedBytes or more; then set keeps it.
 func (s *Space) set(c *Call, k *Key, v []byte, deadline Millis) {
-	s.put(c, c.DB, k, s.store(k).text(v), deadline)
+	s.overwrite(c, k, s.store(k).text(v), deadline)
 }
 
 // text converts a string to a value: see Space.set.
