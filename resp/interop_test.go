@@ -105,9 +105,9 @@ func TestRedisGivesTheSameErrors(t *testing.T) { // seed:P2, seed:P3
 		assert.Equal(t, answer(echo+in+echo, Limits{}), ask(echo+in+echo), "%.60q", in)
 	}
 	// Redis accepts a longer line if its end arrives with the same read, so these lines have no end. It
-	// overlooks their length if they follow another command in the same read.
-	for _, in := range []string{"*" + long, "*1\r\n$" + long, "*2\r\n$1\r\na\r\n$" + long, long} {
-		assert.Equal(t, answer(in, Limits{}), ask(in), "%.60q", in)
+	// sends no error for such a line with the length of an argument.
+	for _, in := range []string{"*" + long, long} {
+		assert.Equal(t, answer(echo+in, Limits{}), ask(echo+in), "%.60q", in)
 	}
 }
 

@@ -202,7 +202,7 @@ func TestRedisReadsTheOldEncodingsAsWeDo(t *testing.T) {
 	for _, tt := range handmades() {
 		p := payload(string([]byte{byte(tt.typ)})+tt.value, Version)
 		refused := r.do("RESTORE", "k", "0", string(p), "REPLACE").Err()
-		if tt.typ == 20 || tt.want == "" || strings.Contains(tt.want, "NaN") && tt.typ != 12 || strings.Contains(tt.want, "twice") {
+		if tt.want == "" || strings.Contains(tt.want, "NaN") && tt.typ != 12 || strings.Contains(tt.want, "twice") {
 			assert.Equal(t, "ERR Bad data format", refused, tt.name)
 		} else if assert.Empty(t, refused, tt.name) {
 			assert.Equal(t, tt.want, r.contents("k"), tt.name)
