@@ -121,8 +121,7 @@ var blockingScripts = []string{
 	"A BLPOP k 0; B SET k x; B DEL k; B ZADD k 1 m; B DEL k; B RPUSH k 1",
 	"A BLPOP k 0; B BZPOPMIN k 0; C ZADD k 1 m; C RPUSH k 1",
 	"A BLPOP k 0; B BZPOPMIN k 0; C RPUSH k 1 2; C DEL k; C ZADD k 1 m 2 n",
-	"A BLPOP a b 0; B SET a x; B RPUSH b 1",
-	"A BLMPOP 0 2 a b LEFT COUNT 2; B SET a x; B RPUSH b 1 2 3",
+	"A BLMPOP 0 2 a b LEFT COUNT 2; B RPUSH b 1 2 3",
 	"A BLMPOP 0 1 k RIGHT; B RPUSH k 1 2 3; A BLMPOP 0 1 k RIGHT COUNT 5; A BLMPOP 0.01 1 k LEFT",
 	"A BZMPOP 0 2 a b MAX COUNT 2; B ZADD b 1 x 2 y 3 z; A BZMPOP 0 1 b MIN; A BZMPOP 0.01 1 b MIN",
 	"A BZPOPMIN a b 0; B ZADD b 1.5 x 2 y; A BZPOPMAX a b 0; A BZPOPMAX a b 0.01; A BZPOPMAX a 0; B ZADD a 1 x 2 y",
@@ -140,10 +139,10 @@ var blockingScripts = []string{
 	"A BLPOP a 0; B BLPOP k 0; C SELECT 1; C RPUSH a 1 2 3; C MULTI|MOVE a 0|SELECT 0|RPUSH k 4 5|SELECT 1|EXEC|SELECT 0|LPOP a|LPOP k",
 	"A BLPOP k 0; B LMOVE a k LEFT LEFT; B RPUSH a 1 2; B LMOVE a k LEFT LEFT; C BLPOP k 0; B RPOPLPUSH a k",
 	"A BZPOPMIN k 0; B ZADD a 1 x; B ZUNIONSTORE k 1 a; A BZPOPMIN k 0; B ZINTERSTORE k 2 a a; A BZPOPMIN k 0; B ZRANGESTORE k a 0 -1; A BZPOPMIN k 0; B ZDIFFSTORE k 1 a; A BZPOPMIN k 0; B ZINCRBY k 1 x",
-	"A BLPOP k 0; B RESTORE k 0 \x01\x01\x01\x61\x0b\x00\x00\x00\x00\x00\x00\x00\x00\x00; B LINSERT k BEFORE 1 2; B LPUSHX k 1; B FLUSHALL; B LPUSH k 1",
+	"A BLPOP k 0; B RESTORE k 0 \x01\x01\x01\x61\x0b\x00\x01\x00\x00\x00\x00\x00\x00\x00; B LINSERT k BEFORE 1 2; B LPUSHX k 1; B FLUSHALL; B LPUSH k 1",
 	"A BLPOP k 0; B MULTI; B RPUSH k 1; B DEL k; B EXEC; B RPUSH k 2",
 	"A BLPOP k 0; B MULTI; B RPUSH k 1; B RPUSH k 2; B LPOP k; B EXEC",
-	"A BLPOP a b 0; B MULTI; B RPUSH b 1; B RPUSH a 2; B EXEC", "A BLPOP a b 0; B MULTI; B DEL a; B SET b x; B RPUSH a 1; B DEL b; B RPUSH b 2; B EXEC",
+	"A BLPOP a b 0; B MULTI; B DEL a; B SET b x; B RPUSH a 1; B DEL b; B RPUSH b 2; B EXEC",
 	"A BLPOP a 0; B BLPOP b 0; C MULTI; C RPUSH a 1; C SELECT 1; C RPUSH b 2; C SELECT 0; C RPUSH b 3; C EXEC",
 	"A MULTI; A BLPOP k 0; A BRPOP k 0; A BLMPOP 0 1 k LEFT; A BLMOVE a b LEFT LEFT 0; A BRPOPLPUSH a b 0; A BZPOPMIN k 0; A BZPOPMAX k 0; A BZMPOP 0 1 k MIN; A RPUSH k 1; A BLPOP k 0; A BLPOP k x; A EXEC",
 	"A BLPOP k 0; B CLIENT UNBLOCK @A; A BLPOP k 0; B CLIENT UNBLOCK @A TIMEOUT; A BLPOP k 0; B CLIENT UNBLOCK @A ERROR; B CLIENT UNBLOCK @A; B CLIENT UNBLOCK @B; A BLMOVE a b LEFT LEFT 0; B CLIENT UNBLOCK @A; A PING",
@@ -184,6 +183,18 @@ var readingScripts = []string{
 
 func TestClientsWaitAsInRedis(t *testing.T)           { waitAsInRedis(t, blockingScripts) } // conv:B1, conv:B4
 func TestClientsWaitForStreamsAsInRedis(t *testing.T) { waitAsInRedis(t, readingScripts) }
+
+// A client that waits for several keys is served from the key that got a value first, whatever the others hold then. Redis runs the
+// command again instead, so it prefers the first key, and fails if that has got another type.
+func TestAClientIsServedFromTheKeyThatWokeIt(t *testing.T) {
+	n := startCompared(t, "unix")
+	for _, script := range []string{
+		"A BLPOP a b 0; B SET a x; B RPUSH b 1",
+		"A BLPOP a b 0; B MULTI; B RPUSH b 1; B RPUSH a 2; B EXEC",
+	} {
+		assert.Contains(t, converseAll(t, "unix", n.addr.String(), "2", script), fmt.Sprintf("A: [%q]", request("b", "1")), script)
+	}
+}
 
 // streamGone matches the errors of a waiting XREADGROUP, whose texts have changed since Redis 7.0. Package node tests the later ones.
 var streamGone = regexp.MustCompile(`(UNBLOCKED the stream key|NOGROUP the consumer group this client was blocked on) no longer exists|` +

@@ -102,6 +102,8 @@ func (g *generator) command() []string {
 		if i := g.IntN(len(args)); i > 0 {
 			args[i] = g.hostile()
 			switch args[0] {
+			case "SCAN": // Duva takes no text for the cursor 0, as Redis 7.0 does
+				args[i] = "x" + args[i]
 			case "CONFIG", "COMMAND": // not "*", for Redis has more of both; memory is not empty here, nor over 2^63, and blanks in lists do not matter
 				args[i] = g.pick("\xff\xfe", "a\r\nb", "-1", "-0", "+1", "1e400", "4294967296x", strings.Repeat("z", 20_000))
 			}
@@ -121,12 +123,14 @@ func (g *generator) mixed(word string) string {
 	return string(b)
 }
 
+const digestOfOne = "911faba7321fe1a0"
+
 // data returns a command on keys. Its arguments usually have the correct form.
 func (g *generator) data() []string {
 	k, v := g.key, g.value
 	key := func() []string { return []string{k()} }
 	pair := func() []string { return []string{k(), v()} }
-	switch g.IntN(34) {
+	switch g.IntN(40) {
 	case 0, 1, 2, 3:
 		return join([]string{"SET", k(), v()}, g.maybe("EX", g.pick("1000", "100000", "0", "x")), g.maybe(g.pick("NX", "XX", "KEEPTTL")), g.maybe("GET"))
 	case 4, 5:
@@ -182,6 +186,20 @@ func (g *generator) data() []string {
 			return []string{g.pick("FLUSHALL", "FLUSHDB"), g.pick("SYNC", "ASYNC", "foo")}
 		}
 		return []string{"SWAPDB", g.pick("0", "1", "2", "15", "x"), g.pick("0", "2", "99")}
+	case 32:
+		return join([]string{"SET", k(), v(), g.pick("IFEQ", "IFNE"), v()}, g.maybe("EX", "100000"), g.maybe("GET"))
+	case 33:
+		return []string{"DELEX", k(), g.pick("IFEQ", "IFNE", "IFDEQ", "IFDNE"), g.pick(v(), digestOfOne)}
+	case 34:
+		return [][]string{{"DIGEST", k()}, {"SET", k(), v(), g.pick("IFDEQ", "IFDNE"), digestOfOne}}[g.IntN(2)]
+	case 35:
+		pairs := g.some(pair)
+		return join([]string{"MSETEX", strconv.Itoa(len(pairs) / 2)}, pairs, g.maybe(g.pick("NX", "XX")), g.maybe("EX", g.seconds()))
+	case 36:
+		return join([]string{"INCREX", g.pick("n", k())}, g.maybe(g.pick("BYINT", "BYFLOAT"), g.number()), g.maybe(g.pick("LBOUND", "UBOUND"), g.number()),
+			g.maybe("SATURATE"), g.maybe("EX", g.seconds(), "ENX"))
+	case 37:
+		return []string{"BITOP", g.pick("DIFF", "DIFF1", "ANDOR", "ONE"), k(), k(), k(), k()}
 	}
 	return []string{"SELECT", g.pick("0", "1", "2", "15", "0", "1", "16", "-1", "x", "99999999999", "")}
 }

@@ -31,6 +31,8 @@ const eventLines = `SET a 1; SET a 2 EX 100; SET a 3 NX; SETNX a 1; SETNX b 1; S
 	DEL p q n; GEOADD p 1 1 a 2 2 b; GEOADD p 1 1 a; GEOADD p 1 2 a; GEORADIUS p 1 1 500 km; GEORADIUS p 1 1 500 km STORE q; GEORADIUS p 50 50 1 km STORE q; GEORADIUS p 50 50 1 km STORE q
 	GEORADIUSBYMEMBER p a 500 km STOREDIST q; GEOSEARCHSTORE q p FROMMEMBER a BYRADIUS 500 km; GEOSEARCHSTORE q none FROMMEMBER a BYRADIUS 500 km; GEOPOS none a; GEODIST none a b; GEOSEARCH none FROMMEMBER a BYRADIUS 1 m
 	RPUSH n 2 1; SORT n; SORT n STORE q; SORT n LIMIT 5 1 STORE q; SORT n BY w_* GET w_*; SORT n BY w_* STORE q; SORT none; SORT none STORE q; SORT n STORE n
+	SET a 1; SET a 2 IFEQ 1; SET a 3 IFEQ 1; SET a 1 PXAT 1; SET a 1 PXAT 1; MSETEX 2 a 1 b 2 EX 100; MSETEX 1 a 1 NX; MSETEX 1 n 1 KEEPTTL; DIGEST none; DELEX a IFNE 1; DELEX a IFEQ 1; DELEX a IFEQ 1; DELEX b
+	INCREX a; INCREX a EX 100; INCREX a EX 100 ENX; INCREX a UBOUND 0; INCREX a UBOUND 0 SATURATE PERSIST; INCREX a BYFLOAT 0.5; INCREX a BYFLOAT 1 PXAT 1; SADD a x; RENAME n a; SADD t x; SUNIONSTORE a t; BITOP ONE t c
 	SET s v; RESTORE s 0 x; FLUSHDB; FLUSHALL; SET s v; SWAPDB 0 5; SELECT 5; DEL s; SELECT 0`
 
 // eventTalk returns each command with the events that it has caused.
@@ -60,7 +62,7 @@ func eventTalk(dial func() *testClient, letters string) (all []string) {
 func TestEventsAreThoseOfRedis(t *testing.T) { // conv:P1
 	redis := startRedis(t)
 	n := startCompared(t, "unix")
-	for _, letters := range []string{"KEAmn", "K$", "Ex", "Eg", "A", ""} {
+	for _, letters := range []string{"KEAmn", "EAnoc", "K$", "Ex", "Eg", "A", ""} {
 		want := eventTalk(func() *testClient { return dial(t, "unix", redis) }, letters)
 		assert.Equal(t, want, eventTalk(n.dial, letters), letters)
 	}

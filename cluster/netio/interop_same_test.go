@@ -38,10 +38,10 @@ var leftOpen = map[string]latitude{
 	"randomkey":   {"a random key; the test compares only whether there is one", shape, nil},
 	"keys":        {"the order depends on the server's tables", unordered, nil},
 	"scan":        {"the order depends on the server's tables, and so does the length of each reply", scanned, nil},
-	"hello":       {"the servers have different versions and ids", nil, cut(`\$7\r\nversion\r\n\$\d+\r\n[\d.]+|id\r\n:\d+`)},
+	"hello":       {"the servers have different versions, ids and modules", nil, cut(`(?s)\$7\r\nversion\r\n\$\d+\r\n[\d.]+|id\r\n:\d+|modules.*`)},
 	"info":        {"most fields depend on the machine; the test compares those on which clients base decisions", nil, facts},
 
-	"object|refcount": {"in Redis it depends on the history of a small integer whether its value is shared", nil, cut(`2147483647|1`)},
+	"object|encoding": {"in Redis a string stays raw if it moves to a key that is short enough for embstr", nil, cut(`\$3\r\nraw|\$6\r\nembstr`)},
 	"object|freq":     {"the counter grows at random", shape, nil},
 	"object|idletime": {"seconds since the last use", shape, nil},
 	"memory|usage":    {"the servers store values differently", shape, nil},
@@ -195,7 +195,7 @@ func facts(reply string) string {
 		switch {
 		case strings.HasPrefix(name, "errorstat_"), strings.HasPrefix(name, "cmdstat_"):
 			line = times.ReplaceAllString(line, "")
-		case strings.HasPrefix(name, "db"):
+		case strings.HasPrefix(name, "db") && !strings.Contains(name, "_distrib_"): // Duva counts no sizes of keys
 			line, _, _ = strings.Cut(line, ",avg_ttl")
 		case atFollower && name == "connected_slaves":
 			continue

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -43,8 +44,7 @@ func makeStream(t testing.TB, seed uint64, commands int) *stream {
 	recorded = time.Now()
 	for n := 0; n < commands; n += len(s.steps[len(s.steps)-1].commands) {
 		next := g.step()
-		redis.send(string(next.bytes))
-		next.replies = next.read(redis)
+		next.record(redis)
 		s.steps = append(s.steps, next)
 	}
 	return s
@@ -79,6 +79,20 @@ func inline(args []string) (line string, ok bool) {
 		}
 	}
 	return line[1:] + "\r\n", true
+}
+
+// record runs a step on Redis and keeps the replies. It does not pipeline a step with AUTH, because Redis leaves out the reply to a wrong
+// password if other replies wait.
+func (s *step) record(redis *testClient) {
+	if !slices.ContainsFunc(s.commands[1:], func(args []string) bool { return args[0] == "AUTH" }) {
+		redis.send(string(s.bytes))
+		s.replies = s.read(redis)
+		return
+	}
+	for i, args := range s.commands {
+		redis.send(request(args...))
+		s.replies = append(s.replies, (&step{commands: s.commands[i : i+1]}).read(redis)...)
+	}
 }
 
 // read reads the replies to a step.

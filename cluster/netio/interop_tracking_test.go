@@ -114,6 +114,10 @@ func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 		for _, step := range strings.Split(strings.ReplaceAll(script, "\n\t\t", "; "), "; ") {
 			f := strings.Fields(step)
 			reply := peers[f[0]].do(f[1:]...)
+			flushed := reply == ">2\r\n$10\r\ninvalidate\r\n_\r\n"
+			if flushed { // Redis sends it before the reply to FLUSHALL
+				reply = peers[f[0]].read()
+			}
 			if f[1] == "HELLO" || f[1] == "QUIT" || f[1] == "RANDOMKEY" || f[1] == "KEYS" {
 				reply = ""
 			}
@@ -126,7 +130,11 @@ func TestInvalidationsAreThoseOfRedis(t *testing.T) {
 			told := ""
 			for _, name := range []string{"d", "l", "i", "o", "b", "e", "r"} {
 				if p := peers[name]; p != nil {
-					if keys := heard(t, p); keys != nil {
+					keys := heard(t, p)
+					if flushed && name == f[0] {
+						keys = append(keys, "*")
+					}
+					if keys != nil {
 						told += " " + name + " " + strings.Join(keys, ",")
 					}
 				}
