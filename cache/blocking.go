@@ -17,6 +17,7 @@ import (
 const (
 	errTimeout         = "ERR timeout is not a float or out of range"
 	errTimeoutNegative = "ERR timeout is negative"
+	errTimeoutHuge     = "ERR timeout is out of range"
 )
 
 // Blocks reports whether a command with these arguments may wait for a value.
@@ -117,8 +118,11 @@ func parseTimeout(arg []byte) (millis int64, fault string) {
 		return 0, errTimeout
 	}
 	exact := newLongDouble().Mul(seconds, big.NewFloat(1000))
-	if exact.Cmp(big.NewFloat(-1)) <= 0 || exact.Cmp(big.NewFloat(1<<63)) >= 0 {
+	switch {
+	case exact.Cmp(big.NewFloat(-1)) <= 0:
 		return 0, errTimeoutNegative
+	case exact.Cmp(big.NewFloat(1<<63)) >= 0:
+		return 0, errTimeoutHuge
 	}
 	millis, rounded := exact.Int64()
 	if rounded == big.Below {
@@ -133,6 +137,9 @@ func timeout(c *Call) (ok bool) {
 		return true
 	}
 	_, fault := parseTimeout(c.Args[c.Cmd.timeoutAt(c.Args)])
+	if fault == errTimeoutHuge && c.Marks&Legacy != 0 {
+		fault = errTimeoutNegative
+	}
 	if fault != "" {
 		c.Reply.Error(fault)
 	}

@@ -190,7 +190,7 @@ func (s *Space) replace(c *Call, k *Key, kind Kind, v *types.Container, grown bo
 		result.flags |= metaRaw
 	}
 	if v.Len() > 0 {
-		s.put(c, c.DB, k, result, 0)
+		s.overwrite(c, k, result, 0)
 		s.event(c, k, kinds[kind].events, eventOf(c))
 	} else if _, found := s.find(c, k); found {
 		s.delete(c, k)

@@ -168,12 +168,14 @@ func runRestore(s *Space, c *Call) {
 		c.Reply.OK()
 		return
 	}
+	replaced := s.occupant(c, c.DB, k)
 	s.replacing(c, c.DB, k)
 	s.put(c, c.DB, k, v, deadline)
 	if it, found := s.find(c, k); found {
 		it.restoreUse(c, o)
 	}
 	s.event(c, k, EventGeneric, "restore")
+	s.overwrote(c, c.DB, k, replaced)
 	c.Reply.OK()
 }
 

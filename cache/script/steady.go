@@ -189,7 +189,13 @@ func (it *iteration) page(cursor uint64, count int64) (keys []scanned, next uint
 // scanAll runs ZSCAN as a single step that returns all members in their order, as it does for a small set. The steps through a large
 // set differ between nodes.
 func (e *Engine) scanAll(c *cache.Call) {
-	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, c.Args[3:], [][]byte{[]byte("COUNT"), everything})
+	options, width := slices.Clone(c.Args[3:]), 2
+	for at := 0; at < len(options) && !e.legacy; at += 2 { // the order needs the scores
+		if cache.Is(options[at], "noscores") {
+			options, width, at = slices.Delete(options, at, at+1), 1, at-2
+		}
+	}
+	c.Args = slices.Concat(c.Args[:2], [][]byte{[]byte("0")}, options, [][]byte{[]byte("COUNT"), everything})
 	reply, ok := e.decoded(c)
 	if !ok {
 		return
@@ -202,6 +208,9 @@ func (e *Engine) scanAll(c *cache.Call) {
 	pairs := slices.SortedFunc(slices.Chunk(reply.List[1].List, 2), func(a, b []resp.Value) int {
 		return cmp.Or(cmp.Compare(score(a), score(b)), bytes.Compare(a[0].Text, b[0].Text))
 	})
+	for i := range pairs {
+		pairs[i] = pairs[i][:width]
+	}
 	reply.List[1].List = slices.Concat(pairs...)
 	e.reply.Value(reply)
 }

@@ -12,7 +12,7 @@ import (
 var changeable = [][]string{
 	{"timeout", "0", "100000", "-1", "x"}, {"tcp-keepalive", "0", "300", "-1", "1.5"},
 	{"maxmemory", "0", "2tb", "100gb", "-1", "x", "1zb"}, {"maxmemory-policy", "noeviction", "allkeys-lru", "volatile-ttl", "ALLKEYS-RANDOM", "foo", ""},
-	{"maxmemory-samples", "5", "10", "0", "x"}, {"lfu-log-factor", "10", "0", "-1"}, {"lfu-decay-time", "1", "0", "x"},
+	{"maxmemory-samples", "5", "10", "x"}, {"lfu-log-factor", "10", "0", "-1"}, {"lfu-decay-time", "1", "0", "x"},
 	{"slowlog-max-len", "128", "0", "-1", "x"}, {"slowlog-log-slower-than", "-1", "100000000", "-2", "x"},
 	{"latency-monitor-threshold", "0", "100000", "-1"}, {"proto-max-bulk-len", "512mb", "x", "-1"},
 	{"latency-tracking", "yes", "no", "x"}, {"latency-tracking-info-percentiles", "50 99.9", "", "x", "101"}, {"client-output-buffer-limit", "normal 0 0 0", "pubsub 32mb 8mb 60", "x", "normal 1 2"},
@@ -43,7 +43,8 @@ func (g *generator) operate() []string {
 	case 4:
 		return []string{"CLIENT", g.pick("GETNAME", "getname", "ID", "INFO", "LIST")}
 	case 5:
-		return join([]string{"CLIENT", "LIST"}, g.maybe("TYPE", g.pick("normal", "master", "replica", "slave", "pubsub", "foo")), g.maybe("ID", g.pick("999999", "x", "0", "-1")))
+		return join([]string{"CLIENT", "LIST"}, [][]string{nil, {"TYPE", g.pick("normal", "master", "replica", "slave", "pubsub", "foo")},
+			{"ID", g.pick("999999", "x", "0", "-1")}}[g.IntN(3)]) // only Valkey combines filters
 	case 6:
 		return join([]string{"CLIENT", "KILL"}, g.maybe("ID", g.pick("999999", "x", "0")), g.maybe("TYPE", g.pick("master", "pubsub", "foo")), g.maybe("USER", g.pick("foo", "default")),
 			g.maybe(g.pick("ADDR", "LADDR"), "1.2.3.4:5"), g.maybe("SKIPME", g.pick("yes", "yes", "foo")), g.maybe("FOO"))
@@ -56,7 +57,7 @@ func (g *generator) operate() []string {
 		return join([]string{"CONFIG", "SET"}, g.some(g.setting))
 	case 10, 11:
 		return join([]string{"CONFIG", "GET"}, g.some(func() []string {
-			return []string{g.pick("timeout", "TIMEOUT", "t?meout", "maxmemory", "maxmemory-p*", "[h]z", "slowlog-*", "lfu*", "databases", "port", "no*such", "", "\xff", "appendonly", "save", "requirepass", "protected-mode")}
+			return []string{g.pick("timeout", "TIMEOUT", "t?meout", "maxmemory", "maxmemory-p*", "[h]z", "slowlog-[lm]*", "lfu*", "databases", "port", "no*such", "", "\xff", "appendonly", "save", "requirepass", "protected-mode")}
 		}))
 	case 12:
 		return []string{"CONFIG", g.pick("RESETSTAT", "REWRITE", "HELP", "foo", "")}

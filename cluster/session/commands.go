@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"duva/cache"
-	"duva/cluster/acl"
 	"duva/resp"
 )
 
@@ -263,7 +262,7 @@ func printable(name []byte) bool {
 // It changes nothing if any argument is wrong.
 func hello(s *Session, args [][]byte, out *resp.Reply) {
 	proto, name := s.proto, s.name
-	var user *acl.User
+	var credentials [][]byte
 	if len(args) > 1 {
 		n, ok := cache.ParseInt(args[1])
 		if !ok {
@@ -280,10 +279,7 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 		left := len(args) - i - 1
 		switch {
 		case cache.Is(args[i], "auth") && left >= 2:
-			if user = s.authenticate(args[0], string(args[i+1]), args[i+2]); user == nil {
-				out.Error(errWrongPass)
-				return
-			}
+			credentials = args[i+1 : i+3]
 			i += 3
 		case cache.Is(args[i], "setname") && left >= 1:
 			if !printable(args[i+1]) {
@@ -298,7 +294,12 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 		}
 	}
 	switch {
-	case user != nil:
+	case credentials != nil:
+		user := s.authenticate(args[0], string(credentials[0]), credentials[1])
+		if user == nil {
+			out.Error(errWrongPass)
+			return
+		}
 		s.enter(user)
 	case !s.inside:
 		out.Error(errHelloNoAuth)

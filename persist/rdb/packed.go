@@ -227,6 +227,10 @@ func listpackEntry(b []byte) (e packedEntry, size int) {
 	}
 	var tmp [5]byte
 	back := appendBack(tmp[:0], size)
+	if back[0] == 0 && len(b) > size && b[size] != 0 { // Redis 8.8 leaves out the needless byte
+		back = append(back[:0], back[1:]...)
+		back[0] &^= 128
+	}
 	if !bytes.HasPrefix(b[size:], back) {
 		return e, 0
 	}
