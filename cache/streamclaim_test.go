@@ -195,3 +195,22 @@ func TestNewOptionsOfStreamsNeedLevel4(t *testing.T) {
 		assert.Equal(t, option, refusal, line)
 	}
 }
+
+// From the 16th group and the 255th consumer on, their numbers do not fit into the number of a key.
+func TestManyGroupsAndConsumersKeepTheirOwnPendingEntries(t *testing.T) {
+	tc := newTestClient(t)
+	tc.now = 1000
+	tc.say("XADD k 1 f v; XADD k 2 f v; XADD k 3 f v")
+	for i := range 20 {
+		tc.say(strings.ReplaceAll("XGROUP CREATE k # 0; XREADGROUP GROUP # c CLAIM 5 STREAMS k >; XNACK k # FAIL IDS 2 3 2", "#", "g"+strconv.Itoa(i)))
+	}
+	for _, g := range []string{"g0", "g14", "g15", "g19"} {
+		for i := range 300 {
+			tc.say("XGROUP CREATECONSUMER k " + g + " c" + strconv.Itoa(i))
+		}
+		assert.Equal(t, "[[k [[3-0 [f v] :1000 :1] [2-0 [f v] :1000 :1] [1-0 [f v] :0 :1]]]]", tc.say("XREADGROUP GROUP "+g+" c299 CLAIM 0 STREAMS k >"), g)
+		assert.Equal(t, "[:3 1-0 3-0 [[c299 3]]]", tc.say("XPENDING k "+g), g)
+	}
+	require.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", tc.snapshotOf("k")))
+	assert.Equal(t, tc.say("XINFO STREAM k FULL"), tc.say("XINFO STREAM copy FULL"))
+}
