@@ -1,18 +1,13 @@
 package machine
 
 import (
-	"bytes"
-	"encoding/hex"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
-	"time"
 
 	"duva/cluster/node"
 )
@@ -27,14 +22,6 @@ func Stats() node.ProcessStats {
 		p.Supervisor = "systemd"
 	}
 	return p
-}
-
-func cpuTime() (user, system time.Duration) {
-	var usage syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {
-		return 0, 0
-	}
-	return time.Duration(usage.Utime.Nano()), time.Duration(usage.Stime.Nano())
 }
 
 // executable returns the path of the program. The server asks for its figures every second, so what cannot change is read
@@ -97,36 +84,6 @@ func residentBytes() int64 {
 	return resident * int64(os.Getpagesize())
 }
 
-// freeBytes returns the free space of the disk with the working directory.
-func freeBytes() int64 {
-	var disk syscall.Statfs_t
-	if syscall.Statfs(".", &disk) != nil {
-		return 0
-	}
-	return int64(disk.Bavail) * int64(disk.Bsize)
-}
-
 // BootID returns the id of the running kernel. If it has changed since the last run, the log knows that bytes that were not
 // synced may be lost.
-func BootID() (id [16]byte) {
-	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	hex.Decode(id[:], bytes.ReplaceAll(bytes.TrimSpace(text), []byte("-"), nil))
-	return id
-}
-
-// reservedFiles is the number of file descriptors for other uses than clients: listeners, log, poller. A loop that serves clients
-// needs filesPerLoop, and there is one for each processor.
-const (
-	reservedFiles = 32
-	filesPerLoop  = 3
-)
-
-// MaxClients returns the number of clients that the limit of open files allows. The Go runtime has already raised the soft limit to
-// the hard one.
-func MaxClients() int {
-	var limit syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return 0
-	}
-	return max(1, int(min(limit.Cur, 1<<20))-reservedFiles-filesPerLoop*runtime.GOMAXPROCS(0))
-}
+func BootID() [16]byte { return bootID() }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"duva/config"
 	"duva/resp"
@@ -19,7 +18,7 @@ import (
 // key, the command runs there.
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
-	if errors.Is(err, syscall.ECONNREFUSED) {
+	if errors.Is(err, errNobodyListens) {
 		return fmt.Errorf("no server runs at this address; put the settings of the server, such as --port, before --do: %w", err)
 	}
 	if err != nil {

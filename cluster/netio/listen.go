@@ -49,9 +49,9 @@ func openAll(endpoints []config.Endpoint, cfg *config.Config, log *slog.Logger) 
 // refused explains why the server cannot listen on an address.
 func refused(e config.Endpoint, err error) error {
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE) && e.Network != "unix":
-		return fmt.Errorf("another program uses %s: stop it, or choose another port (%w)", e.Address, syscall.EADDRINUSE)
-	case errors.Is(err, syscall.EADDRNOTAVAIL):
+	case errors.Is(err, errAddressInUse) && e.Network != "unix":
+		return fmt.Errorf("another program uses %s: stop it, or choose another port (%w)", e.Address, errAddressInUse)
+	case errors.Is(err, errNoSuchAddress):
 		return fmt.Errorf("this machine does not have the address %s", e.Address)
 	}
 	return fmt.Errorf("listen on %s: %w", e.Address, err)
@@ -86,7 +86,7 @@ func open(e config.Endpoint, cfg *config.Config, log *slog.Logger) (net.Listener
 func openUnix(path string, perm fs.FileMode) (net.Listener, error) {
 	path = fileAddress(path)
 	l, err := bindUnix(path, perm)
-	if errors.Is(err, syscall.EADDRINUSE) && abandoned(path) {
+	if errors.Is(err, errAddressInUse) && abandoned(path) {
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func bindUnix(path string, perm fs.FileMode) (*unixListener, error) {
 		if perm == 0 {
 			return nil
 		}
-		return c.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), uint32(perm)) })
+		return c.Control(func(fd uintptr) { restrict(fd, perm) })
 	}}
 	l, err := lc.Listen(context.Background(), "unix", path)
 	if err != nil {
@@ -160,7 +160,7 @@ func abandoned(path string) bool {
 	if err == nil {
 		_ = c.Close()
 	}
-	return errors.Is(err, syscall.ECONNREFUSED)
+	return errors.Is(err, errNobodyListens)
 }
 
 // addresses returns the client's and the server's address as Redis shows them. For a Unix socket both are

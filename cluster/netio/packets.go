@@ -50,10 +50,7 @@ func ListenPackets(cfg *config.Config, port int, log *slog.Logger) (*Packets, er
 			_ = conn.Close()
 			return nil, err
 		}
-		_ = p.raw.Control(func(fd uintptr) {
-			own, _ := syscall.Getsockname(int(fd))
-			_, p.v6 = own.(*syscall.SockaddrInet6)
-		})
+		_ = p.raw.Control(func(fd uintptr) { p.v6 = isIPv6(fd) })
 	}
 	return p, nil
 }

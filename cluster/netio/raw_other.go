@@ -24,10 +24,4 @@ func sendPacketFD(uintptr, bool, netip.AddrPort, []byte) {
 	panic("netio: no raw writes on this system")
 }
 
-// hungUp reports whether the other end has closed the connection. It does not notice this behind unread
-// input.
-func hungUp(fd uintptr) bool {
-	n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
-	return err == nil && n == 0 || err == syscall.ECONNRESET
-}
 func writeParts(uintptr, [][]byte) (int, syscall.Errno) { panic("netio: no raw writes on this system") }

@@ -3,7 +3,6 @@ package netio
 import (
 	"errors"
 	"slices"
-	"syscall"
 
 	"duva/config"
 )
@@ -24,7 +23,7 @@ func (s *Server) Relisten(cfg *config.Config) error {
 	}
 	kept, surplus, missing := s.listeners.match(cfg.Endpoints())
 	added, err := openAll(missing, cfg, s.log)
-	if errors.Is(err, syscall.EADDRINUSE) && !sameBind {
+	if errors.Is(err, errAddressInUse) && !sameBind {
 		// An old listener may occupy the port, because 127.0.0.1 and * overlap. Close the old ones first.
 		surplus.Close()
 		if added, err = openAll(missing, cfg, s.log); err != nil {

@@ -38,7 +38,7 @@ func (d osDisk) Open(name string, mode Mode) (File, error) {
 	if err := check("open", name); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(d.path(name), osFlags[mode], 0o644)
+	f, err := openFile(d.path(name), osFlags[mode], 0o644)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (d osDisk) OpenNew(name, model string) (File, error) {
 	if copied {
 		perm = 0o600
 	}
-	f, err := os.OpenFile(d.path(name), os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)
+	f, err := openFile(d.path(name), os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (d osDisk) RemoveAbandoned(name string) error {
 	if !info.Mode().IsRegular() {
 		return &fs.PathError{Op: "remove", Path: d.path(name), Err: fs.ErrInvalid}
 	}
-	f, err := os.OpenFile(d.path(name), os.O_RDWR|syscall.O_NONBLOCK, 0) // the name may belong to a pipe by now
+	f, err := openFile(d.path(name), os.O_RDWR|syscall.O_NONBLOCK, 0) // the name may belong to a pipe by now
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (d osDisk) Rename(from, to string) error {
 	if err := checkRename(from, to); err != nil {
 		return err
 	}
-	return os.Rename(d.path(from), d.path(to))
+	return rename(d.path(from), d.path(to))
 }
 
 func (d osDisk) Remove(name string) error {
@@ -253,7 +253,8 @@ func (f osFile) WriteAt(p []byte, off int64) (int, error) {
 	if off >= 0 && off+int64(len(p)) <= f.allocated.Load() && writeQuickly(f.File, p, off) {
 		return len(p), nil
 	}
-	return f.File.WriteAt(p, off)
+	n, err := f.File.WriteAt(p, off)
+	return n, portable(err)
 }
 
 func (f osFile) Sync() error {

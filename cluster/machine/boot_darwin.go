@@ -1,0 +1,8 @@
+package machine
+
+import "syscall"
+
+func bootUUID() string {
+	text, _ := syscall.Sysctl("kern.bootsessionuuid")
+	return text
+}

@@ -1,0 +1,52 @@
+//go:build !windows
+
+package machine
+
+import (
+	"encoding/hex"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+)
+
+func cpuTime() (user, system time.Duration) {
+	var usage syscall.Rusage
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {
+		return 0, 0
+	}
+	return time.Duration(usage.Utime.Nano()), time.Duration(usage.Stime.Nano())
+}
+
+// freeBytes returns the free space of the disk with the working directory.
+func freeBytes() int64 {
+	var disk syscall.Statfs_t
+	if syscall.Statfs(".", &disk) != nil {
+		return 0
+	}
+	return int64(disk.Bavail) * int64(disk.Bsize)
+}
+
+// bootID returns the UUID that the kernel has chosen at its start.
+func bootID() (id [16]byte) {
+	text := strings.ReplaceAll(strings.TrimSpace(bootUUID()), "-", "")
+	_, _ = hex.Decode(id[:], []byte(text[:min(len(text), 2*len(id))])) // zeros mean that the id is not known
+	return id
+}
+
+// reservedFiles is the number of file descriptors for other uses than clients: listeners, log, poller. A loop that serves clients
+// needs filesPerLoop, and there is one for each processor.
+const (
+	reservedFiles = 32
+	filesPerLoop  = 3
+)
+
+// MaxClients returns the number of clients that the limit of open files allows. The Go runtime has already raised the soft limit to
+// the hard one.
+func MaxClients() int {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return 0
+	}
+	return max(1, int(min(limit.Cur, 1<<20))-reservedFiles-filesPerLoop*runtime.GOMAXPROCS(0))
+}

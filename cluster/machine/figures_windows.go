@@ -1,0 +1,46 @@
+package machine
+
+import (
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+func cpuTime() (user, system time.Duration) {
+	var u syscall.Rusage
+	process, err := syscall.GetCurrentProcess()
+	if err != nil || syscall.GetProcessTimes(process, &u.CreationTime, &u.ExitTime, &u.KernelTime, &u.UserTime) != nil {
+		return 0, 0
+	}
+	return duration(u.UserTime), duration(u.KernelTime)
+}
+
+// duration converts a span of time, whose unit is 100 ns.
+func duration(t syscall.Filetime) time.Duration {
+	return time.Duration(int64(t.HighDateTime)<<32|int64(t.LowDateTime)) * 100
+}
+
+var getDiskFreeSpace = syscall.NewLazyDLL("kernel32.dll").NewProc("GetDiskFreeSpaceExW")
+
+// freeBytes returns the free space of the disk with the working directory.
+func freeBytes() (bytes int64) {
+	_, _, _ = getDiskFreeSpace.Call(0, uintptr(unsafe.Pointer(&bytes)), 0, 0) // after an error bytes is 0
+	return bytes
+}
+
+// bootID returns the number of starts of Windows, which the registry counts, or zeros if it is not known.
+func bootID() (id [16]byte) {
+	path, _ := syscall.UTF16PtrFromString(`SYSTEM\CurrentControlSet\Control\Session Manager\Memory Management\PrefetchParameters`)
+	name, _ := syscall.UTF16PtrFromString("BootId")
+	var key syscall.Handle
+	if syscall.RegOpenKeyEx(syscall.HKEY_LOCAL_MACHINE, path, 0, syscall.KEY_QUERY_VALUE, &key) != nil {
+		return id
+	}
+	defer syscall.RegCloseKey(key)
+	size := uint32(len(id))
+	_ = syscall.RegQueryValueEx(key, name, nil, nil, &id[0], &size)
+	return id
+}
+
+// MaxClients returns the same ceiling as on other systems. Windows has no lower limit of open files.
+func MaxClients() int { return 1 << 20 }

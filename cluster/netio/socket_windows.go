@@ -1,0 +1,48 @@
+package netio
+
+import (
+	"io/fs"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// The errors of sockets that get an explanation: WSAEADDRINUSE, WSAEADDRNOTAVAIL and WSAECONNREFUSED.
+const (
+	errAddressInUse  = syscall.Errno(10048)
+	errNoSuchAddress = syscall.Errno(10049)
+	errNobodyListens = syscall.Errno(10061)
+)
+
+// restrict does nothing: the file of a Unix socket inherits the rights of its directory.
+func restrict(uintptr, fs.FileMode) {}
+
+func isIPv6(uintptr) bool { panic("netio: no raw writes on this system") }
+
+var wsaPoll = syscall.NewLazyDLL("ws2_32.dll").NewProc("WSAPoll")
+
+// pollFD is the struct WSAPOLLFD.
+type pollFD struct {
+	socket         uintptr
+	wanted, events uint16
+}
+
+// The events of a pollFD: POLLERR, POLLHUP and POLLNVAL, and POLLRDNORM.
+const (
+	pollEnded = 0x1 | 0x2 | 0x4
+	pollInput = 0x100
+)
+
+// unreadPause is the time between two looks at a socket with unread input. RawConn.Read of Windows does not wait for more input then, and
+// would keep a processor busy.
+const unreadPause = 10 * time.Millisecond
+
+// hungUp reports whether the other end has closed the connection.
+func hungUp(fd uintptr) bool {
+	p := pollFD{socket: fd, wanted: pollInput}
+	_, _, _ = wsaPoll.Call(uintptr(unsafe.Pointer(&p)), 1, 0) // after an error there are no events
+	if p.events == pollInput {
+		time.Sleep(unreadPause)
+	}
+	return p.events&pollEnded != 0
+}
