@@ -66,3 +66,20 @@ func TestFilesAreSyncedWithoutTheSyncer(t *testing.T) {
 	defer theSyncer.mu.Unlock()
 	assert.ErrorIs(t, datasync(w), syscall.EINVAL)
 }
+
+func TestReserveWritesNoZeros(t *testing.T) {
+	const size = 3 << 20
+	f, err := OS(t.TempDir()).Open("f", Create)
+	require.NoError(t, err)
+	defer f.Close()
+	if reserved, _ := reserve(f.(osFile).File, 0, 1); !reserved {
+		t.Skip("this file system cannot reserve space")
+	}
+	before := written(t)
+	require.NoError(t, Reserve(f, size))
+	assert.Less(t, written(t)-before, int64(size/2))
+	last := []byte{1}
+	_, err = f.ReadAt(last, size-1)
+	require.NoError(t, err)
+	assert.Zero(t, last[0])
+}
