@@ -176,6 +176,9 @@ func (s shardState) Apply(entries []raft.Entry, done func()) {
 	s.node.Apply(s.shard, all, done)
 }
 
+// Effect implements replica.Judge.
+func (shardState) Effect(entry []byte) replica.Effect { return effectOf(entry) }
+
 // Cut implements replica.StateMachine.
 func (s shardState) Cut(to func(p replica.Part, next func())) {
 	s.node.CutShard(s.shard, func(p node.CutPart, next func()) {

@@ -38,6 +38,7 @@ type Room struct {
 	Full  bool // snapshots cannot help, because the data is too large for the disk, or the disk has refused a segment: writes must fail
 
 	Entries int64 // bytes that the disk can still take in entries; one that deletes keys is welcome even if the disk is Full
+	Follow  int64 // the same with a part of the reserve, for short entries of a leader that has a little more room
 	Last    int64 // the same with a reserve, for entries that delete all keys; the rest is for the next start
 }
 
@@ -49,7 +50,7 @@ func (l *Log) Room() Room {
 		writable = max(writable, seg.size-seg.end)
 	}
 	r := Room{Long: live >= l.aim()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
-		Entries: max(0, writable-l.reserve()), Last: max(0, writable-l.reserve()/8)}
+		Entries: max(0, writable-l.reserve()), Follow: max(0, writable-l.reserve()/8*5), Last: max(0, writable-l.reserve()/8)}
 	if l.fits() && live >= usable/2 {
 		r.Entries = 0
 	}

@@ -47,9 +47,9 @@ func (h *Host) SetDiskLimit(bytes int64) { h.diskLimit.Store(bytes) }
 
 // allowance is the room that the log actor gives to the driver.
 type allowance struct {
-	entries, last int64 // see persist.Room
-	waits         bool  // the commands of clients must wait
-	full          bool  // they must fail, unless they delete
+	entries, follow, last int64 // see persist.Room
+	waits                 bool  // the commands of clients must wait
+	full                  bool  // they must fail, unless they delete
 }
 
 func (*submitted) toDriver() {}
@@ -96,11 +96,19 @@ func (g *group) refuse(id uint64, why raft.Reason) {
 	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
 }
 
-// shortCommands is the most that the commands in a message may have to be appended to the last blocks of a disk: enough for FLUSHALL.
+// shortCommands is the most that the commands in a message may have to be appended to the reserve of a disk: enough for a DEL.
 const shortCommands = 256
+
+// Judge is a StateMachine that knows the effects of its commands. The driver calls Effect only if the disk is short of room.
+type Judge interface {
+	Effect(data []byte) Effect
+}
 
 // hasRoomFor reports whether the disk has room for the entries in a message of a leader. If not, the driver drops the message, and
 // the leader repeats it.
+//
+// Short commands may take a part of the reserve, so that deletions commit although the leader has a little more room. The rest
+// is for a message that empties the state: this node may lead after the next start, and must then be able to append such an entry itself.
 func (d *driver) hasRoomFor(m *raft.Message) bool {
 	bytes := int64(0)
 	for i := range m.Entries {
@@ -108,7 +116,19 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 			bytes += int64(len(e.Data))
 		}
 	}
-	return bytes == 0 || d.unwritten+bytes <= d.room.entries || bytes <= shortCommands && d.unwritten+bytes <= d.room.last
+	fits := func(room int64) bool { return d.unwritten+bytes <= room }
+	if bytes == 0 || fits(d.room.entries) || bytes <= shortCommands && fits(d.room.follow) {
+		return true
+	}
+	g := d.host.find(m.Fence.Group)
+	if g == nil || !fits(d.room.last) {
+		return false
+	}
+	judge, ok := g.state.(Judge)
+	if !ok {
+		return bytes <= shortCommands
+	}
+	return slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.Command && judge.Effect(e.Data) == Empties })
 }
 
 const (
@@ -153,7 +173,7 @@ func (a *logActor) allow() allowance {
 		}
 		a.host.driver.tell(a.host.diskNews(news))
 	}
-	a.allowed = allowance{entries: r.Entries, last: r.Last, waits: long && !stuck && !full, full: full}
+	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last, waits: long && !stuck && !full, full: full}
 	return a.allowed
 }
 
