@@ -17,8 +17,8 @@ import (
 // the client's side from 7.4 on.
 const RedisVersion = "7.4.0"
 
-// Version is the version of Duva. It ends with the commit if go build has recorded one, as in 0.1.0+40fd6d8.
-var Version = "0.1.0" + commit()
+// Version is the version of Duva. It ends with the commit if go build has recorded one, as in 0.2.0+40fd6d8.
+var Version = "0.2.0" + commit()
 
 func commit() string {
 	if info, ok := build.ReadBuildInfo(); ok {
