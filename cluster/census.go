@@ -307,7 +307,8 @@ func foundersOf(t *topology.Topology, shard int, c *count) (want []topology.Want
 		}
 	}
 	all := slices.Concat(wanted, others, draining)
-	for _, id := range all[:min(len(all), (min(len(all), t.Factor)-1)|1)] {
+	odd := (max(1, min(len(all), t.Factor)) - 1) | 1
+	for _, id := range all[:min(len(all), odd)] {
 		want = append(want, topology.Want{Node: id, Voter: true})
 	}
 	return want

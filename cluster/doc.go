@@ -34,6 +34,11 @@
 // With --replicated there is one shard with all databases, and clients do not learn that there is a cluster. Followers submit
 // the writes of their clients to the leader as entries: see node.Submitter.
 //
+// # A cluster in memory
+//
+// With --storage memory the replicas are volatile, and each start of a process is a new node: see volatile.go. A group that has lost its
+// majority begins anew without keys, once no node can serve the old ones any more: see census.go.
+//
 // # A server alone
 //
 // With --appendonly yes a server that stands alone uses the same log, with a single group. This group has one voter and

@@ -62,6 +62,7 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	m.self.Store(&self)
 	m.Node.Joined(self.Repl)
 	opt := m.options(founder)
+	opt.Ports.Data = m.Node.DataBytes
 	report := opt.Ports.Report
 	opt.Ports.Report = func(all []replica.Report) {
 		m.Node.CountLogs(m.logs.Memory())

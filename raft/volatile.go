@@ -117,18 +117,22 @@ func (m *Machine) beginStream(number uint64) {
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: *p.file})
 }
 
-// watchPeer runs at each heartbeat of a volatile leader. It ends a stream that the peer does not take, because the cut and the entries after
-// it occupy memory, and looks for the end of the peer's log again. It also probes a silent peer now and then: a learner that has never had an
-// entry may have been dropped, and only an Append creates it again.
+// watchPeer runs at each heartbeat of a volatile leader. It ends a stream that is in vain, and looks for the end of the peer's log again. It
+// also probes a silent peer now and then: a learner that has never had an entry may have been dropped, and only an Append creates it again.
 func (m *Machine) watchPeer(p *peer) {
 	switch silent := m.silent(p); {
 	case !m.cfg.Volatile:
-	case p.state == restoring && (silent || p.file != nil && m.now > p.fed+stagnantIn):
+	case p.state == restoring && (silent || m.streamsInVain(p)):
 		p.state, p.file, p.next, p.waits, p.flying = probing, nil, m.log.last+1, false, 0
 	case silent && p.beats >= restoreBeats:
 		p.beats = 0
 		p.probe()
 	}
+}
+
+// streamsInVain reports whether a peer does not take its stream, or could not continue after it, because the next entries are discarded.
+func (m *Machine) streamsInVain(p *peer) bool {
+	return p.file != nil && (m.now > p.fed+stagnantIn || p.file.Index < m.log.base.Index)
 }
 
 // supersedes reports whether r is a later stream than o of the same leader.

@@ -102,12 +102,9 @@ func (w *World) whenReady(f func()) {
 // branchOf returns the branch to which the items of a shard belong if they contain the entry with an index. It returns false if the reports
 // of the server are too old to tell.
 func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
-	if !s.w.Plan.Reckless {
-		return 0, true
-	}
 	a := s.member.Audit()
-	r := &a.Groups[shard+1]
-	return r.Standing.Branch, r.Standing.Branch == a.Topology.Shards[shard].Branch+1 && r.View.Applied >= raft.Index(index)
+	r, branch := &a.Groups[shard+1], a.Topology.Shards[shard].Branch
+	return branch, branch == 0 && (a.Topology.Version != 0 || !s.w.Plan.Volatile) || r.Standing.Branch == branch+1 && r.View.Applied >= raft.Index(index)
 }
 
 // lookAtLosses checks cluster:I16: a cluster in memory empties no shard as long as only a minority has ended, and it writes no file.

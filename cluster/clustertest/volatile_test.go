@@ -239,6 +239,31 @@ func TestScenarioEntriesInMemoryAreBoundedAndCounted(t *testing.T) {
 	})
 }
 
+// Clients write more than the backlog while a restarted node receives its snapshot. It must not load that one, because it would need the next
+// one at once, and memory for both.
+func TestScenarioAnOvertakenSnapshotInMemoryIsNotLoaded(t *testing.T) {
+	const limit = 8 << 20
+	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3, Memory: []int{limit, limit, limit}, Policy: "noeviction"}, func(t *testing.T, w *World) {
+		w.settle()
+		voters, _ := w.votersOf(1)
+		leader, next := voters[0], voters[1]
+		c, value := w.talk(leader), strings.Repeat("v", 64<<10)
+		write := func(keys int) {
+			for i := range keys {
+				require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), value))
+			}
+		}
+		write(48)
+		next.crash(false)
+		next.start()
+		w.net.clogs[wire{leader.number, next.number}] = 300 * time.Millisecond
+		w.Await("a part of the snapshot", restWithin, func() bool { return next.member.Memory() > 64<<10 })
+		write(24)
+		w.Await("the snapshot", restWithin, func() bool { return next.member.Audit().Groups[1].View.Floor > 0 })
+		assert.Equal(t, leader.member.AuditLast(1), next.member.Audit().Groups[1].View.Floor)
+	})
+}
+
 func TestScenarioStoragesDoNotMix(t *testing.T) {
 	for _, volatile := range []bool{false, true} {
 		runQuiet(t, Plan{Volatile: volatile, Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {

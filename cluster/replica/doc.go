@@ -28,6 +28,11 @@
 //	                   +---- snapTask ----------> snapshotter  files beside the log
 //	                   +---- Apply, Cut --------> StateMachine (port)
 //
+// # Without a disk
+//
+// NewVolatile starts a Host whose replicas end with the process. It has the same driver. A streamer takes the place of the
+// snapshotter, and sends a snapshot while it is cut. Host.Restart begins a new history of a group that has lost its majority.
+//
 // # Design
 //
 // The driver steps all inputs of a loop's turn in one drain, and a follower applies its entries in spans of 5 ms: see batch.go.

@@ -22,11 +22,12 @@ type volatile struct {
 	buffered atomic.Int64  // bytes of the chunks of all streams, in both directions
 }
 
-// The entries of all groups may take an eighth of the node's memory, within these bounds. A peer whose entries do not fit gets a stream.
+// The entries of all groups may take an eighth of the node's memory. A peer whose entries do not fit gets a stream. The backlog must hold the
+// writes that arrive during a stream, so it grows with the data.
 const (
-	backlogPart  = 8
-	leastBacklog = 1 << 20
-	mostBacklog  = 256 << 20
+	backlogPart    = 8
+	leastBacklog   = 1 << 20
+	defaultBacklog = 256 << 20 // without a limit for the memory, unless an eighth of the data is more
 )
 
 // streamWindow is the number of unanswered chunks of a stream.
@@ -78,9 +79,11 @@ func (h *Host) AfterCalls(f func()) {
 
 // share gives each group the part of the backlog that the others do not use. So a single group may have all of it while a peer catches up.
 func (v *volatile) share() {
-	h, backlog := v.host, int64(mostBacklog)
+	h, backlog := v.host, int64(defaultBacklog)
 	if limit := v.maxMemory(); limit != 0 {
-		backlog = min(max(limit/backlogPart, leastBacklog), mostBacklog)
+		backlog = max(limit/backlogPart, leastBacklog)
+	} else if data := h.opt.Ports.Data; data != nil {
+		backlog = max(data()/backlogPart, backlog)
 	}
 	cache := min(h.opt.Raft.CacheBytes, int(backlog)/2/len(h.driver.groups))
 	free := int(backlog - h.memory.Load())
