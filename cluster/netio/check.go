@@ -23,7 +23,9 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 			faults = append(faults, fmt.Errorf("%s: %w", setting, err))
 		}
 	}
-	add("dir", Writable("."))
+	if !cfg.InMemory() {
+		add("dir", Writable("."))
+	}
 	if cfg.LogFile != "" {
 		add("logfile", Writable(filepath.Dir(cfg.LogFile)))
 	}
