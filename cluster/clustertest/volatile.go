@@ -104,7 +104,10 @@ func (w *World) whenReady(f func()) {
 func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
 	a := s.member.Audit()
 	r, branch := &a.Groups[shard+1], a.Topology.Shards[shard].Branch
-	return branch, branch == 0 && (a.Topology.Version != 0 || !s.w.Plan.Volatile) || r.Standing.Branch == branch+1 && r.View.Applied >= raft.Index(index)
+	if !s.w.Plan.Volatile || branch == 0 && a.Topology.Version != 0 {
+		return 0, true
+	}
+	return branch, r.Standing.Branch == branch+1 && r.View.Applied >= raft.Index(index)
 }
 
 // lookAtLosses checks cluster:I16: a cluster in memory empties no shard as long as only a minority has ended, and it writes no file.
