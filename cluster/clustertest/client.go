@@ -94,7 +94,7 @@ func (c *client) slot() int {
 		return cache.Slot([]byte(c.args[3]))
 	case c.args[0] == "XREADGROUP":
 		return cache.Slot([]byte(entries))
-	case len(c.args) > 2 && (c.args[0] == "OBJECT" || c.args[0] == "XGROUP"):
+	case len(c.args) > 2 && (c.args[0] == "OBJECT" || c.args[0] == "XGROUP" || c.args[0] == "MSETEX"):
 		return cache.Slot([]byte(c.args[2]))
 	case len(c.args) > 1:
 		return cache.Slot([]byte(c.args[1]))
