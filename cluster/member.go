@@ -77,6 +77,7 @@ type Member struct {
 	ownsDefault atomic.Bool // see OwnsDefault
 	door        door
 	textsFile   actor.Ref[fileContent]
+	directory   directory
 
 	emptied atomic.Pointer[[]time.Duration] // by shard: until when a finding tells of the loss of its keys; nil: none has lost them
 }
@@ -359,6 +360,7 @@ func (m *Member) Replaced(why string) { m.ports.Stop(fmt.Errorf("this node must 
 
 // Close ends the replicas and the log. No client may be connected any more.
 func (m *Member) Close(reason string) {
+	m.directory.leave()
 	if w := m.watch.Load(); w != nil {
 		w.Leave()
 	}

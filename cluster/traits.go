@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"duva/actor"
@@ -90,6 +91,12 @@ type databasesWriter struct{ m *Member }
 
 // Receive implements actor.Receiver.
 func (w databasesWriter) Receive(d clusterDatabases) {
+	dir := &w.m.directory
+	dir.Lock()
+	defer dir.Unlock()
+	if dir.left {
+		return
+	}
 	err := vfs.WriteFile(w.m.ports.Disk, databasesFile, fmt.Appendln(nil, d.cluster, d.number))
 	w.m.certainly(answered{func(a *memberActor) {
 		k := &a.databasesOnDisk
@@ -101,4 +108,17 @@ func (w databasesWriter) Receive(d clusterDatabases) {
 		}
 		k.clusterDatabases = d
 	}})
+}
+
+// directory keeps Member.Close and the databasesWriter apart, so that no file appears after the server has ended.
+type directory struct {
+	sync.Mutex
+	left bool
+}
+
+// leave waits for a write that is under way, and prevents further ones.
+func (d *directory) leave() {
+	d.Lock()
+	defer d.Unlock()
+	d.left = true
 }
