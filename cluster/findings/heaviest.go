@@ -9,7 +9,10 @@ import (
 //
 // When it has mostWeighed keys, it forgets the lighter half. So a sum is never too high, and it is exact for a key that has always
 // been in the heavier half.
-type Heaviest struct{ sums map[string]*int64 }
+type Heaviest struct {
+	weights []Weight
+	places  map[string]int // in weights, by key
+}
 
 // Weight is a key with its sum.
 type Weight struct {
@@ -26,27 +29,23 @@ const (
 // Add adds a weight to the sum of a key.
 func (h *Heaviest) Add(key []byte, weight int64) {
 	key = key[:min(len(key), weighedBytes)]
-	if sum := h.sums[string(key)]; sum != nil {
-		*sum += weight
+	if i, known := h.places[string(key)]; known {
+		h.weights[i].Sum += weight
 		return
 	}
-	if h.sums == nil {
-		h.sums = map[string]*int64{}
-	}
-	if len(h.sums) == mostWeighed {
-		for _, w := range h.Top(mostWeighed)[mostWeighed/2:] {
-			delete(h.sums, w.Key)
+	if h.places == nil || len(h.weights) == mostWeighed {
+		h.weights, h.places = h.Top(mostWeighed/2), map[string]int{}
+		for i, w := range h.weights {
+			h.places[w.Key] = i
 		}
 	}
-	h.sums[string(key)] = new(weight)
+	w := Weight{string(key), weight}
+	h.places[w.Key] = len(h.weights)
+	h.weights = append(h.weights, w)
 }
 
 // Top returns up to n keys, the heaviest first.
 func (h *Heaviest) Top(n int) []Weight {
-	list := make([]Weight, 0, len(h.sums))
-	for key, sum := range h.sums {
-		list = append(list, Weight{key, *sum})
-	}
-	slices.SortFunc(list, func(a, b Weight) int { return cmp.Or(cmp.Compare(b.Sum, a.Sum), cmp.Compare(a.Key, b.Key)) })
+	list := slices.SortedFunc(slices.Values(h.weights), func(a, b Weight) int { return cmp.Or(cmp.Compare(b.Sum, a.Sum), cmp.Compare(a.Key, b.Key)) })
 	return list[:min(n, len(list))]
 }

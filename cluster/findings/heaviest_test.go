@@ -15,5 +15,5 @@ func TestHeavyKeysSurviveManyLightOnes(t *testing.T) {
 		h.Add([]byte("warm"), 1)
 	}
 	assert.Equal(t, []Weight{{"hot", 6 * mostWeighed}, {"warm", 3 * mostWeighed}}, h.Top(2))
-	assert.LessOrEqual(t, len(h.sums), mostWeighed)
+	assert.LessOrEqual(t, len(h.places), mostWeighed)
 }

@@ -62,6 +62,9 @@ func (s *saves) due(points []config.SavePoint, now time.Duration, changes uint64
 // ended records the result of the running dump.
 func (s *saves) ended(now time.Duration, date cache.Millis, err error) {
 	s.running = false
+	if errors.Is(err, errCancelled) {
+		return
+	}
 	s.tried = now
 	s.failed = err != nil
 	s.took = now - s.began
@@ -288,13 +291,10 @@ func (dumpEnded) toNode() {}
 func (a *nodeActor) saveEnded(m dumpEnded) {
 	s, log := &a.saves, a.node.ports.Logger
 	now, elapsed := a.node.sys.Clocks()
-	cancelled := errors.Is(m.err, errCancelled)
-	if s.running = false; !cancelled {
-		s.ended(elapsed, now.UnixMilli(), m.err)
-	}
+	s.ended(elapsed, now.UnixMilli(), m.err)
 	s.copied = m.copied
 	switch {
-	case cancelled:
+	case errors.Is(m.err, errCancelled):
 		log.Info("the dump was cancelled; the previous file is unchanged")
 	case m.err == nil:
 		log.Info("saved", "bytes", m.bytes, "took", s.took)
