@@ -1057,8 +1057,8 @@ func TestUsersOfValkeyAreAcceptedOrTheRuleIsNamed(t *testing.T) {
 	d := newDirectory(t)
 	for rules, want := range map[string]string{
 		"on nopass sanitize-payload ~* &* alldbs +@all (~a alldbs +get)": "the settings are valid",
-		"on nopass ~* resetdbs +@all":                                    "Syntax error in rule 4, 'resetdbs'",
-		"on >pw ~* db=0,1 +@all":                                         "Syntax error in rule 4, 'db='",
+		"on nopass ~* resetdbs +@all":                                    "the settings are valid",
+		"on >pw ~* db=0,x +@all":                                         "Syntax error in rule 4, 'db='",
 		"on hidden ~*":                                                   "Syntax error in rule 2",
 		"on >half hidden ~*":                                             "Syntax error in rule 3",
 	} {
