@@ -176,7 +176,7 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 	}
 }
 
-// combineOnce is combineBits for ONE: the bits that an odd number of strings have, without those that several have.
+// combineOnce is combineBits for ONE.
 func combineOnce(part []byte, sources []item, from int) {
 	if len(sources) <= 2 {
 		combineBits(bitXor, part, sources, from)
@@ -184,18 +184,32 @@ func combineOnce(part []byte, sources []item, from int) {
 	}
 	const step = 1 << 10
 	var tmp [32]byte
+	var seen [step]byte // the bits that any of the strings so far has
 	for ; len(part) > 0; part, from = part[min(step, len(part)):], from+step {
-		var several, both [step]byte
-		odd := part[:min(step, len(part))]
-		clear(odd)
-		for _, it := range sources {
-			b := it.window(&tmp, from, len(odd))
-			andBits(both[:copy(both[:], b)], odd[:len(b)])
-			orBits(several[:], both[:len(b)])
-			subtle.XORBytes(odd, odd, b)
+		once := part[:min(step, len(part))]
+		clear(once[copy(once, sources[0].window(&tmp, from, len(once))):])
+		copy(seen[:], once)
+		for _, it := range sources[1:] {
+			onceBits(once, seen[:], it.window(&tmp, from, len(once)))
 		}
-		orBits(odd, several[:len(odd)])
-		subtle.XORBytes(odd, odd, several[:])
+	}
+}
+
+// onceBits adds the string b to the bits that were seen exactly once, and to those that were seen at all. b is not longer than these.
+func onceBits(once, seen, b []byte) {
+	once, seen = once[:len(b)], seen[:len(b)]
+	at := 0
+	for ; at+16 <= len(b); at += 16 {
+		o, s, next := once[at:at+16:at+16], seen[at:at+16:at+16], b[at:at+16:at+16]
+		x, y, seenX, seenY := read8(next), read8(next[8:]), read8(s), read8(s[8:])
+		write8(o, read8(o)&^x|x&^seenX)
+		write8(o[8:], read8(o[8:])&^y|y&^seenY)
+		write8(s, seenX|x)
+		write8(s[8:], seenY|y)
+	}
+	for ; at < len(b); at++ {
+		once[at] = once[at]&^b[at] | b[at]&^seen[at]
+		seen[at] |= b[at]
 	}
 }
 

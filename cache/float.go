@@ -2,6 +2,8 @@ package cache
 
 import (
 	"math/big"
+	"math/bits"
+	"strconv"
 )
 
 // INCRBYFLOAT computes like redis-server with the long double of x86: 64 bits of mantissa, exponents up to 16384,
@@ -78,18 +80,39 @@ func parseDigits(b []byte, base int, mark byte) *big.Float {
 			return nil
 		}
 	}
-	mantissa, _ := new(big.Int).SetString(string(digits), base)
-	if mantissa.Sign() == 0 {
-		return newLongDouble()
-	}
 	fraction := 0
 	if point >= 0 {
 		fraction = len(digits) - point
+	}
+	if base == 10 && exponent == 0 && len(digits) <= wordDigits {
+		return divideDigits(digits, fraction)
+	}
+	mantissa, _ := new(big.Int).SetString(string(digits), base)
+	if mantissa.Sign() == 0 {
+		return newLongDouble()
 	}
 	if base == 16 {
 		return scaleBinary(mantissa, exponent-4*fraction)
 	}
 	return scaleDecimal(mantissa, exponent-fraction)
+}
+
+const wordDigits = 19 // decimal digits that always fit into 64 bits
+
+// divideDigits is a fast scaleDecimal for up to wordDigits digits, of which some follow the point.
+func divideDigits(digits []byte, fraction int) *big.Float {
+	n, power := uint64(0), uint64(1)
+	for _, d := range digits {
+		n = 10*n + uint64(d-'0')
+	}
+	for range fraction {
+		power *= 10
+	}
+	f := newLongDouble().SetUint64(n)
+	if power == 1 {
+		return f
+	}
+	return f.Quo(f, new(big.Float).SetUint64(power))
 }
 
 func newLongDouble() *big.Float { return new(big.Float).SetPrec(longDoubleBits) }
@@ -158,7 +181,7 @@ func addFloats(a, b *big.Float) *big.Float {
 // appendFloat appends f in the format of INCRBYFLOAT.
 func appendFloat(dst []byte, f *big.Float) []byte {
 	start := len(dst)
-	dst = f.Append(dst, 'f', 17)
+	dst = appendPlaces(dst, f)
 	for dst[len(dst)-1] == '0' {
 		dst = dst[:len(dst)-1]
 	}
@@ -168,5 +191,37 @@ func appendFloat(dst []byte, f *big.Float) []byte {
 	if string(dst[start:]) == "-0" {
 		dst = append(dst[:start], '0')
 	}
+	return dst
+}
+
+// appendPlaces appends a long double with 17 digits after the point. For the usual sizes it takes a tenth of the time of Float.Append.
+func appendPlaces(dst []byte, f *big.Float) []byte {
+	const places, scale = 17, 1e17
+	var m big.Float
+	shift := longDoubleBits - f.MantExp(&m) // f is mantissa / 2^shift
+	if f.IsInf() || shift < 1 || shift > 127 {
+		return f.Append(dst, 'f', places)
+	}
+	mantissa, _ := m.Abs(m.SetMantExp(&m, longDoubleBits)).Uint64()
+	whole := mantissa >> shift
+
+	// The scaled fraction has up to 121 bits. digits are those above the shift, and the others decide the rounding.
+	high, low := bits.Mul64(mantissa-whole<<shift, scale)
+	var digits, rest, behind uint64 // rest begins with the bit for a half
+	if shift < 64 {
+		digits, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
+	} else {
+		digits, rest, behind = high>>(shift-64), high<<(128-shift)|low>>(shift-64), low<<(128-shift)
+	}
+	if rest > 1<<63 || rest == 1<<63 && (behind != 0 || digits%2 == 1) {
+		digits++
+	}
+	if f.Signbit() {
+		dst = append(dst, '-')
+	}
+	dst = strconv.AppendUint(dst, whole+digits/scale, 10)
+	point := len(dst)
+	dst = strconv.AppendUint(dst, scale+digits%scale, 10) // the point replaces the leading 1
+	dst[point] = '.'
 	return dst
 }

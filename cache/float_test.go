@@ -3,6 +3,7 @@ package cache
 import (
 	"math"
 	"math/big"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -63,4 +64,25 @@ func FuzzFloatIsThatOfStrconv(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestTheFastConversionsOfFloatsEqualTheGeneralOnes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 50_000 {
+		n := r.Uint64() >> r.IntN(64) << r.IntN(64)
+		if r.IntN(10) == 0 {
+			n = ^n
+		}
+		f := newLongDouble().SetUint64(n)
+		f.SetMantExp(f, 10-r.IntN(150))
+		if r.IntN(2) == 0 {
+			f.Neg(f)
+		}
+		require.Equal(t, f.Text('f', 17), string(appendPlaces(nil, f)), f.Text('p', 0))
+
+		digits := strconv.FormatUint(n%1e19, 10)
+		fraction := r.IntN(len(digits) + 1)
+		want := scaleDecimal(new(big.Int).SetUint64(n%1e19), -fraction)
+		require.Equal(t, want.Text('p', 0), divideDigits([]byte(digits), fraction).Text('p', 0), "%s with %d places", digits, fraction)
+	}
 }
