@@ -31,12 +31,12 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 	}
 	n, redis := rows(dial(t, "unix", startRedis(t)))
 	_, ours := rows(startNode(t, "unix").dial())
-	text, err := os.ReadFile("../../cache/README.md")
+	text, err := os.ReadFile("../../.docs/compatibility.md")
 	require.NoError(t, err)
 	_, missing, _ := strings.Cut(string(text), "- **Missing**")
 	missing, _, _ = strings.Cut(missing, "\n- **")
 	named := map[string]bool{}
-	for _, name := range regexp.MustCompile("`[A-Z -]+`").FindAllString(missing, -1) {
+	for _, name := range regexp.MustCompile("`[A-Z -]+\\*?`").FindAllString(missing, -1) {
 		named[strings.ToLower(strings.ReplaceAll(strings.Trim(name, "`"), " ", "|"))] = true
 	}
 	have := n
@@ -47,7 +47,8 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 			assert.False(t, named[name], "%s is not missing", name)
 			continue
 		}
-		assert.True(t, named[name] || named[command], "cache/README.md does not say that %s is missing", name)
+		family := named[strings.ToLower(name[:1])+"*"] || named[strings.ToLower(name[:2])+"*"] // such as AR*
+		assert.True(t, named[name] || named[command] || family, ".docs/compatibility.md does not say that %s is missing", name)
 		if !sub {
 			have--
 		}
