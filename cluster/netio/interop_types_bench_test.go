@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// BenchmarkTypes compares commands for streams, bitmaps, HyperLogLogs and deadlines of fields with redis-server, in pipelines of 16 from 50 clients. The metrics are
-// ratios: below 1, this program needs less.
+// BenchmarkTypes compares commands for streams, bitmaps, HyperLogLogs, conditions and deadlines of fields with redis-server, in pipelines of
+// 16 from 50 clients. The metrics are ratios: below 1, this program needs less.
 //
 //	go test -tags interop ./cluster/netio -run - -bench Types -benchtime 1x
 func BenchmarkTypes(b *testing.B) {
@@ -18,7 +18,8 @@ func BenchmarkTypes(b *testing.B) {
 	fill := func(r *rival, entries int) {
 		p := r.dial()
 		p.pipeline(entries, func(i int) string { return request("XADD", "backlog", "*", "field", "0123456789") })
-		for _, line := range []string{"XGROUP CREATE backlog g 0 MKSTREAM", "XGROUP CREATE queue g 0 MKSTREAM", "SETRANGE large 1048575 x", "SETRANGE a 999 x", "SETRANGE b 999 y"} {
+		for _, line := range []string{"XGROUP CREATE backlog g 0 MKSTREAM", "XGROUP CREATE queue g 0 MKSTREAM", "SETRANGE large 1048575 x", "SETRANGE a 999 x", "SETRANGE b 999 y",
+			"SETRANGE c 999 z", "SET lock holder", "ZADD few:z 1 a 2 b 3 c 4 d 5 e 6 f 7 g 8 h"} {
 			p.do(strings.Fields(line)...)
 		}
 		for key, n := range map[string]int{"few": 10, "many": 50_000} {
@@ -47,6 +48,18 @@ func BenchmarkTypes(b *testing.B) {
 		{"BITCOUNT a", 1, 0},
 		{"BITFIELD a INCRBY u16 99 1", 1, 0},
 		{"BITOP AND to a b", 1, 0},
+		{"BITOP DIFF to a b c", 1, 0},
+		{"BITOP ONE to a b c", 1, 0},
+		{"SET lock holder IFEQ holder EX 9000", 1, 0},
+		{"SET lock holder IFDNE 0123456789abcdef", 1, 0},
+		{"SET lock:# holder; DELEX lock:# IFEQ holder", 1000, 0},
+		{"DIGEST lock", 1, 0},
+		{"DIGEST a", 1, 0},
+		{"MSETEX 3 x:# 1 y:# 2 z:# 3 EX 9000", 1000, 0},
+		{"INCREX rate:# UBOUND 1000000000 EX 9000 ENX", 1000, 0},
+		{"INCREX rate:# BYFLOAT 0.1", 1000, 0},
+		{"ZRANK few:z e WITHSCORE", 1, 0},
+		{"ZUNION 2 few:z few:z AGGREGATE COUNT WITHSCORES", 1, 0},
 		{"PFADD sparse #", 400, 0},
 		{"PFADD dense #", 20_000, 0},
 		{"PFCOUNT sparse", 1, 0},
