@@ -84,10 +84,10 @@ var rooms = []room{
 	{dir: "cluster/waiting", may: []string{"cache"}, core: true, why: "which clients wait for a change of which keys; decides nothing about their commands"},
 	{dir: "cluster/origin", may: []string{"config"}, core: true, why: "which keys are loaded from databases behind the cache, and when; sockets are in netio"},
 	{dir: "cluster/origin/pgwire", may: []string{"cluster/origin", "config/pgurl"}, core: true, why: "the protocol of PostgreSQL, as bytes in and out"},
-	{dir: "cluster/importer", may: []string{"resp", "cache", "persist/rdb"}, core: true, why: "how the keys of a running Redis server come here; sockets and files are in netio"},
+	{dir: "cluster/importer", may: []string{"resp", "cache", "cache/stream", "persist/rdb"}, core: true, why: "how the keys of a running Redis server come here; sockets and files are in netio"},
 	{dir: "cluster/findings", core: true, pure: true, why: "judges figures; measures nothing, and does not know where they are from"},
 	{dir: "cluster/internal/quota", may: []string{"cache"}, core: true, pure: true, why: "how far each shard may grow; measures and evicts nothing"},
-	{dir: "cluster/node", may: []string{"cluster/internal/bulk", "cluster/findings", "cluster/internal/quota", "actor", "resp", "cache", "cache/script", "persist/vfs", "persist/rdb", "config", "cluster/session", "cluster/acl", "cluster/tracking", "cluster/waiting", "cluster/origin"},
+	{dir: "cluster/node", may: []string{"cluster/internal/bulk", "cluster/findings", "cluster/internal/quota", "actor", "resp", "cache", "cache/script", "cache/stream", "persist/vfs", "persist/rdb", "config", "cluster/session", "cluster/acl", "cluster/tracking", "cluster/waiting", "cluster/origin"},
 		why: "one server: it knows no other node; sockets stay outside, so that the simulator can take their place"},
 	{dir: "cluster/replica", may: []string{"actor", "raft", "persist", "persist/vfs"},
 		why: "drives this node's Raft replicas: the network and the meaning of entries are ports"},
@@ -999,7 +999,8 @@ func TestCheckFindsKeysThatTheStartCannotLoad(t *testing.T) {
 	require.NoError(t, err)
 	third := "*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n" + incrementOld
 	for _, tt := range []struct{ file, text, args, want string }{
-		{"dump.rdb", string(fields), "", "dump.rdb: rdb: offset"},
+		{"dump.rdb", string(fields), "", "the settings are valid"},
+		{"dump.rdb", "REDIS0014\xfe\x00\x1c\x05array\x00", "", "dump.rdb: rdb: offset"},
 		{"dump.rdb", redisDump(t, 0, "k")[:20], "", "dump.rdb: rdb: offset"},
 		{"dump.rdb", redisDump(t, 3, "k"), "--cluster", "the settings are valid"},
 		{"dump.rdb", redisDump(t, 3, "k"), "--databases 2", "database 3, but the setting databases is 2"},
