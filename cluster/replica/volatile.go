@@ -147,6 +147,8 @@ func (a noLog) Receive(m logMessage) {
 	case *batch:
 		m.room = boundless
 		a.host.driver.tell(m)
+	case *syncOrder:
+		m.done(false)
 	case ending:
 		a.host.closing.Load().finish(nil)
 	}
