@@ -57,7 +57,8 @@
 // fs.ErrNotExist, ErrNoSpace and ErrIO in them.
 //
 // Allocate writes zeros, although the system can reserve space without writing. After the first write to reserved space
-// the next sync also writes the tables of the file, which takes as long as if the file had grown.
+// the next sync also writes the tables of the file, which takes as long as if the file had grown. Reserve is for files
+// that are synced so rarely that the zeros cost more.
 //
 // Sync calls fdatasync where it exists. It writes the data, size and blocks of the file, but not its times.
 package vfs
