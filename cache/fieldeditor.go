@@ -164,11 +164,12 @@ func (e *fieldEditor) close() {
 
 // setAll is HSET: it sets fields, each followed by its value, and returns how many of them are new.
 func (e *fieldEditor) setAll(pairs [][]byte) (added int) {
+	event := eventOf(e.c)
 	for i := 0; i < len(pairs); i += 2 {
 		if e.set(pairs[i], pairs[i+1], 0) {
 			added++
 		}
-		e.note(&e.written, "hset", pairs[i])
+		e.note(&e.written, event, pairs[i])
 	}
 	return added
 }

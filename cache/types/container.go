@@ -83,10 +83,14 @@ func (t *Container) AsMap() *Map { return (*Map)(unsafe.Pointer(t.as(&mapForm)))
 
 // AsExpiringHash returns the container as a hash whose fields may have deadlines.
 func (t *Container) AsExpiringHash() *ExpiringHash {
-	if !t.expiring && t.root == 0 {
-		t.run = t.run[:used(t.run)] // without the summary
+	if !t.expiring {
+		if t.root == 0 {
+			t.run = t.run[:used(t.run)] // without the summary
+		}
+		t.summed = t.root != 0 && len(t.run) == largeBytes+summaryBytes
+		t.as(&expiringForm)
 	}
-	return (*ExpiringHash)(unsafe.Pointer(t.as(&expiringForm)))
+	return (*ExpiringHash)(unsafe.Pointer(t))
 }
 
 // Expiring reports whether the container was last used as an ExpiringHash.

@@ -78,6 +78,37 @@ func (t *Container) appendSummary(value []byte) []byte {
 	return appendDeadline(appendDeadline(value, first), end)
 }
 
+// resum keeps the summary right after a field has changed, or leaves it to Value. old and deadline are those of the field before and
+// after, or absent.
+func (h *ExpiringHash) resum(old, deadline int64) {
+	if !h.summed {
+		return
+	}
+	first, end := Deadlines(h.run)
+	switch {
+	case old > 0 && (old == first || old == end && deadline < old), old == 0 && deadline != 0:
+		h.summed = false // only the index knows the next deadline, and whether another field has none
+		return
+	case deadline == 0:
+		end = 0
+	case deadline > 0 && first == 0:
+		first = deadline
+	case deadline > 0 && end == 0:
+		first = min(first, deadline)
+	case deadline > 0:
+		first, end = min(first, deadline), max(end, deadline)
+	}
+	appendDeadline(appendDeadline(h.run[:largeBytes], first), end)
+}
+
+// absent is the deadline of a field that does not exist.
+const absent = -1
+
+// locate finds a field, and remembers its leaf: a command usually reads a field and then changes it. p has only the leaf and the place.
+func (h *ExpiringHash) locate(p *path, k uint64, field []byte) bool {
+	return (*Map)(h).get(p, k, field)
+}
+
 // rankOf returns the number of entries whose keys are below k.
 func (h *ExpiringHash) rankOf(k uint64) int {
 	var p path
@@ -117,7 +148,7 @@ func (h *ExpiringHash) NextDeadline(now int64) int64 {
 // Get returns the value of a field and its deadline, or 0. The value is valid until the next change of any container.
 func (h *ExpiringHash) Get(field []byte) (value []byte, deadline int64, ok bool) {
 	var p path
-	if !h.find(&p, uint64(h.s.hash(field)), field) {
+	if !h.locate(&p, uint64(h.s.hash(field)), field) {
 		return nil, 0, false
 	}
 	_, value, deadline = fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
@@ -133,9 +164,11 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 	var p path
 	if added = !h.find(&p, k, field); added {
 		h.insert(&p, k, e)
+		h.resum(absent, deadline)
 	} else {
 		_, _, old = fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
 		h.replace(&p, k, e)
+		h.resum(old, deadline)
 	}
 	h.reindex(k, field, old, deadline)
 	return old, added
@@ -145,12 +178,13 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 func (h *ExpiringHash) SetDeadline(field []byte, deadline int64) {
 	k := uint64(h.s.hash(field))
 	var p path
-	if !h.find(&p, k, field) {
+	if !h.locate(&p, k, field) {
 		panic("types: a deadline for a field that does not exist")
 	}
 	_, stored := pair(entry(h.edit(p[0].block), h.width, p[0].i))
 	old := readDeadline(stored)
 	appendDeadline(stored[:0], deadline)
+	h.resum(old, deadline)
 	h.reindex(k, field, old, deadline)
 }
 
@@ -163,6 +197,7 @@ func (h *ExpiringHash) Delete(field []byte) bool {
 	}
 	_, _, old := fieldOf(entry(h.at(p[0].block), h.width, p[0].i))
 	h.remove(&p, 1)
+	h.resum(old, absent)
 	h.reindex(k, field, old, 0)
 	return true
 }
@@ -175,11 +210,7 @@ func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
 	var p path
 	short := [2]byte{byte(hash >> 8), byte(hash)}
 	if old != 0 {
-		k := indexKey(old, hash)
-		h.s.scratch = append(append(h.s.buffer(), short[:]...), field...)
-		if !h.find(&p, k, h.s.scratch) && !h.find(&p, k, short[:]) {
-			panic("types: the index lacks the deadline of a field")
-		}
+		h.findIndexed(&p, indexKey(old, hash), short[:], field)
 		h.remove(&p, 1)
 	}
 	if deadline != 0 {
@@ -194,7 +225,20 @@ func (h *ExpiringHash) reindex(hash uint64, field []byte, old, deadline int64) {
 	}
 }
 
-// eachIndexed calls f with the rank of each field that has the deadline and the hash of an entry of the index, until f returns false.
+// findIndexed finds the entry of a field in the index. short is its name, unless another entry has the same key.
+func (h *ExpiringHash) findIndexed(p *path, k uint64, short, field []byte) {
+	if h.find(p, k, short) {
+		if b, next := h.at(p[0].block), p[0].i+1; next < count(b) && key(b, h.width, next) != k {
+			return
+		}
+	}
+	h.s.scratch = append(append(h.s.buffer(), short...), field...)
+	if !h.find(p, k, h.s.scratch) && !h.find(p, k, short) {
+		panic("types: the index lacks the deadline of a field")
+	}
+}
+
+// eachIndexed calls f for each field that has the deadline and the hash of an entry of the index, until f returns false.
 func (h *ExpiringHash) eachIndexed(k uint64, name []byte, f func(p *path, field []byte) bool) {
 	hash := indexHash(k, name)
 	var p path

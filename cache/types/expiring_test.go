@@ -17,9 +17,16 @@ func TestExpiringHashWithEqualHashesAndDeadlines(t *testing.T) {
 	s.hash = func(b []byte) uint32 { return uint32(b[len(b)-1]) * 0x01010101 }
 	model := map[string]int64{}
 	var value []byte
-	for range 3000 {
+	for step := range 3000 {
 		v := s.Open(value)
 		h, field, deadline := v.AsExpiringHash(), fmt.Sprint(r.IntN(2000)), r.Int64N(5)
+		if step/500%2 == 1 { // few fields, most of which have different deadlines
+			field, deadline = fmt.Sprint(r.IntN(30)), max(0, r.Int64N(200)-1)
+		}
+		if step%500 == 0 {
+			h.Clear()
+			clear(model)
+		}
 		_, had := model[field]
 		switch r.IntN(6) {
 		case 0:
@@ -56,7 +63,12 @@ func TestExpiringHashWithEqualHashesAndDeadlines(t *testing.T) {
 		require.Equal(t, len(model), rank)
 		require.Equal(t, want, h.ExpiredRanks(1))
 		value = h.Value()
-		first, _ := Deadlines(value)
+		first, end := Deadlines(value)
 		require.Equal(t, earliest, first)
+		if all := append(slices.Sorted(maps.Values(model)), 0); all[0] == 0 {
+			require.Zero(t, end)
+		} else {
+			require.Equal(t, all[len(all)-2], end)
+		}
 	}
 }

@@ -20,6 +20,7 @@ type Lookup struct {
 	block  uint32
 	height int
 	sorted bool   // the container is a sorted set
+	wide   bool   // it is an ExpiringHash
 	index  bool   // the lookup is in its index, whose leaf names the leaf with the member
 	b      []byte // the last block
 	sum    byte   // of the bytes read, so that the compiler does not remove the reads
@@ -41,7 +42,7 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 		l.block, l.height, l.key = index, int(value[3]), uint64(s.secret(element))
 		l.sorted, l.index = true, true
 	} else {
-		l.key = uint64(s.hash(element))
+		l.key, l.wide = uint64(s.hash(element)), len(value) == largeBytes+summaryBytes
 	}
 	return true
 }
@@ -81,14 +82,14 @@ func (l *Lookup) Touch() {
 func (l *Lookup) Find() {
 	if b := l.b; !l.sorted {
 		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.root, l.block, l.key}
-		i := min(lastBelow(b[headBytes:], 4, count(b), l.key)+1, count(b))
-		l.sum += b[min(offset(b, 4, i), len(b)-1)]
+		i := min(lastBelow(b[headBytes:], l.width(), count(b), l.key)+1, count(b))
+		l.sum += b[min(offset(b, l.width(), i), len(b)-1)]
 	}
 }
 
 // width returns the bytes of a key in the leaf.
 func (l *Lookup) width() int {
-	if l.sorted {
+	if l.sorted || l.wide {
 		return 8
 	}
 	return 4

@@ -23,6 +23,7 @@ type Container struct {
 	unindexed int  // last members of a sorted set that are not in its index yet
 	unordered bool // an element has not arrived in its order, so append does not try again
 	twice     bool // a sorted set has a member twice: see Twice
+	summed    bool // run ends with the right summary of a large ExpiringHash
 }
 
 // form says how the elements of a type lie in leaves.
@@ -93,7 +94,9 @@ func (t *Container) Value() []byte {
 	b = binary.LittleEndian.AppendUint32(b, t.history)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.size))
 	t.run = binary.LittleEndian.AppendUint32(b, t.index.root)
-	if t.expiring {
+	if t.summed {
+		t.run = t.run[:largeBytes+summaryBytes]
+	} else if t.expiring {
 		return t.appendSummary(t.run)
 	}
 	return t.run
@@ -186,7 +189,7 @@ func (t *Container) Pin() Container {
 		t.s.histories[t.history] = &history{}
 	}
 	h := t.s.histories[t.history]
-	p.run, p.view = nil, &view{history: h, saved: map[uint32]uint32{}}
+	p.run, p.summed, p.view = nil, false, &view{history: h, saved: map[uint32]uint32{}}
 	h.views = append(h.views, p.view)
 	return p
 }
