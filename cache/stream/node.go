@@ -2,6 +2,7 @@ package stream
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strconv"
 
 	"duva/persist/rdb"
@@ -50,7 +51,7 @@ func itemAt(b []byte, at int) (i Text, next int) {
 			from, size = at+5, int(binary.LittleEndian.Uint32(b[at+1:]))
 		}
 		end := from + size
-		return Text{text: b[from:end:end]}, end + backBytes(end-at)
+		return Text{text: b[from:end:end]}, end + backBytes(end-at, b[end])
 	case c == 0xf1:
 		return Text{n: int64(int16(binary.LittleEndian.Uint16(b[at+1:]))), number: true}, at + 4
 	case c == 0xf2:
@@ -61,13 +62,11 @@ func itemAt(b []byte, at int) (i Text, next int) {
 	return Text{n: int64(binary.LittleEndian.Uint64(b[at+1:])), number: true}, at + 10
 }
 
-// backBytes returns the length of the number at the end of an item of n bytes, by which the item is found from its end.
-func backBytes(n int) int {
-	if n < 128 {
-		return 1
-	}
-	groups := 2
-	for groups < 5 && n >= 1<<(7*groups)-1 {
+// backBytes returns the length of the number at the end of an item of n bytes, by which the item is found from its end. first is its
+// first byte. For some sizes Redis 7.0 and Valkey begin the number with a needless zero, and Redis 8.8 does not.
+func backBytes(n int, first byte) int {
+	groups := (bits.Len(uint(n)) + 6) / 7
+	if first == 0 {
 		groups++
 	}
 	return groups
