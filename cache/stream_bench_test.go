@@ -15,6 +15,9 @@ func BenchmarkStreams(b *testing.B) {
 		{"XADD", []string{"XADD k 0000000000-1 field 0123456789"}},
 		{"XADDMAXLEN", []string{"XADD k MAXLEN ~ 1000 0000000000-1 field 0123456789"}},
 		{"queue", []string{"XADD k 0000000000-1 field 0123456789", "XREADGROUP GROUP g c COUNT 1 STREAMS k >", "XACK k g 0000000000-1"}},
+		{"XADDDELREF", []string{"XADD k DELREF MAXLEN 1000 0000000000-1 field 0123456789"}},
+		{"XADDIDMP", []string{"XADD k MAXLEN ~ 1000 IDMP producer 0000000000-1 * field 0123456789"}},
+		{"XDELEX", []string{"XADD k 0000000000-1 field 0123456789", "XDELEX k DELREF IDS 1 0000000000-1"}},
 		{"XREADGROUP", []string{"XREADGROUP GROUP g c COUNT 1 STREAMS full >"}},
 	} {
 		b.Run(bm.name, func(b *testing.B) {

@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -213,4 +215,42 @@ func TestManyGroupsAndConsumersKeepTheirOwnPendingEntries(t *testing.T) {
 	}
 	require.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", tc.snapshotOf("k")))
 	assert.Equal(t, tc.say("XINFO STREAM k FULL"), tc.say("XINFO STREAM copy FULL"))
+}
+
+// The messages of a producer have a ring of 16,384 keys.
+func TestADumpHasTheMessagesOfAProducerInTheirOrder(t *testing.T) {
+	tc := newTestClient(t)
+	for i := range 16_384 + 50 {
+		tc.do("XADD", "k", "MAXLEN", "~", "0", "IDMP", "p", strconv.Itoa(i), "*", "f", "v")
+	}
+	require.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", tc.snapshotOf("k")))
+	tc.now++
+	for _, k := range []string{"k", "copy"} {
+		fresh := strconv.FormatInt(tc.now, 10)
+		assert.Equal(t, fresh+"-1", tc.say("XADD "+k+" IDMP p new * f v; XADD "+k+" IDMP p 16334 * f v"), "the oldest name of %s is forgotten", k)
+		assert.NotContains(t, tc.say("XADD "+k+" IDMP p 16384 * f v"), fresh, k)
+	}
+}
+
+// Redis 8.8 ends an item of 16,383 bytes with two bytes, and Redis 7.0 with three.
+func TestNodesOfRedis88MayHaveShorterLengths(t *testing.T) {
+	tc, value := newTestClient(t), strings.Repeat("v", 16_378)
+	tc.do("XADD", "k", "1", "f", value, "g", "w")
+	var parts []rdb.Element
+	k := tc.keys.layout.Key([]byte("k"))
+	v := tc.all.locate(0, &k).container()
+	eachOfStream(&v, 0, sizeOfStream(&v), func(e *rdb.Element) bool {
+		parts = append(parts, rdb.Element{Text: bytes.Clone(e.Text), Value: bytes.Replace(e.Value, []byte("v\x00\xff\xff"), []byte("v\x7f\xff"), 1)})
+		return true
+	})
+	node := parts[1].Value
+	require.EqualValues(t, len(node)+1, binary.LittleEndian.Uint32(node))
+	binary.LittleEndian.PutUint32(node, uint32(len(node)))
+	var enc rdb.Encoder
+	payload := enc.AppendContainerPayload(nil, rdb.TypeStream, len(parts))
+	for i := range parts {
+		payload = enc.AppendElement(payload, &parts[i])
+	}
+	require.Equal(t, "+OK\r\n", tc.do("RESTORE", "copy", "0", string(payload)))
+	assert.True(t, tc.say("XRANGE copy - +") == "[[1-0 [f "+value+" g w]]]")
 }

@@ -8,7 +8,7 @@
 //	head                                                  number of entries, last id, and others: see Head
 //	window                                                limits and counters of XADD IDMP: see Idempotence
 //	producer     number                                   name
-//	  message    number of the producer, position         id of the entry, name of the message
+//	  message    number of the producer, slot             id of the entry, name of the message
 //	indexes      producers by name and by age, messages by name, pending entries by the time of their delivery
 //	group        number                                   name
 //	  pending    number of the group, id                  consumer, time of the last delivery, number of deliveries

@@ -57,7 +57,7 @@ func (s *Stream) each(rank, n int, visit func(*rdb.Element) bool) (more bool) {
 			e.Text, e.Value = appendID(append(text[:0], rdb.StreamNode), idOf(k, name, idBits, seqBits)), v
 		case section:
 			if k != kindHead {
-				long, value = s.appendIdempotence(long[:0], value[:0], k, name, v)
+				long, value = s.appendIdempotence(long[:0], value[:0], k)
 				e.Text, e.Value = long, value
 				break
 			}
@@ -98,18 +98,21 @@ func (s *Stream) each(rank, n int, visit func(*rdb.Element) bool) (more bool) {
 }
 
 // appendIdempotence appends the text and the value of the element for a key from kindWindow to kindCounters.
-func (s *Stream) appendIdempotence(text, value []byte, k uint64, name, v []byte) (_, _ []byte) {
-	switch {
-	case k == kindWindow:
+func (s *Stream) appendIdempotence(text, value []byte, k uint64) (_, _ []byte) {
+	switch k {
+	case kindWindow:
 		d := s.idempotence()
 		return append(text, rdb.StreamWindow), rdb.AppendNumbers(value, uint64(d.Seconds), uint64(d.Names), uint64(d.Producers))
-	case k == kindCounters:
+	case kindCounters:
 		d := s.idempotence()
 		return append(text, rdb.StreamCounters), rdb.AppendNumbers(value, uint64(d.Added), uint64(d.Duplicates))
-	case len(name) == 0:
-		p, _ := s.producer(v)
-		return append(append(text, rdb.StreamProducer), v...), rdb.AppendNumbers(value, p.count)
 	}
+	name, _ := s.m.Get(k&^(1<<numberAt-1), nil)
+	p, _ := s.producer(name)
+	if k&messageMark == 0 {
+		return append(append(text, rdb.StreamProducer), name...), rdb.AppendNumbers(value, p.count)
+	}
+	v, _ := s.m.Get(p.key(p.first+p.rankOf(k)), nil)
 	id := readID(v)
 	return append(append(text, rdb.StreamMessage), v[idBytes:]...), rdb.AppendNumbers(value, id.Ms, id.Seq)
 }

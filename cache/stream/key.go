@@ -83,7 +83,7 @@ const (
 const (
 	kindHead         uint64 = section<<sectionAt | iota<<kindAt
 	kindWindow              // has the value of an Idempotence
-	kindProducer            // with the number of a producer: has its name; with a position as the name: has the id and the name of a message
+	kindProducer            // with the number of a producer: has its name; with a slot, too: has the id and the name of a message
 	kindCounters            // has no value: it gives the last element of a dump a rank
 	kindProducerName        // with the name of a producer: has the value of a producer
 	kindMessageName         // with the number of a producer and the name of a message: has the id of the entry

@@ -24,45 +24,55 @@ type Idempotence struct {
 	Expired               int64 // names that are stored, but do not count; only Stream.Idempotence sets it
 
 	numbers uint64 // the greatest number that a producer has had
+	oldest  uint64 // no key of kindAge has an earlier time
+	changed bool   // Save has to store the numbers
 }
 
-// idempotence returns the stored numbers, which count expired names, too.
-func (s *Stream) idempotence() Idempotence {
-	if !s.idempotent {
-		return Idempotence{Window: DefaultWindow}
+// idempotence returns the numbers as they are stored, with the names that have expired. It reads them once for an open stream.
+func (s *Stream) idempotence() *Idempotence {
+	d := &s.messages
+	switch {
+	case d.Window != Window{}:
+	case s.idempotent:
+		v, _ := s.m.Get(kindWindow, nil)
+		n := func(i int) int64 { return int64(rdb.Number(v, i)) }
+		*d = Idempotence{Window: Window{n(0), n(1)}, Producers: n(2), Remembered: n(3), Added: n(4), Duplicates: n(5), numbers: uint64(n(6)), oldest: uint64(n(7))}
+	default:
+		d.Window = DefaultWindow
 	}
-	v, _ := s.m.Get(kindWindow, nil)
-	n := func(i int) int64 { return int64(rdb.Number(v, i)) }
-	return Idempotence{Window{n(0), n(1)}, n(2), n(3), n(4), n(5), 0, uint64(n(6))}
+	return d
 }
 
-// setIdempotence stores the numbers. A stream with the initial ones has no keys for them, so that it fits into an older dump.
-func (s *Stream) setIdempotence(d Idempotence) {
-	initial := d == Idempotence{Window: DefaultWindow, numbers: d.numbers}
-	if initial {
-		if s.idempotent {
-			s.removeBetween(key{k: kindWindow}, key{k: kindDelivery})
-		}
-		s.idempotent = false
-		return
-	}
-	s.storeIdempotence(d)
+// changeIdempotence is idempotence for a caller that changes the numbers.
+func (s *Stream) changeIdempotence() *Idempotence {
+	d := s.idempotence()
+	d.changed = true
+	return d
 }
 
-func (s *Stream) storeIdempotence(d Idempotence) {
-	const size = 7 * 8
-	if !s.idempotent {
+// saveIdempotence stores the numbers. A stream with the initial ones has no keys for them, so that it fits into an older dump.
+func (s *Stream) saveIdempotence() {
+	const size = 8 * 8
+	d := &s.messages
+	d.changed = false
+	initial := *d == Idempotence{Window: DefaultWindow, numbers: d.numbers, oldest: d.oldest}
+	switch {
+	case initial && s.idempotent:
+		s.removeBetween(key{k: kindWindow}, key{k: kindDelivery})
+	case !initial && !s.idempotent:
 		s.m.Set(kindWindow, nil, make([]byte, size))
 		s.m.Set(kindCounters, nil, nil)
-		s.idempotent = true
 	}
-	v, _ := s.m.Edit(kindWindow, nil)
-	rdb.AppendNumbers(v[:0], uint64(d.Seconds), uint64(d.Names), uint64(d.Producers), uint64(d.Remembered), uint64(d.Added), uint64(d.Duplicates), d.numbers)
+	if s.idempotent = !initial; s.idempotent {
+		v, _ := s.m.Edit(kindWindow, nil)
+		rdb.AppendNumbers(v[:0], uint64(d.Seconds), uint64(d.Names), uint64(d.Producers), uint64(d.Remembered), uint64(d.Added), uint64(d.Duplicates),
+			d.numbers, d.oldest)
+	}
 }
 
 // Idempotence returns the numbers at a time: names that have expired do not count.
 func (s *Stream) Idempotence(now int64) Idempotence {
-	d := s.idempotence()
+	d := *s.idempotence()
 	if d.Producers == 0 {
 		return d
 	}
@@ -72,17 +82,10 @@ func (s *Stream) Idempotence(now int64) Idempotence {
 			return false
 		}
 		p, _ := s.producer(name)
-		from := p.key(p.first)
-		rank, _ := s.m.Rank(from.k, from.name())
-		left := p.count
-		s.m.Each(rank, int(p.count), false, func(_ uint64, _, v []byte) bool {
-			if !d.expired(readID(v).Ms, now) {
-				return false
-			}
-			left--
-			return true
-		})
-		if d.Expired += int64(p.count - left); left == 0 {
+		for ; p.count > 0 && d.expired(s.oldest(&p).Ms, now); p.first, p.count = p.first+1, p.count-1 {
+			d.Expired++
+		}
+		if p.count == 0 {
 			d.Producers--
 		}
 		return true
@@ -101,14 +104,13 @@ func (w Window) expired(ms uint64, now int64) bool {
 
 // SetWindow changes the window. If it is another one than before, the stream forgets all names.
 func (s *Stream) SetWindow(w Window) {
-	d := s.idempotence()
-	if d.Window == w {
+	if s.Window() == w {
 		return
 	}
+	d := s.changeIdempotence()
 	s.removeBetween(key{k: kindProducer}, key{k: kindCounters})
 	s.removeBetween(key{k: kindProducerName}, key{k: kindDelivery})
 	d.Window, d.Producers, d.Remembered = w, 0, 0
-	s.setIdempotence(d)
 }
 
 // producer is the value of a producer's name. Its messages have the positions from first on.
@@ -118,14 +120,27 @@ type producer struct {
 	oldest       uint64 // the time in the id of the first message, as in the key of kindAge; 0 if there is none
 }
 
-// numberAt is the position of a producer's number in its keys. The bits below it take the hash of a name.
-const numberAt = 12
+// The keys of a producer's messages are a ring of slots behind its own key:
+//
+//	kind | number of the producer 44 | messageMark | slot 14
+const (
+	numberAt    = 15
+	messageMark = 1 << (numberAt - 1)
+	slots       = messageMark // more than rdb.MaxStreamWindowNames
+)
 
 // key returns the key of the message at a position.
-func (p *producer) key(position uint64) (k key) {
-	k.k = kindProducer | p.number<<numberAt
-	k.add(position)
-	return k
+func (p *producer) key(position uint64) uint64 {
+	return kindProducer | p.number<<numberAt | messageMark | position%slots
+}
+
+// rankOf returns the number of the producer's messages whose keys come before that of one of them.
+func (p *producer) rankOf(k uint64) uint64 {
+	slot, first := k%slots, p.first%slots
+	if slot < first {
+		return slot
+	}
+	return slot - first + max(first+p.count, slots) - slots // those at the beginning of the ring come first
 }
 
 // lookup returns the number of the key under which the name of a message has the id of its entry.
@@ -156,6 +171,7 @@ func (s *Stream) producer(name []byte) (p producer, ok bool) {
 func (s *Stream) addProducer(d *Idempotence, name []byte) producer {
 	d.numbers++
 	d.Producers++
+	d.oldest = 0
 	p := producer{number: d.numbers}
 	var room [32]byte
 	s.m.Set(producerKey(name), name, rdb.AppendNumbers(room[:0], p.number, 0, 0, 0))
@@ -176,7 +192,7 @@ func (s *Stream) setProducer(d *Idempotence, name []byte, p producer) {
 	if oldest := min(s.oldest(&p).Ms, kindMask); oldest != p.oldest {
 		s.m.Delete(kindAge|p.oldest, name)
 		s.m.Set(kindAge|oldest, name, nil)
-		p.oldest = oldest
+		p.oldest, d.oldest = oldest, min(d.oldest, oldest)
 	}
 	v, _ := s.m.Edit(producerKey(name), name)
 	rdb.AppendNumbers(v[:0], p.number, p.first, p.count, p.oldest)
@@ -184,19 +200,18 @@ func (s *Stream) setProducer(d *Idempotence, name []byte, p producer) {
 
 // oldest returns the id of the entry of a producer's first message.
 func (s *Stream) oldest(p *producer) ID {
-	k := p.key(p.first)
-	v, _ := s.m.Get(k.k, k.name())
+	v, _ := s.m.Get(p.key(p.first), nil)
 	return readID(v)
 }
 
 // dropOldest forgets the first message of a producer.
 func (s *Stream) dropOldest(d *Idempotence, p *producer) {
 	k := p.key(p.first)
-	v, _ := s.m.Get(k.k, k.name())
+	v, _ := s.m.Get(k, nil)
 	name := append(s.memory.text[:0], v[idBytes:]...)
 	s.memory.text = name
 	s.m.Delete(p.lookup(name), name)
-	s.m.Delete(k.k, k.name())
+	s.m.Delete(k, nil)
 	p.first++
 	p.count--
 	d.Remembered--
@@ -220,20 +235,16 @@ func (s *Stream) Sweep(now int64) {
 		return
 	}
 	d := s.idempotence()
-	left := int64(sweptNames)
-	for left > 0 && d.Producers > 0 {
+	for left := int64(sweptNames); left > 0 && d.Producers > 0 && d.expired(d.oldest, now); {
 		rank, _ := s.m.Rank(kindAge, nil)
 		k, stored, _ := s.m.At(rank)
-		if !d.expired(k&kindMask, now) {
+		if d.oldest, d.changed = k&kindMask, true; !d.expired(d.oldest, now) {
 			break
 		}
 		name := append(s.memory.name[:0], stored...)
 		s.memory.name = name
 		p, _ := s.producer(name)
-		left -= max(1, s.expire(&d, name, &p, now, left))
-	}
-	if left < sweptNames {
-		s.setIdempotence(d)
+		left -= max(1, s.expire(d, name, &p, now, left))
 	}
 }
 
@@ -244,8 +255,7 @@ func (s *Stream) Recall(producerName, name []byte, now int64) (id ID, ok bool) {
 		return id, false
 	}
 	if d := s.idempotence(); d.expired(p.oldest, now) {
-		s.expire(&d, producerName, &p, now, d.Names)
-		s.setIdempotence(d)
+		s.expire(s.changeIdempotence(), producerName, &p, now, d.Names)
 	}
 	v, ok := s.m.Get(p.lookup(name), name)
 	if !ok {
@@ -255,18 +265,13 @@ func (s *Stream) Recall(producerName, name []byte, now int64) (id ID, ok bool) {
 }
 
 // CountDuplicate counts a message that Recall has recognised.
-func (s *Stream) CountDuplicate() {
-	d := s.idempotence()
-	d.Duplicates++
-	s.storeIdempotence(d)
-}
+func (s *Stream) CountDuplicate() { s.changeIdempotence().Duplicates++ }
 
 // Remember stores the id of the entry for a name that Recall does not know. If the producer has too many names then, it loses its first one.
 func (s *Stream) Remember(producerName, name []byte, id ID) {
-	d := s.idempotence()
+	d := s.changeIdempotence()
 	d.Added++
-	s.remember(&d, producerName, name, id)
-	s.storeIdempotence(d)
+	s.remember(d, producerName, name, id)
 }
 
 // remember is Remember without the counter. It returns false if the producer has the name already.
@@ -280,8 +285,7 @@ func (s *Stream) remember(d *Idempotence, producerName, name []byte, id ID) bool
 	if !s.m.Set(p.lookup(name), name, v[:idBytes]) {
 		return false
 	}
-	k := p.key(p.first + p.count)
-	s.m.Set(k.k, k.name(), v)
+	s.m.Set(p.key(p.first+p.count), nil, v)
 	d.Remembered++
 	if p.count++; int64(p.count) > d.Names {
 		s.dropOldest(d, &p)
@@ -292,7 +296,7 @@ func (s *Stream) remember(d *Idempotence, producerName, name []byte, id ID) bool
 
 // loadIdempotence is Load for the elements from rdb.StreamWindow on.
 func (s *Stream) loadIdempotence(part rdb.StreamPart, text, value []byte) bool {
-	d, n := s.idempotence(), func(i int) int64 { return int64(rdb.Number(value, i)) }
+	d, n := s.changeIdempotence(), func(i int) int64 { return int64(rdb.Number(value, i)) }
 	switch part {
 	case rdb.StreamWindow:
 		d.Window = Window{n(0), n(1)}
@@ -300,17 +304,16 @@ func (s *Stream) loadIdempotence(part rdb.StreamPart, text, value []byte) bool {
 		if _, twice := s.producer(text); twice {
 			return false
 		}
-		s.addProducer(&d, text)
+		s.addProducer(d, text)
 	case rdb.StreamMessage:
 		stored, _ := s.m.Get(kindProducer|d.numbers<<numberAt, nil)
 		s.memory.name = append(s.memory.name[:0], stored...)
-		if !s.remember(&d, s.memory.name, text, ID{uint64(n(0)), uint64(n(1))}) {
+		if !s.remember(d, s.memory.name, text, ID{uint64(n(0)), uint64(n(1))}) {
 			return false
 		}
 	case rdb.StreamCounters:
 		d.Added, d.Duplicates = n(0), n(1)
 	}
-	s.storeIdempotence(d)
 	s.Save()
 	return true
 }

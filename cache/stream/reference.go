@@ -87,12 +87,12 @@ func (s *Stream) TrimWith(t Trim, how References) (removed int64, lookups int) {
 			break
 		}
 		gone, ids := s.memory.positions[:0], s.memory.ids[:0]
-		for at := n.first; at < n.end(); {
+		for at := s.firstLive(&n); at < n.end() && (t.ByID || s.Length > t.Length); {
 			e := n.entry(at)
-			if t.ByID && !e.ID.Less(t.ID) || !t.ByID && s.Length <= t.Length {
-				break
-			}
 			if !e.deleted() {
+				if t.ByID && !e.ID.Less(t.ID) {
+					break
+				}
 				if lookups += max(1, len(r.groups)); how != OnlyAcknowledged || !s.needs(r, e.ID) {
 					gone, ids = append(gone, at), append(ids, e.ID)
 					s.Length--

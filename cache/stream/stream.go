@@ -24,6 +24,8 @@ type Stream struct {
 	// These two are stored with the head.
 	released   uint32 // pending entries of all groups that have no consumer
 	idempotent bool   // the stream has keys for XADD IDMP
+
+	messages Idempotence // see idempotence
 }
 
 // Extended reports whether the stream has state of XNACK or XADD IDMP, which only the dumps of Redis 8.8 can hold.
@@ -36,6 +38,7 @@ type Memory struct {
 	key   key    // the one that is added
 	ids   []ID   // of entries that Deliver moves
 	spots *[1 << spotBits]spot
+	heads *[1 << spotBits]spot // see firstLive
 
 	name      []byte        // of a producer
 	content   [idBytes]byte // see NameOf
@@ -44,7 +47,9 @@ type Memory struct {
 }
 
 // NewMemory returns memory that also remembers where entries are. The zero Memory does not.
-func NewMemory() Memory { return Memory{spots: new([1 << spotBits]spot)} }
+func NewMemory() Memory {
+	return Memory{spots: new([1 << spotBits]spot), heads: new([1 << spotBits]spot)}
+}
 
 const spotBits = 6
 
@@ -63,7 +68,30 @@ func (s *Stream) spot(node ID) (p *spot, tree types.State) {
 	if !ok || s.memory.spots == nil {
 		return nil, tree
 	}
-	return &s.memory.spots[(node.Ms^node.Seq)*0x9e3779b97f4a7c15>>(64-spotBits)], tree
+	return &s.memory.spots[spotOf(node)], tree
+}
+
+func spotOf(node ID) uint64 { return (node.Ms ^ node.Seq) * 0x9e3779b97f4a7c15 >> (64 - spotBits) }
+
+// firstLive returns the position of the first entry of a node that is not deleted, or its end. A queue deletes its entries from the front, so
+// firstLive remembers how far it has come.
+func (s *Stream) firstLive(n *node) (at int) {
+	if n.deleted == 0 {
+		return n.first
+	}
+	head := &spot{}
+	tree, ok := s.m.State()
+	if ok && s.memory.heads != nil {
+		head = &s.memory.heads[spotOf(n.id)]
+	}
+	if head.tree != tree || head.node != n.id {
+		*head = spot{tree: tree, node: n.id, at: n.first}
+	}
+	for head.at < n.end() && n.b[head.at]&rdb.StreamEntryDeleted != 0 {
+		e := n.entry(head.at)
+		head.at = e.skip()
+	}
+	return head.at
 }
 
 // Head has the numbers of a stream.
@@ -102,8 +130,11 @@ func (s *Stream) Create() {
 	s.m.Set(headKey.k, nil, make([]byte, headBytes))
 }
 
-// Save stores the head.
+// Save stores the head, and the counters of XADD IDMP.
 func (s *Stream) Save() {
+	if s.messages.changed {
+		s.saveIdempotence()
+	}
 	b, ok := s.m.Edit(headKey.k, nil)
 	if !ok {
 		panic("stream: the head is missing")
@@ -263,8 +294,8 @@ func (s *Stream) visit(n *node, from, to ID, back bool, visit func(*Entry) bool)
 // seek returns a position before the first entry of a node from an id on, but behind most of those before it. It looks for it from the entry
 // that was visited last, from the first one or from the last one.
 func (s *Stream) seek(n *node, from ID) (at int) {
-	if !n.id.Less(from) {
-		return n.first
+	if !n.id.Less(from) || from == s.First {
+		return s.firstLive(n)
 	}
 	low, first := n.id, n.first
 	if p, tree := s.spot(n.id); p != nil && p.tree == tree && p.node == n.id && p.id.Less(from) {
