@@ -48,6 +48,10 @@ func TestScenarioReplicasRememberMessagesAsTheirLeaderDoes(t *testing.T) {
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "stream-idmp-duration", "5000", "stream-idmp-maxsize", "3"))
 		id := c.do("XADD", "s", "IDMP", "p", "first", "*", "f", "v")
 		c.do("XADD", "s", "IDMP", "p", "second", "*", "f", "v")
+		require.Contains(t, c.do("XINFO", "STREAM", "s"), `"idmp-duration" :5000 "idmp-maxsize" :3`)
+		c.do("XGROUP", "CREATE", "s", "g", "$")
+		// The entry of the duplicate also has the read of this consumer. It finds nothing, but changes the time at which the consumer was seen.
+		w.talk(w.leaderOf(0)).send("XREADGROUP", "GROUP", "g", "c", "BLOCK", "2500", "STREAMS", "s", ">")
 		w.pass(2 * time.Second)
 		require.Equal(t, id, c.do("XADD", "s", "IDMP", "p", "first", "*", "f", "v"))
 		w.pass(time.Second)
@@ -90,6 +94,9 @@ func TestScenarioASnapshotKeepsAllStateOfAStream(t *testing.T) {
 		all("XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS extended >; XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS plain >; XADD extended IDMPAUTO p * f v")
 		w.pass(time.Second)
 		w.compare()
+		reader := w.talk(added)
+		reader.do("READONLY")
+		require.Contains(t, reader.do("XINFO", "CONSUMERS", "plain", "g"), `"inactive" :-1`)
 		require.NotZero(t, added.member.Audit().Groups[1].View.Floor, "the new server has received no snapshot")
 	})
 }
