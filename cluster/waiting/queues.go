@@ -202,7 +202,7 @@ func (at *Queue[C]) next(space *cache.Space, now cache.Millis) *Place[C] {
 
 // reads reports whether a client that reads streams can be served now.
 func (at *Queue[C]) reads(p *Place[C], space *cache.Space, now cache.Millis) bool {
-	ready, fault := space.Ready(p.Reader, at.numberIn(p), now)
+	ready, fault := space.Ready(p.Reader, at.readyIn(p, space, now), now)
 	return ready && (fault != "" || !at.served(p))
 }
 
@@ -229,6 +229,21 @@ func (at *Queue[C]) numberIn(p *Place[C]) int {
 	return slices.IndexFunc(p.Keys, func(k cache.Key) bool { return bytes.Equal(k.Bytes, at.key.Bytes) })
 }
 
+// readyIn is numberIn for a client that is to be served. XREAD may name the key several times with different ids, and any of them serves it.
+func (at *Queue[C]) readyIn(p *Place[C], space *cache.Space, now cache.Millis) int {
+	first := at.numberIn(p)
+	for key := first + 1; p.Reader != nil && key < len(p.Keys); key++ {
+		if !bytes.Equal(p.Keys[key].Bytes, at.key.Bytes) {
+			continue
+		}
+		if ready, _ := space.Ready(p.Reader, first, now); ready {
+			break
+		}
+		first = key
+	}
+	return first
+}
+
 // Most returns how many clients the key can serve at most: any number of readers, and one other client for each element, but not more of
 // these than limit.
 func (at *Queue[C]) Most(space *cache.Space, limit int) int {
@@ -247,5 +262,5 @@ func (at *Queue[C]) Next(space *cache.Space, now cache.Millis) (p *Place[C], key
 	if p = at.next(space, now); p == nil {
 		return nil, 0
 	}
-	return p, at.numberIn(p)
+	return p, at.readyIn(p, space, now)
 }
