@@ -94,10 +94,15 @@ func TestScenarioASnapshotKeepsAllStateOfAStream(t *testing.T) {
 		all("XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS extended >; XREADGROUP GROUP g d CLAIM 0 COUNT 1 STREAMS plain >; XADD extended IDMPAUTO p * f v")
 		w.pass(time.Second)
 		w.compare()
-		reader := w.talk(added)
-		reader.do("READONLY")
-		require.Contains(t, reader.do("XINFO", "CONSUMERS", "plain", "g"), `"inactive" :-1`)
-		require.NotZero(t, added.member.Audit().Groups[1].View.Floor, "the new server has received no snapshot")
+		require.NotZero(t, added.member.Audit().Groups[1].View.Floor, "the new server has no snapshot")
+		for _, s := range w.servers {
+			s.crash(false)
+		}
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		require.Contains(t, w.talk(w.leaderOf(0)).do("XINFO", "CONSUMERS", "plain", "g"), `"inactive" :-1`)
 	})
 }
 
