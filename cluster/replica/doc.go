@@ -23,7 +23,7 @@
 //
 //	clients, peers --> driver --batch of Saves--> logActor     one flush saves all groups that wait
 //	                   |    ^ <------batch------- segmentMaker prepares the next segment
-//	                   |    |
+//	                   |    |                     syncer       runs the sync of each second
 //	                   |    +-- timer             one for the deadlines of all groups
 //	                   +---- snapTask ----------> snapshotter  files beside the log
 //	                   +---- Apply, Cut --------> StateMachine (port)
