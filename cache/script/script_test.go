@@ -134,9 +134,12 @@ func newMember() *server {
 	return s
 }
 
-func TestInAClusterAScriptChangesOnlyItsShardOfDatabaseZero(t *testing.T) {
+func TestInAClusterAScriptChangesOnlyItsShard(t *testing.T) {
 	for _, command := range []string{"'FLUSHALL'", "'FLUSHDB'", "'SWAPDB', 0, 1", "'MOVE', '{a}0', 1", "'COPY', '{a}0', '{a}1', 'DB', 1"} {
 		s := newMember()
+		if strings.Contains(command, "{a}0") {
+			s.marks = cache.Legacy // below level 4 a cluster has only database 0
+		}
 		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "1", "{a}0"), "-ERR ", command)
 		assert.Contains(t, s.eval(2, "return redis.call("+command+")", "0"), "-ERR ", command)
 		assert.Equal(t, 21, s.space.Stats().Databases[0].Keys, command)
