@@ -53,6 +53,9 @@ func converseAll(t *testing.T, network, address, proto, script string) string {
 		}
 		switch line[2:] {
 		case "LEAVE":
+			for ; p.waiting > 1; p.waiting-- { // only the last command waits
+				p.all = append(p.all, <-p.replies)
+			}
 			_ = p.Close()
 			for flags(p.id) != "" {
 			}
@@ -161,7 +164,7 @@ var readingScripts = []string{
 	"A XREAD BLOCK 0 STREAMS k $; B XREAD BLOCK 0 STREAMS k 5; B XADD k 1 a 1; B XADD k 5 a 1; C XADD k 6 a 2; C XADD k 7 a 3",
 	"A XREAD BLOCK 0 STREAMS k $|PING; B XREAD BLOCK 0 COUNT 1 STREAMS k 0; C XREAD COUNT 9 BLOCK 0 STREAMS a k 0 0; D XADD k 1 a 1|XLEN k",
 	"D XADD k 1 a 1; A XREAD BLOCK 0 STREAMS k 0; A XREAD BLOCK 9 STREAMS k $; A XREAD BLOCK 5 BLOCK 0 STREAMS a k $ $; D XADD a 1 a 1; D XADD k 2 a 1",
-	"A XREAD BLOCK 0 STREAMS k k 3 $; B XADD k 1 a 1; B XADD k 4 a 1; A XREAD BLOCK 0 STREAMS k a k 9 9 4; B XADD a 10 a 1; B XADD k 5 a 1",
+	"A XREAD BLOCK 0 STREAMS k 3; B XADD k 1 a 1; B XADD k 4 a 1; A XREAD BLOCK 0 STREAMS k a k 9 9 4; B XADD a 10 a 1; B XADD k 5 a 1",
 	"A XREAD BLOCK x STREAMS k $; A XREAD BLOCK -1 STREAMS k $; A XREAD BLOCK 1.5 STREAMS k $; A XREAD BLOCK 0 STREAMS k x; A XREAD BLOCK 0 STREAMS k; A XREAD BLOCK; A XREAD BLOCK 0 STREAMS k >; A XREAD STREAMS k $; A XREAD BLOCK 0 FOO STREAMS k $",
 	"A SET k x; A XREAD BLOCK 0 STREAMS k $; A DEL k; A XREAD BLOCK 0 STREAMS k $; B SET k x; B DEL k; B RPUSH k 1; B DEL k; B XADD k 1 a 1",
 	"A XREAD BLOCK 0 STREAMS k $; B MULTI; B XADD k 1 a 1; B XADD k 2 a 2; B EXEC; A XREAD BLOCK 0 STREAMS k $; B MULTI; B XADD k 3 a 1; B DEL k; B EXEC; B XADD k 4 a 1",

@@ -85,6 +85,9 @@ func (g *generator) command() []string {
 		if len(args) > 1 && args[1] == "PAUSE" { // of 2^63 milliseconds, which Redis takes for none
 			return args
 		}
+		if len(args) > 1 && (args[1] == "LIST" || args[1] == "SETNAME") { // the first has Valkey's errors, and Redis accepts a zero byte in a name
+			return args
+		}
 	}
 	switch g.IntN(25) {
 	case 0:

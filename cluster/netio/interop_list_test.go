@@ -24,7 +24,11 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 		all = map[string]string{}
 		for _, row := range v.List {
 			for _, row := range append(row.List[9].List, row) {
-				all[string(row.List[0].Text)] = fmt.Sprint(row.List[:9])
+				name := string(row.List[0].Text)
+				for _, column := range ownColumns(name) {
+					row.List[column] = resp.Value{}
+				}
+				all[name] = fmt.Sprint(row.List[:9])
 			}
 		}
 		return len(v.List), all
@@ -54,4 +58,23 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 		}
 	}
 	assert.Contains(t, missing, fmt.Sprintf("%d of the %d commands", have, n))
+}
+
+// ownColumns returns the columns of COMMAND INFO in which a command differs from Redis, because it behaves differently.
+func ownColumns(name string) []int {
+	const flags, categories, tips = 2, 6, 7
+	switch name {
+	case "subscribe", "psubscribe", "ssubscribe": // a full server accepts them
+		return []int{flags}
+	case "wait", "waitaof": // they wait for no key, and users with -@blocking may send WAIT
+		return []int{flags, categories}
+	case "hotkeys|get", "hotkeys|reset": // they also serve a list that needs no HOTKEYS START
+		return []int{flags, categories, tips}
+	case "acl|setuser", "acl|deluser": // one node changes the users of the whole cluster
+		return []int{tips}
+	case "cluster|count-failure-reports", "cluster|info", "cluster|keyslot", "cluster|links", "cluster|myid", "cluster|myshardid", "cluster|nodes",
+		"cluster|replicas", "cluster|shards", "cluster|slaves", "cluster|slot-stats", "cluster|slots": // a server refuses them while it loads
+		return []int{flags}
+	}
+	return nil
 }
