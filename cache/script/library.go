@@ -186,7 +186,7 @@ func (e *Engine) load(program *lua.Script) ([]registration, error) {
 func (e *Engine) openRegister() {
 	e.register = e.state.NewGlobals()
 	table := e.state.NewLibrary([]lua.Function{{Name: "register_function", Run: e.registerFunction}, {Name: "log", Run: e.log}})
-	addConstants(table)
+	e.addConstants(table)
 	table.Seal()
 	e.register.SetField(lua.String("redis"), table.Value())
 	if !e.legacy {

@@ -59,7 +59,7 @@ func (e *Engine) openRedis() {
 		functions = append(functions, lua.Function{Name: "acl_check_cmd", Run: e.checkCommand})
 	}
 	table := e.state.Library("redis", functions)
-	addConstants(table)
+	e.addConstants(table)
 	table.Freeze()
 	if !e.legacy {
 		e.state.SetGlobal("server", table.Value())
@@ -85,17 +85,21 @@ func (e *Engine) wording(text, legacy string) string {
 	return text
 }
 
-const redisVersion = "7.4.0"
+const redisVersion = "8.6.0"
 
-func addConstants(table *lua.Table) {
+func (e *Engine) addConstants(table *lua.Table) {
+	version, number := redisVersion, 0x00080600
+	if e.legacy {
+		version, number = "7.4.0", 0x00070400
+	}
 	for _, constant := range []struct {
 		name  string
 		value float64
 	}{{"LOG_DEBUG", 0}, {"LOG_VERBOSE", 1}, {"LOG_NOTICE", 2}, {"LOG_WARNING", 3}, {"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2},
-		{"REPL_REPLICA", 2}, {"REPL_ALL", 3}, {"REDIS_VERSION_NUM", 0x00070400}} {
+		{"REPL_REPLICA", 2}, {"REPL_ALL", 3}, {"REDIS_VERSION_NUM", float64(number)}} {
 		table.SetField(lua.String(constant.name), lua.Number(constant.value))
 	}
-	table.SetField(lua.String("REDIS_VERSION"), lua.String(redisVersion))
+	table.SetField(lua.String("REDIS_VERSION"), lua.String(version))
 }
 
 // onlyText returns the only argument if it is a string.

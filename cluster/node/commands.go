@@ -13,9 +13,9 @@ import (
 	"duva/cluster/session"
 )
 
-// RedisVersion is the version of Redis that clients see. Client libraries enable features by it: redis-py caches on
-// the client's side from 7.4 on.
-const RedisVersion = "7.4.0"
+// RedisVersion is the version of Redis that clients see, except in a cluster below level 4: see session.Shared.Announced. Client
+// libraries enable features by it.
+const RedisVersion = "8.6.0"
 
 // Version is the version of Duva. It ends with the commit if go build has recorded one, as in 0.2.0+40fd6d8.
 var Version = "0.2.0" + commit()

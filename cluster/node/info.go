@@ -96,7 +96,7 @@ func (a *nodeActor) writeSections(w *facts, sections []section, want []string) s
 
 func infoServer(a *nodeActor, w *facts) {
 	cfg, up := a.node.Config(), int64(w.elapsed/time.Second)
-	w.add("redis_version", RedisVersion)
+	w.add("redis_version", a.node.shared.Announced())
 	w.add("duva_version", Version)
 	w.add("redis_mode", a.node.shared.Mode())
 	w.add("os", w.process.Platform)
