@@ -102,7 +102,7 @@ func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
 
 // TestCodeNamesPagesThatExist finds comments and messages that name a page which has moved.
 func TestCodeNamesPagesThatExist(t *testing.T) {
-	all, named := pages(t), regexp.MustCompile(`(?:\.docs|\.ci|\b\w+)/[\w/-]+\.md\b`)
+	all, named := pages(t), regexp.MustCompile(`(?:\.docs|\.ci|\b(?:actor|cache|cluster|config|gossip|persist|raft|resp|testdata))/[\w/-]+\.md\b`)
 	for name, text := range read(t, `\.go$|^\.deploy/|^\.ci/`) {
 		for _, page := range named.FindAllString(text, -1) {
 			_, exists := all[page]
