@@ -242,7 +242,7 @@ func (c *Cursor) AppendPayload(dst []byte, enc *rdb.Encoder) []byte {
 	for part := *c; part.NextElement(); {
 		n++
 	}
-	dst = enc.AppendContainerPayload(dst, c.Type, n)
+	dst = enc.AppendContainerPayload(dst, c.Type.Writable(), n)
 	for c.NextElement() {
 		dst = enc.AppendElement(dst, &c.Element)
 	}

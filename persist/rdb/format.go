@@ -138,6 +138,23 @@ func (t Type) layout() layout {
 // Shape returns the kind of container that the type stands for.
 func (t Type) Shape() Shape { return t.layout().shape }
 
+// Writable returns a type that an Encoder writes, and that has the elements of t in their order.
+func (t Type) Writable() Type {
+	switch shape := t.Shape(); {
+	case shape == List:
+		return TypeList
+	case shape == SortedSet:
+		return TypeSortedSet
+	case shape == Set && t != TypeSetIntset:
+		return TypeSet
+	case shape == Hash && t.plain() == t && t.layout().form != 0:
+		return TypeHashListpack
+	case shape == Hash:
+		return t.plain()
+	}
+	return t
+}
+
 // typeNames has the names of all types up to MaxVersion. Source: redis src/rdb.h.
 var typeNames = [...]string{
 	0:  "a string",
