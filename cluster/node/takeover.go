@@ -46,6 +46,10 @@ var (
 // restore proposes the items of a part. The part returns to the dumpLoader when all of them have been applied.
 func (a *shardActor) restore(m *loadPart) {
 	n, j := a.node, &m.job
+	if n.level() == 0 { // the topology is not known yet, and an entry without a level would refuse recent types
+		actor.After(n.sys, restoreAgain, n.shardRefs[a.owner], shardMessage(m))
+		return
+	}
 	now := n.now()
 	j.clear(n)
 	var commands [][][]byte
