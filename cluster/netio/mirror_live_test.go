@@ -287,7 +287,7 @@ func (m *mirror) alike(name string, args []string, want, got string) bool {
 	return want == got || hasNoOrder.MatchString(text) && unordered(want, got) || asksMemory.MatchString(text) && shape(want, got) || sameNumbers(decoded(want), decoded(got))
 }
 
-// sameNumbers reports whether two replies differ only in the format of fractions. That of Duva is the format of Redis 7.2.
+// sameNumbers reports whether two replies differ only in the format of numbers. Duva prints as few digits as possible.
 func sameNumbers(want, got resp.Value) bool {
 	if want.Kind != got.Kind || want.Null != got.Null || want.Int != got.Int || len(want.List) != len(got.List) {
 		return false
@@ -367,11 +367,17 @@ func (m *mirror) compareKeys() {
 		}
 	}
 	for k, key := range names[0] {
-		if values[0][k] != values[1][k] {
+		if values[0][k] != values[1][k] && !m.sameSortedSets(key) {
 			m.fault("the key %q differs:\n%s: %s%.3000q\n%s: %s%.3000q", key, servers[0], values[0][k], m.content(0, key), servers[1], values[1][k], m.content(1, key))
 			return
 		}
 	}
+}
+
+// sameSortedSets reports whether a key has equal sorted sets and deadlines on both servers. Their digests depend on the digits of the scores.
+func (m *mirror) sameSortedSets(key string) bool {
+	return m.look[0].do("TYPE", key) == "+zset\r\n" && sameNumbers(decoded(m.content(0, key)), decoded(m.content(1, key))) &&
+		m.look[0].do("PEXPIRETIME", key) == m.look[1].do("PEXPIRETIME", key) && m.look[1].do("TYPE", key) == "+zset\r\n"
 }
 
 // content returns the value of a key in a readable form.
