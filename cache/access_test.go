@@ -22,3 +22,15 @@ func TestOnlyWritesCountForTheLeastModified(t *testing.T) {
 		assert.Equal(t, side(":0\r\n", ":60\r\n", writes), tc.do("OBJECT", "IDLETIME", args[1]), line)
 	}
 }
+
+// The owners of a node compare their candidates by coldness.
+func TestTheLeastModifiedItemIsTheColdest(t *testing.T) {
+	tc := newTestClient(t)
+	tc.do("SET", "k", "v")
+	k := tc.all.Layout().Key([]byte("k"))
+	it, _ := tc.all.findAt(0, &k, tc.now)
+	st := it.d.st
+	st.found.samples = 1
+	tc.all.SetEviction(Eviction{Order: LeastModified})
+	assert.Greater(t, st.coldness(candidate{60_000, it.pn, it.i}, 1, tc.now), st.coldness(candidate{1000, it.pn, it.i}, 1, tc.now))
+}

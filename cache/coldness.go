@@ -102,7 +102,7 @@ func (st *store) coldness(c candidate, items int, now Millis) Coldness {
 	switch order := st.eviction.Order; {
 	case it.due(now):
 		return coldnessOf(expiredClass, 0)
-	case order == LeastRecent:
+	case order == LeastRecent, order == LeastModified:
 		return coldnessOf(0, int64(c.score))
 	case order == LeastFrequent:
 		frequency, rare := st.frequency(it.s, now), 0
