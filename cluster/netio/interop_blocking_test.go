@@ -80,7 +80,9 @@ func converseAll(t *testing.T, network, address, proto, script string) string {
 				p.all = append(p.all, reply)
 				p.waiting--
 			default:
-				done = !strings.Contains(line, " 0.0") && !strings.Contains(line, " BLOCK 9 ") && strings.Contains(flags(p.id), "b") // short timeouts end by themselves
+				// Short timeouts end by themselves, and so does a flush, for which Redis blocks its client.
+				brief := strings.Contains(line, " 0.0") || strings.Contains(line, " BLOCK 9 ") || strings.Contains(line, "FLUSH")
+				done = !brief && strings.Contains(flags(p.id), "b")
 			}
 		}
 	}
