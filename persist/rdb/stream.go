@@ -113,6 +113,9 @@ func (u *streamEncoder) append(e *Encoder, dst []byte, el *Element) []byte {
 	}
 	switch part {
 	case StreamNode:
+		if u.typ == typeStream5 && !e.ActiveTimes { // only Redis 8.8 reads this type, and a replica needs the bytes as they are
+			v = withShortBacks(v)
+		}
 		dst = e.appendString(dst, text)
 		dst = e.appendString(dst, v)
 	case StreamStart, StreamHead, StreamWindow, StreamCounters:
