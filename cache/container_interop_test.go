@@ -53,6 +53,9 @@ func TestContainersAgreeWithRedis(t *testing.T) { // types:T1, types:T14, types:
 					if p.IntN(100) == 0 {
 						args = args[:1+p.IntN(len(args))]
 					}
+					if args[0] == "LCS" && n > 30_000 { // it would take most of the time of a long run
+						args = []string{"PFCOUNT", "sketch:" + key()}
+					}
 					args = forRedis(args)
 					batch = append(batch, args)
 					if drawn[args[0]] {
