@@ -22,7 +22,7 @@ import (
 
 var (
 	costRounds = flag.Int("cost.rounds", 3, "runs of each workload on each server; BenchmarkCost reports the median")
-	costTime   = flag.Duration("cost.time", time.Second, "length of a run of BenchmarkCost, roughly")
+	costTime   = flag.Duration("cost.time", time.Second, "length of a run of BenchmarkCost")
 )
 
 // workload is a run of redis-benchmark.
@@ -65,7 +65,7 @@ func BenchmarkCost(b *testing.B) {
 			b.Run(mode+"/"+storage.name, func(b *testing.B) {
 				ours, theirs := deployDuva(b, mode, storage.duva), deployRedis(b, mode, storage.redis)
 				for _, d := range []*deployment{ours, theirs} {
-					d.run(workload{"fill", 50, 16, 10, 64}, 600_000)
+					d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
 				}
 				compare := func(suffix string, loads []workload) {
 					for _, w := range loads {
@@ -84,14 +84,10 @@ func BenchmarkCost(b *testing.B) {
 }
 
 func compareCosts(b *testing.B, w workload, ours, theirs *deployment) {
-	both, sizes := []*deployment{ours, theirs}, [2]int{}
-	for i, d := range both {
-		sizes[i] = int(d.run(w, 100*min(w.clients+10, 50)*w.pipeline).rate * costTime.Seconds())
-	}
 	var runs [2][]cost
 	for range *costRounds {
-		for i, d := range both {
-			runs[i] = append(runs[i], d.run(w, sizes[i]))
+		for i, d := range []*deployment{ours, theirs} {
+			runs[i] = append(runs[i], d.run(w, *costTime))
 		}
 	}
 	median := func(server int, of func(cost) float64) float64 {
@@ -196,8 +192,14 @@ type cost struct {
 	rate   float64 // requests per second
 }
 
-// run sends requests. A mixed workload has two processes of redis-benchmark, whose clients are in the ratio of reads to writes.
-func (d *deployment) run(w workload, requests int) cost {
+// run measures a workload for some time, after its clients have connected. A mixed workload has two processes of redis-benchmark, whose clients
+// and numbers of requests are in the ratio of reads to writes, and is measured until both have ended.
+func (d *deployment) run(w workload, length time.Duration) cost {
+	const connecting, mixedRate = 250 * time.Millisecond, 80_000
+	mixed, requests := w.writes%10 != 0, 200_000_000
+	if mixed {
+		requests = int(mixedRate * length.Seconds())
+	}
 	keys := min(200_000, 40_000_000/w.bytes)
 	_, port, _ := net.SplitHostPort(d.entry)
 	args := []string{"-p", port, "-P", strconv.Itoa(w.pipeline), "--csv"}
@@ -215,24 +217,57 @@ func (d *deployment) run(w workload, requests int) cost {
 			programs = append(programs, exec.Command(redistest.Tool(d.t, "redis-benchmark"), slices.Concat(args, sizes, part.command)...))
 		}
 	}
+	start := func() {
+		for _, p := range programs {
+			require.NoError(d.t, p.Start())
+		}
+	}
+	syscall.Sync()
+	all := d.served() // the disk gets its bytes late, so they are counted for the whole run
 	used, written := d.used()
-	began := time.Now()
-	for _, p := range programs {
-		require.NoError(d.t, p.Start())
+	if !mixed {
+		start()
+		pause(connecting)
+		used, _ = d.used()
+	}
+	served, began := d.served(), time.Now()
+	if mixed {
+		start()
+	} else {
+		pause(length)
+		require.NoError(d.t, programs[0].Process.Kill())
 	}
 	for _, p := range programs {
-		require.NoError(d.t, p.Wait(), "redis-benchmark has got an error in the workload %s", w.name)
+		_ = p.Wait()
+		require.Less(d.t, p.ProcessState.ExitCode(), 1, "redis-benchmark has got an error in the workload %s", w.name)
 	}
-	took := time.Since(began)
+	took, servedAfter := time.Since(began), d.served()
+	syscall.Sync()
 	usedAfter, writtenAfter := d.used()
-	n := float64(requests)
-	return cost{micros: float64((usedAfter - used).Microseconds()) / n, disk: float64(writtenAfter-written) / n, rate: n / took.Seconds()}
+	n := float64(servedAfter - served)
+	return cost{micros: float64((usedAfter - used).Microseconds()) / n, disk: float64(writtenAfter-written) / float64(servedAfter-all), rate: n / took.Seconds()}
+}
+
+// served returns the number of commands that clients have sent to the servers.
+func (d *deployment) served() (commands int) {
+	for i, cmd := range d.cmds {
+		if cmd == nil {
+			continue
+		}
+		if info := textOf(d.addresses[i], "INFO", "stats", "replication"); !strings.Contains(info, "role:slave") {
+			_, field, _ := strings.Cut(info, "total_commands_processed:")
+			field, _, _ = strings.Cut(field, "\r")
+			n, err := strconv.Atoi(field)
+			require.NoError(d.t, err, info)
+			commands += n
+		}
+	}
+	return commands
 }
 
 // used returns the processor time of the servers and of their children, and the bytes that their device has written for all programs.
 func (d *deployment) used() (processor time.Duration, written int64) {
 	const tick, sector = 10 * time.Millisecond, 512
-	syscall.Sync()
 	for _, cmd := range d.cmds {
 		if cmd != nil {
 			for _, ticks := range numbersIn(d.t, fmt.Sprintf("/proc/%d/stat", cmd.Process.Pid))[13:17] {
