@@ -5,6 +5,7 @@ import (
 
 	"duva/cache/script"
 	"duva/config"
+	"duva/resp"
 )
 
 // News from a replica usually runs on the goroutine that reads the messages of another node. A script of seconds would cut this node off
@@ -22,15 +23,26 @@ func (n *Node) scriptsStepAside() bool {
 	return n.replicated != nil && n.Config().Reads == config.ReadsLinearizable
 }
 
-// searchedBytes limits the search for scripts in a span. Waking a worker takes less time than a longer search.
-const searchedBytes = 32 << 10
+// These limit the search for scripts in a span. Waking a worker takes less time than a longer search, or than applying more.
+const (
+	searchedWords = 1 << 10
+	searchedBytes = 1 << 20
+)
 
 // mayRunScript reports whether some entries may contain a script.
 func mayRunScript(entries []Entry) bool {
-	searched := 0
+	var room [8][]byte
+	words, length := 0, 0
 	for _, e := range entries {
-		if searched += len(e.Data); searched > searchedBytes || bytes.Contains(e.Data, []byte("eval")) || bytes.Contains(e.Data, []byte("fcall")) {
+		if length += len(e.Data); length > searchedBytes {
 			return true
+		}
+		for rest := e.Data[min(entryHeader, len(e.Data)):]; len(rest) > 0; {
+			args, after, ok := resp.CutCommand(room[:0], rest)
+			if words += len(args); !ok || words > searchedWords || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
+				return true
+			}
+			rest = after
 		}
 	}
 	return false

@@ -147,7 +147,7 @@ func (c *Client) Buffer() []byte { return c.sess.Buffer() }
 
 // Filled reports that the driver has put n bytes into Buffer.
 func (c *Client) Filled(n int) {
-	c.plain, c.long = false, n > session.ShortBytes
+	c.plain, c.long = false, !c.node.shared.Short(n)
 	c.sess.Filled(n)
 	if c.node.HasLog() || c.node.herd() {
 		c.sess.Compact() // the client keeps the buffer until its writes are in a log, or its keys are loaded

@@ -14,6 +14,11 @@ const ShortBytes = 1 << 10
 // loggedBytes replaces ShortBytes on a node with a log, where a round saves an entry, too.
 const loggedBytes = 8 << 10
 
+// Short reports whether a command of some length may join a shared round.
+func (sh *Shared) Short(bytes int) bool {
+	return bytes <= ShortBytes || bytes <= loggedBytes && (sh.Logged() || sh.routes.Load() != nil)
+}
+
 // Single is a command that can join a shared round. It may be used again and again.
 type Single struct {
 	Cmd    *cache.Command
@@ -33,7 +38,7 @@ func (s *Session) Plain() bool {
 // Aim parses the input of a session that is Plain. It returns false, and the session has not changed, unless the input is a
 // single short command whose keys have one target. All other commands, wrong ones for example, need a round of their own.
 func (s *Session) Aim(a *Single, input []byte) bool {
-	if len(input) > ShortBytes && (len(input) > loggedBytes || !s.shared.Logged() && s.shared.routes.Load() == nil) || s.shared.gate.Load() != 0 || s.shared.users.Load() != s.users {
+	if !s.shared.Short(len(input)) || s.shared.gate.Load() != 0 || s.shared.users.Load() != s.users {
 		return false
 	}
 	args, rest, ok := resp.CutCommand(a.args[:0], input)
