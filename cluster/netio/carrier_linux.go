@@ -84,6 +84,7 @@ func socketOf(nc net.Conn) net.Conn {
 
 // readSealed reads the plain text of a TLS client in a loop until the buffer is full or the socket is empty. more is false in the second case.
 func (m *member) readSealed(buffer []byte) (n int, more bool, err error) {
+	m.carrier.empty = false // input may have arrived since the last call
 	for n < len(buffer) && err == nil {
 		var read int
 		m.carrier.hungry = n == 0
