@@ -97,7 +97,9 @@ func (s *server) contents(rounds []string, databases ...string) (lines []string)
 			}
 		}
 		lines = append(lines, text(r.get("FUNCTION", "LIST", "WITHCODE")), sorted(r.get("ACL", "LIST").List, 1))
-		r.get("AUTH", "app", "s3cret")
+		if r.get("AUTH", "app", "s3cret"); r.err != nil {
+			return r.err // the default user must not send the next command
+		}
 		_, err := r.do("FLUSHALL")
 		if !errors.As(err, new(refusal)) || !strings.HasPrefix(err.Error(), "NOPERM") {
 			return errors.Join(r.err, fmt.Errorf("the user app gets %v for FLUSHALL", err))
