@@ -294,7 +294,7 @@ func (l *loader) finish() {
 	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" {
 		l.warn("port 0 opens a free port beside the Unix socket; Redis would open none")
 	}
-	if c.Member() && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
+	if c.Member() && !c.Replicated && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
 		l.warn("the cluster redirects clients to port %d, which has no TLS: for clients with TLS, set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)
 	}
 	c.originSource = l.given[lookup("origin")]

@@ -25,13 +25,13 @@ func (c *Config) storageFaults() (all []Fault) {
 	if !c.InMemory() {
 		return nil
 	}
-	const noFiles = " beside storage memory, because the nodes write no file"
+	const noFiles = ", because nodes with storage memory write no file"
 	switch {
 	case !c.Member():
 		return []Fault{{Setting: "storage", Value: string(c.Storage), Problem: `want cluster or replicated, too; a server alone writes no file with save ""`}}
 	case len(c.Join) == 0:
-		all = append(all, Fault{Setting: "join", Problem: "want the addresses of all nodes beside storage memory, this one included: " +
-			"a node remembers nothing, and would create a second cluster when it starts again"})
+		all = append(all, Fault{Setting: "join", Problem: "want the addresses of all nodes, this one included: " +
+			"a node with storage memory remembers nothing, and would create a second cluster when it starts again"})
 	}
 	if c.AppendOnly {
 		all = append(all, Fault{Setting: "appendonly", Value: "yes", Problem: "want no" + noFiles})

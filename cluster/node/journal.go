@@ -278,6 +278,8 @@ const errRewriting = "ERR Background append only file rewriting already in progr
 // bgrewriteaof: BGREWRITEAOF
 func bgrewriteaof(a *nodeActor, _ *Client, call *cache.Call) {
 	switch j := a.node.ports.Journal; {
+	case a.node.Config().InMemory():
+		call.Reply.Error("ERR there is no log to rewrite, because a node with storage memory writes no file")
 	case j == nil:
 		call.Reply.Error("ERR there is no log to rewrite: send CONFIG SET appendonly yes")
 	case a.node.shared.Refuses(session.Loading):
