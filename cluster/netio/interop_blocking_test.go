@@ -60,6 +60,10 @@ func converseAll(t *testing.T, network, address, proto, script string) string {
 			for flags(p.id) != "" {
 			}
 			continue
+		case "SERVED": // with a log, the second consumer of a group gets its entries one commit later
+			for strings.Contains(flags(p.id), "b") {
+			}
+			continue
 		case "WAITS": // again, after another connection has sent it a value
 			for !strings.Contains(flags(p.id), "b") {
 			}
@@ -176,7 +180,7 @@ var readingScripts = []string{
 	"A XREAD BLOCK 0 STREAMS k 0; B XGROUP CREATE k g $ MKSTREAM; B XADD k 1 a 1; A BLPOP a 0; B XREAD BLOCK 0 STREAMS a 0; C XADD a 1 a 1; C DEL a; C RPUSH a 1",
 	"A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; B XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; B XADD k 1 a 1; B XPENDING k g; B XLEN k",
 	"C XGROUP CREATE k g $ MKSTREAM; C XGROUP CREATE k h $; A XREADGROUP GROUP g x COUNT 1 BLOCK 0 STREAMS k >; B XREADGROUP GROUP g y BLOCK 0 STREAMS k >; D XREADGROUP GROUP h z BLOCK 0 NOACK STREAMS k >; E XREAD BLOCK 0 STREAMS k $; C XADD k 1 a 1; C XADD k 2 a 2; C XPENDING k g; C XPENDING k h; C XINFO GROUPS k",
-	"C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x COUNT 1 BLOCK 0 STREAMS k >; B XREADGROUP GROUP g y BLOCK 0 STREAMS k >; C MULTI; C XADD k 1 a 1; C XADD k 2 a 2; C XADD k 3 a 2; C EXEC; C XINFO GROUPS k",
+	"C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x COUNT 1 BLOCK 0 STREAMS k >; B XREADGROUP GROUP g y BLOCK 0 STREAMS k >; C MULTI; C XADD k 1 a 1; C XADD k 2 a 2; C XADD k 3 a 2; C EXEC; B SERVED; C XINFO GROUPS k",
 	"C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; B XREADGROUP GROUP g y BLOCK 0 STREAMS k >; D XREAD BLOCK 0 STREAMS k $; C XGROUP DESTROY k g; C XADD k 1 a 1",
 	"C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; B XREADGROUP GROUP g y BLOCK 0 STREAMS k >; D XREAD BLOCK 0 STREAMS k $; C DEL k; C XADD k 1 a 1",
 	"C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; C SET k x; C DEL k; C XGROUP CREATE k g $ MKSTREAM; A XREADGROUP GROUP g x BLOCK 0 STREAMS k >; C RENAME k a; C XADD a 1 a 1",
