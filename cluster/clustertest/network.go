@@ -466,7 +466,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 // note records when another node has run a command, if its client wants to know.
 func (n *network) note(command string, r nodetest.Reply) {
 	for _, refusal := range []string{"-MOVED", "-TRYAGAIN", "-NOSCRIPT"} {
-		if bytes.HasPrefix(r.Raw, []byte(refusal)) {
+		if bytes.HasPrefix(bytes.TrimPrefix(r.Raw, []byte("*1\r\n")), []byte(refusal)) { // also as the only reply of a transaction
 			return
 		}
 	}
@@ -491,6 +491,8 @@ func (l *links) Fault(node raft.NodeID) string {
 
 // reserved implements peer.Line.
 type reserved struct {
+	commands string // under way
+
 	links   *links
 	address string
 	line    *line // nil: it has not been needed yet
@@ -524,7 +526,7 @@ func (r *reserved) Forward(proto int8, commands []byte, n int, reply func([]byte
 		r.line.line.Relay()
 		to.lines = append(to.lines, r.line)
 	}
-	r.left, r.answer, r.reply = n, nil, reply
+	r.left, r.answer, r.reply, r.commands = n, nil, reply, string(commands)
 	if r.proto != proto {
 		r.proto, r.greets = proto, true
 		commands = append(resp.AppendCommandString(nil, "HELLO", strconv.Itoa(int(proto))), commands...)
@@ -540,6 +542,9 @@ func (r *reserved) replied(reply nodetest.Reply) {
 	}
 	r.answer = append(r.answer, reply.Raw...)
 	if r.left--; r.left == 0 {
+		if len(r.answer) > len(reply.Raw) { // a transaction, not a WATCH
+			r.links.s.w.net.note(r.commands, reply)
+		}
 		r.finish(nil)
 	}
 }
