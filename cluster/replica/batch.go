@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"duva/actor"
 	"duva/raft"
 )
@@ -48,6 +50,37 @@ func (d *driver) flush() {
 	if f := d.host.opt.Ports.Flush; f != nil && !d.host.over() {
 		f()
 	}
+}
+
+// A flush that only copies to the page cache takes less time than the wake-up of a worker.
+const (
+	quickFlush = time.Millisecond
+	quickBytes = 256 << 10
+)
+
+// writeInline lets the goroutine of an open batch run the log actor if the flush will probably be quick, and reports whether it does.
+func (d *driver) writeInline(b *batch) bool {
+	if d.postWrite == nil {
+		d.postWrite = func() { d.host.log.Post(&d.write) }
+	}
+	if b.bytes <= quickBytes && d.host.quick.Load() {
+		if d.write.Message, b.inline = b, true; d.host.sys.Postpone(actor.Decide, d.postWrite) {
+			return true
+		}
+	}
+	b.inline = false
+	return false
+}
+
+// logChores makes the log actor look for segments to delete after an inline flush.
+type logChores struct{}
+
+func (logChores) toLog() {}
+
+// stepAside makes a worker continue with a message for which the log actor may wait for its disk.
+func (a *logActor) stepAside(m logMessage) {
+	a.host.log.Detach()
+	a.host.driver.took(a.host.log.Tell(m))
 }
 
 // vitalPeriod is the time between two heartbeats, or their answers, that a group sends as vital messages.

@@ -152,6 +152,8 @@ type driver struct {
 	unflushed              bool // Ports.Send may have kept messages
 	flushing               bool // a flushPeers is on its way
 	drainLater, flushLater postponable
+	write                  actor.Envelope[logMessage] // see writeInline
+	postWrite              func()
 
 	in      raft.Input  // of the present Step
 	out     raft.Output // of the present Step
@@ -415,7 +417,9 @@ func (d *driver) handOver() {
 	d.saving = slices.Delete(d.saving, 0, n)
 	b := d.batch
 	d.batch, d.writing = nil, bytes
-	d.took(d.host.log.Tell(b))
+	if !d.writeInline(b) {
+		d.took(d.host.log.Tell(b))
+	}
 }
 
 // returned notes that the Saves of a batch are durable. The log actor gets the next ones at once.

@@ -12,7 +12,7 @@ import (
 )
 
 // logMessage is a message to the logActor: *batch, *loadOrder, preparedSegment, *syncOrder, syncEnded, logRest, logRetry, logTick,
-// logWatch, newPolicy or ending.
+// logWatch, logChores, newPolicy or ending.
 type logMessage interface{ toLog() }
 
 // batch holds the Saves of one flush. There is one: the driver fills it, the log actor writes it and sends it back.
@@ -21,6 +21,8 @@ type batch struct {
 	parts []savedPart
 	bytes int       // size of the entries, roughly
 	room  allowance // after the flush
+
+	inline bool // the flush runs on the goroutine of a loop, which must not wait for the disk
 }
 
 // savedPart describes the Saves of a group in a batch.
@@ -104,7 +106,7 @@ type preparedSegment struct{ p *persist.Preparation }
 
 type (
 	logRest   struct{} // the log actor has nothing to do: it does not wait for its disk
-	logRetry  struct{} // a flush found no space on the disk some time ago
+	logRetry  struct{} // a flush has found no space on the disk some time ago, or has stepped aside
 	logTick   struct{} // arrives each second
 	newPolicy struct{} // see Host.SetFsync
 )
@@ -191,8 +193,14 @@ func (a *logActor) Receive(m logMessage) {
 		for i := range m.saves {
 			a.log.Append(&m.saves[i])
 		}
-		a.batch = m
-		a.flush()
+		if a.batch = m; m.inline && a.log.Waits() {
+			m.inline = false
+			a.stepAside(logRetry{})
+		} else {
+			a.flush()
+		}
+	case logChores:
+		a.keepHouse(false)
 	case *loadOrder:
 		a.load(m)
 	case preparedSegment:
@@ -232,6 +240,7 @@ func (a *logActor) now() int64 { return max(1, int64(a.host.sys.Elapsed())) }
 func (a *logActor) flush() {
 	a.idle = 0
 	if a.sync.running() && (a.log.Waits() || a.sync.overdue(a.now())) {
+		a.batch.inline = false
 		a.sync.batch, a.batch = a.batch, nil
 		return
 	}
@@ -240,7 +249,9 @@ func (a *logActor) flush() {
 	if w != nil {
 		w.Flushing(a.log, a.batch.saves)
 	}
+	began, inline := a.host.sys.Elapsed(), a.batch.inline
 	err := a.log.Flush()
+	a.host.quick.Store(err == nil && a.log.Fsync() != persist.FsyncAlways && a.host.sys.Elapsed()-began < quickFlush)
 	if errors.Is(err, vfs.ErrNoSpace) { // the Saves stay in the log's buffer for the next attempt
 		if a.host.closing.Load() != nil { // nobody waits for them
 			a.tellSaved()
@@ -256,7 +267,11 @@ func (a *logActor) flush() {
 	if w != nil {
 		w.Flushed(a.log)
 	}
-	a.keepHouse(a.tellSaved())
+	if files := a.tellSaved(); inline && !files && a.checks() {
+		a.stepAside(logChores{})
+	} else {
+		a.keepHouse(files)
+	}
 	if a.log.Fsync() == persist.FsyncEverySec && a.log.Behind() {
 		a.beginSync()
 	}
