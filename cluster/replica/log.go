@@ -310,8 +310,14 @@ func (a *logActor) sweep(g *group) {
 	}
 }
 
-// checks reports whether it is time to look for segments to delete.
-func (a *logActor) checks() bool { return a.log.Number() >= a.checked+a.limits.Check || a.log.Stale() }
+// checks reports whether it is time to look for segments to delete. Quick flushes are much shorter and more frequent than others.
+func (a *logActor) checks() bool {
+	flushes := a.limits.Check
+	if a.host.quick.Load() {
+		flushes *= 8
+	}
+	return a.log.Number() >= a.checked+flushes || a.log.Stale()
+}
 
 // keepHouse prepares the next segment, asks groups for snapshots and deletes old segments.
 func (a *logActor) keepHouse(files bool) {
