@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/porttest"
 	"duva/resp/redistest"
 )
 
@@ -81,6 +83,12 @@ func BenchmarkCost(b *testing.B) {
 			})
 		}
 	}
+	b.Run("alone/tls", func(b *testing.B) {
+		ours, theirs := deployWithTLS(b, porttest.Program(b)), deployWithTLS(b, redistest.Redis(b))
+		for _, w := range []workload{readLoads[0], readLoads[2], writeLoads[0], writeLoads[2]} {
+			b.Run(w.name, func(b *testing.B) { compareCosts(b, w, ours, theirs) })
+		}
+	})
 }
 
 func compareCosts(b *testing.B, w workload, ours, theirs *deployment) {
@@ -113,6 +121,7 @@ type deployment struct {
 	*servers
 	entry   string
 	sharded bool
+	tls     bool
 }
 
 func deployDuva(t testing.TB, mode string, settings []string) *deployment {
@@ -167,6 +176,19 @@ func deployRedis(t testing.TB, mode string, settings []string) *deployment {
 	return d
 }
 
+// deployWithTLS starts one server without files, whose entry is a port for TLS.
+func deployWithTLS(t testing.TB, program string) *deployment {
+	d := &deployment{servers: newServers(t, 1), tls: true}
+	cert, key := filepath.Join(d.dir, "cert.pem"), filepath.Join(d.dir, "key.pem")
+	out, err := exec.Command("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout", key, "-out", cert).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	d.entry = d.web[0]
+	_, port, _ := net.SplitHostPort(d.entry)
+	d.launch(0, program, "--save", "", "--tls-port", port, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-auth-clients", "no")
+	d.awaitText(d.addresses[0], "PONG", 1, "PING")
+	return d
+}
+
 // launch starts a program as server i.
 func (d *deployment) launch(i int, program string, settings ...string) {
 	host, port, _ := net.SplitHostPort(d.addresses[i])
@@ -203,6 +225,9 @@ func (d *deployment) run(w workload, length time.Duration) cost {
 	keys := min(200_000, 40_000_000/w.bytes)
 	_, port, _ := net.SplitHostPort(d.entry)
 	args := []string{"-p", port, "-P", strconv.Itoa(w.pipeline), "--csv"}
+	if d.tls {
+		args = append(args, "--tls", "--insecure")
+	}
 	if d.sharded { // redis-benchmark needs a client for each master, and makes this many keys in each slot
 		w.clients, keys, args = max(w.clients, 3), max(1, keys/16384), append(args, "--cluster")
 	}
