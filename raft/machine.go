@@ -141,11 +141,12 @@ func (m *Machine) trimLog() {
 	}
 }
 
-// unneeded returns the index up to which the entries are applied here, and are on all peers that answer.
+// unneeded returns the index up to which the entries are applied here, and are on all peers that answer. A peer whose connection is
+// lost gets its entries from the log, if there is one.
 func (m *Machine) unneeded() Index {
 	to := min(m.disk.tail, m.applied)
 	for i := range m.lead.peers {
-		if p := &m.lead.peers[i]; m.answers(p) && p.state != restoring {
+		if p := &m.lead.peers[i]; m.answers(p) && p.state != restoring && (!p.down || m.cfg.Volatile) {
 			to = min(to, p.match)
 		}
 	}

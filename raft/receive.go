@@ -231,6 +231,7 @@ func (m *Machine) onPeer(e *PeerEvent) {
 		case e.Kind == PeerWaits:
 			m.noteWaiting(p)
 		default:
+			p.down = e.Kind == PeerDown
 			p.reconnect()
 		}
 	}

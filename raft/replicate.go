@@ -22,6 +22,7 @@ type peer struct {
 	doubt DoubtKind
 	unfit bool // it cannot lead now
 	full  bool // its disk is full
+	down  bool // its connection was lost, and it has not answered since
 	again bool // it has restarted, and must acknowledge match again: its disk may have been set back
 
 	state  peerState
@@ -125,7 +126,7 @@ func (m *Machine) answering(msg *Message) *peer {
 		}
 		p.life = msg.Life
 	}
-	p.doubt, p.unfit = msg.Doubt, msg.Unfit
+	p.doubt, p.unfit, p.down = msg.Doubt, msg.Unfit, false
 	if m.cfg.Volatile {
 		p.heard = m.now
 	}

@@ -115,3 +115,16 @@ func TestAFollowerWhoseClientsWaitIsServedAtOnce(t *testing.T) {
 	}
 	assert.Less(t, w.sent[w.first][MsgAppend], 25, "the other follower is the spare now")
 }
+
+func TestALeaderKeepsNoEntriesInMemoryForAPeerWithoutAConnection(t *testing.T) {
+	w := newThriftyWorld(t, false)
+	w.stalled = w.spare
+	w.l.step(Input{Kind: InPeer, Peer: PeerEvent{Kind: PeerDown, Node: w.spare.node}})
+	w.write(50)
+	w.run(Millisecond)
+	assert.Less(t, w.l.m.Bytes(), 200, "a few entries at most")
+
+	w.stalled = nil
+	w.run(3 * lateFor)
+	assert.Equal(t, w.l.m.log.last, w.spare.m.log.last, "it gets them from the log")
+}
