@@ -72,7 +72,7 @@ func TestRedisToolsRunWithoutWarnings(t *testing.T) {
 	for _, tt := range [][2]string{
 		{"SET k v", "OK"}, {"GET k", "v"}, {"EXPIRE k 100000", "1"}, {"PERSIST k", "1"}, {"TTL k", "-1"}, {"KEYS *", "k"}, {"CONFIG GET dir", "dir\n" + realPath(t, p)},
 		{"DBSIZE", "1"}, {"-3 HELLO", "server redis"}, {"PING", "PONG"}, {"--scan", "k"}, {"--bigkeys", "Biggest string found"},
-		{"INFO server", "redis_version:7."}, {"CLIENT LIST", "cmd=client|list"}, {"COMMAND DOCS get", "summary"}, {"-n 1 DBSIZE", "0"},
+		{"INFO server", "redis_version:8."}, {"CLIENT LIST", "cmd=client|list"}, {"COMMAND DOCS get", "summary"}, {"-n 1 DBSIZE", "0"},
 	} {
 		out := p.run(redistest.Tool(t, "redis-cli"), strings.Fields(tt[0])...)
 		assert.Contains(t, strings.TrimSpace(out), tt[1], "redis-cli %s", tt[0])
