@@ -169,7 +169,8 @@ func (l *line) lost() {
 	}
 	l.busy = false
 	c.w.Tracef("%s has lost the connection to %s", c.name, l.to.name)
-	c.unclear(c.w.Plan.forwards()) // the command may wait at the leader
+	_, exact := c.script.(*private)
+	c.unclear(c.w.Plan.forwards() || exact && c.w.Plan.Replicated) // the command, or a follower's entry, may be on its way to the leader
 }
 
 // abandon closes the connection because the reply takes too long. The node may still execute the command.
