@@ -35,7 +35,7 @@ func init() {
 }
 
 // onBothPaths runs a test over TCP and a Unix socket, which use the raw path, and over TLS, which does not. "loop" is TCP with
-// loops that serve all clients.
+// loops that pass their clients on to each other.
 func onBothPaths(t *testing.T, test func(t *testing.T, network string)) {
 	for _, network := range []string{"tcp", "loop", "unix", "tls"} {
 		t.Run(network, func(t *testing.T) { test(t, network) })

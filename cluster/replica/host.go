@@ -75,8 +75,8 @@ type Ports struct {
 	// SendRoutine replaces Send for short messages on which no leadership depends. They may wait behind entries. It may be nil.
 	SendRoutine func(to raft.NodeID, m *raft.Message)
 
-	// Flush is called after all messages of a turn have been passed to Send, which may keep them until then. Flush may
-	// be nil if Send does not do so.
+	// Flush is called after the messages of a turn, or of all turns of a batch, have been passed to Send and SendRoutine, which may
+	// keep them until then. Flush may be nil if they do not do so.
 	Flush func()
 
 	// State returns the state machine of a group. New calls it once for each group.
