@@ -1,0 +1,81 @@
+package vector
+
+import "math"
+
+// distance returns the distance of two vectors that have passed prepare. It may be infinite, but is never NaN.
+func (m Metric) distance(a, b []float32) float32 {
+	if m == L2 {
+		return squaredDistance(a, b)
+	}
+	d := 1 - dot(a, b)
+	switch {
+	case m == Cosine && d < 0x1p-7:
+		// The subtraction has lost most digits. For unit vectors this form is the same, and is 0 if they are equal.
+		return squaredDistance(a, b) / 2
+	case m == Cosine:
+		return min(d, 2)
+	case !finite(d): // a product has overflowed
+		return float32(1 - wideDot(a, b))
+	}
+	return d
+}
+
+// prepare scales v to length 1 if the metric ignores lengths.
+func (m Metric) prepare(v []float32) {
+	if m != Cosine {
+		return
+	}
+	if length := math.Sqrt(wideDot(v, v)); length > 0 {
+		for i, x := range v {
+			v[i] = float32(float64(x) / length)
+		}
+	}
+}
+
+// dot returns the inner product. It is the hot loop of an exact search: four sums let the additions overlap, and the
+// conversions keep the compiler from fusing a multiplication with an addition.
+func dot(a, b []float32) float32 {
+	var s0, s1, s2, s3 float32
+	b = b[:len(a)]
+	i := 0
+	for ; i+8 <= len(a); i += 8 {
+		x, y := (*[8]float32)(a[i:i+8:i+8]), (*[8]float32)(b[i:i+8:i+8])
+		s0 += float32(x[0]*y[0]) + float32(x[4]*y[4])
+		s1 += float32(x[1]*y[1]) + float32(x[5]*y[5])
+		s2 += float32(x[2]*y[2]) + float32(x[6]*y[6])
+		s3 += float32(x[3]*y[3]) + float32(x[7]*y[7])
+	}
+	for ; i < len(a); i++ {
+		s0 += float32(a[i] * b[i])
+	}
+	return (s0 + s1) + (s2 + s3)
+}
+
+// squaredDistance returns the square of the Euclidean distance, in the manner of dot.
+func squaredDistance(a, b []float32) float32 {
+	var s0, s1, s2, s3 float32
+	b = b[:len(a)]
+	i := 0
+	for ; i+8 <= len(a); i += 8 {
+		x, y := (*[8]float32)(a[i:i+8:i+8]), (*[8]float32)(b[i:i+8:i+8])
+		s0 += square(x[0]-y[0]) + square(x[4]-y[4])
+		s1 += square(x[1]-y[1]) + square(x[5]-y[5])
+		s2 += square(x[2]-y[2]) + square(x[6]-y[6])
+		s3 += square(x[3]-y[3]) + square(x[7]-y[7])
+	}
+	for ; i < len(a); i++ {
+		s0 += square(a[i] - b[i])
+	}
+	return (s0 + s1) + (s2 + s3)
+}
+
+func square(x float32) float32 { return float32(x * x) }
+
+// wideDot returns the inner product in float64, where the products are exact and cannot overflow.
+func wideDot(a, b []float32) float64 {
+	var sum float64
+	for i, x := range a {
+		sum += float64(x) * float64(b[i])
+	}
+	return sum
+}

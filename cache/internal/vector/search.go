@@ -1,0 +1,227 @@
+package vector
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// All is the K of a query that only its radius limits.
+const All = math.MaxInt
+
+// Anywhere is the radius of a query that only its K limits.
+var Anywhere = float32(math.Inf(1))
+
+// Query asks for the K nearest vectors within a radius.
+type Query struct {
+	Vector []float32 // it must have passed [Spec.Check]
+	K      int
+	Radius float32 // the largest distance of a match
+
+	// Effort is HNSW's EF_RUNTIME. Above its usual value of 10, an approximate search misses fewer vectors and takes longer.
+	Effort int
+
+	// Accept reports whether a document may match; nil accepts all. It is asked only about documents that are near enough.
+	Accept func(doc uint32) bool
+
+	// Less orders documents of equal distance; nil orders them by number.
+	Less func(a, b uint32) bool
+}
+
+// Match is a document with its exact distance from the query.
+type Match struct {
+	Doc      uint32
+	Distance float32
+}
+
+// Search is a query in progress. Either call Step until it has visited the whole store, or call Offer for some documents.
+//
+// The store may change between calls. Step visits each document at most once, and a match keeps the distance of that moment.
+type Search struct {
+	store *Store
+	query Query
+	next  int // the first document that Step has not visited
+
+	matches []Match // at most K; a heap with the farthest first as soon as there are K
+	limit   float32 // no match is farther than this
+
+	estimator  *estimator // nil until an approximate search takes its first step
+	candidates []Match    // with estimated distances; those of one batch
+}
+
+// Search starts a search. It copies the vector of the query.
+func (s *Store) Search(q Query) *Search {
+	s.mustFit(q.Vector)
+	q.Vector = slices.Clone(q.Vector)
+	s.spec.Metric.prepare(q.Vector)
+	return &Search{store: s, query: q, limit: q.Radius}
+}
+
+// Distance returns the exact distance of a document from the query, and false if it has no vector.
+func (s *Search) Distance(doc uint32) (float32, bool) {
+	v := s.store.vector(doc)
+	if v == nil {
+		return 0, false
+	}
+	return s.store.spec.Metric.distance(s.query.Vector, v), true
+}
+
+// Offer compares one document with the query, exactly. The caller offers each document at most once.
+func (s *Search) Offer(doc uint32) {
+	d, ok := s.Distance(doc)
+	if !ok || !(d <= s.limit) || s.query.K <= 0 {
+		return
+	}
+	m, full := Match{doc, d}, len(s.matches) == s.query.K
+	if full && s.compare(m, s.matches[0]) >= 0 || s.query.Accept != nil && !s.query.Accept(doc) {
+		return
+	}
+	if full {
+		s.matches[0] = m
+		s.sink(0)
+	} else {
+		s.matches = append(s.matches, m)
+		if len(s.matches) < s.query.K {
+			return
+		}
+		for i := len(s.matches)/2 - 1; i >= 0; i-- {
+			s.sink(i)
+		}
+	}
+	s.limit = s.matches[0].Distance
+}
+
+// Step continues the search for about the time that it takes to compare work components. It always makes progress, and
+// reports whether the search is complete.
+func (s *Search) Step(work int) bool {
+	// A small store has no sketches worth their preparation.
+	if s.estimator == nil && s.next == 0 && s.store.sketcher != nil && s.store.count > pageDocs {
+		s.estimator = s.store.sketcher.newEstimator(s.query.Vector, s.deviations())
+	}
+	for work = max(work, 1); work > 0 && !s.complete(); {
+		switch {
+		case len(s.candidates) > 0:
+			work -= s.tryCandidate()
+		case s.store.pages[s.next/pageDocs] == nil:
+			s.next += pageDocs - s.next%pageDocs
+			work--
+		case s.estimator != nil:
+			work -= s.collectCandidates()
+		default:
+			s.Offer(uint32(s.next))
+			s.next++
+			work -= s.offerWork()
+		}
+	}
+	return s.complete()
+}
+
+// Matches ends the search and returns its matches, the nearest first.
+func (s *Search) Matches() []Match {
+	slices.SortFunc(s.matches, s.compare)
+	return s.matches
+}
+
+func (s *Search) complete() bool {
+	return len(s.candidates) == 0 && s.next/pageDocs >= len(s.store.pages)
+}
+
+// offerWork is the cost of an Offer, in components.
+func (s *Search) offerWork() int { return s.store.spec.Dim + 32 }
+
+// deviations returns the margin of estimates. A range must not lose the vectors at its edge, whereas most of the nearest
+// K lie well within the limit while the search runs.
+func (s *Search) deviations() float64 {
+	if s.query.K == All {
+		return 3
+	}
+	margin := 1.25
+	for effort := 20; effort <= min(s.query.Effort, 10_000); effort *= 2 {
+		margin += 0.25
+	}
+	return margin
+}
+
+// batchPages is the number of pages whose candidates are tried together, the most promising first. That order lowers the
+// limit early, which spares the other candidates.
+const batchPages = 8
+
+// collectCandidates estimates the distances of the next batch of pages, and returns the work that it has done.
+func (s *Search) collectCandidates() (work int) {
+	var estimates [pageDocs]float32
+	first := s.next / pageDocs
+	for _, p := range s.store.pages[first:min(first+batchPages, len(s.store.pages))] {
+		if p != nil {
+			s.estimator.estimate(&estimates, p.sketches)
+			for i, d := range &estimates {
+				if !(d > s.limit && finite(d)) && p.vectors[i] != nil {
+					s.candidates = append(s.candidates, Match{uint32(s.next + i), d})
+				}
+			}
+			work += pageDocs * s.offerWork() / 16
+		}
+		s.next += pageDocs
+	}
+	s.orderCandidates()
+	return work
+}
+
+// orderCandidates moves the most promising candidates to the end, where tryCandidate begins. It splits them at their mean
+// estimate, and the better part again, because a sort would cost more than it saves.
+func (s *Search) orderCandidates() {
+	for part := s.candidates; len(part)/2 > s.query.K; {
+		var sum float32
+		for _, c := range part {
+			sum += c.Distance
+		}
+		mean, far := sum/float32(len(part)), 0
+		for i, c := range part {
+			if c.Distance > mean {
+				part[i], part[far] = part[far], c
+				far++
+			}
+		}
+		if far <= len(part)/8 { // the estimates are too skewed or too similar to gain more
+			return
+		}
+		part = part[far:]
+	}
+}
+
+// tryCandidate offers the last candidate unless the limit has fallen below its estimate, and returns the work that it has done.
+func (s *Search) tryCandidate() (work int) {
+	c := s.candidates[len(s.candidates)-1]
+	s.candidates = s.candidates[:len(s.candidates)-1]
+	if c.Distance > s.limit && finite(c.Distance) {
+		return 4
+	}
+	s.Offer(c.Doc)
+	return s.offerWork()
+}
+
+func (s *Search) compare(a, b Match) int {
+	switch {
+	case a.Distance != b.Distance:
+		return cmp.Compare(a.Distance, b.Distance)
+	case s.query.Less == nil || a.Doc == b.Doc:
+		return cmp.Compare(a.Doc, b.Doc)
+	case s.query.Less(a.Doc, b.Doc):
+		return -1
+	}
+	return 1
+}
+
+// sink restores the heap of matches below position i.
+func (s *Search) sink(i int) {
+	for heap := s.matches; ; {
+		child := 2*i + 1
+		if child+1 < len(heap) && s.compare(heap[child+1], heap[child]) > 0 {
+			child++
+		}
+		if child >= len(heap) || s.compare(heap[child], heap[i]) <= 0 {
+			return
+		}
+		heap[i], heap[child] = heap[child], heap[i]
+		i = child
+	}
+}

@@ -1,0 +1,223 @@
+package vector
+
+import (
+	"math"
+	"math/bits"
+	"math/rand/v2"
+	"unsafe"
+)
+
+// A sketch describes the residual r = x - c of a vector x, where c is the centre of its page. It consists of the length
+// of r and the signs of its components after a fixed random rotation. If the signs of two residuals differ in h of d
+// places, their angle is about π·h/d (Charikar, "Similarity estimation techniques from rounding algorithms", 2002).
+// For a query q with the residual s = q - c, that estimates the only unknown term of each distance:
+//
+//	L2      |r|²   + |s|²     - 2 r·s
+//	cosine  |r|²/2 + |s|²/2   -   r·s     x and q have length 1
+//	IP      -r·c   + 1 - q·c  -   r·s
+//
+// The rotation makes the estimate independent of how the data uses its dimensions. The centre removes what the vectors
+// have in common, and so shrinks the error, which is proportional to |r|·|s|. A bad centre costs time, and no recall.
+
+const (
+	// minSketchDim is the least dimension with sketches. Fewer signs say too little, and short vectors are cheap to compare.
+	minSketchDim = 64
+
+	// A page takes the mean of its vectors as its centre after firstCentre writes, and follows the data every
+	// centrePeriod writes from then on. Each time it makes all its sketches again.
+	firstCentre  = 32
+	centrePeriod = 8 * pageDocs
+)
+
+// sketches holds the sketches of a page.
+type sketches struct {
+	centre []float32          // rotated
+	signs  [][pageDocs]uint64 // by word and document
+	length [pageDocs]float32  // |r|
+	offset [pageDocs]float32  // the first term of the distance
+	writes uint
+}
+
+// sketcher makes the sketches of a store.
+type sketcher struct {
+	spec    Spec
+	block   int          // the largest power of two within Dim
+	flips   [4][]float32 // for each transform of the rotation: ±1/√block at random
+	rotated []float32    // scratch
+	signs   []uint64     // scratch
+}
+
+func newSketcher(spec Spec) *sketcher {
+	k := &sketcher{spec: spec, signs: make([]uint64, (spec.Dim+63)/64), block: 1 << (bits.Len(uint(spec.Dim)) - 1)}
+	k.rotated = make([]float32, spec.Dim)
+	random, scale := rand.NewPCG(1, 2), float32(1/math.Sqrt(float64(k.block)))
+	for i := range k.flips {
+		k.flips[i] = make([]float32, k.block)
+		for j := range k.flips[i] {
+			k.flips[i][j] = scale * float32(1-2*int(random.Uint64()>>63))
+		}
+	}
+	return k
+}
+
+func (k *sketcher) newSketches() *sketches {
+	return &sketches{centre: make([]float32, k.spec.Dim), signs: make([][pageDocs]uint64, len(k.signs))}
+}
+
+func (k *sketcher) pageBytes() int64 {
+	return int64(unsafe.Sizeof(sketches{})) + int64(4*k.spec.Dim+8*pageDocs*len(k.signs))
+}
+
+// update makes the sketch of vector i of a page, which has changed.
+func (k *sketcher) update(p *page, i int) {
+	p.sketches.writes++
+	if p.sketches.writes%centrePeriod != firstCentre {
+		k.sketch(p.sketches, i, p.vectors[i])
+		return
+	}
+	centre, share := p.sketches.centre, 1/float32(p.count)
+	clear(centre)
+	for _, v := range &p.vectors {
+		for j, x := range v {
+			centre[j] += float32(x * share)
+		}
+	}
+	k.rotate(centre)
+	for j, v := range &p.vectors {
+		if v != nil {
+			k.sketch(p.sketches, j, v)
+		}
+	}
+}
+
+// sketch makes v the i-th sketch of s.
+func (k *sketcher) sketch(s *sketches, i int, v []float32) {
+	copy(k.rotated, v)
+	k.rotate(k.rotated)
+	squared := residual(k.signs, k.rotated, s.centre)
+	for w, word := range k.signs {
+		s.signs[w][i] = word
+	}
+	s.length[i] = float32(math.Sqrt(float64(squared)))
+	switch k.spec.Metric {
+	case L2:
+		s.offset[i] = squared
+	case Cosine:
+		s.offset[i] = squared / 2
+	case IP:
+		s.offset[i] = dot(s.centre, s.centre) - dot(k.rotated, s.centre)
+	}
+}
+
+// residual writes the signs of v - centre, and returns the square of its length.
+func residual(signs []uint64, v, centre []float32) float32 {
+	for w := range signs {
+		part := v[64*w : min(64*w+64, len(v))]
+		other := centre[64*w:][:len(part)]
+		var word uint64
+		for j, x := range part {
+			word = word<<1 | uint64(math.Float32bits(x-other[j])>>31)
+		}
+		signs[w] = word
+	}
+	return squaredDistance(v, centre)
+}
+
+// rotate applies the rotation. Each round is a Hadamard transform with random signs, of the first block of v and then of
+// the last; the two cover v. Between the rounds the halves of v are mixed, because the blocks may hardly overlap. A single
+// round loses a third of the neighbours if a few components dominate.
+func (k *sketcher) rotate(v []float32) {
+	first, last := v[:k.block], v[len(v)-k.block:]
+	hadamard(first, k.flips[0])
+	hadamard(last, k.flips[1])
+	low, high := v[:len(v)/2], v[len(v)/2:]
+	for i, x := range low {
+		low[i], high[i] = (x+high[i])*(1/math.Sqrt2), (x-high[i])*(1/math.Sqrt2)
+	}
+	hadamard(first, k.flips[2])
+	hadamard(last, k.flips[3])
+}
+
+// hadamard multiplies each component by its factor, and applies the Walsh-Hadamard transform. len(v) is a power of two,
+// and at least 4.
+func hadamard(v, factors []float32) {
+	for i := 0; i < len(v); i += 4 {
+		x, f := (*[4]float32)(v[i:]), (*[4]float32)(factors[i:])
+		a, b, c, d := float32(x[0]*f[0]), float32(x[1]*f[1]), float32(x[2]*f[2]), float32(x[3]*f[3])
+		x[0], x[1], x[2], x[3] = (a+b)+(c+d), (a-b)+(c-d), (a+b)-(c+d), (a-b)-(c-d)
+	}
+	for half := 4; half < len(v); half *= 2 {
+		for i := 0; i < len(v); i += 2 * half {
+			low, high := v[i:][:half], v[i+half:][:half]
+			for j, x := range low {
+				low[j], high[j] = x+high[j], x-high[j]
+			}
+		}
+	}
+}
+
+// estimator compares a query with sketches.
+type estimator struct {
+	metric  Metric
+	rotated []float32 // the query
+	signs   []uint64  // of its residual in the current page
+	cosines []float32 // by the number of different signs: the cosine of the angle less its margin
+}
+
+// newEstimator returns an estimator whose margin is a number of standard deviations.
+func (k *sketcher) newEstimator(query []float32, deviations float64) *estimator {
+	e := &estimator{metric: k.spec.Metric, rotated: append([]float32(nil), query...), signs: make([]uint64, len(k.signs))}
+	k.rotate(e.rotated)
+	e.cosines = make([]float32, len(query)+1)
+	d := float64(len(query))
+	for h := range e.cosines {
+		// Each sign differs with the probability angle/π, so h is about binomial.
+		share := float64(h) / d
+		margin := float64(deviations * math.Sqrt(share*(1-share)/d))
+		e.cosines[h] = cosPi(max(share-margin, 0)) + 0.002 // covers rounding, so that an equal vector is never missed
+	}
+	return e
+}
+
+// cosPi returns cos(π·x) for x from 0 to 1, within 0.002, by Bhaskara's formula. Unlike math.Cos, it is equal on all
+// architectures.
+func cosPi(x float64) float32 {
+	if x > 0.5 {
+		return -cosPi(1 - x)
+	}
+	squared := float64(x * x)
+	return float32((1 - float64(4*squared)) / (1 + squared))
+}
+
+// estimate writes an optimistic distance for each document of a page. It is meaningless for a document without a
+// vector, and may be NaN if a length has overflowed.
+//
+// This is the hot loop of an approximate search. It reads one bit for each component, and 8 bytes for each document.
+func (e *estimator) estimate(distances *[pageDocs]float32, s *sketches) {
+	squared := residual(e.signs, e.rotated, s.centre)
+	base, weight := squared/2, float32(math.Sqrt(float64(squared)))
+	switch e.metric {
+	case L2:
+		base, weight = squared, 2*weight
+	case IP:
+		base = 1 - dot(e.rotated, s.centre)
+	}
+	var different [pageDocs]uint16
+	countDifferent(&different, s.signs, e.signs)
+	for i, h := range &different {
+		distances[i] = s.offset[i] + base - float32(weight*s.length[i]*e.cosines[h])
+	}
+}
+
+// countDifferent adds, for each document of a page, the number of its signs that differ from those of the query.
+func countDifferent(counts *[pageDocs]uint16, signs [][pageDocs]uint64, query []uint64) {
+	for w, q := range query {
+		column := &signs[w]
+		for i := 0; i < pageDocs; i += 4 {
+			counts[i] += uint16(bits.OnesCount64(column[i] ^ q))
+			counts[i+1] += uint16(bits.OnesCount64(column[i+1] ^ q))
+			counts[i+2] += uint16(bits.OnesCount64(column[i+2] ^ q))
+			counts[i+3] += uint16(bits.OnesCount64(column[i+3] ^ q))
+		}
+	}
+}

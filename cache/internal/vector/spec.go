@@ -1,0 +1,119 @@
+package vector
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+// MaxDim is the largest number of components of a vector.
+const MaxDim = 32768
+
+// Spec describes the vectors of a field.
+type Spec struct {
+	Type        Type
+	Dim         int // components of each vector, 1 to MaxDim
+	Metric      Metric
+	Approximate bool // a search may miss vectors to save time
+}
+
+// Type is the encoding of a component in a blob. All types are little-endian.
+type Type uint8
+
+// The types of components.
+const (
+	Float32 Type = iota
+	Float64
+	Float16
+	BFloat16
+	Int8
+	Uint8
+)
+
+var (
+	typeNames = [...]string{"FLOAT32", "FLOAT64", "FLOAT16", "BFLOAT16", "INT8", "UINT8"}
+	typeBytes = [...]int{4, 8, 2, 2, 1, 1}
+)
+
+// ParseType returns the type with a name, in any case.
+func ParseType(name string) (Type, bool) {
+	i := slices.Index(typeNames[:], strings.ToUpper(name))
+	return Type(max(i, 0)), i >= 0
+}
+
+func (t Type) String() string { return typeNames[t] }
+
+// Metric is a measure of distance. A smaller distance is nearer.
+type Metric uint8
+
+// The metrics.
+const (
+	Cosine Metric = iota // 1 minus the cosine of the angle; 1 if a vector is zero
+	L2                   // the square of the Euclidean distance
+	IP                   // 1 minus the inner product
+)
+
+var metricNames = [...]string{"COSINE", "L2", "IP"}
+
+// ParseMetric returns the metric with a name, in any case.
+func ParseMetric(name string) (Metric, bool) {
+	i := slices.Index(metricNames[:], strings.ToUpper(name))
+	return Metric(max(i, 0)), i >= 0
+}
+
+func (m Metric) String() string { return metricNames[m] }
+
+var errNotFinite = errors.New("the vector has a component that is NaN, infinite or too large for FLOAT32")
+
+// Decode returns the components of a blob, in the memory of dst if they fit. The result has passed [Spec.Check].
+func (s Spec) Decode(dst []float32, blob []byte) ([]float32, error) {
+	size := typeBytes[s.Type]
+	if len(blob) != s.Dim*size {
+		return dst[:0], fmt.Errorf("the vector has %d bytes, but %d components of %s take %d", len(blob), s.Dim, s.Type, s.Dim*size)
+	}
+	dst = slices.Grow(dst[:0], s.Dim)[:s.Dim]
+	for i := range dst {
+		switch b := blob[i*size:]; s.Type {
+		case Float32:
+			dst[i] = math.Float32frombits(binary.LittleEndian.Uint32(b))
+		case Float64:
+			dst[i] = float32(math.Float64frombits(binary.LittleEndian.Uint64(b)))
+		case Float16:
+			dst[i] = fromHalf(binary.LittleEndian.Uint16(b))
+		case BFloat16:
+			dst[i] = math.Float32frombits(uint32(binary.LittleEndian.Uint16(b)) << 16)
+		case Int8:
+			dst[i] = float32(int8(b[0]))
+		case Uint8:
+			dst[i] = float32(b[0])
+		}
+	}
+	return dst, s.Check(dst)
+}
+
+// Check returns an error unless v has Dim components and all are finite. Only such vectors may be stored or searched for.
+func (s Spec) Check(v []float32) error {
+	if len(v) != s.Dim {
+		return fmt.Errorf("the vector has %d components, but the field has %d", len(v), s.Dim)
+	}
+	for _, x := range v {
+		if !finite(x) {
+			return errNotFinite
+		}
+	}
+	return nil
+}
+
+// fromHalf converts a binary16 of IEEE 754: a sign, 5 bits of exponent and 10 of fraction.
+func fromHalf(h uint16) float32 {
+	sign, rest := uint32(h>>15)<<31, uint32(h&0x7fff)<<13
+	if h&0x7c00 == 0x7c00 {
+		return math.Float32frombits(sign | 0x7f800000 | rest)
+	}
+	return math.Float32frombits(sign|rest) * 0x1p112 // the difference of the exponents' biases; right for subnormals too
+}
+
+func finite(x float32) bool { return math.Float32bits(x)&0x7f800000 != 0x7f800000 }
