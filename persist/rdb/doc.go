@@ -92,7 +92,7 @@
 //
 // # Limits
 //
-// The Reader refuses a file with a module value or an array.
+// The Reader refuses a file with an array, or with the value of a [Module] that Options.Modules does not accept.
 // It accepts any version, and refuses the first type or opcode that it does not know. Without Options.Containers it
 // also refuses one with any other container. Its error has key and type. If it left them out, they would be lost without
 // notice. Functions and the separate data of modules are events, which the caller may report. Bytes after the end are an error.

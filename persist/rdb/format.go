@@ -74,6 +74,7 @@ const (
 	TypeSet          Type = 2
 	TypeHash         Type = 4
 	TypeSortedSet    Type = 5
+	TypeModule       Type = 7
 	TypeSetIntset    Type = 11 // integers, ascending
 	TypeHashListpack Type = 16 // fields in the order of their arrival
 	TypeStream       Type = 19

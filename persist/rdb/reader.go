@@ -19,6 +19,9 @@ type Options struct {
 	Containers bool   // read containers (lists, streams, ...), too; otherwise they are an error
 	Seed       uint64 // a secret number, so that nobody can make the search for equal elements slow
 
+	// Modules reports whether the caller wants the values of a module's type. Other ones are an error; nil: all of them are.
+	Modules func(name string) bool
+
 	// Rest, if set, is called after each 64 KiB of a payload whose checksum is computed. The caller may do other work meanwhile.
 	Rest func()
 }
@@ -33,7 +36,7 @@ const (
 	KindResize               // DB, Items, Deadlines: hints, which may be wrong
 	KindFunction             // Key: the name of a library of functions; Value: its source
 	KindModule               // Key: the name of a module, whose data the Reader has skipped
-	KindItem                 // Type, DB, Key, Value, Deadline; for a container Items instead of Value
+	KindItem                 // Type, DB, Key, Value, Deadline; instead of Value, a container has Items, and TypeModule has Module
 	KindEnd                  // Checked
 )
 
@@ -47,7 +50,8 @@ type Event struct {
 	DB       int
 	Key      []byte
 	Value    []byte
-	Deadline int64 // Unix milliseconds, 0 for none; earlier deadlines than 1 become 1
+	Module   *Module // belongs to the caller
+	Deadline int64   // Unix milliseconds, 0 for none; earlier deadlines than 1 become 1
 
 	Items, Deadlines int64 // Items of a container: the announced number of its elements, -1 if unknown
 }
@@ -66,6 +70,7 @@ type Reader struct {
 	payload    bool // the input is a DUMP payload
 	preamble   bool
 	containers bool
+	modules    func(name string) bool
 	elements   container // those of the last item
 
 	keySpace, valueSpace []byte // memory for strings that must be decoded
@@ -78,6 +83,7 @@ func NewReader(r io.Reader, o Options) *Reader {
 
 		preamble:   o.Preamble,
 		containers: o.Containers,
+		modules:    o.Modules,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}
 }
@@ -297,14 +303,19 @@ func (r *Reader) item(e *Event) (err error) {
 		}
 		e.Value = s.bytes(value)
 	case r.containers && e.Type.Shape() != NoContainer && (e.Type != typeValkeyHash || r.version >= VersionValkey):
-		if r.key.other == nil { // the buffer moves while the elements are read
-			r.keySpace = append(r.keySpace[:0], s.bytes(r.key)...)
-			r.key = text{other: r.keySpace}
-		}
+		r.keepKey()
 		if e.Items, err = r.elements.begin(s, e.Type); err != nil {
 			return err
 		}
 		e.Type = e.Type.plain()
+	case e.Type == TypeModule && r.modules != nil:
+		r.keepKey()
+		if e.Module, err = r.module(); err != nil {
+			return err
+		} else if e.Module != nil {
+			break
+		}
+		fallthrough
 	default:
 		s.at = e.Offset
 		return fmt.Errorf("%v: %w", e.Type, ErrType)
@@ -313,6 +324,14 @@ func (r *Reader) item(e *Event) (err error) {
 	e.Deadline = r.due
 	r.due = 0
 	return nil
+}
+
+// keepKey copies the key of the item, because the buffer moves while a value with several parts is read.
+func (r *Reader) keepKey() {
+	if r.key.other == nil {
+		r.keySpace = append(r.keySpace[:0], r.src.bytes(r.key)...)
+		r.key = text{other: r.keySpace}
+	}
 }
 
 // end reads the checksum and checks that no bytes follow it.

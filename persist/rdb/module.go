@@ -1,0 +1,161 @@
+package rdb
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Module is a value of TypeModule. In a file it is an id, fields that each begin with their form, and a zero:
+//
+//	id  | nine letters of the name (6 bits each) | version (10 bits) |
+//
+// Source: redis src/module.c, moduleTypeNameByID, and src/rdb.h.
+type Module struct {
+	Name    string // of the type: nine of the characters A-Z, a-z, 0-9, - and _
+	Version int    // of the layout of the fields; at most 1023
+	Fields  []ModuleField
+}
+
+// ModuleField is a number or a string in the value of a module.
+type ModuleField struct {
+	Form   ModuleForm
+	Number uint64 // the bits of a number
+	Bytes  []byte // of a ModuleString
+}
+
+// ModuleForm is the form of a ModuleField, as a number in the file.
+type ModuleForm uint8
+
+const (
+	moduleEnd ModuleForm = iota
+	moduleInt
+	ModuleUint
+	moduleFloat
+	ModuleDouble
+	ModuleString
+)
+
+const (
+	moduleLetters     = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+	moduleNameLength  = 9
+	moduleVersionBits = 10
+
+	// mostModuleFields limits the fields of a value, because each takes far more memory than its two bytes in a file. A value with more
+	// is an error.
+	mostModuleFields = 1 << 20
+)
+
+// moduleName returns the name in the id of a module type.
+func moduleName(id uint64) string {
+	name := make([]byte, moduleNameLength)
+	for i := range name {
+		name[i] = moduleLetters[id>>(64-6*(i+1))&63]
+	}
+	return string(name)
+}
+
+// AppendModule appends an item with the value of a module. deadline is as for AppendString.
+func (e *Encoder) AppendModule(dst, key []byte, m *Module, deadline int64) []byte {
+	return e.appendModule(e.appendKey(dst, key, TypeModule, deadline), m)
+}
+
+// AppendModulePayload appends the DUMP payload of the value of a module.
+func (e *Encoder) AppendModulePayload(dst []byte, m *Module) []byte {
+	return appendFooter(e.appendModule(append(dst, byte(TypeModule)), m), len(dst), 0, Version)
+}
+
+func (e *Encoder) appendModule(dst []byte, m *Module) []byte {
+	id := uint64(0)
+	for _, letter := range m.Name {
+		id = id<<6 | uint64(strings.IndexRune(moduleLetters, letter))
+	}
+	if id = id<<moduleVersionBits | uint64(m.Version); moduleName(id) != m.Name {
+		panic(fmt.Sprintf("rdb: %q with the version %d is not the type of a module", m.Name, m.Version))
+	}
+	dst = appendLength(dst, id)
+	for _, f := range m.Fields {
+		switch dst = append(dst, byte(f.Form)); f.Form {
+		case moduleFloat:
+			dst = binary.LittleEndian.AppendUint32(dst, uint32(f.Number))
+		case ModuleDouble:
+			dst = binary.LittleEndian.AppendUint64(dst, f.Number)
+		case ModuleString:
+			dst = e.appendString(dst, f.Bytes)
+		default:
+			dst = appendLength(dst, f.Number)
+		}
+	}
+	return append(dst, byte(moduleEnd))
+}
+
+// module reads the value of a module. It returns nil after the id if the caller does not want the type.
+func (r *Reader) module() (*Module, error) {
+	id, err := r.src.length()
+	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
+	if err != nil || !r.modules(m.Name) {
+		return nil, err
+	}
+	for len(m.Fields) < mostModuleFields {
+		form, err := r.moduleForm()
+		if err != nil || form == uint64(moduleEnd) {
+			return m, err
+		}
+		f, err := r.moduleField(m.Name, form)
+		if err != nil {
+			return nil, err
+		}
+		if len(f.Bytes) < OwnedBytes {
+			f.Bytes = slices.Clone(f.Bytes)
+		}
+		m.Fields = append(m.Fields, f)
+	}
+	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, mostModuleFields)
+}
+
+// moduleAux skips the data of a module that belong to no item, and returns the name of the module.
+func (r *Reader) moduleAux() ([]byte, error) {
+	id, err := r.src.length()
+	name := moduleName(id)
+	for first := true; err == nil; first = false {
+		var form uint64
+		switch form, err = r.moduleForm(); {
+		case err != nil:
+		case first && form != uint64(ModuleUint): // the data begin with the time at which the module loads them: before or after the items
+			err = fmt.Errorf("%w %s: %d instead of the time to load them", ErrModule, name, form)
+		case form == uint64(moduleEnd):
+			return []byte(name), nil
+		default:
+			_, err = r.moduleField(name, form)
+		}
+	}
+	return nil, err
+}
+
+// moduleForm begins the next field, so the bytes of the last one become invalid.
+func (r *Reader) moduleForm() (uint64, error) {
+	r.src.begin()
+	return r.src.length()
+}
+
+// moduleField reads a field behind its form.
+func (r *Reader) moduleField(name string, form uint64) (f ModuleField, err error) {
+	s := &r.src
+	if form > uint64(ModuleString) {
+		return f, fmt.Errorf("%w %s: a value has the unknown form %d", ErrModule, name, form)
+	}
+	switch f.Form = ModuleForm(form); f.Form {
+	case moduleFloat:
+		f.Number, err = s.fixed(4)
+	case ModuleDouble:
+		f.Number, err = s.fixed(8)
+	case ModuleString:
+		var t text
+		t, err = s.text(&r.valueSpace)
+		f.Bytes = s.bytes(t)
+	default:
+		f.Number, err = s.length()
+	}
+	return f, err
+}
