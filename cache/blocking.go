@@ -230,7 +230,7 @@ func popFirstScore(s *Space, c *Call, highest bool) {
 // Elements returns the number of elements of a list or another container. It changes no counters.
 func (s *Space) Elements(db int, k *Key) int {
 	it := s.locate(db, k)
-	if !it.ok() || it.kind() == KindString {
+	if !it.ok() || !it.hasElements() {
 		return 0
 	}
 	v := it.container()

@@ -39,6 +39,9 @@ type Command struct {
 	// 0: none. See Call.Reach.
 	Reach int
 
+	// growth returns the bytes that a call adds beside its arguments, if Reach cannot tell: see moduleGrowth. It may be nil.
+	growth func(*Space, *Call) int64
+
 	// Long allows a call to run in slices if its keys have many elements: see Job. With Least set, the key with the fewest
 	// elements decides. Other commands call Space.takesLong when they know how long they take.
 	Long, Least bool
@@ -175,11 +178,14 @@ const (
 	CategoryConnection
 	CategoryTransaction
 	CategoryScripting
+	categoryJSON
+	categoryBloom
+	categorySearch
 )
 
 var categoryNames = [...]string{"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap",
 	"hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection",
-	"transaction", "scripting"}
+	"transaction", "scripting", "json", "bloom", "search"}
 
 // CategoryNames returns the names of all categories, in Redis's order.
 func CategoryNames() []string { return categoryNames[:] }

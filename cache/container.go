@@ -76,7 +76,7 @@ func (it item) container() types.Container { return it.d.st.containers.Open(it.d
 
 // large reports whether the item has elements in blocks of their own.
 func (it item) large() bool {
-	if it.kind() == KindString {
+	if !it.hasElements() {
 		return false
 	}
 	v := it.container()

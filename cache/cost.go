@@ -144,7 +144,7 @@ func (m meter) smallest() *Key {
 // elements returns the number of elements in a list, a hash, a set or a sorted set, and otherwise 0.
 func (m meter) elements(k *Key) int {
 	it, ok := m.space.find(m.call, k)
-	if !ok || it.kind() == KindString || it.kind() == KindStream {
+	if !ok || !it.hasElements() || it.kind() == KindStream {
 		return 0
 	}
 	v := it.container()
@@ -250,7 +250,7 @@ func (x extent) work(each Work) Work {
 
 // extent reads all elements of a container.
 func (it item) extent() (x extent) {
-	if it.kind() == KindString {
+	if !it.hasElements() {
 		return extent{bytes: it.length()}
 	}
 	v := it.container()

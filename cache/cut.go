@@ -161,7 +161,7 @@ func (p *cutPart) take(into *Items, d *dict, pn uint32) {
 		if it.deadline() < 0 { // a stale copy
 			continue
 		}
-		if it.kind() != KindString {
+		if it.hasElements() {
 			if v := it.container(); v.Large() {
 				m := d.st.containers
 				p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)),
@@ -177,7 +177,7 @@ func (p *cutPart) take(into *Items, d *dict, pn uint32) {
 // as much garbage, which is megabytes for a page of long strings.
 func (d *dict) stringBytes(pn uint32) (n int) {
 	for i := range d.st.pages.at(pn).each {
-		if it := d.item(pn, i); it.kind() == KindString && it.length() < resp.OwnedBytes {
+		if it := d.item(pn, i); !it.hasElements() && it.length() < resp.OwnedBytes {
 			n += itemHeader + len(it.key()) + it.length()
 		}
 	}

@@ -40,11 +40,20 @@ func (d *digest) String() string { return hex.EncodeToString(d[:]) }
 // objectTypes has the constants OBJ_LIST, ... of redis server.h. That of a string is 0.
 var objectTypes = [...]uint32{rdb.List: 1, rdb.Set: 2, rdb.SortedSet: 3, rdb.Hash: 4, rdb.Stream: 6}
 
+const objectModule = 5
+
 // digest adds the value and the existence of a deadline.
 func (it item) digest(d *digest, now Millis) {
 	row := it.row()
-	d.number(objectTypes[row.shape])
+	if it.kind() == kindModule {
+		d.number(objectModule)
+	} else {
+		d.number(objectTypes[row.shape])
+	}
 	switch it.kind() {
+	case kindModule:
+		d.follow([]byte(it.typeNumber().name()))
+		d.follow(it.d.st.value(it.s)[1:])
 	case KindString:
 		var tmp [32]byte
 		d.follow(it.bytes(&tmp))

@@ -96,8 +96,9 @@
 //
 // # New types of values
 //
-// Commands such as TYPE, COPY and DUMP work on all types of values. They use the functions in the row of the type: see
-// kinds in kind.go.
+// Commands such as TYPE, COPY and DUMP work on all types of values. For containers they use the functions in the row of the
+// type: see kinds in kind.go. Other types, such as JSON, have their own package behind the seam in internal/module, and their values are
+// stored like strings: see modules.go.
 //
 // # Design
 //

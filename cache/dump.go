@@ -28,7 +28,7 @@ func runDump(s *Space, c *Call) {
 		return
 	}
 	valkey := it.d.st.valkeyDumps && c.Marks&Scripted == 0 // the settings of replicas may differ
-	if c.Job != nil && it.kind() != KindString {
+	if c.Job != nil && it.hasElements() {
 		s.dumpSlowly(c, it, valkey)
 		return
 	}
@@ -71,9 +71,12 @@ func (it item) payload(enc *rdb.Encoder) []byte { return it.payloadAt(enc, 0) }
 
 // payloadAt returns the value as DUMP does at the time now.
 func (it item) payloadAt(enc *rdb.Encoder, now Millis) []byte {
-	if it.kind() != KindString {
+	if it.hasElements() {
 		v := it.container()
 		return containerPayload(it.kind(), &v, now, enc, func(p []byte) []byte { return p })
+	}
+	if it.kind() == kindModule {
+		return enc.AppendModulePayload(nil, dumpModule(it.d.st.value(it.s)))
 	}
 	if n, ok := it.integer(); ok {
 		return enc.AppendNumberPayload(nil, n)
@@ -149,6 +152,11 @@ func runRestore(s *Space, c *Call) {
 		appendPayloadError(c, rdb.ErrPayload)
 		return
 	}
+	if c.Marks&Legacy != 0 && holdsModule(c.Args[3]) {
+		_, err := rdb.ParsePayload(c.Args[3], maxStringBytes) // refuses it, as on level 3
+		appendPayloadError(c, err)
+		return
+	}
 	if !holdsElements(c.Args[3]) {
 		s.ready(c)
 	}
@@ -161,7 +169,7 @@ func runRestore(s *Space, c *Call) {
 		v.b = s.store(k).containers.withoutActiveTimes(v.b)
 	}
 	if deadline != 0 && deadline <= c.Now {
-		if v.flags&metaKind != 0 {
+		if Kind(v.flags & metaKind).hasElements() {
 			s.store(k).containers.discard(v.b)
 		}
 		s.delete(c, k)
@@ -190,6 +198,8 @@ func needsLevel4(c *Call) bool {
 func restoreLevel(args [][]byte) (level int, option string) {
 	if p := args[3]; holdsElements(p) && rdb.Type(p[0]).Recent() {
 		return 4, "a value of Redis 7.4 or later"
+	} else if holdsModule(p) {
+		return 4, rdb.TypeModule.String()
 	}
 	return 0, ""
 }
@@ -200,6 +210,9 @@ func (s *Space) parsePayload(k *Key, payload []byte) (value, error) {
 	if holdsElements(payload) {
 		return st.containers.parse(payload)
 	}
+	if holdsModule(payload) {
+		return parseModule(payload)
+	}
 	b, err := rdb.ParsePayload(payload, maxStringBytes)
 	return st.text(b), err
 }
@@ -207,6 +220,10 @@ func (s *Space) parsePayload(k *Key, payload []byte) (value, error) {
 // holdsElements reports whether a payload has the type of a container.
 func holdsElements(payload []byte) bool {
 	return len(payload) > 0 && rdb.Type(payload[0]).Shape() != rdb.NoContainer
+}
+
+func holdsModule(payload []byte) bool {
+	return len(payload) > 0 && rdb.Type(payload[0]) == rdb.TypeModule
 }
 
 // ParseString returns the string in a payload of DUMP. ok is false if the payload has another type or is damaged.
@@ -218,13 +235,14 @@ func ParseString(payload []byte) (value []byte, ok bool) {
 	return value, err == nil
 }
 
-// appendPayloadError appends Redis's error. For a type that Duva does not support it adds the name of the type.
+// appendPayloadError appends Redis's error. For a type that Duva does not support it adds the name of the type, and for the value of
+// a module the reason.
 func appendPayloadError(c *Call, err error) {
 	var in *rdb.Error
 	switch {
 	case err == rdb.ErrPayload:
 		c.Reply.Error("ERR " + err.Error())
-	case errors.Is(err, rdb.ErrType) && errors.As(err, &in):
+	case (errors.Is(err, rdb.ErrType) || errors.Is(err, rdb.ErrModule)) && errors.As(err, &in):
 		c.Reply.Error(errBadFormat + ": " + in.Err.Error())
 	default:
 		c.Reply.Error(errBadFormat)

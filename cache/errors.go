@@ -3,14 +3,15 @@ package cache
 import (
 	"strings"
 
+	"duva/cache/internal/module"
 	"duva/resp"
 )
 
 // Error replies, in Redis's words.
 const (
-	ErrSyntax        = "ERR syntax error"
-	errWrongType     = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	ErrNotInteger    = "ERR value is not an integer or out of range"
+	ErrSyntax        = module.ErrSyntax
+	errWrongType     = module.ErrWrongType
+	ErrNotInteger    = module.ErrNotInteger
 	errNotPositive   = "ERR value is out of range, must be positive"
 	errNotFloat      = "ERR value is not a valid float"
 	errNotFinite     = "ERR increment would produce NaN or Infinity"

@@ -40,6 +40,9 @@ func (s *Space) Growth(c *Call) (g Growth) {
 	g.Unknown = cmd.GrowthUnknown()
 	switch {
 	case script:
+	case cmd.growth != nil:
+		g.Value = cmd.growth(s, c)
+		g.Most += g.Value
 	case cmd.Reach != 0:
 		s.pads(c, c.Reach(), &g)
 	case cmd.Name == "bitfield":
@@ -90,7 +93,7 @@ func fieldsReach(args [][]byte) (most int64) {
 
 // roughly returns the memory of an item's value, in a time that does not depend on its size.
 func (it item) roughly() int64 {
-	if it.kind() == KindString {
+	if !it.hasElements() {
 		return int64(it.length())
 	}
 	v := it.container()

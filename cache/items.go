@@ -60,7 +60,20 @@ func (l *Items) Full() bool { return len(l.buf)+l.bytes >= itemsBytes }
 // Add adds an item. It keeps a value of resp.OwnedBytes or more without copying it, so that value must not change
 // any more.
 func (l *Items) Add(db int, key, value []byte, deadline Millis) {
-	l.head(db, key, len(value), deadline, rdb.TypeString)
+	l.addBytes(db, key, rdb.TypeString, value, deadline)
+}
+
+// AddModule adds an item with the value of a module. It returns an error if the cache cannot have that value.
+func (l *Items) AddModule(db int, key []byte, m *rdb.Module, deadline Millis) error {
+	stored, err := restoreModule(m)
+	if err == nil {
+		l.addBytes(db, key, rdb.TypeModule, stored, deadline)
+	}
+	return err
+}
+
+func (l *Items) addBytes(db int, key []byte, t rdb.Type, value []byte, deadline Millis) {
+	l.head(db, key, len(value), deadline, t)
 	if len(value) < resp.OwnedBytes {
 		l.buf = append(l.buf, value...)
 		return
@@ -70,9 +83,9 @@ func (l *Items) Add(db int, key, value []byte, deadline Millis) {
 	l.bytes += len(value)
 }
 
-// addParts is Add for a large value that consists of several parts.
-func (l *Items) addParts(db int, key []byte, parts [][]byte, deadline Millis) {
-	l.head(db, key, valueIsBlob, deadline, rdb.TypeString)
+// addParts is addBytes for a large value that consists of several parts.
+func (l *Items) addParts(db int, key []byte, t rdb.Type, parts [][]byte, deadline Millis) {
+	l.head(db, key, valueIsBlob, deadline, t)
 	l.blobs, l.parts = append(l.blobs, nil), append(l.parts, parts)
 	for _, part := range parts {
 		l.bytes += len(part)
@@ -126,8 +139,12 @@ func (l *Items) AddElement(e *rdb.Element) {
 // add adds an item, except for the elements of a large container.
 func (l *Items) add(it item, db int) {
 	l.Loaded = it.s.meta&metaLoaded != 0
-	if it.kind() == KindString {
-		l.addString(it, db)
+	switch it.kind() {
+	case KindString:
+		l.addString(it, db, rdb.TypeString)
+		return
+	case kindModule:
+		l.addString(it, db, rdb.TypeModule)
 		return
 	}
 	v, row := it.container(), it.row()
@@ -139,17 +156,17 @@ func (l *Items) add(it item, db int) {
 	})
 }
 
-func (l *Items) addString(it item, db int) {
+func (l *Items) addString(it item, db int, t rdb.Type) {
 	if b := it.patched(); b != nil {
-		l.addParts(db, it.key(), b.parts(), it.deadline())
+		l.addParts(db, it.key(), t, b.parts(), it.deadline())
 		return
 	}
 	if b := it.shared(); len(b) >= resp.OwnedBytes {
-		l.Add(db, it.key(), b, it.deadline())
+		l.addBytes(db, it.key(), t, b, it.deadline())
 		return
 	}
 	var tmp [32]byte
-	l.head(db, it.key(), it.length(), it.deadline(), rdb.TypeString)
+	l.head(db, it.key(), it.length(), it.deadline(), t)
 	l.buf = append(l.buf, it.bytes(&tmp)...)
 }
 
@@ -168,6 +185,7 @@ type Cursor struct {
 	Size    int         // elements in the whole container
 	Element rdb.Element // the current one
 
+	stored   []byte // the value of a module, as the cache stores it
 	elements []byte // the rest
 	buf      []byte
 	blobs    [][]byte
@@ -197,12 +215,17 @@ func (c *Cursor) Next() bool {
 	}
 	c.buf = b
 	c.Rank, c.Size, c.Element = 0, 0, rdb.Element{}
-	if c.Type != rdb.TypeString {
+	if c.Type == rdb.TypeModule {
+		c.stored, c.Value = c.Value, nil
+	} else if c.Type != rdb.TypeString {
 		c.Rank, c.Size = int(binary.LittleEndian.Uint32(c.Value)), int(binary.LittleEndian.Uint32(c.Value[4:]))
 		c.elements, c.Value = c.Value[partHeader:], nil
 	}
 	return true
 }
+
+// Module returns the current value, which has rdb.TypeModule. It is valid until the next Reset.
+func (c *Cursor) Module() *rdb.Module { return dumpModule(c.stored) }
 
 // NextElement moves to the next element of the current container. It returns false after the last one in this part.
 func (c *Cursor) NextElement() bool {
@@ -235,8 +258,11 @@ func (c *Cursor) text() []byte {
 
 // AppendPayload appends the current item as DUMP returns it. Of a container it contains the elements of this part.
 func (c *Cursor) AppendPayload(dst []byte, enc *rdb.Encoder) []byte {
-	if c.Type == rdb.TypeString {
+	switch c.Type {
+	case rdb.TypeString:
 		return enc.AppendPayload(dst, c.Value)
+	case rdb.TypeModule:
+		return enc.AppendModulePayload(dst, c.Module())
 	}
 	n := 0
 	for part := *c; part.NextElement(); {
@@ -257,6 +283,11 @@ func (l *Items) State() (sum uint64) {
 		key := hash(c.Key, [2]uint64{uint64(c.DB), stateSalt})
 		if c.Type == rdb.TypeString {
 			sum += hash(c.Value, [2]uint64{key, uint64(c.Deadline)})
+			continue
+		}
+		if c.Type == rdb.TypeModule {
+			key = hash([]byte(moduleTypes[c.stored[0]].Name), [2]uint64{key, stateSalt})
+			sum += hash(c.stored[1:], [2]uint64{key, uint64(c.Deadline)})
 			continue
 		}
 		// The elements are visited in their order, so it counts, too.
@@ -305,6 +336,8 @@ func (s *Space) Load(l *Items, now Millis) error {
 		}
 		if i.Type == rdb.TypeString {
 			s.set(&c, &k, i.Value, i.Deadline)
+		} else if i.Type == rdb.TypeModule {
+			s.put(&c, c.DB, &k, moduleValue(i.stored), i.Deadline)
 		} else if !s.loadElements(&c, &k, &i) {
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
 		}

@@ -70,7 +70,10 @@ func (s *Space) sizeOf(c *Call) (exist, elements int) {
 		if found && it.kind() == KindString && c.Cmd.Categories&CategoryBitmap != 0 {
 			elements += it.length() / bitmapBytes
 		}
-		if found && it.kind() != KindString && !(stores && i == 0) { // the command does not read its destination
+		if found && it.kind() == kindModule && c.Cmd.Flags&Module != 0 && moduleTypes[it.moduleNumber()].Parsed {
+			elements += it.length() / (jobBytes / jobFrom)
+		}
+		if found && it.hasElements() && !(stores && i == 0) { // the command does not read its destination
 			v := it.container()
 			n := v.Len() * max(1, it.row().heavy)
 			elements += n
@@ -193,7 +196,8 @@ func (s *Space) dropChanged(c *Call) bool {
 
 // isLong reports whether a call with Command.Long set becomes a job. elements is the result of sizeOf.
 func (c *Call) isLong(elements int) bool {
-	return elements >= jobFrom || slices.ContainsFunc(c.Args, func(arg []byte) bool { return len(arg) >= jobBytes })
+	return elements >= jobFrom || c.Cmd.Flags&Module != 0 && len(c.Args) > manyArguments ||
+		slices.ContainsFunc(c.Args, func(arg []byte) bool { return len(arg) >= jobBytes })
 }
 
 // runSlice runs the next slice of a job.

@@ -45,7 +45,7 @@ func runTouch(s *Space, c *Call) {
 
 func runType(s *Space, c *Call) {
 	if it, found := s.peek(c, &c.Keys[0]); found {
-		c.Reply.Simple(it.row().name)
+		c.Reply.Simple(it.typeNumber().name())
 	} else {
 		c.Reply.Simple("none")
 	}

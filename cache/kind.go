@@ -8,7 +8,8 @@ import (
 // Kind is the type of a value. Its number is kept with the item in memory and is part of no file.
 type Kind uint8
 
-// A string is a string of bytes. A number is a string, too. All other values are containers: they have elements.
+// A string is a string of bytes. A number is a string, too. The value of a module is stored like a string. All other values are
+// containers: they have elements.
 const (
 	KindString Kind = iota
 	KindList
@@ -18,6 +19,7 @@ const (
 	KindStream
 
 	kindExpiringHash // a hash whose fields may have deadlines; outside this package it is a KindHash
+	kindModule       // see moduleTypes; with it, all numbers that fit into metaKind are taken
 )
 
 // kinds has one row for each type of value. All code that works on values of any type (TYPE, COPY, DUMP, cuts, ...)
@@ -33,6 +35,7 @@ var kinds = [...]kindRow{
 		each: eachOfStream, add: addToStream, grown: loadedStreamGrown},
 	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", shape: rdb.Hash, form: expiringHashForm,
 		size: sizeOfExpiringHash, each: eachOfExpiringHash, add: addToExpiringHash, grown: loadedExpiringHashGrown},
+	kindModule: {events: EventModule, small: "raw"},
 }
 
 type kindRow struct {
@@ -72,6 +75,32 @@ func (k Kind) named() Kind {
 	return k
 }
 
+// hasElements reports whether values of the kind are containers.
+func (k Kind) hasElements() bool { return k != KindString && k != kindModule }
+
+func (it item) hasElements() bool { return it.kind().hasElements() }
+
+// typeNumber is the number of a type as clients know it: a Kind, or for the types of modules one of the numbers from kindModule on.
+type typeNumber int
+
+func (it item) typeNumber() typeNumber {
+	if it.kind() == kindModule {
+		return typeNumber(kindModule) + typeNumber(it.moduleNumber())
+	}
+	return typeNumber(it.kind().named())
+}
+
+// typeCount returns the first number that no type has.
+func typeCount() typeNumber { return typeNumber(int(kindModule) + len(moduleTypes)) }
+
+// name returns the name for TYPE and SCAN TYPE.
+func (t typeNumber) name() string {
+	if t >= typeNumber(kindModule) {
+		return moduleTypes[t-typeNumber(kindModule)].Name
+	}
+	return kinds[t].name
+}
+
 // row returns the row of the item's type.
 func (it item) row() *kindRow { return &kinds[it.kind()] }
 
@@ -83,17 +112,17 @@ func (r *kindRow) len(v *types.Container) int {
 	return v.Len()
 }
 
-// kindNamed returns the number of the type with this name, noKind if there is none.
-func kindNamed(name []byte) int {
-	for kind := range kinds {
-		if Is(name, kinds[kind].name) {
-			return kind
+// typeNamed returns the number of the type with this name, noKind if there is none.
+func typeNamed(name []byte) typeNumber {
+	for t := range typeCount() {
+		if Is(name, t.name()) {
+			return t
 		}
 	}
 	return noKind
 }
 
-// Loads reports whether Space.Load accepts values that have a type in a dump.
+// Loads reports whether Space.Load accepts values that have a type in a dump. For those of modules see LoadsModule.
 func Loads(t rdb.Type) bool {
 	_, ok := kindOf(t)
 	return ok

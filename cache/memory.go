@@ -39,7 +39,7 @@ func (it item) memory() int {
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		n += cap(st.blobs.at(klen&^keyIsBlob).b) + int(unsafe.Sizeof(blob{}))
 	}
-	if it.kind() != KindString {
+	if it.hasElements() {
 		v := it.container()
 		n += v.Bytes()
 	}

@@ -13,7 +13,7 @@ func (s *Space) occupant(c *Call, db int, k *Key) string {
 
 func (s *Space) typeIn(c *Call, db int, k *Key) string {
 	if it, found := s.findAt(db, k, c.Now); found {
-		return it.row().name
+		return it.typeNumber().name()
 	}
 	return ""
 }

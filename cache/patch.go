@@ -28,27 +28,33 @@ func (b *blob) patchable(off, n int) bool {
 	return b.patches != nil && off+n <= len(b.b) || b.shared && len(b.b) >= patchedFrom && n <= pieceBytes && off+n <= len(b.b)
 }
 
-// patch overwrites a part of the blob. It returns the number of bytes that the blob does not need any more.
-func (b *blob) patch(off int, v []byte) (dropped int) {
+// writable returns the bytes of a blob from an offset on, which the caller may change. They end with their piece if the blob has patches,
+// or needs them because it is shared.
+func (st *store) writable(b *blob, off int) []byte {
+	before := b.memory()
+	if !b.patchable(off, 1) {
+		if b.shared {
+			b.b, b.shared = enlarged(b.b, len(b.b)), false
+			st.dropped += uint64(before)
+			st.blobBytes += b.memory() - before
+		}
+		return b.b[off:]
+	}
 	if b.patches == nil {
 		n := (len(b.b) + pieceBytes - 1) / pieceBytes
 		b.patches = &patches{pieces: make([][]byte, n), own: make([]bool, n)}
 	}
-	p := b.patches
-	for len(v) > 0 {
-		i := off / pieceBytes
-		if !p.own[i] {
-			if p.pieces[i] == nil {
-				p.bytes += pieceBytes
-			} else {
-				dropped += pieceBytes
-			}
-			p.pieces[i], p.own[i] = append(make([]byte, 0, pieceBytes), b.piece(i)...), true
+	p, i := b.patches, off/pieceBytes
+	if !p.own[i] {
+		if p.pieces[i] == nil {
+			p.bytes += pieceBytes
+			st.blobBytes += pieceBytes
+		} else {
+			st.dropped += pieceBytes
 		}
-		n := copy(p.pieces[i][off%pieceBytes:], v)
-		off, v = off+n, v[n:]
+		p.pieces[i], p.own[i] = append(make([]byte, 0, pieceBytes), b.piece(i)...), true
 	}
-	return dropped
+	return p.pieces[i][off%pieceBytes:]
 }
 
 // piece returns a piece of a blob with patches.

@@ -3,8 +3,8 @@ package cache
 import "slices"
 
 // Commands has a row for each command that works on data: first those for strings, then those for keys of any type,
-// then those for whole databases, then those for bitmaps, HyperLogLogs and containers.
-var Commands = slices.Concat(generalCommands, bitmapCommands, hyperLogLogCommands, listCommands, hashCommands, setCommands, sortedSetCommands, streamCommands, geoCommands, sortCommands)
+// then those for whole databases, then those for bitmaps, HyperLogLogs, containers and the types of modules.
+var Commands = slices.Concat(generalCommands, bitmapCommands, hyperLogLogCommands, listCommands, hashCommands, setCommands, sortedSetCommands, streamCommands, geoCommands, sortCommands, moduleCommands)
 
 const (
 	lifetimes   = "EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds"

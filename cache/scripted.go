@@ -90,6 +90,9 @@ func (s *Space) Portray(c *Call) (p Portrait, exists bool) {
 // usualEncoding returns the encoding that a new key with the same value would have with the default settings.
 func (it item) usualEncoding() string {
 	row := it.row()
+	if it.kind() == kindModule {
+		return row.small
+	}
 	if it.kind() == KindString {
 		if it.length() > embeddedMax {
 			return row.large

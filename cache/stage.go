@@ -163,7 +163,7 @@ func (w *stages) descend(all []staged) {
 	n := 0
 	for i := range all {
 		e := &all[i]
-		if kind := Kind(e.place.meta & metaKind); kind == KindString || kind == KindStream { // no command looks up an element of these
+		if kind := Kind(e.place.meta & metaKind); !kind.hasElements() || kind == KindStream { // no command looks up an element of these
 			continue
 		}
 		value := e.d.st.value(e.place)

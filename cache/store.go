@@ -62,6 +62,8 @@ type store struct {
 
 	jobs []*Job // that use keys of this store
 
+	module moduleCall // the call that runs behind the seam
+
 	attachment any // see Space.Attachment
 
 	work    Work   // see Space.examined
@@ -282,7 +284,7 @@ func (st *store) freeRecord(r ref, meta uint32) {
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		st.freeBlob(klen &^ keyIsBlob)
 	}
-	if meta&metaKind != 0 {
+	if Kind(meta & metaKind).hasElements() {
 		st.containers.discard(st.value(&place{ref: r, meta: meta}))
 	}
 	if meta&metaBlob != 0 {

@@ -77,18 +77,23 @@ func runGetRange(s *Space, c *Call) {
 		c.Reply.BulkString("")
 		return
 	}
+	it.appendRange(c.Reply, int(start), int(end)+1)
+}
+
+// appendRange appends the bytes from..to of the string to a reply. Many bytes are not copied.
+func (it item) appendRange(r *resp.Reply, from, to int) {
 	if b := it.patched(); b != nil {
-		c.Reply.Blobs(cutParts(b.parts(), int(start), int(end)+1))
+		r.Blobs(cutParts(b.parts(), from, to))
 		return
 	}
-	if end-start+1 >= resp.BlobBytes {
+	if to-from >= resp.BlobBytes {
 		if b := it.shared(); b != nil {
-			c.Reply.Blob(b[start : end+1])
+			r.Blob(b[from:to])
 			return
 		}
 	}
 	var tmp [32]byte
-	c.Reply.Bulk(it.bytes(&tmp)[start : end+1])
+	r.Bulk(it.bytes(&tmp)[from:to])
 }
 
 // clampRange converts the positions of GETRANGE or BITCOUNT to positions among n units. If start > end, the range is

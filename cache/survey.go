@@ -12,7 +12,7 @@ import (
 // slices.
 type survey struct {
 	all      surveyed
-	types    [len(kinds)]surveyed
+	types    []surveyed // by typeNumber
 	prefixes map[string]*surveyed
 	rest     surveyed // keys whose prefix found no room in prefixes
 	largest  ranking
@@ -39,7 +39,7 @@ const (
 // WalkSurvey starts MEMORY SURVEY.
 func WalkSurvey(l *Layout, c *Call) *Walk {
 	w := newWalk(l, c)
-	w.survey = &survey{prefixes: map[string]*surveyed{}}
+	w.survey = &survey{types: make([]surveyed, typeCount()), prefixes: map[string]*surveyed{}}
 	return w
 }
 
@@ -47,7 +47,7 @@ func WalkSurvey(l *Layout, c *Call) *Walk {
 func (s *survey) add(key []byte, it item) (work int) {
 	size, elements := int64(it.memory()), int64(1)
 	work = 1
-	if it.kind() != KindString {
+	if it.hasElements() {
 		v := it.container()
 		elements = int64(v.Len())
 		if it.kind() == kindExpiringHash {
@@ -57,7 +57,7 @@ func (s *survey) add(key []byte, it item) (work int) {
 		s.longest.add(key, it, elements, size, elements)
 	}
 	s.all.add(size, elements)
-	s.types[it.kind().named()].add(size, elements)
+	s.types[it.typeNumber()].add(size, elements)
 	s.largest.add(key, it, size, size, elements)
 	end := bytes.IndexByte(key[:min(len(key), surveyPrefix+1)], ':')
 	if end < 0 {
@@ -83,7 +83,7 @@ type ranking struct {
 
 type ranked struct {
 	key             string
-	kind            Kind
+	kind            typeNumber
 	rank            int64
 	bytes, elements int64
 }
@@ -93,7 +93,7 @@ func (r *ranking) add(key []byte, it item, rank, size, elements int64) {
 	if full && rank <= r.keys[r.least].rank {
 		return // nearly always
 	}
-	k := ranked{key: string(key[:min(len(key), surveyKey)]), kind: it.kind(), rank: rank, bytes: size, elements: elements}
+	k := ranked{key: string(key[:min(len(key), surveyKey)]), kind: it.typeNumber(), rank: rank, bytes: size, elements: elements}
 	if full {
 		r.keys[r.least] = k
 	} else {
@@ -119,7 +119,7 @@ func (s *survey) append(r *resp.Reply) {
 	r.Array(kindsUsed)
 	for kind, t := range s.types {
 		if t.keys > 0 {
-			t.append(r, "type", kinds[kind].name)
+			t.append(r, "type", typeNumber(kind).name())
 		}
 	}
 	s.appendPrefixes(r)
@@ -168,7 +168,7 @@ func (r *ranking) append(to *resp.Reply) {
 	for _, k := range r.keys {
 		to.Map(4)
 		appendTextField(to, "key", k.key)
-		appendTextField(to, "type", kinds[k.kind].name)
+		appendTextField(to, "type", k.kind.name())
 		appendIntField(to, "bytes", k.bytes)
 		appendIntField(to, "elements", k.elements)
 	}

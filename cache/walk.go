@@ -27,7 +27,7 @@ type Walk struct {
 	db     int
 	now    Millis
 	globs  Pattern
-	only   int // the Kind to report, anyKind, or noKind for an unknown name
+	only   typeNumber // the type to report, anyKind, or noKind for an unknown name
 
 	shard    int                  // the next slice begins in this shard ...
 	position uint64               // ... at this position
@@ -107,7 +107,7 @@ func walkScan(l *Layout, c *Call) *Walk {
 		case Is(args[0], "match"):
 			w.globs = NewPattern(slices.Clone(args[1]))
 		case Is(args[0], "type"):
-			w.only = kindNamed(args[1])
+			w.only = typeNamed(args[1])
 		default:
 			return w.fail(ErrSyntax)
 		}
@@ -236,7 +236,7 @@ func (w *Walk) Step(s *Space) {
 			w.found++
 			return
 		}
-		if (w.only == anyKind || w.only == int(it.kind().named())) && w.globs.Match(key) {
+		if (w.only == anyKind || w.only == it.typeNumber()) && w.globs.Match(key) {
 			w.found++
 			w.reply.Bulk(key)
 		}

@@ -46,7 +46,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	}
 	if ok {
 		d.touch(pn)
-		if it := d.item(pn, i); it.kind() != KindString {
+		if it := d.item(pn, i); it.hasElements() {
 			d.st.containers.discard(d.st.value(it.s))
 			it.disown()
 		}
@@ -160,9 +160,9 @@ func (s *Space) setRange(c *Call, k *Key, it item, off int, v []byte) int {
 func (s *Space) patch(c *Call, k *Key, it item, b *blob, off int, v []byte) int {
 	it.change()
 	it.use(c)
-	before := b.memory()
-	it.d.st.dropped += uint64(b.patch(off, v))
-	it.d.st.blobBytes += b.memory() - before
+	for n := 0; n < len(v); {
+		n += copy(it.d.st.writable(b, off+n), v[n:])
+	}
 	it.s.meta |= metaRaw
 	s.changed(c, k)
 	return len(b.b)
@@ -309,7 +309,7 @@ func (s *Space) copyItem(c *Call, from, to *Key, toDB int) bool {
 	}
 	deadline := it.deadline()
 	var v value
-	if it.kind() == KindString {
+	if !it.hasElements() {
 		v = it.copyString()
 	} else {
 		v = s.copyContainer(it, to)
@@ -319,9 +319,9 @@ func (s *Space) copyItem(c *Call, from, to *Key, toDB int) bool {
 	return true
 }
 
-// copyString returns the string as a value for another key. Both keys share a large string.
+// copyString returns the string, or the value of a module, as a value for another key. Both keys share a large string.
 func (it item) copyString() value {
-	v := value{b: it.d.st.value(it.s), flags: it.s.meta & (metaInt | metaRaw)}
+	v := value{b: it.d.st.value(it.s), flags: it.s.meta & (metaKind | metaInt | metaRaw)}
 	if b := it.shared(); b != nil {
 		v.b, v.keep = b[:len(b):len(b)], true
 	}
@@ -335,7 +335,7 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 	if !ok || c.DB == toDB && string(from.Bytes) == string(to.Bytes) {
 		return true
 	}
-	if it.kind() == KindString || it.d.st != s.store(to) {
+	if !it.hasElements() || it.d.st != s.store(to) {
 		if !s.copyItem(c, from, to, toDB) {
 			return false
 		}

@@ -1,0 +1,99 @@
+package module
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"duva/persist/rdb"
+)
+
+// Type is a type of values that are strings of bytes. In a dump such a value is a sequence of fields, as that of a Redis module is.
+type Type struct {
+	Name    string // for TYPE and in dumps: nine of the characters A-Z, a-z, 0-9, - and _
+	Version int    // of the fields that Save writes; at most 1023
+
+	// Parsed means that commands read the whole value. A row with Long then runs in slices if its values are long.
+	Parsed bool
+
+	// Save writes the fields of a value.
+	Save func(w *Writer, value []byte)
+
+	// Load appends the value that some fields stand for to dst. The fields come from a client or a file, so Load checks everything
+	// on which the commands rely, and the version. It spends no more memory than the fields justify. Load after Save returns the
+	// same bytes.
+	Load func(dst []byte, r *Reader) ([]byte, error)
+}
+
+// Dump returns the form of a value in a dump. It refers to the memory of the value.
+func (t *Type) Dump(value []byte) *rdb.Module {
+	w := Writer{rdb.Module{Name: t.Name, Version: t.Version}}
+	t.Save(&w, value)
+	return &w.m
+}
+
+// Restore appends the value that has a form in a dump to dst.
+func (t *Type) Restore(dst []byte, m *rdb.Module) ([]byte, error) {
+	r := Reader{Version: m.Version, fields: m.Fields}
+	value, err := t.Load(dst, &r)
+	switch {
+	case r.err != nil:
+		err = r.err
+	case err == nil && len(r.fields) > 0:
+		err = errors.New("it has too many fields")
+	case err == nil && len(value)-len(dst) > MaxBytes:
+		err = errors.New("it is longer than 512 MiB")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("a value of the type %s, version %d: %w", t.Name, m.Version, err)
+	}
+	return value, nil
+}
+
+// Writer collects the fields of a value.
+type Writer struct{ m rdb.Module }
+
+// Uint writes a number.
+func (w *Writer) Uint(n uint64) {
+	w.m.Fields = append(w.m.Fields, rdb.ModuleField{Form: rdb.ModuleUint, Number: n})
+}
+
+// Double writes a floating point number.
+func (w *Writer) Double(f float64) {
+	w.m.Fields = append(w.m.Fields, rdb.ModuleField{Form: rdb.ModuleDouble, Number: math.Float64bits(f)})
+}
+
+// Bytes writes a string. It keeps b without copying it.
+func (w *Writer) Bytes(b []byte) {
+	w.m.Fields = append(w.m.Fields, rdb.ModuleField{Form: rdb.ModuleString, Bytes: b})
+}
+
+// Reader returns the fields of a value. If the next field is missing or has another form, it returns zeros from then on, and the value
+// is refused whatever Load returns.
+type Reader struct {
+	Version int // of the fields
+
+	fields []rdb.ModuleField
+	err    error
+}
+
+// Left returns the number of fields that can still be read.
+func (r *Reader) Left() int { return len(r.fields) }
+
+// Uint reads a number.
+func (r *Reader) Uint() uint64 { return r.next(rdb.ModuleUint).Number }
+
+// Double reads a floating point number.
+func (r *Reader) Double() float64 { return math.Float64frombits(r.next(rdb.ModuleDouble).Number) }
+
+// Bytes reads a string, which the caller must not change.
+func (r *Reader) Bytes() []byte { return r.next(rdb.ModuleString).Bytes }
+
+func (r *Reader) next(form rdb.ModuleForm) (f rdb.ModuleField) {
+	if len(r.fields) == 0 || r.fields[0].Form != form {
+		r.fields, r.err = nil, errors.New("a field is missing or has the wrong form")
+		return f
+	}
+	f, r.fields = r.fields[0], r.fields[1:]
+	return f
+}

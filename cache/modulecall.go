@@ -1,0 +1,208 @@
+package cache
+
+import (
+	"bytes"
+	"slices"
+
+	"duva/cache/internal/module"
+	"duva/resp"
+)
+
+// moduleRun returns the Run of a row whose command is behind the seam.
+func moduleRun(run func(*module.Call)) func(*Space, *Call) {
+	return func(s *Space, c *Call) {
+		m := s.moduleCall(c)
+		run(&m.call)
+		m.end()
+	}
+}
+
+// moduleGrowth returns the growth of a row whose command is behind the seam. estimate returns the bytes that a call adds beside its
+// arguments. It may read values, and its reply is dropped.
+func moduleGrowth(estimate func(*module.Call) int) func(*Space, *Call) int64 {
+	return func(s *Space, c *Call) int64 {
+		m := s.moduleCall(c)
+		defer m.end()
+		m.peeks, m.call.Reply = true, &m.dropped
+		m.dropped.Reset()
+		return int64(estimate(&m.call))
+	}
+}
+
+// moduleCall implements module.Keyspace for one call at a time.
+type moduleCall struct {
+	call module.Call
+	s    *Space
+	c    *Call
+
+	peeks   bool // the call only estimates its growth, so it records no access
+	writing bool // it has begun to change keys, so it cannot pause
+	value   openedValue
+
+	scratch, stored []byte
+	dropped         resp.Reply
+}
+
+// moduleCall prepares the moduleCall of a call's owner. A job gets its own, because other calls run while it pauses.
+func (s *Space) moduleCall(c *Call) *moduleCall {
+	m := &s.storeOf(c).module
+	if c.Job != nil {
+		m = new(moduleCall)
+	}
+	m.call = module.Call{Args: c.Args, Reply: c.Reply, Now: c.Now, Seed: c.Seed, Keyspace: m}
+	m.s, m.c, m.peeks, m.writing = s, c, false, false
+	return m
+}
+
+// end releases the memory of the call, and buffers that have grown large.
+func (m *moduleCall) end() {
+	m.call.Args, m.call.Reply, m.c, m.value = nil, nil, nil, openedValue{}
+	if cap(m.scratch) > keptRun {
+		m.scratch = nil
+	}
+}
+
+// Find implements module.Keyspace.
+func (m *moduleCall) Find(key int, t *module.Type) (module.Value, bool) {
+	c := m.c
+	k, it, found := &c.Keys[key], item{}, false
+	if m.peeks || c.Cmd.Flags&Write != 0 {
+		if it, found = m.s.find(c, k); found && !m.peeks {
+			it.use(c)
+		}
+	} else {
+		it, found = m.s.lookupRead(c, k)
+	}
+	if found && !it.holds(t) {
+		return nil, false
+	}
+	m.value = openedValue{m: m, k: k, t: t, it: it}
+	return &m.value, true
+}
+
+// Event implements module.Keyspace.
+func (m *moduleCall) Event(key int, name string) { m.s.event(m.c, &m.c.Keys[key], EventModule, name) }
+
+// Pause implements module.Keyspace.
+func (m *moduleCall) Pause(work int) {
+	if m.peeks {
+		return
+	}
+	m.s.examined(m.c, work*copyWork)
+	if m.c.Job != nil && !m.writing {
+		m.s.pause(m.c, work)
+		m.value.findAgain()
+	}
+}
+
+// Scratch implements module.Keyspace.
+func (m *moduleCall) Scratch() *[]byte {
+	m.scratch = m.scratch[:0]
+	return &m.scratch
+}
+
+// write must be called before a change.
+func (m *moduleCall) write() {
+	if m.c.Job != nil && !m.writing {
+		m.s.ready(m.c)
+		m.value.findAgain()
+	}
+	m.writing = true
+}
+
+// openedValue implements module.Value. Its offsets lack the byte for the type.
+type openedValue struct {
+	m      *moduleCall
+	k      *Key
+	t      *module.Type
+	it     item // zero: the key does not exist
+	edited bool // Edit has notified the watcher
+}
+
+// findAgain must be called after other calls have run or the key was created, because the item may have moved.
+func (v *openedValue) findAgain() {
+	if v.k != nil {
+		v.it, _ = v.m.s.find(v.m.c, v.k)
+	}
+}
+
+func (v *openedValue) Exists() bool { return v.it.ok() }
+
+func (v *openedValue) Len() int {
+	if !v.it.ok() {
+		return 0
+	}
+	return v.it.length() - 1
+}
+
+func (v *openedValue) Bytes() []byte {
+	if !v.it.ok() {
+		return nil
+	}
+	b, _ := v.it.moduleBytes(v.t)
+	if v.m.c.Job != nil && v.it.shared() == nil { // a record moves when other calls run
+		return bytes.Clone(b)
+	}
+	return slices.Clip(b)
+}
+
+func (v *openedValue) At(offset int) []byte {
+	if b := v.it.patched(); b != nil {
+		return b.piece((offset + 1) / pieceBytes)[(offset+1)%pieceBytes:]
+	}
+	return v.it.d.st.value(v.it.s)[offset+1:]
+}
+
+func (v *openedValue) Edit(offset int) []byte {
+	if !v.edited {
+		v.m.write()
+		v.it.change() // a cut may share the value now
+		v.m.s.changed(v.m.c, v.k)
+		v.edited = true
+	}
+	st := v.it.d.st
+	if v.it.s.meta&metaBlob == 0 {
+		return st.value(v.it.s)[offset+1:]
+	}
+	return st.writable(st.valueBlob(v.it.s), offset+1)
+}
+
+func (v *openedValue) Set(b []byte) { v.store(b, len(b)) }
+
+func (v *openedValue) Extend(length int) {
+	if v.m.write(); !v.it.ok() || length > v.Len() {
+		v.store(v.Bytes(), length)
+	}
+}
+
+// store makes b the value, and extends it with zeros up to a length.
+func (v *openedValue) store(b []byte, length int) {
+	m := v.m
+	result := value{flags: uint32(kindModule), own: 1+length >= resp.OwnedBytes}
+	if result.own {
+		result.b = make([]byte, 1+length)
+	} else {
+		m.stored = extend(slices.Grow(m.stored[:0], 1+length)[:1+len(b)], 1+length)
+		result.b = m.stored
+	}
+	result.b[0] = byte(slices.Index(moduleTypes, v.t))
+	copy(result.b[1:], b)
+	m.write()
+	m.s.examined(m.c, length/bytesPerWork)
+	if !v.it.ok() {
+		m.s.put(m.c, m.c.DB, v.k, result, 0)
+		v.findAgain()
+		return
+	}
+	v.it.change()
+	v.it.d.setValue(v.it.pn, v.it.i, v.k.Bytes, result)
+	m.s.changed(m.c, v.k)
+}
+
+func (v *openedValue) Delete() {
+	v.m.write()
+	v.m.s.remove(v.m.c, v.k)
+	v.it, v.edited = item{}, false
+}
+
+func (v *openedValue) Reply(from, to int) { v.it.appendRange(v.m.call.Reply, from+1, to+1) }

@@ -1,0 +1,82 @@
+package cache
+
+import (
+	"fmt"
+	"slices"
+
+	"duva/cache/internal/module"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, which is part of no
+// file. A new type needs an entry here, and one for its rows in moduleCommands.
+var moduleTypes = []*module.Type{}
+
+var moduleCommands = slices.Concat[[]Command]()
+
+// moduleNumber returns the index of the type with a name in moduleTypes, or -1.
+func moduleNumber(name string) int {
+	return slices.IndexFunc(moduleTypes, func(t *module.Type) bool { return t.Name == name })
+}
+
+// LoadsModule reports whether the cache has the type of a module with this name. It suits rdb.Options.Modules.
+func LoadsModule(name string) bool { return moduleNumber(name) >= 0 }
+
+// moduleNumber returns the index of the type of a value of kindModule.
+func (it item) moduleNumber() int {
+	var digits [32]byte
+	first, _ := it.part(&digits, 0)
+	return int(first[0])
+}
+
+// holds reports whether the value has the type of a module.
+func (it item) holds(t *module.Type) bool {
+	return it.kind() == kindModule && moduleTypes[it.moduleNumber()] == t
+}
+
+// moduleBytes returns a value, and reports whether it has the type of a module. The bytes are valid until the next change.
+func (it item) moduleBytes(t *module.Type) ([]byte, bool) {
+	if !it.holds(t) {
+		return nil, false
+	}
+	return it.d.st.value(it.s)[1:], true
+}
+
+// dumpModule returns the form that a stored value has in a dump. It refers to the memory of the value.
+func dumpModule(stored []byte) *rdb.Module { return moduleTypes[stored[0]].Dump(stored[1:]) }
+
+// restoreModule is the reverse of dumpModule. The result has its own memory.
+func restoreModule(m *rdb.Module) (stored []byte, err error) {
+	n := moduleNumber(m.Name)
+	if n < 0 {
+		return nil, fmt.Errorf("%v of the type %s: %w", rdb.TypeModule, m.Name, rdb.ErrType)
+	}
+	return moduleTypes[n].Restore([]byte{byte(n)}, m)
+}
+
+// parseModule converts the payload of a module's value.
+func parseModule(payload []byte) (value, error) {
+	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Modules: LoadsModule})
+	if err != nil {
+		return value{}, err
+	}
+	item, err := r.Next()
+	if err == nil {
+		_, err = r.Next() // the end
+	}
+	if err != nil {
+		return value{}, err
+	}
+	stored, err := restoreModule(item.Module)
+	if err != nil {
+		return value{}, &rdb.Error{Err: fmt.Errorf("%w: %w", rdb.ErrModule, err)}
+	}
+	return moduleValue(stored), nil
+}
+
+// moduleValue converts the bytes of a value of kindModule, which nobody changes any more if they have resp.OwnedBytes. A value
+// that commands edit in place is copied, because a shared one would get patches.
+func moduleValue(stored []byte) value {
+	return value{b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed}
+}
