@@ -7,6 +7,7 @@ import (
 	"math"
 	"strconv"
 
+	"duva/cache"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -24,7 +25,7 @@ const (
 // Check reads a dump to its end before any key changes. It returns an error if the dump is damaged or has keys that the target
 // cannot have. It calls visit for each key. The names of modules, whose data the target does not support, are in left.
 func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) error) (keys int64, left []string, err error) {
-	r := rdb.NewReader(in, rdb.Options{Size: size, Containers: true})
+	r := rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule})
 	for {
 		e, err := r.Next()
 		if err != nil {
@@ -35,6 +36,9 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 			keys++
 			if err := to.allows(e.DB); err != nil {
 				return keys, left, err
+			}
+			if err := checkModule(&e); err != nil {
+				return keys, left, fmt.Errorf("offset %d: key %.64q: %w", e.Offset, e.Key, err)
 			}
 			if err := visit(e.DB, e.Key); err != nil {
 				return keys, left, err
@@ -47,6 +51,14 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 			return keys, left, nil
 		}
 	}
+}
+
+// checkModule returns an error if an item is the value of a module that RESTORE would refuse.
+func checkModule(e *rdb.Event) error {
+	if e.Module == nil {
+		return nil
+	}
+	return new(cache.Items).AddModule(e.DB, e.Key, e.Module, 0)
 }
 
 // Dump reads a dump that Check has accepted, and returns commands that create its keys and its libraries of functions.
@@ -68,20 +80,23 @@ type Dump struct {
 
 // NewDump returns a Dump. With replace, containers and libraries replace those that exist already.
 func NewDump(in io.Reader, size int64, replace bool) *Dump {
-	return &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true}), replace: replace}
+	return &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule}), replace: replace}
 }
 
 // NewCopy returns a Dump of one key, whose value is a DUMP payload. deadline is its Unix time in milliseconds, or 0. The value
 // replaces that of a key that exists already. If the value is damaged or not supported, the error comes before any command.
 func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
-	trial, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{})
+	trial, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{Modules: cache.LoadsModule})
 	for err == nil {
-		_, err = trial.Next()
+		var e rdb.Event
+		if e, err = trial.Next(); err == nil {
+			err = checkModule(&e)
+		}
 	}
 	if err != io.EOF {
 		return nil, err
 	}
-	in, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{})
+	in, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{Modules: cache.LoadsModule})
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
 }
 
@@ -129,6 +144,8 @@ func (d *Dump) take() (args [][]byte, err error) {
 		return nil, nil
 	case e.Kind != rdb.KindItem:
 		return nil, nil
+	case e.Module != nil:
+		return d.restore(new(rdb.Encoder).AppendModulePayload(nil, e.Module)), nil
 	case e.Type.Shape() == rdb.Stream:
 		return d.stream()
 	case e.Type.Shape() != rdb.NoContainer:
@@ -164,11 +181,16 @@ func (d *Dump) stream() ([][]byte, error) {
 	for i := range all {
 		payload = enc.AppendElement(payload, &all[i])
 	}
+	return d.restore(payload), nil
+}
+
+// restore returns the command that creates the item from a payload.
+func (d *Dump) restore(payload []byte) [][]byte {
 	args := append(d.begin("RESTORE"), strconv.AppendInt(nil, d.item.Deadline, 10), payload, []byte("ABSTTL"))
 	if d.replace {
 		args = append(args, []byte("REPLACE"))
 	}
-	return args, nil
+	return args
 }
 
 // element returns the next element of the container.

@@ -61,7 +61,7 @@ func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
 
 // readDump creates the keys of a dump, and returns its length.
 func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
-	d := &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Preamble: true})}
+	d := &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Preamble: true})}
 	for {
 		db, args, err := d.Next()
 		switch {
@@ -272,6 +272,10 @@ func (r *Replay) WriteDump(to io.Writer, header rdb.Header) (keys int64, err err
 				}
 				if c.Type == rdb.TypeString {
 					buf, keys = enc.AppendString(buf, c.Key, c.Value, c.Deadline), keys+1
+					continue
+				}
+				if c.Type == rdb.TypeModule {
+					buf, keys = enc.AppendModule(buf, c.Key, c.Module(), c.Deadline), keys+1
 					continue
 				}
 				if c.Rank == 0 {
