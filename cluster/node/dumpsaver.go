@@ -267,6 +267,12 @@ func (e *encoding) add(c *cache.Cursor) (value []byte) {
 	if c.Loaded != e.loaded {
 		e.buf, e.loaded = rdb.AppendAux(e.buf, auxLoaded, strconv.Itoa(flag(c.Loaded))), c.Loaded
 	}
+	if c.Type == rdb.TypeModule {
+		if e.buf = e.enc.AppendModule(e.buf, c.Key, c.Module(), c.Deadline); len(e.buf) >= writeBytes {
+			e.write()
+		}
+		return nil
+	}
 	if c.Type != rdb.TypeString {
 		e.addElements(c)
 		return nil

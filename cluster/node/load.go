@@ -265,7 +265,7 @@ func (a *dumpLoader) open(name string) {
 }
 
 func (a *dumpLoader) options(size int64) rdb.Options {
-	return rdb.Options{Size: size, Containers: true, Seed: a.node.layout.HashKey[0]}
+	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Seed: a.node.layout.HashKey[0]}
 }
 
 // fail ends the load and keeps its first error.
@@ -388,7 +388,7 @@ func (a *dumpLoader) item(e *rdb.Event) error {
 	case shard != l.into.shard && l.into.shard != Whole: // expired items stay, because the log deletes them on all replicas
 		return fmt.Errorf("offset %d: key %q belongs to shard %d", e.Offset, e.Key[:min(len(e.Key), 128)], shard)
 	}
-	if e.Type != rdb.TypeString {
+	if e.Type.Shape() != rdb.NoContainer {
 		if !cache.Loads(e.Type) {
 			return fmt.Errorf("offset %d: key %q: %v: %w", e.Offset, e.Key[:min(len(e.Key), 128)], e.Type, rdb.ErrType)
 		}
@@ -396,7 +396,11 @@ func (a *dumpLoader) item(e *rdb.Event) error {
 		return nil
 	}
 	p, o := l.partFor(e)
-	p.Add(e.DB, e.Key, e.Value, e.Deadline)
+	if e.Module == nil {
+		p.Add(e.DB, e.Key, e.Value, e.Deadline)
+	} else if err := p.AddModule(e.DB, e.Key, e.Module, e.Deadline); err != nil {
+		return fmt.Errorf("offset %d: key %q: %w", e.Offset, e.Key[:min(len(e.Key), 128)], err)
+	}
 	l.result.loaded++
 	if p.Full() {
 		a.send(o)
