@@ -1,0 +1,145 @@
+package jsondoc
+
+import (
+	"cmp"
+	"slices"
+)
+
+// splice replaces doc[from:to] with Workspace.pieces[start:end].
+type splice struct {
+	from, to   int32
+	start, end int32
+	removes    bool // the range holds whole children, so one comma beside it has to go too
+	separates  bool // a comma follows the new text
+}
+
+// Piece is new text for a document. It is valid until the next call of Apply or Begin.
+type Piece struct{ start, end int32 }
+
+// Piece stores the concatenation of parts, which any number of changes can use then.
+func (w *Workspace) Piece(parts ...[]byte) Piece {
+	start := len(w.pieces)
+	for _, part := range parts {
+		w.pieces = w.Append(w.pieces, part)
+	}
+	return Piece{int32(start), int32(len(w.pieces))}
+}
+
+func (p Piece) withoutComma() Piece { return Piece{p.start + 1, p.end} }
+
+func (w *Workspace) splice(from, to int32, p Piece) {
+	w.Spend(valueEffort)
+	w.splices = append(w.splices, splice{from: from, to: to, start: p.start, end: p.end})
+}
+
+// Replace notes that a value is to be replaced. Like the other changes, it takes effect in Apply.
+func (w *Workspace) Replace(m Match, value Piece) { w.splice(m.start, m.end, value) }
+
+// Remove notes that a member or an element is to be removed.
+func (w *Workspace) Remove(m Match) { w.RemoveRange(m, m) }
+
+// RemoveRange notes that two children of one value are to be removed, and those between them.
+func (w *Workspace) RemoveRange(first, last Match) {
+	w.Spend(valueEffort)
+	w.splices = append(w.splices, splice{from: first.lead, to: last.end, removes: true})
+}
+
+// Extend notes that characters are to be appended to a string.
+func (w *Workspace) Extend(m Match, content Piece) { w.splice(m.end-1, m.end-1, content) }
+
+// Insert notes that children are to be inserted into an array or object, before the one with an index, or at the end if
+// the index is negative. A comma precedes each child in the piece.
+func (w *Workspace) Insert(doc Value, parent Match, index int, children Piece) {
+	at := parent.end - 1
+	switch {
+	case parent.In(doc).IsEmpty():
+		children = children.withoutComma()
+	case index == 0:
+		w.splice(parent.start+1, parent.start+1, children.withoutComma())
+		w.splices[len(w.splices)-1].separates = true
+		return
+	case index > 0:
+		at = w.Child(doc, parent, index-1).end
+	}
+	w.splice(at, at, children)
+}
+
+// Child returns the child of an array or object that has an index, which must exist.
+func (w *Workspace) Child(doc Value, parent Match, index int) Match {
+	c := w.Children(parent.In(doc))
+	for range index + 1 {
+		c.Next()
+	}
+	return parent.child(&c)
+}
+
+// Depth returns how many levels of arrays and objects a value has.
+func (w *Workspace) Depth(v Value) (most int) {
+	for at, depth := 0, 0; at < len(v); at++ {
+		w.Spend(1)
+		switch b := v[at]; {
+		case b == '"':
+			at = w.skipString(v, at) - 1
+		case isOpening(b):
+			depth++
+			most = max(most, depth)
+		case isClosing(b):
+			depth--
+		}
+	}
+	return most
+}
+
+// Holds reports whether a value of this depth may take the place of m.
+func (m Match) Holds(depth int) bool { return int(m.depth)+depth <= MaxDepth }
+
+// Changes returns how many of the noted changes take effect. Equal changes count once, and a change within a value that is
+// replaced or removed has no effect.
+func (w *Workspace) Changes() int {
+	slices.SortFunc(w.splices, func(a, b splice) int {
+		w.elapse(valueEffort)
+		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to))
+	})
+	kept := w.splices[:0]
+	for _, s := range w.splices {
+		w.elapse(1)
+		if n := len(kept); n == 0 || s.from >= kept[n-1].to && s.from != kept[n-1].from {
+			kept = append(kept, s)
+		}
+	}
+	w.splices = kept
+	return len(kept)
+}
+
+// Apply appends the document with the noted changes, and forgets them. The error is ErrTooLarge.
+func (w *Workspace) Apply(dst []byte, doc Value) (Value, error) {
+	w.Changes()
+	splices, pieces := w.splices, w.pieces
+	w.splices, w.pieces = w.splices[:0], w.pieces[:0]
+	size := int64(len(doc))
+	for _, s := range splices {
+		size += int64(s.end-s.start) - int64(s.to-s.from)
+		if s.separates {
+			size++
+		}
+	}
+	if size > MaxBytes {
+		return dst, ErrTooLarge
+	}
+	dst = slices.Grow(dst, int(size))
+	at := int32(0)
+	for _, s := range splices {
+		w.Spend(valueEffort)
+		dst = w.Append(w.Append(dst, doc[at:s.from]), pieces[s.start:s.end])
+		at = s.to
+		switch {
+		case s.separates:
+			dst = append(dst, ',')
+		case s.removes && doc[at] == ',':
+			at++
+		case s.removes && dst[len(dst)-1] == ',':
+			dst = dst[:len(dst)-1]
+		}
+	}
+	return w.Append(dst, doc[at:]), nil
+}

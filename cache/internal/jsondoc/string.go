@@ -1,0 +1,107 @@
+package jsondoc
+
+import (
+	"bytes"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// The byte escapedBytes[i] is written as a backslash and escapeLetters[i].
+const (
+	escapedBytes  = "\"\\\b\f\n\r\t"
+	escapeLetters = `"\bfnrt`
+)
+
+// Text returns the content of a string without quotes and escapes. It is a part of v, or valid until the next use of w.
+func (w *Workspace) Text(v Value) []byte { return w.decode(v, &w.text[0]) }
+
+// decode is Text with a buffer, which it uses if the string has escapes.
+func (w *Workspace) decode(v Value, buffer *[]byte) []byte {
+	rest := []byte(v[1 : len(v)-1])
+	n := bytes.IndexByte(rest, '\\')
+	if n < 0 {
+		w.Spend(len(rest) >> copyShift)
+		return rest
+	}
+	text := (*buffer)[:0]
+	for ; n >= 0; n = bytes.IndexByte(rest, '\\') {
+		r, size := unescape(rest[n:])
+		text = append(w.Append(text, rest[:n]), byte(r)) // the compact form escapes only ASCII
+		rest = rest[n+size:]
+		w.Spend(valueEffort)
+	}
+	*buffer = w.Append(text, rest)
+	return *buffer
+}
+
+// AppendString appends text, which must be valid UTF-8, as a string in compact form.
+func AppendString(dst, text []byte) []byte {
+	dst = append(dst, '"')
+	for _, b := range text {
+		dst = appendByte(dst, b)
+	}
+	return append(dst, '"')
+}
+
+// appendByte appends one byte of the content of a string in compact form.
+func appendByte(dst []byte, b byte) []byte {
+	if b >= ' ' && b != '"' && b != '\\' {
+		return append(dst, b)
+	}
+	if i := strings.IndexByte(escapedBytes, b); i >= 0 {
+		return append(dst, '\\', escapeLetters[i])
+	}
+	const hex = "0123456789abcdef"
+	return append(dst, '\\', 'u', '0', '0', hex[b>>4], hex[b&15])
+}
+
+// appendRune appends one character of the content of a string in compact form.
+func appendRune(dst []byte, r rune) []byte {
+	if r < utf8.RuneSelf {
+		return appendByte(dst, byte(r))
+	}
+	return utf8.AppendRune(dst, r)
+}
+
+// unescape decodes the escape at the start of text. The size is 0 if it is invalid, as half of a surrogate pair is.
+func unescape(text []byte) (r rune, size int) {
+	if len(text) < 2 {
+		return 0, 0
+	}
+	if i := strings.IndexByte(escapeLetters, text[1]); i >= 0 {
+		return rune(escapedBytes[i]), 2
+	}
+	if text[1] == '/' {
+		return '/', 2
+	}
+	r = codeUnit(text)
+	switch {
+	case r < 0:
+		return 0, 0
+	case !utf16.IsSurrogate(r):
+		return r, 6
+	}
+	if r = utf16.DecodeRune(r, codeUnit(text[6:])); r == utf8.RuneError {
+		return 0, 0
+	}
+	return r, 12
+}
+
+// codeUnit returns the number of the escape \uXXXX at the start of text, or -1.
+func codeUnit(text []byte) (r rune) {
+	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
+		return -1
+	}
+	for _, b := range text[2:6] {
+		switch lower := b | 0x20; {
+		case isDigit(b):
+			r = r<<4 | rune(b-'0')
+		case 'a' <= lower && lower <= 'f':
+			r = r<<4 | rune(lower-'a'+10)
+		default:
+			return -1
+		}
+	}
+	return r
+}

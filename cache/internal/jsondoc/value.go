@@ -1,0 +1,162 @@
+package jsondoc
+
+import "bytes"
+
+// Value is one JSON value in compact form: a document, or a part of one.
+type Value []byte
+
+// Kind is the type of a value.
+type Kind uint8
+
+// The six types of JSON.
+const (
+	Null Kind = iota
+	Boolean
+	Number
+	String
+	Array
+	Object
+)
+
+// Kind returns the type of v.
+func (v Value) Kind() Kind {
+	switch v[0] {
+	case 'n':
+		return Null
+	case 't', 'f':
+		return Boolean
+	case '"':
+		return String
+	case '[':
+		return Array
+	case '{':
+		return Object
+	}
+	return Number
+}
+
+// TypeName returns the name that RedisJSON has for the type of v. An "integer" has no fraction and no exponent, and fits
+// 64 bits with or without a sign.
+func (v Value) TypeName() string {
+	kind := v.Kind()
+	if kind == Number && v.fits64Bits() {
+		return "integer"
+	}
+	return [...]string{"null", "boolean", "number", "string", "array", "object"}[kind]
+}
+
+// IsTrue reports whether v is the value true.
+func (v Value) IsTrue() bool { return v[0] == 't' }
+
+// IsEmpty reports whether a string, an array or an object has no content.
+func (v Value) IsEmpty() bool { return len(v) == 2 }
+
+// Cursor visits the elements of an array or the members of an object:
+//
+//	for c := w.Children(v); c.Next(); {
+//		use(c.Name(), c.Value())
+//	}
+type Cursor struct {
+	w                *Workspace
+	parent           Value
+	lead, start, end int // offsets in parent, as in Match
+}
+
+// Children returns a cursor before the first child of an array or object. v may be followed by other text.
+func (w *Workspace) Children(v Value) Cursor { return Cursor{w: w, parent: v} }
+
+// Next moves to the next child and reports whether there is one.
+func (c *Cursor) Next() bool {
+	if isClosing(c.parent[max(c.end, 1)]) {
+		return false
+	}
+	c.lead = c.end + 1
+	c.start = c.lead
+	if c.parent[0] == '{' {
+		c.start = c.w.skipString(c.parent, c.lead) + 1
+	}
+	c.end = c.w.skip(c.parent, c.start)
+	return true
+}
+
+// Name returns the name of the current member, which is a string.
+func (c *Cursor) Name() Value { return c.parent[c.lead : c.start-1] }
+
+// Value returns the current child.
+func (c *Cursor) Value() Value { return c.parent[c.start:c.end] }
+
+// Len returns the number of children of an array or object.
+func (w *Workspace) Len(v Value) (n int) {
+	for c := w.Children(v); c.Next(); {
+		n++
+	}
+	return n
+}
+
+func isClosing(b byte) bool { return b == ']' || b == '}' }
+
+func isOpening(b byte) bool { return b == '[' || b == '{' }
+
+// structural marks the bytes at which skip has to look.
+var structural = [256]bool{'"': true, '[': true, ']': true, '{': true, '}': true}
+
+// skip returns the offset behind the value that starts at an offset.
+func (w *Workspace) skip(text []byte, at int) int {
+	w.Spend(valueEffort)
+	switch text[at] {
+	case '"':
+		return w.skipString(text, at)
+	case '[', '{':
+		return w.skipContainer(text, at)
+	}
+	end := at + 1
+	for end < len(text) && text[end] != ',' && !isClosing(text[end]) {
+		end++
+	}
+	w.Spend(end - at)
+	return end
+}
+
+func (w *Workspace) skipContainer(text []byte, at int) int {
+	for depth := 0; ; {
+		from, window := at, text[:min(len(text), at+sliceEffort)]
+		for at < len(window) && !structural[window[at]] {
+			at++
+		}
+		w.Spend(at - from + 1)
+		switch b := text[at]; {
+		case b == '"':
+			at = w.skipString(text, at)
+		case isOpening(b):
+			at++
+			depth++
+		case isClosing(b):
+			at++
+			if depth--; depth == 0 {
+				return at
+			}
+		}
+	}
+}
+
+func (w *Workspace) skipString(text []byte, at int) int {
+	for at++; ; {
+		window := text[at:min(len(text), at+sliceEffort)]
+		n := bytes.IndexByte(window, '"')
+		if n < 0 {
+			_ = window[0] // a string without its end must not loop forever
+			at += len(window)
+			w.Spend(len(window) >> copyShift)
+			continue
+		}
+		at += n + 1
+		backslashes := 0
+		for text[at-2-backslashes] == '\\' {
+			backslashes++
+		}
+		w.Spend(4 + n>>copyShift + backslashes)
+		if backslashes%2 == 0 {
+			return at
+		}
+	}
+}
