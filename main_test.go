@@ -69,6 +69,7 @@ var rooms = []room{
 	{dir: "cache/hyperloglog", core: true, why: "a format of strings; knows no keyspace and no commands"},
 	{dir: "cache/stream", may: []string{"cache/types", "persist/rdb"}, core: true, why: "the structure of streams; knows no keyspace and no commands"},
 	{dir: "cache/internal/vector", core: true, why: "finds the nearest vectors; knows documents by their numbers, and no keys"},
+	{dir: "cache/internal/jsondoc", core: true, pure: true, why: "validates, searches and edits JSON text; knows no keyspace and no commands"},
 	{dir: "cache/geo", core: true, why: "computes with places on the earth; knows no keys"},
 	{dir: "cache/lua", core: true, why: "an interpreter of Lua, with the libraries of Redis; knows no commands"},
 	{dir: "cache/script", may: []string{"resp", "cache", "cache/lua"}, core: true, why: "runs scripts on a keyspace; its caller may be a session, a log or a test"},
