@@ -71,6 +71,31 @@ func TestAShortEntryKeepsNoLongBuffer(t *testing.T) {
 	assert.Less(t, len(buffers), 8, "a buffer of which nothing was kept is used again")
 }
 
+func TestTinyFramesShareAllocationsAndStayUnchanged(t *testing.T) {
+	const frames = 200
+	var stream []byte
+	for i := range frames {
+		stream = AppendFrame(stream, RaftData, bytes.Repeat([]byte{byte(i)}, 20))
+	}
+	in, bodies := Input{Limit: MaxBody}, make([][]byte, 0, frames)
+	allocations := testing.AllocsPerRun(1, func() {
+		bodies = bodies[:0]
+		for rest := stream; len(bodies) < frames; {
+			if kind, body, _ := in.Next(); kind != 0 {
+				bodies = append(bodies, body)
+			} else {
+				n := copy(in.Room(), rest)
+				in.Add(n)
+				rest = rest[n:]
+			}
+		}
+	})
+	assert.Less(t, allocations, float64(frames/10))
+	for i, body := range bodies {
+		require.Equal(t, bytes.Repeat([]byte{byte(i)}, 20), body)
+	}
+}
+
 func TestAFalseLengthReservesLittleMemory(t *testing.T) {
 	in := Input{Limit: MaxBody}
 	head := binary.LittleEndian.AppendUint32(nil, MaxBody)
