@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -44,7 +45,9 @@ func content(t *topology.Topology) replica.Part {
 }
 
 // Apply implements replica.StateMachine, as do the methods below.
-func (s metaState) Apply(entries []raft.Entry, done func()) { s.tell(applied{entries, done}) }
+func (s metaState) Apply(entries []raft.Entry, done func()) {
+	s.tell(applied{slices.Clone(entries), done}) // see replica.Options.LendEntries
+}
 
 func (s metaState) Cut(to func(replica.Part, func())) { s.tell(cut{to}) }
 

@@ -31,7 +31,7 @@ const (
 // of room.
 func (h *Host) Submit(id raft.Group, p raft.Proposal, effect func(data []byte) Effect) bool {
 	g := h.find(id)
-	return g != nil && h.driver.admit(&submitted{g, p, effect}, 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
+	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect}), 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
 }
 
 // submitted is a proposal of Submit.

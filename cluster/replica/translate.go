@@ -3,6 +3,7 @@ package replica
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"duva/persist"
 	"duva/raft"
@@ -32,6 +33,7 @@ func saveOf(g raft.Group, s *raft.Save) persist.Save {
 		to := uint64(*s.Truncate)
 		out.Truncate = &to
 	}
+	out.Entries = slices.Grow(out.Entries, len(s.Entries))
 	for i := range s.Entries {
 		e := &s.Entries[i]
 		out.Entries = append(out.Entries, persist.Entry{Index: uint64(e.Index), Term: uint64(e.Term), Sum: e.Sum, Kind: persist.EntryKind(e.Kind), Data: e.Data})
