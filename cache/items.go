@@ -324,8 +324,9 @@ func (l *Items) Clear() {
 // means that the source is damaged: Load stops there and returns an error that names the key.
 func (s *Space) Load(l *Items, now Millis) error {
 	defer s.settleAll()
-	for i := l.Cursor(); i.Next(); {
-		k, c := s.layout.Key(i.Key), Call{DB: i.DB, Now: now, Marks: Unheard}
+	i, k, c := l.Cursor(), Key{}, Call{Now: now, Marks: Unheard} // they escape, so they are outside the loop
+	for i.Next() {
+		k, c.DB = s.layout.Key(i.Key), i.DB
 		switch exists := s.locate(i.DB, &k).ok(); {
 		case i.Rank > 0 && !exists:
 			continue // the key has expired after its first part was loaded
