@@ -156,8 +156,9 @@ func (s *Space) runLong(c *Call) {
 	if j == nil {
 		exist, elements := s.sizeOf(c)
 		if !c.long && !c.isLong(elements) {
-			c.Cmd.Run(s, c)
-			return
+			if c.Cmd.Run(s, c); !c.long {
+				return
+			}
 		}
 		c.long = false
 		j = s.beginJob(c)

@@ -40,6 +40,7 @@ type moduleCall struct {
 	value   openedValue
 
 	scratch, stored []byte
+	workspaces      []module.Workspace // by the index in moduleTypes
 	dropped         resp.Reply
 }
 
@@ -54,11 +55,18 @@ func (s *Space) moduleCall(c *Call) *moduleCall {
 	return m
 }
 
+const keptWorkspace = 256 << 10
+
 // end releases the memory of the call, and buffers that have grown large.
 func (m *moduleCall) end() {
 	m.call.Args, m.call.Reply, m.c, m.value = nil, nil, nil, openedValue{}
 	if cap(m.scratch) > keptRun {
 		m.scratch = nil
+	}
+	for i, w := range m.workspaces {
+		if w != nil && w.Held() > keptWorkspace {
+			m.workspaces[i] = nil
+		}
 	}
 }
 
@@ -89,10 +97,40 @@ func (m *moduleCall) Pause(work int) {
 		return
 	}
 	m.s.examined(m.c, work*copyWork)
+	m.rest(work)
+}
+
+// rest lets other calls run if the call is a job that has done enough work, and has changed nothing yet.
+func (m *moduleCall) rest(work int) {
 	if m.c.Job != nil && !m.writing {
 		m.s.pause(m.c, work)
 		m.value.findAgain()
 	}
+}
+
+// TakesLong implements module.Keyspace.
+func (m *moduleCall) TakesLong() bool {
+	c := m.c
+	if m.peeks || m.writing || !c.stops || c.Job != nil {
+		return false
+	}
+	if len(c.Keys) == 1 && m.value.Exists() {
+		return m.s.takesLong(c, jobFrom) // takes the hit back
+	}
+	c.long = true
+	return true
+}
+
+// Workspace implements module.Keyspace.
+func (m *moduleCall) Workspace(t *module.Type) module.Workspace {
+	if m.workspaces == nil {
+		m.workspaces = make([]module.Workspace, len(moduleTypes))
+	}
+	w := &m.workspaces[slices.Index(moduleTypes, t)]
+	if *w == nil {
+		*w = t.NewWorkspace()
+	}
+	return *w
 }
 
 // Scratch implements module.Keyspace.
@@ -186,7 +224,12 @@ func (v *openedValue) store(b []byte, length int) {
 		result.b = m.stored
 	}
 	result.b[0] = byte(slices.Index(moduleTypes, v.t))
-	copy(result.b[1:], b)
+	for at := 0; at < len(b); {
+		n := copy(result.b[1+at:], b[at:min(at+pieceBytes, len(b))])
+		if at += n; n == pieceBytes {
+			m.rest(jobWork / 8)
+		}
+	}
 	m.write()
 	m.s.examined(m.c, length/bytesPerWork)
 	if !v.it.ok() {

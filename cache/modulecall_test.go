@@ -54,6 +54,10 @@ func numberIn(arg []byte) int {
 var testModuleCommands = []Command{
 	{Name: "note.append", Syntax: "key text", Long: true, Flags: Write | DenyOOM | Module, KeyAccess: "RW insert", Group: "json",
 		Run: opening(noteType, func(c *module.Call, v module.Value) {
+			if string(c.Args[2]) == "slow" && c.TakesLong() {
+				return
+			}
+			c.Pause(jobWork)
 			text := c.Scratch()
 			for part := range slices.Chunk(v.Bytes(), 1<<10) {
 				c.Pause(len(part) / 16)
@@ -267,6 +271,9 @@ func TestLongCommandsOfModulesRunInSlices(t *testing.T) {
 		turns++
 	}, "NOTE.APPEND", "k", "1"))
 	assert.Greater(t, turns, 3)
+	turns = 0
+	assert.Equal(t, ":4\r\n", tc.slowly(func() { turns++ }, "NOTE.APPEND", "short", "slow"))
+	assert.Equal(t, 1, turns)
 
 	tc.slowly(func() { tc.do("NOTE.APPEND", "k", "2") }, "NOTE.APPEND", "k", "3") // runs again in one piece
 	text += "123"

@@ -26,8 +26,21 @@ type Keyspace interface {
 	// one element of a container: some 50 ns, or 16 bytes of a text that is parsed. A slice has 4,000 units.
 	Pause(work int)
 
+	// TakesLong reports whether a call that is about to take long should run in slices instead. The command then returns at once,
+	// without a change or a reply, and runs again.
+	TakesLong() bool
+
+	// Workspace returns working memory from Type.NewWorkspace. Later calls use it again, but never while this one runs.
+	Workspace(t *Type) Workspace
+
 	// Scratch returns an empty buffer, whose memory later calls use again. A call has one such buffer, and each Scratch empties it.
 	Scratch() *[]byte
+}
+
+// Workspace is memory that the commands of a type keep, so that they need not allocate.
+type Workspace interface {
+	// Held returns its bytes. The keyspace drops it after a call if they are more than 256 KiB.
+	Held() int
 }
 
 // Value is the value of a key. A key that does not exist has an empty one. Slices that its methods return are valid until the next
@@ -50,7 +63,8 @@ type Value interface {
 	// 64 KiB.
 	Edit(offset int) []byte
 
-	// Set creates the key or replaces its value by a copy of b, which may be a part of the old value.
+	// Set creates the key or replaces its value by a copy of b, which may be a part of the old value. Other calls may run during the
+	// copy, as in Pause.
 	Set(b []byte)
 
 	// Extend creates the key or appends zeros to its value, up to a length.

@@ -16,6 +16,9 @@ type Type struct {
 	// Parsed means that commands read the whole value. A row with Long then runs in slices if its values are long.
 	Parsed bool
 
+	// NewWorkspace returns memory for Keyspace.Workspace. It is nil if the commands do not ask for that.
+	NewWorkspace func() Workspace
+
 	// Save writes the fields of a value.
 	Save func(w *Writer, value []byte)
 
