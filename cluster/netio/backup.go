@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/persist/rdb"
@@ -167,7 +168,7 @@ func (s *Server) includeShard(ctx context.Context, shard int, wanted node.Backup
 		if err == nil {
 			return into.Version(), into.Close()
 		}
-		if out.Bytes() != before || !sleep(ctx, 100*time.Millisecond) {
+		if out.Bytes() != before || !wire.Sleep(ctx, 100*time.Millisecond) {
 			return 0, err
 		}
 	}

@@ -91,7 +91,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-func (w *web) put(path, body string) (status int, answer string) {
+func (w *testHTTP) put(path, body string) (status int, answer string) {
 	w.t.Helper()
 	r, err := http.NewRequest(http.MethodPut, "http://"+w.addr+path, strings.NewReader(body))
 	require.NoError(w.t, err)

@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -240,7 +241,7 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 		return err
 	}
 	if pprof.StartCPUProfile(f) == nil {
-		sleep(ctx, cpuTime)
+		wire.Sleep(ctx, cpuTime)
 		pprof.StopCPUProfile()
 	}
 	for _, name := range []string{"heap", "goroutine", "allocs"} {

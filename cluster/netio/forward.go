@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/peer"
 	"duva/resp"
 )
@@ -134,7 +135,7 @@ func (p *Peers) forward(running context.Context, address string, proto int8, com
 		}
 		ctx = running
 	}
-	stop := interrupt(ctx, r.conn)
+	stop := wire.Interrupt(ctx, r.conn)
 	answer, err = r.exchange(command, 1)
 	if err != nil || !stop() {
 		_ = r.conn.Close()
@@ -152,7 +153,7 @@ func (p *Peers) unblock(ctx context.Context, address string, id *atomic.Int64, h
 		if string(answer) == ":1\r\n" {
 			return
 		}
-		sleep(ctx, unblockPeriod)
+		wire.Sleep(ctx, unblockPeriod)
 	}
 }
 
@@ -163,7 +164,7 @@ func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*rel
 		return nil, err
 	}
 	r := &relay{conn: conn, address: address, proto: 2}
-	defer interrupt(ctx, conn)()
+	defer wire.Interrupt(ctx, conn)()
 	kind, body, err := readFrame(conn, in)
 	if refusal := peer.ParseRefusal(kind, body); err == nil && refusal != nil {
 		err = refusal
@@ -190,7 +191,7 @@ func (r *relay) speak(proto int8) error {
 
 // identify asks the other node for the number of its client.
 func (r *relay) identify(ctx context.Context, id *atomic.Int64) error {
-	stop := interrupt(ctx, r.conn)
+	stop := wire.Interrupt(ctx, r.conn)
 	answer, err := r.exchange(resp.AppendCommandString(nil, "CLIENT", "ID"), 1)
 	if err != nil {
 		return err
@@ -298,7 +299,7 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 			return nil, false, err
 		}
 	}
-	stop := interrupt(ctx, r.conn)
+	stop := wire.Interrupt(ctx, r.conn)
 	if err = r.speak(proto); err == nil {
 		sent = true
 		answer, err = r.exchange(commands, n)

@@ -19,21 +19,21 @@ import (
 	"duva/config"
 )
 
-// web is the HTTP part of a test's node.
-type web struct {
+// testHTTP is the HTTP part of a test's node.
+type testHTTP struct {
 	t    *testing.T
 	addr string
 	http *HTTP
 }
 
-func startHTTP(t *testing.T, n *testNode) *web {
+func startHTTP(t *testing.T, n *testNode) *testHTTP {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	return serveHTTP(t, n, l)
 }
 
-func serveHTTP(t *testing.T, n *testNode, l net.Listener) *web {
-	w := &web{t, l.Addr().String(), NewHTTP(n.server, Listeners{l}, nil, slog.New(slog.DiscardHandler))}
+func serveHTTP(t *testing.T, n *testNode, l net.Listener) *testHTTP {
+	w := &testHTTP{t, l.Addr().String(), NewHTTP(n.server, Listeners{l}, nil, slog.New(slog.DiscardHandler))}
 	w.http.web.ReadHeaderTimeout, w.http.web.ReadTimeout = patience, patience // the machine may stop for seconds
 	served := make(chan struct{})
 	go func() {
@@ -47,7 +47,7 @@ func serveHTTP(t *testing.T, n *testNode, l net.Listener) *web {
 	return w
 }
 
-func (w *web) get(path string) (status int, body string) {
+func (w *testHTTP) get(path string) (status int, body string) {
 	w.t.Helper()
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	r, err := client.Get("http://" + w.addr + path)

@@ -116,7 +116,7 @@ func TestImportSurvivesLostConnections(t *testing.T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	assert.Equal(t, 2, s.dumps, "the first one was not complete")
-	assert.Equal(t, map[string]string{"min-replicas-to-write": refuseWrites, "min-replicas-max-lag": "10"}, s.settings, "the source refuses writes")
+	assert.Equal(t, map[string]string{"min-replicas-to-write": "1000", "min-replicas-max-lag": "10"}, s.settings, "the source refuses writes")
 	assert.LessOrEqual(t, s.acked, s.begin+len(s.stream))
 }
 
@@ -138,25 +138,10 @@ func TestEndlessReplyEndsAnImport(t *testing.T) {
 	assert.Contains(t, n.ask("IMPORT", "FROM", host, port), "sent a reply of more than 1048576 bytes")
 }
 
-func TestSpoolIsAQueue(t *testing.T) {
-	s, err := newSpool(t.TempDir())
-	require.NoError(t, err)
-	for _, text := range []string{"first", "second"} {
-		_, err := s.Write([]byte(text))
-		require.NoError(t, err)
-	}
-	b := make([]byte, 8)
-	for _, want := range []string{"firstsec", "ond"} {
-		n, err := s.Read(b)
-		require.NoError(t, err)
-		assert.Equal(t, want, string(b[:n]))
-	}
-	assert.Zero(t, s.written, "an empty spool begins again")
-	_, err = s.Write([]byte("lost"))
-	require.NoError(t, err)
-	s.close()
-	_, err = s.Read(b)
-	assert.Equal(t, io.EOF, err)
-	_, err = s.Write(b)
-	assert.Equal(t, net.ErrClosed, err)
+func dumpWith(t *testing.T, header rdb.Header, value string) string {
+	var file strings.Builder
+	w := rdb.NewWriter(&file, true)
+	w.Write(new(rdb.Encoder).AppendString(rdb.AppendHeader(nil, header), []byte("k"), []byte(value), 0))
+	require.NoError(t, w.Finish())
+	return file.String()
 }

@@ -17,9 +17,9 @@ import (
 )
 
 // openWriter opens an origin that accepts writes.
-func openWriter(t testing.TB, line config.Origin) *originLine {
+func openWriter(t testing.TB, line config.Origin) origin.Origin {
 	line.Through = true
-	return openOrigin(t, line).(*originLine)
+	return openOrigin(t, line)
 }
 
 // store stores a batch and returns the index of the refused write and the error.

@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/cluster/netio/internal/migrate"
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/resp"
@@ -30,8 +32,8 @@ const patience = 60 * time.Second
 
 // The machine of a test may stop for seconds. These limits would then end connections that work.
 func init() {
-	handshakeTime, unackedTime, forwardTime, handshakeLimit, healthLimit, originConnect = patience, patience, patience, patience, patience, patience
-	beforePause, sourceAgain = patience, time.Millisecond
+	handshakeTime, unackedTime, forwardTime, handshakeLimit, healthLimit, wire.ConnectTime = patience, patience, patience, patience, patience, patience
+	migrate.CatchUpTime, migrate.ReconnectPause = patience, time.Millisecond
 }
 
 // onBothPaths runs a test over TCP and a Unix socket, which use the raw path, and over TLS, which does not. "loop" is TCP with

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/origin"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -121,4 +122,23 @@ func TestWritesAreInTheOldServerBeforeTheirReply(t *testing.T) { // origin:O18
 		assert.InDelta(t, 1000, left.Int, 60, "INCR must not change the lifetime")
 		assert.Equal(t, p.do("DBSIZE"), q.do("DBSIZE"), "a server that follows the other one must not forget what it has written itself")
 	}
+}
+
+// loadFrom opens an origin with the settings in a line, loads a key and returns the result.
+func loadFrom(t *testing.T, line, key string) (origin.Found, error) {
+	cfg, err := config.Load([]string{"--origin " + line}, nil, nil)
+	require.NoError(t, err)
+	all, err := OpenOrigins(cfg.Origins)
+	require.NoError(t, err)
+	defer all[0].Close()
+	stars, ok := origin.NewPattern(cfg.Origins[0].Pattern).Match(nil, []byte(key))
+	require.True(t, ok)
+	type result struct {
+		found origin.Found
+		err   error
+	}
+	results := make(chan result, 1)
+	all[0].Load(origin.Key{Name: []byte(key), Stars: stars}, func(f origin.Found, err error) { results <- result{f, err} })
+	r := <-results
+	return r.found, r.err
 }

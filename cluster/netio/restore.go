@@ -1,22 +1,13 @@
 package netio
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
-
-	"duva/cluster/importer"
 )
 
-// restoreTries is the number of times that a restore writes the keys, if some commands fail because leaders change or nodes die.
-const restoreTries = 3
-
-// restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the query has "replace". The
-// keys are written like those of an import: nothing changes before the whole dump has been received and checked. If it fails
-// later, the restore deletes the keys that it has created.
+// restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the query has "replace".
 func (h *HTTP) restore(w http.ResponseWriter, r *http.Request, v *visitor) {
 	reason := v.mayReachAll(r.Context(), "DEL")
 	if v.left == 0 {
@@ -29,7 +20,7 @@ func (h *HTTP) restore(w http.ResponseWriter, r *http.Request, v *visitor) {
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{}) // a restore may take long
 	began := time.Now()
-	keys, err := h.server.restore(r.Context(), &patient{r.Body, control}, r.URL.Query().Has("replace"))
+	keys, err := h.server.imports.Restore(r.Context(), &patient{r.Body, control}, r.URL.Query().Has("replace"))
 	if err != nil {
 		h.log.Warn("restore failed", "address", r.RemoteAddr, "error", err)
 		http.Error(w, err.Error(), http.StatusConflict)
@@ -49,122 +40,4 @@ type patient struct {
 func (p *patient) Read(b []byte) (int, error) {
 	_ = p.control.SetReadDeadline(time.Now().Add(backupStall))
 	return p.Reader.Read(b)
-}
-
-// restore writes the keys of a dump, and returns their number.
-func (s *Server) restore(ctx context.Context, dump io.Reader, replace bool) (keys int64, err error) {
-	file, err := newSpoolFile(s.node.Config().Dir)
-	if err != nil {
-		return 0, err
-	}
-	defer file.close()
-	size, err := io.Copy(file, dump)
-	if err != nil {
-		return 0, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
-	}
-	m, err := s.newRestore(replace)
-	if err != nil {
-		return 0, err
-	}
-	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.takeCensus() // all evictions of a server that is missing count
-	if err = m.loadAll(file, size); err == nil {
-		err = m.keptAll(before)
-	}
-	if err == nil {
-		m.end(importFinished, nil)
-		return m.keys, nil
-	}
-	_ = m.idleBy(time.Now().Add(undoStall)) // so that no write follows the deletions
-	m.fail(err)
-	switch {
-	case !m.changes || errors.Is(err, errRestored):
-		return 0, err
-	case replace:
-		return 0, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
-	}
-	if fault := s.undoRestore(file, size); fault != nil {
-		return 0, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
-	}
-	return 0, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
-}
-
-// errRestored begins the errors of a restore that has written all keys.
-var errRestored = errors.New("the keys are restored")
-
-func (s *Server) newRestore(replace bool) (*importing, error) {
-	m, err := s.newImport(importer.Source{Replace: replace}, &redisServer{address: "a backup"}, importChecks)
-	if err == nil {
-		m.openLanes()
-	}
-	return m, err
-}
-
-// keptAll returns an error if servers have evicted keys since an earlier count.
-func (m *importing) keptAll(before census) error {
-	now, _ := m.takeCensus() // a server that is missing has failed after it had all keys
-	if n := now.evictions.since(before.evictions); n > 0 {
-		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?replace", errRestored, n)
-	}
-	return nil
-}
-
-// undoStall is the longest time that the end of a failed restore waits without progress.
-const undoStall = 10 * time.Second
-
-// undoRestore deletes the keys of a dump, none of which existed before the restore.
-func (s *Server) undoRestore(file spoolFile, size int64) error {
-	m, err := s.newRestore(true)
-	if err != nil {
-		return err
-	}
-	defer m.end(importFinished, nil)
-	stalled := time.AfterFunc(undoStall, m.cancel)
-	defer stalled.Stop()
-	_, _, err = importer.Check(io.NewSectionReader(file, 0, size), size, m.target, func(db int, key []byte) error {
-		stalled.Reset(undoStall)
-		return m.put(db, [][]byte{[]byte("UNLINK"), key})
-	})
-	if err == nil {
-		err = m.idle()
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	switch {
-	case m.plan.Count() > 0:
-		return errors.New(m.plan.LastError())
-	case errors.Is(err, context.Canceled):
-		return errors.New("a shard does not answer, or the server stops")
-	}
-	return err
-}
-
-// loadAll loads a dump, and again if some commands have failed: their keys may have been changed or not.
-func (m *importing) loadAll(file spoolFile, size int64) error {
-	leftBefore := "" // the plan counts the libraries that any attempt has left out
-	for range restoreTries {
-		err := m.load(file, size)
-		m.mu.Lock()
-		failed, left, last := m.plan.Aside(), m.plan.Left(), m.plan.LastError()
-		for _, key := range failed {
-			m.plan.Copied(key)
-		}
-		m.mu.Unlock()
-		switch {
-		case errors.Is(err, context.Canceled) && len(failed) > 0: // too many have failed
-			return fmt.Errorf("some keys could not be written: %s", last)
-		case errors.Is(err, context.Canceled):
-			return errors.New("the restore was interrupted")
-		case err != nil:
-			return err
-		case len(failed) == 0 && left != leftBefore:
-			return fmt.Errorf("%w, but not all functions: %s", errRestored, last)
-		case len(failed) == 0:
-			return nil
-		}
-		leftBefore = left
-		m.source.Replace = true // the keys of the last time exist
-		m.srv.log.Warn("the restore begins again, because some keys could not be written", "keys", len(failed), "error", last)
-	}
-	return fmt.Errorf("some keys could not be written: %s", m.plan.LastError())
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"duva/cluster/netio/internal/migrate"
 	"duva/cluster/node"
 )
 
@@ -63,11 +64,11 @@ func (s *Server) syncMarked(ask node.Sync, to *syncOutput) error {
 }
 
 func (s *Server) syncCounted(ask node.Sync, to *syncOutput) error {
-	file, err := newSpoolFile(s.node.Config().Dir)
+	file, err := migrate.NewTempFile(s.node.Config().Dir)
 	if err != nil {
 		return err
 	}
-	defer file.close()
+	defer file.Remove()
 	err = s.writeSync(ask, file)
 	size, seekErr := file.Seek(0, io.SeekCurrent)
 	if err = cmp.Or(err, seekErr); err != nil {

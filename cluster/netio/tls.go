@@ -5,15 +5,14 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/config"
 )
@@ -161,16 +160,16 @@ func (k *keys) look() (seen [3]stamp) {
 }
 
 func (k *keys) load() (m material, err error) {
-	cert, err := readPEM(k.cert)
+	cert, err := wire.ReadPEM(k.cert)
 	if err != nil {
 		return m, inDir(err)
 	}
-	key, err := readPEM(k.key)
+	key, err := wire.ReadPEM(k.key)
 	if err == nil {
 		m.pair, err = tls.X509KeyPair(cert, key)
 	}
 	if err == nil && k.roots != "" {
-		m.clients, err = readRoots(k.roots)
+		m.clients, err = wire.ReadRoots(k.roots)
 	}
 	return m, inDir(err)
 }
@@ -225,34 +224,4 @@ func transport(nc net.Conn) net.Conn {
 		return socketOf(t.NetConn())
 	}
 	return nc
-}
-
-// readRoots returns the certificates of the authorities in a file.
-func readRoots(name string) (*x509.CertPool, error) {
-	text, err := readPEM(name)
-	if err != nil {
-		return nil, err
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return nil, errors.New(name + ": the file has no certificate")
-	}
-	return roots, nil
-}
-
-// readPEM returns a file with certificates or a key in the strict form that package pem needs.
-func readPEM(name string) ([]byte, error) {
-	data, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	text, err := config.PlainText(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: want a text in PEM, but %w", name, err)
-	}
-	var strict []byte
-	for line := range strings.Lines(text) {
-		strict = append(strict, strings.TrimSpace(line)+"\n"...)
-	}
-	return strict, nil
 }

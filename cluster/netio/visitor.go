@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -46,7 +47,7 @@ func (s *Server) visit(r *http.Request) *visitor {
 func (s *Server) newVisitor(remote, local string, prepare func(*node.Client)) *visitor {
 	v := &visitor{node: s.node, client: s.node.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote, inCluster: s.peers != nil}
 	prepare(v.client)
-	v.client.OnWake(func() { signal(v.woken) })
+	v.client.OnWake(func() { wire.Signal(v.woken) })
 	v.client.Open()
 	return v
 }
@@ -191,7 +192,7 @@ func (e *envoy) close() { _ = e.relay.conn.Close() }
 
 // ask does the same as visitor.ask.
 func (e *envoy) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
-	defer interrupt(ctx, e.relay.conn)()
+	defer wire.Interrupt(ctx, e.relay.conn)()
 	reply, size, err = e.relay.exchangeMost(resp.AppendCommand(nil, args...), 1, most)
 	return reply, size, reasonOf(err)
 }

@@ -1,0 +1,59 @@
+package driver
+
+import (
+	"errors"
+	"time"
+
+	"duva/cluster/netio/internal/wire"
+	"duva/cluster/origin"
+)
+
+// List implements origin.Origin.
+func (l *Line) List(glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
+	go func() {
+		keys, next, err := l.list(glob, after)
+		if err != nil && !errors.Is(err, origin.ErrNoList) {
+			err = l.Reason(err)
+		}
+		done(keys, next, err)
+	}()
+}
+
+// leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.
+const leastListTime = 10 * time.Second
+
+// list uses an idle connection, or one more than the line allows. It tries again if a connection has been closed meanwhile.
+func (l *Line) list(glob string, after []byte) (keys [][]byte, next []byte, err error) {
+	for {
+		l.mu.Lock()
+		c := l.popIdle()
+		l.mu.Unlock()
+		if c == nil {
+			if c, err = l.dial(); err != nil {
+				return nil, nil, err
+			}
+		}
+		used := c.Wire().Used
+		keys, next, err = c.List(l, glob, after, time.Now().Add(max(l.Settings.Timeout, leastListTime)))
+		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
+			l.giveBack(c)
+			return keys, next, err
+		}
+		_ = c.Close()
+		if !used || errors.Is(err, wire.ErrNoAnswer) {
+			return nil, nil, err
+		}
+	}
+}
+
+// giveBack makes a connection idle.
+func (p *pool) giveBack(c Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running.Err() != nil || len(p.idle) >= p.most {
+		_ = c.Close()
+		return
+	}
+	c.Wire().Used = true
+	p.idle = append(p.idle, c)
+}

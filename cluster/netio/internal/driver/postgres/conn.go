@@ -1,0 +1,245 @@
+// Package postgres is the driver for PostgreSQL. It has the sockets, files and clocks; package pgwire has the protocol.
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/wire"
+	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
+)
+
+// conn is a connection to a PostgreSQL server.
+type conn struct {
+	*wire.Conn
+	at     endpoint
+	login  *pgwire.Login
+	pooled bool // a pooler such as PgBouncer may stand between: see pgwire.Session
+	ready  map[pgwire.Source]*pgwire.Statements
+	db     *database
+}
+
+// secure reports whether the connection has TLS.
+func (c *conn) secure() bool {
+	_, ok := c.Conn.Conn.(*tls.Conn)
+	return ok
+}
+
+// source returns the table or the queries of a line.
+func source(l *driver.Line) pgwire.Source {
+	s := &l.Settings
+	return pgwire.Source{
+		Table: s.Table, Get: s.Get, Set: s.Set, Del: s.Del, As: s.As, Expires: s.Expires,
+		Stars: strings.Count(s.Pattern, "*"), Name: strconv.Itoa(l.Number),
+	}
+}
+
+// prepare returns the statements of a line. refused is set if the server does not accept them, and err if the connection has
+// failed.
+func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *pgwire.Statements, refused, err error) {
+	source.Pooled = c.pooled
+	if ready = c.ready[source]; ready != nil {
+		return ready, nil, nil
+	}
+	prepare := &pgwire.Prepare{Source: source}
+	if err = c.run(prepare, deadline); err != nil {
+		return nil, nil, err
+	}
+	if prepare.Err == nil {
+		c.ready[source] = prepare.Statements
+	}
+	return prepare.Statements, prepare.Err, nil
+}
+
+// run carries out a Talk that has one deadline.
+func (c *conn) run(t pgwire.Talk, deadline time.Time) error {
+	return c.talk(t, func() time.Time { return deadline })
+}
+
+// Ping implements driver.Conn. It needs a statement, because a pooler answers other requests without the database.
+func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 1"), deadline) }
+
+// Load implements driver.Conn.
+func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
+	ready, refused, err := c.prepare(source(batch[0].Line), batch[0].Deadline)
+	if refused != nil {
+		if r, ok := errors.AsType[origin.Refused](refused); ok {
+			refused = origin.Unreadable(r)
+		}
+		driver.Fail(batch, nil, refused)
+		return nil, nil
+	}
+	if err != nil {
+		return batch, err
+	}
+	l := &pgwire.Loads{Statements: ready}
+	for _, b := range batch {
+		l.Keys = append(l.Keys, b.Key)
+	}
+	n := 0
+	err = c.talk(l, func() time.Time {
+		for ; n < len(l.Answers); n++ {
+			batch[n].Done(l.Answers[n].Found, l.Answers[n].Err)
+		}
+		return batch[min(n, len(batch)-1)].Deadline
+	})
+	c.Used = c.Used || err == nil
+	if errors.Is(err, wire.ErrNoAnswer) {
+		go c.cancel()
+	}
+	return batch[n:], err
+}
+
+// Store implements driver.Conn. Stores have statements of their own, so that loads work while the setup allows no writes.
+func (c *conn) Store(s *driver.Store) error {
+	writer := source(s.Line)
+	writer.Write, writer.Name = true, writer.Name+"w"
+	ready, refused, err := c.prepare(writer, s.Deadline)
+	if refused != nil {
+		if r, ok := errors.AsType[origin.Refused](refused); ok { // the database has not seen a write yet, so it has refused none
+			refused = origin.Unwritable(r)
+		}
+		driver.Fail(nil, []*driver.Store{s}, refused)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	talk := &pgwire.Stores{Statements: ready, Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes, Now: time.Now()}
+	err = c.run(talk, s.Deadline)
+	c.Used = c.Used || err == nil
+	if err == nil && talk.ReadOnly { // after a failover, new connections lead to another server
+		s.Line.ReplaceConnections()
+	}
+	if err == nil && origin.IsUnwritable(talk.Err) { // the writes count as sent only if an earlier attempt may have stored them
+		driver.Fail(nil, []*driver.Store{s}, talk.Err)
+		return nil
+	}
+	s.Sent = true
+	if err == nil && talk.Err == nil {
+		c.readBack(ready, s)
+	}
+	if err == nil {
+		s.Done(talk.Refused, talk.Err)
+	} else if errors.Is(err, wire.ErrNoAnswer) {
+		go c.cancel()
+	}
+	return err
+}
+
+// talk carries out a Talk. It calls deadline at the beginning and after each piece of input. The result is the time at which the
+// next read must end.
+func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
+	c.Out = t.Begin(c.Out[:0])
+	for {
+		if err := c.Send(c.Out, deadline()); err != nil {
+			return err
+		}
+		if err := c.more(); err != nil {
+			return err
+		}
+		used, out, done, err := pgwire.Continue(t, c.In, c.Out[:0])
+		c.Out = out
+		if c.In = append(c.In[:0], c.In[used:]...); len(c.In) == 0 && cap(c.In) > wire.IdleBytes {
+			c.In = nil
+		}
+		if err != nil || done {
+			deadline()
+			return err
+		}
+	}
+}
+
+// more reads more input.
+func (c *conn) more() error {
+	c.In = slices.Grow(c.In, max(4096, len(c.In)/2))
+	return c.Fill()
+}
+
+// cancel ends the statement that the server still runs for a closed connection.
+func (c *conn) cancel() {
+	message := c.login.Cancel()
+	if message == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(c.Running, wire.ConnectTime)
+	defer cancel()
+	nc, _, err := c.db.reach(ctx, c.at, c.secure())
+	if err != nil {
+		return // the server notices the end of the connection itself, later
+	}
+	defer wire.Interrupt(ctx, nc)()
+	_, _ = nc.Write(message)
+	_, _ = nc.Read(make([]byte, 1)) // PgBouncer drops the request if the connection ends before it has passed the request on
+	_ = nc.Close()
+}
+
+// readBack sets the Row of the stored writes that differ from their rows. These are loads of their own after the commit, because the
+// answers to a transaction have to be small: see pgwire.Stores. The writes are stored whether this succeeds or not.
+func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
+	loads, places := &pgwire.Loads{Statements: ready}, map[string]int{}
+	for i := range s.Writes {
+		w := &s.Writes[i]
+		if _, known := places[string(w.Name)]; w.Differs && !known {
+			places[string(w.Name)], loads.Keys = len(loads.Keys), append(loads.Keys, w.Key)
+		}
+	}
+	if loads.Keys == nil {
+		return
+	}
+	if c.run(loads, s.Deadline) != nil {
+		go c.cancel()
+		c.Opened = time.Time{} // so the pool closes the connection
+		return
+	}
+	rows := make([]*origin.Found, len(loads.Answers))
+	for i, a := range loads.Answers {
+		if a.Err == nil {
+			rows[i] = &a.Found
+		}
+	}
+	for i := range s.Writes {
+		if at, ok := places[string(s.Writes[i].Name)]; ok {
+			s.Writes[i].Differs, s.Writes[i].Row = true, rows[at]
+		}
+	}
+}
+
+const listKeys = 1000 // in a page
+
+// List implements driver.Conn with the primary key of the table.
+func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+	ready, refused, err := c.prepare(source(l), deadline)
+	if refused != nil || err != nil {
+		return nil, nil, errors.Join(refused, err)
+	}
+	talk := pgwire.NewList(ready, after, listKeys)
+	if talk == nil {
+		return nil, nil, origin.ErrNoList
+	}
+	if err = c.run(talk, deadline); err != nil {
+		return nil, nil, err
+	}
+	var unnamed origin.Unnamed
+	pattern := origin.NewPattern(l.Settings.Pattern)
+	for _, row := range talk.Rows {
+		key := pattern.Key(row)
+		if stars, _ := pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {
+			keys = append(keys, key)
+		} else {
+			unnamed.Keys = append(unnamed.Keys, key)
+		}
+	}
+	if talk.Err == nil && unnamed.Keys != nil {
+		return keys, talk.Next, unnamed
+	}
+	return keys, talk.Next, talk.Err
+}

@@ -1,0 +1,347 @@
+// Package web is the driver for web services. Package net/http has its connections, so it needs no pool of package driver.
+package web
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+const (
+	maxURL   = 16 << 10 // bytes; the origin refuses a longer key
+	maxValue = 64 << 20 // bytes; the origin refuses a longer value
+)
+
+// webOrigin loads keys with GET from a web service, and changes them with PUT and DELETE.
+type webOrigin struct {
+	line        config.Origin
+	path, query string // of the URL, with $1, $2, ...
+	base        string // the URL before the path
+	headers     http.Header
+	transport   http.Transport
+	open        context.Context // ends when the origin is closed
+	close       context.CancelFunc
+	rest        atomic.Pointer[pause] // nil: the service has never asked for one
+	headless    atomic.Bool           // the service does not know the method HEAD
+
+	// Each connection has a goroutine for loads. It stays, because a new one would have to grow its stack for each load.
+	mu      sync.Mutex
+	more    sync.Cond // loads wait, or the origin is closed
+	waiting []load    // the node bounds their number
+	workers int
+	idle    int // workers that wait for a load
+}
+
+// pause is a time in which the service gets no requests, because it has replied with Retry-After.
+type pause struct {
+	until time.Time
+	err   error // of all requests meanwhile
+}
+
+type load struct {
+	key      origin.Key
+	deadline time.Time
+	done     func(origin.Found, error)
+}
+
+// Open returns the origin of a line. It shares nothing with earlier lines.
+func Open(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
+	o := &webOrigin{line: line, headers: http.Header{"User-Agent": {"duva"}}}
+	scheme, rest, _ := strings.Cut(line.URL, "://")
+	at := strings.IndexAny(rest, "/?")
+	if at < 0 {
+		at = len(rest)
+	}
+	o.base = scheme + "://" + rest[:at]
+	o.path, o.query, _ = strings.Cut(rest[at:], "?")
+	for _, h := range line.Headers {
+		name, value, _ := strings.Cut(h, ":")
+		o.headers.Add(name, strings.TrimSpace(value))
+	}
+	if o.headers.Get("Accept-Encoding") == "" { // without the header, a service may use any coding
+		o.headers.Set("Accept-Encoding", "identity")
+	}
+	if u, err := url.Parse(o.base); err == nil && u.User != nil && o.headers.Get("Authorization") == "" {
+		password, _ := u.User.Password()
+		r := http.Request{Header: o.headers}
+		r.SetBasicAuth(u.User.Username(), password)
+	}
+	// Without an http.Client there are no redirects. They may lead anywhere, for example to a page for people to log in.
+	o.transport = http.Transport{
+		MaxConnsPerHost: line.Connections, MaxIdleConnsPerHost: line.Connections, IdleConnTimeout: time.Minute,
+		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
+		Protocols: new(http.Protocols), Proxy: http.ProxyFromEnvironment,
+	}
+	o.transport.Protocols.SetHTTP1(true) // without HTTP/2 the number of connections limits the number of requests
+	o.open, o.close = context.WithCancel(context.Background())
+	o.more.L = &o.mu
+	return o, nil
+}
+
+// Load implements origin.Origin.
+func (o *webOrigin) Load(key origin.Key, done func(origin.Found, error)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.waiting = append(o.waiting, load{key, time.Now().Add(o.line.Timeout), done})
+	if len(o.waiting) > o.idle && o.workers < o.line.Connections {
+		o.workers++
+		go o.work()
+	}
+	o.more.Signal()
+}
+
+// work loads keys until the origin is closed. The keys wait in the order of their deadlines, so a worker is free for each key
+// before its deadline, or soon after it.
+func (o *webOrigin) work() {
+	for {
+		o.mu.Lock()
+		for len(o.waiting) == 0 {
+			if o.open.Err() != nil {
+				o.workers--
+				o.mu.Unlock()
+				return
+			}
+			o.idle++
+			o.more.Wait()
+			o.idle--
+		}
+		l := o.waiting[0]
+		o.waiting[0] = load{}
+		o.waiting = o.waiting[1:]
+		o.mu.Unlock()
+		l.done(o.load(l.key, l.deadline))
+	}
+}
+
+func (o *webOrigin) load(key origin.Key, deadline time.Time) (found origin.Found, err error) {
+	ctx, cancel := context.WithDeadline(o.open, deadline)
+	defer cancel()
+	request, err := o.request(ctx, http.MethodGet, key, nil)
+	if err == errNoPath {
+		return origin.Found{Unasked: true}, nil
+	}
+	if err != nil {
+		return origin.Found{Unasked: true}, err
+	}
+	reply, err := o.send(request)
+	if err != nil {
+		return found, err
+	}
+	defer reply.Body.Close()
+	if exists, err := outcome(reply); !exists {
+		discard(reply)
+		return found, err
+	}
+	if found.Value, err = readValue(reply); err != nil {
+		return found, o.fault(err)
+	}
+	found.Exists = true
+	found.TTL, found.Firm = freshness(reply.Header, time.Now())
+	return found, nil
+}
+
+// outcome returns the meaning of the status for a load.
+func outcome(reply *http.Response) (exists bool, err error) {
+	switch reply.StatusCode {
+	case http.StatusOK, http.StatusNonAuthoritativeInfo, http.StatusNoContent:
+		return true, nil
+	case http.StatusNotFound, http.StatusGone:
+		return false, nil
+	}
+	reason := fmt.Sprintf("the service replied %q", reply.Status)
+	if refusesKey(reply.StatusCode) {
+		return false, origin.Refused{Reason: reason}
+	}
+	return false, errors.New(reason)
+}
+
+// discard reads a short body, so that the connection can be used again.
+func discard(reply *http.Response) { _, _ = io.CopyN(io.Discard, reply.Body, 4<<10) }
+
+// Check implements origin.Checker. It asks for the headers of a key, because other paths of a service may not exist, or may be
+// answered by a proxy before it.
+func (o *webOrigin) Check(key origin.Key, done func(error)) {
+	go func() { done(o.check(key)) }()
+}
+
+func (o *webOrigin) check(key origin.Key) error {
+	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
+	defer cancel()
+	method := http.MethodHead
+	if o.headless.Load() {
+		method = http.MethodGet
+	}
+	request, err := o.request(ctx, method, key, nil)
+	if err != nil {
+		return err
+	}
+	reply, err := o.send(request)
+	if err != nil {
+		return err
+	}
+	defer reply.Body.Close()
+	discard(reply)
+	if code := reply.StatusCode; method == http.MethodHead && (code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
+		o.headless.Store(true)
+		return nil
+	}
+	_, err = outcome(reply)
+	return err
+}
+
+// send sends a request, unless the service has asked for a rest.
+func (o *webOrigin) send(request *http.Request) (*http.Response, error) {
+	if r := o.rest.Load(); r != nil && time.Now().Before(r.until) {
+		return nil, r.err
+	}
+	reply, err := o.transport.RoundTrip(request)
+	if err != nil {
+		return nil, o.fault(err)
+	}
+	now := time.Now()
+	if rest := restAfter(reply, now); rest > 0 {
+		o.rest.Store(&pause{now.Add(rest), fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, rest.Round(time.Second))})
+	}
+	return reply, nil
+}
+
+// request returns a request for a key with the headers of the line. Its error is an origin.Refused.
+func (o *webOrigin) request(ctx context.Context, method string, key origin.Key, body io.Reader) (*http.Request, error) {
+	target, err := o.target(key)
+	if err != nil {
+		return nil, err
+	}
+	if len(target) > maxURL {
+		return nil, origin.Refused{Reason: "the key is too long for a URL"}
+	}
+	request, err := http.NewRequestWithContext(ctx, method, target, body)
+	if err != nil {
+		return nil, origin.Refused{Reason: "the key does not make a valid URL"}
+	}
+	for name, values := range o.headers {
+		request.Header[name] = values
+	}
+	if host := o.headers.Get("Host"); host != "" {
+		request.Host = host
+	}
+	return request, nil
+}
+
+// refusesKey reports whether a status refuses a single key. The others from 400 to 499 concern all keys, because they are about the
+// credentials in the settings or the load of the service.
+func refusesKey(status int) bool {
+	switch status {
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusProxyAuthRequired,
+		http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests:
+		return false
+	}
+	return status/100 == 4
+}
+
+var (
+	// errNoPath is the error for a key that cannot exist, because its path would lead to another place, for example to the list of all
+	// keys if a star matches nothing.
+	errNoPath error = origin.Refused{Reason: "the key leads to another path"}
+
+	// errSlash is the error for a key with a slash in its path. Many servers decode %2F before they look at the path.
+	errSlash error = origin.Refused{Reason: "a star that stands in the path of a URL cannot match a slash or backslash; give the pattern a star for each segment"}
+)
+
+// target returns the URL of a key.
+func (o *webOrigin) target(key origin.Key) (string, error) {
+	if slices.ContainsFunc(key.Stars, func(star []byte) bool { return len(star) == 0 }) {
+		return "", errNoPath
+	}
+	slash := false
+	path := fill(o.path, key.Stars, func(star string) string {
+		slash = slash || strings.ContainsAny(star, `/\`)
+		return url.PathEscape(star)
+	})
+	switch {
+	case slash:
+		return "", errSlash
+	case climbs(path):
+		return "", errNoPath
+	case o.query != "":
+		path += "?" + fill(o.query, key.Stars, url.QueryEscape)
+	}
+	return o.base + path, nil
+}
+
+// separators decodes the characters that give a path its structure, and the percent sign.
+var separators = strings.NewReplacer("%25", "%", "%2e", ".", "%2f", "/", "%5c", "/", "%3b", ";", "%20", " ", "%00", ";")
+
+// climbs reports whether some server would read a segment of a path as . or .. instead of a name. A proxy and the server behind it
+// may both decode the path, servlet containers cut a segment off at a semicolon, and Windows ignores dots and spaces at its end.
+func climbs(path string) bool {
+	if strings.Contains(path, "%") {
+		path = separators.Replace(separators.Replace(strings.ToLower(path)))
+	}
+	for segment := range strings.SplitSeq(path, "/") {
+		if name, _, _ := strings.Cut(segment, ";"); segment != "" && strings.Trim(name, ". ") == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// fill replaces $1, $2, ... by the escaped texts of the stars.
+func fill(template string, stars [][]byte, escape func(string) string) string {
+	var b strings.Builder
+	for {
+		before, after, found := strings.Cut(template, "$")
+		b.WriteString(before)
+		if !found {
+			return b.String()
+		}
+		if after != "" && '1' <= after[0] && int(after[0]-'1') < len(stars) {
+			b.WriteString(escape(string(stars[after[0]-'1'])))
+			after = after[1:]
+		} else {
+			b.WriteByte('$')
+		}
+		template = after
+	}
+}
+
+// fault returns the error that clients and the log show.
+func (o *webOrigin) fault(err error) error {
+	switch {
+	case o.open.Err() != nil:
+		return origin.ErrClosed
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("no answer within %s", o.line.Timeout)
+	}
+	return err
+}
+
+// Follow implements origin.Origin. The settings exclude it.
+func (o *webOrigin) Follow(origin.Follower) {}
+
+// Triggers implements origin.Origin.
+func (o *webOrigin) Triggers(done func(string, error)) { go done("", origin.ErrNoTriggers) }
+
+// List implements origin.Origin.
+func (o *webOrigin) List(_ string, _ []byte, done func([][]byte, []byte, error)) {
+	go done(nil, nil, origin.ErrNoList)
+}
+
+// Close implements origin.Origin.
+func (o *webOrigin) Close() {
+	o.close()
+	o.mu.Lock()
+	o.more.Broadcast()
+	o.mu.Unlock()
+	o.transport.CloseIdleConnections()
+}

@@ -1,0 +1,203 @@
+package migrate
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/netio/internal/wire"
+	"duva/resp"
+)
+
+// load creates the keys of the dump, after it has checked all of them.
+func (m *importing) load(dump io.ReaderAt, size int64) error {
+	m.enter(importChecks)
+	check := func(db int, key []byte) error {
+		if m.source.Replace {
+			return nil
+		}
+		return m.lanes[m.target.Lane(key)].put(laneJob{db: db, offset: m.first, checks: true}, [][]byte{[]byte("EXISTS"), key})
+	}
+	keys, left, err := importer.Check(io.NewSectionReader(dump, 0, size), size, m.target, check)
+	if err != nil {
+		return fmt.Errorf("no key has changed: %w", err)
+	}
+	if err := m.idle(); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	err = m.obstacle
+	m.keys = keys
+	for _, name := range left {
+		m.plan.Leave(name)
+	}
+	m.mu.Unlock()
+	if err != nil {
+		return fmt.Errorf("no key has changed: %w", err)
+	}
+	m.enter(importLoads)
+	m.changes = true
+	if err := m.create(importer.NewDump(io.NewSectionReader(dump, 0, size), size, m.source.Replace)); err != nil {
+		return err
+	}
+	return m.idle()
+}
+
+// create passes the commands of a dump to the lanes.
+func (m *importing) create(d *importer.Dump) error {
+	for {
+		db, args, err := d.Next()
+		if err == io.EOF {
+			return nil
+		}
+		if err == nil {
+			err = m.put(db, args)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// put passes a command of a dump to its lane.
+func (m *importing) put(db int, args [][]byte) error {
+	return m.lanes[m.target.LaneOf(args)].put(laneJob{db: db, offset: m.first}, args)
+}
+
+// nearBytes is the length of the stream that may be left when an import has caught up with its source for the first time.
+const nearBytes = 64 << 10
+
+// apply runs the commands of the stream until the import ends.
+func (m *importing) apply() error {
+	m.enter(importCatches)
+	m.srv.Log.Info("import has loaded the dump", "source", m.server.Address, "keys", m.keys)
+	var p resp.Parser
+	var jobs []importer.Job
+	m.mu.Lock()
+	handled := m.handled
+	m.mu.Unlock()
+	for read := handled; ; {
+		m.mu.Lock()
+		if m.state == importCatches && m.received-handled <= nearBytes {
+			m.state = importFollows
+			m.srv.Log.Info("import follows the source", "source", m.server.Address)
+		}
+		m.mu.Unlock()
+		n, err := m.stream.Read(p.Buffer())
+		if err != nil {
+			return err
+		}
+		p.Filled(n)
+		read += int64(n)
+		for {
+			args, err := p.Next()
+			if err != nil {
+				return fmt.Errorf("the stream of the source is damaged at offset %d: %w", handled, err)
+			}
+			if args == nil {
+				break
+			}
+			if strings.EqualFold(string(args[0]), "replconf") { // GETACK
+				wire.Signal(m.asked)
+			}
+			m.mu.Lock()
+			jobs, err = m.plan.Add(args, jobs[:0])
+			for i := range jobs {
+				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {
+					m.flushes++
+				}
+			}
+			m.mu.Unlock()
+			for i := 0; err == nil && i < len(jobs); i++ {
+				err = m.lanes[jobs[i].Lane].put(laneJob{db: jobs[i].DB, offset: handled}, jobs[i].Args)
+			}
+			if err != nil {
+				return err
+			}
+			handled = read - int64(p.Buffered())
+			m.mu.Lock()
+			m.handled = handled
+			m.mu.Unlock()
+			wire.Signal(m.moved) // the lanes may have all replies already
+		}
+	}
+}
+
+// replied handles the end of a command in a lane. For an EXISTS without a fault, the key exists.
+func (m *importing) replied(job *laneJob, fault string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var err error
+	command := job.command
+	if job.standsFor != nil {
+		command = job.standsFor
+	}
+	switch {
+	case job.checks && fault == "":
+		args, _, _ := resp.CutCommand(nil, job.command)
+		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it", args[1])
+	case job.checks:
+		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
+	case m.stream != nil:
+		err = m.plan.Ended(job.db, command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.Node.Now()})
+	case fault != "": // in a restore no command follows that could come late
+		err = m.plan.Failed(job.db, command, fault)
+	}
+	if err != nil {
+		m.endLocked(importFailed, err)
+	}
+}
+
+// appliedLocked returns the offset up to which the stream has taken effect here. The caller holds m.mu.
+func (m *importing) appliedLocked() int64 {
+	applied := m.handled // before the lanes: later commands have later offsets
+	for _, l := range m.lanes {
+		if offset, ok := l.oldest(); ok {
+			applied = min(applied, offset)
+		}
+	}
+	return applied
+}
+
+func (m *importing) applied() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.appliedLocked()
+}
+
+var errLate = errors.New("this server has not caught up in time: see stream_behind_bytes in IMPORT STATUS, or let the writes wait longer")
+
+// await waits until done returns true. until is the latest time; zero: there is none. One goroutine at a time may wait.
+func (m *importing) await(until time.Time, done func() bool) error {
+	var late <-chan time.Time
+	if !until.IsZero() {
+		late = time.After(time.Until(until))
+	}
+	for !done() {
+		select {
+		case <-m.moved:
+		case <-late:
+			return errLate
+		case <-m.running.Done():
+			return m.running.Err()
+		}
+	}
+	return nil
+}
+
+// idle waits until the lanes have all replies.
+func (m *importing) idle() error { return m.idleBy(time.Time{}) }
+
+func (m *importing) idleBy(until time.Time) error {
+	return m.await(until, func() bool {
+		for _, l := range m.lanes {
+			if _, busy := l.oldest(); busy {
+				return false
+			}
+		}
+		return true
+	})
+}

@@ -1,0 +1,124 @@
+package migrate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/importer"
+	"duva/cluster/netio/internal/wire"
+)
+
+// counters has a counter of INFO for each server, by its run_id.
+type counters map[string]int64
+
+// census has figures of the servers that run the commands of the lanes.
+type census struct {
+	evictions, flushes counters // each replica of a shard counts its evictions
+	keys               importer.Count
+}
+
+// takeCensus asks these servers. After an error some are missing in the result.
+func (m *importing) takeCensus() (census, error) {
+	counts, asked := census{evictions: counters{}, flushes: counters{}}, map[string]bool{}
+	for shard := range m.target.Lanes() {
+		address, _ := m.srv.Node.Leader(shard)
+		if asked[address] {
+			continue
+		}
+		asked[address] = true
+		nc, err := m.srv.Dial(m.running, shard)
+		if err != nil {
+			return counts, err
+		}
+		c := &wire.RedisConn{Conn: wire.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}
+		info, err := c.Ask("INFO", "server", "stats", "commandstats", "keyspace")
+		_ = c.Close()
+		if err != nil {
+			return counts, err
+		}
+		facts := importer.Facts(string(info.Text))
+		counts.keys.Add(facts)
+		counts.flushes[facts["run_id"]] = flushCalls(facts)
+		if counts.evictions[facts["run_id"]], err = strconv.ParseInt(facts["evicted_keys"], 10, 64); err != nil {
+			return counts, err
+		}
+	}
+	return counts, nil
+}
+
+// since returns a lower bound for the events after an earlier count. If a server is not in that, or its counter was reset, all of
+// its events count.
+func (e counters) since(before counters) (most int64) {
+	for id, n := range e {
+		if n >= before[id] {
+			n -= before[id]
+		}
+		most = max(most, n)
+	}
+	return most
+}
+
+// missing returns an error if some of the keys or writes that the source has sent so far are not here. source has its keys if it
+// refuses writes, and is zero before.
+func (m *importing) missing(source importer.Count) error {
+	m.mu.Lock()
+	left, before := m.plan.Left(), m.before
+	m.mu.Unlock()
+	if left != "" {
+		return fmt.Errorf("this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
+	}
+	now, err := m.takeCensus()
+	if err != nil {
+		return fmt.Errorf("it is not known whether keys were evicted: %w", err)
+	}
+	if n := now.evictions.since(before.evictions); n > 0 {
+		return fmt.Errorf("%d or more keys were evicted here during the import: raise maxmemory and import again, or accept the loss with FINISH FORCE", n)
+	}
+	return m.lost(source, now)
+}
+
+// Clients of this server may delete keys that an import has copied. FINISH therefore compares the keys of both sides. Their numbers alone
+// prove a loss only for keys without a deadline, because each side deletes expired keys at times of its own.
+
+// flushCalls returns the calls of FLUSHALL and FLUSHDB in the facts of INFO commandstats.
+func flushCalls(facts map[string]string) (sum int64) {
+	for _, name := range []string{"cmdstat_flushall", "cmdstat_flushdb"} {
+		calls, _, _ := strings.Cut(strings.TrimPrefix(facts[name], "calls="), ",")
+		n, _ := strconv.ParseInt(calls, 10, 64) // a command without calls has no line
+		sum += n
+	}
+	return sum
+}
+
+// lost returns an error if keys of the source are missing here. The source refuses writes, and all earlier ones have taken effect here.
+func (m *importing) lost(source importer.Count, now census) error {
+	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
+	m.mu.Lock()
+	flushes, before := m.flushes, m.before
+	m.mu.Unlock()
+	if now.keys.All < source.All && now.flushes.since(before.flushes) > flushes {
+		return errors.New("a client has flushed this server during the import: " + remedy)
+	}
+	if n := source.Lasting - now.keys.Lasting; n > 0 && len(m.srv.Node.Config().Origins) == 0 { // origins give keys a deadline
+		return fmt.Errorf("%d or more keys of the source are missing here. If leaders have just changed, repeat FINISH. Otherwise a client "+
+			"has deleted them: %s", n, remedy)
+	}
+	return nil
+}
+
+// missingUsers returns the users of the source that this server lacks. If the source does not list them, only the user of the import is known.
+func (m *importing) missingUsers(c *sourceConn) (names []string) {
+	list, _ := c.Ask("ACL", "USERS")
+	for _, v := range list.List {
+		names = append(names, string(v.Text))
+	}
+	if len(names) == 0 && m.source.User != "" {
+		names = append(names, m.source.User)
+	}
+	here := m.srv.Node.Users()
+	return slices.DeleteFunc(names, func(name string) bool { return here.Get(name) != nil })
+}

@@ -1,0 +1,218 @@
+package migrate
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"duva/cluster/importer"
+	"duva/cluster/node"
+	"duva/config"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+)
+
+// Redis and this server may take turns in a directory, or even run there together. So the server notes which files of Redis it has taken
+// over. It warns of all others, and replaces no other dump of Redis without a copy. The times of files cannot tell them apart, because each
+// server writes when it stops, and copies have times of their own.
+
+// takenFile has the two stamps of taken, each in a line.
+const takenFile = "from-redis"
+
+// taken has the stamps of the files of Redis that the server has taken over last. An empty stamp means none.
+type taken struct{ appendOnly, dump string }
+
+// readTaken reads takenFile. If that fails, all files of Redis count as new.
+func readTaken(dir string) (t taken) {
+	text, _ := vfs.ReadFile(vfs.OS(dir), takenFile, 1<<10)
+	t.appendOnly, t.dump, _ = strings.Cut(strings.TrimSuffix(string(text), "\n"), "\n")
+	return t
+}
+
+func (t taken) write(dir string) error {
+	return vfs.WriteFile(vfs.OS(dir), takenFile, []byte(t.appendOnly+"\n"+t.dump+"\n"))
+}
+
+// inspectDump reports whether a dump is from this server. For any other file it returns a stamp, which covers the size, the header with the
+// time of its creation, and the checksum at the end. Without a file, both results are zero.
+func inspectDump(path string) (own bool, stamp string) {
+	f, err := os.Open(path)
+	if err != nil {
+		return false, ""
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return false, ""
+	}
+	for r := rdb.NewReader(f, rdb.Options{Size: info.Size()}); ; {
+		e, err := r.Next()
+		if err != nil || e.Kind != rdb.KindAux {
+			break
+		}
+		if string(e.Key) == node.AuxVersion {
+			return true, ""
+		}
+	}
+	var ends [2][4096]byte // a part that cannot be read stays zero
+	_, _ = f.ReadAt(ends[0][:], 0)
+	_, _ = f.ReadAt(ends[1][:], max(0, info.Size()-int64(len(ends[1]))))
+	return false, fmt.Sprintf("%d %x", info.Size(), sha256.Sum256(append(ends[0][:], ends[1][:]...)))
+}
+
+// unloadedDump returns a warning if a directory with a log has a dump of Redis that the server has never loaded.
+func unloadedDump(cfg *config.Config) (warnings []string) {
+	if _, stamp := inspectDump(filepath.Join(cfg.Dir, cfg.DBFilename)); stamp == "" || stamp == readTaken(cfg.Dir).dump {
+		return nil
+	}
+	return []string{fmt.Sprintf("Redis has written %[1]s, but the server continues with its log, which may lack these keys; to start with the "+
+		"dump instead, stop the server with SHUTDOWN NOSAVE and move super, log and snap away. The server keeps the file as %[1]s%[2]s when it "+
+		"writes a dump of its own", cfg.DBFilename, redisDumpSuffix)}
+}
+
+// CheckDirectory reads the dump or the append-only files that the next start would load, and returns its warnings and its error. logged
+// reports whether the directory has a log with the keys of the server.
+func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
+	files, warnings, err := FindAppendOnly(cfg, logged)
+	switch {
+	case err != nil:
+		return warnings, err
+	case files != nil:
+		return files.Check()
+	case logged:
+		return append(warnings, unloadedDump(cfg)...), nil
+	case cfg.Member() && !cfg.Cluster: // it only joins a cluster
+		return warnings, nil
+	}
+	if err := checkDump(cfg); err != nil {
+		return warnings, fmt.Errorf("cannot load the dump: %s: %w", cfg.DBFilename, err)
+	}
+	return warnings, nil
+}
+
+// checkDump reads the dump to its end, if there is one.
+func checkDump(cfg *config.Config) error {
+	f, err := os.Open(filepath.Join(cfg.Dir, cfg.DBFilename))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	for dump := importer.NewDump(f, info.Size(), false); ; {
+		db, _, err := dump.Next()
+		if err == io.EOF {
+			return nil
+		}
+		if err == nil {
+			err = allowsDatabase(cfg, db)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// allowsDatabase returns an error if the server cannot have keys in a database.
+func allowsDatabase(cfg *config.Config, db int) error {
+	if db >= cfg.Databases {
+		return fmt.Errorf("there are keys in database %d, but the setting databases is %d", db, cfg.Databases)
+	}
+	return nil
+}
+
+// EnterDirectory takes over the append-only files of Redis if that is due, and warns of files that the server leaves out. It returns the
+// disk for the server's files. For logged see CheckDirectory.
+func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) (vfs.Disk, error) {
+	files, warnings, err := FindAppendOnly(cfg, logged)
+	if logged {
+		warnings = append(warnings, unloadedDump(cfg)...)
+	}
+	for _, w := range warnings {
+		log.Warn(w)
+	}
+	if files != nil {
+		err = files.TakeOver(ctx, log)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := readTaken(cfg.Dir)
+	if _, stamp := inspectDump(filepath.Join(cfg.Dir, cfg.DBFilename)); !logged && stamp != "" && stamp != t.dump {
+		t.dump = stamp
+		_ = t.write(cfg.Dir) // without the note, a later start warns and keeps a copy in vain
+	}
+	return keepRedisDumps(cfg, t.dump, log), nil
+}
+
+const (
+	redisDumpSuffix = ".redis" // is added to the name of a dump of Redis that the server keeps
+	mostRedisDumps  = 100      // if the directory has so many of them, the dump of the server fails
+)
+
+// dumpKeeper is a disk that keeps a dump of Redis under another name before a new dump replaces it.
+type dumpKeeper struct {
+	vfs.Disk
+	dir, dump string
+	loaded    string // the stamp of a dump that needs no copy, because the server has its keys
+	log       *slog.Logger
+
+	mu   sync.Mutex
+	kept string // the path of this process's copy, which the next one replaces: a Redis that still runs must not fill the disk
+}
+
+func keepRedisDumps(cfg *config.Config, loaded string, log *slog.Logger) *dumpKeeper {
+	return &dumpKeeper{Disk: vfs.OS(cfg.Dir), dir: cfg.Dir, dump: cfg.DBFilename, loaded: loaded, log: log}
+}
+
+// Free serves vfs.Free.
+func (k *dumpKeeper) Free() (int64, bool) { return vfs.Free(k.Disk) }
+
+// Rename implements vfs.Disk.
+func (k *dumpKeeper) Rename(from, to string) error {
+	if to == k.dump {
+		if err := k.keep(filepath.Join(k.dir, to)); err != nil {
+			return fmt.Errorf("the dump of Redis cannot be kept: %w", err)
+		}
+	}
+	return k.Disk.Rename(from, to)
+}
+
+// keep gives the dump a second name if it needs a copy. With a link, the directory has a dump at each moment.
+func (k *dumpKeeper) keep(dump string) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, stamp := inspectDump(dump); stamp == "" || stamp == k.loaded {
+		return nil
+	}
+	for n := 1; k.kept == ""; n++ {
+		name := dump + redisDumpSuffix
+		if n > mostRedisDumps {
+			return fmt.Errorf("there are %d files %s*: move them away", mostRedisDumps, name)
+		} else if n > 1 {
+			name = fmt.Sprintf("%s.%d", name, n)
+		}
+		if _, err := os.Lstat(name); err != nil {
+			k.kept = name
+		}
+	}
+	if os.Link(dump, k.kept) != nil { // the name exists, or the file system has no links
+		if err := os.Rename(dump, k.kept); err != nil {
+			return err
+		}
+	}
+	k.log.Warn("the server keeps a dump of Redis that it has not loaded under another name", "file", k.kept)
+	return nil
+}

@@ -1,0 +1,247 @@
+package migrate
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"duva/cluster/netio/internal/wire"
+	"duva/resp"
+)
+
+const (
+	laneBytes = 1 << 20 // bytes of commands that may wait in a lane before the import waits
+	laneJobs  = 1 << 10 // commands, likewise; also the limit for commands without a reply
+	laneAgain = 100 * time.Millisecond
+)
+
+// lane carries commands in pipelines to the server that runs them: the leader of a shard, or this server if it stands alone. If
+// another node takes the lead, the lane connects to that one and sends the commands again that were refused.
+//
+// A connection can end while commands have no reply yet. It is unknown then whether they took effect, so FINISH copies their keys.
+type lane struct {
+	m     *importing
+	shard int
+
+	mu    sync.Mutex
+	moved sync.Cond // any of the following fields has changed
+	next  []laneJob // commands that are not sent yet
+	out   []byte    // their bytes
+	db    int       // that they have selected; -1: none
+	sent  []laneJob // commands without a reply, the oldest first
+	again []laneJob // older ones that were refused, because the server does not lead the shard
+	lost  bool      // the connection has ended
+	ended bool      // the import has ended
+}
+
+// laneJob is a command on its way.
+type laneJob struct {
+	db      int
+	offset  int64  // the stream is applied up to here while the command runs
+	queued  int64  // when it entered the lane, as a Unix time in milliseconds
+	checks  bool   // it is an EXISTS, which must find nothing
+	command []byte // in the form of resp.AppendCommand
+
+	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
+}
+
+// openLane starts the lane for a shard.
+func (m *importing) openLane(shard int) *lane {
+	l := &lane{m: m, shard: shard, db: -1}
+	l.moved.L = &l.mu
+	context.AfterFunc(m.running, func() { l.change(func() { l.ended = true }) })
+	m.srv.Group.Go(l.run)
+	return l
+}
+
+func (l *lane) change(f func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f()
+	l.moved.Broadcast()
+}
+
+// put adds a command for a job without one. It waits while too many wait.
+func (l *lane) put(job laneJob, args [][]byte) error {
+	if parts := l.m.srv.Node.InParts(args); parts != nil && job.standsFor == nil {
+		return l.putParts(job, args, parts)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for !l.ended && (len(l.out) >= laneBytes || len(l.next) >= laneJobs) {
+		l.moved.Wait()
+	}
+	if l.ended {
+		return context.Canceled
+	}
+	if job.db != l.db {
+		l.db = job.db
+		l.add(laneJob{db: job.db, offset: job.offset, checks: job.checks}, [][]byte{[]byte("SELECT"), strconv.AppendInt(nil, int64(job.db), 10)})
+	}
+	l.add(job, args)
+	l.moved.Broadcast()
+	return nil
+}
+
+func (l *lane) add(job laneJob, args [][]byte) {
+	from := len(l.out)
+	l.out = resp.AppendCommand(l.out, args...)
+	job.command, job.queued = l.out[from:], l.m.srv.Node.Now()
+	l.next = append(l.next, job)
+}
+
+// run connects the lane, and connects it again until the import ends.
+func (l *lane) run() {
+	for {
+		nc, err := l.m.srv.Dial(l.m.running, l.shard)
+		if err != nil {
+			if !wire.Sleep(l.m.running, laneAgain) {
+				return
+			}
+			continue
+		}
+		c := &wire.RedisConn{Conn: wire.NewConn(l.m.running, nc)}
+		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before the connection can end
+		l.m.srv.Group.Go(func() { l.read(c) })
+		l.write(c)
+		_ = c.Close()
+		l.mu.Lock()
+		for !l.lost {
+			l.moved.Wait()
+		}
+		l.lost = false
+		ended := l.ended
+		l.mu.Unlock()
+		if ended {
+			return
+		}
+	}
+}
+
+// selecting returns jobs for a new connection, with a SELECT wherever their database changes.
+func selecting(jobs []laneJob) (all []laneJob) {
+	db := 0
+	for _, job := range jobs {
+		if job.db != db {
+			db = job.db
+			all = append(all, laneJob{db: db, offset: job.offset, queued: job.queued, checks: job.checks, command: resp.AppendCommandString(nil, "SELECT", strconv.Itoa(db))})
+		}
+		all = append(all, job)
+	}
+	return all
+}
+
+// write sends the commands until the connection ends, or until all have replies after some were refused.
+func (l *lane) write(c *wire.RedisConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var out []byte
+	for _, job := range l.sent { // refused on the last connection
+		out = append(out, job.command...)
+	}
+	for !l.lost && !l.ended {
+		switch {
+		case len(l.again) > 0:
+			if len(l.sent) == 0 {
+				return
+			}
+			l.moved.Wait()
+			continue
+		case len(out) > 0:
+		case len(l.next) == 0 || len(l.sent) >= laneJobs:
+			l.moved.Wait()
+			continue
+		default:
+			l.sent = append(l.sent, l.next...)
+			out = l.out // the jobs keep this memory
+			l.next, l.out, l.db = l.next[:0], nil, -1
+			l.moved.Broadcast()
+		}
+		l.mu.Unlock()
+		_, err := c.Write(out)
+		l.mu.Lock()
+		if out = nil; err != nil {
+			return
+		}
+	}
+}
+
+// errLaneLost is recorded for commands whose reply was lost.
+const errLaneLost = "the connection was lost before the reply"
+
+// read handles the replies until the connection ends.
+func (l *lane) read(c *wire.RedisConn) {
+	for {
+		v, err := c.Reply()
+		l.mu.Lock()
+		sent, again := l.sent, l.again
+		l.mu.Unlock()
+		if err != nil || len(sent) == 0 {
+			for _, job := range sent {
+				l.m.replied(&job, errLaneLost)
+			}
+			l.change(func() { l.sent, l.lost = nil, true })
+			wire.Signal(l.m.moved)
+			return
+		}
+		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
+		job, fault := sent[0], v.Err()
+		if strings.HasPrefix(fault, "MOVED ") {
+			again = append(again, job)
+		} else {
+			for _, earlier := range again { // the node leads the shard again, and has left these out
+				l.m.replied(&earlier, "another command came first")
+			}
+			again = nil
+			if !job.checks || fault != "" || v.Int > 0 {
+				l.m.replied(&job, fault)
+			}
+		}
+		l.mu.Lock()
+		l.sent[0] = laneJob{}
+		l.sent, l.again = l.sent[1:], again
+		if len(l.sent) == 0 || len(l.sent) == laneJobs-1 {
+			l.moved.Broadcast()
+		}
+		l.mu.Unlock()
+		wire.Signal(l.m.moved)
+	}
+}
+
+// oldest returns the offset of the oldest command that has not taken effect.
+func (l *lane) oldest() (offset int64, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, jobs := range [][]laneJob{l.again, l.sent, l.next} {
+		if len(jobs) > 0 {
+			return jobs[0].offset, true
+		}
+	}
+	return 0, false
+}
+
+// keptArgument is the length up to which the arguments of a command in parts stay for importing.replied, which needs keys, options
+// and deadlines.
+const keptArgument = 64
+
+// noEffect stands for a part: if it fails, so does the command that joins the parts.
+var noEffect = resp.AppendCommandString(nil, "PING")
+
+// putParts is put for a command that is too long.
+func (l *lane) putParts(job laneJob, args [][]byte, parts [][][]byte) error {
+	short := append([][]byte{}, args...)
+	for i := 2; i < len(short); i++ {
+		short[i] = short[i][:min(len(short[i]), keptArgument)]
+	}
+	for i, part := range parts {
+		if job.standsFor = noEffect; i == len(parts)-1 {
+			job.standsFor = resp.AppendCommand(nil, short...)
+		}
+		if err := l.put(job, part); err != nil {
+			return err
+		}
+	}
+	return nil
+}

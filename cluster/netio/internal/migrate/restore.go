@@ -1,0 +1,134 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/netio/internal/wire"
+)
+
+// restoreTries is the number of times that a restore writes the keys, if some commands fail because leaders change or nodes die.
+const restoreTries = 3
+
+// Restore writes the keys of a dump, and returns their number. They must not exist yet, unless replace is set. Nothing changes before the
+// whole dump has been received and checked. If it fails later, the restore deletes the keys that it has created.
+func (s *Server) Restore(ctx context.Context, dump io.Reader, replace bool) (keys int64, err error) {
+	file, err := NewTempFile(s.Node.Config().Dir)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Remove()
+	size, err := io.Copy(file, dump)
+	if err != nil {
+		return 0, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
+	}
+	m, err := s.newRestore(replace)
+	if err != nil {
+		return 0, err
+	}
+	defer context.AfterFunc(ctx, m.cancel)()
+	before, _ := m.takeCensus() // all evictions of a server that is missing count
+	if err = m.loadAll(file, size); err == nil {
+		err = m.keptAll(before)
+	}
+	if err == nil {
+		m.end(importFinished, nil)
+		return m.keys, nil
+	}
+	_ = m.idleBy(time.Now().Add(undoStall)) // so that no write follows the deletions
+	m.fail(err)
+	switch {
+	case !m.changes || errors.Is(err, errRestored):
+		return 0, err
+	case replace:
+		return 0, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
+	}
+	if fault := s.undoRestore(file, size); fault != nil {
+		return 0, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
+	}
+	return 0, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
+}
+
+// errRestored begins the errors of a restore that has written all keys.
+var errRestored = errors.New("the keys are restored")
+
+func (s *Server) newRestore(replace bool) (*importing, error) {
+	m, err := s.newImport(importer.Source{Replace: replace}, &wire.RedisServer{Address: "a backup"}, importChecks)
+	if err == nil {
+		m.openLanes()
+	}
+	return m, err
+}
+
+// keptAll returns an error if servers have evicted keys since an earlier count.
+func (m *importing) keptAll(before census) error {
+	now, _ := m.takeCensus() // a server that is missing has failed after it had all keys
+	if n := now.evictions.since(before.evictions); n > 0 {
+		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?replace", errRestored, n)
+	}
+	return nil
+}
+
+// undoStall is the longest time that the end of a failed restore waits without progress.
+const undoStall = 10 * time.Second
+
+// undoRestore deletes the keys of a dump, none of which existed before the restore.
+func (s *Server) undoRestore(file TempFile, size int64) error {
+	m, err := s.newRestore(true)
+	if err != nil {
+		return err
+	}
+	defer m.end(importFinished, nil)
+	stalled := time.AfterFunc(undoStall, m.cancel)
+	defer stalled.Stop()
+	_, _, err = importer.Check(io.NewSectionReader(file, 0, size), size, m.target, func(db int, key []byte) error {
+		stalled.Reset(undoStall)
+		return m.put(db, [][]byte{[]byte("UNLINK"), key})
+	})
+	if err == nil {
+		err = m.idle()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case m.plan.Count() > 0:
+		return errors.New(m.plan.LastError())
+	case errors.Is(err, context.Canceled):
+		return errors.New("a shard does not answer, or the server stops")
+	}
+	return err
+}
+
+// loadAll loads a dump, and again if some commands have failed: their keys may have been changed or not.
+func (m *importing) loadAll(file TempFile, size int64) error {
+	leftBefore := "" // the plan counts the libraries that any attempt has left out
+	for range restoreTries {
+		err := m.load(file, size)
+		m.mu.Lock()
+		failed, left, last := m.plan.Aside(), m.plan.Left(), m.plan.LastError()
+		for _, key := range failed {
+			m.plan.Copied(key)
+		}
+		m.mu.Unlock()
+		switch {
+		case errors.Is(err, context.Canceled) && len(failed) > 0: // too many have failed
+			return fmt.Errorf("some keys could not be written: %s", last)
+		case errors.Is(err, context.Canceled):
+			return errors.New("the restore was interrupted")
+		case err != nil:
+			return err
+		case len(failed) == 0 && left != leftBefore:
+			return fmt.Errorf("%w, but not all functions: %s", errRestored, last)
+		case len(failed) == 0:
+			return nil
+		}
+		leftBefore = left
+		m.source.Replace = true // the keys of the last time exist
+		m.srv.Log.Warn("the restore begins again, because some keys could not be written", "keys", len(failed), "error", last)
+	}
+	return fmt.Errorf("some keys could not be written: %s", m.plan.LastError())
+}
