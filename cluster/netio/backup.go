@@ -2,16 +2,14 @@ package netio
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"net/http"
-	"strings"
 	"time"
 
+	"duva/cluster/netio/internal/admin"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/cluster/peer"
@@ -25,83 +23,16 @@ import (
 //
 // A leader keeps a cut of the shard meanwhile. So a client that reads slowly costs the memory of the pages that change in one shard.
 
-var (
-	backupStall  = time.Minute      // a backup ends if its client, or the leader of a shard, makes no progress for this long
-	backupLeader = 10 * time.Second // ... or if a shard has no leader for this long
-)
+// backupLeader ends a backup if a shard has no leader for so long.
+const backupLeader = 10 * time.Second
 
-// backup serves GET /api/backup. If anything fails after the beginning, the connection ends without the end of the response. The file
-// then lacks its end and its checksum, so no server loads it.
-func (h *HTTP) backup(w http.ResponseWriter, r *http.Request, v *visitor) {
-	if reason := v.mayReachAll(r.Context(), "DUMP"); reason != "" {
-		http.Error(w, reason, http.StatusForbidden)
-		return
-	}
-	if !h.backups.TryLock() {
-		http.Error(w, "another backup is under way", http.StatusConflict)
-		return
-	}
-	defer h.backups.Unlock()
-	began := time.Now()
-	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Content-Disposition", `attachment; filename="`+began.UTC().Format("duva-20060102-150405.rdb")+`"`)
-	to := &steady{w: w, control: http.NewResponseController(w)}
-	size, err := h.server.writeBackup(r.Context(), to)
-	switch {
-	case err == nil:
-		h.log.Info("backup sent", "address", r.RemoteAddr, "bytes", size, "took", time.Since(began))
-		return
-	case !to.began:
-		w.Header().Del("Content-Disposition")
-		http.Error(w, "no backup: "+err.Error(), http.StatusServiceUnavailable)
-	default:
-		h.log.Warn("the backup is incomplete", "address", r.RemoteAddr, "bytes", size, "error", err)
-		panic(http.ErrAbortHandler)
-	}
-}
-
-// mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs two harmless commands: one for
-// administrators, and the given one for a key that does not exist.
-func (v *visitor) mayReachAll(ctx context.Context, name string) string {
-	needs := "this needs the right to run LASTSAVE, and " + name + " for all keys"
-	for _, command := range [][]string{{"LASTSAVE"}, {name, "\x00" + rand.Text()}} {
-		reply, err := v.answer(ctx, command...)
-		if err != nil {
-			return err.Error()
-		}
-		if refusal := reply.Err(); strings.HasPrefix(refusal, "NOPERM") {
-			return needs + ": " + refusal
-		} else if refusal != "" {
-			return refusal
-		}
-	}
-	if !v.client.AllowsAllKeys(name) {
-		return needs
-	}
-	return ""
-}
-
-// steady writes a response, and gives each write backupStall.
-type steady struct {
-	w       io.Writer
-	control *http.ResponseController
-	began   bool
-}
-
-// Write implements io.Writer.
-func (s *steady) Write(b []byte) (int, error) {
-	s.began = true
-	_ = s.control.SetWriteDeadline(time.Now().Add(backupStall))
-	return s.w.Write(b)
-}
-
-// writeBackup writes a dump of all shards.
-func (s *Server) writeBackup(ctx context.Context, w io.Writer) (size int64, err error) {
-	shards := make([]int, s.node.Layout().Shards)
+// Backup writes a dump of all shards.
+func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error) {
+	shards := make([]int, b.node.Layout().Shards)
 	for shard := range shards {
 		shards[shard] = shard
 	}
-	return s.writeShards(ctx, shards, w)
+	return b.writeShards(ctx, shards, w)
 }
 
 // writeShards writes a dump of some shards.
@@ -230,8 +161,8 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.RedisItems, to)
 	case kind == peer.Request && len(request) == 5 && node.BackupPart(request[4]) <= node.OnlyVersion:
 		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.BackupPart(request[4]), to)
-	case kind == peer.Request && len(request) == hashKey:
-		err = s.diagnose(s.running, to, request)
+	case kind == peer.Request && len(request) == admin.HashKeyBytes:
+		err = admin.Diagnose(s.running, s.node, s.RecentLog, request, to)
 	default:
 		err = errors.New("the node does not know this request")
 	}
@@ -261,7 +192,7 @@ type copySender struct {
 func (c *copySender) Write(b []byte) (int, error) { return len(b), c.answer(copyPart, b) }
 
 func (c *copySender) answer(what byte, b []byte) error {
-	_ = c.conn.SetDeadline(time.Now().Add(2 * backupStall)) // the client of the other node has backupStall for each part
+	_ = c.conn.SetDeadline(time.Now().Add(2 * admin.StallTime)) // the client of the other node has admin.StallTime for each part
 	c.frame = peer.AppendFrame(c.frame[:0], peer.Answer, append([]byte{what}, b...))
 	_, err := c.conn.Write(c.frame)
 	return err
@@ -280,7 +211,7 @@ func (p *Peers) fetch(ctx context.Context, address string, request []byte, w io.
 	}
 	in.Limit = peer.MaxBody
 	for {
-		_ = conn.SetReadDeadline(time.Now().Add(backupStall))
+		_ = conn.SetReadDeadline(time.Now().Add(admin.StallTime))
 		kind, body, err := readFrame(conn, in)
 		if err != nil {
 			return fmt.Errorf("%s: %w", address, reasonOf(err))

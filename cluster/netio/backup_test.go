@@ -70,7 +70,7 @@ func TestOnlyOneBackupAtATime(t *testing.T) {
 	ended := make(chan error)
 	var first sync.Once
 	go func() {
-		_, err := n.server.writeBackup(t.Context(), writerFunc(func(b []byte) (int, error) {
+		_, err := backend{n.server}.Backup(t.Context(), writerFunc(func(b []byte) (int, error) {
 			first.Do(func() {
 				close(blocked)
 				<-release
@@ -92,8 +92,13 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 func (w *testHTTP) put(path, body string) (status int, answer string) {
+	return w.send(http.MethodPut, path, body)
+}
+
+// send sends a request with the password p.
+func (w *testHTTP) send(method, path, body string) (status int, answer string) {
 	w.t.Helper()
-	r, err := http.NewRequest(http.MethodPut, "http://"+w.addr+path, strings.NewReader(body))
+	r, err := http.NewRequest(method, "http://"+w.addr+path, strings.NewReader(body))
 	require.NoError(w.t, err)
 	r.SetBasicAuth("default", "p")
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}

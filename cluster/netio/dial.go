@@ -20,11 +20,7 @@ func (s *Server) dialShard(ctx context.Context, shard int) (net.Conn, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, wire.ConnectTime)
 	defer cancel()
-	r, err := s.peers.openRelay(ctx, address, 2)
-	if err != nil {
-		return nil, err
-	}
-	return r.conn, nil
+	return s.peers.dialClient(ctx, address)
 }
 
 // dialSelf connects this process with its own server.

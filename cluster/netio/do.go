@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strconv"
 	"strings"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/config"
 	"duva/resp"
 )
 
-// Do runs the command of --do on the server that runs with the same settings, and prints the reply as redis-cli does when its
-// output is not a terminal: each text on a line of its own. An error reply is returned as an error. If another node leads the
-// key, the command runs there.
+// Do runs the command of --do on the server that runs with the same settings, and prints the reply. An error reply is returned as an
+// error. If another node leads the key, the command runs there.
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
 	if errors.Is(err, errNobodyListens) {
@@ -39,7 +38,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	case reply.Err() != "":
 		return errors.New(reply.Err())
 	}
-	return printReply(out, reply)
+	return wire.Print(out, reply)
 }
 
 // doAt logs in at a server, runs the command there, and closes the connection.
@@ -86,20 +85,4 @@ func askOwn(nc io.Writer, in *bufio.Reader, command ...string) (v resp.Value, er
 	}
 	v, _, err = resp.Decode(reply)
 	return v, err
-}
-
-func printReply(out io.Writer, v resp.Value) (err error) {
-	for i := 0; i < len(v.List) && err == nil; i++ {
-		err = printReply(out, v.List[i])
-	}
-	switch {
-	case v.List != nil || err != nil:
-		return err
-	case v.Kind == resp.KindInt:
-		v.Text = strconv.AppendInt(nil, v.Int, 10)
-	case v.Kind == resp.KindArray && !v.Null:
-		return nil
-	}
-	_, err = fmt.Fprintf(out, "%s\n", v.Text)
-	return err
 }

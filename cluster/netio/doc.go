@@ -1,4 +1,4 @@
-// Package netio connects a node to the network. No other package opens sockets.
+// Package netio connects a node to the network. Only it and its internal packages open sockets.
 //
 // A Server accepts clients. A goroutine for each connection reads input, runs the rounds of its node.Client, and writes the
 // replies. On Linux, loops take over the clients that send short commands: see Loops below.
@@ -52,25 +52,8 @@
 //
 // # HTTP
 //
-// The HTTP port is for operators and monitoring. It shows the figures of INFO in Prometheus's text format, and whether
-// the node is alive and ready. This needs no password, so the port listens on the loopback address unless http-bind says otherwise.
-//
-// The rest is for operators, who log in with the name and the password of a client (HTTP.enter):
-//
-//	POST /api/login   {"user": "default", "password": "..."}   204 and a cookie for 12 h
-//	POST /api/logout                                           204
-//	POST /api/unlock                                           204: the browser may change something for 10 min
-//	POST /api/look    {"nodes": [""], "commands": [["INFO"]]}  [[{"reply": "...", "us": 35}]]; see HTTP.look
-//	POST /api/run     {"db": 0, "commands": [["GET", "k"]]}    [{"reply": "v", "us": 35}]
-//	POST /api/edit    {"key": "k", "expect": [{"command": ["GET", "k"], "reply": "v"}], "commands": [["SET", "k", "w", "KEEPTTL"]]}
-//	                                                           {}, {"unmet": 0} or {"error": "..."}; see edit
-//
-// A request runs its commands as a client of its own, with the rights of its user. In a cluster, all nodes answer for all keys.
-// Requests with Basic authentication need neither login nor unlock:
-//
-//	curl -u default:s3cret -d '{"commands": [["SET", "k", "v"]]}' http://127.0.0.1:9121/api/run
-//
-// Function shown has the form of the replies.
+// The HTTP port is for operators and monitoring; package admin has its routes. Metrics need no password, so the port listens on the
+// loopback address unless http-bind says otherwise.
 //
 // # Other nodes
 //
@@ -86,16 +69,10 @@
 // is opened again, after 10 ms at first and 1 s at most. A node that stops to acknowledge bytes is disconnected after 2 s,
 // so that frames flow again soon after an interruption.
 //
-// # Origins
+// # Origins and imports
 //
-// OpenOrigins returns the databases and services behind the cache. The keys that wait for PostgreSQL or Redis at the same time
-// share a round trip: the next free connection sends them in one pipeline. An idle connection that proves dead is
-// replaced, and its keys are loaded once more.
-//
-// # Imports
-//
-// IMPORT follows a running Redis server as a replica does (see importing). Package importer decides what happens to its commands. They
-// go through lanes: connections to this server, or to the leaders of the shards.
+// OpenOrigins returns the databases and services behind the cache; their drivers are below package driver. Package migrate has IMPORT,
+// restores, and the takeover of the files of Redis.
 //
 // # Back-pressure
 //
@@ -104,9 +81,6 @@
 // A client that reads nothing for client-write-timeout is disconnected.
 //
 // # Design
-//
-// The console asks for news once a second, with ordinary commands. A stream of events would need limits for slow readers, and rights of
-// its own.
 //
 // A loop is faster than goroutines only because of the shared rounds and the pauses. If it ran each client in a round of its own, it
 // would save nothing with 50 clients. io_uring would save another tenth, but containers usually forbid it.

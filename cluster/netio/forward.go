@@ -2,7 +2,6 @@ package netio
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -157,26 +156,43 @@ func (p *Peers) unblock(ctx context.Context, address string, id *atomic.Int64, h
 	}
 }
 
-// openRelay dials a node.
-func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*relay, error) {
+// dialClient opens a connection that another node serves like that of a client.
+func (p *Peers) dialClient(ctx context.Context, address string) (net.Conn, error) {
 	conn, in, _, err := p.dial(ctx, address, peer.Options{Purpose: peer.Client})
 	if err != nil {
 		return nil, err
 	}
-	r := &relay{conn: conn, address: address, proto: 2}
 	defer wire.Interrupt(ctx, conn)()
 	kind, body, err := readFrame(conn, in)
 	if refusal := peer.ParseRefusal(kind, body); err == nil && refusal != nil {
 		err = refusal
 	}
-	if err == nil {
-		err = r.speak(proto)
-	}
 	if err != nil {
 		_ = conn.Close()
 		return nil, err
 	}
+	return conn, nil
+}
+
+// openRelay dials a node.
+func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*relay, error) {
+	conn, err := p.dialClient(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	r := &relay{conn: conn, address: address, proto: 2}
+	defer wire.Interrupt(ctx, conn)()
+	if err := r.speak(proto); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
 	return r, nil
+}
+
+// exchange sends n commands and returns their replies.
+func (r *relay) exchange(commands []byte, n int) (answer []byte, err error) {
+	answer, _, err = wire.Exchange(r.conn, commands, n, math.MaxInt)
+	return answer, err
 }
 
 // speak changes the version of RESP.
@@ -202,48 +218,6 @@ func (r *relay) identify(ctx context.Context, id *atomic.Int64) error {
 		return ctx.Err()
 	}
 	return err
-}
-
-// exchange sends n commands and returns their replies.
-func (r *relay) exchange(commands []byte, n int) (answer []byte, err error) {
-	answer, _, err = r.exchangeMost(commands, n, math.MaxInt)
-	return answer, err
-}
-
-// exchangeMost sends n commands and returns their replies and the size of these. If they have more than most bytes, it returns only the size.
-func (r *relay) exchangeMost(commands []byte, n, most int) (answer []byte, size int, err error) {
-	if _, err := r.conn.Write(commands); err != nil {
-		return nil, 0, err
-	}
-	var scan resp.Scanner
-	for n > 0 {
-		if size > most {
-			answer = answer[:0]
-		}
-		from := len(answer)
-		answer = slices.Grow(answer, max(512, from))
-		got, err := r.conn.Read(answer[from:cap(answer)])
-		if got == 0 {
-			if err == io.EOF {
-				err = io.ErrUnexpectedEOF
-			}
-			return nil, 0, err
-		}
-		answer, size = answer[:from+got], size+got
-		for rest := answer[from:]; len(rest) > 0; {
-			length, done, err := scan.Scan(rest)
-			if rest = rest[length:]; done {
-				n--
-			}
-			if err != nil || n == 0 && len(rest) > 0 {
-				return nil, 0, errors.New("the node sent something else than a reply")
-			}
-		}
-	}
-	if size > most {
-		answer = nil
-	}
-	return answer, size, nil
 }
 
 // line implements peer.Line.

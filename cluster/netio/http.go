@@ -3,15 +3,15 @@ package netio
 import (
 	"container/list"
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/pprof"
-	"os"
 	"sync"
 	"time"
 
+	"duva/cluster/netio/internal/admin"
 	"duva/config"
 )
 
@@ -21,17 +21,8 @@ const httpConns = 64
 
 // HTTP serves /metrics, /healthz and /readyz, the console and its API, and the profiles of Go's pprof if http-pprof is on.
 type HTTP struct {
-	server    *Server
 	listeners Listeners
 	web       http.Server
-	log       *slog.Logger
-
-	seals    seals
-	machine  string // the name of this machine
-	failures failures
-	sights   sights
-	backups  sync.Mutex // held during a backup
-	bundles  sync.Mutex // held while a bundle is made
 }
 
 // ListenHTTP opens the addresses for HTTP. There are none if http-port is 0.
@@ -48,10 +39,9 @@ func ListenHTTP(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 // NewHTTP makes the HTTP part of a server. secret is that of the cluster; it may be empty.
 func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logger) *HTTP {
 	listeners.follow(server.node)
-	h := &HTTP{server: server, listeners: listeners, log: log, seals: newSeals(secret)}
-	h.machine, _ = os.Hostname()
+	h := &HTTP{listeners: listeners}
 	h.web = http.Server{
-		Handler:           h.routes(),
+		Handler:           admin.New(server.node, backend{server}, secret, log),
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      2 * time.Minute, // longer than a profile takes
@@ -65,28 +55,6 @@ func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logge
 		},
 	}
 	return h
-}
-
-func (h *HTTP) routes() http.Handler {
-	m := http.NewServeMux()
-	m.HandleFunc("GET /metrics", h.metrics)
-	m.HandleFunc("GET /healthz", h.healthz)
-	m.HandleFunc("GET /readyz", h.readyz)
-	h.api(m)
-	h.console(m)
-	for path, profile := range map[string]http.HandlerFunc{
-		"/debug/pprof/": pprof.Index, "/debug/pprof/cmdline": programName, "/debug/pprof/profile": pprof.Profile,
-		"/debug/pprof/symbol": pprof.Symbol, "/debug/pprof/trace": pprof.Trace,
-	} {
-		m.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
-			if !h.server.node.Config().HTTPPprof {
-				http.NotFound(w, r)
-				return
-			}
-			profile(w, r)
-		})
-	}
-	return m
 }
 
 // Serve answers requests until Shutdown.
@@ -108,33 +76,28 @@ func (h *HTTP) Shutdown(grace time.Duration) {
 	}
 }
 
-func (h *HTTP) metrics(w http.ResponseWriter, _ *http.Request) {
-	text, ok := h.server.node.Metrics()
-	if !ok {
-		http.Error(w, "stopped", http.StatusServiceUnavailable)
-		return
+// backend implements admin.Backend.
+type backend struct{ *Server }
+
+func (b backend) Running() context.Context { return b.running }
+func (b backend) HasPeers() bool           { return b.peers != nil }
+
+func (b backend) Dial(ctx context.Context, id string) (net.Conn, error) {
+	if b.peers == nil || b.peers.addressOf(id) == "" {
+		return nil, errors.New("the cluster has no other node " + id)
 	}
-	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	_, _ = io.WriteString(w, text)
+	return b.peers.dialClient(ctx, b.peers.addressOf(id))
 }
 
-// programName replaces pprof.Cmdline, which would show all flags, and a password may be among them.
-func programName(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, os.Args[0]) }
+func (b backend) Restore(ctx context.Context, dump io.Reader, replace bool) (keys int64, err error) {
+	return b.imports.Restore(ctx, dump, replace)
+}
 
-// healthz reports that the process runs and needs no restart.
-func (h *HTTP) healthz(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }
-
-// readyz reports whether clients should connect to this server, or the reason why not.
-func (h *HTTP) readyz(w http.ResponseWriter, _ *http.Request) {
-	obstacle := "the server is stopping"
-	if !h.server.stopping.Load() {
-		obstacle = h.server.node.Obstacle()
+func (b backend) Diagnose(ctx context.Context, address string, key []byte, w io.Writer) error {
+	if address == "" {
+		return admin.Diagnose(ctx, b.node, b.RecentLog, key, w)
 	}
-	if obstacle != "" {
-		http.Error(w, obstacle, http.StatusServiceUnavailable)
-		return
-	}
-	_, _ = io.WriteString(w, "ready\n")
+	return b.peers.fetch(ctx, address, key, w)
 }
 
 // bounded is a listener that allows httpConns open connections.

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -238,4 +239,55 @@ func TestHealthIsAnsweredWhateverOthersDo(t *testing.T) {
 			t.Errorf("the server must close a connection: %s", name)
 		}
 	}
+}
+
+func TestThePageIsServed(t *testing.T) {
+	n := startNode(t, "tcp")
+	w := startHTTP(t, n)
+	total := 0
+	for path, want := range map[string]string{"/": "<!doctype html>", "/console.css": ":root", "/console.js": "'use strict'"} {
+		status, text := w.get(path)
+		assert.Equal(t, http.StatusOK, status, path)
+		assert.True(t, strings.HasPrefix(text, want), path)
+		total += len(text)
+	}
+	assert.Less(t, total, 128<<10, "the page must stay small")
+	status, _ := w.get("/favicon.ico")
+	assert.Equal(t, http.StatusNoContent, status)
+	n.ask("CONFIG", "SET", "http-console", "no")
+	status, _ = w.get("/")
+	assert.Equal(t, http.StatusNotFound, status)
+}
+
+func TestOperatorsAskOtherNodes(t *testing.T) {
+	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
+	here, there := startNode(t, "tcp", "--requirepass", "p"), startNode(t, "tcp", "--requirepass", "p")
+	a.SetServer(here.server)
+	b.SetServer(there.server)
+	a.keep(b)
+	there.ask("AUTH", "p")
+	there.ask("SET", "k", strings.Repeat("x", 1<<20))
+	page := startHTTP(t, here)
+	id := fmt.Sprintf("%x", b.id)
+	status, answer := page.send(http.MethodPost, "/api/run", `{"node": "`+id+`", "commands": [["DBSIZE"], ["GET", "k"], ["STRLEN", "k"], ["SET", "k", "v"]]}`)
+	assert.Equal(t, http.StatusOK, status)
+	assert.Regexp(t, `^\[{"reply":1,.*{"reply":{"cut":1048588},.*{"reply":1048576,.*{"reply":"OK",`, answer)
+	status, answer = page.send(http.MethodPost, "/api/run", `{"node": "`+id+`", "db": 1, "commands": [["DBSIZE"]]}`)
+	assert.Equal(t, http.StatusOK, status)
+	assert.Contains(t, answer, `"reply":0`)
+	status, answer = page.send(http.MethodPost, "/api/run", `{"node": "x", "commands": []}`)
+	assert.Equal(t, http.StatusBadGateway, status)
+	assert.Equal(t, "the cluster has no other node x\n", answer)
+	there.ask("CONFIG", "SET", "requirepass", "other")
+	status, answer = page.send(http.MethodPost, "/api/run", `{"node": "`+id+`", "commands": []}`)
+	assert.Equal(t, http.StatusBadGateway, status)
+	assert.Contains(t, answer, "WRONGPASS", "the user has no rights there")
+}
+
+// must returns the result of a call that cannot fail.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
 }

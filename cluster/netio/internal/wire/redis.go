@@ -6,10 +6,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -197,4 +199,57 @@ func RedisError(text string) error {
 		return errors.New(text)
 	}
 	return origin.Refused{Reason: text}
+}
+
+// Exchange sends n commands to a node and returns their replies and the size of these. If they have more than most bytes, it returns only the size.
+func Exchange(nc net.Conn, commands []byte, n, most int) (answer []byte, size int, err error) {
+	if _, err := nc.Write(commands); err != nil {
+		return nil, 0, err
+	}
+	var scan resp.Scanner
+	for n > 0 {
+		if size > most {
+			answer = answer[:0]
+		}
+		from := len(answer)
+		answer = slices.Grow(answer, max(512, from))
+		got, err := nc.Read(answer[from:cap(answer)])
+		if got == 0 {
+			if err == io.EOF {
+				err = io.ErrUnexpectedEOF
+			}
+			return nil, 0, err
+		}
+		answer, size = answer[:from+got], size+got
+		for rest := answer[from:]; len(rest) > 0; {
+			length, done, err := scan.Scan(rest)
+			if rest = rest[length:]; done {
+				n--
+			}
+			if err != nil || n == 0 && len(rest) > 0 {
+				return nil, 0, errors.New("the node sent something else than a reply")
+			}
+		}
+	}
+	if size > most {
+		answer = nil
+	}
+	return answer, size, nil
+}
+
+// Print prints a reply as redis-cli does when its output is not a terminal: each text on a line of its own.
+func Print(out io.Writer, v resp.Value) (err error) {
+	for i := 0; i < len(v.List) && err == nil; i++ {
+		err = Print(out, v.List[i])
+	}
+	switch {
+	case v.List != nil || err != nil:
+		return err
+	case v.Kind == resp.KindInt:
+		v.Text = strconv.AppendInt(nil, v.Int, 10)
+	case v.Kind == resp.KindArray && !v.Null:
+		return nil
+	}
+	_, err = fmt.Fprintf(out, "%s\n", v.Text)
+	return err
 }

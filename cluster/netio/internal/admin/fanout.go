@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"context"
@@ -13,13 +13,13 @@ import (
 	"duva/raft"
 )
 
-// sightTime is the time for which an answer of look is used again. The tests raise it.
-var sightTime = 900 * time.Millisecond
+// shareTime is the time for which an answer of fanOut is used again. The tests raise it.
+var shareTime = 900 * time.Millisecond
 
-// look runs commands on several nodes and returns the results of each, or {"error": text}. The commands must not change anything. The
+// fanOut runs commands on several nodes and returns the results of each, or {"error": text}. The commands must not change anything. The
 // overview of the console asks once a second. Browsers with the same user and the same question share the answer, so ten of them cost
 // little more than one.
-func (h *HTTP) look(w http.ResponseWriter, r *http.Request, v *visitor) {
+func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient) {
 	question, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyBytes))
 	var in struct {
 		Nodes    []string // ids; "": this node
@@ -32,10 +32,10 @@ func (h *HTTP) look(w http.ResponseWriter, r *http.Request, v *visitor) {
 		http.Error(w, "the request is not valid", http.StatusBadRequest)
 		return
 	}
-	v.describe(w.Header())
+	h.describe(w.Header(), v)
 	v.left = 0
-	_, _ = w.Write(h.sights.get(strings.Join(v.hello, "\x00")+"\x00"+string(question), func() []byte {
-		ctx, cancel := context.WithTimeout(h.server.running, runTime) // that of the request would end the answer of others
+	_, _ = w.Write(h.answers.get(strings.Join(v.hello, "\x00")+"\x00"+string(question), func() []byte {
+		ctx, cancel := context.WithTimeout(h.backend.Running(), runTime) // that of the request would end the answer of others
 		defer cancel()
 		answers := make([]any, len(in.Nodes))
 		var all sync.WaitGroup
@@ -44,7 +44,7 @@ func (h *HTTP) look(w http.ResponseWriter, r *http.Request, v *visitor) {
 				continue
 			}
 			all.Go(func() {
-				e, err := v.send(ctx, h.server.peers, id)
+				e, err := v.dial(ctx, h.backend, id)
 				if err != nil {
 					answers[i] = failure(err.Error())
 					return
@@ -64,39 +64,39 @@ func (h *HTTP) look(w http.ResponseWriter, r *http.Request, v *visitor) {
 	}))
 }
 
-// mostSights is the largest number of answers that are kept. Further questions get an answer of their own.
-const mostSights = 64
+// mostShared is the largest number of answers that are kept. Further questions get an answer of their own.
+const mostShared = 64
 
-// sights has the answers that were given within sightTime, by user and question.
-type sights struct {
+// fanOutCache has the answers that were given within shareTime, by user and question.
+type fanOutCache struct {
 	mu      sync.Mutex
-	answers map[[sha256.Size]byte]*sight
+	answers map[[sha256.Size]byte]*sharedAnswer
 }
 
-type sight struct {
+type sharedAnswer struct {
 	once sync.Once
 	text []byte
 }
 
 // get returns the answer to a question. If there is none, it calls answer, and others with the same question wait for it.
-func (s *sights) get(question string, answer func() []byte) []byte {
+func (s *fanOutCache) get(question string, answer func() []byte) []byte {
 	key := sha256.Sum256([]byte(question))
 	s.mu.Lock()
 	a := s.answers[key]
-	if a == nil && len(s.answers) >= mostSights {
+	if a == nil && len(s.answers) >= mostShared {
 		s.mu.Unlock()
 		return answer()
 	}
 	if a == nil {
 		if s.answers == nil {
-			s.answers = map[[sha256.Size]byte]*sight{}
+			s.answers = map[[sha256.Size]byte]*sharedAnswer{}
 		}
-		a = new(sight)
+		a = new(sharedAnswer)
 		s.answers[key] = a
 	}
 	s.mu.Unlock()
 	a.once.Do(func() {
-		defer time.AfterFunc(sightTime, func() { // also after a panic
+		defer time.AfterFunc(shareTime, func() { // also after a panic
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			delete(s.answers, key)

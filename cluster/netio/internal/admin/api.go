@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"cmp"
@@ -22,14 +22,14 @@ const (
 )
 
 // api serves the requests of operators: see the package comment.
-func (h *HTTP) api(m *http.ServeMux) {
-	m.HandleFunc("GET /api/backup", ownPage(h.enter(h.backup)))
-	m.HandleFunc("GET /api/bundle", ownPage(h.enter(h.bundle)))
+func (h *Handler) api(m *http.ServeMux) {
+	m.HandleFunc("GET /api/backup", ownPage(h.authenticate(h.backup)))
+	m.HandleFunc("GET /api/bundle", ownPage(h.authenticate(h.bundle)))
 	protection := http.NewCrossOriginProtection() // refuses what the pages of other sites send
 	for pattern, f := range map[string]http.HandlerFunc{
-		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.enter(h.unlock), "POST /api/lock": h.lock,
-		"POST /api/run": h.enter(h.run), "POST /api/look": h.enter(h.look), "POST /api/edit": h.enter(h.edit),
-		"PUT /api/restore": h.enter(h.restore),
+		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
+		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut), "POST /api/edit": h.authenticate(h.edit),
+		"PUT /api/restore": h.authenticate(h.restore),
 	} {
 		m.Handle(pattern, protection.Handler(f))
 	}
@@ -47,8 +47,8 @@ func ownPage(f http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// login checks a name and a password, and gives the browser a cookie with them: see pass.
-func (h *HTTP) login(w http.ResponseWriter, r *http.Request) {
+// login checks a name and a password, and gives the browser a cookie with them: see cookie.
+func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 	var in struct{ User, Password string }
 	if !readJSON(w, r, &in) {
 		return
@@ -63,17 +63,17 @@ func (h *HTTP) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer v.close()
-	h.seals.give(w, r, pass{User: in.User, Password: in.Password, Until: time.Now().Add(passTime).Unix()})
+	h.cookies.set(w, r, cookie{User: in.User, Password: in.Password, Until: time.Now().Add(loginTime).Unix()})
 	w.WriteHeader(http.StatusNoContent)
 }
 
-func (h *HTTP) logout(w http.ResponseWriter, r *http.Request) {
-	h.seals.take(w, r)
+func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
+	h.cookies.remove(w, r)
 	w.WriteHeader(http.StatusNoContent)
 }
 
 // unlock allows the browser to change something for unlockTime.
-func (h *HTTP) unlock(w http.ResponseWriter, r *http.Request, v *visitor) {
+func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if v.never {
 		http.Error(w, "the setting http-console allows no changes", http.StatusForbidden)
 		return
@@ -82,16 +82,16 @@ func (h *HTTP) unlock(w http.ResponseWriter, r *http.Request, v *visitor) {
 }
 
 // lock ends the effect of unlock.
-func (h *HTTP) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(w, r, 0) }
+func (h *Handler) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(w, r, 0) }
 
 // allowChanges gives the browser a new cookie, which allows changes until the given Unix time.
-func (h *HTTP) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
-	p, ok := h.seals.read(r)
+func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
+	p, ok := h.cookies.read(r)
 	if !ok { // the server asks for no password
-		p.Until = time.Now().Add(passTime).Unix()
+		p.Until = time.Now().Add(loginTime).Unix()
 	}
 	p.WritesUntil = until
-	h.seals.give(w, r, p)
+	h.cookies.set(w, r, p)
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -102,7 +102,7 @@ type result struct {
 }
 
 // run runs commands one after the other and returns a result for each. The commands after a wrong one run, too.
-func (h *HTTP) run(w http.ResponseWriter, r *http.Request, v *visitor) {
+func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in struct {
 		Node     string // id of another node that runs the commands; "": this one
 		DB       int
@@ -120,7 +120,7 @@ func (h *HTTP) run(w http.ResponseWriter, r *http.Request, v *visitor) {
 	defer cancel()
 	to := asker(v)
 	if in.Node != "" {
-		e, err := v.send(ctx, h.server.peers, in.Node)
+		e, err := v.dial(ctx, h.backend, in.Node)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
@@ -134,12 +134,12 @@ func (h *HTTP) run(w http.ResponseWriter, r *http.Request, v *visitor) {
 	}
 	v.confirmed = v.confirmed || in.Confirm == r.Host
 	results := h.runAll(ctx, v, to, in.Commands)
-	v.describe(w.Header())
+	h.describe(w.Header(), v)
 	_ = json.NewEncoder(w).Encode(results)
 }
 
 // runAll runs commands one after the other.
-func (h *HTTP) runAll(ctx context.Context, v *visitor, to asker, commands [][]argument) []result {
+func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands [][]argument) []result {
 	results, left := make([]result, len(commands)), answerBytes
 	for i, command := range commands {
 		began := time.Now()
@@ -154,7 +154,7 @@ var ruinous = map[string]bool{
 	"flushall": true, "flushdb": true, "shutdown": true, "cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
 }
 
-// asker is a visitor or an envoy.
+// asker is a localClient or a remoteClient.
 type asker interface {
 	ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error)
 }
@@ -170,9 +170,9 @@ func selectDB(ctx context.Context, to asker, db int) (fault string) {
 	return answer.Err()
 }
 
-// runOne runs a command of visitor v at a node and returns the reply as JSON. left is the number of bytes that the replies of the
+// runOne runs a command of localClient v at a node and returns the reply as JSON. left is the number of bytes that the replies of the
 // request may still have.
-func (h *HTTP) runOne(ctx context.Context, v *visitor, to asker, command []argument, left *int) any {
+func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command []argument, left *int) any {
 	args := make([][]byte, len(command))
 	for i := range command {
 		args[i] = command[i]

@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"crypto/aes"
@@ -16,76 +16,77 @@ import (
 )
 
 const (
-	passTime   = 12 * time.Hour   // a user who has logged in must do so again after this time
+	loginTime  = 12 * time.Hour   // a user who has logged in must do so again after this time
 	unlockTime = 10 * time.Minute // from an unlock until the page is read-only again
 
 	maxCredentials = 2000 // bytes of a name and a password together; browsers drop cookies of more than 4096 bytes
 )
 
-// pass is the content of the cookie by which a browser stays logged in. The server stores no sessions: each request authenticates
+// cookie is the content by which a browser stays logged in. The server stores no sessions: each request authenticates
 // again with the name and the password. So a new password or the deletion of the user also ends the login.
-type pass struct {
+type cookie struct {
 	User, Password string // both empty: the server asks for no password
 	Until          int64  // Unix time in seconds
 	WritesUntil    int64  // Unix time until which commands may change something
 }
 
-// seals encrypts passes. All nodes with the same secret can read them.
-type seals struct{ aead cipher.AEAD }
+// cookieCipher encrypts cookies. All nodes with the same secret can read them.
+type cookieCipher struct{ aead cipher.AEAD }
 
-// newSeals derives the key from the secret of the cluster. Without one, the key is random, so only this run of the server can read
-// its passes.
-func newSeals(secret []byte) seals {
+// newCookieCipher derives the key from the secret of the cluster. Without one, the key is random, so only this run of the server can read
+// its cookies.
+func newCookieCipher(secret []byte) cookieCipher {
 	if secret = config.SecretIn(secret); len(secret) == 0 {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // it never fails
 	}
 	key := must(hkdf.Key(sha256.New, secret, nil, "duva: cookies of the console", 32))
-	return seals{must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))}
+	return cookieCipher{must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))}
 }
 
 // must returns the result of a call that cannot fail.
 func must[T any](v T, err error) T {
 	if err != nil {
-		panic("netio: " + err.Error())
+		panic("admin: " + err.Error())
 	}
 	return v
 }
 
-// give sets the cookie with a pass.
-func (s seals) give(w http.ResponseWriter, r *http.Request, p pass) {
+// set sets the cookie.
+func (s cookieCipher) set(w http.ResponseWriter, r *http.Request, p cookie) {
 	text := must(json.Marshal(p))
-	cookie := newCookie(r)
-	cookie.Value = base64.RawURLEncoding.EncodeToString(s.aead.Seal(nil, nil, text, nil))
-	cookie.MaxAge = int(p.Until - time.Now().Unix())
-	http.SetCookie(w, cookie)
+	c := httpCookie(r)
+	c.Value = base64.RawURLEncoding.EncodeToString(s.aead.Seal(nil, nil, text, nil))
+	c.MaxAge = int(p.Until - time.Now().Unix())
+	http.SetCookie(w, c)
 }
 
-// read returns the pass in the request's cookie. ok is false if there is none, or if it is not valid any more.
-func (s seals) read(r *http.Request) (p pass, ok bool) {
-	cookie, err := r.Cookie(cookieName(r))
+// read returns the content of the request's cookie. ok is false if there is none, or if it is not valid any more.
+func (s cookieCipher) read(r *http.Request) (p cookie, ok bool) {
+	c, err := r.Cookie(cookieName(r))
 	if err != nil {
 		return p, false
 	}
-	sealed, err := base64.RawURLEncoding.DecodeString(cookie.Value)
+	sealed, err := base64.RawURLEncoding.DecodeString(c.Value)
 	if err != nil {
 		return p, false
 	}
 	text, err := s.aead.Open(nil, nil, sealed, nil)
 	if err != nil || json.Unmarshal(text, &p) != nil || time.Now().Unix() >= p.Until {
-		return pass{}, false
+		return cookie{}, false
 	}
 	return p, true
 }
 
-// take removes the cookie.
-func (s seals) take(w http.ResponseWriter, r *http.Request) {
-	cookie := newCookie(r)
-	cookie.MaxAge = -1
-	http.SetCookie(w, cookie)
+// remove removes the cookie.
+func (s cookieCipher) remove(w http.ResponseWriter, r *http.Request) {
+	c := httpCookie(r)
+	c.MaxAge = -1
+	http.SetCookie(w, c)
 }
 
-func newCookie(r *http.Request) *http.Cookie {
+// httpCookie returns the attributes of the cookie.
+func httpCookie(r *http.Request) *http.Cookie {
 	return &http.Cookie{Name: cookieName(r), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil}
 }
 

@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"archive/zip"
@@ -29,14 +29,14 @@ import (
 // are replaced by hashes, which are equal for equal keys within a bundle. There are no values and no secrets.
 
 const (
-	bundleTime = 20 * time.Second // for the answers of the other nodes
-	bundleMax  = 32 << 20         // bytes from a node
-	cpuTime    = 2 * time.Second  // of the processor profile
-	hashKey    = 16               // bytes
+	bundleTime   = 20 * time.Second // for the answers of the other nodes
+	bundleMax    = 32 << 20         // bytes from a node
+	cpuTime      = 2 * time.Second  // of the processor profile
+	HashKeyBytes = 16               // of the key for the hashes
 )
 
 // bundle serves GET /api/bundle.
-func (h *HTTP) bundle(w http.ResponseWriter, r *http.Request, v *visitor) {
+func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient) {
 	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
 		if reply, err := v.answer(r.Context(), command...); err != nil || reply.Err() != "" {
 			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
@@ -50,29 +50,23 @@ func (h *HTTP) bundle(w http.ResponseWriter, r *http.Request, v *visitor) {
 	defer h.bundles.Unlock()
 	w.Header().Set("Content-Type", "application/zip")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+time.Now().UTC().Format("duva-20060102-150405.zip")+`"`)
-	if err := h.server.writeBundle(r.Context(), w); err != nil {
+	if err := h.writeBundle(r.Context(), w); err != nil {
 		h.log.Warn("the bundle is incomplete", "address", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }
 
 // writeBundle asks all nodes at the same time.
-func (s *Server) writeBundle(ctx context.Context, w io.Writer) error {
+func (h *Handler) writeBundle(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, bundleTime)
 	defer cancel()
-	key := make([]byte, hashKey)
+	key := make([]byte, HashKeyBytes)
 	_, _ = rand.Read(key) // never fails
-	members := s.members(ctx)
+	members := h.members(ctx)
 	parts, errs := make([]bytes.Buffer, len(members)), make([]error, len(members))
 	var all sync.WaitGroup
 	for i, m := range members {
-		all.Go(func() {
-			if m.peer == "" {
-				errs[i] = s.diagnose(ctx, &parts[i], key)
-			} else {
-				errs[i] = s.peers.fetch(ctx, m.peer, key, &limited{&parts[i], bundleMax})
-			}
-		})
+		all.Go(func() { errs[i] = h.backend.Diagnose(ctx, m.peer, key, &limited{&parts[i], bundleMax}) })
 	}
 	all.Wait()
 	out := zip.NewWriter(w)
@@ -138,11 +132,11 @@ type bundled struct {
 }
 
 // members returns the nodes of the cluster by CLUSTER MEMBERS, or this node alone.
-func (s *Server) members(ctx context.Context) (all []bundled) {
-	v := s.attendant()
+func (h *Handler) members(ctx context.Context) (all []bundled) {
+	v := trustedClient(h.node)
 	defer v.close()
 	list, err := v.answer(ctx, "CLUSTER", "MEMBERS")
-	if err == nil && list.Err() == "" && s.peers != nil {
+	if err == nil && list.Err() == "" && h.backend.HasPeers() {
 		for line := range strings.Lines(string(list.Text)) {
 			fields := strings.Fields(line) // id host:port@cluster-port flags ...
 			if len(fields) < 3 {
@@ -163,15 +157,17 @@ func (s *Server) members(ctx context.Context) (all []bundled) {
 	return all
 }
 
-// attendant returns a client of the node that needs no password. The caller closes it.
-func (s *Server) attendant() *visitor { return s.newVisitor("bundle", "", (*node.Client).Relay) }
+// trustedClient returns a client of the node that needs no password. The caller closes it.
+func trustedClient(n *node.Node) *localClient {
+	return newLocalClient(n, "bundle", "", (*node.Client).Relay)
+}
 
-// diagnose writes a zip file about this node.
-func (s *Server) diagnose(ctx context.Context, w io.Writer, key []byte) error {
-	v := s.attendant()
+// Diagnose writes a zip file about a node. key is that of the hashes. recentLog returns the last lines of the log; it may be nil.
+func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []byte, w io.Writer) error {
+	v := trustedClient(n)
 	defer v.close()
 	out := zip.NewWriter(w)
-	cover := &cover{key: key, commands: s.node}
+	cover := &cover{key: key, commands: n}
 	for _, f := range []struct {
 		name     string
 		commands []string
@@ -196,7 +192,7 @@ func (s *Server) diagnose(ctx context.Context, w io.Writer, key []byte) error {
 			case "findings.txt":
 				findingNames(&text, reply)
 			default:
-				_ = printReply(&text, reply)
+				_ = wire.Print(&text, reply)
 			}
 		}
 		if err := addText(out, f.name, text.String()); err != nil {
@@ -204,14 +200,14 @@ func (s *Server) diagnose(ctx context.Context, w io.Writer, key []byte) error {
 		}
 	}
 	var settings strings.Builder
-	for _, p := range s.node.Config().Public() {
+	for _, p := range n.Config().Public() {
 		fmt.Fprintf(&settings, "%s %s\n", p.Name, p.Value)
 	}
 	if err := addText(out, "settings.txt", settings.String()); err != nil {
 		return err
 	}
-	if s.RecentLog != nil {
-		if err := addText(out, "log.txt", cover.log(string(s.RecentLog()))); err != nil {
+	if recentLog != nil {
+		if err := addText(out, "log.txt", cover.log(string(recentLog()))); err != nil {
 			return err
 		}
 	}

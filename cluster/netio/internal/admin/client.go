@@ -1,8 +1,9 @@
-package netio
+package admin
 
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -12,9 +13,9 @@ import (
 	"duva/resp"
 )
 
-// visitor is a client of the node without a connection. It runs the commands of one HTTP request, with the rights of the user who
+// localClient is a client of the node without a connection. It runs the commands of one HTTP request, with the rights of the user who
 // has sent it. In a cluster the node forwards its commands to the leaders of their shards.
-type visitor struct {
+type localClient struct {
 	node   *node.Node
 	client *node.Client
 	woken  chan struct{}
@@ -28,24 +29,23 @@ type visitor struct {
 	never  bool     // the setting http-console allows no changes
 
 	confirmed bool // the request may have ruinous commands
-	inCluster bool // the server has other nodes, also if the user may not list them
 }
 
 // errOverdue ends a command that still waits at the end of its request.
 var errOverdue = errors.New("the command was still waiting at the end of the request")
 
-// visit connects a client for the request r. It has yet to authenticate if the server has a password.
-func (s *Server) visit(r *http.Request) *visitor {
+// connect connects a client for the request r. It has yet to authenticate if the server has a password.
+func (h *Handler) connect(r *http.Request) *localClient {
 	local := ""
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(interface{ String() string }); ok {
 		local = a.String()
 	}
-	return s.newVisitor(r.RemoteAddr, local, (*node.Client).Forward)
+	return newLocalClient(h.node, r.RemoteAddr, local, (*node.Client).Forward)
 }
 
-// newVisitor connects a client. prepare gives it its role before the node knows it. The caller closes the visitor.
-func (s *Server) newVisitor(remote, local string, prepare func(*node.Client)) *visitor {
-	v := &visitor{node: s.node, client: s.node.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote, inCluster: s.peers != nil}
+// newLocalClient connects a client. prepare gives it its role before the node knows it. The caller closes the localClient.
+func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Client)) *localClient {
+	v := &localClient{node: n, client: n.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
 	prepare(v.client)
 	v.client.OnWake(func() { wire.Signal(v.woken) })
 	v.client.Open()
@@ -53,7 +53,7 @@ func (s *Server) newVisitor(remote, local string, prepare func(*node.Client)) *v
 }
 
 // describe writes the header of an answer in JSON. It has the user, the permission for changes and the version, for the console.
-func (v *visitor) describe(header http.Header) {
+func (h *Handler) describe(header http.Header, v *localClient) {
 	state := strconv.FormatInt(v.left, 10)
 	switch {
 	case v.never:
@@ -63,7 +63,7 @@ func (v *visitor) describe(header http.Header) {
 	}
 	header.Set("Duva-Changes", state)
 	header.Set("Duva-Version", node.Version)
-	if v.inCluster {
+	if h.backend.HasPeers() { // also if the user may not list the other nodes
 		header.Set("Duva-Cluster", "yes")
 	}
 	if v.user != "" {
@@ -73,11 +73,11 @@ func (v *visitor) describe(header http.Header) {
 	header.Set("Cache-Control", "no-store")
 }
 
-func (v *visitor) close() { v.client.Close() }
+func (v *localClient) close() { v.client.Close() }
 
 // ask runs a command and returns the reply, in RESP3 after HELLO 3. If the reply has more than most bytes, ask returns only its size.
-// After an error, which is never a reply of the node, the visitor can only be closed.
-func (v *visitor) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+// After an error, which is never a reply of the node, the localClient can only be closed.
+func (v *localClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
 	if v.lost != nil {
 		return nil, 0, v.lost
 	}
@@ -93,7 +93,7 @@ func (v *visitor) ask(ctx context.Context, most int, args ...[]byte) (reply []by
 	for {
 		for v.client.Start() == node.Running {
 			if !v.finish(take) {
-				v.lost = errNodeStopped
+				v.lost = errors.New("the node has stopped")
 				return nil, 0, v.lost
 			}
 		}
@@ -103,7 +103,7 @@ func (v *visitor) ask(ctx context.Context, most int, args ...[]byte) (reply []by
 		select {
 		case <-v.woken:
 			if cut := v.client.EmitPushed(&v.out); cut != "" {
-				v.lost = cutOff(cut)
+				v.lost = errors.New(cut)
 				return nil, 0, v.lost
 			}
 			take()
@@ -120,25 +120,33 @@ func (v *visitor) ask(ctx context.Context, most int, args ...[]byte) (reply []by
 }
 
 // finish completes the round under way and calls take for each part of the reply. It returns false if the node has stopped.
-func (v *visitor) finish(take func()) bool {
-	if !awaitRound(v.node, v.client) {
-		return false
+func (v *localClient) finish(take func()) bool {
+	for finished := false; !finished; finished = v.client.Finished() {
+		if !v.wait() {
+			return false
+		}
 	}
 	for v.client.Emit(&v.out) {
 		take()
-		if !v.client.Wait() {
+		if !v.wait() {
 			return false
-		}
-		if v.client.More() {
-			v.node.Yield() // other clients run between two slices of a long command
 		}
 	}
 	take()
 	return true
 }
 
+// wait waits for the next part of the round. It returns false if the node has stopped.
+func (v *localClient) wait() bool {
+	ok := v.client.Wait()
+	if ok && v.client.More() {
+		v.node.Yield() // other clients run between two slices of a long command
+	}
+	return ok
+}
+
 // answer runs a short command and decodes the reply.
-func (v *visitor) answer(ctx context.Context, args ...string) (resp.Value, error) {
+func (v *localClient) answer(ctx context.Context, args ...string) (resp.Value, error) {
 	return decodeReply(v.ask(ctx, answerBytes, words(args)...))
 }
 
@@ -158,23 +166,16 @@ func decodeReply(reply []byte, _ int, err error) (resp.Value, error) {
 	return value, err
 }
 
-// envoy is a visitor of another node of the cluster: there it has the rights of the same user.
-type envoy struct{ relay *relay }
+// remoteClient is a localClient of another node of the cluster: there it has the rights of the same user.
+type remoteClient struct{ conn net.Conn }
 
-// send opens a connection to the node with an id, as in CLUSTER NODES.
-func (v *visitor) send(ctx context.Context, peers *Peers, id string) (*envoy, error) {
-	address := ""
-	if peers != nil {
-		address = peers.addressOf(id)
-	}
-	if address == "" {
-		return nil, errors.New("the cluster has no other node " + id)
-	}
-	r, err := peers.openRelay(ctx, address, 2)
+// dial opens a connection to the node with an id, as in CLUSTER NODES.
+func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*remoteClient, error) {
+	nc, err := backend.Dial(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	e := &envoy{r}
+	e := &remoteClient{nc}
 	for _, command := range [][]string{{"RESET"}, v.hello} { // after RESET the connection has no rights but those of the user
 		answer, err := decodeReply(e.ask(ctx, answerBytes, words(command)...))
 		if err == nil && answer.Err() != "" {
@@ -188,11 +189,11 @@ func (v *visitor) send(ctx context.Context, peers *Peers, id string) (*envoy, er
 	return e, nil
 }
 
-func (e *envoy) close() { _ = e.relay.conn.Close() }
+func (e *remoteClient) close() { _ = e.conn.Close() }
 
-// ask does the same as visitor.ask.
-func (e *envoy) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
-	defer wire.Interrupt(ctx, e.relay.conn)()
-	reply, size, err = e.relay.exchangeMost(resp.AppendCommand(nil, args...), 1, most)
-	return reply, size, reasonOf(err)
+// ask does the same as localClient.ask.
+func (e *remoteClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+	defer wire.Interrupt(ctx, e.conn)()
+	reply, size, err = wire.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)
+	return reply, size, wire.Reason(err)
 }

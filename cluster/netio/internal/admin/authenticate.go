@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"cmp"
@@ -13,19 +13,19 @@ import (
 	"duva/config"
 )
 
-// enter returns a handler that calls serve with a client of the node, which has the rights of the request's user. If the request must not
+// authenticate returns a handler that calls serve with a client of the node, which has the rights of the request's user. If the request must not
 // have one, the handler answers it itself.
 //
 // The user is that of the login cookie or of Basic authentication. A request without any is that of the default user, if it needs no
 // password. Then two more checks apply. Protected mode admits only requests of this host. And the name of the server in the request
 // must be known: otherwise any web page could let the name of its own server point to this one, and read the answers.
-func (h *HTTP) enter(serve func(http.ResponseWriter, *http.Request, *visitor)) http.HandlerFunc {
+func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *localClient)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		user, password, basic := r.BasicAuth()
-		var p pass
+		var p cookie
 		known := false // the cookie proves that the password was right
 		if !basic {
-			p, known = h.seals.read(r)
+			p, known = h.cookies.read(r)
 			user, password = p.User, p.Password
 		}
 		v := h.admit(w, r, user, password, known)
@@ -34,7 +34,7 @@ func (h *HTTP) enter(serve func(http.ResponseWriter, *http.Request, *visitor)) h
 		}
 		defer v.close()
 		switch {
-		case h.server.node.Config().HTTPConsole == config.ConsoleReadOnly:
+		case h.node.Config().HTTPConsole == config.ConsoleReadOnly:
 			v.never = true
 		case basic: // a script means what it sends
 			v.left, v.confirmed = int64(unlockTime/time.Second), true
@@ -47,13 +47,13 @@ func (h *HTTP) enter(serve func(http.ResponseWriter, *http.Request, *visitor)) h
 
 // admit returns a client for a user with a password, which the caller closes. Otherwise it answers the request and returns nil. known
 // reports whether the password was right before.
-func (h *HTTP) admit(w http.ResponseWriter, r *http.Request, user, password string, known bool) *visitor {
-	n := h.server.node
+func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password string, known bool) *localClient {
+	n := h.node
 	if n.Config().HTTPConsole == config.ConsoleNo {
 		http.NotFound(w, r)
 		return nil
 	}
-	if h.server.stopping.Load() {
+	if h.backend.Running().Err() != nil {
 		http.Error(w, "the server is stopping", http.StatusServiceUnavailable)
 		return nil
 	}
@@ -61,7 +61,7 @@ func (h *HTTP) admit(w http.ResponseWriter, r *http.Request, user, password stri
 		http.Error(w, "protected mode: set a password (requirepass) to allow requests of other hosts", http.StatusForbidden)
 		return nil
 	}
-	v := h.server.visit(r)
+	v := h.connect(r)
 	open := !v.client.Locked()
 	v.hello = []string{"HELLO", "3"}
 	switch {
@@ -106,7 +106,7 @@ func unauthorized(w http.ResponseWriter, reason string) {
 
 // knows reports whether a request to a host, with or without a port, means this server: the host is an address, localhost, the name of
 // this machine or one in the settings.
-func (h *HTTP) knows(host string, cfg *config.Config) bool {
+func (h *Handler) knows(host string, cfg *config.Config) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}

@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"context"
@@ -35,7 +35,7 @@ type editOutcome struct {
 }
 
 // edit runs an edit with the rights of the user, under the same lock as run.
-func (h *HTTP) edit(w http.ResponseWriter, r *http.Request, v *visitor) {
+func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in edit
 	if !readJSON(w, r, &in) {
 		return
@@ -54,7 +54,7 @@ func (h *HTTP) edit(w http.ResponseWriter, r *http.Request, v *visitor) {
 		left := answerBytes
 		return h.runOne(ctx, v, v, command, &left)
 	})
-	v.describe(w.Header())
+	h.describe(w.Header(), v)
 	_ = json.NewEncoder(w).Encode(outcome)
 }
 

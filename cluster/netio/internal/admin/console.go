@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"bytes"
@@ -28,10 +28,10 @@ var pageFiles = map[string][]string{
 }
 
 // console serves the page. Its files are public; only the API knows anything about the server.
-func (h *HTTP) console(m *http.ServeMux) {
+func (h *Handler) console(m *http.ServeMux) {
 	for pattern, names := range pageFiles {
 		m.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if h.server.node.Config().HTTPConsole == config.ConsoleNo {
+			if h.node.Config().HTTPConsole == config.ConsoleNo {
 				http.NotFound(w, r)
 				return
 			}

@@ -1,9 +1,12 @@
-package netio
+package admin
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
+	"errors"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -15,8 +18,53 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor"
+	"duva/cluster/node"
+	"duva/config"
 	"duva/raft"
 )
+
+// patience ends a test that hangs.
+const patience = time.Minute
+
+// testNode is a node without sockets, and the Backend of a server alone. The tests of package netio have the rest of that interface.
+type testNode struct {
+	Backend
+	t       *testing.T
+	node    *node.Node
+	handler *Handler
+	control *localClient
+	log     bytes.Buffer // of the handler
+}
+
+func startNode(t *testing.T, settings ...string) *testNode {
+	cfg, err := config.Load(settings, nil, nil)
+	require.NoError(t, err)
+	silent := slog.New(slog.DiscardHandler)
+	sys := actor.New(actor.Options{Logger: silent})
+	t.Cleanup(sys.Stop)
+	n := &testNode{t: t, node: node.New(sys, cfg, node.Ports{Logger: silent})}
+	n.handler = New(n.node, n, nil, slog.New(slog.NewTextHandler(&n.log, nil)))
+	n.control = trustedClient(n.node)
+	t.Cleanup(n.control.close)
+	return n
+}
+
+func (n *testNode) Running() context.Context { return n.t.Context() }
+func (n *testNode) HasPeers() bool           { return false }
+
+func (n *testNode) Dial(_ context.Context, id string) (net.Conn, error) {
+	return nil, errors.New("the cluster has no other node " + id)
+}
+
+// ask runs a command with all rights, and returns its reply in RESP2.
+func (n *testNode) ask(args ...string) string {
+	reply, _, err := n.control.ask(n.t.Context(), answerBytes, words(args)...)
+	require.NoError(n.t, err)
+	return string(reply)
+}
+
+func startBrowser(t *testing.T, n *testNode) *browser { return &browser{t: t, handler: n.handler} }
 
 // browser sends requests to the HTTP part of a node as a browser on the same host, without a connection.
 type browser struct {
@@ -24,10 +72,6 @@ type browser struct {
 	handler http.Handler
 	cookie  *http.Cookie
 	change  func(*http.Request) // nil: none
-}
-
-func startBrowser(t *testing.T, n *testNode) *browser {
-	return &browser{t: t, handler: NewHTTP(n.server, nil, nil, n.server.log).web.Handler}
 }
 
 func (b *browser) post(path, body string) (status int, answer string) {
@@ -64,7 +108,7 @@ func (b *browser) run(commands ...string) (replies []string) {
 }
 
 func TestOperatorsRunCommands(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	n.ask("SET", "text", "<b>ü</b>")
 	n.ask("SET", "b\xff", "\xfe")
 	n.ask("HSET", "hash", "f", "v")
@@ -100,7 +144,7 @@ func (b *browser) unlocked() *browser {
 }
 
 func TestRequestsAreBounded(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	n.ask("SET", "long", strings.Repeat("x", answerBytes))
 	n.ask("SET", "half", strings.Repeat("x", answerBytes/2))
 	b := startBrowser(t, n)
@@ -110,7 +154,7 @@ func TestRequestsAreBounded(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	v := n.server.visit(httptest.NewRequest("POST", "/", nil))
+	v := n.handler.connect(httptest.NewRequest("POST", "/", nil))
 	defer v.close()
 	_, err := v.answer(ctx, "BLPOP", "list", "0")
 	assert.ErrorIs(t, err, errOverdue)
@@ -121,7 +165,7 @@ func TestRequestsAreBounded(t *testing.T) {
 }
 
 func TestOperatorsReceiveValuesForWhichTheyWait(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	replies := make(chan []string)
 	b := startBrowser(t, n).unlocked()
 	go func() { replies <- b.run(`["BLPOP", "list", "0"]`, `["PING"]`) }()
@@ -133,7 +177,7 @@ func TestOperatorsReceiveValuesForWhichTheyWait(t *testing.T) {
 }
 
 func TestOperatorsLogIn(t *testing.T) {
-	n := startNode(t, "tcp", "--requirepass", "right")
+	n := startNode(t, "--requirepass", "right")
 	n.ask("AUTH", "right")
 	b := startBrowser(t, n)
 	status := func(path, body string) int {
@@ -174,7 +218,7 @@ func TestWrongPasswordsAreLimited(t *testing.T) {
 	assert.True(t, f.allow("10.0.0.2:1", 1), "another host")
 	assert.True(t, f.allow("10.0.0.1:1", 2), "the next second")
 
-	n := startNode(t, "tcp", "--requirepass", "right")
+	n := startNode(t, "--requirepass", "right")
 	b := startBrowser(t, n)
 	require.Eventually(t, func() bool { // six attempts may take more than a second
 		status, _ := b.post("/api/login", `{"password": "wrong"}`)
@@ -183,7 +227,7 @@ func TestWrongPasswordsAreLimited(t *testing.T) {
 }
 
 func TestChangesNeedAnUnlock(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	b := startBrowser(t, n)
 	refused := `{"error":"LOCKED the console is read-only until changes are allowed"}`
 	assert.Equal(t, []string{refused, `"OK"`, refused, `[]`, `null`}, b.run(`["SET", "k", "v"]`, `["MULTI"]`, `["SET", "k", "v"]`, `["EXEC"]`, `["GET", "k"]`))
@@ -208,7 +252,7 @@ func TestChangesNeedAnUnlock(t *testing.T) {
 
 // TestOtherSitesReachNothing sends what a page of another site can make a browser send, and requests of other hosts.
 func TestOtherSitesReachNothing(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	b := startBrowser(t, n)
 	for name, tt := range map[string]struct {
 		change func(*http.Request)
@@ -239,8 +283,8 @@ func TestOtherSitesReachNothing(t *testing.T) {
 
 // The answers cost much, so a page of another site must not cause them, and there is one at a time.
 func TestBackupsAndBundlesAreRefused(t *testing.T) {
-	n := startNode(t, "tcp")
-	h := NewHTTP(n.server, nil, nil, n.server.log)
+	n := startNode(t)
+	h := n.handler
 	h.backups.Lock()
 	h.bundles.Lock()
 	for _, path := range []string{"/api/backup", "/api/bundle"} {
@@ -249,52 +293,26 @@ func TestBackupsAndBundlesAreRefused(t *testing.T) {
 			r.RemoteAddr = "127.0.0.1:5000"
 			r.Header.Set("Sec-Fetch-Site", site)
 			w := httptest.NewRecorder()
-			h.web.Handler.ServeHTTP(w, r)
+			h.ServeHTTP(w, r)
 			assert.Equal(t, want, w.Code, "%s %s: %s", path, site, w.Body)
 		}
 	}
 }
 
-func TestOperatorsAskOtherNodes(t *testing.T) {
-	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
-	here, there := startNode(t, "tcp", "--requirepass", "p"), startNode(t, "tcp", "--requirepass", "p")
-	a.SetServer(here.server)
-	b.SetServer(there.server)
-	a.keep(b)
-	there.ask("AUTH", "p")
-	there.ask("SET", "k", strings.Repeat("x", answerBytes))
-	page := startBrowser(t, here)
-	page.change = func(r *http.Request) { r.SetBasicAuth("default", "p") }
-	id := fmt.Sprintf("%x", b.id)
-	status, answer := page.post("/api/run", `{"node": "`+id+`", "commands": [["DBSIZE"], ["GET", "k"], ["STRLEN", "k"], ["SET", "k", "v"]]}`)
-	assert.Equal(t, http.StatusOK, status)
-	assert.Regexp(t, `^\[{"reply":1,.*{"reply":{"cut":1048588},.*{"reply":1048576,.*{"reply":"OK",`, answer)
-	status, answer = page.post("/api/run", `{"node": "`+id+`", "db": 1, "commands": [["DBSIZE"]]}`)
-	assert.Equal(t, http.StatusOK, status)
-	assert.Contains(t, answer, `"reply":0`)
-	status, answer = page.post("/api/run", `{"node": "x", "commands": []}`)
-	assert.Equal(t, http.StatusBadGateway, status)
-	assert.Equal(t, "the cluster has no other node x", answer)
-	there.ask("CONFIG", "SET", "requirepass", "other")
-	status, answer = page.post("/api/run", `{"node": "`+id+`", "commands": []}`)
-	assert.Equal(t, http.StatusBadGateway, status)
-	assert.Contains(t, answer, "WRONGPASS", "the user has no rights there")
-}
-
 func TestFewAnswersAreKept(t *testing.T) {
-	var s sights
-	for i := range 2 * mostSights {
+	var s fanOutCache
+	for i := range 2 * mostShared {
 		question := strconv.Itoa(i)
 		assert.Equal(t, question, string(s.get(question, func() []byte { return []byte(question) })))
 	}
-	assert.LessOrEqual(t, len(s.answers), mostSights)
+	assert.LessOrEqual(t, len(s.answers), mostShared)
 }
 
 // TestViewersShareAnswers compares the numbers of the clients that have run the commands.
 func TestViewersShareAnswers(t *testing.T) {
-	defer func(d time.Duration) { sightTime = d }(sightTime)
-	sightTime = time.Hour
-	n := startNode(t, "tcp")
+	defer func(d time.Duration) { shareTime = d }(shareTime)
+	shareTime = time.Hour
+	n := startNode(t)
 	look := func(b *browser, command string) string {
 		status, answer := b.post("/api/look", `{"nodes": ["", "0123"], "commands": [["`+command+`", "ID"]]}`)
 		require.Equal(t, http.StatusOK, status, answer)
@@ -311,22 +329,4 @@ func TestViewersShareAnswers(t *testing.T) {
 	n.ask("ACL", "SETUSER", "other", "on", ">p", "+client")
 	b.change = func(r *http.Request) { r.SetBasicAuth("other", "p") }
 	assert.NotEqual(t, first, look(b, "CLIENT"), "another user")
-}
-
-func TestThePageIsServed(t *testing.T) {
-	n := startNode(t, "tcp")
-	w := startHTTP(t, n)
-	total := 0
-	for path, want := range map[string]string{"/": "<!doctype html>", "/console.css": ":root", "/console.js": "'use strict'"} {
-		status, text := w.get(path)
-		assert.Equal(t, http.StatusOK, status, path)
-		assert.True(t, strings.HasPrefix(text, want), path)
-		total += len(text)
-	}
-	assert.Less(t, total, 128<<10, "the page must stay small")
-	status, _ := w.get("/favicon.ico")
-	assert.Equal(t, http.StatusNoContent, status)
-	n.ask("CONFIG", "SET", "http-console", "no")
-	status, _ = w.get("/")
-	assert.Equal(t, http.StatusNotFound, status)
 }

@@ -1,4 +1,4 @@
-package netio
+package admin
 
 import (
 	"net/http"
@@ -18,7 +18,7 @@ func (b *browser) edit(body string) string {
 }
 
 func TestAnEditNeedsTheValueThatTheUserHasSeen(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	n.ask("SELECT", "2")
 	n.ask("SET", "k\xff", "<a>")
 	b := startBrowser(t, n)
@@ -39,7 +39,7 @@ func TestAnEditNeedsTheValueThatTheUserHasSeen(t *testing.T) {
 }
 
 func TestAnEditHasTheRightsOfItsUser(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t)
 	n.ask("SADD", "s", "a")
 	n.ask("ACL", "SETUSER", "plain", "on", ">secret", "~*", "+@read", "+@write")
 	n.ask("ACL", "SETUSER", "adder", "on", ">secret", "~*", "+@all", "-srem")
@@ -58,8 +58,8 @@ func TestAnEditHasTheRightsOfItsUser(t *testing.T) {
 }
 
 func TestAnEditNoticesWritesBetweenItsCheckAndItsChange(t *testing.T) {
-	n := startNode(t, "tcp")
-	h := NewHTTP(n.server, nil, nil, n.server.log)
+	n := startNode(t)
+	h := n.handler
 	e := edit{Key: argument("h"), Commands: [][]argument{{argument("HSET"), argument("h"), argument("f"), argument("edited")}},
 		Expect: []expectation{{[]argument{argument("HGET"), argument("h"), argument("f")}, []byte(`"old"`)}}}
 	for name, tt := range map[string]struct {
@@ -73,7 +73,7 @@ func TestAnEditNoticesWritesBetweenItsCheckAndItsChange(t *testing.T) {
 		"all the time":  {[]string{"HINCRBY", "h", "n", "1"}, editAttempts, editOutcome{Error: errKeyIsBusy}, "$3\r\nold\r\n"},
 	} {
 		n.ask("HSET", "h", "f", "old")
-		v := n.server.newVisitor("127.0.0.1:5000", "", (*node.Client).Forward)
+		v := newLocalClient(n.node, "127.0.0.1:5000", "", (*node.Client).Forward)
 		v.left = 1
 		outcome := e.apply(func(command ...argument) any {
 			if string(command[0]) == "MULTI" && tt.times > 0 {
