@@ -102,9 +102,36 @@ var originOptions = map[string]func(o *Origin, value string) (want string){
 	},
 }
 
+// originDriver is what the settings know about a kind of origin.
+type originDriver struct {
+	check   func(*Origin) (problems []string) // of the URL and the options
+	single  bool                              // it stores one key at a time, and only strings
+	mirrors bool                              // it has values of all types, each with its own lifetime
+	counts  bool                              // see Origin.Counts
+}
+
+var (
+	webOrigin      = originDriver{check: (*Origin).checkWeb, single: true}
+	postgresOrigin = originDriver{check: (*Origin).checkSQL, counts: true}
+	redisOrigin    = originDriver{check: (*Origin).checkRedis, mirrors: true}
+)
+
+// originSchemes has the driver for each scheme of a URL.
+var originSchemes = map[string]originDriver{
+	"http": webOrigin, "https": webOrigin, "postgres": postgresOrigin, "postgresql": postgresOrigin, "redis": redisOrigin, "rediss": redisOrigin,
+}
+
+const wantScheme = "want a URL with http, https, postgres, redis or rediss"
+
+// driver returns the driver for the URL, or zero.
+func (o *Origin) driver() originDriver {
+	scheme, _, _ := strings.Cut(o.URL, "://")
+	return originSchemes[strings.ToLower(scheme)]
+}
+
 // Together returns the largest number of keys that the origin stores at a time: all or none of them.
 func (o *Origin) Together() int {
-	if strings.HasPrefix(strings.ToLower(o.URL), "http") {
+	if o.driver().single {
 		return 1
 	}
 	return math.MaxInt
@@ -112,10 +139,10 @@ func (o *Origin) Together() int {
 
 // Types names the values that the origin can have.
 func (o *Origin) Types() string {
-	switch {
-	case o.isRedis():
+	switch d := o.driver(); {
+	case d.mirrors:
 		return AllTypes
-	case o.Together() == 1:
+	case d.single:
 		return "strings"
 	}
 	return "strings and hashes"
@@ -128,7 +155,7 @@ const AllTypes = "values of all types"
 func (o *Origin) Writes() bool { return o.Through || o.Behind }
 
 // Counts reports whether the origin remembers the number of its last write. Then it stores each write once, and no late one.
-func (o *Origin) Counts() bool { return strings.HasPrefix(strings.ToLower(o.URL), "postgres") }
+func (o *Origin) Counts() bool { return o.driver().counts }
 
 // WithoutOrigin returns the settings without the line that has a pattern.
 func (c *Config) WithoutOrigin(pattern string) *Config {
@@ -217,7 +244,7 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		return o, []string{"want a pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'"}
 	}
 	o = Origin{Pattern: words[0], URL: words[1], TTL: time.Minute, Absent: time.Second, Stale: time.Hour, Timeout: time.Second, Backlog: 64 << 20, Connections: 8, words: words}
-	if o.isRedis() {
+	if o.driver().mirrors {
 		o.TTL = 0 // a key of Redis has a lifetime of its own
 	}
 	seen := map[string]bool{}
@@ -241,14 +268,8 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 	return o, append(problems, o.check()...)
 }
 
-// isRedis reports whether the URL names a Redis server, or another one with its protocol.
-func (o *Origin) isRedis() bool {
-	scheme, _, _ := strings.Cut(strings.ToLower(o.URL), "://")
-	return scheme == "redis" || scheme == "rediss"
-}
-
 // KeepsLifetimes reports whether a key expires in the cache when it does so in its origin.
-func (o *Origin) KeepsLifetimes() bool { return o.isRedis() && o.TTL == 0 }
+func (o *Origin) KeepsLifetimes() bool { return o.driver().mirrors && o.TTL == 0 }
 
 // validPort reports whether a URL has no port, or one that can exist.
 func validPort(u *url.URL) bool {
@@ -290,54 +311,57 @@ func (o *Origin) check() (problems []string) {
 	if !o.Counts() && o.Expires+o.FollowURL != "" {
 		return []string{"expires, and follow with a URL, are options for PostgreSQL"}
 	}
-	uses := o.Get
-	switch strings.ToLower(scheme) {
-	case "http", "https":
-		u, err := url.Parse(o.URL)
-		if err != nil || u.Host == "" || strings.Contains(u.Host, "$") {
-			return []string{"want a URL such as http://prices.local/v1/$1, with $1 only in the path and the query"}
-		}
-		if !validPort(u) {
-			problems = append(problems, "want 1 to 65535 for the port of the URL")
-		}
-		if o.Table+o.Get+o.Set+o.Del+o.As != "" {
-			problems = append(problems, "table, get, set, del and as are options for PostgreSQL")
-		}
-		if o.Follow {
-			problems = append(problems, "a web service cannot report its changes, so follow needs PostgreSQL or Redis")
-		}
-		uses = u.Path + "?" + u.RawQuery
-	case "postgres", "postgresql":
-		if _, err := pgurl.Parse(o.URL, completing, ""); err != nil {
-			problems = append(problems, err.Error())
-		}
-		if _, err := pgurl.Parse(o.FollowURL, completing, ""); err != nil && o.FollowURL != "" {
-			problems = append(problems, "follow: "+err.Error())
-		}
-		if (o.Table == "") == (o.Get == "") {
-			return append(problems, "want either table or get")
-		}
-		switch own := o.Set != "" && o.Del != ""; {
-		case o.Table != "" && o.Set+o.Del != "":
-			problems = append(problems, "want set and del only with get")
-		case o.Table == "" && o.Writes() != own || o.Set+o.Del != "" && !own:
-			problems = append(problems, "want write, set and del together")
-		}
-		if len(o.Headers) > 0 {
-			problems = append(problems, "header is an option for HTTP")
-		}
-		if o.Table != "" && !strings.Contains(o.Pattern, "*") {
-			problems = append(problems, "want a star in the pattern for each column of the table's primary key, such as user:*")
-		}
-		if o.Table != "" {
-			return problems // the table uses each star
-		}
-	case "redis", "rediss":
-		return o.checkRedis() // keys have the same names there
-	default:
-		return append(problems, "want a URL with http, https, postgres, redis or rediss")
+	if check := o.driver().check; check != nil {
+		return check(o)
 	}
-	return append(problems, o.checkStars(uses)...)
+	return []string{wantScheme}
+}
+
+// checkWeb returns the problems of a line with a web service.
+func (o *Origin) checkWeb() (problems []string) {
+	u, err := url.Parse(o.URL)
+	if err != nil || u.Host == "" || strings.Contains(u.Host, "$") {
+		return []string{"want a URL such as http://prices.local/v1/$1, with $1 only in the path and the query"}
+	}
+	if !validPort(u) {
+		problems = append(problems, "want 1 to 65535 for the port of the URL")
+	}
+	if o.Table+o.Get+o.Set+o.Del+o.As != "" {
+		problems = append(problems, "table, get, set, del and as are options for PostgreSQL")
+	}
+	if o.Follow {
+		problems = append(problems, "a web service cannot report its changes, so follow needs PostgreSQL or Redis")
+	}
+	return append(problems, o.checkStars(u.Path+"?"+u.RawQuery)...)
+}
+
+// checkSQL returns the problems of a line with PostgreSQL.
+func (o *Origin) checkSQL() (problems []string) {
+	if _, err := pgurl.Parse(o.URL, completing, ""); err != nil {
+		problems = append(problems, err.Error())
+	}
+	if _, err := pgurl.Parse(o.FollowURL, completing, ""); err != nil && o.FollowURL != "" {
+		problems = append(problems, "follow: "+err.Error())
+	}
+	if (o.Table == "") == (o.Get == "") {
+		return append(problems, "want either table or get")
+	}
+	switch own := o.Set != "" && o.Del != ""; {
+	case o.Table != "" && o.Set+o.Del != "":
+		problems = append(problems, "want set and del only with get")
+	case o.Table == "" && o.Writes() != own || o.Set+o.Del != "" && !own:
+		problems = append(problems, "want write, set and del together")
+	}
+	if len(o.Headers) > 0 {
+		problems = append(problems, "header is an option for HTTP")
+	}
+	if o.Table != "" && !strings.Contains(o.Pattern, "*") {
+		problems = append(problems, "want a star in the pattern for each column of the table's primary key, such as user:*")
+	}
+	if o.Table != "" {
+		return problems // the table uses each star
+	}
+	return append(problems, o.checkStars(o.Get)...)
 }
 
 // checkPostgres reports the variables of the environment, such as PGSSLMODE, with which the URL of an origin is wrong.
