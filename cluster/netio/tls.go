@@ -160,14 +160,7 @@ func (k *keys) look() (seen [3]stamp) {
 }
 
 func (k *keys) load() (m material, err error) {
-	cert, err := wire.ReadPEM(k.cert)
-	if err != nil {
-		return m, inDir(err)
-	}
-	key, err := wire.ReadPEM(k.key)
-	if err == nil {
-		m.pair, err = tls.X509KeyPair(cert, key)
-	}
+	m.pair, err = wire.ReadKeyPair(k.cert, k.key)
 	if err == nil && k.roots != "" {
 		m.clients, err = wire.ReadRoots(k.roots)
 	}

@@ -128,8 +128,7 @@ func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
 		defer e.close()
 		to = e
 	}
-	if fault := selectDB(ctx, to, in.DB); fault != "" {
-		http.Error(w, "cannot select the database: "+fault, http.StatusBadRequest)
+	if !selectDB(ctx, w, to, in.DB) {
 		return
 	}
 	v.confirmed = v.confirmed || in.Confirm == r.Host
@@ -159,15 +158,16 @@ type asker interface {
 	ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error)
 }
 
-func selectDB(ctx context.Context, to asker, db int) (fault string) {
+// selectDB selects a database, or answers the request.
+func selectDB(ctx context.Context, w http.ResponseWriter, to asker, db int) bool {
 	if db == 0 {
-		return ""
+		return true
 	}
-	answer, err := decodeReply(to.ask(ctx, answerBytes, words([]string{"SELECT", strconv.Itoa(db)})...))
+	err := succeed(ctx, to, "SELECT", strconv.Itoa(db))
 	if err != nil {
-		return err.Error()
+		http.Error(w, "cannot select the database: "+err.Error(), http.StatusBadRequest)
 	}
-	return answer.Err()
+	return err == nil
 }
 
 // runOne runs a command of localClient v at a node and returns the reply as JSON. left is the number of bytes that the replies of the

@@ -156,9 +156,9 @@ func TestRequestsAreBounded(t *testing.T) {
 	cancel()
 	v := n.handler.connect(httptest.NewRequest("POST", "/", nil))
 	defer v.close()
-	_, err := v.answer(ctx, "BLPOP", "list", "0")
+	_, err := answer(ctx, v, "BLPOP", "list", "0")
 	assert.ErrorIs(t, err, errOverdue)
-	_, err = v.answer(ctx, "PING")
+	_, err = answer(ctx, v, "PING")
 	assert.ErrorIs(t, err, errOverdue, "the client still waits")
 
 	assert.Contains(t, b.run(`["SUBSCRIBE", "c"]`, `["CLIENT", "REPLY", "OFF"]`, `["PING"]`), `"PONG"`)

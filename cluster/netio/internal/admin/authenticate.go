@@ -81,15 +81,15 @@ func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password s
 		unauthorized(w, "log in first")
 		return nil
 	}
-	answer, err := v.answer(r.Context(), v.hello...)
+	reply, err := answer(r.Context(), v, v.hello...)
 	switch {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-	case answer.Err() != "":
+	case reply.Err() != "":
 		if !known {
 			h.failures.add(r.RemoteAddr, time.Now().Unix())
 		}
-		unauthorized(w, answer.Err())
+		unauthorized(w, reply.Err())
 	default:
 		v.user = user
 		return v

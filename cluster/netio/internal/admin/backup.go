@@ -47,14 +47,10 @@ func (h *Handler) backup(w http.ResponseWriter, r *http.Request, v *localClient)
 func (v *localClient) mayReachAll(ctx context.Context, name string) string {
 	needs := "this needs the right to run LASTSAVE, and " + name + " for all keys"
 	for _, command := range [][]string{{"LASTSAVE"}, {name, "\x00" + rand.Text()}} {
-		reply, err := v.answer(ctx, command...)
-		if err != nil {
+		if err := succeed(ctx, v, command...); err != nil && strings.HasPrefix(err.Error(), "NOPERM") {
+			return needs + ": " + err.Error()
+		} else if err != nil {
 			return err.Error()
-		}
-		if refusal := reply.Err(); strings.HasPrefix(refusal, "NOPERM") {
-			return needs + ": " + refusal
-		} else if refusal != "" {
-			return refusal
 		}
 	}
 	if !v.client.AllowsAllKeys(name) {

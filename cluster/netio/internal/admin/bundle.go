@@ -38,7 +38,7 @@ const (
 // bundle serves GET /api/bundle.
 func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient) {
 	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
-		if reply, err := v.answer(r.Context(), command...); err != nil || reply.Err() != "" {
+		if reply, err := answer(r.Context(), v, command...); err != nil || reply.Err() != "" {
 			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
 			return
 		}
@@ -135,7 +135,7 @@ type bundled struct {
 func (h *Handler) members(ctx context.Context) (all []bundled) {
 	v := trustedClient(h.node)
 	defer v.close()
-	list, err := v.answer(ctx, "CLUSTER", "MEMBERS")
+	list, err := answer(ctx, v, "CLUSTER", "MEMBERS")
 	if err == nil && list.Err() == "" && h.backend.HasPeers() {
 		for line := range strings.Lines(string(list.Text)) {
 			fields := strings.Fields(line) // id host:port@cluster-port flags ...
@@ -181,7 +181,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 	} {
 		var text strings.Builder
 		for _, command := range f.commands {
-			reply, err := v.answer(ctx, strings.Fields(command)...)
+			reply, err := answer(ctx, v, strings.Fields(command)...)
 			if err != nil {
 				return err
 			}

@@ -146,8 +146,21 @@ func (v *localClient) wait() bool {
 }
 
 // answer runs a short command and decodes the reply.
-func (v *localClient) answer(ctx context.Context, args ...string) (resp.Value, error) {
-	return decodeReply(v.ask(ctx, answerBytes, words(args)...))
+func answer(ctx context.Context, to asker, args ...string) (value resp.Value, err error) {
+	reply, _, err := to.ask(ctx, answerBytes, words(args)...)
+	if err == nil {
+		value, _, err = resp.Decode(reply)
+	}
+	return value, err
+}
+
+// succeed runs a short command, and returns an error reply as the error.
+func succeed(ctx context.Context, to asker, args ...string) error {
+	reply, err := answer(ctx, to, args...)
+	if err == nil && reply.Err() != "" {
+		err = errors.New(reply.Err())
+	}
+	return err
 }
 
 func words(args []string) [][]byte {
@@ -156,14 +169,6 @@ func words(args []string) [][]byte {
 		list[i] = []byte(arg)
 	}
 	return list
-}
-
-func decodeReply(reply []byte, _ int, err error) (resp.Value, error) {
-	if err != nil {
-		return resp.Value{}, err
-	}
-	value, _, err := resp.Decode(reply)
-	return value, err
 }
 
 // remoteClient is a localClient of another node of the cluster: there it has the rights of the same user.
@@ -177,11 +182,7 @@ func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*re
 	}
 	e := &remoteClient{nc}
 	for _, command := range [][]string{{"RESET"}, v.hello} { // after RESET the connection has no rights but those of the user
-		answer, err := decodeReply(e.ask(ctx, answerBytes, words(command)...))
-		if err == nil && answer.Err() != "" {
-			err = errors.New(answer.Err())
-		}
-		if err != nil {
+		if err := succeed(ctx, e, command...); err != nil {
 			e.close()
 			return nil, err
 		}

@@ -46,8 +46,7 @@ func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), runTime)
 	defer cancel()
-	if fault := selectDB(ctx, v, in.DB); fault != "" {
-		http.Error(w, "cannot select the database: "+fault, http.StatusBadRequest)
+	if !selectDB(ctx, w, v, in.DB) {
 		return
 	}
 	outcome := in.apply(func(command ...argument) any {

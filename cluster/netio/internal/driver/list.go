@@ -36,7 +36,9 @@ func (l *Line) list(glob string, after []byte) (keys [][]byte, next []byte, err 
 		used := c.Wire().Used
 		keys, next, err = c.List(l, glob, after, time.Now().Add(max(l.Settings.Timeout, leastListTime)))
 		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
-			l.giveBack(c)
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.pushIdle(c)
 			return keys, next, err
 		}
 		_ = c.Close()
@@ -44,16 +46,4 @@ func (l *Line) list(glob string, after []byte) (keys [][]byte, next []byte, err 
 			return nil, nil, err
 		}
 	}
-}
-
-// giveBack makes a connection idle.
-func (p *pool) giveBack(c Conn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.running.Err() != nil || len(p.idle) >= p.most {
-		_ = c.Close()
-		return
-	}
-	c.Wire().Used = true
-	p.idle = append(p.idle, c)
 }

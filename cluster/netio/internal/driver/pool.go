@@ -66,6 +66,16 @@ func (p *pool) popIdle() (c Conn) {
 	return c
 }
 
+// pushIdle makes a connection idle, or closes it if the pool is closed or has enough. The caller holds p.mu.
+func (p *pool) pushIdle(c Conn) {
+	if p.running.Err() != nil || len(p.idle) >= p.most {
+		_ = c.Close()
+		return
+	}
+	c.Wire().Used = true
+	p.idle = append(p.idle, c)
+}
+
 // watch starts the timer for the loads and stores that wait. The caller holds p.mu.
 func (p *pool) watch() {
 	if p.timer != nil || len(p.waiting)+len(p.stores) == 0 {
@@ -212,12 +222,7 @@ func (p *pool) take(c Conn) ([]*Load, *Store) {
 	if len(p.waiting) == 0 {
 		p.busy--
 		p.open--
-		if p.running.Err() != nil {
-			_ = c.Close()
-		} else {
-			c.Wire().Used = true
-			p.idle = append(p.idle, c)
-		}
+		p.pushIdle(c)
 		return nil, nil
 	}
 	first, n, size := p.waiting[0], 0, 0

@@ -223,10 +223,10 @@ func (m *importing) copyKeys(c *sourceConn, keys []importer.Key, until time.Time
 		if err != nil {
 			return err
 		}
-		if fault == nil {
-			fault = m.copyKey(key, found)
+		if err = fault; err == nil {
+			err = m.copyKey(key, found)
 		}
-		switch err := fault; {
+		switch {
 		case errors.Is(err, rdb.ErrType) && force:
 			m.srv.Log.Warn("import leaves out the last writes of a key", "key", key.Name, "error", err)
 			m.copied(key)
