@@ -102,8 +102,19 @@ var rooms = []room{
 		why: "runs gossip: sockets are in netio, and what follows from a death is decided elsewhere"},
 	{dir: "cluster/netio/turn", core: true, pure: true, why: "when a loop serves which client; the loop and its sockets are in netio"},
 	{dir: "cluster/internal/sentinel", may: []string{"resp", "cache", "cluster/view"}, core: true, why: "the commands of the sentinel-port; its sockets are in netio"},
-	{dir: "cluster/netio", may: []string{"cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "cluster/origin/pgwire", "cluster/importer", "persist/rdb", "persist/vfs", "resp", "config", "config/pgurl"},
-		why: "the only code with sockets; reads and writes bytes, decides nothing"},
+	{dir: "cluster/netio", may: []string{"cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "persist/rdb", "persist/vfs", "resp", "config",
+		"cluster/netio/internal/wire", "cluster/netio/internal/migrate", "cluster/netio/internal/admin", "cluster/netio/internal/driver",
+		"cluster/netio/internal/driver/postgres", "cluster/netio/internal/driver/redis", "cluster/netio/internal/driver/web"},
+		why: "with its internal packages the only code with sockets; reads and writes bytes, decides nothing"},
+	{dir: "cluster/netio/internal/wire", may: []string{"resp", "config", "cluster/origin"}, why: "outgoing connections, and a client of Redis; knows no node"},
+	{dir: "cluster/netio/internal/driver", may: []string{"config", "cluster/origin", "cluster/netio/internal/wire"}, why: "the pool of connections to an origin; knows no database"},
+	{dir: "cluster/netio/internal/driver/postgres", may: []string{"config", "config/pgurl", "cluster/origin", "cluster/origin/pgwire", "cluster/netio/internal/wire", "cluster/netio/internal/driver"},
+		why: "one driver; knows no node and no other driver"},
+	{dir: "cluster/netio/internal/driver/redis", may: []string{"resp", "cluster/origin", "cluster/netio/internal/wire", "cluster/netio/internal/driver"}, why: "one driver; knows no node and no other driver"},
+	{dir: "cluster/netio/internal/driver/web", may: []string{"config", "cluster/origin", "cluster/netio/internal/driver"}, why: "one driver; knows no node and no other driver"},
+	{dir: "cluster/netio/internal/migrate", may: []string{"resp", "config", "persist/rdb", "persist/vfs", "cluster/importer", "cluster/node", "cluster/origin", "cluster/netio/internal/wire"},
+		why: "the connections and files of imports and restores; reaches the shards through one function"},
+	{dir: "cluster/netio/internal/admin", may: []string{"resp", "config", "raft", "cluster/node", "cluster/netio/internal/wire"}, why: "the routes of the HTTP port; reaches the server through admin.Backend"},
 	{dir: "cluster", may: []string{"cluster/findings", "actor", "gossip", "raft", "persist", "persist/vfs", "config", "resp", "cache", "cache/script", "cluster/node", "cluster/session", "cluster/acl",
 		"cluster/replica", "cluster/peer", "cluster/topology", "cluster/placement", "cluster/view", "cluster/liveness"},
 		why: "makes a server a member of a cluster: it joins all parts; sockets stay outside"},
@@ -251,7 +262,7 @@ func TestTheImportRulesFindViolations(t *testing.T) {
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
 	var elsewhere []string
 	for _, s := range sources(t) {
-		if s.test || s.name == "main.go" || slices.Contains([]string{"actor", "actor/sim", "actor/logs", "cluster/netio", "cluster/machine"}, s.dir) {
+		if s.test || s.name == "main.go" || strings.HasPrefix(s.dir, "cluster/netio/internal/") || slices.Contains([]string{"actor", "actor/sim", "actor/logs", "cluster/netio", "cluster/machine"}, s.dir) {
 			continue
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 )
 
@@ -71,12 +72,12 @@ func (c *conn) endAhead() {
 	}
 	a.ending.Store(true)
 	if f := a.copied.Load(); f != nil {
-		_ = f.SetReadDeadline(past)
+		_ = f.SetReadDeadline(wire.Past)
 	}
-	signal(a.wake)
-	_ = c.nc.SetReadDeadline(past)
+	wire.Signal(a.wake)
+	_ = c.nc.SetReadDeadline(wire.Past)
 	<-a.stopped
-	_ = c.nc.SetReadDeadline(past) // the goroutine may have removed the deadline by which the node has woken the client
+	_ = c.nc.SetReadDeadline(wire.Past) // the goroutine may have removed the deadline by which the node has woken the client
 	select {
 	case <-a.wake:
 	default:

@@ -2,7 +2,6 @@ package netio
 
 import (
 	"container/list"
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 )
 
@@ -120,7 +120,7 @@ func (c *conn) complete() {
 	}
 	c.out.err = net.ErrClosed // nobody reads the replies
 	woken := make(chan struct{}, 1)
-	c.client.OnWake(func() { signal(woken) })
+	c.client.OnWake(func() { wire.Signal(woken) })
 	for c.client.Ahead() {
 		select {
 		case <-woken:
@@ -131,22 +131,14 @@ func (c *conn) complete() {
 	}
 }
 
-// past is a deadline that ends a wait at once.
-var past = time.Unix(1, 0)
-
-// interrupt ends all waits of a connection when ctx ends. The result is that of context.AfterFunc.
-func interrupt(ctx context.Context, nc net.Conn) (stop func() bool) {
-	return context.AfterFunc(ctx, func() { _ = nc.SetDeadline(past) })
-}
-
 // waker returns a function for node.Client.OnWake. It ends the wait for input. If the client was cut off, it also ends the wait
 // for output.
 func (c *conn) waker() func() {
 	nc, client := c.nc, c.client
 	return func() {
-		_ = nc.SetReadDeadline(past)
+		_ = nc.SetReadDeadline(wire.Past)
 		if client.DisconnectReason() != "" {
-			_ = nc.SetWriteDeadline(past)
+			_ = nc.SetWriteDeadline(wire.Past)
 		}
 	}
 }
@@ -156,7 +148,7 @@ func (c *conn) waker() func() {
 func (c *conn) limitWrite() {
 	_ = c.nc.SetWriteDeadline(time.Now().Add(c.srv.node.Config().ClientWriteTimeout))
 	if c.client.DisconnectReason() != "" {
-		_ = c.nc.SetWriteDeadline(past)
+		_ = c.nc.SetWriteDeadline(wire.Past)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"
@@ -371,7 +372,7 @@ func TestAskReachesANodeOfAnyCluster(t *testing.T) {
 	assert.Equal(t, answer{b.self, "answer to who", nil}, ask(b.address, patience))
 
 	b.ask = func(peer.Identity, []byte, func([]byte)) {} // never answers
-	assert.ErrorIs(t, ask(b.address, time.Millisecond).err, errNoAnswer)
+	assert.ErrorIs(t, ask(b.address, time.Millisecond).err, wire.ErrNoAnswer)
 	b.Close()
 	assert.ErrorContains(t, ask(b.address, patience).err, b.address+": no server of a cluster listens there")
 	a.Close()

@@ -12,6 +12,7 @@ import (
 	"net"
 	"slices"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/peer"
 	"duva/config"
 )
@@ -111,7 +112,7 @@ var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-ke
 
 // tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
 func tlsFailure(err error) error {
-	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, errNoAnswer) {
+	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, wire.ErrNoAnswer) {
 		return err
 	}
 	return fmt.Errorf("%w (%v)", errTLS, err)
