@@ -1,8 +1,6 @@
 package cache
 
 import (
-	"bytes"
-
 	"duva/cache/internal/module"
 	"duva/resp"
 )
@@ -54,10 +52,4 @@ func parseRange(c *Call) (start, stop int64, ok bool) {
 	return start, stop, true
 }
 
-// untilZero returns the part of an argument that Redis sees where it treats the argument as a string of C.
-func untilZero(arg []byte) []byte {
-	if end := bytes.IndexByte(arg, 0); end >= 0 {
-		return arg[:end]
-	}
-	return arg
-}
+func untilZero(arg []byte) []byte { return module.UntilZero(arg) }

@@ -31,8 +31,7 @@ type containers struct {
 
 	element []byte // see hold
 	streams stream.Memory
-	stream  *openedStream // that a command changes
-	ranks   []uint32      // scratch memory of LREM
+	ranks   []uint32 // scratch memory of LREM
 }
 
 const (

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"duva/cache/stream"
+	"duva/cache/internal/module"
+	"duva/cache/internal/streams"
 )
 
 // Blocking commands, such as BLPOP, wait until one of their keys has a value. The cache only runs them once: if there is no
@@ -16,7 +17,7 @@ import (
 
 const (
 	errTimeout         = "ERR timeout is not a float or out of range"
-	errTimeoutNegative = "ERR timeout is negative"
+	errTimeoutNegative = module.ErrTimeoutNegative
 	errTimeoutHuge     = "ERR timeout is out of range"
 )
 
@@ -34,7 +35,7 @@ func (c *Command) timeoutAt(args [][]byte) int {
 		if c.streamsAt(args) == 0 {
 			return 0
 		}
-		return optionAt(args, "block")
+		return streams.OptionAt(args, "block")
 	}
 	return len(args) - 1
 }
@@ -244,158 +245,4 @@ func (s *Space) KindOf(db int, k *Key, now Millis) (kind Kind, ok bool) {
 		return 0, false
 	}
 	return it.kind().named(), true
-}
-
-// noEntries replies that no stream has new entries for XREAD or XREADGROUP. If its client waits, it waits for entries behind the present
-// ones where the command has the id $.
-func (s *Space) noEntries(c *Call) {
-	c.Reply.NullArray()
-	if !c.Cmd.Blocks(c.Args) {
-		return
-	}
-	c.Empty = true
-	first := c.Cmd.KeyAt(c.Args, 0) + len(c.Keys)
-	if !slices.ContainsFunc(c.Args[first:], func(id []byte) bool { return string(id) == "$" }) {
-		return
-	}
-	c.Args = slices.Clone(c.Args)
-	for i := range c.Keys {
-		if id := &c.Args[first+i]; string(*id) == "$" {
-			st, _ := s.peekStream(c.DB, &c.Keys[i], c.Now)
-			*id = appendIDText(nil, st.Last)
-		}
-	}
-}
-
-// peekStream returns the stream of a key. It changes no counters.
-func (s *Space) peekStream(db int, k *Key, now Millis) (st stream.Stream, ok bool) {
-	it, ok := s.findAt(db, k, now)
-	if !ok || it.kind() != KindStream {
-		return st, false
-	}
-	v := it.container()
-	return stream.Open(&v, nil)
-}
-
-// Ready reports whether a waiting call that reads streams can be served because of one of its keys. If fault is not empty, it is the
-// error that the client gets: that of the same command sent again, as since Redis 7.2. Ready changes no counters.
-func (s *Space) Ready(c *Call, key int, now Millis) (ready bool, fault string) {
-	if !s.wakes(c, key, now) {
-		return false, ""
-	}
-	for i := range c.Keys {
-		k := &c.Keys[i]
-		if kind, exists := s.KindOf(c.DB, k, now); exists && kind != KindStream {
-			return true, errWrongType
-		}
-		if c.Cmd.Flags&Write == 0 {
-			continue
-		}
-		if _, _, found := s.peekGroup(c, i, now); !found {
-			return true, noGroupText(noGroupToRead, k, c.Args[c.groupAt()])
-		}
-	}
-	return true, ""
-}
-
-// wakes reports whether a key ends the wait of a call that reads streams: it has entries for the call, or the call's group is gone.
-func (s *Space) wakes(c *Call, key int, now Millis) bool {
-	k, group := &c.Keys[key], c.Cmd.Flags&Write != 0
-	st, exists := s.peekStream(c.DB, k, now)
-	var after stream.ID
-	switch {
-	case !exists:
-		return group
-	case group:
-		g, ok := st.Group(c.Args[c.groupAt()])
-		if !ok {
-			return true
-		}
-		if idle, claims := c.Claims(); claims {
-			if at, ok := claimableAt(&st, g, idle); ok && at <= now {
-				return true
-			}
-		}
-		after = g.Last
-	default:
-		if id, ok := parseID(c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys)+key], 0, true); ok { // else it is +, for which any entry will do
-			after = id
-		}
-	}
-	return after.Less(st.LastEntry())
-}
-
-// Claims reports whether a call is XREADGROUP CLAIM, and returns the milliseconds after which it takes a pending entry.
-func (c *Call) Claims() (idle int64, ok bool) {
-	if !c.Reads() {
-		return 0, false
-	}
-	at := optionAt(c.Args, "claim")
-	if at == 0 {
-		return 0, false
-	}
-	idle, ok = ParseInt(c.Args[at])
-	return idle, ok && idle >= 0
-}
-
-// ClaimableAt returns the time from which a waiting call can claim an entry of one of its keys. ok is false if the passing of time alone
-// will not serve it.
-func (s *Space) ClaimableAt(c *Call, key int, now Millis) (at Millis, ok bool) {
-	idle, ok := c.Claims()
-	if !ok {
-		return 0, false
-	}
-	st, g, ok := s.peekGroup(c, key, now)
-	if !ok {
-		return 0, false
-	}
-	return claimableAt(&st, g, idle)
-}
-
-// peekGroup returns the group for which XREADGROUP reads one of its keys. It changes no counters.
-func (s *Space) peekGroup(c *Call, key int, now Millis) (st stream.Stream, g stream.Group, ok bool) {
-	if st, ok = s.peekStream(c.DB, &c.Keys[key], now); ok {
-		g, ok = st.Group(c.Args[c.groupAt()])
-	}
-	return st, g, ok
-}
-
-// groupAt returns the position of the group in the arguments of XREADGROUP.
-func (c *Call) groupAt() int { return optionAt(c.Args, "group") }
-
-// optionAt returns the position behind an option of XREAD or XREADGROUP, or 0. If the option is repeated, the last one counts.
-func optionAt(args [][]byte, name string) (at int) {
-	for i := 1; i < len(args)-1 && !Is(args[i], "streams"); i++ {
-		if Is(args[i], name) {
-			at = i + 1
-		}
-		switch {
-		case Is(args[i], "group"):
-			i += 2
-		case !Is(args[i], "noack"):
-			i++
-		}
-	}
-	return at
-}
-
-// SameGroup reports whether two waiting calls read for the same group of consumers, so that each entry is for one of them.
-func (c *Call) SameGroup(o *Call) bool {
-	return c.Reads() && o.Reads() && c.Cmd.Flags&o.Cmd.Flags&Write != 0 && string(c.Args[c.groupAt()]) == string(o.Args[o.groupAt()])
-}
-
-// Idle reports whether a blocking call would find no value and change nothing.
-func (s *Space) Idle(c *Call, now Millis) bool {
-	if !c.Reads() {
-		return !slices.ContainsFunc(c.Awaited(), func(k Key) bool { return s.Exists(c.DB, &k, now) })
-	}
-	ids := c.Args[c.Cmd.KeyAt(c.Args, 0)+len(c.Keys):]
-	_, claims := c.Claims()
-	for i := range c.Keys {
-		st, g, ok := s.peekGroup(c, i, now)
-		if !ok || string(ids[i]) != ">" || claims && !g.Ordered() || !waitsUnnoticed(&st, g, c.Args[c.groupAt()+1], now) || s.wakes(c, i, now) {
-			return false
-		}
-	}
-	return true
 }

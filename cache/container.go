@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"duva/cache/internal/module"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -99,7 +100,7 @@ type opened struct {
 	grown bool
 }
 
-const noEvent = "-"
+const noEvent = module.NoEvent
 
 // exists reports whether the key existed before the command.
 func (o *opened) exists() bool { return o.it.ok() }
@@ -203,18 +204,7 @@ func (s *Space) copyContainer(it item, to *Key) value {
 	if !old.Large() {
 		return value{b: it.d.st.value(it.s), flags: flags}
 	}
-	switch it.kind() {
-	case KindHash:
-		old = old.AsHash().Container
-	case KindSet:
-		old = old.AsSet().Container
-	case KindSortedSet:
-		old = old.AsSortedSet().Container
-	case KindStream:
-		old = old.AsMap().Container
-	case kindExpiringHash:
-		old = old.AsExpiringHash().Container
-	}
+	it.row().open(&old)
 	m := s.store(to).containers
 	v := m.begin(nil)
 	v.CopyFrom(&old)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/bits"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
 	"duva/persist/rdb"
 )
@@ -22,18 +23,18 @@ const (
 	bytesPerWork = 4   // to copy or compare
 	bitsPerWork  = 128 // to count or search
 
-	compareWork   = 3      // for an element of a list that is searched
-	copyWork      = 40     // for an element that is copied with its neighbours
-	matchWork     = 40     // for each unit of Pattern.work
-	combineWork   = 125    // for a member of a set in a union, an intersection or a difference
-	scoreWork     = 250    // the same for a sorted set, and for a member that is added to one
-	placeWork     = 100    // for a member whose distance is computed
-	sortWork      = 15     // for an element, and each doubling of their number
-	keyWork       = 150    // for a key or an element that is looked up
+	compareWork   = 3 // for an element of a list that is searched
+	copyWork      = module.CopyWork
+	matchWork     = 40 // for each unit of Pattern.work
+	combineWork   = module.CombineWork
+	scoreWork     = module.ScoreWork
+	placeWork     = 100 // for a member whose distance is computed
+	sortWork      = 15  // for an element, and each doubling of their number
+	keyWork       = module.KeyWork
 	cellWork      = 3      // for a cell in the table of LCS
 	floatWork     = 1500   // for arithmetic with the precision of long double
 	exponentWork  = 30_000 // for the conversion of a number whose exponent may have four digits
-	nodeWork      = 2_000  // to search a node of a stream
+	nodeWork      = module.NodeWork
 	registersWork = 40_000
 	databasesWork = 2_000
 	selfTestWork  = 1_000_000_000
@@ -253,24 +254,14 @@ func (it item) extent() (x extent) {
 	if !it.hasElements() {
 		return extent{bytes: it.length()}
 	}
-	v := it.container()
-	it.row().each(&v, 0, it.row().len(&v), func(e *rdb.Element) bool {
-		if it.kind() != KindStream || e.Text[0] != rdb.StreamNode { // a node also has the bytes of deleted entries
-			x.elements++
-			x.bytes += len(e.Text) + len(e.Value)
-		}
-		return true
-	})
-	if it.kind() != KindStream {
+	v, row := it.container(), it.row()
+	if row.extent != nil {
+		x.elements, x.bytes = row.extent(&v)
 		return x
 	}
-	var digits [20]byte
-	entries, _ := stream.Open(&v, nil)
-	entries.Range(stream.ID{}, stream.MaxID, false, func(e *stream.Entry) bool {
-		for x.elements++; e.Fields > 0; x.elements++ {
-			name, value := e.Next()
-			x.bytes += len(name.Bytes(digits[:0])) + len(value.Bytes(digits[:0]))
-		}
+	row.each(&v, 0, row.len(&v), func(e *rdb.Element) bool {
+		x.elements++
+		x.bytes += len(e.Text) + len(e.Value)
 		return true
 	})
 	return x

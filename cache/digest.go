@@ -37,51 +37,41 @@ func (d *digest) number(n uint32) {
 
 func (d *digest) String() string { return hex.EncodeToString(d[:]) }
 
-// objectTypes has the constants OBJ_LIST, ... of redis server.h. That of a string is 0.
-var objectTypes = [...]uint32{rdb.List: 1, rdb.Set: 2, rdb.SortedSet: 3, rdb.Hash: 4, rdb.Stream: 6}
+func (d *digest) listElement(e *rdb.Element) { d.follow(e.Text) }
+func (d *digest) member(e *rdb.Element)      { d.add(e.Text) }
 
-const objectModule = 5
+func (d *digest) field(e *rdb.Element) {
+	var pair digest
+	pair.follow(e.Text)
+	pair.follow(e.Value)
+	if e.Deadline != 0 {
+		pair.add([]byte("!!hexpire!!"))
+	}
+	d.merge(pair)
+}
+
+func (d *digest) scoredMember(e *rdb.Element) {
+	d.field(&rdb.Element{Text: e.Text, Value: appendScore(nil, e.Score)})
+}
 
 // digest adds the value and the existence of a deadline.
 func (it item) digest(d *digest, now Millis) {
 	row := it.row()
-	if it.kind() == kindModule {
-		d.number(objectModule)
-	} else {
-		d.number(objectTypes[row.shape])
-	}
-	switch it.kind() {
-	case kindModule:
-		d.follow([]byte(it.typeNumber().name()))
-		d.follow(it.d.st.value(it.s)[1:])
-	case KindString:
+	switch d.number(row.object); {
+	case it.kind() == KindString:
 		var tmp [32]byte
 		d.follow(it.bytes(&tmp))
-	case KindStream:
-		it.digestStream(d)
+	case it.kind() == kindModule:
+		d.follow([]byte(it.typeNumber().name()))
+		d.follow(it.d.st.value(it.s)[1:])
+	case row.texts != nil:
+		v := it.container()
+		row.texts(&v, d.follow)
 	default:
 		v := it.container()
 		row.each(&v, 0, row.len(&v), func(e *rdb.Element) bool {
-			if !lives(e.Deadline, now) {
-				return true
-			}
-			var pair digest
-			switch row.shape {
-			case rdb.List:
-				d.follow(e.Text)
-			case rdb.Set:
-				d.add(e.Text)
-			case rdb.Hash:
-				pair.follow(e.Text)
-				pair.follow(e.Value)
-				if e.Deadline != 0 {
-					pair.add([]byte("!!hexpire!!"))
-				}
-				d.merge(pair)
-			case rdb.SortedSet:
-				pair.follow(e.Text)
-				pair.follow(appendScore(nil, e.Score))
-				d.merge(pair)
+			if lives(e.Deadline, now) {
+				row.digest(d, e)
 			}
 			return true
 		})

@@ -69,7 +69,8 @@
 //
 // # Containers
 //
-// Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream. A small one lies in its record like a string. The
+// Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streams for the commands
+// on streams. A small one lies in its record like a string. The
 // elements of a large one are in blocks, which are cells of the same slabs. Commands use openRead, openWrite and
 // closeWrite. These check the type, pass old content to cuts, delete a container without elements, and notify watchers.
 //

@@ -28,7 +28,7 @@ const (
 	errLimit         = "ERR LIMIT can't be negative"
 	errOffset        = "ERR offset is out of range"
 	errTooLong       = "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
-	errNoKey         = "ERR no such key"
+	errNoKey         = module.ErrNoKey
 	errSameObject    = "ERR source and destination objects are the same"
 	errDatabase      = "ERR DB index is out of range"
 	errFirstDatabase = "ERR invalid first DB index"
@@ -108,13 +108,7 @@ func AppendWrongArity(r *resp.Reply, c *Command) {
 // AppendHelp appends the reply to the HELP subcommand of a container. In lines, each subcommand is followed by its
 // explanation, which is indented by four blanks.
 func AppendHelp(r *resp.Reply, container string, lines ...string) {
-	r.Array(len(lines) + 3)
-	r.Simple(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
-	for _, line := range lines {
-		r.Simple(line)
-	}
-	r.Simple("HELP")
-	r.Simple("    Print this help.")
+	module.AppendHelp(r, container, lines...)
 }
 
 // AppendContainerHelp appends the reply to the HELP subcommand, made from the rows of the subcommands.

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"duva/cache/internal/streams"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -26,26 +27,36 @@ const (
 // uses the row, so a new type needs a structure, its own commands and a row here. See "New types of values" in doc.go.
 var kinds = [...]kindRow{
 	KindString: {name: "string", events: EventString, small: "embstr", large: "raw"},
-	KindList:   {name: "list", events: EventList, small: "quicklist", shape: rdb.List, form: listForm, each: eachOfList, add: addToList},
-	KindHash:   {name: "hash", events: EventHash, small: "listpack", large: "hashtable", shape: rdb.Hash, form: hashForm, each: eachOfHash, add: addToHash, grown: loadedHashGrown},
-	KindSet:    {name: "set", events: EventSet, small: "intset", large: "hashtable", shape: rdb.Set, form: setForm, each: eachOfSet, add: addToSet, grown: loadedSetGrown},
-	KindSortedSet: {name: "zset", events: EventSortedSet, small: "listpack", large: "skiplist", shape: rdb.SortedSet, form: sortedSetForm,
-		each: eachOfSortedSet, add: addToSortedSet, grown: loadedSortedSetGrown},
-	KindStream: {name: "stream", events: EventStream, small: "stream", shape: rdb.Stream, form: streamForm, size: sizeOfStream, heavy: 16,
-		each: eachOfStream, add: addToStream, grown: loadedStreamGrown},
-	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", shape: rdb.Hash, form: expiringHashForm,
-		size: sizeOfExpiringHash, each: eachOfExpiringHash, add: addToExpiringHash, grown: loadedExpiringHashGrown},
-	kindModule: {events: EventModule, small: "raw"},
+	KindList: {name: "list", events: EventList, small: "quicklist", object: 1, shape: rdb.List,
+		open: func(*types.Container) {}, form: listForm, each: eachOfList, add: addToList, digest: (*digest).listElement},
+	KindHash: {name: "hash", events: EventHash, small: "listpack", large: "hashtable", object: 4, shape: rdb.Hash,
+		open: func(v *types.Container) { v.AsHash() }, form: hashForm, each: eachOfHash, add: addToHash, grown: loadedHashGrown, digest: (*digest).field},
+	KindSet: {name: "set", events: EventSet, small: "intset", large: "hashtable", object: 2, shape: rdb.Set,
+		open: func(v *types.Container) { v.AsSet() }, form: setForm, each: eachOfSet, add: addToSet, grown: loadedSetGrown, digest: (*digest).member},
+	KindSortedSet: {name: "zset", events: EventSortedSet, small: "listpack", large: "skiplist", object: 3, shape: rdb.SortedSet,
+		open: func(v *types.Container) { v.AsSortedSet() }, form: sortedSetForm, each: eachOfSortedSet, add: addToSortedSet,
+		grown: loadedSortedSetGrown, digest: (*digest).scoredMember},
+	KindStream: {name: "stream", events: EventStream, small: "stream", object: 6, shape: rdb.Stream, heavy: 16,
+		open: func(v *types.Container) { v.AsMap() }, form: streams.Form, size: streams.Size, each: streams.Each, add: streams.Load,
+		grown: loadedStreamGrown, texts: streams.Texts, extent: streams.Extent},
+	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", object: 4, shape: rdb.Hash,
+		open: func(v *types.Container) { v.AsExpiringHash() }, form: expiringHashForm, size: sizeOfExpiringHash, each: eachOfExpiringHash,
+		add: addToExpiringHash, grown: loadedExpiringHashGrown, digest: (*digest).field},
+	kindModule: {events: EventModule, small: "raw", object: 5},
 }
 
 type kindRow struct {
 	name         string     // for TYPE and SCAN TYPE
 	small, large string     // for OBJECT ENCODING; large is "" if there is only one name
 	events       EventClass // of the commands that change such a value
+	object       uint32     // for DEBUG DIGEST: the constant OBJ_LIST, ... of redis server.h
 
 	// The rest is for containers only. Elements have the form in which dumps contain them.
 	shape rdb.Shape                       // of the types in dumps that become this type
 	form  func(*types.Container) rdb.Type // the type in a dump; it implies the order of the elements
+
+	// open gives a container the order and the layout of its kind.
+	open func(v *types.Container)
 
 	// size returns the number of elements that each visits; nil: all of the container.
 	size func(v *types.Container) int
@@ -63,6 +74,12 @@ type kindRow struct {
 	// grown reports whether a container with this element and this number of elements has OBJECT ENCODING return the name
 	// for a large one. nil: there is only one name.
 	grown func(limits *Encodings, t rdb.Type, size int, e *rdb.Element) bool
+
+	// digest adds an element to a digest. If clients do not see the elements of a dump, it is nil. Then texts visits the content for a digest,
+	// and extent measures it for the budget of a script.
+	digest func(d *digest, e *rdb.Element)
+	texts  func(v *types.Container, visit func([]byte))
+	extent func(v *types.Container) (elements, bytes int)
 }
 
 func (it item) kind() Kind { return Kind(it.s.meta & metaKind) }

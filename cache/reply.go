@@ -1,6 +1,9 @@
 package cache
 
-import "duva/resp"
+import (
+	"duva/cache/internal/module"
+	"duva/resp"
+)
 
 // The parts that are common to many replies.
 
@@ -22,8 +25,7 @@ func countTrue(conditions ...bool) (n int) {
 
 // appendIntField appends a name and a number to a map.
 func appendIntField[N int | int64 | uint32](r *resp.Reply, name string, n N) {
-	r.BulkString(name)
-	r.Int(int64(n))
+	module.AppendIntField(r, name, n)
 }
 
 // appendTextField appends a name and a text to a map.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"duva/cache/internal/streams"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -62,7 +63,8 @@ type store struct {
 
 	jobs []*Job // that use keys of this store
 
-	module moduleCall // the call that runs behind the seam
+	module     moduleCall  // the call that runs behind the seam
+	streamCall *streamCall // likewise for streams; nil: none has run since the last reset
 
 	attachment any // see Space.Attachment
 
@@ -85,7 +87,7 @@ type store struct {
 
 	valkeyDumps bool // see Space.SetValkeyDumps
 
-	streams StreamSettings
+	streams streams.Settings
 	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend
 
 	hits, misses              uint64 // see Stats, also for the following
@@ -139,7 +141,7 @@ func (st *store) reset() {
 	st.retire()
 	st.dropped += uint64(st.slabs.allocated + st.blobBytes)
 	st.slabs.reset()
-	st.containers = newContainers(st)
+	st.containers, st.streamCall = newContainers(st), nil
 	st.pages = pool[page]{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
 	st.deadlines, st.fieldMinima = pool[deadlines]{}, nil

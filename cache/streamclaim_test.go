@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cache/internal/streams"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -152,15 +153,16 @@ func TestAStreamFromASnapshotBehavesLikeItsOriginal(t *testing.T) {
 
 // The replies are those of the release with level 3.
 func TestLegacyCallsOnStreamsKeepTheirEffects(t *testing.T) {
+	const invalidID = "-ERR Invalid stream ID specified as stream command argument"
 	for lines, want := range map[string]string{
 		"XREADGROUP GROUP g c STREAMS k >; XREADGROUP GROUP g d STREAMS k >; XCLAIM k g e 0 9; XINFO CONSUMERS k g": "[[name c pending :4 idle :0]]",
 		"XDEL k 4; XSETID k 3":                                               "+OK",
 		"XGROUP SETID k g 0 ENTRIESREAD 9; XINFO GROUPS k":                   "[[name g consumers :1 pending :3 last-delivered-id 0-0 entries-read :9 lag :-5]]",
 		"XGROUP SETID k g 1 ENTRIESREAD 1; XTRIM k MAXLEN 1; XINFO GROUPS k": "[[name g consumers :1 pending :3 last-delivered-id 1-0 entries-read :1 lag :3]]",
-		"XADD k ACKED * f v":                                                 "-" + errStreamID,
-		"XADD k IDMP p m * f v":                                              "-" + errStreamID,
+		"XADD k ACKED * f v":                                                 invalidID,
+		"XADD k IDMP p m * f v":                                              invalidID,
 		"XTRIM k MAXLEN 0 DELREF":                                            "-" + ErrSyntax,
-		"XREAD STREAMS k +":                                                  "-" + errStreamID,
+		"XREAD STREAMS k +":                                                  invalidID,
 		"XREADGROUP GROUP g c CLAIM 0 STREAMS k >":                           "-" + ErrSyntax,
 	} {
 		tc := newTestClient(t)
@@ -239,7 +241,7 @@ func TestNodesOfRedis88MayHaveShorterLengths(t *testing.T) {
 	var parts []rdb.Element
 	k := tc.keys.layout.Key([]byte("k"))
 	v := tc.all.locate(0, &k).container()
-	eachOfStream(&v, 0, sizeOfStream(&v), func(e *rdb.Element) bool {
+	streams.Each(&v, 0, streams.Size(&v), func(e *rdb.Element) bool {
 		parts = append(parts, rdb.Element{Text: bytes.Clone(e.Text), Value: bytes.Replace(e.Value, []byte("v\x00\xff\xff"), []byte("v\x7f\xff"), 1)})
 		return true
 	})

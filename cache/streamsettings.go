@@ -1,6 +1,9 @@
 package cache
 
-import "duva/cache/stream"
+import (
+	"duva/cache/internal/streams"
+	"duva/cache/stream"
+)
 
 // StreamSettings are the settings that affect the results of commands on streams. The zero value has the defaults of Redis.
 type StreamSettings struct {
@@ -22,14 +25,6 @@ func StreamSettingsOf(nodeEntries, idmpDuration, idmpMaxSize int64) StreamSettin
 // SetStreamSettings changes the settings for all following commands. All replicas must run a command with the same values.
 func (s *Space) SetStreamSettings(to StreamSettings) {
 	for _, st := range s.stores {
-		st.streams = to
-	}
-}
-
-// createStream creates the stream of a key that does not exist.
-func (s *Space) createStream(k *Key, o *openedStream) {
-	o.Create()
-	if w := s.store(k).streams.Window; w != (stream.Window{}) && !o.Legacy {
-		o.SetWindow(w)
+		st.streams = streams.Settings(to)
 	}
 }

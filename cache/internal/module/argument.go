@@ -1,12 +1,18 @@
 package module
 
-import "duva/resp"
+import (
+	"bytes"
+
+	"duva/resp"
+)
 
 // Errors that commands of all types have.
 const (
-	ErrSyntax     = "ERR syntax error"
-	ErrNotInteger = "ERR value is not an integer or out of range"
-	ErrWrongType  = "WRONGTYPE Operation against a key holding the wrong kind of value"
+	ErrSyntax          = "ERR syntax error"
+	ErrNotInteger      = "ERR value is not an integer or out of range"
+	ErrNoKey           = "ERR no such key"
+	ErrTimeoutNegative = "ERR timeout is negative"
+	ErrWrongType       = "WRONGTYPE Operation against a key holding the wrong kind of value"
 )
 
 // Is reports whether an argument is the given word. Letters of either case are equal.
@@ -30,8 +36,16 @@ func Lower(b byte) byte {
 	return b
 }
 
+// UntilZero returns the part of an argument that Redis sees where it treats the argument as a string of C.
+func UntilZero(arg []byte) []byte {
+	if end := bytes.IndexByte(arg, 0); end >= 0 {
+		return arg[:end]
+	}
+	return arg
+}
+
 // Integer reads an argument as Redis reads an integer. If it is invalid, Integer appends the error to the reply.
-func (c *Call) Integer(arg []byte) (n int64, ok bool) {
+func (c *Request) Integer(arg []byte) (n int64, ok bool) {
 	if n, ok = resp.ParseInt(arg); !ok {
 		c.Reply.Error(ErrNotInteger)
 	}
@@ -39,6 +53,23 @@ func (c *Call) Integer(arg []byte) (n int64, ok bool) {
 }
 
 // WrongArity appends the error for a number of arguments that the row allows, but the command does not. The name is in lower case.
-func (c *Call) WrongArity(name string) {
+func (c *Request) WrongArity(name string) {
 	c.Reply.Error("ERR wrong number of arguments for '" + name + "' command")
+}
+
+// AppendHelp appends the reply to the HELP subcommand of a container.
+func AppendHelp(r *resp.Reply, container string, lines ...string) {
+	r.Array(len(lines) + 3)
+	r.Simple(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
+	for _, line := range lines {
+		r.Simple(line)
+	}
+	r.Simple("HELP")
+	r.Simple("    Print this help.")
+}
+
+// AppendIntField appends a name and a number to a map.
+func AppendIntField[N int | int64 | uint32](r *resp.Reply, name string, n N) {
+	r.BulkString(name)
+	r.Int(int64(n))
 }

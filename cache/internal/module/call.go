@@ -5,12 +5,16 @@ import "duva/resp"
 // Call is a command that is being executed. It is valid until the command returns. Keys have the numbers 0, 1, ... in the order of
 // the arguments.
 type Call struct {
+	Request
+	Keyspace
+}
+
+// Request has the parts of a call that need no keyspace.
+type Request struct {
 	Args  [][]byte // Args[0] is the name as sent; the command must not change them
 	Reply *resp.Reply
 	Now   int64  // Unix milliseconds; equal on all replicas
 	Seed  uint64 // the source of randomness; equal on all replicas
-
-	Keyspace
 }
 
 // Keyspace is what a command may ask of the keyspace.

@@ -21,6 +21,9 @@
 //
 //	{Name: "note.append", Syntax: "key text", Level: 4, Flags: Write | DenyOOM | Module, KeyAccess: "RW insert", Run: moduleRun(note.Append), ...}
 //
+// A type with elements, such as the stream, has a kind and a row of functions in package cache instead. Its commands reach their keys through
+// [Containers].
+//
 // # Replicas
 //
 // Each replica runs the same calls, so the effect of a command must follow from its arguments, its values, Call.Now and Call.Seed.

@@ -1,13 +1,14 @@
-package cache
+package streams
 
 import (
 	"fmt"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
 	"duva/persist/rdb"
 )
 
-// Streams: the names by which XADD recognises a message that its producer sends again.
+// The names by which XADD recognises a message that its producer sends again.
 
 const (
 	errNamedTwice    = "ERR syntax error, IDMP/IDMPAUTO specified multiple times"
@@ -50,44 +51,40 @@ func (m *message) parse(values [][]byte) (fault string) {
 }
 
 // repeats replies with the id of the earlier entry, and returns true, if the stream knows the message.
-func (s *Space) repeats(c *Call, o *openedStream, m *message) bool {
-	s.examined(c, nodeWork)
+func (c *Call) repeats(o *openedStream, m *message) bool {
+	c.Spend(module.NodeWork)
 	id, known := o.Recall(m.producer, m.name, c.Now)
 	if known {
 		o.CountDuplicate()
-		s.closeUnheard(c, o, 1)
+		c.closeUnheard(o, 1)
 		appendStreamID(c.Reply, id)
 	}
 	return known
 }
 
 // closeUnheard is closeStream for changes of which clients learn nothing.
-func (s *Space) closeUnheard(c *Call, o *openedStream, n int) {
-	o.quiet, o.event = true, noEvent
-	s.closeStream(c, &c.Keys[0], o, n)
+func (c *Call) closeUnheard(o *openedStream, n int) {
+	o.quiet, o.event = true, module.NoEvent
+	c.closeStream(o, n)
 }
 
-func runXCfgSet(s *Space, c *Call) {
-	o, ok := s.openStream(c, &c.Keys[0])
+func XCfgSet(c *Call) {
+	o, ok := c.openExisting()
 	if !ok {
-		return
-	}
-	if !o.exists() {
-		c.Reply.Error(errNoKey)
 		return
 	}
 	var given stream.Window
 	w := o.Window()
 	for args := c.Args[2:]; len(args) > 0; args = args[2:] {
 		switch {
-		case len(args) > 1 && Is(args[0], "idmp-duration"):
+		case len(args) > 1 && module.Is(args[0], "idmp-duration"):
 			ok = parseWindowLimit(c, args[1], &given.Seconds, "IDMP-DURATION", rdb.MaxStreamWindowSeconds, "seconds")
 			w.Seconds = given.Seconds
-		case len(args) > 1 && Is(args[0], "idmp-maxsize"):
+		case len(args) > 1 && module.Is(args[0], "idmp-maxsize"):
 			ok = parseWindowLimit(c, args[1], &given.Names, "IDMP-MAXSIZE", rdb.MaxStreamWindowNames, "entries")
 			w.Names = given.Names
 		default:
-			c.Reply.Error(ErrSyntax)
+			c.Reply.Error(module.ErrSyntax)
 			return
 		}
 		if !ok {
@@ -100,7 +97,7 @@ func runXCfgSet(s *Space, c *Call) {
 	}
 	if w != o.Window() {
 		o.SetWindow(w)
-		s.closeUnheard(c, o, 1)
+		c.closeUnheard(o, 1)
 	}
 	c.Reply.OK()
 }
@@ -112,14 +109,14 @@ func parseWindowLimit(c *Call, arg []byte, n *int64, option string, most int64, 
 		c.Reply.Error("ERR " + option + " specified multiple times")
 		return false
 	}
-	if *n, ok = parseInteger(c, arg); ok && (*n < 1 || *n > most) {
+	if *n, ok = c.Integer(arg); ok && (*n < 1 || *n > most) {
 		c.Reply.Error(fmt.Sprintf("ERR %s must be between 1 and %d %s", option, most, unit))
 		return false
 	}
 	return ok
 }
 
-func runXIdmpRecord(s *Space, c *Call) {
+func XIdmpRecord(c *Call) {
 	producer, name := c.Args[2], c.Args[3]
 	id, ok := parseStrictID(c, c.Args[4])
 	switch {
@@ -132,15 +129,11 @@ func runXIdmpRecord(s *Space, c *Call) {
 		c.Reply.Error(errEmptyMessage)
 		return
 	}
-	o, ok := s.openStream(c, &c.Keys[0])
+	o, ok := c.openExisting()
 	if !ok {
 		return
 	}
-	if !o.exists() {
-		c.Reply.Error(errNoKey)
-		return
-	}
-	s.examined(c, 2*nodeWork)
+	c.Spend(2 * module.NodeWork)
 	if _, ok := o.Find(id); !ok {
 		c.Reply.Error(errNoMessage)
 		return
@@ -156,5 +149,5 @@ func runXIdmpRecord(s *Space, c *Call) {
 	default:
 		c.Reply.Error(ErrOtherEntry)
 	}
-	s.closeUnheard(c, o, changes) // Recall may have forgotten names
+	c.closeUnheard(o, changes) // Recall may have forgotten names
 }

@@ -1,12 +1,14 @@
-package cache
+package streams
 
 import (
 	"math"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
+	"duva/resp"
 )
 
-// Streams: XNACK releases pending entries, and XREADGROUP CLAIM delivers these, and those that have been pending for too long.
+// XNACK releases pending entries, and XREADGROUP CLAIM delivers these, and those that have been pending for too long.
 
 const (
 	errNackMode    = "ERR mode must be SILENT, FAIL, or FATAL"
@@ -26,34 +28,30 @@ type release struct {
 
 // parseRelease reads the arguments of XNACK, and returns an error or "".
 func parseRelease(args [][]byte) (r release, fault string) {
-	r.count, r.silent = -1, Is(args[0], "silent")
-	if Is(args[0], "fatal") {
+	r.count, r.silent = -1, module.Is(args[0], "silent")
+	if module.Is(args[0], "fatal") {
 		r.count = math.MaxInt64
-	} else if !r.silent && !Is(args[0], "fail") {
+	} else if !r.silent && !module.Is(args[0], "fail") {
 		return r, errNackMode
 	}
 	for args = args[1:]; len(args) > 0; {
 		switch arg, more := args[0], len(args) > 1; {
-		case more && Is(arg, "ids"):
-			n, ok := ParseInt(args[1])
-			if !ok || n < 1 {
-				return r, errNackCount
-			} else if n > int64(len(args)-2) {
-				return r, errNackTooFew
+		case more && module.Is(arg, "ids"):
+			if r.ids, args, fault = cutIDs(args, errNackCount, errNackTooFew); fault != "" {
+				return r, fault
 			}
-			r.ids, args = args[2:2+n], args[2+n:]
-		case more && Is(arg, "retrycount"):
-			n, ok := ParseInt(args[1])
+		case more && module.Is(arg, "retrycount"):
+			n, ok := resp.ParseInt(args[1])
 			if !ok {
-				return r, ErrNotInteger
+				return r, module.ErrNotInteger
 			} else if n < 0 {
 				return r, errNackRetries
 			}
 			r.count, args = n, args[2:]
-		case Is(arg, "force"):
+		case module.Is(arg, "force"):
 			r.force, args = true, args[1:]
 		default:
-			return r, "ERR Unrecognized XNACK option '" + string(untilZero(arg)) + "'"
+			return r, "ERR Unrecognized XNACK option '" + string(module.UntilZero(arg)) + "'"
 		}
 	}
 	if r.ids == nil {
@@ -62,14 +60,14 @@ func parseRelease(args [][]byte) (r release, fault string) {
 	return r, ""
 }
 
-func runXNack(s *Space, c *Call) {
-	k, g := &c.Keys[0], openedGroup{}
-	o, ok := s.openStream(c, k)
+func XNack(c *Call) {
+	var g openedGroup
+	o, ok := c.openStream(0)
 	if !ok {
 		return
 	}
 	if !g.open(o, c.Args[2]) {
-		appendNoGroup(c, noSuchGroup, k, c.Args[2])
+		appendNoGroup(c, noSuchGroup, 0, c.Args[2])
 		return
 	}
 	r, fault := parseRelease(c.Args[3:])
@@ -83,9 +81,9 @@ func runXNack(s *Space, c *Call) {
 		return
 	}
 	for _, id := range ids {
-		s.examined(c, 2*scoreWork)
+		c.Spend(2 * module.ScoreWork)
 		p, pending := g.Pending(g.group, id)
-		if !pending && (!r.force || !s.hasEntry(c, &g.Stream, id)) {
+		if !pending && (!r.force || !c.hasEntry(&g.Stream, id)) {
 			continue
 		}
 		if p.ID = id; r.count >= 0 {
@@ -97,19 +95,19 @@ func runXNack(s *Space, c *Call) {
 		g.changes++
 	}
 	c.Reply.Int(int64(g.changes))
-	s.closeGroup(c, k, &g)
+	c.closeGroup(&g)
 }
 
 // hasEntry reports whether an entry exists, and counts the search.
-func (s *Space) hasEntry(c *Call, st *stream.Stream, id stream.ID) bool {
-	s.examined(c, nodeWork)
+func (c *Call) hasEntry(st *stream.Stream, id stream.ID) bool {
+	c.Spend(module.NodeWork)
 	_, ok := st.Find(id)
 	return ok
 }
 
 // claimIdle delivers pending entries that have been idle for long enough, and appends them to the reply. It returns their number. An entry that
 // was deleted stays with its consumer.
-func (s *Space) claimIdle(c *Call, k *Key, g *openedGroup, o *reading) int {
+func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 	if !g.group.Ordered() {
 		g.Order(&g.group)
 		g.touched = true
@@ -120,7 +118,7 @@ func (s *Space) claimIdle(c *Call, k *Key, g *openedGroup, o *reading) int {
 		if c.Now-p.Time < o.idle {
 			return false
 		}
-		s.examined(c, 2*scoreWork)
+		c.Spend(2 * module.ScoreWork)
 		if e, ok := g.Find(p.ID); ok {
 			appendClaimed(c.Reply, &e, c.Now-p.Time, p.Count)
 			p.Time, p.Count = c.Now, oneMore(c, p.Count)
@@ -129,14 +127,14 @@ func (s *Space) claimIdle(c *Call, k *Key, g *openedGroup, o *reading) int {
 		return int64(len(claimed)) < o.count
 	})
 	if len(claimed) > 0 {
-		g.Deliver(g.group, s.takeConsumer(c, k, g, o.consumer, true), claimed...)
+		g.Deliver(g.group, c.takeConsumer(g, o.consumer, true), claimed...)
 	}
 	return len(claimed)
 }
 
 // oneMore returns the number of deliveries after another one. XNACK FATAL sets the greatest number, which stays.
 func oneMore(c *Call, deliveries int64) int64 {
-	if deliveries == math.MaxInt64 && c.Marks&Legacy == 0 {
+	if deliveries == math.MaxInt64 && !c.Legacy {
 		return deliveries
 	}
 	return deliveries + 1
@@ -144,7 +142,7 @@ func oneMore(c *Call, deliveries int64) int64 {
 
 // claimableAt returns the first time at which a group has an entry that has been pending for some milliseconds. ok is false if that
 // never happens without another command.
-func claimableAt(st *stream.Stream, g stream.Group, idle int64) (at Millis, ok bool) {
+func claimableAt(st *stream.Stream, g stream.Group, idle int64) (at int64, ok bool) {
 	st.EachOldest(g, func(p stream.Pending) bool {
 		_, exists := st.Find(p.ID)
 		if exists {

@@ -1,23 +1,18 @@
-package cache
+package streams
 
 import (
 	"math"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
 	"duva/cache/types"
 	"duva/resp"
 )
 
-// Streams: the commands that return entries.
+// The commands that return entries.
 
-// stream opens the stream of a key for reading.
-func (s *Space) stream(k *Key, v *types.Container) (st stream.Stream, exists bool) {
-	return stream.Open(v, &s.store(k).containers.streams)
-}
-
-func runXLen(s *Space, c *Call) {
-	if v, ok := s.openRead(c, &c.Keys[0], KindStream); ok {
-		st, _ := s.stream(&c.Keys[0], &v)
+func XLen(c *Call) {
+	if st, _, ok := c.read(0); ok {
 		c.Reply.Int(st.Length)
 	}
 }
@@ -94,20 +89,18 @@ func (q *entryRange) append(r *resp.Reply, st *stream.Stream, most int) (n int) 
 	return n
 }
 
-// encode is an encoder. It counts the entries as one element, because it needs no ranks.
-func (q *entryRange) encode(r *resp.Reply, v *types.Container, _, _, most int) (done int) {
+// encode appends the next part of a long reply: see module.Containers.Remain.
+func (q *entryRange) encode(r *resp.Reply, v *types.Container, most int) (done bool) {
 	st, _ := stream.Open(v, nil)
-	if q.append(r, &st, most); q.left > 0 {
-		return 0
-	}
-	return 1
+	q.append(r, &st, most)
+	return q.left == 0
 }
 
-// appendRange appends an array of entries. Nothing may follow them in the reply if last is set: then a long reply has a remainder.
-func (s *Space) appendRange(c *Call, k *Key, v *types.Container, st *stream.Stream, q entryRange, last bool) {
+// appendRange appends an array of entries of the stream that was read last. Nothing may follow them in the reply if last is set: then a long reply has a remainder.
+func (c *Call) appendRange(k int, st *stream.Stream, q entryRange, last bool) {
 	most := math.MaxInt
 	if last {
-		most = c.most()
+		most = c.Most()
 	}
 	from, all := c.Reply.Mark(), q.left
 	n := int64(q.append(c.Reply, st, most))
@@ -119,12 +112,12 @@ func (s *Space) appendRange(c *Call, k *Key, v *types.Container, st *stream.Stre
 	c.Reply.InsertArray(from, int(n+q.left))
 	if q.left > 0 {
 		rest := q // the only one that stays in memory
-		s.remain(c, k, v, 0, 1, 1, rest.encode)
+		c.Remain(k, c.value, rest.encode)
 	}
 }
 
-func runXRange(s *Space, c *Call)    { entriesBetween(s, c, false) }
-func runXRevRange(s *Space, c *Call) { entriesBetween(s, c, true) }
+func XRange(c *Call)    { entriesBetween(c, false) }
+func XRevRange(c *Call) { entriesBetween(c, true) }
 
 // parseInterval reads the ids at both ends of a range. One after "(" is not in the range.
 func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
@@ -150,7 +143,7 @@ func parseInterval(c *Call, start, end []byte) (from, to stream.ID, ok bool) {
 	return from, to, ok
 }
 
-func entriesBetween(s *Space, c *Call, back bool) {
+func entriesBetween(c *Call, back bool) {
 	start, end := c.Args[2], c.Args[3]
 	if back {
 		start, end = end, start
@@ -161,24 +154,23 @@ func entriesBetween(s *Space, c *Call, back bool) {
 	}
 	count := int64(math.MaxInt64)
 	for args := c.Args[4:]; len(args) > 0; args = args[2:] {
-		if len(args) == 1 || !Is(args[0], "count") {
-			c.Reply.Error(ErrSyntax)
+		if len(args) == 1 || !module.Is(args[0], "count") {
+			c.Reply.Error(module.ErrSyntax)
 			return
 		}
-		if count, ok = parseInteger(c, args[1]); !ok {
+		if count, ok = c.Integer(args[1]); !ok {
 			return
 		}
 	}
-	v, ok := s.openRead(c, &c.Keys[0], KindStream)
+	st, exists, ok := c.read(0)
 	if !ok {
 		return
 	}
-	st, exists := s.stream(&c.Keys[0], &v)
 	if exists && count <= 0 {
 		c.Reply.NullArray()
 		return
 	}
-	s.appendRange(c, &c.Keys[0], &v, &st, entryRange{from: from, to: to, back: back, left: max(0, count)}, true)
+	c.appendRange(0, &st, entryRange{from: from, to: to, back: back, left: max(0, count)}, true)
 }
 
 const (
@@ -216,38 +208,38 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 		c.Reply.Error(text)
 		return o, false
 	}
-	args, legacy := c.Args, c.Marks&Legacy != 0
+	args, legacy := c.Args, c.Legacy
 	for i := 1; i < len(args); i++ {
 		more := len(args) - 1 - i
 		switch arg := args[i]; {
-		case more > 0 && Is(arg, "block"):
+		case more > 0 && module.Is(arg, "block"):
 			i++
-			if n, ok := ParseInt(args[i]); !ok {
+			if n, ok := resp.ParseInt(args[i]); !ok {
 				return fail(errMillis)
 			} else if n < 0 {
-				return fail(errTimeoutNegative)
+				return fail(module.ErrTimeoutNegative)
 			} else if n > math.MaxInt64-c.Now && !legacy {
 				return fail(errMillisRange)
 			}
 			o.blocks = true
-		case more > 0 && Is(arg, "claim") && !legacy:
+		case more > 0 && module.Is(arg, "claim") && !legacy:
 			if !grouped {
 				return fail(errClaimOption)
 			}
 			i++
-			if o.idle, o.claims = ParseInt(args[i]); !o.claims {
+			if o.idle, o.claims = resp.ParseInt(args[i]); !o.claims {
 				return fail(errIdleNumber)
 			} else if o.idle < 0 {
 				return fail(errIdleSign)
 			}
-		case more > 0 && Is(arg, "count"):
+		case more > 0 && module.Is(arg, "count"):
 			i++
-			if o.count, ok = ParseInt(args[i]); !ok {
-				return fail(ErrNotInteger)
+			if o.count, ok = resp.ParseInt(args[i]); !ok {
+				return fail(module.ErrNotInteger)
 			} else if o.count <= 0 {
 				o.count = math.MaxInt64
 			}
-		case more > 0 && Is(arg, "streams"):
+		case more > 0 && module.Is(arg, "streams"):
 			switch {
 			case more%2 == 0:
 			case legacy:
@@ -262,27 +254,27 @@ func parseReading(c *Call, grouped bool) (o reading, ok bool) {
 				return fail(errMissingGroup)
 			}
 			return o, true
-		case more > 1 && Is(arg, "group"):
+		case more > 1 && module.Is(arg, "group"):
 			if !grouped {
 				return fail(errGroupOption)
 			}
 			o.group, o.consumer = args[i+1], args[i+2]
 			i += 2
-		case Is(arg, "noack"):
+		case module.Is(arg, "noack"):
 			if !grouped {
 				return fail(errNoAckOption)
 			}
 			o.silent = true
 		default:
-			return fail(ErrSyntax)
+			return fail(module.ErrSyntax)
 		}
 	}
-	return fail(ErrSyntax)
+	return fail(module.ErrSyntax)
 }
 
-// readingLevel is the OptionLevel of XREADGROUP.
-func readingLevel(args [][]byte) (level int, option string) {
-	if optionAt(args, "claim") > 0 {
+// ReadingLevel is the OptionLevel of XREADGROUP.
+func ReadingLevel(args [][]byte) (level int, option string) {
+	if OptionAt(args, "claim") > 0 {
 		return 4, "CLAIM"
 	}
 	return 0, ""
@@ -299,32 +291,30 @@ func (c *Call) insertStreams(from resp.Mark, n int) {
 }
 
 // beginStream appends the key of the next stream. Its entries follow.
-func (c *Call) beginStream(k *Key) {
+func (c *Call) beginStream(k int) {
 	if c.Reply.Proto != 3 {
 		c.Reply.Array(2)
 	}
-	c.Reply.Bulk(k.Bytes)
+	c.Reply.Bulk(c.Key(k))
 }
 
-func runXRead(s *Space, c *Call) {
+func XRead(c *Call) {
 	o, ok := parseReading(c, false)
 	if !ok {
 		return
 	}
-	after := make([]stream.ID, len(c.Keys))
+	after := make([]stream.ID, c.Keys)
 	for i := range c.Keys {
-		v, ok := s.openRead(c, &c.Keys[i], KindStream)
+		st, _, ok := c.read(i)
 		if !ok {
 			return
 		}
 		switch arg := o.ids[i]; {
-		case string(arg) == "+" && c.Marks&Legacy == 0: // the last entry
-			st, _ := s.stream(&c.Keys[i], &v)
+		case string(arg) == "+" && !c.Legacy: // the last entry
 			if st.Length > 0 {
 				after[i], _ = st.LastEntry().Before()
 			}
 		case string(arg) == "$":
-			st, _ := s.stream(&c.Keys[i], &v)
 			after[i] = st.Last
 		case string(arg) == ">":
 			c.Reply.Error(errNewEntries)
@@ -337,17 +327,15 @@ func runXRead(s *Space, c *Call) {
 	}
 	served, last := 0, 0
 	for i := range c.Keys {
-		if v, _ := s.openRead(c, &c.Keys[i], KindStream); v.Len() > 0 {
-			if st, _ := s.stream(&c.Keys[i], &v); after[i].Less(st.LastEntry()) {
-				served++
-				last = i
-				continue
-			}
+		if st, exists, _ := c.read(i); exists && after[i].Less(st.LastEntry()) {
+			served++
+			last = i
+		} else {
+			after[i] = stream.MaxID
 		}
-		after[i] = stream.MaxID
 	}
 	if served == 0 {
-		s.noEntries(c)
+		c.noEntries(&o)
 		return
 	}
 	c.insertStreams(c.Reply.Mark(), served)
@@ -356,11 +344,8 @@ func runXRead(s *Space, c *Call) {
 		if !more {
 			continue
 		}
-		k := &c.Keys[i]
-		it, _ := s.find(c, k)
-		v := it.container()
-		st, _ := s.stream(k, &v)
-		c.beginStream(k)
-		s.appendRange(c, k, &v, &st, entryRange{from: from, to: stream.MaxID, left: o.count}, i == last)
+		st, _, _ := c.peek(i)
+		c.beginStream(i)
+		c.appendRange(i, &st, entryRange{from: from, to: stream.MaxID, left: o.count}, i == last)
 	}
 }

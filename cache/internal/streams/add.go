@@ -1,4 +1,4 @@
-package cache
+package streams
 
 import (
 	"bytes"
@@ -6,64 +6,12 @@ import (
 	"math"
 	"strconv"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
-	"duva/cache/types"
-	"duva/persist/rdb"
 	"duva/resp"
 )
 
-// Streams: the commands that add and remove entries.
-
-func streamForm(v *types.Container) rdb.Type {
-	if st, _ := stream.Open(v, nil); st.Extended() {
-		return rdb.TypeStreamExtended
-	}
-	return rdb.TypeStream
-}
-
-// loadedStreamGrown reports whether an element needs rdb.TypeStreamExtended.
-func loadedStreamGrown(_ *Encodings, _ rdb.Type, _ int, e *rdb.Element) bool {
-	return e.Text[0] >= rdb.StreamReleased
-}
-
-func sizeOfStream(v *types.Container) int {
-	st, _ := stream.Open(v, nil)
-	return st.Size()
-}
-
-func eachOfStream(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
-	st, _ := stream.Open(v, nil)
-	st.Each(rank, n, visit)
-}
-
-func addToStream(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
-	return stream.Load(v, nil, e)
-}
-
-// withoutActiveTimes returns a stream from a payload as a call with the mark Legacy loads it. The result is valid until the next begin.
-func (m *containers) withoutActiveTimes(value []byte) []byte {
-	v := m.begin(value)
-	st, _ := stream.Open(&v, nil)
-	st.ForgetActiveTimes()
-	return m.end(&v)
-}
-
-// digestStream adds the entries of a stream. The digest of Redis contains nothing else.
-func (it item) digestStream(d *digest) {
-	v := it.container()
-	st, _ := stream.Open(&v, nil)
-	var space [20]byte
-	st.Range(stream.ID{}, stream.MaxID, false, func(e *stream.Entry) bool {
-		id := strconv.AppendUint(nil, e.ID.Ms, 10)
-		d.follow(strconv.AppendUint(append(id, '.'), e.ID.Seq, 10))
-		for e.Fields > 0 {
-			name, value := e.Next()
-			d.follow(name.Bytes(space[:0]))
-			d.follow(value.Bytes(space[:0]))
-		}
-		return true
-	})
-}
+// The commands that add and remove entries.
 
 const (
 	errStreamID     = "ERR Invalid stream ID specified as stream command argument"
@@ -85,42 +33,13 @@ const (
 	errAddedSign    = "ERR entries_added must be positive"
 )
 
-// openedStream is a stream that a command may change.
-type openedStream struct {
-	opened
-	stream.Stream
-}
-
-// openStream is openWrite for a stream. If the key does not exist, the command may call createStream. The result is valid until the
-// next call.
-func (s *Space) openStream(c *Call, k *Key) (o *openedStream, ok bool) {
-	m := s.store(k).containers
-	if m.stream == nil {
-		m.stream = new(openedStream)
-	}
-	o = m.stream
-	if !s.openWrite(c, k, KindStream, &o.opened) {
-		return nil, false
-	}
-	o.Stream, _ = stream.Open(&o.Container, &m.streams)
-	o.Legacy = c.Marks&Legacy != 0
-	return o, true
-}
-
-// closeStream stores a stream after n changes.
-func (s *Space) closeStream(c *Call, k *Key, o *openedStream, n int) {
-	o.Save()
-	o.grown = o.Extended()
-	s.closeWrite(c, k, &o.opened, n)
-}
-
 // parseID reads the id of an entry as Redis does. seq is the second part if the id has only the first one. With strict set, - and +
 // are no ids.
 func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 	if len(arg) > 127 {
 		return id, false
 	}
-	arg = untilZero(arg)
+	arg = module.UntilZero(arg)
 	switch string(arg) {
 	case "-":
 		return stream.ID{}, !strict
@@ -137,7 +56,7 @@ func parseID(arg []byte, seq uint64, strict bool) (id stream.ID, ok bool) {
 
 // parseUnsigned reads a number like strtoull of C, which accepts blanks, a sign and leading zeros.
 func parseUnsigned(arg []byte) (n uint64, ok bool) {
-	if n, ok := ParseInt(arg); ok {
+	if n, ok := resp.ParseInt(arg); ok {
 		return uint64(n), n >= 0
 	}
 	arg = bytes.TrimLeft(arg, " \t\n\v\f\r")
@@ -210,11 +129,11 @@ options:
 			break
 		}
 		switch references, refers := referencesOf(arg); {
-		case more > 0 && (Is(arg, "maxlen") || Is(arg, "minid")):
+		case more > 0 && (module.Is(arg, "maxlen") || module.Is(arg, "minid")):
 			if a.trim {
 				return a, errTwoTrims
 			}
-			a.trim, a.how.ByID, a.how.Nodes = true, Is(arg, "minid"), false
+			a.trim, a.how.ByID, a.how.Nodes = true, module.Is(arg, "minid"), false
 			if sign := string(args[i+1]); more > 1 && (sign == "~" || sign == "=") {
 				a.how.Nodes = sign == "~"
 				i++
@@ -224,27 +143,27 @@ options:
 				if a.how.ID, ok = parseID(args[i], 0, true); !ok {
 					return a, errStreamID
 				}
-			} else if a.how.Length, ok = ParseInt(args[i]); !ok {
-				return a, ErrNotInteger
+			} else if a.how.Length, ok = resp.ParseInt(args[i]); !ok {
+				return a, module.ErrNotInteger
 			} else if a.how.Length < 0 {
 				return a, errMaxLenStream
 			}
-		case more > 0 && Is(arg, "limit"):
+		case more > 0 && module.Is(arg, "limit"):
 			i++
-			if a.how.Limit, ok = ParseInt(args[i]); !ok {
-				return a, ErrNotInteger
+			if a.how.Limit, ok = resp.ParseInt(args[i]); !ok {
+				return a, module.ErrNotInteger
 			} else if a.how.Limit < 0 {
 				return a, errLimitStream
 			}
 			a.limited = true
-		case adds && Is(arg, "nomkstream"):
+		case adds && module.Is(arg, "nomkstream"):
 			a.noCreate = true
 		case refers && !chosen && !legacy:
 			a.references, chosen = references, true
 			a.newOption = cmp.Or(a.newOption, [...]string{"KEEPREF", "DELREF", "ACKED"}[references])
-		case adds && !legacy && (more > 0 && Is(arg, "idmpauto") || more > 1 && Is(arg, "idmp")):
+		case adds && !legacy && (more > 0 && module.Is(arg, "idmpauto") || more > 1 && module.Is(arg, "idmp")):
 			option, values := "IDMP", 2
-			if Is(arg, "idmpauto") {
+			if module.Is(arg, "idmpauto") {
 				option, values = "IDMPAUTO", 1
 			}
 			a.newOption = cmp.Or(a.newOption, option)
@@ -263,7 +182,7 @@ options:
 			}
 			break options
 		default:
-			return a, ErrSyntax
+			return a, module.ErrSyntax
 		}
 	}
 	a.fieldsAt = i + 1
@@ -278,8 +197,8 @@ options:
 	return a, ""
 }
 
-// additionLevel returns the OptionLevel of XADD or XTRIM.
-func additionLevel(adds bool) func([][]byte) (int, string) {
+// AdditionLevel returns the OptionLevel of XADD or XTRIM.
+func AdditionLevel(adds bool) func([][]byte) (int, string) {
 	return func(args [][]byte) (level int, option string) {
 		if a, _ := parseAddition(args, adds, false); a.newOption != "" {
 			return 4, a.newOption
@@ -289,73 +208,72 @@ func additionLevel(adds bool) func([][]byte) (int, string) {
 }
 
 // trimStream removes the oldest entries, and returns their number.
-func (s *Space) trimStream(c *Call, o *openedStream, a *addition) int64 {
+func (c *Call) trimStream(o *openedStream, a *addition) int64 {
 	how := a.how
 	if how.Nodes && !a.limited {
-		how.Limit = s.store(&c.Keys[0]).streams.Nodes.TrimLimit()
+		how.Limit = c.Settings.Nodes.TrimLimit()
 	}
 	removed, lookups := o.TrimWith(how, a.references)
 	if a.newOption != "" {
-		s.examined(c, nodeWork+int(o.Groups)*copyWork+lookups*keyWork)
+		c.Spend(module.NodeWork + int(o.Groups)*module.CopyWork + lookups*module.KeyWork)
 	}
 	return removed
 }
 
-func runXAdd(s *Space, c *Call) {
-	a, fault := parseAddition(c.Args, true, c.Marks&Legacy != 0)
+func XAdd(c *Call) {
+	a, fault := parseAddition(c.Args, true, c.Legacy)
 	if fault != "" {
 		c.Reply.Error(fault)
 		return
 	}
 	if n := len(c.Args) - a.fieldsAt; n < 2 || n%2 == 1 {
-		AppendWrongArity(c.Reply, c.Cmd)
+		c.WrongArity("xadd")
 		return
 	}
 	if !a.auto && !a.autoSeq && a.id == (stream.ID{}) {
 		c.Reply.Error(errZeroID)
 		return
 	}
-	k := &c.Keys[0]
-	o, ok := s.openStream(c, k)
+	o, ok := c.openStream(0)
 	if !ok {
 		return
 	}
-	if !o.exists() && a.noCreate {
+	if !o.exists && a.noCreate {
 		c.Reply.Null()
 		return
 	}
 	fields, m := c.Args[a.fieldsAt:], &a.message
 	if m.producer != nil {
 		if m.name == nil {
-			m.name = stream.NameOf(fields, &s.store(k).containers.streams)
+			m.name = stream.NameOf(fields, c.Memory(0))
 		}
-		if s.repeats(c, o, m) {
+		if c.repeats(o, m) {
 			return
 		}
 	}
 	id, fault := a.next(c, o.Last)
 	if fault != "" {
 		if m.producer != nil {
-			s.closeUnheard(c, o, 0) // repeats may have forgotten names
+			c.closeUnheard(o, 0) // repeats may have forgotten names
 		}
 		c.Reply.Error(fault)
 		return
 	}
-	if !o.exists() {
-		s.createStream(k, o)
+	if !o.exists {
+		c.createStream(o)
 	}
-	o.NodeLimit = s.store(k).streams.Nodes
+	o.NodeLimit = c.Settings.Nodes
 	o.Add(id, fields)
 	if o.Sweep(c.Now); m.producer != nil {
 		o.Remember(m.producer, m.name, id)
 	}
 	trimmed := int64(0)
 	if a.trim {
-		trimmed = s.trimStream(c, o, &a)
+		trimmed = c.trimStream(o, &a)
 	}
-	s.closeStream(c, k, o, 1)
+	c.closeStream(o, 1)
 	if trimmed > 0 {
-		s.event(c, k, EventStream, "xtrim")
+		c.Event(0, "xtrim")
 	}
 	appendStreamID(c.Reply, id)
 }
@@ -381,37 +299,35 @@ func (a *addition) next(c *Call, last stream.ID) (id stream.ID, fault string) {
 	return a.id, ""
 }
 
-func runXTrim(s *Space, c *Call) {
-	a, fault := parseAddition(c.Args, false, c.Marks&Legacy != 0)
+func XTrim(c *Call) {
+	a, fault := parseAddition(c.Args, false, c.Legacy)
 	if fault != "" {
 		c.Reply.Error(fault)
 		return
 	}
-	k := &c.Keys[0]
-	o, ok := s.openStream(c, k)
+	o, ok := c.openStream(0)
 	if !ok {
 		return
 	}
 	removed, nodes := int64(0), o.Nodes
-	if o.exists() {
-		removed = s.trimStream(c, o, &a)
+	if o.exists {
+		removed = c.trimStream(o, &a)
 	}
 	if removed == 0 { // the trim may have deleted an empty node, which Redis does not count as a change
-		o.quiet, o.event = true, noEvent
+		o.quiet, o.event = true, module.NoEvent
 	}
 	if removed > 0 || o.Nodes < nodes {
-		s.closeStream(c, k, o, int(removed))
+		c.closeStream(o, int(removed))
 	}
 	c.Reply.Int(removed)
 }
 
-func runXDel(s *Space, c *Call) {
-	k := &c.Keys[0]
-	o, ok := s.openStream(c, k)
+func XDel(c *Call) {
+	o, ok := c.openStream(0)
 	if !ok {
 		return
 	}
-	if !o.exists() {
+	if !o.exists {
 		c.Reply.Int(0)
 		return
 	}
@@ -427,12 +343,12 @@ func runXDel(s *Space, c *Call) {
 		}
 	}
 	if deleted > 0 {
-		s.closeStream(c, k, o, deleted)
+		c.closeStream(o, deleted)
 	}
 	c.Reply.Int(int64(deleted))
 }
 
-func runXSetID(s *Space, c *Call) {
+func XSetID(c *Call) {
 	id, ok := parseStrictID(c, c.Args[2])
 	if !ok {
 		return
@@ -440,14 +356,14 @@ func runXSetID(s *Space, c *Call) {
 	added, deleted := int64(-1), stream.ID{}
 	for args := c.Args[3:]; len(args) > 0; args = args[2:] {
 		switch {
-		case len(args) > 1 && Is(args[0], "entriesadded"):
-			if added, ok = parseInteger(c, args[1]); !ok {
+		case len(args) > 1 && module.Is(args[0], "entriesadded"):
+			if added, ok = c.Integer(args[1]); !ok {
 				return
 			} else if added < 0 {
 				c.Reply.Error(errAddedSign)
 				return
 			}
-		case len(args) > 1 && Is(args[0], "maxdeletedid"):
+		case len(args) > 1 && module.Is(args[0], "maxdeletedid"):
 			if deleted, ok = parseStrictID(c, args[1]); !ok {
 				return
 			} else if id.Less(deleted) {
@@ -455,18 +371,13 @@ func runXSetID(s *Space, c *Call) {
 				return
 			}
 		default:
-			c.Reply.Error(ErrSyntax)
+			c.Reply.Error(module.ErrSyntax)
 			return
 		}
 	}
-	k := &c.Keys[0]
-	o, ok := s.openStream(c, k)
-	if !ok {
-		return
-	}
+	o, ok := c.openExisting()
 	switch {
-	case !o.exists():
-		c.Reply.Error(errNoKey)
+	case !ok:
 		return
 	case !o.Legacy && id.Less(o.Deleted):
 		c.Reply.Error(errSetIDBelow)
@@ -486,6 +397,6 @@ func runXSetID(s *Space, c *Call) {
 		o.Deleted = deleted
 	}
 	o.quiet = true // as in Redis
-	s.closeStream(c, k, o, 1)
+	c.closeStream(o, 1)
 	c.Reply.OK()
 }

@@ -1,30 +1,27 @@
-package cache
+package streams
 
 import (
 	"math"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
-	"duva/cache/types"
 	"duva/resp"
 )
 
 // XINFO returns facts about a stream, its groups and their consumers.
 
-// readStream opens a stream for XINFO. If it does not exist, readStream appends the error to the reply.
-func (s *Space) readStream(c *Call, v *types.Container) (st stream.Stream, ok bool) {
-	if *v, ok = s.openRead(c, &c.Keys[0], KindStream); !ok {
-		return st, false
+// needStream opens a stream for XINFO. If it does not exist, needStream appends the error to the reply.
+func (c *Call) needStream() (st stream.Stream, ok bool) {
+	st, exists, ok := c.read(0)
+	if ok && !exists {
+		c.Reply.Error(module.ErrNoKey)
 	}
-	if st, ok = s.stream(&c.Keys[0], v); !ok {
-		c.Reply.Error(errNoKey)
-	}
-	st.Legacy = c.Marks&Legacy != 0
-	return st, ok
+	st.Legacy = c.Legacy
+	return st, exists
 }
 
-func runXInfoGroups(s *Space, c *Call) {
-	var v types.Container
-	st, ok := s.readStream(c, &v)
+func XInfoGroups(c *Call) {
+	st, ok := c.needStream()
 	if !ok {
 		return
 	}
@@ -34,8 +31,8 @@ func runXInfoGroups(s *Space, c *Call) {
 		r.Map(6)
 		r.BulkString("name")
 		r.Bulk(name)
-		appendIntField(r, "consumers", st.Consumers(g))
-		appendIntField(r, "pending", st.PendingOf(g, stream.Consumer{}))
+		module.AppendIntField(r, "consumers", st.Consumers(g))
+		module.AppendIntField(r, "pending", st.PendingOf(g, stream.Consumer{}))
 		appendProgress(r, &st, g)
 	})
 }
@@ -59,15 +56,14 @@ func appendKnown(r *resp.Reply, n int64, known bool) {
 	}
 }
 
-func runXInfoConsumers(s *Space, c *Call) {
-	var v types.Container
-	st, ok := s.readStream(c, &v)
+func XInfoConsumers(c *Call) {
+	st, ok := c.needStream()
 	if !ok {
 		return
 	}
 	g, ok := st.Group(c.Args[3])
 	if !ok {
-		appendNoGroup(c, noSuchGroupForKey, &c.Keys[0], c.Args[3])
+		appendNoGroup(c, noSuchGroupForKey, 0, c.Args[3])
 		return
 	}
 	r := c.Reply
@@ -76,14 +72,14 @@ func runXInfoConsumers(s *Space, c *Call) {
 		r.Map(fieldsOf(&st, 3, 1))
 		r.BulkString("name")
 		r.Bulk(name)
-		appendIntField(r, "pending", st.PendingOf(g, consumer))
-		appendIntField(r, "idle", max(0, c.Now-consumer.Seen))
+		module.AppendIntField(r, "pending", st.PendingOf(g, consumer))
+		module.AppendIntField(r, "idle", max(0, c.Now-consumer.Seen))
 		switch {
 		case st.Legacy:
 		case consumer.Active == stream.Never:
-			appendIntField(r, "inactive", -1)
+			module.AppendIntField(r, "inactive", -1)
 		default:
-			appendIntField(r, "inactive", max(0, c.Now-consumer.Active))
+			module.AppendIntField(r, "inactive", max(0, c.Now-consumer.Active))
 		}
 	})
 }
@@ -98,20 +94,19 @@ func fieldsOf(st *stream.Stream, old, recent int) int {
 
 const shownInFull = 10 // entries that XINFO STREAM FULL shows without COUNT
 
-func runXInfoStream(s *Space, c *Call) {
-	var v types.Container
-	st, ok := s.readStream(c, &v)
+func XInfoStream(c *Call) {
+	st, ok := c.needStream()
 	if !ok {
 		return
 	}
 	options, count := c.Args[3:], int64(shownInFull)
 	switch {
 	case len(options) == 0:
-	case len(options) != 1 && len(options) != 3, !Is(options[0], "full"), len(options) == 3 && !Is(options[1], "count"):
-		appendBadSubcommand(c)
+	case len(options) != 1 && len(options) != 3, !module.Is(options[0], "full"), len(options) == 3 && !module.Is(options[1], "count"):
+		c.badSubcommand("XINFO")
 		return
 	case len(options) == 3:
-		if count, ok = parseInteger(c, options[2]); !ok {
+		if count, ok = c.Integer(options[2]); !ok {
 			return
 		} else if count < 0 {
 			count = shownInFull
@@ -121,31 +116,31 @@ func runXInfoStream(s *Space, c *Call) {
 	}
 	r := c.Reply
 	r.Map(fieldsOf(&st, 10-min(1, len(options)), 6))
-	appendIntField(r, "length", st.Length)
-	appendIntField(r, "radix-tree-keys", st.Nodes)
-	appendIntField(r, "radix-tree-nodes", st.RadixNodes())
+	module.AppendIntField(r, "length", st.Length)
+	module.AppendIntField(r, "radix-tree-keys", st.Nodes)
+	module.AppendIntField(r, "radix-tree-nodes", st.RadixNodes())
 	r.BulkString("last-generated-id")
 	appendStreamID(r, st.Last)
 	r.BulkString("max-deleted-entry-id")
 	appendStreamID(r, st.Deleted)
-	appendIntField(r, "entries-added", st.Added)
+	module.AppendIntField(r, "entries-added", st.Added)
 	r.BulkString("recorded-first-entry-id")
 	appendStreamID(r, st.First)
 	if !st.Legacy {
 		d := st.Idempotence(c.Now)
-		s.examined(c, int(d.Expired)*copyWork)
-		appendIntField(r, "idmp-duration", d.Seconds)
-		appendIntField(r, "idmp-maxsize", d.Names)
-		appendIntField(r, "pids-tracked", d.Producers)
-		appendIntField(r, "iids-tracked", d.Remembered)
-		appendIntField(r, "iids-added", d.Added)
-		appendIntField(r, "iids-duplicates", d.Duplicates)
+		c.Spend(int(d.Expired) * module.CopyWork)
+		module.AppendIntField(r, "idmp-duration", d.Seconds)
+		module.AppendIntField(r, "idmp-maxsize", d.Names)
+		module.AppendIntField(r, "pids-tracked", d.Producers)
+		module.AppendIntField(r, "iids-tracked", d.Remembered)
+		module.AppendIntField(r, "iids-added", d.Added)
+		module.AppendIntField(r, "iids-duplicates", d.Duplicates)
 	}
 	if len(options) > 0 {
-		s.appendFull(c, &v, &st, count)
+		c.appendFull(&st, count)
 		return
 	}
-	appendIntField(r, "groups", st.Groups)
+	module.AppendIntField(r, "groups", st.Groups)
 	for _, end := range [...]struct {
 		name string
 		back bool
@@ -159,10 +154,10 @@ func runXInfoStream(s *Space, c *Call) {
 }
 
 // appendFull appends the entries and groups of a stream, with at most count entries in each list.
-func (s *Space) appendFull(c *Call, v *types.Container, st *stream.Stream, count int64) {
+func (c *Call) appendFull(st *stream.Stream, count int64) {
 	r := c.Reply
 	r.BulkString("entries")
-	s.appendRange(c, &c.Keys[0], v, st, entryRange{to: stream.MaxID, left: count}, false)
+	c.appendRange(0, st, entryRange{to: stream.MaxID, left: count}, false)
 	r.BulkString("groups")
 	r.Array(int(st.Groups))
 	st.EachGroup(func(name []byte, g stream.Group) {
@@ -177,9 +172,9 @@ func (s *Space) appendFull(c *Call, v *types.Container, st *stream.Stream, count
 			r.Map(fieldsOf(st, 4, 1))
 			r.BulkString("name")
 			r.Bulk(name)
-			appendIntField(r, "seen-time", consumer.Seen)
+			module.AppendIntField(r, "seen-time", consumer.Seen)
 			if !st.Legacy {
-				appendIntField(r, "active-time", consumer.Active)
+				module.AppendIntField(r, "active-time", consumer.Active)
 			}
 			appendPendingList(c, st, g, consumer, count)
 		})
@@ -193,7 +188,7 @@ func appendPendingList(c *Call, st *stream.Stream, g stream.Group, of stream.Con
 	all := int64(st.PendingOf(g, of))
 	r.Int(all)
 	if of == (stream.Consumer{}) && !st.Legacy {
-		appendIntField(r, "nacked-count", st.Released(g))
+		module.AppendIntField(r, "nacked-count", st.Released(g))
 	}
 	r.BulkString("pending")
 	left := min(count, all)
@@ -217,8 +212,8 @@ func appendPendingList(c *Call, st *stream.Stream, g stream.Group, of stream.Con
 	})
 }
 
-func runXInfoHelp(s *Space, c *Call) {
-	AppendHelp(c.Reply, "XINFO",
+func XInfoHelp(c *Call) {
+	module.AppendHelp(c.Reply, "XINFO",
 		"CONSUMERS <key> <groupname>",
 		"    Show consumers of <groupname>.",
 		"GROUPS <key>",

@@ -1,14 +1,14 @@
-package cache
+package streams
 
 import (
 	"fmt"
 	"math"
-	"strings"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
 )
 
-// Streams: groups of consumers. As in Redis, clients that watch a stream learn nothing of changes of its groups.
+// Groups of consumers. As in Redis, clients that watch a stream learn nothing of changes of its groups.
 
 const (
 	errBusyGroup   = "BUSYGROUP Consumer Group name already exists"
@@ -45,17 +45,17 @@ func (g *openedGroup) open(o *openedStream, name []byte) (found bool) {
 
 // openGroup opens a group and counts a hit or miss, as for a reading command. found is false if the key or the group does not
 // exist.
-func (s *Space) openGroup(c *Call, k *Key, name []byte, o *openedGroup) (found, ok bool) {
-	if _, found := s.lookupRead(c, k); !found {
+func (c *Call) openGroup(k int, name []byte, o *openedGroup) (found, ok bool) {
+	if v := c.Read(k); v != nil && v.Len() == 0 {
 		return false, true
 	}
-	st, ok := s.openStream(c, k)
+	st, ok := c.openStream(k)
 	return ok && o.open(st, name), ok
 }
 
 // needGroup is openGroup for a group that must exist. format is that of appendNoGroup.
-func (s *Space) needGroup(c *Call, k *Key, name []byte, o *openedGroup, format string) bool {
-	found, ok := s.openGroup(c, k, name, o)
+func (c *Call) needGroup(k int, name []byte, o *openedGroup, format string) bool {
+	found, ok := c.openGroup(k, name, o)
 	if ok && !found {
 		appendNoGroup(c, format, k, name)
 	}
@@ -63,26 +63,26 @@ func (s *Space) needGroup(c *Call, k *Key, name []byte, o *openedGroup, format s
 }
 
 // closeGroup stores a group without an event, if it has changed.
-func (s *Space) closeGroup(c *Call, k *Key, o *openedGroup) {
+func (c *Call) closeGroup(o *openedGroup) {
 	if o.changes > 0 || o.touched {
 		o.SetGroup(o.group, o.name)
-		o.event = noEvent
-		s.closeStream(c, k, o.openedStream, o.changes)
+		o.event = module.NoEvent
+		c.closeStream(o.openedStream, o.changes)
 	}
 }
 
 // appendNoGroup appends the error for a missing group. format shows the key and then the group, as C does: up to a zero byte.
-func appendNoGroup(c *Call, format string, k *Key, group []byte) {
-	c.Reply.Error(noGroupText(format, k, group))
+func appendNoGroup(c *Call, format string, k int, group []byte) {
+	c.Reply.Error(noGroupText(format, c.Key(k), group))
 }
 
-func noGroupText(format string, k *Key, group []byte) string {
-	return "NOGROUP " + fmt.Sprintf(format, untilZero(k.Bytes), untilZero(group))
+func noGroupText(format string, key, group []byte) string {
+	return "NOGROUP " + fmt.Sprintf(format, module.UntilZero(key), module.UntilZero(group))
 }
 
 // takeConsumer returns the consumer with a name, and creates it if necessary. It notes that the consumer was seen, and with active set
 // that it has got entries.
-func (s *Space) takeConsumer(c *Call, k *Key, o *openedGroup, name []byte, active bool) (consumer stream.Consumer) {
+func (c *Call) takeConsumer(o *openedGroup, name []byte, active bool) (consumer stream.Consumer) {
 	ok := false
 	if o.touched = true; active {
 		consumer, ok = o.SeeActive(o.group, name, c.Now)
@@ -97,7 +97,7 @@ func (s *Space) takeConsumer(c *Call, k *Key, o *openedGroup, name []byte, activ
 		consumer, _ = o.SeeActive(o.group, name, c.Now)
 	}
 	o.changes++
-	s.event(c, k, EventStream, eventNewConsumer)
+	c.Event(o.key, eventNewConsumer)
 	return consumer
 }
 
@@ -106,12 +106,12 @@ func (s *Space) takeConsumer(c *Call, k *Key, o *openedGroup, name []byte, activ
 const seenLately = 1000
 
 // waitsUnnoticed reports whether a consumer exists, and would stay as it is if it began to wait.
-func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now Millis) bool {
+func waitsUnnoticed(st *stream.Stream, g stream.Group, name []byte, now int64) bool {
 	consumer, ok := st.Consumer(g, name)
 	return ok && now-consumer.Seen < seenLately
 }
 
-func runXReadGroup(s *Space, c *Call) {
+func XReadGroup(c *Call) {
 	o, ok := parseReading(c, true)
 	if !ok {
 		return
@@ -120,7 +120,7 @@ func runXReadGroup(s *Space, c *Call) {
 	var few [4]stream.ID
 	after := few[:0]
 	for i := range c.Keys {
-		if !s.needGroup(c, &c.Keys[i], o.group, &g, noGroupToRead) {
+		if !c.needGroup(i, o.group, &g, noGroupToRead) {
 			return
 		}
 		id := stream.MaxID
@@ -137,25 +137,24 @@ func runXReadGroup(s *Space, c *Call) {
 		after = append(after, id)
 	}
 	from, served := c.Reply.Mark(), 0
-	for i := range c.Keys {
-		k := &c.Keys[i]
-		if len(c.Keys) > 1 {
-			s.openGroup(c, k, o.group, &g)
+	for k := range c.Keys {
+		if c.Keys > 1 {
+			c.openGroup(k, o.group, &g)
 		} else { // it is open
-			s.lookupRead(c, k) // Redis counts it twice, too
+			c.Read(k) // Redis counts it twice, too
 		}
-		if after[i] != stream.MaxID {
-			s.deliverAgain(c, k, &g, &o, after[i])
+		if after[k] != stream.MaxID {
+			c.deliverAgain(&g, &o, after[k])
 			served++
-		} else if s.deliver(c, k, &g, &o, i == len(c.Keys)-1) {
+		} else if c.deliver(&g, &o, k == c.Keys-1) {
 			served++
 		} else if !g.Legacy && !(o.blocks && waitsUnnoticed(&g.Stream, g.group, o.consumer, c.Now)) {
-			s.takeConsumer(c, k, &g, o.consumer, false)
+			c.takeConsumer(&g, o.consumer, false)
 		}
-		s.closeGroup(c, k, &g)
+		c.closeGroup(&g)
 	}
 	if served == 0 {
-		s.noEntries(c)
+		c.noEntries(&o)
 		return
 	}
 	c.insertStreams(from, served)
@@ -163,20 +162,20 @@ func runXReadGroup(s *Space, c *Call) {
 
 // deliver replies with entries that the consumer claims, and those that the group has not delivered yet. It returns false if there are none.
 // Nothing may follow them in the reply if last is set: then a long reply has a remainder.
-func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) bool {
+func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	fresh := g.group.Last.Less(g.Last)
 	if !fresh && !o.claims {
 		return false
 	}
 	most := math.MaxInt
 	if last {
-		most = c.most()
+		most = c.Most()
 	}
 	start := c.Reply.Mark()
-	c.beginStream(k)
+	c.beginStream(g.key)
 	from, claimed, encoded := c.Reply.Mark(), 0, 0
 	if o.claims {
-		claimed = s.claimIdle(c, k, g, o)
+		claimed = c.claimIdle(g, o)
 	}
 	var few [16]stream.ID
 	ids, rest := few[:0], entryRange{to: stream.MaxID, claims: o.claims}
@@ -197,7 +196,7 @@ func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) 
 	if g.changes++; len(ids) == 0 {
 		return true
 	}
-	consumer := s.takeConsumer(c, k, g, o.consumer, !o.silent)
+	consumer := c.takeConsumer(g, o.consumer, !o.silent)
 	for _, id := range ids {
 		g.Advance(&g.group, id)
 	}
@@ -207,15 +206,15 @@ func (s *Space) deliver(c *Call, k *Key, g *openedGroup, o *reading, last bool) 
 	if encoded < len(ids) {
 		rest := rest // the only one that stays in memory
 		rest.from, rest.left = ids[encoded], int64(len(ids)-encoded)
-		s.remain(c, k, &g.Container, 0, 1, 1, rest.encode)
+		c.Remain(g.key, g.value, rest.encode)
 	}
 	return true
 }
 
 // deliverAgain replies with pending entries of a consumer, behind an id.
-func (s *Space) deliverAgain(c *Call, k *Key, g *openedGroup, o *reading, after stream.ID) {
-	c.beginStream(k)
-	consumer := s.takeConsumer(c, k, g, o.consumer, false)
+func (c *Call) deliverAgain(g *openedGroup, o *reading, after stream.ID) {
+	c.beginStream(g.key)
+	consumer := c.takeConsumer(g, o.consumer, false)
 	g.changes++
 	var pending []stream.Pending
 	if first, ok := after.Next(); ok {
@@ -238,10 +237,9 @@ func (s *Space) deliverAgain(c *Call, k *Key, g *openedGroup, o *reading, after 
 	}
 }
 
-func runXAck(s *Space, c *Call) {
-	k := &c.Keys[0]
+func XAck(c *Call) {
 	var g openedGroup
-	found, ok := s.openGroup(c, k, c.Args[2], &g)
+	found, ok := c.openGroup(0, c.Args[2], &g)
 	if !ok {
 		return
 	}
@@ -260,14 +258,12 @@ func runXAck(s *Space, c *Call) {
 		}
 	}
 	c.Reply.Int(int64(g.changes))
-	s.closeGroup(c, k, &g)
+	c.closeGroup(&g)
 }
 
-// appendBadSubcommand appends the error for a subcommand that does not accept its arguments.
-func appendBadSubcommand(c *Call) {
-	container, _, _ := strings.Cut(c.Cmd.Name, "|")
-	c.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(shown(c.Args[1], shownBytes)) + "'. Try " +
-		strings.ToUpper(container) + " HELP.")
+// badSubcommand appends the error for a subcommand that does not accept its arguments.
+func (c *Call) badSubcommand(container string) {
+	c.Reply.Error("ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try " + container + " HELP.")
 }
 
 // parseGroupOptions reads the arguments of XGROUP behind the id.
@@ -275,10 +271,10 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 	read = stream.Unknown
 	for args := c.Args[5:]; len(args) > 0; args = args[1:] {
 		switch {
-		case creates && Is(args[0], "mkstream"):
+		case creates && module.Is(args[0], "mkstream"):
 			create = true
-		case len(args) > 1 && Is(args[0], "entriesread"):
-			if read, ok = parseInteger(c, args[1]); !ok {
+		case len(args) > 1 && module.Is(args[0], "entriesread"):
+			if read, ok = c.Integer(args[1]); !ok {
 				return false, 0, false
 			} else if read < stream.Unknown {
 				c.Reply.Error(errEntriesRead)
@@ -286,7 +282,7 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 			}
 			args = args[1:]
 		default:
-			appendBadSubcommand(c)
+			c.badSubcommand("XGROUP")
 			return false, 0, false
 		}
 	}
@@ -295,26 +291,25 @@ func parseGroupOptions(c *Call, creates bool) (create bool, read int64, ok bool)
 
 // openForGroups opens the stream of XGROUP. If it does not exist, openForGroups replies with an error, unless the command creates
 // it.
-func (s *Space) openForGroups(c *Call, creates bool) (o *openedStream, ok bool) {
-	if o, ok = s.openStream(c, &c.Keys[0]); !ok {
+func (c *Call) openForGroups(event string, creates bool) (o *openedStream, ok bool) {
+	if o, ok = c.openStream(0); !ok {
 		return nil, false
 	}
-	if !o.exists() && !creates {
+	if !o.exists && !creates {
 		c.Reply.Error(errGroupNoKey)
 		return nil, false
 	}
-	_, subcommand, _ := strings.Cut(c.Cmd.Name, "|")
-	o.event, o.quiet = "xgroup-"+subcommand, true
+	o.event, o.quiet = event, true
 	return o, true
 }
 
 // openNamedGroup is openForGroups for the subcommands whose group must exist.
-func (s *Space) openNamedGroup(c *Call) (o *openedStream, g stream.Group, ok bool) {
-	if o, ok = s.openForGroups(c, false); !ok {
+func (c *Call) openNamedGroup(event string) (o *openedStream, g stream.Group, ok bool) {
+	if o, ok = c.openForGroups(event, false); !ok {
 		return nil, g, false
 	}
 	if g, ok = o.Group(c.Args[3]); !ok {
-		appendNoGroup(c, noSuchGroupForKey, &c.Keys[0], c.Args[3])
+		appendNoGroup(c, noSuchGroupForKey, 0, c.Args[3])
 	}
 	return o, g, ok
 }
@@ -327,17 +322,17 @@ func (o *openedStream) plausible(read int64) int64 {
 	return min(read, o.Added)
 }
 
-func runXGroupCreate(s *Space, c *Call) {
+func XGroupCreate(c *Call) {
 	create, read, ok := parseGroupOptions(c, true)
 	if !ok {
 		return
 	}
-	o, ok := s.openForGroups(c, create)
+	o, ok := c.openForGroups("xgroup-create", create)
 	if !ok {
 		return
 	}
 	if len(c.Args) > 8 {
-		appendBadSubcommand(c)
+		c.badSubcommand("XGROUP")
 		return
 	}
 	last := o.Last
@@ -350,25 +345,25 @@ func runXGroupCreate(s *Space, c *Call) {
 		c.Reply.Error(errBusyGroup)
 		return
 	}
-	if !o.exists() {
-		s.createStream(&c.Keys[0], o)
+	if !o.exists {
+		c.createStream(o)
 	}
 	o.AddGroup(c.Args[3], last, o.plausible(read))
-	s.closeStream(c, &c.Keys[0], o, 1)
+	c.closeStream(o, 1)
 	c.Reply.OK()
 }
 
-func runXGroupSetID(s *Space, c *Call) {
+func XGroupSetID(c *Call) {
 	_, read, ok := parseGroupOptions(c, false)
 	if !ok {
 		return
 	}
-	o, g, ok := s.openNamedGroup(c)
+	o, g, ok := c.openNamedGroup("xgroup-setid")
 	if !ok {
 		return
 	}
 	if len(c.Args) > 7 {
-		appendBadSubcommand(c)
+		c.badSubcommand("XGROUP")
 		return
 	}
 	g.Last, g.Read = o.Last, o.plausible(read)
@@ -379,12 +374,12 @@ func runXGroupSetID(s *Space, c *Call) {
 		}
 	}
 	o.SetGroup(g, c.Args[3])
-	s.closeStream(c, &c.Keys[0], o, 1)
+	c.closeStream(o, 1)
 	c.Reply.OK()
 }
 
-func runXGroupDestroy(s *Space, c *Call) {
-	o, ok := s.openForGroups(c, false)
+func XGroupDestroy(c *Call) {
+	o, ok := c.openForGroups("xgroup-destroy", false)
 	if !ok {
 		return
 	}
@@ -394,12 +389,12 @@ func runXGroupDestroy(s *Space, c *Call) {
 		return
 	}
 	o.DeleteGroup(g, c.Args[3])
-	s.closeStream(c, &c.Keys[0], o, 1)
+	c.closeStream(o, 1)
 	c.Reply.Int(1)
 }
 
-func runXGroupCreateConsumer(s *Space, c *Call) {
-	o, g, ok := s.openNamedGroup(c)
+func XGroupCreateConsumer(c *Call) {
+	o, g, ok := c.openNamedGroup(eventNewConsumer)
 	if !ok {
 		return
 	}
@@ -408,12 +403,12 @@ func runXGroupCreateConsumer(s *Space, c *Call) {
 		return
 	}
 	o.AddConsumer(g, c.Args[4], c.Now)
-	s.closeStream(c, &c.Keys[0], o, 1)
+	c.closeStream(o, 1)
 	c.Reply.Int(1)
 }
 
-func runXGroupDelConsumer(s *Space, c *Call) {
-	o, g, ok := s.openNamedGroup(c)
+func XGroupDelConsumer(c *Call) {
+	o, g, ok := c.openNamedGroup("xgroup-delconsumer")
 	if !ok {
 		return
 	}
@@ -423,12 +418,12 @@ func runXGroupDelConsumer(s *Space, c *Call) {
 		return
 	}
 	pending := o.DeleteConsumer(g, consumer, c.Args[4])
-	s.closeStream(c, &c.Keys[0], o, 1)
+	c.closeStream(o, 1)
 	c.Reply.Int(int64(pending))
 }
 
-func runXGroupHelp(s *Space, c *Call) {
-	AppendHelp(c.Reply, "XGROUP",
+func XGroupHelp(c *Call) {
+	module.AppendHelp(c.Reply, "XGROUP",
 		"CREATE <key> <groupname> <id|$> [option]",
 		"    Create a new consumer group. Options are:",
 		"    * MKSTREAM",

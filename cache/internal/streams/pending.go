@@ -1,13 +1,14 @@
-package cache
+package streams
 
 import (
 	"math"
 
+	"duva/cache/internal/module"
 	"duva/cache/stream"
 	"duva/resp"
 )
 
-// Streams: the commands for entries that a group has delivered, but nobody has acknowledged.
+// The commands for entries that a group has delivered, but nobody has acknowledged.
 
 const (
 	errClaimIdle     = "ERR Invalid min-idle-time argument for XCLAIM"
@@ -16,44 +17,44 @@ const (
 )
 
 // readGroup opens a stream for reading and finds one of its groups. If it cannot, it appends the error to the reply.
-func (s *Space) readGroup(c *Call, name []byte) (st stream.Stream, g stream.Group, ok bool) {
-	v, ok := s.openRead(c, &c.Keys[0], KindStream)
+func (c *Call) readGroup(name []byte) (st stream.Stream, g stream.Group, ok bool) {
+	st, exists, ok := c.read(0)
 	if !ok {
 		return st, g, false
 	}
-	if st, ok = s.stream(&c.Keys[0], &v); ok {
+	if ok = exists; ok {
 		g, ok = st.Group(name)
 	}
 	if !ok {
-		appendNoGroup(c, noSuchGroup, &c.Keys[0], name)
+		appendNoGroup(c, noSuchGroup, 0, name)
 	}
 	return st, g, ok
 }
 
-func runXPending(s *Space, c *Call) {
+func XPending(c *Call) {
 	args := c.Args[3:]
 	if len(args) == 0 {
-		if st, g, ok := s.readGroup(c, c.Args[2]); ok {
+		if st, g, ok := c.readGroup(c.Args[2]); ok {
 			appendPendingSummary(c.Reply, &st, g)
-			s.examined(c, st.Consumers(g)*scoreWork)
+			c.Spend(st.Consumers(g) * module.ScoreWork)
 		}
 		return
 	}
 	if len(args) < 3 || len(args) > 6 {
-		c.Reply.Error(ErrSyntax)
+		c.Reply.Error(module.ErrSyntax)
 		return
 	}
 	idle, ok := int64(0), true
-	if Is(args[0], "idle") {
-		if idle, ok = parseInteger(c, args[1]); !ok {
+	if module.Is(args[0], "idle") {
+		if idle, ok = c.Integer(args[1]); !ok {
 			return
 		} else if len(args) < 5 {
-			c.Reply.Error(ErrSyntax)
+			c.Reply.Error(module.ErrSyntax)
 			return
 		}
 		args = args[2:]
 	}
-	count, ok := parseInteger(c, args[2])
+	count, ok := c.Integer(args[2])
 	if !ok {
 		return
 	}
@@ -61,7 +62,7 @@ func runXPending(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	st, g, ok := s.readGroup(c, c.Args[2])
+	st, g, ok := c.readGroup(c.Args[2])
 	if !ok {
 		return
 	}
@@ -79,7 +80,7 @@ func runXPending(s *Space, c *Call) {
 				return false
 			}
 			if idle != 0 && c.Now-p.Time < idle && !p.Released() {
-				s.examined(c, combineWork)
+				c.Spend(module.CombineWork)
 				return true
 			}
 			n++
@@ -141,8 +142,8 @@ type claim struct {
 
 // take gives a pending entry to the consumer and appends it to the reply. If the entry does not exist any more, it is no longer
 // pending.
-func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
-	s.examined(c, scoreWork)
+func (l *claim) take(c *Call, p stream.Pending, forced bool) {
+	c.Spend(module.ScoreWork)
 	e, exists := l.Find(p.ID)
 	if !exists {
 		if l.Acknowledge(l.group, p.ID) {
@@ -160,7 +161,7 @@ func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
 		appendEntry(c.Reply, &e)
 	}
 	if !l.known {
-		l.consumer, l.known = s.takeConsumer(c, &c.Keys[0], &l.openedGroup, l.name, true), true
+		l.consumer, l.known = c.takeConsumer(&l.openedGroup, l.name, true), true
 	}
 	if p.Time = l.at; l.count >= 0 {
 		p.Count = l.count
@@ -172,11 +173,11 @@ func (l *claim) take(s *Space, c *Call, p stream.Pending, forced bool) {
 }
 
 // close stores the group. The consumer was seen, even if it has got nothing.
-func (l *claim) close(s *Space, c *Call) {
+func (l *claim) close(c *Call) {
 	if !l.known && !l.Legacy {
-		s.takeConsumer(c, &c.Keys[0], &l.openedGroup, l.name, false)
+		c.takeConsumer(&l.openedGroup, l.name, false)
 	}
-	s.closeGroup(c, &c.Keys[0], &l.openedGroup)
+	c.closeGroup(&l.openedGroup)
 }
 
 // deliver gives the consumer the entries that it has taken.
@@ -186,7 +187,7 @@ func (l *claim) deliver() {
 }
 
 // takeFrom takes pending entries from an id on, until it has found count of them. It returns the id at which to continue, or 0-0 at the end.
-func (l *claim) takeFrom(s *Space, c *Call, from stream.ID, count int64) (next stream.ID) {
+func (l *claim) takeFrom(c *Call, from stream.ID, count int64) (next stream.ID) {
 	defer l.deliver()
 	var few [64]stream.Pending
 	for attempts, more := 10*count, true; more; l.deliver() {
@@ -199,7 +200,7 @@ func (l *claim) takeFrom(s *Space, c *Call, from stream.ID, count int64) (next s
 			if attempts == 0 || int64(l.claimed+len(l.gone)) == count {
 				return p.ID
 			}
-			l.take(s, c, p, false)
+			l.take(c, p, false)
 			attempts--
 		}
 		if more = len(list) == len(few); more {
@@ -209,13 +210,13 @@ func (l *claim) takeFrom(s *Space, c *Call, from stream.ID, count int64) (next s
 	return stream.ID{}
 }
 
-func runXClaim(s *Space, c *Call) {
-	k, l := &c.Keys[0], claim{name: c.Args[3], at: c.Now, count: -1}
-	if !s.needGroup(c, k, c.Args[2], &l.openedGroup, noSuchGroup) {
+func XClaim(c *Call) {
+	l := claim{name: c.Args[3], at: c.Now, count: -1}
+	if !c.needGroup(0, c.Args[2], &l.openedGroup, noSuchGroup) {
 		return
 	}
 	var ok bool
-	if l.idle, ok = ParseInt(c.Args[4]); !ok {
+	if l.idle, ok = resp.ParseInt(c.Args[4]); !ok {
 		c.Reply.Error(errClaimIdle)
 		return
 	}
@@ -243,18 +244,18 @@ func runXClaim(s *Space, c *Call) {
 			p = stream.Pending{ID: id, Count: 1}
 		}
 		if pending || force {
-			l.take(s, c, p, !pending)
+			l.take(c, p, !pending)
 			l.deliver() // the same id may follow
 		}
 	}
 	c.Reply.InsertArray(from, l.claimed)
-	l.close(s, c)
+	l.close(c)
 }
 
 // parseOptions reads the arguments of XCLAIM behind the ids. If they are invalid, it appends the error to the reply.
 func (l *claim) parseOptions(c *Call, args [][]byte) (force bool, last stream.ID, ok bool) {
 	number := func(name string) (n int64, ok bool) {
-		if n, ok = ParseInt(args[1]); !ok {
+		if n, ok = resp.ParseInt(args[1]); !ok {
 			c.Reply.Error("ERR Invalid " + name + " option argument for XCLAIM")
 		}
 		args = args[1:]
@@ -264,22 +265,22 @@ func (l *claim) parseOptions(c *Call, args [][]byte) (force bool, last stream.ID
 	for ok = true; ok && len(args) > 0; args = args[1:] {
 		more := len(args) > 1
 		switch arg := args[0]; {
-		case Is(arg, "force"):
+		case module.Is(arg, "force"):
 			force = true
-		case Is(arg, "justid"):
+		case module.Is(arg, "justid"):
 			l.justID = true
-		case more && Is(arg, "idle"):
+		case more && module.Is(arg, "idle"):
 			at, ok = number("IDLE")
 			at = c.Now - at
-		case more && Is(arg, "time"):
+		case more && module.Is(arg, "time"):
 			at, ok = number("TIME")
-		case more && Is(arg, "retrycount"):
+		case more && module.Is(arg, "retrycount"):
 			l.count, ok = number("RETRYCOUNT")
-		case more && Is(arg, "lastid"):
+		case more && module.Is(arg, "lastid"):
 			last, ok = parseStrictID(c, args[1])
 			args = args[1:]
 		default:
-			c.Reply.Error("ERR Unrecognized XCLAIM option '" + string(untilZero(arg)) + "'")
+			c.Reply.Error("ERR Unrecognized XCLAIM option '" + string(module.UntilZero(arg)) + "'")
 			ok = false
 		}
 	}
@@ -289,9 +290,9 @@ func (l *claim) parseOptions(c *Call, args [][]byte) (force bool, last stream.ID
 	return force, last, ok
 }
 
-func runXAutoClaim(s *Space, c *Call) {
+func XAutoClaim(c *Call) {
 	l, ok := claim{name: c.Args[3], at: c.Now, count: -1}, false
-	if l.idle, ok = ParseInt(c.Args[4]); !ok {
+	if l.idle, ok = resp.ParseInt(c.Args[4]); !ok {
 		c.Reply.Error(errAutoClaimIdle)
 		return
 	}
@@ -302,30 +303,29 @@ func runXAutoClaim(s *Space, c *Call) {
 	count := int64(100)
 	for args := c.Args[6:]; len(args) > 0; args = args[1:] {
 		switch {
-		case len(args) > 1 && Is(args[0], "count"):
-			if count, ok = ParseInt(args[1]); !ok || count < 1 || count > math.MaxInt64/16 {
+		case len(args) > 1 && module.Is(args[0], "count"):
+			if count, ok = resp.ParseInt(args[1]); !ok || count < 1 || count > math.MaxInt64/16 {
 				c.Reply.Error(errClaimCount)
 				return
 			}
 			args = args[1:]
-		case Is(args[0], "justid"):
+		case module.Is(args[0], "justid"):
 			l.justID = true
 		default:
-			c.Reply.Error(ErrSyntax)
+			c.Reply.Error(module.ErrSyntax)
 			return
 		}
 	}
-	k := &c.Keys[0]
-	if !s.needGroup(c, k, c.Args[2], &l.openedGroup, noSuchGroup) {
+	if !c.needGroup(0, c.Args[2], &l.openedGroup, noSuchGroup) {
 		return
 	}
 	mark := c.Reply.Mark()
-	next := l.takeFrom(s, c, from, count)
+	next := l.takeFrom(c, from, count)
 	c.Reply.InsertArray(mark, l.claimed)
 	c.Reply.Insert(mark, resp.AppendBulk(resp.AppendArray(nil, 3), appendIDText(nil, next)))
 	c.Reply.Array(len(l.gone))
 	for _, id := range l.gone {
 		appendStreamID(c.Reply, id)
 	}
-	l.close(s, c)
+	l.close(c)
 }
