@@ -4,8 +4,8 @@ package netio
 
 import (
 	"fmt"
-	"os"
-	"regexp"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,10 +15,14 @@ import (
 	"duva/resp"
 )
 
-// TestCommandsAreThoseOfRedis compares COMMAND INFO of all commands and subcommands with that of redis-server. The list of commands names those that
-// are missing.
+// missingCommands are the commands and subcommands of Redis that the server lacks. A star stands for the rest of a name.
+// .docs/compatibility.md gives the reasons.
+var missingCommands = []string{"ar*", "v*", "migrate", "restore-asking", "trimslots", "cluster|migration", "cluster|syncslots",
+	"module|load", "module|loadex", "module|unload", "script|debug"}
+
+// TestCommandsAreThoseOfRedis compares COMMAND INFO of all commands and subcommands with that of redis-server.
 func TestCommandsAreThoseOfRedis(t *testing.T) {
-	rows := func(p *testClient) (commands int, all map[string]string) {
+	rows := func(p *testClient) (all map[string]string) {
 		v, _, err := resp.Decode([]byte(p.do("COMMAND")))
 		require.NoError(t, err)
 		all = map[string]string{}
@@ -31,33 +35,16 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 				all[name] = fmt.Sprint(row.List[:9])
 			}
 		}
-		return len(v.List), all
+		return all
 	}
-	n, redis := rows(dial(t, "unix", startRedis(t)))
-	_, ours := rows(startNode(t, "unix").dial())
-	text, err := os.ReadFile("../../.docs/compatibility.md")
-	require.NoError(t, err)
-	_, missing, _ := strings.Cut(string(text), "- **Missing**")
-	missing, _, _ = strings.Cut(missing, "\n- **")
-	named := map[string]bool{}
-	for _, name := range regexp.MustCompile("`[A-Z -]+\\*?`").FindAllString(missing, -1) {
-		named[strings.ToLower(strings.ReplaceAll(strings.Trim(name, "`"), " ", "|"))] = true
-	}
-	have := n
+	redis := rows(dial(t, "unix", startRedis(t)))
+	ours := rows(startNode(t, "unix").dial())
 	for name, row := range redis {
-		command, _, sub := strings.Cut(name, "|")
-		if got, ok := ours[name]; ok {
+		missing := slices.ContainsFunc(missingCommands, func(pattern string) bool { return must(path.Match(pattern, strings.ToLower(name))) })
+		if got, ok := ours[name]; assert.Equal(t, !missing, ok, "whether the server has %s", name) && ok {
 			assert.Equal(t, row, got, name)
-			assert.False(t, named[name], "%s is not missing", name)
-			continue
-		}
-		family := named[strings.ToLower(name[:1])+"*"] || named[strings.ToLower(name[:2])+"*"] // such as AR*
-		assert.True(t, named[name] || named[command] || family, ".docs/compatibility.md does not say that %s is missing", name)
-		if !sub {
-			have--
 		}
 	}
-	assert.Contains(t, missing, fmt.Sprintf("%d of the %d commands", have, n))
 }
 
 // ownColumns returns the columns of COMMAND INFO in which a command differs from Redis, because it behaves differently.
