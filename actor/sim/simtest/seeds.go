@@ -1,5 +1,5 @@
-// Package simtest has the flags that all simulation tests share, and prints the command that repeats a run. Only tests
-// import it.
+// Package simtest has the flags that all simulation tests share, prints the command that repeats a run, and shortens long tests
+// for go test -short. Only tests import it.
 package simtest
 
 import (
@@ -20,15 +20,16 @@ var (
 	OneSeed = flag.Uint64("sim.seed", 0, "the only seed to run; its events are shown if it fails, or with -v")
 )
 
-// Seeds returns the number of seeds that a simulation runs. Without -sim.seeds this is usual, or a default if usual is 0.
+// Seeds returns the number of seeds that a simulation runs. Without -sim.seeds this is usual, or a default if usual is 0. Both
+// shrink with -short.
 func Seeds(usual int) int {
 	switch {
 	case *seeds != 0:
 		return *seeds
 	case usual != 0:
-		return usual
+		return Rounds(usual)
 	}
-	return defaultSeeds
+	return Rounds(defaultSeeds)
 }
 
 // ReplayCommand returns the command that runs the calling test with a single seed. The caller appends the seed.
