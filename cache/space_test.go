@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,8 +29,11 @@ func newTestClient(t testing.TB) *testClient {
 	l := Layout{Shards: 16, Owners: 4, Databases: 16, HashKey: [2]uint64{1, 2}}
 	require.NoError(t, l.Validate())
 	k := NewKeyspace(l)
-	return &testClient{t: t, keys: k, all: k.All(), table: NewTable(Commands), now: testNow}
+	return &testClient{t: t, keys: k, all: k.All(), table: testTable(), now: testNow}
 }
+
+// testTable returns the table that all test clients share.
+var testTable = sync.OnceValue(func() *Table { return NewTable(Commands) })
 
 // do runs a command and returns the raw reply.
 func (tc *testClient) do(args ...string) string {

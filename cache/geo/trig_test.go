@@ -7,23 +7,39 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 const precise = 200 // bits
 
+// coefficients are those of the series of the cosine, at even indexes, and of the sine: 1, 1, -1/2!, -1/3!, 1/4! and so on.
+var coefficients = func() (all [92]big.Float) {
+	all[0].SetPrec(precise).SetInt64(1)
+	all[1].Set(&all[0])
+	for n := 2; n < len(all); n++ {
+		all[n].Quo(&all[n-2], big.NewFloat(float64(-n*(n-1))))
+	}
+	return all
+}()
+
+// series returns the sum of every other term up to the given power of x, by Horner's rule. For an odd power it is the sine, for an even
+// one the cosine.
+func series(x *big.Float, power int) *big.Float {
+	square := new(big.Float).SetPrec(precise).Mul(x, x)
+	sum, product := new(big.Float).SetPrec(precise), new(big.Float).SetPrec(precise)
+	for n := power; n >= 0; n -= 2 {
+		sum.Add(product.Mul(sum, square), &coefficients[n])
+	}
+	if power%2 == 1 {
+		return product.Mul(sum, x)
+	}
+	return sum
+}
+
 // sinCos returns the sine and the cosine of x by their series.
 func sinCos(x float64) (sin, cos *big.Float) {
-	square := new(big.Float).SetPrec(precise).SetFloat64(x)
-	sin, cos = new(big.Float).Copy(square), new(big.Float).SetPrec(precise).SetInt64(1)
-	square.Mul(square, square)
-	a, b := new(big.Float).Copy(sin), new(big.Float).Copy(cos)
-	for n := int64(1); n < 90; n += 2 {
-		b.Quo(b.Neg(b.Mul(b, square)), new(big.Float).SetInt64(n*(n+1)))
-		a.Quo(a.Neg(a.Mul(a, square)), new(big.Float).SetInt64((n+1)*(n+2)))
-		sin.Add(sin, a)
-		cos.Add(cos, b)
-	}
-	return sin, cos
+	return series(big.NewFloat(x), 91), series(big.NewFloat(x), 90)
 }
 
 func rounded(x *big.Float) float64 {
@@ -43,7 +59,7 @@ func TestKnotsAreSinesAndCosines(t *testing.T) {
 
 func TestFunctionsRoundCorrectly(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 20000 {
+	for range simtest.Rounds(20000) {
 		x := (r.Float64()*2 - 1) * []float64{1e-5, 0.01, 0.1, 0.8, 1.5, 3.2, 100}[r.IntN(7)]
 		sin, cos := Sin(x), Cos(x)
 		if x > -8 && x < 8 { // the series need more terms beyond
@@ -61,7 +77,7 @@ func TestFunctionsRoundCorrectly(t *testing.T) {
 		for _, to := range []float64{0, 4} {
 			middle := new(big.Float).SetPrec(precise).SetFloat64(y)
 			middle.Add(middle, big.NewFloat(math.Nextafter(y, to))).Quo(middle, big.NewFloat(2))
-			sin := sinOf(middle)
+			sin := series(middle, 59)
 			assert.Equal(t, to > 0, sin.Cmp(big.NewFloat(x)) > 0, "%v: %v", x, y)
 		}
 	}
@@ -69,16 +85,6 @@ func TestFunctionsRoundCorrectly(t *testing.T) {
 		assert.Equal(t, math.Asin(x), Asin(x))
 	}
 	assert.True(t, math.IsNaN(Asin(1.1)) && math.IsNaN(Asin(math.NaN())) && math.IsNaN(Sin(math.Inf(1))) && math.IsNaN(Cos(math.NaN())))
-}
-
-func sinOf(x *big.Float) *big.Float {
-	sum, term := new(big.Float).Copy(x), new(big.Float).Copy(x)
-	square := new(big.Float).Mul(x, x)
-	for n := int64(2); n < 60; n += 2 {
-		term.Quo(term.Neg(term.Mul(term, square)), new(big.Float).SetInt64(n*(n+1)))
-		sum.Add(sum, term)
-	}
-	return sum
 }
 
 func BenchmarkSin(b *testing.B) {

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func add(t testing.TB, b []byte, most int, elements ...string) []byte {
@@ -61,7 +64,7 @@ func TestEstimatesAreClose(t *testing.T) {
 // Registers.Store remembers where it has changed a sketch. The result must be the same as without.
 func TestStoreJoinsRunsLikeSingleChanges(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 300 {
+	for range simtest.Rounds(300) {
 		start := New(nil)
 		for range r.IntN(300) {
 			start = add(t, start, SparseBytes, strconv.Itoa(r.IntN(10_000)))
@@ -95,28 +98,27 @@ func TestStoreJoinsRunsLikeSingleChanges(t *testing.T) {
 // approach leads to a run shortly before that of each register.
 func TestRunsAreCountedTogether(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 200 {
+	for range simtest.Rounds(200) {
 		b := New(nil)
 		for range r.IntN(1000) {
 			b = add(t, b, SparseBytes, strconv.Itoa(r.IntN(10_000)))
 		}
-		firsts, at := map[int]int{}, header // the first register of each run
+		var offsets, firsts []int // the offset and the first register of each run
+		at := header
 		require.NoError(t, eachRun(b, func(first, _ int, _ byte) {
-			firsts[at] = first
+			offsets, firsts = append(offsets, at), append(firsts, first)
 			at += runAt(b[at:]).length
 		}))
 		for range 100 {
-			index, between := r.IntN(registers), 0
+			index := r.IntN(registers)
 			e := editor{b: b}
 			at, first := e.approach(index)
-			require.Equal(t, firsts[at], first)
+			run, found := slices.BinarySearch(offsets, at)
+			require.True(t, found, "no run begins at %d", at)
+			require.Equal(t, firsts[run], first)
 			require.LessOrEqual(t, first, index)
-			for other, first := range firsts {
-				if other > at && first <= index {
-					between++
-				}
-			}
-			require.LessOrEqual(t, between, 20)
+			beyond, _ := slices.BinarySearch(firsts, index+1)
+			require.LessOrEqual(t, beyond-run-1, 20, "runs between this one and the register")
 		}
 	}
 }

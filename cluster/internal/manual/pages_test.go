@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/netio/porttest"
 )
 
@@ -104,9 +105,14 @@ func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
 func TestCodeNamesPagesThatExist(t *testing.T) {
 	all, named := pages(t), regexp.MustCompile(`(?:\.docs|\.ci|\b(?:actor|cache|cluster|config|gossip|persist|raft|resp|testdata))/[\w/-]+\.md\b`)
 	for name, text := range read(t, `\.go$|^\.deploy/|^\.ci/`) {
-		for _, page := range named.FindAllString(text, -1) {
-			_, exists := all[page]
-			assert.True(t, exists, "%s names the page %s, which does not exist", name, page)
+		for line := range strings.Lines(text) {
+			if !strings.Contains(line, ".md") { // the pattern is slow
+				continue
+			}
+			for _, page := range named.FindAllString(line, -1) {
+				_, exists := all[page]
+				assert.True(t, exists, "%s names the page %s, which does not exist", name, page)
+			}
 		}
 	}
 }
@@ -124,6 +130,7 @@ const id = `\b(?:seed|raft|gossip|cluster|types|conv|scripts|origin|ops):[A-Z]{1
 
 // TestEachIDIsExplained looks up every id that a Go file or a mutant cites in the tables of the pages.
 func TestEachIDIsExplained(t *testing.T) {
+	simtest.Slow(t)
 	row, cited := regexp.MustCompile("(?m)^\\| `("+id+")` \\|"), regexp.MustCompile(id)
 	explained := map[string]bool{}
 	for name, text := range pages(t) {

@@ -46,17 +46,14 @@ type Options struct {
 // Tests with fewer seeds run each of them once.
 const repeatOneIn = 16
 
-// collectorPercent is the GOGC of worlds with one node. They are small, so the collector would run nearly all the time with the
-// default of 100.
+// collectorPercent is the GOGC of simulations. With the default of 100, the collector takes up to a third of their time.
 const collectorPercent = 300
 
 // Run runs f in a new world for each seed, as parallel subtests. A subtest fails if f or a check of the world fails,
 // and prints the command that repeats its seed.
 func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 	t.Helper()
-	if !o.Bare {
-		debug.SetGCPercent(collectorPercent)
-	}
+	debug.SetGCPercent(collectorPercent)
 	replay := simtest.ReplayCommand(t)
 	run := func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
