@@ -33,7 +33,11 @@ var hotContainerCommands = []string{
 }
 
 func TestHotContainerCommandsAllocateNothing(t *testing.T) { // types:T18
-	for _, n := range []int{100, 1500} {
+	sizes := []int{100, 1500}
+	if testing.Short() {
+		sizes = sizes[:1]
+	}
+	for _, n := range sizes {
 		for _, line := range hotContainerCommands {
 			tc := newTestClient(t)
 			fillContainers(tc, n)

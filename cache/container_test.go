@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var seeds = flag.Uint64("cache.seeds", 4, "number of seeds that each test with random commands runs")
@@ -170,7 +172,7 @@ func (tc *testClient) dumps() map[string]string {
 // Random commands run while cuts begin and end. Each cut, loaded into another keyspace, must give the values of the instant
 // of its beginning. In the end all memory must be free.
 func TestContainersAsAWhole(t *testing.T) { // types:T7, types:T9
-	for seed := range *seeds {
+	for seed := range simtest.Rounds(*seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := randomly{rand.New(rand.NewPCG(seed, 7))}
 			tc := newTestClient(t)

@@ -11,11 +11,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // The limits are parts of the memory that redis-server 7.0 takes for the same containers: from 0.3 for sets to 1.0 for hashes of
 // 100 fields.
 func TestMemoryOfContainers(t *testing.T) { // types:T13
+	simtest.Slow(t)
 	for _, tt := range []struct {
 		add    string // $ is an element of 10 bytes, # a number
 		limits [4]int // bytes for 1, 10, 100 and 10,000 elements
@@ -60,6 +63,7 @@ func (tc *testClient) key(name string) *Key {
 
 // After nine of ten elements have been deleted at random, more than half of the cells are in use.
 func TestMemoryAfterDeletions(t *testing.T) { // types:T17
+	simtest.Slow(t)
 	const n = 30_000
 	for _, tt := range []struct{ add, remove string }{
 		{"SADD k $", "SREM k $"}, {"HSET k $ $", "HDEL k $"}, {"ZADD k # $", "ZREM k $"},

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -127,7 +128,7 @@ func (c *runningCut) finish(t testing.TB) {
 // A cut returns the items that existed at its beginning, whatever changes between its steps, and whatever other cuts of
 // the same shards are under way.
 func TestCutsHaveTheItemsOfTheirBeginning(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range simtest.Rounds(*seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 3))
 			p := newPair(t, Layout{Shards: 4, Owners: 2, Databases: 2})
@@ -234,6 +235,7 @@ func TestReplicasAgreeOnTheStateOfAShard(t *testing.T) {
 
 // Clearing a shard visits none of its items. Their memory is freed later, when no cut needs it any more.
 func TestAClearedShardIsFreedInSlices(t *testing.T) {
+	simtest.Slow(t)
 	p := newPair(t, Layout{Shards: 2, Owners: 1, Databases: 1})
 	for i := range 20_000 {
 		p.set(fmt.Sprint(i), "v")

@@ -11,11 +11,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
 // A patient client can find such keys with the cursors of SCAN.
 func TestTooManyKeysWithSimilarHashesAreRefused(t *testing.T) {
+	simtest.Slow(t)
 	c := newTestClient(t)
 	for _, st := range c.keys.stores {
 		st.maxDepth = 2
@@ -94,6 +96,7 @@ func (p *pair) set(key string, v string) { p.space.set(p.call(0), p.key(key), []
 func (p *pair) del(key string) bool      { return p.space.remove(p.call(0), p.key(key)) }
 
 func TestPagesSplitAndMerge(t *testing.T) {
+	simtest.Slow(t)
 	const n = 50_000
 	p := oneShard(t)
 	for i := range n {
@@ -221,6 +224,7 @@ func TestOperationsAllocateNothing(t *testing.T) {
 }
 
 func TestAShrunkKeyspaceReturnsItsMemory(t *testing.T) {
+	simtest.Slow(t)
 	p := oneShard(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	const n = 100_000
@@ -307,6 +311,7 @@ func TestAppendingToACopyLeavesTheOriginal(t *testing.T) {
 // The keys are evenly chosen even if the pages have different depths, so that some cover half as many hashes as
 // others.
 func TestRandomKeysAreEvenlyChosen(t *testing.T) {
+	simtest.Slow(t)
 	p := newPair(t, Layout{Shards: 3, Owners: 2, Databases: 1})
 	n := 0
 	for ; n < 500 || !uneven(p.real.shards[0].dict(0)); n++ {

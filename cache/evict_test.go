@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -80,6 +81,7 @@ func TestLRUEvictsTheOldestItems(t *testing.T) {
 }
 
 func TestLFUEvictsRarelyUsedItems(t *testing.T) {
+	simtest.Slow(t)
 	p := oneShard(t)
 	e := lru()
 	e.Order = LeastFrequent
@@ -103,6 +105,7 @@ func TestLFUEvictsRarelyUsedItems(t *testing.T) {
 }
 
 func TestVolatilePoliciesEvictOnlyItemsWithADeadline(t *testing.T) {
+	simtest.Slow(t)
 	for _, order := range []Order{LeastRecent, LeastFrequent, AtRandom, NearestDeadline} {
 		for _, every := range []int{2, 1000} {
 			p := newPair(t, Layout{Shards: 4, Owners: 1, Databases: 2})

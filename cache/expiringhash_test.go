@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -186,7 +187,7 @@ func TestNoCommandSeesAnExpiredField(t *testing.T) {
 	for _, key := range keys {
 		m[key] = map[string]modelField{}
 	}
-	for step := range 800 {
+	for step := range simtest.Rounds(800) {
 		key := keys[r.IntN(len(keys))]
 		m.change(tc, r, key, widths[key])
 		tc.now += r.Int64N(1 + r.Int64N(30))
@@ -423,6 +424,7 @@ func TestDeadlinesOfFieldsNeedLevel4(t *testing.T) {
 }
 
 func TestBytesOfAFieldWithADeadline(t *testing.T) {
+	simtest.Slow(t)
 	for _, fields := range []int{10, 1000, 50_000} {
 		tc, hashes := newTestClient(t), max(1, 10_000/fields)
 		for i := range hashes * fields {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestParseFloatAgreesWithStrtold(t *testing.T) {
@@ -68,7 +70,7 @@ func FuzzFloatIsThatOfStrconv(f *testing.F) {
 
 func TestTheFastConversionsOfFloatsEqualTheGeneralOnes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 50_000 {
+	for range simtest.Rounds(50_000) {
 		n := r.Uint64() >> r.IntN(64) << r.IntN(64)
 		if r.IntN(10) == 0 {
 			n = ^n

@@ -8,10 +8,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
 func TestAReplyBeyondItsLimitIsNotBuilt(t *testing.T) {
+	simtest.Slow(t)
 	const most = 256 << 20
 	space := NewKeyspace(Layout{Shards: 1, Owners: 1, Databases: 1}).All()
 	bounds := new(resp.Bounds)

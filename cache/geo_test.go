@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // placeCommand returns a command for places, which gather around a few spots. It does not use STOREDIST, because the last digits of the
@@ -131,6 +133,7 @@ func (r randomly) placeOptions(stores bool) (args []string) {
 
 // A search of an area with many places runs in slices, and its members then have memory of their own.
 func TestLongSearchesAreJobs(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	const places = 30_000
 	for i := 0; i < places; i += 1000 {

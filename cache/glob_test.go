@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // slowMatch is the oracle of match. It is a recursion in which a star tries every length.
@@ -79,6 +81,7 @@ func TestLongClassesAreReadOnce(t *testing.T) {
 
 // The patterns have more than 64 elements and are derived from the key, so that many of them match.
 func TestMatchLongAgreesWithMatch(t *testing.T) {
+	simtest.Slow(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	matched := 0
 	const tries = 20_000

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/rdb"
 )
 
@@ -171,6 +172,7 @@ func TestTheMemoryOfLongRepliesCounts(t *testing.T) { // types:T10
 
 // A small destination that will be replaced does not make an intersection of large sets short.
 func TestLongIntersectionsReplaceSmallKeysInSlices(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	for _, args := range [][]string{{"SINTERSTORE", "small", "SADD1", "SADD2"}, {"ZINTERSTORE", "small", "2", "ZADD1", "ZADD2"}} {
@@ -197,6 +199,7 @@ func (tc *testClient) state() (sum uint64) {
 
 // TestLongWritesTakeEffectAtOneInstant runs each command in slices, and in one piece on an equal keyspace.
 func TestLongWritesTakeEffectAtOneInstant(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	one, sliced := newTestClient(t), newTestClient(t)
 	sliced.keys.restless()
 	one.fillLong()
@@ -289,6 +292,7 @@ func (tc *testClient) finish(batch *Batch, between func()) string {
 
 // TestTransactionsPrepareLongCommands runs transactions in slices, and in one piece on an equal keyspace.
 func TestTransactionsPrepareLongCommands(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	one, sliced := newTestClient(t), newTestClient(t)
 	sliced.keys.restless()
 	one.fillLong()
@@ -325,6 +329,7 @@ func TestTransactionsPrepareLongCommands(t *testing.T) { // types:T12
 
 // A transaction prepares a few long commands at a time, since their results need memory. It runs the others in one piece.
 func TestTransactionsPrepareFewCommands(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	var all [][]string
@@ -348,6 +353,7 @@ func TestTransactionsPrepareFewCommands(t *testing.T) { // types:T12
 
 // TestPreparedCommandsForgetExpiredKeys lets a key expire before the transaction begins.
 func TestPreparedCommandsForgetExpiredKeys(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	for _, args := range [][]string{{"SUNION", "brief", "small"}, {"SUNIONSTORE", "to", "brief", "small"}, {"COPY", "brief", "to"}, {"DUMP", "brief"}} {
@@ -373,6 +379,7 @@ func TestPreparedCommandsForgetExpiredKeys(t *testing.T) { // types:T12
 
 // TestTransactionsMayEndBeforeTheyBegin ends transactions after some slices, as if their clients had disconnected.
 func TestTransactionsMayEndBeforeTheyBegin(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	var enc rdb.Encoder
 	twice := enc.AppendContainerPayload(nil, rdb.TypeSet, longElements+1)
 	for i := range longElements + 1 {
@@ -405,6 +412,7 @@ func TestTransactionsMayEndBeforeTheyBegin(t *testing.T) { // types:T12
 
 // TestLongWritesBeginAgain changes the keys of a command while it runs.
 func TestLongWritesBeginAgain(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	one, sliced := newTestClient(t), newTestClient(t)
 	one.fillLong()
 	sliced.fillLong()
@@ -440,6 +448,7 @@ func TestLongWritesBeginAgain(t *testing.T) { // types:T12
 
 // TestAbandonedLongWritesLeaveNothing ends a command in the middle, as if its client had disconnected.
 func TestAbandonedLongWritesLeaveNothing(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	before := tc.all.Stats().SlabUsed
@@ -456,6 +465,7 @@ func TestAbandonedLongWritesLeaveNothing(t *testing.T) { // types:T12
 
 // TestLongWritesNoticeExpiry lets a source expire while a command runs. Its elements are still in memory then.
 func TestLongWritesNoticeExpiry(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	tc.do("PEXPIRE", "SADD1", "100")

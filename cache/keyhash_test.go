@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // Replicas must place keys the same way even if they run different versions, so these numbers must never change.
@@ -38,6 +40,7 @@ func TestHashIsTheSameEverywhere(t *testing.T) {
 }
 
 func TestEachBitOfAKeyChangesHalfOfTheHash(t *testing.T) {
+	simtest.Slow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, length := range []int{1, 3, 4, 7, 8, 9, 15, 16, 17, 24, 33, 48, 49, 64, 100} {
 		const samples = 400
@@ -68,6 +71,7 @@ func TestEachBitOfAKeyChangesHalfOfTheHash(t *testing.T) {
 // uses must be evenly distributed: the top bits (page), the low bits of the upper half (home group) and the low
 // bits (tag).
 func TestHashSpreadsKeysEvenly(t *testing.T) {
+	simtest.Slow(t)
 	const n = 1 << 16
 	for name, make := range map[string]func(i int) []byte{
 		"user:%d":          func(i int) []byte { return fmt.Appendf(nil, "user:%d", i) },

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -341,7 +342,7 @@ func (p *pair) allDue() {
 
 // The operations use small and large values, several databases and deadlines. The keyspace grows and shrinks.
 func TestStorageAgreesWithAModel(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range simtest.Rounds(*seeds) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			p := newPair(t, Layout{Shards: 1 + r.IntN(5), Owners: 1, Databases: 3, HashKey: [2]uint64{seed, 7}})

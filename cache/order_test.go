@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestListsAreSorted(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 2000 {
+	for range simtest.Rounds(2000) {
 		n, keys := 1+r.IntN(300), 1+r.IntN(400)
 		var o order
 		for range n {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestSharedStringsArePatched changes a large string while replies and cuts refer to it, and compares all of them with plain strings.
@@ -24,7 +26,7 @@ func TestSharedStringsArePatched(t *testing.T) {
 		want string
 	}
 	var taken []snapshot
-	for n := range 3000 {
+	for n := range simtest.Rounds(3000) {
 		at := position()
 		switch r.IntN(12) {
 		case 0, 1, 2, 3:

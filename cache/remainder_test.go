@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -41,6 +42,7 @@ var longReplies = map[string][][]string{
 }
 
 func TestLongRepliesShowOneInstant(t *testing.T) { // types:T10
+	simtest.Slow(t)
 	const elements = 22_000
 	for create, commands := range longReplies {
 		for _, args := range commands {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // Keys are created and deleted between the calls, and pages are split and merged. A key that exists all the time is
 // visited exactly once, and no other key twice.
 func TestScanVisitsEveryKeyThatStays(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range simtest.Rounds(*seeds) {
 		r := rand.New(rand.NewPCG(seed, 4))
 		p := oneShard(t)
 		stays := r.IntN(3000)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // sortCommand returns a command for SORT, its elements or its weights. For sets it avoids the orders that Redis leaves open.
@@ -83,6 +85,7 @@ func (r randomly) sortCommand(key func() string) []string {
 }
 
 func TestLongSortsAreJobs(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.fillLong()
 	for i := range 40 {
@@ -110,6 +113,7 @@ func TestLongSortsAreJobs(t *testing.T) {
 
 // SORT with patterns lets other calls run, too. If one of them changes a key that a pattern has named, the reply is that of a SORT afterwards.
 func TestLongSortsByPatternsAreJobs(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	numbers, weights := []string{"RPUSH", "numbers"}, []string{"MSET"}
 	for i := range 20_000 {

@@ -7,9 +7,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestLongRepliesOfStreamsShowOneInstant(t *testing.T) { // types:T10
+	simtest.Slow(t)
 	for _, line := range []string{"XRANGE k - +", "XREVRANGE k + - COUNT 2900", "XRANGE k (1-5 1-2950", "XREAD STREAMS other k 0 1-3"} {
 		for _, later := range []string{"PING", "DEL k", "XTRIM k MAXLEN 3", "XDEL k 1-1500 1-2900", "XADD k 1-* f v", "FLUSHALL"} {
 			tc := newTestClient(t)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -149,6 +150,7 @@ func TestKeysIsVisitedInSlices(t *testing.T) { // seed:C4
 
 // The work limits a slice, not the number of items alone.
 func TestCostlyPatternsMakeSmallSlices(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	long := strings.Repeat("a", 5000)
 	for i := range 2000 {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // glob replaces the matching function of package cache, which callers pass.
@@ -243,6 +245,7 @@ func TestUsageAndTableNameEverySetting(t *testing.T) {
 // TestEverySettingIsReadSomewhere checks that the program uses each setting that accepts more than its
 // default.
 func TestEverySettingIsReadSomewhere(t *testing.T) { // seed:S13, seed:X34
+	simtest.Slow(t)
 	read := map[string]bool{}
 	err := filepath.WalkDir("..", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "table.go" {

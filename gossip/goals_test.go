@@ -15,9 +15,17 @@ var (
 	losses = []int{0, 200, 400}
 )
 
+// testedSizes returns sizes, with -short only the smaller half.
+func testedSizes() []int {
+	if testing.Short() {
+		return sizes[:len(sizes)/2]
+	}
+	return sizes
+}
+
 // eachWorld runs f in worlds of all sizes and losses.
 func eachWorld(t *testing.T, f func(t *testing.T, w *world)) {
-	for _, n := range sizes {
+	for _, n := range testedSizes() {
 		for _, loss := range losses {
 			t.Run(fmt.Sprintf("n=%d,loss=%d", n, loss), func(t *testing.T) {
 				w := newWorld(t, n, uint64(n+loss))
@@ -56,7 +64,7 @@ func TestCrashesAreDeclaredInTime(t *testing.T) { // seed:F1 seed:F3 seed:S6 gos
 
 // Earlier trouble must not make a node slower to notice a crash.
 func TestCrashesAreDeclaredInTimeAfterAnyTrouble(t *testing.T) { // gossip:G2 gossip:H11
-	for _, n := range sizes {
+	for _, n := range testedSizes() {
 		for seed := range uint64(max(2, 15/n)) {
 			w := newWorld(t, n, 50+seed)
 			w.churn(300)

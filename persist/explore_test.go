@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/vfs"
 )
 
@@ -236,7 +237,7 @@ func (p *player) check(image *vfs.Image, boot byte) error {
 // others.
 func TestEveryCrashLeavesALogThatStarts(t *testing.T) { // seed:A3, seed:X16, seed:D2
 	total := 0
-	for n := range uint64(*histories) {
+	for n := range uint64(simtest.Rounds(*histories)) {
 		seed := *first + n
 		policy := []Policy{FsyncAlways, FsyncAlways, FsyncEverySec, FsyncNo}[seed%4]
 		steps := history(vfs.Seeded(seed))
@@ -270,13 +271,13 @@ func TestEveryCrashLeavesALogThatStarts(t *testing.T) { // seed:A3, seed:X16, se
 			}
 		}
 	}
-	t.Logf("checked %d histories, %d images", *histories, total)
-	assert.Greater(t, total, 100**histories)
+	t.Logf("checked %d histories, %d images", simtest.Rounds(*histories), total)
+	assert.Greater(t, total, 100*simtest.Rounds(*histories))
 }
 
 // The recovery from a crash may crash, too.
 func TestCrashesInRecovery(t *testing.T) {
-	for seed := range uint64(*histories) * 4 {
+	for seed := range uint64(simtest.Rounds(*histories)) * 4 {
 		pick := vfs.Seeded(seed)
 		steps := history(pick)
 		p := &player{disk: vfs.NewSim(nil, vfs.Faults{Tears: vfs.AllTears}, pick), opt: small(1)}
@@ -330,7 +331,7 @@ func TestAnErrorOfTheDiskEndsTheLife(t *testing.T) { // raft:D8, raft:D9, raft:L
 func TestMisdirectedAndDamagedBytesAreFound(t *testing.T) { // raft:D7
 	found := 0
 	for _, kind := range []vfs.Kind{vfs.Misdirect, vfs.Rot} {
-		for seed := range uint64(*histories) {
+		for seed := range uint64(simtest.Rounds(*histories)) {
 			steps := slices.DeleteFunc(history(vfs.Seeded(seed)), func(s step) bool { return s.what == "kill" || s.what == "close" })
 			run := func(disk *vfs.Sim) (p *player, l *Log, reported bool) {
 				p = &player{disk: disk, opt: small(1)}

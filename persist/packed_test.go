@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/vfs"
 )
 
@@ -123,6 +124,7 @@ func packedHistory(seed uint64) []step {
 }
 
 func TestEveryFaultLeavesAPackedLogThatStarts(t *testing.T) { // raft:I28, raft:D1, raft:D2, raft:D3, raft:D8, raft:D9, raft:D10, raft:D14
+	simtest.Slow(t)
 	for n := range uint64(3 + *histories/4) {
 		seed := *first + n
 		steps, whole := packedHistory(seed), packedPlayer(seed, vfs.Faults{})

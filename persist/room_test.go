@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/vfs"
 )
 
@@ -68,6 +69,7 @@ func (o *owner) keepHouse() {
 }
 
 func TestTheLogFollowsTheDataAndTheDisk(t *testing.T) { // raft:D9
+	simtest.Slow(t)
 	const kb = 1 << 10
 	for _, tt := range []struct {
 		name                         string
@@ -122,6 +124,7 @@ func TestSegmentsShrinkWithTheDisk(t *testing.T) {
 
 // Other programs take all the space that is free, before each start. The power may fail at any operation of the start.
 func TestALogOpensOnAFullDisk(t *testing.T) { // raft:D9
+	simtest.Slow(t)
 	opt := roomy()
 	opt.SegmentBytes = 64 * blockBytes
 	disk, a := newSim(), newToy(1)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestFixedNumbersAreLikeThoseOfStrconv(t *testing.T) {
@@ -18,7 +20,7 @@ func TestFixedNumbersAreLikeThoseOfStrconv(t *testing.T) {
 			}
 		}
 	}
-	for range 100_000 {
+	for range simtest.Rounds(100_000) {
 		check((r.Float64()*2 - 1) * 180)
 		check(r.Float64() * 2e7)
 		check(float64(r.IntN(1<<20)) / 1024) // often in the middle of two results

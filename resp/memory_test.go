@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // allocated returns the number of bytes that f allocates. No other test may run at the same time.
@@ -54,6 +56,7 @@ func TestMemoryFollowsTheBytesReceived(t *testing.T) { // seed:P2
 // The parser examines each byte once, even if the bytes arrive one by one. This takes milliseconds. A parser that
 // starts again with each read would take hours.
 func TestParsingAMillionArgumentsIsLinear(t *testing.T) { // seed:P2, seed:X29
+	simtest.Slow(t)
 	for _, tt := range []struct {
 		n    int
 		next func() int

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func randomPlace(r *rand.Rand) Place {
@@ -16,7 +18,7 @@ func randomPlace(r *rand.Rand) Place {
 func TestFindersAgreeWithDistances(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	inside := 0
-	for range 3000 {
+	for range simtest.Rounds(3000) {
 		s := Shape{Centre: randomPlace(r), Unit: []float64{1, 1000, 0.3048}[r.IntN(3)], Box: r.IntN(2) == 0}
 		if r.IntN(4) == 0 {
 			s.Centre.Longitude = math.Copysign(180-r.Float64(), s.Centre.Longitude)
@@ -48,7 +50,7 @@ func TestFindersAgreeWithDistances(t *testing.T) {
 			}
 		}
 	}
-	assert.Greater(t, inside, 5000)
+	assert.Greater(t, inside, simtest.Rounds(5000))
 }
 
 // TestAreasHaveAllPlaces looks for places near the centre of a shape in the ranges of scores that Areas returns.

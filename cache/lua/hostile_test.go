@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // Parts of hostile programs.
@@ -112,6 +114,7 @@ func BenchmarkHostile(b *testing.B) {
 
 // The keys collide only in the larger table, so one assignment compares each of them with all others.
 func TestAScriptEndsWhileATableGrows(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	const text = `local t = {} for i = 1, 2^13 + 1 do t[2^52 + (2^14 - 1) * i] = 1 end return 'done'`
 	script, err := Compile("@user_script", text)
 	require.NoError(t, err)
@@ -132,6 +135,7 @@ func TestAHashIsComputedOnce(t *testing.T) { // scripts:L4
 }
 
 func TestSlowOperationsCountManySteps(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	for _, h := range hostile {
 		t.Run(h.name, func(t *testing.T) {
 			const steps = 500_000 // far more than before needs

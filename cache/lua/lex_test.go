@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestNumbersAreParsedAlikeInEachWay(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 100_000 {
+	for range simtest.Rounds(100_000) {
 		b := strconv.AppendUint(nil, r.Uint64()>>r.IntN(64), 10)
 		if r.IntN(4) > 0 {
 			at := r.IntN(len(b) + 1)
@@ -22,7 +24,7 @@ func TestNumbersAreParsedAlikeInEachWay(t *testing.T) {
 			assert.Equal(t, want, f, string(b))
 		}
 	}
-	for range 100_000 { // the short way gives the same as the long one
+	for range simtest.Rounds(100_000) { // the short way gives the same as the long one
 		b := make([]byte, r.IntN(6))
 		for i := range b {
 			b[i] = "0123456789.-+eE"[r.IntN(15)]

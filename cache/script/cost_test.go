@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 )
 
@@ -121,6 +122,7 @@ const usedUp = "-ERR script ended: it has used up its steps\r\n"
 
 // Without the work of the commands, each loop would end by itself.
 func TestALoopOfSlowCommandsEndsAtTheSamePointOnAllReplicas(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	leader := newLarge(t, 3000)
 	replica := leader.restored(t)
 	limitSteps(t, 200_000)
@@ -155,6 +157,7 @@ func TestACommandThatExceedsTheBudgetDoesNotBegin(t *testing.T) { // scripts:L4
 
 // The numbers are those of the release with level 3.
 func TestEntriesOfEarlierLevelsKeepTheirEffect(t *testing.T) {
+	simtest.Slow(t)
 	s := newLarge(t, 300)
 	s.marks = cache.Legacy
 	limitSteps(t, 20_000)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cache/lua"
 	"duva/resp"
@@ -54,6 +55,7 @@ func TestScriptsWriteIntoTheLog(t *testing.T) {
 
 // Some applications put their arguments into the text, so each call has a script of its own.
 func TestTheStoreLimitsTheNumberOfScripts(t *testing.T) {
+	simtest.Slow(t)
 	store := NewStore(newTable())
 	for i := range maxScripts + 1 {
 		_, err := store.Load(fmt.Append(nil, "return ", i))
@@ -222,6 +224,7 @@ func TestErrorRepliesCountAsMemory(t *testing.T) { // scripts:L4
 }
 
 func TestTheFunctionsOfRedisCountTheirWork(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	limitSteps(t, 50_000)
 	for _, call := range []string{"sha1hex(s)", "error_reply(s)", "log(0, s)", "setresp(ARGV[1])", "set_repl(s)", "call('EXISTS', s)", "pcall(s)"} {
 		text := "local s = ('\\n'):rep(1e5) for i = 1, 100 do redis." + call + " end"

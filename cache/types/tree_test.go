@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var (
@@ -19,7 +21,7 @@ var (
 // histories runs random operations with n seeds. -types.from repeats the seed in the name of a failed test.
 func histories(t *testing.T, n int, run func(t *testing.T, r *rand.Rand, steps int)) {
 	for seed := *from; seed < *from+uint64(n); seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { run(t, rand.New(rand.NewPCG(seed, 0)), *steps) })
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { run(t, rand.New(rand.NewPCG(seed, 0)), simtest.Rounds(*steps)) })
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/cluster/node"
@@ -210,6 +211,7 @@ func randomRules(r *rand.Rand) (rules []string) {
 
 // TestTheDescriptionGivesTheSameRights applies random rules, and the description of the result to a new user.
 func TestTheDescriptionGivesTheSameRights(t *testing.T) {
+	simtest.Slow(t)
 	for seed := range uint64(300) {
 		rules := randomRules(rand.New(rand.NewPCG(seed, 0)))
 		users, err := newUsers().Set("u", rules...)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 const day = 24 * time.Hour
@@ -21,6 +23,7 @@ func number(t *testing.T, reply string) int {
 
 // The clock of the leader jumps. Neither does a key expire too early, nor does it stay for a day.
 func TestScenarioAWrongClockExpiresNoKey(t *testing.T) {
+	simtest.Slow(t)
 	for _, jump := range []time.Duration{day, -day} {
 		runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 			leader := w.leaderOf(0)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/topology"
@@ -121,6 +122,7 @@ func warnings(s *server) string {
 }
 
 func TestScenarioTLSIsTurnedOnAndOffServerByServer(t *testing.T) {
+	simtest.Slow(t)
 	certificates := strings.Fields("--tls-cert-file c --tls-key-file k --tls-ca-cert-file a")
 	encrypted := append([]string{"--tls-cluster"}, certificates...)
 	runWithPasswords(t, 0, [3]string{}, func(t *testing.T, w *World) {

@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // The other servers report a dead one, with advice, until it returns.
 func TestScenarioADeadServerIsAFinding(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 2, Factor: 3}, func(t *testing.T, w *World) {
 		w.pass(2 * time.Minute)
 		for _, s := range w.servers {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // plain returns a client of a server that knows no clusters.
@@ -87,6 +89,7 @@ func TestForwardedTransactionsHaveNoCommandsForAllKeys(t *testing.T) {
 
 // Nobody can tell whether a watched key has changed if its leader has.
 func TestAWatchEndsWithTheLead(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		for range 2 {
 			for from := range w.servers {
@@ -119,6 +122,7 @@ func TestAWatchEndsWithTheLead(t *testing.T) {
 
 // The leader of a shard changes again and again while clients that know no clusters use its keys.
 func TestForwardedCommandsFollowTheLeader(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		commands := []string{"INCR n", "BLPOP none 0.02", "GET n", "XREAD BLOCK 30 STREAMS none $", "MULTI", "INCR n", "EXEC", "WATCH n", "UNWATCH", "BRPOP none 0.001"}
 		var all []*talk

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -16,6 +17,7 @@ import (
 // The process that creates a cluster can end at each operation of its disk. The next life completes the creation: no other
 // node can, because it has an id of the cluster in its log.
 func TestScenarioTheCreationOfAClusterIsInterrupted(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, Plan{Servers: 1, Shards: 2, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 1 << 20})
 		s := w.servers[0]

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/replica/replicatest"
@@ -39,6 +40,7 @@ func (w *World) voters(shard int) (n int) {
 // A new server takes the place of one that leaves. One of the servers crashes after each step, and returns. The move ends
 // nevertheless, and no value is lost.
 func TestScenarioAServerCrashesDuringAMove(t *testing.T) { // cluster:R1, cluster:R2, cluster:R3, cluster:R4, cluster:R7
+	simtest.Slow(t)
 	victims := []struct {
 		name string
 		find func(w *World, old, added *server) *server
@@ -173,6 +175,7 @@ func TestScenarioClientsNoticeOnlyRedirectionsDuringAMove(t *testing.T) { // clu
 
 // The disk of a new server fails or is full while it receives a snapshot. The group does not wait for it.
 func TestScenarioTheDiskOfANewServerFails(t *testing.T) { // cluster:R8, cluster:R10
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 5, Segment: 64 << 10, Snapshot: 16 << 10}, func(t *testing.T, w *World) {
 		c := w.talk(w.leaderOf(0))
 		write := func(from, to int) {

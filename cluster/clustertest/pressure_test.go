@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
@@ -119,6 +120,7 @@ func (w *World) fillUntil(t *testing.T, done func() bool) {
 }
 
 func TestScenarioAFullClusterEvictsItsColdestKeys(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 4, Seeds: 16}, func(t *testing.T, bare *nodetest.World) {
 		policy := []string{"allkeys-lru", "allkeys-lru", "allkeys-lfu", "allkeys-random"}[bare.Seed()/4%4]
 		w, fillers := press(bare, policy)
@@ -156,6 +158,7 @@ func TestScenarioAFullClusterEvictsItsColdestKeys(t *testing.T) {
 }
 
 func TestScenarioAFullFollowerStopsTheWritesOfItsShards(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 3, Seeds: 16}, func(t *testing.T, bare *nodetest.World) {
 		w, fillers := press(bare, "noeviction")
 		w.fillUntil(t, func() bool { return !slices.ContainsFunc(fillers, func(f *filler) bool { return f.ooms < 200 }) })
@@ -178,6 +181,7 @@ func TestScenarioAFullFollowerStopsTheWritesOfItsShards(t *testing.T) {
 
 // Keys with a lifetime in shards that a full node does not hold can make no room there.
 func TestScenarioNoWriteWaitsForKeysOfOtherShards(t *testing.T) {
+	simtest.Slow(t)
 	p := Plan{Servers: 5, Shards: 12, Factor: 3, Policy: "volatile-lru", Memory: []int{3 << 20, 30 << 20, 30 << 20, 30 << 20, 30 << 20}}
 	runQuiet(t, p, func(t *testing.T, w *World) {
 		w.pass(calmTime)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
@@ -118,6 +119,7 @@ func (w *World) squeeze() {
 // Servers with small disks of unequal size overwrite their keys for ever. When the keys do not fit, or other programs take the space,
 // they refuse writes, but they start, and accept deletions.
 func TestSimulatedSmallDisks(t *testing.T) { // raft:D9
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 2, Seeds: 16}, func(t *testing.T, bare *nodetest.World) {
 		one := func(of ...int) int { return of[bare.Rand.IntN(len(of))] }
 		w := newWorld(bare, Plan{Servers: one(1, 3, 3), Shards: one(1, 2, 4), Factor: 3, SyncMax: time.Duration(one(100, 2000)) * time.Microsecond, Segment: 2 << 20, Snapshot: 16 << 20})
@@ -196,6 +198,7 @@ func TestDeletionsPassWritesThatAFullDiskRefuses(t *testing.T) {
 }
 
 func TestFilesShrinkWithTheData(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 1, Shards: 2, Factor: 1, Snapshot: 1 << 20}, func(t *testing.T, w *World) {
 		s := w.servers[0]
 		c, value := w.talk(s), strings.Repeat("v", 1<<20)
@@ -220,6 +223,7 @@ func TestFilesShrinkWithTheData(t *testing.T) {
 
 // The header of an entry must not make the longest command fail in another way, or wait for ever.
 func TestCommandsNearTheLimitOfAnEntry(t *testing.T) {
+	simtest.Slow(t)
 	value := strings.Repeat("v", cache.MaxReplicated)
 	overhead := len(resp.AppendCommandString(nil, "SET", "k", value[:cache.MaxReplicated-100])) - (cache.MaxReplicated - 100)
 	for level, replies := range map[int]map[int]string{0: {0: "+OK", 1: "-ERR command of"}, 3: {0: "-ERR command of"}} {
@@ -236,6 +240,7 @@ func TestCommandsNearTheLimitOfAnEntry(t *testing.T) {
 }
 
 func TestAValueLongerThanAnEntryIsTakenOver(t *testing.T) {
+	simtest.Slow(t)
 	var dump bytes.Buffer
 	out, e := rdb.NewWriter(&dump, true), rdb.Encoder{}
 	_, _ = out.Write(rdb.AppendSelect(rdb.AppendHeader(nil, rdb.Header{}), 0))

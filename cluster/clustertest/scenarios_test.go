@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/raft"
 	"duva/resp"
 )
@@ -52,6 +53,7 @@ func TestScenarioAPausedLeaderShowsNoOldValue(t *testing.T) {
 
 // A leader that is cut off may refuse a write only if nobody will execute it.
 func TestScenarioARefusedWriteIsNotExecuted(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		for i := range 20 {
 			old := w.leaderOf(0)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
@@ -108,6 +109,7 @@ func TestScenarioASnapshotKeepsAllStateOfAStream(t *testing.T) {
 
 // Consumers use the commands of level 4 all the time, while the servers are upgraded one after the other and the level rises.
 func TestScenarioConsumersGoOnDuringAnUpgrade(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 16 << 20,
 			Think: 100 * time.Millisecond, Patience: 5 * time.Second})

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/raft"
 )
 
@@ -71,6 +72,7 @@ var volatileLosses = map[string]Plan{
 
 // The survivor of a shard lacks the last write. The shard waits until the other nodes run again, and is empty then.
 func TestScenarioAShardInMemoryReturnsEmpty(t *testing.T) { // cluster:I15
+	simtest.Slow(t)
 	for name, plan := range volatileLosses {
 		t.Run(name, func(t *testing.T) {
 			runQuiet(t, plan, func(t *testing.T, w *World) {
@@ -106,6 +108,7 @@ func TestScenarioAShardInMemoryReturnsEmpty(t *testing.T) { // cluster:I15
 }
 
 func TestScenarioWatchersAndCopiesLearnOfAnEmptiedShard(t *testing.T) {
+	simtest.Slow(t)
 	for name, plan := range volatileLosses {
 		t.Run(name, func(t *testing.T) {
 			runQuiet(t, plan, func(t *testing.T, w *World) {
@@ -188,6 +191,7 @@ func TestScenarioARestartedFounderIsCalledBack(t *testing.T) {
 
 // A restarted node receives 8 MB while a client writes. The leader holds a small part of them at a time, and nothing in the end.
 func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		w.settle()
 		voters, _ := w.votersOf(1)

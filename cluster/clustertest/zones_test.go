@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // forwarding connects to a server that forwards the commands for keys of other servers.
@@ -24,6 +26,7 @@ func (w *World) spreadOut() {
 }
 
 func TestScenarioTheLossOfAZoneStopsNoShard(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 6, Zones: 3, Shards: 6, Factor: 3}, func(t *testing.T, w *World) {
 		w.spreadOut()
 		const keys = 30

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // seconds runs a book for some seconds. change adapts the facts and the sample of each second.
@@ -84,6 +86,7 @@ var causes = []struct {
 }
 
 func TestEachFindingAppearsOnceForItsCause(t *testing.T) {
+	simtest.Slow(t)
 	tested := map[string]bool{}
 	for _, c := range causes {
 		tested[c.id] = true

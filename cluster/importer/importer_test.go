@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -166,6 +167,7 @@ func TestPlanOfACluster(t *testing.T) {
 }
 
 func TestKeysOfFailedCommandsAreCopied(t *testing.T) {
+	simtest.Slow(t)
 	p := NewPlan(commands, alone)
 	require.NoError(t, p.Failed(3, resp.AppendCommandString(nil, "LPUSH", "l", "1"), "OOM no memory"))
 	require.NoError(t, p.Failed(0, resp.AppendCommandString(nil, "PUBLISH", "l", "1"), "ERR"))

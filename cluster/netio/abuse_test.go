@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // heap returns the memory in use after a collection, in bytes.
@@ -25,6 +27,7 @@ func heap() int64 {
 const allowed = 64 << 20 // bytes that hostile clients may cost
 
 func TestAnnouncedLengthsCostNoMemory(t *testing.T) { // seed:P2, seed:Q7
+	simtest.Slow(t)
 	for name, in := range map[string]string{
 		"an array of a million":      "*1048576\r\n",
 		"the longest array":          "*2147483647\r\n$4\r\nMGET\r\n",
@@ -79,6 +82,7 @@ func flood(n *testNode, p *testClient, id int64, in string, times int) (sent int
 }
 
 func TestTheServerStopsReadingFromAClientThatNeverReads(t *testing.T) { // seed:Q7
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network, "--client-query-buffer-limit", "1mb")
 		n.ask("SET", "k", strings.Repeat("v", 1000))
@@ -98,6 +102,7 @@ func TestTheServerStopsReadingFromAClientThatNeverReads(t *testing.T) { // seed:
 }
 
 func TestAClientThatReadsLateGetsEveryReply(t *testing.T) { // seed:Q7, seed:P5
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		value := strings.Repeat("v", 1000)
@@ -141,6 +146,7 @@ func TestSlowSendersDelayNobody(t *testing.T) { // slowloris
 }
 
 func TestAClientThatNeverReadsIsCutOff(t *testing.T) { // seed:Q7
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		n.ask("SET", "large", strings.Repeat("v", 1<<20))
@@ -263,6 +269,7 @@ func TestQueryBufferIsBounded(t *testing.T) {
 }
 
 func TestClosedConnectionsFreeTheirMemory(t *testing.T) { // seed:Q7
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		n.ask("PING")

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // The commands and the replies of these pipelines each exceed the buffers of two sockets.
@@ -15,6 +17,7 @@ const (
 )
 
 func TestAClientMayWriteItsWholePipelineBeforeItReads(t *testing.T) {
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network, "--requirepass", "secret", "--client-write-timeout", "5s")
 		p := n.dial()
@@ -41,6 +44,7 @@ func TestAClientMayWriteItsWholePipelineBeforeItReads(t *testing.T) {
 }
 
 func TestAPipelineBeyondTheQueryBufferLimitEndsItsClient(t *testing.T) {
+	simtest.Slow(t)
 	n := startNode(t, "tcp", "--client-query-buffer-limit", "1mb")
 	p := n.dial()
 	id := p.id()

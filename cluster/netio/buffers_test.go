@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestClientListShowsTheSizeOfBuffers(t *testing.T) { // seed:C7
@@ -61,6 +63,7 @@ func TestReadsAndWritesAreCounted(t *testing.T) {
 // An idle connection holds no buffer, also after a large request and large replies: neither by its own account in CLIENT
 // LIST nor by the size of the heap.
 func TestAnIdleConnectionHoldsNoBuffer(t *testing.T) {
+	simtest.Slow(t)
 	const connections, size = 10, 1 << 20
 	heap := func() int {
 		var m runtime.MemStats

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // stall is a log that stops a script in redis.log until the test lets it continue.
@@ -21,6 +23,7 @@ func (s stall) Write(line []byte) (int, error) {
 }
 
 func TestMonitoringDoesNotWaitForABusyShard(t *testing.T) {
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		t.Parallel()
 		log := stall{make(chan struct{}), make(chan struct{})}

@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestClientsAreServedBesideManySilentOnes(t *testing.T) { // seed:Q1
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		var senders []*testClient
@@ -112,6 +115,7 @@ func TestAProtocolErrorGetsAReplyAndEndsTheConnection(t *testing.T) { // seed:P3
 // TestHalfClosedClientsGetAllTheirReplies has clients that send a pipeline and close their sending side.
 // Both may arrive before the server reads.
 func TestHalfClosedClientsGetAllTheirReplies(t *testing.T) {
+	simtest.Slow(t)
 	large := strings.Repeat("large", 40_000)
 	var c conversation
 	for i := range 100 {
@@ -145,6 +149,7 @@ func TestHalfClosedClientsGetAllTheirReplies(t *testing.T) {
 // TestLongRepliesOfSeveralOwnersStayWhole checks long replies that refer to the buffers of a round, because
 // the next round reuses these buffers.
 func TestLongRepliesOfSeveralOwnersStayWhole(t *testing.T) { // seed:P5
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		var c conversation

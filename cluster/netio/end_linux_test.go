@@ -11,12 +11,15 @@ import (
 	"unsafe"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestAConnectionThatWaitsHasMissedNothing checks the moment when a connection starts to wait. The poller
 // reports only later events, so the connection must have seen all earlier ones. The test lets the server
 // read between the client's actions, in random order.
 func TestAConnectionThatWaitsHasMissedNothing(t *testing.T) {
+	simtest.Slow(t)
 	n := startNode(t, "tcp")
 	n.server.count.Add(100) // with few connections the server would poll
 	defer n.server.count.Add(-100)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // randomClient sends random commands, and knows the reply to each. Only it uses the keys that begin with prefix.
@@ -306,6 +308,7 @@ func (c *randomClient) special(k string) {
 }
 
 func TestRandomClientsGetTheirReplies(t *testing.T) {
+	simtest.Slow(t)
 	for _, network := range []string{"tcp", "loop"} {
 		t.Run(network, func(t *testing.T) {
 			for seed := range uint64(2) {

@@ -7,11 +7,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
 // TestLongRepliesArriveInParts reads a list that is deleted by the next command of the pipeline.
 func TestLongRepliesArriveInParts(t *testing.T) { // types:T10
+	simtest.Slow(t)
 	const elements = 40_000
 	onBothPaths(t, func(t *testing.T, network string) {
 		push, want := []string{"RPUSH", "l"}, resp.AppendArray(nil, elements)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -60,6 +61,7 @@ func TestChannelsListTheirSubscribers(t *testing.T) {
 // Each subscription must be added and removed in constant time. With a search through the others, this test would
 // take minutes.
 func TestManyPatternsAreAddedAndRemovedQuickly(t *testing.T) {
+	simtest.Slow(t)
 	const many = 100_000
 	n := startWith(t, nil)
 	c, other := n.Connect("test", "test"), n.Connect("test", "test")

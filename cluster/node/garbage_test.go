@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/config"
 	"duva/resp"
 )
@@ -50,6 +51,7 @@ func startWith(t *testing.T, collect func(), settings ...string) *Node {
 }
 
 func TestGarbageOfLargeValuesStaysBelowItsLimit(t *testing.T) {
+	simtest.Slow(t)
 	const size, limit, values = 1 << 20, 64 << 20, 200
 	var collected atomic.Int64
 	n := startWith(t, func() { collected.Add(1) }, "--maxmemory", fmt.Sprint(limit), "--maxmemory-policy", "allkeys-lru")

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/config"
 	"duva/resp"
 )
@@ -44,6 +45,7 @@ func exchange(t *testing.T, c *Client, in []byte) (out []byte, most int) {
 // A client pipelines commands with large replies and does not read them. The node may hold a few of the replies, but
 // not all.
 func TestPipelineDoesNotBufferAllLargeReplies(t *testing.T) { // seed:Q7 seed:P5
+	simtest.Slow(t)
 	cfg, err := config.Load([]string{"--port", "0"}, nil, nil)
 	require.NoError(t, err)
 	sys := actor.New(actor.Options{})

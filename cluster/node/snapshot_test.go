@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"
@@ -76,6 +77,7 @@ func snapshotOf(values map[string]string) []byte {
 
 // Parts have a limited length, whatever the values are. Expired items stay, because the leader deletes them.
 func TestSnapshotsComeInParts(t *testing.T) {
+	simtest.Slow(t)
 	values := map[string]string{"empty": "", "large": strings.Repeat("v", 5_000_001)}
 	for i := range 20_000 {
 		values[fmt.Sprint("k", i)] = strings.Repeat("x", i%100)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 var searchStates = flag.Int("search.states", 50_000, "how many states the search visits, for all its beginnings together")
@@ -115,7 +117,7 @@ func (x *search) explain(t *testing.T) {
 }
 
 func TestSearchFindsNoOldValue(t *testing.T) { // origin:O4, origin:O5
-	for i, left := 0, *searchStates; i < len(searches); i++ {
+	for i, left := 0, simtest.Rounds(*searchStates); i < len(searches); i++ {
 		x := searches[i]
 		n := x.run(left / (len(searches) - i))
 		left -= n
@@ -131,6 +133,7 @@ func TestSearchFindsNoOldValue(t *testing.T) { // origin:O4, origin:O5
 
 // Each of these rules is necessary: without it the search finds a fault.
 func TestSearchNeedsEachRule(t *testing.T) {
+	simtest.Slow(t)
 	for _, x := range []*search{
 		{without: onlyOnce, commands: "gs", through: true, budget: budget{commands: 3, faults: 1, evictions: 1}},
 		{without: onlyOnce, commands: "gs", log: true, budget: budget{commands: 3, evictions: 1, restarts: 1}},

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -171,6 +172,7 @@ func (g *group) asWanted() bool {
 // TestGroupsReachTheirWantedReplicas begins with every possible group of up to four nodes, for all wanted replicas and
 // all sets of dead nodes.
 func TestGroupsReachTheirWantedReplicas(t *testing.T) { // cluster:I7, cluster:I11
+	simtest.Slow(t)
 	var all []string // for each node: nothing, a voter or a learner
 	for i := range 81 {
 		members := ""

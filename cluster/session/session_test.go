@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
@@ -157,6 +158,7 @@ func lines(text string) string {
 }
 
 func TestRepliesDoNotDependOnHowInputIsCut(t *testing.T) { // seed:Q2, seed:P1, seed:P5
+	simtest.Slow(t)
 	in := lines("SET k v / GET k / CONFIG GET dir / MSET a 1 b 2 c 3 d 4 / foo bar / GET / MGET a b none / KEYS k / HELLO 3 / GET none / SELECT 1") +
 		"set inline \"a b\\x00\"\r\n\r\n*0\r\n" + request("GET", "inline") + request("QUIT")
 	want := newWorld().connect().do(in)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var everyFlip = flag.Bool("rdb.flips", false, "flip each bit of a dump of 64 KiB, not of one of 2 KiB")
@@ -42,6 +44,7 @@ func everything(size int) []byte {
 }
 
 func TestDamageIsAnErrorOrChangesNothing(t *testing.T) { // seed:D3, seed:X19
+	simtest.Slow(t)
 	size := 2 << 10
 	if *everyFlip {
 		size = 64 << 10
@@ -100,6 +103,7 @@ func (c *contents) read(in io.Reader, size int64) error {
 }
 
 func TestADamagedDumpOf64KiBIsAnError(t *testing.T) { // seed:D3
+	simtest.Slow(t)
 	file := everything(64 << 10)
 	var c contents
 	for i := 0; i < len(file); i += 37 {

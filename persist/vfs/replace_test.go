@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/vfs"
 )
 
@@ -62,7 +63,7 @@ func TestACrashLeavesTheOldOrTheNewFile(t *testing.T) { // seed:D2, seed:X18
 	}
 	shortOps, longOps := countOps(short), countOps(long)
 	found := map[string]int{}
-	for i := range *crashes {
+	for i := range simtest.Rounds(*crashes) {
 		seed, fresh, op := *first+uint64(i), short, 1+i%shortOps
 		if i%rare == 0 {
 			fresh, op = long, 1+i/rare%longOps
@@ -84,7 +85,7 @@ func TestACrashLeavesTheOldOrTheNewFile(t *testing.T) { // seed:D2, seed:X18
 		require.NoError(t, replaceDump(vfs.NewSim(disk.Durable(), vfs.Faults{}, vfs.Mildest), old), "the next replacement")
 	}
 	t.Log(found)
-	if *crashes >= 1000 {
+	if simtest.Rounds(*crashes) >= 1000 {
 		assert.NotZero(t, found["new"], "no crash came after the rename")
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/netio/porttest"
 )
 
@@ -31,6 +32,7 @@ const contentsFile = "contents.txt" // the contents as the release has shown the
 
 // TestFilesOfTheReleaseOpenWhole starts the program twice: the second start reads what the first has made of the files.
 func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
+	simtest.Slow(t)
 	for _, way := range []stored{
 		{"dump", 1, []string{"--aclfile", "users.acl"}, []string{"0", "15"}, syscall.SIGTERM},
 		{"log", 1, []string{"--aclfile", "users.acl", "--appendonly", "yes", "--save", ""}, []string{"0", "15"}, syscall.SIGKILL},

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // crossImporter checks the types of the program for another system. That takes seconds, and compiling it takes a minute.
@@ -58,6 +60,7 @@ func (c *crossImporter) Import(path string) (*types.Package, error) {
 }
 
 func TestTheProgramCompilesForWindowsAndMacOS(t *testing.T) {
+	simtest.Slow(t)
 	goroot, err := exec.Command("go", "env", "GOROOT").Output() // a binary that was built with -trimpath does not know it
 	require.NoError(t, err)
 	for system, arch := range map[string]string{"windows": "amd64", "darwin": "arm64"} {

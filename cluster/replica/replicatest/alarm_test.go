@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/replica/replicatest"
 	"duva/persist"
 )
@@ -34,6 +35,7 @@ func sabotaged(seed uint64, s replicatest.Sabotage) replicatest.Plan {
 }
 
 func TestEachSabotageFailsItsCheck(t *testing.T) {
+	simtest.Slow(t)
 	for _, tt := range []struct {
 		sabotage replicatest.Sabotage
 		kinds    []string // the failure must have one of these
@@ -61,6 +63,7 @@ func TestEachSabotageFailsItsCheck(t *testing.T) {
 }
 
 func TestShrinkFindsTheFewestFaults(t *testing.T) {
+	simtest.Slow(t)
 	for seed := uint64(1); seed <= 60; seed++ {
 		w := replicatest.RunPlan(sabotaged(seed, replicatest.SabotageDisk), false)
 		if w.Kind() == "" || len(w.Plan.Faults.Events) < 12 {
