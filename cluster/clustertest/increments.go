@@ -9,8 +9,8 @@ import (
 	"duva/resp"
 )
 
-// incrementer is a client that increments numbers by WATCH, GET, MULTI, SET and EXEC. Each transaction also counts itself with
-// INCR, so an update was lost if the number and the count differ in the end, also if clients do not know the outcome.
+// incrementer is a client that increments numbers with the transactions of nodetest.Increments, which it sends as pipelines to any
+// server. An update was lost if a number and its count differ in the end, also if clients do not know the outcome.
 type incrementer struct {
 	w     *World
 	lines map[*server]*increments
@@ -32,8 +32,6 @@ type increments struct {
 
 // incremented has the numbers. Each stands beside its count in the same slot.
 var incremented = []string{"i0", "i1"}
-
-func countOf(key string) string { return "{" + key + "}count" }
 
 func (w *World) newIncrementer() {
 	w.incrementers++
@@ -109,9 +107,10 @@ func (l *increments) replied(r nodetest.Reply) {
 		}
 		l.key, l.decides, l.c.last = "", false, l.to
 	default:
-		n, _ := strconv.Atoi(string(r.Text)) // "" before the first increment
+		n, _ := strconv.ParseInt(string(r.Text), 10, 64) // "" before the first increment
+		set, count := nodetest.Increment(l.key, n)
 		l.decides = true
-		l.send([]string{"MULTI"}, []string{"SET", l.key, strconv.Itoa(n + 1)}, []string{"INCR", countOf(l.key)}, []string{"EXEC"})
+		l.send([]string{"MULTI"}, set, count, []string{"EXEC"})
 	}
 }
 
@@ -127,7 +126,7 @@ func (c *incrementer) kind() string {
 func (w *World) checkIncrements() {
 	for _, key := range incremented {
 		for _, s := range w.servers {
-			text := w.ask(s, "MGET", key, countOf(key)) // at once, because a transaction may still be under way
+			text := w.ask(s, "MGET", key, nodetest.CounterOf(key)) // at once, because a transaction may still be under way
 			both, _, _ := resp.Decode([]byte(text))
 			if !strings.HasPrefix(text, "-MOVED ") && (len(both.List) != 2 || both.List[0].String() != both.List[1].String()) {
 				w.Failf("conv:M5: %s and the number of its transactions are %q", key, text)

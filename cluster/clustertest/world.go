@@ -316,9 +316,9 @@ func (w *World) run() {
 		w.newClient("writer of "+key, &behindWriter{behind: w.through.behind, key: key})
 		w.newClient("reader of "+key, &throughReader{through: w.through, key: key})
 	}
-	jobs := &jobs{w: w}
+	jobs := nodetest.NewJobs(w.World, jobKeys...)
 	for i := range w.Plan.Jobbers {
-		w.newClient("jobber"+strconv.Itoa(i), &jobber{jobs, i < 2})
+		w.newClient("jobber"+strconv.Itoa(i), &jobWorkload{w: w, jobs: jobs, pushes: i < 2})
 	}
 	consumers := &consumers{w: w, acked: map[string]acks{}}
 	for i := range w.Plan.Consumers {
@@ -339,7 +339,7 @@ func (w *World) run() {
 		w.checkIncrements()
 	}
 	if w.Plan.Jobbers > 0 && !w.Failed() {
-		jobs.check()
+		jobs.CheckLists(w.jobsIn)
 	}
 	if w.Plan.Consumers > 0 && !w.Failed() {
 		consumers.check()

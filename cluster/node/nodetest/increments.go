@@ -33,7 +33,7 @@ func (n *Increments) Check(get func(key string) string) {
 	sum := 0
 	for i, key := range n.keys {
 		got, _ := strconv.Atoi(get(key)) // "" if there was no increment
-		if counted, _ := strconv.Atoi(get(counterOf(key))); counted != got {
+		if counted, _ := strconv.Atoi(get(CounterOf(key))); counted != got {
 			n.w.Failf("%s is %d after %d transactions", key, got, counted)
 		}
 		if got < n.done[i] || got > n.done[i]+n.maybe[i] {
@@ -46,8 +46,13 @@ func (n *Increments) Check(get func(key string) string) {
 	}
 }
 
-// counterOf returns the key that counts the transactions for another key. Both have the same slot.
-func counterOf(key string) string { return "{" + key + "}count" }
+// CounterOf returns the key that counts the transactions for another key. Both have the same slot.
+func CounterOf(key string) string { return "{" + key + "}count" }
+
+// Increment returns the commands between MULTI and EXEC for a key whose watched value is read.
+func Increment(key string, read int64) (set, count []string) {
+	return []string{"SET", key, strconv.FormatInt(read+1, 10)}, []string{"INCR", CounterOf(key)}
+}
 
 // incrementer is the script of one client. step counts its commands since the last EXEC.
 type incrementer struct {
@@ -78,9 +83,11 @@ func (s *incrementer) Next() Command {
 	case 3:
 		return Command{Args: []string{"MULTI"}, Judge: is("+OK\r\n")}
 	case 4:
-		return Command{Args: []string{"SET", s.keys[s.key], strconv.FormatInt(s.value+1, 10)}, Judge: s.expect("+QUEUED\r\n")}
+		set, _ := Increment(s.keys[s.key], s.value)
+		return Command{Args: set, Judge: s.expect("+QUEUED\r\n")}
 	case 5:
-		return Command{Args: []string{"INCR", counterOf(s.keys[s.key])}, Judge: s.expect("+QUEUED\r\n")}
+		_, count := Increment(s.keys[s.key], s.value)
+		return Command{Args: count, Judge: s.expect("+QUEUED\r\n")}
 	}
 	s.step = 0
 	if s.failed {

@@ -3,6 +3,7 @@ package nodetest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // Jobs are lists with numbered elements. Some clients push them, others wait for them with commands such as BLPOP. Each element
-// must be popped once.
+// must be popped once. A simulation with clients of its own takes their commands from Push and Pop.
 type Jobs struct {
 	w      *World
 	keys   []string
@@ -44,13 +45,21 @@ func (j *Jobs) AddWorker(name string, commands int) *Peer {
 	return j.w.NewPeerWith(Style{Window: 1 << 20, Depth: 1 + j.w.Rand.IntN(3), Commands: commands, End: EndClose, ThinkMax: j.w.upTo(5e6)}, name, commands, &worker{j})
 }
 
-// Check looks for elements that were popped twice or never. elements returns those that are left in a list.
+// Check is CheckLists, and also requires that some element was popped.
 func (j *Jobs) Check(elements func(key string) []string) {
+	j.CheckLists(elements)
+	if j.popped == 0 {
+		j.w.Failf("no element was popped")
+	}
+}
+
+// CheckLists looks for elements that were popped twice or never. elements returns those that are left in a list.
+func (j *Jobs) CheckLists(elements func(key string) []string) {
 	left := map[string]bool{}
 	for _, key := range j.keys {
 		for _, e := range elements(key) {
 			if left[e] || j.pushed[e] == popped || j.pushed[e] == refused {
-				j.w.Failf("element %s is in %s, but it was popped, refused, or is there twice", e, key)
+				j.w.Failf("conv:B6: element %s is in %s, but it was popped, refused, or is there twice", e, key)
 			}
 			left[e] = true
 		}
@@ -62,10 +71,7 @@ func (j *Jobs) Check(elements func(key string) []string) {
 		}
 	}
 	if missing > j.lost {
-		j.w.Failf("%d elements are missing, and at most %d were popped without a reply", missing, j.lost)
-	}
-	if j.popped == 0 {
-		j.w.Failf("no element was popped")
+		j.w.Failf("conv:B6: %d elements are missing, and at most %d were popped without a reply", missing, j.lost)
 	}
 }
 
@@ -101,40 +107,45 @@ func (p *producer) Next() Command {
 		}}}
 		return Command{Args: []string{"MULTI"}, Judge: p.any}
 	}
-	args := p.push()
-	return Command{Args: args, Judge: func(r Reply) error { return p.pushEnded(r, r.Kind == resp.KindInt, args[2:]) }}
+	return p.Push()
 }
 
-// push returns a command that pushes new elements.
-func (p *producer) push() []string {
-	args := []string{[]string{"RPUSH", "LPUSH"}[p.w.Rand.IntN(2)], p.key()}
-	for range 1 + p.w.Rand.IntN(3) {
-		p.last++
-		args = append(args, strconv.Itoa(p.last))
-		p.pushed[args[len(args)-1]] = maybe
+// Push returns a command that pushes new elements.
+func (j *Jobs) Push() Command {
+	args := j.push()
+	return Command{Args: args, Judge: func(r Reply) error { return j.pushEnded(r, r.Kind == resp.KindInt, args[2:]) }}
+}
+
+// push returns the arguments of Push.
+func (j *Jobs) push() []string {
+	args := []string{[]string{"RPUSH", "LPUSH"}[j.w.Rand.IntN(2)], j.key()}
+	for range 1 + j.w.Rand.IntN(3) {
+		j.last++
+		args = append(args, strconv.Itoa(j.last))
+		j.pushed[args[len(args)-1]] = maybe
 	}
 	return args
 }
 
 // pushEnded notes the outcome of pushes from the reply to RPUSH or EXEC.
-func (p *producer) pushEnded(r Reply, acknowledged bool, elements []string) error {
+func (j *Jobs) pushEnded(r Reply, acknowledged bool, elements []string) error {
 	text := string(r.Raw)
 	aborted := strings.HasPrefix(text, "-EXECABORT ")
 	for _, e := range elements {
 		switch {
-		case acknowledged && p.pushed[e] == maybe:
-			p.pushed[e] = pushed
+		case acknowledged && j.pushed[e] == maybe:
+			j.pushed[e] = pushed
 		case aborted, strings.HasPrefix(text, "-CLUSTERDOWN "):
-			if p.pushed[e] == popped {
+			if j.pushed[e] == popped {
 				return errors.New("a refused element was popped")
 			}
-			p.pushed[e] = refused
+			j.pushed[e] = refused
 		}
 	}
 	if aborted {
 		return nil
 	}
-	return p.any(r)
+	return j.any(r)
 }
 
 // any accepts any reply except unexpected errors.
@@ -149,38 +160,57 @@ type worker struct{ *Jobs }
 
 func (c *worker) Connected(int64) {}
 
-func (c *worker) Next() Command {
-	timeout, key := strconv.FormatFloat(float64(1+c.w.Rand.IntN(100))/1000, 'f', -1, 64), c.key()
-	most, args := 1, []string{"BLPOP", key, timeout}
-	switch c.w.Rand.IntN(6) {
+func (c *worker) Next() Command { return c.Pop(100) }
+
+// Pop returns a command that waits for up to so many milliseconds to pop or move elements.
+func (j *Jobs) Pop(millis int) Command {
+	timeout, key := strconv.FormatFloat(float64(1+j.w.Rand.IntN(millis))/1000, 'f', -1, 64), j.key()
+	args := []string{"BLPOP", key, timeout}
+	switch j.w.Rand.IntN(6) {
 	case 0:
-		args = append([]string{"BRPOP"}, append(c.keys, timeout)...)
+		args = slices.Concat([]string{"BRPOP"}, j.keys, []string{timeout})
 	case 1:
-		most, args = 3, append(append([]string{"BLMPOP", timeout, strconv.Itoa(len(c.keys))}, c.keys...), "RIGHT", "COUNT", "3")
+		args = slices.Concat([]string{"BLMPOP", timeout, strconv.Itoa(len(j.keys))}, j.keys, []string{"RIGHT", "COUNT", strconv.Itoa(poppedAtOnce)})
 	case 2:
-		return Command{Args: []string{"BLMOVE", key, c.key(), "LEFT", "RIGHT", timeout}, Judge: c.any}
+		return Command{Args: []string{"BLMOVE", key, j.key(), "LEFT", "RIGHT", timeout}, Judge: j.any}
 	}
-	return Command{Args: args, Judge: func(r Reply) error {
-		if strings.HasPrefix(string(r.Raw), "-UNKNOWN ") {
-			c.lost += most
+	return Command{Args: args, Judge: func(r Reply) error { return j.popEnded(r, args) }}
+}
+
+// poppedAtOnce is the COUNT of BLMPOP.
+const poppedAtOnce = 3
+
+// popEnded notes the elements in the reply to a command that pops.
+func (j *Jobs) popEnded(r Reply, args []string) error {
+	if strings.HasPrefix(string(r.Raw), "-UNKNOWN ") {
+		j.Unclear(args)
+	}
+	if r.Kind != resp.KindArray || r.Null {
+		return j.any(r)
+	}
+	elements := r.List[1:]
+	if args[0] == "BLMPOP" {
+		elements = elements[0].List
+	}
+	for _, e := range elements {
+		switch state, known := j.pushed[string(e.Text)]; {
+		case !known, state == refused:
+			return fmt.Errorf("nobody has pushed %s", e.Text)
+		case state == popped:
+			return fmt.Errorf("element %s was popped before", e.Text)
 		}
-		if r.Kind != resp.KindArray || r.Null {
-			return c.any(r)
-		}
-		elements := r.List[1:]
-		if most > 1 {
-			elements = elements[0].List
-		}
-		for _, e := range elements {
-			switch state, known := c.pushed[string(e.Text)]; {
-			case !known, state == refused:
-				return fmt.Errorf("nobody has pushed %s", e.Text)
-			case state == popped:
-				return fmt.Errorf("element %s was popped before", e.Text)
-			}
-			c.pushed[string(e.Text)] = popped
-			c.popped++
-		}
-		return nil
-	}}
+		j.pushed[string(e.Text)] = popped
+		j.popped++
+	}
+	return nil
+}
+
+// Unclear notes that a command of Push or Pop may or may not have taken effect.
+func (j *Jobs) Unclear(args []string) {
+	switch args[0] {
+	case "BLPOP", "BRPOP":
+		j.lost++
+	case "BLMPOP":
+		j.lost += poppedAtOnce
+	}
 }
