@@ -1,0 +1,131 @@
+package entry
+
+import (
+	"errors"
+	"io"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// ErrDamaged means that an entry has bytes which no Writer of this release writes. A later release may have written them.
+var ErrDamaged = errors.New("the entry is damaged")
+
+// Reader decodes an entry. It never changes the entry, and the arguments that it returns are parts of it.
+type Reader struct {
+	rest  []byte
+	index uint64
+	time  cache.Millis
+	id    uint64
+
+	place   uint64 // number of writes so far, including skipped ones
+	db      int
+	terms   Terms
+	scripts scriptTable
+
+	txn   bool // rest begins inside a transaction
+	begun bool // Next has returned a call of this transaction
+	skips bool // the transaction is for another index
+}
+
+// Open begins to read the entry at an index of the log. data has at least HeaderBytes.
+func (r *Reader) Open(data []byte, index uint64) {
+	*r = Reader{rest: data[HeaderBytes:], index: index, time: Time(data), id: ID(data)}
+}
+
+// Rest returns the bytes that have not been read.
+func (r *Reader) Rest() []byte { return r.rest }
+
+// Place returns the number of writes that have been read or skipped.
+func (r *Reader) Place() uint64 { return r.place }
+
+// InTxn reports whether the Reader stands between MULTI and EXEC.
+func (r *Reader) InTxn() bool { return r.txn }
+
+// TxnBegun reports whether Next has returned a call of the transaction in which the Reader stands.
+func (r *Reader) TxnBegun() bool { return r.begun }
+
+// Next sets c to the next write, Preamble or Record. A write is ready to run once the caller has added its keys. Next appends the arguments to
+// room and returns the result. The error is io.EOF at the end of the entry, or ErrDamaged. databases is the number of databases.
+func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, error) {
+	for len(r.rest) > 0 {
+		all, rest, ok := resp.CutCommand(room, r.rest)
+		if !ok {
+			return room, ErrDamaged
+		}
+		args := all[len(room):len(all):len(all)]
+		cmd := Commands.Find(args)
+		if cmd == nil || !cmd.AllowsArity(len(args)) || cmd.Scope == cache.ScopeScript && !r.resolve(&args[1]) {
+			return room, ErrDamaged
+		}
+		switch cmd {
+		case levelRow, selectRow, multiRow, execRow:
+			if !r.control(cmd, args, databases) {
+				return room, ErrDamaged
+			}
+		case Preamble:
+			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
+			return all, nil
+		case Record:
+			r.place++
+			*c, r.rest = cache.Call{Cmd: cmd, Args: args, Now: r.time, Seed: r.id + r.place}, rest
+			return all, nil
+		default:
+			if r.place++; !r.skips {
+				r.write(c, cmd, args)
+				r.rest = rest
+				return all, nil
+			}
+		}
+		clear(args)
+		room, r.rest = all[:len(room)], rest
+	}
+	return room, io.EOF
+}
+
+// write sets c to the write that has just been read.
+func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
+	if r.terms.Level < MarkedLevel && cmd.ForLegacy() != nil {
+		cmd = cmd.ForLegacy() // it finds the keys as the leader did
+	}
+	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
+	r.terms.impose(c)
+	if r.begun {
+		c.Marks |= cache.Joined
+	}
+	r.begun = r.txn
+}
+
+// control handles a control record that only the Reader needs. It reports whether the record is valid.
+func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok bool) {
+	switch cmd {
+	case levelRow:
+		r.terms, ok = parseTerms(args)
+		return ok
+	case selectRow:
+		db, ok := cache.ParseInt(args[1])
+		r.db = int(db)
+		return ok && db >= 0 && db < int64(databases)
+	}
+	r.txn, r.begun, r.skips = cmd == multiRow, false, false
+	if r.txn && len(args) == 2 {
+		index, ok := cache.ParseInt(args[1])
+		r.skips = uint64(index) != r.index
+		return ok
+	}
+	return true
+}
+
+// resolve replaces the number of a script by its text. It reports whether the entry has such a script.
+func (r *Reader) resolve(arg *[]byte) bool {
+	number, isNumber := cache.ParseInt(*arg)
+	switch {
+	case !isNumber:
+		r.scripts.add(*arg)
+	case number < 0 || number >= int64(r.scripts.n):
+		return false
+	default:
+		*arg = r.scripts.texts[number]
+	}
+	return true
+}

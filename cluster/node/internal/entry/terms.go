@@ -1,0 +1,102 @@
+package entry
+
+import (
+	"bytes"
+	"strconv"
+
+	"duva/cache"
+	"duva/cache/stream"
+	"duva/resp"
+)
+
+// Level is the highest level that this release knows. The level of an entry determines the effect of its commands.
+const Level = 4
+
+// MarkedLevel is the first level whose entries state it. Entries without a level are from the levels 1 to 3, on which a command has
+// the same effect.
+const MarkedLevel = 4
+
+// Terms are the conditions under which the commands of an entry run. The leader decides them for all replicas, and writes them as the
+// first command of the entry:
+//
+//	LEVEL 4 [FULL] [NODES limit] [IDMP seconds names]
+//
+// A release that does not know this command stops at it, and so never gives an entry another effect.
+type Terms struct {
+	Level int
+	Full  bool // no memory was left: see cache.Call.Full
+
+	Streams cache.StreamSettings // by the settings of the leader
+}
+
+// The usual terms are encoded in advance.
+var (
+	usualTerms = resp.AppendCommandString(nil, "level", strconv.Itoa(Level))
+	fullTerms  = resp.AppendCommandString(nil, "level", strconv.Itoa(Level), "full")
+)
+
+// encoded returns the command that states the terms. It is empty below MarkedLevel.
+func (t Terms) encoded() []byte {
+	switch {
+	case t.Level < MarkedLevel:
+		return nil
+	case t.Streams != cache.StreamSettings{}:
+		words := []string{"level", strconv.Itoa(Level)}
+		if t.Full {
+			words = append(words, "full")
+		}
+		if nodes := t.Streams.Nodes; nodes != 0 {
+			words = append(words, "nodes", strconv.FormatInt(int64(nodes), 10))
+		}
+		if w := t.Streams.Window; w != (stream.Window{}) {
+			words = append(words, "idmp", strconv.FormatInt(w.Seconds, 10), strconv.FormatInt(w.Names, 10))
+		}
+		return resp.AppendCommandString(nil, words...)
+	case t.Full:
+		return fullTerms
+	}
+	return usualTerms
+}
+
+// parseTerms decodes the command that states the terms. ok is false if this release does not know the level.
+func parseTerms(args [][]byte) (t Terms, ok bool) {
+	level, ok := cache.ParseInt(args[1])
+	t.Level, args = int(level), args[2:]
+	if t.Full = len(args) > 0 && cache.Is(args[0], "full"); t.Full {
+		args = args[1:]
+	}
+	if len(args) >= 2 && cache.Is(args[0], "nodes") {
+		nodes, number := cache.ParseInt(args[1])
+		t.Streams.Nodes, args, ok = stream.NodeLimit(nodes), args[2:], ok && number
+	}
+	if len(args) == 3 && cache.Is(args[0], "idmp") {
+		seconds, _ := cache.ParseInt(args[1])
+		names, _ := cache.ParseInt(args[2])
+		t.Streams.Window, args, ok = stream.Window{Seconds: seconds, Names: names}, nil, ok && seconds > 0 && names > 0
+	}
+	return t, ok && len(args) == 0 && level >= MarkedLevel && level <= Level
+}
+
+// StreamSettings returns the settings of streams that the terms of an entry state.
+func StreamSettings(data []byte) (none cache.StreamSettings) {
+	const name = "\r\n$5\r\nlevel\r\n" // behind "*" and the one digit of the number of words
+	commands := data[HeaderBytes:]
+	if bytes.HasPrefix(commands, usualTerms) || len(commands) < 2 || !bytes.HasPrefix(commands[2:], []byte(name)) {
+		return none
+	}
+	var room [8][]byte
+	args, _, ok := resp.CutCommand(room[:0], commands)
+	if !ok || len(args) < 2 {
+		return none
+	}
+	t, _ := parseTerms(args) // the Reader reports damage
+	return t.Streams
+}
+
+// impose marks a call of an entry with the terms.
+func (t Terms) impose(c *cache.Call) {
+	c.Marks &^= cache.Legacy
+	if c.Full = t.Full; t.Level < MarkedLevel {
+		c.Marks, c.Full = c.Marks|cache.Legacy, false
+	}
+}

@@ -1,0 +1,136 @@
+package entry
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strconv"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/bulk"
+	"duva/resp"
+)
+
+// Upper bounds for the length of control records.
+const (
+	TxnBytes    = 64 // MULTI with an index, and EXEC
+	selectBytes = 32
+)
+
+// Writer encodes one entry after another, with one allocation for each. Its zero value is ready.
+//
+// The caller first measures the calls, because an entry has a limit and a long one must not be copied to grow. Then it writes them in the
+// same order:
+//
+//	length, extra := w.Measure(c)
+//	w.Start(now, id, terms, nil, length+extra)
+//	w.Call(c)
+//	data := w.Finish()
+type Writer struct {
+	data    []byte
+	terms   Terms
+	db      int // of the last call
+	scripts scriptTable
+
+	args   [][]byte // memory for argsOf
+	number [2]byte  // likewise
+}
+
+// Measure returns the length of a call in the next entry, and the most that its SELECT may add.
+func (w *Writer) Measure(c *cache.Call) (length, extra int) {
+	if c.DB != 0 {
+		extra = selectBytes
+	}
+	return resp.CommandLen(w.argsOf(c)), extra
+}
+
+// Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
+func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte, size int) {
+	level := terms.encoded()
+	data := bulk.Make(HeaderBytes, HeaderBytes+len(level)+len(preamble)+size)
+	SetTime(data, at)
+	binary.LittleEndian.PutUint64(data[8:], id)
+	w.data, w.terms, w.db = append(append(data, level...), preamble...), terms, 0
+	w.scripts.reset()
+}
+
+// Call adds a write. It also marks the call with the terms, so that it has the same effect here as on the replicas that read the entry.
+func (w *Writer) Call(c *cache.Call) {
+	w.terms.impose(c)
+	if c.DB != w.db {
+		w.db = c.DB
+		w.data = resp.AppendCommandString(w.data, selectRow.Name, strconv.Itoa(c.DB))
+	}
+	w.data = resp.AppendCommand(w.data, w.argsOf(c)...)
+}
+
+// BeginTxn begins a transaction. Unless index is 0, the transaction runs only if the entry has this index in the log.
+func (w *Writer) BeginTxn(index uint64) {
+	if index == 0 {
+		w.data = resp.AppendCommandString(w.data, multiRow.Name)
+		return
+	}
+	w.data = resp.AppendCommandString(w.data, multiRow.Name, strconv.FormatUint(index, 10))
+}
+
+// EndTxn ends a transaction.
+func (w *Writer) EndTxn() { w.data = resp.AppendCommandString(w.data, execRow.Name) }
+
+// Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
+func (w *Writer) Finish() []byte {
+	data := w.data
+	w.data = nil
+	w.scripts.reset()
+	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
+		w.args = nil
+	}
+	return data
+}
+
+// keptArguments limits the table that a Writer keeps for the next entry.
+const keptArguments = 64
+
+// argsOf returns the arguments with which the entry has a call. They are valid until the next call of argsOf.
+func (w *Writer) argsOf(c *cache.Call) [][]byte {
+	text := script.Logged(c)
+	if text == nil {
+		return c.Args
+	}
+	w.args = append(w.args[:0], c.Args...)
+	w.args[0], w.args[1] = scriptNames[c.Cmd.Name], text
+	for i, known := range w.scripts.texts[:w.scripts.n] {
+		if bytes.Equal(known, text) {
+			w.args[1] = strconv.AppendInt(w.number[:0], int64(i), 10)
+			return w.args
+		}
+	}
+	w.scripts.add(text)
+	return w.args
+}
+
+// scriptNames has the names of the commands that run scripts, in lower case: see HasScript.
+var scriptNames = func() map[string][]byte {
+	names := map[string][]byte{}
+	for i := range script.Commands {
+		names[script.Commands[i].Name] = []byte(script.Commands[i].Name)
+	}
+	return names
+}()
+
+// scriptTable has the texts of the first scripts in an entry. Further texts are repeated in each call.
+type scriptTable struct {
+	texts [16][]byte
+	n     int
+}
+
+func (t *scriptTable) add(text []byte) {
+	if t.n < len(t.texts) {
+		t.texts[t.n] = text
+		t.n++
+	}
+}
+
+func (t *scriptTable) reset() {
+	clear(t.texts[:t.n])
+	t.n = 0
+}
