@@ -1,0 +1,180 @@
+package commit
+
+import (
+	"time"
+
+	"duva/cache"
+	"duva/cluster/node/internal/entry"
+	"duva/resp"
+)
+
+// Limits of a Pipeline.
+const (
+	UnderWay   = 2       // entries, and read indexes, at the same time. While they are under way, the next ones grow
+	EntryBytes = 1 << 20 // of the commands in an entry, unless it has only one command
+
+	// Patience is the time for which batches wait for a log that refuses them. Then they fail. SubmitPatience takes its place with Ports.Submits,
+	// and also limits the wait for the outcome of an entry.
+	Patience       = time.Second
+	SubmitPatience = 5 * time.Second
+)
+
+// Executor is what the pipelines of one actor share.
+type Executor struct {
+	Finished Queue // requests that have run or return to their senders; the owner completes them
+	HoldsAll bool  // the present turn may use the keys of all shards
+
+	space   *cache.Space
+	judge   Judge    // space.Judge
+	decoder *decoder // nil: none has been needed yet, or a Pipeline has taken it
+}
+
+// NewExecutor returns an Executor for the keys of a space.
+func NewExecutor(space *cache.Space) *Executor { return &Executor{space: space, judge: space.Judge} }
+
+// Pipeline orders the commands of one log, and runs them.
+type Pipeline struct {
+	Ports
+	Memory
+	Terms     entry.Terms // of the next entry
+	Suspended bool        // the keys are incomplete, so reads return to their senders
+
+	executor *Executor
+	leads    bool
+	held     bool         // the log has refused something: nothing is proposed or confirmed until Retry
+	clock    cache.Millis // time of the newest entry that was proposed or applied
+	index    uint64       // of the last entry that has been applied completely
+
+	writes  Queue
+	entries [UnderWay]proposal
+	reads   Queue
+	indexes [UnderWay]readIndex
+	ready   Queue // batches to run now
+	back    Queue // batches to return to their senders
+
+	// For the next entry:
+	most         int      // EntryBytes; tests lower it
+	preamble     []byte   // encoded; may be nil
+	preambleArgs [][]byte // without the name
+	allowance    allowance
+	relief       entry.Relief // the least that its writes must offer: see diskRefused
+	linger       linger
+	writer       entry.Writer
+
+	guests map[uint64][20]byte // the nodes whose entries this leader has passed on to its log, by the ids of these entries
+	lobby  []Submission        // further ones, which wait
+
+	applying  bool // between Begin and End
+	committed committed
+}
+
+// Start makes a Pipeline ready once it has its Ports.
+func (p *Pipeline) Start(x *Executor) { p.executor, p.most = x, EntryBytes }
+
+// SetPreamble gives all further entries an entry.Preamble with these arguments.
+func (p *Pipeline) SetPreamble(args [][]byte) {
+	p.preambleArgs, p.preamble = args, resp.AppendCommand(nil, append([][]byte{[]byte(entry.Preamble.Name)}, args...)...)
+}
+
+// Add accepts a request.
+func (p *Pipeline) Add(r *Request) {
+	r.last, r.until = nil, nil
+	switch {
+	case r.Batch.Whole && r.Batch.First.Answered():
+		p.ready.Push(r)
+	case r.Urgent:
+		p.writes.pushFront(r)
+	case HasWrite(r.Batch):
+		p.writes.Push(r)
+	default:
+		p.reads.Push(r)
+	}
+}
+
+// Advance does all that can be done now: it proposes entries, asks for confirmations, and runs or returns the batches that are ready.
+func (p *Pipeline) Advance() {
+	pops := p.Waiters.Offer()
+	p.writes.precede(&pops)
+	if p.Env.Paused() {
+		p.back.add(&p.writes)
+	}
+	for p.Log.Due() && p.propose() {
+	}
+	if len(p.guests) == 0 && !p.proposing() && p.settled() {
+		p.admitGuests() // no transaction waits for the log any more
+	}
+	if p.Cluster != nil {
+		p.confirm()
+	} else {
+		p.ready.add(&p.reads)
+	}
+	p.runReady()
+	p.executor.Finished.add(&p.back)
+	if p.held {
+		p.Env.RetryLater()
+	}
+}
+
+// Lead notes whether this node leads the log. If another node takes over, the writes that are in no entry return to their senders. The others
+// wait until their entries end.
+func (p *Pipeline) Lead(leads bool) {
+	if p.leads = leads; p.Cluster == nil {
+		return
+	}
+	if p.held = !p.Proposes(); p.held {
+		p.back.add(&p.writes)
+	}
+}
+
+// Retry lets the Pipeline try again after the log has refused something. Batches that have waited for too long fail.
+func (p *Pipeline) Retry() {
+	if p.held = false; p.Cluster == nil {
+		return
+	}
+	patience := Patience
+	if p.Submits {
+		patience = SubmitPatience
+	}
+	oldest := p.Env.Now() - patience.Milliseconds()
+	for _, q := range [...]*Queue{&p.writes, &p.reads} {
+		for q.first != nil && q.first.Batch.First.Now < oldest {
+			r := q.Pop()
+			if p.Submits {
+				r.last = nil // an entry that had its calls has ended as Busy, so none of them will run
+			}
+			p.fail(r)
+		}
+	}
+}
+
+// ReturnWaiting returns all batches to their senders that are in no entry and no read index.
+func (p *Pipeline) ReturnWaiting() {
+	p.back.add(&p.writes)
+	p.back.add(&p.reads)
+}
+
+// Leads reports whether this node leads the log.
+func (p *Pipeline) Leads() bool { return p.leads }
+
+// Proposes reports whether this node closes entries.
+func (p *Pipeline) Proposes() bool { return p.leads || p.Submits }
+
+// CanPropose reports whether an entry could be closed now.
+func (p *Pipeline) CanPropose() bool {
+	return (p.leads || p.Submits && p.writes.first != nil) && !p.held && p.HasSlot()
+}
+
+// HasSlot reports whether the entries under way allow another one.
+func (p *Pipeline) HasSlot() bool { return p.slot() != nil }
+
+// Writes returns the number of batches that wait for an entry.
+func (p *Pipeline) Writes() int { return p.writes.n }
+
+// Writing reports whether writes of this node's clients may be under way: proposed, or partly applied.
+func (p *Pipeline) Writing() bool { return p.applying || p.proposing() }
+
+// Index returns the index of the last entry that has been applied completely.
+func (p *Pipeline) Index() uint64 { return p.index }
+
+// Time returns the time at which a command takes effect now. A former leader with a faster clock may have written the last entry.
+func (p *Pipeline) Time() cache.Millis { return max(p.Env.Now(), p.clock) }

@@ -1,0 +1,227 @@
+package commit
+
+import (
+	"time"
+
+	"duva/cache"
+	"duva/cluster/node/internal/entry"
+)
+
+// proposal is an entry under way.
+type proposal struct {
+	id    uint64
+	parts Queue // the batches whose commands it has; empty: there is no such entry
+	full  bool  // it had no room for all batches that waited
+	balance
+
+	term  uint64        // in which it was submitted
+	until time.Duration // when the Pipeline gives it up, if it was submitted
+}
+
+// propose closes the next entry and passes it to the log. It reports whether there was one.
+func (p *Pipeline) propose() bool {
+	id := p.Env.Random()
+	p.Log.Prepare()
+	waiting := p.writes.n
+	e, size := p.fill()
+	if p.starves() && p.Cluster != nil {
+		p.Cluster.Starved()
+	}
+	if size == 0 {
+		p.writer.Finish()
+		return false
+	}
+	e.id = id
+	if p.Hook != nil {
+		p.Hook.Closed(id)
+	}
+	data, now := p.encode(e, size), p.Env.Elapsed()
+	p.linger.left(waiting-p.writes.n, now)
+	e.until = now + SubmitPatience*time.Duration(1+len(data)/(16*EntryBytes))
+	var ok bool
+	if e.term, ok = p.Log.Propose(id, data); !ok {
+		p.abort(id, Busy)
+	}
+	p.admitGuests()
+	return true
+}
+
+// slot returns the place for another entry, or nil if the waiting writes must stay together: an entry costs three nodes
+// as much work as some twenty writes, and each of their disks a sync. So while an entry is under way, another one may
+// follow only if the first is full.
+func (p *Pipeline) slot() *proposal {
+	var free *proposal
+	for i := range p.entries {
+		switch e := &p.entries[i]; {
+		case e.parts.first == nil:
+			free = e
+		case !e.full:
+			return nil
+		}
+	}
+	return free
+}
+
+// fill moves waiting batches to the next entry, if slot has a place for it. size is the length of its commands, or 0 if there is no entry.
+// A refused write keeps its place in its batch.
+//
+// If a batch does not fit, the rest of it waits until its first part has been applied. Otherwise the first part could be
+// refused and run again after the second.
+func (p *Pipeline) fill() (e *proposal, size int) {
+	switch {
+	case p.held || p.writes.first == nil:
+		return nil, 0
+	case !p.Proposes():
+		p.back.add(&p.writes)
+		p.held = true
+		return nil, 0
+	}
+	if e = p.slot(); e == nil {
+		return nil, 0
+	}
+	judge := p.executor.judge
+	if p.relief != entry.NoRelief {
+		judge = p.relieving(judge)
+	}
+	p.clock = p.Time()
+	full := false
+	for !full && p.writes.first != nil {
+		r, before := p.writes.first, size
+		p.allowance.entry.frees += r.Frees
+		r.last, r.until, r.waits = nil, nil, false
+		if r.Batch.Whole {
+			size, full = p.fitTxn(r, e, size, judge)
+		} else {
+			size, full = p.fit(r, size, judge)
+		}
+		switch {
+		case size > before:
+			e.parts.Push(p.writes.Pop())
+			if r.until = nil; r.waits {
+				p.Hook.Forget()
+			}
+		case r.until != nil:
+			p.refused(p.writes.Pop())
+		case r.waits:
+			r.Batch.Waits++
+			if !p.Hook.Park(p.writes.Pop()) {
+				panic("commit: a request waits for nothing")
+			}
+		case !full:
+			p.refused(p.writes.Pop())
+		}
+	}
+	if size > 0 {
+		e.full, e.balance = full && !p.allowance.starved, p.allowance.entry
+	}
+	return e, size
+}
+
+// fit judges the writes of a batch and sets last to the last call for which an entry has room. size is the length of the
+// commands in the entry, before and after the batch. full is true if the entry has no room for the whole batch.
+func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
+	if r.Judge != nil {
+		judge = r.Judge
+	}
+	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
+		if c.Answered() {
+			continue
+		}
+		write := c.Cmd.Flags&cache.Write != 0
+		if write && c.Verdict != cache.Unloaded {
+			switch p.allowance.admit(r, c) {
+			case waitsForRoom:
+				return size, true
+			case noRoom:
+				c.Verdict = cache.NoMemory
+				continue
+			}
+		}
+		if p.Hook != nil && p.stops(r, c, judge) {
+			r.waits = true
+			return size, false
+		}
+		if !write || c.Verdict == cache.Unloaded {
+			continue
+		}
+		length, extra := p.writer.Measure(c)
+		if c.Verdict = judge(c); p.tooLong(length) {
+			c.Verdict = cache.TooLong
+		}
+		if c.Verdict != cache.Accepted {
+			continue
+		}
+		if size > 0 && size+length+extra > p.most {
+			return size, true
+		}
+		size += length + extra
+		if p.Hook != nil {
+			p.Hook.Accept(c, p.clock)
+		}
+		size += p.Waiters.Attach(r, c, p.most-size, p.clock, judge)
+	}
+	return size, false
+}
+
+// stops reports whether the Hook ends the entry before a call. The calls before a diverted one have to run first.
+func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
+	if d := p.Hook.Admit(r, c, p.clock); d != Proceed {
+		return d == Wait
+	}
+	waits := p.Hook.Divert(r, c, p.clock, judge) == Wait
+	if waits && c != r.Batch.First {
+		r.until = c
+	}
+	return waits
+}
+
+// tooLong reports whether an entry cannot have a command or transaction of this length. Nodes that know only the levels below
+// entry.MarkedLevel refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
+func (p *Pipeline) tooLong(length int) bool {
+	if p.Terms.Level < entry.MarkedLevel {
+		length += entry.HeaderBytes + len(p.preamble)
+	}
+	return length > cache.MaxReplicated
+}
+
+// encode returns the bytes of an entry. Request.stamp counts its writes in the same order.
+func (p *Pipeline) encode(e *proposal, size int) []byte {
+	w := &p.writer
+	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
+	for r := e.parts.first; r != nil; r = r.next {
+		if r.Batch.Whole {
+			w.BeginTxn(r.at)
+		}
+		for c := r.Batch.First; c != r.last.Next; c = c.Next {
+			if proposed(c) {
+				w.Call(c)
+			}
+			if c == r.last && r.Batch.Whole {
+				w.EndTxn()
+			}
+			for _, a := range r.Pops {
+				if a.after == c {
+					w.Call(a.Pop.last)
+				}
+			}
+		}
+	}
+	return w.Finish()
+}
+
+// take ends the entry under way with an id. parts is empty if there is no such entry: then another node or an earlier process has
+// proposed it, or this Pipeline has given it up.
+func (p *Pipeline) take(id uint64) (parts Queue, b balance) {
+	for i := range p.entries {
+		if e := &p.entries[i]; e.id == id && e.parts.first != nil {
+			parts, b, *e = e.parts, e.balance, proposal{}
+			break
+		}
+	}
+	return parts, b
+}
+
+// proposing reports whether an entry is under way.
+func (p *Pipeline) proposing() bool {
+	return p.entries[0].parts.first != nil || p.entries[1].parts.first != nil
+}
