@@ -145,8 +145,8 @@ type listing struct {
 func (l *listing) add(line string) { l.lines = append(l.lines, l.pkg.Path()+": "+line) }
 
 func (l *listing) addType(o *types.TypeName) {
-	named, ok := o.Type().(*types.Named)
-	if !ok {
+	named, ok := types.Unalias(o.Type()).(*types.Named)
+	if !ok || o.IsAlias() && (named.Obj().Pkg() == nil || !strings.Contains(named.Obj().Pkg().Path(), "/internal/")) { // programs know an internal type only by its alias
 		l.add(fmt.Sprintf("type %s = %s", o.Name(), l.text(types.Unalias(o.Type()))))
 		return
 	}
