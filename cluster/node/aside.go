@@ -1,11 +1,8 @@
 package node
 
 import (
-	"bytes"
-
-	"duva/cache/script"
+	"duva/cluster/node/internal/entry"
 	"duva/config"
-	"duva/resp"
 )
 
 // News from a replica usually runs on the goroutine that reads the messages of another node. A script of seconds would cut this node off
@@ -31,32 +28,10 @@ const (
 
 // mayRunScript reports whether some entries may contain a script.
 func mayRunScript(entries []Entry) bool {
-	var room [8][]byte
-	words, length := 0, 0
+	words, length := searchedWords, 0
 	for _, e := range entries {
-		if length += len(e.Data); length > searchedBytes {
+		if length += len(e.Data); length > searchedBytes || entry.HasScript(e.Data, &words) {
 			return true
-		}
-		for rest := e.Data[min(entryHeader, len(e.Data)):]; len(rest) > 0; {
-			args, after, ok := resp.CutCommand(room[:0], rest)
-			if words += len(args); !ok || words > searchedWords || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
-				return true
-			}
-			rest = after
-		}
-	}
-	return false
-}
-
-// asksForScript reports whether the reads of a question contain a script.
-func (f *front) asksForScript(id uint64) bool {
-	for i := range f.asks {
-		for r := f.asks[i].reads.first; r != nil && f.asks[i].id == id; r = r.next {
-			for c := r.batch.First; c != nil; c = c.Next {
-				if p, _ := script.Of(c.Cmd); p != nil {
-					return true
-				}
-			}
 		}
 	}
 	return false

@@ -94,7 +94,7 @@ func compare(sums []sum) error {
 // snapshot is only partly applied. Only simulations may call it, between two steps.
 func (n *Node) AuditIndex(shard int) (index uint64, whole bool) {
 	s := n.replicated[shard]
-	return s.index, !s.span.opened && s.install == nil
+	return s.Index(), !s.InEntry() && s.install == nil
 }
 
 // AuditState returns a hash of all items of a shard, like the last CutPart. It uses the memory of items. Only simulations may call

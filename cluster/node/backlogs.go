@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/config"
 	"duva/persist/rdb"
@@ -16,7 +17,7 @@ import (
 
 // With the option `write behind`, a client has its reply as soon as its write is in the log. The origin receives the new value later:
 //
-//	client   SET k v ---> front --entry--> log
+//	client   SET k v ---> leader --entry--> log
 //	client   +OK <------- the entry is applied, and each replica adds the write to its backlogs
 //	                      leader   --storeOrder--> originActor
 //	                                               | origin.Origin.Store
@@ -26,7 +27,7 @@ import (
 // So the backlogs are the same on all replicas, and a new leader continues where the last one has stopped.
 
 // backlogs has the writes of one log that their origins do not have yet. It is a part of the replicated state: only entries change
-// it. It implements cache.Recorder.
+// it. It implements commit.State and cache.Recorder.
 type backlogs struct {
 	all   []*backlog
 	whole bool // the log has the whole keyspace
@@ -38,9 +39,8 @@ type backlogs struct {
 	// The lines of the settings up to the last one with `write behind`, as the leader had them when it wrote the present entry. The
 	// first one whose pattern fits a key counts.
 	lines  []behindLine
-	words  string   // the words from which lines was made
-	leader uint64   // a random number of the node that has written the entry, for this log
-	own    [][]byte // the arguments of a behindRow in the entries of this node; nil: no line has `write behind`
+	words  string // the words from which lines was made
+	leader uint64 // a random number of the node that has written the entry, for this log
 
 	leaders []leaderOutboxes // of the last leader, for each line with `write through`
 }
@@ -86,8 +86,8 @@ func behindWords(lines []config.Origin, leader uint64) (words [][]byte) {
 	return words
 }
 
-// follow sets the lines for the following commands.
-func (l *backlogs) follow(words [][]byte) {
+// Follow sets the lines for the following commands: see behindWords.
+func (l *backlogs) Follow(words [][]byte) cache.Recorder {
 	if text := string(bytes.Join(words, []byte{0})); text != l.words {
 		l.words, l.lines = text, nil
 		for i, w := range words {
@@ -98,6 +98,7 @@ func (l *backlogs) follow(words [][]byte) {
 			l.lines = append(l.lines, behindLine{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+'})
 		}
 	}
+	return l.recorder()
 }
 
 // recorder returns the Recorder for the present entry, or nil.
@@ -187,15 +188,10 @@ func (l *backlogs) of(pattern string, key []byte) *origin.Backlog {
 //	backlog retried    pattern piece number checks    ORIGIN RETRY; from level 4 on, checks is 1: see origin.Backlog.Retry
 //	backlog dropped    pattern piece number 0         ORIGIN DROP
 //	backlog led        pattern 0 id number            see leaderOutboxes
-//
-// behindRow stands before the other commands of an entry: see backlogs.follow.
-var (
-	backlogRow = entryCommands.Lookup([]byte("backlog"))
-	behindRow  = entryCommands.Lookup([]byte("behind"))
-)
+var backlogRow = entry.Record
 
-// change runs a backlogRow. It returns false if the command is damaged.
-func (l *backlogs) change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
+// Change runs a backlogRow. It returns false if the command is damaged.
+func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
 	piece, ok := cache.ParseInt(args[3])
 	number, valid := cache.ParseInt(args[4])
 	if !ok || !valid || len(args) < 6 {

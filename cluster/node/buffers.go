@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"duva/cluster/findings"
+	"duva/cluster/node/internal/commit"
 )
 
 // clientBytes is the memory of a connection without its buffers: the stack of its goroutine, the socket's descriptor
@@ -14,7 +15,7 @@ const clientBytes = 8 << 10
 // chargedFrom is the size from which a client's buffer counts as used memory at once, by an atomic addition. The node
 // actor adds up the smaller buffers once a second and for INFO. Most clients have no buffers while they wait, because
 // buffers are pooled.
-const chargedFrom = 64 << 10
+const chargedFrom = commit.SmallWrite
 
 // buffers are the sizes of a client's buffers in bytes, as of its last wait for input or for a slow connection. Only
 // the driver changes them, and only if the size differs: a client that sends a command and reads the reply causes no

@@ -7,6 +7,8 @@ import (
 	"duva/cache/script"
 	"duva/cluster/acl"
 	"duva/cluster/findings"
+	"duva/cluster/node/internal/commit"
+	"duva/cluster/node/internal/entry"
 	"duva/resp"
 )
 
@@ -84,24 +86,32 @@ type Line interface {
 }
 
 // End is the end of a proposal that has not been applied, or the answer to a Confirm.
-type End uint8
+type End = commit.End
 
 // The ends.
 const (
-	Elsewhere End = iota + 1 // the entry will never be applied: this node does not lead the shard, or another entry took its place
-	Busy                     // the entry will never be applied: a limit was reached, and the node may propose it again
-	DiskFull                 // the entry will never be applied: the disk is full
-	Unclear                  // the entry may still be applied
-	Fresh                    // only for Confirm: the shard may be read now
+	Elsewhere End = commit.Elsewhere // the entry will never be applied: this node does not lead the shard, or another entry took its place
+	Busy      End = commit.Busy      // the entry will never be applied: a limit was reached, and the node may propose it again
+	DiskFull  End = commit.DiskFull  // the entry will never be applied: the disk is full
+	Unclear   End = commit.Unclear   // the entry may still be applied
+	Fresh     End = commit.Fresh     // only for Confirm: the shard may be read now
 )
 
-func (e End) String() string {
-	return [...]string{"0", "Elsewhere", "Busy", "DiskFull", "Unclear", "Fresh"}[e]
-}
-
 // Entry is a committed entry of a shard's log. Nobody ever changes Data. An entry without Data has no commands.
-type Entry struct {
-	Index uint64
-	Data  []byte
-	Term  uint64
-}
+type Entry = commit.Entry
+
+// Relief says how a write can help a log whose disk is full. Such a log refuses all writes that offer none.
+type Relief = entry.Relief
+
+// The kinds of relief.
+const (
+	NoRelief Relief = entry.NoRelief // the write may add data
+	Deletes  Relief = entry.Deletes  // it needs no memory, so that it would also run at maxmemory
+	Empties  Relief = entry.Empties  // it deletes all keys of a database
+)
+
+// ReliefOf returns the least relief among the writes of an entry that the node has proposed.
+func ReliefOf(data []byte) Relief { return entry.ReliefOf(data) }
+
+// DataBytes returns the memory of all keys and values. Any goroutine may call it.
+func (n *Node) DataBytes() int64 { return n.memory.ofOwners() }

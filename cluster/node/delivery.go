@@ -11,7 +11,6 @@ import (
 	"duva/cluster/origin"
 	"duva/config"
 	"duva/persist/rdb"
-	"duva/resp"
 )
 
 // delivery is the leader's part of a backlog: it sends the writes to the origin, and the results to the log. It is zero on other nodes.
@@ -59,9 +58,9 @@ const deliveryMessages = 9
 
 // deliver continues all deliveries of a log, if this node leads it. The caller may change the state of the log.
 func (n *Node) deliver(s *replicated) {
-	n.countUnsent(&s.backlogs, s.leads || s.number == Whole)
+	n.countUnsent(&s.backlogs, s.Leads() || s.Number == Whole)
 	for _, b := range s.backlogs.all {
-		if !s.leads {
+		if !s.Leads() {
 			b.delivery = delivery{}
 			continue
 		}
@@ -74,9 +73,9 @@ func (n *Node) deliver(s *replicated) {
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
 			b.rows.ask(writes)
-			order := &storeOrder{owner: s.number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
+			order := &storeOrder{owner: s.Number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
 			if order.refused, order.err = adapt(writes, b.to.line); order.err != nil {
-				n.tellShard(s.number, order)
+				n.tellShard(s.Number, order)
 				continue
 			}
 			b.to.certain(b.to.ref.TellNext(order))
@@ -132,7 +131,7 @@ func (n *Node) beginDelivery(s *replicated, b *backlog) bool {
 
 func (n *Node) deliverLater(s *replicated, b *backlog, after time.Duration) {
 	b.later = true
-	actor.After(n.sys, after, n.journalOr(s.number), shardMessage(deliverAgain{s.number, b, b.sender}))
+	actor.After(n.sys, after, n.journalOr(s.Number), shardMessage(deliverAgain{s.Number, b, b.sender}))
 }
 
 // delivered handles the end of a store, or a deliverAgain.
@@ -208,7 +207,7 @@ func (n *Node) inform(s *replicated, b *backlog) {
 		return
 	}
 	r := b.report
-	r.join.OnZero(func() { n.tellShard(s.number, reportEnded{s.number, b, r}) })
+	r.join.OnZero(func() { n.tellShard(s.Number, reportEnded{s.Number, b, r}) })
 }
 
 // report passes a backlogRow to the log. change is its first argument. It may delete the copies of some keys. Its join ends when the
@@ -224,8 +223,8 @@ func (n *Node) report(s *replicated, b *backlog, keys []cache.Key, change string
 	}
 	r.batch.Add(&r.call)
 	r.join.Add(1)
-	r.request = request{batch: &r.batch, shard: s.number, done: &r.join}
-	n.tellShard(s.number, &r.request)
+	r.request = request{batch: &r.batch, shard: s.Number, done: &r.join}
+	n.tellShard(s.Number, &r.request)
 	return r
 }
 
@@ -245,8 +244,7 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 		}
 	}
 	for _, s := range n.logs() { // each has a number of its own, because the names of its backlogs follow from the number
-		s.backlogs.own = behindWords(lines, n.sys.Uint64())
-		s.words = resp.AppendCommand(nil, append([][]byte{[]byte(behindRow.Name)}, s.backlogs.own...)...)
+		s.SetPreamble(behindWords(lines, n.sys.Uint64()))
 	}
 }
 

@@ -121,15 +121,15 @@
 //
 // [Ports].Cluster connects a member with the replicas of its shards. Each shard has a log, and all its replicas run the
 // same commands in the order of the log. A shard actor does not run a batch with a write at once. It passes the batch to
-// the front of the shard, which puts the writes of all waiting batches into one entry:
+// the pipeline of the shard (package commit), which puts the writes of all waiting batches into one entry (package entry):
 //
-//	batches --> front --Propose--> the shard's log
-//	                                    | committed
-//	replies <-- shard actor <--Apply----+
+//	batches --> pipeline --Propose--> the shard's log
+//	                                       | committed
+//	replies <-- pipeline <-----Apply-------+
 //
 // The node that has proposed an entry recognizes it, runs the waiting batches and completes their requests. All other
 // replicas decode the commands and drop the replies. A batch that only reads waits until Confirm has shown that no other
-// node leads the shard, unless --reads allows an older state. See front, and replicated in apply.go.
+// node leads the shard, unless --reads allows an older state. See replicated and shardLog.
 //
 // SetRoutes says for each shard whether this node leads it. A batch has the commands for one shard. If the node has
 // ceased to lead the shard before it wrote them to the log, the shard actor completes the request without running them,
@@ -139,14 +139,14 @@
 // # A log without a cluster
 //
 // With --appendonly yes a node that stands alone has a log, too: [Ports].Journal. It is one log for all shards, because a
-// command may use keys of several. Rounds with a write pass the journal, an actor that puts them into entries like a front,
-// and runs committed entries while it holds all shard actors. Rounds that only read go to the shard actors at once. See
+// command may use keys of several. Rounds with a write pass the journal, an actor with the same pipeline as a shard. It
+// runs committed entries while it holds all shard actors. Rounds that only read go to the shard actors at once. See
 // journal.
 //
 // # Transactions
 //
 // EXEC runs all commands for keys as one batch, if no key has changed that the client watches. Each shard actor has a table
-// of the watched keys (package waiting). With a log, the batch is a part of one entry: see whole.go. In a cluster, all keys of
+// of the watched keys (package waiting). With a log, the batch is a part of one entry. In a cluster, all keys of
 // a transaction have the same slot, and the watched keys are in the same shard. Commands that take long, such as SUNIONSTORE of
 // large sets, do most of their work before the transaction begins, while other clients are served: see [cache.Job].
 //
@@ -160,7 +160,7 @@
 // it lacks ([cache.Origins]), and the request stays open while the originActor loads the key. Then the shard actor stores the
 // value, and the client continues the batch. So no actor waits, and all clients that need the key share one load. See
 // fetches. An origin may also report changes, which delete keys from the cache: see follower.
-// If the node has a log, loaded values and the deletions because of notices are commands in the log: see flights and effects. In a
+// If the node has a log, loaded values and the deletions because of notices are commands in the log: see flights, the hook of a pipeline, and effects. In a
 // cluster only the leader of a shard loads its keys.
 // With the option write through, new values are in the origin first: see outboxes. If the node has a log, they are also in the log
 // before the client has its reply (installation), and a new leader ends the writes of the last one (succession). With write behind,

@@ -175,8 +175,8 @@ func (a *shardActor) evictable() bool {
 		return a.limits.evicts && a.space.Evictable() > 0
 	}
 	for s := range a.logs {
-		follows := !s.leads && a.ownReport != nil && a.ownReport.Row(s.number) != nil
-		if follows && s.cold != 0 || a.limits.evicts && a.space.EvictableIn(s.number) > 0 {
+		follows := !s.Leads() && a.ownReport != nil && a.ownReport.Row(s.Number) != nil
+		if follows && s.cold != 0 || a.limits.evicts && a.space.EvictableIn(s.Number) > 0 {
 			return true
 		}
 	}

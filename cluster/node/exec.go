@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 )
 
@@ -12,7 +13,7 @@ import (
 // and of all watched keys are held. Afterwards stepExec lets the node run the other commands, one after another.
 
 // startExec starts the batch of a transaction, if it has one. If the transaction writes and the node has a log, the batch
-// becomes part of an entry: see front.fitWhole.
+// becomes part of an entry: see package commit.
 func (c *Client) startExec(w *work) {
 	if w.round.Together().First == nil { // it has no commands for keys, or must not run
 		return
@@ -38,7 +39,7 @@ func (c *Client) startExec(w *work) {
 		return
 	}
 	ask.owner, ask.shard, ask.first, ask.routes = c.node.layout.Owner(shard), shard, ask.batch.First, w.round.Routes()
-	ask.everywhere = w.round.Wide()
+	ask.turn.Exclusive = w.round.Wide()
 	c.post(w, 0)
 }
 
@@ -65,15 +66,15 @@ func (c *Client) stepExec(w *work) (more bool) {
 // all others. FLUSHALL or FLUSHDB empties the transaction's shard with this entry, and the others afterwards, but before the reply. The
 // commands behind it see these databases of the other shards empty already.
 
-// runEverywhere runs a transaction with commands that use all shards. The caller holds all shard actors.
-func (a *executor) runEverywhere(s *replicated, r *request) {
-	b, routes := r.batch, r.routes
+// RunExclusive runs a transaction with commands that use all shards. The caller holds all shard actors.
+func (l *shardLog) RunExclusive(r *commit.Request) {
+	s, b, routes := l.s, r.Batch, requestOf(r).routes
 	only := func(in func(shard int) bool) *cache.Space {
-		space := a.node.all.Only(in)
+		space := l.node.all.Only(in)
 		space.Record(s.backlogs.recorder())
 		return space
 	}
-	all, own := only(func(shard int) bool { return shard == s.number || routes.Shows(shard) }), only(func(shard int) bool { return shard == s.number })
+	all, own := only(func(shard int) bool { return shard == s.Number || routes.Shows(shard) }), only(func(shard int) bool { return shard == s.Number })
 	space, emptied := all, map[int]bool{}
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd == &cache.ClearShard {
@@ -96,9 +97,9 @@ func (a *executor) runEverywhere(s *replicated, r *request) {
 // everywhere calls f while all shard actors are held, soon after the present turn.
 func (a *shardActor) everywhere(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, func() {
-		a.holdsAll = true
+		a.commits.HoldsAll = true
 		f()
-		a.holdsAll = false
+		a.commits.HoldsAll = false
 	}, a.node.shardTokens()...)
 }
 
@@ -126,7 +127,7 @@ func (j *job) flush(n *Node, r *session.Round, ended func()) {
 	var shards []int // of the calls
 	_, first := r.Transaction()
 	for shard, s := range n.replicated {
-		if !s.leads || shard == first {
+		if !s.Leads() || shard == first {
 			continue
 		}
 		for _, args := range r.Clearings(shard) {
@@ -140,23 +141,6 @@ func (j *job) flush(n *Node, r *session.Round, ended func()) {
 	for _, a := range n.shards {
 		a.complete()
 	}
-}
-
-// judgeWhole refuses a transaction if a watched key has changed, or if there is no memory for one of its calls. The caller
-// holds the owners of all these keys. judge is Space.Judge.
-func judgeWhole(b *cache.Batch, watches []watch, now cache.Millis, judge func(*cache.Call) cache.Verdict) cache.Verdict {
-	if b.First.Answered() {
-		return cache.Accepted // an origin has the new values already
-	}
-	if touched(watches, now) {
-		return cache.Touched
-	}
-	for c := b.First; c != nil; c = c.Next {
-		if v := judge(c); v != cache.Accepted {
-			return v
-		}
-	}
-	return cache.Accepted
 }
 
 // watches returns the keys that must not have changed if the round is to run.

@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 )
 
 // If the writes that an origin does not have yet need too much memory, clients wait before they write more: for the timeout of the
@@ -84,31 +85,31 @@ func (n *Node) holdBack(s *replicated, r *request) bool {
 	if r.client == nil || n.fullOrigin(r.batch) == nil && !n.awaitsRow(s, r) {
 		return false
 	}
-	if s.heldBack.first == nil {
-		actor.After(n.sys, heldPeriod, n.journalOr(s.number), shardMessage(deliverAgain{shard: s.number}))
+	if s.heldBack.Len() == 0 {
+		actor.After(n.sys, heldPeriod, n.journalOr(s.Number), shardMessage(deliverAgain{shard: s.Number}))
 	}
-	s.heldBack.push(r)
+	s.heldBack.Push(r.ordered())
 	return true
 }
 
 // releaseHeld returns requests that may continue to their log. The writes of those that have waited too long fail.
 func (n *Node) releaseHeld(s *replicated) {
 	held := s.heldBack
-	s.heldBack = queue{}
-	for r := held.pop(); r != nil; r = held.pop() {
-		o := n.fullOrigin(r.batch)
+	s.heldBack = commit.Queue{}
+	for r := held.Pop(); r != nil; r = held.Pop() {
+		o := n.fullOrigin(r.Batch)
 		switch {
-		case o == nil && n.awaitsRow(s, r):
-			s.heldBack.push(r)
-		case o == nil || !s.leads:
-			s.add(r)
-		case n.now()-r.batch.First.Now < o.line.Timeout.Milliseconds():
-			s.heldBack.push(r)
+		case o == nil && n.awaitsRow(s, requestOf(r)):
+			s.heldBack.Push(r)
+		case o == nil || !s.Leads():
+			s.Add(r)
+		case n.now()-r.Batch.First.Now < o.line.Timeout.Milliseconds():
+			s.heldBack.Push(r)
 		default:
-			s.refuse(r, cache.Backlog)
+			s.Refuse(r, cache.Backlog)
 		}
 	}
-	if s.heldBack.first != nil {
-		actor.After(n.sys, heldPeriod, n.journalOr(s.number), shardMessage(deliverAgain{shard: s.number}))
+	if s.heldBack.Len() > 0 {
+		actor.After(n.sys, heldPeriod, n.journalOr(s.Number), shardMessage(deliverAgain{shard: s.Number}))
 	}
 }

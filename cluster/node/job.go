@@ -108,7 +108,7 @@ func (j *job) run(space *cache.Space, now cache.Millis) {
 	space.Run(&j.batch)
 }
 
-// start passes the commands for shards that this node leads to their fronts, and drops the others. ended is called in a
+// start passes the commands for shards that this node leads to their logs, and drops the others. ended is called in a
 // turn of an actor when no command is under way any more; it may be called before start returns. The caller holds the
 // owners of the shards.
 func (j *job) start(n *Node, ended func()) {
@@ -119,7 +119,7 @@ func (j *job) start(n *Node, ended func()) {
 	}
 	j.clear(n)
 	for i := range j.calls {
-		if shard := j.calls[i].Keys[0].Shard; n.replicated[shard].leads {
+		if shard := j.calls[i].Keys[0].Shard; n.replicated[shard].Leads() {
 			j.parts[shard].batch.Add(&j.calls[i])
 		}
 	}
@@ -162,7 +162,7 @@ func (j *job) clear(n *Node) {
 	}
 }
 
-// send passes the parts to the fronts.
+// send passes the parts to the logs.
 func (j *job) send(n *Node, ended func()) {
 	j.busy = true
 	for shard := range j.parts {
@@ -173,8 +173,8 @@ func (j *job) send(n *Node, ended func()) {
 		p.request = request{batch: &p.batch, shard: shard, done: &j.join}
 		j.join.Add(1)
 		s := n.replicated[shard]
-		s.add(&p.request)
-		n.shards[n.layout.Owner(shard)].advance(s)
+		s.Add(p.ordered())
+		s.Advance()
 	}
 	j.join.OnZero(func() {
 		j.busy = false

@@ -9,6 +9,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 )
 
@@ -62,14 +63,13 @@ const Whole = 256
 type journal struct {
 	executor
 	replicated
-	ref   actor.Ref[shardMessage]
-	judge func(*cache.Call) cache.Verdict
+	ref actor.Ref[shardMessage]
 
-	arrived  []shardMessage // since the last turn
-	news     turns          // run committed entries
-	closing  turns          // close an entry
-	retrying bool           // a retry is on its way
-	failed   bool           // the disk had no room for the last entry
+	arrived []shardMessage // since the last turn
+	news    turns          // run committed entries
+	closing turns          // close an entry
+	due     bool           // the present turn is one of these, and has not closed its entry yet
+	failed  bool           // the disk had no room for the last entry
 }
 
 func journalMailbox(l *cache.Layout, origins int) int {
@@ -78,9 +78,9 @@ func journalMailbox(l *cache.Layout, origins int) int {
 
 // startJournal starts the journal. All shard actors exist.
 func (n *Node) startJournal() *journal {
-	j := &journal{judge: n.all.Judge}
-	j.executor = executor{node: n, space: n.all, owners: n.owners, decoder: new(decoder)}
-	j.replicated = replicated{number: Whole, front: front{most: entryBytes}, backlogs: backlogs{whole: true}}
+	j := &journal{executor: executor{node: n, space: n.all, owners: n.owners, commits: commit.NewExecutor(n.all), firstLog: Whole}}
+	j.Number, j.backlogs.whole = Whole, true
+	j.start(&j.executor, j)
 	j.news.prepare(j, false)
 	j.closing.prepare(j, true)
 	j.ref = actor.Spawn(n.sys, "journal", journalMailbox(n.layout, len(n.ports.Origins)), actor.Receiver[shardMessage](j))
@@ -93,7 +93,7 @@ func (j *journal) Receive(m shardMessage) {
 	j.arrived = append(j.arrived, m)
 	if _, ok := m.(*request); !ok {
 		j.soon()
-	} else if j.slot() != nil {
+	} else if j.HasSlot() {
 		j.closeSoon()
 	}
 }
@@ -125,8 +125,11 @@ func (t *turns) prepare(j *journal, closing bool) {
 
 // mayRunScript reports whether the entries that the next turn applies may contain a script.
 func (j *journal) mayRunScript() bool {
-	arrived := slices.ContainsFunc(j.arrived, func(m shardMessage) bool { return m == shardMessage(&j.span) })
-	return (j.applying || arrived) && mayRunScript(j.span.entries)
+	rest, _ := j.Applying()
+	if slices.Contains(j.arrived, shardMessage(&j.span)) {
+		rest = j.span.entries
+	}
+	return mayRunScript(rest)
 }
 
 // soon causes a turn.
@@ -152,20 +155,12 @@ func (j *journal) turn(closing bool) {
 	clear(j.arrived)
 	j.arrived = j.arrived[:0]
 	done := j.apply()
-	j.offer(&j.replicated)
-	if j.node.pauses.still() {
-		j.back.add(&j.writes) // their clients wait for the end of the pause
-	}
-	if closing {
-		j.propose()
-	} else if j.leads && j.writes.first != nil && j.slot() != nil {
+	j.due = closing && j.Leads()
+	j.Advance()
+	if !closing && j.Leads() && j.Writes() > 0 && j.HasSlot() {
 		j.closeSoon()
 	}
-	if j.held && !j.retrying {
-		j.retrying = true
-		actor.After(j.node.sys, retryPeriod, j.ref, shardMessage(retry{}))
-	}
-	j.complete()
+	j.finish(j.node.announce(j.owners))
 	j.node.deliver(&j.replicated)
 	j.settled()
 	if done != nil {
@@ -173,40 +168,20 @@ func (j *journal) turn(closing bool) {
 	}
 }
 
-// complete completes the requests that have been run, and those that are returned.
-func (j *journal) complete() {
-	j.ready.add(&j.reads) // all their writes were refused
-	for r := j.ready.pop(); r != nil; r = j.ready.pop() {
-		j.read(&j.replicated, r)
-		j.ran(r)
-	}
-	j.finished.add(&j.back)
-	events := j.node.announce(j.owners)
-	j.finish(events)
-}
-
 func (j *journal) handle(m shardMessage) {
 	switch m := m.(type) {
 	case *request:
-		if j.node.holdBack(&j.replicated, m) {
-			return
-		}
-		if !j.mayWait(&j.replicated, m) {
-			j.add(m)
-		}
+		j.admit(&j.replicated, m)
 	case *span:
-		j.applying = true
+		j.Begin(m.entries)
 	case proposalEnded:
 		j.failed = m.end == DiskFull
-		if m.end == Elsewhere {
-			m.end = Busy // there is no other node: the log will accept the entry later
-		}
-		j.ended(m.id, m.end)
+		j.Ended(m.id, m.end)
 	case retry:
-		j.retrying, j.held = false, false
+		j.retrying = false
+		j.Retry()
 	case leadChanged:
-		j.leads = m.leads
-		j.flights.leadMoved(Whole, m.leads)
+		j.Lead(m.leads)
 		j.node.leadOrigins(&j.replicated, m.leads)
 		if m.leads {
 			stats := j.space.Stats()
@@ -239,33 +214,29 @@ func (j *journal) handle(m shardMessage) {
 
 // apply applies a slice of the span under way. It returns the function to call if that was the last one, else nil.
 func (j *journal) apply() (done func()) {
-	if !j.applying {
+	if _, applying := j.Applying(); !applying {
 		return nil
 	}
-	if !j.slice(&j.replicated, func(*replicated) {}) {
+	if j.Apply() != commit.Done {
 		j.soon()
 		return nil
 	}
 	for _, a := range j.node.shards {
 		a.settle()
 	}
-	done = j.span.done
-	j.span, j.applying, j.failed = span{}, false, false
-	return done
+	j.failed = false
+	return j.endSpan()
 }
 
-// propose closes an entry with the writes that wait. Writes beyond its limit wait for the next entry.
-func (j *journal) propose() {
-	if !j.leads {
-		return
-	}
-	seed := j.node.sys.Uint64()
-	j.allowWhole()
-	entry := j.close(j.node.now(), seed, j.settles(), j.judge)
-	j.closed(j.node.sys.Elapsed())
-	if entry != nil && !j.node.ports.Journal.Propose(Whole, seed, entry) {
-		j.ended(seed, Busy)
-	}
+// Due implements commit.Log. A turn closes one entry at most, and writes beyond its limit wait for the next one.
+func (j *journal) Due() (due bool) {
+	due, j.due = j.due, false
+	return due
+}
+
+// Propose implements commit.Log.
+func (j *journal) Propose(id uint64, data []byte) (term uint64, ok bool) {
+	return 0, j.node.ports.Journal.Propose(Whole, id, data)
 }
 
 // journalRead reports to the node actor that the log is applied: the node can serve clients.

@@ -20,12 +20,3 @@ func (n *Node) InParts(args [][]byte) [][][]byte {
 	}
 	return cache.InParts(args)
 }
-
-// tooLong reports whether an entry cannot have a command or transaction of this length. Nodes that know only the levels below markedLevel
-// refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
-func (f *front) tooLong(length int) bool {
-	if f.terms.level < markedLevel {
-		length += entryHeader + len(f.words)
-	}
-	return length > cache.MaxReplicated
-}

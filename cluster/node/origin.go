@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/config"
 	"duva/resp"
@@ -255,11 +256,10 @@ func (a *shardActor) loaded(m *loadedKey) {
 // timeIn returns the time at which a change in a shard takes effect. A former leader with a faster clock may have written the last entry.
 // Then a short ttl would be over at once if it began at the time of this node.
 func (a *shardActor) timeIn(shard int) cache.Millis {
-	now := a.node.now()
-	if a.node.replicated != nil {
-		now = max(now, a.node.replicated[shard].clock)
+	if a.node.replicated == nil {
+		return a.node.now()
 	}
-	return now
+	return a.node.replicated[shard].Time()
 }
 
 // loadEnded completes a load after its value was stored, or was not.
@@ -384,7 +384,7 @@ func cutFault(b []byte) (fault string, rest []byte) {
 // build makes a batch of one command for one key.
 func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
 	l.keys[0] = l.actor.space.Layout().Key(args[1])
-	l.call = cache.Call{Cmd: entryCommands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
+	l.call = cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
 	l.batch.Reset()
 	l.batch.Add(&l.call)
 	return &l.batch

@@ -3,6 +3,8 @@ package node
 import (
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
+	"duva/cluster/node/internal/entry"
 )
 
 // effect is a change of the cache that follows from the end of a load, or from a notice.
@@ -16,7 +18,7 @@ type effect struct {
 	ended      func()       // of a notice
 }
 
-// effects passes the effects on the keys of one front to the log. One batch of them is under way at a time, and the next one grows
+// effects passes the effects on the keys of one log to this log. One batch of them is under way at a time, and the next one grows
 // meanwhile. The limits for loads and notices bound their number.
 type effects struct {
 	of      *fetches
@@ -59,20 +61,20 @@ func (s *effects) send(now cache.Millis) {
 	s.calls, s.keys = make([]cache.Call, len(s.sent)), make([]cache.Key, len(s.sent))
 	for i, e := range s.sent {
 		s.keys[i] = n.layout.Key(e.args[1])
-		s.calls[i] = cache.Call{Cmd: entryCommands.Lookup(e.args[0]), Args: e.args, Keys: s.keys[i : i+1], Now: now, Seed: uint64(i), Client: e.client, Marks: cache.Unheard}
+		s.calls[i] = cache.Call{Cmd: entry.Commands.Lookup(e.args[0]), Args: e.args, Keys: s.keys[i : i+1], Now: now, Seed: uint64(i), Client: e.client, Marks: cache.Unheard}
 		if e.loadedKey != nil {
 			s.calls[i].Marks |= cache.Loaded
 		}
 		s.batch.Add(&s.calls[i])
 	}
 	s.join.Add(1)
-	s.request = request{batch: &s.batch, shard: s.shard, done: &s.join, effects: s}
+	s.request = request{batch: &s.batch, shard: s.shard, done: &s.join, turn: commit.Request{Judge: s.judge, Urgent: s.urgent}}
 	if n.journal != nil {
 		n.tellShard(Whole, &s.request)
 	} else {
 		r := n.replicated[s.shard]
-		r.add(&s.request)
-		a.advance(r)
+		r.Add(s.request.ordered())
+		r.Advance()
 	}
 	ref := n.shardRefs[a.owner]
 	s.join.OnZero(func() { n.certain(ref, effectsEnded{s}, ref.Tell(effectsEnded{s})) })
@@ -141,5 +143,5 @@ func (a *shardActor) sendAgain(now cache.Millis) {
 
 // leads reports whether this node decides about the origins of a key: it stands alone, or leads the shard.
 func (a *shardActor) leads(k *cache.Key) bool {
-	return a.node.replicated == nil || a.node.replicated[k.Shard].leads
+	return a.node.replicated == nil || a.node.replicated[k.Shard].Leads()
 }

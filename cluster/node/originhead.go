@@ -16,7 +16,7 @@ import (
 
 // writeID returns the id of a write in the backlog with a number in a log.
 func writeID(log *replicated, backlog int, u *origin.Owed) string {
-	return fmt.Sprintf("%d-%d-%d", log.number, backlog, u.Number)
+	return fmt.Sprintf("%d-%d-%d", log.Number, backlog, u.Number)
 }
 
 // eachHead calls f with the first unsent write of each backlog that this node leads. The caller holds all shard actors.
@@ -77,12 +77,12 @@ type headDrop struct {
 }
 
 func (d *headDrop) after(pause time.Duration, step func()) {
-	actor.After(d.node.sys, pause, d.node.journalOr(d.log.number), shardMessage(logTurn{step}))
+	actor.After(d.node.sys, pause, d.node.journalOr(d.log.Number), shardMessage(logTurn{step}))
 }
 
 func (d *headDrop) setAside() {
 	switch b := d.of; {
-	case !d.log.leads || d.log.backlogs.find(b.pattern, b.piece) != b:
+	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.piece) != b:
 		d.end("TRYAGAIN the leader of the shard has changed")
 	case b.First() == nil || b.First().Number != d.write.Number || b.arrived >= d.write.Number || b.refusal != nil:
 		d.end("ORIGIN the origin has stored or refused the write meanwhile")
@@ -98,7 +98,7 @@ func (d *headDrop) setAside() {
 func (d *headDrop) report(next func(), change string, args ...string) {
 	r := d.node.report(d.log, d.of, []cache.Key{d.node.layout.Key(d.write.Name)}, change, args...)
 	r.join.OnZero(func() {
-		d.node.tellShard(d.log.number, logTurn{func() {
+		d.node.tellShard(d.log.Number, logTurn{func() {
 			if r.ran() {
 				next()
 			} else {

@@ -3,6 +3,7 @@ package node
 import (
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/resp"
 )
@@ -48,7 +49,7 @@ func (l *fetches) installAll(out *outlet, changes []*origin.Change) {
 		c := l.outboxes.changes[all]
 		for range c.values {
 			m.keys[i] = n.layout.Key(m.commands[i][1])
-			m.calls[i] = cache.Call{Cmd: entryCommands.Lookup(m.commands[i][0]), Args: m.commands[i], Keys: m.keys[i : i+1], Now: now, Client: c.client, Marks: cache.Loaded | cache.Unheard}
+			m.calls[i] = cache.Call{Cmd: entry.Commands.Lookup(m.commands[i][0]), Args: m.commands[i], Keys: m.keys[i : i+1], Now: now, Client: c.client, Marks: cache.Loaded | cache.Unheard}
 			m.batch.Add(&m.calls[i])
 			i++
 		}
@@ -68,7 +69,7 @@ func (l *fetches) installAll(out *outlet, changes []*origin.Change) {
 // commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the cache forgets some
 // of the keys, and clients that need them load them.
 func (l *fetches) commandsOf(changes []*origin.Change, now cache.Millis) (all [][][]byte) {
-	room := cache.MaxReplicated - markBytes
+	room := cache.MaxReplicated - entry.TxnBytes
 	for _, c := range changes {
 		for _, v := range l.outboxes.changes[c].values {
 			room -= resp.CommandLen(unloadCommand(v.key.Bytes))

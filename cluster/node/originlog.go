@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 )
 
@@ -12,17 +14,17 @@ import (
 //
 //	client   GET k ---------------> Missing --wantedKey--> originActor
 //	client   ... waits              loaded  <--loadedKey-- originActor
-//	                                | `load k ..`: front, entry, log
+//	                                | `load k ..`: pipeline, entry, log
 //	client   GET k <--- value ----- effectsEnded, after the command has been applied
 //
-// A front asks for the keys of a batch before it writes the batch to the log, because replicas do not ask. So it has to know which
+// The leader asks for the keys of a batch before it writes the batch to the log, because replicas do not ask. So it has to know which
 // keys exist when the entry is applied: those that exist now, unless an entry under way may delete them. While an entry that
 // writes a key is under way, the key is not loaded, and clients that miss it wait for the entry. See flights.
 
-// flights has the entries of a front that are under way, with the keys of origins that they write.
+// flights has the entries of a log that are under way, with the keys of origins that they write. It implements commit.Hook.
 type flights struct {
 	node   *Node
-	owners []int     // of the keys in the front
+	owners []int     // of the keys in the log
 	all    []*flight // the oldest first
 	next   *flight   // the entry that is being closed; nil: it writes no key of an origin yet
 }
@@ -44,7 +46,7 @@ type writing struct {
 	keys    map[uint64]writtenKey
 	emptied *flight // deletes all keys; nil: there is none
 	waiting map[uint64][]origin.Waiter
-	effects []*effects // of each front
+	effects []*effects // of each log
 }
 
 type writtenKey struct {
@@ -52,7 +54,7 @@ type writtenKey struct {
 	exists bool    // the key exists after it; false: perhaps
 }
 
-// startFlights prepares the fronts. The origins are known.
+// startFlights prepares the logs. The origins are known.
 func (n *Node) startFlights() {
 	if !n.HasLog() {
 		return
@@ -66,11 +68,13 @@ func (n *Node) startFlights() {
 	}
 	if n.journal != nil {
 		n.journal.flights = &flights{node: n, owners: n.journal.owners}
+		n.journal.Hook = n.journal.flights
 	}
 	for shard, s := range n.replicated {
 		l := n.shards[n.layout.Owner(shard)].fetches
 		l.writing.effects = append(l.writing.effects, &effects{of: l, shard: shard})
 		s.flights = &flights{node: n, owners: []int{l.actor.owner}}
+		s.Hook = s.flights
 	}
 }
 
@@ -130,7 +134,7 @@ func (f *flights) through(first *cache.Call, whole bool) bool {
 
 // store passes the new values of a batch's first call to their origin, and those of the next calls, so that a pipeline of writes does
 // not wait for one after the other.
-func (f *flights) store(b *cache.Batch, now cache.Millis, judge func(*cache.Call) cache.Verdict) (next cache.Absence, fault string) {
+func (f *flights) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (next cache.Absence, fault string) {
 	next, fault = f.storeUnit(b, b.First, now)
 	for c := b.First.Next; next == cache.Awaited && b.First.Sent != nil && c != nil; c = c.Next {
 		if c.Answered() {
@@ -171,62 +175,63 @@ func (f *flights) storeUnit(b *cache.Batch, first *cache.Call, now cache.Millis)
 	}
 }
 
-// lacking reports whether the entry ends before a call, because the call needs a key that has to be loaded first. If the key cannot
-// be loaded, the call fails.
-func (f *front) lacking(r *request, c *cache.Call) bool {
-	if r.waiter != nil {
-		return false // see waiter.pop
+// Admit ends the entry before a call that needs a key which has to be loaded first. If the key cannot be loaded, the call fails.
+func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) commit.Decision {
+	if r.Pop {
+		return commit.Proceed // see waiter.pop
 	}
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
 	}
-	next, fault := f.flights.lacks(c, f.clock)
-	if next == cache.Awaited && r.batch.Waits < cache.MaxWaits {
-		r.lacks = true
-		return true
+	next, fault := f.lacks(c, now)
+	switch {
+	case next == cache.Unknown:
+		return commit.Proceed
+	case next == cache.Awaited && r.Batch.Waits < cache.MaxWaits:
+		return commit.Wait
 	}
-	if next != cache.Unknown {
-		f.flights.forget()
-		c.Verdict = cache.Unloaded
-		if fault != "" {
-			c.Sent = &cache.Sent{Fault: fault}
+	f.Forget()
+	if c.Verdict = cache.Unloaded; fault != "" {
+		c.Sent = &cache.Sent{Fault: fault}
+	}
+	return commit.Refuse
+}
+
+// Divert ends the entry before a call or a transaction whose new values have to be in their origin first. The calls before it run before the
+// origin receives the values.
+func (f *flights) Divert(r *commit.Request, c *cache.Call, now cache.Millis, judge commit.Judge) commit.Decision {
+	b := r.Batch
+	if requestOf(r).client == nil || !f.through(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {
+		return commit.Proceed
+	}
+	next, fault, end := cache.Awaited, "", c.Next
+	if b.Whole {
+		next, fault = f.storeUnit(b, c, now)
+		end = nil
+	} else if c == b.First {
+		next, fault = f.store(b, now, judge)
+		if next == cache.Awaited && c.Sent == nil && b.Waits >= cache.MaxWaits { // for a key that it deletes, or for the next value
+			f.Forget()
+			next, fault = cache.Failed, cache.Unloaded.Fault(c)
 		}
 	}
-	return false
-}
-
-// storing reports whether the entry ends before a call, because its new values have to be in their origin first. The calls before it
-// run before the origin receives the values.
-func (f *front) storing(r *request, c *cache.Call, judge func(*cache.Call) cache.Verdict) bool {
-	if r.client == nil || c.Verdict == cache.Unloaded || !f.flights.through(c, false) || judge(c) != cache.Accepted {
-		return false
+	switch next {
+	case cache.Unknown:
+		return commit.Proceed
+	case cache.Awaited:
+		return commit.Wait
 	}
-	if c != r.batch.First {
-		r.until, r.lacks = c, true
-		return true
-	}
-	next, fault := f.flights.store(r.batch, f.clock, judge)
-	if next == cache.Awaited && c.Sent == nil && r.batch.Waits >= cache.MaxWaits { // for a key that it deletes, or for the next value
-		f.flights.forget()
-		next, fault = cache.Failed, cache.Unloaded.Fault(c)
-	}
-	if next == cache.Failed {
+	for ; c != end; c = c.Next {
 		c.Verdict, c.Sent = cache.Unloaded, &cache.Sent{Fault: fault}
 	}
-	r.lacks = next == cache.Awaited
-	return r.lacks
+	return commit.Refuse
 }
 
-// await makes a request wait for the keys that its next call lacks. The client sends it again then.
-func (f *flights) await(r *request) {
-	r.batch.Waits++
-	if !f.node.awaits(r, f.owners) {
-		panic("node: a request waits for no key")
-	}
-}
+// Park makes a request wait for the keys at which its batch has stopped. The client sends it again then.
+func (f *flights) Park(r *commit.Request) bool { return f.node.awaits(requestOf(r), f.owners) }
 
-// forget forgets the keys that a call lacks, because its request does not wait for them yet.
-func (f *flights) forget() {
+// Forget forgets the keys that a call lacks, because its request does not wait for them yet.
+func (f *flights) Forget() {
 	for _, o := range f.owners {
 		l := f.node.shards[o].fetches
 		clear(l.asked)
@@ -234,8 +239,8 @@ func (f *flights) forget() {
 	}
 }
 
-// writes notes that the next entry has a call. The loads of its keys are outdated.
-func (f *flights) writes(c *cache.Call, now cache.Millis) {
+// Accept notes that the next entry has a call. The loads of its keys are outdated.
+func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
 		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
 			f.changes(&c.Keys[0], false)
@@ -287,8 +292,8 @@ func (f *flights) open() *flight {
 	return f.next
 }
 
-// closed notes that the entry is complete.
-func (f *flights) closed(seed uint64) {
+// Closed notes that the entry is complete.
+func (f *flights) Closed(seed uint64) {
 	if f.next != nil {
 		f.next.seed = seed
 		f.all = append(f.all, f.next)
@@ -296,16 +301,13 @@ func (f *flights) closed(seed uint64) {
 	}
 }
 
-// applied notes that an entry has been applied. So all earlier ones have ended, too.
-func (f *flights) applied(seed uint64) {
-	if i := f.find(seed); i >= 0 {
+// Ended notes that an entry will never be applied, or that it has been. Then all earlier ones have ended, too.
+func (f *flights) Ended(seed uint64, applied bool) {
+	switch i := slices.IndexFunc(f.all, func(e *flight) bool { return e.seed == seed }); {
+	case i < 0:
+	case applied:
 		f.end(0, i+1)
-	}
-}
-
-// dropped notes that an entry will never be applied.
-func (f *flights) dropped(seed uint64) {
-	if i := f.find(seed); i >= 0 {
+	default:
 		f.end(i, i+1)
 	}
 }
@@ -325,10 +327,6 @@ func (f *flights) leadMoved(shard int, leads bool) {
 		}
 		release(l.table.Forget(func(key string) bool { return f.node.inLog(shard, []byte(key)) }))
 	}
-}
-
-func (f *flights) find(seed uint64) int {
-	return slices.IndexFunc(f.all, func(e *flight) bool { return e.seed == seed })
 }
 
 // end removes flights and wakes the clients that wait for them.
@@ -360,8 +358,11 @@ func (f *flights) end(from, to int) {
 	release(waiting)
 }
 
-// applies notes that an entry stores a loaded value. If this node leads the shard later, it loads the key again in time.
-func (f *flights) applies(c *cache.Call) {
+// Replayed notes the loaded values that entries store. If this node leads the shard later, it loads their keys again in time.
+func (f *flights) Replayed(c *cache.Call) {
+	if c.Cmd != entry.Load {
+		return
+	}
 	k := &c.Keys[0]
 	l := f.node.fetchesOf(k)
 	deadline, _ := cache.ParseInt(c.Args[2])

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/config"
 	"duva/resp"
@@ -23,7 +24,7 @@ func TestAReadWaitsForAnEntryThatForgetsItsKey(t *testing.T) { // origin:O15
 	f := &flights{node: n, owners: []int{0}}
 
 	call := func(marks cache.Marks, args ...string) *cache.Call {
-		c := &cache.Call{Cmd: entryCommands.Lookup([]byte(args[0])), Keys: []cache.Key{layout.Key([]byte(args[1]))}, Now: 1, Reply: new(resp.Reply), Marks: marks}
+		c := &cache.Call{Cmd: entry.Commands.Lookup([]byte(args[0])), Keys: []cache.Key{layout.Key([]byte(args[1]))}, Now: 1, Reply: new(resp.Reply), Marks: marks}
 		for _, arg := range args {
 			c.Args = append(c.Args, []byte(arg))
 		}
@@ -35,9 +36,9 @@ func TestAReadWaitsForAnEntryThatForgetsItsKey(t *testing.T) { // origin:O15
 	}
 	space.Do(call(cache.Loaded, "set", "row:a", "x"))
 	assert.Equal(t, cache.Unknown, lacks())
-	f.writes(call(cache.Loaded, "unload", "row:a"), 1)
-	f.closed(7)
+	f.Accept(call(cache.Loaded, "unload", "row:a"), 1)
+	f.Closed(7)
 	assert.Equal(t, cache.Awaited, lacks())
-	f.applied(7)
+	f.Ended(7, true)
 	assert.Equal(t, cache.Unknown, lacks())
 }

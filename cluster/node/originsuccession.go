@@ -49,8 +49,8 @@ func (logTurn) toShard() {}
 // eachOutlet calls f for the outlets of a log: those of a line, or all if line is negative. The caller may change the log.
 func (n *Node) eachOutlet(s *replicated, line int, f func(a *shardActor, i int, out **outlet)) {
 	owners, at := n.owners, 0
-	if s.number != Whole {
-		owners, at = n.owners[n.layout.Owner(s.number):][:1], s.number/n.layout.Owners
+	if s.Number != Whole {
+		owners, at = n.owners[n.layout.Owner(s.Number):][:1], s.Number/n.layout.Owners
 	}
 	for i, o := range owners {
 		if n.shards[o].fetches == nil || n.shards[o].fetches.outboxes == nil {
@@ -66,6 +66,7 @@ func (n *Node) eachOutlet(s *replicated, line int, f func(a *shardActor, i int, 
 
 // leadOrigins notes that this node has begun or ceased to lead a log.
 func (n *Node) leadOrigins(s *replicated, leads bool) {
+	s.flights.leadMoved(s.Number, leads)
 	s.successions = nil
 	n.eachOutlet(s, -1, func(a *shardActor, _ int, out **outlet) { a.abandon(out) })
 	if !leads {
@@ -108,7 +109,7 @@ func (n *Node) succeed(s *replicated, m *succession) {
 	case m.closed == m.last.n:
 		n.announceOutboxes(s, m)
 	case o.line.Counts():
-		o.certain(o.ref.TellNext(&storeOrder{owner: s.number, outbox: m.last.name(m.closed), from: m.at, to: closedPosition, log: true, closes: m}))
+		o.certain(o.ref.TellNext(&storeOrder{owner: s.Number, outbox: m.last.name(m.closed), from: m.at, to: closedPosition, log: true, closes: m}))
 	default:
 		m.closed = m.last.n
 		n.succeedAfter(s, m, o.line.Timeout)
@@ -116,7 +117,7 @@ func (n *Node) succeed(s *replicated, m *succession) {
 }
 
 func (n *Node) succeedAfter(s *replicated, m *succession, pause time.Duration) {
-	actor.After(n.sys, pause, n.journalOr(s.number), shardMessage(logTurn{func() { n.succeed(s, m) }}))
+	actor.After(n.sys, pause, n.journalOr(s.Number), shardMessage(logTurn{func() { n.succeed(s, m) }}))
 }
 
 // closed handles the end of the attempt to close an outbox.
@@ -144,12 +145,12 @@ func (n *Node) closed(s *replicated, order *storeOrder) {
 func (n *Node) announceOutboxes(s *replicated, m *succession) {
 	number := 0
 	n.eachOutlet(s, m.line, func(a *shardActor, _ int, _ **outlet) { // earlier loads may have missed the last writes
-		release(a.fetches.table.Forget(func(key string) bool { return n.inLog(s.number, []byte(key)) }))
+		release(a.fetches.table.Forget(func(key string) bool { return n.inLog(s.Number, []byte(key)) }))
 		number++
 	})
 	own := leaderOutboxes{n.origins[m.line].line.Pattern, int64(n.sys.Uint64() >> 1), number}
 	r := n.report(s, &backlog{pattern: own.pattern}, nil, "led", strconv.FormatInt(own.id, 10), strconv.Itoa(own.n))
-	r.join.OnZero(func() { n.tellShard(s.number, logTurn{func() { n.open(s, m, own, r.ran()) }}) })
+	r.join.OnZero(func() { n.tellShard(s.Number, logTurn{func() { n.open(s, m, own, r.ran()) }}) })
 }
 
 // open opens the outboxes of this leader if the log has them, and makes clients load all keys again.
@@ -162,7 +163,7 @@ func (n *Node) open(s *replicated, m *succession, own leaderOutboxes, ran bool) 
 		return
 	}
 	n.eachOutlet(s, m.line, func(a *shardActor, i int, out **outlet) {
-		a.makeStale(n.now(), func(line int, key []byte) bool { return line == m.line && n.inLog(s.number, key) }, func() {})
+		a.makeStale(n.now(), func(line int, key []byte) bool { return line == m.line && n.inLog(s.Number, key) }, func() {})
 		(*out).name = own.name(i)
 		a.fetches.dispatch(*out)
 	})

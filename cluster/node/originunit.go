@@ -10,7 +10,7 @@ import (
 	"duva/config"
 )
 
-// Store implements cache.Origins. With a log, the front calls send: see flights.store.
+// Store implements cache.Origins. With a log, the hook calls send: see flights.store.
 func (l *fetches) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
 	if l.outboxes == nil || l.actor.node.HasLog() {
 		return cache.Unknown, ""

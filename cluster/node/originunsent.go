@@ -16,7 +16,7 @@ import (
 // eachLed calls f for the journal, or for the log of each shard that this node leads. The caller holds all shard actors.
 func (n *Node) eachLed(f func(*replicated)) {
 	for _, s := range n.logs() {
-		if s.leads || s.number == Whole {
+		if s.Leads() || s.Number == Whole {
 			f(s)
 		}
 	}
@@ -123,7 +123,7 @@ func (n *Node) findRefused(id string) (in *replicated, of *backlog, write *origi
 	}
 	n.eachLed(func(s *replicated) {
 		i, err := strconv.Atoi(parts[1])
-		if strconv.Itoa(s.number) != parts[0] || err != nil || i < 0 || i >= len(s.backlogs.all) {
+		if strconv.Itoa(s.Number) != parts[0] || err != nil || i < 0 || i >= len(s.backlogs.all) {
 			return
 		}
 		for _, u := range s.backlogs.all[i].Refused() {
@@ -159,7 +159,7 @@ func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 		}
 		r := a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, change, strconv.FormatUint(u.Number, 10), checks)
 		r.join.OnZero(func() {
-			a.node.tellShard(s.number, logTurn{func() {
+			a.node.tellShard(s.Number, logTurn{func() {
 				stays := slices.ContainsFunc(b.Refused(), func(o *origin.Owed) bool { return o.Number == u.Number })
 				reply(func(to *resp.Reply) {
 					switch {

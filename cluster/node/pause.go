@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -35,7 +36,7 @@ func (p *pauses) now() session.Pause { return session.Pause(p.mode.Load()) }
 func (p *pauses) still() bool { return p.mode.Load() != 0 }
 
 // stops reports whether a batch must wait for the end of a pause.
-func (p *pauses) stops(b *cache.Batch) bool { return p.still() && hasWrite(b) }
+func (p *pauses) stops(b *cache.Batch) bool { return p.still() && commit.HasWrite(b) }
 
 // starves reports whether a batch must wait for the end of a pause because its next command needs keys of origins. The log does not
 // accept the loaded values before. A command that reads a single key gets its value all the same: see shardActor.lend.
@@ -209,7 +210,7 @@ func timeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 func (n *Node) underWay() *actor.Join {
 	var entries *actor.Join
 	for _, s := range n.logs() {
-		if s.writing() {
+		if s.Writing() {
 			if entries == nil {
 				entries = new(actor.Join)
 			}

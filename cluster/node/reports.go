@@ -183,7 +183,7 @@ func (a *shardActor) sumBacklogs() []backlogSum {
 	n := a.node
 	sums := make([]backlogSum, len(n.origins))
 	for i, s := range n.logs() {
-		if n.layout.Owner(i) != a.owner || !s.leads && s.number != Whole {
+		if n.layout.Owner(i) != a.owner || !s.Leads() && s.Number != Whole {
 			continue
 		}
 		for _, b := range s.backlogs.all {

@@ -6,13 +6,14 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 )
 
 // Limits for clients that wait because no leader of a shard is known. A new leader is known everywhere some 300 ms after
 // the death of the old one, so most clients never see an error.
 const (
-	longestWait  = time.Second           // in all, for the commands of one round; then they get an error
+	longestWait  = commit.Patience       // in all, for the commands of one round; then they get an error
 	returnedWait = 10 * time.Millisecond // before a shard that has returned a batch receives it again without new routes
 	lookPeriod   = 10 * time.Millisecond // resolution of these times
 )

@@ -6,6 +6,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/quota"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 	"duva/cluster/tracking"
 	"duva/cluster/waiting"
@@ -27,14 +28,10 @@ type request struct {
 	client *Client // that has sent the batch; nil: the node itself has
 	waiter *waiter // the request is the pop of this client, which has been waiting; there is no done
 
-	wide    bool     // the batch has been returned, because it needs all shard actors: see waiter and Node.runWithin
-	watches []watch  // of a transaction, which runs only if none of these keys has changed
-	effects *effects // the request is one of these; nil: it is another one
+	wide    bool    // the batch has been returned, because it needs all shard actors: see waiter and Node.runWithin
+	watches []watch // of a transaction, which runs only if none of these keys has changed
 
 	evicts *replicated // the request has the evictions of this log, and no done; nil: it is another one
-	frees  int64       // bytes of these evictions
-
-	everywhere bool // the transaction runs while all shard actors are held: see executor.runEverywhere
 
 	// These belong to the client: see Client.reroute.
 	first  *cache.Call     // batch.First when it sent the request
@@ -42,7 +39,23 @@ type request struct {
 	routes *session.Routes // by which it sent the request; nil: it sends the request again even if they do not change
 	far    bool            // it has sent the first call, or the transaction, to another node
 
-	turn // in a cluster
+	awaited   bool // the request has waited for a key, and continues where it is
+	elsewhere bool // the first call needs a key that only the leader of the shard can load
+
+	turn commit.Request // its place in a log: see ordered
+}
+
+// ordered returns the request as a log takes it, and requestOf does the reverse.
+func (r *request) ordered() *commit.Request {
+	r.turn.Batch, r.turn.Sender = r.batch, r
+	return &r.turn
+}
+
+func requestOf(r *commit.Request) *request { return r.Sender.(*request) }
+
+// blocks reports whether the client of a batch may wait for a value.
+func (r *request) blocks() bool {
+	return !r.batch.Whole && r.batch.First != nil && r.batch.First.Cmd.Blocks(r.batch.First.Args)
 }
 
 // walkStep asks a shard actor for one slice of a KEYS or SCAN.
@@ -95,11 +108,9 @@ type shardActor struct {
 	reporter reporter
 
 	// Only for a member of a cluster: see replicated.
-	judge     func(*cache.Call) cache.Verdict // space.Judge
-	retrying  bool                            // a retry is on its way
-	heard     *[]heardReport                  // the reports that the actor has read; nil: no node has had a maxmemory
-	ownReport *quota.Report                   // that of this node among them
-	measured  time.Duration                   // when the actor has sampled the coldness of its shards
+	heard     *[]heardReport // the reports that the actor has read; nil: no node has had a maxmemory
+	ownReport *quota.Report  // that of this node among them
+	measured  time.Duration  // when the actor has sampled the coldness of its shards
 }
 
 // Receive implements actor.Receiver.
@@ -185,7 +196,7 @@ func (a *shardActor) Receive(m shardMessage) {
 func (a *shardActor) run(r *request) {
 	r.wide = !a.node.runWithin(r.batch, a.owners, func(b *cache.Batch) {
 		if b.Whole {
-			b.Refuse(judgeWhole(b, r.watches, b.First.Now, a.space.Judge))
+			b.Refuse(commit.CheckTxn(b, r.Touched(b.First.Now), a.space.Judge))
 		}
 		a.space.Run(b)
 	})
@@ -204,7 +215,7 @@ func (a *shardActor) announce() (events bool) {
 func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (events, ok bool) {
 	ok = n.runWithin(b, owners, func(b *cache.Batch) {
 		if b.Whole {
-			b.Refuse(judgeWhole(b, watches, b.First.Now, n.all.Judge))
+			b.Refuse(commit.CheckTxn(b, touched(watches, b.First.Now), n.all.Judge))
 		}
 		if n.concerns(b) { // then the caller holds all shard actors
 			n.runServing(b)

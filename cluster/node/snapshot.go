@@ -144,7 +144,7 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 		s.buf = rdb.AppendAux(s.buf, "duva-shard", strconv.Itoa(s.shard))
 		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
 		if a.node.ports.Cluster != nil {
-			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.replicated[s.shard].index, 10))
+			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.replicated[s.shard].Index(), 10))
 		}
 	}
 	return a.space.CutShard(s.shard)
@@ -255,22 +255,22 @@ var errReplaced = errors.New("another state has replaced this one")
 // replace handles an install or a resetShard. While a span is being applied, the message waits for its end. Otherwise the
 // rest of the span would change the new state.
 func (a *shardActor) replace(s *replicated, m shardMessage) {
-	if s.applying {
+	if _, applying := s.Applying(); applying {
 		s.replacing = append(s.replacing, m)
 		return
 	}
 	s.install, _ = m.(*install)
+	s.Suspended = s.install != nil
 	s.used.Store(s.install != nil)
-	s.endSubmitted(Unclear, func(*proposal) bool { return true }) // the snapshot may contain them
-	if s.submits {
+	s.Reset() // until the next entry has been applied, a lease allows no reads
+	if s.Submits {
 		s.dismiss() // it may have values for them
-		defer a.advance(s)
+		defer s.Advance()
 	}
-	s.index = 0 // until the next entry has been applied, a lease allows no reads
-	a.space.ClearShard(s.number)
+	a.space.ClearShard(s.Number)
 	s.backlogs.clear()
 	a.node.deliver(s) // it counts their memory
-	a.watched.Replaced(s.number)
+	a.watched.Replaced(s.Number)
 	a.publishUsage()
 	if s.install != nil && !a.node.loaderRef.Tell(s.install) && !a.node.sys.Stopped() {
 		panic("node: too many installations at once")
@@ -283,10 +283,10 @@ func (a *shardActor) installed(s *replicated, m installed) {
 	case s.install != m.of:
 		m.err = errReplaced
 	case m.err == nil:
-		s.install = nil
+		s.install, s.Suspended = nil, false
 		s.backlogs.adopt(&m.of.backlogs)
 	default:
-		a.space.ClearShard(s.number)
+		a.space.ClearShard(s.Number)
 	}
 	a.publishUsage()
 	m.of.done(m.err)

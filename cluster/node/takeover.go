@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/session"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -38,7 +39,6 @@ func (n *Node) TakeOver(mark string, done func(error)) {
 const restoreAgain = 20 * time.Millisecond
 
 var (
-	loadRow     = entryCommands.Lookup([]byte(cache.Load.Name))
 	restoreName = []byte("restore")
 	restoreHow  = [][]byte{[]byte("REPLACE"), []byte("ABSTTL")}
 )
@@ -62,7 +62,7 @@ func (a *shardActor) restore(m *loadPart) {
 	}
 	j.keys, j.calls = make([]cache.Key, 0, 2*len(commands)), make([]cache.Call, len(commands))
 	for i, args := range commands {
-		row, first := entryCommands.Find(args), len(j.keys)
+		row, first := entry.Commands.Find(args), len(j.keys)
 		for _, key := range args[row.FirstKey : row.LastKey+1] {
 			j.keys = append(j.keys, n.layout.Key(key))
 		}

@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/waiting"
 )
 
@@ -60,16 +61,16 @@ func (a *shardActor) observe() {
 // watchKeys: WATCH key [key ...]. The caller holds the owners of the keys.
 func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 	n := a.node
-	if !n.Replicated() || n.replicated[0].index >= n.ports.Submitter.Committed() {
+	if !n.Replicated() || n.replicated[0].Index() >= n.ports.Submitter.Committed() {
 		c.watch(call)
 		call.Reply.OK()
 		return
 	}
 	// A follower may have acknowledged a write that this leader has not applied yet. It is no change after the WATCH.
-	done, committed, until := c.laterOK(""), n.ports.Submitter.Committed(), n.sys.Elapsed()+submitPatience
+	done, committed, until := c.laterOK(""), n.ports.Submitter.Committed(), n.sys.Elapsed()+commit.SubmitPatience
 	var look func()
 	look = func() {
-		if n.replicated[0].index < committed && n.sys.Elapsed() < until {
+		if n.replicated[0].Index() < committed && n.sys.Elapsed() < until {
 			new(actor.Hold).StartAfter(n.sys, firstLook, look, n.shardTokens()...)
 			return
 		}
@@ -101,6 +102,14 @@ func (c *Client) watch(call *cache.Call) {
 // touched reports whether one of the watched keys has changed. The caller holds their owners.
 func touched(watches []watch, now cache.Millis) bool {
 	return slices.ContainsFunc(watches, func(w watch) bool { return w.Touched(now) })
+}
+
+// These methods implement commit.Sender.
+
+func (r *request) Watches() int                  { return len(r.watches) }
+func (r *request) Touched(now cache.Millis) bool { return touched(r.watches, now) }
+func (r *request) Watched(k *cache.Key) bool {
+	return slices.ContainsFunc(r.watches, func(w watch) bool { return w.Hash() == k.Hash })
 }
 
 // unwatch ends the client's watches when its session has ended them, or when it disconnects. The driver calls it.

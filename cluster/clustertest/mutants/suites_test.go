@@ -61,11 +61,12 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
+	{of: []string{commitDir}, dir: commitDir, files: "*_test.go"},
 	{
-		of: []string{"cluster/node", "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
+		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},
-	{of: []string{"cluster/node"}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
+	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
 	{
 		of: []string{"cluster/replica", "raft", "persist"}, dir: "cluster/replica/replicatest", random: "^TestSimulatedGroupsKeepTheirPromises$",
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },
@@ -73,7 +74,7 @@ var suites = []*suite{
 		largest: 64,
 	},
 	{
-		of: []string{"cluster", "cluster/node", "cluster/session"}, dir: "cluster/clustertest", slow: clusters, random: clusters,
+		of: []string{"cluster", "cluster/node", commitDir, entryDir, "cluster/session"}, dir: "cluster/clustertest", slow: clusters, random: clusters,
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },
 		atSeed:  regexp.MustCompile(`-sim\.seed=(\d+)`),
 		largest: 100,
@@ -81,6 +82,9 @@ var suites = []*suite{
 }
 
 const (
+	commitDir = "cluster/node/internal/commit"
+	entryDir  = "cluster/node/internal/entry"
+
 	crashes  = "TestEveryCrashLeavesALogThatStarts"
 	clusters = "^TestSimulatedClustersKeepTheirPromises$"
 	realTime = "^TestGroupsOnGoroutinesAndFiles$"
