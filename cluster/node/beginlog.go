@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"duva/cache"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 	"duva/cluster/waiting"
 	"duva/config"
@@ -90,7 +91,7 @@ func (a *nodeActor) firstSnapshot(m firstSnapshot) {
 // bypassesLog reports whether a batch for the shard actors has a write that must pass the journal, because the log has begun since
 // its round was planned.
 func (n *Node) bypassesLog(b *cache.Batch) bool {
-	return n.spare != nil && n.shared.Logged() && hasWrite(b)
+	return n.spare != nil && n.shared.Logged() && commit.HasWrite(b)
 }
 
 // divert sends batch i of the round to the journal.

@@ -18,9 +18,9 @@ import (
 const RedisVersion = "8.6.0"
 
 // Version is the version of Duva. It ends with the commit if go build has recorded one, as in 0.2.0+40fd6d8.
-var Version = "0.2.0" + commit()
+var Version = "0.2.0" + revision()
 
-func commit() string {
+func revision() string {
 	if info, ok := build.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			if s.Key == "vcs.revision" {

@@ -13,6 +13,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/node/internal/commit"
 	"duva/cluster/origin"
 	"duva/cluster/session"
 	"duva/cluster/tracking"
@@ -175,8 +176,8 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		n.startQuotas()
 		if n.Replicated() {
 			// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
-			n.replicated[0].submits = len(ports.Origins) == 0
-			n.shared.SetReplicated(n.replicated[0].submits)
+			n.replicated[0].Submits = len(ports.Origins) == 0
+			n.shared.SetReplicated(n.replicated[0].Submits)
 		}
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
 	}
@@ -247,10 +248,7 @@ func (n *Node) startShards(cfg *config.Config, wrap func(actor.Receiver[shardMes
 		a.watched = waiting.New(a.space)
 		*a.space.Attachment(new(cache.Call)) = script.NewEngine(n.shared.Scripts, member && !n.Replicated())
 		if member {
-			a.judge, a.decoder = a.space.Judge, new(decoder)
-			for shard := o; shard < n.layout.Shards; shard += n.layout.Owners {
-				a.space.SetLed(shard, n.replicated[shard].submits) // such a front evicts for its own writes
-			}
+			a.startLogs()
 		}
 		var r actor.Receiver[shardMessage] = a
 		if wrap != nil {
@@ -271,7 +269,7 @@ func (n *Node) shardMessages() int {
 	if n.ports.Cluster != nil {
 		size += (replicaMessages + deliveryMessages*origins) * shards
 		if n.Replicated() {
-			size += 2 * mostGuests // from the peers, and their ends from the replica
+			size += 2 * commit.MostGuests // from the peers, and their ends from the replica
 		}
 	}
 	if origins > 0 {
