@@ -37,6 +37,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/machine"
 	"duva/cluster/netio/porttest"
@@ -981,6 +982,7 @@ func TestADumpThatRedisWritesWhileTheServerRunsIsKept(t *testing.T) {
 const incrementOld = "*2\r\n$4\r\nINCR\r\n$3\r\nold\r\n"
 
 func TestWritesOfRedisAfterTheTakeoverAreReportedAtEachStart(t *testing.T) {
+	simtest.Slow(t)
 	for _, appendOnly := range []string{"yes", "no"} {
 		d := newDirectory(t)
 		d.write("appendonly.aof", incrementOld)
@@ -995,6 +997,7 @@ func TestWritesOfRedisAfterTheTakeoverAreReportedAtEachStart(t *testing.T) {
 }
 
 func TestAppendOnlyKeysDoNotReturnAfterARestore(t *testing.T) {
+	simtest.Slow(t)
 	for dump, want := range map[string]string{redisDump(t, 0, "backup"): "*1\r\n$6\r\nbackup\r\n", "": "*0\r\n"} {
 		d := newDirectory(t)
 		d.write("appendonly.aof", incrementOld)
@@ -1037,6 +1040,7 @@ func TestCheckFindsKeysThatTheStartCannotLoad(t *testing.T) {
 }
 
 func TestAMemberDoesNotStartWithoutItsPassword(t *testing.T) {
+	simtest.Slow(t)
 	d := newDirectory(t)
 	secret := filepath.Join(d.path, "secret")
 	d.write("secret", "the secret of the cluster")
@@ -1103,6 +1107,7 @@ func TestAServerAloneKeepsItsLog(t *testing.T) {
 
 // The server has a dump, or a log of its own. A replicated one takes over all databases and functions, and has them after a restart.
 func TestAServerAloneBecomesReplicated(t *testing.T) {
+	simtest.Slow(t)
 	for _, keeps := range [][2]string{{"no", "SHUTDOWN SAVE"}, {"yes", "SHUTDOWN NOSAVE"}} {
 		dir := t.TempDir()
 		p := startProgram(t, "--dir", dir, "--appendonly", keeps[0])
@@ -1131,6 +1136,7 @@ func TestAnInterruptedHandOverIsCompleted(t *testing.T) {
 }
 
 func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {
+	simtest.Slow(t)
 	for _, first := range [][]string{{"--appendonly", "yes"}, {"--cluster"}} {
 		args := []string{"--dir", t.TempDir(), "--origin", "a:*", "http://127.0.0.1:1/$1", "write", "behind"}
 		t.Chdir(".")

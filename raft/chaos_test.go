@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"duva/actor/sim/simtest"
 )
 
 var (
@@ -20,7 +22,7 @@ func TestChaos(t *testing.T) {
 		chaos(t, *seed, true)
 		return
 	}
-	for s := range uint64(*seeds) {
+	for s := range uint64(simtest.Rounds(*seeds)) {
 		if !t.Run(fmt.Sprint(*fromSeed+s), func(t *testing.T) { chaos(t, *fromSeed+s, false) }) {
 			t.Fatalf("go test ./raft -run Chaos -raft.seed=%d", *fromSeed+s)
 		}
@@ -31,7 +33,7 @@ func TestChaos(t *testing.T) {
 // But no term may have two leaders, no replica may vote twice, and replicas that have not halted must agree in the
 // end. To repeat a run: go test ./raft -run Amnesia -raft.seed=n
 func TestAmnesia(t *testing.T) {
-	last := uint64(*seeds) / 2
+	last := uint64(simtest.Rounds(*seeds)) / 2
 	if *seed != 0 {
 		*fromSeed, last = *seed, 1
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 var exploreStates = flag.Int("explore.states", 20_000, "how many states the explorer visits, for all its beginnings together")
@@ -417,6 +419,7 @@ func (x *explorer) quiet(c *cosmos) {
 }
 
 func TestExplorer(t *testing.T) {
+	simtest.Slow(t)
 	x := &explorer{t: t, labels: map[string]int{}}
 	beginnings := []struct {
 		name  string
@@ -442,6 +445,7 @@ func TestExplorer(t *testing.T) {
 
 // TestExplorerWalks follows random paths through the same states, deeper than the search can.
 func TestExplorerWalks(t *testing.T) {
+	simtest.Slow(t)
 	x := &explorer{t: t, labels: map[string]int{}}
 	for seed := range uint64(*exploreStates / 20) {
 		r := rand.New(rand.NewPCG(seed, 4))

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // script turns bytes into inputs. Most numbers are small, so that they match the machine's state. Some are absurd.
@@ -179,6 +181,7 @@ func torment(t *testing.T, b []byte) {
 }
 
 func TestNoInputMakesAMachinePanic(t *testing.T) { // raft:I21, raft:M4
+	simtest.Slow(t)
 	for seed := range uint64(400) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		b := make([]byte, 4000)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -17,6 +18,7 @@ import (
 // This test runs the actors on goroutines, real files and the real clock, for the race detector. Three nodes hold four
 // groups, and each command is proposed until it is committed.
 func TestGroupsOnGoroutinesAndFiles(t *testing.T) {
+	simtest.Slow(t)
 	nodes, done := realGroups(t, []string{t.TempDir(), t.TempDir(), t.TempDir()})
 	of := map[uint64]int{} // by proposal: its group
 	next := uint64(0)
