@@ -3,7 +3,6 @@ package jsondoc
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"unicode/utf8"
 )
 
@@ -23,7 +22,7 @@ func (e *SyntaxError) Error() string {
 // The error is a *SyntaxError, ErrTooDeep or ErrTooLarge.
 func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 	text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
-	c := compactor{w: w, in: text, out: slices.Grow(dst, min(len(text), MaxBytes)), base: len(dst)}
+	c := compactor{w: w, in: text, out: Grow(dst, min(len(text), MaxBytes)), base: len(dst)}
 	w.members = w.members[:0] // an error leaves some behind
 	if c.value(0) {
 		if c.peek(); c.at < len(text) {
@@ -225,7 +224,7 @@ func plainPrefix(text []byte) (n int) {
 func (c *compactor) string() bool {
 	for quote := 1; ; quote = 0 {
 		rest := c.in[c.at:]
-		n := quote + plainPrefix(rest[quote:min(len(rest), sliceEffort)])
+		n := quote + plainPrefix(rest[quote:min(len(rest), SliceEffort)])
 		if n < len(rest) && rest[n] == '"' {
 			return c.copy(n + 1)
 		}

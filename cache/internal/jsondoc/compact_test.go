@@ -82,9 +82,9 @@ func TestLongTokensAreReadInSlices(t *testing.T) {
 		members = append(members, fmt.Sprintf(`"%d":0`, i))
 	}
 	for _, text := range []string{
-		`"` + strings.Repeat("a€", 4*sliceEffort) + `"`, // characters straddle the windows
-		`"` + strings.Repeat(`\\\"`, sliceEffort) + `"`,
-		"[" + strings.Repeat("1,", 2*sliceEffort) + "1]",
+		`"` + strings.Repeat("a€", 4*SliceEffort) + `"`, // characters straddle the windows
+		`"` + strings.Repeat(`\\\"`, SliceEffort) + `"`,
+		"[" + strings.Repeat("1,", 2*SliceEffort) + "1]",
 		"{" + strings.Join(members, ",") + "}",
 	} {
 		pauses := 0

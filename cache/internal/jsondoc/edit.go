@@ -47,8 +47,11 @@ func (w *Workspace) RemoveRange(first, last Match) {
 // Extend notes that characters are to be appended to a string.
 func (w *Workspace) Extend(m Match, content Piece) { w.splice(m.end-1, m.end-1, content) }
 
-// Insert notes that children are to be inserted into an array or object, before the one with an index, or at the end if
-// the index is negative. A comma precedes each child in the piece.
+// AtEnd is the index with which Insert appends.
+const AtEnd = -1
+
+// Insert notes that children are to be inserted into an array or object, before the one with an index. A comma precedes
+// each child in the piece.
 func (w *Workspace) Insert(doc Value, parent Match, index int, children Piece) {
 	at := parent.end - 1
 	switch {
@@ -97,12 +100,12 @@ func (m Match) Holds(depth int) bool { return int(m.depth)+depth <= MaxDepth }
 // replaced or removed has no effect.
 func (w *Workspace) Changes() int {
 	slices.SortFunc(w.splices, func(a, b splice) int {
-		w.elapse(valueEffort)
+		w.Elapse(valueEffort)
 		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to))
 	})
 	kept := w.splices[:0]
 	for _, s := range w.splices {
-		w.elapse(1)
+		w.Elapse(1)
 		if n := len(kept); n == 0 || s.from >= kept[n-1].to && s.from != kept[n-1].from {
 			kept = append(kept, s)
 		}
@@ -126,7 +129,7 @@ func (w *Workspace) Apply(dst []byte, doc Value) (Value, error) {
 	if size > MaxBytes {
 		return dst, ErrTooLarge
 	}
-	dst = slices.Grow(dst, int(size))
+	dst = Grow(dst, int(size))
 	at := int32(0)
 	for _, s := range splices {
 		w.Spend(valueEffort)

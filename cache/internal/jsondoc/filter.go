@@ -104,7 +104,6 @@ func (f *finder) matchesPattern(comparison *node, text, source Value) bool {
 	if comparison.from >= 0 {
 		return f.contains(text, f.path.patterns[comparison.from])
 	}
-	const compileEffort = 512 // for each unit of a pattern's size
 	p, err := compilePattern(f.Text(source), maxPatternSize)
 	f.Spend(compileEffort * max(p.size, min(len(source), maxPatternSize)))
 	return err == nil && f.contains(text, p)

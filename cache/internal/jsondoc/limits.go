@@ -24,13 +24,16 @@ const (
 // Effort is counted in units of about the time in which one byte of a document is scanned, a nanosecond or less.
 const (
 	baseEffort    = 32 << 20 // every operation may spend this much,
-	effortPerByte = 64       // and this much for each byte of its documents,
+	effortPerByte = 256      // and this much for each byte of its documents,
 	maxEffort     = 2 << 30  // but never more than this
 
-	valueEffort = 16       // of visiting a value, apart from its bytes
-	sliceEffort = 64 << 10 // between two calls of Workspace.Pause
-	copyShift   = 2        // copying takes a quarter of the time of scanning
+	valueEffort   = 16  // of visiting a value, apart from its bytes
+	compileEffort = 512 // of compiling a regular expression, for each unit of its size
+	copyShift     = 2   // copying takes a quarter of the time of scanning
 )
+
+// SliceEffort is the effort between two calls of Workspace.Pause.
+const SliceEffort = 64 << 10
 
 // These errors say which limit an operation has met. It has changed no document then.
 var (

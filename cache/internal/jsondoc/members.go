@@ -43,7 +43,7 @@ func (w *Workspace) indexFrom(text []byte, first int) memberIndex {
 	}
 	order := w.order[base:]
 	slices.SortFunc(order, func(a, b int32) int {
-		w.elapse(valueEffort)
+		w.Elapse(valueEffort)
 		return cmp.Or(compareNames(members[a].name(text), members[b].name(text)), int(a-b))
 	})
 	w.spent += int64(valueEffort * len(order) * bits.Len(uint(len(order))))

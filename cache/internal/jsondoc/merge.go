@@ -9,11 +9,11 @@ import (
 // inner ones are patched first. Merge reorders matches. The error is ErrTooLarge or ErrTooMuchEffort.
 func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (Value, error) {
 	slices.SortFunc(matches, func(a, b Match) int {
-		w.elapse(valueEffort)
+		w.Elapse(valueEffort)
 		return cmp.Compare(a.start, b.start)
 	})
 	base := len(dst)
-	dst = w.mergeWithin(slices.Grow(dst, len(doc)+len(patch)), doc, Match{end: int32(len(doc))}, slices.Compact(matches), patch)
+	dst = w.mergeWithin(Grow(dst, len(doc)+len(patch)), doc, Match{end: int32(len(doc))}, slices.Compact(matches), patch)
 	if len(dst)-base > MaxBytes {
 		return dst[:base], ErrTooLarge
 	}

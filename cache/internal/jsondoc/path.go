@@ -72,6 +72,17 @@ func (p *Path) node(r ref) *node { return &p.nodes[r-1] }
 
 func (p *Path) literal(n *node) Value { return p.literals[n.from:n.to] }
 
+// Held returns the number of bytes in the buffers that the next Parse uses again.
+func (p *Path) Held() int { return 24*cap(p.nodes) + cap(p.literals) }
+
+// CompileEffort returns the effort that Parse has spent on regular expressions.
+func (p *Path) CompileEffort() (n int) {
+	for _, pattern := range p.patterns {
+		n += compileEffort * pattern.size
+	}
+	return n
+}
+
 // IsLegacy reports whether the path has the syntax of RedisJSON 1, for which commands reply with one value.
 func (p *Path) IsLegacy() bool { return p.legacy }
 

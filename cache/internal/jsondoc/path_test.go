@@ -99,7 +99,7 @@ func TestPathsThatMultiplyTheWorkAreRefused(t *testing.T) {
 		pauses := 0
 		w := Workspace{Pause: func() { pauses++ }}
 		w.Begin(len(doc))
-		w.Restrict(10 * sliceEffort)
+		w.Restrict(10 * SliceEffort)
 		_, err := w.Find(&p, Value(doc))
 		assert.ErrorIs(t, err, ErrTooMuchEffort, text)
 		assert.InDelta(t, 10, pauses, 1, text)

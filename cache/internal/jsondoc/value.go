@@ -119,7 +119,7 @@ func (w *Workspace) skip(text []byte, at int) int {
 
 func (w *Workspace) skipContainer(text []byte, at int) int {
 	for depth := 0; ; {
-		from, window := at, text[:min(len(text), at+sliceEffort)]
+		from, window := at, text[:min(len(text), at+SliceEffort)]
 		for at < len(window) && !structural[window[at]] {
 			at++
 		}
@@ -141,7 +141,7 @@ func (w *Workspace) skipContainer(text []byte, at int) int {
 
 func (w *Workspace) skipString(text []byte, at int) int {
 	for at++; ; {
-		window := text[at:min(len(text), at+sliceEffort)]
+		window := text[at:min(len(text), at+SliceEffort)]
 		n := bytes.IndexByte(window, '"')
 		if n < 0 {
 			_ = window[0] // a string without its end must not loop forever

@@ -7,8 +7,9 @@ type Workspace struct {
 	// Pause is called after each slice of some 0.1 ms, so that the caller can do something else. It may be nil.
 	Pause func()
 
-	spent, limit int64 // effort since Begin
-	unpaused     int   // effort since the last pause
+	spent          int64 // effort since Begin
+	limit, ceiling int64 // of spent; Allow raises the limit up to the ceiling
+	unpaused       int   // effort since the last pause
 
 	matches []Match  // the result of Find, followed by the operands of the filter that is being evaluated
 	starts  []int32  // a stack with the offsets of the elements of the arrays that are being indexed
@@ -23,12 +24,24 @@ type Workspace struct {
 // changes that have not been applied.
 func (w *Workspace) Begin(documentBytes int) {
 	w.spent, w.unpaused = 0, 0
-	w.limit = min(baseEffort+effortPerByte*int64(documentBytes), maxEffort)
+	w.limit, w.ceiling = baseEffort, maxEffort
+	w.Allow(documentBytes)
 	w.splices, w.pieces = w.splices[:0], w.pieces[:0]
 }
 
+// Allow adds the size of one more document to that given to Begin.
+func (w *Workspace) Allow(documentBytes int) {
+	w.limit = min(w.limit+effortPerByte*int64(documentBytes), w.ceiling)
+}
+
 // Restrict lowers the effort that the operation may spend to that of scanning n bytes.
-func (w *Workspace) Restrict(n int) { w.limit = min(w.limit, int64(n)) }
+func (w *Workspace) Restrict(n int) {
+	w.ceiling = min(w.ceiling, int64(n))
+	w.limit = min(w.limit, w.ceiling)
+}
+
+// Unpaused returns the effort since the last pause.
+func (w *Workspace) Unpaused() int { return w.unpaused }
 
 // Held returns the number of bytes in the buffers. An owner that keeps a workspace replaces it when this is large.
 func (w *Workspace) Held() int {
@@ -50,14 +63,14 @@ func (w *Workspace) exhausted() bool { return w.spent > w.limit }
 // Spend counts the effort of scanning n bytes, and pauses if a slice is complete.
 func (w *Workspace) Spend(n int) {
 	w.spent += int64(n)
-	if w.unpaused += n; w.unpaused >= sliceEffort {
+	if w.unpaused += n; w.unpaused >= SliceEffort {
 		w.pause()
 	}
 }
 
-// elapse is Spend for work that does not count towards the limit, because its amount may differ between replicas.
-func (w *Workspace) elapse(n int) {
-	if w.unpaused += n; w.unpaused >= sliceEffort {
+// Elapse is Spend for work that does not count towards the limit, because its amount may differ between replicas.
+func (w *Workspace) Elapse(n int) {
+	if w.unpaused += n; w.unpaused >= SliceEffort {
 		w.pause()
 	}
 }
@@ -70,15 +83,24 @@ func (w *Workspace) pause() {
 	}
 }
 
+// Grow is like slices.Grow, but does not write to the new memory of a large buffer, which would take long.
+func Grow(b []byte, n int) []byte {
+	if n <= cap(b)-len(b) || len(b)+n <= SliceEffort {
+		return slices.Grow(b, n)
+	}
+	grown := make([]byte, 0, len(b)+max(n, len(b)/2))
+	return append(grown, b...)
+}
+
 // Append is the built-in append with pauses.
 func (w *Workspace) Append(dst, src []byte) []byte {
-	const step = sliceEffort << copyShift
-	if len(src) > step {
-		dst = slices.Grow(dst, len(src))
+	const step = SliceEffort << copyShift
+	if len(src) > cap(dst)-len(dst) {
+		dst = Grow(dst, len(src))
 	}
 	for ; len(src) > step; src = src[step:] {
 		dst = append(dst, src[:step]...)
-		w.Spend(sliceEffort)
+		w.Spend(SliceEffort)
 	}
 	w.Spend(len(src) >> copyShift)
 	return append(dst, src...)
