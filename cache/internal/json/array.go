@@ -1,0 +1,164 @@
+package json
+
+import (
+	"duva/cache/internal/jsondoc"
+	"duva/cache/internal/module"
+)
+
+// ArrAppend is JSON.ARRAPPEND.
+var ArrAppend = command(func(c *call) error {
+	return c.insert("json.arrappend", c.Args[3:], func(length int) int { return length })
+})
+
+// ArrInsert is JSON.ARRINSERT.
+var ArrInsert = command(func(c *call) error {
+	index, err := parseInteger(c.Args[3])
+	if err != nil {
+		return err
+	}
+	return c.insert("json.arrinsert", c.Args[4:], func(length int) int { return fromEnd(index, length) })
+})
+
+// fromEnd converts a negative index, which counts from the end.
+func fromEnd(index, length int) int {
+	if index < 0 {
+		return index + length
+	}
+	return index
+}
+
+// nearest returns the index of the element that is nearest to a given index, or 0 in an empty array.
+func nearest(index, length int) int { return max(0, min(fromEnd(index, length), length-1)) }
+
+// insert inserts values into each array at the path. position returns their index, given the length of the array.
+func (c *call) insert(event string, values [][]byte, position func(length int) int) (err error) {
+	c.input = c.input[:0]
+	for _, v := range values {
+		if c.input, err = c.w.Compact(append(c.input, ','), v); err != nil {
+			return err
+		}
+		if len(c.input) > jsondoc.MaxBytes {
+			return jsondoc.ErrTooLarge
+		}
+	}
+	piece, depth := c.w.Piece(c.input), 1+c.w.Depth(c.input)
+	return c.update(c.Args[2], jsondoc.Array, event, func(m jsondoc.Match, v jsondoc.Value) error {
+		length := c.w.Len(v)
+		index := position(length)
+		switch {
+		case !m.Holds(depth):
+			return jsondoc.ErrTooDeep
+		case index < 0 || index > length:
+			return replyError("ERR index out of bounds")
+		case index == length:
+			index = jsondoc.AtEnd
+		}
+		c.w.Insert(c.doc, m, index, piece)
+		c.Reply.Int(int64(length + len(values)))
+		return nil
+	})
+}
+
+// optionalIntegers overwrites defaults with the arguments from a position on.
+func (c *call) optionalIntegers(at int, defaults ...*int) (err error) {
+	args := c.Args[min(at, len(c.Args)):]
+	if len(args) > len(defaults) {
+		return replyError(module.ErrSyntax)
+	}
+	for i := 0; i < len(args) && err == nil; i++ {
+		*defaults[i], err = parseInteger(args[i])
+	}
+	return err
+}
+
+// ArrPop is JSON.ARRPOP.
+var ArrPop = command(func(c *call) error {
+	path, index := legacyRoot, -1
+	if len(c.Args) > 2 {
+		path = c.Args[2]
+	}
+	if err := c.optionalIntegers(3, &index); err != nil {
+		return err
+	}
+	popped := 0
+	return c.update(path, jsondoc.Array, "json.arrpop", func(m jsondoc.Match, v jsondoc.Value) error {
+		if v.IsEmpty() {
+			c.Reply.Null()
+			return nil
+		}
+		element := c.w.Child(c.doc, m, nearest(index, c.w.Len(v)))
+		if popped += len(element.In(c.doc)); popped > jsondoc.MaxOutputBytes {
+			return jsondoc.ErrTooMuchOutput
+		}
+		c.w.Remove(element)
+		c.bulk(element.In(c.doc))
+		return nil
+	})
+})
+
+// ArrTrim is JSON.ARRTRIM.
+var ArrTrim = command(func(c *call) error {
+	var start, stop int
+	if err := c.optionalIntegers(3, &start, &stop); err != nil {
+		return err
+	}
+	return c.update(c.Args[2], jsondoc.Array, "json.arrtrim", func(m jsondoc.Match, v jsondoc.Value) error {
+		length := c.w.Len(v)
+		from, to := nearest(start, length), nearest(stop, length)+1
+		if start >= length || from >= to || length == 0 {
+			from, to = length, length
+		}
+		c.removeElements(m, 0, from)
+		c.removeElements(m, to, length)
+		c.Reply.Int(int64(to - from))
+		return nil
+	})
+})
+
+// removeElements removes the elements of an array from an index up to another, which it keeps.
+func (c *call) removeElements(array jsondoc.Match, from, to int) {
+	if from < to {
+		c.w.RemoveRange(c.w.Child(c.doc, array, from), c.w.Child(c.doc, array, to-1))
+	}
+}
+
+// ArrIndex is JSON.ARRINDEX.
+var ArrIndex = command(func(c *call) error {
+	var start, stop int
+	if err := c.optionalIntegers(4, &start, &stop); err != nil {
+		return err
+	}
+	wanted, err := c.parseValue(c.Args[3])
+	if err != nil {
+		return err
+	}
+	matches, err := c.locate(c.Args[2])
+	if err != nil {
+		return err
+	}
+	if c.doc == nil {
+		return c.pathError("does not exist")
+	}
+	return c.inspect(matches, jsondoc.Array, func(_ jsondoc.Match, v jsondoc.Value) error {
+		c.Reply.Int(int64(c.indexOf(v, wanted, start, stop)))
+		return c.w.Err()
+	})
+})
+
+// indexOf returns the index of the first element from start up to stop that equals a value, or -1. A stop of 0 is the end.
+func (c *call) indexOf(array, wanted jsondoc.Value, start, stop int) int {
+	from, to := 0, len(array)
+	if start != 0 || stop != 0 {
+		length := c.w.Len(array)
+		if from = nearest(start, length); stop != 0 {
+			to = fromEnd(stop, length)
+		}
+	}
+	elements := c.w.Children(array)
+	for i := 0; i < to && elements.Next(); i++ {
+		if i >= from && c.w.Equal(elements.Value(), wanted) {
+			return i
+		}
+	}
+	return -1
+}

@@ -1,0 +1,232 @@
+package json
+
+import (
+	"errors"
+	"strconv"
+
+	"duva/cache/internal/jsondoc"
+	"duva/cache/internal/module"
+)
+
+// call is a command that is being executed, together with the buffers that the next command uses again.
+type call struct {
+	*module.Call
+	w    jsondoc.Workspace
+	path jsondoc.Path
+
+	pathText []byte
+	value    module.Value
+	doc      jsondoc.Value // nil if the key does not exist
+
+	input  []byte // the compact form of arguments
+	output []byte // the new document, or the text of the reply
+	staged []staged
+	batch  []byte // the texts of staged
+
+	slices   int  // of work so far
+	deferred bool // the command has to return, and runs again as a job
+}
+
+func newCall() module.Workspace {
+	c := new(call)
+	c.w.Pause = c.pause
+	return c
+}
+
+// Held implements module.Workspace.
+func (c *call) Held() int {
+	return c.w.Held() + c.path.Held() + cap(c.input) + cap(c.output) + cap(c.batch) + 32*cap(c.staged)
+}
+
+// command converts the body of a command to the function for its row.
+func command(body func(*call) error) func(*module.Call) {
+	return func(m *module.Call) {
+		c, start := begin(m), m.Reply.Mark()
+		err := body(c)
+		switch {
+		case c.deferred:
+			m.Reply.Truncate(start)
+		case err != nil:
+			m.Reply.Truncate(start)
+			m.Reply.Error(errorText(err))
+		}
+		if !c.deferred {
+			m.Pause(c.w.Unpaused() / effortPerWork) // scripts have a limit on the work of their commands
+		}
+		c.end()
+	}
+}
+
+func begin(m *module.Call) *call {
+	c := m.Workspace(Type).(*call)
+	c.Call, c.slices, c.deferred = m, 0, false
+	c.w.Begin(0)
+	for _, arg := range m.Args {
+		c.w.Allow(len(arg))
+	}
+	return c
+}
+
+// end drops the references to memory of the client and the keyspace.
+func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
+
+const (
+	effortPerWork = 32        // converts the effort of jsondoc to the work of module.Keyspace.Pause
+	inlineSlices  = 8         // a command that needs more slices of jsondoc becomes a job
+	largeBytes    = 256 << 10 // and so does one that reads a document of this size
+)
+
+func (c *call) pause() {
+	if c.slices++; c.slices == inlineSlices {
+		c.deferIfPossible()
+	}
+	c.Pause(jsondoc.SliceEffort / effortPerWork)
+}
+
+// deferIfPossible makes the command end soon and without effect, if it can run again as a job.
+func (c *call) deferIfPossible() {
+	if !c.deferred && c.TakesLong() {
+		c.deferred = true
+		c.w.Restrict(-1)
+	}
+}
+
+// replyError is an error that has its code already.
+type replyError string
+
+func (e replyError) Error() string { return string(e) }
+
+const (
+	errNoKey   replyError = "ERR could not perform this operation on a key that doesn't exist"
+	errNotRoot replyError = "ERR new objects must be created at the root"
+)
+
+func errorText(err error) string {
+	if e, ok := errors.AsType[replyError](err); ok {
+		return string(e)
+	}
+	return "ERR " + err.Error()
+}
+
+// pathError returns an error that begins with the path.
+func (c *call) pathError(problem string) error {
+	const shown = 200
+	return replyError("ERR Path '" + string(c.pathText[:min(len(c.pathText), shown)]) + "' " + problem)
+}
+
+func errArity(name string) error {
+	return replyError("ERR wrong number of arguments for '" + name + "' command")
+}
+
+var legacyRoot = []byte(".")
+
+// optionalPath returns the argument at a position if it is the last one, or the legacy root if there is none.
+func (c *call) optionalPath(at int) ([]byte, error) {
+	switch {
+	case len(c.Args) > at+1:
+		return nil, replyError(module.ErrSyntax)
+	case len(c.Args) > at:
+		return c.Args[at], nil
+	}
+	return legacyRoot, nil
+}
+
+func (c *call) parsePath(text []byte) error {
+	c.pathText = text
+	c.w.Spend(8 * len(text))
+	err := c.path.Parse(text)
+	c.w.Spend(c.path.CompileEffort())
+	return err
+}
+
+// parseValue converts an argument. The result is valid until the next use of input.
+func (c *call) parseValue(arg []byte) (v jsondoc.Value, err error) {
+	c.input, err = c.w.Compact(c.input[:0], arg)
+	return c.input, err
+}
+
+func parseInteger(arg []byte) (int, error) {
+	n, err := strconv.ParseInt(string(arg), 10, 64)
+	if err != nil {
+		return 0, replyError(module.ErrNotInteger)
+	}
+	return int(min(max(n, -jsondoc.MaxBytes), jsondoc.MaxBytes)), nil // no array has that many elements
+}
+
+// open sets value and doc.
+func (c *call) open(key int) error {
+	var ok bool
+	if c.value, ok = c.Find(key, Type); !ok {
+		return replyError(module.ErrWrongType)
+	}
+	if c.value.Len() >= largeBytes {
+		c.deferIfPossible()
+	}
+	c.doc = c.value.Bytes()
+	c.w.Allow(len(c.doc))
+	return c.w.Err()
+}
+
+// locate parses a path, opens the first key, and returns the matches. There are none if the key does not exist.
+func (c *call) locate(path []byte) ([]jsondoc.Match, error) {
+	if err := c.parsePath(path); err != nil {
+		return nil, err
+	}
+	if err := c.open(0); err != nil || c.doc == nil {
+		return nil, err
+	}
+	return c.w.Find(&c.path, c.doc)
+}
+
+// locateOptional is locate for a command whose last argument is an optional path.
+func (c *call) locateOptional(at int) ([]jsondoc.Match, error) {
+	path, err := c.optionalPath(at)
+	if err != nil {
+		return nil, err
+	}
+	return c.locate(path)
+}
+
+// applyChanges stores the document with the changes that the workspace has noted, if there are any.
+func (c *call) applyChanges(event string) (err error) {
+	if c.w.Changes() == 0 {
+		return nil
+	}
+	if c.output, err = c.w.Apply(c.output[:0], c.doc); err == nil {
+		c.store(c.output, event)
+	}
+	return err
+}
+
+// store replaces the document of the first key.
+func (c *call) store(doc jsondoc.Value, event string) {
+	if !c.deferred {
+		c.value.Set(doc)
+		c.Event(0, event)
+	}
+}
+
+// bulk appends the concatenation of parts to the reply as one string.
+func (c *call) bulk(parts ...[]byte) {
+	n := 0
+	for _, part := range parts {
+		n += len(part)
+	}
+	const step = jsondoc.SliceEffort
+	if n > step {
+		c.Reply.Expect(int64(n))
+	}
+	var header [24]byte
+	c.Reply.Raw(append(strconv.AppendInt(append(header[:0], '$'), int64(n), 10), "\r\n"...))
+	for _, part := range parts {
+		for ; len(part) > step; part = part[step:] {
+			c.Reply.Raw(part[:step])
+			c.w.Spend(step / 4)
+		}
+		c.Reply.Raw(part)
+	}
+	c.Reply.Raw(lineEnd)
+	c.w.Spend(16 + n%step/4)
+}
+
+var lineEnd, openBracket, closeBracket = []byte("\r\n"), []byte("["), []byte("]")

@@ -1,0 +1,206 @@
+package json
+
+import (
+	"bytes"
+
+	"duva/cache/internal/jsondoc"
+	"duva/cache/internal/module"
+)
+
+// Get is JSON.GET.
+func Get(m *module.Call) {
+	if len(m.Args) > 3 || len(m.Args) == 3 && string(m.Args[2]) != "." {
+		getPaths(m)
+		return
+	}
+	// The whole document is its stored text.
+	if v, ok := m.Open(0, Type); ok && v.Exists() {
+		v.Reply(0, v.Len())
+	} else if ok {
+		m.Reply.Null()
+	}
+}
+
+var getPaths = command((*call).get)
+
+// getOption returns the number of arguments that the option of JSON.GET at a position has, or 0 for a path.
+func (c *call) getOption(at int, style *jsondoc.Style) int {
+	var field *[]byte
+	switch arg := c.Args[at]; {
+	case module.Is(arg, "indent"):
+		field = &style.Indent
+	case module.Is(arg, "newline"):
+		field = &style.Newline
+	case module.Is(arg, "space"):
+		field = &style.Space
+	case module.Is(arg, "noescape"): // text is never escaped more than JSON requires
+		return 1
+	default:
+		return 0
+	}
+	if at+1 < len(c.Args) {
+		*field = c.Args[at+1]
+	}
+	return 2
+}
+
+func (c *call) get() error {
+	var style jsondoc.Style
+	var few [8][]byte
+	paths, legacy := few[:0], true
+	for at := 2; at < len(c.Args); {
+		n := c.getOption(at, &style)
+		if n == 0 {
+			paths, legacy = append(paths, c.Args[at]), legacy && jsondoc.IsLegacyPath(c.Args[at])
+		}
+		if at += max(1, n); at > len(c.Args) {
+			return errArity("json.get")
+		}
+	}
+	if len(paths) == 0 {
+		paths = append(paths, legacyRoot)
+	}
+	if err := c.open(0); err != nil {
+		return err
+	}
+	if c.doc == nil {
+		c.Reply.Null()
+		return nil
+	}
+	if len(paths) == 1 && string(paths[0]) == "$" && style.IsCompact() {
+		c.bulk(openBracket, c.doc, closeBracket)
+		return nil
+	}
+	err := c.selectPaths(paths, legacy)
+	text := c.output
+	if err == nil && !style.IsCompact() {
+		c.input, err = c.w.Format(c.input[:0], text, &style)
+		text = c.input
+	}
+	if err == nil {
+		c.bulk(text)
+	}
+	return err
+}
+
+// selectPaths sets output to the result of a path, or to an object with the result of each path if there are several.
+func (c *call) selectPaths(paths [][]byte, legacy bool) error {
+	c.output = c.output[:0]
+	if len(paths) == 1 {
+		return c.selectPath(paths[0], legacy)
+	}
+	separator := byte('{')
+	for i, path := range paths {
+		if c.repeats(path, paths[:i]) {
+			continue
+		}
+		c.output = append(jsondoc.AppendString(append(c.output, separator), path), ':')
+		separator = ','
+		if err := c.selectPath(path, legacy); err != nil {
+			return err
+		}
+	}
+	c.output = append(c.output, '}')
+	return nil
+}
+
+// repeats reports whether a path is one of the earlier ones. Past the limit of effort it reports false, so that the
+// command fails at the path.
+func (c *call) repeats(path []byte, earlier [][]byte) bool {
+	for _, other := range earlier {
+		if c.w.Spend(2 + len(path)/16); bytes.Equal(path, other) {
+			return c.w.Err() == nil
+		}
+	}
+	return false
+}
+
+func (c *call) selectPath(path []byte, legacy bool) error {
+	if err := c.parsePath(path); err != nil {
+		return err
+	}
+	matches, err := c.w.Find(&c.path, c.doc)
+	switch {
+	case err != nil:
+		return err
+	case legacy && len(matches) == 0:
+		return c.pathError("does not exist")
+	}
+	return c.appendMatches(matches, legacy)
+}
+
+// appendMatches appends an array of the matches to output, or only the first match for a legacy path.
+func (c *call) appendMatches(matches []jsondoc.Match, legacy bool) error {
+	if legacy {
+		matches = matches[:1]
+	}
+	size := int64(len(c.output)) + totalBytes(c.doc, matches) + int64(len(matches)) + 2
+	if size > jsondoc.MaxOutputBytes {
+		return jsondoc.ErrTooMuchOutput
+	}
+	c.output = jsondoc.Grow(c.output, int(size)-len(c.output))
+	if !legacy {
+		c.output = append(c.output, '[')
+	}
+	for i, m := range matches {
+		if i > 0 {
+			c.output = append(c.output, ',')
+		}
+		c.w.Spend(4)
+		c.output = c.w.Append(c.output, m.In(c.doc))
+	}
+	if !legacy {
+		c.output = append(c.output, ']')
+	}
+	return nil
+}
+
+func totalBytes(doc jsondoc.Value, matches []jsondoc.Match) (n int64) {
+	for _, m := range matches {
+		n += int64(len(m.In(doc)))
+	}
+	return n
+}
+
+// MGet is JSON.MGET. A key that holds another type counts as missing.
+var MGet = command(func(c *call) error {
+	keys := len(c.Args) - 2
+	if err := c.parsePath(c.Args[keys+1]); err != nil {
+		return err
+	}
+	c.Reply.Array(keys)
+	for key := range keys {
+		if err := c.mgetKey(key); err != nil {
+			return err
+		}
+	}
+	return nil
+})
+
+func (c *call) mgetKey(key int) error {
+	err := c.open(key)
+	switch {
+	case c.value == nil || err == nil && c.doc == nil:
+		c.Reply.Null()
+		return nil
+	case err != nil:
+		return err
+	case c.path.IsRoot() && c.path.IsLegacy():
+		c.value.Reply(0, len(c.doc))
+		c.w.Spend(min(len(c.doc), 4<<10) / 4)
+		return nil
+	}
+	matches, err := c.w.Find(&c.path, c.doc)
+	switch {
+	case err != nil:
+		return err
+	case c.path.IsLegacy() && len(matches) == 0:
+		c.Reply.Null()
+		return nil
+	}
+	c.output = c.output[:0]
+	if err = c.appendMatches(matches, c.path.IsLegacy()); err == nil {
+		c.bulk(c.output)
+	}
+	return err
+}

@@ -1,0 +1,80 @@
+package cache
+
+import "duva/cache/internal/json"
+
+const (
+	jsonRead   = ReadOnly | Module
+	jsonWrite  = Write | Module
+	jsonGrow   = Write | DenyOOM | Module
+	jsonLinear = "O(N) where N is the size of the document"
+)
+
+// jsonCommands are the commands for JSON documents. Their Since is the version of Redis that includes RedisJSON.
+var jsonCommands = []Command{
+	{Name: "json.arrappend", Syntax: "key path value [value ...]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access insert",
+		Run: moduleRun(json.ArrAppend), growth: moduleGrowth(json.Growth),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Appends values to the arrays at a path"},
+	{Name: "json.arrindex", Syntax: "key path value [start [stop]]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.ArrIndex),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the first index of a value in the arrays at a path"},
+	{Name: "json.arrinsert", Syntax: "key path index value [value ...]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access insert",
+		Run: moduleRun(json.ArrInsert), growth: moduleGrowth(json.Growth),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Inserts values into the arrays at a path"},
+	{Name: "json.arrlen", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.ArrLen),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the lengths of the arrays at a path"},
+	{Name: "json.arrpop", Syntax: "key [path [index]]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.ArrPop),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Removes and returns one element of each array at a path"},
+	{Name: "json.arrtrim", Syntax: "key path start stop", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.ArrTrim),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Keeps only a range of the elements of the arrays at a path"},
+	{Name: "json.clear", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Clear),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Empties the arrays and objects at a path, and sets the numbers to 0"},
+	{Name: "json.debug", Scope: ScopeSession,
+		Group: "json", Since: "8.0.0", Summary: "Returns information about how a JSON document is stored", Sub: []*Command{
+			{Name: "json.debug|help", Flags: Loading | Stale | Module, Run: runJSONDebugHelp,
+				Complexity: "O(1)", Summary: "Returns help about the subcommands"},
+			{Name: "json.debug|memory", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.DebugMemory),
+				Complexity: jsonLinear, Summary: "Returns the sizes in bytes of the values at a path"},
+		}},
+	{Name: "json.del", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Del),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, or the key if the path is the root"},
+	{Name: "json.forget", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Del),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, like JSON.DEL"},
+	// JSON.GET is not Long, because a read of the root needs no job. It asks for one when it has to scan.
+	{Name: "json.get", Syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path ...]", Flags: jsonRead, KeyAccess: "RO access", Run: moduleRun(json.Get),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the values at paths as JSON text"},
+	{Name: "json.merge", Syntax: "key path value", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",
+		Run: moduleRun(json.Merge), growth: moduleGrowth(json.Growth),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Applies a merge patch (RFC 7396) to the values at a path"},
+	{Name: "json.mget", Syntax: "key [key ...] path", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.MGet),
+		Group: "json", Since: "8.0.0", Complexity: "O(N) where N is the size of all documents", Summary: "Returns the values at a path in several documents"},
+	{Name: "json.mset", Syntax: "key path value [key path value ...]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",
+		Run: moduleRun(json.MSet), growth: moduleGrowth(json.MSetGrowth),
+		Group: "json", Since: "8.0.0", Complexity: "O(N) where N is the size of all documents", Summary: "Sets values in several documents, all or none"},
+	{Name: "json.numincrby", Syntax: "key path value:double", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update", Run: moduleRun(json.NumIncrBy),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Adds to the numbers at a path"},
+	{Name: "json.nummultby", Syntax: "key path value:double", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update", Run: moduleRun(json.NumMultBy),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Multiplies the numbers at a path"},
+	{Name: "json.objkeys", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.ObjKeys),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the names of the members of the objects at a path"},
+	{Name: "json.objlen", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.ObjLen),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the numbers of members of the objects at a path"},
+	{Name: "json.resp", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.Resp),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the values at a path as nested replies"},
+	{Name: "json.set", Syntax: "key path value [NX|XX]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",
+		Run: moduleRun(json.Set), growth: moduleGrowth(json.Growth),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Stores a JSON document, or sets the values at a path in one"},
+	{Name: "json.strappend", Syntax: "key [path] value", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access insert",
+		Run: moduleRun(json.StrAppend), growth: moduleGrowth(json.Growth),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Appends a JSON string to the strings at a path"},
+	{Name: "json.strlen", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.StrLen),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the lengths in bytes of the strings at a path"},
+	{Name: "json.toggle", Syntax: "key [path]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update", Run: moduleRun(json.Toggle),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Negates the booleans at a path"},
+	{Name: "json.type", Syntax: "key [path]", Flags: jsonRead, Long: true, KeyAccess: "RO access", Run: moduleRun(json.TypeOf),
+		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the types of the values at a path"},
+}
+
+func runJSONDebugHelp(_ *Space, c *Call) {
+	AppendHelp(c.Reply, "JSON.DEBUG",
+		"MEMORY <key> [<path>]",
+		"    Return the size in bytes of the values at <path>, by default of the document.")
+}
