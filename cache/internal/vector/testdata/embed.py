@@ -1,6 +1,6 @@
 """Writes real embeddings for BenchmarkNearest.
 
-    pip install huggingface_hub onnxruntime tokenizers numpy
+    pip install huggingface_hub onnxruntime 'tokenizers<0.23' numpy
     python embed.py "$(go env GOROOT)" vectors.f32
 
 The texts are 100,200 distinct short sentences from the comments of Go's sources, and the model is the ONNX export of
@@ -29,7 +29,8 @@ for path in sorted(p for p in pathlib.Path(goroot, "src").rglob("*.go") if p.is_
                 sentences.setdefault(" ".join(words), sentence)  # Those that differ in digits only count once.
 
 tokenizer = Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
-texts = sorted(([i for i in tokenizer.encode(s).ids if i] for s in sentences.values()), key=len)[:COUNT]  # 0 is padding.
+tokenizer.no_padding()
+texts = sorted((tokenizer.encode(s).ids for s in sentences.values()), key=len)[:COUNT]
 print(f"{len(texts)} of {len(sentences)} sentences, {sum(map(len, texts))} tokens", flush=True)
 
 options = onnxruntime.SessionOptions()
