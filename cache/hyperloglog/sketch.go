@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
+
+	"duva/cache/internal/murmur"
 )
 
 const (
@@ -117,20 +119,5 @@ func ToDense(b []byte) ([]byte, error) {
 	return to, nil
 }
 
-// hash is MurmurHash64A of Austin Appleby, with the seed of Redis.
-func hash(b []byte) uint64 {
-	const m = 0xc6a4a7935bd1e995
-	h := 0xadc83b19 ^ uint64(len(b))*m
-	for ; len(b) >= 8; b = b[8:] {
-		k := binary.LittleEndian.Uint64(b) * m
-		k ^= k >> 47
-		h = (h ^ k*m) * m
-	}
-	if len(b) > 0 {
-		var tail [8]byte
-		copy(tail[:], b)
-		h = (h ^ binary.LittleEndian.Uint64(tail[:])) * m
-	}
-	h = (h ^ h>>47) * m
-	return h ^ h>>47
-}
+// hash returns the hash of an element, with the seed of Redis.
+func hash(b []byte) uint64 { return murmur.Sum64(b, 0xadc83b19) }
