@@ -248,7 +248,7 @@ func BenchmarkNearest(b *testing.B) {
 		truth[i] = nearest(exact, i)
 	}
 	for _, approximate := range []bool{false, true} {
-		for _, shards := range []int{1, 4, 12} {
+		for _, shards := range []int{1, 4, 16} {
 			b.Run(fmt.Sprintf("approximate=%t/shards=%d", approximate, shards), func(b *testing.B) {
 				stores, found, n := fill(shards, approximate), 0, 0
 				for ; b.Loop(); n++ {
