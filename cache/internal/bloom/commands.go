@@ -1,0 +1,186 @@
+package bloom
+
+import (
+	"errors"
+	"slices"
+
+	"duva/cache/internal/module"
+)
+
+var (
+	errExists   = errors.New("item exists")
+	errNotFound = errors.New("not found")
+	errInfo     = errors.New("invalid information value")
+)
+
+// failed reports whether there is an error, and appends it to the reply.
+func failed(c *module.Call, err error) bool {
+	if err != nil {
+		c.Reply.Error("ERR " + err.Error())
+	}
+	return err != nil
+}
+
+// open returns the filter of a call, which need not exist. If the key has another type, it appends the error to the reply.
+func open(c *module.Call) (filter, bool) {
+	v, ok := c.Open(0, Type)
+	return filter{v}, ok
+}
+
+// openExisting is open for a command that needs a filter.
+func openExisting(c *module.Call) (filter, bool) {
+	f, ok := open(c)
+	if ok && !f.Exists() {
+		return f, !failed(c, errNotFound)
+	}
+	return f, ok
+}
+
+// Reserve runs BF.RESERVE.
+func Reserve(c *module.Call) {
+	o, err := parseReserve(c.Args)
+	if failed(c, err) {
+		return
+	}
+	switch f, ok := open(c); {
+	case !ok:
+	case f.Exists():
+		failed(c, errExists)
+	case !failed(c, reserve(c, f, &o)):
+		c.Reply.OK()
+	}
+}
+
+// reserve creates a filter.
+func reserve(c *module.Call, f filter, o *options) error {
+	if o.noCreate {
+		return errNotFound
+	}
+	h, first, err := o.plan()
+	if err == nil {
+		f.create(h, first)
+		c.Event(0, "bloom.reserve")
+	}
+	return err
+}
+
+// Add runs BF.ADD.
+func Add(c *module.Call) { insert(c, parseAdd(c.Args), false) }
+
+// MAdd runs BF.MADD.
+func MAdd(c *module.Call) { insert(c, parseAdd(c.Args), true) }
+
+// Insert runs BF.INSERT.
+func Insert(c *module.Call) {
+	if o, err := parseInsert(c.Args); !failed(c, err) {
+		insert(c, o, true)
+	}
+}
+
+// insert adds items, and creates the filter if necessary. It stops at an item that does not fit, whose error ends the reply.
+func insert(c *module.Call, o options, array bool) {
+	f, ok := open(c)
+	if !ok || !f.Exists() && failed(c, reserve(c, f, &o)) {
+		return
+	}
+	var err error
+	results, changed := c.Scratch(), false // 1 for each item that was new, else 0
+	for _, item := range o.items {
+		var added bool
+		if added, err = f.add(probeOf(item)); err != nil {
+			break
+		}
+		if added {
+			*results, changed = append(*results, 1), true
+		} else {
+			*results = append(*results, 0)
+		}
+	}
+	if changed {
+		c.Event(0, "bloom.add")
+	}
+	switch {
+	case array && err != nil:
+		c.Reply.Array(len(*results) + 1)
+	case array:
+		c.Reply.Array(len(*results))
+	}
+	for _, result := range *results {
+		c.Reply.Bool(result == 1)
+	}
+	failed(c, err)
+}
+
+// Exists runs BF.EXISTS.
+func Exists(c *module.Call) {
+	if f, ok := open(c); ok {
+		c.Reply.Bool(f.contains(probeOf(c.Args[2])))
+	}
+}
+
+// MExists runs BF.MEXISTS.
+func MExists(c *module.Call) {
+	if f, ok := open(c); ok {
+		c.Reply.Array(len(c.Args[2:]))
+		for _, item := range c.Args[2:] {
+			c.Reply.Bool(f.contains(probeOf(item)))
+		}
+	}
+}
+
+// Card runs BF.CARD.
+func Card(c *module.Call) {
+	if f, ok := open(c); ok {
+		c.Reply.Int(int64(f.summary().items))
+	}
+}
+
+// Info runs BF.INFO.
+func Info(c *module.Call) {
+	if len(c.Args) > 3 {
+		c.WrongArity("bf.info")
+		return
+	}
+	f, ok := openExisting(c)
+	if !ok {
+		return
+	}
+	s, h := f.summary(), f.header()
+	fields := []infoField{
+		{"capacity", "Capacity", int64(s.capacity), true},
+		{"size", "Size", int64(f.Len()), true},
+		{"filters", "Number of filters", int64(s.layers), true},
+		{"items", "Number of items inserted", int64(s.items), true},
+		{"expansion", "Expansion rate", int64(h.expansion), h.scales()},
+	}
+	if len(c.Args) == 3 {
+		i := slices.IndexFunc(fields, func(field infoField) bool { return module.Is(c.Args[2], field.word) })
+		if i < 0 {
+			failed(c, errInfo)
+			return
+		}
+		fields = fields[i : i+1]
+	}
+	named := len(fields) > 1 || c.Reply.Proto == 3
+	if named {
+		c.Reply.Map(len(fields))
+	} else {
+		c.Reply.Array(1)
+	}
+	for _, field := range fields {
+		if named {
+			c.Reply.Simple(field.name)
+		}
+		if field.applies {
+			c.Reply.Int(field.value)
+		} else {
+			c.Reply.Null()
+		}
+	}
+}
+
+type infoField struct {
+	word, name string // in the command and in the reply
+	value      int64
+	applies    bool
+}

@@ -1,0 +1,163 @@
+package bloom
+
+import (
+	"errors"
+	"iter"
+
+	"duva/cache/internal/module"
+	"duva/cache/internal/murmur"
+)
+
+// The errors of a filter that cannot take an item.
+var (
+	errFull      = errors.New("non scaling filter is full")
+	errTooLarge  = errors.New("the filter would be larger than 512 MiB; spread its items over several keys, or allow a higher error rate")
+	errExhausted = errors.New("the filter cannot add a layer with a lower error rate; reserve a new one with a larger capacity or expansion")
+)
+
+// header is the start of a value.
+type header struct {
+	options   uint32
+	expansion uint32 // the capacity of a layer, as a multiple of that of the one before
+}
+
+const headerBytes = 8
+
+// The options, with the numbers that they have in dumps.
+const (
+	optionUnrounded  = 1 // sizes are not rounded to a power of two; it has no effect here
+	optionHash64     = 4 // always set: RedisBloom 1 had another hash function
+	optionNonScaling = 8
+)
+
+func (h header) scales() bool { return h.options&optionNonScaling == 0 }
+
+func (h header) appendTo(b []byte) []byte {
+	return le.AppendUint32(le.AppendUint32(b, h.options), h.expansion)
+}
+
+func decodeHeader(b []byte) header { return header{le.Uint32(b), le.Uint32(b[4:])} }
+
+// next returns the layer that follows the last of a number of layers.
+func (h header) next(last layer, layers int) (layer, error) {
+	switch {
+	case !h.scales():
+		return layer{}, errFull
+	case last.rate/2 == 0 || layers >= maxLayers:
+		return layer{}, errExhausted
+	}
+	l, ok := newLayer(last.capacity*uint64(h.expansion), last.rate/2, layers)
+	if l.at = last.end(); !ok || l.end() > module.MaxBytes {
+		return layer{}, errTooLarge
+	}
+	return l, nil
+}
+
+// probe is the hash of an item. Its i-th bit in a layer is (first + i·step) mod bits.
+type probe struct{ first, step uint64 }
+
+func probeOf(item []byte) probe {
+	first := murmur.Sum64(item, 0xc6a4a7935bd1e995)
+	return probe{first, murmur.Sum64(item, first)}
+}
+
+// filter is a value of this type. One that does not exist has no layers and no header.
+type filter struct{ module.Value }
+
+// create makes a filter whose bits are all 0. The offsets of the layers are set.
+func (f filter) create(h header, layers ...layer) {
+	var b [headerBytes]byte
+	f.Extend(layers[len(layers)-1].end())
+	module.WriteAt(f.Value, h.appendTo(b[:0]), 0)
+	for i := range layers {
+		f.describe(&layers[i])
+	}
+}
+
+func (f filter) header() header {
+	var b [headerBytes]byte
+	module.ReadAt(f.Value, b[:], 0)
+	return decodeHeader(b[:])
+}
+
+// layers yields the layers, the oldest first.
+func (f filter) layers() iter.Seq[layer] {
+	return func(yield func(layer) bool) {
+		for at, length := headerBytes, f.Len(); at < length; {
+			var b [layerBytes]byte
+			module.ReadAt(f.Value, b[:], at)
+			l := decodeLayer(b[:], at)
+			if !yield(l) {
+				return
+			}
+			at = l.end()
+		}
+	}
+}
+
+// describe writes the description of a layer.
+func (f filter) describe(l *layer) {
+	var b [layerBytes]byte
+	module.WriteAt(f.Value, l.appendTo(b[:0]), l.at)
+}
+
+// summary has the sums over the layers of a filter.
+type summary struct {
+	layers          int
+	items, capacity uint64
+	last            layer
+}
+
+func (f filter) summary() (s summary) {
+	for l := range f.layers() {
+		s = summary{s.layers + 1, s.items + l.items, s.capacity + l.capacity, l}
+	}
+	return s
+}
+
+// contains reports whether an item may have been added.
+func (f filter) contains(p probe) bool {
+	for l := range f.layers() {
+		if f.hasBits(&l, p) {
+			return true
+		}
+	}
+	return false
+}
+
+func (f filter) hasBits(l *layer, p probe) bool {
+	for range l.hashes {
+		bit := p.first % l.bits
+		if f.At(l.start() + int(bit/8))[0]&(1<<(bit%8)) == 0 {
+			return false
+		}
+		p.first += p.step
+	}
+	return true
+}
+
+// add adds an item unless the filter seems to contain it, and reports whether it did. With an error it has changed nothing.
+func (f filter) add(p probe) (added bool, err error) {
+	var last layer
+	layers := 0
+	for last = range f.layers() {
+		if f.hasBits(&last, p) {
+			return false, nil
+		}
+		layers++
+	}
+	if last.room() == 0 {
+		if last, err = f.header().next(last, layers); err != nil {
+			return false, err
+		}
+		f.Extend(last.end())
+	}
+	for range last.hashes {
+		bit := p.first % last.bits
+		f.Edit(last.start() + int(bit/8))[0] |= 1 << (bit % 8)
+		p.first += p.step
+	}
+	last.items++
+	f.describe(&last)
+	return true, nil
+}

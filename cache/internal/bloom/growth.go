@@ -1,0 +1,72 @@
+package bloom
+
+import "duva/cache/internal/module"
+
+// A short command can allocate hundreds of megabytes. The functions in this file return that size beforehand, so that the
+// server can evict keys or refuse the command. They return 0 for a call that will fail.
+
+// ReserveGrowth returns the bytes that BF.RESERVE will add.
+func ReserveGrowth(c *module.Call) int {
+	o, err := parseReserve(c.Args)
+	if err != nil {
+		return 0
+	}
+	return growth(c, o)
+}
+
+// AddGrowth returns the most bytes that BF.ADD or BF.MADD will add.
+func AddGrowth(c *module.Call) int { return growth(c, parseAdd(c.Args)) }
+
+// InsertGrowth returns the most bytes that BF.INSERT will add.
+func InsertGrowth(c *module.Call) int {
+	o, err := parseInsert(c.Args)
+	if err != nil {
+		return 0
+	}
+	return growth(c, o)
+}
+
+// LoadChunkGrowth returns the bytes that BF.LOADCHUNK will add.
+func LoadChunkGrowth(c *module.Call) int {
+	if f, ok := open(c); !ok || f.Exists() || string(c.Args[2]) != "1" {
+		return 0
+	}
+	_, layers, err := parseOutline(c.Args[3])
+	if err != nil {
+		return 0
+	}
+	return layers[len(layers)-1].end()
+}
+
+// growth returns the size of the layers that a call needs for its filter and its new items.
+func growth(c *module.Call, o options) int {
+	f, ok := open(c)
+	if !ok || o.noCreate && !f.Exists() {
+		return 0
+	}
+	s, wanted := f.summary(), uint64(len(o.items))
+	if f.Exists() && wanted <= s.last.room() {
+		return 0
+	}
+	var h header
+	var err error
+	if f.Exists() {
+		h = f.header()
+		for _, item := range o.items {
+			if f.contains(probeOf(item)) {
+				wanted--
+			}
+		}
+	} else if h, s.last, err = o.plan(); err != nil {
+		return 0
+	}
+	for wanted > s.last.room() {
+		next, err := h.next(s.last, s.layers)
+		if err != nil {
+			break
+		}
+		wanted -= s.last.room()
+		s.last, s.layers = next, s.layers+1
+	}
+	return s.last.end() - f.Len()
+}
