@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"duva/cache/internal/bloom"
 	"duva/cache/internal/json"
 	"duva/cache/internal/module"
 	"duva/persist/rdb"
@@ -12,9 +13,9 @@ import (
 
 // moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, which is part of no
 // file. A new type needs an entry here, and one for its rows in moduleCommands.
-var moduleTypes = []*module.Type{json.Type}
+var moduleTypes = []*module.Type{json.Type, bloom.Type}
 
-var moduleCommands = slices.Concat(jsonCommands)
+var moduleCommands = slices.Concat(jsonCommands, bloomCommands)
 
 // moduleNumber returns the index of the type with a name in moduleTypes, or -1.
 func moduleNumber(name string) int {
