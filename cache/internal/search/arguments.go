@@ -1,0 +1,148 @@
+package search
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"duva/cache/internal/module"
+)
+
+// Error is the text of an error reply.
+type Error string
+
+func (e Error) Error() string { return string(e) }
+
+// ErrUnknownIndex has Redis's text, because libraries compare it.
+const ErrUnknownIndex Error = "Unknown index name"
+
+// shownBytes is how much of a client's text an error repeats.
+const shownBytes = 64
+
+// quoted returns a client's text for an error.
+func quoted[T ~string | ~[]byte](text T) string {
+	if len(text) > shownBytes {
+		return strconv.Quote(string(text[:shownBytes])) + "..."
+	}
+	return strconv.Quote(string(text))
+}
+
+// arguments reads the arguments of a command from left to right. After the first error there are no more arguments, so a parser
+// checks err only once, at its end.
+type arguments struct {
+	rest [][]byte
+	err  error
+}
+
+func (a *arguments) more() bool { return len(a.rest) > 0 }
+
+func (a *arguments) fail(text string) {
+	if a.err == nil {
+		a.err = Error("ERR " + text)
+	}
+	a.rest = nil
+}
+
+// unsupported fails for a feature of Redis that is left out. advice says what to do instead.
+func (a *arguments) unsupported(feature, advice string) {
+	a.fail(feature + " is not supported: " + advice)
+}
+
+// take skips the next argument if it is a keyword, and reports whether it was.
+func (a *arguments) take(keyword string) bool {
+	if !a.more() || !module.Is(a.rest[0], keyword) {
+		return false
+	}
+	a.rest = a.rest[1:]
+	return true
+}
+
+// value returns the next argument, which belongs to an option.
+func (a *arguments) value(option string) []byte {
+	if !a.more() {
+		a.fail(option + " lacks an argument")
+		return nil
+	}
+	value := a.rest[0]
+	a.rest = a.rest[1:]
+	return value
+}
+
+// keyword returns the next argument in upper case. One that is too long for a keyword is cut.
+func (a *arguments) keyword(option string) string {
+	word := a.value(option)
+	return strings.ToUpper(string(word[:min(len(word), shownBytes+1)]))
+}
+
+// text is value for an argument of at most maxNameBytes, which it copies.
+func (a *arguments) text(option string) string {
+	value := a.value(option)
+	if len(value) > maxNameBytes {
+		a.fail(fmt.Sprintf("%s has an argument of %d bytes; the limit is %d", option, len(value), maxNameBytes))
+		return ""
+	}
+	return string(value)
+}
+
+func (a *arguments) integer(option string, least, most int) int {
+	value := a.value(option)
+	n, ok := parseInteger(value, least, most)
+	if !ok {
+		a.fail(fmt.Sprintf("%s is %s; want an integer from %d to %d", option, quoted(value), least, most))
+	}
+	return n
+}
+
+// number reads a finite number that is not negative.
+func (a *arguments) number(option string) float64 {
+	value := a.value(option)
+	f, ok := parseNumber(value)
+	if !ok || f < 0 || math.IsInf(f, 0) {
+		a.fail(fmt.Sprintf("%s is %s; want a number that is not negative", option, quoted(value)))
+	}
+	return f
+}
+
+// list reads a count and that many arguments.
+func (a *arguments) list(option string, most int) [][]byte {
+	n := a.integer("the count of "+option, 0, most)
+	if n > len(a.rest) {
+		a.fail(fmt.Sprintf("%s announces %d arguments, but only %d follow", option, n, len(a.rest)))
+		return nil
+	}
+	list := a.rest[:n]
+	a.rest = a.rest[n:]
+	return list
+}
+
+// within reads a list of arguments with parse, which must take at least one each time.
+func (a *arguments) within(list [][]byte, parse func(*arguments)) {
+	inner := arguments{rest: list}
+	for inner.more() {
+		parse(&inner)
+	}
+	if inner.err != nil && a.err == nil {
+		a.err, a.rest = inner.err, nil
+	}
+}
+
+// maxNumberBytes is more than the longest decimal form of a float64.
+const maxNumberBytes = 1100
+
+func parseInteger(text []byte, least, most int) (int, bool) {
+	n, err := strconv.Atoi(string(text[:min(len(text), maxNumberBytes)]))
+	if err != nil || n < least || n > most || len(text) > maxNumberBytes {
+		return least, false
+	}
+	return n, true
+}
+
+// parseNumber accepts decimal numbers and infinities.
+func parseNumber(text []byte) (float64, bool) {
+	if len(text) > maxNumberBytes {
+		return 0, false
+	}
+	f, err := strconv.ParseFloat(string(text), 64)
+	return f, err == nil && !math.IsNaN(f)
+}

@@ -1,0 +1,70 @@
+package search
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+)
+
+// load reads the content of a hit from the keyspace. That counts as a use of the key, so eviction spares what searches find.
+func (s *Search) load(h *hit) {
+	r, left, size := s.scan.reader, s.left, h.size()
+	if s.q.knn != none {
+		s.addSortKey(h)
+	}
+	r.open(h.key)
+	r.Source.Touch()
+	for i := 0; i < len(s.q.columns) && !s.q.noContent; i++ {
+		var failure Error
+		switch err := s.loadColumn(h, &s.q.columns[i]); {
+		case errors.As(err, &failure):
+			s.Fail(failure)
+		case err != nil:
+			s.Fail(Error(fmt.Sprintf("ERR cannot return %s of the key %s: %v", quoted(s.q.columns[i].name), quoted(h.key), err)))
+		default:
+			continue
+		}
+		break
+	}
+	s.left -= lookupWork + len(h.content)
+	h.work = left - s.left
+	s.grow(h.size() - size)
+}
+
+func (s *Search) loadColumn(h *hit, c *column) (err error) {
+	r := s.scan.reader
+	var value []byte
+	var ok bool
+	switch {
+	case c.whole:
+		r.Source.EachField(func(name, value []byte) bool {
+			if s.left -= visitWork; !s.q.hasColumn(name) {
+				err = h.addContent(name, value, true)
+			}
+			return err == nil
+		})
+		return err
+	case c.distance != none:
+		var d float32
+		d, ok = s.distance(c.distance, h.doc)
+		value = strconv.AppendFloat(nil, float64(d), 'g', 12, 64)
+	case c.path != nil && s.q.dialect >= 3:
+		value, ok, err = r.all(&c.location)
+	default:
+		value, ok, err = r.first(&c.location)
+	}
+	if s.left -= visitWork + len(r.value.JSON)/2; !ok || err != nil {
+		return err
+	}
+	return h.addContent(c.name, value, value != nil)
+}
+
+// addContent appends a name and a value, which is null unless it is present.
+func (h *hit) addContent(name, value []byte, present bool) error {
+	if len(h.content)+len(name)+len(value) > maxResultBytes {
+		return errTooLarge
+	}
+	h.content = appendField(appendBytes(h.content, name), value, present)
+	h.values++
+	return nil
+}

@@ -1,0 +1,301 @@
+package search
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"duva/cache/internal/jsondoc"
+	"duva/cache/internal/vector"
+	"duva/resp"
+)
+
+// Definition is the meaning of an FT.CREATE command. It never changes, so all goroutines may share it.
+type Definition struct {
+	Name string
+
+	command   string   // in RESP
+	prefixes  []string // at least one; the empty prefix covers all keys
+	on        KeyType
+	score     float64
+	options   []string // that have no effect
+	stopWords []string // in lower case; nil: the default ones
+	fields    []field
+}
+
+// KeyType is the type of a value, as far as indexes tell types apart.
+type KeyType uint8
+
+// The types of keys.
+const (
+	Other KeyType = iota // also a key that does not exist
+	Hash
+	JSON
+)
+
+type fieldType uint8
+
+const (
+	tagField fieldType = iota
+	numericField
+	textField
+	vectorField
+)
+
+var fieldTypeNames = [...]string{"TAG", "NUMERIC", "TEXT", "VECTOR"}
+
+func (t fieldType) String() string { return fieldTypeNames[t] }
+
+// location says where a value lies in a key.
+type location struct {
+	identifier []byte        // the field of a hash, or the text of path
+	path       *jsondoc.Path // nil in a hash
+}
+
+// field is one attribute of a schema.
+type field struct {
+	location
+	name  string // in queries
+	typ   fieldType
+	flags []string // as given, for FT.INFO
+
+	separator     string // of tags: one byte, or none
+	caseSensitive bool
+	unindexed     bool // NOINDEX: the field serves only to sort
+	weight        float64
+
+	vector              vector.Spec
+	links, construction int // M and EF_CONSTRUCTION, which have no effect
+	effort              int // EF_RUNTIME
+}
+
+// defaultStopWords are the English words that Redis and Lucene ignore.
+var defaultStopWords = strings.Fields(`a an and are as at be but by for if in into is it no not of on or such that the their then there
+	these they this to was will with`)
+
+// ParseDefinition parses a whole FT.CREATE command. It keeps no reference to args. The error is an [Error].
+func ParseDefinition(args [][]byte) (*Definition, error) {
+	size := 0
+	for _, arg := range args {
+		size += len(arg) + 1
+	}
+	if size > maxDefinitionBytes {
+		return nil, Error(fmt.Sprintf("ERR the definition has %d bytes; the limit is %d", size, maxDefinitionBytes))
+	}
+	d := &Definition{command: string(resp.AppendCommand(nil, args...)), on: Hash, score: 1}
+	a := &arguments{rest: args[min(1, len(args)):]}
+	d.Name = a.text("FT.CREATE")
+	for a.more() && !a.take("SCHEMA") {
+		d.parseOption(a)
+	}
+	for a.more() {
+		d.parseField(a)
+	}
+	if len(d.fields) == 0 {
+		a.fail("the index has no fields: name them after SCHEMA")
+	}
+	if a.err != nil {
+		return nil, a.err
+	}
+	if len(d.prefixes) == 0 {
+		d.prefixes = []string{""}
+	}
+	return d, nil
+}
+
+// Equal reports whether two definitions come from the same command.
+func (d *Definition) Equal(other *Definition) bool { return d.command == other.command }
+
+// Covers reports whether a key has one of the prefixes.
+func (d *Definition) Covers(key []byte) bool {
+	for _, prefix := range d.prefixes {
+		if len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix {
+			return true
+		}
+	}
+	return false
+}
+
+// field returns the number of the field with a name, or -1.
+func (d *Definition) field(name string) int {
+	return slices.IndexFunc(d.fields, func(f field) bool { return f.name == name })
+}
+
+func (d *Definition) isStopWord(word []byte) bool {
+	if d.stopWords == nil {
+		return slices.Contains(defaultStopWords, string(word))
+	}
+	return slices.Contains(d.stopWords, string(word))
+}
+
+func (d *Definition) parseOption(a *arguments) {
+	switch option := a.keyword("FT.CREATE"); option {
+	case "ON":
+		switch on := a.keyword(option); on {
+		case "HASH":
+			d.on = Hash
+		case "JSON":
+			d.on = JSON
+		default:
+			a.fail("ON is " + quoted(on) + "; want HASH or JSON")
+		}
+	case "PREFIX":
+		a.within(a.list(option, maxListed), func(a *arguments) { d.prefixes = append(d.prefixes, a.text(option)) })
+	case "STOPWORDS":
+		d.stopWords = []string{}
+		for _, word := range a.list(option, maxListed) {
+			d.stopWords = append(d.stopWords, string(appendLower(nil, word)))
+		}
+	case "SCORE":
+		d.score = a.number(option)
+	case "LANGUAGE": // it selects a stemmer
+		a.value(option)
+	case "NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS", "MAXTEXTFIELDS":
+		d.options = append(d.options, option)
+	case "FILTER":
+		a.unsupported(option, "select keys with PREFIX, and values in the query")
+	case "TEMPORARY":
+		a.unsupported(option, "give the keys a time to live, and drop the index with FT.DROPINDEX")
+	case "SKIPINITIALSCAN":
+		a.unsupported(option, "an index always covers all keys with its prefixes")
+	case "SCORE_FIELD", "LANGUAGE_FIELD", "PAYLOAD_FIELD":
+		a.unsupported(option, "text is neither ranked nor stemmed, and has no payloads")
+	default:
+		a.fail("unknown option " + quoted(option) + " of FT.CREATE; fields follow after SCHEMA")
+	}
+}
+
+func (d *Definition) parseField(a *arguments) {
+	f := field{name: a.text("SCHEMA"), weight: 1}
+	f.location = d.locate(a, f.name)
+	if a.take("AS") {
+		f.name = a.text("AS")
+	}
+	switch typ := a.keyword("the field " + quoted(f.name)); typ {
+	case "TAG":
+		if f.typ = tagField; d.on == Hash {
+			f.separator = ","
+		}
+	case "NUMERIC":
+		f.typ = numericField
+	case "TEXT":
+		f.typ = textField
+	case "VECTOR":
+		f.typ = vectorField
+		f.parseVector(a)
+	case "GEO", "GEOSHAPE":
+		a.unsupported("the type "+typ, "keep places in a sorted set with GEOADD, or in two NUMERIC fields")
+	default:
+		a.fail(fmt.Sprintf("the field %s has the type %s; want TAG, NUMERIC, TEXT or VECTOR", quoted(f.name), quoted(typ)))
+	}
+	for f.parseOption(a) {
+	}
+	f.caseSensitive, f.unindexed = f.has("CASESENSITIVE"), f.has("NOINDEX")
+	switch {
+	case d.field(f.name) >= 0:
+		a.fail("Duplicate field in schema - " + f.name)
+	case len(d.fields) == maxFields:
+		a.fail(fmt.Sprintf("an index has at most %d fields", maxFields))
+	}
+	d.fields = append(d.fields, f)
+}
+
+// locate returns the location that an identifier names.
+func (d *Definition) locate(a *arguments, identifier string) location {
+	l := location{identifier: []byte(identifier)}
+	if d.on == JSON {
+		l.path = new(jsondoc.Path)
+		if err := l.path.Parse(l.identifier); err != nil {
+			a.fail(fmt.Sprintf("%s is no JSON path: %v", quoted(identifier), err))
+		}
+	}
+	return l
+}
+
+func (f *field) has(flag string) bool { return slices.Contains(f.flags, flag) }
+
+// fieldFlags has the options without an argument for each type.
+var fieldFlags = [...][]string{
+	tagField:     {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING", "INDEXEMPTY", "WITHSUFFIXTRIE", "CASESENSITIVE"},
+	numericField: {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"},
+	textField:    {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING", "INDEXEMPTY", "WITHSUFFIXTRIE", "NOSTEM"},
+	vectorField:  {"INDEXMISSING"},
+}
+
+// parseOption reads an option of the field, and reports whether there was one.
+func (f *field) parseOption(a *arguments) bool {
+	switch {
+	case f.typ == tagField && a.take("SEPARATOR"):
+		if f.separator = a.text("SEPARATOR"); len(f.separator) != 1 {
+			a.fail("SEPARATOR is " + quoted(f.separator) + "; want one ASCII character")
+		}
+		return true
+	case f.typ == textField && a.take("WEIGHT"):
+		f.weight = a.number("WEIGHT")
+		return true
+	case f.typ == textField && a.take("PHONETIC"):
+		a.unsupported("PHONETIC", "words match by their spelling")
+		return false
+	}
+	for _, flag := range fieldFlags[f.typ] {
+		if a.take(flag) {
+			if !f.has(flag) {
+				f.flags = append(f.flags, flag)
+			}
+			return true
+		}
+	}
+	return false
+}
+
+func (f *field) parseVector(a *arguments) {
+	switch algorithm := a.keyword("VECTOR"); algorithm {
+	case "FLAT":
+	case "HNSW":
+		f.vector.Approximate, f.links, f.construction = true, 16, 200
+	default:
+		a.unsupported("the algorithm "+quoted(algorithm), "use FLAT or HNSW")
+	}
+	var typed, measured bool
+	a.within(a.list("VECTOR", maxListed), func(a *arguments) {
+		switch option := a.keyword("VECTOR"); option {
+		case "TYPE":
+			if f.vector.Type, typed = vector.ParseType(a.text(option)); !typed {
+				a.fail("TYPE must be FLOAT32, FLOAT64, FLOAT16, BFLOAT16, INT8 or UINT8")
+			}
+		case "DISTANCE_METRIC":
+			if f.vector.Metric, measured = vector.ParseMetric(a.text(option)); !measured {
+				a.fail("DISTANCE_METRIC must be COSINE, L2 or IP")
+			}
+		case "DIM":
+			f.vector.Dim = a.integer(option, 1, vector.MaxDim)
+		case "M":
+			f.links = a.integer(option, 1, math.MaxInt32)
+		case "EF_CONSTRUCTION":
+			f.construction = a.integer(option, 1, math.MaxInt32)
+		case "EF_RUNTIME":
+			f.effort = a.integer(option, 1, math.MaxInt32)
+		case "INITIAL_CAP", "BLOCK_SIZE", "EPSILON":
+			a.number(option)
+		default:
+			a.fail("unknown option " + quoted(option) + " of a vector field")
+		}
+	})
+	switch {
+	case a.err != nil:
+	case !typed || !measured || f.vector.Dim == 0:
+		a.fail("the vector field " + quoted(f.name) + " needs TYPE, DIM and DISTANCE_METRIC")
+	case f.path != nil && !f.path.IsStatic():
+		a.unsupported("a path with several vectors", quoted(f.identifier)+" must select a single array; give each vector a key of its own")
+	}
+}
+
+// sortText returns the text by which a value of a tag or text field is sorted. As in Redis, case counts unless the field is SORTABLE.
+func (f *field) sortText(value []byte) []byte {
+	if f.has("SORTABLE") && !f.has("UNF") && !f.caseSensitive {
+		return appendLower(nil, value)
+	}
+	return bytes.Clone(value)
+}

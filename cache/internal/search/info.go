@@ -1,0 +1,108 @@
+package search
+
+import (
+	"cmp"
+
+	"duva/resp"
+)
+
+// pair is a name in the reply of FT.INFO, and a function that appends its value.
+type pair struct {
+	name  string
+	value func(r *resp.Reply)
+}
+
+func textPair(name, value string) pair {
+	return pair{name, func(r *resp.Reply) { r.BulkString(value) }}
+}
+
+func integerPair(name string, value int) pair {
+	return pair{name, func(r *resp.Reply) { r.Int(int64(value)) }}
+}
+
+func numberPair(name string, value float64) pair {
+	return pair{name, func(r *resp.Reply) { r.Double(value) }}
+}
+
+func mapPair(name string, pairs ...pair) pair {
+	return pair{name, func(r *resp.Reply) { replyPairs(r, pairs) }}
+}
+
+func listPair(name string, values []string) pair {
+	return pair{name, func(r *resp.Reply) {
+		r.Array(len(values))
+		for _, value := range values {
+			r.BulkString(value)
+		}
+	}}
+}
+
+func replyPairs(r *resp.Reply, pairs []pair) {
+	r.Map(len(pairs))
+	for _, p := range pairs {
+		r.Simple(p.name)
+		p.value(r)
+	}
+}
+
+// replyInfo appends the reply of FT.INFO. Libraries rebuild the schema from it. The command has completed the index, so it never reports
+// a build.
+func (d *Definition) replyInfo(r *resp.Reply, found *result) {
+	on := "HASH"
+	if d.on == JSON {
+		on = "JSON"
+	}
+	pairs := []pair{
+		textPair("index_name", d.Name),
+		listPair("index_options", d.options),
+		mapPair("index_definition", textPair("key_type", on), listPair("prefixes", d.prefixes), numberPair("default_score", d.score)),
+		{"attributes", func(r *resp.Reply) {
+			r.Array(len(d.fields))
+			for i := range d.fields {
+				d.fields[i].replyInfo(r)
+			}
+		}},
+		integerPair("num_docs", found.total),
+		numberPair("total_index_memory_sz_mb", float64(found.indexBytes)/(1<<20)),
+		integerPair("hash_indexing_failures", found.failed),
+		integerPair("indexing", 0),
+		numberPair("percent_indexed", 1),
+		mapPair("Index Errors", integerPair("indexing failures", found.failed),
+			textPair("last indexing error", cmp.Or(found.failure.reason, "N/A")), textPair("last indexing error key", cmp.Or(found.failure.key, "N/A"))),
+	}
+	if d.stopWords != nil {
+		pairs = append(pairs, listPair("stopwords_list", d.stopWords))
+	}
+	replyPairs(r, pairs)
+}
+
+// replyInfo appends an attribute. In RESP2 its flags follow the pairs as single words.
+func (f *field) replyInfo(r *resp.Reply) {
+	pairs := []pair{textPair("identifier", string(f.identifier)), textPair("attribute", f.name), textPair("type", f.typ.String())}
+	switch f.typ {
+	case tagField:
+		pairs = append(pairs, textPair("SEPARATOR", f.separator))
+	case textField:
+		pairs = append(pairs, numberPair("WEIGHT", f.weight))
+	case vectorField:
+		algorithm, graph := "FLAT", []pair(nil)
+		if f.vector.Approximate {
+			algorithm, graph = "HNSW", []pair{integerPair("M", f.links), integerPair("ef_construction", f.construction)}
+		}
+		pairs = append(pairs, textPair("algorithm", algorithm), textPair("data_type", f.vector.Type.String()),
+			integerPair("dim", f.vector.Dim), textPair("distance_metric", f.vector.Metric.String()))
+		pairs = append(pairs, graph...)
+	}
+	if r.Proto == 3 {
+		replyPairs(r, append(pairs, listPair("flags", f.flags)))
+		return
+	}
+	r.Array(2*len(pairs) + len(f.flags))
+	for _, p := range pairs {
+		r.Simple(p.name)
+		p.value(r)
+	}
+	for _, flag := range f.flags {
+		r.Simple(flag)
+	}
+}

@@ -1,0 +1,99 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+)
+
+// A partial result crosses the network between nodes. Numbers are varints, and each text follows its length:
+//
+//	partialFormat, error, total, bytes of the indexes, failed keys, a failed key, its reason, number of hits
+//	each hit: key, bits of the distance, 1 if it is sortable, number, text, content
+const partialFormat = 1
+
+const errDamaged Error = "ERR another node has sent a damaged result, or one of a later release; try again when all nodes run the same release"
+
+// Partial returns the result so far, for [Search.Merge].
+func (s *Search) Partial() []byte {
+	r, size := &s.result, 64
+	for i := range r.hits {
+		size += r.hits[i].size() + 32
+	}
+	b := appendBytes(append(make([]byte, 0, size), partialFormat), []byte(r.err))
+	for _, n := range [...]int{r.total, r.indexBytes, r.failed} {
+		b = binary.AppendUvarint(b, uint64(n))
+	}
+	b = appendBytes(appendBytes(b, []byte(r.failure.key)), []byte(r.failure.reason))
+	b = binary.AppendUvarint(b, uint64(len(r.hits)))
+	for i := range r.hits {
+		h, sortable := &r.hits[i], byte(0)
+		if h.sortable {
+			sortable = 1
+		}
+		b = append(binary.AppendUvarint(appendBytes(b, h.key), uint64(math.Float32bits(h.distance))), sortable)
+		b = appendBytes(appendBytes(binary.AppendUvarint(b, h.number), h.text), h.content)
+	}
+	return b
+}
+
+// Merge adds the partial result of the same command in other shards. It keeps no reference to the bytes. If they are damaged or hold an
+// error, the result of the search is an error.
+func (s *Search) Merge(partial []byte) {
+	d := decoder{rest: bytes.Clone(partial)}
+	if d.number(math.MaxUint8) != partialFormat {
+		s.Fail(errDamaged)
+		return
+	}
+	const most = 1 << 48 // sums of such numbers do not overflow
+	part := result{err: Error(d.bytes()), total: int(d.number(most)), indexBytes: int(d.number(most)), failed: int(d.number(most))}
+	part.failure = failure{string(d.bytes()), string(d.bytes())}
+	for n := d.number(uint64(s.q.keep())); n > 0 && !d.damaged; n-- {
+		part.hits = append(part.hits, d.hit())
+	}
+	if d.damaged || len(d.rest) > 0 {
+		s.Fail(errDamaged)
+	}
+	s.add(&part)
+}
+
+// decoder reads bytes that it does not trust. After damage it returns zero values.
+type decoder struct {
+	rest    []byte
+	damaged bool
+}
+
+func (d *decoder) number(most uint64) uint64 {
+	n, size := binary.Uvarint(d.rest)
+	if size <= 0 || n > most {
+		d.rest, d.damaged = nil, true
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return n
+}
+
+func (d *decoder) take(n uint64) (b []byte) {
+	if n > uint64(len(d.rest)) {
+		d.rest, d.damaged = nil, true
+		return nil
+	}
+	b, d.rest = d.rest[:n], d.rest[n:]
+	return b
+}
+
+func (d *decoder) bytes() []byte { return d.take(d.number(math.MaxUint64)) }
+
+func (d *decoder) hit() hit {
+	h := hit{
+		key: d.bytes(), distance: math.Float32frombits(uint32(d.number(math.MaxUint32))),
+		sortable: d.number(1) == 1, number: d.number(math.MaxUint64), text: d.bytes(), content: d.bytes(),
+	}
+	content := decoder{rest: h.content}
+	for ; len(content.rest) > 0; h.values++ {
+		content.bytes()
+		content.take(max(content.number(math.MaxUint64), 1) - 1)
+	}
+	d.damaged = d.damaged || content.damaged
+	return h
+}

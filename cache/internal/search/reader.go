@@ -1,0 +1,242 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+
+	"duva/cache/internal/jsondoc"
+)
+
+// Source is the keyspace at one time: it has no key and no field that has expired by then. The bytes that it returns are valid until
+// its next call.
+type Source interface {
+	// Open looks up a key, to which the other methods refer afterwards.
+	Open(key []byte) Value
+	// Field returns a field of a hash, with its deadline or 0.
+	Field(name []byte) (value []byte, deadline int64, ok bool)
+	// EachField visits the fields of a hash until visit returns false.
+	EachField(visit func(name, value []byte) bool)
+	// Touch records that a client has used the key.
+	Touch()
+}
+
+// Value describes the value of a key.
+type Value struct {
+	KeyHash  uint64 // also if the key does not exist
+	Type     KeyType
+	Deadline int64  // when the key ceases to exist; 0: never
+	JSON     []byte // the compact text of a document; valid until the next change of the keyspace
+}
+
+// Reader converts the values of a Source to records. It has the scratch memory for that, so the indexes of one goroutine share it.
+type Reader struct {
+	Source Source
+
+	value Value // of the open key
+	json  jsondoc.Workspace
+
+	record  []byte
+	vectors [][]float32 // by field; empty if the document has none
+	timer   int64       // when the record ceases to be true, because the key or one of the fields expires; 0: never
+
+	data, tag        []byte
+	oldKeys, newKeys []uint64
+}
+
+// keptScratch limits the memory that a Reader keeps after a large document.
+const keptScratch = 1 << 20
+
+func (r *Reader) open(key []byte) {
+	if cap(r.record)+8*cap(r.oldKeys)+r.json.Held() > keptScratch {
+		*r = Reader{Source: r.Source}
+	}
+	r.value = r.Source.Open(key)
+}
+
+// read builds the record of the open key. After an error the record has only the key.
+func (r *Reader) read(d *Definition, key []byte) error {
+	r.record, r.timer = appendBytes(r.record[:0], key), r.value.Deadline
+	for len(r.vectors) < len(d.fields) {
+		r.vectors = append(r.vectors, nil)
+	}
+	head := len(r.record)
+	for i := range d.fields {
+		f := &d.fields[i]
+		r.data, r.vectors[i] = r.data[:0], r.vectors[i][:0]
+		read := r.readHashField
+		if f.path != nil {
+			read = r.readJSONField
+		}
+		present, err := read(f, &r.vectors[i])
+		if err != nil {
+			r.record = r.record[:head]
+			return fmt.Errorf("field %s: %w", quoted(f.name), err)
+		}
+		r.record = appendField(r.record, r.data, present)
+	}
+	return nil
+}
+
+var (
+	errNotNumber = errors.New("the value is not a number")
+	errNested    = errors.New("the value is an object or a nested array")
+	errNotVector = errors.New("the value is not an array of numbers")
+)
+
+func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error) {
+	value, deadline, ok := r.Source.Field(f.identifier)
+	if !ok {
+		return false, nil
+	}
+	if deadline != 0 && (r.timer == 0 || deadline < r.timer) {
+		r.timer = deadline
+	}
+	switch {
+	case len(value) == 0 && (f.typ == numericField || f.typ == vectorField): // libraries write this for "no value"
+		return false, nil
+	case f.typ == vectorField:
+		*v, err = f.vector.Decode(*v, value)
+		return true, err
+	}
+	return true, r.add(f, value)
+}
+
+// add appends the terms of a value to data.
+func (r *Reader) add(f *field, value []byte) error {
+	switch f.typ {
+	case textField:
+		r.data = appendWords(r.data, value)
+	case numericField:
+		number, ok := parseNumber(value)
+		if !ok {
+			return errNotNumber
+		}
+		r.data = binary.LittleEndian.AppendUint64(r.data, numberKey(number))
+	case tagField:
+		for more := true; more; {
+			tag := value
+			if more = f.separator != ""; more {
+				tag, value, more = bytes.Cut(value, []byte{f.separator[0]})
+				tag = bytes.Trim(tag, " \t\r\n")
+			}
+			r.tag = f.appendTag(r.tag[:0], tag)
+			r.data = appendBytes(r.data, r.tag)
+		}
+	}
+	return nil
+}
+
+// find returns the matches of a path in the open document.
+func (r *Reader) find(path *jsondoc.Path) ([]jsondoc.Match, error) {
+	if r.value.Type != JSON {
+		return nil, nil
+	}
+	r.json.Begin(len(r.value.JSON))
+	return r.json.Find(path, r.value.JSON)
+}
+
+// readJSONField takes the matches of the path, and the elements of those that are arrays. null is no value.
+func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
+	matches, err := r.find(f.path)
+	for i := 0; i < len(matches) && err == nil; i++ {
+		value := matches[i].In(r.value.JSON)
+		switch {
+		case value.Kind() == jsondoc.Null:
+			continue
+		case f.typ == vectorField:
+			err = r.readJSONVector(f, value, v)
+			return len(*v) > 0, err
+		case value.Kind() == jsondoc.Array:
+			for c := r.json.Children(value); err == nil && c.Next(); {
+				err = r.addJSON(f, c.Value())
+			}
+		default:
+			err = r.addJSON(f, value)
+		}
+		present = true
+	}
+	return present, err
+}
+
+func (r *Reader) addJSON(f *field, value jsondoc.Value) error {
+	switch value.Kind() {
+	case jsondoc.Null:
+		return nil
+	case jsondoc.Array, jsondoc.Object:
+		return errNested
+	case jsondoc.String:
+		if f.typ == numericField {
+			return errNotNumber
+		}
+		return r.add(f, r.json.Text(value))
+	}
+	return r.add(f, value)
+}
+
+func (r *Reader) readJSONVector(f *field, value jsondoc.Value, v *[]float32) error {
+	if value.Kind() != jsondoc.Array {
+		return errNotVector
+	}
+	for c := r.json.Children(value); c.Next(); {
+		if c.Value().Kind() != jsondoc.Number {
+			return errNotVector
+		}
+		if len(*v) == f.vector.Dim {
+			return fmt.Errorf("the vector has more than %d components", f.vector.Dim)
+		}
+		x := c.Value().Float()
+		if math.Abs(x) > math.MaxFloat32 {
+			x = math.Inf(1) // Check refuses it
+		}
+		*v = append(*v, float32(x))
+	}
+	if len(*v) == 0 {
+		return nil
+	}
+	return f.vector.Check(*v)
+}
+
+// first returns the first value at a location of the open key as clients receive it, and reports whether there is one. For JSON's null the
+// value is nil. It is valid until the next call.
+func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
+	if l.path == nil {
+		if value, _, ok = r.Source.Field(l.identifier); value == nil {
+			value = []byte{}
+		}
+		return value, ok, nil
+	}
+	matches, err := r.find(l.path)
+	if len(matches) == 0 {
+		return nil, false, err
+	}
+	switch v := matches[0].In(r.value.JSON); {
+	case v.Kind() == jsondoc.Null:
+		return nil, true, nil
+	case v.Kind() == jsondoc.Boolean && v.IsTrue():
+		return []byte("1"), true, nil
+	case v.Kind() == jsondoc.Boolean:
+		return []byte("0"), true, nil
+	case v.Kind() == jsondoc.String && v.IsEmpty():
+		return []byte{}, true, nil
+	case v.Kind() == jsondoc.String:
+		return r.json.Text(v), true, nil
+	default:
+		return v, true, nil
+	}
+}
+
+// all is first for dialect 3, where a path yields a JSON array of its matches.
+func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
+	matches, err := r.find(l.path)
+	value = append(value, '[')
+	for _, m := range matches {
+		if value = append(append(value, m.In(r.value.JSON)...), ','); len(value) > maxResultBytes {
+			return nil, false, errTooLarge
+		}
+	}
+	value[len(value)-1] = ']'
+	return value, len(matches) > 0, err
+}

@@ -1,0 +1,62 @@
+package search
+
+import "encoding/binary"
+
+// record holds the key of a document and the terms of its fields. It never changes, so searches may keep parts of it.
+//
+//	record    length, key, then for each field of the schema: 0 if it is missing, else length + 1, data
+//	TAG       for each tag: length, tag
+//	NUMERIC   for each number: 8 bytes of numberKey
+//	TEXT      for each text: appendWords
+//	VECTOR    nothing, because a vector.Store has it
+//
+// Lengths are varints. The record of a key that could not be indexed ends after the key.
+type record []byte
+
+func (r record) key() []byte {
+	key, _ := cutBytes(r)
+	return key
+}
+
+// fields returns the part behind the key, for cutField.
+func (r record) fields() []byte {
+	_, rest := cutBytes(r)
+	return rest
+}
+
+// field returns the data of the field with a number, and reports whether the document has the field.
+func (r record) field(n int) (data []byte, present bool) {
+	rest := r.fields()
+	for range n + 1 {
+		data, present, rest = cutField(rest)
+	}
+	return data, present
+}
+
+func appendField(dst, data []byte, present bool) []byte {
+	if !present {
+		return append(dst, 0)
+	}
+	return append(binary.AppendUvarint(dst, uint64(len(data))+1), data...)
+}
+
+// cutField reverses appendField. Behind the end of a record all fields are missing.
+func cutField(b []byte) (data []byte, present bool, rest []byte) {
+	n, head := binary.Uvarint(b)
+	if n == 0 {
+		return nil, false, b[head:]
+	}
+	end := head + int(n) - 1
+	return b[head:end], true, b[end:]
+}
+
+func appendBytes(dst, b []byte) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
+}
+
+// cutBytes reverses appendBytes. It trusts b.
+func cutBytes(b []byte) (first, rest []byte) {
+	n, head := binary.Uvarint(b)
+	end := head + int(n)
+	return b[head:end], b[end:]
+}

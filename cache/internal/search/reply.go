@@ -1,0 +1,87 @@
+package search
+
+import "duva/resp"
+
+// Reply appends the reply of the command, in the form that Redis 8 has for the protocol of r.
+func (s *Search) Reply(r *resp.Reply) {
+	total, hits, err := s.page()
+	switch {
+	case err != "":
+		r.Error(string(err))
+	case s.q.info:
+		s.q.def.replyInfo(r, &s.result)
+	case r.Proto == 3:
+		s.q.replyMap(r, total, hits)
+	default:
+		s.q.replyArray(r, total, hits)
+	}
+}
+
+func (q *request) replyArray(r *resp.Reply, total int, hits []hit) {
+	r.Array(1 + len(hits)*q.partsOfHit())
+	r.Int(int64(total))
+	for i := range hits {
+		r.Bulk(hits[i].key)
+		if q.withScores {
+			r.Double(1)
+		}
+		if !q.noContent {
+			hits[i].replyContent(r)
+		}
+	}
+}
+
+func (q *request) replyMap(r *resp.Reply, total int, hits []hit) {
+	r.Map(5)
+	r.Simple("attributes")
+	r.Array(0)
+	r.Simple("format")
+	r.Simple("STRING")
+	r.Simple("results")
+	r.Array(len(hits))
+	for i := range hits {
+		r.Map(q.partsOfHit() + 1)
+		r.Simple("id")
+		r.Bulk(hits[i].key)
+		if q.withScores {
+			r.Simple("score")
+			r.Double(1)
+		}
+		if !q.noContent {
+			r.Simple("extra_attributes")
+			hits[i].replyContent(r)
+		}
+		r.Simple("values")
+		r.Array(0)
+	}
+	r.Simple("total_results")
+	r.Int(int64(total))
+	r.Simple("warning")
+	r.Array(0)
+}
+
+// partsOfHit counts the key, the score and the content.
+func (q *request) partsOfHit() int {
+	n := 1
+	if q.withScores {
+		n++
+	}
+	if !q.noContent {
+		n++
+	}
+	return n
+}
+
+func (h *hit) replyContent(r *resp.Reply) {
+	r.Map(h.values)
+	for rest := h.content; len(rest) > 0; {
+		name, tail := cutBytes(rest)
+		value, present, tail := cutField(tail)
+		if r.Bulk(name); present {
+			r.Bulk(value)
+		} else {
+			r.Null()
+		}
+		rest = tail
+	}
+}

@@ -1,0 +1,259 @@
+package search
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"duva/cache/internal/module"
+)
+
+// request is the meaning of an FT.SEARCH or FT.INFO command.
+type request struct {
+	def  *Definition
+	info bool // the command is FT.INFO, which counts all documents
+
+	root    *node
+	terms   int
+	vectors []*vectorClause
+	knn     int // index in vectors, or none
+	k       int
+
+	offset, limit int
+	sortField     int // number of a field, or none
+	sortDistance  int // index in vectors, or none
+	descending    bool
+
+	columns    []column
+	noContent  bool
+	withScores bool
+	dialect    int
+
+	// These matter only while the query is parsed.
+	parameters     map[string][]byte
+	textFields     []int // for words without a field
+	keepsStopWords bool
+}
+
+const none = -1
+
+// column is a part of the content of a hit.
+type column struct {
+	name     []byte
+	distance int  // index in request.vectors, or none
+	whole    bool // all fields of a hash
+	location
+}
+
+// options has the options of FT.SEARCH that depend on the query, which in turn depends on other options.
+type options struct {
+	returned [][]byte
+	sortBy   *string
+	filters  []*node
+}
+
+func parseRequest(d *Definition, args [][]byte) (*request, error) {
+	q := &request{def: d, root: &node{op: opAll}, knn: none, sortField: none, sortDistance: none, dialect: 1}
+	if len(args) > 0 && module.Is(args[0], "ft.info") {
+		q.info = true
+		return q, nil
+	}
+	q.limit = 10
+	for i := range d.fields {
+		if d.fields[i].typ == textField && !d.fields[i].unindexed {
+			q.textFields = append(q.textFields, i)
+		}
+	}
+	a := &arguments{rest: args[min(2, len(args)):]}
+	text := a.value("FT.SEARCH")
+	if len(text) > maxQueryBytes {
+		a.fail(fmt.Sprintf("the query has %d bytes; the limit is %d", len(text), maxQueryBytes))
+	}
+	var o options
+	for a.more() {
+		q.parseOption(a, &o)
+	}
+	if a.err != nil {
+		return nil, a.err
+	}
+	p := parser{q: q, text: text, bytes: len(text)}
+	if q.root = p.query(); p.err != nil {
+		return nil, p.err
+	}
+	if len(o.filters) > 0 {
+		q.root = &node{op: opAnd, operands: append(o.filters, q.root)}
+	}
+	q.terms, q.parameters = p.terms+len(o.filters), nil
+	if o.sortBy != nil {
+		q.sortBy(a, *o.sortBy)
+	}
+	q.chooseColumns(a, o.returned)
+	return q, a.err
+}
+
+func (q *request) parseOption(a *arguments, o *options) {
+	switch option := a.keyword("FT.SEARCH"); option {
+	case "NOCONTENT":
+		q.noContent = true
+	case "WITHSCORES":
+		q.withScores = true
+	case "NOSTOPWORDS":
+		q.keepsStopWords = true
+	case "LIMIT":
+		q.offset, q.limit = a.integer("the offset of LIMIT", 0, math.MaxInt/2), a.integer("the count of LIMIT", 0, math.MaxInt/2)
+	case "DIALECT":
+		q.dialect = a.integer(option, 1, 4)
+	case "RETURN":
+		o.returned = a.list(option, maxListed)
+		q.noContent = q.noContent || len(o.returned) == 0
+	case "SORTBY":
+		name := strings.TrimPrefix(a.text(option), "@")
+		o.sortBy, q.descending = &name, !a.take("ASC") && a.take("DESC")
+	case "PARAMS":
+		q.parameters = map[string][]byte{}
+		a.within(a.list(option, maxListed), func(a *arguments) {
+			name := a.text(option)
+			q.parameters[name] = a.value("the parameter " + quoted(name))
+		})
+	case "INFIELDS":
+		q.textFields = nil
+		a.within(a.list(option, maxListed), func(a *arguments) { q.textFields = append(q.textFields, q.fieldOf(a, option, textField)) })
+	case "INKEYS":
+		o.filter(a, parseKeys(a))
+	case "FILTER":
+		o.filter(a, &node{op: opRange, field: q.fieldOf(a, option, numericField), first: parseBound(a, 1), last: parseBound(a, -1)})
+	case "VERBATIM", "WITHCOUNT", "WITHOUTCOUNT": // words are never stemmed, and the total is always exact
+	case "SCORER", "LANGUAGE":
+		a.value(option)
+	case "TIMEOUT": // a search never returns a part of its result
+		a.integer(option, 0, math.MaxInt)
+	case "SLOP", "INORDER", "EXPANDER":
+		a.unsupported(option, "words match exactly, and a phrase is written in quotes")
+	case "HIGHLIGHT", "SUMMARIZE", "EXPLAINSCORE", "PAYLOAD", "WITHPAYLOADS", "WITHSORTKEYS":
+		a.unsupported(option, "RETURN gives the values of fields as they are")
+	case "GEOFILTER":
+		a.unsupported(option, "use GEOSEARCH on a sorted set")
+	default:
+		a.fail("Unknown argument " + quoted(option) + " of FT.SEARCH")
+	}
+}
+
+func (o *options) filter(a *arguments, n *node) {
+	if o.filters = append(o.filters, n); len(o.filters) > maxDepth {
+		a.fail(fmt.Sprintf("a search has FILTER and INKEYS at most %d times", maxDepth))
+	}
+}
+
+// fieldOf reads the name of a searchable field of a type, and returns its number.
+func (q *request) fieldOf(a *arguments, option string, typ fieldType) int {
+	name := a.text(option)
+	i := q.def.field(name)
+	if i < 0 || q.def.fields[i].typ != typ || q.def.fields[i].unindexed {
+		a.fail(fmt.Sprintf("%s names %s, which is no %v field of the index", option, quoted(name), typ))
+	}
+	return i
+}
+
+func parseKeys(a *arguments) *node {
+	n, size := &node{op: opKeys}, 0
+	for _, key := range a.list("INKEYS", maxTerms) {
+		if size += len(key); size > 4*maxQueryBytes {
+			a.fail(fmt.Sprintf("the keys of INKEYS have more than %d bytes", 4*maxQueryBytes))
+			break
+		}
+		n.tags = append(n.tags, bytes.Clone(key))
+	}
+	slices.SortFunc(n.tags, bytes.Compare)
+	return n
+}
+
+// parseBound is parser.bound for an argument of FILTER.
+func parseBound(a *arguments, inward int) uint64 {
+	text, open := bytes.CutPrefix(a.value("FILTER"), []byte("("))
+	f, ok := parseNumber(text)
+	if !ok {
+		a.fail("the bound " + quoted(text) + " of FILTER is not a number")
+	}
+	if open {
+		return numberKey(f) + uint64(inward)
+	}
+	return numberKey(f)
+}
+
+// distanceNamed returns the index of the vector clause whose distance has a name, or none.
+func (q *request) distanceNamed(name string) int {
+	return slices.IndexFunc(q.vectors, func(c *vectorClause) bool { return c.name == name && name != "" })
+}
+
+func (q *request) sortBy(a *arguments, name string) {
+	if q.sortDistance = q.distanceNamed(name); q.sortDistance != none {
+		return
+	}
+	if q.sortField = q.def.field(name); q.sortField == none || q.def.fields[q.sortField].typ == vectorField {
+		a.fail("SORTBY names " + quoted(name) + ", which is neither a TAG, NUMERIC or TEXT field of the index nor a distance of the query")
+	}
+}
+
+// chooseColumns translates the arguments of RETURN. Without any, a hit has the distances and the whole value. As in Redis, a JSON document
+// also has the field by which it is sorted.
+func (q *request) chooseColumns(a *arguments, returned [][]byte) {
+	a.within(returned, func(a *arguments) {
+		source := a.text("RETURN")
+		if a.take("AS") {
+			q.addColumn(a, source, a.text("AS"))
+		} else {
+			q.addColumn(a, source, strings.TrimPrefix(source, "@"))
+		}
+	})
+	if len(returned) > 0 || a.err != nil {
+		return
+	}
+	for _, c := range q.vectors {
+		if c.name != "" {
+			q.addColumn(a, c.name, c.name)
+		}
+	}
+	if q.def.on == Hash {
+		q.columns = append(q.columns, column{distance: none, whole: true})
+		return
+	}
+	if q.sortField != none {
+		q.addColumn(a, q.def.fields[q.sortField].name, q.def.fields[q.sortField].name)
+	}
+	q.addColumn(a, "$", "$")
+}
+
+// addColumn adds a distance, a field of the schema, another field of a hash, or a path.
+func (q *request) addColumn(a *arguments, source, name string) {
+	source = strings.TrimPrefix(source, "@")
+	c := column{name: []byte(name), distance: q.distanceNamed(source)}
+	switch field := q.def.field(source); {
+	case q.hasColumn(c.name):
+		return
+	case c.distance != none:
+	case field != none:
+		c.location = q.def.fields[field].location
+	case q.def.on == Hash || strings.HasPrefix(source, "$"):
+		c.location = q.def.locate(a, source)
+	default: // no document has it
+		return
+	}
+	q.columns = append(q.columns, c)
+}
+
+func (q *request) hasColumn(name []byte) bool {
+	return slices.ContainsFunc(q.columns, func(c column) bool { return !c.whole && bytes.Equal(c.name, name) })
+}
+
+// keep returns the number of hits that each part of the result needs.
+func (q *request) keep() int {
+	switch {
+	case q.knn != none:
+		return q.k
+	case q.limit == 0:
+		return 0
+	}
+	return min(q.offset+q.limit, maxHits)
+}

@@ -1,0 +1,161 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// result is what a search has found in some shards.
+type result struct {
+	err   Error
+	total int
+	hits  []hit // the best ones, in the order of request.compare
+
+	// For FT.INFO.
+	indexBytes int
+	failed     int
+	failure    failure
+}
+
+// hit is a document that may be part of the reply.
+type hit struct {
+	key      []byte
+	distance float32 // of KNN
+
+	// The value for SORTBY.
+	sortable bool
+	number   uint64
+	text     []byte
+
+	content []byte // for each value: appendBytes of its name, and appendField
+	values  int
+
+	// These matter only during the scan.
+	doc  uint32
+	work int // of loading the content; 0: it has not been loaded
+}
+
+func (h *hit) size() int { return len(h.key) + len(h.text) + len(h.content) }
+
+var (
+	errTooLarge = Error(fmt.Sprintf("ERR the result has more than %d MiB: lower the LIMIT, or name fewer fields in RETURN", maxResultBytes>>20))
+	errTooMany  = Error(fmt.Sprintf("ERR LIMIT reaches beyond the first %d matches: narrow the query, for example by a range of the sorted field", maxHits))
+)
+
+// compare orders hits by how much they deserve a place in the result. No two hits are equal.
+func (q *request) compare(a, b *hit) int {
+	if q.knn == none {
+		return q.compareSorted(a, b)
+	}
+	if a.distance != b.distance {
+		return cmp.Compare(a.distance, b.distance)
+	}
+	return bytes.Compare(a.key, b.key)
+}
+
+// compareSorted orders hits as SORTBY says. Those without a value come last in both directions, and the key decides between equal ones.
+func (q *request) compareSorted(a, b *hit) int {
+	switch {
+	case a.sortable && b.sortable:
+		order := cmp.Or(cmp.Compare(a.number, b.number), bytes.Compare(a.text, b.text))
+		if order != 0 && q.descending {
+			return -order
+		} else if order != 0 {
+			return order
+		}
+	case a.sortable:
+		return -1
+	case b.sortable:
+		return 1
+	}
+	return bytes.Compare(a.key, b.key)
+}
+
+// last returns the hit that a new one must beat to enter the result, or nil if the result has room.
+func (s *Search) last() *hit {
+	if hits := s.result.hits; len(hits) > 0 && len(hits) == s.q.keep() {
+		return &hits[len(hits)-1]
+	}
+	return nil
+}
+
+// admits reports whether a hit would enter the result.
+func (s *Search) admits(h *hit) bool {
+	last := s.last()
+	return last == nil || s.q.compare(h, last) < 0
+}
+
+// entering returns how many of some sorted hits would enter the result together.
+func (s *Search) entering(hits []hit) (n int) {
+	old, keep := s.result.hits, s.q.keep()
+	for before := 0; n < len(hits) && n+before < keep; {
+		if before < len(old) && s.q.compare(&old[before], &hits[n]) < 0 {
+			before++
+		} else {
+			n++
+		}
+	}
+	return n
+}
+
+// add merges the result of other shards into that of the search.
+func (s *Search) add(part *result) {
+	if part.err != "" {
+		s.Fail(part.err)
+	}
+	r := &s.result
+	if r.err != "" {
+		return
+	}
+	r.total += part.total
+	r.indexBytes += part.indexBytes
+	r.failed += part.failed
+	if part.failure.reason != "" && (r.failure.reason == "" || part.failure.key < r.failure.key) {
+		r.failure = part.failure
+	}
+	if len(part.hits) > 0 {
+		s.addHits(part.hits[:s.entering(part.hits)])
+	}
+}
+
+// addHits merges hits that all enter the result, from the back.
+func (s *Search) addHits(added []hit) {
+	r := &s.result
+	old := min(len(r.hits), s.q.keep()-len(added))
+	r.hits = append(r.hits[:old], added...)
+	for at := len(r.hits) - 1; len(added) > 0; at-- {
+		if last := &added[len(added)-1]; old > 0 && s.q.compare(&r.hits[old-1], last) > 0 {
+			old--
+			r.hits[at] = r.hits[old]
+		} else {
+			r.hits[at], added = *last, added[:len(added)-1]
+		}
+	}
+	size := 0
+	for i := range r.hits {
+		size += r.hits[i].size()
+	}
+	if s.left -= termWork * len(r.hits); size > maxResultBytes {
+		s.Fail(errTooLarge)
+	}
+}
+
+// page returns the total and the hits of the reply.
+func (s *Search) page() (total int, hits []hit, err Error) {
+	q, r := s.q, &s.result
+	total, hits = r.total, r.hits
+	switch {
+	case r.err != "":
+		return 0, nil, r.err
+	case q.knn != none:
+		if total = len(hits); q.sortField != none || q.sortDistance != none {
+			hits = slices.Clone(hits)
+			slices.SortFunc(hits, func(a, b hit) int { return q.compareSorted(&a, &b) })
+		}
+	case q.limit > 0 && q.offset < total && min(q.offset+q.limit, total) > maxHits:
+		return 0, nil, errTooMany
+	}
+	return total, hits[min(q.offset, len(hits)):min(q.offset+q.limit, len(hits))], ""
+}

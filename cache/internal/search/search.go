@@ -1,0 +1,354 @@
+package search
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"duva/cache/internal/vector"
+)
+
+// Search is a running FT.SEARCH or FT.INFO. It scans the indexes of some shards one after the other, in slices, and merges the results of
+// other searches. No index refers to it, so it can be dropped at any time.
+type Search struct {
+	// Slice is the work of a slice. Tests lower it.
+	Slice int
+
+	q        *request
+	readable func(key []byte) bool
+	left     int // work, in this slice
+	scan     scan
+	result   result
+}
+
+// scan is the state of a search in one index.
+//
+// The index may change between slices. Then the scan takes back what it has concluded about the changed documents, and visits them again.
+// So its result is exact at its last slice.
+type scan struct {
+	index   *Index
+	reader  *Reader
+	seen    uint64 // Index.changes at the end of the last slice
+	retries int    // each one quadruples the work of a slice and the spare hits
+
+	// The candidates are the matches of nearest if it is not nil. Otherwise they are the entries of the spans, or all documents from next on.
+	nearest *nearest
+	spans   []span
+	next    uint32
+
+	probes  []*vector.Search // by clause
+	matched bitset
+	total   int
+
+	// hits has each match so far that can be part of the result and does not come after bound. It has spare ones to replace those that
+	// change later.
+	hits    []hit
+	bound   hit
+	bounded bool
+	sorted  bool
+	bytes   int // of the hits
+}
+
+// spareHits is the number of hits that a scan keeps beyond those that it needs.
+const spareHits = 4
+
+// NewSearch parses a whole FT.SEARCH or FT.INFO command. It keeps no reference to args. The search sees only the keys for which readable
+// returns true; nil stands for all. The error is an [Error].
+func NewSearch(d *Definition, args [][]byte, readable func(key []byte) bool) (*Search, error) {
+	q, err := parseRequest(d, args)
+	if err != nil {
+		return nil, err
+	}
+	return &Search{Slice: SliceWork, q: q, readable: readable}, nil
+}
+
+// Definition returns the definition of the index that is searched.
+func (s *Search) Definition() *Definition { return s.q.def }
+
+// Busy reports whether the work of the slice is used up.
+func (s *Search) Busy() bool { return s.left <= 0 }
+
+// Resume begins a new slice if the last one is used up. Call it before Step.
+func (s *Search) Resume() {
+	if s.Busy() {
+		s.left = s.Slice << min(2*s.scan.retries, 30)
+	}
+}
+
+// Spend counts work that the caller has done for the search.
+func (s *Search) Spend(work int) { s.left -= work }
+
+// Fail makes an error the result, unless there is one already.
+func (s *Search) Fail(err Error) {
+	if s.result.err == "" {
+		s.result = result{err: err}
+	}
+}
+
+// Step continues the search in an index until the slice is used up, and reports whether it is done with this index. The index must agree with
+// the keyspace, except for expiry. The source of the Reader must have the time now. If the index is another one than in the last slice, the
+// search begins there and forgets its unfinished work.
+func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
+	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
+		if s.left -= x.Update(r, key); s.Busy() {
+			return false
+		}
+	}
+	sc := &s.scan
+	sc.reader = r
+	switch {
+	case sc.index != x:
+		s.begin(x)
+	case x.changes-sc.seen > recentChanges:
+		s.retry()
+	default:
+		s.revise()
+	}
+	for s.result.err == "" && !s.advance() {
+		if s.Busy() {
+			if x.recent == nil {
+				x.recent = new([recentChanges]uint32)
+			}
+			sc.seen = x.changes
+			return false
+		}
+	}
+	clear(sc.hits)
+	*sc = scan{matched: sc.matched[:0], hits: sc.hits[:0]}
+	return true
+}
+
+// begin chooses the candidates.
+func (s *Search) begin(x *Index) {
+	sc := &s.scan
+	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc}
+	for _, c := range s.q.vectors {
+		sc.probes = append(sc.probes, x.vectors[c.field].Search(vector.Query{Vector: c.vector}))
+	}
+	most := x.count
+	if s.q.knn != none {
+		most /= 4 // otherwise it is cheaper to test only the near documents
+	}
+	var p plan
+	s.left -= (1 + 2*s.q.terms) * lookupWork
+	switch {
+	case s.q.knn != none && s.q.k == 0, s.countsAll():
+	case x.cover(&p, s.q.root, most):
+		sc.spans = p.spans
+	case s.q.knn != none:
+		sc.nearest = s.newNearest()
+	default:
+		sc.next = 0
+	}
+}
+
+// countsAll reports whether the result is just the number of documents.
+func (s *Search) countsAll() bool {
+	return s.q.root.op == opAll && s.q.keep() == 0 && s.readable == nil
+}
+
+// retry begins again. Slices grow each time, so that a search ends however many documents change.
+func (s *Search) retry() {
+	s.scan.retries++
+	s.begin(s.scan.index)
+}
+
+// revise follows the changes since the last slice. Its work does not count, so that each slice makes progress.
+func (s *Search) revise() {
+	sc, left := &s.scan, s.left
+	changed := make([]uint32, 0, sc.index.changes-sc.seen)
+	matched := sc.total
+	for i := sc.seen; i < sc.index.changes; i++ {
+		doc := sc.index.recent[i%recentChanges]
+		if changed = append(changed, doc); sc.matched.remove(doc) {
+			sc.total--
+		}
+	}
+	if sc.total < matched {
+		sc.hits = slices.DeleteFunc(sc.hits, func(h hit) bool {
+			lost := !sc.matched.has(h.doc)
+			if lost {
+				sc.bytes -= h.size()
+				left += h.work // for loading it again
+			}
+			return lost
+		})
+	}
+	slices.Sort(changed)
+	for _, doc := range slices.Compact(changed) {
+		s.visit(doc)
+	}
+	s.left = left
+}
+
+// advance does some work, and reports whether the scan is complete.
+func (s *Search) advance() (done bool) {
+	sc := &s.scan
+	switch {
+	case sc.nearest != nil:
+		s.advanceNearest()
+	case len(sc.spans) > 0:
+		s.advanceSpan(&sc.spans[0])
+	case sc.next < sc.index.end:
+		s.visit(sc.next)
+		sc.next++
+	default:
+		sc.next = noDoc // revise visits new documents
+		return s.finish()
+	}
+	return false
+}
+
+// advanceSpan visits the entries of a span as far as they lie in one leaf.
+func (s *Search) advanceSpan(p *span) {
+	sc := &s.scan
+	s.left -= lookupWork
+	entries := sc.index.postings[p.field].from(p.next)
+	for _, e := range entries {
+		if e.key() > p.last {
+			entries = nil
+			break
+		}
+		s.visit(e.doc)
+		if p.next = entryOf(e.key(), e.doc+1); s.Busy() {
+			break
+		}
+	}
+	if len(entries) == 0 {
+		sc.spans = sc.spans[1:]
+	}
+}
+
+// accepts reports whether a document satisfies the query, apart from KNN, and the user may read it.
+func (s *Search) accepts(doc uint32) bool {
+	s.left -= visitWork
+	return s.scan.index.valid.has(doc) && s.matches(s.q.root, doc) && (s.readable == nil || s.mayRead(s.scan.index.key(doc)))
+}
+
+func (s *Search) mayRead(key []byte) bool {
+	s.left -= visitWork + len(key)
+	return s.readable(key)
+}
+
+// visit counts a document if it matches and has not been counted, and keeps it if it is among the best.
+func (s *Search) visit(doc uint32) {
+	sc := &s.scan
+	if s.left -= termWork; sc.matched.has(doc) || !s.accepts(doc) {
+		return
+	}
+	sc.matched.add(doc)
+	sc.total++
+	if s.q.keep() == 0 {
+		return
+	}
+	h, ok := hit{doc: doc, key: sc.index.key(doc)}, true
+	if s.q.knn != none {
+		h.distance, ok = s.distance(s.q.knn, doc)
+	} else {
+		s.addSortKey(&h)
+	}
+	if !ok || sc.bounded && s.q.compare(&h, &sc.bound) > 0 || !s.admits(&h) {
+		return
+	}
+	sc.hits, sc.sorted = append(sc.hits, h), false
+	if s.grow(h.size()); len(sc.hits) >= 2*s.room() {
+		s.prune()
+	}
+}
+
+// distance returns the distance of a document from the vector of a clause, and reports whether it has one within the radius.
+func (s *Search) distance(clause int, doc uint32) (float32, bool) {
+	c := s.q.vectors[clause]
+	s.left -= visitWork + len(c.vector)/2
+	d, ok := s.scan.probes[clause].Distance(doc)
+	return d, ok && d <= c.radius
+}
+
+// addSortKey finds the value by which SORTBY orders a hit. Texts come from the keyspace, because records have only their terms.
+func (s *Search) addSortKey(h *hit) {
+	switch q := s.q; {
+	case q.sortDistance != none:
+		d, ok := s.distance(q.sortDistance, h.doc)
+		h.number, h.sortable = numberKey(float64(d)), ok
+	case q.sortField == none:
+	case q.def.fields[q.sortField].typ == numericField:
+		if data, _ := s.scan.index.document(h.doc).record.field(q.sortField); len(data) > 0 {
+			h.number, h.sortable = binary.LittleEndian.Uint64(data), true
+		}
+	default:
+		f, r := &q.def.fields[q.sortField], s.scan.reader
+		r.open(h.key)
+		value, ok, _ := r.first(&f.location) // the path has worked when the document was indexed
+		if ok && value != nil {
+			h.text, h.sortable = f.sortText(value), true
+		}
+		s.left -= lookupWork + len(value) + len(r.value.JSON)/2
+	}
+}
+
+// room returns the number of hits that the scan keeps.
+func (s *Search) room() int { return s.q.keep() + spareHits<<min(2*s.scan.retries, 20) }
+
+// grow counts memory for the hits of the scan. They may take twice the limit of a result, because some are not needed in the end.
+func (s *Search) grow(bytes int) {
+	if s.scan.bytes += bytes; s.scan.bytes > 2*maxResultBytes {
+		s.Fail(errTooLarge)
+	}
+}
+
+// prune sorts the hits, and drops those for which there is no room.
+func (s *Search) prune() {
+	sc := &s.scan
+	if !sc.sorted {
+		slices.SortFunc(sc.hits, func(a, b hit) int { return s.q.compare(&a, &b) })
+		s.left -= len(sc.hits) * lookupWork
+		sc.sorted = true
+	}
+	if room := s.room(); len(sc.hits) > room {
+		s.limitTo(sc.hits[room-1])
+	}
+}
+
+// limitTo drops all hits that come after a bound, now and later.
+func (s *Search) limitTo(bound hit) {
+	sc := &s.scan
+	if sc.bounded && s.q.compare(&sc.bound, &bound) <= 0 {
+		return
+	}
+	sc.bound, sc.bounded = bound, true
+	sc.hits = slices.DeleteFunc(sc.hits, func(h hit) bool {
+		beyond := s.q.compare(&h, &bound) > 0
+		if beyond {
+			sc.bytes -= h.size()
+		}
+		return beyond
+	})
+}
+
+// finish loads the hits that enter the result, and adds them to it. It reports whether it is done.
+func (s *Search) finish() (done bool) {
+	sc := &s.scan
+	if s.prune(); sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) { // changes have used up the spare hits
+		s.retry()
+		return false
+	}
+	best, loaded := sc.hits[:s.entering(sc.hits)], false
+	for i := range best {
+		if h := &best[i]; h.work == 0 {
+			if loaded && s.Busy() || s.result.err != "" {
+				return false
+			}
+			s.load(h)
+			loaded = true
+		}
+	}
+	x := sc.index
+	part := result{total: sc.total, hits: best, indexBytes: x.Bytes(), failed: x.failed}
+	if s.countsAll() {
+		part.total = x.count - x.failed
+	}
+	if s.readable == nil || x.failure.reason != "" && s.readable([]byte(x.failure.key)) {
+		part.failure = x.failure
+	}
+	s.add(&part)
+	return true
+}

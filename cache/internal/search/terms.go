@@ -1,0 +1,124 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Documents and queries bring words, tags and numbers into one form, in which equal terms have equal bytes.
+
+const (
+	wordEnd   = 0 // precedes and follows each word of a text; no word contains it
+	emptyWord = 1 // the only word of the empty text
+)
+
+// isWordByte reports whether a byte is part of a word without a backslash before it.
+func isWordByte(b byte) bool {
+	return 'a' <= b|0x20 && b|0x20 <= 'z' || '0' <= b && b <= '9' || b == '_' || b >= utf8.RuneSelf
+}
+
+// appendLower appends a text in lower case. Bytes that are not UTF-8 stay as they are.
+func appendLower(dst, text []byte) []byte {
+	for len(text) > 0 {
+		var n int
+		dst, n = appendFirstLower(dst, text)
+		text = text[n:]
+	}
+	return dst
+}
+
+// appendFirstLower appends the first character of a text in lower case, and returns its length in the text.
+func appendFirstLower(dst, text []byte) ([]byte, int) {
+	b := text[0]
+	if b >= utf8.RuneSelf {
+		if r, n := utf8.DecodeRune(text); n > 1 {
+			return utf8.AppendRune(dst, unicode.ToLower(r)), n
+		}
+	} else if 'A' <= b && b <= 'Z' {
+		b += 'a' - 'A'
+	}
+	return append(dst, b), 1
+}
+
+// appendWords appends the words of a text in lower case, with wordEnd before, between and after them. So a word, a phrase, and the
+// start or the end of a word are all found by searching for bytes. A backslash makes the next character part of the word.
+func appendWords(dst, text []byte) []byte {
+	dst = append(dst, wordEnd)
+	if len(text) == 0 {
+		dst = append(dst, emptyWord)
+	}
+	for len(text) > 0 {
+		n := 1
+		switch b := text[0]; {
+		case isWordByte(b):
+			dst, n = appendFirstLower(dst, text)
+		case b == '\\' && len(text) > 1 && text[1] >= ' ':
+			dst, n = appendFirstLower(dst, text[1:])
+			n++
+		case dst[len(dst)-1] != wordEnd:
+			dst = append(dst, wordEnd)
+		}
+		text = text[n:]
+	}
+	if dst[len(dst)-1] != wordEnd {
+		dst = append(dst, wordEnd)
+	}
+	return dst
+}
+
+// appendTag appends one tag of the field, without its length.
+func (f *field) appendTag(dst, tag []byte) []byte {
+	if f.caseSensitive {
+		return append(dst, tag...)
+	}
+	return appendLower(dst, tag)
+}
+
+// termKey returns the key of a word or tag in a tree: its first four bytes, and 32 bits of its FNV-1a hash. So terms with a common
+// prefix are neighbours, and the tree needs no dictionary. Different terms may have the same key.
+func termKey(term []byte) uint64 {
+	hash := uint32(2166136261)
+	for _, b := range term {
+		hash = (hash ^ uint32(b)) * 16777619
+	}
+	first, _ := prefixKeys(term)
+	return first | uint64(hash)
+}
+
+// prefixKeys returns the lowest and the highest key that a term with a prefix can have.
+func prefixKeys(prefix []byte) (first, last uint64) {
+	var head [8]byte
+	n := copy(head[:4], prefix)
+	first = binary.BigEndian.Uint64(head[:])
+	return first, first | math.MaxUint64>>(8*n)
+}
+
+// numberKey returns an integer with the same order as the number.
+func numberKey(f float64) uint64 {
+	if f >= 0 { // also -0
+		return math.Float64bits(f) | 1<<63
+	}
+	return ^math.Float64bits(f)
+}
+
+// appendKeys appends the keys under which a tree has a field of a record. They may repeat.
+func (f *field) appendKeys(keys []uint64, data []byte) []uint64 {
+	for len(data) > 0 {
+		var term []byte
+		switch f.typ {
+		case numericField:
+			keys, data = append(keys, binary.LittleEndian.Uint64(data)), data[8:]
+		case tagField:
+			term, data = cutBytes(data)
+			keys = append(keys, termKey(term))
+		case textField:
+			if term, data, _ = bytes.Cut(data, []byte{wordEnd}); len(term) > 0 {
+				keys = append(keys, termKey(term))
+			}
+		}
+	}
+	return keys
+}

@@ -1,0 +1,196 @@
+package search
+
+import (
+	"math"
+	"slices"
+	"unsafe"
+)
+
+// entry says that a document has a term, a number or a deadline. The key is in two halves so that an entry takes 12 bytes.
+type entry struct{ high, low, doc uint32 }
+
+func entryOf(key uint64, doc uint32) entry { return entry{uint32(key >> 32), uint32(key), doc} }
+
+func (e entry) key() uint64 { return uint64(e.high)<<32 | uint64(e.low) }
+
+func (e entry) less(o entry) bool { return e.key() < o.key() || e.key() == o.key() && e.doc < o.doc }
+
+// noDoc is above the numbers of all documents.
+const noDoc = math.MaxUint32
+
+// tree is an ordered set of entries: a B+ tree whose nodes know the number of entries below them. The zero value is empty.
+type tree struct {
+	root  treeNode
+	bytes int
+}
+
+// treeNode is a leaf if it has no children.
+type treeNode struct {
+	least    entry // no entry of the node is lower, and all entries of the node before it are; meaningless in the first node of a level
+	count    int
+	entries  []entry
+	children []treeNode
+}
+
+// fanOut is the largest number of entries or children of a node. A full leaf takes 1,536 bytes, which is a size class of Go.
+const fanOut = 128
+
+func (n *treeNode) width() int { return len(n.entries) + len(n.children) }
+
+func (n *treeNode) bytes() int {
+	return cap(n.entries)*int(unsafe.Sizeof(entry{})) + cap(n.children)*int(unsafe.Sizeof(treeNode{}))
+}
+
+// position returns the number of entries of a leaf that are below e.
+func (n *treeNode) position(e entry) int {
+	low, high := 0, len(n.entries)
+	for low < high {
+		if middle := (low + high) / 2; n.entries[middle].less(e) {
+			low = middle + 1
+		} else {
+			high = middle
+		}
+	}
+	return low
+}
+
+// child returns the index of the child to which e belongs.
+func (n *treeNode) child(e entry) int {
+	low, high := 1, len(n.children)
+	for low < high {
+		if middle := (low + high) / 2; e.less(n.children[middle].least) {
+			high = middle
+		} else {
+			low = middle + 1
+		}
+	}
+	return low - 1
+}
+
+// from returns the first entries that are not below e, as far as they lie in one leaf. They are valid until the next change.
+func (t *tree) from(e entry) []entry { return t.root.from(e) }
+
+func (n *treeNode) from(e entry) []entry {
+	if n.children == nil {
+		return n.entries[n.position(e):]
+	}
+	for i := n.child(e); i < len(n.children); i++ {
+		if entries := n.children[i].from(e); len(entries) > 0 {
+			return entries
+		}
+	}
+	return nil
+}
+
+// rank returns the number of entries below e.
+func (t *tree) rank(e entry) (rank int) {
+	n := &t.root
+	for n.children != nil {
+		i := n.child(e)
+		for j := range i {
+			rank += n.children[j].count
+		}
+		n = &n.children[i]
+	}
+	return rank + n.position(e)
+}
+
+// insert adds an entry, which must not be in the tree.
+func (t *tree) insert(e entry) {
+	if t.root.width() == fanOut {
+		t.root = treeNode{count: t.root.count, children: []treeNode{t.root}}
+		t.bytes += t.root.bytes()
+	}
+	n := &t.root
+	for n.count++; n.children != nil; n.count++ {
+		i := n.child(e)
+		if n.children[i].width() == fanOut {
+			t.split(n, i, e)
+			i = n.child(e)
+		}
+		n = &n.children[i]
+	}
+	t.bytes -= n.bytes()
+	n.entries = slices.Insert(withRoom(n.entries, 1), n.position(e), e)
+	t.bytes += n.bytes()
+}
+
+// withRoom returns s with the capacity for n more elements. The capacity is a power of two, so it never exceeds fanOut.
+func withRoom[T entry | treeNode](s []T, n int) []T {
+	if len(s)+n <= cap(s) {
+		return s
+	}
+	room := 4
+	for room < len(s)+n {
+		room *= 2
+	}
+	return append(make([]T, 0, room), s...)
+}
+
+// split divides child i of a node before e is inserted. If e is the highest entry of a leaf, the leaf stays nearly full, because
+// timestamps and the numbers of documents mostly arrive in ascending order.
+func (t *tree) split(parent *treeNode, i int, e entry) {
+	left, at := &parent.children[i], fanOut/2
+	var right treeNode
+	if left.children == nil {
+		if left.position(e) == fanOut {
+			at = fanOut - 1
+		}
+		right.entries = append(make([]entry, 0, fanOut), left.entries[at:]...)
+		right.least, right.count, left.entries = right.entries[0], len(right.entries), left.entries[:at]
+	} else {
+		right.children = append(make([]treeNode, 0, fanOut), left.children[at:]...)
+		right.least, left.children = right.children[0].least, slices.Delete(left.children, at, fanOut)
+		for j := range right.children {
+			right.count += right.children[j].count
+		}
+	}
+	left.count -= right.count
+	t.bytes += right.bytes() - parent.bytes()
+	parent.children = slices.Insert(withRoom(parent.children, 1), i+1, right)
+	t.bytes += parent.bytes()
+}
+
+// delete removes an entry, which must be in the tree.
+func (t *tree) delete(e entry) {
+	t.deleteBelow(&t.root, e)
+	for len(t.root.children) == 1 {
+		t.bytes -= t.root.bytes()
+		t.root = t.root.children[0]
+	}
+	if t.root.count == 0 {
+		*t = tree{}
+	}
+}
+
+func (t *tree) deleteBelow(n *treeNode, e entry) {
+	n.count--
+	if n.children == nil {
+		i := n.position(e)
+		n.entries = slices.Delete(n.entries, i, i+1)
+		return
+	}
+	i := n.child(e)
+	t.deleteBelow(&n.children[i], e)
+	if n.children[i].width() < fanOut/2 && !t.merge(n, i) {
+		t.merge(n, i-1)
+	}
+}
+
+// merge joins the children i and i+1 of a node if both exist and some room remains, and reports whether it did.
+func (t *tree) merge(parent *treeNode, i int) bool {
+	if i < 0 || i+1 == len(parent.children) {
+		return false
+	}
+	left, right := &parent.children[i], &parent.children[i+1]
+	if left.width()+right.width() > fanOut*7/8 && min(left.width(), right.width()) > 0 {
+		return false
+	}
+	t.bytes -= left.bytes() + right.bytes()
+	left.entries = append(withRoom(left.entries, len(right.entries)), right.entries...)
+	left.children = append(withRoom(left.children, len(right.children)), right.children...)
+	left.count += right.count
+	t.bytes += left.bytes()
+	parent.children = slices.Delete(parent.children, i+1, i+2)
+	return true
+}
