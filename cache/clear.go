@@ -23,6 +23,11 @@ const (
 // flush deletes the items of the dicts for which drop returns true, in a time that does not depend on their number. If
 // no other items remain, all memory of the store is dropped. Otherwise Space.Free frees the memory of the items later.
 func (st *store) flush(drop func(*dict) bool) {
+	for _, d := range st.dicts {
+		if d.keys > 0 && drop(d) {
+			d.shard.forgetIndexes(d.db)
+		}
+	}
 	if !slices.ContainsFunc(st.dicts, func(d *dict) bool { return d.keys > 0 && !drop(d) }) {
 		for _, d := range st.dicts {
 			st.changes += uint64(d.keys)
@@ -103,6 +108,7 @@ func (s *Space) clearSlot(shard, slot int) {
 				it := s.locate(db, &keys[i])
 				it.d.remove(it.pn, it.i)
 				st.changes++
+				st.reindex(db, keys[i].Bytes)
 			}
 		}
 	}

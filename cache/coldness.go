@@ -55,13 +55,13 @@ func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, byte
 	for _, d := range st.dicts {
 		keys += d.keys
 	}
-	usual := max(1, int64((st.slabs.used+st.blobBytes)/keys))
+	usual := max(1, int64((st.slabs.used+st.blobBytes+st.indexBytes())/keys))
 	for _, c := range st.sample(only, now, seed, int(min(1+bytes/usual, int64(items/maxVictims), maxVictims))) {
 		if visited >= bytes || st.coldness(c, items, now) < floor {
 			break
 		}
 		it := st.owner(c.pn).item(c.pn, c.i)
-		v := Victim{DB: it.d.db, Key: it.key(), Deadline: it.deadline(), Bytes: int64(it.memory()), ID: uint64(it.d.shard.number)<<32 | uint64(it.s.ref)}
+		v := Victim{DB: it.d.db, Key: it.key(), Deadline: it.deadline(), Bytes: int64(it.memory() + it.indexShare()), ID: uint64(it.d.shard.number)<<32 | uint64(it.s.ref)}
 		visited += v.Bytes
 		visit(v)
 	}

@@ -41,7 +41,7 @@ func (s *Space) SetRefusing(refuse bool) {
 	}
 }
 
-// Used returns the memory in use in bytes: records, large values and tables. It counts free cells only if they
+// Used returns the memory in use in bytes: records, large values, tables and search indexes. It counts free cells only if they
 // exceed an eighth of all cells.
 func (s *Space) Used() (n int) {
 	for _, st := range s.stores {
@@ -52,7 +52,7 @@ func (s *Space) Used() (n int) {
 
 func (st *store) used() int {
 	allocated := st.slabs.allocated - len(st.slabs.spare)*st.slabs.full
-	return max(st.slabs.used, allocated-allocated/8) + st.blobBytes + st.tableBytes()
+	return max(st.slabs.used, allocated-allocated/8) + st.blobBytes + st.tableBytes() + st.indexBytes()
 }
 
 // Dropped returns how many bytes have been left to the garbage collector since the start: large values that were
@@ -98,11 +98,11 @@ func (s *Space) EvictableIn(shard int) (n int) {
 	return n
 }
 
-// Live returns the memory of the items and their tables in bytes. Unlike Used it counts no free cells, so each command changes it by
-// nearly the same amount on all replicas.
+// Live returns the memory of the items, their tables and their indexes in bytes. Unlike Used it counts no free cells, so each command
+// changes it by nearly the same amount on all replicas.
 func (s *Space) Live() (n int) {
 	for _, st := range s.stores {
-		n += st.slabs.used + st.blobBytes + st.tableBytes()
+		n += st.slabs.used + st.blobBytes + st.tableBytes() + st.indexBytes()
 	}
 	return n
 }

@@ -102,5 +102,6 @@ func (s *Space) Expire(k *Key, now, deadline Millis) {
 	if ok && it.deadline() == 0 {
 		it.setDeadline(deadline)
 		it.s.meta |= metaLoaded
+		it.d.st.reindex(0, k.Bytes)
 	}
 }

@@ -118,6 +118,7 @@ func (s *Space) swap(a, b int) {
 		da, db := sh.need(a), sh.need(b)
 		da.db, db.db = b, a
 		sh.dicts[a], sh.dicts[b] = db, da
+		sh.forgetIndexes(min(a, b))
 	}
 	for _, st := range s.stores {
 		st.allChanged()

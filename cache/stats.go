@@ -26,6 +26,7 @@ type Stats struct {
 	BlobBytes int    // memory of the blobs; a blob that several keys share counts for each key
 
 	TableBytes int // pages, deadlines, directories
+	IndexBytes int // contents of search indexes
 	Bytes      int // all memory
 	Used       int // the memory in use: see Space.Used
 }
@@ -72,6 +73,7 @@ func (s *Space) Stats() Stats {
 		t.Blobs += st.blobs.live
 		t.BlobBytes += st.blobBytes
 		t.TableBytes += st.tableBytes()
+		t.IndexBytes += st.indexBytes()
 		for _, d := range st.dicts {
 			if d.shard == nil || s.shards[d.shard.number] == nil { // it is unused, or not part of the view
 				continue
@@ -84,7 +86,7 @@ func (s *Space) Stats() Stats {
 		}
 	}
 	t.Used = s.Used()
-	t.Bytes = t.SlabBytes + t.BlobBytes + t.TableBytes
+	t.Bytes = t.SlabBytes + t.BlobBytes + t.TableBytes + t.IndexBytes
 	return t
 }
 
@@ -113,6 +115,7 @@ func (t *Stats) Add(o *Stats) {
 	t.Blobs += o.Blobs
 	t.BlobBytes += o.BlobBytes
 	t.TableBytes += o.TableBytes
+	t.IndexBytes += o.IndexBytes
 	t.Bytes += o.Bytes
 	t.Used += o.Used
 }

@@ -55,6 +55,9 @@ func (s *Space) changedQuietly(db int, k *Key) {
 	if len(st.jobs) > 0 {
 		st.keyChanged(k)
 	}
+	if st.indexes != nil {
+		st.indexes.mark(db, k)
+	}
 	if s.record != nil && db == 0 {
 		s.record.add(k)
 	}

@@ -1,0 +1,258 @@
+package cache
+
+import (
+	"slices"
+
+	"duva/cache/internal/search"
+)
+
+// Index is the definition of a search index over the hashes or JSON documents in database 0. It never changes, so all goroutines may
+// share it.
+//
+// The contents of an index are derived from the keys. Each shard has its own, and they are in no log, dump or snapshot. They count as
+// used memory, but no command has another effect because of them, so replicas stay equal whatever the state of their indexes.
+type Index struct{ def *search.Definition }
+
+// ParseIndex parses a whole FT.CREATE command. It keeps no reference to args. The text of the error is the reply.
+func ParseIndex(args [][]byte) (*Index, error) {
+	def, err := search.ParseDefinition(args)
+	if err != nil {
+		return nil, err
+	}
+	return &Index{def}, nil
+}
+
+// Name returns the name of the index.
+func (x *Index) Name() string { return x.def.Name }
+
+// SetIndexes sets the indexes of all owners of the Space, in a time that does not depend on the number of keys. An index that comes from
+// the same command as an existing one keeps its contents. [Space.BuildIndexes] or the first search fills the others.
+func (s *Space) SetIndexes(all []*Index) {
+	for _, st := range s.stores {
+		if st.indexes == nil {
+			st.indexes = newIndexes(st)
+		}
+		if st.indexes.set(all); len(all) == 0 {
+			st.indexes = nil
+		}
+	}
+}
+
+// BuildIndexes indexes a slice of the keys that are older than their index, and reports whether more of them remain.
+func (s *Space) BuildIndexes(now Millis) (more bool) {
+	for _, st := range s.stores {
+		if st.indexes != nil && st.indexes.buildSlice(now) {
+			return true
+		}
+	}
+	return false
+}
+
+// indexes has the contents of all indexes for the shards of one store.
+//
+// A change of a key is reported in the middle of its command, when the value may be incomplete. So the key is only marked then, and
+// indexed when the call ends. Indexing it later would hide its memory from eviction.
+type indexes struct {
+	st     *store
+	all    []*storeIndex
+	marked []Key // changed by the present call; they refer to text
+	text   []byte
+	bytes  int
+
+	// unbuilt is where BuildIndexes continues: all parts before it are built. It counts the shards of all indexes.
+	unbuilt int
+
+	source indexSource
+	reader search.Reader
+}
+
+// storeIndex is one index in one store.
+type storeIndex struct {
+	def   *search.Definition
+	parts []*indexPart // by shard; nil until it is used
+}
+
+// indexPart is one index in one shard.
+type indexPart struct {
+	*search.Index
+	position uint64 // of the walk that builds it; scanEnd when it is built
+	counted  int    // its part of indexes.bytes
+}
+
+func newIndexes(st *store) *indexes {
+	ix := &indexes{st: st, source: indexSource{space: Space{layout: st.layout, shards: st.shards}}}
+	ix.reader.Source = &ix.source
+	return ix
+}
+
+// indexBytes returns the memory of the indexes.
+func (st *store) indexBytes() int {
+	if st.indexes == nil {
+		return 0
+	}
+	return st.indexes.bytes
+}
+
+// find returns the index with an equal definition, or nil.
+func (ix *indexes) find(def *search.Definition) *storeIndex {
+	for _, x := range ix.all {
+		if x.def.Equal(def) {
+			return x
+		}
+	}
+	return nil
+}
+
+func (ix *indexes) set(all []*Index) {
+	var kept []*storeIndex
+	for _, wanted := range all {
+		x := ix.find(wanted.def)
+		if x == nil {
+			x = &storeIndex{def: wanted.def, parts: make([]*indexPart, len(ix.st.shards))}
+		}
+		kept = append(kept, x)
+	}
+	for _, x := range ix.all {
+		if !slices.Contains(kept, x) {
+			for shard := range x.parts {
+				ix.drop(x, shard)
+			}
+		}
+	}
+	ix.all, ix.unbuilt = kept, 0
+}
+
+// drop leaves the contents of an index in a shard to the garbage collector.
+func (ix *indexes) drop(x *storeIndex, shard int) {
+	if p := x.parts[shard]; p != nil {
+		ix.bytes -= p.counted
+		ix.st.dropped += uint64(p.counted)
+		x.parts[shard] = nil
+	}
+}
+
+// forgetIndexes must be called when all keys of a database of the shard are deleted or replaced at once. The indexes are built again.
+func (sh *shard) forgetIndexes(db int) {
+	if ix := sh.st.indexes; ix != nil && db == 0 {
+		for _, x := range ix.all {
+			ix.drop(x, sh.number)
+		}
+		ix.unbuilt = 0
+	}
+}
+
+func (x *storeIndex) part(shard int) *indexPart {
+	if x.parts[shard] == nil {
+		x.parts[shard] = &indexPart{Index: search.NewIndex(x.def)}
+	}
+	return x.parts[shard]
+}
+
+// recount must be called after a part has changed.
+func (ix *indexes) recount(p *indexPart) {
+	bytes := p.Bytes()
+	ix.bytes += bytes - p.counted
+	ix.st.dropped += uint64(max(0, p.counted-bytes))
+	p.counted = bytes
+}
+
+// mark notes that the present call changes a key.
+func (ix *indexes) mark(db int, k *Key) {
+	if db != 0 || !slices.ContainsFunc(ix.all, func(x *storeIndex) bool { return x.def.Covers(k.Bytes) }) {
+		return
+	}
+	if n := len(ix.marked); n > 0 && string(ix.marked[n-1].Bytes) == string(k.Bytes) {
+		return
+	}
+	from := len(ix.text)
+	ix.text = append(ix.text, k.Bytes...)
+	ix.marked = append(ix.marked, Key{Bytes: ix.text[from:], Hash: k.Hash, Shard: k.Shard})
+}
+
+// keptMarks limits the memory that stays after a call with many or long keys.
+const keptMarks = 1024
+
+// catchUp indexes the marked keys.
+func (ix *indexes) catchUp() {
+	if len(ix.marked) == 0 {
+		return
+	}
+	for i := range ix.marked {
+		ix.update(&ix.marked[i])
+	}
+	clear(ix.marked)
+	if ix.marked, ix.text = ix.marked[:0], ix.text[:0]; cap(ix.marked) > keptMarks || cap(ix.text) > 64*keptMarks {
+		ix.marked, ix.text = nil, nil
+	}
+}
+
+// update indexes a key with all its fields. Searches deal with expiry, because they know their time.
+func (ix *indexes) update(k *Key) {
+	ix.source.now = 0
+	for _, x := range ix.all {
+		if x.def.Covers(k.Bytes) {
+			p := x.part(int(k.Shard))
+			p.Update(&ix.reader, k.Bytes)
+			ix.recount(p)
+		}
+	}
+}
+
+// reindex updates the indexes at once, after a change that Space.changed does not report. The value must be complete.
+func (st *store) reindex(db int, key []byte) {
+	if st.indexes != nil && db == 0 {
+		k := st.layout.Key(key)
+		st.indexes.update(&k)
+	}
+}
+
+// indexShare estimates the memory that the indexes free when the item is deleted.
+func (it item) indexShare() (bytes int) {
+	ix := it.d.st.indexes
+	if ix == nil || it.d.db != 0 {
+		return 0
+	}
+	key := it.key()
+	for _, x := range ix.all {
+		if p := x.parts[it.d.shard.number]; p != nil && x.def.Covers(key) {
+			bytes += p.Share(key, hash(key, ix.st.layout.HashKey))
+		}
+	}
+	return bytes
+}
+
+// buildSlice is Space.BuildIndexes for one store.
+func (ix *indexes) buildSlice(now Millis) (more bool) {
+	shards := ix.st.shards
+	for work := 0; ix.unbuilt < len(ix.all)*len(shards); ix.unbuilt++ {
+		x, shard := ix.all[ix.unbuilt/len(shards)], ix.unbuilt%len(shards)
+		if shards[shard] == nil {
+			continue
+		}
+		for p := x.part(shard); p.position < scanEnd; work += ix.build(x, shard, now) {
+			if work >= search.SliceWork {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+const (
+	buildKeys   = 16  // that a build visits at once
+	skippedWork = 150 // for visiting a key, in the unit of search.SliceWork
+)
+
+// build continues the walk over the keys of a shard, and returns the work that it has done. Keys that change meanwhile are indexed at once,
+// wherever the walk is.
+func (ix *indexes) build(x *storeIndex, shard int, now Millis) (work int) {
+	p := x.part(shard)
+	ix.source.now = now
+	p.position, _ = ix.source.space.scanShard(scan{shard: shard, from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
+		if work += skippedWork; it.kind() != KindString && x.def.Covers(key) {
+			work += p.Update(&ix.reader, key)
+		}
+	})
+	ix.recount(p)
+	return work + buildKeys*skippedWork
+}

@@ -1,0 +1,74 @@
+package cache
+
+import (
+	"duva/cache/internal/search"
+	"duva/resp"
+)
+
+// Search is a running FT.SEARCH or FT.INFO. It visits shards in any order, in slices, so that other commands run in between:
+//
+//	q, err := index.Search(args, nil)
+//	for _, shard := range shards {
+//		for done := false; !done; {
+//			done = q.Step(space, shard, now) // with the owner of the shard held
+//			if q.Busy() {
+//				// let other commands run
+//			}
+//		}
+//	}
+//	q.Merge(partial) // from q.Partial of the same command for other shards
+//	q.Reply(reply)
+//
+// The result for a shard is its exact state at the last slice there. One goroutine at a time may use a Search. No Space refers to it, so
+// it can be dropped at any time.
+type Search struct{ s *search.Search }
+
+// Search parses a whole FT.SEARCH or FT.INFO command for the index. It keeps no reference to args. The text of the error is the reply.
+//
+// The search sees only keys for which readable returns true, also when it counts matches or selects the nearest ones. nil stands for
+// all keys.
+func (x *Index) Search(args [][]byte, readable func(key []byte) bool) (*Search, error) {
+	s, err := search.NewSearch(x.def, args, readable)
+	if err != nil {
+		return nil, err
+	}
+	return &Search{s}, nil
+}
+
+// Step runs at most a slice in a shard, which s must have, and reports whether the shard is done. It first completes the index there. If
+// the Space does not have the index, the result of the search is an error.
+func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
+	q.s.Resume()
+	ix := s.shards[shard].st.indexes
+	var x *storeIndex
+	if ix != nil {
+		x = ix.find(q.s.Definition())
+	}
+	if x == nil {
+		q.s.Fail(search.ErrUnknownIndex)
+		return true
+	}
+	ix.catchUp()
+	p := x.part(shard)
+	for p.position < scanEnd {
+		if q.s.Spend(ix.build(x, shard, now)); q.s.Busy() {
+			return false
+		}
+	}
+	ix.source.now = now
+	done = q.s.Step(p.Index, &ix.reader, now)
+	ix.recount(p)
+	return done
+}
+
+// Busy reports whether the last steps have used up a slice of some 0.2 ms. The next Step begins a new one.
+func (q *Search) Busy() bool { return q.s.Busy() }
+
+// Partial returns the result so far, in a form that may cross the network.
+func (q *Search) Partial() []byte { return q.s.Partial() }
+
+// Merge adds the Partial of the same command for other shards. If it is damaged or has an error, the result is an error.
+func (q *Search) Merge(partial []byte) { q.s.Merge(partial) }
+
+// Reply appends the reply of the command.
+func (q *Search) Reply(r *resp.Reply) { q.s.Reply(r) }

@@ -1,0 +1,57 @@
+package cache
+
+import "duva/cache/internal/search"
+
+// indexSource is database 0 of one store at one time, as a search.Source.
+type indexSource struct {
+	space Space
+	now   Millis
+	it    item // of the open key; zero if it does not exist
+	uses  uint64
+}
+
+func (s *indexSource) Open(key []byte) search.Value {
+	k := s.space.layout.Key(key)
+	v := search.Value{KeyHash: k.Hash}
+	var found bool
+	if s.it, found = s.space.findAt(0, &k, s.now); !found {
+		return v
+	}
+	v.Deadline = s.it.deadline()
+	if s.isHash() {
+		v.Type = search.Hash
+		if _, end := s.it.fieldDeadlines(); end != 0 && lives(v.Deadline, end) {
+			v.Deadline = end
+		}
+	}
+	return v
+}
+
+func (s *indexSource) isHash() bool { return s.it.ok() && s.it.kind().named() == KindHash }
+
+func (s *indexSource) Field(name []byte) (value []byte, deadline Millis, ok bool) {
+	if !s.isHash() {
+		return nil, 0, false
+	}
+	v := s.it.hash()
+	return getField(&v, name, s.now)
+}
+
+func (s *indexSource) EachField(visit func(name, value []byte) bool) {
+	if !s.isHash() {
+		return
+	}
+	v := s.it.hash()
+	if !v.Expiring() {
+		v.AsHash().Each(0, v.Len(), visit)
+		return
+	}
+	h := v.AsExpiringHash()
+	h.Each(0, h.Fields(), func(name, value []byte, deadline Millis) bool { return !lives(deadline, s.now) || visit(name, value) })
+}
+
+func (s *indexSource) Touch() {
+	if s.uses++; s.it.ok() {
+		s.it.look(&Call{Now: s.now, Seed: s.uses})
+	}
+}
