@@ -211,10 +211,14 @@ func (s *Space) run(c *Call) {
 	}
 }
 
-// settle frees the records that a call has released with these keys. Until then no record moves: see slabs.
+// settle indexes the keys that a call has changed, and frees the records that it has released. Until then no record moves: see slabs.
 func (s *Space) settle(keys []Key) {
 	for i := range keys {
-		if st := s.store(&keys[i]); st.slabs.released != noRef {
+		st := s.store(&keys[i])
+		if st.indexes != nil {
+			st.indexes.catchUp()
+		}
+		if st.slabs.released != noRef {
 			st.containers.Store.Free(callBlocks)
 			st.slabs.settle()
 		}

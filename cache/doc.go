@@ -90,6 +90,12 @@
 // Both are strings. Bitmap commands work on 8 bytes at once, and run in slices if a string has several megabytes. Package hyperloglog
 // has the format of HyperLogLogs, which is that of Redis.
 //
+// # Search
+//
+// An [Index] defines a search index over hashes or JSON documents, and a [Search] runs FT.SEARCH or FT.INFO in slices. Each shard derives
+// the contents of an index from its keys, and each call updates them for the keys that it has changed: see index.go. Without an index, this
+// costs a write two branches.
+//
 // # Keys of a database behind the cache
 //
 // If a call needs the value of a key that the cache lacks, [Space.Run] can stop the batch there until the key is loaded. See

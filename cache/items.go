@@ -346,9 +346,12 @@ func (s *Space) Load(l *Items, now Millis) error {
 	return nil
 }
 
-// settleAll frees the records that Load has released.
+// settleAll indexes the keys that Load has created, and frees the records that it has released.
 func (s *Space) settleAll() {
 	for _, st := range s.stores {
+		if st.indexes != nil {
+			st.indexes.catchUp()
+		}
 		st.slabs.settle()
 	}
 }
@@ -384,6 +387,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 		it.disown()
 		d.setValue(pn, place, k.Bytes, loaded)
 		it.adopt()
+		d.st.reindex(c.DB, k.Bytes)
 	}
 	return ok
 }

@@ -75,6 +75,7 @@ func (s *Space) MakeStale(now Millis, until func(key []byte, deadline Millis) (M
 					continue
 				}
 				it.setDeadline(-end)
+				st.reindex(0, it.key())
 				if st.watcher != nil {
 					k := s.layout.Key(it.key())
 					st.watcher.Changed(0, 0, &k, now)
@@ -90,6 +91,7 @@ func (s *Space) Outdate(k *Key, now, end Millis) {
 	if ok {
 		it.s.meta |= metaLoaded
 		it.setDeadline(-end)
+		it.d.st.reindex(0, k.Bytes)
 	}
 }
 

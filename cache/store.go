@@ -61,7 +61,8 @@ type store struct {
 	epoch uint32
 	cuts  []*cutPart // under way
 
-	jobs []*Job // that use keys of this store
+	jobs    []*Job   // that use keys of this store
+	indexes *indexes // nil: there is no search index
 
 	module     moduleCall  // the call that runs behind the seam
 	streamCall *streamCall // likewise for streams; nil: none has run since the last reset
