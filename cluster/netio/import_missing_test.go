@@ -1,6 +1,8 @@
 package netio
 
 import (
+	"bytes"
+	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -18,6 +20,7 @@ type pausedSource struct {
 	dump, stream, last string
 	keyspace           string // lines of INFO
 	users              []string
+	replies            map[string]string // to further commands, by their words
 	replica            chan net.Conn
 }
 
@@ -34,7 +37,7 @@ func (s *pausedSource) serve(c net.Conn) {
 			in.Filled(n)
 			continue
 		}
-		reply := "+OK\r\n"
+		reply := cmp.Or(s.replies[string(bytes.Join(args, []byte(" ")))], "+OK\r\n")
 		switch command := string(args[0]) + " " + string(args[min(1, len(args)-1)]); command {
 		case "INFO INFO":
 			reply = bulk("role:master\r\nmaster_repl_offset:" + strconv.Itoa(offset) + "\r\n" + s.keyspace)
@@ -65,7 +68,7 @@ func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
 		many.WriteString(request("SET", strconv.Itoa(i), strings.Repeat("x", 100_000)))
 	}
 	for _, tt := range []struct{ stream, last, want string }{
-		{last: request("JSON.SET", "doc", "$", "1"), want: "does not support some writes of the source (json.set 1)"},
+		{last: request("TS.ADD", "series", "*", "1"), want: "does not support some writes of the source (ts.add 1)"},
 		{stream: many.String(), want: "keys were evicted here"},
 	} {
 		s := &pausedSource{dump: dumpWith(t, rdb.Header{}, "1"), stream: tt.stream, last: tt.last, replica: make(chan net.Conn, 1)}
