@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // bundleFiles returns the files of a bundle by their names.
@@ -36,6 +38,7 @@ func bundleFiles(t *testing.T, bundle string) map[string]string {
 
 // TestABundleHasNoSecrets plants passwords, keys and values wherever the server could show them.
 func TestABundleHasNoSecrets(t *testing.T) {
+	simtest.Slow(t)
 	n := startNode(t, "tcp", "--requirepass", "planted1", "--slowlog-log-slower-than", "0", "--origin", "none:*", "http://user:planted2@127.0.0.1:1/$1")
 	n.server.RecentLog = func() []byte {
 		return []byte(`level=WARN msg="large value" key=planted3 node=a` + "\n" + `msg=x key="planted 4" command="set planted5"` + "\n" +

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestValuesLongerThanACommandAreRestored(t *testing.T) {
@@ -33,6 +35,7 @@ func TestValuesLongerThanACommandAreRestored(t *testing.T) {
 }
 
 func TestARestoreWithoutEnoughMemorySaysWhatItLeaves(t *testing.T) {
+	simtest.Slow(t)
 	from := startNode(t, "tcp")
 	for i := range 400 {
 		from.ask("SET", strconv.Itoa(i), strings.Repeat("v", 20_000))

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestClientsBeyondTheLimitAreRefused(t *testing.T) {
@@ -40,6 +42,7 @@ func TestClientsBeyondTheLimitAreRefused(t *testing.T) {
 }
 
 func TestIdleClientsAreCutOff(t *testing.T) {
+	simtest.Slow(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, network string) {
 		t.Parallel()
@@ -126,6 +129,7 @@ func TestPushesThatPileUpEndTheClient(t *testing.T) { // seed:Q7
 }
 
 func TestShutdownEndsIdleClientsAndFinishesRounds(t *testing.T) {
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		value := strings.Repeat("v", 1<<20)
