@@ -3,6 +3,7 @@ package cache
 import (
 	"encoding/binary"
 
+	"duva/cache/internal/slab"
 	"duva/cache/stream"
 	"duva/cache/types"
 )
@@ -68,26 +69,26 @@ func (m *containers) Alloc(n int) uint32 {
 
 // place gives a block a new cell, whose content is undefined.
 func (m *containers) place(block uint32, n int) {
-	large := blockHeader+n > maxCell
+	large := blockHeader+n > slab.MaxCell
 	size := n
 	if large {
 		size = 4
 	}
-	r := m.st.slabs.alloc(blockHeader + size)
-	cell := m.st.slabs.at(r)
+	r := m.st.slabs.Alloc(blockHeader + size)
+	cell := m.st.slabs.At(r)
 	binary.LittleEndian.PutUint32(cell, block)
 	if large {
 		binary.LittleEndian.PutUint32(cell[4:], blockMark)
 		binary.LittleEndian.PutUint32(cell[blockHeader:], m.st.newBlob(blob{b: make([]byte, n)}))
 	} else {
-		binary.LittleEndian.PutUint32(cell[4:], uint32(blockMark|cellBytes(classOf(blockHeader+n))-blockHeader))
+		binary.LittleEndian.PutUint32(cell[4:], uint32(blockMark|slab.CellFor(blockHeader+n)-blockHeader))
 	}
 	*m.cells.at(block - 1) = r
 }
 
 // At implements types.Memory.
 func (m *containers) At(block uint32) []byte {
-	cell := m.st.slabs.at(*m.cells.at(block - 1))
+	cell := m.st.slabs.At(*m.cells.at(block - 1))
 	if n := binary.LittleEndian.Uint32(cell[4:]) &^ blockMark; n != 0 {
 		return cell[blockHeader : blockHeader+n]
 	}
@@ -97,7 +98,7 @@ func (m *containers) At(block uint32) []byte {
 // Resize implements types.Memory. The old cell keeps its content until the end of the command.
 func (m *containers) Resize(block uint32, n int) {
 	old, r := m.At(block), *m.cells.at(block - 1)
-	if large := blockHeader+n > maxCell; large && len(old) == n || !large && len(old) == cellBytes(classOf(blockHeader+n))-blockHeader {
+	if large := blockHeader+n > slab.MaxCell; large && len(old) == n || !large && len(old) == slab.CellFor(blockHeader+n)-blockHeader {
 		return
 	}
 	m.place(block, n)
@@ -115,20 +116,20 @@ func (m *containers) Free(block uint32) {
 func (m *containers) Swap(a, b uint32) {
 	x, y := m.cells.at(a-1), m.cells.at(b-1)
 	*x, *y = *y, *x
-	binary.LittleEndian.PutUint32(m.st.slabs.at(*x), a)
-	binary.LittleEndian.PutUint32(m.st.slabs.at(*y), b)
+	binary.LittleEndian.PutUint32(m.st.slabs.At(*x), a)
+	binary.LittleEndian.PutUint32(m.st.slabs.At(*y), b)
 }
 
 func (m *containers) release(r ref) {
-	if cell := m.st.slabs.at(r); binary.LittleEndian.Uint32(cell[4:]) == blockMark {
+	if cell := m.st.slabs.At(r); binary.LittleEndian.Uint32(cell[4:]) == blockMark {
 		m.st.freeBlob(binary.LittleEndian.Uint32(cell[blockHeader:]))
 	}
-	m.st.slabs.release(r)
+	m.st.slabs.Release(r)
 }
 
 // moved updates the place of a block whose cell was moved by the slabs. It returns false if the cell has a record.
 func (m *containers) moved(to ref) bool {
-	cell := m.st.slabs.at(to)
+	cell := m.st.slabs.At(to)
 	if binary.LittleEndian.Uint32(cell[4:])&blockMark == 0 {
 		return false
 	}

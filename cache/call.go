@@ -211,16 +211,16 @@ func (s *Space) run(c *Call) {
 	}
 }
 
-// settle indexes the keys that a call has changed, and frees the records that it has released. Until then no record moves: see slabs.
+// settle indexes the keys that a call has changed, and frees the records that it has released. Until then no record moves: see package slab.
 func (s *Space) settle(keys []Key) {
 	for i := range keys {
 		st := s.store(&keys[i])
 		if st.indexes != nil {
 			st.indexes.catchUp()
 		}
-		if st.slabs.released != noRef {
+		if st.slabs.Unsettled() {
 			st.containers.Store.Free(callBlocks)
-			st.slabs.settle()
+			st.slabs.Settle()
 		}
 	}
 }

@@ -210,7 +210,7 @@ func (p *cutPart) takeLarge(into *Items) {
 func (st *store) fetch(p *page) {
 	var all byte
 	for _, s := range p.each {
-		b := st.slabs.at(s.ref)
+		b := st.slabs.At(s.ref)
 		all |= b[0] | b[min(len(b)-1, 64)]
 	}
 	st.fetched = all

@@ -35,7 +35,7 @@ func BenchmarkSETAtTheLimit(b *testing.B) {
 				p.space.set(p.call(0), k, value[:int(math.Exp2(bb.lo+(bb.hi-bb.lo)*r.Float64()))], 0)
 				for p.space.Used() > limit {
 					if !full {
-						full, moved = true, p.space.stores[0].slabs.moved
+						full, moved = true, p.space.stores[0].slabs.Moved
 						b.ResetTimer()
 					}
 					for _, v := range p.victims(r.Uint64(), 1) {
@@ -45,8 +45,8 @@ func BenchmarkSETAtTheLimit(b *testing.B) {
 					}
 				}
 			}
-			b.ReportMetric(float64(p.space.stores[0].slabs.moved-moved)/float64(b.N), "moves/op")
-			b.ReportMetric(float64(p.space.stores[0].slabs.used)/float64(p.space.stores[0].slabs.allocated), "used/allocated")
+			b.ReportMetric(float64(p.space.stores[0].slabs.Moved-moved)/float64(b.N), "moves/op")
+			b.ReportMetric(float64(p.space.stores[0].slabs.Used)/float64(p.space.stores[0].slabs.Allocated), "used/allocated")
 		})
 	}
 }

@@ -352,7 +352,7 @@ func (s *Space) settleAll() {
 		if st.indexes != nil {
 			st.indexes.catchUp()
 		}
-		st.slabs.settle()
+		st.slabs.Settle()
 	}
 }
 

@@ -34,8 +34,8 @@ func MemoryUsage(s *Space, c *Call) {
 // its page is not included.
 func (it item) memory() int {
 	st := it.d.st
-	b := st.slabs.at(it.s.ref)
-	n := int(st.slabs.classes[st.slabs.chunks[it.s.ref>>unitBits].class].cell)
+	b := st.slabs.At(it.s.ref)
+	n := st.slabs.Size(it.s.ref)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		n += cap(st.blobs.at(klen&^keyIsBlob).b) + int(unsafe.Sizeof(blob{}))
 	}

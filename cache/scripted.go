@@ -43,9 +43,7 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 func (st *store) freeContainers() {
 	for range 32 {
 		freed := st.containers.Store.Free(freeBlocks)
-		for st.slabs.released != noRef {
-			st.slabs.settle()
-		}
+		st.slabs.Settle()
 		if !freed {
 			return
 		}

@@ -143,7 +143,7 @@ func (w *stages) walk() {
 	}
 	for i := range all[:n] { // records: the header
 		e := &all[i]
-		e.record = e.d.st.slabs.at(e.place.ref)
+		e.record = e.d.st.slabs.At(e.place.ref)
 		e.klen, e.vlen = binary.LittleEndian.Uint32(e.record), binary.LittleEndian.Uint32(e.record[4:])
 	}
 	for i := range all[:n] { // records: what follows, up to a few lines

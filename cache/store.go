@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"duva/cache/internal/slab"
 	"duva/cache/internal/streams"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -27,7 +28,7 @@ type store struct {
 	cleared []cleared // dicts without items whose memory is still to be freed; they are also in dicts
 	vacant  []*dict   // dicts that no shard uses; they are also in dicts
 
-	slabs      slabs
+	slabs      slab.Allocator
 	containers *containers
 	indexKey   [2]uint64 // see Space.SetIndexKey
 	pages      pool[page]
@@ -101,6 +102,9 @@ type store struct {
 	sampled  uint32     // the page where Victims continues if items to evict are rare
 }
 
+// ref is the position of a record.
+type ref = slab.Ref
+
 // headBlock is the number of heads and of minima in a block. A sweep reads the minima in blocks of 8 KiB.
 const headBlock = 1024
 
@@ -120,7 +124,7 @@ type blob struct {
 
 func newStore(l *Layout, shards []*shard) *store {
 	st := &store{layout: l, shards: shards, indexKey: l.HashKey, maxDepth: maxDepth, encodings: defaultEncodings}
-	st.slabs.init(st.recordMoved)
+	st.slabs.Init(st.recordMoved)
 	st.containers = newContainers(st)
 	return st
 }
@@ -140,8 +144,8 @@ func (st *store) retire() {
 // reset deletes everything at once without visiting the items.
 func (st *store) reset() {
 	st.retire()
-	st.dropped += uint64(st.slabs.allocated + st.blobBytes)
-	st.slabs.reset()
+	st.dropped += uint64(st.slabs.Allocated + st.blobBytes)
+	st.slabs.Reset()
 	st.containers, st.streamCall = newContainers(st), nil
 	st.pages = pool[page]{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
@@ -229,7 +233,7 @@ func inlineKey(key int) int {
 // Large values whose buffer can be kept become blobs. All others are copied into a cell. For a SET of 16 KiB that
 // takes half the time of leaving 16 KiB to the garbage collector each time, because a freed cell is reused at once.
 func inCell(key, value int) bool {
-	return value < resp.OwnedBytes && recordHeader+inlineKey(key)+value <= maxCell
+	return value < resp.OwnedBytes && recordHeader+inlineKey(key)+value <= slab.MaxCell
 }
 
 // newRecord writes a record and returns it with the flags for meta.
@@ -244,8 +248,8 @@ func (st *store) newRecord(key []byte, v value) (ref, uint32) {
 		flags |= metaBlob
 		vlen, inValue = st.newBlob(v.blob()), nil
 	}
-	r := st.slabs.alloc(recordHeader + len(inKey) + len(inValue))
-	b := st.slabs.at(r)
+	r := st.slabs.Alloc(recordHeader + len(inKey) + len(inValue))
+	b := st.slabs.At(r)
 	binary.LittleEndian.PutUint32(b, klen)
 	binary.LittleEndian.PutUint32(b[4:], vlen)
 	copy(b[recordHeader:], inKey)
@@ -283,7 +287,7 @@ func (st *store) freeBlob(n uint32) {
 
 // freeRecord frees a record and its blobs.
 func (st *store) freeRecord(r ref, meta uint32) {
-	b := st.slabs.at(r)
+	b := st.slabs.At(r)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		st.freeBlob(klen &^ keyIsBlob)
 	}
@@ -293,12 +297,12 @@ func (st *store) freeRecord(r ref, meta uint32) {
 	if meta&metaBlob != 0 {
 		st.freeBlob(binary.LittleEndian.Uint32(b[4:]))
 	}
-	st.slabs.release(r)
+	st.slabs.Release(r)
 }
 
 // key returns the key of a record. It aliases the store.
 func (st *store) key(r ref) []byte {
-	b := st.slabs.at(r)
+	b := st.slabs.At(r)
 	klen := binary.LittleEndian.Uint32(b)
 	if klen&keyIsBlob != 0 {
 		return st.blobs.at(klen &^ keyIsBlob).b
@@ -308,7 +312,7 @@ func (st *store) key(r ref) []byte {
 
 // value returns the bytes of the value, which are 8 for a number. They alias the store.
 func (st *store) value(s *place) []byte {
-	b := st.slabs.at(s.ref)
+	b := st.slabs.At(s.ref)
 	klen, vlen := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
 	if s.meta&metaBlob != 0 {
 		return st.whole(st.blobs.at(vlen))
@@ -321,7 +325,7 @@ func (st *store) value(s *place) []byte {
 
 // valueBlob returns the blob of a value that has one.
 func (st *store) valueBlob(s *place) *blob {
-	return st.blobs.at(binary.LittleEndian.Uint32(st.slabs.at(s.ref)[4:]))
+	return st.blobs.at(binary.LittleEndian.Uint32(st.slabs.At(s.ref)[4:]))
 }
 
 // recordMoved updates the item whose record was moved by the slabs, or the place of a block. This does not count as a change of the page,

@@ -90,7 +90,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	}
 	for i := range c.Keys {
 		switch st := s.store(&c.Keys[i]); {
-		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.slabs.exhausted()):
+		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.slabs.Exhausted()):
 			return NoMemory
 		case st.deep && !s.admits(c.DB, &c.Keys[i], len(c.Keys)):
 			return Crowded

@@ -3,6 +3,7 @@ package cache
 import (
 	"encoding/binary"
 
+	"duva/cache/internal/slab"
 	"duva/resp"
 )
 
@@ -85,10 +86,10 @@ func (d *dict) setValue(pn, i uint32, key []byte, v value) {
 	inline := inCell(len(key), len(v.b))
 	switch {
 	case old.meta&metaBlob == 0 && inline:
-		b := st.slabs.at(old.ref)
+		b := st.slabs.At(old.ref)
 		at := recordHeader + inlineKey(len(key))
 		have, want := at+int(binary.LittleEndian.Uint32(b[4:])), at+len(v.b)
-		if have == want || classOf(have) == classOf(want) {
+		if have == want || slab.SameCell(have, want) {
 			binary.LittleEndian.PutUint32(b[4:], uint32(len(v.b)))
 			copy(b[at:], v.b)
 			s.meta = old.meta&^metaValue | v.flags
@@ -221,11 +222,11 @@ func (it item) resize(key, old []byte, length int) []byte {
 	at := recordHeader + inlineKey(len(key))
 	was := *it.s
 	r := was.ref
-	b := st.slabs.at(r)
+	b := st.slabs.At(r)
 	have := at + int(binary.LittleEndian.Uint32(b[4:]))
-	if was.meta&metaInt != 0 || classOf(have) != classOf(at+length) {
-		r = st.slabs.alloc(at + length)
-		cell := st.slabs.at(r)
+	if was.meta&metaInt != 0 || !slab.SameCell(have, at+length) {
+		r = st.slabs.Alloc(at + length)
+		cell := st.slabs.At(r)
 		copy(cell, b[:at])
 		copy(cell[at:], old)
 		b = cell
@@ -234,7 +235,7 @@ func (it item) resize(key, old []byte, length int) []byte {
 	clear(b[at+len(old) : at+length])
 	if r != was.ref {
 		it.s.ref = r
-		st.slabs.release(was.ref)
+		st.slabs.Release(was.ref)
 	}
 	return b[at : at+length]
 }

@@ -1,24 +1,25 @@
-package cache
+package slab
 
 import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"unsafe"
 )
 
-// ref is the position of a cell: the number of its chunk and, in the low bits, its offset in units. It is a number
+// Ref is the position of a cell: the number of its chunk and, in the low bits, its offset in units. It is a number
 // instead of a pointer so that the garbage collector does not follow it.
-type ref uint32
+type Ref uint32
 
 const (
 	unitBytes  = 8
-	fullChunk  = 1 << (unitBits + 3) // bytes of the largest chunk, 256 KiB; see slabs.full
+	fullChunk  = 1 << (unitBits + 3) // bytes of the largest chunk, 256 KiB; see Allocator.Full
 	firstChunk = 4 << 10             // bytes of the first chunk of a class
-	unitBits   = 15                  // bits of a ref for the offset
+	unitBits   = 15                  // bits of a Ref for the offset
 	maxChunks  = 1 << (32 - unitBits)
 
 	minCell = 16
-	maxCell = 26 << 10 // holds a value of resp.OwnedBytes, 24 KiB, with a key of up to 2,040 bytes
+	MaxCell = 26 << 10 // holds a value of resp.OwnedBytes, 24 KiB, with a key of up to 2,040 bytes
 
 	// reserveChunks are kept for the running command when the numbers for chunks run out: 2 GiB in full chunks,
 	// more than one command can need. Space.Judge refuses the next commands.
@@ -28,62 +29,43 @@ const (
 	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
 )
 
-// density says how full the cells of a class are kept. If less than used/of of the cells are in use and the class
-// has at least from bytes, each released cell pays for some moves of records.
-type density struct {
-	used, of int // a fraction
-	from     int // bytes
-	moves    int // for each released cell
+// Density says how full the cells of a class are kept. If less than Used/Of of the cells are in use and the class
+// has at least From bytes, each released cell pays for some moves of records.
+type Density struct {
+	Used, Of int // a fraction
+	From     int // bytes
+	Moves    int // for each released cell
 }
 
 var (
-	loose = density{used: 2, of: 3, from: 2 * fullChunk, moves: 2}
-	dense = density{used: 7, of: 8, from: 64 << 10, moves: 8}
+	loose = Density{Used: 2, Of: 3, From: 2 * fullChunk, Moves: 2}
+	dense = Density{Used: 7, Of: 8, From: 64 << 10, Moves: 8}
 )
 
-// slabs is the memory of one store for records of up to maxCell bytes. Records lie in cells of fixed sizes.
-//
-// Cell sizes grow in steps of 8 bytes up to 128, then in eight steps for each doubling. So a cell is at most 1/8
-// larger than its record. All cells of a size form a class. A class starts with a chunk of 4 KiB. Each further
-// chunk is about as large as all before it, up to 256 KiB, so a class never allocates more than twice the memory
-// that it has needed.
-//
-//	chunk  | cell | cell | cell | ... | never used yet |
-//
-//	free   +-----------------+------------+-----+
-//	cell   | next, units + 1 | freeMark   | ... |
-//	       +-----------------+------------+-----+
-//	         4 bytes           4 bytes, where a record has the length of its value
-//
-// Fragmentation is limited. Within a cell it is at most 1/8. At the end of a full chunk it is less than a cell,
-// which is a tenth of the chunk for the largest cells. An empty chunk leaves its class at once. If less than two
-// thirds of a class's cells are in use, each released cell pays for moving two records out of a sparsely used chunk
-// (the victim), until that chunk is empty: see evacuate. Classes of less than 512 KiB are exempt. If maxmemory is
-// set, the limits are seven eighths and 64 KiB, and a new chunk has an eighth of the size of all before it.
-//
-// While a command runs, no record moves and no released cell is reused. So all references and slices that the
-// command holds stay valid. Released cells wait in a list until settle frees them after the command.
-type slabs struct {
+// Allocator is the memory of one owner for records of up to MaxCell bytes. Call Init first.
+type Allocator struct {
 	memory  [][]byte // by chunk number; nil: number not in use
 	chunks  []chunk  // by chunk number
 	numbers []uint32 // free chunk numbers, a stack
 	spare   [][]byte
 	classes [classCount]class
 
-	released ref // first released cell that waits for settle; noRef: none
+	released Ref // first released cell that waits for Settle; noRef: none
 
-	allocated int // bytes of all chunks, spare ones included
-	used      int // bytes of all cells in use
-	moved     uint64
-	dropped   uint64 // bytes of empty chunks that were left to the garbage collector
+	// The caller only reads these.
+	Allocated int    // bytes of all chunks, spare ones included
+	Used      int    // bytes of all cells in use
+	Moved     uint64 // records
+	Dropped   uint64 // bytes of empty chunks that were left to the garbage collector
 
 	// moves updates the item that refers to a moved record. The old cell is still readable during the call.
-	moves func(from, to ref)
-	dense bool // see setDense
+	moves func(from, to Ref)
+	dense bool // see SetDense
 
 	// Tests lower these limits.
-	density density
-	full    int // bytes of the largest chunk
+	Density    Density
+	Full       int // bytes of the largest chunk
+	MostChunks int // see Exhausted
 }
 
 // class holds all cells of one size. Its chunks with free cells form a ring, linked by chunk.next and chunk.prev.
@@ -108,14 +90,14 @@ type chunk struct {
 }
 
 const (
-	noRef      = ref(1<<32 - 1) // no cell begins at this offset
+	noRef      = Ref(1<<32 - 1) // no cell begins at this offset
 	none       = -1
 	freeMark   = 1<<32 - 1
 	smallSteps = 128/8 - 1 // classes 16, 24, ... 128
 	classCount = smallSteps + 8*7 + 5
 )
 
-// classOf returns the smallest class whose cells hold n bytes. n is at most maxCell.
+// classOf returns the smallest class whose cells hold n bytes. n is at most MaxCell.
 func classOf(n int) int {
 	if n <= 128 {
 		return max(0, (n+7)>>3-minCell>>3)
@@ -134,31 +116,61 @@ func cellBytes(class int) int {
 	return (step + 9) << (octave + 4)
 }
 
-func (s *slabs) init(moves func(from, to ref)) {
-	*s = slabs{moves: moves, density: loose, full: fullChunk}
-	s.reset()
+// CellFor returns the size of the cell for a record of n bytes.
+func CellFor(n int) int { return cellBytes(classOf(n)) }
+
+// SameCell reports whether records of two lengths get cells of one size.
+func SameCell(a, b int) bool { return classOf(a) == classOf(b) }
+
+// Init prepares an Allocator. It calls moves after it has copied a record to another cell.
+func (s *Allocator) Init(moves func(from, to Ref)) {
+	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MostChunks: maxChunks - reserveChunks}
+	s.Reset()
 }
 
-// reset frees all cells at once. Settings and counters stay.
-func (s *slabs) reset() {
-	*s = slabs{moves: s.moves, moved: s.moved, dropped: s.dropped, dense: s.dense, density: s.density, full: s.full, released: noRef}
+// Reset frees all cells at once. Settings and counters stay.
+func (s *Allocator) Reset() {
+	*s = Allocator{moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, dense: s.dense, Density: s.Density, Full: s.Full, MostChunks: s.MostChunks, released: noRef}
 	for i := range s.classes {
 		s.classes[i] = class{cell: uint32(cellBytes(i)), room: none, victim: none}
 	}
 }
 
-// at returns the memory from the start of a cell to the end of its chunk.
-func (s *slabs) at(r ref) []byte {
+// At returns the memory from the start of a cell to the end of its chunk.
+func (s *Allocator) At(r Ref) []byte {
 	return s.memory[r>>unitBits][(r&(1<<unitBits-1))*unitBytes:]
 }
 
-// exhausted reports whether the numbers for chunks are about to run out.
-func (s *slabs) exhausted() bool {
-	return len(s.memory)-len(s.numbers) > maxChunks-reserveChunks
+// Size returns the bytes of a cell.
+func (s *Allocator) Size(r Ref) int { return int(s.classes[s.chunks[r>>unitBits].class].cell) }
+
+// Chunks returns the number of chunks, and the bytes of the spare ones among them.
+func (s *Allocator) Chunks() (n, spareBytes int) {
+	return len(s.memory) - len(s.numbers) + len(s.spare), len(s.spare) * s.Full
 }
 
-// alloc returns a cell for n bytes. Its memory is not zeroed.
-func (s *slabs) alloc(n int) ref {
+// Cells returns the number of cells in use and of all cells, in the classes that have records and at least so many bytes.
+func (s *Allocator) Cells(bytes int) (live, all int) {
+	for _, k := range s.classes {
+		if k.live > 0 && k.bytes >= bytes {
+			live, all = live+k.live, all+k.cells
+		}
+	}
+	return live, all
+}
+
+// Overhead returns the memory of the tables that describe the chunks.
+func (s *Allocator) Overhead() int {
+	return cap(s.memory)*int(unsafe.Sizeof([]byte(nil))) + cap(s.chunks)*int(unsafe.Sizeof(chunk{}))
+}
+
+// Exhausted reports whether the numbers for chunks are about to run out.
+func (s *Allocator) Exhausted() bool {
+	return len(s.memory)-len(s.numbers) > s.MostChunks
+}
+
+// Alloc returns a cell for n bytes. Its memory is not zeroed.
+func (s *Allocator) Alloc(n int) Ref {
 	ci := classOf(n)
 	k := &s.classes[ci]
 	if k.room == none {
@@ -176,52 +188,62 @@ func (s *slabs) alloc(n int) ref {
 	}
 	c.live++
 	k.live++
-	s.used += int(k.cell)
+	s.Used += int(k.cell)
 	if c.live == c.cells {
 		s.unlist(k, number)
 	}
-	return ref(uint32(number)<<unitBits | unit)
+	return Ref(uint32(number)<<unitBits | unit)
 }
 
-// release marks a cell to be freed by settle. Until then the cell keeps its bytes except for the first eight.
-func (s *slabs) release(r ref) {
-	cell := s.at(r)
+// Release marks a cell to be freed by Settle. Until then the cell keeps its bytes except for the first eight.
+func (s *Allocator) Release(r Ref) {
+	cell := s.At(r)
 	if binary.LittleEndian.Uint32(cell[4:]) == freeMark {
-		panic(fmt.Sprintf("cache: cell %d of chunk %d freed twice", r&(1<<unitBits-1), r>>unitBits))
+		panic(fmt.Sprintf("slab: cell %d of chunk %d freed twice", r&(1<<unitBits-1), r>>unitBits))
 	}
 	binary.LittleEndian.PutUint32(cell, uint32(s.released))
 	binary.LittleEndian.PutUint32(cell[4:], freeMark)
 	s.released = r
 }
 
-// settle frees all released cells and moves records if a class is too sparsely used. At this point only the items
+// Settle frees all released cells and moves records if a class is too sparsely used. At this point only the items
 // may refer to cells.
-func (s *slabs) settle() {
+func (s *Allocator) Settle() {
 	for s.released != noRef {
 		ci := s.free()
-		if k := &s.classes[ci]; k.live*s.density.of < k.cells*s.density.used && k.bytes >= s.density.from {
-			s.evacuate(ci, s.density.moves)
+		if k := &s.classes[ci]; k.live*s.Density.Of < k.cells*s.Density.Used && k.bytes >= s.Density.From {
+			s.evacuate(ci, s.Density.Moves)
 		}
 	}
 }
 
+// Unsettled reports whether released cells wait for Settle.
+func (s *Allocator) Unsettled() bool { return s.released != noRef }
+
+// FreeReleased is Settle that moves no records, for those that may be released next.
+func (s *Allocator) FreeReleased() {
+	for s.Unsettled() {
+		s.free()
+	}
+}
+
 // free makes the cell that was released last available again. It returns the class of the cell.
-func (s *slabs) free() (ci uint8) {
+func (s *Allocator) free() (ci uint8) {
 	r := s.released
-	s.released = ref(binary.LittleEndian.Uint32(s.at(r)))
+	s.released = Ref(binary.LittleEndian.Uint32(s.At(r)))
 	return s.drop(r)
 }
 
-// setDense sets the limits of fragmentation for a server with maxmemory, or for one without: see slabs.
-func (s *slabs) setDense(on bool) {
-	s.dense, s.density = on, loose
+// SetDense sets the limits of fragmentation for a server with maxmemory, or for one without: see the package.
+func (s *Allocator) SetDense(on bool) {
+	s.dense, s.Density = on, loose
 	if on {
-		s.density = dense
+		s.Density = dense
 	}
 }
 
 // drop adds a cell without a record to the free cells of its chunk.
-func (s *slabs) drop(r ref) (ci uint8) {
+func (s *Allocator) drop(r Ref) (ci uint8) {
 	number := int32(r >> unitBits)
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
@@ -232,7 +254,7 @@ func (s *slabs) drop(r ref) (ci uint8) {
 	c.free = unit + 1
 	c.live--
 	k.live--
-	s.used -= int(k.cell)
+	s.Used -= int(k.cell)
 	switch {
 	case c.live == 0:
 		s.empty(number)
@@ -243,23 +265,23 @@ func (s *slabs) drop(r ref) (ci uint8) {
 }
 
 // grow adds a chunk to a class.
-func (s *slabs) grow(ci int) {
+func (s *Allocator) grow(ci int) {
 	k := &s.classes[ci]
 	want := k.bytes
 	if s.dense {
 		want /= 8
 	}
 	size := firstChunk
-	for size < min(want, s.full) || size < int(k.cell) || s.dense && size < s.full && size%int(k.cell) > size/8 {
+	for size < min(want, s.Full) || size < int(k.cell) || s.dense && size < s.Full && size%int(k.cell) > size/8 {
 		size <<= 1
 	}
 	var memory []byte
-	if n := len(s.spare); n > 0 && size == s.full {
+	if n := len(s.spare); n > 0 && size == s.Full {
 		memory, s.spare[n-1] = s.spare[n-1], nil
 		s.spare = s.spare[:n-1]
 	} else {
 		memory = make([]byte, size)
-		s.allocated += size
+		s.Allocated += size
 	}
 	var number int32
 	if n := len(s.numbers); n > 0 {
@@ -268,7 +290,7 @@ func (s *slabs) grow(ci int) {
 		s.memory[number] = memory
 	} else {
 		if len(s.memory) == maxChunks {
-			panic("cache: 131072 chunks in use, and the running command wants more")
+			panic("slab: 131072 chunks in use, and the running command wants more")
 		}
 		number = int32(len(s.memory))
 		s.memory = append(s.memory, memory)
@@ -283,7 +305,7 @@ func (s *slabs) grow(ci int) {
 
 // empty handles a chunk that has no cells in use any more. It keeps the last chunk of a class if it is small.
 // Otherwise it removes the chunk from the class.
-func (s *slabs) empty(number int32) {
+func (s *Allocator) empty(number int32) {
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
 	size := len(s.memory[number])
@@ -299,11 +321,11 @@ func (s *slabs) empty(number int32) {
 	} else if c.listed {
 		s.unlist(k, number)
 	}
-	if size == s.full && len(s.spare) < spareChunks {
+	if size == s.Full && len(s.spare) < spareChunks {
 		s.spare = append(s.spare, s.memory[number])
 	} else {
-		s.allocated -= size
-		s.dropped += uint64(size)
+		s.Allocated -= size
+		s.Dropped += uint64(size)
 	}
 	s.memory[number] = nil
 	s.numbers = append(s.numbers, uint32(number))
@@ -313,7 +335,7 @@ func (s *slabs) empty(number int32) {
 
 // list adds a chunk to the ring, in front. So the next cells come from the chunk where a cell has just been freed,
 // which is nearly full.
-func (s *slabs) list(k *class, number int32) {
+func (s *Allocator) list(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = true
 	if k.room == none {
@@ -327,7 +349,7 @@ func (s *slabs) list(k *class, number int32) {
 	k.room = number
 }
 
-func (s *slabs) unlist(k *class, number int32) {
+func (s *Allocator) unlist(k *class, number int32) {
 	c := &s.chunks[number]
 	c.listed = false
 	if c.next == number {
@@ -345,7 +367,7 @@ const victimLooks = 16 // number of chunks to compare for the emptiest one
 
 // evacuate moves up to most records from the victim to other chunks of its class. A move takes 0.1 to 0.4 us, or 2
 // us for the largest cells. Overwriting a value causes no moves as long as its size stays in the same class.
-func (s *slabs) evacuate(ci uint8, most int) {
+func (s *Allocator) evacuate(ci uint8, most int) {
 	k := &s.classes[ci]
 	if k.victim == none {
 		victim := s.emptiest(k)
@@ -366,17 +388,17 @@ func (s *slabs) evacuate(ci uint8, most int) {
 		if k.at == s.chunks[number].fresh {
 			return // the remaining cells are released and will be freed next
 		}
-		from := ref(uint32(number)<<unitBits | k.at)
-		old := s.at(from)[:k.cell]
+		from := Ref(uint32(number)<<unitBits | k.at)
+		old := s.At(from)[:k.cell]
 		k.at += step
 		if binary.LittleEndian.Uint32(old[4:]) == freeMark {
 			continue
 		}
-		to := s.alloc(int(k.cell))
-		copy(s.at(to), old)
+		to := s.Alloc(int(k.cell))
+		copy(s.At(to), old)
 		s.moves(from, to)
 		s.drop(from)
-		s.moved++
+		s.Moved++
 		moves++
 		if k.victim == none {
 			return // that was the last record of the victim
@@ -386,7 +408,7 @@ func (s *slabs) evacuate(ci uint8, most int) {
 
 // emptiest returns the chunk with the smallest part of its cells in use, out of the last few in the ring. It never
 // returns the chunk from which cells are allocated.
-func (s *slabs) emptiest(k *class) int32 {
+func (s *Allocator) emptiest(k *class) int32 {
 	if k.room == none {
 		return none
 	}

@@ -1,0 +1,24 @@
+// Package slab is memory without pointers, which the garbage collector need not scan. An [Allocator] holds records of up to [MaxCell] bytes
+// in cells of fixed sizes. The bytes 4 to 7 of a record must not all be 0xff.
+//
+// Cell sizes grow in steps of 8 bytes up to 128, then in eight steps for each doubling. So a cell is at most 1/8
+// larger than its record. All cells of a size form a class. A class starts with a chunk of 4 KiB. Each further
+// chunk is about as large as all before it, up to 256 KiB, so a class never allocates more than twice the memory
+// that it has needed.
+//
+//	chunk  | cell | cell | cell | ... | never used yet |
+//
+//	free   +-----------------+------------+-----+
+//	cell   | next, units + 1 | freeMark   | ... |
+//	       +-----------------+------------+-----+
+//	         4 bytes           4 bytes, where a record has the length of its value
+//
+// Fragmentation is limited. Within a cell it is at most 1/8. At the end of a full chunk it is less than a cell,
+// which is a tenth of the chunk for the largest cells. An empty chunk leaves its class at once. If less than two
+// thirds of a class's cells are in use, each released cell pays for moving two records out of a sparsely used chunk
+// (the victim), until that chunk is empty: see evacuate. Classes of less than 512 KiB are exempt. If maxmemory is
+// set, the limits are seven eighths and 64 KiB, and a new chunk has an eighth of the size of all before it.
+//
+// While a command runs, no record moves and no released cell is reused. So all references and slices that the
+// command holds stay valid. Released cells wait in a list until Settle frees them after the command.
+package slab
