@@ -69,7 +69,7 @@ func (it item) keyDue(now Millis) bool {
 // length returns the length of the string in bytes. For a number that is the number of its digits and its sign.
 func (it item) length() int {
 	if it.s.meta&metaBlob != 0 {
-		return len(it.d.st.valueBlob(it.s).b)
+		return it.d.st.valueBlob(it.s).len()
 	}
 	if it.s.meta&metaInt == 0 {
 		return len(it.d.st.value(it.s))

@@ -233,6 +233,27 @@ func TestCutsSurviveEditsOfValuesOfModules(t *testing.T) {
 	}
 }
 
+func TestAValueThatIsPatchedEverywhereTakesItsMemoryOnce(t *testing.T) {
+	const length = patchedFrom + 10
+	tc, want := newModuleClient(t), make([]byte, length)
+	tc.do("TILES.SET", "k", strconv.Itoa(length), "")
+	tc.state() // the cut shares the value
+	for at := 5; at < length; at += pieceBytes {
+		tc.do("TILES.SET", "k", strconv.Itoa(at), "x")
+		want[at] = 'x'
+	}
+	k := tc.keys.layout.Key([]byte("k"))
+	assert.Less(t, tc.all.store(&k).blobBytes, length+2*pieceBytes)
+	other, _ := tc.reloaded()
+	other.table = tc.table
+	for _, c := range []*testClient{tc, other} {
+		c.do("TILES.SET", "k", strconv.Itoa(length), "!")
+		assert.True(t, bulkReply(string(want)+"!") == c.do("TILES.GET", "k", "0", strconv.Itoa(length+1)))
+		c.do("DEL", "k")
+		assert.Zero(t, c.all.store(&k).blobBytes)
+	}
+}
+
 func TestChangesOfValuesOfModulesAreReported(t *testing.T) {
 	tc, w := newModuleClient(t), new(Draft)
 	tc.all.Watch((*draftWatcher)(w))

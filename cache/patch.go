@@ -9,7 +9,8 @@ import "slices"
 //	patches  | nil     | copy    | nil     | ...
 //
 // SETBIT, GETBIT, BITCOUNT, BITPOS, BITOP, SETRANGE, GETRANGE, GET and cuts use the pieces where they are. Any other command joins them
-// to one slice again, which costs as much as the copy that was avoided.
+// to one slice again, which costs as much as the copy that was avoided. When each piece has a patch, b is dropped: a Bloom
+// filter, whose writes go everywhere, would otherwise keep twice its memory.
 
 const (
 	patchedFrom = 1 << 20  // length of the strings that get patches
@@ -21,11 +22,12 @@ type patches struct {
 	pieces [][]byte // by number; nil: there is no difference
 	own    []bool   // nobody else refers to the piece, so it may change
 	bytes  int      // in pieces
+	length int      // of the blob
 }
 
 // patchable reports whether a part of the blob that is about to change belongs into patches.
 func (b *blob) patchable(off, n int) bool {
-	return b.patches != nil && off+n <= len(b.b) || b.shared && len(b.b) >= patchedFrom && n <= pieceBytes && off+n <= len(b.b)
+	return b.patches != nil && off+n <= b.patches.length || b.shared && len(b.b) >= patchedFrom && n <= pieceBytes && off+n <= len(b.b)
 }
 
 // writable returns the bytes of a blob from an offset on, which the caller may change. They end with their piece if the blob has patches,
@@ -42,7 +44,7 @@ func (st *store) writable(b *blob, off int) []byte {
 	}
 	if b.patches == nil {
 		n := (len(b.b) + pieceBytes - 1) / pieceBytes
-		b.patches = &patches{pieces: make([][]byte, n), own: make([]bool, n)}
+		b.patches = &patches{pieces: make([][]byte, n), own: make([]bool, n), length: len(b.b)}
 	}
 	p, i := b.patches, off/pieceBytes
 	if !p.own[i] {
@@ -53,6 +55,11 @@ func (st *store) writable(b *blob, off int) []byte {
 			st.dropped += pieceBytes
 		}
 		p.pieces[i], p.own[i] = append(make([]byte, 0, pieceBytes), b.piece(i)...), true
+		if p.bytes == len(p.pieces)*pieceBytes {
+			st.blobBytes -= cap(b.b)
+			st.dropped += uint64(cap(b.b))
+			b.b = nil
+		}
 	}
 	return p.pieces[i][off%pieceBytes:]
 }
@@ -83,6 +90,14 @@ func (b *blob) parts() (all [][]byte) {
 		all = append(all, b.b[from:])
 	}
 	return all
+}
+
+// len returns the length of the blob.
+func (b *blob) len() int {
+	if b.patches != nil {
+		return b.patches.length
+	}
+	return len(b.b)
 }
 
 // memory returns the bytes that the blob takes.
@@ -122,7 +137,7 @@ func (it item) part(tmp *[32]byte, at int) (part []byte, from int) {
 	switch {
 	case b == nil:
 		return it.bytes(tmp), 0
-	case at >= len(b.b):
+	case at >= b.patches.length:
 		return nil, at
 	}
 	return b.piece(at / pieceBytes), at &^ (pieceBytes - 1)
