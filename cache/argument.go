@@ -22,6 +22,15 @@ func parseInteger(c *Call, arg []byte) (n int64, ok bool) {
 	return n, ok
 }
 
+// ownNumber reads an argument of a command that only the shard actor issues, where an invalid one is a mistake in the program.
+func ownNumber(c *Call, at int) int64 {
+	n, ok := ParseInt(c.Args[at])
+	if !ok {
+		panic("cache: " + c.Cmd.Name + " with the number " + string(c.Args[at]))
+	}
+	return n
+}
+
 // parseAtLeast reads a number that is not below least. If it is invalid, parseAtLeast appends the fault to the reply.
 func parseAtLeast(c *Call, arg []byte, least int64, fault string) (n int, ok bool) {
 	number, ok := ParseInt(arg)

@@ -198,18 +198,14 @@ func (s *Space) replace(c *Call, k *Key, kind Kind, v *types.Container, grown bo
 	}
 }
 
-// copyContainer returns the container as a value for another key. The value is valid until the next change.
+// copyContainer returns a large container as a value for another key. The value is valid until the next change.
 func (s *Space) copyContainer(it item, to *Key) value {
-	flags, old := it.s.meta&(metaKind|metaRaw), it.container()
-	if !old.Large() {
-		return value{b: it.d.st.value(it.s), flags: flags}
-	}
+	old, m := it.container(), s.store(to).containers
 	it.row().open(&old)
-	m := s.store(to).containers
 	v := m.begin(nil)
 	v.CopyFrom(&old)
 	m.ready(&v)
-	return value{b: m.end(&v), flags: flags}
+	return value{b: m.end(&v), flags: it.s.meta & (metaKind | metaRaw)}
 }
 
 // containerPayload returns a container as DUMP does, without the fields that have expired at the time now. After each part it calls
@@ -238,14 +234,6 @@ func containerPayload(kind Kind, v *types.Container, now Millis, enc *rdb.Encode
 }
 
 const dumpedElements = 256 // in a part of a payload, unless they are heavy
-
-// serializedContainer returns the length of the container in our dumps without compression. It differs from that in
-// Redis, which writes packed nodes.
-func (it item) serializedContainer() int {
-	const frame = 11 // type, version and checksum
-	var enc rdb.Encoder
-	return len(it.payload(&enc)) - frame
-}
 
 // errElement is the error for an element that cannot be in its container.
 var errElement = errors.New("an element is there twice, or its score is not a number")

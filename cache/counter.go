@@ -11,18 +11,15 @@ func runIncr(s *Space, c *Call) { add(s, c, 1) }
 func runDecr(s *Space, c *Call) { add(s, c, -1) }
 
 func runIncrBy(s *Space, c *Call) {
-	if n, ok := ParseInt(c.Args[2]); ok {
+	if n, ok := parseInteger(c, c.Args[2]); ok {
 		add(s, c, n)
-	} else {
-		c.Reply.Error(ErrNotInteger)
 	}
 }
 
 func runDecrBy(s *Space, c *Call) {
-	n, ok := ParseInt(c.Args[2])
+	n, ok := parseInteger(c, c.Args[2])
 	switch {
 	case !ok:
-		c.Reply.Error(ErrNotInteger)
 	case n == math.MinInt64: // -n would overflow
 		c.Reply.Error(errDecrOverflow)
 	default:

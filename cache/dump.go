@@ -137,10 +137,9 @@ func runRestore(s *Space, c *Call) {
 		c.Reply.Error(errBusyKey)
 		return
 	}
-	deadline, ok := ParseInt(c.Args[2])
+	deadline, ok := parseInteger(c, c.Args[2])
 	switch {
 	case !ok:
-		c.Reply.Error(ErrNotInteger)
 		return
 	case deadline < 0:
 		c.Reply.Error(errTTL)

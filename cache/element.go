@@ -129,11 +129,10 @@ func parsePick(c *Call, with string) (p pick, ok bool) {
 		c.Reply.Error(ErrSyntax)
 		return p, false
 	}
-	n, ok := ParseInt(c.Args[2])
+	n, ok := parseInteger(c, c.Args[2])
 	p = pick{counted: true, count: int(n), pairs: len(c.Args) == 4 && Is(c.Args[3], with)}
 	switch {
 	case !ok:
-		c.Reply.Error(ErrNotInteger)
 	case n == math.MinInt64:
 		c.Reply.Error(errCount)
 	case len(c.Args) > 3 && !p.pairs:

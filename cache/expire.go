@@ -30,6 +30,13 @@ func (s *Space) persist(c *Call, k *Key, it item) {
 // expireOptions are the conditions of EXPIRE on the current deadline of the key.
 type expireOptions struct{ nx, xx, gt, lt bool }
 
+// add sets a condition, and reports whether the argument is one.
+func (o *expireOptions) add(arg []byte) bool {
+	nx, xx, gt, lt := Is(arg, "nx"), Is(arg, "xx"), Is(arg, "gt"), Is(arg, "lt")
+	*o = expireOptions{o.nx || nx, o.xx || xx, o.gt || gt, o.lt || lt}
+	return nx || xx || gt || lt
+}
+
 // allows reports whether the new deadline may replace the old one. GT and LT treat a missing deadline as later than
 // any other.
 func (o expireOptions) allows(old, deadline Millis) bool {
@@ -55,9 +62,8 @@ func expire(s *Space, c *Call, unit, base Millis) {
 	if !parseExpireOptions(c, &o) {
 		return
 	}
-	n, ok := ParseInt(c.Args[2])
+	n, ok := parseInteger(c, c.Args[2])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	if n > math.MaxInt64/unit || n < math.MinInt64/unit || n*unit > math.MaxInt64-base {
@@ -79,16 +85,7 @@ func expire(s *Space, c *Call, unit, base Millis) {
 
 func parseExpireOptions(c *Call, o *expireOptions) bool {
 	for _, arg := range c.Args[3:] {
-		switch {
-		case Is(arg, "nx"):
-			o.nx = true
-		case Is(arg, "xx"):
-			o.xx = true
-		case Is(arg, "gt"):
-			o.gt = true
-		case Is(arg, "lt"):
-			o.lt = true
-		default:
+		if !o.add(arg) {
 			c.Reply.Error(strings.TrimRight("ERR Unsupported option "+string(untilZero(arg)), "\r\n"))
 			return false
 		}

@@ -138,15 +138,7 @@ func parseExpireFields(c *Call) (fields [][]byte, o expireOptions, ok bool) {
 				return nil, o, false
 			}
 			args = args[1+len(fields):]
-		case Is(arg, "nx"):
-			o.nx = true
-		case Is(arg, "xx"):
-			o.xx = true
-		case Is(arg, "gt"):
-			o.gt = true
-		case Is(arg, "lt"):
-			o.lt = true
-		default:
+		case !o.add(arg):
 			appendUnknownArgument(c, arg)
 			return nil, o, false
 		}
@@ -253,19 +245,6 @@ type fieldOptions struct {
 	nx, xx   bool // the same for the key, as in Valkey
 }
 
-// lifetimeOption returns the unit and the base of the time behind an option, and reports whether it is EX, PX, EXAT or PXAT.
-func lifetimeOption(option []byte, now Millis) (unit, base Millis, ok bool) {
-	switch {
-	case Is(option, "ex"):
-		return 1000, now, true
-	case Is(option, "px"):
-		return 1, now, true
-	case Is(option, "exat"):
-		return 1000, 0, true
-	}
-	return 1, 0, Is(option, "pxat")
-}
-
 // parse reads the arguments of HSETEX if sets is true, and otherwise those of HGETEX. If they are invalid, it appends the error to the reply.
 func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 	width, other, errTwice := 1, "persist", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified"
@@ -278,7 +257,7 @@ func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 	}
 	for args := c.Args[2:]; len(args) > 0; args = args[1:] {
 		arg := args[0]
-		switch unit, base, timed := lifetimeOption(arg, c.Now); {
+		switch unit, absolute, timed := expireOption(arg); {
 		case Is(arg, "fields") && o.fields != nil:
 			return fail(errFieldsTwice)
 		case Is(arg, "fields") && len(args) < 2:
@@ -294,7 +273,7 @@ func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 		case timed && len(args) < 2:
 			return fail(errFieldTimeMissing)
 		case timed:
-			if o.deadline, o.expires = parseFieldDeadline(c, args[1], unit, base); !o.expires {
+			if o.deadline, o.expires = parseFieldDeadline(c, args[1], unit, side(0, c.Now, absolute)); !o.expires {
 				return false
 			}
 			args = args[1:]

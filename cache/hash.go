@@ -264,9 +264,8 @@ func (p hashPart) encode(r *resp.Reply, v *types.Container, rank, n, most int) (
 }
 
 func runHIncrBy(s *Space, c *Call) {
-	n, ok := ParseInt(c.Args[3])
+	n, ok := parseInteger(c, c.Args[3])
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return
 	}
 	k := &c.Keys[0]

@@ -20,23 +20,19 @@ func runDel(s *Space, c *Call) {
 }
 
 // runExists counts a repeated key each time.
-func runExists(s *Space, c *Call) {
-	n := int64(0)
-	for i := range c.Keys {
-		s.reach(c, i)
-		if _, found := s.peek(c, &c.Keys[i]); found {
-			n++
-		}
-	}
-	c.Reply.Int(n)
-}
+func runExists(s *Space, c *Call) { countKeys(s, c, (*Space).peek) }
 
 func runTouch(s *Space, c *Call) {
 	c.Marks &^= NoTouch // TOUCH records the access even after CLIENT NO-TOUCH ON
+	countKeys(s, c, (*Space).lookupRead)
+}
+
+// countKeys replies with the number of keys that exist.
+func countKeys(s *Space, c *Call, find func(*Space, *Call, *Key) (item, bool)) {
 	n := int64(0)
 	for i := range c.Keys {
 		s.reach(c, i)
-		if _, found := s.lookupRead(c, &c.Keys[i]); found {
+		if _, found := find(s, c, &c.Keys[i]); found {
 			n++
 		}
 	}
@@ -157,10 +153,9 @@ func runMove(s *Space, c *Call) {
 
 // parseDatabase reads the number of a database. If it is invalid, parseDatabase appends the error to the reply.
 func parseDatabase(s *Space, c *Call, arg []byte) (db int, ok bool) {
-	n, ok := ParseInt(arg)
+	n, ok := parseInteger(c, arg)
 	switch {
 	case !ok:
-		c.Reply.Error(ErrNotInteger)
 	case n < math.MinInt32 || n > math.MaxInt32:
 		c.Reply.Error(errNotInt32)
 	case n < 0 || n >= int64(s.layout.Databases):

@@ -12,10 +12,7 @@ var Load = Command{
 	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update",
 	Run: func(s *Space, c *Call) {
 		k, from, inner := &c.Keys[0], c.Reply.Mark(), *c
-		deadline, ok := ParseInt(c.Args[2])
-		if !ok {
-			panic("cache: load with the deadline " + strconv.Quote(string(c.Args[2])))
-		}
+		deadline := ownNumber(c, 2)
 		inner.Marks |= Loaded
 		switch kind := string(c.Args[3]); kind {
 		case "string":

@@ -13,9 +13,8 @@ func MemoryUsage(s *Space, c *Call) {
 			c.Reply.Error(ErrSyntax)
 			return
 		}
-		switch n, ok := ParseInt(c.Args[i+1]); {
+		switch n, ok := parseInteger(c, c.Args[i+1]); {
 		case !ok:
-			c.Reply.Error(ErrNotInteger)
 			return
 		case n < 0:
 			c.Reply.Error(ErrSyntax)

@@ -3,6 +3,8 @@ package cache
 import (
 	"fmt"
 	"math"
+
+	"duva/persist/rdb"
 )
 
 // OBJECT and DEBUG OBJECT: how a value is stored and used.
@@ -99,7 +101,8 @@ func (s *Space) Describe(c *Call) {
 // redis rdb.c.
 func (it item) serialized() int {
 	if it.kind() != KindString {
-		return it.serializedContainer()
+		const frame = 11                                 // type, version and checksum
+		return len(it.payload(new(rdb.Encoder))) - frame // differs from the length in Redis, which writes packed nodes
 	}
 	if n, ok := it.integer(); ok {
 		for _, bytes := range []int{1, 2, 4} {

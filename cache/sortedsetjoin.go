@@ -134,10 +134,9 @@ const (
 // openSources reads the number of keys and opens their sets. If this fails, it appends the error to the reply. rest are
 // the options.
 func (s *Space) openSources(c *Call, args [][]byte, keys []Key) (sources []joinSource, rest [][]byte, ok bool) {
-	n, ok := ParseInt(args[0])
+	n, ok := parseInteger(c, args[0])
 	switch {
 	case !ok:
-		c.Reply.Error(ErrNotInteger)
 		return nil, nil, false
 	case n < 1:
 		c.Reply.Error("ERR at least 1 input key is needed for '" + c.Cmd.Name + "' command")

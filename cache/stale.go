@@ -1,9 +1,6 @@
 package cache
 
-import (
-	"bytes"
-	"strconv"
-)
+import "bytes"
 
 // A stale copy is a value from an origin that may be outdated: see MakeStale. No command sees it, as if it had expired. But
 // it stays for some time, and can be used again if the origin does not work.
@@ -100,11 +97,7 @@ func (s *Space) Outdate(k *Key, now, end Millis) {
 var Outdate = Command{
 	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
 	Run: func(s *Space, c *Call) {
-		end, ok := ParseInt(c.Args[2])
-		if !ok {
-			panic("cache: outdate " + strconv.Quote(string(c.Args[2])))
-		}
-		s.Outdate(&c.Keys[0], c.Now, end)
+		s.Outdate(&c.Keys[0], c.Now, ownNumber(c, 2))
 		s.changed(c, &c.Keys[0])
 		c.Reply.OK()
 	},
@@ -116,11 +109,7 @@ var Outdate = Command{
 var Spare = Command{
 	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
 	Run: func(s *Space, c *Call) {
-		end, ok := ParseInt(c.Args[2])
-		if !ok {
-			panic("cache: spare " + strconv.Quote(string(c.Args[2])))
-		}
-		k := &c.Keys[0]
+		k, end := &c.Keys[0], ownNumber(c, 2)
 		if it := s.locate(0, k); it.ok() && it.due(c.Now) && it.deadline() > 0 && it.s.meta&metaLoaded != 0 {
 			it.setDeadline(-end)
 			s.changed(c, k)

@@ -88,9 +88,8 @@ func expireOption(arg []byte) (unit Millis, absolute, known bool) {
 // parseExpire converts the number of an option to a deadline. If it is invalid, parseExpire appends the error to
 // the reply.
 func parseExpire(c *Call, expire []byte, unit Millis, absolute bool) (deadline Millis, ok bool) {
-	n, ok := ParseInt(expire)
+	n, ok := parseInteger(c, expire)
 	if !ok {
-		c.Reply.Error(ErrNotInteger)
 		return 0, false
 	}
 	if n <= 0 || n > math.MaxInt64/unit {

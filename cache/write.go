@@ -304,25 +304,26 @@ func (s *Space) copyItem(c *Call, from, to *Key, toDB int) bool {
 	if !ok || c.DB == toDB && string(from.Bytes) == string(to.Bytes) {
 		return true
 	}
-	if !it.large() {
+	var v value
+	deadline := it.deadline()
+	if it.large() {
+		v = s.copyContainer(it, to)
+	} else {
 		s.ready(c)
 		it, _ = s.find(c, from) // other calls may have run
-	}
-	deadline := it.deadline()
-	var v value
-	if !it.hasElements() {
-		v = it.copyString()
-	} else {
-		v = s.copyContainer(it, to)
+		v = it.copyValue()
 	}
 	s.replacing(c, toDB, to)
 	s.put(c, toDB, to, v, deadline)
 	return true
 }
 
-// copyString returns the string, or the value of a module, as a value for another key. Both keys share a large string.
-func (it item) copyString() value {
+// copyValue returns a value without blocks for another key. Both keys share a large string.
+func (it item) copyValue() value {
 	v := value{b: it.d.st.value(it.s), flags: it.s.meta & (metaKind | metaInt | metaRaw)}
+	if it.hasElements() {
+		return v
+	}
 	if b := it.shared(); b != nil {
 		v.b, v.keep = b[:len(b):len(b)], true
 	}
