@@ -156,13 +156,16 @@ func runRestore(s *Space, c *Call) {
 		appendPayloadError(c, err)
 		return
 	}
-	if !holdsElements(c.Args[3]) {
+	if !holdsElements(c.Args[3]) && !holdsModule(c.Args[3]) {
 		s.ready(c)
 	}
 	v, err := s.parsePayload(k, c.Args[3])
 	if err != nil {
 		appendPayloadError(c, err)
 		return
+	}
+	if holdsModule(c.Args[3]) {
+		s.ready(c)
 	}
 	if c.Marks&Legacy != 0 && Kind(v.flags&metaKind) == KindStream {
 		v.b = s.store(k).containers.withoutActiveTimes(v.b)
@@ -210,7 +213,7 @@ func (s *Space) parsePayload(k *Key, payload []byte) (value, error) {
 		return st.containers.parse(payload)
 	}
 	if holdsModule(payload) {
-		return parseModule(payload)
+		return st.containers.parseModule(payload)
 	}
 	b, err := rdb.ParsePayload(payload, maxStringBytes)
 	return st.text(b), err

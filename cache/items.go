@@ -65,7 +65,7 @@ func (l *Items) Add(db int, key, value []byte, deadline Millis) {
 
 // AddModule adds an item with the value of a module. It returns an error if the cache cannot have that value.
 func (l *Items) AddModule(db int, key []byte, m *rdb.Module, deadline Millis) error {
-	stored, err := restoreModule(m)
+	stored, err := restoreModule(m, nil)
 	if err == nil {
 		l.addBytes(db, key, rdb.TypeModule, stored, deadline)
 	}

@@ -28,6 +28,9 @@ func testType(name string, parsed bool) *module.Type {
 		Load: func(dst []byte, r *module.Reader) ([]byte, error) {
 			r.Double()
 			text := r.Bytes()
+			if r.Pause != nil {
+				r.Pause(len(text) / 16)
+			}
 			if bytes.Contains(text, []byte("!")) {
 				return nil, errors.New("it is too loud")
 			}
@@ -302,6 +305,15 @@ func TestLongCommandsOfModulesRunInSlices(t *testing.T) {
 		require.Equal(t, "*1\r\n"+bulkReply(text), tc.do("NOTE.MGET", "k"), "the transaction has not begun")
 	})
 	assert.Equal(t, "*1\r\n"+bulkReply(text+"4"), tc.do("NOTE.MGET", "k"))
+
+	payload := new(rdb.Encoder).AppendModulePayload(nil, noteType.Dump([]byte(text)))
+	turns = 0
+	tc.finish(tc.transaction([]string{"RESTORE", "new", "0", string(payload)}), func() {
+		require.Equal(t, ":0\r\n", tc.do("EXISTS", "new"))
+		turns++
+	})
+	assert.Equal(t, 3, turns, "for the checksum, for Load, and before the change")
+	assert.Equal(t, "*1\r\n"+bulkReply(text), tc.do("NOTE.MGET", "new"))
 }
 
 func TestCommandsOfModulesDoNotAllocate(t *testing.T) {

@@ -48,18 +48,22 @@ func (it item) moduleBytes(t *module.Type) ([]byte, bool) {
 // dumpModule returns the form that a stored value has in a dump. It refers to the memory of the value.
 func dumpModule(stored []byte) *rdb.Module { return moduleTypes[stored[0]].Dump(stored[1:]) }
 
-// restoreModule is the reverse of dumpModule. The result has its own memory.
-func restoreModule(m *rdb.Module) (stored []byte, err error) {
+// restoreModule is the reverse of dumpModule. The result has its own memory. pause is module.Reader.Pause.
+func restoreModule(m *rdb.Module, pause func(work int)) (stored []byte, err error) {
 	n := moduleNumber(m.Name)
 	if n < 0 {
 		return nil, fmt.Errorf("%v of the type %s: %w", rdb.TypeModule, m.Name, rdb.ErrType)
 	}
-	return moduleTypes[n].Restore([]byte{byte(n)}, m)
+	return moduleTypes[n].Restore([]byte{byte(n)}, m, pause)
 }
 
 // parseModule converts the payload of a module's value.
-func parseModule(payload []byte) (value, error) {
-	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Modules: LoadsModule})
+func (m *containers) parseModule(payload []byte) (value, error) {
+	var pause func(int)
+	if m.job != nil {
+		pause = m.job.did
+	}
+	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Modules: LoadsModule, Rest: m.restRead})
 	if err != nil {
 		return value{}, err
 	}
@@ -70,7 +74,7 @@ func parseModule(payload []byte) (value, error) {
 	if err != nil {
 		return value{}, err
 	}
-	stored, err := restoreModule(item.Module)
+	stored, err := restoreModule(item.Module, pause)
 	if err != nil {
 		return value{}, &rdb.Error{Err: fmt.Errorf("%w: %w", rdb.ErrModule, err)}
 	}

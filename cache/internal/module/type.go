@@ -35,9 +35,9 @@ func (t *Type) Dump(value []byte) *rdb.Module {
 	return &w.m
 }
 
-// Restore appends the value that has a form in a dump to dst.
-func (t *Type) Restore(dst []byte, m *rdb.Module) ([]byte, error) {
-	r := Reader{Version: m.Version, fields: m.Fields}
+// Restore appends the value that has a form in a dump to dst. pause becomes Reader.Pause.
+func (t *Type) Restore(dst []byte, m *rdb.Module, pause func(work int)) ([]byte, error) {
+	r := Reader{Version: m.Version, Pause: pause, fields: m.Fields}
 	value, err := t.Load(dst, &r)
 	switch {
 	case r.err != nil:
@@ -75,6 +75,9 @@ func (w *Writer) Bytes(b []byte) {
 // is refused whatever Load returns.
 type Reader struct {
 	Version int // of the fields
+
+	// Pause is Keyspace.Pause for a RESTORE that runs in slices. Otherwise it is nil.
+	Pause func(work int)
 
 	fields []rdb.ModuleField
 	err    error
