@@ -122,9 +122,7 @@ func (s *Space) Free() (freed bool) {
 		st.containers.dropAbandoned()
 		st.dropAbandonedJobs()
 		freed = st.containers.Store.Free(freeBlocks)
-		for st.slabs.released != noRef {
-			st.slabs.settle()
-		}
+		st.slabs.Settle()
 		if freed || len(st.cleared) > 0 && st.free(freePages) {
 			return true
 		}
@@ -149,9 +147,7 @@ func (st *store) free(pages int) (freed bool) {
 			st.freeRecord(s.ref, s.meta)
 		}
 		st.freePage(c.dict, pn)
-		for st.slabs.released != noRef {
-			st.slabs.free()
-		}
+		st.slabs.FreeReleased()
 	}
 	if c.freed == len(c.dir) {
 		c.setDir(nil)

@@ -253,7 +253,7 @@ func TestContainersAsAWhole(t *testing.T) { // types:T7, types:T9
 			for tc.all.Free() {
 			}
 			for _, st := range tc.keys.stores {
-				assert.Zero(t, st.slabs.used, "bytes of cells in use")
+				assert.Zero(t, st.slabs.Used, "bytes of cells in use")
 				assert.Zero(t, st.containers.cells.live, "blocks in use")
 				assert.Zero(t, st.containers.views, "views")
 				assert.Zero(t, st.blobs.live, "blobs")

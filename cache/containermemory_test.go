@@ -70,7 +70,7 @@ func TestMemoryAfterDeletions(t *testing.T) { // types:T17
 	} {
 		tc := newTestClient(t)
 		for _, st := range tc.keys.stores {
-			st.slabs.full, st.slabs.density.from = 4<<10, 8<<10
+			st.slabs.Full, st.slabs.Density.From = 4<<10, 8<<10
 		}
 		for i := range n {
 			tc.add(tt.add, i)
@@ -78,7 +78,7 @@ func TestMemoryAfterDeletions(t *testing.T) { // types:T17
 		for _, i := range rand.New(rand.NewPCG(1, 2)).Perm(n)[n/10:] {
 			require.Equal(t, ":1\r\n", tc.add(tt.remove, i))
 		}
-		live, all := tc.cells(tc.keys.stores[0].slabs.density.from) // a class without elements keeps a chunk
+		live, all := tc.cells(tc.keys.stores[0].slabs.Density.From) // a class without elements keeps a chunk
 		assert.Greater(t, 2*live, all, tt.remove)
 	}
 }
@@ -86,11 +86,8 @@ func TestMemoryAfterDeletions(t *testing.T) { // types:T17
 // cells returns the number of cells in use and of all cells, in classes of at least so many bytes.
 func (tc *testClient) cells(bytes int) (live, all int) {
 	for _, st := range tc.keys.stores {
-		for _, k := range st.slabs.classes {
-			if k.live > 0 && k.bytes >= bytes {
-				live, all = live+k.live, all+k.cells
-			}
-		}
+		used, cells := st.slabs.Cells(bytes)
+		live, all = live+used, all+cells
 	}
 	return live, all
 }

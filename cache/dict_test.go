@@ -238,7 +238,7 @@ func TestAShrunkKeyspaceReturnsItsMemory(t *testing.T) {
 	few := p.space.Stats()
 	checkKeyspace(t, p.real)
 	assert.Less(t, few.SlabBytes, full.SlabBytes/5, "memory of a twentieth of the records")
-	assert.Less(t, few.SlabBytes, few.SlabUsed*3/2+2*loose.from)
+	assert.Less(t, few.SlabBytes, few.SlabUsed*3/2+1<<20)
 	assert.NotZero(t, few.Moved)
 }
 

@@ -30,7 +30,7 @@ func (s *Space) SetEviction(e Eviction) {
 	for _, st := range s.stores {
 		st.eviction = e
 		st.lfu = e.Order == LeastFrequent
-		st.slabs.setDense(e.Dense)
+		st.slabs.SetDense(e.Dense)
 	}
 }
 
@@ -51,15 +51,16 @@ func (s *Space) Used() (n int) {
 }
 
 func (st *store) used() int {
-	allocated := st.slabs.allocated - len(st.slabs.spare)*st.slabs.full
-	return max(st.slabs.used, allocated-allocated/8) + st.blobBytes + st.tableBytes() + st.indexBytes()
+	_, spare := st.slabs.Chunks()
+	allocated := st.slabs.Allocated - spare
+	return max(st.slabs.Used, allocated-allocated/8) + st.blobBytes + st.tableBytes() + st.indexBytes()
 }
 
 // Dropped returns how many bytes have been left to the garbage collector since the start: large values that were
 // deleted or overwritten, and empty chunks. They occupy memory until its next run.
 func (s *Space) Dropped() (n uint64) {
 	for _, st := range s.stores {
-		n += st.dropped + st.slabs.dropped
+		n += st.dropped + st.slabs.Dropped
 	}
 	return n
 }
@@ -102,7 +103,7 @@ func (s *Space) EvictableIn(shard int) (n int) {
 // changes it by nearly the same amount on all replicas.
 func (s *Space) Live() (n int) {
 	for _, st := range s.stores {
-		n += st.slabs.used + st.blobBytes + st.tableBytes() + st.indexBytes()
+		n += st.slabs.Used + st.blobBytes + st.tableBytes() + st.indexBytes()
 	}
 	return n
 }

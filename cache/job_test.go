@@ -391,7 +391,7 @@ func TestTransactionsMayEndBeforeTheyBegin(t *testing.T) { // types:T12
 		for tc.all.Free() {
 		}
 		for _, st := range tc.keys.stores {
-			bytes += st.slabs.used
+			bytes += st.slabs.Used
 		}
 		return bytes
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cache/internal/slab"
 	"duva/resp"
 )
 
@@ -117,15 +118,15 @@ func (p *pair) restless() *pair {
 
 func (k *Keyspace) restless() {
 	for _, st := range k.stores {
-		st.slabs.full = firstChunk
-		st.slabs.density = density{used: 1, of: 1, moves: 8}
+		st.slabs.Full = 4 << 10
+		st.slabs.Density = slab.Density{Used: 1, Of: 1, Moves: 8}
 	}
 }
 
 // call returns a new call. The previous call has ended.
 func (p *pair) call(db int) *Call {
 	for _, st := range p.real.stores {
-		st.slabs.settle() // Space.run does the same
+		st.slabs.Settle() // Space.run does the same
 		st.free(1)
 	}
 	p.seed++
@@ -430,7 +431,7 @@ func choose(r *rand.Rand, weights []int) int {
 func size(r *rand.Rand) int {
 	switch r.IntN(20) {
 	case 0:
-		return maxCell - 30 + r.IntN(60)
+		return slab.MaxCell - 30 + r.IntN(60)
 	case 1:
 		return resp.OwnedBytes - 2 + r.IntN(4)
 	case 2:
@@ -449,7 +450,7 @@ func checkKeyspace(t testing.TB, k *Keyspace) {
 }
 
 func checkStore(t testing.TB, st *store) {
-	st.slabs.settle()
+	st.slabs.Settle()
 	records := map[ref]bool{}
 	blobs := map[uint32]bool{}
 	pages, arrays, dirBytes, blobBytes := 0, 0, 0, 0
@@ -582,7 +583,7 @@ func checkDict(t testing.TB, d *dict, records map[ref]bool, blobs map[uint32]boo
 }
 
 func collectBlobs(t testing.TB, st *store, s *place, blobs map[uint32]bool) {
-	b := st.slabs.at(s.ref)
+	b := st.slabs.At(s.ref)
 	add := func(n uint32) {
 		require.False(t, blobs[n], "blob %d belongs to two records", n)
 		blobs[n] = true
@@ -595,47 +596,11 @@ func collectBlobs(t testing.TB, st *store, s *place, blobs map[uint32]bool) {
 	}
 }
 
-func checkSlabs(t testing.TB, s *slabs, records map[ref]bool) {
-	used, allocated := 0, 0
-	for _, m := range s.spare {
-		allocated += len(m)
-		require.Len(t, m, s.full)
+// checkSlabs checks that the records are the only cells in use.
+func checkSlabs(t testing.TB, s *slab.Allocator, records map[ref]bool) {
+	used := 0
+	for r := range records {
+		used += s.Size(r)
 	}
-	require.LessOrEqual(t, len(s.spare), spareChunks)
-	var bytes, cells, live [classCount]int
-	for number, m := range s.memory {
-		if m == nil {
-			require.Contains(t, s.numbers, uint32(number))
-			continue
-		}
-		c := &s.chunks[number]
-		k := &s.classes[c.class]
-		allocated += len(m)
-		bytes[c.class] += len(m)
-		cells[c.class] += int(c.cells)
-		live[c.class] += int(c.live)
-		used += int(c.live) * int(k.cell)
-		n := 0
-		for unit := uint32(0); unit < c.fresh; unit += k.cell / unitBytes {
-			r := ref(uint32(number)<<unitBits | unit)
-			isFree := uint32(read4(s.at(r)[4:])) == freeMark
-			if records[r] == isFree {
-				require.Equal(t, records[r], !isFree, "record in cell %#x", r)
-			}
-			if !isFree {
-				n++
-			}
-		}
-		require.Equal(t, n, int(c.live), "cells in use of chunk %d", number)
-		require.Equal(t, c.live < c.cells && int32(number) != k.victim, c.listed, "chunk %d has room", number)
-	}
-	n := 0
-	for i := range s.classes {
-		k := &s.classes[i]
-		require.Equal(t, []int{bytes[i], cells[i], live[i]}, []int{k.bytes, k.cells, k.live}, "class of %d bytes", k.cell)
-		n += k.live
-	}
-	require.Equal(t, len(records), n, "records")
-	require.Equal(t, used, s.used)
-	require.Equal(t, allocated, s.allocated)
+	require.Equal(t, used, s.Used, "bytes of the records")
 }

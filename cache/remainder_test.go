@@ -89,6 +89,6 @@ func TestAnAbandonedReplyIsFreed(t *testing.T) { // types:T10
 	c.Remainder.Abandon()
 	tc.freed(t)
 	for _, st := range tc.keys.stores {
-		assert.Zero(t, st.slabs.used)
+		assert.Zero(t, st.slabs.Used)
 	}
 }

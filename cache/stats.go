@@ -66,10 +66,11 @@ func (s *Space) Stats() Stats {
 		t.Splits += st.splits
 		t.Merges += st.merges
 		t.Reordered += st.reordered
-		t.SlabBytes += st.slabs.allocated
-		t.SlabUsed += st.slabs.used
-		t.Chunks += len(st.slabs.memory) - len(st.slabs.numbers) + len(st.slabs.spare)
-		t.Moved += st.slabs.moved
+		t.SlabBytes += st.slabs.Allocated
+		t.SlabUsed += st.slabs.Used
+		chunks, _ := st.slabs.Chunks()
+		t.Chunks += chunks
+		t.Moved += st.slabs.Moved
 		t.Blobs += st.blobs.live
 		t.BlobBytes += st.blobBytes
 		t.TableBytes += st.tableBytes()
@@ -148,7 +149,7 @@ func (s *Space) Changes() (n uint64) {
 }
 
 // bytes returns the memory of a store.
-func (st *store) bytes() int { return st.slabs.allocated + st.blobBytes + st.tableBytes() }
+func (st *store) bytes() int { return st.slabs.Allocated + st.blobBytes + st.tableBytes() }
 
 // tableBytes returns the memory of a store without records and blobs.
 func (st *store) tableBytes() int {
@@ -156,6 +157,6 @@ func (st *store) tableBytes() int {
 	n += len(st.heads) * headBlock * int(unsafe.Sizeof(head{})+unsafe.Sizeof(Millis(0)))
 	n += len(st.fieldMinima) * headBlock * int(unsafe.Sizeof(Millis(0)))
 	n += 8*(cap(st.heads)+cap(st.minima)+cap(st.dicts)+len(st.shards)) + len(st.dicts)*int(unsafe.Sizeof(dict{}))
-	n += cap(st.slabs.memory)*int(unsafe.Sizeof([]byte(nil))) + cap(st.slabs.chunks)*int(unsafe.Sizeof(chunk{}))
+	n += st.slabs.Overhead()
 	return n
 }
