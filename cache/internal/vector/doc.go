@@ -25,7 +25,4 @@
 // A graph such as HNSW visits fewer vectors, which pays with millions of them. But each replica would spend some hundred
 // distances on each insertion, again after each restart, and deletions and filters wear a graph down. A cache changes its
 // vectors all the time. A sketch takes microseconds to make and nothing to delete.
-//
-// Each vector is an allocation of its own, so an eviction frees its memory at once, and a scan that is interrupted never
-// finds that vectors have moved.
 package vector

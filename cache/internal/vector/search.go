@@ -40,13 +40,13 @@ type Match struct {
 type Search struct {
 	store *Store
 	query Query
-	next  int // the first document that Step has not visited
+	next  int // the first page that Step has not visited
 
 	matches []Match // at most K; a heap with the farthest first as soon as there are K
 	limit   float32 // no match is farther than this
 
-	estimator  *estimator // nil until an approximate search takes its first step
-	candidates []Match    // with estimated distances; those of one batch
+	estimator *estimator // nil until an approximate search takes its first step
+	batch     batch
 }
 
 // Search starts a search. It copies the vector of the query.
@@ -68,12 +68,18 @@ func (s *Search) Distance(doc uint32) (float32, bool) {
 
 // Offer compares one document with the query, exactly. The caller offers each document at most once.
 func (s *Search) Offer(doc uint32) {
-	d, ok := s.Distance(doc)
-	if !ok || !(d <= s.limit) || s.query.K <= 0 {
+	if d, ok := s.Distance(doc); ok {
+		s.consider(Match{doc, d})
+	}
+}
+
+// consider keeps a match if it is among the nearest so far.
+func (s *Search) consider(m Match) {
+	if !(m.Distance <= s.limit) || s.query.K <= 0 {
 		return
 	}
-	m, full := Match{doc, d}, len(s.matches) == s.query.K
-	if full && s.compare(m, s.matches[0]) >= 0 || s.query.Accept != nil && !s.query.Accept(doc) {
+	full := len(s.matches) == s.query.K
+	if full && s.compare(m, s.matches[0]) >= 0 || s.query.Accept != nil && !s.query.Accept(m.Doc) {
 		return
 	}
 	if full {
@@ -91,8 +97,8 @@ func (s *Search) Offer(doc uint32) {
 	s.limit = s.matches[0].Distance
 }
 
-// Step continues the search for about the time that it takes to compare work components. It always makes progress, and
-// reports whether the search is complete.
+// Step continues the search for about the time that it takes to compare work components. It visits at least one page of
+// 256 documents, and reports whether the search is complete.
 func (s *Search) Step(work int) bool {
 	// A small store has no sketches worth their preparation.
 	if s.estimator == nil && s.next == 0 && s.store.sketcher != nil && s.store.count > pageDocs {
@@ -100,17 +106,15 @@ func (s *Search) Step(work int) bool {
 	}
 	for work = max(work, 1); work > 0 && !s.complete(); {
 		switch {
-		case len(s.candidates) > 0:
+		case s.batch.open():
 			work -= s.tryCandidate()
-		case s.store.pages[s.next/pageDocs] == nil:
-			s.next += pageDocs - s.next%pageDocs
+		case s.store.pages[s.next] == nil:
+			s.next++
 			work--
 		case s.estimator != nil:
-			work -= s.collectCandidates()
+			work -= s.estimateBatch()
 		default:
-			s.Offer(uint32(s.next))
-			s.next++
-			work -= s.offerWork()
+			work -= s.offerPage()
 		}
 	}
 	return s.complete()
@@ -123,81 +127,22 @@ func (s *Search) Matches() []Match {
 }
 
 func (s *Search) complete() bool {
-	return len(s.candidates) == 0 && s.next/pageDocs >= len(s.store.pages)
+	return !s.batch.open() && s.next >= len(s.store.pages)
+}
+
+// offerPage offers all documents of the next page, and returns the work that it has done. A page is visited at once, because
+// a deletion moves its vectors.
+func (s *Search) offerPage() (work int) {
+	p := s.store.pages[s.next]
+	for slot, index := range p.indexes[:p.count] {
+		s.consider(Match{uint32(s.next*pageDocs + int(index)), s.store.spec.Metric.distance(s.query.Vector, p.at(slot))})
+	}
+	s.next++
+	return p.count * s.offerWork()
 }
 
 // offerWork is the cost of an Offer, in components.
 func (s *Search) offerWork() int { return s.store.spec.Dim + 32 }
-
-// deviations returns the margin of estimates. A range must not lose the vectors at its edge, whereas most of the nearest
-// K lie well within the limit while the search runs.
-func (s *Search) deviations() float64 {
-	if s.query.K == All {
-		return 3
-	}
-	margin := 1.25
-	for effort := 20; effort <= min(s.query.Effort, 10_000); effort *= 2 {
-		margin += 0.25
-	}
-	return margin
-}
-
-// batchPages is the number of pages whose candidates are tried together, the most promising first. That order lowers the
-// limit early, which spares the other candidates.
-const batchPages = 8
-
-// collectCandidates estimates the distances of the next batch of pages, and returns the work that it has done.
-func (s *Search) collectCandidates() (work int) {
-	var estimates [pageDocs]float32
-	first := s.next / pageDocs
-	for _, p := range s.store.pages[first:min(first+batchPages, len(s.store.pages))] {
-		if p != nil {
-			s.estimator.estimate(&estimates, p.sketches)
-			for i, d := range &estimates {
-				if !(d > s.limit && finite(d)) && p.vectors[i] != nil {
-					s.candidates = append(s.candidates, Match{uint32(s.next + i), d})
-				}
-			}
-			work += pageDocs * s.offerWork() / 16
-		}
-		s.next += pageDocs
-	}
-	s.orderCandidates()
-	return work
-}
-
-// orderCandidates moves the most promising candidates to the end, where tryCandidate begins. It splits them at their mean
-// estimate, and the better part again, because a sort would cost more than it saves.
-func (s *Search) orderCandidates() {
-	for part := s.candidates; len(part)/2 > s.query.K; {
-		var sum float32
-		for _, c := range part {
-			sum += c.Distance
-		}
-		mean, far := sum/float32(len(part)), 0
-		for i, c := range part {
-			if c.Distance > mean {
-				part[i], part[far] = part[far], c
-				far++
-			}
-		}
-		if far <= len(part)/8 { // the estimates are too skewed or too similar to gain more
-			return
-		}
-		part = part[far:]
-	}
-}
-
-// tryCandidate offers the last candidate unless the limit has fallen below its estimate, and returns the work that it has done.
-func (s *Search) tryCandidate() (work int) {
-	c := s.candidates[len(s.candidates)-1]
-	s.candidates = s.candidates[:len(s.candidates)-1]
-	if c.Distance > s.limit && finite(c.Distance) {
-		return 4
-	}
-	s.Offer(c.Doc)
-	return s.offerWork()
-}
 
 func (s *Search) compare(a, b Match) int {
 	switch {

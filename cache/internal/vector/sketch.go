@@ -72,21 +72,19 @@ func (k *sketcher) pageBytes() int64 {
 func (k *sketcher) update(p *page, i int) {
 	p.sketches.writes++
 	if p.sketches.writes%centrePeriod != firstCentre {
-		k.sketch(p.sketches, i, p.vectors[i])
+		k.sketch(p.sketches, i, p.vector(i))
 		return
 	}
 	centre, share := p.sketches.centre, 1/float32(p.count)
 	clear(centre)
-	for _, v := range &p.vectors {
-		for j, x := range v {
+	for slot := range p.count {
+		for j, x := range p.at(slot) {
 			centre[j] += float32(x * share)
 		}
 	}
 	k.rotate(centre)
-	for j, v := range &p.vectors {
-		if v != nil {
-			k.sketch(p.sketches, j, v)
-		}
+	for slot, index := range p.indexes[:p.count] {
+		k.sketch(p.sketches, int(index), p.at(slot))
 	}
 }
 
@@ -189,11 +187,12 @@ func cosPi(x float64) float32 {
 	return float32((1 - float64(4*squared)) / (1 + squared))
 }
 
-// estimate writes an optimistic distance for each document of a page. It is meaningless for a document without a
-// vector, and may be NaN if a length has overflowed.
+// estimate writes an optimistic distance for each document of a page: skip if it has no vector, and minus infinity if a
+// length has overflowed.
 //
 // This is the hot loop of an approximate search. It reads one bit for each component, and 8 bytes for each document.
-func (e *estimator) estimate(distances *[pageDocs]float32, s *sketches) {
+func (e *estimator) estimate(distances *[pageDocs]float32, p *page) {
+	s := p.sketches
 	squared := residual(e.signs, e.rotated, s.centre)
 	base, weight := squared/2, float32(math.Sqrt(float64(squared)))
 	switch e.metric {
@@ -205,19 +204,27 @@ func (e *estimator) estimate(distances *[pageDocs]float32, s *sketches) {
 	var different [pageDocs]uint16
 	countDifferent(&different, s.signs, e.signs)
 	for i, h := range &different {
-		distances[i] = s.offset[i] + base - float32(weight*s.length[i]*e.cosines[h])
+		d := s.offset[i] + base - float32(weight*s.length[i]*e.cosines[h])
+		if !p.has(i) {
+			d = skip
+		} else if !finite(d) {
+			d = -Anywhere
+		}
+		distances[i] = d
 	}
 }
 
 // countDifferent adds, for each document of a page, the number of its signs that differ from those of the query.
 func countDifferent(counts *[pageDocs]uint16, signs [][pageDocs]uint64, query []uint64) {
+	for ; len(query) >= 3; signs, query = signs[3:], query[3:] {
+		words, a, b, c := (*[3][pageDocs]uint64)(signs), query[0], query[1], query[2]
+		for i := range counts {
+			counts[i] += uint16(bits.OnesCount64(words[0][i]^a) + bits.OnesCount64(words[1][i]^b) + bits.OnesCount64(words[2][i]^c))
+		}
+	}
 	for w, q := range query {
-		column := &signs[w]
-		for i := 0; i < pageDocs; i += 4 {
-			counts[i] += uint16(bits.OnesCount64(column[i] ^ q))
-			counts[i+1] += uint16(bits.OnesCount64(column[i+1] ^ q))
-			counts[i+2] += uint16(bits.OnesCount64(column[i+2] ^ q))
-			counts[i+3] += uint16(bits.OnesCount64(column[i+3] ^ q))
+		for i, word := range &signs[w] {
+			counts[i] += uint16(bits.OnesCount64(word ^ q))
 		}
 	}
 }

@@ -2,12 +2,8 @@ package vector
 
 import (
 	"fmt"
-	"slices"
 	"unsafe"
 )
-
-// pageDocs is the number of consecutive documents that share a page.
-const pageDocs = 256
 
 // Store holds at most one vector for each document. Its memory grows with the pages that have a vector, so the caller
 // should reuse the numbers of documents. A store and its searches belong to one goroutine.
@@ -15,14 +11,8 @@ type Store struct {
 	spec     Spec
 	pages    []*page // by document / pageDocs; nil if it would be empty
 	count    int
-	bytes    int64     // of pages and vectors
+	opened   int       // pages that are not nil
 	sketcher *sketcher // nil if all searches are exact
-}
-
-type page struct {
-	vectors  [pageDocs][]float32 // nil for a document without a vector
-	count    int
-	sketches *sketches // nil if all searches are exact
 }
 
 // New returns an empty store.
@@ -40,22 +30,27 @@ func New(spec Spec) *Store {
 // Len returns the number of vectors.
 func (s *Store) Len() int { return s.count }
 
-// Bytes returns the memory that the vectors take, with their pages and sketches.
-func (s *Store) Bytes() int64 { return s.bytes + 8*int64(cap(s.pages)) }
+// Bytes returns the memory of the store. It counts half a block of free slots for each page, so that it falls with each deletion.
+func (s *Store) Bytes() int64 {
+	shape := shapeOf(s.spec.Dim)
+	vectorBytes := 4 * int64(shape.dim)
+	pageBytes := int64(unsafe.Sizeof(page{})) + int64(shape.vectors/2)*vectorBytes + 24*int64(pageDocs/shape.vectors)
+	if s.sketcher != nil {
+		pageBytes += s.sketcher.pageBytes()
+	}
+	return int64(s.count)*vectorBytes + int64(s.opened)*pageBytes + 8*int64(cap(s.pages))
+}
 
 // Set stores a copy of v as the vector of a document. v must have passed [Spec.Check].
 func (s *Store) Set(doc uint32, v []float32) {
 	s.mustFit(v)
 	p, i := s.openPage(int(doc/pageDocs)), int(doc%pageDocs)
-	if p.vectors[i] == nil {
-		p.vectors[i] = slices.Clone(v) // its capacity is what the allocator has spent
-		p.count++
+	if !p.has(i) {
+		p.add(i)
 		s.count++
-		s.bytes += 4 * int64(cap(p.vectors[i]))
-	} else {
-		copy(p.vectors[i], v)
 	}
-	s.spec.Metric.prepare(p.vectors[i])
+	copy(p.vector(i), v)
+	s.spec.Metric.prepare(p.vector(i))
 	if s.sketcher != nil {
 		s.sketcher.update(p, i)
 	}
@@ -63,18 +58,15 @@ func (s *Store) Set(doc uint32, v []float32) {
 
 // Delete removes the vector of a document, if it has one.
 func (s *Store) Delete(doc uint32) {
-	v := s.vector(doc)
-	if v == nil {
+	if s.vector(doc) == nil {
 		return
 	}
 	p := s.pages[doc/pageDocs]
-	p.vectors[doc%pageDocs] = nil
-	p.count--
+	p.remove(int(doc % pageDocs))
 	s.count--
-	s.bytes -= 4 * int64(cap(v))
 	if p.count == 0 {
 		s.pages[doc/pageDocs] = nil
-		s.bytes -= s.pageBytes()
+		s.opened--
 	}
 	if s.count == 0 {
 		s.pages = nil
@@ -83,8 +75,8 @@ func (s *Store) Delete(doc uint32) {
 
 // vector returns the vector of a document, or nil.
 func (s *Store) vector(doc uint32) []float32 {
-	if n := int(doc / pageDocs); n < len(s.pages) && s.pages[n] != nil {
-		return s.pages[n].vectors[doc%pageDocs]
+	if n, i := int(doc/pageDocs), int(doc%pageDocs); n < len(s.pages) && s.pages[n] != nil && s.pages[n].has(i) {
+		return s.pages[n].vector(i)
 	}
 	return nil
 }
@@ -95,20 +87,13 @@ func (s *Store) openPage(n int) *page {
 		s.pages = append(s.pages, make([]*page, n+1-len(s.pages))...)
 	}
 	if s.pages[n] == nil {
-		s.pages[n] = new(page)
+		s.pages[n] = &page{shape: shapeOf(s.spec.Dim)}
 		if s.sketcher != nil {
 			s.pages[n].sketches = s.sketcher.newSketches()
 		}
-		s.bytes += s.pageBytes()
+		s.opened++
 	}
 	return s.pages[n]
-}
-
-func (s *Store) pageBytes() int64 {
-	if s.sketcher == nil {
-		return int64(unsafe.Sizeof(page{}))
-	}
-	return int64(unsafe.Sizeof(page{})) + s.sketcher.pageBytes()
 }
 
 func (s *Store) mustFit(v []float32) {

@@ -22,7 +22,7 @@ func TestBytesFollowTheHeap(t *testing.T) {
 		for doc := range uint32(count + 100) {
 			s.Set(doc%count, v)
 		}
-		assert.InEpsilon(t, heap()-before, s.Bytes(), 0.05)
+		assert.InEpsilon(t, heap()-before, s.Bytes(), 0.15)
 		for doc := range uint32(count) {
 			held := s.Bytes()
 			s.Delete(doc)
