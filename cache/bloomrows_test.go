@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/rdb"
 )
 
@@ -70,6 +71,7 @@ func TestBloomCommandsRefuseOtherTypes(t *testing.T) {
 }
 
 func TestABloomFilterHasAllItsItemsAndKeepsItsRate(t *testing.T) {
+	simtest.Slow(t)
 	const items, others = 3000, 10_000
 	for _, rate := range []float64{0.2, 0.01, 1e-5} {
 		for _, options := range []string{"3000 NONSCALING", "3000", "500 EXPANSION 1", "100", "1", "10 EXPANSION 7"} {

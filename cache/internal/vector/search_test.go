@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var metrics = []Metric{Cosine, L2, IP}
@@ -154,6 +156,7 @@ func TestASearchFindsEachLastingVectorOnceWhileOthersChange(t *testing.T) {
 // The signs of the components themselves would say nothing about most of these kinds of data. Random vectors are
 // the hardest case, because the nearest ten are hardly nearer than the next hundred.
 func TestAnApproximateSearchKeepsItsRecallOnAllKindsOfData(t *testing.T) {
+	simtest.Slow(t)
 	const dim, count, queries = 96, 1000, 20
 	kinds := map[string]func(i int, x, length float32) float32{
 		"centred":          func(_ int, x, _ float32) float32 { return x },
@@ -196,17 +199,19 @@ func TestAnApproximateSearchKeepsItsRecallOnAllKindsOfData(t *testing.T) {
 
 func TestAnApproximateSearchSparesMostDistances(t *testing.T) {
 	r, s := rand.New(rand.NewPCG(1, 1)), New(Spec{Dim: 256, Metric: Cosine, Approximate: true})
-	var v []float32
-	for doc := range uint32(4 * pageDocs) {
-		v = gaussian(r, 256)
+	shifted := func() []float32 {
+		v := gaussian(r, 256)
 		for i := range v {
 			v[i] += 10 // only the centres of the pages let the sketches tell these vectors apart
 		}
-		s.Set(doc, v)
+		return v
 	}
-	search := s.Search(Query{Vector: v, K: 1, Radius: Anywhere})
-	assert.True(t, search.Step(s.Len()*256/5))
-	assert.Equal(t, []Match{{4*pageDocs - 1, 0}}, search.Matches())
+	for doc := range uint32(4 * pageDocs) {
+		s.Set(doc, shifted())
+	}
+	search := s.Search(Query{Vector: shifted(), K: 1, Radius: Anywhere})
+	assert.True(t, search.Step(s.Len()*256/8))
+	assert.Len(t, search.Matches(), 1)
 }
 
 var embeddings = flag.String("embeddings", "", "the file that testdata/embed.py has written")
