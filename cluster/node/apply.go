@@ -35,7 +35,7 @@ type replicated struct {
 	answers [commit.UnderWay]readConfirmed
 
 	// Only for a shard:
-	batching  batching
+	shardLog  *shardLog
 	replacing []shardMessage // each *install and resetShard that waits for the end of span
 	install   *install       // under way, or failed; nil: the shard is complete. Until then it runs no commands
 }
@@ -138,6 +138,11 @@ func (n *Node) tellShard(shard int, m shardMessage) {
 	n.certain(ref, m, ref.TellNext(m))
 }
 
+// after runs a task in a turn of a log's actor, after a pause.
+func (s *replicated) after(pause time.Duration, t task) {
+	actor.After(s.on.node.sys, pause, s.on.node.journalOr(s.Number), shardMessage(t))
+}
+
 // journalOr returns the actor of a shard, or the journal for Whole.
 func (n *Node) journalOr(shard int) actor.Ref[shardMessage] {
 	if shard == Whole {
@@ -215,23 +220,6 @@ func (a *shardActor) receive(m shardMessage) {
 		a.replace(a.node.replicated[m.shard], m)
 	case installed:
 		a.installed(a.node.replicated[m.of.shard], m)
-	case collected:
-		s := a.node.replicated[m.shard]
-		s.batching.postponed = false
-		s.Advance()
-	case lingered:
-		s := a.node.replicated[m.shard]
-		s.batching.timed = false
-		s.Advance()
-	case *storeOrder:
-		a.node.delivered(a.node.replicated[m.owner], m)
-	case deliverAgain:
-		a.node.delivered(a.node.replicated[m.shard], m)
-		a.node.replicated[m.shard].Advance()
-	case reportEnded:
-		a.node.delivered(a.node.replicated[m.shard], m)
-	case logTurn:
-		m.then()
 	case retry:
 		a.retrying = false
 		for s := range a.logs {
@@ -258,7 +246,7 @@ func (a *shardActor) order(s *replicated, r *request) {
 			return
 		}
 	}
-	if a.admit(s, r) && !a.postpone(s) {
+	if a.admit(s, r) && !s.shardLog.postpone() {
 		s.Advance()
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
@@ -19,40 +18,14 @@ type delivery struct {
 	to      *originActor
 	arrived uint64         // number of the last write that the origin has. The log learns it from the next report
 	refusal *origin.Report // of the first writes after it; nil: there is none
-	report  *backlogReport // on its way through the log; nil: there is none
+	reports bool           // a report is on its way through the log
 	failure error          // of the last store; nil: it has not failed
-	later   bool           // a deliverAgain is on its way, because a store has failed
+	later   bool           // the delivery pauses, for example because a store has failed
 	rows    laterRows      // that differ from their writes
 	missed  bool           // the settings have no such origin, and the server has logged that
 }
 
-// backlogReport is a backlogRow on its way through the log.
-type backlogReport struct {
-	request
-	call    cache.Call
-	batch   cache.Batch
-	join    actor.Join
-	refuses bool // it reports delivery.refusal
-}
-
-// deliverAgain continues a delivery after a pause.
-type deliverAgain struct {
-	shard int
-	of    *backlog
-	since *origin.Sender
-}
-
-// reportEnded says that a backlogReport has been applied, or has been returned.
-type reportEnded struct {
-	shard int
-	of    *backlog
-	*backlogReport
-}
-
-func (deliverAgain) toShard() {}
-func (reportEnded) toShard()  {}
-
-// deliveryMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, a deliverAgain, a report and
+// deliveryMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a pause, a report and
 // its end, as many from the last time that this node has led the shard, and a step of a headDrop.
 const deliveryMessages = 9
 
@@ -73,9 +46,11 @@ func (n *Node) deliver(s *replicated) {
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
 			b.rows.ask(writes)
-			order := &storeOrder{owner: s.Number, outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, log: true, of: b, sender: b.sender}
+			sender := b.sender
+			order := &storeOrder{outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, sender: n.journalOr(s.Number),
+				ended: func(m *storeOrder) { n.continueDelivery(s, b, sender, func() { n.delivered(s, b, m) }) }}
 			if order.refused, order.err = adapt(writes, b.to.line); order.err != nil {
-				n.tellShard(s.Number, order)
+				b.to.returnStore(order)
 				continue
 			}
 			b.to.certain(b.to.ref.TellNext(order))
@@ -129,107 +104,85 @@ func (n *Node) beginDelivery(s *replicated, b *backlog) bool {
 	return false
 }
 
-func (n *Node) deliverLater(s *replicated, b *backlog, after time.Duration) {
-	b.later = true
-	actor.After(n.sys, after, n.journalOr(s.Number), shardMessage(deliverAgain{s.Number, b, b.sender}))
-}
-
-// delivered handles the end of a store, or a deliverAgain.
-func (n *Node) delivered(s *replicated, m shardMessage) {
-	switch m := m.(type) {
-	case deliverAgain:
-		if m.of == nil {
-			n.releaseHeld(s)
-			break
-		}
-		if m.of.sender == m.since && m.since != nil {
-			m.of.later = false
-		}
-	case reportEnded:
-		if m.of.report != m.backlogReport {
-			break // this node has not led the shard all the time
-		}
-		m.of.report = nil
-		switch {
-		case !m.ran():
-			n.deliverLater(s, m.of, storePause)
-		case m.backlogReport.refuses:
-			m.of.refusal = nil
-			m.of.sender.Again()
-		}
-	case *storeOrder:
-		if m.closes != nil {
-			n.closed(s, m)
-			break
-		}
-		b := m.of
-		if b.sender != m.sender {
-			break
-		}
-		b.failure = nil
-		switch r := b.sender.End(m.refused, m.err); r.Kind {
-		case origin.Arrives:
-			b.to.caches(m.writes[0].Name, b.to.usualDeadline())
-			b.to.written.Add(int64(r.To - max(b.arrived, b.Stored)))
-			b.takeRows(m, r.To)
-			b.arrived = r.To
-		case origin.Refuses:
-			b.to.refused.Add(int64(r.To - r.From + 1))
-			b.to.refusedLater(r.Reason)
-			b.refusal = &r
-		case origin.Fails:
-			b.failure = m.err
-			b.sender.Again()
-			n.deliverLater(s, b, pauseAfter(m.err))
-		}
+// continueDelivery takes a step of the delivery that has a sender, unless this node has ceased to lead the log since that delivery began.
+func (n *Node) continueDelivery(s *replicated, b *backlog, sender *origin.Sender, step func()) {
+	if b.sender == sender {
+		step()
 	}
 	n.deliver(s)
 }
 
+// deliverLater lets a delivery pause.
+func (n *Node) deliverLater(s *replicated, b *backlog, pause time.Duration) {
+	sender := b.sender
+	b.later = true
+	s.after(pause, func() { n.continueDelivery(s, b, sender, func() { b.later = false }) })
+}
+
+// delivered handles the end of a store.
+func (n *Node) delivered(s *replicated, b *backlog, m *storeOrder) {
+	b.failure = nil
+	switch r := b.sender.End(m.refused, m.err); r.Kind {
+	case origin.Arrives:
+		b.to.caches(m.writes[0].Name, b.to.usualDeadline())
+		b.to.written.Add(int64(r.To - max(b.arrived, b.Stored)))
+		b.takeRows(m, r.To)
+		b.arrived = r.To
+	case origin.Refuses:
+		b.to.refused.Add(int64(r.To - r.From + 1))
+		b.to.refusedLater(r.Reason)
+		b.refusal = &r
+	case origin.Fails:
+		b.failure = m.err
+		b.sender.Again()
+		n.deliverLater(s, b, pauseAfter(m.err))
+	}
+}
+
 // inform writes the result of stores to the log, unless an earlier report is on its way.
 func (n *Node) inform(s *replicated, b *backlog) {
-	if b.report != nil || b.later {
+	sender, refuses := b.sender, b.arrived <= b.Stored
+	if b.reports || b.later || refuses && b.refusal == nil {
 		return
+	}
+	b.reports = true
+	ended := func(ran bool) {
+		n.continueDelivery(s, b, sender, func() {
+			if b.reports = false; !ran {
+				n.deliverLater(s, b, storePause)
+			} else if refuses {
+				b.refusal = nil
+				sender.Again()
+			}
+		})
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	switch {
-	case b.arrived > b.Stored:
+	if !refuses {
 		keys, rows := n.rowsOf(b)
-		b.report = n.report(s, b, keys, "arrived", append([]string{number(b.arrived), strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10)}, rows...)...)
-	case b.refusal != nil:
-		var keys []cache.Key
-		for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {
-			keys = append(keys, n.layout.Key(u.Name))
-		}
-		b.report = n.report(s, b, keys, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
-		b.report.refuses = true
-	default:
+		n.report(s, b, keys, ended, "arrived", append([]string{number(b.arrived), strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10)}, rows...)...)
 		return
 	}
-	r := b.report
-	r.join.OnZero(func() { n.tellShard(s.Number, reportEnded{s.Number, b, r}) })
+	var keys []cache.Key
+	for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {
+		keys = append(keys, n.layout.Key(u.Name))
+	}
+	n.report(s, b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
 }
 
-// report passes a backlogRow to the log. change is its first argument. It may delete the copies of some keys. Its join ends when the
-// command has run, or has been returned.
-func (n *Node) report(s *replicated, b *backlog, keys []cache.Key, change string, args ...string) *backlogReport {
-	r := &backlogReport{}
-	r.call = cache.Call{Cmd: backlogRow, Now: n.now(), Args: [][]byte{[]byte(backlogRow.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.piece))}}
-	if r.call.Keys = keys; keys == nil {
-		r.call.Marks = cache.Loaded // it changes no value
+// report passes a backlogRow to the log. change is its first argument. It may delete the copies of some keys. ended is called in a turn of the
+// log when the command has run, or has been returned.
+func (n *Node) report(s *replicated, b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
+	c := cache.Call{Cmd: backlogRow, Now: n.now(), Args: [][]byte{[]byte(backlogRow.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.piece))}}
+	if c.Keys = keys; keys == nil {
+		c.Marks = cache.Loaded // it changes no value
 	}
 	for _, arg := range args {
-		r.call.Args = append(r.call.Args, []byte(arg))
+		c.Args = append(c.Args, []byte(arg))
 	}
-	r.batch.Add(&r.call)
-	r.join.Add(1)
-	r.request = request{batch: &r.batch, shard: s.Number, done: &r.join}
+	r := newSystemBatch(s.Number, c)
 	n.tellShard(s.Number, &r.request)
-	return r
+	r.join.OnZero(func() { n.tellShard(s.Number, task(func() { ended(r.ran()) })) })
 }
-
-// ran reports whether the command has been applied.
-func (r *backlogReport) ran() bool { return r.batch.First == nil && r.call.Verdict == cache.Accepted }
 
 // startBacklogs prepares the logs for the lines with `write behind`.
 func (n *Node) startBacklogs(lines []config.Origin) {

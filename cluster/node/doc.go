@@ -163,7 +163,7 @@
 // If the node has a log, loaded values and the deletions because of notices are commands in the log: see flights, the hook of a pipeline, and effects. In a
 // cluster only the leader of a shard loads its keys.
 // With the option write through, new values are in the origin first: see outboxes. If the node has a log, they are also in the log
-// before the client has its reply (installation), and a new leader ends the writes of the last one (succession). With write behind,
+// before the client has its reply (fetches.install), and a new leader ends the writes of the last one (succession). With write behind,
 // the log keeps new values until the origin has them: see backlogs.
 //
 // # Waiting clients

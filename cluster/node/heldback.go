@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/node/internal/commit"
 )
@@ -86,7 +85,7 @@ func (n *Node) holdBack(s *replicated, r *request) bool {
 		return false
 	}
 	if s.heldBack.Len() == 0 {
-		actor.After(n.sys, heldPeriod, n.journalOr(s.Number), shardMessage(deliverAgain{shard: s.Number}))
+		s.after(heldPeriod, func() { n.releaseHeld(s) })
 	}
 	s.heldBack.Push(r.ordered())
 	return true
@@ -110,6 +109,9 @@ func (n *Node) releaseHeld(s *replicated) {
 		}
 	}
 	if s.heldBack.Len() > 0 {
-		actor.After(n.sys, heldPeriod, n.journalOr(s.Number), shardMessage(deliverAgain{shard: s.Number}))
+		s.after(heldPeriod, func() { n.releaseHeld(s) })
+	}
+	if s.Number != Whole { // the journal advances in each turn
+		s.Advance()
 	}
 }

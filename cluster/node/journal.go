@@ -190,10 +190,8 @@ func (j *journal) handle(m shardMessage) {
 			}
 			j.node.certainly(journalRead{keysOf(&stats)})
 		}
-	case *storeOrder, deliverAgain, reportEnded:
-		j.node.delivered(&j.replicated, m)
-	case logTurn:
-		m.then()
+	case task:
+		m()
 	case *cutSlice:
 		m.cut, m.of.backlogs = j.space.Cut(), j.backlogs.images()
 		j.node.shardRefs[m.owner].Tell(m)

@@ -67,8 +67,6 @@ type loadedKey struct {
 	size  int64         // of its value: see transit
 }
 
-func (*loadedKey) toShard() {}
-
 // startOrigins starts an actor for each origin. The shard actors exist, and no client does.
 func (n *Node) startOrigins(lines []config.Origin) {
 	for i := range lines {
@@ -123,7 +121,7 @@ func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 func (l *fetches) begin(load origin.Load) {
 	m, o := &loadedKey{load: load, owner: l.actor.owner}, l.actor.node.origins[load.Line]
 	if l.actor.node.unsent(m) {
-		o.certain(l.actor.node.shardRefs[m.owner].TellNext(m))
+		o.answer(m)
 		return
 	}
 	o.load(m)

@@ -151,7 +151,9 @@ func (a *originActor) begin(now time.Duration) {
 }
 
 // answer returns a load to the shard actor of the key.
-func (a *originActor) answer(m *loadedKey) { a.certain(a.node.shardRefs[m.owner].TellNext(m)) }
+func (a *originActor) answer(m *loadedKey) {
+	a.certain(a.node.shardRefs[m.owner].TellNext(task(func() { a.node.shards[m.owner].loaded(m) })))
+}
 
 // count notes the result of a load.
 func (a *originActor) count(m endedLoad, now time.Duration) {

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/node/internal/commit"
-	"duva/cluster/node/internal/entry"
 )
 
 // effect is a change of the cache that follows from the end of a load, or from a notice.
@@ -26,19 +24,8 @@ type effects struct {
 	waiting []*effect
 	held    bool // the log has refused a notice: nothing is sent until the next sweep
 	urgent  bool // the batch has such a notice, and precedes the writes of clients, which could be in its way again
-
 	sent    []*effect
-	calls   []cache.Call
-	keys    []cache.Key
-	batch   cache.Batch
-	request request
-	join    actor.Join
 }
-
-// effectsEnded reports to a shard actor that a batch of effects has ended.
-type effectsEnded struct{ *effects }
-
-func (effectsEnded) toShard() {}
 
 // propose passes an effect to the log.
 func (a *shardActor) propose(e *effect, now cache.Millis) {
@@ -57,27 +44,22 @@ func (s *effects) send(now cache.Millis) {
 	}
 	n, a := s.of.actor.node, s.of.actor
 	s.sent, s.waiting = s.waiting, nil
-	s.batch.Reset()
-	s.calls, s.keys = make([]cache.Call, len(s.sent)), make([]cache.Key, len(s.sent))
+	calls := make([]cache.Call, len(s.sent))
 	for i, e := range s.sent {
-		s.keys[i] = n.layout.Key(e.args[1])
-		s.calls[i] = cache.Call{Cmd: entry.Commands.Lookup(e.args[0]), Args: e.args, Keys: s.keys[i : i+1], Now: now, Seed: uint64(i), Client: e.client, Marks: cache.Unheard}
-		if e.loadedKey != nil {
-			s.calls[i].Marks |= cache.Loaded
+		calls[i] = n.keyCall(e.args, now, e.client, cache.Unheard)
+		if calls[i].Seed = uint64(i); e.loadedKey != nil {
+			calls[i].Marks |= cache.Loaded
 		}
-		s.batch.Add(&s.calls[i])
 	}
-	s.join.Add(1)
-	s.request = request{batch: &s.batch, shard: s.shard, done: &s.join, turn: commit.Request{Judge: s.judge, Urgent: s.urgent}}
+	b := newSystemBatch(s.shard, calls...)
+	b.request.turn = commit.Request{Judge: s.judge, Urgent: s.urgent}
 	if n.journal != nil {
-		n.tellShard(Whole, &s.request)
+		n.tellShard(Whole, &b.request)
 	} else {
-		r := n.replicated[s.shard]
-		r.Add(s.request.ordered())
-		r.Advance()
+		n.replicated[s.shard].Add(b.request.ordered())
+		n.replicated[s.shard].Advance()
 	}
-	ref := n.shardRefs[a.owner]
-	s.join.OnZero(func() { n.certain(ref, effectsEnded{s}, ref.Tell(effectsEnded{s})) })
+	a.afterBatch(b, func() { a.effectsEnded(s, b) })
 }
 
 // judge decides whether an effect may be in the next entry. Its call has the number of the effect as its seed until it runs.
@@ -96,14 +78,13 @@ func (s *effects) judge(c *cache.Call) cache.Verdict {
 }
 
 // effectsEnded completes the loads and notices whose effects have been applied, or have not.
-func (a *shardActor) effectsEnded(s *effects) {
+func (a *shardActor) effectsEnded(s *effects, b *systemBatch) {
 	now, sent, ran := a.timeIn(s.shard), s.sent, true
-	replies := s.batch.Reply.AppendTo(nil)
-	calls, keys, first := s.calls, s.keys, s.batch.First // the end of a notice may send the next batch
+	replies := b.batch.Reply.AppendTo(nil)
 	s.sent, s.urgent = nil, false
 	for i, e := range sent {
-		c := &calls[i]
-		if ran = ran && c != first; ran {
+		c := &b.calls[i]
+		if ran = ran && c != b.batch.First; ran {
 			e.fault, replies = cutFault(replies)
 		}
 		applied := ran && c.Verdict == cache.Accepted
@@ -113,7 +94,7 @@ func (a *shardActor) effectsEnded(s *effects) {
 				a.unstored(e, ran && (c.Verdict == cache.DiskFull || c.Verdict == cache.TooLong))
 			}
 			a.loadEnded(e, now)
-		case applied || c.Verdict == cache.Touched || !a.leads(&keys[i]):
+		case applied || c.Verdict == cache.Touched || !a.leads(&c.Keys[0]):
 			e.ended()
 		default:
 			s.waiting, s.held = append(s.waiting, e), true

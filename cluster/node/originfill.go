@@ -79,8 +79,6 @@ type fillPart struct {
 	fault error    // of the first key that cannot be loaded
 }
 
-func (*fillPart) toShard() {}
-
 const (
 	fillPause  = 10 * time.Millisecond // after which ORIGIN FILL tries keys again
 	mostRounds = 1000                  // in a row that complete no key; then the command fails
@@ -217,7 +215,7 @@ func (a *nodeActor) filled(m *fillPage) {
 		join.Add(1)
 	}
 	for owner, p := range f.parts {
-		if p != nil && !a.node.shardRefs[owner].Tell(p) {
+		if p != nil && !a.node.shardRefs[owner].Tell(task(func() { a.node.shards[owner].fill(p) })) {
 			p.refuse(p.keys)
 		}
 	}

@@ -27,7 +27,10 @@ type notice struct {
 	done  *actor.Join
 }
 
-func (*notice) toShard() {}
+// notify passes a notice to a shard actor, and reports whether its mailbox has room. It has for one notice of each line.
+func (n *Node) notify(owner int, m *notice) bool {
+	return n.shardRefs[owner].Tell(task(func() { n.shards[owner].noticed(m) }))
+}
 
 // followOrigins asks the origins for notices. The node is complete.
 func (n *Node) followOrigins() {
@@ -48,7 +51,7 @@ func (f follower) Began(done func()) {
 	join := new(actor.Join)
 	join.Add(1 + len(f.node.shards))
 	for owner := range f.node.shards {
-		f.notify(owner, &notice{line: f.number, all: true, done: join})
+		f.certain(f.node.notify(owner, &notice{line: f.number, all: true, done: join}))
 	}
 	join.OnZero(func() {
 		f.unfollowed.Store(nil)
@@ -74,7 +77,7 @@ func (f follower) Changed(keys [][]byte, done func()) {
 	}
 	for owner, p := range parts {
 		if p != nil {
-			f.notify(owner, p)
+			f.certain(f.node.notify(owner, p))
 		}
 	}
 	f.notices.Add(int64(len(keys)))
@@ -89,9 +92,6 @@ func (f follower) Lost(err error) {
 		f.node.ports.Logger.Warn("an origin does not report its changes; old values may stay until they expire", "pattern", f.line.Pattern, "url", f.line.Shown, "error", text)
 	}
 }
-
-// notify passes a notice to a shard actor. Each line has one notice at a time, so there is room for it.
-func (f follower) notify(owner int, m *notice) { f.certain(f.node.shardRefs[owner].Tell(m)) }
 
 // noticed deletes keys from the cache, because others have changed them in their origin.
 func (a *shardActor) noticed(m *notice) {

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/resp"
@@ -62,7 +61,7 @@ func originDrop(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("TRYAGAIN another ORIGIN DROP is under way for this backlog")
 	default:
 		d.of.dropping, d.reply = true, c.later()
-		d.after(0, d.setAside)
+		d.log.after(0, d.setAside)
 	}
 }
 
@@ -76,10 +75,6 @@ type headDrop struct {
 	reply func(func(*resp.Reply))
 }
 
-func (d *headDrop) after(pause time.Duration, step func()) {
-	actor.After(d.node.sys, pause, d.node.journalOr(d.log.Number), shardMessage(logTurn{step}))
-}
-
 func (d *headDrop) setAside() {
 	switch b := d.of; {
 	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.piece) != b:
@@ -87,7 +82,7 @@ func (d *headDrop) setAside() {
 	case b.First() == nil || b.First().Number != d.write.Number || b.arrived >= d.write.Number || b.refusal != nil:
 		d.end("ORIGIN the origin has stored or refused the write meanwhile")
 	case b.sender != nil && b.sender.Busy():
-		d.after(unsentPeriod, d.setAside)
+		d.log.after(unsentPeriod, d.setAside)
 	default:
 		number := strconv.FormatUint(d.write.Number, 10)
 		d.report(func() { d.report(func() { d.end("") }, "dropped", number, "0") }, "refused", number, number, "an ORIGIN DROP has set it aside")
@@ -96,16 +91,13 @@ func (d *headDrop) setAside() {
 
 // report writes a change of the backlog to the log, and continues with next if it has been applied.
 func (d *headDrop) report(next func(), change string, args ...string) {
-	r := d.node.report(d.log, d.of, []cache.Key{d.node.layout.Key(d.write.Name)}, change, args...)
-	r.join.OnZero(func() {
-		d.node.tellShard(d.log.Number, logTurn{func() {
-			if r.ran() {
-				next()
-			} else {
-				d.end("TRYAGAIN the log does not accept the change at the moment")
-			}
-		}})
-	})
+	d.node.report(d.log, d.of, []cache.Key{d.node.layout.Key(d.write.Name)}, func(ran bool) {
+		if ran {
+			next()
+		} else {
+			d.end("TRYAGAIN the log does not accept the change at the moment")
+		}
+	}, change, args...)
 }
 
 // end lets the delivery continue, and answers the client with an error, or with OK if fault is "".

@@ -1,31 +1,14 @@
 package node
 
 import (
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/resp"
 )
 
-// installation passes values that an origin has accepted to the log. Each outlet has one under way, and the next one grows
-// meanwhile. The clients have their replies when it has been applied: then this node has led the log all the time.
-type installation struct {
-	out     *outlet
-	changes []*origin.Change
-
-	commands [][][]byte
-	calls    []cache.Call
-	keys     []cache.Key
-	batch    cache.Batch
-	request  request
-	join     actor.Join
-}
-
-// installEnded reports to a shard actor that an installation has been applied, or has not.
-type installEnded struct{ *installation }
-
-func (installEnded) toShard() {}
+// With a log, the values that an origin has accepted are installed by commands in the log. Each outlet has one batch of them under way, and the
+// next one grows meanwhile. The clients have their replies when it has been applied: then this node has led the log all the time.
 
 // install begins the next installation of an outlet, if there is something to install.
 func (l *fetches) install(out *outlet) {
@@ -40,30 +23,22 @@ func (l *fetches) install(out *outlet) {
 // installAll passes the new values of changes to the log.
 func (l *fetches) installAll(out *outlet, changes []*origin.Change) {
 	n, now := l.actor.node, l.actor.node.now()
-	m := &installation{out: out, changes: changes}
-	out.installing = m
-	m.commands = l.commandsOf(m.changes, now)
-	m.calls, m.keys = make([]cache.Call, len(m.commands)), make([]cache.Key, len(m.commands))
-	i := 0
-	for _, all := range m.changes {
+	out.installing = changes
+	commands := l.commandsOf(changes, now)
+	var calls []cache.Call
+	for _, all := range changes {
 		c := l.outboxes.changes[all]
 		for range c.values {
-			m.keys[i] = n.layout.Key(m.commands[i][1])
-			m.calls[i] = cache.Call{Cmd: entry.Commands.Lookup(m.commands[i][0]), Args: m.commands[i], Keys: m.keys[i : i+1], Now: now, Client: c.client, Marks: cache.Loaded | cache.Unheard}
-			m.batch.Add(&m.calls[i])
-			i++
+			calls = append(calls, n.keyCall(commands[len(calls)], now, c.client, cache.Loaded|cache.Unheard))
 		}
 	}
-	if i == 0 { // nothing has changed, but the clients need to know that this node leads the log
-		m.calls = []cache.Call{{Cmd: backlogRow, Now: now, Args: noReport, Marks: cache.Loaded}}
-		m.batch.Add(&m.calls[0])
+	if calls == nil { // nothing has changed, but the clients need to know that this node leads the log
+		calls = []cache.Call{{Cmd: backlogRow, Now: now, Args: noReport, Marks: cache.Loaded}}
 	}
-	m.batch.Whole = i > 1
-	m.join.Add(1)
-	m.request = request{batch: &m.batch, shard: out.log, done: &m.join}
-	n.tellShard(out.log, &m.request)
-	ref := n.shardRefs[l.actor.owner]
-	m.join.OnZero(func() { n.certain(ref, installEnded{m}, ref.Tell(installEnded{m})) })
+	b := newSystemBatch(out.log, calls...)
+	b.batch.Whole = len(calls) > 1
+	n.tellShard(out.log, &b.request)
+	l.actor.afterBatch(b, func() { l.actor.installEnded(out, b.ran()) })
 }
 
 // commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the cache forgets some
@@ -94,41 +69,24 @@ func (l *fetches) commandsOf(changes []*origin.Change, now cache.Millis) (all []
 // noReport is a command that changes nothing.
 var noReport = [][]byte{[]byte(backlogRow.Name), []byte("arrived"), {}, []byte("0"), []byte("0"), []byte("0")}
 
-// ran reports whether the commands have been applied.
-func (m *installation) ran() bool {
-	return m.batch.First == nil && m.calls[0].Verdict == cache.Accepted
-}
-
-// installEnded completes the changes of an installation, or begins it again after a while.
-func (a *shardActor) installEnded(m *installation) {
-	out := m.out
+// installEnded completes the changes that an outlet installs, or installs them again after a while. The later changes wait meanwhile: then the
+// origin gets no further ones, see fetches.dispatch, and their number is limited by the Outbox.
+func (a *shardActor) installEnded(out *outlet, ran bool) {
+	changes := out.installing
 	if out.abandoned {
 		return
 	}
-	if !m.ran() {
-		actor.After(a.node.sys, storePause, a.node.shardRefs[a.owner], shardMessage(installAgain{m}))
+	if !ran {
+		a.retryOutlet(out, storePause, func() { a.fetches.installAll(out, changes) })
 		return
 	}
 	out.installing = nil
-	for _, all := range m.changes {
+	for _, all := range changes {
 		a.keepStored(a.fetches.outboxes.changes[all])
 	}
-	a.changesEnded(m.changes)
+	a.changesEnded(changes)
 	a.fetches.install(out)
 	a.fetches.dispatch(out)
-}
-
-// installAgain asks a shard actor to repeat an installation that the log has refused.
-type installAgain struct{ *installation }
-
-func (installAgain) toShard() {}
-
-// installAgain repeats an installation. The later changes wait: then the origin gets no further ones, see fetches.dispatch, and their
-// number is limited by the Outbox.
-func (a *shardActor) installAgain(m *installation) {
-	if !m.out.abandoned {
-		a.fetches.installAll(m.out, m.changes)
-	}
 }
 
 // commandOf returns the command by which the cache stores a value that its origin has accepted. If there is no memory for it, or

@@ -11,31 +11,18 @@ import (
 	"duva/config"
 )
 
-// storeOrder asks an originActor to store writes. The actor completes it and sends it back to the shard actor, or to the log.
+// storeOrder asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
 type storeOrder struct {
-	owner    int
 	outbox   string // by which the origin knows the writes
 	from, to uint64
 	writes   []origin.Write
+	sender   actor.Ref[shardMessage]
+	ended    func(*storeOrder)
 
 	refused int
 	err     error
 	unsent  bool // the origin is down and has not received the writes
-
-	out *outlet // that has sent the writes, or nil: see log
-
-	// The writes are of a log. owner is the shard of the log then, or Whole.
-	log    bool
-	of     *backlog // write behind
-	sender *origin.Sender
-	closes *succession // there are no writes
 }
-
-// storeAgain asks a shard actor to repeat a store that has failed.
-type storeAgain struct{ out *outlet }
-
-func (*storeOrder) toShard() {}
-func (storeAgain) toShard()  {}
 
 // dispatch sends the next changes of an outlet, unless a store is under way, or the log has to accept earlier ones first.
 func (l *fetches) dispatch(out *outlet) {
@@ -47,12 +34,13 @@ func (l *fetches) dispatch(out *outlet) {
 		return
 	}
 	a := l.actor.node.origins[out.line]
-	a.certain(a.ref.TellNext(&storeOrder{owner: l.actor.owner, outbox: out.name, from: from, to: to, writes: writes, out: out}))
+	a.certain(a.ref.TellNext(&storeOrder{outbox: out.name, from: from, to: to, writes: writes,
+		sender: a.node.shardRefs[l.actor.owner], ended: func(m *storeOrder) { l.actor.storeEnded(out, m) }}))
 }
 
 // storeEnded handles the end of a store.
-func (a *shardActor) storeEnded(m *storeOrder) {
-	l, out := a.fetches, m.out
+func (a *shardActor) storeEnded(out *outlet, m *storeOrder) {
+	l := a.fetches
 	if out.abandoned {
 		return
 	}
@@ -80,10 +68,22 @@ func (a *shardActor) storeEnded(m *storeOrder) {
 	a.changesEnded(ended)
 	l.install(out)
 	if out.Waits() {
-		actor.After(a.node.sys, pauseAfter(m.err), a.node.shardRefs[a.owner], shardMessage(storeAgain{out}))
+		a.retryOutlet(out, pauseAfter(m.err), func() {
+			out.Again()
+			l.dispatch(out)
+		})
 		return
 	}
 	l.dispatch(out)
+}
+
+// retryOutlet calls f in a turn of the actor after a pause, unless the outlet has been abandoned by then.
+func (a *shardActor) retryOutlet(out *outlet, pause time.Duration, f func()) {
+	actor.After(a.node.sys, pause, a.node.shardRefs[a.owner], shardMessage(task(func() {
+		if !out.abandoned {
+			f()
+		}
+	})))
 }
 
 // changesEnded completes changes, and releases the clients that wait for them.

@@ -189,7 +189,7 @@ func originStale(a *nodeActor, c *Client, call *cache.Call) {
 		}
 		all[owner] = &notice{line: -1, all: true, glob: glob, done: join}
 		join.Add(1)
-		if !a.node.shardRefs[owner].Tell(all[owner]) {
+		if !a.node.notify(owner, all[owner]) {
 			join.Done()
 		}
 	}

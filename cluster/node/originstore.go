@@ -79,9 +79,5 @@ func (a *originActor) storeFault(now time.Duration) string {
 }
 
 func (a *originActor) returnStore(m *storeOrder) {
-	if m.log {
-		a.node.tellShard(m.owner, m)
-		return
-	}
-	a.certain(a.node.shardRefs[m.owner].TellNext(m))
+	a.certain(m.sender.TellNext(task(func() { m.ended(m) })))
 }

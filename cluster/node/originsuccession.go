@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"duva/actor"
 	"duva/cluster/origin"
 )
 
@@ -40,11 +39,6 @@ type leaderOutboxes struct {
 func (o *leaderOutboxes) name(i int) string {
 	return strconv.FormatInt(o.id, 16) + "-" + strconv.Itoa(i)
 }
-
-// logTurn asks for a turn in which then may change the state of a log and the outlets for its keys.
-type logTurn struct{ then func() }
-
-func (logTurn) toShard() {}
 
 // eachOutlet calls f for the outlets of a log: those of a line, or all if line is negative. The caller may change the log.
 func (n *Node) eachOutlet(s *replicated, line int, f func(a *shardActor, i int, out **outlet)) {
@@ -109,7 +103,8 @@ func (n *Node) succeed(s *replicated, m *succession) {
 	case m.closed == m.last.n:
 		n.announceOutboxes(s, m)
 	case o.line.Counts():
-		o.certain(o.ref.TellNext(&storeOrder{owner: s.Number, outbox: m.last.name(m.closed), from: m.at, to: closedPosition, log: true, closes: m}))
+		o.certain(o.ref.TellNext(&storeOrder{outbox: m.last.name(m.closed), from: m.at, to: closedPosition, sender: n.journalOr(s.Number),
+			ended: func(order *storeOrder) { n.closed(s, m, order) }}))
 	default:
 		m.closed = m.last.n
 		n.succeedAfter(s, m, o.line.Timeout)
@@ -117,12 +112,11 @@ func (n *Node) succeed(s *replicated, m *succession) {
 }
 
 func (n *Node) succeedAfter(s *replicated, m *succession, pause time.Duration) {
-	actor.After(n.sys, pause, n.journalOr(s.Number), shardMessage(logTurn{func() { n.succeed(s, m) }}))
+	s.after(pause, func() { n.succeed(s, m) })
 }
 
 // closed handles the end of the attempt to close an outbox.
-func (n *Node) closed(s *replicated, order *storeOrder) {
-	m := order.closes
+func (n *Node) closed(s *replicated, m *succession, order *storeOrder) {
 	if s.successions == nil || s.successions[m.line] != m {
 		return
 	}
@@ -149,8 +143,7 @@ func (n *Node) announceOutboxes(s *replicated, m *succession) {
 		number++
 	})
 	own := leaderOutboxes{n.origins[m.line].line.Pattern, int64(n.sys.Uint64() >> 1), number}
-	r := n.report(s, &backlog{pattern: own.pattern}, nil, "led", strconv.FormatInt(own.id, 10), strconv.Itoa(own.n))
-	r.join.OnZero(func() { n.tellShard(s.Number, logTurn{func() { n.open(s, m, own, r.ran()) }}) })
+	n.report(s, &backlog{pattern: own.pattern}, nil, func(ran bool) { n.open(s, m, own, ran) }, "led", strconv.FormatInt(own.id, 10), strconv.Itoa(own.n))
 }
 
 // open opens the outboxes of this leader if the log has them, and makes clients load all keys again.
@@ -173,12 +166,12 @@ func (n *Node) open(s *replicated, m *succession, own leaderOutboxes, ran bool) 
 // node leads the log, or the database has been restored from a backup.
 func (n *Node) succeedAgain(out *outlet) {
 	s := n.state(out.log)
-	n.tellShard(out.log, logTurn{func() {
+	n.tellShard(out.log, task(func() {
 		if out.abandoned || s.successions == nil {
 			return
 		}
 		n.eachOutlet(s, out.line, func(a *shardActor, _ int, out **outlet) { a.abandon(out) })
 		s.successions[out.line] = &succession{line: out.line}
 		n.succeed(s, s.successions[out.line])
-	}})
+	}))
 }

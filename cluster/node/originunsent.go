@@ -157,22 +157,19 @@ func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 		if change == "retried" && a.node.level() >= markedLevel { // a client's write may enter the log first
 			checks = "1"
 		}
-		r := a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, change, strconv.FormatUint(u.Number, 10), checks)
-		r.join.OnZero(func() {
-			a.node.tellShard(s.Number, logTurn{func() {
-				stays := slices.ContainsFunc(b.Refused(), func(o *origin.Owed) bool { return o.Number == u.Number })
-				reply(func(to *resp.Reply) {
-					switch {
-					case !r.ran():
-						to.Error("TRYAGAIN the log does not accept the change at the moment")
-					case stays && checks == "1":
-						to.Error(errOvertaken)
-					default:
-						to.OK()
-					}
-				})
-			}})
-		})
+		a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, func(ran bool) {
+			stays := slices.ContainsFunc(b.Refused(), func(o *origin.Owed) bool { return o.Number == u.Number })
+			reply(func(to *resp.Reply) {
+				switch {
+				case !ran:
+					to.Error("TRYAGAIN the log does not accept the change at the moment")
+				case stays && checks == "1":
+					to.Error(errOvertaken)
+				default:
+					to.OK()
+				}
+			})
+		}, change, strconv.FormatUint(u.Number, 10), checks)
 	}
 }
 

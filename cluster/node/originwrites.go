@@ -19,7 +19,7 @@ import (
 // Clients read the old value until then. The next change of the key begins with the new one, and does not wait.
 
 // If the node has a log, the new values are commands in the log, like loaded values, and the client has its reply when they are
-// applied. See installation and succession.
+// applied. See fetches.install and succession.
 
 // outboxes has the changes of one shard actor's keys that their origins do not have yet. It belongs to this actor.
 type outboxes struct {
@@ -42,7 +42,7 @@ type outlet struct {
 
 	// With a log: the origin has accepted these changes, but the log does not have them yet.
 	accepted   []*origin.Change
-	installing *installation // has others; nil: there is none under way
+	installing []*origin.Change // the log is to install these others; nil: none are under way
 }
 
 // change has everything about an origin.Change that the cache needs.
@@ -125,10 +125,7 @@ func (o *outboxes) latest(out *outlet, key []byte) *cache.DraftValue {
 
 // stored returns the changes that the origin has accepted and the log does not have yet.
 func (out *outlet) stored() []*origin.Change {
-	if out.installing == nil {
-		return out.accepted
-	}
-	return slices.Concat(out.installing.changes, out.accepted)
+	return slices.Concat(out.installing, out.accepted)
 }
 
 // mostAccepted is the number of changes that may wait for the log. Further ones fail.

@@ -12,10 +12,13 @@ import (
 	"duva/cluster/waiting"
 )
 
-// shardMessage is a message to a shardActor: *request, *walkStep, *partStep, *cutSlice, *loadPart, sweep, relief or wayMaker. *loadedKey,
-// effectsEnded, *fillPart, *notice, *storeOrder, storeAgain, installEnded and installAgain concern origins. A member of a cluster also receives those in apply.go and
-// delivery.go.
+// shardMessage is a message to a shardActor: *request, *walkStep, *partStep, *cutSlice, *loadPart, sweep, relief, wayMaker or task. A member of a
+// cluster also receives those in apply.go.
 type shardMessage interface{ toShard() }
+
+// task is a function that runs in a turn of a shard actor or of the journal. Features use it in place of messages of their own. Afterwards the
+// actor completes the requests that have ended.
+type task func()
 
 // request asks a shard actor to run a batch. The batch and everything it points to belong to the actor until it, or
 // another actor to which it passes the request, calls done.Done.
@@ -78,6 +81,7 @@ func (*request) toShard()  {}
 func (*walkStep) toShard() {}
 func (*partStep) toShard() {}
 func (sweep) toShard()     {}
+func (task) toShard()      {}
 
 // Limits of a shard actor.
 const (
@@ -150,31 +154,8 @@ func (a *shardActor) Receive(m shardMessage) {
 		a.cut(m)
 	case *loadPart:
 		a.load(m)
-	case *loadedKey:
-		a.loaded(m)
-		a.complete()
-	case effectsEnded:
-		a.effectsEnded(m.effects)
-		a.complete()
-	case *fillPart:
-		a.fill(m)
-	case *notice:
-		a.noticed(m)
-	case *storeOrder:
-		if m.log {
-			a.receive(m)
-			return
-		}
-		a.storeEnded(m)
-	case storeAgain:
-		if !m.out.abandoned {
-			m.out.Again()
-			a.fetches.dispatch(m.out)
-		}
-	case installAgain:
-		a.installAgain(m.installation)
-	case installEnded:
-		a.installEnded(m.installation)
+	case task:
+		m()
 		a.complete()
 	case sweep:
 		began := a.node.sys.Elapsed()

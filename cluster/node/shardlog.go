@@ -9,15 +9,30 @@ import (
 type shardLog struct {
 	*shardActor
 	s *replicated
+
+	// The shard waits for these, so that more writes share its next entry.
+	lingers   bool // lingered is on its way
+	lingered  task
+	postponed bool // post will be called, or its message is on its way
+	post      func()
 }
 
 // startLogs prepares the logs of an actor of a member.
 func (a *shardActor) startLogs() {
 	a.commits, a.firstLog = commit.NewExecutor(a.space), a.owner
 	for s := range a.logs {
-		log := &shardLog{a, s}
-		s.Cluster, s.Publishes = log, a.node.Replicated() // each node of a replicated server publishes all keyspace events
-		s.start(&a.executor, log)
+		l := &shardLog{shardActor: a, s: s}
+		l.lingered = func() {
+			l.lingers = false
+			s.Advance()
+		}
+		collected := &actor.Envelope[shardMessage]{Message: task(func() {
+			l.postponed = false
+			s.Advance()
+		})}
+		l.post = func() { a.node.shardRefs[a.owner].Post(collected) }
+		s.shardLog, s.Cluster, s.Publishes = l, l, a.node.Replicated() // each node of a replicated server publishes all keyspace events
+		s.start(&a.executor, l)
 		a.space.SetLed(s.Number, s.Submits) // such a node evicts for its own writes
 	}
 }
@@ -32,9 +47,9 @@ func (l *shardLog) Due() bool {
 		return true
 	}
 	wait := s.Linger()
-	if wait > 0 && !s.batching.timed {
-		s.batching.timed = true
-		actor.After(sys, wait, l.node.shardRefs[l.owner], shardMessage(lingered{s.Number}))
+	if wait > 0 && !l.lingers {
+		l.lingers = true
+		s.after(wait, l.lingered)
 	}
 	return wait == 0
 }
@@ -69,28 +84,8 @@ func (l *shardLog) Decline(to [20]byte, id uint64, end End) {
 	l.node.ports.Submitter.Decline(to, id, end)
 }
 
-// batching has the messages for which a shard waits, so that more writes share its next entry.
-type batching struct {
-	timed     bool                         // a lingered message is on its way
-	postponed bool                         // a collected message is on its way
-	collected actor.Envelope[shardMessage] // carries it
-	post      func()                       // sends it
-}
-
-type (
-	lingered  struct{ shard int } // the writes of a shard have waited long enough for further ones
-	collected struct{ shard int } // all requests of a loop's batch have arrived
-)
-
-func (lingered) toShard()  {}
-func (collected) toShard() {}
-
-// postpone makes a shard advance when all requests of an open batch have arrived, and reports whether there is such a batch.
-func (a *shardActor) postpone(s *replicated) bool {
-	b := &s.batching
-	if b.post == nil {
-		b.collected.Message, b.post = collected{s.Number}, func() { a.node.shardRefs[a.owner].Post(&b.collected) }
-	}
-	b.postponed = b.postponed || a.node.sys.Postpone(actor.Collect, b.post)
-	return b.postponed
+// postpone makes a shard advance when all requests of a loop's batch have arrived, and reports whether there is such a batch.
+func (l *shardLog) postpone() bool {
+	l.postponed = l.postponed || l.node.sys.Postpone(actor.Collect, l.post)
+	return l.postponed
 }
