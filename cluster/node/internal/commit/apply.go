@@ -60,6 +60,7 @@ func (p *Pipeline) Apply() Progress {
 	c, space := &p.committed, p.executor.space
 	if space.Record(c.recorder); c.opened {
 		space.SetStreamSettings(c.streams)
+		p.lap()
 	}
 	defer space.Record(nil)
 	live := int64(space.Live())
@@ -122,6 +123,7 @@ func (p *Pipeline) open(e *Entry) {
 		p.Advance()
 	}
 	p.follow(p.preambleArgs)
+	p.lap()
 }
 
 // follow puts the preamble of the open entry in force.
@@ -178,6 +180,7 @@ func (p *Pipeline) beginPart(r *Request) bool {
 	default:
 		return true
 	}
+	p.lap()
 	return false
 }
 
@@ -208,7 +211,7 @@ func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
 // runPart runs the calls of a batch that belong to the open entry. It returns false if one of them takes long and has run a
 // slice only: see cache.Job.
 func (p *Pipeline) runPart(r *Request) (ended bool) {
-	began, space, b := p.Env.Elapsed(), p.executor.space, r.Batch
+	space, b := p.executor.space, r.Batch
 	rest, full, first := r.last.Next, b.Full, b.First
 	r.last.Next, b.Full, b.Known = nil, 0, true
 	if r.Exclusive {
@@ -227,7 +230,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	b.Pauses, b.Known = false, false
 	p.Waiters.Ran(first, b.First)
 	r.last.Next, b.Full = rest, full
-	b.Spent += p.Env.Elapsed() - began
+	b.Spent += p.lap()
 	if b.First != nil {
 		return false
 	}

@@ -41,9 +41,10 @@ type Pipeline struct {
 
 	executor *Executor
 	leads    bool
-	held     bool         // the log has refused something: nothing is proposed or confirmed until Retry
-	clock    cache.Millis // time of the newest entry that was proposed or applied
-	index    uint64       // of the last entry that has been applied completely
+	held     bool          // the log has refused something: nothing is proposed or confirmed until Retry
+	clock    cache.Millis  // time of the newest entry that was proposed or applied
+	index    uint64        // of the last entry that has been applied completely
+	lapped   time.Duration // see lap
 
 	writes  Queue
 	entries [UnderWay]proposal

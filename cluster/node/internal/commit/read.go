@@ -1,6 +1,8 @@
 package commit
 
 import (
+	"time"
+
 	"duva/cache"
 	"duva/cache/script"
 )
@@ -62,6 +64,11 @@ func (p *Pipeline) ConfirmsScript(id uint64) bool {
 
 // runReady runs the batches that need no entry and no further confirmation.
 func (p *Pipeline) runReady() {
+	if p.ready.first == nil {
+		return
+	}
+	now := p.Time() // all these batches have arrived before it, and are answered after it
+	p.lap()
 	for r := p.ready.Pop(); r != nil; r = p.ready.Pop() {
 		fails := r.last != nil
 		if r.Exclusive && !fails && !p.executor.HoldsAll {
@@ -69,7 +76,7 @@ func (p *Pipeline) runReady() {
 			continue
 		}
 		if !p.Suspended || fails {
-			p.Read(r, p.Time())
+			p.read(r, now)
 		}
 		p.Finish(r)
 	}
@@ -92,7 +99,18 @@ func (p *Pipeline) Finish(r *Request) {
 
 // Read runs a batch at once. It must change nothing: its writes, if it has any, have been refused or find nothing to do at this time.
 func (p *Pipeline) Read(r *Request, now cache.Millis) {
-	began := p.Env.Elapsed()
+	p.lap()
+	p.read(r, now)
+}
+
+// lap returns the time since its last call. Batches that run one after the other share a look at the clock, which takes as long as a GET.
+func (p *Pipeline) lap() time.Duration {
+	last := p.lapped
+	p.lapped = p.Env.Elapsed()
+	return p.lapped - last
+}
+
+func (p *Pipeline) read(r *Request, now cache.Millis) {
 	b, first := r.Batch, r.Batch.First
 	for c := b.First; c != nil; c = c.Next {
 		c.Now = now
@@ -115,7 +133,7 @@ func (p *Pipeline) Read(r *Request, now cache.Millis) {
 		p.executor.space.Run(b)
 		b.Pauses = false
 	}
-	b.Spent += p.Env.Elapsed() - began
+	b.Spent += p.lap()
 	if b.First == nil && first != nil && first.Empty {
 		p.Waiters.Block(r, first)
 	}
