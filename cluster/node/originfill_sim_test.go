@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -66,6 +67,7 @@ func TestOriginFillLoadsTheKeysOfOtherLinesIfOneIsBroken(t *testing.T) {
 }
 
 func TestStaleCopiesAreUsedOnlyWhileTheOriginIsDown(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Usual: 3, Seeds: 10, Settings: withOrigin("ttl 0 stale 1h")}, func(t *testing.T, w *nodetest.World) {
 		w.Origin.Slow = time.Second
 		c := w.Direct()

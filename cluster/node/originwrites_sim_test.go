@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -373,6 +374,7 @@ func TestALineWithStaleCopiesIsNotRemoved(t *testing.T) { // origin:O18
 
 // The origin can have values that are too long for an entry of the log. The line works after such a write, too.
 func TestValuesThatAreTooLongForTheLogAreWrittenThrough(t *testing.T) { // origin:O5
+	simtest.Slow(t)
 	for name, start := range throughLogs {
 		t.Run(name, func(t *testing.T) {
 			nodetest.Run(t, nodetest.Options{Node: start, Seeds: 1, Settings: withWrites("ttl 1h")}, func(t *testing.T, w *nodetest.World) {
