@@ -86,7 +86,7 @@ func (a *shardActor) adoptIndexKey() {
 	}
 }
 
-// retry asks a shard actor to repeat the proposals and questions that its replicas have refused.
+// retry asks a shard actor to repeat the proposals and confirmations that its replicas have refused.
 type retry struct{}
 
 func (*span) toShard()          {}
@@ -101,7 +101,7 @@ const (
 	proposedItems = 1024 // deletions that a sweep proposes at a time, because each time takes as long as a write
 
 	// replicaMessages is the number of messages that a shard's replica may have in the mailbox of the shard actor: a
-	// span, the ends of two entries and two questions, a message about each snapshot under way, and changes of the
+	// span, the ends of two entries and two confirmations, a message about each snapshot under way, and changes of the
 	// leadership, of which there are few in a second.
 	replicaMessages = 16
 )

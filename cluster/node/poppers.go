@@ -255,16 +255,15 @@ func (s *poppers) Serve(pop *commit.Request) {
 			return
 		}
 	}
-	if ready {
+	if ready || w.Reader != nil { // as on the replicas, the consumer of a reader has been seen in any case
 		a.space.Run(r.batch)
-		w.end(&r.batch.Reply)
-		s.Ran(c, nil)
+	}
+	if !ready {
+		s.Release(pop)
 		return
 	}
-	if w.Reader != nil {
-		a.space.Run(r.batch) // as on the replicas: the consumer has been seen
-	}
-	s.Release(pop)
+	w.end(&r.batch.Reply)
+	s.Ran(c, nil)
 }
 
 // Release returns a client to its place after a pop that has found nothing or will not run.

@@ -103,8 +103,10 @@ func (q *Queue) add(o *Queue) {
 
 // precede moves all requests of another queue to the beginning of q.
 func (q *Queue) precede(o *Queue) {
-	o.add(q)
-	*q, *o = *o, Queue{}
+	if o.first != nil {
+		o.add(q)
+		*q, *o = *o, Queue{}
+	}
 }
 
 // Len returns the number of requests.
