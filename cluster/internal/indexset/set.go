@@ -1,0 +1,142 @@
+package indexset
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// Limits of a Set. A change that would exceed one is refused.
+const (
+	MaxIndexes         = 1000     // each write of a hash or a document is compared with the prefixes of all of them
+	MaxDefinitionBytes = 64 << 10 // of one text
+	MaxBytes           = 1 << 20  // of all texts, which travel in one message between nodes
+)
+
+// Refusal is an error whose text is the whole reply to a client.
+type Refusal string
+
+func (r Refusal) Error() string { return string(r) }
+
+// Client libraries look for these texts of Redis.
+const (
+	ErrExists  Refusal = "Index already exists"
+	ErrUnknown Refusal = "Unknown index name"
+)
+
+// Definition is an index with its stored form.
+type Definition struct {
+	*cache.Index
+	Text   string
+	Digest string // of Text: two nodes mean the same index if its name and digest are equal
+}
+
+// Define returns the definition that an FT.CREATE command describes. The error is a Refusal.
+func Define(args [][]byte) (*Definition, error) {
+	switch size := resp.CommandLen(args); {
+	case size > MaxDefinitionBytes:
+		return nil, Refusal(fmt.Sprintf("ERR the definition of the index has %d bytes; the limit is %d", size, MaxDefinitionBytes))
+	case len(args) < 2 || len(args[1]) == 0:
+		return nil, Refusal("ERR an index needs a name")
+	}
+	args = slices.Concat([][]byte{[]byte("FT.CREATE")}, args[1:])
+	index, err := cache.ParseIndex(args)
+	if err != nil {
+		return nil, Refusal(err.Error())
+	}
+	text := resp.AppendCommand(nil, args...)
+	sum := sha256.Sum256(text)
+	return &Definition{index, string(text), hex.EncodeToString(sum[:16])}, nil
+}
+
+// Set has definitions with different names. The nil pointer is an empty set.
+type Set struct {
+	list []*Definition // by name
+}
+
+// All returns the definitions in the order of their names. The caller must not change the slice.
+func (s *Set) All() []*Definition {
+	if s == nil {
+		return nil
+	}
+	return s.list
+}
+
+// Indexes returns the definitions in the form that a keyspace needs.
+func (s *Set) Indexes() (all []*cache.Index) {
+	for _, d := range s.All() {
+		all = append(all, d.Index)
+	}
+	return all
+}
+
+func (s *Set) find(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(s.All(), name, func(d *Definition, name string) int { return strings.Compare(d.Name(), name) })
+}
+
+// Get returns the definition with a name, or nil.
+func (s *Set) Get(name string) *Definition {
+	if at, found := s.find(name); found {
+		return s.list[at]
+	}
+	return nil
+}
+
+// With returns the set with one more definition. The error is ErrExists, or a Refusal that names a limit.
+func (s *Set) With(d *Definition) (*Set, error) {
+	at, found := s.find(d.Name())
+	size := len(d.Text)
+	for _, other := range s.All() {
+		size += len(other.Text)
+	}
+	switch {
+	case found:
+		return nil, ErrExists
+	case len(s.All()) >= MaxIndexes:
+		return nil, Refusal(fmt.Sprintf("ERR there are %d indexes, which is the limit: drop one with FT.DROPINDEX", MaxIndexes))
+	case size > MaxBytes:
+		return nil, Refusal(fmt.Sprintf("ERR the definitions of all indexes would have %d bytes; the limit is %d: drop one with FT.DROPINDEX", size, MaxBytes))
+	}
+	return &Set{slices.Concat(s.All()[:at], []*Definition{d}, s.All()[at:])}, nil
+}
+
+// Without returns the set without the definition that has a name. The error is ErrUnknown.
+func (s *Set) Without(name string) (*Set, error) {
+	at, found := s.find(name)
+	if !found {
+		return nil, ErrUnknown
+	}
+	return &Set{slices.Concat(s.list[:at], s.list[at+1:])}, nil
+}
+
+// Merged returns the set with all definitions of another one, which replace those with the same names.
+func (s *Set) Merged(other *Set) (_ *Set, err error) {
+	for _, d := range other.All() {
+		if rest, err := s.Without(d.Name()); err == nil {
+			s = rest
+		}
+		if s, err = s.With(d); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// Change computes new definitions from the present ones. It must be pure, because it is called again if another node has changed them
+// meanwhile.
+type Change func(present *Set) (*Set, error)
+
+// Cluster keeps the definitions for all its nodes. Any goroutine may call the methods, and done is called once, in a turn of an actor.
+type Cluster interface {
+	// Change replaces the definitions on all nodes. done gets the error of change, another reason why the cluster has not confirmed the
+	// change, or nil once this node has the new definitions.
+	Change(change Change, done func(error))
+
+	// Refresh calls done when this node has every change that any node had acknowledged before the call. After an error it may not.
+	Refresh(done func(error))
+}
