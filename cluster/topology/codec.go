@@ -25,6 +25,7 @@ const (
 	LibrariesEntry
 	DoorEntry
 	BranchEntry // has the fields of PlaceEntry
+	IndexesEntry
 )
 
 // Entry is one change of the topology. The comments name the kinds that use a field; it is zero in the others.
@@ -34,9 +35,9 @@ type Entry struct {
 	Node   Member       // Create, Join; Drain: ID and Draining; Forget: ID
 	Meet   bool         // Join: a member's CLUSTER MEET asks for it, so a tombstone does not matter
 	Number int          // Create, Factor: the replication factor; Level: the level
-	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries, Door: that of the texts
+	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries, Door, Indexes: that of the texts
 	Places []Place      // Place
-	Texts  []TextChange // Users, Libraries, Door: each name once
+	Texts  []TextChange // Users, Libraries, Door, Indexes: each name once
 }
 
 // Place changes the wanted replicas of one shard.
@@ -117,6 +118,9 @@ func (t *Topology) Encode() []byte {
 	if t.Level >= DoorLevel {
 		dst = AppendTexts(dst, &t.Door)
 	}
+	if t.Level >= indexesLevel {
+		dst = AppendTexts(dst, &t.Indexes)
+	}
 	return dst
 }
 
@@ -173,6 +177,9 @@ func Decode(b []byte) (*Topology, error) {
 	}
 	if t.Level >= DoorLevel {
 		t.Door = d.texts()
+	}
+	if t.Level >= indexesLevel {
+		t.Indexes = d.texts()
 	}
 	if err := d.end(); err != nil {
 		return nil, err

@@ -21,6 +21,7 @@
 //	UsersEntry      adds, changes and deletes users
 //	LibrariesEntry  does the same for libraries of functions
 //	DoorEntry       does the same for the texts that protect the cluster port
+//	IndexesEntry    does the same for the definitions of search indexes
 //	BranchEntry     closes shards that have lost their majority, or lets them begin anew: see Shard.Closed
 //
 // An entry that cannot have its effect changes nothing, and Apply returns the reason. Every entry may be repeated, so a

@@ -23,6 +23,8 @@ const (
 	LibrariesLevel = 3
 	// DoorLevel is the same for the protection of the cluster port.
 	DoorLevel = 4
+	// indexesLevel is the same for search indexes.
+	indexesLevel = 4
 )
 
 // Texts are texts with names that all nodes have: the rules of the users, or the libraries of functions. A copy is a snapshot: entries
@@ -52,6 +54,7 @@ var (
 	userLimits    = limits{"user", "users", "rules", UsersLevel, MaxUsers, MaxUserBytes}
 	libraryLimits = limits{"library", "libraries", "text", LibrariesLevel, MaxUsers, maxTextsBytes}
 	doorLimits    = limits{"demand", "demands", "text", DoorLevel, 16, 1 << 10}
+	indexLimits   = limits{"search index", "indexes", "definition", indexesLevel, MaxUsers, maxTextsBytes}
 )
 
 // of returns the texts that an entry of a kind changes, or nil.
@@ -63,6 +66,8 @@ func (t *Topology) of(kind Kind) (*Texts, *limits) {
 		return &t.Libraries, &libraryLimits
 	case DoorEntry:
 		return &t.Door, &doorLimits
+	case IndexesEntry:
+		return &t.Indexes, &indexLimits
 	}
 	return nil, nil
 }

@@ -36,6 +36,7 @@ type Topology struct {
 	Users      Texts // with a version of their own, so that new users do not disturb the placement of replicas
 	Libraries  Texts // likewise
 	Door       Texts // likewise: what the members demand from nodes that connect to them
+	Indexes    Texts // likewise: the definitions of the search indexes
 }
 
 // Member is a node of the cluster.
@@ -161,6 +162,9 @@ func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	if !slices.Equal(next.Door.List, t.Door.List) {
 		next.Door.Version = index
 	}
+	if !slices.Equal(next.Indexes.List, t.Indexes.List) {
+		next.Indexes.Version = index
+	}
 	*t = next
 	return ""
 }
@@ -204,7 +208,7 @@ func (t *Topology) change(e *Entry) (refusal string) {
 		t.Factor = e.Number
 	case LevelEntry:
 		return t.raise(e.Number)
-	case UsersEntry, LibrariesEntry, DoorEntry:
+	case UsersEntry, LibrariesEntry, DoorEntry, IndexesEntry:
 		return t.changeTexts(e)
 	default:
 		return fmt.Sprintf("unknown entry of kind %d", e.Kind)
@@ -409,7 +413,7 @@ func (t *Topology) check() error {
 			return fmt.Errorf("topology: %s", fault)
 		}
 	}
-	for _, kind := range []Kind{UsersEntry, LibrariesEntry, DoorEntry} {
+	for _, kind := range []Kind{UsersEntry, LibrariesEntry, DoorEntry, IndexesEntry} {
 		texts, l := t.of(kind)
 		if fault := l.check(texts.List); fault != "" {
 			return fmt.Errorf("topology: %s", fault)
