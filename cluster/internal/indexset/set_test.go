@@ -42,7 +42,7 @@ func TestMergedReplacesDefinitionsAndLeavesBothSets(t *testing.T) {
 }
 
 func TestASetHasLimits(t *testing.T) {
-	for field, want := range map[string]string{"f": "there are 1000 indexes", strings.Repeat("f", 2000): "the limit is 1048576"} {
+	for field, want := range map[string]string{"f": "there are 1000 indexes", strings.Repeat("f", 1024): "the limit is 1048576"} {
 		s, err := new(Set), error(nil)
 		for i := 0; i <= MaxIndexes && err == nil; i++ {
 			s, err = s.WithText(text(strconv.Itoa(i), field))
