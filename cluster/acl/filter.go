@@ -1,0 +1,30 @@
+package acl
+
+import (
+	"slices"
+
+	"duva/cache"
+)
+
+// KeyFilter returns a function that reports whether the user may use a key of database 0 in a command that finds its keys by itself, such
+// as FT.SEARCH. A command that writes needs the right to write the key, any other one the right to read it. The result is nil if the user
+// may use every key.
+func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) bool {
+	needs := reads
+	if cmd.Flags&cache.Write != 0 {
+		needs = writes
+	}
+	var selectors []*selector
+	for i := range u.selectors {
+		switch s := &u.selectors[i]; {
+		case s.check(u.catalog, 0, cmd, args).Reason != Allowed:
+		case s.allKeys:
+			return nil
+		default:
+			selectors = append(selectors, s)
+		}
+	}
+	return func(key []byte) bool {
+		return slices.ContainsFunc(selectors, func(s *selector) bool { return s.allowsKey(needs, key) })
+	}
+}
