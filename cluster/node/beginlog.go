@@ -57,6 +57,9 @@ func (a *nodeActor) refusesAppendOnly(begin bool) error {
 func (a *nodeActor) beginLog(cfg *config.Config) error {
 	n := a.node
 	err := vfs.WriteFile(n.ports.Disk, librariesFile, dumpLibraries(n.Libraries()))
+	if err == nil {
+		err = n.writeIndexes(n.indexes.set.Load())
+	}
 	var log Journal
 	if n.journal = n.spare; err == nil { // the log calls the journal at once
 		log, err = n.ports.BeginLog(cfg, func(err error) { n.certainly(firstSnapshot{err}) })
@@ -64,6 +67,7 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 	if err != nil {
 		n.journal = nil
 		_ = n.ports.Disk.Remove(librariesFile) // it does not exist if the disk refuses all files
+		_ = n.ports.Disk.Remove(indexesFile)
 		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
 	}
 	n.ports.Journal = log

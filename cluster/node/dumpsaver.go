@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/indexset"
 	"duva/config"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -67,6 +68,7 @@ type beginDump struct {
 	stats     cache.Stats
 	replID    string
 	libraries *script.Libraries
+	indexes   *indexset.Set
 }
 
 // cutSlice asks a shard actor for a slice of a cut, and returns with its items.
@@ -155,8 +157,8 @@ func (a *dumpSaver) begin(m beginDump) {
 	}
 }
 
-// head appends the beginning of the file: the version and history of this node, the libraries of functions, and the number of
-// keys in each database.
+// head appends the beginning of the file: the version and history of this node, the indexes, the libraries of functions, and the
+// number of keys in each database.
 func (d *dumping) head(b []byte, m *beginDump) []byte {
 	b = rdb.AppendHeader(b, rdb.Header{
 		RedisVersion: RedisVersion,
@@ -164,7 +166,7 @@ func (d *dumping) head(b []byte, m *beginDump) []byte {
 		UsedMemory:   int64(m.stats.Used),
 		Aux:          []rdb.Aux{{Name: "duva-version", Value: Version}, {Name: auxReplID, Value: m.replID}, {Name: auxHWM, Value: "0"}, {Name: auxLoaded, Value: "0"}},
 	})
-	b = appendLibraries(b, &d.enc, m.libraries)
+	b = appendLibraries(m.indexes.AppendAux(b), &d.enc, m.libraries)
 	for db := range m.stats.Databases {
 		if s := &m.stats.Databases[db]; s.Keys > 0 {
 			b = rdb.AppendSelect(b, db)

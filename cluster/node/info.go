@@ -29,6 +29,7 @@ var sections = []section{
 	{name: "Replication", write: infoReplication},
 	{name: "CPU", write: infoCPU},
 	{name: "Modules", write: func(*nodeActor, *facts) {}},
+	{name: "Search", write: infoSearch, asked: true},
 	{name: "Commandstats", write: infoCommandStats, asked: true},
 	{name: "Errorstats", write: infoErrorStats},
 	{name: "Latencystats", write: infoLatencyStats, asked: true},

@@ -12,6 +12,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/indexset"
 	"duva/cluster/session"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -32,7 +33,7 @@ type loads struct {
 func (a *nodeActor) beginJournal() {
 	j, loaded := a.node.ports.Journal, a.node.ports.Loaded
 	a.loads.unread = true
-	if err := a.node.readLibraries(); err != nil {
+	if err := errors.Join(a.node.readLibraries(), a.node.readIndexes()); err != nil {
 		loaded(err)
 		return
 	}
@@ -128,6 +129,7 @@ type loading struct {
 	delay           time.Duration // of key-load-delay, for the keys read since the last pause
 	result          loadEnded
 	libraries       []*script.Library
+	indexes         *indexset.Set
 	began, loggedAt time.Duration // by actor.System.Elapsed; loggedAt: time of the last log line about the progress
 }
 
@@ -346,6 +348,12 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 		switch string(e.Key) {
 		case auxReplID:
 			l.result.replID = string(e.Value)
+		case indexset.Aux:
+			more, err := l.indexes.WithText(e.Value)
+			if err != nil {
+				return fmt.Errorf("offset %d: %w", e.Offset, err)
+			}
+			l.indexes = more
 		case auxLoaded:
 			l.loaded = string(e.Value) == "1"
 		case auxBacklog, auxRecord, auxLeader:
@@ -497,7 +505,7 @@ func (a *dumpLoader) returned(p *loadPart) {
 // end closes the file and reports the result to the node actor, or to the shard actor for a snapshot.
 func (a *dumpLoader) end() {
 	l := a.load
-	if l.mark != "" && l.result.err == nil && len(l.libraries) > 0 {
+	if l.mark != "" && l.result.err == nil && (len(l.libraries) > 0 || l.indexes != nil) {
 		a.offerLibraries(0)
 		return
 	}
@@ -509,6 +517,9 @@ func (a *dumpLoader) end() {
 	}
 	if l.result.err == nil && len(l.libraries) > 0 {
 		l.result.err = a.node.adoptLibraries(l.libraries)
+	}
+	if l.result.err == nil && l.indexes != nil && a.node.ports.Indexes == nil {
+		l.result.err = a.node.storeIndexes(adding(l.indexes))
 	}
 	l.result.bytes, l.result.took = a.size.Load(), a.node.sys.Elapsed()-l.began
 	a.load = nil

@@ -15,7 +15,7 @@ type memory struct {
 	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see backlogs
 	logs    atomic.Int64  // see Node.CountLogs
 	owners  []usage       // one for each shard actor
-	library atomic.Uint64 // number of changes to the libraries of functions
+	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
 	startup int64         // total after the start, before the first client
 

@@ -76,6 +76,8 @@ var metrics = []metric{
 	{"master_repl_offset", "master_repl_offset", gauge, "Offset in the replication stream"},
 	{"used_cpu_sys", "cpu_sys_seconds_total", counter, "Processor time in the kernel"},
 	{"used_cpu_user", "cpu_user_seconds_total", counter, "Processor time in the program"},
+	{"search_number_of_indexes", "search_number_of_indexes", gauge, "Search indexes"},
+	{"search_used_memory_indexes", "search_used_memory_indexes_bytes", gauge, "Used memory that is search indexes"},
 	{"cluster_enabled", "cluster_enabled", gauge, "Whether this is a member of a cluster"},
 	{"cluster_state", "cluster_state", gauge, "Whether most shards have a leader that answers"},
 	{"cluster_slots_assigned", "cluster_slots_assigned", gauge, "Slots that belong to a shard"},

@@ -13,6 +13,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/internal/indexset"
 	"duva/cluster/node/internal/commit"
 	"duva/cluster/origin"
 	"duva/cluster/session"
@@ -53,6 +54,8 @@ type Ports struct {
 
 	Submitter Submitter // the other nodes of a replicated server; nil: the node stands alone, or its cluster is sharded
 
+	Indexes indexset.Cluster // keeps the definitions of the search indexes; nil: the node stands alone
+
 	BeginLog BeginLog // creates a Journal for a node that has started without one; may be nil
 }
 
@@ -78,6 +81,7 @@ type Node struct {
 	latency     latencyLog
 	slowest     slowest
 	hotKeys     hotKeys
+	indexes     indexes
 	events      events
 	pauses      pauses
 	monitors    atomic.Pointer[[]*Client]     // clients in MONITOR mode, read once per round; nil: none
@@ -121,6 +125,7 @@ type Node struct {
 
 	tokens     []actor.Token // the node actor's token, then those of the shard actors and of the journal: see nodeToken
 	commands   map[*cache.Command]*command
+	catalog    *acl.Catalog
 	pool       sync.Pool // of *work
 	shares     sync.Pool // of *sharedRound
 	nextClient atomic.Int64
@@ -155,7 +160,8 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	}
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
-	n.shared.Full = n.full
+	n.shared.Full, n.shared.Indexed = n.full, n.indexed
+	n.indexes.adopted = make([]*indexset.Set, layout.Owners)
 	n.shared.Zone = func() string { return n.Config().AvailabilityZone }
 	n.shared.Scripts.Log = func(level int, text string) {
 		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}
@@ -198,7 +204,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		_ = n.shared.UpdateUsers(func(*acl.Users) (*acl.Users, error) { return ports.Users, nil })
 	}
 	n.memory.startup = n.memory.total()
-	n.commands = bound
+	n.commands, n.catalog = bound, catalog
 	n.saver = &dumpSaver{node: n}
 	n.saverRef = actor.Spawn[saverMessage](sys, "dump saver", saverMailbox(layout), n.saver)
 	n.files = actor.Spawn[fileTask](sys, "files", fileTasks, fileWorker{})

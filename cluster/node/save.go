@@ -179,6 +179,7 @@ func (a *nodeActor) beginSave() {
 		created:   now.UnixMilli(),
 		stats:     stats,
 		libraries: a.node.shared.Scripts.Libraries(),
+		indexes:   a.node.indexes.set.Load(),
 		replID:    a.replID,
 	})
 }

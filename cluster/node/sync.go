@@ -3,7 +3,6 @@ package node
 import (
 	"duva/actor"
 	"duva/cache"
-	"duva/persist/rdb"
 )
 
 // redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
@@ -98,7 +97,7 @@ func (n *Node) BackupAll(to func(part CutPart, next func())) bool {
 	}
 	n.prepareSnapshot(s)
 	new(actor.Hold).Start(func() {
-		s.buf = appendLibraries(rdb.AppendHeader(nil, DumpHeader(n.sys.NowMillis())), &s.enc, n.Libraries())
+		s.buf = n.BackupHeader()
 		s.slice.cut = n.all.Cut()
 		n.certain(n.shardRefs[0], &s.slice, n.shardRefs[0].Tell(&s.slice))
 	}, n.tokens...)

@@ -27,9 +27,10 @@ const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a
 
 // division is a divided command that is under way.
 type division struct {
-	cmd    *cache.Command
-	args   [][]byte // copies
-	silent bool     // CLIENT REPLY drops the reply
+	cmd      *cache.Command
+	args     [][]byte // copies
+	silent   bool     // CLIENT REPLY drops the reply
+	forwards bool     // parts for other nodes are forwarded, also if the client follows redirections
 	joiner
 
 	peer    string     // the node that runs the present part; "": the part decides
@@ -93,8 +94,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	return (text == "" || text == errReplica) && needsAll(to, cmd)
 }
 
-// divide begins a divided command. It returns false if the round has other commands.
-func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte) bool {
+// divide begins a divided command. everywhere is the result of divides. It returns false if the round has other commands.
+func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere bool) bool {
 	switch {
 	case s.multi != nil:
 		s.refuse(r, cmd, errWholeQueued)
@@ -112,14 +113,21 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte) bool {
 		d.joiner, fault = newSlotScanning(layout, d.args)
 	case cmd == s.shared.flushSlot:
 		d.joiner, fault = newSlotFlush(layout, d.args)
+	case cmd == s.shared.dropIndex:
+		d.joiner, d.forwards = &emptying{layout: layout, division: d, name: d.args[1]}, true
 	case cmd.Flags&cache.Write != 0 && !splits(cmd) && !cache.AllowsFlush(args):
 		fault = cache.ErrSyntax
+	case !everywhere:
+		d.joiner = &undivided{args: d.args}
 	default:
 		d.joiner = newJoiner(layout, r.routes, cmd, d.args, s.db, int(s.micros))
 	}
 	if fault != "" {
 		s.addError(r, cmd, args, fault)
 		return true
+	}
+	if s.shared.dropsIndexes(cmd, s.db) {
+		d.joiner = &flushing{joiner: d.joiner}
 	}
 	d.silent, s.division = s.mute.next(), d
 	s.nextPart()

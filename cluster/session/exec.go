@@ -33,6 +33,8 @@ type exec struct {
 
 	wide    bool    // a command in a cluster needs more shards than this one
 	flushes []flush // the first of them has to empty the other shards
+
+	dropsIndexes bool // see Round.TakeIndexFlush
 }
 
 // flush is a FLUSHALL or FLUSHDB in a transaction. In a cluster it becomes the command that empties the transaction's shard.
@@ -146,6 +148,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		c.Cmd = row
 	}
 	r.exec.writes = r.exec.writes || row.Flags&cache.Write != 0
+	r.exec.dropsIndexes = r.exec.dropsIndexes || s.shared.dropsIndexes(row, c.DB) && cache.AllowsFlush(q.args)
 	if s.sharded(r.routes) && row.Scope != cache.ScopeKeys && row.Scope != cache.ScopePatterns {
 		r.exec.wide = true
 		if row.Flags&cache.Write != 0 && cache.AllowsFlush(q.args) {

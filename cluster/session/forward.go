@@ -27,7 +27,7 @@ func (s *Session) Forward() { s.forward = true }
 // because only the leader can notify it of changes.
 func (s *Session) forwards(text string) bool {
 	asked := (s.forward || s.shared.forwards.Load()) && (s.tracking == 0 || s.division != nil)
-	return (asked || s.whole()) && !s.relay && strings.HasPrefix(text, "MOVED ")
+	return (asked || s.whole() || s.division != nil && s.division.forwards) && !s.relay && strings.HasPrefix(text, "MOVED ")
 }
 
 // travels reports whether another node can run a command with keys for the client. SSUBSCRIBE and SUNSUBSCRIBE cannot, because they

@@ -29,6 +29,9 @@ type Shared struct {
 	// Monitored reports whether a client is in MONITOR mode. nil: never.
 	Monitored func() bool
 
+	// Indexed reports whether the server may have search indexes. Then a flush drops them. nil: never.
+	Indexed func() bool
+
 	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
 	Zone func() string
 
@@ -45,6 +48,8 @@ type Shared struct {
 	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see slots.go
 	exec, selectDB         *cache.Command // special in transactions
 	watch                  *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
+	flushAll, flushDB      *cache.Command // divided if there are indexes: see indexes.go
+	dropIndex              *cache.Command // likewise
 	publish, spublish      *cache.Command
 
 	Scripts              *script.Store
@@ -72,6 +77,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
 	sh.clusterScan, sh.flushSlot = sh.Table.Lookup([]byte("clusterscan")), sh.Table.LookupFull([]byte("cluster|flushslot"))
+	sh.flushAll, sh.flushDB, sh.dropIndex = sh.Table.Lookup([]byte("flushall")), sh.Table.Lookup([]byte("flushdb")), sh.Table.Lookup([]byte("ft.dropindex"))
 	sh.Scripts = script.NewStore(sh.Table)
 	sh.Scripts.Rights = func(rules string) script.Rights { return scriptRights{catalog.Permitted(rules)} }
 	sh.SetScriptSettings(ScriptSettings{})
@@ -328,7 +334,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 	if r.routes != nil || s.restricted() {
 		switch text, waits := s.restriction(r.routes, cmd, args); {
 		case r.routes != nil && !waits && s.divides(r.routes, cmd, args, text):
-			return s.divide(r, cmd, args)
+			return s.divide(r, cmd, args, true)
 		case text == "" && !waits && s.PartPeer() != "", text != "" && s.multi == nil && s.shared.travels(cmd) && s.forwards(text):
 			return s.admitForward(r, cmd, args)
 		case text != "":
@@ -355,6 +361,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 	case cache.ScopeAll:
+		if s.dividesForIndexes(cmd, args) {
+			return s.divide(r, cmd, args, false)
+		}
 		if s.sharded(r.routes) && cmd.Flags&cache.Write != 0 {
 			if len(r.calls) > 0 {
 				return false
@@ -392,6 +401,8 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 		switch {
+		case s.dividesForIndexes(cmd, args):
+			return s.divide(r, cmd, args, false)
 		case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && !s.sharded(r.routes):
 			s.refuse(r, cmd, errAlone)
 			return true

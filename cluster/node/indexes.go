@@ -1,0 +1,157 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/indexset"
+	"duva/persist/vfs"
+)
+
+// indexesFile has the definitions of the indexes if the node has a log of its own. Otherwise they are in the dumps, or in the topology.
+const indexesFile = "indexes"
+
+// indexes are the search indexes of a node.
+type indexes struct {
+	set     atomic.Pointer[indexset.Set] // nil: there has never been an index
+	adopted []*indexset.Set              // by shard actor, which owns its element: the set that its shards have
+
+	// The node actor owns these. Each client, and each search of another node, is in them once at most.
+	refreshing bool
+	waiting    []func(error) // for the next refresh, because the one under way may have begun before their commands
+}
+
+// SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
+func (n *Node) SetIndexes(set *indexset.Set) { n.indexes.set.Store(set) }
+
+// indexed reports whether the node may have indexes. In a cluster, another node may just have created one again.
+func (n *Node) indexed() bool {
+	set := n.indexes.set.Load()
+	return len(set.All()) > 0 || set != nil && n.ports.Indexes != nil
+}
+
+// adoptIndexes gives the actor's shards the present definitions.
+func (a *shardActor) adoptIndexes() {
+	if set, adopted := a.node.indexes.set.Load(), &a.node.indexes.adopted[a.owner]; set != *adopted {
+		*adopted = set
+		a.space.SetIndexes(set.Indexes())
+	}
+}
+
+// buildIndexes adds a slice of the keys to the indexes that lack them, and reports whether there is more to do. Followers do so too, so
+// that searches are fast at once after a failover.
+func (a *shardActor) buildIndexes(now cache.Millis) (more bool) {
+	a.adoptIndexes()
+	return a.space.BuildIndexes(now)
+}
+
+// changeIndexes replaces the definitions by the result of change, and then calls done. The caller holds the token of the node actor.
+func (n *Node) changeIndexes(change indexset.Change, done func(error)) {
+	switch {
+	case n.ports.Indexes != nil:
+		n.ports.Indexes.Change(change, done)
+	case n.journal != nil:
+		n.withFiles(func() { done(n.storeIndexes(change)) }, done)
+	default:
+		done(n.storeIndexes(change))
+	}
+}
+
+// storeIndexes changes the definitions of a node that stands alone. If it has a log, they are on its disk before they are in force.
+func (n *Node) storeIndexes(change indexset.Change) error {
+	next, err := change(n.indexes.set.Load())
+	if err != nil {
+		return err
+	}
+	if n.journal != nil {
+		if err := n.writeIndexes(next); err != nil {
+			n.ports.Logger.Error("the definitions of the indexes cannot be written to the disk; they are unchanged", "error", err)
+			return errors.New("the definitions of the indexes cannot be written to the disk: see the log of the server")
+		}
+	}
+	n.SetIndexes(next)
+	n.memory.library.Add(1)
+	return nil
+}
+
+func (n *Node) writeIndexes(set *indexset.Set) error {
+	return vfs.WriteFile(n.ports.Disk, indexesFile, set.File(DumpHeader(n.sys.NowMillis())))
+}
+
+// readIndexes reads indexesFile, if there is one.
+func (n *Node) readIndexes() error {
+	file, err := vfs.ReadFile(n.ports.Disk, indexesFile, 2*indexset.MaxBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	var set *indexset.Set
+	if err == nil {
+		set, err = indexset.ParseFile(file)
+	}
+	if err != nil {
+		return fmt.Errorf("the file %s: %w", indexesFile, err)
+	}
+	n.SetIndexes(set)
+	return nil
+}
+
+// adding returns the change that adds the definitions of a dump.
+func adding(set *indexset.Set) indexset.Change {
+	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
+}
+
+// inNodeTurn calls f after the time d, while it holds the token of the node actor. Any goroutine may call it, also in a turn.
+func (n *Node) inNodeTurn(d time.Duration, f func()) {
+	new(actor.Hold).StartAfter(n.sys, d, f, n.nodeToken()...)
+}
+
+// refreshIndexes calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
+// that within longestWait, then gets an error. The caller and then hold the token of the node actor.
+func (n *Node) refreshIndexes(then func(error)) {
+	if n.ports.Indexes == nil {
+		then(nil)
+		return
+	}
+	until := n.sys.Elapsed() + longestWait
+	var refreshed func(error)
+	refreshed = func(err error) {
+		switch {
+		case err == nil:
+			then(nil)
+		case n.sys.Elapsed() < until:
+			n.inNodeTurn(returnedWait, func() { n.awaitRefresh(refreshed) })
+		default:
+			then(indexset.Refusal("CLUSTERDOWN this node cannot find out which indexes exist: " + err.Error()))
+		}
+	}
+	n.awaitRefresh(refreshed)
+}
+
+// awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the next one.
+func (n *Node) awaitRefresh(then func(error)) {
+	x := &n.indexes
+	if x.waiting = append(x.waiting, then); !x.refreshing {
+		n.beginRefresh()
+	}
+}
+
+func (n *Node) beginRefresh() {
+	x := &n.indexes
+	waiting := x.waiting
+	x.refreshing, x.waiting = true, nil
+	n.ports.Indexes.Refresh(func(err error) {
+		n.inNodeTurn(0, func() {
+			if x.refreshing = false; len(x.waiting) > 0 {
+				n.beginRefresh()
+			}
+			for _, then := range waiting {
+				then(err)
+			}
+		})
+	})
+}

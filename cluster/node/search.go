@@ -1,0 +1,218 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/session"
+	"duva/resp"
+)
+
+// The node that a client asks scatters a search over the leaders of all shards, and merges their results in turns of its node actor:
+//
+//	client --> node actor --+--> each shard actor: confirms its shards, then searches them in slices (shardScan)
+//	                        +--> FT._PART SEARCH to each other leader, which does the same and returns one partial result
+//
+// All of them work at the same time. Shards that have not answered are asked again, and after longestWait the client gets an error. It
+// never gets the result of only some shards.
+
+// query is FT.SEARCH or FT.INFO on its way. Only result changes after prepare, and it belongs to the node actor.
+type query struct {
+	args        [][]byte          // of the command; they are valid until it has its reply
+	cmd         *cache.Command    // for which the user needs the keys
+	allows      func([]byte) bool // nil: the user may use all keys
+	permissions string            // from which another node computes allows; "": it is nil
+
+	index  *indexset.Definition
+	result *cache.Search
+}
+
+// prepare checks the query against the definition of its index, which is nil if there is none.
+func (q *query) prepare(index *indexset.Definition) (err error) {
+	if index == nil {
+		return indexset.ErrUnknown
+	}
+	q.index = index
+	if q.result, err = index.Search(q.args, q.allows); err != nil {
+		return indexset.Refusal(err.Error())
+	}
+	return nil
+}
+
+// part returns the command with which another node searches some shards:
+//
+//	FT._PART SEARCH digest name-of-cmd permissions "shard shard ..." FT.SEARCH index ...
+func (q *query) part(shards []int) []byte {
+	var list []byte
+	for _, shard := range shards {
+		list = append(strconv.AppendInt(list, int64(shard), 10), ' ')
+	}
+	head := [][]byte{[]byte("ft._part"), []byte("search"), []byte(q.index.Digest), []byte(q.cmd.Name), []byte(q.permissions), list}
+	return resp.AppendCommand(nil, append(head, q.args...)...)
+}
+
+var errPart = errors.New("the part of a search cannot be read: the nodes run different versions")
+
+// parsePart decodes the arguments of query.part that follow SEARCH.
+func (n *Node) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
+	if len(args) < 6 {
+		return nil, "", nil, errPart
+	}
+	q = &query{cmd: n.shared.Table.Lookup(args[1]), args: args[4:]}
+	for word := range bytes.FieldsSeq(args[3]) {
+		shard, ok := cache.ParseInt(word)
+		if !ok || shard < 0 || shard >= int64(n.layout.Shards) {
+			return nil, "", nil, errPart
+		}
+		shards = append(shards, int(shard))
+	}
+	if q.cmd == nil || len(shards) == 0 {
+		return nil, "", nil, errPart
+	}
+	if len(args[2]) > 0 {
+		q.allows = n.catalog.Permitted(string(args[2])).KeyFilter(q.cmd, q.args)
+	}
+	return q, string(args[0]), shards, nil
+}
+
+// searchForPeer runs the command of query.part. The reply is a partial result for all its shards, or an error.
+func (n *Node) searchForPeer(args [][]byte, reply replyFunc) {
+	q, digest, shards, err := n.parsePart(args)
+	known := func() *indexset.Definition {
+		if d := n.indexes.set.Load().Get(string(q.args[1])); d != nil && d.Digest == digest {
+			return d
+		}
+		return nil
+	}
+	run := func(err error) {
+		if err == nil {
+			err = q.prepare(known())
+		}
+		if err != nil {
+			reply(err, nil)
+			return
+		}
+		s := &scattering{node: n, query: q, forPeer: true}
+		s.done = func(err error) { reply(err, func(r *resp.Reply) { r.Bulk(q.result.Partial()) }) }
+		s.ask(shards)
+	}
+	if err != nil || known() != nil {
+		run(err)
+		return
+	}
+	n.refreshIndexes(run) // the other node may have learnt of the index first
+}
+
+// scattering collects the results of the shards in query.result. It belongs to the node actor.
+type scattering struct {
+	node    *Node
+	query   *query
+	forPeer bool // another node has asked: it decides where to ask again
+	done    func(error)
+
+	open    int           // answers that have yet to come
+	missing []int         // shards that have not given a result in this attempt
+	reason  error         // why one of them has not
+	refusal error         // of another node, which another attempt would not change
+	until   time.Duration // when the attempts end; 0: none has failed
+}
+
+// scatter runs a query on all shards, and then calls done. The caller and done hold the token of the node actor.
+func (n *Node) scatter(q *query, done func(error)) {
+	all := make([]int, n.layout.Shards)
+	for shard := range all {
+		all[shard] = shard
+	}
+	(&scattering{node: n, query: q, done: done}).ask(all)
+}
+
+// ask begins an attempt.
+func (s *scattering) ask(shards []int) {
+	n, routes := s.node, s.node.shared.Routes()
+	byOwner, byPeer, lost := map[int][]int{}, map[string][]int{}, []int(nil)
+	for _, shard := range shards {
+		switch owner := n.layout.Owner(shard); {
+		case routes == nil || routes.Member && (routes.Shards[shard].Led || routes.Shards[shard].Held && n.Replicated()):
+			byOwner[owner] = append(byOwner[owner], shard)
+		case routes.Member && routes.Shards[shard].Peer != "" && !s.forPeer:
+			byPeer[routes.Shards[shard].Peer] = append(byPeer[routes.Shards[shard].Peer], shard)
+		default:
+			lost = append(lost, shard)
+		}
+	}
+	s.open, s.missing = len(byOwner)+len(byPeer)+1, nil
+	for _, peer := range slices.Sorted(maps.Keys(byPeer)) {
+		s.askPeer(peer, byPeer[peer])
+	}
+	for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
+		n.shards[owner].scan(s.query, byOwner[owner], s.answerFor(byOwner[owner]))
+	}
+	s.answered(lost, nil, errNobody)
+}
+
+// answerFor returns a function that passes on the answer for some shards. Any goroutine may call it, once.
+func (s *scattering) answerFor(shards []int) func(partial []byte, err error) {
+	return func(partial []byte, err error) { s.node.inNodeTurn(0, func() { s.answered(shards, partial, err) }) }
+}
+
+func (s *scattering) askPeer(peer string, shards []int) {
+	answer := s.answerFor(shards)
+	s.node.ports.ForwardTo(peer, 2, s.query.part(shards), func(reply []byte, _ bool, err error) {
+		var v resp.Value
+		if err == nil {
+			v, _, err = resp.Decode(reply)
+		}
+		switch {
+		case err != nil:
+			answer(nil, err)
+		case v.Kind != resp.KindError:
+			answer(v.Text, nil)
+		case bytes.HasPrefix(v.Text, []byte("CLUSTERDOWN")), string(v.Text) == session.ErrLoading:
+			answer(nil, errDeposed)
+		default:
+			answer(nil, indexset.Refusal(v.Text))
+		}
+	})
+}
+
+// answered takes the answer for some shards. After the last one of an attempt, it ends the search or begins the next attempt.
+func (s *scattering) answered(shards []int, partial []byte, err error) {
+	switch {
+	case len(shards) == 0:
+	case err == nil:
+		s.query.result.Merge(partial)
+	case errors.As(err, new(indexset.Refusal)):
+		s.refusal = err
+	default:
+		s.missing, s.reason = append(s.missing, shards...), err
+	}
+	if s.open--; s.open > 0 {
+		return
+	}
+	now := s.node.sys.Elapsed()
+	if s.until == 0 || s.node.pauses.now() == session.PauseAll { // a pause stops all reads
+		s.until = now + longestWait
+	}
+	switch {
+	case s.refusal != nil || len(s.missing) == 0:
+		s.done(s.refusal)
+	case s.forPeer || now >= s.until:
+		s.done(s.unanswered())
+	default:
+		s.node.inNodeTurn(returnedWait, func() { s.ask(s.missing) })
+	}
+}
+
+func (s *scattering) unanswered() error {
+	if s.node.Replicated() {
+		return indexset.Refusal(cache.NoLeader.Fault(nil))
+	}
+	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v", s.missing[len(s.missing)-1], s.reason))
+}

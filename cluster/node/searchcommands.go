@@ -1,0 +1,220 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"strconv"
+
+	"duva/cache"
+	"duva/cluster/internal/indexset"
+	"duva/config"
+	"duva/resp"
+)
+
+// The errors for a database other than 0. That of FT.CREATE begins like the one of Redis.
+const (
+	errCreateElsewhere = "Cannot create index on db != 0: send SELECT 0"
+	errIndexElsewhere  = "ERR indexes cover only database 0: send SELECT 0"
+)
+
+// deletedAtOnce is the number of keys that FT.DROPINDEX DD finds with one search.
+const deletedAtOnce = 10_000
+
+// replyFunc ends a command with an error, or else with the reply that write appends.
+type replyFunc func(err error, write func(*resp.Reply))
+
+// laterReply is Client.later for the commands of this file.
+func (c *Client) laterReply() replyFunc {
+	reply := c.later()
+	return func(err error, write func(*resp.Reply)) {
+		if errors.As(err, new(indexset.Refusal)) {
+			reply(errorOr("", err, write))
+		} else {
+			reply(errorOr("ERR ", err, write))
+		}
+	}
+}
+
+// laterDone is laterReply for a command that replies OK.
+func (c *Client) laterDone() func(error) {
+	reply := c.laterReply()
+	return func(err error) { reply(err, (*resp.Reply).OK) }
+}
+
+// inDatabaseZero returns a command that refuses other databases, and otherwise calls run.
+func inDatabaseZero(refusal string, run func(*nodeActor, *Client, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
+	return func(a *nodeActor, c *Client, call *cache.Call) {
+		if call.DB != 0 {
+			call.Reply.Error(refusal)
+			return
+		}
+		run(a, c, call)
+	}
+}
+
+// changeIndexes changes the definitions for a command that replies OK.
+func (c *Client) changeIndexes(change indexset.Change) {
+	done := c.laterDone()
+	c.node.refreshIndexes(func(err error) { // a refusal must not rest on old definitions
+		if err != nil {
+			done(err)
+			return
+		}
+		c.node.changeIndexes(change, done)
+	})
+}
+
+// ftCreate: FT.CREATE index [options] SCHEMA field type ...
+func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
+	d, err := indexset.Define(call.Args)
+	switch {
+	case err != nil:
+		call.Reply.Error(err.Error())
+	case a.node.full():
+		call.Reply.Error(cache.ErrMemory)
+	default:
+		c.changeIndexes(func(present *indexset.Set) (*indexset.Set, error) { return present.With(d) })
+	}
+}
+
+// ftDropIndex: FT.DROPINDEX index. The session divides the command if it has the option DD.
+func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
+	if len(call.Args) > 2 {
+		call.Reply.Error(cache.ErrSyntax)
+		return
+	}
+	name := string(call.Args[1])
+	c.changeIndexes(func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
+}
+
+// ftList: FT._LIST
+func ftList(a *nodeActor, c *Client, call *cache.Call) {
+	if call.DB != 0 {
+		call.Reply.Set(0)
+		return
+	}
+	reply := c.laterReply()
+	a.node.refreshIndexes(func(err error) {
+		all := a.node.indexes.set.Load().All()
+		reply(err, func(r *resp.Reply) {
+			r.Set(len(all))
+			for _, d := range all {
+				r.BulkString(d.Name())
+			}
+		})
+	})
+}
+
+// ftSearch: FT.SEARCH index query [options], and FT.INFO index
+func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
+	c.query(call.Cmd, call.Args, (*cache.Search).Reply)
+}
+
+// query runs FT.SEARCH or FT.INFO on all shards, for the keys that the client may use in the command cmd. write appends the reply.
+func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Search, *resp.Reply)) {
+	n, reply, q := c.node, c.laterReply(), &query{args: args, cmd: cmd}
+	if user := c.sess.User(); user != nil {
+		if q.allows = user.KeyFilter(cmd, args); q.allows != nil {
+			q.permissions = user.Permissions()
+		}
+	}
+	run := func(err error) {
+		if err == nil {
+			err = q.prepare(n.indexes.set.Load().Get(string(args[1])))
+		}
+		if err != nil {
+			reply(err, nil)
+			return
+		}
+		n.scatter(q, func(err error) { reply(err, func(r *resp.Reply) { write(q.result, r) }) })
+	}
+	if n.Config().Reads == config.ReadsLocal && n.indexes.set.Load().Get(string(args[1])) != nil {
+		run(nil) // the definition may be as old as the keys
+		return
+	}
+	n.refreshIndexes(run)
+}
+
+// ftPart runs a part of another command. Only other nodes and divided commands can send it.
+//
+//	FT._PART SEARCH ...    searches some shards for another node: see query.part
+//	FT._PART KEYS index    returns the number of keys in the index that the user may delete, and some of them
+//	FT._PART FLUSH         drops all indexes
+func ftPart(a *nodeActor, c *Client, call *cache.Call) {
+	switch args := call.Args; {
+	case c.sess.Relays() && c.sess.User() == nil && cache.Is(args[1], "search"):
+		a.node.searchForPeer(args[2:], c.laterReply())
+	case c.sess.Divided() && cache.Is(args[1], "keys") && call.DB != 0:
+		call.Reply.Error(errIndexElsewhere)
+	case c.sess.Divided() && cache.Is(args[1], "keys"):
+		search := bytes.Fields([]byte("FT.SEARCH index * NOCONTENT LIMIT 0 " + strconv.Itoa(deletedAtOnce)))
+		search[1] = args[2]
+		c.query(a.node.shared.Table.Lookup([]byte("ft.dropindex")), search, func(result *cache.Search, r *resp.Reply) {
+			flat := resp.Reply{Proto: 2}
+			result.Reply(&flat)
+			r.Raw(flat.AppendTo(nil))
+		})
+	case c.sess.Divided() && cache.Is(args[1], "flush"):
+		a.node.dropAllIndexes(c.laterDone())
+	default:
+		call.Reply.Error("ERR only the server itself sends this command")
+	}
+}
+
+// dropFlushedIndexes drops the indexes after a transaction with a flush.
+func (c *Client) dropFlushedIndexes(w *work) {
+	c.node.inNodeTurn(0, func() {
+		c.node.dropAllIndexes(func(err error) {
+			w.round.Flushed(err == nil)
+			c.join.Done()
+		})
+	})
+}
+
+// dropAllIndexes drops the indexes for a flush. If this node knows none, the flush does not fail for lack of a leader.
+func (n *Node) dropAllIndexes(done func(error)) {
+	n.refreshIndexes(func(err error) {
+		switch {
+		case len(n.indexes.set.Load().All()) == 0:
+			done(nil)
+		case err != nil:
+			done(err)
+		default:
+			n.changeIndexes(func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }, done)
+		}
+	})
+}
+
+func infoSearch(a *nodeActor, w *facts) {
+	w.add("search_number_of_indexes", len(a.node.indexes.set.Load().All()))
+	w.add("search_used_memory_indexes", w.stats.IndexBytes)
+}
+
+// searchRow completes the row of a command about indexes. None of them can be part of a script or a transaction, because they need all
+// shards and the cluster's definitions, and let other commands run meanwhile.
+func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
+	row.Group, row.Since, row.Level = "search", "8.0.0", 4
+	row.Flags |= cache.NoScript | cache.NoMulti
+	return command{run: run, Command: row}
+}
+
+// searchCommands are the commands for search indexes.
+var searchCommands = []command{
+	searchRow(inDatabaseZero(errCreateElsewhere, ftCreate), cache.Command{Name: "ft.create", Flags: cache.Write | cache.DenyOOM, Arity: -5,
+		Complexity: "O(K) where K is the number of fields; the existing keys are indexed in the background",
+		Summary:    "Creates an index of the hashes or JSON documents whose keys have certain prefixes.",
+		Syntax:     "index:string [ON <HASH|JSON>] [PREFIX count prefix:string [prefix:string ...]] SCHEMA definition:string [definition:string ...]"}),
+	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.dropindex", Flags: cache.Write,
+		Complexity: "O(1), or with DD O(N) where N is the number of keys in the index",
+		Summary:    "Deletes an index, and with DD also its keys.", Syntax: "index:string [DD]"}),
+	searchRow(inDatabaseZero(errIndexElsewhere, ftSearch), cache.Command{Name: "ft.info", Flags: cache.ReadOnly, Complexity: "O(1), or O(N) for a user who may not read all keys",
+		Summary: "Returns the definition of an index and the number of its keys.", Syntax: "index:string"}),
+	searchRow(ftList, cache.Command{Name: "ft._list", Flags: cache.ReadOnly, Complexity: "O(N) where N is the number of indexes",
+		Summary: "Returns the names of all indexes."}),
+	searchRow(ftPart, cache.Command{Name: "ft._part", Flags: cache.SkipMonitor, Internal: true, Complexity: "O(N) where N is the number of matching keys",
+		Summary: "Runs a part of a command about indexes. Only the server itself sends it.", Syntax: "argument:string [argument:string ...]"}),
+	searchRow(inDatabaseZero(errIndexElsewhere, ftSearch), cache.Command{Name: "ft.search", Flags: cache.ReadOnly, Complexity: "O(N) where N is the number of matching keys",
+		Summary: "Returns the keys of an index that match a query, with their contents.",
+		Syntax: "index:string query:string [NOCONTENT] [WITHSCORES] [RETURN count field [field ...]] [SORTBY sortby:string [ASC|DESC]] [LIMIT offset num:integer] " +
+			"[PARAMS nargs:integer name value [name value ...]] [DIALECT dialect:integer]"}),
+}

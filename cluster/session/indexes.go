@@ -1,0 +1,133 @@
+package session
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// Two kinds of commands change both the keys and the definitions of search indexes. The session divides them, so that their keys are
+// deleted like those of any other command: in the log, on the leader of each shard, with events and invalidations.
+//
+//	FT.DROPINDEX name DD  -> FT._PART KEYS name, UNLINK ..., again until no key is left; FT.DROPINDEX name
+//	FLUSHALL, FLUSHDB     -> FT._PART FLUSH, which drops all indexes as Redis does; then the command or its parts
+
+const unlinkedKeys = 1000 // in one UNLINK, so that other clients do not wait long
+
+const errRefilled = "ERR clients add keys to the index faster than they are deleted: stop these clients, and send the command again"
+
+// deletesIndexed reports whether a command is FT.DROPINDEX with the option DD.
+func (sh *Shared) deletesIndexed(cmd *cache.Command, args [][]byte) bool {
+	return cmd == sh.dropIndex && len(args) == 3 && cache.Is(args[2], "dd")
+}
+
+// dropsIndexes reports whether a command empties database 0 of a server that may have indexes.
+func (sh *Shared) dropsIndexes(cmd *cache.Command, db int) bool {
+	return (cmd == sh.flushAll || cmd == sh.flushDB && db == 0) && sh.Indexed != nil && sh.Indexed()
+}
+
+// dividesForIndexes reports whether the session divides a command that this node could otherwise run in one piece.
+func (s *Session) dividesForIndexes(cmd *cache.Command, args [][]byte) bool {
+	return s.division == nil && s.multi == nil && (s.shared.dropsIndexes(cmd, s.db) || s.shared.deletesIndexed(cmd, args))
+}
+
+// TakeIndexFlush reports, once, whether the transaction of an Exec round has emptied database 0 of a server that may have indexes. Drop
+// them before StepExec, and call Flushed(false) if that fails.
+func (r *Round) TakeIndexFlush() bool {
+	drops := r.exec.dropsIndexes
+	r.exec.dropsIndexes = false
+	return drops && r.exec.fault == "" && r.calls[len(r.calls)-1].Verdict <= cache.Accepted
+}
+
+func argsOf(words ...string) (args [][]byte) {
+	for _, word := range words {
+		args = append(args, []byte(word))
+	}
+	return args
+}
+
+// flushing drops all indexes, and then runs a flush. In this order no shard spends time on indexes, and the dump that a flush writes has
+// none.
+type flushing struct {
+	joiner  // of the flush
+	dropped bool
+}
+
+func (f *flushing) next() ([][]byte, string) {
+	if !f.dropped {
+		return argsOf("ft._part", "flush"), ""
+	}
+	return f.joiner.next()
+}
+
+func (f *flushing) add(reply resp.Value) {
+	if f.dropped {
+		f.joiner.add(reply)
+	}
+	f.dropped = true
+}
+
+// undivided has a command as its only part.
+type undivided struct {
+	args   [][]byte // nil: it has run
+	result resp.Value
+}
+
+func (u *undivided) next() ([][]byte, string) { return u.args, "" }
+func (u *undivided) add(reply resp.Value)     { u.args, u.result = nil, reply }
+func (u *undivided) join(to *resp.Reply)      { to.Value(u.result) }
+
+// emptying deletes the keys of an index, and then drops it. If it fails in between, the client can send the command again.
+type emptying struct {
+	layout   *cache.Layout
+	division *division
+	name     []byte
+
+	parts   [][][]byte // that have yet to run; if there is none, the next part asks for keys
+	asked   bool       // the present part does so
+	dropped bool       // parts ends with FT.DROPINDEX
+	left    int64      // keys that it may still delete: twice as many as the index had at first; 0: it has not asked yet
+}
+
+func (e *emptying) next() ([][]byte, string) {
+	switch e.asked = len(e.parts) == 0; {
+	case !e.asked:
+		return e.parts[0], ""
+	case e.dropped:
+		return nil, ""
+	}
+	return append(argsOf("ft._part", "keys"), e.name), ""
+}
+
+// add takes the reply to a part. That to FT._PART KEYS has the number of all keys, and some of them.
+func (e *emptying) add(reply resp.Value) {
+	e.division.bytes = 0 // no reply is kept
+	if !e.asked {
+		e.parts = e.parts[1:]
+		return
+	}
+	total, keys := reply.List[0].Int, reply.List[1:]
+	if e.left == 0 {
+		e.left = 2*total + 1
+	}
+	if e.left -= int64(len(keys)); e.left <= 0 {
+		e.division.fault = errRefilled
+		return
+	}
+	byShard := make([][][]byte, e.layout.Shards)
+	for _, key := range keys {
+		shard := e.layout.Shard(cache.Slot(key.Text))
+		byShard[shard] = append(byShard[shard], key.Text)
+	}
+	for _, all := range byShard {
+		for some := range slices.Chunk(all, unlinkedKeys) {
+			e.parts = append(e.parts, append(argsOf("unlink"), some...))
+		}
+	}
+	if e.dropped = total == int64(len(keys)); e.dropped {
+		e.parts = append(e.parts, append(argsOf("ft.dropindex"), e.name))
+	}
+}
+
+func (e *emptying) join(to *resp.Reply) { to.OK() }
