@@ -101,6 +101,7 @@ func (a *memberActor) replace(t *topology.Topology) {
 	a.learnUsers(t.Users)
 	a.learnLibraries(t.Libraries)
 	a.learnDoor(t.Door)
+	a.learnIndexes(t.Indexes)
 	switch {
 	case t.Version >= a.topo.Version:
 		a.since = 0

@@ -19,7 +19,7 @@ type question struct {
 	Member topology.Member // Join: the node that wants to join, or has a new address
 	Meet   bool            // Join: because of CLUSTER MEET
 	Args   []string        // Run: a CLUSTER command
-	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry, LibrariesEntry or DoorEntry
+	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry, LibrariesEntry, DoorEntry or IndexesEntry
 
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"duva/cluster/peer"
@@ -9,7 +10,8 @@ import (
 	"duva/raft"
 )
 
-// The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, and those of door.go.
+// The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, the definitions of search
+// indexes, and those of door.go.
 
 const (
 	editTime  = 5 * time.Second       // after which a client that changes texts gets an error
@@ -19,6 +21,7 @@ const (
 // roster has the texts of the cluster on this node.
 type roster struct {
 	users, libraries, door texts
+	indexes                indexTexts
 	doorAgain              time.Duration // the earliest time of the next proposal for door
 	guard                  guard
 	edits                  []*edit // changes for which clients wait, at most one for each client. The first one is under way
@@ -37,6 +40,8 @@ func (r *roster) of(kind topology.Kind) (*texts, string) {
 		return &r.libraries, "libraries"
 	case topology.DoorEntry:
 		return &r.door, "demands"
+	case topology.IndexesEntry:
+		return &r.indexes.texts, "indexes"
 	}
 	return &r.users, "users"
 }
@@ -117,6 +122,7 @@ func (a *memberActor) leaveTexts() {
 	a.edits = nil
 	a.leaveUsers()
 	a.leaveLibraries()
+	a.leaveIndexes()
 	a.m.presume(true, true)
 }
 
@@ -153,7 +159,7 @@ const noOutcome = "noOutcome" // the Reply to askTexts if the entry may still ta
 // answerTexts proposes an entry with texts for another node.
 func (a *memberActor) answerTexts(entry []byte, reply func(answer)) {
 	e, err := topology.ParseEntry(entry)
-	if err != nil || e.Kind != topology.UsersEntry && e.Kind != topology.LibrariesEntry && e.Kind != topology.DoorEntry {
+	if err != nil || !slices.ContainsFunc(textFiles, func(f textFile) bool { return f.kind == e.Kind }) {
 		reply(answer{Refusal: "the change cannot be read: the nodes run different versions"})
 		return
 	}

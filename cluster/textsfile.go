@@ -19,12 +19,15 @@ const (
 	usersFile     = "users"
 	librariesFile = "libraries"
 	doorFile      = "door"
+	indexesFile   = "schemas"
 )
 
-var textFiles = []struct {
+type textFile struct {
 	name string
 	kind topology.Kind
-}{{usersFile, topology.UsersEntry}, {librariesFile, topology.LibrariesEntry}, {doorFile, topology.DoorEntry}}
+}
+
+var textFiles = []textFile{{usersFile, topology.UsersEntry}, {librariesFile, topology.LibrariesEntry}, {doorFile, topology.DoorEntry}, {indexesFile, topology.IndexesEntry}}
 
 // keeping is the state of a file.
 type keeping struct {
@@ -44,7 +47,7 @@ func (a *memberActor) keepTexts() {
 
 // textsAtRest reports whether no file is being written.
 func (a *memberActor) textsAtRest() bool {
-	return !a.users.file.writing && !a.libraries.file.writing && !a.door.file.writing
+	return !a.users.file.writing && !a.libraries.file.writing && !a.door.file.writing && !a.indexes.file.writing
 }
 
 // textsWriter writes the files, so that the member actor does not wait for the disk.

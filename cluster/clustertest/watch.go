@@ -22,8 +22,8 @@ type (
 		term    raft.Term
 	}
 	versionOf struct {
-		cluster                         clusterID
-		version, users, libraries, door raft.Index
+		cluster                                  clusterID
+		version, users, libraries, door, indexes raft.Index
 	}
 	lead struct {
 		cluster clusterID
@@ -99,7 +99,7 @@ func (s *server) look() {
 // versionNow returns the version of the server's topology.
 func (s *server) versionNow() versionOf {
 	t := s.member.Audit().Topology
-	return versionOf{s.member.Self().Repl, t.Version, t.Users.Version, t.Libraries.Version, t.Door.Version}
+	return versionOf{s.member.Self().Repl, t.Version, t.Users.Version, t.Libraries.Version, t.Door.Version, t.Indexes.Version}
 }
 
 // lookAtTopology checks cluster:I9.

@@ -1,0 +1,142 @@
+package clustertest
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/internal/indexset"
+	"duva/cluster/node"
+	"duva/cluster/node/nodetest"
+	"duva/persist/vfs"
+	"duva/resp"
+)
+
+// say is do for a command whose words have no spaces.
+func (t *talk) say(command string) string { return t.do(strings.Fields(command)...) }
+
+// writeAnywhere sends a write to one server after another, until one does not redirect it.
+func (w *World) writeAnywhere(command string) {
+	for _, s := range w.servers {
+		if !strings.HasPrefix(w.talk(s).say(command), "-MOVED") {
+			return
+		}
+	}
+	w.Failf("no server runs %s", command)
+}
+
+const (
+	createDocs = "FT.CREATE docs PREFIX 1 doc: SCHEMA n NUMERIC"
+	countDocs  = "FT.SEARCH docs * LIMIT 0 0"
+)
+
+// writeDocs writes the keys doc:a0 to doc:a4 and doc:b0 to doc:b4. Their numbers are from 0 to 9.
+func (w *World) writeDocs() {
+	for n := range 10 {
+		w.writeAnywhere(fmt.Sprintf("HSET doc:%c%d n %d", 'a'+n/5, n%5, n))
+	}
+}
+
+// inBothForms runs f on a sharded cluster whose nodes lack some shards, and on a replicated server.
+func inBothForms(t *testing.T, f func(t *testing.T, w *World)) {
+	for _, p := range []Plan{{Servers: 3, Shards: 4, Factor: 2}, {Servers: 3, Shards: 1, Factor: 3, Replicated: true}} {
+		t.Run("replicated="+strconv.FormatBool(p.Replicated), func(t *testing.T) { runQuiet(t, p, f) })
+	}
+}
+
+func TestScenarioEachServerSearchesAllShardsForTheKeysOfItsUser(t *testing.T) {
+	inBothForms(t, func(t *testing.T, w *World) {
+		first := w.talk(w.servers[0])
+		require.Equal(t, "+OK", first.say("ACL SETUSER ann on nopass +@search %R~doc:a* ~doc:b0"))
+		w.writeDocs()
+		require.Equal(t, "+OK", first.say(createDocs))
+		var ann *talk
+		for _, s := range w.servers {
+			assert.Equal(t, "-Index already exists", w.talk(s).say(createDocs))
+			assert.Equal(t, `[:8 "doc:b3" "doc:b2"]`, w.talk(s).do("FT.SEARCH", "docs", "@n:[2 9]", "NOCONTENT", "SORTBY", "n", "DESC", "LIMIT", "1", "2"))
+			assert.Equal(t, "-ERR only the server itself sends this command", w.talk(s).say("FT._PART FLUSH"))
+			ann = w.talk(s)
+			require.Equal(t, "+OK", ann.say("AUTH ann any"))
+			assert.Equal(t, "[:6]", ann.say(countDocs))
+		}
+		require.Equal(t, "+OK", ann.say("FT.DROPINDEX docs DD"))
+		assert.Equal(t, "-Unknown index name", first.say(countDocs))
+		require.Equal(t, "+OK", first.say(createDocs))
+		assert.Equal(t, "[:9]", first.say(countDocs), "ann may delete one key")
+		require.Equal(t, "+OK", w.talk(w.servers[1]).say("FT.DROPINDEX docs DD"))
+		require.Equal(t, "+OK", first.say(createDocs))
+		assert.Equal(t, "[:0]", first.say(countDocs))
+
+		for _, redirect := range []string{"moved", "forward"} {
+			leader := w.talk(w.leaderOf(0))
+			require.Equal(t, "+OK", leader.do("CONFIG", "SET", "redirect", redirect))
+			require.Equal(t, "+OK", leader.say("FLUSHALL"))
+			require.Equal(t, "+OK", first.say(createDocs), "the flush has dropped the index")
+		}
+	})
+}
+
+func TestScenarioASearchNeedsEveryShard(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
+		w.writeDocs()
+		lost := w.leaderOf(0)
+		asked := w.servers[(lost.number+1)%3]
+		require.Equal(t, "+OK", w.talk(asked).say(createDocs))
+		lost.crash(false)
+		assert.Regexp(t, "^-CLUSTERDOWN a search needs all shards, and shard . does not answer", w.talk(asked).say(countDocs))
+		for _, s := range w.servers {
+			if s.up {
+				s.crash(true)
+			}
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		assert.Equal(t, "[:10]", w.talk(lost).say(countDocs))
+	})
+}
+
+func TestScenarioALeaderThatIsCutOffAnswersNoSearch(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+		old := w.leaderOf(0)
+		c := w.talk(old)
+		require.Equal(t, "+OK", c.say(createDocs))
+		w.isolate(old)
+		assert.Regexp(t, "^-CLUSTERDOWN", c.say(countDocs))
+		require.Equal(t, ":1", w.talk(w.servers[(old.number+1)%3]).say("HSET doc:1 n 1"))
+		w.net.heal()
+		w.soon(func() string {
+			reply := c.say(countDocs)
+			require.NotEqual(t, "[:0]", reply)
+			return strings.TrimPrefix(reply, "[:1]")
+		})
+	})
+}
+
+func TestScenarioANewClusterTakesOverTheIndexesOfADump(t *testing.T) {
+	set, err := new(indexset.Set).WithText(resp.AppendCommandString(nil, strings.Fields(createDocs)...))
+	require.NoError(t, err)
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 3, Shards: 2, Factor: 3, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 1 << 20})
+		require.NoError(t, vfs.WriteFile(w.servers[1].disk, "dump.rdb", set.File(node.DumpHeader(0))))
+		for _, s := range w.servers {
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		w.soon(func() string { return strings.TrimPrefix(w.talk(w.servers[2]).say("FT._LIST"), `["docs"]`) })
+	})
+}
+
+func TestScenarioIndexesBeginWithLevel4(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 1, Shards: 1, Factor: 1, SyncMax: time.Millisecond, Segment: 256 << 10, Snapshot: 1 << 20})
+		w.servers[0].level = 3
+		w.servers[0].start()
+		w.until(restWithin, w.unrest)
+		assert.Equal(t, "-ERR FT.CREATE needs level 4, the cluster has 3", w.talk(w.servers[0]).say(createDocs))
+	})
+}
