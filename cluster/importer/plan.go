@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/indexset"
 	"duva/resp"
 )
 
@@ -181,6 +182,9 @@ func (p *Plan) Failed(db int, command []byte, reply string) error {
 	cmd := p.table.Find(args)
 	if cmd == nil || cmd.Flags&cache.Write == 0 {
 		return nil // PUBLISH changes no key
+	}
+	if cmd.Name == "ft.dropindex" && reply == string(indexset.ErrUnknown) {
+		return nil // the command has its effect already
 	}
 	p.last = fmt.Sprintf("%s: %.200s", cmd.Name, reply)
 	keys := keysOf(cmd, args)
