@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/indexset"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -61,7 +62,7 @@ func checkModule(e *rdb.Event) error {
 	return new(cache.Items).AddModule(e.DB, e.Key, e.Module, 0)
 }
 
-// Dump reads a dump that Check has accepted, and returns commands that create its keys and its libraries of functions.
+// Dump reads a dump that Check has accepted, and returns commands that create its keys, its libraries of functions and its indexes.
 type Dump struct {
 	in       *rdb.Reader
 	replace  bool
@@ -72,13 +73,14 @@ type Dump struct {
 	held     bool       // next has been read, and belongs to the next command
 	next     rdb.Element
 	modules  []string // whose data it has skipped, up to maxNames
+	create   [][]byte // the FT.CREATE that comes next, after the FT.DROPINDEX for the same name
 
 	text []byte   // the arguments of the present command, one after the other
 	ends []int    // their ends in text
 	args [][]byte // likewise
 }
 
-// NewDump returns a Dump. With replace, containers and libraries replace those that exist already.
+// NewDump returns a Dump. With replace, containers, libraries and indexes replace those that exist already.
 func NewDump(in io.Reader, size int64, replace bool) *Dump {
 	return &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule}), replace: replace}
 }
@@ -100,11 +102,13 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
 }
 
-// Next returns the next command with its database. The first argument after the name is the only key, except for FUNCTION LOAD. After the
-// last command the error is io.EOF. The arguments are valid until the next call.
+// Next returns the next command with its database. The first argument after the name is the only key, except for FUNCTION LOAD and FT.*.
+// After the last command the error is io.EOF. The arguments are valid until the next call.
 func (d *Dump) Next() (db int, args [][]byte, err error) {
 	for {
 		switch {
+		case d.create != nil:
+			args, d.create = d.create, nil
 		case d.elements:
 			args, err = d.chunk()
 		case d.expires:
@@ -139,6 +143,11 @@ func (d *Dump) take() (args [][]byte, err error) {
 			d.args = append(d.args, []byte("REPLACE"))
 		}
 		return append(d.args, e.Value), nil
+	case e.Kind == rdb.KindAux && string(e.Key) == indexset.Aux:
+		if args, err = indexset.Command(e.Value); err == nil && d.replace {
+			d.create, args = args, [][]byte{[]byte("FT.DROPINDEX"), args[1]}
+		}
+		return args, err
 	case e.Kind == rdb.KindModule && len(d.modules) < maxNames:
 		d.modules = append(d.modules, string(e.Key))
 		return nil, nil

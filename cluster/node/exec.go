@@ -54,6 +54,11 @@ func (c *Client) stepExec(w *work) (more bool) {
 		c.flushOthers(w, 0)
 		return true
 	}
+	if w.round.TakeIndexFlush() {
+		c.join.Add(1)
+		c.dropFlushedIndexes(w)
+		return true
+	}
 	if !c.sess.StepExec(w.round) {
 		return false
 	}

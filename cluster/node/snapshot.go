@@ -99,10 +99,10 @@ func (n *Node) newBackup(shard int, to func(part CutPart, next func())) *snapsho
 	}}
 }
 
-// BackupHeader returns the beginning of a file that includes the dumps of all shards. It has the libraries of functions, and
-// rdb.Version.
+// BackupHeader returns the beginning of a file that includes the dumps of all shards. It has the indexes, the libraries of
+// functions, and rdb.Version.
 func (n *Node) BackupHeader() []byte {
-	return appendLibraries(rdb.AppendHeader(nil, DumpHeader(n.sys.NowMillis())), new(rdb.Encoder), n.Libraries())
+	return appendLibraries(n.indexes.set.Load().AppendAux(rdb.AppendHeader(nil, DumpHeader(n.sys.NowMillis()))), new(rdb.Encoder), n.Libraries())
 }
 
 // HoldsRecentValues reports whether the level in force allows values that a dump of rdb.Version cannot hold.
