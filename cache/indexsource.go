@@ -1,6 +1,9 @@
 package cache
 
-import "duva/cache/internal/search"
+import (
+	"duva/cache/internal/json"
+	"duva/cache/internal/search"
+)
 
 // indexSource is database 0 of one store at one time, as a search.Source.
 type indexSource struct {
@@ -23,6 +26,8 @@ func (s *indexSource) Open(key []byte) search.Value {
 		if _, end := s.it.fieldDeadlines(); end != 0 && lives(v.Deadline, end) {
 			v.Deadline = end
 		}
+	} else if text, ok := s.it.moduleBytes(json.Type); ok {
+		v.Type, v.JSON = search.JSON, text
 	}
 	return v
 }
