@@ -208,7 +208,7 @@ func (d *Definition) locate(a *arguments, identifier string) location {
 	if d.on == JSON {
 		l.path = new(jsondoc.Path)
 		if err := l.path.Parse(l.identifier); err != nil {
-			a.fail(fmt.Sprintf("%s is no JSON path: %v", quoted(identifier), err))
+			a.fail(fmt.Sprintf("%s: %v", quoted(identifier), err))
 		}
 	}
 	return l

@@ -45,16 +45,16 @@ func (s *Search) newNearest() *nearest {
 	return n
 }
 
-// vectorStep is the number of components that a scan compares at once. One takes half a unit of work.
-const vectorStep = 32 << 10
+// stepVectors is the number of vectors that a step of a scan compares. A vector.Search takes no smaller steps.
+const stepVectors = 256
 
 func (s *Search) advanceNearest() {
 	n := s.scan.nearest
 	switch {
 	case !n.scanned:
-		step := min(vectorStep, s.Slice)
-		s.left -= step / 2
-		if n.scanned = n.search.Step(step); !n.scanned {
+		components := stepVectors * len(s.q.vectors[s.q.knn].vector)
+		s.left -= stepVectors*termWork + components/2
+		if n.scanned = n.search.Step(components); !n.scanned {
 			return
 		}
 		if n.matches = n.search.Matches(); len(n.matches) == n.room {

@@ -227,7 +227,8 @@ func (p *parser) name() string {
 
 // field parses the name of a field, and returns its number.
 func (p *parser) field() int {
-	from, name := p.at, p.name()
+	from := p.at
+	name := p.name()
 	i := p.q.def.field(name)
 	if p.err == nil && (i < 0 || p.q.def.fields[i].unindexed) {
 		p.at = from
