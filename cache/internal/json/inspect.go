@@ -1,6 +1,10 @@
 package json
 
-import "duva/cache/internal/jsondoc"
+import (
+	"strings"
+
+	"duva/cache/internal/jsondoc"
+)
 
 // inspect replies for a command that reads the values of one kind among the matches.
 func (c *call) inspect(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor) error {
@@ -12,7 +16,8 @@ func (c *call) inspect(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor
 	}
 	v := matches[0].In(c.doc)
 	if v.Kind() != kind {
-		return replyError("WRONGTYPE wrong type of path value - expected " + kindNames[kind] + " but found " + v.TypeName())
+		_, expected, _ := strings.Cut(kindNames[kind], " ")
+		return replyError("WRONGTYPE wrong type of path value - expected " + expected + " but found " + v.TypeName())
 	}
 	return visit(matches[0], v)
 }

@@ -8,8 +8,8 @@ import (
 // visitor handles a match of the right type, and appends one reply.
 type visitor func(m jsondoc.Match, v jsondoc.Value) error
 
-var kindNames = [...]string{jsondoc.Boolean: "a boolean", jsondoc.Number: "a number", jsondoc.String: "a string",
-	jsondoc.Array: "an array", jsondoc.Object: "an object"}
+// kindNames has the words of RedisJSON's errors.
+var kindNames = [...]string{jsondoc.Boolean: "a bool", jsondoc.String: "a string", jsondoc.Array: "an array", jsondoc.Object: "an object"}
 
 // visitAll replies with an array that has the reply of visit for each match of a kind, and null for the others.
 func (c *call) visitAll(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor) error {

@@ -24,7 +24,7 @@ func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 	text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
 	c := compactor{w: w, in: text, out: Grow(dst, min(len(text), MaxBytes)), base: len(dst)}
 	w.members = w.members[:0] // an error leaves some behind
-	if c.value(0) {
+	if c.value(0) && c.settle() {
 		if c.peek(); c.at < len(text) {
 			c.fail("unexpected text after the value")
 		}
@@ -32,97 +32,139 @@ func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 	if c.err != nil {
 		return dst, c.err
 	}
+	c.flush()
 	return c.out, nil
 }
 
-// compactor is a recursive descent parser. Its methods report whether they have succeeded, and set err otherwise.
+// compactor is a recursive descent parser. Its methods report whether they have succeeded, and set err otherwise. It
+// copies input in runs, which end where the compact form differs from it.
 type compactor struct {
 	w    *Workspace
 	in   []byte
-	at   int // in in
+	at   int // the next byte of in
+	run  int // in[run:at] has not been copied yet
+	paid int // the effort for in[:paid] has been counted
 	out  []byte
 	base int // where the value starts in out
 	err  error
 }
 
+// offset returns the place that the next byte of the input will have in the value.
+func (c *compactor) offset() int32 { return int32(len(c.out) - c.base + c.at - c.run) }
+
+func (c *compactor) flush() {
+	c.out = append(c.out, c.in[c.run:c.at]...)
+	c.run = c.at
+}
+
+// drop leaves out the next n bytes.
+func (c *compactor) drop(n int) {
+	c.flush()
+	c.at += n
+	c.run = c.at
+}
+
+// settleBytes is the input that is read between two calls of settle.
+const settleBytes = 4 << 10
+
+// proceed calls settle when it is due. Each loop calls it.
+func (c *compactor) proceed() bool { return c.at-c.paid < settleBytes || c.settle() }
+
+// settle checks the size, copies the run and counts the effort so far.
+func (c *compactor) settle() bool {
+	if c.offset() > MaxBytes {
+		c.err = ErrTooLarge
+		return false
+	}
+	c.flush()
+	c.w.Spend(3 * (c.at - c.paid))
+	c.paid = c.at
+	return true
+}
+
 func (c *compactor) fail(problem string) bool {
+	rest := c.in[c.at:]
 	switch {
-	case c.at == len(c.in):
+	case len(rest) == 0:
 		problem = "unexpected end of the text"
 	case c.at < 2 && len(c.in) > 1 && (c.in[0] == 0 || c.in[1] == 0 || c.in[0] >= 0xfe):
 		problem = "expected text in UTF-8, not UTF-16 or binary data,"
+	case hasPrefix(rest, "NaN") || hasPrefix(rest, "Infinity") || hasPrefix(rest, "-Infinity"):
+		problem += " (JSON has no NaN and no Infinity)"
+	case hasPrefix(rest, "//") || hasPrefix(rest, "/*"):
+		problem += " (JSON has no comments)"
+	case isClosing(rest[0]) && bytes.HasSuffix(bytes.TrimSpace(c.in[:c.at]), []byte(",")):
+		problem += " (JSON allows no trailing comma)"
+	case problem == noValue && (rest[0] == '\'' || 'a' <= rest[0]|0x20 && rest[0]|0x20 <= 'z'):
+		problem += " (a string needs double quotes)"
 	}
 	before := c.in[:c.at]
 	c.err = &SyntaxError{Line: 1 + bytes.Count(before, []byte("\n")), Column: c.at - bytes.LastIndexByte(before, '\n'), Problem: problem}
 	return false
 }
 
+const noValue = "expected value"
+
 // peek skips white space and returns the next byte, or 0 at the end.
 func (c *compactor) peek() byte {
-	for ; c.at < len(c.in); c.at++ {
-		if b := c.in[c.at]; b > ' ' || !isSpace(b) {
+	if c.at < len(c.in) && c.in[c.at] > ' ' {
+		return c.in[c.at]
+	}
+	return c.peekBehindSpace()
+}
+
+func (c *compactor) peekBehindSpace() byte {
+	for c.flush(); c.at < len(c.in); c.run = c.at {
+		if b := c.in[c.at]; !isSpace(b) {
 			return b
 		}
-		c.w.Spend(1)
+		if c.at++; c.at%settleBytes == 0 {
+			c.w.Elapse(settleBytes)
+		}
 	}
 	return 0
 }
 
 func isSpace(b byte) bool { return b == ' ' || b == '\n' || b == '\r' || b == '\t' }
 
-// accept copies the next token if it is b.
+// accept passes the next token if it is b.
 func (c *compactor) accept(b byte) bool {
-	if c.peek() != b {
-		return false
+	found := c.peek() == b
+	if found {
+		c.at++
 	}
-	c.out = append(c.out, b)
-	c.at++
-	return true
+	return found
 }
 
-// copy copies the next n bytes.
-func (c *compactor) copy(n int) bool {
-	if len(c.out)-c.base+n > MaxBytes {
-		c.err = ErrTooLarge
-		return false
-	}
-	c.out = append(c.out, c.in[c.at:c.at+n]...)
-	c.at += n
-	c.w.Spend(valueEffort + n)
-	return true
-}
-
-// value copies a value that lies in depth arrays and objects.
+// value reads a value that lies in depth arrays and objects.
 func (c *compactor) value(depth int) bool {
+	n, problem := 0, noValue
 	switch b := c.peek(); {
 	case b == '"':
 		return c.string()
-	case b == '-' || isDigit(b):
-		n, problem := scanNumber(c.in[c.at:])
-		if problem != "" {
-			return c.fail(problem)
-		}
-		return c.copy(n)
 	case isOpening(b) && depth == MaxDepth:
 		c.err = ErrTooDeep
 		return false
 	case b == '[':
-		return c.copy(1) && c.array(depth+1) && c.copy(1)
+		return c.array(depth + 1)
 	case b == '{':
-		return c.copy(1) && c.object(depth+1) && c.copy(1)
+		return c.object(depth + 1)
+	case b == '-' || isDigit(b):
+		n, problem = scanNumber(c.in[c.at:])
+	default:
+		n = scanWord(c.in[c.at:])
 	}
-	if n := scanWord(c.in[c.at:]); n > 0 {
-		return c.copy(n)
-	}
-	return c.fail("expected value")
+	c.at += n
+	return n > 0 || c.fail(problem)
 }
 
 // scanWord returns the length of the word true, false or null at the start of text, or 0.
 func scanWord(text []byte) int {
-	for _, word := range [...]string{"true", "false", "null"} {
-		if hasPrefix(text, word) {
-			return len(word)
-		}
+	switch {
+	case hasPrefix(text, "true"), hasPrefix(text, "null"):
+		return 4
+	case hasPrefix(text, "false"):
+		return 5
 	}
 	return 0
 }
@@ -131,51 +173,68 @@ func hasPrefix(text []byte, prefix string) bool {
 	return len(text) >= len(prefix) && string(text[:len(prefix)]) == prefix
 }
 
-// array copies the elements of an array, and stops at its closing bracket.
 func (c *compactor) array(depth int) bool {
+	c.at++
 	for more := c.peek() != ']'; more; more = c.accept(',') {
-		if !c.value(depth) {
+		if !c.value(depth) || !c.proceed() {
 			return false
 		}
 	}
-	return c.peek() == ']' || c.fail("expected ',' or ']'")
+	return c.accept(']') || c.fail("expected ',' or ']'")
 }
 
-// object copies the members of an object, and stops at its closing brace.
 func (c *compactor) object(depth int) bool {
+	c.at++
 	first := len(c.w.members)
 	for more := c.peek() != '}'; more; more = c.accept(',') {
 		if c.peek() != '"' {
 			return c.fail("expected a name in double quotes")
 		}
-		lead := len(c.out) - c.base
+		lead := c.offset()
 		if !c.string() {
 			return false
 		}
 		if !c.accept(':') {
 			return c.fail("expected ':'")
 		}
-		start := len(c.out) - c.base
-		if !c.value(depth) {
+		start := c.offset()
+		if !c.value(depth) || !c.proceed() {
 			return false
 		}
-		c.w.members = append(c.w.members, member{lead: int32(lead), start: int32(start), end: int32(len(c.out) - c.base)})
+		c.w.members = append(c.w.members, member{lead: lead, start: start, end: c.offset()})
 	}
 	if c.peek() != '}' {
 		return c.fail("expected ',' or '}'")
 	}
-	c.dropDuplicates(first)
+	if c.flush(); mayRepeat(c.out[c.base:], c.w.members[first:]) {
+		c.dropDuplicates(first)
+	}
+	c.w.members = c.w.members[:first]
+	c.at++
 	return true
+}
+
+// mayRepeat reports whether two members have the same name, or there are too many to compare all pairs.
+func mayRepeat(text []byte, members []member) bool {
+	const few = 24
+	if len(members) > few {
+		return true
+	}
+	for i, a := range members {
+		for _, b := range members[:i] {
+			if a.start-a.lead == b.start-b.lead && text[a.start-3] == text[b.start-3] && bytes.Equal(a.name(text), b.name(text)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // dropDuplicates rewrites the members at the end of out, which are w.members[first:], if a name occurs twice.
 func (c *compactor) dropDuplicates(first int) {
 	w, text := c.w, c.out[c.base:]
 	x := w.indexFrom(text, first)
-	from, found := int32(0), false
-	if len(x.members) > 0 {
-		from = x.members[0].lead
-	}
+	from, found := x.members[0].lead, false
 	for i := len(x.order) - 1; i > 0; i-- {
 		w.Spend(4)
 		earlier, later := &x.members[x.order[i-1]], &x.members[x.order[i]]
@@ -222,14 +281,12 @@ func plainPrefix(text []byte) (n int) {
 }
 
 func (c *compactor) string() bool {
-	for quote := 1; ; quote = 0 {
+	for c.at++; ; {
 		rest := c.in[c.at:]
-		n := quote + plainPrefix(rest[quote:min(len(rest), SliceEffort)])
-		if n < len(rest) && rest[n] == '"' {
-			return c.copy(n + 1)
-		}
-		if !c.copy(n) {
-			return false
+		n := plainPrefix(rest[:min(len(rest), settleBytes)])
+		if c.at += n; n < len(rest) && rest[n] == '"' {
+			c.at++
+			return true
 		}
 		switch {
 		case n > 0: // the window has ended, or the next round looks at the byte that stopped this one
@@ -242,8 +299,11 @@ func (c *compactor) string() bool {
 			if size == 0 {
 				return c.fail("invalid escape or unpaired surrogate")
 			}
+			c.drop(size)
 			c.out = appendRune(c.out, r)
-			c.at += size
+		}
+		if !c.proceed() {
+			return false
 		}
 	}
 }

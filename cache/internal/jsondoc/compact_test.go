@@ -23,9 +23,11 @@ var compactForms = map[string]string{
 
 var syntaxErrors = map[string]string{
 	``:                 "unexpected end of the text at line 1 column 1",
-	`hello`:            "expected value at line 1 column 1",
-	"{\n \"a\": 1,\n}": "expected a name in double quotes at line 3 column 1",
-	`[1,]`:             "expected value at line 1 column 4",
+	`hello`:            "expected value (a string needs double quotes) at line 1 column 1",
+	"{\n \"a\": 1,\n}": "expected a name in double quotes (JSON allows no trailing comma) at line 3 column 1",
+	`[/**/]`:           "JSON has no comments",
+	`[-Infinity]`:      "no Infinity",
+	`[1,,]`:            "expected value at line 1 column 4",
 	`[1 2]`:            "expected ',' or ']'",
 	`{"a" 1}`:          "expected ':'",
 	`{"a":1]`:          "expected ',' or '}'",
@@ -34,7 +36,7 @@ var syntaxErrors = map[string]string{
 	`1.`:               "after the decimal point",
 	`1e`:               "in the exponent",
 	`-`:                "expected a digit",
-	`NaN`:              "expected value",
+	`NaN`:              "JSON has no NaN",
 	`1e309`:            "number out of range",
 	`"a`:               "unexpected end",
 	"\"a\nb\"":         "control character",

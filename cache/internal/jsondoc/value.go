@@ -1,6 +1,10 @@
 package jsondoc
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+)
 
 // Value is one JSON value in compact form: a document, or a part of one.
 type Value []byte
@@ -120,27 +124,60 @@ func (w *Workspace) skip(text []byte, at int) int {
 func (w *Workspace) skipContainer(text []byte, at int) int {
 	for depth := 0; ; {
 		from, window := at, text[:min(len(text), at+SliceEffort)]
-		for at < len(window) && !structural[window[at]] {
-			at++
-		}
-		w.Spend(at - from + 1)
-		switch b := text[at]; {
-		case b == '"':
-			at = w.skipString(text, at)
-		case isOpening(b):
-			at++
-			depth++
-		case isClosing(b):
-			at++
-			if depth--; depth == 0 {
+		_ = window[at] // a container without its end must not loop forever
+		for at < len(window) {
+			b := window[at]
+			switch at++; {
+			case !structural[b]:
+			case b == '"':
+				if end := shortString(text, at); end > 0 {
+					at = end
+				} else {
+					end = w.skipLongString(text, at)
+					from, at = from+end-at, end
+				}
+			case isOpening(b):
+				depth++
+			case depth == 1:
+				w.Spend(at - from)
 				return at
+			default:
+				depth--
 			}
 		}
+		w.Spend(at - from)
 	}
 }
 
+// shortString returns the offset behind a string whose content starts at an offset, or 0 if it is long or has an escape.
+// Most strings end within a few words, for which a call of bytes.IndexByte would cost more than the search.
+func shortString(text []byte, at int) int {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for last := min(at+24, len(text)-8); at <= last; at += 8 {
+		word := binary.LittleEndian.Uint64(text[at:])
+		quotes, backslashes := word^(ones*'"'), word^(ones*'\\')
+		if found := ((quotes-ones)&^quotes | (backslashes-ones)&^backslashes) & highs; found != 0 { // its lowest bit marks the first
+			if at += bits.TrailingZeros64(found) / 8; text[at] == '"' {
+				return at + 1
+			}
+			break
+		}
+	}
+	return 0
+}
+
+// skipString is skip for a string.
 func (w *Workspace) skipString(text []byte, at int) int {
-	for at++; ; {
+	if end := shortString(text, at+1); end > 0 {
+		w.Spend(end - at)
+		return end
+	}
+	return w.skipLongString(text, at+1)
+}
+
+// skipLongString returns the offset behind a string whose content starts at an offset.
+func (w *Workspace) skipLongString(text []byte, at int) int {
+	for {
 		window := text[at:min(len(text), at+SliceEffort)]
 		n := bytes.IndexByte(window, '"')
 		if n < 0 {
