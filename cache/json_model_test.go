@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -290,11 +291,8 @@ func modelCommand(r *rand.Rand, matches []*tree) (name string, args []string, re
 }
 
 func TestJSONAgreesWithAModel(t *testing.T) {
-	tc, seeds := newTestClient(t), 1500
-	if testing.Short() {
-		seeds = 200
-	}
-	for seed := range seeds {
+	tc := newTestClient(t)
+	for seed := range simtest.Rounds(1500) {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
 		text := "[" + randomJSON(r, 3) + "," + randomJSON(r, 3) + "]"
 		root := parseTree(text)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache/internal/jsondoc"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -80,10 +81,12 @@ func TestJSONDumpsHaveTheFormOfRedisJSON(t *testing.T) {
 	tc.do("JSON.SET", "large", "$", jsonRecords(100<<10))
 	other, _ := tc.reloaded()
 	assert.Equal(t, tc.state(), other.state())
+	assert.True(t, bulkReply(jsonRecords(100<<10)) == other.do("JSON.GET", "large"))
 	assert.Equal(t, bulkReply("1"), other.do("JSON.GET", "large", "last"))
 }
 
 func TestJSONLimitsLeaveTheDocumentUnchanged(t *testing.T) {
+	simtest.Slow(t)
 	nested := func(n int) string { return strings.Repeat(`{"a":`, n) + "[]" + strings.Repeat("}", n) }
 	tc, mebibyte := newTestClient(t), strings.Repeat("x", 1<<20)
 	tc.do("JSON.SET", "deep", "$", nested(jsondoc.MaxDepth-1))
@@ -109,6 +112,7 @@ func TestJSONLimitsLeaveTheDocumentUnchanged(t *testing.T) {
 }
 
 func TestLongJSONCommandsRunInSlices(t *testing.T) {
+	simtest.Slow(t)
 	large, deep := jsonRecords(300<<10), strings.Repeat("[", 24)+"1"+strings.Repeat("]", 24)
 	for _, args := range [][]string{
 		{"JSON.SET", "new", "$", large},

@@ -1,6 +1,9 @@
 package cache
 
-import "duva/cache/internal/json"
+import (
+	"duva/cache/internal/json"
+	"duva/resp"
+)
 
 const (
 	jsonRead   = ReadOnly | Module
@@ -39,7 +42,7 @@ var jsonCommands = []Command{
 	{Name: "json.forget", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Del),
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, like JSON.DEL"},
 	// JSON.GET is not Long, because a read of the root needs no job. It asks for one when it has to scan.
-	{Name: "json.get", Syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path ...]", Flags: jsonRead, KeyAccess: "RO access", Run: moduleRun(json.Get),
+	{Name: "json.get", Syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path ...]", Flags: jsonRead, KeyAccess: "RO access", Run: runJSONGet,
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the values at paths as JSON text"},
 	{Name: "json.merge", Syntax: "key path value", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",
 		Run: moduleRun(json.Merge), growth: moduleGrowth(json.Growth),
@@ -77,4 +80,28 @@ func runJSONDebugHelp(_ *Space, c *Call) {
 	AppendHelp(c.Reply, "JSON.DEBUG",
 		"MEMORY <key> [<path>]",
 		"    Return the size in bytes of the values at <path>, by default of the document.")
+}
+
+var runJSONGetPaths = moduleRun(json.Get)
+
+// runJSONGet replies with a whole document as GET does with a string. This is the most frequent JSON command, and the way through
+// the seam would add a third to its time.
+func runJSONGet(s *Space, c *Call) {
+	if len(c.Args) > 3 || len(c.Args) == 3 && string(c.Args[2]) != "." {
+		runJSONGetPaths(s, c)
+		return
+	}
+	it, found := s.lookupRead(c, &c.Keys[0])
+	if !found {
+		c.Reply.Null()
+		return
+	}
+	switch text, ok := it.moduleBytes(json.Type); {
+	case !ok:
+		c.Reply.Error(errWrongType)
+	case len(text) < resp.BlobBytes:
+		c.Reply.Bulk(text)
+	default:
+		it.appendRange(c.Reply, 1, 1+len(text))
+	}
 }

@@ -8,20 +8,7 @@ import (
 )
 
 // Get is JSON.GET.
-func Get(m *module.Call) {
-	if len(m.Args) > 3 || len(m.Args) == 3 && string(m.Args[2]) != "." {
-		getPaths(m)
-		return
-	}
-	// The whole document is its stored text.
-	if v, ok := m.Open(0, Type); ok && v.Exists() {
-		v.Reply(0, v.Len())
-	} else if ok {
-		m.Reply.Null()
-	}
-}
-
-var getPaths = command((*call).get)
+var Get = command((*call).get)
 
 // getOption returns the number of arguments that the option of JSON.GET at a position has, or 0 for a path.
 func (c *call) getOption(at int, style *jsondoc.Style) int {
