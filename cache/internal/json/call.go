@@ -71,7 +71,7 @@ func begin(m *module.Call) *call {
 func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
 
 const (
-	effortPerWork = 32        // converts the effort of jsondoc to the work of module.Keyspace.Pause
+	effortPerWork = 8         // converts the effort of jsondoc to the work of module.Keyspace.Pause
 	inlineSlices  = 8         // a command that needs more slices of jsondoc becomes a job
 	largeBytes    = 256 << 10 // and so does one that reads a document of this size
 )
