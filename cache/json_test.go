@@ -66,17 +66,18 @@ func TestJSONWritesPublishEventsOnlyForChanges(t *testing.T) {
 	}
 }
 
+func jsonPayload(version int, text string) string {
+	m := rdb.Module{Name: "ReJSON-RL", Version: version, Fields: []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: []byte(text)}}}
+	return string(new(rdb.Encoder).AppendModulePayload(nil, &m))
+}
+
 func TestJSONDumpsHaveTheFormOfRedisJSON(t *testing.T) {
-	payload := func(version int, text string) string {
-		m := rdb.Module{Name: "ReJSON-RL", Version: version, Fields: []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: []byte(text)}}}
-		return string(new(rdb.Encoder).AppendModulePayload(nil, &m))
-	}
 	tc := newTestClient(t)
-	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "k", "0", payload(3, `{"a": 1.0}`)))
+	assert.Equal(t, "+OK\r\n", tc.do("RESTORE", "k", "0", jsonPayload(3, `{"a": 1.0}`)))
 	assert.Equal(t, bulkReply(`{"a":1.0}`), tc.do("JSON.GET", "k"))
-	assert.Equal(t, bulkReply(payload(3, `{"a":1.0}`)), tc.do("DUMP", "k"))
-	assert.Contains(t, tc.do("RESTORE", "bad", "0", payload(3, `{"a":`)), "invalid JSON")
-	assert.Contains(t, tc.do("RESTORE", "bad", "0", payload(4, `1`)), "only version 3")
+	assert.Equal(t, bulkReply(jsonPayload(3, `{"a":1.0}`)), tc.do("DUMP", "k"))
+	assert.Contains(t, tc.do("RESTORE", "bad", "0", jsonPayload(3, `{"a":`)), "invalid JSON")
+	assert.Contains(t, tc.do("RESTORE", "bad", "0", jsonPayload(4, `1`)), "only version 3")
 
 	tc.do("JSON.SET", "large", "$", jsonRecords(100<<10))
 	other, _ := tc.reloaded()
@@ -116,6 +117,7 @@ func TestLongJSONCommandsRunInSlices(t *testing.T) {
 	large, deep := jsonRecords(300<<10), strings.Repeat("[", 24)+"1"+strings.Repeat("]", 24)
 	for _, args := range [][]string{
 		{"JSON.SET", "new", "$", large},
+		{"RESTORE", "new", "0", jsonPayload(3, large)},
 		{"JSON.MSET", "{k}new", "$", "1", "{k}large", "$..score", "0"},
 		{"JSON.GET", "{k}large", "$..id"},
 		{"JSON.MGET", "{k}large", "{k}deep", "$..id"},

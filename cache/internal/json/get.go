@@ -74,16 +74,22 @@ func (c *call) get() error {
 func (c *call) selectPaths(paths [][]byte, legacy bool) error {
 	c.output = c.output[:0]
 	if len(paths) == 1 {
-		return c.selectPath(paths[0], legacy)
+		if err := c.parsePath(paths[0]); err != nil {
+			return err
+		}
+		return c.selectPath(legacy)
 	}
 	separator := byte('{')
 	for i, path := range paths {
 		if c.repeats(path, paths[:i]) {
 			continue
 		}
+		if err := c.parsePath(path); err != nil {
+			return err
+		}
 		c.output = append(jsondoc.AppendString(append(c.output, separator), path), ':')
 		separator = ','
-		if err := c.selectPath(path, legacy); err != nil {
+		if err := c.selectPath(legacy); err != nil {
 			return err
 		}
 	}
@@ -102,10 +108,8 @@ func (c *call) repeats(path []byte, earlier [][]byte) bool {
 	return false
 }
 
-func (c *call) selectPath(path []byte, legacy bool) error {
-	if err := c.parsePath(path); err != nil {
-		return err
-	}
+// selectPath appends the result of the path to output.
+func (c *call) selectPath(legacy bool) error {
 	matches, err := c.w.Find(&c.path, c.doc)
 	switch {
 	case err != nil:

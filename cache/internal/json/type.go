@@ -23,5 +23,9 @@ func load(dst []byte, r *module.Reader) ([]byte, error) {
 	if r.Version != textVersion {
 		return nil, errors.New("only version 3 can be read; copy the document with JSON.GET and JSON.SET")
 	}
-	return new(jsondoc.Workspace).Compact(dst, r.Bytes())
+	var w jsondoc.Workspace
+	if r.Pause != nil {
+		w.Pause = func() { r.Pause(jsondoc.SliceEffort / effortPerWork) }
+	}
+	return w.Compact(dst, r.Bytes())
 }

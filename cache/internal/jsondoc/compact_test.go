@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var compactForms = map[string]string{
@@ -142,4 +144,16 @@ func FuzzCompact(f *testing.F) {
 			require.Equal(t, decode(t, doc), string(w.Text(doc)))
 		}
 	})
+}
+
+func TestSizeIsLimited(t *testing.T) {
+	simtest.Slow(t)
+	text := bytes.Repeat([]byte("x"), MaxBytes+1)
+	text[0], text[MaxBytes] = '"', '"'
+	var w Workspace
+	buffer, err := w.Compact(nil, text)
+	assert.ErrorIs(t, err, ErrTooLarge)
+	text[MaxBytes-1], text[MaxBytes] = '"', ' '
+	_, err = w.Compact(buffer, text)
+	assert.NoError(t, err)
 }

@@ -146,20 +146,22 @@ func scanNumber(text []byte) (n int, problem string) {
 			return 0, "expected a digit after the decimal point"
 		}
 	}
-	exponentDigits := 0
+	mayOverflow := n > 200
 	if n < len(text) && text[n]|0x20 == 'e' {
 		if n++; n < len(text) && (text[n] == '+' || text[n] == '-') {
 			n++
 		}
-		if exponentDigits = skipDigits(text, n) - n; exponentDigits == 0 {
+		digits := skipDigits(text, n) - n
+		if digits == 0 {
 			return 0, "expected a digit in the exponent"
 		}
-		n += exponentDigits
+		mayOverflow = mayOverflow || digits > 2 && text[n-1] != '-'
+		n += digits
 	}
 	switch {
 	case n > maxNumberBytes:
 		return 0, "a number has more than 2048 characters"
-	case (exponentDigits > 2 || n > 200) && math.IsInf(Value(text[:n]).Float(), 0):
+	case mayOverflow && math.IsInf(Value(text[:n]).Float(), 0):
 		return 0, "number out of range"
 	}
 	return n, ""
