@@ -10,7 +10,7 @@ import (
 )
 
 // Aux is the name of the AUX fields of a dump that have the text of a definition, one in each. Other servers ignore them.
-const Aux = "duva-index"
+const Aux = "duva-search-index"
 
 // Command returns the FT.CREATE command in the text of a definition. The arguments alias the text.
 func Command(text []byte) ([][]byte, error) {
