@@ -53,11 +53,12 @@ func (s *Space) BuildIndexes(now Millis) (more bool) {
 // A change of a key is reported in the middle of its command, when the value may be incomplete. So the key is only marked then, and
 // indexed when the call ends. Indexing it later would hide its memory from eviction.
 type indexes struct {
-	st     *store
-	all    []*storeIndex
-	marked []Key // changed by the present call; they refer to text
-	text   []byte
-	bytes  int
+	st       *store
+	all      []*storeIndex
+	coverage search.Coverage
+	marked   []Key // changed by the present call; they refer to text
+	text     []byte
+	bytes    int
 
 	// unbuilt is where BuildIndexes continues: all parts before it are built. It counts the shards of all indexes.
 	unbuilt int
@@ -105,12 +106,13 @@ func (ix *indexes) find(def *search.Definition) *storeIndex {
 
 func (ix *indexes) set(all []*Index) {
 	var kept []*storeIndex
+	var defs []*search.Definition
 	for _, wanted := range all {
 		x := ix.find(wanted.def)
 		if x == nil {
 			x = &storeIndex{def: wanted.def, parts: make([]*indexPart, len(ix.st.shards))}
 		}
-		kept = append(kept, x)
+		kept, defs = append(kept, x), append(defs, x.def)
 	}
 	for _, x := range ix.all {
 		if !slices.Contains(kept, x) {
@@ -119,7 +121,7 @@ func (ix *indexes) set(all []*Index) {
 			}
 		}
 	}
-	ix.all, ix.unbuilt = kept, 0
+	ix.all, ix.coverage, ix.unbuilt = kept, search.NewCoverage(defs), 0
 }
 
 // drop leaves the contents of an index in a shard to the garbage collector.
@@ -158,7 +160,7 @@ func (ix *indexes) recount(p *indexPart) {
 
 // mark notes that the present call changes a key.
 func (ix *indexes) mark(db int, k *Key) {
-	if db != 0 || !slices.ContainsFunc(ix.all, func(x *storeIndex) bool { return x.def.Covers(k.Bytes) }) {
+	if db != 0 || !ix.coverage.Covers(k.Bytes) {
 		return
 	}
 	if n := len(ix.marked); n > 0 && string(ix.marked[n-1].Bytes) == string(k.Bytes) {

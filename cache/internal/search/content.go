@@ -1,8 +1,10 @@
 package search
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -14,17 +16,13 @@ func (s *Search) load(h *hit) {
 	}
 	r.open(h.key)
 	r.Source.Touch()
-	for i := 0; i < len(s.q.columns) && !s.q.noContent; i++ {
-		var failure Error
-		switch err := s.loadColumn(h, &s.q.columns[i]); {
-		case errors.As(err, &failure):
-			s.Fail(failure)
-		case err != nil:
-			s.Fail(Error(fmt.Sprintf("ERR cannot return %s of the key %s: %v", quoted(s.q.columns[i].name), quoted(h.key), err)))
-		default:
-			continue
+	for i := 0; i < len(s.q.columns) && !s.q.noContent && s.result.err == ""; i++ {
+		c := &s.q.columns[i]
+		if err := s.loadColumn(h, c); errors.Is(err, errTooLarge) {
+			s.Fail(errTooLarge)
+		} else if err != nil {
+			s.Fail(Error(fmt.Sprintf("ERR cannot return %s of the key %s: %v", quoted(c.name), quoted(h.key), err)))
 		}
-		break
 	}
 	s.left -= lookupWork + len(h.content)
 	h.work = left - s.left
@@ -64,6 +62,7 @@ func (h *hit) addContent(name, value []byte, present bool) error {
 	if len(h.content)+len(name)+len(value) > maxResultBytes {
 		return errTooLarge
 	}
+	h.content = slices.Grow(h.content, max(len(name)+len(value)+2*binary.MaxVarintLen32, 64-len(h.content)))
 	h.content = appendField(appendBytes(h.content, name), value, present)
 	h.values++
 	return nil

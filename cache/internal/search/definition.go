@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"duva/cache/internal/jsondoc"
@@ -110,12 +111,35 @@ func (d *Definition) Equal(other *Definition) bool { return d.command == other.c
 
 // Covers reports whether a key has one of the prefixes.
 func (d *Definition) Covers(key []byte) bool {
-	for _, prefix := range d.prefixes {
-		if len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix {
-			return true
+	return slices.ContainsFunc(d.prefixes, func(prefix string) bool { return hasPrefix(key, prefix) })
+}
+
+// Coverage has the prefixes of several definitions. They are sorted, and none begins with another one.
+type Coverage []string
+
+// NewCoverage returns the coverage of some definitions.
+func NewCoverage(all []*Definition) (c Coverage) {
+	var prefixes []string
+	for _, d := range all {
+		prefixes = append(prefixes, d.prefixes...)
+	}
+	slices.Sort(prefixes)
+	for _, prefix := range prefixes {
+		if len(c) == 0 || !strings.HasPrefix(prefix, c[len(c)-1]) {
+			c = append(c, prefix)
 		}
 	}
-	return false
+	return c
+}
+
+// Covers reports whether any of the definitions covers a key, in logarithmic time.
+func (c Coverage) Covers(key []byte) bool {
+	after := sort.Search(len(c), func(i int) bool { return c[i] > string(key) })
+	return after > 0 && hasPrefix(key, c[after-1])
+}
+
+func hasPrefix(key []byte, prefix string) bool {
+	return len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix
 }
 
 // field returns the number of the field with a name, or -1.

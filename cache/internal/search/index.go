@@ -26,6 +26,7 @@ type Index struct {
 	vectors  []*vector.Store // by field; nil for the other types
 
 	recordBytes int
+	fetched     byte    // prevents the compiler from removing the reads of prefetch
 	failure     failure // the last one, as long as its key has not changed
 
 	// recent has the documents of the last changes, at changes modulo its length. Searches that continue in another slice read it. It
@@ -108,6 +109,17 @@ func (x *Index) find(key []byte, hash uint64) (doc uint32, ok bool) {
 		}
 		at.doc = doc + 1
 	}
+}
+
+// prefetch reads the records of the entries up to a key, and returns their number. In this short loop the processor waits for the memory of
+// many records at once.
+func (x *Index) prefetch(entries []entry, last uint64) (n int) {
+	var sum byte
+	for ; n < len(entries) && entries[n].key() <= last; n++ {
+		sum += x.document(entries[n].doc).record[0]
+	}
+	x.fetched = sum
+	return n
 }
 
 // Update makes the index agree with the present value of a key that the definition covers, and returns the work that it has done.

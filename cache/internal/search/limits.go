@@ -8,6 +8,9 @@ const (
 	maxListed          = 1024 // prefixes, stop words, and the arguments of RETURN, INFIELDS and PARAMS
 )
 
+// maxRecordBytes limits the values that an index takes from one key, and so the time of one Update. A larger key counts as a failure.
+const maxRecordBytes = 8 << 20
+
 // Limits of a search. FT.SEARCH answers with an error if it exceeds them.
 const (
 	maxQueryBytes  = 256 << 10 // with the texts of its parameters, but without vectors
@@ -16,6 +19,7 @@ const (
 	maxVectors     = 16        // clauses with a vector
 	maxHits        = 100_000   // up to the end of the page that LIMIT selects; also the K of KNN
 	maxResultBytes = 256 << 20 // of the keys, sort keys and contents of these hits
+	maxMatchWork   = 1e9       // of testing one document, which is not divided into slices
 )
 
 // Work is counted in units of about a nanosecond.
@@ -24,6 +28,6 @@ const (
 	SliceWork = 200_000
 
 	lookupWork = 300 // finding a key in the keyspace, or an entry in a tree
-	visitWork  = 40  // reading the record of a document
+	visitWork  = 100 // reading the record of a document
 	termWork   = 15  // comparing a term of a query with a field
 )

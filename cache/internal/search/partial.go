@@ -48,7 +48,8 @@ func (s *Search) Merge(partial []byte) {
 	const most = 1 << 48 // sums of such numbers do not overflow
 	part := result{err: Error(d.bytes()), total: int(d.number(most)), indexBytes: int(d.number(most)), failed: int(d.number(most))}
 	part.failure = failure{string(d.bytes()), string(d.bytes())}
-	for n := d.number(uint64(s.q.keep())); n > 0 && !d.damaged; n-- {
+	n := int(d.number(uint64(min(s.q.keep(), len(partial)))))
+	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.damaged; {
 		part.hits = append(part.hits, d.hit())
 	}
 	if d.damaged || len(d.rest) > 0 {

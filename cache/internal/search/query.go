@@ -76,7 +76,10 @@ func (s *Search) matches(n *node, doc uint32) bool {
 		return ok
 	}
 	data, present := s.scan.index.document(doc).record.field(n.field)
-	s.left -= 2*n.field + len(data)/2*(1+len(n.patterns))
+	if s.left -= 2*n.field + len(data)/2*(1+len(n.patterns)); s.left < s.scan.floor {
+		s.Fail(errTooCostly)
+		return false
+	}
 	switch n.op {
 	case opMissing:
 		return !present

@@ -84,6 +84,7 @@ var (
 	errNotNumber = errors.New("the value is not a number")
 	errNested    = errors.New("the value is an object or a nested array")
 	errNotVector = errors.New("the value is not an array of numbers")
+	errTooLong   = fmt.Errorf("the indexed values of the key have more than %d MiB", maxRecordBytes>>20)
 )
 
 func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error) {
@@ -106,6 +107,9 @@ func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error)
 
 // add appends the terms of a value to data.
 func (r *Reader) add(f *field, value []byte) error {
+	if len(r.record)+len(r.data)+len(value) > maxRecordBytes {
+		return errTooLong
+	}
 	switch f.typ {
 	case textField:
 		r.data = appendWords(r.data, value)

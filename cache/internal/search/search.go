@@ -38,6 +38,7 @@ type scan struct {
 	probes  []*vector.Search // by clause
 	matched bitset
 	total   int
+	floor   int // the present document may lower Search.left to this
 
 	// hits has each match so far that can be part of the result and does not come after bound. It has spare ones to replace those that
 	// change later.
@@ -124,6 +125,7 @@ func (s *Search) begin(x *Index) {
 	for _, c := range s.q.vectors {
 		sc.probes = append(sc.probes, x.vectors[c.field].Search(vector.Query{Vector: c.vector}))
 	}
+	sc.matched = slices.Grow(sc.matched, len(x.used))
 	most := x.count
 	if s.q.knn != none {
 		most /= 4 // otherwise it is cheaper to test only the near documents
@@ -198,22 +200,19 @@ func (s *Search) advance() (done bool) {
 	return false
 }
 
-// advanceSpan visits the entries of a span as far as they lie in one leaf.
+// advanceSpan visits the next entries of a span.
 func (s *Search) advanceSpan(p *span) {
 	sc := &s.scan
 	s.left -= lookupWork
 	entries := sc.index.postings[p.field].from(p.next)
-	for _, e := range entries {
-		if e.key() > p.last {
-			entries = nil
-			break
-		}
+	n := sc.index.prefetch(entries, p.last)
+	for _, e := range entries[:n] {
 		s.visit(e.doc)
 		if p.next = entryOf(e.key(), e.doc+1); s.Busy() {
-			break
+			return
 		}
 	}
-	if len(entries) == 0 {
+	if n == 0 || n < len(entries) {
 		sc.spans = sc.spans[1:]
 	}
 }
@@ -221,6 +220,7 @@ func (s *Search) advanceSpan(p *span) {
 // accepts reports whether a document satisfies the query, apart from KNN, and the user may read it.
 func (s *Search) accepts(doc uint32) bool {
 	s.left -= visitWork
+	s.scan.floor = s.left - maxMatchWork
 	return s.scan.index.valid.has(doc) && s.matches(s.q.root, doc) && (s.readable == nil || s.mayRead(s.scan.index.key(doc)))
 }
 
