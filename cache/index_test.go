@@ -250,7 +250,7 @@ func TestVictimsIncludeTheirShareOfTheIndex(t *testing.T) {
 	ic.line(documentIndex)
 	ic.fillDocuments(0, 2000)
 	before, estimate := ic.all.Live(), int64(0)
-	for estimate < int64(before/2) {
+	for ic.all.Live() > before/2 {
 		estimate += ic.evict(0, 4096)
 	}
 	assert.InEpsilon(t, before-ic.all.Live(), estimate, 0.15)

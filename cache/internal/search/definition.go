@@ -64,7 +64,7 @@ type field struct {
 
 	separator     string // of tags: one byte, or none
 	caseSensitive bool
-	unindexed     bool // NOINDEX: the field serves only to sort
+	unindexed     bool // NOINDEX: the field serves only to sort, and satisfies no condition
 	weight        float64
 
 	vector              vector.Spec
@@ -307,14 +307,14 @@ func (f *field) parseVector(a *arguments) {
 			a.fail("unknown option " + quoted(option) + " of a vector field")
 		}
 	})
-	switch {
-	case a.err != nil:
-	case !typed || !measured || f.vector.Dim == 0:
+	if !typed || !measured || f.vector.Dim == 0 {
 		a.fail("the vector field " + quoted(f.name) + " needs TYPE, DIM and DISTANCE_METRIC")
-	case f.path != nil && !f.path.IsStatic():
-		a.unsupported("a path with several vectors", quoted(f.identifier)+" must select a single array; give each vector a key of its own")
 	}
 }
+
+// inStore reports whether the field has at most one vector for each document, which a vector.Store holds. If a path may select several
+// vectors, they are in the record.
+func (f *field) inStore() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
 
 // sortText returns the text by which a value of a tag or text field is sorted. As in Redis, case counts unless the field is SORTABLE.
 func (f *field) sortText(value []byte) []byte {

@@ -23,7 +23,7 @@ type Index struct {
 	keys     tree            // by the hash of the key
 	timers   tree            // by document.timer
 	postings []tree          // by field
-	vectors  []*vector.Store // by field; nil for the other types
+	vectors  []*vector.Store // by field; nil unless field.inStore
 
 	recordBytes int
 	fetched     byte    // prevents the compiler from removing the reads of prefetch
@@ -54,7 +54,7 @@ const (
 func NewIndex(d *Definition) *Index {
 	x := &Index{def: d, postings: make([]tree, len(d.fields)), vectors: make([]*vector.Store, len(d.fields))}
 	for i := range d.fields {
-		if f := &d.fields[i]; f.typ == vectorField {
+		if f := &d.fields[i]; f.inStore() {
 			x.vectors[i] = vector.New(f.vector)
 		}
 	}
@@ -205,12 +205,12 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 		old, _, before = cutField(before)
 		data, present, after = cutField(after)
 		switch f := &x.def.fields[i]; {
-		case f.typ == vectorField && present:
+		case f.inStore() && present:
 			x.vectors[i].Set(doc, r.vectors[i])
 			work += 10 * f.vector.Dim
-		case f.typ == vectorField:
+		case f.inStore():
 			x.vectors[i].Delete(doc)
-		case !f.unindexed && !bytes.Equal(old, data):
+		case f.typ != vectorField && !f.unindexed && !bytes.Equal(old, data):
 			r.oldKeys, r.newKeys = distinct(f.appendKeys(r.oldKeys[:0], old)), distinct(f.appendKeys(r.newKeys[:0], data))
 			work += x.postings[i].exchange(doc, r.oldKeys, r.newKeys) * lookupWork
 		}

@@ -95,6 +95,9 @@ func (p *parser) countTerm() {
 // query parses the whole text.
 func (p *parser) query() *node {
 	n := p.union(p.q.textFields)
+	if n.stop {
+		n = &node{op: opOr}
+	}
 	if p.takeArrow("[") {
 		p.nearest()
 	}
@@ -151,15 +154,16 @@ func (p *parser) seesOperand() bool {
 	}
 }
 
-// combine joins operands. It leaves out stop words unless there is nothing else.
+// combine joins operands. It leaves out stop words unless there is nothing else. Then the result counts as a stop word.
 func (p *parser) combine(op operator, operands []*node) *node {
-	if slices.ContainsFunc(operands, func(n *node) bool { return !n.stop }) {
+	stop := len(operands) > 0 && !slices.ContainsFunc(operands, func(n *node) bool { return !n.stop })
+	if !stop {
 		operands = slices.DeleteFunc(operands, func(n *node) bool { return n.stop })
 	}
 	if len(operands) == 1 {
 		return operands[0]
 	}
-	return &node{op: op, operands: operands}
+	return &node{op: op, operands: operands, stop: stop}
 }
 
 // operand parses one operand with its attributes. In dialect 1 a text field also applies to the words after it, so it changes scope.
@@ -230,9 +234,9 @@ func (p *parser) field() int {
 	from := p.at
 	name := p.name()
 	i := p.q.def.field(name)
-	if p.err == nil && (i < 0 || p.q.def.fields[i].unindexed) {
+	if p.err == nil && i < 0 {
 		p.at = from
-		p.fail("Unknown field " + quoted(name) + ": the schema does not have it, or has it with NOINDEX")
+		p.fail("Unknown field " + quoted(name) + ": FT.INFO shows the fields of the index")
 	}
 	return max(i, 0)
 }

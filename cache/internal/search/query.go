@@ -18,7 +18,7 @@ type node struct {
 	first, last uint64    // opRange: results of numberKey
 	clause      int       // opNear: index in request.vectors
 
-	stop bool // the node is a stop word
+	stop bool // the node has only stop words
 }
 
 type operator uint8
@@ -74,6 +74,9 @@ func (s *Search) matches(n *node, doc uint32) bool {
 	case opNear:
 		_, ok := s.distance(n.clause, doc)
 		return ok
+	}
+	if s.q.def.fields[n.field].unindexed {
+		return false
 	}
 	data, present := s.scan.index.document(doc).record.field(n.field)
 	if s.left -= 2*n.field + len(data)/2*(1+len(n.patterns)); s.left < s.scan.floor {

@@ -150,9 +150,11 @@ func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error)
 		switch {
 		case value.Kind() == jsondoc.Null:
 			continue
-		case f.typ == vectorField:
+		case f.inStore():
 			err = r.readJSONVector(f, value, v)
 			return len(*v) > 0, err
+		case f.typ == vectorField:
+			err = r.addJSONVector(f, value, v)
 		case value.Kind() == jsondoc.Array:
 			for c := r.json.Children(value); err == nil && c.Next(); {
 				err = r.addJSON(f, c.Value())
@@ -180,6 +182,20 @@ func (r *Reader) addJSON(f *field, value jsondoc.Value) error {
 	return r.add(f, value)
 }
 
+// addJSONVector appends one of several vectors to data. v is scratch memory.
+func (r *Reader) addJSONVector(f *field, value jsondoc.Value, v *[]float32) error {
+	if len(r.record)+len(r.data)+4*f.vector.Dim > maxRecordBytes {
+		return errTooLong
+	}
+	*v = (*v)[:0]
+	err := r.readJSONVector(f, value, v)
+	for _, x := range *v {
+		r.data = binary.LittleEndian.AppendUint32(r.data, math.Float32bits(x))
+	}
+	return err
+}
+
+// readJSONVector appends the components of a vector to the empty v. An empty array is no vector.
 func (r *Reader) readJSONVector(f *field, value jsondoc.Value, v *[]float32) error {
 	if value.Kind() != jsondoc.Array {
 		return errNotVector

@@ -8,7 +8,7 @@ import "encoding/binary"
 //	TAG       for each tag: length, tag
 //	NUMERIC   for each number: 8 bytes of numberKey
 //	TEXT      for each text: appendWords
-//	VECTOR    nothing, because a vector.Store has it
+//	VECTOR    nothing if it is in a store, else the components of all vectors as float32
 //
 // Lengths are varints. The record of a key that could not be indexed ends after the key.
 type record []byte

@@ -62,7 +62,7 @@ func parseRequest(d *Definition, args [][]byte) (*request, error) {
 	}
 	q.limit = 10
 	for i := range d.fields {
-		if d.fields[i].typ == textField && !d.fields[i].unindexed {
+		if d.fields[i].typ == textField {
 			q.textFields = append(q.textFields, i)
 		}
 	}
@@ -146,11 +146,11 @@ func (o *options) filter(a *arguments, n *node) {
 	}
 }
 
-// fieldOf reads the name of a searchable field of a type, and returns its number.
+// fieldOf reads the name of a field of a type, and returns its number.
 func (q *request) fieldOf(a *arguments, option string, typ fieldType) int {
 	name := a.text(option)
 	i := q.def.field(name)
-	if i < 0 || q.def.fields[i].typ != typ || q.def.fields[i].unindexed {
+	if i < 0 || q.def.fields[i].typ != typ {
 		a.fail(fmt.Sprintf("%s names %s, which is no %v field of the index", option, quoted(name), typ))
 	}
 	return i

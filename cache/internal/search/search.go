@@ -3,8 +3,6 @@ package search
 import (
 	"encoding/binary"
 	"slices"
-
-	"duva/cache/internal/vector"
 )
 
 // Search is a running FT.SEARCH or FT.INFO. It scans the indexes of some shards one after the other, in slices, and merges the results of
@@ -35,7 +33,7 @@ type scan struct {
 	spans   []span
 	next    uint32
 
-	probes  []*vector.Search // by clause
+	probes  []probe // by clause
 	matched bitset
 	total   int
 	floor   int // the present document may lower Search.left to this
@@ -123,11 +121,12 @@ func (s *Search) begin(x *Index) {
 	sc := &s.scan
 	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc}
 	for _, c := range s.q.vectors {
-		sc.probes = append(sc.probes, x.vectors[c.field].Search(vector.Query{Vector: c.vector}))
+		sc.probes = append(sc.probes, x.newProbe(c))
 	}
 	sc.matched = slices.Grow(sc.matched, len(x.used))
 	most := x.count
-	if s.q.knn != none {
+	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
+	if stored {
 		most /= 4 // otherwise it is cheaper to test only the near documents
 	}
 	var p plan
@@ -136,7 +135,7 @@ func (s *Search) begin(x *Index) {
 	case s.q.knn != none && s.q.k == 0, s.countsAll():
 	case x.cover(&p, s.q.root, most):
 		sc.spans = p.spans
-	case s.q.knn != none:
+	case stored:
 		sc.nearest = s.newNearest()
 	default:
 		sc.next = 0
@@ -253,14 +252,6 @@ func (s *Search) visit(doc uint32) {
 	if s.grow(h.size()); len(sc.hits) >= 2*s.room() {
 		s.prune()
 	}
-}
-
-// distance returns the distance of a document from the vector of a clause, and reports whether it has one within the radius.
-func (s *Search) distance(clause int, doc uint32) (float32, bool) {
-	c := s.q.vectors[clause]
-	s.left -= visitWork + len(c.vector)/2
-	d, ok := s.scan.probes[clause].Distance(doc)
-	return d, ok && d <= c.radius
 }
 
 // addSortKey finds the value by which SORTBY orders a hit. Texts come from the keyspace, because records have only their terms.

@@ -176,7 +176,7 @@ func TestEachTruncatedPartialResultIsAnError(t *testing.T) {
 // FuzzSearch checks that a search finds the documents that satisfy its query, whichever candidates it chooses, and that its result
 // survives the network.
 func FuzzSearch(f *testing.F) {
-	for _, query := range []string{"*", `"black cat" | -@t:{red | dark\ b*}`, "@n:[(-3 $k] @n!=1", `@w|x:(ca* | *at | a\-b | $word)=>{$weight: 2}`,
+	for _, query := range []string{"*", "ca*", `"black cat" | -@t:{red | dark\ b*}`, "@n:[(-3 $k] @n!=1", `@w|x:(ca* | *at | a\-b | $word)=>{$weight: 2}`,
 		"(ismissing(@x))=>[KNN $k @v $p EF_RUNTIME 20 AS d]", "@v:[VECTOR_RANGE 5 $p]=>{$YIELD_DISTANCE_AS: d}", `@t:{""} @w:""`} {
 		f.Add(query, testParams)
 		f.Add(query, "RETURN 4 d n AS m SORTBY x DESC LIMIT 1 2 WITHSCORES INKEYS 1 a FILTER n (0 inf INFIELDS 1 w"+testParams)
