@@ -13,6 +13,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/persist/rdb"
+	"duva/resp"
 )
 
 // withItems appends the items from..to to a command.
@@ -136,6 +137,20 @@ func TestBloomCommandsTellTheirGrowth(t *testing.T) {
 		tc.do(args...)
 		assert.Equal(t, size(args[1])-before, g.Most-g.Brings, "%q", args[:3])
 	}
+}
+
+func TestScriptsPayForTheLayersOfABloomFilter(t *testing.T) {
+	tc := newTestClient(t)
+	work := func(key string) (spent Work) {
+		c := tc.batch("BF.EXISTS", key, "x").First
+		c.Reply = new(resp.Reply)
+		before := tc.all.storeOf(c).work
+		tc.all.Do(c)
+		return tc.all.storeOf(c).work - before
+	}
+	tc.do(withItems(0, 100, "BF.MADD", "flat")...)
+	tc.do(withItems(0, 100, "BF.INSERT", "deep", "CAPACITY", "1", "EXPANSION", "1", "ITEMS")...)
+	assert.Greater(t, work("deep"), 20*work("flat"))
 }
 
 func TestBloomCommandsPublishTheirChanges(t *testing.T) {

@@ -24,7 +24,16 @@ func failed(c *module.Call, err error) bool {
 // open returns the filter of a call, which need not exist. If the key has another type, it appends the error to the reply.
 func open(c *module.Call) (filter, bool) {
 	v, ok := c.Open(0, Type)
+	if ok {
+		charge(c, filter{v})
+	}
 	return filter{v}, ok
+}
+
+// charge counts the work of a call towards the budget of a script: for each argument, some bits of each layer and all of the last.
+func charge(c *module.Call, f filter) {
+	s := f.summary()
+	c.Pause((len(c.Args) - 1) * (s.layers + int(s.last.hashes)/4))
 }
 
 // openExisting is open for a command that needs a filter.

@@ -84,9 +84,13 @@ func (f filter) header() header {
 func (f filter) layers() iter.Seq[layer] {
 	return func(yield func(layer) bool) {
 		for at, length := headerBytes, f.Len(); at < length; {
-			var b [layerBytes]byte
-			module.ReadAt(f.Value, b[:], at)
-			l := decodeLayer(b[:], at)
+			var joined [layerBytes]byte
+			b := f.At(at)
+			if len(b) < layerBytes {
+				b = joined[:]
+				module.ReadAt(f.Value, b, at)
+			}
+			l := decodeLayer(b, at)
 			if !yield(l) {
 				return
 			}
@@ -110,7 +114,10 @@ type summary struct {
 
 func (f filter) summary() (s summary) {
 	for l := range f.layers() {
-		s = summary{s.layers + 1, s.items + l.items, s.capacity + l.capacity, l}
+		s.layers++
+		s.items += l.items
+		s.capacity += l.capacity
+		s.last = l
 	}
 	return s
 }
@@ -125,15 +132,36 @@ func (f filter) contains(p probe) bool {
 	return false
 }
 
+// hasBits reports whether a layer has all bits of an item.
 func (f filter) hasBits(l *layer, p probe) bool {
+	first := f.At(l.start()) // the whole layer, unless the value is in pieces
 	for range l.hashes {
 		bit := p.first % l.bits
-		if f.At(l.start() + int(bit/8))[0]&(1<<(bit%8)) == 0 {
+		b, i := first, int(bit/8)
+		if i >= len(b) {
+			b, i = f.At(l.start()+i), 0
+		}
+		if b[i]&(1<<(bit%8)) == 0 {
 			return false
 		}
 		p.first += p.step
 	}
 	return true
+}
+
+// setBits sets the bits of an item in a layer.
+func (f filter) setBits(l *layer, p probe) {
+	first := f.Edit(l.start())
+	for range l.hashes {
+		bit := p.first % l.bits
+		b, i := first, int(bit/8)
+		if i >= len(b) {
+			first = nil // another Edit ends its validity
+			b, i = f.Edit(l.start()+i), 0
+		}
+		b[i] |= 1 << (bit % 8)
+		p.first += p.step
+	}
 }
 
 // add adds an item unless the filter seems to contain it, and reports whether it did. With an error it has changed nothing.
@@ -152,11 +180,7 @@ func (f filter) add(p probe) (added bool, err error) {
 		}
 		f.Extend(last.end())
 	}
-	for range last.hashes {
-		bit := p.first % last.bits
-		f.Edit(last.start() + int(bit/8))[0] |= 1 << (bit % 8)
-		p.first += p.step
-	}
+	f.setBits(&last, p)
 	last.items++
 	f.describe(&last)
 	return true, nil

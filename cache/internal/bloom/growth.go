@@ -28,7 +28,7 @@ func InsertGrowth(c *module.Call) int {
 
 // LoadChunkGrowth returns the bytes that BF.LOADCHUNK will add.
 func LoadChunkGrowth(c *module.Call) int {
-	if f, ok := open(c); !ok || f.Exists() || string(c.Args[2]) != "1" {
+	if v, ok := c.Find(0, Type); !ok || v.Exists() || string(c.Args[2]) != "1" {
 		return 0
 	}
 	_, layers, err := parseOutline(c.Args[3])
@@ -40,7 +40,8 @@ func LoadChunkGrowth(c *module.Call) int {
 
 // growth returns the size of the layers that a call needs for its filter and its new items.
 func growth(c *module.Call, o options) int {
-	f, ok := open(c)
+	v, ok := c.Find(0, Type)
+	f := filter{v}
 	if !ok || o.noCreate && !f.Exists() {
 		return 0
 	}
