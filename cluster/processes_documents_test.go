@@ -1,0 +1,69 @@
+//go:build processes && clients
+
+package cluster
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/netio/porttest"
+)
+
+// TestLibrariesForDocumentsRunUnchanged runs the tests in testdata/documents, which use RedisVL, LangGraph, LangChain, redis-om and redis-py:
+//
+//	go test ./cluster -tags processes,clients -run LibrariesForDocuments -v
+func TestLibrariesForDocumentsRunUnchanged(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/documents")))
+	for _, line := range []string{"python3 -m venv venv", "venv/bin/pip install --quiet --no-compile --no-deps -r requirements.txt"} {
+		out, err := commandIn(t.Context(), dir, strings.Fields(line)).CombinedOutput()
+		require.NoError(t, err, "%s:\n%s", line, out)
+	}
+	t.Run("alone", func(t *testing.T) {
+		t.Parallel()
+		address := startSingleServer(t)
+		runDocumentTests(t, dir, address, "resp2")
+		runDocumentTests(t, dir, address, "default")
+	})
+	t.Run("replicated", func(t *testing.T) {
+		t.Parallel()
+		r := startTrio(t)
+		leader, followers := r.roles()
+		runDocumentTests(t, dir, r.addresses[leader], "resp2")
+		runDocumentTests(t, dir, r.addresses[followers[0]], "default")
+	})
+	t.Run("sharded", func(t *testing.T) {
+		t.Parallel()
+		runDocumentTests(t, dir, startServers(t, 3).addresses[0], "cluster")
+	})
+}
+
+// runDocumentTests runs all tests against a server. testdata/documents/server.py describes the kinds of clients.
+func runDocumentTests(t *testing.T, dir, address, client string) {
+	t.Run(client, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3**patience)
+		defer cancel()
+		cmd := commandIn(ctx, dir, []string{"venv/bin/python", "-W", "ignore", "-m", "unittest"})
+		cmd.Env = append(cmd.Env, "DUVA_URL=redis://"+address, "DUVA_CLIENT="+client)
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.Regexp(t, `(?m)^Ran [1-9]\d* tests`, string(out))
+		t.Logf("%s", out)
+	})
+}
+
+// startSingleServer starts a server that belongs to no cluster, and returns its address.
+func startSingleServer(t *testing.T) string {
+	s, ports := prepare(t, 1), porttest.Free(t, 2)
+	s.addresses, s.web = []string{porttest.Address(ports[0])}, []string{porttest.Address(ports[1])}
+	s.cmds[0] = exec.Command(s.bin, "--port", strconv.Itoa(ports[0]), "--http-port", strconv.Itoa(ports[1]), "--dir", s.home(0), "--logfile", "messages")
+	require.NoError(t, s.cmds[0].Start())
+	s.awaitReady(0)
+	return s.addresses[0]
+}
