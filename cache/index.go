@@ -32,7 +32,8 @@ func (s *Space) SetIndexes(all []*Index) {
 		if st.indexes == nil {
 			st.indexes = newIndexes(st)
 		}
-		if st.indexes.set(all); len(all) == 0 {
+		st.indexes.set(all)
+		if len(all) == 0 {
 			st.indexes = nil
 		}
 	}
@@ -251,7 +252,8 @@ func (ix *indexes) build(x *storeIndex, shard int, now Millis) (work int) {
 	p := x.part(shard)
 	ix.source.now = now
 	p.position, _ = ix.source.space.scanShard(scan{shard: shard, from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
-		if work += skippedWork; it.kind() != KindString && x.def.Covers(key) {
+		work += skippedWork
+		if it.kind() != KindString && x.def.Covers(key) {
 			work += p.Update(&ix.reader, key)
 		}
 	})

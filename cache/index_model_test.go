@@ -79,7 +79,8 @@ func (m *indexModel) value(field string) (text, inJSON string) {
 	case "t":
 		text = m.pick(modelTags) + m.pick([]string{"", "," + m.pick(modelTags)})
 	case "n":
-		if text = strconv.Itoa(m.r.IntN(30) - 10); m.r.IntN(30) > 0 {
+		text = strconv.Itoa(m.r.IntN(30) - 10)
+		if m.r.IntN(30) > 0 {
 			return text, text
 		}
 		text = "none" // the key cannot be indexed

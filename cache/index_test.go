@@ -102,7 +102,8 @@ func (ic *indexClient) searchShard(q *Search, space *Space, shard int) {
 			ic.ended(shard)
 		}
 		if q.Busy() {
-			if ic.slices++; ic.between != nil {
+			ic.slices++
+			if ic.between != nil {
 				ic.between()
 			}
 		}

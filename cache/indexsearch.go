@@ -51,7 +51,8 @@ func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
 	ix.catchUp()
 	p := x.part(shard)
 	for p.position < scanEnd {
-		if q.s.Spend(ix.build(x, shard, now)); q.s.Busy() {
+		q.s.Spend(ix.build(x, shard, now))
+		if q.s.Busy() {
 			return false
 		}
 	}

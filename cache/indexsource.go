@@ -56,7 +56,8 @@ func (s *indexSource) EachField(visit func(name, value []byte) bool) {
 }
 
 func (s *indexSource) Touch() {
-	if s.uses++; s.it.ok() {
+	s.uses++
+	if s.it.ok() {
 		s.it.look(&Call{Now: s.now, Seed: s.uses})
 	}
 }

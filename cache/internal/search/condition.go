@@ -34,7 +34,8 @@ func (p *parser) condition(scope *[]int) *node {
 		return p.vectorRange(fields[0])
 	case f.typ == textField && !p.sees("{") && !p.sees("["):
 		n := p.operand(&fields)
-		if n.stop = false; p.q.dialect == 1 {
+		n.stop = false
+		if p.q.dialect == 1 {
 			*scope = fields
 		}
 		return n
@@ -50,7 +51,8 @@ func (p *parser) tags(field int) *node {
 	for more := true; more; more = p.take("|") {
 		tag := p.tag()
 		tag.text = p.q.def.fields[field].appendTag(nil, tag.text)
-		if p.countTerm(); tag.anyStart || tag.anyEnd {
+		p.countTerm()
+		if tag.anyStart || tag.anyEnd {
 			n.patterns = append(n.patterns, tag)
 		} else {
 			n.tags = append(n.tags, tag.text)
@@ -86,7 +88,8 @@ func (p *parser) bareTag() []byte {
 	from, end := p.at, p.at
 	for p.at < len(p.text) && !strings.Contains("|}*", string(p.text[p.at:p.at+1])) {
 		b := p.text[p.at]
-		if p.at++; b == '\\' && p.at < len(p.text) {
+		p.at++
+		if b == '\\' && p.at < len(p.text) {
 			p.at++
 		}
 		if b > ' ' {
@@ -156,7 +159,8 @@ func (p *parser) bound(inward int) uint64 {
 func (p *parser) numericRange(field int) *node {
 	single := !p.sees("(")
 	n := &node{op: opRange, field: field, first: p.bound(1)}
-	if n.last = n.first; !single || !p.sees("]") {
+	n.last = n.first
+	if !single || !p.sees("]") {
 		p.take(",")
 		n.last = p.bound(-1)
 	}

@@ -36,7 +36,8 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	switch {
 	case c.whole:
 		r.Source.EachField(func(name, value []byte) bool {
-			if s.left -= visitWork; !s.q.hasColumn(name) {
+			s.left -= visitWork
+			if !s.q.hasColumn(name) {
 				err = h.addContent(name, value, true)
 			}
 			return err == nil
@@ -51,7 +52,8 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	default:
 		value, ok, err = r.first(&c.location)
 	}
-	if s.left -= visitWork + len(r.value.JSON)/2; !ok || err != nil {
+	s.left -= visitWork + len(r.value.JSON)/2
+	if !ok || err != nil {
 		return err
 	}
 	return h.addContent(c.name, value, value != nil)
@@ -62,7 +64,8 @@ func (h *hit) addContent(name, value []byte, present bool) error {
 	if len(h.content)+len(name)+len(value) > maxResultBytes {
 		return errTooLarge
 	}
-	h.content = slices.Grow(h.content, max(len(name)+len(value)+2*binary.MaxVarintLen32, 64-len(h.content)))
+	const usualBytes = 64 // one allocation suffices for a few short values
+	h.content = slices.Grow(h.content, max(len(name)+len(value)+2*binary.MaxVarintLen32, usualBytes-len(h.content)))
 	h.content = appendField(appendBytes(h.content, name), value, present)
 	h.values++
 	return nil

@@ -199,7 +199,8 @@ func (d *Definition) parseField(a *arguments) {
 	}
 	switch typ := a.keyword("the field " + quoted(f.name)); typ {
 	case "TAG":
-		if f.typ = tagField; d.on == Hash {
+		f.typ = tagField
+		if d.on == Hash {
 			f.separator = ","
 		}
 	case "NUMERIC":

@@ -86,7 +86,8 @@ func (x *Index) Share(key []byte, hash uint64) int {
 	fixed := x.keys.bytes + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
 	varying := x.recordBytes
 	for i, v := range x.vectors {
-		if varying += x.postings[i].bytes; v != nil {
+		varying += x.postings[i].bytes
+		if v != nil {
 			fixed += int(v.Bytes())
 		}
 	}
@@ -237,7 +238,8 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 // noteValidity keeps valid, failed and failure true when a document gets another record.
 func (x *Index) noteValidity(doc uint32, old, next record) {
 	if !x.valid.remove(doc) && old != nil {
-		if x.failed--; x.failure.key == string(old.key()) {
+		x.failed--
+		if x.failure.key == string(old.key()) {
 			x.failure = failure{}
 		}
 	}

@@ -87,7 +87,8 @@ func (p *parser) takeArrow(bracket string) bool {
 
 // countTerm enforces maxTerms.
 func (p *parser) countTerm() {
-	if p.terms++; p.terms > maxTerms {
+	p.terms++
+	if p.terms > maxTerms {
 		p.fail(fmt.Sprintf("a query has at most %d terms", maxTerms))
 	}
 }
@@ -101,14 +102,15 @@ func (p *parser) query() *node {
 	if p.takeArrow("[") {
 		p.nearest()
 	}
-	if p.peek(); p.at < len(p.text) {
+	p.peek()
+	if p.at < len(p.text) {
 		p.fail("expected the end of the query")
 	}
 	return n
 }
 
 // ambiguous is the error for a query that has another meaning in dialect 1 than in the later ones.
-const ambiguous = "in dialect 1, | binds more tightly than a space and - less tightly, which is not supported; add parentheses or DIALECT 2"
+const ambiguous = "dialect 1 has an unusual precedence of spaces, | and -, which is not supported; add parentheses or DIALECT 2"
 
 // union parses operands with | between them. Words are searched in the fields of scope.
 func (p *parser) union(scope []int) *node {
@@ -168,7 +170,8 @@ func (p *parser) combine(op operator, operands []*node) *node {
 
 // operand parses one operand with its attributes. In dialect 1 a text field also applies to the words after it, so it changes scope.
 func (p *parser) operand(scope *[]int) (n *node) {
-	if p.depth++; p.depth > maxDepth {
+	p.depth++
+	if p.depth > maxDepth {
 		return p.fail(fmt.Sprintf("a query has at most %d levels", maxDepth))
 	}
 	p.countTerm()
@@ -254,7 +257,8 @@ func (p *parser) parameter() []byte {
 // textParameter is parameter for a value that the query copies.
 func (p *parser) textParameter() []byte {
 	value := p.parameter()
-	if p.bytes += len(value); p.bytes > maxQueryBytes {
+	p.bytes += len(value)
+	if p.bytes > maxQueryBytes {
 		p.fail(fmt.Sprintf("a query has at most %d bytes, with its parameters", maxQueryBytes))
 		return nil
 	}

@@ -79,7 +79,8 @@ func (s *Search) matches(n *node, doc uint32) bool {
 		return false
 	}
 	data, present := s.scan.index.document(doc).record.field(n.field)
-	if s.left -= 2*n.field + len(data)/2*(1+len(n.patterns)); s.left < s.scan.floor {
+	s.left -= 2*n.field + len(data)/2*(1+len(n.patterns))
+	if s.left < s.scan.floor {
 		s.Fail(errTooCostly)
 		return false
 	}

@@ -253,7 +253,8 @@ func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
 	matches, err := r.find(l.path)
 	value = append(value, '[')
 	for _, m := range matches {
-		if value = append(append(value, m.In(r.value.JSON)...), ','); len(value) > maxResultBytes {
+		value = append(append(value, m.In(r.value.JSON)...), ',')
+		if len(value) > maxResultBytes {
 			return nil, false, errTooLarge
 		}
 	}

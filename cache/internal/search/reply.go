@@ -77,7 +77,8 @@ func (h *hit) replyContent(r *resp.Reply) {
 	for rest := h.content; len(rest) > 0; {
 		name, tail := cutBytes(rest)
 		value, present, tail := cutField(tail)
-		if r.Bulk(name); present {
+		r.Bulk(name)
+		if present {
 			r.Bulk(value)
 		} else {
 			r.Null()

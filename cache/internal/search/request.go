@@ -79,7 +79,8 @@ func parseRequest(d *Definition, args [][]byte) (*request, error) {
 		return nil, a.err
 	}
 	p := parser{q: q, text: text, bytes: len(text)}
-	if q.root = p.query(); p.err != nil {
+	q.root = p.query()
+	if p.err != nil {
 		return nil, p.err
 	}
 	if len(o.filters) > 0 {
@@ -141,7 +142,8 @@ func (q *request) parseOption(a *arguments, o *options) {
 }
 
 func (o *options) filter(a *arguments, n *node) {
-	if o.filters = append(o.filters, n); len(o.filters) > maxDepth {
+	o.filters = append(o.filters, n)
+	if len(o.filters) > maxDepth {
 		a.fail(fmt.Sprintf("a search has FILTER and INKEYS at most %d times", maxDepth))
 	}
 }
@@ -159,7 +161,8 @@ func (q *request) fieldOf(a *arguments, option string, typ fieldType) int {
 func parseKeys(a *arguments) *node {
 	n, size := &node{op: opKeys}, 0
 	for _, key := range a.list("INKEYS", maxTerms) {
-		if size += len(key); size > 4*maxQueryBytes {
+		size += len(key)
+		if size > 4*maxQueryBytes {
 			a.fail(fmt.Sprintf("the keys of INKEYS have more than %d bytes", 4*maxQueryBytes))
 			break
 		}

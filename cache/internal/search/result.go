@@ -61,9 +61,10 @@ func (q *request) compareSorted(a, b *hit) int {
 	switch {
 	case a.sortable && b.sortable:
 		order := cmp.Or(cmp.Compare(a.number, b.number), bytes.Compare(a.text, b.text))
-		if order != 0 && q.descending {
-			return -order
-		} else if order != 0 {
+		if q.descending {
+			order = -order
+		}
+		if order != 0 {
 			return order
 		}
 	case a.sortable:
@@ -138,7 +139,8 @@ func (s *Search) addHits(added []hit) {
 	for i := range r.hits {
 		size += r.hits[i].size()
 	}
-	if s.left -= termWork * len(r.hits); size > maxResultBytes {
+	s.left -= termWork * len(r.hits)
+	if size > maxResultBytes {
 		s.Fail(errTooLarge)
 	}
 }
@@ -151,7 +153,8 @@ func (s *Search) page() (total int, hits []hit, err Error) {
 	case r.err != "":
 		return 0, nil, r.err
 	case q.knn != none:
-		if total = len(hits); q.sortField != none || q.sortDistance != none {
+		total = len(hits)
+		if q.sortField != none || q.sortDistance != none {
 			hits = slices.Clone(hits)
 			slices.SortFunc(hits, func(a, b hit) int { return q.compareSorted(&a, &b) })
 		}

@@ -88,7 +88,8 @@ func (s *Search) Fail(err Error) {
 // search begins there and forgets its unfinished work.
 func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
-		if s.left -= x.Update(r, key); s.Busy() {
+		s.left -= x.Update(r, key)
+		if s.Busy() {
 			return false
 		}
 	}
@@ -160,7 +161,8 @@ func (s *Search) revise() {
 	matched := sc.total
 	for i := sc.seen; i < sc.index.changes; i++ {
 		doc := sc.index.recent[i%recentChanges]
-		if changed = append(changed, doc); sc.matched.remove(doc) {
+		changed = append(changed, doc)
+		if sc.matched.remove(doc) {
 			sc.total--
 		}
 	}
@@ -207,7 +209,8 @@ func (s *Search) advanceSpan(p *span) {
 	n := sc.index.prefetch(entries, p.last)
 	for _, e := range entries[:n] {
 		s.visit(e.doc)
-		if p.next = entryOf(e.key(), e.doc+1); s.Busy() {
+		p.next = entryOf(e.key(), e.doc+1)
+		if s.Busy() {
 			return
 		}
 	}
@@ -231,7 +234,8 @@ func (s *Search) mayRead(key []byte) bool {
 // visit counts a document if it matches and has not been counted, and keeps it if it is among the best.
 func (s *Search) visit(doc uint32) {
 	sc := &s.scan
-	if s.left -= termWork; sc.matched.has(doc) || !s.accepts(doc) {
+	s.left -= termWork
+	if sc.matched.has(doc) || !s.accepts(doc) {
 		return
 	}
 	sc.matched.add(doc)
@@ -249,7 +253,8 @@ func (s *Search) visit(doc uint32) {
 		return
 	}
 	sc.hits, sc.sorted = append(sc.hits, h), false
-	if s.grow(h.size()); len(sc.hits) >= 2*s.room() {
+	s.grow(h.size())
+	if len(sc.hits) >= 2*s.room() {
 		s.prune()
 	}
 }
@@ -281,7 +286,8 @@ func (s *Search) room() int { return s.q.keep() + spareHits<<min(2*s.scan.retrie
 
 // grow counts memory for the hits of the scan. They may take twice the limit of a result, because some are not needed in the end.
 func (s *Search) grow(bytes int) {
-	if s.scan.bytes += bytes; s.scan.bytes > 2*maxResultBytes {
+	s.scan.bytes += bytes
+	if s.scan.bytes > 2*maxResultBytes {
 		s.Fail(errTooLarge)
 	}
 }
@@ -318,7 +324,8 @@ func (s *Search) limitTo(bound hit) {
 // finish loads the hits that enter the result, and adds them to it. It reports whether it is done.
 func (s *Search) finish() (done bool) {
 	sc := &s.scan
-	if s.prune(); sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) { // changes have used up the spare hits
+	s.prune()
+	if sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) { // changes have used up the spare hits
 		s.retry()
 		return false
 	}
