@@ -1,0 +1,72 @@
+package clustertest
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/node/nodetest"
+	"duva/resp"
+)
+
+// documenter is the script of a client that changes JSON documents and Bloom filters. Like the packer it does not check
+// their content, but in the end all replicas must have the same bytes, whether they have run the commands, read their log,
+// or installed a snapshot.
+type documenter struct {
+	w    *World
+	name string
+}
+
+func (d *documenter) next() []string {
+	r := d.w.Rand
+	number := strconv.Itoa(r.IntN(400))
+	family := "{" + d.name + ":" + strconv.Itoa(r.IntN(3)) + "}"
+	if r.IntN(4) == 0 {
+		return d.changeFilter(family+"filter", number)
+	}
+	key := family + "document"
+	fresh := `{"n": ` + number + `, "price": 1.10, "on": true, "text": "caf\u00e9", "list": [{"n": 0.1}]}`
+	if r.IntN(12) == 0 {
+		fresh = `{"padding": "` + strings.Repeat("x", 5000) + `", ` + fresh[1:] // the value leaves its record
+	}
+	choices := [][]string{
+		{"JSON.SET", key, "$", fresh},
+		{"JSON.SET", key, "$", fresh, "NX"},
+		{"JSON.MSET", key, "$", fresh, key + "2", "$", fresh, key, "$.added", number},
+		{"JSON.MERGE", key, "$", `{"on": null, "more": {"n": ` + number + `}}`},
+		{"JSON.NUMINCRBY", key, "$..n", "0." + number},
+		{"JSON.NUMMULTBY", key, "$..price", "1.0" + number},
+		{"JSON.ARRAPPEND", key, "$.list", `{"n": ` + number + `}`, "null"},
+		{"JSON.ARRPOP", key, "$.list", "0"},
+		{"JSON.STRAPPEND", key, "$.text", `"` + number + `"`},
+		{"JSON.TOGGLE", key, "$.on"},
+		{"JSON.DEL", key, "$.list[?(@.n > " + number + ")]"},
+		{"JSON.GET", key, "$..n"},
+		{"PEXPIRE", key, number},
+	}
+	if d.w.scriptsWrite() {
+		choices = append(choices, []string{"EVAL", "return redis.call('JSON.MERGE', KEYS[1], '$', cjson.encode({drawn = math.random()}))", "1", key})
+	}
+	return choices[r.IntN(len(choices))]
+}
+
+func (d *documenter) changeFilter(key, number string) []string {
+	items := []string{"BF.INSERT", key, "CAPACITY", "8", "ERROR", "0.02", "ITEMS"} // so small that it gets more layers
+	for range 1 + d.w.Rand.IntN(20) {
+		items = append(items, strconv.Itoa(d.w.Rand.IntN(400)))
+	}
+	return [][]string{items, items, {"BF.ADD", key, number}, {"BF.EXISTS", key, number}, {"PEXPIRE", key, number}}[d.w.Rand.IntN(5)]
+}
+
+func (d *documenter) replied(args []string, r nodetest.Reply) {
+	switch text := string(r.Raw); {
+	case r.Value.Kind != resp.KindError:
+		d.w.sometimes("document or filter used")
+	case !strings.Contains(text, "key that doesn't exist") && !strings.Contains(text, "needs level 4"):
+		d.w.Failf("%s: the reply to %.100q is %.300q", d.name, strings.Join(args, " "), r.Raw)
+	}
+}
+
+func (d *documenter) unclear([]string, time.Duration, bool) {}
+
+func (d *documenter) refused() {}
