@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cache"
 	"duva/cluster/internal/indexset"
 	"duva/persist/vfs"
 )
@@ -18,12 +17,17 @@ const indexesFile = "indexes"
 
 // indexes are the search indexes of a node.
 type indexes struct {
-	set     atomic.Pointer[indexset.Set] // nil: there has never been an index
-	adopted []*indexset.Set              // by shard actor, which owns its element: the set that its shards have
+	set    atomic.Pointer[indexset.Set] // nil: there has never been an index
+	owners []ownedIndexes               // by shard actor, which owns its element
 
 	// The node actor owns these. Each client, and each search of another node, is in them once at most.
 	refreshing bool
 	waiting    []func(error) // for the next refresh, because the one under way may have begun before their commands
+}
+
+type ownedIndexes struct {
+	set      *indexset.Set // that the actor's shards have
+	building bool          // the next slice of a build is on its way
 }
 
 // SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
@@ -37,17 +41,33 @@ func (n *Node) indexed() bool {
 
 // adoptIndexes gives the actor's shards the present definitions.
 func (a *shardActor) adoptIndexes() {
-	if set, adopted := a.node.indexes.set.Load(), &a.node.indexes.adopted[a.owner]; set != *adopted {
+	if set, adopted := a.node.indexes.set.Load(), &a.node.indexes.owners[a.owner].set; set != *adopted {
 		*adopted = set
 		a.space.SetIndexes(set.Indexes())
 	}
 }
 
-// buildIndexes adds a slice of the keys to the indexes that lack them, and reports whether there is more to do. Followers do so too, so
-// that searches are fast at once after a failover.
-func (a *shardActor) buildIndexes(now cache.Millis) (more bool) {
+// buildIndexes begins to add the keys to the indexes that lack them. Followers do so too, so that searches are fast at once after a
+// failover.
+func (a *shardActor) buildIndexes() {
+	if !a.node.indexes.owners[a.owner].building {
+		a.buildSlice()
+	}
+}
+
+func (a *shardActor) buildSlice() {
 	a.adoptIndexes()
-	return a.space.BuildIndexes(now)
+	more := a.space.BuildIndexes(a.node.now())
+	if a.node.indexes.owners[a.owner].building = more; more {
+		a.publishUsage()
+		a.patiently(a.buildSlice)
+	}
+}
+
+// patiently calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile. A message to itself would
+// let only those pass that are in its mailbox.
+func (a *shardActor) patiently(f func()) {
+	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
 }
 
 // changeIndexes replaces the definitions by the result of change, and then calls done. The caller holds the token of the node actor.

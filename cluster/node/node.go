@@ -161,7 +161,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shared.Full, n.shared.Indexed = n.full, n.indexed
-	n.indexes.adopted = make([]*indexset.Set, layout.Owners)
+	n.indexes.owners = make([]ownedIndexes, layout.Owners)
 	n.shared.Zone = func() string { return n.Config().AvailabilityZone }
 	n.shared.Scripts.Log = func(level int, text string) {
 		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}

@@ -44,9 +44,10 @@ func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err 
 	})
 }
 
-func (s *shardScan) token() actor.Token { return s.actor.node.shardRefs[s.actor.owner].Token() }
-
-func (s *shardScan) inTurn(f func()) { new(actor.Hold).StartAfter(s.actor.node.sys, 0, f, s.token()) }
+func (s *shardScan) inTurn(f func()) {
+	n := s.actor.node
+	new(actor.Hold).StartAfter(n.sys, 0, f, n.shardRefs[s.actor.owner].Token())
+}
 
 // confirm runs the empty read on each shard, and then the first slice.
 func (s *shardScan) confirm() {
@@ -78,7 +79,7 @@ func (a *shardActor) applied(shard int) (index uint64, complete bool) {
 	return s.Index(), s.install == nil
 }
 
-// slice runs the next slice. The one after it queues behind the requests that have arrived meanwhile.
+// slice runs the next slice.
 func (s *shardScan) slice() {
 	a := s.actor
 	a.adoptIndexes()
@@ -93,7 +94,7 @@ func (s *shardScan) slice() {
 			s.shards = s.shards[1:]
 		}
 		if s.search.Busy() && len(s.shards) > 0 {
-			new(actor.Hold).StartPatiently(a.node.sys, s.slice, s.token())
+			a.patiently(s.slice)
 			return
 		}
 	}
