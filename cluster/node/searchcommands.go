@@ -112,7 +112,7 @@ func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 
 // query runs FT.SEARCH or FT.INFO on all shards, for the keys that the client may use in the command cmd. write appends the reply.
 func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Search, *resp.Reply)) {
-	n, reply, q := c.node, c.laterReply(), &query{args: args, cmd: cmd}
+	n, round, reply, q := c.node, c.work.round, c.laterReply(), &query{args: args, cmd: cmd}
 	if user := c.sess.User(); user != nil {
 		if q.allows = user.KeyFilter(cmd, args); q.allows != nil {
 			q.permissions = user.Permissions()
@@ -126,7 +126,13 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Sear
 			reply(err, nil)
 			return
 		}
-		n.scatter(q, func(err error) { reply(err, func(r *resp.Reply) { write(q.result, r) }) })
+		began := n.sys.Elapsed()
+		n.scatter(q, func(err error) {
+			reply(err, func(r *resp.Reply) {
+				write(q.result, r)
+				round.Spend(n.sys.Elapsed() - began) // for SLOWLOG
+			})
+		})
 	}
 	if n.Config().Reads == config.ReadsLocal && n.indexes.set.Load().Get(string(args[1])) != nil {
 		run(nil) // the definition may be as old as the keys
