@@ -31,13 +31,13 @@ func (p indexPort) Change(change indexset.Change, done func(error)) {
 		if err != nil {
 			return nil, err
 		}
-		proposed = textsOf(next).Since(textsOf(a.indexes.set))
+		proposed = definitionTexts(next).Since(definitionTexts(a.indexes.set))
 		return proposed, nil
 	}
 	p.m.certainly(e)
 }
 
-func textsOf(set *indexset.Set) *topology.Texts {
+func definitionTexts(set *indexset.Set) *topology.Texts {
 	var texts topology.Texts
 	for _, d := range set.All() {
 		texts.List = append(texts.List, topology.Text{Name: d.Name(), Body: d.Text})
@@ -92,7 +92,7 @@ func (a *memberActor) learnIndexes(next topology.Texts) {
 	a.indexes.Texts = next
 	a.keepTexts()
 	set := a.indexes.set
-	for _, c := range next.Since(textsOf(set)) {
+	for _, c := range next.Since(definitionTexts(set)) {
 		if rest, err := set.Without(c.Name); err == nil {
 			set = rest
 		}
