@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/cluster/internal/indexset"
 	"duva/persist/vfs"
 )
@@ -48,19 +49,20 @@ func (a *shardActor) adoptIndexes() {
 }
 
 // buildIndexes begins to add the keys to the indexes that lack them. Followers do so too, so that searches are fast at once after a
-// failover.
-func (a *shardActor) buildIndexes() {
+// failover. The sweep has nothing more to do for it, because the build continues by itself.
+func (a *shardActor) buildIndexes(now cache.Millis) (more bool) {
 	if !a.node.indexes.owners[a.owner].building {
-		a.buildSlice()
+		a.buildSlice(now)
 	}
+	return false
 }
 
-func (a *shardActor) buildSlice() {
+func (a *shardActor) buildSlice(now cache.Millis) {
 	a.adoptIndexes()
-	more := a.space.BuildIndexes(a.node.now())
+	more := a.space.BuildIndexes(now)
 	if a.node.indexes.owners[a.owner].building = more; more {
 		a.publishUsage()
-		a.patiently(a.buildSlice)
+		a.patiently(func() { a.buildSlice(a.node.now()) })
 	}
 }
 
