@@ -2,6 +2,7 @@ package acl
 
 import (
 	"slices"
+	"strings"
 
 	"duva/cache"
 )
@@ -27,4 +28,14 @@ func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) boo
 	return func(key []byte) bool {
 		return slices.ContainsFunc(selectors, func(s *selector) bool { return s.allowsKey(needs, key) })
 	}
+}
+
+// WritesPrefix reports whether the user may write every key of database 0 that begins with a prefix, in a command without keys.
+func (u *User) WritesPrefix(cmd *cache.Command, args [][]byte, prefix string) bool {
+	covers := func(k keyPattern) bool { // the longer key rules out a pattern whose last * is escaped
+		return k.allows&writes != 0 && strings.HasSuffix(k.text, "*") && k.glob.Match([]byte(prefix)) && k.glob.Match([]byte(prefix+"\x00"))
+	}
+	return slices.ContainsFunc(u.selectors, func(s selector) bool {
+		return s.check(u.catalog, 0, cmd, args).Reason == Allowed && (s.allKeys || slices.ContainsFunc(s.keys, covers))
+	})
 }

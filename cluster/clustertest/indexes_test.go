@@ -52,7 +52,7 @@ func inBothForms(t *testing.T, f func(t *testing.T, w *World)) {
 func TestScenarioEachServerSearchesAllShardsForTheKeysOfItsUser(t *testing.T) {
 	inBothForms(t, func(t *testing.T, w *World) {
 		first := w.talk(w.servers[0])
-		require.Equal(t, "+OK", first.say("ACL SETUSER ann on nopass +@search %R~doc:a* ~doc:b0"))
+		require.Equal(t, "+OK", first.say("ACL SETUSER ann on nopass +@search %R~doc:a* ~doc:b0 ~doc:c* ~star\\*"))
 		w.writeDocs()
 		require.Equal(t, "+OK", first.say(createDocs))
 		var ann *talk
@@ -64,10 +64,13 @@ func TestScenarioEachServerSearchesAllShardsForTheKeysOfItsUser(t *testing.T) {
 			require.Equal(t, "+OK", ann.say("AUTH ann any"))
 			assert.Equal(t, "[:6]", ann.say(countDocs))
 		}
-		require.Equal(t, "+OK", ann.say("FT.DROPINDEX docs DD"))
-		assert.Equal(t, "-Unknown index name", first.say(countDocs))
-		require.Equal(t, "+OK", first.say(createDocs))
-		assert.Equal(t, "[:9]", first.say(countDocs), "ann may delete one key")
+		for _, command := range []string{"FT.DROPINDEX docs DD", "FT.DROPINDEX docs", "FT.CREATE all SCHEMA n NUMERIC", "FT.CREATE a PREFIX 2 doc:c doc:a SCHEMA n NUMERIC",
+			"FT.CREATE b PREFIX 1 doc:b0 SCHEMA n NUMERIC", "FT.CREATE star PREFIX 1 star* SCHEMA n NUMERIC"} {
+			assert.Regexp(t, "^-NOPERM User ann may not write all keys with the prefix", ann.say(command), command)
+		}
+		require.Equal(t, "+OK", ann.say("FT.CREATE own PREFIX 1 doc:cat SCHEMA n NUMERIC"))
+		require.Equal(t, "+OK", ann.say("FT.DROPINDEX own DD"))
+		assert.Equal(t, "[:10]", first.say(countDocs))
 		require.Equal(t, "+OK", w.talk(w.servers[1]).say("FT.DROPINDEX docs DD"))
 		require.Equal(t, "+OK", first.say(createDocs))
 		assert.Equal(t, "[:0]", first.say(countDocs))

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"strconv"
 
 	"duva/cache"
@@ -64,9 +65,29 @@ func (c *Client) changeIndexes(change indexset.Change) {
 	})
 }
 
+// indexGuard returns a function that refuses an index unless the client may write all keys with its prefixes. So a user cannot drop the
+// index of another application, or spend memory on its keys. Any goroutine may call the function.
+func (c *Client) indexGuard(cmd *cache.Command, name []byte) func(*indexset.Definition) error {
+	user, args := c.sess.User(), [][]byte{[]byte(cmd.Name), bytes.Clone(name)}
+	return func(d *indexset.Definition) error {
+		if user == nil || d == nil {
+			return nil
+		}
+		for _, prefix := range d.Prefixes() {
+			if !user.WritesPrefix(cmd, args, prefix) {
+				return indexset.Refusal(fmt.Sprintf("NOPERM User %s may not write all keys with the prefix %.100q, which the index covers", user.Name(), prefix))
+			}
+		}
+		return nil
+	}
+}
+
 // ftCreate: FT.CREATE index [options] SCHEMA field type ...
 func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 	d, err := indexset.Define(call.Args)
+	if err == nil {
+		err = c.indexGuard(call.Cmd, call.Args[1])(d)
+	}
 	switch {
 	case err != nil:
 		call.Reply.Error(err.Error())
@@ -83,8 +104,13 @@ func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error(cache.ErrSyntax)
 		return
 	}
-	name := string(call.Args[1])
-	c.changeIndexes(func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
+	name, guard := string(call.Args[1]), c.indexGuard(call.Cmd, call.Args[1])
+	c.changeIndexes(func(present *indexset.Set) (*indexset.Set, error) {
+		if err := guard(present.Get(name)); err != nil {
+			return nil, err
+		}
+		return present.Without(name)
+	})
 }
 
 // ftList: FT._LIST
@@ -118,9 +144,13 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Sear
 			q.permissions = user.Permissions()
 		}
 	}
+	guard := c.indexGuard(cmd, args[1])
 	run := func(err error) {
 		if err == nil {
 			err = q.prepare(n.indexes.set.Load().Get(string(args[1])))
+		}
+		if err == nil && cmd.Flags&cache.Write != 0 {
+			err = guard(q.index)
 		}
 		if err != nil {
 			reply(err, nil)
@@ -144,7 +174,7 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Sear
 // ftPart runs a part of another command. Only other nodes and divided commands can send it.
 //
 //	FT._PART SEARCH ...    searches some shards for another node: see query.part
-//	FT._PART KEYS index    returns the number of keys in the index that the user may delete, and some of them
+//	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
 //	FT._PART FLUSH         drops all indexes
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	switch args := call.Args; {
