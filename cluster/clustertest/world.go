@@ -56,6 +56,7 @@ type Plan struct {
 	Jobbers                 int  // clients that push elements or wait for them; none beside hoarders
 	Consumers               int  // clients that add entries to a stream, or consume them as a group; none beside hoarders
 	Packers                 int  // clients with lists, hashes, sets and sorted sets
+	Documenters             int  // clients with JSON documents and Bloom filters
 	Scripts                 bool // clients send a third of their commands as scripts
 	Rows                    int  // keys that live in a database behind the cluster
 	Follow                  bool // the database reports its changes
@@ -105,6 +106,9 @@ func DrawPlan(w *nodetest.World) Plan {
 	}
 	if w.Seed()%2 == 0 && p.Hoarders == 0 {
 		p.Packers = 1
+	}
+	if w.Seed()%3 == 1 && p.Hoarders == 0 {
+		p.Documenters = 1
 	}
 	if w.Seed()%3 == 0 && p.Hoarders == 0 {
 		p.Jobbers = 5
@@ -301,6 +305,10 @@ func (w *World) run() {
 	for i := range w.Plan.Packers {
 		name := "packer" + strconv.Itoa(i)
 		w.newClient(name, &packer{w, name})
+	}
+	for i := range w.Plan.Documenters {
+		name := "documenter" + strconv.Itoa(i)
+		w.newClient(name, &documenter{w, name})
 	}
 	for i := range w.Plan.Rows {
 		w.newClient("writer of "+w.rows.keys()[i], &rowWriter{rows: w.rows, key: w.rows.keys()[i]})
