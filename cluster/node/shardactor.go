@@ -215,7 +215,7 @@ func (a *shardActor) sweep() {
 	now := a.node.now()
 	still := a.node.pauses.still() || a.node.lazy.Load()
 	more := a.space.Free()
-	more = a.buildIndexes(now) || more
+	a.buildIndexes(now)
 	a.tracked.Shrink(shrinkKeys)
 	if a.limits.bytes != 0 {
 		a.measureAll()
