@@ -185,7 +185,7 @@ const elements = {
   },
 };
 
-$('change').onclick = action(i => i.type === 'string' ? editString(i) : edited(i, `Add ${/^e/.test(types[i.type].unit) ? 'an' : 'a'} ${types[i.type].unit}`, ...elements[i.type].add(wire(i.key))));
+$('change').onclick = action(i => types[i.type].change ? types[i.type].change(i) : i.type === 'string' ? editString(i) : edited(i, `Add ${/^e/.test(types[i.type].unit) ? 'an' : 'a'} ${types[i.type].unit}`, ...elements[i.type].add(wire(i.key))));
 
 // rowActions returns the buttons of a row. An element must be short enough to be sent back, unless it has a name of its own.
 function rowActions(i, row) {

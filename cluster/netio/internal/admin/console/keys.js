@@ -208,7 +208,7 @@ async function tree() {
       if (!type) continue;
       time.textContent = ttl >= 0 ? brief(ttl) : '';
       time.title = ttl >= 0 ? `expires in ${lasting(ttl / 1000)}` : '';
-      badge.textContent = type.error ? (type.error.startsWith('NOPERM') ? 'no access' : 'error') : type === 'none' ? 'gone' : type;
+      badge.textContent = type.error ? (type.error.startsWith('NOPERM') ? 'no access' : 'error') : type === 'none' ? 'gone' : typeName(type);
       badge.title = type.error ?? '';
       badge.className = 'type ' + (types[type] ? type : '');
     }

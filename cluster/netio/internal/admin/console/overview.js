@@ -102,9 +102,9 @@ function big() {
   };
   const many = e => `${short(e.keys)} key${e.keys === 1 ? '' : 's'}`;
   const lists = {
-    Keys: () => surveys.flatMap(s => s.largest ?? []).map(e => [link(e.key), e.type, e.bytes]),
+    Keys: () => surveys.flatMap(s => s.largest ?? []).map(e => [link(e.key), typeName(e.type), e.bytes]),
     Prefixes: () => [...summed('prefixes', 'prefix').map(e => [el('button', {onclick: () => seek(raw(e.name) + ':', 0)}, text(e.name) + ':'), many(e), e.bytes]), ...summed('others', 'prefix').map(e => ['other keys', many(e), e.bytes])],
-    Types: () => summed('types', 'type').map(e => [e.name, many(e), e.bytes]),
+    Types: () => summed('types', 'type').map(e => [typeName(e.name), many(e), e.bytes]),
   };
   rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), surveys.find(s => s.error)?.error ?? 'There are no keys.');
   $('by').replaceChildren(...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));

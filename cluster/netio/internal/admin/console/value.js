@@ -25,7 +25,9 @@ const types = {
     unit: 'entry', columns: ['Id', 'Fields'], rows: r => r.map(([id, fields]) => [id, pairs(fields).map(f => f.join(': ')).join('\n')])},
 };
 
-// item is the open key: {key, db, type, ttl, size, count: elements of a page, trail: the positions of the pages up to the present one, next,
+const typeName = type => types[type]?.label ?? type;
+
+// item is the open key: {key, db, type, ttl, size, memory, count: elements of a page, trail: the positions of the pages up to the present one, next,
 // and for a string its page as value, and the form in which it is shown}
 let item = null;
 
@@ -42,20 +44,20 @@ async function open(key, db, {trail = [0], form} = {}) {
     clearValue('');
   }
   const [type, ttl, memory, encoding] = await ask([['TYPE', name], ['PTTL', name], ['MEMORY', 'USAGE', name], ['OBJECT', 'ENCODING', name]], {db});
-  const [size, groups] = types[type] ? await ask([[types[type].size, name], ['XINFO', 'GROUPS', name]].slice(0, type === 'stream' ? 2 : 1), {db}) : [];
+  const [size, groups] = types[type]?.size ? await ask([[types[type].size, name], ['XINFO', 'GROUPS', name]].slice(0, type === 'stream' ? 2 : 1), {db}) : [];
   if (i !== item) return;
-  Object.assign(i, {type, ttl: Number(ttl), size});
+  Object.assign(i, {type, ttl: Number(ttl), size, memory});
   if (type === 'none' || type.error) {
     clearValue(type.error ?? 'This key does not exist.');
   } else {
     const facts = [size >= 0 && (type === 'string' ? bytes(size) : plural(size, types[type].unit)), memory > 0 && `${bytes(memory)} of memory`,
-      i.ttl >= 0 ? `expires in ${lasting(i.ttl / 1000)}` : i.ttl === -1 && 'no expiry', typeof encoding === 'string' && encoding !== type && encoding];
+      i.ttl >= 0 ? `expires in ${lasting(i.ttl / 1000)}` : i.ttl === -1 && 'no expiry', typeof encoding === 'string' && encoding !== type && !types[type]?.show && encoding];
     if (Array.isArray(groups)) facts.push(...plain(groups).slice(0, 20).map(g => `group ${text(g.name)}: ${short(g.pending)} not acknowledged${g.lag ? `, ${short(g.lag)} not read` : ''}`));
-    $('facts').replaceChildren(el('span', {className: 'type ' + (types[type] ? type : '')}, type), ' ', facts.filter(f => f).join(' · '));
+    $('facts').replaceChildren(el('span', {className: 'type ' + (types[type] ? type : '')}, typeName(type)), ' ', facts.filter(f => f).join(' · '));
     $('actions').hidden = false;
     $('change').hidden = true;
     i.count = type === 'string' ? (size > wholeBytes ? pageBytes : wholeBytes) : memory > 0 ? Math.max(1, Math.min(pageRows, Math.floor(wholeBytes * size / memory))) : pageRows;
-    if (!types[type] || size.error) showInstead(size?.error ?? `This page cannot show values of the type ${type}.`);
+    if (!types[type] || size?.error) showInstead(size?.error ?? `This page cannot show values of the type ${type}.`);
     else await turnPage(trail);
   }
   if (i === item) $('item').ariaBusy = 'false';
@@ -76,6 +78,7 @@ function showInstead(words) {
 
 // turnPage shows the page at the end of a trail. The page holds one at a time, however large the value is.
 async function turnPage(trail) {
+  if (types[item.type].show) return types[item.type].show(item, trail);
   const i = item, turn = i.turn = {}, at = trail.at(-1), page = await readPage(i, at);
   for (let reads = 1; reads < fewRows && page.rows?.length < fewRows && page.next !== null && i === item; reads++) {
     const {rows, next} = await readPage(i, page.next);

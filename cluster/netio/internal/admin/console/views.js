@@ -1,7 +1,7 @@
 // The choice of the view, and the keyboard. This file starts the page.
 
 // lookAtKeys does not let the keys wait for the other nodes, once the page knows them.
-const lookAtKeys = () => nodes.some(n => n.alive) ? Promise.all([refreshKeys(), look()]) : look().then(refreshKeys);
+const lookAtKeys = () => nodes.some(n => n.alive) ? Promise.all([refreshKeys(), listIndexes(), look()]) : look().then(() => Promise.all([refreshKeys(), listIndexes()]));
 
 const refresh = {overview: [1200, look], keys: [5000, lookAtKeys], clients: [5000, async () => { await look(); await clients(); }], shell: [10000, look]};
 let timer = 0, round = 0;
