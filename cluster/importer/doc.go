@@ -1,5 +1,5 @@
 // Package importer decides how the keys of a running Redis server come into this one (IMPORT). It has no sockets, no files and
-// no clock: package netio moves the bytes.
+// no clock: package migrate moves the bytes.
 //
 // The source sends what it sends to its replicas: a dump, and then a stream of the commands that change its keys. A [Dump]
 // turns the dump into commands that create the keys. A [Plan] says for each command of the stream where it runs.
@@ -17,13 +17,15 @@
 // use them. IMPORT FINISH copies these keys with DUMP, when the source accepts no more writes. So
 // later commands for them may run or fail: their values do not matter.
 //
-// Many commands of later versions of Redis have an equivalent here. A command without one, such as those of modules, is recorded, and so is a FUNCTION LOAD that fails here. FINISH
-// refuses to complete the import then, unless it is forced. The first lane runs all commands for functions, so they keep their order.
+// Many commands of later versions of Redis have an equivalent here. A command without one, such as FT.ALTER, is recorded, and so is a FUNCTION LOAD or
+// FT.CREATE that fails here. FINISH refuses to complete the import then, unless it is forced. The first lane runs all commands for
+// functions and indexes, so they keep their order.
 //
 // # Limits
 //
 // A Plan puts at most MaxAside keys aside and then fails, because copying more would stop the writes for too long. It records
-// the names of at most maxNames commands. It needs some 30 bytes for each key that has a deadline.
+// the names of at most maxNames commands. It needs some 30 bytes for each key that has a deadline, and for each binary JSON
+// document until the import has caught up.
 //
 // # Design
 //

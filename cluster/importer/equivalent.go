@@ -14,6 +14,9 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 	if len(args) < 2 {
 		return append(to, args)
 	}
+	if to, ok := appendIndexChange(to, name, args); ok {
+		return to
+	}
 	key := args[1]
 	switch name {
 	case "set":

@@ -69,7 +69,7 @@ func TestAnIncompleteEndIsLeftOut(t *testing.T) {
 
 func TestACommandWithoutAnEquivalentIsRefused(t *testing.T) {
 	for lines, want := range map[string]string{
-		"JSON.SET doc $ 1":           `offset 27: this server cannot run ["JSON.SET" "doc"]`,
+		"TS.ADD series * 1":          `offset 27: this server cannot run ["TS.ADD" "series"]`,
 		"MULTI; LPUSH a x; EXEC":     `["LPUSH" "a"] (WRONGTYPE`,
 		"EVAL return 0":              "BGREWRITEAOF",
 		"SELECT 16; SET a 1":         "--databases 17",

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,13 +19,18 @@ import (
 	"duva/persist/vfs"
 )
 
-// follow lets a node import from a source whose dump has the key k. It returns when the node has run the stream, which ends with that key.
-func (n *testNode) follow(t *testing.T, s *pausedSource) {
-	s.dump, s.replica = dumpWith(t, rdb.Header{}, "1"), make(chan net.Conn, 1)
+// beginImport lets a node import from a source. If that has no dump, it gets one with the key k.
+func (n *testNode) beginImport(t *testing.T, s *pausedSource, options ...string) {
+	s.dump, s.replica = cmp.Or(s.dump, dumpWith(t, rdb.Header{}, "1")), make(chan net.Conn, 1)
 	l := listenAnywhere(t)
 	go acceptAll(l, func() bool { return false }, func(c net.Conn) { go s.serve(c) }, func(error) {})
 	host, port, _ := net.SplitHostPort(l.Addr().String())
-	require.Equal(t, "+OK\r\n", n.ask("IMPORT", "FROM", host, port))
+	require.Equal(t, "+OK\r\n", n.ask(append([]string{"IMPORT", "FROM", host, port}, options...)...))
+}
+
+// follow is beginImport, and returns when the node has run the stream.
+func (n *testNode) follow(t *testing.T, s *pausedSource, options ...string) {
+	n.beginImport(t, s, options...)
 	n.log.wait(t, "import follows")
 	n.until("the stream is applied", func() bool {
 		return strings.Contains(n.ask("IMPORT", "STATUS"), "stream_offset:"+strconv.Itoa(len(s.stream))+"\r\nstream_behind_bytes:0\r\n")

@@ -170,7 +170,11 @@ func (a *AppendOnly) replay(ctx context.Context) (r *importer.Replay, warnings [
 		return nil, nil, a.fault(a.name, err)
 	}
 	for _, module := range r.Modules {
-		warnings = append(warnings, fmt.Sprintf("data of the module %s are left out: modules are not supported", module))
+		remedy := "modules are not supported"
+		if "module "+module == searchModule {
+			remedy = "they are the definitions of indexes; create these with FT.CREATE, or use IMPORT"
+		}
+		warnings = append(warnings, fmt.Sprintf("data of the module %s are left out: %s", module, remedy))
 	}
 	return r, warnings, nil
 }

@@ -116,3 +116,20 @@ func TestIncompleteAppendOnlyFilesAreRefused(t *testing.T) {
 }
 
 func request(args ...string) string { return string(resp.AppendCommandString(nil, args...)) }
+
+func TestAppendOnlyFilesBringTheirIndexes(t *testing.T) {
+	create := func(name, kind string) string { return request("_FT._CREATEIFNX", name, "SCHEMA", "f", kind) }
+	takeOver := func(commands string) (dump string, err error) {
+		cfg := redisDirectory(t, "yes", "appendonly.aof", commands)
+		_, err = EnterDirectory(t.Context(), cfg, false, slog.New(slog.DiscardHandler))
+		file, _ := os.ReadFile(filepath.Join(cfg.Dir, "dump.rdb")) // after an error there is none
+		return string(file), err
+	}
+	dump, err := takeOver(create("flushed", "TAG") + request("FLUSHALL") + create("dropped", "TAG") + create("kept", "TAG") +
+		request("_FT._DROPINDEXIFX", "dropped", "_FORCEKEEPDOCS") + request("JSON.SET", "d", "$", `{"a":1}`) + request("SELECT", "1") + request("FLUSHDB"))
+	require.NoError(t, err)
+	assert.Equal(t, []string{"kept"}, dumpIndexes(strings.NewReader(dump), int64(len(dump))))
+	assert.Contains(t, dump, `{"a":1}`)
+	_, err = takeOver(create("places", "GEO"))
+	assert.ErrorContains(t, err, `cannot create the index "places"`)
+}

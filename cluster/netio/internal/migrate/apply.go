@@ -1,9 +1,11 @@
 package migrate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,49 +14,79 @@ import (
 	"duva/resp"
 )
 
-// load creates the keys of the dump, after it has checked all of them.
+// load creates the keys and indexes of the dump, after it has checked all of them.
 func (m *importing) load(dump io.ReaderAt, size int64) error {
 	m.enter(importChecks)
-	check := func(db int, key []byte) error {
-		if m.source.Replace {
-			return nil
-		}
-		return m.lanes[m.target.Lane(key)].put(laneJob{db: db, offset: m.first, checks: true}, [][]byte{[]byte("EXISTS"), key})
-	}
-	keys, left, err := importer.Check(io.NewSectionReader(dump, 0, size), size, m.target, check)
-	if err != nil {
-		return fmt.Errorf("no key has changed: %w", err)
-	}
-	if err := m.idle(); err != nil {
-		return err
-	}
-	m.mu.Lock()
-	err = m.obstacle
-	m.keys = keys
-	for _, name := range left {
-		m.plan.Leave(name)
-	}
-	m.mu.Unlock()
+	indexes, err := m.check(dump, size)
 	if err != nil {
 		return fmt.Errorf("no key has changed: %w", err)
 	}
 	m.enter(importLoads)
 	m.changes = true
-	if err := m.create(importer.NewDump(io.NewSectionReader(dump, 0, size), size, m.source.Replace)); err != nil {
+	for _, create := range indexes {
+		if err := cmp.Or(m.dropIndex(create[1]), m.put(0, create)); err != nil {
+			return err
+		}
+	}
+	early := &earlyCopies{m: m}
+	defer early.close()
+	if err := m.create(importer.NewDump(io.NewSectionReader(dump, 0, size), size, m.source.Replace), early); err != nil {
+		return err
+	}
+	if m.early, err = early.finish(); err != nil {
 		return err
 	}
 	return m.idle()
 }
 
-// create passes the commands of a dump to the lanes.
-func (m *importing) create(d *importer.Dump) error {
-	for {
-		db, args, err := d.Next()
-		if err == io.EOF {
+// check returns the reason why a dump must not be loaded. Otherwise it returns the FT.CREATE of the indexes that only the source can describe.
+func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err error) {
+	absent := func(db int, key []byte) error {
+		if m.source.Replace {
 			return nil
 		}
-		if err == nil {
+		return m.lanes[m.target.Lane(key)].put(laneJob{db: db, offset: m.first, checks: true}, [][]byte{[]byte("EXISTS"), key})
+	}
+	keys, left, err := importer.Check(io.NewSectionReader(dump, 0, size), size, m.target, absent)
+	if err == nil {
+		err = m.idle()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if at := slices.Index(left, searchModule); at >= 0 && m.target.Live {
+		if indexes, err = m.sourceIndexes(); err != nil {
+			m.srv.Log.Warn("import leaves out the indexes: the user at the source needs +ft._list +ft.info", "error", err)
+		} else {
+			left = slices.Delete(left, at, at+1)
+			m.srv.Log.Warn("import copies the indexes without aliases, synonyms and TEMPORARY, because FT.INFO does not show these", "indexes", len(indexes))
+		}
+	}
+	names := dumpIndexes(dump, size)
+	for _, create := range indexes {
+		names = append(names, string(create[1]))
+	}
+	err = m.checkIndexes(names)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.keys = keys
+	for _, name := range left {
+		m.plan.Leave(name)
+	}
+	return indexes, cmp.Or(m.obstacle, err)
+}
+
+// create passes the commands of a dump to the lanes, and its binary JSON documents to early. Without such documents that may be nil.
+func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
+	for {
+		db, args, err := d.Next()
+		switch {
+		case err == io.EOF:
+			return nil
+		case err == nil:
 			err = m.put(db, args)
+		case errors.Is(err, importer.ErrBinaryJSON):
+			err = early.add(importer.Key{DB: db, Name: string(args[1])})
 		}
 		if err != nil {
 			return err
@@ -104,6 +136,9 @@ func (m *importing) apply() error {
 				wire.Signal(m.asked)
 			}
 			m.mu.Lock()
+			if handled >= m.early {
+				m.plan.PassedEarlyCopies()
+			}
 			jobs, err = m.plan.Add(args, jobs[:0])
 			for i := range jobs {
 				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"strings"
 
 	"duva/cluster/importer"
-	"duva/cluster/netio/internal/wire"
 )
 
 // counters has a counter of INFO for each server, by its run_id.
@@ -30,11 +28,10 @@ func (m *importing) takeCensus() (census, error) {
 			continue
 		}
 		asked[address] = true
-		nc, err := m.srv.Dial(m.running, shard)
+		c, err := m.dialLeader(shard)
 		if err != nil {
 			return counts, err
 		}
-		c := &wire.RedisConn{Conn: wire.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}
 		info, err := c.Ask("INFO", "server", "stats", "commandstats", "keyspace")
 		_ = c.Close()
 		if err != nil {

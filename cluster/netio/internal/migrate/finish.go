@@ -189,7 +189,7 @@ func (m *importing) copyAside(c *sourceConn, until time.Time, force bool) (copie
 	keys := m.plan.Aside()
 	m.mu.Unlock()
 	for part := range slices.Chunk(keys, copiedAtOnce) {
-		if err := m.copyKeys(c, part, until, force); err != nil {
+		if err := m.copyKeys(c, readDump, part, until, force); err != nil {
 			return copied, err
 		}
 		copied += int64(len(part))
@@ -205,16 +205,17 @@ func (m *importing) copyAside(c *sourceConn, until time.Time, force bool) (copie
 	return copied, nil
 }
 
-// copyKeys copies the present values of some keys.
-func (m *importing) copyKeys(c *sourceConn, keys []importer.Key, until time.Time, force bool) error {
+// copyKeys copies the present values of some keys. read is readDump or readText.
+func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, until time.Time, force bool) error {
 	c.Out = c.Out[:0]
 	for _, key := range keys {
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
-		c.Out = wire.AppendFetch(c.Out, []byte(key.Name))
+		c.Out = wire.AppendFetch(c.Out, read, []byte(key.Name))
 	}
 	if err := c.Send(c.Out, until); err != nil {
 		return err
 	}
+	var documents []importer.Key // that need readText
 	for _, key := range keys {
 		if _, err := c.Reply(); err != nil {
 			return err
@@ -223,10 +224,15 @@ func (m *importing) copyKeys(c *sourceConn, keys []importer.Key, until time.Time
 		if err != nil {
 			return err
 		}
+		if read == readText {
+			found, fault = asDump(found, fault)
+		}
 		if err = fault; err == nil {
 			err = m.copyKey(key, found)
 		}
 		switch {
+		case errors.Is(err, importer.ErrBinaryJSON):
+			documents = append(documents, key)
 		case errors.Is(err, rdb.ErrType) && force:
 			m.srv.Log.Warn("import leaves out the last writes of a key", "key", key.Name, "error", err)
 			m.copied(key)
@@ -237,6 +243,9 @@ func (m *importing) copyKeys(c *sourceConn, keys []importer.Key, until time.Time
 		}
 	}
 	c.Tidy()
+	if len(documents) > 0 {
+		return m.copyKeys(c, readText, documents, until, force)
+	}
 	return nil
 }
 
@@ -256,7 +265,7 @@ func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 		return err
 	}
 	m.copied(key)
-	return m.create(d)
+	return m.create(d, nil)
 }
 
 // copied takes a key from those that are aside. Call it before the commands that copy the key: if they fail, it returns there.

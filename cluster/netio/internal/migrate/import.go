@@ -65,6 +65,7 @@ type importing struct {
 	got      int64       // bytes of the dump that have arrived
 	keys     int64       // keys of the dump
 	obstacle error       // why the dump must not be loaded
+	early    int64       // offset up to which the copies of earlyCopies may have the effects of the stream; only the goroutine of load uses this
 	changes  bool        // load has begun to write keys; only its goroutine uses this
 	before   census      // before the import
 	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
@@ -147,7 +148,8 @@ func (s *Server) beginImport(source importer.Source) error {
 
 // newImport makes the next import of the server, unless another one is under way.
 func (s *Server) newImport(source importer.Source, server *wire.RedisServer, state importState) (*importing, error) {
-	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout()}
+	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout(),
+		Live: state == importReceives}
 	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.Node.Commands(), target),
 		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	m.running, m.cancel = context.WithCancel(s.Running)

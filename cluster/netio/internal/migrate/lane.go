@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -45,6 +46,16 @@ type laneJob struct {
 	command []byte // in the form of resp.AppendCommand
 
 	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
+}
+
+// dialLeader connects to the leader of a shard.
+func (m *importing) dialLeader(shard int) (*wire.RedisConn, error) {
+	nc, err := m.srv.Dial(m.running, shard)
+	if err != nil {
+		return nil, err
+	}
+	address, _ := m.srv.Node.Leader(shard)
+	return &wire.RedisConn{Conn: wire.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}, nil
 }
 
 // openLane starts the lane for a shard.
@@ -95,14 +106,13 @@ func (l *lane) add(job laneJob, args [][]byte) {
 // run connects the lane, and connects it again until the import ends.
 func (l *lane) run() {
 	for {
-		nc, err := l.m.srv.Dial(l.m.running, l.shard)
+		c, err := l.m.dialLeader(l.shard)
 		if err != nil {
 			if !wire.Sleep(l.m.running, laneAgain) {
 				return
 			}
 			continue
 		}
-		c := &wire.RedisConn{Conn: wire.NewConn(l.m.running, nc)}
 		l.change(func() { l.sent, l.again = selecting(l.again), nil }) // before the connection can end
 		l.m.srv.Group.Go(func() { l.read(c) })
 		l.write(c)

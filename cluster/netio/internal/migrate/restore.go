@@ -1,10 +1,12 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"duva/cluster/importer"
@@ -76,7 +78,7 @@ func (m *importing) keptAll(before census) error {
 // undoStall is the longest time that the end of a failed restore waits without progress.
 const undoStall = 10 * time.Second
 
-// undoRestore deletes the keys of a dump, none of which existed before the restore.
+// undoRestore deletes the keys and indexes of a dump, none of which existed before the restore.
 func (s *Server) undoRestore(file TempFile, size int64) error {
 	m, err := s.newRestore(true)
 	if err != nil {
@@ -89,6 +91,9 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 		stalled.Reset(undoStall)
 		return m.put(db, [][]byte{[]byte("UNLINK"), key})
 	})
+	for _, name := range dumpIndexes(file, size) {
+		err = cmp.Or(err, m.dropIndex([]byte(name)))
+	}
 	if err == nil {
 		err = m.idle()
 	}
@@ -105,7 +110,7 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 
 // loadAll loads a dump, and again if some commands have failed: their keys may have been changed or not.
 func (m *importing) loadAll(file TempFile, size int64) error {
-	leftBefore := "" // the plan counts the libraries that any attempt has left out
+	leftBefore := "" // the plan counts the libraries and indexes that any attempt has left out
 	for range restoreTries {
 		err := m.load(file, size)
 		m.mu.Lock()
@@ -121,8 +126,10 @@ func (m *importing) loadAll(file TempFile, size int64) error {
 			return errors.New("the restore was interrupted")
 		case err != nil:
 			return err
+		case len(failed) == 0 && strings.Contains(left, searchModule):
+			return fmt.Errorf("%w, but not the indexes of Redis: create them with FT.CREATE, or use IMPORT", errRestored)
 		case len(failed) == 0 && left != leftBefore:
-			return fmt.Errorf("%w, but not all functions: %s", errRestored, last)
+			return fmt.Errorf("%w, but not all functions or indexes: %s", errRestored, cmp.Or(last, left))
 		case len(failed) == 0:
 			return nil
 		}

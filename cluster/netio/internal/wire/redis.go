@@ -155,9 +155,10 @@ func (c *RedisConn) Tidy() {
 	c.In = append(c.Buf[:0], c.In...)
 }
 
-// AppendFetch appends the commands that read a key of any type with its lifetime. ReadFetch reads their replies.
-func AppendFetch(b, key []byte) []byte {
-	return resp.AppendCommand(resp.AppendCommand(b, []byte("PTTL"), key), []byte("DUMP"), key)
+// AppendFetch appends the commands that read a key with its lifetime. read is DUMP, or another command that returns the value as one
+// string. ReadFetch reads the replies.
+func AppendFetch(b []byte, read string, key []byte) []byte {
+	return resp.AppendCommand(resp.AppendCommand(b, []byte("PTTL"), key), []byte(read), key)
 }
 
 // ErrUnexpected is the error for a reply of the wrong form.

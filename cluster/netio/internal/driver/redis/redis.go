@@ -35,7 +35,7 @@ func (*conn) Triggers(*driver.Line) (string, error) { return "", origin.ErrNoTri
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	c.Out = c.Out[:0]
 	for _, l := range batch {
-		c.Out = wire.AppendFetch(c.Out, l.Key.Name)
+		c.Out = wire.AppendFetch(c.Out, "DUMP", l.Key.Name)
 	}
 	if err := c.Send(c.Out, batch[0].Deadline); err != nil {
 		return batch, err

@@ -1,0 +1,165 @@
+package migrate
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"duva/cluster/importer"
+	"duva/cluster/netio/internal/wire"
+	"duva/resp"
+)
+
+// searchModule is the name under which importer.Check reports the indexes in a dump of Redis. Their form changes with each version, so an
+// import asks the source for the definitions instead. They may be later than the dump, which does no harm: each FT.CREATE of the stream
+// replaces an index with its name, and an FT.DROPINDEX may find none.
+const searchModule = "module ft_index0"
+
+// mostIndexes limits the definitions that a source may list. This server holds fewer.
+const mostIndexes = 10_000
+
+// sourceIndexes returns an FT.CREATE for each index of the source.
+func (m *importing) sourceIndexes() (creates [][][]byte, err error) {
+	c, err := m.dial()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	names, err := listIndexes(c.RedisConn)
+	if err == nil && len(names) > mostIndexes {
+		err = fmt.Errorf("there are more than %d", mostIndexes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		info, err := c.Ask("FT.INFO", name)
+		if err != nil {
+			if now, unknown := listIndexes(c.RedisConn); unknown == nil && !slices.Contains(now, name) {
+				continue // a client has just dropped it
+			}
+			return nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
+		}
+		creates = append(creates, definition(name, info))
+	}
+	return creates, nil
+}
+
+func listIndexes(c *wire.RedisConn) (names []string, err error) {
+	list, err := c.Ask("FT._LIST")
+	for _, name := range list.List {
+		names = append(names, string(name.Text))
+	}
+	return names, err
+}
+
+// definition returns the FT.CREATE for the reply of Redis to FT.INFO, in RESP2. It passes on options that this server may lack, because
+// a refusal is better than an index that finds other keys.
+func definition(name string, info resp.Value) [][]byte {
+	rule := fact(info, "index_definition")
+	words := append([]string{"FT.CREATE", name, "ON", string(fact(rule, "key_type").Text)}, counted("PREFIX", fact(rule, "prefixes"))...)
+	for _, option := range []struct{ fact, word, usual string }{
+		{"filter", "FILTER", ""}, {"default_language", "LANGUAGE", "english"}, {"language_field", "LANGUAGE_FIELD", "__language"},
+		{"default_score", "SCORE", "1"}, {"score_field", "SCORE_FIELD", "__score"}, {"payload_field", "PAYLOAD_FIELD", "__payload"},
+	} {
+		if value := wordOf(fact(rule, option.fact)); value != "" && value != option.usual {
+			words = append(words, option.word, value)
+		}
+	}
+	words = append(words, counted("STOPWORDS", fact(info, "stopwords_list"))...)
+	words = append(words, "SCHEMA")
+	for _, field := range fact(info, "attributes").List {
+		words = append(words, fieldDefinition(field)...)
+	}
+	args := make([][]byte, len(words))
+	for i, word := range words {
+		args[i] = []byte(word)
+	}
+	return args
+}
+
+// fieldDefinition returns the words for one of the attributes of FT.INFO. That has names with values, and then flags.
+func fieldDefinition(field resp.Value) []string {
+	value := func(name string) string { return wordOf(fact(field, name)) }
+	words := []string{value("identifier"), "AS", value("attribute"), value("type")}
+	if value("type") == "VECTOR" { // the other figures tune a graph, which this server does not have
+		return append(words, value("algorithm"), "6", "TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
+	}
+	for rest := field.List[min(6, len(field.List)):]; len(rest) > 0; rest = rest[1:] {
+		switch word := wordOf(rest[0]); {
+		case word == "SEPARATOR" && len(rest) > 1 && len(rest[1].Text) == 0: // the default for JSON
+			rest = rest[1:]
+		default:
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// fact returns the value behind a name in a list of names and values. Without the name it is zero.
+func fact(list resp.Value, name string) resp.Value {
+	for pair := range slices.Chunk(list.List, 2) {
+		if len(pair) == 2 && string(pair[0].Text) == name {
+			return pair[1]
+		}
+	}
+	return resp.Value{}
+}
+
+func wordOf(v resp.Value) string {
+	if v.Kind == resp.KindInt {
+		return strconv.FormatInt(v.Int, 10)
+	}
+	return string(v.Text)
+}
+
+// counted returns an option with the length and the elements of a list, or nothing if there is no list.
+func counted(option string, list resp.Value) (words []string) {
+	if list.Kind == resp.KindArray && !list.Null {
+		words = []string{option, strconv.Itoa(len(list.List))}
+	}
+	for _, v := range list.List {
+		words = append(words, string(v.Text))
+	}
+	return words
+}
+
+// dumpIndexes returns the names of the indexes in a dump of Duva, which importer.Check has accepted. They come before all keys.
+func dumpIndexes(dump io.ReaderAt, size int64) (names []string) {
+	for d := importer.NewDump(io.NewSectionReader(dump, 0, size), size, false); ; {
+		_, args, err := d.Next()
+		switch {
+		case err == nil && string(args[0]) == "FT.CREATE":
+			names = append(names, string(args[1]))
+		case err != nil || string(args[0]) != "FUNCTION":
+			return names
+		}
+	}
+}
+
+// checkIndexes returns an error if one of some indexes exists here, and must not be replaced.
+func (m *importing) checkIndexes(names []string) error {
+	if m.source.Replace || len(names) == 0 {
+		return nil
+	}
+	c, err := m.dialLeader(0)
+	var here []string
+	if err == nil {
+		here, err = listIndexes(c)
+		_ = c.Close()
+	}
+	if err != nil {
+		return fmt.Errorf("the indexes of this server cannot be checked: %w", err)
+	}
+	for _, name := range names {
+		if slices.Contains(here, name) {
+			return fmt.Errorf("the index %.100q exists here already; the option replace overwrites it", name)
+		}
+	}
+	return nil
+}
+
+func (m *importing) dropIndex(name []byte) error {
+	return m.put(0, [][]byte{[]byte("FT.DROPINDEX"), name})
+}
