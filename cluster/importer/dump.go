@@ -38,7 +38,7 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 			if err := to.allows(e.DB); err != nil {
 				return keys, left, err
 			}
-			if err := checkModule(&e); err != nil {
+			if err := checkModule(&e); err != nil && !(to.Live && err == ErrBinaryJSON) {
 				return keys, left, fmt.Errorf("offset %d: key %.64q: %w", e.Offset, e.Key, err)
 			}
 			if err := visit(e.DB, e.Key); err != nil {
@@ -56,8 +56,11 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 
 // checkModule returns an error if an item is the value of a module that RESTORE would refuse.
 func checkModule(e *rdb.Event) error {
-	if e.Module == nil {
+	switch {
+	case e.Module == nil:
 		return nil
+	case isBinaryJSON(e.Module):
+		return ErrBinaryJSON
 	}
 	return new(cache.Items).AddModule(e.DB, e.Key, e.Module, 0)
 }
@@ -103,7 +106,8 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 }
 
 // Next returns the next command with its database. The first argument after the name is the only key, except for FUNCTION LOAD and FT.*.
-// After the last command the error is io.EOF. The arguments are valid until the next call.
+// After the last command the error is io.EOF. The arguments are valid until the next call. With ErrBinaryJSON they are the
+// command that reads the key at the source, and the Dump can continue.
 func (d *Dump) Next() (db int, args [][]byte, err error) {
 	for {
 		switch {
@@ -153,6 +157,8 @@ func (d *Dump) take() (args [][]byte, err error) {
 		return nil, nil
 	case e.Kind != rdb.KindItem:
 		return nil, nil
+	case isBinaryJSON(e.Module):
+		return d.begin("JSON.GET"), fmt.Errorf("key %.64q: %w", e.Key, ErrBinaryJSON)
 	case e.Module != nil:
 		return d.restore(new(rdb.Encoder).AppendModulePayload(nil, e.Module)), nil
 	case e.Type.Shape() == rdb.Stream:

@@ -43,6 +43,7 @@ type Plan struct {
 	last  string           // the last error of a command
 
 	deadlines map[int]map[uint64]cache.Millis // by database and the hash of the key: see Ended
+	early     map[uint64]struct{}             // hashes of keys: see CopiedEarly
 
 	// Scratch space.
 	same [][][]byte
@@ -99,10 +100,13 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	case cmd == nil, !cmd.AllowsArity(len(args)), !follows(cmd):
 		p.Leave(name)
 		return to, nil
-	case cmd.Group == "scripting": // FUNCTION, which uses no database
+	case cmd.Group == "search" && !changesIndex(args):
+		p.Leave(name)
+		return to, nil
+	case cmd.Group == "scripting", cmd.Group == "search": // they have no keys, and use database 0
 		return append(to, Job{Args: args}), nil
 	}
-	if err := p.target.allows(p.db); err != nil {
+	if err := cmp.Or(p.target.allows(p.db), p.avoidEarlyCopies(cmd, args)); err != nil {
 		return to, err
 	}
 	if !p.target.Cluster {

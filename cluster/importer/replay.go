@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/indexset"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -23,6 +24,7 @@ type Replay struct {
 	table     *cache.Table
 	space     *cache.Space
 	libraries map[string][]byte // sources of functions, by the name of the library
+	indexes   *indexset.Set
 	now       cache.Millis
 	ran       uint64 // number of commands
 
@@ -165,7 +167,16 @@ func (r *Replay) run(db int, args [][]byte) error {
 		return err
 	}
 	r.same = equivalent(name, args, r.same[:0])
+	if name == "flushall" || name == "flushdb" && db == 0 {
+		r.indexes = nil
+	}
 	for _, same := range r.same {
+		if changesIndex(same) {
+			if err := r.changeIndex(same); err != nil {
+				return err
+			}
+			continue
+		}
 		cmd := r.table.Find(same)
 		if cmd == nil || !cmd.AllowsArity(len(same)) || !follows(cmd) {
 			return errNoEquivalent(args, "it does not know the command in this form")
@@ -253,10 +264,10 @@ func (r *Replay) LastDatabase() (last int) {
 	return last
 }
 
-// WriteDump writes the libraries and keys, also the expired ones, and returns the number of keys.
+// WriteDump writes the indexes, libraries and keys, also the expired ones, and returns the number of keys.
 func (r *Replay) WriteDump(to io.Writer, header rdb.Header) (keys int64, err error) {
 	out, enc := rdb.NewWriter(to, true), rdb.Encoder{Compress: true}
-	buf := rdb.AppendHeader(nil, header)
+	buf := r.indexes.AppendAux(rdb.AppendHeader(nil, header))
 	for _, name := range slices.Sorted(maps.Keys(r.libraries)) {
 		buf = enc.AppendFunction(buf, r.libraries[name])
 	}

@@ -13,6 +13,7 @@ import (
 type Target struct {
 	Cluster      bool // it is a member of a sharded cluster
 	AllDatabases bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
+	Live         bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
 	*cache.Layout
 }
 
