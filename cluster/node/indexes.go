@@ -49,12 +49,11 @@ func (a *shardActor) adoptIndexes() {
 }
 
 // buildIndexes begins to add the keys to the indexes that lack them. Followers do so too, so that searches are fast at once after a
-// failover. The sweep has nothing more to do for it, because the build continues by itself.
-func (a *shardActor) buildIndexes(now cache.Millis) (more bool) {
+// failover.
+func (a *shardActor) buildIndexes(now cache.Millis) {
 	if !a.node.indexes.owners[a.owner].building {
 		a.buildSlice(now)
 	}
-	return false
 }
 
 func (a *shardActor) buildSlice(now cache.Millis) {
