@@ -28,7 +28,7 @@ var sections = []section{
 	{name: "Stats", write: infoStats},
 	{name: "Replication", write: infoReplication},
 	{name: "CPU", write: infoCPU},
-	{name: "Modules", write: func(*nodeActor, *facts) {}},
+	{name: "Modules", write: infoModules},
 	{name: "Search", write: infoSearch, asked: true},
 	{name: "Commandstats", write: infoCommandStats, asked: true},
 	{name: "Errorstats", write: infoErrorStats},

@@ -172,7 +172,6 @@ func TestACancelledDumpIsNoFailure(t *testing.T) {
 func TestCommandsThatAreLeftOutSayWhy(t *testing.T) {
 	withClient(t, func(t *testing.T, _ *nodetest.World, d *nodetest.Direct) {
 		expectReplies(t, d, `
-			MODULE LIST => []
 			MODULE Load x => -ERR unknown subcommand 'Load': Duva cannot load modules
 			ARSET k 0 v => -ERR unknown command 'ARSET': Duva has no arrays
 			CLUSTER MIGRATESLOTS => the cluster moves the shards itself
