@@ -368,7 +368,7 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 		}
 		l.libraries = append(l.libraries, library)
 	case rdb.KindModule:
-		log.Warn("skipped data of a module in the dump: modules are not supported", "module", string(e.Key))
+		log.Warn("skipped the data that a module keeps beside the keys of the dump; create its search indexes again with FT.CREATE", "module", string(e.Key))
 	case rdb.KindItem:
 		return a.item(e)
 	case rdb.KindEnd:

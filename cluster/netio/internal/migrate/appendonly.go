@@ -170,7 +170,7 @@ func (a *AppendOnly) replay(ctx context.Context) (r *importer.Replay, warnings [
 		return nil, nil, a.fault(a.name, err)
 	}
 	for _, module := range r.Modules {
-		remedy := "modules are not supported"
+		remedy := "Duva does not have this module"
 		if "module "+module == searchModule {
 			remedy = "they are the definitions of indexes; create these with FT.CREATE, or use IMPORT"
 		}
