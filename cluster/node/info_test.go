@@ -22,7 +22,7 @@ func TestInfoHasEachFieldOnce(t *testing.T) {
 	require.True(t, n.inTurn(func() { text = n.nodeActor.info([]string{"all"}) }))
 	seen := map[string]bool{}
 	for line := range strings.Lines(text) {
-		if name, _, ok := strings.Cut(line, ":"); ok {
+		if name, _, ok := strings.Cut(line, ":"); ok && name != "module" { // Redis has such a line for each module, and clients expect that
 			assert.False(t, seen[name], "%s is there twice", name)
 			seen[name] = true
 		}
