@@ -15,6 +15,13 @@ import (
 // file. A new type needs an entry here, and one for its rows in moduleCommands.
 var moduleTypes = []*module.Type{json.Type, bloom.Type}
 
+// A type whose name does not fit into a dump must stop the program at its start, and not at its first snapshot.
+func init() {
+	for _, t := range moduleTypes {
+		new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: t.Name, Version: t.Version})
+	}
+}
+
 var moduleCommands = slices.Concat(jsonCommands, bloomCommands)
 
 // moduleNumber returns the index of the type with a name in moduleTypes, or -1.

@@ -72,7 +72,7 @@ func (e *Encoder) appendModule(dst []byte, m *Module) []byte {
 		id = id<<6 | uint64(strings.IndexRune(moduleLetters, letter))
 	}
 	if id = id<<moduleVersionBits | uint64(m.Version); moduleName(id) != m.Name {
-		panic(fmt.Sprintf("rdb: %q with the version %d is not the type of a module", m.Name, m.Version))
+		panic(fmt.Sprintf("rdb: %q with the version %d is not the type of a module, whose name has nine of the characters A-Z, a-z, 0-9, - and _", m.Name, m.Version))
 	}
 	dst = appendLength(dst, id)
 	for _, f := range m.Fields {
