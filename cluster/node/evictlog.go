@@ -34,6 +34,9 @@ const proposedText = 256 << 10
 // allow renews the allowance of a log, and puts the evictions that its next entry needs in front of the writes. free is the memory
 // that this node has left. choose adds victims with the given bytes to the evictions, up to a number of items, and returns their bytes.
 func (a *executor) allow(s *replicated, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
+	if room != quota.Unlimited {
+		room.Limit = a.node.memory.forOneValue(room.Limit)
+	}
 	s.Allow(room, free, func(bytes int64, writes int) *commit.Request {
 		if a.node.sys.Elapsed() < s.restUntil {
 			return nil

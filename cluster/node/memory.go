@@ -82,6 +82,9 @@ func (m *memory) counted(maxMemory int64) int64 {
 	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory)
 }
 
+// forOneValue returns the size from which a value can never stay under a limit, because the empty server and its client need the rest.
+func (m *memory) forOneValue(limit int64) int64 { return max(limit/2, limit-m.startup-chargedFrom) }
+
 // CountLogs reports the memory of the entries and snapshots of a node without a disk, which counts towards maxmemory. Any goroutine may call it.
 func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }
 

@@ -57,28 +57,28 @@ func (n *Node) refuse(owners []int, refusing bool) {
 // piece. ok is false if the room can only be made while all shard actors are held.
 func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, ok bool) {
 	limit := n.shards[owners[0]].limits.bytes
-	evicts := n.memory.evictable() && !n.pauses.still()
+	evicts, largest := n.memory.evictable() && !n.pauses.still(), n.memory.forOneValue(limit)
 	room := func() int64 {
 		if evicts {
 			return limit + limit/slackPart - n.memory.counted(limit)
 		}
 		return limit - n.memory.counted(limit)
 	}
-	if rest = n.fitting(b, room(), limit); rest != b.First {
+	if rest = n.fitting(b, room(), largest); rest != b.First {
 		return rest, false, true
 	}
 	if rest = nil; !b.Whole {
 		rest = b.First.Next
 	}
 	first := n.growth(b.First, rest)
-	if max(first.Brings, first.Value) >= limit { // the value could never stay, but many keys would be evicted for it
+	if max(first.Brings, first.Value) >= largest { // the value could never stay, but many keys would be evicted for it
 		return rest, true, true
 	}
 	if n.askCrowded() && first.Brings < chargedFrom {
 		return rest, false, true
 	}
 	freed := n.evictAmong(owners, max(first.Brings, min(n.growth(b.First, nil).Brings, limit/slackPart)), evicts)
-	if next := n.fitting(b, max(room(), freed/2), limit); next != b.First { // after maxmemory was lowered, writes continue
+	if next := n.fitting(b, max(room(), freed/2), largest); next != b.First { // after maxmemory was lowered, writes continue
 		return next, false, true
 	}
 	if evicts && len(owners) < len(n.shards) {
@@ -88,10 +88,10 @@ func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, o
 	return rest, !small || n.memory.counted(limit) > limit && !n.memory.evictable(), true
 }
 
-// fitting returns the first call of a batch for which some bytes do not suffice, or nil.
-func (n *Node) fitting(b *cache.Batch, bytes, limit int64) *cache.Call {
+// fitting returns the first call of a batch for which some bytes do not suffice, or that pads a value to largest bytes, or nil.
+func (n *Node) fitting(b *cache.Batch, bytes, largest int64) *cache.Call {
 	if b.Whole {
-		if g := n.growth(b.First, nil); g.Brings > max(0, bytes) || g.Value >= limit {
+		if g := n.growth(b.First, nil); g.Brings > max(0, bytes) || g.Value >= largest {
 			return b.First
 		}
 		return nil
@@ -101,7 +101,7 @@ func (n *Node) fitting(b *cache.Batch, bytes, limit int64) *cache.Call {
 		g := n.all.Growth(c)
 		switch {
 		case g.Brings == 0:
-		case spent+g.Brings > bytes || g.Value >= limit:
+		case spent+g.Brings > bytes || g.Value >= largest:
 			return c
 		case g.Unknown:
 			return c.Next

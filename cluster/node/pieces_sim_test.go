@@ -77,6 +77,15 @@ func TestAnOversizedWriteDoesNotFailItsNeighbours(t *testing.T) {
 	})
 }
 
+func TestAValueThatFitsOnlyWithoutTheServerIsRefused(t *testing.T) {
+	withLimit(t, "allkeys-lru", func(t *testing.T, w *nodetest.World) {
+		replies := w.Pipeline(words("SET {a}1 v"), words("SETRANGE {a}2 4150000 x"), words("SETBIT {a}3 33200000 1")).Wait()
+		assert.Equal(t, []string{"+OK", outOfMemory, outOfMemory}, replies)
+		w.RunFor(time.Second)
+		assert.Equal(t, []string{":1"}, w.Pipeline(words("EXISTS {a}1")).Wait())
+	})
+}
+
 func TestADeletionMakesRoomForTheNextCommand(t *testing.T) {
 	withLimit(t, "noeviction", func(t *testing.T, w *nodetest.World) {
 		replies := w.Pipeline(words("SETRANGE {a}1 3000000 x"), words("SETRANGE {a}2 3000000 x"), words("SET {a}3 v"), words("DEL {a}1"), words("SET {a}3 v")).Wait()

@@ -17,7 +17,7 @@ type allowance struct {
 
 	bytes   int64 // that the entry may still add
 	reach   int64 // that a write can get by waiting
-	limit   int64 // the lowest maxmemory among the nodes that hold the keys
+	limit   int64 // a value of this size cannot stay on some node that holds the keys
 	ahead   int64 // that the writes add which have been admitted, but not applied
 	settled bool  // no such write exists, so reach is exact
 
