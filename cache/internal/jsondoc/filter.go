@@ -35,11 +35,43 @@ func (f *finder) push(operand *node, current Match) int {
 	case opLiteral:
 		f.emit(f.root())
 	case opRoot:
-		f.follow(operand.arg, f.root())
+		f.followRoot(operand.arg)
 	default:
 		f.follow(operand.arg, current)
 	}
 	return len(f.matches) - base
+}
+
+// rooted is the result of an operand that begins with $ and has at most one match.
+type rooted struct {
+	step  ref
+	match Match
+	found bool
+}
+
+// keptRooted is the number of such results that a finder keeps. It looks for further ones again for each candidate of their filter.
+const keptRooted = 8
+
+// followRoot is follow from the root. The result is the same for all candidates of a filter, and may take a scan of the whole document.
+func (f *finder) followRoot(step ref) {
+	for _, r := range f.rooted[:f.kept] {
+		if r.step == step {
+			if r.found {
+				f.emit(r.match)
+			}
+			return
+		}
+	}
+	base := len(f.matches)
+	f.follow(step, f.root())
+	if found := f.matches[base:]; len(found) <= 1 && f.kept < keptRooted {
+		r := rooted{step: step, found: len(found) == 1}
+		if r.found {
+			r.match = found[0]
+		}
+		f.rooted[f.kept] = r
+		f.kept++
+	}
 }
 
 // anyPair reports whether a value of the left operand of a comparison and one of the right satisfy it. So a comparison

@@ -42,6 +42,9 @@ type finder struct {
 	doc      Value
 	until    ref  // the step before which the path ends; 0: none
 	overflow bool // there are more than MaxMatches
+
+	rooted [keptRooted]rooted // see followRoot
+	kept   int
 }
 
 func (f *finder) root() Match { return Match{end: int32(len(f.doc))} }

@@ -90,7 +90,7 @@ func TestPathsThatMultiplyTheWorkAreRefused(t *testing.T) {
 	for text, doc := range map[string]string{
 		`$..*..*..*..*..*..*.a`:                  deep,
 		`$` + strings.Repeat("[0,0]", 60) + ".a": deep,
-		`$[?($[?($[?(@==2)])])]`:                 wide,
+		`$[?($[?($[?(@==1)])])]`:                 wide,
 		`$[?($[*]<$[*])]`:                        wide,
 		`$[?(@=~"(a?){1000}b")]`:                 `["` + strings.Repeat("a", 20_000) + `"]`,
 	} {
@@ -104,6 +104,18 @@ func TestPathsThatMultiplyTheWorkAreRefused(t *testing.T) {
 		assert.ErrorIs(t, err, ErrTooMuchEffort, text)
 		assert.InDelta(t, 10, pauses, 1, text)
 	}
+}
+
+func TestAFilterLooksForAValueOfTheDocumentOnce(t *testing.T) {
+	doc := `{"u":[` + strings.Repeat(`{"v":1},`, 3000) + `{"v":7},{"v":9}],"least":5,"most":8}`
+	var p Path
+	require.NoError(t, p.Parse([]byte(`$.u[?(@.v > $.least && !$.none && @.v < $.most)].v`)))
+	var w Workspace
+	w.Begin(len(doc))
+	matches, err := w.Find(&p, Value(doc))
+	require.NoError(t, err)
+	require.Len(t, matches, 1)
+	assert.Equal(t, "7", string(matches[0].In(Value(doc))))
 }
 
 func FuzzPath(f *testing.F) {
