@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"strconv"
@@ -140,7 +141,7 @@ func parseInteger(text []byte, least, most int) (int, bool) {
 
 // parseNumber accepts decimal numbers and infinities.
 func parseNumber(text []byte) (float64, bool) {
-	if len(text) > maxNumberBytes {
+	if len(text) > maxNumberBytes || bytes.ContainsAny(text, "_xX") { // ParseFloat accepts the literals of Go
 		return 0, false
 	}
 	f, err := strconv.ParseFloat(string(text), 64)

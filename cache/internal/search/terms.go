@@ -35,7 +35,7 @@ func appendFirstLower(dst, text []byte) ([]byte, int) {
 	b := text[0]
 	if b >= utf8.RuneSelf {
 		if r, n := utf8.DecodeRune(text); n > 1 {
-			return utf8.AppendRune(dst, unicode.ToLower(r)), n
+			return utf8.AppendRune(dst, unicode.ToLower(unicode.ToUpper(r))), n // some capitals have two small forms
 		}
 	} else if 'A' <= b && b <= 'Z' {
 		b += 'a' - 'A'
