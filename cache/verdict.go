@@ -28,7 +28,7 @@ const (
 	Backlog   // an origin has not received the writes of other clients yet, and there is no room for further ones
 	Touched   // a key that the client watches has changed, so EXEC runs nothing
 	NoLeader  // Down in a replicated server, whose clients know no slots
-	Lasting   // the call gives deadlines to fields, which the origin of its key cannot have
+	Lasting   // the call gives deadlines to fields or writes the value of a module, which the origin of its key cannot have
 )
 
 // MaxReplicated is the length of the longest command that a log accepts, in bytes.
@@ -56,6 +56,9 @@ func (v Verdict) Fault(c *Call) string {
 	if v == Unloaded && c.Sent != nil {
 		return c.Sent.Fault
 	}
+	if v == Lasting && c.Cmd.Flags&Module != 0 {
+		return "ORIGIN refused: a key can have a JSON document or a Bloom filter only if its origin is a Redis server; write JSON text with SET"
+	}
 	return verdictTexts[v]
 }
 
@@ -64,7 +67,7 @@ const RefusedFieldDeadlines = "fields of a hash can have deadlines only if its o
 
 // FieldGuard is an optional interface of Origins.
 type FieldGuard interface {
-	// Lasting reports whether a call gives deadlines to fields, although the origin that receives its key cannot have them.
+	// Lasting reports whether a call gives deadlines to fields or writes the value of a module, although the origin that receives its key cannot have them.
 	Lasting(c *Call) bool
 }
 

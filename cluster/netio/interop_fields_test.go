@@ -243,7 +243,7 @@ func TestImportAndAppendOnlyFilesKeepTheDeadlinesOfFields(t *testing.T) {
 	}, "--appendonly", "yes", "--appendfsync", "always")
 }
 
-func TestATableRefusesDeadlinesOfFields(t *testing.T) {
+func TestATableRefusesDeadlinesOfFieldsAndValuesOfModules(t *testing.T) {
 	t.Parallel()
 	s := pgtest.Start(t)
 	for _, tt := range []struct{ write, log string }{{"through", "no"}, {"through", "yes"}, {"behind", "yes"}} {
@@ -252,6 +252,9 @@ func TestATableRefusesDeadlinesOfFields(t *testing.T) {
 			p := startProcess(t, append(originsOf(s, "a:* table acct as hash write "+tt.write), "--appendonly", tt.log)...)
 			for _, line := range []string{"HEXPIRE a:1 100 FIELDS 1 name", "HSETEX a:1 FIELDS 1 name N EX 100", "HGETEX a:1 PX 100 FIELDS 1 name"} {
 				assert.Contains(t, p.ask(strings.Fields(line)...), "-ORIGIN refused: fields of a hash can have deadlines only if", line)
+			}
+			for _, line := range []string{"JSON.SET a:2 $ 1", "BF.ADD a:3 x"} {
+				assert.Contains(t, p.ask(strings.Fields(line)...), "ORIGIN refused: a key can have a JSON document or a Bloom filter only if", line)
 			}
 			p.ask("MULTI")
 			p.ask("HEXPIRE", "a:1", "100", "FIELDS", "1", "name")

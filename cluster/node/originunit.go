@@ -54,7 +54,7 @@ func (l *fetches) Lasting(c *cache.Call) bool {
 		return false
 	}
 	line := l.actor.node.origins[n].line
-	return line.Writes() && line.Types() != config.AllTypes && origin.ExpiresFields(c.Cmd.Name, c.Args)
+	return line.Writes() && line.Types() != config.AllTypes && (c.Cmd.Flags&cache.Module != 0 || origin.ExpiresFields(c.Cmd.Name, c.Args))
 }
 
 // anyEntire reports whether Entire is true for a key of a call: BLMOVE may name it second.
