@@ -61,7 +61,7 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
-	{of: []string{commitDir}, dir: commitDir, files: "*_test.go"},
+	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{
 		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),

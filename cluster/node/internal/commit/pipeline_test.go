@@ -163,6 +163,14 @@ func TestAWriteRunsWhenItsEntryIsApplied(t *testing.T) {
 	assert.Equal(t, "v", follower.get("k"))
 }
 
+func TestAFollowerWithoutMemoryAppliesWhatItsLeaderHasAccepted(t *testing.T) { // cluster:I14
+	leader, follower := newReplica(1), newReplica(2)
+	follower.executor.space.SetRefusing(true)
+	leader.send("set k v")
+	leader.commit(follower)
+	assert.Equal(t, "v", follower.get("k"))
+}
+
 func TestAReadWaitsForAConfirmationThatFollowsIt(t *testing.T) {
 	r := newReplica(1)
 	first, second, third, fourth := r.send("get k"), r.send("get k"), r.send("get k"), r.send("get k")
