@@ -382,8 +382,7 @@ func TestAHeldMessageDoesNotChange(t *testing.T) {
 	refused, taken := m, m
 	refused.Term, refused.Prev, refused.PrevTerm, refused.Entries = 5, 9, 5, nil
 	taken.Term, taken.Prev, taken.PrevTerm, taken.Chain, taken.Entries = 5, 1, 1, raft.NextChain(0, &log[0]), []raft.Entry{entry(2, 5)}
-	b.host.Receive(&refused)
-	b.host.Receive(&taken)
+	b.host.ReceiveHere([]raft.Message{refused, taken}) // in one drain, so that no flush comes between them
 	b.w.RunFor(20 * time.Millisecond)
 	require.NotEmpty(t, b.sent)
 	assert.Equal(t, []raft.Run{{Term: 0, First: 0}, {Term: 1, First: 1}, {Term: 2, First: 3}}, b.sent[0].Runs)
@@ -429,6 +428,7 @@ func TestAStallEndsWithTheNextFlush(t *testing.T) { // raft:D12
 	assert.Empty(t, d.news)
 	b.host.flushing.Store(int64(b.host.sys.Elapsed()))
 	d.watchDisk()
+	assert.Len(t, d.news, 1, "while the next flush is under way")
 	b.host.flushing.Store(0)
 	b.w.RunFor(100 * time.Millisecond)
 	assert.Equal(t, []raft.DiskEvent{raft.DiskWell}, b.events)
