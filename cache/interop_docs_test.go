@@ -48,6 +48,9 @@ func TestCommandInfoAgreesWithRedis(t *testing.T) {
 		oracles.valkey.do("HELLO", proto)
 		ours.proto = int8(proto[0] - '0')
 		for _, c := range allRows() {
+			if c.Flags&Module != 0 || c.Group == "json" {
+				continue // neither oracle has these modules
+			}
 			want := oracles.of(c).do("COMMAND", "INFO", c.Name)
 			got := ours.commandReply("INFO", c.Name)
 			if len(c.Sub) > 0 { // the order of subcommands does not matter, so compare each of them by itself

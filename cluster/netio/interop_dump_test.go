@@ -135,6 +135,7 @@ func TestDumpsWithOtherTypesAreRefused(t *testing.T) { // seed:D3, seed:X19
 	var enc rdb.Encoder
 	before := enc.AppendString(rdb.AppendHeader(nil, rdb.Header{RedisVersion: "7.0.15"}), []byte("k"), []byte("v"), 0)
 	before = append(append(before, module, 7), "a value"...)
+	before = append(before, 0x81, 1, 2, 3, 4, 5, 6, 7, 8, 0) // the id of a module that nobody knows, and no fields
 	require.NoError(t, os.WriteFile(file, before, 0o600))
 	out, err := exec.Command(porttest.Program(t), "--port", "0", "--dir", dir).CombinedOutput()
 	var exit *exec.ExitError
