@@ -384,7 +384,7 @@ func (s *suite) compile(t *testing.T, overlay string) binary {
 // run runs the tests and returns their output if they fail, else "". Time and memory are limited because a mutant may
 // loop or allocate without end.
 func (b binary) run(args ...string) string {
-	const limits = `ulimit -v 8000000; exec "$0" -test.timeout=120s -test.short "$@"`
+	const limits = `ulimit -v 8000000; exec "$0" -test.timeout=120s "$@"`
 	cmd := exec.Command("sh", append([]string{"-c", limits, b.name}, args...)...)
 	cmd.Dir = b.dir
 	out, err := cmd.CombinedOutput()
