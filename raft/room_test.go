@@ -58,6 +58,19 @@ func TestAFullDiskTakesCommandsThatMakeRoom(t *testing.T) { // raft:D9
 	assert.Len(t, s.step(in).Save.Entries, 1)
 }
 
+func TestADiskThatFillsAgainCausesOffersAtOnce(t *testing.T) { // raft:D9
+	s := leaderOfThree(t, Options{})
+	s.step(Input{Kind: InDisk, Disk: DiskFull})
+	for range 2 * 2 * s.m.cfg.ElectionMax / s.m.cfg.Heartbeat { // no follower takes over
+		s.beat(false, false)
+	}
+	require.False(t, s.m.transfer.active, "the leader pauses after both have declined")
+	s.step(Input{Kind: InDisk, Disk: DiskRoom})
+	s.step(Input{Kind: InDisk, Disk: DiskFull})
+	s.beat(false, false)
+	assert.True(t, s.m.transfer.active)
+}
+
 func TestALeaderKnowsWhenMostDisksAreFull(t *testing.T) { // raft:D9
 	follower := newSolo(t, diskWith(stored{voters: 3, term: 1}))
 	follower.step(Input{Kind: InDisk, Disk: DiskFull})
