@@ -279,7 +279,7 @@ func (t *Table) appendList(args [][]byte, r *resp.Reply) {
 			return
 		}
 		switch value := args[2]; {
-		case Is(args[1], "module"): // there are no modules
+		case Is(args[1], "module"): // no command comes from a loaded module
 			wanted = func(*Command) bool { return false }
 		case Is(args[1], "aclcat"):
 			category := CategoryNamed(value)

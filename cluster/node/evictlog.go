@@ -35,7 +35,7 @@ const proposedText = 256 << 10
 // that this node has left. choose adds victims with the given bytes to the evictions, up to a number of items, and returns their bytes.
 func (a *executor) allow(s *replicated, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
 	if room != quota.Unlimited {
-		room.Limit = a.node.memory.forOneValue(room.Limit)
+		room.Limit = a.node.forOneValue(room.Limit)
 	}
 	s.Allow(room, free, func(bytes int64, writes int) *commit.Request {
 		if a.node.sys.Elapsed() < s.restUntil {

@@ -82,8 +82,13 @@ func (m *memory) counted(maxMemory int64) int64 {
 	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory)
 }
 
-// forOneValue returns the size from which a value can never stay under a limit, because the empty server and its client need the rest.
-func (m *memory) forOneValue(limit int64) int64 { return max(limit/2, limit-m.startup-chargedFrom) }
+// shardBytes is a little more than the memory that a shard keeps for its table when all its keys have been evicted.
+const shardBytes = 40 << 10
+
+// forOneValue returns the size from which a value can never stay under a limit, because the shards and the client need the rest.
+func (n *Node) forOneValue(limit int64) int64 {
+	return max(limit/2, limit-int64(n.layout.Shards)*shardBytes-chargedFrom)
+}
 
 // CountLogs reports the memory of the entries and snapshots of a node without a disk, which counts towards maxmemory. Any goroutine may call it.
 func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }

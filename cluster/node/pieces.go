@@ -57,7 +57,7 @@ func (n *Node) refuse(owners []int, refusing bool) {
 // piece. ok is false if the room can only be made while all shard actors are held.
 func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, ok bool) {
 	limit := n.shards[owners[0]].limits.bytes
-	evicts, largest := n.memory.evictable() && !n.pauses.still(), n.memory.forOneValue(limit)
+	evicts, largest := n.memory.evictable() && !n.pauses.still(), n.forOneValue(limit)
 	room := func() int64 {
 		if evicts {
 			return limit + limit/slackPart - n.memory.counted(limit)

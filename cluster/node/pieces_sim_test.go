@@ -79,7 +79,8 @@ func TestAnOversizedWriteDoesNotFailItsNeighbours(t *testing.T) {
 
 func TestAValueThatFitsOnlyWithoutTheServerIsRefused(t *testing.T) {
 	withLimit(t, "allkeys-lru", func(t *testing.T, w *nodetest.World) {
-		replies := w.Pipeline(words("SET {a}1 v"), words("SETRANGE {a}2 4150000 x"), words("SETBIT {a}3 33200000 1")).Wait()
+		w.Pipeline(numbered(100, "SET", "key#", "v")...).Wait() // each shard gets its tables
+		replies := w.Pipeline(words("SET {a}1 v"), words("SETRANGE {a}2 4100000 x"), words("SETBIT {a}3 32800000 1")).Wait()
 		assert.Equal(t, []string{"+OK", outOfMemory, outOfMemory}, replies)
 		w.RunFor(time.Second)
 		assert.Equal(t, []string{":1"}, w.Pipeline(words("EXISTS {a}1")).Wait())
