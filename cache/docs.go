@@ -269,6 +269,9 @@ func appendArguments(r *resp.Reply, args []Argument, specs int, keys *int) {
 	}
 }
 
+// moduleOfGroup has, for the groups of commands that are a module in Redis, the name under which MODULE LIST shows it.
+var moduleOfGroup = map[string]string{"json": "ReJSON", "search": "search", "bloom": "bf"}
+
 // appendList replies to COMMAND LIST [FILTERBY <MODULE name | ACLCAT category | PATTERN pattern>] with the names of
 // commands and subcommands.
 func (t *Table) appendList(args [][]byte, r *resp.Reply) {
@@ -279,8 +282,8 @@ func (t *Table) appendList(args [][]byte, r *resp.Reply) {
 			return
 		}
 		switch value := args[2]; {
-		case Is(args[1], "module"): // no command comes from a loaded module
-			wanted = func(*Command) bool { return false }
+		case Is(args[1], "module"):
+			wanted = func(c *Command) bool { return len(value) > 0 && moduleOfGroup[c.Group] == string(value) }
 		case Is(args[1], "aclcat"):
 			category := CategoryNamed(value)
 			wanted = func(c *Command) bool { return c.AllCategories()&category != 0 }

@@ -19,10 +19,12 @@ func decode(t testing.TB, reply string) resp.Value {
 	return v
 }
 
-// allRows returns all commands and subcommands.
+// allRows returns all commands and subcommands, except those of modules, which neither oracle has.
 func allRows() (rows []*Command) {
 	for _, c := range NewTable(Commands).commands {
-		rows = append(append(rows, c), c.Sub...)
+		if moduleOfGroup[c.Group] == "" {
+			rows = append(append(rows, c), c.Sub...)
+		}
 	}
 	return rows
 }
@@ -48,9 +50,6 @@ func TestCommandInfoAgreesWithRedis(t *testing.T) {
 		oracles.valkey.do("HELLO", proto)
 		ours.proto = int8(proto[0] - '0')
 		for _, c := range allRows() {
-			if c.Flags&Module != 0 || c.Group == "json" {
-				continue // neither oracle has these modules
-			}
 			want := oracles.of(c).do("COMMAND", "INFO", c.Name)
 			got := ours.commandReply("INFO", c.Name)
 			if len(c.Sub) > 0 { // the order of subcommands does not matter, so compare each of them by itself
