@@ -158,7 +158,16 @@ type source struct {
 	name string // relative to the top directory, with slashes
 	dir  string
 	test bool
-	file *ast.File
+	text []byte
+	head *ast.File // ends behind the imports
+}
+
+// tree parses the whole file. No test keeps the result: with the trees of all files in memory, each garbage collection of the servers that
+// later tests start would take 0.1 s.
+func (s source) tree(t *testing.T) *ast.File {
+	file, err := parser.ParseFile(positions, s.name, s.text, parser.SkipObjectResolution)
+	require.NoError(t, err)
+	return file
 }
 
 var positions = token.NewFileSet()
@@ -171,7 +180,7 @@ func sources(t *testing.T) []source {
 	return all
 }
 
-// parsed parses the files once for all tests.
+// parsed reads the files once for all tests.
 var parsed = sync.OnceValues(func() (all []source, err error) {
 	err = filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -187,12 +196,16 @@ var parsed = sync.OnceValues(func() (all []source, err error) {
 		if path.Ext(name) != ".go" {
 			return nil
 		}
-		file, err := parser.ParseFile(positions, name, nil, parser.ParseComments)
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		head, err := parser.ParseFile(positions, name, text, parser.ImportsOnly|parser.ParseComments)
 		if err != nil {
 			return err
 		}
 		dir := path.Dir(name)
-		all = append(all, source{name, dir, strings.HasSuffix(name, "_test.go") || roomOf(dir) != nil && roomOf(dir).testOnly, file})
+		all = append(all, source{name, dir, strings.HasSuffix(name, "_test.go") || roomOf(dir) != nil && roomOf(dir).testOnly, text, head})
 		return nil
 	})
 	return all, err
@@ -237,7 +250,7 @@ func TestImportsFollowTheTable(t *testing.T) {
 		if !assert.NotNil(t, roomOf(s.dir), "%s: %s is not a package of the design; add it to the table with its reason", s.name, s.dir) {
 			continue
 		}
-		for _, imp := range imported(s.file) {
+		for _, imp := range imported(s.head) {
 			assert.Empty(t, judge(s, imp), "%s imports %s", s.name, imp)
 		}
 	}
@@ -276,7 +289,10 @@ func TestGoroutinesStartInFewPlaces(t *testing.T) {
 		if s.test || s.name == "main.go" || strings.HasPrefix(s.dir, "cluster/netio/internal/") || slices.Contains([]string{"actor", "actor/sim", "actor/logs", "cluster/netio", "cluster/machine"}, s.dir) {
 			continue
 		}
-		ast.Inspect(s.file, func(n ast.Node) bool {
+		if !bytes.Contains(s.text, []byte("go ")) {
+			continue
+		}
+		ast.Inspect(s.tree(t), func(n ast.Node) bool {
 			if g, ok := n.(*ast.GoStmt); ok {
 				elsewhere = append(elsewhere, at(g))
 			}
@@ -360,9 +376,13 @@ func asks(f *ast.File) []string {
 // TestCoresAskForNothing checks that cores get time, randomness and bytes as arguments. Then the same
 // inputs give the same outputs in a test, on each replica and in the simulator.
 func TestCoresAskForNothing(t *testing.T) {
+	isAmbient := func(importPath string) bool {
+		_, found := ambient[importPath]
+		return found
+	}
 	for _, s := range sources(t) {
-		if r := roomOf(s.dir); !s.test && r != nil && r.core {
-			assert.Empty(t, asks(s.file), "%s is a core, so it must get these as arguments", s.dir)
+		if r := roomOf(s.dir); !s.test && r != nil && r.core && slices.ContainsFunc(imported(s.head), isAmbient) {
+			assert.Empty(t, asks(s.tree(t)), "%s is a core, so it must get these as arguments", s.dir)
 		}
 	}
 }
@@ -375,7 +395,7 @@ func TestPureCoresHaveNoHiddenOrder(t *testing.T) {
 		var files []*ast.File
 		for _, s := range all {
 			if s.dir == r.dir && !s.test && r.pure {
-				files = append(files, s.file)
+				files = append(files, s.tree(t))
 			}
 		}
 		if len(files) > 0 {
@@ -485,8 +505,8 @@ func TestTheCoreRulesFindViolations(t *testing.T) {
 func TestNoTestSleeps(t *testing.T) {
 	var sleeps []string
 	for _, s := range sources(t) {
-		if s.test {
-			uses(s.file, "time", func(n ast.Node, name string) {
+		if s.test && bytes.Contains(s.text, []byte("Sleep")) {
+			uses(s.tree(t), "time", func(n ast.Node, name string) {
 				if name == "Sleep" {
 					sleeps = append(sleeps, at(n))
 				}
@@ -500,8 +520,8 @@ func TestEachPackageHasDocumentation(t *testing.T) {
 	docs, packages := map[string]string{}, map[string]string{}
 	for _, s := range sources(t) {
 		if !strings.HasSuffix(s.name, "_test.go") {
-			packages[s.dir] = s.file.Name.Name
-			docs[s.dir] += s.file.Doc.Text()
+			packages[s.dir] = s.head.Name.Name
+			docs[s.dir] += s.head.Doc.Text()
 		}
 	}
 	for dir, name := range packages {
