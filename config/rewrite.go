@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -185,10 +186,13 @@ func (s *Setting) means(words []string, c *Config) bool {
 	return s.text(&other) == s.text(c)
 }
 
+// standard returns the defaults, which nobody may change.
+var standard = sync.OnceValue(defaults)
+
 // fileValues returns the values of a setting, one for each line of a file.
 func (s *Setting) fileValues(c *Config) (all []fileValue) {
 	text := s.text(c)
-	forced := text != s.text(defaults())
+	forced := text != s.text(standard())
 	switch s.Kind {
 	case Points:
 		for _, p := range *s.field(c).(*[]SavePoint) {
@@ -211,10 +215,10 @@ func (s *Setting) fileValues(c *Config) (all []fileValue) {
 		}
 		return all
 	case Output:
-		standard := *s.field(defaults()).(*OutputLimits)
+		usual := *s.field(standard()).(*OutputLimits)
 		for class, l := range *s.field(c).(*OutputLimits) {
 			words := []string{outputNames[class], memoryText(l.Hard), memoryText(l.Soft), strconv.FormatInt(int64(l.SoftFor/time.Second), 10)}
-			all = append(all, fileValue{strings.Join(words, " "), l != standard[class]})
+			all = append(all, fileValue{strings.Join(words, " "), l != usual[class]})
 		}
 		return all
 	case Memory:
