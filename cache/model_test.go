@@ -272,11 +272,16 @@ func (p *pair) same(key string, it item, want *modelItem) {
 	if !bytes.Equal(want.value, got) {
 		require.Equal(p.t, want.value, got, "value of %q", key)
 	}
-	require.Equal(p.t, len(want.value), it.length(), "length of %q", key)
-	require.Equal(p.t, want.encoding(), it.encoding(), "encoding of %q", key)
-	require.Equal(p.t, want.deadline, it.deadline(), "deadline of %q", key)
-	require.Equal(p.t, KindString, it.kind())
-	require.Equal(p.t, p.now/1000-want.used/1000, it.idle(p.now), "idle time of %q", key)
+	type facts struct {
+		length         int
+		encoding       string
+		deadline, idle int64
+		kind           Kind
+	}
+	wanted := facts{len(want.value), want.encoding(), want.deadline, p.now/1000 - want.used/1000, KindString}
+	if found := (facts{it.length(), it.encoding(), it.deadline(), it.idle(p.now), it.kind()}); found != wanted {
+		require.Equal(p.t, wanted, found, "key %q", key)
+	}
 }
 
 // all compares the complete contents and checks the invariants.
@@ -360,7 +365,7 @@ func TestStorageAgreesWithAModel(t *testing.T) {
 }
 
 func (p *pair) run(r *rand.Rand, steps int) {
-	keys := 1 + r.IntN(4000)
+	keys, noise := 1+r.IntN(4000), rand.NewChaCha8([32]byte{})
 	name := func() string {
 		n := r.IntN(keys)
 		s := fmt.Sprintf("key:%d", n)
@@ -391,9 +396,7 @@ func (p *pair) run(r *rand.Rand, steps int) {
 			ttl = 1 + r.Int64N(100_000)
 		}
 		v := make([]byte, size(r))
-		for i := range v {
-			v[i] = byte(r.Uint32())
-		}
+		_, _ = noise.Read(v)
 		if r.IntN(4) == 0 {
 			v = strconv.AppendInt(nil, r.Int64()>>r.IntN(64), 10)
 		}

@@ -58,8 +58,9 @@ func TestShardsAreEqualRangesOfSlots(t *testing.T) {
 		l := Layout{Shards: shards, Owners: 1, Databases: 1}
 		for s := range shards {
 			from, to := s*slots/shards, (s+1)*slots/shards
-			require.Equal(t, s, l.Shard(from), "first slot of shard %d of %d", s, shards)
-			require.Equal(t, s, l.Shard(to-1), "last slot of shard %d of %d", s, shards)
+			if first, last := l.Shard(from), l.Shard(to-1); first != s || last != s {
+				t.Fatalf("the first and the last slot of shard %d of %d are in the shards %d and %d", s, shards, first, last)
+			}
 		}
 	}
 }

@@ -237,12 +237,12 @@ func TestCommandOnSeveralShardsIsRefusedWithoutMemory(t *testing.T) { // seed:X3
 	o := nodetest.Options{Settings: []string{"--maxmemory", "2mb", "--shards", "4"}, Cores: 2, Seeds: 3}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
-		last := ""
+		last, first, second := "", keysOf(w, 0, 500), keysOf(w, 1, 500)
 		for i := 0; i < 500 && !strings.HasPrefix(last, "OOM"); i++ {
-			last = d.Text("MSET", keysOf(w, 0, 500)[i], strings.Repeat("v", 9000), keysOf(w, 1, 500)[i], "w")
+			last = d.Text("MSET", first[i], strings.Repeat("v", 9000), second[i], "w")
 		}
 		assert.Equal(t, "OOM command not allowed when used memory > 'maxmemory'.", last)
-		assert.Equal(t, 2, int(d.Int("DEL", keysOf(w, 0, 1)[0], keysOf(w, 1, 1)[0])), "a command that needs no memory runs")
+		assert.Equal(t, 2, int(d.Int("DEL", first[0], second[0])), "a command that needs no memory runs")
 		d.Close()
 	})
 }

@@ -23,12 +23,13 @@ func TestATransactionIsOneBatch(t *testing.T) { // conv:M1
 func TestALongTransactionIsWhole(t *testing.T) { // conv:M4
 	const calls = 3_000
 	w := newWorld()
-	in, out := request("MULTI"), "+OK\r\n"+strings.Repeat("+QUEUED\r\n", calls)+fmt.Sprintf("*%d\r\n", calls)
+	var commands, replies strings.Builder
 	for i := range calls {
-		in += request("APPEND", fmt.Sprint("k", i%100), "12345")
-		out += fmt.Sprintf(":%d\r\n", 5*(1+i/100))
+		commands.WriteString(request("APPEND", fmt.Sprint("k", i%100), "12345"))
+		fmt.Fprintf(&replies, ":%d\r\n", 5*(1+i/100))
 	}
-	in += request("EXEC")
+	in := request("MULTI") + commands.String() + request("EXEC")
+	out := "+OK\r\n" + strings.Repeat("+QUEUED\r\n", calls) + fmt.Sprintf("*%d\r\n", calls) + replies.String()
 	for _, step := range []int{7, 1000, 1 << 20} {
 		c := w.connect()
 		c.feed(in, step)

@@ -3,6 +3,7 @@ package session
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -31,9 +32,11 @@ type world struct {
 	round  *Round // reused by all sessions, as from a pool
 }
 
+var testCatalog = sync.OnceValue(func() *acl.Catalog { return acl.NewCatalog(NewTable(nodeRows)) })
+
 func newWorld() *world {
 	layout := &cache.Layout{Shards: 16, Owners: 4, Databases: 16, HashKey: [2]uint64{1, 2}}
-	shared, keyspace := NewShared(layout, "7.2.4", acl.NewCatalog(NewTable(nodeRows))), cache.NewKeyspace(*layout)
+	shared, keyspace := NewShared(layout, "7.2.4", testCatalog()), cache.NewKeyspace(*layout)
 	for o := range layout.Owners {
 		*keyspace.Owned(o).Attachment(new(cache.Call)) = script.NewEngine(shared.Scripts, false)
 	}

@@ -13,11 +13,13 @@ func TestCellsWasteAnEighthAtMost(t *testing.T) {
 	for n := 1; n <= MaxCell; n++ {
 		class := classOf(n)
 		cell := cellBytes(class)
-		require.GreaterOrEqual(t, cell, n, "cell of class %d for %d bytes", class, n)
-		require.Zero(t, cell%unitBytes)
-		if n > minCell {
-			require.Less(t, cell-n, max(8, (n+7)/8), "waste of a cell of %d for %d bytes", cell, n)
-			require.Less(t, cellBytes(class-1), n, "%d bytes fit the class below", n)
+		switch {
+		case cell < n || cell%unitBytes != 0:
+			t.Fatalf("class %d for %d bytes has cells of %d", class, n, cell)
+		case n > minCell && cell-n >= max(8, (n+7)/8):
+			t.Fatalf("a cell of %d wastes too much for %d bytes", cell, n)
+		case n > minCell && cellBytes(class-1) >= n:
+			t.Fatalf("%d bytes fit the class below", n)
 		}
 	}
 	for class := range classCount {
