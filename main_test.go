@@ -1270,6 +1270,7 @@ func TestDeploymentFilesHaveValidSettings(t *testing.T) {
 }
 
 func TestAlertsAndDashboardNameMetricsOfTheServer(t *testing.T) {
+	simtest.Slow(t)
 	port := porttest.Free(t, 1)[0]
 	_, log, _ := startProcess(t, "--cluster", "--dir", t.TempDir(), "--http-port", strconv.Itoa(port))
 	go func() { _, _ = io.Copy(io.Discard, log) }()

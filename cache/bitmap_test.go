@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -131,7 +132,7 @@ func TestFieldsKeepTheBitsBesideThem(t *testing.T) {
 	text := func(w *fieldWindow) string {
 		return strings.ReplaceAll(strings.Trim(fmt.Sprintf("%08b", w[:]), "[]"), " ", "")
 	}
-	for range 20_000 {
+	for range simtest.Rounds(20_000) {
 		var w fieldWindow
 		for i := range w {
 			w[i] = byte(r.Uint32())

@@ -210,7 +210,7 @@ func TestContainersAsAWhole(t *testing.T) { // types:T7, types:T9
 				}
 				require.Equal(t, c.state, state, "replicas with the same content have the same state")
 			}
-			for n := range 6000 {
+			for n := range simtest.Rounds(6000) {
 				tc.now += 10
 				tc.db = r.IntN(2)
 				tc.do(r.command()...)

@@ -141,7 +141,7 @@ func TestCutsHaveTheItemsOfTheirBeginning(t *testing.T) {
 				p.step(opSet, r.IntN(2), 0, name(), "", v(), 0, r.Int64N(2)*r.Int64N(10_000))
 			}
 			var cuts []*runningCut
-			for range 6000 {
+			for range simtest.Rounds(6000) {
 				op := r.IntN(opFlush)
 				if seed%2 == 1 && r.IntN(2) == 0 {
 					op = opRemove // shrink, so that pages merge

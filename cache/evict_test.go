@@ -150,6 +150,7 @@ func TestTTLPolicyEvictsTheNearestDeadlines(t *testing.T) {
 }
 
 func TestRandomPolicyEvictsEvenly(t *testing.T) {
+	simtest.Slow(t)
 	p := newPair(t, Layout{Shards: 4, Owners: 1, Databases: 1})
 	p.space.SetEviction(Eviction{Order: AtRandom, Samples: 5})
 	const n = 40_000
@@ -301,6 +302,7 @@ func TestOnlyCommandsThatNeedMemoryAreRefused(t *testing.T) {
 // Evicting frees memory whatever the sizes of the values are: the free part of the chunks stays below about an
 // eighth.
 func TestEvictionMakesRoom(t *testing.T) {
+	simtest.Slow(t)
 	p := newPair(t, Layout{Shards: 4, Owners: 1, Databases: 1})
 	e := lru()
 	e.Dense = true

@@ -318,6 +318,7 @@ func TestAHashWithoutLivingFieldsLosesItsDeadline(t *testing.T) {
 }
 
 func TestFieldCommandsOnLargeHashesTakeEffectAtOneInstant(t *testing.T) {
+	simtest.Slow(t)
 	one, sliced := newTestClient(t), newTestClient(t)
 	sliced.keys.restless()
 	one.fillHash("h", 12_000)
@@ -361,6 +362,7 @@ func TestAJobRunsAgainIfAFieldExpires(t *testing.T) {
 }
 
 func TestALongReplyKeepsTheTimeOfItsCall(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	fields := tc.fillHash("h", 20_000)
 	tc.do(withFields("HPEXPIRE h 10", fields[:5000])...)

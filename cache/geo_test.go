@@ -162,7 +162,7 @@ func TestReplicasStoreEqualResults(t *testing.T) {
 	b.keys.layout.HashKey = [2]uint64{3, 4}
 	r := randomly{rand.New(rand.NewPCG(1, 1))}
 	key := func() string { return "key:" + strconv.Itoa(r.IntN(5)) }
-	for n := range 6000 {
+	for n := range simtest.Rounds(6000) {
 		args := r.placeCommand(key)
 		if n%2 == 1 {
 			args = r.sortCommand(key)

@@ -134,6 +134,7 @@ func longReads() (all [][]string) {
 
 // TestLongReadsRunInSlices runs each command in slices, and in one piece.
 func TestLongReadsRunInSlices(t *testing.T) { // types:T10
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	tc.keys.restless()
 	tc.fillLong()
@@ -246,6 +247,7 @@ func (tc *testClient) idle(t *testing.T) {
 
 // TestNewKeysGetManyElementsInSlices adds many elements to keys that do not exist, or that another client creates meanwhile.
 func TestNewKeysGetManyElementsInSlices(t *testing.T) {
+	simtest.Slow(t)
 	one, sliced := newTestClient(t), newTestClient(t)
 	for _, name := range []string{"SADD", "HSET", "HMSET", "ZADD", "LPUSH", "RPUSH"} {
 		args := []string{name, name}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -33,6 +34,7 @@ func inParts(command ...string) (all [][]string) {
 }
 
 func TestACommandInPartsHasTheEffectOfTheWhole(t *testing.T) {
+	simtest.Slow(t)
 	long, short := strings.Repeat("0123456789", commandPartBytes/4), strings.Repeat("s", commandPartBytes-1)
 	source := newTestClient(t)
 	source.do("XADD", "k", "1-1", "f", long)

@@ -355,12 +355,12 @@ func TestStorageAgreesWithAModel(t *testing.T) {
 			if seed%2 == 0 {
 				p.restless()
 			}
-			p.run(r, 6000)
+			p.run(r, simtest.Rounds(6000))
 		})
 	}
 	t.Run("several owners", func(t *testing.T) {
 		r := rand.New(rand.NewPCG(99, 1))
-		newPair(t, Layout{Shards: 8, Owners: 3, Databases: 4}).run(r, 6000)
+		newPair(t, Layout{Shards: 8, Owners: 3, Databases: 4}).run(r, simtest.Rounds(6000))
 	})
 }
 

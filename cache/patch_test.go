@@ -14,6 +14,7 @@ import (
 
 // TestSharedStringsArePatched changes a large string while replies and cuts refer to it, and compares all of them with plain strings.
 func TestSharedStringsArePatched(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	want := make([]byte, patchedFrom+pieceBytes/2)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func (p *pair) sweep() { p.space.Due(p.now, 1, func(int, []byte, Millis) {}) }
@@ -30,7 +32,7 @@ func TestIdleTimesStayExactWhileStampsAge(t *testing.T) {
 	p, r := oneShard(t), rand.New(rand.NewPCG(1, 2))
 	p.now = 1_800_000_000_000
 	used := map[string]Millis{}
-	for round := range 300 {
+	for round := range simtest.Rounds(300) {
 		p.now += r.Int64N([]Millis{100, 1 << periodBits, 1 << periodBits, 5 << periodBits}[r.IntN(4)])
 		for range r.IntN(4) {
 			p.sweep()

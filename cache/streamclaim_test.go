@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache/internal/streams"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -126,7 +127,7 @@ func TestAStreamFromASnapshotBehavesLikeItsOriginal(t *testing.T) {
 	original, copied := newTestClient(t), newTestClient(t)
 	key, last := func() string { return "k" }, "20-1"
 	id := func() string { return []string{last, r.streamID()}[r.IntN(2)] }
-	for n := range 12_000 {
+	for n := range simtest.Rounds(12_000) {
 		args := r.timedStreamCommand(key, id)
 		if n/1000%3 == 2 {
 			args = r.producerCommand("named", id, true)
@@ -221,6 +222,7 @@ func TestManyGroupsAndConsumersKeepTheirOwnPendingEntries(t *testing.T) {
 
 // The messages of a producer have a ring of 16,384 keys.
 func TestADumpHasTheMessagesOfAProducerInTheirOrder(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	for i := range 16_384 + 50 {
 		tc.do("XADD", "k", "MAXLEN", "~", "0", "IDMP", "p", strconv.Itoa(i), "*", "f", "v")

@@ -65,6 +65,7 @@ func TestScanVisitsEachKeyOnce(t *testing.T) { // seed:C4
 
 // Keys that exist all the time are found exactly once, even if others are created and deleted between two calls.
 func TestScanSurvivesGrowth(t *testing.T) {
+	simtest.Slow(t)
 	tc := newTestClient(t)
 	seen := fill(tc, 500)
 	calls := 0

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // These are the sizes of clusters, and the rates of loss per mille, for which the tests check the goals.
@@ -81,7 +83,7 @@ func TestNobodyIsWronglyDead(t *testing.T) { // gossip:G5
 		if !*long {
 			periods = min(periods, 50_000/(len(w.hosts)*len(w.hosts)))
 		}
-		w.periods(periods)
+		w.periods(simtest.Rounds(periods))
 		assert.Empty(t, w.trace)
 	})
 }
@@ -89,7 +91,7 @@ func TestNobodyIsWronglyDead(t *testing.T) { // gossip:G5
 // No declaration comes before the ttl, not even a wrong one, despite loss, pauses, slow readers and inaccurate clocks.
 func TestNobodyIsDeclaredEarly(t *testing.T) { // gossip:G3 gossip:C1
 	for _, n := range []int{3, 9} {
-		for seed := range uint64(4) {
+		for seed := range simtest.Rounds(uint64(4)) {
 			w := newWorld(t, n, seed)
 			for i, h := range w.hosts {
 				h.drift = 2000 * (i%3 - 1) // 2 %

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/vfs"
 )
 
@@ -678,6 +679,7 @@ func zeroed(image *vfs.Image, from, to int) *vfs.Image {
 }
 
 func TestDamageAtTheEndOfTheLogIsNeverSilent(t *testing.T) { // raft:I24
+	simtest.Slow(t)
 	for _, policy := range []Policy{FsyncAlways, FsyncNo} {
 		image, opt, at := unclosed(t, policy)
 		for off := at - blockBytes; off < at+2*blockBytes; off += *stride {

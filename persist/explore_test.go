@@ -304,6 +304,7 @@ func TestCrashesInRecovery(t *testing.T) {
 }
 
 func TestAnErrorOfTheDiskEndsTheLife(t *testing.T) { // raft:D8, raft:D9, raft:L11; seed:X13
+	simtest.Slow(t)
 	for _, kind := range []vfs.Kind{vfs.IOError, vfs.NoSpace} {
 		steps := history(vfs.Seeded(3))
 		whole := &player{disk: newSim(), opt: small(1)}

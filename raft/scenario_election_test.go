@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestScenario runs the scenarios. README.md explains their ids.
@@ -398,6 +400,7 @@ var partitions = []scenario{
 		require.Equal(t, term, w.leader().m.term)
 	}},
 	{"raft:M2 repeating every message a minute later has no effect", func(t *testing.T) {
+		simtest.Slow(t)
 		w := newWorld(t, plan{voters: 3, spares: 1, seed: 2, options: Options{SnapshotBytes: 500}})
 		type late struct {
 			to *node

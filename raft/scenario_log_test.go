@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // terms returns a list of repeated terms: terms(1, 3, 4, 2) is 1 1 1 4 4.
@@ -128,6 +130,7 @@ var logs = []scenario{
 		}
 	}},
 	{"raft:L6 a tail of 100,000 entries in 50 terms is replaced in one exchange", func(t *testing.T) {
+		simtest.Slow(t)
 		tail := terms(1, 10)
 		for i := range 100_000 {
 			tail = append(tail, Term(2+2*(i/2000)))
@@ -156,6 +159,7 @@ var logs = []scenario{
 		require.Len(t, l.state, 5)
 	}},
 	{"raft:L8 a peer that is dead for ever costs little memory", func(t *testing.T) {
+		simtest.Slow(t)
 		w := newWorld(t, plan{voters: 3, seed: 1, options: Options{CacheBytes: 10_000, SnapshotBytes: 20_000}})
 		l := w.settled()
 		dead := w.nodes[(l.i+1)%3]

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // alter asks the machine for a membership change, and returns the outcome if it is refused at once.
@@ -296,7 +298,7 @@ var handOvers = []scenario{
 		w := newWorld(t, plan{voters: 3, seed: 2})
 		w.settled()
 		sent := 0
-		for round := range 20 {
+		for round := range simtest.Rounds(20) {
 			w.run(100 * Millisecond)
 			l := w.settled()
 			for range 10 {
@@ -327,7 +329,7 @@ var handOvers = []scenario{
 				t.Fatalf("%+v", o)
 			}
 		}
-		require.GreaterOrEqual(t, done, 200)
+		require.GreaterOrEqual(t, done, 10*simtest.Rounds(20))
 	}},
 	{"raft:T2 TimeoutNow is accepted only from the leader of the term", func(t *testing.T) { // hashicorp/raft checks neither
 		begin := func() *solo {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // feed passes in to p, in pieces of the sizes that next returns. 0 means as much as there is room for. It returns
@@ -270,6 +272,7 @@ func conversation() []byte {
 }
 
 func TestEverySplitGivesTheSameCommands(t *testing.T) { // seed:P1, seed:X29
+	simtest.Slow(t)
 	in := conversation()
 	want, err, left := slowParse(in, Limits{})
 	require.NoError(t, err)
@@ -291,7 +294,7 @@ func TestEverySplitGivesTheSameCommands(t *testing.T) { // seed:P1, seed:X29
 }
 
 func TestRandomPiecesGiveTheSameCommands(t *testing.T) { // seed:P1, seed:X29
-	for seed := range uint64(200) {
+	for seed := range simtest.Rounds(uint64(200)) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		in := randomInput(r)
 		want, wantErr, left := slowParse(in, Limits{})

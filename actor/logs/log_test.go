@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/logs"
+	"duva/actor/sim/simtest"
 )
 
 // plain returns a handler that omits the time.
@@ -146,6 +147,7 @@ func TestLogThatCannotBeOpened(t *testing.T) {
 }
 
 func TestTheLastLinesStayInMemory(t *testing.T) {
+	simtest.Slow(t)
 	log, err := logs.Open(logs.Options{Output: io.Discard, Format: plain})
 	require.NoError(t, err)
 	defer log.Close(time.Minute)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // chains are the operators and suffixes that make a tree deeper without nesting in the text.
@@ -25,6 +27,7 @@ func TestLongChainsOfOperatorsRun(t *testing.T) { // scripts:L1
 }
 
 func TestTreesThatAreTooDeepAreRefused(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	texts := []string{"function a" + strings.Repeat(".a", 20_000) + "() end"}
 	for _, link := range chains {
 		chain := strings.Repeat(link, 6000)

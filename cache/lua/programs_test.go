@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // The file with programs has an empty line between two of them, and the result in the last line of each.
@@ -64,6 +66,7 @@ func TestPrograms(t *testing.T) { // scripts:L1
 }
 
 func TestScriptsCannotCatchTheEndOfTheirBudget(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	for _, text := range []string{
 		`while true do end`,
 		`while true do pcall(function() while true do end end) end`,

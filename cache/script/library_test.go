@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/resp"
 )
@@ -49,6 +50,7 @@ func TestEachCallBeginsWithTheLibraryAsItWasLoaded(t *testing.T) {
 }
 
 func TestALibraryThatDoesNotEndIsRefused(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	s := newServer()
 	for _, text := range []string{"while true do end", "local t = {} for i = 1, 1e9 do t[i] = {} end", "local s = 'x' while true do s = s .. s end"} {
 		_, err := s.store.Library([]byte("#!lua name=a\n" + text))

@@ -105,6 +105,7 @@ func TestNothingRemainsOfKeysAndArguments(t *testing.T) {
 }
 
 func TestAnEngineKeepsNoMemoryOfItsScripts(t *testing.T) {
+	simtest.Slow(t)
 	s := newServer()
 	heap := func() int {
 		var m runtime.MemStats

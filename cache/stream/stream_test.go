@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -117,7 +118,7 @@ func (m *model) checkPart(t *testing.T, s *Stream, from, n int, back bool) {
 // A stream agrees with slices and maps after many random changes, and so does its copy made from the elements of a dump. Some
 // histories have numbers of groups and consumers, and parts of ids, that are too large for the first part of a key.
 func TestStreamAgreesWithAModel(t *testing.T) { // types:T3
-	for seed := range uint64(12) {
+	for seed := range simtest.Rounds(uint64(12)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		s := newStore()
 		v, memory := s.Open(nil), NewMemory()

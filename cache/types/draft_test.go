@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // drafts lets some steps of a random test change a draft. In the end it either takes the place of the container, or is lost.
@@ -66,7 +68,7 @@ func (d *drafts) pin(t *Container, value *[]byte) (view Container) {
 // A store remembers in which leaf an element is. It must not do so after the leaf was merged with another one in a draft.
 func TestMergeForgetsLeaves(t *testing.T) {
 	name := func(i int) []byte { return fmt.Appendf(nil, "e%d", i) }
-	for i := range 100 {
+	for i := range simtest.Rounds(100) {
 		s, _ := newStore(60, 4)
 		m := openSet(s, nil)
 		for j := range 300 {

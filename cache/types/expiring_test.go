@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // Few hashes and few deadlines make many fields agree in both, so they compete for one name in the index.
@@ -17,7 +19,7 @@ func TestExpiringHashWithEqualHashesAndDeadlines(t *testing.T) {
 	s.hash = func(b []byte) uint32 { return uint32(b[len(b)-1]) * 0x01010101 }
 	model := map[string]int64{}
 	var value []byte
-	for step := range 3000 {
+	for step := range simtest.Rounds(3000) {
 		v := s.Open(value)
 		h, field, deadline := v.AsExpiringHash(), fmt.Sprint(r.IntN(2000)), r.Int64N(5)
 		if step/500%2 == 1 { // few fields, most of which have different deadlines

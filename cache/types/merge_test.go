@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestCombinedSetsEqualMaps combines random sets while the result is stored, which moves the blocks that are read. Many
 // members have equal hashes.
 func TestCombinedSetsEqualMaps(t *testing.T) { // types:T3
-	histories(t, 40, func(t *testing.T, r *rand.Rand, _ int) {
+	histories(t, simtest.Rounds(40), func(t *testing.T, r *rand.Rand, _ int) {
 		s, memory := newStore(60, 4)
 		sets, want := make([]Set, 1+r.IntN(4)), make([]map[string]bool, 4)
 		members := 1 + r.IntN(900)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // A server has no memory for the writes of its clients. As a follower it executes all writes that the leader has accepted while it was away.
@@ -73,6 +75,7 @@ func TestScenarioNobodyIsSentToAnEarlierLeader(t *testing.T) {
 
 // Values change while a server receives a snapshot that is larger than a slice of the cut.
 func TestScenarioValuesChangeDuringASnapshot(t *testing.T) { // cluster:R10
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 5, Segment: 64 << 10, Snapshot: 16 << 10}, func(t *testing.T, w *World) {
 		c := w.talk(w.leaderOf(0))
 		from := len(c.replies)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // The leader of a shard is forgotten. It learns that the meta group has removed it before it gets the last topology, because
@@ -67,6 +69,7 @@ func TestScenarioAForgottenServerMayStop(t *testing.T) { // cluster:N3
 // A server is forgotten while it is down. When it returns, it learns that the cluster has removed it, instead of waiting for
 // a majority for ever.
 func TestScenarioAServerReturnsAfterItWasForgotten(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 4, Shards: 2, Factor: 3}, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)

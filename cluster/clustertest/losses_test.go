@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // wants returns the wanted replicas of all shards, as text.
@@ -23,6 +25,7 @@ func (w *World) wants() (text []string) {
 
 // Two of five servers die together. All their shards have new leaders within a second.
 func TestScenarioTwoOfFiveServersDie(t *testing.T) { // cluster:K3
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 5, Shards: 5, Factor: 5}, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)
@@ -62,6 +65,7 @@ func TestScenarioLongPacketsOfALeaderAreLost(t *testing.T) {
 // No datagram arrives, so the failure detector may consider any server dead. The cluster serves all keys and elects leaders, and no
 // replica moves.
 func TestScenarioNoDatagramArrives(t *testing.T) { // cluster:K4
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 4, Shards: 4, Factor: 3, Loss: 1000, ReplaceAfter: 2 * time.Second}, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)

@@ -117,6 +117,7 @@ func (w *World) newcomer() *server {
 
 // While a server is drained, the one that should take its place dies for good. Every shard always has a majority, and the drained server becomes free.
 func TestScenarioAServerDiesDuringADrain(t *testing.T) { // cluster:I11
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 5, Shards: 4, Factor: 3, SyncMax: time.Millisecond}, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)
@@ -151,6 +152,7 @@ func TestScenarioAServerDiesDuringADrain(t *testing.T) { // cluster:I11
 
 // Clients write while a shard moves to other servers. They notice nothing but redirections.
 func TestScenarioClientsNoticeOnlyRedirectionsDuringAMove(t *testing.T) { // cluster:R9
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Keys: 1, Think: 5 * time.Millisecond}, func(t *testing.T, w *World) {
 		w.registers = registers{w: w, calls: make([][]replicatest.Call, 1)}
 		for i := range 3 {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
@@ -24,6 +25,7 @@ func (s *server) hasPackedSegment() bool {
 
 // Below level 4 a node may return to a release that cannot read packed segments.
 func TestScenarioLogsArePackedFromLevel4On(t *testing.T) { // cluster:U1
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, SyncMax: time.Millisecond, Segment: 64 << 10, Snapshot: 16 << 20})
 		for _, s := range w.servers {

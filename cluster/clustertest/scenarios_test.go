@@ -33,6 +33,7 @@ func (w *World) successor(shard int, old *server) *server {
 
 // A leader that was paused believes that it still leads when it continues.
 func TestScenarioAPausedLeaderShowsNoOldValue(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		for i := range 10 {
 			old := w.leaderOf(0)
@@ -82,6 +83,7 @@ func TestScenarioARefusedWriteIsNotExecuted(t *testing.T) {
 
 // After a planned transfer the next leader accepts writes at once, and not only when it next publishes its routes.
 func TestScenarioATransferHoldsUpNobody(t *testing.T) { // cluster:G-T
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		for range 10 {
 			old := w.leaderOf(0)
@@ -100,6 +102,7 @@ func TestScenarioATransferHoldsUpNobody(t *testing.T) { // cluster:G-T
 }
 
 func TestScenarioAFourthServerGetsItsShare(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 3, Shards: 12, Factor: 3}, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -40,6 +41,7 @@ func (o *overwriter) unclear([]string, time.Duration, bool) {}
 func (o *overwriter) refused() {}
 
 func TestNewClusterTakesOverADump(t *testing.T) {
+	simtest.Slow(t)
 	const keys = 1200
 	var dump bytes.Buffer
 	out, e := rdb.NewWriter(&dump, true), rdb.Encoder{}

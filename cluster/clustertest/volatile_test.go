@@ -137,6 +137,7 @@ func TestScenarioWatchersAndCopiesLearnOfAnEmptiedShard(t *testing.T) {
 
 // Two nodes of a shard are cut off from its third node and from the leader of the meta group. They go on serving it.
 func TestScenarioAPartitionEmptiesNoShard(t *testing.T) { // cluster:I16
+	simtest.Slow(t)
 	runQuiet(t, volatileLosses["shard"], func(t *testing.T, w *World) {
 		w.settle()
 		voters, others := w.votersOf(1)
@@ -155,6 +156,7 @@ func TestScenarioAPartitionEmptiesNoShard(t *testing.T) { // cluster:I16
 }
 
 func TestScenarioForgottenNodesEndTheWaitOfAShard(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, volatileLosses["shard"], func(t *testing.T, w *World) {
 		w.settle()
 		voters, others := w.votersOf(1)
@@ -220,6 +222,7 @@ func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
 
 // A follower is cut off while clients write five times the backlog, which is an eighth of maxmemory.
 func TestScenarioEntriesInMemoryAreBoundedAndCounted(t *testing.T) {
+	simtest.Slow(t)
 	const limit = 8 << 20
 	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3, Memory: []int{limit, limit, limit}, Policy: "noeviction"}, func(t *testing.T, w *World) {
 		w.settle()
@@ -246,6 +249,7 @@ func TestScenarioEntriesInMemoryAreBoundedAndCounted(t *testing.T) {
 // Clients write more than the backlog while a restarted node receives its snapshot. It must not load that one, because it would need the next
 // one at once, and memory for both.
 func TestScenarioAnOvertakenSnapshotInMemoryIsNotLoaded(t *testing.T) {
+	simtest.Slow(t)
 	const limit = 8 << 20
 	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3, Memory: []int{limit, limit, limit}, Policy: "noeviction"}, func(t *testing.T, w *World) {
 		w.settle()

@@ -4,10 +4,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // With fsync no, a power cut of all servers loses the last writes, unless WAITAOF has returned.
 func TestScenarioWritesSurviveAPowerCutAfterWaitAOF(t *testing.T) {
+	simtest.Slow(t)
 	for name, replicated := range map[string]bool{"sharded": false, "replicated": true} {
 		t.Run(name, func(t *testing.T) {
 			runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: replicated}, func(t *testing.T, w *World) {

@@ -128,7 +128,7 @@ func TestSlowSendersDelayNobody(t *testing.T) { // slowloris
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		var slow []*testClient
-		for range 40 {
+		for range simtest.Rounds(40) {
 			slow = append(slow, n.dial())
 		}
 		in := request("SET", "slow", "value") + "PING\r\n"

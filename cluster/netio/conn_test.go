@@ -174,6 +174,7 @@ func TestLongRepliesOfSeveralOwnersStayWhole(t *testing.T) { // seed:P5
 }
 
 func TestAnIncompleteCommandIsNotRunWhenTheClientLeaves(t *testing.T) { // seed:Q7
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		for _, half := range []string{

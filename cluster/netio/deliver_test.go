@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestAClientContinuesAfterAWait checks that commands run which arrive while their client waits for a value.
@@ -48,6 +50,7 @@ func TestAValueArrivesWhileTheClientBeginsToWait(t *testing.T) { // conv:B4
 
 // TestASubscriberThatReadsLaterGetsAllMessages sends more messages than the sockets of an idle subscriber hold.
 func TestASubscriberThatReadsLaterGetsAllMessages(t *testing.T) {
+	simtest.Slow(t)
 	n := startNode(t, "tcp", "--client-output-buffer-limit", "pubsub 0 0 0")
 	c, other := n.dial(), n.dial()
 	c.do("SUBSCRIBE", "x")

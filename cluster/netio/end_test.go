@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // unanswered has inputs after which the client gets no further reply.
@@ -24,6 +26,7 @@ var unanswered = map[string]string{
 // TestAResetIsNoticedWhateverCameBefore checks resets because the kernel does not report them as input: it
 // says that nothing is left to read.
 func TestAResetIsNoticedWhateverCameBefore(t *testing.T) {
+	simtest.Slow(t)
 	for name, in := range unanswered {
 		t.Run(name, func(t *testing.T) {
 			n := startNode(t, "tcp")

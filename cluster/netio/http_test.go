@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/netio/porttest"
 	"duva/config"
 )
@@ -207,6 +208,7 @@ func TestNoHTTPWithoutAPort(t *testing.T) {
 // TestHealthIsAnsweredWhateverOthersDo opens more connections than the limit allows. The health check must
 // still get a reply: a supervisor would restart a server that does not respond.
 func TestHealthIsAnsweredWhateverOthersDo(t *testing.T) {
+	simtest.Slow(t)
 	w := startHTTP(t, startNode(t, "tcp"))
 	for name, in := range map[string]string{
 		"silent":         "",

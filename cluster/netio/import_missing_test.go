@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -63,6 +64,7 @@ func (s *pausedSource) serve(c net.Conn) {
 }
 
 func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
+	simtest.Slow(t)
 	var many strings.Builder
 	for i := range 200 {
 		many.WriteString(request("SET", strconv.Itoa(i), strings.Repeat("x", 100_000)))

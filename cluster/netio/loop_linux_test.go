@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestBusyLoopsShareTheirClients has loops that always find that they have too much to do, and that the others have little.
 func TestBusyLoopsShareTheirClients(t *testing.T) {
+	simtest.Slow(t)
 	if runtime.GOMAXPROCS(0) == 1 {
 		t.Skip("there is only one loop")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/peer"
 	"duva/config"
@@ -327,6 +328,7 @@ func TestANodeThatReadsNothingCostsBoundedMemory(t *testing.T) {
 }
 
 func TestTheLongestFrameArrivesAndALongerOneIsNotSent(t *testing.T) {
+	simtest.Slow(t)
 	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
 	got := make(chan int, 10)
 	b.receive = func(_ raft.NodeID, _ peer.Kind, body []byte) { got <- len(body) }

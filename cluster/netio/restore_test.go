@@ -13,6 +13,7 @@ import (
 )
 
 func TestValuesLongerThanACommandAreRestored(t *testing.T) {
+	simtest.Slow(t)
 	long := strings.Repeat("0123456789", 150_000)
 	from := startNode(t, "tcp")
 	from.ask("SELECT", "2")

@@ -7,9 +7,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestSyncSendsADumpAndEnds(t *testing.T) {
+	simtest.Slow(t)
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network, "--dir", t.TempDir())
 		want := map[string]string{}

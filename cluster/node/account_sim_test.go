@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/resp"
 )
@@ -121,6 +122,7 @@ func TestTheLargestClientsAreEvictedFirst(t *testing.T) {
 
 // A client that reads a million keys with CLIENT TRACKING on evicts no key and makes no write of other clients fail.
 func TestTrackingTableShrinksBeforeKeysAreEvicted(t *testing.T) {
+	simtest.Slow(t)
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {
 		o := nodetest.Options{Settings: []string{"--maxmemory", "4mb", "--maxmemory-policy", policy, "--shards", "4"}, Cores: 2, Seeds: 2}
 		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {

@@ -9,11 +9,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
 // The charges are compared with the growth of Go's heap.
 func TestAccountsMatchTheHeap(t *testing.T) {
+	simtest.Slow(t)
 	const many = 20_000
 	names := func(command ...string) string {
 		step := command[len(command)-1]

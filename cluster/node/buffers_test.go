@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/findings"
 	"duva/cluster/node"
 	"duva/config"
@@ -27,6 +28,7 @@ func (silentCluster) Facts() *findings.Cluster         { return new(findings.Clu
 func (silentCluster) Time(now time.Time, _ time.Duration) time.Time { return now }
 
 func TestWaitingClientsOfAMemberAreSmall(t *testing.T) {
+	simtest.Slow(t)
 	cfg, err := config.Load(twelve, nil, nil)
 	require.NoError(t, err)
 	sys := actor.New(actor.Options{})

@@ -21,7 +21,7 @@ func TestChannelsListTheirSubscribers(t *testing.T) {
 	}
 	var h channels
 	r, clients, want := rand.New(rand.NewPCG(1, 2)), make([]Client, 8), map[pair]bool{}
-	for range 5000 {
+	for range simtest.Rounds(5000) {
 		p := pair{&clients[r.IntN(len(clients))], channelKind(r.IntN(int(channelKinds))), string(rune('a' + r.IntN(12)))}
 		switch n, subs := r.IntN(20), p.client.public.subs.Load(); {
 		case n < 11 || subs == nil:

@@ -75,6 +75,7 @@ func TestGarbageOfLargeValuesStaysBelowItsLimit(t *testing.T) {
 }
 
 func TestRoomIsMadeForAnAnnouncedValue(t *testing.T) {
+	simtest.Slow(t)
 	const size, limit = 8 << 20, 64 << 20
 	n := startWith(t, func() {}, "--maxmemory", fmt.Sprint(limit), "--maxmemory-policy", "allkeys-lru")
 	writer, sender := n.Connect("test", "test"), n.Connect("test", "test")

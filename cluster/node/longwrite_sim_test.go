@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"
@@ -18,6 +19,7 @@ import (
 
 // A long write from a log runs in many turns, so that other clients do not wait for its end.
 func TestLongWritesFromALogRunInSlices(t *testing.T) { // types:T12
+	simtest.Slow(t)
 	for _, alone := range []bool{true, false} {
 		var log *fakeCluster
 		o := nodetest.Options{Settings: []string{"--shards", "1"}, Seeds: 1}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/config"
@@ -16,6 +17,7 @@ import (
 )
 
 func TestMemoryFiguresAddUp(t *testing.T) { // seed:C7
+	simtest.Slow(t)
 	o := nodetest.Options{Settings: []string{"--shards", "4"}, Seeds: 3}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
@@ -90,6 +92,7 @@ func TestFreeMemoryIsReturnedAfterMassDeletion(t *testing.T) {
 }
 
 func TestExcessResidentMemoryIsReturnedLessAndLessOften(t *testing.T) {
+	simtest.Slow(t)
 	var purged int
 	var resident int64
 	var used []int64

@@ -394,6 +394,7 @@ func TestValuesThatAreTooLongForTheLogAreWrittenThrough(t *testing.T) { // origi
 
 // While the disk is full, the origin gets no further writes, because the node would have to remember them all.
 func TestTheOriginGetsFewWritesWhileTheDiskIsFull(t *testing.T) { // origin:O5
+	simtest.Slow(t)
 	var logs sync.Map // *node.Node -> *fakeCluster
 	o := nodetest.Options{Seeds: 2, Settings: withWrites("ttl 1h timeout 100ms"), Node: func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
 		c := startSlowLog(sys, cfg, ports)

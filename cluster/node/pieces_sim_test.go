@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 )
@@ -95,6 +96,7 @@ func TestADeletionMakesRoomForTheNextCommand(t *testing.T) {
 }
 
 func TestAValueOfMoreThanHalfTheLimitIsStored(t *testing.T) {
+	simtest.Slow(t)
 	withLimit(t, "allkeys-lru", func(t *testing.T, w *nodetest.World) {
 		w.Pipeline(numbered(400, "SET", "cold#", strings.Repeat("v", 10_000))...).Wait()
 		w.RunFor(time.Second)
@@ -105,6 +107,7 @@ func TestAValueOfMoreThanHalfTheLimitIsStored(t *testing.T) {
 }
 
 func TestHotKeysWithOneTagOutliveColdKeys(t *testing.T) {
+	simtest.Slow(t)
 	withLimit(t, "allkeys-lru", func(t *testing.T, w *nodetest.World) {
 		value := strings.Repeat("v", 4000)
 		require.Equal(t, 800, countOf(w.Pipeline(numbered(800, "SET", "cold#", value)...).Wait(), "+OK"))

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/resp"
@@ -101,10 +102,10 @@ func TestTwoPushesAtOnceServeAWaitingClientOnce(t *testing.T) { // conv:B3
 // One subscriber in ten reads nothing. It is disconnected, and the others receive each message.
 func TestSubscribersThatDoNotReadAreDisconnected(t *testing.T) { // conv:P2
 	const (
-		subscribers = 10_000
-		messages    = 8
-		length      = 1000
+		messages = 8
+		length   = 1000
 	)
+	subscribers := simtest.Rounds(10_000)
 	connect := startAlone(t, "--client-output-buffer-limit", "pubsub 4kb 0 0")
 	publisher, all := connect(), make([]*guest, subscribers)
 	for i := range all {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -21,7 +22,7 @@ func TestADrainSurvivesTheDeathOfAnotherNode(t *testing.T) { // cluster:I11
 		c.plan(Input{Even: true})
 		for drained := 1; drained <= nodes; drained++ {
 			for victim := 1; victim <= nodes; victim++ {
-				for shard := range c.Shards {
+				for shard := range simtest.Rounds(len(c.Shards)) {
 					for moment := 0; moment < 5 && victim != drained; moment++ {
 						drainWithout(t, c.Topology, id(drained), id(victim), shard, moment)
 					}

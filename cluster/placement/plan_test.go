@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -137,7 +138,7 @@ func TestPlansMoveNoMoreThanNecessary(t *testing.T) { // cluster:N9
 
 // TestRandomPlansKeepTheRules changes clusters at random, and checks each plan.
 func TestRandomPlansKeepTheRules(t *testing.T) {
-	for seed := range uint64(70) {
+	for seed := range simtest.Rounds(uint64(70)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		c := found(t, 1+r.IntN(40), 1+r.IntN(5))
 		for range 15 {

@@ -225,8 +225,8 @@ func TestAnotherLeaderContinues(t *testing.T) { // cluster:R1, cluster:R4
 // TestNodesDieBetweenSteps lets nodes die and return at random. The group waits while it has no majority. When all
 // nodes are back, it reaches its wanted replicas.
 func TestNodesDieBetweenSteps(t *testing.T) { // cluster:R2, cluster:R13
-	stuck := 0
-	for seed := range uint64(500) {
+	stuck, seeds := 0, simtest.Rounds(500)
+	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		have, want := []string{"A", "AB", "ABC", "ABCDE"}[r.IntN(4)], []string{"ABC", "ABD", "DEF", "BCDEF", "Fab"}[r.IntN(5)]
 		g := newGroup(have, want, "")
@@ -253,7 +253,7 @@ func TestNodesDieBetweenSteps(t *testing.T) { // cluster:R2, cluster:R13
 		steps := g.run(t, nil)
 		require.True(t, g.asWanted(), "seed %d: %s, want %s: %v ends with %s", seed, have, want, steps, g)
 	}
-	assert.Less(t, stuck, 500*60/5)
+	assert.Less(t, stuck, seeds*60/5)
 }
 
 // C still counts as alive when the group begins to shrink. If B left first, A and C would be the voters, and they would never have a majority.

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -389,6 +390,7 @@ func TestAHeldMessageDoesNotChange(t *testing.T) {
 }
 
 func TestCompletedCallsMakeRoomForOthers(t *testing.T) {
+	simtest.Slow(t)
 	b := newBench(t, 1, 3)
 	for i := range b.host.opt.Limits.Calls {
 		require.True(t, b.propose(0, uint64(i)))

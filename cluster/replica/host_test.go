@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -174,6 +175,7 @@ func TestThePolicyOfTheLogCanChange(t *testing.T) {
 
 // While the file of one group is written and verified, others are served.
 func TestSnapshotsOfSeveralGroupsInterleave(t *testing.T) {
+	simtest.Slow(t)
 	b := newBench(t, 2, 1)
 	b.leads()
 	var nexts [2]func()

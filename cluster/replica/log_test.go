@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -168,6 +169,7 @@ func TestTheLogIsAsFastAfterFaultsAsBefore(t *testing.T) { // raft:D9, raft:D12
 
 // The log's own limit is larger than the disk here, so the log must delete replaced entries because the disk is full.
 func TestReplacedEntriesAreDeletedFromAFullDisk(t *testing.T) { // raft:D9, raft:I30
+	simtest.Slow(t)
 	b := newBenchWith(t, 1, 1, func(opt *benchOptions) { opt.Log.MaxBytes = 64 << 20 })
 	b.leads()
 	b.disk.Faults.Capacity = 512 << 10

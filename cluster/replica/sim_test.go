@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim"
+	"duva/actor/sim/simtest"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -238,6 +239,7 @@ func TestSavesAreMergedIfTheResultIsEqual(t *testing.T) {
 }
 
 func TestMailboxesOfGroupsHaveLimits(t *testing.T) {
+	simtest.Slow(t)
 	b := newBench(t, 1, 3)
 	m := raft.Message{Kind: raft.MsgHeartbeat, Fence: raft.Fence{Group: 0}, From: 2, To: 1, Term: 1}
 	limits := &b.host.opt.Limits

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/resp"
 )
 
@@ -66,6 +67,7 @@ func TestOneReplyIsBounded(t *testing.T) {
 
 // A session runs its own commands when it reads them. After long replies it leaves the next ones to another round.
 func TestLongRepliesOfTheSessionAreNotAllHeld(t *testing.T) {
+	simtest.Slow(t)
 	w := newWorld()
 	c := w.connect()
 	const n = 60

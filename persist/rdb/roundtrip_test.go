@@ -9,6 +9,8 @@ import (
 	"testing/iotest"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // randomString returns a number, repeated words or noise, of up to most bytes.
@@ -28,7 +30,7 @@ func randomString(r *rand.Rand, most int) []byte {
 
 // Two encoders append in turn, like the owners of two shards, and one writer writes their buffers.
 func TestTheReaderReturnsAllWrittenItems(t *testing.T) { // seed:D4
-	for seed := range uint64(30) {
+	for seed := range simtest.Rounds(uint64(30)) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		var file bytes.Buffer
 		var want []Event

@@ -91,6 +91,7 @@ func TestACrashLeavesTheOldOrTheNewFile(t *testing.T) { // seed:D2, seed:X18
 }
 
 func TestAFailureKeepsTheOldFileAndSaysWhy(t *testing.T) { // seed:C5
+	simtest.Slow(t)
 	old, fresh := contentOf("old", 1000), contentOf("fresh", 5<<20)
 	sound := oldDisk(old, vfs.Faults{}, 1)
 	var steps []string

@@ -13,7 +13,7 @@ func Rounds[N int | uint64](n N) N {
 	return n
 }
 
-// Slow skips a test with -short. It is for tests that take more than some 0.2 s and cannot shrink, because they need large values,
+// Slow skips a test with -short. It is for tests that take more than some 0.1 s and cannot shrink, because they need large values,
 // real time or the compiler.
 func Slow(t *testing.T) {
 	t.Helper()

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestCellsWasteAnEighthAtMost(t *testing.T) {
@@ -107,6 +109,7 @@ func TestChunksGrowAndAreReturned(t *testing.T) {
 
 // This is the worst case for a slab: it grows, and then nine of ten records are deleted at random.
 func TestFragmentationIsBounded(t *testing.T) {
+	simtest.Slow(t)
 	r := rand.New(rand.NewPCG(5, 5))
 	c := newCells(t)
 	for range 100_000 {
@@ -133,7 +136,7 @@ func TestChurnDoesNotGrow(t *testing.T) {
 		c.add(16 + r.IntN(600))
 	}
 	peak := 0
-	for round := range 200_000 {
+	for round := range simtest.Rounds(200_000) {
 		n := r.IntN(20_000)
 		if c.refs[n] == noRef {
 			continue

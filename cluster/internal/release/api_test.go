@@ -18,6 +18,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 var apiSources = flag.String("release.api", "", "write testdata/api.txt from the sources in this directory")
@@ -30,6 +32,7 @@ const (
 // TestExportedNamesOfTheReleaseRemain allows new names and new fields. It does not allow a new method in an interface,
 // because that would break the types that implement it.
 func TestExportedNamesOfTheReleaseRemain(t *testing.T) {
+	simtest.Slow(t)
 	if *apiSources != "" {
 		require.NoError(t, os.WriteFile(apiFile, []byte(strings.Join(moduleAPI(t, *apiSources), "\n")+"\n"), 0o644))
 	}

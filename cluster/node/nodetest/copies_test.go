@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/actor/sim/simtest"
 )
 
 // copiesSettings returns node settings for a seed. Some nodes evict keys, others have a small table of tracked keys.
@@ -37,6 +39,7 @@ func TestSimulatedCopiesAreCorrectOrInvalidated(t *testing.T) {
 
 // The checks must notice a client that ignores invalidations or caches values without being registered for them.
 func TestStaleCopiesAreNoticed(t *testing.T) {
+	simtest.Slow(t)
 	for name, spoil := range map[string]func(s *Copies){
 		"a client loses one invalidation in ten": func(s *Copies) { s.loseOneIn = 10 },
 		"a client caches unregistered values":    func(s *Copies) { s.keepUnregistered = true },

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/vfs"
@@ -82,7 +83,7 @@ func TestSharedKeysOnGoroutines(t *testing.T) { // seed:A2, seed:P5
 	var all sync.WaitGroup
 	for i := range clients {
 		all.Go(func() {
-			run(n.Connect(fmt.Sprintf("10.0.0.1:%d", i), "10.0.0.2:7000"), shared.Sharer(i), batches, depth)
+			run(n.Connect(fmt.Sprintf("10.0.0.1:%d", i), "10.0.0.2:7000"), shared.Sharer(i), simtest.Rounds(batches), depth)
 		})
 	}
 	all.Wait()
@@ -113,7 +114,7 @@ func TestLateRepliesOnGoroutines(t *testing.T) {
 			c := n.Connect(fmt.Sprintf("10.0.0.1:%d", i), "10.0.0.2:7000")
 			c.Open()
 			defer c.Close()
-			for range rounds {
+			for range simtest.Rounds(rounds) {
 				out, _ := exchange(c, resp.AppendCommandString(nil, "CONFIG", "REWRITE"))
 				assert.Regexp(t, `^(\+OK|-ERR Rewriting config file: too many rewrites are under way)\r\n$`, string(out))
 				out, _ = exchange(c, resp.AppendCommandString(nil, "INFO", "everything"))
@@ -185,7 +186,7 @@ func TestInvalidationsPrecedeTheWritersReplyOnGoroutines(t *testing.T) {
 	}
 	writer := n.Connect("10.0.0.3:2", "10.0.0.2:7000")
 	writer.Open()
-	for write := range 1000 {
+	for write := range simtest.Rounds(1000) {
 		require.Equal(t, "+OK\r\n", ask(t, writer, "SET", "k", "v"))
 		for i, c := range readers {
 			require.True(t, c.Called(), "reader %d after write %d", i, write)

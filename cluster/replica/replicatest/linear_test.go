@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/replica/replicatest"
 )
 
@@ -103,6 +104,7 @@ func TestReadsWithoutAnAnswerMakeNoSearchLonger(t *testing.T) {
 }
 
 func TestLinearizableAbandonsALongSearch(t *testing.T) {
+	simtest.Slow(t)
 	var list []replicatest.Call
 	for i := range uint64(64) {
 		list = append(list, add(1+i, 0, 1<<i, 0))
