@@ -51,10 +51,8 @@ type demand struct {
 	writes bool // its keys may have new values afterwards
 	keeps  bool // it changes its last key only if the key does not exist, or with the option REPLACE
 	moves  bool // it may use two databases
+	reads  bool // it only reads a single key: see runRead
 	fate   Fate // of all its keys
-
-	describes bool // it may miss a key without counting that
-	reads     bool // it only reads a single key: see runRead
 }
 
 // describing has the commands that describe an item of the cache, or its lifetime there. They do not concern origins, unless the
@@ -71,7 +69,6 @@ func (c *Command) setDemand() {
 	case strings.Contains(describing, name):
 		entire := *c
 		entire.demand = demandOf(c)
-		entire.demand.describes = true
 		c.entire = &entire
 	default:
 		c.demand = demandOf(c)

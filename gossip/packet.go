@@ -16,7 +16,6 @@ import (
 // The package comment shows the layout of packets.
 const (
 	headerBytes = 32
-	tagBytes    = 16 // the authentication tag of AES-GCM
 	crcBytes    = 4
 
 	modeAEAD = 1

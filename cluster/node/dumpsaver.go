@@ -35,7 +35,6 @@ type dumpSaver struct {
 // dumping is the state of the dump under way.
 type dumping struct {
 	encoding
-	cut      *cache.Cut
 	file     *vfs.Replacement // nil: it could not be created
 	left     int              // number of shard actors that have more items
 	owner    int              // whose slice was written last
@@ -135,7 +134,7 @@ func (a *dumpSaver) Receive(m saverMessage) {
 func (a *dumpSaver) begin(m beginDump) {
 	cfg := a.node.Config()
 	owners := len(a.node.shardRefs)
-	d := &dumping{encoding: encoding{db: -1}, cut: m.cut, left: owners, copied: make([]int64, owners), began: a.node.sys.Elapsed()}
+	d := &dumping{encoding: encoding{db: -1}, left: owners, copied: make([]int64, owners), began: a.node.sys.Elapsed()}
 	d.enc.Compress = cfg.RDBCompression
 	d.loggedAt = d.began
 	a.save = d

@@ -29,7 +29,6 @@ type job struct {
 	parts []jobPart // by shard, in a cluster
 	whole request   // of a node that stands alone
 	join  actor.Join
-	busy  bool
 }
 
 // systemBatch has any commands that the node passes to one log by itself.
@@ -162,16 +161,12 @@ func (j *job) start(n *Node, ended func()) {
 
 // enter passes all commands to the journal of a node that stands alone. ended is called while all shard actors are held.
 func (j *job) enter(n *Node, ended func()) {
-	j.busy = true
 	if len(j.calls) > 0 {
 		j.join.Add(1)
 		j.whole = request{batch: &j.batch, shard: Whole, done: &j.join}
 		n.tellShard(Whole, &j.whole)
 	}
-	j.join.OnZero(func() {
-		j.busy = false
-		ended()
-	})
+	j.join.OnZero(ended)
 }
 
 // refused reports whether the log has not accepted some of the last commands, for example because the disk is full. It would
@@ -198,7 +193,6 @@ func (j *job) clear(n *Node) {
 
 // send passes the parts to the logs.
 func (j *job) send(n *Node, ended func()) {
-	j.busy = true
 	for shard := range j.parts {
 		p := &j.parts[shard]
 		if p.batch.First == nil {
@@ -210,8 +204,5 @@ func (j *job) send(n *Node, ended func()) {
 		s.Add(p.ordered())
 		s.Advance()
 	}
-	j.join.OnZero(func() {
-		j.busy = false
-		ended()
-	})
+	j.join.OnZero(ended)
 }
