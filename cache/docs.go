@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cache/internal/module"
 	"duva/resp"
 )
 
@@ -128,9 +129,9 @@ func appendKeySpecs(r *resp.Reply, c *Command) {
 		case isLast && c.CountAt != 0: // a number of keys, and then the keys
 			appendIndex(r, c.CountAt)
 			beginSpec(r, "find_keys", "keynum", 3)
-			appendIntField(r, "keynumidx", 0)
-			appendIntField(r, "firstkey", 1)
-			appendIntField(r, "keystep", max(1, c.KeyStep))
+			module.AppendIntField(r, "keynumidx", 0)
+			module.AppendIntField(r, "firstkey", 1)
+			module.AppendIntField(r, "keystep", max(1, c.KeyStep))
 		default:
 			first, last := c.FirstKey+i*c.KeyStep, 0
 			if isLast {
@@ -156,23 +157,23 @@ func beginSpec(r *resp.Reply, part, kind string, fields int) {
 // appendIndex appends the part of a key specification that says: the search for the keys begins at a position.
 func appendIndex(r *resp.Reply, at int) {
 	beginSpec(r, "begin_search", "index", 1)
-	appendIntField(r, "index", at)
+	module.AppendIntField(r, "index", at)
 }
 
 // appendKeyword appends the part of a key specification that says: the keys begin behind a word.
 func appendKeyword(r *resp.Reply, word string, from int) {
 	beginSpec(r, "begin_search", "keyword", 2)
 	appendTextField(r, "keyword", word)
-	appendIntField(r, "startfrom", from)
+	module.AppendIntField(r, "startfrom", from)
 }
 
 // appendKeyRange appends the part of a key specification that says how far the keys reach. last is relative to the first key, or to the
 // end if it is negative. A limit of 2 means the first half.
 func appendKeyRange(r *resp.Reply, last, step, limit int) {
 	beginSpec(r, "find_keys", "range", 3)
-	appendIntField(r, "lastkey", last)
-	appendIntField(r, "keystep", step)
-	appendIntField(r, "limit", limit)
+	module.AppendIntField(r, "lastkey", last)
+	module.AppendIntField(r, "keystep", step)
+	module.AppendIntField(r, "limit", limit)
 }
 
 // appendDocs replies to COMMAND DOCS. It leaves out unknown names.
@@ -252,7 +253,7 @@ func appendArguments(r *resp.Reply, args []Argument, specs int, keys *int) {
 			appendTextField(r, "display_text", a.Name)
 		}
 		if isKey {
-			appendIntField(r, "key_spec_index", min(*keys, specs-1))
+			module.AppendIntField(r, "key_spec_index", min(*keys, specs-1))
 			*keys++
 		}
 		if a.Token != "" {

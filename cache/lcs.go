@@ -3,6 +3,7 @@ package cache
 import (
 	"slices"
 
+	"duva/cache/internal/module"
 	"duva/resp"
 )
 
@@ -187,5 +188,5 @@ func (t *lcsTable) replyRanges(r *resp.Reply, o *lcsOptions) {
 			r.Int(int64(m.n))
 		}
 	}
-	appendIntField(r, "len", t.length)
+	module.AppendIntField(r, "len", t.length)
 }

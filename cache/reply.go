@@ -1,9 +1,6 @@
 package cache
 
-import (
-	"duva/cache/internal/module"
-	"duva/resp"
-)
+import "duva/resp"
 
 // The parts that are common to many replies.
 
@@ -21,11 +18,6 @@ func countTrue(conditions ...bool) (n int) {
 		n += int(oneIf(holds))
 	}
 	return n
-}
-
-// appendIntField appends a name and a number to a map.
-func appendIntField[N int | int64 | uint32](r *resp.Reply, name string, n N) {
-	module.AppendIntField(r, name, n)
 }
 
 // appendTextField appends a name and a text to a map.

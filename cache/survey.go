@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"duva/cache/internal/module"
 	"duva/resp"
 )
 
@@ -109,8 +110,8 @@ func (r *ranking) add(key []byte, it item, rank, size, elements int64) {
 // append appends the reply.
 func (s *survey) append(r *resp.Reply) {
 	r.Map(7)
-	appendIntField(r, "keys", s.all.keys)
-	appendIntField(r, "bytes", s.all.bytes)
+	module.AppendIntField(r, "keys", s.all.keys)
+	module.AppendIntField(r, "bytes", s.all.bytes)
 	r.BulkString("types")
 	kindsUsed := 0
 	for _, t := range s.types {
@@ -157,9 +158,9 @@ func (s *survey) appendPrefixes(r *resp.Reply) {
 func (s *surveyed) append(r *resp.Reply, label, name string) {
 	r.Map(4)
 	appendTextField(r, label, name)
-	appendIntField(r, "keys", s.keys)
-	appendIntField(r, "bytes", s.bytes)
-	appendIntField(r, "elements", s.elements)
+	module.AppendIntField(r, "keys", s.keys)
+	module.AppendIntField(r, "bytes", s.bytes)
+	module.AppendIntField(r, "elements", s.elements)
 }
 
 func (r *ranking) append(to *resp.Reply) {
@@ -169,7 +170,7 @@ func (r *ranking) append(to *resp.Reply) {
 		to.Map(4)
 		appendTextField(to, "key", k.key)
 		appendTextField(to, "type", k.kind.name())
-		appendIntField(to, "bytes", k.bytes)
-		appendIntField(to, "elements", k.elements)
+		module.AppendIntField(to, "bytes", k.bytes)
+		module.AppendIntField(to, "elements", k.elements)
 	}
 }
