@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/internal/migrate"
 	"duva/cluster/netio/porttest"
 	"duva/config"
 	"duva/resp/redistest"
@@ -133,7 +134,7 @@ func TestAppendOnlyFilesOfRecentServersGiveEqualKeys(t *testing.T) {
 			s.write(2)
 			cfg, err := config.Load([]string{"--dir", s.dir}, nil, nil)
 			require.NoError(t, err)
-			files, _, err := FindAppendOnly(cfg, false)
+			files, _, err := migrate.FindAppendOnly(cfg, false)
 			require.NoError(t, err)
 			require.NoError(t, files.TakeOver(t.Context(), slog.New(slog.DiscardHandler)))
 			dump, err := os.Open(filepath.Join(s.dir, "dump.rdb"))
