@@ -184,12 +184,7 @@ func (v *openedValue) Bytes() []byte {
 	return slices.Clip(b)
 }
 
-func (v *openedValue) At(offset int) []byte {
-	if b := v.it.patched(); b != nil {
-		return b.piece((offset + 1) / pieceBytes)[(offset+1)%pieceBytes:]
-	}
-	return v.it.d.st.value(v.it.s)[offset+1:]
-}
+func (v *openedValue) At(offset int) []byte { return v.it.from(offset + 1) }
 
 func (v *openedValue) Edit(offset int) []byte {
 	if !v.edited {

@@ -169,6 +169,13 @@ func TestGeneralCommandsWorkOnValuesOfModules(t *testing.T) {
 	}
 }
 
+func TestATypeNeedsANameThatFitsADump(t *testing.T) {
+	for _, name := range []string{"", "short", "ten-chars-", "test note", "test-noé"} {
+		assert.Panics(t, func() { checkedTypes(noteType, &module.Type{Name: name}) }, name)
+	}
+	assert.Equal(t, []*module.Type{noteType, tilesType}, checkedTypes(noteType, tilesType))
+}
+
 func TestDigestsAndStatesTellTheTypesOfModulesApart(t *testing.T) {
 	var states []uint64
 	var digests []digest

@@ -13,13 +13,14 @@ import (
 
 // moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, which is part of no
 // file. A new type needs an entry here, and one for its rows in moduleCommands.
-var moduleTypes = []*module.Type{json.Type, bloom.Type}
+var moduleTypes = checkedTypes(json.Type, bloom.Type)
 
-// A type whose name does not fit into a dump must stop the program at its start, and not at its first snapshot.
-func init() {
-	for _, t := range moduleTypes {
+// checkedTypes panics if the name of a type does not fit into a dump. So the program stops at its start, and not at its first snapshot.
+func checkedTypes(all ...*module.Type) []*module.Type {
+	for _, t := range all {
 		new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: t.Name, Version: t.Version})
 	}
+	return all
 }
 
 var moduleCommands = slices.Concat(jsonCommands, bloomCommands)
@@ -33,10 +34,14 @@ func moduleNumber(name string) int {
 func LoadsModule(name string) bool { return moduleNumber(name) >= 0 }
 
 // moduleNumber returns the index of the type of a value of kindModule.
-func (it item) moduleNumber() int {
-	var digits [32]byte
-	first, _ := it.part(&digits, 0)
-	return int(first[0])
+func (it item) moduleNumber() int { return int(it.from(0)[0]) }
+
+// from returns the stored bytes of a value of kindModule from an offset on. They end with their piece if it has patches.
+func (it item) from(offset int) []byte {
+	if b := it.patched(); b != nil {
+		return b.piece(offset / pieceBytes)[offset%pieceBytes:]
+	}
+	return it.d.st.value(it.s)[offset:]
 }
 
 // holds reports whether the value has the type of a module.
@@ -46,10 +51,13 @@ func (it item) holds(t *module.Type) bool {
 
 // moduleBytes returns a value, and reports whether it has the type of a module. The bytes are valid until the next change.
 func (it item) moduleBytes(t *module.Type) ([]byte, bool) {
-	if !it.holds(t) {
+	if it.kind() != kindModule || it.patched() != nil && !it.holds(t) { // the pieces of another type are not joined
 		return nil, false
 	}
-	return it.d.st.value(it.s)[1:], true
+	if b := it.d.st.value(it.s); moduleTypes[b[0]] == t {
+		return b[1:], true
+	}
+	return nil, false
 }
 
 // dumpModule returns the form that a stored value has in a dump. It refers to the memory of the value.
