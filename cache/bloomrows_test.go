@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -128,6 +129,7 @@ func TestBloomCommandsTellTheirGrowth(t *testing.T) {
 		{"BF.ADD", "a", "new"},
 		{"BF.ADD", "b", "new"},
 		withItems(0, 50, "BF.INSERT", "c", "CAPACITY", "2", "ERROR", "1e-9", "ITEMS"),
+		withItems(0, 50, "BF.INSERT", "f", "CAPACITY", "2", "ERROR", "1e-4", "ITEMS"),
 		withItems(0, 50, "BF.INSERT", "d", "CAPACITY", "2", "NONSCALING", "ITEMS"),
 		{"BF.INSERT", "none", "NOCREATE", "ITEMS", "x"},
 		{"BF.LOADCHUNK", "e", "1", outline},
@@ -137,6 +139,50 @@ func TestBloomCommandsTellTheirGrowth(t *testing.T) {
 		tc.do(args...)
 		assert.Equal(t, size(args[1])-before, g.Most-g.Brings, "%q", args[:3])
 	}
+}
+
+func TestBloomCommandsWithManyItemsRunInSlices(t *testing.T) {
+	simtest.Slow(t)
+	const many = 6000
+	for _, args := range [][]string{
+		withItems(0, many, "BF.MADD", "new"),
+		withItems(0, many, "BF.MADD", "old"),
+		withItems(0, many, "BF.INSERT", "new", "CAPACITY", "5000", "NONSCALING", "ITEMS"),
+		withItems(0, many, "BF.MEXISTS", "old"),
+		withItems(0, 300, "BF.MEXISTS", "deep"),
+		withItems(0, 150, "BF.INSERT", "new", "CAPACITY", "1", "EXPANSION", "1", "ITEMS"),
+	} {
+		sliced, singly, turns := newTestClient(t), newTestClient(t), 0
+		for _, tc := range []*testClient{sliced, singly} {
+			tc.do(withItems(0, 100, "BF.INSERT", "deep", "CAPACITY", "1", "EXPANSION", "1", "ITEMS")...)
+			tc.do(withItems(0, 100, "BF.INSERT", "old", "CAPACITY", "4000", "ITEMS")...)
+			tc.do("EXPIRE", "old", "100")
+		}
+		before := sliced.do("DUMP", args[1])
+		got := sliced.slowly(func() {
+			turns++
+			require.True(t, before == sliced.do("DUMP", args[1]), "%q shows a part of its work", args[:2])
+		}, args...)
+		first := slices.Index(args, "user:0")
+		var want []string
+		for _, item := range args[first:] {
+			want = append(want, strings.TrimPrefix(singly.do(append(args[:first:first], item)...), "*1\r\n"))
+			if want[len(want)-1][0] == '-' {
+				break
+			}
+		}
+		assert.True(t, fmt.Sprintf("*%d\r\n%s", len(want), strings.Join(want, "")) == got, "%q", args[:2])
+		assert.Equal(t, singly.state(), sliced.state(), "%q", args[:2])
+		assert.Greater(t, turns, 2, "%q", args[:2])
+	}
+}
+
+func TestALongBloomCommandKeepsTheItemsOfOtherClients(t *testing.T) {
+	tc := newTestClient(t)
+	tc.slowly(func() { tc.line("BF.ADD k other") }, withItems(0, 5000, "BF.MADD", "k")...)
+	tc.finish(tc.transaction([]string{"BF.ADD", "k", "first"}, withItems(5000, 10_000, "BF.MADD", "k")), func() {})
+	assert.Equal(t, "*2\r\n:1\r\n:1\r\n", tc.line("BF.MEXISTS k other first"))
+	assert.Equal(t, 10_000, present(tc, "k", 0, 10_000))
 }
 
 func TestScriptsPayForTheLayersOfABloomFilter(t *testing.T) {
@@ -158,13 +204,14 @@ func TestBloomCommandsPublishTheirChanges(t *testing.T) {
 	tc.all.Notify(EventModule)
 	for _, tt := range [][2]string{
 		{"BF.ADD k a", "bloom.reserve bloom.add"}, {"BF.ADD k a", ""}, {"BF.MADD k b c", "bloom.add"}, {"BF.LOADCHUNK k 2 x", "bloom.loadchunk"},
+		{"BF.RESERVE r 0.1 9", "bloom.reserve"}, {"BF.MADD long" + strings.Repeat(" a", 5000), "bloom.reserve bloom.add"},
 	} {
 		tc.line(tt[0])
 		var names []string
 		for _, e := range tc.all.TakeEvents(nil) {
 			names = append(names, e.Name)
 		}
-		assert.Equal(t, tt[1], strings.Join(names, " "), tt[0])
+		assert.Equal(t, tt[1], strings.Join(names, " "), "%.30s", tt[0])
 	}
 }
 

@@ -25,15 +25,9 @@ func failed(c *module.Call, err error) bool {
 func open(c *module.Call) (filter, bool) {
 	v, ok := c.Open(0, Type)
 	if ok {
-		charge(c, filter{v})
+		c.Pause(filter{v}.summary().layers) // scripts have a limit on the work of their commands
 	}
 	return filter{v}, ok
-}
-
-// charge counts the work of a call towards the budget of a script: for each argument, some bits of each layer and all of the last.
-func charge(c *module.Call, f filter) {
-	s := f.summary()
-	c.Pause((len(c.Args) - 1) * (s.layers + int(s.last.hashes)/4))
 }
 
 // openExisting is open for a command that needs a filter.
@@ -55,20 +49,20 @@ func Reserve(c *module.Call) {
 	case !ok:
 	case f.Exists():
 		failed(c, errExists)
-	case !failed(c, reserve(c, f, &o)):
+	case !failed(c, f.reserve(&o)):
+		c.Event(0, "bloom.reserve")
 		c.Reply.OK()
 	}
 }
 
 // reserve creates a filter.
-func reserve(c *module.Call, f filter, o *options) error {
+func (f filter) reserve(o *options) error {
 	if o.noCreate {
 		return errNotFound
 	}
 	h, first, err := o.plan()
 	if err == nil {
 		f.create(h, first)
-		c.Event(0, "bloom.reserve")
 	}
 	return err
 }
@@ -88,52 +82,60 @@ func Insert(c *module.Call) {
 
 // insert adds items, and creates the filter if necessary. It stops at an item that does not fit, whose error ends the reply.
 func insert(c *module.Call, o options, array bool) {
-	f, ok := open(c)
-	if !ok || !f.Exists() && failed(c, reserve(c, f, &o)) {
+	v, ok := c.Open(0, Type)
+	if !ok {
 		return
 	}
-	var err error
-	results, changed := c.Scratch(), false // 1 for each item that was new, else 0
+	f, created := filter{v}, !v.Exists()
+	if size := f.draftSize(c, &o); size > 0 {
+		if c.TakesLong() {
+			return
+		}
+		f.Value = newDraft(c, v, size)
+	}
+	if created && failed(c, f.reserve(&o)) {
+		return
+	}
+	start, n, changed := c.Reply.Mark(), 0, false
 	for _, item := range o.items {
-		var added bool
-		if added, err = f.add(probeOf(item)); err != nil {
+		added, err := f.add(c, probeOf(item))
+		if n++; failed(c, err) {
 			break
 		}
-		if added {
-			*results, changed = append(*results, 1), true
-		} else {
-			*results = append(*results, 0)
-		}
+		c.Reply.Bool(added)
+		changed = changed || added
+	}
+	if array {
+		c.Reply.InsertArray(start, n)
+	}
+	if d, ok := f.Value.(*draft); ok && changed {
+		v.Set(d.b)
+	}
+	if created {
+		c.Event(0, "bloom.reserve")
 	}
 	if changed {
 		c.Event(0, "bloom.add")
 	}
-	switch {
-	case array && err != nil:
-		c.Reply.Array(len(*results) + 1)
-	case array:
-		c.Reply.Array(len(*results))
-	}
-	for _, result := range *results {
-		c.Reply.Bool(result == 1)
-	}
-	failed(c, err)
 }
 
 // Exists runs BF.EXISTS.
 func Exists(c *module.Call) {
-	if f, ok := open(c); ok {
-		c.Reply.Bool(f.contains(probeOf(c.Args[2])))
+	if v, ok := c.Open(0, Type); ok {
+		c.Reply.Bool(filter{v}.contains(c, c.Args[2]))
 	}
 }
 
 // MExists runs BF.MEXISTS.
 func MExists(c *module.Call) {
-	if f, ok := open(c); ok {
-		c.Reply.Array(len(c.Args[2:]))
-		for _, item := range c.Args[2:] {
-			c.Reply.Bool(f.contains(probeOf(item)))
-		}
+	v, ok := c.Open(0, Type)
+	f, items := filter{v}, c.Args[2:]
+	if !ok || f.work(items) > longWork && c.TakesLong() {
+		return
+	}
+	c.Reply.Array(len(items))
+	for _, item := range items {
+		c.Reply.Bool(f.contains(c, item))
 	}
 }
 

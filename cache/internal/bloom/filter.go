@@ -122,14 +122,34 @@ func (f filter) summary() (s summary) {
 	return s
 }
 
+// itemWork returns the work for one item in the unit of module.Keyspace.Pause: some bits of each layer, and all of the last.
+func itemWork(layers int, last *layer) int { return 2 + layers + int(last.hashes)/4 }
+
+// longWork is the work from which a command runs in slices.
+const longWork = 8000
+
+// work returns the work for some items.
+func (f filter) work(items [][]byte) int64 {
+	s := f.summary()
+	return int64(len(items)) * int64(itemWork(s.layers, &s.last))
+}
+
 // contains reports whether an item may have been added.
-func (f filter) contains(p probe) bool {
-	for l := range f.layers() {
-		if f.hasBits(&l, p) {
-			return true
+func (f filter) contains(c *module.Call, item []byte) bool {
+	found, _ := f.search(c, probeOf(item), new(layer))
+	return found
+}
+
+// search is contains for a probe, and may pause. It returns the number of layers that it has examined, and leaves the last one in last.
+func (f filter) search(c *module.Call, p probe, last *layer) (found bool, layers int) {
+	for *last = range f.layers() {
+		layers++
+		if found = f.hasBits(last, p); found {
+			break
 		}
 	}
-	return false
+	c.Pause(itemWork(layers, last))
+	return found, layers
 }
 
 // hasBits reports whether a layer has all bits of an item.
@@ -165,14 +185,11 @@ func (f filter) setBits(l *layer, p probe) {
 }
 
 // add adds an item unless the filter seems to contain it, and reports whether it did. With an error it has changed nothing.
-func (f filter) add(p probe) (added bool, err error) {
+func (f filter) add(c *module.Call, p probe) (added bool, err error) {
 	var last layer
-	layers := 0
-	for last = range f.layers() {
-		if f.hasBits(&last, p) {
-			return false, nil
-		}
-		layers++
+	found, layers := f.search(c, p, &last)
+	if found {
+		return false, nil
 	}
 	if last.room() == 0 {
 		if last, err = f.header().next(last, layers); err != nil {

@@ -38,36 +38,42 @@ func LoadChunkGrowth(c *module.Call) int {
 	return layers[len(layers)-1].end()
 }
 
-// growth returns the size of the layers that a call needs for its filter and its new items.
-func growth(c *module.Call, o options) int {
-	v, ok := c.Find(0, Type)
-	f := filter{v}
-	if !ok || o.noCreate && !f.Exists() {
-		return 0
+// growth is filter.growth for the key of a call.
+func growth(c *module.Call, o options) (bytes int) {
+	if v, ok := c.Find(0, Type); ok {
+		bytes, _ = filter{v}.growth(c, &o)
 	}
+	return bytes
+}
+
+// growth returns the size and the number of the layers that a call needs for its filter and its new items. An estimate cannot run in
+// slices, so it looks for as many items as a short command does, and takes the others for new.
+func (f filter) growth(c *module.Call, o *options) (bytes, layers int) {
 	s, wanted := f.summary(), uint64(len(o.items))
-	if f.Exists() && wanted <= s.last.room() {
-		return 0
+	if s.layers > 0 && wanted <= s.last.room() || s.layers == 0 && o.noCreate {
+		return 0, 0
 	}
 	var h header
 	var err error
-	if f.Exists() {
+	if s.layers > 0 {
 		h = f.header()
-		for _, item := range o.items {
-			if f.contains(probeOf(item)) {
+		for _, item := range o.items[:min(len(o.items), longWork/itemWork(s.layers, &s.last))] {
+			if f.contains(c, item) {
 				wanted--
 			}
 		}
 	} else if h, s.last, err = o.plan(); err != nil {
-		return 0
+		return 0, 0
+	} else {
+		layers = 1
 	}
 	for wanted > s.last.room() {
-		next, err := h.next(s.last, s.layers)
+		next, err := h.next(s.last, s.layers+layers)
 		if err != nil {
 			break
 		}
 		wanted -= s.last.room()
-		s.last, s.layers = next, s.layers+1
+		s.last, layers = next, layers+1
 	}
-	return s.last.end() - f.Len()
+	return s.last.end() - f.Len(), layers
 }
