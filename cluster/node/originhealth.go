@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -154,9 +155,7 @@ func (a *originActor) caches(key []byte, deadline cache.Millis) {
 		stars, _ := origin.NewPattern(a.line.Pattern).Match(nil, name)
 		a.example.Store(&origin.Key{Name: name, Stars: stars})
 	}
-	if deadline == 0 {
-		deadline = math.MaxInt64
-	}
+	deadline = cmp.Or(deadline, math.MaxInt64)
 	for until := a.cachedUntil.Load(); until < deadline && !a.cachedUntil.CompareAndSwap(until, deadline); {
 		until = a.cachedUntil.Load()
 	}

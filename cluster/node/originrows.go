@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 
@@ -164,10 +165,7 @@ func storeRows(space *cache.Space, last []*origin.Owed, args [][]byte, now cache
 			unload(space, last[0].Name, now)
 			continue
 		}
-		if deadline == 0 {
-			deadline = given
-		}
-		changeCopy(space, &cache.Load, loadCommand(last[0].Name, deadline, value...), now)
+		changeCopy(space, &cache.Load, loadCommand(last[0].Name, cmp.Or(deadline, given), value...), now)
 	}
 	return len(args) == 0
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 
 	"duva/actor"
 	"duva/cache"
@@ -94,10 +95,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 		d.append(call.Reply)
 		return
 	}
-	if w.until == 0 {
-		w.until = longestPause
-	}
-	w.client, w.until, w.silent = c, n.sys.Elapsed()+w.until, c.work.round.Silent()
+	w.client, w.until, w.silent = c, n.sys.Elapsed()+cmp.Or(w.until, longestPause), c.work.round.Silent()
 	c.copies, c.waits = w, true
 	c.public.blocked.Store(true)
 	d.asking = true

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -229,9 +230,7 @@ func (o *webOrigin) request(ctx context.Context, method string, key origin.Key, 
 	if err != nil {
 		return nil, origin.Refused{Reason: "the key does not make a valid URL"}
 	}
-	for name, values := range o.headers {
-		request.Header[name] = values
-	}
+	maps.Copy(request.Header, o.headers)
 	if host := o.headers.Get("Host"); host != "" {
 		request.Host = host
 	}
