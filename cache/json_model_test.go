@@ -305,6 +305,10 @@ func TestJSONAgreesWithAModel(t *testing.T) {
 				args = append([]string{"JSON." + name, "k", path}, args...)
 				require.Equal(t, string(want.Bytes()), tc.do(args...), "seed %d: %q on %s", seed, args, before)
 			}
+			if name == "DEL" && len(matches) > 0 && len(root.children) == 0 {
+				require.Equal(t, ":0\r\n", tc.do("EXISTS", "k"), "seed %d: %q on %s", seed, args, before)
+				break
+			}
 			require.Equal(t, bulkReply(root.String()), tc.do("JSON.GET", "k"), "seed %d: %q on %s", seed, args, before)
 		}
 	}

@@ -92,6 +92,8 @@ func TestJSONLimitsLeaveTheDocumentUnchanged(t *testing.T) {
 	tc, mebibyte := newTestClient(t), strings.Repeat("x", 1<<20)
 	tc.do("JSON.SET", "deep", "$", nested(jsondoc.MaxDepth-1))
 	tc.do("JSON.SET", "wide", "$", "["+strings.Repeat(`"",`, 64)+`[]]`)
+	tc.do("COPY", "wide", "wider")
+	tc.do("JSON.SET", "named", "$", `[{"`+mebibyte+`":1}]`)
 	before, last := tc.state(), "$"+strings.Repeat(".a", jsondoc.MaxDepth-2)
 	for _, tt := range []struct {
 		want error
@@ -104,9 +106,11 @@ func TestJSONLimitsLeaveTheDocumentUnchanged(t *testing.T) {
 		{jsondoc.ErrTooDeep, []string{"JSON.ARRAPPEND", "deep", last + ".a", "1", "[]"}},
 		{jsondoc.ErrTooLarge, []string{"JSON.SET", "wide", "$[*]", `"` + mebibyte + `"`}},
 		{jsondoc.ErrTooLarge, []string{"JSON.STRAPPEND", "wide", "$[*]", `"` + mebibyte + `"`}},
+		{jsondoc.ErrTooMuchGrowth, []string{"JSON.MSET", "wide", "$[:34]", `"` + mebibyte + `"`, "wider", "$[:34]", `"` + mebibyte + `"`}},
+		{jsondoc.ErrTooMuchOutput, []string{"JSON.OBJKEYS", "named", "$[" + strings.Repeat("0,", 256) + "0]"}},
 		{jsondoc.ErrTooMuchEffort, []string{"JSON.DEL", "deep", "$..*..*..*..*..*.b"}},
 	} {
-		assert.Equal(t, "-ERR "+tt.want.Error()+"\r\n", tc.do(tt.args...), "%.40q", tt.args)
+		assert.Equal(t, "-ERR "+tt.want.Error()+"\r\n", fmt.Sprintf("%.200s", tc.do(tt.args...)), "%.40q", tt.args)
 	}
 	assert.Equal(t, before, tc.state())
 	assert.Equal(t, "+OK\r\n", tc.do("JSON.SET", "deep", last+".b", "[]"))
@@ -141,6 +145,22 @@ func TestLongJSONCommandsRunInSlices(t *testing.T) {
 	}
 }
 
+func TestTheRootOfALargeDocumentIsNotCopied(t *testing.T) {
+	tc := newTestClient(t)
+	for _, size := range []int{1, resp.BlobBytes - 200, resp.BlobBytes, 300 << 10} {
+		text := jsonRecords(size)
+		for path, want := range map[string]string{".": text, "$": "[" + text + "]"} {
+			tc.do("JSON.SET", "k", "$", text)
+			assert.True(t, "*1\r\n"+bulkReply(want) == tc.do("JSON.MGET", "k", path), "%s of %d", path, size)
+			b := tc.batch("JSON.GET", "k", path)
+			tc.all.Run(b)
+			tc.do("JSON.SET", "k", "$.count", "7")
+			assert.True(t, bulkReply(want) == string(b.Reply.AppendTo(nil)), "%s of %d", path, size)
+			assert.Less(t, b.Reply.Held(), resp.BlobBytes+20, "%s of %d", path, size)
+		}
+	}
+}
+
 func TestJSONWritesTellTheirGrowth(t *testing.T) {
 	tc, value := newTestClient(t), `"`+strings.Repeat("x", 998)+`"`
 	tc.do("JSON.SET", "k", "$", "["+strings.Repeat("[],", 100)+"[]]")
@@ -172,7 +192,7 @@ func jsonCall(t testing.TB, line string) (*testClient, *Call) {
 }
 
 var hotJSONCommands = []string{"JSON.GET k", "JSON.GET k .", "JSON.GET k $", "JSON.GET k $.last", "JSON.GET k $.count $.records[3].name",
-	"JSON.GET k $.records[?(@.score>4&&@.id==3)].name", "JSON.MGET k none $.count", "JSON.SET k $ DOC", "JSON.SET k $.records[5].active false",
+	"JSON.GET k $.records[?(@.score>4&&@.id==3)].name", "JSON.MGET k $", "JSON.MGET k none $.count", "JSON.SET k $ DOC", "JSON.SET k $.records[5].active false",
 	"JSON.MSET k $.count 1 k $.last 2", `JSON.MERGE k $ {"count":2}`, "JSON.NUMINCRBY k $.count 1", "JSON.NUMMULTBY k $..score 1.0",
 	"JSON.TOGGLE k $..active", "JSON.ARRLEN k records", "JSON.TYPE k $.count", "JSON.DEL k $.none"}
 

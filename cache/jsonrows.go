@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"strconv"
+
 	"duva/cache/internal/json"
 	"duva/resp"
 )
@@ -84,10 +86,11 @@ func runJSONDebugHelp(_ *Space, c *Call) {
 
 var runJSONGetPaths = moduleRun(json.Get)
 
-// runJSONGet replies with a whole document as GET does with a string. This is the most frequent JSON command, and the way through
-// the seam would add a third to its time.
+// runJSONGet replies with a whole document as GET does with a string, and wraps it in an array for the path $. This is the most
+// frequent JSON command, and the way through the seam would double its time.
 func runJSONGet(s *Space, c *Call) {
-	if len(c.Args) > 3 || len(c.Args) == 3 && string(c.Args[2]) != "." {
+	wrapped := len(c.Args) == 3 && string(c.Args[2]) == "$"
+	if !wrapped && (len(c.Args) > 3 || len(c.Args) == 3 && string(c.Args[2]) != ".") {
 		runJSONGetPaths(s, c)
 		return
 	}
@@ -99,9 +102,18 @@ func runJSONGet(s *Space, c *Call) {
 	switch text, ok := it.moduleBytes(json.Type); {
 	case !ok:
 		c.Reply.Error(errWrongType)
-	case len(text) < resp.BlobBytes:
+	case !wrapped && len(text) < resp.BlobBytes:
 		c.Reply.Bulk(text)
-	default:
+	case !wrapped:
 		it.appendRange(c.Reply, 1, 1+len(text))
+	case len(text) >= resp.BlobBytes && it.shared() != nil:
+		c.Reply.Blobs([][]byte{jsonBrackets[:1], text, jsonBrackets[1:]})
+	default:
+		var head [24]byte
+		c.Reply.Raw(append(strconv.AppendInt(append(head[:0], '$'), int64(len(text)+2), 10), "\r\n["...))
+		c.Reply.Raw(text)
+		c.Reply.Raw([]byte("]\r\n"))
 	}
 }
+
+var jsonBrackets = []byte("[]")

@@ -80,16 +80,12 @@ var ArrPop = command(func(c *call) error {
 	if err := c.optionalIntegers(3, &index); err != nil {
 		return err
 	}
-	popped := 0
 	return c.update(path, jsondoc.Array, "json.arrpop", func(m jsondoc.Match, v jsondoc.Value) error {
 		if v.IsEmpty() {
 			c.Reply.Null()
 			return nil
 		}
 		element := c.w.Child(c.doc, m, nearest(index, c.w.Len(v)))
-		if popped += len(element.In(c.doc)); popped > jsondoc.MaxOutputBytes {
-			return jsondoc.ErrTooMuchOutput
-		}
 		c.w.Remove(element)
 		c.bulk(element.In(c.doc))
 		return nil

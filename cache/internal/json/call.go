@@ -24,6 +24,8 @@ type call struct {
 	batch  []byte // the texts of staged
 
 	slices   int  // of work so far
+	replied  int  // bytes in the strings of the reply
+	grown    int  // bytes that JSON.MSET adds to documents beyond its arguments
 	deferred bool // the command has to return, and runs again as a job
 }
 
@@ -59,7 +61,7 @@ func command(body func(*call) error) func(*module.Call) {
 
 func begin(m *module.Call) *call {
 	c := m.Workspace(Type).(*call)
-	c.Call, c.slices, c.deferred = m, 0, false
+	c.Call, c.slices, c.replied, c.grown, c.deferred = m, 0, 0, 0, false
 	c.w.Begin(0)
 	for _, arg := range m.Args {
 		c.w.Allow(len(arg))
@@ -213,7 +215,7 @@ func (c *call) bulk(parts ...[]byte) {
 		n += len(part)
 	}
 	const step = jsondoc.SliceEffort
-	if n > step {
+	if c.replied += n; n > step {
 		c.Reply.Expect(int64(n))
 	}
 	var header [24]byte

@@ -36,6 +36,9 @@ func (c *call) get() error {
 	var few [8][]byte
 	paths, legacy := few[:0], true
 	for at := 2; at < len(c.Args); {
+		if module.Is(c.Args[at], "format") {
+			return replyError("ERR the option FORMAT is not supported; a member with that name has the path .format")
+		}
 		n := c.getOption(at, &style)
 		if n == 0 {
 			paths, legacy = append(paths, c.Args[at]), legacy && jsondoc.IsLegacyPath(c.Args[at])
@@ -52,10 +55,6 @@ func (c *call) get() error {
 	}
 	if c.doc == nil {
 		c.Reply.Null()
-		return nil
-	}
-	if len(paths) == 1 && string(paths[0]) == "$" && style.IsCompact() {
-		c.bulk(openBracket, c.doc, closeBracket)
 		return nil
 	}
 	err := c.selectPaths(paths, legacy)
@@ -179,6 +178,9 @@ func (c *call) mgetKey(key int) error {
 	case c.path.IsRoot() && c.path.IsLegacy():
 		c.value.Reply(0, len(c.doc))
 		c.w.Spend(min(len(c.doc), 4<<10) / 4)
+		return nil
+	case c.path.IsRoot():
+		c.bulk(openBracket, c.doc, closeBracket)
 		return nil
 	}
 	matches, err := c.w.Find(&c.path, c.doc)

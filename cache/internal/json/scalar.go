@@ -21,6 +21,9 @@ func (c *call) visitAll(matches []jsondoc.Match, kind jsondoc.Kind, visit visito
 		} else if err := visit(m, v); err != nil {
 			return err
 		}
+		if c.replied > jsondoc.MaxOutputBytes {
+			return jsondoc.ErrTooMuchOutput
+		}
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (c *call) addMember(v jsondoc.Value) (jsondoc.Value, error) {
 	return c.output, err
 }
 
-// merge is like set for a patch.
+// merge is like set for a patch. Without a match it stores the patch with its nulls, as RedisJSON does.
 func (c *call) merge(patch jsondoc.Value) (jsondoc.Value, error) {
 	if c.doc != nil {
 		matches, err := c.w.Find(&c.path, c.doc)
@@ -138,8 +138,7 @@ func (c *call) merge(patch jsondoc.Value) (jsondoc.Value, error) {
 			return c.output, err
 		}
 	}
-	c.batch = c.w.AppendMerged(c.batch[:0], nil, patch)
-	return c.set(c.batch, always)
+	return c.set(patch, always)
 }
 
 // staged is one triple of JSON.MSET. The last one of each key says where the new document lies in call.batch.
@@ -208,6 +207,9 @@ func (c *call) stage(triples []staged) error {
 		case doc == nil:
 			return c.pathError("has no parent object, so no key was changed")
 		}
+		if c.grown += len(doc) - len(c.doc) - len(c.pathText) - len(c.input); c.grown > jsondoc.MaxBytes {
+			return jsondoc.ErrTooMuchGrowth
+		}
 		c.batch = c.w.Append(c.batch[:from], doc)
 		c.doc = c.batch[from:]
 	}
@@ -216,23 +218,30 @@ func (c *call) stage(triples []staged) error {
 	return nil
 }
 
-// Del is JSON.DEL and JSON.FORGET.
+// Del is JSON.DEL and JSON.FORGET. It deletes the key if it removes the root or the last child of the root.
 var Del = command(func(c *call) error {
 	matches, err := c.locateOptional(2)
-	if err != nil || c.deferred {
+	if err != nil {
 		return err
-	}
-	if c.doc != nil && c.path.IsRoot() {
-		c.value.Delete()
-		c.Event(0, "json.del")
-		c.Reply.Int(1)
-		return nil
 	}
 	for _, m := range matches {
 		c.w.Remove(m)
 	}
-	c.Reply.Int(int64(c.w.Changes()))
-	return c.applyChanges("json.del")
+	if c.Reply.Int(int64(c.w.Changes())); len(matches) == 0 {
+		return nil
+	}
+	if !c.path.IsRoot() {
+		c.output, _ = c.w.Apply(c.output[:0], c.doc) // the document shrinks
+		if !jsondoc.Value(c.output).IsEmpty() {
+			c.store(c.output, "json.del")
+			return nil
+		}
+	}
+	if !c.deferred {
+		c.value.Delete()
+		c.Event(0, "json.del")
+	}
+	return nil
 })
 
 // Clear is JSON.CLEAR. It counts the values that it changes.

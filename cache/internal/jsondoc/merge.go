@@ -34,14 +34,14 @@ func (w *Workspace) mergeWithin(dst []byte, doc Value, outer Match, matches []Ma
 				return append(dst, target...)
 			}
 		}
-		dst = w.AppendMerged(w.Append(dst, doc[at:m.start]), target, patch)
+		dst = w.appendMerged(w.Append(dst, doc[at:m.start]), target, patch)
 		at, matches = m.end, matches[n:]
 	}
 	return w.Append(dst, doc[at:outer.end])
 }
 
-// AppendMerged appends target with a patch applied. A nil target stands for a value that does not exist.
-func (w *Workspace) AppendMerged(dst []byte, target, patch Value) []byte {
+// appendMerged appends target with a patch applied. A nil target stands for a value that does not exist.
+func (w *Workspace) appendMerged(dst []byte, target, patch Value) []byte {
 	if patch.Kind() != Object {
 		return w.Append(dst, patch)
 	}
@@ -77,5 +77,5 @@ func (w *Workspace) appendMergedMember(dst []byte, target, patch Value, m member
 		return dst
 	}
 	dst = w.Append(dst, patch[m.lead:m.start])
-	return append(w.AppendMerged(dst, target, m.value(patch)), ',')
+	return append(w.appendMerged(dst, target, m.value(patch)), ',')
 }

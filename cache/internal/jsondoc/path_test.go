@@ -20,6 +20,7 @@ var selections = map[string]string{
 	`list[1]`: `1`, `$.list[-1]`: `4`, `$.list[5]`: ``, `$.list[-6]`: ``, `$.list[99999999999999999999]`: ``,
 	`$.list[3,0,3]`: `3 0 3`, `$.list[1:3]`: `1 2`, `$.list[:2]`: `0 1`, `$.list[-2:]`: `3 4`, `$.list[::2]`: `0 2 4`,
 	`$.list[3:1]`: ``, `$.list[-9:9]`: `0 1 2 3 4`, `$.list[::-2]`: `4 2 0`, `$.list[3:0:-1]`: `3 2 1`, `$.list[ 0 , -1: ]`: `0 4`,
+	`$.list [1] `: `1`, `items[?(@ .size .w)] .id`: `2 9007199254740993`,
 	`$.none[0]`: ``, `$.none[*]`: ``, `$.none[::-1]`: ``,
 	`$..w`: `1 1`, `..tags[0]`: `"x"`, `$.items[0]..*`: `1 "pen" 1.5 ["x","y"] true "x" "y"`, `$..[4]`: `4`,
 	`$.items[?(@.price<2)].id`:                     `1`,
@@ -45,7 +46,7 @@ var selections = map[string]string{
 }
 
 var pathErrors = map[string]string{
-	``: "expected a name at column 1", `$.`: "expected a name at column 3", `$..`: "expected a name", `a b`: "expected '.' or '[' at column 2",
+	``: "expected a name at column 1", `$.`: "expected a name at column 3", `$..`: "expected a name", `a b`: "expected '.' or '[' at column 3",
 	`$[`: "expected a name in quotes", `$[a]`: "expected a name in quotes", `$[1`: "expected ',' or ']'", `$['a`: "closing quote",
 	`$[-]`: "expected a digit", `$[::0]`: "must not be 0", `$.a.length()`: "expected '.' or '['", "$.\xff": "UTF-8",
 	`$[?(@.a=1)]`: "expected a comparison", `$[?(@.a+1==2)]`: "expected a comparison", `$[?(1)]`: "expected a comparison",

@@ -70,7 +70,7 @@ func (s *pathParser) link(l *list, r ref) {
 
 func (s *pathParser) steps() ref {
 	var steps list
-	for s.peek() == '.' || s.peek() == '[' {
+	for s.skipSpace(); s.peek() == '.' || s.peek() == '['; s.skipSpace() {
 		step := node{op: opChild}
 		if s.accept("..") {
 			step.op = opDescend
