@@ -84,6 +84,79 @@ func TestScenarioEachServerSearchesAllShardsForTheKeysOfItsUser(t *testing.T) {
 	})
 }
 
+// spreadShards waits until each of three servers leads one of three shards, and all know it.
+func (w *World) spreadShards() {
+	w.until(restWithin, func() string {
+		if a, b, c := w.leaderOf(0), w.leaderOf(1), w.leaderOf(2); a == b || a == c || b == c {
+			return "a server leads no shard"
+		}
+		return w.unrest()
+	})
+	w.pass(time.Second)
+}
+
+// lagging returns the leader of the cluster, and another server that hears of its changes 100 ms late.
+func (w *World) lagging() (first, late *server) {
+	first = w.leader(0)
+	late = w.servers[(first.number+1)%len(w.servers)]
+	w.net.clogs[wire{first.number, late.number}] = 100 * time.Millisecond
+	return first, late
+}
+
+func TestScenarioEachCommandKnowsTheFirstIndexOfAnotherServer(t *testing.T) {
+	for _, tt := range []struct{ commands, reply, indexes string }{
+		{"FLUSHALL", "+OK", "[]"},
+		{"CONFIG SET redirect forward;FLUSHDB", "+OK", "[]"},
+		{"MULTI;FLUSHALL;EXEC", "[+OK]", "[]"},
+		{"FT.DROPINDEX docs DD", "+OK", "[]"},
+		{createDocs, "-Index already exists", `["docs"]`},
+		{"FT._LIST", `["docs"]`, `["docs"]`},
+		{countDocs, "[:0]", `["docs"]`},
+	} {
+		runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
+			w.spreadShards()
+			first, late := w.lagging()
+			require.Equal(t, "+OK", w.talk(first).say(createDocs))
+			c, reply := w.talk(late), ""
+			for command := range strings.SplitSeq(tt.commands, ";") {
+				reply = c.say(command)
+			}
+			assert.Equal(t, tt.reply, reply, tt.commands)
+			assert.Equal(t, tt.indexes, w.talk(first).say("FT._LIST"), tt.commands)
+		})
+	}
+}
+
+func TestScenarioLocalReadsDoNotDeleteTheKeysOfAnOldDefinition(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, Reads: "local"}, func(t *testing.T, w *World) {
+		w.writeDocs()
+		require.Equal(t, "+OK", w.talk(w.servers[0]).say(createDocs))
+		w.pass(time.Second)
+		first, late := w.lagging()
+		c := w.talk(first)
+		require.Equal(t, "+OK", c.say("FT.DROPINDEX docs"))
+		require.Equal(t, "+OK", c.say("FT.CREATE docs PREFIX 1 doc:a SCHEMA n NUMERIC"))
+		require.Equal(t, "+OK", w.talk(late).say("FT.DROPINDEX docs DD"))
+		require.Equal(t, "+OK", c.say(createDocs))
+		assert.Equal(t, "[:5]", c.say(countDocs))
+	})
+}
+
+func TestScenarioAFlushWithoutAMajorityFailsOnlyIfIndexesAreInUse(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
+		w.spreadShards()
+		cut := w.servers[(w.leader(0).number+1)%3]
+		w.isolate(cut)
+		assert.Equal(t, "+OK", w.talk(cut).say("FLUSHALL"))
+		w.net.heal()
+		w.until(restWithin, w.unrest)
+		require.Equal(t, "+OK", w.talk(cut).say(createDocs))
+		require.Equal(t, "+OK", w.talk(cut).say("FT.DROPINDEX docs"))
+		w.isolate(cut)
+		assert.Regexp(t, "^-CLUSTERDOWN this node cannot find out which indexes exist", w.talk(cut).say("FLUSHALL"))
+	})
+}
+
 func TestScenarioASearchNeedsEveryShard(t *testing.T) {
 	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
 		w.writeDocs()
@@ -141,5 +214,6 @@ func TestScenarioIndexesBeginWithLevel4(t *testing.T) {
 		w.servers[0].start()
 		w.until(restWithin, w.unrest)
 		assert.Equal(t, "-ERR FT.CREATE needs level 4, the cluster has 3", w.talk(w.servers[0]).say(createDocs))
+		assert.Equal(t, "+OK", w.talk(w.servers[0]).say("FLUSHALL"))
 	})
 }

@@ -34,10 +34,11 @@ type ownedIndexes struct {
 // SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
 func (n *Node) SetIndexes(set *indexset.Set) { n.indexes.set.Store(set) }
 
-// indexed reports whether the node may have indexes. In a cluster, another node may just have created one again.
+// indexed reports whether the node may have indexes. A member of a cluster always may: another node may just have created one, also on a
+// level of which this node has not heard yet.
 func (n *Node) indexed() bool {
-	set := n.indexes.set.Load()
-	return len(set.All()) > 0 || set != nil && n.ports.Indexes != nil
+	routes := n.shared.Routes()
+	return len(n.indexes.set.Load().All()) > 0 || n.ports.Indexes != nil && routes != nil && routes.Member
 }
 
 // adoptIndexes gives the actor's shards the present definitions.

@@ -164,7 +164,7 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Sear
 			})
 		})
 	}
-	if n.Config().Reads == config.ReadsLocal && n.indexes.set.Load().Get(string(args[1])) != nil {
+	if n.Config().Reads == config.ReadsLocal && cmd.Flags&cache.Write == 0 && n.indexes.set.Load().Get(string(args[1])) != nil {
 		run(nil) // the definition may be as old as the keys
 		return
 	}
@@ -207,14 +207,15 @@ func (c *Client) dropFlushedIndexes(w *work) {
 	})
 }
 
-// dropAllIndexes drops the indexes for a flush. If this node knows none, the flush does not fail for lack of a leader.
+// dropAllIndexes drops the indexes for a flush. If this node has never had one, the flush does not fail for lack of a leader, because
+// a cluster without indexes needs no majority for it.
 func (n *Node) dropAllIndexes(done func(error)) {
 	n.refreshIndexes(func(err error) {
-		switch {
-		case len(n.indexes.set.Load().All()) == 0:
-			done(nil)
-		case err != nil:
+		switch set := n.indexes.set.Load(); {
+		case err != nil && set != nil:
 			done(err)
+		case len(set.All()) == 0:
+			done(nil)
 		default:
 			n.changeIndexes(func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }, done)
 		}
@@ -229,7 +230,10 @@ func infoSearch(a *nodeActor, w *facts) {
 // searchRow completes the row of a command about indexes. None of them can be part of a script or a transaction, because they need all
 // shards and the cluster's definitions, and let other commands run meanwhile.
 func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
-	row.Group, row.Since, row.Level = "search", "8.0.0", 4
+	row.Group, row.Since = "search", "8.0.0"
+	if !row.Internal { // a flush has FT._PART on every level
+		row.Level = 4
+	}
 	row.Flags |= cache.NoScript | cache.NoMulti
 	return command{run: run, Command: row}
 }
