@@ -17,13 +17,21 @@ import (
 
 // These tests have a mock source. Its dumps and replies follow the sources of RedisJSON and RediSearch, and no real server has confirmed them.
 
-// moduleDump returns a dump with values of modules. With indexes it also has separate data of RediSearch.
-func moduleDump(t *testing.T, indexes bool, values map[string]*rdb.Module) string {
+// moduleDump returns a dump with values of modules. With indexes it also has separate data of RediSearch, with some numbers and texts.
+func moduleDump(t *testing.T, indexes bool, values map[string]*rdb.Module, data ...string) string {
 	var enc rdb.Encoder
 	b := rdb.AppendHeader(nil, rdb.Header{})
 	if indexes {
 		const opModuleAux, footer = 247, 10
-		payload := enc.AppendModulePayload(nil, &rdb.Module{Name: "ft_index0", Version: 25, Fields: []rdb.ModuleField{{Form: rdb.ModuleUint, Number: 1}}})
+		aux := &rdb.Module{Name: "ft_index0", Version: 25}
+		for _, word := range append([]string{"1"}, data...) {
+			field := rdb.ModuleField{Form: rdb.ModuleString, Bytes: []byte(word + "\x00")}
+			if n, err := strconv.ParseUint(word, 0, 64); err == nil {
+				field = rdb.ModuleField{Form: rdb.ModuleUint, Number: n}
+			}
+			aux.Fields = append(aux.Fields, field)
+		}
+		payload := enc.AppendModulePayload(nil, aux)
 		b = append(append(b, opModuleAux), payload[1:len(payload)-footer]...)
 	}
 	for key, m := range values {
@@ -84,11 +92,13 @@ func TestImportCopiesDocumentsFiltersAndIndexes(t *testing.T) {
 				"distance_metric", "COSINE", "M", ":16\r\n", "ef_construction", ":200\r\n")))
 	n.follow(t, &pausedSource{
 		dump: moduleDump(t, true, map[string]*rdb.Module{
-			"p:1": document(3, `{"name":"Ada","age":35,"v":[1,0]}`), "other": document(3, `{"name":"Ada"}`), "filter": must(in.Next()).Module}),
+			"p:1": document(3, `{"name":"Ada","age":35,"v":[1,0]}`), "other": document(3, `{"name":"Ada"}`), "filter": must(in.Next()).Module},
+			"1", "people", "0x73", "4", "name", "0x300", "bio", "age", "0", "0"),
 		stream: commands("JSON.NUMINCRBY p:1 $.age 1", `JSON.SET p:2 $ {"name":"ada"}`, "BF.ADD filter new", "HSET h:1 t x",
 			"_FT._CREATEIFNX brief SCHEMA t TAG", "_FT._DROPINDEXIFX brief _FORCEKEEPDOCS", "FT._DROPINDEXIFX never _FORCEKEEPDOCS",
 			"FT._CREATEIFNX hashes SCHEMA old TAG", "FT.CREATE hashes SCHEMA t TAG"),
-		replies: map[string]string{"FT._LIST": array("people"), "FT.INFO people": info},
+		replies: map[string]string{"FT._LIST": array("people"), "FT.INFO people": info,
+			"FT.INFO name": "-Unknown index name\r\n", "FT.INFO bio": "-bio: no such index\r\n", "FT.INFO age": "-SEARCH_INDEX_NOT_FOUND Index not found: age\r\n"},
 	})
 	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "copied_at_the_end\r\n:0\r\n")
 	assert.Equal(t, bulk(`{"name":"Ada","age":36,"v":[1,0]}`), n.ask("JSON.GET", "p:1"))
@@ -136,16 +146,22 @@ func TestImportNamesTheDocumentsAndIndexesThatItCannotCopy(t *testing.T) {
 			"attributes", array(array("identifier", "f", "attribute", "f", "type", field)))}
 	}
 	for want, s := range map[string]*pausedSource{
-		"GEO":                {dump: indexes, replies: index("", "GEO")},
-		"FILTER":             {dump: indexes, replies: index("filter @f>1", "NUMERIC")},
-		"module ft_index0 1": {dump: indexes, replies: map[string]string{"FT._LIST": "-NOPERM\r\n"}},
-		"_ft._alterifnx 1":   {stream: commands("_FT._ALTERIFNX i SCHEMA ADD f TAG")},
-		"ft.dropindex 1":     {stream: commands("FT.DROPINDEX i DD")},
+		"GEO":                                 {dump: indexes, replies: index("", "GEO")},
+		"FILTER":                              {dump: indexes, replies: index("filter @f>1", "NUMERIC")},
+		"module ft_index0 1":                  {dump: indexes, replies: map[string]string{"FT._LIST": "-NOPERM\r\n"}},
+		"alias current 1":                     {dump: moduleDump(t, true, nil, "1", "i", "0x73", "0", "1", "current"), replies: index("", "TAG")},
+		"possibly aliases (NOPERM) 1":         {dump: moduleDump(t, true, nil, "1", "f"), replies: map[string]string{"FT.INFO f": "-NOPERM\r\n"}},
+		"synonyms of i 1":                     {dump: moduleDump(t, true, nil, "1", "i", "0x173", "0", "0"), replies: index("", "TAG")},
+		"TEMPORARY of i 1":                    {dump: moduleDump(t, true, nil, "1", "i", "0x273", "60000", "0"), replies: index("", "TAG")},
+		"_ft._aliasaddifnx 1, ft.synupdate 1": {stream: commands("_FT._ALIASADDIFNX current i", "FT.SYNUPDATE i group a b")},
+		"_ft._alterifnx 1":                    {stream: commands("_FT._ALTERIFNX i SCHEMA ADD f TAG")},
+		"ft.dropindex 1":                      {stream: commands("FT.DROPINDEX i DD")},
 	} {
 		n := startNode(t, "tcp")
 		n.follow(t, s)
 		assert.Contains(t, n.ask("IMPORT", "STATUS"), want)
 		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "FINISH FORCE leaves them out", want)
+		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000", "FORCE"), "copied_at_the_end", want)
 	}
 	binary := moduleDump(t, false, map[string]*rdb.Module{"d": binaryDocument})
 	for want, s := range map[string]*pausedSource{

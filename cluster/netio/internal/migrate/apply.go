@@ -55,11 +55,11 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 		return nil, err
 	}
 	if at := slices.Index(left, searchModule); at >= 0 && m.target.Live {
-		if indexes, err = m.sourceIndexes(); err != nil {
+		var lost []string
+		if indexes, lost, err = m.sourceIndexes(dump, size); err != nil {
 			m.srv.Log.Warn("import leaves out the indexes: the user at the source needs +ft._list +ft.info", "error", err)
 		} else {
-			left = slices.Delete(left, at, at+1)
-			m.srv.Log.Warn("import copies the indexes without aliases, synonyms and TEMPORARY, because FT.INFO does not show these", "indexes", len(indexes))
+			left = slices.Replace(left, at, at+1, lost...)
 		}
 	}
 	names := dumpIndexes(dump, size)

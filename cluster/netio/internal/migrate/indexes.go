@@ -3,11 +3,14 @@ package migrate
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cluster/importer"
 	"duva/cluster/netio/internal/wire"
+	"duva/persist/rdb"
 	"duva/resp"
 )
 
@@ -19,11 +22,15 @@ const searchModule = "module ft_index0"
 // mostIndexes limits the definitions that a source may list. This server holds fewer.
 const mostIndexes = 10_000
 
-// sourceIndexes returns an FT.CREATE for each index of the source.
-func (m *importing) sourceIndexes() (creates [][][]byte, err error) {
+// sourceIndexes returns an FT.CREATE for each index of the source, and the result of unsupported.
+func (m *importing) sourceIndexes(dump io.ReaderAt, size int64) (creates [][][]byte, lost []string, err error) {
+	data, err := searchData(dump, size)
+	if err != nil {
+		return nil, nil, err
+	}
 	c, err := m.dial()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer c.Close()
 	names, err := listIndexes(c.RedisConn)
@@ -31,7 +38,7 @@ func (m *importing) sourceIndexes() (creates [][][]byte, err error) {
 		err = fmt.Errorf("there are more than %d", mostIndexes)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, name := range names {
 		info, err := c.Ask("FT.INFO", name)
@@ -39,11 +46,60 @@ func (m *importing) sourceIndexes() (creates [][][]byte, err error) {
 			if now, unknown := listIndexes(c.RedisConn); unknown == nil && !slices.Contains(now, name) {
 				continue // a client has just dropped it
 			}
-			return nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
+			return nil, nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
 		}
 		creates = append(creates, definition(name, info))
 	}
-	return creates, nil
+	return creates, unsupported(c.RedisConn, names, data), nil
+}
+
+// searchData returns the fields of searchModule in a dump. A Reader skips them, so a second one gets them as the value of a key.
+func searchData(dump io.ReaderAt, size int64) ([]rdb.ModuleField, error) {
+	options := rdb.Options{Containers: true, Modules: func(string) bool { return true }}
+	for in := rdb.NewReader(io.NewSectionReader(dump, 0, size), options); ; {
+		e, err := in.Next()
+		if err != nil {
+			return nil, err
+		}
+		if e.Kind == rdb.KindModule && "module "+string(e.Key) == searchModule {
+			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // the key is empty
+			if e, err = rdb.NewReader(io.MultiReader(head, io.NewSectionReader(dump, e.Offset+1, size)), options).Next(); err != nil {
+				return nil, err
+			}
+			return e.Module.Fields, nil
+		}
+	}
+}
+
+// unknownIndex matches the errors that the versions of Redis have for a name that is neither an index nor an alias.
+var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not found`)
+
+// unsupported names the aliases, synonyms and lifetimes of some indexes. This server has none of these, and FT.INFO does not show them.
+// It needs only what the data of all versions have in common: names end with a zero, the flags of an index follow its name, and each alias
+// is among the names. The source knows which names are aliases. Source: RediSearch src/spec.h, IndexFlags, and IndexSpec_RdbSave.
+func unsupported(c *wire.RedisConn, indexes []string, data []rdb.ModuleField) (lost []string) {
+	const hasSynonyms, isTemporary = 0x100, 0x200
+	asked := map[string]bool{}
+	for i, field := range data {
+		switch name, ok := strings.CutSuffix(string(field.Bytes), "\x00"); {
+		case !ok || asked[name]:
+		case !slices.Contains(indexes, name):
+			asked[name] = true
+			if _, err := c.Ask("FT.INFO", name); err == nil {
+				lost = append(lost, fmt.Sprintf("alias %.100s", name))
+			} else if !unknownIndex.MatchString(err.Error()) {
+				return append(lost, fmt.Sprintf("possibly aliases (%.100s)", err))
+			}
+		case i+1 < len(data) && data[i+1].Form == rdb.ModuleUint:
+			if data[i+1].Number&hasSynonyms != 0 {
+				lost = append(lost, fmt.Sprintf("synonyms of %.100s", name))
+			}
+			if data[i+1].Number&isTemporary != 0 {
+				lost = append(lost, fmt.Sprintf("TEMPORARY of %.100s", name))
+			}
+		}
+	}
+	return lost
 }
 
 func listIndexes(c *wire.RedisConn) (names []string, err error) {
