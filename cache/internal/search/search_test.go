@@ -231,7 +231,10 @@ func FuzzDefinition(f *testing.F) {
 func FuzzMerge(f *testing.F) {
 	fx := newFixture(f)
 	s, _ := fx.begin("*", "SORTBY w")
-	f.Add(fx.run(s).Partial())
+	whole := fx.run(s).Partial()
+	for i := range whole {
+		f.Add(slices.Concat(whole[:i], []byte{whole[i] + 1}, whole[i+1:]))
+	}
 	f.Fuzz(func(t *testing.T, partial []byte) {
 		merged, _ := fx.begin("*", "SORTBY w LIMIT 0 4")
 		fx.run(merged).Merge(partial)
