@@ -33,7 +33,7 @@ func (s *Search) distance(clause int, doc uint32) (distance float32, ok bool) {
 		distance, ok = p.Distance(doc)
 		return distance, ok && distance <= c.radius
 	}
-	data, _ := s.scan.index.document(doc).record.field(c.field)
+	data, _ := nthField(s.scan.index.document(doc).record.fields(), c.field)
 	s.left -= visitWork + len(data)
 	spec := vector.Spec{Type: vector.Float32, Dim: len(c.vector)}
 	for blob := range slices.Chunk(data, 4*spec.Dim) {

@@ -12,13 +12,12 @@ import (
 type Index struct {
 	def *Definition
 
-	pages  []*[pageDocs]document
-	used   bitset // the numbers that have a document
-	valid  bitset // those whose values suit the schema; searches find only these
-	count  int    // of used
-	failed int    // of used, but not valid
-	end    uint32 // all numbers in use are below this one
-	hole   uint32 // all numbers below this one are in use
+	pages  [][]document // of pageDocs each; the test of a pointer to an array for nil would cost a search a cache miss for each match
+	used   bitset       // the numbers that have a document
+	count  int          // of used
+	failed int          // of used, whose values do not suit the schema; no search finds these
+	end    uint32       // all numbers in use are below this one
+	hole   uint32       // all numbers below this one are in use
 
 	keys     tree            // by the hash of the key
 	timers   tree            // by document.timer
@@ -64,7 +63,7 @@ func NewIndex(d *Definition) *Index {
 // Bytes returns the memory of the index.
 func (x *Index) Bytes() int {
 	n := int(unsafe.Sizeof(*x)) + x.recordBytes + x.keys.bytes + x.timers.bytes + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
-	n += 8 * (cap(x.pages) + cap(x.used) + cap(x.valid))
+	n += int(unsafe.Sizeof([]document{}))*cap(x.pages) + 8*cap(x.used)
 	for i := range x.postings {
 		n += int(unsafe.Sizeof(tree{})) + x.postings[i].bytes
 		if v := x.vectors[i]; v != nil {
@@ -112,12 +111,20 @@ func (x *Index) find(key []byte, hash uint64) (doc uint32, ok bool) {
 	}
 }
 
-// prefetch reads the records of the entries up to a key, and returns their number. In this short loop the processor waits for the memory of
-// many records at once.
+// prefetch reads the records of the entries up to a key, and returns their number. Each loop follows one pointer, so the processor waits for the
+// memory of many documents at once.
 func (x *Index) prefetch(entries []entry, last uint64) (n int) {
-	var sum byte
+	var documents [fanOut]*document
+	var records [fanOut]*byte
 	for ; n < len(entries) && entries[n].key() <= last; n++ {
-		sum += x.document(entries[n].doc).record[0]
+		documents[n] = x.document(entries[n].doc)
+	}
+	for i, d := range documents[:n] {
+		records[i] = &d.record[0]
+	}
+	var sum byte
+	for _, first := range records[:n] {
+		sum += *first
 	}
 	x.fetched = sum
 	return n
@@ -162,8 +169,7 @@ func (x *Index) remove(r *Reader, doc uint32) (work int) {
 	}
 	x.pages = slices.Delete(x.pages, int(x.end+pageDocs-1)/pageDocs, len(x.pages))
 	if len(x.pages) <= cap(x.pages)/4 {
-		words := int(x.end+63) / 64
-		x.pages, x.used, x.valid = slices.Clone(x.pages), slices.Clone(x.used[:words]), slices.Clone(x.valid[:min(words, len(x.valid))])
+		x.pages, x.used = slices.Clone(x.pages), slices.Clone(x.used[:(x.end+63)/64])
 	}
 	return work
 }
@@ -175,7 +181,7 @@ func (x *Index) allocate() uint32 {
 	x.count++
 	x.hole, x.end = doc+1, max(x.end, doc+1)
 	if int(doc/pageDocs) == len(x.pages) {
-		x.pages = append(x.pages, new([pageDocs]document))
+		x.pages = append(x.pages, make([]document, pageDocs))
 	}
 	return doc
 }
@@ -198,7 +204,7 @@ func (x *Index) compact(r *Reader) (work int) {
 // the trees in which the records differ.
 func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work int) {
 	d := x.document(doc)
-	x.noteValidity(doc, d.record, next)
+	x.noteFailure(d.record, next)
 	before, after := d.record.fields(), next.fields()
 	for i := range x.def.fields {
 		var old, data []byte
@@ -235,18 +241,15 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 	return work + 3*lookupWork + 4*len(next)
 }
 
-// noteValidity keeps valid, failed and failure true when a document gets another record.
-func (x *Index) noteValidity(doc uint32, old, next record) {
-	if !x.valid.remove(doc) && old != nil {
+// noteFailure keeps failed and failure true when a document gets another record.
+func (x *Index) noteFailure(old, next record) {
+	if old != nil && len(old.fields()) == 0 {
 		x.failed--
 		if x.failure.key == string(old.key()) {
 			x.failure = failure{}
 		}
 	}
-	switch {
-	case len(next.fields()) > 0:
-		x.valid.add(doc)
-	case next != nil:
+	if next != nil && len(next.fields()) == 0 {
 		x.failed++
 	}
 }

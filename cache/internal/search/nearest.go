@@ -31,9 +31,9 @@ func (s *Search) newNearest() *nearest {
 		Vector: c.vector, K: n.room, Radius: c.radius, Effort: c.effort,
 		Less: func(a, b uint32) bool { return bytes.Compare(keyOf(a), keyOf(b)) < 0 },
 		Accept: func(doc uint32) bool {
-			accepted := s.accepts(doc)
+			key, accepted := s.accepts(doc)
 			if accepted {
-				n.keys[doc] = x.key(doc)
+				n.keys[doc] = key
 			}
 			return accepted
 		},

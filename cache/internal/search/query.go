@@ -52,9 +52,9 @@ func (p *pattern) matches(tag []byte) bool {
 	return bytes.Contains(tag, p.text)
 }
 
-// matches reports whether a valid document satisfies a node. It looks only at the record and the vectors. So it is exact whichever
-// candidates the trees have supplied.
-func (s *Search) matches(n *node, doc uint32) bool {
+// matches reports whether a valid document satisfies a node. It looks only at the record, whose fields it gets, and at the vectors. So it
+// is exact whichever candidates the trees have supplied.
+func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	s.left -= termWork
 	switch n.op {
 	case opAll:
@@ -62,13 +62,13 @@ func (s *Search) matches(n *node, doc uint32) bool {
 	case opAnd, opOr:
 		decisive := n.op == opOr
 		for _, operand := range n.operands {
-			if s.matches(operand, doc) == decisive {
+			if s.matches(operand, doc, fields) == decisive {
 				return decisive
 			}
 		}
 		return !decisive
 	case opNot:
-		return !s.matches(n.operands[0], doc)
+		return !s.matches(n.operands[0], doc, fields)
 	case opKeys:
 		return n.lists(s.scan.index.key(doc))
 	case opNear:
@@ -78,7 +78,7 @@ func (s *Search) matches(n *node, doc uint32) bool {
 	if s.q.def.fields[n.field].unindexed {
 		return false
 	}
-	data, present := s.scan.index.document(doc).record.field(n.field)
+	data, present := nthField(fields, n.field)
 	s.left -= 2*n.field + len(data)/2*(1+len(n.patterns))
 	if s.left < s.scan.floor {
 		s.Fail(errTooCostly)
@@ -96,6 +96,9 @@ func (s *Search) matches(n *node, doc uint32) bool {
 }
 
 func (n *node) lists(text []byte) bool {
+	if len(n.tags) == 1 {
+		return bytes.Equal(n.tags[0], text)
+	}
 	_, found := slices.BinarySearchFunc(n.tags, text, bytes.Compare)
 	return found
 }
@@ -197,8 +200,7 @@ func (x *Index) coverWords(p *plan, n *node, most int) bool {
 }
 
 func (x *Index) add(p *plan, field int, first, last uint64, most int) bool {
-	t := &x.postings[field]
-	if n := t.rank(entryOf(last, noDoc)) - t.rank(entryOf(first, 0)); n > 0 {
+	if n := x.postings[field].between(entryOf(first, 0), entryOf(last, noDoc)); n > 0 {
 		p.spans, p.entries = append(p.spans, span{field, entryOf(first, 0), last}), p.entries+n
 	}
 	return p.entries <= most

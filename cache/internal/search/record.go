@@ -24,11 +24,10 @@ func (r record) fields() []byte {
 	return rest
 }
 
-// field returns the data of the field with a number, and reports whether the document has the field.
-func (r record) field(n int) (data []byte, present bool) {
-	rest := r.fields()
+// nthField returns the data of the field with a number, and reports whether the document has the field.
+func nthField(fields []byte, n int) (data []byte, present bool) {
 	for range n + 1 {
-		data, present, rest = cutField(rest)
+		data, present, fields = cutField(fields)
 	}
 	return data, present
 }
@@ -42,11 +41,11 @@ func appendField(dst, data []byte, present bool) []byte {
 
 // cutField reverses appendField. Behind the end of a record all fields are missing.
 func cutField(b []byte) (data []byte, present bool, rest []byte) {
-	n, head := binary.Uvarint(b)
+	n, head := cutLength(b)
 	if n == 0 {
 		return nil, false, b[head:]
 	}
-	end := head + int(n) - 1
+	end := head + n - 1
 	return b[head:end], true, b[end:]
 }
 
@@ -56,7 +55,16 @@ func appendBytes(dst, b []byte) []byte {
 
 // cutBytes reverses appendBytes. It trusts b.
 func cutBytes(b []byte) (first, rest []byte) {
-	n, head := binary.Uvarint(b)
-	end := head + int(n)
-	return b[head:end], b[end:]
+	n, head := cutLength(b)
+	return b[head : head+n], b[head+n:]
+}
+
+// cutLength is binary.Uvarint for bytes that it trusts, and so faster.
+func cutLength(b []byte) (n, head int) {
+	for i, c := range b {
+		if n |= int(c&0x7f) << (7 * uint(i) & 63); c < 0x80 {
+			return n, i + 1
+		}
+	}
+	return 0, 0
 }

@@ -56,6 +56,9 @@ func (q *request) compare(a, b *hit) int {
 	return bytes.Compare(a.key, b.key)
 }
 
+// byKey reports whether the keys alone order the hits.
+func (q *request) byKey() bool { return q.knn == none && q.sortField == none && q.sortDistance == none }
+
 // compareSorted orders hits as SORTBY says. Those without a value come last in both directions, and the key decides between equal ones.
 func (q *request) compareSorted(a, b *hit) int {
 	switch {

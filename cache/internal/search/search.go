@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 )
@@ -49,6 +50,9 @@ type scan struct {
 
 // spareHits is the number of hits that a scan keeps beyond those that it needs.
 const spareHits = 4
+
+// usualHits is the room for hits with which a scan begins at most.
+const usualHits = 32
 
 // NewSearch parses a whole FT.SEARCH or FT.INFO command. It keeps no reference to args. The search sees only the keys for which readable
 // returns true; nil stands for all. The error is an [Error].
@@ -124,7 +128,11 @@ func (s *Search) begin(x *Index) {
 	for _, c := range s.q.vectors {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}
-	sc.matched = slices.Grow(sc.matched, len(x.used))
+	sc.matched = append(sc.matched, make(bitset, len(x.used))...)
+	sc.hits = slices.Grow(sc.hits, min(2*s.room(), usualHits))
+	if last := s.last(); last != nil {
+		sc.bound, sc.bounded = *last, true
+	}
 	most := x.count
 	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
 	if stored {
@@ -219,11 +227,15 @@ func (s *Search) advanceSpan(p *span) {
 	}
 }
 
-// accepts reports whether a document satisfies the query, apart from KNN, and the user may read it.
-func (s *Search) accepts(doc uint32) bool {
+// accepts returns the key of a document, and reports whether it satisfies the query, apart from KNN, and the user may read it.
+func (s *Search) accepts(doc uint32) (key []byte, ok bool) {
 	s.left -= visitWork
 	s.scan.floor = s.left - maxMatchWork
-	return s.scan.index.valid.has(doc) && s.matches(s.q.root, doc) && (s.readable == nil || s.mayRead(s.scan.index.key(doc)))
+	if doc >= s.scan.index.end {
+		return nil, false
+	}
+	key, fields := cutBytes(s.scan.index.document(doc).record)
+	return key, len(fields) > 0 && s.matches(s.q.root, doc, fields) && (s.readable == nil || s.mayRead(key))
 }
 
 func (s *Search) mayRead(key []byte) bool {
@@ -235,21 +247,25 @@ func (s *Search) mayRead(key []byte) bool {
 func (s *Search) visit(doc uint32) {
 	sc := &s.scan
 	s.left -= termWork
-	if sc.matched.has(doc) || !s.accepts(doc) {
+	if sc.matched.has(doc) {
+		return
+	}
+	key, ok := s.accepts(doc)
+	if !ok {
 		return
 	}
 	sc.matched.add(doc)
 	sc.total++
-	if s.q.keep() == 0 {
+	if s.q.keep() == 0 || sc.bounded && s.q.byKey() && bytes.Compare(key, sc.bound.key) > 0 {
 		return
 	}
-	h, ok := hit{doc: doc, key: sc.index.key(doc)}, true
+	h := hit{doc: doc, key: key}
 	if s.q.knn != none {
 		h.distance, ok = s.distance(s.q.knn, doc)
 	} else {
 		s.addSortKey(&h)
 	}
-	if !ok || sc.bounded && s.q.compare(&h, &sc.bound) > 0 || !s.admits(&h) {
+	if !ok || sc.bounded && s.q.compare(&h, &sc.bound) > 0 {
 		return
 	}
 	sc.hits, sc.sorted = append(sc.hits, h), false
@@ -267,7 +283,7 @@ func (s *Search) addSortKey(h *hit) {
 		h.number, h.sortable = numberKey(float64(d)), ok
 	case q.sortField == none:
 	case q.def.fields[q.sortField].typ == numericField:
-		if data, _ := s.scan.index.document(h.doc).record.field(q.sortField); len(data) > 0 {
+		if data, _ := nthField(s.scan.index.document(h.doc).record.fields(), q.sortField); len(data) > 0 {
 			h.number, h.sortable = binary.LittleEndian.Uint64(data), true
 		}
 	default:

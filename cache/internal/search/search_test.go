@@ -194,7 +194,10 @@ func FuzzSearch(f *testing.F) {
 		replyOf(t, s, 3)
 		if s.q.knn == none {
 			s.begin(fx.index)
-			matches := slices.DeleteFunc([]uint32{0, 1, 2}, func(doc uint32) bool { return !s.accepts(doc) })
+			matches := slices.DeleteFunc([]uint32{0, 1, 2}, func(doc uint32) bool {
+				_, ok := s.accepts(doc)
+				return !ok
+			})
 			require.Equal(t, len(matches), s.result.total)
 		}
 	})

@@ -82,9 +82,25 @@ func (n *treeNode) from(e entry) []entry {
 	return nil
 }
 
-// rank returns the number of entries below e.
-func (t *tree) rank(e entry) (rank int) {
+// between returns the number of entries that are below to, but not below from. It adds up counts only where the ways to both part.
+func (t *tree) between(from, to entry) int {
 	n := &t.root
+	for n.children != nil {
+		first, last := n.child(from), n.child(to)
+		if first < last {
+			count := n.children[last].rank(to) - n.children[first].rank(from)
+			for i := first; i < last; i++ {
+				count += n.children[i].count
+			}
+			return count
+		}
+		n = &n.children[first]
+	}
+	return n.position(to) - n.position(from)
+}
+
+// rank returns the number of the node's entries below e.
+func (n *treeNode) rank(e entry) (rank int) {
 	for n.children != nil {
 		i := n.child(e)
 		for j := range i {

@@ -41,7 +41,10 @@ func TestTreeAgreesWithASortedList(t *testing.T) {
 			var want []entry
 			for i := range size {
 				if i%97 == 0 {
-					require.Equal(t, len(want), tr.rank(nth(i)))
+					require.Equal(t, len(want), tr.between(entry{}, nth(i)))
+					if some := min(len(want), 1+i%300); some > 0 {
+						require.Equal(t, some, tr.between(want[len(want)-some], nth(i)))
+					}
 					if next := slices.Index(has[i:], true); next >= 0 {
 						require.Equal(t, nth(i+next), tr.from(nth(i))[0])
 					} else {
