@@ -312,6 +312,47 @@ func TestASearchCountsAsAUseOfItsHits(t *testing.T) {
 	assert.EqualValues(t, 60, ic.line("OBJECT IDLETIME d:4").Int)
 }
 
+func TestASearchReadsNoHitThatTheNextShardReplaces(t *testing.T) {
+	ic := newIndexClient(t, 16)
+	ic.line(documentIndex)
+	ic.fillDocuments(0, 100)
+	ic.build()
+	ic.now += 60_000
+	ic.line("FT.SEARCH i * LIMIT 0 1")
+	read := 0
+	for i := range 100 {
+		if ic.must("OBJECT", "IDLETIME", "d:"+strconv.Itoa(i)).Int == 0 {
+			read++
+		}
+	}
+	assert.Equal(t, len(ic.owned), read)
+}
+
+func TestASearchReadsLargeHitsInSlices(t *testing.T) {
+	for on, write := range map[string][]string{
+		"HASH": slices.Concat([]string{"HSET", ""}, strings.Fields(numbersUpTo(6000, " "))),
+		"JSON": {"JSON.SET", "", "$", "[" + numbersUpTo(60_000, ",") + "]"},
+	} {
+		ic := newIndexClient(t, 1)
+		ic.line("FT.CREATE i ON " + on + " SCHEMA $.t TAG")
+		for i := range 5 {
+			write[1] = strconv.Itoa(i)
+			ic.must(write...)
+		}
+		ic.build()
+		ic.line("FT.SEARCH i *")
+		assert.GreaterOrEqual(t, ic.slices, 4, on)
+	}
+}
+
+func numbersUpTo(n int, separator string) string {
+	all := make([]string, n)
+	for i := range all {
+		all[i] = strconv.Itoa(i)
+	}
+	return strings.Join(all, separator)
+}
+
 func TestALargeHashIsIndexedWhenItsLastPartIsLoaded(t *testing.T) {
 	ic := newIndexClient(t, 1)
 	create, set := []string{"FT.CREATE", "i", "SCHEMA"}, []string{"HSET", "h"}

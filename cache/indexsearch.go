@@ -19,8 +19,9 @@ import (
 //	q.Merge(partial) // from q.Partial of the same command for other shards
 //	q.Reply(reply)
 //
-// The result for a shard is its exact state at the last slice there. One goroutine at a time may use a Search. No Space refers to it, so
-// it can be dropped at any time.
+// The result for a shard is its exact state at the last slice there. A slice lasts until Busy reports true, or until Partial or Reply:
+// so long the caller holds the owner and passes the same time. One goroutine at a time may use a Search. No Space refers to it, so it can
+// be dropped at any time.
 type Search struct{ s *search.Search }
 
 // Search parses a whole FT.SEARCH or FT.INFO command for the index. It keeps no reference to args. The text of the error is the reply.

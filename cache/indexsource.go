@@ -22,7 +22,8 @@ func (s *indexSource) Open(key []byte) search.Value {
 	}
 	v.Deadline = s.it.deadline()
 	if s.isHash() {
-		v.Type = search.Hash
+		hash := s.it.hash()
+		v.Type, v.Fields = search.Hash, hash.Len()
 		if _, end := s.it.fieldDeadlines(); end != 0 && lives(v.Deadline, end) {
 			v.Deadline = end
 		}

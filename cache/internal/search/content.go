@@ -29,6 +29,22 @@ func (s *Search) load(h *hit) {
 	s.grow(h.size() - size)
 }
 
+// postpones reports whether the hits of the present index are loaded only at the end of the slice. By then the next shards have replaced
+// most of them. That work is not sliced, so it is only for a few small values; distances need the index.
+func (s *Search) postpones() bool {
+	return s.q.keep() <= usualHits && !s.scan.index.large && len(s.q.vectors) == 0
+}
+
+func (s *Search) loadPostponed() {
+	for i := 0; i < min(len(s.result.hits), usualHits); i++ { // an error empties the result
+		if h := &s.result.hits[i]; h.postponed {
+			h.postponed = false
+			s.load(h)
+			s.limitResult()
+		}
+	}
+}
+
 func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	r := s.scan.reader
 	var value []byte

@@ -25,6 +25,7 @@ type Index struct {
 	vectors  []*vector.Store // by field; nil unless field.inStore
 
 	recordBytes int
+	large       bool    // it has had a value that takes more than some 30 µs to read
 	fetched     byte    // prevents the compiler from removing the reads of prefetch
 	failure     failure // the last one, as long as its key has not changed
 
@@ -149,6 +150,7 @@ func (x *Index) put(r *Reader, key []byte, doc uint32, known bool) (work int) {
 		doc = x.allocate()
 		x.keys.insert(entryOf(r.value.KeyHash, doc))
 	}
+	x.large = x.large || r.value.Fields*visitWork+len(r.value.JSON) > 32_000
 	err := r.read(x.def, key)
 	work = x.replace(r, doc, r.record, r.timer)
 	if err != nil {

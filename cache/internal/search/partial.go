@@ -16,6 +16,7 @@ const errDamaged Error = "ERR another node has sent a damaged result, or one of 
 
 // Partial returns the result so far, for [Search.Merge].
 func (s *Search) Partial() []byte {
+	s.loadPostponed()
 	r, size := &s.result, 64
 	for i := range r.hits {
 		size += r.hits[i].size() + 32

@@ -27,6 +27,7 @@ type Source interface {
 type Value struct {
 	KeyHash  uint64 // also if the key does not exist
 	Type     KeyType
+	Fields   int    // of a hash
 	Deadline int64  // when the key ceases to exist; 0: never
 	JSON     []byte // the compact text of a document; valid until the next change of the keyspace
 }

@@ -4,6 +4,7 @@ import "duva/resp"
 
 // Reply appends the reply of the command, in the form that Redis 8 has for the protocol of r.
 func (s *Search) Reply(r *resp.Reply) {
+	s.loadPostponed()
 	total, hits, err := s.page()
 	switch {
 	case err != "":

@@ -29,8 +29,9 @@ type hit struct {
 	number   uint64
 	text     []byte
 
-	content []byte // for each value: appendBytes of its name, and appendField
-	values  int
+	content   []byte // for each value: appendBytes of its name, and appendField
+	values    int
+	postponed bool // the content is missing: see Search.postpones
 
 	// These matter only during the scan.
 	doc  uint32
@@ -138,11 +139,15 @@ func (s *Search) addHits(added []hit) {
 			r.hits[at], added = *last, added[:len(added)-1]
 		}
 	}
-	size := 0
-	for i := range r.hits {
-		size += r.hits[i].size()
-	}
 	s.left -= termWork * len(r.hits)
+	s.limitResult()
+}
+
+func (s *Search) limitResult() {
+	size := 0
+	for i := range s.result.hits {
+		size += s.result.hits[i].size()
+	}
 	if size > maxResultBytes {
 		s.Fail(errTooLarge)
 	}

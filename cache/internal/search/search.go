@@ -51,8 +51,8 @@ type scan struct {
 // spareHits is the number of hits that a scan keeps beyond those that it needs.
 const spareHits = 4
 
-// usualHits is the room for hits with which a scan begins at most.
-const usualHits = 32
+// usualHits is the number of hits that few pages exceed.
+const usualHits = 16
 
 // NewSearch parses a whole FT.SEARCH or FT.INFO command. It keeps no reference to args. The search sees only the keys for which readable
 // returns true; nil stands for all. The error is an [Error].
@@ -78,7 +78,17 @@ func (s *Search) Resume() {
 }
 
 // Spend counts work that the caller has done for the search.
-func (s *Search) Spend(work int) { s.left -= work }
+func (s *Search) Spend(work int) {
+	s.left -= work
+	s.endSlice()
+}
+
+// endSlice completes the result if the slice is used up, because the keyspace may change before the next one.
+func (s *Search) endSlice() {
+	if s.Busy() {
+		s.loadPostponed()
+	}
+}
 
 // Fail makes an error the result, unless there is one already.
 func (s *Search) Fail(err Error) {
@@ -89,16 +99,21 @@ func (s *Search) Fail(err Error) {
 
 // Step continues the search in an index until the slice is used up, and reports whether it is done with this index. The index must agree with
 // the keyspace, except for expiry. The source of the Reader must have the time now. If the index is another one than in the last slice, the
-// search begins there and forgets its unfinished work.
+// search begins there and forgets its unfinished work. The keyspace and the time must not change until the search is Busy, or its result
+// has been taken.
 func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
+	sc := &s.scan
+	if sc.reader != r {
+		s.loadPostponed()
+		sc.reader = r
+	}
+	defer s.endSlice()
 	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
 		s.left -= x.Update(r, key)
 		if s.Busy() {
 			return false
 		}
 	}
-	sc := &s.scan
-	sc.reader = r
 	switch {
 	case sc.index != x:
 		s.begin(x)
@@ -117,7 +132,7 @@ func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 		}
 	}
 	clear(sc.hits)
-	*sc = scan{matched: sc.matched[:0], hits: sc.hits[:0]}
+	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0]}
 	return true
 }
 
@@ -129,7 +144,7 @@ func (s *Search) begin(x *Index) {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}
 	sc.matched = append(sc.matched, make(bitset, len(x.used))...)
-	sc.hits = slices.Grow(sc.hits, min(2*s.room(), usualHits))
+	sc.hits = slices.Grow(sc.hits, 2*min(s.room(), usualHits))
 	if last := s.last(); last != nil {
 		sc.bound, sc.bounded = *last, true
 	}
@@ -347,7 +362,9 @@ func (s *Search) finish() (done bool) {
 	}
 	best, loaded := sc.hits[:s.entering(sc.hits)], false
 	for i := range best {
-		if h := &best[i]; h.work == 0 {
+		if h := &best[i]; h.work == 0 && s.postpones() {
+			h.postponed = true
+		} else if h.work == 0 {
 			if loaded && s.Busy() || s.result.err != "" {
 				return false
 			}
