@@ -3,7 +3,9 @@ package vfs
 import (
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -15,11 +17,16 @@ type syncer struct {
 	mu      sync.Mutex // one sync at a time
 	began   bool
 	context uintptr
-	ended   syscall.RawConn // of the eventfd; nil: the system does not allow io_submit
-	number  uint32          // of the eventfd
+	event   *os.File        // the eventfd
+	ended   syscall.RawConn // of event; nil: the system does not allow io_submit
+	number  uint32          // of event
 	order   iocb
-	reap    func(uintptr) bool // s.reaped
+	proceed func(uintptr) bool // s.step
+	refused bool               // io_submit has not taken the order
 	result  int64
+	staged  [stagedBytes + directBlock]byte
+
+	pending atomic.Bool // the kernel has the order. event and number do not change from the first order on
 }
 
 // theSyncer serves all files of the process. While it is busy, further callers use fdatasync.
@@ -45,6 +52,7 @@ type ioEvent struct {
 }
 
 const (
+	opPwrite     = 1 // IOCB_CMD_PWRITE
 	opFdatasync  = 3 // IOCB_CMD_FDSYNC
 	signalsEvent = 1 // IOCB_FLAG_RESFD
 )
@@ -61,7 +69,7 @@ func (s *syncer) begin() {
 		_ = file.Close()
 		return
 	}
-	s.number, s.reap = uint32(fd), s.reaped
+	s.event, s.number, s.proceed = file, uint32(fd), s.step
 	s.ended, _ = file.SyscallConn()
 }
 
@@ -72,28 +80,61 @@ func (s *syncer) sync(fd uintptr) (errno syscall.Errno, ok bool) {
 		return 0, false
 	}
 	defer s.mu.Unlock()
+	result, ok := s.run(iocb{opcode: opFdatasync, file: uint32(fd)})
+	return syscall.Errno(-result), ok
+}
+
+// run gives an order to the kernel, and waits for its result. It returns false if the kernel does not take the order. The caller holds mu.
+func (s *syncer) run(order iocb) (result int64, ok bool) {
 	if !s.began {
 		s.begin()
 	}
 	if s.ended == nil {
 		return 0, false
 	}
-	s.order = iocb{opcode: opFdatasync, file: uint32(fd), flags: signalsEvent, event: s.number}
-	orders := [1]*iocb{&s.order}
-	n, _, errno := syscall.RawSyscall(syscall.SYS_IO_SUBMIT, s.context, 1, uintptr(unsafe.Pointer(&orders)))
-	if errno != 0 || n != 1 {
-		return 0, false
+	order.flags, order.event = signalsEvent, s.number
+	s.order, s.result = order, 0
+	err := s.ended.Read(s.proceed)
+	for ; err == os.ErrDeadlineExceeded; err = s.ended.Read(s.proceed) { // see WakeSync
+		_ = s.event.SetReadDeadline(time.Time{})
 	}
-	if s.ended.Read(s.reap) != nil {
-		return syscall.EIO, true // nobody closes the eventfd, so this does not happen
+	if err != nil {
+		return -int64(syscall.EIO), true // nobody closes the eventfd, so this does not happen
 	}
-	return syscall.Errno(-s.result), true
+	return s.result, !s.refused
 }
 
-// reaped takes the result of the sync, and reports whether there was one.
-func (s *syncer) reaped(uintptr) bool {
+// step submits the order, or else looks for its result. It reports whether the wait is over. The order leaves within RawConn.Read, because
+// that forgets all earlier signals of the eventfd.
+func (s *syncer) step(uintptr) (over bool) {
+	if !s.pending.Load() {
+		orders, began := [1]*iocb{&s.order}, time.Since(started)
+		n, _, errno := syscall.RawSyscall(syscall.SYS_IO_SUBMIT, s.context, 1, uintptr(unsafe.Pointer(&orders)))
+		restIfSlow(began)
+		s.refused = errno != 0 || n != 1
+		s.pending.Store(!s.refused)
+		return s.refused
+	}
 	var e ioEvent
 	n, _, _ := syscall.RawSyscall6(syscall.SYS_IO_GETEVENTS, s.context, 0, 1, uintptr(unsafe.Pointer(&e)), uintptr(unsafe.Pointer(new(syscall.Timespec))), 0)
 	s.result = e.result
+	s.pending.Store(n != 1)
 	return n == 1
+}
+
+// PendingSync reports whether a goroutine waits for a sync whose end an eventfd signals, and returns that descriptor, which never changes.
+// The goroutine continues when the Go scheduler polls. A caller that keeps the scheduler from doing so, because it waits in an epoll of its
+// own, should watch the descriptor edge-triggered, never read it, and call WakeSync at each signal.
+func PendingSync() (fd int, ok bool) {
+	if !theSyncer.pending.Load() {
+		return -1, false
+	}
+	return int(theSyncer.number), true
+}
+
+// WakeSync makes the goroutine of PendingSync ready to run, without a system call. It does no harm if the sync has not ended.
+func WakeSync() {
+	if theSyncer.pending.Load() {
+		_ = theSyncer.event.SetReadDeadline(started)
+	}
 }

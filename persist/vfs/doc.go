@@ -17,6 +17,7 @@
 // # Guarantees
 //
 //	WriteAt, Allocate, Truncate   all later reads see the change; it is durable after Sync
+//	WriteSynced                   durable when it returns
 //	Open(Create), OpenNew,
 //	Rename, Remove                visible at once; durable after SyncDir of the directory
 //	MakeDir                       durable when it returns
@@ -61,4 +62,7 @@
 // that are synced so rarely that the zeros cost more.
 //
 // Sync calls fdatasync where it exists. It writes the data, size and blocks of the file, but not its times.
+//
+// On ext4 and XFS under Linux, WriteSynced and the zeros of Allocate pass the page cache by, so later reads of these
+// bytes come from the disk. Wherever that is refused, ordinary writes and syncs take its place.
 package vfs

@@ -5,11 +5,16 @@ package vfs
 import (
 	"io/fs"
 	"os"
+	"syscall"
 )
 
 func datasync(f *os.File) error { return f.Sync() }
 
 func writeQuickly(*os.File, []byte, int64) bool { return false }
+
+func zeroDirectly(_ *os.File, at, _ int64) int64 { return at }
+
+func (osFile) writeDirectly([]byte, int64) (errno syscall.Errno, ok bool) { return 0, false }
 
 // reserve does nothing: the zeros that Allocate writes take the space.
 func reserve(*os.File, int64, int64) (reserved bool, err error) { return false, nil }

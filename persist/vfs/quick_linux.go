@@ -31,14 +31,24 @@ func writeQuickly(f *os.File, p []byte, off int64) bool {
 	if bits.UintSize < 64 {
 		return false // the offset needs two arguments, whose places depend on the processor
 	}
-	began := time.Since(started)
-	if last := slow.Load(); len(p) == 0 || len(p) > quickBytes || last != 0 && began < time.Duration(last)+quickRest {
+	if len(p) == 0 || len(p) > quickBytes || resting() {
 		return false
 	}
-	fd := f.Fd()
+	fd, began := f.Fd(), time.Since(started)
 	n, _, errno := syscall.RawSyscall6(syscall.SYS_PWRITE64, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), uintptr(off), 0, 0)
+	restIfSlow(began)
+	return errno == 0 && int(n) == len(p)
+}
+
+// resting reports whether a raw write has taken too long within the last quickRest.
+func resting() bool {
+	last := slow.Load()
+	return last != 0 && time.Since(started) < time.Duration(last)+quickRest
+}
+
+// restIfSlow follows a raw write that has begun at the given time since started.
+func restIfSlow(began time.Duration) {
 	if now := time.Since(started); now-began > quickTime {
 		slow.Store(int64(now))
 	}
-	return errno == 0 && int(n) == len(p)
 }
