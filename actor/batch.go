@@ -159,6 +159,6 @@ func (s *System) rescueBatch() {
 	}
 }
 
-// Working reports whether a worker was running an actor a moment ago. That actor may be waiting for a disk, and only the Go scheduler notices
-// the end of such a wait.
-func (s *System) Working() bool { return s.workers.busy.Load() > 0 }
+// Working returns the number of workers that were running an actor a moment ago. Such an actor may be waiting for a disk, and continues only
+// if the Go scheduler gets to run.
+func (s *System) Working() int { return int(s.workers.busy.Load()) }

@@ -144,6 +144,7 @@ func (s *loops) start() bool {
 			s.srv.log.Warn("cannot start a loop; each client gets a goroutine", "error", err)
 			break
 		}
+		l.first = s.all == nil
 		s.all = append(s.all, l)
 	}
 	for _, l := range s.all {
