@@ -69,7 +69,7 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 		report(all)
 	}
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
-	host := replica.NewVolatile(m.sys, id, opt, func() int64 { return m.Node.Config().MaxMemory })
+	host := replica.NewVolatile(m.sys, id, opt, m.maxMemory)
 	if founder == (raft.NodeID{}) {
 		host.Restart(metaGroup, raft.Restart{Branch: firstBranch})
 	} else {

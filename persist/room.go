@@ -18,9 +18,11 @@ import (
 // limit, and the spare part is for entries that were under way by then, and for deletions.
 
 const (
-	leanBytes    = 64 << 20 // length at which the log aims if there is no data, unless Options.MaxBytes is less
-	leastSegment = 2 << 20  // size of the segments on a disk with little room, unless Options.SegmentBytes is less
-	reserveBytes = 1 << 20  // see reserve
+	leanBytes    = 64 << 20  // length at which the log aims if there is no data, unless Options.MaxBytes is less
+	roomyBytes   = 256 << 20 // the most that takes its place: see lean
+	roomyPart    = 16        // ... and the part of the disk's space that it may be
+	leastSegment = 2 << 20   // size of the segments on a disk with little room, unless Options.SegmentBytes is less
+	reserveBytes = 1 << 20   // see reserve
 
 	unlimited = math.MaxInt64 / 4 // more than any disk has; sums of it do not overflow
 )
@@ -29,6 +31,7 @@ const (
 type space struct {
 	total    int64 // the most that segments and snapshots may take together
 	segments int64 // the most that the disk can hold in segments, beside the present snapshot files and the spare for further ones
+	lean     int64 // see Log.lean
 }
 
 // Room says which entries the owner of a log should append. Votes and the records of snapshots are always welcome.
@@ -60,7 +63,7 @@ func (l *Log) Room() Room {
 // Measure looks how much space the disk has. limit is the most that segments and snapshots should take together, or 0 for no limit.
 // Call it every second, and whenever Stale reports true.
 func (l *Log) Measure(limit int64) {
-	l.space, l.measured = space{unlimited, unlimited}, l.written
+	l.space, l.measured = space{unlimited, unlimited, leanBytes}, l.written
 	if limit > 0 {
 		l.space.total = min(limit, unlimited)
 	}
@@ -72,10 +75,24 @@ func (l *Log) Measure(limit int64) {
 	if free < 8*(leanBytes+2*snapshots) { // else unfinished files make no difference, and listing them takes time
 		segments, snapshots = l.sizeOfDir("log"), l.sizeOfDir("snap")
 	}
-	l.space = space{min(l.space.total, free+segments+snapshots), segments + max(0, free-l.spare())}
+	total := min(l.space.total, free+segments+snapshots)
+	l.space = space{total, segments + max(0, free-l.spare()), l.lean(total)}
 	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
 		p.shorten(p.size - l.spare()) // after FLUSHALL, the snapshots need a few blocks
 	}
+}
+
+// lean returns the part of the aim that does not depend on the data. With little data, a log of leanBytes fills within seconds, and its
+// snapshots take a fifth of the processor time. So on a large disk the log also uses the room that the data may need later.
+func (l *Log) lean(total int64) int64 {
+	if l.opt.Capacity == nil {
+		return leanBytes
+	}
+	bytes := min(roomyBytes, total/roomyPart)
+	if capacity := l.opt.Capacity(); capacity > 0 {
+		bytes = min(bytes, leanBytes+2*min(capacity-l.snapshots().all, roomyBytes))
+	}
+	return max(bytes, leanBytes)
 }
 
 // Stale reports whether the log has written so much since the last Measure that it is time for the next one, and for Wanted and Clean.
@@ -130,10 +147,10 @@ func (l *Log) least() int64 {
 func (l *Log) fits() bool { return l.limit() >= l.least() }
 
 // aim returns the length that the log should not exceed. If the disk has room, the snapshots, the one that is being written and the
-// log then take three times the data and leanBytes.
+// log then take three times the data and the result of lean.
 func (l *Log) aim() int64 {
 	s := l.snapshots()
-	return min(min(l.opt.MaxBytes, leanBytes)+2*s.all-s.largest, max(l.limit(), l.least())/3*2)
+	return min(min(l.opt.MaxBytes, l.space.lean)+2*s.all-s.largest, max(l.limit(), l.least())/3*2)
 }
 
 // Together returns the number of bytes that snapshots may have which are written at the same time. A single one may be larger.

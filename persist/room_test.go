@@ -170,3 +170,24 @@ func TestBothSlotsOfTheSuperblockGetANewPolicy(t *testing.T) {
 		assert.Equal(t, Tail, l.State(1).Doubt.Kind)
 	}
 }
+
+func TestALargeDiskHasALongerLogAsFarAsTheDataMayGrow(t *testing.T) {
+	const mb = 1 << 20
+	for _, tt := range []struct {
+		name                       string
+		disk, limit, capacity, aim int64
+	}{
+		{"no limits", 100_000 * mb, 0, 0, 256 * mb},
+		{"room for much data", 100_000 * mb, 0, 1 << 62, 256 * mb},
+		{"room for little data", 100_000 * mb, 0, 16 * mb, 96 * mb},
+		{"a disk of 2 GiB", 2048 * mb, 0, 0, 128 * mb},
+		{"a limit of 500 MiB", 100_000 * mb, 500 * mb, 0, 64 * mb},
+		{"a disk of unknown size", 0, 0, 0, 64 * mb},
+	} {
+		opt := small(1)
+		opt.MaxBytes, opt.Capacity = 0, func() int64 { return tt.capacity }
+		l, _ := open(t, vfs.NewSim(nil, vfs.Faults{Capacity: tt.disk}, vfs.Mildest), opt)
+		l.Measure(tt.limit)
+		assert.InDelta(t, tt.aim, l.aim(), mb, tt.name)
+	}
+}
