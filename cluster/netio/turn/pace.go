@@ -64,7 +64,8 @@ const (
 func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 	p.served += events
 	if events > 0 {
-		p.paused, p.dense, p.active = false, now-p.active < LingerTime, now
+		p.paused = false
+		p.Heard(now)
 	}
 	if past := now - p.began; past >= window {
 		p.busy = p.served >= busyEvents && p.asleep*100 <= past*mostSleep
@@ -93,6 +94,9 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 	}
 	return Sleep
 }
+
+// Heard reports a turn with events of peers or of the disk only, before Turn. They let a loop linger, as a busy follower should, but not pause.
+func (p *Pace) Heard(now time.Duration) { p.dense, p.active = now-p.active < LingerTime, now }
 
 // Slept reports that the loop has slept. Other goroutines could run meanwhile.
 func (p *Pace) Slept(from, to time.Duration) {

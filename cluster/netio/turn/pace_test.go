@@ -79,3 +79,17 @@ func TestALoopLingersOnlyForAClientThatReturnsSoon(t *testing.T) {
 		}
 	}
 }
+
+func TestALoopLingersOnlyForAPeerThatReturnsSoon(t *testing.T) {
+	for gap, want := range map[time.Duration]Break{100 * time.Microsecond: Linger, 5 * LingerTime: Sleep} {
+		p, now := Pace{Logged: true, Alone: true, Clients: loggedClients}, time.Second
+		for i := range 100 {
+			p.Heard(now)
+			if got := p.Turn(now, 0, false); i > 0 && got != want {
+				t.Fatalf("a message every %v: break %d after message %d, want %d", gap, got, i, want)
+			}
+			p.Slept(now, now+gap)
+			now += gap
+		}
+	}
+}
