@@ -49,6 +49,7 @@ func BenchmarkManyElements(b *testing.B) {
 		append([]string{"ZADD", "ZADD"}, elements("", "5", "")...), append([]string{"ZADD", "ZADD"}, elements("x", "5", "")...),
 		append([]string{"MSET", ""}, elements("", "", "value")...), append([]string{"MGET", ""}, elements("", "", "")...),
 		append([]string{"EXISTS", ""}, elements("", "", "")...), append([]string{"DEL", ""}, elements("", "", "")...),
+		append([]string{"BF.MADD", "", "filter"}, elements("", "", "")...), append([]string{"BF.MEXISTS", "", "filter"}, elements("x", "", "")...),
 		{"COPY", "", "SADD", "to", "REPLACE"}, {"SUNIONSTORE", "", "to", "SADD", "copy"}, {"ZUNIONSTORE", "", "to", "2", "ZADD", "SADD"},
 		{"SPOP", "SADD", "500000"}, {"SPOP", "SADD", "100000"}, {"SPOP", "SADD", "10000"}, {"SRANDMEMBER", "SADD", "500000"},
 		{"ZREMRANGEBYRANK", "ZADD", "0", "499999"}, {"ZREMRANGEBYRANK", "ZADD", "1000", "31000"}, {"ZREMRANGEBYRANK", "ZADD", "1000", "20000"}, {"ZREMRANGEBYRANK", "ZADD", "1000", "2000"},
