@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -66,4 +67,17 @@ func TestProcessesBackupOfDocuments(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(started.home(2), "dump.rdb"), file, 0o600))
 	started.form(3)
 	check(started)
+}
+
+func TestProcessesBackupHasWhatAnotherNodeHasJustDefined(t *testing.T) {
+	s := startServers(t, 3)
+	for i := range 12 { // all six pairs of nodes, twice
+		name, from, other := "definition_"+strconv.Itoa(i)+"_", i%3, (i+1+i/3%2)%3
+		if i < 6 {
+			s.order(s.addresses[from], "FT.CREATE", name, "SCHEMA", "n", "NUMERIC")
+		} else {
+			textOf(s.addresses[from], "FUNCTION", "LOAD", "#!lua name="+name+"\nredis.register_function('"+name+"', function() end)")
+		}
+		assert.True(t, bytes.Contains(s.get(other, "/api/backup"), []byte(name)), name)
+	}
 }

@@ -32,7 +32,14 @@ func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error
 	for shard := range shards {
 		shards[shard] = shard
 	}
-	return b.writeShards(ctx, shards, w)
+	prepared := make(chan struct{})
+	b.node.PrepareBackup(func() { close(prepared) })
+	select {
+	case <-prepared:
+		return b.writeShards(ctx, shards, w)
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
 }
 
 // writeShards writes a dump of some shards.
