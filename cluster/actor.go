@@ -150,10 +150,12 @@ func (a *memberActor) Receive(msg memberMessage) {
 			a.later(aloneTime, (*memberActor).warnAlone)
 		}
 	case reported:
-		if a.m.logs.host.Load() == nil { // the replicas have ended, or start just now and will report again
+		host := a.m.logs.host.Load()
+		if host == nil { // the replicas have ended, or start just now and will report again
 			return
 		}
 		a.note(msg.all, msg.serves)
+		host.Recycle(msg.all)
 		a.beat()
 		if a.idle != nil {
 			a.idle()

@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"duva/raft"
@@ -36,7 +37,11 @@ const (
 
 func (p *pulse) encode() []byte {
 	le := binary.LittleEndian
-	b := make([]byte, 0, pulseHead+len(p.rows)*rowHead)
+	size := pulseHead
+	for i := range p.rows {
+		size += rowHead + len(p.rows[i].members)*memberBytes
+	}
+	b := make([]byte, 0, size)
 	b = append(b, p.repl[:]...)
 	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(p.clock)), uint64(p.topo)), uint64(p.offset))
 	b = le.AppendUint32(b, p.origins)
@@ -71,7 +76,7 @@ func parsePulse(b []byte) (pulse, error) {
 		}
 		r := pulseRow{group: raft.Group(le.Uint32(b)), term: raft.Term(le.Uint64(b[4:])), highest: raft.ReplicaID(le.Uint64(b[12:])), yours: raft.ReplicaID(le.Uint64(b[20:]))}
 		count := int(b[rowHead-1])
-		b = b[rowHead:]
+		b, r.members = b[rowHead:], slices.Grow(r.members, count)
 		for range count {
 			r.members = append(r.members, raft.Member{Replica: raft.ReplicaID(le.Uint64(b)), Node: raft.NodeID(b[8:28]), Voter: b[28] == 1})
 			b = b[memberBytes:]
