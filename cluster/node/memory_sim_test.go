@@ -91,6 +91,20 @@ func TestFreeMemoryIsReturnedAfterMassDeletion(t *testing.T) {
 	})
 }
 
+// The program alone may take more than the slack.
+func TestResidentMemoryThatIsHighFromTheStartIsNotPurgedEverySecond(t *testing.T) {
+	var purged int
+	o := nodetest.Options{Seeds: 1, Node: func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		ports.Purge, purged = func(bool) { purged++ }, 0
+		ports.Process = func() node.ProcessStats { return node.ProcessStats{RSS: 24 << 20} }
+		return node.New(sys, cfg, ports)
+	}}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		w.RunFor(25 * time.Second)
+		assert.Equal(t, 2, purged)
+	})
+}
+
 func TestExcessResidentMemoryIsReturnedLessAndLessOften(t *testing.T) {
 	simtest.Slow(t)
 	var purged int
