@@ -76,7 +76,7 @@
 //
 // # Durable
 //
-//	FsyncAlways    Flush syncs before it returns
+//	FsyncAlways    Flush syncs before it returns, if possible in one order with the write: see vfs.WriteSynced
 //	FsyncEverySec  the owner syncs every second, and may go on writing meanwhile: see Syncing
 //	FsyncNo        the log syncs when a segment is full
 //
