@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -16,5 +17,6 @@ var ballast []byte
 func init() {
 	if !slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.bench") }) {
 		ballast = make([]byte, 32<<20)
+		runtime.GC() // or else the collection that this causes would disturb a first test that counts allocations
 	}
 }
