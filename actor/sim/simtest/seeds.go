@@ -1,5 +1,5 @@
 // Package simtest has the flags that all simulation tests share, prints the command that repeats a run, and shortens long tests
-// for go test -short. Importing it also makes garbage collections rarer: see ballast. Only tests import it.
+// for go test -short. Only tests import it.
 package simtest
 
 import (
