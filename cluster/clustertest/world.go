@@ -3,6 +3,7 @@ package clustertest
 import (
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -192,8 +193,13 @@ func (w *World) policy() string {
 // Run runs a cluster for each seed.
 func Run(t *testing.T, plan func(*nodetest.World) Plan) { runSeeds(t, 1, plan) }
 
+// heapLimit bounds the heap during the seeds, unless GOMEMLIMIT is lower. The pools of actors keep a finished world alive for two
+// collections. So a larger heap has more such worlds, which make it larger again.
+const heapLimit = 3 << 30
+
 // runSeeds is Run for one in so many seeds.
 func runSeeds(t *testing.T, part int, plan func(*nodetest.World) Plan) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), heapLimit)))
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
 		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: part}, func(t *testing.T, bare *nodetest.World) {
