@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
+	"duva/cluster/findings"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -22,6 +23,7 @@ func (echoCluster) Run(call *cache.Call, later func() func(func(*resp.Reply))) {
 
 func (echoCluster) Info(section string) [][2]string { return [][2]string{{"about", section}} }
 func (echoCluster) Memory() int64                   { return 1234567 }
+func (echoCluster) Facts() *findings.Cluster        { return new(findings.Cluster) }
 
 func (echoCluster) Time(now time.Time, _ time.Duration) time.Time { return now }
 
@@ -39,7 +41,10 @@ func TestTheClusterRunsItsCommands(t *testing.T) {
 	assert.Contains(t, do("INFO cluster"), "cluster_enabled:0 ")
 	assert.Contains(t, do("HELLO 2"), "$10 standalone $4 role $6 master ")
 
-	n.ports.Cluster = echoCluster{}
+	n = startOn(t, Ports{Cluster: echoCluster{}})
+	c = n.Connect("test", "test")
+	c.Open()
+	defer c.Close()
 	routes := &session.Routes{Member: true, Replica: true, Shards: make([]session.Route, n.layout.Shards)}
 	n.shared.SetRoutes(routes)
 	for _, line := range []string{"CLUSTER INFO", "cluster forget x", "ROLE", "FAILOVER", "REPLICAOF a 1", "SLAVEOF NO ONE"} {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -43,11 +42,16 @@ func setOf(key string, bytes int) string {
 }
 
 func startWith(t *testing.T, collect func(), settings ...string) *Node {
+	return startOn(t, Ports{Collect: collect}, settings...)
+}
+
+// startOn starts a node with real goroutines and timers. They run from the start, so a test must not change its fields.
+func startOn(t *testing.T, ports Ports, settings ...string) *Node {
 	cfg, err := config.Load(settings, nil, nil)
 	require.NoError(t, err)
 	sys := actor.New(actor.Options{})
 	t.Cleanup(sys.Stop)
-	return New(sys, cfg, Ports{Collect: collect, Logger: slog.New(slog.DiscardHandler)})
+	return New(sys, cfg, ports)
 }
 
 func TestGarbageOfLargeValuesStaysBelowItsLimit(t *testing.T) {
