@@ -1,8 +1,8 @@
 package netio
 
 import (
+	"io"
 	"log/slog"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,15 +11,18 @@ import (
 	"duva/actor/sim/simtest"
 )
 
-// stall is a log that stops a script in redis.log until the test lets it continue.
+// stall stops a script in redis.log until the test lets it continue.
 type stall struct{ stopped, continues chan struct{} }
 
-func (s stall) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), "message of a script") {
-		close(s.stopped)
-		<-s.continues
-	}
-	return len(line), nil
+// logger returns a log that stalls outside the lock of its handler. On a slow machine the node logs a finding meanwhile.
+func (s stall) logger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == slog.MessageKey && a.Value.String() == "message of a script" {
+			close(s.stopped)
+			<-s.continues
+		}
+		return a
+	}}))
 }
 
 func TestMonitoringDoesNotWaitForABusyShard(t *testing.T) {
@@ -27,7 +30,7 @@ func TestMonitoringDoesNotWaitForABusyShard(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, network string) {
 		t.Parallel()
 		log := stall{make(chan struct{}), make(chan struct{})}
-		n := startNodeWith(t, network, slog.New(slog.NewTextHandler(log, nil)))
+		n := startNodeWith(t, network, log.logger())
 		early, busy := n.dial(), n.dial()
 		require.Equal(t, "+OK\r\n", busy.do("SET", "k", "v"))
 		require.Contains(t, early.do("INFO"), "db0:keys=1,")
