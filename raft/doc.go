@@ -116,7 +116,7 @@
 // holds terms, votes and entries, and each message has its After. InSaved names a Save and not an index, so an entry
 // that was truncated and written again is not mistaken for the earlier one.
 //
-// Leases are off by default, because Go's monotonic clock stops while a computer is suspended. A read without a lease
+// Leases are off by default, because clocks may stop, as those of a paused virtual machine do. A read without a lease
 // needs one round of heartbeats, which all waiting reads share.
 //
 // A leader may serve only a majority at once: see Options.Lag. It withholds the entries itself, instead of letting the network layer delay

@@ -35,6 +35,8 @@ type life struct {
 	node    *Node
 	over    bool
 	until   time.Duration // the end of the node's pause
+	wakes   time.Duration // the end of its last suspension
+	slept   time.Duration // the length of all suspensions
 	delayed []delayedRoute
 	sys     *actor.System
 	drawn   *rand.Rand
@@ -130,7 +132,7 @@ func (l *life) Now() time.Time {
 
 func (l *life) Elapsed() time.Duration {
 	l.interrupt()
-	return l.node.w.now
+	return max(l.node.w.now, l.wakes) - l.slept
 }
 
 func (l *life) Uint64() uint64 {

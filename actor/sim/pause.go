@@ -30,6 +30,16 @@ func (n *Node) Pause(d time.Duration) {
 	n.life.until = max(n.life.until, n.w.now+d)
 }
 
+// Suspend is Pause for a computer that sleeps: its monotonic clock, System.Elapsed, stops too. Timers that would have fired
+// meanwhile fire at the end, so they are early by that clock.
+func (n *Node) Suspend(d time.Duration) {
+	n.Pause(d)
+	l := n.life
+	wakes := max(l.wakes, n.w.now+d)
+	l.slept += wakes - max(l.wakes, n.w.now)
+	l.wakes = wakes
+}
+
 // Delay holds back the messages from one actor of the node to another, until release is called or the node crashes. All
 // other messages are still delivered.
 func (n *Node) Delay(from, to string) (release func()) {

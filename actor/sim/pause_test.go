@@ -66,6 +66,25 @@ func TestPausedNodeRunsAllDueStepsAfterwards(t *testing.T) {
 	assert.False(t, w.Step(), "no event of a crashed node may remain")
 }
 
+func TestASuspendedNodeLosesTimeOnItsMonotonicClock(t *testing.T) {
+	w := sim.New(7)
+	n := w.Node("n")
+	sys := n.System()
+	a := &echo{w: w}
+	ref := actor.Spawn(sys, "a", 9, a)
+	began := sys.Now()
+	w.RunFor(ms)
+	n.Suspend(10 * ms)
+	ref.Tell(0)
+	w.RunFor(4 * ms)
+	assert.Equal(t, ms, sys.Elapsed())
+	n.Suspend(10 * ms) // the two overlap
+	w.RunFor(15 * ms)
+	assert.Equal(t, []time.Duration{15 * ms}, a.got)
+	assert.Equal(t, 6*ms, sys.Elapsed())
+	assert.Equal(t, 20*ms, sys.Now().Sub(began))
+}
+
 func TestTimersOfANodeMayBeLateAndEarly(t *testing.T) {
 	w := sim.New(7)
 	n := w.Node("n")

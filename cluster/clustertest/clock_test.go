@@ -21,6 +21,33 @@ func number(t *testing.T, reply string) int {
 	return n
 }
 
+// The monotonic clock of a leader stands still while its computer sleeps, so afterwards its lease seems to hold.
+func TestScenarioASuspendedLeaderShowsNoOldValueByItsLease(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Reads: "lease"}, func(t *testing.T, w *World) {
+		old := w.leaderOf(0)
+		reader := w.talk(old)
+		require.Equal(t, "+OK", reader.do("SET", "k", "old"))
+		require.Equal(t, `"old"`, reader.do("GET", "k"))
+		w.isolate(old)
+		require.Equal(t, `"old"`, reader.do("GET", "k"), "the lease needs no other node")
+		old.host.Suspend(3 * time.Second)
+		require.Equal(t, "+OK", w.talk(w.successor(0, old)).do("SET", "k", "new"))
+		assert.NotEqual(t, `"old"`, reader.do("GET", "k"))
+
+		w.net.heal()
+		w.until(restWithin, w.unrest)
+		w.pass(calmTime)
+		leader := w.leaderOf(0)
+		reader = w.talk(leader)
+		leader.host.Ahead = 100 * time.Millisecond
+		require.Equal(t, `"new"`, reader.do("GET", "k"))
+		w.pass(2 * time.Second)
+		w.isolate(leader)
+		assert.Equal(t, `"new"`, reader.do("GET", "k"), "leases serve again after a step of the wall clock")
+		w.net.heal()
+	})
+}
+
 // The clock of the leader jumps. Neither does a key expire too early, nor does it stay for a day.
 func TestScenarioAWrongClockExpiresNoKey(t *testing.T) {
 	simtest.Slow(t)

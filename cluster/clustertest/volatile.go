@@ -57,8 +57,7 @@ func (w *World) strikeVolatile(s *server) {
 	case n < 14:
 		w.split()
 	default:
-		w.struck(s, "paused")
-		s.host.Pause(w.upTo(4 * time.Second))
+		w.stall(s, w.upTo(4*time.Second))
 	}
 }
 

@@ -432,9 +432,19 @@ func (w *World) strike() {
 		w.struck(s, "one-way cut")
 		w.After(w.upTo(3*time.Second), w.net.heal)
 	case 4:
-		w.struck(s, "paused")
-		s.host.Pause(w.upTo(2 * time.Second))
+		w.stall(s, w.upTo(2*time.Second))
 	}
+}
+
+// stall stops a server for d. In half of the cases its monotonic clock stops too.
+func (w *World) stall(s *server, d time.Duration) {
+	if w.OneIn(2) {
+		w.struck(s, "paused")
+		s.host.Pause(d)
+		return
+	}
+	w.struck(s, "suspended")
+	s.host.Suspend(d)
 }
 
 func (w *World) strikeDisk(s *server) {
