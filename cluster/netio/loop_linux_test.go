@@ -51,3 +51,20 @@ func TestLoopsLookForIdleOnesWhileTheyStop(t *testing.T) {
 	})
 	s.stop()
 }
+
+// The end of a round consumes the call of Shutdown. If the client changes its loop right then, the new loop must close it all the same.
+func TestALoopClosesAClientThatArrivesDuringTheShutdown(t *testing.T) {
+	n := startNode(t, "tcp")
+	other := listenAnywhere(t)
+	p, err := tryDial(t, "tcp", other.Addr().String())
+	require.NoError(t, err)
+	nc, err := other.Accept()
+	require.NoError(t, err)
+	c := n.server.conn(nc, "remote", "local")
+	require.True(t, n.server.enter(c))
+	c.client.Open()
+
+	n.server.stopping.Store(true)
+	require.True(t, c.join())
+	require.Empty(t, p.rest())
+}
