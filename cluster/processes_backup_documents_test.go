@@ -4,6 +4,8 @@ package cluster
 
 import (
 	"bytes"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -71,13 +73,28 @@ func TestProcessesBackupOfDocuments(t *testing.T) {
 
 func TestProcessesBackupHasWhatAnotherNodeHasJustDefined(t *testing.T) {
 	s := startServers(t, 3)
-	for i := range 12 { // all six pairs of nodes, twice
-		name, from, other := "definition_"+strconv.Itoa(i)+"_", i%3, (i+1+i/3%2)%3
-		if i < 6 {
-			s.order(s.addresses[from], "FT.CREATE", name, "SCHEMA", "n", "NUMERIC")
-		} else {
-			textOf(s.addresses[from], "FUNCTION", "LOAD", "#!lua name="+name+"\nredis.register_function('"+name+"', function() end)")
+	backups := map[string]func(node int) []byte{
+		"http": func(node int) []byte { return s.get(node, "/api/backup") },
+		"sync": func(node int) []byte { // as redis-cli --rdb does
+			c, err := net.Dial("tcp", s.addresses[node])
+			require.NoError(t, err)
+			defer c.Close()
+			_, err = io.WriteString(c, "SYNC\r\n")
+			require.NoError(t, err)
+			file, err := io.ReadAll(c)
+			require.NoError(t, err)
+			return file
+		},
+	}
+	for way, backup := range backups {
+		for i := range 12 { // all six pairs of nodes, twice
+			name, from, other := way+"_"+strconv.Itoa(i)+"_", i%3, (i+1+i/3%2)%3
+			if i < 6 {
+				s.order(s.addresses[from], "FT.CREATE", name, "SCHEMA", "n", "NUMERIC")
+			} else {
+				textOf(s.addresses[from], "FUNCTION", "LOAD", "#!lua name="+name+"\nredis.register_function('"+name+"', function() end)")
+			}
+			assert.True(t, bytes.Contains(backup(other), []byte(name)), name)
 		}
-		assert.True(t, bytes.Contains(s.get(other, "/api/backup"), []byte(name)), name)
 	}
 }

@@ -32,18 +32,18 @@ func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error
 	for shard := range shards {
 		shards[shard] = shard
 	}
+	return b.writeShards(ctx, shards, w)
+}
+
+// writeShards writes a dump of some shards, with all indexes and libraries that any node has acknowledged.
+func (s *Server) writeShards(ctx context.Context, shards []int, w io.Writer) (size int64, err error) {
 	prepared := make(chan struct{})
-	b.node.PrepareBackup(func() { close(prepared) })
+	s.node.PrepareBackup(func() { close(prepared) })
 	select {
 	case <-prepared:
-		return b.writeShards(ctx, shards, w)
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
-}
-
-// writeShards writes a dump of some shards.
-func (s *Server) writeShards(ctx context.Context, shards []int, w io.Writer) (size int64, err error) {
 	version, err := s.backupVersion(ctx, shards)
 	if err != nil {
 		return 0, err
