@@ -138,6 +138,9 @@ func (c *client) send() {
 			}
 		})
 	}
+	if p, exact := c.script.(*private); exact {
+		p.sending()
+	}
 	w.Commands++
 	w.Tracef("%s sends %.100q to %s", c.name, c.args, to.name)
 	l.sendForm()

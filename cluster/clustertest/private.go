@@ -39,10 +39,10 @@ func (p *private) anew() {
 	p.models = []*nodetest.Model{p.draw.Model}
 }
 
-func (p *private) next() []string {
-	p.w.net.relayed[p.tag] = 0
-	return p.draw.Draw()
-}
+func (p *private) next() []string { return p.draw.Draw() }
+
+// sending forgets when another node has got an earlier command, or an earlier attempt at this one.
+func (p *private) sending() { p.w.net.relayed[p.tag] = 0 }
 
 func (p *private) replied(args []string, r nodetest.Reply) {
 	if at := p.w.net.relayed[p.tag]; at != 0 { // the command ran at the time of another node
