@@ -149,6 +149,9 @@ func (a *memberActor) step() {
 			want = a.topo.Shards[shardOf(r.Group)].Want
 		}
 		g.Observe(now, r.View.Self, want, r.Members)
+		for j := range g.Members {
+			g.Members[j].MayReturn = a.m.cfg.InMemory() && a.topo.Member(g.Members[j].Node) != nil
+		}
 		if a.now() >= a.steps[i] && r.View.Version == r.View.Committed {
 			a.take(r.Group, r.View.Version, next(g))
 		}

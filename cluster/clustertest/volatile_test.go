@@ -176,6 +176,28 @@ func TestScenarioForgottenNodesEndTheWaitOfAShard(t *testing.T) {
 	})
 }
 
+// A voter that is cut off gets replaced. At no moment would the end of one other node empty the shard.
+func TestScenarioASilentVoterInMemoryStaysUntilItsSuccessorVotes(t *testing.T) { // cluster:I16
+	simtest.Slow(t)
+	runQuiet(t, Plan{Volatile: true, Servers: 5, Shards: 1, Factor: 3, ReplaceAfter: 2 * time.Second}, func(t *testing.T, w *World) {
+		w.settle()
+		voters, _ := w.votersOf(1)
+		leader, silent := voters[0], voters[2]
+		w.isolate(silent)
+		fewest, replaced := len(voters), false
+		w.RunUntil(func() bool {
+			if w.leader(1) == leader {
+				voters, _ = w.votersOf(1)
+				fewest, replaced = min(fewest, len(voters)), len(voters) == 3 && !slices.Contains(voters, silent)
+			}
+			return replaced
+		}, restWithin)
+		require.True(t, replaced)
+		assert.Equal(t, 3, fewest)
+		w.net.heal()
+	})
+}
+
 // The setting join of the first server names only itself. When it starts again, the others call it before it creates a second cluster.
 func TestScenarioARestartedFounderIsCalledBack(t *testing.T) {
 	runQuiet(t, Plan{Volatile: true, Servers: 1, Shards: 2, Factor: 3}, func(t *testing.T, w *World) {

@@ -20,7 +20,7 @@ const (
 	prompt   = 250 * millisecond    // after about this time without a message from the leader, others want to lead. Idle members answer 50 ms later
 )
 
-// Group is the knowledge of a leader about its group. Observe sets all fields.
+// Group is the knowledge of a leader about its group. Observe sets all fields but Member.MayReturn.
 type Group struct {
 	Now     raft.Time
 	Self    raft.ReplicaID // the leader
@@ -36,6 +36,9 @@ type Member struct {
 	Well  raft.Time // since when it has been alive and has kept up with the log; 0: it does not
 	Votes raft.Time // since when the leader has seen it vote; 0: it does not
 	Calm  raft.Time // since when, besides, neither it nor the leader has stood still for long; 0: one of them has just now
+
+	// MayReturn says that the group is in memory, and that the member's node is not known to have ended. Observe clears it.
+	MayReturn bool
 }
 
 // Observe updates the group with the leader's present knowledge. A new leader begins with an empty Group.
@@ -103,7 +106,8 @@ type Step struct {
 //  1. Remove a member that has lost its data.
 //  2. Add a learner for a wanted node without a replica, unless another learner is being filled.
 //  3. Remove a learner from a node that is not wanted.
-//  4. Remove a dead voter that is not wanted, once a learner can take its place at once.
+//  4. Remove a dead voter that is not wanted, once a learner can take its place at once. If the voter may return, the learner is
+//     promoted first: a group of two in memory would lose all keys with one more node.
 //  5. Promote a wanted learner that has caught up, if the number of voters is odd then or after the next step.
 //  6. Remove a voter that is not wanted, once all wanted ones vote. If it leads, transfer the leadership first.
 //  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no learner is being filled.
@@ -188,24 +192,27 @@ func deadVoter(g *Group) (Step, bool) {
 	voters, ready, outstanding := g.count()
 	for i := range g.Members {
 		m := &g.Members[i]
-		if !m.Voter || g.votes(m) || g.alive(m) || !g.safe(m, false) {
-			continue
-		}
-		if voters%2 == 0 || ready > 0 || outstanding == 0 {
+		if g.dispensable(m) && (voters%2 == 0 || ready > 0 && !m.MayReturn || outstanding == 0) {
 			return stepFor(Remove, m)
 		}
 	}
 	return Step{}, false
 }
 
+// dispensable reports whether the member is a dead voter that is not wanted, and that the majority does not need.
+func (g *Group) dispensable(m *Member) bool {
+	return m.Voter && !g.votes(m) && !g.alive(m) && g.safe(m, false)
+}
+
 func promotion(g *Group) (Step, bool) {
 	voters, ready, outstanding := g.count()
+	replaces := slices.ContainsFunc(g.Members, func(m Member) bool { return g.dispensable(&m) }) // rule 4 follows
 	for i := range g.Members {
 		m := &g.Members[i]
 		if voters == 1 && m.Calm == 0 {
 			continue // a single voter depends on the second one at once
 		}
-		if g.ready(m) && (voters%2 == 0 || ready > 1 || outstanding == 1) && g.safe(m, true) {
+		if g.ready(m) && (voters%2 == 0 || ready > 1 || outstanding == 1 || replaces) && g.safe(m, true) {
 			return stepFor(Promote, m)
 		}
 	}

@@ -25,6 +25,8 @@ type group struct {
 	want    []topology.Want
 	dead    string // nodes that do not answer
 	slow    string // nodes whose learners never catch up
+
+	mayReturn bool // the group is in memory, and its dead nodes are only silent
 }
 
 // newGroup returns a group with the members and wanted replicas that the strings name. Capital letters are voters, and
@@ -98,6 +100,9 @@ func (g *group) observe() {
 		}
 	}
 	g.Observe(g.now, g.leader, g.want, g.members)
+	for i := range g.Members {
+		g.Members[i].MayReturn = g.mayReturn
+	}
 }
 
 // step asks for the next step and carries it out. If there is none, it waits for 4 s.
@@ -191,10 +196,13 @@ func TestGroupsReachTheirWantedReplicas(t *testing.T) { // cluster:I7, cluster:I
 				continue // it has no leader
 			}
 			for _, want := range all {
-				g := newGroup(have, want, dead)
-				steps := g.run(t, nil)
-				if !strings.ContainsAny(strings.ToUpper(want), dead+"-") {
-					require.True(t, g.asWanted(), "%s, want %s, dead %q: %v ends with %s", have, want, dead, steps, g)
+				for _, mayReturn := range slices.Compact([]bool{false, dead != ""}) {
+					g := newGroup(have, want, dead)
+					g.mayReturn = mayReturn
+					steps := g.run(t, nil)
+					if !strings.ContainsAny(strings.ToUpper(want), dead+"-") {
+						require.True(t, g.asWanted(), "%s, want %s, dead %q: %v ends with %s", have, want, dead, steps, g)
+					}
 				}
 			}
 		}
@@ -254,6 +262,23 @@ func TestNodesDieBetweenSteps(t *testing.T) { // cluster:R2, cluster:R13
 		require.True(t, g.asWanted(), "seed %d: %s, want %s: %v ends with %s", seed, have, want, steps, g)
 	}
 	assert.Less(t, stuck, seeds*60/5)
+}
+
+// With two voters, the end of one would empty a group in memory, although the silent third one has all its keys.
+func TestAGroupInMemoryKeepsASilentVoterUntilItsSuccessorVotes(t *testing.T) { // cluster:I16
+	for _, tt := range []struct {
+		want, slow string
+		mayReturn  bool
+		steps      []string
+	}{
+		{want: "ABD", steps: []string{"add learner D", "remove C", "promote D"}},
+		{want: "ABD", mayReturn: true, steps: []string{"add learner D", "promote D", "remove C"}},
+		{want: "ADE", slow: "E", mayReturn: true, steps: []string{"add learner D", "add learner E", "promote D", "remove C"}},
+	} {
+		g := newGroup("ABC", tt.want, "C")
+		g.mayReturn, g.slow = tt.mayReturn, tt.slow
+		assert.Equal(t, tt.steps, g.run(t, nil), "%+v", tt)
+	}
 }
 
 // C still counts as alive when the group begins to shrink. If B left first, A and C would be the voters, and they would never have a majority.
