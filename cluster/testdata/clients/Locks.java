@@ -21,9 +21,10 @@ public class Locks {
 		try {
 			List<RedissonClient> clients = List.of(connect(addresses), connect(addresses));
 			for (String name : List.of("a", "b", "c")) { // their slots have different leaders
-				exclude(clients, c -> c.getLock("lock" + name));
-				exclude(clients, c -> c.getFairLock("fair" + name));
-				exclude(clients, c -> c.getReadWriteLock("rw" + name).writeLock());
+				exclude(clients, 1, c -> c.getLock("lock" + name));
+				exclude(clients, 1, c -> c.getFairLock("fair" + name));
+				// The release of a write lock wakes only threads that wait already. One that is just about to wait misses it, with Redis too.
+				exclude(clients, 20, c -> c.getReadWriteLock("rw" + name).writeLock());
 				share(clients, "semaphore" + name);
 				meet(clients, "latch" + name);
 			}
@@ -52,12 +53,20 @@ public class Locks {
 		if (!ok) throw new IllegalStateException(fault);
 	}
 
-	static void exclude(List<RedissonClient> clients, java.util.function.Function<RedissonClient, RLock> lockOf) throws Exception {
+	/** Takes a lock in as many attempts, which share the 10 s. */
+	static boolean take(RLock lock, int attempts) throws InterruptedException {
+		for (int i = 0; i < attempts; i++) {
+			if (lock.tryLock(10_000 / attempts, TimeUnit.MILLISECONDS)) return true;
+		}
+		return false;
+	}
+
+	static void exclude(List<RedissonClient> clients, int attempts, java.util.function.Function<RedissonClient, RLock> lockOf) throws Exception {
 		AtomicInteger inside = new AtomicInteger();
 		together(clients, client -> {
 			RLock lock = lockOf.apply(client);
 			for (int i = 0; i < rounds; i++) {
-				require(lock.tryLock(10, TimeUnit.SECONDS), lock.getName() + " does not become free");
+				require(take(lock, attempts), lock.getName() + " does not become free");
 				require(inside.incrementAndGet() == 1 && lock.isHeldByCurrentThread(), lock.getName() + " has two holders");
 				inside.decrementAndGet();
 				lock.unlock();
