@@ -51,7 +51,7 @@ func (p *private) replied(args []string, r nodetest.Reply) {
 	var first error
 	p.models = slices.DeleteFunc(p.models, func(m *nodetest.Model) bool {
 		err := m.Judge(args, r)
-		if err != nil && args[0] == "OBJECT" && string(r.Raw) == "$6\r\nembstr\r\n" { // a snapshot does not say that a short string was changed
+		if err != nil && args[0] == "OBJECT" && (string(r.Raw) == "$6\r\nembstr\r\n" || string(r.Raw) == "$3\r\nint\r\n") { // a snapshot does not say that a short string was changed
 			r := r
 			r.Raw = []byte("$3\r\nraw\r\n")
 			err = m.Judge(args, r)
