@@ -39,7 +39,7 @@
 // simulation do not depend on this.
 //
 // A step takes no virtual time, unless it calls World.Spend. Then its actor does nothing else for that time, and the
-// messages that the step sends afterwards are delayed. A test can pause a node (Node.Pause), make its timers inaccurate
+// messages that the step sends afterwards are delayed. A test can pause a node (Node.Pause, Node.Suspend), make its timers inaccurate
 // (Node.Timers) and delay the messages from one actor to another (Node.Delay). When nothing else can happen, the clock
 // moves to the next timer.
 //
