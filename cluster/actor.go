@@ -110,6 +110,8 @@ type memberActor struct {
 	history chronicle
 	bereaved
 
+	catchUps []catchUp // by shard
+
 	crew crew // see employ
 
 	databasesOnDisk keptDatabases
@@ -126,6 +128,7 @@ func newMemberActor(m *Member) *memberActor {
 		moves:      moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1)},
 		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
 		leaders:    make(leaders, shards+1), reports: make([]replica.Report, shards+1), serves: make([]serving, shards),
+		catchUps: make([]catchUp, shards),
 	}
 }
 
@@ -250,6 +253,7 @@ func (a *memberActor) beat() {
 	a.plan()
 	a.raise()
 	a.takeCensus()
+	a.watchCatchUps()
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}

@@ -12,13 +12,11 @@ import (
 	"duva/raft"
 )
 
-const (
-	nearlyDone  = 1000             // entries that a replica may lack when the node becomes ready
-	lostTooLong = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
-)
+const lostTooLong = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
 
 // readiness records whether clients should connect to this node. Once a node is ready, it stays ready while it is a
-// member and knows the leader of some shard. If it needed complete groups, one dead node would make all others unready.
+// member, knows the leader of some shard, and keeps up: see catchUp. If it needed complete groups, one dead node would
+// make all others unready.
 type readiness struct {
 	once bool          // the node has been ready in this run
 	led  time.Duration // when this node last knew the leader of a shard
@@ -46,7 +44,7 @@ func (a *memberActor) obstacle() string {
 	case r.once && now-r.led > lostTooLong:
 		return "no shard has a leader"
 	case r.once:
-		return ""
+		return a.fallenBehind()
 	case me.Client != self.Client || me.Peer != self.Peer: // if the next node stopped now, it might never find this one again
 		return "the cluster does not know the new address of this node yet"
 	case a.founders > 0:
@@ -63,8 +61,8 @@ func (a *memberActor) obstacle() string {
 			return fmt.Sprintf("this node still reads its copy of shard %d", s)
 		case v.Leader == 0:
 			return fmt.Sprintf("shard %d has no leader", s)
-		case v.Commit > v.Applied+nearlyDone:
-			return fmt.Sprintf("the copy of shard %d lacks the last %d entries", s, v.Commit-v.Applied)
+		case !a.catchUps[s].current:
+			return a.lack(s)
 		}
 	}
 	if why := a.unplaced(me); why != "" {

@@ -67,6 +67,7 @@ func (a *memberActor) state() view.State {
 		Topology: &topo, Self: a.member(), Repl: a.m.self.Load().Repl, TTL: a.m.cfg.TTL.Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
+		CatchUp: a.catchUpFacts(),
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why

@@ -145,7 +145,10 @@ func (m *Machine) beginRound(all bool) {
 func (m *Machine) sendRound(p *peer) {
 	p.lag.round = m.lead.round
 	idle := len(m.reads.list) == 0 && p.match == m.log.last // nobody waits for the answer
-	m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: min(m.commit, p.match), Match: m.advertised(), Granted: idle}, 0)
+	m.send(p.id, p.node, &Message{
+		Kind: MsgHeartbeat, Round: m.lead.round, Commit: min(m.commit, p.match),
+		Prev: m.goalFor(p), Match: m.advertised(), Granted: idle,
+	}, 0)
 }
 
 // roundAnswered records that p has answered round r.

@@ -52,6 +52,7 @@ type replica struct {
 	heal    healing
 
 	discarded Index // a volatile leader has discarded the entries up to here
+	goal      Index // see Progress
 }
 
 // New returns the machine of the replica that boot describes, or of a place without a replica.

@@ -57,7 +57,7 @@ type Message struct {
 	Term  Term
 
 	Round    Round  // Append, Heartbeat and their answers: the round; PreVote, ReadIndex and theirs: number of the request
-	Prev     Index  // Append: entry before Entries; its refusal repeats Prev; PreVote(Resp), Vote: the sender's last entry; Evidence
+	Prev     Index  // Append: entry before Entries; its refusal repeats Prev; PreVote(Resp), Vote: the sender's last entry; Evidence; Heartbeat: see goalFor
 	PrevTerm Term   // the term of Prev
 	Chain    uint64 // Append, Evidence: hash of the log up to Prev
 	Commit   Index  // Append, Heartbeat, ReadIndexResp: the commit index; in a Heartbeat at most the index that To has acknowledged

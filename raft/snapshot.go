@@ -12,6 +12,7 @@ type snapshots struct {
 	incoming   *SnapRef // the snapshot being received; nil: none
 	source     Term     // of the leader that sends it
 	received   uint32   // chunks below this one were handed out to be stored
+	bytes      uint64   // of those chunks
 	stored     uint32   // chunks below this one are stored
 	finishing  bool     // all chunks are stored, and the file is being verified
 	installing bool     // the log begins after it already, but the state machine has not loaded it yet
@@ -146,13 +147,14 @@ func (m *Machine) onSnapChunk(msg *Message) {
 	}
 	if s.incoming == nil || !s.incoming.same(ref) && (ref.Index > s.incoming.Index || s.source != msg.Term || ref.supersedes(s.incoming)) {
 		mine := *ref
-		s.incoming, s.received, s.stored = &mine, 0, 0
+		s.incoming, s.received, s.stored, s.bytes = &mine, 0, 0, 0
 	}
 	if s.incoming.same(ref) {
 		s.source = msg.Term
 	}
 	if s.incoming.same(ref) && msg.Chunk == s.received {
 		s.received++
+		s.bytes += uint64(len(msg.Data))
 		m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapStore, Ref: *s.incoming, Chunk: msg.Chunk, Data: msg.Data})
 		return
 	}

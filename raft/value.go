@@ -29,6 +29,7 @@ func (m *Machine) Hash() uint64 {
 	h.add(uint64(m.self), uint64(m.tombstone), uint64(m.role), uint64(m.term), uint64(m.vote), uint64(m.leader))
 	h.bytes(m.leaderNode[:])
 	h.add(uint64(m.led), uint64(m.commit), uint64(m.handed), uint64(m.applied), uint64(m.checked), uint64(m.discarded))
+	h.add(uint64(m.goal), m.snap.bytes)
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
 	h.configs(m.configs)

@@ -256,6 +256,7 @@ func (m *Machine) acceptLeader(msg *Message) bool {
 	if msg.Term > m.term || m.role != Follower || m.leader != msg.From {
 		m.follow(msg.Term, msg.From, msg.Node)
 	}
+	m.noteGoal(msg)
 	m.contact = m.now
 	m.resetElection()
 	return true

@@ -286,7 +286,7 @@ func (s *stream) send(frame []byte) {
 	w := l.s.w
 	w.Frames++
 	now := w.Elapsed()
-	delay := w.net.delay()
+	delay := w.net.delay() + s.to.s.inlet.carry(now, s.purpose, len(frame))
 	if s.purpose == peer.Data {
 		delay += w.net.clogs[wire{l.s.number, s.to.s.number}]
 	}

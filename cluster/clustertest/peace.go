@@ -37,6 +37,7 @@ func (w *World) peace() {
 	for _, s := range w.servers {
 		s.host.Pause(0)
 		s.full, s.slow, s.fails = false, 0, ""
+		s.inlet.rate, s.diskRate = 0, 0
 		if !s.up {
 			s.start()
 		}

@@ -57,6 +57,9 @@ type server struct {
 	led     []lead   // by group: the latest term in which the server has led it
 	version version  // of its topology
 
+	inlet    inlet
+	diskRate bandwidth // of writes
+
 	full  bool          // the disk has no room for further files
 	slow  time.Duration // of each sync, beside the usual time
 	fails string        // the next operation of this kind fails: write, sync or syncdir
@@ -169,7 +172,7 @@ func (s *server) start() {
 			s.links.handler = h
 			return s.links
 		},
-		Disk: s.disk, Level: s.level, Boot: [16]byte{1, s.kernel}, Client: s.client, Peer: s.peer.String(), Stop: s.stop, Packets: s.packets,
+		Disk: pacedDisk{s.disk, s}, Level: s.level, Boot: [16]byte{1, s.kernel}, Client: s.client, Peer: s.peer.String(), Stop: s.stop, Packets: s.packets,
 		Log: func(opt persist.Options) persist.Options {
 			opt.SegmentBytes, opt.MaxBytes, opt.SnapshotBytes = w.Plan.Segment, 64<<20, w.Plan.Snapshot
 			return opt

@@ -385,6 +385,9 @@ func (w *World) strike() {
 	if l := w.leader(raft.Group(w.Rand.IntN(w.Plan.Shards + 1))); l != nil && w.OneIn(2) { // half of all faults strike a leader
 		s = l
 	}
+	if w.OneIn(12) {
+		w.strikeBandwidth(w.anyServer())
+	}
 	if w.Plan.Volatile {
 		w.strikeVolatile(s)
 		return

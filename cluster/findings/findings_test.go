@@ -70,6 +70,9 @@ var causes = []struct {
 	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},
 	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
+	{"catch-up-stalled", "lacks 7 entries", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}
+	}},
 	{"replica-behind", "the last 50000", func(_ int, _ *Facts, s *Sample) { s[Behind] = 50_000 }},
 	{"certificate-ends", "ends in 240 h", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date + 10*24*3600*1000 }},
 	{"certificate-ended", "refuse to connect", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date - 1 }},

@@ -73,6 +73,7 @@ type Cluster struct {
 	Disk      Disk
 	Door      Door
 	Zones     Zones
+	CatchUp   CatchUp
 }
 
 // Node is another member of the cluster.
@@ -341,6 +342,7 @@ var rules = []rule{
 				}
 			}
 		}},
+	catchUpStalled,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a copy on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster processor or disk.",

@@ -228,11 +228,12 @@ func writeInstance(b *strings.Builder, fields map[string]string) {
 	m.write(b, strings.Join(labels, ","), 1)
 }
 
-// writeOwn writes the section Duva of INFO, which Redis does not have, with the prefix duva_.
+// writeOwn writes the section Duva of INFO and the progress of a catch-up, which Redis does not have, with the prefix duva_.
 func writeOwn(b *strings.Builder, lines []infoLine) {
 	for _, l := range lines {
-		if value, err := strconv.ParseFloat(l.value, 64); l.section == "Duva" && err == nil {
-			m := metric{name: l.name, kind: gauge, help: l.name + " of INFO's section Duva"}
+		own := l.section == "Duva" || l.section == "Replication" && strings.HasPrefix(l.name, "catch_up_")
+		if value, err := strconv.ParseFloat(l.value, 64); own && err == nil {
+			m := metric{name: l.name, kind: gauge, help: l.name + " of INFO's section " + l.section}
 			m.head(b, "duva_")
 			m.sample(b, "duva_", "", value)
 		}

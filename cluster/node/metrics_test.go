@@ -20,3 +20,7 @@ func TestEachErrorHasOneValidLabelWhateverItsBytes(t *testing.T) {
 	}
 	assert.Equal(t, []string{`{err="René"} 2`, "{err=\"Ren\ufffd\"} 4", `{err="a:b"} 2`, `{err="a:count=9,"} 2`, `{err="q\"\\"} 2`}, got)
 }
+
+func TestTheProgressOfACatchUpIsAMetric(t *testing.T) {
+	assert.Contains(t, metricsOf("# Replication\r\ncatch_up_entries:7\r\n", 0), "\nduva_catch_up_entries 7\n")
+}

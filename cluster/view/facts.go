@@ -26,6 +26,7 @@ func (v *View) Facts() *findings.Cluster {
 		return known && live < v.Topology.Factor
 	})
 	f.Zones = v.zoneFacts()
+	f.CatchUp, f.Behind = v.CatchUp, int64(v.CatchUp.Entries)
 	f.Spare = len(v.nodes)
 	for s := range v.Shards {
 		if live, all, known := v.voters(s); known {

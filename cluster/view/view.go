@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/findings"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -31,6 +32,8 @@ type State struct {
 
 	Replicated bool   // the node is part of a replicated server
 	MasterName string // by which clients of Sentinel ask for the leader
+
+	CatchUp findings.CatchUp
 }
 
 // Shard has the leader of a shard.
@@ -346,6 +349,7 @@ func (v *View) Replication() [][2]string {
 		"master_repl_offset", n.Offset, "second_repl_offset", -1, "repl_backlog_active", 0, "repl_backlog_size", 0,
 		"repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)...)
 	all = append(all, v.leaderFields()...)
+	all = append(all, v.catchUpFields()...)
 	for s := range v.master {
 		if r, here := v.Replicas[s]; here {
 			all = append(all, pairs(fmt.Sprint("shard", s), fmt.Sprintf("role=%s,term=%d,hwm=%d,applied=%d", r.Role, r.Term, r.Commit, r.Applied))...)

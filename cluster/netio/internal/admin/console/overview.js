@@ -20,6 +20,7 @@ function overview() {
   const living = nodes.filter(n => n.alive).length;
   if (problems.length) say(worst, `${problems.length === 1 ? '1 thing needs' : problems.length + ' things need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes answer` : ''}`);
   else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes answer`);
+  else if (nodes.some(catchingUp)) say('warning', `Catching up: ${nodes.filter(catchingUp).map(n => n.name).join(', ')}`);
   else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
   $('attention').hidden = !problems.length;
   $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
@@ -64,6 +65,15 @@ function figures() {
   $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {}, note), spark(line))));
 }
 
+const catchingUp = n => n.info?.catch_up_shards > 0;
+
+// progressOf describes the catch-up of a node.
+function progressOf(info) {
+  const received = Number(info.catch_up_snapshot_received_bytes), whole = Number(info.catch_up_snapshot_bytes);
+  const snapshots = received ? `, ${bytes(received)}${whole ? ' of ' + bytes(whole) : ''} received` : '';
+  return `Catching up: ${short(Number(info.catch_up_entries))} entries behind${snapshots}`;
+}
+
 // map shows the shards of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
 function map() {
   const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, `Shards 0 to ${nodes.find(n => n.here).info.cluster_shards - 1}`), el('th', {className: 'n'}, 'Requests/s'));
@@ -74,7 +84,7 @@ function map() {
       const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
       return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `shard ${s}: ${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
     });
-    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells)), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('calls')] ?? 0)));
+    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells), catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('calls')] ?? 0)));
   }));
 }
 

@@ -1,0 +1,123 @@
+package cluster
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// mostLag is the longest time for which a ready node may lack a committed entry, or wait for its disk.
+const mostLag = 5 * time.Second
+
+// catchUpRead is the id of the reads that show whether a replica has caught up. The reads of clients have random ids.
+const catchUpRead = math.MaxUint64
+
+// catchUp follows the distance between one replica of this node and its leader.
+//
+// A replica is current once it has applied a read index of the leader, which it must do within the time that the read
+// of a client has. It stays current until it needs a snapshot, or lacks a committed entry for mostLag.
+type catchUp struct {
+	replica raft.ReplicaID
+	current bool
+	behind  bool // it is known not to be current. A replica that has just started is neither
+	reading bool // a catchUpRead is in flight
+
+	goal   raft.Index // the leader's commit index at goalAt
+	goalAt time.Duration
+
+	applied  raft.Index
+	received uint64        // the most bytes of a snapshot since applied has changed: a new beginning is no progress
+	movedAt  time.Duration // of the last progress
+}
+
+// note records a report of the replica.
+func (c *catchUp) note(r *replica.Report, now time.Duration) {
+	v, p := &r.View, &r.Progress
+	if v.Self != c.replica || v.Role == raft.Halted {
+		*c = catchUp{replica: v.Self, reading: c.reading}
+	}
+	follows := v.Leader != 0 && v.Leader != v.Self
+	if v.Applied >= c.goal || !follows {
+		c.goal, c.goalAt = p.Goal, now
+	}
+	if v.Applied != c.applied || p.Received > c.received || v.Applied >= p.Goal || v.Installing || !follows {
+		c.applied, c.received, c.movedAt = v.Applied, p.Received, now
+	}
+	if follows && (now-c.goalAt >= mostLag || p.Received > 0) {
+		c.current, c.behind = false, true
+	}
+}
+
+// readEnded records the end of a catchUpRead.
+func (c *catchUp) readEnded(applied bool) {
+	c.reading = false
+	if applied {
+		c.current, c.behind = true, false
+	}
+}
+
+// watchCatchUps follows the replicas of all shards, and asks for a read index for those that are not current.
+func (a *memberActor) watchCatchUps() {
+	now, host := a.now(), a.m.logs.host.Load()
+	for s := range a.catchUps {
+		c, r := &a.catchUps[s], &a.reports[group(s)]
+		c.note(r, now)
+		if !c.current && !c.reading && r.View.Leader != 0 {
+			c.reading = host.Read(group(s), raft.Read{ID: catchUpRead})
+		}
+	}
+}
+
+// endCatchUpRead passes the outcome of a catchUpRead to the member actor.
+func (m *Member) endCatchUpRead(g raft.Group, result raft.Result) {
+	m.certainly(answered{func(a *memberActor) { a.catchUps[shardOf(g)].readEnded(result == raft.Committed) }})
+}
+
+// fallenBehind returns the reason why a node that has been ready is too slow now, or "". A shard that moves to this
+// node is no reason, because neither clients nor a majority wait for its learner.
+func (a *memberActor) fallenBehind() string {
+	waited := a.m.logs.disk().Flush
+	if waited >= mostLag {
+		return "the disk has not answered for " + waited.Round(time.Second).String()
+	}
+	for s := range a.catchUps {
+		if a.catchUps[s].behind && (a.m.cfg.Replicated || votes(&a.reports[group(s)])) {
+			return a.lack(s)
+		}
+	}
+	return ""
+}
+
+// lack describes a replica that is not current.
+func (a *memberActor) lack(shard int) string {
+	r := &a.reports[group(shard)]
+	switch p := &r.Progress; {
+	case p.Received > 0:
+		return fmt.Sprintf("this node receives a snapshot of shard %d, and has %d bytes of it", shard, p.Received)
+	case p.Goal > r.View.Applied:
+		return fmt.Sprintf("the copy of shard %d lacks the last %d entries", shard, p.Goal-r.View.Applied)
+	}
+	return fmt.Sprintf("the leader of shard %d has yet to confirm that the copy on this node is current", shard)
+}
+
+// catchUpFacts adds up the replicas that catch up. They may have to take turns, so the progress of one counts for all.
+func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
+	var movedAt time.Duration
+	for s := range a.catchUps {
+		c, r := &a.catchUps[s], &a.reports[group(s)]
+		if c.current || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
+			continue
+		}
+		movedAt = max(movedAt, c.movedAt)
+		f.Shards++
+		f.Entries += uint64(r.Progress.Goal - r.View.Applied)
+		f.Received += r.Progress.Received
+		f.Bytes += r.Progress.Bytes
+		f.Stalled = a.now() - movedAt
+	}
+	return f
+}
