@@ -6,6 +6,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist"
@@ -33,7 +34,7 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	others, _ := ports.Disk.List("snap")
+	others, _ := ports.Disk.List(datadir.Snap)
 	j.snapshotted = snapshotted
 	j.filled.Store(true)
 	log, err := j.open(cfg, ports)
@@ -46,7 +47,7 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 		_ = persist.Delete(ports.Disk) // it fails if the log has no file yet
 	}
 	if err != nil && persist.Exists(ports.Disk) == nil {
-		return fmt.Errorf("%w; delete the files super and log, or the next start uses them", err)
+		return fmt.Errorf("%w; delete %s, or the next start uses them", err, datadir.LogFiles())
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/datadir"
 	"duva/cluster/placement"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -19,7 +20,7 @@ import (
 
 // foundingMark is a file with the id of the cluster that this node is creating, and with the word dump if the cluster takes
 // over a dump. It is written before the log of the cluster exists. With the id of another cluster it has no effect.
-const foundingMark = "founding"
+const foundingMark = datadir.Founding
 
 // founding describes the creation of a cluster.
 type founding struct {

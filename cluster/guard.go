@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/acl"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
@@ -18,7 +19,7 @@ import (
 // its password would open a cluster that is closed otherwise. A file reminds it of the password, and then it refuses to start.
 
 // guardFile has the id of the cluster in which this node asks clients for a password, while a secret or a key protects the cluster port.
-const guardFile = "had-password"
+const guardFile = datadir.HadPassword
 
 // guard is the state of guardFile.
 type guard struct {

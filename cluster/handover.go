@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
+	"duva/cluster/internal/datadir"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"
@@ -16,10 +17,11 @@ import (
 // the log. From then on it is a server with a dump, which the new cluster takes over.
 
 // handOverMark is a file that exists while the log is being deleted. The dump has all keys then, and the rest of the log must not be read.
-const handOverMark = "handover"
+const handOverMark = datadir.Handover
 
 var errOriginsInLog = errors.New("this directory has the log of a server alone, which may have writes that its origins lack: start it without " +
-	"--replicated and --join, run SAVE when ORIGIN LIST shows no waiting writes, stop it, and move the files super, log and snap away")
+	"--replicated and --join, run SAVE when ORIGIN LIST shows no waiting writes, stop it, and move " +
+	datadir.LogFiles() + " away")
 
 // HandOver replaces the log of a server alone by a dump, if cfg asks for a replicated server. With any settings it completes an earlier call
 // that was interrupted. newSystem returns the actors that read the log. No server may run on the disk.
@@ -78,7 +80,7 @@ func deleteJournal(disk vfs.Disk) error {
 			return err
 		}
 	}
-	for _, dir := range []string{"snap", "log", "."} {
+	for _, dir := range []string{datadir.Snap, datadir.Log, "."} {
 		if err := disk.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

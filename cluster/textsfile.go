@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"time"
 
+	"duva/cluster/internal/datadir"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -16,10 +17,10 @@ import (
 
 // The files have the id of the cluster, and the output of topology.AppendTexts.
 const (
-	usersFile     = "users"
-	librariesFile = "libraries"
-	doorFile      = "door"
-	indexesFile   = "schemas"
+	usersFile     = datadir.Users
+	librariesFile = datadir.Libraries
+	doorFile      = datadir.Door
+	indexesFile   = datadir.Schemas
 )
 
 type textFile struct {

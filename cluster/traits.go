@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
 )
@@ -34,7 +35,7 @@ func (a *memberActor) hideTraits(e *topology.Entry) {
 
 // databasesFile has the id of a cluster and its number of databases. A node needs that number before it reads its log, which has the
 // topology. The number then replaces the setting, as the number of shards does.
-const databasesFile = "databases"
+const databasesFile = datadir.Databases
 
 // keptDatabases is the state of databasesFile.
 type keptDatabases struct {

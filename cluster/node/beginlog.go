@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"duva/cache"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/node/internal/commit"
 	"duva/cluster/session"
 	"duva/cluster/waiting"
 	"duva/config"
-	"duva/persist/vfs"
 )
 
 // CONFIG SET appendonly yes begins the log of a running node. Its journal exists from the start, but has no work until then, because
@@ -41,7 +41,8 @@ func (a *nodeActor) refusesAppendOnly(begin bool) error {
 	case n.ports.Cluster != nil:
 		reason = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
 	case !begin:
-		reason = "only a start without the log ends it: run SAVE and SHUTDOWN, move the files super, log and snap away, and start the server with --appendonly no"
+		reason = "only a start without the log ends it: run SAVE and SHUTDOWN, move " + datadir.LogFiles() +
+			" away, and start the server with --appendonly no"
 	case n.spare == nil:
 		reason = "a server with origins begins its log only at a start: run SAVE and SHUTDOWN, and start the server with --appendonly yes. It takes the keys over from the dump"
 	case a.loads.reloading || n.shared.Refuses(session.Loading):
@@ -56,9 +57,9 @@ func (a *nodeActor) refusesAppendOnly(begin bool) error {
 // wait for the disk meanwhile: for a few syncs of small files.
 func (a *nodeActor) beginLog(cfg *config.Config) error {
 	n := a.node
-	err := vfs.WriteFile(n.ports.Disk, librariesFile, dumpLibraries(n.Libraries()))
+	err := libraryStore.write(n, n.Libraries())
 	if err == nil {
-		err = n.writeIndexes(n.indexes.set.Load())
+		err = indexStore.write(n, n.indexes.set.Load())
 	}
 	var log Journal
 	if n.journal = n.spare; err == nil { // the log calls the journal at once
@@ -66,8 +67,7 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 	}
 	if err != nil {
 		n.journal = nil
-		_ = n.ports.Disk.Remove(librariesFile) // it does not exist if the disk refuses all files
-		_ = n.ports.Disk.Remove(indexesFile)
+		_ = n.removeDefinitions() // files that remain have no effect without their log
 		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
 	}
 	n.ports.Journal = log

@@ -3,32 +3,23 @@ package node
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 
 	"duva/cache"
 	"duva/cache/script"
 	"duva/persist/rdb"
-	"duva/persist/vfs"
 	"duva/resp"
 )
-
-// librariesFile has the libraries of functions, in the form of FUNCTION DUMP, if the node has a log of its own. Otherwise they are in the
-// dumps.
-const librariesFile = "functions"
 
 // changeLibraries replaces the libraries of functions by the result of change, and then calls done. It is called again if others have
 // changed the libraries meanwhile. The caller holds the token of the node actor.
 func (n *Node) changeLibraries(change func(*script.Libraries) (*script.Libraries, error), done func(error)) {
-	switch {
-	case n.ports.Cluster != nil:
+	if n.ports.Cluster != nil {
 		n.ports.Cluster.ChangeLibraries(func(present *script.Libraries) (*script.Libraries, error) { return n.withinLevel(change(present)) }, done)
-	case n.journal != nil:
-		n.withFiles(func() { done(n.setLibraries(change(n.Libraries()))) }, done)
-	default:
-		done(n.setLibraries(change(n.Libraries())))
+		return
 	}
+	libraryStore.change(n, change, done)
 }
 
 // withinLevel refuses libraries that some nodes of the cluster may be unable to load. An error of the caller remains.
@@ -42,22 +33,6 @@ func (n *Node) withinLevel(next *script.Libraries, err error) (*script.Libraries
 		}
 	}
 	return next, nil
-}
-
-// setLibraries replaces the libraries. If the node has a log, they are on its disk before they are in force. An error of the caller remains.
-func (n *Node) setLibraries(next *script.Libraries, err error) error {
-	if err != nil {
-		return err
-	}
-	if n.journal != nil {
-		if err := vfs.WriteFile(n.ports.Disk, librariesFile, dumpLibraries(next)); err != nil {
-			n.ports.Logger.Error("the libraries of functions cannot be written to the disk; they are unchanged", "error", err)
-			return errors.New("the libraries cannot be written to the disk: see the log of the server")
-		}
-	}
-	n.shared.Scripts.SetLibraries(next)
-	n.memory.library.Add(1)
-	return nil
 }
 
 // Libraries returns the libraries whose functions clients can call.
@@ -85,36 +60,16 @@ func (n *Node) SetLibraries(texts []string) error {
 
 // adoptLibraries adds the libraries of a dump.
 func (n *Node) adoptLibraries(libraries []*script.Library) error {
+	add := func(present *script.Libraries) (*script.Libraries, error) { return present.With(libraries, true) }
 	if n.ports.Cluster != nil {
-		n.ports.Cluster.ChangeLibraries(func(present *script.Libraries) (*script.Libraries, error) { return present.With(libraries, true) }, func(err error) {
+		n.ports.Cluster.ChangeLibraries(add, func(err error) {
 			if err != nil {
 				n.ports.Logger.Error("the cluster has not taken over the libraries of functions in the dump: send them again with FUNCTION LOAD", "error", err)
 			}
 		})
 		return nil
 	}
-	return n.setLibraries(n.Libraries().With(libraries, true))
-}
-
-// readLibraries reads librariesFile, if there is one.
-func (n *Node) readLibraries() error {
-	payload, err := vfs.ReadFile(n.ports.Disk, librariesFile, 2*script.MaxLibraryBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var libraries []*script.Library
-	if err == nil {
-		libraries, err = n.parseLibraries(payload)
-	}
-	var all *script.Libraries
-	if err == nil {
-		all, err = new(script.Libraries).With(libraries, false)
-	}
-	if err != nil {
-		return fmt.Errorf("the file %s: %w", librariesFile, err)
-	}
-	n.shared.Scripts.SetLibraries(all)
-	return nil
+	return libraryStore.apply(n, add)
 }
 
 // changeLibraries does the same for a command that replies OK.

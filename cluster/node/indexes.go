@@ -1,20 +1,13 @@
 package node
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
 	"sync/atomic"
 	"time"
 
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/indexset"
-	"duva/persist/vfs"
 )
-
-// indexesFile has the definitions of the indexes if the node has a log of its own. Otherwise they are in the dumps, or in the topology.
-const indexesFile = "indexes"
 
 // indexes are the search indexes of a node.
 type indexes struct {
@@ -74,52 +67,11 @@ func (a *shardActor) patiently(f func()) {
 
 // changeIndexes replaces the definitions by the result of change, and then calls done. The caller holds the token of the node actor.
 func (n *Node) changeIndexes(change indexset.Change, done func(error)) {
-	switch {
-	case n.ports.Indexes != nil:
+	if n.ports.Indexes != nil {
 		n.ports.Indexes.Change(change, done)
-	case n.journal != nil:
-		n.withFiles(func() { done(n.storeIndexes(change)) }, done)
-	default:
-		done(n.storeIndexes(change))
+		return
 	}
-}
-
-// storeIndexes changes the definitions of a node that stands alone. If it has a log, they are on its disk before they are in force.
-func (n *Node) storeIndexes(change indexset.Change) error {
-	next, err := change(n.indexes.set.Load())
-	if err != nil {
-		return err
-	}
-	if n.journal != nil {
-		if err := n.writeIndexes(next); err != nil {
-			n.ports.Logger.Error("the definitions of the indexes cannot be written to the disk; they are unchanged", "error", err)
-			return errors.New("the definitions of the indexes cannot be written to the disk: see the log of the server")
-		}
-	}
-	n.SetIndexes(next)
-	n.memory.library.Add(1)
-	return nil
-}
-
-func (n *Node) writeIndexes(set *indexset.Set) error {
-	return vfs.WriteFile(n.ports.Disk, indexesFile, set.File(DumpHeader(n.sys.NowMillis())))
-}
-
-// readIndexes reads indexesFile, if there is one.
-func (n *Node) readIndexes() error {
-	file, err := vfs.ReadFile(n.ports.Disk, indexesFile, 2*indexset.MaxBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var set *indexset.Set
-	if err == nil {
-		set, err = indexset.ParseFile(file)
-	}
-	if err != nil {
-		return fmt.Errorf("the file %s: %w", indexesFile, err)
-	}
-	n.SetIndexes(set)
-	return nil
+	indexStore.change(n, change, done)
 }
 
 // adding returns the change that adds the definitions of a dump.

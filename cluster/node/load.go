@@ -33,7 +33,7 @@ type loads struct {
 func (a *nodeActor) beginJournal() {
 	j, loaded := a.node.ports.Journal, a.node.ports.Loaded
 	a.loads.unread = true
-	if err := errors.Join(a.node.readLibraries(), a.node.readIndexes()); err != nil {
+	if err := a.node.openDefinitions(); err != nil {
 		loaded(err)
 		return
 	}
@@ -519,7 +519,7 @@ func (a *dumpLoader) end() {
 		l.result.err = a.node.adoptLibraries(l.libraries)
 	}
 	if l.result.err == nil && l.indexes != nil && a.node.ports.Indexes == nil {
-		l.result.err = a.node.storeIndexes(adding(l.indexes))
+		l.result.err = indexStore.apply(a.node, adding(l.indexes))
 	}
 	l.result.bytes, l.result.took = a.size.Load(), a.node.sys.Elapsed()-l.began
 	a.load = nil

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/vfs"
@@ -53,11 +54,11 @@ func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []
 		if before == "" {
 			warning = fmt.Sprintf("the server has never loaded %s of Redis", a.name)
 		}
-		warning += fmt.Sprintf(", and the server continues with its own keys; to start with those of Redis instead, stop it and move %s, super, "+
-			"log and snap away; to end this warning, move %s away", cfg.DBFilename, a.name)
+		warning += fmt.Sprintf(", and the server continues with its own keys; to start with those of Redis instead, stop it and move %s and "+
+			"%s away; to end this warning, move %s away", cfg.DBFilename, datadir.LogFiles(), a.name)
 	case known:
 		warning = fmt.Sprintf("the server does not load %s again, because it has taken over these keys before; to return to them, stop it and "+
-			"move %s, %s, super, log and snap away", a.name, takenFile, cfg.DBFilename)
+			"move %s, %s and %s away", a.name, takenFile, cfg.DBFilename, datadir.LogFiles())
 	case !cfg.AppendOnly && missing == nil && !a.changed.After(dump.ModTime()):
 		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
 	case err != nil:

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"duva/cluster/importer"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/rdb"
@@ -25,7 +26,7 @@ import (
 // server writes when it stops, and copies have times of their own.
 
 // takenFile has the two stamps of taken, each in a line.
-const takenFile = "from-redis"
+const takenFile = datadir.FromRedis
 
 // taken has the stamps of the files of Redis that the server has taken over last. An empty stamp means none.
 type taken struct{ appendOnly, dump string }
@@ -74,8 +75,8 @@ func unloadedDump(cfg *config.Config) (warnings []string) {
 		return nil
 	}
 	return []string{fmt.Sprintf("Redis has written %[1]s, but the server continues with its log, which may lack these keys; to start with the "+
-		"dump instead, stop the server with SHUTDOWN NOSAVE and move super, log and snap away. The server keeps the file as %[1]s%[2]s when it "+
-		"writes a dump of its own", cfg.DBFilename, redisDumpSuffix)}
+		"dump instead, stop the server with SHUTDOWN NOSAVE and move %[3]s away. The server keeps the file as %[1]s%[2]s when it "+
+		"writes a dump of its own", cfg.DBFilename, redisDumpSuffix, datadir.LogFiles())}
 }
 
 // CheckDirectory reads the dump or the append-only files that the next start would load, and returns its warnings and its error. logged
@@ -158,8 +159,8 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 }
 
 const (
-	redisDumpSuffix = ".redis" // is added to the name of a dump of Redis that the server keeps
-	mostRedisDumps  = 100      // if the directory has so many of them, the dump of the server fails
+	redisDumpSuffix = datadir.RedisSuffix // is added to the name of a dump of Redis that the server keeps
+	mostRedisDumps  = 100                 // if the directory has so many of them, the dump of the server fails
 )
 
 // dumpKeeper is a disk that keeps a dump of Redis under another name before a new dump replaces it.

@@ -1,0 +1,98 @@
+// Package datadir lists the files that a server keeps in its directory. Messages and the manual take the names from
+// here, so a new file needs a row in Files.
+package datadir
+
+import (
+	"fmt"
+	"strings"
+)
+
+// The names of the files. They are part of the stored format. Package persist chooses the first three itself.
+const (
+	Super     = "super"
+	Log       = "log"
+	Snap      = "snap"
+	Functions = "functions"
+	Indexes   = "indexes"
+
+	Users       = "users"
+	Libraries   = "libraries"
+	Schemas     = "schemas"
+	Door        = "door"
+	Databases   = "databases"
+	HadPassword = "had-password"
+	Founding    = "founding"
+	Handover    = "handover"
+
+	FromRedis  = "from-redis"
+	FromBackup = "from-backup"
+)
+
+// The suffixes of an RDB file that the server has set aside instead of overwriting it.
+const (
+	RedisSuffix = ".redis"
+	OtherSuffix = ".other"
+)
+
+// File is a file or a directory in dir.
+type File struct {
+	Name    string
+	Owner   string // the servers that write it
+	OfLog   bool   // it is copied, moved and deleted together with the log
+	Content string
+}
+
+const (
+	anyServer  = "any server"
+	standalone = "standalone server"
+	member     = "cluster node"
+
+	rdbFile = "dump.rdb" // the default of dbfilename
+)
+
+// Files lists all files but temporary ones. Those of a cluster node carry the id of their cluster, so a new log
+// ignores them.
+var Files = []File{
+	{Super, anyServer, true, "the identity of the log"},
+	{Log, anyServer, true, "the recent writes"},
+	{Snap, anyServer, true, "the snapshots that replace older writes"},
+	{Functions, standalone, true, "the function libraries"},
+	{Indexes, standalone, true, "the index definitions"},
+	{rdbFile, anyServer, false, "the RDB file, named by `dbfilename`"},
+	{rdbFile + RedisSuffix, anyServer, false, "an RDB file of Redis that a save would have overwritten"},
+	{rdbFile + OtherSuffix, anyServer, false, "likewise, the last one of another Duva server"},
+	{FromRedis, anyServer, false, "which files of Redis were taken over"},
+	{FromBackup, anyServer, false, "which backup the log began with, if any"},
+	{Users, member, false, "a copy of the cluster's users"},
+	{Libraries, member, false, "a copy of the cluster's function libraries"},
+	{Schemas, member, false, "a copy of the cluster's index definitions"},
+	{Door, member, false, "the key of the cluster port"},
+	{Databases, member, false, "the cluster's number of databases"},
+	{HadPassword, member, false, "marks a node that must not start without a password"},
+	{Founding, member, false, "marks a cluster that is being created"},
+	{Handover, member, false, "marks a standalone log that is being deleted"},
+}
+
+// LogFiles names the files of the log in a phrase for messages.
+func LogFiles() string {
+	var names []string
+	for _, f := range Files {
+		if f.OfLog {
+			names = append(names, f.Name)
+		}
+	}
+	return "the files of the log (any of " + strings.Join(names, ", ") + ")"
+}
+
+// Table returns Files as a table in Markdown.
+func Table() string {
+	text := "| file | written by | part of the log | content |\n|---|---|---|---|\n"
+	for _, f := range Files {
+		ofLog := "no"
+		if f.OfLog {
+			ofLog = "yes"
+		}
+		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.Name, f.Owner, ofLog, f.Content)
+	}
+	return text
+}
