@@ -104,7 +104,7 @@ func bitCountLevel(args [][]byte) (level int, option string) {
 
 // parseCountSpan reads the arguments start, end and BYTE|BIT of BITCOUNT. If they are invalid, it appends the error to the reply.
 func parseCountSpan(c *Call) (r bitSpan, ok bool) {
-	r, legacy := allBits, c.Marks&Legacy != 0
+	r, legacy := allBits, c.Below(4)
 	switch n := len(c.Args); {
 	case n == 2:
 		return r, true
@@ -151,7 +151,7 @@ func parseSearchSpan(c *Call) (r bitSpan, ok bool) {
 // to the reply. On level 3 the arguments are only checked if the key holds a string.
 func (s *Space) readBits(c *Call, parse func(*Call) (bitSpan, bool)) (it item, from, to int, ok bool) {
 	var r bitSpan
-	legacy := c.Marks&Legacy != 0
+	legacy := c.Below(4)
 	if !legacy {
 		if r, ok = parse(c); !ok {
 			return it, 0, 0, false

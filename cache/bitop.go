@@ -48,7 +48,7 @@ const stepBytes = 16 << 10
 
 func runBitOp(s *Space, c *Call) {
 	op, ok := bitOperationNamed(c.Args[1])
-	if !ok || op > bitNot && c.Marks&Legacy != 0 {
+	if !ok || op > bitNot && c.Below(4) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}

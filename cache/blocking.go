@@ -138,7 +138,7 @@ func timeout(c *Call) (ok bool) {
 		return true
 	}
 	_, fault := parseTimeout(c.Args[c.Cmd.timeoutAt(c.Args)])
-	if fault == errTimeoutHuge && c.Marks&Legacy != 0 {
+	if fault == errTimeoutHuge && c.Below(4) {
 		fault = errTimeoutNegative
 	}
 	if fault != "" {

@@ -23,6 +23,7 @@ type Call struct {
 
 	Client  int64 // id of the client, for the Watcher; 0: not identified
 	Marks   Marks
+	Level   uint8 // of the log entry that holds the call; 0: the newest. See Below
 	Verdict Verdict
 	Full    bool // the call is from a log entry that its leader proposed while no memory was left
 

@@ -74,13 +74,13 @@ type Command struct {
 	Level int
 
 	// OptionLevel returns the level that the options of a call need, and the name of the option that needs it; 0: Level suffices. It
-	// is nil if all options are as old as the command. Run must treat an option of level 4 as unknown in a call with the mark Legacy.
+	// is nil if all options are as old as the command. Run must treat an option of level 4 as unknown in a call below level 4.
 	OptionLevel func(args [][]byte) (level int, option string)
 
-	// LegacyArity is the arity for calls with the mark Legacy; 0: the same as Arity.
+	// LegacyArity is the arity for calls below level 4; 0: the same as Arity.
 	LegacyArity int
 
-	legacy   *Command // see ForLegacy; nil: the same row
+	legacy   *Command // see AtLevel; nil: the same row
 	isLegacy bool     // this row is the legacy of another one
 
 	ID     int    // index in Table.All; set by NewTable
@@ -131,7 +131,7 @@ const (
 	Module
 	Admin
 	PubSub
-	NoScript // with Blocking it holds only for scripts with the mark Legacy, and COMMAND INFO omits it
+	NoScript // with Blocking it holds only for scripts below level 4, and COMMAND INFO omits it
 	Blocking
 	Loading
 	Stale

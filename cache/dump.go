@@ -147,11 +147,11 @@ func runRestore(s *Space, c *Call) {
 	case deadline > 0 && !o.absolute:
 		deadline = c.Now + min(deadline, math.MaxInt64-c.Now)
 	}
-	if c.Marks&Legacy != 0 && needsLevel4(c) {
+	if c.Below(4) && needsLevel4(c) {
 		appendPayloadError(c, rdb.ErrPayload)
 		return
 	}
-	if c.Marks&Legacy != 0 && holdsModule(c.Args[3]) {
+	if c.Below(4) && holdsModule(c.Args[3]) {
 		_, err := rdb.ParsePayload(c.Args[3], maxStringBytes) // refuses it, as on level 3
 		appendPayloadError(c, err)
 		return
@@ -167,7 +167,7 @@ func runRestore(s *Space, c *Call) {
 	if holdsModule(c.Args[3]) {
 		s.ready(c)
 	}
-	if c.Marks&Legacy != 0 && Kind(v.flags&metaKind) == KindStream {
+	if c.Below(4) && Kind(v.flags&metaKind) == KindStream {
 		v.b = s.store(k).containers.withoutActiveTimes(v.b)
 	}
 	if deadline != 0 && deadline <= c.Now {

@@ -46,7 +46,7 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 		return v, e, false
 	}
 	for args := c.Args[3:]; len(args) > 0; args = args[2:] {
-		for len(args) > 0 && c.Marks&Legacy == 0 && isNamesOnly(args[0]) {
+		for len(args) > 0 && !c.Below(4) && isNamesOnly(args[0]) {
 			if !e.omitValues(c, kind, args[0]) {
 				return v, e, false
 			}
@@ -186,7 +186,7 @@ func (p *pick) run(s *Space, c *Call, size int, visit func(rank, n int)) {
 	default:
 		var ahead forecast
 		for i := 0; i < n && !c.Reply.Over(); i++ {
-			if ahead.due(c) && c.Marks&Legacy == 0 {
+			if ahead.due(c) && !c.Below(4) {
 				expectPicks(c, n-i, size, visit)
 			}
 			visit(int(r.below(uint64(size))), 1)

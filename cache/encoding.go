@@ -31,10 +31,10 @@ const (
 	packedFrame  = 7    // of a listpack without elements
 )
 
-// shownEncoding returns the reply of OBJECT ENCODING. A script can store it, so a call with the mark Legacy gets the names of level 3.
+// shownEncoding returns the reply of OBJECT ENCODING. A script can store it, so a call below level 4 gets the names of level 3.
 func (it item) shownEncoding(c *Call) string {
 	name := it.encoding()
-	if c.Marks&Legacy == 0 {
+	if !c.Below(4) {
 		return it.refine(name, &it.d.st.encodings)
 	}
 	if name == "intset" && !it.hasIntegers() {

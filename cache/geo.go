@@ -68,7 +68,7 @@ func runGeoPos(s *Space, c *Call) {
 func appendPlace(c *Call, p geo.Place) {
 	c.Reply.Array(2)
 	for _, degrees := range [...]float64{p.Longitude, p.Latitude} {
-		if c.Marks&Legacy != 0 {
+		if c.Below(4) {
 			c.Reply.Exact(degrees)
 		} else {
 			c.Reply.Double(degrees)
@@ -280,7 +280,7 @@ func (r *geoRequest) parseOption(c *Call, z *types.SortedSet, args [][]byte, for
 		r.storesDist = true
 	case !searches:
 		return 0, ErrSyntax
-	case Is(arg, "bypolygon") && left > 1 && !r.from && (!r.by || r.shape.Polygon != nil) && c.Marks&Legacy == 0:
+	case Is(arg, "bypolygon") && left > 1 && !r.from && (!r.by || r.shape.Polygon != nil) && !c.Below(4):
 		return r.parsePolygon(args[1:])
 	case r.shape.Polygon != nil:
 		return 0, ErrSyntax

@@ -7,10 +7,15 @@ import (
 
 // A log has commands, so a replica of an earlier release would answer a new command or option with an error, and differ from its
 // leader. Two rules prevent this. A cluster refuses a call until it has the level that the call needs: see Command.Refusal. And a call
-// with the mark Legacy runs as on level 3, where these commands and options are unknown: see Command.ForLegacy.
+// from a log entry runs as on the level of that entry: see Call.Below and Command.AtLevel.
 
-// legacyLevel is the highest level of calls with the mark Legacy.
+// legacyLevel is the highest level whose entries do not state it.
 const legacyLevel = 3
+
+// Below reports whether the call is from a log entry below a level. It must then keep the effect that it had there.
+func (c *Call) Below(level int) bool {
+	return c.Level != 0 && int(c.Level) < level || c.Marks&Legacy != 0 && legacyLevel < level
+}
 
 // Refusal returns the error for a call in a cluster whose level is too low for the command or one of its options, or "". The arity allows
 // args.
@@ -29,22 +34,28 @@ func (c *Command) Refusal(args [][]byte, level int) string {
 	return fmt.Sprintf("ERR %s needs level %d, the cluster has %d", name, needed, level)
 }
 
-// LegacyRefusal is Refusal for a call with the mark Legacy.
+// LegacyRefusal is Refusal at level 3.
+//
+// Deprecated: Use Refusal.
 func (c *Command) LegacyRefusal(args [][]byte) string { return c.Refusal(args, legacyLevel) }
 
-// ForLegacy returns the row of a table for a call with the mark Legacy: it has the arity and finds the keys as on level 3. It returns nil
-// if that level lacks the command.
-func (c *Command) ForLegacy() *Command {
+// ForLegacy is AtLevel(3).
+//
+// Deprecated: Use AtLevel.
+func (c *Command) ForLegacy() *Command { return c.AtLevel(legacyLevel) }
+
+// AtLevel returns the row that has the arity and finds the keys as on a level, or nil if that level lacks the command.
+func (c *Command) AtLevel(level int) *Command {
 	switch {
-	case c.Level > legacyLevel:
+	case c.Level > level:
 		return nil
-	case c.legacy != nil:
+	case c.legacy != nil && level <= legacyLevel:
 		return c.legacy
 	}
 	return c
 }
 
-// deriveLegacy creates the row for ForLegacy, if it differs.
+// deriveLegacy creates the row for level 3, if it differs.
 func (c *Command) deriveLegacy() {
 	if c.LegacyArity == 0 && c.StreamsFrom == 0 {
 		return

@@ -36,7 +36,7 @@ func runObjectRefCount(s *Space, c *Call) {
 
 // references returns the reply of OBJECT REFCOUNT.
 func (it item) references(c *Call) int64 {
-	if n, ok := it.integer(); ok && 0 <= n && n < sharedIntegers && c.Marks&Legacy != 0 {
+	if n, ok := it.integer(); ok && 0 <= n && n < sharedIntegers && c.Below(4) {
 		return math.MaxInt32
 	}
 	return 1

@@ -227,7 +227,7 @@ func (r *joinRequest) parseAggregate(arg []byte) string {
 		r.aggregate = aggregateMin
 	case Is(arg, "max"):
 		r.aggregate = aggregateMax
-	case Is(arg, "count") && r.c.Marks&Legacy == 0:
+	case Is(arg, "count") && !r.c.Below(4):
 		r.aggregate = aggregateCount
 	default:
 		return ErrSyntax

@@ -41,7 +41,7 @@ func (s *Space) streamCall(st *store, c *Call, now Millis) *streamCall {
 		m.call.Keyspace, m.call.Settings, st.streamCall = m, &st.streams, m
 	}
 	m.s, m.c = s, c
-	m.call.Args, m.call.Reply, m.call.Now, m.call.Keys, m.call.Legacy = c.Args, c.Reply, now, len(c.Keys), c.Marks&Legacy != 0
+	m.call.Args, m.call.Reply, m.call.Now, m.call.Keys, m.call.Legacy = c.Args, c.Reply, now, len(c.Keys), c.Below(4)
 	return m
 }
 
@@ -147,7 +147,7 @@ func loadedStreamGrown(_ *Encodings, _ rdb.Type, _ int, e *rdb.Element) bool {
 	return e.Text[0] >= rdb.StreamReleased
 }
 
-// withoutActiveTimes returns a stream from a payload as a call with the mark Legacy loads it. The result is valid until the next begin.
+// withoutActiveTimes returns a stream from a payload as a call below level 4 loads it. The result is valid until the next begin.
 func (m *containers) withoutActiveTimes(value []byte) []byte {
 	v := m.begin(value)
 	st, _ := stream.Open(&v, nil)

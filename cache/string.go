@@ -19,7 +19,7 @@ type stringForm uint8
 const (
 	takesPersist    stringForm = iota // GETEX
 	takesNXAndXX                      // MSETEX: these two and KEEPTTL
-	takesGet                          // SET with the mark Legacy: GET, too
+	takesGet                          // SET below level 4: GET, too
 	takesConditions                   // SET: IFEQ and its like, too
 )
 
@@ -163,7 +163,7 @@ func runSet(s *Space, c *Call) {
 	}
 	var o stringOptions
 	form := takesConditions
-	if c.Marks&Legacy != 0 {
+	if c.Below(4) {
 		form = takesGet
 	}
 	if !o.parse(c.Args[3:], form) {

@@ -297,7 +297,7 @@ func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
 // member returns this node as a member of the topology.
 func (a *memberActor) member() topology.Member {
 	me := memberOf(a.m.self.Load())
-	me.Traits = a.traits()
+	me.Traits, me.Highest = a.traits(), a.announcedLevel(me.Highest)
 	return me
 }
 

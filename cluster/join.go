@@ -45,6 +45,7 @@ type joining struct {
 	why    string // the last reason for waiting
 
 	refusals int    // attempts to register that have failed
+	level    int    // of the cluster, if one of them has named it
 	told     string // the reason of the last one that was logged
 
 	door  string        // the address to ask next; "": none is known
@@ -246,6 +247,7 @@ func (a *memberActor) register() {
 		case err != nil:
 			a.waitReason(address, err.Error())
 		case ans.Refusal != "":
+			j.learnLevel(ans.Refusal)
 			a.waitReason(address, ans.Refusal)
 		case ans.Leader != "":
 			j.door, j.again = ans.Leader, 0

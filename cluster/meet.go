@@ -44,7 +44,9 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 			led := func() bool { return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.leadsMeta() }
 			a.when(led, a.now()+meetTime, func() {
 				leader := cmp.Or(a.metaLeader(), ans.Leader, address)
-				a.readmit(memberOf(&from), leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
+				met := memberOf(&from)
+				met.Highest = a.announcedLevel(met.Highest)
+				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
 		case a.alone():
 			a.moveTo(target, reply)

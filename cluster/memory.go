@@ -1,13 +1,10 @@
 package cluster
 
 import (
+	"duva/cluster/internal/level"
 	"duva/cluster/peer"
 	"duva/raft"
 )
-
-// memoryLevel is the first level whose nodes exchange reports about their memory. The reports change no entry's effect, so two nodes
-// that know the level do so before the cluster has reached it.
-const memoryLevel = 4
 
 // tellMemory implements node.Ports.TellMemory.
 func (m *Member) tellMemory(report []byte) {
@@ -16,7 +13,7 @@ func (m *Member) tellMemory(report []byte) {
 	}
 	self := m.self.Load().Node
 	for _, to := range m.view.Load().Topology.Members {
-		if to.ID != self && to.Highest >= memoryLevel {
+		if to.ID != self && to.Highest >= level.MemoryReports {
 			m.links.Send(to.ID, peer.Memory, report)
 		}
 	}

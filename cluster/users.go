@@ -5,15 +5,13 @@ import (
 	"slices"
 
 	"duva/cluster/acl"
+	"duva/cluster/internal/level"
 	"duva/cluster/topology"
 )
 
 // The topology has the users of the cluster. Until it has any, each node uses those of its own settings. The first change
 // takes over all users of the node that is asked, and from then on the settings of the nodes have no effect. Only the user
 // "default" stays as each node's requirepass demands, until somebody changes it.
-
-// databaseRulesLevel is the lowest level on which all nodes can read a user who may not use all databases.
-const databaseRulesLevel = 4
 
 // ChangeUsers implements node.Cluster.
 func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done func(error)) {
@@ -23,8 +21,8 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 		if err != nil {
 			return nil, err
 		}
-		if a.topo.Level < databaseRulesLevel && slices.ContainsFunc(next.All(), (*acl.User).LimitsDatabases) {
-			return nil, fmt.Errorf("the rules db= and resetdbs need level %d, the cluster has %d", databaseRulesLevel, a.topo.Level)
+		if a.topo.Level < level.DatabaseRules && slices.ContainsFunc(next.All(), (*acl.User).LimitsDatabases) {
+			return nil, fmt.Errorf("the rules db= and resetdbs need level %d, the cluster has %d", level.DatabaseRules, a.topo.Level)
 		}
 		if a.users.Version == 0 {
 			present = a.m.Node.BareUsers()

@@ -37,7 +37,7 @@ func (e *Engine) inShard(k *cache.Key) bool {
 	return len(e.call.Keys) > 0 && k.Shard == e.call.Keys[0].Shard
 }
 
-// runLegacy runs a call of a script with the mark cache.Legacy. Only KEYS and ZSCAN have steady replies there, and only in a cluster.
+// runLegacy runs a call of a script below level 4. Only KEYS and ZSCAN have steady replies there, and only in a cluster.
 func (e *Engine) runLegacy(c *cache.Call) {
 	switch {
 	case e.bounded && c.Cmd.Name == "keys" && len(e.call.Keys) > 0:

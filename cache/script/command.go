@@ -113,21 +113,22 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 
 // find returns the row of a command that the script calls, or nil.
 //
-// A script with the mark cache.Legacy does not know the commands and options of level 4. It gets the same errors as on a replica of an
+// A script from a log does not know the commands and options of later levels. It gets the same errors as on a replica of an
 // earlier release, because it can store them. If it fails after such a command, its client gets the true reason, e.tooNew.
 func (e *Engine) find(args [][]byte) *cache.Command {
 	cmd := e.store.Table.Find(args)
-	if !e.legacy {
-		return cmd
+	level := int(e.call.Level)
+	if e.legacy {
+		level = 3
 	}
 	e.tooNew = ""
-	if cmd == nil {
-		return nil
+	if cmd == nil || level == 0 {
+		return cmd
 	}
 	if cmd.AllowsArity(len(args)) {
-		e.tooNew = cmd.LegacyRefusal(args)
+		e.tooNew = cmd.Refusal(args, level)
 	}
-	return cmd.ForLegacy()
+	return cmd.AtLevel(level)
 }
 
 // count adds a command to the statistics of the node whose client has sent the script.
@@ -251,7 +252,7 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	*c = cache.Call{} // this is faster than one literal, which is created elsewhere and copied
 	c.Cmd, c.Args, c.Keys, c.Reply = cmd, args, e.keys, &e.reply
 	c.DB, c.Now, c.Seed, c.Client = e.db, e.call.Now, e.call.Seed+e.calls, e.call.Client
-	c.Marks, c.Verdict = e.marks, e.call.Verdict
+	c.Marks, c.Level, c.Verdict = e.marks, e.call.Level, e.call.Verdict
 	if e.bounded {
 		if fault := e.checkBounds(c); fault != "" {
 			return nil, "ERR " + fault

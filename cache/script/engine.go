@@ -19,7 +19,7 @@ type Engine struct {
 	bounded bool // scripts may only use keys in the shard of their first key
 	number  int  // see Store.Count
 
-	// A call with the mark cache.Legacy has another table redis and other commands, and their work does not count.
+	// A call below level 4 has another table redis and other commands, and their work does not count.
 	legacy    bool    // the engine runs such calls
 	forLegacy *Engine // nil: there has been no such call
 	tooNew    string  // see find
@@ -139,13 +139,13 @@ func run(space *cache.Space, c *cache.Call) {
 
 // forCall returns the engine that runs a call.
 func (e *Engine) forCall(c *cache.Call) *Engine {
-	if c.Marks&cache.Legacy == 0 {
+	if !c.Below(4) {
 		return e
 	}
 	return e.legacyEngine()
 }
 
-// legacyEngine returns the engine for calls with the mark cache.Legacy.
+// legacyEngine returns the engine for calls below level 4.
 func (e *Engine) legacyEngine() *Engine {
 	if e.forLegacy == nil {
 		e.forLegacy = &Engine{store: e.store, bounded: e.bounded, number: e.number, legacy: true}

@@ -77,7 +77,7 @@ func Logged(c *cache.Call) []byte {
 	switch {
 	case s == nil:
 		return nil
-	case in == nil || in.Conditions == (Conditions{}) || c.Marks&cache.Legacy != 0:
+	case in == nil || in.Conditions == (Conditions{}) || c.Below(4):
 		return s.Sent()
 	}
 	if last := s.sealed.Load(); last != nil && last.conditions == in.Conditions {

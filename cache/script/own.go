@@ -11,7 +11,7 @@ import (
 // ownCommand runs a command that scripts may call although the cache does not run it.
 type ownCommand func(e *Engine, args [][]byte, out *resp.Reply)
 
-// legacyCommands are the own commands of a call with the mark cache.Legacy.
+// legacyCommands are the own commands of a call below level 4.
 var legacyCommands = map[string]ownCommand{
 	"ping":    ping,
 	"echo":    func(_ *Engine, args [][]byte, out *resp.Reply) { out.Bulk(args[1]) },
@@ -137,6 +137,7 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 		return
 	}
 	c := &cache.Call{Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out}
+	c.Level = e.call.Level
 	p, _ := e.space.Portray(c)
 	e.spend(16*p.Work + 4*p.Bytes) // both read the whole value
 	switch {

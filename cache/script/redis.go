@@ -20,7 +20,7 @@ const (
 	errReplyUse     = "wrong number or type of arguments"
 )
 
-// tableNames are the global variables that have the table redis. The second one is from Valkey. Calls with the mark cache.Legacy lack it.
+// tableNames are the global variables that have the table redis. The second one is from Valkey. Calls below level 4 lack it.
 const tableNames = "redis server"
 
 // openRedis adds the table redis, and what Redis has added to the libraries of Lua since 7.0.
@@ -77,7 +77,7 @@ func (e *Engine) clock(t *lua.Thread, _ lua.Arguments) error {
 	return nil
 }
 
-// wording returns the text of an error. A script can store it, so a call with the mark cache.Legacy gets that of Redis 7.0.
+// wording returns the text of an error. A script can store it, so a call below level 4 gets that of Redis 7.0.
 func (e *Engine) wording(text, legacy string) string {
 	if e.legacy {
 		return legacy

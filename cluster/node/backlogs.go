@@ -136,7 +136,7 @@ func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same b
 	w := origin.Owed{At: c.Now}
 	w.Write = origin.Write{Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload}
 	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // this may be the lifetime of the copy in the cache
-	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && c.Marks&cache.Legacy == 0 {
+	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
 		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
 	}
 	b := l.find(line.text, l.piece(k.Bytes))

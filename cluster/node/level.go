@@ -2,20 +2,20 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/node/internal/entry"
+	"duva/cluster/internal/level"
 	"duva/config"
 )
 
 // Level is the highest level that this release knows. The level of an entry determines the effect of its commands.
-const Level = entry.Level
+const Level = level.Newest
 
 // markedLevel is the first level whose entries state it.
-const markedLevel = entry.MarkedLevel
+const markedLevel = level.Terms
 
 // level returns the level in force: that of the cluster, or the highest one if the node stands alone. Any goroutine may call it.
 func (n *Node) level() int {
 	if routes := n.shared.Routes(); routes != nil {
-		return routes.Level
+		return min(routes.Level, Level)
 	}
 	return Level
 }

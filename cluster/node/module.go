@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 )
 
 // builtIn has the names under which Redis 8 lists its modules for JSON, search and Bloom filters. Some libraries refuse to start without them.
@@ -14,8 +15,7 @@ const builtInVersion = 80600
 
 // modules returns the names of the modules whose commands work at the level in force.
 func (n *Node) modules() []string {
-	const firstLevel = 4
-	if n.level() < firstLevel {
+	if n.level() < level.Redis8 {
 		return nil
 	}
 	return builtIn

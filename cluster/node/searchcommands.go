@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/level"
 	"duva/config"
 	"duva/resp"
 )
@@ -232,7 +233,7 @@ func infoSearch(a *nodeActor, w *facts) {
 func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
 	row.Group, row.Since = "search", "8.0.0"
 	if !row.Internal { // a flush has FT._PART on every level
-		row.Level = 4
+		row.Level = level.Indexes
 	}
 	row.Flags |= cache.NoScript | cache.NoMulti
 	return command{run: run, Command: row}

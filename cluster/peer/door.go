@@ -4,10 +4,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"slices"
+
+	"duva/cluster/internal/level"
 )
 
 // DoorLevel is the first level whose releases prove keys in the handshake.
-const DoorLevel = 4
+const DoorLevel = level.Door
 
 // MaxKeys is the most keys that a node proves or checks in a handshake. It ignores further ones.
 const MaxKeys = 24

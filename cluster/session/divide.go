@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -19,9 +20,6 @@ import (
 //	PUBSUB ...  -> the same command on each node     the sums, or all names
 //
 // The first part that fails ends the command with its error. The parts before it have taken effect.
-
-// dividedLevel is the first level on which a node accepts parts from another one.
-const dividedLevel = 4
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
@@ -89,7 +87,7 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	case !s.seesWhole() || !to.Member:
 		return false
 	case text == errCrossSlot:
-		return s.multi == nil && s.tracking == 0 && to.Level >= dividedLevel && cmd.Separable(args)
+		return s.multi == nil && s.tracking == 0 && to.Level >= level.Parts && cmd.Separable(args)
 	}
 	return (text == "" || text == errReplica) && needsAll(to, cmd)
 }
@@ -234,7 +232,7 @@ func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 
 // Spreads reports whether shard channels have subscribers on all nodes, because clients take each node for the whole cluster.
 func (sh *Shared) Spreads(to *Routes) bool {
-	return to != nil && to.Level >= dividedLevel && (sh.forwards.Load() || sh.mode != sharded)
+	return to != nil && to.Level >= level.Parts && (sh.forwards.Load() || sh.mode != sharded)
 }
 
 // together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.

@@ -133,7 +133,7 @@ func (s *Session) findScript(cmd *cache.Command, name []byte) (p *script.Script,
 }
 
 // mayBegin reports whether the user may start a script. Usually each command is checked when it runs. The replicas of a cluster below
-// conditionsLevel cannot do so: there the user must be allowed to run all commands of the script with all keys of the call.
+// level 4 cannot do so: there the user must be allowed to run all commands of the script with all keys of the call.
 func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool {
 	if !s.bound || hasConditions(routes) {
 		return true

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache/script"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -133,9 +134,9 @@ func TestDuringAnUpgradeTheWholeScriptIsCheckedBeforeItRuns(t *testing.T) { // s
 	w.set(t, "u", "on nopass ~* +@all -set")
 	routes := w.member("k", "")
 	eval := request("EVAL", "return redis.call(ARGV[1], KEYS[1])", "1", "k", "EXISTS")
-	routes.Level = conditionsLevel - 1
+	routes.Level = level.ScriptConditions - 1
 	assert.Equal(t, "-"+errOpenScript+"\r\n", w.as("u").do(eval))
-	routes.Level = conditionsLevel
+	routes.Level = level.ScriptConditions
 	assert.Equal(t, ":0\r\n", w.as("u").do(eval))
 }
 

@@ -6,17 +6,16 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
 // This file has the facts that a session gives to a script, and those that it takes from the script afterwards.
 
-// conditionsLevel is the first level of a cluster whose nodes understand script.Conditions, and decide inside a script what a full node
-// refuses.
-const conditionsLevel = 4
-
 // hasConditions reports whether all nodes understand script.Conditions.
-func hasConditions(routes *Routes) bool { return routes == nil || routes.Level >= conditionsLevel }
+func hasConditions(routes *Routes) bool {
+	return routes == nil || routes.Level >= level.ScriptConditions
+}
 
 // ScriptSettings are the settings of a node that concern scripts.
 type ScriptSettings struct {

@@ -1,15 +1,14 @@
 package session
 
-// A cluster has the commands of Shared.Version from versionLevel on. Below it, clients see the version that the earlier releases
+import "duva/cluster/internal/level"
+
+// A cluster has the commands of Shared.Version from level.Redis8 on. Below it, clients see the version that the earlier releases
 // report: libraries choose their commands by it, and those that the cluster refuses would fail.
-const (
-	versionLevel   = 4
-	earlierVersion = "7.4.0"
-)
+const earlierVersion = "7.4.0"
 
 // Announced returns the version of Redis that clients see at present. Any goroutine may call it.
 func (sh *Shared) Announced() string {
-	if routes := sh.Routes(); routes != nil && routes.Level < versionLevel {
+	if routes := sh.Routes(); routes != nil && routes.Level < level.Redis8 {
 		return earlierVersion
 	}
 	return sh.Version

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"duva/cluster/internal/level"
 	"duva/raft"
 )
 
@@ -13,7 +14,7 @@ import (
 // names the nodes that begin the next history of the shard.
 
 // BranchLevel is the lowest level on which a shard can begin anew.
-const BranchLevel = 4
+const BranchLevel = level.Branches
 
 // Closed reports whether the shard waits until no member has a replica of it.
 func (s *Shard) Closed() bool { return s.Branch%2 == 1 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/level"
 	"duva/raft"
 )
 
@@ -18,13 +19,13 @@ const (
 	maxTextsBytes = 2 << 20
 
 	// UsersLevel is the lowest level on which a cluster has users. The releases before would lose them.
-	UsersLevel = 2
+	UsersLevel = level.Users
 	// LibrariesLevel is the same for libraries of functions.
-	LibrariesLevel = 3
+	LibrariesLevel = level.Libraries
 	// DoorLevel is the same for the protection of the cluster port.
-	DoorLevel = 4
+	DoorLevel = level.Door
 	// indexesLevel is the same for search indexes.
-	indexesLevel = 4
+	indexesLevel = level.Indexes
 )
 
 // Texts are texts with names that all nodes have: the rules of the users, or the libraries of functions. A copy is a snapshot: entries

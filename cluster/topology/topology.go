@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 
+	"duva/cluster/internal/level"
 	"duva/raft"
 )
 
@@ -16,7 +17,7 @@ const (
 	MaxFactor = 9
 
 	// TraitsLevel is the lowest level on which a topology has the Traits of the members, and Databases.
-	TraitsLevel = 4
+	TraitsLevel = level.Traits
 
 	banMillis = 60_000 // a forgotten node cannot join again for this long, since it may not know yet that it is forgotten
 

@@ -84,7 +84,7 @@ func XInfoConsumers(c *Call) {
 	})
 }
 
-// fieldsOf returns the number of fields in a map, of which some are unknown to calls with the mark Legacy.
+// fieldsOf returns the number of fields in a map, of which some are unknown to calls below level 4.
 func fieldsOf(st *stream.Stream, old, recent int) int {
 	if st.Legacy {
 		return old

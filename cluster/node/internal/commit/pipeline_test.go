@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/cluster/internal/quota"
 	"duva/cluster/node/internal/entry"
 	"duva/resp"
@@ -53,7 +54,7 @@ func (*replica) Decline(_ [20]byte, _ uint64, _ End) { panic("no node submits") 
 func (*replica) Follow([][]byte) cache.Recorder      { return nil }
 
 func (r *replica) Prepare() {
-	r.Terms = entry.Terms{Level: entry.Level}
+	r.Terms = entry.Terms{Level: level.Newest}
 	r.Allow(quota.Unlimited, 0, nil)
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/cluster/node/internal/entry"
 )
 
@@ -176,9 +177,9 @@ func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
 }
 
 // tooLong reports whether an entry cannot have a command or transaction of this length. Nodes that know only the levels below
-// entry.MarkedLevel refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
+// level.Terms refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
 func (p *Pipeline) tooLong(length int) bool {
-	if p.Terms.Level < entry.MarkedLevel {
+	if p.Terms.Level < level.Terms {
 		length += entry.HeaderBytes + len(p.preamble)
 	}
 	return length > cache.MaxReplicated

@@ -31,5 +31,5 @@
 // # Changes
 //
 // Logs outlive releases, and two releases run in one cluster during an upgrade. So a change of these bytes, or of the effect of a command,
-// needs a new [Level]. The entries in testdata/recorded.txt must keep their bytes and their meaning.
+// needs a new level. The entries in testdata/recorded.txt must keep their bytes and their meaning.
 package entry

@@ -15,6 +15,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cache/stream"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -146,7 +147,7 @@ func TestTheReaderReadsTheRecordedCalls(t *testing.T) {
 				continue
 			}
 			assert.Equal(t, exampleID+place-1, c.Seed, step)
-			assert.Equal(t, e.terms.Level < 4, c.Marks&cache.Legacy != 0, e.name)
+			assert.EqualValues(t, e.terms.Level, c.Level, e.name)
 			assert.Equal(t, e.terms.Level >= 4 && e.terms.Full, c.Full, e.name)
 			assert.Equal(t, inTxn > 0, c.Marks&cache.Joined != 0, "%s: %s", e.name, step)
 			if inTxn >= 0 {
@@ -166,7 +167,7 @@ func TestATransactionAtAnotherIndexIsSkipped(t *testing.T) {
 
 func TestTheReaderRefusesWhatNoWriterWrites(t *testing.T) {
 	for _, command := range []string{"nosuch k", "set k", "select 16", "select -1", "select x", "multi x", "eval 0 0", "level 3",
-		fmt.Sprint("level ", Level+1), "level 4 empty", "level 4 idmp 0 1"} {
+		fmt.Sprint("level ", level.Newest+1), "level 4 empty", "level 4 idmp 0 1"} {
 		_, err := readAll(entryOf("set k v", command), 1)
 		assert.Equal(t, ErrDamaged, err, command)
 	}
@@ -187,7 +188,7 @@ func TestAMeasuredEntryTakesOneAllocation(t *testing.T) {
 			length, extra := w.Measure(c)
 			size += length + extra
 		}
-		w.Start(1, 2, Terms{Level: Level}, nil, size+selectBytes) // the way back to database 0 is not measured
+		w.Start(1, 2, Terms{Level: level.Newest}, nil, size+selectBytes) // the way back to database 0 is not measured
 		for _, c := range calls {
 			w.Call(c)
 		}
@@ -216,7 +217,7 @@ func FuzzReader(f *testing.F) {
 		ReliefOf(data)
 		calls, _ := readAll(data, 7)
 		var w Writer
-		w.Start(Time(data), ID(data), Terms{Level: Level}, nil, 0)
+		w.Start(Time(data), ID(data), Terms{Level: level.Newest}, nil, 0)
 		for i := range calls {
 			w.Call(&calls[i])
 		}

@@ -85,8 +85,8 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 
 // write sets c to the write that has just been read.
 func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
-	if r.terms.Level < MarkedLevel && cmd.ForLegacy() != nil {
-		cmd = cmd.ForLegacy() // it finds the keys as the leader did
+	if row := cmd.AtLevel(r.terms.effective()); row != nil {
+		cmd = row // it finds the keys as the leader did
 	}
 	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
 	r.terms.impose(c)

@@ -6,20 +6,14 @@ import (
 
 	"duva/cache"
 	"duva/cache/stream"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
-
-// Level is the highest level that this release knows. The level of an entry determines the effect of its commands.
-const Level = 4
-
-// MarkedLevel is the first level whose entries state it. Entries without a level are from the levels 1 to 3, on which a command has
-// the same effect.
-const MarkedLevel = 4
 
 // Terms are the conditions under which the commands of an entry run. The leader decides them for all replicas, and writes them as the
 // first command of the entry:
 //
-//	LEVEL 4 [FULL] [NODES limit] [IDMP seconds names]
+//	LEVEL n [FULL] [NODES limit] [IDMP seconds names]
 //
 // A release that does not know this command stops at it, and so never gives an entry another effect.
 type Terms struct {
@@ -29,19 +23,22 @@ type Terms struct {
 	Streams cache.StreamSettings // by the settings of the leader
 }
 
-// The usual terms are encoded in advance.
-var (
-	usualTerms = resp.AppendCommandString(nil, "level", strconv.Itoa(Level))
-	fullTerms  = resp.AppendCommandString(nil, "level", strconv.Itoa(Level), "full")
-)
+// usualTerms and fullTerms are encoded in advance for each level.
+var usualTerms, fullTerms = func() (usual, full [level.Newest + 1][]byte) {
+	for l := level.Terms; l <= level.Newest; l++ {
+		usual[l] = resp.AppendCommandString(nil, "level", strconv.Itoa(l))
+		full[l] = resp.AppendCommandString(nil, "level", strconv.Itoa(l), "full")
+	}
+	return usual, full
+}()
 
-// encoded returns the command that states the terms. It is empty below MarkedLevel.
+// encoded returns the command that states the terms. It is empty below level.Terms.
 func (t Terms) encoded() []byte {
 	switch {
-	case t.Level < MarkedLevel:
+	case t.Level < level.Terms:
 		return nil
 	case t.Streams != cache.StreamSettings{}:
-		words := []string{"level", strconv.Itoa(Level)}
+		words := []string{"level", strconv.Itoa(t.Level)}
 		if t.Full {
 			words = append(words, "full")
 		}
@@ -53,15 +50,15 @@ func (t Terms) encoded() []byte {
 		}
 		return resp.AppendCommandString(nil, words...)
 	case t.Full:
-		return fullTerms
+		return fullTerms[t.Level]
 	}
-	return usualTerms
+	return usualTerms[t.Level]
 }
 
 // parseTerms decodes the command that states the terms. ok is false if this release does not know the level.
 func parseTerms(args [][]byte) (t Terms, ok bool) {
-	level, ok := cache.ParseInt(args[1])
-	t.Level, args = int(level), args[2:]
+	stated, ok := cache.ParseInt(args[1])
+	t.Level, args = int(stated), args[2:]
 	if t.Full = len(args) > 0 && cache.Is(args[0], "full"); t.Full {
 		args = args[1:]
 	}
@@ -74,14 +71,14 @@ func parseTerms(args [][]byte) (t Terms, ok bool) {
 		names, _ := cache.ParseInt(args[2])
 		t.Streams.Window, args, ok = stream.Window{Seconds: seconds, Names: names}, nil, ok && seconds > 0 && names > 0
 	}
-	return t, ok && len(args) == 0 && level >= MarkedLevel && level <= Level
+	return t, ok && len(args) == 0 && stated >= level.Terms && stated <= level.Newest
 }
 
 // StreamSettings returns the settings of streams that the terms of an entry state.
 func StreamSettings(data []byte) (none cache.StreamSettings) {
 	const name = "\r\n$5\r\nlevel\r\n" // behind "*" and the one digit of the number of words
 	commands := data[HeaderBytes:]
-	if bytes.HasPrefix(commands, usualTerms) || len(commands) < 2 || !bytes.HasPrefix(commands[2:], []byte(name)) {
+	if bytes.HasPrefix(commands, usualTerms[level.Newest]) || len(commands) < 2 || !bytes.HasPrefix(commands[2:], []byte(name)) {
 		return none
 	}
 	var room [8][]byte
@@ -95,8 +92,8 @@ func StreamSettings(data []byte) (none cache.StreamSettings) {
 
 // impose marks a call of an entry with the terms.
 func (t Terms) impose(c *cache.Call) {
-	c.Marks &^= cache.Legacy
-	if c.Full = t.Full; t.Level < MarkedLevel {
-		c.Marks, c.Full = c.Marks|cache.Legacy, false
-	}
+	c.Level, c.Full = uint8(t.effective()), t.Full && t.Level >= level.Terms
 }
+
+// effective returns the level whose effects the commands have.
+func (t Terms) effective() int { return max(t.Level, level.Oldest) }

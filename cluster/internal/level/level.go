@@ -1,0 +1,43 @@
+// Package level lists what each level of a cluster adds.
+//
+// Two releases run side by side during an upgrade, and a log outlives the release that wrote it. So each change of a
+// stored format, of a peer message or of the effect of a log entry belongs to a level. A cluster rises to a level only
+// when all its members know it, and an entry keeps the effect of the level at which it was written.
+//
+// A released level never changes. Commands state their own levels in package cache: see Command.Level and Call.Below.
+package level
+
+const (
+	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
+	Oldest = 3
+	// Newest is the highest level that this release knows.
+	Newest = 5
+)
+
+// Levels 2 and 3.
+const (
+	Users     = 2 // the meta group stores users
+	Libraries = 3 // the meta group stores libraries of functions
+)
+
+// Level 4.
+const (
+	Terms            = 4 // an entry states its level and the other conditions of its commands
+	Redis8           = 4 // the commands and types of Redis 8 and its modules, and its version number
+	ScriptConditions = 4 // a logged script carries script.Conditions, and a full node refuses single calls in it
+	PackedLogs       = 4 // the logs of members have packed segments
+	Parts            = 4 // a node runs the parts of a command that another node has divided
+	Door             = 4 // nodes without a secret prove keys in their handshake
+	Indexes          = 4 // the meta group stores search indexes
+	Traits           = 4 // the meta group stores the traits of the members and the number of databases
+	Branches         = 4 // a shard in memory can begin anew
+	DatabaseRules    = 4 // a user may be limited to some databases
+
+	// MemoryReports change no entry's effect, so two nodes that know this level exchange them at any level.
+	MemoryReports = 4
+)
+
+// Level 5.
+const (
+	Rewind = 5 // an entry can set the clock of its log back
+)
