@@ -239,7 +239,7 @@ const dumpedElements = 256 // in a part of a payload, unless they are heavy
 var errElement = errors.New("an element is there twice, or its score is not a number")
 
 // parse converts the payload of a container to a value, which is valid until the next begin.
-func (m *containers) parse(payload []byte) (value, error) {
+func (m *containers) parse(c *Call, payload []byte) (value, error) {
 	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Seed: m.st.layout.HashKey[0], Rest: m.restRead})
 	if err != nil {
 		return value{}, err
@@ -255,7 +255,11 @@ func (m *containers) parse(payload []byte) (value, error) {
 	v, row, grown, n := m.begin(nil), &kinds[kind], false, 0
 	for err == nil {
 		var e rdb.Element
-		if e, err = r.Element(); err == nil && (e.Twice || !row.add(&v, compact(item.Type), &e)) {
+		e, err = r.Element()
+		if e.Score == 0 && c.Below(signedZeroLevel) {
+			e.Score = 0 // not -0
+		}
+		if err == nil && (e.Twice || !row.add(&v, compact(item.Type), &e)) {
 			err = errElement
 		}
 		n++

@@ -270,7 +270,7 @@ func (p *peers) compareAll() {
 
 // compareDumps moves a value from each server to the other one.
 func (p *peers) compareDumps(key string) {
-	negativeZero := strings.Contains(p.redis.do("ZRANGE", key, "0", "0", "BYSCORE", "WITHSCORES"), "-0\r\n") // Duva keeps it as 0
+	negativeZero := strings.Contains(p.redis.do("ZRANGE", key, "0", "0", "BYSCORE", "WITHSCORES"), "-0\r\n") // Duva keeps it only in a set that is large at the time
 	if p.redis.do("EXISTS", key) == ":0\r\n" || negativeZero {
 		return
 	}

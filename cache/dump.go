@@ -159,7 +159,7 @@ func runRestore(s *Space, c *Call) {
 	if !holdsElements(c.Args[3]) && !holdsModule(c.Args[3]) {
 		s.ready(c)
 	}
-	v, err := s.parsePayload(k, c.Args[3])
+	v, err := s.parsePayloadOf(c, k, c.Args[3])
 	if err != nil {
 		appendPayloadError(c, err)
 		return
@@ -208,9 +208,14 @@ func restoreLevel(args [][]byte) (level int, option string) {
 
 // parsePayload converts a payload of DUMP to the value of a key.
 func (s *Space) parsePayload(k *Key, payload []byte) (value, error) {
+	return s.parsePayloadOf(&Call{}, k, payload)
+}
+
+// parsePayloadOf is parsePayload at the level of a call.
+func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 	st := s.store(k)
 	if holdsElements(payload) {
-		return st.containers.parse(payload)
+		return st.containers.parse(c, payload)
 	}
 	if holdsModule(payload) {
 		return st.containers.parseModule(payload)

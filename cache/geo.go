@@ -481,7 +481,7 @@ func (s *Space) storePlaces(c *Call, k *Key, found []foundPlace, r *geoRequest) 
 	result := s.beginResult(k)
 	for i := range o.list {
 		f := &found[o.list[i].at]
-		result.add(f.member, f.score)
+		result.add(f.member, storedScore(c, f.score, len(found), f.member))
 	}
 	result.store(c)
 }

@@ -29,6 +29,18 @@ func sortedSetGrown(e *Encodings, size int, member []byte) bool {
 	return size > e.SortedSetMembers || len(member) > e.SortedSetBytes
 }
 
+// signedZeroLevel is the first level on which a sorted set can hold the score -0.
+const signedZeroLevel = 5
+
+// storedScore returns the score that a call stores for a member of a set of some size. As in Redis, only a large set
+// keeps the sign of -0. The default limits decide, because replicas may have different settings.
+func storedScore(c *Call, score float64, size int, member []byte) float64 {
+	if score == 0 && (c.Below(signedZeroLevel) || !sortedSetGrown(&defaultEncodings, size, member)) {
+		return 0
+	}
+	return score
+}
+
 func loadedSortedSetGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) bool {
 	return sortedSetGrown(limits, size, e.Text)
 }
@@ -132,6 +144,9 @@ func (s *Space) applyScores(c *Call, rule scoreRule, args [][]byte, width int, f
 			place, _ := parsePlace(args[i:])
 			score = place.Score()
 		}
+		if score == 0 && width == 2 && args[i][0] == '-' && !c.Below(signedZeroLevel) {
+			score = math.Copysign(0, -1) // parseScore drops the sign of the integer -0
+		}
 		member := args[i+width-1]
 		z.Update(member, func(old float64, exists bool) (float64, bool) {
 			score, set = rule.apply(old, score, exists)
@@ -144,7 +159,7 @@ func (s *Space) applyScores(c *Call, rule scoreRule, args [][]byte, width int, f
 			case score != old:
 				updated++
 			}
-			return score, true
+			return storedScore(c, score, max(z.Len()+int(oneIf(!exists)), len(args)/width), member), true
 		})
 		if c.Job != nil {
 			z.Rest(3 * fillWork)

@@ -444,7 +444,7 @@ func storeJoined(s *Space, c *Call, kind joinKind) {
 	joined, result := r.run(), s.beginResult(&c.Keys[0])
 	for i := range joined.members.n {
 		m := joined.members.at(i)
-		result.add(joined.member(m), m.score)
+		result.add(joined.member(m), storedScore(c, m.score, joined.members.n, joined.member(m)))
 	}
 	result.store(c)
 }

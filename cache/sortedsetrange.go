@@ -256,7 +256,7 @@ func runZRangeStore(s *Space, c *Call) {
 	}
 	result := s.beginResult(&c.Keys[0])
 	z.Each(rank, n, false, func(member []byte, score float64) bool {
-		result.add(member, score)
+		result.add(member, storedScore(c, score, n, member))
 		return true
 	})
 	result.store(c)

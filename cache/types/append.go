@@ -71,7 +71,7 @@ func (t *Container) last(k uint64, name []byte) bool {
 		a := &t.s.tail
 		var last [8]byte
 		copy(last[:], a.keys[len(a.keys)-t.width:])
-		if c = cmp.Compare(binary.LittleEndian.Uint64(last[:]), k); c == 0 && !t.keyed {
+		if c = cmp.Compare(t.ordered(binary.LittleEndian.Uint64(last[:])), t.ordered(k)); c == 0 && !t.keyed {
 			c = bytes.Compare(t.name(a.entries[a.last:]), name)
 		}
 	case t.size == 0:

@@ -103,7 +103,7 @@ func (t *Container) name(e []byte) []byte {
 
 // compare compares element i of a leaf with a key and a name.
 func (t *Container) compare(b []byte, i int, k uint64, name []byte) int {
-	if c := cmp.Compare(key(b, t.width, i), k); c != 0 || t.keyed {
+	if c := cmp.Compare(t.ordered(key(b, t.width, i)), t.ordered(k)); c != 0 || t.keyed {
 		return c
 	}
 	return bytes.Compare(t.name(entry(b, t.width, i)), name)
@@ -118,15 +118,16 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 	if t.pending > 0 {
 		t.flush()
 	}
+	k = t.ordered(k)
 	block, tie := t.root, false
 	for l := t.height; l > 0; l-- {
 		b := t.at(block)
 		low := lastBelow(b[headBytes:], itemBytes, count(b), k)
-		if low+1 < count(b) && itemAt(b, low+1).key == k {
+		if low+1 < count(b) && t.ordered(itemAt(b, low+1).key) == k {
 			tie = true
 			low += sort.Search(count(b)-1-low, func(i int) bool {
 				it := itemAt(b, low+1+i)
-				if it.key > k {
+				if t.ordered(it.key) > k {
 					return true
 				}
 				return t.compare(t.firstLeaf(it.child, l-1), 0, k, name) >= 0

@@ -14,7 +14,7 @@ import (
 // number of its leaf. When members move to another leaf, their entries in the index change.
 type SortedSet struct{ Container }
 
-var sortedSetForm = form{small: fewBytes, large: 8, most: smallBytes}
+var sortedSetForm = form{small: fewBytes, large: 8, scores: true, most: smallBytes}
 
 // fewBytes is the width of the keys in a small sorted set whose scores are not negative and have up to 37 significant bits, like
 // the integers below 2^37. The last two bytes of such keys are zero and not stored. The value of another small set has one byte
@@ -35,11 +35,23 @@ func (z *SortedSet) widen() {
 	z.width = 8
 }
 
-// scoreKey returns a number with the order of the scores. Both zeros are equal.
-func scoreKey(score float64) uint64 {
-	if score == 0 {
-		score = 0 // not -0
+// The keys of the scores -0 and 0.
+const (
+	negativeZeroKey = zeroKey - 1
+	zeroKey         = 1 << 63
+)
+
+// ordered returns the number by which a key is ordered. The scores -0 and 0 have neighbouring keys, but are equal, so
+// their members are mixed. A search for the lower key finds the first of them.
+func (t *Container) ordered(k uint64) uint64 {
+	if k == zeroKey && t.scores {
+		return negativeZeroKey
 	}
+	return k
+}
+
+// scoreKey returns a number with the order of the scores: see Container.ordered.
+func scoreKey(score float64) uint64 {
 	k := math.Float64bits(score)
 	if k>>63 == 1 {
 		return ^k
@@ -226,7 +238,7 @@ func (z *SortedSet) Update(member []byte, choose func(old float64, exists bool) 
 	}
 	score, ok := choose(keyScore(old), exists)
 	k := scoreKey(score)
-	if !ok || exists && k == old {
+	if !ok || exists && score == keyScore(old) {
 		return
 	}
 	member = z.s.keep(member)
@@ -352,6 +364,9 @@ func (z *SortedSet) Rank(member []byte) (rank int, ok bool) {
 // scores from a to b have the ranks from Below(a, false) to Below(b, true).
 func (z *SortedSet) Below(score float64, through bool) int {
 	k := scoreKey(score)
+	if score == 0 {
+		k = zeroKey
+	}
 	if through {
 		k++
 	}

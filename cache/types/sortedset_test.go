@@ -193,7 +193,8 @@ func TestScoresKeepTheirOrder(t *testing.T) {
 		require.Equal(t, score, keyScore(scoreKey(score)))
 		require.True(t, i == 0 || scoreKey(scores[i-1]) < scoreKey(score), "%g", score)
 	}
-	require.Equal(t, scoreKey(0), scoreKey(math.Copysign(0, -1)), "both zeros are equal")
+	z := Container{form: sortedSetForm}
+	require.Equal(t, z.ordered(scoreKey(0)), z.ordered(scoreKey(math.Copysign(0, -1))), "both zeros are equal")
 }
 
 // TestScanReturnsEachMemberOnce scans while all scores change, and other members come and go.

@@ -31,6 +31,7 @@ type form struct {
 	small, large uint8 // width of keys in a small container, and in a large one
 	pairs        bool  // an entry is a name with a value: see pair
 	keyed        bool  // only the keys of elements are compared, so elements may be equal
+	scores       bool  // the keys are scores: see Container.ordered
 	runs         bool  // many elements arrive directly behind the one before, also in the middle: a full leaf is split there
 	expiring     bool  // the value ends with a summary: see ExpiringHash
 	most         int32 // bytes of a small container; 0: those of a leaf

@@ -25,6 +25,7 @@ type replica struct {
 	Pipeline
 	random    *rand.Rand
 	now       cache.Millis
+	level     int
 	proposals [][]byte // that have not ended
 	confirms  []uint64 // likewise
 	records   []string // that have been applied
@@ -32,7 +33,7 @@ type replica struct {
 }
 
 func newReplica(seed uint64) *replica {
-	r := &replica{random: rand.New(rand.NewPCG(seed, 1)), now: 1e12}
+	r := &replica{random: rand.New(rand.NewPCG(seed, 1)), now: 1e12, level: level.Newest}
 	r.Ports = Ports{Env: r, Log: r, Cluster: r, State: r, Waiters: noWaiters{}}
 	r.Start(NewExecutor(cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: 2}).All()))
 	r.Lead(true)
@@ -54,7 +55,7 @@ func (*replica) Decline(_ [20]byte, _ uint64, _ End) { panic("no node submits") 
 func (*replica) Follow([][]byte) cache.Recorder      { return nil }
 
 func (r *replica) Prepare() {
-	r.Terms = entry.Terms{Level: level.Newest}
+	r.Terms = entry.Terms{Level: r.level}
 	r.Allow(quota.Unlimited, 0, nil)
 }
 
@@ -418,6 +419,21 @@ func BenchmarkPipeline(b *testing.B) {
 					round()
 				}
 			})
+		}
+	}
+}
+
+func TestAnEntryHasTheEffectOfItsLevel(t *testing.T) {
+	member := strings.Repeat("m", 100)
+	for at, want := range map[int][]string{3: {"old", "0"}, 4: {"new", "0"}, 5: {"new", "-0"}} {
+		leader, follower := newReplica(1), newReplica(2)
+		leader.level = at
+		leader.send("set k old", "set k new ifeq old", "zadd z -0.0 "+member)
+		leader.commit(follower)
+		for _, r := range []*replica{leader, follower} {
+			c := r.request("get k", "zscore z "+member)
+			r.executor.space.Run(c.Batch)
+			assert.Equal(t, want, c.replies(), "level %d", at)
 		}
 	}
 }
