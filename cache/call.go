@@ -66,6 +66,8 @@ type Batch struct {
 	// Clock makes Run measure the time of each call of a transaction, except for those with the flag Fast. It may be nil.
 	Clock func() time.Duration
 
+	Stall *Stall // valid only while Waits is not 0
+
 	prepared *preparation // of the transaction before it begins; nil: no call has been prepared
 
 	Ran   int           // number of calls that ran since the last Reset or resumption
@@ -108,7 +110,10 @@ func (b *Batch) Refuse(v Verdict) {
 // the last call First is nil.
 func (s *Space) Run(b *Batch) {
 	origins := s.HasOrigins()
-	if origins && b.Whole && !b.Known && !s.loadWhole(b) {
+	if origins && !b.Known && b.Borrows() {
+		s.borrow(b)
+	}
+	if origins && b.Whole && !b.Known && b.First != nil && !s.loadWhole(b) {
 		return
 	}
 	if b.Whole && b.Pauses && !origins && !s.prepare(b) {
@@ -163,7 +168,7 @@ func (s *Space) Run(b *Batch) {
 			}
 		}
 	}
-	b.First, b.Waits, b.prepared = nil, 0, nil
+	b.First, b.Waits, b.prepared, b.Stall = nil, 0, nil, nil
 }
 
 // Do executes one call, whose Reply must be set. It ignores Next.

@@ -156,7 +156,7 @@ func readsOld(options [][]byte) bool {
 func (s *Space) HasOrigins() bool { return s.stores[0].origins != nil }
 
 // MaxWaits is the number of times that a batch waits for the same call. Each load of a key that is written all the time may be
-// outdated at its end. A call that only reads the key gets the result of its last load all the same: see LastWait. Others fail.
+// outdated at its end. A call that only reads gets such a result all the same: see Loan. Others fail.
 const MaxWaits = 10
 
 // LastWait returns the call at which the batch has stopped for the last time, if it only reads a single key. Otherwise it returns
@@ -222,7 +222,7 @@ func (s *Space) runLoaded(b *Batch, c *Call) (ran bool) {
 				return s.fail(b, c, next, fault)
 			}
 			if next, fault := s.send(c); next == Awaited {
-				b.First = c
+				b.waits(c) // the origin's timeout limits this wait
 				s.sendAhead(b, c.Next)
 				return false
 			} else if next == Failed {

@@ -98,6 +98,9 @@ func (s *Space) sendWhole(b *Batch) (ready bool) {
 			c.Sent = &Sent{Ended: true, Fault: fault}
 		}
 	}
+	if next == Awaited {
+		b.waits(b.First)
+	}
 	return next != Awaited
 }
 

@@ -32,7 +32,7 @@ type fetches struct {
 	table   *origin.Table
 	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
 	foreign bool     // the batch of this turn needs a key that another node has to load
-	lent    []byte   // the key whose load answers clients in this turn, although its value is not stored: see shardActor.lend
+	writes  writeCounts
 
 	batch cache.Batch
 	call  cache.Call
@@ -88,9 +88,6 @@ func (n *Node) startOrigins(lines []config.Origin) {
 
 // Missing implements cache.Origins.
 func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
-	if l.lent != nil && string(l.lent) == string(k.Bytes) {
-		return cache.Unknown, ""
-	}
 	switch {
 	case !l.actor.leads(k):
 		l.foreign = l.foreign || l.table.Line(k.Bytes) >= 0
@@ -155,11 +152,12 @@ type loadWait struct {
 	node  *Node
 	left  atomic.Int32 // keys; they may belong to several shard actors
 	done  *actor.Join
-	batch *cache.Batch // nil: it belongs to several shard actors
+	until cache.Millis // when the client has waited for the timeout of the line
+	last  bool         // see borrowsAt
 }
 
 // Last implements origin.LastWaiter.
-func (w *loadWait) Last() bool { return w.batch != nil && w.batch.LastWait() != nil }
+func (w *loadWait) Last() bool { return w.last }
 
 // Done implements origin.Waiter.
 func (w *loadWait) Done() {
@@ -178,6 +176,7 @@ func (n *Node) awaits(r *request, owners []int) bool {
 	if l := n.shards[owners[0]].fetches; l.foreign { // in a cluster there is one owner
 		l.foreign = false
 		r.elsewhere = r.batch.First != nil
+		r.batch.Waits = 0 // the leader counts them
 		clear(l.asked)
 		l.asked = l.asked[:0]
 		return false
@@ -210,18 +209,15 @@ func (n *Node) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	}
 	var w *loadWait
 	if b.First != nil {
-		w = &loadWait{node: n, done: done}
+		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
 		n.loadWaits.Add(1)
 		w.left.Store(int32(keys))
-		if len(owners) == 1 {
-			w.batch = b
-		}
 	}
 	for _, o := range owners {
 		l := n.shards[o].fetches
 		for _, key := range l.asked {
-			if w != nil && !l.table.Wait(key, w) && !l.awaitEntry(key, w) {
-				w.Done() // the batch has written the key after it had asked for it
+			if w != nil {
+				l.awaitKey(key, b, w)
 			}
 		}
 		l.outboxes.await(w)
@@ -264,9 +260,9 @@ func (a *shardActor) timeIn(shard int) cache.Millis {
 func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 	table, exists := a.fetches.table, e.err == nil && e.found.Exists
 	current, waiting := table.End(&e.load, &e.found, e.err, now)
+	lend(e, waiting)
 	switch {
 	case !current, exists && e.args == nil:
-		a.lend(e.loadedKey, waiting, now)
 	case e.fault != "":
 		table.Refuse(&e.load, e.fault, now)
 	case exists && !e.found.Final(a.node.origins[e.load.Line].line):
@@ -326,6 +322,9 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 	switch {
 	case value != nil:
 		e.args = loadCommand(k.Bytes, e.deadline, value...)
+		if len(e.found.Value) >= resp.OwnedBytes { // commands may change it in the cache while a reader has it on loan
+			e.found.Value = slices.Clone(e.found.Value)
+		}
 	case e.deadline != 0:
 		e.extend(k.Bytes)
 	}
@@ -344,19 +343,22 @@ func loadCommand(key []byte, deadline cache.Millis, value ...[]byte) [][]byte {
 
 // newValue returns the type and value of a loaded key for cache.Load, or nil if the key has this value.
 func (a *shardActor) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
-	value, text := found.Value, found.Fields == nil
-	if found.Dump != nil {
-		value, text = cache.ParseString(found.Dump)
-	}
-	switch {
-	case text && a.space.Holds(k, value, now):
+	value := foundValue(found)
+	if string(value[0]) == "string" && a.space.Holds(k, value[1], now) {
 		return nil
-	case text:
-		return [][]byte{[]byte("string"), value}
-	case found.Dump != nil:
-		return [][]byte{[]byte("dump"), found.Dump}
 	}
-	return append([][]byte{[]byte("hash")}, found.Fields...)
+	return value
+}
+
+// foundValue returns the type and value of a loaded key for cache.Load.
+func foundValue(found *origin.Found) [][]byte {
+	if found.Dump == nil {
+		return valueOf(found.Value, found.Fields)
+	}
+	if text, ok := cache.ParseString(found.Dump); ok {
+		return valueOf(text, nil)
+	}
+	return [][]byte{[]byte("dump"), found.Dump}
 }
 
 // store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its error.

@@ -1,47 +1,113 @@
 package node
 
 import (
+	"bytes"
+	"slices"
+
 	"duva/cache"
 	"duva/cluster/origin"
 )
 
-// lend answers clients with a loaded value that the cache does not store: because the load is outdated and the clients have
-// waited too often to ask again, or because the log accepts no change. The value is in the cache only while their commands run.
-func (a *shardActor) lend(m *loadedKey, waiting []origin.Waiter, now cache.Millis) {
-	k := a.space.Layout().Key(m.load.Key.Name)
-	if len(waiting) == 0 || m.err != nil || a.space.Exists(0, &k, now) {
-		return // they ask again, and find the value or the error
+// A row may change during each of its loads. A reader that has waited in vain gets the result of its next load all the
+// same: see cache.Loan. A write cannot use such a value, so it tries again until the timeout of the line.
+
+// borrowsAt is the number of the first wait whose result a reader uses even if it is outdated. From then on a
+// writer waits for the end of an outdated load, too, so that it does not begin another one with each change.
+const borrowsAt = 3
+
+// stall notes that a batch waits at its first call, and returns when the client's patience ends. The caller holds the
+// owners of the keys.
+func (n *Node) stall(b *cache.Batch) (until cache.Millis) {
+	if b.Waits <= 1 || b.Stall == nil || b.Stall.Call != b.First {
+		b.Stall = &cache.Stall{Call: b.First, Since: n.now(), Loans: loansOf(b)}
 	}
-	payload, deadline, hidden := a.space.Hidden(&k, now)
-	if m.found.Exists {
-		a.store(now, silentClient, loadCommand(k.Bytes, 0, a.newValue(&k, &m.found, now)...))
-	}
-	a.fetches.lent = k.Bytes
-	for _, w := range waiting {
-		w, ok := w.(*loadWait)
-		if !ok || w.batch == nil {
-			continue
-		}
-		if c := w.batch.Reader(); c != nil && string(c.Keys[0].Bytes) == string(k.Bytes) {
-			a.space.RunFirst(w.batch)
-			w.batch.Waits = 0
+	for c := range b.Unit() {
+		for i := range c.Keys {
+			if line := n.lineOf(&c.Keys[i]); line != nil {
+				until = max(until, b.Stall.Since+line.Timeout.Milliseconds())
+			}
 		}
 	}
-	a.fetches.lent = nil
-	a.store(now, silentClient, [][]byte{[]byte("del"), k.Bytes})
-	if hidden { // it stays until the log deletes it on all replicas
-		a.store(now, silentClient, loadCommand(k.Bytes, deadline, []byte("dump"), payload))
+	if n.now() < until {
+		b.Waits = min(b.Waits, cache.MaxWaits-1)
+	}
+	return until
+}
+
+// loansOf returns empty loans for the unit of a batch in the order of their keys, or nil if the unit writes.
+func loansOf(b *cache.Batch) (loans []cache.Loan) {
+	for c := range b.Unit() {
+		if c.Cmd.Flags&cache.Write != 0 {
+			return nil
+		}
+		for i := range c.Keys {
+			if c.InZero(i) && c.Needs(i) {
+				loans = append(loans, cache.Loan{Key: &c.Keys[i]})
+			}
+		}
+	}
+	slices.SortFunc(loans, func(a, b cache.Loan) int { return compareLoan(a, b.Key.Bytes) })
+	return slices.CompactFunc(loans, func(a, b cache.Loan) bool { return compareLoan(a, b.Key.Bytes) == 0 })
+}
+
+func compareLoan(l cache.Loan, key []byte) int { return bytes.Compare(l.Key.Bytes, key) }
+
+// borrower is a reader that waits for one key.
+type borrower struct {
+	*loadWait
+	loan  *cache.Loan
+	valid func() bool
+}
+
+// writeCounts counts the writes that clients send to origins. Keys share a counter, which at worst costs another load.
+type writeCounts [1024]uint32
+
+func (c *writeCounts) of(hash uint64) *uint32 { return &c[hash%uint64(len(c))] }
+
+// awaitKey makes a stalled batch wait for a key that it has asked for.
+func (l *fetches) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
+	w := origin.Waiter(wait)
+	at, reads := slices.BinarySearchFunc(b.Stall.Loans, key, compareLoan)
+	if reads {
+		loan, valid := &b.Stall.Loans[at], func() bool { return true }
+		if len(b.Stall.Loans) > 1 || b.Whole { // the reader must not see half of an MSET or a transaction
+			count := l.writes.of(loan.Key.Hash)
+			before := *count
+			valid = func() bool { return *count == before }
+		}
+		w = &borrower{wait, loan, valid}
+	}
+	if !l.table.Wait(key, w) && !l.awaitEntry(key, w, reads && wait.last) {
+		w.Done() // the batch has written the key after it had asked for it
 	}
 }
 
-// awaitEntry makes a client wait for the entry that writes a key, or for a load if it has waited for entries too often. It returns
+// lend gives the result of a load to the readers that have waited too often, or to all if the log has not accepted it.
+func lend(e *effect, waiting []origin.Waiter) {
+	if e.err != nil || e.fault != "" {
+		return
+	}
+	var value [][]byte
+	for _, w := range waiting {
+		w, ok := w.(*borrower)
+		if !ok || !w.last && (e.args != nil || !e.found.Exists) {
+			continue
+		}
+		if value == nil && e.found.Exists {
+			value = foundValue(&e.found)
+		}
+		w.loan.Value, w.loan.Valid = value, w.valid
+	}
+}
+
+// awaitEntry makes a client wait for the entry that writes a key, or for a load if it is its last wait. It returns
 // false if no entry writes the key.
-func (l *fetches) awaitEntry(key []byte, w *loadWait) bool {
+func (l *fetches) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	k := l.actor.node.layout.Key(key)
 	if !l.writing.has(&k) {
 		return false
 	}
-	if w.Last() {
+	if last {
 		if state, load, _ := l.table.Ask(key, l.actor.node.now()); state == origin.Begins {
 			l.begin(load)
 			l.table.Wait(key, w)

@@ -8,6 +8,7 @@ import (
 	"duva/cluster/node/internal/commit"
 	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
+	"duva/config"
 )
 
 // If a node has a log, a loaded value is stored by a command in the log, like the writes of clients. The order of the log decides:
@@ -38,6 +39,7 @@ type flight struct {
 type flightKey struct {
 	owner int
 	hash  uint64
+	sent  bool // the origin receives the new value
 }
 
 // writing has the keys of one shard actor that entries under way write. They are known by their hashes: two keys with the same
@@ -80,6 +82,15 @@ func (n *Node) startFlights() {
 
 func (n *Node) fetchesOf(k *cache.Key) *fetches {
 	return n.shards[n.layout.Owner(int(k.Shard))].fetches
+}
+
+// lineOf returns the line of a key, or nil. The caller holds the owner of the key.
+func (n *Node) lineOf(k *cache.Key) *config.Origin {
+	line := n.fetchesOf(k).table.Line(k.Bytes)
+	if line < 0 {
+		return nil
+	}
+	return n.origins[line].line
 }
 
 // has reports whether an entry under way writes a key.
@@ -177,8 +188,8 @@ func (f *flights) storeUnit(b *cache.Batch, first *cache.Call, now cache.Millis)
 
 // Admit ends the entry before a call that needs a key which has to be loaded first. If the key cannot be loaded, the call fails.
 func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) commit.Decision {
-	if r.Pop {
-		return commit.Proceed // see waiter.pop
+	if r.Pop || r.Batch.Borrows() {
+		return commit.Proceed // see waiter.pop and Divert
 	}
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
@@ -201,6 +212,9 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 // origin receives the values.
 func (f *flights) Divert(r *commit.Request, c *cache.Call, now cache.Millis, judge commit.Judge) commit.Decision {
 	b := r.Batch
+	if c != b.First && b.Borrows() { // the first call runs as a read, because an entry cannot use a loan
+		return commit.Wait
+	}
 	if requestOf(r).client == nil || !f.through(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {
 		return commit.Proceed
 	}
@@ -243,7 +257,7 @@ func (f *flights) Forget() {
 func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
 		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
-			f.changes(&c.Keys[0], false)
+			f.changes(&c.Keys[0], false, false)
 		}
 		return
 	}
@@ -273,15 +287,16 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 		if fate == cache.Kept {
 			exists = pending && before.exists || !pending && l.writing.emptied == nil && l.actor.space.Exists(0, k, now)
 		}
-		f.changes(k, exists)
+		f.changes(k, exists, alters && c.Cmd.Name != cache.Unload.Name && f.node.lineOf(k).Behind)
 	}
 }
 
 // changes notes that the next entry changes a key. exists reports whether the key exists then for certain.
-func (f *flights) changes(k *cache.Key, exists bool) {
+// For sent see flightKey.
+func (f *flights) changes(k *cache.Key, exists, sent bool) {
 	l := f.node.fetchesOf(k)
 	l.writing.keys[k.Hash] = writtenKey{f.open(), exists}
-	f.next.keys = append(f.next.keys, flightKey{l.actor.owner, k.Hash})
+	f.next.keys = append(f.next.keys, flightKey{l.actor.owner, k.Hash, sent})
 }
 
 // open returns the flight of the entry that is being closed.
@@ -336,6 +351,9 @@ func (f *flights) end(from, to int) {
 	var waiting []origin.Waiter
 	for _, e := range ended {
 		for _, k := range e.keys {
+			if k.sent {
+				*f.node.shards[k.owner].fetches.writes.of(k.hash)++
+			}
 			w := &f.node.shards[k.owner].fetches.writing
 			if w.keys[k.hash].by == e {
 				delete(w.keys, k.hash)

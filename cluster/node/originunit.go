@@ -200,6 +200,7 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	for _, k := range u.keys {
 		if !nothing {
 			l.actor.watched.Touch(0, k.Key)
+			*l.writes.of(k.Hash)++
 		}
 		if l.table.Sent(k.Bytes); k.created && line.Table != "" && line.As == "hash" { // the row gets defaults: see takeRows
 			l.table.Close(k.Bytes)

@@ -24,6 +24,7 @@ type Origin struct {
 	notices
 	Fails int // one load or store in so many fails; 0: none
 	Size  int // least length of a loaded value
+	Busy  int // so many further loads are outdated by a change of their row, whose notice arrives first
 
 	Checks    int                      // how often the node has asked whether the origin works
 	Answers   bool                     // all checks succeed
@@ -72,6 +73,11 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 		text, ok := o.text(o.rows[name])
 		if o.Values != nil {
 			text, ok = o.Values[name]
+		}
+		if o.Busy > 0 {
+			o.Busy--
+			o.Change(name)
+			back += 500 * o.Slow
 		}
 		o.w.host.After(back, func() {
 			switch {
