@@ -137,7 +137,12 @@ func (q *Queues[C]) Concerns(c *cache.Call) bool {
 			return true
 		}
 	}
-	return c.Cmd.Scope == cache.ScopeAll || c.Cmd.Undeclared
+	return writesAnyKey(c.Cmd)
+}
+
+// writesAnyKey reports whether a write may change keys that it does not name.
+func writesAnyKey(cmd *cache.Command) bool {
+	return cmd.Scope == cache.ScopeAll || cmd.Undeclared || cmd.Name == cache.ClearShard.Name
 }
 
 // Filled appends to list the queues for which a call that has just run has created a value. They are in the order in which
@@ -157,7 +162,7 @@ func (q *Queues[C]) Filled(space *cache.Space, c *cache.Call, list []*Queue[C]) 
 	for i := range c.Keys {
 		add(q.byHash[c.Keys[i].Hash])
 	}
-	if c.Cmd.Scope == cache.ScopeAll || c.Cmd.Undeclared {
+	if writesAnyKey(c.Cmd) {
 		add(q.sorted())
 	}
 	return list
