@@ -105,6 +105,7 @@ type memberActor struct {
 	leaders leaders          // of all groups
 	reports []replica.Report // of this node's replicas, by group
 	serves  []serving        // by shard
+	tenures []tenure         // by shard
 	routes  session.Routes   // as published
 	ready   readiness
 	history chronicle
@@ -122,7 +123,7 @@ type memberActor struct {
 func newMemberActor(m *Member) *memberActor {
 	shards := m.cfg.Shards
 	return &memberActor{
-		m: m, log: m.log,
+		m: m, log: m.log, tenures: make([]tenure, shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
 		moves:      moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1)},

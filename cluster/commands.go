@@ -60,6 +60,7 @@ func (m *Member) Info(section string) [][2]string {
 const (
 	noAnswer     = "-UNKNOWN no answer from the meta group; the change may still happen"
 	noMetaLeader = "-CLUSTERDOWN The meta group has no leader"
+	outdatedPlan = "-ERR the topology has changed" // begins the refusal of a topology.PlaceEntry
 )
 
 // command runs a command that changes the topology, or sends it to the node that leads the meta group. reply receives
@@ -75,18 +76,49 @@ func (a *memberActor) command(args []string, reply func(text string)) {
 		a.meet(args, reply)
 	} else if args[1] == "reset" {
 		a.reset(args, reply)
-	} else if leader := a.metaLeader(); leader != "" {
-		a.runAt(leader, args, reply)
 	} else {
-		a.run(args, reply)
+		a.runAtLeader(args, a.now()+leaderTime, reply)
 	}
+}
+
+// leaderTime is the time for which a subcommand of changes waits for a leader of the meta group.
+const leaderTime = 3 * time.Second
+
+// runAtLeader lets the leader of the meta group run a subcommand of changes. Until a time, it repeats attempts that
+// have had no effect. It never repeats one without an outcome, which might take effect after the client's next command.
+func (a *memberActor) runAtLeader(args []string, until time.Duration, reply func(text string)) {
+	ended := func(text string) {
+		if leaderChanged(strings.TrimPrefix(text, "-ERR ")) {
+			text = noMetaLeader
+		}
+		again := text == noMetaLeader || strings.HasPrefix(text, outdatedPlan)
+		if !again || a.now() >= until || a.topo.Member(a.self()) == nil {
+			reply(text)
+			return
+		}
+		a.later(editAgain, func(a *memberActor) { a.runAtLeader(args, until, reply) })
+	}
+	leader := a.metaLeader()
+	if leader == "" {
+		a.run(args, ended)
+		return
+	}
+	a.runAt(leader, args, ended)
+}
+
+// leaderChanged reports whether the reason why a proposal had no effect is a change of the leader.
+func leaderChanged(reason string) bool {
+	passing := []raft.Reason{raft.NotLeader, raft.Busy, raft.Overwritten, raft.Expired, raft.NotSettled, raft.Lost}
+	return slices.ContainsFunc(passing, func(r raft.Reason) bool { return r.String() == reason })
 }
 
 // runAt sends a subcommand of changes to the node that leads the meta group.
 func (a *memberActor) runAt(leader string, args []string, reply func(text string)) {
 	a.ask(leader, question{Kind: askRun, Args: args}, func(_ peer.Identity, ans answer, err error) {
-		if err != nil || ans.Reply == "" {
+		if err != nil {
 			ans.Reply = noAnswer
+		} else if ans.Reply == "" { // that node no longer leads, or is busy
+			ans.Reply = noMetaLeader
 		}
 		known := func() bool { return a.topo.Version >= ans.Version } // so the next command of the client sees the effect of this one
 		a.when(known, a.now()+time.Second, func() { reply(ans.Reply) })

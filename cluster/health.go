@@ -36,7 +36,7 @@ func (a *memberActor) obstacle() string {
 	case a.forgotten:
 		return "the cluster has removed this node"
 	case a.vacated:
-		return "this node was removed from its cluster and reset: CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
+		return "this node was removed from its cluster and reset, or has lost its directory: CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	case me == nil && a.join.why != "":
 		return "this node is not a member of the cluster yet: " + a.join.why
 	case me == nil:

@@ -1,13 +1,8 @@
 package cluster
 
 import (
-	"errors"
-	"slices"
-	"time"
-
 	"duva/cluster/internal/indexset"
 	"duva/cluster/topology"
-	"duva/raft"
 )
 
 // indexTexts are the definitions of the cluster's search indexes on this node.
@@ -21,18 +16,13 @@ type indexPort struct{ m *Member }
 
 // Change implements indexset.Cluster.
 func (p indexPort) Change(change indexset.Change, done func(error)) {
-	var proposed []topology.TextChange
 	e := &edit{kind: topology.IndexesEntry, done: done}
 	e.changes = func(a *memberActor) ([]topology.TextChange, error) {
-		if e.sent && a.indexes.shows(proposed) {
-			return nil, nil // an attempt has succeeded, and only its answer is missing
-		}
 		next, err := change(a.indexes.set)
 		if err != nil {
 			return nil, err
 		}
-		proposed = definitionTexts(next).Since(definitionTexts(a.indexes.set))
-		return proposed, nil
+		return definitionTexts(next).Since(definitionTexts(a.indexes.set)), nil
 	}
 	p.m.certainly(e)
 }
@@ -45,40 +35,9 @@ func definitionTexts(set *indexset.Set) *topology.Texts {
 	return &texts
 }
 
-// shows reports whether all the changes are in effect.
-func (t *indexTexts) shows(changes []topology.TextChange) bool {
-	return !slices.ContainsFunc(changes, func(c topology.TextChange) bool {
-		return c.Delete && t.Has(c.Name) || !c.Delete && !slices.Contains(t.List, c.Text)
-	})
-}
-
-// refreshTime is the longest wait for the outcome of a read of the meta group. A replica that is shut down gives none.
-const refreshTime = time.Second
-
-var errNoRefresh = errors.New("the leader of the cluster does not answer")
-
-// Refresh implements indexset.Cluster. It is a read of the meta group, of which each member has a replica.
+// Refresh implements indexset.Cluster.
 func (p indexPort) Refresh(done func(error)) {
-	p.m.certainly(answered{func(a *memberActor) {
-		id := a.await(func(o raft.Outcome) {
-			if o.Result != raft.Committed || a.meta.Version == 0 { // without a version, the cluster is being founded
-				done(errNoRefresh)
-				return
-			}
-			done(nil)
-		})
-		giveUp := func(a *memberActor) {
-			if a.waiting[id] != nil {
-				delete(a.waiting, id)
-				done(errNoRefresh)
-			}
-		}
-		if host := a.m.logs.host.Load(); host == nil || !host.Read(metaGroup, raft.Read{ID: id}) {
-			giveUp(a)
-			return
-		}
-		a.later(refreshTime, giveUp)
-	}})
+	p.m.certainly(answered{func(a *memberActor) { a.readMeta(done) }})
 }
 
 // leaveIndexes deletes the indexes of the cluster from this node.

@@ -29,7 +29,10 @@ type journey struct {
 	copied    time.Duration // the latest time at which the cluster accepts commands, whether they have copies or not
 	forgotten bool          // the cluster has removed this node
 	abandoned bool          // this node leaves its cluster, to join another one
-	vacated   bool          // it was removed from a cluster and reset: see claimSlots
+	vacated   bool          // it serves no keys: see vacated.go
+	claimed   bool          // it has got CLUSTER ADDSLOTS in this run
+	created   bool          // it has created its cluster in this run
+	restarted bool          // an earlier process at its address was a member, perhaps with another id
 	leaving   bool          // the process is about to end
 	idle      func()        // called after each report; may be nil
 	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
@@ -171,7 +174,7 @@ func (a *memberActor) decide(contacts []contact) {
 // create creates a cluster whose only member is this node. If dump is true, the cluster takes over this node's dump.
 func (a *memberActor) create(dump bool) {
 	self := *a.m.self.Load()
-	self.Repl = randomID(a.m.sys)
+	self.Repl, a.created = randomID(a.m.sys), true
 	a.m.self.Store(&self)
 	a.m.presume(a.m.wantsLock(), true)
 	a.census.begin(a.now())
@@ -208,6 +211,7 @@ func (a *memberActor) enter(to *contact) {
 		return
 	}
 	a.join.door = config.PeerAddress(to.target)
+	a.restarted = slices.ContainsFunc(to.members, func(p peer.Address) bool { return p.Peer == self.Peer })
 	a.introduce(to.members)
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.target)
 }

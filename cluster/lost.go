@@ -44,6 +44,7 @@ func (a *memberActor) findLost() {
 		return
 	}
 	s.next = now + searchTime
+	a.callMissing(missing)
 	if s.since != 0 && now-s.since >= lostTime && !s.logged {
 		s.logged = true
 		a.log.Warn("no other node of the cluster answers: if they run with new addresses, send CLUSTER MEET with the address of one of them to this node",

@@ -48,12 +48,14 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				met.Highest = a.announcedLevel(met.Highest)
 				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
+		case a.creating():
+			a.whenCreated(reply, func() { a.meet(args, reply) })
 		case a.alone():
 			a.moveTo(target, reply)
 		case ans.Free:
 			a.ask(address, question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}}, func(_ peer.Identity, ans answer, err error) {
 				if err != nil {
-					ans.Reply = "-ERR " + err.Error()
+					ans.Reply = mayJoin + err.Error()
 				}
 				reply(ans.Reply)
 			})
@@ -102,7 +104,11 @@ func (a *memberActor) readmit(node topology.Member, leader string, fail func(str
 	ended := func(_ peer.Identity, ans answer, err error) {
 		switch {
 		case err != nil:
-			fail("-ERR " + err.Error())
+			fail(mayJoin + err.Error())
+		case ans.Refusal == errUnknown.Error():
+			fail(noAnswer)
+		case leaderChanged(ans.Refusal):
+			fail(noMetaLeader)
 		case ans.Refusal != "":
 			fail("-ERR " + ans.Refusal)
 		case ans.Leader != "" || !ans.lists(node.ID): // that node does not lead
@@ -121,10 +127,27 @@ func (a *memberActor) readmit(node topology.Member, leader string, fail func(str
 	})
 }
 
-const notFree = "-ERR the node is not an empty cluster of its own"
+const (
+	notFree = "-ERR the node is not an empty cluster of its own"
+	mayJoin = "-UNKNOWN the node may still join: "
+)
 
 // free reports whether this node may join another cluster.
 func (a *memberActor) free() bool { return a.homeless() || a.alone() }
+
+// creating reports whether this node is creating an empty cluster, whose topology does not exist yet.
+func (a *memberActor) creating() bool { return a.created && !a.takesOver && a.topo.Version == 0 }
+
+// whenCreated calls then as soon as this node is not creating a cluster. After meetTime it replies with an error.
+func (a *memberActor) whenCreated(reply func(string), then func()) {
+	a.when(func() bool { return !a.creating() }, a.now()+meetTime, func() {
+		if a.creating() {
+			reply("-TRYAGAIN the node is still starting, and waits for its disk")
+			return
+		}
+		then()
+	})
+}
 
 // alone reports whether this node is an empty cluster of its own, which it may leave.
 func (a *memberActor) alone() bool {
@@ -193,6 +216,9 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 	case len(args) > 3 || len(args) == 3 && !hard && !strings.EqualFold(args[2], "soft"):
 		reply("-ERR syntax error")
 		return
+	case a.creating() && a.arrival == nil:
+		a.whenCreated(reply, func() { a.reset(args, reply) })
+		return
 	case a.free():
 	case !a.forgotten && a.holds():
 		reply("-ERR CLUSTER RESET can't be called with master nodes containing keys")
@@ -219,6 +245,12 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		return
 	}
 	vacated := a.forgotten || a.vacated
+	if vacated {
+		if err := a.m.markVacated(); err != nil {
+			reply("-ERR the node cannot write to its directory, so it is not reset: " + err.Error())
+			return
+		}
+	}
 	create := func() {
 		a.vacated = vacated
 		a.create(false)
@@ -229,15 +261,6 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		return
 	}
 	a.withdraw(reply, func() { a.abandon(hard, create) })
-}
-
-// claimSlots lets this node serve keys again after CLUSTER RESET. Clients and balancers of its former cluster may still have its
-// address, so it refuses their commands until it gets CLUSTER ADDSLOTS or meets another node, as a node of Redis does.
-func (a *memberActor) claimSlots() {
-	if a.vacated {
-		a.vacated = false
-		a.publish()
-	}
 }
 
 // vote returns the name of a group in which a replica of this node votes, or "".
@@ -335,6 +358,7 @@ func (a *memberActor) renew(newID bool) {
 	}
 	fresh := newMemberActor(a.m)
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
+	fresh.vacated = a.vacated
 	*a = *fresh
 	a.connect(nil)
 	a.publish()

@@ -73,6 +73,9 @@ func (a *memberActor) apply(entries []raft.Entry) {
 			a.refused[e.Index] = reason
 		} else if next.Version == e.Index && change.Kind != topology.PlaceEntry {
 			a.settled = a.now()
+		} else {
+			latest := max(next.Users.Version, next.Libraries.Version, next.Door.Version, next.Indexes.Version)
+			a.settleOffer(&change, latest == e.Index)
 		}
 	}
 	a.replace(&next)
@@ -177,6 +180,33 @@ func (a *memberActor) await(f func(raft.Outcome)) (id uint64) {
 	id = a.m.sys.Uint64()
 	a.waiting[id] = f
 	return id
+}
+
+// refreshTime is the longest wait for the outcome of a read of the meta group. A replica that is shut down gives none.
+const refreshTime = time.Second
+
+var errNoRefresh = errors.New("the leader of the cluster does not answer")
+
+// readMeta calls done when this node has every acknowledged entry of the meta group, or with errNoRefresh.
+func (a *memberActor) readMeta(done func(error)) {
+	id := a.await(func(o raft.Outcome) {
+		if o.Result != raft.Committed || a.meta.Version == 0 { // without a version, the cluster is being founded
+			done(errNoRefresh)
+			return
+		}
+		done(nil)
+	})
+	giveUp := func(a *memberActor) {
+		if a.waiting[id] != nil {
+			delete(a.waiting, id)
+			done(errNoRefresh)
+		}
+	}
+	if host := a.m.logs.host.Load(); host == nil || !host.Read(metaGroup, raft.Read{ID: id}) {
+		giveUp(a)
+		return
+	}
+	a.later(refreshTime, giveUp)
 }
 
 // leadsMeta reports whether this node leads the meta group.

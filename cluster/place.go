@@ -256,7 +256,12 @@ func (a *memberActor) partLater(id raft.NodeID, reply func(string)) {
 	a.when(func() bool { return a.metaLeader() != "" || a.needs(id, topo) == "" }, a.now()+forgetTime, func() {
 		switch why, leader := a.needs(id, topo), a.metaLeader(); {
 		case leader != "": // this node has led the meta group, and does not learn the members of all groups any more
-			a.runAt(leader, []string{"cluster", "forget", idText(id)}, reply)
+			a.runAt(leader, []string{"cluster", "forget", idText(id)}, func(text string) {
+				if text == noMetaLeader {
+					text = "-TRYAGAIN the node is forgotten, but the meta group has no leader now"
+				}
+				reply(text)
+			})
 		case why == "":
 			reply("OK")
 		default:

@@ -25,7 +25,9 @@ func (a *memberActor) publish() {
 		a.m.failed.Store(a.history.failed)
 	}
 	a.awaitCopies()
-	a.vacated = a.vacated && len(a.topo.Members) < 2
+	if len(a.topo.Members) > 1 {
+		a.occupy()
+	}
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
 	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.topo.Shards))}
@@ -42,6 +44,7 @@ func (a *memberActor) publish() {
 			}
 		}
 	}
+	a.markPart(r.Shards)
 	for _, m := range a.topo.Members {
 		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < silentTime {
 			r.Peers = append(r.Peers, m.Peer)

@@ -22,6 +22,7 @@ type question struct {
 	Entry  []byte          // Texts: an entry of the kind topology.UsersEntry, LibrariesEntry, DoorEntry or IndexesEntry
 
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
+	Missed    bool `json:",omitempty"` // Who: its cluster misses a member that has had this address
 }
 
 type questionKind string
@@ -95,7 +96,10 @@ func (a *memberActor) answer(q asked) {
 	}
 	switch r.Kind {
 	case askWho:
-		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free(), a.join.claims
+		if r.Missed && stranger {
+			a.missed(&q.from)
+		}
+		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free() || a.creating(), a.join.claims
 		door := a.m.Door()
 		out.Locked, out.Encrypted = door.Locked, door.Encrypted
 	case askCensus:
@@ -103,11 +107,14 @@ func (a *memberActor) answer(q asked) {
 			out.Census = a.answerCensus(&q.from, &r)
 		}
 	case askMeet:
-		if len(r.Args) != 1 || !a.free() {
-			out.Reply = notFree
-			break
-		}
-		a.moveTo(r.Args[0], func(text string) { q.reply(encode(answer{Reply: text})) })
+		reply := func(text string) { q.reply(encode(answer{Reply: text})) }
+		a.whenCreated(reply, func() {
+			if len(r.Args) != 1 || !a.free() {
+				reply(notFree)
+				return
+			}
+			a.moveTo(r.Args[0], reply)
+		})
 		return
 	case askJoin:
 		if stranger { // a restarted node asks the addresses in join while its own cluster has no leader

@@ -52,7 +52,17 @@ type edit struct {
 	changes func(*memberActor) ([]topology.TextChange, error) // that have the effect now
 	done    func(error)
 	until   time.Duration
-	sent    bool // an attempt may have succeeded although its answer is missing
+	current bool   // this node has all texts that the cluster had when the change arrived
+	offer   *offer // nil: no entry of the change can take effect
+}
+
+// offer is an entry of a change. It takes effect only on its base version of the texts, so it does so once at most,
+// however often it is proposed. Its fields Node and Number tell it from the entries of other changes.
+type offer struct {
+	topology.Entry
+	unanswered bool // a proposal may have succeeded although its answer is missing
+	applied    bool // this node has seen the entry take effect
+	overtaken  bool // this node has seen another entry replace the base version
 }
 
 func (*edit) toMember() {}
@@ -66,38 +76,104 @@ func (a *memberActor) queueEdit(e *edit) {
 	}
 }
 
-// edit proposes a change. It computes the new texts from those that this node knows. If the cluster has newer ones, it refuses the
-// proposal, and this node computes the texts again.
+// edit takes the next step of a change. It computes the new texts from those that this node knows. If the cluster has
+// newer ones, it refuses the entry, and this node computes the texts again: but only if it is certain that the newer
+// ones are not the effect of that entry.
 func (a *memberActor) edit(e *edit) {
 	if len(a.edits) == 0 || a.edits[0] != e {
 		return // this node has left its cluster: see leaveTexts
 	}
+	known, name := a.of(e.kind)
+	open := e.offer != nil && e.offer.unanswered && !e.offer.overtaken
+	switch {
+	case open && e.offer.applied:
+		a.completeEdit(e, known.Version)
+	case open && a.now() >= e.until:
+		a.edited(e, errMayChange(name))
+	case open:
+		a.proposeOffer(e)
+	case a.now() >= e.until:
+		a.edited(e, errors.New("the cluster has no leader that could change "+name+"; nothing has changed"))
+	default:
+		a.computeOffer(e)
+	}
+}
+
+func errMayChange(name string) error {
+	return errors.New("UNKNOWN no answer from the cluster: the " + name + " may still change")
+}
+
+func (a *memberActor) editLater(e *edit) { a.later(editAgain, func(a *memberActor) { a.edit(e) }) }
+
+// computeOffer computes the entry of a change, and proposes it. If the change fails or needs no entry, the reason may
+// be that this node has old texts. So it reads the meta group before it says so.
+func (a *memberActor) computeOffer(e *edit) {
+	e.offer = nil
 	changes, err := e.changes(a)
 	if err != nil || len(changes) == 0 {
-		a.edited(e, err)
+		if e.current {
+			a.edited(e, err)
+			return
+		}
+		a.readMeta(func(err error) {
+			if err != nil {
+				a.editLater(e)
+				return
+			}
+			e.current = true
+			a.edit(e)
+		})
 		return
 	}
-	known, name := a.of(e.kind)
-	entry := &topology.Entry{Kind: e.kind, Base: known.Version, Texts: changes}
-	if refusal := entry.CheckTexts(); refusal != "" {
+	known, _ := a.of(e.kind)
+	e.offer = &offer{Entry: topology.Entry{
+		Kind: e.kind, Base: known.Version, Texts: changes,
+		Node: topology.Member{ID: a.self()}, Number: int(int32(a.m.sys.Uint64())),
+	}}
+	refusal := e.offer.CheckTexts()
+	if refusal != "" {
 		a.edited(e, errors.New(refusal))
 		return
 	}
-	a.submit(entry, func(o editOutcome) {
+	a.proposeOffer(e)
+}
+
+// proposeOffer proposes the entry of a change.
+func (a *memberActor) proposeOffer(e *edit) {
+	a.submit(&e.offer.Entry, func(o editOutcome) {
 		switch {
 		case o.err == nil && o.refusal == "":
-			a.awaitTexts(e.kind, o.version, a.now()+time.Second, func(err error) { a.edited(e, err) })
-		case o.refusal != "" && o.version == entry.Base:
+			a.completeEdit(e, o.version)
+		case o.refusal != "" && o.version == e.offer.Base && !e.offer.unanswered:
 			a.edited(e, errors.New(o.refusal))
-		case a.now() < e.until:
-			e.sent = e.sent || o.err == errUnknown
-			a.later(editAgain, func(a *memberActor) { a.edit(e) })
-		case e.sent:
-			a.edited(e, errors.New("no answer from the cluster: the "+name+" may still change"))
 		default:
-			a.edited(e, errors.New("the cluster has no leader that could change "+name+"; nothing has changed"))
+			e.offer.unanswered = e.offer.unanswered || o.err == errUnknown
+			a.editLater(e)
 		}
 	})
+}
+
+// settleOffer compares an entry that the topology has accepted with that of the change under way. changed reports
+// whether the entry has made a new version of texts.
+func (r *roster) settleOffer(e *topology.Entry, changed bool) {
+	if len(r.edits) == 0 || r.edits[0].offer == nil {
+		return
+	}
+	switch o := r.edits[0].offer; {
+	case e.Kind != o.Kind || e.Base != o.Base || o.applied:
+	case e.Node.ID == o.Node.ID && e.Number == o.Number:
+		o.applied = true
+	case changed:
+		o.overtaken = true
+	}
+}
+
+// completeEdit ends a change that has taken effect, as soon as this node has that version of the texts.
+func (a *memberActor) completeEdit(e *edit, version raft.Index) {
+	for _, waiting := range a.edits {
+		waiting.until = max(waiting.until, a.now()+editTime) // the cluster works, however long the queue is
+	}
+	a.awaitTexts(e.kind, version, a.now()+time.Second, func(err error) { a.edited(e, err) })
 }
 
 // edited ends a change, and begins the next one.
@@ -117,7 +193,7 @@ func (a *memberActor) edited(e *edit, err error) {
 func (a *memberActor) leaveTexts() {
 	for _, e := range a.edits {
 		_, name := a.of(e.kind)
-		e.done(errors.New("no answer from the cluster: the " + name + " may still change"))
+		e.done(errMayChange(name))
 	}
 	a.edits = nil
 	a.leaveUsers()
@@ -183,7 +259,7 @@ func (a *memberActor) awaitTexts(kind topology.Kind, version raft.Index, until t
 	case known.file.version >= version || a.now() >= until && known.Version >= version:
 		then(nil)
 	case a.now() >= until:
-		then(errors.New("the cluster has changed the " + name + ", but this node does not know it yet"))
+		then(errors.New("UNKNOWN the cluster has changed the " + name + ", but this node does not know it yet"))
 	default:
 		a.later(5*time.Millisecond, func(a *memberActor) { a.awaitTexts(kind, version, until, then) })
 	}

@@ -142,17 +142,12 @@ func TestScenarioLocalReadsDoNotDeleteTheKeysOfAnOldDefinition(t *testing.T) {
 	})
 }
 
-func TestScenarioAFlushWithoutAMajorityFailsOnlyIfIndexesAreInUse(t *testing.T) {
+func TestScenarioAFlushFailsIfItCannotDropTheIndexes(t *testing.T) {
 	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
 		w.spreadShards()
 		cut := w.servers[(w.leader(0).number+1)%3]
 		w.isolate(cut)
-		assert.Equal(t, "+OK", w.talk(cut).say("FLUSHALL"))
-		w.net.heal()
-		w.until(restWithin, w.unrest)
-		require.Equal(t, "+OK", w.talk(cut).say(createDocs))
-		require.Equal(t, "+OK", w.talk(cut).say("FT.DROPINDEX docs"))
-		w.isolate(cut)
+		require.Equal(t, "+OK", w.talk(w.leader(0)).say(createDocs))
 		assert.Regexp(t, "^-CLUSTERDOWN this node cannot find out which indexes exist", w.talk(cut).say("FLUSHALL"))
 	})
 }

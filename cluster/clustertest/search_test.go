@@ -88,7 +88,7 @@ func (g *stager) replied(args []string, r nodetest.Reply) {
 		}
 	case strings.HasSuffix(fault, "nothing has changed"), strings.Contains(fault, "need level 4"):
 		g.refused()
-	case !strings.HasSuffix(fault, "may still change") && !strings.HasSuffix(fault, "does not know it yet"):
+	default:
 		g.s.w.Failf("the reply to %q is %s", args, fault)
 	}
 }

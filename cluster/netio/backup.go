@@ -117,7 +117,7 @@ var errBacksUp = errors.New("another backup is under way")
 
 // copyShard writes the dump of a shard of which this node has a copy.
 func (s *Server) copyShard(shard int, wanted node.BackupPart, w io.Writer) error {
-	return s.copyParts(func(to func(node.CutPart, func())) bool { return s.node.BackupShardAs(shard, wanted, to) }, w)
+	return s.copyParts(func(to func(node.CutPart, func())) bool { return s.node.BackupConfirmed(shard, wanted, to) }, w)
 }
 
 // copyParts writes the dump that a function such as node.Node.BackupAll begins.
@@ -134,6 +134,9 @@ func (s *Server) copyParts(begin func(to func(node.CutPart, func())) bool, w io.
 	for {
 		select {
 		case p := <-parts:
+			if p.Err != nil {
+				return p.Err
+			}
 			if err == nil {
 				_, err = w.Write(p.Data)
 			}

@@ -79,18 +79,19 @@ func (s *Server) syncCounted(ask node.Sync, to *syncOutput) error {
 	return err
 }
 
-// writeSync writes the libraries and the keys of this node. As in a cluster of Redis, those of a member are the ones that it leads:
-// redis-cli --cluster backup asks each leader. Each node of a replicated server sends all keys.
-func (s *Server) writeSync(ask node.Sync, w io.Writer) error {
-	if !ask.Functions && !s.node.Clustered() {
+// writeSync writes the libraries and the keys of this node. A member of a sharded cluster sends only its part, because
+// redis-cli --cluster backup asks each master.
+func (s *Server) writeSync(ask node.Sync, w io.Writer) (err error) {
+	var shards []int
+	switch {
+	case ask.Functions:
+	case s.node.Clustered():
+		shards, err = s.node.SyncedShards()
+	default:
 		return s.copyParts(s.node.BackupAll, w)
 	}
-	var led []int
-	for shard := range s.node.Layout().Shards {
-		if _, here := s.node.Leader(shard); (here || s.node.Replicated()) && !ask.Functions {
-			led = append(led, shard)
-		}
+	if err == nil {
+		_, err = s.writeShards(s.running, shards, w)
 	}
-	_, err := s.writeShards(s.running, led, w)
 	return err
 }

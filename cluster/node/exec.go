@@ -1,8 +1,6 @@
 package node
 
 import (
-	"time"
-
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/node/internal/commit"
@@ -51,7 +49,7 @@ func (c *Client) inTransaction() bool { return c.work.kind == session.Exec }
 func (c *Client) stepExec(w *work) (more bool) {
 	if w.round.Flushes() {
 		c.join.Add(1)
-		c.flushOthers(w, 0)
+		c.flushOthers(w)
 		return true
 	}
 	if w.round.TakeIndexFlush() {
@@ -106,46 +104,6 @@ func (a *shardActor) everywhere(f func()) {
 		f()
 		a.commits.HoldsAll = false
 	}, a.node.shardTokens()...)
-}
-
-// flushOthers empties the other shards that this node leads, after a FLUSHALL in a transaction. As long as a pause prevents
-// this, it tries again.
-func (c *Client) flushOthers(w *work, after time.Duration) {
-	j := new(job)
-	new(actor.Hold).StartAfter(c.node.sys, after, func() {
-		j.flush(c.node, w.round, func() {
-			if j.returned(c.node) {
-				c.flushOthers(w, retryPeriod)
-				return
-			}
-			w.round.Flushed(!j.refused())
-			c.join.Done()
-		})
-	}, c.node.shardTokens()...)
-}
-
-// flush repeats the flushes of a transaction on all other shards that this node leads. ended is called as in start. The caller holds all
-// shard actors.
-func (j *job) flush(n *Node, r *session.Round, ended func()) {
-	j.clear(n)
-	j.calls = nil
-	var shards []int // of the calls
-	_, first := r.Transaction()
-	for shard, s := range n.replicated {
-		if !s.Leads() || shard == first {
-			continue
-		}
-		for _, args := range r.Clearings(shard) {
-			j.calls, shards = append(j.calls, cache.Call{Cmd: &cache.ClearShard, Args: args, Now: n.now()}), append(shards, shard)
-		}
-	}
-	for i, shard := range shards {
-		j.parts[shard].batch.Add(&j.calls[i])
-	}
-	j.send(n, ended)
-	for _, a := range n.shards {
-		a.complete()
-	}
 }
 
 // watches returns the keys that must not have changed if the round is to run.

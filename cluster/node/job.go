@@ -175,12 +175,6 @@ func (j *job) refused() bool {
 	return slices.ContainsFunc(j.calls, func(c cache.Call) bool { return c.Verdict > cache.Accepted })
 }
 
-// returned reports whether a command has not run, although this node still leads its shard.
-func (j *job) returned(n *Node) bool {
-	routes := n.shared.Routes()
-	return routes != nil && slices.ContainsFunc(j.parts, func(p jobPart) bool { return p.batch.First != nil && routes.Shards[p.shard].Led })
-}
-
 // clear removes the commands of the last time from the parts.
 func (j *job) clear(n *Node) {
 	if j.parts == nil {

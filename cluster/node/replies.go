@@ -24,6 +24,9 @@ func appendList(r *resp.Reply, list []string) {
 // errorOr returns write if err is nil, or else a function that appends the error behind the prefix.
 func errorOr(prefix string, err error, write func(*resp.Reply)) func(*resp.Reply) {
 	if err != nil {
+		if strings.HasPrefix(err.Error(), "UNKNOWN ") { // clients must see that this is no failure
+			prefix = ""
+		}
 		return func(r *resp.Reply) { r.Error(prefix + err.Error()) }
 	}
 	return write

@@ -176,7 +176,7 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write func(*cache.Sear
 //
 //	FT._PART SEARCH ...    searches some shards for another node: see query.part
 //	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
-//	FT._PART FLUSH         drops all indexes
+//	FT._PART FLUSH         drops all indexes, and returns their number
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 	switch args := call.Args; {
 	case c.sess.Relays() && c.sess.User() == nil && cache.Is(args[1], "search"):
@@ -192,7 +192,10 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 			r.Raw(flat.AppendTo(nil))
 		})
 	case c.sess.Divided() && cache.Is(args[1], "flush"):
-		a.node.dropAllIndexes(c.laterDone())
+		reply := c.laterReply()
+		a.node.dropAllIndexes(func(dropped int, err error) {
+			reply(err, func(r *resp.Reply) { r.Int(int64(dropped)) })
+		})
 	default:
 		call.Reply.Error("ERR only the server itself sends this command")
 	}
@@ -201,25 +204,23 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 // dropFlushedIndexes drops the indexes after a transaction with a flush.
 func (c *Client) dropFlushedIndexes(w *work) {
 	c.node.inNodeTurn(0, func() {
-		c.node.dropAllIndexes(func(err error) {
+		c.node.dropAllIndexes(func(_ int, err error) {
 			w.round.Flushed(err == nil)
 			c.join.Done()
 		})
 	})
 }
 
-// dropAllIndexes drops the indexes for a flush. If this node has never had one, the flush does not fail for lack of a leader, because
-// a cluster without indexes needs no majority for it.
-func (n *Node) dropAllIndexes(done func(error)) {
+// dropAllIndexes drops the indexes for a flush. A cluster needs a leader for that, even if this node knows no index.
+func (n *Node) dropAllIndexes(done func(dropped int, err error)) {
 	n.refreshIndexes(func(err error) {
-		switch set := n.indexes.set.Load(); {
-		case err != nil && set != nil:
-			done(err)
-		case len(set.All()) == 0:
-			done(nil)
-		default:
-			n.changeIndexes(func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }, done)
+		count := len(n.indexes.set.Load().All())
+		if err != nil || count == 0 {
+			done(0, err)
+			return
 		}
+		none := func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }
+		n.changeIndexes(none, func(err error) { done(count, err) })
 	})
 }
 

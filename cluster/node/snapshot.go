@@ -18,6 +18,7 @@ type CutPart struct {
 	Data  []byte // does not change before the receiver asks for the next part
 	Last  bool
 	State uint64 // with the last part: a hash of all items, which is equal on all replicas with the same items
+	Err   error  // with the last part: why there is no dump; see Node.BackupConfirmed
 }
 
 // snapshot is a cut of one shard on its way to the shard's replica. The dumpSaver encodes it. A snapshot has one message

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cache"
 	"duva/cluster/internal/level"
@@ -19,7 +20,7 @@ import (
 //	MGET a b c  -> MGET a c, MGET b                  the values in the order of the keys
 //	PUBSUB ...  -> the same command on each node     the sums, or all names
 //
-// The first part that fails ends the command with its error. The parts before it have taken effect.
+// The first part that fails ends the command with its error. If an earlier one has written, that error is UNKNOWN.
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
@@ -36,6 +37,7 @@ type division struct {
 	reply   []byte     // as far as it has been emitted
 	bytes   int64      // of all replies to parts
 	fault   string     // that has ended the command
+	changed bool       // a part has written
 	ended   bool       // the next round has the reply
 }
 
@@ -89,7 +91,7 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	case text == errCrossSlot:
 		return s.multi == nil && s.tracking == 0 && to.Level >= level.Parts && cmd.Separable(args)
 	}
-	return (text == "" || text == errReplica) && needsAll(to, cmd)
+	return text == "" && needsAll(to, cmd)
 }
 
 // divide begins a divided command. everywhere is the result of divides. It returns false if the round has other commands.
@@ -125,7 +127,7 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 		return true
 	}
 	if s.shared.dropsIndexes(cmd, s.db) {
-		d.joiner = &flushing{joiner: d.joiner}
+		d.joiner = &flushing{joiner: d.joiner, division: d}
 	}
 	d.silent, s.division = s.mute.next(), d
 	s.nextPart()
@@ -148,9 +150,12 @@ func (s *Session) concludeDivision(r *Round) {
 	d := s.division
 	c := s.addOwn(r)
 	c.Cmd, c.Args, c.silent, r.silence = d.cmd, d.args, d.silent, d.silent
-	if d.fault != "" {
+	switch {
+	case d.fault != "" && d.changed:
+		r.mine.Error(partlyDone(d.fault))
+	case d.fault != "":
 		r.mine.Error(d.fault)
-	} else {
+	default:
 		d.join(&r.mine)
 	}
 	c.To = r.mine.End(c.From)
@@ -187,16 +192,32 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 	case d.fault != "":
 	case err != nil || len(d.reply) == 0: // the client is being disconnected
 		d.fault = "UNKNOWN the outcome of this command is not known"
-	case reply.Kind == resp.KindError && bytes.HasPrefix(reply.Text, []byte("ERR unknown command")):
-		d.fault = "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
-		d.fault = string(reply.Text)
+		d.fault = partFault(reply.Text)
 	default:
+		part := r.calls[0].Cmd
+		d.changed = d.changed || part.Name == cache.ClearShard.Name || splits(part) && d.cmd.Flags&cache.Write != 0
 		d.add(reply)
 	}
 	d.reply = nil // the joiner may keep parts of it
 	s.nextPart()
 	return false
+}
+
+// partFault returns the error for a command one of whose parts has got an error.
+func partFault(text []byte) string {
+	if bytes.HasPrefix(text, []byte("ERR unknown command")) {
+		return "ERR this command needs all nodes, and one of them has an older release: upgrade it, or use a client for clusters"
+	}
+	return string(text)
+}
+
+// partlyDone returns the error for a write that has failed after some of its parts may have taken effect.
+func partlyDone(fault string) string {
+	if strings.HasPrefix(fault, "UNKNOWN ") {
+		return fault
+	}
+	return "UNKNOWN only a part of the command has taken effect, so send it again: " + fault
 }
 
 // part returns the row of a command in cache.Parts, or nil if the session may not run it or it names no shard.

@@ -224,7 +224,7 @@ func (r *Round) Away() bool { return r.exec.away }
 func (r *Round) Wide() bool { return r.exec.wide }
 
 // Flushes reports whether the transaction of an Exec round has run a FLUSHALL in a cluster. It has emptied one shard. Empty the
-// others that this node leads, and call Flushed.
+// others of Routes.Flushes, and call Flushed.
 func (r *Round) Flushes() bool {
 	return len(r.exec.flushes) > 0 && r.exec.fault == "" && r.calls[len(r.calls)-1].Verdict <= cache.Accepted
 }

@@ -50,8 +50,9 @@ func argsOf(words ...string) (args [][]byte) {
 // flushing drops all indexes, and then runs a flush. In this order no shard spends time on indexes, and the dump that a flush writes has
 // none.
 type flushing struct {
-	joiner  // of the flush
-	dropped bool
+	joiner   // of the flush
+	division *division
+	dropped  bool
 }
 
 func (f *flushing) next() ([][]byte, string) {
@@ -64,6 +65,8 @@ func (f *flushing) next() ([][]byte, string) {
 func (f *flushing) add(reply resp.Value) {
 	if f.dropped {
 		f.joiner.add(reply)
+	} else {
+		f.division.changed = reply.Int > 0
 	}
 	f.dropped = true
 }

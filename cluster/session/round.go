@@ -1,7 +1,6 @@
 package session
 
 import (
-	"math"
 	"time"
 
 	"duva/cache"
@@ -165,22 +164,6 @@ func (r *Round) Calls() int {
 func (r *Round) FinishWalk() {
 	r.walk.Finish()
 	r.FinishNode()
-}
-
-// FinishFlush appends the reply of a Flush round, all of whose batches have been run: OK, or the error of one shard.
-func (r *Round) FinishFlush() {
-	if r.emitted > 0 {
-		return
-	}
-	defer r.FinishNode()
-	for i := 1; i < len(r.calls); i++ {
-		c := &r.calls[i]
-		if src := &r.batches[c.by].Reply; src.Failed(c.From, c.To) {
-			r.mine.Join(src, c.From, c.To, math.MaxInt, math.MaxInt)
-			return
-		}
-	}
-	r.mine.OK()
 }
 
 // FinishNode ends the reply to NodeCall.

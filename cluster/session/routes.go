@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	"duva/cache"
 	"duva/resp"
@@ -27,6 +28,10 @@ type Route struct {
 	Held    bool   // this node has a complete replica, which READONLY connections may read
 	Address string // host:port of the leader, for MOVED; "": no leader is known
 	Peer    string // host:port where the leader expects other nodes
+
+	// The shard is in this node's part: a client may take the node for its master, even if Led is false.
+	Flushed bool // FLUSHALL and FLUSHDB empty it
+	Dumped  bool // SYNC sends it
 }
 
 // Shows reports whether commands without keys, such as DBSIZE and SCAN, see the items of a shard: those that this node leads,
@@ -67,10 +72,6 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 	if r.kind == Exec {
 		return s.rerouteExec(r, giveUp)
 	}
-	if r.kind == Flush && (r.routes == nil || !r.routes.Shards[r.targets[n]].Led) {
-		b.First = nil // the new leader's clients can delete its items
-		return false, false
-	}
 	for i := r.emitted; b.First != nil; i++ {
 		c := &r.calls[i]
 		if c.by != n {
@@ -87,7 +88,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 			text, waits = s.redirect(r.routes, c.Cmd, c.Args)
 		}
 		s.pause.misses = false
-		forward = s.forwards(text)
+		forward = s.forwards(text) || r.kind == Flush && strings.HasPrefix(text, "MOVED ")
 		if giveUp && (text == "" || forward) {
 			text, forward = errNoLeader, false
 		}
@@ -162,6 +163,8 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			return errNoMember, false
 		case isPart(cmd):
 			return s.route(to, s.shared.Layout.FirstSlot(ShardOf(s.shared.Layout, cmd, args)), true)
+		case cmd == s.shared.flushAll, cmd == s.shared.flushDB:
+			return s.routeFlush(to)
 		case cmd == s.shared.swapDB:
 			return errSwapDB, false
 		case to.Replica && cmd.Flags&cache.Write != 0 && cmd.Scope != cache.ScopeNode: // every node can change the libraries of functions
@@ -201,30 +204,6 @@ func (s *Session) route(to *Routes, slot int, writes bool) (text string, waits b
 		return errNoLeader, false
 	}
 	return "", true
-}
-
-// admitFlush fills the round with a FLUSHALL or FLUSHDB. It deletes the items of the shards that this node leads, and each
-// of them has a log of its own.
-func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
-	c := s.addOwn(r)
-	c.Cmd, c.Args, c.Now = cmd, args, s.micros/1000
-	if !cache.AllowsFlush(args) {
-		r.mine.Error(cache.ErrSyntax)
-		r.FinishNode()
-		return
-	}
-	r.kind, r.silence = Flush, true
-	for shard := range r.routes.Shards {
-		if !r.routes.Shards[shard].Led {
-			continue
-		}
-		c := r.addCall()
-		c.Cmd, c.Args = &cache.ClearShard, clearShard(shard, flushedDatabase(r.routes, cmd, s.db))
-		c.Now, c.Client = s.micros/1000, s.id
-		c.silent, c.refused = true, true // for the statistics there is only the client's command
-		c.by = r.need(shard)
-		r.batch(c, s.proto)
-	}
 }
 
 // shardOf returns the shard of a command's keys, or several if it has none. redirect has refused commands with keys of

@@ -164,27 +164,24 @@ func TestFlushInAClusterDeletesTheItemsOfLedShards(t *testing.T) {
 	assert.False(t, ok)
 	w.round.FinishFlush()
 	assert.False(t, w.round.Emit(&c.out))
-	assert.Equal(t, "-CLUSTERDOWN Hash slot not served\r\n", string(c.out.AppendTo(nil)))
+	assert.Equal(t, "-"+partlyDone(errNoLeader)+"\r\n", string(c.out.AppendTo(nil)))
 	w.round.Reset()
 	c.out.Reset()
 }
 
-// A shard that this node no longer leads when it returns the batch has a new leader, which deletes its items for its own
-// clients.
-func TestFlushSkipsShardsThatHaveMoved(t *testing.T) {
+func TestFlushFollowsShardsThatHaveMoved(t *testing.T) {
 	w := newWorld()
 	w.member("foo", "")
 	c := w.connect()
 	c.Filled(copy(c.Buffer(), lines("FLUSHALL")))
 	require.Equal(t, Flush, c.Next(w.round, micros, 1))
 	w.member("", "foo")
-	waits, _ := c.Reroute(w.round, 0, false)
-	assert.False(t, waits)
-	_, ok := w.round.Resume()
-	assert.False(t, ok)
+	_, forward := c.Reroute(w.round, 0, false)
+	assert.True(t, forward)
+	c.Reroute(w.round, 0, true)
 	w.round.FinishFlush()
 	assert.False(t, w.round.Emit(&c.out))
-	assert.Equal(t, "+OK\r\n", string(c.out.AppendTo(nil)))
+	assert.Equal(t, "-"+errNoLeader+"\r\n", string(c.out.AppendTo(nil)))
 }
 
 func TestARoundGrowsWithItsCommands(t *testing.T) {

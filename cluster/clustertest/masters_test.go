@@ -1,0 +1,282 @@
+package clustertest
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"duva/cluster/node"
+	"duva/cluster/node/nodetest"
+	"duva/persist/rdb"
+	"duva/raft"
+	"duva/resp"
+)
+
+// A tour does what a library does for FLUSHALL, and redis-cli for a backup: it lists the masters, and visits one after
+// the other. Faults move the leaders meanwhile. If each visit succeeds, the tour must have covered each key that was
+// acknowledged before it began. A flush that reports a definite failure must delete nothing.
+
+const endless = time.Duration(math.MaxInt64)
+
+// stock has the keys that clients write once each, and the flushes.
+type stock struct {
+	w       *World
+	keys    []*stocked // in the order of their acknowledgements
+	named   int
+	flushed int // so many of the keys were there before a complete tour of flushes
+	flushes []*flushSpan
+}
+
+type stocked struct {
+	name    string
+	sent    time.Duration
+	missing time.Duration // when a client first found it deleted; endless: never
+}
+
+// flushSpan is the time in which a flush may have taken effect. After a definite failure it begins endlessly late.
+type flushSpan struct{ from, to time.Duration }
+
+// stocker is the script of a client that writes new keys, and reads recent ones.
+type stocker struct {
+	*stock
+	key     *stocked
+	deleted bool // before the read began
+}
+
+func (s *stocker) next() []string {
+	if len(s.keys) == 0 || s.w.OneIn(3) {
+		s.named++
+		s.key = &stocked{"stock" + strconv.Itoa(s.named), s.w.Elapsed(), endless}
+		return []string{"SET", s.key.name, "v"}
+	}
+	end := len(s.keys)
+	if s.flushed > 0 && s.w.OneIn(2) {
+		end = s.flushed
+	}
+	i := end - 1 - s.w.Rand.IntN(min(end, 8))
+	s.key, s.deleted = s.keys[i], i < s.flushed
+	return []string{"EXISTS", s.key.name}
+}
+
+func (s *stocker) replied(args []string, r nodetest.Reply) {
+	switch {
+	case r.Err() != "":
+		s.w.Failf("the reply to %q is %s", args, r.Err())
+	case args[0] == "SET":
+		s.keys = append(s.keys, s.key)
+	case r.Int == 0:
+		s.key.missing = min(s.key.missing, s.w.Elapsed())
+	case s.deleted:
+		s.w.Failf("%s has survived a flush that all masters have acknowledged", s.key.name)
+	}
+}
+
+func (*stocker) unclear([]string, time.Duration, bool) {}
+func (*stocker) refused()                              {}
+
+// checkLosses checks that some flush explains each deleted key.
+func (s *stock) checkLosses() {
+	for _, k := range s.keys {
+		explains := func(f *flushSpan) bool { return f.from <= k.missing && f.to >= k.sent }
+		if k.missing != endless && !slices.ContainsFunc(s.flushes, explains) {
+			s.w.Failf("%s is missing at %v, although each flush since %v has failed", k.name, k.missing, k.sent)
+		}
+	}
+}
+
+// master is the leader of a shard at the beginning of a tour.
+type master struct {
+	*server
+	shard, life int
+	replica     raft.ReplicaID
+}
+
+// forgets reports whether the server cannot know that it has led the shard: it has restarted without that replica.
+func (m master) forgets() bool {
+	return m.lives != m.life && m.member.Audit().Groups[m.shard+1].View.Self != m.replica
+}
+
+type tour struct {
+	*stock
+	backup  bool
+	masters []master // that have yet to be visited
+	before  int      // the number of keys at the beginning
+	saved   map[string]bool
+}
+
+// tourLater begins a tour when each shard has a master. A deposed leader may be listed, as by a client.
+func (s *stock) tourLater(backup bool) {
+	w := s.w
+	w.rest(time.Second, func() {
+		t := &tour{stock: s, backup: backup, before: len(s.keys), saved: map[string]bool{}}
+		for shard := range w.Plan.Shards {
+			i := slices.IndexFunc(w.servers, func(at *server) bool { return at.serves(shard) })
+			if i >= 0 {
+				at := w.servers[i]
+				t.masters = append(t.masters, master{at, shard, at.lives, at.member.Audit().Groups[shard+1].View.Self})
+			}
+		}
+		if !w.healing {
+			t.visited(len(t.masters) == w.Plan.Shards)
+		}
+	})
+}
+
+// serves reports whether a server believes that it leads a shard.
+func (s *server) serves(shard int) (here bool) {
+	if s.up {
+		_, here = s.member.Node.Leader(shard)
+	}
+	return here
+}
+
+// visited continues a tour after a visit.
+func (t *tour) visited(succeeded bool) {
+	switch {
+	case !succeeded:
+	case len(t.masters) > 0 && t.w.OneIn(2):
+		t.w.rest(time.Second, t.visit)
+		return
+	case len(t.masters) > 0:
+		t.w.After(t.w.upTo(time.Second), t.visit)
+		return
+	case t.backup:
+		for _, k := range t.keys[:t.before] {
+			if !t.saved[k.name] {
+				t.w.Failf("the dumps of all masters lack %s", k.name)
+			}
+		}
+	default:
+		t.flushed = max(t.flushed, t.before)
+	}
+	t.w.sometimes("tour complete: " + strconv.FormatBool(succeeded))
+	t.tourLater(t.backup)
+}
+
+func (t *tour) visit() {
+	at := t.masters[0].server
+	if !at.up || slices.ContainsFunc(t.masters, func(m master) bool { return m.server == at && m.forgets() }) {
+		t.visited(false)
+		return
+	}
+	t.masters = slices.DeleteFunc(t.masters, func(m master) bool { return m.server == at })
+	if !t.backup {
+		t.flush(at)
+		return
+	}
+	shards, err := at.member.Node.SyncedShards()
+	if err != nil {
+		t.visited(false)
+		return
+	}
+	t.dump(at, shards)
+}
+
+// flush sends a flush to a server, by itself or in a transaction.
+func (t *tour) flush(at *server) {
+	w, span := t.w, &flushSpan{t.w.Elapsed(), endless}
+	t.flushes = append(t.flushes, span)
+	commands := [][]string{{"FLUSHALL"}, {"FLUSHDB"}, {"MULTI", "FLUSHALL", "EXEC"}}[w.Rand.IntN(3)]
+	l, missing := &line{to: at, orphan: func(string) { t.visited(false) }}, len(commands)
+	l.line = w.Line(at.host, at.member.Node, w.net.delay, func(r nodetest.Reply) {
+		missing--
+		if missing > 0 || l.orphan == nil {
+			return
+		}
+		w.Tracef("tour: %q at %s since %v: %q", commands, at.name, span.from, r.Raw)
+		l.orphan = nil
+		l.line.Close()
+		if r.Err() == "" {
+			span.to = w.Elapsed()
+		} else if !strings.HasPrefix(r.Err(), "UNKNOWN") {
+			span.from = endless
+		}
+		t.visited(r.Err() == "")
+	}, l.lost)
+	at.lines = append(at.lines, l)
+	for _, command := range commands {
+		l.line.Send(resp.AppendCommandString(nil, command))
+	}
+}
+
+// dump stands in for package netio: it fetches each shard from the leader that a server knows.
+func (t *tour) dump(at *server, shards []int) {
+	if len(shards) == 0 {
+		t.visited(true)
+		return
+	}
+	from := at
+	address, here := at.member.Node.Leader(shards[0])
+	if !here {
+		from = t.w.serverOf(address)
+	}
+	var file []byte
+	cancel := t.w.After(time.Second, func() { t.visited(false) })
+	if from == nil || !from.serves(shards[0]) {
+		return
+	}
+	from.member.Node.BackupConfirmed(shards[0], node.RedisItems, func(p node.CutPart, next func()) {
+		file = append(file, p.Data...)
+		if !p.Last {
+			next()
+		} else if p.Err == nil && cancel() {
+			t.read(file)
+			t.w.After(0, func() { t.dump(at, shards[1:]) })
+		}
+	})
+}
+
+// read notes the keys of a dump.
+func (t *tour) read(file []byte) {
+	for r := rdb.NewReader(bytes.NewReader(file), rdb.Options{Size: int64(len(file))}); ; {
+		switch e, err := r.Next(); {
+		case err != nil:
+			t.w.Failf("a dump cannot be read: %v", err)
+			return
+		case e.Kind == rdb.KindEnd:
+			return
+		case e.Kind == rdb.KindItem:
+			t.saved[string(e.Key)] = true
+		}
+	}
+}
+
+// runSmallWorlds runs worlds with faults but without the usual clients. test adds its own, and runs the world.
+func runSmallWorlds(t *testing.T, replicatedOneIn uint64, test func(w *World)) {
+	var all tally
+	t.Run("seeds", func(t *testing.T) {
+		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: 20}, func(_ *testing.T, bare *nodetest.World) {
+			one := func(of ...int) int { return of[bare.Rand.IntN(len(of))] }
+			p := Plan{
+				Servers: one(3, 3, 4), Shards: one(3, 5), Factor: 3, Keys: 1, Volatile: bare.Seed()%5 == 3,
+				Think: 300 * time.Millisecond, SyncMax: time.Duration(one(1, 20)) * time.Millisecond, Segment: 64 << 10,
+				Snapshot: int64(one(1, 1<<10)) << 10, Duration: 10 * time.Second, Faults: one(8, 15),
+			}
+			if bare.Seed()%replicatedOneIn == 0 {
+				p.Replicated, p.Shards = true, 1
+			}
+			w := newWorld(bare, p)
+			test(w)
+			all.add(w.labels)
+		})
+	})
+	t.Log(all.String())
+}
+
+func TestSimulatedFlushesAndBackupsAreCompleteOrFail(t *testing.T) {
+	runSmallWorlds(t, 14, func(w *World) { // no flush in a replicated world, whose bankers need their keys
+		s, backup := &stock{w: w}, w.Seed()%2 == 0
+		for i := range 3 {
+			w.newClient("stocker"+strconv.Itoa(i), &stocker{stock: s})
+			if backup || i == 0 { // flushes would hide the faults of each other
+				s.tourLater(backup)
+			}
+		}
+		w.run()
+		s.checkLosses()
+	})
+}

@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"time"
+
+	"duva/cluster/session"
+)
+
+// A client that empties or backs up a sharded cluster lists the masters, and then sends FLUSHALL, FLUSHDB or SYNC to
+// each. Leaders may move in between. So these commands cover the node's part: the shards that it leads, that it should
+// lead, or that it has led lately. In a calm cluster, each shard is in the part of one node.
+
+// The times for which a shard stays in the part of its former leader.
+const (
+	flushTerm = time.Minute
+	dumpTerm  = 10 * time.Minute // a backup takes longer, and deletes nothing
+)
+
+// tenure records when this node was the master of a shard.
+type tenure struct {
+	lasts bool          // it leads the shard, or is the preferred leader
+	ever  bool          // it has been the master, or may have been before its start
+	ended time.Duration // when it noticed the end; 0: at its start
+}
+
+// note records whether the node is the master at the time now.
+func (t *tenure) note(master bool, now time.Duration) {
+	if t.lasts && !master {
+		t.ended = now
+	}
+	t.lasts, t.ever = master, t.ever || master
+}
+
+// within reports whether the node has been the master during the term before now.
+func (t *tenure) within(term, now time.Duration) bool { return t.lasts || t.ever && now-t.ended < term }
+
+// markPart marks the routes of the shards in this node's part. After a restart the node does not know which shards it
+// has led, so it counts all of which it has a replica.
+func (a *memberActor) markPart(routes []session.Route) {
+	self, now := a.m.self.Load(), a.now()
+	for s := range routes {
+		t, shard := &a.tenures[s], &a.topo.Shards[s]
+		t.note(a.serves[s].leads || leads(&a.reports[group(s)].View) || shard.Preferred() == self.Node, now)
+		t.ever = t.ever || a.restarted && (shard.Wants(self.Node) || a.reports[group(s)].View.Self != 0)
+		routes[s].Flushed, routes[s].Dumped = t.within(flushTerm, now), t.within(dumpTerm, now)
+	}
+}

@@ -1,0 +1,78 @@
+package session
+
+import (
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// In a sharded cluster, FLUSHALL and FLUSHDB become one cache.ClearShard for each shard in the node's part: see
+// Route.Flushed. Those for shards of other leaders are forwarded.
+
+// Flushes reports whether FLUSHALL and FLUSHDB at this node empty a shard.
+func (to *Routes) Flushes(shard int) bool { return to.Shards[shard].Led || to.Shards[shard].Flushed }
+
+// routeFlush is route for FLUSHALL and FLUSHDB. They delete nothing until each of their shards has a leader.
+func (s *Session) routeFlush(to *Routes) (text string, waits bool) {
+	if !to.Member {
+		return errNoMember, false
+	}
+	whole := s.seesWhole()
+	if to.Replica && !whole {
+		return errReplica, false
+	}
+	for shard, route := range to.Shards {
+		if (whole || route.Flushed) && !route.Led && route.Address == "" {
+			return s.route(to, s.shared.Layout.FirstSlot(shard), true)
+		}
+	}
+	return "", false
+}
+
+// admitFlush fills the round with a FLUSHALL or FLUSHDB. A shard that this node does not lead returns its batch.
+func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
+	c := s.addOwn(r)
+	c.Cmd, c.Args, c.Now = cmd, args, s.micros/1000
+	if !cache.AllowsFlush(args) {
+		r.mine.Error(cache.ErrSyntax)
+		r.FinishNode()
+		return
+	}
+	r.kind, r.silence = Flush, true
+	for shard := range r.routes.Shards {
+		if !r.routes.Flushes(shard) {
+			continue
+		}
+		c := r.addCall()
+		c.Cmd, c.Args = &cache.ClearShard, clearShard(shard, flushedDatabase(r.routes, cmd, s.db))
+		c.Now, c.Client = s.micros/1000, s.id
+		c.silent, c.refused = true, true // for the statistics there is only the client's command
+		c.by = r.need(shard)
+		r.batch(c, s.proto)
+	}
+}
+
+// FinishFlush appends the reply of a Flush round, all of whose batches have been run: OK, or the error of one shard.
+func (r *Round) FinishFlush() {
+	if r.emitted > 0 {
+		return
+	}
+	fault, changed := "", false
+	for i := 1; i < len(r.calls); i++ {
+		reply, _, _ := resp.Decode(r.batches[r.calls[i].by].Reply.AppendTo(nil))
+		if reply.Kind == resp.KindError {
+			fault = partFault(reply.Text)
+		}
+		changed = changed || reply.Kind != resp.KindError || strings.HasPrefix(fault, "UNKNOWN")
+	}
+	switch {
+	case fault == "":
+		r.mine.OK()
+	case changed:
+		r.mine.Error(partlyDone(fault))
+	default:
+		r.mine.Error(fault)
+	}
+	r.FinishNode()
+}
