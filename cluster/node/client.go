@@ -214,6 +214,9 @@ func (c *Client) start(brief bool) Progress {
 		}
 		c.waits, c.answered = false, false
 	}
+	if c.DisconnectReason() != "" {
+		c.sess.Hangup() // the last command may have no reply, and the next reply would take its place
+	}
 	if !c.sess.Pending() {
 		c.plain = c.sess.Plain()
 		return NeedInput

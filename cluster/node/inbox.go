@@ -241,7 +241,7 @@ func (c *Client) closeInbox() {
 	in.pushed, in.wake, in.write = pieces{}, nil, nil
 }
 
-// Disconnect closes the connection after the round under way. The log and the driver see the reason.
+// Disconnect closes the connection after the round under way; no later command runs. The log and the driver see the reason.
 func (c *Client) Disconnect(reason string) {
 	c.inbox.put(func(in *inbox) {
 		if in.reason == "" {
