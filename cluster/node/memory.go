@@ -95,7 +95,7 @@ func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }
 
 // countedLogs returns the part of these bytes that counts. Without a bound, a node that receives a snapshot of all its keys would have
 // them evicted.
-func (m *memory) countedLogs(maxMemory int64) int64 { return min(m.logs.Load(), maxMemory/4) }
+func (m *memory) countedLogs(maxMemory int64) int64 { return min(m.logs.Load(), maxMemory/8) }
 
 func (m *memory) countedClients(maxMemory int64) int64 {
 	return min(max(0, m.ofClients()-m.storing.Load()), maxMemory/2)

@@ -37,6 +37,13 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	}
 	floor = max(1, coldest.Floor())
 	cold := func(n Need) bool { return n.Cold >= floor }
+	for i, n := range needs {
+		if cold(n) && quotas[i] < n.Wants {
+			// Its leader evicts what the quota lacks. Other shards pay only when it has no cold keys left.
+			quotas[i] = max(0, left-reserve)
+			left, spare = left-quotas[i], spare+n.Wants-quotas[i]
+		}
+	}
 	if spare > 0 {
 		spread(spare, needs, quotas, func(Need) bool { return true })
 	} else {

@@ -21,6 +21,7 @@ func TestDivide(t *testing.T) {
 	}{
 		{"free memory is shared, and nothing is evicted", 400, []Need{{Cold: 80}, {Cold: 8}}, []int64{3000, 3000}, Never},
 		{"a large write comes first", 400, []Need{{Cold: 80, Wants: 4000}, {Cold: 8}}, []int64{5000, 1000}, Never},
+		{"a write that does not fit gets the free memory", 5400, []Need{{Cold: 80, Wants: 1500}}, []int64{900}, 60},
 		{"equally cold shards make their own room", 6300, []Need{{Cold: 80}, {Cold: 70}}, []int64{0, 0}, 60},
 		{"a warm shard gets the reserve", 6300, []Need{{Cold: 80}, {Cold: 8}}, []int64{0, 100}, 60},
 		{"cold shards pay for a warm one", 6300, []Need{{Cold: 80}, {Cold: 70}, {Cold: 8, Wants: 1000}}, []int64{-500, -500, 100}, 60},
