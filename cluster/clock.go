@@ -14,6 +14,7 @@ import (
 // than one that is lost.
 type clock struct {
 	median atomic.Int64 // of all recent clocks, minus actor.System.Elapsed, in nanoseconds; 0: no other node has been heard
+	agreed atomic.Bool  // most members have a clock near the median; only then is the clock of a log set back
 }
 
 const (
@@ -50,12 +51,15 @@ func (a *memberActor) compareClocks() {
 		}
 	}
 	a.clocks = all
-	if len(all) == 1 {
-		if a.m.clock.known() {
-			a.m.clock.median.Store(own)
-		}
-		return
-	}
 	slices.Sort(all)
-	a.m.clock.median.Store(all[(len(all)-1)/2])
+	median, near := all[(len(all)-1)/2], 0
+	for _, c := range all {
+		if time.Duration(c-median).Abs() <= 2*clockError {
+			near++
+		}
+	}
+	a.m.clock.agreed.Store(2*near > len(a.topo.Members))
+	if len(all) > 1 || a.m.clock.known() {
+		a.m.clock.median.Store(median)
+	}
 }

@@ -80,3 +80,10 @@ func TestScenarioAWrongClockExpiresNoKey(t *testing.T) {
 		})
 	}
 }
+
+func TestScenarioALockEndsInTimeAfterAllClocksWereCorrected(t *testing.T) {
+	for _, p := range []Plan{{Servers: 1, Shards: 2}, {Servers: 3, Shards: 2}, {Servers: 3, Shards: 1, Replicated: true}} {
+		p.Factor = 3
+		runQuiet(t, p, func(_ *testing.T, w *World) { w.correctClocks() })
+	}
+}

@@ -302,6 +302,7 @@ func (w *World) run() {
 	if w.Plan.Reckless {
 		w.newVersioners()
 	}
+	w.newPipeliner()
 	for range w.Plan.Copiers {
 		w.newCopier()
 	}
@@ -366,6 +367,9 @@ func (w *World) run() {
 	}
 	if w.through != nil && !w.Failed() {
 		w.through.check()
+	}
+	if w.Plan.Clocks && w.Plan.Hoarders == 0 && !w.Failed() && w.OneIn(4) {
+		w.correctClocks()
 	}
 }
 

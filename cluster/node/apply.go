@@ -407,6 +407,11 @@ func (a *executor) Random() uint64         { return a.node.sys.Uint64() }
 func (a *executor) Paused() bool           { return a.node.pauses.still() }
 func (a *executor) Limited() bool          { return a.node.Config().MaxMemory != 0 }
 
+func (a *executor) ClockAgreed() bool {
+	agreed := a.node.ports.ClockAgreed
+	return agreed == nil || agreed()
+}
+
 func (a *executor) RetryLater() {
 	if !a.retrying {
 		a.retrying = true

@@ -47,6 +47,9 @@ type Ports struct {
 	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
 	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 
+	// ClockAgreed reports whether the clocks of most members confirm Cluster.Time. nil: always.
+	ClockAgreed func() bool
+
 	// ForwardTo is Cluster.Forward for the member at an address of session.Routes.Peers. PublishShard is Cluster.Publish for a shard
 	// channel, and ends in Node.PublishShard. Both may be nil if there are no other members.
 	ForwardTo    func(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error))

@@ -107,7 +107,10 @@ func (p *Pipeline) open(e *Entry) {
 	c, space := &p.committed, p.executor.space
 	c.opened, c.time, c.id, c.streams, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.StreamSettings(e.Data), 0
 	space.SetStreamSettings(c.streams)
-	p.clock = max(p.clock, c.time)
+	p.clock, p.logged = max(p.clock, c.time), max(p.logged, c.time)
+	if c.id == p.rewind {
+		p.rewind = 0
+	}
 	delete(p.guests, c.id)
 	if c.parts, p.opened = p.take(c.id); c.parts.first == nil {
 		c.reader.Open(e.Data, e.Index)

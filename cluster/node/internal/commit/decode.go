@@ -73,6 +73,8 @@ func (p *Pipeline) decode(d *decoder) {
 			p.damaged()
 		case c.Cmd == entry.Preamble:
 			p.follow(c.Args[1:])
+		case c.Cmd == entry.Rewind:
+			p.setBack(c.Now)
 		case c.Cmd == entry.Record:
 			d.record = c
 		default:

@@ -7,6 +7,10 @@ import (
 
 // Ended reports the end of an entry that will not be applied, or may only be applied after its clients have been answered.
 func (p *Pipeline) Ended(id uint64, end End) {
+	if id == p.rewind {
+		p.rewindFailed(end)
+		return
+	}
 	if end == Elsewhere && (p.Submits || p.Cluster == nil) {
 		end = Busy // the next leader takes the writes from here, or there is no other node
 	}

@@ -43,6 +43,8 @@ type Pipeline struct {
 	leads    bool
 	held     bool          // the log has refused something: nothing is proposed or confirmed until Retry
 	clock    cache.Millis  // time of the newest entry that was proposed or applied
+	logged   cache.Millis  // ... that was applied
+	rewind   uint64        // id of the entry in flight that sets both back; 0: there is none
 	index    uint64        // of the last entry that has been applied completely
 	lapped   time.Duration // see lap
 
@@ -101,7 +103,7 @@ func (p *Pipeline) Advance() {
 	}
 	for p.Log.Due() && p.propose() {
 	}
-	if len(p.guests) == 0 && !p.proposing() && p.settled() {
+	if p.idle() {
 		p.admitGuests() // no transaction waits for the log any more
 	}
 	if p.Cluster != nil {
@@ -119,6 +121,7 @@ func (p *Pipeline) Advance() {
 // Lead notes whether this node leads the log. If another node takes over, the writes that are in no entry return to their senders. The others
 // wait until their entries end.
 func (p *Pipeline) Lead(leads bool) {
+	p.rewind = 0
 	if p.leads = leads; p.Cluster == nil {
 		return
 	}
@@ -176,6 +179,3 @@ func (p *Pipeline) Writing() bool { return p.applying || p.proposing() }
 
 // Index returns the index of the last entry that has been applied completely.
 func (p *Pipeline) Index() uint64 { return p.index }
-
-// Time returns the time at which a command takes effect now. A former leader with a faster clock may have written the last entry.
-func (p *Pipeline) Time() cache.Millis { return max(p.Env.Now(), p.clock) }

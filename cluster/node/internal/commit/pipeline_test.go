@@ -43,6 +43,7 @@ func newReplica(seed uint64) *replica {
 func (r *replica) Now() cache.Millis                 { return r.now }
 func (*replica) Elapsed() time.Duration              { return 0 }
 func (r *replica) Random() uint64                    { return r.random.Uint64() }
+func (*replica) ClockAgreed() bool                   { return true }
 func (*replica) Paused() bool                        { return false }
 func (*replica) Limited() bool                       { return false }
 func (*replica) RetryLater()                         {}

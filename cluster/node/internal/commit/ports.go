@@ -24,6 +24,7 @@ type Ports struct {
 // Env is the server around a Pipeline.
 type Env interface {
 	Now() cache.Millis      // the time at which commands take effect
+	ClockAgreed() bool      // the clocks of most members confirm Now
 	Elapsed() time.Duration // a clock that never jumps
 	Random() uint64
 	Paused() bool  // writes have to return to their clients, which wait for the end of the pause

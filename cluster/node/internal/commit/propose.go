@@ -21,6 +21,9 @@ type proposal struct {
 
 // propose closes the next entry and passes it to the log. It reports whether there was one.
 func (p *Pipeline) propose() bool {
+	if p.CanPropose() && p.awaitsRewind() {
+		return false
+	}
 	id := p.Env.Random()
 	p.Log.Prepare()
 	waiting := p.writes.n

@@ -38,6 +38,9 @@ func (p *Pipeline) Receive(s Submission) {
 
 // admitGuests passes the waiting entries of other nodes to the log.
 func (p *Pipeline) admitGuests() {
+	if len(p.lobby) == 0 || p.awaitsRewind() {
+		return
+	}
 	for _, s := range p.lobby {
 		id := entry.ID(s.Data)
 		p.clock = p.Time()
@@ -67,6 +70,7 @@ func (p *Pipeline) GiveUp() bool {
 func (p *Pipeline) Reset() {
 	p.endSubmitted(Unclear, func(*proposal) bool { return true })
 	p.index = 0
+	p.forgetClock()
 }
 
 // fence ends the submitted entries from terms before that of an entry which is being applied.

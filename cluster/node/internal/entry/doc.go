@@ -14,6 +14,7 @@
 //	LEVEL n ...    the [Terms]; it is the first command from level 4 on
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
+//	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index
 //	SELECT db      the database of the following writes; the first ones are for database 0
 //	MULTI [index]  begins a transaction; with an index, replicas skip it unless the entry has this index in the log
 //	EXEC           ends it

@@ -28,6 +28,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands,
 		{Name: "level", Arity: -2},
 		{Name: "behind", Arity: -2},
 		{Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"},
+		{Name: "rewind", Arity: 3},
 		{Name: "select", Arity: 2},
 		{Name: "multi", Arity: -1},
 		{Name: "exec", Arity: 1},
@@ -37,6 +38,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands,
 var (
 	Preamble = row("behind")        // stands before the writes of an entry, and concerns all of them
 	Record   = row("backlog")       // changes replicated state beside the keys; it is ordered like a write
+	Rewind   = row("rewind")        // sets the clock of the log back from Call.Now to the time of the entry
 	Load     = row(cache.Load.Name) // stores a value that no client has written
 
 	levelRow  = row("level")

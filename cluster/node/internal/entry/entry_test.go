@@ -226,7 +226,7 @@ func FuzzReader(f *testing.F) {
 		require.Len(t, again, len(calls))
 		for i, c := range again {
 			require.Equal(t, calls[i].Args, c.Args)
-			if c.Cmd != Preamble && c.Cmd != Record {
+			if c.Cmd != Preamble && c.Cmd != Record && c.Cmd != Rewind {
 				require.Equal(t, calls[i].DB, c.DB)
 			}
 		}

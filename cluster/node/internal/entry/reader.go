@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -45,7 +46,7 @@ func (r *Reader) InTxn() bool { return r.txn }
 // TxnBegun reports whether Next has returned a call of the transaction in which the Reader stands.
 func (r *Reader) TxnBegun() bool { return r.begun }
 
-// Next sets c to the next write, Preamble or Record. A write is ready to run once the caller has added its keys. Next appends the arguments to
+// Next sets c to the next write, Preamble, Record or Rewind. A write is ready to run once the caller has added its keys. Next appends the arguments to
 // room and returns the result. The error is io.EOF at the end of the entry, or ErrDamaged. databases is the number of databases.
 func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, error) {
 	for len(r.rest) > 0 {
@@ -66,6 +67,16 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 		case Preamble:
 			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
 			return all, nil
+		case Rewind:
+			from, isTime := cache.ParseInt(args[1])
+			index, isIndex := cache.ParseInt(args[2])
+			if !isTime || !isIndex || r.terms.Level < level.Rewind {
+				return room, ErrDamaged
+			}
+			if uint64(index) == r.index {
+				*c, r.rest = cache.Call{Cmd: cmd, Args: args, Now: from}, rest
+				return all, nil
+			}
 		case Record:
 			r.place++
 			*c, r.rest = cache.Call{Cmd: cmd, Args: args, Now: r.time, Seed: r.id + r.place}, rest

@@ -76,6 +76,11 @@ func (w *Writer) BeginTxn(index uint64) {
 // EndTxn ends a transaction.
 func (w *Writer) EndTxn() { w.data = resp.AppendCommandString(w.data, execRow.Name) }
 
+// Rewind adds the record that sets the log's clock back from a time, if the entry gets this index.
+func (w *Writer) Rewind(from cache.Millis, index uint64) {
+	w.data = resp.AppendCommandString(w.data, Rewind.Name, strconv.FormatInt(from, 10), strconv.FormatUint(index, 10))
+}
+
 // Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
 func (w *Writer) Finish() []byte {
 	data := w.data

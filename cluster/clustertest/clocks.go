@@ -1,0 +1,41 @@
+package clustertest
+
+import (
+	"strings"
+	"time"
+)
+
+// correctClocks puts the clocks of all servers an hour ahead for a write, and then corrects them one by one. A lock
+// that is taken afterwards must end in time, and a key that has expired meanwhile must not return.
+func (w *World) correctClocks() {
+	set := func(ahead time.Duration) {
+		for _, s := range w.servers {
+			s.host.Ahead = ahead
+			w.pass(w.upTo(200 * time.Millisecond))
+		}
+		w.pass(2 * time.Second) // the servers hear each other's clocks
+	}
+	w.insist("SET", "{clock}minute", "v", "EX", "60")
+	set(time.Hour)
+	w.insist("SET", "{clock}any", "v")
+	set(0)
+	w.order(w.anyServer(), func(string) {}, "FAILOVER")
+	w.insist("SET", "{clock}lock", "v", "PX", "200")
+	w.pass(time.Second)
+	w.sometimes("clocks corrected")
+	if got := w.insist("MGET", "{clock}lock", "{clock}minute"); got != "*2\r\n$-1\r\n$-1\r\n" && !w.Failed() {
+		w.Failf("after the clocks were corrected, a lock and a key that have expired are %q", got)
+	}
+}
+
+// insist sends a command to random servers until one replies without an error.
+func (w *World) insist(args ...string) (reply string) {
+	w.until(restWithin, func() string {
+		reply = w.ask(w.anyServer(), args...)
+		if reply == "" || strings.HasPrefix(reply, "-") {
+			return args[0] + " fails: " + reply
+		}
+		return ""
+	})
+	return reply
+}
