@@ -126,7 +126,7 @@ var rooms = []room{
 	{dir: "cluster/netio/internal/migrate", may: []string{"cluster/internal/datadir", "resp", "config", "persist/rdb", "persist/vfs", "cluster/importer", "cluster/node", "cluster/origin", "cluster/netio/internal/wire"},
 		why: "the connections and files of imports and restores; reaches the shards through one function"},
 	{dir: "cluster/netio/internal/admin", may: []string{"resp", "config", "raft", "cluster/node", "cluster/netio/internal/wire"}, why: "the routes of the HTTP port; reaches the server through admin.Backend"},
-	{dir: "cluster", may: []string{"cluster/internal/level", "cluster/internal/datadir", "cluster/internal/indexset", "cluster/findings", "actor", "gossip", "raft", "persist", "persist/vfs", "config", "resp", "cache", "cache/script", "cluster/node", "cluster/session", "cluster/acl",
+	{dir: "cluster", may: []string{"cluster/internal/quota", "cluster/internal/level", "cluster/internal/datadir", "cluster/internal/indexset", "cluster/findings", "actor", "gossip", "raft", "persist", "persist/vfs", "config", "resp", "cache", "cache/script", "cluster/node", "cluster/session", "cluster/acl",
 		"cluster/replica", "cluster/peer", "cluster/topology", "cluster/placement", "cluster/view", "cluster/liveness"},
 		why: "makes a server a member of a cluster: it joins all parts; sockets stay outside"},
 	{dir: "actor/sim/simtest", testOnly: true, why: "seeds and the command that repeats one, for all simulation tests"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"duva/cluster/findings"
+	"duva/cluster/internal/quota"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/replica"
@@ -64,8 +65,9 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	opt := m.options(founder)
 	opt.Ports.Data = m.Node.DataBytes
 	report := opt.Ports.Report
+	var lasting quota.Lasting
 	opt.Ports.Report = func(all []replica.Report) {
-		m.Node.CountLogs(m.logs.Memory())
+		m.Node.CountLogs(lasting.Note(m.sys.Elapsed(), m.logs.Memory()))
 		report(all)
 	}
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}

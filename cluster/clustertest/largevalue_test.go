@@ -10,8 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A cache of 8 MB holds 6 MB, and gets a value of 3 MB. There is room for 60 of the other keys, or for 47 beside
-// the log of a cluster in memory.
+// A cache of 8 MB holds 6 MB, and gets a value of 3 MB. There is room for 60 of the other keys.
 func TestScenarioALargeValueEvictsLittleMoreThanItsSize(t *testing.T) {
 	const limit, keys = 8 << 20, 75
 	for name, p := range map[string]Plan{
@@ -32,7 +31,7 @@ func TestScenarioALargeValueEvictsLittleMoreThanItsSize(t *testing.T) {
 				require.Equal(t, "+OK", c.do("SET", "large", strings.Repeat("v", 3<<20)))
 				w.pass(2 * time.Second)
 				assert.Equal(t, ":1", c.do("EXISTS", "large"))
-				assert.GreaterOrEqual(t, number(t, c.do("DBSIZE")), 45)
+				assert.GreaterOrEqual(t, number(t, c.do("DBSIZE")), 50)
 			})
 		})
 	}
