@@ -111,6 +111,9 @@ func (m *Machine) ack(msg *Message, match Index) {
 
 // refuse answers with the runs of this log, from which the leader finds the point where the logs part.
 func (m *Machine) refuse(msg *Message) {
+	if m.storesChunksFor(msg) {
+		return
+	}
 	at := min(msg.Prev, m.log.last)
 	m.reply(msg, &Message{Kind: MsgAppendResp, Round: msg.Round, Prev: msg.Prev, Match: at, Runs: m.log.runsUpTo(at, m.cfg.RunsMax)}, 0)
 	m.askProbe()

@@ -112,8 +112,7 @@ func (m *Machine) beat() {
 		// A peer that has never answered may have no replica yet. It ignores heartbeats, but an Append creates the
 		// replica.
 		if p.life == 0 && p.beats >= restoreBeats {
-			p.beats = 0
-			p.probe()
+			m.probe(p)
 		}
 		m.noteProgress(p)
 		m.watchPeer(p)
@@ -253,7 +252,6 @@ func (m *Machine) onHeartbeatResp(msg *Message) {
 	m.roundAnswered(p, msg.Round)
 	p.full = msg.Unsure
 	if p.beats > 0 && m.now >= p.patience && (p.state != restoring || p.beats >= restoreBeats) { // a message was lost, or the peer's disk is slow
-		p.beats = 0
-		p.probe()
+		m.probe(p)
 	}
 }

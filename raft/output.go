@@ -124,7 +124,7 @@ type SnapOrderKind uint8
 
 const (
 	SnapTake    SnapOrderKind = iota + 1 // take a snapshot of the current state: SnapTaken or SnapFailed follows
-	SnapSend                             // read chunk Chunk of Ref into Out.Message.Data and send Out
+	SnapSend                             // read chunk Chunk of Ref into Out.Message.Data and send Out, in order; an Append needs no data
 	SnapStore                            // check Data and store it as chunk Chunk of Ref: SnapStored or SnapFailed follows
 	SnapFinish                           // verify, sync and rename the received file: SnapComplete or SnapFailed follows
 	SnapInstall                          // when After is durable load the file into the state machine: SnapInstalled follows

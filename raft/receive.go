@@ -232,7 +232,7 @@ func (m *Machine) onPeer(e *PeerEvent) {
 			m.noteWaiting(p)
 		default:
 			p.down = e.Kind == PeerDown
-			p.reconnect()
+			m.reconnect(p)
 		}
 	}
 }

@@ -35,7 +35,7 @@ type peer struct {
 
 	moved     bool // it has acknowledged something since the last heartbeat
 	beats     int  // heartbeats without progress although it lacks entries
-	patience  Time // until when a long message may be on its way, so that it is not repeated
+	patience  Time // until when a long message may be on its way, so that it is not probed
 	round     Round
 	roundSent Time // when that round was sent
 
@@ -53,31 +53,12 @@ type peer struct {
 	told Index // the last commit index that Options.Announce or an Append has sent
 	lag  lagging
 
+	tip tip
+	fed Time // when it last acknowledged new entries or chunks, or its stream began
+
 	// Only a volatile leader keeps these times.
-	heard Time // when it last answered, or became a peer
-	fed   Time // restoring: when it last acknowledged a chunk, or its stream began
-}
-
-// probe starts to find out again which entries or chunks the peer has. next stays as the first guess.
-func (p *peer) probe() {
-	p.flying, p.rests = 0, false
-	if p.state == restoring {
-		p.waits, p.chunk = true, p.acked
-		if p.file != nil {
-			p.chunk = min(p.acked, p.file.Chunks-1) // all chunks are stored: repeat the last one to learn whether the snapshot is installed
-		}
-	} else {
-		p.waits, p.state = false, probing
-	}
-}
-
-// reconnect handles a new life or connection of the peer. All messages on their way are lost, acknowledged entries
-// are not.
-func (p *peer) reconnect() {
-	if p.match > 0 && p.doubt == NoDoubt {
-		p.next = p.match + 1
-	}
-	p.probe()
+	heard    Time // when it last answered, or became a peer
+	streamAt Time // when its stream began or, without one, the earliest time for the next
 }
 
 // syncPeers makes a peer of every other member, and keeps the state of those that exist.
@@ -122,7 +103,7 @@ func (m *Machine) answering(msg *Message) *peer {
 	if msg.Life > p.life {
 		if p.life != 0 {
 			p.again = true
-			p.reconnect()
+			m.reconnect(p)
 		}
 		p.life = msg.Life
 	}
@@ -195,16 +176,18 @@ func (m *Machine) fitting(ents []Entry) []Entry {
 	return ents
 }
 
-// beatBytes is the length of entries that a busy network and disk handle between two heartbeats. Heartbeats overtake a longer message,
-// so their answers do not show that it was lost.
+// beatBytes is the length of entries that a busy network and disk handle between two heartbeats. A longer message is probed later,
+// which limits the repetitions for a peer that has no room for it.
 const beatBytes = 512 << 10
 
 func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 	prev := p.next - 1
 	term, _ := m.log.term(prev)
-	m.send(p.id, p.node, &Message{
+	msg := Message{
 		Kind: MsgAppend, Round: m.lead.round, Prev: prev, PrevTerm: term, Chain: chain, Commit: m.commit, Entries: ents,
-	}, 0)
+	}
+	m.send(p.id, p.node, &msg, 0)
+	p.tip = m.tipOf(&msg)
 	if beats := costOf(ents) / beatBytes; beats > 0 {
 		p.patience = max(p.patience, m.now+Time(beats)*m.cfg.Heartbeat)
 	}
@@ -274,17 +257,13 @@ func (m *Machine) onAppendResp(msg *Message) {
 		return
 	}
 	p.moved, p.again = true, p.again && msg.Match < p.match
-	n := 0
-	for _, last := range p.flight[:p.flying] {
-		if last > msg.Match {
-			p.flight[n] = last
-			n++
-		}
-	}
-	if n < p.flying {
+	if p.land(msg.Match) {
 		p.lag.asked = m.now
 	}
-	if p.flying = n; msg.Match == m.log.last {
+	if msg.Match > p.match {
+		p.fed = m.now
+	}
+	if msg.Match == m.log.last {
 		p.patience = 0
 	}
 	if p.doubt == NoDoubt && msg.Match > p.match {
@@ -293,20 +272,46 @@ func (m *Machine) onAppendResp(msg *Message) {
 	}
 	p.next = max(p.next, msg.Match+1)
 	if p.state == probing && msg.Match+1 >= p.next {
-		p.state, p.waits = streaming, false
+		p.stream()
+	}
+	if p.file != nil && msg.Match >= p.file.Index {
+		p.resumeAfter(msg.Match)
+	}
+}
+
+// land removes the messages up to an acknowledged entry from those in flight, and reports whether there were any.
+func (p *peer) land(match Index) bool {
+	before := p.flying
+	p.flying = 0
+	for _, last := range p.flight[:before] {
+		if last > match {
+			p.flight[p.flying] = last
+			p.flying++
+		}
+	}
+	return p.flying < before
+}
+
+// stream ends the probing. If the peer has answered an earlier message, the last one is still in flight.
+func (p *peer) stream() {
+	p.state, p.waits = streaming, false
+	if p.tip.index >= p.next {
+		p.flight[0], p.flying, p.next = p.tip.index, 1, p.tip.index+1
 	}
 }
 
 // onRefused finds the point where the logs part from the follower's runs, usually in a single exchange (an extension of
 // the optimisation in Raft, section 5.3).
 func (m *Machine) onRefused(p *peer, msg *Message) {
-	if len(msg.Runs) == 0 || p.state == restoring || msg.Prev <= p.match || p.state == probing && msg.Prev != p.next-1 {
+	if p.state == restoring && p.lacksTip(msg) {
+		p.rewind()
+	}
+	awaited := p.state == streaming || p.state == probing && (msg.Prev == p.next-1 || p.lacksTip(msg))
+	if len(msg.Runs) == 0 || msg.Prev <= p.match || !awaited {
 		return // a late answer to an earlier message
 	}
 	p.next = max(m.log.fork(msg.Runs, msg.Match), p.match) + 1
-	p.state = probing
-	p.waits = false
-	p.flying = 0
+	p.rewind()
 	p.moved = true
 }
 

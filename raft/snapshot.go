@@ -121,11 +121,23 @@ func (m *Machine) feedFile(p *peer) {
 	}
 	for p.chunk < min(p.file.Chunks, p.acked+uint32(m.cfg.ChunkWindow)) {
 		m.send(p.id, p.node, &Message{Kind: MsgSnapChunk, Snap: p.file, Chunk: p.chunk}, 0)
-		n := len(m.out.Send) - 1
-		m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapSend, Ref: *p.file, Chunk: p.chunk, Out: m.out.Send[n]})
-		m.out.Send = m.out.Send[:n]
+		m.sendWithChunks(p, p.chunk)
+		p.tip = tip{round: m.lead.round}
 		p.chunk++
 	}
+}
+
+// sendWithChunks turns the last message of the Output into a SnapSend.
+func (m *Machine) sendWithChunks(p *peer, chunk uint32) {
+	n := len(m.out.Send) - 1
+	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapSend, Ref: *p.file, Chunk: chunk, Out: m.out.Send[n]})
+	m.out.Send = m.out.Send[:n]
+}
+
+// resumeAfter ends the transfer of a snapshot, and returns to sending entries.
+func (p *peer) resumeAfter(match Index) {
+	p.state, p.file, p.next = probing, nil, match+1
+	p.rewind()
 }
 
 // onSnapChunk stores the next chunk of a leader's snapshot. If this log contains the snapshot's last entry already,
@@ -222,13 +234,11 @@ func (m *Machine) onSnapResp(msg *Message) {
 			p.match = msg.Match
 			m.noteProgress(p)
 		}
-		p.state, p.file, p.next = probing, nil, msg.Match+1
-		p.waits, p.flying = false, 0
+		p.fed = m.now
+		p.resumeAfter(msg.Match)
 	case p.file == nil || msg.Snap == nil || !p.file.same(msg.Snap) || msg.Chunk > p.file.Chunks:
 	case msg.Chunk > p.acked:
-		if m.cfg.Volatile {
-			p.fed = m.now
-		}
+		p.fed, p.tip.round = m.now, m.lead.round
 		p.acked = msg.Chunk
 		p.chunk = max(p.chunk, msg.Chunk)
 		p.waits = false

@@ -139,7 +139,8 @@ func (h *digest) lead(l *leadership) {
 func (h *digest) peer(p *peer) {
 	h.add(uint64(p.id), p.life, uint64(p.doubt), uint64(p.state), uint64(p.loads), uint64(p.match), uint64(p.next), uint64(p.flying),
 		uint64(p.beats), uint64(p.patience), uint64(p.told), uint64(p.round), uint64(p.roundSent), uint64(p.goal), uint64(p.goalAt), uint64(p.chunk), uint64(p.acked))
-	h.add(uint64(p.heard), uint64(p.fed))
+	h.add(uint64(p.heard), uint64(p.fed), uint64(p.streamAt))
+	h.add(uint64(p.tip.index), uint64(p.tip.term), p.tip.chain, uint64(p.tip.round))
 	h.bytes(p.node[:])
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))

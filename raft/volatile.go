@@ -12,6 +12,8 @@ const (
 
 	silentFor  = 3000 * Millisecond   // a peer that has not answered for this long is silent
 	stagnantIn = 10_000 * Millisecond // a stream of which no chunk is acknowledged in this time ends
+
+	longestRest = 30_000 * Millisecond // between a stream that the backlog has not outlasted and the next one
 )
 
 // SetBudget replaces Options.CacheBytes and Options.BacklogBytes.
@@ -87,7 +89,7 @@ func (m *Machine) OwesStream() bool { return m.unserved() != nil }
 // unserved returns a peer that waits for a stream, or nil.
 func (m *Machine) unserved() *peer {
 	for i := range m.lead.peers {
-		if p := &m.lead.peers[i]; p.state == restoring && p.file == nil && m.answers(p) {
+		if p := &m.lead.peers[i]; p.state == restoring && p.file == nil && m.answers(p) && m.now >= p.streamAt {
 			return p
 		}
 	}
@@ -114,6 +116,7 @@ func (m *Machine) beginStream(number uint64) {
 	chain, _ := m.log.chain(m.handed)
 	p.file = &SnapRef{Index: m.handed, Term: term, Chain: chain, Config: *m.configAt(m.handed), Chunks: Streamed, Sum: number}
 	p.chunk, p.acked, p.waits, p.rests, p.fed = 0, 0, false, false, m.now
+	p.streamAt = m.now
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapTake, Ref: *p.file})
 }
 
@@ -123,10 +126,12 @@ func (m *Machine) watchPeer(p *peer) {
 	switch silent := m.silent(p); {
 	case !m.cfg.Volatile:
 	case p.state == restoring && (silent || m.streamsInVain(p)):
-		p.state, p.file, p.next, p.waits, p.flying = probing, nil, m.log.last+1, false, 0
+		if p.file != nil && p.file.Index < m.log.base.Index { // proposals get as long without waiting for this peer
+			p.streamAt = m.now + min(m.now-p.streamAt, longestRest)
+		}
+		p.resumeAfter(m.log.last)
 	case silent && p.beats >= restoreBeats:
-		p.beats = 0
-		p.probe()
+		m.probe(p)
 	}
 }
 

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -174,7 +175,8 @@ func (s *server) start() {
 		},
 		Disk: pacedDisk{s.disk, s}, Level: s.level, Boot: [16]byte{1, s.kernel}, Client: s.client, Peer: s.peer.String(), Stop: s.stop, Packets: s.packets,
 		Log: func(opt persist.Options) persist.Options {
-			opt.SegmentBytes, opt.MaxBytes, opt.SnapshotBytes = w.Plan.Segment, 64<<20, w.Plan.Snapshot
+			opt.SegmentBytes, opt.SnapshotBytes = w.Plan.Segment, w.Plan.Snapshot
+			opt.MaxBytes = cmp.Or(w.Plan.LogBytes, 64<<20)
 			return opt
 		},
 	})

@@ -79,6 +79,7 @@ type Plan struct {
 	Think             time.Duration // the longest time between a reply and the next command, outside of a rush: see pace
 	SyncMax           time.Duration // the longest time that a disk needs to sync
 	Segment, Snapshot int64         // bytes of a segment of the log, and of the entries for which a snapshot is taken
+	LogBytes          int64         // the length at which the log aims; 0: 64 MiB
 
 	Loss     int           // datagrams per mille
 	Duration time.Duration // of the faults

@@ -31,7 +31,7 @@ const (
 // of room.
 func (h *Host) Submit(id raft.Group, p raft.Proposal, effect func(data []byte) Effect) bool {
 	g := h.find(id)
-	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect}), 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
+	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect, 0}), 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
 }
 
 // submitted is a proposal of Submit.
@@ -39,6 +39,7 @@ type submitted struct {
 	group *group
 	raft.Proposal
 	effect func(data []byte) Effect
+	since  raft.Time // when it reached the driver, roughly
 }
 
 // SetDiskLimit sets the most that the log and the snapshots should take together, in bytes. With 0 they are limited only by the disk.
@@ -56,14 +57,18 @@ func (*submitted) toDriver() {}
 func (allowance) toDriver()  {}
 
 // stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
-// are while the log is too long.
+// are while the log is too long, or while the pacer holds them back.
 func (g *group) stepWaiting() (n int) {
+	if len(g.waiting) == 0 {
+		return 0
+	}
 	d, leads := g.driver, g.view.Role == raft.Leader
 	if d.room.waits && leads {
 		return 0
 	}
 	full := d.room.full || g.view.Cramped
-	for _, s := range g.waiting {
+	n = g.admitted()
+	for _, s := range g.waiting[:n] {
 		bytes := int64(len(s.Data))
 		fits := func(room int64) bool { return d.unwritten+bytes <= room }
 		if !leads || !full && fits(d.room.entries) {
@@ -79,7 +84,7 @@ func (g *group) stepWaiting() (n int) {
 			g.refuse(s.ID, raft.DiskRefuses)
 		}
 	}
-	n, g.waiting = len(g.waiting), emptied(g.waiting)
+	g.waiting = slices.Delete(g.waiting, 0, n)
 	return n
 }
 

@@ -223,6 +223,10 @@ var crcTable = crc64.MakeTable(crc64.ECMA)
 // send reads a chunk for a peer. If the chunk has changed since the file was verified, the file is damaged.
 func (s *snapshotter) send(f *snapFile, t *snapTask) error {
 	r, chunk := &t.order.Ref, t.order.Chunk
+	if t.order.Out.Message.Kind == raft.MsgAppend { // a probe, which only has to follow the chunks
+		t.group.driver.tell(&chunkRead{t.group, t.epoch, t.order.Out})
+		return nil
+	}
 	if !sameFile(&f.ref, r) || chunk >= r.Chunks {
 		return errNewer
 	}

@@ -135,9 +135,6 @@ func (s *streamer) send() {
 	o, window := &s.out, uint32(s.host.opt.Raft.ChunkWindow)
 	o.waiting = slices.DeleteFunc(o.waiting, func(t *snapTask) bool {
 		chunk, end := t.order.Chunk, o.first+uint32(len(o.chunks))
-		if o.whole && chunk == end { // the answer to a repeated last chunk tells whether the peer has installed the stream
-			chunk--
-		}
 		switch {
 		case chunk >= end:
 			return o.whole

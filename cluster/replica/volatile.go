@@ -16,6 +16,7 @@ type volatile struct {
 	host      *Host
 	maxMemory func() int64
 	streams   uint64 // that have begun so far
+	data      int64  // Ports.Data at the last report
 
 	current  atomic.Uint64 // the number of the stream under way; 0: there is none
 	cuts     atomic.Int64  // that have not delivered their last part
@@ -80,10 +81,13 @@ func (h *Host) AfterCalls(f func()) {
 // share gives each group the part of the backlog that the others do not use. So a single group may have all of it while a peer catches up.
 func (v *volatile) share() {
 	h, backlog := v.host, int64(defaultBacklog)
+	if h.opt.Ports.Data != nil {
+		v.data = h.opt.Ports.Data()
+	}
 	if limit := v.maxMemory(); limit != 0 {
 		backlog = max(limit/backlogPart, leastBacklog)
-	} else if data := h.opt.Ports.Data; data != nil {
-		backlog = max(data()/backlogPart, backlog)
+	} else {
+		backlog = max(v.data/backlogPart, backlog)
 	}
 	cache := min(h.opt.Raft.CacheBytes, int(backlog)/2/len(h.driver.groups))
 	free := int(backlog - h.memory.Load())

@@ -79,6 +79,7 @@ var suites = []*suite{
 		atSeed:  regexp.MustCompile(`-sim\.seed=(\d+)`),
 		largest: 100,
 	},
+	{of: []string{"raft", "cluster/replica", "cluster/peer"}, dir: "cluster/clustertest", files: "flow_test.go"},
 }
 
 const (

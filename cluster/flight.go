@@ -1,0 +1,19 @@
+package cluster
+
+import (
+	"cmp"
+
+	"duva/cluster/replica"
+)
+
+// flightBytes is the length of the entries that all groups together may have in flight to one node, and twice that of
+// their chunks. Further ones wait for acknowledgements. It is well below the length at which a connection drops frames.
+const flightBytes = 32 << 20
+
+// shareFlight divides flightBytes among the groups. A few groups get wide windows, which fill a link with a long delay.
+func shareFlight(opt *replica.Options) {
+	const appends, chunkBytes = 2, 256 << 10 // the defaults of Window and ChunkBytes
+	share := flightBytes / len(opt.Groups)
+	opt.Raft.AppendBytes = cmp.Or(opt.Raft.AppendBytes, min(share/appends, 1<<20))
+	opt.Raft.ChunkWindow = cmp.Or(opt.Raft.ChunkWindow, min(max(share/2/chunkBytes, 2), 8))
+}

@@ -1,0 +1,123 @@
+package replica
+
+import "duva/raft"
+
+// A peer never catches up while clients write faster than it receives, or if the log drops the entries after its
+// snapshot before that has arrived. So while a leader has a raft.Laggard, it admits the writes of clients in proportion
+// to the bytes that it sends to that peer. The windows of package raft tie these to the acknowledged bytes.
+
+const (
+	second = 1000 * raft.Millisecond
+
+	// longestWait limits the wait of a write. Then all waiting writes pass, even if the peer loses its stream by that.
+	longestWait = second
+
+	// Bytes of writes for each byte that the peer gets. A stream has its own share: see pacer.follow.
+	entryShare, fileShare = 0.5, 0.25
+
+	// diskBurst is the most credit of a group with a disk.
+	diskBurst = 4 << 20
+
+	// mostSlowdown limits the factor by which a group with a disk slows its writes. A slower peer slows nobody.
+	mostSlowdown = 8
+
+	// loadRate is a low estimate of the bytes of a stream that a peer installs in a second.
+	loadRate = 64 << 20
+)
+
+// pacer decides when the writes of one group may enter its log.
+type pacer struct {
+	peer       raft.ReplicaID // 0: no write has to wait
+	credit     float64        // bytes that may be written; the last write may overdraw it
+	chunkShare float64
+	followed   raft.Time // the last call of follow
+	until      raft.Time // the end of the present wait; 0: no write waits
+
+	period   period
+	unslowed float64 // bytes of writes per second, in the last period in which none waited
+	tooSlow  bool    // the peer of the last period would slow the writes by more than mostSlowdown
+}
+
+// period has the sums of about a second.
+type period struct {
+	began           raft.Time
+	written, earned float64
+	paced           bool // there was a peer at the beginning
+	waited          bool
+}
+
+// backlog describes the memory of a volatile group. It is zero for a group with a disk.
+type backlog struct {
+	bytes, free int
+	data        int64 // the length of a stream, roughly
+}
+
+// follow updates the credit before writes are admitted. A stream earns half of the backlog over its whole length.
+// A third is for bursts, and the time of the installation earns what is left.
+func (p *pacer) follow(now raft.Time, l raft.Laggard, b backlog) {
+	most, share := float64(diskBurst), fileShare
+	if b.bytes > 0 {
+		most, share = float64(b.free)/3, min(entryShare, float64(b.bytes)/2/float64(b.data+1))
+	}
+	switch {
+	case p.peer == 0 || p.tooSlow:
+		p.credit = most
+	case l.Installing:
+		p.credit += float64(b.free) * seconds(now-p.followed) / (1 + float64(b.data)/loadRate)
+	}
+	p.peer, p.credit, p.chunkShare, p.followed = l.Replica, min(p.credit, most), share, now
+	if b.bytes == 0 && now >= p.period.began+second {
+		p.endPeriod(now)
+	}
+}
+
+func seconds(d raft.Time) float64 { return float64(d) / float64(second) }
+
+func (p *pacer) endPeriod(now raft.Time) {
+	length := seconds(now - p.period.began)
+	if !p.period.waited {
+		p.unslowed = p.period.written / length
+	}
+	p.tooSlow = p.period.paced && p.period.earned/length*mostSlowdown < p.unslowed
+	p.period = period{began: now, paced: p.peer != 0}
+}
+
+// sent adds the credit for a message to the peer.
+func (p *pacer) sent(m *raft.Message) {
+	earned := float64(len(m.Data)) * p.chunkShare
+	for i := range m.Entries {
+		earned += float64(len(m.Entries[i].Data)) * entryShare
+	}
+	p.credit += earned
+	p.period.earned += earned
+}
+
+// admit returns how many of the waiting writes may enter the log now.
+func (p *pacer) admit(now raft.Time, waiting []submitted) (n int) {
+	all := p.peer == 0 || p.tooSlow || p.until != 0 && now >= p.until
+	for ; n < len(waiting) && (all || p.credit > 0); n++ {
+		p.credit -= float64(len(waiting[n].Data))
+		p.period.written += float64(len(waiting[n].Data))
+	}
+	switch {
+	case all:
+		p.credit, p.until = max(p.credit, 0), 0
+	case n == len(waiting):
+		p.until = 0
+	default:
+		p.period.waited, p.until = true, waiting[n].since+longestWait
+	}
+	return n
+}
+
+// admitted returns how many of the group's waiting writes may enter the log now.
+func (g *group) admitted() int {
+	h, l := g.driver.host, g.m.Laggard()
+	var b backlog
+	if h.volatile != nil {
+		b = backlog{bytes: max(1, l.Backlog), free: max(0, l.Backlog-g.m.Bytes()), data: h.volatile.data}
+	}
+	now := g.driver.stepped // at most a heartbeat old on a leader, and cheaper than the clock
+	g.pace.follow(now, l, b)
+	return g.pace.admit(now, g.waiting)
+}

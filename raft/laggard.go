@@ -1,0 +1,58 @@
+package raft
+
+// Laggard is a peer that is behind its leader and makes progress. It may catch up only if proposals slow down.
+type Laggard struct {
+	Replica    ReplicaID // 0: there is none
+	Installing bool      // it loads a stream, and reports no progress until that is done
+	Backlog    int       // Options.BacklogBytes of a volatile leader
+}
+
+const (
+	progressWithin = 2000 * Millisecond // a peer that acknowledges nothing for this long is no Laggard
+	streamPause    = 1000 * Millisecond // nor is the receiver of a stream that answers nothing for this long
+)
+
+// Laggard returns the one that is furthest behind.
+func (m *Machine) Laggard() (l Laggard) {
+	least := m.commit + 1
+	for i := range m.lead.peers {
+		p := &m.lead.peers[i]
+		if p.has() < least && m.lags(p) && m.advances(p) {
+			least = p.has()
+			l = Laggard{Replica: p.id, Installing: m.loadsStream(p), Backlog: m.cfg.BacklogBytes}
+		}
+	}
+	return l
+}
+
+// has returns the last entry that a peer does not need from the log.
+func (p *peer) has() Index {
+	if p.file != nil {
+		return p.file.Index
+	}
+	return p.match
+}
+
+// lags reports whether a peer is behind, and the log still has the entries that it needs.
+func (m *Machine) lags(p *peer) bool {
+	switch {
+	case p.file != nil:
+		return p.file.Index >= m.log.base.Index
+	case p.state == restoring || p.next <= m.log.base.Index:
+		return false
+	}
+	fillsBacklog := m.cfg.Volatile && p.match < m.log.first && m.log.bytes-m.disk.tailBytes > m.cfg.BacklogBytes/4
+	return m.loadsStream(p) || p.match < m.commit && (!p.caught || fillsBacklog)
+}
+
+// advances reports whether a peer makes progress.
+func (m *Machine) advances(p *peer) bool {
+	present := m.answers(p)
+	if m.cfg.Volatile && (p.file != nil || !p.voter) { // a short pause must not cost it a whole stream
+		present = !p.lost && m.now <= p.heard+streamPause
+	}
+	return present && !p.down && (m.now <= p.fed+progressWithin || m.loadsStream(p))
+}
+
+// loadsStream reports whether a peer installs a stream. Nothing else makes a replica without a disk unfit.
+func (m *Machine) loadsStream(p *peer) bool { return m.cfg.Volatile && p.unfit }
