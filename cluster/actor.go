@@ -196,7 +196,9 @@ func (a *memberActor) Receive(msg memberMessage) {
 		a.greet(&msg.who)
 	case linked:
 		n := a.neighbour(msg.node)
+		defer a.showAudience()
 		if n.linked = msg.up; msg.up {
+			n.links++
 			a.m.tellSentinelPort(msg.node)
 			return
 		}

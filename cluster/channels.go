@@ -4,14 +4,49 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/cluster/peer"
+	"duva/raft"
 )
 
 // versionChannel is the channel on which each node announces the version of the topology after each change.
 const versionChannel = "__cluster__:topology"
 
-// Publish implements node.Cluster. A message travels in one frame, which a node passes to its own subscribers only:
+// broadcast implements node.Ports.Broadcast.
+func (m *Member) broadcast(to [20]byte, frame []byte) { m.links.Send(to, peer.Broadcast, frame) }
+
+// hearBroadcast handles a frame of broadcast. If this node cannot answer yet, the sender repeats its probe.
+func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
+	if m.linked.Load() {
+		m.Node.HearBroadcast(from, frame)
+	}
+}
+
+// showAudience tells the server which nodes receive its messages, if that has changed.
+func (a *memberActor) showAudience() {
+	now := broadcast.Audience{Member: a.topo.Member(a.self()) != nil && !a.forgotten}
+	for _, m := range a.topo.Members {
+		switch {
+		case m.Highest < level.Broadcast:
+			now.Older = true
+		case m.ID != a.self():
+			p, n := broadcast.Peer{ID: m.ID}, a.neighbour(m.ID)
+			if n.linked {
+				p.Link, p.Heard = n.links, a.now()-n.heard < silentTime
+			}
+			now.Peers = append(now.Peers, p)
+		}
+	}
+	if !now.Equal(a.audience) {
+		a.audience = now
+		a.m.Node.SetAudience(now)
+	}
+}
+
+// Publish implements node.Cluster. While a member has a release without package broadcast, a message travels in one
+// frame without a number:
 //
 //	+--------------------+=========+=========+
 //	| length of name (4) | channel | message |
@@ -34,6 +69,18 @@ func (m *Member) publishAs(kind peer.Kind, channel, message []byte) {
 		if to.ID != self {
 			m.links.Send(to.ID, kind, body)
 		}
+	}
+}
+
+// hearPublished handles a frame of Publish or publishShard. An older release lets clients publish on any channel.
+func (m *Member) hearPublished(f peer.Frame) {
+	channel, message, ok := parsePublished(f.Body)
+	switch {
+	case !ok:
+	case f.Kind == peer.PublishShard:
+		m.Node.PublishShard(channel, message)
+	case !m.cfg.Replicated || !broadcast.OfSentinel(channel):
+		m.Node.Publish(channel, message)
 	}
 }
 

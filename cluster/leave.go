@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"duva/actor"
@@ -22,12 +23,26 @@ func (leave) toMember() {}
 
 // Leave transfers the leadership of all groups to other nodes, so that clients notice no more than a redirect when the
 // process ends. The node stays a member. Leave must not be called in a turn of an actor.
-func (m *Member) Leave() {
+func (m *Member) Leave() { m.await(m.BeginLeave) }
+
+// BeginLeave is Leave for a caller that cannot block. done is called in a turn of an actor.
+func (m *Member) BeginLeave(done func()) { m.certainly(leave{done}) }
+
+// await begins some work, and blocks until that has called done.
+func (m *Member) await(begin func(done func())) {
 	var join actor.Join
 	join.Bind(m.sys)
 	join.Add(1)
-	m.certainly(leave{join.Done})
+	begin(join.Done)
 	join.Wait()
+}
+
+// flushMessages calls done when the other nodes have the messages of this node's clients. It gives up after leaveTime,
+// because a script may keep the node actor waiting.
+func (m *Member) flushMessages(done func()) {
+	done = sync.OnceFunc(done)
+	m.Node.FlushMessages(done)
+	actor.After(m.sys, leaveTime, m.ref, memberMessage(answered{func(*memberActor) { done() }}))
 }
 
 // leaveAll begins to transfer the leadership of all groups.

@@ -359,6 +359,7 @@ func (a *memberActor) renew(newID bool) {
 	fresh := newMemberActor(a.m)
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	fresh.vacated = a.vacated
+	fresh.audience = a.audience
 	*a = *fresh
 	a.connect(nil)
 	a.publish()

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/internal/broadcast"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -57,7 +58,8 @@ type neighbours struct {
 	known map[raft.NodeID]*neighbour
 	kept  []peer.Address // the nodes to which this node keeps connections
 
-	search search
+	search   search
+	audience broadcast.Audience // as the server knows it
 }
 
 // neighbour is another node that is or was a member.
@@ -69,6 +71,7 @@ type neighbour struct {
 	offset  int64         // the sum of the applied indexes of its replicas
 	clock   int64         // its wall clock minus this node's Elapsed, in nanoseconds
 	linked  bool          // there is a connection to it
+	links   uint64        // number of connections to it so far
 	led     []raft.Group  // the shards that it led when it sent its last pulse
 	origins uint32        // see hashOrigins
 

@@ -19,6 +19,7 @@ func (a *memberActor) publish() {
 	v := view.New(a.state())
 	a.m.view.Store(v)
 	a.showSentinels(v)
+	a.showAudience()
 	if a.topo.Member(a.self()) != nil && !a.leaving {
 		a.logSuccessors()
 		a.history.compare(v, a.now(), a.m.Node.Note)

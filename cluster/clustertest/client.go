@@ -172,6 +172,11 @@ func (l *line) lost() {
 	}
 	l.busy = false
 	c.w.Tracef("%s has lost the connection to %s", c.name, l.to.name)
+	if l.line.Withdrawn() { // the checks of the script notice if the command has had an effect all the same
+		c.w.sometimes("command withdrawn")
+		c.again()
+		return
+	}
 	_, exact := c.script.(*private)
 	c.unclear(c.w.Plan.forwards() || exact && c.w.Plan.Replicated) // the command, or a follower's entry, may be on its way to the leader
 }

@@ -460,6 +460,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 			c.orphan = nil
 			c.line.Close()
 		}
+		w.unblock(c, how)
 	}
 }
 

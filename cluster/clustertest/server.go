@@ -39,6 +39,7 @@ type server struct {
 
 	up       bool
 	lives    int
+	stopped  int  // the last life that has got SIGTERM
 	kernel   byte // the boot id, which changes with each power cut
 	member   *cluster.Member
 	links    *links

@@ -88,7 +88,7 @@ func (w *World) split() {
 // whenReady calls f as soon as all servers are ready, unless the faults end before. After a change of the members it also waits until the
 // copies have moved.
 func (w *World) whenReady(f func()) {
-	unready := func(s *server) bool { return !s.up || s.member.Obstacle() != "" }
+	unready := func(s *server) bool { return !s.up || s.stopping() || s.member.Obstacle() != "" }
 	switch {
 	case w.healing:
 	case slices.ContainsFunc(w.servers, unready) || w.reshaped && w.unsettled()+w.uneven() != "":

@@ -274,6 +274,7 @@ func (w *World) millis(at time.Duration) int64 { return w.Millis() - (w.Elapsed(
 
 // run runs the plan: first with faults, then without them until the cluster is at rest.
 func (w *World) run() {
+	w.planStops()
 	for _, s := range w.servers {
 		w.After(w.upTo(500*time.Millisecond), s.start)
 	}
@@ -336,6 +337,10 @@ func (w *World) run() {
 	for i := range w.Plan.Jobbers {
 		w.newClient("jobber"+strconv.Itoa(i), &jobWorkload{w: w, jobs: jobs, pushes: i < 2})
 	}
+	messages := new(messages)
+	if w.Seed()%5 < 2 {
+		messages = w.newMessages()
+	}
 	consumers := &consumers{w: w, acked: map[string]acks{}}
 	for i := range w.Plan.Consumers {
 		name := "consumer" + strconv.Itoa(i)
@@ -350,6 +355,7 @@ func (w *World) run() {
 	w.pass(w.Plan.Duration)
 	w.peace()
 	w.lookAtLosses()
+	w.soon(func() string { return messages.missing(false) })
 	w.registers.judge()
 	if w.Plan.Incrementers > 0 && !w.Failed() {
 		w.checkIncrements()

@@ -421,7 +421,7 @@ func (c *conn) woken() {
 		c.end(cutOff(cut))
 	case c.out.err != nil:
 		c.end(c.out.err)
-	case c.srv.stopping.Load():
+	case c.srv.stopping.Load() && c.client.Withdraw():
 		c.end(io.EOF)
 	}
 }

@@ -48,6 +48,7 @@ type Client struct {
 	watches   []watch     // the keys of WATCH
 	waits     bool        // the last command waits for a value: the round has ended without its reply
 	answered  bool        // EmitPushed has emitted the reply for which the client waited
+	withdrawn bool        // the server stops: see Withdraw
 	waiter    *waiter     // belongs to the owners of its queues; nil: the client does not wait for a value
 	copies    *copiesWait // belongs to the node actor; nil: the client does not wait in WAIT
 	far       *farWait    // belongs to the node actor; nil: the client does not wait on another node
@@ -170,7 +171,9 @@ func (c *Client) Release() {
 }
 
 // Closing reports whether the connection must be closed after the emitted replies are written.
-func (c *Client) Closing() bool { return c.sess.Closing() && !c.stopped }
+func (c *Client) Closing() bool {
+	return c.sess.Closing() && !c.stopped && !(c.withdrawn && c.awaitsAnswer())
+}
 
 // Postponed reports whether the client waits for a value, or its next command for the end of a pause or for a leader of its
 // shard. The driver then calls neither Buffer nor Start until the client is woken. It watches the connection meanwhile: if the
@@ -575,6 +578,9 @@ func (c *Client) Times(to []int64) []int64 { return c.work.round.Times(to) }
 // returned it. It reports false if the client has to wait.
 func (c *Client) resume(w *work, i int) bool {
 	mode := c.node.pauses.now()
+	if c.withdrawn && c.node.pauses.still() { // the pause for the last dump never ends
+		w.round.RefuseBatch(i, errStopping)
+	}
 	if b := w.round.Batch(i); (c.node.pauses.stops(b) || c.node.starves(b)) && c.node.pauses.postpone(c, mode) {
 		c.stop(w)
 		return false

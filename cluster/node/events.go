@@ -46,7 +46,7 @@ func (n *Node) setEvents(cfg *config.Config) {
 // tokens, and completes the requests that have caused them afterwards, with complete. So the writer receives its reply
 // last. announce reports whether there are events.
 //
-// The node actor publishes the events. If its mailbox is full, they are lost, as published messages are.
+// The node actor publishes the events: see newsQueue.
 func (n *Node) announce(owners []int) (events bool) {
 	n.pushInvalidations(owners)
 	var all []cache.Event
@@ -56,12 +56,31 @@ func (n *Node) announce(owners []int) (events bool) {
 	if len(owners) > 1 {
 		slices.SortStableFunc(all, func(x, y cache.Event) int { return cmp.Compare(x.Seed, y.Seed) })
 	}
-	return len(all) > 0 && n.nodeRef.Tell(happened{all})
+	if len(all) > 0 {
+		n.queueEvents(all)
+	}
+	return len(all) > 0
+}
+
+// queueEvents passes events to the node actor. Messages of scripts are never dropped, because other nodes could not
+// notice that. Their clients wait until they are published.
+func (n *Node) queueEvents(all []cache.Event) {
+	bytes := 0
+	for i := range all {
+		if all[i].Message != cache.NoMessage {
+			n.queueNews(happened{all})
+			return
+		}
+		bytes += newsOverhead + len(all[i].Key) + len(all[i].Fields)
+	}
+	n.offerNews(happened{all}, bytes)
 }
 
 // complete completes a request. events is the result of announce.
 func (n *Node) complete(done *actor.Join, events bool) {
-	if !events || !n.nodeRef.Tell(completed{done}) {
+	if events {
+		n.queueNews(completed{done})
+	} else {
 		done.Done()
 	}
 }
@@ -71,12 +90,8 @@ func (a *nodeActor) publishEvents(events []cache.Event) {
 	cfg := a.node.Config()
 	which := cfg.Events
 	for _, e := range events {
-		switch e.Message {
-		case cache.PlainMessage:
-			a.publish([]byte(e.Channel), []byte(e.Key))
-			continue
-		case cache.ShardMessage:
-			a.publishShard([]byte(e.Channel), []byte(e.Key))
+		if e.Message != cache.NoMessage {
+			a.publishScripted(&e)
 			continue
 		}
 		db := strconv.Itoa(e.DB)

@@ -244,6 +244,8 @@ type farWait struct {
 	since  time.Duration // when the command was sent
 	silent bool          // the client has turned replies off
 	end    func(how string)
+
+	withdrawn bool // the server stops, and has asked the other node to end the wait
 }
 
 // farAnswer is the end of a farWait: see peer.Links.Forward.

@@ -50,7 +50,7 @@ func (c *Client) Resume(unread bool) (more bool) {
 	if !c.answered {
 		return false
 	}
-	if unread || c.stopped || c.sess.Pending() {
+	if unread || c.stopped || c.withdrawn || c.sess.Pending() {
 		return true
 	}
 	c.waits, c.answered = false, false

@@ -55,6 +55,10 @@ type Ports struct {
 	ForwardTo    func(peer string, proto int8, command []byte, reply func(answer []byte, sent bool, err error))
 	PublishShard func(channel, message []byte)
 
+	// Broadcast sends a frame to Node.HearBroadcast of another member. It replaces Cluster.Publish and PublishShard while
+	// all members know it. If it is nil, nobody may call HearBroadcast, SetAudience or FlushMessages.
+	Broadcast func(to [20]byte, frame []byte)
+
 	Submitter Submitter // the other nodes of a replicated server; nil: the node stands alone, or its cluster is sharded
 
 	Indexes indexset.Cluster // keeps the definitions of the search indexes; nil: the node stands alone
@@ -136,7 +140,6 @@ type Node struct {
 	indexKey   atomic.Pointer[[2]uint64] // see Joined
 	elapsed    func() time.Duration      // sys.Elapsed, stored so that a transaction allocates nothing for it
 
-	published         atomic.Int64 // bytes of the messages that wait in Publish
 	CertificateEnds   atomic.Int64 // when the TLS certificate of the client port ends, as a Unix time in milliseconds; 0: there is none
 	Rejected          atomic.Int64 // connections refused because of maxclients or protected mode
 	guesses           guesses
@@ -174,11 +177,12 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.pool.New = func() any { return newWork(n) }
 	n.shares.New = func() any { return newSharedRound(n) }
 	n.nodeActor = newNodeActor(n)
+	n.nodeActor.broadcaster.start(n.nodeActor)
 	n.serveScripts()
 	if ports.Cluster == nil { // otherwise other nodes may have subscribers
 		n.shared.Unheard = n.nodeActor.channels.heard.none
 	}
-	n.nodeRef = actor.Spawn[nodeMessage](sys, "node", nodeMailbox+publishedMessages, n.nodeActor)
+	n.nodeRef = actor.Spawn[nodeMessage](sys, "node", nodeMailbox, n.nodeActor)
 	n.tokens = append(n.tokens, n.nodeRef.Token())
 	if ports.Cluster != nil {
 		n.replicated = newReplicated(layout.Shards)

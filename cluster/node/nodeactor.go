@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/broadcast"
 	"duva/resp"
 )
 
@@ -22,7 +23,7 @@ func (gone) toNode()      {}
 func (tick) toNode()      {}
 
 const (
-	nodeMailbox = 8           // messages sent with Tell: ticks, and the ends of dumps and loads
+	nodeMailbox = 4096        // messages sent with Tell: ticks, and the ends of dumps and loads
 	tickPeriod  = time.Second // also the resolution of timeouts and rates
 	rateSamples = 16          // averaged for the instantaneous_ fields of INFO, as in Redis
 )
@@ -30,8 +31,7 @@ const (
 // nodeActor owns the state of the server as a whole: the list of clients, the channels, the settings, the counters.
 // Node commands run under its token.
 //
-// Mailbox: each connection posts two messages, one at its beginning and one at its end. nodeMailbox and
-// publishedMessages bound all others.
+// Mailbox: each connection posts two messages, one at its beginning and one at its end. nodeMailbox bounds all others.
 type nodeActor struct {
 	node     *Node
 	runID    string // 40 hex digits, new at each start
@@ -39,6 +39,9 @@ type nodeActor struct {
 	replID   string // 40 hex digits: names the replication history in dumps
 	clients  map[int64]*Client
 	channels channels
+
+	news        newsQueue // any goroutine may add to it
+	broadcaster broadcaster
 
 	connections int64 // accepted since the start
 	high        int64 // highest memory in use since free memory was last returned to the system
@@ -121,13 +124,16 @@ func (a *nodeActor) Receive(m nodeMessage) {
 		a.firstSnapshot(m)
 	case takeOver:
 		a.beginLoad(m.mark, m.done)
-	case published:
-		a.node.published.Add(-int64(len(m.message)))
-		if m.shard {
-			a.channels.publishShard(m.channel, m.message)
-		} else {
-			a.channels.publish(m.channel, m.message)
+	case newsWaiting:
+		for _, news := range a.news.take() {
+			a.Receive(news)
 		}
+	case published:
+		a.channels.deliver(broadcast.Message(m))
+	case missed:
+		a.dropSubscribers(m)
+	case broadcastFrame, audienceChanged, broadcastTick, broadcastFlush:
+		a.broadcaster.receive(m)
 	case journalRead:
 		a.journalRead(m)
 	case tooManyBytes:
@@ -150,7 +156,7 @@ func (a *nodeActor) Receive(m nodeMessage) {
 	case untrackedKeys:
 		m.by.send(m.keys)
 	case farAnswer:
-		m.wait.ended(m)
+		m.wait.ended(m.forClient())
 	case waitedInVain:
 		m.w.whileStill(m.w.giveUp)
 	case claimDue:

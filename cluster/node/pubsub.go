@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/broadcast"
 	"duva/resp"
 )
 
@@ -101,40 +102,55 @@ func appendSubscription(to *resp.Reply, kind, channel string, count int64) {
 	to.Int(count)
 }
 
-// publish: PUBLISH channel message. As in Redis Cluster, the reply counts the subscribers of this node only. In a replicated server, the
-// session runs the command on each node.
-func publish(a *nodeActor, c *Client, call *cache.Call) {
-	if c.sess.PublishesHere() {
-		call.Reply.Int(int64(a.channels.publish(string(call.Args[1]), call.Args[2])))
-		return
+const (
+	errSentinelChannel = "ERR this channel is reserved, because each replicated node is also a Sentinel and " +
+		"libraries trust its messages: publish on another channel"
+	errLongMessage = "ERR a message and its channel may have 64 MiB in a cluster: store the value, and publish its key"
+)
+
+// publishing returns the function of PUBLISH channel message, or of SPUBLISH. As in Redis Cluster, the reply of a
+// sharded node counts its own subscribers only. A replicated node waits for the numbers of the others.
+func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
+	return func(a *nodeActor, c *Client, call *cache.Call) {
+		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2], Shard: kind == shardChannel}
+		switch {
+		case a.node.reserves(m):
+			call.Reply.Error(errSentinelChannel)
+		case c.sess.PublishesHere():
+			call.Reply.Int(int64(a.channels.deliver(m)))
+		case a.node.ports.Cluster != nil && len(m.Channel)+len(m.Text) > broadcast.MaxBytes:
+			call.Reply.Error(errLongMessage)
+		case a.node.Replicated():
+			here, reply := a.channels.deliver(m), c.later()
+			a.broadcaster.publish(m, func(others int) { reply(func(r *resp.Reply) { r.Int(int64(here + others)) }) })
+		default:
+			a.broadcaster.publish(m, nil)
+			call.Reply.Int(int64(a.channels.deliver(m)))
+		}
 	}
-	call.Reply.Int(int64(a.publish(call.Args[1], call.Args[2])))
 }
 
-// publish sends a message to the subscribers of all nodes, and returns the number of those of this node.
-func (a *nodeActor) publish(channel, message []byte) int {
-	if c := a.node.ports.Cluster; c != nil {
-		c.Publish(channel, message)
+// publishScripted sends the message of a script to the subscribers of all nodes. It drops one for a reserved channel:
+// an error inside the script would change the effect of entries that are in a log already.
+func (a *nodeActor) publishScripted(e *cache.Event) {
+	m := broadcast.Message{Channel: []byte(e.Channel), Text: []byte(e.Key), Shard: e.Message == cache.ShardMessage}
+	if !a.node.reserves(m) {
+		a.broadcaster.publish(m, nil)
+		a.channels.deliver(m)
 	}
-	return a.channels.publish(string(channel), message)
 }
 
-// publishShard: SPUBLISH shardchannel message. In a cluster the leader of the channel's slot runs it.
-func publishShard(a *nodeActor, c *Client, call *cache.Call) {
-	if c.sess.PublishesHere() {
-		call.Reply.Int(int64(a.channels.publishShard(string(call.Args[1]), call.Args[2])))
-		return
-	}
-	call.Reply.Int(int64(a.publishShard(call.Args[1], call.Args[2])))
+// reserves reports whether only the server may publish on the channel of a message.
+func (n *Node) reserves(m broadcast.Message) bool {
+	return n.Replicated() && !m.Shard && broadcast.OfSentinel(string(m.Channel))
 }
 
-// publishShard sends a message to the subscribers of a shard channel, and returns the number of those of this node. Other nodes have
-// some only with --redirect forward.
-func (a *nodeActor) publishShard(channel, message []byte) int {
-	if n := a.node; n.ports.PublishShard != nil && n.shared.Spreads(n.shared.Routes()) {
-		n.ports.PublishShard(channel, message)
+// deliver pushes a message to the subscribers of this node, and returns the number of pushes.
+func (h *channels) deliver(m broadcast.Message) int {
+	if m.Shard {
+		return h.publishShard(string(m.Channel), m.Text)
 	}
-	return a.channels.publishShard(string(channel), message)
+	return h.publish(string(m.Channel), m.Text)
 }
 
 // leadsMoved makes the node actor compare the shard channels with the routes.
@@ -150,34 +166,19 @@ func (a *nodeActor) dropShardChannels() {
 }
 
 // published is a message for the subscribers of this node that no client of this node has sent.
-type published struct {
-	channel string
-	message []byte
-	shard   bool // the channel is a shard channel
-}
+type published broadcast.Message
 
 func (published) toNode() {}
 
-// Limits for the messages that wait for the node actor. Further ones are lost: subscribers receive a message once at most.
-const (
-	publishedMessages = 4096
-	publishedBytes    = 64 << 20 // or one longer message
-)
-
 // Publish sends a message to the subscribers of this node. The node keeps message, which must not change. Any goroutine may
 // call Publish.
-func (n *Node) Publish(channel string, message []byte) { n.passOn(published{channel, message, false}) }
+func (n *Node) Publish(channel string, message []byte) {
+	n.offerNews(published{Channel: []byte(channel), Text: message}, len(channel)+len(message))
+}
 
 // PublishShard is Publish for a shard channel.
 func (n *Node) PublishShard(channel string, message []byte) {
-	n.passOn(published{channel, message, true})
-}
-
-func (n *Node) passOn(m published) {
-	size := int64(len(m.message))
-	if waiting := n.published.Add(size); waiting > publishedBytes && waiting > size || !n.nodeRef.Tell(m) {
-		n.published.Add(-size)
-	}
+	n.offerNews(published{Channel: []byte(channel), Text: message, Shard: true}, len(channel)+len(message))
 }
 
 // pubsubChannels: PUBSUB CHANNELS [pattern] and PUBSUB SHARDCHANNELS [pattern]
@@ -226,13 +227,13 @@ var pubsubCommands = []command{
 		Summary: "Subscribes to all channels whose names match a pattern.", Syntax: "pattern [pattern ...]"}},
 	{run: subscribing("punsubscribe", patterns, true), Command: cache.Command{Name: "punsubscribe", Flags: subscribeFlags, Group: "pubsub", Since: "2.0.0", Complexity: "O(N+M) where N is the number of patterns the client is already subscribed and M is the number of total patterns subscribed in the system (by any client).",
 		Summary: "Unsubscribes from some patterns, or from all.", Syntax: "[pattern [pattern ...]]"}},
-	{run: publish, Command: cache.Command{Name: "publish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, Group: "pubsub", Since: "2.0.0", Complexity: "O(N+M) where N is the number of clients subscribed to the receiving channel and M is the total number of subscribed patterns (by any client).",
+	{run: publishing(exactChannel), Command: cache.Command{Name: "publish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, Group: "pubsub", Since: "2.0.0", Complexity: "O(N+M) where N is the number of clients subscribed to the receiving channel and M is the total number of subscribed patterns (by any client).",
 		Summary: "Sends a message to a channel.", Syntax: "channel message"}},
 	{run: subscribing("ssubscribe", shardChannel, false), Command: cache.Command{Name: "ssubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of shard channels to subscribe to.",
 		Summary: "Subscribes to shard channels. In a cluster the leader of their slot serves them.", Syntax: "shardchannel [shardchannel ...]"}},
 	{run: subscribing("sunsubscribe", shardChannel, true), Command: cache.Command{Name: "sunsubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients already subscribed to a shard channel.",
 		Summary: "Unsubscribes from some shard channels, or from all.", Syntax: "[shardchannel [shardchannel ...]]"}},
-	{run: publishShard, Command: cache.Command{Name: "spublish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients subscribed to the receiving shard channel.",
+	{run: publishing(shardChannel), Command: cache.Command{Name: "spublish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients subscribed to the receiving shard channel.",
 		Summary: "Sends a message to a shard channel.", Syntax: "shardchannel message"}},
 	{run: containerHelp, Command: cache.Command{Name: "pubsub", Group: "pubsub", Since: "2.8.0",
 		Summary: "A container for commands about channels."}},

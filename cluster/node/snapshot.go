@@ -278,6 +278,7 @@ func (a *shardActor) replace(s *replicated, m shardMessage) {
 	s.backlogs.clear()
 	a.node.deliver(s) // it counts their memory
 	a.watched.Replaced(s.Number)
+	a.node.missEvents()
 	a.publishUsage()
 	if s.install != nil && !a.node.loaderRef.Tell(s.install) && !a.node.sys.Stopped() {
 		panic("node: too many installations at once")

@@ -81,7 +81,8 @@ func splits(cmd *cache.Command) bool {
 func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	switch {
 	case s.whole():
-		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && len(to.Peers) > 0 || needsAll(to, cmd))
+		relayed := len(to.Peers) > 0 && to.Level < level.Broadcast
+		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && relayed || needsAll(to, cmd))
 		scripts := (cmd.Name == "script|load" || cmd.Name == "script|flush") && len(to.Peers) > 0 // the next connection may reach another node
 		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || scripts || cmd.Name == "scan" || cmd.Name == "keys")
 	case cmd == s.shared.clusterScan, cmd == s.shared.flushSlot:

@@ -94,14 +94,23 @@ func (s *Session) RecheckBatch(r *Round, n int) {
 		return
 	}
 	s.follow(users)
+	r.denyRest(n, func(c *call) string { return s.recheck(c.DB, c.Cmd, c.Args, r.kind == Exec) })
+}
+
+// RefuseBatch turns the commands of batch n that have not begun into an error.
+func (r *Round) RefuseBatch(n int, text string) { r.denyRest(n, func(*call) string { return text }) }
+
+// denyRest replaces each command of batch n that has not begun by its error, if refusal returns one.
+func (r *Round) denyRest(n int, refusal func(*call) string) {
 	waits := false
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
 		waits = waits || &c.Call == r.batches[n].First
-		if !waits || c.by != n || c.refused || c.Job != nil || c.Answered() || c.Cmd == s.shared.exec {
+		if !waits || c.by != n || c.refused || c.Job != nil || c.Answered() || c.Cmd.Name == "exec" {
 			continue
 		}
-		if text := s.recheck(c.DB, c.Cmd, c.Args, r.kind == Exec); text != "" {
+		text := refusal(c)
+		if text != "" {
 			c.Cmd, c.Keys, c.refused = denied(c.Cmd, text), nil, true
 		}
 	}

@@ -40,4 +40,8 @@ const (
 // Level 5.
 const (
 	Rewind = 5 // an entry can set the clock of its log back
+
+	// Broadcast numbers and confirms published messages. Nodes use it as soon as all members know this level, but below
+	// it a replicated node still runs PUBLISH on each other node.
+	Broadcast = 5
 )

@@ -32,6 +32,8 @@ type conn struct {
 	state      connState
 	registered bool // the node lists the client, and others may push messages to it
 	woken      bool
+	stopping   bool       // the server stops: see Line.Shutdown
+	withdrawn  bool       // the connection has ended for that reason only
 	lost       bool       // the peer receives nothing more, so replies are dropped
 	incomplete bool       // the connection ended while a command was postponed, so the peer misses replies
 	reply      resp.Reply // replies that are not sent yet
@@ -142,7 +144,7 @@ func (c *conn) wake() {
 	c.judge(from)
 	c.flush(func() {
 		switch {
-		case cut != "":
+		case cut != "", c.stopping && c.client.Withdraw():
 			c.end()
 		case c.client.Postponed():
 			c.start()
@@ -317,6 +319,7 @@ func (c *conn) end() {
 		return
 	}
 	c.state, c.registered = ended, false
+	c.withdrawn = c.stopping && !c.lost && c.client.DisconnectReason() == ""
 	c.client.OnWake(nil)
 	c.client.Close()
 	c.down.end(closed)

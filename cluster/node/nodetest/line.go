@@ -47,3 +47,24 @@ func (l *Line) Cut() {
 
 // Close closes the connection from the client's end.
 func (l *Line) Close() { l.conn.up.end(closed) }
+
+// Shutdown makes the node end the connection as it does when its process stops.
+func (l *Line) Shutdown() {
+	c := l.conn
+	if !c.stopping && c.state != ended {
+		c.stopping, c.woken = true, true
+		c.poke()
+	}
+}
+
+// Ended reports whether the connection has ended.
+func (l *Line) Ended() bool { return l.conn.state == ended }
+
+// Withdrawn reports whether Shutdown has ended the connection. Then no command without a reply has had an effect.
+func (l *Line) Withdrawn() bool { return l.conn.withdrawn }
+
+// ID returns the id of the client.
+func (l *Line) ID() int64 { return l.conn.client.ID() }
+
+// Host returns the machine of World.Node.
+func (w *World) Host() *sim.Node { return w.host }

@@ -1,0 +1,133 @@
+package clustertest
+
+import (
+	"fmt"
+	"time"
+
+	"duva/cluster/node/nodetest"
+	"duva/resp"
+)
+
+// messages checks that a subscriber gets each message once and in order, or loses its connection. Each connection of a
+// publisher sends a series of numbered messages. Only the last ones of a series may be missing, and only if the
+// publisher's process has ended or has left the cluster.
+type messages struct {
+	w           *World
+	series      []*series
+	subscribers []*subscriber
+}
+
+// series is one connection of a publisher.
+type series struct {
+	at                 *server
+	sent, acknowledged int
+	ended              bool
+}
+
+// subscriber is one connection of a subscriber.
+type subscriber struct {
+	at    *server
+	due   map[int]int // by series: the messages after this one must arrive; nil: SUBSCRIBE has no reply yet
+	last  map[int]int // by series: the last message that has arrived
+	ended bool
+}
+
+// newMessages starts a publisher and a subscriber at each server.
+func (w *World) newMessages() *messages {
+	m := &messages{w: w}
+	for _, s := range w.servers {
+		m.publishAt(s)
+		m.subscribeAt(s)
+	}
+	return m
+}
+
+// connect opens a connection to a running server. ended is called once.
+func (w *World) connect(s *server, replied func(nodetest.Reply), ended func()) *nodetest.Line {
+	l := &line{to: s, orphan: func(string) { ended() }}
+	l.line = w.Line(s.host, s.member.Node, w.net.delay, replied, l.lost)
+	s.lines = append(s.lines, l)
+	return l.line
+}
+
+// whenUp calls f after a rest, as soon as a server runs, unless the faults end before.
+func (w *World) whenUp(s *server, f func()) {
+	w.rest(min(w.Plan.Think, 200*time.Millisecond), func() {
+		switch {
+		case w.healing:
+		case s.up:
+			f()
+		default:
+			w.whenUp(s, f)
+		}
+	})
+}
+
+func (m *messages) publishAt(s *server) {
+	w := m.w
+	w.whenUp(s, func() {
+		p, id := &series{at: s}, len(m.series)
+		m.series = append(m.series, p)
+		var l *nodetest.Line
+		send := func() {
+			if !p.ended && !w.healing {
+				p.sent++
+				l.Send(resp.AppendCommandString(nil, "PUBLISH", "bell", fmt.Sprint(id, p.sent)))
+			}
+		}
+		l = w.connect(s, func(r nodetest.Reply) {
+			if r.Kind != resp.KindInt {
+				w.Failf("%s replies %q to PUBLISH", s.name, r.Raw)
+			}
+			p.acknowledged++
+			w.rest(w.Plan.Think, send)
+		}, func() {
+			p.ended = true
+			m.publishAt(s)
+		})
+		send()
+	})
+}
+
+func (m *messages) subscribeAt(s *server) {
+	m.w.whenUp(s, func() {
+		sub := &subscriber{at: s, last: map[int]int{}}
+		m.subscribers = append(m.subscribers, sub)
+		m.w.connect(s, func(r nodetest.Reply) { m.received(sub, r) }, func() {
+			sub.ended = true
+			m.subscribeAt(s)
+		}).Send(resp.AppendCommandString(nil, "SUBSCRIBE", "bell"))
+	})
+}
+
+func (m *messages) received(sub *subscriber, r nodetest.Reply) {
+	if sub.due == nil {
+		sub.due = map[int]int{}
+		for id, p := range m.series {
+			sub.due[id] = p.sent
+		}
+		return
+	}
+	var id, n int
+	_, err := fmt.Sscan(string(r.List[2].Text), &id, &n)
+	if err != nil || n <= sub.last[id] || n > sub.due[id]+1 {
+		m.w.Failf("conv:P3: a subscriber at %s gets message %d of %s after message %d",
+			sub.at.name, n, m.series[id].at.name, sub.due[id])
+	}
+	sub.last[id], sub.due[id] = n, max(n, sub.due[id])
+	m.w.sometimes("message received")
+}
+
+// missing describes an acknowledged message that a connected subscriber lacks, or returns "". Unless all is set, it
+// leaves out the publishers whose process has ended.
+func (m *messages) missing(all bool) string {
+	for _, sub := range m.subscribers {
+		for id, p := range m.series {
+			if !sub.ended && (all || !p.ended) && sub.due[id] < p.acknowledged {
+				return fmt.Sprintf("conv:P3: a subscriber at %s is still connected, and has %d of %d messages of %s",
+					sub.at.name, sub.due[id], p.acknowledged, p.at.name)
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,88 @@
+package clustertest
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cluster/node/nodetest"
+	"duva/resp"
+)
+
+// stopGrace is the time in which the clients of a stopping server must get their last replies.
+const stopGrace = 5 * time.Second
+
+// planStops lets servers of half of the worlds get SIGTERM during the faults. No server may have started yet.
+func (w *World) planStops() {
+	if w.Plan.Faults == 0 || w.OneIn(2) {
+		return
+	}
+	for _, s := range w.servers {
+		s.flags = append(s.flags, "--shutdown-delay", strconv.Itoa(100*w.Rand.IntN(3)))
+	}
+	strike := func() {
+		if !w.healing {
+			w.anyServer().terminate()
+		}
+	}
+	for range 1 + w.Plan.Faults/4 {
+		if w.Plan.Volatile && !w.Plan.Reckless {
+			w.After(w.upTo(w.Plan.Duration), func() { w.whenReady(strike) })
+		} else {
+			w.After(w.upTo(w.Plan.Duration), strike)
+		}
+	}
+}
+
+// terminate stops the process in the steps that the program takes after SIGTERM, and starts another one later.
+func (s *server) terminate() {
+	if !s.up || s.stopping() {
+		return
+	}
+	w := s.w
+	w.struck(s, "SIGTERM")
+	s.stopped = s.lives
+	w.rush()
+	s.member.BeginLeave(func() {
+		w.rush()
+		s.host.After(w.upTo(rushTime+w.Plan.SyncMax), func() { s.closeLines(w.Elapsed() + stopGrace) })
+	})
+}
+
+// stopping reports whether the present process has got SIGTERM.
+func (s *server) stopping() bool { return s.up && s.stopped == s.lives }
+
+// closeLines ends the process when all its connections have ended, or at the time until.
+func (s *server) closeLines(until time.Duration) {
+	w, life := s.w, s.lives
+	for _, l := range s.lines {
+		l.line.Shutdown()
+	}
+	if w.Elapsed() < until && slices.ContainsFunc(s.lines, func(l *line) bool { return !l.line.Ended() }) {
+		s.host.After(time.Millisecond, func() { s.closeLines(until) })
+		return
+	}
+	s.member.Node.FlushMessages(func() {
+		w.After(0, func() {
+			if s.up && s.lives == life {
+				s.crash(false)
+				s.replaced = s.replaced || w.Plan.Volatile && !w.Plan.Reckless
+				s.startLater()
+			}
+		})
+	})
+}
+
+// unblock sends CLIENT UNBLOCK for a forwarded command until that has ended.
+func (w *World) unblock(forwarded *line, how string) {
+	if forwarded.orphan == nil {
+		return
+	}
+	var l *nodetest.Line
+	l = w.connect(forwarded.to, func(nodetest.Reply) {
+		l.Close()
+		w.After(5*time.Millisecond, func() { w.unblock(forwarded, how) })
+	}, func() {})
+	l.Relay()
+	l.Send(resp.AppendCommandString(nil, "CLIENT", "UNBLOCK", strconv.FormatInt(forwarded.line.ID(), 10), how))
+}

@@ -1,0 +1,35 @@
+// Package broadcast carries published messages from one node to all others. Each node receives the messages of another
+// one once and in order, or learns that it has missed some. It then disconnects its subscribers, which is how
+// libraries know of a gap.
+//
+// A [Hub] is one node's end. It is a core: its owner passes in frames and the time, and implements [Ports].
+//
+// # Protocol
+//
+// Each process numbers its messages from 1, in a stream with a random id. A receiver accepts only the next number.
+//
+//	sender                          receiver
+//	message 7  ------------------>  accepted
+//	message 8  --x                  the connection breaks
+//	message 9  ------------------>  ignored
+//	probe      ------------------>  "my last message is 9, and I can repeat those after 2"
+//	           <------------------  receipt: "I have 7 and lack some"
+//	8, 9       ------------------>  accepted
+//
+// A sender probes a node until that has confirmed the last message, so an idle cluster sends nothing. If the
+// publisher wants the number of subscribers, each receiver also sends a receipt for the message itself.
+//
+// # Frame
+//
+//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | channel | text |
+//
+// Numbers are little-endian. Type frame explains the fields.
+//
+// # Limits
+//
+// If a process ends before it has reached another node, that node never learns of its last messages.
+//
+// # Design
+//
+// Messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
+package broadcast

@@ -1,0 +1,136 @@
+package broadcast
+
+import (
+	"slices"
+	"time"
+)
+
+// NodeID names a member of the cluster.
+type NodeID = [20]byte
+
+// Message is a published message.
+type Message struct {
+	Channel, Text []byte
+	Shard         bool // the channel is a shard channel
+}
+
+// MaxBytes is the greatest length of a channel and its text together that the links between nodes carry.
+const MaxBytes = 64 << 20
+
+// Peer is another member, as this node sees it.
+type Peer struct {
+	ID    NodeID
+	Link  uint64 // differs for each new connection to it; 0: there is none
+	Heard bool   // it is connected and has sent a pulse lately, so publishers may wait for it
+}
+
+// Audience describes the receivers of a node's messages.
+type Audience struct {
+	Peers  []Peer // the other members that know this protocol
+	Older  bool   // some member does not know it
+	Member bool   // this node is a member, so the others send their messages to it
+}
+
+// Equal reports whether two descriptions are the same.
+func (a Audience) Equal(b Audience) bool {
+	return a.Older == b.Older && a.Member == b.Member && slices.Equal(a.Peers, b.Peers)
+}
+
+// Ports carry out the decisions of a Hub. They must not call the Hub.
+type Ports interface {
+	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
+	Send(to NodeID, frame []byte)
+	// Deliver passes a message to the subscribers of this node, and returns their number.
+	Deliver(m Message) int
+	// Missed reports that messages of another node will never be delivered. It precedes all later ones.
+	Missed()
+}
+
+// Hub sends and receives the messages of one process. All times count from the start of that process.
+type Hub struct {
+	ports Ports
+	sender
+	sources []source // the most recently heard one comes last
+}
+
+// source is the stream of another process.
+type source struct {
+	stream uint64
+	number uint64 // of the last message that was delivered or given up
+}
+
+// mostSources limits the streams that a Hub remembers. It forgets the one that has been silent for longest, whose
+// process has probably ended.
+const mostSources = 1024
+
+// New returns a Hub without peers. stream is a random number.
+func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, sender: sender{stream: stream}} }
+
+// Receive handles a frame of another Hub. It ignores one that it cannot read.
+func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
+	f, ok := parse(body)
+	switch {
+	case !ok:
+	case f.kind == message:
+		h.receiveMessage(from, f, now)
+	case f.kind == probe:
+		h.receiveProbe(from, f, now)
+	case f.kind == receipt && f.stream == h.stream:
+		h.receiveReceipt(from, f, now)
+	}
+}
+
+func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
+	s := h.sourceOf(f, f.number-1, now)
+	if f.number != s.number+1 {
+		return
+	}
+	s.number++
+	n := h.ports.Deliver(Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0})
+	if f.flags&counted != 0 {
+		r := frame{kind: receipt, flags: counted, stream: f.stream, number: s.number, count: uint64(n), time: f.time}
+		h.ports.Send(from, r.encode())
+	}
+}
+
+func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
+	s := h.sourceOf(f, f.number, now)
+	if s.number < f.count {
+		h.skip(s, f.number) // no subscriber remains for the messages that could be repeated
+	}
+	r := frame{kind: receipt, stream: f.stream, number: s.number, time: f.time}
+	if s.number < f.number {
+		r.flags = lacking
+	}
+	h.ports.Send(from, r.encode())
+}
+
+// sourceOf returns the stream of a frame, before which so many messages were sent. If a new stream is older than this
+// process, these messages are given up: the process before this one may have delivered them to the same clients.
+func (h *Hub) sourceOf(f frame, before uint64, now time.Duration) *source {
+	i := len(h.sources) - 1
+	for i >= 0 && h.sources[i].stream != f.stream {
+		i--
+	}
+	s := source{stream: f.stream}
+	switch {
+	case i >= 0:
+		s = h.sources[i]
+		h.sources = slices.Delete(h.sources, i, i+1)
+	case f.time > now:
+		h.skip(&s, before)
+	}
+	if len(h.sources) == mostSources {
+		h.sources = slices.Delete(h.sources, 0, 1)
+	}
+	h.sources = append(h.sources, s)
+	return &h.sources[len(h.sources)-1]
+}
+
+// skip gives up the messages of a stream up to a number.
+func (h *Hub) skip(s *source, number uint64) {
+	if number > s.number {
+		s.number = number
+		h.ports.Missed()
+	}
+}

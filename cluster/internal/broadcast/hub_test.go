@@ -1,0 +1,135 @@
+package broadcast
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// end is a Hub with one peer and two subscribers.
+type end struct {
+	*Hub
+	out [][]byte
+	got []string // the channels of the messages, and "gap"
+}
+
+func newEnd() *end {
+	e := new(end)
+	e.Hub = New(7, e)
+	e.SetPeers([]Peer{{Link: 1, Heard: true}})
+	return e
+}
+
+func (e *end) Send(_ NodeID, frame []byte) { e.out = append(e.out, frame) }
+func (e *end) Missed()                     { e.got = append(e.got, "gap") }
+
+func (e *end) Deliver(m Message) int {
+	e.got = append(e.got, string(m.Channel))
+	return 2
+}
+
+func (e *end) publish(channels string, now time.Duration) {
+	for channel := range strings.FieldsSeq(channels) {
+		e.Publish(Message{Channel: []byte(channel)}, now, nil)
+	}
+}
+
+// pass carries all frames to another end, whose process has the age now.
+func (e *end) pass(to *end, now time.Duration) {
+	for _, frame := range e.out {
+		to.Receive(NodeID{}, frame, now)
+	}
+	e.out = nil
+}
+
+// settle lets the sender a probe the receiver b until it is idle.
+func settle(t *testing.T, a, b *end, now time.Duration) {
+	for range 3 {
+		now += TickPeriod
+		a.Tick(now)
+		a.pass(b, now)
+		b.pass(a, now)
+	}
+	assert.False(t, a.Busy())
+}
+
+func TestLostMessagesAreRepeatedOnce(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	a.publish("1 2 3 4", 0)
+	a.out = [][]byte{a.out[0], a.out[0], a.out[2]}
+	a.Tick(1)
+	a.Tick(2)
+	a.pass(b, 3)
+	b.pass(a, 4)
+	assert.Len(t, a.out, 3, "the second receipt is older than the repetition")
+	settle(t, a, b, 5)
+	assert.Equal(t, []string{"1", "2", "3", "4"}, b.got)
+}
+
+func TestAMessageBeyondTheLimitsLeavesAGap(t *testing.T) {
+	for bytes, now := range map[int]time.Duration{1: keptTime, keptBytes: 0} {
+		a, b := newEnd(), newEnd()
+		a.Publish(Message{Text: make([]byte, bytes)}, 0, nil)
+		a.out = nil
+		settle(t, a, b, now)
+		a.publish("next", now)
+		a.pass(b, now)
+		assert.Equal(t, []string{"gap", "next"}, b.got)
+	}
+}
+
+func TestARestartedNodeRepeatsNoMessage(t *testing.T) {
+	a, before, after := newEnd(), newEnd(), newEnd()
+	a.publish("1", time.Hour)
+	settle(t, a, before, time.Hour)
+	a.SetPeers([]Peer{{Link: 2}})
+	a.Tick(time.Hour + time.Second)
+	a.pass(after, 0)
+	assert.Equal(t, []string{"gap"}, after.got, "the gap comes with the connection, before most subscribers")
+	after.pass(a, time.Hour+time.Second)
+	assert.Empty(t, a.out)
+}
+
+func TestOnlyOnePublisherWaitsForASlowNode(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	var counts []int
+	publish := func(now time.Duration) { a.Publish(Message{}, now, func(n int) { counts = append(counts, n) }) }
+	publish(0)
+	a.Tick(Patience - 1)
+	assert.Empty(t, counts)
+	a.Tick(Patience)
+	publish(Patience)
+	assert.Equal(t, []int{0, 0}, counts)
+	settle(t, a, b, Patience)
+	publish(2 * Patience)
+	settle(t, a, b, 2*Patience)
+	assert.Equal(t, []int{0, 0, 2}, counts)
+	assert.Len(t, b.got, 3)
+}
+
+func TestTheStreamsOfEndedProcessesAreForgotten(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	for i := range uint64(2 * mostSources) {
+		b.Receive(NodeID{}, frame{kind: probe, stream: 100 + i}.encode(), 0)
+		a.publish("x", 0)
+		a.pass(b, 0)
+	}
+	assert.Len(t, b.sources, mostSources)
+	assert.Len(t, b.got, 2*mostSources)
+}
+
+func FuzzFrames(f *testing.F) {
+	f.Add(frame{kind: message, number: 1, count: 1, channel: []byte("c"), text: []byte("text")}.encode())
+	f.Add(frame{kind: receipt, flags: lacking, stream: 7, number: 1, time: 1}.encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		e := newEnd()
+		e.publish("1 2", 0)
+		e.Receive(NodeID{}, b, 0)
+		parsed, ok := parse(b)
+		if ok {
+			assert.Equal(t, b, parsed.encode())
+		}
+	})
+}

@@ -1,0 +1,182 @@
+package broadcast
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+const (
+	// TickPeriod is the time between two calls of Hub.Tick while the Hub is Busy.
+	TickPeriod = 50 * time.Millisecond
+
+	// Patience is the longest wait for receipts. A node that needs longer still gets all messages, but nobody waits for
+	// it until it answers in half this time, or has caught up.
+	Patience = time.Second
+
+	// A sender can repeat messages within these limits. A node that lacks an older one disconnects its subscribers.
+	keptBytes = 1 << 20
+	keptTime  = 10 * time.Second
+
+	keptOverhead = 48 // bytes of memory for a kept message, beside its frame
+)
+
+// sender is the part of a Hub for its own stream.
+type sender struct {
+	stream    uint64
+	last      uint64 // number of the last message
+	kept      []kept // the last messages, without a gap
+	bytes     int    // memory of kept
+	receivers []receiver
+	waits     []wait // by number; each client has one at most
+}
+
+type kept struct {
+	frame []byte
+	sent  time.Duration
+}
+
+// receiver is the sender's knowledge about a peer.
+type receiver struct {
+	Peer
+	number   uint64        // of the last message that it has confirmed
+	greeted  bool          // it has sent a receipt since the present connection began
+	late     bool          // see Patience
+	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
+}
+
+// wait is a caller that waits until the peers have a message.
+type wait struct {
+	number      uint64
+	until       time.Duration
+	subscribers int
+	done        func(subscribers int)
+}
+
+// SetPeers replaces the nodes that receive messages.
+func (h *Hub) SetPeers(peers []Peer) {
+	all := make([]receiver, len(peers))
+	for i, p := range peers {
+		known := h.receiverOf(p.ID)
+		if known != nil {
+			all[i] = *known
+			all[i].greeted = known.greeted && known.Link == p.Link
+		}
+		all[i].Peer = p
+	}
+	h.receivers = all
+	h.endWaits()
+}
+
+func (h *Hub) receiverOf(id NodeID) *receiver {
+	i := slices.IndexFunc(h.receivers, func(r receiver) bool { return r.ID == id })
+	if i < 0 {
+		return nil
+	}
+	return &h.receivers[i]
+}
+
+// Publish sends a copy of a message to all peers. done may be nil. Otherwise it is called as by Await, with the number
+// of subscribers at the peers that have answered.
+func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) {
+	h.last++
+	f := frame{kind: message, stream: h.stream, number: h.last, time: now}
+	f.count, f.channel, f.text = uint64(len(m.Channel)), m.Channel, m.Text
+	if m.Shard {
+		f.flags |= sharded
+	}
+	if done != nil {
+		f.flags |= counted
+	}
+	body := f.encode()
+	h.kept = append(h.kept, kept{body, now})
+	h.bytes += len(body) + keptOverhead
+	h.forget(now)
+	for i := range h.receivers {
+		h.ports.Send(h.receivers[i].ID, body)
+	}
+	if done != nil {
+		h.Await(now, done)
+	}
+}
+
+// Await calls done when the peers that answer have all messages so far, or after Patience. It may do so at once.
+func (h *Hub) Await(now time.Duration, done func(subscribers int)) {
+	h.waits = append(h.waits, wait{number: h.last, until: now + Patience, done: done})
+	h.endWaits()
+}
+
+// forget deletes the kept messages that exceed the limits.
+func (h *Hub) forget(now time.Duration) {
+	for len(h.kept) > 0 && (h.bytes > keptBytes || now-h.kept[0].sent > keptTime) {
+		h.bytes -= len(h.kept[0].frame) + keptOverhead
+		h.kept[0] = kept{}
+		h.kept = h.kept[1:]
+	}
+}
+
+// forgotten returns the number of the last message that cannot be repeated.
+func (h *Hub) forgotten() uint64 { return h.last - uint64(len(h.kept)) }
+
+// Busy reports whether the Hub needs another Tick.
+func (h *Hub) Busy() bool { return slices.ContainsFunc(h.receivers, h.needsProbe) }
+
+func (h *Hub) needsProbe(r receiver) bool { return r.Link != 0 && (!r.greeted || r.number < h.last) }
+
+// Tick probes the peers that may lack messages, and ends the waits that have taken too long.
+func (h *Hub) Tick(now time.Duration) {
+	h.forget(now)
+	overdue := uint64(0)
+	for i := 0; i < len(h.waits) && h.waits[i].until <= now; i++ {
+		overdue = h.waits[i].number
+	}
+	for i := range h.receivers {
+		r := &h.receivers[i]
+		r.late = r.late || r.number < overdue
+		if h.needsProbe(*r) {
+			h.probe(r, now)
+		}
+	}
+	h.endWaits()
+}
+
+func (h *Hub) probe(r *receiver, now time.Duration) {
+	h.ports.Send(r.ID, frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now}.encode())
+}
+
+func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
+	r := h.receiverOf(from)
+	if r == nil || f.number > h.last {
+		return
+	}
+	r.number, r.greeted = f.number, true
+	r.late = r.late && r.number < h.last && now-f.time > Patience/2
+	if f.flags&lacking != 0 && f.time > r.repeated && r.number >= h.forgotten() {
+		r.repeated = now
+		for _, k := range h.kept[r.number-h.forgotten():] {
+			h.ports.Send(from, k.frame)
+		}
+	}
+	byNumber := func(w wait, n uint64) int { return cmp.Compare(w.number, n) }
+	i, waits := slices.BinarySearchFunc(h.waits, f.number, byNumber)
+	if waits && f.flags&counted != 0 {
+		h.waits[i].subscribers += int(f.count)
+	}
+	h.endWaits()
+}
+
+// endWaits ends the waits whose messages have reached all peers that answer in time.
+func (h *Hub) endWaits() {
+	reached := h.last
+	for _, r := range h.receivers {
+		if r.Heard && !r.late {
+			reached = min(reached, r.number)
+		}
+	}
+	for len(h.waits) > 0 && h.waits[0].number <= reached {
+		w := h.waits[0]
+		h.waits[0] = wait{}
+		h.waits = h.waits[1:]
+		w.done(w.subscribers)
+	}
+}

@@ -1,0 +1,173 @@
+package node
+
+import (
+	"strings"
+
+	"duva/actor"
+	"duva/cluster/internal/broadcast"
+)
+
+// A subscriber gets each message, or loses its connection. This file connects the channels of a member with those of
+// the other nodes (see package broadcast), and disconnects the subscribers that have missed a message.
+
+// broadcaster drives the broadcast.Hub of a member, and implements its ports. The node actor owns it.
+type broadcaster struct {
+	actor    *nodeActor
+	hub      *broadcast.Hub
+	audience broadcast.Audience
+	ticking  bool // a broadcastTick is on its way
+}
+
+type (
+	// broadcastFrame is a frame of another node's Hub.
+	broadcastFrame struct {
+		from broadcast.NodeID
+		body []byte
+	}
+	audienceChanged broadcast.Audience
+	broadcastTick   struct{}
+	broadcastFlush  struct{ done func() }
+
+	// missed reports that messages or keyspace events will never reach this node's subscribers.
+	missed struct {
+		why        string
+		onlyEvents bool
+	}
+)
+
+func (broadcastFrame) toNode()  {}
+func (audienceChanged) toNode() {}
+func (broadcastTick) toNode()   {}
+func (broadcastFlush) toNode()  {}
+func (missed) toNode()          {}
+
+// SetAudience replaces the receivers of a member's messages. The calls must follow each other.
+func (n *Node) SetAudience(a broadcast.Audience) { n.queueNews(audienceChanged(a)) }
+
+// HearBroadcast passes on a frame that another node has given to Ports.Broadcast. The node keeps the frame. Any
+// goroutine may call HearBroadcast.
+func (n *Node) HearBroadcast(from [20]byte, frame []byte) {
+	n.offerNews(broadcastFrame{from, frame}, len(frame))
+}
+
+// FlushMessages calls done when the other nodes have all messages that were published here. It waits for a second at
+// most, and not for silent nodes.
+func (n *Node) FlushMessages(done func()) { n.queueNews(broadcastFlush{done}) }
+
+// start prepares the broadcaster of a node actor.
+func (b *broadcaster) start(a *nodeActor) {
+	b.actor = a
+	if a.node.ports.Broadcast != nil {
+		b.hub = broadcast.New(a.node.sys.Uint64(), b)
+	}
+}
+
+// numbers reports whether messages pass the Hub. While a member has an older release, they travel without numbers.
+func (b *broadcaster) numbers() bool { return b.hub != nil && !b.audience.Older }
+
+// publish sends a message to the other nodes that may have subscribers. For done see broadcast.Hub.Publish.
+func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) {
+	n := b.actor.node
+	switch {
+	case n.ports.Cluster == nil, m.Shard && !b.spreadsShards():
+	case b.numbers():
+		b.hub.Publish(m, n.sys.Elapsed(), done)
+		b.tickLater()
+		return
+	case !m.Shard:
+		n.ports.Cluster.Publish(m.Channel, m.Text)
+	case n.ports.PublishShard != nil:
+		n.ports.PublishShard(m.Channel, m.Text)
+	}
+	if done != nil {
+		done(0)
+	}
+}
+
+// spreadsShards reports whether other nodes may have subscribers of this node's shard channels.
+func (b *broadcaster) spreadsShards() bool {
+	n := b.actor.node
+	return n.Replicated() || n.shared.Spreads(n.shared.Routes())
+}
+
+// receive handles a message for the Hub.
+func (b *broadcaster) receive(m nodeMessage) {
+	now := b.actor.node.sys.Elapsed()
+	switch m := m.(type) {
+	case broadcastFrame:
+		b.hub.Receive(m.from, m.body, now)
+	case audienceChanged:
+		if b.audience.Member && !m.Member {
+			b.actor.dropSubscribers(missed{why: "this node has left its cluster"})
+		}
+		b.audience = broadcast.Audience(m)
+		b.hub.SetPeers(m.Peers)
+		b.hub.Tick(now)
+	case broadcastFlush:
+		b.hub.Await(now, func(int) { m.done() })
+		b.hub.Tick(now)
+	case broadcastTick:
+		b.ticking = false
+		b.hub.Tick(now)
+	}
+	b.tickLater()
+}
+
+func (b *broadcaster) tickLater() {
+	if !b.ticking && b.hub.Busy() {
+		b.ticking = true
+		actor.After(b.actor.node.sys, broadcast.TickPeriod, b.actor.node.nodeRef, nodeMessage(broadcastTick{}))
+	}
+}
+
+// Send implements broadcast.Ports.
+func (b *broadcaster) Send(to broadcast.NodeID, frame []byte) {
+	b.actor.node.ports.Broadcast(to, frame)
+}
+
+// Deliver implements broadcast.Ports.
+func (b *broadcaster) Deliver(m broadcast.Message) int { return b.actor.channels.deliver(m) }
+
+// Missed implements broadcast.Ports.
+func (b *broadcaster) Missed() {
+	b.actor.dropSubscribers(missed{why: "this node was not connected to the node at which they were published"})
+}
+
+// dropSubscribers disconnects the clients that may have missed a message. Libraries then subscribe again, and know
+// that they cannot trust what they have derived from earlier messages.
+func (a *nodeActor) dropSubscribers(m missed) {
+	reason := "it has missed messages, because " + m.why
+	for kind := range channelKinds {
+		for _, ch := range a.channels.of[kind].list {
+			if m.onlyEvents && !carriesEvents(kind, ch.name) {
+				continue
+			}
+			for _, s := range ch.subscribers {
+				s.client.Disconnect(reason)
+			}
+		}
+	}
+}
+
+// carriesEvents reports whether a subscription may receive keyspace events.
+func carriesEvents(kind channelKind, name string) bool {
+	wildcard := strings.IndexAny(name, `*?[\`)
+	for _, prefix := range [...]string{"__key", "__subkey"} {
+		if kind != shardChannel && strings.HasPrefix(name, prefix) {
+			return true
+		}
+		if kind == patterns && wildcard >= 0 && strings.HasPrefix(prefix, name[:wildcard]) {
+			return true
+		}
+	}
+	return false
+}
+
+// missEvents reports that a replica skips entries. Each node of a replicated cluster publishes the keyspace events of
+// its own replica.
+func (n *Node) missEvents() {
+	cfg := n.Config()
+	if n.Replicated() && (cfg.Events != 0 || cfg.MoreEvents != 0) {
+		n.queueNews(missed{why: "the replica of this node was replaced or removed", onlyEvents: true})
+	}
+}
