@@ -126,9 +126,10 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, tenures: make([]tenure, shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		moves:      moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1)},
-		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
-		leaders:    make(leaders, shards+1), reports: make([]replica.Report, shards+1), serves: make([]serving, shards),
+		moves: moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1),
+			releases: make([]release, shards+1)},
+		journey: journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
+		leaders: make(leaders, shards+1), reports: make([]replica.Report, shards+1), serves: make([]serving, shards),
 		catchUps: make([]catchUp, shards),
 	}
 }
@@ -260,7 +261,9 @@ func (a *memberActor) beat() {
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}
-	if !a.leaving {
+	if a.leaving {
+		a.keepLeaving()
+	} else {
 		a.step()
 	}
 	if a.beats++; a.beats%4 == 0 { // every 200 ms; news is published at once

@@ -48,8 +48,12 @@ func (m *Member) flushMessages(done func()) {
 // leaveAll begins to transfer the leadership of all groups.
 func (a *memberActor) leaveAll(done func()) {
 	a.leaving = true
-	a.publish()          // the node is no longer ready
-	var led []raft.Group // and other voters can lead them
+	a.publish() // the node is no longer ready
+	a.passLeads(a.passable(), 0, done)
+}
+
+// passable returns the groups that this node leads, and that have other voters.
+func (a *memberActor) passable() (led []raft.Group) {
 	for i := range a.reports {
 		r := &a.reports[i]
 		others := slices.ContainsFunc(r.Config.Members, func(m raft.Member) bool { return m.Voter && m.Node != a.self() })
@@ -57,7 +61,17 @@ func (a *memberActor) leaveAll(done func()) {
 			led = append(led, r.Group)
 		}
 	}
-	a.passLeads(led, 0, done)
+	return led
+}
+
+// keepLeaving runs at each beat of a stopping node. It keeps other leaders from handing their groups to this node. It
+// also passes on one group that is still here, because its transfer has failed or this node has won an election.
+func (a *memberActor) keepLeaving() {
+	host, led := a.m.logs.host.Load(), a.passable()
+	host.Peer(raft.PeerEvent{Kind: raft.PeerStops, Node: a.self()})
+	if len(led) > 0 {
+		host.Transfer(led[a.beats%len(led)], raft.Transfer{ID: a.await(func(raft.Outcome) {})})
+	}
 }
 
 // passLeads transfers the leadership of the groups one after the other, beginning with number i. If all transfers began

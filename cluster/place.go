@@ -24,6 +24,7 @@ type moves struct {
 	steps     []time.Duration   // by group: the time until which a change of members or a transfer may be under way
 	groups    []placement.Group // by group: the members, if this node leads it
 	elsewhere []membership      // by group: the members, if another node leads it
+	releases  []release         // by group
 	nextLead  time.Duration     // the earliest time of the next transfer
 	news      []news            // steps that the log does not have yet
 }
@@ -160,7 +161,7 @@ func (a *memberActor) step() {
 
 // take carries out a step.
 func (a *memberActor) take(g raft.Group, base raft.Index, s placement.Step) {
-	if s.Kind == placement.None || s.Kind == placement.Transfer && a.now() < a.nextLead {
+	if s.Kind == placement.None || s.Kind == placement.Transfer && a.now() < a.nextLead || a.awaitsRelease(g, s) {
 		return
 	}
 	if s.Kind == placement.Transfer {

@@ -36,8 +36,7 @@ func (a *memberActor) publish() {
 		if a.founders > 0 || a.vacated { // commands wait as if the shard had no leader
 			continue
 		}
-		own := &a.reports[group(s)].View
-		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: own.Self != 0 && !own.Installing && own.Role != raft.Halted}
+		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s)}
 		if !r.Shards[s].Led {
 			r.Shards[s].Address = v.Address(s)
 			if leader := v.Topology.Member(v.Shards[s].Leader); leader != nil {

@@ -23,6 +23,8 @@ type question struct {
 
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 	Missed    bool `json:",omitempty"` // Who: its cluster misses a member that has had this address
+
+	Group raft.Group `json:",omitempty"` // Release
 }
 
 type questionKind string
@@ -105,6 +107,11 @@ func (a *memberActor) answer(q asked) {
 	case askCensus:
 		if a.m.cfg.InMemory() {
 			out.Census = a.answerCensus(&q.from, &r)
+		}
+	case askRelease:
+		if !stranger && r.Group != metaGroup && int(r.Group) < len(a.releases) {
+			a.release(r.Group, func() { q.reply(encode(answer{})) })
+			return
 		}
 	case askMeet:
 		reply := func(text string) { q.reply(encode(answer{Reply: text})) }

@@ -110,6 +110,7 @@ const (
 	PeerDown                            // the connection was lost, with all messages on their way
 	PeerLeaves                          // this node will leave the group or stop. Others should lead; repeat the event until it has left
 	PeerWaits                           // clients of the node wait until its replica has applied new entries. The event counts for a second
+	PeerStops                           // this node's process will end, so no leader may transfer its leadership to it
 )
 
 // PeerEvent is a hint about a node. It can make a leader repeat entries or a follower start a pre-vote early. It never

@@ -25,6 +25,7 @@ type Machine struct {
 	electionAt Time // when a follower starts an election, or a candidate the next one
 	contact    Time // when the last message from a leader came
 	leaves     Time // the end of the time for which PeerLeaves counts
+	stops      bool // see PeerStops
 	leaderless Time // since when no leader is known
 	voteTook   Time // how long the last vote since then has waited for the disk
 
@@ -201,7 +202,7 @@ func (m *Machine) emit() {
 // goroutine that runs a Step had to enlarge its stack once more.
 func (m *Machine) send(to ReplicaID, node NodeID, msg *Message, after Seq) {
 	msg.Fence, msg.From, msg.To, msg.Node, msg.Life, msg.Term = m.fence, m.self, to, m.node, m.life, m.term
-	msg.Doubt, msg.Unfit = m.doubt.Kind, m.unfit()
+	msg.Doubt, msg.Unfit = m.doubt.Kind, m.unfit() || m.stops
 	after = max(after, m.disk.promised)
 	if after <= m.disk.saved {
 		after = 0

@@ -219,6 +219,10 @@ func (m *Machine) abandonAll() {
 
 // onPeer handles a hint from the network.
 func (m *Machine) onPeer(e *PeerEvent) {
+	if e.Kind == PeerStops {
+		m.stops = m.stops || e.Node == m.node
+		return
+	}
 	if e.Kind == PeerLeaves {
 		if e.Node == m.node {
 			m.leaves = m.now + leavesFor

@@ -32,6 +32,7 @@ func (m *Machine) Hash() uint64 {
 	h.add(uint64(m.goal), m.snap.bytes)
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
+	h.flags(m.stops)
 	h.configs(m.configs)
 	h.log(&m.log)
 	h.disk(&m.disk)

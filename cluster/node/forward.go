@@ -58,7 +58,7 @@ func (c *Client) forward(w *work) {
 }
 
 // forwarded ends a Forward round whose command another node has run, or could not run. It returns false if the client has to wait for a new
-// leader, or if the next round has the command again. After longestWait the client gets an error.
+// leader, or if the next round has the command again. After leaderWait the client gets an error.
 func (c *Client) forwarded(w *work) (complete bool) {
 	switch {
 	case w.unrun == "":
@@ -273,7 +273,7 @@ func (c *Client) waitFar(call *cache.Call) {
 }
 
 // ended passes on the reply of the other node. If that node has ceased to lead the shard, or cannot be reached, the client waits at the next
-// leader. If none is found within longestWait, it gets an error. If the connection has ended during the wait, the client may have lost an
+// leader. If none is found within leaderWait, it gets an error. If the connection has ended during the wait, the client may have lost an
 // element, so it is disconnected, as if that node had served it.
 func (w *farWait) ended(m farAnswer) {
 	c, now := w.client, w.client.node.sys.Elapsed()
@@ -286,7 +286,7 @@ func (w *farWait) ended(m farAnswer) {
 	unrun := m.err == errDeposed || m.err != nil && !m.sent
 	if unrun && !m.again {
 		if c.search == 0 || m.sent && now-w.since >= longestWait { // it has waited there
-			c.search = now + longestWait
+			c.search = now + c.node.leaderWait()
 		}
 		if m.again = now < c.search; m.again {
 			actor.After(c.node.sys, returnedWait, c.node.nodeRef, nodeMessage(m)) // this node may learn of the new leader meanwhile

@@ -85,13 +85,13 @@ func (n *Node) inNodeTurn(d time.Duration, f func()) {
 }
 
 // refreshIndexes calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
-// that within longestWait, then gets an error. The caller and then hold the token of the node actor.
+// that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
 func (n *Node) refreshIndexes(then func(error)) {
 	if n.ports.Indexes == nil {
 		then(nil)
 		return
 	}
-	until := n.sys.Elapsed() + longestWait
+	until := n.sys.Elapsed() + n.leaderWait()
 	var refreshed func(error)
 	refreshed = func(err error) {
 		switch {

@@ -18,6 +18,15 @@ const (
 	lookPeriod   = 10 * time.Millisecond // resolution of these times
 )
 
+// leaderWait returns the time for which commands wait for a leader. The clients of a replicated cluster know no
+// CLUSTERDOWN and do not retry, so all their commands wait as long as the writes of a follower do.
+func (n *Node) leaderWait() time.Duration {
+	if n.Replicated() {
+		return commit.SubmitPatience
+	}
+	return longestWait
+}
+
 // waitedLong asks the node actor for a call of endWaits.
 type waitedLong struct{}
 
@@ -64,8 +73,12 @@ func (n *Node) lookLater() { actor.After(n.sys, lookPeriod, n.nodeRef, nodeMessa
 // the routes are no longer the ones for which the client would wait.
 func (c *Client) awaitLeader(routes *session.Routes, most time.Duration) bool {
 	now := c.node.sys.Elapsed()
-	if c.patience == 0 {
+	switch {
+	case c.patience != 0:
+	case c.sess.Relays(): // the other node must get its answer in time, and waits on by itself
 		c.patience = now + longestWait
+	default:
+		c.patience = now + c.node.leaderWait()
 	}
 	p := &c.node.pauses
 	p.mu.Lock()
@@ -99,7 +112,7 @@ const (
 
 // reroute decides how batch i continues. A shard returns a batch, or the rest of it, when this node has ceased to lead the
 // shard before it wrote the commands to the log. The session knows the new leader as soon as new routes are set. Until
-// then the client waits, longestWait at most. A shard also returns a batch after each slice of a command that takes long.
+// then the client waits, leaderWait at most. A shard also returns a batch after each slice of a command that takes long.
 func (c *Client) reroute(w *work, i int) next {
 	ask := &w.asks[i]
 	returned := ask.batch.First == ask.first && ask.batch.Slices() == ask.slices && !ask.awaited

@@ -232,7 +232,11 @@ func (a *nodeActor) saveAtEnd(ifNeeded bool, done func(error)) {
 	e := &a.ending
 	e.dumps++
 	calledOff := e.calledOff
-	a.hush(1)
+	pauses := 1
+	if a.node.ports.Cluster != nil { // the logs have all writes, and the clients of other nodes must not wait
+		pauses = 0
+	}
+	a.hush(pauses)
 	a.saveSoon(func(err error) {
 		if s := &a.saves; ifNeeded && s.changes == s.saved {
 			err = nil
@@ -243,7 +247,7 @@ func (a *nodeActor) saveAtEnd(ifNeeded bool, done func(error)) {
 			err = errCalledOff
 		}
 		if err != nil {
-			a.hush(-1)
+			a.hush(-pauses)
 		}
 		done(err)
 	})

@@ -20,7 +20,7 @@ import (
 //	client --> node actor --+--> each shard actor: confirms its shards, then searches them in slices (shardScan)
 //	                        +--> FT._PART SEARCH to each other leader, which does the same and returns one partial result
 //
-// All of them work at the same time. Shards that have not answered are asked again, and after longestWait the client gets an error. It
+// All of them work at the same time. Shards that have not answered are asked again, and after leaderWait the client gets an error. It
 // never gets the result of only some shards.
 
 // query is FT.SEARCH or FT.INFO on its way. Only result changes after prepare, and it belongs to the node actor.
@@ -198,7 +198,7 @@ func (s *scattering) answered(shards []int, partial []byte, err error) {
 	}
 	now := s.node.sys.Elapsed()
 	if s.until == 0 || s.node.pauses.now() == session.PauseAll { // a pause stops all reads
-		s.until = now + longestWait
+		s.until = now + s.node.leaderWait()
 	}
 	switch {
 	case s.refusal != nil || len(s.missing) == 0:

@@ -55,6 +55,9 @@ func (l *shardLog) Due() bool {
 }
 
 func (l *shardLog) Propose(id uint64, data []byte) (term uint64, ok bool) {
+	if l.unheld(l.s) {
+		return 0, false
+	}
 	if l.s.Submits {
 		return l.node.ports.Submitter.Submit(id, data, l.s.Leads())
 	}

@@ -5,10 +5,15 @@ import "duva/cache"
 // adviceReplicated follows CROSSSLOT for a client that knows no clusters, and so cannot keep to slots.
 const adviceReplicated = ": give the keys the same {tag}, or run the nodes with --replicated, which has no such limit"
 
+// movedNowhere tells another node that its command has not run here, so that it goes on looking for the leader.
+const movedNowhere = "MOVED 0 ?:0"
+
 // worded returns an error in the words that suit the session's client. The first word stays, because libraries decide by it whether to try
 // again.
 func (s *Session) worded(text string) string {
 	switch {
+	case s.whole() && text == errNoLeader && s.relay:
+		return movedNowhere
 	case s.whole() && text == errNoLeader:
 		return cache.NoLeader.Fault(nil)
 	case s.whole() && text == errNoMember:

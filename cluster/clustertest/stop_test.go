@@ -1,0 +1,194 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/node/nodetest"
+	"duva/resp"
+)
+
+// restartGently restarts a server with SIGTERM, and waits until it is ready.
+func (w *World) restartGently(s *server) {
+	life := s.lives
+	s.terminate()
+	w.Await("the next process", restWithin, func() bool { return s.lives > life && s.member.Obstacle() == "" })
+}
+
+// The server closes its connections at each moment between a push and the reply to the pop.
+func TestScenarioAJobSurvivesAnOrderlyStop(t *testing.T) {
+	inBothKinds(t, 4, func(t *testing.T, w *World) {
+		p := w.talk(w.leaderOf(0))
+		p.say("XGROUP CREATE {bar}s g $ MKSTREAM")
+		for _, tt := range []struct{ wait, push, take string }{
+			{"BRPOP bar 0", "LPUSH bar job", "RPOP bar"},
+			{"BLMOVE bar {bar}2 LEFT LEFT 0", "LPUSH bar job", "RPOP bar"},
+			{"BZPOPMIN bar 0", "ZADD bar 1 job", "ZPOPMIN bar"},
+			{"XREADGROUP GROUP g c BLOCK 0 STREAMS {bar}s >", "XADD {bar}s * job 1", "XREADGROUP GROUP g c STREAMS {bar}s >"},
+		} {
+			for _, s := range w.servers {
+				for _, micros := range []time.Duration{0, 500, 1500, 3000, 6000} {
+					c := w.talk(s)
+					c.line.Send([]byte(tt.wait + "\r\n"))
+					w.pass(10 * time.Millisecond)
+					c.line.Send([]byte("PING\r\n"))
+					w.After(micros*time.Microsecond, c.line.Shutdown)
+					p.say(tt.push)
+					w.Await("the end of the connection", time.Second, c.line.Ended)
+					w.pass(20 * time.Millisecond)
+					got := fmt.Sprint(c.replies, p.say(tt.take))
+					require.Equal(t, 1, strings.Count(got, "job"), "%s at %s: %s", tt.wait, s.name, got)
+					require.True(t, c.replies == nil || strings.Contains(c.replies[0], "job"), got)
+				}
+			}
+		}
+	})
+}
+
+// demand starts clients at a server that fail the run on any error or lost connection, unless the server stops.
+func (w *World) demand(s *server) {
+	for _, commands := range []string{
+		"INCR bar", "INCR foo", "INCR c", "GET bar", "BLPOP jobs 0.2", "RPUSH jobs x", "SCAN 0",
+		"WATCH w\r\nMULTI\r\nINCR w\r\nEXEC",
+	} {
+		var l *nodetest.Line
+		left, life := 0, s.lives
+		send := func() {
+			if !w.healing && !l.Ended() {
+				left = 1 + strings.Count(commands, "\n")
+				l.Send([]byte(commands + "\r\n"))
+			}
+		}
+		l = w.connect(s, func(r nodetest.Reply) {
+			if r.Kind == resp.KindError {
+				w.Failf("%s replies %q to %q", s.name, r.Raw, commands)
+			}
+			left--
+			if left == 0 {
+				w.rest(w.Plan.Think, send)
+			}
+		}, func() {
+			if s.stopped != life {
+				w.Failf("%s closes the connection during %q", s.name, commands)
+			}
+		})
+		send()
+	}
+}
+
+// roll restarts one server after the other, while each has clients.
+func roll(t *testing.T, w *World) {
+	w.Plan.Think = 400 * time.Millisecond
+	m := w.newMessages()
+	for _, s := range w.servers {
+		w.demand(s)
+	}
+	for _, s := range w.servers {
+		w.pass(w.upTo(time.Second))
+		others := slices.DeleteFunc(slices.Clone(m.subscribers), func(c *subscriber) bool { return c.ended || c.at == s })
+		w.restartGently(s)
+		w.demand(s)
+		w.pass(300 * time.Millisecond)
+		for _, c := range others {
+			require.False(t, c.ended, "a subscriber at %s is disconnected when %s restarts", c.at.name, s.name)
+		}
+	}
+	w.healing = true
+	w.pass(time.Second)
+	assert.Empty(t, m.missing(true))
+}
+
+func TestScenarioARollingRestartCausesNoError(t *testing.T) {
+	inBothKinds(t, 3, roll)
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, Volatile: true}, roll)
+}
+
+func TestScenarioAStoppingNodeEndsWithoutALead(t *testing.T) {
+	inBothKinds(t, 3, func(t *testing.T, w *World) {
+		s := w.leaderOf(0)
+		w.ask(s, "CONFIG", "SET", "shutdown-delay", "8000") // longer than a preferred leader waits for its shard
+		s.terminate()
+		w.pass(time.Second)
+		assert.False(t, w.RunUntil(func() bool { return w.leaderOf(0) == s }, 7*time.Second))
+	})
+}
+
+func TestScenarioAStoppingNodeRepeatsAFailedHandover(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		s, followers := w.roles()
+		for _, f := range followers {
+			w.net.clogs[wire{s.number, f.number}] = 600 * time.Millisecond
+		}
+		w.talk(s).send("SET", "k", "v") // no follower can lead without this entry
+		w.pass(5 * time.Millisecond)
+		s.terminate()
+		w.pass(500 * time.Millisecond)
+		w.net.heal()
+		w.pass(time.Second)
+		assert.True(t, slices.Contains(followers, w.leaderOf(0)))
+	})
+}
+
+func TestScenarioTheLastDumpOfAMemberPausesNoWrites(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		require.NoError(t, leader.member.Node.SaveAtEnd())
+		assert.Equal(t, "+OK", w.talk(followers[0]).say("SET k v"))
+	})
+}
+
+func TestScenarioADrainCausesNoError(t *testing.T) {
+	drain := func(t *testing.T, w *World) {
+		old := w.leaderOf(0)
+		if w.Seed()%2 == 0 {
+			holders := w.holders(&old.member.Audit().Groups[1])
+			old = holders[(slices.Index(holders, old)+1)%len(holders)]
+		}
+		w.Plan.Think = 10 * time.Millisecond
+		for _, s := range w.servers {
+			w.demand(s)
+		}
+		w.pass(100 * time.Millisecond)
+		require.Equal(t, "+OK", w.talk(w.anyServer()).say("CLUSTER DRAIN "+old.id()))
+		w.Await("the end of the replica", restWithin, func() bool { return old.member.Audit().Groups[1].View.Self == 0 })
+		w.pass(100 * time.Millisecond)
+		w.healing = true
+		w.pass(6 * time.Second)
+	}
+	inBothKinds(t, 4, drain)
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true, Volatile: true}, drain)
+}
+
+func TestScenarioAllCommandsOfAReplicatedNodeWaitForAMajority(t *testing.T) {
+	for _, servers := range []int{3, 4} { // the fourth has no replica
+		runQuiet(t, Plan{Servers: servers, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+			holders := w.holders(&w.leaderOf(0).member.Audit().Groups[1])
+			w.talk(holders[0]).say("RPUSH jobs 1 2")
+			paused := holders[w.Seed()%2:][:2]
+			for _, s := range paused {
+				s.host.Pause(3500 * time.Millisecond)
+			}
+			w.pass(1200 * time.Millisecond)
+			waiting := map[*talk]string{}
+			for _, s := range w.servers {
+				for command := range strings.SplitSeq("GET k,SET k v,WATCH k,SCAN 0,KEYS *,BLPOP jobs 0,FT._LIST", ",") {
+					if !slices.Contains(paused, s) {
+						c := w.talk(s)
+						c.send(strings.Fields(command)...)
+						waiting[c] = command
+					}
+				}
+			}
+			w.pass(4 * time.Second)
+			for c, command := range waiting {
+				assert.NotRegexp(t, "^-", c.reply(0), command)
+			}
+		})
+	}
+}
