@@ -9,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/originkeys"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -69,6 +70,7 @@ func checkModule(e *rdb.Event) error {
 type Dump struct {
 	in       *rdb.Reader
 	replace  bool
+	origins  *originkeys.Lines
 	copied   *rdb.Event // the key and the deadline of a DUMP payload, which has none; nil: in is a file
 	item     rdb.Event  // the container under way
 	elements bool       // it has further elements
@@ -103,6 +105,12 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 	}
 	in, err := rdb.NewPayloadReader(payload, mostValue, rdb.Options{Modules: cache.LoadsModule})
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
+}
+
+// For makes the Dump skip the keys that the origins of a target own, and returns it.
+func (d *Dump) For(to Target) *Dump {
+	d.origins = to.Origins
+	return d
 }
 
 // Next returns the next command with its database. The first argument after the name is the only key, except for FUNCTION LOAD and FT.*.
@@ -155,14 +163,14 @@ func (d *Dump) take() (args [][]byte, err error) {
 	case e.Kind == rdb.KindModule && len(d.modules) < maxNames:
 		d.modules = append(d.modules, string(e.Key))
 		return nil, nil
-	case e.Kind != rdb.KindItem:
+	case e.Kind != rdb.KindItem, d.origins.Owns(e.DB, e.Key):
 		return nil, nil
 	case isBinaryJSON(e.Module):
 		return d.begin("JSON.GET"), fmt.Errorf("key %.64q: %w", e.Key, ErrBinaryJSON)
 	case e.Module != nil:
 		return d.restore(new(rdb.Encoder).AppendModulePayload(nil, e.Module)), nil
-	case e.Type.Shape() == rdb.Stream:
-		return d.stream()
+	case e.Type.Shape() == rdb.Stream, e.Type.Shape() != rdb.NoContainer && d.origins.Of(e.DB, e.Key) != nil:
+		return d.whole()
 	case e.Type.Shape() != rdb.NoContainer:
 		d.elements, d.expires = true, e.Deadline != 0
 		if d.replace {
@@ -177,9 +185,9 @@ func (d *Dump) take() (args [][]byte, err error) {
 	return args, nil
 }
 
-// stream returns the command that creates a stream. Unlike other containers, a stream needs a single command, because only RESTORE
-// can create all of its parts.
-func (d *Dump) stream() ([][]byte, error) {
+// whole returns one command that creates a container. A stream needs that, because only RESTORE can create all of its
+// parts. So does a key with an origin: any other command would load the origin's elements, and add to them.
+func (d *Dump) whole() ([][]byte, error) {
 	var all []rdb.Element
 	for {
 		e, err := d.in.Element()
@@ -189,10 +197,17 @@ func (d *Dump) stream() ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, rdb.Element{Text: bytes.Clone(e.Text), Value: bytes.Clone(e.Value)})
+		e.Text, e.Value, e.Deadline = bytes.Clone(e.Text), bytes.Clone(e.Value), min(e.Deadline, lastFieldDeadline)
+		all = append(all, e)
+	}
+	typ := d.item.Type.Writable()
+	if d.item.Type.Shape() == rdb.Stream {
+		typ = rdb.StreamType(all)
+	} else if len(all) == 0 {
+		return nil, nil
 	}
 	enc := rdb.Encoder{ActiveTimes: true}
-	payload := enc.AppendContainerPayload(nil, rdb.StreamType(all), len(all))
+	payload := enc.AppendContainerPayload(nil, typ, len(all))
 	for i := range all {
 		payload = enc.AppendElement(payload, &all[i])
 	}
@@ -202,7 +217,7 @@ func (d *Dump) stream() ([][]byte, error) {
 // restore returns the command that creates the item from a payload.
 func (d *Dump) restore(payload []byte) [][]byte {
 	args := append(d.begin("RESTORE"), strconv.AppendInt(nil, d.item.Deadline, 10), payload, []byte("ABSTTL"))
-	if d.replace {
+	if d.replace || d.origins.Of(d.item.DB, d.item.Key) != nil { // the origin may have the key
 		args = append(args, []byte("REPLACE"))
 	}
 	return args

@@ -42,6 +42,8 @@ type Plan struct {
 	left  map[string]int64 // effects that no copy can replace, by command: how often they occurred
 	last  string           // the last error of a command
 
+	skipped int64 // see Skipped
+
 	deadlines map[int]map[uint64]cache.Millis // by database and the hash of the key: see Ended
 	early     map[uint64]struct{}             // hashes of keys: see CopiedEarly
 
@@ -109,6 +111,9 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	if err := cmp.Or(p.target.allows(p.db), p.avoidEarlyCopies(cmd, args)); err != nil {
 		return to, err
 	}
+	if p.concernsOrigin(cmd, args) {
+		return p.avoidOrigins(cmd, args, to)
+	}
 	if !p.target.Cluster {
 		return append(to, Job{DB: p.db, Args: args}), nil
 	}
@@ -122,19 +127,35 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	case together(keys):
 		return append(to, Job{Lane: p.target.Lane(keys[0]), DB: p.db, Args: args}), nil
 	}
-	switch name {
-	case "del", "unlink":
-		for _, key := range keys {
-			to = append(to, Job{Lane: p.target.Lane(key), DB: p.db, Args: [][]byte{args[0], key}})
-		}
-		return to, nil
-	case "mset":
-		for i := 1; i+1 < len(args); i += 2 {
-			to = append(to, Job{Lane: p.target.Lane(args[i]), DB: p.db, Args: [][]byte{[]byte("SET"), args[i], args[i+1]}})
-		}
-		return to, nil
+	if parts := byKey(cmd, args); parts != nil {
+		return p.addParts(parts, to), nil
 	}
 	return to, p.setAside(p.db, keys)
+}
+
+// byKey divides a command into one for each key. It returns nil if the keys depend on each other.
+func byKey(cmd *cache.Command, args [][]byte) (parts [][][]byte) {
+	switch cmd.Name {
+	case "del", "unlink":
+		for _, key := range args[1:] {
+			parts = append(parts, [][]byte{args[0], key})
+		}
+	case "mset":
+		for i := 1; i+1 < len(args); i += 2 {
+			parts = append(parts, command("SET", args[i], args[i+1]))
+		}
+	}
+	return parts
+}
+
+// addParts appends the jobs for a result of byKey.
+func (p *Plan) addParts(parts [][][]byte, to []Job) []Job {
+	for _, args := range parts {
+		if !p.target.Origins.Owns(p.db, args[1]) {
+			to = append(to, Job{Lane: p.target.Lane(args[1]), DB: p.db, Args: args})
+		}
+	}
+	return to
 }
 
 // follows reports whether the import runs a command of the source. A source could send others to do harm.
@@ -168,6 +189,9 @@ func (p *Plan) setAside(db int, keys [][]byte) error {
 }
 
 func (p *Plan) putAside(key Key, until stay) error {
+	if p.target.Origins.Owns(key.DB, []byte(key.Name)) {
+		return nil
+	}
 	before, ok := p.aside[key]
 	if !ok && len(p.aside) >= MaxAside {
 		return fmt.Errorf("more than %d keys could not be written, or expired here before their next command came; the last error is: %s",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/originkeys"
 )
 
 // Target is the server into which the keys come.
@@ -15,6 +16,8 @@ type Target struct {
 	AllDatabases bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
 	Live         bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
 	*cache.Layout
+
+	Origins *originkeys.Lines // nil: it has none
 }
 
 // Lanes returns the number of lanes: one for each shard of a cluster.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"duva/cache"
+	"duva/cluster/acl"
 	"duva/resp"
 )
 
@@ -10,7 +11,34 @@ import (
 type Import func(args [][]byte, reply func(write func(*resp.Reply)))
 
 // SetImport sets the function that runs IMPORT. Call it before the first client connects. Without it the command fails.
-func (n *Node) SetImport(f Import) { n.runImport = f }
+func (n *Node) SetImport(f Import) {
+	n.runImport = nil
+	if f != nil {
+		n.runImport = func(Rights) Import { return f }
+	}
+}
+
+// importAs returns the Import for a user with some rights.
+type importAs = func(Rights) Import
+
+// SetImportAs is SetImport for a function that keeps to the rights of the user who has sent the command.
+func (n *Node) SetImportAs(f func(Rights) Import) { n.runImport = f }
+
+// Rights reports whether a user may run a command in database 0. The number of arguments must be right. Any goroutine
+// may call it.
+type Rights func(args [][]byte) bool
+
+// Rights returns the rights that the client's user has now, for work that the server does on its behalf.
+func (c *Client) Rights() Rights {
+	user, table := c.sess.User(), c.node.shared.Table
+	return func(args [][]byte) bool {
+		if user == nil || user.Everything() {
+			return true
+		}
+		cmd := table.Find(args)
+		return cmd != nil && user.Check(cmd, args).Reason == acl.Allowed
+	}
+}
 
 const importFlags = cache.Admin | cache.NoScript | cache.NoMulti | cache.Stale
 
@@ -34,7 +62,11 @@ func runImport(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ERR this server cannot import keys")
 		return
 	}
-	a.node.runImport(cloneArgs(call.Args), c.later())
+	if call.Cmd.Name == "import|from" && !c.AllowsAllKeys("restore") {
+		call.Reply.Error("NOPERM IMPORT may write any key, so the user needs the right to run RESTORE for all keys")
+		return
+	}
+	a.node.runImport(c.Rights())(cloneArgs(call.Args), c.later())
 }
 
 // Preserve makes the present keys survive a crash, if the server has save points and no log: it writes a dump and waits for it. Do not call

@@ -12,7 +12,9 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/datadir"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/originkeys"
 	"duva/cluster/session"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -86,6 +88,9 @@ func (a *nodeActor) loadEnded(m loadEnded) {
 		if m.found {
 			a.node.ports.Logger.Info("the dump is loaded", "keys", m.loaded, "expired", m.expired, "bytes", m.bytes, "took", m.took)
 		}
+		if m.skipped > 0 {
+			a.node.ports.Logger.Info("skipped the keys of the dump whose origins have the current values", "keys", m.skipped)
+		}
 		if m.replID != "" {
 			a.replID = m.replID
 		}
@@ -121,12 +126,14 @@ type loading struct {
 	away            []int       // by shard actor: number of parts under way
 	all             int         // their sum
 	spare           []*loadPart
-	loaded          bool          // the next items have the values of their origins: see auxLoaded
-	container       rdb.Event     // the container whose elements are being read; its Kind is KindItem if there is one
-	rank            int           // of the next element
-	ended           bool          // the file is read to its end, or the load has failed
-	queued          bool          // a loadMore is in the mailbox, or will be there after a delay
-	delay           time.Duration // of key-load-delay, for the keys read since the last pause
+	loaded          bool              // the next items have the values of their origins: see auxLoaded
+	backup          bool              // the file is a backup
+	origins         *originkeys.Lines // nil for a snapshot
+	container       rdb.Event         // the container whose elements are being read; its Kind is KindItem if there is one
+	rank            int               // of the next element
+	ended           bool              // the file is read to its end, or the load has failed
+	queued          bool              // a loadMore is in the mailbox, or will be there after a delay
+	delay           time.Duration     // of key-load-delay, for the keys read since the last pause
 	result          loadEnded
 	libraries       []*script.Library
 	indexes         *indexset.Set
@@ -149,6 +156,8 @@ type loadPart struct {
 	items cache.Items
 	job   job // only in a takeover: writes the items
 	err   error
+
+	origins *originkeys.Lines
 }
 
 func (beginLoad) toLoader() {}
@@ -161,6 +170,7 @@ type loadEnded struct {
 	err             error // names the file, and the position in it
 	found           bool
 	loaded, expired int64
+	skipped         int64 // see leavesToOrigin
 	bytes           int64
 	took            time.Duration
 	replID          string // history of the dump; "": the file names none
@@ -232,6 +242,7 @@ func (a *dumpLoader) next() {
 	case beginLoad:
 		a.load.name, a.load.mark = m.name, m.mark
 		a.load.loaded = true // until the dump says something else
+		a.load.origins = originkeys.New(a.node.Config().Origins)
 		a.open(m.name)
 	case *install:
 		a.load.name = fmt.Sprintf("snapshot of shard %d", m.shard)
@@ -354,6 +365,8 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 				return fmt.Errorf("offset %d: %w", e.Offset, err)
 			}
 			l.indexes = more
+		case datadir.BackupField:
+			l.backup = true
 		case auxLoaded:
 			l.loaded = string(e.Value) == "1"
 		case auxBacklog, auxRecord, auxLeader:
@@ -387,6 +400,9 @@ func (a *dumpLoader) item(e *rdb.Event) error {
 	}
 	shard := a.node.layout.Shard(cache.Slot(e.Key))
 	switch {
+	case l.leavesToOrigin(e):
+		l.result.skipped++
+		return nil
 	case l.into == nil:
 		if e.Deadline != 0 && e.Deadline <= a.node.sys.NowMillis() {
 			l.result.expired++
@@ -414,6 +430,18 @@ func (a *dumpLoader) item(e *rdb.Event) error {
 		a.send(o)
 	}
 	return nil
+}
+
+// leavesToOrigin reports whether an item is skipped, because its origin may have received later writes. A server
+// keeps those of its own last dump: as stale copies with write through, and with write behind as the newest values.
+// A takeover cannot make stale copies.
+func (l *loading) leavesToOrigin(e *rdb.Event) bool {
+	if !l.origins.Owns(e.DB, e.Key) {
+		return false
+	}
+	line := l.origins.Of(e.DB, e.Key)
+	outdated := line.Through || line.Follow && l.loaded
+	return l.backup && l.origins.Receives(e.DB, e.Key) || l.mark != "" && outdated
 }
 
 // elements reads elements of the current container until it is complete or the part of its shard actor is full. It skips an
@@ -472,7 +500,7 @@ func (l *loading) part() *loadPart {
 func (a *dumpLoader) send(o int) {
 	l := a.load
 	if p := l.parts[o]; p != nil {
-		p.owner, p.into = o, l.into
+		p.owner, p.into, p.origins = o, l.into, l.origins
 		l.parts[o] = nil
 		l.away[o]++
 		l.all++

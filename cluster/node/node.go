@@ -116,7 +116,7 @@ type Node struct {
 	saver        *dumpSaver // the actor itself: INFO reads its published progress
 	loaderRef    actor.Ref[loaderMessage]
 	loader       *dumpLoader                 // the actor itself, likewise
-	runImport    Import                      // see SetImport
+	runImport    importAs                    // see SetImport
 	backingUp    atomic.Bool                 // see BackupShard
 	all          *cache.Space                // all shards, for functions that hold the tokens of all keys they use
 	scope        atomic.Pointer[cache.Space] // see shown

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/datadir"
 	"duva/persist/rdb"
 )
 
@@ -148,7 +149,7 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 		s.enc.ActiveTimes = true
 		s.backlogs = a.node.replicated[s.shard].backlogs.images()
 	default:
-		s.buf = rdb.AppendAux(s.buf, "duva-shard", strconv.Itoa(s.shard))
+		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, strconv.Itoa(s.shard))
 		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
 		if a.node.ports.Cluster != nil {
 			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.replicated[s.shard].Index(), 10))

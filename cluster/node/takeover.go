@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/originkeys"
 	"duva/cluster/node/internal/entry"
 	"duva/cluster/session"
 	"duva/persist/rdb"
@@ -56,7 +57,7 @@ func (a *shardActor) restore(m *loadPart) {
 	var databases []int
 	enc := rdb.Encoder{ActiveTimes: true}
 	for item := m.items.Cursor(); item.Next(); {
-		for _, args := range a.commandsOf(&item, &enc, now) {
+		for _, args := range commandsOf(&item, m.origins, &enc, now) {
 			commands, databases = append(commands, args), append(databases, item.DB)
 		}
 	}
@@ -74,38 +75,21 @@ func (a *shardActor) restore(m *loadPart) {
 }
 
 // commandsOf returns the commands that create an item: one, unless the value is too long for an entry. Then it counts as the value of a client.
-func (a *shardActor) commandsOf(item *cache.Cursor, enc *rdb.Encoder, now cache.Millis) [][][]byte {
+// An item that an origin would receive is always stored as a value that was loaded from there.
+func commandsOf(item *cache.Cursor, origins *originkeys.Lines, enc *rdb.Encoder, now cache.Millis) [][][]byte {
 	args := append([][]byte{restoreName, item.Key, strconv.AppendInt(nil, item.Deadline, 10), item.AppendPayload(nil, enc)}, restoreHow...)
-	if resp.CommandLen(args) > cache.MaxReplicated-entrySlack && !a.writesBehind(item) {
+	received, deadline := origins.Receives(item.DB, item.Key), item.Deadline
+	switch {
+	case !received && resp.CommandLen(args) > cache.MaxReplicated-entrySlack:
 		return cache.InParts(args)
+	case !received && (item.DB != 0 || !item.Loaded):
+		return [][][]byte{args}
+	case !item.Loaded && deadline == 0:
+		if ttl := origins.Of(item.DB, item.Key).TTL; ttl > 0 {
+			deadline = now + ttl.Milliseconds()
+		}
 	}
-	if deadline, ok := a.fromOrigin(item, now); ok {
-		args = loadCommand(item.Key, deadline, []byte("dump"), args[3])
-	}
-	return [][][]byte{args}
-}
-
-// writesBehind reports whether an origin would receive an item that is written like the value of a client.
-func (a *shardActor) writesBehind(item *cache.Cursor) bool {
-	if item.DB != 0 || a.fetches == nil {
-		return false
-	}
-	line := a.fetches.table.Line(item.Key)
-	return line >= 0 && a.node.origins[line].line.Behind
-}
-
-// fromOrigin reports whether an item of a dump must be stored as a value that was loaded from its origin, and returns its deadline. This
-// concerns all items of lines with `write behind`, because clients have written the present values of their keys to the origin. It
-// must not receive those of the dump again.
-func (a *shardActor) fromOrigin(item *cache.Cursor, now cache.Millis) (deadline cache.Millis, ok bool) {
-	if item.Loaded || !a.writesBehind(item) {
-		return item.Deadline, item.DB == 0 && item.Loaded
-	}
-	line := a.fetches.table.Line(item.Key)
-	if ttl := a.node.origins[line].line.TTL.Milliseconds(); item.Deadline == 0 && ttl > 0 {
-		return now + ttl, true
-	}
-	return item.Deadline, true
+	return [][][]byte{loadCommand(item.Key, deadline, []byte("dump"), args[3])}
 }
 
 // restored handles the end of the commands of a part. It proposes all of them again if some have not been executed for lack

@@ -34,6 +34,9 @@ const (
 	OtherSuffix = ".other"
 )
 
+// BackupField is a field before the keys of an RDB file that only backups have.
+const BackupField = "duva-shard"
+
 // File is a file or a directory in dir.
 type File struct {
 	Name    string

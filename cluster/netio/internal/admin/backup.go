@@ -3,10 +3,13 @@ package admin
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
+
+	"duva/cluster/netio/internal/migrate"
 )
 
 // StallTime ends a backup or a restore whose other side makes no progress for so long.
@@ -15,7 +18,7 @@ const StallTime = time.Minute
 // backup serves GET /api/backup. If anything fails after the beginning, the connection ends without the end of the response. The file
 // then lacks its end and its checksum, so no server loads it.
 func (h *Handler) backup(w http.ResponseWriter, r *http.Request, v *localClient) {
-	if reason := v.mayReachAll(r.Context(), "DUMP"); reason != "" {
+	if reason := v.mayReachAll(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
 		http.Error(w, reason, http.StatusForbidden)
 		return
 	}
@@ -42,14 +45,18 @@ func (h *Handler) backup(w http.ResponseWriter, r *http.Request, v *localClient)
 	}
 }
 
-// mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs two harmless commands: one for
-// administrators, and the given one for a key that does not exist.
-func (v *localClient) mayReachAll(ctx context.Context, name string) string {
+// mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs a harmless command for
+// administrators, and the given one if it has arguments. A failure of an origin is no reason.
+func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
 	needs := "this needs the right to run LASTSAVE, and " + name + " for all keys"
-	for _, command := range [][]string{{"LASTSAVE"}, {name, "\x00" + rand.Text()}} {
+	commands := [][]string{{"LASTSAVE"}}
+	if len(args) > 0 {
+		commands = append(commands, append([]string{name}, args...))
+	}
+	for _, command := range commands {
 		if err := succeed(ctx, v, command...); err != nil && strings.HasPrefix(err.Error(), "NOPERM") {
 			return needs + ": " + err.Error()
-		} else if err != nil {
+		} else if err != nil && !strings.HasPrefix(err.Error(), "ORIGIN") {
 			return err.Error()
 		}
 	}
@@ -61,7 +68,7 @@ func (v *localClient) mayReachAll(ctx context.Context, name string) string {
 
 // restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the query has "replace".
 func (h *Handler) restore(w http.ResponseWriter, r *http.Request, v *localClient) {
-	reason := v.mayReachAll(r.Context(), "DEL")
+	reason := v.mayReachAll(r.Context(), "RESTORE")
 	if v.left == 0 {
 		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret. If the server has no password, any one will do"
 	}
@@ -69,16 +76,40 @@ func (h *Handler) restore(w http.ResponseWriter, r *http.Request, v *localClient
 		http.Error(w, reason, http.StatusForbidden)
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a restore may take long
-	began := time.Now()
-	keys, err := h.backend.Restore(r.Context(), &transfer{w: w, r: r}, r.URL.Query().Has("replace"))
+	replace, err := parseReplace(r.URL.RawQuery)
 	if err != nil {
-		h.log.Warn("restore failed", "address", r.RemoteAddr, "error", err)
-		http.Error(w, err.Error(), http.StatusConflict)
+		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	h.log.Info("restored", "address", r.RemoteAddr, "keys", keys, "took", time.Since(began))
-	fmt.Fprintf(w, "restored %d keys\n", keys)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a restore may take long
+	began := time.Now()
+	done, err := h.backend.Restore(r.Context(), &transfer{w: w, r: r}, replace, v.client.Rights())
+	if err != nil {
+		h.log.Warn("restore failed", "address", r.RemoteAddr, "error", err)
+		status := http.StatusConflict
+		if errors.Is(err, migrate.ErrRights) {
+			status = http.StatusForbidden
+		}
+		http.Error(w, err.Error(), status)
+		return
+	}
+	h.log.Info("restored", "address", r.RemoteAddr, "keys", done.Keys, "skipped", done.Skipped, "took", time.Since(began))
+	fmt.Fprintf(w, "restored %d keys\n", done.Keys)
+	if done.Skipped > 0 {
+		fmt.Fprintf(w, "skipped %d keys, because their origins have the current values\n", done.Skipped)
+	}
+}
+
+// parseReplace returns the only option of a restore. It refuses all others, because the sender of one such as dry-run
+// does not expect the whole effect.
+func parseReplace(query string) (bool, error) {
+	switch strings.ToLower(query) {
+	case "replace", "replace=", "replace=true", "replace=yes", "replace=on", "replace=1":
+		return true, nil
+	case "", "replace=false", "replace=no", "replace=off", "replace=0":
+		return false, nil
+	}
+	return false, fmt.Errorf("no key has changed: the query is %.100q; want replace, replace=true or replace=false", query)
 }
 
 // transfer reads a request and writes its response, and gives each part StallTime.

@@ -35,12 +35,33 @@ const (
 	HashKeyBytes = 16               // of the key for the hashes
 )
 
+// bundledReplies are the files with the replies to commands. The user needs the right to run all of them.
+var bundledReplies = []struct {
+	name     string
+	commands []string
+}{
+	{"info.txt", []string{"INFO everything"}},
+	{"cluster.txt", []string{"CLUSTER INFO", "CLUSTER MEMBERS", "CLUSTER MOVES"}},
+	{"latency.txt", []string{"LATENCY LATEST", "LATENCY HISTOGRAM"}},
+	{"samples.txt", []string{"HEALTH SAMPLES SECONDS", "HEALTH SAMPLES MINUTES"}},
+	{"findings.txt", []string{"HEALTH FINDINGS"}},
+	{"slowlog.txt", []string{"SLOWLOG GET -1"}},
+}
+
 // bundle serves GET /api/bundle.
 func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient) {
 	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
 		if reply, err := answer(r.Context(), v, command...); err != nil || reply.Err() != "" {
 			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
 			return
+		}
+	}
+	for _, f := range bundledReplies {
+		for _, command := range f.commands {
+			if !v.client.Rights()(words(strings.Fields(command))) {
+				http.Error(w, "this needs the right to run "+command, http.StatusForbidden)
+				return
+			}
 		}
 	}
 	if !h.bundles.TryLock() {
@@ -168,17 +189,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 	defer v.close()
 	out := zip.NewWriter(w)
 	cover := &cover{key: key, commands: n}
-	for _, f := range []struct {
-		name     string
-		commands []string
-	}{
-		{"info.txt", []string{"INFO everything"}},
-		{"cluster.txt", []string{"CLUSTER INFO", "CLUSTER MEMBERS", "CLUSTER MOVES"}},
-		{"latency.txt", []string{"LATENCY LATEST", "LATENCY HISTOGRAM"}},
-		{"samples.txt", []string{"HEALTH SAMPLES SECONDS", "HEALTH SAMPLES MINUTES"}},
-		{"findings.txt", []string{"HEALTH FINDINGS"}},
-		{"slowlog.txt", []string{"SLOWLOG GET -1"}},
-	} {
+	for _, f := range bundledReplies {
 		var text strings.Builder
 		for _, command := range f.commands {
 			reply, err := answer(ctx, v, strings.Fields(command)...)

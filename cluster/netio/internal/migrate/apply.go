@@ -41,7 +41,12 @@ func (m *importing) load(dump io.ReaderAt, size int64) error {
 
 // check returns the reason why a dump must not be loaded. Otherwise it returns the FT.CREATE of the indexes that only the source can describe.
 func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err error) {
+	var skipped int64
 	absent := func(db int, key []byte) error {
+		if m.target.Origins.Owns(db, key) {
+			skipped++
+			return nil
+		}
 		if m.source.Replace {
 			return nil
 		}
@@ -66,10 +71,13 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 	for _, create := range indexes {
 		names = append(names, string(create[1]))
 	}
+	if err := m.checkRights(dump, size, len(indexes) > 0); err != nil {
+		return nil, err
+	}
 	err = m.checkIndexes(names)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.keys = keys
+	m.keys, m.skipped = keys, skipped
 	for _, name := range left {
 		m.plan.Leave(name)
 	}
@@ -78,6 +86,7 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 
 // create passes the commands of a dump to the lanes, and its binary JSON documents to early. Without such documents that may be nil.
 func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
+	d = d.For(m.target)
 	for {
 		db, args, err := d.Next()
 		switch {
@@ -140,6 +149,7 @@ func (m *importing) apply() error {
 				m.plan.PassedEarlyCopies()
 			}
 			jobs, err = m.plan.Add(args, jobs[:0])
+			jobs = slices.DeleteFunc(jobs, m.forbids)
 			for i := range jobs {
 				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {
 					m.flushes++

@@ -17,6 +17,7 @@ type counters map[string]int64
 type census struct {
 	evictions, flushes counters // each replica of a shard counts its evictions
 	keys               importer.Count
+	otherOrigins       error // a leader may send keys to an origin that this node does not know
 }
 
 // takeCensus asks these servers. After an error some are missing in the result.
@@ -32,13 +33,17 @@ func (m *importing) takeCensus() (census, error) {
 		if err != nil {
 			return counts, err
 		}
-		info, err := c.Ask("INFO", "server", "stats", "commandstats", "keyspace")
+		info, err := c.Ask("INFO", "server", "stats", "commandstats", "keyspace", "origin")
 		_ = c.Close()
 		if err != nil {
 			return counts, err
 		}
 		facts := importer.Facts(string(info.Text))
 		counts.keys.Add(facts)
+		if other := facts["origins_differ_from"]; other != "" && other != "none" {
+			counts.otherOrigins = fmt.Errorf("no key has changed: %s has other origins than %s, so old values could "+
+				"reach a database: give all nodes the same origin settings", other, c.Name)
+		}
 		counts.flushes[facts["run_id"]] = flushCalls(facts)
 		if counts.evictions[facts["run_id"]], err = strconv.ParseInt(facts["evicted_keys"], 10, 64); err != nil {
 			return counts, err

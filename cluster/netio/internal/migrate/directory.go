@@ -45,28 +45,51 @@ func (t taken) write(dir string) error {
 // inspectDump reports whether a dump is from this server. For any other file it returns a stamp, which covers the size, the header with the
 // time of its creation, and the checksum at the end. Without a file, both results are zero.
 func inspectDump(path string) (own bool, stamp string) {
-	f, err := os.Open(path)
-	if err != nil {
-		return false, ""
+	if hasField(path, node.AuxVersion) {
+		return true, ""
+	}
+	return false, stampOf(path)
+}
+
+// hasField reports whether an RDB file has a field before its first key.
+func hasField(path, name string) bool {
+	f, size := openRegular(path)
+	if f == nil {
+		return false
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil || !info.Mode().IsRegular() {
-		return false, ""
-	}
-	for r := rdb.NewReader(f, rdb.Options{Size: info.Size()}); ; {
+	for r := rdb.NewReader(f, rdb.Options{Size: size}); ; {
 		e, err := r.Next()
-		if err != nil || e.Kind != rdb.KindAux {
-			break
+		if err != nil || e.Kind != rdb.KindAux && e.Kind != rdb.KindFunction {
+			return false
 		}
-		if string(e.Key) == node.AuxVersion {
-			return true, ""
+		if e.Kind == rdb.KindAux && string(e.Key) == name {
+			return true
 		}
 	}
+}
+
+// openRegular opens a regular file, or returns nil.
+func openRegular(path string) (f *os.File, size int64) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, 0
+	}
+	f, _ = os.Open(path) // nil after an error
+	return f, info.Size()
+}
+
+// stampOf returns the stamp of a file, or "" if there is none.
+func stampOf(path string) string {
+	f, size := openRegular(path)
+	if f == nil {
+		return ""
+	}
+	defer f.Close()
 	var ends [2][4096]byte // a part that cannot be read stays zero
 	_, _ = f.ReadAt(ends[0][:], 0)
-	_, _ = f.ReadAt(ends[1][:], max(0, info.Size()-int64(len(ends[1]))))
-	return false, fmt.Sprintf("%d %x", info.Size(), sha256.Sum256(append(ends[0][:], ends[1][:]...)))
+	_, _ = f.ReadAt(ends[1][:], max(0, size-int64(len(ends[1]))))
+	return fmt.Sprintf("%d %x", size, sha256.Sum256(append(ends[0][:], ends[1][:]...)))
 }
 
 // unloadedDump returns a warning if a directory with a log has a dump of Redis that the server has never loaded.
@@ -89,7 +112,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 	case files != nil:
 		return files.Check()
 	case logged:
-		return append(warnings, unloadedDump(cfg)...), nil
+		return append(warnings, unloadedDump(cfg)...), ignoredBackup(cfg)
 	case cfg.Member() && !cfg.Cluster: // it only joins a cluster
 		return warnings, nil
 	}
@@ -137,6 +160,9 @@ func allowsDatabase(cfg *config.Config, db int) error {
 // EnterDirectory takes over the append-only files of Redis if that is due, and warns of files that the server leaves out. It returns the
 // disk for the server's files. For logged see CheckDirectory.
 func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) (vfs.Disk, error) {
+	if err := noteBackup(cfg, logged); err != nil {
+		return nil, err
+	}
 	files, warnings, err := FindAppendOnly(cfg, logged)
 	if logged {
 		warnings = append(warnings, unloadedDump(cfg)...)
@@ -170,12 +196,14 @@ type dumpKeeper struct {
 	loaded    string // the stamp of a dump that needs no copy, because the server has its keys
 	log       *slog.Logger
 
-	mu   sync.Mutex
-	kept string // the path of this process's copy, which the next one replaces: a Redis that still runs must not fill the disk
+	mu    sync.Mutex
+	known string // the stamp of the dump that this process has found at its start, or written last
+	kept  string // the path of this process's copy, which the next one replaces: a Redis that still runs must not fill the disk
 }
 
 func keepRedisDumps(cfg *config.Config, loaded string, log *slog.Logger) *dumpKeeper {
-	return &dumpKeeper{Disk: vfs.OS(cfg.Dir), dir: cfg.Dir, dump: cfg.DBFilename, loaded: loaded, log: log}
+	return &dumpKeeper{Disk: vfs.OS(cfg.Dir), dir: cfg.Dir, dump: cfg.DBFilename, loaded: loaded, log: log,
+		known: stampOf(filepath.Join(cfg.Dir, cfg.DBFilename))}
 }
 
 // Free serves vfs.Free.
@@ -183,18 +211,44 @@ func (k *dumpKeeper) Free() (int64, bool) { return vfs.Free(k.Disk) }
 
 // Rename implements vfs.Disk.
 func (k *dumpKeeper) Rename(from, to string) error {
-	if to == k.dump {
-		if err := k.keep(filepath.Join(k.dir, to)); err != nil {
-			return fmt.Errorf("the dump of Redis cannot be kept: %w", err)
+	if to != k.dump {
+		return k.Disk.Rename(from, to)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	dump, next := filepath.Join(k.dir, to), stampOf(filepath.Join(k.dir, from))
+	if err := k.keep(dump); err != nil {
+		return fmt.Errorf("the dump of Redis cannot be kept: %w", err)
+	}
+	if err := k.keepOther(dump); err != nil {
+		return fmt.Errorf("the dump of another server cannot be kept: %w", err)
+	}
+	err := k.Disk.Rename(from, to)
+	if err == nil {
+		k.known = next
+	}
+	return err
+}
+
+// keepOther sets a dump of Duva aside that has appeared while this server ran: that of a second server in the
+// directory, or a backup. It replaces the last such file, so that two servers cannot fill the disk.
+func (k *dumpKeeper) keepOther(dump string) error {
+	if stampOf(dump) == k.known || !hasField(dump, node.AuxVersion) {
+		return nil
+	}
+	name := dump + datadir.OtherSuffix
+	_ = os.Remove(name) // so that the link succeeds
+	if os.Link(dump, name) != nil {
+		if err := os.Rename(dump, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
 		}
 	}
-	return k.Disk.Rename(from, to)
+	k.log.Warn("somebody else has written the dump, so the server keeps that file under another name", "file", name)
+	return nil
 }
 
 // keep gives the dump a second name if it needs a copy. With a link, the directory has a dump at each moment.
 func (k *dumpKeeper) keep(dump string) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
 	if _, stamp := inspectDump(dump); stamp == "" || stamp == k.loaded {
 		return nil
 	}

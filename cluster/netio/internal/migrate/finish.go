@@ -25,19 +25,24 @@ var CatchUpTime = 10 * time.Second
 // finished is the result of IMPORT FINISH.
 type finished struct {
 	keys, copied int64
+	skipped      int64 // keys of the dump that origins own
 	paused       time.Duration
 	users        []string // of the source, which this server lacks
 	undo         string   // the value of min-replicas-to-write that allows writes at the source again
 }
 
 func (f finished) write(to *resp.Reply) {
-	to.Map(3 + min(1, len(f.users)))
+	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)))
 	to.BulkString("keys")
 	to.Int(f.keys)
 	to.BulkString("copied_at_the_end")
 	to.Int(f.copied)
 	to.BulkString("paused_ms")
 	to.Int(f.paused.Milliseconds())
+	if f.skipped > 0 {
+		to.BulkString("keys_left_to_origins")
+		to.Int(f.skipped)
+	}
 	if len(f.users) > 0 {
 		to.BulkString("users_not_copied")
 		to.Array(len(f.users))
@@ -75,6 +80,7 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 		return done, err
 	}
 	m.mu.Lock()
+	done.skipped = m.skipped
 	m.result = done
 	m.mu.Unlock()
 	if !m.end(importFinished, nil) {
@@ -121,7 +127,8 @@ func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (don
 		}
 		if done.keys = source.All; err == nil && !force {
 			err = m.missing(source)
-		} else if err == nil {
+		}
+		if err == nil && (force || m.target.Origins.OwnsAny()) {
 			if here, unknown := m.takeCensus(); unknown == nil {
 				done.keys = min(source.All, here.keys.All)
 			}

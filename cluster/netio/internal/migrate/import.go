@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"duva/cluster/importer"
+	"duva/cluster/internal/originkeys"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 	"duva/resp"
@@ -45,6 +46,7 @@ type importing struct {
 	source  importer.Source
 	server  *wire.RedisServer
 	target  importer.Target
+	rights  node.Rights // of the user who has begun the import
 	running context.Context
 	cancel  context.CancelFunc
 	lanes   []*lane
@@ -64,6 +66,7 @@ type importing struct {
 	size     int64       // bytes of the dump
 	got      int64       // bytes of the dump that have arrived
 	keys     int64       // keys of the dump
+	skipped  int64       // those of them that origins own
 	obstacle error       // why the dump must not be loaded
 	early    int64       // offset up to which the copies of earlyCopies may have the effects of the stream; only the goroutine of load uses this
 	changes  bool        // load has begun to write keys; only its goroutine uses this
@@ -87,23 +90,25 @@ const (
 	importStopped  importState = "stopped"
 )
 
-// Start runs an IMPORT command: see node.Node.SetImport.
-func (s *Server) Start(args [][]byte, reply func(write func(*resp.Reply))) {
-	r, err := importer.Parse(args)
-	if err != nil {
-		reply(func(to *resp.Reply) { to.Error(err.Error()) })
-		return
+// As returns the function that runs the IMPORT commands of a user: see node.Node.SetImportAs.
+func (s *Server) As(rights node.Rights) node.Import {
+	return func(args [][]byte, reply func(write func(*resp.Reply))) {
+		r, err := importer.Parse(args)
+		if err != nil {
+			reply(func(to *resp.Reply) { to.Error(err.Error()) })
+			return
+		}
+		s.Group.Go(func() { reply(s.runImport(r, rights)) })
 	}
-	s.Group.Go(func() { reply(s.runImport(r)) })
 }
 
 // runImport returns the reply to an IMPORT command.
-func (s *Server) runImport(r importer.Request) (write func(*resp.Reply)) {
+func (s *Server) runImport(r importer.Request, rights node.Rights) (write func(*resp.Reply)) {
 	var err error
 	m := s.last.Load()
 	switch {
 	case r.Action == importer.From:
-		err = s.beginImport(r.Source)
+		err = s.beginImport(r.Source, rights)
 	case m == nil:
 		err = errors.New("there is no import: begin with IMPORT FROM host port")
 	case r.Action == importer.Status:
@@ -127,7 +132,7 @@ func (s *Server) runImport(r importer.Request) (write func(*resp.Reply)) {
 }
 
 // beginImport starts an import. It returns when the source has agreed to send its keys.
-func (s *Server) beginImport(source importer.Source) error {
+func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 	server, err := s.importServer(source)
 	if err != nil {
 		return err
@@ -136,6 +141,7 @@ func (s *Server) beginImport(source importer.Source) error {
 	if err != nil {
 		return err
 	}
+	m.rights = rights
 	conn, err := m.begin()
 	if err != nil {
 		m.fail(err)
@@ -149,7 +155,7 @@ func (s *Server) beginImport(source importer.Source) error {
 // newImport makes the next import of the server, unless another one is under way.
 func (s *Server) newImport(source importer.Source, server *wire.RedisServer, state importState) (*importing, error) {
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(), Layout: s.Node.Layout(),
-		Live: state == importReceives}
+		Live: state == importReceives, Origins: originkeys.New(s.Node.Config().Origins)}
 	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.Node.Commands(), target),
 		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
 	m.running, m.cancel = context.WithCancel(s.Running)
@@ -199,6 +205,9 @@ func (m *importing) begin() (*sourceConn, error) {
 	}
 	context.AfterFunc(m.running, m.stream.close)
 	before, _ := m.takeCensus() // all evictions of a server that is missing count
+	if before.otherOrigins != nil {
+		return nil, before.otherOrigins
+	}
 	m.mu.Lock()
 	m.before = before
 	m.mu.Unlock()
@@ -291,6 +300,9 @@ func (m *importing) status() string {
 	}
 	text += fmt.Sprintf("dump_bytes:%d\r\ndump_received_bytes:%d\r\ndump_keys:%d\r\n", m.size, m.got, m.keys)
 	text += fmt.Sprintf("stream_offset:%d\r\nstream_behind_bytes:%d\r\n", m.received, m.received-m.appliedLocked())
+	if m.target.Origins.OwnsAny() {
+		text += fmt.Sprintf("keys_left_to_origins:%d\r\nwrites_left_to_origins:%d\r\n", m.skipped, m.plan.Skipped())
+	}
 	if m.state == importFinished {
 		text += fmt.Sprintf("keys:%d\r\npaused_ms:%d\r\n", m.result.keys, m.result.paused.Milliseconds())
 	}

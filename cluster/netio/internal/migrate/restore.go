@@ -11,48 +11,59 @@ import (
 
 	"duva/cluster/importer"
 	"duva/cluster/netio/internal/wire"
+	"duva/cluster/node"
 )
 
 // restoreTries is the number of times that a restore writes the keys, if some commands fail because leaders change or nodes die.
 const restoreTries = 3
 
+// Restored counts the keys of a restore.
+type Restored struct {
+	Keys    int64
+	Skipped int64 // further keys, which origins own
+}
+
 // Restore writes the keys of a dump, and returns their number. They must not exist yet, unless replace is set. Nothing changes before the
 // whole dump has been received and checked. If it fails later, the restore deletes the keys that it has created.
-func (s *Server) Restore(ctx context.Context, dump io.Reader, replace bool) (keys int64, err error) {
+func (s *Server) Restore(ctx context.Context, dump io.Reader, replace bool, may node.Rights) (done Restored, err error) {
 	file, err := NewTempFile(s.Node.Config().Dir)
 	if err != nil {
-		return 0, err
+		return done, err
 	}
 	defer file.Remove()
 	size, err := io.Copy(file, dump)
 	if err != nil {
-		return 0, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
+		return done, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
 	}
 	m, err := s.newRestore(replace)
 	if err != nil {
-		return 0, err
+		return done, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
 	before, _ := m.takeCensus() // all evictions of a server that is missing count
-	if err = m.loadAll(file, size); err == nil {
+	m.rights, err = may, before.otherOrigins
+	if err == nil {
+		err = m.loadAll(file, size)
+	}
+	if err == nil {
 		err = m.keptAll(before)
 	}
 	if err == nil {
 		m.end(importFinished, nil)
-		return m.keys, nil
+		return Restored{Keys: m.keys - m.skipped, Skipped: m.skipped}, nil
 	}
 	_ = m.idleBy(time.Now().Add(undoStall)) // so that no write follows the deletions
 	m.fail(err)
 	switch {
 	case !m.changes || errors.Is(err, errRestored):
-		return 0, err
+		return done, err
 	case replace:
-		return 0, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
+		return done, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
 	}
 	if fault := s.undoRestore(file, size); fault != nil {
-		return 0, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
+		return done, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
 	}
-	return 0, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
+	return done, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
 }
 
 // errRestored begins the errors of a restore that has written all keys.
@@ -89,6 +100,9 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 	defer stalled.Stop()
 	_, _, err = importer.Check(io.NewSectionReader(file, 0, size), size, m.target, func(db int, key []byte) error {
 		stalled.Reset(undoStall)
+		if m.target.Origins.Owns(db, key) {
+			return nil
+		}
 		return m.put(db, [][]byte{[]byte("UNLINK"), key})
 	})
 	for _, name := range dumpIndexes(file, size) {

@@ -1,0 +1,60 @@
+// Package originkeys says how a key from an RDB file or from another server relates to the origins. Such a key is
+// an old copy and not a client's write, so a start, a takeover, a restore and an import must keep it from its origin.
+package originkeys
+
+import (
+	"slices"
+
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+// Lines are the origins of a server. They are immutable, and nil has none.
+type Lines struct {
+	lines    []config.Origin
+	patterns []origin.Pattern
+}
+
+// New returns the Lines of the setting origin.
+func New(lines []config.Origin) *Lines {
+	l := &Lines{lines: lines}
+	for _, line := range lines {
+		l.patterns = append(l.patterns, origin.NewPattern(line.Pattern))
+	}
+	return l
+}
+
+// Of returns the origin of a key, or nil.
+func (l *Lines) Of(db int, key []byte) *config.Origin {
+	if l == nil || db != 0 {
+		return nil
+	}
+	var stars [9][]byte
+	for i, pattern := range l.patterns {
+		if _, ok := pattern.Match(stars[:0], key); ok {
+			return &l.lines[i]
+		}
+	}
+	return nil
+}
+
+// Receives reports whether an origin would receive a client's write of a key.
+func (l *Lines) Receives(db int, key []byte) bool {
+	line := l.Of(db, key)
+	return line != nil && writes(line)
+}
+
+// Owns reports whether only its origin knows the current value of a key. An old copy would overwrite that value, or
+// has missed the notices of its changes.
+func (l *Lines) Owns(db int, key []byte) bool {
+	line := l.Of(db, key)
+	return line != nil && owns(line)
+}
+
+// OwnsAny reports whether Owns may be true for some key.
+func (l *Lines) OwnsAny() bool {
+	return l != nil && slices.ContainsFunc(l.lines, func(line config.Origin) bool { return owns(&line) })
+}
+
+func writes(line *config.Origin) bool { return line.Through || line.Behind }
+func owns(line *config.Origin) bool   { return writes(line) || line.Follow }
