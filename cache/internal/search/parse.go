@@ -133,7 +133,7 @@ func (p *parser) intersection(scope *[]int) (n *node, several bool) {
 		if negated && p.q.dialect == 1 {
 			return p.fail(ambiguous), false
 		}
-		negated = p.next() == '-' || p.next() == '~'
+		negated = p.next() == '-' && !p.seesSign() || p.next() == '~'
 		operands = append(operands, p.operand(scope))
 	}
 	if len(operands) == 0 {
@@ -156,6 +156,11 @@ func (p *parser) seesOperand() bool {
 	}
 }
 
+// seesSign reports whether a hyphen and a digit follow. As in Redis, they begin a negative number and negate nothing.
+func (p *parser) seesSign() bool {
+	return p.sees("-") && p.at+1 < len(p.text) && '0' <= p.text[p.at+1] && p.text[p.at+1] <= '9'
+}
+
 // combine joins operands. It leaves out stop words unless there is nothing else. Then the result counts as a stop word.
 func (p *parser) combine(op operator, operands []*node) *node {
 	stop := len(operands) > 0 && !slices.ContainsFunc(operands, func(n *node) bool { return !n.stop })
@@ -176,7 +181,7 @@ func (p *parser) operand(scope *[]int) (n *node) {
 	}
 	p.countTerm()
 	switch {
-	case p.take("-"):
+	case !p.seesSign() && p.take("-"):
 		n = &node{op: opNot, operands: []*node{p.operand(scope)}}
 	case p.take("~"): // an optional operand only affects ranks
 		p.operand(scope)
@@ -286,11 +291,14 @@ func (p *parser) words(scope []int) *node {
 	if b := p.peek(); b == '"' || b == '\'' {
 		return p.inFields(scope, appendWords(nil, p.string()))
 	}
-	anyStart := p.takeAdjacent('*')
 	var text []byte
+	if p.seesSign() && p.take("-") {
+		text = []byte(`\-`)
+	}
+	anyStart := p.takeAdjacent('*')
 	plain := !p.takeAdjacent('$')
 	if plain {
-		text = p.word()
+		text = append(text, p.word()...)
 	} else {
 		text = p.textParameter()
 	}
