@@ -22,7 +22,7 @@ import (
 	"duva/actor/sim/simtest"
 )
 
-var apiSources = flag.String("release.api", "", "write testdata/api.txt from the sources in this directory")
+var apiSources = flag.String("release.api", "", "add the names of the sources in this directory to testdata/api.txt")
 
 const (
 	top     = "../../.."
@@ -30,15 +30,16 @@ const (
 )
 
 // TestExportedNamesOfTheReleaseRemain allows new names and new fields. It does not allow a new method in an interface,
-// because that would break the types that implement it.
+// because that would break the types that implement it, nor a field that keeps a struct from being comparable.
 func TestExportedNamesOfTheReleaseRemain(t *testing.T) {
 	simtest.Slow(t)
-	if *apiSources != "" {
-		require.NoError(t, os.WriteFile(apiFile, []byte(strings.Join(moduleAPI(t, *apiSources), "\n")+"\n"), 0o644))
-	}
 	text, err := os.ReadFile(apiFile)
 	require.NoError(t, err)
 	released := strings.Split(strings.TrimSpace(string(text)), "\n")
+	if *apiSources != "" {
+		released = slices.Compact(slices.Sorted(slices.Values(append(released, moduleAPI(t, *apiSources)...))))
+		require.NoError(t, os.WriteFile(apiFile, []byte(strings.Join(released, "\n")+"\n"), 0o644))
+	}
 	require.Greater(t, len(released), 1000, "%s is incomplete", apiFile)
 	for _, line := range missing(released, moduleAPI(t, top)) {
 		t.Errorf("gone or changed since the release; keep it, and add a new name beside it: %s", line)
@@ -60,6 +61,7 @@ func TestTheListOfNamesShowsChangesThatBreakPrograms(t *testing.T) {
 		{"...string", "[]string", true},
 		{"A(int)", "A(int); B()", true},
 		{"A(int)", "A(int); b()", true},
+		{"X int;", "X int; hidden []byte;", true},
 		{"X int", "X uint", true},
 		{"Y int", "y int", true},
 		{"(e) M", "(*e) M", true},
@@ -154,6 +156,9 @@ func (l *listing) addType(o *types.TypeName) {
 		return
 	}
 	name := o.Name() + l.parameters(named.TypeParams())
+	if types.Comparable(named) && !types.IsInterface(named) {
+		l.add("comparable " + o.Name())
+	}
 	switch u := named.Underlying().(type) {
 	case *types.Interface:
 		var all []string

@@ -21,11 +21,8 @@ import (
 	"duva/cluster/netio/porttest"
 )
 
-// commit is the release.
-const commit = "9c11453"
-
-// buildRelease builds the program of the release from the history of the repository, and returns its path.
-func buildRelease(t *testing.T) string {
+// buildRelease builds the program of a release from the history of the repository, and returns its path.
+func buildRelease(t *testing.T, commit string) string {
 	dir := t.TempDir()
 	for _, args := range [][]string{
 		{"git", "-C", top, "archive", "-o", filepath.Join(dir, "sources.tar"), commit},
@@ -41,9 +38,17 @@ func buildRelease(t *testing.T) string {
 // TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
 // clients write. No acknowledged write may be lost or applied twice.
 func TestProcessesUpgradeNodeByNode(t *testing.T) {
-	old, all := buildRelease(t), newServers(t, t.TempDir(), 3)
+	for _, tt := range []struct{ release, mode string }{
+		{"9c11453", "--cluster"}, {"edf9e4da", "--cluster"}, {"edf9e4da", "--replicated"},
+	} {
+		t.Run(tt.release+tt.mode, func(t *testing.T) { upgrade(t, buildRelease(t, tt.release), tt.mode) })
+	}
+}
+
+func upgrade(t *testing.T, old, mode string) {
+	all := newServers(t, t.TempDir(), 3)
 	for _, s := range all {
-		s.start(old, joined(all)...)
+		s.start(old, append(joined(all), mode)...)
 	}
 	awaitReady(all...)
 	all[0].fill(rounds[0], "0")

@@ -36,8 +36,8 @@ type Listen struct {
 	Gap error // the reason why some changes cause no notice
 
 	table, trigger string
-	settings       [][]byte // the names of those that concern the keys
-	state          string   // the first column of the last inspection
+	settings       string // the names of those that concern the keys, as an array; a slice would make Listen incomparable
+	state          string // the first column of the last inspection
 }
 
 // NewListen returns the Talk for a line with a pattern.
@@ -46,11 +46,13 @@ func NewListen(s *Statements, pattern string) *Listen {
 		return &Listen{}
 	}
 	l := &Listen{table: s.source.Table, trigger: triggerName(pattern)}
+	var names [][]byte
 	for _, f := range s.table.key {
 		for _, name := range settingsOfOutput[f.output] {
-			l.settings = append(l.settings, []byte(name))
+			names = append(names, []byte(name))
 		}
 	}
+	l.settings = string(appendArray(nil, names))
 	return l
 }
 
@@ -60,7 +62,7 @@ func (l *Listen) Begin(out []byte) []byte { return l.AppendCheck(appendRun(out, 
 // AppendCheck appends a request that the server answers at once. Notices reads the answer.
 func (l *Listen) AppendCheck(out []byte) []byte {
 	if l.table != "" {
-		out = appendRun(out, inspection, Arg{Value: []byte(l.table)}, Arg{Value: []byte(l.trigger)}, Arg{Value: appendArray(nil, l.settings)})
+		out = appendRun(out, inspection, Arg{Value: []byte(l.table)}, Arg{Value: []byte(l.trigger)}, Arg{Value: []byte(l.settings)})
 	}
 	return AppendPing(out)
 }
