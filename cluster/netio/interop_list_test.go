@@ -49,14 +49,14 @@ func TestCommandsAreThoseOfRedis(t *testing.T) {
 
 // ownColumns returns the columns of COMMAND INFO in which a command differs from Redis, because it behaves differently.
 func ownColumns(name string) []int {
-	const flags, categories, tips = 2, 6, 7
+	const arity, flags, categories, tips = 1, 2, 6, 7
 	switch name {
 	case "subscribe", "psubscribe", "ssubscribe": // a full server accepts them
 		return []int{flags}
 	case "wait", "waitaof": // they wait for no key, and users with -@blocking may send WAIT
 		return []int{flags, categories}
 	case "hotkeys|get", "hotkeys|reset": // they also serve a list that needs no HOTKEYS START
-		return []int{flags, categories, tips}
+		return []int{arity, flags, categories, tips}
 	case "acl|setuser", "acl|deluser": // one node changes the users of the whole cluster
 		return []int{tips}
 	case "cluster|count-failure-reports", "cluster|info", "cluster|keyslot", "cluster|links", "cluster|myid", "cluster|myshardid", "cluster|nodes",

@@ -21,13 +21,14 @@ func TestHotKeysAreShown(t *testing.T) {
 			d.Send([]byte(many))
 		}
 		w.RunFor(11 * time.Second)
-		list := d.Do("HOTKEYS", "GET").List
+		assert.True(t, d.Do("HOTKEYS", "GET").Null, "there is no session")
+		list := d.Do("HOTKEYS", "GET", "SAMPLED").List
 		require.Len(t, list, 2)
 		assert.Equal(t, `["key" "hot" "db" :0 "qps"`, strings.Join(strings.Fields(list[0].String())[:5], " "))
 		assert.InEpsilon(t, 1600, list[0].List[5].Int, 0.2, "16,000 calls within 10 s")
 		assert.InEpsilon(t, 800, list[1].List[5].Int, 0.3)
 		d.Do("HOTKEYS", "RESET")
-		assert.Empty(t, d.Do("HOTKEYS", "GET").List)
+		assert.Empty(t, d.Do("HOTKEYS", "GET", "SAMPLED").List)
 		d.Close()
 	})
 }

@@ -39,10 +39,18 @@ func (w *work) noteKeys() {
 	}
 }
 
-// hotKeysGet: HOTKEYS GET
+// hotKeysGet: HOTKEYS GET [SAMPLED]
 func hotKeysGet(a *nodeActor, _ *Client, call *cache.Call) {
 	h, r := &a.node.hotKeys, call.Reply
-	if s := h.survey.Load(); s != nil {
+	switch s := h.survey.Load(); {
+	case len(call.Args) == 3 && cache.Is(call.Args[2], "sampled"):
+	case len(call.Args) > 2:
+		cache.AppendWrongArity(r, call.Cmd)
+		return
+	case s == nil:
+		r.Null()
+		return
+	default:
 		h.running(a.node) // ends it if its time is over
 		s.append(a.node, r)
 		return
@@ -80,7 +88,8 @@ var hotKeyCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "hotkeys", Group: "server", Since: "7.0.0",
 		Summary: "A container for commands about the keys that clients use most."}},
 	{run: hotKeysGet, Command: cache.Command{Name: "hotkeys|get", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Returns the report of HOTKEYS START. Without one, returns up to 64 keys that clients have used most in the last 10 seconds."}},
+		Syntax:  "[SAMPLED]",
+		Summary: "Returns the report of HOTKEYS START, or nil. SAMPLED returns up to 64 keys that clients have used most in the last 10 seconds."}},
 	{run: hotKeysStart, Command: cache.Command{Name: "hotkeys|start", Arity: -2, Flags: cache.Admin | cache.NoScript, Tips: "request_policy:special", Since: "8.6.0", Complexity: "O(1)",
 		Syntax:  "METRICS count [CPU] [NET] [COUNT k:integer] [DURATION seconds] [SAMPLE ratio:integer] [SLOTS count slot:integer [slot:integer ...]]",
 		Summary: "Begins to measure the processor time and the traffic that each key causes."}},

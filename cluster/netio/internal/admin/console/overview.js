@@ -31,8 +31,7 @@ function overview() {
   $('cluster').hidden = nodes.length === 1;
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
   rows($('events').lastElementChild, latestEvents(merged('events')), 'Nothing has happened since the start.');
-  const hot = merged('hot'), listed = hot.filter(({e}) => 'qps' in e); // after HOTKEYS START a node returns a report instead
-  rows($('hot').lastElementChild, listed.sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), hot.length ? 'HOTKEYS START has replaced this list until HOTKEYS RESET.' : 'No key is used often.');
+  rows($('hot').lastElementChild, merged('hot').sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), 'No key is used often.');
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
   traffic(); // last, because the other panels decide on its size
 }
