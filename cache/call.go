@@ -189,10 +189,13 @@ func (s *Space) run(c *Call) {
 	if verdict == Unjudged && c.Cmd.Flags&DenyOOM != 0 {
 		verdict = s.Judge(c)
 	}
-	if verdict <= Accepted {
-		if s.record != nil {
-			s.record.begin(s, c)
-		}
+	fault := ""
+	if verdict > Accepted {
+		fault = verdict.Fault(c)
+	} else if s.record != nil {
+		fault = s.record.begin(s, c)
+	}
+	if verdict <= Accepted && fault == "" {
 		if c.Job != nil || c.Cmd.Long && c.stops {
 			s.runLong(c)
 		} else if c.Cmd.Run(s, c); c.long {
@@ -209,7 +212,7 @@ func (s *Space) run(c *Call) {
 		}
 	} else {
 		s.dropJob(c)
-		c.Reply.Error(verdict.Fault(c))
+		c.Reply.Error(fault)
 	}
 	c.To = c.Reply.End(c.From)
 	if c.Marks&Remembers != 0 {

@@ -64,6 +64,7 @@ type viewed struct {
 	key      []byte
 	deadline Millis
 	loaded   bool
+	firm     bool
 	rank     int // of the next element to take
 }
 
@@ -165,7 +166,7 @@ func (p *cutPart) take(into *Items, d *dict, pn uint32) {
 			if v := it.container(); v.Large() {
 				m := d.st.containers
 				p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)),
-					db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0})
+					db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0, firm: it.firm()})
 				continue
 			}
 		}
@@ -190,7 +191,7 @@ func (p *cutPart) takeLarge(into *Items) {
 		v := &p.large[0]
 		row := &kinds[v.kind]
 		size := row.len(&v.view)
-		into.Loaded = v.loaded
+		into.Loaded, into.Firm = v.loaded, v.firm
 		into.AddContainer(v.db, v.key, row.form(&v.view), v.rank, size, v.deadline)
 		row.each(&v.view, v.rank, size-v.rank, func(e *rdb.Element) bool {
 			into.AddElement(e)

@@ -9,7 +9,10 @@ func (st *store) deadline(pn, i uint32) Millis {
 }
 
 // putDeadline stores the deadline of an item that has none yet.
-func (st *store) putDeadline(pn, i uint32, at Millis) {
+func (st *store) putDeadline(pn, i uint32, at Millis, firm bool) {
+	if st.firm != nil {
+		st.setFirm(pn, i, firm)
+	}
 	h := st.head(pn)
 	if h.deadlines == 0 {
 		h.deadlines = st.deadlines.take() + 1
@@ -24,9 +27,10 @@ func (st *store) putDeadline(pn, i uint32, at Millis) {
 
 // setDeadline changes the deadline of an item; 0 removes it. The caller must have called touch.
 func (d *dict) setDeadline(pn, i uint32, at Millis) {
+	firm := d.st.firm != nil && d.item(pn, i).firm()
 	d.clearDeadline(pn, i)
 	if at != 0 {
-		d.st.putDeadline(pn, i, at)
+		d.st.putDeadline(pn, i, at, firm)
 		d.expires++
 		d.deadlines += uint64(lasts(at))
 	}

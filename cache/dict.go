@@ -318,6 +318,7 @@ type moving struct {
 	places    [pagePlaces]place
 	tags      [pagePlaces]uint8
 	deadlines [pagePlaces]Millis
+	firm      [pagePlaces]bool
 }
 
 // scratch returns an empty moving. It belongs to the store, because its 2.7 KB would make the stack of every
@@ -340,6 +341,7 @@ func (m *moving) load(st *store, pn uint32) {
 	for i, s := range p.each {
 		n := m.n & (pagePlaces - 1)
 		m.places[n], m.tags[n], m.deadlines[n] = *s, uint8(p.tag(i)), due[i]
+		m.firm[n] = st.isFirm(pn, i)
 		m.n++
 	}
 }
@@ -364,7 +366,7 @@ func (m *moving) store(st *store, a, b uint32, bit uint8) {
 		p.places[i&(pagePlaces-1)] = *s
 		h.count++
 		if s.meta&metaDeadline != 0 {
-			st.putDeadline(pn, i, m.deadlines[n&(pagePlaces-1)])
+			st.putDeadline(pn, i, m.deadlines[n&(pagePlaces-1)], m.firm[n&(pagePlaces-1)])
 		}
 		if Kind(s.meta&metaKind) == kindExpiringHash {
 			st.owner(pn).item(pn, i).coverFields()

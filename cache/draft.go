@@ -50,6 +50,7 @@ func (d *Draft) Take(from *Space, k *Key, now Millis) {
 		panic(fmt.Sprintf("cache: the payload of the key %.100q is damaged: %v", k.Bytes, err))
 	}
 	d.space.put(c, 0, k, v, it.deadline())
+	d.Retime(k, it.deadline(), it.firm())
 	d.space.settle(c.Keys)
 }
 
@@ -90,6 +91,7 @@ type DraftValue struct {
 	Fields   [][]byte // a hash: field, value, field, value, ...
 	Payload  []byte   // any other value than a string, in the format of DUMP
 	Deadline Millis   // 0: none
+	Firm     bool     // see Space.IsFirm
 
 	ExpiringFields bool // a field of the hash has a deadline, which only Payload contains
 }
@@ -103,7 +105,7 @@ func (s *Space) copyOf(k *Key, now Millis, enc *rdb.Encoder) (v DraftValue) {
 	if !ok {
 		return v
 	}
-	v.Exists, v.Deadline = true, it.deadline()
+	v.Exists, v.Deadline, v.Firm = true, it.deadline(), it.firm()
 	if it.kind() == KindString {
 		var digits [32]byte
 		v.Text = append([]byte{}, it.bytes(&digits)...)
@@ -146,6 +148,7 @@ func (d *Draft) Put(k *Key, v *DraftValue) {
 	}
 	c := &Call{Keys: []Key{*k}, Marks: Unheard}
 	d.space.put(c, 0, k, to, v.Deadline)
+	d.Retime(k, v.Deadline, v.Firm)
 	d.space.settle(c.Keys)
 }
 

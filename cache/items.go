@@ -16,7 +16,7 @@ import (
 //	record  | klen (4) | vlen (4) | db (4) | deadline (8) | type (1) | key | value |
 //
 // Numbers are little-endian. If vlen is valueIsBlob, the value is not in the record: it is the next element of
-// blobs. The type is that in a dump; its highest bit is Loaded. The value of a container is a sequence of its elements:
+// blobs. The type is that in a dump; its two highest bits are Loaded and Firm. The value of a container is a sequence of its elements:
 //
 //	value    | rank of the first element (4) | elements of the whole container (4) | element | element | ...
 //	element  | length (varint) | text |      then in a hash or stream | length (varint) | value |, in a sorted set | score (8) |
@@ -28,6 +28,9 @@ import (
 // The zero value is empty. Items belongs to one goroutine at a time.
 type Items struct {
 	Loaded bool // the items that are added next have the values of their origins: see Space.Loaded
+	Firm   bool // ... have firm deadlines: see Space.IsFirm
+
+	anyFirm bool // false: no item has one
 
 	buf   []byte
 	blobs [][]byte
@@ -42,6 +45,8 @@ const (
 	partHeader  = 8 // of the value of a container
 	valueIsBlob = 1<<32 - 1
 	typeLoaded  = 0x80
+	typeFirm    = 0x40
+	typeMarks   = typeLoaded | typeFirm
 
 	// itemsBytes is the size at which Items are full. Sending them to another actor costs a microsecond, as much as
 	// copying 8 KiB.
@@ -103,6 +108,9 @@ func (l *Items) head(db int, key []byte, length int, deadline Millis, t rdb.Type
 	if l.Loaded {
 		h[20] |= typeLoaded
 	}
+	if l.Firm {
+		h[20], l.anyFirm = h[20]|typeFirm, true
+	}
 	l.buf = append(append(l.buf, h[:]...), key...)
 	l.n++
 }
@@ -123,7 +131,7 @@ func (l *Items) AddContainer(db int, key []byte, t rdb.Type, rank, size int, dea
 func (l *Items) AddElement(e *rdb.Element) {
 	from, record := len(l.buf), l.buf[l.last:]
 	l.buf = append(binary.AppendUvarint(l.buf, uint64(len(e.Text))), e.Text...)
-	switch t := rdb.Type(record[20] &^ typeLoaded); t.Shape() {
+	switch t := rdb.Type(record[20] &^ typeMarks); t.Shape() {
 	case rdb.Hash, rdb.Stream:
 		l.buf = append(binary.AppendUvarint(l.buf, uint64(len(e.Value))), e.Value...)
 		if t == rdb.TypeExpiringHash {
@@ -138,7 +146,7 @@ func (l *Items) AddElement(e *rdb.Element) {
 
 // add adds an item, except for the elements of a large container.
 func (l *Items) add(it item, db int) {
-	l.Loaded = it.s.meta&metaLoaded != 0
+	l.Loaded, l.Firm = it.s.meta&metaLoaded != 0, it.firm()
 	switch it.kind() {
 	case KindString:
 		l.addString(it, db, rdb.TypeString)
@@ -179,6 +187,7 @@ type Cursor struct {
 	Type     rdb.Type
 	Value    []byte // of a string
 	Loaded   bool   // the value is that of the key's origin
+	Firm     bool   // the deadline is firm
 
 	// Only for a container or a part of one. NextElement visits the elements.
 	Rank    int         // of the next element
@@ -203,7 +212,7 @@ func (c *Cursor) Next() bool {
 	}
 	klen, vlen := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
 	c.DB, c.Deadline = int(binary.LittleEndian.Uint32(b[8:])), Millis(binary.LittleEndian.Uint64(b[12:]))
-	c.Type, c.Loaded = rdb.Type(b[20]&^typeLoaded), b[20]&typeLoaded != 0
+	c.Type, c.Loaded, c.Firm = rdb.Type(b[20]&^typeMarks), b[20]&typeLoaded != 0, b[20]&typeFirm != 0
 	c.Key = b[itemHeader : itemHeader+klen : itemHeader+klen]
 	b = b[itemHeader+klen:]
 	if vlen == valueIsBlob {
@@ -323,6 +332,7 @@ func (l *Items) Clear() {
 // Load creates the items in the Space, whose owner calls it. It keeps the large values. A key that exists already
 // means that the source is damaged: Load stops there and returns an error that names the key.
 func (s *Space) Load(l *Items, now Millis) error {
+	defer s.markFirm(l)
 	defer s.settleAll()
 	i, k, c := l.Cursor(), Key{}, Call{Now: now, Marks: Unheard} // they escape, so they are outside the loop
 	for i.Next() {

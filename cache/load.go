@@ -7,14 +7,15 @@ import (
 
 // Load stores the value that a key has in its origin: load key deadline type value... The deadline is 0 if there is none. The
 // types are string, dump (a payload of the command DUMP) and hash (fields and values). The shard actor issues this command;
-// clients cannot. If the cache cannot have the value, the key does not exist afterwards.
+// clients cannot. If the cache cannot have the value, the key does not exist afterwards. See also FirmPrefix.
 var Load = Command{
 	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update",
 	Run: func(s *Space, c *Call) {
 		k, from, inner := &c.Keys[0], c.Reply.Mark(), *c
 		deadline := ownNumber(c, 2)
 		inner.Marks |= Loaded
-		switch kind := string(c.Args[3]); kind {
+		kind, firm := strings.CutPrefix(string(c.Args[3]), FirmPrefix)
+		switch kind {
 		case "string":
 			s.set(&inner, k, c.Args[4], 0)
 			c.Reply.OK()
@@ -34,6 +35,7 @@ var Load = Command{
 		}
 		if it, ok := s.find(c, k); ok {
 			it.setDeadline(deadline)
+			it.d.st.setFirm(it.pn, it.i, firm)
 			it.s.meta |= metaLoaded
 		}
 	},

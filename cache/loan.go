@@ -88,7 +88,7 @@ func (s *Space) lend(l Loan, now Millis) (undo func()) {
 		s.settle(c.Keys)
 	}
 	payload, deadline, hidden := s.Hidden(l.Key, now)
-	loaded := s.IsLoaded(l.Key)
+	loaded, firm := s.IsLoaded(l.Key), s.IsFirm(l.Key)
 	load(0, l.Value...)
 	return func() {
 		s.remove(c, l.Key)
@@ -97,6 +97,7 @@ func (s *Space) lend(l Loan, now Millis) (undo func()) {
 			return
 		}
 		load(deadline, []byte("dump"), payload)
+		s.retime(l.Key, deadline, firm)
 		it := s.locate(0, l.Key)
 		if it.ok() && !loaded {
 			it.s.meta &^= metaLoaded

@@ -77,9 +77,16 @@ func (c *Command) setDemand() {
 	c.demand.fate = fateOf(c.Name)
 }
 
-// Widen replaces the row of a call for the key of an entire origin. Run does so itself.
+// Widen replaces the row of a call for the key of an entire origin, and that of EXPIRE and its relatives if the origin
+// holds deadlines. Run does so itself.
 func (s *Space) Widen(c *Call) {
-	if c.Cmd.entire != nil && c.DB == 0 && len(c.Keys) > 0 && s.store(&c.Keys[0]).origins.Entire(&c.Keys[0]) {
+	if c.Cmd.entire == nil || c.DB != 0 || len(c.Keys) == 0 {
+		return
+	}
+	k := &c.Keys[0]
+	origins := s.store(k).origins
+	forms, ok := origins.(OriginForms)
+	if origins.Entire(k) || ok && c.Retimes() && forms.Form(k.Bytes)&HoldsDeadlines != 0 {
 		c.Cmd = c.Cmd.entire
 	}
 }

@@ -32,39 +32,69 @@ type record struct {
 	active bool
 	keys   []recordedKey
 	enc    rdb.Encoder
+
+	retimed DraftValue // the value before a call that only changes its deadline in the origin
 }
 
 type recordedKey struct {
 	Key
 	deadline Millis // before the call; -1: the key did not exist
 	changed  bool
+	firm     bool // before the call
+	form     OriginForm
 }
 
 // unrecorded has the commands that write keys, but give them no new values: those of their origins are already there.
 const unrecorded = " getex load unload outdate "
 
-// begin notes the deadlines of a call's keys.
-func (r *record) begin(s *Space, c *Call) {
+// begin notes the deadlines of a call's keys. It returns the error if the call must not run.
+func (r *record) begin(s *Space, c *Call) (fault string) {
 	if c.Cmd.Flags&Write != 0 && c.Marks&Joined == 0 {
 		r.to.Begins()
 	}
 	r.active = c.Cmd.demand.writes && c.Marks&Loaded == 0 && !strings.Contains(unrecorded, " "+c.Cmd.Name+" ")
-	r.keys = r.keys[:0]
+	retimes := c.Retimes() && c.DB == 0 && r.formOf(c, &c.Keys[0])&HoldsDeadlines != 0
+	r.keys, r.active = r.keys[:0], r.active || retimes
 	if !r.active {
-		return
+		return ""
 	}
 	deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink"
 	for i := range c.Keys {
 		k := &c.Keys[i]
-		if !c.InZero(i) || !r.to.Records(k.Bytes) || r.find(k) != nil {
+		if !c.InZero(i) || !r.to.Records(k.Bytes) {
+			continue
+		}
+		form := r.formOf(c, k)
+		fault = form.Refusal(s, c, i)
+		if fault != "" {
+			r.keys, r.active = r.keys[:0], false
+			return fault
+		}
+		if r.find(k) != nil {
 			continue
 		}
 		deadline, exists := s.Deadline(k, c.Now)
 		if !exists {
 			deadline = -1
 		}
-		r.keys = append(r.keys, recordedKey{*k, deadline, deletes}) // the origin may have a key that the cache lacks
+		r.keys = append(r.keys, recordedKey{*k, deadline, deletes, s.IsFirm(k), form}) // the origin may have a key that the cache lacks
 	}
+	if retimes {
+		r.retimed = s.copyOf(&c.Keys[0], c.Now, &r.enc)
+		if r.retimed.Exists && !r.retimed.Firm { // the row has no deadline, and a condition such as NX must see that
+			s.retime(&c.Keys[0], 0, false)
+		}
+	}
+	return ""
+}
+
+// formOf returns the form of a key's origin as far as it counts for a call.
+func (r *record) formOf(c *Call, k *Key) OriginForm {
+	forms, ok := r.to.(OriginForms)
+	if !ok || c.Below(originFormLevel) || c.Cmd.Handler != nil {
+		return 0
+	}
+	return forms.Form(k.Bytes)
 }
 
 func (r *record) find(k *Key) *recordedKey {
@@ -88,12 +118,37 @@ func (r *record) add(k *Key) {
 // end passes the new values to the Recorder.
 func (r *record) end(s *Space, c *Call) {
 	for i := range r.keys {
-		if k := &r.keys[i]; k.changed {
-			v := s.copyOf(&k.Key, c.Now, &r.enc)
-			r.to.Wrote(c, &k.Key, v, v.Exists && v.Deadline == k.deadline)
+		switch k := &r.keys[i]; {
+		case k.changed:
+			v, same := r.result(s, c, k)
+			r.to.Wrote(c, &k.Key, v, same)
+		case r.retimed.Exists:
+			s.retime(&k.Key, k.deadline, k.firm)
 		}
 	}
-	r.keys, r.active = r.keys[:0], false
+	r.keys, r.active, r.retimed = r.keys[:0], false, DraftValue{}
+}
+
+// result returns the arguments of Recorder.Wrote for a changed key, and marks a deadline of the client as firm.
+func (r *record) result(s *Space, c *Call, k *recordedKey) (v DraftValue, same bool) {
+	v = s.copyOf(&k.Key, c.Now, &r.enc)
+	same = v.Exists && v.Deadline == k.deadline && !r.retimed.Exists
+	switch source := &r.keys[0]; {
+	case r.retimed.Exists && !v.Exists: // the row stays, with a past deadline
+		v = r.retimed
+		v.Deadline = c.Now
+		return v, false
+	case k.form == 0 || v.Deadline == 0:
+		return v, same
+	case same:
+		v.Firm = k.firm
+	case source != k && source.deadline == v.Deadline && !source.firm: // RENAME has passed on the lifetime of a copy
+		v.Deadline, v.Firm = 0, false
+	default:
+		v.Firm = true
+	}
+	s.retime(&k.Key, v.Deadline, v.Firm)
+	return v, same
 }
 
 // Expire gives a key a deadline if it has none, because its origin has the value now. Clients may keep their copies.

@@ -154,6 +154,7 @@ func (st *store) bytes() int { return st.slabs.Allocated + st.blobBytes + st.tab
 // tableBytes returns the memory of a store without records and blobs.
 func (st *store) tableBytes() int {
 	n := st.pages.bytes() + st.deadlines.bytes() + st.blobs.bytes() + st.containers.cells.bytes() + st.dirBytes
+	n += len(st.firm) * firmPlacesBytes
 	n += len(st.heads) * headBlock * int(unsafe.Sizeof(head{})+unsafe.Sizeof(Millis(0)))
 	n += len(st.fieldMinima) * headBlock * int(unsafe.Sizeof(Millis(0)))
 	n += 8*(cap(st.heads)+cap(st.minima)+cap(st.dicts)+len(st.shards)) + len(st.dicts)*int(unsafe.Sizeof(dict{}))

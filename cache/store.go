@@ -36,6 +36,7 @@ type store struct {
 	minima     []*[headBlock]Millis
 	pageEnd    uint32 // all page numbers are below this one
 	deadlines  pool[deadlines]
+	firm       map[uint32]firmPlaces // by page; nil: no deadline has been firm
 
 	blobs     pool[blob]
 	blobBytes int
@@ -149,7 +150,7 @@ func (st *store) reset() {
 	st.containers, st.streamCall = newContainers(st), nil
 	st.pages = pool[page]{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
-	st.deadlines, st.fieldMinima = pool[deadlines]{}, nil
+	st.deadlines, st.firm, st.fieldMinima = pool[deadlines]{}, nil, nil
 	st.blobs, st.blobBytes = pool[blob]{}, 0
 	st.dirBytes = 0
 	st.sweep, st.sampled = 0, 0
@@ -199,6 +200,7 @@ func (st *store) freePage(d *dict, pn uint32) {
 func (st *store) dropDeadlines(pn uint32) {
 	h := st.head(pn)
 	if h.deadlines != 0 {
+		delete(st.firm, pn)
 		st.deadlines.give(h.deadlines - 1)
 		h.deadlines = 0
 	}

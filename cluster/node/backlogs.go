@@ -59,6 +59,7 @@ type behindLine struct {
 	origin.Pattern
 	text   string
 	behind bool
+	form   cache.OriginForm
 }
 
 // piecesOfWhole is the number of backlogs that a line has if the log has the whole keyspace. Their writes are stored at the same time.
@@ -95,7 +96,13 @@ func (l *backlogs) Follow(words [][]byte) cache.Recorder {
 				l.leader, _ = strconv.ParseUint(string(w), 10, 64)
 				continue
 			}
-			l.lines = append(l.lines, behindLine{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+'})
+			if w[0] == formsSign {
+				for at := range min(len(l.lines), len(w)-1) {
+					l.lines[at].form = cache.OriginForm(w[1+at] - formZero)
+				}
+				continue
+			}
+			l.lines = append(l.lines, behindLine{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+', 0})
 		}
 	}
 	return l.recorder()
@@ -139,6 +146,9 @@ func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same b
 	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
 		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
 	}
+	if line.form&cache.HoldsDeadlines != 0 && (c.Retimes() || w.Partial && w.Keep && v.Firm) {
+		w.Changed, w.Partial = append(w.Changed, []byte(origin.DeadlineField)), true
+	}
 	b := l.find(line.text, l.piece(k.Bytes))
 	if b == nil {
 		b = l.add(line.text, l.piece(k.Bytes))
@@ -168,17 +178,6 @@ func (l *backlogs) add(pattern string, piece int) *backlog {
 	b := &backlog{Backlog: origin.NewBacklog(), pattern: pattern, piece: piece}
 	l.all = append(l.all, b)
 	return b
-}
-
-// of returns the backlog of a key in a line of the settings, or nil.
-func (l *backlogs) of(pattern string, key []byte) *origin.Backlog {
-	if len(l.all) == 0 {
-		return nil
-	}
-	if b := l.find(pattern, l.piece(key)); b != nil {
-		return b.Backlog
-	}
-	return nil
 }
 
 // backlogRow is a command that reports the end of writes to all replicas:
@@ -216,7 +215,7 @@ func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, s
 		}
 		for i, u := range last {
 			switch k := space.Layout().Key(u.Name); {
-			case u.Partial && u.Keep: // the hash is a copy again, which clients get while the origin is down
+			case u.Partial && u.Keep, space.IsFirm(&k): // the value is a copy again
 				space.Loaded(&k, now)
 			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
 				short := (seed + uint64(i)*0x9e3779b97f4a7c15) >> 32 % uint64(ttl/10+1) // copies of the same age expire apart

@@ -170,17 +170,19 @@ func TestARefusedValueDoesNotReturn(t *testing.T) { // origin:O9
 	})
 }
 
-// A database has no lists. It must not receive an empty value instead.
+// A database has no lists. It must not receive an empty value instead. At level 4 replicas cannot refuse a RENAME.
 func TestAValueThatTheOriginCannotHaveIsSetAside(t *testing.T) { // origin:O9
-	nodetest.Run(t, nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 10, Node: withSlowLog}, func(t *testing.T, w *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Settings: writesBehind("ttl 1h"), Seeds: 10, Node: clusterOnLevel(4)}, func(t *testing.T, w *nodetest.World) {
+		waitForLog(w)
 		d := w.Direct()
-		assert.Equal(t, ":1", d.Do("RPUSH", "row:list", "x").String())
+		assert.Contains(t, d.Do("RPUSH", "{a}row:list", "x").String(), "-ORIGIN refused")
+		assert.Equal(t, ":1 +OK", inOnePipeline(w, "RPUSH {a} x; RENAME {a} {a}row:list"))
 		assert.Equal(t, "OK", d.Text("SET", "row:a", "1"))
 		assert.EqualValues(t, 1, d.Do("ORIGIN", "WAIT", "60000").Int)
 		assert.Equal(t, map[string]string{"row:a": "1"}, w.Origin.Values)
 		list := d.Do("ORIGIN", "REFUSED").List
 		require.Len(t, list, 1)
-		assert.Contains(t, string(list[0].Text), "  row:list  *row:* can have strings and hashes only")
+		assert.Contains(t, string(list[0].Text), "  {a}row:list  *row:* can have strings and hashes only")
 	})
 }
 

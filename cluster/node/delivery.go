@@ -197,25 +197,35 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 		}
 	}
 	for _, s := range n.logs() { // each has a number of its own, because the names of its backlogs follow from the number
-		s.SetPreamble(behindWords(lines, n.sys.Uint64()))
+		s.SetPreamble(append(behindWords(lines, n.sys.Uint64()), n.formsWord()))
 	}
 }
 
-// backlogOf returns the backlog of a key, or nil. The caller holds the owner of the key.
+// backlogOf is owing for the name of a key.
 func (n *Node) backlogOf(key []byte) *origin.Backlog {
-	if !n.behind {
-		return nil
-	}
 	k := n.layout.Key(key)
-	line := n.fetchesOf(&k).table.Line(key)
-	if line < 0 {
+	if b := n.owing(&k); b != nil {
+		return b.Backlog
+	}
+	return nil
+}
+
+// owing returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no longer
+// have; that of the present line comes first. The caller holds the owner of the key.
+func (n *Node) owing(k *cache.Key) (found *backlog) {
+	if !n.HasLog() {
 		return nil
 	}
 	log := int(k.Shard)
 	if n.journal != nil {
 		log = Whole
 	}
-	return n.state(log).backlogs.of(n.origins[line].line.Pattern, key)
+	for _, b := range n.state(log).backlogs.all {
+		if b.Newest(k.Bytes) != nil && (found == nil || b.to != nil) {
+			found = b
+		}
+	}
+	return found
 }
 
 // unsent completes a load if the newest value of the key is not in the origin yet.

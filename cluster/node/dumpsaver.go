@@ -53,6 +53,7 @@ type encoding struct {
 	err error
 
 	loaded  bool // the next items in buf are marked as values of their origins
+	firm    bool // ... have firm deadlines
 	partial bool // the last container is incomplete: its other elements must come next
 }
 
@@ -66,6 +67,7 @@ type beginDump struct {
 	created   cache.Millis
 	stats     cache.Stats
 	replID    string
+	unsent    int // see auxUnsent
 	libraries *script.Libraries
 	indexes   *indexset.Set
 }
@@ -165,6 +167,9 @@ func (d *dumping) head(b []byte, m *beginDump) []byte {
 		UsedMemory:   int64(m.stats.Used),
 		Aux:          []rdb.Aux{{Name: "duva-version", Value: Version}, {Name: auxReplID, Value: m.replID}, {Name: auxHWM, Value: "0"}, {Name: auxLoaded, Value: "0"}},
 	})
+	if m.unsent > 0 {
+		b = rdb.AppendAux(b, auxUnsent, strconv.Itoa(m.unsent))
+	}
 	b = appendLibraries(m.indexes.AppendAux(b), &d.enc, m.libraries)
 	for db := range m.stats.Databases {
 		if s := &m.stats.Databases[db]; s.Keys > 0 {
@@ -203,6 +208,9 @@ const (
 // auxLoaded is the name of a field before items. Its value is 1 if the items up to the next such field have the values of their
 // origins, and 0 if they have not. Redis ignores it. The dumps of earlier versions have no such field.
 const auxLoaded = "duva-loaded"
+
+// auxFirm is such a field for items with firm deadlines: see cache.Space.IsFirm.
+const auxFirm = "duva-firm"
 
 // slice writes the items of a slice and asks the shard actor for the next one.
 func (a *dumpSaver) slice(m *cutSlice) {
@@ -264,6 +272,9 @@ func (a *dumpSaver) account(m *cutSlice) {
 func (e *encoding) add(c *cache.Cursor) (value []byte) {
 	if c.DB != e.db {
 		e.buf, e.db = rdb.AppendSelect(e.buf, c.DB), c.DB
+	}
+	if c.Firm != e.firm {
+		e.buf, e.firm = rdb.AppendAux(e.buf, auxFirm, strconv.Itoa(flag(c.Firm))), c.Firm
 	}
 	if c.Loaded != e.loaded {
 		e.buf, e.loaded = rdb.AppendAux(e.buf, auxLoaded, strconv.Itoa(flag(c.Loaded))), c.Loaded

@@ -91,6 +91,7 @@ func (a *nodeActor) loadEnded(m loadEnded) {
 		if m.skipped > 0 {
 			a.node.ports.Logger.Info("skipped the keys of the dump whose origins have the current values", "keys", m.skipped)
 		}
+		a.node.logLostWrites(m.unsent)
 		if m.replID != "" {
 			a.replID = m.replID
 		}
@@ -127,6 +128,7 @@ type loading struct {
 	all             int         // their sum
 	spare           []*loadPart
 	loaded          bool              // the next items have the values of their origins: see auxLoaded
+	firm            bool              // ... have firm deadlines
 	backup          bool              // the file is a backup
 	origins         *originkeys.Lines // nil for a snapshot
 	container       rdb.Event         // the container whose elements are being read; its Kind is KindItem if there is one
@@ -174,6 +176,7 @@ type loadEnded struct {
 	bytes           int64
 	took            time.Duration
 	replID          string // history of the dump; "": the file names none
+	unsent          string // see auxUnsent
 }
 
 func (loadEnded) toNode() {}
@@ -367,6 +370,10 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 			l.indexes = more
 		case datadir.BackupField:
 			l.backup = true
+		case auxUnsent:
+			l.result.unsent = string(e.Value)
+		case auxFirm:
+			l.firm = string(e.Value) == "1"
 		case auxLoaded:
 			l.loaded = string(e.Value) == "1"
 		case auxBacklog, auxRecord, auxLeader:
@@ -483,7 +490,7 @@ func (l *loading) partFor(e *rdb.Event) (p *cache.Items, owner int) {
 	if l.parts[o] == nil {
 		l.parts[o] = l.part()
 	}
-	l.parts[o].items.Loaded = l.loaded
+	l.parts[o].items.Loaded, l.parts[o].items.Firm = l.loaded, l.firm
 	return &l.parts[o].items, o
 }
 

@@ -270,7 +270,7 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 	}
 	if current && exists && e.args != nil && e.fault == "" {
 		k := a.space.Layout().Key(e.load.Key.Name)
-		a.fetches.cached(e.load.Line, &k, e.deadline, e.found.Firm || e.found.TTL < 0 || e.guest != 0 || e.found.Final(a.node.origins[e.load.Line].line))
+		a.fetches.cached(e.load.Line, &k, e.deadline, (e.firm() || e.guest != 0) && !a.space.IsFirm(&k))
 	}
 	if e.guest != 0 {
 		a.node.origins[e.load.Line].gaps.Add(1)
@@ -308,7 +308,10 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 		return
 	}
 	value := a.newValue(&k, &e.found, now)
-	if value != nil {
+	firm := e.firm() && a.node.marksFirm()
+	if value == nil && (firm != a.space.IsFirm(&k) || recordsDeadlines(line)) {
+		value, e.client = foundValue(&e.found), silentClient
+	} else if value != nil {
 		b := a.fetches.build(now, loadCommand(k.Bytes, 0, value...))
 		room = a.hasRoom(b.Last) && room
 	}
@@ -321,6 +324,7 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 	}
 	switch {
 	case value != nil:
+		markFirm(value, firm)
 		e.args = loadCommand(k.Bytes, e.deadline, value...)
 		if len(e.found.Value) >= resp.OwnedBytes { // commands may change it in the cache while a reader has it on loan
 			e.found.Value = slices.Clone(e.found.Value)
@@ -329,6 +333,9 @@ func (a *shardActor) keep(e *effect, now cache.Millis) {
 		e.extend(k.Bytes)
 	}
 }
+
+// firm reports whether the origin forbids the use of a loaded value after its deadline.
+func (e *effect) firm() bool { return e.found.Firm || e.found.TTL < 0 }
 
 // extend gives a key that has its value already the deadline of the effect.
 func (e *effect) extend(key []byte) {
@@ -405,12 +412,16 @@ func (a *shardActor) refresh(now cache.Millis) {
 func (a *shardActor) keepStale(e *effect, now cache.Millis) {
 	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
 	before, _ := e.load.Ahead()
-	if !a.space.InUse(&k, before, 0, now) || a.fetches.firm[e.load.Line].Has(k.Hash, before) {
+	if !a.space.InUse(&k, before, 0, now) || a.fetches.isFirm(e.load.Line, &k, before) {
 		return
 	}
 	if deadline, ok := a.fetches.table.Extend(&e.load, now, line.line.Stale); ok {
 		line.stale.Add(1)
 		e.deadline = deadline
 		e.extend(k.Bytes)
+		if recordsDeadlines(line.line) {
+			payload, _, _ := a.space.Hidden(&k, before)
+			e.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
+		}
 	}
 }

@@ -98,6 +98,7 @@ func (a *shardActor) commandOf(v *newValue, now cache.Millis) [][]byte {
 		if v.Payload != nil {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}
+		markFirm(load[3:], v.Firm && a.node.marksFirm())
 		b := a.fetches.build(now, load)
 		if v.kept = a.hasRoom(b.First); v.kept {
 			return load
@@ -116,7 +117,7 @@ func (a *shardActor) keepStored(c *change) {
 		if v := &c.values[i]; v.kept {
 			a.fetches.table.Keep(&origin.Load{Line: c.line, Key: origin.Key{Name: v.key.Bytes}}, a.node.now(), v.Deadline)
 			if !v.same {
-				a.fetches.cached(c.line, &v.key, v.Deadline, v.firm)
+				a.fetches.cached(c.line, &v.key, v.Deadline, v.Firm && !a.node.marksFirm())
 			}
 		} else if v.Exists {
 			a.fetches.miss(c.line, v.key.Bytes)

@@ -101,15 +101,17 @@ func (w *writing) has(k *cache.Key) bool {
 
 // lacks asks for the keys that a call needs and that may not exist when the next entry is applied.
 func (f *flights) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
-	if c.Marks&cache.Loaded != 0 {
+	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
 		return cache.Unknown, ""
 	}
+	f.node.fetchesOf(&c.Keys[0]).actor.space.Widen(c)
+	timed := c.Retimes() || keepsTTL(c)
 	for i := range c.Keys {
 		k := &c.Keys[i]
-		if !c.InZero(i) || !c.Needs(i) {
+		l := f.node.fetchesOf(k)
+		if !c.InZero(i) || !c.Needs(i) && !(timed && recordsDeadlines(f.node.lineOf(k))) {
 			continue
 		}
-		l := f.node.fetchesOf(k)
 		if l.table.Line(k.Bytes) < 0 {
 			continue
 		}
@@ -151,7 +153,7 @@ func (f *flights) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (n
 		if c.Answered() {
 			continue
 		}
-		if !f.through(c, false) || judge(c) != cache.Accepted {
+		if !f.through(c, false) || judge(c) != cache.Accepted || f.refusal(c) != "" {
 			break
 		}
 		if next, _ := f.lacks(c, now); next != cache.Unknown {
@@ -194,7 +196,13 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
 	}
-	next, fault := f.lacks(c, now)
+	next, fault := cache.Failed, ""
+	if requestOf(r).client != nil {
+		fault = f.refusal(c)
+	}
+	if fault == "" {
+		next, fault = f.lacks(c, now)
+	}
 	switch {
 	case next == cache.Unknown:
 		return commit.Proceed
@@ -204,6 +212,11 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	f.Forget()
 	if c.Verdict = cache.Unloaded; fault != "" {
 		c.Sent = &cache.Sent{Fault: fault}
+	}
+	if r.Batch.Whole {
+		for other := range r.Batch.Unit() {
+			other.Sent = c.Sent
+		}
 	}
 	return commit.Refuse
 }
@@ -276,7 +289,7 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 		if !c.InZero(i) || l.table.Line(k.Bytes) < 0 {
 			continue
 		}
-		alters, fate := c.Alters(i), c.Fate(i)
+		alters, fate := c.Alters(i) || l.retimes(c), c.Fate(i)
 		if alters || c.Cmd.Handler != nil { // a script may change each of its keys
 			release(l.table.Written(k.Bytes))
 		} else if fate == cache.Kept {

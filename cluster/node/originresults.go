@@ -56,6 +56,7 @@ func (a *shardActor) storeEnded(out *outlet, m *storeOrder) {
 		if ended = out.End(m.refused, m.err); m.err == nil {
 			l.takeRows(out, ended, m.writes)
 		}
+		a.dropConflicts(ended)
 	}
 	if a.node.HasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {
@@ -119,6 +120,9 @@ func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Wai
 	delete(o.changes, all)
 	figures := o.actor.node.origins[c.line]
 	figures.unsent.Add(-1)
+	if all.Result == origin.Conflict {
+		all.Result = c.afterConflict(o.actor.node.now())
+	}
 	switch all.Result {
 	case origin.Accepted:
 		figures.written.Add(1)

@@ -31,10 +31,10 @@ func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.
 				l.table.Noticed(v.key.Bytes)
 			default:
 				l.table.Close(v.key.Bytes)
-				if !v.firm && (row.Firm || !v.Exists) {
-					v.Deadline, v.firm, v.same = row.Deadline(n.origins[out.line].line, n.now(), 0), row.Firm, false
+				if (v.same || !v.Firm) && (row.Firm || !v.Exists) {
+					v.Deadline, v.Firm, v.same = row.Deadline(n.origins[out.line].line, n.now(), 0), row.Firm, false
 				}
-				v.DraftValue = cache.DraftValue{Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline}
+				v.DraftValue = cache.DraftValue{Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline, Firm: v.Firm}
 			}
 		}
 	}
@@ -131,6 +131,7 @@ func (n *Node) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 			value, room = valueOf(row.Value, row.Fields), room-row.Size()
 			if row.Firm && (u.Deadline == 0 || u.Keep) {
 				deadline = row.Deadline(b.to.line, n.now(), 0)
+				markFirm(value, n.marksFirm())
 			}
 		}
 		keys = append(keys, n.layout.Key(u.Name))
@@ -165,7 +166,9 @@ func storeRows(space *cache.Space, last []*origin.Owed, args [][]byte, now cache
 			unload(space, last[0].Name, now)
 			continue
 		}
-		changeCopy(space, &cache.Load, loadCommand(last[0].Name, cmp.Or(deadline, given), value...), now)
+		load := loadCommand(last[0].Name, cmp.Or(deadline, given), value...)
+		markFirm(load[3:], deadline == 0 && space.IsFirm(&k))
+		changeCopy(space, &cache.Load, load, now)
 	}
 	return len(args) == 0
 }

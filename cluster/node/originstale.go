@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -93,7 +94,8 @@ var outdate = []byte(cache.Outdate.Name)
 func (a *shardActor) endOfStale(line int, key []byte, now, deadline cache.Millis) cache.Millis {
 	o := a.node.origins[line].line
 	end := now + o.Stale.Milliseconds()
-	if deadline > 0 && (o.KeepsLifetimes() || a.fetches.firm[line].Has(a.node.layout.Key(key).Hash, deadline)) {
+	k := a.node.layout.Key(key)
+	if deadline > 0 && (o.KeepsLifetimes() || a.fetches.isFirm(line, &k, deadline)) {
 		end = min(end, deadline)
 	}
 	return end
@@ -123,7 +125,23 @@ func (a *shardActor) outdate(items *cache.Items) {
 	}
 }
 
-// cached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline.
+// marksFirm reports whether firm deadlines are marked in the cache, so that replicas, snapshots and dumps have them.
+func (n *Node) marksFirm() bool { return n.level() >= level.OriginDeadlines }
+
+// markFirm changes the type before a value for cache.Load if its deadline is firm.
+func markFirm(value [][]byte, firm bool) {
+	if firm {
+		value[0] = append([]byte(cache.FirmPrefix), value[0]...)
+	}
+}
+
+// isFirm reports whether the value of a key must not be used after its deadline.
+func (l *fetches) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
+	return l.actor.space.IsFirm(k) || l.firm[line].Has(k.Hash, deadline)
+}
+
+// cached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline,
+// although the cache has no such mark for it.
 func (l *fetches) cached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
 	o := l.actor.node.origins[line]
 	o.caches(k.Bytes, deadline)
@@ -144,7 +162,7 @@ func (a *shardActor) sparedUntil(key []byte, deadline, now cache.Millis) (end ca
 		return 0, false
 	}
 	k := a.node.layout.Key(key)
-	return end, a.space.IsLoaded(&k) && !a.fetches.firm[line].Has(k.Hash, deadline)
+	return end, a.space.IsLoaded(&k) && !a.fetches.isFirm(line, &k, deadline)
 }
 
 // expire adds an item whose deadline has passed to the job of the sweep.
@@ -174,6 +192,7 @@ func (a *shardActor) revive(e *effect, now cache.Millis) {
 	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
 		e.deadline = deadline
 		e.args = loadCommand(k.Bytes, e.deadline, []byte("dump"), payload)
+		markFirm(e.args[3:], a.space.IsFirm(&k))
 		line.stale.Add(1)
 	}
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -26,7 +27,7 @@ func (l *fetches) Store(space *cache.Space, first *cache.Call, whole bool) (next
 func (l *fetches) unit(space *cache.Space, first *cache.Call, whole bool) *unit {
 	u := &unit{space: space, first: first, whole: whole, line: -1}
 	u.each(func(c *cache.Call) {
-		if len(c.Keys) == 0 || !whole && (c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Name == "getex") && !l.anyEntire(c) {
+		if len(c.Keys) == 0 || !whole && (c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Name == "getex" && !l.retimes(c)) && !l.anyEntire(c) {
 			return // the blocking ones find no value that another origin could have, and GETEX changes the lifetime of the copy
 		}
 		for i := range c.Keys {
@@ -36,6 +37,11 @@ func (l *fetches) unit(space *cache.Space, first *cache.Call, whole bool) *unit 
 		}
 	})
 	return u
+}
+
+// retimes reports whether a call changes only the deadline of a row.
+func (l *fetches) retimes(c *cache.Call) bool {
+	return c.Retimes() && storesDeadlines(l.actor.node.lineOf(&c.Keys[0]))
 }
 
 // Entire implements cache.Origins. A server that receives all writes of another one has to behave like it.
@@ -74,17 +80,27 @@ type unit struct {
 	key    *cache.Key // one of its keys
 	keys   []unitKey
 	places map[string]int // in keys
+
+	retimes  bool                  // a call concerns the deadline of a row
+	ofCopies map[cache.Millis]bool // the deadlines before the calls that are not those of rows
 }
 
 type unitKey struct {
 	*cache.Key
 	deadline cache.Millis // before the calls
 	existed  bool         // the same
+	firm     bool         // the same
 	created  bool         // the calls have made a new value, or deleted the last fields
 	changed  bool
 	replaced bool     // a call may have changed more than fields of a hash
 	emptied  bool     // the last call that has changed it has deleted fields
 	fields   [][]byte // that the other calls have set or deleted
+
+	needed      bool             // it has to be loaded although no call reads it
+	overwritten bool             // a call replaces it without reading it
+	expects     *origin.Expected // nil: its new value does not depend on the old one
+	retimed     bool             // a call has set or removed the deadline of its row
+	lapsed      cache.DraftValue // its value before the last call that has changed it, if that has set a past deadline
 }
 
 func (u *unit) each(f func(*cache.Call)) {
@@ -96,8 +112,9 @@ func (u *unit) each(f func(*cache.Call)) {
 }
 
 // collect finds all keys of the unit. An origin stores changes of one slot in a transaction, and nothing else.
-func (u *unit) collect(table *origin.Table, name string) (fault string) {
-	u.places = map[string]int{}
+func (u *unit) collect(table *origin.Table, line *config.Origin) (fault string) {
+	name := line.Pattern
+	u.places, u.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length := 0
 	u.each(func(c *cache.Call) {
 		deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink"
@@ -118,6 +135,12 @@ func (u *unit) collect(table *origin.Table, name string) (fault string) {
 				u.keys = append(u.keys, unitKey{Key: k})
 				length += len(k.Bytes)
 			}
+			if line.Table != "" {
+				u.keys[at].depend(c, i)
+			}
+			if deletes || keepsTTL(c) && (storesDeadlines(line) || isEntire(line)) { // the reply to DEL says whether the key existed
+				u.keys[at].needed = true
+			}
 			if deletes { // the origin may have it in any case
 				u.keys[at].changed, u.keys[at].replaced = true, true
 			}
@@ -136,7 +159,7 @@ const mostKeyBytes = cache.MaxReplicated / 2
 func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	o, line, now := l.outboxes, l.actor.node.origins[u.line].line, u.first.Now
 	out := o.of(u.line, u.key)
-	if fault = u.collect(l.table, line.Pattern); fault != "" {
+	if fault = u.collect(l.table, line); fault != "" {
 		return cache.Failed, fault
 	}
 	if l.actor.node.origins[u.line].leaving {
@@ -147,13 +170,17 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		return cache.Failed, "ORIGIN " + line.Pattern + " is busy"
 	}
 	pending := false
-	for _, k := range u.keys {
+	for i := range u.keys {
+		k := &u.keys[i]
+		if u.whole && line.Table != "" && l.actor.watched.Has(0, k.Key) {
+			k.needed, k.expects = true, &origin.Expected{Whole: true}
+		}
 		switch {
 		case out.Has(k.Bytes) && out.Stuck():
 			return cache.Failed, "ORIGIN " + line.Pattern + " is down: an earlier write has no answer yet"
 		case l.table.Changing(k.Bytes) && !l.table.Closed(k.Bytes):
 			pending = pending || out.Has(k.Bytes)
-		case l.table.Closed(k.Bytes), k.changed && !u.space.Exists(0, k.Key, now): // the reply to DEL says whether the key existed
+		case l.table.Closed(k.Bytes), k.needed && !u.space.Exists(0, k.Key, now):
 			if n, f := l.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
 				next, fault = n, f
 			}
@@ -183,13 +210,19 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	nothing := len(writes) == 0 && !pending
 	if nothing && !l.actor.node.HasLog() {
 		o.restore(u, out)
-		return cache.Unknown, ""
+		if !u.retimes {
+			return cache.Unknown, ""
+		}
 	}
 	n := 0
 	u.each(func(call *cache.Call) {
 		call.Sent = c.sent[n]
 		n++
 	})
+	if nothing && !l.actor.node.HasLog() { // in the cache the calls would see the deadline of the copy
+		c.answer(cache.Sent{Ended: true}, nil)
+		return cache.Awaited, ""
+	}
 	all := &origin.Change{Writes: writes, Until: l.actor.node.now() + line.Timeout.Milliseconds()}
 	for _, k := range u.keys {
 		all.Keys = append(all.Keys, string(k.Bytes))
@@ -226,6 +259,12 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			o.draft.Take(u.space, k.Key, now)
 		}
 		k.deadline, k.existed = o.draft.Deadline(k.Key, now), o.draft.Has(k.Key, now)
+		k.firm = o.draft.IsFirm(k.Key) || !o.actor.node.marksFirm() && o.actor.fetches.isFirm(u.line, k.Key, k.deadline)
+		u.ofCopies[k.deadline] = !k.firm
+		if x := k.expects; x != nil {
+			old := o.draft.Value(k.Key, now)
+			x.Exists, x.Value, x.Fields = old.Exists, old.Text, old.Fields
+		}
 	}
 	c = &change{line: u.line, client: u.first.Client}
 	u.each(func(call *cache.Call) {
@@ -233,20 +272,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			c.sent = append(c.sent, new(cache.Sent))
 			return
 		}
-		reply, changed, events, ok := o.draft.Run(call, u.space)
-		if !ok {
-			fault = "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
-		}
-		fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
-		for _, k := range changed {
-			if at, known := u.places[string(k.Bytes)]; known {
-				of := &u.keys[at]
-				of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
-				of.emptied = origin.DeletesFields(call.Cmd.Name)
-				fields = nil // a call may report its key several times
-			}
-		}
-		c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
+		fault = cmp.Or(o.drawCall(u, c, call, now), fault)
 	})
 	types := line.Types()
 	for i := range u.keys {
@@ -256,12 +282,18 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		}
 		v := newValue{key: *k.Key, DraftValue: o.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
-		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Expects: k.expects}}
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
-		if (v.Exists || k.emptied) && !k.replaced {
+		if k.retimed && !k.emptied {
+			k.fields = append(k.fields, []byte(origin.DeadlineField))
+		}
+		if (v.Exists || k.emptied || k.lapsed.Exists) && !k.replaced {
 			w.Partial, w.Changed = true, k.fields
 		}
+		v.Firm = false
 		switch {
+		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // the row stays
+			w.Delete, w.Value, w.Fields, w.Deadline = false, k.lapsed.Text, k.lapsed.Fields, now
 		case !v.Exists:
 		case types == config.AllTypes:
 			w.Dump, w.Deadline = v.Payload, v.Deadline
@@ -269,16 +301,54 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			fault = "ORIGIN refused: " + line.Pattern + " can have " + types + " only"
 		case v.ExpiringFields:
 			fault = cache.Lasting.Fault(u.first)
-		case v.Deadline == 0:
+		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && u.ofCopies[v.Deadline]: // after RENAME
 			v.Deadline = new(origin.Found).Deadline(line, now, o.actor.node.sys.Uint64())
-		case v.Deadline == k.deadline:
-			w.Keep, v.same = true, true // this may be the lifetime of the copy in the cache
+		case v.Deadline == k.deadline && !k.retimed:
+			w.Keep, v.same, v.Firm = true, true, k.firm // this may be the lifetime of the copy in the cache
 		default:
-			w.Deadline, v.firm = v.Deadline, true
+			w.Deadline, v.Firm = v.Deadline, true
 		}
+		o.draft.Retime(k.Key, o.draft.Deadline(k.Key, now), v.Firm)
 		c.values, writes = append(c.values, v), append(writes, w)
 	}
 	return c, writes, fault
+}
+
+// drawCall runs one call of a unit in the draft. It adds the reply to c, and notes how the keys have changed.
+func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Millis) (fault string) {
+	line, first := o.actor.node.origins[u.line].line, &u.keys[u.places[string(call.Keys[0].Bytes)]]
+	var before cache.DraftValue
+	if call.Retimes() && line.Counts() {
+		before = o.draft.Value(first.Key, now)
+	}
+	retimes := before.Exists && storesDeadlines(line)
+	u.retimes = u.retimes || retimes
+	if retimes && !first.retimed && u.ofCopies[before.Deadline] {
+		o.draft.Retime(first.Key, 0, false) // the row has no deadline, and a condition such as NX must see that
+	}
+	reply, changed, events, ok := o.draft.Run(call, u.space)
+	if retimes && len(changed) == 0 {
+		o.draft.Retime(first.Key, before.Deadline, before.Firm)
+	}
+	fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
+	for _, k := range changed {
+		at, known := u.places[string(k.Bytes)]
+		if !known {
+			continue
+		}
+		of := &u.keys[at]
+		of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
+		if o.draft.Has(of.Key, now) {
+			of.replaced, before = of.replaced || of.lapsed.Exists, cache.DraftValue{}
+		}
+		of.retimed, of.lapsed, of.emptied = of.retimed || retimes, before, origin.DeletesFields(call.Cmd.Name)
+		fields = nil // a call may report its key several times
+	}
+	c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
+	if !ok {
+		return "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
+	}
+	return ""
 }
 
 // restore gives the keys of a unit the values in the draft that they had before.

@@ -28,6 +28,27 @@ func (n *Node) countBacklogs() {
 	n.publishBacklogs(n.reported().backlogs)
 }
 
+// auxUnsent is the name of a field in a dump with the number of writes that only the log had.
+const auxUnsent = "duva-unsent"
+
+// unsentAtDump returns the value for auxUnsent. The caller holds all shard actors.
+func (n *Node) unsentAtDump() (writes int) {
+	for _, s := range n.logs() {
+		for _, b := range s.backlogs.all {
+			writes += b.Len()
+		}
+	}
+	return writes
+}
+
+// logLostWrites reports the auxUnsent of a dump that has taken the place of its log; "": it has none.
+func (n *Node) logLostWrites(writes string) {
+	if writes != "" {
+		n.ports.Logger.Error("the dump lacks writes that their origins did not have yet; unless they were sent later, "+
+			"start with the old log and send ORIGIN WAIT", "writes", writes)
+	}
+}
+
 // unsentWait is an ORIGIN WAIT. It looks at the backlogs again and again.
 type unsentWait struct {
 	node   *Node

@@ -52,7 +52,7 @@ type change struct {
 	sent   []*cache.Sent // of the calls
 	events []cache.Event
 	values []newValue // for each write
-	waiter origin.Waiter
+	waiter *loadWait
 }
 
 // newValue is the value that the cache stores when the origin has it.
@@ -60,7 +60,6 @@ type newValue struct {
 	key cache.Key
 	cache.DraftValue
 	kept bool // there was memory for it
-	firm bool // a client has given it its deadline: see origin.Firm
 	same bool // it has the deadline of the value before it
 }
 

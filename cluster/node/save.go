@@ -181,6 +181,7 @@ func (a *nodeActor) beginSave() {
 		libraries: a.node.shared.Scripts.Libraries(),
 		indexes:   a.node.indexes.set.Load(),
 		replID:    a.replID,
+		unsent:    a.node.unsentAtDump(),
 	})
 }
 

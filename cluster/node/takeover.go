@@ -57,6 +57,7 @@ func (a *shardActor) restore(m *loadPart) {
 	var databases []int
 	enc := rdb.Encoder{ActiveTimes: true}
 	for item := m.items.Cursor(); item.Next(); {
+		item.Firm = item.Firm && n.marksFirm()
 		for _, args := range commandsOf(&item, m.origins, &enc, now) {
 			commands, databases = append(commands, args), append(databases, item.DB)
 		}
@@ -89,7 +90,9 @@ func commandsOf(item *cache.Cursor, origins *originkeys.Lines, enc *rdb.Encoder,
 			deadline = now + ttl.Milliseconds()
 		}
 	}
-	return [][][]byte{loadCommand(item.Key, deadline, []byte("dump"), args[3])}
+	args = loadCommand(item.Key, deadline, []byte("dump"), args[3])
+	markFirm(args[3:], item.Firm)
+	return [][][]byte{args}
 }
 
 // restored handles the end of the commands of a part. It proposes all of them again if some have not been executed for lack

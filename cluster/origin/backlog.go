@@ -146,7 +146,8 @@ func (b *Backlog) Find(key []byte, now int64, lifetimes bool) (found Found, ok b
 	if u.Fields == nil {
 		found.Dump = u.Dump
 	}
-	if u.Deadline != 0 && (!u.Keep || lifetimes) {
+	if u.Deadline != 0 && (!u.Keep || lifetimes || u.namesDeadline()) {
+		found.Firm = !lifetimes
 		found.TTL = time.Duration(u.Deadline-now) * time.Millisecond
 		found.Exists = found.Exists && found.TTL > 0
 	}

@@ -23,11 +23,20 @@ func FieldsOf(command string, args [][]byte) (fields [][]byte, ok bool) {
 		for i := 0; i < len(list); i += fieldWidth(command) {
 			fields = append(fields, slices.Clone(list[i]))
 		}
-	case "hpersist", "hgetex", "expire", "pexpire", "expireat", "pexpireat":
+	case "hpersist", "hgetex", "expire", "pexpire", "expireat", "pexpireat", "persist", "getex":
 	default:
 		return nil, false
 	}
 	return fields, true
+}
+
+// ReadsFields reports whether a command depends on the old values of the fields that it changes.
+func ReadsFields(command string, args [][]byte) bool {
+	if command == "hsetex" {
+		options, _ := cutFields(command, args)
+		return slices.ContainsFunc(options, func(o []byte) bool { return isWord(o, "fnx", "fxx") })
+	}
+	return command == "hincrby" || command == "hincrbyfloat" || command == "hsetnx" || command == "hgetdel"
 }
 
 // DeletesFields reports whether a command changes a hash only by deleting some of its fields.

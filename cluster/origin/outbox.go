@@ -55,6 +55,9 @@ func (e *Effect) writeAt(now int64) Write {
 	if e.Deadline != 0 {
 		w.TTL = time.Duration(max(1, e.Deadline-now)) * time.Millisecond
 	}
+	if e.Deadline != 0 && e.Deadline <= now && w.Retimes() {
+		w.TTL = -time.Second // the clock of the origin may be a little behind
+	}
 	return w
 }
 
@@ -68,6 +71,7 @@ const (
 	Withdrawn         // the command must run again, because it depends on a change that was refused
 	Unsent            // the origin is down, and has not received them
 	Lost              // the origin may have stored them, and nobody will find out
+	Conflict          // they were computed from an outdated value: see Expected
 )
 
 // Limits of all outboxes of an origin together. Further changes fail.
@@ -135,6 +139,9 @@ func (c *Change) size() int {
 	for i := range c.Writes {
 		w := &c.Writes[i]
 		n += valueBytes(w.Value, w.Dump, w.Fields)
+		if w.Expects != nil {
+			n += valueBytes(w.Expects.Value, nil, w.Expects.Fields)
+		}
 	}
 	return n
 }
@@ -196,6 +203,8 @@ func (o *Outbox) End(refused int, err error) (ended []*Change) {
 	case errors.As(err, &elsewhere):
 		// An earlier store has arrived late, or the origin has the state of a backup.
 		o.last, o.numbered = elsewhere.Last, max(o.numbered, elsewhere.Last)
+	case o.asked && errors.Is(err, ErrConflict):
+		ended = o.lose() // the earlier attempt may still arrive, when the row has the expected value again
 	case errors.As(err, &refusal):
 		ended = o.refuse(refused, refusal)
 	default:
@@ -222,7 +231,24 @@ func (o *Outbox) refuse(write int, refusal Refused) (ended []*Change) {
 		switch {
 		case i == bad:
 			c.Fault = refusal.Error()
+			if refusal == ErrConflict {
+				return Conflict
+			}
 			return Refusal
+		case c.uses(touched):
+			return Withdrawn
+		}
+		return Unfinished
+	})
+}
+
+// lose ends the changes of the store with an unknown result, and withdraws those that depend on them.
+func (o *Outbox) lose() (ended []*Change) {
+	touched := o.connected(o.changes[:o.sent])
+	return o.remove(func(i int, c *Change) Result {
+		switch {
+		case i < o.sent:
+			return Lost
 		case c.uses(touched):
 			return Withdrawn
 		}

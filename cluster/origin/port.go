@@ -58,6 +58,8 @@ type Write struct {
 	Partial bool
 	Changed [][]byte
 
+	Expects *Expected // nil: the write does not depend on the old value, or the origin is no table
+
 	// Differs means that a load would return something else than the write has, for example the defaults of a new row. The caller of
 	// Origin.Store may set it, and so may the origin before a store succeeds. The origin then sets Row, too, if it can.
 	Differs bool
@@ -66,6 +68,16 @@ type Write struct {
 
 // Emptied reports whether the commands have deleted the last fields of a hash, and not the key as such. A row may have further columns.
 func (w *Write) Emptied() bool { return w.Delete && w.Partial }
+
+// DeadlineField is among the changed fields of a partial write whose commands have set or removed the deadline of the
+// row. Such a write has a negative TTL if the deadline has passed. With Keep it means that the row has the deadline
+// already. No column can have this name.
+const DeadlineField = "\x00deadline"
+
+func (w *Write) namesDeadline() bool { return w.Partial && w.Changes([]byte(DeadlineField)) }
+
+// Retimes reports whether a partial write sets or removes the deadline: see DeadlineField.
+func (w *Write) Retimes() bool { return !w.Keep && w.namesDeadline() }
 
 // HasField reports whether the value is a hash with a field.
 func (w *Write) HasField(name []byte) bool {
@@ -136,6 +148,10 @@ type Checker interface {
 	// Check calls done as Load does. key is one that the origin has had.
 	Check(key Key, done func(error))
 }
+
+// Tabular is an Origin that may divide each value into the columns of a row. It then stores only JSON objects, or only
+// hashes with the option `as hash`.
+type Tabular interface{ StoresRows() bool }
 
 // Origin is the port to the origin of one line in the settings. Its methods return at once. They may be called from any
 // goroutine, while earlier calls are under way.

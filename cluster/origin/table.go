@@ -317,6 +317,8 @@ func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	switch {
 	case f.Final(line):
 		return now + ttl.Milliseconds()
+	case f.Firm && ttl > 0 && line.Expires != "": // EXPIRE with GT or LT compares it
+		return now + max(1, ttl.Milliseconds())
 	case f.Dump != nil:
 		ttl = line.TTL
 	}

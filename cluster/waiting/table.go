@@ -89,6 +89,11 @@ func (t *Table) Changed(db int, key *cache.Key, now cache.Millis) {
 	}
 }
 
+// Has reports whether any client watches a key.
+func (t *Table) Has(db int, key *cache.Key) bool {
+	return len(t.watched[place{db, string(key.Bytes)}]) > 0
+}
+
 // Touch notes that a key will have another value soon.
 func (t *Table) Touch(db int, key *cache.Key) {
 	for _, w := range t.watched[place{db, string(key.Bytes)}] {

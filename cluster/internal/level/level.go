@@ -37,6 +37,10 @@ const (
 	MemoryReports = 4
 )
 
+// OriginDeadlines is the level from which a loaded value can have a firm deadline, EXPIRE reaches an origin with write
+// behind, and replicas refuse a value that such an origin cannot store.
+const OriginDeadlines = 5
+
 // Level 5.
 const (
 	Rewind = 5 // an entry can set the clock of its log back

@@ -34,6 +34,7 @@ type Origin struct {
 
 	Values     map[string]string // the values that the node has written; nil if its settings do not allow that
 	Refuses    func(value string) bool
+	Rival      func()            // another writer, who acts before each transaction; may be nil
 	Unwritable string            // a fault of the setup, because of which all stores fail; "": there is none
 	Stores     int               // transactions that have changed something
 	History    []string          // all values in the order in which they were stored: "key value"

@@ -57,8 +57,15 @@ func (o *Origin) commit(outbox string, from, to uint64, writes []origin.Write) (
 	case at != from:
 		return -1, origin.Elsewhere{Last: at}
 	}
+	if o.Rival != nil {
+		o.Rival()
+	}
 	next, history := maps.Clone(o.Values), o.History
 	for i, w := range writes {
+		old, exists := next[string(w.Name)]
+		if x := w.Expects; x != nil && (x.Exists != exists || x.Whole && string(x.Value) != old) {
+			return i, origin.ErrConflict
+		}
 		if w.Delete {
 			delete(next, string(w.Name))
 			history = append(history, string(w.Name)+" ")

@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"duva/cluster/origin"
 )
 
 // A statement that writes to a table returns 1 if a load would return something else than the write has, and else 0. If the write must
 // not count as stored, the statement converts one of these marks to a number, and so ends its transaction.
 const (
-	skippedMark = "duva-skipped" // a trigger or a policy has left the row as it was
-	pastMark    = "duva-past"    // see row.spares
+	skippedMark  = "duva-skipped"  // a trigger or a policy has left the row as it was
+	pastMark     = "duva-past"     // see row.spares
+	conflictMark = "duva-conflict" // see expectation
 )
 
 // inserts reports whether the write creates its row if there is none. One that only deletes fields does not.
@@ -32,7 +35,7 @@ func (r *row) spares() bool { return r.table.guessed && !r.keep && !r.deadlineCe
 
 // renews reports whether the write replaces all columns of a row that has expired, because they belong to an earlier value of the key.
 func (r *row) renews() bool {
-	return r.table.deadline != "" && !r.keep && (!r.table.guessed || r.deadlineCell().source == asExpiry)
+	return r.table.deadline != "" && !r.keep && r.inserts() && (!r.table.guessed || r.deadlineCell().source == asExpiry)
 }
 
 // expired returns the condition that the row t has expired.
@@ -43,7 +46,7 @@ func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= n
 func (r *row) returning(created bool) string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
-	case r.hash && (created || !r.partial || r.emptied), deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
+	case r.hash && (created || !r.partial || r.emptied || r.expects != nil && r.expects.whole), deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
 		differs = "true"
 	case r.spares():
 		differs = "t." + quoteName(r.table.deadline) + " IS NOT NULL"
@@ -52,14 +55,18 @@ func (r *row) returning(created bool) string {
 }
 
 // outcome returns the end of the statement for the row. steps are the names of its changes, and same are the conditions under which
-// the row has the new values already. A trigger may skip such an update.
+// the row has the new values already. A trigger may skip such an update. broken is that of the expectation, or "". It comes
+// first, because the changes run only when their results are needed.
 //
 // FOR KEY SHARE leaves out a row that somebody else has just deleted. The write counts as one before the deletion then.
-func (r *row) outcome(steps, same []string) string {
+func (r *row) outcome(broken string, steps, same []string) string {
 	t := r.table
 	row := "SELECT FROM " + t.path + " t" + t.where()
 	sql := "SELECT CASE"
 	when := func(condition, result string) { sql += "\nWHEN " + condition + " THEN '" + result + "'" }
+	if broken != "" {
+		when(broken, conflictMark)
+	}
 	if r.spares() {
 		when("EXISTS ("+row+" AND "+t.expired()+")", pastMark)
 	}
@@ -76,8 +83,9 @@ func (r *row) outcome(steps, same []string) string {
 }
 
 // del returns the statement that deletes a row. It fails if the row stays. Rules may replace a deletion, and do not work in WITH.
-func (t *table) del() string {
-	del := "DELETE FROM " + t.path + " t" + t.where()
+// further is added to its condition.
+func (t *table) del(further string) string {
+	del := "DELETE FROM " + t.path + " t" + t.where() + further
 	if t.ruled {
 		return del
 	}
@@ -89,6 +97,8 @@ func (t *table) del() string {
 func (t *table) marked(e *Error) error {
 	switch {
 	case e.parameter || e.within:
+	case strings.Contains(e.Message, conflictMark):
+		return origin.ErrConflict
 	case strings.Contains(e.Message, skippedMark):
 		return refuse("the table %s has not changed, because a trigger or a policy has skipped the row", t.name)
 	case strings.Contains(e.Message, pastMark):

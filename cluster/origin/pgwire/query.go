@@ -60,14 +60,13 @@ type Statements struct {
 // mostForms is the number of statements for writes that a connection keeps for one table. Writes with other forms are parsed each time.
 const mostForms = 64
 
-// setOf returns the statement that writes a row to the table.
-func (s *Statements) setOf(r *row) *statement {
-	form := r.form()
+// setOf returns the statement for the writes to the table that have a form.
+func (s *Statements) setOf(form string, sql func() string) *statement {
 	set := s.sets[form]
 	if set != nil {
 		return set
 	}
-	set = &statement{sql: r.sql()}
+	set = &statement{sql: sql()}
 	if len(s.sets) < mostForms {
 		set.name, s.sets[form] = s.nameOf("set"+strconv.Itoa(len(s.sets))+"-"), set
 	}
@@ -242,7 +241,7 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		switch {
 		case !own:
 			add(&all.layout, "layout", sameLayout)
-			add(&all.del, "del", p.table.del())
+			add(&all.del, "del", p.table.del(""))
 		case p.Source.Set == "" || p.Source.Del == "":
 			return out, false, refuse("writes need table, or both set and del")
 		default:

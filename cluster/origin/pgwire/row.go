@@ -22,6 +22,8 @@ type row struct {
 
 	partial bool // the write concerns only some columns
 	emptied bool // it has deleted the last fields that the cache knows
+
+	expects *expectation // nil: the write has no condition
 }
 
 // cell is the effect of a write on one column.
@@ -46,6 +48,7 @@ const (
 // rowOf returns the effect of a write, or the reason why the table cannot have its value.
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
+	r.expects = t.expectationOf(w.Expects, hash)
 	var err error
 	switch {
 	case hash && w.Fields == nil && !r.emptied:
@@ -54,7 +57,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 		err = r.readHash(w)
 	case w.Fields != nil || r.emptied:
 		err = refuse("the keys of this line are JSON objects; with the option as hash they are hashes")
-	default:
+	case !w.Partial: // otherwise only the deadline changes
 		err = r.readJSON(w.Value)
 	}
 	if err != nil {
@@ -65,8 +68,10 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 		switch {
 		case f.generated:
 			*c = cell{}
-		case f.plain == t.deadline && !w.Keep && w.TTL > 0:
+		case f.plain == t.deadline && !w.Keep && w.TTL != 0:
 			*c = cell{source: asExpiry, changes: true, value: now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)}
+		case f.plain == t.deadline && w.Retimes():
+			*c = cell{changes: true}
 		case !w.Changes([]byte(f.plain)):
 			*c = cell{} // also in a new row: the field in the cache may be that of a deleted one
 		case w.Partial, c.source != lacking:
@@ -160,7 +165,7 @@ func (r *row) form() string {
 			form = append(form, '0'+byte(i))
 		}
 	}
-	return string(form)
+	return string(form) + r.expects.form()
 }
 
 // travels reports whether the statement has a parameter for the value of the i-th cell.
@@ -184,7 +189,7 @@ func (r *row) appendArgs(args []Arg) []Arg {
 			args = append(args, Arg{Value: c.shown})
 		}
 	}
-	return args
+	return r.expects.appendArgs(args)
 }
 
 // value returns the expression for the value of the i-th cell, which is in a parameter.
@@ -264,6 +269,10 @@ func (r *row) sql() string {
 	if conflicts != nil {
 		onConflict = "UPDATE SET " + strings.Join(conflicts, ", ")
 	}
+	broken := ""
+	if r.expects != nil {
+		broken, onConflict = r.expects.broken(parameter), t.insertedMeanwhile(conflicts)
+	}
 	absent := "= 0"
 	if !r.inserts() {
 		absent = "< 0" // never, but the checks run
@@ -273,7 +282,7 @@ func (r *row) sql() string {
 WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) %[10]s END
 ON CONFLICT (%[7]s) DO %s%[11]s)
 `, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists, t.where(), strings.Join(keys, ", "), onConflict,
-		with, absent, r.returning(true)) + r.outcome(append(steps, "added"), unchanged)
+		with, absent, r.returning(true)) + r.outcome(broken, append(steps, "added"), unchanged)
 }
 
 // updates returns the parts of a WITH clause that change an existing row, and their names. renewals replace all of its columns: see renews.

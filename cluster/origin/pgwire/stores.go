@@ -123,6 +123,9 @@ func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit e
 	switch {
 	case slices.Contains(s.needless, i): // it changes nothing, and the others keep their places
 		return &all.position, append(args, Arg{Value: []byte(s.Outbox)}), nil
+	case s.deletes(i) && w.Expects != nil && !all.own:
+		x := all.table.expectationOf(w.Expects, all.hashes())
+		return all.setOf(x.form(), x.del), x.appendArgs(appendKey(args, w.Stars)), nil
 	case s.deletes(i):
 		return &all.del, all.appendKey(args, &all.del, w.Stars), nil
 	case !all.own:
@@ -130,14 +133,14 @@ func (s *Stores) statementOf(i int, args []Arg) (_ *statement, _ []Arg, misfit e
 		if misfit != nil {
 			return failure, args, misfit
 		}
-		return all.setOf(r), r.appendArgs(appendKey(args, w.Stars)), nil
+		return all.setOf(r.form(), r.sql), r.appendArgs(appendKey(args, w.Stars)), nil
 	}
 	value := w.Value
 	if w.Fields != nil || w.Emptied() {
 		value = appendArray(nil, w.Fields)
 	}
 	var deadline []byte
-	if !w.Keep && w.TTL > 0 {
+	if !w.Keep && w.TTL != 0 {
 		deadline = s.Now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)
 	}
 	return &all.set, all.set.appendArgs(args, append(slices.Clip(w.Stars), value, deadline)...), nil
@@ -252,7 +255,7 @@ func (s *Stores) fail(e *Error) error {
 		s.next = -1 // no reason to ask for the position
 	case at >= len(s.Writes):
 		s.Err = origin.Refused{Reason: e.Message}
-	case s.deletes(at) && !s.bound && unfit(e) && len(s.needless) < mostNeedless:
+	case s.deletes(at) && s.Writes[at].Expects == nil && !s.bound && unfit(e) && len(s.needless) < mostNeedless:
 		s.repeats, s.needless = true, append(s.needless, at)
 	default:
 		s.Refused, s.Err = at, s.refusal(e, at)

@@ -185,3 +185,6 @@ func (l *Line) Reason(err error) error {
 	}
 	return err
 }
+
+// StoresRows implements origin.Tabular.
+func (l *Line) StoresRows() bool { return l.Settings.Table != "" }

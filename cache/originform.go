@@ -1,0 +1,124 @@
+package cache
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"duva/persist/rdb"
+)
+
+// OriginForm says which values the origin of a key can store. The zero value allows all. Logs contain these bits.
+type OriginForm uint8
+
+// The bits of an OriginForm.
+const (
+	HoldsStrings OriginForm = 1 << iota
+	HoldsObjects            // strings that are JSON objects
+	HoldsHashes             // whose fields have no deadlines
+
+	// HoldsDeadlines means that EXPIRE and its relatives concern the origin: see Call.Retimes.
+	HoldsDeadlines
+)
+
+// OriginForms is an optional interface of Origins, for keys that are written through, and of Recorder.
+type OriginForms interface{ Form(key []byte) OriginForm }
+
+// originFormLevel is the level from which the OriginForms of a Recorder count.
+const originFormLevel = 5
+
+// Refusal returns the error for a call that would give its i-th key a value of another form, or "". If s is nil, it
+// allows the calls whose result depends on present values.
+func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
+	if f == 0 || !c.InZero(i) || !c.Alters(i) || f.allows(s, c, i) {
+		return ""
+	}
+	values := "strings, and hashes whose fields have no TTL"
+	switch f &^ HoldsDeadlines {
+	case HoldsStrings:
+		values = "strings"
+	case HoldsObjects:
+		values = "strings with JSON objects; with the option as hash it stores hashes"
+	case HoldsHashes:
+		values = "hashes whose fields have no TTL"
+	}
+	return "ORIGIN refused: the origin of the key stores only " + values
+}
+
+func (f OriginForm) allows(s *Space, c *Call, i int) bool {
+	switch name, group := c.Cmd.Name, c.Cmd.Group; {
+	case name == "rename", name == "renamenx", name == "copy", name == "move":
+		return s == nil || i < len(c.Keys)-1 || c.Target() != 0 || f.holdsSource(s, c)
+	case name == "restore":
+		return f.holdsPayload(c.Args[3])
+	case name == "sort" && i == 0, c.Cmd.Flags&DenyOOM == 0 && name != "smove": // it creates no value
+		return true
+	case group == "hash":
+		return f&HoldsHashes != 0
+	case group == "string", group == "bitmap", group == "hyperloglog":
+		return f&HoldsStrings != 0 || f&HoldsObjects != 0 && leavesObject(s, c, i)
+	}
+	return false
+}
+
+// holdsSource reports whether the value of a call's first key has the form, or does not exist.
+func (f OriginForm) holdsSource(s *Space, c *Call) bool {
+	it, ok := s.find(c, &c.Keys[0])
+	switch {
+	case !ok:
+		return true
+	case it.kind() == KindString:
+		var digits [32]byte
+		return f.holdsText(it.bytes(&digits))
+	case it.kind().named() != KindHash || f&HoldsHashes == 0:
+		return false
+	}
+	v, lasting := it.container(), true
+	it.row().each(&v, 0, it.row().len(&v), func(e *rdb.Element) bool {
+		lasting = e.Deadline == 0 || !lives(e.Deadline, c.Now)
+		return lasting
+	})
+	return lasting
+}
+
+// holdsPayload reports whether a value in the format of DUMP has the form. RESTORE itself refuses a damaged one.
+func (f OriginForm) holdsPayload(payload []byte) bool {
+	if len(payload) == 0 || rdb.Type(payload[0]) == rdb.TypeString {
+		text, ok := ParseString(payload)
+		return !ok || f.holdsText(text)
+	}
+	return f&HoldsHashes != 0 && rdb.Type(payload[0]).Shape() == rdb.Hash && !rdb.HasFieldDeadlines(payload)
+}
+
+func (f OriginForm) holdsText(text []byte) bool {
+	return f&HoldsStrings != 0 || f&HoldsObjects != 0 && isObject(text)
+}
+
+func isObject(text []byte) bool { return json.Valid(text) && bytes.TrimSpace(text)[0] == '{' }
+
+// leavesObject reports whether a command for strings gives its i-th key a JSON object.
+func leavesObject(s *Space, c *Call, i int) bool {
+	switch c.Cmd.Name {
+	case "set", "setnx", "getset", "mset", "msetnx", "msetex":
+		at := c.Cmd.KeyAt(c.Args, i) + 1
+		return at >= len(c.Args) || isObject(c.Args[at])
+	case "setex", "psetex":
+		return isObject(c.Args[3])
+	case "append", "setrange":
+		return s == nil || patchesObject(s, c)
+	}
+	return false
+}
+
+// patchesObject is leavesObject for APPEND and SETRANGE.
+func patchesObject(s *Space, c *Call) bool {
+	old, patch := s.copyOf(&c.Keys[0], c.Now, new(rdb.Encoder)).Text, c.Args[len(c.Args)-1]
+	at := int64(len(old))
+	if c.Cmd.Name == "setrange" {
+		at, _ = ParseInt(c.Args[2])
+	}
+	if at < 0 || at > int64(len(old)) {
+		return false
+	}
+	return isObject(slices.Concat(old[:at], patch, old[min(len(old), int(at)+len(patch)):]))
+}

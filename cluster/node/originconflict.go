@@ -1,0 +1,48 @@
+package node
+
+import (
+	"duva/cache"
+	"duva/cluster/origin"
+)
+
+// The cached copy of a row may be outdated. So a write through whose result depends on the old value carries that
+// value, and the table compares it. After a conflict the cache drops its copy, and the commands run again.
+
+// depend notes how the i-th key of the next call in a unit depends on the value before the unit.
+func (k *unitKey) depend(c *cache.Call, i int) {
+	if k.overwritten || !c.Alters(i) {
+		return
+	}
+	if !c.Needs(i) {
+		k.overwritten = true
+		return
+	}
+	fields, partial := origin.FieldsOf(c.Cmd.Name, c.Args)
+	if partial && !c.Retimes() && !origin.ReadsFields(c.Cmd.Name, c.Args) {
+		return
+	}
+	if k.expects == nil {
+		k.expects = new(origin.Expected)
+	}
+	k.expects.Whole, k.expects.Used = k.expects.Whole || !partial, append(k.expects.Used, fields...)
+}
+
+// dropConflicts drops the copies from which changes that have ended in a conflict were computed.
+func (a *shardActor) dropConflicts(ended []*origin.Change) {
+	for _, c := range ended {
+		if c.Result != origin.Conflict && c.Result != origin.Lost {
+			continue
+		}
+		for _, key := range c.Keys {
+			a.unload([]byte(key), a.node.now(), func() {})
+		}
+	}
+}
+
+// afterConflict returns the result that a conflict has for the client of a change.
+func (c *change) afterConflict(now cache.Millis) origin.Result {
+	if c.waiter != nil && now < c.waiter.until {
+		return origin.Withdrawn
+	}
+	return origin.Refusal
+}
