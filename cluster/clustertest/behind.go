@@ -23,6 +23,9 @@ type behind struct {
 	known     map[string][]int // ... and those with a reply
 	late      map[string][]int // by key: numbers whose client has not waited for the reply, so they may be written after later ones
 	slow      time.Duration
+
+	second     *secondWriter // nil: the clients have not begun
+	unreadable bool          // all loads fail
 }
 
 func newBehind(w *World) *behind {
@@ -40,6 +43,10 @@ type behindPort struct {
 // Load implements origin.Origin.
 func (o behindPort) Load(key origin.Key, done func(origin.Found, error)) {
 	o.s.host.After(o.w.upTo(o.slow), func() {
+		if o.unreadable {
+			done(origin.Found{}, errors.New("connection refused"))
+			return
+		}
 		text, ok := o.values[string(key.Name)]
 		done(origin.Found{Exists: ok, Value: []byte(text)}, nil)
 	})
@@ -67,6 +74,10 @@ func (o behindPort) commit(outbox string, from, to uint64, writes []origin.Write
 	} else if at != from {
 		o.w.sometimes("late transaction")
 		return origin.Elsewhere{Last: at}
+	}
+	err := o.judge(writes)
+	if err != nil {
+		return err
 	}
 	o.positions[outbox] = to
 	for _, w := range writes {
@@ -132,6 +143,9 @@ func (o *behind) check() {
 
 // checkRows compares the rows of the database with the replies to writes, and with the cache.
 func (o *behind) checkRows(id string) {
+	if o.second != nil {
+		o.second.checkWords()
+	}
 	for _, key := range slices.Sorted(maps.Keys(o.known)) {
 		all, known := o.history[key], o.known[key]
 		ordered := slices.DeleteFunc(slices.Clone(all), func(n int) bool { return slices.Contains(o.late[key], n) })

@@ -43,3 +43,18 @@ func TestScenarioEachNodeReadsARowThatChangesAllTheTime(t *testing.T) { // origi
 		busy = false
 	})
 }
+
+func TestScenarioAFirmDeadlineSurvivesAFailover(t *testing.T) { // origin:O12
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Through: 1}, func(t *testing.T, w *World) {
+		w.pass(2 * time.Second)
+		old := w.leaderOf(0)
+		require.Equal(t, "+OK", w.talk(old).do("SET", "now:session", "1", "EX", "20"))
+		require.Equal(t, "+OK", w.talk(old).do("SET", "now:row", "1"))
+		old.crash(false)
+		next := w.successor(0, old)
+		w.pass(21 * time.Second)
+		w.through.unreadable = true
+		require.Equal(t, `"1"`, w.talk(next).do("GET", "now:row"))
+		require.Contains(t, w.talk(next).do("GET", "now:session"), "is down")
+	})
+}

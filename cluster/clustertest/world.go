@@ -324,6 +324,12 @@ func (w *World) run() {
 		w.newClient("row reader"+strconv.Itoa(i), &rowReader{rows: w.rows})
 		w.newClient("row replica reader"+strconv.Itoa(i), &rowReader{rows: w.rows}).readonly = true
 	}
+	if w.behind != nil {
+		w.behind.addSecondWriter("later:", false)
+	}
+	if w.through != nil {
+		w.through.addSecondWriter("now:", true)
+	}
 	for i := range w.Plan.Behind {
 		key := "later:" + strconv.Itoa(i)
 		w.newClient("writer of "+key, &behindWriter{behind: w.behind, key: key})
