@@ -176,6 +176,9 @@ func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.
 	signal.Ignore(syscall.SIGPIPE)
 	return logs.Open(logs.Options{File: cfg.LogFile, Output: stdout, Reopen: hangups, Format: func(w io.Writer) slog.Handler {
 		options := &slog.HandlerOptions{Level: level}
+		if cfg.HideUserData {
+			options.ReplaceAttr = logs.HideUserData
+		}
 		if cfg.LogFormat == config.LogJSON {
 			return slog.NewJSONHandler(w, options)
 		}
@@ -549,7 +552,7 @@ func (p *process) wait() (status int) {
 			case saved == nil:
 				p.log.Info("stopping", "signal", s.String())
 				saved = make(chan bool, 1)
-				go func() { saved <- save(p.node, p.log) }()
+				go func() { saved <- save(p.node, s, p.log) }()
 			case hurry:
 				p.log.Warn("stopped immediately, without a dump", "signal", s.String())
 				return exitHurried
@@ -568,8 +571,12 @@ func (p *process) wait() (status int) {
 
 // save writes the last dump, if the settings require one. If it fails, the server continues to run, as
 // Redis does. SHUTDOWN NOSAVE stops it nevertheless, and so does a signal after CONFIG SET save "".
-func save(n *node.Node, log *slog.Logger) (done bool) {
-	if !n.SavesAtEnd() {
+func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
+	setting := n.Config().ShutdownOnSigterm
+	if s == syscall.SIGINT {
+		setting = n.Config().ShutdownOnSigint
+	}
+	if !n.SavesOnSignal(setting) {
 		return true
 	}
 	err := n.SaveAtEnd()

@@ -99,6 +99,12 @@ type Config struct {
 	LargeRequest, LargeReply             int64 // bytes; negative: no command is large
 	LargeRequestMaxLen, LargeReplyMaxLen int64 // entries
 
+	// Protections that files of Redis and Valkey ask for.
+	UnixSocketGroup                     string
+	HideUserData                        bool // from the log
+	AOFLoadTruncated                    bool
+	ShutdownOnSigint, ShutdownOnSigterm string // "default", "save" or "nosave"
+
 	// Access.
 	ProtectedMode           bool
 	DebugCommand            Allowed
@@ -109,10 +115,17 @@ type Config struct {
 	TLSPort                 int    // 0: none
 	TLSCertFile, TLSKeyFile string
 	TLSCACertFile           string
+	TLSCACertDir            string
+	TLSClientCertFile       string // "": TLSCertFile
+	TLSClientKeyFile        string
+	TLSKeyPass              string
+	TLSClientKeyPass        string
+	TLSAuthClientsUser      string // "CN", "URI" or "off"
+	TLSReplication          bool   // implies TLSCluster
 	TLSAuthClients          TLSAuth
 	TLSCluster              bool   // connections between nodes use TLS
 	TLSProtocols            string // "TLSv1.2", "TLSv1.3" or both; "": both
-	TLSCiphers              string // for TLS 1.2: OpenSSL's names, separated by ':'; "": Go's default. See TLSCipherSuites
+	TLSCiphers              string // for TLS 1.2: a list of OpenSSL; "": Go's default. See TLSCipherSuites
 	TLSCipherSuites13       string // always ""
 	TLSPreferServer         bool   // always false
 

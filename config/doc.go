@@ -35,8 +35,8 @@
 // know them. Two things are stricter. An unknown flag ends the start, unless redis-server has it; in a file it is only a
 // warning, so that a redis.conf works unchanged, unless the line is garbled or resembles a setting that protects the server. And all faults are reported at once.
 //
-// The table also has settings of features that do not exist yet. Their field Later says why only the default is
-// accepted. The settings that only Redis has are in lists of their own: see foreignSetting.
+// The table also has settings of features that do not exist. Their field Later says why other values than the default are
+// skipped. The settings that only Redis has are in lists of their own: see foreignSetting.
 //
 // The values are plain typed fields, because hot code reads them. The table accesses them through a function in each row
 // and a little reflection, only while settings change. Struct tags could hold the same facts, but only as long strings

@@ -24,7 +24,7 @@ const (
 	harmlessSettings = `
 	active-defrag-cycle-max=25 active-defrag-cycle-min=1 active-defrag-cycle-us=500 active-defrag-ignore-bytes=104857600b
 	active-defrag-max-scan-fields=1000 active-defrag-threshold-lower=10 active-defrag-threshold-upper=100 active-expire-effort=1
-	activedefrag=no activerehashing=yes aof-disable-auto-gc=no aof-load-corrupt-tail-max-size=0b aof-load-truncated=yes
+	activedefrag=no activerehashing=yes aof-disable-auto-gc=no aof-load-corrupt-tail-max-size=0b
 	aof-rewrite-incremental-fsync=yes aof-timestamp-enabled=no aof-use-rdb-preamble=yes array-slice-size=4096 array-sparse-kmax=10
 	array-sparse-kmin=5 auto-aof-rewrite-min-size=67108864b auto-aof-rewrite-percentage=100
 	busy-reply-threshold,lua-time-limit=5000 cluster-allow-pubsubshard-when-down=yes cluster-allow-reads-when-down=no
@@ -49,17 +49,16 @@ const (
 	sanitize-dump-payload=clients shutdown-timeout=10
 	slot-migration-max-failover-repl-bytes=0 stream-node-max-bytes=4096b
 	tls-auto-reload-interval=0 tls-session-cache-size=20480 tls-session-cache-timeout=300 tls-session-caching=yes
-	vset-force-single-threaded-execution=no`
+	rdb-del-sync-files=no tls-dh-params-file= vset-force-single-threaded-execution=no`
 
 	// promisingSettings protect data or access, or choose addresses. CONFIG SET accepts only their defaults.
+	// For the start, see refuseUnkept.
 	promisingSettings = `
 	bind-source-addr= cluster-announce-bus-port=0 cluster-announce-client-ipv4= cluster-announce-client-ipv6=
 	cluster-announce-client-port=0 cluster-announce-client-tls-port=0 cluster-announce-hostname= cluster-announce-tls-port=0
-	cluster-preferred-endpoint-type=ip cluster-replica-no-failover,cluster-slave-no-failover=no hide-user-data-from-log=no import-mode=no
+	cluster-preferred-endpoint-type=ip cluster-replica-no-failover,cluster-slave-no-failover=no import-mode=no
 	min-replicas-to-write,min-slaves-to-write=0 oom-score-adj=no
-	rdb-del-sync-files=no shutdown-on-sigint=default shutdown-on-sigterm=default
-	slowlog-entry-max-argc=32 slowlog-entry-max-string-len=128 tls-auth-clients-user=off tls-ca-cert-dir= tls-client-cert-file=
-	tls-client-key-file= tls-client-key-file-pass= tls-dh-params-file= tls-key-file-pass= tls-replication=no`
+	slowlog-entry-max-argc=32 slowlog-entry-max-string-len=128`
 
 	// startSettings concern the process, are for tests of Redis, or are obsolete. CONFIG GET and SET do not know them.
 	startSettings = `
@@ -70,7 +69,7 @@ const (
 	loading-process-events-interval-bytes loadmodule lua-enable-deprecated-api lua-enable-insecure-api lua-replicate-commands
 	min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
 	pidfile rdb-key-save-delay rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp repl-rdb-channel
-	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident unixsocketgroup use-exit-on-panic
+	server-cpulist set-proc-title socket-mark-id supervised syslog-enabled syslog-facility syslog-ident use-exit-on-panic
 	watchdog-period`
 )
 

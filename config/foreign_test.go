@@ -23,11 +23,11 @@ func TestForeignSettingsAreNotOursAndAcceptTheirDefaults(t *testing.T) {
 
 func TestFlagsOfLaterReleasesOfRedisAreAccepted(t *testing.T) {
 	c := load(t, "--locale-collate", "C", "--list-compress-depth", "64", "--bgsave_cpulist", "1", "--loglevel", "nothing", "--save", `""`,
-		"--log-format", "logfmt", "--hide-user-data-from-log", "yes")
+		"--log-format", "logfmt", "--oom-score-adj", "yes")
 	assert.Empty(t, c.Save)
-	assert.Equal(t, []Pair{{"list-compress-depth", "64"}, {"hide-user-data-from-log", "no"}}, c.Get(glob, "list-compress-d*", "hide-user-data-from-log", "lazyfree-*"))
+	assert.Equal(t, []Pair{{"list-compress-depth", "64"}, {"oom-score-adj", "no"}}, c.Get(glob, "list-compress-d*", "oom-score-adj", "lazyfree-*"))
 	assert.Equal(t, []string{
-		`hide-user-data-from-log skipped (flag --hide-user-data-from-log): Duva does not have this feature of Redis, so the value can only be "no"`,
+		`oom-score-adj skipped (flag --oom-score-adj): Duva does not have this feature of Redis, so the value can only be "no"`,
 		"these settings have an effect only in Redis: locale-collate list-compress-depth bgsave-cpulist",
 	}, c.Warnings)
 }
@@ -50,7 +50,7 @@ func TestSetRefusesWrongValuesAndPromisesOfRedis(t *testing.T) {
 		"activedefrag 1":                          "must be 'yes' or 'no'",
 		"lua-time-limit 1 busy-reply-threshold 2": "duplicate parameter",
 		"min-replicas-to-write 1":                 `the value can only be "0"`,
-		"tls-replication yes":                     `the value can only be "no"`,
+		"import-mode yes":                         `the value can only be "no"`,
 		"rename-command x":                        "Unknown option",
 		"masteruser " + strings.Repeat("x", 5000): "at most 4096 bytes",
 	} {

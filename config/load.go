@@ -58,6 +58,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 		return nil, flags.wants
 	}
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
+	l.promised = map[string]assignment{}
 	r := fileReader{read: files.Read, glob: files.Glob}
 	if flags.file != "" {
 		r.file(flags.file, "command line")
@@ -111,7 +112,8 @@ type loader struct {
 
 	skipped []assignment // unknown variables
 
-	rewritten []User // those of a settings file that CONFIG REWRITE has written, unless a flag or variable has replaced them
+	promised  map[string]assignment // the last line of each of promisingSettings
+	rewritten []User                // those of a settings file that CONFIG REWRITE has written, unless a flag or variable has replaced them
 }
 
 // withoutCopies returns the users so far, without the lines that CONFIG REWRITE has written for users of a flag or variable.
@@ -169,6 +171,9 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 func (s *Setting) lenient(words []string) []string {
 	if s.Kind == Points && len(words) == 1 && (words[0] == `""` || words[0] == "''") {
 		return nil
+	}
+	if strings.HasPrefix(s.Name, "shutdown-on-") {
+		return shutdownWords(words)
 	}
 	if s.Kind != YesNo || len(words) > 1 {
 		return words
@@ -269,7 +274,9 @@ func (l *loader) finish() {
 	for i := range Settings {
 		s := &Settings[i]
 		if s.Later != "" && !l.bad[s] && s.text(c) != s.text(standard) {
-			l.refuse(s, s.text(c), l.given[s], s.refusal())
+			l.warn("%s skipped (%s): %s", s.Name, l.given[s], s.Later)
+			usual, _ := s.parse([]string{s.Default})
+			s.put(c, usual)
 		}
 	}
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
@@ -278,6 +285,8 @@ func (l *loader) finish() {
 	if c.InMemory() && !given("replace-after") {
 		c.ReplaceAfter = replaceInMemory
 	}
+	c.TLSCluster = c.TLSCluster || c.TLSReplication
+	l.refuseUnkept()
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
 		f.Source = cmp.Or(l.given[s], "default")
@@ -301,11 +310,6 @@ func (l *loader) finish() {
 	if c.Member() {
 		c.AsMember()
 	}
-}
-
-// refusal says why only the default is accepted.
-func (s *Setting) refusal() string {
-	return s.Later + ": only " + cmp.Or(s.Default, `""`) + " is accepted in this version"
 }
 
 // maxPassword is the maximum length of the password in bytes. A HELLO with a longer one could exceed the
@@ -337,7 +341,7 @@ func (c *Config) contradictions() []Fault {
 	all = append(all, c.tlsFaults()...)
 	all = append(all, c.replicatedFaults()...)
 	all = append(all, c.storageFaults()...)
-	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" {
+	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" && c.TLSCACertDir == "" {
 		all = append(all, Fault{Setting: "tls-ca-cert-file", Problem: "want a file, since tls-cluster is set: it has the authority that signs the certificates of the nodes"})
 	}
 	all = append(all, c.originFaults()...)
@@ -370,7 +374,7 @@ func (c *Config) tlsFaults() []Fault {
 	if c.TLSKeyFile == "" {
 		all = append(all, Fault{Setting: "tls-key-file", Problem: cause})
 	}
-	if c.TLSPort != 0 && c.TLSCACertFile == "" && c.TLSAuthClients != TLSAuthNo {
+	if c.TLSPort != 0 && c.TLSCACertFile == "" && c.TLSCACertDir == "" && c.TLSAuthClients != TLSAuthNo {
 		all = append(all, Fault{Setting: "tls-ca-cert-file", Problem: "want a file, or no in tls-auth-clients"})
 	}
 	return all

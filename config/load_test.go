@@ -162,14 +162,12 @@ maxclients is "" (flag --maxclients); want one value, 0 or more
 ttl is "200ms" (flag --ttl); want at least 3 x hf = 300ms`), all.Error())
 }
 
-func TestSettingsOfMissingFeaturesAreRefused(t *testing.T) { // seed:S13
-	all := faults(t, []string{"--tls-prefer-server-ciphers", "yes"}, nil, nil)
-	require.Len(t, all, 1)
-	assert.Contains(t, all[0].Error(), "Go's TLS library decides: only no is accepted")
+func TestSettingsOfMissingFeaturesAreSkipped(t *testing.T) { // seed:S13
+	assert.False(t, load(t, "--tls-prefer-server-ciphers", "yes").TLSPreferServer)
 	load(t, "--appendonly", "no", "--fsync", "everysec", "--save", "", "--cluster", "no", "--join", "")
 	c, err := Load([]string{"f", "--tls-prefer-server-ciphers", "no"}, nil, disk(map[string]string{"f": "tls-prefer-server-ciphers yes"}))
 	require.NoError(t, err, "only the effective value must be checked")
-	assert.False(t, c.TLSPreferServer)
+	assert.Empty(t, c.Warnings)
 }
 
 func TestBadValuesAreRefused(t *testing.T) { // seed:S1, seed:S2, seed:S3, seed:S5, seed:S6, seed:S13

@@ -99,7 +99,7 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 			return nil, &SetError{Name: pairs[i]}
 		case s.Refusal != "":
 			return nil, &SetError{pairs[i], s.Refusal}
-		case !s.Runtime:
+		case !s.Runtime && !(s.restates && strings.EqualFold(pairs[i+1], s.text(c))):
 			return nil, &SetError{pairs[i], "can't set immutable config"}
 		case seen[s]:
 			return nil, &SetError{pairs[i], "duplicate parameter"}
@@ -121,9 +121,6 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 			return nil, &SetError{strings.ToLower(pairs[i]), err.Error()}
 		}
 		s.put(&next, value)
-		if s.Later != "" && s.text(&next) != s.text(defaults()) {
-			return nil, &SetError{strings.ToLower(pairs[i]), s.refusal()}
-		}
 	}
 	if all := next.contradictions(); len(all) > 0 {
 		return nil, &SetError{all[0].Setting, all[0].Problem}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -46,27 +45,61 @@ var cipherIDs = map[string]uint16{
 	"ECDHE-ECDSA-CHACHA20-POLY1305": 0xcca9,
 }
 
-// checkCiphers accepts only a list of cipher names. It refuses OpenSSL's names for groups, such as HIGH,
-// because their meaning depends on the version of OpenSSL.
-func checkCiphers(text string) error {
-	if text == "" {
-		return nil
+// inGroup reports whether a word of OpenSSL's cipher lists covers a cipher.
+func inGroup(cipher, word string) bool {
+	switch word {
+	case cipher, "ALL", "DEFAULT", "HIGH", "ECDHE", "EECDH", "ECDH", "kECDHE", "kEECDH":
+		return true
+	case "AES", "AES128", "AES256", "CHACHA20", "ECDSA", "aECDSA", "aRSA":
+		return strings.Contains(cipher, strings.TrimPrefix(word, "a"))
+	case "AESGCM":
+		return strings.Contains(cipher, "GCM")
+	case "SHA", "SHA1", "CBC", "TLSv1", "TLSv1.0":
+		return strings.HasSuffix(cipher, "-SHA")
+	case "TLSv1.2":
+		return !strings.HasSuffix(cipher, "-SHA")
 	}
-	for name := range strings.SplitSeq(text, ":") {
-		if _, ok := cipherIDs[name]; !ok {
-			return fmt.Errorf("argument must be a list of TLS 1.2 ciphers separated by ':', like ECDHE-RSA-AES128-GCM-SHA256; Duva does not have '%.64s'", name)
+	return false
+}
+
+// allowsCipher reports whether a list of OpenSSL allows a cipher.
+func allowsCipher(list, cipher string) (allowed bool) {
+	outside := func(word string) bool { return !inGroup(cipher, word) }
+	for rule := range strings.FieldsFuncSeq(list, func(r rune) bool { return strings.ContainsRune(":,; ", r) }) {
+		groups, _, _ := strings.Cut(strings.TrimLeft(rule, "!-+"), "@")
+		switch {
+		case rule[0] == '+' || slices.ContainsFunc(strings.Split(groups, "+"), outside): // + changes only the order
+		case rule[0] == '!':
+			return false
+		default:
+			allowed = rule[0] != '-'
 		}
+	}
+	return allowed
+}
+
+// checkCiphers accepts a list of OpenSSL that leaves a safe cipher.
+func checkCiphers(list string) error {
+	for _, level := range strings.Split(list, "@SECLEVEL=")[1:] {
+		if level >= "3" {
+			return errors.New("argument must have no @SECLEVEL above 2, because Duva cannot enforce it")
+		}
+	}
+	if list != "" && cipherSuites(list) == nil {
+		return errors.New("argument must allow a safe cipher of TLS 1.2, like ECDHE-RSA-AES128-GCM-SHA256")
 	}
 	return nil
 }
 
-// TLSCipherSuites returns the numbers of the ciphers in TLSCiphers, or nil for Go's default.
-func (c *Config) TLSCipherSuites() (ids []uint16) {
-	if c.TLSCiphers == "" {
-		return nil
+func cipherSuites(list string) (ids []uint16) {
+	for cipher, id := range cipherIDs {
+		if allowsCipher(list, cipher) {
+			ids = append(ids, id)
+		}
 	}
-	for name := range strings.SplitSeq(c.TLSCiphers, ":") {
-		ids = append(ids, cipherIDs[name])
-	}
+	slices.Sort(ids)
 	return ids
 }
+
+// TLSCipherSuites returns the numbers of the ciphers in TLSCiphers, or nil for Go's default.
+func (c *Config) TLSCipherSuites() (ids []uint16) { return cipherSuites(c.TLSCiphers) }

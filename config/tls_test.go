@@ -14,8 +14,9 @@ func TestTLSSettingsRefuseUnsupportedValues(t *testing.T) {
 		{"tls-protocols", "TLSv1.1 TLSv1.2", "", "older versions are not safe"},
 		{"tls-protocols", "SSLv3", "", "argument must be TLSv1.2, TLSv1.3 or both"},
 		{"tls-ciphers", "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-RSA-AES256-SHA", "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-RSA-AES256-SHA", ""},
-		{"tls-ciphers", "DEFAULT:!MEDIUM", "", "Duva does not have 'DEFAULT'"},
-		{"tls-ciphers", "ECDHE-RSA-AES128-GCM-SHA256:", "", "Duva does not have ''"},
+		{"tls-ciphers", "DEFAULT:!MEDIUM", "DEFAULT:!MEDIUM", ""},
+		{"tls-ciphers", "RC4-SHA:MEDIUM", "", "must allow a safe cipher"},
+		{"tls-ciphers", "DEFAULT@SECLEVEL=3", "", "cannot enforce"},
 		{"tls-ciphersuites", "TLS_AES_128_GCM_SHA256", "", "can't set immutable config"},
 		{"tls-prefer-server-ciphers", "yes", "", "can't set immutable config"},
 	} {
@@ -27,7 +28,17 @@ func TestTLSSettingsRefuseUnsupportedValues(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{{"--tls-ciphersuites", "TLS_AES_128_GCM_SHA256"}, {"--tls-prefer-server-ciphers", "yes"}} {
-		_, err := Load(args, nil, nil)
-		assert.ErrorContains(t, err, "Go's TLS library decides", "%v", args)
+		assert.Contains(t, load(t, args...).Warnings[0], "Go's TLS library decides", "%v", args)
+	}
+}
+
+func TestCipherListsMeanTheSameAsInOpenSSL(t *testing.T) {
+	for list, want := range map[string][]uint16{
+		"ECDHE+AESGCM:!AES128":             {0xc02c, 0xc030},
+		"HIGH:-AES:aRSA+SHA1:!ECDSA":       {0xc013, 0xc014, 0xcca8},
+		"!AES:ALL:!aNULL:!RSA:@STRENGTH":   {0xcca8, 0xcca9},
+		"RC4-SHA,CHACHA20+aRSA:+AES:!CBC:": {0xcca8},
+	} {
+		assert.Equal(t, want, load(t, "--tls-ciphers", list).TLSCipherSuites(), list)
 	}
 }

@@ -9,7 +9,8 @@ import (
 // guards are the settings that protect the server. If the server skipped a misspelled one, it could run without the protection.
 var guards = strings.Fields(`requirepass user aclfile acl-pubsub-default include bind protected-mode rename-command unixsocketperm
 	enable-debug-command http-bind http-console http-tls cluster-secret-file
-	tls-port tls-cluster tls-auth-clients tls-cert-file tls-key-file tls-ca-cert-file tls-protocols tls-ciphers`)
+	tls-port tls-cluster tls-auth-clients tls-cert-file tls-key-file tls-ca-cert-file tls-protocols tls-ciphers
+	tls-auth-clients-user tls-replication`)
 
 // otherWords maps the names that other programs use for a guard to its name here.
 var otherWords = map[string]string{
@@ -88,6 +89,9 @@ func (l *loader) skipForeign(a assignment) bool {
 	f := lookupForeign(name)
 	if f == nil {
 		return false
+	}
+	if f.promises {
+		l.promised[f.Name] = a
 	}
 	if err := f.put(l.config, strings.Join(a.words, " ")); err != nil && f.promises {
 		l.warn("%s skipped (%s): %v", name, a.source, err)

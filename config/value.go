@@ -213,6 +213,9 @@ func (s *Setting) choose(text string) (any, error) {
 	if other, ok := s.Also[text]; ok {
 		text = other
 	}
+	if upper := strings.ToUpper(text); slices.Contains(s.Values, upper) {
+		text = upper
+	}
 	if !slices.Contains(s.Values, text) {
 		return nil, errors.New("argument(s) must be one of the following: " + strings.Join(s.Values, ", "))
 	}

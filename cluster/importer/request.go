@@ -32,6 +32,7 @@ type Source struct {
 	Host, Port     string
 	User, Password string // empty: none
 	TLS            bool
+	AnyName        bool // with TLS, the certificate of the source need not have the name Host
 	Replace        bool // keys of the source replace those that exist here
 }
 
@@ -42,7 +43,7 @@ var errSyntax = errors.New(cache.ErrSyntax)
 
 // Parse returns the request of a command:
 //
-//	IMPORT FROM host port [AUTH [user] password] [TLS] [REPLACE]
+//	IMPORT FROM host port [AUTH [user] password] [TLS [ANYNAME]] [REPLACE]
 //	IMPORT STATUS
 //	IMPORT FINISH [milliseconds] [FORCE]
 //	IMPORT STOP
@@ -94,6 +95,9 @@ func parseSource(args [][]byte) (s Source, err error) {
 			s.Password = string(args[0])
 		case cache.Is(args[0], "tls"):
 			s.TLS = true
+			if len(args) > 1 && cache.Is(args[1], "anyname") {
+				s.AnyName, args = true, args[1:]
+			}
 		case cache.Is(args[0], "replace"):
 			s.Replace = true
 		default:

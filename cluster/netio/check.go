@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"duva/cluster/netio/internal/migrate"
+	"duva/cluster/netio/internal/wire"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -38,7 +39,7 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	if (cfg.TLSPort != 0 || cfg.HTTPTLS) && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" {
 		add("tls-cert-file", checkKeys(cfg, time.Now()))
 	}
-	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && cfg.TLSCACertFile != "" {
+	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && wire.TLSFilesOf(cfg).HasRoots() {
 		_, err := peerKeys(cfg, nil)
 		faults = append(faults, err)
 	}
@@ -73,7 +74,7 @@ func Writable(dir string) error {
 
 // checkKeys returns an error if the files for TLS are unusable, or the certificate is not valid now.
 func checkKeys(cfg *config.Config, now time.Time) error {
-	m, err := (&keys{cert: cfg.TLSCertFile, key: cfg.TLSKeyFile, roots: cfg.TLSCACertFile}).load()
+	m, err := (&keys{files: wire.TLSFilesOf(cfg)}).load()
 	switch {
 	case err != nil:
 		return err

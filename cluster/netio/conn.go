@@ -71,6 +71,7 @@ func (c *conn) serve() {
 		c.srv.wg.Done()
 		return
 	}
+	c.client.Certify(certifiedNames(c.nc, c.srv.node.Config()))
 	c.meet()
 	c.client.OnWake(c.waker())
 	c.client.Open()

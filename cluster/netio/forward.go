@@ -48,6 +48,8 @@ func (p *Peers) SetServer(s *Server) {
 	p.server.Store(s)
 	if p.keys != nil && p.prefersTLS.Load() {
 		p.keys.follow(s.node)
+	} else if p.keys != nil {
+		p.keys.followFiles(s.node)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/netio/internal/wire"
 	"duva/config"
 )
 
@@ -70,9 +71,7 @@ func ownHost(bind string) string {
 // certificate, because the server may ask clients for one. They do not verify the server's certificate: it
 // is issued for the name that other hosts use, and the connection does not leave this host.
 func ownTLS(cfg *config.Config) *tls.Config {
-	c := &tls.Config{InsecureSkipVerify: true}
-	if pair, err := tls.LoadX509KeyPair(cfg.TLSCertFile, cfg.TLSKeyFile); err == nil {
-		c.Certificates = []tls.Certificate{pair}
-	}
+	c, _ := wire.TLSFilesOf(cfg).Client() // the server may not ask for a certificate
+	c.InsecureSkipVerify = true
 	return c
 }

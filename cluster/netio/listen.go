@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/user"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -67,7 +69,7 @@ func plain(l net.Listener) net.Listener {
 
 func open(e config.Endpoint, cfg *config.Config, log *slog.Logger) (net.Listener, error) {
 	if e.Network == "unix" {
-		return openUnix(e.Address, fs.FileMode(cfg.UnixSocketPerm))
+		return openUnixFor(e.Address, fs.FileMode(cfg.UnixSocketPerm), cfg.UnixSocketGroup)
 	}
 	l, err := net.Listen(e.Network, e.Address)
 	if err != nil || !e.TLS {
@@ -79,6 +81,33 @@ func open(e config.Endpoint, cfg *config.Config, log *slog.Logger) (net.Listener
 		return nil, err
 	}
 	return t, nil
+}
+
+// openUnixFor is openUnix for a socket that belongs to a group; "": that of the process.
+func openUnixFor(path string, perm fs.FileMode, group string) (net.Listener, error) {
+	if group == "" {
+		return openUnix(path, perm)
+	}
+	found, err := user.LookupGroup(group)
+	if err != nil {
+		return nil, fmt.Errorf("unixsocketgroup: %w", err)
+	}
+	l, err := openUnix(path, perm&^0o070) // the group of the process must not connect meanwhile
+	if err != nil {
+		return nil, err
+	}
+	id, err := strconv.Atoi(found.Gid)
+	if err == nil {
+		err = os.Lchown(l.Addr().String(), -1, id)
+	}
+	if err == nil && perm != 0 {
+		err = os.Chmod(l.Addr().String(), perm)
+	}
+	if err != nil {
+		_ = l.Close()
+		return nil, fmt.Errorf("unixsocketgroup: %w", err)
+	}
+	return l, nil
 }
 
 // openUnix opens a Unix socket. If a killed server has left its socket at the path, openUnix replaces it.

@@ -35,7 +35,7 @@ type peerListener struct {
 func peerKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	var k *keys
 	err := errors.New("want tls-cert-file, tls-key-file and tls-ca-cert-file")
-	if cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && cfg.TLSCACertFile != "" {
+	if cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && wire.TLSFilesOf(cfg).HasRoots() {
 		k, err = loadKeys(cfg, log)
 	}
 	if !cfg.TLSCluster {
@@ -68,11 +68,7 @@ func (m *material) verifyNode(chain []*x509.Certificate) error {
 	if len(chain) == 0 {
 		return errors.New("the other node has no certificate")
 	}
-	opt := x509.VerifyOptions{Roots: m.clients, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
-	for _, c := range chain[1:] {
-		opt.Intermediates.AddCert(c)
-	}
-	if _, err := chain[0].Verify(opt); err != nil {
+	if err := wire.VerifyServer(chain, m.clients); err != nil {
 		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by an authority in tls-ca-cert-file: %w", err)
 	}
 	return nil

@@ -9,8 +9,11 @@ import (
 
 // Relisten makes the server listen on the addresses of cfg, for CONFIG SET bind and port, and sets cfg.Port to the port
 // that was opened. Connected clients stay connected. If an address cannot be opened, the server returns to its old
-// addresses, and the error is Redis's.
+// addresses, and the error is Redis's. It also refuses unusable files for TLS.
 func (s *Server) Relisten(cfg *config.Config) error {
+	if err := s.checkNewKeys(cfg); err != nil {
+		return err
+	}
 	old := s.node.Config()
 	sameBind := slices.Equal(cfg.Bind, old.Bind)
 	if sameBind && cfg.Port == old.Port {

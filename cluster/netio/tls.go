@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -47,7 +49,7 @@ func secure(l net.Listener, cfg *config.Config, log *slog.Logger) (*tlsListener,
 // loadKeys reads the certificate files of the settings.
 func loadKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	k := &keys{
-		cert: cfg.TLSCertFile, key: cfg.TLSKeyFile, roots: cfg.TLSCACertFile,
+		files:  wire.TLSFilesOf(cfg),
 		config: func() *config.Config { return cfg }, log: log, now: time.Now,
 	}
 	k.seen, k.checked = k.look(), k.now()
@@ -70,15 +72,15 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 // keys has the current certificate, its key and the roots for client certificates. If the files change and
 // are unusable, it keeps the old ones.
 type keys struct {
-	cert, key, roots string                // file names; roots may be ""
-	config           func() *config.Config // for tls-auth-clients and others that may change
-	log              *slog.Logger
-	now              func() time.Time
-	anybody          bool // clients need no certificate, whatever the settings say
+	config  func() *config.Config // for tls-auth-clients and others that may change
+	log     *slog.Logger
+	now     func() time.Time
+	anybody bool // clients need no certificate, whatever the settings say
 
 	mu      sync.Mutex
+	files   wire.TLSFiles
 	checked time.Time // when the files were last checked
-	seen    [3]stamp  // the state of the files at that time
+	seen    []stamp   // the state of the files at that time
 	good    material
 	ends    *atomic.Int64 // see node.Node.CertificateEnds; nil before the node has started
 }
@@ -128,12 +130,14 @@ func (k *keys) current() material {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now := k.now()
-	if now.Sub(k.checked) < keysPeriod {
+	if cfg := k.config(); cfg.TLSCertFile != "" && wire.TLSFilesOf(cfg) != k.files { // after CONFIG SET
+		k.files, k.seen = wire.TLSFilesOf(cfg), nil
+	} else if now.Sub(k.checked) < keysPeriod {
 		return k.good
 	}
 	k.checked = now
 	seen := k.look() // before load: a change during load is noticed at the next check
-	if seen == k.seen {
+	if slices.Equal(seen, k.seen) {
 		return k.good
 	}
 	k.seen = seen
@@ -146,12 +150,13 @@ func (k *keys) current() material {
 	if k.ends != nil {
 		k.ends.Store(m.pair.Leaf.NotAfter.UnixMilli())
 	}
-	k.log.Info("loaded new TLS files", "certificate", k.cert, "until", m.pair.Leaf.NotAfter)
+	k.log.Info("loaded new TLS files", "certificate", k.config().TLSCertFile, "until", m.pair.Leaf.NotAfter)
 	return m
 }
 
-func (k *keys) look() (seen [3]stamp) {
-	for i, name := range []string{k.cert, k.key, k.roots} {
+func (k *keys) look() (seen []stamp) {
+	for i, name := range k.files.Names() {
+		seen = append(seen, stamp{})
 		if info, err := os.Stat(name); err == nil {
 			seen[i] = stamp{info.ModTime(), info.Size()}
 		}
@@ -160,10 +165,7 @@ func (k *keys) look() (seen [3]stamp) {
 }
 
 func (k *keys) load() (m material, err error) {
-	m.pair, err = wire.ReadKeyPair(k.cert, k.key)
-	if err == nil && k.roots != "" {
-		m.clients, err = wire.ReadRoots(k.roots)
-	}
+	m.pair, m.clients, err = k.files.Server()
 	return m, inDir(err)
 }
 
@@ -182,6 +184,50 @@ func (k *keys) follow(n *node.Node) {
 	defer k.mu.Unlock()
 	k.config, k.ends = n.Config, &n.CertificateEnds
 	n.CertificateEnds.Store(k.good.pair.Leaf.NotAfter.UnixMilli())
+}
+
+// followFiles makes k use the files that CONFIG SET names.
+func (k *keys) followFiles(n *node.Node) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.config = n.Config
+}
+
+// checkNewKeys refuses a CONFIG SET that names unusable files while the server uses TLS.
+func (s *Server) checkNewKeys(cfg *config.Config) error {
+	files := wire.TLSFilesOf(cfg)
+	if files == wire.TLSFilesOf(s.node.Config()) || s.node.CertificateEnds.Load() == 0 {
+		return nil
+	}
+	_, err := files.Client()
+	err = cmp.Or(err, checkKeys(cfg, time.Now()))
+	if err == nil && s.peers != nil {
+		_, err = peerKeys(cfg, s.log)
+	}
+	if err != nil {
+		s.log.Warn("cannot use the new TLS files, keeping the old ones", "error", err)
+		return &config.SetError{Name: "tls-cert-file", Reason: "Unable to update TLS configuration. Check server logs."}
+	}
+	return nil
+}
+
+// certifiedNames returns the users that the verified certificate of a client names: see tls-auth-clients-user.
+func certifiedNames(nc net.Conn, cfg *config.Config) (names []string) {
+	t, ok := nc.(*tls.Conn)
+	if !ok || len(t.ConnectionState().VerifiedChains) == 0 {
+		return nil
+	}
+	switch leaf := t.ConnectionState().VerifiedChains[0][0]; cfg.TLSAuthClientsUser {
+	case "CN":
+		if leaf.Subject.CommonName != "" {
+			names = append(names, leaf.Subject.CommonName)
+		}
+	case "URI":
+		for _, uri := range leaf.URIs {
+			names = append(names, uri.String())
+		}
+	}
+	return names
 }
 
 // shake does the TLS handshake, if the connection uses TLS. It ends early when the server stops.

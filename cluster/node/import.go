@@ -47,7 +47,7 @@ var importCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "import", Group: "server", Since: "7.4.0",
 		Summary: "A container for commands that copy the keys of a running Redis server."}},
 	{run: runImport, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)",
-		Summary: "Begins to copy the keys of a Redis server, and follows its writes.", Syntax: "host port:integer [AUTH [user] password] [TLS] [REPLACE]"}},
+		Summary: "Begins to copy the keys of a Redis server, and follows its writes.", Syntax: "host port:integer [AUTH [user] password] [TLS [ANYNAME]] [REPLACE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|status", Flags: importFlags, Complexity: "O(1)",
 		Summary: "Returns the progress of the import."}},
 	{run: runImport, Command: cache.Command{Name: "import|finish", Flags: importFlags, Complexity: "O(N) where N is the number of keys that are copied at the end",

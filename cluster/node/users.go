@@ -61,6 +61,15 @@ func (c *Client) mayListen(user *acl.User) bool {
 	return true
 }
 
+// Certify authenticates the client as the first enabled user among the names in its certificate, which the caller has
+// verified. Without such a user it stays the user default, as in Redis. Call it before Open.
+func (c *Client) Certify(names []string) {
+	if c.sess.Certify(names) {
+		p := profileOf(&c.sess)
+		c.public.profile.Store(&p)
+	}
+}
+
 // userName returns the name of the client's user for CLIENT LIST.
 func (c *Client) userName() string {
 	switch p := c.public.profile.Load(); {

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"slices"
+
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/resp"
@@ -49,6 +51,20 @@ func (s *Session) authenticate(command []byte, name string, password []byte) *ac
 		s.note(acl.Login, command, name, s.multi != nil)
 	}
 	return user
+}
+
+// Certify authenticates the client without a password, as the first enabled user among some names. It reports whether
+// there is one.
+func (s *Session) Certify(names []string) bool {
+	users := s.shared.users.Load()
+	for _, name := range names {
+		if user := users.Get(name); user != nil && slices.Contains(user.Flags(), "on") {
+			s.users = users
+			s.enter(user)
+			return true
+		}
+	}
+	return false
 }
 
 // arrive puts the session into the state of a new connection: authenticated only if no password is

@@ -163,6 +163,8 @@ func (a *AppendOnly) replay(ctx context.Context) (r *importer.Replay, warnings [
 			return nil, nil, a.fault(name, err)
 		case left > 0 && i < len(a.files)-1:
 			return nil, nil, a.fault(name, io.ErrUnexpectedEOF)
+		case left > 0 && !a.cfg.AOFLoadTruncated:
+			return nil, nil, a.fault(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
 		case left > 0:
 			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed this write", left, name))
 		}

@@ -172,18 +172,21 @@ func (s *Server) importServer(source importer.Source) (*wire.RedisServer, error)
 	if source.Password != "" {
 		u.User = url.UserPassword(source.User, source.Password)
 	}
-	if source.TLS {
-		u.Scheme = "rediss"
-		cfg := s.Node.Config()
-		q := url.Values{}
-		for name, file := range map[string]string{"cacert": cfg.TLSCACertFile, "cert": cfg.TLSCertFile, "key": cfg.TLSKeyFile} {
-			if file != "" {
-				q.Set(name, file)
-			}
-		}
-		u.RawQuery = q.Encode()
+	server, err := wire.ParseRedisURL(u.String())
+	if err != nil || !source.TLS {
+		return server, err
 	}
-	return wire.ParseRedisURL(u.String())
+	c, err := wire.TLSFilesOf(s.Node.Config()).Client()
+	switch {
+	case err != nil:
+		return nil, err
+	case source.AnyName && c.RootCAs == nil:
+		return nil, errors.New("ANYNAME needs the authority of the source's certificate: set tls-ca-cert-file")
+	case source.AnyName:
+		wire.AcceptAnyName(c)
+	}
+	server.Encrypt(c)
+	return server, nil
 }
 
 // begin checks the source, opens the lanes, and asks for the dump.

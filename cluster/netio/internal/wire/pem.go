@@ -3,6 +3,7 @@ package wire
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -13,15 +14,34 @@ import (
 
 // ReadRoots returns the certificates of the authorities in a file.
 func ReadRoots(name string) (*x509.CertPool, error) {
+	all, err := readCertificates(name)
+	return poolOf(all), err
+}
+
+// readCertificates returns the valid certificates in a file, or an error if there is none.
+func readCertificates(name string) (all []*x509.Certificate, err error) {
 	text, err := ReadPEM(name)
-	if err != nil {
-		return nil, err
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" {
+			all = append(all, c)
+		}
 	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return nil, errors.New(name + ": the file has no certificate")
+	if err == nil && all == nil {
+		err = errors.New(name + ": the file has no certificate")
 	}
-	return roots, nil
+	return all, err
+}
+
+// poolOf returns a pool with some certificates, or nil for none.
+func poolOf(all []*x509.Certificate) *x509.CertPool {
+	if len(all) == 0 {
+		return nil
+	}
+	pool := x509.NewCertPool()
+	for _, c := range all {
+		pool.AddCert(c)
+	}
+	return pool
 }
 
 // ReadPEM returns a file with certificates or a key in the strict form that package pem needs.
@@ -43,13 +63,24 @@ func ReadPEM(name string) ([]byte, error) {
 
 // ReadKeyPair reads the certificate of a client and its key.
 func ReadKeyPair(certificate, key string) (tls.Certificate, error) {
-	certificateText, err := ReadPEM(certificate)
+	return keyFiles{cert: certificate, key: key}.read()
+}
+
+// keyFiles names a certificate and its key.
+type keyFiles struct{ cert, key, passphrase string }
+
+func (f keyFiles) read() (tls.Certificate, error) {
+	certificateText, err := ReadPEM(f.cert)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	keyText, err := ReadPEM(key)
+	keyText, err := ReadPEM(f.key)
 	if err != nil {
 		return tls.Certificate{}, err
+	}
+	keyText, err = decryptKey(keyText, f.passphrase)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("%s: %w", f.key, err)
 	}
 	return tls.X509KeyPair(certificateText, keyText)
 }
