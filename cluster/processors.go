@@ -18,6 +18,7 @@ func (a *memberActor) employ() {
 		return
 	}
 	before := a.crew.one
+	a.crew.strained = a.m.strained()
 	switch one := a.crew.choose(a.now(), p.Used()); {
 	case one == before:
 	case one:
@@ -29,6 +30,8 @@ func (a *memberActor) employ() {
 
 // crew decides whether a member uses one processor or all.
 type crew struct {
+	strained bool // a large value is in flight. On a busy machine, the processor time does not show that
+
 	one  bool
 	now  time.Duration // of the last call of choose
 	used time.Duration // processor time at that moment
@@ -45,7 +48,7 @@ const (
 // choose reports whether the member should use only one processor from now on. used is the processor time that the process
 // has taken so far.
 func (c *crew) choose(now, used time.Duration) (one bool) {
-	busy := float64(used-c.used) >= busyLoad*float64(now-c.now)
+	busy := c.strained || float64(used-c.used) >= busyLoad*float64(now-c.now)
 	c.now, c.used = now, used
 	switch {
 	case c.one && busy:

@@ -41,3 +41,8 @@ func TestMemberSeldomTriesOneProcessorInVain(t *testing.T) {
 	}
 	assert.Less(t, changes, 150)
 }
+
+func TestMemberUsesAllProcessorsForALargeValue(t *testing.T) {
+	c := crew{one: true, strained: true}
+	assert.Zero(t, c.run(10*time.Second, 0.1))
+}

@@ -46,7 +46,7 @@ func (a *memberActor) publish() {
 	}
 	a.markPart(r.Shards)
 	for _, m := range a.topo.Members {
-		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < silentTime {
+		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < a.m.silentTime() {
 			r.Peers = append(r.Peers, m.Peer)
 		}
 	}

@@ -77,8 +77,8 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 	case leads:
 		return uint64(r.term), s.Append(uint64(r.term), id, entry)
 	}
-	body := binary.LittleEndian.AppendUint64(make([]byte, 0, 8+len(entry)), uint64(r.term))
-	s.links.Send(r.leader, peer.Submit, append(body, entry...))
+	s.links.QueueJoined(r.leader, peer.Submit, binary.LittleEndian.AppendUint64(nil, uint64(r.term)), entry)
+	s.links.Flush(r.leader)
 	return uint64(r.term), true
 }
 

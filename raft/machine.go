@@ -29,6 +29,9 @@ type Machine struct {
 	leaderless Time // since when no leader is known
 	voteTook   Time // how long the last vote since then has waited for the disk
 
+	grace      Time // see SetGrace
+	leaderDown bool // the connection to the leader is lost
+
 	out *Output // of the current Step
 }
 

@@ -61,12 +61,22 @@ func (m *Machine) proposeOne(p *Proposal) {
 		m.done(Outcome{ID: p.ID, Of: OfProposal, Result: NotExecuted, Why: NotLeader})
 	case len(p.Data) > m.cfg.DataMax:
 		m.done(Outcome{ID: p.ID, Of: OfProposal, Result: NotExecuted, Why: TooLarge})
-	case m.disk.tailBytes > 0 && m.disk.tailBytes+e.cost() > m.cfg.TailBytes:
+	case m.overflowsTail(&e):
 		m.done(Outcome{ID: p.ID, Of: OfProposal, Result: NotExecuted, Why: Busy})
 	default:
 		m.appendEntry(e)
 		m.unanswered.add(m, pending{id: p.ID, of: OfProposal, index: e.Index, term: e.Term}, len(p.Data))
 	}
+}
+
+// TailWaits reports whether Options.TailBytes has no room for a proposal of this length, while earlier proposals still
+// wait for their outcomes. The caller may then keep it, instead of having it refused.
+func (m *Machine) TailWaits(data []byte) bool {
+	return m.role == Leader && len(m.unanswered.list) > 0 && m.overflowsTail(&Entry{Data: data})
+}
+
+func (m *Machine) overflowsTail(e *Entry) bool {
+	return m.disk.tailBytes > 0 && m.disk.tailBytes+e.cost() > m.cfg.TailBytes
 }
 
 func (o *unanswered) add(m *Machine, p pending, bytes int) {

@@ -229,6 +229,9 @@ func (m *Machine) onPeer(e *PeerEvent) {
 		}
 		return
 	}
+	if e.Node == m.leaderNode && (e.Kind == PeerDown || e.Kind == PeerUp) {
+		m.leaderDown = e.Kind == PeerDown
+	}
 	for i := range m.lead.peers {
 		switch p := &m.lead.peers[i]; {
 		case m.role != Leader || p.node != e.Node:

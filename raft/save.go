@@ -177,7 +177,7 @@ func (m *Machine) finishSave() {
 // stalled reports whether the disk is too slow to lead: the log has said so, or a Save takes longer than DiskStall.
 func (m *Machine) stalled() bool {
 	d := &m.disk
-	return d.stalled || d.seq > d.saved && m.now >= d.waiting+m.cfg.DiskStall
+	return d.stalled || d.seq > d.saved && m.now >= d.waiting+m.cfg.DiskStall+m.grace
 }
 
 // onDisk handles news of the disk. A leader that cannot write transfers the leadership, at once or with its next

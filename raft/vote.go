@@ -34,6 +34,8 @@ func (m *Machine) wakeFollower() {
 	case m.role == Vacant || m.role == Halted:
 	case m.role == Candidate && m.alone(): // its vote is not durable yet, and another one would have to wait as well
 		m.resetElection()
+	case m.excusesLeader():
+		m.resetElection()
 	case !m.mayCampaign():
 		m.resetElection()
 		m.role = Follower
@@ -271,5 +273,6 @@ func (m *Machine) setLeader(leader ReplicaID, node NodeID) {
 		m.leaderless = m.now
 	}
 	m.leader, m.leaderNode, m.voteTook = leader, node, 0
+	m.leaderDown = false
 	m.restartReads()
 }

@@ -36,7 +36,11 @@ func AppendError(dst []byte, s string) []byte { return appendLine(append(dst, '-
 func AppendCommand(dst []byte, args ...[]byte) []byte {
 	dst = AppendArray(dst, len(args))
 	for _, a := range args {
-		dst = AppendBulk(dst, a)
+		if len(a) > stepBytes {
+			dst = appendLongBulk(dst, a)
+		} else {
+			dst = AppendBulk(dst, a)
+		}
 	}
 	return dst
 }

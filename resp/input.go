@@ -226,7 +226,11 @@ func newOwned(n, most int, b []byte) []byte {
 	if len(b) == n {
 		return append([]byte(nil), b...)
 	}
-	own := slices.Grow([]byte(nil), max(min(n, most), len(b)))
+	size := max(min(n, most), len(b))
+	if size > stepBytes {
+		return longCopy(b, size)
+	}
+	own := slices.Grow([]byte(nil), size)
 	return append(own, b...)
 }
 

@@ -33,6 +33,11 @@ type relay struct {
 // second at most. The tests raise this limit.
 var forwardTime = 5 * time.Second
 
+// forwardTimeOf returns forwardTime, and as much again for each 8 MiB of the commands.
+func forwardTimeOf(commands []byte) time.Duration {
+	return forwardTime * time.Duration(1+len(commands)>>23)
+}
+
 const (
 	// A relay without a command is kept for relayIdle: less than the shortest setting timeout, by which the other node
 	// could close it. There are relaysMax of them at most. Each relay with a command has a client that waits for it.
@@ -122,7 +127,7 @@ func (p *Peers) Abandon(address string) {
 // forward sends a command and returns the reply. If the command may wait for a value, id is not nil: forward stores the number
 // there by which the other node knows the client.
 func (p *Peers) forward(running context.Context, address string, proto int8, command []byte, id *atomic.Int64) (answer []byte, sent bool, err error) {
-	ctx, cancel := context.WithTimeout(running, forwardTime)
+	ctx, cancel := context.WithTimeout(running, forwardTimeOf(command))
 	defer cancel()
 	r := p.takeRelay(address, proto)
 	if r == nil {
@@ -260,7 +265,7 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 	if l.ended {
 		return nil, false, net.ErrClosed
 	}
-	ctx, cancel := context.WithTimeout(l.peers.patienceWith(l.address), forwardTime)
+	ctx, cancel := context.WithTimeout(l.peers.patienceWith(l.address), forwardTimeOf(commands))
 	defer cancel()
 	r := l.relay
 	l.relay, l.ended = nil, true // unless all succeeds

@@ -240,6 +240,9 @@ func (c *Client) start(brief bool) Progress {
 		c.endPatience()
 	}
 	if held := c.sess.Held(); held >= chargedFrom || c.account.input != 0 {
+		if c.node.ports.LongInput != nil {
+			c.node.ports.LongInput(held)
+		}
 		c.chargeInput(held)
 		c.noteStoring(min(c.account.input, w.round.Stores(chargedFrom)))
 	}

@@ -44,6 +44,7 @@ type Ports struct {
 	Replies    session.Sizes               // sizes of the buffers for replies; zero: the defaults. The settings determine Bounds.Most
 	Cluster    Cluster                     // the node's replicas; nil: the node stands alone
 	Journal    Journal                     // the log of a node that stands alone; nil: it has none
+	LongInput  func(bytes int)             // learns the length of a long request while it arrives; may be nil
 	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
 	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 

@@ -9,7 +9,7 @@ import "duva/raft"
 const (
 	second = 1000 * raft.Millisecond
 
-	// longestWait limits the wait of a write. Then all waiting writes pass, even if the peer loses its stream by that.
+	// longestWait limits the wait of a write. Then it passes, even if the peer loses its stream by that.
 	longestWait = second
 
 	// Bytes of writes for each byte that the peer gets. A stream has its own share: see pacer.follow.
@@ -31,7 +31,6 @@ type pacer struct {
 	credit     float64        // bytes that may be written; the last write may overdraw it
 	chunkShare float64
 	followed   raft.Time // the last call of follow
-	until      raft.Time // the end of the present wait; 0: no write waits
 
 	period   period
 	unslowed float64 // bytes of writes per second, in the last period in which none waited
@@ -92,32 +91,35 @@ func (p *pacer) sent(m *raft.Message) {
 	p.period.earned += earned
 }
 
-// admit returns how many of the waiting writes may enter the log now.
-func (p *pacer) admit(now raft.Time, waiting []submitted) (n int) {
-	all := p.peer == 0 || p.tooSlow || p.until != 0 && now >= p.until
-	for ; n < len(waiting) && (all || p.credit > 0); n++ {
-		p.credit -= float64(len(waiting[n].Data))
-		p.period.written += float64(len(waiting[n].Data))
-	}
+// admit reports whether a write may enter the log now, and charges it if so. An overdue write leaves no debt.
+func (p *pacer) admit(now raft.Time, s *submitted) bool {
+	bytes := float64(len(s.Data))
 	switch {
-	case all:
-		p.credit, p.until = max(p.credit, 0), 0
-	case n == len(waiting):
-		p.until = 0
+	case p.peer == 0 || p.tooSlow:
+	case p.credit > 0:
+		p.credit -= bytes
+	case now >= s.since+longestWait:
+		p.credit = 0
 	default:
-		p.period.waited, p.until = true, waiting[n].since+longestWait
+		p.period.waited = true
+		return false
 	}
-	return n
+	p.period.written += bytes
+	return true
 }
 
-// admitted returns how many of the group's waiting writes may enter the log now.
-func (g *group) admitted() int {
-	h, l := g.driver.host, g.m.Laggard()
+// followLaggard updates the pacer. driver.stepped is at most a heartbeat old on a leader, and cheaper than the clock.
+func (g *group) followLaggard() {
+	v, l := g.driver.host.volatile, g.m.Laggard()
 	var b backlog
-	if h.volatile != nil {
-		b = backlog{bytes: max(1, l.Backlog), free: max(0, l.Backlog-g.m.Bytes()), data: h.volatile.data}
+	if v != nil {
+		b = backlog{bytes: max(1, l.Backlog), free: max(0, l.Backlog-g.m.Bytes()), data: v.data}
 	}
-	now := g.driver.stepped // at most a heartbeat old on a leader, and cheaper than the clock
-	g.pace.follow(now, l, b)
-	return g.pace.admit(now, g.waiting)
+	g.pace.follow(g.driver.stepped, l, b)
+}
+
+// admits reports whether a write may go to the machine now. It also waits for long entries before it: after a refusal,
+// its node would encode and send it again and again.
+func (g *group) admits(s *submitted) bool {
+	return !g.m.TailWaits(s.Data) && g.pace.admit(g.driver.stepped, s)
 }

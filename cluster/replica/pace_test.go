@@ -12,7 +12,7 @@ import (
 // seconds a peer begins to receive a message in each millisecond.
 func pacedRate(l raft.Laggard, b backlog, m raft.Message) (rate int) {
 	var p pacer
-	write := []submitted{{Proposal: raft.Proposal{Data: make([]byte, 100_000)}}}
+	write := &submitted{Proposal: raft.Proposal{Data: make([]byte, 100_000)}}
 	for now := second; now < 20*second; now += raft.Millisecond {
 		if now < 3*second {
 			p.follow(now, raft.Laggard{}, b)
@@ -20,12 +20,12 @@ func pacedRate(l raft.Laggard, b backlog, m raft.Message) (rate int) {
 			p.sent(&m)
 			p.follow(now, l, b)
 		}
-		if p.admit(now, write) == 0 {
+		if !p.admit(now, write) {
 			continue
 		}
-		write[0].since = now
+		write.since = now
 		if now >= 10*second {
-			rate += len(write[0].Data) / 10
+			rate += len(write.Data) / 10
 		}
 	}
 	return rate

@@ -57,7 +57,7 @@ func (*submitted) toDriver() {}
 func (allowance) toDriver()  {}
 
 // stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
-// are while the log is too long, or while the pacer holds them back.
+// are while the log is too long, or until admits lets them pass.
 func (g *group) stepWaiting() (n int) {
 	if len(g.waiting) == 0 {
 		return 0
@@ -67,8 +67,9 @@ func (g *group) stepWaiting() (n int) {
 		return 0
 	}
 	full := d.room.full || g.view.Cramped
-	n = g.admitted()
-	for _, s := range g.waiting[:n] {
+	g.followLaggard()
+	for ; n < len(g.waiting) && g.admits(&g.waiting[n]); n++ {
+		s := &g.waiting[n]
 		bytes := int64(len(s.Data))
 		fits := func(room int64) bool { return d.unwritten+bytes <= room }
 		if !leads || !full && fits(d.room.entries) {

@@ -41,7 +41,7 @@ func (p *Pipeline) propose() bool {
 	}
 	data, now := p.encode(e, size), p.Env.Elapsed()
 	p.linger.left(waiting-p.writes.n, now)
-	e.until = now + SubmitPatience*time.Duration(1+len(data)/(16*EntryBytes))
+	e.until = now + SubmitPatience*time.Duration(1+len(data)/(8*EntryBytes))
 	var ok bool
 	if e.term, ok = p.Log.Propose(id, data); !ok {
 		p.abort(id, Busy)

@@ -1,0 +1,56 @@
+package cluster
+
+import (
+	"time"
+
+	"duva/cluster/peer"
+)
+
+// Each node copies a large value several times, into memory that the kernel has yet to provide. On a busy machine that
+// keeps it from its heartbeats for longer than an election timeout, and the next leader would meet the same value. So
+// the first node that sees such a value warns all others. Released nodes ignore the warning.
+
+const (
+	strainBytes  = 4 << 20     // the length from which a request or a frame is large
+	strainPeriod = time.Second // a node sends one warning in this time at most
+)
+
+// noteLength warns all members if a request or a frame is large. Any goroutine may call it.
+func (m *Member) noteLength(bytes int) {
+	if bytes < strainBytes || !m.linked.Load() {
+		return
+	}
+	period := int64(m.sys.Elapsed()/strainPeriod) + 1
+	if m.warned.Swap(period) == period {
+		return
+	}
+	m.strain()
+	self := m.self.Load().Node
+	for _, to := range m.view.Load().Topology.Members {
+		if to.ID != self {
+			m.links.Send(to.ID, peer.Strain, nil)
+		}
+	}
+}
+
+// strain passes a warning to the replicas.
+func (m *Member) strain() {
+	h := m.logs.host.Load()
+	if h != nil {
+		h.Strain()
+	}
+}
+
+// silentTime returns the constant of that name, or more after a warning.
+func (m *Member) silentTime() time.Duration {
+	if m.strained() {
+		return 2 * silentTime
+	}
+	return silentTime
+}
+
+// strained reports whether a warning still counts.
+func (m *Member) strained() bool {
+	h := m.logs.host.Load()
+	return h != nil && h.Strained()
+}
