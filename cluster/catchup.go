@@ -13,6 +13,9 @@ import (
 // mostLag is the longest time for which a ready node may lack a committed entry, or wait for its disk.
 const mostLag = 5 * time.Second
 
+// startLag takes its place for a replica that has just started.
+const startLag = time.Second
+
 // catchUpRead is the id of the reads that show whether a replica has caught up. The reads of clients have random ids.
 const catchUpRead = math.MaxUint64
 
@@ -47,7 +50,11 @@ func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	if v.Applied != c.applied || p.Received > c.received || v.Applied >= p.Goal || v.Installing || !follows {
 		c.applied, c.received, c.movedAt = v.Applied, p.Received, now
 	}
-	if follows && (now-c.goalAt >= mostLag || p.Received > 0) {
+	allowed := startLag
+	if c.current {
+		allowed = mostLag
+	}
+	if follows && (now-c.goalAt >= allowed || p.Received > 0) {
 		c.current, c.behind = false, true
 	}
 }
@@ -90,6 +97,12 @@ func (a *memberActor) fallenBehind() string {
 		}
 	}
 	return ""
+}
+
+// bypasses reports whether a node of a replicated server passes commands to the leader, because its replica is behind.
+func (a *memberActor) bypasses(shard int) bool {
+	v := &a.reports[group(shard)].View
+	return a.m.cfg.Replicated && a.catchUps[shard].behind && v.Leader != 0 && v.Leader != v.Self
 }
 
 // lack describes a replica that is not current.

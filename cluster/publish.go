@@ -37,6 +37,9 @@ func (a *memberActor) publish() {
 			continue
 		}
 		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s)}
+		if a.bypasses(s) {
+			r.Shards[s].Held = false
+		}
 		if !r.Shards[s].Led {
 			r.Shards[s].Address = v.Address(s)
 			if leader := v.Topology.Member(v.Shards[s].Leader); leader != nil {
