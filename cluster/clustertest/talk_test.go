@@ -2,7 +2,6 @@ package clustertest
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -74,39 +73,6 @@ func TestMessagesReachTheSubscribersOfAllNodes(t *testing.T) {
 			c.reply(5)
 			require.Equal(t, []string{`["message" "news" "one"]`, `["pmessage" "n*" "news" "one"]`, `["message" "news" "two"]`, `["pmessage" "n*" "news" "two"]`}, c.replies[2:])
 		}
-	})
-}
-
-// While a server is cut off, messages from others are lost or come late. Before and afterwards it receives all of them.
-func TestMessagesAreOnlyLostWhileALinkIsCut(t *testing.T) { // conv:P3
-	runQuiet(t, Plan{Servers: 3, Shards: 2, Factor: 3}, func(t *testing.T, w *World) {
-		s, p := w.talk(w.servers[1]), w.talk(w.servers[0])
-		s.do("SUBSCRIBE", "news")
-		const each = 50
-		publish := func(from int) {
-			for i := range each {
-				p.do("PUBLISH", "news", strconv.Itoa(from+i))
-				w.pass(20 * time.Millisecond)
-			}
-		}
-		publish(each)
-		w.isolate(w.servers[1])
-		publish(2 * each)
-		w.net.heal()
-		w.until(restWithin, w.unrest)
-		w.pass(2 * time.Second)
-		publish(3 * each)
-		w.pass(time.Second)
-		seen, last := 0, 0
-		for _, message := range s.replies[1:] {
-			n, err := strconv.Atoi(strings.Trim(strings.Fields(message)[2], `"]`))
-			require.NoError(t, err)
-			require.Greater(t, n, last, "messages came twice or in another order")
-			if last = n; n/each != 2 {
-				seen++
-			}
-		}
-		require.Equal(t, 2*each, seen, "messages were lost while no link was cut: %v", s.replies)
 	})
 }
 

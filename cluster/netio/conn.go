@@ -91,6 +91,8 @@ func (c *conn) drive() {
 	nc := c.nc
 	if c.out.err != nil { // perhaps the client does not read: then crypto/tls would try for 5 s to send a close_notify
 		nc = transport(nc)
+	} else if c.srv.stopping.Load() {
+		c.linger()
 	}
 	_ = nc.Close()
 	c.gone()

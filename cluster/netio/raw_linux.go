@@ -180,3 +180,10 @@ func duplicate(socket syscall.RawConn) (fd int) {
 	})
 	return fd
 }
+
+// sending reports whether a TCP socket has bytes that the other end has not acknowledged, and may still want.
+func sending(fd uintptr) bool {
+	var bytes int32
+	_, _, errno := syscall.RawSyscall(syscall.SYS_IOCTL, fd, syscall.TIOCOUTQ, uintptr(unsafe.Pointer(&bytes)))
+	return errno == 0 && bytes > 0 && !hungUp(fd)
+}

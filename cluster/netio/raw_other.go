@@ -12,6 +12,8 @@ const haveRaw = false
 
 func tellRest(uintptr) {}
 
+func sending(uintptr) bool { return false }
+
 func recvFD(uintptr, []byte) (int, bool, syscall.Errno) { panic("netio: no raw reads on this system") }
 func writeFD(uintptr, []byte) (int, syscall.Errno)      { panic("netio: no raw writes on this system") }
 

@@ -63,7 +63,7 @@ var suites = []*suite{
 	},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{
-		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
+		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},
 	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
