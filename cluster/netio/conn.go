@@ -394,7 +394,7 @@ func (c *conn) runInput() {
 		c.end(cutOff(cut))
 	case c.out.err != nil:
 		c.end(c.out.err)
-	case c.client.Closing():
+	case c.client.Closing() && cut == "":
 		c.end(io.EOF)
 	case c.client.Called() || c.srv.stopping.Load(): // a client that always has more input never waits, so look here
 		c.woken()
