@@ -93,7 +93,7 @@ func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
 	s.examined(c, expired*compareWork)
 	p.header(c.Reply, living)
 	rest := livingFields{part: p, now: c.Now, end: living + expired}
-	if done := rest.encode(c.Reply, v, 0, living, c.most()); done < living {
+	if done := rest.encode(c.Reply, v, 0, living, c.mostOf(v)); done < living {
 		kept := rest
 		s.remain(c, &c.Keys[0], v, done, living-done, 1, kept.encode)
 	}

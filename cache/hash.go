@@ -230,7 +230,7 @@ func (p hashPart) reply(s *Space, c *Call) {
 	}
 	n := v.Len()
 	p.header(c.Reply, n)
-	if done := p.encode(c.Reply, &v, 0, n, c.most()); done < n {
+	if done := p.encode(c.Reply, &v, 0, n, c.mostOf(&v)); done < n {
 		s.remain(c, &c.Keys[0], &v, done, n-done, 1, p.encode)
 	}
 }

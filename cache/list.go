@@ -184,7 +184,7 @@ func (s *Space) take(c *Call, k *Key, it item, n int, left bool) {
 // replyElements appends n elements of a list from a rank on, or backwards from it. The rest of a long reply becomes the remainder of the
 // call.
 func (s *Space) replyElements(c *Call, k *Key, l *types.List, rank, n int, back bool) {
-	done := encodeList(c.Reply, l, rank, n, back, c.most())
+	done := encodeList(c.Reply, l, rank, n, back, c.mostOf(&l.Container))
 	if done == n {
 		return
 	}

@@ -45,6 +45,23 @@ func (c *Call) most() int {
 	return math.MaxInt
 }
 
+// mostOf is most for a container. A batch in a log entry cannot stop when its replies are long, so each of its further
+// calls leaves nearly all of a large container as the remainder.
+func (c *Call) mostOf(v *types.Container) int {
+	if c.Divisible && v.Large() && c.Reply.Held() >= resp.PieceBytes {
+		return c.Reply.Len() + partBytes/32
+	}
+	return c.most()
+}
+
+// Copies returns the bytes of strings that the reply to a call would copy, if the call is a GET or MGET.
+func (s *Space) Copies(c *Call) int64 {
+	if c.Cmd.Name != "get" && c.Cmd.Name != "mget" {
+		return 0
+	}
+	return s.copiedStrings(c, c.Keys)
+}
+
 // remain makes n elements of a container the remainder of the call. Nothing may follow them in the reply. step is 1, or -1
 // if the encoder works backwards. A call that then changes the container must use v.
 func (s *Space) remain(c *Call, k *Key, v *types.Container, rank, n, step int, encode encoder) {

@@ -164,7 +164,7 @@ func encodeMembers(r *resp.Reply, v *types.Container, rank, n, most int) (done i
 // replyMembers appends all members of a set. The rest of a long reply becomes the remainder of the call.
 func (s *Space) replyMembers(c *Call, m *types.Set) {
 	n := m.Len()
-	if done := encodeMembers(c.Reply, &m.Container, 0, n, c.most()); done < n {
+	if done := encodeMembers(c.Reply, &m.Container, 0, n, c.mostOf(&m.Container)); done < n {
 		s.remain(c, &c.Keys[0], &m.Container, done, n-done, 1, encodeMembers)
 	}
 }

@@ -240,7 +240,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	if first.Empty {
 		p.Waiters.Block(r, first)
 	}
-	if b.First = rest; rest != nil {
+	if b.First = rest; rest != nil && (full == 0 || b.Reply.Held() < full) {
 		p.continues(r)
 	} else {
 		p.executor.Finished.Push(r)

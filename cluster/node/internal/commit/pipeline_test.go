@@ -438,3 +438,28 @@ func TestAnEntryHasTheEffectOfItsLevel(t *testing.T) {
 		}
 	}
 }
+
+// limited is the Log of a replica with a maxmemory.
+type limited struct{ *replica }
+
+func (l limited) Prepare() {
+	l.Allow(quota.Room{Credit: 1 << 30, Reach: 1 << 30, Limit: 1 << 30}, 1<<30, nil)
+}
+
+func TestAWriteInABatchDoesNotLiftTheLimitOfItsReplies(t *testing.T) {
+	r := newReplica(1)
+	r.Log = limited{r}
+	r.send("set long "+strings.Repeat("v", 20_000), "rpush list"+strings.Repeat(" "+strings.Repeat("v", 100), 2000))
+	r.commit()
+	for _, read := range []string{"get long", "lrange list 0 -1"} {
+		c := r.request(slices.Repeat([]string{"incr k", read}, 64)...)
+		c.Batch.Full = resp.PieceBytes
+		for i := range c.calls {
+			c.calls[i].Divisible = true
+		}
+		for r.add(c); len(r.proposals) > 0; {
+			r.commit()
+		}
+		assert.Less(t, c.Batch.Reply.Len(), 2*resp.PieceBytes, read)
+	}
+}

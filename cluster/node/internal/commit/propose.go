@@ -127,11 +127,19 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	if r.Judge != nil {
 		judge = r.Judge
 	}
+	copied := int64(0)
 	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
 		if c.Answered() {
 			continue
 		}
+		if copied > int64(r.Batch.Full) { // a batch cannot stop within an entry, and its client may not read
+			r.until = c
+			return size, false
+		}
 		write := c.Cmd.Flags&cache.Write != 0
+		if !write && r.Batch.Full != 0 && p.allowance.space != nil {
+			copied += p.allowance.space.Copies(c)
+		}
 		if write && c.Verdict != cache.Unloaded {
 			switch p.allowance.admit(r, c) {
 			case waitsForRoom:

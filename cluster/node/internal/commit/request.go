@@ -18,7 +18,7 @@ type Request struct {
 
 	next  *Request
 	last  *cache.Call // the last call that runs with the entry; nil: not in an entry, and the batch may stop when it is full
-	until *cache.Call // the request returns to its client before this call, which the Hook diverts; nil: it has none
+	until *cache.Call // the request returns to its client before this call, which the Hook diverts or long replies precede; nil: it has none
 	waits bool        // the Hook has stopped the first call that is not in the entry
 	tries uint8       // number of entries that were at another index than at
 	at    uint64      // the only index at which the entry may run the transaction; 0: any
