@@ -163,7 +163,7 @@ var baseLibrary = []Function{
 				return t.load(name, b.String())
 			}
 			text := t.state.appendValue(nil, piece)
-			if err := t.state.charge(len(text)); err != nil {
+			if err := t.state.chargeForGood(len(text)); err != nil {
 				return err
 			}
 			b.Write(text)
@@ -410,7 +410,7 @@ func (t *Thread) load(name, text string) error {
 	if err := t.state.work(256 * len(text)); err != nil {
 		return err
 	}
-	if err := t.state.charge(512 + 64*len(text)); err != nil {
+	if err := t.state.chargeForGood(512 + 64*len(text)); err != nil {
 		return err
 	}
 	main, err := compile(name, text)

@@ -69,6 +69,9 @@ var coroutineLibrary = []Function{
 			t.Return(results...)
 			return err
 		}))
+		if err == nil {
+			t.results[0].native().holds = []Value{threadValue(co)}
+		}
 		return err
 	}},
 	{"yield", func(t *Thread, a Arguments) error {
@@ -89,7 +92,7 @@ func (t *Thread) newCoroutine(a *Arguments) (*Thread, error) {
 	t.state.ids++
 	co := &Thread{state: t.state, id: t.state.ids}
 	co.status, co.body = suspended, body
-	return co, t.state.charge(1024)
+	return co, t.state.charge(threadSize)
 }
 
 // resume runs a coroutine until it yields or ends. It returns the values that the coroutine yields or returns.

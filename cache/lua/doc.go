@@ -23,6 +23,9 @@
 // and call frames that the script creates. They also pay for work that happens once for each byte, such as the hash of a string. Every
 // machine counts alike. A script that exceeds its budget ends with an error that the script cannot catch.
 //
+// With [Limits.Live], garbage does not count (see live.go), and calls, short loops and most library functions cost a
+// fraction of these prices, which is nearer to their time. Older log entries need the full ones.
+//
 // # Memory
 //
 // A state uses the memory of all strings, tables and functions again for the next script: see memory.go. So short scripts allocate

@@ -147,7 +147,11 @@ var jsonLibrary = []Function{
 		if len(text) >= 2 && (text[0] == 0 || text[1] == 0) {
 			return t.Errorf("JSON parser does not support UTF-16 or UTF-32")
 		}
-		t.state.Spend(len(text) * elementWork)
+		if t.state.live {
+			t.state.Spend(len(text) * jsonByteWork)
+		} else {
+			t.state.Spend(len(text) * elementWork)
+		}
 		r := jsonReader{t: t, options: &t.state.json, text: text}
 		v, err := r.value(r.next())
 		if err != nil {
@@ -395,7 +399,13 @@ func (r *jsonReader) peek(i int) byte {
 	return 0
 }
 
+// jsonByteWork is the work for a byte of a decoded text with Limits.Live. The first byte of a token costs elementWork.
+const jsonByteWork = 2
+
 func (r *jsonReader) next() jsonToken {
+	if r.t.state.live {
+		r.t.state.Spend(elementWork - jsonByteWork)
+	}
 	for c := r.peek(r.at); c == ' ' || c == '\t' || c == '\n' || c == '\r'; c = r.peek(r.at) {
 		r.at++
 	}

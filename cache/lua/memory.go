@@ -5,8 +5,8 @@ import "unsafe"
 // memory has the strings, tables and functions of the script that runs. They are parts of larger pieces, because Go takes longer to
 // allocate a string than most scripts to run. The first pieces serve one script after the other, so short scripts allocate nothing.
 //
-// A script cannot free a part, but the garbage collector frees a piece without used parts. The budget of a script counts all that it
-// has ever created, so it limits the pieces too.
+// A script cannot free a part, but the garbage collector frees a piece without used parts. The budget of a script counts all
+// parts that it has ever created, so it limits the pieces too: see live.go.
 type memory struct {
 	strings   pool[str]
 	bytes     pool[byte]
@@ -26,6 +26,19 @@ func (m *memory) release() {
 	m.functions.release()
 }
 
+// stopSharing gives each further value of the run memory of its own.
+func (m *memory) stopSharing() {
+	m.strings.close()
+	m.bytes.close()
+	m.tables.close()
+	m.places.close()
+	m.values.close()
+	m.functions.close()
+}
+
+// separate reports whether stopSharing was called.
+func (m *memory) separate() bool { return m.strings.closed }
+
 const pieceBytes = 8 << 10
 
 // pool hands out parts of pieces.
@@ -33,6 +46,18 @@ type pool[T any] struct {
 	piece []T
 	used  int // elements of the piece that belong to values
 	first []T // the first piece
+
+	further [][]T
+	closed  bool // the pool hands out no more parts
+}
+
+func (p *pool[T]) close() { p.used, p.closed = len(p.piece), true }
+
+// pieces visits all pieces of the run.
+func (p *pool[T]) pieces(yield func([]T) bool) {
+	for i, more := 0, yield(p.first); more && i < len(p.further); i++ {
+		more = yield(p.further[i])
+	}
 }
 
 // one returns memory for an element, which is zero.
@@ -51,19 +76,21 @@ func (p *pool[T]) some(n int) []T {
 
 // more is some if the piece has no room.
 func (p *pool[T]) more(n int) []T {
-	size := pieceBytes / int(unsafe.Sizeof(*new(T)))
-	if n > size/8 {
+	size := len(p.first)
+	if n > size/8 || p.closed {
 		return make([]T, n)
 	}
 	p.piece, p.used = make([]T, size), n
-	if p.first == nil {
-		p.first = p.piece
-	}
+	p.further = append(p.further, p.piece)
 	return p.piece[:n:n]
 }
 
 // release begins again with the first piece.
 func (p *pool[T]) release() {
+	if p.first == nil {
+		p.first = make([]T, pieceBytes/int(unsafe.Sizeof(*new(T))))
+		p.piece = p.first
+	}
 	if p.used == 0 {
 		return
 	}
@@ -71,5 +98,5 @@ func (p *pool[T]) release() {
 		p.piece, p.used = p.first, len(p.first)
 	}
 	clear(p.first[:p.used])
-	p.used = 0
+	p.used, p.further, p.closed = 0, nil, false
 }

@@ -310,14 +310,6 @@ func (t *Thread) fits(n int) error {
 	return t.Afford(n)
 }
 
-// Afford returns the error that ends the script if its budget has fewer than n bytes left. It does not count them.
-func (t *Thread) Afford(n int) error {
-	if int64(n) > t.state.bytes {
-		return t.state.charge(n)
-	}
-	return nil
-}
-
 // newBytes returns a string with a copy of the bytes.
 func (t *Thread) newBytes(b []byte) (Value, error) {
 	if err := t.fits(len(b)); err != nil {

@@ -92,10 +92,12 @@ func TestScriptsCannotCatchTheEndOfTheirBudget(t *testing.T) { // scripts:L4
 	} {
 		script, err := Compile("@user_script", text)
 		require.NoError(t, err, text)
-		_, err = New().Run(script, 0, Limits{Steps: 3e5, Bytes: 16 << 20}, nil)
-		var e *Error
-		require.ErrorAs(t, err, &e, text)
-		assert.True(t, e.Final(), "%s: %v", text, err)
+		for _, live := range []bool{false, true} {
+			_, err = New().Run(script, 0, Limits{Steps: 3e5, Bytes: 16 << 20, Live: live}, nil)
+			var e *Error
+			require.ErrorAs(t, err, &e, text)
+			assert.True(t, e.Final(), "%s: %v", text, err)
+		}
 	}
 }
 

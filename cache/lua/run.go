@@ -7,6 +7,7 @@ type function struct {
 	proto *prototype
 	outer []Value // values, or boxes
 	id    uint32
+	mark  mark
 }
 
 // Native is a function in Go. It calls Return with its results. The arguments are valid until it returns.
@@ -16,6 +17,8 @@ type nativeFunc struct {
 	run   Native
 	id    uint32
 	walks uint8 // loops do the work of these functions themselves
+	mark  mark
+	holds []Value // that run refers to
 }
 
 // Functions that walk through tables.
@@ -36,6 +39,7 @@ type Thread struct {
 	nested  int     // calls from native functions and operators that have not returned
 	direct  bool    // a function of Lua has called the native function that runs
 	id      uint32
+	mark    mark
 
 	coroutine
 }
@@ -213,8 +217,9 @@ func (t *Thread) callNative(f *nativeFunc, at, count, want int, direct bool) err
 	room := t.room
 	t.room, t.direct = at+1+count, direct
 	t.results = t.results[:0]
+	t.state.inNative, t.state.beforeNative = true, t.state.bytes
 	err := f.run(t, Arguments{t: t, Values: t.stack[at+1 : t.room : t.room]})
-	t.room = room
+	t.room, t.state.inNative = room, false
 	if err != nil {
 		return err
 	}
@@ -302,6 +307,7 @@ func (t *Thread) run() error {
 		err    error
 		result Value
 	)
+	t.state.inNative = false
 begin:
 	f = &t.frames[len(t.frames)-1]
 	code, k, r, pc = f.function.proto.code, f.function.proto.constants, t.registers(f.base), f.at
@@ -509,15 +515,16 @@ begin:
 		case opJump:
 			pc = int(i.d)
 		case opRepeat:
+			t.state.slice -= t.state.roundWork(pc - int(i.d))
 			pc = int(i.d)
-			if t.state.slice -= Step; t.state.slice < 0 {
+			if t.state.slice < 0 {
 				f.at = pc
 				if err = t.state.refill(); err != nil {
 					return err
 				}
 			}
 		case opStep:
-			if err = t.state.step(); err != nil {
+			if err = t.state.work(Step<<t.state.discount - Step); err != nil {
 				return err
 			}
 		case opTest:
@@ -640,8 +647,9 @@ begin:
 			if step > 0 && at <= limit || step <= 0 && limit <= at {
 				r[i.a].n = math.Float64bits(at) ^ turn
 				r[i.a+3].n = math.Float64bits(at) ^ turn
+				t.state.slice -= t.state.roundWork(pc - int(i.d))
 				pc = int(i.d)
-				if t.state.slice -= Step; t.state.slice < 0 {
+				if t.state.slice < 0 {
 					f.at = pc
 					if err = t.state.refill(); err != nil {
 						return err
@@ -734,7 +742,7 @@ func (t *Thread) closure(f *frame, r *[slack]Value, i *instruction) error {
 			}
 		}
 	}
-	return t.state.charge(64 + len(p.outer)*valueSize)
+	return t.state.charge(functionSize + len(p.outer)*valueSize)
 }
 
 // dots copies the further arguments of a function to its registers.

@@ -12,6 +12,7 @@ import (
 type Limits struct {
 	Steps int64 // see the package comment
 	Bytes int64
+	Live  bool // only reachable values count as bytes, and quick operations cost less than a step
 }
 
 // State has the global variables and runs scripts, one after the other. Scripts cannot change the global variables, so a run
@@ -32,9 +33,12 @@ type State struct {
 	bytes         int64  // left in this run
 	buffer        []byte // for strings that are being built
 	memory        memory
-	random        random
-	json          jsonOptions
-	marksArrays   bool // see MarkJSONArrays
+	leastRound    int64 // see roundWork
+	discount      uint8 // step and work count their work shifted by so many bits
+	ledger
+	random      random
+	json        jsonOptions
+	marksArrays bool // see MarkJSONArrays
 }
 
 // Step is the work of one step. The unit of work is the copy of one byte.
@@ -52,6 +56,7 @@ const (
 func New() *State {
 	s := &State{}
 	s.main = Thread{state: s}
+	s.memory.release()
 	s.globals = s.newTable(0, 0)
 	s.openLibraries()
 	return s
@@ -114,6 +119,11 @@ func (s *State) Try(f func() error) (err error) {
 func (s *State) begin(seed uint32, limits Limits) *Thread {
 	s.slice, s.bytes = min(limits.Steps*Step, slice), limits.Bytes
 	s.steps, s.depth = limits.Steps*Step-s.slice, 0
+	s.ledger, s.leastRound, s.main.mark = ledger{live: limits.Live, limit: limits.Bytes, walks: unseen}, Step, 0
+	s.discount = 0
+	if limits.Live {
+		s.floor, s.leastRound, s.discount = limits.Bytes-limits.Bytes/sharedPart, 2, 2
+	}
 	s.random.seed(seed)
 	s.json = defaultJSON
 	s.ids = firstID
@@ -213,9 +223,9 @@ func catchable(err error) (Value, bool) {
 // errYield is not a failure. A coroutine returns it when it stops at a call of yield.
 var errYield = errors.New("yield")
 
-// step counts one step.
+// step counts the step of a call.
 func (s *State) step() error {
-	if s.slice -= Step; s.slice < 0 {
+	if s.slice -= Step >> (s.discount & 7); s.slice < 0 {
 		return s.refill()
 	}
 	return nil
@@ -223,7 +233,7 @@ func (s *State) step() error {
 
 // work counts a step and n units of work.
 func (s *State) work(n int) error {
-	if s.slice -= int64(n) + Step; s.slice < 0 {
+	if s.slice -= (int64(n) + Step) >> (s.discount & 7); s.slice < 0 {
 		return s.refill()
 	}
 	return nil
@@ -276,26 +286,36 @@ func (s *State) final(text string) *Error {
 	return &Error{Value: newString(text), final: true}
 }
 
-// charge counts bytes that the script has allocated.
-func (s *State) charge(n int) error {
-	if s.bytes -= int64(n); s.bytes < 0 {
-		return s.final("script ended: it has used up its memory")
-	}
-	return nil
+// roundWork returns the work for a round of a loop with some instructions. A longer loop has further steps within it.
+func (s *State) roundWork(instructions int) int64 {
+	return min(Step, s.leastRound+int64(max(instructions, 1))*(Step/maxRun))
 }
 
-const stringSize = 24
+// Sizes of objects in bytes.
+const (
+	stringSize   = 24
+	functionSize = 64
+	threadSize   = 1024
+)
 
 // newString returns a string that no budget counts.
 func newString(s string) Value { return stringValue(&str{s: s}) }
 
 // NewString returns a string. The state keeps the given bytes until the run has ended.
 func (t *Thread) NewString(s string) (Value, error) {
+	if t.state.memory.separate() {
+		return t.NewBytes(unsafe.Slice(unsafe.StringData(s), len(s)))
+	}
+	return t.adopt(s)
+}
+
+// adopt returns a string with the given bytes themselves.
+func (t *Thread) adopt(s string) (Value, error) {
 	if err := t.state.charge(stringSize + len(s)); err != nil {
 		return Nil, err
 	}
 	header := t.state.memory.strings.one()
-	header.s = s
+	header.s, header.mark = s, unseen
 	return stringValue(header), nil
 }
 
@@ -304,9 +324,12 @@ func (t *Thread) NewBytes(b []byte) (Value, error) {
 	if err := t.Afford(len(b)); err != nil { // a string that exceeds the budget is not copied
 		return Nil, err
 	}
+	if len(b) > pieceBytes {
+		return t.adopt(string(b))
+	}
 	copied := t.state.memory.bytes.some(len(b))
 	copy(copied, b)
-	return t.NewString(unsafe.String(unsafe.SliceData(copied), len(b)))
+	return t.adopt(unsafe.String(unsafe.SliceData(copied), len(b)))
 }
 
 // NewList returns a table with strings. It does not copy them, so they must not change until the run has ended.
@@ -325,7 +348,7 @@ func (t *Thread) NewList(texts [][]byte) (*Table, error) {
 		list.list[i] = stringValue(&headers[i])
 		bytes += stringSize + len(text)
 	}
-	return list, t.state.charge(bytes)
+	return list, t.state.chargeForGood(bytes)
 }
 
 // SetField sets the element with a string as its key. It ignores that the table is frozen.

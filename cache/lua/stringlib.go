@@ -64,10 +64,10 @@ func (s *State) search(text, part string) int {
 	for at := 0; ; at++ {
 		i := strings.Index(text[at:], head)
 		if i < 0 {
-			s.Spend(2 * (len(text) - at))
+			s.Spend(s.searchWork(len(text) - at))
 			return -1
 		}
-		s.Spend(Step + 2*i + len(part)/4)
+		s.Spend(Step + s.searchWork(i) + len(part)/4)
 		if at += i; strings.HasPrefix(text[at:], part) {
 			return at
 		}
@@ -326,5 +326,14 @@ func gmatch(t *Thread, a Arguments) error {
 		t.Return(Nil)
 		return nil
 	}))
+	t.results[0].native().holds = []Value{a.at(0), a.at(1)}
 	return t.state.charge(matcherSize)
+}
+
+// searchWork returns the work to look for a byte among n others.
+func (s *State) searchWork(n int) int {
+	if s.live {
+		return n / 64
+	}
+	return 2 * n
 }

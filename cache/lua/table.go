@@ -19,6 +19,7 @@ type Table struct {
 	id     uint32 // the hash of the table when it is a key
 	frozen bool   // scripts cannot change it
 	sealed bool   // scripts cannot read missing fields
+	mark   mark
 }
 
 // place has an element. Elements whose keys have the same hash are chained.
@@ -64,7 +65,9 @@ func (t *Table) Len() int {
 
 // border returns an element between low, which exists or is 0, and high, which does not exist, whose successor does not exist.
 func (t *Table) border(low, high int, exists func(int) bool) int {
-	t.spend(bits.Len(uint(high-low)) * elementWork)
+	if t.state != nil {
+		t.spend(bits.Len(uint(high-low)) * elementWork >> t.state.discount)
+	}
 	for high-low > 1 {
 		if middle := (low + high) / 2; exists(middle) {
 			low = middle

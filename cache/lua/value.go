@@ -45,6 +45,7 @@ type str struct {
 	s    string
 	hash uint32 // 0: see done
 	done bool   // the hash is computed
+	mark mark
 }
 
 // Number returns a number.
