@@ -3,6 +3,8 @@ package cache
 import (
 	"fmt"
 	"math/bits"
+
+	"duva/cache/internal/keyorder"
 )
 
 // dict is the hash table of one database in one shard. It uses extendible hashing.
@@ -30,6 +32,8 @@ type dict struct {
 	expires   int    // keys with a deadline
 	deadlines uint64 // sum of the deadlines, modulo 2^64
 	recentValues
+
+	order *keyorder.Index // for scans of scripts from a log; nil: there has been none
 }
 
 // maxDepth limits the directory to 2^26 entries of 4 bytes. Only if 124 keys agree in 26 bits of a keyed hash would
@@ -155,6 +159,9 @@ func (d *dict) remove(pn, i uint32) {
 	d.clearDeadline(pn, i)
 	h, p := d.st.head(pn), d.st.pages.at(pn)
 	s := p.places[i&(pagePlaces-1)]
+	if d.order != nil {
+		d.changeOrder((*keyorder.Index).Remove, d.st.key(s.ref))
+	}
 	if Kind(s.meta&metaKind) >= KindStream {
 		d.item(pn, i).count(-1)
 	}
@@ -177,6 +184,7 @@ func (d *dict) remove(pn, i uint32) {
 
 // drop frees the last pages of an empty dict.
 func (d *dict) drop() {
+	d.dropOrder()
 	for pn := range d.eachPage {
 		d.touch(pn)
 		d.st.freePage(d, pn)

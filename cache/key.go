@@ -167,6 +167,10 @@ func parseDatabase(s *Space, c *Call, arg []byte) (db int, ok bool) {
 }
 
 func runRandomKey(s *Space, c *Call) {
+	if c.scansAlike() {
+		s.runLoggedRandomKey(c)
+		return
+	}
 	if key, ok := s.random(c); ok {
 		c.Reply.Bulk(key)
 	} else {

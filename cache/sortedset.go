@@ -387,7 +387,7 @@ func (f memberForm) encode(r *resp.Reply, z *types.SortedSet, rank, n int, back 
 // of the call.
 func (f memberForm) reply(s *Space, c *Call, k *Key, z *types.SortedSet, rank, n int, back bool) {
 	f.appendHead(c.Reply, n)
-	done := f.encode(c.Reply, z, rank, n, back, c.most())
+	done := f.encode(c.Reply, z, rank, n, back, c.mostOf(&z.Container))
 	if done == n {
 		return
 	}
@@ -434,5 +434,14 @@ func runZScan(s *Space, c *Call) {
 			e.found++
 		}
 	}
-	e.run(s, c, func(cursor uint64, n int) uint64 { return z.Scan(cursor, n, visit) })
+	e.run(s, c, func(cursor uint64, n int) uint64 {
+		if !c.scansAlike() || z.Len() > defaultEncodings.SortedSetMembers {
+			return z.Scan(cursor, n, visit)
+		}
+		z.Each(0, z.Len(), false, func(member []byte, score float64) bool { // some replica may have no index
+			visit(member, score)
+			return true
+		})
+		return 0
+	})
 }

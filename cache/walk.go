@@ -78,6 +78,10 @@ func walkKeys(l *Layout, c *Call) *Walk {
 // RunWalk runs a command with a walk to its end, as a transaction requires.
 func RunWalk(s *Space, c *Call) {
 	w := c.Cmd.Walk(s.layout, c)
+	if w.cursor && w.err == "" && c.scansAlike() {
+		s.runLoggedScan(c, w)
+		return
+	}
 	w.Only(func(shard int) bool { return s.shards[shard] != nil })
 	for !w.Done() {
 		w.Step(s)
@@ -162,13 +166,15 @@ func parseCursor(b []byte) (cursor uint64, ok bool) {
 // Scripts that a log repeats visit the keys in another order. Their cursors are these numbers, which Lua prints with all digits.
 const (
 	FirstScriptCursor = 1 << 46
-	ScriptCursors     = 1 << 44 // their number
+	ScriptCursors     = 1 << 44 // their number on level 4
+
+	scriptCursors = ScriptCursors + scanEnd // on all levels
 )
 
 // seek moves the walk to a cursor. For one of a script, the walk begins again, so that it misses no key. For a number that cannot be a
 // cursor, the walk is complete at once.
 func (w *Walk) seek(cursor uint64) {
-	if cursor-FirstScriptCursor < ScriptCursors {
+	if cursor-FirstScriptCursor < scriptCursors {
 		cursor = 0
 	}
 	n := uint64(w.layout.Shards)

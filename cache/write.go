@@ -3,6 +3,7 @@ package cache
 import (
 	"encoding/binary"
 
+	"duva/cache/internal/keyorder"
 	"duva/cache/internal/slab"
 	"duva/resp"
 )
@@ -53,6 +54,9 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 		}
 		d.setValue(pn, i, k.Bytes, v)
 	} else {
+		if d.order != nil {
+			d.changeOrder((*keyorder.Index).Add, k.Bytes)
+		}
 		pn, i = d.insert(k.Hash)
 		place := d.item(pn, i).s
 		r, flags := d.st.newRecord(k.Bytes, v)

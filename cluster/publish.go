@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/sha1"
 	"slices"
 	"time"
 
@@ -70,7 +71,7 @@ func (a *memberActor) publish() {
 func (a *memberActor) state() view.State {
 	now, topo := a.now(), a.topo
 	s := view.State{
-		Topology: &topo, Self: a.member(), Repl: a.m.self.Load().Repl, TTL: a.m.cfg.TTL.Milliseconds(),
+		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.m.cfg.TTL.Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
 		CatchUp: a.catchUpFacts(),
@@ -120,4 +121,13 @@ func (a *memberActor) abandonSilent(heard []string) {
 			links.Abandon(address)
 		}
 	}
+}
+
+// shownID returns the id of the cluster for clients. The real one is the key of the hash that orders scans, with which
+// they could choose colliding names.
+func (a *memberActor) shownID() [20]byte {
+	if a.homeless() {
+		return [20]byte{}
+	}
+	return sha1.Sum(a.m.self.Load().Repl[:])
 }

@@ -41,7 +41,7 @@ func TestAScriptFromALogCannotBeKilledBeforeItsFirstWrite(t *testing.T) {
 		s.store.Interrupt(true)
 		assert.Equal(t, ErrUnkillable, s.store.Kill())
 	}
-	assert.Equal(t, ":1\r\n", s.eval(2, "for i = 1, 1e5 do end redis.log(0, '') for i = 1, 1e5 do end return redis.call('INCR', KEYS[1])", "1", "k"))
+	assert.Equal(t, ":1\r\n", s.eval(2, "for i = 1, 1e6 do end redis.log(0, '') for i = 1, 1e6 do end return redis.call('INCR', KEYS[1])", "1", "k"))
 }
 
 func TestAnInterruptEndsOnlyScriptsThatHaveNotWritten(t *testing.T) {
@@ -69,8 +69,9 @@ func TestAScriptThatALogRepeatsGetsTheSameRepliesOnAllReplicas(t *testing.T) {
 	}
 }
 
-func TestASteadyScanVisitsEachKeyOnce(t *testing.T) {
+func TestASteadyScanVisitsEachKeyOnceOnLevel4(t *testing.T) {
 	s := newLarge(t, 300)
+	s.level = 4
 	const step = "local r = redis.call('SCAN', ARGV[1], 'MATCH', '{a}key*', 'COUNT', 7) return {tostring(tonumber(r[1])), redis.call('DEL', unpack(r[2]))}"
 	deleted, steps := int64(0), 0
 	for cursor := "0"; cursor != "0" || steps == 0; steps++ {

@@ -51,7 +51,7 @@ var slowCommands = []string{
 	"SSCAN {a}set 0 MATCH *none* COUNT 1000000",
 	"SSCAN {a}heavy 0 MATCH *n?ne*",
 	"HSCAN {a}hash 0 MATCH none COUNT 1000000",
-	"ZSCAN {a}zset 0 MATCH none",
+	"ZSCAN {a}zset 0 MATCH none COUNT 1000000",
 	"ZUNIONSTORE {a}d 2 {a}zset {a}set",
 	"ZINTERSTORE {a}d 2 {a}zset {a}set",
 	"ZINTERCARD 2 {a}zset {a}zset",
@@ -78,8 +78,7 @@ var slowCommands = []string{
 	"LCS {a}word {a}word LEN",
 	"PFMERGE {a}d {a}sketch",
 	"KEYS none",
-	"SCAN 0 MATCH none",
-	"RANDOMKEY",
+	"SCAN 0 MATCH none COUNT 1000000",
 	"OBJECT ENCODING {a}set",
 }
 
@@ -96,6 +95,7 @@ func (s *server) restored(t testing.TB) *server {
 	layout.HashKey[0]++
 	replica := &server{space: cache.NewKeyspace(layout).All(), store: NewStore(newTable()), now: s.now}
 	*replica.space.Attachment(new(cache.Call)) = NewEngine(replica.store, true)
+	replica.space.SetIndexKey(s.space.Layout().HashKey)
 	replica.store.Logged.Store(true)
 	cut := s.space.Cut()
 	for done := false; !done; {
@@ -140,6 +140,7 @@ func TestCommandsThatEndEarlyCountLittleWork(t *testing.T) { // scripts:L4
 	limitSteps(t, 200_000)
 	for _, commands := range []string{
 		"LPOS {a}list 1", "RPUSH {a}list last; LREM {a}list -1 last", "BITPOS {a}text 1", "BITCOUNT {a}text 0 7", "SETBIT {a}zeros 0 1",
+		"SCAN 0 MATCH none", "ZSCAN {a}zset 0 MATCH none", "RANDOMKEY",
 		"SINTERCARD 2 {a}set {a}none", "SSCAN {a}set 0 COUNT 1", "RENAME {a}set {a}moved; RENAME {a}moved {a}set", "ZRANGESTORE {a}d {a}zset 0 0",
 	} {
 		rounds, _ := s.loop(commands, 1000)

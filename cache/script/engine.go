@@ -70,6 +70,16 @@ type Engine struct {
 // limits of each script. All nodes have the same, so a script that is too long ends at the same place everywhere.
 var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 
+// liveLevel is the first level on which scripts have lua.Limits.Live.
+const liveLevel = 5
+
+// budget returns the limits of the script that runs.
+func (e *Engine) budget() lua.Limits {
+	budget := limits
+	budget.Live = !e.call.Below(liveLevel)
+	return budget
+}
+
 // NewEngine returns an engine for scripts of a store. In a cluster scripts are bounded: they may only use keys in the shard of their first
 // key, because each shard has its own replicas.
 func NewEngine(store *Store, bounded bool) *Engine {
@@ -188,7 +198,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 		e.running = script.Digest
 		results, err = e.runFunction(script, uint32(c.Seed>>32))
 	} else {
-		results, err = e.state.Run(script.program, uint32(c.Seed>>32), limits, e.prepare)
+		results, err = e.state.Run(script.program, uint32(c.Seed>>32), e.budget(), e.prepare)
 	}
 	if err != nil {
 		c.Reply.Error(cmp.Or(e.tooNew, failure(err.(*lua.Error), script.Digest)))
@@ -220,7 +230,7 @@ func (e *Engine) runFunction(script *Script, seed uint32) ([]lua.Value, error) {
 		clear(e.registered)
 		e.registered, e.lists = e.registered[:0], [2]lua.Value{}
 	}()
-	return e.state.RunFunction(script.library.program, e.register, seed, limits, e.choose)
+	return e.state.RunFunction(script.library.program, e.register, seed, e.budget(), e.choose)
 }
 
 // chooseFunction returns the function that runs, and the lists of its keys and arguments.

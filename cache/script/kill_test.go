@@ -18,11 +18,11 @@ func TestRunningScriptsAreKilled(t *testing.T) {
 		}
 	}
 	const killed = "-ERR Script killed by user with SCRIPT KILL...\r\n"
-	assert.Equal(t, killed, s.eval(2, "for i = 1, 1e5 do end redis.log(0, '') while true do end", "0"))
+	assert.Equal(t, killed, s.eval(2, "for i = 1, 1e6 do end redis.log(0, '') while true do end", "0"))
 	assert.Equal(t, []error{nil, errScriptRuns}, errs)
 
-	library, err := s.store.Library([]byte("#!lua name=a\nredis.register_function('f', function(keys) for i = 1, 1e5 do end redis.log(0, 'f') while true do end end)" +
-		"redis.register_function('g', function(keys) for i = 1, 1e5 do end redis.call('SET', keys[1], 1) redis.log(0, 'g') end)"))
+	library, err := s.store.Library([]byte("#!lua name=a\nredis.register_function('f', function(keys) for i = 1, 1e6 do end redis.log(0, 'f') while true do end end)" +
+		"redis.register_function('g', function(keys) for i = 1, 1e6 do end redis.call('SET', keys[1], 1) redis.log(0, 'g') end)"))
 	require.NoError(t, err)
 	assert.Equal(t, killed, s.call(t, library.Functions[0], false, "0"))
 	assert.Equal(t, []error{errFunctionRuns, nil}, errs)
@@ -48,6 +48,6 @@ func TestALoopOfCommandsIsKilledSoon(t *testing.T) {
 func TestAKilledScriptDoesNotBeginToWrite(t *testing.T) {
 	s := newServer()
 	s.store.Log = func(int, string) { assert.NoError(t, s.store.Kill()) }
-	assert.Contains(t, s.eval(2, "for i = 1, 1e5 do end redis.log(0, '') redis.pcall('SET', 'k', 1)", "0"), errKilled.Error())
+	assert.Contains(t, s.eval(2, "for i = 1, 1e6 do end redis.log(0, '') redis.pcall('SET', 'k', 1)", "0"), errKilled.Error())
 	assert.Equal(t, ":0\r\n", s.eval(2, "return redis.call('EXISTS', 'k')", "0"))
 }

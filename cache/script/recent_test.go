@@ -15,7 +15,7 @@ func TestLegacyCallsKeepTheLuaOfRedis70(t *testing.T) {
 		{"return redis.call('ECHO', 1e17)", "\n100000000000000000\r", "\n1e+17\r"},
 		{"return select(2, pcall(redis.log, 9, 'x'))", "Invalid log level.", "Invalid debug level."},
 		{"return server.call('PING') and server == redis", ":1", "nonexistent global variable 'server'"},
-		{"local began = os.clock() for i = 1, 1e5 do end return os.clock() > began", ":1", "nonexistent global variable 'os'"},
+		{"local began = os.clock() for i = 1, 1e6 do end return os.clock() > began", ":1", "nonexistent global variable 'os'"},
 		{"cjson.decode_array_with_array_mt(true) return cjson.encode(cjson.decode('[]'))", "\n[]\r", "attempt to call field"},
 		{"return cjson.encode(setmetatable({}, {__is_cjson_array = true}))", "\n[]\r", "\n{}\r"},
 	} {

@@ -21,6 +21,7 @@ type server struct {
 	store *Store
 	now   cache.Millis
 	marks cache.Marks // of its calls
+	level uint8       // likewise
 	full  bool        // see cache.Call.Full
 }
 
@@ -33,7 +34,7 @@ func newServer() *server {
 
 // eval returns the raw reply to EVAL.
 func (s *server) eval(proto int8, args ...string) string {
-	c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Now: s.now, Seed: 1, Marks: s.marks, Full: s.full, Reply: &resp.Reply{Proto: proto}}
+	c := cache.Call{Cmd: s.store.Table.Lookup([]byte("eval")), Now: s.now, Seed: 1, Marks: s.marks, Level: s.level, Full: s.full, Reply: &resp.Reply{Proto: proto}}
 	for _, arg := range append([]string{"EVAL"}, args...) {
 		c.Args = append(c.Args, []byte(arg))
 	}
@@ -204,8 +205,9 @@ func TestSelectReadsItsNumberAsOutsideScripts(t *testing.T) { // scripts:L1
 }
 
 // The order of ZSCAN in a large set depends on the hash key of the node.
-func TestInAClusterZScanReturnsAllMembersInTheirOrder(t *testing.T) {
+func TestInAClusterZScanReturnsAllMembersInTheirOrderOnLevel4(t *testing.T) {
 	s := newMember()
+	s.level = 4
 	s.eval(2, "for i = 1, 2000 do redis.call('ZADD', KEYS[1], -i, 'member ' .. i) end", "1", "{a}z")
 	const text = "local r = redis.call('ZSCAN', KEYS[1], 7, 'MATCH', '*000', 'COUNT', 5) return {ok = r[1] .. ': ' .. table.concat(r[2], ', ')}"
 	assert.Equal(t, "+0: member 2000, -2000, member 1000, -1000\r\n", s.eval(2, text, "1", "{a}z"))

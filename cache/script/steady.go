@@ -21,9 +21,11 @@ type steadyCommand func(e *Engine, c *cache.Call)
 // steadyCommands has the commands of the cache whose usual reply is not steady.
 var steadyCommands = map[string]steadyCommand{
 	"keys":                  sortedKeys,
-	"scan":                  steadyScan,
-	"randomkey":             steadyRandomKey,
-	"zscan":                 (*Engine).scanAll,
+	"scan":                  paged(steadyScan),
+	"randomkey":             paged(steadyRandomKey),
+	"zscan":                 paged((*Engine).scanAll),
+	"hscan":                 paged((*Engine).runOnKeys),
+	"sscan":                 paged((*Engine).runOnKeys),
 	"cluster|getkeysinslot": keysInSlot,
 	"memory|usage":          portrayed(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) }),
 	"object|encoding":       portrayed(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
@@ -31,6 +33,21 @@ var steadyCommands = map[string]steadyCommand{
 	"object|idletime":       constant(0),
 	"object|freq":           constant(0),
 	"memory|survey":         func(e *Engine, _ *cache.Call) { e.reply.Error("ERR " + errNotSteady) },
+}
+
+// pagedLevel is the first level on which the cache itself pages the scans of a script alike on all replicas.
+const pagedLevel = 5
+
+// paged returns a command that the cache keeps steady. earlier runs the calls below pagedLevel.
+func paged(earlier steadyCommand) steadyCommand {
+	return func(e *Engine, c *cache.Call) {
+		if c.Below(pagedLevel) {
+			earlier(e, c)
+			return
+		}
+		c.Level = max(c.Level, pagedLevel) // the cache knows a call from a log by its level
+		e.runOnKeys(c)
+	}
 }
 
 const errNotSteady = "The reply of this command differs between replicas and after a restart, so a script that may write cannot use it. " +

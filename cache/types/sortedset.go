@@ -415,7 +415,7 @@ func (z *SortedSet) Each(rank, n int, back bool, f func(member []byte, score flo
 
 // Scan calls f for at least n members from a cursor on, at first 0. It returns the next cursor, 0 at the end. Members
 // that are present from the first call to the last are passed exactly once, even if their scores change. The cursor is
-// a place in the index, so it is valid on one node only.
+// a place in the index, so it is valid for stores with the same secret hash. Members with equal hashes are passed by name.
 func (z *SortedSet) Scan(cursor uint64, n int, f func(member []byte, score float64)) (next uint64) {
 	if z.root == 0 {
 		z.Each(0, z.size, false, func(member []byte, score float64) bool { f(member, score); return true })
@@ -424,8 +424,22 @@ func (z *SortedSet) Scan(cursor uint64, n int, f func(member []byte, score float
 	x := z.openIndex()
 	var few [8]uint32
 	last, leaves := uint64(1<<63), few[:0] // the leaves that were searched for this hash
+	type scored struct {
+		member []byte
+		key    uint64
+	}
+	found := make([]scored, 0, 4) // with this hash
+	pass := func() {
+		slices.SortFunc(found, func(a, b scored) int { return bytes.Compare(a.member, b.member) })
+		for _, s := range found {
+			f(s.member, keyScore(s.key))
+		}
+		found = found[:0]
+	}
+	defer pass()
 	return x.scan(cursor, n, func(k uint64, e []byte) {
 		if k != last {
+			pass()
 			last, leaves = k, leaves[:0]
 		}
 		leaf := binary.LittleEndian.Uint32(e)
@@ -434,9 +448,12 @@ func (z *SortedSet) Scan(cursor uint64, n int, f func(member []byte, score float
 		}
 		leaves = append(leaves, leaf)
 		b := z.at(leaf)
-		for i := range count(b) {
-			if member := entry(b, 8, i); uint64(z.s.secret(member)) == k {
-				f(member, keyScore(key(b, 8, i)))
+		at := offset(b, 8, 0)
+		for i, short := range b[headBytes+8*count(b):][:count(b)] {
+			var member []byte
+			member, at = entryAt(b, short, at)
+			if uint64(z.s.secret(member)) == k {
+				found = append(found, scored{member, key(b, 8, i)})
 			}
 		}
 	})

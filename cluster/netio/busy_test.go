@@ -36,7 +36,7 @@ func TestMonitoringDoesNotWaitForABusyShard(t *testing.T) {
 		require.Contains(t, early.do("INFO"), "db0:keys=1,")
 		require.False(t, n.node.Busy())
 
-		busy.send(request("EVAL", "for i = 1, 1e5 do end redis.log(redis.LOG_WARNING, 'stop') return redis.call('DBSIZE')", "0"))
+		busy.send(request("EVAL", "for i = 1, 1e6 do end redis.log(redis.LOG_WARNING, 'stop') return redis.call('DBSIZE')", "0"))
 		<-log.stopped
 		assert.Contains(t, early.do("INFO", "all"), "db0:keys=1,")
 		assert.Contains(t, n.dial().do("INFO"), "db0:keys=1,")

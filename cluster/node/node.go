@@ -48,6 +48,9 @@ type Ports struct {
 	TellMemory func(report []byte)         // sends a report to all other members, for their Node.HearMemory; may be nil
 	Origins    []origin.Origin             // the databases and services behind the cache, one for each of config.Config.Origins; the caller closes them
 
+	// LogID identifies the log that a standalone node has or would begin: see Node.Joined. Zero: it has none.
+	LogID [20]byte
+
 	// ClockAgreed reports whether the clocks of most members confirm Cluster.Time. nil: always.
 	ClockAgreed func() bool
 
@@ -197,6 +200,10 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	}
 	n.shared.Scripts.Logged.Store(ports.Cluster != nil)
 	n.startShards(cfg, wrap)
+	if ports.LogID != [20]byte{} {
+		n.Joined(ports.LogID)
+		n.all.SetIndexKey(*n.indexKey.Load())
+	}
 	if ports.Journal != nil {
 		n.journal = n.startJournal()
 		n.shared.SetLogged(true)

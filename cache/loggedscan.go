@@ -1,0 +1,215 @@
+package cache
+
+import (
+	"bytes"
+	"math"
+	"math/bits"
+	"slices"
+
+	"duva/cache/internal/keyorder"
+)
+
+// Every replica repeats a script from a log, so the pages, the cursors and the work of its scans must follow from the
+// content of the keys alone. Such a scan orders keys by a hash with the log's key (see SetIndexKey), and then by name.
+//
+// A dict gets an index of this order at its first such scan, and keeps it until it is empty. Placing the items
+// themselves by the log's key would save the index, but sessions hash keys before a node knows its cluster, and a
+// client that learnt that key could slow down every lookup on all nodes for good.
+
+const (
+	loggedScanLevel   = 5
+	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor of position 0; all are below 10^14
+
+	randomKeyChoices = 8   // evens out the gaps between positions
+	orderedAtOnce    = 32  // keys whose lookups overlap
+	mostInOneRun     = 512 // elements of a hash or set that may lie outside a tree on some replica
+)
+
+// scansAlike reports whether the scan of a call must be the same on all replicas.
+func (c *Call) scansAlike() bool { return c.Marks&Scripted != 0 && c.Level >= loggedScanLevel }
+
+// orderEntry returns the entry of a key in the order of a dict.
+func (st *store) orderEntry(key []byte) keyorder.Entry {
+	return keyorder.NewEntry(uint32(hash(key, st.indexKey)), hash(key, st.layout.HashKey))
+}
+
+// needOrder builds the order of a dict, unless it has one.
+func (d *dict) needOrder() {
+	if d.order != nil {
+		return
+	}
+	entries := make([]keyorder.Entry, 0, d.keys)
+	for pn := range d.eachPage {
+		p := d.st.pages.at(pn)
+		d.st.fetch(p)
+		for _, s := range p.each {
+			entries = append(entries, d.st.orderEntry(d.st.key(s.ref)))
+		}
+	}
+	d.order = keyorder.New(entries)
+	d.st.dirBytes += d.order.Bytes()
+}
+
+// changeOrder adds a key to the order of a dict that has one, or removes it.
+func (d *dict) changeOrder(change func(*keyorder.Index, keyorder.Entry), key []byte) {
+	d.st.dirBytes -= d.order.Bytes()
+	change(d.order, d.st.orderEntry(key))
+	d.st.dirBytes += d.order.Bytes()
+}
+
+func (d *dict) dropOrder() {
+	if d.order != nil {
+		d.st.dirBytes -= d.order.Bytes()
+		d.order = nil
+	}
+}
+
+// orderedKey is an entry in the order of a dict.
+type orderedKey struct {
+	keyorder.Entry
+	d *dict
+}
+
+// matching calls visit for the items that have the tag and the upper half of the key's hash. It reads no record.
+func (k orderedKey) matching(visit func(item)) {
+	hash := k.Hash()
+	pn := k.d.pageOf(hash)
+	p := k.d.st.pages.at(pn)
+	for g, n := home(hash), 0; n < groups; g, n = (g+1)&(groups-1), n+1 {
+		for m := matches(p.control[g], tagOf(hash)); m != 0; m &= m - 1 {
+			i := g<<3 + uint32(bits.TrailingZeros64(m))>>3
+			if p.places[i].hash == uint32(hash>>32) && p.used(i) {
+				visit(k.d.item(pn, i))
+			}
+		}
+		if hasUnused(p.control[g]) {
+			return
+		}
+	}
+}
+
+// mergedOrder reads the orders of several dicts as one, because a standalone server may restart with other shards.
+type mergedOrder []dictCursor
+
+type dictCursor struct {
+	keyorder.Cursor
+	d *dict
+}
+
+// take appends the next n keys, and those that share the position of the last one.
+func (m mergedOrder) take(keys []orderedKey, n int) []orderedKey {
+	for {
+		least := uint64(math.MaxUint64)
+		for i := range m {
+			least = min(least, m[i].Position()<<16|uint64(i))
+		}
+		position := least >> 16
+		if position >= keyorder.End || len(keys) >= n && position != uint64(keys[len(keys)-1].Position) {
+			return keys
+		}
+		c := &m[uint16(least)]
+		keys = append(keys, orderedKey{c.Take(), c.d})
+	}
+}
+
+// orderedItem is the item of an orderedKey.
+type orderedItem struct {
+	keyorder.Entry
+	it item
+}
+
+// lookUp appends the items of some keys that have not expired, by position and then by name. It works in passes, so
+// that the processor waits for the memory of all keys at once.
+func lookUp(items []orderedItem, keys []orderedKey, now Millis) []orderedItem {
+	for _, k := range keys {
+		p, g := k.d.st.pages.at(k.d.pageOf(k.Hash())), home(k.Hash())
+		k.d.st.fetched = byte(p.control[g]) | byte(p.places[g<<3].hash) | byte(p.places[g<<3+7].hash)
+	}
+	for _, k := range slices.Compact(keys) {
+		k.matching(func(it item) { items = append(items, orderedItem{k.Entry, it}) })
+	}
+	for _, o := range items {
+		o.it.d.st.fetched = o.it.d.st.slabs.At(o.it.s.ref)[0]
+	}
+	items = slices.DeleteFunc(items, func(o orderedItem) bool {
+		return o.it.d.st.orderEntry(o.it.key()) != o.Entry || o.it.due(now)
+	})
+	slices.SortFunc(items, func(a, b orderedItem) int {
+		if a.Position != b.Position {
+			return int(a.Position) - int(b.Position)
+		}
+		return bytes.Compare(a.it.key(), b.it.key())
+	})
+	return items
+}
+
+// scanOrdered visits count live items of the call's database from a position on, and those that share the position of
+// the last one. It returns the position of the next live item, or keyorder.End.
+func (s *Space) scanOrdered(c *Call, from uint32, count int64, visit func(item)) (next uint64) {
+	order := make(mergedOrder, 0, 16)
+	for _, sh := range s.shards {
+		if sh == nil {
+			continue
+		}
+		if d := sh.dict(c.DB); d != nil && d.keys > 0 {
+			d.needOrder()
+			order = append(order, dictCursor{d.order.From(from), d})
+		}
+	}
+	keys, items := make([]orderedKey, 0, orderedAtOnce), make([]orderedItem, 0, orderedAtOnce)
+	for last := from; ; {
+		keys = order.take(keys[:0], 1+int(min(max(count, 0), orderedAtOnce-1)))
+		if len(keys) == 0 {
+			return keyorder.End
+		}
+		for _, o := range lookUp(items, keys, c.Now) {
+			if count <= 0 && o.Position != last {
+				return uint64(o.Position)
+			}
+			visit(o.it)
+			count, last = count-1, o.Position
+		}
+	}
+}
+
+// runLoggedScan runs a SCAN whose options w holds. A cursor of an earlier level begins again. For one of the usual SCAN
+// the step returns all keys, or a client that alternates between both kinds would never end.
+func (s *Space) runLoggedScan(c *Call, w *Walk) {
+	cursor, _ := parseCursor(c.Args[1])
+	from, count := cursor-firstLoggedCursor, w.left
+	if from >= keyorder.End {
+		from = 0
+	}
+	if cursor != 0 && cursor-FirstScriptCursor >= scriptCursors {
+		count = math.MaxInt64
+	}
+	page := elementScan{globs: w.globs, from: w.from}
+	next := s.scanOrdered(c, uint32(from), count, func(it item) {
+		if page.matches(it.key()) && (w.only == anyKind || w.only == it.typeNumber()) {
+			c.Reply.Bulk(it.key())
+			page.found++
+		}
+	})
+	s.examined(c, page.work*matchWork)
+	if next == keyorder.End {
+		page.finish(c, 0)
+		return
+	}
+	page.finish(c, firstLoggedCursor+next)
+}
+
+// runLoggedRandomKey picks one of the keys behind a random position.
+func (s *Space) runLoggedRandomKey(c *Call) {
+	r := draws(c.Seed)
+	choices := make([]item, 0, randomKeyChoices)
+	for _, from := range [...]uint32{uint32(r.next()), 0} {
+		if missing := randomKeyChoices - len(choices); missing > 0 {
+			s.scanOrdered(c, from, int64(missing), func(it item) { choices = append(choices, it) })
+		}
+	}
+	if len(choices) == 0 {
+		c.Reply.Null()
+		return
+	}
+	c.Reply.Bulk(choices[r.below(uint64(len(choices)))].key())
+}
