@@ -120,3 +120,23 @@ func TestACrashBeforeTheFirstSnapshotLeavesTheDump(t *testing.T) {
 		}
 	})
 }
+
+// The first round begins the log of a running server, and the second one has it from the start.
+func TestScansOfAScriptHaveTheSameEffectAfterARestart(t *testing.T) {
+	const step = `redis.call('ZREM', 'z', unpack(redis.call('ZSCAN', 'z', 0, 'NOSCORES')[2]))
+		return redis.call('DEL', unpack(redis.call('SCAN', 0, 'MATCH', '[0-9]*')[2]))`
+	o := nodetest.Options{Settings: []string{"--fsync", "always", "--enable-debug-command", "yes"}, Seeds: 1}
+	o.Node = withLaterLog(t)
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		w.Direct().Do("EVAL", "for i = 1, 500 do redis.call('SET', i, i) redis.call('ZADD', 'z', i, i) end", "0")
+		require.Equal(t, []string{"+OK"}, w.Pipeline(beginLog).Wait())
+		for range 2 {
+			w.RunFor(time.Second)
+			require.Positive(t, w.Direct().Int("EVAL", step, "0"))
+			digest := w.Direct().Text("DEBUG", "DIGEST")
+			w.PowerCut()
+			w.Restart()
+			assert.Equal(t, digest, w.Direct().Text("DEBUG", "DIGEST"))
+		}
+	})
+}

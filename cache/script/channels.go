@@ -2,6 +2,7 @@ package script
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -145,11 +146,39 @@ func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 	}
 }
 
-// publish sends a message when the script has ended. The reply cannot count the subscribers, because replicas would not agree.
+// usedPublish finds a PUBLISH whose result a script uses. Most scripts drop it, and their entries need no ChannelList.
+var usedPublish = regexp.MustCompile(
+	`([=(,<>+{]|\b(return|if|elseif|while|until|and|or|not))\s*[\w.]+\s*\(\s*['"]s?publish['"]`)
+
+// countingLevel is the first level on which PUBLISH in a script counts subscribers.
+const countingLevel = 5
+
+// receivers returns the subscribers of this node that a message will reach, or 0 if the script does not know them.
+func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
+	if e.call.Below(countingLevel) || e.conditions.Channels == "" && (e.logged || !e.mentionsChannels) {
+		return 0
+	}
+	channels := e.channels(new(resp.Reply))
+	if channels == nil || kind == PlainChannels && e.store.Reserved != nil && e.store.Reserved(name) {
+		return 0
+	}
+	n := channels.Subscribers(kind, name)
+	if kind == PlainChannels {
+		for _, pattern := range channels.Names(ChannelPatterns) {
+			e.spend(channelWork + len(name)*len(pattern)/16)
+			if cache.Match([]byte(pattern), name, false) {
+				n += channels.Subscribers(ChannelPatterns, []byte(pattern))
+			}
+		}
+	}
+	return int64(n)
+}
+
+// publish sends a message when the script has ended.
 func publish(e *Engine, args [][]byte, out *resp.Reply) {
 	e.spend(messageWork + 4*(len(args[1])+len(args[2])))
 	e.space.Message(e.call, string(args[1]), string(args[2]))
-	out.Int(0)
+	out.Int(e.receivers(PlainChannels, args[1]))
 }
 
 // publishShard is publish for SPUBLISH. In a cluster only the leader of the channel's shard has subscribers.
@@ -160,5 +189,5 @@ func publishShard(e *Engine, args [][]byte, out *resp.Reply) {
 	}
 	e.spend(messageWork + 4*(len(args[1])+len(args[2])))
 	e.space.ShardMessage(e.call, string(args[1]), string(args[2]))
-	out.Int(0)
+	out.Int(e.receivers(ShardChannels, args[1]))
 }

@@ -188,3 +188,24 @@ func BenchmarkEndlessLoops(b *testing.B) {
 		})
 	}
 }
+
+// The numbers are those of the release with level 4.
+func TestEntriesOfLevel4KeepTheirPrices(t *testing.T) {
+	for _, tt := range []struct {
+		text string
+		work int
+	}{
+		{"local function f(a) return a end for i = 1, 1000 do f(i) end", 128159},
+		{"local t = {} while #t < 1000 do t[#t + 1] = -#t end table.sort(t)", 1467308},
+		{"local x = 0 x = x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x+x", 224},
+		{"cjson.decode(cjson.encode({('x'):rep(1000), {a = 1}}))", 23740},
+		{"local s = ('ab '):rep(999) s:find('c', 1, true) s:gsub('a', 'b')", 286391},
+		{"for i = 1, 999 do redis.call('ZADD', 'z', i, i) end redis.call('ZSCAN', 'z', 0)", 5827257},
+		{"for i = 1, 999 do redis.call('SET', i, i) end redis.call('SCAN', 0)", 1351889},
+	} {
+		s := newServer()
+		s.level = 4
+		s.store.Logged.Store(true)
+		assert.Equal(t, fmt.Sprintf(":%d\r\n", tt.work), s.eval(2, tt.text+" return os.clock() * 3.2e9", "0"), tt.text)
+	}
+}

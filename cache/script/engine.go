@@ -52,6 +52,8 @@ type Engine struct {
 	listed     listedChannels // nil: conditions.Channels has not been parsed
 	scan       iteration
 
+	mentionsChannels bool // see Script.Mentions
+
 	keyNames             [][]byte   // KEYS
 	arguments            [][]byte   // ARGV
 	keysPlace, argvPlace *lua.Value // the global variables with their lists
@@ -190,7 +192,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.logged = e.logged && !e.reads
 	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
 	e.guard = e.guardOf(&e.conditions)
-	e.reply.Proto = 2
+	e.reply.Proto, e.mentionsChannels = 2, script.words.pubsub
 	e.keyNames, e.arguments = keys, arguments
 	var results []lua.Value
 	var err error

@@ -47,6 +47,9 @@ type Store struct {
 
 	// The following are optional. Engines use them in the middle of a script, several at the same time.
 	Channels Channels
+
+	// Reserved reports whether the messages of scripts on a channel are dropped. All replicas must agree. nil: never.
+	Reserved func(channel []byte) bool
 	Server   func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
 	Count    func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
 
@@ -232,7 +235,7 @@ type words struct{ pubsub, debug bool }
 
 func wordsOf(text string) words {
 	text = strings.ToLower(text)
-	return words{strings.Contains(text, "pubsub"), strings.Contains(text, "debug")}
+	return words{strings.Contains(text, "pubsub") || usedPublish.MatchString(text), strings.Contains(text, "debug")}
 }
 
 // Mentions reports whether a call of the script may use PUBSUB and DEBUG: their names are in its text or among its arguments.

@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/broadcast"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -19,6 +20,7 @@ import (
 func (n *Node) serveScripts() {
 	scripts := n.shared.Scripts
 	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
+	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
 }
 
