@@ -51,7 +51,9 @@ func TestStepOfTheWallClockChangesNoDuration(t *testing.T) {
 		assert.Equal(t, w.Now().Add(step).Unix()-1, me.Int("LASTSAVE"), "LASTSAVE returns a date, which follows the wall clock")
 		w.RunFor(50 * time.Second)
 		assert.NotEmpty(t, slow.DisconnectReason(), "the 60 seconds of the soft limit are over")
-		w.RunFor(10 * time.Minute)
+		w.RunFor(5 * time.Minute)
+		me.Do("PING")
+		w.RunFor(5 * time.Minute)
 		assert.EqualValues(t, 1, strings.Count(me.Text("CLIENT", "LIST"), "\n"), "the timeout has closed the other connection")
 	})
 }
