@@ -72,10 +72,7 @@ func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan,
 			return v, e, false
 		}
 	}
-	if c.scansAlike() && kind != KindSortedSet && !v.Expiring() && v.Len() <= mostInOneRun {
-		e.cursor, e.count = 0, v.Len()
-	}
-	if s.takesLong(c, min(e.count, v.Len())) {
+	if s.scanSmall(c, &v, &e) || s.takesLong(c, min(e.count, v.Len())) {
 		return v, e, false
 	}
 	return v, e, true

@@ -20,9 +20,8 @@ const (
 	loggedScanLevel   = 5
 	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor of position 0; all are below 10^14
 
-	randomKeyChoices = 8   // evens out the gaps between positions
-	orderedAtOnce    = 32  // keys whose lookups overlap
-	mostInOneRun     = 512 // elements of a hash or set that may lie outside a tree on some replica
+	randomKeyChoices = 8  // evens out the gaps between positions
+	orderedAtOnce    = 32 // keys whose lookups overlap
 )
 
 // scansAlike reports whether the scan of a call must be the same on all replicas.

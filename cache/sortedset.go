@@ -434,14 +434,5 @@ func runZScan(s *Space, c *Call) {
 			e.found++
 		}
 	}
-	e.run(s, c, func(cursor uint64, n int) uint64 {
-		if !c.scansAlike() || z.Len() > defaultEncodings.SortedSetMembers {
-			return z.Scan(cursor, n, visit)
-		}
-		z.Each(0, z.Len(), false, func(member []byte, score float64) bool { // some replica may have no index
-			visit(member, score)
-			return true
-		})
-		return 0
-	})
+	e.run(s, c, func(cursor uint64, n int) uint64 { return z.Scan(cursor, n, visit) })
 }

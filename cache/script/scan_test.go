@@ -70,3 +70,24 @@ func TestScanPagesAlikeWithOtherShardsWhileKeysChange(t *testing.T) {
 		both("redis.call(" + afterwards + ")")
 	}
 }
+
+func TestAFewLongElementsArePagedAndTheCursorSurvivesGrowth(t *testing.T) {
+	const text = `local add = loadstring('local name = ... return redis.call(' .. ARGV[2] .. ')')
+		for i = 1, 12 do add(('x'):rep(65) .. i) end
+		local first = redis.call(ARGV[1], 'k', 0, 'COUNT', 5)
+		for i = 1, 1000 do add(i) end
+		local rest = redis.call(ARGV[1], 'k', first[1], 'COUNT', 5000, 'MATCH', 'x*')
+		local seen = {}
+		for _, page in ipairs({first[2], rest[2]}) do
+			for i = 1, #page, #first[2] / 5 do seen[tonumber(page[i]:sub(66))] = 'x' end
+		end
+		return {ok = table.concat(seen) .. ' ' .. #rest[2] / #first[2]}`
+	adds := map[string]string{"HSCAN": "'HSET', 'k', name, 1", "SSCAN": "'SADD', 'k', name", "ZSCAN": "'ZADD', 'k', 1, name"}
+	for scan, add := range adds {
+		for _, logged := range []bool{false, true} {
+			s := newServer()
+			s.store.Logged.Store(logged)
+			assert.Equal(t, "+xxxxxxxxxxxx 1.4\r\n", s.eval(2, text, "0", scan, add), scan)
+		}
+	}
+}

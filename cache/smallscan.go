@@ -1,0 +1,91 @@
+package cache
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"duva/cache/types"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// mostInOneRun is the number of elements up to which a container may lie outside a tree.
+const mostInOneRun = 512
+
+// hashedElement is an element with its position in a scan.
+type hashedElement struct {
+	position    uint32
+	name, value []byte
+}
+
+// scanSmall answers the scan of a container with few elements, and reports whether it has. Redis returns all elements
+// at once only in a compact encoding, but Duva keeps larger containers outside a tree too, and replicas may differ in
+// that. So the encoding decides, and the cursors are those of a tree.
+func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
+	if c.Below(loggedScanLevel) || v.Expiring() || v.Len() > mostInOneRun || v.Large() && !c.scansAlike() {
+		return false
+	}
+	it, _ := s.find(c, &c.Keys[0])
+	encoding := it.shownEncoding(c)
+	if c.scansAlike() {
+		encoding = it.refine(it.usualEncoding(), &defaultEncodings)
+	}
+	pages := encoding == it.row().large
+	if !pages && !c.scansAlike() {
+		return false
+	}
+	page, next := it.hashedElements(), uint64(0)
+	for _, element := range page {
+		s.examined(c, len(element.name)/bytesPerWork)
+	}
+	if pages {
+		page, next = pageOf(page, e.cursor, e.count)
+	}
+	for _, element := range page {
+		if !e.matches(element.name) {
+			continue
+		}
+		c.Reply.Bulk(element.name)
+		e.found++
+		if !e.namesOnly && it.kind() != KindSet {
+			c.Reply.Bulk(element.value)
+			e.found++
+		}
+	}
+	s.examined(c, (e.work+v.Len())*matchWork)
+	e.finish(c, next)
+	return true
+}
+
+// hashedElements returns the elements of the item's container in their usual order.
+func (it item) hashedElements() []hashedElement {
+	v := it.container()
+	all := make([]hashedElement, 0, v.Len())
+	it.row().each(&v, 0, v.Len(), func(e *rdb.Element) bool {
+		element := hashedElement{elementHash(e.Text), e.Text, e.Value}
+		if it.kind() == KindSet {
+			element.name = bytes.Clone(e.Text) // an integer is valid only during the visit
+		}
+		if it.kind() == KindSortedSet {
+			element.position, element.value = uint32(hash(e.Text, it.d.st.indexKey)), resp.AppendDouble(nil, e.Score)
+		}
+		all = append(all, element)
+		return true
+	})
+	return all
+}
+
+// pageOf returns count elements from a cursor on, and those that share the position of the last one.
+func pageOf(all []hashedElement, cursor uint64, count int) (page []hashedElement, next uint64) {
+	page = slices.DeleteFunc(all, func(e hashedElement) bool { return uint64(e.position)+1 < cursor })
+	slices.SortFunc(page, func(a, b hashedElement) int {
+		return cmp.Or(cmp.Compare(a.position, b.position), bytes.Compare(a.name, b.name))
+	})
+	for n := count; n < len(page); n++ {
+		if page[n].position != page[n-1].position {
+			return page[:n], uint64(page[n].position) + 1
+		}
+	}
+	return page, 0
+}
