@@ -72,8 +72,8 @@ func (s *Space) borrow(b *Batch) {
 	b.Waits, b.Stall = 0, nil
 }
 
-// lend stores the value of a loan, and returns the function that undoes this. An expired value or a stale copy comes back
-// then, because it stays until the log deletes it on all replicas.
+// lend stores the value of a loan, and returns the function that undoes this. An expired value or a stale copy comes
+// back then, because it stays until the log deletes it on all replicas.
 func (s *Space) lend(l Loan, now Millis) (undo func()) {
 	c := &Call{Cmd: &Load, Keys: []Key{*l.Key}, Now: now, Reply: new(resp.Reply), Marks: Loaded | Unheard}
 	if l.Value == nil {

@@ -58,7 +58,7 @@ func (r *record) begin(s *Space, c *Call) (fault string) {
 	if !r.active {
 		return ""
 	}
-	deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink"
+	deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink" // the origin may have a key that the cache lacks
 	for i := range c.Keys {
 		k := &c.Keys[i]
 		if !c.InZero(i) || !r.to.Records(k.Bytes) {
@@ -77,7 +77,7 @@ func (r *record) begin(s *Space, c *Call) (fault string) {
 		if !exists {
 			deadline = -1
 		}
-		r.keys = append(r.keys, recordedKey{*k, deadline, deletes, s.IsFirm(k), form}) // the origin may have a key that the cache lacks
+		r.keys = append(r.keys, recordedKey{*k, deadline, deletes, s.IsFirm(k), form})
 	}
 	if retimes {
 		r.retimed = s.copyOf(&c.Keys[0], c.Now, &r.enc)

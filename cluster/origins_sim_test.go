@@ -72,7 +72,8 @@ func TestWriteBehindRefusesWhatItsOriginCannotStore(t *testing.T) { // origin:O9
 		assert.Contains(t, do("SELECT 1")+do("LPUSH row:b 1")+do("MOVE row:b 0"), ":1"+refused)
 		for range 2 {
 			d = w.Direct()
-			assert.Equal(t, `:0:3["1" nil]`, do("ORIGIN WAIT 9000")+do("EXISTS list set hash row:b")+do("MGET row:a row:b"))
+			assert.Equal(t, ":0", do("ORIGIN WAIT 9000"))
+			assert.Equal(t, `:3["1" nil]`, do("EXISTS list set hash row:b")+do("MGET row:a row:b"))
 			assert.Equal(t, []string{"row:a 1"}, w.Origin.History)
 			w.Restart()
 		}

@@ -128,6 +128,9 @@ func TestAWriteThatStoresNothingIsRefused(t *testing.T) { // origin:O5
 		"get", "SELECT v FROM t WHERE id = $1", "set", "UPDATE t SET v = $2 WHERE id = $1", "del", "DELETE FROM t WHERE id = $1")...)
 	const skipped, none = "-ORIGIN refused: the table t has not changed", "-ORIGIN refused: the statement set has changed no row"
 	runRowSteps(t, s, p, []rowStep{
+		{`SET|r:2|{"v":"ours"}`, "+OK"},
+		{"sql UPDATE ruled SET v = 'theirs' WHERE id = 2", ""},
+		{"GETDEL|r:2", "theirs"},
 		{`SET|t:1|{"v":"new"}`, skipped},
 		{`SET|t:3|{"v":"fixed"}`, skipped},
 		{"DEL|t:1", skipped},

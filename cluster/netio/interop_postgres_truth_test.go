@@ -29,8 +29,8 @@ func TestAWriteThroughLosesNoUpdateOfOthers(t *testing.T) { // origin:O5
 		s.SQL(`DROP TABLE IF EXISTS t;
 			CREATE TABLE t (id int PRIMARY KEY, n int, v text, f numeric(9, 2), b bool DEFAULT true,
 				c char(3) DEFAULT 'a', j json DEFAULT '{"a":  1}', z jsonb DEFAULT 'null', y bytea DEFAULT '\x00ff',
-				a int[] DEFAULT '[0:1]={1,2}', i inet DEFAULT '::1', p point DEFAULT '(1,2)', s timestamptz DEFAULT now(),
-				g int GENERATED ALWAYS AS (n * 2) STORED);
+				a int[] DEFAULT '[0:1]={1,2}', i inet DEFAULT '::1', p point DEFAULT '(1,2)',
+				s timestamptz DEFAULT now(), g int GENERATED ALWAYS AS (n * 2) STORED);
 			INSERT INTO t (id, n) SELECT generate_series(1, 4), 100`)
 		lines := originsOf(s, "{h}:* table t as hash write through absent 1h", "j:* table t write through absent 1h")
 		p := startProcess(t, append(lines, "--dir", t.TempDir(), "--appendonly", log)...)
@@ -102,7 +102,8 @@ func TestExpireSetsTheColumnThatTheLineNames(t *testing.T) {
 		t.Run(tt[0]+", log "+tt[1], func(t *testing.T) {
 			s.SQL(`DROP TABLE IF EXISTS t; CREATE TABLE t (id text PRIMARY KEY, v text, expires_at timestamptz)`)
 			line := " table t write " + tt[0]
-			lines := originsOf(s, "h:* as hash expires expires_at"+line, "{j}:* expires expires_at"+line, "g:* as hash"+line)
+			lines := originsOf(s, "h:* as hash expires expires_at"+line, "{j}:* expires expires_at"+line,
+				"g:* as hash"+line)
 			p := startProcess(t, append(lines, "--dir", t.TempDir(), "--appendonly", tt[1])...)
 			const hours = "sql SELECT id, v, round(extract(epoch FROM expires_at - now()) / 3600) FROM t"
 			runRowSteps(t, s, p, []rowStep{

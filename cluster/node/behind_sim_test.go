@@ -188,7 +188,7 @@ func TestAValueThatTheOriginCannotHaveIsSetAside(t *testing.T) { // origin:O9
 
 // While the origin does not work, clients can write until the backlog is full. Then they wait, and get an error in the end.
 func TestClientsWaitForAFullBacklog(t *testing.T) { // origin:O9
-	nodetest.Run(t, nodetest.Options{Settings: writesBehind("backlog 1mb timeout 1s"), Seeds: 10, Node: withSlowLog}, func(t *testing.T, w *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Settings: writesBehind("backlog 1mb timeout 1s expires ends"), Seeds: 10, Node: withSlowLog}, func(t *testing.T, w *nodetest.World) {
 		const full = "-ORIGIN too many writes wait for the origin, which is slow or down: see ORIGIN LIST"
 		w.Origin.Fails = 1
 		var list [][]string
@@ -198,6 +198,7 @@ func TestClientsWaitForAFullBacklog(t *testing.T) { // origin:O9
 		replies := w.PingPong(list...).Wait()
 		assert.Equal(t, "+OK", replies[9])
 		assert.Equal(t, full, replies[13])
+		assert.Equal(t, full, inOnePipeline(w, "EXPIRE row:1 100"))
 		assert.Equal(t, []string{"+OK", full, "+OK"}, w.PingPong([]string{"SET", "other", "1"}, []string{"SET", "row:1", "1"}, []string{"SET", "other", "1"}).Wait())
 		assert.Equal(t, []string{"+OK", "+QUEUED", full}, w.Pipeline(words("MULTI"), words("SET row:1 1"), words("EXEC")).Wait())
 		waiting := w.Pipeline([]string{"SET", "row:1", "new"})

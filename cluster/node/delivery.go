@@ -210,8 +210,8 @@ func (n *Node) backlogOf(key []byte) *origin.Backlog {
 	return nil
 }
 
-// owing returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no longer
-// have; that of the present line comes first. The caller holds the owner of the key.
+// owing returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no
+// longer have; that of the present line comes first. The caller holds the owner of the key.
 func (n *Node) owing(k *cache.Key) (found *backlog) {
 	if !n.HasLog() {
 		return nil

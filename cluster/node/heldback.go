@@ -71,7 +71,8 @@ func (n *Node) fullOrigin(b *cache.Batch) *originActor {
 		for i := range c.Keys {
 			k := &c.Keys[i]
 			line := n.fetchesOf(k).table.Line(k.Bytes)
-			if line >= 0 && c.InZero(i) && c.Alters(i) && n.origins[line].line.Behind && n.origins[line].backlog.Load() >= n.origins[line].line.Backlog {
+			writes := line >= 0 && c.InZero(i) && (c.Alters(i) || n.fetchesOf(k).retimes(c))
+			if writes && n.origins[line].line.Behind && n.origins[line].backlog.Load() >= n.origins[line].line.Backlog {
 				return n.origins[line]
 			}
 		}

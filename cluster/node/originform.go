@@ -9,8 +9,8 @@ import (
 )
 
 // A write behind has its reply before the origin sees it, so it is refused beforehand if the origin cannot store its
-// value. The leader does so if the arguments suffice. Otherwise, as for RENAME, each replica decides when it applies the
-// entry, whose preamble has the forms of the lines.
+// value. The leader does so if the arguments suffice. Otherwise, as for RENAME, each replica decides when it applies
+// the entry, whose preamble has the forms of the lines.
 
 // form returns the values that the origin stores.
 func (a *originActor) form() (form cache.OriginForm) {

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -38,5 +39,41 @@ func TestAllReadsGetRowsThatChangeDuringEachLoad(t *testing.T) { // origin:O4
 		w.RunFor(time.Second)
 		w.Origin.Busy = 15
 		assert.Regexp(t, `^:\d$`, do("APPEND row:b x"), "a write waits for as long as the timeout allows")
+	})
+}
+
+func TestALoanShowsNoHalfOfAWrite(t *testing.T) { // origin:O15
+	for _, settings := range [][]string{withWrites("ttl 1h"), writesBehind("ttl 1h")} {
+		inEachMode(t, settings, func(t *testing.T, w *nodetest.World, do func(string) string) {
+			write := func(n int) {
+				do(fmt.Sprintf("MSET {a}row:1 %d {a}row:2 %[1]d", n))
+				do("ORIGIN WAIT 9000")
+				do("PEXPIRE {a}row:1 0")
+			}
+			write(0)
+			w.Origin.Slow, w.Origin.Busy = 10*time.Millisecond, 3 // these loads take 5 s
+			reader := w.Pipeline(words("MGET {a}row:1 {a}row:2"))
+			for range 2 {
+				w.RunFor(500 * time.Millisecond)
+				do("ORIGIN STALE none") // it outdates all loads
+			}
+			w.RunFor(500 * time.Millisecond)
+			write(1)
+			assert.Equal(t, []string{`["1" "1"]`}, reader.Wait())
+		})
+	}
+}
+
+func TestAClientKeepsNoCopyOfALoan(t *testing.T) { // origin:O4
+	followed := []string{"--origin row:* redis://simulated follow yes"}
+	inEachMode(t, followed, func(t *testing.T, w *nodetest.World, _ func(string) string) {
+		w.Origin.Busy = 3
+		got := ""
+		delay := func() time.Duration { return time.Millisecond }
+		line := w.Line(w.Host(), w.Node, delay, func(r nodetest.Reply) { got += r.Value.String() }, func() {})
+		line.Send([]byte("HELLO 3\r\nCLIENT TRACKING ON\r\nGET row:a\r\n"))
+		w.RunFor(2 * time.Second)
+		line.Close()
+		assert.Regexp(t, `"v[12]">\["invalidate" \["row:a"\]\]`, got)
 	})
 }

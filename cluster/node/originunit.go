@@ -138,8 +138,8 @@ func (u *unit) collect(table *origin.Table, line *config.Origin) (fault string) 
 			if line.Table != "" {
 				u.keys[at].depend(c, i)
 			}
-			if deletes || keepsTTL(c) && (storesDeadlines(line) || isEntire(line)) { // the reply to DEL says whether the key existed
-				u.keys[at].needed = true
+			if deletes || keepsTTL(c) && (storesDeadlines(line) || isEntire(line)) {
+				u.keys[at].needed = true // for the reply to DEL, or for its deadline
 			}
 			if deletes { // the origin may have it in any case
 				u.keys[at].changed, u.keys[at].replaced = true, true
@@ -282,7 +282,8 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		}
 		v := newValue{key: *k.Key, DraftValue: o.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
-		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Expects: k.expects}}
+		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		w.Expects = k.expects
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
 		if k.retimed && !k.emptied {
 			k.fields = append(k.fields, []byte(origin.DeadlineField))

@@ -130,3 +130,18 @@ func TestChangesFailWhileTheOriginIsDown(t *testing.T) {
 	assert.Empty(t, o.Expire(3))
 	assert.True(t, o.Stuck())
 }
+
+func TestAConflictAfterAnUnansweredStoreHasAnUnknownResult(t *testing.T) { // origin:O5
+	for attempts, want := range []Result{Conflict, Lost} {
+		o, c := NewOutbox(1, 1), &Change{Keys: []string{"a"}, Writes: make([]Effect, 1)}
+		o.Add(c)
+		for range attempts {
+			o.Next(0)
+			o.End(-1, ErrClosed)
+			o.Again()
+		}
+		o.Next(0)
+		o.End(0, ErrConflict)
+		assert.Equal(t, want, c.Result)
+	}
+}

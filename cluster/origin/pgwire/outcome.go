@@ -46,7 +46,8 @@ func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= n
 func (r *row) returning(created bool) string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
-	case r.hash && (created || !r.partial || r.emptied || r.expects != nil && r.expects.whole), deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
+	case r.hash && (created || !r.partial || r.emptied || r.expects != nil && r.expects.whole),
+		deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
 		differs = "true"
 	case r.spares():
 		differs = "t." + quoteName(r.table.deadline) + " IS NOT NULL"
@@ -55,8 +56,8 @@ func (r *row) returning(created bool) string {
 }
 
 // outcome returns the end of the statement for the row. steps are the names of its changes, and same are the conditions under which
-// the row has the new values already. A trigger may skip such an update. broken is that of the expectation, or "". It comes
-// first, because the changes run only when their results are needed.
+// the row has the new values already. A trigger may skip such an update. broken is that of the expectation, or "".
+// It comes first, because the changes run only when their results are needed.
 //
 // FOR KEY SHARE leaves out a row that somebody else has just deleted. The write counts as one before the deletion then.
 func (r *row) outcome(broken string, steps, same []string) string {
