@@ -100,6 +100,10 @@ func (s *Session) follow(users *acl.Users) {
 // User returns the client's user, or nil if the session stands for another node.
 func (s *Session) User() *acl.User { return s.user }
 
+// trusted reports whether the commands come from another node, which has checked the rights of its client. A relayed
+// session with a user carries the commands of that user, from the HTTP port of the other node.
+func (s *Session) trusted() bool { return s.relay && s.user == nil }
+
 // limit sets the limits of the parser. A client that has yet to authenticate may send only small commands.
 func (s *Session) limit() {
 	l := s.limits

@@ -224,7 +224,7 @@ func partlyDone(fault string) string {
 // part returns the row of a command in cache.Parts, or nil if the session may not run it or it names no shard.
 func (s *Session) part(args [][]byte) *cache.Command {
 	i := slices.IndexFunc(cache.Parts, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
-	if i < 0 || !s.relay && s.division == nil || s.multi != nil {
+	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {
 		return nil
 	}
 	if shard, ok := cache.ParseInt(args[1]); !ok || shard < 0 || shard >= int64(s.shared.Layout.Shards) {

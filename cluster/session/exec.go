@@ -67,7 +67,7 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	db := s.db
 	for i := range t.queue {
 		q, c := &t.queue[i], r.addCall()
-		if s.relay {
+		if s.trusted() {
 			db = q.db
 		}
 		c.Args, c.DB, c.silent = q.args, db, silent

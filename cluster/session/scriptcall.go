@@ -39,7 +39,7 @@ func (s *Session) SetLocal(yes bool) { s.local = yes }
 // unsealed returns the arguments of a script as its client has sent them. If another node has forwarded the script, it also returns the
 // result of clientConditions on that node.
 func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditions) {
-	if !s.relay {
+	if !s.trusted() {
 		return args, forwarded
 	}
 	forwarded, first := script.Unseal(args[1])
@@ -70,7 +70,7 @@ type invoked struct {
 // rowOf returns the row that runs a script for the client.
 func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form script.Form, args [][]byte, c script.Conditions) *cache.Command {
 	row := p.Row(cmd, form)
-	if !s.relay {
+	if !s.trusted() {
 		c = s.clientConditions(p, args)
 	}
 	c.Origins = s.shared.scriptSettings.Load().Origins

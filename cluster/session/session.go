@@ -282,7 +282,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			if args == nil {
 				break
 			}
-			if s.relay {
+			if s.trusted() {
 				args = s.unwrap(args)
 			}
 		}
