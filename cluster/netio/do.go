@@ -27,6 +27,9 @@ func Do(cfg *config.Config, out io.Writer) error {
 	// With TLS the command stays on this host, because ownTLS does not verify the certificates of others.
 	if to, moved := strings.CutPrefix(reply.Err(), "MOVED "); moved && cfg.Port != 0 {
 		_, address, _ := strings.Cut(to, " ")
+		if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases send brackets
+			address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
+		}
 		if nc, err = net.DialTimeout("tcp", address, healthLimit); err != nil {
 			return err
 		}

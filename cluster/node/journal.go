@@ -264,7 +264,7 @@ func bgrewriteaof(a *nodeActor, _ *Client, call *cache.Call) {
 // about buffers are 0, because a write is in the file before its reply.
 func (a *nodeActor) infoJournal(w *facts) {
 	j := a.node.journal
-	w.add("aof_enabled", flag(j != nil))
+	w.add("aof_enabled", flag(j != nil || a.node.Clustered() && !a.node.Config().InMemory()))
 	f := JournalFacts{Took: -1}
 	if j != nil {
 		f = a.node.ports.Journal.Facts()

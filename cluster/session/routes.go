@@ -191,6 +191,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	return text, waits
 }
 
+// unbracket gives an IPv6 address the form of Redis, which clients split at the last colon.
+var unbracket = strings.NewReplacer("[", "", "]", "")
+
 // route returns the error for commands with keys of a slot that this node must not run, or "". waits reports whether they
 // have to wait until a leader of the shard is known.
 func (s *Session) route(to *Routes, slot int, writes bool) (text string, waits bool) {
@@ -199,7 +202,7 @@ func (s *Session) route(to *Routes, slot int, writes bool) (text string, waits b
 	case route.Led, s.readOnly && route.Held && !writes && !s.pause.misses:
 		return "", false
 	case route.Address != "":
-		return "MOVED " + strconv.Itoa(slot) + " " + route.Address, false
+		return "MOVED " + strconv.Itoa(slot) + " " + unbracket.Replace(route.Address), false
 	case s.pause.hopeless:
 		return errNoLeader, false
 	}
