@@ -110,6 +110,7 @@ type Config struct {
 	DebugCommand            Allowed
 	RequirePass             string
 	Users                   []User // as in the settings: ACL commands do not change them
+	Renames                 []Rename
 	ACLFile                 string // "": none
 	ACLPubSub               string // "allchannels" or "resetchannels": the channels of new users
 	TLSPort                 int    // 0: none

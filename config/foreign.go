@@ -10,7 +10,7 @@ import (
 )
 
 // foreignSetting is a setting of Redis 7.0 to 8.8 or Valkey 9.1 that Duva does not have. Files, flags and variables may give it, and the
-// server skips it with a warning. The settings in unsafe are not among them.
+// server skips it with a warning.
 type foreignSetting struct {
 	Setting       // has Name, Aliases, Kind and Default; Runtime is false if CONFIG GET and SET do not know it
 	promises bool // another value than the default promises something that Duva does not do

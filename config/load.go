@@ -158,6 +158,9 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 			origins = append(origins, value.([]Origin)...)
 			value = slices.Clone(origins)
 		}
+		if s.Kind == renames {
+			value = slices.Concat(l.config.Renames, value.([]Rename))
+		}
 		if s.Kind == Users { // those of all sources: a flag must not remove the restrictions in the file
 			value = slices.Concat(l.withoutCopies(users), users)
 		}

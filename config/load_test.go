@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -293,7 +294,12 @@ func TestLongListsOfFaultsAreCounted(t *testing.T) {
 }
 
 func TestSettingsThatRestrictAccessAreNotSkipped(t *testing.T) {
-	assert.Len(t, faults(t, []string{"f"}, nil, map[string]string{"f": `rename-command FLUSHALL ""`}), 1)
+	const file = "rename-command FLUSHALL \"\"\n"
+	c, err := Load([]string{"f", "--rename-command", "KEYS", "s3cret"}, nil, disk(map[string]string{"f": file}))
+	require.NoError(t, err)
+	assert.Equal(t, []Rename{{"FLUSHALL", ""}, {"KEYS", "s3cret"}}, c.Renames)
+	assert.Contains(t, string(c.Rewrite([]byte(file))), file)
+	assert.NotContains(t, fmt.Sprint(c.Get(glob, "*"), c.Public()), "s3cret")
 }
 
 func TestEndpoints(t *testing.T) { // seed:S2
@@ -329,9 +335,6 @@ func TestFlagsOfRedisThatDuvaDoesNotNeedAreWarnings(t *testing.T) {
 		"these settings have an effect only in Redis: enable-protected-configs repl-diskless-sync",
 		"the server runs in the foreground, although daemonize is yes",
 	}, c.Warnings)
-
-	_, err = Load([]string{"--rename-command", "FLUSHALL", ""}, nil, nil)
-	assert.ErrorContains(t, err, "skipping this could let anybody in")
 }
 
 func TestAMembersWritesAreDurableByDefault(t *testing.T) {

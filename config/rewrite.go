@@ -93,6 +93,9 @@ type fileValue struct {
 
 // setting writes the values of a setting into its lines, adds missing lines, and empties surplus ones.
 func (r *rewriter) setting(s *Setting, c *Config) {
+	if s.Kind == renames { // they cannot change, and a copy of a line would fail at the next start
+		return
+	}
 	from := c
 	if settled := c.firstInForce(); c.loaded != nil && s.Kind != Path && s.Kind != Users && s.text(c) == s.text(settled) {
 		from = c.loaded

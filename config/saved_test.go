@@ -47,7 +47,7 @@ func TestALineThatMayMeanProtectionIsNeverSkipped(t *testing.T) {
 		"protected mode yes":              "did you mean protected-mode?",
 		"tls-auth-client yes":             "did you mean tls-auth-clients?",
 		"cluster-secret s3cret":           "did you mean cluster-secret-file?",
-		"rename-command CONFIG s3cret":    "cannot rename",
+		"rename-command CONFIG s3cret x":  "its new name",
 		"rename_commands FLUSHALL s3cret": "did you mean rename-command?",
 		"; requirepass s3cret":            "a comment begins with #",
 	} {

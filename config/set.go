@@ -48,7 +48,7 @@ func (c *Config) Get(match func(pattern, text string) bool, patterns ...string) 
 		}
 	}
 	for i := range Settings {
-		if s := &Settings[i]; s.Kind != Users { // as in Redis: ACL LIST shows them
+		if s := &Settings[i]; s.Kind != Users && s.Kind != renames { // as in Redis: ACL LIST shows them
 			add(s, s.text, globs)
 		}
 	}
@@ -95,7 +95,7 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 			s = &f.Setting
 		}
 		switch {
-		case s == nil || s.Kind == Users:
+		case s == nil || s.Kind == Users || s.Kind == renames:
 			return nil, &SetError{Name: pairs[i]}
 		case s.Refusal != "":
 			return nil, &SetError{pairs[i], s.Refusal}

@@ -63,7 +63,7 @@ func TestEverySettingRoundTrips(t *testing.T) { // seed:S13, seed:C7
 			require.NoError(t, err, "%s %q", s.Name, text)
 			s.put(c, v)
 			assert.Equal(t, text, s.text(c), s.Name)
-			if s.Kind != Users {
+			if s.Kind != Users && s.Kind != renames {
 				assert.Equal(t, []Pair{{s.Name, text}}, c.Get(glob, s.Name))
 			}
 			if !s.Runtime || s.Later != "" {

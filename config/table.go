@@ -320,6 +320,9 @@ var Settings = []Setting{
 	{Name: "user", Group: "Access", Kind: Users, Default: "",
 		Effect: "a user with the rules of ACL SETUSER, one line for each; a line for the user default replaces requirepass; in a cluster each node uses its own lines until the first ACL command changes the users of all",
 		field:  func(c *Config) any { return &c.Users }},
+	{Name: "rename-command", Group: "Access", Kind: renames, Default: "",
+		Effect: "gives a command another name for the clients of this node, or with `\"\"` disables it; scripts cannot call it",
+		field:  func(c *Config) any { return &c.Renames }},
 	{Name: "aclfile", Group: "Access", Kind: Text, Default: "",
 		Effect: "file with all users, instead of lines with the setting user; ACL LOAD reads it again, and ACL SAVE writes it",
 		field:  func(c *Config) any { return &c.ACLFile }},
@@ -438,12 +441,6 @@ var Settings = []Setting{
 		Values: []string{"moved", "forward"},
 		Effect: "reply for a key on another node: `-MOVED`, which cluster clients follow, or that of the other node, for clients that know no clusters",
 		field:  func(c *Config) any { return &c.Redirect }},
-}
-
-// unsafe has settings of Redis that restrict access and that Duva does not have. To skip them with a
-// warning would be dangerous, so the program does not start.
-var unsafe = map[string]string{
-	"rename-command": "Duva cannot rename or hide a command",
 }
 
 // named maps each name and alias, in lower case, to its row.

@@ -78,10 +78,6 @@ const mustNotSkip = "skipping this could let anybody in"
 // skipForeign handles a setting that only Redis has, and reports whether a is one. It also refuses any other unknown setting that hides a guard.
 func (l *loader) skipForeign(a assignment) bool {
 	name := canonical(a.name)
-	if why := unsafe[name]; why != "" {
-		l.faults = append(l.faults, Fault{a.name, strings.Join(a.words[:min(1, len(a.words))], ""), a.source, why + "; " + mustNotSkip})
-		return true
-	}
 	if guard := guardWithin(a); guard != "" {
 		l.faults = append(l.faults, gluedFault(guard, a.source))
 		return true

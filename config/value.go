@@ -45,6 +45,9 @@ func (s *Setting) parse(words []string) (any, error) {
 	if s.Kind == Lines {
 		return parseOrigins(words)
 	}
+	if s.Kind == renames {
+		return parseRenames(words)
+	}
 	if s.Kind == Users {
 		return parseUsers(words)
 	}
@@ -347,6 +350,8 @@ func (s *Setting) text(c *Config) string {
 		return join(*p, " ", PercentText)
 	case *[]Origin:
 		return join(*p, "\n", func(o Origin) string { return o.String() })
+	case *[]Rename:
+		return join(*p, "\n", Rename.line)
 	case *[]User: // CONFIG GET does not show them
 		return join(*p, "\n", User.line)
 	case *[]SavePoint:
@@ -392,6 +397,8 @@ func (s *Setting) want() string {
 		return "pairs: seconds changes"
 	case Lines:
 		return "pattern URL [option value]..."
+	case renames:
+		return "command new-name"
 	case Users:
 		return "name [rule]..."
 	case Hosts:

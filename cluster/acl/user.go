@@ -208,10 +208,20 @@ func (u *User) Rules() string {
 }
 
 // selectorRules returns the rules about commands, keys and channels.
-func (u *User) selectorRules() string {
+func (u *User) selectorRules() string { return u.joinRules("") }
+
+// PermissionsWith is Permissions with further rules at the end of each selector. They begin with a blank.
+func (u *User) PermissionsWith(more string) string {
+	if len(u.selectors) == 1 {
+		return u.Permissions() + more
+	}
+	return u.joinRules(more)
+}
+
+func (u *User) joinRules(more string) string {
 	list := make([]string, len(u.selectors))
 	for i := range u.selectors {
-		if list[i] = u.selectors[i].String(); i > 0 {
+		if list[i] = u.selectors[i].String() + more; i > 0 {
 			list[i] = "(" + list[i] + ")"
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/rename"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -24,8 +25,13 @@ const (
 
 // LoadUsers returns the users that a server begins with: those of the setting aclfile, or those of the lines with the
 // setting user. An error names all faults, but no passwords.
+// It also checks the other limit of what clients may run, rename-command.
 func LoadUsers(cfg *config.Config, files FindFile) (*acl.Users, error) {
-	return loadUsers(acl.New(catalog), cfg, files)
+	users, err := loadUsers(acl.New(catalog), cfg, files)
+	if err == nil {
+		_, err = rename.New(catalog.Table, cfg.Renames)
+	}
+	return users, err
 }
 
 // loadUsers is LoadUsers. Of users it takes only the commands that they know.

@@ -30,13 +30,13 @@ type Rights func(args [][]byte) bool
 
 // Rights returns the rights that the client's user has now, for work that the server does on its behalf.
 func (c *Client) Rights() Rights {
-	user, table := c.sess.User(), c.node.shared.Table
+	user, table, names := c.sess.User(), c.node.shared.Table, c.node.shared.Names
 	return func(args [][]byte) bool {
-		if user == nil || user.Everything() {
+		if user == nil || user.Everything() && names == nil {
 			return true
 		}
 		cmd := table.Find(args)
-		return cmd != nil && user.Check(cmd, args).Reason == acl.Allowed
+		return cmd != nil && !names.Hides(cmd) && user.Check(cmd, args).Reason == acl.Allowed
 	}
 }
 

@@ -29,7 +29,7 @@ var inspections = func() map[string]bool {
 // Changes returns the name and the first key of a command that may change keys, other clients or the server. For others it returns
 // "": they read, or only concern their own connection. That includes commands that do not exist, because they get an error.
 func (n *Node) Changes(args [][]byte) string {
-	cmd := n.shared.Table.Find(args)
+	cmd := n.findSent(args)
 	switch {
 	case cmd == nil, cmd.Flags&cache.ReadOnly != 0, concernsConnection(cmd), inspections[cmd.Name], strings.HasSuffix(cmd.Name, "|help"):
 		return ""
@@ -50,7 +50,7 @@ func concernsConnection(cmd *cache.Command) bool {
 // Converses reports whether a command has other replies than a single one, or messages after it. A client that sends a command and
 // reads the reply cannot use it.
 func (n *Node) Converses(args [][]byte) bool {
-	cmd := n.shared.Table.Find(args)
+	cmd := n.findSent(args)
 	if cmd == nil {
 		return false
 	}

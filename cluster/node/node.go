@@ -172,6 +172,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shared.Full, n.shared.Indexed = n.full, n.indexed
 	n.indexes.owners = make([]ownedIndexes, layout.Owners)
+	n.shared.Names = mustRename(cfg)
 	n.shared.Zone = func() string { return n.Config().AvailabilityZone }
 	n.shared.Scripts.Log = func(level int, text string) {
 		levels := [...]slog.Level{slog.LevelDebug, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn}

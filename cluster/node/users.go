@@ -84,8 +84,8 @@ func (c *Client) userName() string {
 
 // AllowsAllKeys reports whether the client's user may run a command with every key. The command has a single key.
 func (c *Client) AllowsAllKeys(command string) bool {
-	user := c.sess.User()
-	return user == nil || user.AllowsAllKeys(c.node.shared.Table.LookupFull([]byte(command)))
+	user, cmd := c.sess.User(), c.node.shared.Table.LookupFull([]byte(command))
+	return user == nil || user.AllowsAllKeys(cmd) && !c.node.shared.Names.Hides(cmd)
 }
 
 // recheck replies with an error to a node command that the user may not run, although the session has allowed it: the rights have changed

@@ -135,7 +135,7 @@ func (s *Session) findScript(cmd *cache.Command, name []byte) (p *script.Script,
 // mayBegin reports whether the user may start a script. Usually each command is checked when it runs. The replicas of a cluster below
 // level 4 cannot do so: there the user must be allowed to run all commands of the script with all keys of the call.
 func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool {
-	if !s.bound || hasConditions(routes) {
+	if !s.bound && (s.shared.Names == nil || s.user == nil) || hasConditions(routes) {
 		return true
 	}
 	if !p.Confined {
@@ -143,7 +143,7 @@ func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool
 	}
 	n, _ := cache.ParseInt(args[2])
 	for _, cmd := range p.Commands {
-		if !s.user.AllowsInScript(cmd, args[3:3+n]) {
+		if !s.user.AllowsInScript(cmd, args[3:3+n]) || s.shared.Names.Hides(cmd) {
 			return false
 		}
 	}

@@ -52,7 +52,9 @@ func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditio
 
 // clientConditions returns the conditions that depend on the client.
 func (s *Session) clientConditions(p *script.Script, args [][]byte) (c script.Conditions) {
-	if s.bound {
+	if names := s.shared.Names; names != nil && s.user != nil {
+		c.User, c.Rules = s.user.Name(), s.user.PermissionsWith(names.Rules())
+	} else if s.bound {
 		c.User, c.Rules = s.user.Name(), s.user.Permissions()
 	}
 	if settings := s.shared.scriptSettings.Load(); settings.DebugRemote || settings.DebugLocal && s.local {

@@ -9,6 +9,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/internal/rename"
 	"duva/resp"
 )
 
@@ -34,6 +35,9 @@ type Shared struct {
 
 	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
 	Zone func() string
+
+	// Names has the effect of rename-command. It does not change while sessions run.
+	Names *rename.Names
 
 	users    atomic.Pointer[acl.Users]
 	maxBulk  atomic.Int64  // longest argument in bytes; 0: the limit given to New
@@ -284,6 +288,8 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			}
 			if s.trusted() {
 				args = s.unwrap(args)
+			} else if s.shared.Names != nil && !s.rename(r, args) {
+				continue
 			}
 		}
 		if !s.admit(r, args, seed) {

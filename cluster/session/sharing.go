@@ -50,7 +50,7 @@ func (s *Session) Aim(a *Single, input []byte) bool {
 	if cmd == nil || cmd.Sub != nil || !cmd.AllowsArity(len(args)) || cmd.Scope != cache.ScopeKeys || cmd.Flags&cache.Blocking != 0 {
 		return false
 	}
-	if !s.allows(cmd, args) {
+	if !s.allows(cmd, args) || s.shared.Names != nil && s.shared.Names.Hides(cmd) {
 		return false
 	}
 	a.Cmd, a.Routes, a.keys = cmd, s.shared.routes.Load(), a.keys[:0]
