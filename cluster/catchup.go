@@ -73,6 +73,9 @@ func (a *memberActor) watchCatchUps() {
 	for s := range a.catchUps {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
 		c.note(r, now)
+		if c.movedAt == now { // a large snapshot strains the nodes too, and a new leader would begin it again
+			a.m.noteLength(int(min(r.Progress.Received, strainBytes)))
+		}
 		if !c.current && !c.reading && r.View.Leader != 0 {
 			c.reading = host.Read(group(s), raft.Read{ID: catchUpRead})
 		}

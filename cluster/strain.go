@@ -11,11 +11,11 @@ import (
 // the first node that sees such a value warns all others. Released nodes ignore the warning.
 
 const (
-	strainBytes  = 4 << 20     // the length from which a request or a frame is large
+	strainBytes  = 4 << 20     // the length from which a request, a frame or a snapshot is large
 	strainPeriod = time.Second // a node sends one warning in this time at most
 )
 
-// noteLength warns all members if a request or a frame is large. Any goroutine may call it.
+// noteLength warns all members if something of this length is large. Any goroutine may call it.
 func (m *Member) noteLength(bytes int) {
 	if bytes < strainBytes || !m.linked.Load() {
 		return

@@ -56,3 +56,21 @@ func TestScenarioASilentLeaderIsReplacedAfterALargeValue(t *testing.T) {
 		assert.Equal(t, ":1", w.talk(followers[0]).do("DEL", "k"))
 	})
 }
+
+func TestScenarioAPauseOfTheLeaderDoesNotEndALargeSnapshot(t *testing.T) {
+	simtest.Slow(t)
+	runQuiet(t, waysToCatchUp["stream"], func(t *testing.T, w *World) {
+		const bytes = 7 << 20
+		leader, followers := w.roles()
+		away := followers[0]
+		w.storeBulk(t, leader, bytes)
+		away.crash(false)
+		away.inlet = inlet{rate: 4 << 20}
+		away.start()
+		w.Await("most of the snapshot", restWithin, func() bool { return away.inlet.bytes > bytes-1<<18 })
+		before := leader.terms()
+		leader.host.Pause(800 * time.Millisecond)
+		w.until(restWithin, away.member.Obstacle)
+		assert.Equal(t, before, leader.terms())
+	})
+}
