@@ -292,7 +292,7 @@ func (w *waiter) read(space *cache.Space, key int, now cache.Millis) (served boo
 }
 
 // clientUnblock: CLIENT UNBLOCK id [TIMEOUT|ERROR]
-func clientUnblock(a *nodeActor, _ *Client, call *cache.Call) {
+func clientUnblock(a *nodeActor, self *Client, call *cache.Call) {
 	args := call.Args
 	switch {
 	case len(args) > 4:
@@ -310,6 +310,8 @@ func clientUnblock(a *nodeActor, _ *Client, call *cache.Call) {
 	c, withError := a.clients[id], len(args) == 4 && cache.Is(args[3], "error")
 	fault := func(r *resp.Reply) { r.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK") }
 	switch {
+	case c == nil && self.askOthers(call, joinedCounts(0)):
+		return
 	case c == nil || c.waiter == nil && c.copies == nil && c.far == nil:
 		call.Reply.Int(0)
 		return

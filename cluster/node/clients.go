@@ -33,7 +33,9 @@ func clientList(a *nodeActor, self *Client, call *cache.Call) {
 		line = c.describe(line[:0], now, own)
 		call.Reply.Raw(line)
 	}
-	call.Reply.VerbatimFrom(from, "txt")
+	if !self.askOthers(call, joinedLists(from)) {
+		call.Reply.VerbatimFrom(from, "txt")
+	}
 }
 
 // clientInfo: CLIENT INFO
@@ -175,7 +177,9 @@ func clientKill(a *nodeActor, self *Client, call *cache.Call) {
 			c.Disconnect("CLIENT KILL")
 		}
 	}
+	elsewhere := killed == 0 && (f["id"] != nil || f["addr"] != nil) || f["id"] != nil && len(args) > 2
 	switch {
+	case elsewhere && self.askOthers(call, joinedCounts(int64(killed))):
 	case !old:
 		call.Reply.Int(int64(killed))
 	case killed == 0:

@@ -137,7 +137,8 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 	}
 	shard := c.node.shardOf(call)
 	if !isWatch {
-		c.node.ports.Cluster.Forward(shard, c.sess.Proto(), command, false, reply)
+		waits := call.Cmd.Name == "origin|wait" || call.Cmd.Name == "origin|fill"
+		c.node.ports.Cluster.Forward(shard, c.sess.Proto(), command, waits, reply)
 		return
 	}
 	if !c.sess.Watching() {

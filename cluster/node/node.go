@@ -195,6 +195,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		if n.Replicated() {
 			// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
 			n.replicated[0].Submits = len(ports.Origins) == 0
+			n.nextClient.Store(firstClientID(sys.Uint64()))
 			n.shared.SetReplicated(n.replicated[0].Submits)
 		}
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better

@@ -12,6 +12,7 @@ import (
 //
 //   - WATCH and its transaction, because only the leader knows which entry comes next;
 //   - the parts of SCAN and KEYS, so that a cursor is valid at each node;
+//   - the ORIGIN commands about keys and writes, because only the leader talks to origins;
 //   - all commands for keys if the node has no copy, and all writes if keys have origins.
 
 // mode says how a node is part of a cluster.
@@ -40,7 +41,9 @@ func (s *Session) whole() bool { return s.shared.mode != sharded }
 // redirectWhole is redirect for a replicated server.
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	switch {
-	case cmd == s.shared.watch, isPart(cmd):
+	case concernsOrigin(cmd) && s.multi != nil && to.Member && !to.Shards[0].Led:
+		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
+	case cmd == s.shared.watch, isPart(cmd), concernsOrigin(cmd) && !s.forward:
 		return s.routeWhole(to, true)
 	case cmd.Scope == cache.ScopeSession, cmd.Scope == cache.ScopeNode, cmd.Scope == cache.ScopeWalk:
 		return "", false
@@ -48,6 +51,19 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 	writes := mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)
 	return s.routeWhole(to, writes && s.shared.mode != submitting)
 }
+
+// concernsOrigin reports whether a command is about the keys or writes of origins.
+func concernsOrigin(cmd *cache.Command) bool {
+	switch cmd.Name {
+	case "origin|fill", "origin|stale", "origin|wait", "origin|refused", "origin|retry", "origin|drop", "origin|unsent":
+		return true
+	}
+	return false
+}
+
+// SeesOneServer reports whether the client takes a replicated cluster for one server. Other nodes and the console
+// address single nodes.
+func (s *Session) SeesOneServer() bool { return s.whole() && !s.relay && !s.forward }
 
 // routeWhole is route for a replicated server. With atLeader, no follower may run the commands.
 func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool) {

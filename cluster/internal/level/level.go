@@ -43,7 +43,8 @@ const OriginDeadlines = 5
 
 // Level 5.
 const (
-	Rewind = 5 // an entry can set the clock of its log back
+	Rewind    = 5 // an entry can set the clock of its log back
+	ClientIDs = 5 // the client ids of a replicated cluster are unique, so nodes look for clients at each other
 
 	// Broadcast numbers and confirms published messages. Nodes use it as soon as all members know this level, but below
 	// it a replicated node still runs PUBLISH on each other node.

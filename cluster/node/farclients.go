@@ -1,0 +1,81 @@
+package node
+
+import (
+	"bytes"
+
+	"duva/cache"
+	"duva/cluster/internal/level"
+	"duva/resp"
+)
+
+// A load balancer spreads the connections of one application over the nodes of a replicated cluster. So client ids are
+// unique in the cluster, CLIENT LIST has the clients of all nodes, and a command that names a client finds it anywhere.
+
+// firstClientID returns the number after which the ids of a replicated node begin. The ranges of two nodes with a
+// million connections each overlap once in two billion starts. All ids fit into a double.
+func firstClientID(random uint64) int64 { return int64(1<<32 + random>>12) }
+
+// askOthers sends a command about clients to the nodes that answer, and then replies by join. A node that fails gives
+// an error value. It reports false, and does nothing, if the command concerns only this node.
+func (c *Client) askOthers(call *cache.Call, join func(replies []resp.Value, to *resp.Reply)) bool {
+	n, routes := c.node, c.node.shared.Routes()
+	if !c.sess.SeesOneServer() || routes.Level < level.ClientIDs || len(routes.Peers) == 0 {
+		return false
+	}
+	reply, command := c.later(), resp.AppendCommand(nil, call.Args...)
+	replies, missing := make([]resp.Value, len(routes.Peers)), len(routes.Peers)
+	for i, peer := range routes.Peers {
+		n.ports.ForwardTo(peer, 2, command, func(answer []byte, _ bool, err error) {
+			if err == nil {
+				replies[i], _, err = resp.Decode(bytes.Clone(answer))
+			}
+			if err != nil {
+				text := "UNKNOWN the client may be at the node " + peer + ", which does not answer: " + err.Error()
+				replies[i] = resp.Value{Kind: resp.KindError, Text: []byte(text)}
+			}
+			n.inNodeTurn(0, func() {
+				missing--
+				if missing == 0 {
+					reply(func(to *resp.Reply) { join(replies, to) })
+				}
+			})
+		})
+	}
+	return true
+}
+
+// joinedLists returns the join of CLIENT LIST. The reply has this node's lines since a mark.
+func joinedLists(from resp.Mark) func([]resp.Value, *resp.Reply) {
+	return func(replies []resp.Value, to *resp.Reply) {
+		for _, r := range replies {
+			if r.Kind == resp.KindBulk {
+				to.Raw(r.Text)
+			}
+		}
+		if !to.Over() {
+			to.VerbatimFrom(from, "txt")
+		}
+	}
+}
+
+// joinedCounts returns the join of CLIENT KILL and CLIENT UNBLOCK, which have found some clients on this node.
+func joinedCounts(found int64) func([]resp.Value, *resp.Reply) {
+	return func(replies []resp.Value, to *resp.Reply) {
+		var none resp.Value // the reply if no node has the client
+		for _, r := range replies {
+			if r.Kind == resp.KindSimple { // the old form of CLIENT KILL
+				to.OK()
+				return
+			}
+			found += r.Int
+			if !bytes.HasPrefix(none.Text, []byte("UNKNOWN")) {
+				none = r
+			}
+		}
+		if found == 0 {
+			to.Value(none)
+			return
+		}
+		to.Int(found)
+	}
+}
