@@ -88,7 +88,8 @@ const (
 // memberActor owns the topology, and everything else that this node knows about the cluster. It publishes the replies to
 // clients' questions about the cluster, and the routes of their commands.
 type memberActor struct {
-	lastLed *view.View // the last view of a replicated server with a leader; nil: there was none
+	lastLed   *view.View    // the last view of a replicated server with a leader; nil: there was none
+	lastLedAt time.Duration // when it was published
 
 	m   *Member
 	log *slog.Logger

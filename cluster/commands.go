@@ -66,6 +66,10 @@ const (
 // command runs a command that changes the topology, or sends it to the node that leads the meta group. reply receives
 // the text of a simple string, or '-' and the text of an error.
 func (a *memberActor) command(args []string, reply func(text string)) {
+	if strings.EqualFold(args[0], "sentinel") {
+		a.sentinelFailover(reply)
+		return
+	}
 	if len(args) > 2 && strings.EqualFold(args[2], "myself") {
 		args[2] = idText(a.self())
 	}

@@ -48,13 +48,15 @@ func (a *memberActor) publish() {
 			}
 		}
 	}
+	r.ShowsReplica = v.ShowsReplica()
 	a.markPart(r.Shards)
 	for _, m := range a.topo.Members {
 		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < a.m.silentTime() {
 			r.Peers = append(r.Peers, m.Peer)
 		}
 	}
-	if !slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
+	if r.ShowsReplica != a.routes.ShowsReplica ||
+		!slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
 		a.abandonSilent(r.Peers)
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
@@ -74,7 +76,9 @@ func (a *memberActor) state() view.State {
 		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.m.cfg.TTL.Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
-		CatchUp: a.catchUpFacts(),
+		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
+		LongLeaderless:    a.lastLed == nil || now-a.lastLedAt > leaderlessTime,
+		CatchUp:           a.catchUpFacts(),
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"time"
 
 	"duva/cluster/peer"
 	"duva/cluster/view"
@@ -45,7 +46,7 @@ func (a *memberActor) showSentinels(v *view.View) {
 		return
 	}
 	earlier := a.lastLed
-	a.lastLed = v
+	a.lastLed, a.lastLedAt = v, a.now()
 	if earlier == nil {
 		return
 	}
@@ -55,4 +56,28 @@ func (a *memberActor) showSentinels(v *view.View) {
 			port.Switched(message)
 		}
 	}
+	for _, event := range view.ReplicaEvents(earlier, v) {
+		a.m.Node.Publish(event[0], []byte(event[1]))
+		if port, ok := port.(announcer); ok {
+			port.Announce(event[0], []byte(event[1]))
+		}
+	}
+}
+
+// announcer is a SentinelPort that has further channels.
+type announcer interface {
+	Announce(channel string, message []byte)
+}
+
+// leaderlessTime is the time without a leader after which a replicated node fails the checks of load balancers.
+const leaderlessTime = 5 * time.Second
+
+// sentinelFailover: SENTINEL FAILOVER name
+func (a *memberActor) sentinelFailover(reply func(string)) {
+	id, fault := a.m.view.Load().Successor()
+	if fault != "" {
+		reply("-" + fault)
+		return
+	}
+	a.runAtLeader([]string{"cluster", "failover", idText(id)}, a.now()+leaderTime, reply)
 }

@@ -134,6 +134,7 @@ type Config struct {
 	Cluster             bool
 	Replicated          bool
 	Storage             Storage
+	FollowerRole        string // master or slave
 	SentinelMasterName  string
 	SentinelPort        int      // 0: none
 	Join                []string // host:port[@cluster-port] of members, or of the nodes that form a cluster; see PeerAddress

@@ -20,7 +20,7 @@ import (
 const (
 	sentinelWord    = 1 << 10  // bytes of an argument
 	sentinelCommand = 16 << 10 // bytes of an unfinished command
-	sentinelBacklog = 16       // messages that wait for the client
+	sentinelBacklog = 64       // messages that wait for the client
 	sentinelStall   = 10 * time.Second
 )
 
@@ -41,7 +41,7 @@ type Sentinel struct {
 // sentinelConn is a connection to the sentinel-port. One goroutine reads its commands, and another one writes its messages.
 type sentinelConn struct {
 	nc       net.Conn
-	messages chan []byte
+	messages chan sentinelMessage
 
 	mu      sync.Mutex // is held until the output of a step of the session is written, so replies and messages stay in order
 	session sentinel.Session
@@ -59,13 +59,21 @@ func ListenSentinel(cfg *config.Config, log *slog.Logger) (*Sentinel, error) {
 // Show replaces the view from which the port answers.
 func (s *Sentinel) Show(v *view.View) { s.view.Store(v) }
 
-// Switched passes a message to all connections.
-func (s *Sentinel) Switched(message []byte) {
+type sentinelMessage struct {
+	channel string
+	text    []byte
+}
+
+// Switched is Announce for view.SwitchChannel.
+func (s *Sentinel) Switched(message []byte) { s.Announce(view.SwitchChannel, message) }
+
+// Announce passes a message to all connections.
+func (s *Sentinel) Announce(channel string, message []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
 		select {
-		case c.messages <- message:
+		case c.messages <- sentinelMessage{channel, message}:
 		default: // its client asks for the master again when it has reconnected
 			_ = transport(c.nc).Close()
 		}
@@ -105,11 +113,11 @@ func (s *Sentinel) enter(nc net.Conn, most int) bool {
 		return false
 	}
 	s.lastID++
-	c := &sentinelConn{nc: nc, messages: make(chan []byte, sentinelBacklog), session: sentinel.Session{ID: s.lastID, Version: node.RedisVersion}}
+	c := &sentinelConn{nc: nc, messages: make(chan sentinelMessage, sentinelBacklog), session: sentinel.Session{ID: s.lastID, Version: node.RedisVersion}}
 	s.conns[c] = struct{}{}
 	s.wg.Go(func() {
 		for message := range c.messages {
-			c.step(func(out *resp.Reply) { c.session.Switched(message, out) })
+			c.step(func(out *resp.Reply) { c.session.Announce(message.channel, message.text, out) })
 		}
 	})
 	s.wg.Go(func() {

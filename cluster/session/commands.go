@@ -323,7 +323,7 @@ func hello(s *Session, args [][]byte, out *resp.Reply) {
 	out.BulkString("mode")
 	out.BulkString(s.shared.Mode())
 	out.BulkString("role")
-	if routes := s.shared.Routes(); routes != nil && routes.Replica {
+	if routes := s.shared.Routes(); routes != nil && (routes.Replica || routes.ShowsReplica) {
 		out.BulkString("replica")
 	} else {
 		out.BulkString("master")

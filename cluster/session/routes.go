@@ -18,6 +18,8 @@ type Routes struct {
 	Shards  []Route  // by shard
 	Peers   []string // where the other members that this node is connected to expect nodes
 
+	ShowsReplica bool // HELLO calls this node a replica, although it may accept writes
+
 	// Databases is the number of databases on which all members have agreed. 0: they have not, and a sharded cluster has only database 0.
 	Databases int
 }

@@ -39,8 +39,13 @@ func refuseAsOne(args [][]byte, out *resp.Reply) bool {
 	return found
 }
 
-// showsReplica reports whether INFO and ROLE call this node a replica.
-func (v *View) showsReplica() bool { return v.Replica() && !v.Replicated }
+// ShowsReplica reports whether INFO, ROLE and HELLO call this node a replica.
+func (v *View) ShowsReplica() bool {
+	return v.Replica() && (!v.Replicated || v.FollowerIsReplica) || v.cutOff()
+}
+
+// cutOff reports whether this is a replicated node that cannot serve keys. Load balancers notice that by its role.
+func (v *View) cutOff() bool { return v.Replicated && v.LongLeaderless && v.leader() == nil }
 
 // leader returns the node that leads a replicated server, or nil if none is known.
 func (v *View) leader() *node {

@@ -33,6 +33,9 @@ func (v *View) Run(args [][]byte, out *resp.Reply) bool {
 		return true
 	}
 	if name == "sentinel" {
+		if v.asksForFailover(args) {
+			return false
+		}
 		SentinelReplies{View: v}.Sentinel(args, out)
 		return true
 	}
@@ -276,12 +279,12 @@ func (v *View) showMoves(_ [][]byte, out *resp.Reply) {
 // role: ROLE.
 func (v *View) role(out *resp.Reply) {
 	n := &v.nodes[v.self]
-	if v.showsReplica() {
+	if v.ShowsReplica() {
 		master := &v.nodes[n.master]
 		state := "connected"
 		if n.Health == Loading {
 			state = "sync"
-		} else if master.Health >= Suspect {
+		} else if master.Health >= Suspect || v.cutOff() {
 			state = "connecting"
 		}
 		out.Array(5)

@@ -38,6 +38,7 @@ var sentinelCommands = map[string]struct {
 	"replicas":                {3, SentinelReplies.showReplicas},
 	"slaves":                  {3, SentinelReplies.showReplicas},
 	"sentinels":               {3, SentinelReplies.showSentinels},
+	"failover":                {3, SentinelReplies.refuseFailover},
 	"ckquorum":                {3, SentinelReplies.checkQuorum},
 	"masters":                 {2, func(s SentinelReplies, out *resp.Reply) { out.Array(1); s.showMaster(out) }},
 	"myid":                    {2, func(s SentinelReplies, out *resp.Reply) { out.BulkString(s.nodes[s.self].id) }},
@@ -49,7 +50,7 @@ func (s SentinelReplies) Sentinel(args [][]byte, out *resp.Reply) {
 		out.Error("ERR wrong number of arguments for 'sentinel' command")
 		return
 	}
-	name := strings.ToLower(string(args[1]))
+	name := redisSpelling.Replace(strings.ToLower(string(args[1])))
 	switch c, known := sentinelCommands[name]; {
 	case !s.Replicated:
 		out.Error(errNoSentinel)
@@ -64,6 +65,20 @@ func (s SentinelReplies) Sentinel(args [][]byte, out *resp.Reply) {
 	default:
 		out.Error(errNoSuchMaster)
 	}
+}
+
+// redisSpelling translates the subcommands of Valkey.
+var redisSpelling = strings.NewReplacer("primaries", "masters", "primary", "master")
+
+// asksForFailover reports whether a SENTINEL command is a valid FAILOVER. Every failover is coordinated.
+func (v *View) asksForFailover(args [][]byte) bool {
+	valid := len(args) == 3 || len(args) == 4 && strings.EqualFold(string(args[3]), "coordinated")
+	return valid && v.Replicated && strings.EqualFold(string(args[1]), "failover") && string(args[2]) == v.MasterName
+}
+
+// refuseFailover: SENTINEL FAILOVER name, at the sentinel-port
+func (SentinelReplies) refuseFailover(out *resp.Reply) {
+	out.Error("NOPERM the sentinel-port has no password, so it changes nothing: send SENTINEL FAILOVER to the client port")
 }
 
 // namedMaster returns the node to which clients should send their writes, and whether they can succeed. During an election that is this
@@ -141,7 +156,7 @@ func (s SentinelReplies) instance(n *node, name, port, flags string) fields {
 
 // flagsOf returns the flags of a node that is not the master. Clients avoid one with s_down.
 func flagsOf(kind string, n *node) string {
-	if n.Health >= Suspect || !n.Linked {
+	if n.down() {
 		return "s_down," + kind + ",disconnected"
 	}
 	return kind

@@ -33,6 +33,9 @@ type State struct {
 	Replicated bool   // the node is part of a replicated server
 	MasterName string // by which clients of Sentinel ask for the leader
 
+	FollowerIsReplica bool // the setting follower-role is slave
+	LongLeaderless    bool // the last view with a leader is older than an election takes
+
 	CatchUp findings.CatchUp
 }
 
@@ -322,19 +325,22 @@ func (v *View) live() (n int) {
 func (v *View) Replication() [][2]string {
 	n := &v.nodes[v.self]
 	all := pairs("role", "master")
-	if v.showsReplica() {
+	if v.ShowsReplica() {
 		master := &v.nodes[n.master]
 		status := "up"
-		if master.Health >= Suspect {
+		if master.Health >= Suspect || v.cutOff() {
 			status = "down"
 		}
-		syncing := 0
+		syncing, readOnly := 0, 1
+		if v.Replicated {
+			readOnly = 0
+		}
 		if n.Health == Loading {
 			syncing = 1
 		}
 		all = pairs("role", "slave", "master_host", master.host, "master_port", master.port, "master_link_status", status,
 			"master_last_io_seconds_ago", 0, "master_sync_in_progress", syncing, "slave_read_repl_offset", n.Offset, "slave_repl_offset", n.Offset,
-			"slave_priority", 100, "slave_read_only", 1, "replica_announced", 1)
+			"slave_priority", 100, "slave_read_only", readOnly, "replica_announced", 1)
 	}
 	followers := v.followers()
 	all = append(all, pairs("connected_slaves", len(followers))...)
@@ -392,7 +398,7 @@ func (v *View) moves() (all []move) {
 func (v *View) followers() (all []*node) {
 	for i := range v.nodes {
 		for s, master := range v.master {
-			if i != v.self && (master == v.self || v.Replicated) && v.nodes[i].Health < Suspect && v.holds(i, s) {
+			if i != v.self && (master == v.self || v.Replicated && !v.ShowsReplica()) && v.nodes[i].Health < Suspect && v.holds(i, s) {
 				all = append(all, &v.nodes[i])
 				break
 			}

@@ -2,7 +2,7 @@
 // redis-sentinel, and no others.
 //
 // The port needs no password. So a [Session] knows only a view.View, and can reach neither keys, nor settings, nor the channels of
-// applications. Its only messages are those of view.SwitchChannel.
+// applications. Its only messages are those of view.Switch and view.ReplicaEvents.
 //
 //	s := sentinel.Session{ID: 1, Version: "7.4.0"}
 //	for !s.Closing() {

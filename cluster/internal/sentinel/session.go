@@ -73,19 +73,19 @@ func (s *Session) Run(v *view.View, args [][]byte, out *resp.Reply) {
 // Closing reports whether the connection ends after the last reply.
 func (s *Session) Closing() bool { return s.closing }
 
-// Switched appends a message of view.SwitchChannel, once for each subscription that matches.
-func (s *Session) Switched(message []byte, out *resp.Reply) {
+// Announce appends a message, once for each subscription that matches.
+func (s *Session) Announce(channel string, message []byte, out *resp.Reply) {
 	out.Proto = s.proto()
 	push := func(words ...string) {
 		out.Push(len(words))
 		appendStrings(out, words...)
 	}
-	if slices.Contains(s.channels, view.SwitchChannel) {
-		push("message", view.SwitchChannel, string(message))
+	if slices.Contains(s.channels, channel) {
+		push("message", channel, string(message))
 	}
 	for _, pattern := range s.patterns {
-		if cache.Match([]byte(pattern), []byte(view.SwitchChannel), false) {
-			push("pmessage", pattern, view.SwitchChannel, string(message))
+		if cache.Match([]byte(pattern), []byte(channel), false) {
+			push("pmessage", pattern, channel, string(message))
 		}
 	}
 }
@@ -156,6 +156,8 @@ func (s *Session) client(r *request) {
 	case is("setname", 3):
 		s.name = string(r.args[2])
 		r.out.OK()
+	case len(r.args) > 2 && is("tracking", len(r.args)), is("no-touch", 3), is("no-evict", 3), is("capa", 3):
+		r.out.OK() // this port has no keys, so these change nothing
 	case is("setinfo", 4): // no command of this port shows the library
 		r.out.OK()
 	default:

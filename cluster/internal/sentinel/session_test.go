@@ -65,7 +65,7 @@ func TestSubscribersHearOfASwitch(t *testing.T) {
 	var s Session
 	heard := func() string {
 		var out resp.Reply
-		s.Switched([]byte("m"), &out)
+		s.Announce(view.SwitchChannel, []byte("m"), &out)
 		return flat(&out)
 	}
 	do(&s, "SUBSCRIBE +sdown")

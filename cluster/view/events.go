@@ -1,0 +1,54 @@
+package view
+
+import (
+	"strings"
+
+	"duva/raft"
+)
+
+// ReplicaEvents returns the channels and messages by which Sentinel reports the followers that have come, failed or
+// returned between two views. Libraries read the list of replicas again after each. Both views have a leader.
+func ReplicaEvents(from, to *View) (events [][2]string) {
+	master := to.leader()
+	for i := range to.nodes {
+		n := &to.nodes[i]
+		if n == master {
+			continue
+		}
+		add := func(channel string) {
+			words := []string{"slave", n.Client, n.host, n.port, "@", to.MasterName, master.host, master.port}
+			events = append(events, [2]string{channel, strings.Join(words, " ")})
+		}
+		before := from.find(n.ID)
+		isNew := before < 0 || n.ID == from.leader().ID || n.Client != from.nodes[before].Client
+		if isNew {
+			add("+slave")
+		}
+		switch wasDown := !isNew && from.nodes[before].down(); {
+		case n.down() && !wasDown:
+			add("+sdown")
+		case !n.down() && wasDown:
+			add("-sdown")
+		}
+	}
+	return events
+}
+
+// down reports whether clients of Sentinel should avoid a node.
+func (n *node) down() bool { return n.Health >= Suspect || !n.Linked }
+
+// Successor returns the follower that SENTINEL FAILOVER makes the leader: the healthy voter with the most entries.
+// Without one it returns the error for the client.
+func (v *View) Successor() (id raft.NodeID, fault string) {
+	if v.leader() == nil {
+		return id, errNoMaster
+	}
+	fault, offset := "NOGOODSLAVE No suitable replica to promote", int64(-1)
+	for i := range v.nodes {
+		n := &v.nodes[i]
+		if n.Health == Online && n.Linked && !n.Draining && n.Offset > offset && len(v.Failover(n.ID)) > 0 {
+			id, fault, offset = n.ID, "", n.Offset
+		}
+	}
+	return id, fault
+}
