@@ -38,17 +38,16 @@ func buildRelease(t *testing.T, commit string) string {
 // TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
 // clients write. No acknowledged write may be lost or applied twice.
 func TestProcessesUpgradeNodeByNode(t *testing.T) {
-	for _, tt := range []struct{ release, mode string }{
-		{"9c11453", "--cluster"}, {"edf9e4da", "--cluster"}, {"edf9e4da", "--replicated"},
-	} {
-		t.Run(tt.release+tt.mode, func(t *testing.T) { upgrade(t, buildRelease(t, tt.release), tt.mode) })
+	for release, level := range map[string]int{"9c11453": 3, "edf9e4da": 4} {
+		t.Run(release, func(t *testing.T) { upgrade(t, buildRelease(t, release), level) })
 	}
 }
 
-func upgrade(t *testing.T, old, mode string) {
+// upgrade begins with the program of a release, whose clusters have some level.
+func upgrade(t *testing.T, old string, oldLevel int) {
 	all := newServers(t, t.TempDir(), 3)
 	for _, s := range all {
-		s.start(old, append(joined(all), mode)...)
+		s.start(old, joined(all)...)
 	}
 	awaitReady(all...)
 	all[0].fill(rounds[0], "0")
@@ -86,14 +85,17 @@ func upgrade(t *testing.T, old, mode string) {
 		progress()
 		require.Equal(t, want, s.contents(rounds[:1], "0"), "with %d new nodes", i+1)
 	}
-	c, level := all[1].client(), strconv.Itoa(cluster.Level)
+	c := all[1].client()
 	defer c.close()
-	all[1].await(func() error {
-		_, err := c.do("CLUSTER", "LEVEL", level)
-		return err
-	})
-	all[1].awaitText([]string{"CLUSTER", "INFO"}, "cluster_level:"+level)
-	progress()
+	for next := oldLevel + 1; next <= cluster.Level; next++ { // a cluster rises by one level at a time
+		level := strconv.Itoa(next)
+		all[1].await(func() error {
+			_, err := c.do("CLUSTER", "LEVEL", level)
+			return err
+		})
+		all[1].awaitText([]string{"CLUSTER", "INFO"}, "cluster_level:"+level)
+		progress()
+	}
 	all[0].stop(syscall.SIGKILL) // the copies on the other two must be complete
 	progress()
 	stop()
