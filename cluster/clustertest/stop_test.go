@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/resp"
 )
@@ -105,6 +106,7 @@ func roll(t *testing.T, w *World) {
 }
 
 func TestScenarioARollingRestartCausesNoError(t *testing.T) {
+	simtest.Slow(t)
 	inBothKinds(t, 3, roll)
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, Volatile: true}, roll)
 }
@@ -144,15 +146,18 @@ func TestScenarioTheLastDumpOfAMemberPausesNoWrites(t *testing.T) {
 }
 
 func TestScenarioADrainCausesNoError(t *testing.T) {
+	simtest.Slow(t)
 	drain := func(t *testing.T, w *World) {
 		old := w.leaderOf(0)
+		holders := w.holders(&old.member.Audit().Groups[1])
 		if w.Seed()%2 == 0 {
-			holders := w.holders(&old.member.Audit().Groups[1])
 			old = holders[(slices.Index(holders, old)+1)%len(holders)]
 		}
 		w.Plan.Think = 10 * time.Millisecond
 		for _, s := range w.servers {
-			w.demand(s)
+			if s == old || !slices.Contains(holders, s) { // one loses its replica, and the other gets one
+				w.demand(s)
+			}
 		}
 		w.pass(100 * time.Millisecond)
 		require.Equal(t, "+OK", w.talk(w.anyServer()).say("CLUSTER DRAIN "+old.id()))
@@ -191,4 +196,22 @@ func TestScenarioAllCommandsOfAReplicatedNodeWaitForAMajority(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestScenarioClientsDoNotWaitForANewReplica(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+		holders := w.holders(&w.leaderOf(0).member.Audit().Groups[1])
+		spare := w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return !slices.Contains(holders, s) })]
+		c := w.talk(spare)
+		for i := range 32 {
+			c.do("SET", fmt.Sprint(i), strings.Repeat("v", 8<<10))
+		}
+		spare.inlet.rate = 32 << 10
+		require.Equal(t, "+OK", c.say("CLUSTER DRAIN "+holders[0].id()))
+		w.Await("a new replica", restWithin, func() bool { return spare.member.Audit().Groups[1].View.Self != 0 })
+		for i := range 8 {
+			w.pass(250 * time.Millisecond)
+			require.Equal(t, fmt.Sprint(":", i+1), c.say("INCR n"))
+		}
+	})
 }
