@@ -140,7 +140,7 @@ func TestAppendOnlyFilesOfRecentServersGiveEqualKeys(t *testing.T) {
 			dump, err := os.Open(filepath.Join(s.dir, "dump.rdb"))
 			require.NoError(t, err)
 			defer dump.Close()
-			_, err = n.server.imports.Restore(t.Context(), dump, false)
+			_, err = n.server.imports.Restore(t.Context(), dump, false, func([][]byte) bool { return true })
 			require.NoError(t, err)
 			n.equals(s.testClient)
 			s.knowsMessages(n, 2)
