@@ -16,6 +16,7 @@ type cleared struct {
 const (
 	freePages  = 32
 	freeBlocks = 512 // of containers
+	freeMoves  = 256 // of records
 
 	callBlocks = 64 // blocks that are freed after a command: some 10 us
 )
@@ -124,7 +125,7 @@ func (s *Space) Free() (freed bool) {
 		st.dropAbandonedJobs()
 		freed = st.containers.Store.Free(freeBlocks)
 		st.slabs.Settle()
-		if freed || len(st.cleared) > 0 && st.free(freePages) {
+		if freed || len(st.cleared) > 0 && st.free(freePages) || st.compact() {
 			return true
 		}
 	}
@@ -154,8 +155,15 @@ func (st *store) free(pages int) (freed bool) {
 		c.setDir(nil)
 		st.vacant = append(st.vacant, c.dict)
 		st.cleared = slices.Delete(st.cleared, i, i+1)
+		st.sparse = true
 	}
 	return true
+}
+
+// compact moves some records into the gaps that cleared dicts have left, and reports whether there were any to move.
+func (st *store) compact() bool {
+	st.sparse = st.sparse && st.slabs.Compact(freeMoves)
+	return st.sparse
 }
 
 // findRef returns the place that refers to a record of the dict, nil if the record is not there.

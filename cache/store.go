@@ -27,6 +27,7 @@ type store struct {
 
 	cleared []cleared // dicts without items whose memory is still to be freed; they are also in dicts
 	vacant  []*dict   // dicts that no shard uses; they are also in dicts
+	sparse  bool      // a cleared dict has been freed, and the slabs have not been compacted since
 
 	slabs      slab.Allocator
 	containers *containers

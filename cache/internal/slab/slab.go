@@ -217,6 +217,26 @@ func (s *Allocator) Settle() {
 	}
 }
 
+// Compact moves up to most records of a class that has many free cells, and reports whether there was such a class. It
+// makes up for the moves that FreeReleased has left out. No released cell may wait for Settle.
+func (s *Allocator) Compact(most int) (found bool) {
+	for ci := range s.classes {
+		k := &s.classes[ci]
+		if k.live*dense.Of >= k.cells*dense.Used {
+			continue
+		}
+		victim := k.victim
+		if victim == none {
+			victim = s.emptiest(k)
+		}
+		if victim != none && k.cells-k.live >= int(s.chunks[victim].cells) { // the other chunks have room for its records
+			s.evacuate(uint8(ci), most)
+			return true
+		}
+	}
+	return false
+}
+
 // Unsettled reports whether released cells wait for Settle.
 func (s *Allocator) Unsettled() bool { return s.released != noRef }
 
