@@ -255,12 +255,39 @@ func (a *memberActor) drain(args []string, reply func(string)) {
 		reply("-ERR Unknown node " + args[2])
 		return
 	}
-	a.change(&topology.Entry{Kind: topology.DrainEntry, Node: topology.Member{ID: id, Draining: !off}}, reply)
+	e := &topology.Entry{Kind: topology.DrainEntry, Node: topology.Member{ID: id, Draining: !off}}
+	if off || a.topo.Member(id).Draining {
+		a.change(e, reply)
+		return
+	}
+	a.survey.until = 0 // the operator may just have made room
+	a.surveyed(func(in *placement.Input) {
+		var stranded []int
+		if a.topo.Member(id) != nil && a.survey.complete {
+			stranded = placement.Stranded(*in, id)
+		}
+		if len(stranded) > 0 {
+			reply("-ERR the other nodes have no room for shards " + a.shardList(stranded) + " of " + args[2] +
+				": raise their maxmemory, add a node or delete keys")
+			return
+		}
+		a.change(e, reply)
+	})
 }
 
 // rebalance: CLUSTER REBALANCE.
 func (a *memberActor) rebalance(_ []string, reply func(string)) {
-	in := a.placing()
+	a.surveyed(func(in *placement.Input) {
+		if !a.leadsMeta() {
+			reply(noMetaLeader)
+			return
+		}
+		a.even(in, reply)
+	})
+}
+
+// even gives the nodes equal shares, and replies with the number of shards that change.
+func (a *memberActor) even(in *placement.Input, reply func(string)) {
 	in.Even = true
 	places := placement.Plan(in)
 	if len(places) == 0 {

@@ -358,8 +358,8 @@ func (a *memberActor) renew(newID bool) {
 	}
 	fresh := newMemberActor(a.m)
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
-	fresh.vacated = a.vacated
 	fresh.audience = a.audience
+	fresh.vacated, fresh.survey.clients = a.vacated, a.survey.clients
 	*a = *fresh
 	a.connect(nil)
 	a.publish()

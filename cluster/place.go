@@ -27,6 +27,7 @@ type moves struct {
 	releases  []release         // by group
 	nextLead  time.Duration     // the earliest time of the next transfer
 	news      []news            // steps that the log does not have yet
+	survey    survey
 }
 
 // placing returns everything on which the places of replicas depend.
@@ -57,10 +58,33 @@ func (a *memberActor) placing() *placement.Input {
 
 // plan proposes new places for the shards' replicas, if this node leads the meta group.
 func (a *memberActor) plan() {
-	if !a.leadsMeta() || a.topo.Version == 0 || a.busyProposing {
+	if !a.mayPlan() || len(a.survey.clients) > 0 {
 		return
 	}
-	if places := placement.Plan(a.placing()); len(places) > 0 {
+	places := placement.Plan(a.placing())
+	copied := placement.Copied(&a.topo, places)
+	if len(copied) == 0 {
+		a.m.cramped.Store(nil)
+		a.proposePlaces(places)
+		return
+	}
+	version := a.topo.Version
+	a.surveyed(func(in *placement.Input) {
+		if !a.mayPlan() || a.topo.Version != version {
+			return
+		}
+		places := placement.Plan(in)
+		if len(places) == 0 && a.survey.complete {
+			a.noteWaiting(a.shardList(copied))
+		}
+		a.proposePlaces(places)
+	})
+}
+
+func (a *memberActor) mayPlan() bool { return a.leadsMeta() && a.topo.Version != 0 && !a.busyProposing }
+
+func (a *memberActor) proposePlaces(places []topology.Place) {
+	if len(places) > 0 {
 		a.proposeOwn(&topology.Entry{Kind: topology.PlaceEntry, Base: a.topo.Version, Places: places})
 	}
 }

@@ -24,7 +24,8 @@ type question struct {
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 	Missed    bool `json:",omitempty"` // Who: its cluster misses a member that has had this address
 
-	Group raft.Group `json:",omitempty"` // Release
+	Group   raft.Group `json:",omitempty"` // Release
+	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
 }
 
 type questionKind string
@@ -36,7 +37,8 @@ const (
 	askTexts questionKind = "users" // propose the Entry, if you lead the meta group
 	askMeet  questionKind = "meet"  // leave your own empty cluster, and join that of the target in Args, which is written as in the setting join
 
-	askCensus questionKind = "census" // describe your replicas, if you belong to the same cluster in memory
+	askCensus   questionKind = "census"   // describe your replicas, if you belong to the same cluster in memory
+	askMeasures questionKind = "measures" // tell your maxmemory and the sizes of your replicas
 )
 
 // answer is the answer to a question. A comment that begins with Who, Join, Run or Meet names the kinds of question that
@@ -56,6 +58,8 @@ type answer struct {
 	Led     bool       // the answering node knows a leader of the meta group
 	Removed bool       // its cluster has removed it
 	Census  *testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+
+	Measures measures `json:",omitzero"`
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -113,6 +117,13 @@ func (a *memberActor) answer(q asked) {
 			a.release(r.Group, func() { q.reply(encode(answer{})) })
 			return
 		}
+	case askMeasures:
+		if stranger {
+			break
+		}
+		a.noteWaiting(r.Waiting)
+		a.measure(func(own measures) { q.reply(encode(answer{Member: true, Measures: own})) })
+		return
 	case askMeet:
 		reply := func(text string) { q.reply(encode(answer{Reply: text})) }
 		a.whenCreated(reply, func() {

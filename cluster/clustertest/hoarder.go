@@ -18,7 +18,24 @@ type hoarder struct {
 }
 
 func newHoarder(w *World, name string) *hoarder {
+	w.After(time.Second, w.makeRoom)
 	return &hoarder{w: w, name: name, values: map[string]string{}}
+}
+
+// The labels for a cluster that asks for more memory.
+const (
+	copiesWait   = "log: copies wait, because no node has room for them: raise maxmemory, or add a node"
+	drainTooFull = "no room for a drain"
+)
+
+// makeRoom raises maxmemory after the faults if the cluster has asked for that. It would never come to rest otherwise.
+func (w *World) makeRoom() {
+	w.After(time.Second, w.makeRoom)
+	for _, s := range w.servers {
+		if w.healing && s.up && w.labels[copiesWait]+w.labels[drainTooFull] > 0 {
+			w.send(s, func(string) {}, "CONFIG", "SET", "maxmemory", "8mb")
+		}
+	}
 }
 
 func (h *hoarder) next() []string {

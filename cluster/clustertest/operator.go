@@ -19,6 +19,11 @@ const serversMax = 7
 
 // order sends a CLUSTER command to a server. then gets the reply, or "" if the connection is lost.
 func (w *World) order(s *server, then func(reply string), args ...string) {
+	w.send(s, then, append([]string{"CLUSTER"}, args...)...)
+}
+
+// send is order for any command.
+func (w *World) send(s *server, then func(reply string), args ...string) {
 	if !s.up {
 		w.After(time.Millisecond, func() { then("") })
 		return
@@ -34,7 +39,7 @@ func (w *World) order(s *server, then func(reply string), args ...string) {
 		}
 	}, l.lost)
 	s.lines = append(s.lines, l)
-	l.line.Send(resp.AppendCommandString(nil, append([]string{"CLUSTER"}, args...)...))
+	l.line.Send(resp.AppendCommandString(nil, args...))
 }
 
 // anyServer returns a random server.
@@ -126,6 +131,9 @@ func (w *World) takeBack(s *server) {
 func (w *World) drainRefused(id string) {
 	w.sometimes("forget refused")
 	w.order(w.anyServer(), func(reply string) {
+		if strings.Contains(reply, "no room") {
+			w.sometimes(drainTooFull)
+		}
 		if strings.Contains(reply, "CLUSTER FACTOR") {
 			w.changeFactor(max(1, len(w.servers)-1))
 		}

@@ -64,6 +64,7 @@ type Cluster struct {
 	Leaderless string        // shards without a leader, such as "0-3,7"; "": all have one
 	Incomplete string        // shards with fewer live copies than wanted, in the same form
 	Emptied    string        // shards in memory that have lost their keys lately, in the same form
+	Cramped    string        // shards whose copies wait for a node with room, in the same form
 	Spare      int           // how many more nodes may fail, whichever they are, until some shard loses its majority
 	Ahead      time.Duration // by which the clock of this node differs from most others
 
@@ -343,6 +344,7 @@ var rules = []rule{
 			}
 		}},
 	catchUpStalled,
+	copiesWait,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a copy on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster processor or disk.",

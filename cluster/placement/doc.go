@@ -16,6 +16,12 @@
 // A node that joins n others gets its share of the replicas, and nothing else moves. If a node leaves, only its replicas
 // move. Nothing moves merely because a node does not answer.
 //
+// # Sizes
+//
+// A node gets a replica only if that fits into its limit, beside all that it has or awaits. Otherwise another node gets
+// it, or it stays where it is. This comes before zones and equal shares. A move makes room when it is complete, so a
+// later run may find further moves.
+//
 // # Zones
 //
 // The replicas of a shard, and among them the voters, are spread as evenly as possible over the zones of the members. This comes before

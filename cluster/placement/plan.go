@@ -19,6 +19,9 @@ type Input struct {
 
 	// Have returns the members of a group as its leader has reported them lately, or nil. It may be nil.
 	Have func(raft.Group) []raft.Member
+
+	Limits map[raft.NodeID]int64 // the bytes that members may hold; the others have no limit
+	Sizes  []int64               // by shard, if there are limits: the bytes of a replica that no eviction can free
 }
 
 // Plan returns the shards whose wanted replicas should change, in ascending order.
@@ -67,11 +70,13 @@ type plan struct {
 	have    func(raft.Group) []raft.Member
 	shards  [][]seat // the first voter is the preferred leader
 	load    []int    // replicas of each node
+	room    room
 }
 
 func newPlan(in *Input) *plan {
 	t := in.Topology
 	p := &plan{count: len(t.Members), near: zonesOf(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
+	p.room = newRoom(in)
 	index := make(map[raft.NodeID]int, p.count)
 	for i, m := range t.Members {
 		index[m.ID] = i
@@ -119,11 +124,13 @@ func (p *plan) voters(shard int) (n nodes) {
 
 func (p *plan) remove(shard, i int) {
 	p.load[p.shards[shard][i].node]--
+	p.room.book(shard, p.shards[shard][i].node, -1)
 	p.shards[shard] = slices.Delete(p.shards[shard], i, i+1)
 }
 
 func (p *plan) add(shard, node int) {
 	p.load[node]++
+	p.room.book(shard, node, 1)
 	p.shards[shard] = append(p.shards[shard], seat{node: node, fresh: true})
 }
 
@@ -220,7 +227,7 @@ func (p *plan) spreadReplicas(all bool) {
 				return 0
 			}
 			others := p.holders(shard) &^ (1 << w.node)
-			return p.within(p.take&^p.holders(shard), others, p.crowd(w.node, others))
+			return p.within(p.takers(shard), others, p.crowd(w.node, others))
 		},
 		cost: func(shard, from, _ int) int {
 			i := p.seat(shard, from)
@@ -354,6 +361,9 @@ func (p *plan) spread(load []int, f flow) {
 			}
 			f.move(best, giver, taker)
 			update(best)
+		}
+		for s := 0; p.room.limited != 0 && s < len(p.shards); s++ { // the takers have less room for the other shards
+			update(s)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (p *plan) apart(candidates, set nodes) (best nodes, crowd int) {
 // newcomer returns the best node for a further replica of a shard beside those on the nodes of a set, or -1 if no node can take one.
 // crowd is the number of these replicas in its zone.
 func (p *plan) newcomer(shard int, beside nodes) (node, crowd int) {
-	best, crowd := p.apart(p.take&^p.holders(shard), beside)
+	best, crowd := p.apart(p.takers(shard), beside)
 	return p.emptiest(best), crowd
 }
 

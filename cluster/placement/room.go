@@ -1,0 +1,105 @@
+package placement
+
+import (
+	"slices"
+
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// tolerance is the part of its limit by which a plan may overfill a node. Sizes are estimates, and a new node must be
+// able to replace a full one with the same limit.
+const tolerance = 32
+
+// room is the memory that the nodes have left for further replicas. The zero value limits nothing.
+type room struct {
+	sizes   []int64 // by shard
+	limited nodes
+	left    []int64 // by node, if it is limited
+	counted []nodes // by shard: the nodes that had or awaited a replica before the plan
+}
+
+// newRoom counts the replicas that the nodes have or await. One that leaves makes room only when it is gone, because
+// its successor is copied first.
+func newRoom(in *Input) room {
+	if len(in.Limits) == 0 {
+		return room{}
+	}
+	t := in.Topology
+	r := room{sizes: in.Sizes, left: make([]int64, len(t.Members)), counted: make([]nodes, len(t.Shards))}
+	for i, m := range t.Members {
+		limit, limited := in.Limits[m.ID]
+		if !limited {
+			continue
+		}
+		r.limited |= 1 << i
+		r.left[i] = limit + limit/tolerance
+		here := func(h raft.Member) bool { return h.Node == m.ID }
+		for s := range t.Shards {
+			if t.Shards[s].Wants(m.ID) || in.Have != nil && slices.ContainsFunc(in.Have(raft.Group(s+1)), here) {
+				r.counted[s] |= 1 << i
+				r.left[i] -= in.Sizes[s]
+			}
+		}
+	}
+	return r
+}
+
+// cost returns the room that a replica of a shard takes from a node.
+func (r *room) cost(shard, node int) int64 {
+	if !r.limited.has(node) || r.counted[shard].has(node) {
+		return 0
+	}
+	return r.sizes[shard]
+}
+
+// book records that a node gets one replica of a shard more, or with -1 one less.
+func (r *room) book(shard, node int, replicas int64) {
+	if r.limited.has(node) {
+		r.left[node] -= replicas * r.cost(shard, node)
+	}
+}
+
+// takers returns the nodes that may get a further replica of a shard.
+func (p *plan) takers(shard int) nodes {
+	takers := p.take &^ p.holders(shard)
+	for i, left := range p.room.left {
+		if p.room.cost(shard, i) > max(0, left) {
+			takers &^= 1 << i
+		}
+	}
+	return takers
+}
+
+// Copied returns the shards of which a plan makes further replicas.
+func Copied(t *topology.Topology, places []topology.Place) (shards []int) {
+	for _, p := range places {
+		if slices.ContainsFunc(p.Want, func(w topology.Want) bool { return !t.Shards[p.Shard].Wants(w.Node) }) {
+			shards = append(shards, p.Shard)
+		}
+	}
+	return shards
+}
+
+// Stranded returns the shards that would stay on a member after its drain, only because no other node has room.
+func Stranded(in Input, id raft.NodeID) (shards []int) {
+	t := *in.Topology
+	t.Members = slices.Clone(t.Members)
+	t.Member(id).Draining = true
+	in.Topology, in.Even, in.Have = &t, false, nil // the moves under way will end
+	after := func() []topology.Shard {
+		all := slices.Clone(t.Shards)
+		for _, p := range Plan(&in) {
+			all[p.Shard].Want = p.Want
+		}
+		return all
+	}
+	limited := after()
+	in.Limits = nil
+	for s, unlimited := range after() {
+		if limited[s].Wants(id) && !unlimited.Wants(id) {
+			shards = append(shards, s)
+		}
+	}
+	return shards
+}

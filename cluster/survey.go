@@ -1,0 +1,169 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/peer"
+	"duva/cluster/placement"
+	"duva/cluster/view"
+	"duva/raft"
+)
+
+// A replica moves only to a node on which it fits, or on which eviction can make room. So before the leader of the meta
+// group plans a copy, it takes a survey: it asks all members for their maxmemory and the sizes of their replicas. While
+// copies wait for room it repeats the survey, and thereby tells the members which shards wait.
+
+const (
+	surveyTerm  = time.Second              // for which a survey is valid
+	waitingTerm = 2*surveyTerm + 2*askTime // for which a member believes that copies wait
+)
+
+// measures is the answer of a member to a survey.
+type measures struct {
+	Limit int64   // maxmemory
+	Sizes []int64 // see node.Node.MeasureShards; 0 for an incomplete replica
+}
+
+// survey has the last answers of the members.
+type survey struct {
+	sizes    []int64 // as in placement.Input
+	limits   map[raft.NodeID]int64
+	version  raft.Index // of the topology when it began
+	complete bool       // all members that were asked have answered; the others get no data
+	until    time.Duration
+	clients  []func() // wait for the survey under way: one for each command, and one for plan
+}
+
+// waitingCopies are the shards of which no node has room for a further replica.
+type waitingCopies struct {
+	shards string // such as "0-3,7"
+	until  time.Duration
+}
+
+// surveyed calls then with the input for a plan that knows the sizes: at once if the last survey is valid, and otherwise
+// after the next one.
+func (a *memberActor) surveyed(then func(*placement.Input)) {
+	s := &a.survey
+	deliver := func() {
+		in := a.placing()
+		in.Sizes, in.Limits = s.sizes, map[raft.NodeID]int64{}
+		for _, m := range a.topo.Members {
+			limit, answered := s.limits[m.ID]
+			if limit != 0 || !answered {
+				in.Limits[m.ID] = limit
+			}
+		}
+		then(in)
+	}
+	if a.now() < s.until && s.version == a.topo.Version {
+		deliver()
+		return
+	}
+	s.clients = append(s.clients, deliver)
+	if len(s.clients) == 1 {
+		a.takeSurvey()
+	}
+}
+
+// takeSurvey asks all members that are not silent. A node of an earlier release has no measures, and counts as one
+// without a limit.
+func (a *memberActor) takeSurvey() {
+	all, missing, version, silent := map[raft.NodeID]measures{}, 1, a.topo.Version, a.placing().Silent
+	asked := len(a.topo.Members) - len(silent)
+	ended := func() {
+		missing--
+		if missing == 0 {
+			a.endSurvey(all, survey{version: version, complete: len(all) >= asked})
+		}
+	}
+	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting()}
+	for _, m := range a.topo.Members {
+		if m.ID == a.self() || slices.Contains(silent, m.ID) {
+			continue
+		}
+		missing++
+		a.ask(a.latest(&m), q, func(from peer.Identity, ans answer, err error) {
+			if err == nil && from.Node == m.ID && ans.Member {
+				all[m.ID] = ans.Measures
+			}
+			ended()
+		})
+	}
+	a.measure(func(own measures) {
+		all[a.self()] = own
+		ended()
+	})
+}
+
+// endSurvey notes the answers of the members, and continues the work that has waited for them.
+func (a *memberActor) endSurvey(all map[raft.NodeID]measures, next survey) {
+	clients := a.survey.clients
+	next.limits, next.until = map[raft.NodeID]int64{}, a.now()+surveyTerm
+	a.survey = next
+	for id, m := range all {
+		a.survey.limits[id] = m.Limit
+	}
+	for shard := range a.topo.Shards {
+		a.survey.sizes = append(a.survey.sizes, sizeOf(shard, a.have(group(shard)), all))
+	}
+	for _, deliver := range clients {
+		deliver()
+	}
+}
+
+// sizeOf returns the mean of the sizes that the voters of a shard have reported, or else the largest size on any node.
+// With the mean, the errors cancel out for a node that takes over all replicas of another one.
+func sizeOf(shard int, have []raft.Member, all map[raft.NodeID]measures) int64 {
+	var largest, sum, count int64
+	for id, m := range all {
+		if shard >= len(m.Sizes) || m.Sizes[shard] == 0 {
+			continue
+		}
+		largest = max(largest, m.Sizes[shard])
+		if slices.ContainsFunc(have, func(h raft.Member) bool { return h.Node == id && h.Voter }) {
+			sum, count = sum+m.Sizes[shard], count+1
+		}
+	}
+	if count == 0 {
+		return largest
+	}
+	return sum / count
+}
+
+// measure calls then with the measures of this node, in a later turn of the actor.
+func (a *memberActor) measure(then func(measures)) {
+	m := a.m
+	m.Node.MeasureShards(func(sizes []int64) {
+		m.certainly(answered{func(a *memberActor) {
+			for shard := range sizes {
+				if a.reports[group(shard)].View.Installing {
+					sizes[shard] = 0
+				}
+			}
+			then(measures{m.maxMemory(), sizes})
+		}})
+	})
+}
+
+// noteWaiting records which shards wait for room; "": none does.
+func (a *memberActor) noteWaiting(shards string) {
+	if shards != "" && a.m.copiesWaiting() == "" {
+		a.log.Warn("copies wait, because no node has room for them: raise maxmemory, or add a node", "shards", shards)
+	}
+	a.m.cramped.Store(&waitingCopies{shards, a.now() + waitingTerm})
+}
+
+// copiesWaiting returns the shards that wait for room. Any goroutine may call it.
+func (m *Member) copiesWaiting() string {
+	w := m.cramped.Load()
+	if w == nil || m.sys.Elapsed() >= w.until {
+		return ""
+	}
+	return w.shards
+}
+
+// shardList returns some shards in the form "0-3,7".
+func (a *memberActor) shardList(shards []int) string {
+	return view.List(len(a.topo.Shards), func(s int) bool { return slices.Contains(shards, s) })
+}
