@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"duva/cache"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/persist/rdb"
@@ -139,22 +140,46 @@ func (t *tour) visited(succeeded bool) {
 	switch {
 	case !succeeded:
 	case len(t.masters) > 0 && t.w.OneIn(2):
-		t.w.rest(time.Second, t.visit)
+		t.w.rest(time.Second, t.ambush)
 		return
 	case len(t.masters) > 0:
-		t.w.After(t.w.upTo(time.Second), t.visit)
+		t.visitAfterAMove(t.w.Elapsed() + t.w.upTo(calmTime))
 		return
 	case t.backup:
-		for _, k := range t.keys[:t.before] {
-			if !t.saved[k.name] {
-				t.w.Failf("the dumps of all masters lack %s", k.name)
-			}
+		for shard := range t.w.Plan.Shards {
+			t.checkShard(shard, t.keys[:t.before])
 		}
 	default:
 		t.flushed = max(t.flushed, t.before)
 	}
 	t.w.sometimes("tour complete: " + strconv.FormatBool(succeeded))
-	t.tourLater(t.backup)
+	t.w.After(500*time.Millisecond, func() { t.tourLater(t.backup) }) // the clients read the keys meanwhile
+}
+
+// visitAfterAMove visits the next master when one has lost a shard, or at the time until.
+func (t *tour) visitAfterAMove(until time.Duration) {
+	if t.w.Elapsed() >= until || slices.ContainsFunc(t.masters, func(m master) bool { return !m.serves(m.shard) }) {
+		t.visit()
+		return
+	}
+	t.w.After(50*time.Millisecond, func() { t.visitAfterAMove(until) })
+}
+
+// ambush visits the next master, often together with a fault: a backup finds it paused and deposed, and a flush finds
+// another server dead.
+func (t *tour) ambush() {
+	const outage = 1500 * time.Millisecond
+	switch w, at, other := t.w, t.masters[0].server, t.w.anyServer(); {
+	case w.healing || w.OneIn(2):
+	case t.backup && at.serves(t.masters[0].shard) && w.OneIn(2):
+		w.stall(at, outage)
+		w.After(outage-time.Millisecond, t.visit)
+		return
+	case !t.backup && other != at && !w.Plan.Volatile:
+		other.crash(true)
+		w.After(outage, other.startLater)
+	}
+	t.visit()
 }
 
 func (t *tour) visit() {
@@ -215,6 +240,7 @@ func (t *tour) dump(at *server, shards []int) {
 		from = t.w.serverOf(address)
 	}
 	var file []byte
+	acknowledged := t.keys
 	cancel := t.w.After(time.Second, func() { t.visited(false) })
 	if from == nil || !from.serves(shards[0]) {
 		return
@@ -225,9 +251,20 @@ func (t *tour) dump(at *server, shards []int) {
 			next()
 		} else if p.Err == nil && cancel() {
 			t.read(file)
+			t.checkShard(shards[0], acknowledged)
 			t.w.After(0, func() { t.dump(at, shards[1:]) })
 		}
 	})
+}
+
+// checkShard checks that the dumps have those of some keys that belong to a shard.
+func (t *tour) checkShard(shard int, keys []*stocked) {
+	layout := cache.Layout{Shards: t.w.Plan.Shards}
+	for _, k := range keys {
+		if layout.Shard(cache.Slot([]byte(k.name))) == shard && !t.saved[k.name] {
+			t.w.Failf("the dumps lack %s of shard %d", k.name, shard)
+		}
+	}
 }
 
 // read notes the keys of a dump.
@@ -270,6 +307,10 @@ func runSmallWorlds(t *testing.T, replicatedOneIn uint64, test func(w *World)) {
 func TestSimulatedFlushesAndBackupsAreCompleteOrFail(t *testing.T) {
 	runSmallWorlds(t, 14, func(w *World) { // no flush in a replicated world, whose bankers need their keys
 		s, backup := &stock{w: w}, w.Seed()%2 == 0
+		w.Plan.Patience, w.Plan.Faults = 200*time.Millisecond, w.Plan.Faults/3 // the tours bring faults of their own
+		if w.Seed()%4 == 1 && !w.Plan.Volatile {
+			w.Plan.Factor = 1 // a dead server stops some shards, and not the others
+		}
 		for i := range 3 {
 			w.newClient("stocker"+strconv.Itoa(i), &stocker{stock: s})
 			if backup || i == 0 { // flushes would hide the faults of each other
