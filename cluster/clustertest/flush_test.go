@@ -11,6 +11,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
+	"duva/cluster/node"
 )
 
 // sayAll sends commands that semicolons separate, and returns the last reply.
@@ -115,6 +116,39 @@ func TestScenarioAWriteThatFailsOnALaterShardIsUnknown(t *testing.T) {
 		assert.Regexp(t, "^-CLUSTERDOWN", c.do("MGET", live, dead))
 		assert.Equal(t, `"v"`, c.do("GET", live))
 		assert.Regexp(t, "^-UNKNOWN", c.do("MSET", live, "new", dead, "new"))
+	})
+}
+
+func TestScenarioAFlushThatMissesAShardIsUnknown(t *testing.T) {
+	for _, flush := range []string{"FLUSHDB", "MULTI;FLUSHDB;EXEC"} {
+		runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 1}, func(t *testing.T, w *World) {
+			founder := w.leaderOf(0)
+			w.spreadShards()
+			w.net.cuts[wire{founder.number, w.others(founder)[0].number}] = true
+			assert.Regexp(t, "^-UNKNOWN", w.talk(founder).sayAll("SELECT 1;"+flush))
+		})
+	}
+}
+
+func TestScenarioABackupCoversMovedShardsAndAvoidsDeposedLeaders(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+		founder := w.leaderOf(0)
+		w.spreadShards()
+		for shard := range 3 {
+			at, want := w.leaderOf(shard), []int{shard}
+			if at == founder {
+				want = []int{0, 1, 2}
+			}
+			shards, err := at.member.Node.SyncedShards()
+			require.NoError(t, err)
+			assert.Equal(t, want, shards)
+		}
+		cut := w.leaderOf(0)
+		w.isolate(cut)
+		var last node.CutPart
+		require.True(t, cut.member.Node.BackupConfirmed(0, node.RedisItems, func(p node.CutPart, _ func()) { last = p }))
+		w.Await("the end of the backup", restWithin, func() bool { return last.Last })
+		assert.Error(t, last.Err)
 	})
 }
 

@@ -69,10 +69,34 @@ func (s *stocker) replied(args []string, r nodetest.Reply) {
 		s.w.Failf("the reply to %q is %s", args, r.Err())
 	case args[0] == "SET":
 		s.keys = append(s.keys, s.key)
-	case r.Int == 0:
-		s.key.missing = min(s.key.missing, s.w.Elapsed())
-	case s.deleted:
-		s.w.Failf("%s has survived a flush that all masters have acknowledged", s.key.name)
+	default:
+		s.saw(s.key, r.Int != 0, s.deleted)
+	}
+}
+
+// saw judges a read of a key. deleted reports whether a flush had covered the key when the read began.
+func (s *stock) saw(k *stocked, exists, deleted bool) {
+	if !exists {
+		k.missing = min(k.missing, s.w.Elapsed())
+	} else if deleted {
+		s.w.Failf("%s has survived a flush that all masters have acknowledged", k.name)
+	}
+}
+
+// inspect reads the keys from a number on at their leaders, because the clients may all wait for a dead shard.
+func (s *stock) inspect(from int) {
+	layout := cache.Layout{Shards: s.w.Plan.Shards}
+	for i := from; i < len(s.keys); i++ {
+		k, deleted := s.keys[i], i < s.flushed
+		at := s.w.leaderOf(layout.Shard(cache.Slot([]byte(k.name))))
+		if at == nil || k.missing != endless {
+			continue
+		}
+		s.w.send(at, func(reply string) {
+			if strings.HasPrefix(reply, ":") {
+				s.saw(k, reply != ":0", deleted)
+			}
+		}, "EXISTS", k.name)
 	}
 }
 
@@ -150,7 +174,9 @@ func (t *tour) visited(succeeded bool) {
 			t.checkShard(shard, t.keys[:t.before])
 		}
 	default:
-		t.flushed = max(t.flushed, t.before)
+		from := t.flushed
+		t.flushed = t.before
+		t.inspect(from)
 	}
 	t.w.sometimes("tour complete: " + strconv.FormatBool(succeeded))
 	t.w.After(500*time.Millisecond, func() { t.tourLater(t.backup) }) // the clients read the keys meanwhile
@@ -219,6 +245,7 @@ func (t *tour) flush(at *server) {
 			span.to = w.Elapsed()
 		} else if !strings.HasPrefix(r.Err(), "UNKNOWN") {
 			span.from = endless
+			t.inspect(t.flushed)
 		}
 		t.visited(r.Err() == "")
 	}, l.lost)
