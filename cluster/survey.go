@@ -41,8 +41,8 @@ type waitingCopies struct {
 	until  time.Duration
 }
 
-// surveyed calls then with the input for a plan that knows the sizes: at once if the last survey is valid, and otherwise
-// after the next one.
+// surveyed calls then with the input for a plan that knows the sizes: at once if the last survey is valid, and
+// otherwise after the next one.
 func (a *memberActor) surveyed(then func(*placement.Input)) {
 	s := &a.survey
 	deliver := func() {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
+	"duva/cluster/internal/datadir"
 	"duva/cluster/peer"
 	"duva/persist/vfs"
 )
@@ -13,7 +14,7 @@ import (
 // come. So it refuses their commands until it gets CLUSTER ADDSLOTS or meets another node, as a node of Redis does.
 
 // vacatedFile exists while the node is vacated.
-const vacatedFile = "vacated"
+const vacatedFile = datadir.Vacated
 
 // wasVacated reports whether the node was vacated when its last run ended.
 func wasVacated(disk vfs.Disk) bool {

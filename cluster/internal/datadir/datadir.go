@@ -23,6 +23,7 @@ const (
 	HadPassword = "had-password"
 	Founding    = "founding"
 	Handover    = "handover"
+	Vacated     = "vacated"
 
 	FromRedis  = "from-redis"
 	FromBackup = "from-backup"
@@ -72,6 +73,7 @@ var Files = []File{
 	{Door, member, false, "the key of the cluster port"},
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},
+	{Vacated, member, false, "the node has left a cluster, and serves no keys alone, whatever its log"},
 	{Founding, member, false, "marks a cluster that is being created"},
 	{Handover, member, false, "marks a standalone log that is being deleted"},
 }
