@@ -116,7 +116,9 @@ func BenchmarkDistantNodes(b *testing.B) {
 	for _, l := range r.links {
 		l.set(linkShape{delay: 50 * time.Millisecond})
 	}
-	term := func() string { return regexp.MustCompile(`term=\d+`).FindString(replicationAt(r.addresses[r.leader()])) }
+	term := func() string {
+		return regexp.MustCompile(`term=\d+`).FindString(replicationAt(r.addresses[r.leader()]))
+	}
 	before, end := term(), time.Now().Add(20*time.Second)
 	var clients sync.WaitGroup
 	var writes atomic.Int64
