@@ -107,7 +107,7 @@ func (s *Space) unshared(c *Call, k *Key) []byte {
 	if !ok || it.kind() != KindString || it.s.meta&metaBlob == 0 {
 		return nil
 	}
-	it.d.touch(it.pn) // a cut may share the string now
+	it.d.touchItem(it.pn, it.i) // a cut may share the string now
 	if b := it.d.st.valueBlob(it.s); !b.shared && b.patches == nil {
 		return b.b
 	}

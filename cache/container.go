@@ -125,7 +125,7 @@ func (s *Space) findWrite(c *Call, k *Key, kind Kind) (it item, ok bool) {
 		c.Reply.Error(errWrongType)
 		return it, false
 	}
-	it.d.touch(it.pn)
+	it.d.touchItem(it.pn, it.i)
 	it.use(c)
 	return it, true
 }

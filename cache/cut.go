@@ -10,8 +10,8 @@ import (
 )
 
 // Cut is a point-in-time view of a keyspace, or of one of its shards. It is written to a file or sent to a replica
-// while commands continue. Beginning a cut copies nothing. A command that changes a page for the first time since then
-// copies the page first, which takes some 5 us. A walk takes all other pages:
+// while commands continue. Beginning a cut copies nothing. A command that changes an item for the first time since then
+// copies the item first, and one that splits or merges a page copies the rest of that page. A walk takes all others:
 //
 //	cut := all.Cut() // with every owner held: one instant
 //	for each owner, in turns of its own, until done:
@@ -21,12 +21,12 @@ import (
 // if it has expired since. The items are in no particular order. A large container is not copied when it changes: the cut
 // takes a view of it. Its elements may be in the items of several Steps of its owner, which follow one another.
 //
-// Any number of cuts may be under way at once, also of the same shard. They know nothing of one another: a page that
+// Any number of cuts may be under way at once, also of the same shard. They know nothing of one another: an item that
 // changes is copied for each cut that still needs it. If a cut is not stepped to its end, call End for each owner:
-// until then every page that changes is copied.
+// until then every item that changes is copied.
 //
 // The copies wait for the next Step of their owner. They never exceed the size of the keyspace at the beginning of
-// the cut, but may reach it if writes change pages faster than Step takes them. FLUSHALL copies nothing: it hands
+// the cut, but may reach it if writes change items faster than Step takes them. FLUSHALL copies nothing: it hands
 // the remaining memory to the cut. Nor does the clearing of one database or shard, whose memory stays until the cut
 // has taken it.
 type Cut struct {
@@ -41,12 +41,14 @@ func (c *Cut) Version() int { return c.version }
 // cutPart is the part of a cut that belongs to one owner.
 type cutPart struct {
 	store    *store
-	epoch    uint32   // pages of an earlier epoch have not changed since the cut began
+	epoch    uint32   // the items in pages of an earlier epoch have not moved since the cut began
 	dicts    []*dict  // still to be walked, with the databases' numbers of that time in bases
 	bases    []uint32 // by dict.number: the number of the database, + 1; 0: the dict is not in dicts
 	position uint64   // in dicts[0]: see scanShard; pages before it have been taken
 
-	waiting []*Items // copies of pages that have changed since the beginning, oldest first
+	settled []placeSet // by page: the places whose items have been copied, or are new
+
+	waiting []*Items // copies of items that have changed since the beginning, oldest first
 	large   []viewed // large containers in pages that were taken; their elements are taken next
 	spare   []*Items
 	copied  int // bytes of waiting
@@ -118,12 +120,50 @@ func (p *cutPart) needs(d *dict) bool {
 	return int(d.number) < len(p.bases) && p.bases[d.number] != 0
 }
 
-// copy copies the items of a page that is about to change, unless the cut has taken them.
+// placeSet has a bit for each place of a page.
+type placeSet [pagePlaces / 64]uint64
+
+func (p *cutPart) isSettled(pn, i uint32) bool {
+	return int(pn) < len(p.settled) && p.settled[pn][i/64]>>(i%64)&1 != 0
+}
+
+// settle excludes a place from its page, and reports whether the cut would have taken it. position is that of its item.
+func (p *cutPart) settle(d *dict, pn, i, position uint32) bool {
+	if !p.needs(d) || d == p.dicts[0] && uint64(position) < p.position {
+		return false
+	}
+	if d.st.head(pn).epoch >= p.epoch || p.isSettled(pn, i) {
+		return false
+	}
+	if p.settled == nil {
+		p.settled = make([]placeSet, d.st.pageEnd) // later pages have a later epoch
+	}
+	p.settled[pn][i/64] |= 1 << (i % 64)
+	return true
+}
+
+// copyItem copies an item that is about to change, unless the cut has taken it. With a copy of its whole page, random
+// writes to a hundredth of the keys would double the memory.
+func (p *cutPart) copyItem(d *dict, pn, i uint32) {
+	if it := d.item(pn, i); p.settle(d, pn, i, it.s.hash) {
+		into := p.room()
+		p.takeItem(into, it)
+		p.copied += into.Bytes()
+	}
+}
+
+// copy copies the items of a page that are about to move, unless the cut has taken them.
 func (p *cutPart) copy(d *dict, pn uint32) {
 	if h := d.st.head(pn); h.epoch >= p.epoch || h.count == 0 || !p.needs(d) || d == p.dicts[0] && d.positionOf(pn) < p.position {
 		return
 	}
-	var into *Items
+	into := p.room()
+	p.take(into, d, pn)
+	p.copied += into.Bytes()
+}
+
+// room returns the buffer for the next copies. The caller adds all its bytes to copied afterwards.
+func (p *cutPart) room() (into *Items) {
 	if n := len(p.waiting); n > 0 && !p.waiting[n-1].Full() {
 		into = p.waiting[n-1]
 		p.copied -= into.Bytes()
@@ -131,8 +171,7 @@ func (p *cutPart) copy(d *dict, pn uint32) {
 		into = p.empty()
 		p.waiting = append(p.waiting, into)
 	}
-	p.take(into, d, pn)
-	p.copied += into.Bytes()
+	return into
 }
 
 // positionOf returns a position within a page that is not empty.
@@ -153,25 +192,31 @@ func (p *cutPart) empty() *Items {
 }
 
 func (p *cutPart) take(into *Items, d *dict, pn uint32) {
-	db, page := int(p.bases[d.number])-1, d.st.pages.at(pn)
+	page := d.st.pages.at(pn)
 	d.st.fetch(page)
 	into.buf = slices.Grow(into.buf, d.stringBytes(pn))
 	for i := range page.each {
-		p.taken++
-		it := d.item(pn, i)
-		if it.deadline() < 0 { // a stale copy
-			continue
+		if !p.isSettled(pn, i) {
+			p.takeItem(into, d.item(pn, i))
 		}
-		if it.hasElements() {
-			if v := it.container(); v.Large() {
-				m := d.st.containers
-				p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)),
-					db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0, firm: it.firm()})
-				continue
-			}
-		}
-		into.add(it, db)
 	}
+}
+
+func (p *cutPart) takeItem(into *Items, it item) {
+	d, db := it.d, int(p.bases[it.d.number])-1
+	p.taken++
+	if it.deadline() < 0 { // a stale copy
+		return
+	}
+	if it.hasElements() {
+		if v := it.container(); v.Large() {
+			m := d.st.containers
+			p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)),
+				db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0, firm: it.firm()})
+			return
+		}
+	}
+	into.add(it, db)
 }
 
 // stringBytes returns the room that the strings of a page need in Items. A buffer that grew with each of them would leave five times

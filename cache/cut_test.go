@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -419,4 +420,21 @@ func BenchmarkCut(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestAWriteDuringACutCopiesOnlyItsItem(t *testing.T) {
+	tc, value := newTestClient(t), strings.Repeat("v", 1000)
+	for i := range 5000 {
+		tc.do("SET", strconv.Itoa(i), value)
+	}
+	cut := tc.all.Cut()
+	for i := range 200 {
+		tc.do("SET", strconv.Itoa(i%100), value)
+	}
+	all := 0
+	for owner := range cut.parts {
+		taken, _, _ := cut.Progress(owner)
+		all += taken
+	}
+	assert.Equal(t, 100, all)
 }

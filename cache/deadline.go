@@ -25,7 +25,7 @@ func (st *store) putDeadline(pn, i uint32, at Millis, firm bool) {
 	}
 }
 
-// setDeadline changes the deadline of an item; 0 removes it. The caller must have called touch.
+// setDeadline changes the deadline of an item; 0 removes it. The caller must have called touchItem.
 func (d *dict) setDeadline(pn, i uint32, at Millis) {
 	firm := d.st.firm != nil && d.item(pn, i).firm()
 	d.clearDeadline(pn, i)

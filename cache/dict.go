@@ -92,8 +92,15 @@ func (d *dict) findRef(hash uint64, r ref) *place {
 	return nil
 }
 
-// touch must be called before every change of a page: of a place, a deadline, or a record in place. The first call
-// in an epoch passes the page to the cuts under way.
+// touchItem must be called before every change of an item: of its place, its deadline, or its record in place. It
+// passes the item to the cuts that still need it.
+func (d *dict) touchItem(pn, i uint32) {
+	for _, c := range d.st.cuts {
+		c.copyItem(d, pn, i)
+	}
+}
+
+// touch must be called before the items of a page move. The first call in an epoch passes the page to the cuts.
 func (d *dict) touch(pn uint32) {
 	h := d.st.head(pn)
 	if h.epoch == d.st.epoch {
@@ -105,7 +112,7 @@ func (d *dict) touch(pn uint32) {
 	h.epoch = d.st.epoch
 }
 
-// insert reserves a place for a new key and touches its page. The caller sets ref and meta.
+// insert reserves a place for a new key, which no cut in progress takes. The caller sets ref and meta.
 func (d *dict) insert(hash uint64) (pn, i uint32) {
 	if len(d.dir) == 0 {
 		pn = d.st.newPage(d, 0)
@@ -114,16 +121,20 @@ func (d *dict) insert(hash uint64) (pn, i uint32) {
 	} else {
 		pn = d.pageOf(hash)
 	}
-	d.touch(pn)
 	for d.st.head(pn).count >= splitAt {
+		d.touch(pn)
 		d.split(pn, hash)
 		pn = d.pageOf(hash)
 	}
 	if d.st.head(pn).stale >= stale {
+		d.touch(pn)
 		d.reorder(pn)
 	}
 	h, p := d.st.head(pn), d.st.pages.at(pn)
 	i, wasStale := p.vacant(home(hash))
+	for _, c := range d.st.cuts {
+		c.settle(d, pn, i, uint32(hash>>32))
+	}
 	if wasStale {
 		h.stale--
 	}
@@ -155,7 +166,7 @@ func (s *Space) admits(db int, k *Key, n int) bool {
 // remove deletes an item. It may merge the page with its sibling, so other places in both pages are invalid
 // afterwards.
 func (d *dict) remove(pn, i uint32) {
-	d.touch(pn)
+	d.touchItem(pn, i)
 	d.clearDeadline(pn, i)
 	h, p := d.st.head(pn), d.st.pages.at(pn)
 	s := p.places[i&(pagePlaces-1)]
@@ -256,7 +267,7 @@ func (d *dict) double() {
 }
 
 // merge unites a page with its sibling if both have the same depth and few items, and repeats this with the result.
-// The caller must have called touch. The merged page is the lowest free one. So the pages of a shrinking keyspace
+// The merged page is the lowest free one. So the pages of a shrinking keyspace
 // move together, and the memory of the others can be returned.
 func (d *dict) merge(pn uint32, hash uint64) {
 	for count := uint8(0); count <= mergeAt; {
@@ -273,6 +284,7 @@ func (d *dict) merge(pn uint32, hash uint64) {
 		if sh.depth != h.depth || int(h.count)+int(sh.count) > mergedTo {
 			break
 		}
+		d.touch(pn)
 		d.touch(sibling)
 		if h.depth == d.depth() {
 			d.deepest -= 2

@@ -79,7 +79,7 @@ func (s *Space) removeDueFields(c *Call, k *Key) bool {
 	if first, _ := it.fieldDeadlines(); lives(first, c.Now) {
 		return false
 	}
-	it.d.touch(it.pn)
+	it.d.touchItem(it.pn, it.i)
 	e := fieldEditor{s: s, c: c}
 	s.open(&e.opened, k, it, kindExpiringHash)
 	var room [64]byte

@@ -42,7 +42,7 @@ func (it item) setDeadline(at Millis) {
 
 // change must be called before every change of the item. It hands the page to a cut that needs its old state.
 func (it item) change() {
-	it.d.touch(it.pn)
+	it.d.touchItem(it.pn, it.i)
 	it.d.st.changes++
 }
 

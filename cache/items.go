@@ -377,7 +377,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	first, old := i.Rank == 0, value{}
 	pn, place, _ := d.find(k.Hash, k.Bytes)
 	if !first {
-		d.touch(pn)
+		d.touchItem(pn, place)
 		it := d.item(pn, place)
 		old.b, old.flags = d.st.value(it.s), it.s.meta&metaRaw
 	}

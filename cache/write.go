@@ -47,7 +47,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 		}
 	}
 	if ok {
-		d.touch(pn)
+		d.touchItem(pn, i)
 		if it := d.item(pn, i); it.hasElements() {
 			d.st.containers.discard(d.st.value(it.s))
 			it.disown()
@@ -148,7 +148,7 @@ func (s *Space) appendString(c *Call, k *Key, it item, v []byte) int {
 // before off. If the key does not exist, it is the zero item, and setRange creates the key.
 func (s *Space) setRange(c *Call, k *Key, it item, off int, v []byte) int {
 	if it.ok() && it.s.meta&metaBlob != 0 {
-		it.d.touch(it.pn) // a cut may share the string now
+		it.d.touchItem(it.pn, it.i) // a cut may share the string now
 		if b := it.d.st.valueBlob(it.s); b.patchable(off, len(v)) {
 			return s.patch(c, k, it, b, off, v)
 		}
@@ -352,7 +352,7 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 		return false
 	}
 	s.replacing(c, toDB, to)
-	it.d.touch(it.pn) // a cut may note a view in the value
+	it.d.touchItem(it.pn, it.i) // a cut may note a view in the value
 	s.put(c, toDB, to, value{b: it.d.st.value(it.s), flags: it.s.meta & (metaKind | metaRaw)}, it.deadline())
 	it, _ = s.find(c, from) // put may have moved it
 	it.disown()             // its elements belong to the other key now
