@@ -213,14 +213,14 @@ func TestScenarioARestartedFounderIsCalledBack(t *testing.T) {
 	})
 }
 
-// A restarted node receives 8 MB while a client writes. The leader holds a small part of them at a time, and nothing in the end.
+// A restarted node receives 16 MB while a client writes. The leader holds a small part of them at a time, and nothing in the end.
 func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
 	simtest.Slow(t)
 	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		w.settle()
 		voters, _ := w.votersOf(1)
 		c, value := w.talk(voters[0]), strings.Repeat("v", 64<<10)
-		for i := range 128 {
+		for i := range 256 {
 			require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), value))
 		}
 		w.pass(time.Second)
@@ -232,8 +232,8 @@ func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
 			require.Regexp(t, "^:", c.do("INCR", "n"))
 			sender, receiver = max(sender, voters[0].member.Memory()), max(receiver, voters[1].member.Memory())
 		}
-		assert.Less(t, sender, int64(4<<20))
-		assert.Greater(t, receiver, int64(4<<20))
+		assert.Less(t, sender, int64(5<<20), "two windows of eight chunks")
+		assert.Greater(t, receiver, int64(8<<20))
 		w.compare()
 		w.pass(time.Second)
 		for _, s := range w.servers {
@@ -254,7 +254,7 @@ func TestScenarioEntriesInMemoryAreBoundedAndCounted(t *testing.T) {
 		for range 5 * limit / 8 / len(value) {
 			require.Equal(t, "+OK", c.do("SET", "k", value))
 		}
-		w.pass(200 * time.Millisecond)
+		w.pass(2500 * time.Millisecond) // only memory that lasts counts
 		for _, s := range voters[:2] {
 			assert.InDelta(t, limit/8, s.member.Memory(), limit/80, s.name)
 			assert.Contains(t, w.ask(s, "INFO", "memory"), "mem_not_counted_for_evict:0\r\n")
@@ -283,12 +283,13 @@ func TestScenarioAnOvertakenSnapshotInMemoryIsNotLoaded(t *testing.T) {
 				require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), value))
 			}
 		}
-		write(48)
+		write(84)
 		next.crash(false)
 		next.start()
-		w.net.clogs[wire{leader.number, next.number}] = 300 * time.Millisecond
+		w.net.clogs[wire{leader.number, next.number}] = 900 * time.Millisecond
 		w.Await("a part of the snapshot", restWithin, func() bool { return next.member.Memory() > 64<<10 })
-		write(24)
+		require.Equal(t, "+OK", c.do("SET", "long", strings.Repeat(value, 18))) // short writes would wait for the node
+		write(1)
 		w.Await("the snapshot", restWithin, func() bool { return next.member.Audit().Groups[1].View.Floor > 0 })
 		assert.Equal(t, leader.member.AuditLast(1), next.member.Audit().Groups[1].View.Floor)
 	})
