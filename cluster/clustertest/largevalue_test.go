@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A cache of 8 MB holds 6 MB, and gets a value of 3 MB. There is room for 60 of the other keys.
+// A cache of 8 MB is nearly full, and gets a value of 3 MB. There is room for 60 of the other keys.
 func TestScenarioALargeValueEvictsLittleMoreThanItsSize(t *testing.T) {
-	const limit, keys = 8 << 20, 75
+	const limit, keys = 8 << 20, 95
 	for name, p := range map[string]Plan{
 		"replicated":           {Shards: 1, Replicated: true},
 		"replicated in memory": {Shards: 1, Replicated: true, Volatile: true},

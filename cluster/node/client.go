@@ -244,7 +244,11 @@ func (c *Client) start(brief bool) Progress {
 			c.node.ports.LongInput(held)
 		}
 		c.chargeInput(held)
-		c.noteStoring(min(c.account.input, w.round.Stores(chargedFrom)))
+		stores := w.round.Stores(chargedFrom)
+		if c.node.quotas != nil && !c.Locked() {
+			stores = held // the log makes room when a write is complete, and older quotas would count it again
+		}
+		c.noteStoring(min(c.account.input, stores))
 	}
 	c.public.active.Store(^int64(began))
 	w.at, w.wide = 0, false

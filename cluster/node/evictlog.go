@@ -140,7 +140,9 @@ func (a *shardActor) readReports() {
 			if h.Limit != 0 {
 				s.grants = append(s.grants, s.Ledger.Grant(h.Report, row))
 			}
-			if row.Leads && !own && !s.Leads() {
+			// The entries that this replica lacks may have made room for a large write already.
+			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
+			if row.Leads && !own && !s.Leads() && !early {
 				s.cold, s.Target = row.Cold, s.Ledger.At(row.Index)+row.Wants
 			}
 		}

@@ -6,7 +6,7 @@ import "duva/cache"
 func (r *Round) Stores(least int) (bytes int) {
 	for i := range r.calls {
 		c := &r.calls[i]
-		if c.by == own && r.kind != Forward || c.Cmd.Flags&cache.Write == 0 {
+		if c.by == own || c.Cmd.Flags&cache.Write == 0 {
 			continue
 		}
 		for _, arg := range c.Args {
