@@ -90,6 +90,11 @@ func (o Origins) With(pattern string, writes bool) Origins {
 	return Origins(resp.AppendCommandString([]byte(o), pattern))
 }
 
+// WithBehind is With for an origin that receives the new values after the reply.
+func (o Origins) WithBehind(pattern string) Origins {
+	return Origins(resp.AppendCommandString([]byte(o), pattern, "write", "behind"))
+}
+
 // Rights decide what a user may do.
 type Rights interface {
 	// Refuses reports whether the user may not run a command, and why. The number of arguments is right.
@@ -136,6 +141,7 @@ type originLine struct {
 	pattern string
 	keys    cache.Pattern
 	writes  bool
+	behind  bool
 }
 
 // guardName identifies a guard.
@@ -162,7 +168,8 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	}
 	for line := range records(string(name.origins)) {
 		pattern := string(line[0])
-		g.origins = append(g.origins, originLine{pattern, cache.NewPattern([]byte(starsOnly.Replace(pattern))), len(line) > 1})
+		keys := cache.NewPattern([]byte(starsOnly.Replace(pattern)))
+		g.origins = append(g.origins, originLine{pattern, keys, len(line) > 1, len(line) > 2})
 	}
 	if e.guards == nil || len(e.guards) == maxGuards {
 		e.guards = map[guardName]guard{}
@@ -174,8 +181,19 @@ func (e *Engine) guardOf(c *Conditions) guard {
 // starsOnly makes a pattern of KEYS from one in which only '*' is special.
 var starsOnly = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
 
+// behindLevel is the first level on which a script cannot flush keys with write behind. The leader cannot foresee such
+// a flush, so the next writes in the log would compute from missing keys.
+const behindLevel = 5
+
 // checkOrigins returns the error for a write that an origin would miss, or that needs a value which nobody has loaded; or "".
 func (e *Engine) checkOrigins(c *cache.Call) string {
+	if (c.Cmd.Name == "flushall" || c.Cmd.Name == "flushdb" && c.DB == 0) && !e.call.Below(behindLevel) {
+		at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.behind })
+		if at >= 0 {
+			return "ORIGIN refused: scripts cannot flush database 0, because " + e.guard.origins[at].pattern +
+				" has the option write behind. Send the flush as a command"
+		}
+	}
 	if c.Cmd.Name == "swapdb" && swapsZero(c.Args) {
 		if at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.writes }); at >= 0 {
 			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 
 	"duva/cache"
@@ -43,14 +44,18 @@ func recordsDeadlines(line *config.Origin) bool { return storesDeadlines(line) &
 
 // keepsTTL reports whether a call replaces values and keeps their deadlines.
 func keepsTTL(c *cache.Call) bool {
-	var options [][]byte
+	return slices.ContainsFunc(setOptions(c), func(o []byte) bool { return cache.Is(o, "keepttl") })
+}
+
+// setOptions returns the options of SET or MSETEX, and nil for other commands.
+func setOptions(c *cache.Call) (options [][]byte) {
 	switch c.Cmd.Name {
 	case "set":
 		options = c.Args[3:]
 	case "msetex":
 		options = c.Args[min(len(c.Args), 2+2*len(c.Keys)):]
 	}
-	return slices.ContainsFunc(options, func(o []byte) bool { return cache.Is(o, "keepttl") })
+	return options
 }
 
 // Form implements cache.OriginForms.
@@ -86,7 +91,7 @@ func (n *Node) formsWord() []byte {
 }
 
 // refusal returns the error for a write of a client that must not enter the log, or "".
-func (f *flights) refusal(c *cache.Call) string {
+func (f *flights) refusal(c *cache.Call, now cache.Millis) string {
 	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
 		k := &c.Keys[i]
 		n := f.node.fetchesOf(k).table.Line(k.Bytes)
@@ -104,7 +109,8 @@ func (f *flights) refusal(c *cache.Call) string {
 		if !o.line.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // these have errors of their own
 			continue
 		}
-		if fault := o.form().Refusal(nil, c, i); fault != "" {
+		fault := cmp.Or(deletionRefusal(c, o.line, now), o.form().Refusal(nil, c, i))
+		if fault != "" {
 			return fault
 		}
 	}

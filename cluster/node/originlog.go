@@ -34,6 +34,8 @@ type flight struct {
 	seed  uint64
 	keys  []flightKey
 	whole bool // it deletes all keys
+
+	closed bool // it takes no further calls
 }
 
 type flightKey struct {
@@ -52,8 +54,8 @@ type writing struct {
 }
 
 type writtenKey struct {
-	by     *flight // the last one
-	exists bool    // the key exists after it; false: perhaps
+	by    *flight      // the last one
+	until cache.Millis // after it, the key exists for certain before this time
 }
 
 // startFlights prepares the logs. The origins are known.
@@ -115,7 +117,7 @@ func (f *flights) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fa
 		if l.table.Line(k.Bytes) < 0 {
 			continue
 		}
-		if w, ok := l.writing.keys[k.Hash]; ok && w.exists || !l.writing.has(k) && l.actor.space.Exists(0, k, now) {
+		if now < l.lasts(k, now) {
 			continue
 		}
 		if n, s := l.Missing(k, now); n == cache.Awaited || next == cache.Unknown {
@@ -153,7 +155,7 @@ func (f *flights) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (n
 		if c.Answered() {
 			continue
 		}
-		if !f.through(c, false) || judge(c) != cache.Accepted || f.refusal(c) != "" {
+		if !f.through(c, false) || judge(c) != cache.Accepted || f.refusal(c, now) != "" {
 			break
 		}
 		if next, _ := f.lacks(c, now); next != cache.Unknown {
@@ -198,7 +200,10 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	}
 	next, fault := cache.Failed, ""
 	if requestOf(r).client != nil {
-		fault = f.refusal(c)
+		fault = f.refusal(c, now)
+		if fault == "" && f.node.behind && r.Batch.Whole && c == r.Batch.First {
+			fault = f.node.dropRefusal(c, now)
+		}
 	}
 	if fault == "" {
 		next, fault = f.lacks(c, now)
@@ -270,7 +275,7 @@ func (f *flights) Forget() {
 func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
 		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
-			f.changes(&c.Keys[0], false, false)
+			f.changes(&c.Keys[0], 0, false)
 		}
 		return
 	}
@@ -279,6 +284,9 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 			l := f.node.shards[o].fetches
 			l.Emptied()
 			l.writing.emptied = f.open()
+			if c.Cmd.Handler == nil { // a script cannot flush keys with write behind
+				l.writing.doubt()
+			}
 		}
 		f.next.whole = true
 		return
@@ -292,23 +300,21 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 		alters, fate := c.Alters(i) || l.retimes(c), c.Fate(i)
 		if alters || c.Cmd.Handler != nil { // a script may change each of its keys
 			release(l.table.Written(k.Bytes))
-		} else if fate == cache.Kept {
+		} else if fate == cache.Kept && !c.Retimes() {
 			continue
 		}
-		before, pending := l.writing.keys[k.Hash]
-		exists := fate == cache.Created
-		if fate == cache.Kept {
-			exists = pending && before.exists || !pending && l.writing.emptied == nil && l.actor.space.Exists(0, k, now)
+		until := l.lastsAfter(c, i, now)
+		if !alters && fate == cache.Kept && until >= l.lasts(k, now) {
+			continue // this EXPIRE does not shorten the life of a copy
 		}
-		f.changes(k, exists, alters && c.Cmd.Name != cache.Unload.Name && f.node.lineOf(k).Behind)
+		f.changes(k, until, alters && c.Cmd.Name != cache.Unload.Name && f.node.lineOf(k).Behind)
 	}
 }
 
-// changes notes that the next entry changes a key. exists reports whether the key exists then for certain.
-// For sent see flightKey.
-func (f *flights) changes(k *cache.Key, exists, sent bool) {
+// changes notes that the next entry changes a key. For until see writtenKey, and for sent flightKey.
+func (f *flights) changes(k *cache.Key, until cache.Millis, sent bool) {
 	l := f.node.fetchesOf(k)
-	l.writing.keys[k.Hash] = writtenKey{f.open(), exists}
+	l.writing.keys[k.Hash] = writtenKey{f.open(), until}
 	f.next.keys = append(f.next.keys, flightKey{l.actor.owner, k.Hash, sent})
 }
 
@@ -323,7 +329,7 @@ func (f *flights) open() *flight {
 // Closed notes that the entry is complete.
 func (f *flights) Closed(seed uint64) {
 	if f.next != nil {
-		f.next.seed = seed
+		f.next.seed, f.next.closed = seed, true
 		f.all = append(f.all, f.next)
 		f.next = nil
 	}
@@ -337,6 +343,7 @@ func (f *flights) Ended(seed uint64, applied bool) {
 		f.end(0, i+1)
 	default:
 		f.end(i, i+1)
+		f.recall()
 	}
 }
 

@@ -117,7 +117,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin) (fault string) 
 	u.places, u.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length := 0
 	u.each(func(c *cache.Call) {
-		deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink"
+		deletes := deletesKeys(c)
 		for i := range c.Keys {
 			k := &c.Keys[i]
 			switch {
@@ -160,6 +160,13 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	o, line, now := l.outboxes, l.actor.node.origins[u.line].line, u.first.Now
 	out := o.of(u.line, u.key)
 	if fault = u.collect(l.table, line); fault != "" {
+		return cache.Failed, fault
+	}
+	if u.whole {
+		fault = l.actor.node.dropRefusal(u.first, now)
+	}
+	u.each(func(c *cache.Call) { fault = cmp.Or(fault, deletionRefusal(c, line, now)) })
+	if fault != "" {
 		return cache.Failed, fault
 	}
 	if l.actor.node.origins[u.line].leaving {
@@ -293,6 +300,8 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		}
 		v.Firm = false
 		switch {
+		case k.lapsed.Exists && !line.Counts():
+			fault = pastDeadlineFault(line)
 		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // the row stays
 			w.Delete, w.Value, w.Fields, w.Deadline = false, k.lapsed.Text, k.lapsed.Fields, now
 		case !v.Exists:
@@ -319,7 +328,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Millis) (fault string) {
 	line, first := o.actor.node.origins[u.line].line, &u.keys[u.places[string(call.Keys[0].Bytes)]]
 	var before cache.DraftValue
-	if call.Retimes() && line.Counts() {
+	if call.Retimes() && !isEntire(line) {
 		before = o.draft.Value(first.Key, now)
 	}
 	retimes := before.Exists && storesDeadlines(line)
@@ -345,9 +354,12 @@ func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Mill
 		of.retimed, of.lapsed, of.emptied = of.retimed || retimes, before, origin.DeletesFields(call.Cmd.Name)
 		fields = nil // a call may report its key several times
 	}
+	for i := 0; deletesKeys(call) && i < len(call.Keys); i++ {
+		u.keys[u.places[string(call.Keys[i].Bytes)]].lapsed = cache.DraftValue{}
+	}
 	c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
 	if !ok {
-		return "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
+		return otherDatabaseFault(line)
 	}
 	return ""
 }

@@ -29,6 +29,10 @@ func (n *Node) setScripts(cfg *config.Config) {
 	settings := session.ScriptSettings{DebugLocal: cfg.DebugCommand != config.AllowedNo}
 	settings.DebugRemote = settings.DebugLocal && cfg.DebugCommand != config.AllowedLocal
 	for i := range cfg.Origins {
+		if cfg.Origins[i].Behind {
+			settings.Origins = settings.Origins.WithBehind(cfg.Origins[i].Pattern)
+			continue
+		}
 		settings.Origins = settings.Origins.With(cfg.Origins[i].Pattern, cfg.Origins[i].Writes())
 	}
 	n.shared.SetScriptSettings(settings)
