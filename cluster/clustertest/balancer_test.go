@@ -71,3 +71,11 @@ func TestScenarioTheRoleTellsALoadBalancerWhereToGo(t *testing.T) {
 		assert.Contains(t, c.do("INFO", "replication"), "role:master")
 	})
 }
+
+func TestScenarioOnlyANodeWithAllKeysSaves(t *testing.T) {
+	runQuiet(t, Plan{Servers: 2, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
+		leader, others := w.roles()
+		assert.Equal(t, "+OK", w.talk(leader).do("SAVE"))
+		assert.Contains(t, w.talk(others[0]).do("SAVE"), "no complete replica")
+	})
+}

@@ -147,8 +147,17 @@ func (a *nodeActor) refusesSave() (fault string) {
 		return session.ErrLoading
 	case a.saves.running:
 		return errSaving
+	case a.node.lacksReplica():
+		return "ERR this node has no complete replica, so its file would lack keys: save at the leader, or use /api/backup"
 	}
 	return ""
+}
+
+// lacksReplica reports whether a replicated node passes its commands to the leader. Without a leader it saves what it
+// has, because that is the way to rescue the keys of a lost majority.
+func (n *Node) lacksReplica() bool {
+	to := n.shared.Routes()
+	return n.Replicated() && (!to.Member || !to.Shards[0].Held && to.Shards[0].Address != "")
 }
 
 // lastsave: LASTSAVE

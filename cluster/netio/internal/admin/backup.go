@@ -19,7 +19,7 @@ const StallTime = time.Minute
 // then lacks its end and its checksum, so no server loads it.
 func (h *Handler) backup(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if reason := v.mayReachAll(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
-		http.Error(w, reason, http.StatusForbidden)
+		refuse(w, reason)
 		return
 	}
 	if !h.backups.TryLock() {
@@ -73,7 +73,7 @@ func (h *Handler) restore(w http.ResponseWriter, r *http.Request, v *localClient
 		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret. If the server has no password, any one will do"
 	}
 	if reason != "" {
-		http.Error(w, reason, http.StatusForbidden)
+		refuse(w, reason)
 		return
 	}
 	replace, err := parseReplace(r.URL.RawQuery)
@@ -130,4 +130,13 @@ func (t *transfer) Write(b []byte) (int, error) {
 func (t *transfer) Read(b []byte) (int, error) {
 	_ = http.NewResponseController(t.w).SetReadDeadline(time.Now().Add(StallTime))
 	return t.r.Body.Read(b)
+}
+
+// refuse answers with a reason of mayReachAll. A backup job should try again if only the cluster is in the way.
+func refuse(w http.ResponseWriter, reason string) {
+	status := http.StatusForbidden
+	if strings.HasPrefix(reason, "CLUSTERDOWN") {
+		status = http.StatusServiceUnavailable
+	}
+	http.Error(w, reason, status)
 }
