@@ -261,10 +261,6 @@ func (a *nodeActor) parseTracking(t *tracker, call *cache.Call) (fault string) {
 				return cache.ErrNotInteger
 			}
 			t.redirect, t.target = id, a.clients[id]
-			if t.target == nil && a.node.Replicated() {
-				return "ERR The client ID you want redirect to does not exist on this node: " +
-					"open both connections to one node, or use RESP3 without REDIRECT"
-			}
 			if t.target == nil {
 				return "ERR The client ID you want redirect to does not exist"
 			}
