@@ -15,6 +15,7 @@ func TestScenarioCommandsFindTheClientsOfOtherNodes(t *testing.T) {
 		worker.do("CLIENT", "SETNAME", "worker")
 		id := strings.TrimPrefix(worker.do("CLIENT", "ID"), ":")
 		assert.Equal(t, 1, strings.Count(c.do("CLIENT", "LIST"), "name=worker"))
+		assert.NotContains(t, c.do("CLIENT", "LIST"), "superuser")
 		c.do("MULTI")
 		c.do("CLIENT", "LIST", "ID", id)
 		c.do("PING")

@@ -26,6 +26,9 @@ func clientList(a *nodeActor, self *Client, call *cache.Call) {
 		if call.Reply.Over() {
 			return
 		}
+		if p := c.public.profile.Load(); p != nil && p.user == nil && a.node.Replicated() {
+			continue // another node, which is part of the same server
+		}
 		var own *cache.Call
 		if c == self {
 			own = call
