@@ -55,6 +55,9 @@ func TestTransactionsReplyAsInRedis(t *testing.T) { // conv:M1
 		if atFollower && strings.Contains(script, "CLUSTER INFO") {
 			continue // operators need it
 		}
+		if atFollower { // it has replicas, and redis-server has none
+			script = strings.ReplaceAll(script, " WAIT 1 100000;", "")
+		}
 		for _, proto := range []string{"2", "3"} {
 			for _, pipelined := range []bool{false, true} {
 				say := func(network, address string) (all string) {
