@@ -48,8 +48,9 @@ func newContainers(st *store) *containers {
 	return m
 }
 
-// SetIndexKey sets the key of the hash by which large sorted sets find their members, and which orders ZSCAN, and SCAN in
-// scripts from a log. At first it is Layout.HashKey. Replicas with the same key accept the cursors of each other. The Space must have no items.
+// SetIndexKey sets the key of the hash by which large sorted sets find their members, and which orders ZSCAN,
+// and SCAN in scripts from a log. At first it is Layout.HashKey. Replicas with the same key accept the cursors of each
+// other. The Space must have no items.
 func (s *Space) SetIndexKey(key [2]uint64) {
 	for _, st := range s.stores {
 		st.indexKey = key

@@ -149,7 +149,7 @@ func (w *walk) add(v Value) {
 	}
 }
 
-// addAt adds the value at a place. A number may still have the pointer of an earlier value, which would keep that alive.
+// addAt adds the value at a place. A number may still have the pointer of an earlier value, and keep that alive.
 func (w *walk) addAt(v *Value) {
 	w.work += elementWork / 4
 	if v.isObject() {
