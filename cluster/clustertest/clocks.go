@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
@@ -16,8 +17,18 @@ func (w *World) correctClocks() {
 		w.pass(2 * time.Second) // the servers hear each other's clocks
 	}
 	w.insist("SET", "{clock}minute", "v", "EX", "60")
+	deadline := func(key string) int {
+		seconds, _ := strconv.Atoi(strings.Trim(w.insist("EXPIRETIME", key), ":\r\n"))
+		return seconds
+	}
+	end := deadline("{clock}minute")
 	set(time.Hour)
-	w.insist("SET", "{clock}any", "v")
+	w.until(restWithin, func() string { // the clock of a server that has just left counts for a while
+		if w.insist("SET", "{clock}any", "v", "EX", "60"); deadline("{clock}any") < end+120 {
+			return "the time of the log has not followed the clocks"
+		}
+		return ""
+	})
 	set(0)
 	w.order(w.anyServer(), func(string) {}, "FAILOVER")
 	w.insist("SET", "{clock}lock", "v", "PX", "200")
