@@ -58,3 +58,27 @@ func TestScenarioAFirmDeadlineSurvivesAFailover(t *testing.T) { // origin:O12
 		require.Contains(t, w.talk(next).do("GET", "now:session"), "is down")
 	})
 }
+
+func TestScenarioALoadInFlightBecomesStaleToo(t *testing.T) { // origin:O4
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Rows: 1}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		reader, operator := w.talk(leader), w.talk(leader)
+		w.rows.slow = 5 * time.Millisecond
+		w.rows.change("row:a")
+		reader.send("GET", "row:a")
+		for i := 0; i < 100_000 && w.rows.loads["row:a"] == 0; i++ {
+			w.pass(10 * time.Microsecond)
+		}
+		w.isolate(leader)
+		w.pass(20 * time.Millisecond) // the first version is in an entry that cannot commit
+		w.rows.change("row:a")
+		w.rows.slow = 500 * time.Millisecond // a second load does not hide the first
+		operator.send("ORIGIN", "STALE", "row:*")
+		w.pass(10 * time.Millisecond)
+		w.net.heal()
+		stale := operator.reply(0)
+		w.pass(50 * time.Millisecond)
+		require.Contains(t, operator.do("GET", "row:a"), "v2")
+		require.Equal(t, ":1", stale)
+	})
+}

@@ -69,7 +69,7 @@ func (s *effects) judge(c *cache.Call) cache.Verdict {
 	case e.loadedKey != nil && !l.table.Current(&e.load):
 		return cache.Touched // the load is outdated
 	case c.Cmd.Name != cache.Outdate.Name:
-	case !l.actor.space.IsLoaded(k):
+	case !l.actor.space.IsLoaded(k) && l.writing.loads[k.Hash].by == nil:
 		return cache.Touched // the value is from a client
 	case l.writing.has(k):
 		return cache.Down // an earlier call may write the key, or may not, as a script does: the effect is sent again

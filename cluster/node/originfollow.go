@@ -125,6 +125,7 @@ func (a *shardActor) noticed(m *notice) {
 func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	k := a.node.layout.Key(key)
 	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
+	cached = cached || a.fetches.writing.loads[k.Hash].by != nil
 	waiting := a.fetches.table.Noticed(key)
 	if line := a.fetches.table.Line(key); line >= 0 && a.leads(&k) {
 		a.fetches.miss(line, key)

@@ -33,7 +33,8 @@ type flights struct {
 type flight struct {
 	seed  uint64
 	keys  []flightKey
-	whole bool // it deletes all keys
+	loads []flightKey // the keys whose loaded values it stores
+	whole bool        // it deletes all keys
 
 	closed bool // it takes no further calls
 }
@@ -51,6 +52,15 @@ type writing struct {
 	emptied *flight // deletes all keys; nil: there is none
 	waiting map[uint64][]origin.Waiter
 	effects []*effects // of each log
+	loads   map[uint64]storedLoad
+}
+
+// storedLoad is a loaded value in an entry in flight. The entry may be applied after its load has timed out, so a
+// notice has to delete the key although neither the cache nor the table of loads has it.
+type storedLoad struct {
+	by       *flight // the last one
+	key      []byte
+	deadline cache.Millis
 }
 
 type writtenKey struct {
@@ -66,6 +76,7 @@ func (n *Node) startFlights() {
 	for _, a := range n.shards {
 		l := a.fetches
 		l.writing = writing{keys: map[uint64]writtenKey{}, waiting: map[uint64][]origin.Waiter{}}
+		l.writing.loads = map[uint64]storedLoad{}
 		if n.journal != nil {
 			l.writing.effects = []*effects{{of: l, shard: Whole}}
 		}
@@ -276,6 +287,12 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
 		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
 			f.changes(&c.Keys[0], 0, false)
+		} else if c.Cmd == entry.Load {
+			k := &c.Keys[0]
+			l := f.node.fetchesOf(k)
+			deadline, _ := cache.ParseInt(c.Args[2])
+			l.writing.loads[k.Hash] = storedLoad{f.open(), slices.Clone(k.Bytes), deadline}
+			f.next.loads = append(f.next.loads, flightKey{owner: l.actor.owner, hash: k.Hash})
 		}
 		return
 	}
@@ -370,6 +387,11 @@ func (f *flights) end(from, to int) {
 	f.all = slices.Delete(f.all, from, to)
 	var waiting []origin.Waiter
 	for _, e := range ended {
+		for _, k := range e.loads {
+			if loads := f.node.shards[k.owner].fetches.writing.loads; loads[k.hash].by == e {
+				delete(loads, k.hash)
+			}
+		}
 		for _, k := range e.keys {
 			if k.sent {
 				*f.node.shards[k.owner].fetches.writes.of(k.hash)++

@@ -3,6 +3,8 @@ package node
 import (
 	"bytes"
 	"encoding/binary"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,7 +27,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 			ended()
 		}}
 	}
-	a.space.MakeStale(now, func(key []byte, deadline cache.Millis) (cache.Millis, bool) {
+	choose := func(key []byte, deadline cache.Millis) (cache.Millis, bool) {
 		line := a.fetches.table.Line(key)
 		if line < 0 || !fits(line, key) {
 			return 0, false
@@ -41,7 +43,14 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 			o.names = append(o.names, key...)
 		}
 		return 0, false
-	})
+	}
+	a.space.MakeStale(now, choose)
+	for _, hash := range slices.Sorted(maps.Keys(a.fetches.writing.loads)) {
+		load := a.fetches.writing.loads[hash]
+		if k := a.node.layout.Key(load.key); !a.space.Exists(0, &k, now) {
+			choose(load.key, load.deadline)
+		}
+	}
 	if o == nil {
 		ended()
 	} else {
@@ -67,7 +76,9 @@ func (o *outdating) next(now cache.Millis) {
 		o.names = o.names[n:]
 		k := a.node.layout.Key(key)
 		deadline, ok := a.space.Deadline(&k, now)
-		if !ok {
+		if load, inFlight := a.fetches.writing.loads[k.Hash]; inFlight {
+			deadline = load.deadline
+		} else if !ok {
 			continue
 		}
 		line := a.fetches.table.Line(key)
