@@ -221,8 +221,6 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 		e.runLegacy(c)
 	case treatment.steady != nil && (e.logged || e.bounded && cmd.Name == "keys" && len(e.call.Keys) > 0):
 		treatment.steady(e, c)
-	case cmd.Name == "scan" && e.store.Logged.Load() && !c.Below(pagedLevel):
-		treatment.steady(e, c) // the next step may run on another node, or after a restart
 	default:
 		e.runOnKeys(c)
 	}

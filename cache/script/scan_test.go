@@ -91,9 +91,3 @@ func TestAFewLongElementsArePagedAndTheCursorSurvivesGrowth(t *testing.T) {
 		}
 	}
 }
-
-func TestTheCursorOfAReadOnlyScriptHoldsOnOtherReplicas(t *testing.T) {
-	const text = "#!lua flags=no-writes\nreturn redis.call('SCAN', 0)"
-	leader := newLarge(t, 60)
-	assert.Equal(t, leader.eval(2, text, "1", "{a}"), leader.restored(t).eval(2, text, "1", "{a}"))
-}
