@@ -3,6 +3,7 @@ package cache
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 )
 
 // Millis is a Unix time in milliseconds. 0 means none.
@@ -14,14 +15,16 @@ const (
 	MaxDatabases = 1 << 16 // limits the table of databases in each shard; Redis has no limit
 )
 
-// Layout says how the keyspace is divided. It never changes, and all replicas have the same one. With another
+// Layout says how the keyspace is divided. Its fields never change, and all replicas have the same one. With another
 // number of shards or another hash key a replica would have another order of SCAN, and cursors of other replicas
 // would be invalid there.
 type Layout struct {
-	Shards    int       // S, 1..16384: number of ranges of slots
+	Shards    int       // S, 1..16384: number of first shards, which are ranges of slots
 	Owners    int       // A, 1..S: number of shard actors; shard s belongs to owner s mod A
 	Databases int       // number of databases
 	HashKey   [2]uint64 // random key of the hash that places items in pages; see hash for its secrecy
+
+	splits *atomic.Pointer[partition] // see Fork
 }
 
 // Validate reports all faults at once.
@@ -39,15 +42,23 @@ func (l *Layout) Validate() error {
 	return errors.Join(faults...)
 }
 
-// Shard returns the shard of a slot. Shard s of S has the slots from s*16384/S to (s+1)*16384/S - 1, both rounded
+// Shard returns the present shard of a slot. First shard s of S has the slots from s*16384/S to (s+1)*16384/S - 1, both rounded
 // down. No search is needed, because slot >= floor(s*16384/S) is equivalent to (slot+1)*S > s*16384.
-func (l *Layout) Shard(slot int) int { return ((slot+1)*l.Shards - 1) >> slotBits }
+func (l *Layout) Shard(slot int) int {
+	if p := l.partition(); p != nil {
+		return int(p.bySlot[slot&(slots-1)])
+	}
+	return ((slot+1)*l.Shards - 1) >> slotBits
+}
 
-// FirstSlot returns the first slot of a shard.
-func (l *Layout) FirstSlot(shard int) int { return shard << slotBits / l.Shards }
-
-// Owner returns the number of the shard actor that owns a shard.
-func (l *Layout) Owner(shard int) int { return shard % l.Owners }
+// Owner returns the number of the shard actor that owns a shard. Children stay with the owner of their parent,
+// whose slabs have their records.
+func (l *Layout) Owner(shard int) int {
+	if shard >= l.Shards {
+		shard = ((l.FirstSlot(shard)+1)*l.Shards - 1) >> slotBits
+	}
+	return shard % l.Owners
+}
 
 // Key computes the hash and the shard of a key. The session does this once for each key of a command.
 func (l *Layout) Key(b []byte) Key {

@@ -23,6 +23,10 @@ type Routes struct {
 
 	// Databases is the number of databases on which all members have agreed. 0: they have not, and a sharded cluster has only database 0.
 	Databases int
+
+	// Layout has the present shards as these routes know them, and never splits. The keyspace of the node may be ahead of
+	// it or behind it. Shards has a zero Route for all other numbers. nil: no shard has split.
+	Layout *cache.Layout
 }
 
 // Route says where the commands for the keys of one shard run.
