@@ -41,7 +41,7 @@ func (l *Log) write(r *record, at int, seg *segment, off int64, joined bool) (mu
 		if err := l.completeTruncate(m, r, at, seg); err != nil {
 			return false, err
 		}
-	case recReset, recDoubt, recDrop:
+	case recReset, recDoubt, recDrop, recConfig: // other groups may begin from a configuration, so none may be lost
 		must = true
 	}
 	term, vote := m.Hard.Term, m.Hard.Vote

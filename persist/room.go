@@ -146,6 +146,12 @@ func (l *Log) least() int64 {
 // fits reports whether the disk has room for the data and a log.
 func (l *Log) fits() bool { return l.limit() >= l.least() }
 
+// FitsCopies reports whether the disk would still have room for a log with further copies of its largest snapshots.
+func (l *Log) FitsCopies(n int64) bool {
+	s := l.snapshots()
+	return l.limit()-min(s.all, n*s.largest)/8*3 >= l.least()
+}
+
 // aim returns the length that the log should not exceed. If the disk has room, the snapshots, the one that is being written and the
 // log then take three times the data and the result of lean.
 func (l *Log) aim() int64 {

@@ -7,6 +7,15 @@ func (m *Machine) change(ch *Change) {
 		m.done(Outcome{ID: ch.ID, Of: OfChange, Result: NotExecuted, Why: why})
 		return
 	}
+	if ch.Kind == Seal {
+		m.beginSeal(ch.ID)
+		return
+	}
+	m.appendChange(ch, id)
+}
+
+// appendChange appends the configuration after a change of the replica id.
+func (m *Machine) appendChange(ch *Change, id ReplicaID) {
 	e := Entry{Index: m.log.last + 1, Term: m.term, Kind: ConfigEntry}
 	e.Data = AppendConfiguration(nil, m.config().after(ch, id, e.Index))
 	e.Sum = crc32c(e.Data)
@@ -20,7 +29,7 @@ func (m *Machine) change(ch *Change) {
 func (m *Machine) judge(ch *Change) (ReplicaID, Reason) {
 	c := m.config()
 	switch {
-	case m.role != Leader:
+	case m.role != Leader || c.Sealed:
 		return 0, NotLeader
 	case ch.Base != c.Version:
 		return 0, WrongVersion
@@ -30,6 +39,8 @@ func (m *Machine) judge(ch *Change) (ReplicaID, Reason) {
 		return 0, NotSettled
 	case ch.Kind == AddLearner:
 		return m.judgeAddition(ch)
+	case ch.Kind == Seal:
+		return 0, m.judgeSeal()
 	}
 	member := c.find(ch.Replica)
 	switch {

@@ -21,6 +21,7 @@ type Configuration struct {
 	Version Index     // index of the entry that holds it; 0: given at creation
 	Highest ReplicaID // the highest id ever given in this group
 	Members []Member  // by replica id
+	Sealed  bool      // the group ends with this configuration: see Seal
 }
 
 // Origin returns the point at which a new group begins. All nodes are voters, with the ids 1 to len(nodes). Each
@@ -64,7 +65,7 @@ func (c *Configuration) removed(id ReplicaID) bool {
 }
 
 func (c *Configuration) equal(o Configuration) bool {
-	return c.Version == o.Version && c.Highest == o.Highest && slices.Equal(c.Members, o.Members)
+	return c.Version == o.Version && c.Highest == o.Highest && c.Sealed == o.Sealed && slices.Equal(c.Members, o.Members)
 }
 
 // nextID returns the id for the next replica that the leader of term adds, or 0 after 65,535 additions in that term.
@@ -83,7 +84,7 @@ func (c *Configuration) nextID(term Term) ReplicaID {
 
 // after returns the configuration that one change leads to.
 func (c *Configuration) after(ch *Change, id ReplicaID, version Index) Configuration {
-	next := Configuration{version, c.Highest, slices.Clone(c.Members)}
+	next := Configuration{version, c.Highest, slices.Clone(c.Members), ch.Kind == Seal}
 	switch ch.Kind {
 	case AddLearner:
 		next.Highest = id
@@ -97,6 +98,7 @@ func (c *Configuration) after(ch *Change, id ReplicaID, version Index) Configura
 }
 
 // A configuration is encoded as a head and one row for each member. Numbers are little-endian.
+// A seal ends with one more byte, which is 1.
 //
 //	+-------------+-------------+-------------+
 //	| version (8) | highest (8) | members (1) |
@@ -125,16 +127,23 @@ func AppendConfiguration(dst []byte, c Configuration) []byte {
 		}
 		dst = append(dst, voter)
 	}
+	if c.Sealed {
+		dst = append(dst, 1)
+	}
 	return dst
 }
 
 // ParseConfiguration decodes the output of AppendConfiguration, and returns an error for any other bytes.
 func ParseConfiguration(data []byte) (Configuration, error) {
 	const count = headBytes - 1
+	sealed := (len(data)-headBytes)%memberBytes == 1 && data[len(data)-1] == 1
+	if sealed {
+		data = data[:len(data)-1]
+	}
 	if len(data) < headBytes || int(data[count]) > MaxMembers || len(data) != headBytes+int(data[count])*memberBytes {
 		return Configuration{}, errConfiguration
 	}
-	c := Configuration{Version: Index(readUint64(data)), Highest: ReplicaID(readUint64(data[8:]))}
+	c := Configuration{Version: Index(readUint64(data)), Highest: ReplicaID(readUint64(data[8:])), Sealed: sealed}
 	last := ReplicaID(0)
 	for b := data[headBytes:]; len(b) > 0; b = b[memberBytes:] {
 		m := Member{Replica: ReplicaID(readUint64(b)), Node: NodeID(b[8:28]), Voter: b[28] == 1}

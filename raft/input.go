@@ -17,6 +17,9 @@ const (
 	InPeer                      // Peer
 	InDisk                      // Disk
 	InRestart                   // Restart
+	InBirth                     // Birth
+	InInherit                   // Campaigns: the state machine of a child has its part of the parent's state
+	InDrop                      // none: the group has split, and needs this replica no more
 )
 
 // Input is one event. The machine keeps the Data of proposals and entries, which must not change any more, and no other
@@ -36,6 +39,9 @@ type Input struct {
 	Peer     PeerEvent
 	Disk     DiskEvent
 	Restart  *Restart
+	Birth    *Birth
+
+	Campaigns bool // this node has led the parent, so the child need not wait for an election timeout
 }
 
 // Proposal asks for a command to be committed. The caller chooses ID and finds it again in Outcome.ID.
@@ -50,13 +56,14 @@ type Proposal struct {
 // Outcome is Committed then.
 type Read struct{ ID uint64 }
 
-// ChangeKind is a kind of membership change. Each changes one member.
+// ChangeKind is a kind of membership change. Each changes one member at most.
 type ChangeKind uint8
 
 const (
 	AddLearner ChangeKind = iota + 1 // a new replica on Node; Outcome.Replica is its id
 	Promote                          // makes a voter of a learner that has caught up
 	Remove                           // removes a voter or learner; its id is never used again
+	Seal                             // ends the group, so that children can continue: see Machine.Legacy
 )
 
 // Change asks for a membership change. It is refused unless Base is the version of the configuration in force.

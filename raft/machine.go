@@ -79,7 +79,8 @@ func New(cfg Options, boot Boot) *Machine {
 	m.commit = min(max(boot.Hard.Commit, boot.Floor.Index), m.log.last)
 	m.handed, m.checked = boot.Floor.Index, m.commit
 	m.disk.durable, m.disk.tail = m.log.last, m.log.last
-	m.snap.floor, m.snap.file, m.snap.installing = boot.Floor.Index, boot.Snap, boot.Snap != nil
+	m.snap.floor, m.snap.file, m.snap.installing = boot.Floor.Index, boot.Snap, boot.Snap != nil || boot.Leans
+	m.snap.leans = boot.Leans
 	m.unanswered.next = Never
 	m.settle()
 	return m
@@ -104,6 +105,12 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 	m.now = max(m.now, now)
 	m.out = out
 	m.trimLog()
+	m.handle(in)
+	m.emit()
+	m.out = nil
+}
+
+func (m *Machine) handle(in *Input) {
 	switch in.Kind {
 	case InWake:
 		m.wake()
@@ -131,9 +138,15 @@ func (m *Machine) Step(now Time, in *Input, out *Output) {
 		m.onDisk(in.Disk)
 	case InRestart:
 		m.restart(in.Restart)
+	case InBirth:
+		m.beBorn(in.Birth)
+	case InInherit:
+		m.inherit(in.Campaigns)
+	case InDrop:
+		if m.self != 0 {
+			m.vacate()
+		}
 	}
-	m.emit()
-	m.out = nil
 }
 
 // trimLog removes entries from memory, as far as the options ask for that.
@@ -182,6 +195,7 @@ func (m *Machine) emit() {
 	m.advanceCommit()
 	m.leaveIfRemoved()
 	m.watchTransfer()
+	m.sealWhenComplete()
 	if m.role == Leader {
 		m.chooseSpares()
 	}
@@ -255,13 +269,16 @@ func (m *Machine) View() View {
 		Commit: m.commit, Applied: m.applied, Last: m.log.last, Durable: m.disk.durable, Floor: m.snap.floor,
 		Version: m.config().Version, Committed: m.settledConfig().Version, Doubt: m.doubt.Kind,
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
+		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner
 	}
 	if m.role == Leader {
 		v.Settled = m.settled()
-		v.Lease = m.leaseUntil()
+		if !v.Sealed {
+			v.Lease = m.leaseUntil()
+		}
 		v.Cramped = m.cramped()
 		v.Taking = v.Taking || m.cfg.Volatile && m.streams()
 	}

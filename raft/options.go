@@ -102,5 +102,6 @@ type Boot struct {
 	Runs    []Run           // of the entries after Floor
 	Configs []Configuration // from the config entries after Floor, by Version
 	Snap    *SnapRef        // the file at Floor, if there is one; the caller loads it, and then reports SnapInstalled
+	Leans   bool            // the state at Floor is part of a parent's, and InInherit follows
 	Doubt   Doubt
 }

@@ -24,6 +24,9 @@ const timeoutBytes = 2 << 20
 
 // done emits an outcome, with the current leader as a hint where to ask next.
 func (m *Machine) done(o Outcome) {
+	if o.Of == OfRead && o.Result == Committed && m.config().Sealed { // the children may have newer values
+		o = Outcome{ID: o.ID, Of: OfRead, Result: NotExecuted, Why: NotLeader}
+	}
 	o.Leader, o.Node = m.leader, m.leaderNode
 	m.out.Done = append(m.out.Done, o)
 }
@@ -41,7 +44,7 @@ func (m *Machine) propose(ps []Proposal, frees bool) {
 		m.postpone(ps)
 	case m.role == Vacant || m.role == Halted:
 		m.refuseAll(ps, Lost)
-	case m.role != Leader:
+	case m.role != Leader || m.config().Sealed:
 		m.refuseAll(ps, NotLeader)
 	case m.disk.full && !frees:
 		m.refuseAll(ps, DiskRefuses)

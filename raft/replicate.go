@@ -134,7 +134,7 @@ func (m *Machine) feedAll() {
 		if p.state == restoring && !p.lost {
 			m.feedFile(p)
 		}
-		if commit := min(m.commit, p.match); m.cfg.Announce && commit > p.told && !p.lost && !m.withholdsCommit(p) {
+		if commit := min(m.commit, p.match); commit > p.told && !p.lost && m.announcesTo(p) {
 			p.told, p.lag.told = commit, m.now
 			m.send(p.id, p.node, &Message{Kind: MsgHeartbeat, Round: m.lead.round, Commit: commit, Match: m.advertised(), Granted: true}, 0)
 		}

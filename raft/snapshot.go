@@ -8,6 +8,7 @@ type snapshots struct {
 	cut    Cut      // its state hash, for comparison
 	grown  int      // cost of the entries since the last snapshot was ordered
 	taking bool
+	leans  bool // the state at floor is in no file of this replica, but comes from its parent
 
 	incoming   *SnapRef // the snapshot being received; nil: none
 	source     Term     // of the leader that sends it
@@ -38,7 +39,7 @@ func (m *Machine) maybeCut() {
 }
 
 func (m *Machine) orderCut() {
-	if m.snap.taking || m.snap.installing || m.handed <= m.snap.floor {
+	if m.snap.taking || m.snap.installing || m.snap.covers(m.handed) || m.handed > m.beforeSeal(m.handed) {
 		return
 	}
 	i := m.handed
@@ -68,7 +69,7 @@ func (m *Machine) onSnap(e *SnapEvent) {
 		m.onStored(e.Last)
 	case e.Kind == SnapComplete && mine && m.snap.finishing:
 		m.install()
-	case e.Kind == SnapInstalled && m.snap.installing && m.snap.file.same(&e.Ref):
+	case e.Kind == SnapInstalled && m.snap.installing && !m.snap.leans && m.snap.file.same(&e.Ref):
 		m.onInstalled()
 	case e.Kind == SnapFailed && e.Peer != 0:
 		if p := m.peer(e.Peer); m.role == Leader && p != nil {
@@ -89,7 +90,7 @@ func (m *Machine) onSnap(e *SnapEvent) {
 func (m *Machine) onTaken(ref *SnapRef) {
 	m.snap.taking = false
 	term, ok := m.log.term(ref.Index)
-	if !believable(ref) || !ok || term != ref.Term || ref.Index <= m.snap.floor || ref.Index > m.handed {
+	if !believable(ref) || !ok || term != ref.Term || m.snap.covers(ref.Index) || ref.Index > m.handed {
 		return
 	}
 	if old := m.snap.file; old != nil {
@@ -103,6 +104,7 @@ func (m *Machine) onTaken(ref *SnapRef) {
 
 func (m *Machine) keepFile(ref SnapRef) {
 	m.snap.file, m.snap.floor, m.snap.cut = &ref, ref.Index, Cut{ref.Index, ref.State}
+	m.snap.leans = false
 }
 
 // feedFile sends snapshot chunks to a peer that needs entries which the log has deleted.
@@ -206,17 +208,23 @@ func (m *Machine) install() {
 	}
 	m.role = Follower // a candidacy claims the log that is replaced here
 	s := m.save()
-	s.reset, s.snap = ref.point(m.self), *ref
-	s.Reset, s.Snap = &s.reset, &s.snap
-	m.log.reset(s.reset)
-	m.configs = append(m.configs[:0], ref.Config)
-	m.commit, m.handed, m.checked = ref.Index, ref.Index, ref.Index
-	m.disk.restart(ref.Index)
-	m.markLast()
+	s.snap, s.Snap = *ref, &s.snap
+	m.beginLogAt(ref.point(m.self))
 	m.keepFile(*ref)
 	m.snap.taking, m.snap.grown, m.snap.installing = false, 0, true
 	m.snap.shed = 0
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapInstall, Ref: *ref, After: m.disk.seq})
+}
+
+// beginLogAt replaces the log by an empty one after a committed point.
+func (m *Machine) beginLogAt(p Point) {
+	s := m.save()
+	s.reset, s.Reset = p, &s.reset
+	m.log.reset(p)
+	m.configs = append(m.configs[:0], p.Config)
+	m.commit, m.handed, m.checked = p.Index, p.Index, p.Index
+	m.disk.restart(p.Index)
+	m.markLast()
 }
 
 func (m *Machine) onInstalled() {

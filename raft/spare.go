@@ -34,7 +34,8 @@ func (m *Machine) chooseSpares() {
 		return
 	}
 	peers, needed := m.lead.peers, m.config().voters()/2
-	thrifty := m.config().voter(m.self) && !m.transfer.active && m.log.bytes <= min(spareBytes, m.cfg.CacheBytes/4)
+	thrifty := m.config().voter(m.self) && !m.transfer.active && !m.config().Sealed &&
+		m.log.bytes <= min(spareBytes, m.cfg.CacheBytes/4)
 	for i := range peers {
 		p, before := &peers[i], 0
 		for k := range peers {
@@ -62,6 +63,11 @@ func (m *Machine) precedes(a, b *peer) bool {
 // withholds reports whether the entries that a peer lacks wait for the next multiple of Lag.
 func (m *Machine) withholds(p *peer) bool {
 	return p.lag.spare && p.next <= m.log.last && m.waitsForLag(p.lag.fed)
+}
+
+// announcesTo reports whether a peer learns a new commit index at once. After a seal, its children wait for that.
+func (m *Machine) announcesTo(p *peer) bool {
+	return m.config().Sealed || m.cfg.Announce && !m.withholdsCommit(p)
 }
 
 // withholdsCommit reports whether Options.Announce waits for the next multiple of Lag, because no client of the peer waits.

@@ -12,6 +12,7 @@ type transfer struct {
 	until     Time
 	holdAt    Time       // the latest time from which proposals are postponed
 	sent      bool       // TimeoutNow was sent
+	seals     bool       // the leader waits for all members, and then appends a seal: see beginSeal
 	postponed []Proposal // at most Options.PostponedMax, with at most Options.TailBytes of data
 	bytes     int
 }
@@ -167,6 +168,7 @@ func (m *Machine) watchTransfer() {
 func (m *Machine) endTransfer() {
 	t := m.transfer
 	m.transfer = transfer{}
+	t.giveUpSeal(m)
 	if t.asked {
 		out := Outcome{ID: t.id, Of: OfTransfer, Result: NotExecuted, Why: NotCaughtUp}
 		switch {
@@ -187,6 +189,7 @@ func (m *Machine) endTransfer() {
 
 func (t *transfer) abandon(m *Machine) {
 	held := t.postponed
+	t.giveUpSeal(m)
 	if t.asked {
 		m.done(Outcome{ID: t.id, Of: OfTransfer, Result: Unknown})
 	}

@@ -162,4 +162,6 @@ type View struct {
 	Settled    bool // a leader that has committed an entry of its term: it may answer reads and change the members
 	Installing bool // the state machine is loading a snapshot
 	Taking     bool // a snapshot of this replica is being written
+	Sealed     bool // the log has a seal, which need not be committed
+	Leans      bool // the replica is a child that still needs the state or the files of its parent
 }

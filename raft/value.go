@@ -88,6 +88,7 @@ func (h *digest) configs(cs []Configuration) {
 
 func (h *digest) config(c *Configuration) {
 	h.add(uint64(c.Version), uint64(c.Highest), uint64(len(c.Members)))
+	h.flags(c.Sealed)
 	for i := range c.Members {
 		v := &c.Members[i]
 		h.add(uint64(v.Replica))
@@ -180,7 +181,7 @@ func (h *digest) requests(m *Machine) {
 		h.flags(r.known)
 	}
 	t := &m.transfer
-	h.flags(t.active, t.asked, t.sent)
+	h.flags(t.active, t.asked, t.sent, t.seals)
 	h.add(t.id, uint64(t.to), uint64(t.term), uint64(t.until), uint64(t.holdAt), uint64(t.bytes), uint64(len(t.postponed)))
 	for _, p := range t.postponed {
 		h.add(p.ID, uint64(p.Sum), uint64(p.Term), uint64(len(p.Data)))
@@ -190,7 +191,7 @@ func (h *digest) requests(m *Machine) {
 func (h *digest) snapshots(s *snapshots) {
 	h.add(uint64(s.floor), uint64(s.cut.Index), s.cut.State, uint64(s.grown), uint64(s.source), uint64(s.received), uint64(s.stored))
 	h.add(uint64(s.shed))
-	h.flags(s.taking, s.finishing, s.installing)
+	h.flags(s.taking, s.finishing, s.installing, s.leans)
 	h.file(s.file)
 	h.file(s.incoming)
 }

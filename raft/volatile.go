@@ -23,7 +23,7 @@ func (m *Machine) SetBudget(cacheBytes, backlogBytes int) {
 
 // discard removes the applied entries that no peer needs, and those beyond the budgets. The log then begins after them.
 func (m *Machine) discard() {
-	l, done := &m.log, min(m.disk.tail, m.applied)
+	l, done := &m.log, m.beforeSeal(min(m.disk.tail, m.applied))
 	if l.first > done {
 		return
 	}
@@ -88,6 +88,9 @@ func (m *Machine) OwesStream() bool { return m.unserved() != nil }
 
 // unserved returns a peer that waits for a stream, or nil.
 func (m *Machine) unserved() *peer {
+	if m.config().Sealed {
+		return nil
+	}
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; p.state == restoring && p.file == nil && m.answers(p) && m.now >= p.streamAt {
 			return p
