@@ -355,6 +355,7 @@ func (a *logActor) tick() {
 	}
 	a.log.Measure(a.host.diskLimit.Load())
 	a.tellRoom()
+	a.host.tight.Store(!a.log.FitsCopies(SplitsAtOnce))
 	a.keepHouse(a.idle == 2 || a.allowed.full)
 	if a.log.Fsync() == persist.FsyncEverySec || a.allowed.full { // on a full disk, a start has no room to write many flushes again
 		a.beginSync()

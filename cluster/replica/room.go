@@ -117,6 +117,9 @@ type Judge interface {
 // receive passes a message to the machine, unless the disk has no room for it.
 func (g *group) receive(in *raft.Input) {
 	d, m := g.driver, &in.Receive
+	if g.shuns(m) {
+		return
+	}
 	fits := d.hasRoomFor(m)
 	if len(m.Entries) > 0 {
 		g.dropped = !fits

@@ -56,13 +56,9 @@ func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory 
 	}
 	d := newDriver(h)
 	h.driver, d.room = d, boundless
-	for _, g := range d.groups {
-		g.epoch = 1
-		g.m = raft.New(h.opt.Raft, raft.Boot{Now: h.now(), Seed: sys.Uint64(), Life: 1, Node: id.Node, Fence: raft.Fence{Repl: id.Repl, Group: g.id}})
-	}
 	h.log = actor.Spawn(sys, "log", h.opt.Limits.logMailbox(), actor.Receiver[logMessage](noLog{h}))
-	h.snaps = actor.Spawn(sys, "streamer", len(d.groups)*h.opt.Limits.SnapTasks, actor.Receiver[snapMessage](newStreamer(v)))
-	d.ref = actor.Spawn(sys, "replicas", h.opt.Limits.mailbox(len(d.groups)), actor.Receiver[message](d))
+	h.snaps = actor.Spawn(sys, "streamer", h.mostGroups()*h.opt.Limits.SnapTasks, actor.Receiver[snapMessage](newStreamer(v)))
+	d.ref = actor.Spawn(sys, "replicas", h.opt.Limits.mailbox(h.mostGroups()), actor.Receiver[message](d))
 	d.ref.Tell(tick{})
 	return h
 }
@@ -147,6 +143,9 @@ func (s countedState) Cut(to func(Part, func())) {
 		to(p, next)
 	})
 }
+
+// Split implements Splitter.
+func (s countedState) Split(done func()) { s.StateMachine.(Splitter).Split(done) }
 
 // boundless is the room of a Host without a disk.
 var boundless = allowance{entries: math.MaxInt64, last: math.MaxInt64}
