@@ -115,7 +115,7 @@ var rooms = []room{
 		why: "one server: it knows no other node; sockets stay outside, so that the simulator can take their place"},
 	{dir: "cluster/replica", may: []string{"actor", "raft", "persist", "persist/vfs"},
 		why: "drives this node's Raft replicas: the network and the meaning of entries are ports"},
-	{dir: "cluster/topology", may: []string{"cluster/internal/level", "raft"}, core: true, pure: true, why: "the state on which all members agree: equal entries must give equal states"},
+	{dir: "cluster/topology", may: []string{"cache", "cluster/internal/level", "raft"}, core: true, pure: true, why: "the state on which all members agree: equal entries must give equal states"},
 	{dir: "cluster/peer", may: []string{"cluster/internal/level", "cluster/internal/bulk", "raft"}, core: true, why: "frames, messages and handshakes between nodes; sockets are in netio"},
 	{dir: "cluster/placement", may: []string{"raft", "cluster/topology"}, core: true, pure: true, why: "compares wanted and present replicas; carries out nothing"},
 	{dir: "cluster/view", may: []string{"raft", "resp", "cluster/topology", "cluster/findings"}, core: true, pure: true, why: "shows the cluster to clients, who must see the same everywhere"},

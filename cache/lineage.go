@@ -42,6 +42,12 @@ func (l *Layout) row(shard int) (length, position int) {
 	return length, shard + first - length
 }
 
+// Fraction returns the number of shards of this size that have all slots together.
+func (l *Layout) Fraction(shard int) int {
+	length, _ := l.row(shard)
+	return length
+}
+
 // FirstSlot returns the first slot of a shard, whether it is present or not.
 func (l *Layout) FirstSlot(shard int) int {
 	length, position := l.row(shard)

@@ -79,7 +79,7 @@ func Name(g raft.Group) string {
 // CheckForget returns the reason why a member cannot be forgotten now, or "". have returns the members of a group as its
 // leader has reported them lately, or nil. Forgotten nodes do not count, even if their groups have not removed them yet.
 func CheckForget(in *Input, id raft.NodeID, have func(raft.Group) []raft.Member) string {
-	for g := range raft.Group(len(in.Topology.Shards) + 1) {
+	for _, g := range in.Topology.Groups() {
 		name := Name(g)
 		voters, well, others, member := 0, 0, 0, false
 		all := have(g)

@@ -26,6 +26,33 @@ type Input struct {
 
 // Plan returns the shards whose wanted replicas should change, in ascending order.
 func Plan(in *Input) []topology.Place {
+	present := in.Topology.Present()
+	places := planDense(in.dense(present))
+	for i := range places {
+		places[i].Shard = present[places[i].Shard]
+	}
+	slices.SortFunc(places, func(a, b topology.Place) int { return a.Shard - b.Shard })
+	return places
+}
+
+// dense returns the input with only the present shards, which are numbered in the order of their slots.
+func (in Input) dense(present []int) *Input {
+	t, have, sizes := in.Topology, in.Have, in.Sizes
+	in.Topology = &topology.Topology{Factor: t.Factor, Members: t.Members, Shards: make([]topology.Shard, len(present))}
+	in.Sizes = make([]int64, len(present))
+	for i, shard := range present {
+		in.Topology.Shards[i] = t.Shards[shard]
+		if shard < len(sizes) {
+			in.Sizes[i] = sizes[shard]
+		}
+	}
+	if have != nil {
+		in.Have = func(g raft.Group) []raft.Member { return have(raft.Group(present[g-1] + 1)) }
+	}
+	return &in
+}
+
+func planDense(in *Input) []topology.Place {
 	p := newPlan(in)
 	for s := range p.shards {
 		p.complete(in.Topology, s)

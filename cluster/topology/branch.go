@@ -28,7 +28,7 @@ func (t *Topology) branch(e *Entry) (refusal string) {
 		return fmt.Sprintf("the topology has changed from version %d to %d", e.Base, t.Version)
 	}
 	for _, p := range e.Places {
-		if p.Shard < 0 || p.Shard >= len(t.Shards) {
+		if !t.Has(p.Shard) {
 			return fmt.Sprintf("there is no shard %d", p.Shard)
 		}
 		s, opens := &t.Shards[p.Shard], len(p.Want) > 0

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 
+	"duva/cache"
 	"duva/raft"
 )
 
@@ -27,6 +28,8 @@ const (
 	BranchEntry // has the fields of PlaceEntry
 	IndexesEntry
 	SettingsEntry
+	SplitEntry     // has Places without Want
+	SplitDoneEntry // likewise
 )
 
 // Entry is one change of the topology. The comments name the kinds that use a field; it is zero in the others.
@@ -93,7 +96,7 @@ func ParseEntry(b []byte) (Entry, error) {
 	d := decoder{rest: b}
 	kind := d.byte()
 	e := Entry{Kind: Kind(kind &^ withTraits), Time: d.varint(), Node: d.member(), Meet: d.bool(), Number: int(d.varint()), Base: raft.Index(d.uvarint())}
-	for range d.length(MaxShards) {
+	for range d.length(cache.ShardNumbers) {
 		e.Places = append(e.Places, Place{Shard: int(d.varint()), Want: d.want()})
 	}
 	if _, l := new(Topology).of(e.Kind); l != nil {
@@ -151,7 +154,7 @@ func (t *Topology) encodeNodes() []byte {
 			dst = appendTraits(dst, t.Members[i].Traits)
 		}
 	}
-	return dst
+	return t.appendSplits(dst)
 }
 
 // Decode decodes the output of Encode.
@@ -164,7 +167,7 @@ func Decode(b []byte) (*Topology, error) {
 	for range d.length(maxTombstones) {
 		t.Tombstones = append(t.Tombstones, Tombstone{ID: d.id(), At: d.varint()})
 	}
-	for range d.length(MaxShards) {
+	for range d.length(cache.ShardNumbers) {
 		t.Shards = append(t.Shards, d.shard(t.Level))
 	}
 	if t.Level >= TraitsLevel {
@@ -173,6 +176,7 @@ func Decode(b []byte) (*Topology, error) {
 			t.Members[i].Traits = d.traits()
 		}
 	}
+	d.splits(t)
 	if t.Level >= UsersLevel {
 		t.Users = d.texts()
 	}

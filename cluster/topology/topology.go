@@ -6,12 +6,13 @@ import (
 	"net"
 	"slices"
 
+	"duva/cache"
 	"duva/cluster/internal/level"
 	"duva/raft"
 )
 
 const (
-	// MaxShards is the largest number of shards.
+	// MaxShards is the largest number of shards with which a cluster begins.
 	MaxShards = 256
 	// MaxFactor is the largest replication factor.
 	MaxFactor = 9
@@ -33,12 +34,18 @@ type Topology struct {
 	Databases  int         // the number on which all members have agreed; it never changes. 0: they have not, so only database 0 is in use
 	Members    []Member    // by id
 	Tombstones []Tombstone // in the order of their entries
-	Shards     []Shard
-	Users      Texts // with a version of their own, so that new users do not disturb the placement of replicas
-	Libraries  Texts // likewise
-	Door       Texts // likewise: what the members demand from nodes that connect to them
-	Indexes    Texts // likewise: the definitions of the search indexes
-	Settings   Texts // likewise: the shared settings of a replicated cluster
+	Shards     []Shard     // by number: see Present
+	Users      Texts       // with a version of their own, so that new users do not disturb the placement of replicas
+	Libraries  Texts       // likewise
+	Door       Texts       // likewise: what the members demand from nodes that connect to them
+	Indexes    Texts       // likewise: the definitions of the search indexes
+	Settings   Texts       // likewise: the shared settings of a replicated cluster
+
+	// SizedFor is the number of members when the cluster has reached the level of splits. Only further members make
+	// shards split by themselves, so an upgrade does not.
+	SizedFor int
+
+	layout *cache.Layout // nil: no shard has split
 }
 
 // Member is a node of the cluster.
@@ -71,6 +78,8 @@ type Shard struct {
 
 	Branch   uint32        // how often the shard was closed or opened: see Closed
 	Founders []raft.NodeID // the first voters after it was last opened
+
+	Splitting bool // its leader seals it as soon as it can
 }
 
 // Want is a wanted replica.
@@ -206,6 +215,10 @@ func (t *Topology) change(e *Entry) (refusal string) {
 		return t.place(e)
 	case BranchEntry:
 		return t.branch(e)
+	case SplitEntry:
+		return t.beginSplits(e)
+	case SplitDoneEntry:
+		return t.endSplits(e)
 	case FactorEntry:
 		if e.Number < 1 || e.Number > MaxFactor {
 			return fmt.Sprintf("the replication factor must be 1 to %d", MaxFactor)
@@ -325,7 +338,7 @@ func (t *Topology) Alone(id raft.NodeID) bool {
 
 // forget removes member i.
 func (t *Topology) forget(e *Entry, i int) (refusal string) {
-	for s := range t.Shards {
+	for _, s := range t.Present() {
 		want := slices.DeleteFunc(slices.Clone(t.Shards[s].Want), func(w Want) bool { return w.Node == e.Node.ID })
 		if len(want) == 0 {
 			return fmt.Sprintf("node %x is the last replica of shard %d: CLUSTER DRAIN it first", e.Node.ID, s)
@@ -346,7 +359,7 @@ func (t *Topology) place(e *Entry) (refusal string) {
 		return fmt.Sprintf("the topology has changed from version %d to %d", e.Base, t.Version)
 	}
 	for _, p := range e.Places {
-		if p.Shard < 0 || p.Shard >= len(t.Shards) {
+		if !t.Has(p.Shard) {
 			return fmt.Sprintf("there is no shard %d", p.Shard)
 		}
 		t.Shards[p.Shard].Want = slices.Clone(p.Want)
@@ -383,7 +396,7 @@ func (t *Topology) raise(level int) (refusal string) {
 			return fmt.Sprintf("node %x does not know level %d: its highest is %d", m.ID, level, m.Highest)
 		}
 	}
-	t.Level = level
+	t.enterLevel(level)
 	return ""
 }
 
@@ -399,7 +412,7 @@ func (t *Topology) NextLevel() int {
 
 // check returns the first rule that t breaks. Apply keeps all of them, so only a decoded topology can break one.
 func (t *Topology) check() error {
-	if len(t.Shards) < 1 || len(t.Shards) > MaxShards {
+	if len(t.Shards) < 1 || t.Layout().Shards > MaxShards {
 		return fmt.Errorf("topology: %d shards; want 1 to %d", len(t.Shards), MaxShards)
 	}
 	if t.Version == 0 {
@@ -414,7 +427,7 @@ func (t *Topology) check() error {
 		}
 	}
 	for s := range t.Shards {
-		if fault := t.checkWant(s); fault != "" {
+		if fault := t.checkWant(s); fault != "" && (t.Has(s) || len(t.Shards[s].Want) > 0) {
 			return fmt.Errorf("topology: %s", fault)
 		}
 	}

@@ -62,3 +62,6 @@ const (
 // Ranking is the level from which searches stem and rank words, run in several rounds or in a transaction, and from
 // which indexes have places and aliases.
 const Ranking = 5
+
+// Splits is the level from which shards split: logs have seals and children, and the topology has sparse numbers.
+const Splits = 5

@@ -1,0 +1,138 @@
+package topology
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/internal/level"
+	"duva/raft"
+)
+
+// A split takes two entries. SplitEntry marks shards, whose leaders then seal their groups. SplitDoneEntry follows when
+// a majority has replicas of the children, and replaces the shards by these. Only then may their members change.
+//
+// Topology.Shards is a table by number, in which only the present shards have wanted replicas.
+
+// Layout returns the numbers and slots of the shards. The caller must not split it.
+func (t *Topology) Layout() *cache.Layout {
+	if t.layout == nil {
+		return &cache.Layout{Shards: len(t.Shards)}
+	}
+	return t.layout
+}
+
+// Present returns the shards that have been created and have not split, in the order of their slots.
+func (t *Topology) Present() []int { return t.Layout().Present() }
+
+// Groups returns the meta group and the groups of the present shards.
+func (t *Topology) Groups() []raft.Group {
+	groups := []raft.Group{0}
+	for _, shard := range t.Present() {
+		groups = append(groups, raft.Group(shard+1))
+	}
+	return groups
+}
+
+// Has reports whether a shard is present.
+func (t *Topology) Has(shard int) bool { return t.Layout().Has(shard) }
+
+// HasSplit reports whether children have replaced a shard.
+func (t *Topology) HasSplit(shard int) bool {
+	l := t.Layout()
+	return l.Names(shard) && l.Shard(l.FirstSlot(shard)) > shard
+}
+
+// CheckSplit returns the reason why a shard cannot begin to split, or "".
+func (t *Topology) CheckSplit(shard int) (refusal string) {
+	switch l := t.Layout(); {
+	case t.Level < level.Splits:
+		return fmt.Sprintf("shards can split from level %d on: upgrade all nodes, and send CLUSTER LEVEL %[1]d",
+			level.Splits)
+	case t.HasSplit(shard):
+		return fmt.Sprintf("shard %d has split already", shard)
+	case !t.Has(shard):
+		return fmt.Sprintf("there is no shard %d", shard)
+	case l.Children(shard) == nil:
+		return fmt.Sprintf("shard %d has only %d slots, and is too small to split", shard,
+			l.EndSlot(shard)-l.FirstSlot(shard))
+	case t.Shards[shard].Closed():
+		return fmt.Sprintf("shard %d has lost its majority: try again when it has begun anew", shard)
+	}
+	return ""
+}
+
+func (t *Topology) beginSplits(e *Entry) (refusal string) {
+	for _, p := range e.Places {
+		if refusal = t.CheckSplit(p.Shard); refusal != "" {
+			return refusal
+		}
+		t.Shards[p.Shard].Splitting = true
+	}
+	return ""
+}
+
+// endSplits needs no mark, which the meta group may have lost under a weak fsync policy.
+func (t *Topology) endSplits(e *Entry) (refusal string) {
+	for _, p := range e.Places {
+		if refusal = t.CheckSplit(p.Shard); refusal != "" {
+			return refusal
+		}
+		if len(t.Shards) == 1 { // the operator has chosen to grow
+			t.SizedFor = 0
+		}
+		t.Split(p.Shard)
+	}
+	return ""
+}
+
+// Split replaces a present shard by its children, which inherit its wanted replicas. Copies of t do not change.
+func (t *Topology) Split(shard int) {
+	t.layout = t.Layout().Fork()
+	t.layout.Split(shard)
+	heir := Shard{Want: t.Shards[shard].Want, Branch: t.Shards[shard].Branch}
+	t.Shards = slices.Concat(t.Shards, make([]Shard, t.layout.Numbers()-len(t.Shards)))
+	t.Shards[shard] = Shard{}
+	for _, child := range t.layout.Children(shard) {
+		t.Shards[child] = heir
+	}
+}
+
+func (t *Topology) enterLevel(next int) {
+	if t.Level < level.Splits && next >= level.Splits {
+		t.SizedFor = len(t.Members)
+	}
+	t.Level = next
+}
+
+// appendSplits appends the fields that concern splits, if the level has any.
+func (t *Topology) appendSplits(dst []byte) []byte {
+	if t.Level < level.Splits {
+		return dst
+	}
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(t.SizedFor)), uint64(t.Layout().Shards))
+	for i := range t.Shards {
+		dst = appendBool(dst, t.Shards[i].Splitting)
+	}
+	return dst
+}
+
+// splits decodes the output of appendSplits.
+func (d *decoder) splits(t *Topology) {
+	if t.Level < level.Splits {
+		return
+	}
+	t.SizedFor = int(d.uvarint())
+	l := (&cache.Layout{Shards: d.length(MaxShards)}).Fork()
+	for i := 0; i < len(t.Shards) && l.Shards > 0; i++ {
+		t.Shards[i].Splitting = d.bool()
+		if len(t.Shards[i].Want) == 0 && l.Has(i) && l.Children(i) != nil {
+			l.Split(i)
+			t.layout = l
+		}
+	}
+	if l.Numbers() != len(t.Shards) {
+		d.fail()
+	}
+}
