@@ -160,15 +160,15 @@ func (n *Node) certain(to actor.Ref[shardMessage], m shardMessage, taken bool) {
 
 // Written reports whether a member has applied any command to its shards, or installed a snapshot, since it was last reset.
 func (n *Node) Written() bool {
-	return n.Clustered() && slices.ContainsFunc(n.logs, func(s *logState) bool { return s.used.Load() })
+	return n.Clustered() && slices.ContainsFunc(n.logs.present(), func(s *logState) bool { return s.used.Load() })
 }
 
-// newLogs makes the states of all shards of a member.
-func newLogs(shards int) []*logState {
-	all := make([]*logState, shards)
+// newLogs makes the states of some shards of a member.
+func newLogs(shards []int) []*logState {
+	all := make([]*logState, len(shards))
 	for i := range all {
 		all[i] = new(logState)
-		all[i].Number = i
+		all[i].Number = shards[i]
 	}
 	return all
 }
@@ -177,12 +177,12 @@ func newLogs(shards int) []*logState {
 func (a *shardActor) receive(m shardMessage) {
 	switch m := m.(type) {
 	case *request:
-		a.order(a.node.logs[m.shard], m)
+		a.order(a.node.logOf(m.shard), m)
 	case *span:
 		a.adoptIndexKey()
-		a.apply(a.node.logs[m.shard])
+		a.apply(a.node.logOf(m.shard))
 	case proposalEnded:
-		s := a.node.logs[m.shard]
+		s := a.node.logOf(m.shard)
 		s.Ended(m.id, m.end)
 		s.Advance()
 		s.settled()
@@ -191,9 +191,9 @@ func (a *shardActor) receive(m shardMessage) {
 		a.receive(proposalEnded(m))
 	case submission:
 		a.node.fromPeers.Add(-1)
-		a.node.logs[0].Receive(commit.Submission(m))
+		a.node.logOf(0).Receive(commit.Submission(m))
 	case *readConfirmed:
-		s := a.node.logs[m.shard]
+		s := a.node.logOf(m.shard)
 		if !m.aside && m.end == Fresh && s.ConfirmsScript(m.id) {
 			m.aside = true
 			a.stepAside(m.shard, m)
@@ -202,7 +202,7 @@ func (a *shardActor) receive(m shardMessage) {
 		s.Confirmed(m.id, m.end)
 		s.Advance()
 	case leadChanged:
-		s := a.node.logs[m.shard]
+		s := a.node.logOf(m.shard)
 		if s.Leads() && !m.leads && !a.node.Replicated() {
 			a.tracked.Emptied() // this node does not learn in time of changes by the next leader
 		}
@@ -215,11 +215,11 @@ func (a *shardActor) receive(m shardMessage) {
 		s.Advance()
 	case *install:
 		a.adoptIndexKey()
-		a.replace(a.node.logs[m.shard], m)
+		a.replace(a.node.logOf(m.shard), m)
 	case resetShard:
-		a.replace(a.node.logs[m.shard], m)
+		a.replace(a.node.logOf(m.shard), m)
 	case installed:
-		a.installed(a.node.logs[m.of.shard], m)
+		a.installed(a.node.logOf(m.of.shard), m)
 	case retry:
 		a.retrying = false
 		for s := range a.logs {
@@ -291,7 +291,7 @@ func (a *shardActor) sweepLogged(now cache.Millis, still, more bool) {
 	}
 	expires := true
 	if a.node.Replicated() {
-		s := a.node.logs[0]
+		s := a.node.logOf(0)
 		if s.GiveUp() {
 			s.Advance()
 			s.settled()

@@ -93,7 +93,7 @@ func compare(sums []sum) error {
 // AuditIndex returns the index of the last entry that a member has applied to a shard. whole is false while an entry or a
 // snapshot is only partly applied. Only simulations may call it, between two steps.
 func (n *Node) AuditIndex(shard int) (index uint64, whole bool) {
-	s := n.logs[shard]
+	s := n.logOf(shard)
 	return s.Index(), !s.InEntry() && s.install == nil
 }
 

@@ -62,12 +62,14 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 		err = indexStore.write(n, n.indexes.set.Load())
 	}
 	var log Journal
-	n.journal, n.logs = n.spare, []*logState{&n.spare.logState} // the log calls the journal at once
+	n.journal = n.spare // the log calls the journal at once
+	n.logs.set(&n.spare.logState)
 	if err == nil {
 		log, err = n.ports.BeginLog(cfg, func(err error) { n.certainly(firstSnapshot{err}) })
 	}
 	if err != nil {
-		n.journal, n.logs = nil, nil
+		n.journal = nil
+		n.logs.set()
 		_ = n.removeDefinitions() // files that remain have no effect without their log
 		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
 	}

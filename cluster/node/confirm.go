@@ -32,7 +32,7 @@ func (a *shardActor) confirm(shards []readShard, failed func(error), then func()
 	for i := range shards {
 		shard := &shards[i]
 		read := &cache.Command{Name: "confirm", Flags: cache.ReadOnly, Run: func(*cache.Space, *cache.Call) {
-			shard.applied = a.node.logs[shard.number].Index()
+			shard.applied = a.node.logOf(shard.number).Index()
 		}}
 		batches[i].Add(&cache.Call{Cmd: read, Args: [][]byte{[]byte(read.Name)}})
 		a.Receive(&request{batch: &batches[i], owner: a.owner, shard: shard.number, done: join, strict: shard.strict})
@@ -53,6 +53,6 @@ func (a *shardActor) replaced(shard readShard) bool {
 	if !a.node.Clustered() {
 		return false
 	}
-	s := a.node.logs[shard.number]
+	s := a.node.logOf(shard.number)
 	return s.install != nil || s.Index() < shard.applied
 }

@@ -203,7 +203,7 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 			n.leastBacklog = min(n.leastBacklog, lines[i].Backlog)
 		}
 	}
-	for _, s := range n.logs { // each has a number of its own, because the names of its backlogs follow from the number
+	for _, s := range n.logs.present() { // each has a number of its own, because the names of its backlogs follow from the number
 		s.SetPreamble(append(behindWords(lines, n.sys.Uint64()), n.formsWord()))
 	}
 }

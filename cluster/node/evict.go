@@ -159,7 +159,7 @@ func (a *shardActor) hasRoom(c *cache.Call) bool {
 	case a.space.Judge(c) != cache.Accepted:
 		return false
 	case n.Clustered():
-		room, _ := a.roomOf(n.logs[c.Keys[0].Shard])
+		room, _ := a.roomOf(n.logOf(int(c.Keys[0].Shard)))
 		reach = min(room.Reach, room.Limit)
 	case a.limits.bytes == 0:
 		return true

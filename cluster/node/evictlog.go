@@ -176,8 +176,8 @@ func (a *shardActor) readReports() {
 
 // logs visits the shards of an actor of a member.
 func (a *shardActor) logs(yield func(*logState) bool) {
-	for shard := a.owner; a.node.Clustered() && shard < a.node.layout.Shards; shard += a.node.layout.Owners {
-		if !yield(a.node.logs[shard]) {
+	for _, s := range a.ownLogs {
+		if !yield(s) {
 			return
 		}
 	}

@@ -47,7 +47,7 @@ func (f *execFlush) stepAfter(pause time.Duration) {
 // step empties all open shards that this node leads, or else one of the others. The caller holds all shard actors.
 func (f *execFlush) step() {
 	n := f.work.node
-	led := slices.DeleteFunc(slices.Clone(f.open), func(c clearing) bool { return !n.logs[c.shard].Leads() })
+	led := slices.DeleteFunc(slices.Clone(f.open), func(c clearing) bool { return !n.logOf(c.shard).Leads() })
 	switch {
 	case len(led) > 0:
 		f.propose(led)
@@ -61,14 +61,14 @@ func (f *execFlush) step() {
 // propose passes calls to the logs. A log returns them during a pause, or if this node has ceased to lead.
 func (f *execFlush) propose(led []clearing) {
 	n, j := f.work.node, &job{calls: make([]cache.Call, len(led))}
-	j.clear(n)
+	j.parts = j.parts[:0]
 	for i, c := range led {
 		j.calls[i] = cache.Call{Cmd: &cache.ClearShard, Args: c.args, Now: n.now()}
-		j.parts[c.shard].batch.Add(&j.calls[i])
+		j.partFor(c.shard).batch.Add(&j.calls[i])
 	}
 	j.send(n, func() {
 		for _, c := range led {
-			if j.parts[c.shard].batch.First == nil {
+			if j.partFor(c.shard).batch.First == nil {
 				f.open = slices.DeleteFunc(f.open, func(open clearing) bool { return open.shard == c.shard })
 			}
 		}

@@ -35,7 +35,7 @@ func newHinter(log *logState, links hints.Links) *hinter {
 
 // HearHint passes on a frame that another node has given to Ports.Hints. Any goroutine may call it.
 func (n *Node) HearHint(from [20]byte, frame []byte) {
-	h := n.logs[0].hinter
+	h := n.logOf(0).hinter
 	if h.queued.Add(1) > mostHints || !n.shardRefs[0].Tell(task(func() { h.hear(from, frame) })) {
 		h.queued.Add(-1)
 	}

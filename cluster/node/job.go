@@ -26,7 +26,7 @@ type job struct {
 	victims map[uint64]struct{} // the ids of the keys that it evicts
 
 	// Only if the node has a log:
-	parts []jobPart // one for each log
+	parts []*jobPart // one for each log that has commands
 	join  actor.Join
 }
 
@@ -145,10 +145,11 @@ func (j *job) run(space *cache.Space, now cache.Millis) {
 // owners of the shards.
 func (j *job) start(n *Node, ended func()) {
 	j.build(n.layout, n.now())
-	j.clear(n)
+	j.parts = j.parts[:0]
 	for i := range j.calls {
-		if log := int(j.calls[i].Keys[0].Shard) % len(n.logs); n.logs[log].ours() {
-			j.parts[log].batch.Add(&j.calls[i])
+		s := n.logOf(int(j.calls[i].Keys[0].Shard))
+		if s.ours() {
+			j.partFor(s.Number).batch.Add(&j.calls[i])
 		}
 	}
 	j.send(n, ended)
@@ -160,26 +161,29 @@ func (j *job) refused() bool {
 	return slices.ContainsFunc(j.calls, func(c cache.Call) bool { return c.Verdict > cache.Accepted })
 }
 
-// clear removes the commands of the last time from the parts.
-func (j *job) clear(n *Node) {
-	if j.parts == nil {
-		j.parts = make([]jobPart, len(n.logs))
+// partFor returns the part for a log. A new one reuses the memory of earlier times.
+func (j *job) partFor(log int) *jobPart {
+	for _, p := range slices.Backward(j.parts) { // the keys of a shard follow each other
+		if p.shard == log {
+			return p
+		}
 	}
-	for i := range j.parts {
-		j.parts[i].batch.Reset()
+	last := len(j.parts)
+	j.parts = slices.Grow(j.parts, 1)[:last+1]
+	if j.parts[last] == nil {
+		j.parts[last] = new(jobPart)
 	}
+	p := j.parts[last]
+	p.batch.Reset()
+	p.request = request{batch: &p.batch, shard: log, done: &j.join}
+	return p
 }
 
 // send passes the parts to the logs.
 func (j *job) send(n *Node, ended func()) {
-	for i, s := range n.logs {
-		p := &j.parts[i]
-		if p.batch.First == nil {
-			continue
-		}
-		p.request = request{batch: &p.batch, shard: s.Number, done: &j.join}
+	for _, p := range j.parts {
 		j.join.Add(1)
-		s.take(&p.request)
+		n.logOf(p.shard).take(&p.request)
 	}
 	j.join.OnZero(ended)
 }

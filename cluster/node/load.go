@@ -197,7 +197,7 @@ func (a *shardActor) load(m *loadPart) {
 		a.restore(m)
 		return
 	}
-	if m.into != nil && m.into.shard != Whole && a.node.logs[m.into.shard].install != m.into {
+	if m.into != nil && m.into.shard != Whole && a.node.logOf(m.into.shard).install != m.into {
 		m.err = errReplaced
 	} else {
 		m.err = a.space.Load(&m.items, a.node.sys.NowMillis())

@@ -3,12 +3,16 @@ package node
 // A node has no log, one log for all shards, or one for each shard. Only this file tells these apart, so that origins,
 // jobs and reports work alike for a standalone server and a member of a cluster.
 
-// logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log.
+// logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log. The result is nil
+// for a shard that is not born. A shard that has split keeps its log, which takes nothing any more.
 func (n *Node) logOf(shard int) *logState {
-	if len(n.logs) == 1 {
-		return n.logs[0]
+	switch logs := n.logs.now.Load().byNumber; {
+	case !n.Clustered():
+		return logs[0]
+	case shard < len(logs):
+		return logs[shard]
 	}
-	return n.logs[shard]
+	return nil
 }
 
 // logNumbers returns the numbers of the logs for the actor's keys. Without a log, all keys count as one log, too.

@@ -109,7 +109,7 @@ type Node struct {
 	shards    []*shardActor             // the shard actors themselves, for functions that hold their tokens
 	owners    []int                     // the numbers of all shard actors
 
-	logs         []*logState // none, the journal's, or one for each shard: see logOf
+	logs         logTable    // none, the journal's, or one for each shard: see logOf
 	journal      *journal    // nil: the node is a member of a cluster, or has no log
 	quotas       *quotaActor // nil: the node stands alone
 	spare        *journal    // becomes journal when CONFIG SET begins a log; nil: it cannot
@@ -174,6 +174,9 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		Databases: cfg.Databases,
 		HashKey:   [2]uint64{sys.Uint64(), sys.Uint64()},
 	}
+	if ports.Cluster != nil {
+		layout = layout.Fork()
+	}
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shareReplies()
@@ -197,13 +200,13 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n.nodeRef = actor.Spawn[nodeMessage](sys, "node", nodeMailbox, n.nodeActor)
 	n.tokens = append(n.tokens, n.nodeRef.Token())
 	if ports.Cluster != nil {
-		n.logs = newLogs(layout.Shards)
+		n.logs.set(newLogs(layout.Present())...)
 		n.startQuotas()
 		if n.Replicated() {
 			// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
-			n.logs[0].Submits = len(ports.Origins) == 0
+			n.logOf(0).Submits = len(ports.Origins) == 0
 			n.nextClient.Store(firstClientID(sys.Uint64()))
-			n.shared.SetReplicated(n.logs[0].Submits)
+			n.shared.SetReplicated(n.logOf(0).Submits)
 		}
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
 	}
@@ -215,7 +218,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	}
 	if ports.Journal != nil {
 		n.journal = n.startJournal()
-		n.logs = []*logState{&n.journal.logState}
+		n.logs.set(&n.journal.logState)
 		n.shared.SetLogged(true)
 	} else if ports.BeginLog != nil && len(ports.Origins) == 0 {
 		n.spare = n.startJournal()

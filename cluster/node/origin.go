@@ -253,7 +253,7 @@ func (a *shardActor) timeIn(shard int) cache.Millis {
 	if !a.node.Clustered() {
 		return a.node.now()
 	}
-	return a.node.logs[shard].Time()
+	return a.node.logOf(shard).Time()
 }
 
 // loadEnded completes a load after its value was stored, or was not.

@@ -116,5 +116,5 @@ func (a *shardActor) sendAgain(now cache.Millis) {
 
 // leads reports whether this node decides about the origins of a key: it stands alone, or leads the shard.
 func (a *shardActor) leads(k *cache.Key) bool {
-	return !a.node.Clustered() || a.node.logs[k.Shard].Leads()
+	return !a.node.Clustered() || a.node.logOf(int(k.Shard)).Leads()
 }

@@ -81,7 +81,7 @@ func (n *Node) startFlights() {
 			l.writing.effects = append(l.writing.effects, &effects{of: l, shard: number})
 		}
 	}
-	for _, s := range n.logs {
+	for _, s := range n.logs.present() {
 		s.flights = &flights{node: n, owners: s.on.owners}
 		s.Hook = s.flights
 	}

@@ -15,7 +15,7 @@ import (
 
 // eachLed calls f for each log that this node leads. The caller holds all shard actors.
 func (n *Node) eachLed(f func(*logState)) {
-	for _, s := range n.logs {
+	for _, s := range n.logs.present() {
 		if s.ours() {
 			f(s)
 		}
@@ -33,7 +33,7 @@ const auxUnsent = "duva-unsent"
 
 // unsentAtDump returns the value for auxUnsent. The caller holds all shard actors.
 func (n *Node) unsentAtDump() (writes int) {
-	for _, s := range n.logs {
+	for _, s := range n.logs.present() {
 		for _, b := range s.backlogs.all {
 			writes += b.Len()
 		}
@@ -79,7 +79,7 @@ func originWait(a *nodeActor, c *Client, call *cache.Call) {
 	if limit == 0 {
 		limit = longestPause
 	}
-	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit, unread: slices.Clone(a.node.logs)}
+	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit, unread: slices.Clone(a.node.logs.present())}
 	if unsent, refused := w.missing(); unsent == 0 {
 		call.Reply.Int(int64(refused))
 		return

@@ -56,7 +56,7 @@ type single struct{ *shardActor }
 
 func (o single) Receive(m shardMessage) {
 	if r, ok := m.(*request); ok && !o.node.pauses.stops(r.batch) {
-		o.order(o.node.logs[0], r)
+		o.order(o.node.logOf(0), r)
 		o.complete()
 		return
 	}

@@ -210,7 +210,7 @@ func timeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
 // nil if there are none. The caller holds the tokens of all actors.
 func (n *Node) underWay() *actor.Join {
 	var entries *actor.Join
-	for _, s := range n.logs {
+	for _, s := range n.logs.present() {
 		if s.Writing() {
 			if entries == nil {
 				entries = new(actor.Join)

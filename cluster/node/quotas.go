@@ -153,8 +153,9 @@ func (q *quotaActor) report(now time.Duration) {
 	r.Keeps = cfg.MaxMemoryPolicy == config.NoEviction
 	q.sent, q.presses = now, false
 	var needs []quota.Need
-	for shard, s := range n.logs {
-		if leads := s.published.leads.Load(); leads || routes != nil && routes.Shards[shard].Held {
+	for _, s := range n.logs.present() {
+		shard := s.Number
+		if leads := s.published.leads.Load(); leads || routes != nil && shard < len(routes.Shards) && routes.Shards[shard].Held {
 			need := quota.Need{Cold: cache.Coldness(s.published.cold.Load()), Wants: s.published.wants.Load()}
 			r.Rows = append(r.Rows, quota.Row{Shard: shard, Index: s.published.index.Load(), Leads: leads, Need: need})
 			needs = append(needs, need)

@@ -182,8 +182,8 @@ func (a *shardActor) report() {
 func (a *shardActor) sumBacklogs() []backlogSum {
 	n := a.node
 	sums := make([]backlogSum, len(n.origins))
-	for i, s := range n.logs {
-		if n.layout.Owner(i) != a.owner || !s.ours() {
+	for _, s := range n.logs.present() {
+		if s.on.owners[0] != a.owner || !s.ours() {
 			continue
 		}
 		for _, b := range s.backlogs.all {

@@ -37,7 +37,9 @@ func (a *shardActor) startLogs() {
 	c := new(collected)
 	envelope := &actor.Envelope[shardMessage]{Message: task(c.advance)}
 	c.post = func() { a.node.shardRefs[a.owner].Post(envelope) }
-	for s := range a.logs {
+	for shard := a.owner; shard < a.node.layout.Shards; shard += a.node.layout.Owners {
+		s := a.node.logOf(shard)
+		a.ownLogs = append(a.ownLogs, s)
 		l := &shardLog{shardActor: a, s: s, collected: c}
 		l.lingered = func() {
 			l.lingers = false

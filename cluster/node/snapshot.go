@@ -148,12 +148,12 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 	switch {
 	case !s.backup:
 		s.enc.ActiveTimes = true
-		s.backlogs = a.node.logs[s.shard].backlogs.images()
+		s.backlogs = a.node.logOf(s.shard).backlogs.images()
 	default:
 		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, strconv.Itoa(s.shard))
 		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
 		if a.node.Clustered() {
-			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.logs[s.shard].Index(), 10))
+			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.logOf(s.shard).Index(), 10))
 		}
 	}
 	return a.space.CutShard(s.shard)

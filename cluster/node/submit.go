@@ -74,7 +74,7 @@ func (a *shardActor) unheld(s *logState) bool {
 // AfterWrites calls done as soon as no write of this node's clients is in flight in the log of a shard. Any goroutine
 // may call it.
 func (n *Node) AfterWrites(shard int, done func()) {
-	s := n.logs[shard]
+	s := n.logOf(shard)
 	s.after(0, func() {
 		s.quiet = append(s.quiet, done)
 		s.settled()

@@ -52,7 +52,7 @@ func (a *shardActor) restore(m *loadPart) {
 		return
 	}
 	now := n.now()
-	j.clear(n)
+	j.parts = j.parts[:0]
 	var commands [][][]byte
 	var databases []int
 	enc := rdb.Encoder{ActiveTimes: true}
@@ -69,7 +69,7 @@ func (a *shardActor) restore(m *loadPart) {
 			j.keys = append(j.keys, n.layout.Key(key))
 		}
 		j.calls[i] = cache.Call{Cmd: row, Args: args, Keys: j.keys[first:], DB: databases[i], Now: now}
-		j.parts[j.keys[first].Shard].batch.Add(&j.calls[i])
+		j.partFor(int(j.keys[first].Shard)).batch.Add(&j.calls[i])
 	}
 	j.send(n, func() { a.restored(m) })
 	a.complete()

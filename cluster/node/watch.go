@@ -61,7 +61,7 @@ func (a *shardActor) observe() {
 // watchKeys: WATCH key [key ...]. The caller holds the owners of the keys.
 func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 	n := a.node
-	if !n.Replicated() || n.logs[0].Index() >= n.ports.Submitter.Committed() {
+	if !n.Replicated() || n.logOf(0).Index() >= n.ports.Submitter.Committed() {
 		c.watch(call)
 		call.Reply.OK()
 		return
@@ -70,7 +70,7 @@ func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 	done, committed, until := c.laterOK(""), n.ports.Submitter.Committed(), n.sys.Elapsed()+commit.SubmitPatience
 	var look func()
 	look = func() {
-		if n.logs[0].Index() < committed && n.sys.Elapsed() < until {
+		if n.logOf(0).Index() < committed && n.sys.Elapsed() < until {
 			new(actor.Hold).StartAfter(n.sys, firstLook, look, n.shardTokens()...)
 			return
 		}
