@@ -259,6 +259,9 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 			return nil, "ERR " + fault
 		}
 	}
+	if e.mayStray && e.strays(c) {
+		e.stray()
+	}
 	return c, ""
 }
 

@@ -16,7 +16,7 @@ import (
 type Engine struct {
 	store   *Store
 	state   *lua.State
-	bounded bool // scripts may only use keys in the shard of their first key
+	sharded bool // scripts are bounded even if no shard has split
 	number  int  // see Store.Count
 
 	// A call below level 4 has another table redis and other commands, and their work does not count.
@@ -52,6 +52,8 @@ type Engine struct {
 	listed     listedChannels // nil: conditions.Channels has not been parsed
 	scan       iteration
 
+	bounded          bool // it may only use keys in the shard of its first key
+	mayStray         bool // see Store.Strayed
 	mentionsChannels bool // see Script.Mentions
 
 	keyNames             [][]byte   // KEYS
@@ -85,7 +87,7 @@ func (e *Engine) budget() lua.Limits {
 // NewEngine returns an engine for scripts of a store. In a cluster scripts are bounded: they may only use keys in the shard of their first
 // key, because each shard has its own replicas.
 func NewEngine(store *Store, bounded bool) *Engine {
-	return &Engine{store: store, bounded: bounded, number: int(store.engines.Add(1))}
+	return &Engine{store: store, sharded: bounded, number: int(store.engines.Add(1))}
 }
 
 // start creates the interpreter, which most engines never need.
@@ -162,7 +164,7 @@ func (e *Engine) forCall(c *cache.Call) *Engine {
 // legacyEngine returns the engine for calls below level 4.
 func (e *Engine) legacyEngine() *Engine {
 	if e.forLegacy == nil {
-		e.forLegacy = &Engine{store: e.store, bounded: e.bounded, number: e.number, legacy: true}
+		e.forLegacy = &Engine{store: e.store, sharded: e.sharded, number: e.number, legacy: true}
 	}
 	return e.forLegacy
 }
@@ -196,6 +198,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.guard = e.guardOf(&e.conditions)
 	e.reply.Proto, e.mentionsChannels = 2, script.words.pubsub
 	e.keyNames, e.arguments = keys, arguments
+	e.bound(script)
 	var results []lua.Value
 	var err error
 	if script.library != nil {

@@ -50,8 +50,12 @@ type Store struct {
 
 	// Reserved reports whether the messages of scripts on a channel are dropped. All replicas must agree. nil: never.
 	Reserved func(channel []byte) bool
-	Server   func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
-	Count    func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
+
+	// Strayed is called for a script that uses other slots than that of its first key, so that a split of its shard
+	// may break it. It may be nil.
+	Strayed func(shard int, at cache.Millis)
+	Server  func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
+	Count   func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
 
 	engines atomic.Int64 // number of engines so far
 

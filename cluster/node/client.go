@@ -108,6 +108,7 @@ type work struct {
 	round    *session.Round
 	posts    []actor.Envelope[shardMessage] // one for each batch of the round
 	asks     []request                      // their messages
+	asked    int                            // number of those that the round has prepared
 	busy     []int                          // batches whose owners were busy and receive them last
 	couriers []courier                      // one for each leg of the round
 	step     walkStep
@@ -295,6 +296,7 @@ func (c *Client) begin(w *work) Progress {
 		c.join.Add(1)
 		w.hold.Start(w.runTogether, w.targetTokens()...)
 	case session.Exec:
+		w.asked = 1
 		c.startExec(w)
 	case session.Log:
 		c.join.Add(1)
@@ -332,6 +334,7 @@ func (c *Client) spread(w *work) {
 	if len(targets) > len(w.posts) {
 		w.grow(len(targets))
 	}
+	w.asked = len(targets)
 	c.join.Add(len(targets))
 	busy := w.busy[:0]
 	for i, target := range targets {

@@ -3,10 +3,12 @@ package node
 import (
 	"bytes"
 	"slices"
+	"strconv"
 	"time"
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/session"
 	"duva/resp"
 )
 
@@ -28,7 +30,7 @@ type clearing struct {
 func (c *Client) flushOthers(w *work) {
 	f, routes := &execFlush{work: w}, w.round.Routes()
 	_, first := w.round.Transaction()
-	for shard := range routes.Shards {
+	for _, shard := range routes.Layout.Present() {
 		if shard == first || !routes.Flushes(shard) {
 			continue
 		}
@@ -47,7 +49,10 @@ func (f *execFlush) stepAfter(pause time.Duration) {
 // step empties all open shards that this node leads, or else one of the others. The caller holds all shard actors.
 func (f *execFlush) step() {
 	n := f.work.node
-	led := slices.DeleteFunc(slices.Clone(f.open), func(c clearing) bool { return !n.logOf(c.shard).Leads() })
+	f.followSplits(n.shared.Routes())
+	led := slices.DeleteFunc(slices.Clone(f.open), func(c clearing) bool {
+		return !n.layout.Has(c.shard) || !n.logOf(c.shard).Leads()
+	})
 	switch {
 	case len(led) > 0:
 		f.propose(led)
@@ -56,6 +61,19 @@ func (f *execFlush) step() {
 	default:
 		f.end(true)
 	}
+}
+
+// followSplits replaces each open call for a shard that has split by calls for its heirs.
+func (f *execFlush) followSplits(routes *session.Routes) {
+	var open []clearing
+	for _, c := range f.open {
+		for _, heir := range routes.Heirs(c.shard) {
+			args := slices.Clone(c.args)
+			args[1] = strconv.AppendInt(nil, int64(heir), 10)
+			open = append(open, clearing{heir, args})
+		}
+	}
+	f.open = open
 }
 
 // propose passes calls to the logs. A log returns them during a pause, or if this node has ceased to lead.

@@ -135,7 +135,7 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 		c.node.ports.ForwardTo(peer, c.sess.Proto(), command, reply)
 		return
 	}
-	shard := c.node.shardOf(call)
+	shard := c.shardOf(call)
 	if !isWatch {
 		waits := call.Cmd.Name == "origin|wait" || call.Cmd.Name == "origin|fill"
 		c.node.ports.Cluster.Forward(shard, c.sess.Proto(), command, waits, reply)
@@ -223,8 +223,10 @@ func (c *Client) forwardExec(w *work) {
 	line.Forward(c.sess.Proto(), commands, n, reply)
 }
 
-// shardOf returns the shard of a call: see session.ShardOf.
-func (n *Node) shardOf(call *cache.Call) int { return session.ShardOf(n.layout, call.Cmd, call.Args) }
+// shardOf returns the shard of a call by the routes of its round: see session.ShardOf.
+func (c *Client) shardOf(call *cache.Call) int {
+	return session.ShardOf(c.work.round.Routes().Layout, call.Cmd, call.Args)
+}
 
 // emitPart is the end of Emit for a round with a part of a divided command: see session.Session.Divided.
 func (c *Client) emitPart(w *work) (more bool) {
@@ -268,7 +270,7 @@ func (c *Client) waitFar(call *cache.Call) {
 	}
 	c.far, c.waits = w, true
 	c.public.blocked.Store(true)
-	w.end = c.node.ports.Cluster.Forward(c.node.shardOf(call), c.sess.Proto(), c.sess.AppendForwarded(nil, call.DB, call.Args), true, func(answer []byte, sent bool, err error) {
+	w.end = c.node.ports.Cluster.Forward(c.shardOf(call), c.sess.Proto(), c.sess.AppendForwarded(nil, call.DB, call.Args), true, func(answer []byte, sent bool, err error) {
 		c.node.certainly(farAnswer{wait: w, answer: answer, sent: sent, err: err})
 	})
 }

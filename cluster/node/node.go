@@ -125,11 +125,10 @@ type Node struct {
 	files        actor.Ref[fileTask]
 	saver        *dumpSaver // the actor itself: INFO reads its published progress
 	loaderRef    actor.Ref[loaderMessage]
-	loader       *dumpLoader                 // the actor itself, likewise
-	runImport    importAs                    // see SetImport
-	backingUp    atomic.Bool                 // see BackupShard
-	all          *cache.Space                // all shards, for functions that hold the tokens of all keys they use
-	scope        atomic.Pointer[cache.Space] // see shown
+	loader       *dumpLoader  // the actor itself, likewise
+	runImport    importAs     // see SetImport
+	backingUp    atomic.Bool  // see BackupShard
+	all          *cache.Space // all shards, for functions that hold the tokens of all keys they use
 	nodeActor    *nodeActor
 	nodeRef      actor.Ref[nodeMessage]
 

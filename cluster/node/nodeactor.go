@@ -8,6 +8,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/hazards"
 	"duva/cluster/internal/settings"
 	"duva/resp"
 )
@@ -63,6 +64,7 @@ type nodeActor struct {
 	rates       rates
 	recent      recent
 	feeding     feeding
+	hazards     hazards.Notes // any goroutine may use them
 
 	evictedClients int64
 	watched        watched
@@ -209,6 +211,7 @@ func (a *nodeActor) tick() {
 	a.watchMemory(now, &process)
 	a.saveWhenDue(now)
 	a.tendFeed()
+	a.noteListeners()
 	for _, c := range a.clients {
 		c.checkQueue(now)
 	}

@@ -37,9 +37,6 @@ func (waitedLong) toNode() {}
 func (n *Node) SetRoutes(r *session.Routes) {
 	n.pauses.mu.Lock()
 	n.shared.SetRoutes(r)
-	if !n.Replicated() {
-		n.scope.Store(n.all.Only(r.Shows))
-	}
 	woken := n.pauses.take(func(c *Client) bool { return c.until != 0 })
 	n.pauses.mu.Unlock()
 	wakeAll(woken)
@@ -47,9 +44,11 @@ func (n *Node) SetRoutes(r *session.Routes) {
 }
 
 // shown returns the shards that commands without keys use: all, or in a cluster those of session.Routes.Shows.
-func (n *Node) shown() *cache.Space {
-	if s := n.scope.Load(); s != nil {
-		return s
+// The caller holds some owners. Commands that do not hold all of them read no keys there.
+func (n *Node) shown(owners []int) *cache.Space {
+	routes := n.shared.Routes()
+	if routes != nil && n.sharded() && len(owners) == len(n.owners) {
+		return n.all.Only(routes.Shows)
 	}
 	return n.all
 }
@@ -125,6 +124,8 @@ func (c *Client) reroute(w *work, i int) next {
 			c.sess.Miss()
 		}
 		waits, forwards := c.sess.Reroute(w.round, i, c.patience != 0 && now >= c.patience)
+		w.followTargets()
+		ask = &w.asks[i]
 		routes := w.round.Routes()
 		ask.elsewhere = ask.elsewhere && ask.first == ask.batch.First // the session has not answered the command
 		if ask.first = ask.batch.First; ask.first == nil {
@@ -147,4 +148,20 @@ func (c *Client) reroute(w *work, i int) next {
 			return wait
 		}
 	}
+}
+
+// followTargets adapts the messages of a round to its batches, which a split changes. No message may be under way.
+func (w *work) followTargets() {
+	targets, known := w.round.Targets(), w.asks[:w.asked]
+	if len(targets) > len(w.posts) {
+		w.grow(len(targets))
+		copy(w.asks, known)
+	}
+	for i, shard := range targets {
+		if i >= len(known) {
+			w.prepare(i, shard, &w.client.join).routes = nil
+		}
+		w.asks[i].batch, w.asks[i].shard = w.round.Batch(i), shard
+	}
+	w.asked = len(targets)
 }

@@ -22,6 +22,9 @@ func (n *Node) serveScripts() {
 	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
+	if n.Clustered() {
+		n.watchHazards()
+	}
 }
 
 // setScripts puts the settings for scripts in force.

@@ -205,7 +205,7 @@ func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (event
 			return
 		}
 		b.Pauses = b.Whole
-		n.shown().Run(b)
+		n.shown(owners).Run(b)
 		b.Pauses = false
 	})
 	return n.announce(owners), ok

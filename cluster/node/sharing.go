@@ -132,6 +132,9 @@ func (s *Sharing) roundFor(c *Client) *sharedRound {
 	if c.sess.Proto() == 3 {
 		slot += 2
 	}
+	for len(s.open) <= slot { // a shard has split
+		s.open = append(s.open, nil)
+	}
 	r := s.open[slot]
 	if r == nil || r.round.Full() || r.round.Routes() != s.single.Routes {
 		r = s.node.shares.Get().(*sharedRound)

@@ -85,6 +85,7 @@ func (c *Client) watch(call *cache.Call) {
 	layout, bytes := c.node.layout, c.account.watches
 	for i := range call.Keys {
 		k := &call.Keys[i]
+		*k = layout.Key(k.Bytes) // the keyspace may have split before the routes
 		owner := c.node.shards[layout.Owner(int(k.Shard))]
 		if w := owner.watched.Watch(c.ID(), call.DB, k, call.Now); w != nil {
 			c.watches = append(c.watches, watch{w, owner.owner})

@@ -27,9 +27,11 @@ const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a
 // division is a divided command that is under way.
 type division struct {
 	cmd      *cache.Command
-	args     [][]byte // copies
-	silent   bool     // CLIENT REPLY drops the reply
-	forwards bool     // parts for other nodes are forwarded, also if the client follows redirections
+	args     [][]byte     // copies
+	silent   bool         // CLIENT REPLY drops the reply
+	forwards bool         // parts for other nodes are forwarded, also if the client follows redirections
+	whole    bool         // it has begun in a replicated cluster
+	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
 
 	peer    string     // the node that runs the present part; "": the part decides
@@ -44,6 +46,7 @@ type division struct {
 // joiner plans the parts of a command, and joins their replies.
 type joiner interface {
 	// next returns the next part and the node for it, which may be "". args is nil after the last part.
+	// If the shard of the part splits, next is called again without add.
 	next() (args [][]byte, peer string)
 	// add takes the reply to that part, which is no error. Only a node that cannot be reached may give one.
 	add(reply resp.Value)
@@ -61,7 +64,8 @@ func (s *Session) seesWhole() bool {
 func needsAll(to *Routes, cmd *cache.Command) bool {
 	switch cmd.Name {
 	case "dbsize", "keys", "scan", "randomkey", "flushall", "flushdb":
-		return cmd.Name == "scan" && len(to.Peers) > 0 || slices.ContainsFunc(to.Shards, func(r Route) bool { return !r.Led })
+		return cmd.Name == "scan" && len(to.Peers) > 0 ||
+			slices.ContainsFunc(to.Layout.Present(), func(shard int) bool { return !to.Shards[shard].Led })
 	case "pubsub|channels", "pubsub|shardchannels", "pubsub|numsub", "pubsub|shardnumsub", "pubsub|numpat":
 		return len(to.Peers) > 0
 	}
@@ -104,12 +108,9 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 	case len(r.calls) > 0:
 		return false
 	}
-	d := &division{cmd: cmd}
-	for _, arg := range args {
-		d.args = append(d.args, bytes.Clone(arg))
-	}
+	d := &division{cmd: cmd, args: cloneArgs(args), whole: s.whole(), layout: *s.shared.layoutOf(r.routes)}
 	fault := ""
-	switch layout := s.shared.Layout; {
+	switch layout := &d.layout; {
 	case cmd == s.shared.clusterScan:
 		d.joiner, fault = newSlotScanning(layout, d.args)
 	case cmd == s.shared.flushSlot:
@@ -139,6 +140,7 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 func (s *Session) nextPart() {
 	d := s.division
 	if d.fault == "" {
+		d.layout = *s.shared.layoutOf(s.shared.Routes())
 		s.held, d.peer = d.next()
 	}
 	if d.ended = s.held == nil; d.ended {
@@ -193,6 +195,10 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 	case d.fault != "":
 	case err != nil || len(d.reply) == 0: // the client is being disconnected
 		d.fault = "UNKNOWN the outcome of this command is not known"
+	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
+		if usesAllKeys(r.calls[0].Cmd) { // a flush that was undivided while there was one shard
+			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
+		}
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = partFault(reply.Text)
 	default:
@@ -227,7 +233,7 @@ func (s *Session) part(args [][]byte) *cache.Command {
 	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {
 		return nil
 	}
-	if shard, ok := cache.ParseInt(args[1]); !ok || shard < 0 || shard >= int64(s.shared.Layout.Shards) {
+	if shard, ok := cache.ParseInt(args[1]); !ok || !s.shared.Layout.Names(int(shard)) {
 		return nil
 	}
 	return cache.Parts[i]
@@ -237,12 +243,12 @@ func isPart(cmd *cache.Command) bool { return slices.Contains(cache.Parts, cmd) 
 
 // ShardOf returns the shard of a command for one shard: that of its first key, or the one that a part names.
 func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
-	if layout.Shards == 1 {
-		return 0
-	}
 	if isPart(cmd) {
 		shard, _ := cache.ParseInt(args[1])
 		return int(shard)
+	}
+	if keys, _ := cmd.CountKeys(args); keys == 0 { // only a replicated cluster forwards such a command
+		return layout.Shard(0)
 	}
 	return layout.Shard(cache.Slot(args[cmd.KeyAt(args, 0)]))
 }
@@ -254,11 +260,10 @@ func (s *Session) hearsAll(to *Routes, cmd *cache.Command) bool {
 
 // Spreads reports whether shard channels have subscribers on all nodes, because clients take each node for the whole cluster.
 func (sh *Shared) Spreads(to *Routes) bool {
-	return to != nil && to.Level >= level.Parts && (sh.forwards.Load() || sh.mode != sharded)
+	return to != nil && to.Level >= level.Parts && (sh.forwards.Load() || sh.mode != sharded && !to.HasSplit())
 }
 
 // together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.
-func (s *Session) together(cmd *cache.Command, a, b int) bool {
-	layout := s.shared.Layout
+func (s *Session) together(layout *cache.Layout, cmd *cache.Command, a, b int) bool {
 	return a == b || (s.relay || s.division != nil) && s.multi == nil && splits(cmd) && layout.Shard(a) == layout.Shard(b)
 }

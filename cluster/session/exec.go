@@ -64,6 +64,7 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		return true
 	}
 	silent := s.addOwn(r).silent // the header
+	s.noteSlot(t.slot)
 	s.beginExec(r, t)
 	db := s.db
 	for i := range t.queue {
@@ -95,8 +96,11 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		r.batches[0].Add(&c.Call)
 		slices.Sort(r.targets)
 	}
+	split := s.watchesSplit(r.routes)
 	s.endMulti()
-	if r.routes != nil && r.exec.shard != nobody {
+	if split {
+		r.Touch()
+	} else if r.routes != nil && r.exec.shard != nobody {
 		s.rerouteExec(r, false)
 	}
 	return true
@@ -117,10 +121,10 @@ func (s *Session) beginExec(r *Round, t *transaction) {
 		if s.watches != nil {
 			shard = s.watches.shard
 		}
-		e.slot = s.shared.Layout.FirstSlot(shard)
+		e.slot = r.routes.Layout.FirstSlot(shard)
 	}
 	if e.slot != noSlot {
-		e.shard = s.shared.Layout.Shard(e.slot)
+		e.shard = r.routes.Layout.Shard(e.slot)
 		r.need(e.shard)
 	}
 	b := &r.batches[0]
@@ -167,7 +171,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		}
 	}
 	first := len(r.keys)
-	s.locate(&r.keys, row, q.args)
+	s.locate(r.routes, &r.keys, row, q.args)
 	c.Keys, c.Divisible = r.keys[first:len(r.keys):len(r.keys)], true
 	if r.exec.shard == nobody {
 		s.need(r, row, c.Keys)

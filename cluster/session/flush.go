@@ -11,7 +11,7 @@ import (
 // Route.Flushed. Those for shards of other leaders are forwarded.
 
 // Flushes reports whether FLUSHALL and FLUSHDB at this node empty a shard.
-func (to *Routes) Flushes(shard int) bool { return to.Shards[shard].Led || to.Shards[shard].Flushed }
+func (to *Routes) Flushes(shard int) bool { return to.Keeps(shard) || to.Shards[shard].Flushed }
 
 // routeFlush is route for FLUSHALL and FLUSHDB. They delete nothing until each of their shards has a leader.
 func (s *Session) routeFlush(to *Routes) (text string, waits bool) {
@@ -22,9 +22,10 @@ func (s *Session) routeFlush(to *Routes) (text string, waits bool) {
 	if to.Replica && !whole {
 		return errReplica, false
 	}
-	for shard, route := range to.Shards {
-		if (whole || route.Flushed) && !route.Led && route.Address == "" {
-			return s.route(to, s.shared.Layout.FirstSlot(shard), true)
+	for _, shard := range to.Layout.Present() {
+		route := &to.Shards[shard]
+		if (whole || to.Flushes(shard)) && !route.Led && route.Address == "" {
+			return s.route(to, to.Layout.FirstSlot(shard), true)
 		}
 	}
 	return "", false
@@ -40,7 +41,7 @@ func (s *Session) admitFlush(r *Round, cmd *cache.Command, args [][]byte) {
 		return
 	}
 	r.kind, r.silence = Flush, true
-	for shard := range r.routes.Shards {
+	for _, shard := range r.routes.Layout.Present() {
 		if !r.routes.Flushes(shard) {
 			continue
 		}

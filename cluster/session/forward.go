@@ -24,9 +24,9 @@ func (s *Session) Relay() {
 func (s *Session) Forward() { s.forward = true }
 
 // forwards reports whether a command is forwarded that would get the error text. A client with CLIENT TRACKING gets MOVED,
-// because only the leader can notify it of changes.
+// because only the leader can notify it of changes. In a cluster that was replicated, its copy is invalidated at once instead.
 func (s *Session) forwards(text string) bool {
-	asked := (s.forward || s.shared.forwards.Load()) && (s.tracking == 0 || s.division != nil)
+	asked := (s.forward || s.shared.forwards.Load()) && (s.tracking == 0 || s.division != nil || s.grown)
 	return (asked || s.whole() || s.division != nil && s.division.forwards) && !s.relay && strings.HasPrefix(text, "MOVED ")
 }
 
@@ -50,7 +50,7 @@ func (s *Session) admitForward(r *Round, cmd *cache.Command, args [][]byte, seed
 			s.refuse(r, cmd, fault)
 			return true
 		}
-	case cmd == s.shared.watch && s.answerWatch(r, cmd, args, r.routes.leader(s.shared.Layout, args[1])):
+	case cmd == s.shared.watch && s.answerWatch(r, cmd, args, r.routes.leader(args[1])):
 		return true
 	}
 	c := s.addOwn(r)
@@ -70,8 +70,9 @@ func (s *Session) Forwarded(r *Round, ran bool) {
 		}
 		s.Repeat(c.Args, c.silent)
 	case isWatch && s.watches == nil && !r.mine.Failed(c.From, c.To):
-		shard := s.shared.Layout.Shard(cache.Slot(c.Args[1]))
-		s.watches = &watches{shard: shard, at: r.routes.Shards[shard].Address}
+		slot := cache.Slot(c.Args[1])
+		shard := r.routes.Layout.Shard(slot)
+		s.watches = &watches{shard: shard, slot: slot, at: r.routes.Shards[shard].Address}
 	}
 }
 

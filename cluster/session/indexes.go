@@ -96,6 +96,9 @@ type emptying struct {
 func (e *emptying) next() ([][]byte, string) {
 	switch e.asked = len(e.parts) == 0; {
 	case !e.asked:
+		if part := e.parts[0]; string(part[0]) == "unlink" { // its shard may have split
+			e.parts = slices.Replace(e.parts, 0, 1, e.unlinks(part[1:])...)
+		}
 		return e.parts[0], ""
 	case e.dropped:
 		return nil, ""
@@ -118,19 +121,24 @@ func (e *emptying) add(reply resp.Value) {
 		e.division.fault = errRefilled
 		return
 	}
-	byShard := make([][][]byte, e.layout.Shards)
+	var names [][]byte
 	for _, key := range keys {
-		shard := e.layout.Shard(cache.Slot(key.Text))
-		byShard[shard] = append(byShard[shard], key.Text)
+		names = append(names, key.Text)
 	}
-	for _, all := range byShard {
-		for some := range slices.Chunk(all, unlinkedKeys) {
-			e.parts = append(e.parts, append(argsOf("unlink"), some...))
-		}
-	}
+	e.parts = e.unlinks(names)
 	if e.dropped = total == int64(len(keys)); e.dropped {
 		e.parts = append(e.parts, append(argsOf("ft.dropindex"), e.name))
 	}
+}
+
+// unlinks returns the parts that delete some keys.
+func (e *emptying) unlinks(keys [][]byte) (parts [][][]byte) {
+	for _, all := range partition(e.layout, keys, func(key []byte) []byte { return key }) {
+		for some := range slices.Chunk(all, unlinkedKeys) {
+			parts = append(parts, append(argsOf("unlink"), some...))
+		}
+	}
+	return parts
 }
 
 func (e *emptying) join(to *resp.Reply) { to.OK() }

@@ -16,11 +16,12 @@ import (
 func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {
 	switch cmd.Name {
 	case "dbsize":
-		return &eachShard{part: "shardsize", shards: layout.Shards, result: resp.Value{Kind: resp.KindInt}}
+		return &eachShard{part: "shardsize", layout: layout, result: resp.Value{Kind: resp.KindInt}}
 	case "randomkey":
-		return &eachShard{part: "shardrandomkey", shards: layout.Shards, first: chance % layout.Shards}
+		shards := layout.Present()
+		return &eachShard{part: "shardrandomkey", layout: layout, first: layout.FirstSlot(shards[chance%len(shards)])}
 	case "flushall", "flushdb":
-		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], shards: layout.Shards}
+		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], layout: layout}
 	case "scan":
 		return &scanning{layout: layout, cursor: args[1], options: args[2:], enough: scanEnough}
 	case "keys":
@@ -32,27 +33,32 @@ func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]by
 	return &eachNode{args: args, peers: append([]string{""}, to.Peers...), lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}
 }
 
+const slots = 16384
+
 // eachShard runs one command of cache.Parts on each shard. It adds up numbers, and ends with the first key that it gets.
 type eachShard struct {
-	part          string
-	options       [][]byte
-	shards, first int
-	done          int
-	result        resp.Value
+	part    string
+	options [][]byte
+	layout  *cache.Layout
+	first   int // the slot with which it begins
+	done    int // number of slots
+	result  resp.Value
 }
 
 func (e *eachShard) next() ([][]byte, string) {
-	if e.done == e.shards || e.result.Kind == resp.KindBulk && !e.result.Null {
+	if e.done >= slots || e.result.Kind == resp.KindBulk && !e.result.Null {
 		return nil, ""
 	}
-	return append([][]byte{[]byte(e.part), number((e.first + e.done) % e.shards)}, e.options...), ""
+	return append([][]byte{[]byte(e.part), number(e.shard())}, e.options...), ""
 }
 
 func (e *eachShard) add(reply resp.Value) {
 	reply.Int += e.result.Int
 	e.result = reply
-	e.done++
+	e.done += e.layout.EndSlot(e.shard()) - e.layout.FirstSlot(e.shard())
 }
+
+func (e *eachShard) shard() int { return e.layout.Shard((e.first + e.done) % slots) }
 
 func (e *eachShard) join(to *resp.Reply) { appendPlain(to, e.result) }
 
@@ -78,6 +84,7 @@ type scanning struct {
 	ended bool
 	keys  [][]byte
 	seen  map[string]bool // in the present shard, which begins again if its leader changes
+	shard int             // of seen; its children repeat some keys
 }
 
 func (s *scanning) next() ([][]byte, string) {
@@ -90,7 +97,7 @@ func (s *scanning) next() ([][]byte, string) {
 
 func (s *scanning) add(reply resp.Value) {
 	if s.seen == nil {
-		s.seen = map[string]bool{}
+		s.seen, s.shard = map[string]bool{}, s.layout.ShardOfCursor(s.cursor)
 	}
 	for _, key := range reply.List[1].List {
 		if !s.seen[string(key.Text)] {
@@ -100,7 +107,7 @@ func (s *scanning) add(reply resp.Value) {
 	before := s.layout.ShardOfCursor(s.cursor)
 	s.cursor = reply.List[0].Text
 	within := s.layout.ShardOfCursor(s.cursor) == before
-	if !within {
+	if !covers(s.layout, s.shard, s.layout.FirstSlot(s.layout.ShardOfCursor(s.cursor))) {
 		s.seen = nil
 	}
 	s.ended = string(s.cursor) == "0" || s.enough != 0 && (within || len(s.keys) >= s.enough)
@@ -119,9 +126,12 @@ func (s *scanning) join(to *resp.Reply) {
 
 // splitting runs a command such as MGET or DEL once for each shard of its keys.
 type splitting struct {
-	parts  [][][]byte
-	places [][]int // of the keys of each part among all keys
-	done   int
+	layout  *cache.Layout
+	planned cache.Layout // by which places is sorted
+	cmd     *cache.Command
+	args    [][]byte
+	places  [][]int // of the keys of each part among all keys
+	done    int
 
 	values []resp.Value // of MGET
 	result resp.Value   // of the other commands
@@ -129,20 +139,12 @@ type splitting struct {
 }
 
 func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitting {
-	s, numbers := &splitting{counts: cmd.Name != "msetex"}, map[int]int{}
 	keys, _ := cmd.CountKeys(args)
-	for place := range keys {
-		shard := layout.Shard(cache.Slot(args[cmd.KeyAt(args, place)]))
-		n, known := numbers[shard]
-		if !known {
-			n, numbers[shard] = len(s.places), len(s.places)
-			s.places = append(s.places, nil)
-		}
-		s.places[n] = append(s.places[n], place)
+	all := make([]int, keys)
+	for place := range all {
+		all[place] = place
 	}
-	for _, places := range s.places {
-		s.parts = append(s.parts, cmd.Part(args, places))
-	}
+	s := &splitting{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: cmd.Name != "msetex"}
 	if cmd.Name == "mget" {
 		s.values = make([]resp.Value, keys)
 	}
@@ -150,10 +152,15 @@ func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitti
 }
 
 func (s *splitting) next() ([][]byte, string) {
-	if s.done == len(s.parts) {
+	if s.done == len(s.places) {
 		return nil, ""
 	}
-	return s.parts[s.done], ""
+	if *s.layout != s.planned {
+		key := func(place int) []byte { return s.args[s.cmd.KeyAt(s.args, place)] }
+		s.places = append(s.places[:s.done], partition(s.layout, slices.Concat(s.places[s.done:]...), key)...)
+		s.planned = *s.layout
+	}
+	return s.cmd.Part(s.args, s.places[s.done]), ""
 }
 
 func (s *splitting) add(reply resp.Value) {

@@ -81,7 +81,7 @@ func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed u
 
 // mixes reports whether the command that is being admitted would make the batch of a shard partly local.
 func (r *Round) mixes(shard int) bool {
-	if r.kind != Spread || shard == several || r.numbers[shard] == 0 {
+	if r.kind != Spread || shard == several || !r.needs(shard) {
 		return false
 	}
 	return r.legs.admitting != (r.LegOf(int(r.numbers[shard])-1) != nil)
@@ -126,7 +126,7 @@ func (l *Leg) Shard() int { return l.shard }
 // Commands returns the request for the other node, the number of its replies, and their version of RESP. The replies
 // may overwrite the request.
 func (l *Leg) Commands(s *Session) (request []byte, n int, proto int8) {
-	request = appendChain(l.buffer, len(l.calls))
+	request = l.appendChain(l.buffer)
 	for _, i := range l.calls {
 		c := &l.round.calls[i]
 		request = s.AppendForwarded(request, c.DB, s.ForwardArgs(c.Cmd, c.Args))
@@ -155,10 +155,11 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 	r := l.round
 	c := &r.calls[l.calls[l.next]]
 	l.next++
+	if r.LegOf(c.by) == nil {
+		return
+	}
 	if string(reply) == "-"+errChainBroken+"\r\n" {
 		r.legs.byBatch[c.by] = nil
-	}
-	if r.legs.byBatch[c.by] == nil {
 		return
 	}
 	b := &r.batches[c.by]

@@ -165,23 +165,28 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 		return
 	}
 	if r.routes != nil {
-		t.locate(cmd, args)
+		t.locate(cmd, args, s.whole())
 	}
-	t.queue = append(t.queue, queued{cmd, args, s.db})
+	t.add(queued{cmd, args, s.db}, flags)
 	if cmd == s.shared.selectDB {
 		if db, fault := s.chosen(args); fault == "" {
 			t.db = db
 		}
 	}
-	t.any |= flags
-	if mayWrite(cmd, flags) {
-		t.any |= cache.Write
-	}
-	t.lacks |= ^cmd.Flags
 	c := s.addOwn(r)
 	r.mine.Simple("QUEUED")
 	c.To = r.mine.Mark()
 	s.last = cmd
+}
+
+// add appends a command to the queue. flags is the result of flagsOf.
+func (t *transaction) add(q queued, flags cache.Flags) {
+	t.queue = append(t.queue, q)
+	t.any |= flags
+	if mayWrite(q.cmd, flags) {
+		t.any |= cache.Write
+	}
+	t.lacks |= ^q.cmd.Flags
 }
 
 // Values of transaction.slot that are no slots.
@@ -190,8 +195,12 @@ const (
 	manySlots = -2
 )
 
-// locate notes the slot of a command's keys. redirect has refused commands with keys of several slots.
-func (t *transaction) locate(cmd *cache.Command, args [][]byte) {
+// locate notes the slot of a command's keys. redirect has refused commands with keys of several slots, unless the
+// cluster is replicated. It may be sharded by the time of EXEC.
+func (t *transaction) locate(cmd *cache.Command, args [][]byte, replicated bool) {
+	if replicated && (usesAllKeys(cmd) || cmd.Group == searchGroup || spansSlots(cmd, args)) {
+		t.slot = manySlots
+	}
 	if n, _ := cmd.CountKeys(args); n == 0 {
 		return
 	}

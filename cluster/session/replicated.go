@@ -33,13 +33,22 @@ func (sh *Shared) SetReplicated(submits bool) {
 }
 
 // sharded reports whether routes are those of a cluster whose clients have to keep to slots.
-func (s *Session) sharded(to *Routes) bool { return to != nil && s.shared.mode == sharded }
+func (s *Session) sharded(to *Routes) bool {
+	return to != nil && (s.shared.mode == sharded || to.HasSplit())
+}
 
 // whole reports whether the node is part of a replicated server.
-func (s *Session) whole() bool { return s.shared.mode != sharded }
+func (s *Session) whole() bool { return s.shared.mode != sharded && !s.grown }
+
+// LooksStandalone reports whether clients see the cluster as one server with Sentinels: it is replicated, or it was,
+// and this node forwards commands.
+func (sh *Shared) LooksStandalone() bool {
+	return sh.mode != sharded && (sh.forwards.Load() || !sh.Routes().HasSplit())
+}
 
 // redirectWhole is redirect for a replicated server.
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
+	s.noteUnsharded(cmd, args)
 	switch {
 	case concernsOrigin(cmd) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
@@ -63,7 +72,7 @@ func concernsOrigin(cmd *cache.Command) bool {
 
 // SeesOneServer reports whether the client takes a replicated cluster for one server. Other nodes and the console
 // address single nodes.
-func (s *Session) SeesOneServer() bool { return s.whole() && !s.relay && !s.forward }
+func (s *Session) SeesOneServer() bool { return s.shared.LooksStandalone() && !s.relay && !s.forward }
 
 // routeWhole is route for a replicated server. With atLeader, no follower may run the commands.
 func (s *Session) routeWhole(to *Routes, atLeader bool) (text string, waits bool) {

@@ -131,7 +131,7 @@ func (r *Round) batch(c *call, proto int8) {
 func (r *Round) addBatch() {
 	r.batches = append(r.batches, cache.Batch{Full: r.sizes.Batch, Reply: resp.Reply{Bounds: r.sizes.Bounds}})
 	r.alike = make([]int64, 1+len(r.batches))
-	r.reported = make([]bool, 1+len(r.batches))
+	r.reported = append(r.reported, make([]bool, 1+len(r.batches)-len(r.reported))...)
 }
 
 // Targets returns the actors that the round needs. Those of a Hold round are owners, in ascending order. Those of a
@@ -471,10 +471,26 @@ func (r *Round) gather() {
 
 // need adds a target to the round if it is new, and returns its position in targets.
 func (r *Round) need(target int) int {
-	if n := r.numbers[target]; n != 0 {
-		return int(n) - 1
+	if r.needs(target) {
+		return int(r.numbers[target]) - 1
 	}
+	return r.addTarget(target)
+}
+
+// needs reports whether the round has a target.
+func (r *Round) needs(target int) bool { return target < len(r.numbers) && r.numbers[target] != 0 }
+
+// addTarget appends a target, and returns its position.
+func (r *Round) addTarget(target int) int {
 	r.targets = append(r.targets, target)
-	r.numbers[target] = uint16(len(r.targets))
+	r.number(len(r.targets) - 1)
 	return len(r.targets) - 1
+}
+
+// number enters the target at position n into numbers, which grows with the splits of shards.
+func (r *Round) number(n int) {
+	for len(r.numbers) <= r.targets[n] {
+		r.numbers = append(r.numbers, 0)
+	}
+	r.numbers[r.targets[n]] = uint16(n + 1)
 }

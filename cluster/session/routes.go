@@ -25,8 +25,10 @@ type Routes struct {
 	Databases int
 
 	// Layout has the present shards as these routes know them, and never splits. The keyspace of the node may be ahead of
-	// it or behind it. Shards has a zero Route for all other numbers. nil: no shard has split.
+	// it or behind it. Shards has a zero Route for all other numbers. SetRoutes replaces nil by the first shards.
 	Layout *cache.Layout
+
+	inherited []int // shards without a leader for which Keeps is true
 }
 
 // Route says where the commands for the keys of one shard run.
@@ -43,11 +45,11 @@ type Route struct {
 
 // Shows reports whether commands without keys, such as DBSIZE and SCAN, see the items of a shard: those that this node leads,
 // or all if clients see the node as a replica. So each key counts once among the masters.
-func (to *Routes) Shows(shard int) bool { return to.Replica || to.Shards[shard].Led }
+func (to *Routes) Shows(shard int) bool { return to.Replica || to.Keeps(shard) }
 
 // leader returns the address of the node that leads the shard of a key.
-func (to *Routes) leader(layout *cache.Layout, key []byte) string {
-	return to.Shards[layout.Shard(cache.Slot(key))].Address
+func (to *Routes) leader(key []byte) string {
+	return to.Shards[to.Layout.Shard(cache.Slot(key))].Address
 }
 
 // Errors of redis src/cluster.c, db.c and server.c.
@@ -63,7 +65,12 @@ const (
 )
 
 // SetRoutes puts new routes in force, from the next round of each session on. nil: the node stands alone.
-func (sh *Shared) SetRoutes(r *Routes) { sh.routes.Store(r) }
+func (sh *Shared) SetRoutes(r *Routes) {
+	if r != nil {
+		sh.complete(r, sh.Routes())
+	}
+	sh.routes.Store(r)
+}
 
 // Routes returns the routes in force.
 func (sh *Shared) Routes() *Routes { return sh.routes.Load() }
@@ -71,12 +78,15 @@ func (sh *Shared) Routes() *Routes { return sh.routes.Load() }
 // Reroute decides again where the rest of batch n runs, which its shard has not run. It answers the commands that this
 // node must not run, in their order, up to the first one that is to run here or has to wait for a leader. If none is
 // left, the batch is complete. With giveUp it answers all of them. forward reports whether the next command, or the whole transaction,
-// has to be forwarded to the leader of its shard.
+// has to be forwarded to the leader of its shard. If the shard has split, the targets and batches of the round change.
 func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
-	r.routes = s.shared.Routes()
+	r.routes = s.adopt()
+	if r.routes != nil && r.batches[n].First != nil && !r.routes.Layout.Has(r.targets[n]) {
+		s.followSplit(r, n)
+	}
 	b := &r.batches[n]
 	defer func() { s.pause.misses = false }()
-	if r.kind == Exec {
+	if r.kind == Exec && b.First != nil {
 		return s.rerouteExec(r, giveUp)
 	}
 	for i := r.emitted; b.First != nil; i++ {
@@ -97,7 +107,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 		s.pause.misses = false
 		forward = s.forwards(text) || r.kind == Flush && strings.HasPrefix(text, "MOVED ")
 		if giveUp && (text == "" || forward) {
-			text, forward = s.breakChain(c.Cmd, c.Args, errNoLeader), false
+			text, forward = s.breakChainOf(r.targets[n], errNoLeader), false
 		}
 		if text == "" {
 			return waits, false
@@ -120,7 +130,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 
 // Mode returns the name by which clients know whether the node belongs to a cluster.
 func (sh *Shared) Mode() string {
-	if sh.Routes() == nil || sh.mode != sharded {
+	if sh.Routes() == nil || sh.LooksStandalone() {
 		return "standalone"
 	}
 	return "cluster"
@@ -155,6 +165,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	if cmd == s.shared.exec && s.multi != nil {
 		return s.redirectExec(to, s.multi.slot, s.multi.any&cache.Write != 0, s.watches != nil)
 	}
+	if cmd.FirstKey == 0 && to.Member && isPart(cmd) && !to.Layout.Has(ShardOf(to.Layout, cmd, args)) {
+		return errSplit, false
+	}
 	if s.whole() {
 		return s.redirectWhole(to, cmd, args)
 	}
@@ -169,7 +182,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		case isPart(cmd) && !to.Member:
 			return errNoMember, false
 		case isPart(cmd):
-			return s.route(to, s.shared.Layout.FirstSlot(ShardOf(s.shared.Layout, cmd, args)), true)
+			return s.route(to, to.Layout.FirstSlot(ShardOf(to.Layout, cmd, args)), true)
+		case s.grown && (s.relay || s.division != nil && s.division.whole) && usesAllKeys(cmd):
+			return errSplit, false // the sender expects all keys on this node
 		case cmd == s.shared.flushAll, cmd == s.shared.flushDB:
 			return s.routeFlush(to)
 		case cmd == s.shared.swapDB:
@@ -184,7 +199,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	}
 	slot := cache.Slot(args[cmd.KeyAt(args, 0)])
 	for i := 1; i < keys; i++ {
-		if !s.together(cmd, slot, cache.Slot(args[cmd.KeyAt(args, i)])) {
+		if !s.together(to.Layout, cmd, slot, cache.Slot(args[cmd.KeyAt(args, i)])) {
 			return errCrossSlot, false
 		}
 	}
@@ -204,7 +219,7 @@ var unbracket = strings.NewReplacer("[", "", "]", "")
 // route returns the error for commands with keys of a slot that this node must not run, or "". waits reports whether they
 // have to wait until a leader of the shard is known.
 func (s *Session) route(to *Routes, slot int, writes bool) (text string, waits bool) {
-	route := &to.Shards[s.shared.Layout.Shard(slot)]
+	route := &to.Shards[to.Layout.Shard(slot)]
 	switch {
 	case route.Led, s.readOnly && route.Held && !writes && !s.pause.misses:
 		return "", false

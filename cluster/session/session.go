@@ -9,6 +9,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
+	"duva/cluster/internal/hazards"
 	"duva/cluster/internal/rename"
 	"duva/cluster/internal/trail"
 	"duva/resp"
@@ -36,6 +37,9 @@ type Shared struct {
 
 	// Search runs a search of a transaction for a user with some permissions; "" permits all keys. nil: it cannot.
 	Search func(space *cache.Space, call *cache.Call, permissions string)
+
+	// Hazard notes the use of a feature that a split of the shard would break. It may be nil.
+	Hazard func(kind hazards.Kind, shard int)
 
 	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
 	Zone func() string
@@ -165,9 +169,11 @@ type Session struct {
 
 	mute mute
 
+	grown    bool        // the routes of the round are those of a replicated cluster that has become sharded
 	borrowed bool        // db is that of a forwarded command: see unwrap
 	chain    *chain      // the last pipeline of another node; nil: none
 	division *division   // the command whose parts the session runs; nil: none
+	taken    *takenBack  // commands that precede the input; nil: none
 	limits   resp.Limits // of an authenticated client
 }
 
@@ -228,7 +234,9 @@ func (s *Session) Held() int { return s.Unfinished() + s.parser.Reserved() }
 func (s *Session) Free() int { return s.parser.Free() }
 
 // Pending reports whether input is buffered. It may be an incomplete command.
-func (s *Session) Pending() bool { return !s.closing && (s.held != nil || s.parser.Buffered() > 0) }
+func (s *Session) Pending() bool {
+	return !s.closing && (s.held != nil || s.taken != nil || s.parser.Buffered() > 0)
+}
 
 // Closing reports whether the driver has to close the connection once the replies are written.
 func (s *Session) Closing() bool { return s.closing }
@@ -270,7 +278,7 @@ func (s *Session) Repeat(args [][]byte, silent bool) {
 func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	s.micros = micros
 	s.pause.met, s.pause.leaderless = false, false
-	r.routes = s.shared.routes.Load()
+	r.routes = s.adopt()
 	if n := int(s.shared.maxBulk.Load()); n != 0 && n != s.limits.MaxBulk {
 		s.limits.MaxBulk = n
 		s.limit()
@@ -281,11 +289,21 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	if s.asleep() {
 		return Idle
 	}
+	if s.taken != nil && s.held == nil && !s.closing {
+		s.nextTaken(r)
+	}
 	proto := s.proto // all replies of a batch use one protocol, so HELLO ends the round
 	for !s.closing && s.proto == proto && r.kind < Walk && len(r.calls) < maxCalls && r.heldKeys < maxHoldKeys &&
 		r.mine.Held() < r.sizes.Batch && !((s.monitor || s.division != nil) && len(r.calls) > 0) {
 		args := s.held
 		s.held = nil
+		if args == nil && s.taken != nil {
+			if len(s.taken.calls) == 0 || r.kind != Spread || s.taken.calls[0].db != s.db {
+				break
+			}
+			s.nextTaken(r)
+			continue
+		}
 		if args == nil {
 			var err error
 			if args, err = s.parser.Next(); err != nil {
@@ -491,12 +509,12 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		return false // the client may have to wait, and then its round ends
 	}
 	first := len(r.keys)
-	target := s.locate(&r.keys, cmd, args)
+	target := s.locate(r.routes, &r.keys, cmd, args)
 	if s.whole() {
 		target = 0
 	} else if r.routes != nil {
 		if target = shardOf(r.keys[first:]); cmd.Scope == cache.ScopeKeys && !cmd.HasKeys() && isPart(cmd) {
-			target = ShardOf(s.shared.Layout, cmd, args)
+			target = ShardOf(r.routes.Layout, cmd, args)
 		}
 		if r.kind == Hold && target != several {
 			r.keys = r.keys[:first]
@@ -542,11 +560,11 @@ const (
 )
 
 // locate appends the keys of a command to keys and returns their owner, or several.
-func (s *Session) locate(keys *[]cache.Key, cmd *cache.Command, args [][]byte) int {
+func (s *Session) locate(to *Routes, keys *[]cache.Key, cmd *cache.Command, args [][]byte) int {
 	if cmd.Scope == cache.ScopeAll && cmd.FirstKey == 0 && !s.shared.loadsKeys(cmd) {
 		return several
 	}
-	layout := s.shared.Layout
+	layout := s.shared.layoutOf(to)
 	if cmd.HasOneKey() && cmd.Scope != cache.ScopeAll { // most commands
 		k := layout.Key(args[1])
 		*keys = append(*keys, k)

@@ -1,8 +1,6 @@
 package session
 
 import (
-	"bytes"
-
 	"duva/cache"
 	"duva/resp"
 )
@@ -31,7 +29,7 @@ type Single struct {
 
 // Plain reports whether a command of the session may join a shared round. Only rounds of the session itself change the answer.
 func (s *Session) Plain() bool {
-	return s.inside && !s.closing && s.held == nil && s.multi == nil && s.tracking == 0 && s.mute == (mute{}) &&
+	return s.inside && !s.closing && s.held == nil && s.taken == nil && s.multi == nil && s.tracking == 0 && s.mute == (mute{}) &&
 		!s.monitor && !s.subscribed && s.pause == (pause{}) && s.parser.Idle()
 }
 
@@ -53,13 +51,13 @@ func (s *Session) Aim(a *Single, input []byte) bool {
 	if !s.allows(cmd, args) || s.shared.Names != nil && s.shared.Names.Hides(cmd) {
 		return false
 	}
-	a.Cmd, a.Routes, a.keys = cmd, s.shared.routes.Load(), a.keys[:0]
+	a.Cmd, a.Routes, a.keys = cmd, s.adopt(), a.keys[:0]
 	if a.Routes != nil {
 		if text, waits := s.redirect(a.Routes, cmd, args); text != "" || waits {
 			return false
 		}
 	}
-	a.Target = s.locate(&a.keys, cmd, args)
+	a.Target = s.locate(a.Routes, &a.keys, cmd, args)
 	if a.Routes != nil {
 		a.Target = shardOf(a.keys)
 	}
@@ -155,11 +153,7 @@ func (r *Round) Answer(s *Session, out []byte) (_ []byte, ran bool) {
 	if !c.refused {
 		return r.batches[0].Reply.AppendRange(out, c.From, c.To), true
 	}
-	args := make([][]byte, len(c.Args))
-	for i, arg := range c.Args {
-		args[i] = bytes.Clone(arg)
-	}
-	s.Repeat(args, false)
+	s.Repeat(cloneArgs(c.Args), false)
 	return out, false
 }
 

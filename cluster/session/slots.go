@@ -42,17 +42,25 @@ func newSlotFlush(layout *cache.Layout, args [][]byte) (_ joiner, fault string) 
 	case !cache.AllowsFlush(args[2:]):
 		return nil, cache.ErrSyntax
 	}
-	return &slotFlush{args: [][]byte{[]byte(cache.ClearShard.Name), number(layout.Shard(slot)), []byte("slot"), number(slot)}}, ""
+	return &slotFlush{layout: layout, slot: slot}, ""
 }
 
 // slotFlush runs CLUSTER FLUSHSLOT.
 type slotFlush struct {
-	args [][]byte // of the only part; nil: it has run
+	layout *cache.Layout
+	slot   int
+	done   bool
 }
 
-func (f *slotFlush) next() ([][]byte, string) { return f.args, "" }
-func (f *slotFlush) add(resp.Value)           { f.args = nil }
-func (f *slotFlush) join(to *resp.Reply)      { to.OK() }
+func (f *slotFlush) next() ([][]byte, string) {
+	if f.done {
+		return nil, ""
+	}
+	return append(clearShard(f.layout.Shard(f.slot), AllDatabases), []byte("slot"), number(f.slot)), ""
+}
+
+func (f *slotFlush) add(resp.Value)      { f.done = true }
+func (f *slotFlush) join(to *resp.Reply) { to.OK() }
 
 // slotScanning runs CLUSTERSCAN. A cursor has Valkey's form, so that clients find its node as they would for a key:
 //

@@ -2,6 +2,7 @@ package session
 
 import (
 	"duva/cache"
+	"duva/cluster/internal/hazards"
 	"duva/resp"
 )
 
@@ -25,6 +26,9 @@ func (s *Session) Tracking() Tracking { return s.tracking &^ cachingSaid }
 func (s *Session) Track(t Tracking) {
 	if t != 0 {
 		t |= s.tracking & cachingSaid
+	}
+	if t != 0 && s.whole() {
+		s.noteHazard(hazards.Tracking, 0)
 	}
 	s.tracking = t
 	s.revision++

@@ -10,6 +10,7 @@ import (
 type watches struct {
 	owners []int  // in the order in which they were added
 	shard  int    // of all keys; or several
+	slot   int    // of the first key
 	at     string // the address of the node that watches them for the client; "": this one; or nowhere
 }
 
@@ -19,12 +20,12 @@ const nowhere = "nowhere"
 
 // admitWatch completes a Node round for WATCH. Its targets are the owners of the keys.
 func (s *Session) admitWatch(r *Round, c *call) {
-	s.locate(&r.keys, c.Cmd, c.Args)
+	s.locate(r.routes, &r.keys, c.Cmd, c.Args)
 	c.Keys = r.keys
 	s.need(r, c.Cmd, c.Keys)
 	slices.Sort(r.targets)
 	if s.watches == nil {
-		s.watches = &watches{shard: int(c.Keys[0].Shard)}
+		s.watches = &watches{shard: int(c.Keys[0].Shard), slot: cache.Slot(c.Args[1])}
 	}
 	for i := range c.Keys {
 		if int(c.Keys[i].Shard) != s.watches.shard {
@@ -47,7 +48,8 @@ func (s *Session) answerWatch(r *Round, cmd *cache.Command, args [][]byte, at st
 	case r.routes != nil && s.watchesBeside(cache.Slot(args[1])):
 		s.refuse(r, cmd, errWatchBeside)
 		return true
-	case s.watches.at == at:
+	case s.watches.at == at && !s.watchesSplit(r.routes):
+		s.noteSlot(cache.Slot(args[1]))
 		return false
 	}
 	s.watches.at = nowhere
@@ -61,7 +63,12 @@ func (s *Session) answerWatch(r *Round, cmd *cache.Command, args [][]byte, at st
 // watchesBeside reports whether the client watches keys in another shard than that of a slot. In a cluster this is not
 // possible for one transaction, because each shard has a log of its own.
 func (s *Session) watchesBeside(slot int) bool {
-	return s.watches != nil && s.watches.shard != s.shared.Layout.Shard(slot)
+	return s.watches != nil && (s.watches.shard == several || !covers(s.shared.Layout, s.watches.shard, slot))
+}
+
+// watchesSplit reports whether the client watches keys of a shard that has split. EXEC then runs nothing.
+func (s *Session) watchesSplit(to *Routes) bool {
+	return s.watches != nil && to != nil && !to.Layout.Has(s.watches.shard)
 }
 
 // Watching reports whether the client watches keys.

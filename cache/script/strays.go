@@ -1,0 +1,45 @@
+package script
+
+import (
+	"bytes"
+
+	"duva/cache"
+)
+
+// bound sets the rules for the script that begins. A replicated cluster is sharded from the split of its only shard
+// on, which all replicas apply at the same place in its log.
+func (e *Engine) bound(script *Script) {
+	layout := e.space.Layout()
+	e.bounded = e.sharded || layout.Numbers() > layout.Shards
+	e.mayStray = e.store.Strayed != nil && !(e.bounded && (script.Confined || len(e.call.Keys) == 0))
+	if e.mayStray && script.flags&noCluster != 0 {
+		e.stray()
+	}
+}
+
+// strays reports whether a call may use a key outside the slot of the script's first key.
+func (e *Engine) strays(c *cache.Call) bool {
+	switch scope := c.Cmd.Scope; {
+	case scope == cache.ScopeAll, scope == cache.ScopeWalk, scope == cache.ScopePatterns && c.Cmd.Patterns(c.Args) != "":
+		return true
+	case len(e.keyNames) == 0:
+		return len(c.Keys) > 0
+	}
+	for i := range c.Keys {
+		key, first := c.Keys[i].Bytes, e.keyNames[0]
+		if !bytes.Equal(key, first) && cache.Slot(key) != cache.Slot(first) {
+			return true
+		}
+	}
+	return false
+}
+
+// stray calls Store.Strayed, once for a run.
+func (e *Engine) stray() {
+	shard := 0
+	if len(e.call.Keys) > 0 {
+		shard = int(e.call.Keys[0].Shard)
+	}
+	e.mayStray = false
+	e.store.Strayed(shard, e.call.Now)
+}

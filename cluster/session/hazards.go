@@ -1,0 +1,42 @@
+package session
+
+import (
+	"duva/cache"
+	"duva/cluster/internal/hazards"
+)
+
+// noteHazard reports to the node that the client uses a feature which a split of the shard would break.
+func (s *Session) noteHazard(kind hazards.Kind, shard int) {
+	if s.shared.Hazard != nil {
+		s.shared.Hazard(kind, shard)
+	}
+}
+
+// noteUnsharded notes a command of a replicated cluster that a sharded one would refuse, or run in several steps.
+func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
+	switch {
+	case cmd == s.shared.swapDB:
+		s.noteHazard(hazards.SwapDB, 0)
+	case cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "":
+		s.noteHazard(hazards.Patterns, 0)
+	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(cmd, args):
+	case cmd == s.shared.watch:
+		s.noteHazard(hazards.Watch, 0)
+	case cmd.Scope == cache.ScopeScript:
+		s.noteHazard(hazards.Script, 0)
+	case !cmd.Separable(args):
+		s.noteHazard(hazards.Command, 0)
+	case cmd.Name == "mset", cmd.Name == "msetex":
+		s.noteHazard(hazards.MultiSet, 0)
+	}
+}
+
+// noteSlot takes the slot of a WATCH or a transaction that the cluster accepts.
+func (s *Session) noteSlot(slot int) {
+	switch {
+	case slot == manySlots:
+		s.noteHazard(hazards.Transaction, 0)
+	case slot != noSlot && s.watches != nil && s.watches.slot != slot:
+		s.noteHazard(hazards.Watch, s.watches.shard)
+	}
+}

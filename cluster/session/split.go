@@ -1,0 +1,226 @@
+package session
+
+import (
+	"slices"
+
+	"duva/cache"
+)
+
+// A round is filled by the layout of its routes. A shard that has split returns its batches, and when the routes have
+// its children, Reroute passes the commands on to them:
+//
+//	commands with keys    get one batch for each child, in their order
+//	a transaction         moves to the child with its slot, or runs nothing if the client watches keys
+//	FLUSHALL              is repeated for each child
+//	a part                gets errSplit if no single child can run it, and its division plans it again
+
+// errSplit refuses a command that was planned for other shards than the routes have. Clients do not see it.
+const errSplit = "TRYAGAIN the shard has split: send the command again"
+
+// complete fills in the fields of new routes that follow from this node's keyspace and from the routes before.
+func (sh *Shared) complete(to, before *Routes) {
+	switch live := sh.Layout; {
+	case to.Layout == nil:
+		to.Layout = live.First()
+	case to.Layout.HashKey != live.HashKey || to.Layout.Owners != live.Owners:
+		own := *to.Layout
+		own.HashKey, own.Owners, own.Databases = live.HashKey, live.Owners, live.Databases
+		to.Layout = &own
+	}
+	if before == nil || !to.Member || !to.HasSplit() && sh.Layout.Numbers() == sh.Layout.Shards {
+		return
+	}
+	to.inherited = nil
+	for _, shard := range to.Layout.Present() {
+		splits := !before.Layout.Has(shard) || !sh.Layout.Has(shard) || slices.Contains(before.inherited, shard)
+		if route := &to.Shards[shard]; splits && !route.Led && route.Address == "" && before.Keeps(shard) {
+			to.inherited = append(to.inherited, shard)
+		}
+	}
+}
+
+// HasSplit reports whether the routes know of a split.
+func (to *Routes) HasSplit() bool {
+	return to != nil && to.Layout != nil && to.Layout.Numbers() > to.Layout.Shards
+}
+
+// Keeps reports whether this node leads the slots of a shard, or has led them until a split after which they have no
+// leader yet. The shard may be one of the keyspace that the routes do not have.
+func (to *Routes) Keeps(shard int) bool {
+	if to.Layout != nil {
+		shard = to.Layout.Shard(to.Layout.FirstSlot(shard))
+	}
+	return to.Shards[shard].Led || slices.Contains(to.inherited, shard)
+}
+
+// Heirs returns the present shards that have the slots of a shard: itself, or its descendants.
+func (to *Routes) Heirs(shard int) (heirs []int) {
+	l := to.Layout
+	for slot := l.FirstSlot(shard); slot < l.EndSlot(shard); slot = l.EndSlot(l.Shard(slot)) {
+		heirs = append(heirs, l.Shard(slot))
+	}
+	return heirs
+}
+
+// covers reports whether a slot belongs to a shard, which need not be present.
+func covers(l *cache.Layout, shard, slot int) bool {
+	return l.FirstSlot(shard) <= slot && slot < l.EndSlot(shard)
+}
+
+// layoutOf returns the layout for a round with some routes.
+func (sh *Shared) layoutOf(to *Routes) *cache.Layout {
+	if to == nil {
+		return sh.Layout
+	}
+	return to.Layout
+}
+
+// followSplit passes the rest of batch n on to the children of its shard, which the round's routes do not have.
+func (s *Session) followSplit(r *Round, n int) {
+	b := &r.batches[n]
+	first := b.First
+	b.Abandon() // the slices of a long command were those of the parent
+	b.First = first
+	switch {
+	case r.kind == Exec:
+		s.moveExec(r)
+	case r.kind == Flush:
+		r.flushHeirs(n)
+	case s.outgrew(r.targets[n]) && !s.relay && s.division == nil:
+		s.takeBack(r)
+	default:
+		s.regroup(r, n)
+	}
+	for i := range r.calls { // the batches may have moved
+		if c := &r.calls[i]; c.by != own && c.Reply != nil {
+			c.Reply = &r.batches[c.by].Reply
+		}
+	}
+}
+
+// regroup sorts the rest of batch n by shard. The first command stays in it, unless it is refused.
+func (s *Session) regroup(r *Round, n int) {
+	parent, proto, byShard := r.targets[n], r.batches[n].Reply.Proto, map[int]int{}
+	r.batches[n].First = nil
+	for i := r.emitted; i < len(r.calls); i++ {
+		c := &r.calls[i]
+		if c.by != n {
+			continue
+		}
+		shard := rekey(r.routes.Layout, c.Keys)
+		if shard == several || s.outgrew(parent) && !c.Answered() {
+			s.answerAlone(r, c, parent, proto)
+			continue
+		}
+		by, known := byShard[shard]
+		switch {
+		case known:
+		case len(byShard) == 0:
+			by = n
+			r.retarget(n, shard)
+		default:
+			by = r.addTarget(shard)
+		}
+		c.by, byShard[shard] = by, by
+		r.batch(c, proto)
+	}
+}
+
+// answerAlone completes a call that no child of a shard can run, in a batch of its own.
+func (s *Session) answerAlone(r *Round, c *call, parent int, proto int8) {
+	c.by = r.addTarget(parent)
+	r.batch(c, proto)
+	b := &r.batches[c.by]
+	b.First, c.Reply, c.From = nil, &b.Reply, b.Reply.Mark()
+	switch {
+	case c.Answered():
+		c.Complete()
+		return
+	case isDenied(c.Cmd) && !isPart(c.Cmd):
+		c.Cmd.Run(nil, &c.Call)
+	default:
+		b.Reply.Error(s.worded(s.breakChainOf(parent, errSplit)))
+	}
+	c.refused, c.To = true, b.Reply.End(c.From)
+}
+
+// rekey gives keys their shards in a layout. It returns the shard of all of them, or several, also if there is no key.
+func rekey(l *cache.Layout, keys []cache.Key) int {
+	for i := range keys {
+		keys[i].Shard = int32(l.Shard(cache.Slot(keys[i].Bytes)))
+	}
+	if slices.ContainsFunc(keys, func(k cache.Key) bool { return k.Shard != keys[0].Shard }) {
+		return several
+	}
+	return shardOf(keys)
+}
+
+// retarget gives batch n another target.
+func (r *Round) retarget(n, target int) {
+	r.numbers[r.targets[n]] = 0
+	r.targets[n] = target
+	r.number(n)
+}
+
+// flushHeirs replaces batch n of a Flush round by one for each heir of its shard.
+func (r *Round) flushHeirs(n int) {
+	var complete []int
+	for i := range r.used() {
+		if r.batches[i].First == nil {
+			complete = append(complete, i)
+		}
+	}
+	parent := r.calls[1+n]
+	for i, shard := range r.routes.Heirs(r.targets[n]) {
+		args := slices.Concat(parent.Args[:1], [][]byte{number(shard)}, parent.Args[2:])
+		if i == 0 {
+			r.calls[1+n].Args = args
+			r.retarget(n, shard)
+			continue
+		}
+		c := r.addCall()
+		*c = parent
+		c.Args, c.by = args, r.addTarget(shard)
+		r.batch(c, r.batches[n].Reply.Proto)
+	}
+	for _, i := range complete { // addCall may have linked their calls again
+		r.batches[i].First = nil
+	}
+}
+
+// moveExec moves the transaction of an Exec round to the present shard of its slot.
+func (s *Session) moveExec(r *Round) {
+	e, b := &r.exec, &r.batches[0]
+	switch {
+	case b.First.Answered(): // it has taken effect, and any shard can complete it
+	case e.watched:
+		r.Touch()
+		return
+	case s.outgrew(e.shard):
+		s.takeBackExec(r)
+		return
+	}
+	e.shard = r.routes.Layout.Shard(e.slot)
+	r.retarget(0, e.shard)
+	for c := b.First; c != nil; c = c.Next {
+		rekey(r.routes.Layout, c.Keys)
+	}
+	for _, f := range e.flushes {
+		r.calls[f.call].Args = clearShard(e.shard, f.db)
+	}
+}
+
+// partition sorts things by the shards of their keys. The groups, and the things in each, keep their order.
+func partition[T any](l *cache.Layout, all []T, key func(T) []byte) (groups [][]T) {
+	numbers := map[int]int{}
+	for _, thing := range all {
+		shard := l.Shard(cache.Slot(key(thing)))
+		n, known := numbers[shard]
+		if !known {
+			n, numbers[shard] = len(groups), len(groups)
+			groups = append(groups, nil)
+		}
+		groups[n] = append(groups[n], thing)
+	}
+	return groups
+}
