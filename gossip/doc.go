@@ -57,6 +57,10 @@
 //
 // # Limits
 //
-// The number of packets grows with the square of the members, so the package is made for up to 24. Receiving a packet sends nothing and
+// The package is made for up to 255 members. Beyond 24, the period grows by Options.Period for each further 23, and a
+// beat reports only the 23 members that follow its sender. So the traffic of a node stays the same, and five such
+// periods replace a ttl that is shorter.
+//
+// Receiving a packet sends nothing and
 // allocates nothing. The package provides no leader, no lock and no quorum.
 package gossip

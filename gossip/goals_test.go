@@ -348,10 +348,25 @@ func TestEachSendsEachABeatEveryPeriod(t *testing.T) { // seed:U8 seed:S5
 
 func TestCrowdedIsReportedOnce(t *testing.T) {
 	m, out := New(Options{}), Output{}
-	for i, n := range []int{24, 25, 26} {
+	for i, n := range []int{255, 256, 257} {
 		m.SetMembers(0, make([]Member, n), &out)
 		assert.Len(t, out.Events, i%2)
 	}
+}
+
+func TestALargeClusterSendsNoMoreFromEachNode(t *testing.T) {
+	const n, stretched = 80, 4 * period
+	w := newWorld(t, n, 1)
+	w.forget()
+	w.sent, w.bytes = 0, 0
+	w.cut[[2]int{n, 1}] = true // only reports keep the last member alive for the first
+	w.periods(40)
+	assert.Zero(t, w.count(Died))
+	assert.LessOrEqual(t, w.sent, 40*n*23)
+	assert.Equal(t, 505*w.sent, w.bytes)
+	w.crash(w.hosts[n-1])
+	w.runFor(5*stretched + 2*period)
+	assert.Equal(t, n-1, w.count(Died))
 }
 
 // BenchmarkMesh measures a thousand periods of 24 nodes at 30 % loss.

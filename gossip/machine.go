@@ -20,7 +20,7 @@ type Options struct {
 	Salt    uint32 // random
 	Cluster string // the id of the cluster
 	Secret  []byte // of the cluster; empty: none
-	Period  Time   // between two beats
+	Period  Time   // between two beats, with up to 24 members
 	TTL     Time   // a member that is silent for this time is dead; at least three periods
 }
 
@@ -69,7 +69,8 @@ const (
 )
 
 const (
-	membersMax = 24      // the number of packets grows with the square of the members
+	membersMax = 255
+	fanOut     = 23      // packets that a node sends in Options.Period, on average, at most: see stretch
 	lifeJump   = 1 << 20 // a packet's life may be ahead of the known one by this much. A forged greatest life would shut the member out
 	cloneEvery = time.Second
 )
@@ -85,6 +86,8 @@ type Machine struct {
 	speaks   bool               // this node is a member, and has not left. Otherwise it sends nothing and declares nobody dead
 	left     bool
 	crowded  bool // Crowded was reported
+	place    int  // of this node in the topology
+	period   Time // between its beats
 	nextBeat Time
 	called   Time   // the time of the last call
 	plain    []byte // the last message that was sent, for its memory
@@ -108,7 +111,7 @@ type member struct {
 
 // New returns a machine that knows no members.
 func New(opt Options) *Machine {
-	m := &Machine{opt: opt, seal: newProtection(opt.Cluster, opt.Secret)}
+	m := &Machine{opt: opt, period: opt.Period, seal: newProtection(opt.Cluster, opt.Secret)}
 	m.me = &member{Member: Member{ID: opt.ID, Life: opt.Life}}
 	m.me.run = m.seal.run(opt.ID.short(), opt.Life, opt.Salt)
 	return m
@@ -121,6 +124,7 @@ func (m *Machine) SetMembers(now Time, all []Member, out *Output) {
 	m.others, m.index, m.speaks = nil, map[uint64]*member{m.opt.ID.short(): m.me}, false
 	for _, e := range all {
 		if e.ID == m.opt.ID {
+			m.place = len(m.others)
 			m.speaks, m.me.Address = !m.left, e.Address
 			if e.Life > m.opt.Life {
 				m.clone(now, m.me, e.Address, out)
@@ -135,6 +139,7 @@ func (m *Machine) SetMembers(now Time, all []Member, out *Output) {
 		x.live(e.Life, now)
 		m.others, m.index[e.ID.short()] = append(m.others, x), x
 	}
+	m.stretch()
 	if len(all) > membersMax && !m.crowded {
 		m.crowded = true
 		out.Events = append(out.Events, Event{Kind: Crowded, ID: m.opt.ID})
@@ -142,12 +147,19 @@ func (m *Machine) SetMembers(now Time, all []Member, out *Output) {
 	m.end(now, out)
 }
 
+// stretch lengthens the period of a large cluster, so that the packets of a node do not grow with the members.
+func (m *Machine) stretch() {
+	const longest = time.Minute // a beat states its period in 16 bits
+	periods := (len(m.others) + fanOut - 1) / fanOut
+	m.period = max(m.opt.Period, min(Time(periods)*m.opt.Period, longest))
+}
+
 // Tick sends the beats that are due. Call it at Output.Wake.
 func (m *Machine) Tick(now Time, out *Output) {
 	m.begin(now, out)
 	if now >= m.nextBeat {
 		// The next beat follows at a multiple of the period. So an idle node can wake up once for this and for other work.
-		m.nextBeat = (now + m.opt.Period + m.opt.Period/2).Truncate(m.opt.Period)
+		m.nextBeat = (now + m.period + m.period/2).Truncate(m.period)
 		m.me.beat++
 		m.send(m.appendBeat(now, m.plain[:0]), out)
 	}
@@ -209,7 +221,7 @@ func (m *Machine) receive(now Time, from netip.AddrPort, datagram []byte, out *O
 	case other && now < x.runAt: // the key of a run takes some microseconds to compute, and anybody can claim to be another run
 		return
 	case other:
-		x.runAt = now + m.opt.Period/8
+		x.runAt = now + m.period/8
 		r = m.seal.run(h.sender, h.life, h.salt)
 	}
 	message, ok := m.seal.open(datagram, &r)
@@ -232,7 +244,7 @@ func (m *Machine) receive(now Time, from netip.AddrPort, datagram []byte, out *O
 // too, because it receives no packets.
 func (m *Machine) begin(now Time, out *Output) {
 	out.To, out.Events = out.To[:0], out.Events[:0]
-	if pause := now - m.called; pause > 2*m.opt.Period || !m.speaks {
+	if pause := now - m.called; pause > 2*m.period || !m.speaks {
 		for _, x := range m.others {
 			x.seen, x.packetAt = x.seen+pause, x.packetAt+pause
 		}
@@ -251,7 +263,7 @@ func (m *Machine) end(now Time, out *Output) {
 			continue
 		}
 		expiry := x.seen + m.limit(x)
-		switch suspicion := expiry - 2*m.opt.Period; {
+		switch suspicion := expiry - 2*m.period; {
 		case now < suspicion:
 			x.state = Alive
 			out.Wake = min(out.Wake, suspicion)
@@ -266,7 +278,12 @@ func (m *Machine) end(now Time, out *Output) {
 }
 
 // limit returns the time for which a member may be silent.
-func (m *Machine) limit(x *member) Time { return max(m.opt.TTL, 5*x.period) }
+func (m *Machine) limit(x *member) Time {
+	if m.period > m.opt.Period { // so is the period of the member, even if no beat has told it yet
+		return max(m.opt.TTL, 5*x.period, 5*m.period)
+	}
+	return max(m.opt.TTL, 5*x.period)
+}
 
 // live starts a greater life of x. That is not a sign of life, because it may come from the topology.
 func (x *member) live(life uint32, now Time) {

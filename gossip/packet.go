@@ -26,17 +26,20 @@ const (
 
 	headBytes   = 3  // type and length of a message
 	reportBytes = 20 // of a member in a beat
-	reportsMax  = 64 // in a beat, so that it fits into a datagram. Further members are left out
 )
 
 var be = binary.BigEndian
 
 // appendBeat appends a beat of this node: its number, the period, and the latest beats that this node knows of, with their ages.
 func (m *Machine) appendBeat(now Time, b []byte) []byte {
-	others := m.others[:min(len(m.others), reportsMax)]
-	b = be.AppendUint16(append(b, kindBeat), uint16(4+2+len(others)*reportBytes))
-	b = be.AppendUint16(be.AppendUint32(b, m.me.beat), uint16(m.opt.Period.Milliseconds()))
-	for _, x := range others {
+	first, reports := 0, len(m.others)
+	if reports > fanOut { // each node reports those that follow it, so all members are reported equally often
+		first, reports = m.place, fanOut
+	}
+	b = be.AppendUint16(append(b, kindBeat), uint16(4+2+reports*reportBytes))
+	b = be.AppendUint16(be.AppendUint32(b, m.me.beat), uint16(m.period.Milliseconds()))
+	for i := range reports {
+		x := m.others[(first+i)%len(m.others)]
 		b = be.AppendUint32(be.AppendUint32(be.AppendUint64(b, x.ID.short()), x.Life), x.beat)
 		b = be.AppendUint32(b, uint32(min((now-x.beatAt).Milliseconds(), math.MaxUint32)))
 	}
