@@ -118,7 +118,7 @@ var rooms = []room{
 		why: "drives this node's Raft replicas: the network and the meaning of entries are ports"},
 	{dir: "cluster/topology", may: []string{"cache", "cluster/internal/level", "raft"}, core: true, pure: true, why: "the state on which all members agree: equal entries must give equal states"},
 	{dir: "cluster/peer", may: []string{"cluster/internal/level", "cluster/internal/bulk", "raft"}, core: true, why: "frames, messages and handshakes between nodes; sockets are in netio"},
-	{dir: "cluster/placement", may: []string{"raft", "cluster/topology"}, core: true, pure: true, why: "compares wanted and present replicas; carries out nothing"},
+	{dir: "cluster/placement", may: []string{"cluster/internal/level", "raft", "cluster/topology"}, core: true, pure: true, why: "compares wanted and present replicas; carries out nothing"},
 	{dir: "cluster/view", may: []string{"raft", "resp", "cluster/topology", "cluster/findings"}, core: true, pure: true, why: "shows the cluster to clients, who must see the same everywhere"},
 	{dir: "cluster/liveness", may: []string{"actor", "gossip", "raft", "cluster/peer", "cluster/topology"},
 		why: "runs gossip: sockets are in netio, and what follows from a death is decided elsewhere"},

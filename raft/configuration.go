@@ -6,7 +6,7 @@ import (
 )
 
 // MaxMembers is the most members of a group, voters and learners together.
-const MaxMembers = 32
+const MaxMembers = 255
 
 // Member is a replica as its group knows it.
 type Member struct {

@@ -198,11 +198,10 @@ func (m *Machine) alone() bool { return m.config().voter(m.self) && m.config().v
 
 // quorumOf returns the highest number that a majority of the voters has reached.
 func (m *Machine) quorumOf(own uint64, of func(*peer) uint64) uint64 {
-	var reached [MaxMembers]uint64
-	n := 0
+	reached := make([]uint64, 0, 16) // on the stack, unless a group has more voters
 	add := func(v uint64) {
-		i := n
-		for n++; i > 0 && reached[i-1] < v; i-- {
+		i := len(reached)
+		for reached = append(reached, v); i > 0 && reached[i-1] < v; i-- {
 			reached[i] = reached[i-1]
 		}
 		reached[i] = v
@@ -215,10 +214,10 @@ func (m *Machine) quorumOf(own uint64, of func(*peer) uint64) uint64 {
 			add(of(&m.lead.peers[i]))
 		}
 	}
-	if n == 0 {
+	if len(reached) == 0 {
 		return 0
 	}
-	return reached[n/2]
+	return reached[len(reached)/2]
 }
 
 // restoreBeats is the number of heartbeats without progress after which a snapshot transfer is probed. It is high

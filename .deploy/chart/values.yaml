@@ -5,7 +5,7 @@
 mode: replicated
 # disk: each pod has a volume with a write-ahead log. memory: there are no volumes.
 storage: disk
-# The number of pods of a cluster: 3 to 9 if it is replicated, and up to 30 if it is sharded.
+# The number of pods of a cluster: 3 to 9 if it is replicated, and up to 250 if it is sharded.
 replicas: 3
 
 image:

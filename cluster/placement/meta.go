@@ -21,8 +21,9 @@ func MetaVoters(staying int) int { return (min(max(staying, 1), maxMetaVoters) -
 // Its leader calls Meta before each NextStep, so the topology need not contain the result.
 func Meta(in *Input, leader raft.NodeID, have []raft.Member) (want []topology.Want) {
 	staying := 0
+	have = slices.DeleteFunc(slices.Clone(have), func(m raft.Member) bool { return !m.Voter })
 	rank := func(id raft.NodeID) int {
-		votes := slices.ContainsFunc(have, func(m raft.Member) bool { return m.Node == id && m.Voter })
+		votes := slices.ContainsFunc(have, func(m raft.Member) bool { return m.Node == id })
 		silent := slices.Contains(in.Silent, id)
 		switch stays := !in.Topology.Member(id).Draining && !slices.Contains(in.Dead, id); {
 		case stays && id == leader:

@@ -2,7 +2,6 @@ package placement
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 
 	"duva/cluster/topology"
@@ -74,12 +73,6 @@ func planDense(in *Input) []topology.Place {
 	return p.changes(in.Topology)
 }
 
-// nodes is a set of nodes: bit i stands for the topology's member i. raft.MaxMembers fit.
-type nodes uint32
-
-func (n nodes) has(i int) bool { return n>>i&1 != 0 }
-func (n nodes) len() int       { return bits.OnesCount32(uint32(n)) }
-
 // seat is a wanted replica.
 type seat struct {
 	node  int
@@ -103,23 +96,23 @@ type plan struct {
 func newPlan(in *Input) *plan {
 	t := in.Topology
 	p := &plan{count: len(t.Members), near: zonesOf(t.Members), have: in.Have, load: make([]int, len(t.Members)), shards: make([][]seat, len(t.Shards))}
-	p.room = newRoom(in)
 	index := make(map[raft.NodeID]int, p.count)
 	for i, m := range t.Members {
 		index[m.ID] = i
 		if in.Have != nil && slices.Contains(in.Absent, m.ID) {
-			p.absent |= 1 << i
+			p.absent = p.absent.with(i)
 		}
 		if m.Draining {
-			p.drained |= 1 << i
+			p.drained = p.drained.with(i)
 		} else if !slices.Contains(in.Dead, m.ID) {
-			p.stay |= 1 << i
+			p.stay = p.stay.with(i)
 			if !slices.Contains(in.Silent, m.ID) {
-				p.take |= 1 << i
+				p.take = p.take.with(i)
 			}
 		}
 	}
-	seats := make([]seat, 0, len(t.Shards)*(topology.MaxFactor+1))
+	p.room = newRoom(in, index)
+	seats := make([]seat, 0, len(t.Shards)*t.Factor)
 	for s := range t.Shards {
 		begin := len(seats)
 		for _, w := range t.Shards[s].Want {
@@ -134,7 +127,7 @@ func newPlan(in *Input) *plan {
 // holders returns the nodes that should hold the shard.
 func (p *plan) holders(shard int) (n nodes) {
 	for _, w := range p.shards[shard] {
-		n |= 1 << w.node
+		n = n.with(w.node)
 	}
 	return n
 }
@@ -143,7 +136,7 @@ func (p *plan) holders(shard int) (n nodes) {
 func (p *plan) voters(shard int) (n nodes) {
 	for _, w := range p.shards[shard] {
 		if w.voter {
-			n |= 1 << w.node
+			n = n.with(w.node)
 		}
 	}
 	return n
@@ -182,7 +175,7 @@ func (p *plan) complete(t *topology.Topology, shard int) {
 		if p.stays(t, shard, p.shards[shard][i]) {
 			continue
 		}
-		to, _ := p.newcomer(shard, p.holders(shard)&p.stay&^(1<<p.shards[shard][i].node))
+		to, _ := p.newcomer(shard, p.holders(shard).and(p.stay).without(p.shards[shard][i].node))
 		if to >= 0 {
 			p.remove(shard, i)
 			p.add(shard, to)
@@ -202,15 +195,15 @@ func (p *plan) complete(t *topology.Topology, shard int) {
 // not answer, else one in the zone with most replicas, else a learner, else the one on the node with most replicas.
 func (p *plan) dispensable(shard int) (best int) {
 	rank := func(w seat) int {
-		r := p.load[w.node] + p.crowd(w.node, p.holders(shard))<<11
+		r := p.load[w.node] + p.crowd(w.node, p.holders(shard))<<15
 		if !w.voter {
-			r += 1 << 10
+			r += 1 << 14
 		}
 		if !p.take.has(w.node) {
-			r += 1 << 16
+			r += 1 << 24
 		}
 		if !p.stay.has(w.node) {
-			r += 1 << 17
+			r += 1 << 25
 		}
 		return r
 	}
@@ -225,8 +218,8 @@ func (p *plan) dispensable(shard int) (best int) {
 // emptiest returns the node of a set that has the fewest replicas, or -1 if the set is empty.
 func (p *plan) emptiest(set nodes) int {
 	best := -1
-	for i := range p.count {
-		if set.has(i) && (best < 0 || p.load[i] < p.load[best]) {
+	for i := range set.all {
+		if best < 0 || p.load[i] < p.load[best] {
 			best = i
 		}
 	}
@@ -239,8 +232,8 @@ func (p *plan) emptiest(set nodes) int {
 func (p *plan) vote(shard int) {
 	seats := p.shards[shard]
 	for voters := p.voters(shard); voters.len() < (len(seats)-1)|1; voters = p.voters(shard) {
-		learners := p.holders(shard) &^ voters
-		best, _ := p.apart(cmp.Or(learners&p.take, learners), voters)
+		learners := p.holders(shard).except(voters)
+		best, _ := p.apart(cmp.Or(learners.and(p.take), learners), voters)
 		seats[slices.IndexFunc(seats, func(w seat) bool { return best.has(w.node) })].voter = true
 	}
 }
@@ -251,10 +244,10 @@ func (p *plan) spreadReplicas(all bool) {
 	p.spread(p.load, flow{
 		ways: func(shard int, w seat) (to nodes) {
 			if !w.fresh && !(all && p.stay.has(w.node)) {
-				return 0
+				return nodes{}
 			}
-			others := p.holders(shard) &^ (1 << w.node)
-			return p.within(p.takers(shard), others, p.crowd(w.node, others))
+			others := p.holders(shard).without(w.node)
+			return p.within(p.take.except(p.holders(shard)), others, p.crowd(w.node, others))
 		},
 		cost: func(shard, from, _ int) int {
 			i := p.seat(shard, from)
@@ -304,11 +297,11 @@ func (p *plan) spreadLeaders(swap bool) {
 		ways: func(shard int, w seat) (to nodes) {
 			switch {
 			case w.node != p.leader(shard):
-				return 0
+				return nodes{}
 			case swap:
-				return p.holders(shard) & p.take
+				return p.holders(shard).and(p.take)
 			}
-			return p.voters(shard) & p.take
+			return p.voters(shard).and(p.take)
 		},
 		cost: func(shard, _, to int) (cost int) {
 			if !p.shards[shard][p.seat(shard, to)].voter {
@@ -336,109 +329,23 @@ func (p *plan) lead(shard, i int) {
 	seats := p.shards[shard]
 	w := seats[i]
 	if !w.voter {
-		seats[p.mostCrowdedVoter(shard, p.voters(shard)|1<<w.node)].voter = false
+		seats[p.mostCrowdedVoter(shard, p.voters(shard).with(w.node))].voter = false
 		w.voter = true
 	}
 	copy(seats[1:i+1], seats[:i])
 	seats[0] = w
 }
 
-// flow describes how load may move between nodes.
-type flow struct {
-	ways func(shard int, from seat) (to nodes) // one unit of the shard's load may move from the node of the seat to any of these
-	cost func(shard, from, to int) int         // the cheapest shard moves
-	move func(shard, from, to int)             // also updates the load
-}
-
-// spread moves load from the node with most to the node with least until they differ by less than 2. If no shard can
-// move between the two, one moves to a third node and another one from there.
-func (p *plan) spread(load []int, f flow) {
-	ways := make([]nodes, len(p.shards)*p.count) // by shard, and then by the node that gives
-	update := func(shard int) {
-		clear(ways[shard*p.count:][:p.count])
-		for _, w := range p.shards[shard] {
-			ways[shard*p.count+w.node] = f.ways(shard, w)
-		}
-	}
-	for s := range p.shards {
-		update(s)
-	}
-	for {
-		next := make([]nodes, p.count) // the nodes to which each node can give load
-		for s, seats := range p.shards {
-			for _, w := range seats {
-				next[w.node] |= ways[s*p.count+w.node]
-			}
-		}
-		path := p.path(load, next)
-		if path == nil {
-			return
-		}
-		for i := len(path) - 1; i > 0; i-- { // the last hop first: it makes no other hop impossible
-			giver, taker := path[i-1], path[i]
-			best, least := -1, 0
-			for s := range p.shards {
-				if !ways[s*p.count+giver].has(taker) {
-					continue
-				}
-				cost := f.cost(s, giver, taker)
-				if best < 0 || cost < least {
-					best, least = s, cost
-				}
-			}
-			f.move(best, giver, taker)
-			update(best)
-		}
-		for s := 0; p.room.limited != 0 && s < len(p.shards); s++ { // the takers have less room for the other shards
-			update(s)
-		}
-	}
-}
-
-// path returns the shortest path from the node with most load that can give some to a node with at least 2 less.
-func (p *plan) path(load []int, next []nodes) []int {
-	order := make([]int, p.count)
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return load[b] - load[a] })
-	for _, source := range order {
-		before := make([]int, p.count)
-		seen := nodes(1) << source
-		best := source
-		for queue := []int{source}; len(queue) > 0; queue = queue[1:] {
-			at := queue[0]
-			if load[at] < load[best] {
-				best = at
-			}
-			for found := next[at] &^ seen; found != 0; found &= found - 1 {
-				i := bits.TrailingZeros32(uint32(found))
-				before[i] = at
-				queue = append(queue, i)
-			}
-			seen |= next[at]
-		}
-		if load[source]-load[best] < 2 {
-			continue
-		}
-		path := []int{best}
-		for path[0] != source {
-			path = slices.Insert(path, 0, before[path[0]])
-		}
-		return path
-	}
-	return nil
-}
-
 // changes returns the shards whose replicas differ from those of the topology.
 func (p *plan) changes(t *topology.Topology) (places []topology.Place) {
+	var want []topology.Want
 	for s, seats := range p.shards {
-		want := make([]topology.Want, len(seats))
-		for i, w := range seats {
-			want[i] = topology.Want{Node: t.Members[w.node].ID, Voter: w.voter}
+		want = want[:0]
+		for _, w := range seats {
+			want = append(want, topology.Want{Node: t.Members[w.node].ID, Voter: w.voter})
 		}
 		if !slices.Equal(want, t.Shards[s].Want) {
-			places = append(places, topology.Place{Shard: s, Want: want})
+			places = append(places, topology.Place{Shard: s, Want: slices.Clone(want)})
 		}
 	}
 	return places

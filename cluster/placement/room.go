@@ -14,35 +14,58 @@ const tolerance = 32
 // room is the memory that the nodes have left for further replicas. The zero value limits nothing.
 type room struct {
 	sizes   []int64 // by shard
+	largest int64   // of the sizes
 	limited nodes
+	tight   nodes   // those that lack room for the largest shard
 	left    []int64 // by node, if it is limited
 	counted []nodes // by shard: the nodes that had or awaited a replica before the plan
 }
 
 // newRoom counts the replicas that the nodes have or await. One that leaves makes room only when it is gone, because
 // its successor is copied first.
-func newRoom(in *Input) room {
+func newRoom(in *Input, index map[raft.NodeID]int) room {
 	if len(in.Limits) == 0 {
 		return room{}
 	}
 	t := in.Topology
 	r := room{sizes: in.Sizes, left: make([]int64, len(t.Members)), counted: make([]nodes, len(t.Shards))}
+	for _, size := range in.Sizes {
+		r.largest = max(r.largest, size)
+	}
 	for i, m := range t.Members {
 		limit, limited := in.Limits[m.ID]
-		if !limited {
-			continue
+		if limited {
+			r.limited = r.limited.with(i)
+			r.change(i, limit+limit/tolerance)
 		}
-		r.limited |= 1 << i
-		r.left[i] = limit + limit/tolerance
-		here := func(h raft.Member) bool { return h.Node == m.ID }
-		for s := range t.Shards {
-			if t.Shards[s].Wants(m.ID) || in.Have != nil && slices.ContainsFunc(in.Have(raft.Group(s+1)), here) {
-				r.counted[s] |= 1 << i
-				r.left[i] -= in.Sizes[s]
+	}
+	count := func(shard int, id raft.NodeID) {
+		i, member := index[id]
+		if member {
+			r.book(shard, i, 1)
+			r.counted[shard] = r.counted[shard].with(i)
+		}
+	}
+	for s := range t.Shards {
+		for _, w := range t.Shards[s].Want {
+			count(s, w.Node)
+		}
+		if in.Have != nil {
+			for _, h := range in.Have(raft.Group(s + 1)) {
+				count(s, h.Node)
 			}
 		}
 	}
 	return r
+}
+
+// change adds to the room of a limited node.
+func (r *room) change(node int, bytes int64) {
+	r.left[node] += bytes
+	r.tight = r.tight.without(node)
+	if max(0, r.left[node]) < r.largest {
+		r.tight = r.tight.with(node)
+	}
 }
 
 // cost returns the room that a replica of a shard takes from a node.
@@ -56,19 +79,27 @@ func (r *room) cost(shard, node int) int64 {
 // book records that a node gets one replica of a shard more, or with -1 one less.
 func (r *room) book(shard, node int, replicas int64) {
 	if r.limited.has(node) {
-		r.left[node] -= replicas * r.cost(shard, node)
+		r.change(node, -replicas*r.cost(shard, node))
 	}
 }
 
 // takers returns the nodes that may get a further replica of a shard.
 func (p *plan) takers(shard int) nodes {
-	takers := p.take &^ p.holders(shard)
-	for i, left := range p.room.left {
-		if p.room.cost(shard, i) > max(0, left) {
-			takers &^= 1 << i
+	return p.roomy(shard, p.take.except(p.holders(shard)))
+}
+
+// roomy returns the nodes of a set that hold a shard, or have room for it.
+func (p *plan) roomy(shard int, set nodes) nodes {
+	tight := set.and(p.room.tight)
+	if tight.empty() {
+		return set
+	}
+	for i := range tight.except(p.holders(shard)).all {
+		if p.room.cost(shard, i) > max(0, p.room.left[i]) {
+			set = set.without(i)
 		}
 	}
-	return takers
+	return set
 }
 
 // Copied returns the shards of which a plan makes further replicas.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"duva/cluster/internal/level"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -52,7 +53,10 @@ func (g *Group) Observe(now raft.Time, self raft.ReplicaID, want []topology.Want
 	*g = Group{Now: now, Self: self, Want: want, Members: make([]Member, len(members)), Changed: changed}
 	for i, status := range members {
 		m := Member{MemberStatus: status, Grown: now}
-		before := slices.IndexFunc(old, func(o Member) bool { return o.Replica == status.Replica })
+		before := i
+		if i >= len(old) || old[i].Replica != status.Replica {
+			before = slices.IndexFunc(old, func(o Member) bool { return o.Replica == status.Replica })
+		}
 		if before >= 0 && old[before].Match == m.Match {
 			m.Grown = old[before].Grown
 		}
@@ -168,11 +172,15 @@ func (g *Group) filling() bool {
 }
 
 func missing(g *Group) (Step, bool) {
-	if g.filling() {
+	limit := level.FewMembers // a member may have an earlier release, unless the cluster has admitted more
+	if len(g.Want) > limit {
+		limit = raft.MaxMembers
+	}
+	if len(g.Members) >= limit || g.filling() {
 		return Step{}, false
 	}
 	for _, w := range g.Want {
-		if len(g.Members) < raft.MaxMembers && !slices.ContainsFunc(g.Members, func(m Member) bool { return m.Node == w.Node }) {
+		if g.member(w.Node) == nil {
 			return Step{Kind: AddLearner, Node: w.Node}, true
 		}
 	}
@@ -312,7 +320,11 @@ func (g *Group) count() (voters, ready, outstanding int) {
 		}
 	}
 	for _, w := range g.Want {
-		if m := g.member(w.Node); w.Voter && (m == nil || !m.Voter) {
+		if !w.Voter {
+			continue
+		}
+		m := g.member(w.Node)
+		if m == nil || !m.Voter {
 			outstanding++
 		}
 	}

@@ -9,24 +9,27 @@ import (
 // zonesOf returns for each member the other members of its zone. A member without a zone has none.
 func zonesOf(members []topology.Member) []nodes {
 	near := make([]nodes, len(members))
+	zones := map[string]nodes{}
 	for i := range members {
-		for j := range members {
-			if i != j && members[i].Zone != "" && members[i].Zone == members[j].Zone {
-				near[i] |= 1 << j
-			}
+		if members[i].Zone != "" {
+			zones[members[i].Zone] = zones[members[i].Zone].with(i)
 		}
+	}
+	for i := range members {
+		near[i] = zones[members[i].Zone].without(i)
 	}
 	return near
 }
 
 // crowd returns how many nodes of a set share the zone of a node, without that node itself.
-func (p *plan) crowd(node int, set nodes) int { return (p.near[node] & set).len() }
+func (p *plan) crowd(node int, set nodes) int { return p.near[node].and(set).len() }
 
 // within returns those candidates that share their zone with at most the given number of nodes of a set.
+// No candidate may be in the set.
 func (p *plan) within(candidates, set nodes, most int) nodes {
-	for i := range p.count {
-		if p.crowd(i, set) > most {
-			candidates &^= 1 << i
+	for i := range set.all {
+		if p.crowd(i, set) >= most {
+			candidates = candidates.except(p.near[i])
 		}
 	}
 	return candidates
@@ -34,11 +37,11 @@ func (p *plan) within(candidates, set nodes, most int) nodes {
 
 // apart returns those candidates whose zones have the fewest nodes of a set, and this number.
 func (p *plan) apart(candidates, set nodes) (best nodes, crowd int) {
-	crowd = math.MaxInt
-	for i := range p.count {
-		if candidates.has(i) {
-			crowd = min(crowd, p.crowd(i, set))
-		}
+	if candidates.empty() {
+		return candidates, math.MaxInt
+	}
+	for p.within(candidates, set, crowd).empty() {
+		crowd++
 	}
 	return p.within(candidates, set, crowd), crowd
 }
@@ -55,7 +58,7 @@ func (p *plan) newcomer(shard int, beside nodes) (node, crowd int) {
 func (p *plan) separate(shard int) {
 	for i := len(p.shards[shard]) - 1; i >= 0; i-- {
 		from := p.shards[shard][i].node
-		others := p.holders(shard) &^ (1 << from)
+		others := p.holders(shard).without(from)
 		if p.crowd(from, others) == 0 {
 			continue
 		}
@@ -75,7 +78,7 @@ func (p *plan) separateVoters(shard int) {
 			continue
 		}
 		old := p.mostCrowdedVoter(shard, p.voters(shard))
-		if others := p.voters(shard) &^ (1 << seats[old].node); p.crowd(seats[i].node, others) < p.crowd(seats[old].node, others) {
+		if others := p.voters(shard).without(seats[old].node); p.crowd(seats[i].node, others) < p.crowd(seats[old].node, others) {
 			seats[i].voter, seats[old].voter = true, false
 		}
 	}

@@ -248,8 +248,9 @@ func (t *Topology) create(e *Entry) (refusal string) {
 
 // join adds a member at position i.
 func (t *Topology) join(e *Entry, i int) (refusal string) {
-	if len(t.Members) == raft.MaxMembers {
-		return fmt.Sprintf("the cluster has %d members, which is the limit", raft.MaxMembers)
+	refusal = t.checkSize()
+	if refusal != "" {
+		return refusal
 	}
 	// Gossip identifies nodes by the first 8 bytes of their ids. Neighbours in the order of ids share them, if any do.
 	for _, m := range t.Members[max(i-1, 0):min(i+1, len(t.Members))] {

@@ -79,7 +79,7 @@ func TestEntriesWithoutEffectSayWhy(t *testing.T) {
 		require.Empty(t, top.Apply(10, &Entry{Kind: ForgetEntry, Node: member(3), Time: 1_000_000}))
 		return top
 	}
-	crowded := func() *Topology { return founded(t, raft.MaxMembers) }
+	crowded := func() *Topology { return founded(t, 32) }
 	node3 := "node 0300000000000000000000000000000000000000 "
 	for _, tt := range []struct {
 		in   func() *Topology
