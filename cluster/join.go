@@ -47,6 +47,8 @@ type joining struct {
 	claims bool   // this node creates the cluster if the latest round agrees with the one before
 	why    string // the last reason for waiting
 
+	commonLevel int // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
+
 	fetched bool // fetchesBackup has begun its work
 
 	refusals int    // attempts to register that have failed
@@ -54,6 +56,8 @@ type joining struct {
 	told     string // the reason of the last one that was logged
 
 	door  string        // the address to ask next; "": none is known
+	first string        // the address through which this node has entered; "": it has not in this run
+	tries int           // without a known leader
 	again time.Duration // when to register next
 
 	caller string        // the last member that has looked for a node at this address, as a target: see called
@@ -163,6 +167,7 @@ func (a *memberActor) decide(contacts []contact) {
 		for i := range contacts {
 			nodes[contacts[i].node] = true
 		}
+		j.commonLevel = commonLevel(contacts)
 		a.founders, a.copied = len(nodes), a.now()+copyTime
 		a.create(a.m.hasDump())
 	case stepJoin:
@@ -218,6 +223,7 @@ func (a *memberActor) enter(to *contact) {
 		return
 	}
 	a.join.door = config.PeerAddress(to.target)
+	a.join.first = a.join.door
 	a.restarted = slices.ContainsFunc(to.members, func(p peer.Address) bool { return p.Peer == self.Peer })
 	a.introduce(to.members)
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.target)
@@ -241,6 +247,12 @@ func (a *memberActor) register() {
 		return
 	}
 	address := cmp.Or(a.metaLeader(), j.door)
+	if address == "" {
+		j.tries++
+		if j.tries%2 == 1 { // in a new cluster, all other targets may be waiting as well
+			address = j.first
+		}
+	}
 	if address == "" && len(a.targets) > 0 {
 		address = config.PeerAddress(a.targets[j.rounds%len(a.targets)])
 		j.rounds++

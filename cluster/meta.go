@@ -228,6 +228,6 @@ func (a *memberActor) proposeOwn(e *topology.Entry) {
 // found proposes the first entry of the meta group, which creates the topology.
 func (a *memberActor) found() {
 	if a.topo.Version == 0 && a.leadsMeta() && !a.busyProposing {
-		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.member(), Number: a.m.cfg.FirstFactor(a.founders)})
+		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.founder(), Number: a.m.cfg.FirstFactor(a.founders)})
 	}
 }
