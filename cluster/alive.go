@@ -3,6 +3,7 @@ package cluster
 import (
 	"net/netip"
 	"sync/atomic"
+	"time"
 
 	"duva/cluster/liveness"
 	"duva/cluster/peer"
@@ -43,6 +44,11 @@ func (a *memberActor) health(id raft.NodeID) view.Health {
 		return view.Suspect
 	}
 	return view.Online
+}
+
+// effectiveTTL returns the time after which the failure detector reports a silent member as dead.
+func (a *memberActor) effectiveTTL() time.Duration {
+	return gossip.Options{Period: a.m.cfg.Heartbeat, TTL: a.m.cfg.TTL}.EffectiveTTL(len(a.topo.Members))
 }
 
 // datagrams is the port for gossip. A node that moves to another cluster starts another liveness.Watch. The port passes

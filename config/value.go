@@ -263,7 +263,7 @@ func isHost(text string) bool {
 }
 
 // maxTargets is the most addresses in join: as many as a cluster has members.
-const maxTargets = 32
+const maxTargets = 255
 
 // parseTargets accepts a list of "host:port" or "[v6]:port", each perhaps with "@port" for the cluster port, and a
 // single "host port" as replicaof has it. An empty text and "no one" mean no address.

@@ -365,6 +365,7 @@ func TestALargeClusterSendsNoMoreFromEachNode(t *testing.T) {
 	assert.LessOrEqual(t, w.sent, 40*n*23)
 	assert.Equal(t, 505*w.sent, w.bytes)
 	w.crash(w.hosts[n-1])
+	assert.Equal(t, 5*stretched, w.hosts[0].opt.EffectiveTTL(n))
 	w.runFor(5*stretched + 2*period)
 	assert.Equal(t, n-1, w.count(Died))
 }

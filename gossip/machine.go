@@ -88,6 +88,7 @@ type Machine struct {
 	crowded  bool // Crowded was reported
 	place    int  // of this node in the topology
 	period   Time // between its beats
+	ttl      Time // see EffectiveTTL
 	nextBeat Time
 	called   Time   // the time of the last call
 	plain    []byte // the last message that was sent, for its memory
@@ -139,7 +140,7 @@ func (m *Machine) SetMembers(now Time, all []Member, out *Output) {
 		x.live(e.Life, now)
 		m.others, m.index[e.ID.short()] = append(m.others, x), x
 	}
-	m.stretch()
+	m.period, m.ttl = m.opt.stretch(len(all)), m.opt.EffectiveTTL(len(all))
 	if len(all) > membersMax && !m.crowded {
 		m.crowded = true
 		out.Events = append(out.Events, Event{Kind: Crowded, ID: m.opt.ID})
@@ -147,11 +148,20 @@ func (m *Machine) SetMembers(now Time, all []Member, out *Output) {
 	m.end(now, out)
 }
 
-// stretch lengthens the period of a large cluster, so that the packets of a node do not grow with the members.
-func (m *Machine) stretch() {
+// stretch returns the period for a number of members. It grows with them, so that the packets of a node do not.
+func (o Options) stretch(members int) Time {
 	const longest = time.Minute // a beat states its period in 16 bits
-	periods := (len(m.others) + fanOut - 1) / fanOut
-	m.period = max(m.opt.Period, min(Time(periods)*m.opt.Period, longest))
+	periods := (members - 1 + fanOut - 1) / fanOut
+	return max(o.Period, min(Time(periods)*o.Period, longest))
+}
+
+// EffectiveTTL returns the time for which a member of a cluster of the given size may be silent.
+func (o Options) EffectiveTTL(members int) Time {
+	period := o.stretch(members)
+	if period == o.Period {
+		return o.TTL
+	}
+	return max(o.TTL, 5*period)
 }
 
 // Tick sends the beats that are due. Call it at Output.Wake.
@@ -278,12 +288,7 @@ func (m *Machine) end(now Time, out *Output) {
 }
 
 // limit returns the time for which a member may be silent.
-func (m *Machine) limit(x *member) Time {
-	if m.period > m.opt.Period { // so is the period of the member, even if no beat has told it yet
-		return max(m.opt.TTL, 5*x.period, 5*m.period)
-	}
-	return max(m.opt.TTL, 5*x.period)
-}
+func (m *Machine) limit(x *member) Time { return max(m.ttl, 5*x.period) }
 
 // live starts a greater life of x. That is not a sign of life, because it may come from the topology.
 func (x *member) live(life uint32, now Time) {

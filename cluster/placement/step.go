@@ -175,6 +175,10 @@ func missing(g *Group) (Step, bool) {
 	limit := level.FewMembers // a member may have an earlier release, unless the cluster has admitted more
 	if len(g.Want) > limit {
 		limit = raft.MaxMembers
+		_, promotes := promotion(g)
+		if promotes { // so many additions take too long for a group that lacks voters
+			return Step{}, false
+		}
 	}
 	if len(g.Members) >= limit || g.filling() {
 		return Step{}, false

@@ -68,6 +68,19 @@ func TestAGroupExceeds32MembersOnlyIfMoreAreWanted(t *testing.T) {
 	}
 }
 
+func TestALargeGroupGetsItsVotersBeforeAllLearners(t *testing.T) {
+	g := &Group{Self: 1, Members: make([]Member, 3)}
+	for i := range g.Members {
+		m := &g.Members[i]
+		m.Member = raft.Member{Replica: raft.ReplicaID(i + 1), Node: id(i + 1), Voter: i == 0}
+		m.Caught, m.Well, m.Calm = true, 1, 1
+	}
+	for i := range 100 {
+		g.Want = append(g.Want, topology.Want{Node: id(i + 1), Voter: i < 5})
+	}
+	assert.Equal(t, Promote, NextStep(g).Kind)
+}
+
 func BenchmarkPlanFor255Nodes(b *testing.B) {
 	for _, zones := range []int{0, 3} {
 		run := func(name string, in *Input) {

@@ -136,15 +136,11 @@ func New(s State) *View {
 		v.master = append(v.master, leader)
 		v.nodes[leader].add(slotsOf(i, len(s.Shards)))
 	}
-	for i := range v.nodes {
-		if len(v.nodes[i].slots) == 0 {
-			v.nodes[i].master = v.masterOf(i)
-		}
-	}
+	v.assignMasters()
 	return v
 }
 
-func hex(id raft.NodeID) string { return fmt.Sprintf("%x", id) }
+func hex(id raft.NodeID) string { return fmt.Sprintf("%x", id[:]) }
 
 // add adds the slots of the next shard that the node leads.
 func (n *node) add(r slots) {
@@ -165,22 +161,32 @@ func (v *View) find(id raft.NodeID) int {
 	return i
 }
 
-// masterOf returns the master for a node that leads no shard: the node that leads most of its shards, or the node
-// itself if it holds no shard.
-func (v *View) masterOf(i int) int {
-	best := i
+// assignMasters sets the master of each node that leads no shard: the node that leads most of its shards. A node that
+// holds no shard stays its own master.
+func (v *View) assignMasters() {
+	if !slices.ContainsFunc(v.nodes, func(n node) bool { return len(n.slots) == 0 }) {
+		return
+	}
+	leaders := map[raft.NodeID][]int{} // of the shards that a node holds
+	for s, leader := range v.master {
+		for _, w := range v.Topology.Shards[s].Want {
+			leaders[w.Node] = append(leaders[w.Node], leader)
+		}
+	}
 	count := make([]int, len(v.nodes))
-	for s := range v.master {
-		if v.holds(i, s) {
-			count[v.master[s]]++
+	for i := range v.nodes {
+		n := &v.nodes[i]
+		if len(n.slots) > 0 {
+			continue
+		}
+		clear(count)
+		for _, m := range leaders[n.ID] {
+			count[m]++
+			if count[m] > count[n.master] || count[m] == count[n.master] && m < n.master {
+				n.master = m
+			}
 		}
 	}
-	for m, n := range count {
-		if n > count[best] {
-			best = m
-		}
-	}
-	return best
 }
 
 // holds reports whether the node should have a replica of the shard.
