@@ -171,7 +171,7 @@ func (a *memberActor) Receive(msg memberMessage) {
 			return
 		}
 		n := a.neighbour(msg.from)
-		n.heard, n.offset, n.origins = a.now(), msg.offset, msg.origins
+		n.heard, n.slack, n.offset, n.origins = a.now(), msg.slack(), msg.offset, msg.origins
 		n.clock = time.UnixMilli(msg.clock).UnixNano() - int64(n.heard)
 		if !a.topo.Forgotten(msg.from) {
 			n.until = a.now() + partTime
@@ -186,6 +186,7 @@ func (a *memberActor) Receive(msg memberMessage) {
 				n.led = append(n.led, r.group)
 			}
 			news = a.leaders.heard(r.group, r.term, msg.from, a.now()) || news
+			a.leaders.prolong(r.group, r.term, n.slack)
 			a.tellRemoved(msg.from, &r)
 			if len(r.members) > 0 {
 				a.elsewhere[r.group] = membership{r.members, r.highest != 0, msg.topo, a.now() + reportTerm}

@@ -118,7 +118,7 @@ func (a *memberActor) takeCensus() {
 	default:
 		c.last, c.held, c.answered, c.told = nil, 0, now, ""
 		for _, p := range a.addresses() {
-			if p.Node != a.self() && now-a.neighbour(p.Node).heard > callAfter {
+			if p.Node != a.self() && a.neighbour(p.Node).silence(now) > callAfter {
 				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
 			}
 		}

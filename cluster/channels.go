@@ -34,7 +34,7 @@ func (a *memberActor) showAudience() {
 		case m.ID != a.self():
 			p, n := broadcast.Peer{ID: m.ID}, a.neighbour(m.ID)
 			if n.linked {
-				p.Link, p.Heard = n.links, a.now()-n.heard < silentTime
+				p.Link, p.Heard = n.links, n.silence(a.now()) < silentTime
 			}
 			now.Peers = append(now.Peers, p)
 		}

@@ -21,7 +21,8 @@
 // # Leaders
 //
 // Twenty times a second each node sends every other one a pulse: a message with the groups that the sender leads. So
-// every node can redirect clients, even while the meta group has no leader.
+// every node can redirect clients, even while the meta group has no leader. In a large cluster most pairs of nodes
+// exchange only two pulses a second: see pace.go.
 //
 // # Placement
 //

@@ -11,6 +11,13 @@ func (m *Member) tellMemory(report []byte) {
 	if !m.linked.Load() {
 		return
 	}
+	sharers := m.sharers.Load()
+	if sharers != nil {
+		for _, to := range *sharers {
+			m.links.Send(to, peer.Memory, report)
+		}
+		return
+	}
 	self := m.self.Load().Node
 	for _, to := range m.view.Load().Topology.Members {
 		if to.ID != self && to.Highest >= level.MemoryReports {

@@ -8,25 +8,36 @@ import (
 
 	"duva/cluster/internal/broadcast"
 	"duva/cluster/peer"
+	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/raft"
 )
 
-// pulse sends a pulse to every node to which this one keeps connections. If there is no news, the pulse leaves together with
+// pulse sends a pulse to the connected nodes for which one is due: see pace. If there is no news, the pulse leaves together with
 // the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
 func (a *memberActor) pulse(news bool) {
 	meta, _ := a.leaders.of(metaGroup, a.now())
 	rows := make([]pulseRow, 0, 16) // on the stack, if that is enough
+	led, offset := make([]*replica.Report, 0, 16), int64(0)
+	for i := range a.reports {
+		r := &a.reports[i]
+		if r.Group != metaGroup {
+			offset += int64(r.View.Applied)
+		}
+		if leads(&r.View) {
+			led = append(led, r)
+		}
+	}
+	a.beginRound()
 	for _, p := range a.kept {
+		due, slow, full := a.paceFor(p.Node)
+		if !due {
+			a.m.links.Flush(p.Node)
+			continue
+		}
 		out := pulse{repl: a.m.self.Load().Repl, clock: a.m.sys.NowMillis(), topo: a.topo.Version, origins: a.m.origins, rows: rows}
-		for i := range a.reports {
-			r := &a.reports[i]
-			if r.Group != metaGroup {
-				out.offset += int64(r.View.Applied)
-			}
-			if !leads(&r.View) {
-				continue
-			}
+		out.offset, out.slow = offset, slow
+		for _, r := range led {
 			row := pulseRow{group: r.Group, term: r.View.Term}
 			if r.View.Version == r.View.Committed {
 				row.highest = r.Config.Highest
@@ -36,12 +47,13 @@ func (a *memberActor) pulse(news bool) {
 					}
 				}
 			}
-			if p.Node == meta || a.beats%20 == 0 { // the other nodes need them for CLUSTER MOVES only
-				row.members = r.Config.Members
+			if p.Node == meta || full { // the other nodes need them for CLUSTER MOVES only
+				row.members = a.shownMembers(r.Group, r.Config.Members)
 			}
 			out.rows = append(out.rows, row)
 		}
-		if news {
+		rows = out.rows[:0]
+		if news || slow {
 			a.m.links.Send(p.Node, peer.Pulse, out.encode())
 			continue
 		}
@@ -58,6 +70,7 @@ type neighbours struct {
 	known map[raft.NodeID]*neighbour
 	kept  []peer.Address // the nodes to which this node keeps connections
 
+	pace     pace
 	search   search
 	audience broadcast.Audience // as the server knows it
 }
@@ -75,6 +88,7 @@ type neighbour struct {
 	led     []raft.Group  // the shards that it led when it sent its last pulse
 	origins uint32        // see hashOrigins
 
+	pacing
 	sentinelPort int // see hearSentinelPort
 }
 

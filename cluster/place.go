@@ -40,7 +40,7 @@ func (a *memberActor) placing() *placement.Input {
 		if heard == 0 { // this node has started later
 			heard = a.settled
 		}
-		silent := a.now() - heard
+		silent := a.now() - heard - a.neighbour(id).slack
 		if id == a.self() {
 			silent = 0
 		}
@@ -111,8 +111,15 @@ func (a *memberActor) replaceTwins() {
 	if !a.leadsMeta() || a.busyProposing {
 		return
 	}
+	at := map[string]int{} // the number of members, by address
+	for i := range a.topo.Members {
+		at[a.topo.Members[i].Peer]++
+	}
 	for i := range a.topo.Members {
 		old := &a.topo.Members[i]
+		if at[old.Peer] == 1 {
+			continue
+		}
 		if !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return m.Peer == old.Peer && m.ID != old.ID && a.runsFirstLife(&m) }) {
 			continue
 		}
@@ -140,7 +147,7 @@ func (a *memberActor) runsFirstLife(m *topology.Member) bool {
 		return a.member().Life == 1
 	}
 	n := a.known[m.ID] // it may know of a restart that the topology lacks
-	return m.Life == 1 && n != nil && n.life <= 1 && n.heard != 0 && a.now()-n.heard < leadTerm
+	return m.Life == 1 && n != nil && n.life <= 1 && n.heard != 0 && n.silence(a.now()) < leadTerm
 }
 
 // outsider reports whether the cluster has removed this node, although some of its replicas may still have a vote.

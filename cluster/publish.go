@@ -51,7 +51,7 @@ func (a *memberActor) publish() {
 	r.ShowsReplica = v.ShowsReplica()
 	a.markPart(r.Shards)
 	for _, m := range a.topo.Members {
-		if m.ID != a.self() && a.neighbour(m.ID).linked && a.now()-a.neighbour(m.ID).heard < a.m.silentTime() {
+		if m.ID != a.self() && a.neighbour(m.ID).linked && a.neighbour(m.ID).silence(a.now()) < a.m.silentTime() {
 			r.Peers = append(r.Peers, m.Peer)
 		} else if m.ID != a.self() {
 			r.Absent++
@@ -75,7 +75,7 @@ func (a *memberActor) publish() {
 func (a *memberActor) state() view.State {
 	now, topo := a.now(), a.topo
 	s := view.State{
-		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.m.cfg.TTL.Milliseconds(),
+		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.effectiveTTL().Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",

@@ -9,7 +9,7 @@ import (
 	"duva/raft"
 )
 
-// pulse is the news that a node sends to every other one 20 times a second, and at once after a change of a leader.
+// pulse is the news that a node sends to every other one up to 20 times a second, and at once after a change of a leader.
 type pulse struct {
 	repl    [20]byte   // id of the sender's cluster. A node that has just moved to another cluster still gets old pulses
 	clock   int64      // the sender's wall clock, in Unix milliseconds
@@ -17,6 +17,18 @@ type pulse struct {
 	offset  int64      // the sum of the applied indexes of the sender's replicas
 	origins uint32     // see hashOrigins
 	rows    []pulseRow // one for each group that the sender leads
+	slow    bool       // the next one may come only after slowPeriod
+}
+
+// slowBit is set in the encoded version of the topology if a pulse is slow.
+const slowBit raft.Index = 1 << 63
+
+// slack returns the time by which the next pulse may be later than a beat.
+func (p *pulse) slack() time.Duration {
+	if p.slow {
+		return slowPeriod
+	}
+	return 0
 }
 
 // pulseRow says that the sender leads a group. Highest and yours are 0 while a change of the group's members is under
@@ -41,9 +53,13 @@ func (p *pulse) encode() []byte {
 	for i := range p.rows {
 		size += rowHead + len(p.rows[i].members)*memberBytes
 	}
+	topo := p.topo
+	if p.slow {
+		topo |= slowBit
+	}
 	b := make([]byte, 0, size)
 	b = append(b, p.repl[:]...)
-	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(p.clock)), uint64(p.topo)), uint64(p.offset))
+	b = le.AppendUint64(le.AppendUint64(le.AppendUint64(b, uint64(p.clock)), uint64(topo)), uint64(p.offset))
 	b = le.AppendUint32(b, p.origins)
 	for i := range p.rows {
 		r := &p.rows[i]
@@ -70,6 +86,7 @@ func parsePulse(b []byte) (pulse, error) {
 		return pulse{}, errPulse
 	}
 	p := pulse{repl: [20]byte(b), clock: int64(le.Uint64(b[20:])), topo: raft.Index(le.Uint64(b[28:])), offset: int64(le.Uint64(b[36:])), origins: le.Uint32(b[44:])}
+	p.topo, p.slow = p.topo&^slowBit, p.topo&slowBit != 0
 	for b = b[pulseHead:]; len(b) > 0; {
 		if len(b) < rowHead || len(b) < rowHead+int(b[rowHead-1])*memberBytes {
 			return pulse{}, errPulse
@@ -109,6 +126,13 @@ func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.
 	news = l[g].node != node || l[g].term != term || now >= l[g].until
 	l[g] = lead{term, node, now + leadTerm}
 	return news
+}
+
+// prolong extends a lead that a slow pulse has just named.
+func (l leaders) prolong(g raft.Group, term raft.Term, slack time.Duration) {
+	if l[g].term == term {
+		l[g].until += slack
+	}
 }
 
 // resigned notes that a node has ceased to lead a group, and reports whether this is news.

@@ -35,7 +35,7 @@ func (a *memberActor) awaitsRelease(g raft.Group, s placement.Step) bool {
 	switch {
 	case s.Kind != placement.Remove || g == metaGroup:
 		return false
-	case n == nil || !n.linked || a.now()-n.heard > silentAfter:
+	case n == nil || !n.linked || n.silence(a.now()) > silentAfter:
 		return false
 	case r.other == s.Replica && a.now() < r.until:
 		return false

@@ -158,7 +158,7 @@ func (a *memberActor) uncopied() string {
 		g := raft.Group(i)
 		have, live := a.have(g), 0
 		for _, m := range have {
-			if m.Voter && a.topo.Member(m.Node) != nil && (m.Node == a.self() || a.now()-a.neighbour(m.Node).heard < callAfter) {
+			if m.Voter && a.topo.Member(m.Node) != nil && (m.Node == a.self() || a.neighbour(m.Node).silence(a.now()) < callAfter) {
 				live++
 			}
 		}

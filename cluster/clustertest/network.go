@@ -29,6 +29,14 @@ type network struct {
 	relayed map[string]int64 // by the hash tags that clients have entered: when another node ran the last forwarded command, as Reply.At
 }
 
+// traffic counts frames and datagrams.
+type traffic struct{ messages, bytes int }
+
+func (t *traffic) add(message []byte) {
+	t.messages++
+	t.bytes += len(message)
+}
+
 // wire is the way from one server to another.
 type wire struct{ from, to int }
 
@@ -285,6 +293,7 @@ func (s *stream) send(frame []byte) {
 	l := s.out.links
 	w := l.s.w
 	w.Frames++
+	l.s.sent.add(frame)
 	now := w.Elapsed()
 	delay := w.net.delay() + s.to.s.inlet.carry(now, s.purpose, len(frame))
 	if s.purpose == peer.Data {
@@ -608,6 +617,7 @@ func (p *packets) Receive(f func(netip.AddrPort, []byte)) { p.receive = f }
 func (p *packets) Send(to netip.AddrPort, packet []byte) {
 	from := p.links.s
 	w := from.w
+	from.sent.add(packet)
 	s := w.serverAt(to)
 	if s == nil || w.Rand.IntN(1000) < w.Plan.Loss {
 		return

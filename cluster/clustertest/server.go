@@ -59,6 +59,7 @@ type server struct {
 	led     []lead   // by group: the latest term in which the server has led it
 	version version  // of its topology
 
+	sent     traffic
 	inlet    inlet
 	diskRate bandwidth // of writes
 
