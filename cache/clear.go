@@ -53,14 +53,14 @@ func (st *store) newDict(sh *shard, db int) *dict {
 	} else {
 		st.dicts = append(st.dicts, d)
 	}
-	*d = dict{st: st, shard: sh, db: db, number: d.number, shift: minShift}
+	*d = dict{st: st, shard: sh.whole, home: sh, db: db, number: d.number, shift: minShift}
 	return d
 }
 
 // detach deletes all items of a dict. The dict keeps its pages and its number until they are freed.
 func (st *store) detach(d *dict) {
 	d.dropOrder()
-	d.shard.dicts[d.db] = nil
+	d.home.dicts[d.db] = nil
 	d.shard, d.keys, d.expires, d.deadlines = nil, 0, 0, 0
 	st.cleared = append(st.cleared, cleared{dict: d})
 }
@@ -75,11 +75,14 @@ var ClearShard = Command{Name: "clearshard", Arity: -2, Flags: Write, Run: runCl
 
 func runClearShard(s *Space, c *Call) {
 	shard, ok := ParseInt(c.Args[1])
-	if !ok || shard < 0 || shard >= int64(s.layout.Shards) {
+	if !ok || !s.layout.Names(int(shard)) {
 		panic("cache: clearshard " + strconv.Quote(string(c.Args[1])))
 	}
-	sh := s.shards[shard]
+	sh := s.born(int(shard))
 	switch n, ok := ParseInt(c.Args[len(c.Args)-1]); {
+	case !sh.present():
+		c.Reply.Error(errAbsent)
+		return
 	case len(c.Args) == 2:
 		s.ClearShard(int(shard))
 	case len(c.Args) == 4 && ok && Is(c.Args[2], "db"):
@@ -97,7 +100,7 @@ func runClearShard(s *Space, c *Call) {
 // clearSlot deletes the items of a slot in all databases, also those past their deadline. No index finds them, so it takes a time that
 // grows with the keys of the shard.
 func (s *Space) clearSlot(shard, slot int) {
-	st := s.shards[shard].st
+	st := s.born(shard).st
 	for db := range s.layout.Databases {
 		for slice, done := (scan{shard: shard, db: db, limit: sliceWork}), false; !done; {
 			var keys []Key

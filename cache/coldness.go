@@ -90,10 +90,10 @@ func (s *Space) population(number int) (st *store, only *shard, items int) {
 	switch {
 	case number == AllShards:
 		return st, nil, st.evictable()
-	case s.shards[number].follows:
+	case !s.born(number).present() || s.born(number).follows:
 		return st, nil, 0
 	}
-	return st, s.shards[number], s.EvictableIn(number)
+	return st, s.born(number), s.EvictableIn(number)
 }
 
 // coldness rates a candidate of the last search, which sampled the given number of items.

@@ -90,10 +90,10 @@ func (s *Space) CutShard(shard int) *Cut {
 	for owner := range c.parts {
 		c.parts[owner].ended = true
 	}
-	sh := s.shards[shard]
+	sh := s.born(shard)
 	p := &c.parts[s.layout.Owner(shard)]
 	p.ended = false
-	c.version = p.begin(sh.st, sh.dicts)
+	c.version = p.begin(sh.st, slices.Collect(sh.eachDict))
 	return c
 }
 

@@ -43,7 +43,7 @@ func (all taken) add(t testing.TB, items *Items) {
 // present returns all items that are in the keyspace now, expired ones included.
 func (p *pair) present() taken {
 	all := nothingTaken(p.real.layout.Databases)
-	for _, sh := range p.real.shards {
+	for sh := range p.space.eachHome {
 		for _, d := range sh.dicts {
 			if d == nil {
 				continue

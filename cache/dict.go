@@ -20,6 +20,7 @@ import (
 type dict struct {
 	st     *store
 	shard  *shard // nil: the dict was cleared, see store.detach
+	home   *shard // has it among its dicts: shard, or a child of it that is not born
 	db     int
 	number uint32 // index in st.dicts
 
@@ -47,6 +48,11 @@ const (
 
 // pageOf returns the page for a hash. The dict must not be empty.
 func (d *dict) pageOf(hash uint64) uint32 { return d.dir[hash>>(d.shift&63)] }
+
+// pageEnd returns the position after the page that has a position. The dict must not be empty.
+func (d *dict) pageEnd(position uint64) uint64 {
+	return position | (1<<(32-d.st.head(d.pageOf(position<<32)).depth) - 1) + 1
+}
 
 // find returns the page and the place of a key.
 func (d *dict) find(hash uint64, key []byte) (pn, i uint32, ok bool) {
@@ -152,7 +158,7 @@ func (s *Space) admits(db int, k *Key, n int) bool {
 	if !st.deep {
 		return true
 	}
-	d := s.shards[k.Shard].dict(db)
+	d := s.first(k).home(db, k).dict(db)
 	if d == nil || len(d.dir) == 0 {
 		return true
 	}
@@ -166,6 +172,18 @@ func (s *Space) admits(db int, k *Key, n int) bool {
 // remove deletes an item. It may merge the page with its sibling, so other places in both pages are invalid
 // afterwards.
 func (d *dict) remove(pn, i uint32) {
+	s := d.vacate(pn, i)
+	switch {
+	case d.keys == 0:
+		d.drop()
+	case d.st.head(pn).count <= mergeAt:
+		d.merge(pn, uint64(s.hash)<<32, mergedTo)
+	}
+	d.st.freeRecord(s.ref, s.meta)
+}
+
+// vacate takes an item out of its page, and returns its place. The record stays.
+func (d *dict) vacate(pn, i uint32) place {
 	d.touchItem(pn, i)
 	d.clearDeadline(pn, i)
 	h, p := d.st.head(pn), d.st.pages.at(pn)
@@ -184,13 +202,7 @@ func (d *dict) remove(pn, i uint32) {
 	}
 	h.count--
 	d.keys--
-	switch {
-	case d.keys == 0:
-		d.drop()
-	case h.count <= mergeAt:
-		d.merge(pn, uint64(s.hash)<<32)
-	}
-	d.st.freeRecord(s.ref, s.meta)
+	return s
 }
 
 // drop frees the last pages of an empty dict.
@@ -210,7 +222,7 @@ func (d *dict) drop() {
 
 // forget makes the dict empty after its pages and records have been freed.
 func (d *dict) forget() {
-	*d = dict{st: d.st, shard: d.shard, db: d.db, number: d.number, shift: minShift}
+	*d = dict{st: d.st, shard: d.shard, home: d.home, db: d.db, number: d.number, shift: minShift}
 }
 
 // depth returns the number of hash bits that select an entry of the directory.
@@ -269,7 +281,7 @@ func (d *dict) double() {
 // merge unites a page with its sibling if both have the same depth and few items, and repeats this with the result.
 // The merged page is the lowest free one. So the pages of a shrinking keyspace
 // move together, and the memory of the others can be returned.
-func (d *dict) merge(pn uint32, hash uint64) {
+func (d *dict) merge(pn uint32, hash uint64, most int) {
 	for count := uint8(0); count <= mergeAt; {
 		h := d.st.head(pn)
 		if h.depth == 0 {
@@ -281,7 +293,7 @@ func (d *dict) merge(pn uint32, hash uint64) {
 			sibling = d.dir[to-1]
 		}
 		sh := d.st.head(sibling)
-		if sh.depth != h.depth || int(h.count)+int(sh.count) > mergedTo {
+		if sh.depth != h.depth || int(h.count)+int(sh.count) > most {
 			break
 		}
 		d.touch(pn)

@@ -100,7 +100,7 @@ func (s *Space) Digest(c *Call) {
 			continue
 		}
 		all.number(uint32(db))
-		for _, sh := range s.shards {
+		for sh := range s.eachHome {
 			d := sh.dict(db)
 			if d == nil {
 				continue

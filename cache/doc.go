@@ -67,6 +67,11 @@
 // In a cluster a node leads some shards and follows others: [Space.SetLed]. Only the leader of a shard names items that
 // have expired or are to be evicted. [Space.Only] and [Walk.Only] limit commands without keys, such as KEYS, to some shards.
 //
+// # Splits
+//
+// [Space.Divide] divides the tables of a shard among its children, in slices and unseen by commands. [Space.Split] then
+// replaces the shard by them at once. See divide.go, lineage.go for the numbers, and cursor.go for SCAN.
+//
 // # Containers
 //
 // Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streams for the commands

@@ -22,7 +22,7 @@ type Draft struct {
 // NewDraft returns an empty draft for the keys of a layout.
 func NewDraft(l Layout) *Draft {
 	l.Owners = 1
-	d := &Draft{space: NewKeyspace(l).All()}
+	d := &Draft{space: newUnsplit(l).All()}
 	d.space.Watch((*draftWatcher)(d))
 	return d
 }

@@ -91,8 +91,8 @@ func (d *dict) evictable() int {
 
 // EvictableIn returns the number of items of a shard that the policy may evict, whichever node leads the shard.
 func (s *Space) EvictableIn(shard int) (n int) {
-	for _, d := range s.shards[shard].dicts {
-		if d != nil {
+	if sh := s.born(shard); sh.present() {
+		for d := range sh.eachDict {
 			n += d.evictable()
 		}
 	}
@@ -200,7 +200,7 @@ func (st *store) samplePage(r *draws, budget *int) (uint32, bool) {
 
 // randomPage returns a random page, if possible one of the shard that is sampled.
 func (st *store) randomPage(r *draws) uint32 {
-	if sh := st.found.only; sh != nil {
+	if sh := st.found.only; sh != nil && sh.division == nil {
 		if d := sh.dict(0); d != nil && d.keys > 0 && len(sh.dicts) == 1 {
 			return d.pageOf(r.next())
 		}

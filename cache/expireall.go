@@ -44,7 +44,7 @@ func (s *Space) visitDue(st *store, pn uint32, shard int, now Millis, visit func
 	if !keys && !fields {
 		return
 	}
-	if owner := st.owner(pn).shard; owner == nil || shard != AllShards && owner != s.shards[shard] {
+	if owner := st.owner(pn).shard; owner == nil || shard != AllShards && owner.number != shard {
 		return
 	}
 	if keys {

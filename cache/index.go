@@ -77,7 +77,7 @@ type indexes struct {
 // storeIndex is one index in one store.
 type storeIndex struct {
 	def   *search.Definition
-	parts []*indexPart // by shard; nil until it is used
+	parts []*indexPart // by the number of the home; nil or absent until it is used
 }
 
 // indexPart is one index in one shard.
@@ -88,7 +88,7 @@ type indexPart struct {
 }
 
 func newIndexes(st *store) *indexes {
-	ix := &indexes{st: st, source: indexSource{space: Space{layout: st.layout, shards: st.shards}}}
+	ix := &indexes{st: st, source: indexSource{space: Space{layout: st.layout, shards: st.firstShards()}}}
 	ix.reader.Source = &ix.source
 	return ix
 }
@@ -117,7 +117,7 @@ func (ix *indexes) set(all []*Index) {
 	for _, wanted := range all {
 		x := ix.find(wanted.def)
 		if x == nil {
-			x = &storeIndex{def: wanted.def, parts: make([]*indexPart, len(ix.st.shards))}
+			x = &storeIndex{def: wanted.def}
 		}
 		kept, defs = append(kept, x), append(defs, x.def)
 	}
@@ -133,7 +133,7 @@ func (ix *indexes) set(all []*Index) {
 
 // drop leaves the contents of an index in a shard to the garbage collector.
 func (ix *indexes) drop(x *storeIndex, shard int) {
-	if p := x.parts[shard]; p != nil {
+	if p := x.used(shard); p != nil {
 		ix.bytes -= p.counted
 		ix.st.dropped += uint64(p.counted)
 		x.parts[shard] = nil
@@ -144,14 +144,57 @@ func (ix *indexes) drop(x *storeIndex, shard int) {
 func (sh *shard) forgetIndexes(db int) {
 	if ix := sh.st.indexes; ix != nil && db == 0 {
 		for _, x := range ix.all {
-			ix.drop(x, sh.number)
+			for _, home := range sh.homes {
+				ix.drop(x, home.number)
+			}
 		}
 		ix.unbuilt = 0
 	}
 }
 
+// beginEmpty notes that there is nothing to build in some new homes.
+func (ix *indexes) beginEmpty(homes []*shard) {
+	for _, x := range ix.all {
+		for _, home := range homes {
+			x.part(home.number).position = scanEnd
+		}
+	}
+}
+
+// move follows a key to another home, and returns the work that it has done.
+func (ix *indexes) move(key []byte, from, to *shard) (work int) {
+	ix.source.now = 0
+	for _, x := range ix.all {
+		if x.def.Covers(key) {
+			old, next := x.part(from.number), x.part(to.number)
+			work += old.Remove(&ix.reader, key) + next.Update(&ix.reader, key)
+			ix.recount(old)
+			ix.recount(next)
+		}
+	}
+	return work
+}
+
+// hand passes the contents of all indexes in a home to a new one.
+func (ix *indexes) hand(from, to *shard) {
+	for _, x := range ix.all {
+		x.parts = reaching(x.parts, to.number)
+		x.parts[to.number], x.parts[from.number] = x.parts[from.number], nil
+	}
+	ix.unbuilt = 0
+}
+
+// used returns the contents of the index in a home, or nil.
+func (x *storeIndex) used(shard int) *indexPart {
+	if shard < len(x.parts) {
+		return x.parts[shard]
+	}
+	return nil
+}
+
 func (x *storeIndex) part(shard int) *indexPart {
-	if x.parts[shard] == nil {
+	if x.used(shard) == nil {
+		x.parts = reaching(x.parts, shard)
 		x.parts[shard] = &indexPart{Index: search.NewIndex(x.def)}
 	}
 	return x.parts[shard]
@@ -175,7 +218,7 @@ func (ix *indexes) mark(db int, k *Key) {
 	}
 	from := len(ix.text)
 	ix.text = append(ix.text, k.Bytes...)
-	ix.marked = append(ix.marked, Key{Bytes: ix.text[from:], Hash: k.Hash, Shard: k.Shard})
+	ix.marked = append(ix.marked, Key{Bytes: ix.text[from:], Hash: k.Hash, Shard: k.Shard, endSlot: k.endSlot})
 }
 
 // keptMarks limits the memory that stays after a call with many or long keys.
@@ -200,7 +243,7 @@ func (ix *indexes) update(k *Key) {
 	ix.source.now = 0
 	for _, x := range ix.all {
 		if x.def.Covers(k.Bytes) {
-			p := x.part(int(k.Shard))
+			p := x.part(ix.source.space.first(k).home(0, k).number)
 			p.Update(&ix.reader, k.Bytes)
 			ix.recount(p)
 		}
@@ -223,7 +266,7 @@ func (it item) indexShare() (bytes int) {
 	}
 	key := it.key()
 	for _, x := range ix.all {
-		if p := x.parts[it.d.shard.number]; p != nil && x.def.Covers(key) {
+		if p := x.used(it.d.home.number); p != nil && x.def.Covers(key) {
 			bytes += p.Share(key, hash(key, ix.st.layout.HashKey))
 		}
 	}
@@ -235,12 +278,14 @@ func (ix *indexes) buildSlice(now Millis) (more bool) {
 	shards := ix.st.shards
 	for work := 0; ix.unbuilt < len(ix.all)*len(shards); ix.unbuilt++ {
 		x, shard := ix.all[ix.unbuilt/len(shards)], ix.unbuilt%len(shards)
-		if shards[shard] == nil {
+		if !shards[shard].present() {
 			continue
 		}
-		for p := x.part(shard); p.position < scanEnd; work += ix.build(x, shard, now) {
-			if work >= search.SliceWork {
-				return true
+		for _, home := range shards[shard].homes {
+			for p := x.part(home.number); p.position < scanEnd; work += ix.build(x, home, now) {
+				if work >= search.SliceWork {
+					return true
+				}
 			}
 		}
 	}
@@ -254,10 +299,10 @@ const (
 
 // build continues the walk over the keys of a shard, and returns the work that it has done. Keys that change meanwhile are indexed at once,
 // wherever the walk is.
-func (ix *indexes) build(x *storeIndex, shard int, now Millis) (work int) {
-	p := x.part(shard)
+func (ix *indexes) build(x *storeIndex, home *shard, now Millis) (work int) {
+	p := x.part(home.number)
 	ix.source.now = now
-	p.position, _ = ix.source.space.scanShard(scan{shard: shard, from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
+	p.position, _ = home.dict(0).scan(scan{from: p.position, limit: buildKeys, now: now}, func(key []byte, it item) {
 		work += skippedWork
 		if it.kind() != KindString && x.def.Covers(key) {
 			work += p.Update(&ix.reader, key)

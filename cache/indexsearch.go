@@ -22,7 +22,10 @@ import (
 // The result for a shard is its exact state at the last slice there. A slice lasts until Busy reports true, or until Partial or Reply:
 // so long the caller holds the owner and passes the same time. One goroutine at a time may use a Search. No Space refers to it, so it can
 // be dropped at any time.
-type Search struct{ s *search.Search }
+type Search struct {
+	s     *search.Search
+	joint *search.Joint
+}
 
 // Search parses a whole FT.SEARCH or FT.INFO command for the index. It keeps no reference to args. The text of the error is the reply.
 //
@@ -52,7 +55,7 @@ func (s *Space) Answer(q *Query, x *Index, args [][]byte, readable func(key []by
 		if err != nil {
 			return err
 		}
-		for shard := range s.shards {
+		for _, shard := range s.layout.Present() {
 			for !part.Step(s, shard, now) {
 			}
 		}
@@ -69,14 +72,19 @@ func (x *Index) SearchRound(args [][]byte, round []byte, readable func(key []byt
 	if err != nil {
 		return nil, err
 	}
-	return &Search{s}, nil
+	return &Search{s, new(search.Joint)}, nil
 }
 
 // Step runs at most a slice in a shard, which s must have, and reports whether the shard is done. It first completes the index there. If
 // the Space does not have the index, the result of the search is an error.
 func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
 	q.s.Resume()
-	ix := s.shards[shard].st.indexes
+	sh := s.born(shard)
+	if sh == nil {
+		q.s.Fail(errAbsent)
+		return true
+	}
+	ix := sh.st.indexes
 	var x *storeIndex
 	if ix != nil {
 		x = ix.find(q.s.Definition())
@@ -86,16 +94,22 @@ func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
 		return true
 	}
 	ix.catchUp()
-	p := x.part(shard)
-	for p.position < scanEnd {
-		q.s.Spend(ix.build(x, shard, now))
-		if q.s.Busy() {
-			return false
+	parts := make([]*search.Index, 0, singleChildren)
+	for _, home := range sh.homes {
+		p := x.part(home.number)
+		for p.position < scanEnd {
+			q.s.Spend(ix.build(x, home, now))
+			if q.s.Busy() {
+				return false
+			}
 		}
+		parts = append(parts, p.Index)
 	}
 	ix.source.now = now
-	done = q.s.Step(p.Index, &ix.reader, now)
-	ix.recount(p)
+	done = q.joint.Step(q.s, parts, &ix.reader, now)
+	for _, home := range sh.homes {
+		ix.recount(x.part(home.number))
+	}
 	return done
 }
 

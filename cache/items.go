@@ -373,7 +373,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	if !known {
 		panic(fmt.Sprintf("cache: %v in Items", i.Type))
 	}
-	d := s.shards[k.Shard].need(c.DB)
+	d := s.first(k).home(c.DB, k).need(c.DB)
 	first, old := i.Rank == 0, value{}
 	pn, place, _ := d.find(k.Hash, k.Bytes)
 	if !first {

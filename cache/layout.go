@@ -53,21 +53,34 @@ func (l *Layout) Shard(slot int) int {
 
 // Owner returns the number of the shard actor that owns a shard. Children stay with the owner of their parent,
 // whose slabs have their records.
-func (l *Layout) Owner(shard int) int {
-	if shard >= l.Shards {
-		shard = ((l.FirstSlot(shard)+1)*l.Shards - 1) >> slotBits
+func (l *Layout) Owner(shard int) int { return l.firstAncestor(shard) % l.Owners }
+
+// firstAncestor returns the first shard that has the slots of a shard.
+func (l *Layout) firstAncestor(shard int) int {
+	if shard < l.Shards {
+		return shard
 	}
-	return shard % l.Owners
+	return ((l.FirstSlot(shard)+1)*l.Shards - 1) >> slotBits
 }
 
 // Key computes the hash and the shard of a key. The session does this once for each key of a command.
 func (l *Layout) Key(b []byte) Key {
-	return Key{Bytes: b, Hash: hash(b, l.HashKey), Shard: int32(l.Shard(Slot(b)))}
+	slot := Slot(b)
+	return Key{Bytes: b, Hash: hash(b, l.HashKey), Shard: int32(l.Shard(slot)), endSlot: int32(slot + 1)}
 }
 
 // Key is a key with its hash and shard. Bytes alias the read buffer.
 type Key struct {
 	Bytes []byte
 	Hash  uint64 // the upper half selects the page and the order of SCAN, the lower half is the tag within the page
-	Shard int32
+	Shard int32  // when the key was computed; a Space also finds the item if that shard has split, or is not born
+
+	endSlot int32 // the slot + 1; 0 if the key is not from Layout.Key, and then Shard must be a first one
+}
+
+func (k *Key) slot() int {
+	if k.endSlot == 0 {
+		return Slot(k.Bytes)
+	}
+	return int(k.endSlot - 1)
 }

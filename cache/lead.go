@@ -4,7 +4,11 @@ package cache
 // does. The caller holds the owner of the shard.
 //
 // Due and Victims only name items of shards that the node leads, because the leader decides for all replicas.
-func (s *Space) SetLed(shard int, led bool) { s.shards[shard].follows = !led }
+func (s *Space) SetLed(shard int, led bool) {
+	if sh := s.born(shard); sh.present() {
+		sh.follows = !led
+	}
+}
 
 // leads reports whether a page that is in use has items of a shard that this node leads.
 func (st *store) leads(pn uint32) bool { return st.owner(pn).led() }

@@ -146,10 +146,7 @@ func lookUp(items []orderedItem, keys []orderedKey, now Millis) []orderedItem {
 // the last one. It returns the position of the next live item, or keyorder.End.
 func (s *Space) scanOrdered(c *Call, from uint32, count int64, visit func(item)) (next uint64) {
 	order := make(mergedOrder, 0, 16)
-	for _, sh := range s.shards {
-		if sh == nil {
-			continue
-		}
+	for sh := range s.eachHome {
 		if d := sh.dict(c.DB); d != nil && d.keys > 0 {
 			d.needOrder()
 			order = append(order, dictCursor{d.order.From(from), d})

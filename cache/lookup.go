@@ -14,7 +14,7 @@ func (s *Space) findAt(db int, k *Key, now Millis) (item, bool) {
 
 // locate returns the item of a key, even if it has expired. If there is none, it returns the zero item.
 func (s *Space) locate(db int, k *Key) item {
-	if d := s.shards[k.Shard].dict(db); d != nil {
+	if d := s.first(k).home(db, k).dict(db); d != nil {
 		if pn, i, ok := d.find(k.Hash, k.Bytes); ok {
 			return d.item(pn, i)
 		}

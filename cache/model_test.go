@@ -102,6 +102,8 @@ type pair struct {
 	model *model
 	now   Millis
 	seed  uint64
+
+	between func() // runs before each step; may be nil
 }
 
 func newPair(t testing.TB, l Layout) *pair {
@@ -141,6 +143,9 @@ func (p *pair) key(s string) *Key {
 // step runs one operation. Any numbers are valid.
 func (p *pair) step(op, db, toDB int, key, to string, v []byte, off int, ttl Millis) {
 	t, s, m, c, k := p.t, p.space, p.model, p.call(db), p.key(key)
+	if p.between != nil {
+		p.between()
+	}
 	var deadline Millis
 	if ttl != 0 {
 		deadline = p.now + ttl
@@ -210,7 +215,8 @@ func (p *pair) step(op, db, toDB int, key, to string, v []byte, off int, ttl Mil
 		s.copyItem(c, k, p.key(to), toDB)
 		m.copyItem(db, key, to, toDB, p.now)
 	case opClearShard:
-		shard := off % p.real.layout.Shards
+		present := p.real.layout.Present()
+		shard := present[off%len(present)]
 		s.ClearShard(shard)
 		for _, items := range m.dbs {
 			for key := range items {
@@ -487,7 +493,7 @@ func checkStore(t testing.TB, st *store) {
 			require.Zero(t, d.keys)
 			continue
 		}
-		require.Same(t, d, d.shard.dict(d.db), "dict %d is in the table of its shard", number)
+		require.Same(t, d, d.home.dict(d.db), "dict %d is in the table of its shard", number)
 		checkDict(t, d, records, blobs)
 		pages += d.pages
 		dirBytes += 4 * cap(d.dir)

@@ -1,7 +1,5 @@
 package cache
 
-import "math"
-
 // Parts are the commands with which a node runs a command for all keys on one shard of a cluster, whose number is the first argument.
 // Clients cannot issue them. ClearShard is such a command too.
 //
@@ -11,27 +9,24 @@ import "math"
 //	slotscan shard slot cursor [options]   the same for the keys of one slot
 var Parts = []*Command{
 	&ClearShard,
-	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: func(s *Space, c *Call) { runDBSize(s.named(c), c) }},
-	{Name: "shardrandomkey", Arity: 2, Flags: ReadOnly, Run: func(s *Space, c *Call) { runRandomKey(s.named(c), c) }},
+	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: inNamed(runDBSize)},
+	{Name: "shardrandomkey", Arity: 2, Flags: ReadOnly, Run: inNamed(runRandomKey)},
 	{Name: "shardscan", Arity: -3, Flags: ReadOnly, Run: runShardScan},
 	{Name: "slotscan", Arity: -4, Flags: ReadOnly, Run: runSlotScan},
 }
 
-// named returns a view of the shard that a call of Parts names. The caller has checked the number.
-func (s *Space) named(c *Call) *Space {
-	number, _ := ParseInt(c.Args[1])
-	return s.Only(func(shard int) bool { return shard == int(number) })
-}
+const errAbsent = "TRYAGAIN the shard is splitting: repeat the command"
 
-// Each process has its own order of keys, so a position in a shard means nothing to the next leader. A cursor for the whole cluster
-// therefore has a mark of the order above the position, and a process with another mark begins the shard again. Such a cursor is below
-// 2^53 with up to 256 shards.
-const orderBits = 13
-
-// ShardOfCursor returns the shard in which a SCAN of the whole cluster continues. It is 0 if the argument is no cursor.
-func (l *Layout) ShardOfCursor(arg []byte) int {
-	cursor, _ := parseCursor(arg)
-	return int(cursor % uint64(l.Shards))
+// inNamed runs a command in a view of the shard that a call of Parts names. The caller has checked the number.
+func inNamed(run func(*Space, *Call)) func(*Space, *Call) {
+	return func(s *Space, c *Call) {
+		number, _ := ParseInt(c.Args[1])
+		if s.born(int(number)) == nil {
+			c.Reply.Error(errAbsent)
+			return
+		}
+		run(s.Only(func(shard int) bool { return shard == int(number) }), c)
+	}
 }
 
 func runShardScan(s *Space, c *Call) { s.scanPart(c, c.Args[2:], func(*Walk) {}) }
@@ -44,23 +39,23 @@ func runSlotScan(s *Space, c *Call) {
 
 // scanPart runs a SCAN on the shard that a call of Parts names. args are the cursor and the options. adjust may narrow the walk.
 func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
-	shards, order := uint64(s.layout.Shards), hash(nil, s.layout.HashKey)>>(64-orderBits)
 	shard, _ := ParseInt(c.Args[1])
 	scan := *c
 	scan.Args = append([][]byte{c.Args[0], []byte("0")}, args[1:]...)
 	w := walkScan(s.layout, &scan)
-	w.shard, w.end, w.left = int(shard), int(shard)+1, min(w.left, mostPartCount)
+	w.form, w.shard, w.end, w.left = clusterCursor, int(shard), s.layout.EndSlot(int(shard)), min(w.left, mostPartCount)
 	adjust(w)
-	if cursor, ok := parseCursor(args[0]); !ok {
+	cursor, ok := parseCursor(args[0])
+	switch named, position, _ := w.form.decode(s.layout, cursor); {
+	case !ok:
 		w.fail(errCursor)
-	} else if cursor/shards>>32 == order {
-		w.position = cursor / shards & math.MaxUint32
+	case s.born(w.shard) == nil:
+		w.fail(errAbsent)
+	case s.layout.within(w.shard, named):
+		w.position = position
 	}
 	for !w.Done() {
 		w.Step(s)
-	}
-	if w.position != 0 {
-		w.position |= order << 32
 	}
 	w.Finish()
 }

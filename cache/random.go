@@ -1,6 +1,9 @@
 package cache
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+)
 
 // Limits of the search for a random key.
 const (
@@ -39,10 +42,7 @@ func (s *Space) random(c *Call) (key []byte, ok bool) {
 
 // pickDict returns the dict that holds the n-th key of a database.
 func (s *Space) pickDict(db int, n uint64) *dict {
-	for _, sh := range s.shards {
-		if sh == nil {
-			continue
-		}
+	for sh := range s.eachHome {
 		if d := sh.dict(db); d != nil {
 			if n < uint64(d.keys) {
 				return d
@@ -56,27 +56,25 @@ func (s *Space) pickDict(db int, n uint64) *dict {
 // randomFrom returns the first valid key after a random position.
 func (s *Space) randomFrom(c *Call, r *draws, total uint64) (key []byte, ok bool) {
 	start := s.pickDict(c.DB, r.below(total))
-	shard, from := start.shard.number, r.next()>>32
+	homes := slices.Collect(s.eachHome)
+	shard, from := slices.Index(homes, start.home), r.next()>>32
 	looked := 0
-	for n := 0; n <= len(s.shards); n++ { // the first shard twice: from a position in it, and from its beginning
-		if s.shards[shard] != nil {
-			if d := s.shards[shard].dict(c.DB); d != nil && len(d.dir) > 0 {
-				for from < scanEnd {
-					pn := d.pageOf(from << 32)
-					d.visitPage(pn, c.Now, func(k []byte, _ item) {
-						if !ok {
-							key, ok = k, true
-						}
-					})
-					if looked++; ok || looked == randomPages {
-						return key, ok
+	for n := 0; n <= len(homes); n++ { // the first shard twice: from a position in it, and from its beginning
+		if d := homes[shard].dict(c.DB); d != nil && len(d.dir) > 0 {
+			for from < scanEnd {
+				pn := d.pageOf(from << 32)
+				d.visitPage(pn, c.Now, func(k []byte, _ item) {
+					if !ok {
+						key, ok = k, true
 					}
-					span := uint64(1) << (32 - d.st.head(pn).depth)
-					from = from&^(span-1) + span
+				})
+				if looked++; ok || looked == randomPages {
+					return key, ok
 				}
+				from = d.pageEnd(from)
 			}
 		}
-		shard, from = (shard+1)%len(s.shards), 0
+		shard, from = (shard+1)%len(homes), 0
 	}
 	return nil, false
 }

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"slices"
 )
 
@@ -13,6 +14,7 @@ type scan struct {
 	from      uint64 // the position to start at: the upper half of a hash
 	limit     int    // number of items to visit, approximately
 	now       Millis // items that have expired by then are skipped
+	coarse    uint8  // positions that differ only in so many low bits count as the same one
 }
 
 // scanShard visits the items of a database in a shard that have not expired, in the order of the upper halves of their
@@ -25,7 +27,63 @@ type scan struct {
 //
 // key is valid during the visit. visit must not change anything.
 func (s *Space) scanShard(r scan, visit func(key []byte, it item)) (next uint64, done bool) {
-	d := s.shards[r.shard].dict(r.db)
+	sh := s.covering(r.shard)
+	if sh.number == r.shard {
+		return sh.scan(r, visit)
+	}
+	first, end := s.layout.FirstSlot(r.shard), s.layout.EndSlot(r.shard)
+	return sh.scan(r, func(key []byte, it item) {
+		if slot := Slot(key); first <= slot && slot < end {
+			visit(key, it)
+		}
+	})
+}
+
+// scan is scanShard for all homes of a shard. It reads them side by side, because items move between them.
+func (sh *shard) scan(r scan, visit func(key []byte, it item)) (next uint64, done bool) {
+	if len(sh.homes) == 1 {
+		return sh.dict(r.db).scan(r, visit)
+	}
+	items, limit := make([]item, 0, pagePlaces), max(r.limit, 1)
+	for visited, work := 0, 0; r.from < scanEnd && visited < limit && work < workPerItem*limit+pagePlaces; {
+		items, r.from = sh.nextItems(items[:0], r.db, r.from)
+		work += pageWork*len(sh.homes) + len(items)
+		for j, it := range items {
+			if visited >= limit && it.s.hash>>r.coarse != items[j-1].s.hash>>r.coarse {
+				return uint64(it.s.hash), false
+			}
+			if !it.due(r.now) {
+				visit(it.key(), it)
+				visited++
+			}
+		}
+	}
+	return r.from, r.from >= scanEnd
+}
+
+// nextItems returns the items of all homes in their order, from a position to the nearest end of a page.
+func (sh *shard) nextItems(items []item, db int, from uint64) (_ []item, end uint64) {
+	end = scanEnd
+	for _, home := range sh.homes {
+		d := home.dict(db)
+		if d == nil || d.keys == 0 {
+			continue
+		}
+		end = min(end, d.pageEnd(from))
+		pn := d.pageOf(from << 32)
+		for i, s := range d.st.pages.at(pn).each {
+			if uint64(s.hash) >= from {
+				items = append(items, d.item(pn, i))
+			}
+		}
+	}
+	items = slices.DeleteFunc(items, func(it item) bool { return uint64(it.s.hash) >= end })
+	slices.SortFunc(items, func(a, b item) int { return cmp.Compare(a.s.hash, b.s.hash) })
+	return items, end
+}
+
+// scan is scanShard for one dict, which may be nil.
+func (d *dict) scan(r scan, visit func(key []byte, it item)) (next uint64, done bool) {
 	if d == nil || len(d.dir) == 0 || r.from >= scanEnd {
 		return scanEnd, true
 	}
@@ -85,7 +143,7 @@ func (d *dict) visitFrom(pn uint32, r scan, visit func(key []byte, it item)) (n 
 	}
 	slices.Sort(order)
 	for j, o := range order {
-		if n >= r.limit && o>>8 != order[j-1]>>8 {
+		if n >= r.limit && o>>8>>r.coarse != order[j-1]>>8>>r.coarse {
 			return n, o >> 8, false
 		}
 		it := d.item(pn, uint32(o&0xff))

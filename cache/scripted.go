@@ -58,7 +58,7 @@ func (s *Space) Remember(client int64, k Key) {
 }
 
 // Leads reports whether this node leads the shard of a key, which the view has.
-func (s *Space) Leads(k *Key) bool { return !s.shards[k.Shard].follows }
+func (s *Space) Leads(k *Key) bool { return !s.first(k).home(0, k).whole.follows }
 
 // Portrait describes a value by its content alone, so it is equal on all replicas.
 type Portrait struct {

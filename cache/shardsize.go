@@ -29,7 +29,11 @@ func (s *Space) EstimateShards(sizes []ShardSize) {
 			if d.keys == 0 {
 				continue
 			}
-			size := &sizes[d.shard.number]
+			sh := d.shard
+			for sh.number >= len(sizes) { // it was born after the caller made the table
+				sh = sh.parent
+			}
+			size := &sizes[sh.number]
 			size.Bytes += int64(all[i] * scale)
 			if d.evictable() == d.keys {
 				size.Evictable += int64(all[i] * scale)

@@ -41,7 +41,7 @@ func WalkSlotStats(l *Layout, c *Call) *Walk {
 		w.err = "ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try CLUSTER HELP."
 	}
 	if w.err == "" {
-		w.census, w.db, w.shard, w.end = n, 0, l.Shard(n.first), l.Shard(n.last)+1
+		w.census, w.db, w.shard, w.end = n, 0, l.Shard(n.first), n.last+1
 	}
 	return w
 }
@@ -90,13 +90,14 @@ func (n *slotCensus) parseOrder(metric []byte, options [][]byte) (fault string) 
 
 // nextDatabase moves a census to the next database of its shard that has items. If there is none, it reports that the shard is complete.
 func (w *Walk) nextDatabase(s *Space) (complete bool) {
+	homes := s.covering(w.shard).homes
 	for w.db, w.position = w.db+1, 0; w.db < w.layout.Databases; w.db++ {
-		if s.shards[w.shard].dict(w.db) != nil {
+		if slices.ContainsFunc(homes, func(home *shard) bool { return home.dict(w.db) != nil }) {
 			return false
 		}
 	}
 	n := w.census
-	for slot := max(n.first, w.layout.FirstSlot(w.shard)); slot <= n.last && w.layout.Shard(slot) == w.shard; slot++ {
+	for slot := max(n.first, w.layout.FirstSlot(w.shard)); slot < min(w.end, w.layout.EndSlot(w.shard)); slot++ {
 		n.visited = append(n.visited, slot)
 	}
 	w.db = 0

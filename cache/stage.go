@@ -92,7 +92,7 @@ func (s *Space) reach(c *Call, i int) {
 func (w *stages) add(s *Space, c *Call, from int) {
 	for i := from; i < min(len(c.Keys), from+stageKeys); i++ {
 		k := &c.Keys[i]
-		d := s.shards[k.Shard].dict(c.DB)
+		d := s.first(k).home(c.DB, k).dict(c.DB)
 		if d == nil || len(d.dir) == 0 {
 			continue
 		}

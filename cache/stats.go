@@ -76,7 +76,7 @@ func (s *Space) Stats() Stats {
 		t.TableBytes += st.tableBytes()
 		t.IndexBytes += st.indexBytes()
 		for _, d := range st.dicts {
-			if d.shard == nil || s.shards[d.shard.number] == nil { // it is unused, or not part of the view
+			if d.shard == nil || !s.shows(d.shard.number) { // it is unused, or not part of the view
 				continue
 			}
 			db := &t.Databases[d.db]
@@ -132,7 +132,7 @@ func (s *Space) Counts() (c Counts) {
 		c.Expired += st.expired
 		c.Evicted += st.evicted
 		for _, d := range st.dicts {
-			if d.shard != nil && s.shards[d.shard.number] != nil {
+			if d.shard != nil && s.shows(d.shard.number) {
 				c.Keys += uint64(d.keys)
 			}
 		}

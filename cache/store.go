@@ -22,7 +22,7 @@ import (
 // too large for a cell becomes a blob; the record then has the number of the blob instead of the length.
 type store struct {
 	layout *Layout
-	shards []*shard // by shard number; nil if the shard has another owner
+	shards []*shard // by shard number; nil if the shard has another owner, or is not born
 	dicts  []*dict  // by number; heads refer to them
 
 	cleared []cleared // dicts without items whose memory is still to be freed; they are also in dicts
@@ -341,10 +341,7 @@ func (st *store) recordMoved(from, to ref) {
 		return
 	}
 	k := st.layout.Key(st.key(to))
-	for _, d := range st.shards[k.Shard].dicts {
-		if d == nil {
-			continue
-		}
+	for d := range st.shards[st.layout.firstAncestor(int(k.Shard))].home(0, &k).whole.eachDict {
 		if s := d.findRef(k.Hash, from); s != nil {
 			s.ref = to
 			return

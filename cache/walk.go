@@ -7,7 +7,7 @@ import (
 	"duva/resp"
 )
 
-// Walk is a running KEYS or SCAN. It visits the shards in ascending order, and the keys of a shard in the order of
+// Walk is a running KEYS or SCAN. It visits the shards in the order of their slots, and the keys of a shard in the order of
 // their hashes. It does so in slices, so that other commands run in between:
 //
 //	w := c.Cmd.Walk(layout, c)
@@ -29,12 +29,13 @@ type Walk struct {
 	globs  Pattern
 	only   typeNumber // the type to report, anyKind, or noKind for an unknown name
 
-	shard    int                  // the next slice begins in this shard ...
-	position uint64               // ... at this position
-	left     int64                // number of items still to visit; practically unlimited for KEYS
-	slice    int                  // number of items in the next slice
-	work     int                  // of all slices so far, in the unit of Pattern.work
-	end      int                  // the walk ends before this shard
+	shard    int    // the next slice begins in this shard ...
+	position uint64 // ... at this position
+	left     int64  // number of items still to visit; practically unlimited for KEYS
+	slice    int    // number of items in the next slice
+	work     int    // of all slices so far, in the unit of Pattern.work
+	end      int    // the walk ends with the shard of the slot before this one
+	form     cursorForm
 	in       func(shard int) bool // see Only
 
 	slots bool // only the keys of slot count: WalkSlot
@@ -55,6 +56,8 @@ const (
 	anyKind = -1
 	noKind  = -2
 
+	noShard = -1 // comes after the last one
+
 	// sliceWork limits a slice to 500 items, or fewer if keys are long or the pattern is expensive. 500 items that
 	// are not in the processor's cache take about 60 us; a pause for other commands costs 2 us. The first slice has
 	// firstSlice items to measure their cost. A slice has at most four times the items of the one before.
@@ -65,8 +68,8 @@ const (
 )
 
 func newWalk(l *Layout, c *Call) *Walk {
-	return &Walk{layout: l, db: c.DB, now: c.Now, globs: Pattern{kind: globAll}, only: anyKind, left: 1<<63 - 1, slice: firstSlice, end: l.Shards, most: 1<<63 - 1,
-		reply: c.Reply, from: c.Reply.Mark()}
+	return &Walk{layout: l, db: c.DB, now: c.Now, globs: Pattern{kind: globAll}, only: anyKind, left: 1<<63 - 1, slice: firstSlice, end: slots, most: 1<<63 - 1,
+		shard: l.Shard(0), reply: c.Reply, from: c.Reply.Mark()}
 }
 
 func walkKeys(l *Layout, c *Call) *Walk {
@@ -82,7 +85,7 @@ func RunWalk(s *Space, c *Call) {
 		s.runLoggedScan(c, w)
 		return
 	}
-	w.Only(func(shard int) bool { return s.shards[shard] != nil })
+	w.Only(s.shows)
 	for !w.Done() {
 		w.Step(s)
 	}
@@ -137,7 +140,7 @@ func WalkSlot(l *Layout, c *Call) *Walk {
 	}
 	w.slots, w.slot, w.count = true, int(slot), len(c.Args) == 3
 	w.shard = l.Shard(w.slot)
-	w.end = w.shard + 1
+	w.end = w.slot + 1
 	return w
 }
 
@@ -159,10 +162,6 @@ func parseCursor(b []byte) (cursor uint64, ok bool) {
 	return cursor, err == nil
 }
 
-// A cursor is position * shards + shard. A position has 32 bits, so cursors stay below 2^46 and fit into a double,
-// which some clients use for them. Cursor 0 is the start of the walk; in a reply it means that the walk is
-// complete.
-
 // Scripts that a log repeats visit the keys in another order. Their cursors are these numbers, which Lua prints with all digits.
 const (
 	FirstScriptCursor = 1 << 46
@@ -177,20 +176,24 @@ func (w *Walk) seek(cursor uint64) {
 	if cursor-FirstScriptCursor < scriptCursors {
 		cursor = 0
 	}
-	n := uint64(w.layout.Shards)
-	w.shard, w.position = int(cursor%n), cursor/n
-	if w.position >= 1<<32 {
-		w.left = 0
-		w.shard, w.position = w.layout.Shards, 0
+	l := w.layout
+	shard, position, ok := w.form.decode(l, cursor)
+	if !ok || shard >= l.Shards && l.partition() == nil {
+		w.shard, w.left = noShard, 0
+		return
+	}
+	w.shard = l.Shard(l.FirstSlot(shard))
+	if l.within(w.shard, shard) {
+		w.position = position
 	}
 }
 
 // next returns the cursor for the current position.
 func (w *Walk) next() uint64 {
-	if w.shard == w.layout.Shards {
+	if w.shard == noShard {
 		return 0
 	}
-	return w.position*uint64(w.layout.Shards) + uint64(w.shard)
+	return w.form.encode(w.layout, w.shard, w.position)
 }
 
 func (w *Walk) fail(text string) *Walk {
@@ -198,8 +201,8 @@ func (w *Walk) fail(text string) *Walk {
 	return w
 }
 
-// Only limits the walk to the shards for which in returns true. Call it before the first Step. A shard that the walk has
-// begun is completed whatever in returns.
+// Only limits the walk to the shards for which in returns true, and their descendants. Call it before the first Step.
+// A shard that the walk has begun is completed whatever in returns.
 func (w *Walk) Only(in func(shard int) bool) {
 	w.in = in
 	w.skip()
@@ -207,14 +210,30 @@ func (w *Walk) Only(in func(shard int) bool) {
 
 // skip moves the walk to the next shard that it has to visit.
 func (w *Walk) skip() {
-	for w.in != nil && w.position == 0 && w.shard < w.end && !w.in(w.shard) {
-		w.shard++
+	for w.in != nil && w.position == 0 && !w.ended() && !w.wants(w.shard) {
+		w.nextShard()
 	}
 }
 
+func (w *Walk) wants(shard int) bool {
+	parent, later := w.layout.Parent(shard)
+	return later && w.wants(parent) || w.in(shard)
+}
+
+// nextShard moves the walk behind the slots of its shard. It has visited all of them, even if the shard has split.
+func (w *Walk) nextShard() {
+	slot := w.layout.EndSlot(w.shard)
+	w.shard, w.position = noShard, 0
+	if slot < slots {
+		w.shard = w.layout.Shard(slot)
+	}
+}
+
+func (w *Walk) ended() bool { return w.shard == noShard || w.layout.FirstSlot(w.shard) >= w.end }
+
 // Done reports whether only Finish remains to be called.
 func (w *Walk) Done() bool {
-	return w.err != "" || w.left <= 0 || w.shard == w.end || w.reply.Over()
+	return w.err != "" || w.left <= 0 || w.ended() || w.reply.Over()
 }
 
 // Shard returns the shard of the next slice. Do not call it when Done returns true.
@@ -224,6 +243,7 @@ func (w *Walk) Shard() int { return w.shard }
 func (w *Walk) Step(s *Space) {
 	visited, work := 0, 0
 	slice := scan{shard: w.shard, db: w.db, from: w.position, limit: int(min(w.left, int64(w.slice))), now: w.now}
+	slice.coarse = w.form.coarseBits
 	next, done := s.scanShard(slice, func(key []byte, it item) {
 		visited++
 		work += w.globs.work(key)
@@ -257,7 +277,7 @@ func (w *Walk) Step(s *Space) {
 		done = w.nextDatabase(s)
 	}
 	if done {
-		w.shard, w.position = w.shard+1, 0
+		w.nextShard()
 		w.skip()
 	}
 	if visited > 0 {

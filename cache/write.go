@@ -33,7 +33,7 @@ func (s *Space) setInteger(c *Call, k *Key, n int64, deadline Millis) {
 
 // put creates a key or replaces its value and deadline.
 func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
-	d := s.shards[k.Shard].need(db)
+	d := s.first(k).home(db, k).need(db)
 	d.st.changes++
 	pn, i, ok := d.find(k.Hash, k.Bytes)
 	if d.st.notify != 0 || d.expiringHashes != 0 || d.st.tap != nil {

@@ -118,18 +118,41 @@ func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 		sc.reader = r
 	}
 	defer s.endSlice()
-	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
-		s.left -= x.Update(r, key)
-		if s.Busy() {
-			return false
-		}
+	if !s.expire(x, now) {
+		return false
 	}
-	switch {
-	case s.survey != nil:
+	if s.survey != nil {
 		for done = s.advanceSurvey(x); !done && !s.Busy(); {
 			done = s.advanceSurvey(x)
 		}
 		return done
+	}
+	s.follow(x)
+	for s.result.err == "" && !s.advance() {
+		if s.Busy() {
+			sc.pause()
+			return false
+		}
+	}
+	clear(sc.hits)
+	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0]}
+	return true
+}
+
+// expire updates the documents that are outdated, and reports whether the slice was enough for that.
+func (s *Search) expire(x *Index, now int64) (done bool) {
+	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
+		s.left -= x.Update(s.scan.reader, key)
+		if s.Busy() {
+			return false
+		}
+	}
+	return true
+}
+
+// follow makes the scan agree with an index at the start of a slice.
+func (s *Search) follow(x *Index) {
+	switch sc := &s.scan; {
 	case sc.index != x:
 		s.begin(x)
 	case x.changes-sc.seen > recentChanges:
@@ -137,18 +160,14 @@ func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	default:
 		s.revise()
 	}
-	for s.result.err == "" && !s.advance() {
-		if s.Busy() {
-			if x.recent == nil {
-				x.recent = new([recentChanges]uint32)
-			}
-			sc.seen = x.changes
-			return false
-		}
+}
+
+// pause makes the index note its changes until the next slice.
+func (sc *scan) pause() {
+	if sc.index.recent == nil {
+		sc.index.recent = new([recentChanges]uint32)
 	}
-	clear(sc.hits)
-	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0]}
-	return true
+	sc.seen = sc.index.changes
 }
 
 // begin chooses the candidates.

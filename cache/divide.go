@@ -1,0 +1,265 @@
+package cache
+
+import (
+	"fmt"
+	"slices"
+
+	"duva/cache/internal/keyorder"
+	"duva/cache/internal/search"
+)
+
+// A shard divides its tables before it splits. Its children exist from then on, but only as homes of keys: their dicts
+// and indexes count as those of the parent. The keys of the first child stay where they are. A walk in the order of the
+// hashes moves the places of all others, and records stay in their slabs. So the slot and the hash of a key say which
+// dict has it, and a lookup reads one table.
+
+// division is the state of a shard from the first Divide on.
+type division struct {
+	children []*shard
+	bounds   [singleChildren - 1]int32 // the last slots of the first two children
+	passed   []uint64                  // by database: where the walk continues; scanEnd for all further databases
+	split    bool
+}
+
+// The work of the walk, in the unit of search.SliceWork.
+const (
+	sortedWork = 60  // for finding the child of a key, besides one for each of its bytes
+	movedWork  = 150 // for moving a place
+	orderWork  = 600 // for moving an entry of dict.order
+)
+
+// dividedTo is the most items in a page that the walk merges. With mergedTo, most pages would stay half empty.
+const dividedTo = splitAt - 4
+
+// child returns the index of the child that has a slot. A branch would be mispredicted for every other key.
+func (v *division) child(slot int) int {
+	return int(uint32(v.bounds[0]-int32(slot))>>31 + uint32(v.bounds[1]-int32(slot))>>31)
+}
+
+// home returns the shard whose dicts and indexes are those for a key. sh is the first shard of the key.
+func (sh *shard) home(db int, k *Key) *shard {
+	if sh.division == nil {
+		return sh
+	}
+	return sh.descend(db, k)
+}
+
+func (sh *shard) descend(db int, k *Key) *shard {
+	if named := sh.st.born(int(k.Shard)); named != nil {
+		sh = named
+	}
+	for v := sh.division; v != nil; v = sh.division {
+		i := v.child(k.slot())
+		if v.split {
+			sh = v.children[i]
+			continue
+		}
+		if db < len(v.passed) {
+			i &= int(int64(k.Hash>>32-v.passed[db]) >> 63) // 0 unless the walk has passed the key
+		}
+		return sh.homes[i]
+	}
+	return sh
+}
+
+// Divide does some 0.2 ms of the work that prepares a present shard for Split, and reports whether all of it is done.
+// From then on the shard stays divided, whatever happens to its keys. No command's effect depends on Divide.
+func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
+
+func (sh *shard) divide(work int) (done bool) {
+	if sh.division == nil {
+		sh.beginDivision()
+	}
+	if sh.st.indexes != nil {
+		sh.st.indexes.catchUp()
+	}
+	passed := sh.division.passed
+	for db := range passed {
+		for d := sh.dict(db); d != nil && d.keys > 0 && passed[db] < scanEnd; work -= sh.dividePage(d, work) {
+			if work <= 0 {
+				return false
+			}
+		}
+		passed[db] = scanEnd
+	}
+	sh.division.passed = nil
+	return true
+}
+
+func (sh *shard) beginDivision() {
+	l := sh.st.layout
+	v := &division{passed: make([]uint64, len(sh.dicts))}
+	for _, number := range l.Children(sh.number) {
+		child := newShard(sh.st, number)
+		child.parent, child.whole, child.follows = sh, sh, true
+		v.children = append(v.children, child)
+	}
+	for i := range v.bounds {
+		v.bounds[i] = int32(l.EndSlot(v.children[i].number) - 1)
+	}
+	sh.division = v
+	sh.setHomes(slices.Concat(sh.homes, v.children[1:]))
+	if sh.st.indexes != nil {
+		sh.st.indexes.beginEmpty(v.children[1:])
+	}
+}
+
+// setHomes replaces the homes of a shard, also among those of its ancestors.
+func (sh *shard) setHomes(homes []*shard) {
+	sh.homes = homes
+	if sh.parent != nil {
+		sh.parent.setHomes(sh.parent.division.homes())
+	}
+}
+
+func (v *division) homes() (all []*shard) {
+	for _, child := range v.children {
+		all = append(all, child.homes...)
+	}
+	return all
+}
+
+// dividePage continues the walk to the end of a page, or until it has done the most work. It returns its work.
+func (sh *shard) dividePage(d *dict, most int) (work int) {
+	st, v := sh.st, sh.division
+	passed := &v.passed[d.db]
+	from := *passed
+	pn := d.pageOf(from << 32)
+	end, p := d.pageEnd(from), st.pages.at(pn)
+	if pn < st.unaged {
+		st.agePage(pn) // its items may move to a page that age has passed
+	}
+	st.fetch(p)
+	leaving := make([]uint64, 0, pagePlaces) // position, child and place
+	for i, s := range p.each {
+		key := st.key(s.ref)
+		work += sortedWork + len(key)
+		if child := v.child(Slot(key)); child > 0 {
+			leaving = append(leaving, uint64(s.hash)<<32|uint64(child)<<8|uint64(i))
+		}
+	}
+	slices.Sort(leaving)
+	for len(leaving) > 0 {
+		// Keys that no page can separate move together, or new keys could take their room.
+		*passed = leaving[0]>>32 | (1<<(32-st.maxDepth) - 1) + 1
+		moved := make([]item, 0, 4)
+		for ; len(leaving) > 0 && leaving[0]>>32 < *passed; leaving = leaving[1:] {
+			to := v.children[uint8(leaving[0]>>8)].need(d.db)
+			moved = append(moved, item{d: to, s: &p.places[uint8(leaving[0])]}) // the old place keeps its ref
+			work += d.item(pn, uint32(uint8(leaving[0]))).moveTo(to)
+		}
+		for _, it := range moved {
+			if st.indexes != nil && d.db == 0 {
+				work += st.indexes.move(st.key(it.s.ref), sh, it.d.home)
+			}
+		}
+		if work >= most && len(leaving) > 0 {
+			return work
+		}
+	}
+	*passed = end
+	if d.keys == 0 {
+		d.drop()
+	} else {
+		d.merge(pn, from<<32, dividedTo)
+	}
+	return work + pageWork*movedWork
+}
+
+// moveTo moves the place of an item to another dict of its store, and returns the work. To a cut, the item is deleted
+// and a new one is created. The other places of its page stay valid.
+func (it item) moveTo(to *dict) (work int) {
+	st, old, deadline, firm := to.st, *it.s, it.deadline(), it.firm()
+	hash := uint64(old.hash)<<32 | st.pages.at(it.pn).tag(it.i)
+	if it.d.order != nil && to.keys == 0 {
+		to.needOrder() // or the next scan would build it in one piece
+	}
+	if to.order != nil {
+		to.changeOrder((*keyorder.Index).Add, it.key())
+		work = orderWork
+	}
+	it.d.vacate(it.pn, it.i)
+	it = to.item(to.insert(hash))
+	it.s.ref, it.s.meta = old.ref, old.meta&^metaDeadline
+	if deadline != 0 {
+		to.setDeadline(it.pn, it.i, deadline)
+		st.setFirm(it.pn, it.i, firm)
+	}
+	it.adopt()
+	st.settle(it.pn)
+	return work + movedWork
+}
+
+// swap exchanges the positions of the walk in two databases.
+func (v *division) swap(a, b int) {
+	if v == nil || min(a, b) >= len(v.passed) {
+		return
+	}
+	for len(v.passed) <= max(a, b) {
+		v.passed = append(v.passed, scanEnd)
+	}
+	v.passed[a], v.passed[b] = v.passed[b], v.passed[a]
+}
+
+// Split replaces a shard by its children, also in the layout, which must be a Fork. Divide must have returned true.
+// The time does not depend on the number of keys. The node does not lead the children: see SetLed.
+//
+// Keys, views, cuts, walks and searches that name the shard refer to the items of its descendants afterwards.
+// ClearShard, SetLed, expiry and eviction do not: for them it has no items.
+func (s *Space) Split(shard int) {
+	s.born(shard).split()
+	s.layout.Split(shard)
+}
+
+func (sh *shard) split() {
+	st, v := sh.st, sh.division
+	if v == nil || v.passed != nil || v.split {
+		panic(fmt.Sprintf("cache: shard %d cannot split: it is not divided, or has split already", sh.number))
+	}
+	v.children[0].dicts, sh.dicts = sh.dicts, nil
+	for _, child := range v.children {
+		child.whole = child
+		for d := range child.eachDict {
+			d.shard, d.home = child, child
+		}
+		st.shards = reaching(st.shards, child.number)
+		st.shards[child.number] = child
+	}
+	v.split, sh.follows = true, true
+	sh.setHomes(v.homes())
+	if st.indexes != nil {
+		st.indexes.hand(sh, v.children[0])
+	}
+}
+
+// reaching extends a table so that it has an index.
+func reaching[T any](table []T, index int) []T {
+	return append(table, make([]T, max(0, index+1-len(table)))...)
+}
+
+// followLayout splits an empty shard as far as it has split in the layout.
+func (sh *shard) followLayout() {
+	if sh.st.layout.Has(sh.number) {
+		return
+	}
+	sh.divide(0)
+	sh.split()
+	for _, child := range sh.division.children {
+		child.followLayout()
+	}
+}
+
+// Unsplit deletes all items, and returns to the first shards, also in the layout. The Space must be Keyspace.All.
+func (s *Space) Unsplit() {
+	s.Clear()
+	for _, sh := range s.shards {
+		sh.forgetIndexes(0)
+		sh.dicts, sh.division, sh.homes = nil, nil, []*shard{sh}
+	}
+	for _, st := range s.stores {
+		st.shards, st.dicts, st.vacant = st.firstShards(), nil, nil
+	}
+	if s.layout.splits != nil {
+		s.layout.splits.Store(nil)
+	}
+}
