@@ -26,6 +26,8 @@ type Backlog struct {
 	bytes   int64
 	refused []*Owed // the first is the oldest one
 	aside   int64   // bytes of refused
+
+	former []formerName // have to be closed before a write is sent: see Part
 }
 
 // Name is the name by which an origin knows the writes after a number, up to the next Name.
@@ -157,6 +159,7 @@ func (b *Backlog) Find(key []byte, now int64, lifetimes bool) (found Found, ok b
 // Arrived removes all writes up to a number, because the origin has them. It returns those whose keys have no newer one.
 func (b *Backlog) Arrived(number uint64) (last []*Owed) {
 	b.Stored = max(b.Stored, number)
+	b.former = nil // a Sender reports no arrival before it has closed them
 	b.overtake(b.unsent[:b.Until(number)])
 	return b.cut(b.Until(number))
 }
@@ -250,5 +253,6 @@ func (b *Backlog) Forget(number uint64) *Owed {
 
 // Clone returns a copy from which a snapshot can append records while the Backlog changes. Its other methods do not work.
 func (b *Backlog) Clone() *Backlog {
-	return &Backlog{Stored: b.Stored, Last: b.Last, leader: b.leader, names: slices.Clone(b.names), unsent: slices.Clone(b.unsent), refused: slices.Clone(b.refused)}
+	return &Backlog{Stored: b.Stored, Last: b.Last, leader: b.leader, names: slices.Clone(b.names), unsent: slices.Clone(b.unsent), refused: slices.Clone(b.refused),
+		former: b.former}
 }

@@ -6,7 +6,9 @@ import "encoding/binary"
 //
 //	| number of the last write that the origin has | number of the newest write | leader | name | number before its first write | name | ...
 //
-// and each other one has a write, the refused ones last:
+// After a split, former names may follow: | name | closed + number before its first write | number of its last write |
+//
+// Each other record has a write, the refused ones last:
 //
 //	| flags (1) | number | time | deadline | reason | key | dump | changed | value | or | number of fields | field | value | field | ...
 //
@@ -33,6 +35,11 @@ func (b *Backlog) AppendRecord(out []byte, i int) []byte {
 		out = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(out, b.Stored), b.Last), b.leader)
 		for _, n := range b.names {
 			out = binary.AppendUvarint(binary.AppendUvarint(out, n.Name), n.After)
+		}
+		for _, n := range b.former {
+			for _, number := range [...]uint64{n.Name.Name, closed + n.After, n.last} {
+				out = binary.AppendUvarint(out, number)
+			}
 		}
 		return out
 	}
@@ -87,7 +94,12 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 	if b.names == nil {
 		b.Stored, b.Last, b.leader = r.number(), r.number(), r.number()
 		for r.ok && len(r.rest) > 0 {
-			b.names = append(b.names, Name{r.number(), r.number()})
+			n := Name{r.number(), r.number()}
+			if n.After < closed {
+				b.names = append(b.names, n)
+			} else {
+				b.former = append(b.former, formerName{Name{n.Name, n.After - closed}, r.number()})
+			}
 		}
 		return r.ok && b.names != nil
 	}

@@ -13,6 +13,8 @@ type Sender struct {
 	busy bool
 	most int
 
+	closing *closing
+
 	// After several failures in a row a store has one command, and twice as many writes after each success. So if a single write makes
 	// the origin fail, all those before it arrive.
 	failures int
@@ -42,7 +44,8 @@ const (
 
 // NewSender returns a Sender for an origin that accepts so many writes in one store.
 func NewSender(of *Backlog, most int) *Sender {
-	return &Sender{of: of, has: of.Stored, most: min(most, MostWrites), window: MostWrites}
+	return &Sender{of: of, has: of.Stored, most: min(most, MostWrites), window: MostWrites,
+		closing: &closing{open: of.former}}
 }
 
 // Next returns the next store, with the arguments for Origin.Store. ok is false if there is none, or if one is under way.
@@ -50,6 +53,11 @@ func (s *Sender) Next(now int64) (name, from, to uint64, writes []Write, ok bool
 	waiting := s.waiting()
 	if s.busy || len(waiting) == 0 {
 		return 0, 0, 0, nil, false
+	}
+	if len(s.closing.open) > 0 {
+		c := s.closing
+		s.busy = true
+		return c.open[len(c.open)-1].Name.Name, c.position, closed + c.position, nil, true
 	}
 	var last uint64
 	s.name, last = s.of.nameOf(waiting[0].Number)
@@ -63,7 +71,7 @@ func (s *Sender) Next(now int64) (name, from, to uint64, writes []Write, ok bool
 }
 
 // waiting returns the writes that the origin does not have.
-func (s *Sender) waiting() []*Owed { return s.of.unsent[s.of.Until(s.has):] }
+func (s *Sender) waiting() []*Owed { return s.of.unsent[s.of.Until(max(s.has, s.closing.reached)):] }
 
 // choose returns the number of writes in the next store. It divides a command only if the origin does not accept so many writes at a
 // time. last is the last write that may be among them.
@@ -93,6 +101,8 @@ func (s *Sender) End(refused int, err error) (r Report) {
 	var elsewhere Elsewhere
 	var refusal Refused
 	switch {
+	case len(s.closing.open) > 0:
+		return s.endClosing(err)
 	case err == nil:
 		s.has, s.busy = s.to, false
 		s.failures, s.window = 0, min(2*s.window, MostWrites)
