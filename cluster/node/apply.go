@@ -36,6 +36,8 @@ type logState struct {
 
 	// Only for a shard:
 	shardLog  *shardLog
+	division  division
+	place     int            // see logPlace
 	replacing []shardMessage // each *install and resetShard that waits for the end of span
 	install   *install       // under way, or failed; nil: the shard is complete. Until then it runs no commands
 }
@@ -175,6 +177,9 @@ func newLogs(shards []int) []*logState {
 
 // receive handles a message about replicated shards.
 func (a *shardActor) receive(m shardMessage) {
+	if a.refuseAbsent(m) {
+		return
+	}
 	switch m := m.(type) {
 	case *request:
 		a.order(a.node.logOf(m.shard), m)
@@ -206,6 +211,9 @@ func (a *shardActor) receive(m shardMessage) {
 		if s.Leads() && !m.leads && !a.node.Replicated() {
 			a.tracked.Emptied() // this node does not learn in time of changes by the next leader
 		}
+		if m.leads {
+			s.division.heirUntil = 0
+		}
 		if s.Lead(m.leads); !s.Proposes() {
 			s.dismiss()
 		}
@@ -218,8 +226,10 @@ func (a *shardActor) receive(m shardMessage) {
 		a.replace(a.node.logOf(m.shard), m)
 	case resetShard:
 		a.replace(a.node.logOf(m.shard), m)
+		a.continueSplit(a.node.logOf(m.shard))
 	case installed:
 		a.installed(a.node.logOf(m.of.shard), m)
+		a.continueSplit(a.node.logOf(m.of.shard))
 	case retry:
 		a.retrying = false
 		for s := range a.logs {
@@ -233,7 +243,7 @@ func (a *shardActor) receive(m shardMessage) {
 
 // order passes a batch to the log of its shard, or runs it at once if it only reads and --reads allows that.
 func (a *shardActor) order(s *logState, r *request) {
-	if s.install != nil {
+	if s == nil || s.Suspended {
 		a.commits.Finished.Push(r.ordered()) // it returns to its session
 		return
 	}
@@ -369,6 +379,7 @@ func (a *shardActor) apply(s *logState) {
 		a.replace(s, m)
 	}
 	done()
+	a.continueSplit(s)
 }
 
 // endSpan ends a span that has been applied. It returns the function that asks for the next one.

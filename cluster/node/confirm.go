@@ -54,5 +54,5 @@ func (a *shardActor) replaced(shard readShard) bool {
 		return false
 	}
 	s := a.node.logOf(shard.number)
-	return s.install != nil || s.Index() < shard.applied
+	return s.Suspended || s.Index() < shard.applied
 }

@@ -94,6 +94,7 @@ func (n *Node) beginDelivery(s *logState, b *backlog) bool {
 		b.to, b.sender = o, origin.NewSender(b.Backlog, o.line.Together())
 		if !o.line.Counts() { // a store of the last leader may still be on its way
 			n.deliverLater(s, b, o.line.Timeout)
+			b.sender.Uncounted()
 		}
 		return true
 	}
@@ -124,12 +125,14 @@ func (n *Node) delivered(s *logState, b *backlog, m *storeOrder) {
 	b.failure = nil
 	switch r := b.sender.End(m.refused, m.err); r.Kind {
 	case origin.Arrives:
-		b.to.caches(m.writes[0].Name, b.to.usualDeadline())
-		b.to.written.Add(int64(r.To - max(b.arrived, b.Stored)))
+		if len(m.writes) > 0 {
+			b.to.caches(m.writes[0].Name, b.to.usualDeadline())
+		}
+		b.to.written.Add(int64(b.Until(r.To) - b.Until(b.arrived)))
 		b.takeRows(m, r.To)
 		b.arrived = r.To
 	case origin.Refuses:
-		b.to.refused.Add(int64(r.To - r.From + 1))
+		b.to.refused.Add(int64(len(b.Unsent(r.From, r.To))))
 		b.to.refusedLater(r.Reason)
 		b.refusal = &r
 	case origin.Fails:
@@ -203,9 +206,22 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 			n.leastBacklog = min(n.leastBacklog, lines[i].Backlog)
 		}
 	}
-	for _, s := range n.logs.present() { // each has a number of its own, because the names of its backlogs follow from the number
-		s.SetPreamble(append(behindWords(lines, n.sys.Uint64()), n.formsWord()))
+	for _, s := range n.logs.present() {
+		n.setPreamble(s)
 	}
+}
+
+// setPreamble describes the lines with `write behind` in the entries of a log. Each log has a number of its own, because
+// the names of its backlogs follow from the number.
+func (n *Node) setPreamble(s *logState) {
+	if !n.behind {
+		return
+	}
+	var lines []config.Origin
+	for _, o := range n.origins {
+		lines = append(lines, *o.line)
+	}
+	s.SetPreamble(append(behindWords(lines, n.sys.Uint64()), n.formsWord()))
 }
 
 // backlogOf is owing for the name of a key.

@@ -94,7 +94,7 @@ const (
 
 // saverMailbox is the room for a slice from each shard actor, for a beginDump, and for a message about each snapshot under
 // way and about the backup.
-func saverMailbox(l *cache.Layout) int { return l.Owners + 2 + snapshotsAtOnce*l.Shards }
+func saverMailbox(l *cache.Layout) int { return l.Owners + 2 + snapshotsAtOnce*mostShards(l) }
 
 // cut puts the next slice of a cut into m and returns m to the dumpSaver.
 func (a *shardActor) cut(m *cutSlice) {

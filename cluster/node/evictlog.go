@@ -145,9 +145,9 @@ func (a *shardActor) readReports() {
 	a.heard = heard
 	for s := range a.logs {
 		s.grants = slices.DeleteFunc(s.grants, func(g quota.Grant) bool { return !has(*heard, g.Report) })
-		led := s.Leads()
+		led := s.Leads() || s.awaitsLead()
 		for _, h := range *heard {
-			row, own := h.Row(s.Number), h.from == [20]byte{}
+			row, own := a.node.rowOf(h.Report, s.Number), h.from == [20]byte{}
 			if own {
 				a.ownReport = h.Report
 			}

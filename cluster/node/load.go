@@ -189,7 +189,9 @@ const (
 
 // loaderMailbox is the room for all parts that may return, for a beginLoad and a loadMore, and for the installs of all
 // shards.
-func loaderMailbox(l *cache.Layout) int { return loadAhead*l.Owners + 2 + snapshotsAtOnce*l.Shards }
+func loaderMailbox(l *cache.Layout) int {
+	return loadAhead*l.Owners + 2 + snapshotsAtOnce*mostShards(l)
+}
 
 // load creates the items of a part and returns it to the dumpLoader.
 func (a *shardActor) load(m *loadPart) {

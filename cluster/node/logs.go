@@ -26,12 +26,12 @@ func (a *shardActor) logNumbers() (numbers []int) {
 	return numbers
 }
 
-// logPlace returns the position of a shard's log in the logNumbers of its owner.
+// logPlace returns the position of a shard's log in its owner's lists of effects and outlets.
 func (n *Node) logPlace(shard int) int {
 	if !n.Clustered() {
 		return 0
 	}
-	return shard / n.layout.Owners
+	return n.logOf(shard).place
 }
 
 // ours reports whether this node answers for the log. A standalone server does so even while it replays the log.

@@ -42,6 +42,12 @@ func (t *logTable) split(parent *logState, children []*logState) {
 	}
 }
 
+// unsplit makes the logs of the first shards the present ones. The others stay, because late messages may name them.
+// The caller holds all shard actors.
+func (t *logTable) unsplit(first []*logState) {
+	t.now.Store(&logSet{byNumber: slices.Concat(first, t.now.Load().byNumber[len(first):]), present: first})
+}
+
 // withChildren returns a copy of some logs in which the children have the place of their parent.
 func withChildren(logs []*logState, parent *logState, children []*logState) []*logState {
 	i := slices.Index(logs, parent)

@@ -92,7 +92,8 @@ const shardBytes = 40 << 10
 
 // forOneValue returns the size from which a value can never stay under a limit, because the shards and the client need the rest.
 func (n *Node) forOneValue(limit int64) int64 {
-	return max(limit/2, limit-int64(n.layout.Shards)*shardBytes-chargedFrom)
+	shards := max(n.layout.Shards, len(n.logs.present()))
+	return max(limit/2, limit-int64(shards)*shardBytes-chargedFrom)
 }
 
 // CountLogs reports the memory of the entries and snapshots of a node without a disk, which counts towards maxmemory. Any goroutine may call it.

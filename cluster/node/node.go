@@ -202,10 +202,8 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		n.logs.set(newLogs(layout.Present())...)
 		n.startQuotas()
 		if n.Replicated() {
-			// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
-			n.logOf(0).Submits = len(ports.Origins) == 0
 			n.nextClient.Store(firstClientID(sys.Uint64()))
-			n.shared.SetReplicated(n.logOf(0).Submits)
+			n.shared.SetReplicated(len(ports.Origins) == 0)
 		}
 		n.shared.SetRoutes(&session.Routes{Shards: make([]session.Route, layout.Shards)}) // until the member knows better
 	}
@@ -300,6 +298,7 @@ func (n *Node) shardMessages() int {
 	size, origins := shardMailbox, len(n.ports.Origins)
 	shards := 1 + n.layout.Shards/n.layout.Owners // of one actor, at most
 	if n.Clustered() {
+		shards = mostShards(n.layout)
 		size += (replicaMessages + deliveryMessages*origins) * shards
 		if n.Replicated() {
 			size += 2 * commit.MostGuests // from the peers, and their ends from the replica

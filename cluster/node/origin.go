@@ -71,7 +71,8 @@ type loadedKey struct {
 func (n *Node) startOrigins(lines []config.Origin) {
 	for i := range lines {
 		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports.Origins[i], size: firstSize}
-		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*n.layout.Owners*(1+origin.MostLoads(n.layout.Owners)), a)
+		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
+		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
 		n.origins = append(n.origins, a)
 		a.watch()
 	}

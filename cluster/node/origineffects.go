@@ -29,9 +29,14 @@ type effects struct {
 
 // propose passes an effect to the log.
 func (a *shardActor) propose(e *effect, now cache.Millis) {
-	s := a.fetches.writing.effects[a.node.logPlace(int(a.node.layout.Key(e.args[1]).Shard))]
+	s := a.effectsFor(e)
 	s.waiting = append(s.waiting, e)
 	s.send(now)
+}
+
+// effectsFor returns the effects of the log that has the key of an effect now.
+func (a *shardActor) effectsFor(e *effect) *effects {
+	return a.fetches.writing.effects[a.node.logPlace(int(a.node.layout.Key(e.args[1]).Shard))]
 }
 
 // send sends the effects that wait, unless others are under way.
@@ -86,10 +91,11 @@ func (a *shardActor) effectsEnded(s *effects, b *systemBatch) {
 				a.unstored(e, ran && (c.Verdict == cache.DiskFull || c.Verdict == cache.TooLong))
 			}
 			a.loadEnded(e, now)
-		case applied || c.Verdict == cache.Touched || !a.leads(&c.Keys[0]):
+		case applied || c.Verdict == cache.Touched || !a.leadsSoon(e.args[1]):
 			e.ended()
 		default:
-			s.waiting, s.held = append(s.waiting, e), true
+			next := a.effectsFor(e)
+			next.waiting, next.held = append(next.waiting, e), true
 		}
 	}
 	s.send(now)

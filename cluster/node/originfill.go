@@ -249,10 +249,10 @@ func (a *shardActor) fill(p *fillPart) {
 	for i, key := range p.keys {
 		k := a.space.Layout().Key(key)
 		switch {
-		case !a.leads(&k) || a.space.Exists(0, &k, now):
+		case !a.leadsSoon(key) || a.space.Exists(0, &k, now):
 			p.done.Done()
 			continue
-		case a.fetches.writing.has(&k):
+		case a.fetches.writing.has(&k), !a.leads(&k):
 			p.refuse(p.keys[i : i+1])
 			continue
 		case a.fetches.table.Busy():

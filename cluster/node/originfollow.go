@@ -127,11 +127,11 @@ func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
 	cached = cached || a.fetches.writing.loads[k.Hash].by != nil
 	waiting := a.fetches.table.Noticed(key)
-	if line := a.fetches.table.Line(key); line >= 0 && a.leads(&k) {
+	if line := a.fetches.table.Line(key); line >= 0 && a.leadsSoon(key) {
 		a.fetches.miss(line, key)
 	}
 	switch {
-	case !cached || !a.leads(&k):
+	case !cached || !a.leadsSoon(key):
 	case a.fetches.postpone(key):
 	case a.node.HasLog():
 		release(waiting)

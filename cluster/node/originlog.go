@@ -82,9 +82,13 @@ func (n *Node) startFlights() {
 		}
 	}
 	for _, s := range n.logs.present() {
-		s.flights = &flights{node: n, owners: s.on.owners}
-		s.Hook = s.flights
+		n.hookFlights(s)
 	}
+}
+
+func (n *Node) hookFlights(s *logState) {
+	s.flights = &flights{node: n, owners: s.on.owners}
+	s.Hook = s.flights
 }
 
 func (n *Node) fetchesOf(k *cache.Key) *fetches {

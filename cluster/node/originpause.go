@@ -34,6 +34,10 @@ func (n *Node) WritesThrough() bool {
 // without its outcome, unless resume is called before. Call resume once in any case. Any goroutine may call both.
 func (n *Node) PauseOrigins(shard int, ready func()) (resume func()) {
 	p := &originPause{node: n, log: n.logOf(shard), ready: ready}
+	if p.log == nil {
+		n.shards[0].inTurn(ready)
+		return func() {}
+	}
 	p.log.after(0, p.check)
 	return func() { p.log.after(0, p.resume) }
 }
@@ -52,6 +56,15 @@ func (p *originPause) check() {
 	if p.resumed {
 		return
 	}
+	if p.log.Sealed() || p.pauseAll() {
+		p.ready()
+	} else {
+		p.log.after(pauseCheck, p.check)
+	}
+}
+
+// pauseAll reports whether the outlets are ready.
+func (p *originPause) pauseAll() bool {
 	ready := true
 	p.node.eachOutlet(p.log, -1, func(_ *shardActor, _ int, out **outlet) {
 		if !slices.Contains(p.outlets, *out) {
@@ -60,11 +73,7 @@ func (p *originPause) check() {
 		}
 		ready = p.settle(*out) && ready
 	})
-	if ready {
-		p.ready()
-	} else {
-		p.log.after(pauseCheck, p.check)
-	}
+	return ready
 }
 
 // settle retires a paused outlet when its stores have ended, and reports whether the lead may move.

@@ -64,7 +64,7 @@ func (b *backlog) takeRows(m *storeOrder, to uint64) {
 	if b.rows == nil {
 		b.rows = laterRows{}
 	}
-	if m.err != nil { // another store has arrived, and its answer is lost
+	if m.err != nil || len(m.writes) == 0 { // another store has arrived, and its answer is lost
 		for _, u := range b.Unsent(max(b.arrived, b.Stored)+1, max(b.arrived, b.Stored, to)) {
 			if _, known := b.rows[string(u.Name)]; known || b.to.line.Table != "" && (u.Fields != nil || u.Partial) {
 				b.rows[string(u.Name)] = nil

@@ -37,7 +37,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 			a.node.origins[line].outdated.Add(1)
 			return a.endOfStale(line, key, now, deadline), true
 		}
-		if k := a.node.layout.Key(key); a.leads(&k) {
+		if a.leadsSoon(key) {
 			n++
 			o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
 			o.names = append(o.names, key...)

@@ -16,7 +16,7 @@ import (
 // eachLed calls f for each log that this node leads. The caller holds all shard actors.
 func (n *Node) eachLed(f func(*logState)) {
 	for _, s := range n.logs.present() {
-		if s.ours() {
+		if s.ours() || s.awaitsLead() {
 			f(s)
 		}
 	}
@@ -94,6 +94,7 @@ func (w *unsentWait) later() {
 
 // missing returns the numbers of the writes that have not arrived: those that still may, and those that wait for ORIGIN RETRY or DROP.
 func (w *unsentWait) missing() (unsent, refused int) {
+	w.followSplits()
 	w.unread = slices.DeleteFunc(w.unread, func(s *logState) bool {
 		if s.install != nil {
 			return false
@@ -112,6 +113,20 @@ func (w *unsentWait) missing() (unsent, refused int) {
 		}
 	}
 	return unsent, refused
+}
+
+// followSplits replaces the logs of shards that have split by their heirs, in which the writes keep their numbers.
+func (w *unsentWait) followSplits() {
+	unread, marks := w.unread, w.marks
+	w.unread, w.marks = nil, nil
+	for _, s := range unread {
+		w.unread = append(w.unread, w.node.heirs(s)...)
+	}
+	for _, m := range marks {
+		for _, s := range w.node.heirs(m.log) {
+			w.marks = append(w.marks, backlogMark{s, m.pattern, m.piece, m.last})
+		}
+	}
 }
 
 func (w *unsentWait) look() {

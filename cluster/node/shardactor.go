@@ -113,7 +113,8 @@ type shardActor struct {
 	reporter reporter
 
 	// Only for a member of a cluster: see replicated.
-	ownLogs   []*logState    // of its present shards
+	ownLogs   []*logState // of its present shards
+	collected *collected
 	heard     *[]heardReport // the reports that the actor has read; nil: no node has had a maxmemory
 	ownReport *quota.Report  // that of this node among them
 	measured  time.Duration  // when the actor has sampled the coldness of its shards

@@ -14,7 +14,6 @@ type shardLog struct {
 	lingers   bool // lingered is on its way
 	lingered  task
 	postponed bool // it is in collected.logs
-	collected *collected
 }
 
 // collected has the logs of an actor that wait for the end of a loop's input. One message advances all of them.
@@ -37,20 +36,30 @@ func (a *shardActor) startLogs() {
 	c := new(collected)
 	envelope := &actor.Envelope[shardMessage]{Message: task(c.advance)}
 	c.post = func() { a.node.shardRefs[a.owner].Post(envelope) }
+	a.collected = c
 	for shard := a.owner; shard < a.node.layout.Shards; shard += a.node.layout.Owners {
 		s := a.node.logOf(shard)
-		a.ownLogs = append(a.ownLogs, s)
-		l := &shardLog{shardActor: a, s: s, collected: c}
-		l.lingered = func() {
-			l.lingers = false
-			s.Advance()
-		}
-		s.shardLog, s.Cluster, s.Publishes = l, l, a.node.Replicated() // each node of a replicated server publishes all keyspace events
-		s.start(&a.executor, l)
-		if a.node.ports.Hints != nil {
-			s.hinter = newHinter(s, a.node.ports.Hints)
-		}
+		s.place, a.ownLogs = len(a.ownLogs), append(a.ownLogs, s)
+		a.startLog(s)
 		a.space.SetLed(s.Number, s.Submits) // such a node evicts for its own writes
+	}
+}
+
+// startLog connects the log of a shard with the actor.
+func (a *shardActor) startLog(s *logState) {
+	l, ports := &shardLog{shardActor: a, s: s}, &a.node.ports
+	l.lingered = func() {
+		l.lingers = false
+		s.Advance()
+	}
+	replicated := ports.Submitter != nil && s.Number == 0
+	s.shardLog, s.Cluster = l, l
+	s.Publishes = replicated // each node publishes all keyspace events
+	// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.
+	s.Submits = replicated && len(ports.Origins) == 0
+	s.start(&a.executor, l)
+	if ports.Hints != nil && replicated {
+		s.hinter = newHinter(s, ports.Hints)
 	}
 }
 

@@ -234,6 +234,7 @@ type install struct {
 	done    func(error)
 
 	backlogs backlogs // in the content
+	failed   bool     // it belongs to the shard actor
 }
 
 // installed reports the end of an install to the shard actor.
@@ -279,6 +280,7 @@ func (a *shardActor) replace(s *logState, m shardMessage) {
 		defer s.Advance()
 	}
 	a.space.ClearShard(s.Number)
+	s.division.divided.Store(false)
 	s.backlogs.clear()
 	a.node.deliver(s) // it counts their memory
 	a.watched.Replaced(s.Number)
@@ -299,6 +301,7 @@ func (a *shardActor) installed(s *logState, m installed) {
 		s.install, s.Suspended = nil, false
 		s.backlogs.adopt(&m.of.backlogs)
 	default:
+		m.of.failed = true
 		a.space.ClearShard(s.Number)
 	}
 	a.publishUsage()

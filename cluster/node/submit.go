@@ -75,6 +75,10 @@ func (a *shardActor) unheld(s *logState) bool {
 // may call it.
 func (n *Node) AfterWrites(shard int, done func()) {
 	s := n.logOf(shard)
+	if s == nil {
+		n.shards[0].inTurn(done)
+		return
+	}
 	s.after(0, func() {
 		s.quiet = append(s.quiet, done)
 		s.settled()

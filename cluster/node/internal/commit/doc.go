@@ -9,6 +9,7 @@
 //	the log drops an entry       p.Ended(id, end)
 //	the log answers a Confirm    p.Confirmed(id, end)
 //	the leader changes           p.Lead(leads)
+//	the shard splits             p.Seal()
 //
 // Afterwards the owner completes the requests in [Executor].Finished.
 //

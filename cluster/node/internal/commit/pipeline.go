@@ -41,6 +41,7 @@ type Pipeline struct {
 
 	executor *Executor
 	leads    bool
+	sealed   bool
 	held     bool          // the log has refused something: nothing is proposed or confirmed until Retry
 	clock    cache.Millis  // time of the newest entry that was proposed or applied
 	logged   cache.Millis  // ... that was applied
@@ -83,6 +84,8 @@ func (p *Pipeline) SetPreamble(args [][]byte) {
 func (p *Pipeline) Add(r *Request) {
 	r.last, r.until = nil, nil
 	switch {
+	case p.sealed:
+		p.back.Push(r)
 	case r.Batch.Whole && r.Batch.First.Answered():
 		p.ready.Push(r)
 	case r.Urgent:

@@ -1,0 +1,230 @@
+package node
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+)
+
+// A shard splits on every node, at the same place in its log:
+//
+//	DivideShard    its owner divides the tables, in slices between other work
+//	PrepareSplit   on the leader, the origins take their writes; then the log is sealed
+//	SplitShard     in one turn of the owner, the parent's log ends and those of the children begin
+//
+// The parent keeps its logState, which returns each request to its sender.
+
+// division is the progress of a shard towards its split.
+type division struct {
+	stepping atomic.Bool // a call of shardActor.divide is on its way
+	divided  atomic.Bool
+	done     func() // of SplitShard; nil: it has not been called, or has ended
+
+	drains    int           // calls of PrepareSplit that hold back writes
+	heirUntil time.Duration // see awaitsLead
+}
+
+// heirTime limits the time for which the leader of a parent expects to lead a child. Afterwards it is a follower.
+const heirTime = time.Second
+
+// awaitsLead reports whether this node has led the parent of a shard until a moment ago, and is about to lead it.
+func (s *logState) awaitsLead() bool {
+	return s.division.heirUntil != 0 && s.on.Elapsed() < s.division.heirUntil
+}
+
+// mostShards returns the number of shards that a node can come to know.
+func mostShards(l *cache.Layout) int { return max(l.Shards, cache.ShardNumbers) }
+
+// DivideShard begins to divide the tables of a present shard, so that SplitShard takes no time. Any goroutine may call
+// it, and should repeat that until Divided is true.
+func (n *Node) DivideShard(shard int) {
+	s := n.logOf(shard)
+	if s != nil && s.division.stepping.CompareAndSwap(false, true) {
+		s.after(0, func() { s.shardLog.divide(s) })
+	}
+}
+
+// Divided reports whether a shard is present, and its tables are divided. Any goroutine may call it.
+func (n *Node) Divided(shard int) bool {
+	s := n.logOf(shard)
+	return s != nil && s.division.divided.Load()
+}
+
+// SplitShard replaces a present shard by its children, after all earlier calls of Apply, InstallShard and ResetShard
+// for it. Later news about the shard has no effect. done is called in a turn of an actor, and calls for the children
+// may follow then. If the last installation has failed, the children are closed like their parent.
+func (n *Node) SplitShard(shard int, done func()) {
+	s := n.logOf(shard)
+	n.tellShard(shard, task(func() {
+		s.division.done = done
+		s.shardLog.continueSplit(s)
+	}))
+}
+
+// continueSplit continues a SplitShard, if one waits.
+func (a *shardActor) continueSplit(s *logState) {
+	if s.division.done != nil && s.division.stepping.CompareAndSwap(false, true) {
+		a.divide(s)
+	}
+}
+
+// divide divides a slice of a shard's tables. After the last one it splits the shard, if that is due.
+func (a *shardActor) divide(s *logState) {
+	d := &s.division
+	if s.Sealed() || s.install != nil && !s.install.failed {
+		d.stepping.Store(false)
+		return
+	}
+	if !a.space.Divide(s.Number) {
+		a.stepAside(s.Number, task(func() { a.divide(s) }))
+		return
+	}
+	d.divided.Store(true)
+	d.stepping.Store(false)
+	_, applying := s.Applying()
+	if d.done != nil && !applying {
+		a.split(s)
+	}
+}
+
+// split replaces a divided shard by its children.
+func (a *shardActor) split(parent *logState) {
+	n, led, grants := a.node, parent.Leads(), parent.grants
+	a.endLog(parent)
+
+	children := newLogs(n.layout.Children(parent.Number))
+	for _, s := range children {
+		a.renewLog(s)
+		s.Inherit(&parent.Pipeline)
+		s.used.Store(parent.used.Load())
+		s.install, s.Suspended = parent.install, parent.install != nil
+		s.inheritMemory(parent, grants, len(children))
+		if led {
+			s.division.heirUntil = a.Elapsed() + heirTime
+		}
+	}
+	n.logs.split(parent, children) // whoever finds a child in the layout must find its log
+	a.ownLogs = withChildren(a.ownLogs, parent, children)
+	a.space.Split(parent.Number)
+	for _, s := range children {
+		a.space.SetLed(s.Number, false)
+	}
+	n.splitBacklogs(parent, children)
+	if len(grants) > 0 {
+		a.publishUsage()
+		n.quotas.press()
+	}
+
+	done := parent.division.done
+	parent.division.done = nil
+	done()
+}
+
+// endLog seals the log of a shard that is still present, and sends away all that wait for it.
+func (a *shardActor) endLog(s *logState) {
+	if s.Leads() || s.Publishes {
+		a.tracked.Emptied() // other nodes may lead the children
+	}
+	s.Seal()
+	s.grants = nil
+	s.division.divided.Store(false)
+	s.division.heirUntil = 0
+	for s.heldBack.Len() > 0 {
+		s.Add(s.heldBack.Pop())
+	}
+	s.dismiss()
+	a.watched.Replaced(s.Number)
+	a.node.leadOrigins(s, false)
+	a.node.deliver(s)
+	a.space.SetLed(s.Number, false)
+	s.Advance()
+	a.complete()
+	s.settled()
+}
+
+// renewLog prepares a log that begins while the node runs. The table of logs does not have it yet.
+func (a *shardActor) renewLog(s *logState) {
+	a.startLog(s)
+	if a.fetches != nil {
+		a.fetches.addLog(s)
+	}
+}
+
+// UnsplitShards returns a member to its first shards. Its replicas have ended, and ResetShard has been called for all
+// present shards. Any goroutine may call it. done is called in a turn of an actor.
+func (n *Node) UnsplitShards(done func()) { n.unsplitAfter(0, done) }
+
+func (n *Node) unsplitAfter(pause time.Duration, done func()) {
+	busy := func(s *logState) bool {
+		_, applying := s.Applying()
+		return applying || s.division.done != nil
+	}
+	new(actor.Hold).StartAfter(n.sys, pause, func() {
+		if slices.ContainsFunc(n.logs.present(), busy) {
+			n.unsplitAfter(retryPeriod, done)
+			return
+		}
+		n.unsplit()
+		done()
+	}, n.shardTokens()...)
+}
+
+// unsplit ends the logs of all children, and begins those of their first ancestors. The caller holds all shard actors.
+func (n *Node) unsplit() {
+	for _, s := range n.logs.present() {
+		s.division.divided.Store(false)
+		if s.Number >= n.layout.Shards {
+			s.shardLog.replace(s, resetShard{s.Number}) // it may have been born after the caller's resets
+			s.shardLog.endLog(s)
+		}
+	}
+	n.all.Unsplit()
+
+	first := make([]*logState, n.layout.Shards)
+	for _, a := range n.shards {
+		a.ownLogs = nil
+	}
+	for shard := range first {
+		a, s := n.shards[n.layout.Owner(shard)], n.logOf(shard)
+		if s.Sealed() {
+			s = newLogs([]int{shard})[0]
+			a.renewLog(s)
+		}
+		a.space.SetLed(shard, s.Proposes())
+		first[shard], a.ownLogs = s, append(a.ownLogs, s)
+	}
+	n.logs.unsplit(first)
+}
+
+// refuseAbsent ends a message about a shard that has split or is not born, and reports whether it is one.
+func (a *shardActor) refuseAbsent(m shardMessage) bool {
+	absent := func(shard int) bool {
+		s := a.node.logOf(shard)
+		return s == nil || s.Sealed()
+	}
+	switch m := m.(type) {
+	case *span:
+		if absent(m.shard) {
+			m.done()
+			return true
+		}
+	case *install:
+		if absent(m.shard) {
+			m.done(errReplaced)
+			return true
+		}
+	case resetShard:
+		return absent(m.shard)
+	case leadChanged:
+		return absent(m.shard)
+	case submission:
+		if absent(0) {
+			a.node.fromPeers.Add(-1)
+			return true
+		}
+	}
+	return false
+}
