@@ -143,14 +143,19 @@ func (a *shardActor) readReports() {
 		return slices.ContainsFunc(all, func(h heardReport) bool { return h.Report == r })
 	}
 	a.heard = heard
+	for _, h := range *heard {
+		if h.from == [20]byte{} {
+			a.ownReport = h.Report
+		}
+	}
 	for s := range a.logs {
 		s.grants = slices.DeleteFunc(s.grants, func(g quota.Grant) bool { return !has(*heard, g.Report) })
+		if !s.Leads() && a.node.ignores(s.Number) {
+			continue
+		}
 		led := s.Leads() || s.awaitsLead()
 		for _, h := range *heard {
 			row, own := a.node.rowOf(h.Report, s.Number), h.from == [20]byte{}
-			if own {
-				a.ownReport = h.Report
-			}
 			if row == nil {
 				continue
 			}

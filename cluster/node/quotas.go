@@ -78,6 +78,7 @@ func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 		if m.Report, err = quota.Parse(report); err != nil {
 			return err
 		}
+		m.Rows = slices.DeleteFunc(m.Rows, func(row quota.Row) bool { return n.ignores(row.Shard) })
 	}
 	n.quotas.ref.Tell(m)
 	return nil
@@ -148,14 +149,14 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 
 // report divides the memory of this node, and sends the result to all members.
 func (q *quotaActor) report(now time.Duration) {
-	n, routes, cfg := q.node, q.node.shared.Routes(), q.node.Config()
+	n, cfg := q.node, q.node.Config()
 	r := &quota.Report{Limit: cfg.MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.presses}
 	r.Keeps = cfg.MaxMemoryPolicy == config.NoEviction
 	q.sent, q.presses = now, false
 	var needs []quota.Need
 	for _, s := range n.logs.present() {
 		shard := s.Number
-		if leads := s.published.leads.Load(); leads || routes != nil && shard < len(routes.Shards) && routes.Shards[shard].Held {
+		if leads := s.published.leads.Load(); leads || n.holds(shard) {
 			need := quota.Need{Cold: cache.Coldness(s.published.cold.Load()), Wants: s.published.wants.Load()}
 			r.Rows = append(r.Rows, quota.Row{Shard: shard, Index: s.published.index.Load(), Leads: leads, Need: need})
 			needs = append(needs, need)

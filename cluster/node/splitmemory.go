@@ -33,3 +33,20 @@ func (n *Node) rowOf(r *quota.Report, shard int) *quota.Row {
 	share.Quota, share.Wants = row.Quota/children, row.Wants/children
 	return &share
 }
+
+// holds reports whether this node has a replica of a shard. The routes may still show its parent, or already its
+// children. Any goroutine may call it.
+func (n *Node) holds(shard int) bool {
+	routes := n.shared.Routes()
+	if routes == nil || !n.layout.Names(shard) {
+		return false
+	}
+	return routes.Shards[routes.Layout.Shard(n.layout.FirstSlot(shard))].Held
+}
+
+// ignores reports whether the quotas of a shard are of no use to this node. Splits create far more shards than one
+// node holds, and it must not work for each of them at each report.
+func (n *Node) ignores(shard int) bool {
+	s := n.logOf(shard)
+	return shard >= n.layout.Shards && !n.holds(shard) && (s == nil || !s.published.leads.Load())
+}
