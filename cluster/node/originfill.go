@@ -289,7 +289,6 @@ type filling struct {
 
 // Done implements origin.Waiter. The caller holds the owner of the key.
 func (f *filling) Done() {
-	f.key = f.actor.node.layout.Key(f.key.Bytes) // its shard may have split
 	switch fault, ended := f.actor.fetches.table.Outcome(f.key.Bytes); {
 	case f.actor.space.Exists(0, &f.key, f.actor.node.now()):
 		f.of.n++

@@ -280,7 +280,6 @@ func (a *shardActor) replace(s *logState, m shardMessage) {
 		defer s.Advance()
 	}
 	a.space.ClearShard(s.Number)
-	s.division.divided.Store(false)
 	s.backlogs.clear()
 	a.node.deliver(s) // it counts their memory
 	a.watched.Replaced(s.Number)

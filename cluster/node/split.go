@@ -109,9 +109,6 @@ func (a *shardActor) split(parent *logState) {
 	n.logs.split(parent, children) // whoever finds a child in the layout must find its log
 	a.ownLogs = withChildren(a.ownLogs, parent, children)
 	a.space.Split(parent.Number)
-	for _, s := range children {
-		a.space.SetLed(s.Number, false)
-	}
 	n.splitBacklogs(parent, children)
 	if len(grants) > 0 {
 		a.publishUsage()
@@ -139,7 +136,6 @@ func (a *shardActor) endLog(s *logState) {
 	a.watched.Replaced(s.Number)
 	a.node.leadOrigins(s, false)
 	a.node.deliver(s)
-	a.space.SetLed(s.Number, false)
 	s.Advance()
 	a.complete()
 	s.settled()
