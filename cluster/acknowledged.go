@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"duva/cache"
 	"duva/cluster/replica"
 	"duva/raft"
 )
@@ -16,6 +17,7 @@ func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes in
 		if marks == nil {
 			marks = commitMarks(reports, len(view.Shards))
 		}
+		marks = inheritMarks(marks, reports, view.Topology.Layout())
 		least, complete := acknowledgedBy(reports, marks)
 		if complete {
 			least = max(least, view.Followers())
@@ -56,4 +58,20 @@ func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, comple
 		}
 	}
 	return max(0, least), complete && least >= 0
+}
+
+// inheritMarks passes the marks of shards that have split on to their children, whose logs continue their indexes.
+func inheritMarks(marks []uint64, reports []replica.Report, layout *cache.Layout) []uint64 {
+	for i := range reports {
+		shard := shardOf(reports[i].Group)
+		if !reports[i].Retired || shard >= len(marks) || marks[shard] == 0 {
+			continue
+		}
+		for _, child := range layout.Children(shard) {
+			marks = padded(marks, child+1)
+			marks[child] = max(marks[child], marks[shard])
+		}
+		marks[shard] = 0
+	}
+	return marks
 }

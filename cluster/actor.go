@@ -8,7 +8,6 @@ import (
 
 	"duva/actor"
 	"duva/cluster/peer"
-	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/session"
 	"duva/cluster/topology"
@@ -103,11 +102,12 @@ type memberActor struct {
 	moves      // changes of the members of groups
 	journey    // joining, creating and leaving a cluster
 
-	leaders leaders          // of all groups
-	reports []replica.Report // of this node's replicas, by group
-	serves  []serving        // by shard
-	tenures []tenure         // by shard
-	routes  session.Routes   // as published
+	leaders leaders           // of all groups
+	shown   topology.Topology // for clients: topo with the splits that have not ended yet
+	reports []replica.Report  // of this node's replicas, by group
+	serves  []serving         // by shard
+	tenures []tenure          // by shard
+	routes  session.Routes    // as published
 	ready   readiness
 	history chronicle
 	bereaved
@@ -119,20 +119,24 @@ type memberActor struct {
 	databasesOnDisk keptDatabases
 
 	clocks []int64 // see compareClocks
+
+	sealing sealing
+	growth  growth
+	pinned  waitingCopies // see pinnedShards
 }
 
 func newMemberActor(m *Member) *memberActor {
 	shards := m.cfg.Shards
-	return &memberActor{
-		m: m, log: m.log, tenures: make([]tenure, shards),
+	a := &memberActor{
+		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		moves: moves{steps: make([]time.Duration, shards+1), groups: make([]placement.Group, shards+1), elsewhere: make([]membership, shards+1),
-			releases: make([]release, shards+1)},
-		journey: journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
-		leaders: make(leaders, shards+1), reports: make([]replica.Report, shards+1), serves: make([]serving, shards),
-		catchUps: make([]catchUp, shards),
+		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
+		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
+		growth:     growth{ledAt: map[int]time.Duration{}},
 	}
+	a.extend(shards)
+	return a
 }
 
 func (a *memberActor) now() time.Duration { return a.m.sys.Elapsed() }
@@ -179,10 +183,11 @@ func (a *memberActor) Receive(msg memberMessage) {
 		news := false
 		n.led = n.led[:0]
 		for _, r := range msg.rows {
+			news = a.noteBegun(r.group) || news
 			if int(r.group) >= len(a.leaders) {
 				continue
 			}
-			if r.group != metaGroup {
+			if a.shown.Has(shardOf(r.group)) {
 				n.led = append(n.led, r.group)
 			}
 			news = a.leaders.heard(r.group, r.term, msg.from, a.now()) || news
@@ -232,7 +237,7 @@ func (a *memberActor) Receive(msg memberMessage) {
 	case install:
 		msg.done(a.install(msg.content))
 	case reset:
-		a.replace(topology.New(len(a.topo.Shards)))
+		a.replace(topology.New(a.m.cfg.Shards))
 	}
 }
 
@@ -257,7 +262,11 @@ func (a *memberActor) beat() {
 	a.register()
 	a.findLost()
 	a.replaceTwins()
+	a.retireParents()
+	a.endSplits()
+	a.grow()
 	a.plan()
+	a.sealMarked()
 	a.raise()
 	a.takeCensus()
 	a.watchCatchUps()
@@ -277,12 +286,17 @@ func (a *memberActor) beat() {
 // note records the reports of this node's replicas. If a leader has changed, it informs the other nodes and the
 // clients. It also does so when this node may serve a shard that it has led for some milliseconds: clients wait for that.
 func (a *memberActor) note(all []replica.Report, serves []serving) {
+	a.extend(len(serves))
+	serves = padded(serves, len(a.serves))
 	now, news := a.now(), !slices.Equal(a.serves, serves)
 	a.serves = serves
 	self := a.self()
 	for i := range all {
 		r := &all[i]
 		a.reports[r.Group] = *r
+		if r.View.Self != 0 {
+			news = a.noteBegun(r.Group) || news
+		}
 		v, l := &r.View, &a.leaders[r.Group]
 		switch {
 		case leads(v):

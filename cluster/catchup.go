@@ -71,7 +71,7 @@ func (c *catchUp) readEnded(applied bool) {
 // watchCatchUps follows the replicas of all shards, and asks for a read index for those that are not current.
 func (a *memberActor) watchCatchUps() {
 	now, host := a.now(), a.m.logs.host.Load()
-	for s := range a.catchUps {
+	for _, s := range a.shown.Present() {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
 		c.note(r, now)
 		if c.movedAt == now { // a large snapshot strains the nodes too, and a new leader would begin it again
@@ -95,7 +95,7 @@ func (a *memberActor) fallenBehind() string {
 	if waited >= mostLag {
 		return "the disk has not answered for " + waited.Round(time.Second).String()
 	}
-	for s := range a.catchUps {
+	for _, s := range a.shown.Present() {
 		if a.catchUps[s].behind && (a.m.cfg.Replicated || votes(&a.reports[group(s)])) {
 			return a.lack(s)
 		}
@@ -124,7 +124,7 @@ func (a *memberActor) lack(shard int) string {
 // catchUpFacts adds up the replicas that catch up. They may have to take turns, so the progress of one counts for all.
 func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
 	var movedAt time.Duration
-	for s := range a.catchUps {
+	for _, s := range a.shown.Present() {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
 		if c.current || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
 			continue

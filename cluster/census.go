@@ -77,7 +77,7 @@ type count struct {
 // standings returns the replicas of a group, in the order of their nodes.
 func (c *count) standings(g raft.Group) (all []raft.Standing) {
 	for _, id := range slices.SortedFunc(maps.Keys(c.witnesses), topology.Compare) {
-		all = append(all, c.witnesses[id].Groups[g])
+		all = append(all, padded(c.witnesses[id].Groups, int(g)+1)[g]) // it may not know of a split
 	}
 	return all
 }
@@ -132,7 +132,7 @@ func (a *memberActor) metaLed() bool {
 }
 
 func (a *memberActor) someShardUnled() bool {
-	return slices.ContainsFunc(a.leaders[group(0):], func(l lead) bool { return a.now() >= l.until })
+	return slices.ContainsFunc(a.topo.Present(), func(s int) bool { return a.now() >= a.leaders[group(s)].until })
 }
 
 // testify returns the answer of this node to a census.
@@ -178,7 +178,7 @@ func (a *memberActor) askAll() {
 			continue
 		}
 		a.ask(p.Peer, question{Kind: askCensus, Dissolved: a.census.dissolved}, func(from peer.Identity, ans answer, err error) {
-			c.add(p, &from, &ans, err, len(a.reports))
+			c.add(p, &from, &ans, err, a.m.cfg.Shards+1)
 			done()
 		})
 	}
@@ -192,7 +192,7 @@ func (c *count) add(member peer.Address, from *peer.Identity, ans *answer, err e
 		c.silent = append(c.silent, member.Peer)
 	case from.Node != member.Node || from.Repl != c.repl:
 		c.newcomers = append(c.newcomers, from.Node)
-	case t == nil || len(t.Groups) != groups: // it is too busy to answer, or is leaving
+	case t == nil || len(t.Groups) < groups: // it is too busy to answer, or is leaving
 		c.silent = append(c.silent, member.Peer)
 	default:
 		c.witnesses[member.Node], c.led = *t, c.led || ans.Led
@@ -223,7 +223,7 @@ func (a *memberActor) judge(c *count) {
 	state.last, state.answered, state.told = c, a.now(), ""
 	switch {
 	case state.dissolved:
-		if c.allIn(metaGroup, dissolvedBranch) && allShardsIn(c, len(a.topo.Shards), dissolvedBranch) {
+		if c.allIn(metaGroup, dissolvedBranch) && c.allDissolved() {
 			a.startOver()
 		}
 	case a.leadsMeta():
@@ -234,9 +234,11 @@ func (a *memberActor) judge(c *count) {
 	}
 }
 
-func allShardsIn(c *count, shards int, branch uint32) bool {
-	for s := range shards {
-		if !c.allIn(group(s), branch) {
+// allDissolved reports whether no group of any witness is in a branch in which replicas run.
+func (c *count) allDissolved() bool {
+	runs := func(s raft.Standing) bool { return s.Branch != 0 && s.Branch != dissolvedBranch }
+	for _, t := range c.witnesses {
+		if slices.ContainsFunc(t.Groups, runs) {
 			return false
 		}
 	}
@@ -264,11 +266,14 @@ func (a *memberActor) renewShards(c, before *count) {
 		return
 	}
 	var places []topology.Place
-	for i := range a.topo.Shards {
+	for _, i := range a.topo.Present() {
 		switch s := &a.topo.Shards[i]; {
 		case !c.allIn(group(i), s.Branch+firstBranch):
 		case s.Closed() && !a.awaitsNewcomers(c):
 			places = append(places, topology.Place{Shard: i, Want: foundersOf(&a.topo, i, c)})
+		case s.Splitting && c.lost(group(i), before): // its children may live, and the next censuses judge them
+			a.proposeOwn(splitEntry(topology.SplitDoneEntry, i))
+			return
 		case !s.Closed() && c.lost(group(i), before):
 			places = append(places, topology.Place{Shard: i})
 		}
@@ -317,11 +322,7 @@ func foundersOf(t *topology.Topology, shard int, c *count) (want []topology.Want
 // dissolve drops all replicas of this node, and with them all keys.
 func (a *memberActor) dissolve() {
 	if !a.census.dissolved && a.topo.Version != 0 {
-		shards := make([]int, len(a.topo.Shards))
-		for s := range shards {
-			shards[s] = s
-		}
-		a.recordEmptied(shards)
+		a.recordEmptied(a.topo.Present())
 	}
 	a.census.dissolved = true
 	a.followBranches()

@@ -8,6 +8,8 @@ import (
 	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -99,7 +101,7 @@ func parsePublished(body []byte) (channel string, message []byte, ok bool) {
 // Forward implements node.Cluster.
 func (m *Member) Forward(shard int, proto int8, command []byte, waits bool, reply func(answer []byte, sent bool, err error)) (end func(how string)) {
 	v := m.view.Load()
-	if to := v.Topology.Member(v.Shards[shard].Leader); to != nil {
+	if to := lastLeader(v, shard); to != nil {
 		return m.links.Forward(to.Peer, proto, command, waits, reply)
 	}
 	reply(nil, false, errors.New("no leader of the slot is known"))
@@ -114,8 +116,16 @@ func (m *Member) forwardTo(peer string, proto int8, command []byte, reply func(a
 // Line implements node.Cluster.
 func (m *Member) Line(shard int) node.Line {
 	v := m.view.Load()
-	if to := v.Topology.Member(v.Shards[shard].Leader); to != nil {
+	if to := lastLeader(v, shard); to != nil {
 		return m.links.Line(to.Peer)
 	}
 	return nil
+}
+
+// lastLeader returns the last known leader of a shard, or nil. The shard may be one of a cluster that the node has left.
+func lastLeader(v *view.View, shard int) *topology.Member {
+	if shard >= len(v.Shards) {
+		return nil
+	}
+	return v.Topology.Member(v.Shards[shard].Leader)
 }

@@ -52,8 +52,9 @@ func (c *chronicle) compare(v *view.View, now time.Duration, note func(kind, tex
 	if before.Version != 0 && c.topo.Users.Version != before.Users.Version {
 		note(findings.UserEvent, "The users of the cluster have changed.")
 	}
-	if len(c.shards) != len(v.Shards) {
-		c.shards = make([]ledShard, len(v.Shards))
+	c.shards = padded(c.shards, len(v.Shards))
+	if before.Version != 0 {
+		c.compareSplits(&before, note)
 	}
 	if c.taken == nil {
 		c.taken = map[raft.NodeID]takeover{}
@@ -128,13 +129,23 @@ func (c *chronicle) comparePlaces(before *topology.Topology, note func(kind, tex
 	for i := range c.topo.Members {
 		m := &c.topo.Members[i]
 		var gets []int
-		for s := range c.topo.Shards {
-			if c.topo.Shards[s].Wants(m.ID) && !before.Shards[s].Wants(m.ID) {
+		for _, s := range c.topo.Present() {
+			ancestor := before.Layout().Shard(c.topo.Layout().FirstSlot(s))
+			if c.topo.Shards[s].Wants(m.ID) && !before.Shards[ancestor].Wants(m.ID) {
 				gets = append(gets, s)
 			}
 		}
 		if len(gets) > 0 {
 			note(findings.MoveEvent, m.Client+" gets a copy of "+listed(gets)+".")
+		}
+	}
+}
+
+// compareSplits notes which shards have split.
+func (c *chronicle) compareSplits(before *topology.Topology, note func(kind, text string)) {
+	for _, s := range before.Present() {
+		if c.topo.HasSplit(s) {
+			note(findings.MoveEvent, fmt.Sprintf("Shard %d has split into %s.", s, listed(c.topo.Layout().Children(s))))
 		}
 	}
 }

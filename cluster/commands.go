@@ -147,6 +147,7 @@ var changes = map[string]func(a *memberActor, args []string, reply func(string))
 	"reshard":   (*memberActor).rebalance,
 	"factor":    (*memberActor).factor,
 	"level":     (*memberActor).level,
+	"split":     (*memberActor).split,
 }
 
 // run runs a subcommand of changes. On a node that does not lead the meta group, it replies with an error.
@@ -155,7 +156,7 @@ func (a *memberActor) run(args []string, reply func(text string)) {
 		reply("-ERR " + strings.Join(args[:min(2, len(args))], " ") + " is not supported")
 		return
 	}
-	if len(args) < 3 && args[1] != "rebalance" && args[1] != "reshard" { // package node checks the commands of clients only
+	if len(args) < 3 && args[1] != "rebalance" && args[1] != "reshard" && args[1] != "split" { // package node checks the commands of clients only
 		reply("-ERR wrong number of arguments")
 		return
 	}

@@ -81,14 +81,14 @@ func (a *memberActor) awaitCopies() {
 	}
 	servers := min(a.founders, max(len(a.topo.Members), a.founders-len(a.topo.Tombstones))) // a forgotten server gets no copy
 	enough := (min(servers, a.topo.Factor) - 1) | 1                                         // an odd number of replicas votes
-	for g := range a.reports {
-		if a.topo.Version > 0 && voters(a.have(raft.Group(g))) >= enough {
+	for _, g := range a.shown.Groups() {
+		if a.topo.Version > 0 && voters(a.have(g)) >= enough {
 			continue
 		}
 		if a.now() < a.copied {
 			return
 		}
-		a.log.Warn("the new cluster accepts commands although a server has no copy yet: a write may be on too few disks", "of", placement.Name(raft.Group(g)))
+		a.log.Warn("the new cluster accepts commands although a server has no copy yet: a write may be on too few disks", "of", placement.Name(g))
 		break
 	}
 	a.founders = 0

@@ -25,7 +25,7 @@ type readiness struct {
 // obstacle returns the reason why clients should not connect to this node now, or "".
 func (a *memberActor) obstacle() string {
 	r, now, self, me := &a.ready, a.now(), a.m.self.Load(), a.topo.Member(a.self())
-	for s := range a.topo.Shards {
+	for _, s := range a.shown.Present() {
 		if _, known := a.leaders.of(group(s), now); known {
 			r.led = now
 		}
@@ -50,9 +50,9 @@ func (a *memberActor) obstacle() string {
 	case a.founders > 0:
 		return "the cluster is new, and its servers do not have all copies yet"
 	}
-	for s := range a.topo.Shards {
+	for _, s := range a.shown.Present() {
 		switch v := &a.reports[group(s)].View; {
-		case !a.topo.Shards[s].Wants(self.Node):
+		case !a.shown.Shards[s].Wants(self.Node):
 		case v.Self == 0:
 			return fmt.Sprintf("this node has no copy of shard %d yet", s)
 		case v.Role == raft.Halted:
@@ -75,7 +75,7 @@ func (a *memberActor) obstacle() string {
 // unplaced returns the reason why a new member does not have its votes yet, or "". An operator who replaces one disk after the other
 // waits for that. If another member is dead, the votes may never come, so the new one does not wait for them.
 func (a *memberActor) unplaced(me *topology.Member) string {
-	t, staying := &a.topo, 0
+	t, staying := &a.shown, 0
 	if me.Life > 1 {
 		return ""
 	}
@@ -93,7 +93,7 @@ func (a *memberActor) unplaced(me *topology.Member) string {
 			staying++
 		}
 	}
-	for s := range t.Shards {
+	for _, s := range t.Present() {
 		want := t.Shards[s].Want
 		if len(want) < min(t.Factor, staying) {
 			return fmt.Sprintf("the cluster has yet to choose the nodes for shard %d", s)

@@ -57,7 +57,7 @@ func (a *memberActor) passable() (led []raft.Group) {
 	for i := range a.reports {
 		r := &a.reports[i]
 		others := slices.ContainsFunc(r.Config.Members, func(m raft.Member) bool { return m.Voter && m.Node != a.self() })
-		if others && r.View.Role == raft.Leader {
+		if others && r.View.Role == raft.Leader && !a.shown.HasSplit(shardOf(r.Group)) {
 			led = append(led, r.Group)
 		}
 	}

@@ -276,7 +276,7 @@ func (a *memberActor) vote() string {
 
 // holds reports whether this node has a replica of a shard.
 func (a *memberActor) holds() bool {
-	for s := range a.topo.Shards {
+	for s := range a.serves {
 		if a.reports[group(s)].View.Self != 0 {
 			return true
 		}
@@ -301,8 +301,10 @@ func (a *memberActor) abandon(newID bool, then func()) {
 				a.m.ports.Stop(fmt.Errorf("the log cannot be deleted: %w", err))
 				return
 			}
-			a.renew(newID)
-			then()
+			a.emptyShards(func(a *memberActor) {
+				a.renew(newID)
+				then()
+			})
 		}
 		a.m.certainly(answered{func(a *memberActor) { a.when(a.textsAtRest, math.MaxInt64, remove) }})
 	})
@@ -338,15 +340,21 @@ func (a *memberActor) withdraw(reply func(string), then func()) {
 	}
 }
 
+// emptyShards returns the server to its first shards, without keys. Afterwards it calls then.
+func (a *memberActor) emptyShards(then func(*memberActor)) {
+	m := a.m
+	for _, s := range m.Node.Layout().Present() {
+		if s < len(m.logs.serves) && m.logs.serves[s].leads {
+			m.Node.Lead(s, false)
+		}
+		m.Node.ResetShard(s)
+	}
+	clear(m.logs.serves)
+	m.Node.UnsplitShards(func() { m.certainly(answered{then}) })
+}
+
 // renew resets the state of this node to that of a server that belongs to no cluster.
 func (a *memberActor) renew(newID bool) {
-	for s := range a.topo.Shards {
-		if a.m.logs.serves[s].leads {
-			a.m.Node.Lead(s, false)
-		}
-		a.m.Node.ResetShard(s)
-		a.m.logs.serves[s] = serving{}
-	}
 	self := *a.m.self.Load()
 	self.Repl = [20]byte{}
 	if newID {
@@ -360,6 +368,7 @@ func (a *memberActor) renew(newID bool) {
 	fresh := newMemberActor(a.m)
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	fresh.audience = a.audience
+	fresh.extend(len(a.serves)) // for the answers that are still on their way
 	fresh.vacated, fresh.survey.clients = a.vacated, a.survey.clients
 	*a = *fresh
 	a.connect(nil)

@@ -38,8 +38,8 @@ func (t *tenure) within(term, now time.Duration) bool { return t.lasts || t.ever
 // has led, so it counts all of which it has a replica.
 func (a *memberActor) markPart(routes []session.Route) {
 	self, now := a.m.self.Load(), a.now()
-	for s := range routes {
-		t, shard := &a.tenures[s], &a.topo.Shards[s]
+	for _, s := range a.shown.Present() {
+		t, shard := &a.tenures[s], &a.shown.Shards[s]
 		t.note(a.serves[s].leads || leads(&a.reports[group(s)].View) || shard.Preferred() == self.Node, now)
 		t.ever = t.ever || a.restarted && (shard.Wants(self.Node) || a.reports[group(s)].View.Self != 0)
 		routes[s].Flushed, routes[s].Dumped = t.within(flushTerm, now), t.within(dumpTerm, now)

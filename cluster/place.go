@@ -164,7 +164,7 @@ func (a *memberActor) step() {
 	now := raft.Time(a.now())
 	for i := range a.reports {
 		r, g := &a.reports[i], &a.groups[i]
-		if !leads(&r.View) {
+		if !leads(&r.View) || !a.mayChange(r) {
 			*g = placement.Group{}
 			continue
 		}
@@ -305,16 +305,16 @@ func (a *memberActor) partLater(id raft.NodeID, reply func(string)) {
 
 // needs returns the reason why a forgotten node may not stop yet, or "".
 func (a *memberActor) needs(id raft.NodeID, topo raft.Index) string {
-	for i := range a.reports {
+	for _, i := range a.shown.Groups() {
 		r, h := &a.reports[i], a.elsewhere[i]
 		if leads(&r.View) {
 			h = membership{r.Config.Members, r.View.Version == r.View.Committed, a.topo.Version, a.now() + reportTerm}
 		}
 		switch {
 		case a.now() >= h.until:
-			return placement.Name(raft.Group(i)) + " has no leader now"
+			return placement.Name(i) + " has no leader now"
 		case !h.settled || h.topo < topo || slices.ContainsFunc(h.members, func(m raft.Member) bool { return m.Node == id && m.Voter }):
-			return placement.Name(raft.Group(i)) + " may still need its vote"
+			return placement.Name(i) + " may still need its vote"
 		}
 	}
 	return ""

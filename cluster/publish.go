@@ -32,8 +32,11 @@ func (a *memberActor) publish() {
 	}
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.topo.Shards))}
-	for s := range r.Shards {
+	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.shown.Shards))}
+	if l := a.shown.Layout(); l.Numbers() > l.Shards {
+		r.Layout = a.routedLayout()
+	}
+	for _, s := range a.shown.Present() {
 		if a.founders > 0 || a.vacated { // commands wait as if the shard had no leader
 			continue
 		}
@@ -57,7 +60,7 @@ func (a *memberActor) publish() {
 			r.Absent++
 		}
 	}
-	if r.ShowsReplica != a.routes.ShowsReplica || r.Absent != a.routes.Absent ||
+	if r.ShowsReplica != a.routes.ShowsReplica || r.Absent != a.routes.Absent || r.Layout != a.routes.Layout ||
 		!slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
 		a.abandonSilent(r.Peers)
 		a.routes = r
@@ -73,7 +76,7 @@ func (a *memberActor) publish() {
 
 // state returns the present knowledge about the cluster.
 func (a *memberActor) state() view.State {
-	now, topo := a.now(), a.topo
+	now, topo := a.now(), a.shown
 	s := view.State{
 		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.effectiveTTL().Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
@@ -81,6 +84,7 @@ func (a *memberActor) state() view.State {
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
 		LongLeaderless:    a.lastLed == nil || now-a.lastLedAt > leaderlessTime,
 		CatchUp:           a.catchUpFacts(),
+		Splits:            a.splits(), Pinned: a.pinnedShards(),
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why
@@ -94,6 +98,10 @@ func (a *memberActor) state() view.State {
 	for i := range s.Shards {
 		g := group(i)
 		s.Shards[i].Leader, s.Shards[i].Led = a.leaders.of(g, now)
+		if !topo.Has(i) {
+			s.Shards[i].Led = false
+			continue
+		}
 		s.Have[i] = a.have(g)
 		if own := &a.reports[g].View; own.Self != 0 {
 			s.Replicas[i] = *own

@@ -26,6 +26,7 @@ type question struct {
 
 	Group   raft.Group `json:",omitempty"` // Release
 	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
+	Pinned  string     `json:",omitempty"` // Measures: see pinnedShards
 	Version raft.Index `json:",omitempty"` // Settings
 }
 
@@ -124,8 +125,19 @@ func (a *memberActor) answer(q asked) {
 			break
 		}
 		a.noteWaiting(r.Waiting)
+		a.pinned = waitingCopies{r.Pinned, a.now() + waitingTerm}
 		a.measure(func(own measures) { q.reply(encode(answer{Member: true, Measures: own})) })
 		return
+	case askDivide:
+		out = answer{Member: !stranger}
+		if !stranger {
+			out.Refusal = a.divide(r.Group)
+		}
+	case askSplitWaits:
+		out = answer{}
+		if !stranger {
+			a.noteSplitWaits(shardOf(r.Group), r.Waiting)
+		}
 	case askSettings:
 		if !stranger {
 			a.answerSettings(&r, q.reply)

@@ -23,14 +23,19 @@ const (
 type measures struct {
 	Limit int64   // maxmemory
 	Sizes []int64 // see node.Node.MeasureShards; 0 for an incomplete replica
+
+	Fixed   bool             `json:",omitempty"` // auto-split is off
+	Hazards map[int][]string `json:",omitempty"` // see splitHazards
 }
 
 // survey has the last answers of the members.
 type survey struct {
 	sizes    []int64 // as in placement.Input
 	limits   map[raft.NodeID]int64
-	version  raft.Index // of the topology when it began
-	complete bool       // all members that were asked have answered; the others get no data
+	fixed    bool             // a member has turned auto-split off
+	hazards  map[int][]string // of all members
+	version  raft.Index       // of the topology when it began
+	complete bool             // all members that were asked have answered; the others get no data
 	until    time.Duration
 	clients  []func() // wait for the survey under way: one for each command, and one for plan
 }
@@ -77,7 +82,7 @@ func (a *memberActor) takeSurvey() {
 			a.endSurvey(all, survey{version: version, complete: len(all) >= asked})
 		}
 	}
-	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting()}
+	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting(), Pinned: a.pinnedShards()}
 	for _, m := range a.topo.Members {
 		if m.ID == a.self() || slices.Contains(silent, m.ID) {
 			continue
@@ -100,9 +105,11 @@ func (a *memberActor) takeSurvey() {
 func (a *memberActor) endSurvey(all map[raft.NodeID]measures, next survey) {
 	clients := a.survey.clients
 	next.limits, next.until = map[raft.NodeID]int64{}, a.now()+surveyTerm
+	next.hazards = map[int][]string{}
 	a.survey = next
 	for id, m := range all {
 		a.survey.limits[id] = m.Limit
+		a.survey.addHazards(&m)
 	}
 	for shard := range a.topo.Shards {
 		a.survey.sizes = append(a.survey.sizes, sizeOf(shard, a.have(group(shard)), all))
@@ -136,12 +143,13 @@ func (a *memberActor) measure(then func(measures)) {
 	m := a.m
 	m.Node.MeasureShards(func(sizes []int64) {
 		m.certainly(answered{func(a *memberActor) {
+			a.extend(len(sizes))
 			for shard := range sizes {
 				if a.reports[group(shard)].View.Installing {
 					sizes[shard] = 0
 				}
 			}
-			then(measures{m.maxMemory(), sizes})
+			then(measures{m.maxMemory(), sizes, !m.Node.Config().AutoSplit, a.splitHazards()})
 		}})
 	})
 }

@@ -94,7 +94,7 @@ func (a *memberActor) followBranches() {
 	for g := range a.reports {
 		next := raft.Restart{Branch: dissolvedBranch}
 		if !a.census.dissolved {
-			if raft.Group(g) == metaGroup || a.topo.Version == 0 {
+			if !a.topo.Has(shardOf(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
 			s := &a.topo.Shards[shardOf(raft.Group(g))]
@@ -110,8 +110,9 @@ func (a *memberActor) followBranches() {
 func (a *memberActor) noteEmptied(next *topology.Topology) {
 	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
 	var shards []int
-	for s := range next.Shards {
-		if a.topo.Version != 0 && closings(next, s) > closings(&a.topo, s) {
+	for _, s := range next.Present() {
+		before := a.topo.Layout().Shard(next.Layout().FirstSlot(s))
+		if a.topo.Version != 0 && closings(next, s) > closings(&a.topo, before) {
 			shards = append(shards, s)
 		}
 	}
@@ -126,7 +127,7 @@ const emptiedTerm = 10 * time.Minute
 
 // recordEmptied records the loss of the keys of some shards for the events and the findings.
 func (a *memberActor) recordEmptied(shards []int) {
-	until := make([]time.Duration, len(a.topo.Shards))
+	until := make([]time.Duration, max(len(a.topo.Shards), slices.Max(shards)+1))
 	if before := a.m.emptied.Load(); before != nil {
 		copy(until, *before)
 	}
@@ -154,8 +155,7 @@ func (a *memberActor) uncopied() string {
 	if !a.m.cfg.InMemory() || dead && a.now() > a.census.entered+a.m.Node.Config().ReplaceAfter+copyTime {
 		return ""
 	}
-	for i := range a.reports {
-		g := raft.Group(i)
+	for _, g := range a.shown.Groups() {
 		have, live := a.have(g), 0
 		for _, m := range have {
 			if m.Voter && a.topo.Member(m.Node) != nil && (m.Node == a.self() || a.neighbour(m.Node).silence(a.now()) < callAfter) {
@@ -164,7 +164,7 @@ func (a *memberActor) uncopied() string {
 		}
 		wanted := 1
 		if g != metaGroup {
-			wanted = len(slices.DeleteFunc(slices.Clone(a.topo.Shards[shardOf(g)].Want), func(w topology.Want) bool { return !w.Voter }))
+			wanted = len(slices.DeleteFunc(slices.Clone(a.shown.Shards[shardOf(g)].Want), func(w topology.Want) bool { return !w.Voter }))
 		}
 		settled := a.elsewhere[g].settled
 		if v := &a.reports[g].View; leads(v) {

@@ -158,6 +158,7 @@ type Config struct {
 	Heartbeat           time.Duration
 	TTL                 time.Duration // a peer is dead after this time without a message
 	ReplaceAfter        time.Duration
+	AutoSplit           bool
 	ShutdownDelay       time.Duration
 	Events              Events     // of keyspace notifications
 	MoreEvents          MoreEvents // of the same setting
@@ -178,6 +179,7 @@ type Config struct {
 	Warnings []string
 
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
+	givenAutoSplit                                      bool
 
 	givenFactor bool // see FirstFactor
 
@@ -337,6 +339,15 @@ func (c *Config) KeepLog() {
 	if !c.givenAppendOnly {
 		c.AppendOnly = true
 	}
+}
+
+// KeepShards sets the number of shards with which the cluster of a restarted member was created. If that is not the
+// default, an operator has chosen it, and the shards split only on request.
+func (c *Config) KeepShards(first int) {
+	if first != c.Shards && !c.givenAutoSplit {
+		c.AutoSplit = false
+	}
+	c.Shards = first
 }
 
 // maxShards is the largest value of the setting shards.

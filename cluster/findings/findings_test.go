@@ -75,6 +75,8 @@ var causes = []struct {
 	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
 	{"no-room-for-copies", "a copy: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Cramped: "0-3"} }},
+	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},
+	{"shards-cannot-split", "shards: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
 	{"catch-up-stalled", "lacks 7 entries", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}
 	}},

@@ -68,8 +68,11 @@ type Cluster struct {
 	Incomplete string        // shards with fewer live copies than wanted, in the same form
 	Emptied    string        // shards in memory that have lost their keys lately, in the same form
 	Cramped    string        // shards whose copies wait for a node with room, in the same form
+	Pinned     string        // shards that do not split by themselves because of their clients, in the same form
 	Spare      int           // how many more nodes may fail, whichever they are, until some shard loses its majority
 	Ahead      time.Duration // by which the clock of this node differs from most others
+
+	WaitingSplit string // a sentence that says why a split waits; "": none does
 
 	Leads     int   // number of shards that this node leads
 	Elections int64 // since the start of this node: see Figure
@@ -360,6 +363,8 @@ var rules = []rule{
 		}},
 	catchUpStalled,
 	copiesWait,
+	splitWaits,
+	shardsPinned,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a replica on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster CPU or disk.",

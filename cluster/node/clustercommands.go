@@ -64,6 +64,8 @@ var clusterCommands = append(clusterRows([]cache.Command{
 		Summary: "Returns the number of keys in slots of this node."},
 	{Name: "slots", Flags: cache.Stale, Tips: changing, Complexity: "O(N) where N is the number of nodes.", ReplacedBy: "`CLUSTER SHARDS`", DeprecatedSince: "7.0.0",
 		Summary: "Returns the ranges of slots with their master and replicas."},
+	{Name: "split", Flags: clusterChange, Since: "7.0.0", Syntax: "[shard:integer|SLOT slot:integer] [FORCE]",
+		Summary: "Divides a shard while it serves. Without a shard, it makes a replicated cluster sharded."},
 	{Name: "help", Flags: cache.Loading | cache.Stale, Since: "5.0.0", Summary: "Returns a description of the subcommands."},
 }),
 	command{run: needsShards, Command: cache.Command{Name: "clusterscan", Flags: cache.ReadOnly | cache.NoScript, Categories: cache.CategoryKeyspace, Group: "cluster", Since: "9.1.0",

@@ -3,7 +3,6 @@ package topology
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"duva/cache"
 	"duva/cluster/internal/level"
@@ -87,16 +86,26 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 	return ""
 }
 
-// Split replaces a present shard by its children, which inherit its wanted replicas. Copies of t do not change.
+// Split replaces a present shard by its children. Copies of t do not change.
 func (t *Topology) Split(shard int) {
-	t.layout = t.Layout().Fork()
-	t.layout.Split(shard)
-	heir := Shard{Want: t.Shards[shard].Want, Branch: t.Shards[shard].Branch}
-	t.Shards = slices.Concat(t.Shards, make([]Shard, t.layout.Numbers()-len(t.Shards)))
-	t.Shards[shard] = Shard{}
-	for _, child := range t.layout.Children(shard) {
-		t.Shards[child] = heir
+	finer := t.Layout().Fork()
+	finer.Split(shard)
+	*t = t.Refined(finer)
+}
+
+// Refined returns a copy with a layout that has all splits of t, and perhaps further ones.
+// New shards inherit the wanted replicas and the branch of their ancestors.
+func (t *Topology) Refined(finer *cache.Layout) Topology {
+	next, coarser := *t, t.Layout()
+	next.layout, next.Shards = finer, make([]Shard, finer.Numbers())
+	for _, shard := range finer.Present() {
+		ancestor := coarser.Shard(finer.FirstSlot(shard))
+		next.Shards[shard] = t.Shards[ancestor]
+		if ancestor != shard {
+			next.Shards[shard].Splitting, next.Shards[shard].Founders = false, nil
+		}
 	}
+	return next
 }
 
 func (t *Topology) enterLevel(next int) {

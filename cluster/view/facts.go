@@ -20,12 +20,13 @@ func (v *View) Facts() *findings.Cluster {
 			f.Apart = append(f.Apart, findings.Node{Address: n.Client, Fault: n.Fault})
 		}
 	}
-	f.Leaderless = List(len(v.Shards), func(s int) bool { return !v.Shards[s].Led })
+	f.Leaderless = List(len(v.Shards), v.unled)
 	f.Incomplete = List(len(v.Shards), func(s int) bool {
 		live, _, known := v.voters(s)
 		return known && live < v.Topology.Factor
 	})
 	f.Zones = v.zoneFacts()
+	f.WaitingSplit, f.Pinned = v.waitingSplit(), v.Pinned
 	f.CatchUp, f.Behind = v.CatchUp, int64(v.CatchUp.Entries)
 	f.Spare = len(v.nodes)
 	for s := range v.Shards {

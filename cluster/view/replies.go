@@ -68,8 +68,9 @@ func (v *View) slots(out *resp.Reply) {
 		nodes []int
 	}
 	var rows []row
-	for s, master := range v.master {
-		r, all := slotsOf(s, len(v.master)), []int{master}
+	for _, s := range v.present {
+		master := v.master[s]
+		r, all := v.slotsOf(s), []int{master}
 		for i := range v.nodes {
 			if !v.isMaster(i) && v.nodes[i].Health != Dead && v.holds(i, s) {
 				all = append(all, i)
@@ -268,11 +269,12 @@ func (v *View) showMoves(_ [][]byte, out *resp.Reply) {
 	moves := v.moves()
 	out.Array(len(moves))
 	for _, m := range moves {
-		out.Map(3)
+		out.Map(3 + m.splitFields())
 		out.BulkString("shard")
 		out.Int(int64(m.shard))
 		ids("adding", m.adding)
 		ids("removing", m.removing)
+		v.appendSplit(&m, out)
 	}
 }
 

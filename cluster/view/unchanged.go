@@ -108,7 +108,8 @@ func (v *View) Failover(replica raft.NodeID) (places []topology.Place) {
 	if i < 0 || v.isMaster(i) {
 		return nil
 	}
-	for s, master := range v.master {
+	for _, s := range v.present {
+		master := v.master[s]
 		want := slices.Clone(v.Topology.Shards[s].Want)
 		at := slices.Index(want, topology.Want{Node: replica, Voter: true})
 		if master == v.nodes[i].master && at >= 0 {

@@ -37,6 +37,9 @@ type State struct {
 	LongLeaderless    bool // the last view with a leader is older than an election takes
 
 	CatchUp findings.CatchUp
+
+	Splits []Split
+	Pinned string // the shards that do not split by themselves because of their clients, such as "0-3,7"
 }
 
 // Shard has the leader of a shard.
@@ -78,10 +81,11 @@ type Link struct {
 // View is the cluster as clients see it. It never changes, so several goroutines may use it.
 type View struct {
 	State
-	member bool
-	self   int
-	nodes  []node // by id
-	master []int  // by shard, an index of nodes
+	member  bool
+	self    int
+	nodes   []node // by id
+	master  []int  // by shard, an index of nodes
+	present []int  // the shards in the order of their slots; none if this node is no member
 }
 
 // node is a node with the role that clients see.
@@ -102,8 +106,9 @@ type slots struct{ first, last int }
 const allSlots = 16384
 
 // slotsOf returns the slots of a shard.
-func slotsOf(shard, shards int) slots {
-	return slots{shard * allSlots / shards, (shard+1)*allSlots/shards - 1}
+func (v *View) slotsOf(shard int) slots {
+	l := v.Topology.Layout()
+	return slots{l.FirstSlot(shard), l.EndSlot(shard) - 1}
 }
 
 // New computes the roles of all nodes. The caller must not change the state's lists and maps afterwards.
@@ -128,13 +133,14 @@ func New(s State) *View {
 	if !v.member {
 		return v
 	}
-	for i := range s.Topology.Shards {
+	v.present, v.master = s.Topology.Present(), make([]int, len(s.Shards))
+	for _, i := range v.present {
 		leader := v.find(s.Shards[i].Leader)
 		if leader < 0 {
 			leader = v.find(s.Topology.Shards[i].Preferred())
 		}
-		v.master = append(v.master, leader)
-		v.nodes[leader].add(slotsOf(i, len(s.Shards)))
+		v.master[i] = leader
+		v.nodes[leader].add(v.slotsOf(i))
 	}
 	v.assignMasters()
 	return v
@@ -222,8 +228,9 @@ func (v *View) Address(shard int) string {
 // health returns the number of slots whose masters lead, may have failed, and have failed. Without a majority of its voters, a
 // shard has failed even if its last master is alive.
 func (v *View) health() (ok, suspect, failed int) {
-	for s, m := range v.master {
-		r := slotsOf(s, len(v.master))
+	for _, s := range v.present {
+		m := v.master[s]
+		r := v.slotsOf(s)
 		n := r.last - r.first + 1
 		switch health := v.nodes[m].Health; {
 		case health == Dead, !v.Shards[s].Led && !v.electable(s):
@@ -286,17 +293,19 @@ func (v *View) Info() [][2]string {
 		"gossip_effective_ttl_ms", v.TTL,
 		"cluster_topology_version", version,
 		"cluster_meta_leader", meta,
-		"cluster_shards", len(v.master),
+		"cluster_shards", len(v.present),
 		"cluster_shards_without_leader", v.Leaderless(),
 		"cluster_moves", len(v.moves()),
 		"cluster_level", v.Topology.Level,
 		"cluster_level_next", v.Topology.NextLevel(),
+		"cluster_shard_numbers", cmp.Or(List(len(v.master), v.Topology.Has), "none"),
+		"cluster_shards_splitting", cmp.Or(v.splitting(), "none"),
 	)
 }
 
 // Leaderless returns the shards without a leader, such as "0-3,7", or "none".
 func (v *View) Leaderless() string {
-	return cmp.Or(List(len(v.Shards), func(s int) bool { return !v.Shards[s].Led }), "none")
+	return cmp.Or(List(len(v.Shards), v.unled), "none")
 }
 
 // List returns those of n shards that has accepts, such as "0-3,7".
@@ -362,7 +371,7 @@ func (v *View) Replication() [][2]string {
 		"repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)...)
 	all = append(all, v.leaderFields()...)
 	all = append(all, v.catchUpFields()...)
-	for s := range v.master {
+	for _, s := range v.present {
 		if r, here := v.Replicas[s]; here {
 			all = append(all, pairs(fmt.Sprint("shard", s), fmt.Sprintf("role=%s,term=%d,hwm=%d,applied=%d", r.Role, r.Term, r.Commit, r.Applied))...)
 		}
@@ -375,12 +384,13 @@ type move struct {
 	shard    int
 	adding   []raft.NodeID // they have no replica yet, or do not vote yet
 	removing []raft.NodeID // they should not have a replica, or should not vote
+	split    string        // Split.State; "": the shard does not split
 }
 
 // moves returns all shards whose members will change. A shard on a node that drains is among them, even if its next place
 // has yet to be decided. If this node does not know the replicas of a shard, each node that drains may still have one.
 func (v *View) moves() (all []move) {
-	for s := range v.master {
+	for _, s := range v.present {
 		m := move{shard: s}
 		have := v.Have[s]
 		for _, w := range v.Topology.Shards[s].Want {
@@ -400,7 +410,7 @@ func (v *View) moves() (all []move) {
 			all = append(all, m)
 		}
 	}
-	return all
+	return v.addSplits(all)
 }
 
 func (v *View) draining() (all []raft.NodeID) {
@@ -415,7 +425,8 @@ func (v *View) draining() (all []raft.NodeID) {
 // followers returns the other nodes that answer and hold a shard which this node leads, or any shard of a replicated server.
 func (v *View) followers() (all []*node) {
 	for i := range v.nodes {
-		for s, master := range v.master {
+		for _, s := range v.present {
+			master := v.master[s]
 			if i != v.self && (master == v.self || v.Replicated && !v.ShowsReplica()) && v.nodes[i].Health < Suspect && v.holds(i, s) {
 				all = append(all, &v.nodes[i])
 				break

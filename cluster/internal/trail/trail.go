@@ -49,6 +49,7 @@ var audited = strings.Fields(`
 	origin|drop origin|fill origin|remove origin|retry origin|stale
 	failover replicaof slaveof sentinel|failover
 	cluster|addslots cluster|addslotsrange cluster|delslots cluster|delslotsrange cluster|drain cluster|factor
+	cluster|split
 	cluster|failover cluster|flushslot cluster|flushslots cluster|forget cluster|level cluster|meet cluster|rebalance
 	cluster|replicate cluster|reset cluster|reshard cluster|setslot`)
 

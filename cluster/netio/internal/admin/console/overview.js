@@ -87,13 +87,20 @@ function progressOf(info) {
   return `Catching up: ${short(Number(info.catch_up_entries))} entries behind${snapshots}`;
 }
 
+// numbersIn returns the numbers in a list such as "0-3,7" or "none".
+const numbersIn = list => [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+  Array.from({length: last - first + 1}, (_, i) => Number(first) + i));
+
 // map shows the shards of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
 function map() {
-  const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, `Shards 0 to ${nodes.find(n => n.here).info.cluster_shards - 1}`), el('th', {className: 'n'}, 'Requests/s'));
+  const info = nodes.find(n => n.here).info, splitting = numbersIn(info.cluster_shards_splitting);
+  const title = `Shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}` +
+    (splitting.length ? ` (splitting: ${info.cluster_shards_splitting})` : '');
+  const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), el('th', {className: 'n'}, 'Requests/s'));
   $('map').replaceChildren(head, ...nodes.map(n => {
     const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
     if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'does not answer'));
-    const cells = Array.from({length: Number(n.info.cluster_shards)}, (_, s) => {
+    const cells = numbersIn(info.cluster_shard_numbers).map(s => {
       const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
       return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `shard ${s}: ${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
     });

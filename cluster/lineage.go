@@ -1,0 +1,118 @@
+package cluster
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// A node learns of a split from its own replicas, from a pulse of a child's leader, or from the topology. Its routes
+// follow the first of these, so clients do not wait for the meta group.
+
+// lineage implements replica.Lineage.
+type lineage struct{ layout *cache.Layout }
+
+func (l lineage) Children(g raft.Group) (children []raft.Group) {
+	for _, child := range l.layout.Children(shardOf(g)) {
+		children = append(children, group(child))
+	}
+	return children
+}
+
+func (l lineage) Parent(g raft.Group) (raft.Group, bool) {
+	if !l.layout.Names(shardOf(g)) {
+		return 0, false
+	}
+	parent, ok := l.layout.Parent(shardOf(g))
+	return group(parent), ok
+}
+
+// Split implements replica.Splitter.
+func (s shardState) Split(done func()) { s.node.SplitShard(s.shard, done) }
+
+// padded returns a table with at least n elements.
+func padded[T any](table []T, n int) []T {
+	return append(table, make([]T, max(0, n-len(table)))...)
+}
+
+// extend gives the tables by shard and by group room for some numbers of shards.
+func (a *memberActor) extend(shards int) {
+	for g := len(a.reports); g <= shards; g++ {
+		a.reports = append(a.reports, replica.Report{Group: raft.Group(g)})
+	}
+	a.leaders, a.elsewhere = padded(a.leaders, shards+1), padded(a.elsewhere, shards+1)
+	a.steps, a.groups = padded(a.steps, shards+1), padded(a.groups, shards+1)
+	a.releases, a.serves = padded(a.releases, shards+1), padded(a.serves, shards)
+	a.tenures, a.catchUps = padded(a.tenures, shards), padded(a.catchUps, shards)
+}
+
+// noteBegun notes that a group exists, so all its ancestors have split. It reports whether that is news.
+func (a *memberActor) noteBegun(g raft.Group) (news bool) {
+	shard := shardOf(g)
+	for l := a.shown.Layout(); l.Names(shard) && l.Shard(l.FirstSlot(shard)) < shard; l = a.shown.Layout() {
+		parent := l.Shard(l.FirstSlot(shard))
+		a.shown.Split(parent)
+		a.extend(len(a.shown.Shards))
+		for _, child := range l.Children(parent) {
+			a.tenures[child] = a.tenures[parent]
+		}
+		news = true
+	}
+	return news
+}
+
+// showTopology makes shown a copy of the known topology that has all known splits.
+func (a *memberActor) showTopology() {
+	for _, shard := range a.topo.Present() {
+		a.noteBegun(group(shard))
+	}
+	a.shown = a.topo.Refined(a.shown.Layout())
+}
+
+// routedLayout returns the layout of the server with the known splits.
+func (a *memberActor) routedLayout() *cache.Layout {
+	if old := a.routes.Layout; old != nil && slices.Equal(old.Present(), a.shown.Present()) {
+		return old
+	}
+	l, own := *a.shown.Layout(), a.m.Node.Layout()
+	l.Owners, l.Databases, l.HashKey = own.Owners, own.Databases, own.HashKey
+	return &l
+}
+
+// retireParents tells the replicas which shards have split. It repeats that until a report shows the effect.
+func (a *memberActor) retireParents() {
+	host := a.m.logs.host.Load()
+	for shard := range a.topo.Shards {
+		if !a.reports[group(shard)].Retired && a.topo.HasSplit(shard) {
+			host.Retire(group(shard))
+		}
+	}
+}
+
+// mayChange reports whether the members of a group that this node leads may change. Those of a child wait for the end
+// of the split, of which the topology of a removed node does not tell.
+func (a *memberActor) mayChange(r *replica.Report) bool {
+	if r.Group == metaGroup || a.topo.Has(shardOf(r.Group)) {
+		return !r.View.Sealed
+	}
+	return a.outsider() && !r.View.Sealed
+}
+
+// sealedParents returns the number of this node's replicas that have a seal, and whether it leads one of them.
+func (a *memberActor) sealedParents() (n int, led bool) {
+	for i := range a.reports {
+		if v := &a.reports[i].View; v.Sealed {
+			n, led = n+1, led || v.Role == raft.Leader
+		}
+	}
+	return n, led
+}
+
+// hasLedChild reports whether a child of a shard has had a leader. Then a majority has replicas of the children.
+func (a *memberActor) hasLedChild(shard int) bool {
+	return a.shown.HasSplit(shard) && slices.ContainsFunc(a.shown.Layout().Children(shard), func(child int) bool {
+		return a.leaders[group(child)].term != 0 || a.shown.HasSplit(child)
+	})
+}
