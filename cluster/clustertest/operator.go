@@ -220,12 +220,12 @@ func (w *World) spares(s *server) bool {
 	if !w.allMembers() || s.member.Audit().Topology.Factor < 3 || slices.ContainsFunc(w.servers, func(o *server) bool { return o != s && (o.frail || o.restored) }) {
 		return false
 	}
-	for g := range raft.Group(w.Plan.Shards + 1) {
+	for _, g := range w.topology().Groups() {
 		leader := w.leader(g)
 		if leader == nil {
 			return false
 		}
-		r := &leader.member.Audit().Groups[g]
+		r := leader.report(g)
 		others, holds := 0, false
 		for _, m := range r.Config.Members {
 			i := slices.IndexFunc(w.servers, func(o *server) bool { return o.member.Self().Node == m.Node })
@@ -233,7 +233,7 @@ func (w *World) spares(s *server) bool {
 				return false
 			}
 			holds = holds || w.servers[i] == s // a learner may become a voter at any moment
-			v := &w.servers[i].member.Audit().Groups[g].View
+			v := &w.servers[i].report(g).View
 			switch {
 			case !m.Voter:
 			case v.Self != m.Replica || v.Role == raft.Halted || v.Doubt != raft.NoDoubt || v.Term != r.View.Term || v.Durable < leader.member.AuditLast(g):
@@ -242,7 +242,7 @@ func (w *World) spares(s *server) bool {
 				others++
 			}
 		}
-		if !r.View.Settled || r.View.Version != r.View.Committed || holds && others < 2 {
+		if !r.View.Settled || r.View.Sealed || r.View.Version != r.View.Committed || holds && others < 2 {
 			return false
 		}
 	}

@@ -128,6 +128,9 @@ func (w *World) unsettled() string {
 		if m := a.Topology.Member(s.member.Self().Node); m == nil || m.Client != s.client {
 			return s.name + " is no member with its present address"
 		}
+		if why := s.unsplit(); why != "" {
+			return why
+		}
 		if why := s.member.Obstacle(); why != "" {
 			return s.name + " is not ready: " + why
 		}
@@ -135,8 +138,8 @@ func (w *World) unsettled() string {
 	if n := len(first.Topology.Members); n != len(w.servers) {
 		return fmt.Sprintf("%d members", n)
 	}
-	for g := range w.Plan.Shards + 1 {
-		if why := w.unrestIn(raft.Group(g)); why != "" {
+	for _, g := range first.Topology.Groups() {
+		if why := w.unrestIn(g); why != "" {
 			return fmt.Sprintf("group %d: %s", g, why)
 		}
 	}
@@ -180,10 +183,10 @@ func (w *World) unrestIn(g raft.Group) string {
 		}
 	}
 	for _, s := range w.holders(r) {
-		if v := &s.member.Audit().Groups[g].View; s != leader && v.Role == raft.Leader {
+		if v := &s.report(g).View; s != leader && v.Role == raft.Leader {
 			return fmt.Sprintf("%s and %s lead", leader.name, s.name)
 		}
-		if v := &s.member.Audit().Groups[g].View; v.Applied != r.View.Commit || v.Leader != r.View.Self {
+		if v := &s.report(g).View; v.Applied != r.View.Commit || v.Leader != r.View.Self {
 			return fmt.Sprintf("%s has applied %d of %d entries", s.name, v.Applied, r.View.Commit)
 		}
 	}
@@ -197,7 +200,7 @@ func (w *World) leader(g raft.Group) (leader *server) {
 		if !s.up {
 			continue
 		}
-		if v := &s.member.Audit().Groups[g].View; v.Role == raft.Leader && v.Term > term {
+		if v := &s.report(g).View; v.Role == raft.Leader && v.Term > term {
 			leader, term = s, v.Term
 		}
 	}
@@ -218,13 +221,13 @@ func (w *World) holders(r *replica.Report) (all []*server) {
 // compare checks that all replicas of a shard have the same items after the same entry. The leader may still delete expired
 // items, so compare waits for a moment at which all replicas have applied the same entries.
 func (w *World) compare() {
-	for shard := range w.Plan.Shards {
+	for _, shard := range w.topology().Present() {
 		w.until(restWithin, w.unrest)
 		if w.Failed() {
 			return
 		}
 		g := raft.Group(shard + 1)
-		holders := w.holders(&w.leader(g).member.Audit().Groups[g])
+		holders := w.holders(w.leader(g).report(g))
 		index := uint64(0)
 		if !w.RunUntil(func() bool {
 			index = holders[0].appliedIn(shard)

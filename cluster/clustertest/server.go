@@ -55,9 +55,10 @@ type server struct {
 	mayEnd   bool    // the test expects the process to end
 
 	// The state of the server at the last call of World.look.
-	applied []uint64 // by shard: the latest index that the server has applied
-	led     []lead   // by group: the latest term in which the server has led it
-	version version  // of its topology
+	applied map[int]uint64       // by shard: the latest index that the server has applied
+	stages  map[raft.Group]stage // the furthest so far
+	led     map[int]lead         // by group: the latest term in which the server has led it
+	version version              // of its topology
 
 	sent     traffic
 	inlet    inlet
@@ -72,7 +73,8 @@ type server struct {
 
 // newServer adds a server with an empty disk. Its process does not run yet.
 func (w *World) newServer() *server {
-	s := &server{w: w, number: w.lastServer, seat: w.lastServer, name: fmt.Sprint("n", w.lastServer+1), applied: make([]uint64, w.Plan.Shards), led: make([]lead, w.Plan.Shards+1)}
+	s := &server{w: w, number: w.lastServer, seat: w.lastServer, name: fmt.Sprint("n", w.lastServer+1)}
+	s.applied, s.stages, s.led = map[int]uint64{}, map[raft.Group]stage{}, map[int]lead{}
 	s.locate()
 	w.lastServer++
 	s.host = w.World.World.Node(s.name)

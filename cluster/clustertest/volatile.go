@@ -102,6 +102,9 @@ func (w *World) whenReady(f func()) {
 // of the server are too old to tell.
 func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
 	a := s.member.Audit()
+	if !a.Topology.Has(shard) {
+		return 0, !s.w.Plan.Volatile
+	}
 	r, branch := &a.Groups[shard+1], a.Topology.Shards[shard].Branch
 	if !s.w.Plan.Volatile || branch == 0 && a.Topology.Version != 0 {
 		return 0, true

@@ -12,6 +12,7 @@ type ghost struct {
 	leaders    map[termOf]raft.ReplicaID
 	topologies map[versionOf]uint64 // the hash of each version
 	states     map[indexOf]stateOf  // the hash of a shard's items after an entry
+	seals      map[sealOf]raft.Index
 }
 
 type (
@@ -55,7 +56,7 @@ const (
 func newGhost() ghost {
 	return ghost{
 		leaders: map[termOf]raft.ReplicaID{}, topologies: map[versionOf]uint64{},
-		states: map[indexOf]stateOf{},
+		states: map[indexOf]stateOf{}, seals: map[sealOf]raft.Index{},
 	}
 }
 
@@ -75,6 +76,7 @@ func (s *server) look() {
 	w, g := s.w, &s.w.ghost
 	id, a := s.member.Self().Repl, s.member.Audit()
 	for i := range a.Groups {
+		s.lookAtSplit(id, &a.Groups[i])
 		v := &a.Groups[i].View
 		if v.Role == raft.Halted && !s.restored {
 			w.Failf("the replica of group %d on %s has halted, although its disk has forgotten nothing", i, s.name)
@@ -92,8 +94,10 @@ func (s *server) look() {
 		g.leaders[key] = v.Self
 	}
 	s.lookAtTopology(a.Topology)
-	for shard := range w.Plan.Shards {
-		s.lookAtShard(id, shard)
+	for shard := range len(a.Groups) - 1 {
+		if s.member.Node.Layout().Has(shard) {
+			s.lookAtShard(id, shard)
+		}
 	}
 }
 

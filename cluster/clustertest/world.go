@@ -14,7 +14,6 @@ import (
 	"duva/cache"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/replica/replicatest"
-	"duva/raft"
 )
 
 // World is a simulated cluster with its clients.
@@ -84,6 +83,7 @@ type Plan struct {
 	Loss     int           // datagrams per mille
 	Duration time.Duration // of the faults
 	Faults   int
+	Splits   int // that the operator orders
 }
 
 // busyOneIn is the share of busy worlds. Each of them takes five times the processor time of another world.
@@ -297,7 +297,7 @@ func (w *World) run() {
 	for i := range w.Plan.Readers {
 		w.newClient("reader"+strconv.Itoa(i), &sharer{r: &w.registers, reads: true}).readonly = true
 	}
-	for i := 0; w.Plan.Replicated && !w.Plan.Reckless && i < 3; i++ {
+	for i := 0; w.Plan.Replicated && !w.Plan.Reckless && w.Plan.Splits == 0 && i < 3; i++ {
 		name := "banker" + strconv.Itoa(i)
 		w.newClient(name, &banker{w: w, name: name})
 	}
@@ -352,6 +352,7 @@ func (w *World) run() {
 		name := "consumer" + strconv.Itoa(i)
 		w.newClient(name, &consumer{consumers: consumers, name: name, adds: i < 2})
 	}
+	w.planSplits()
 	for range w.Plan.Faults {
 		w.After(w.upTo(w.Plan.Duration), func() {
 			w.rush()
@@ -399,7 +400,8 @@ func (w *World) strike() {
 		return
 	}
 	s := w.anyServer()
-	if l := w.leader(raft.Group(w.Rand.IntN(w.Plan.Shards + 1))); l != nil && w.OneIn(2) { // half of all faults strike a leader
+	groups := w.topology().Groups()
+	if l := w.leader(groups[w.Rand.IntN(len(groups))]); l != nil && w.OneIn(2) { // half of all faults strike a leader
 		s = l
 	}
 	if w.OneIn(12) {
@@ -523,5 +525,5 @@ func (w *World) isolate(s *server) {
 
 // forwards reports whether the nodes of a replicated server pass on commands instead of entries: with origins, or without a copy.
 func (p *Plan) forwards() bool {
-	return p.Replicated && (p.Rows > 0 || p.Behind > 0 || p.Through > 0 || p.Servers > p.Factor)
+	return p.Replicated && (p.Rows > 0 || p.Behind > 0 || p.Through > 0 || p.Servers > p.Factor || p.Splits > 0)
 }

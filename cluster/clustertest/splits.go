@@ -1,0 +1,172 @@
+package clustertest
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/node/nodetest"
+	"duva/cluster/replica"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// A split has dangerous moments of a few milliseconds, which faults at random times hardly hit. So in a world with
+// splits, a fault may follow whenever a replica reaches the next stage of one.
+
+// DrawSplitPlan draws a plan in which the operator splits shards.
+func DrawSplitPlan(w *nodetest.World) Plan {
+	draw := DrawPlan
+	if w.OneIn(4) {
+		draw = DrawVolatilePlan
+	}
+	p := draw(w)
+	p.Splits, p.Shards, p.Faults = 1+w.Rand.IntN(3), min(p.Shards, 2), p.Faults/3
+	if p.Replicated {
+		p.Copiers = 0 // tracking ends with the split
+	}
+	return p
+}
+
+// stage is how far a replica has come in a split.
+type stage uint8
+
+const (
+	unsealed stage = iota
+	sealAppended
+	sealCommitted
+	parentDropped
+)
+
+var stageNames = [...]string{"open", "seal appended", "seal committed", "parent dropped"}
+
+// sealOf names the seal of one history of a group.
+type sealOf struct {
+	cluster clusterID
+	group   raft.Group
+	branch  uint32
+}
+
+// planSplits orders the splits. Half of them name the slot of a shared key, so its shard splits again and again.
+func (w *World) planSplits() {
+	for range w.Plan.Splits {
+		slot := cache.Slot([]byte("r0"))
+		if w.OneIn(2) {
+			slot = w.Rand.IntN(cache.MaxShards)
+		}
+		w.After(w.upTo(w.Plan.Duration*3/4), func() { w.orderSplit(slot) })
+	}
+}
+
+// orderSplit repeats CLUSTER SPLIT until a node accepts it, or the faults end.
+func (w *World) orderSplit(slot int) {
+	if w.healing {
+		return
+	}
+	w.order(w.anyServer(), func(reply string) {
+		if reply != "+OK" {
+			w.After(200*time.Millisecond, func() { w.orderSplit(slot) })
+		}
+	}, "SPLIT", "SLOT", strconv.Itoa(slot), "FORCE")
+}
+
+// lookAtSplit checks cluster:I17 and cluster:I18 for one group of a server.
+func (s *server) lookAtSplit(id clusterID, r *replica.Report) {
+	w, v := s.w, &r.View
+	layout := cache.Layout{Shards: w.Plan.Shards}
+	if parent, isChild := layout.Parent(int(r.Group) - 1); isChild && v.Self != 0 {
+		switch of := &s.report(raft.Group(parent + 1)).View; {
+		case of.Self != 0 && (!of.Sealed || of.Committed != of.Version):
+			w.Failf("cluster:I17: %s has a replica of group %d beside an open one of its parent", s.name, r.Group)
+		case of.Self == 0 && v.Leans && !s.restored && !w.Plan.Volatile:
+			w.Failf("cluster:I17: %s has dropped the parent on which group %d leans", s.name, r.Group)
+		}
+	}
+
+	now := unsealed
+	switch {
+	case v.Sealed && v.Committed == v.Version:
+		now = sealCommitted
+		key := sealOf{id, r.Group, r.Standing.Branch}
+		if seal, known := w.ghost.seals[key]; known && seal != v.Version || v.Floor >= v.Version || v.Lease != 0 {
+			w.Failf("cluster:I18: group %d has ended at entry %d, but %s has %+v", r.Group, seal, s.name, *v)
+		}
+		w.ghost.seals[key] = v.Version
+	case v.Sealed:
+		now = sealAppended
+	case r.Retired && v.Self == 0:
+		now = parentDropped
+	}
+	if now > s.stages[r.Group] {
+		w.sometimes("split: from " + stageNames[s.stages[r.Group]] + " to " + stageNames[now])
+		s.stages[r.Group] = now
+		w.ambush(s)
+	}
+}
+
+// ambush makes the clients rush, and sometimes strikes a server that has reached a stage of a split, or another one.
+func (w *World) ambush(s *server) {
+	if w.Plan.Splits == 0 || w.healing {
+		return
+	}
+	w.After(0, w.rush)
+	if !w.OneIn(4) {
+		return
+	}
+	w.After(w.upTo((time.Millisecond+w.Plan.SyncMax)<<w.Rand.IntN(4)), func() {
+		if w.OneIn(2) || !slices.Contains(w.servers, s) {
+			s = w.anyServer()
+		}
+		switch n := w.Rand.IntN(6); {
+		case w.healing:
+		case n == 0:
+			w.isolate(s)
+			w.struck(s, "isolated in a split")
+			w.After(w.upTo(2*time.Second), w.net.heal)
+		case w.Plan.Volatile:
+			w.strikeVolatile(s)
+		case n == 1:
+			w.blackout()
+		case n == 2:
+			w.strike()
+		case n == 3:
+			w.strikeDisk(s)
+		default:
+			w.struck(s, "crash in a split")
+			s.crash(w.OneIn(2))
+			s.startLater()
+		}
+	})
+}
+
+// unsplit returns the reason why a split has not ended on a server, or "".
+func (s *server) unsplit() string {
+	a := s.member.Audit()
+	for shard := range len(a.Groups) - 1 {
+		v, present := &a.Groups[shard+1].View, a.Topology.Has(shard)
+		if present && a.Topology.Shards[shard].Splitting || !present && v.Self != 0 || v.Sealed || v.Leans {
+			return "shard " + strconv.Itoa(shard) + " is part of a split on " + s.name
+		}
+	}
+	return ""
+}
+
+// report returns the last report of a server about a group, which it need not know.
+func (s *server) report(g raft.Group) *replica.Report {
+	if all := s.member.Audit().Groups; int(g) < len(all) {
+		return &all[g]
+	}
+	return &replica.Report{Group: g}
+}
+
+// topology returns the latest topology among those of the running servers.
+func (w *World) topology() *topology.Topology {
+	latest := topology.New(w.Plan.Shards)
+	for _, s := range w.servers {
+		if s.up && s.member.Audit().Topology.Version > latest.Version {
+			latest = s.member.Audit().Topology
+		}
+	}
+	return latest
+}
