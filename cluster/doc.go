@@ -30,6 +30,10 @@
 // an entry. The leader of each shard's group then changes its members one by one until they are as wanted
 // (placement.NextStep). No node coordinates a move, so none has to survive it.
 //
+// # Splits
+//
+// split.go begins and ends the split of a shard, seal.go has the part of its leader, and lineage.go that of all nodes.
+//
 // # A replicated server
 //
 // With --replicated there is one shard with all databases, and clients do not learn that there is a cluster. Followers submit

@@ -5,7 +5,7 @@
 //	t := topology.New(shards)
 //	refusal := t.Apply(index, &entry) // for each committed entry
 //
-// A slot never changes its shard, so the topology has no slots. It contains neither the leaders nor the actual members
+// Slots follow from the number of a shard, so the topology has none. It contains neither the leaders nor the actual members
 // of the shards' groups: those groups decide about them.
 //
 // # Entries
@@ -24,6 +24,8 @@
 //	IndexesEntry    does the same for the definitions of search indexes
 //	SettingsEntry   does the same for the shared settings of a replicated cluster
 //	BranchEntry     closes shards that have lost their majority, or lets them begin anew: see Shard.Closed
+//	SplitEntry      marks shards that should split
+//	SplitDoneEntry  replaces shards by their children
 //
 // An entry that cannot have its effect changes nothing, and Apply returns the reason. Every entry may be repeated, so a
 // node that gets no answer may propose the same entry again.

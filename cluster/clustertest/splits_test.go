@@ -1,0 +1,188 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/internal/level"
+	"duva/cluster/node/nodetest"
+	"duva/raft"
+)
+
+// The groups of shard 0 of two, and of its first child.
+const (
+	parentGroup raft.Group = 1
+	childGroup  raft.Group = 3
+)
+
+// runSplit runs f in a cluster with two shards and some keys. Afterwards the servers that f has left running must
+// have each key, and then the whole cluster must come to rest.
+func runSplit(t *testing.T, p Plan, f func(t *testing.T, w *World)) {
+	p.Shards, p.Factor = 2, 3
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		w.countKeys(t, 1)
+		f(t, w)
+		w.countKeys(t, 2)
+		w.peace()
+		w.countKeys(t, 3)
+	})
+}
+
+// countKeys checks that keys of all shards have been set n-1 times, and sets them again.
+func (w *World) countKeys(t *testing.T, n int) {
+	for key := range 16 {
+		w.soon(func() (reply string) {
+			for _, s := range slices.DeleteFunc(slices.Clone(w.servers), func(s *server) bool { return !s.up }) {
+				if reply = w.ask(s, "SETRANGE", "k"+strconv.Itoa(key), strconv.Itoa(n-1), "x"); reply[0] == ':' {
+					reply = w.ask(s, "GET", "k"+strconv.Itoa(key))
+				}
+				if reply[0] == '$' {
+					require.Equal(t, fmt.Sprintf("$%d\r\n%s\r\n", n, "xxx"[:n]), reply)
+					return ""
+				}
+			}
+			return reply
+		})
+	}
+}
+
+func (w *World) await(t *testing.T, what string, holds func() bool) {
+	require.True(t, w.RunUntil(holds, restWithin), what)
+}
+
+// splitWithout splits shard 0, and ends a follower that has all entries but the seal.
+func (w *World) splitWithout(t *testing.T) (leader, late *server) {
+	leader = w.leaderOf(0)
+	holders := w.holders(leader.report(parentGroup))
+	late = holders[slices.IndexFunc(holders, func(s *server) bool { return s != leader })]
+	last := leader.member.AuditLast(parentGroup)
+	w.order(leader, func(string) {}, "SPLIT", "0")
+	w.await(t, "a seal", func() bool { return leader.member.AuditLast(parentGroup) > last })
+	late.crash(false)
+	return leader, late
+}
+
+func TestANodeThatMissedTheSealVotesForTheChildren(t *testing.T) {
+	runSplit(t, Plan{Servers: 3}, func(t *testing.T, w *World) {
+		leader, late := w.splitWithout(t)
+		for _, s := range w.others(late) {
+			w.await(t, "no parent", func() bool { return s.report(parentGroup).View.Self == 0 })
+		}
+		leader.crash(false)
+		late.start()
+	})
+}
+
+func TestAParentStaysUntilAMajorityIsBorn(t *testing.T) {
+	simtest.Slow(t)
+	runSplit(t, Plan{Servers: 5}, func(t *testing.T, w *World) {
+		leader, _ := w.splitWithout(t)
+		holders := w.holders(leader.report(parentGroup))
+		second := holders[slices.IndexFunc(holders, func(s *server) bool { return s != leader && s.up })]
+		w.await(t, "the seal arrives", func() bool { return second.report(parentGroup).View.Sealed })
+		w.net.cuts[wire{leader.number, second.number}] = true
+		w.await(t, "a birth", func() bool { return leader.report(childGroup).View.Self != 0 })
+		second.crash(false)
+		w.net.heal()
+		w.pass(12 * time.Second)
+		require.True(t, leader.report(parentGroup).View.Sealed)
+
+		leader.crash(false) // the others have all that they need
+		for _, s := range w.others(leader) {
+			s.start()
+		}
+	})
+}
+
+func TestChildrenWithoutSnapshotsSurviveAPowerCut(t *testing.T) {
+	runSplit(t, Plan{Servers: 3}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		w.order(leader, func(string) {}, "SPLIT", "0")
+		w.await(t, "a seal", func() bool { return leader.report(parentGroup).View.Sealed })
+		for _, s := range w.servers {
+			s.full = true
+		}
+		w.await(t, "the end", func() bool { return leader.report(parentGroup).Retired })
+		w.pass(100 * time.Millisecond)
+		require.True(t, leader.report(childGroup).View.Leans)
+		for _, s := range w.servers {
+			s.crash(true)
+			s.full = false
+			s.start()
+		}
+	})
+}
+
+func TestANodeSleepsThroughTwoSplits(t *testing.T) {
+	simtest.Slow(t)
+	runSplit(t, Plan{Servers: 4, ReplaceAfter: 5 * time.Second}, func(t *testing.T, w *World) {
+		leader, late := w.splitWithout(t)
+		w.await(t, "the first split", func() bool { return w.topology().HasSplit(0) })
+		c := w.talk(leader)
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "2"), late.client+" does not answer")
+		require.Equal(t, "+OK", c.do("CLUSTER", "SPLIT", "2", "FORCE"))
+		w.pass(2200 * time.Millisecond)
+		require.Contains(t, c.do("CLUSTER", "MOVES"), "waiting: "+late.client+" does not answer")
+		w.await(t, "the second split", func() bool { return w.topology().HasSplit(2) })
+	})
+}
+
+func TestAWrongSplitChangesNothing(t *testing.T) {
+	runSplit(t, Plan{Servers: 1}, func(t *testing.T, w *World) {
+		c, version := w.talk(w.servers[0]), w.topology().Version
+		require.Contains(t, c.do("CLUSTER", "SPLIT"), "name a shard")
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "-1"), "there is no shard -1")
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "0", "1"), "syntax error")
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "SLOT", "16384"), "slot")
+		require.Equal(t, "+OK", c.do("WATCH", "b"))
+		require.Equal(t, "+OK", c.do("WATCH", "c"))
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "0"), "WATCH")
+		require.Equal(t, version, w.topology().Version)
+
+		for range 9 {
+			require.Equal(t, "+OK", c.do("CLUSTER", "SPLIT", "SLOT", "0", "FORCE"))
+			w.until(restWithin, w.unrest)
+		}
+		require.Contains(t, c.do("CLUSTER", "SPLIT", "SLOT", "0"), "only 16 slots")
+	})
+}
+
+func TestOnlyANewNodeMakesAnUpgradedClusterSplit(t *testing.T) {
+	simtest.Slow(t)
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 1, Part: 30}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, Plan{Servers: 3, Shards: 2, Factor: 3, Segment: 64 << 10, Snapshot: 16 << 10})
+		for _, s := range w.servers {
+			s.level, s.flags = level.Splits-1, []string{"--auto-split", "yes"}
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		w.countKeys(t, 1)
+		for _, s := range w.servers {
+			require.Contains(t, w.talk(s).do("CLUSTER", "SPLIT", "0"), "CLUSTER LEVEL 5")
+			s.crash(false)
+			s.level = level.Splits
+			s.start()
+			w.until(restWithin, w.unrest)
+		}
+		w.pass(time.Second)
+		require.Equal(t, "+OK", w.talk(w.servers[0]).do("CLUSTER", "LEVEL", "5"))
+		w.pass(2 * calmTime)
+		require.Len(t, w.topology().Present(), 2)
+
+		added := w.newServer() // it has --shards, which turns auto-split off
+		added.start()
+		w.pass(2 * calmTime)
+		require.Len(t, w.topology().Present(), 2)
+		require.Equal(t, "+OK", w.talk(added).do("CONFIG", "SET", "auto-split", "yes"))
+		w.pass(calmTime)
+		w.peace()
+		require.Equal(t, []int{2, 3, 4, 5}, w.topology().Present())
+		w.countKeys(t, 2)
+	})
+}
