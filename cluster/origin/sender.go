@@ -50,14 +50,14 @@ func NewSender(of *Backlog, most int) *Sender {
 
 // Next returns the next store, with the arguments for Origin.Store. ok is false if there is none, or if one is under way.
 func (s *Sender) Next(now int64) (name, from, to uint64, writes []Write, ok bool) {
-	waiting := s.waiting()
-	if s.busy || len(waiting) == 0 {
-		return 0, 0, 0, nil, false
-	}
-	if len(s.closing.open) > 0 {
+	if !s.busy && len(s.closing.open) > 0 {
 		c := s.closing
 		s.busy = true
 		return c.open[len(c.open)-1].Name.Name, c.position, closed + c.position, nil, true
+	}
+	waiting := s.waiting()
+	if s.busy || len(waiting) == 0 {
+		return 0, 0, 0, nil, false
 	}
 	var last uint64
 	s.name, last = s.of.nameOf(waiting[0].Number)

@@ -15,7 +15,8 @@ type splitShard struct {
 	*Backlog
 	sender     *Sender
 	first, end byte
-	sealed     bool // its leader still sends, but its log takes no report
+	arrived    uint64 // as far as its leaders have reported
+	sealed     bool   // its leader still sends, but its log takes no report
 }
 
 // splitWorld has shards that split, and an origin with positions whose stores arrive in any order.
@@ -68,6 +69,7 @@ func (w *splitWorld) send(s *splitShard) {
 			return
 		}
 		r := sender.End(-1, err)
+		s.arrived = max(s.arrived, r.To)
 		if r.Kind == Arrives && !s.sealed && w.IntN(2) == 0 {
 			s.Arrived(r.To)
 		}
@@ -132,6 +134,9 @@ func TestChildrenStoreEachWriteOnceAndInOrder(t *testing.T) {
 			busy = len(w.inFlight) > 0
 		}
 		require.Equal(t, w.written, w.stored, "seed %d", seed)
+		for _, s := range w.shards {
+			require.True(t, s.sealed || s.Until(s.arrived) == s.Len(), "seed %d: writes stay in a backlog", seed)
+		}
 	}
 }
 

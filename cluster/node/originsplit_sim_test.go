@@ -122,7 +122,8 @@ func (c sealer) count(t *testing.T) (check func()) {
 		if c.w.Origin == nil {
 			return
 		}
-		require.Zero(t, c.w.Direct().Int("ORIGIN", "WAIT", "60000"))
+		d := c.w.Direct()
+		require.Zero(t, d.Int("ORIGIN", "WAIT", "60000"), d.Do("ORIGIN", "UNSENT").String())
 		stored := map[string][]string{}
 		for _, line := range c.w.Origin.History {
 			key, value, _ := strings.Cut(line, " ")
