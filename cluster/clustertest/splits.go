@@ -23,6 +23,7 @@ func DrawSplitPlan(w *nodetest.World) Plan {
 	}
 	p := draw(w)
 	p.Splits, p.Shards, p.Faults = 1+w.Rand.IntN(3), min(p.Shards, 2), p.Faults/3
+	p.AutoSplit = w.Seed()%41 == 0 // such a world has up to 64 shards, and takes long
 	if p.Replicated {
 		p.Copiers = 0 // tracking ends with the split
 	}

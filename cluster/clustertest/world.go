@@ -80,10 +80,11 @@ type Plan struct {
 	Segment, Snapshot int64         // bytes of a segment of the log, and of the entries for which a snapshot is taken
 	LogBytes          int64         // the length at which the log aims; 0: 64 MiB
 
-	Loss     int           // datagrams per mille
-	Duration time.Duration // of the faults
-	Faults   int
-	Splits   int // that the operator orders
+	Loss      int           // datagrams per mille
+	Duration  time.Duration // of the faults
+	Faults    int
+	Splits    int  // that the operator orders
+	AutoSplit bool // the setting
 }
 
 // busyOneIn is the share of busy worlds. Each of them takes five times the processor time of another world.
@@ -153,6 +154,9 @@ func (w *World) settings(of *server) []string {
 	}
 	if p.Volatile {
 		all = append(all, "--storage", "memory")
+	}
+	if p.AutoSplit {
+		all = append(all, "--auto-split", "yes")
 	}
 	if p.Zones > 0 {
 		all = append(all, "--availability-zone", of.zone())
