@@ -67,6 +67,9 @@ func NewPlan(table *cache.Table, target Target) *Plan {
 	return &Plan{table: table, target: target, aside: map[Key]stay{}, left: map[string]int64{}, deadlines: map[int]map[uint64]cache.Millis{}}
 }
 
+// BecomeSharded notes that the only shard of a replicated target has split. It keeps its databases and its lane.
+func (p *Plan) BecomeSharded() { p.target.Cluster, p.target.AllDatabases = true, true }
+
 // Add appends the jobs of the next command in the stream. An error ends the import.
 //
 // Transactions are not kept together, because their keys may belong to several lanes.

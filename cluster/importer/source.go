@@ -13,15 +13,15 @@ import (
 
 // Target is the server into which the keys come.
 type Target struct {
-	Cluster      bool // it is a member of a sharded cluster
-	AllDatabases bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
-	Live         bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
-	*cache.Layout
+	Cluster       bool // it is a member of a sharded cluster
+	AllDatabases  bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
+	Live          bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
+	*cache.Layout      // in which no shard splits
 
 	Origins *originkeys.Lines // nil: it has none
 }
 
-// Lanes returns the number of lanes: one for each shard of a cluster.
+// Lanes returns the number of lanes: one for each first shard of a cluster.
 func (to Target) Lanes() int {
 	if to.Cluster {
 		return to.Shards

@@ -28,11 +28,7 @@ const backupLeader = 10 * time.Second
 
 // Backup writes a dump of all shards.
 func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error) {
-	shards := make([]int, b.node.Layout().Shards)
-	for shard := range shards {
-		shards[shard] = shard
-	}
-	return b.writeShards(ctx, shards, w)
+	return b.writeShards(ctx, b.node.RoutedLayout().Present(), w)
 }
 
 // writeShards writes a dump of some shards, with all indexes and libraries that any node has acknowledged.
@@ -55,17 +51,36 @@ func (s *Server) writeShards(ctx context.Context, shards []int, w io.Writer) (si
 	out, header := rdb.NewWriter(w, true), s.node.BackupHeader()
 	rdb.SetVersion(header, version)
 	out.Write(header)
-	for _, shard := range shards {
+	err = s.eachShard(shards, func(shard int) error {
 		// Redis loads a value of a later version than the header has, if it knows the type. Valkey has other types.
 		got, err := s.includeShard(ctx, shard, wanted, out)
 		if err == nil && wanted == node.ValkeyItems && got != version {
 			err = errors.New("a stream has begun to use XNACK or XADD IDMP, which the format of Valkey cannot hold: repeat the backup")
 		}
-		if err != nil {
-			return out.Bytes(), fmt.Errorf("shard %d: %w", shard, err)
-		}
+		return err
+	})
+	if err != nil {
+		return out.Bytes(), err
 	}
 	return out.Bytes(), out.Finish()
+}
+
+// errHasSplit is the error of includeShard for a shard that has split before its dump began.
+var errHasSplit = errors.New("the shard has split")
+
+// eachShard calls f for some shards, and after errHasSplit for the heirs of that shard.
+func (s *Server) eachShard(shards []int, f func(shard int) error) error {
+	for len(shards) > 0 {
+		switch err := f(shards[0]); {
+		case err == nil:
+			shards = shards[1:]
+		case errors.Is(err, errHasSplit):
+			shards = append(s.node.Heirs(shards[0]), shards[1:]...)
+		default:
+			return fmt.Errorf("shard %d: %w", shards[0], err)
+		}
+	}
+	return nil
 }
 
 // backupVersion asks shards for the version that their values need, and returns that of a backup.
@@ -74,14 +89,12 @@ func (s *Server) backupVersion(ctx context.Context, shards []int) (version int, 
 	if !s.node.HoldsRecentValues() { // then other nodes may not know the question
 		return version, nil
 	}
-	for _, shard := range shards {
+	err = s.eachShard(shards, func(shard int) error {
 		least, err := s.includeShard(ctx, shard, node.OnlyVersion, rdb.NewWriter(io.Discard, false))
-		if err != nil {
-			return 0, fmt.Errorf("shard %d: %w", shard, err)
-		}
 		version = max(version, least)
-	}
-	return s.node.DumpVersion(version), nil
+		return err
+	})
+	return s.node.DumpVersion(version), err
 }
 
 // includeShard adds the dump of a shard, and returns its version. While the shard has no leader, it waits.
@@ -98,6 +111,8 @@ func (s *Server) includeShard(ctx context.Context, shard int, wanted node.Backup
 		address, here := s.node.Leader(shard)
 		err := fmt.Errorf("no leader is known")
 		switch {
+		case len(s.node.Heirs(shard)) > 1:
+			return 0, errHasSplit
 		case here:
 			err = s.copyShard(shard, wanted, into)
 		case address != "" && s.peers != nil:
@@ -183,8 +198,8 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 }
 
 func (s *Server) sendShard(shard int, wanted node.BackupPart, to io.Writer) error {
-	if shard >= s.node.Layout().Shards {
-		return errors.New("there is no such shard")
+	if !s.node.Layout().Has(shard) {
+		return errors.New("the node has no such shard")
 	}
 	if _, here := s.node.Leader(shard); !here {
 		return errors.New("the node does not lead the shard")

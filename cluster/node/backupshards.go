@@ -3,14 +3,14 @@ package node
 import "errors"
 
 // SyncedShards returns the shards that SYNC sends from a node of a cluster: those of its part, as in
-// session.Route.Dumped, or the only one of a replicated cluster.
+// session.Route.Dumped, or all if clients see the cluster as one server.
 func (n *Node) SyncedShards() (shards []int, err error) {
 	routes := n.shared.Routes()
 	if !routes.Member {
 		return nil, errors.New("this node is not a member of a cluster: ask a member")
 	}
-	for shard, route := range routes.Shards {
-		if route.Led || route.Dumped || n.Replicated() {
+	for _, shard := range routes.Layout.Present() {
+		if routes.Keeps(shard) || routes.Shards[shard].Dumped || n.shared.LooksStandalone() {
 			shards = append(shards, shard)
 		}
 	}

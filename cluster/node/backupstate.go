@@ -20,7 +20,7 @@ func (n *Node) BackupScope() (cluster string, bytes int64) {
 	if key == nil || routes == nil {
 		return "", bytes
 	}
-	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), n.layout.Shards))
+	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
 }
 
 // wholeBackupHeader is BackupHeader for a cut of all shards, with the field that tells a backup from a save.

@@ -3,6 +3,7 @@ package node
 import (
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/session"
 	"duva/resp"
 )
 
@@ -94,11 +95,38 @@ func (n *Node) DiskFree() int64 { return n.ports.Process().DiskFree }
 func (n *Node) Clustered() bool { return n.ports.Cluster != nil }
 
 // Leader returns the address at which the leader of a shard expects other nodes, or "" if none is known. here reports whether
-// this node leads the shard, or stands alone.
+// this node leads the shard, or stands alone. For a shard that is not present, the answer is that for its first slot.
 func (n *Node) Leader(shard int) (address string, here bool) {
 	r := n.shared.Routes()
 	if r == nil {
 		return "", true
 	}
-	return r.Shards[shard].Peer, r.Shards[shard].Led
+	route := &r.Shards[r.Layout.Shard(r.Layout.FirstSlot(shard))]
+	return route.Peer, route.Led
+}
+
+// RoutedLayout returns the layout with the shards whose leaders Leader knows now. Unlike Layout, it never splits.
+func (n *Node) RoutedLayout() *cache.Layout {
+	if r := n.shared.Routes(); r != nil {
+		return r.Layout
+	}
+	return n.layout
+}
+
+// Heirs returns the shards that have replaced a shard, as far as the routes know, or otherwise the shard itself.
+func (n *Node) Heirs(shard int) []int { return heirsIn(n.shared.Routes(), shard) }
+
+// heirsIn replaces the shards that have split by their present descendants. The result has exactly their slots.
+func heirsIn(routes *session.Routes, shards ...int) (all []int) {
+	if !routes.HasSplit() {
+		return shards
+	}
+	for _, shard := range shards {
+		heirs := routes.Heirs(shard)
+		if len(heirs) == 1 { // it may be an ancestor
+			heirs[0] = shard
+		}
+		all = append(all, heirs...)
+	}
+	return all
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,17 +148,23 @@ func (a *nodeActor) refusesSave() (fault string) {
 		return session.ErrLoading
 	case a.saves.running:
 		return errSaving
+	case a.node.hasOnlyPart():
+		return "ERR this node has only some shards, so its file would lack keys: use redis-cli --rdb, or /api/backup"
 	case a.node.lacksReplica():
 		return "ERR this node has no complete replica, so its file would lack keys: save at the leader, or use /api/backup"
 	}
 	return ""
 }
 
-// lacksReplica reports whether a replicated node passes its commands to the leader. Without a leader it saves what it
-// has, because that is the way to rescue the keys of a lost majority.
+// hasOnlyPart is lacksReplica for a cluster that has become sharded, in which no node need have all keys.
+func (n *Node) hasOnlyPart() bool { return n.shared.Routes().HasSplit() && n.lacksReplica() }
+
+// lacksReplica reports whether clients see the cluster as one server, but this node lacks a shard. Without a leader it
+// saves what it has, because that is the way to rescue the keys of a lost majority.
 func (n *Node) lacksReplica() bool {
 	to := n.shared.Routes()
-	return n.Replicated() && (!to.Member || !to.Shards[0].Held && to.Shards[0].Address != "")
+	lacks := func(shard int) bool { return !to.Shards[shard].Held && to.Shards[shard].Address != "" }
+	return n.shared.LooksStandalone() && (!to.Member || slices.ContainsFunc(to.Layout.Present(), lacks))
 }
 
 // lastsave: LASTSAVE

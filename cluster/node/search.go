@@ -21,7 +21,7 @@ import (
 //	                        +--> FT._PART SEARCH to each other leader, which does the same and returns one partial result
 //
 // All of them work at the same time. Shards that have not answered are asked again, and after leaderWait the client gets an error. It
-// never gets the result of only some shards.
+// never gets the result of only some shards. If a shard splits before it has answered, its children are asked instead.
 
 // query is a round of a search on its way. It does not change until all shards have answered.
 type query struct {
@@ -61,7 +61,7 @@ func (n *Node) parsePart(args [][]byte) (q *query, digest string, shards []int, 
 	q = &query{cmd: n.shared.Table.Lookup(args[1]), args: args[4:]}
 	for word := range bytes.FieldsSeq(args[3]) {
 		shard, ok := cache.ParseInt(word)
-		if !ok || shard < 0 || shard >= int64(n.layout.Shards) {
+		if !ok || !n.layout.Names(int(shard)) {
 			return nil, "", nil, errPart
 		}
 		shards = append(shards, int(shard))
@@ -132,19 +132,17 @@ type scattering struct {
 
 // scatter runs a query on all shards, and then calls done. The caller and done hold the token of the node actor.
 func (n *Node) scatter(q *query, merge func([]byte), done func(error)) {
-	all := make([]int, n.layout.Shards)
-	for shard := range all {
-		all[shard] = shard
-	}
-	(&scattering{node: n, query: q, merge: merge, done: done}).ask(all)
+	(&scattering{node: n, query: q, merge: merge, done: done}).ask(n.RoutedLayout().Present())
 }
 
 // ask begins an attempt.
 func (s *scattering) ask(shards []int) {
 	n, routes := s.node, s.node.shared.Routes()
 	byOwner, byPeer, lost := map[int][]int{}, map[string][]int{}, []int(nil)
-	for _, shard := range shards {
+	for _, shard := range heirsIn(routes, shards...) {
 		switch owner := n.layout.Owner(shard); {
+		case routes != nil && !routes.Layout.Has(shard): // the node that asks has learnt of a split first
+			lost = append(lost, shard)
 		case routes == nil || routes.Member && (routes.Shards[shard].Led || routes.Shards[shard].Held && n.Replicated()):
 			byOwner[owner] = append(byOwner[owner], shard)
 		case routes.Member && routes.Shards[shard].Peer != "" && !s.forPeer:

@@ -160,6 +160,9 @@ func (m *importing) apply() error {
 			if handled >= m.early {
 				m.plan.PassedEarlyCopies()
 			}
+			if !m.target.Cluster && !m.srv.Node.RoutedLayout().Has(0) {
+				m.plan.BecomeSharded()
+			}
 			jobs, err = m.plan.Add(args, jobs[:0])
 			jobs = slices.DeleteFunc(jobs, m.forbids)
 			for i := range jobs {

@@ -24,7 +24,7 @@ type census struct {
 // takeCensus asks these servers. After an error some are missing in the result.
 func (m *importing) takeCensus() (census, error) {
 	counts, asked := census{evictions: counters{}, flushes: counters{}}, map[string]bool{}
-	for shard := range m.target.Lanes() {
+	for _, shard := range m.srv.Node.RoutedLayout().Present() {
 		address, _ := m.srv.Node.Leader(shard)
 		if asked[address] {
 			continue

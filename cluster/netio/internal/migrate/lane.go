@@ -35,6 +35,8 @@ type lane struct {
 	again []laneJob // older ones that were refused, because the server does not lead the shard
 	lost  bool      // the connection has ended
 	ended bool      // the import has ended
+
+	children []*lane // that have taken over: see lanesplit.go
 }
 
 // laneJob is a command on its way.
@@ -43,6 +45,8 @@ type laneJob struct {
 	offset  int64  // the stream is applied up to here while the command runs
 	queued  int64  // when it entered the lane, as a Unix time in milliseconds
 	checks  bool   // it is an EXISTS, which must find nothing
+	selects bool   // it is a SELECT for the following jobs
+	slot    int    // of its keys, once it has been refused
 	command []byte // in the form of resp.AppendCommand
 
 	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
@@ -58,13 +62,16 @@ func (m *importing) dialLeader(shard int) (*wire.RedisConn, error) {
 	return &wire.RedisConn{Conn: wire.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}, nil
 }
 
-// openLane starts the lane for a shard.
-func (m *importing) openLane(shard int) *lane {
+// newLane returns the lane for a shard.
+func (m *importing) newLane(shard int) *lane {
 	l := &lane{m: m, shard: shard, db: -1}
 	l.moved.L = &l.mu
-	context.AfterFunc(m.running, func() { l.change(func() { l.ended = true }) })
-	m.srv.Group.Go(l.run)
 	return l
+}
+
+func (l *lane) start() {
+	context.AfterFunc(l.m.running, func() { l.change(func() { l.ended = true }) })
+	l.m.srv.Group.Go(l.run)
 }
 
 func (l *lane) change(f func()) {
@@ -79,33 +86,58 @@ func (l *lane) put(job laneJob, args [][]byte) error {
 	if parts := l.m.srv.Node.InParts(args); parts != nil && job.standsFor == nil {
 		return l.putParts(job, args, parts)
 	}
+	for {
+		child, err := l.offer(job, args)
+		if child == nil {
+			return err
+		}
+		l = child
+	}
+}
+
+// offer is put for a command of any length. If the lane has handed over, it returns the child to ask instead.
+func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for !l.ended && (len(l.out) >= laneBytes || len(l.next) >= laneJobs) {
 		l.moved.Wait()
 	}
 	if l.ended {
-		return context.Canceled
+		return nil, context.Canceled
 	}
+	if l.children != nil {
+		return l.childFor(args), nil
+	}
+	job.queued = l.m.srv.Node.Now()
+	l.enqueue(job, args)
+	l.moved.Broadcast()
+	return nil, nil
+}
+
+// enqueue adds a command, after a SELECT if it needs one.
+func (l *lane) enqueue(job laneJob, args [][]byte) {
 	if job.db != l.db {
 		l.db = job.db
-		l.add(laneJob{db: job.db, offset: job.offset, checks: job.checks}, [][]byte{[]byte("SELECT"), strconv.AppendInt(nil, int64(job.db), 10)})
+		l.add(job.selection(), [][]byte{[]byte("SELECT"), strconv.AppendInt(nil, int64(job.db), 10)})
 	}
 	l.add(job, args)
-	l.moved.Broadcast()
-	return nil
+}
+
+// selection returns the job that selects the database of j, without its command.
+func (j *laneJob) selection() laneJob {
+	return laneJob{db: j.db, offset: j.offset, queued: j.queued, checks: j.checks, selects: true}
 }
 
 func (l *lane) add(job laneJob, args [][]byte) {
 	from := len(l.out)
 	l.out = resp.AppendCommand(l.out, args...)
-	job.command, job.queued = l.out[from:], l.m.srv.Node.Now()
+	job.command = l.out[from:]
 	l.next = append(l.next, job)
 }
 
 // run connects the lane, and connects it again until the import ends.
 func (l *lane) run() {
-	for {
+	for !l.handOver() {
 		c, err := l.m.dialLeader(l.shard)
 		if err != nil {
 			if !wire.Sleep(l.m.running, laneAgain) {
@@ -136,7 +168,9 @@ func selecting(jobs []laneJob) (all []laneJob) {
 	for _, job := range jobs {
 		if job.db != db {
 			db = job.db
-			all = append(all, laneJob{db: db, offset: job.offset, queued: job.queued, checks: job.checks, command: resp.AppendCommandString(nil, "SELECT", strconv.Itoa(db))})
+			selection := job.selection()
+			selection.command = resp.AppendCommandString(nil, "SELECT", strconv.Itoa(db))
+			all = append(all, selection)
 		}
 		all = append(all, job)
 	}
@@ -198,13 +232,14 @@ func (l *lane) read(c *wire.RedisConn) {
 		}
 		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
 		job, fault := sent[0], v.Err()
-		if strings.HasPrefix(fault, "MOVED ") {
+		moved := strings.HasPrefix(fault, "MOVED ")
+		if moved {
+			job.slot = l.m.slotOf(job.args())
+		}
+		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) { // no child can run the FLUSHALL of a single shard
 			again = append(again, job)
 		} else {
-			for _, earlier := range again { // the node leads the shard again, and has left these out
-				l.m.replied(&earlier, "another command came first")
-			}
-			again = nil
+			again = l.overtake(again, &job)
 			if !job.checks || fault != "" || v.Int > 0 {
 				l.m.replied(&job, fault)
 			}
@@ -229,7 +264,13 @@ func (l *lane) oldest() (offset int64, ok bool) {
 			return jobs[0].offset, true
 		}
 	}
-	return 0, false
+	for _, child := range l.children {
+		at, busy := child.oldest()
+		if busy && (!ok || at < offset) {
+			offset, ok = at, true
+		}
+	}
+	return offset, ok
 }
 
 // keptArgument is the length up to which the arguments of a command in parts stay for importing.replied, which needs keys, options

@@ -30,12 +30,13 @@ func (m *importing) checkRoom(dump io.ReaderAt, size int64, creates [][][]byte) 
 	if !m.source.Replace {
 		return nil
 	}
-	leaders, demands := make([]string, m.target.Lanes()), map[string]*demand{}
-	for shard := range leaders {
+	layout := m.srv.Node.RoutedLayout()
+	leaders, demands := make([]string, layout.Numbers()), map[string]*demand{}
+	for _, shard := range layout.Present() {
 		leaders[shard], _ = m.srv.Node.Leader(shard)
 	}
 	demandFor := func(key []byte) *demand {
-		leader := leaders[m.target.Lane(key)]
+		leader := leaders[layout.Shard(cache.Slot(key))]
 		if demands[leader] == nil {
 			demands[leader] = &demand{key: string(key)}
 		}
@@ -94,7 +95,7 @@ func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 // askRoom returns an error if a server is full, or could not meet a demand even if it were empty. A server that does
 // not answer passes, because the lanes wait for the next leader.
 func (m *importing) askRoom(d *demand) error {
-	c, err := m.dialLeader(m.target.Lane([]byte(d.key)))
+	c, err := m.dialLeader(m.srv.Node.RoutedLayout().Shard(cache.Slot([]byte(d.key))))
 	if err != nil {
 		return nil
 	}
