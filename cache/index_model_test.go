@@ -51,6 +51,8 @@ type indexModel struct {
 	json bool
 	keys int
 	x, y int // the vector of the next query
+
+	splits bool
 }
 
 var (
@@ -111,6 +113,9 @@ func (m *indexModel) store(key string) {
 
 // change changes the keyspace in one of the ways that there are.
 func (m *indexModel) change() {
+	if m.splits && m.r.IntN(4) == 0 {
+		divideSome(m.all, m.r, 4000)
+	}
 	key, field, ttl := m.key(), m.pick(modelFields), strconv.Itoa(1+m.r.IntN(20))
 	text, inJSON := m.value(field)
 	switch n := m.r.IntN(1000); {
@@ -174,7 +179,8 @@ func (m *indexModel) sweep() {
 // scan returns the documents of a shard.
 func (m *indexModel) scan(shard int) (all []scannedDocument) {
 	for _, key := range m.must("KEYS", "[de]:*").List {
-		if int(m.all.Layout().Key(key.Text).Shard) != shard || m.readable != nil && !m.readable(key.Text) {
+		if m.all.Layout().firstAncestor(int(m.all.Layout().Key(key.Text).Shard)) != shard ||
+			m.readable != nil && !m.readable(key.Text) {
 			continue
 		}
 		d := scannedDocument{key: string(key.Text), fields: m.read(string(key.Text))}

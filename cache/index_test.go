@@ -31,7 +31,7 @@ type indexClient struct {
 }
 
 func newIndexClient(t testing.TB, shards int) *indexClient {
-	k := NewKeyspace(Layout{Shards: shards, Owners: min(2, shards), Databases: 2, HashKey: [2]uint64{1, 2}})
+	k := NewKeyspace(*(&Layout{Shards: shards, Owners: min(2, shards), Databases: 2, HashKey: [2]uint64{1, 2}}).Fork())
 	ic := &indexClient{testClient: &testClient{t: t, keys: k, all: k.All(), table: NewTable(Commands), now: testNow}}
 	for owner := range k.layout.Owners {
 		ic.owned = append(ic.owned, k.Owned(owner))
