@@ -60,6 +60,14 @@ func (r *distantTrio) leader() (i int) {
 	return i
 }
 
+// carried returns the bytes that all links have carried.
+func (r *distantTrio) carried() (bytes int64) {
+	for _, l := range r.links {
+		bytes += l.carried.Load()
+	}
+	return bytes
+}
+
 // randomValue returns a value that cannot be compressed.
 func randomValue(bytes int) string {
 	value := make([]byte, bytes)
@@ -93,9 +101,9 @@ func (r *distantTrio) catchUp(b *testing.B, shape linkShape, bySnapshot bool) {
 	for i := range keys {
 		r.order(r.addresses[leader], "SET", strconv.Itoa(i), value)
 	}
-	link := r.links[away]
-	link.set(shape)
-	link.carried.Store(0)
+	r.links[away].set(shape)
+	r.links[leader].set(shape) // the leader may send on a connection that the follower has opened
+	before := r.carried()
 	b.ResetTimer()
 	r.start(away)
 	if bySnapshot {
@@ -104,7 +112,7 @@ func (r *distantTrio) catchUp(b *testing.B, shape linkShape, bySnapshot bool) {
 	}
 	r.awaitReady(away)
 	b.StopTimer()
-	ratio := float64(link.carried.Load()) / (keys * valueBytes)
+	ratio := float64(r.carried()-before) / (keys * valueBytes)
 	b.ReportMetric(ratio, "sent/missing")
 	assert.InDelta(b, 1.15, ratio, 0.15)
 }
@@ -137,5 +145,5 @@ func BenchmarkDistantNodes(b *testing.B) {
 	clients.Wait()
 	b.ReportMetric(float64(writes.Load())/b.Elapsed().Seconds(), "writes/s")
 	assert.Equal(b, before, term())
-	assert.Greater(b, r.links[(r.leader()+1)%3].carried.Load(), writes.Load()*int64(len(value))/2)
+	assert.Greater(b, r.carried(), writes.Load()*int64(len(value)))
 }

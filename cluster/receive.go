@@ -1,9 +1,18 @@
 package cluster
 
 import (
+	"duva/cluster/internal/level"
 	"duva/cluster/peer"
 	"duva/raft"
 )
+
+// rollCallPort returns replica.Ports.RollCall.
+func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) bool {
+	return func(to raft.NodeID, frame []byte) bool {
+		v := m.view.Load()
+		return v != nil && v.Topology.Level >= level.RollCalls && sender.SendRollCall(to, frame)
+	}
+}
 
 // receiveRaft passes the Raft messages among the frames of another node to the replicas, all in one turn.
 func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
@@ -14,6 +23,9 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	repl := &m.self.Load().Repl
 	h.ReceiveDecoded(len(frames), func(i int, msg *raft.Message) bool {
 		f := &frames[i]
+		if f.Kind == peer.RollCall {
+			h.ReceiveRollCall(from, f.Body)
+		}
 		if f.Kind != peer.Raft && f.Kind != peer.RaftData {
 			return false
 		}

@@ -182,7 +182,24 @@ func (s *Sender) send(to raft.NodeID, kind Kind, m *raft.Message) {
 		s.buf = nil
 	}
 	later := m.Kind == raft.MsgHeartbeatResp && m.Granted
-	if !later && !slices.Contains(s.queued, to) {
+	if !later {
+		s.owe(to)
+	}
+}
+
+// SendRollCall queues a copy of a frame of that kind until Flush. It returns false if the frame would not leave then.
+func (s *Sender) SendRollCall(to raft.NodeID, body []byte) bool {
+	if len(body) >= Shared || Congested(s.Links, to) {
+		return false
+	}
+	s.Links.Queue(to, RollCall, body)
+	s.owe(to)
+	return true
+}
+
+// owe adds a node to the receivers of the next Flush.
+func (s *Sender) owe(to raft.NodeID) {
+	if !slices.Contains(s.queued, to) {
 		s.queued = append(s.queued, to)
 	}
 }

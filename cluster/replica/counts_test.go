@@ -31,6 +31,9 @@ type countedNodes struct {
 	groups []raft.Group
 
 	frames, writes, committed atomic.Int64
+
+	now        atomic.Int64
+	changeRoll func(frame []byte) []byte // before a frame of a roll call arrives; may be nil
 }
 
 // countedLinks are the outgoing connections of a node.
@@ -52,16 +55,16 @@ func (l *countedLinks) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 
 func (l *countedLinks) Flush(raft.NodeID) { l.nodes.writes.Add(1) }
 
-// next returns the body of the next frame for a node, or nil.
-func (l *countedLinks) next(to int) []byte {
+// next returns the next frame for a node, or no body.
+func (l *countedLinks) next(to int) (peer.Kind, []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	in := &l.inputs[to]
 	in.Limit = peer.MaxBody
 	for {
-		_, body, _ := in.Next()
+		kind, body, _ := in.Next()
 		if body != nil || len(l.queued[to]) == 0 {
-			return body
+			return kind, body
 		}
 		n := copy(in.Room(), l.queued[to])
 		in.Add(n)
@@ -79,7 +82,7 @@ func newCountedNodes(t *testing.T, groups int) *countedNodes {
 	for g := range raft.Group(groups) {
 		c.groups = append(c.groups, g)
 	}
-	var now, founded atomic.Int64
+	var founded atomic.Int64
 	for i := range c.hosts {
 		sys, sender := actor.New(actor.Options{}), peer.Sender{Links: &c.links[i]}
 		t.Cleanup(sys.Stop)
@@ -89,8 +92,8 @@ func newCountedNodes(t *testing.T, groups int) *countedNodes {
 			Groups: c.groups, LendEntries: true,
 			Raft: raft.Options{Lag: 5 * raft.Millisecond, ElectionMin: second, ElectionMax: latest},
 			Ports: Ports{
-				Log: slog.New(slog.DiscardHandler), Clock: func() time.Duration { return time.Duration(now.Load()) },
-				Send: sender.Send, SendRoutine: sender.SendRoutine, Flush: sender.Flush,
+				Log: slog.New(slog.DiscardHandler), Clock: func() time.Duration { return time.Duration(c.now.Load()) },
+				Send: sender.Send, SendRoutine: sender.SendRoutine, Flush: sender.Flush, RollCall: sender.SendRollCall,
 				State: func(raft.Group) StateMachine { return new(stateless) },
 				Done: func(_ raft.Group, o raft.Outcome) {
 					if o.Result == raft.Committed {
@@ -107,7 +110,7 @@ func newCountedNodes(t *testing.T, groups int) *countedNodes {
 	for founded.Load() < 3 {
 		runtime.Gosched()
 	}
-	now.Store(int64(3 * time.Second))
+	c.now.Store(int64(3 * time.Second))
 	c.round(func(h *Host, g raft.Group) { h.Read(g, raft.Read{}) }) // waits for the elections
 	return c
 }
@@ -137,7 +140,14 @@ func (c *countedNodes) turn(to int) {
 	h.sys.BeginBatch()
 	defer h.sys.EndBatch()
 	for from := range c.links {
-		for body := c.links[from].next(to); body != nil; body = c.links[from].next(to) {
+		for kind, body := c.links[from].next(to); body != nil; kind, body = c.links[from].next(to) {
+			if kind == peer.RollCall {
+				if c.changeRoll != nil {
+					body = c.changeRoll(body)
+				}
+				h.ReceiveRollCall(raft.NodeID{byte(from + 1)}, body)
+				continue
+			}
 			h.ReceiveDecoded(1, func(_ int, m *raft.Message) bool {
 				return peer.ParseMessageInto(m, body, raft.NodeID{byte(from + 1)}, &h.id.Repl) == nil
 			})
@@ -166,7 +176,11 @@ func TestATurnCostsTwoWritesAndNoAllocationForAnyNumberOfGroups(t *testing.T) {
 					}
 				})
 				calls := float64(rounds * groups)
-				assert.EqualValues(t, 2*calls, c.frames.Load(), "frames")
+				if name == "reads" {
+					assert.Less(t, c.frames.Load(), int64(8*rounds), "frames: two for each turn that no timer splits")
+				} else {
+					assert.EqualValues(t, 2*calls, c.frames.Load(), "frames")
+				}
 				assert.Greater(t, whole, rounds, "rounds with two writes, in both runs; a timer splits a stalled turn")
 				assert.Less(t, allocations/calls, 0.5, "allocations for a call; timers and growing logs need a few")
 				t.Logf("%.3f allocations for a call", allocations/calls)

@@ -51,6 +51,11 @@ const (
 	ClientIDs = 5 // the client ids of a replicated cluster are unique, so nodes look for clients at each other
 	Settings  = 5 // the meta group of a replicated cluster stores the settings that govern keys
 
+	RollCalls = 5 // one frame confirms the reads of many groups
+
+	// Duplex connections carry Raft frames in both directions. Two nodes that know this level use them at any level.
+	Duplex = 5
+
 	// Hints change no entry's effect, so two nodes that know this level exchange them at any level.
 	Hints = 5
 

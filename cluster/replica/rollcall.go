@@ -1,0 +1,227 @@
+package replica
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"duva/raft"
+)
+
+// A roll call confirms the reads of all groups of a drain with one frame to each witness and one answer, and without a
+// Step: see raft.Claim. A read that it has not confirmed after raft.Options.Lag goes to its machine.
+//
+//	kind 1 | the first bytes of the cluster's id 4 | number 8 | only in a question: claims of 7 uvarints each
+
+// The kinds of frames.
+const (
+	rollQuestion byte = iota + 1
+	rollYes           // to all claims
+	rollNo
+)
+
+const (
+	rollHead = 1 + 4 + 8
+
+	// mostEnrolled limits rollCalls.reads. Further reads go to their machines.
+	mostEnrolled = 1024
+
+	// A group rests from roll calls after one has failed, twice as long each time. So a distant witness delays few reads.
+	leastRollRest, mostRollRest = 20 * raft.Millisecond, 10 * second
+)
+
+// rollCalls is the driver's part of the roll calls.
+type rollCalls struct {
+	reads  []enrolled // the oldest first
+	number uint64     // of the last question. The first is random, so that no answer to an earlier process fits
+	frame  []byte
+}
+
+// enrolled is a read in a roll call.
+type enrolled struct {
+	group   *group
+	read    raft.Read
+	claim   raft.Claim
+	witness raft.NodeID
+	index   raft.Index // that the state must contain
+	until   raft.Time
+	number  uint64
+	last    byte // the kind of the last frame about it; 0: there was none
+}
+
+// rollRest is a group's part of the roll calls.
+type rollRest struct{ until, length raft.Time }
+
+// rollFrame is a received frame.
+type rollFrame struct {
+	from raft.NodeID
+	body []byte
+}
+
+func (*rollFrame) toDriver() {}
+
+var unusedRollFrames boxes[rollFrame]
+
+// ReceiveRollCall takes a frame that another Host has passed to Ports.RollCall, and keeps its memory. It drops the
+// frame if too many messages wait. Like ReceiveHere, it must not be called in a turn of an actor.
+func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
+	if len(frame) >= rollHead && [4]byte(frame[1:]) == [4]byte(h.id.Repl[:]) && h.opt.Ports.RollCall != nil {
+		d := h.driver
+		d.admit(unusedRollFrames.get(rollFrame{from, frame}), 1, &d.peers, h.opt.Limits.Messages, d.ref.TellHere)
+	}
+}
+
+// enrol leaves the group's new reads to the next roll call if it can, and reports whether it does.
+func (g *group) enrol() bool {
+	d := g.driver
+	opt := &d.host.opt
+	if opt.Ports.RollCall == nil || d.stepped < g.rollRest.until || len(d.roll.reads)+len(g.reads) > mostEnrolled {
+		return false
+	}
+	claim, witness, ok := g.m.Claim()
+	if !ok {
+		return false
+	}
+	for _, r := range g.reads {
+		d.roll.reads = append(d.roll.reads, enrolled{
+			group: g, read: r, claim: claim, witness: witness, index: g.view.Commit, until: d.stepped + opt.Raft.Lag,
+		})
+	}
+	return true
+}
+
+// callRoll asks for the new reads, and ends those that are confirmed or have failed.
+func (d *driver) callRoll() {
+	all, kept := d.roll.reads, 0
+	for i := range all {
+		if all[i].last == 0 {
+			d.askWitness(all[i].witness, all[i:])
+		}
+		if !all[i].end() {
+			all[kept] = all[i]
+			kept++
+		}
+	}
+	d.roll.reads = slices.Delete(all, kept, len(all))
+}
+
+// askWitness sends one question for those of some new reads that have a witness.
+func (d *driver) askWitness(witness raft.NodeID, reads []enrolled) {
+	if d.roll.number == 0 {
+		d.roll.number = d.host.sys.Uint64()
+	}
+	d.roll.number++
+	d.beginRollFrame(rollQuestion, d.roll.number)
+	for i := range reads {
+		r := &reads[i]
+		if r.witness == witness {
+			r.last, r.number = rollQuestion, d.roll.number
+			d.roll.frame = appendClaim(d.roll.frame, &r.claim)
+		}
+	}
+	if !d.sendRollFrame(witness) {
+		d.roll.answered(witness, d.roll.number, rollNo)
+	}
+}
+
+func (d *driver) beginRollFrame(kind byte, number uint64) {
+	head := append(append(d.roll.frame[:0], kind), d.host.id.Repl[:4]...)
+	d.roll.frame = binary.LittleEndian.AppendUint64(head, number)
+}
+
+func (d *driver) sendRollFrame(to raft.NodeID) bool {
+	d.unflushed = true
+	return d.host.opt.Ports.RollCall(to, d.roll.frame)
+}
+
+// hearRoll answers a question, or notes an answer.
+func (d *driver) hearRoll(f rollFrame) {
+	d.peers.Add(-1)
+	kind, number := f.body[0], binary.LittleEndian.Uint64(f.body[5:])
+	switch kind {
+	case rollQuestion:
+		d.beginRollFrame(d.judgeClaims(f.body[rollHead:]), number)
+		d.sendRollFrame(f.from)
+	case rollYes, rollNo:
+		d.roll.answered(f.from, number, kind)
+	}
+}
+
+// judgeClaims returns the answer to encoded claims.
+func (d *driver) judgeClaims(claims []byte) byte {
+	for len(claims) > 0 {
+		claim, rest, ok := cutClaim(claims)
+		g := d.host.find(claim.Group)
+		if !ok || g == nil || !g.m.Confirms(claim) {
+			return rollNo
+		}
+		claims = rest
+	}
+	return rollYes
+}
+
+func (c *rollCalls) answered(witness raft.NodeID, number uint64, answer byte) {
+	for i := range c.reads {
+		r := &c.reads[i]
+		if r.number == number && r.last == rollQuestion && r.witness == witness {
+			r.last = answer
+		}
+	}
+}
+
+// deadline returns the time at which the oldest read goes to its machine.
+func (c *rollCalls) deadline() raft.Time {
+	if len(c.reads) == 0 {
+		return raft.Never
+	}
+	return c.reads[0].until
+}
+
+// end reports the outcome of a read or passes it to its machine. It returns false if the read has to wait.
+func (r *enrolled) end() bool {
+	g, d := r.group, r.group.driver
+	switch {
+	case r.last == rollYes && g.view.Applied >= r.index:
+		claim, _, _ := g.m.Claim()
+		if claim == r.claim {
+			g.rollRest.length = 0
+			d.host.opt.Ports.Done(g.id, raft.Outcome{
+				ID: r.read.ID, Of: raft.OfRead, Result: raft.Committed,
+				Index: g.view.Applied, Leader: g.view.Leader, Node: g.view.Node,
+			})
+			return true
+		}
+	case r.last != rollNo && d.stepped < r.until:
+		return false
+	case d.stepped >= g.rollRest.until:
+		g.rollRest.length = min(max(2*g.rollRest.length, leastRollRest), mostRollRest)
+		g.rollRest.until = d.stepped + g.rollRest.length
+	}
+	in := d.input(raft.InRead)
+	in.Read = []raft.Read{r.read}
+	g.step(in)
+	return true
+}
+
+func appendClaim(dst []byte, c *raft.Claim) []byte {
+	for _, v := range [...]uint64{
+		uint64(c.Group), uint64(c.Branch), uint64(c.Term), uint64(c.Leader), uint64(c.Witness), c.Life, uint64(c.Version),
+	} {
+		dst = binary.AppendUvarint(dst, v)
+	}
+	return dst
+}
+
+func cutClaim(b []byte) (c raft.Claim, rest []byte, ok bool) {
+	var v [7]uint64
+	for i := range v {
+		number, n := binary.Uvarint(b)
+		if n <= 0 {
+			return c, nil, false
+		}
+		v[i], b = number, b[n:]
+	}
+	return raft.Claim{
+		Group: raft.Group(v[0]), Branch: uint32(v[1]), Term: raft.Term(v[2]), Leader: raft.ReplicaID(v[3]),
+		Witness: raft.ReplicaID(v[4]), Life: v[5], Version: raft.Index(v[6]),
+	}, b, (v[0]|v[1])>>32 == 0
+}
