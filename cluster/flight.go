@@ -10,6 +10,9 @@ import (
 // their chunks. Further ones wait for acknowledgements. It is well below the length at which a connection drops frames.
 const flightBytes = 32 << 20
 
+// batchBytes is raft.Options.BatchBytes of a sharded cluster.
+const batchBytes = 32 << 10
+
 // shareFlight divides flightBytes among the groups. A few groups get wide windows, which fill a link with a long delay.
 func shareFlight(opt *replica.Options) {
 	const appends, chunkBytes = 2, 256 << 10 // the defaults of Window and ChunkBytes

@@ -137,6 +137,9 @@ func chaosConfig(r *rand.Rand) Options {
 	}
 	if r.IntN(2) == 0 {
 		c.Lag, c.Frugal, c.Announce = Time(1+r.IntN(10))*Millisecond, true, r.IntN(2) == 0
+		if !c.Announce {
+			c.BatchBytes = 500 * c.ChunkWindow
+		}
 	}
 	return c
 }

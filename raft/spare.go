@@ -1,6 +1,6 @@
 package raft
 
-import "slices"
+import "bytes"
 
 // A leader needs only a majority to commit an entry or to confirm a read. With Options.Lag it serves that many voters at once. The others are
 // spares: they get their entries at multiples of Lag, many in one message, and only the periodic heartbeats. So each entry costs two messages
@@ -13,6 +13,7 @@ const (
 	lateFor    = 100 * Millisecond  // a late voter is not counted on for this long
 	waitedFor  = 1000 * Millisecond // a follower whose clients have waited for this leader is no spare for this long
 	quietLags  = 5                  // after this many times Lag without an entry, a spare gets the next one at once
+	batchLags  = 4                  // a small batch waits for this many times Lag at most
 	spareBytes = 256 << 10          // if the leader keeps more entries in memory, there are no spares
 )
 
@@ -57,7 +58,7 @@ func (m *Machine) precedes(a, b *peer) bool {
 	if waits := m.now < a.lag.waited; waits != (m.now < b.lag.waited) {
 		return waits
 	}
-	return slices.Compare(a.node[:], b.node[:]) < 0
+	return a != b && bytes.Compare(a.node[:], b.node[:]) < 0
 }
 
 // withholds reports whether the entries that a peer lacks wait for the next multiple of Lag.
@@ -91,9 +92,23 @@ func (m *Machine) wakeForSpares() {
 	}
 }
 
-// catchUp finds the late voters, and lets the present Step send all that has been withheld.
+// NextBatch returns when a small batch of entries that nobody waits for is due, if the last one was at some time. That
+// is a multiple of Lag, which must not be 0. With Options.BatchBytes the groups take turns, so each has larger batches,
+// while a node has as many entries at a time.
+func (m *Machine) NextBatch(last Time) Time {
+	tick := last/m.cfg.Lag + 1
+	if m.cfg.BatchBytes > 0 {
+		tick += batchLags - 1 - (tick+Time(m.fence.Group))%batchLags
+	}
+	return tick * m.cfg.Lag
+}
+
+// catchUp finds the late voters, and lets the present Step send all that has been withheld, if that is due.
 func (m *Machine) catchUp() {
-	m.lead.catchUpAt, m.lead.caughtUp = 0, m.now
+	m.lead.catchUpAt = 0
+	if m.log.bytes >= m.cfg.BatchBytes || m.now >= m.NextBatch(m.lead.caughtUp) {
+		m.lead.caughtUp = m.now
+	}
 	need := m.overdueRound()
 	for i := range m.lead.peers {
 		if p := &m.lead.peers[i]; p.flying > 0 && m.now >= p.lag.asked+m.cfg.Lag || !p.lag.spare && p.round < need {

@@ -128,3 +128,17 @@ func TestALeaderKeepsNoEntriesInMemoryForAPeerWithoutAConnection(t *testing.T) {
 	w.run(3 * lateFor)
 	assert.Equal(t, w.l.m.log.last, w.spare.m.log.last, "it gets them from the log")
 }
+
+func TestOnlyASmallBatchWaitsForSeveralLags(t *testing.T) {
+	for batchBytes, period := range map[int]Time{1: testLag, 1 << 20: batchLags * testLag} {
+		w := newThriftyWorld(t, false)
+		w.l.m.cfg.BatchBytes = batchBytes
+		began := w.now
+		w.write(500)
+		assert.InDelta(t, int((w.now-began)/period), w.sent[w.spare][MsgAppend], 2)
+		w.run(period + Millisecond)
+		assert.Equal(t, w.l.m.log.last, w.spare.m.log.last)
+		w.stalled = w.first
+		assert.LessOrEqual(t, w.write(5), 2*testLag+Millisecond, "the spare replaces a stalled follower")
+	}
+}

@@ -109,19 +109,22 @@ func (g *group) vitalDue(now raft.Time) bool {
 	return g.vital == now
 }
 
-// lingers reports whether a follower leaves its new entries for the next multiple of raft.Options.Lag, because many entries in one span cost
+// lingers reports whether a follower leaves its new entries for raft.Machine.NextBatch, because many entries in one span cost
 // less. The driver then wakes the group at that time.
 func (g *group) lingers(in *raft.Input) bool {
 	d := g.driver
 	opt := &d.host.opt.Raft
 	streams := in.Kind == raft.InSaved || in.Kind == raft.InApplied || in.Kind == raft.InReceive && (in.Receive.Kind == raft.MsgAppend || in.Receive.Kind == raft.MsgHeartbeat)
+	for i := range in.Receive.Entries {
+		g.arrived += len(in.Receive.Entries[i].Data)
+	}
 	if opt.Lag == 0 || opt.Announce || g.view.Role != raft.Follower || g.want <= g.given {
 		return false
 	}
-	if streams && d.stepped < g.giveAt {
+	if streams && d.stepped < g.giveAt && (opt.BatchBytes == 0 || g.arrived < opt.BatchBytes) {
 		d.due[g.place] = min(d.due[g.place], g.giveAt)
 		return true
 	}
-	g.giveAt = (d.stepped/opt.Lag + 1) * opt.Lag
+	g.giveAt, g.arrived = g.m.NextBatch(d.stepped), 0
 	return false
 }

@@ -87,6 +87,7 @@ func (p *Pipeline) Apply() Progress {
 		}
 		calls += int(c.place+c.reader.Place()-before) + 1
 		if c.parts.first == nil && len(c.reader.Rest()) == 0 {
+			e = &c.entries[0] // see joinNext
 			after := p.weigh()
 			p.Ledger.Add(e.Index, p.growing+after-live)
 			live = after

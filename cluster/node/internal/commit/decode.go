@@ -68,7 +68,9 @@ func (p *Pipeline) decode(d *decoder) {
 		var err error
 		switch d.args, err = reader.Next(c, d.args, layout.Databases); {
 		case err == io.EOF:
-			return
+			if d.batch.Whole || !d.batch.Pauses || !p.joinNext() {
+				return
+			}
 		case err != nil:
 			p.damaged()
 		case c.Cmd == entry.Preamble:
@@ -82,6 +84,28 @@ func (p *Pipeline) decode(d *decoder) {
 			d.batch.Whole = d.batch.Whole || reader.InTxn()
 		}
 	}
+}
+
+// joinedBytes is the length of the longest entry that joins the batch of the entry before it.
+const joinedBytes = 1 << 10
+
+// joinNext opens the next entry before the commands of the open one have run, and reports whether it has. With many
+// shards most entries have one command, whose lookup would overlap with no other. Both entries then count as one that
+// is applied in part, so nothing on this node may wait for the end of the first.
+func (p *Pipeline) joinNext() bool {
+	c := &p.committed
+	if len(c.entries) < 2 || p.Cluster == nil || p.Hook != nil || p.Proposes() || p.proposing() {
+		return false
+	}
+	next := &c.entries[1]
+	if len(next.Data) > joinedBytes || !entry.Plain(next.Data) || !entry.Plain(c.entries[0].Data) {
+		return false
+	}
+	writes := c.place + c.reader.Place()
+	c.entries = c.entries[1:]
+	p.open(next)
+	c.place = writes // Apply counts them
+	return true
 }
 
 // damaged stops the server, because its keys would differ from those of the other replicas.

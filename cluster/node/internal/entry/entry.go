@@ -53,7 +53,7 @@ func row(name string) *cache.Command { return Commands.Lookup([]byte(name)) }
 // entry that has more, or is damaged.
 func HasScript(data []byte, words *int) bool {
 	var room [8][]byte
-	for rest := data[min(HeaderBytes, len(data)):]; len(rest) > 0; {
+	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
 		args, after, ok := resp.CutCommand(room[:0], rest)
 		if *words -= len(args); !ok || *words < 0 || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
 			return true

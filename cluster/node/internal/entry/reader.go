@@ -31,7 +31,12 @@ type Reader struct {
 
 // Open begins to read the entry at an index of the log. data has at least HeaderBytes.
 func (r *Reader) Open(data []byte, index uint64) {
-	*r = Reader{rest: data[HeaderBytes:], index: index, time: Time(data), id: ID(data)}
+	commands, usual := cutUsualTerms(data)
+	*r = Reader{}
+	r.rest, r.index, r.time, r.id = commands, index, Time(data), ID(data)
+	if usual {
+		r.terms.Level = level.Newest
+	}
 }
 
 // Rest returns the bytes that have not been read.

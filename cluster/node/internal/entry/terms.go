@@ -55,6 +55,17 @@ func (t Terms) encoded() []byte {
 	return usualTerms[t.Level]
 }
 
+// cutUsualTerms returns the commands of an entry, without the first one if that states the newest level and no more.
+func cutUsualTerms(data []byte) (commands []byte, usual bool) {
+	return bytes.CutPrefix(data[min(HeaderBytes, len(data)):], usualTerms[level.Newest])
+}
+
+// Plain reports whether an entry has the usual terms of the newest level, and no Preamble.
+func Plain(data []byte) bool {
+	commands, usual := cutUsualTerms(data)
+	return usual && !bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("6\r\nbehind\r\n"))
+}
+
 // parseTerms decodes the command that states the terms. ok is false if this release does not know the level.
 func parseTerms(args [][]byte) (t Terms, ok bool) {
 	stated, ok := cache.ParseInt(args[1])
