@@ -1,7 +1,5 @@
 package raft
 
-import "bytes"
-
 // A leader needs only a majority to commit an entry or to confirm a read. With Options.Lag it serves that many voters at once. The others are
 // spares: they get their entries at multiples of Lag, many in one message, and only the periodic heartbeats. So each entry costs two messages
 // instead of four, and the spares write their logs seldom.
@@ -58,7 +56,7 @@ func (m *Machine) precedes(a, b *peer) bool {
 	if waits := m.now < a.lag.waited; waits != (m.now < b.lag.waited) {
 		return waits
 	}
-	return a != b && bytes.Compare(a.node[:], b.node[:]) < 0
+	return a != b && string(a.node[:]) < string(b.node[:])
 }
 
 // withholds reports whether the entries that a peer lacks wait for the next multiple of Lag.
