@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"
@@ -43,6 +44,6 @@ func TestAPulseCannotNameAGroupThatDoesNotExist(t *testing.T) {
 	m := &Member{sys: sys, cfg: &config.Config{Shards: 2}}
 	m.self.Store(&peer.Identity{Node: raft.NodeID{1}})
 	a, other := newMemberActor(m), raft.NodeID{2}
-	a.Receive(pulsed{other, pulse{rows: []pulseRow{{group: group(2), term: 1}}}})
+	a.Receive(pulsed{other, pulse{rows: []pulseRow{{group: group(cache.ShardNumbers), term: 1}}}})
 	assert.Empty(t, a.neighbour(other).led)
 }
