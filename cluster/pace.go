@@ -21,6 +21,7 @@ const (
 type pace struct {
 	round  uint64
 	large  bool
+	waits  bool          // this node joins many others. It does not know their level, so it marks no pulse as slow
 	period time.Duration // the number of the present slowPeriod
 	led    []ledTerm     // by this node
 	due    bool          // this round has slow pulses
@@ -51,7 +52,8 @@ func (a *memberActor) beginRound() {
 	p.round++
 	p.large = len(a.topo.Members) >= largeCluster && a.topo.Level >= level.ManyMembers && len(a.topo.Shards) > 1 &&
 		a.m.cfg.TTL >= 3*slowPeriod
-	if !p.large {
+	p.waits = a.topo.Version == 0 && len(a.kept) > level.FewMembers
+	if !p.large && !p.waits {
 		a.m.sharers.Store(nil)
 		return
 	}
@@ -92,13 +94,13 @@ func (a *memberActor) beginRound() {
 // paceFor reports whether a node gets a pulse in this round, whether that is slow, and whether it names the members.
 func (a *memberActor) paceFor(id raft.NodeID) (due, slow, full bool) {
 	p, n := &a.pace, a.neighbour(id)
-	if !p.large || n.near == p.round {
+	if !p.large && !p.waits || n.near == p.round {
 		n.slowOn = 0
 		return true, false, a.beats%20 == 0
 	}
 	first := n.slowOn != n.links
 	n.slowOn = n.links
-	return p.due || first, true, p.full || first
+	return p.due || first, p.large, p.full || first
 }
 
 // shownMembers returns the members of a group for a pulse. Nobody needs the many learners of a large meta group.
