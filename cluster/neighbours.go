@@ -163,7 +163,9 @@ func (a *memberActor) greet(who *peer.Identity) {
 	}
 	n := a.neighbour(who.Node)
 	n.address, n.life, n.until = who.Peer, who.Life, a.now()+partTime
-	a.keep()
+	if !slices.Contains(a.kept, peer.Address{Node: who.Node, Peer: who.Peer}) {
+		a.keep()
+	}
 }
 
 // tellRemoved informs a replica of this node that the leader of its group has removed it, or that its addition was never

@@ -79,7 +79,7 @@ func (a *memberActor) state() view.State {
 	now, topo := a.now(), a.shown
 	s := view.State{
 		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.effectiveTTL().Milliseconds(),
-		Shards: make([]view.Shard, len(topo.Shards)), Nodes: map[raft.NodeID]view.Node{}, Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
+		Shards: make([]view.Shard, len(topo.Shards)), Nodes: make(map[raft.NodeID]view.Node, len(topo.Members)), Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
 		LongLeaderless:    a.lastLed == nil || now-a.lastLedAt > leaderlessTime,
@@ -91,7 +91,9 @@ func (a *memberActor) state() view.State {
 	}
 	if a.m.links != nil { // they open after the first publish
 		s.Sent, s.Received = a.m.links.sent.Load(), a.m.received.Load()
-		for _, c := range a.m.links.Connections() {
+		connections := a.m.links.Connections()
+		s.Links = slices.Grow(s.Links, len(connections))
+		for _, c := range connections {
 			s.Links = append(s.Links, view.Link{To: c.To, Node: c.Node, Since: c.Since.UnixMilli(), Allocated: c.Allocated, Used: c.Used})
 		}
 	}

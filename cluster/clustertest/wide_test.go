@@ -110,14 +110,17 @@ func TestLargeClustersSurviveFaults(t *testing.T) {
 
 // BenchmarkIdleTraffic forms a cluster, writes through each node, and counts what the nodes send in a simulated second.
 func BenchmarkIdleTraffic(b *testing.B) {
-	for _, size := range [][2]int{{3, 12}, {32, 192}, {200, 256}} {
+	for _, size := range [][2]int{{3, 12}, {32, 12}, {200, 12}} {
 		b.Run(fmt.Sprintf("nodes=%d,shards=%d", size[0], size[1]), func(b *testing.B) {
 			defer debug.SetGCPercent(debug.SetGCPercent(200))
 			world := sim.New(1)
 			plan := widePlan(size[0], size[1])
-			plan.Segment = 1 << 20
+			plan.Snapshot = 64 << 10
 			w := newWorld(&nodetest.World{World: world, Rand: rand.New(world)}, plan)
 			w.Observe = nil // the checks between steps would take most of the time
+			for _, s := range w.servers {
+				s.flags = []string{"--join", w.servers[0].client}
+			}
 			w.startAll()
 			for why := "not started"; why != ""; why = cmp.Or(w.unrest(), w.uneven()) {
 				require.False(b, w.Failed() || w.Elapsed() > 3*restWithin, why)
