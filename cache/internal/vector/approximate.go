@@ -20,7 +20,7 @@ type batch struct {
 	first     int       // the document of estimates[0]
 	estimates []float32 // of at most batchPages pages
 	best      []Match   // of the groups, if not tried yet; the most promising last
-	next      int       // the first estimate that has not been compared with the limit
+	next      int       // the first estimate that may still be within the limit
 }
 
 func (b *batch) open() bool { return b.next < len(b.estimates) }
@@ -46,6 +46,7 @@ func (s *Search) estimateBatch() (work int) {
 	}
 	docs := len(pages) * pageDocs
 	*b = batch{first: s.next * pageDocs, estimates: slices.Grow(b.estimates[:0], docs)[:docs], best: b.best[:0]}
+	s.estimator.fetch(pages)
 	for n, p := range pages {
 		s.estimator.estimate((*[pageDocs]float32)(b.estimates[n*pageDocs:]), p, pages[min(n+1, len(pages)-1)])
 		for start := n * pageDocs; start < (n+1)*pageDocs; start += groupDocs {
@@ -67,14 +68,32 @@ func (s *Search) tryCandidate() (work int) {
 	if last := len(b.best) - 1; last >= 0 && b.best[last].Distance <= s.limit {
 		doc := b.best[last].Doc
 		b.best, b.estimates[int(doc)-b.first] = b.best[:last], skip
-		s.Offer(doc)
+		next := doc
+		if last > 0 {
+			next = b.best[last-1].Doc
+		}
+		s.offerBefore(doc, next)
 		return s.offerWork()
 	}
-	from := b.next &^ (lanes - 1) // the estimates before b.next are skip, or beyond the limit
+	at := b.next
+	within := b.estimates[at] <= s.limit
+	b.estimates[at] = skip
+	from := at &^ (lanes - 1) // the estimates up to this one are skip, or beyond the limit
 	b.next = from + kernel.firstWithin(b.estimates[from:], s.limit)
-	if b.open() {
-		b.estimates[b.next] = skip
-		s.Offer(uint32(b.first + b.next))
+	if within {
+		s.offerBefore(uint32(b.first+at), uint32(b.first+b.next))
 	}
 	return b.next - from + s.offerWork()
+}
+
+// offerBefore is Offer, during which the processor fetches the vector of the next candidate.
+func (s *Search) offerBefore(doc, next uint32) {
+	v, coming := s.store.vector(doc), s.store.vector(next)
+	if v == nil {
+		return
+	}
+	if coming == nil {
+		coming = v
+	}
+	s.consider(Match{doc, s.store.spec.Metric.distance(s.query.Vector, v, &coming[0])})
 }

@@ -3,11 +3,12 @@ package vector
 import "math"
 
 // distance returns the distance of two vectors that have passed prepare. It may be infinite, but is never NaN.
-func (m Metric) distance(a, b []float32) float32 {
+// Meanwhile the processor fetches the vector that begins at next.
+func (m Metric) distance(a, b []float32, next *float32) float32 {
 	if m == L2 {
-		return squaredDistance(a, b)
+		return squaredDistanceBefore(a, b, next)
 	}
-	d := 1 - dot(a, b)
+	d := 1 - dotBefore(a, b, next)
 	switch {
 	case m == Cosine && d < 0x1p-7:
 		// The subtraction has lost most digits. For unit vectors this form is the same, and is 0 if they are equal.
@@ -33,9 +34,11 @@ func (m Metric) prepare(v []float32) {
 }
 
 // dot returns the inner product.
-func dot(a, b []float32) float32 {
+func dot(a, b []float32) float32 { return dotBefore(a, b, &b[0]) }
+
+func dotBefore(a, b []float32, next *float32) float32 {
 	i := len(a) &^ (lanes - 1)
-	s0, s1, s2, s3 := kernel.products(a[:i], b[:i])
+	s0, s1, s2, s3 := kernel.products(a[:i], b[:i], next)
 	for ; i < len(a); i++ {
 		s0 += float32(a[i] * b[i])
 	}
@@ -43,9 +46,11 @@ func dot(a, b []float32) float32 {
 }
 
 // squaredDistance returns the square of the Euclidean distance.
-func squaredDistance(a, b []float32) float32 {
+func squaredDistance(a, b []float32) float32 { return squaredDistanceBefore(a, b, &b[0]) }
+
+func squaredDistanceBefore(a, b []float32, next *float32) float32 {
 	i := len(a) &^ (lanes - 1)
-	s0, s1, s2, s3 := kernel.squares(a[:i], b[:i])
+	s0, s1, s2, s3 := kernel.squares(a[:i], b[:i], next)
 	for ; i < len(a); i++ {
 		s0 += square(a[i] - b[i])
 	}

@@ -10,8 +10,8 @@ import (
 
 // kernels has the hot loops for one kind of processor. The lengths of all slices of floats are multiples of lanes.
 type kernels struct {
-	// products and squares return four partial sums, of a·b and of (a-b)².
-	products, squares func(a, b []float32) (s0, s1, s2, s3 float32)
+	// products and squares return four partial sums, of a·b and of (a-b)². next begins a b that they will get soon.
+	products, squares func(a, b []float32, next *float32) (s0, s1, s2, s3 float32)
 
 	// signs sets the lowest bits of some words, which must be zero, to the signs of a-b.
 	signs func(words []uint64, a, b []float32)
@@ -42,7 +42,7 @@ var kernel = fastest()
 
 // products has four sums so that the additions overlap. The conversions keep the compiler from fusing a multiplication
 // with an addition.
-func products(a, b []float32) (s0, s1, s2, s3 float32) {
+func products(a, b []float32, _ *float32) (s0, s1, s2, s3 float32) {
 	for i := 0; i+8 <= len(a); i += 8 {
 		x, y := (*[8]float32)(a[i:i+8:i+8]), (*[8]float32)(b[i:i+8:i+8])
 		s0 += float32(x[0]*y[0]) + float32(x[4]*y[4])
@@ -53,7 +53,7 @@ func products(a, b []float32) (s0, s1, s2, s3 float32) {
 	return s0, s1, s2, s3
 }
 
-func squares(a, b []float32) (s0, s1, s2, s3 float32) {
+func squares(a, b []float32, _ *float32) (s0, s1, s2, s3 float32) {
 	for i := 0; i+8 <= len(a); i += 8 {
 		x, y := (*[8]float32)(a[i:i+8:i+8]), (*[8]float32)(b[i:i+8:i+8])
 		s0 += square(x[0]-y[0]) + square(x[4]-y[4])

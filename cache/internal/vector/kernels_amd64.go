@@ -19,8 +19,8 @@ func hasAVX2() bool {
 func cpuid(leaf uint32) (a, b, c uint32)
 func xgetbv() uint32
 
-func productsAVX2(a, b []float32) (s0, s1, s2, s3 float32)
-func squaresAVX2(a, b []float32) (s0, s1, s2, s3 float32)
+func productsAVX2(a, b []float32, next *float32) (s0, s1, s2, s3 float32)
+func squaresAVX2(a, b []float32, next *float32) (s0, s1, s2, s3 float32)
 func signsAVX2(words []uint64, a, b []float32)
 func countDifferentAVX2(counts *[pageDocs]uint32, signs [][pageDocs]uint64, query []uint64, next *[pageDocs]uint64)
 func boundAVX2(distances *[pageDocs]float32, e *estimator, p *page)

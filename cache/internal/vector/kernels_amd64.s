@@ -3,9 +3,6 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// AHEAD is how many bytes a scan of vectors fetches early. A prefetch beyond the end of the memory does nothing.
-#define AHEAD 2048
-
 // The predicates of VCMPPS that are used here.
 #define LESS_OR_EQUAL $2
 #define UNORDERED $3
@@ -37,16 +34,17 @@ TEXT ·xgetbv(SB), NOSPLIT, $0-4
 	MOVL AX, ret+0(FP)
 	RET
 
-TEXT ·productsAVX2(SB), NOSPLIT, $0-64
+TEXT ·productsAVX2(SB), NOSPLIT, $0-72
 	MOVQ   a_base+0(FP), SI
 	MOVQ   a_len+8(FP), CX
 	MOVQ   b_base+24(FP), DI
+	MOVQ   next+48(FP), DX
 	VXORPS X0, X0, X0
 	XORL   AX, AX
 	JMP    test
 
 loop:
-	PREFETCHT0 AHEAD(DI)(AX*4)
+	PREFETCHT0 (DX)(AX*4)
 	VMOVUPS    (SI)(AX*4), Y1
 	VMULPS     (DI)(AX*4), Y1, Y1
 	ACCUMULATE
@@ -55,21 +53,22 @@ loop:
 test:
 	CMPQ    AX, CX
 	JLT     loop
-	LEAQ    s0+48(FP), AX
+	LEAQ    s0+56(FP), AX
 	VMOVUPS X0, (AX)
 	VZEROUPPER
 	RET
 
-TEXT ·squaresAVX2(SB), NOSPLIT, $0-64
+TEXT ·squaresAVX2(SB), NOSPLIT, $0-72
 	MOVQ   a_base+0(FP), SI
 	MOVQ   a_len+8(FP), CX
 	MOVQ   b_base+24(FP), DI
+	MOVQ   next+48(FP), DX
 	VXORPS X0, X0, X0
 	XORL   AX, AX
 	JMP    test
 
 loop:
-	PREFETCHT0 AHEAD(DI)(AX*4)
+	PREFETCHT0 (DX)(AX*4)
 	VMOVUPS    (SI)(AX*4), Y1
 	VSUBPS     (DI)(AX*4), Y1, Y1
 	VMULPS     Y1, Y1, Y1
@@ -79,7 +78,7 @@ loop:
 test:
 	CMPQ    AX, CX
 	JLT     loop
-	LEAQ    s0+48(FP), AX
+	LEAQ    s0+56(FP), AX
 	VMOVUPS X0, (AX)
 	VZEROUPPER
 	RET

@@ -28,7 +28,8 @@ func (p *page) has(index int) bool { return p.slots[index] != 0 }
 func (p *page) vector(index int) []float32 { return p.at(int(p.slots[index]) - 1) }
 
 func (p *page) at(slot int) []float32 {
-	return p.blocks[slot/p.shape.vectors][slot%p.shape.vectors*p.shape.dim:][:p.shape.dim]
+	block := int(uint32(slot) / uint32(p.shape.vectors)) // a division of 32 bits is faster
+	return p.blocks[block][(slot-block*p.shape.vectors)*p.shape.dim:][:p.shape.dim]
 }
 
 // add gives a document a slot.

@@ -63,7 +63,7 @@ func (s *Search) Distance(doc uint32) (float32, bool) {
 	if v == nil {
 		return 0, false
 	}
-	return s.store.spec.Metric.distance(s.query.Vector, v), true
+	return s.store.spec.Metric.distance(s.query.Vector, v, &v[0]), true
 }
 
 // Offer compares one document with the query, exactly. The caller offers each document at most once.
@@ -103,6 +103,7 @@ func (s *Search) Step(work int) bool {
 	// A small store has no sketches worth their preparation.
 	if s.estimator == nil && s.next == 0 && s.store.sketcher != nil && s.store.count > pageDocs {
 		s.estimator = s.store.sketcher.newEstimator(s.query.Vector, s.deviations())
+		s.batch.estimates, s.store.estimates = s.store.estimates, nil
 	}
 	for work = max(work, 1); work > 0 && !s.complete(); {
 		switch {
@@ -117,6 +118,9 @@ func (s *Search) Step(work int) bool {
 			work -= s.offerPage()
 		}
 	}
+	if s.complete() && s.batch.estimates != nil {
+		s.store.estimates, s.batch = s.batch.estimates[:0], batch{}
+	}
 	return s.complete()
 }
 
@@ -130,12 +134,17 @@ func (s *Search) complete() bool {
 	return !s.batch.open() && s.next >= len(s.store.pages)
 }
 
+// aheadBytes is how far ahead a scan fetches vectors.
+const aheadBytes = 2048
+
 // offerPage offers all documents of the next page, and returns the work that it has done. A page is visited at once, because
 // a deletion moves its vectors.
 func (s *Search) offerPage() (work int) {
 	p := s.store.pages[s.next]
+	ahead := aheadBytes/(4*p.shape.dim) + 1
 	for slot, index := range p.indexes[:p.count] {
-		s.consider(Match{uint32(s.next*pageDocs + int(index)), s.store.spec.Metric.distance(s.query.Vector, p.at(slot))})
+		d := s.store.spec.Metric.distance(s.query.Vector, p.at(slot), &p.at(min(slot+ahead, p.count-1))[0])
+		s.consider(Match{uint32(s.next*pageDocs + int(index)), d})
 	}
 	s.next++
 	return p.count * s.offerWork()

@@ -45,6 +45,10 @@ type sketcher struct {
 	flips   [4][]float32 // for each transform of the rotation: ±1/√block at random
 	rotated []float32    // scratch
 	signs   []uint64     // scratch
+
+	// These are those of the last estimator, which shares the table with the next ones.
+	deviations float64
+	cosines    []float32
 }
 
 func newSketcher(spec Spec) *sketcher {
@@ -161,21 +165,31 @@ type estimator struct {
 	weight    float32          // the factor of |r| in the third
 	different [pageDocs]uint32 // signs, by document
 	next      *page            // that follows it, for prefetches
+
+	fetched uint64 // prevents the compiler from removing the reads of fetch
 }
 
 // newEstimator returns an estimator whose margin is a number of standard deviations.
 func (k *sketcher) newEstimator(query []float32, deviations float64) *estimator {
 	e := &estimator{metric: k.spec.Metric, rotated: append([]float32(nil), query...), signs: make([]uint64, len(k.signs))}
 	k.rotate(e.rotated)
-	e.cosines = make([]float32, len(query)+1)
-	d := float64(len(query))
-	for h := range e.cosines {
+	if k.cosines == nil || k.deviations != deviations {
+		k.cosines, k.deviations = cosinesFor(len(query), deviations), deviations
+	}
+	e.cosines = k.cosines
+	return e
+}
+
+// cosinesFor returns estimator.cosines.
+func cosinesFor(dim int, deviations float64) []float32 {
+	cosines, d := make([]float32, dim+1), float64(dim)
+	for h := range cosines {
 		// Each sign differs with the probability angle/π, so h is about binomial.
 		share := float64(h) / d
 		margin := float64(deviations * math.Sqrt(share*(1-share)/d))
-		e.cosines[h] = cosPi(max(share-margin, 0)) + 0.002 // covers rounding, so that an equal vector is never missed
+		cosines[h] = cosPi(max(share-margin, 0)) + 0.002 // covers rounding, so that an equal vector is never missed
 	}
-	return e
+	return cosines
 }
 
 // cosPi returns cos(π·x) for x from 0 to 1, within 0.002, by Bhaskara's formula. Unlike math.Cos, it is equal on all
@@ -186,6 +200,16 @@ func cosPi(x float64) float32 {
 	}
 	squared := float64(x * x)
 	return float32((1 - float64(4*squared)) / (1 + squared))
+}
+
+// fetch follows the pointers to the sketches of some pages, so that the processor waits for all of them at once.
+func (e *estimator) fetch(pages []*page) {
+	for _, p := range pages {
+		e.fetched += uint64(len(p.sketches.signs) + len(p.blocks))
+	}
+	for _, p := range pages {
+		e.fetched += p.sketches.signs[0][0] + uint64(math.Float32bits(p.sketches.centre[0]))
+	}
 }
 
 // estimate writes an optimistic distance for each document of a page: skip if it has no vector, and minus infinity if a

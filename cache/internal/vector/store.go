@@ -13,6 +13,8 @@ type Store struct {
 	count    int
 	opened   int       // pages that are not nil
 	sketcher *sketcher // nil if all searches are exact
+
+	estimates []float32 // memory for a batch, which the last search has left for the next one
 }
 
 // New returns an empty store.
@@ -35,10 +37,12 @@ func (s *Store) Bytes() int64 {
 	shape := shapeOf(s.spec.Dim)
 	vectorBytes := 4 * int64(shape.dim)
 	pageBytes := int64(unsafe.Sizeof(page{})) + int64(shape.vectors/2)*vectorBytes + 24*int64(pageDocs/shape.vectors)
+	batchBytes := 0
 	if s.sketcher != nil {
 		pageBytes += s.sketcher.pageBytes()
+		batchBytes = 4 * pageDocs * min(s.opened, batchPages)
 	}
-	return int64(s.count)*vectorBytes + int64(s.opened)*pageBytes + 8*int64(cap(s.pages))
+	return int64(s.count)*vectorBytes + int64(s.opened)*pageBytes + int64(8*cap(s.pages)+batchBytes)
 }
 
 // Set stores a copy of v as the vector of a document. v must have passed [Spec.Check].
@@ -65,7 +69,7 @@ func (s *Store) Delete(doc uint32) {
 	p.remove(int(doc % pageDocs))
 	s.count--
 	if p.count == 0 {
-		s.pages[doc/pageDocs] = nil
+		s.pages[doc/pageDocs], s.estimates = nil, nil
 		s.opened--
 	}
 	if s.count == 0 {
