@@ -47,25 +47,48 @@ func (it item) lookAlone(c *Call, key []byte) {
 // HearReads records the reads of another replica as accesses at the time now. The list may be cut off at any byte.
 func (s *Space) HearReads(now Millis, list []byte) {
 	st := s.stores[0]
-	for st.eviction.Order != LeastModified {
-		db, n := binary.Uvarint(list)
-		if n <= 0 || db >= uint64(st.layout.Databases) {
-			return
+	var reads [stageKeys]heardRead
+	for len(list) > 0 && st.eviction.Order != LeastModified {
+		n := 0
+		for ; n < len(reads); n++ {
+			list = reads[n].parse(st, list)
+			if list == nil {
+				break
+			}
+			st.stages.addKey(s, reads[n].db, &reads[n].Key)
 		}
-		length, m := binary.Uvarint(list[n:])
-		if m <= 0 || length >= uint64(len(list)-n-m) {
-			return
-		}
-		counter, rest := int(list[n+m]), list[n+m+1:]
-		k := st.layout.Key(rest[:length])
-		list = rest[length:]
-		it := s.locate(int(db), &k)
-		switch {
-		case !it.ok():
-		case st.lfu:
-			it.s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(max(counter, st.frequency(it.s, now))))
-		default:
-			it.s.setClock(st.stamp(now))
+		st.stages.walk()
+		for i := range n {
+			r := &reads[i]
+			it := s.locate(r.db, &r.Key)
+			switch {
+			case !it.ok():
+			case st.lfu:
+				it.s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(max(r.counter, st.frequency(it.s, now))))
+			default:
+				it.s.setClock(st.stamp(now))
+			}
 		}
 	}
+}
+
+// heardRead is a read of another replica.
+type heardRead struct {
+	Key
+	db, counter int
+}
+
+// parse sets r to the first read of a list. It returns nil if the list does not begin with a complete read.
+func (r *heardRead) parse(st *store, list []byte) (rest []byte) {
+	db, n := binary.Uvarint(list)
+	if n <= 0 || db >= uint64(st.layout.Databases) {
+		return nil
+	}
+	length, m := binary.Uvarint(list[n:])
+	if m <= 0 || length >= uint64(len(list)-n-m) {
+		return nil
+	}
+	rest = list[n+m+1:]
+	r.Key, r.db, r.counter = st.layout.Key(rest[:length]), int(db), int(list[n+m])
+	return rest[length:]
 }

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -45,6 +46,24 @@ func TestACounterCatchesUpAfterAFullList(t *testing.T) {
 	other.all.HearReads(other.now, reader.all.TakeReads(reader.now, nil))
 	other.all.HearReads(other.now, early)
 	assert.Equal(t, ":106\r\n", other.do("OBJECT", "FREQ", "hot"))
+}
+
+func TestEachReadOfALongListIsHeard(t *testing.T) {
+	reader, other := newReplica(t, LeastRecent), newReplica(t, LeastRecent)
+	const keys = 2*stageKeys + 1
+	for i := range keys {
+		reader.do("SET", strconv.Itoa(i), "v")
+		other.do("SET", strconv.Itoa(i), "v")
+	}
+	reader.all.TakeReads(reader.now, make([]byte, 0, 1024))
+	reader.now, other.now = reader.now+5000, other.now+5000
+	for i := range keys {
+		reader.do("GET", strconv.Itoa(i))
+	}
+	other.all.HearReads(other.now, reader.all.TakeReads(reader.now, nil))
+	for i := range keys {
+		assert.Equal(t, ":0\r\n", other.do("OBJECT", "IDLETIME", strconv.Itoa(i)), i)
+	}
 }
 
 func FuzzHearReads(f *testing.F) {
