@@ -309,6 +309,9 @@ func (f *field) parseOption(a *arguments) bool {
 // vamana is another graph of Redis. Like HNSW, it asks for an approximate search.
 const vamana = "SVS-VAMANA"
 
+// compressions are the ways in which Redis may trade precision for memory. Here all vectors stay whole.
+var compressions = []string{"LVQ4", "LVQ8", "LVQ4X4", "LVQ4X8", "LEANVEC4X8", "LEANVEC8X8", "NO_COMPRESSION"}
+
 // parseVamanaOption reads the value of an option, and reports whether vamana has it. Most tune only Redis's graph.
 func (f *field) parseVamanaOption(a *arguments, option string) bool {
 	switch option {
@@ -317,7 +320,9 @@ func (f *field) parseVamanaOption(a *arguments, option string) bool {
 	case "GRAPH_MAX_DEGREE", "CONSTRUCTION_WINDOW_SIZE", "TRAINING_THRESHOLD", "REDUCE":
 		a.integer(option, 0, math.MaxInt32)
 	case "COMPRESSION":
-		a.value(option)
+		if !slices.Contains(compressions, a.keyword(option)) {
+			a.fail("COMPRESSION must be one of " + strings.Join(compressions, ", "))
+		}
 	default:
 		return false
 	}
