@@ -3,13 +3,15 @@ package cache
 import (
 	"duva/cache/internal/json"
 	"duva/cache/internal/search"
+	"duva/cache/types"
 )
 
 // indexSource is database 0 of one store at one time, as a search.Source.
 type indexSource struct {
 	space Space
 	now   Millis
-	it    item // of the open key; zero if it does not exist
+	it    item            // of the open key; zero if it does not exist
+	hash  types.Container // of the item, if isHash
 	uses  uint64
 }
 
@@ -22,8 +24,8 @@ func (s *indexSource) Open(key []byte) search.Value {
 	}
 	v.Deadline = s.it.deadline()
 	if s.isHash() {
-		hash := s.it.hash()
-		v.Type, v.Fields = search.Hash, hash.Len()
+		s.hash = s.it.hash()
+		v.Type, v.Fields = search.Hash, s.hash.Len()
 		if _, end := s.it.fieldDeadlines(); end != 0 && lives(v.Deadline, end) {
 			v.Deadline = end
 		}
@@ -33,21 +35,32 @@ func (s *indexSource) Open(key []byte) search.Value {
 	return v
 }
 
+func (s *indexSource) Expect(keys [][]byte) {
+	var w *stages
+	for _, key := range keys {
+		k := s.space.layout.Key(key)
+		w = &s.space.store(&k).stages
+		w.addKey(&s.space, 0, &k)
+	}
+	if w != nil {
+		w.walk()
+	}
+}
+
 func (s *indexSource) isHash() bool { return s.it.ok() && s.it.kind().named() == KindHash }
 
 func (s *indexSource) Field(name []byte) (value []byte, deadline Millis, ok bool) {
 	if !s.isHash() {
 		return nil, 0, false
 	}
-	v := s.it.hash()
-	return getField(&v, name, s.now)
+	return getField(&s.hash, name, s.now)
 }
 
 func (s *indexSource) EachField(visit func(name, value []byte) bool) {
 	if !s.isHash() {
 		return
 	}
-	v := s.it.hash()
+	v := &s.hash
 	if !v.Expiring() {
 		v.AsHash().Each(0, v.Len(), visit)
 		return

@@ -2,7 +2,7 @@ package cache
 
 // addKey is stages.add for a key that belongs to no call. The caller ends with walk.
 func (w *stages) addKey(s *Space, db int, k *Key) {
-	d := s.shards[k.Shard].dict(db)
+	d := s.first(k).home(db, k).dict(db)
 	if d == nil || len(d.dir) == 0 {
 		return
 	}

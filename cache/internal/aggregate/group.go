@@ -27,7 +27,7 @@ const (
 func (g *Group) take(m *meter, r *Row) bool {
 	g.identity = g.identity[:0]
 	for i := 0; i < len(g.By) && m.err == nil; i++ {
-		v := r.Values[g.By[i]]
+		v := &r.Values[g.By[i]]
 		m.spend(2*valueWork + len(v.Text))
 		g.identity = v.appendIdentity(g.identity)
 	}

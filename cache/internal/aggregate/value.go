@@ -96,11 +96,10 @@ func (v Value) canonical() Value {
 }
 
 // appendIdentity appends bytes that only equal values share.
-func (v Value) appendIdentity(dst []byte) []byte {
-	v = v.canonical()
-	dst = append(dst, byte(v.Kind))
+func (v *Value) appendIdentity(dst []byte) []byte {
+	dst = append(dst, byte(max(v.Kind, Null)))
 	if v.Kind == Number {
-		return binary.LittleEndian.AppendUint64(dst, math.Float64bits(v.Number))
+		return binary.LittleEndian.AppendUint64(dst, math.Float64bits(v.canonical().Number))
 	}
 	return appendText(dst, v.Text)
 }

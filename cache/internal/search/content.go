@@ -22,9 +22,11 @@ func (s *Search) load(h *hit) {
 	r.Source.Touch()
 	for i := 0; i < len(s.q.columns) && !s.q.noContent && s.result.err == ""; i++ {
 		c := &s.q.columns[i]
-		if err := s.loadColumn(h, c); errors.Is(err, errTooLarge) {
+		switch err := s.loadColumn(h, c); {
+		case err == nil: // the next case allocates
+		case errors.Is(err, errTooLarge):
 			s.Fail(errTooLarge)
-		} else if err != nil {
+		default:
 			s.Fail(Error(fmt.Sprintf("ERR cannot return %s of the key %s: %v", quoted(c.name), quoted(h.key), err)))
 		}
 	}
@@ -49,6 +51,18 @@ func (s *Search) loadPostponed() {
 	}
 }
 
+// loadFields is loadColumn for a whole hash.
+func (s *Search) loadFields(h *hit) (err error) {
+	s.scan.reader.Source.EachField(func(name, value []byte) bool {
+		s.left -= visitWork
+		if !s.q.hasColumn(name) {
+			err = h.addContent(name, value, true)
+		}
+		return err == nil
+	})
+	return err
+}
+
 func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	r := s.scan.reader
 	var value []byte
@@ -57,14 +71,7 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	case s.q.tabular:
 		return s.loadCell(h, c)
 	case c.whole:
-		r.Source.EachField(func(name, value []byte) bool {
-			s.left -= visitWork
-			if !s.q.hasColumn(name) {
-				err = h.addContent(name, value, true)
-			}
-			return err == nil
-		})
-		return err
+		return s.loadFields(h)
 	case c.distance != none:
 		var d float32
 		d, ok = s.distance(c.distance, h.doc)

@@ -50,7 +50,7 @@ func (s *Search) visitCandidates(x *Index, now int64) (ready bool) {
 		return true
 	}
 	s.follow(x)
-	defer sc.pause()
+	defer s.pause()
 	for s.result.err == "" && (sc.nearest != nil || len(sc.spans) > 0 || sc.next < x.end) {
 		if s.Busy() {
 			return false

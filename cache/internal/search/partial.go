@@ -55,8 +55,11 @@ func (s *Search) Partial() []byte {
 
 // Merge adds the partial result of the same command in other shards. It keeps no reference to the bytes. If they are damaged or hold an
 // error, the result of the search is an error.
-func (s *Search) Merge(partial []byte) {
-	d := decoder{rest: bytes.Clone(partial)}
+func (s *Search) Merge(partial []byte) { s.adopt(bytes.Clone(partial)) }
+
+// adopt is Merge for bytes that never change, which it keeps.
+func (s *Search) adopt(partial []byte) {
+	d := decoder{rest: partial}
 	if d.number(math.MaxUint8) != partialFormat {
 		s.Fail(errDamaged)
 		return

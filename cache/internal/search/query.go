@@ -110,8 +110,8 @@ func (q *Query) Round() Round { return q.round }
 
 func (q *Query) present() *Search { return q.searches[len(q.searches)-1] }
 
-// Merge is [Search.Merge] for the present round.
-func (q *Query) Merge(partial []byte) { q.present().Merge(partial) }
+// Merge is [Search.Merge] for the present round, but it keeps the bytes: a copy of many rows would delay other clients.
+func (q *Query) Merge(partial []byte) { q.present().adopt(partial) }
 
 // Outdated reports whether the query has failed because some shard no longer has its definition.
 func (q *Query) Outdated() bool { return q.present().result.err == ErrUnknownIndex }

@@ -15,6 +15,8 @@ import (
 type Source interface {
 	// Open looks up a key, to which the other methods refer afterwards.
 	Open(key []byte) Value
+	// Expect announces keys of one index that will be opened soon, so that their memory is fetched together.
+	Expect(keys [][]byte)
 	// Field returns a field of a hash, with its deadline or 0.
 	Field(name []byte) (value []byte, deadline int64, ok bool)
 	// EachField visits the fields of a hash until visit returns false.

@@ -3,7 +3,9 @@ package search
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"duva/cache/internal/aggregate"
 	"duva/cache/internal/jsondoc"
@@ -15,13 +17,19 @@ import (
 //	row    1, or 0 if it has been taken back; key; the score if the request has withScores; content
 //	cell   aggregate.Kind; for a Number its 8 bytes; text
 
-// chunkBytes is the size from which a chunk gets no more rows.
-const chunkBytes = 64 << 10
+// From these sizes on, a chunk gets no more rows. Only the first one grows, because most searches have few rows.
+const (
+	chunkBytes      = 64 << 10
+	firstChunkBytes = 4 << 10
+)
 
 // sheet has the rows of a scan.
 type sheet struct {
 	chunks [][]byte
 	places map[uint32]*[placeDocs]rowPlace // by document / placeDocs; valid for the matched documents
+	page   uint32                          // of the last row, as a key of places
+	recent *[placeDocs]rowPlace            // its value
+	spare  []*[placeDocs]rowPlace          // from earlier scans
 }
 
 const placeDocs = 256
@@ -33,11 +41,47 @@ var errTooManyRows = Error(fmt.Sprintf(
 	"ERR the keys and loaded fields of the matches have more than %d MiB: narrow the query, or load less",
 	maxResultBytes>>20))
 
+// rowQueue has the matches whose keys will be read together. It is empty whenever a scan pauses or ends.
+type rowQueue struct {
+	docs []uint32
+	keys [][]byte
+}
+
+// queuedCells is the number of cells at which the queue is loaded. That work is not divided into slices.
+const queuedCells = 64
+
+// queueRow loads a match, now or with the next ones.
+func (s *Search) queueRow(doc uint32, key []byte) {
+	if s.recordSuffices(doc) || s.scan.index.large || s.q.withScores {
+		s.addRow(doc, key)
+		return
+	}
+	q := &s.queue
+	q.docs, q.keys = append(q.docs, doc), append(q.keys, key)
+	if len(q.docs)*max(len(s.q.columns), 2) >= queuedCells {
+		s.loadQueue()
+	}
+}
+
+// loadQueue loads the queued matches, or drops them after an error.
+func (s *Search) loadQueue() {
+	q := &s.queue
+	s.scan.reader.Source.Expect(q.keys)
+	for i := 0; i < len(q.docs) && s.result.err == ""; i++ {
+		s.addRow(q.docs[i], q.keys[i])
+	}
+	q.docs, q.keys = q.docs[:0], q.keys[:0]
+}
+
+func (s *Search) recordSuffices(doc uint32) bool {
+	return s.q.fromRecords && s.scan.index.unaltered.has(doc)
+}
+
 // addRow loads a match.
 func (s *Search) addRow(doc uint32, key []byte) {
 	sh, h := &s.scan.sheet, &s.row
-	*h = hit{doc: doc, key: key, content: h.content[:0]}
-	if s.q.fromRecords && s.scan.index.unaltered.has(doc) {
+	h.doc, h.key, h.content = doc, key, h.content[:0]
+	if s.recordSuffices(doc) {
 		s.loadRecord(h)
 	} else {
 		s.load(h)
@@ -45,16 +89,14 @@ func (s *Search) addRow(doc uint32, key []byte) {
 	switch n := len(sh.chunks); {
 	case n == 0:
 		sh.chunks, sh.places = [][]byte{nil}, map[uint32]*[placeDocs]rowPlace{}
-	case len(sh.chunks[n-1]) >= chunkBytes:
+	case len(sh.chunks[n-1]) >= chunkBytes, n == 1 && len(sh.chunks[0]) >= firstChunkBytes:
 		sh.chunks = append(sh.chunks, make([]byte, 0, chunkBytes+chunkBytes/8))
 	}
 	last := len(sh.chunks) - 1
-	places := sh.places[doc/placeDocs]
-	if places == nil {
-		places = new([placeDocs]rowPlace)
-		sh.places[doc/placeDocs] = places
+	if sh.recent == nil || sh.page != doc/placeDocs {
+		sh.turnTo(doc / placeDocs)
 	}
-	places[doc%placeDocs] = rowPlace{uint16(last), uint16(len(sh.chunks[last]))}
+	sh.recent[doc%placeDocs] = rowPlace{uint16(last), uint16(len(sh.chunks[last]))}
 	chunk := appendBytes(append(sh.chunks[last], 1), key)
 	if s.q.withScores {
 		chunk = appendFloat(chunk, h.score)
@@ -65,6 +107,25 @@ func (s *Search) addRow(doc uint32, key []byte) {
 	if s.scan.bytes+s.result.rowBytes > maxResultBytes {
 		s.Fail(errTooManyRows)
 	}
+}
+
+// turnTo makes a page of places the recent one.
+func (sh *sheet) turnTo(page uint32) {
+	sh.page, sh.recent = page, sh.places[page]
+	switch n := len(sh.spare); {
+	case sh.recent != nil:
+		return
+	case n > 0:
+		sh.recent, sh.spare = sh.spare[n-1], sh.spare[:n-1]
+	default:
+		sh.recent = new([placeDocs]rowPlace)
+	}
+	sh.places[page] = sh.recent
+}
+
+// emptied returns a sheet for the next index, which uses the pages of this one again.
+func (sh *sheet) emptied() sheet {
+	return sheet{spare: slices.AppendSeq(sh.spare, maps.Values(sh.places))}
 }
 
 // takeBack withdraws the row of a matched document, if the search has rows.
@@ -111,16 +172,17 @@ func (s *Search) nextRow(h *hit) bool {
 
 // loadCell is loadColumn for a row.
 func (s *Search) loadCell(h *hit, c *column) error {
-	v, err := s.cell(h.doc, c)
+	var v aggregate.Value
+	err := s.cell(&v, h.doc, c)
 	s.left -= visitWork + len(s.scan.reader.value.JSON)/2
 	if len(h.content)+len(v.Text) > maxResultBytes {
 		return errTooLarge
 	}
-	h.addCell(v)
+	h.addCell(&v)
 	return err
 }
 
-func (h *hit) addCell(v aggregate.Value) {
+func (h *hit) addCell(v *aggregate.Value) {
 	h.content = append(h.content, byte(v.Kind))
 	if v.Kind == aggregate.Number {
 		h.content = appendFloat(h.content, v.Number)
@@ -128,50 +190,57 @@ func (h *hit) addCell(v aggregate.Value) {
 	h.content = appendBytes(h.content, v.Text)
 }
 
-// cell returns a value of the open key. A whole hash is a List of names and values.
-func (s *Search) cell(doc uint32, c *column) (v aggregate.Value, err error) {
+// cell sets v, which is Missing, to a value of the open key. Here and below, a Value is set field by field, because
+// the copies of a returned one are slow.
+func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 	r, ok := s.scan.reader, true
 	switch {
 	case c.whole:
-		r.Source.EachField(func(name, value []byte) bool {
-			v.Text = appendBytes(appendBytes(v.Text, name), value)
-			return len(v.Text) <= maxResultBytes
-		})
-		v.Kind = aggregate.List
+		v.Kind, v.Text = aggregate.List, r.namesAndValues()
 	case c.distance != none:
 		var d float32
 		d, ok = s.distance(c.distance, doc)
-		v = aggregate.NumberOf(float64(d))
+		v.Kind, v.Number = aggregate.Number, float64(d)
 	case c.allMatches:
 		v.Kind = aggregate.Text
 		v.Text, ok, err = r.all(&c.location)
 	default:
 		v.Text, ok, err = r.first(&c.location)
-		v = typed(v.Text, c.numeric || c.path != nil && r.kind == jsondoc.Number)
+		v.Kind, v.Number = kindOf(v.Text, c.numeric || c.path != nil && r.kind == jsondoc.Number)
 	}
 	if !ok {
-		return aggregate.Value{}, err
+		*v = aggregate.Value{}
 	}
-	return v, err
+	return err
 }
 
-// typed converts a result of Reader.first. A number keeps its spelling, so that a loaded one loses no digits.
-func typed(text []byte, numeric bool) aggregate.Value {
+// namesAndValues returns the open hash as the text of a List. It stops beyond maxResultBytes.
+func (r *Reader) namesAndValues() (list []byte) {
+	r.Source.EachField(func(name, value []byte) bool {
+		list = appendBytes(appendBytes(list, name), value)
+		return len(list) <= maxResultBytes
+	})
+	return list
+}
+
+// kindOf describes a result of Reader.first. A number also keeps its spelling, so that a loaded one loses no digits.
+func kindOf(text []byte, numeric bool) (kind aggregate.Kind, number float64) {
 	switch {
 	case text == nil:
-		return aggregate.Value{Kind: aggregate.Null}
+		return aggregate.Null, 0
 	case numeric && len(text) == 0:
-		return aggregate.Value{}
+		return aggregate.Missing, 0
 	case numeric:
 		f, ok := parseNumber(text)
 		if ok {
-			return aggregate.Value{Kind: aggregate.Number, Number: f, Text: text}
+			return aggregate.Number, f
 		}
 	}
-	return aggregate.TextOf(text)
+	return aggregate.Text, 0
 }
 
-func (d *decoder) cell() (v aggregate.Value) {
+// cell sets v, which is Missing, to the next cell.
+func (d *decoder) cell(v *aggregate.Value) {
 	v.Kind = aggregate.Kind(d.number(uint64(aggregate.List)))
 	if v.Kind == aggregate.Number {
 		v.Number = d.float()
@@ -180,7 +249,6 @@ func (d *decoder) cell() (v aggregate.Value) {
 	if len(text) > 0 {
 		v.Text = text
 	}
-	return v
 }
 
 func appendFloat(dst []byte, f float64) []byte {

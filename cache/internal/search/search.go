@@ -21,6 +21,7 @@ type Search struct {
 	survey     *survey // nil unless the round is one
 	statistics statistics
 	row        hit // scratch
+	queue      rowQueue
 }
 
 // scan is the state of a search in one index.
@@ -130,12 +131,13 @@ func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	s.follow(x)
 	for s.result.err == "" && !s.advance() {
 		if s.Busy() {
-			sc.pause()
+			s.pause()
 			return false
 		}
 	}
+	s.loadQueue()
 	clear(sc.hits)
-	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0]}
+	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0], sheet: sc.sheet.emptied()}
 	return true
 }
 
@@ -162,8 +164,10 @@ func (s *Search) follow(x *Index) {
 	}
 }
 
-// pause makes the index note its changes until the next slice.
-func (sc *scan) pause() {
+// pause loads the queued rows, and makes the index note its changes until the next slice.
+func (s *Search) pause() {
+	sc := &s.scan
+	s.loadQueue()
 	if sc.index.recent == nil {
 		sc.index.recent = new([recentChanges]uint32)
 	}
@@ -173,7 +177,8 @@ func (sc *scan) pause() {
 // begin chooses the candidates.
 func (s *Search) begin(x *Index) {
 	sc := &s.scan
-	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc}
+	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc,
+		sheet: sc.sheet.emptied()}
 	for _, c := range s.q.vectors {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}
@@ -238,6 +243,7 @@ func (s *Search) revise() {
 	for _, doc := range slices.Compact(changed) {
 		s.visit(doc)
 	}
+	s.loadQueue()
 	s.left = left
 }
 
@@ -314,7 +320,7 @@ func (s *Search) visit(doc uint32) {
 	sc.matched.add(doc)
 	sc.total++
 	if s.q.streams {
-		s.addRow(doc, key)
+		s.queueRow(doc, key)
 	}
 	if s.q.keep() == 0 || sc.bounded && s.q.byKey() && bytes.Compare(key, sc.bound.key) > 0 {
 		return
@@ -403,6 +409,7 @@ func (s *Search) limitTo(bound hit) {
 // finish loads the hits that enter the result, and adds them to it. It reports whether it is done.
 func (s *Search) finish() (done bool) {
 	sc := &s.scan
+	s.loadQueue()
 	s.prune()
 	if sc.bounded && len(sc.hits) < s.q.keep() && s.admits(&sc.bound) { // changes have used up the spare hits
 		s.retry()

@@ -31,16 +31,16 @@ func (s *Search) loadRecord(h *hit) {
 		switch data, present := nthField(fields, c.field); {
 		case !present:
 		case c.numeric:
-			v = aggregate.NumberOf(numberOf(binary.LittleEndian.Uint64(data)))
+			v.Kind, v.Number = aggregate.Number, numberOf(binary.LittleEndian.Uint64(data))
 		default:
 			tag, _ := cutBytes(data)
-			v = aggregate.TextOf(tag)
+			v.Kind, v.Text = aggregate.Text, tag
 		}
 		if len(h.content)+len(v.Text) > maxResultBytes {
 			s.Fail(errTooManyRows)
 			return
 		}
-		h.addCell(v)
+		h.addCell(&v)
 		s.left -= 2*termWork + 2*c.field + len(v.Text)
 	}
 	s.grow(len(h.content))

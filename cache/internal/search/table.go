@@ -132,10 +132,12 @@ func (t *table) resolve(a *arguments, step, name string) int {
 // fill makes a row of a hit, and reports whether its content is intact.
 func (t *table) fill(r *aggregate.Row, h *hit) bool {
 	r.Order, r.Values = h.key, append(r.Values[:0], make([]aggregate.Value, t.width)...)
-	r.Values[keyColumn], r.Values[scoreColumn] = aggregate.TextOf(h.key), aggregate.NumberOf(h.score)
+	key, score := &r.Values[keyColumn], &r.Values[scoreColumn]
+	key.Kind, key.Text = aggregate.Text, h.key
+	score.Kind, score.Number = aggregate.Number, h.score
 	d := decoder{rest: h.content}
 	for _, column := range t.inputs {
-		r.Values[column] = d.cell()
+		d.cell(&r.Values[column])
 	}
 	return !d.damaged && len(d.rest) == 0
 }

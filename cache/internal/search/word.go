@@ -2,6 +2,8 @@ package search
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"slices"
 	"unicode/utf8"
 
@@ -48,15 +50,14 @@ func (d *Definition) newWord(text []byte, stemmed bool) *word {
 // occurrences counts each form of a word in the data of a field.
 func (s *Search) occurrences(w *word, f *field, data []byte) (counts [forms]int) {
 	s.left -= len(data) / 2
-	for at := bytes.Index(data, w.root); at > 0; at = bytes.Index(data, w.root) {
-		begins := data[at-1] == wordEnd
+	for at := wordWith(data, w.root); at >= 0; at = wordWith(data, w.root) {
 		var found []byte
-		found, data = cutWord(data[at-1:])
+		found, data = cutWord(data[at:])
 		s.left -= 2 * termWork
-		if begins && bytes.Equal(found, w.terms[written]) {
+		if bytes.Equal(found, w.terms[written]) {
 			counts[written]++
 		}
-		if !begins || !f.stemmed || w.terms[inflected] == nil {
+		if !f.stemmed || w.terms[inflected] == nil {
 			continue
 		}
 		if bytes.Equal(found, w.terms[bare]) {
@@ -67,6 +68,31 @@ func (s *Search) occurrences(w *word, f *field, data []byte) (counts [forms]int)
 		}
 	}
 	return counts
+}
+
+// wordWith returns the position of the wordEnd before the first word that begins with a root, or -1. It tests eight
+// positions at once, whereas bytes.Index would stop wherever a word contains the root's first letter.
+func wordWith(data, root []byte) int {
+	if len(root) == 0 {
+		return -1
+	}
+	const low, high = 0x0101010101010101, 0x8080808080808080
+	at, ends, firsts := 0, uint64(wordEnd)*low, uint64(root[0])*low
+	for ; at+9 <= len(data); at += 8 {
+		differs := (binary.LittleEndian.Uint64(data[at:]) ^ ends) | (binary.LittleEndian.Uint64(data[at+1:]) ^ firsts)
+		for zero := (differs - low) &^ differs & high; zero != 0; zero &= zero - 1 {
+			i := at + bits.TrailingZeros64(zero)/8
+			if data[i] == wordEnd && bytes.HasPrefix(data[i+1:], root) {
+				return i
+			}
+		}
+	}
+	for ; at+len(root) < len(data); at++ {
+		if data[at] == wordEnd && bytes.HasPrefix(data[at+1:], root) {
+			return at
+		}
+	}
+	return -1
 }
 
 // inflects reports whether a word of a document has the stem of w.
