@@ -185,7 +185,9 @@ func (st *store) noteChange(db int, k *Key, retimed bool) {
 			return
 		}
 	}
-	e.changes = append(e.changes, change{*k, db, retimed})
+	e.changes = append(e.changes, change{})
+	added := &e.changes[len(e.changes)-1] // a literal would be copied twice
+	added.Key, added.db, added.retimed = *k, db, retimed
 }
 
 // noteRevived notes that the running call replaces an expired item.

@@ -36,9 +36,16 @@ func AppendError(dst []byte, s string) []byte { return appendLine(append(dst, '-
 func AppendCommand(dst []byte, args ...[]byte) []byte {
 	dst = AppendArray(dst, len(args))
 	for _, a := range args {
-		if len(a) > stepBytes {
+		switch n := uint(len(a)); { // the first cases are AppendBulk without its calls
+		case n < 10:
+			dst = append(dst, '$', '0'+byte(n), '\r', '\n')
+			dst = append(append(dst, a...), '\r', '\n')
+		case n < 100:
+			dst = append(dst, '$', '0'+byte(n/10), '0'+byte(n%10), '\r', '\n')
+			dst = append(append(dst, a...), '\r', '\n')
+		case n > stepBytes:
 			dst = appendLongBulk(dst, a)
-		} else {
+		default:
 			dst = AppendBulk(dst, a)
 		}
 	}

@@ -26,7 +26,11 @@ const (
 	// feedPause follows each write that has emptied the feed, so that one system call carries many commands.
 	feedPause = 2 * time.Millisecond
 
-	feedPiece   = 128 << 10 // bytes of one write at most
+	// busyPause takes its place after a write of busyBytes, because a busy server can least afford to wake a replica.
+	busyPause = 6 * time.Millisecond
+	busyBytes = 16 << 10
+
+	feedPiece   = 512 << 10 // bytes of one write at most
 	mostAckSize = 1 << 10   // a longer command of a replica ends its link
 )
 
@@ -143,6 +147,8 @@ func (l *replicaLink) stream(loading bool) error {
 		case n == len(piece):
 		case last:
 			return errFeedStopped
+		case n >= busyBytes:
+			time.Sleep(busyPause)
 		case n > 0 || stopping:
 			time.Sleep(feedPause)
 		default:
