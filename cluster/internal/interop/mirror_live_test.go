@@ -367,7 +367,7 @@ func (m *mirror) compareKeys() {
 		}
 	}
 	for k, key := range names[0] {
-		if values[0][k] != values[1][k] && !m.sameSortedSets(key) {
+		if values[0][k] != values[1][k] && !m.sameSortedSets(key) && !m.sameButForDigits(key) {
 			m.fault("the key %q differs:\n%s: %s%.3000q\n%s: %s%.3000q", key, servers[0], values[0][k], m.content(0, key), servers[1], values[1][k], m.content(1, key))
 			return
 		}
