@@ -1,8 +1,6 @@
 package cache
 
 import (
-	"slices"
-
 	"duva/cache/internal/effect"
 	"duva/persist/rdb"
 )
@@ -13,8 +11,11 @@ func (s *Space) writeEffects(c *Call, e *collector, began effect.Mark) {
 	if form == effect.Databases && !c.Reply.Failed(c.From, c.To) {
 		e.writeFlush(c)
 	}
-	first := slices.IndexFunc(e.changes, func(k change) bool { return !k.retimed })
-	if first < 0 {
+	first := 0
+	for first < len(e.changes) && e.changes[first].retimed {
+		first++
+	}
+	if first == len(e.changes) {
 		return
 	}
 	switch {
@@ -82,6 +83,9 @@ func (e *collector) writeFlush(c *Call) {
 		e.Sink.UseDatabase(int(db))
 	}
 	e.Command(c.Args)
+	if c.Cmd.Name == "flushall" {
+		e.Emptied()
+	}
 }
 
 // mirrored reports whether a replica has the item. It has no stale copies, because it would show them.

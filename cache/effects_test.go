@@ -9,17 +9,20 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/cache/internal/effect"
 	"duva/resp"
 )
 
 // testSink keeps the effects of a keyspace.
 type testSink struct {
-	stream []byte
-	valkey bool
+	stream  []byte
+	valkey  bool
+	emptied bool
 }
 
 func (s *testSink) Append(commands []byte)   { s.stream = append(s.stream, commands...) }
 func (s *testSink) UseDatabase(int)          {}
+func (s *testSink) ForgetKeys()              { s.emptied = true }
 func (s *testSink) UseModules()              {}
 func (s *testSink) UseExtendedStreams() bool { return !s.valkey }
 
@@ -95,6 +98,31 @@ func TestEffectsOfATransactionStayTogetherAcrossOwners(t *testing.T) {
 	tc.all.SendEffects(nil)
 	tc.do("INCR", "a")
 	assert.Empty(t, sink.take())
+}
+
+func TestOnlyAFlushAllByItselfSurelyEmptiesAReplica(t *testing.T) {
+	for lines, want := range map[string]bool{
+		"FLUSHALL": true, "FLUSHDB": false, "FLUSHALL now": false, "JSON.SET j $ 1; FLUSHALL": false,
+	} {
+		tc, sink := newTappedClient(t)
+		b := tc.batchOf(lines)
+		b.Whole = true
+		tc.all.Run(b)
+		assert.Equal(t, want, sink.emptied, lines)
+	}
+}
+
+// A command that changes a part of a container needs a form, or each call would send the whole container.
+func TestOnlyCommandsThatReplaceAValueSendAllOfIt(t *testing.T) {
+	var names []string
+	for _, cmd := range NewTable(Commands).All() {
+		if cmd.Flags&Write != 0 && cmd.form == effect.Values {
+			names = append(names, cmd.Name)
+		}
+	}
+	assert.ElementsMatch(t, strings.Fields(`delex delifeq getdel getset incrbyfloat increx msetex msetnx psetex setex
+		setnx restore bitop pfdebug pfmerge sdiffstore sinterstore sunionstore zdiffstore zinterstore zrangestore
+		zunionstore georadius georadiusbymember geosearchstore sort`), names)
 }
 
 func TestEffectsOfOriginsAreSentOutsideOfCalls(t *testing.T) {

@@ -78,6 +78,9 @@ func (f *feeding) sendLibraries(before, after *script.Libraries) {
 		commands = resp.AppendCommandString(commands, "FUNCTION", "LOAD", "REPLACE", l.Text)
 	}
 	f.Append(commands)
+	if !slices.ContainsFunc(after.All(), func(l *script.Library) bool { return l.Level > level.Libraries }) {
+		f.Forget(feed.ServerAPI)
+	}
 }
 
 // sendIndexes sends the difference of two sets. Redis has forms for replicas that succeed if there is nothing to do.
@@ -100,6 +103,9 @@ func (f *feeding) sendIndexes(before, after *indexset.Set) {
 				f.Append(resp.AppendCommandString(nil, unalias, alias))
 			}
 		}
+	}
+	if len(after.All()) == 0 {
+		f.Forget(feed.Indexes)
 	}
 	for _, d := range after.All() {
 		if lacks(before, d) {

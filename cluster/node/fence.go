@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +19,10 @@ import (
 
 var errFenceAlone = errors.New("CONFIG SET failed (possibly related to argument 'min-replicas-to-write') - " +
 	"this value stops or allows all writes, so set it with a command of its own")
+
+// errFenceAbsent makes the promise of OK only for as long as the absent nodes stay away.
+var errFenceAbsent = errors.New("some nodes do not answer, and would accept writes if they returned. All others " +
+	"have stopped their writes. Keep those nodes stopped, or else start or remove them and try again")
 
 // setFence puts min-replicas-to-write in force. The caller holds the tokens of all actors.
 func (n *Node) setFence(cfg *config.Config) {
@@ -61,7 +66,7 @@ func (n *Node) fenceCluster(command []byte, fenced bool, done func(error)) {
 		case !fenced:
 			done(nil)
 		case routes.Absent > 0:
-			done(errors.New("some nodes do not answer and would accept writes: start or remove them, and try again"))
+			n.afterAcknowledged(func(err error) { done(cmp.Or(err, errFenceAbsent)) })
 		default:
 			n.afterAcknowledged(done)
 		}

@@ -17,6 +17,8 @@ type Sink interface {
 	UseModules()
 	// UseExtendedStreams notes a write of XNACK or XADD IDMP, and reports whether the replicas know these.
 	UseExtendedStreams() bool
+	// ForgetKeys notes that the replicas will delete all keys, so that earlier writes no longer matter.
+	ForgetKeys()
 }
 
 const (
@@ -33,9 +35,10 @@ type Writer struct {
 	DB   int // of the next commands
 
 	buf      []byte
-	selected int // the database at the end of buf
-	unit     int // where the open unit begins in buf
-	commands int // in the open unit
+	selected int  // the database at the end of buf
+	unit     int  // where the open unit begins in buf
+	commands int  // in the open unit
+	emptied  bool // one of them is FLUSHALL
 }
 
 // Mark is a position in the open unit.
@@ -54,6 +57,9 @@ func (w *Writer) Command(args [][]byte) {
 	w.next()
 	w.buf = resp.AppendCommand(w.buf, args...)
 }
+
+// Emptied notes that the last command deletes all keys.
+func (w *Writer) Emptied() { w.emptied = true }
 
 // Begin writes the name of a command, which the given number of arguments must follow.
 func (w *Writer) Begin(name string, args int) *Writer {
@@ -107,8 +113,11 @@ func (w *Writer) EndUnit() {
 func (w *Writer) seal() {
 	if w.commands > 1 {
 		w.buf = append(slices.Insert(w.buf, w.unit, []byte(multi)...), exec...)
+	} else if w.emptied { // a replica may discard a transaction because of its other commands
+		w.Sink.ForgetKeys()
+		w.Sink.UseDatabase(w.selected)
 	}
-	w.unit, w.commands = len(w.buf), 0
+	w.unit, w.commands, w.emptied = len(w.buf), 0, false
 }
 
 // Flush ends the open unit, and passes all commands to the sink.

@@ -49,6 +49,18 @@ func (f *Feed) Use(feature Feature) {
 	f.used[feature] = true
 }
 
+// Forget notes that nothing with one of some features exists any more.
+func (f *Feed) Forget(gone ...Feature) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, feature := range gone {
+		f.used[feature] = false
+	}
+}
+
+// ForgetKeys notes that the stream deletes all keys.
+func (f *Feed) ForgetKeys() { f.Forget(modules, extendedStreams, highDatabases) }
+
 // UseModules notes a write of a JSON document or a Bloom filter.
 func (f *Feed) UseModules() { f.Use(modules) }
 

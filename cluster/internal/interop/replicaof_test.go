@@ -258,6 +258,24 @@ func TestAReplicaThatIsBehindKeepsRenewedKeys(t *testing.T) {
 	})
 }
 
+func TestAReplicaFollowsOverTLS(t *testing.T) {
+	cert, key := authority.Issue("replica")
+	bundle := filepath.Join(t.TempDir(), "bundle.pem")
+	require.NoError(t, os.WriteFile(bundle, slices.Concat(cert, authority.PEM(), key), 0o600))
+	for _, program := range []string{redistest.Redis(t), redistest.Valkey(t)} {
+		n, long := startNode(t, "tls"), strings.Repeat("x", 1<<20)
+		r := startReplica(t, program, "--tls-replication", "yes", "--tls-cert-file", bundle, "--tls-key-file", bundle,
+			"--tls-ca-cert-file", bundle)
+		n.ask("SET", "dumped", long)
+		r.replicaOf(n)
+		r.catchUp()
+		require.Equal(t, ":1\r\n", r.ask("CLIENT", "KILL", "TYPE", "master"))
+		n.ask("SET", "streamed", long)
+		r.mirrors(nil)
+		assert.Equal(t, "1", n.infoField("stats", "sync_partial_ok"))
+	}
+}
+
 func (n *testNode) awaitFindings(texts ...string) {
 	for _, text := range texts {
 		n.await("a finding with "+text, func() bool { return strings.Contains(n.ask("HEALTH", "FINDINGS"), text) })
@@ -282,6 +300,12 @@ func TestWritesThatAReplicaSkipsAreFindings(t *testing.T) {
 		assert.Equal(t, valkey, strings.Contains(n.ask("HEALTH", "FINDINGS"), bulk("streams")))
 		assert.Equal(t, !valkey, strings.Contains(n.ask("HEALTH", "FINDINGS"), bulk("functions")))
 
+		n.ask("FLUSHALL")
+		n.ask("FUNCTION", "FLUSH")
+		n.ask("FT.DROPINDEX", "i")
+		n.await("no finding", func() bool { return !strings.Contains(n.ask("HEALTH", "FINDINGS"), "may-lack-writes") })
+
+		n.ask("JSON.SET", "j", "$", "1")
 		r.ask("REPLICAOF", "NO", "ONE")
 		r.replicaOf(n)
 		n.awaitFindings("replica-cannot-follow")
