@@ -324,3 +324,37 @@ func BenchmarkDivide(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(steps), "us/slice")
 }
+
+// BenchmarkBatchAroundASplit runs batches of 16 calls on a million keys. ns/op is the time for one call.
+func BenchmarkBatchAroundASplit(b *testing.B) {
+	for _, state := range []string{"before", "during", "after"} {
+		k := NewKeyspace(forked(12, 1))
+		fillKeys(k, benchKeys)
+		s, r := k.All(), rand.New(rand.NewPCG(1, 2))
+		for _, sh := range k.shards {
+			for state == "during" && !s.Divide(sh.number) && sh.division.passed[0] < scanEnd/2 {
+			}
+			if state == "after" {
+				splitNow(s, sh.number)
+			}
+		}
+		keys, args := make([]Key, 1<<17), [][]byte{make([]byte, 64)}
+		for i := range keys {
+			keys[i] = k.layout.Key(benchKey(nil, r.IntN(benchKeys)))
+		}
+		for _, cmd := range []*Command{&benchGet, &benchSet} {
+			b.Run(state+"/"+cmd.Name, func(b *testing.B) {
+				calls, batch := make([]Call, 16), new(Batch)
+				defer cpuTime(b)(b.N)
+				for i := 0; i < b.N; i += len(calls) {
+					batch.Reset()
+					for j := range calls {
+						calls[j] = Call{Cmd: cmd, Args: args, Keys: keys[(i+j)%len(keys):][:1], Now: testNow}
+						batch.Add(&calls[j])
+					}
+					s.Run(batch)
+				}
+			})
+		}
+	}
+}
