@@ -20,11 +20,11 @@ type Claim struct {
 }
 
 // Claim returns the claim of a leader that is a majority together with one other voter, and the node of that voter.
-// Otherwise, and while the members or the leader change, ok is false.
+// Otherwise, after a seal, and while the members or the leader change, ok is false.
 func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
 	config := m.config()
 	calm := m.settled() && config.Version <= m.commit && !m.transfer.active && !m.snap.stateless()
-	if !calm || config.voters()/2 != 1 || !config.voter(m.self) {
+	if !calm || config.Sealed || config.voters()/2 != 1 || !config.voter(m.self) {
 		return c, node, false
 	}
 	for i := range m.lead.peers {

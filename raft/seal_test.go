@@ -47,6 +47,8 @@ func TestNothingFollowsASeal(t *testing.T) {
 	s.alter(Change{Base: seal, Kind: Remove, Replica: 3})
 	require.Equal(t, seal, s.m.log.last)
 	require.Zero(t, s.m.View().Lease)
+	_, _, claims := s.m.Claim()
+	require.False(t, claims)
 	require.Empty(t, s.step(Input{Kind: InSnap, Snap: SnapEvent{Kind: SnapWanted}}).Snap)
 	s.step(Input{Kind: InRead, Read: []Read{{ID: 9}}})
 	s.ackAll(2)
