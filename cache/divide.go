@@ -23,9 +23,9 @@ type division struct {
 
 // The work of the walk, in the unit of search.SliceWork.
 const (
-	sortedWork = 60  // for finding the child of a key, besides one for each of its bytes
-	movedWork  = 150 // for moving a place
-	orderWork  = 600 // for moving an entry of dict.order
+	sortedWork = 200  // for finding the child of a key, besides one for each of its bytes
+	movedWork  = 500  // for moving a place
+	orderWork  = 1000 // for moving an entry of dict.order
 )
 
 // dividedTo is the most items in a page that the walk merges. With mergedTo, most pages would stay half empty.
@@ -65,6 +65,21 @@ func (sh *shard) descend(db int, k *Key) *shard {
 // Divide does some 0.2 ms of the work that prepares a present shard for Split, and reports whether all of it is done.
 // From then on the shard stays divided, whatever happens to its keys. No command's effect depends on Divide.
 func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
+
+// mostCopied is the memory of the copies for cuts at which a walk should pause.
+const mostCopied = 4 << 20
+
+// CutsLag reports whether Divide should wait for the cuts of a present shard. It copies each item that it moves for
+// the cuts that still need it, which would be half of the shard beside a slow backup.
+func (s *Space) CutsLag(shard int) bool {
+	sh := s.born(shard)
+	if sh.division != nil && sh.division.passed == nil {
+		return false
+	}
+	return slices.ContainsFunc(sh.st.cuts, func(p *cutPart) bool {
+		return p.copied > mostCopied && slices.ContainsFunc(p.dicts, func(d *dict) bool { return d.shard == sh })
+	})
+}
 
 func (sh *shard) divide(work int) (done bool) {
 	if sh.division == nil {

@@ -23,10 +23,7 @@ func divideSome(s *Space, r *rand.Rand, work int) {
 	shard := present[r.IntN(len(present))]
 	children := s.layout.Children(shard)
 	if len(present) < 12 && children != nil && s.born(shard).divide(1+r.IntN(work)) && r.IntN(8) == 0 {
-		s.Split(shard)
-		for _, child := range children {
-			s.SetLed(child, true)
-		}
+		splitNow(s, shard)
 	}
 }
 
@@ -39,7 +36,7 @@ func TestStorageAndCutsAgreeWithAModelWhileShardsSplit(t *testing.T) {
 			cut := p.begin(AllShards)
 			p.between = func() {
 				if p.seed > 1200 && r.IntN(8) == 0 {
-					divideSome(p.space, r, 8000)
+					divideSome(p.space, r, 24_000)
 				}
 				if r.IntN(100) == 0 {
 					cut.step(t, r.IntN(len(cut.parts)), false)
@@ -204,7 +201,7 @@ func TestACursorMissesNoKeyAcrossSplits(t *testing.T) {
 		}
 		for cursor, calls := "0", 0; cursor != "0" || calls == 0; calls++ {
 			require.Less(t, calls, 5000)
-			divideSome(tc.all, r, 30_000)
+			divideSome(tc.all, r, 90_000)
 			var keys []string
 			cursor, keys = scan(cursor, "COUNT", "3")
 			for _, key := range keys {
@@ -269,7 +266,7 @@ func TestAWalkInFlightCountsEachKeyOnce(t *testing.T) {
 	want, ahead := stats(tc.all.layout, func() {}), tc.all.layout.Fork()
 	ahead.Split(1)
 	require.True(t, want == stats(ahead, func() {}), "with a layout that is ahead")
-	require.True(t, want == stats(tc.all.layout, func() { divideSome(tc.all, r, 30_000) }), "during splits")
+	require.True(t, want == stats(tc.all.layout, func() { divideSome(tc.all, r, 90_000) }), "during splits")
 	require.False(t, tc.all.layout.Has(0))
 }
 
@@ -305,6 +302,22 @@ func TestViewsAndPartsFollowASplit(t *testing.T) {
 	sizes := make([]ShardSize, 2)
 	tc.all.EstimateShards(sizes)
 	require.Positive(t, sizes[0].Bytes)
+}
+
+func TestAWalkCanWaitForASlowCut(t *testing.T) {
+	tc := newSplitClient(t, 1)
+	for i := range 2000 {
+		tc.do("SETRANGE", strconv.Itoa(i), "8000", "v")
+	}
+	cut := tc.all.CutShard(0)
+	for !tc.all.CutsLag(0) {
+		require.False(t, tc.all.Divide(0))
+	}
+	_, _, copied := cut.Progress(0)
+	require.Less(t, copied, 2*mostCopied)
+	for tc.all.CutsLag(0) {
+		require.False(t, cut.Step(0, new(Items)))
+	}
 }
 
 // BenchmarkDivide divides a shard of a million keys, and reports the mean slice and the growth of the tables.

@@ -34,7 +34,7 @@ func (s *Server) startBackups() {
 	})
 }
 
-// backupSource implements keeper.Source. The leader of shard 0 takes the backups.
+// backupSource implements keeper.Source. The leader of slot 0 takes the backups.
 type backupSource struct{ *Server }
 
 func (b backupSource) State() (s keeper.State) {

@@ -74,7 +74,7 @@ func (a *shardActor) continueSplit(s *logState) {
 // divide divides a slice of a shard's tables. After the last one it splits the shard, if that is due.
 func (a *shardActor) divide(s *logState) {
 	d := &s.division
-	if s.Sealed() || s.install != nil && !s.install.failed {
+	if s.Sealed() || s.install != nil && !s.install.failed || d.done == nil && a.space.CutsLag(s.Number) {
 		d.stepping.Store(false)
 		return
 	}
