@@ -96,7 +96,7 @@ func (a *memberActor) fallenBehind() string {
 		return "the disk has not answered for " + waited.Round(time.Second).String()
 	}
 	for _, s := range a.shown.Present() {
-		if a.catchUps[s].behind && (a.m.cfg.Replicated || votes(&a.reports[group(s)])) {
+		if a.catchUps[s].behind && (a.m.servesAll(s) || votes(&a.reports[group(s)])) {
 			return a.lack(s)
 		}
 	}
@@ -106,7 +106,7 @@ func (a *memberActor) fallenBehind() string {
 // bypasses reports whether a node of a replicated server passes commands to the leader, because its replica is behind.
 func (a *memberActor) bypasses(shard int) bool {
 	v := &a.reports[group(shard)].View
-	return a.m.cfg.Replicated && a.catchUps[shard].behind && v.Leader != 0 && v.Leader != v.Self
+	return a.m.servesAll(shard) && a.catchUps[shard].behind && v.Leader != 0 && v.Leader != v.Self
 }
 
 // lack describes a replica that is not current.

@@ -32,7 +32,7 @@ func (a *memberActor) publish() {
 	}
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !a.m.cfg.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.shown.Shards))}
+	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !v.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.shown.Shards))}
 	if l := a.shown.Layout(); l.Numbers() > l.Shards {
 		r.Layout = a.routedLayout()
 	}
@@ -80,7 +80,7 @@ func (a *memberActor) state() view.State {
 	s := view.State{
 		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.effectiveTTL().Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: make(map[raft.NodeID]view.Node, len(topo.Members)), Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
-		Replicated: a.m.cfg.Replicated, MasterName: a.m.cfg.SentinelMasterName,
+		Replicated: a.looksStandalone(), MasterName: a.m.cfg.SentinelMasterName,
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
 		LongLeaderless:    a.lastLed == nil || now-a.lastLedAt > leaderlessTime,
 		CatchUp:           a.catchUpFacts(),

@@ -11,6 +11,7 @@ import (
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
+	"duva/config"
 	"duva/raft"
 )
 
@@ -34,7 +35,8 @@ func otherLayout(target string, theirs, ours int) error {
 	}
 	switch theirs, ours = theirs&^memoryMark, ours&^memoryMark; {
 	case theirs == replicatedShards:
-		return fmt.Errorf("the nodes of %s are replicated, and this server was started for a sharded cluster: start it again with --replicated", target)
+		return fmt.Errorf("the cluster of %s was created with --replicated, which all its nodes need, also after a split: "+
+			"start this server again with --replicated", target)
 	case ours == replicatedShards:
 		return fmt.Errorf("the cluster of %s is sharded, and this server was started with --replicated: start it again with --cluster --shards %d instead", target, theirs)
 	}
@@ -52,7 +54,7 @@ func (m *Member) noteReign(reports []replica.Report) {
 	for i := range reports {
 		v := &reports[i].View
 		switch known := m.reign.Load(); {
-		case !m.cfg.Replicated || reports[i].Group == metaGroup:
+		case !m.cfg.Replicated || reports[i].Group != group(0):
 		case v.Leader == 0:
 			m.reign.Store(nil)
 		case known == nil || known.term != v.Term:
@@ -161,4 +163,14 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	case end == node.Busy || end == node.DiskFull:
 		m.Node.Declined(number, end)
 	}
+}
+
+// servesAll reports whether each replica of a shard runs the commands of its own clients. The children of a replicated
+// cluster's only shard do not: there the leader runs them.
+func (m *Member) servesAll(shard int) bool { return m.cfg.Replicated && shard == 0 }
+
+// looksStandalone reports whether clients see one server with Sentinels. A replicated cluster that has become sharded
+// keeps that look for as long as it forwards commands.
+func (a *memberActor) looksStandalone() bool {
+	return a.m.cfg.Replicated && (len(a.shown.Shards) <= 1 || a.m.Node.Config().Redirect == config.RedirectForward)
 }

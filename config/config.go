@@ -181,7 +181,8 @@ type Config struct {
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
 	givenAutoSplit                                      bool
 
-	givenFactor bool // see FirstFactor
+	givenFactor   bool // see FirstFactor
+	givenRedirect bool // see AsReplicated
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
 

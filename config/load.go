@@ -285,7 +285,7 @@ func (l *loader) finish() {
 	}
 	given := func(name string) bool { return l.given[lookup(name)] != "" }
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
-	c.givenFactor = given("replication-factor")
+	c.givenFactor, c.givenRedirect = given("replication-factor"), given("redirect")
 	c.givenAutoSplit = given("auto-split")
 	if c.givenShards && !c.givenAutoSplit {
 		c.AutoSplit = false

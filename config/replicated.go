@@ -32,3 +32,11 @@ func (c *Config) replicatedFaults() (all []Fault) {
 	}
 	return all
 }
+
+// AsReplicated replaces the default of redirect for a node of a cluster that was created as a replicated one. Its
+// clients know no clusters, so the nodes forward their commands after a split.
+func (c *Config) AsReplicated() {
+	if !c.givenRedirect {
+		c.Redirect = RedirectForward
+	}
+}

@@ -4,7 +4,7 @@ import "slices"
 
 // sharedNames are the settings that govern keys, so that an application must find the same values at each node.
 var sharedNames = []string{
-	"notify-keyspace-events",
+	"notify-keyspace-events", "redirect",
 	"maxmemory-policy", "maxmemory-samples", "lfu-log-factor", "lfu-decay-time",
 	"stream-node-max-entries", "stream-idmp-duration", "stream-idmp-maxsize",
 	"hash-max-listpack-entries", "hash-max-listpack-value", "zset-max-listpack-entries", "zset-max-listpack-value",

@@ -498,8 +498,9 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.Reads }},
 	{Name: "redirect", Group: "Cluster", Kind: Choice, Default: "moved", Runtime: true,
 		Values: []string{"moved", "forward"},
-		Effect: "reply for a key on another node: `-MOVED`, which cluster clients follow, or that of the other node, for clients that know no clusters",
-		field:  func(c *Config) any { return &c.Redirect }},
+		Effect: "reply for a key on another node: `-MOVED`, which cluster clients follow, or that of the other node, for clients that know no clusters; " +
+			"the default is forward with replicated",
+		field: func(c *Config) any { return &c.Redirect }},
 }
 
 // named maps each name and alias, in lower case, to its row.

@@ -87,7 +87,7 @@ func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) {
 // spreadsShards reports whether other nodes may have subscribers of this node's shard channels.
 func (b *broadcaster) spreadsShards() bool {
 	n := b.actor.node
-	return n.Replicated() || n.shared.Spreads(n.shared.Routes())
+	return n.beganReplicated() || n.shared.Spreads(n.shared.Routes())
 }
 
 // receive handles a message for the Hub.

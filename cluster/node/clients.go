@@ -26,7 +26,7 @@ func clientList(a *nodeActor, self *Client, call *cache.Call) {
 		if call.Reply.Over() {
 			return
 		}
-		if p := c.public.profile.Load(); p != nil && p.user == nil && a.node.Replicated() {
+		if p := c.public.profile.Load(); p != nil && p.user == nil && a.node.shared.LooksStandalone() {
 			continue // another node, which is part of the same server
 		}
 		var own *cache.Call

@@ -39,6 +39,7 @@ var (
 	errFeedLoading  = errors.New("this server is loading its keys")
 	errFeedPartial  = errors.New("this node has no complete replica: wait until it has, or follow another node")
 	errFeedCutOff   = errors.New("this node knows no leader, so it may lack writes")
+	errFeedSplit    = errors.New("the cluster has become sharded, so no node has all writes: use backups instead")
 	errFeedExtended = errors.New("a stream uses XNACK or XADD IDMP, which Valkey cannot load: delete it, or use Redis")
 )
 
@@ -87,6 +88,8 @@ func (n *Node) unfitToFeed() error {
 	case n.shared.Refuses(session.Loading):
 		return errFeedLoading
 	case routes == nil:
+	case n.sharded():
+		return errFeedSplit
 	case !routes.Member || !routes.Shards[0].Held:
 		return errFeedPartial
 	case !routes.Shards[0].Led && routes.Shards[0].Address == "":

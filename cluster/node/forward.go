@@ -70,7 +70,7 @@ func (c *Client) forwarded(w *work) (complete bool) {
 		c.finish()
 		return false
 	case c.patience != 0 && c.node.sys.Elapsed() >= c.patience:
-		if c.node.Replicated() {
+		if c.node.shared.LooksStandalone() {
 			w.unrun = cache.NoLeader.Fault(nil)
 		}
 		w.round.NodeCall().Reply.Error(w.unrun)

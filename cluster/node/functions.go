@@ -80,7 +80,7 @@ func (c *Client) changeLibraries(change func(*script.Libraries) (*script.Librari
 // missing returns the libraries that present lacks. In a Redis Cluster each node has libraries of its own, so clients send the same changes
 // to all of them. Here the first node changes the libraries of all nodes. So the others accept a library that exists already with the same text.
 func (n *Node) missing(present *script.Libraries, libraries []*script.Library) []*script.Library {
-	if !n.sharded() {
+	if n.shared.Mode() != "cluster" {
 		return libraries
 	}
 	return slices.DeleteFunc(slices.Clone(libraries), func(l *script.Library) bool {
@@ -121,7 +121,7 @@ func functionLoad(a *nodeActor, c *Client, call *cache.Call) {
 func functionDelete(a *nodeActor, c *Client, call *cache.Call) {
 	name := string(call.Args[2])
 	c.changeLibraries(func(present *script.Libraries) (*script.Libraries, error) {
-		if a.node.sharded() && present.Get(name) == nil {
+		if a.node.shared.Mode() == "cluster" && present.Get(name) == nil {
 			return present, nil // another node has deleted it: see missing
 		}
 		return present.Without(name)

@@ -43,6 +43,9 @@ func (n *Node) HearHint(from [20]byte, frame []byte) {
 
 func (h *hinter) hear(from hints.NodeID, frame []byte) {
 	h.queued.Add(-1)
+	if h.log.Sealed() {
+		return
+	}
 	s, now := h.log, h.log.on.Elapsed()
 	s.on.space.HearReads(s.Time(), h.reads.Hear(from, frame, now))
 	h.board.Hear(from, frame, now)
@@ -83,6 +86,9 @@ func (h *hinter) tick() {
 // sharesReads reports whether other nodes decide by the reads of this one: each node evicts for its own writes, and the
 // leader refreshes the keys of origins that are in use. It does not depend on maxmemory, which any node may lower.
 func (h *hinter) sharesReads() bool {
+	if h.log.Sealed() { // the leaders of its children see the reads themselves
+		return false
+	}
 	cfg := h.log.on.node.Config()
 	order := evictionOf(cfg).Order
 	byUse := order == cache.LeastRecent || order == cache.LeastFrequent

@@ -194,7 +194,7 @@ func infoCluster(a *nodeActor, w *facts) {
 		w.add("cluster_enabled", 0)
 		return
 	}
-	w.add("cluster_enabled", flag(!a.node.Replicated()))
+	w.add("cluster_enabled", flag(!a.node.shared.LooksStandalone()))
 	w.fromCluster(a, "cluster")
 }
 

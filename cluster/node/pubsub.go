@@ -120,7 +120,7 @@ func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 			call.Reply.Int(int64(a.channels.deliver(m)))
 		case a.node.Clustered() && len(m.Channel)+len(m.Text) > broadcast.MaxBytes:
 			call.Reply.Error(errLongMessage)
-		case a.node.Replicated():
+		case a.node.shared.LooksStandalone():
 			here, reply := a.channels.deliver(m), c.later()
 			a.broadcaster.publish(m, func(others int) { reply(func(r *resp.Reply) { r.Int(int64(here + others)) }) })
 		default:
@@ -142,7 +142,7 @@ func (a *nodeActor) publishScripted(e *cache.Event) {
 
 // reserves reports whether only the server may publish on the channel of a message.
 func (n *Node) reserves(m broadcast.Message) bool {
-	return n.Replicated() && !m.Shard && broadcast.OfSentinel(string(m.Channel))
+	return n.beganReplicated() && !m.Shard && broadcast.OfSentinel(string(m.Channel))
 }
 
 // deliver pushes a message to the subscribers of this node, and returns the number of pushes.

@@ -21,7 +21,7 @@ const (
 // leaderWait returns the time for which commands wait for a leader. The clients of a replicated cluster know no
 // CLUSTERDOWN and do not retry, so all their commands wait as long as the writes of a follower do.
 func (n *Node) leaderWait() time.Duration {
-	if n.Replicated() {
+	if n.shared.LooksStandalone() {
 		return commit.SubmitPatience
 	}
 	return longestWait

@@ -125,6 +125,9 @@ func (a *shardActor) endLog(s *logState) {
 	if s.Leads() || s.Publishes {
 		a.tracked.Emptied() // other nodes may lead the children
 	}
+	if s.Publishes {
+		a.node.feed().End(errFeedSplit)
+	}
 	s.Seal()
 	s.grants = nil
 	s.division.divided.Store(false)

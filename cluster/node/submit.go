@@ -33,7 +33,11 @@ func (submission) toShard() {}
 func (declined) toShard()   {}
 
 // Replicated reports whether the node is part of a replicated server, which has all keys in one shard and looks like a server alone.
-func (n *Node) Replicated() bool { return n.ports.Submitter != nil }
+// That ends when the shard splits in the keyspace.
+func (n *Node) Replicated() bool { return n.beganReplicated() && n.layout.Numbers() == 1 }
+
+// beganReplicated reports whether the cluster was created with --replicated. It may be sharded by now.
+func (n *Node) beganReplicated() bool { return n.ports.Submitter != nil }
 
 // Submitted passes on an entry that another node has given to Submitter.Submit. The node keeps the entry, and changes it. Any goroutine may
 // call Submitted.
@@ -55,7 +59,7 @@ func (n *Node) tellFromPeer(m shardMessage) bool {
 	return true
 }
 
-// sharded reports whether the node is a member of a cluster whose clients know that.
+// sharded reports whether the node is a member of a cluster whose keys are divided by slot.
 func (n *Node) sharded() bool { return n.Clustered() && !n.Replicated() }
 
 // returnUnheld returns the batches that wait for the log of a follower which has lost its copy. Their sessions forward them to the leader.

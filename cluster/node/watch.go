@@ -70,7 +70,7 @@ func watchKeys(a *nodeActor, c *Client, call *cache.Call) {
 	done, committed, until := c.laterOK(""), n.ports.Submitter.Committed(), n.sys.Elapsed()+commit.SubmitPatience
 	var look func()
 	look = func() {
-		if n.logOf(0).Index() < committed && n.sys.Elapsed() < until {
+		if n.Replicated() && n.logOf(0).Index() < committed && n.sys.Elapsed() < until {
 			new(actor.Hold).StartAfter(n.sys, firstLook, look, n.shardTokens()...)
 			return
 		}

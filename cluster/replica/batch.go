@@ -118,7 +118,7 @@ func (g *group) lingers(in *raft.Input) bool {
 	for i := range in.Receive.Entries {
 		g.arrived += len(in.Receive.Entries[i].Data)
 	}
-	if opt.Lag == 0 || opt.Announce || g.view.Role != raft.Follower || g.want <= g.given {
+	if opt.Lag == 0 || d.host.announces(g.id) || g.view.Role != raft.Follower || g.want <= g.given {
 		return false
 	}
 	if streams && d.stepped < g.giveAt && (opt.BatchBytes == 0 || g.arrived < opt.BatchBytes) {

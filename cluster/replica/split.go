@@ -91,7 +91,7 @@ func (d *driver) addGroup(id raft.Group) *group {
 	h := d.host
 	g := &group{driver: d, id: id, state: h.opt.Ports.State(id), epoch: 1}
 	g.spanDone = g.span.tell
-	g.m = raft.New(h.opt.Raft, h.located(id, raft.Boot{}))
+	g.m = raft.New(h.optionsOf(id), h.located(id, raft.Boot{}))
 
 	i, _ := slices.BinarySearchFunc(d.groups, id, compareGroup)
 	all := slices.Concat(d.groups[:i], []*group{g}, d.groups[i:])
@@ -101,6 +101,17 @@ func (d *driver) addGroup(id raft.Group) *group {
 	d.groups, d.due = all, slices.Insert(d.due, i, 0)
 	h.groups.Store(&all)
 	return g
+}
+
+// optionsOf returns the options of a group. No client waits at the followers of a child, so it announces no commits.
+func (h *Host) optionsOf(id raft.Group) raft.Options {
+	opt := h.opt.Raft
+	opt.Announce = h.announces(id)
+	return opt
+}
+
+func (h *Host) announces(id raft.Group) bool {
+	return h.opt.Raft.Announce && slices.Contains(h.opt.Groups, id)
 }
 
 func compareGroup(g *group, id raft.Group) int { return cmp.Compare(g.id, id) }

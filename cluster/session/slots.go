@@ -86,7 +86,7 @@ func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault strin
 	}
 	if string(args[1]) == "0" {
 		s.slot = max(0, s.only)
-		s.position = number(layout.Shard(s.slot))
+		s.position = strconv.AppendUint(nil, layout.CursorOf(layout.Shard(s.slot)), 10)
 		return s, ""
 	}
 	_, position, found := bytes.Cut(args[1], []byte("}-"))

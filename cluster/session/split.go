@@ -45,10 +45,10 @@ func (to *Routes) HasSplit() bool {
 }
 
 // Keeps reports whether this node leads the slots of a shard, or has led them until a split after which they have no
-// leader yet. The shard may be one of the keyspace that the routes do not have.
+// leader yet. A child that only the keyspace knows counts like its parent. A shard that has split is not kept.
 func (to *Routes) Keeps(shard int) bool {
 	if to.Layout != nil {
-		shard = to.Layout.Shard(to.Layout.FirstSlot(shard))
+		shard = min(shard, to.Layout.Shard(to.Layout.FirstSlot(shard))) // ancestors have lower numbers
 	}
 	return to.Shards[shard].Led || slices.Contains(to.inherited, shard)
 }

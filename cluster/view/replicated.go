@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"strings"
 
 	"duva/resp"
@@ -45,14 +46,17 @@ func (v *View) ShowsReplica() bool {
 }
 
 // cutOff reports whether this is a replicated node that cannot serve keys. Load balancers notice that by its role.
-func (v *View) cutOff() bool { return v.Replicated && v.LongLeaderless && v.leader() == nil }
+func (v *View) cutOff() bool {
+	led := func(shard int) bool { return v.Shards[shard].Led }
+	return v.Replicated && v.LongLeaderless && !slices.ContainsFunc(v.present, led)
+}
 
 // leader returns the node that leads a replicated server, or nil if none is known.
 func (v *View) leader() *node {
-	if !v.member || !v.Shards[0].Led {
+	if !v.member || !v.Shards[v.headShard()].Led {
 		return nil
 	}
-	return &v.nodes[v.master[0]]
+	return &v.nodes[v.master[v.headShard()]]
 }
 
 // leaderFields returns the fields of INFO replication that only a replicated server has.
@@ -67,5 +71,9 @@ func (v *View) leaderFields() [][2]string {
 			role = "leader"
 		}
 	}
-	return pairs("replicated", 1, "replicated_role", role, "replicated_leader", address, "replicated_leader_id", id)
+	replicated := 1
+	if v.grown() {
+		replicated = 0
+	}
+	return pairs("replicated", replicated, "replicated_role", role, "replicated_leader", address, "replicated_leader_id", id)
 }

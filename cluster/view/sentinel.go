@@ -87,7 +87,7 @@ func (v *View) namedMaster() (master *node, up bool) {
 	if l := v.leader(); l != nil {
 		return l, true
 	}
-	return &v.nodes[v.self], v.member && v.electable(0)
+	return &v.nodes[v.self], v.member && v.electable(v.headShard())
 }
 
 // Switch returns the message for SwitchChannel if the leader in a view differs from that in an earlier one, and nil otherwise. Both views
@@ -117,7 +117,7 @@ func (s SentinelReplies) masterAddress(out *resp.Reply) {
 
 // quorum returns the number of nodes that elect a leader.
 func (v *View) quorum() int {
-	_, voters, _ := v.voters(0)
+	_, voters, _ := v.voters(v.headShard())
 	return voters/2 + 1
 }
 
@@ -170,7 +170,7 @@ func (s SentinelReplies) showMaster(out *resp.Reply) {
 		flags = "s_down,o_down,master"
 	}
 	append(s.instance(master, s.MasterName, master.port, flags), pairs("info-refresh", 0, "role-reported", "master", "role-reported-time", 0,
-		"config-epoch", s.Replicas[0].Term, "num-slaves", len(s.replicasOfMaster()), "num-other-sentinels", len(s.otherSentinels()),
+		"config-epoch", s.Replicas[s.headShard()].Term, "num-slaves", len(s.replicasOfMaster()), "num-other-sentinels", len(s.otherSentinels()),
 		"quorum", s.quorum(), "failover-timeout", s.TTL, "parallel-syncs", 1)...).appendTo(out)
 }
 

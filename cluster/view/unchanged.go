@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -108,13 +107,12 @@ func (v *View) Failover(replica raft.NodeID) (places []topology.Place) {
 	if i < 0 || v.isMaster(i) {
 		return nil
 	}
+	if v.grown() {
+		return v.exchangeHead(i)
+	}
 	for _, s := range v.present {
-		master := v.master[s]
-		want := slices.Clone(v.Topology.Shards[s].Want)
-		at := slices.Index(want, topology.Want{Node: replica, Voter: true})
-		if master == v.nodes[i].master && at >= 0 {
-			want = slices.Insert(slices.Delete(want, at, at+1), 0, topology.Want{Node: replica, Voter: true})
-			places = append(places, topology.Place{Shard: s, Want: want})
+		if v.master[s] == v.nodes[i].master {
+			places = append(places, v.preferring(s, i)...)
 		}
 	}
 	return places

@@ -30,7 +30,7 @@ type State struct {
 	Sent     int64                 // messages to other nodes
 	Received int64                 // messages from other nodes
 
-	Replicated bool   // the node is part of a replicated server
+	Replicated bool   // the node is part of a replicated server, or of one that has split and still looks so
 	MasterName string // by which clients of Sentinel ask for the leader
 
 	FollowerIsReplica bool // the setting follower-role is slave
@@ -143,6 +143,9 @@ func New(s State) *View {
 		v.nodes[leader].add(v.slotsOf(i))
 	}
 	v.assignMasters()
+	for i := 0; v.grown() && i < len(v.nodes); i++ {
+		v.nodes[i].master = v.master[v.headShard()]
+	}
 	return v
 }
 
