@@ -31,7 +31,7 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 	keep := func() {
 		a.settingsView().Set(values)
 		a.settings.settled = false
-		a.showSettings(func() { done(false) })
+		a.afterSettings(func() { done(false) })
 	}
 	if !a.storesSettings() {
 		keep()
@@ -43,7 +43,7 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 			keep()
 			return
 		}
-		a.awaitOthersSettings(func() { a.showSettings(func() { done(true) }) })
+		a.awaitOthersSettings(func() { a.afterSettings(func() { done(true) }) })
 	})
 }
 
@@ -107,7 +107,7 @@ func (a *memberActor) awaitOthersSettings(then func()) {
 // answerSettings answers askSettings.
 func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
 	a.awaitTexts(topology.SettingsEntry, q.Version, a.now()+settingsTime, func(error) {
-		a.showSettings(func() { reply(encode(answer{})) })
+		a.afterSettings(func() { reply(encode(answer{})) })
 	})
 }
 
@@ -133,6 +133,17 @@ func (a *memberActor) leaveSettings() {
 // showSettings passes the values to the server. done is called on any goroutine when they are in force.
 func (a *memberActor) showSettings(done func()) {
 	a.m.Node.AdoptSettings(a.settingsView().InForce(a.ownLastingName()), done)
+}
+
+// afterSettings calls done when the values are in force, and the replies about the cluster follow redirect.
+func (a *memberActor) afterSettings(done func()) {
+	shown := answered{func(a *memberActor) {
+		if a.m.view.Load().Replicated != a.looksStandalone() {
+			a.publish()
+		}
+		done()
+	}}
+	a.showSettings(func() { a.m.certainly(shown) })
 }
 
 func (a *memberActor) settingsView() *settings.Node {

@@ -36,14 +36,15 @@ func TestClientsKeepTheirConnectionsWhenAReplicatedClusterSplits(t *testing.T) {
 		queuer.do("INCR", "a")
 		cacher.do("HELLO", "3")
 		cacher.do("CLIENT", "TRACKING", "ON")
-		cacher.do("GET", "b")
+		cacher.do("GET", "c")
 
 		n := 0
 		count := func() {
 			n++
+			both := len(writer.replies) + 2
 			writer.send("INCR", "a")
 			writer.send("INCR", "b")
-			both := writer.send("MGET", "a", "b")
+			writer.send("MGET", "a", "b")
 			require.Equal(t, fmt.Sprintf(`["%d" "%d"]`, n, n), writer.reply(both))
 		}
 		w.splitBeside(t, 0, count)
@@ -52,6 +53,7 @@ func TestClientsKeepTheirConnectionsWhenAReplicatedClusterSplits(t *testing.T) {
 		require.Equal(t, "[:1]", queuer.do("EXEC"))
 		require.Equal(t, ":1", queuer.do("RPUSH", "jobs", "x"))
 		require.Equal(t, `["jobs" "x"]`, waiter.reply(0))
+		require.Equal(t, ":2", queuer.do("WAIT", "2", "500"), "this node leads no shard yet")
 
 		w.until(restWithin, w.unrest)
 		count()

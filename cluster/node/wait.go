@@ -55,6 +55,7 @@ type copiesWait struct {
 
 	// These belong to the Acknowledger until it sends the copiesWait to the node actor.
 	marks        []uint64
+	routes       *session.Routes // under which askLeadersForCopies has set the marks
 	acknowledged int64
 	counted      bool          // acknowledged is new; otherwise the pause has ended
 	pause        time.Duration // until the next count
@@ -71,18 +72,26 @@ const (
 // countCopies counts the copies of the client's writes, and then sends the wait to the node actor.
 func (n *Node) countCopies(w *copiesWait) {
 	w.counted = true
-	if n.Replicated() && !w.relayed && !n.shared.Routes().Shards[0].Led {
-		n.askLeaderForCopies(w)
+	if n.shared.LooksStandalone() && !w.relayed {
+		n.askLeadersForCopies(w)
 		return
 	}
+	n.countOwnCopies(w, func(copies int64) {
+		w.acknowledged = copies
+		n.certainly(w)
+	})
+}
+
+// countOwnCopies counts the copies in the shards that this node leads. done may be called in a turn of any actor.
+func (n *Node) countOwnCopies(w *copiesWait, done func(copies int64)) {
 	cluster, ok := n.ports.Cluster.(Acknowledger)
 	if !ok {
-		n.certainly(w)
+		done(0)
 		return
 	}
 	cluster.Acknowledged(w.marks, func(marks []uint64, nodes int) {
-		w.marks, w.acknowledged = marks, int64(nodes)
-		n.certainly(w)
+		w.marks = marks
+		done(int64(nodes))
 	})
 }
 
