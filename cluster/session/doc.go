@@ -70,5 +70,6 @@
 //
 // In a cluster, [Routes] say for each shard whether this node runs its commands. The session answers all others itself,
 // with MOVED for example. The keys of one command are in one slot there, so only commands without keys need a Hold
-// round. A key has the same slot in each database: see databases.go.
+// round. A key has the same slot in each database: see databases.go. split.go says how commands follow a shard that
+// splits, and grown.go how a replicated cluster becomes sharded.
 package session

@@ -93,7 +93,7 @@ func (s *Session) nextTaken(r *Round) {
 
 // takeBackExec ends an Exec round without a reply, and opens its transaction again. EXEC is the next command.
 func (s *Session) takeBackExec(r *Round) {
-	if s.relay {
+	if s.trusted() {
 		r.FailExec(movedNowhere)
 		return
 	}

@@ -16,7 +16,7 @@ const movedNowhere = "MOVED 0 ?:0"
 func (s *Session) worded(text string) string {
 	crosses := text == errCrossSlot || text == errWatchBeside
 	switch {
-	case s.relay && (text == errSplit || crosses && s.shared.Routes().HasSplit()): // the sender knows other shards
+	case s.trusted() && (text == errSplit || crosses && s.shared.Routes().HasSplit()): // the sender knows other shards
 		return movedNowhere
 	case s.division != nil && crosses:
 		return errSplit

@@ -183,7 +183,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			return errNoMember, false
 		case isPart(cmd):
 			return s.route(to, to.Layout.FirstSlot(ShardOf(to.Layout, cmd, args)), true)
-		case s.grown && (s.relay || s.division != nil && s.division.whole) && usesAllKeys(cmd):
+		case s.grown && (s.trusted() || s.division != nil && s.division.whole) && usesAllKeys(cmd):
 			return errSplit, false // the sender expects all keys on this node
 		case cmd == s.shared.flushAll, cmd == s.shared.flushDB:
 			return s.routeFlush(to)

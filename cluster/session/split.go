@@ -86,7 +86,7 @@ func (s *Session) followSplit(r *Round, n int) {
 		s.moveExec(r)
 	case r.kind == Flush:
 		r.flushHeirs(n)
-	case s.outgrew(r.targets[n]) && !s.relay && s.division == nil:
+	case s.outgrew(r.targets[n]) && !s.trusted() && s.division == nil:
 		s.takeBack(r)
 	default:
 		s.regroup(r, n)

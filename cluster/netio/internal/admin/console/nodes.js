@@ -67,6 +67,7 @@ async function look() {
     if (minutes?.rows) collect(n, 'MINUTES', minutes);
     if (whole) Object.assign(n, {slow, hot, events});
   });
+  sharded ||= nodes.some(n => n.info?.replicated === '0'); // it has split, but still looks like one server
   forgetOld();
   meet(answers[asked.findIndex(n => n.here)][0].reply);
   for (const n of nodes) if (!n.listed && !n.here) n.alive = false;

@@ -21,7 +21,7 @@ function overview() {
   if (problems.length) say(worst, `${problems.length === 1 ? '1 thing needs' : problems.length + ' things need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes answer` : ''}`);
   else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes answer`);
   else if (nodes.some(catchingUp)) say('warning', `Catching up: ${nodes.filter(catchingUp).map(n => n.name).join(', ')}`);
-  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
+  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated === '1' ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
   $('attention').hidden = !problems.length;
   $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
   $('attention').lastElementChild.replaceChildren(...problems.map(p => el('li', {}, el('span', {className: p.severity}, '▲ '), el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, (p.since ? `Since ${clock(p.since)}. ` : '') + p.advice))));
