@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -46,7 +47,15 @@ type JournalFacts struct {
 }
 
 // Whole is the number that stands for all shards together. No shard has it.
-const Whole = 256
+const Whole = cache.ShardNumbers
+
+// shardName returns the number of a shard as files and replies have it. There, Whole is 256.
+func shardName(shard int) string {
+	if shard == Whole {
+		return "256"
+	}
+	return strconv.Itoa(shard)
+}
 
 // journal orders the writes of a node that stands alone with a log. No shard actor could do so, because a command may use
 // the keys of several. Clients post to it every round that writes, and shard actors the keys to expire or evict.

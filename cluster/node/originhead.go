@@ -15,7 +15,7 @@ import (
 
 // writeID returns the id of a write in the backlog with a number in a log.
 func writeID(log *logState, backlog int, u *origin.Owed) string {
-	return fmt.Sprintf("%d-%d-%d", log.Number, backlog, u.Number)
+	return fmt.Sprintf("%s-%d-%d", shardName(log.Number), backlog, u.Number)
 }
 
 // eachHead calls f with the first unsent write of each backlog that this node leads. The caller holds all shard actors.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/quota"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -29,7 +30,7 @@ type sealer struct {
 
 func runSealer(t *testing.T, seeds int, settings []string, f func(*testing.T, *nodetest.World, sealer)) {
 	var clusters sync.Map // *node.Node -> *fakeCluster
-	o := nodetest.Options{Settings: append(settings, "--shards", "1"), Usual: seeds}
+	o := nodetest.Options{Settings: append(settings, "--shards", "1"), Usual: seeds, Seeds: 4 * seeds}
 	o.Node = func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
 		c := newFakeCluster(sys, cfg, ports, node.New)
 		clusters.Store(c.node, c)
@@ -175,26 +176,17 @@ func TestUnsentWritesPassASeal(t *testing.T) {
 	})
 }
 
-func TestWritesThroughPassAnUnplannedSeal(t *testing.T) {
-	runSealer(t, 4, withWrites("ttl 1h"), func(t *testing.T, w *nodetest.World, c sealer) {
-		w.Origin.Slow = 100 * time.Millisecond
-		journals := nodetest.NewJournals(w)
-		var writers []*nodetest.Peer
-		for i := range 4 {
-			writers = append(writers, journals.Writer(strconv.Itoa(i), 30, []string{fmt.Sprint("row:", i)}))
-		}
-		for shard := range 6 {
-			w.RunFor(w.UpTo(200 * time.Millisecond))
-			w.Origin.Slow = time.Millisecond // the children overtake the stores of their parent
-			c.split(shard)
-			w.RunFor(30 * time.Millisecond)
-			w.Origin.Slow = 100 * time.Millisecond
-		}
-		for _, p := range writers {
-			w.Await("the writers", time.Minute, p.Done)
-		}
-		w.RunFor(time.Second)
-		journals.Check(func(key string) string { return w.Direct().Text("GET", key) })
+func TestALateStoreOfAParentOverwritesNothing(t *testing.T) {
+	runSealer(t, 2, withWrites("ttl 1h"), func(t *testing.T, w *nodetest.World, c sealer) {
+		w.Origin.Slow = time.Minute
+		late := w.Pipeline(words("SET row:a old"))
+		w.RunFor(300 * time.Millisecond)
+		w.Origin.Slow = time.Millisecond
+		c.split(0)
+		assert.Contains(t, late.Wait()[0], "-UNKNOWN")
+		assert.Equal(t, "OK", w.Direct().Text("SET", "row:a", "new"))
+		w.RunFor(time.Minute)
+		assert.Equal(t, "new", w.Origin.Values["row:a"])
 	})
 }
 
@@ -286,7 +278,7 @@ func TestChildrenKeepToTheLimitOfANodeThatHasNotSplitYet(t *testing.T) {
 }
 
 func TestASplitFollowsAnInstallation(t *testing.T) {
-	runSealer(t, 2, nil, func(t *testing.T, w *nodetest.World, c sealer) {
+	runSealer(t, 4, nil, func(t *testing.T, w *nodetest.World, c sealer) {
 		c.setRows(500, "x")
 		c.node.DivideShard(0)
 		c.node.DivideShard(1) // it is not born
@@ -326,5 +318,22 @@ func TestANodeReturnsToItsFirstShards(t *testing.T) {
 			c.elect(0)
 			assert.Zero(t, w.Direct().Int("DBSIZE"))
 		}
+	})
+}
+
+func TestANewNodeFollowsAllSplitsOfItsCluster(t *testing.T) {
+	simtest.Slow(t)
+	runSealer(t, 1, nil, func(t *testing.T, w *nodetest.World, c sealer) {
+		for range 10 {
+			c.do(func(done func()) {
+				present, join := c.node.Layout().Present(), new(actor.Join)
+				join.Add(len(present))
+				for _, shard := range present {
+					c.node.SplitShard(shard, join.Done)
+				}
+				join.OnZero(done)
+			})
+		}
+		assert.Len(t, c.node.Layout().Present(), 1536)
 	})
 }

@@ -159,7 +159,7 @@ func (n *Node) findRefused(id string) (in *logState, of *backlog, write *origin.
 	}
 	n.eachLed(func(s *logState) {
 		i, err := strconv.Atoi(parts[1])
-		if strconv.Itoa(s.Number) != parts[0] || err != nil || i < 0 || i >= len(s.backlogs.all) {
+		if shardName(s.Number) != parts[0] || err != nil || i < 0 || i >= len(s.backlogs.all) {
 			return
 		}
 		for _, u := range s.backlogs.all[i].Refused() {

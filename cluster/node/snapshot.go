@@ -150,7 +150,7 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 		s.enc.ActiveTimes = true
 		s.backlogs = a.node.logOf(s.shard).backlogs.images()
 	default:
-		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, strconv.Itoa(s.shard))
+		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, shardName(s.shard))
 		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
 		if a.node.Clustered() {
 			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.logOf(s.shard).Index(), 10))
