@@ -1,6 +1,9 @@
 package turn
 
-import "time"
+import (
+	"math/bits"
+	"time"
+)
 
 // Pace decides how a loop continues after each turn. The zero value is ready to use.
 //
@@ -21,6 +24,7 @@ type Pace struct {
 	began   time.Duration // of the present window
 	yielded time.Duration
 	served  int           // events in the window
+	senders uint64        // a bit for each client that has caused one, by its number modulo 64
 	asleep  time.Duration // time in the window for which the loop has slept
 	busy    bool          // the last window had many events and little sleep
 	paused  bool          // the loop has paused since the last event
@@ -60,6 +64,15 @@ const (
 	loggedEvents  = 6
 )
 
+// A pause collects the requests of different clients. It would only delay one that sends many, one after the other.
+const (
+	fewSenders  = 4  // a loop with fewer in a window does not pause
+	manySenders = 16 // a loop with so many in a window pauses, however much it sleeps
+)
+
+// Served reports an event of the client with some number, before Turn.
+func (p *Pace) Served(client int) { p.senders |= 1 << (client % 64) }
+
 // Turn returns how to continue after a turn with some events. more reports whether clients wait for the next turn.
 func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 	p.served += events
@@ -68,11 +81,15 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 		p.Heard(now)
 	}
 	if past := now - p.began; past >= window {
-		p.busy = p.served >= busyEvents && p.asleep*100 <= past*mostSleep
+		senders := bits.OnesCount64(p.senders)
+		p.busy = p.served >= busyEvents && p.asleep*100 <= past*mostSleep || senders >= manySenders*int(past/window)
 		if p.Logged {
 			p.busy = p.Clients >= loggedClients && p.served >= loggedEvents*int(past/window)
 		}
-		p.began, p.served, p.asleep = now, 0, 0
+		if senders > 0 && senders < fewSenders {
+			p.busy = false
+		}
+		p.began, p.served, p.senders, p.asleep = now, 0, 0, 0
 	}
 	switch {
 	case now-p.yielded >= yieldEvery:

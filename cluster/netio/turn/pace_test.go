@@ -93,3 +93,21 @@ func TestALoopLingersOnlyForAPeerThatReturnsSoon(t *testing.T) {
 		}
 	}
 }
+
+func TestALoopPausesForManySendersAndNeverForOne(t *testing.T) {
+	const gap = 25 * time.Microsecond
+	for _, logged := range []bool{false, true} {
+		for senders, asleep := range map[int]time.Duration{1: 0, 50: gap / 2} {
+			p, pauses := Pace{Logged: logged, Clients: 50}, false
+			for i := range 1000 {
+				now := time.Duration(i) * gap
+				p.Served(i % senders)
+				pauses = p.Turn(now, 1, false) == Pause || pauses
+				p.Slept(now, now+asleep)
+			}
+			if pauses != (senders > 1) {
+				t.Errorf("%d senders, logged %t: pauses: %t", senders, logged, pauses)
+			}
+		}
+	}
+}
