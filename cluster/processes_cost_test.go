@@ -83,6 +83,20 @@ func BenchmarkCost(b *testing.B) {
 			})
 		}
 	}
+	b.Run("alone/memory", func(b *testing.B) {
+		ours, theirs := deployDuva(b, "alone", nil), deployRedis(b, "alone", nil)
+		for _, w := range []workload{writeLoads[0], readLoads[2], {"set-16KB", 50, 1, 10, 16 << 10}} {
+			b.Run(w.name, func(b *testing.B) { compareCosts(b, w, ours, theirs) })
+		}
+	})
+	b.Run("shards/48-to-3", func(b *testing.B) { // three shards take the place of Redis in the results
+		deploy := func(shards string) *deployment {
+			d := deployDuva(b, "sharded", []string{"--storage", "memory", "--shards", shards})
+			d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
+			return d
+		}
+		compareCosts(b, writeLoads[0], deploy("48"), deploy("3"))
+	})
 	b.Run("alone/tls", func(b *testing.B) {
 		ours, theirs := deployWithTLS(b, porttest.Program(b)), deployWithTLS(b, redistest.Redis(b))
 		for _, w := range []workload{readLoads[0], readLoads[2], writeLoads[0], writeLoads[2]} {
