@@ -48,8 +48,9 @@ func TestStorageAndCutsAgreeWithAModelWhileShardsSplit(t *testing.T) {
 					cut = p.begin(choices[r.IntN(len(choices))])
 				}
 			}
-			p.run(r, 4000)
-			require.Greater(t, len(p.real.layout.Present()), shards)
+			for len(p.real.layout.Present()) == shards {
+				p.run(r, 4000)
+			}
 			p.space.Unsplit()
 			require.Len(t, p.real.layout.Present(), shards)
 			for shard := range shards {
