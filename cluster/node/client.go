@@ -632,6 +632,8 @@ func (c *Client) resume(w *work, i int) bool {
 		case forward:
 			if w.kind == session.Exec {
 				c.forwardExec(w)
+			} else if c.sess.NewLeg(w.round, i) != nil {
+				c.sendLegs(w)
 			} else {
 				c.forwardNext(w, w.round.Batch(i))
 			}

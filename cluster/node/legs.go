@@ -28,12 +28,12 @@ type courier struct {
 	err    error // why no further piece will come
 }
 
-// sendLegs starts the parts of a Spread round that other nodes run.
+// sendLegs starts the parts of a Spread round that other nodes run, unless they have begun.
 func (c *Client) sendLegs(w *work) {
-	legs := w.round.Legs()
+	legs, begun := w.round.Legs(), len(w.couriers)
 	w.couriers = slices.Grow(w.couriers, len(legs))[:len(legs)]
-	for i, leg := range legs {
-		to := &w.couriers[i]
+	for i, leg := range legs[begun:] {
+		to := &w.couriers[begun+i]
 		*to = courier{client: c, leg: leg, asked: c.node.sys.Elapsed()}
 		to.pipe, _ = c.node.ports.Cluster.Line(leg.Shard()).(pipe)
 		if to.pipe == nil {

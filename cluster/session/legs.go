@@ -39,6 +39,7 @@ type Leg struct {
 type legs struct {
 	all       []*Leg // the unused capacity has the legs of earlier rounds
 	byBatch   []*Leg // nil or missing: the batch is local, or has left its leg
+	regrouped []int  // batches for the children of a shard that may still get a leg: see NewLeg
 	admitting bool   // the command that is being admitted is for another node
 }
 
@@ -96,18 +97,48 @@ func (r *Round) legFor(n int) *Leg {
 	address := r.routes.Shards[shard].Address
 	i := slices.IndexFunc(l.all, func(leg *Leg) bool { return leg.address == address })
 	if i < 0 {
-		i = len(l.all)
-		l.all = slices.Grow(l.all, 1)[:i+1]
-		if l.all[i] == nil {
-			l.all[i] = new(Leg)
-		}
-		l.all[i].round, l.all[i].address, l.all[i].shard = r, address, shard
+		return l.assign(n, r.addLeg(shard))
 	}
+	return l.assign(n, l.all[i])
+}
+
+// addLeg adds an empty leg to the leader of a shard.
+func (r *Round) addLeg(shard int) *Leg {
+	l, i := &r.legs, len(r.legs.all)
+	l.all = slices.Grow(l.all, 1)[:i+1]
+	if l.all[i] == nil {
+		l.all[i] = new(Leg)
+	}
+	l.all[i].round, l.all[i].address, l.all[i].shard = r, r.routes.Shards[shard].Address, shard
+	return l.all[i]
+}
+
+// NewLeg adds a leg for batch n, which Reroute wants to be forwarded after a split. So a pipeline stays one. It returns
+// nil if the commands must travel one by one. A batch gets one such leg for each split.
+func (s *Session) NewLeg(r *Round, n int) *Leg {
+	if !slices.Contains(r.legs.regrouped, n) {
+		return nil
+	}
+	r.legs.regrouped = slices.DeleteFunc(r.legs.regrouped, func(other int) bool { return other == n })
+	var calls []int
+	for c := r.batches[n].First; c != nil; c = c.Next {
+		if c.Answered() || !s.joinsLeg(r.routes, c.Cmd, c.Args) {
+			return nil
+		}
+		calls = append(calls, r.Number(c))
+	}
+	leg := r.addLeg(r.targets[n])
+	leg.calls = calls
+	return r.legs.assign(n, leg)
+}
+
+// assign makes a leg that of batch n, and returns it.
+func (l *legs) assign(n int, leg *Leg) *Leg {
 	for len(l.byBatch) <= n {
 		l.byBatch = append(l.byBatch, nil)
 	}
-	l.byBatch[n] = l.all[i]
-	return l.all[i]
+	l.byBatch[n] = leg
+	return leg
 }
 
 func (l *legs) reset() {
@@ -117,7 +148,7 @@ func (l *legs) reset() {
 		}
 		*leg = Leg{calls: leg.calls[:0], buffer: leg.buffer[:0]}
 	}
-	l.all, l.byBatch = l.all[:0], l.byBatch[:0]
+	l.all, l.byBatch, l.regrouped = l.all[:0], l.byBatch[:0], nil
 }
 
 // Shard returns a shard whose leader runs the leg.
@@ -155,7 +186,7 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 	r := l.round
 	c := &r.calls[l.calls[l.next]]
 	l.next++
-	if r.LegOf(c.by) == nil {
+	if r.LegOf(c.by) != l {
 		return
 	}
 	if string(reply) == "-"+errChainBroken+"\r\n" {

@@ -410,7 +410,7 @@ func (r *Round) Reset() {
 	if r.exec.on {
 		r.resetExec()
 	}
-	if len(r.legs.all) > 0 {
+	if len(r.legs.all)+len(r.legs.regrouped) > 0 {
 		r.legs.reset()
 	}
 	if r.invoked > 0 {

@@ -121,6 +121,9 @@ func (s *Session) regroup(r *Round, n int) {
 		default:
 			by = r.addTarget(shard)
 		}
+		if !known {
+			r.legs.regrouped = append(r.legs.regrouped, by)
+		}
 		c.by, byShard[shard] = by, by
 		r.batch(c, proto)
 	}

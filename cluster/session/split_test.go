@@ -188,6 +188,35 @@ func TestALegNamesItsChildren(t *testing.T) {
 	assert.Equal(t, lines("chain 2 3 / GET a / GET c"), string(sent))
 }
 
+func TestARefusedPipelineGetsALegForEachChild(t *testing.T) {
+	w := newSplitWorld(t, 2, false)
+	r, far, broken := w.round, Route{Address: "10.0.0.2:7000"}, "-"+errChainBroken+"\r\n"
+	w.route(far)
+	w.Filled(copy(w.Buffer(), lines("INCR b / INCR c / GET b / GET a")))
+	w.Next(r, micros, 1)
+	r.Legs()[0].Absorb([]byte(broken), 0)
+	w.split(0)
+	w.route(far)
+
+	var out resp.Reply
+	next := func(want string) *Leg {
+		r.Emit(&out)
+		n, _ := r.Resume()
+		w.Reroute(r, n, false)
+		leg := w.NewLeg(r, n)
+		require.NotNil(t, leg)
+		sent, _, _ := leg.Commands(w.Session)
+		require.Equal(t, lines(want), string(sent))
+		return leg
+	}
+	first := next("chain 2 2 / INCR b / GET b")
+	r.Legs()[0].Absorb([]byte(broken+broken+"+a\r\n"), 0)
+	first.Absorb([]byte(":1\r\n+b\r\n"), 0)
+	next("chain 1 3 / INCR c").Absorb([]byte(":2\r\n"), 0)
+	require.False(t, r.Emit(&out))
+	assert.Equal(t, ":1 :2 +b +a", words(string(out.AppendTo(nil))))
+}
+
 func TestTheLeaderOfAParentKeepsItsChildrenUntilAnotherLeads(t *testing.T) {
 	w := newSplitWorld(t, 2, false)
 	w.split(0)
