@@ -57,17 +57,29 @@ func (s *Space) HearReads(now Millis, list []byte) {
 			}
 			st.stages.addKey(s, reads[n].db, &reads[n].Key)
 		}
-		st.stages.walk()
-		for i := range n {
-			r := &reads[i]
-			it := s.locate(r.db, &r.Key)
-			switch {
-			case !it.ok():
-			case st.lfu:
-				it.s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(max(r.counter, st.frequency(it.s, now))))
-			default:
-				it.s.setClock(st.stamp(now))
-			}
+		s.recordReads(now, reads[:n], st.stages.findPlaces())
+		st.stages.n = 0
+	}
+}
+
+// recordReads records some reads, of which most have been found by their hashes. It does not compare their keys,
+// which would double the waits for memory. After a rare collision, a key just seems to be in use in place of another.
+func (s *Space) recordReads(now Millis, reads []heardRead, found []staged) {
+	st := s.stores[0]
+	for i := range reads {
+		r := &reads[i]
+		var at *place
+		if len(found) > 0 && found[0].hash == r.Hash && found[0].d.db == r.db {
+			at, found = found[0].place, found[1:]
+		} else {
+			at = s.locate(r.db, &r.Key).s
+		}
+		switch {
+		case at == nil:
+		case st.lfu:
+			at.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(max(r.counter, st.frequency(at, now))))
+		default:
+			at.setClock(st.stamp(now))
 		}
 	}
 }

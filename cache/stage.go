@@ -112,9 +112,10 @@ func (w *stages) add(s *Space, c *Call, from int) {
 	}
 }
 
-// walk takes all collected keys through the other steps.
-func (w *stages) walk() {
-	// Only the last loop may branch on data that it has just read: after a wrong prediction the processor would
+// findPlaces takes all collected keys to their places. It returns, in order, those whose hash is at the first place
+// that it tries.
+func (w *stages) findPlaces() []staged {
+	// Only the last loop of walk may branch on data that it has just read: after a wrong prediction the processor would
 	// wait for the read.
 	all := w.keys[:w.n]
 	for i := range all { // control words
@@ -141,12 +142,18 @@ func (w *stages) walk() {
 			n++
 		}
 	}
-	for i := range all[:n] { // records: the header
+	return all[:n]
+}
+
+// walk takes all collected keys through the other steps.
+func (w *stages) walk() {
+	all := w.findPlaces()
+	for i := range all { // records: the header
 		e := &all[i]
 		e.record = e.d.st.slabs.At(e.place.ref)
 		e.klen, e.vlen = binary.LittleEndian.Uint32(e.record), binary.LittleEndian.Uint32(e.record[4:])
 	}
-	for i := range all[:n] { // records: what follows, up to a few lines
+	for i := range all { // records: what follows, up to a few lines
 		e := &all[i]
 		end := min(int(e.klen)+int(e.vlen)+recordHeader, len(e.record), stageBytes)
 		for at := lineBytes; at < end; at += lineBytes {
@@ -154,7 +161,7 @@ func (w *stages) walk() {
 		}
 		w.sum += uint32(e.record[end-1])
 	}
-	w.descend(all[:n])
+	w.descend(all)
 	w.n, w.asked = 0, 0
 }
 

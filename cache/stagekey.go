@@ -1,6 +1,6 @@
 package cache
 
-// addKey is stages.add for a key that belongs to no call. The caller ends with walk.
+// addKey is stages.add for a key that belongs to no call.
 func (w *stages) addKey(s *Space, db int, k *Key) {
 	d := s.first(k).home(db, k).dict(db)
 	if d == nil || len(d.dir) == 0 {
