@@ -46,7 +46,7 @@ func (l *Layout) Validate() error {
 // down. No search is needed, because slot >= floor(s*16384/S) is equivalent to (slot+1)*S > s*16384.
 func (l *Layout) Shard(slot int) int {
 	if p := l.partition(); p != nil {
-		return int(p.bySlot[slot&(slots-1)])
+		return int(p.finest[((slot+1)*len(p.finest)-1)>>slotBits])
 	}
 	return ((slot+1)*l.Shards - 1) >> slotBits
 }

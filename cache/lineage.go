@@ -27,7 +27,7 @@ const (
 
 // partition has the present shards of a layout after a split. It never changes.
 type partition struct {
-	bySlot  [slots]uint16
+	finest  []uint16 // by position in the longest row that has a present shard
 	present []int
 	numbers int
 }
@@ -139,17 +139,22 @@ func (l *Layout) Split(shard int) {
 		old := l.partition()
 		present := l.presentIn(old)
 		i := slices.Index(present, shard)
-		next := &partition{present: slices.Concat(present[:i], children, present[i+1:])}
-		for _, s := range next.present {
-			next.numbers = max(next.numbers, s+1)
-			for slot, end := l.FirstSlot(s), l.EndSlot(s); slot < end; slot++ {
-				next.bySlot[slot] = uint16(s)
-			}
-		}
+		next := l.newPartition(slices.Concat(present[:i], children, present[i+1:]))
 		if l.splits.CompareAndSwap(old, next) { // or another owner has split one of its shards meanwhile
 			return
 		}
 	}
+}
+
+func (l *Layout) newPartition(present []int) *partition {
+	last := slices.Max(present)
+	p := &partition{present: present, numbers: last + 1}
+	for _, shard := range present {
+		for range l.Fraction(last) / l.Fraction(shard) {
+			p.finest = append(p.finest, uint16(shard))
+		}
+	}
+	return p
 }
 
 // First returns a Fork in which no shard has split.
