@@ -41,7 +41,7 @@ type catchUp struct {
 func (c *catchUp) note(r *replica.Report, now time.Duration) {
 	v, p := &r.View, &r.Progress
 	if v.Self != c.replica || v.Role == raft.Halted {
-		*c = catchUp{replica: v.Self, reading: c.reading}
+		*c = catchUp{replica: v.Self, reading: c.reading, movedAt: now}
 	}
 	follows := v.Leader != 0 && v.Leader != v.Self
 	if v.Applied >= c.goal || !follows {
