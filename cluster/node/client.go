@@ -419,7 +419,7 @@ func (w *work) together() {
 		return
 	}
 	call := b.First
-	events, ok := w.node.runTogether(b, owners, w.watches())
+	events, ok := w.node.runTogether(b, owners, w.watches(), w.node.shown(w.round.Routes(), owners))
 	w.wide = w.wide || !ok // resume runs the rest
 	if ok && call.Empty && call.Cmd.Flags&cache.Blocking != 0 && !b.Whole {
 		b.Reply.Truncate(call.From)

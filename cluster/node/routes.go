@@ -45,8 +45,8 @@ func (n *Node) SetRoutes(r *session.Routes) {
 
 // shown returns the shards that commands without keys use: all, or in a cluster those of session.Routes.Shows.
 // The caller holds some owners. Commands that do not hold all of them read no keys there.
-func (n *Node) shown(owners []int) *cache.Space {
-	routes := n.shared.Routes()
+// routes are those of the round: by later ones, a command that was admitted for all shards might see only some.
+func (n *Node) shown(routes *session.Routes, owners []int) *cache.Space {
 	if routes != nil && n.sharded() && len(owners) == len(n.owners) {
 		return n.all.Only(routes.Shows)
 	}

@@ -196,7 +196,7 @@ func (a *shardActor) announce() (events bool) {
 
 // runTogether runs one batch on the shards of several owners. A transaction runs only if no watched key has changed. The
 // caller holds the tokens of all these owners. For events see announce, and for ok runWithin.
-func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (events, ok bool) {
+func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch, shown *cache.Space) (events, ok bool) {
 	ok = n.runWithin(b, owners, func(b *cache.Batch) {
 		if b.Whole {
 			b.Refuse(commit.CheckTxn(b, touched(watches, b.First.Now), n.all.Judge))
@@ -206,7 +206,7 @@ func (n *Node) runTogether(b *cache.Batch, owners []int, watches []watch) (event
 			return
 		}
 		b.Pauses = b.Whole
-		n.shown(owners).Run(b)
+		shown.Run(b)
 		b.Pauses = false
 	})
 	return n.announce(owners), ok
