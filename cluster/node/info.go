@@ -214,7 +214,7 @@ func infoKeyspace(_ *nodeActor, w *facts) {
 }
 
 func infoDuva(a *nodeActor, w *facts) {
-	w.add("shards", a.node.layout.Shards)
+	w.add("shards", len(a.node.layout.Present()))
 	w.add("shard_actors", a.node.layout.Owners)
 	w.add("pages", w.stats.Pages)
 	w.add("page_splits", w.stats.Splits)

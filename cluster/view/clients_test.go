@@ -206,7 +206,7 @@ func TestClientsFindAllMastersAndSlots(t *testing.T) { // cluster:C3, cluster:I1
 			k := c.read(t, s)
 			assert.Equal(t, masters, k.masters, "%s, seed %d", c.name, seed)
 			for shard, m := range v.master {
-				r := slotsOf(shard, len(v.master))
+				r := v.slotsOf(shard)
 				for slot := r.first; slot <= r.last; slot++ {
 					if k.slots[slot] != v.nodes[m].Client {
 						require.Equal(t, v.nodes[m].Client, k.slots[slot], "%s, seed %d: slot %d", c.name, seed, slot)
@@ -241,7 +241,7 @@ func TestMastersStayMasters(t *testing.T) { // cluster:C3
 		}
 		for range 100 {
 			shard, to := r.IntN(len(s.Shards)), s.Topology.Members[r.IntN(len(s.Topology.Members))].Client
-			last := slotsOf(shard, len(s.Shards)).last
+			last := v.slotsOf(shard).last
 			switch i := slices.Index(rows[last], to); {
 			case i < 0:
 				rows[last] = []string{to}
@@ -252,7 +252,7 @@ func TestMastersStayMasters(t *testing.T) { // cluster:C3
 			primary[to] = true
 		}
 		for shard := range s.Shards {
-			master := rows[slotsOf(shard, len(s.Shards)).last][0]
+			master := rows[v.slotsOf(shard).last][0]
 			assert.True(t, primary[master], "seed %d: %s", seed, master)
 		}
 	}

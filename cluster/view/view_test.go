@@ -252,7 +252,7 @@ func TestSlotsAreThoseOfTheCache(t *testing.T) { // cluster:I4
 	for shards := 1; shards <= 256; shards++ {
 		layout := cache.Layout{Shards: shards}
 		for s := range shards {
-			r := slotsOf(s, shards)
+			r := (&View{State: State{Topology: topology.New(shards)}}).slotsOf(s)
 			assert.Equal(t, []int{s, s}, []int{layout.Shard(r.first), layout.Shard(r.last)})
 		}
 	}
