@@ -44,3 +44,22 @@ func TestReadsGoToTheirMachinesIfARollCallFails(t *testing.T) {
 		})
 	}
 }
+
+func TestAConfirmedReadNeedsItsIndexAndTheSameClaim(t *testing.T) {
+	c, ended := newCountedNodes(t, 1), make(chan struct{})
+	c.hosts[0].Inspect(func([]Report) {
+		defer close(ended)
+		g := c.hosts[0].find(0)
+		succeeds := func(claim raft.Claim, index raft.Index) bool {
+			c.committed.Store(0)
+			(&enrolled{group: g, claim: claim, index: index, until: raft.Never, last: rollYes}).end()
+			return c.committed.Load() == 1
+		}
+		claim, _, _ := g.m.Claim()
+		assert.True(t, succeeds(claim, g.view.Applied))
+		assert.False(t, succeeds(claim, g.view.Applied+1))
+		claim.Term--
+		assert.False(t, succeeds(claim, g.view.Applied))
+	})
+	<-ended
+}
