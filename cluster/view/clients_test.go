@@ -241,7 +241,7 @@ func TestMastersStayMasters(t *testing.T) { // cluster:C3
 		}
 		for range 100 {
 			shard, to := r.IntN(len(s.Shards)), s.Topology.Members[r.IntN(len(s.Topology.Members))].Client
-			last := v.slotsOf(shard).last
+			last := New(s).slotsOf(shard).last
 			switch i := slices.Index(rows[last], to); {
 			case i < 0:
 				rows[last] = []string{to}
@@ -252,7 +252,7 @@ func TestMastersStayMasters(t *testing.T) { // cluster:C3
 			primary[to] = true
 		}
 		for shard := range s.Shards {
-			master := rows[v.slotsOf(shard).last][0]
+			master := rows[New(s).slotsOf(shard).last][0]
 			assert.True(t, primary[master], "seed %d: %s", seed, master)
 		}
 	}

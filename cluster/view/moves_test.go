@@ -12,7 +12,7 @@ import (
 // A node that has just joined has no report about the replicas yet. The operator must not take the drain for complete.
 func TestAShardWithUnknownReplicasMovesDuringADrain(t *testing.T) {
 	old, next := raft.NodeID{1}, raft.NodeID{2}
-	v := &View{master: []int{0}}
+	v := &View{master: []int{0}, present: []int{0}}
 	v.Have = map[int][]raft.Member{}
 	v.Topology = &topology.Topology{
 		Members: []topology.Member{{ID: old}, {ID: next}},

@@ -62,4 +62,6 @@ func (v *View) waitingSplit() string {
 }
 
 // unled reports whether a shard is present and has no leader.
-func (v *View) unled(shard int) bool { return !v.Shards[shard].Led && v.Topology.Has(shard) }
+func (v *View) unled(shard int) bool {
+	return !v.Shards[shard].Led && (v.Topology == nil || v.Topology.Has(shard))
+}
