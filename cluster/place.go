@@ -33,7 +33,7 @@ type moves struct {
 
 // placing returns everything on which the places of replicas depend.
 func (a *memberActor) placing() *placement.Input {
-	in := &placement.Input{Topology: &a.topo, Even: a.now()-a.settled >= calmTime, Have: a.have}
+	in := &placement.Input{Topology: &a.topo, Even: a.now()-a.settled >= calmTime && !a.splitsProceed(), Have: a.have}
 	for i := range a.topo.Members {
 		id := a.topo.Members[i].ID
 		heard := a.neighbour(id).heard

@@ -26,6 +26,7 @@ const (
 // growth is the state of the splits at the leader of the meta group.
 type growth struct {
 	next  time.Duration         // the earliest time of the next survey
+	moved time.Duration         // when a split has last begun or ended
 	ledAt map[int]time.Duration // by shard: since when a child is known to have a leader
 }
 
@@ -125,6 +126,12 @@ func (a *memberActor) grow() {
 			a.proposeOwn(splitEntry(topology.SplitEntry, free...))
 		}
 	})
+}
+
+// splitsProceed reports whether splits are making progress. The shares are evened out afterwards, so no key moves twice.
+func (a *memberActor) splitsProceed() bool {
+	marked := func(s topology.Shard) bool { return s.Splitting }
+	return a.now()-a.growth.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)
 }
 
 // pinnedShards returns the shards that do not split by themselves because of their clients, such as "0-3,7".
