@@ -110,8 +110,9 @@ func (m *Machine) beat() {
 		}
 		p.moved = false
 		// A peer that has never answered may have no replica yet. It ignores heartbeats, but an Append creates the
-		// replica.
-		if p.life == 0 && p.beats >= restoreBeats {
+		// replica. The same goes for a node that has returned with old files, and has missed the probe.
+		vacant := p.life == 0 || p.state == probing && !p.down && !m.answers(p)
+		if vacant && p.beats >= restoreBeats {
 			m.probe(p)
 		}
 		m.noteProgress(p)

@@ -86,3 +86,18 @@ func TestAChildIsBornOnce(t *testing.T) {
 	s.step(Input{Kind: InDrop})
 	require.Nil(t, s.step(birth).Save)
 }
+
+// A node that has not heard of a split yet drops the messages for the children.
+func TestALeaderRepeatsTheProbeOfANewConnection(t *testing.T) {
+	s := newSolo(t, diskWith(stored{voters: 3, term: 1}))
+	s.lead()
+	s.ackAll(3)
+	one(t, s.keep(Input{Kind: InPeer, Peer: PeerEvent{Kind: PeerUp, Node: nodeID(2)}}), MsgAppend)
+	var probes []Outgoing
+	for range 2 * restoreBeats {
+		s.now += s.m.cfg.Heartbeat
+		probes = append(probes, only(s.keep(Input{Kind: InWake}), MsgAppend)...)
+		s.ackAll(2)
+	}
+	require.NotEmpty(t, probes)
+}
