@@ -166,7 +166,7 @@ func (v *View) lines() string {
 func (v *View) line(i int) string {
 	n := &v.nodes[i]
 	flags, master, link := "master", "-", "disconnected"
-	if !v.isMaster(i) {
+	if !v.isMaster(i) && len(n.slots) == 0 { // for Sentinel, the leader of some slots may be a replica: see grown
 		flags, master = "slave", v.nodes[n.master].id
 	}
 	if i == v.self {
