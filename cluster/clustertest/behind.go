@@ -27,6 +27,8 @@ type behind struct {
 	second     *secondWriter // nil: the clients have not begun
 	unreadable bool          // all loads fail
 	reliable   bool          // no answer to a store is lost
+
+	storing map[string]bool // with write through, by outbox: a store has no answer yet
 }
 
 func newBehind(w *World) *behind {
@@ -55,10 +57,18 @@ func (o behindPort) Load(key origin.Key, done func(origin.Found, error)) {
 
 // Store implements origin.Origin. A transaction takes effect at a random instant, also if its server dies before. An answer may be lost.
 func (o behindPort) Store(outbox string, from, to uint64, writes []origin.Write, done func(int, error)) {
+	if o.storing != nil && len(writes) > 0 {
+		if o.storing[outbox] {
+			o.w.Failf("origin:O5: %s has two stores in flight, and may take the answer to one for the other", outbox)
+		}
+		o.storing[outbox] = true
+	}
 	arrives, err := o.w.upTo(o.slow), errors.New("no answer")
 	fails := !o.w.healing && !o.reliable && o.w.OneIn(5)
 	o.w.After(arrives, func() {
+		before := o.positions[outbox]
 		result := o.commit(outbox, from, to, writes)
+		o.w.Tracef("the origin at %s %d gets %d to %d: %v; lost: %v", outbox, before, from, to, result, fails)
 		if !fails {
 			err = result
 		}
@@ -66,7 +76,10 @@ func (o behindPort) Store(outbox string, from, to uint64, writes []origin.Write,
 	if fails && o.w.OneIn(2) {
 		arrives /= 2
 	}
-	o.s.host.After(arrives+o.w.upTo(o.slow)+time.Millisecond, func() { done(-1, err) })
+	o.s.host.After(arrives+o.w.upTo(o.slow)+time.Millisecond, func() {
+		delete(o.storing, outbox)
+		done(-1, err)
+	})
 }
 
 func (o behindPort) commit(outbox string, from, to uint64, writes []origin.Write) error {

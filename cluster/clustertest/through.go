@@ -20,6 +20,7 @@ const throughSetting = "--origin now:* postgres://simulated/db table t write thr
 
 func newThrough(w *World) *through {
 	db := newBehind(w)
+	db.storing = map[string]bool{}
 	db.slow = w.upTo(30 * time.Millisecond)
 	return &through{db, throughSetting}
 }

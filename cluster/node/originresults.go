@@ -56,11 +56,13 @@ func (a *shardActor) storeEnded(out *outlet, m *storeOrder) {
 		a.node.succeedAgain(out)
 		return
 	default:
-		if ended = out.End(m.refused, m.err); m.err == nil {
-			l.takeRows(out, ended, m.writes)
-		}
-		a.dropConflicts(ended)
+		ended = out.End(m.refused, m.err)
 	}
+	repeats := out.Waits() // the calls below may begin the next store, for which the outbox waits, too
+	if m.err == nil {
+		l.takeRows(out, ended, m.writes)
+	}
+	a.dropConflicts(ended)
 	if a.node.HasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {
 			if c.Result == origin.Accepted {
@@ -71,7 +73,7 @@ func (a *shardActor) storeEnded(out *outlet, m *storeOrder) {
 	}
 	a.changesEnded(ended)
 	l.install(out)
-	if out.Waits() {
+	if repeats {
 		a.retryOutlet(out, pauseAfter(m.err), func() {
 			out.Again()
 			l.dispatch(out)
