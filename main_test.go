@@ -125,7 +125,7 @@ var rooms = []room{
 	{dir: "cluster/internal/scale", may: []string{"cluster/topology"}, core: true, why: "the steps of --scale-to"},
 	{dir: "cluster/netio/turn", core: true, pure: true, why: "when a loop serves which client; the loop and its sockets are in netio"},
 	{dir: "cluster/internal/sentinel", may: []string{"resp", "cache", "cluster/view"}, core: true, why: "the commands of the sentinel-port; its sockets are in netio"},
-	{dir: "cluster/netio", may: []string{"cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "persist/rdb", "persist/vfs", "resp", "config",
+	{dir: "cluster/netio", may: []string{"cluster/internal/level", "cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "persist/rdb", "persist/vfs", "resp", "config",
 		"cluster/netio/internal/wire", "cluster/netio/internal/migrate", "cluster/netio/internal/admin", "cluster/netio/internal/driver",
 		"cluster/netio/internal/keeper", "cluster/netio/internal/store", "cluster/findings", "cluster/internal/feed",
 		"cluster/netio/internal/driver/postgres", "cluster/netio/internal/driver/redis", "cluster/netio/internal/driver/web", "cluster/internal/scale"},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
@@ -78,6 +79,8 @@ func (a *memberActor) command(args []string, reply func(text string)) {
 	}
 	if args[1] == "meet" { // each node decides about its own membership
 		a.meet(args, reply)
+	} else if args[1] == "split" && a.topo.Version != 0 && a.topo.NextLevel() == 0 && a.topo.Level < level.Splits {
+		reply("-ERR " + a.topo.CheckSplit(0)) // the leader may have a release that lacks the command
 	} else if args[1] == "reset" {
 		a.reset(args, reply)
 	} else {

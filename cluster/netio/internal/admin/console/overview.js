@@ -95,7 +95,7 @@ const numbersIn = list => [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, fi
 function map() {
   const info = nodes.find(n => n.here).info, splitting = numbersIn(info.cluster_shards_splitting);
   const title = `Shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}` +
-    (splitting.length ? ` (splitting: ${info.cluster_shards_splitting})` : '');
+    (splitting.length ? `; shard ${info.cluster_shards_splitting} splits, see CLUSTER MOVES` : '');
   const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), el('th', {className: 'n'}, 'Requests/s'));
   $('map').replaceChildren(head, ...nodes.map(n => {
     const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
