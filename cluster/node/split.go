@@ -27,6 +27,9 @@ type division struct {
 	heirUntil time.Duration // see awaitsLead
 }
 
+// dividePause follows each slice of a division, which then takes a fifth of a core instead of delaying all clients.
+const dividePause = 750 * time.Microsecond
+
 // heirTime limits the time for which the leader of a parent expects to lead a child. Afterwards it is a follower.
 const heirTime = time.Second
 
@@ -79,7 +82,11 @@ func (a *shardActor) divide(s *logState) {
 		return
 	}
 	if !a.space.Divide(s.Number) {
-		a.stepAside(s.Number, task(func() { a.divide(s) }))
+		pause := dividePause
+		if d.done != nil { // the children wait
+			pause = 0
+		}
+		s.after(pause, func() { a.divide(s) })
 		return
 	}
 	d.divided.Store(true)
