@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -31,7 +32,11 @@ type process struct {
 
 // startProcess starts the program.
 func startProcess(t testing.TB, settings ...string) *process {
-	cmd := exec.Command(porttest.Program(t), append([]string{"--port", "0", "--dir", t.TempDir()}, settings...)...)
+	port := 0
+	if slices.Contains(settings, "--replicated") { // its cluster port must be free, too
+		port = porttest.Free(t, 1)[0]
+	}
+	cmd := exec.Command(porttest.Program(t), append([]string{"--port", strconv.Itoa(port), "--dir", t.TempDir()}, settings...)...)
 	said := start(t, cmd, "Ready to accept connections")
 	_, address, _ := strings.Cut(said, "msg=listening address=")
 	address, _, _ = strings.Cut(address, "\n")
