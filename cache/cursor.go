@@ -8,15 +8,15 @@ import "math"
 //	of one node      position*S + shard                  S<<32 + position*ShardNumbers + shard
 //	of the cluster   (order<<32 | position)*S + shard    S<<45 + (order<<26 | position>>6)*ShardNumbers + shard
 //
-// Some clients keep cursors in doubles. Those of one node are below 2^46. Those of the cluster are below 2^53 with up to
-// 256 first shards, or 208 after a split. Cursor 0 is the start; in a reply it means that the walk is complete.
+// Some clients keep cursors in doubles. Those of one node are below 2^46. Those of the cluster are below 2^53 with up
+// to 256 first shards, or 208 after a split. Cursor 0 is the start; in a reply it means that the walk is complete.
 //
 // If the shard has split since, the walk continues at the position in its first descendant, and visits the others
 // from their start. If the shard is not born yet, its ancestor begins again. So keys may repeat, but none is missed.
 
 const (
-	// Each process has its own order of keys, so a position means nothing to the next leader of a shard. A cursor of the
-	// cluster therefore has a mark of the order, and a process with another mark begins the shard again.
+	// Each process has its own order of keys, so a position means nothing to the next leader of a shard. A cursor of
+	// the cluster therefore has a mark of the order, and a process with another mark begins the shard again.
 	orderBits = 13
 
 	// coarseBits is the number of low bits that the position lacks in a cursor of the cluster for a later shard.

@@ -143,7 +143,8 @@ func (tc *testClient) observed(cursor string) (facts []string) {
 			facts = append(facts, fmt.Sprint(i.DB, string(i.Key), i.Firm, i.Loaded))
 		}
 	}
-	for tc.all.Due(tc.now, 1000, func(db int, key []byte, at Millis) { facts = append(facts, fmt.Sprint(db, key, at)) }) {
+	note := func(db int, key []byte, at Millis) { facts = append(facts, fmt.Sprint(db, key, at)) }
+	for tc.all.Due(tc.now, 1000, note) {
 	}
 	slices.Sort(facts)
 	return append(facts, fmt.Sprint(state, cut.Version()))
@@ -243,7 +244,8 @@ func TestCursorsFitIntoDoublesAndKeepTheirFormInFirstShards(t *testing.T) {
 			for shard := 0; l.Names(shard); shard += 7 {
 				got, at, _ := form.decode(&l, form.encode(&l, shard, position))
 				require.Equal(t, [2]uint64{uint64(shard), position}, [2]uint64{uint64(got), at})
-				require.Equal(t, l.firstAncestor(shard), l.ShardOfCursor(strconv.AppendUint(nil, l.CursorOf(shard), 10)))
+				require.Equal(t, l.firstAncestor(shard),
+					l.ShardOfCursor(strconv.AppendUint(nil, l.CursorOf(shard), 10)))
 			}
 		}
 	}

@@ -42,8 +42,8 @@ func (l *Layout) Validate() error {
 	return errors.Join(faults...)
 }
 
-// Shard returns the present shard of a slot. First shard s of S has the slots from s*16384/S to (s+1)*16384/S - 1, both rounded
-// down. No search is needed, because slot >= floor(s*16384/S) is equivalent to (slot+1)*S > s*16384.
+// Shard returns the present shard of a slot. First shard s of S has the slots from s*16384/S to (s+1)*16384/S - 1, both
+// rounded down. No search is needed, because slot >= floor(s*16384/S) is equivalent to (slot+1)*S > s*16384.
 func (l *Layout) Shard(slot int) int {
 	if p := l.partition(); p != nil {
 		return int(p.finest[((slot+1)*len(p.finest)-1)>>slotBits])

@@ -7,8 +7,8 @@ import (
 	"duva/resp"
 )
 
-// Walk is a running KEYS or SCAN. It visits the shards in the order of their slots, and the keys of a shard in the order of
-// their hashes. It does so in slices, so that other commands run in between:
+// Walk is a running KEYS or SCAN. It visits the shards in the order of their slots, and the keys of a shard in the
+// order of their hashes. It does so in slices, so that other commands run in between:
 //
 //	w := c.Cmd.Walk(layout, c)
 //	for !w.Done() {

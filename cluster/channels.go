@@ -122,7 +122,8 @@ func (m *Member) Line(shard int) node.Line {
 	return nil
 }
 
-// lastLeader returns the last known leader of a shard, or nil. The shard may be one of a cluster that the node has left.
+// lastLeader returns the last known leader of a shard, or nil. The shard may be one of a cluster that the node has
+// left.
 func lastLeader(v *view.View, shard int) *topology.Member {
 	if shard >= len(v.Shards) {
 		return nil

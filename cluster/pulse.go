@@ -9,7 +9,8 @@ import (
 	"duva/raft"
 )
 
-// pulse is the news that a node sends to every other one up to 20 times a second, and at once after a change of a leader.
+// pulse is the news that a node sends to every other one up to 20 times a second, and at once after a change of a
+// leader.
 type pulse struct {
 	repl    [20]byte   // id of the sender's cluster. A node that has just moved to another cluster still gets old pulses
 	clock   int64      // the sender's wall clock, in Unix milliseconds

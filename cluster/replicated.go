@@ -35,8 +35,8 @@ func otherLayout(target string, theirs, ours int) error {
 	}
 	switch theirs, ours = theirs&^memoryMark, ours&^memoryMark; {
 	case theirs == replicatedShards:
-		return fmt.Errorf("the cluster of %s was created with --replicated, which all its nodes need, also after a split: "+
-			"start this server again with --replicated", target)
+		return fmt.Errorf("the cluster of %s was created with --replicated, which all its nodes need, "+
+			"also after a split: start this server again with --replicated", target)
 	case ours == replicatedShards:
 		return fmt.Errorf("the cluster of %s is sharded, and this server was started with --replicated: start it again with --cluster --shards %d instead", target, theirs)
 	}

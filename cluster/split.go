@@ -53,7 +53,8 @@ func (a *memberActor) split(args []string, reply func(string)) {
 			reply("-ERR the split would break what clients have used within the last day: " + strings.Join(used, "; ") +
 				". Change these clients, or add FORCE")
 		case silent != "":
-			reply("-TRYAGAIN " + silent + " does not answer, and the split might break its clients: start it, or add FORCE")
+			reply("-TRYAGAIN " + silent +
+				" does not answer, and the split might break its clients: start it, or add FORCE")
 		default:
 			a.change(splitEntry(topology.SplitEntry, shard), reply)
 		}
@@ -128,7 +129,8 @@ func (a *memberActor) grow() {
 	})
 }
 
-// splitsProceed reports whether splits are making progress. The shares are evened out afterwards, so no key moves twice.
+// splitsProceed reports whether splits are making progress. The shares are evened out afterwards, so no key moves
+// twice.
 func (a *memberActor) splitsProceed() bool {
 	marked := func(s topology.Shard) bool { return s.Splitting }
 	return a.now()-a.growth.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)

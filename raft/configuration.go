@@ -65,7 +65,8 @@ func (c *Configuration) removed(id ReplicaID) bool {
 }
 
 func (c *Configuration) equal(o Configuration) bool {
-	return c.Version == o.Version && c.Highest == o.Highest && c.Sealed == o.Sealed && slices.Equal(c.Members, o.Members)
+	return c.Version == o.Version && c.Highest == o.Highest && c.Sealed == o.Sealed &&
+		slices.Equal(c.Members, o.Members)
 }
 
 // nextID returns the id for the next replica that the leader of term adds, or 0 after 65,535 additions in that term.

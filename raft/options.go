@@ -40,7 +40,8 @@ type Options struct {
 	// It needs Frugal.
 	Lag Time
 
-	// BatchBytes lets fewer bytes of entries than this wait for several times Lag: see Machine.NextBatch. It must be 0 with Announce.
+	// BatchBytes lets fewer bytes of entries than this wait for several times Lag: see Machine.NextBatch. It must be 0
+	// with Announce.
 	BatchBytes int
 
 	// Volatile makes a replica without a disk, which must never start again with its id. Its Saves are durable at once, and it emits only

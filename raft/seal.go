@@ -10,7 +10,8 @@ package raft
 // that the others have handed on already.
 //
 // When the seal is committed, the caller creates a replica of each child from [Machine.Legacy]. Such a replica votes
-// and appends at once, and applies entries after InInherit. It leans on the files of its parent until it has a snapshot.
+// and appends at once, and applies entries after InInherit. It leans on the files of its parent until it has a
+// snapshot.
 
 // Birth creates the replica of a child. It does nothing if the place has or has had that replica, or a later one.
 // With only Self in its Point, the replica is empty: it votes, and gets a snapshot from its leader.

@@ -27,7 +27,8 @@ func TestASealWaitsForAllMembersAndThenGivesUp(t *testing.T) {
 
 	s.now = s.m.transfer.until
 	done := s.step(Input{Kind: InWake}).Done
-	require.Equal(t, []Outcome{{ID: 7, Of: OfChange, Result: NotExecuted, Why: NotCaughtUp, Leader: 1, Node: nodeID(0)}},
+	require.Equal(t, []Outcome{{ID: 7, Of: OfChange, Result: NotExecuted, Why: NotCaughtUp, Leader: 1,
+		Node: nodeID(0)}},
 		done)
 	require.False(t, s.m.View().Sealed)
 	require.Equal(t, last+1, s.m.log.last, "the postponed proposal")

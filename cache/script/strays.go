@@ -20,7 +20,8 @@ func (e *Engine) bound(script *Script) {
 // strays reports whether a call may use a key outside the slot of the script's first key.
 func (e *Engine) strays(c *cache.Call) bool {
 	switch scope := c.Cmd.Scope; {
-	case scope == cache.ScopeAll, scope == cache.ScopeWalk, scope == cache.ScopePatterns && c.Cmd.Patterns(c.Args) != "":
+	case scope == cache.ScopeAll, scope == cache.ScopeWalk,
+		scope == cache.ScopePatterns && c.Cmd.Patterns(c.Args) != "":
 		return true
 	case len(e.keyNames) == 0:
 		return len(c.Keys) > 0

@@ -202,7 +202,8 @@ func TestScenarioTheFeedIsCompleteWhenWritesHaveStopped(t *testing.T) {
 		w.pass(3 * time.Second)
 		assert.Equal(t, "+OK", operator.say("CONFIG SET min-replicas-to-write 0"))
 		assert.Equal(t, ":-1", w.talk(leader).say("DECR m"))
-		assert.Contains(t, operator.say("CONFIG SET min-replicas-to-write 1000"), "All others have stopped their writes")
+		assert.Contains(t, operator.say("CONFIG SET min-replicas-to-write 1000"),
+			"All others have stopped their writes")
 		assert.Contains(t, f.commands(t), "DECR")
 		assert.Contains(t, w.talk(leader).say("SET k v"), "NOREPLICAS")
 		assert.Equal(t, "+OK", operator.say("CONFIG SET min-replicas-to-write 0"))

@@ -104,7 +104,8 @@ func debug(a *nodeActor, c *Client, call *cache.Call) {
 // debugDigest: DEBUG DIGEST
 func debugDigest(a *nodeActor, _ *Client, call *cache.Call) {
 	if a.node.hasOnlyPart() {
-		call.Reply.Error("ERR this node has only some shards, so its digest would lack keys: take that of a restored backup")
+		call.Reply.Error("ERR this node has only some shards, so its digest would lack keys: " +
+			"take that of a restored backup")
 		return
 	}
 	a.node.all.Digest(call)

@@ -211,8 +211,8 @@ func (n *Node) startBacklogs(lines []config.Origin) {
 	}
 }
 
-// setPreamble describes the lines with `write behind` in the entries of a log. Each log has a number of its own, because
-// the names of its backlogs follow from the number.
+// setPreamble describes the lines with `write behind` in the entries of a log. Each log has a number of its own,
+// because the names of its backlogs follow from the number.
 func (n *Node) setPreamble(s *logState) {
 	if !n.behind {
 		return

@@ -25,7 +25,8 @@ const (
 	// mostEnrolled limits rollCalls.reads. Further reads go to their machines.
 	mostEnrolled = 1024
 
-	// A group rests from roll calls after one has failed, twice as long each time. So a distant witness delays few reads.
+	// A group rests from roll calls after one has failed, twice as long each time. So a distant witness delays few
+	// reads.
 	leastRollRest, mostRollRest = 20 * raft.Millisecond, 10 * second
 )
 
@@ -204,7 +205,8 @@ func (r *enrolled) end() bool {
 
 func appendClaim(dst []byte, c *raft.Claim) []byte {
 	for _, v := range [...]uint64{
-		uint64(c.Group), uint64(c.Branch), uint64(c.Term), uint64(c.Leader), uint64(c.Witness), c.Life, uint64(c.Version),
+		uint64(c.Group), uint64(c.Branch), uint64(c.Term), uint64(c.Leader), uint64(c.Witness), c.Life,
+		uint64(c.Version),
 	} {
 		dst = binary.AppendUvarint(dst, v)
 	}

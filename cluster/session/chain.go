@@ -88,7 +88,8 @@ func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte)
 	return s.breakChainOf(shard, text), waits
 }
 
-// breakChainOf takes the error of a command for a shard, and replaces it if the sender of a chain will repeat the command.
+// breakChainOf takes the error of a command for a shard, and replaces it if the sender of a chain will repeat the
+// command.
 func (s *Session) breakChainOf(shard int, text string) string {
 	if !s.chained() || text == "" || !strings.HasPrefix(s.worded(text), "MOVED ") {
 		return text

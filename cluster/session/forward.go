@@ -24,7 +24,8 @@ func (s *Session) Relay() {
 func (s *Session) Forward() { s.forward = true }
 
 // forwards reports whether a command is forwarded that would get the error text. A client with CLIENT TRACKING gets MOVED,
-// because only the leader can notify it of changes. In a cluster that was replicated, its copy is invalidated at once instead.
+// because only the leader can notify it of changes. In a cluster that was replicated, its copy is invalidated at once
+// instead.
 func (s *Session) forwards(text string) bool {
 	asked := (s.forward || s.shared.forwards.Load()) && (s.tracking == 0 || s.division != nil || s.grown)
 	return (asked || s.whole() || s.division != nil && s.division.forwards) && !s.relay && strings.HasPrefix(text, "MOVED ")

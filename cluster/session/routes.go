@@ -24,8 +24,8 @@ type Routes struct {
 	// Databases is the number of databases on which all members have agreed. 0: they have not, and a sharded cluster has only database 0.
 	Databases int
 
-	// Layout has the present shards as these routes know them, and never splits. The keyspace of the node may be ahead of
-	// it or behind it. Shards has a zero Route for all other numbers. SetRoutes replaces nil by the first shards.
+	// Layout has the present shards as these routes know them, and never splits. The keyspace of the node may be ahead
+	// of it or behind it. Shards has a zero Route for all other numbers. SetRoutes replaces nil by the first shards.
 	Layout *cache.Layout
 
 	inherited []int // shards without a leader for which Keeps is true

@@ -5,8 +5,8 @@
 //	t := topology.New(shards)
 //	refusal := t.Apply(index, &entry) // for each committed entry
 //
-// Slots follow from the number of a shard, so the topology has none. It contains neither the leaders nor the actual members
-// of the shards' groups: those groups decide about them.
+// Slots follow from the number of a shard, so the topology has none. It contains neither the leaders nor the actual
+// members of the shards' groups: those groups decide about them.
 //
 // # Entries
 //

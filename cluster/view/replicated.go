@@ -75,5 +75,6 @@ func (v *View) leaderFields() [][2]string {
 	if v.grown() {
 		replicated = 0
 	}
-	return pairs("replicated", replicated, "replicated_role", role, "replicated_leader", address, "replicated_leader_id", id)
+	return pairs("replicated", replicated, "replicated_role", role, "replicated_leader", address,
+		"replicated_leader_id", id)
 }

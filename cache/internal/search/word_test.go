@@ -18,6 +18,7 @@ func TestWordWithAgreesWithAPlainSearch(t *testing.T) {
 	}
 	for range 10_000 {
 		data, root := draw(letters, r.IntN(40)), draw(letters[1:], 1+r.IntN(3))
-		require.Equal(t, bytes.Index(data, append([]byte{wordEnd}, root...)), wordWith(data, root), "%q in %q", root, data)
+		require.Equal(t, bytes.Index(data, append([]byte{wordEnd}, root...)), wordWith(data, root), "%q in %q", root,
+			data)
 	}
 }

@@ -77,7 +77,8 @@ var suites = []*suite{
 		fast: flags("sim.seeds", 20),
 	},
 	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
-	{of: []string{"cluster/replica", "cluster", "cluster/topology"}, dir: "cluster/clustertest", files: "splits_test.go"},
+	{of: []string{"cluster/replica", "cluster", "cluster/topology"}, dir: "cluster/clustertest",
+		files: "splits_test.go"},
 	{
 		of: []string{"cluster/replica", "raft", "persist"}, dir: "cluster/replica/replicatest", random: "^TestSimulatedGroupsKeepTheirPromises$",
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },

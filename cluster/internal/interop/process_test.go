@@ -36,7 +36,8 @@ func startProcess(t testing.TB, settings ...string) *process {
 	if slices.Contains(settings, "--replicated") { // its cluster port must be free, too
 		port = porttest.Free(t, 1)[0]
 	}
-	cmd := exec.Command(porttest.Program(t), append([]string{"--port", strconv.Itoa(port), "--dir", t.TempDir()}, settings...)...)
+	cmd := exec.Command(porttest.Program(t),
+		append([]string{"--port", strconv.Itoa(port), "--dir", t.TempDir()}, settings...)...)
 	said := start(t, cmd, "Ready to accept connections")
 	_, address, _ := strings.Cut(said, "msg=listening address=")
 	address, _, _ = strings.Cut(address, "\n")

@@ -236,7 +236,8 @@ func (l *lane) read(c *wire.RedisConn) {
 		if moved {
 			job.slot = l.m.slotOf(job.args())
 		}
-		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) { // no child can run the FLUSHALL of a single shard
+		// No child can run the FLUSHALL of a single shard.
+		if moved && (job.slot != anySlot || l.shard < l.m.target.Shards) {
 			again = append(again, job)
 		} else {
 			again = l.overtake(again, &job)
