@@ -18,7 +18,9 @@ const bulkBytes = 16 << 10
 // storeBulk stores values with so many bytes in all, which cannot be compressed.
 func (w *World) storeBulk(t testing.TB, at *server, bytes int) {
 	c, value := w.talk(at), w.noise(bulkBytes)
-	c.do("CONFIG", "SET", "redirect", "forward")
+	if !w.Plan.Replicated { // there the setting would be a write of its own
+		c.do("CONFIG", "SET", "redirect", "forward")
+	}
 	for i := range bytes / bulkBytes {
 		require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), value))
 	}

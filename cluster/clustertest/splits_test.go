@@ -79,6 +79,21 @@ func TestANodeThatMissedTheSealVotesForTheChildren(t *testing.T) {
 	})
 }
 
+// The node has the seal but never learns of its commit, and hears from the children before it has the topology.
+func TestNoMessageCreatesAChildBesideItsParent(t *testing.T) { // cluster:I17
+	runSplit(t, Plan{Servers: 3}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		late := w.others(leader)[0]
+		w.order(leader, func(string) {}, "SPLIT", "0")
+		w.await(t, "a seal", func() bool { return late.report(parentGroup).View.Sealed })
+		w.isolate(late)
+		w.await(t, "no parent", func() bool { return leader.report(parentGroup).View.Self == 0 })
+		late.crash(false)
+		w.net.heal()
+		late.start()
+	})
+}
+
 func TestAParentStaysUntilAMajorityIsBorn(t *testing.T) {
 	simtest.Slow(t)
 	runSplit(t, Plan{Servers: 5}, func(t *testing.T, w *World) {
