@@ -102,3 +102,19 @@ func TestALeaderRepeatsTheProbeOfANewConnection(t *testing.T) {
 	}
 	require.NotEmpty(t, probes)
 }
+
+func TestAChildRestsAfterItsFirstSnapshotHasFailed(t *testing.T) {
+	parent := sealingLeader(t)
+	parent.ackAll(3)
+	parent.ackAll(2)
+	legacy, _ := parent.m.Legacy()
+	s := newSolo(t, image{})
+	s.keep(Input{Kind: InBirth, Birth: &legacy})
+	s.keep(Input{Kind: InInherit})
+	s.lead()
+	s.recv(Message{Kind: MsgAppendResp, From: 3, Prev: legacy.Index, Runs: []Run{{}}}) // it is empty
+
+	require.Empty(t, s.step(Input{Kind: InSnap, Snap: SnapEvent{Kind: SnapFailed}}).Snap)
+	s.m.probe(s.m.peer(3))
+	require.Len(t, s.step(Input{Kind: InWake}).Snap, 1)
+}

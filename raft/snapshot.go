@@ -81,7 +81,17 @@ func (m *Machine) onSnap(e *SnapEvent) {
 	case e.Kind == SnapFailed && mine:
 		m.snap.incoming, m.snap.finishing = nil, false
 	case e.Kind == SnapFailed:
-		m.snap.taking = false
+		m.onCutFailed()
+	}
+}
+
+// onCutFailed lets the peers that wait for the first snapshot of a child rest. Otherwise each failure would order the
+// next attempt at once.
+func (m *Machine) onCutFailed() {
+	m.snap.taking = false
+	for i := range m.lead.peers {
+		p := &m.lead.peers[i]
+		p.rests = p.rests || m.snap.leans && p.state == restoring
 	}
 }
 
