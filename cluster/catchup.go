@@ -126,7 +126,7 @@ func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
 	var movedAt time.Duration
 	for _, s := range a.shown.Present() {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
-		if c.current || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
+		if c.current || c.replica != r.View.Self || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
 			continue
 		}
 		movedAt = max(movedAt, c.movedAt)
