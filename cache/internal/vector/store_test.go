@@ -12,11 +12,12 @@ func TestBytesFollowTheHeap(t *testing.T) {
 	heap := func() float64 {
 		var stats runtime.MemStats
 		runtime.GC()
+		runtime.GC() // pools keep their values for two collections
 		runtime.ReadMemStats(&stats)
 		return float64(stats.HeapAlloc)
 	}
 	for _, spec := range []Spec{{Dim: 100}, {Dim: 384, Approximate: true}} {
-		const count = 16 * pageDocs
+		const count = 64 * pageDocs
 		s, v := New(spec), make([]float32, spec.Dim)
 		before := heap()
 		for doc := range uint32(count + 100) {
