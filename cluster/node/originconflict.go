@@ -1,6 +1,10 @@
 package node
 
 import (
+	"sync"
+	"time"
+
+	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 )
@@ -34,7 +38,7 @@ func (a *shardActor) dropConflicts(ended []*origin.Change) {
 			continue
 		}
 		for _, key := range c.Keys {
-			a.unload([]byte(key), a.node.now(), func() {})
+			a.unload([]byte(key), a.node.now(), a.detain(c))
 		}
 	}
 }
@@ -45,4 +49,21 @@ func (c *change) afterConflict(now cache.Millis) origin.Result {
 		return origin.Withdrawn
 	}
 	return origin.Refusal
+}
+
+// detain keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next WATCH
+// could find the outdated copy, whose deletion would abort that transaction too.
+func (a *shardActor) detain(c *origin.Change) (dropped func()) {
+	w := a.fetches.outboxes.changes[c].waiter
+	if w == nil || c.Late || !a.node.HasLog() {
+		return func() {}
+	}
+	w.left.Add(1)
+	done := sync.OnceFunc(w.Done)
+	rest := time.Duration(max(0, w.until-a.node.now())) * time.Millisecond
+	stop := actor.After(a.node.sys, rest, a.node.shardRefs[a.owner], shardMessage(task(done)))
+	return func() {
+		stop()
+		done()
+	}
 }

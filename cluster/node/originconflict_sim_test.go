@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/cluster/node/nodetest"
 )
@@ -46,4 +47,16 @@ func TestExpireReachesAKeyThatIsNotCached(t *testing.T) {
 			assert.Equal(t, []string{"row:a 1", "row:a 1"}, w.Origin.History)
 		})
 	}
+}
+
+func TestAConflictDoesNotAbortTheNextTransaction(t *testing.T) {
+	inEachMode(t, withWrites("ttl 1h timeout 2s"), func(t *testing.T, w *nodetest.World, do func(string) string) {
+		const attempt = "WATCH row:a; GET row:a; MULTI; SET row:a 2; EXEC"
+		for range 50 {
+			do("SET row:a 1")
+			w.Origin.Values["row:a"] = "10"
+			got := inOnePipeline(w, attempt+"; "+attempt)
+			require.Equal(t, `+OK "1" +OK +QUEUED nil +OK "10" +OK +QUEUED [+OK]`, got)
+		}
+	})
 }
