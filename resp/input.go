@@ -220,6 +220,9 @@ func (p *Parser) resetArgs() {
 // lacks. Commands that Next has returned keep the old table.
 func (p *Parser) growArgs(n int) { p.args = slices.Grow(p.args, max(n, min(p.left, len(p.args)))) }
 
+// Go allocates more than largeObject in multiples of pageBytes.
+const largeObject, pageBytes = 32 << 10, 8 << 10
+
 // newOwned returns a buffer with a copy of b and room for n bytes, but at most most. Its capacity is the size that
 // the allocator uses for this length.
 func newOwned(n, most int, b []byte) []byte {
@@ -229,6 +232,9 @@ func newOwned(n, most int, b []byte) []byte {
 	size := max(min(n, most), len(b))
 	if size > stepBytes {
 		return longCopy(b, size)
+	}
+	if size > largeObject { // unlike Grow, make leaves new pages untouched, so the unused end need not become resident
+		return append(make([]byte, 0, (size+pageBytes-1)/pageBytes*pageBytes), b...)
 	}
 	own := slices.Grow([]byte(nil), size)
 	return append(own, b...)
