@@ -26,6 +26,7 @@ type batches struct {
 	began   time.Duration // the last call of BeginBatch
 	stalled bool          // a timer has found the batches too old: nothing is postponed until the next one begins
 	waiting [stages][]func()
+	delay   delay
 }
 
 const (
@@ -50,6 +51,7 @@ func (s *System) BeginBatch() {
 	b, now := &s.batches, s.Elapsed()
 	b.mu.Lock()
 	b.began, b.stalled = now, false
+	b.endDelay()
 	b.open.Add(1)
 	b.mu.Unlock()
 }

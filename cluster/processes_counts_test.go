@@ -8,25 +8,33 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkCounts counts the work of three sharded nodes in memory for each request, including their periodic work.
+// BenchmarkCounts counts the work of three sharded nodes for each request, including their periodic work.
 // Counts show changes that are too small for BenchmarkCost. System calls and instructions need perf, and the right to
-// use it. A value is copied into each allocated byte, and twice for each byte on the loopback device. The counts of that
+// use it. The kernel copies twice for each byte on the loopback device. The counts of that
 // device include the client and all other programs.
 //
 //	go test -tags processes ./cluster -run - -benchtime 1x -bench Counts
 func BenchmarkCounts(b *testing.B) {
 	set, large, get, lone := writeLoads[0], writeLoads[4], readLoads[0], readLoads[2]
 	for _, tt := range []struct {
-		shards string
-		loads  []workload
-	}{{"3", []workload{set}}, {"12", []workload{set, get, lone, large}}, {"48", []workload{set}}} {
-		b.Run("shards="+tt.shards, func(b *testing.B) {
-			d := deployDuva(b, "sharded", []string{"--storage", "memory", "--shards", tt.shards})
+		name, settings string
+		loads          []workload
+	}{
+		{"shards=3", "--storage memory --shards 3", []workload{set}},
+		{"shards=12", "--storage memory", []workload{set, get, lone, large}},
+		{"shards=48", "--storage memory --shards 48", []workload{set}},
+		{"lease", "--storage memory --reads lease", []workload{get}},
+		{"everysec", "--fsync everysec", []workload{set}},
+		{"always", "--fsync always", []workload{set}},
+	} {
+		b.Run(tt.name, func(b *testing.B) {
+			d := deployDuva(b, "sharded", strings.Fields(tt.settings))
 			for _, w := range tt.loads {
 				b.Run(w.name, func(b *testing.B) {
 					d.count(w) // warms the nodes up

@@ -6,13 +6,21 @@ import (
 	"duva/raft"
 )
 
+// hasLevel reports whether this node belongs to a cluster of at least some level. Any goroutine may call it.
+func (m *Member) hasLevel(least int) bool {
+	v := m.view.Load()
+	return v != nil && v.Topology.Level >= least
+}
+
 // rollCallPort returns replica.Ports.RollCall.
 func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) bool {
 	return func(to raft.NodeID, frame []byte) bool {
-		v := m.view.Load()
-		return v != nil && v.Topology.Level >= level.RollCalls && sender.SendRollCall(to, frame)
+		return m.hasLevel(level.RollCalls) && sender.SendRollCall(to, frame)
 	}
 }
+
+// BorrowsFrames implements peer.Borrower.
+func (*Member) BorrowsFrames() {}
 
 // receiveRaft passes the Raft messages among the frames of another node to the replicas, all in one turn.
 func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
@@ -20,19 +28,21 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	if h == nil {
 		return
 	}
-	repl := &m.self.Load().Repl
-	h.ReceiveDecoded(len(frames), func(i int, msg *raft.Message) bool {
-		f := &frames[i]
-		if f.Kind == peer.RollCall {
+	for i := range frames {
+		if f := &frames[i]; f.Kind == peer.RollCall {
 			h.ReceiveRollCall(from, f.Body)
 		}
-		if f.Kind != peer.Raft && f.Kind != peer.RaftData {
-			return false
-		}
-		err := peer.ParseMessageInto(msg, f.Body, from, repl)
-		if err != nil {
+	}
+	repl, messages := &m.self.Load().Repl, peer.Messages{Frames: frames}
+	h.ReceiveDecoded(func(msg *raft.Message) bool {
+		for body, ok := messages.Next(); ok; body, ok = messages.Next() {
+			err := peer.ParseMessageInto(msg, body, from, repl)
+			if err == nil {
+				return true
+			}
 			m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
+			*msg = raft.Message{}
 		}
-		return err == nil
+		return false
 	})
 }

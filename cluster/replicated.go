@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"duva/cluster/internal/bulk"
+	"duva/cluster/internal/recycle"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
@@ -103,9 +105,21 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 	case !s.reachable.has(r.leader): // the frame would be dropped, and the outcome of its writes unknown
 		return 0, false
 	}
-	s.links.QueueJoined(r.leader, peer.Submit, binary.LittleEndian.AppendUint64(nil, uint64(r.term)), entry)
+	s.queueEntry(r.leader, uint64(r.term), entry)
 	s.links.Flush(r.leader)
 	return uint64(r.term), true
+}
+
+// queueEntry queues a frame of the kind Submit, and takes the memory of the entry.
+func (s submitter) queueEntry(to raft.NodeID, term uint64, entry []byte) {
+	if len(entry) > bulk.RecycledBytes {
+		s.links.QueueJoined(to, peer.Submit, binary.LittleEndian.AppendUint64(nil, term), entry)
+		return
+	}
+	body := append(binary.LittleEndian.AppendUint64(recycle.Make(8+len(entry)), term), entry...)
+	s.links.QueueCopy(to, peer.Submit, body, nil)
+	recycle.Free(body)
+	recycle.Free(entry)
 }
 
 // Append implements node.Submitter.
@@ -159,7 +173,7 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	switch end := node.End(rest[0]); {
 	case f.Kind == peer.Submit:
 		m.noteWaiting(from)
-		m.Node.Submitted(from, number, rest)
+		m.Node.Submitted(from, number, recycle.Own(rest))
 	case end == node.Busy || end == node.DiskFull:
 		m.Node.Declined(number, end)
 	}

@@ -12,6 +12,7 @@ func (m *Machine) onAppend(msg *Message) {
 	if m.overfull() {
 		return
 	}
+	m.discarded = max(m.discarded, msg.Match) // earlier releases send 0
 	prev, ents := msg.Prev, msg.Entries
 	if prev <= m.commit { // committed entries are here already
 		if !m.agrees(msg, prev, msg.PrevTerm) {

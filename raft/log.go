@@ -150,6 +150,25 @@ func (l *entryLog) trim(to Index, budget int) {
 	}
 }
 
+// mostUnused limits Output.Unused. It leaves further entries out.
+const mostUnused = 1024
+
+// trim is entryLog.trim, and reports the commands that nobody needs any more.
+func (m *Machine) trim(to Index, budget int) {
+	l, done := &m.log, min(to, m.applied, m.disk.tail)
+	if l.first > to || l.bytes <= budget {
+		return
+	}
+	for i, bytes := l.head, l.bytes; i < len(l.ents) && bytes > budget && l.ents[i].Index <= done; i++ {
+		e := &l.ents[i]
+		bytes -= e.cost()
+		if e.Kind == Command && len(m.out.Unused) < mostUnused {
+			m.out.Unused = append(m.out.Unused, e.Data)
+		}
+	}
+	l.trim(to, budget)
+}
+
 // keptEntries is the room that an idle log keeps. A busy one often looks idle at a heartbeat, and would grow again.
 const keptEntries = 32
 

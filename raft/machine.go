@@ -154,10 +154,10 @@ func (m *Machine) trimLog() {
 	if m.cfg.Volatile {
 		m.discard()
 	} else {
-		m.log.trim(m.disk.tail, m.cfg.CacheBytes)
+		m.trim(m.disk.tail, m.cfg.CacheBytes)
 	}
 	if m.cfg.Frugal {
-		m.log.trim(m.unneeded(), 0)
+		m.trim(m.unneeded(), 0)
 	}
 }
 

@@ -61,7 +61,7 @@ type Message struct {
 	PrevTerm Term   // the term of Prev
 	Chain    uint64 // Append, Evidence: hash of the log up to Prev
 	Commit   Index  // Append, Heartbeat, ReadIndexResp: the commit index; in a Heartbeat at most the index that To has acknowledged; AppendResp: see onShed
-	Match    Index  // AppendResp: the logs are equal up to here; refused: where Runs end; SnapResp, ReadIndexResp, ProbeResp; Heartbeat: see advertised; HeartbeatResp: see toldRoom
+	Match    Index  // AppendResp: the logs are equal up to here; refused: where Runs end; SnapResp, ReadIndexResp, ProbeResp; Append, Heartbeat: see advertised; HeartbeatResp: see toldRoom
 	Granted  bool   // PreVoteResp, VoteResp, AppendResp, SnapResp: yes; ReadIndexResp: Match is valid; Heartbeat(Resp): the answer may leave later; TimeoutNow: see roomier
 	Unsure   bool   // PreVoteResp: yes, but the sender may have forgotten entries; HeartbeatResp: its disk is full
 	Doubt    DoubtKind

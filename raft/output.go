@@ -13,6 +13,10 @@ type Output struct {
 	View  View
 	Halt  *Evidence // the replica has found a broken promise and has halted: report it. Set once
 
+	// Unused has the Data of commands that have left the machine's memory in this Step after they were saved and
+	// applied. Only messages of this or an earlier Step may still refer to it.
+	Unused [][]byte
+
 	save Save
 	halt Evidence
 }
@@ -21,6 +25,10 @@ func (o *Output) reset() {
 	clear(o.Send)
 	clear(o.Done)
 	clear(o.Snap)
+	if len(o.Unused) > 0 {
+		clear(o.Unused)
+		o.Unused = o.Unused[:0]
+	}
 	o.Save, o.Halt, o.Apply = nil, nil, Span{}
 	o.Send, o.Done, o.Load, o.Snap = o.Send[:0], o.Done[:0], o.Load[:0], o.Snap[:0]
 	o.save = Save{}

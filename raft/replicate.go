@@ -186,6 +186,7 @@ func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 	term, _ := m.log.term(prev)
 	msg := Message{
 		Kind: MsgAppend, Round: m.lead.round, Prev: prev, PrevTerm: term, Chain: chain, Commit: m.commit, Entries: ents,
+		Match: m.advertised(),
 	}
 	m.send(p.id, p.node, &msg, 0)
 	p.tip = m.tipOf(&msg)

@@ -28,9 +28,9 @@ func (m *Machine) discard() {
 		return
 	}
 	ofAll, ofAnswering := m.needless()
-	l.trim(min(done, ofAll), 0)
-	l.trim(min(done, ofAnswering), m.cfg.CacheBytes)
-	l.trim(done, m.cfg.BacklogBytes)
+	m.trim(min(done, ofAll), 0)
+	m.trim(min(done, ofAnswering), m.cfg.CacheBytes)
+	m.trim(done, m.cfg.BacklogBytes)
 	if last := l.first - 1; last > l.base.Index {
 		term, _ := l.term(last)
 		l.rebase(Point{Index: last, Term: term, Chain: l.before})
@@ -62,7 +62,7 @@ func (m *Machine) needless() (ofAll, ofAnswering Index) {
 
 func (m *Machine) silent(p *peer) bool { return m.now > p.heard+silentFor }
 
-// advertised returns Message.Match of a heartbeat: the last entry that a volatile leader has discarded.
+// advertised returns Message.Match of a heartbeat or an Append: the last entry that a volatile leader has discarded.
 func (m *Machine) advertised() Index {
 	if !m.cfg.Volatile {
 		return 0
@@ -71,8 +71,9 @@ func (m *Machine) advertised() Index {
 }
 
 // relax releases the memory of the entries of an idle group. A volatile replica cannot load them again, so it waits for discard.
+// A replica that applies in batches keeps its next one.
 func (m *Machine) relax() {
-	if !m.cfg.Volatile || m.log.first > m.log.last {
+	if m.log.first > m.log.last || !m.cfg.Volatile && (m.cfg.Lag == 0 || m.applied == m.log.last) {
 		m.log.relax()
 	}
 }

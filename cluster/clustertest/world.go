@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/recycle"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/replica/replicatest"
 )
@@ -243,6 +244,7 @@ func (a *tally) String() string {
 }
 
 func newWorld(bare *nodetest.World, p Plan) *World {
+	recycle.Scrub()
 	w := &World{World: bare, Plan: p, labels: map[string]int{}, renewed: 1}
 	w.ghost = newGhost()
 	if p.Rows > 0 {

@@ -25,7 +25,7 @@ func duplex(conn net.Conn, purpose peer.Purpose, dialler, acceptor peer.Identity
 // outletFor returns the outlet for a kind of frames.
 func (l *link) outletFor(kind peer.Kind) *outlet {
 	back := l.back.Load()
-	if back != nil && (kind == peer.RaftData || kind == peer.RollCall) {
+	if back != nil && (kind == peer.RaftData || kind == peer.Bundle || kind == peer.RollCall) {
 		return back
 	}
 	return l.outlet(kind.Purpose())

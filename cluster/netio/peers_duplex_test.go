@@ -50,6 +50,8 @@ func TestRaftFramesReturnOnTheConnectionOfTheLowerNode(t *testing.T) {
 	back := high.awaitBack(low, nil)
 	arrives(peer.Publish, "depends on its order")
 	assert.False(t, low.hearsBack())
+	arrives(peer.Bundle, "of many groups")
+	assert.True(t, low.hearsBack())
 	arrives(peer.RaftData, strings.Repeat("long", 1<<20))
 	for range 100 { // a loop takes the connection
 		arrives(peer.RollCall, "short")

@@ -162,10 +162,14 @@ func ringFD(fd int) {
 	_, _, _ = syscall.RawSyscall(syscall.SYS_WRITE, uintptr(fd), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
 }
 
-// pause blocks the thread for some microseconds. The call is raw, so the goroutine keeps its processor.
-func pause(length time.Duration) {
+// sharpenTimers makes all further pauses of the present thread end on time.
+func sharpenTimers() {
 	const prSetTimerslack = 29
 	_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, prSetTimerslack, 1, 0) // else the kernel adds 50 us
+}
+
+// pause blocks the thread for some microseconds. The call is raw, so the goroutine keeps its processor.
+func pause(length time.Duration) {
 	t := syscall.NsecToTimespec(int64(length))
 	_, _, _ = syscall.RawSyscall(syscall.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&t)), 0, 0)
 }

@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/recycle"
 	"duva/cluster/node/internal/commit"
 	"duva/config"
 )
@@ -46,6 +47,7 @@ type logState struct {
 func (s *logState) start(x *executor, log commit.Log) {
 	s.poppers = poppers{on: x, of: &s.Pipeline}
 	s.Env, s.Log, s.Waiters, s.State = x, log, &s.poppers, &s.backlogs
+	s.Make = recycle.Make
 	s.Start(x.commits)
 }
 

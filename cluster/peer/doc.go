@@ -16,7 +16,7 @@
 // Each node opens two connections to each other node: one for small and urgent frames (Beat), one for the others (Data).
 // Short Raft messages on which no leadership depends also use Data while nothing waits there, so that they share a packet with entries.
 // A connection carries frames from the node that opened it. So two nodes that dial each other at the same time have no
-// conflict. If both know level 5 and use no TLS, the one with the higher id sends RaftData and RollCall back on the
+// conflict. If both know level 5 and use no TLS, the one with the higher id sends its Raft messages back on the
 // other's connection Data instead, so that these frames carry the acknowledgements of TCP. A question (Links.Ask) has a
 // connection of its own. Commands of clients (Links.Forward) travel on further connections, in RESP.
 //
@@ -27,7 +27,8 @@
 //	+------------+---------+----------+===========+
 //
 // Numbers are little-endian. length is that of the body, at most MaxBody. crc is the CRC-32C of body, started from kind
-// instead of 0.
+// instead of 0. From level 5 on, the Raft messages of a turn share a frame of the kind Bundle, in which each
+// follows its length of 4 bytes.
 //
 // # Handshake
 //

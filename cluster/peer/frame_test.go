@@ -71,29 +71,26 @@ func TestAShortEntryKeepsNoLongBuffer(t *testing.T) {
 	assert.Less(t, len(buffers), 8, "a buffer of which nothing was kept is used again")
 }
 
-func TestTinyFramesShareAllocationsAndStayUnchanged(t *testing.T) {
+func TestBorrowedFramesNeedNoAllocation(t *testing.T) {
 	const frames = 200
 	var stream []byte
 	for i := range frames {
 		stream = AppendFrame(stream, RaftData, bytes.Repeat([]byte{byte(i)}, 20))
 	}
-	in, bodies := Input{Limit: MaxBody}, make([][]byte, 0, frames)
-	allocations := testing.AllocsPerRun(1, func() {
-		bodies = bodies[:0]
-		for rest := stream; len(bodies) < frames; {
+	in, sum := Input{Limit: MaxBody, Reuses: true}, 0
+	assert.Zero(t, testing.AllocsPerRun(20, func() {
+		sum = 0
+		for rest, got := stream, 0; got < frames; {
 			if kind, body, _ := in.Next(); kind != 0 {
-				bodies = append(bodies, body)
+				got, sum = got+1, sum+int(body[19])
 			} else {
 				n := copy(in.Room(), rest)
 				in.Add(n)
 				rest = rest[n:]
 			}
 		}
-	})
-	assert.Less(t, allocations, float64(frames/10))
-	for i, body := range bodies {
-		require.Equal(t, bytes.Repeat([]byte{byte(i)}, 20), body)
-	}
+	}))
+	assert.Equal(t, frames*(frames-1)/2, sum)
 }
 
 func TestAFalseLengthReservesLittleMemory(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/bulk"
 	"duva/raft"
 )
 
@@ -83,9 +84,6 @@ type Copier interface {
 // keptBytes is the length of the longest message for which a Sender uses its buffer again.
 const keptBytes = 256 << 10
 
-// joinedBytes is the length from which a Sender passes the data at the end of a message to a Copier without a copy.
-const joinedBytes = 2 << 10
-
 // Gauge is implemented by Links that know whether frames have to wait.
 type Gauge interface {
 	// Congested reports whether the connection Data to a node is closed, or has long frames to send.
@@ -144,9 +142,15 @@ const AnswerTime = 30 * time.Second
 // Sender sends Raft messages over Links. All messages to a node between two calls of Flush leave together. A Sender
 // reuses the memory for encoding, so only one goroutine may use it at a time.
 type Sender struct {
-	Links  Links
-	buf    []byte
-	queued []raft.NodeID // the receivers since the last Flush
+	Links Links
+
+	// Bundles reports whether all nodes understand frames of the kind Bundle. nil means that they do not.
+	Bundles func() bool
+
+	bundles []bundle // at most one for each node
+	open    int      // the number of those that are in use until the next Flush
+	buf     []byte
+	queued  []raft.NodeID // the receivers since the last Flush
 }
 
 // Send encodes m and queues it until Flush. The answer to an idle heartbeat waits for another message to the same node, or for
@@ -156,7 +160,7 @@ func (s *Sender) Send(to raft.NodeID, m *raft.Message) { s.send(to, kindOf(m), m
 // SendRoutine is Send for a short message that may use the connection Data, so that it shares a packet with entries. It does so unless that
 // connection is congested.
 func (s *Sender) SendRoutine(to raft.NodeID, m *raft.Message) {
-	if Congested(s.Links, to) {
+	if b := s.bundleFor(to); b != nil && b.congested || b == nil && Congested(s.Links, to) {
 		s.Send(to, m)
 	} else {
 		s.send(to, RaftData, m)
@@ -164,27 +168,38 @@ func (s *Sender) SendRoutine(to raft.NodeID, m *raft.Message) {
 }
 
 func (s *Sender) send(to raft.NodeID, kind Kind, m *raft.Message) {
-	var end []byte
-	s.buf, end = appendBegin(s.buf[:0], m)
-	copier, copies := s.Links.(Copier)
-	if len(end) < joinedBytes || len(end) < Shared && !copies {
-		s.buf, end = append(s.buf, end...), nil
-	}
-	switch {
-	case copies && len(s.buf) <= keptBytes:
-		copier.QueueCopy(to, kind, s.buf, end)
-	case end != nil:
-		QueueJoined(s.Links, to, kind, s.buf, end)
-	default:
-		s.Links.Queue(to, kind, s.buf)
-	}
-	if cap(s.buf) > 2*keptBytes || len(s.buf) > keptBytes || !copies && len(s.buf) >= Shared {
-		s.buf = nil
-	}
 	later := m.Kind == raft.MsgHeartbeatResp && m.Granted
 	if !later {
 		s.owe(to)
 	}
+	if kind == RaftData {
+		if b := s.bundleFor(to); b != nil && s.join(b, m) {
+			return
+		}
+	}
+	begin, end := appendBegin(s.buf[:0], m)
+	if len(end) < Shared || len(end) <= bulk.RecycledBytes && len(m.Data) == 0 { // such an entry may change soon
+		begin, end = append(begin, end...), nil
+	}
+	s.buf = s.queue(to, kind, begin, end)
+}
+
+// queue queues a body in two parts, of which the second never changes. It returns the memory of the first, or nil if
+// that cannot be used again.
+func (s *Sender) queue(to raft.NodeID, kind Kind, begin, end []byte) []byte {
+	copier, copies := s.Links.(Copier)
+	switch {
+	case copies && len(begin) <= keptBytes:
+		copier.QueueCopy(to, kind, begin, end)
+	case end != nil:
+		QueueJoined(s.Links, to, kind, begin, end)
+	default:
+		s.Links.Queue(to, kind, begin)
+	}
+	if cap(begin) > 2*keptBytes || len(begin) > keptBytes || !copies && len(begin) >= Shared {
+		return nil
+	}
+	return begin[:0]
 }
 
 // SendRollCall queues a copy of a frame of that kind until Flush. It returns false if the frame would not leave then.
@@ -206,6 +221,10 @@ func (s *Sender) owe(to raft.NodeID) {
 
 // Flush sends all queued messages.
 func (s *Sender) Flush() {
+	for i := range s.open {
+		s.queueBundle(&s.bundles[i])
+	}
+	s.open = 0
 	for _, to := range s.queued {
 		s.Links.Flush(to)
 	}

@@ -193,14 +193,6 @@ func ParseMessage(b []byte, from raft.NodeID, repl [20]byte) (m raft.Message, er
 	return m, nil
 }
 
-// groupOf returns the group of an encoded message, or 0 if it is malformed.
-func groupOf(b []byte) uint64 {
-	r := reader{b: b}
-	r.take(5)
-	r.number()
-	return r.number()
-}
-
 // ParseMessageInto is ParseMessage for a message that is empty. It uses the capacity of m.Entries.
 func ParseMessageInto(m *raft.Message, b []byte, from raft.NodeID, repl *[20]byte) error {
 	if len(b) < 5 || b[0] == 0 || raft.MessageKind(b[0]) > raft.MsgEvidence {

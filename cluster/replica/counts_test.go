@@ -7,6 +7,7 @@ package replica
 import (
 	"fmt"
 	"log/slog"
+	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/cluster/internal/recycle"
 	"duva/cluster/peer"
 	"duva/persist"
 	"duva/raft"
@@ -29,10 +31,12 @@ type countedNodes struct {
 	hosts  [3]*Host
 	links  [3]countedLinks
 	groups []raft.Group
+	frame  [1]peer.Frame // that arrives
 
 	frames, writes, committed atomic.Int64
 
 	now        atomic.Int64
+	unbundled  atomic.Bool               // each message gets a frame
 	changeRoll func(frame []byte) []byte // before a frame of a roll call arrives; may be nil
 }
 
@@ -53,6 +57,10 @@ func (l *countedLinks) Queue(to raft.NodeID, kind peer.Kind, body []byte) {
 	l.queued[to[0]-1] = peer.AppendFrame(l.queued[to[0]-1], kind, body)
 }
 
+func (l *countedLinks) QueueCopy(to raft.NodeID, kind peer.Kind, body, _ []byte) {
+	l.Queue(to, kind, body)
+}
+
 func (l *countedLinks) Flush(raft.NodeID) { l.nodes.writes.Add(1) }
 
 // next returns the next frame for a node, or no body.
@@ -60,7 +68,7 @@ func (l *countedLinks) next(to int) (peer.Kind, []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	in := &l.inputs[to]
-	in.Limit = peer.MaxBody
+	in.Limit, in.Reuses = peer.MaxBody, true
 	for {
 		kind, body, _ := in.Next()
 		if body != nil || len(l.queued[to]) == 0 {
@@ -78,6 +86,11 @@ type stateless struct{ lines }
 func (*stateless) Apply(_ []raft.Entry, done func()) { done() }
 
 func newCountedNodes(t *testing.T, groups int) *countedNodes {
+	return newLaggingNodes(t, groups, 5*raft.Millisecond)
+}
+
+// newLaggingNodes is newCountedNodes with a value for raft.Options.Lag. With 0 there is no spare.
+func newLaggingNodes(t *testing.T, groups int, lag raft.Time) *countedNodes {
 	c, ids := &countedNodes{t: t}, []raft.NodeID{{1}, {2}, {3}}
 	for g := range raft.Group(groups) {
 		c.groups = append(c.groups, g)
@@ -85,12 +98,13 @@ func newCountedNodes(t *testing.T, groups int) *countedNodes {
 	var founded atomic.Int64
 	for i := range c.hosts {
 		sys, sender := actor.New(actor.Options{}), peer.Sender{Links: &c.links[i]}
+		sender.Bundles = func() bool { return !c.unbundled.Load() }
 		t.Cleanup(sys.Stop)
 		c.links[i].nodes = c
 		latest := (2 + raft.Time(i)*1e9) * second // only the first node campaigns
 		c.hosts[i] = NewVolatile(sys, persist.Identity{Node: ids[i]}, Options{
-			Groups: c.groups, LendEntries: true,
-			Raft: raft.Options{Lag: 5 * raft.Millisecond, ElectionMin: second, ElectionMax: latest},
+			Groups: c.groups, LendEntries: true, Recycles: func(raft.Group) bool { return true },
+			Raft: raft.Options{Lag: lag, ElectionMin: second, ElectionMax: latest},
 			Ports: Ports{
 				Log: slog.New(slog.DiscardHandler), Clock: func() time.Duration { return time.Duration(c.now.Load()) },
 				Send: sender.Send, SendRoutine: sender.SendRoutine, Flush: sender.Flush, RollCall: sender.SendRollCall,
@@ -148,43 +162,57 @@ func (c *countedNodes) turn(to int) {
 				h.ReceiveRollCall(raft.NodeID{byte(from + 1)}, body)
 				continue
 			}
-			h.ReceiveDecoded(1, func(_ int, m *raft.Message) bool {
-				return peer.ParseMessageInto(m, body, raft.NodeID{byte(from + 1)}, &h.id.Repl) == nil
+			c.frame[0] = peer.Frame{Kind: kind, Body: body}
+			all := peer.Messages{Frames: c.frame[:]}
+			h.ReceiveDecoded(func(m *raft.Message) bool {
+				body, ok := all.Next()
+				return ok && peer.ParseMessageInto(m, body, raft.NodeID{byte(from + 1)}, &h.id.Repl) == nil
 			})
 		}
 	}
 }
 
-func TestATurnCostsTwoWritesAndNoAllocationForAnyNumberOfGroups(t *testing.T) {
-	data := make([]byte, 100)
-	for name, call := range map[string]func(*Host, raft.Group){
-		"writes": func(h *Host, g raft.Group) { h.Submit(g, raft.Proposal{Data: data, Sum: Sum(data)}, nil) },
-		"reads":  func(h *Host, g raft.Group) { h.Read(g, raft.Read{}) },
-	} {
-		for _, groups := range []int{12, 48} {
+// leastCost returns the smallest counts of many rounds. Timers add to those of some.
+func (c *countedNodes) leastCost(call func(*Host, raft.Group)) (frames, writes, allocations int64) {
+	frames, writes, allocations = math.MaxInt64, math.MaxInt64, math.MaxInt64
+	for range 50 {
+		n := testing.AllocsPerRun(1, func() {
+			c.frames.Store(0)
+			c.writes.Store(0)
+			c.round(call)
+		})
+		frames, writes = min(frames, c.frames.Load()), min(writes, c.writes.Load())
+		allocations = min(allocations, int64(n))
+	}
+	return frames, writes, allocations
+}
+
+func write(size int) func(*Host, raft.Group) {
+	data := make([]byte, size)
+	return func(h *Host, g raft.Group) { h.Submit(g, raft.Proposal{Data: recycle.Own(data), Sum: Sum(data)}, nil) }
+}
+
+func read(h *Host, g raft.Group) { h.Read(g, raft.Read{}) }
+
+func TestATurnCostsTwoFramesForAnyNumberOfGroups(t *testing.T) {
+	for name, call := range map[string]func(*Host, raft.Group){"writes": write(100), "reads": read} {
+		for _, groups := range []int{3, 12, 48} {
 			t.Run(fmt.Sprint(name, "/", groups), func(t *testing.T) {
-				const rounds = 50
-				c, whole := newCountedNodes(t, groups), 0
-				allocations := testing.AllocsPerRun(1, func() {
-					c.frames.Store(0)
-					for range rounds {
-						c.writes.Store(0)
-						c.round(call)
-						if c.writes.Load() == 2 {
-							whole++
-						}
-					}
-				})
-				calls := float64(rounds * groups)
-				if name == "reads" {
-					assert.Less(t, c.frames.Load(), int64(8*rounds), "frames: two for each turn that no timer splits")
-				} else {
-					assert.EqualValues(t, 2*calls, c.frames.Load(), "frames")
-				}
-				assert.Greater(t, whole, rounds, "rounds with two writes, in both runs; a timer splits a stalled turn")
-				assert.Less(t, allocations/calls, 0.5, "allocations for a call; timers and growing logs need a few")
-				t.Logf("%.3f allocations for a call", allocations/calls)
+				frames, writes, _ := newCountedNodes(t, groups).leastCost(call)
+				assert.EqualValues(t, 2, frames, "frames")
+				assert.Contains(t, []int64{1, 2}, writes, "writes; a timer's goroutine may count one late")
 			})
 		}
 	}
+}
+
+func TestReplicationAllocatesNothing(t *testing.T) {
+	for _, size := range []int{100, 4 << 10, 16 << 10} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			_, _, allocations := newLaggingNodes(t, 12, 0).leastCost(write(size))
+			assert.Zero(t, allocations)
+		})
+	}
+	_, _, allocations := newCountedNodes(t, 48).leastCost(read)
+	assert.Zero(t, allocations, "reads")
 }

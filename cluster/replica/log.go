@@ -23,6 +23,7 @@ type batch struct {
 	room  allowance // after the flush
 
 	inline bool // the flush runs on the goroutine of a loop, which must not wait for the disk
+	synced bool // the policy syncs each flush
 }
 
 // savedPart describes the Saves of a group in a batch.
@@ -283,6 +284,7 @@ func (a *logActor) tellSaved() (files bool) {
 	b := a.batch
 	a.batch = nil
 	b.room = a.allow()
+	b.synced = a.log.Fsync() == persist.FsyncAlways
 	var old []*group
 	for _, p := range b.parts {
 		if p.void {

@@ -1,9 +1,12 @@
 package replica
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 
+	"duva/cluster/internal/bulk"
+	"duva/cluster/internal/recycle"
 	"duva/persist"
 	"duva/raft"
 )
@@ -59,18 +62,40 @@ func (r *received) free() {
 	}
 }
 
-// ReceiveDecoded is ReceiveHere without copies. It calls decode with each i below n and an empty message, whose Entries
-// may have capacity. decode reports whether it has filled the message. The slice of entries belongs to the Host.
-func (h *Host) ReceiveDecoded(n int, decode func(i int, m *raft.Message) bool) {
+// ReceiveDecoded is ReceiveHere for messages in borrowed frames. It calls decode with an empty message, whose Entries
+// may have capacity, until decode returns false. The Host copies the data of entries and chunks of up to 256 KiB.
+func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 	r := newReceived()
-	for i := range n {
-		if !decode(i, r.add()) {
-			r.truncate(len(r.all) - 1)
+	for m := r.add(); decode(m); m = r.add() {
+		for i := range m.Entries {
+			m.Entries[i].Data = recycle.Own(m.Entries[i].Data)
+		}
+		if len(m.Data) < bulk.RecycledBytes { // otherwise its frame is longer than that
+			m.Data = bytes.Clone(m.Data)
 		}
 	}
+	r.truncate(len(r.all) - 1)
 	if len(r.all) == 0 || !h.driver.admit(r, len(r.all), &h.driver.peers, h.opt.Limits.Messages, h.driver.ref.TellHere) {
 		r.free()
 	}
+}
+
+// recycle frees the data of commands that the machine has dropped, if Options.Recycles allows that.
+func (g *group) recycle(unused [][]byte) {
+	if allowed := g.driver.host.opt.Recycles; len(unused) > 0 && allowed != nil && allowed(g.id) {
+		for _, data := range unused {
+			recycle.Free(data)
+		}
+	}
+}
+
+// detached returns a copy of a message that stays valid when the machine has dropped its entries.
+func detached(m *raft.Message) raft.Message {
+	c := m.Clone()
+	for i := range c.Entries {
+		c.Entries[i].Data = recycle.Own(c.Entries[i].Data)
+	}
+	return c
 }
 
 // entryLists has empty lists for the entries of Saves.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"duva/cluster/internal/recycle"
 	"duva/raft"
 )
 
@@ -62,12 +63,13 @@ func (*rollFrame) toDriver() {}
 
 var unusedRollFrames boxes[rollFrame]
 
-// ReceiveRollCall takes a frame that another Host has passed to Ports.RollCall, and keeps its memory. It drops the
+// ReceiveRollCall takes a copy of a frame that another Host has passed to Ports.RollCall. It drops the
 // frame if too many messages wait. Like ReceiveHere, it must not be called in a turn of an actor.
 func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
 	if len(frame) >= rollHead && [4]byte(frame[1:]) == [4]byte(h.id.Repl[:]) && h.opt.Ports.RollCall != nil {
 		d := h.driver
-		d.admit(unusedRollFrames.get(rollFrame{from, frame}), 1, &d.peers, h.opt.Limits.Messages, d.ref.TellHere)
+		f := unusedRollFrames.get(rollFrame{from, recycle.Own(frame)})
+		d.admit(f, 1, &d.peers, h.opt.Limits.Messages, d.ref.TellHere)
 	}
 }
 
@@ -137,6 +139,7 @@ func (d *driver) sendRollFrame(to raft.NodeID) bool {
 // hearRoll answers a question, or notes an answer.
 func (d *driver) hearRoll(f rollFrame) {
 	d.peers.Add(-1)
+	defer recycle.Free(f.body)
 	kind, number := f.body[0], binary.LittleEndian.Uint64(f.body[5:])
 	switch kind {
 	case rollQuestion:

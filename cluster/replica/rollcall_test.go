@@ -34,7 +34,7 @@ func TestReadsGoToTheirMachinesIfARollCallFails(t *testing.T) {
 				}
 				return frame
 			}
-			read := func(h *Host, g raft.Group) { h.Read(g, raft.Read{}) }
+			c.unbundled.Store(true)
 			c.frames.Store(0)
 			c.round(read)
 			assert.Greater(t, c.frames.Load(), int64(2*groups), "each group needs a heartbeat and its answer")

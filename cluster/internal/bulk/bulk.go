@@ -2,6 +2,10 @@ package bulk
 
 import "bytes"
 
+// RecycledBytes is the length of the longest entry or frame whose memory is used again. A longer one never changes, so
+// it can be shared without a copy.
+const RecycledBytes = 256 << 10
+
 const (
 	stepBytes = 256 << 10 // are copied at once, in less than a millisecond
 	pageBytes = 4 << 10

@@ -1,6 +1,4 @@
 // Package bulk copies long byte slices in steps. Go cannot interrupt a single copy, and one of 64 MiB into new memory takes 50 ms of
 // processor time. Meanwhile no other goroutine runs on that processor, and none at all once the garbage collector waits for it. On a
 // busy machine, a few such copies delay the heartbeats of a node until the others elect new leaders.
-//
-// An [Arena] serves the opposite case: many short slices, which share an allocation.
 package bulk

@@ -52,6 +52,7 @@ const (
 	Settings  = 5 // the meta group of a replicated cluster stores the settings that govern keys
 
 	RollCalls = 5 // one frame confirms the reads of many groups
+	Bundles   = 5 // one frame carries the entries and answers of many groups
 
 	// Duplex connections carry Raft frames in both directions. Two nodes that know this level use them at any level.
 	Duplex = 5

@@ -18,6 +18,9 @@ type Pace struct {
 	Alone   bool // no other goroutine waits for input, so the loop may keep its processor while it waits
 	Clients int  // the number of connections
 
+	// Due is the time until some work is due without an event, or 0. The loop pauses for that long instead of sleeping.
+	Due time.Duration
+
 	active time.Duration // the last turn with events
 	dense  bool          // the one before it was less than LingerTime earlier
 
@@ -31,6 +34,8 @@ type Pace struct {
 
 	measured time.Duration // the last time when Load returned a load
 	idle     time.Duration // sleeps and pauses since then
+	crowd    uint64        // senders since then
+	crowded  bool          // see Crowded
 }
 
 // Break says how a loop continues between two turns.
@@ -39,7 +44,7 @@ type Break uint8
 const (
 	Continue Break = iota // look for input at once
 	Yield                 // let other goroutines run first
-	Pause                 // wait for PauseTime without letting go of the processor
+	Pause                 // wait for Pace.Due or else for PauseTime, without letting go of the processor
 	Sleep                 // wait for the next event, and then call Slept
 	Linger                // wait for the next event for LingerTime without letting go of the processor, and then call Lingered
 )
@@ -89,17 +94,21 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 		if senders > 0 && senders < fewSenders {
 			p.busy = false
 		}
+		p.crowd |= p.senders
 		p.began, p.served, p.senders, p.asleep = now, 0, 0, 0
 	}
 	switch {
 	case now-p.yielded >= yieldEvery:
 		p.yielded = now
-		if events > 0 || more {
+		if events > 0 || more || p.Due > 0 {
 			return Yield
 		}
 		return Sleep
-	case more || events >= fewEvents:
+	case more || events >= fewEvents || p.Due > 0 && events > 0: // a loop with work takes no long pause
 		return Continue
+	case p.Due > 0:
+		p.idle += p.Due
+		return Pause
 	case p.busy && !p.paused:
 		p.paused = true
 		p.idle += PauseTime
@@ -144,6 +153,10 @@ func (p *Pace) Load(now time.Duration) (percent int, ok bool) {
 		return 0, false
 	}
 	percent = 100 - int(min(100, 100*p.idle/past))
-	p.measured, p.idle = now, 0
+	p.crowded = bits.OnesCount64(p.crowd) >= loggedClients
+	p.measured, p.idle, p.crowd = now, 0, 0
 	return percent, true
 }
+
+// Crowded reports whether many clients were active in the period of the last Load.
+func (p *Pace) Crowded() bool { return p.crowded }

@@ -3,6 +3,8 @@ package turn
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestOnlyABusyLoopPauses(t *testing.T) {
@@ -109,5 +111,25 @@ func TestALoopPausesForManySendersAndNeverForOne(t *testing.T) {
 				t.Errorf("%d senders, logged %t: pauses: %t", senders, logged, pauses)
 			}
 		}
+	}
+}
+
+func TestALoopDoesNotSleepWhileWorkIsDue(t *testing.T) {
+	p := Pace{Logged: true, Due: time.Microsecond}
+	assert.Equal(t, Continue, p.Turn(1, 1, false), "clients come first")
+	assert.Equal(t, Pause, p.Turn(2, 0, false))
+	assert.Equal(t, Yield, p.Turn(yieldEvery, 0, false))
+}
+
+func TestOnlyActiveClientsMakeACrowd(t *testing.T) {
+	p := Pace{Clients: 100}
+	for i, active := range []int{loggedClients, loggedClients - 1} {
+		for client := range active {
+			p.Served(client)
+		}
+		now := time.Duration(i+1) * loadTime
+		p.Turn(now, active, false)
+		p.Load(now)
+		assert.Equal(t, i == 0, p.Crowded())
 	}
 }

@@ -50,6 +50,9 @@ type Client struct {
 // Gone reports whether the client has left the loop. All its events are ignored then.
 func (c *Client) Gone() bool { return c.doing == Leave || c.doing == Close }
 
+// Rests reports whether the client waits for an event, so that Readable and HungUp lead to Read at once.
+func (c *Client) Rests() bool { return c.doing == None }
+
 // Step returns the action that follows from an event.
 func (c *Client) Step(e Event) Action {
 	if c.Gone() {

@@ -38,5 +38,5 @@
 // # Limits
 //
 // Each client has at most one batch for a log, so the number of batches that wait is at most that of the clients. Two entries and two read
-// indexes are under way at most. The entry itself is the only allocation on the way of a write, and a read has none.
+// indexes are under way at most. Neither writes nor reads allocate: Ports.Make supplies the memory of an entry.
 package commit

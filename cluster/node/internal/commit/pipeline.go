@@ -73,7 +73,7 @@ type Pipeline struct {
 }
 
 // Start makes a Pipeline ready once it has its Ports.
-func (p *Pipeline) Start(x *Executor) { p.executor, p.most = x, EntryBytes }
+func (p *Pipeline) Start(x *Executor) { p.executor, p.most, p.writer.Make = x, EntryBytes, p.Make }
 
 // SetPreamble gives all further entries an entry.Preamble with these arguments.
 func (p *Pipeline) SetPreamble(args [][]byte) {

@@ -378,6 +378,8 @@ func TestEachCallIsAnsweredOnce(t *testing.T) {
 // applies such an entry on a follower.
 func rounds(command string, batches int) func() {
 	r := newReplica(1)
+	memory := make([]byte, 0, 1<<16)
+	r.writer.Make = func(int) []byte { return memory }
 	clients := make([]*client, batches)
 	for i := range clients {
 		if clients[i] = r.request(fmt.Sprintf("set key:%06d %064d", i, i)); command == "get" {

@@ -8,6 +8,8 @@ import (
 
 // Ports connect a Pipeline with its owner. The Pipeline calls them only during calls of its own methods.
 type Ports struct {
+	Make func(n int) []byte // see entry.Writer
+
 	Number int // of the shard
 
 	Env     Env

@@ -178,8 +178,9 @@ func TestTheReaderRefusesWhatNoWriterWrites(t *testing.T) {
 	}
 }
 
-func TestShortMeasuredEntriesShareAllocations(t *testing.T) {
-	var w Writer
+func TestAMeasuredEntryFitsTheMemoryThatItAsksFor(t *testing.T) {
+	memory := make([]byte, 1000)
+	w := Writer{Make: func(n int) []byte { return memory[:0:n] }}
 	eval := callOf(t, "0 eval redis.call('del','b') 0")
 	calls := []*cache.Call{callOf(t, "15 set k v"), eval, eval}
 	assert.EqualValues(t, 0, testing.AllocsPerRun(10, func() {

@@ -27,7 +27,9 @@ const (
 //	w.Call(c)
 //	data := w.Finish()
 type Writer struct {
-	arena   bulk.Arena
+	// Make returns an empty slice with room for an entry. If it is nil, each entry gets new memory.
+	Make func(n int) []byte
+
 	data    []byte
 	terms   Terms
 	db      int // of the last call
@@ -48,11 +50,18 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 // Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
 func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte, size int) {
 	level := terms.encoded()
-	data := w.arena.Make(HeaderBytes, HeaderBytes+len(level)+len(preamble)+size)
+	data := w.room(HeaderBytes + len(level) + len(preamble) + size)[:HeaderBytes]
 	SetTime(data, at)
 	binary.LittleEndian.PutUint64(data[8:], id)
 	w.data, w.terms, w.db = append(append(data, level...), preamble...), terms, 0
 	w.scripts.reset()
+}
+
+func (w *Writer) room(n int) []byte {
+	if w.Make == nil {
+		return bulk.Make(0, n)
+	}
+	return w.Make(n)
 }
 
 // Call adds a write. It also marks the call with the terms, so that it has the same effect here as on the replicas that read the entry.

@@ -1,0 +1,162 @@
+package burst
+
+import (
+	"syscall"
+	"unsafe"
+)
+
+const (
+	// Most is the greatest number of transfers in a call of Read or Write.
+	Most = 32
+
+	// least is the smallest number for which io_submit pays: its results need a second system call.
+	least = 3
+)
+
+// Transfer is one read or write of a non-blocking socket.
+type Transfer struct {
+	FD    int
+	Bytes []byte
+
+	// The result.
+	N     int
+	Errno syscall.Errno
+}
+
+// Queue carries out transfers for one goroutine. The zero value is ready.
+type Queue struct {
+	tried   bool    // to get a context
+	context uintptr // 0: there is none
+	calls   int
+	pinned  []Transfer // during a call: the kernel gets addresses, so the bytes must not be on a stack
+
+	orders  [Most]order
+	list    [Most]*order
+	results [Most]result
+}
+
+// order and result are struct iocb and struct io_event of linux/aio_abi.h.
+type (
+	order struct {
+		index      uint64
+		_          uint64
+		opcode     opcode
+		_          int16
+		fd         uint32
+		buf, bytes uint64
+		_          [3]uint64
+	}
+	result struct {
+		index, _ uint64
+		n, _     int64
+	}
+)
+
+type opcode uint16
+
+const (
+	opRead opcode = iota
+	opWrite
+)
+
+// Read reads once from each socket.
+func (q *Queue) Read(all []Transfer) { q.run(opRead, all) }
+
+// Write writes once to each socket. A broken one may cause a SIGPIPE, which Go ignores.
+func (q *Queue) Write(all []Transfer) { q.run(opWrite, all) }
+
+// Close frees the kernel's part of the Queue. That takes tens of milliseconds, so it does not wait.
+func (q *Queue) Close() {
+	if context := q.context; context != 0 {
+		go func() { _, _, _ = syscall.Syscall(syscall.SYS_IO_DESTROY, context, 0, 0) }()
+	}
+	q.tried, q.context = true, 0
+}
+
+func (q *Queue) run(op opcode, all []Transfer) {
+	if len(all) >= least && q.usable() {
+		all = all[q.submit(op, all):]
+	}
+	for i := range all {
+		q.single(op, &all[i])
+	}
+}
+
+// single carries out one transfer. All calls are raw, that is, unknown to the Go scheduler, because none can block.
+func (q *Queue) single(op opcode, t *Transfer) {
+	call, flags := uintptr(syscall.SYS_RECVFROM), uintptr(0)
+	if op == opWrite {
+		call, flags = syscall.SYS_SENDTO, syscall.MSG_NOSIGNAL
+	}
+	n, _, errno := syscall.RawSyscall6(call, uintptr(t.FD), uintptr(unsafe.Pointer(unsafe.SliceData(t.Bytes))),
+		uintptr(len(t.Bytes)), flags, 0, 0)
+	t.N, t.Errno = max(0, int(n)), errno
+	q.calls++
+}
+
+// usable reports whether the Queue has a context. The first call asks for one.
+func (q *Queue) usable() bool {
+	if !q.tried {
+		q.tried = true
+		_, _, errno := syscall.Syscall(syscall.SYS_IO_SETUP, Most, uintptr(unsafe.Pointer(&q.context)), 0)
+		if errno != 0 || !q.servesSockets() {
+			q.Close()
+		}
+	}
+	return q.context != 0
+}
+
+// servesSockets tries the context, because sandboxes that emulate Linux may allow it only for files.
+func (q *Queue) servesSockets() bool {
+	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer syscall.Close(pair[0])
+	defer syscall.Close(pair[1])
+	t := []Transfer{{FD: pair[0], Bytes: []byte{1}}, {FD: pair[1], Bytes: []byte{0}}}
+	return q.submit(opWrite, t[:1]) == 1 && t[0].N == 1 && q.submit(opRead, t[1:]) == 1 && t[1].N == 1
+}
+
+// submit carries out as many of the first transfers as the kernel accepts, and returns their number.
+func (q *Queue) submit(op opcode, all []Transfer) int {
+	q.pinned = all
+	defer func() { q.pinned = nil }()
+	for i := range all {
+		t, o := &all[i], &q.orders[i]
+		o.index, o.opcode, o.fd = uint64(i), op, uint32(t.FD)
+		o.buf, o.bytes = uint64(uintptr(unsafe.Pointer(unsafe.SliceData(t.Bytes)))), uint64(len(t.Bytes))
+		q.list[i] = o
+	}
+	q.calls++
+	n, _, errno := syscall.RawSyscall(syscall.SYS_IO_SUBMIT, q.context, uintptr(len(all)),
+		uintptr(unsafe.Pointer(&q.list)))
+	if errno != 0 {
+		return 0
+	}
+	q.collect(all[:n])
+	return int(n)
+}
+
+// collect fetches the results of submitted transfers. If the kernel refuses that, they fail with EIO.
+func (q *Queue) collect(all []Transfer) {
+	for i := range all {
+		all[i].N, all[i].Errno = 0, syscall.EIO
+	}
+	for left := uintptr(len(all)); left > 0; {
+		q.calls++
+		n, _, errno := syscall.RawSyscall6(syscall.SYS_IO_GETEVENTS, q.context, left, left,
+			uintptr(unsafe.Pointer(&q.results)), 0, 0)
+		if errno == syscall.EINTR {
+			continue
+		}
+		if errno != 0 {
+			q.Close()
+			return
+		}
+		for _, r := range q.results[:n] {
+			all[r.index].N, all[r.index].Errno = int(max(0, r.n)), syscall.Errno(max(0, -r.n))
+		}
+		left -= n
+	}
+}

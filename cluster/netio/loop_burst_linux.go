@@ -1,0 +1,159 @@
+package netio
+
+import (
+	"io"
+	"syscall"
+
+	"duva/cluster/netio/internal/burst"
+	"duva/cluster/netio/turn"
+	"duva/cluster/node"
+)
+
+// bursts is the memory with which a loop reads the short commands of many clients with one system call, and writes
+// their replies with another.
+type bursts struct {
+	queue  burst.Queue
+	reads  [burst.Most]burst.Transfer // each gets a buffer of inputBytes when it is first needed
+	writes [burst.Most]burst.Transfer // each keeps a buffer of at most twice burstReply
+	unread []burst.Transfer           // the reads that their clients have not taken yet, in the order of the events
+	unsent int                        // the number of writes that wait
+}
+
+// burstReply is the length of the longest reply that waits for others. A longer one is written at once.
+const burstReply = 4 << 10
+
+// readAhead reads the input of those clients whose events will begin with a read for a shared round. It takes at most
+// burst.Most events.
+func (l *loop) readAhead(events []syscall.EpollEvent) {
+	b, n := &l.bursts, 0
+	for _, e := range events {
+		c := l.conns[e.Fd]
+		if c == nil || !c.member.turn.Rests() || c.member.sealed != nil || !l.sharing.Takes(c.client) {
+			continue
+		}
+		t := &b.reads[n]
+		if t.FD = int(e.Fd); t.Bytes == nil {
+			t.Bytes = make([]byte, inputBytes)
+		}
+		n++
+	}
+	b.unread = b.reads[:n]
+	b.queue.Read(b.unread)
+}
+
+// take returns the read that readAhead has done for a socket, or nil.
+func (b *bursts) take(fd int) (t *burst.Transfer) {
+	if len(b.unread) > 0 && b.unread[0].FD == fd {
+		t, b.unread = &b.unread[0], b.unread[1:]
+	}
+	return t
+}
+
+// receive reads once. If the client may share a round, the input is in memory of the loop, and else in its own buffer.
+func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
+	m := &c.member
+	if t := l.bursts.take(m.seat.fd); t != nil && t.Errno != syscall.EINTR {
+		n, more, err := readResult(t.N, t.Errno, len(t.Bytes))
+		return t.Bytes[:n], true, more, err
+	}
+	input, shares = l.input[:], l.sharing.Takes(c.client)
+	if !shares {
+		input, m.buffers = c.client.Buffer(), true
+	}
+	n, more, err := m.read(input)
+	return input[:n], shares, more, err
+}
+
+// readResult interprets the result of a read into a buffer with some room, and reports whether there may be more.
+func readResult(n int, errno syscall.Errno, room int) (_ int, more bool, err error) {
+	switch {
+	case errno == syscall.EAGAIN:
+		return 0, false, nil
+	case errno != 0:
+		return 0, false, errno
+	case n == 0:
+		return 0, false, io.EOF
+	}
+	return n, n == room, nil
+}
+
+// share runs the shared rounds, and writes the replies of all that are complete.
+func (l *loop) share() {
+	l.sharing.Send()
+	for {
+		fd, outcome, out := l.sharing.Next(l.output[:0])
+		if outcome == node.Waiting {
+			if !l.writeReplies() {
+				return
+			}
+			continue
+		}
+		if l.output = out; cap(out) > pooledOutput {
+			l.output = nil
+		}
+		c := l.conns[fd]
+		if c == nil { // after a panic
+			continue
+		}
+		c.member.shares = false
+		if outcome == node.Alone {
+			l.writeReplies() // the command may take long
+			l.step(c, turn.Done)
+			continue
+		}
+		l.reply(c, out)
+	}
+}
+
+// reply writes the reply of a shared round, or leaves a copy for writeReplies.
+func (l *loop) reply(c *conn, out []byte) {
+	switch b, fd := &l.bursts, c.member.seat.fd; {
+	case c.member.sealed != nil:
+		if c.writeSealed(out) {
+			l.step(c, l.answered(c))
+		} else {
+			l.step(c, turn.Special)
+		}
+	case len(out) > burstReply:
+		n, errno := writeFD(uintptr(fd), out)
+		l.step(c, l.written(c, out, n, errno))
+	default:
+		t := &b.writes[b.unsent]
+		t.FD, t.Bytes = fd, append(t.Bytes[:0], out...)
+		if b.unsent++; b.unsent == burst.Most {
+			l.writeReplies()
+		}
+	}
+}
+
+// writeReplies writes the replies that wait, and reports whether there were any.
+func (l *loop) writeReplies() bool {
+	b := &l.bursts
+	all := b.writes[:b.unsent]
+	b.unsent = 0
+	b.queue.Write(all)
+	for i := range all {
+		t := &all[i]
+		c := l.conns[t.FD]
+		l.step(c, l.written(c, t.Bytes, t.N, t.Errno))
+	}
+	return len(all) > 0
+}
+
+// written says how a client continues after the write of its reply.
+func (l *loop) written(c *conn, out []byte, n int, errno syscall.Errno) turn.Event {
+	switch errno {
+	case 0:
+		c.client.Written(n)
+	case syscall.EIO: // the client may or may not have the reply
+		c.err = errno
+		return turn.Ended
+	default:
+		n = 0 // probably the socket is full; any other error occurs again
+	}
+	if n < len(out) {
+		c.out.get().Raw(out[n:])
+		return turn.Special
+	}
+	return l.answered(c)
+}
