@@ -311,6 +311,12 @@ func (m *Machine) onRefused(p *peer, msg *Message) {
 	if p.state == restoring && p.lacksTip(msg) {
 		p.rewind()
 	}
+	if p.again && len(msg.Runs) > 0 && msg.Prev <= p.match && msg.Match == msg.Prev {
+		// It lacks an entry that it has acknowledged before its restart, so its disk was set back. It cannot notice
+		// that by itself if its old log is just as long: see onHeartbeat.
+		m.markLost(p.id)
+		return
+	}
 	awaited := p.state == streaming || p.state == probing && (msg.Prev == p.next-1 || p.lacksTip(msg))
 	if len(msg.Runs) == 0 || msg.Prev <= p.match || !awaited {
 		return // a late answer to an earlier message
