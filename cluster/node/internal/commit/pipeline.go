@@ -90,6 +90,10 @@ func (p *Pipeline) Add(r *Request) {
 		p.ready.Push(r)
 	case r.Urgent:
 		p.writes.pushFront(r)
+	case p.Publishes && !p.Proposes() && !r.Batch.Whole && firstWrite(r.Batch) != r.Batch.First:
+		// A replicated node has lost the lead in the middle of a batch. The sender forwards writes, but no reads.
+		r.until = firstWrite(r.Batch)
+		p.reads.Push(r)
 	case HasWrite(r.Batch):
 		p.writes.Push(r)
 	default:

@@ -44,13 +44,15 @@ func (r *Request) Attach(after *cache.Call, pop *Request) {
 }
 
 // HasWrite reports whether a batch has a write.
-func HasWrite(b *cache.Batch) bool {
-	for c := b.First; c != nil; c = c.Next {
-		if c.Cmd.Flags&cache.Write != 0 {
-			return true
-		}
+func HasWrite(b *cache.Batch) bool { return firstWrite(b) != nil }
+
+// firstWrite returns the first write of a batch, or nil.
+func firstWrite(b *cache.Batch) *cache.Call {
+	c := b.First
+	for c != nil && c.Cmd.Flags&cache.Write == 0 {
+		c = c.Next
 	}
-	return false
+	return c
 }
 
 // proposed reports whether a call of a batch in an entry is in the entry itself.
