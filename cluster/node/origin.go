@@ -155,6 +155,9 @@ type loadWait struct {
 	done  *actor.Join
 	until cache.Millis // when the client has waited for the timeout of the line
 	last  bool         // see borrowsAt
+
+	stall  *cache.Stall // of the batch
+	futile atomic.Bool  // see discourage
 }
 
 // Last implements origin.LastWaiter.
@@ -163,6 +166,9 @@ func (w *loadWait) Last() bool { return w.last }
 // Done implements origin.Waiter.
 func (w *loadWait) Done() {
 	if w.left.Add(-1) == 0 {
+		if w.futile.Load() {
+			w.stall.Since = 0
+		}
 		w.node.loadWaits.Add(-1)
 		w.done.Done()
 	}
@@ -212,6 +218,7 @@ func (n *Node) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	if b.First != nil {
 		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
 		n.loadWaits.Add(1)
+		w.stall = b.Stall
 		w.left.Store(int32(keys))
 	}
 	for _, o := range owners {
@@ -262,6 +269,9 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 	table, exists := a.fetches.table, e.err == nil && e.found.Exists
 	current, waiting := table.End(&e.load, &e.found, e.err, now)
 	lend(e, waiting)
+	if e.unfit {
+		discourage(waiting)
+	}
 	switch {
 	case !current, exists && e.args == nil:
 	case e.fault != "":

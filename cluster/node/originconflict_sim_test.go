@@ -8,7 +8,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
+	"duva/config"
 )
 
 func TestAWriteThroughBeginsWithThePresentRow(t *testing.T) { // origin:O5
@@ -58,5 +62,23 @@ func TestAConflictDoesNotAbortTheNextTransaction(t *testing.T) {
 			got := inOnePipeline(w, attempt+"; "+attempt)
 			require.Equal(t, `+OK "1" +OK +QUEUED nil +OK "10" +OK +QUEUED [+OK]`, got)
 		}
+	})
+}
+
+func TestAWriteGivesUpALoadForWhichTheDiskHasNoRoom(t *testing.T) {
+	var c *fakeCluster
+	start := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		c = newFakeCluster(sys, cfg, ports, node.New)
+		c.late, c.level = time.Millisecond, node.Level
+		return c.node
+	}
+	options := nodetest.Options{Seeds: 1, Node: start, Settings: withWrites("ttl 1h timeout 2s")}
+	nodetest.Run(t, options, func(t *testing.T, w *nodetest.World) {
+		w.RunFor(2 * time.Second)
+		w.Origin.Values["row:a"], c.full = "1", true
+		assert.Regexp(t, "^-ORIGIN a key cannot be loaded", inOnePipeline(w, "INCR row:a"))
+		assert.LessOrEqual(t, w.Origin.Loads["row:a"], cache.MaxWaits+1)
+		c.full = false
+		assert.Equal(t, ":2", inOnePipeline(w, "INCR row:a"))
 	})
 }

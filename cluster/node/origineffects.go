@@ -13,6 +13,7 @@ type effect struct {
 	deadline   cache.Millis // of the value
 	guest      cache.Millis // the end of a value without room; 0: there is room
 	fault      string       // the reason why the cache cannot have the value
+	unfit      bool         // the log has no room for the value
 	ended      func()       // of a notice
 }
 
@@ -104,7 +105,7 @@ func (a *shardActor) effectsEnded(s *effects, b *systemBatch) {
 // unstored notes that the log has not accepted a loaded value. If the log never will, the waiting clients receive the value
 // nevertheless. Otherwise they ask again, perhaps on another node.
 func (a *shardActor) unstored(e *effect, never bool) {
-	e.args, e.fault = nil, ""
+	e.args, e.fault, e.unfit = nil, "", never
 	if !never {
 		release(a.fetches.table.Written(e.load.Key.Name))
 	}

@@ -118,3 +118,13 @@ func (l *fetches) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	l.writing.waiting[k.Hash] = append(l.writing.waiting[k.Hash], w)
 	return true
 }
+
+// discourage ends the patience of the writers that wait for a value for which the log has no room. They fail after
+// cache.MaxWaits loads, instead of loading without a pause until their timeout.
+func discourage(waiting []origin.Waiter) {
+	for _, w := range waiting {
+		if writer, ok := w.(*loadWait); ok {
+			writer.futile.Store(true)
+		}
+	}
+}
