@@ -122,6 +122,7 @@ type Handler interface {
 	// Self returns the present identity of this node. It is called for each handshake.
 	Self() Identity
 	// Receive handles frames that have arrived together. Their bodies then belong to the Handler, but not the slice.
+	// A Borrower may not keep all bodies: see there.
 	Receive(from raft.NodeID, frames []Frame)
 	// Answer handles a request that another node has sent with Ask. reply may be called later, from any goroutine; the
 	// connection is closed if that takes longer than AnswerTime.

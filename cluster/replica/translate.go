@@ -17,7 +17,7 @@ func chainOf(before, index, term uint64, kind persist.EntryKind, sum uint32) uin
 	return raft.NextChain(before, &raft.Entry{Index: raft.Index(index), Term: raft.Term(term), Kind: raft.EntryKind(kind), Sum: sum})
 }
 
-// saveOf translates a Save. The result shares the data of the entries, which never changes.
+// saveOf translates a Save. The result shares the data of the entries, which stays until they are applied.
 func saveOf(g raft.Group, s *raft.Save) persist.Save { return saveIn(nil, g, s) }
 
 // saveIn is saveOf with an empty list for the entries.
