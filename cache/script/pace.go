@@ -21,6 +21,11 @@ func (s *Script) MayRunLong() bool {
 	return s.suspected.Load() > 0 || s.words.loop && !s.hasRun.Load()
 }
 
+// Straight reports whether the script is no more than a few of its Commands: it has no loop, and its runs were short.
+func (s *Script) Straight() bool {
+	return s.Confined && !s.words.loop && s.hasRun.Load() && s.Foresee() == 0
+}
+
 // Foresee estimates the Work of the next run. It is 0 for a script that takes less than slowSteps.
 func (s *Script) Foresee() cache.Work {
 	if s.MayRunLong() {

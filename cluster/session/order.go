@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"duva/cache"
+	"duva/cache/script"
 )
 
 // Other clients must see the commands of a pipeline take effect in their order. Rounds run one after another, and so do
@@ -76,7 +77,10 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return !r.spreadsWith(target) || !s.ordersShards()
 	}
 	t := s.shared.traits[cmd.ID]
-	if cmd.Flags&cache.Write != 0 { // the rows of scripts share an id
+	if t&lasts != 0 && s.shared.isBriefScript(cmd) { // the rows of scripts share an id
+		t = acts | fetches
+	}
+	if cmd.Flags&cache.Write != 0 {
 		t |= logs
 	}
 	if t&fetches != 0 || t&asksFetch != 0 && slices.ContainsFunc(args[3:], isGet) {
@@ -91,6 +95,14 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 	}
 	r.traits = t
 	return true
+}
+
+// isBriefScript reports whether a row is that of a script which only runs a few brief commands. TIME and PUBLISH are
+// not among those, because they would show in which order the batches of a round run.
+func (sh *Shared) isBriefScript(row *cache.Command) bool {
+	p, _ := script.Of(row)
+	return p != nil && p.Straight() &&
+		!slices.ContainsFunc(p.Commands, func(cmd *cache.Command) bool { return sh.traits[cmd.ID]&lasts != 0 })
 }
 
 func isGet(option []byte) bool { return cache.Is(option, "get") }

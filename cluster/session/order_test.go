@@ -72,3 +72,19 @@ func TestARoundKeepsItsOrderWhenItsShardSplits(t *testing.T) {
 func TestTimeIsReadAfterTheCommandsBeforeIt(t *testing.T) {
 	assert.Equal(t, []int{2, 1, 1}, roundLengths(newWorld().connect(), "TIME / SORT a / TIME / TIME"))
 }
+
+func TestScriptsOfBriefCommandsShareARound(t *testing.T) {
+	for text, want := range map[string][]int{
+		"redis.call([[incr]],KEYS[1])":                      {2},
+		"redis.call([[smembers]],KEYS[1])":                  {1, 1},
+		"redis.call([[time]])":                              {1, 1},
+		"redis.call([[publish]],[[c]],[[x]])":               {1, 1},
+		"repeat(type)(1)until(redis.call([[ttl]],KEYS[1]))": {1, 1},
+	} {
+		c := newWorld().connect()
+		pipeline := "EVAL " + text + " 1 a / EVAL " + text + " 1 bar"
+		assert.Equal(t, []int{1, 1}, roundLengths(c, pipeline), "%s has never run", text)
+		c.do(lines(pipeline))
+		assert.Equal(t, want, roundLengths(c, pipeline), text)
+	}
+}
