@@ -1,26 +1,27 @@
 package types
 
-import (
-	"bytes"
-	"strconv"
-)
+import "strconv"
 
 // integer returns the number whose decimal text is the member, if there is one.
 func integer(member []byte) (n int64, ok bool) {
-	if len(member) == 0 || len(member) > 20 || member[0] != '-' && (member[0] < '0' || member[0] > '9') {
+	negative := len(member) > 0 && member[0] == '-'
+	digits := member
+	if negative {
+		digits = member[1:]
+	}
+	if len(digits) == 0 || len(digits) > 19 || digits[0] == '0' && len(member) > 1 {
 		return 0, false
 	}
-	negative := member[0] == '-'
-	for _, c := range member {
-		if c != '-' {
-			n = n*10 + int64(c-'0') // if it overflows, it is printed differently
+	for _, c := range digits {
+		if c < '0' || c > '9' {
+			return 0, false
 		}
+		n = n*10 + int64(c-'0')
 	}
 	if negative {
 		n = -n
 	}
-	var text [20]byte
-	return n, bytes.Equal(strconv.AppendInt(text[:0], n, 10), member)
+	return n, n < 0 == negative // an overflow of 19 digits changes the sign
 }
 
 // Elements of lists that are integers are stored as numbers. An entry of a list is one of these:

@@ -3,6 +3,7 @@ package types
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -45,3 +46,20 @@ func TestNumbersAreNoLargerThanInRedis(t *testing.T) { // types:T21
 		}
 	}
 }
+
+func FuzzInteger(f *testing.F) {
+	for _, text := range numberLike {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		want, _ := strconv.ParseInt(text, 10, 64)
+		got, ok := integer([]byte(text))
+		require.Equal(t, fmt.Sprint(want) == text, ok)
+		require.True(t, !ok || got == want, "got %d", got)
+	})
+}
+
+// numberLike has integers at the limits of their sizes, and texts that only resemble integers.
+var numberLike = strings.Split(",-,0,-0,00,07,-07,+7,7 ,1-1,--1,1.5,1,-1,127,128,-128,-129,32767,32768,4294967296,"+
+	"9223372036854775807,9223372036854775808,-9223372036854775808,-9223372036854775809,9999999999999999999,"+
+	"-9999999999999999999,18446744073709551617,\x80,\xff\xff", ",")

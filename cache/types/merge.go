@@ -3,8 +3,8 @@ package types
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"slices"
-	"sort"
 	"strconv"
 )
 
@@ -38,6 +38,7 @@ func Union(sets []Set, rest func(members int), f func(member []byte) bool) {
 				return
 			}
 		}
+		r.b = nil
 		if !r.next() {
 			h[0] = h[len(h)-1]
 			h = h[:len(h)-1]
@@ -73,57 +74,77 @@ func filter(sets []Set, one int, has bool, rest func(members int), f func(member
 		}
 	}
 	r := newReader(&sets[one])
+	forget := func() { // another container has changed, so blocks may have moved
+		r.b = nil
+		for i := range others {
+			others[i].b = nil
+		}
+	}
 next:
 	for n := 1; r.next(); n++ {
 		if n%restMembers == 0 && rest != nil {
 			rest(restMembers)
+			forget()
 		}
-		member := r.member()
 		for i := range others {
-			if others[i].has(r.hash, member) != has {
+			if others[i].has(r) != has {
 				continue next
 			}
 		}
-		if !f(member) {
+		if !f(r.member()) {
 			return
 		}
+		forget()
 	}
 }
 
-// finder looks for members of a set in the order of their hashes. While they are in the same leaf, it does not begin at the
-// root.
+// finder looks for members of a set in the order of their hashes. While they are in the same leaf, it continues where
+// it has stopped.
 type finder struct {
 	m    *Set
-	leaf uint32 // 0: none
-	last uint64 // the hash of the last member in the leaf
+	leaf uint32
+	b    []byte // the leaf; nil: it may have moved
+	i    int    // the members before this one in the leaf have been passed
+	last uint64 // the hash of the last member in the leaf; 0 at first
 }
 
-func (s *finder) has(hash uint64, member []byte) bool {
-	m := s.m
-	if m.Ascending() {
-		return m.Has(member)
+// has reports whether the set has the current member of a reader.
+func (s *finder) has(r *reader) bool {
+	if r.hash >= s.last {
+		return s.seek(r)
 	}
-	if s.leaf != 0 && hash < s.last {
-		b := m.at(s.leaf)
-		n := count(b)
-		i := sort.Search(n, func(i int) bool { return key(b, m.width, i) >= hash })
-		for ; key(b, m.width, i) == hash; i++ { // it ends before the last member
-			if bytes.Equal(entry(b, m.width, i), member) {
-				return true
-			}
+	if s.b == nil {
+		s.b = s.m.at(s.leaf)
+	}
+	b, i := s.b, s.i
+	for hashAt(b, i) < r.hash { // both loops end at the last member at the latest
+		i++
+	}
+	for s.i = i; hashAt(b, i) == r.hash; i++ {
+		if bytes.Equal(entry(b, s.m.width, i), r.member()) {
+			return true
 		}
-		return false
+	}
+	return false
+}
+
+// seek is has for a member that may be in another leaf.
+func (s *finder) seek(r *reader) bool {
+	m := s.m
+	if m.Ascending() || m.size == 0 {
+		return m.Has(r.member())
 	}
 	var p path
-	ok := m.find(&p, hash, member)
-	if s.leaf = p[0].block; s.leaf != 0 {
-		b := m.at(s.leaf)
-		s.last = key(b, m.width, count(b)-1)
-	}
+	ok := m.find(&p, r.hash, r.member())
+	s.leaf, s.i, s.b = p[0].block, p[0].i, m.at(p[0].block)
+	s.last = hashAt(s.b, count(s.b)-1)
 	return ok
 }
 
-// reader visits the members of a set in the order of a large one. Changes of other containers do not disturb it.
+// hashAt is key for a leaf of a set.
+func hashAt(b []byte, i int) uint64 { return uint64(binary.LittleEndian.Uint32(b[headBytes+4*i:])) }
+
+// reader visits the members of a set in the order of a large one. After a change of another container, set b to nil.
 type reader struct {
 	m      *Set
 	left   int
@@ -132,8 +153,9 @@ type reader struct {
 	text   [20]byte
 	length int
 	path   path
-	at     int // position of the entry in the leaf
-	size   int // of the entry, with its length
+	b      []byte // the leaf that next has read; nil: it may have moved
+	at     int    // position of the entry in the leaf
+	size   int    // of the entry, with its length
 }
 
 func newReader(m *Set) *reader {
@@ -174,13 +196,16 @@ func (r *reader) next() bool {
 		p[0].i++
 		r.at += r.size
 	}
-	b := m.at(p[0].block)
-	if first || p[0].i == count(b) {
-		m.next(p)
-		b = m.at(p[0].block)
-		r.at = offset(b, m.width, 0)
+	if r.b == nil {
+		r.b = m.at(p[0].block)
 	}
-	r.hash = key(b, m.width, p[0].i)
+	if first || p[0].i == count(r.b) {
+		m.next(p)
+		r.b = m.at(p[0].block)
+		r.at = offset(r.b, m.width, 0)
+	}
+	b := r.b
+	r.hash = hashAt(b, p[0].i)
 	r.size = length(b, b[headBytes+m.width*count(b)+p[0].i], r.at)
 	return true
 }
