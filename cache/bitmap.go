@@ -3,6 +3,8 @@ package cache
 import (
 	"bytes"
 	"math/bits"
+
+	"duva/cache/internal/simd"
 )
 
 // Bitmaps are strings. Bit 0 is the most significant bit of the first byte. Behind the end of a string all bits are 0.
@@ -264,18 +266,7 @@ func countOnes(b []byte, from, to int) int {
 	if len(b) == 1 {
 		return bits.OnesCount8(b[0] & first & last)
 	}
-	n := bits.OnesCount8(b[0]&first) + bits.OnesCount8(b[len(b)-1]&last)
-	b = b[1 : len(b)-1]
-	for ; len(b) >= 32; b = b[32:] {
-		n += bits.OnesCount64(read8(b)) + bits.OnesCount64(read8(b[8:])) + bits.OnesCount64(read8(b[16:])) + bits.OnesCount64(read8(b[24:]))
-	}
-	for ; len(b) >= 8; b = b[8:] {
-		n += bits.OnesCount64(read8(b))
-	}
-	for _, x := range b {
-		n += bits.OnesCount8(x)
-	}
-	return n
+	return bits.OnesCount8(b[0]&first) + simd.CountOnes(b[1:len(b)-1]) + bits.OnesCount8(b[len(b)-1]&last)
 }
 
 // findBit returns the position of the first one, or else of the first zero, among the bits from..to of b, or -1. The range must not be

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"duva/cache/internal/simd"
 )
 
 // Registers are the registers of a sketch, or of the union of several sketches.
@@ -18,16 +20,7 @@ func (r *Registers) Merge(b []byte) error {
 			}
 		})
 	}
-	b = b[header:]
-	for i := 0; i < registers; i += 4 {
-		x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
-		to := r[i : i+4 : i+4]
-		to[0] = max(to[0], byte(x&63))
-		to[1] = max(to[1], byte(x>>6&63))
-		to[2] = max(to[2], byte(x>>12&63))
-		to[3] = max(to[3], byte(x>>18))
-		b = b[3:]
-	}
+	simd.RaiseSextets(r[:], b[header:])
 	return nil
 }
 
@@ -43,9 +36,7 @@ func (r *Registers) pack(to []byte) {
 // Count estimates the number of elements.
 func (r *Registers) Count() uint64 {
 	var h histogram
-	for _, value := range r {
-		h[value&63]++
-	}
+	simd.TallySextets((*[64]int)(&h), r[:])
 	return h.estimate()
 }
 
@@ -73,33 +64,14 @@ type histogram [64]int
 
 // Count estimates the number of elements of a sketch.
 func Count(b []byte) (uint64, error) {
-	var h histogram
 	if Dense(b) {
-		h.addDense(b[header:])
-		return h.estimate(), nil
+		var r Registers
+		err := r.Merge(b)
+		return r.Count(), err
 	}
+	var h histogram
 	err := eachRun(b, func(_, n int, value byte) { h[value] += n })
 	return h.estimate(), err
-}
-
-// addDense counts the registers of a dense sketch. Several counters for each value save waiting for the last addition.
-func (h *histogram) addDense(b []byte) {
-	var parts [4][64]uint32
-	for len(b) >= 6 {
-		x := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
-		parts[0][x&63]++
-		parts[1][x>>6&63]++
-		parts[2][x>>12&63]++
-		parts[3][x>>18&63]++
-		parts[0][x>>24&63]++
-		parts[1][x>>30&63]++
-		parts[2][x>>36&63]++
-		parts[3][x>>42&63]++
-		b = b[6:]
-	}
-	for value := range h {
-		h[value] += int(parts[0][value] + parts[1][value] + parts[2][value] + parts[3][value])
-	}
 }
 
 // estimate is algorithm 6 of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", arXiv:1702.01284. Products are

@@ -1,23 +1,13 @@
 package vector
 
+import "duva/cache/internal/simd"
+
 func fastest() kernels {
-	if !hasAVX2() {
+	if !simd.HasAVX2() {
 		return portable
 	}
 	return kernels{productsAVX2, squaresAVX2, signsAVX2, countDifferentAVX2, boundAVX2, leastAVX2, firstWithinAVX2}
 }
-
-// hasAVX2 reports whether the processor has the instructions, and the operating system saves their registers.
-func hasAVX2() bool {
-	const osxsaveAndAVX, xmmAndYMM, avx2 = 3 << 27, 3 << 1, 1 << 5
-	leaves, _, _ := cpuid(0)
-	_, _, basic := cpuid(1)
-	_, extended, _ := cpuid(7)
-	return leaves >= 7 && basic&osxsaveAndAVX == osxsaveAndAVX && xgetbv()&xmmAndYMM == xmmAndYMM && extended&avx2 != 0
-}
-
-func cpuid(leaf uint32) (a, b, c uint32)
-func xgetbv() uint32
 
 func productsAVX2(a, b []float32, next *float32) (s0, s1, s2, s3 float32)
 func squaresAVX2(a, b []float32, next *float32) (s0, s1, s2, s3 float32)

@@ -19,21 +19,6 @@
 	VADDPS       X2, X1, X1 \
 	VADDPS       X1, X0, X0
 
-TEXT ·cpuid(SB), NOSPLIT, $0-20
-	MOVL leaf+0(FP), AX
-	XORL CX, CX
-	CPUID
-	MOVL AX, a+8(FP)
-	MOVL BX, b+12(FP)
-	MOVL CX, c+16(FP)
-	RET
-
-TEXT ·xgetbv(SB), NOSPLIT, $0-4
-	XORL CX, CX
-	XGETBV
-	MOVL AX, ret+0(FP)
-	RET
-
 TEXT ·productsAVX2(SB), NOSPLIT, $0-72
 	MOVQ   a_base+0(FP), SI
 	MOVQ   a_len+8(FP), CX
