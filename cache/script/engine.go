@@ -29,6 +29,8 @@ type Engine struct {
 	guards     map[guardName]guard
 	spender    func(cache.Work) // spend, stored so that a command allocates nothing
 
+	warnsFrom cache.Millis // see unknownUsage
+
 	// For libraries of functions.
 	register   *lua.Table // the global variables of a library while it registers its functions
 	registered []registration

@@ -30,8 +30,8 @@ var steadyCommands = map[string]steadyCommand{
 	"memory|usage":          steadyUsage,
 	"object|encoding":       portrayed(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
 	"object|refcount":       constant(1),
-	"object|idletime":       constant(0),
-	"object|freq":           constant(0),
+	"object|idletime":       unknownUsage,
+	"object|freq":           unknownUsage,
 	"memory|survey":         func(e *Engine, _ *cache.Call) { e.reply.Error("ERR " + errNotSteady) },
 }
 
