@@ -28,7 +28,7 @@ type Call struct {
 	Full    bool // the call is from a log entry that its leader proposed while no memory was left
 
 	Step uint32 // its number among the commands of a script, which all have the Seed of the script; otherwise 0
-	Tick int64  // TIME of a script that runs with a log entry, in microseconds; 0: the entry has none
+	Tick int64  // TIME of a script in microseconds, from its log entry, or else set when it asks; 0: it has none
 
 	From, To resp.Mark // start and end of this call's reply in Reply; set by Run
 
@@ -38,6 +38,7 @@ type Call struct {
 	Yields    bool          // such a command checks its arguments, but leaves lists and sorted sets to other clients
 	Roamed    bool          // a script from a log may have used keys that its arguments do not name
 	Slow      bool          // the script has taken so long that the next call needs a new time: see Batch.Follow
+	Clocked   bool          // the script has set Tick from the clock, and does so again if the call runs again
 	Spent     time.Duration // by a call of a transaction: see Batch.Clock
 	Remainder *Remainder
 

@@ -8,7 +8,7 @@ import (
 )
 
 // Rate limiters name requests by TIME, so it has to rise from script to script. A script that runs with a log entry
-// gets its time from there, as cache.Call.Tick. The others read the clock when they first ask.
+// gets its time from there, as cache.Call.Tick. The others read the clock when they first ask, and set that field.
 
 // timeNow returns the time of the script, which stands still while it runs.
 func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
@@ -31,7 +31,7 @@ func (e *Engine) chooseTime() int64 {
 	if c.Cmd.Scope == cache.ScopeAll {
 		keys = nil
 	}
-	if c.Tick != 0 {
+	if c.Level != 0 || c.Tick != 0 && !c.Clocked {
 		shown.note(keys, c.Tick)
 		return c.Tick
 	}
@@ -45,6 +45,7 @@ func (e *Engine) chooseTime() int64 {
 	// The time stays in the millisecond by which the script's keys expire, unless another script has seen a later one.
 	micros := max(min(now, began+999), shown.latest(keys, now+mostAhead)+1)
 	shown.note(keys, micros)
+	c.Tick, c.Clocked = micros, true
 	return micros
 }
 

@@ -279,9 +279,11 @@ func (s *Session) StepExec(r *Round) (node bool) {
 	if e.next == e.header {
 		r.restoreFlushes()
 		s.conclude(r)
+		s.micros = r.execBegan(s.micros)
 	}
 	for ; e.next < len(r.calls); e.next++ {
 		c := &r.calls[e.next]
+		s.micros = max(s.micros, c.Tick)
 		if c.by != own {
 			continue
 		}

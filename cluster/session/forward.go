@@ -80,7 +80,7 @@ func (s *Session) Forwarded(r *Round, ran bool) {
 // AppendExec appends the transaction of an Exec round as commands for another node. n is their number.
 func (s *Session) AppendExec(to []byte, r *Round) (_ []byte, n int) {
 	to, n = resp.AppendCommandString(to, "MULTI"), 1
-	for c := r.batches[0].First; c != nil; c = c.Next {
+	for c := range r.awayCalls() {
 		if !isDenied(c.Cmd) {
 			to = s.AppendForwarded(to, c.DB, s.ForwardArgs(c.Cmd, c.Args))
 			n++
@@ -114,13 +114,18 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		return true
 	}
 	_, elements, _ := bytes.Cut(last, []byte("\n"))
-	for c := b.First; c != nil; c = c.Next {
+	for c := range r.awayCalls() {
+		if c.by == own { // TIME
+			last, elements = cutReply(elements)
+			c.Tick = tickIn(last)
+			continue
+		}
 		c.From = b.Reply.Mark()
 		switch {
 		case c.Next == nil: // EXEC
 		case isDenied(c.Cmd):
 			c.Reply = &b.Reply
-			c.Cmd.Run(nil, c)
+			c.Cmd.Run(nil, &c.Call)
 		default:
 			last, elements = cutReply(elements)
 			b.Reply.Raw(last)
