@@ -1,0 +1,45 @@
+package fresh
+
+import (
+	"errors"
+
+	"duva/cluster/origin"
+)
+
+// Barriers is an origin.Origin that can tell when its follower has seen the changes up to some moment.
+//
+// Both methods return at once, and may be called from any goroutine while earlier calls are in flight. They call done
+// once, from any goroutine, and done does not block. They have no timeout, but they fail if the changes are not being
+// reported, or cease to be. A node has at most one call of each method in flight for each line.
+type Barriers interface {
+	// Sync succeeds when each change that was committed before the call is visible to loads, was reported to the
+	// follower, and the follower has called its done.
+	Sync(done func(error))
+
+	// CatchUp is a Sync that a node calls every second, so it should write nothing to the database. It may miss
+	// commits that the database has not flushed yet.
+	CatchUp(done func(error))
+}
+
+// The errors of Barriers.
+var (
+	ErrUnfollowed = errors.New("the origin does not report its changes at the moment")
+	ErrNoBarriers = errors.New("this kind of origin cannot tell when it has reported all changes")
+)
+
+// Follower is the origin.Follower of a node.
+type Follower interface {
+	origin.Follower
+
+	// ChangedAll reports that any key of the line may have changed. It scans the whole cache.
+	ChangedAll(done func())
+}
+
+// ChangedAll tells a follower that any key of its line may have changed.
+func ChangedAll(f origin.Follower, done func()) {
+	if extended, ok := f.(Follower); ok {
+		extended.ChangedAll(done)
+		return
+	}
+	f.Began(done)
+}
