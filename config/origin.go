@@ -23,7 +23,10 @@ type Origin struct {
 	// For PostgreSQL. The parameters $1, $2, ... of Get are the texts that the stars of the pattern matched.
 	Table string // "": no table, so Get is set
 	Get   string // SQL; "": made from Table
-	As    string // text, json or hash; "": by the number of columns
+	As    string // text, json or hash, and with Rows json, list, set or zset; "": by the number of columns
+
+	Columns []string // the only columns of Table that are read and written, besides its key; nil: all
+	Rows    int      // a value has all rows of Get, which may be this many; 0: it has the first row
 
 	// Through means that writes are in the origin before clients have their replies. Without Through and Behind, they concern only the
 	// cache.
@@ -42,6 +45,11 @@ type Origin struct {
 
 	Follow    bool   // changes that others make in the origin are seen
 	FollowURL string // of PostgreSQL, for the connection that listens; "": URL. It may contain a password
+	FollowLog bool   // with Follow: the changes come from the database's log, and the option primary sets FollowURL
+
+	Depends []Dependency  // the tables whose changes outdate the results of Get
+	Lag     time.Duration // how far a value may be behind its rows while the database answers; 0: no limit
+	Verify  int           // cached keys per second that are compared with the origin
 
 	Headers []string // for HTTP: "Name: value"; may be secret
 
@@ -65,23 +73,29 @@ var originOptions = map[string]func(o *Origin, value string) (want string){
 	"get":   func(o *Origin, v string) string { o.Get = v; return wanted(v != "", "an SQL query") },
 	"as": func(o *Origin, v string) string {
 		o.As = v
-		return wanted(v == "text" || v == "json" || v == "hash", "text, json or hash")
+		known := v == "text" || v == "json" || v == "hash" || o.collects()
+		return wanted(known, "text, json or hash, or with rows list, set or zset")
 	},
+	"columns": (*Origin).setColumns,
+	"depends": (*Origin).addDependency,
+	"rows":    func(o *Origin, v string) string { return originCount(&o.Rows, v, 1, maxRows) },
+	"verify":  func(o *Origin, v string) string { return originCount(&o.Verify, v, 0, maxVerify) },
+	"lag":     (*Origin).setLag,
+	"primary": func(o *Origin, v string) string { o.FollowURL = v; return wanted(strings.Contains(v, "://"), "a URL") },
 	"ttl":     func(o *Origin, v string) string { return originTime(&o.TTL, v, 0) },
 	"absent":  func(o *Origin, v string) string { return originTime(&o.Absent, v, time.Millisecond) },
 	"stale":   func(o *Origin, v string) string { return originTime(&o.Stale, v, 0) },
 	"timeout": func(o *Origin, v string) string { return originTime(&o.Timeout, v, time.Millisecond) },
 	"connections": func(o *Origin, v string) string {
-		n, ok := parseInt(v)
-		o.Connections = int(n)
-		return wanted(ok && 1 <= n && n <= 1000, "1 to 1000")
+		return originCount(&o.Connections, v, 1, 1000)
 	},
 	"follow": func(o *Origin, v string) string {
 		if strings.Contains(v, "://") {
 			o.FollowURL = v
 		}
-		o.Follow = v == "yes" || o.FollowURL != ""
-		return wanted(o.Follow || v == "no", "yes or no, or a URL of PostgreSQL")
+		o.FollowLog = v == "log"
+		o.Follow = v == "yes" || o.FollowLog || strings.Contains(v, "://")
+		return wanted(o.Follow || v == "no", "log, yes or no, or a URL of PostgreSQL")
 	},
 	"expires": func(o *Origin, v string) string { o.Expires = v; return wanted(v != "", "the name of a column, or no") },
 	"header": func(o *Origin, v string) string {
@@ -183,6 +197,13 @@ func originTime(to *time.Duration, text string, least time.Duration) (want strin
 	return wanted(ok && least <= *to, "a time with its unit, such as 500ms or 30s")
 }
 
+// originCount parses a whole number.
+func originCount(to *int, text string, least, most int64) (want string) {
+	n, ok := parseInt(text)
+	*to = int(n)
+	return wanted(ok && least <= n && n <= most, fmt.Sprintf("%d to %d", least, most))
+}
+
 // lineFault is a wrong line of the settings origin and user. Faults show only its first word, because the others may have a
 // password.
 type lineFault struct {
@@ -253,7 +274,7 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 			problems = append(problems, fmt.Sprintf("%s is no option; want one of %s", name, strings.Join(slices.Sorted(maps.Keys(originOptions)), ", ")))
 		case i+1 == len(words):
 			problems = append(problems, name+" has no value")
-		case seen[name] && name != "header":
+		case seen[name] && name != "header" && name != "depends":
 			problems = append(problems, name+" is there twice")
 		default:
 			if want := set(&o, words[i+1]); want != "" {
@@ -262,7 +283,13 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		}
 		seen[name] = true
 	}
-	return o, append(problems, o.check()...)
+	if o.FollowLog && !seen["lag"] {
+		o.Lag = defaultLag
+	}
+	if o.FollowLog && !seen["verify"] {
+		o.Verify = defaultVerify
+	}
+	return o, slices.Concat(problems, o.check(), o.checkDatabaseOptions(seen["primary"]))
 }
 
 // KeepsLifetimes reports whether a key expires in the cache when it does so in its origin.
@@ -306,7 +333,7 @@ func (o *Origin) check() (problems []string) {
 	}
 	o.Shown = scheme + "://" + withoutSecrets(rest)
 	if !o.Counts() && o.Expires+o.FollowURL != "" {
-		return []string{"expires, and follow with a URL, are options for PostgreSQL"}
+		return []string{"primary, expires, and follow with a URL, are options for PostgreSQL"}
 	}
 	if check := o.driver().check; check != nil {
 		return check(o)
@@ -338,7 +365,11 @@ func (o *Origin) checkSQL() (problems []string) {
 		problems = append(problems, err.Error())
 	}
 	if _, err := pgurl.Parse(o.FollowURL, completing, ""); err != nil && o.FollowURL != "" {
-		problems = append(problems, "follow: "+err.Error())
+		option := "follow"
+		if o.FollowLog {
+			option = "primary"
+		}
+		problems = append(problems, option+": "+err.Error())
 	}
 	if (o.Table == "") == (o.Get == "") {
 		return append(problems, "want either table or get")

@@ -1,0 +1,126 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Dependency is one option depends of an origin. It says which keys a changed row of a table outdates:
+//
+//	t                 all keys of the line
+//	t(a,b)            the keys whose stars are these columns of the old or the new row
+//	t(a) SELECT ...   the keys whose stars the query returns, with these columns as $1, $2, ...
+type Dependency struct {
+	Table   string   // as in SQL, so it may have a schema and quotes
+	Columns []string // as the database spells them, without quotes
+	Query   string
+}
+
+const (
+	maxRows   = 1_000_000 // in one value
+	maxVerify = 10_000    // keys per second
+
+	minLag        = 2 * time.Second // the progress of the changes is measured once a second
+	defaultLag    = 5 * time.Second // with follow log
+	defaultVerify = 1               // with follow log
+)
+
+var (
+	dependencyForm = regexp.MustCompile(`(?s)^((?:"[^"]*"|[^\s(),"])+)\s*(\(([^()]*)\)\s*(.*))?$`)
+	parameterForm  = regexp.MustCompile(`\$\d+`)
+)
+
+func (o *Origin) addDependency(text string) (want string) {
+	const forms = `"table", "table(columns)" or "table(columns) SELECT ..."`
+	parts := dependencyForm.FindStringSubmatch(strings.TrimSpace(text))
+	if parts == nil {
+		return forms
+	}
+	d := Dependency{Table: parts[1], Columns: columnNames(parts[3]), Query: parts[4]}
+	o.Depends = append(o.Depends, d)
+	return wanted(parts[2] == "" || d.Columns != nil, forms)
+}
+
+func (o *Origin) setColumns(text string) (want string) {
+	o.Columns = columnNames(text)
+	distinct := slices.Compact(slices.Sorted(slices.Values(o.Columns)))
+	return wanted(o.Columns != nil && len(distinct) == len(o.Columns), "different names with commas between them")
+}
+
+func (o *Origin) setLag(text string) (want string) {
+	ok := originTime(&o.Lag, text, 0) == "" && (o.Lag == 0 || o.Lag >= minLag)
+	return wanted(ok, "0, or a time of "+minLag.String()+" or more")
+}
+
+// columnNames splits a list at its commas. It returns nil if a name is empty.
+func columnNames(list string) []string {
+	names := strings.Split(list, ",")
+	for i, name := range names {
+		names[i] = strings.Trim(strings.TrimSpace(name), `"`)
+	}
+	if slices.Contains(names, "") {
+		return nil
+	}
+	return names
+}
+
+// collects reports whether each row of the query is an element of a container.
+func (o *Origin) collects() bool { return o.As == "list" || o.As == "set" || o.As == "zset" }
+
+// checkDatabaseOptions returns the problems of the options that shape the values of a database and keep them fresh.
+func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
+	needsFollow := o.Depends != nil || o.Lag > 0 || o.Verify > 0
+	if !o.Counts() {
+		if needsFollow || o.FollowLog || o.Columns != nil || o.Rows > 0 {
+			return []string{"follow log, depends, lag, verify, columns and rows are options for an SQL database"}
+		}
+		return nil
+	}
+	for _, rule := range []struct {
+		broken  bool
+		problem string
+	}{
+		{hasPrimary && !o.FollowLog, "want primary only with follow log"},
+		{needsFollow && !o.Follow, "want follow with depends, lag and verify"},
+		{
+			o.FollowLog && o.Get != "" && o.Depends == nil,
+			`want depends for each table that get reads, such as depends "orders(user_id)"`,
+		},
+		{o.Table != "" && (o.Depends != nil || o.Rows > 0), "want depends and rows only with get"},
+		{o.Table == "" && o.Columns != nil, "want columns only with table"},
+		{o.collects() && o.Rows == 0, "want rows with as " + o.As + ", such as rows 1000"},
+		{o.Rows > 0 && (o.As == "hash" || o.As == "text"), "want as json, list, set or zset with rows"},
+		{o.Rows > 0 && (o.Writes() || o.Expires != "" && o.Expires != "no"), "want no write or expires with rows"},
+	} {
+		if rule.broken {
+			problems = append(problems, rule.problem)
+		}
+	}
+	for _, d := range o.Depends {
+		if want := d.check(strings.Count(o.Pattern, "*")); want != "" {
+			problems = append(problems, "want "+want+" in depends "+d.Table)
+		}
+	}
+	return problems
+}
+
+// check compares the columns with the stars of the pattern or the parameters of the query.
+func (d Dependency) check(stars int) (want string) {
+	switch {
+	case d.Columns == nil:
+		return ""
+	case d.Query == "" || stars == 0:
+		return wanted(len(d.Columns) == stars, fmt.Sprintf("as many columns as the pattern has stars (%d)", stars))
+	}
+	used := parameterForm.FindAllString(d.Query, -1)
+	for i, column := range d.Columns {
+		if parameter := "$" + strconv.Itoa(i+1); !slices.Contains(used, parameter) {
+			return parameter + " for " + column + " (a shell replaces it unless it is in single quotes)"
+		}
+	}
+	return ""
+}
