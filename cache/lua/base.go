@@ -258,9 +258,10 @@ var baseLibrary = []Function{
 			return a.err
 		case t.state.event(a.Values[0], eventProtected).n != kindNil:
 			return t.Errorf("cannot change a protected metatable")
-		case table.frozen:
+		case table.access == frozen:
 			return t.readOnly()
 		}
+		t.state.change(table)
 		table.meta, _ = a.Values[1].Table()
 		t.Return(a.Values[0])
 		return nil

@@ -93,6 +93,9 @@ func (s *State) recount(held int64) {
 	w := walk{mark: s.walks}
 	w.add(threadValue(&s.main))
 	w.addPieces(&s.memory)
+	if s.instance != nil {
+		s.instance.addTo(&w)
+	}
 	for len(w.open) > 0 {
 		last := w.open[len(w.open)-1]
 		w.open = w.open[:len(w.open)-1]

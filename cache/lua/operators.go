@@ -137,7 +137,7 @@ func (t *Thread) setIndex(o, key, v Value) error {
 		var handler Value
 		if o.n == kindTable {
 			table := o.table()
-			if !table.frozen && table.meta != nil && table.Get(key).n == kindNil {
+			if table.access != frozen && table.meta != nil && table.Get(key).n == kindNil {
 				handler = t.state.event(o, eventNewIndex)
 			}
 			if handler.n == kindNil {
@@ -158,7 +158,7 @@ func (t *Thread) setIndex(o, key, v Value) error {
 // rawSet does table[key] = v, without metamethods.
 func (t *Thread) rawSet(table *Table, key, v Value) error {
 	switch {
-	case table.frozen:
+	case table.access == frozen:
 		return t.readOnly()
 	case key.n == kindNil:
 		return t.fault("table index is nil")

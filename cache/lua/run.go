@@ -399,7 +399,7 @@ begin:
 				key = value(r, k, i.b)
 			}
 			if o.n == kindTable {
-				if table := o.table(); !table.frozen {
+				if table := o.table(); table.access == writable {
 					if p := table.find(*key); p != nil && (p.n != kindNil || table.meta == nil) {
 						*p = *v
 						continue

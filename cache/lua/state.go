@@ -36,6 +36,7 @@ type State struct {
 	leastRound    int64 // see roundWork
 	discount      uint8 // step and work count their work shifted by so many bits
 	ledger
+	instance    *Instance // of the function that runs; may be nil
 	random      random
 	json        jsonOptions
 	marksArrays bool // see MarkJSONArrays
@@ -161,6 +162,10 @@ func (s *State) RunFunction(library *Script, globals *Table, seed uint32, limits
 
 // Release ends the life of all values of the last runs, among them its results. The next run uses their memory again.
 func (s *State) Release() {
+	if s.instance != nil {
+		s.instance.undo()
+		s.instance = nil
+	}
 	s.main.release()
 	s.memory.release()
 	if cap(s.buffer) > keptBuffer {
@@ -177,10 +182,10 @@ func (s *State) SetGlobal(name string, v Value) { s.globals.set(String(name), v)
 func (s *State) Variable(name string) *Value { return s.globals.find(String(name)) }
 
 // Freeze makes a table read-only for scripts.
-func (t *Table) Freeze() { t.frozen = true }
+func (t *Table) Freeze() { t.access = frozen }
 
 // Seal freezes a table, and makes access to a missing field an error. Global variables are in such a table.
-func (t *Table) Seal() { t.frozen, t.sealed = true, true }
+func (t *Table) Seal() { t.access, t.sealed = frozen, true }
 
 // NewGlobals returns a table for [State.RunFunction].
 func (s *State) NewGlobals() *Table { return s.newTable(0, 1) }
@@ -394,6 +399,7 @@ func (t *Thread) grown(table *Table, bytes int) error {
 
 // Set stores an element of a table. The key is neither nil nor NaN.
 func (t *Thread) Set(table *Table, key, value Value) error {
+	t.state.change(table)
 	if grown := table.set(key, value); grown > 0 {
 		return t.grown(table, grown)
 	}

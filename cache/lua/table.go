@@ -17,10 +17,19 @@ type Table struct {
 	meta   *Table
 	state  *State // nil: the table remains when the script has ended
 	id     uint32 // the hash of the table when it is a key
-	frozen bool   // scripts cannot change it
-	sealed bool   // scripts cannot read missing fields
+	access access
+	sealed bool // scripts cannot read missing fields
 	mark   mark
 }
+
+// access says whether scripts can change a table.
+type access uint8
+
+const (
+	writable    access = iota
+	copyOnWrite        // it belongs to an Instance: see State.change
+	frozen
+)
 
 // place has an element. Elements whose keys have the same hash are chained.
 type place struct {

@@ -97,7 +97,7 @@ var tableLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		if table.frozen {
+		if table.access == frozen {
 			return t.readOnly()
 		}
 		if err := t.state.work(32 * max(0, end-at)); err != nil { // at may be far below 1
@@ -123,7 +123,7 @@ var tableLibrary = []Function{
 		if at < 1 || at > end {
 			return nil
 		}
-		if table.frozen {
+		if table.access == frozen {
 			return t.readOnly()
 		}
 		t.Return(table.At(at))
@@ -151,7 +151,7 @@ var tableLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		if table.frozen {
+		if table.access == frozen {
 			return t.readOnly()
 		}
 		s := sorter{t: t, table: table, compare: a.at(1)}

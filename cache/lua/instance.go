@@ -1,0 +1,134 @@
+package lua
+
+import "slices"
+
+// Instance has the values that the top level of a library has created. Each call of a function begins with them,
+// because Release undoes its changes. So no script can tell whether an Instance is new, not even by its budget.
+//
+// An Instance belongs to the State that has made it.
+type Instance struct {
+	functions []Value
+	boxes     []savedBox   // all variables that the functions can assign to
+	tables    []savedTable // those that the present call has changed
+	ids       uint32
+	bytes     int64
+	spoiled   bool // a call leaves traces that undo does not remove
+}
+
+type savedBox struct {
+	box   *Value
+	value Value
+}
+
+type savedTable struct {
+	table   *Table
+	content Table
+}
+
+// Instantiate runs a library with the given global variables. Then exports returns the functions of the Instance.
+// Limits.Live must not be set.
+func (s *State) Instantiate(library *Script, globals *Table, limits Limits, exports func() []Value) (*Instance, error) {
+	s.memory.stopSharing() // so the values outlive Release
+	stop := func(*Thread) (Value, []Value, error) { return Nil, nil, nil }
+	if _, err := s.RunFunction(library, globals, 0, limits, stop); err != nil {
+		return nil, err
+	}
+	in := &Instance{functions: exports(), ids: s.ids, bytes: limits.Bytes - s.bytes}
+	in.protect()
+	s.Release()
+	return in, nil
+}
+
+// Bytes returns the most memory that the values can take.
+func (in *Instance) Bytes() int64 { return in.bytes }
+
+// Reusable reports, after a call, whether the Instance can serve another one.
+func (in *Instance) Reusable() bool { return !in.spoiled }
+
+// protect finds all that the functions can change.
+func (in *Instance) protect() {
+	seen, open := map[Value]bool{}, []Value(nil)
+	add := func(values ...Value) {
+		for _, v := range values {
+			if v.isObject() && v.n != kindString && !seen[v] {
+				seen[v], open = true, append(open, v)
+			}
+		}
+	}
+	add(in.functions...)
+	for i := 0; i < len(open); i++ {
+		switch v := open[i]; v.n {
+		case kindBox:
+			in.boxes = append(in.boxes, savedBox{v.box(), *v.box()})
+			add(*v.box())
+		case kindFunction:
+			add(v.function().outer...)
+		case kindTable:
+			t := v.table()
+			if t.access == writable {
+				t.access = copyOnWrite
+			}
+			add(t.list...)
+			for _, p := range t.places {
+				add(p.key, p.value)
+			}
+			if t.meta != nil {
+				add(tableValue(t.meta))
+			}
+		default: // coroutines and the iterators of gmatch have hidden state
+			in.spoiled = in.spoiled || idOf(v) > firstID
+		}
+	}
+}
+
+// RunIn calls the function at an index of an Instance, with the arguments that prepare returns. Release must follow.
+func (s *State) RunIn(
+	in *Instance, index int, seed uint32, limits Limits, prepare func(*Thread) ([]Value, error),
+) (results []Value, err error) {
+	t := s.begin(seed, limits)
+	s.instance, s.ids = in, in.ids
+	err = s.Try(func() error {
+		arguments, err := prepare(t)
+		if err == nil {
+			results, err = t.Call(in.functions[index], arguments...)
+		}
+		return err
+	})
+	t.rest()
+	return results, err
+}
+
+// change precedes each change of a table that the run may not have created.
+func (s *State) change(t *Table) {
+	if t.access == copyOnWrite {
+		s.instance.save(t)
+	}
+}
+
+// save gives a table a copy of its content for the rest of the call.
+func (in *Instance) save(t *Table) {
+	in.tables = append(in.tables, savedTable{t, *t})
+	t.list, t.places, t.access = slices.Clip(slices.Clone(t.list)), slices.Clone(t.places), writable
+}
+
+// undo reverts the changes of a call.
+func (in *Instance) undo() {
+	for _, saved := range in.boxes {
+		*saved.box = saved.value
+	}
+	for _, saved := range in.tables {
+		*saved.table = saved.content
+	}
+	in.tables = in.tables[:0]
+}
+
+// addTo adds the values that the Instance keeps alive to a walk, whose marks then remain on them.
+func (in *Instance) addTo(w *walk) {
+	in.spoiled = true
+	for _, saved := range in.boxes {
+		w.addAt(saved.box)
+	}
+	for _, saved := range in.tables {
+		w.add(tableValue(saved.table))
+	}
+}
