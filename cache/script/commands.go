@@ -46,11 +46,7 @@ const (
 
 // Row returns the row with which a command of a table runs the script. It counts as the command itself in the statistics.
 func (s *Script) Row(of *cache.Command, form Form) *cache.Command {
-	which := 0
-	for Commands[which].Name != of.Name {
-		which++
-	}
-	place := &s.rows[which][form]
+	place := &s.rows[indexOf(of)][form]
 	if row := place.Load(); row != nil {
 		return row
 	}
@@ -69,4 +65,13 @@ func (s *Script) Row(of *cache.Command, form Form) *cache.Command {
 	}
 	place.Store(&row)
 	return &row
+}
+
+// indexOf returns the place of a command in Commands.
+func indexOf(cmd *cache.Command) int {
+	i := 0
+	for Commands[i].Name != cmd.Name {
+		i++
+	}
+	return i
 }

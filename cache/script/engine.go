@@ -34,6 +34,8 @@ type Engine struct {
 	// For libraries of functions.
 	register   *lua.Table // the global variables of a library while it registers its functions
 	registered []registration
+	names      map[string]bool // in registered
+	instances  instances
 
 	// The script that runs.
 	space   *cache.Space
@@ -248,33 +250,43 @@ func (e *Engine) rememberKeys() {
 	}
 }
 
-// runFunction runs a function of a library, after the library has registered it.
+// runFunction runs a function of a library.
 func (e *Engine) runFunction(script *Script, seed uint32) ([]lua.Value, error) {
 	defer func() {
 		clear(e.registered)
+		clear(e.names)
 		e.registered, e.lists = e.registered[:0], [2]lua.Value{}
 	}()
+	if !e.call.Below(instanceLevel) {
+		return e.runInstance(script, seed)
+	}
 	return e.state.RunFunction(script.library.program, e.register, seed, e.budget(), e.choose)
 }
 
 // chooseFunction returns the function that runs, and the lists of its keys and arguments.
 func (e *Engine) chooseFunction(t *lua.Thread) (f lua.Value, lists []lua.Value, err error) {
-	e.randomize()
 	for i := range e.registered {
 		if e.registered[i].name == e.running {
 			f = e.registered[i].callback
 		}
 	}
+	lists, err = e.functionLists(t)
+	return f, lists, err
+}
+
+// functionLists begins a call, and returns the lists of its keys and arguments.
+func (e *Engine) functionLists(t *lua.Thread) ([]lua.Value, error) {
+	e.randomize()
 	keys, err := t.NewList(e.keyNames)
 	if err != nil {
-		return f, nil, err
+		return nil, err
 	}
 	arguments, err := t.NewList(e.arguments)
 	if err != nil {
-		return f, nil, err
+		return nil, err
 	}
 	e.lists = [2]lua.Value{keys.Value(), arguments.Value()}
-	return f, e.lists[:], nil
+	return e.lists[:], nil
 }
 
 // setLists sets KEYS and ARGV.

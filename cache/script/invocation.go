@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"sync/atomic"
 
 	"duva/cache"
 )
@@ -67,7 +68,7 @@ func Of(row *cache.Command) (*Script, *Invocation) {
 	return nil, nil
 }
 
-// sealed is the last result of Logged for a script.
+// sealed is the last result of Logged or LoggedBeside for a script.
 type sealed struct {
 	conditions Conditions
 	sent       []byte
@@ -76,19 +77,31 @@ type sealed struct {
 // Logged returns the first argument with which a log repeats a call: the output of [Script.Sent] with the conditions of the call. It
 // returns nil if the call runs no script.
 func Logged(c *cache.Call) []byte {
-	s, in := Of(c.Cmd)
-	switch {
-	case s == nil:
+	s, _ := Of(c.Cmd)
+	if s == nil {
 		return nil
-	case in == nil || in.Conditions == (Conditions{}) || c.Below(4):
-		return s.Sent()
 	}
-	if last := s.sealed.Load(); last != nil && last.conditions == in.Conditions {
+	return seal(c, s.Sent(), &s.sealed)
+}
+
+// LoggedBeside is Logged for a call whose Source the log has: only its conditions, and the name of its function.
+func LoggedBeside(c *cache.Call) []byte {
+	s, _ := Of(c.Cmd)
+	return seal(c, s.name, &s.sealedName)
+}
+
+// seal puts the conditions of a call before an argument. memo has the last result for this argument.
+func seal(c *cache.Call, arg []byte, memo *atomic.Pointer[sealed]) []byte {
+	_, in := Of(c.Cmd)
+	if in == nil || in.Conditions == (Conditions{}) || c.Below(4) {
+		return arg
+	}
+	if last := memo.Load(); last != nil && last.conditions == in.Conditions {
 		return last.sent
 	}
-	last := &sealed{sent: in.Conditions.Seal(s.Sent())}
+	last := &sealed{sent: in.Conditions.Seal(arg)}
 	last.conditions, _ = Unseal(last.sent) // those of the call may alias the buffer of a connection
-	s.sealed.Store(last)
+	memo.Store(last)
 	return last.sent
 }
 

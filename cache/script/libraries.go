@@ -2,6 +2,7 @@ package script
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -59,7 +60,7 @@ func (l *Libraries) With(more []*Library, replace bool) (*Libraries, error) {
 			return nil, errors.New("Library " + library.Name + " already exists")
 		}
 	}
-	return next.index(more)
+	return next.index(l)
 }
 
 // Without returns l without a library.
@@ -69,29 +70,50 @@ func (l *Libraries) Without(name string) (*Libraries, error) {
 		return nil, errors.New("Library not found")
 	}
 	next := &Libraries{all: slices.Delete(slices.Clone(l.all), i, i+1)}
-	return next.index(nil)
+	return next.index(l)
 }
 
-// index finds the functions of all libraries. An error names a function of the new libraries that another one has, too.
-func (l *Libraries) index(added []*Library) (*Libraries, error) {
-	l.functions = map[string]*Function{}
-	for _, new := range []bool{false, true} {
-		for _, library := range l.all {
-			if slices.Contains(added, library) != new {
-				continue
+// index derives the functions from those of an earlier version. An error names a function of a new library that another
+// one has, too.
+func (l *Libraries) index(earlier *Libraries) (*Libraries, error) {
+	l.functions, l.bytes = maps.Clone(earlier.functions), earlier.bytes
+	if l.functions == nil {
+		l.functions = map[string]*Function{}
+	}
+	for _, library := range earlier.missingFrom(l) {
+		l.bytes -= len(library.Text)
+		for _, f := range library.Functions {
+			delete(l.functions, strings.ToLower(f.Digest))
+		}
+	}
+	for _, library := range l.missingFrom(earlier) {
+		l.bytes += len(library.Text)
+		for _, f := range library.Functions {
+			name := strings.ToLower(f.Digest)
+			if l.functions[name] != nil {
+				return nil, errors.New("Function " + f.Digest + " already exists")
 			}
-			l.bytes += len(library.Text)
-			for _, f := range library.Functions {
-				name := strings.ToLower(f.Digest)
-				if l.functions[name] != nil {
-					return nil, errors.New("Function " + f.Digest + " already exists")
-				}
-				l.functions[name] = f
-			}
+			l.functions[name] = f
 		}
 	}
 	if l.bytes > MaxLibraryBytes {
 		return nil, errors.New("all libraries together would be larger than 16 MiB")
 	}
 	return l, nil
+}
+
+// missingFrom returns the libraries of l that another version lacks or has replaced.
+func (l *Libraries) missingFrom(other *Libraries) (missing []*Library) {
+	rest := other.all
+	for _, library := range l.all {
+		for len(rest) > 0 && rest[0] != library && rest[0].Name < library.Name {
+			rest = rest[1:]
+		}
+		if len(rest) > 0 && rest[0] == library {
+			rest = rest[1:]
+		} else {
+			missing = append(missing, library)
+		}
+	}
+	return missing
 }

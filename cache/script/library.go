@@ -10,8 +10,8 @@ import (
 
 // Library is a library of functions. Clients send it with FUNCTION LOAD.
 //
-// The text of a library runs before each call of one of its functions, because replicas must not depend on values that earlier calls
-// have left in its variables. A library can do little more than register its functions, so this takes a microsecond or two.
+// Each call of a function begins with the variables that the top level has left, because replicas must not depend on
+// earlier calls: see lua.Instance.
 type Library struct {
 	Name      string
 	Text      string
@@ -21,6 +21,8 @@ type Library struct {
 	Level int
 
 	program *lua.Script
+	source  *Source
+	places  map[string]int // in Functions, by name
 }
 
 // Function is a function of a library.
@@ -90,7 +92,7 @@ func (s *Store) Library(text []byte) (*Library, error) {
 	if known != nil {
 		return known, nil
 	}
-	library, err := s.compile(string(text))
+	library, err := s.compile(NewSource(text))
 	if err != nil {
 		return nil, err
 	}
@@ -98,14 +100,16 @@ func (s *Store) Library(text []byte) (*Library, error) {
 	defer s.mutex.Unlock()
 	if !s.compiled.fits(len(text)) { // those that clients can call remain in Libraries
 		clear(s.libraries)
+		clear(s.bySum)
 		s.compiled = pool{}
 	}
 	s.compiled.add(len(text))
-	s.libraries[library.Text] = library
+	s.libraries[library.Text], s.bySum[library.source.Sum] = library, library
 	return library, nil
 }
 
-func (s *Store) compile(text string) (*Library, error) {
+func (s *Store) compile(source *Source) (*Library, error) {
+	text := source.Text()
 	name, rest, err := parseHead(text)
 	if err != nil {
 		return nil, err
@@ -114,7 +118,7 @@ func (s *Store) compile(text string) (*Library, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling function: " + err.Error())
 	}
-	library := &Library{Name: name, Text: text, program: program}
+	library := &Library{Name: name, Text: text, program: program, source: source, places: map[string]int{}}
 	s.loader.Lock()
 	defer s.loader.Unlock()
 	if s.loader.engine == nil {
@@ -134,10 +138,13 @@ func (s *Store) compile(text string) (*Library, error) {
 	}
 	calls, complete := lua.LibraryCalls(rest, tableNames)
 	words := wordsOf(rest)
-	for _, r := range registered {
+	var all Script // the functions of the library together
+	all.examine(s.Table, calls, complete)
+	for i, r := range registered {
 		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, words: words}}
-		f.examine(s.Table, calls, complete) // all functions of the library together
-		f.Writes, f.Grows = f.Writes && r.flags&noWrites == 0, f.NeedsMemory()
+		f.name, library.places[r.name] = []byte(r.name), i
+		f.Confined, f.Commands, f.reads = all.Confined, all.Commands, all.reads
+		f.Writes, f.Grows = all.Writes && r.flags&noWrites == 0, f.NeedsMemory()
 		library.Functions = append(library.Functions, f)
 	}
 	return library, nil
@@ -163,7 +170,7 @@ func (e *Engine) load(program *lua.Script) ([]registration, error) {
 		e.start()
 	}
 	defer func() {
-		e.registered = nil
+		e.registered, e.names = nil, nil
 		e.state.Release()
 	}()
 	_, err := e.state.RunFunction(program, e.register, 0, loadLimits, func(*lua.Thread) (lua.Value, []lua.Value, error) { return lua.Nil, nil, nil })
@@ -224,12 +231,13 @@ func (e *Engine) registerFunction(t *lua.Thread, a lua.Arguments) error {
 	if !validName(r.name) {
 		return e.raise(t, errLibraryName, true)
 	}
-	for i := range e.registered {
-		if e.registered[i].name == r.name {
-			return e.raise(t, errTwice, true)
-		}
+	if e.names[r.name] {
+		return e.raise(t, errTwice, true)
 	}
-	e.registered = append(e.registered, r)
+	if e.names == nil {
+		e.names = map[string]bool{}
+	}
+	e.registered, e.names[r.name] = append(e.registered, r), true
 	return nil
 }
 

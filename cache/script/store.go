@@ -3,7 +3,9 @@ package script
 import (
 	"bytes"
 	"crypto/sha1"
+	"crypto/sha256"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,6 +34,10 @@ type Script struct {
 	library *Library                                // nil: not a function
 	forSent atomic.Pointer[[]byte]                  // see Sent
 	rows    [6][forms]atomic.Pointer[cache.Command] // see Row
+
+	name       []byte                 // of a function
+	sealedName atomic.Pointer[sealed] // see LoggedBeside
+	source     atomic.Pointer[Source] // see ownSource
 
 	hasRun    atomic.Bool
 	suspected atomic.Int32 // the short runs that must follow until MayRunLong is false
@@ -87,6 +93,8 @@ type Store struct {
 	passing   pool                // the other scripts
 	compiled  pool                // the libraries
 
+	bySum map[[sha256.Size]byte]*Library // the same as libraries, by Source.Sum
+
 	loader struct { // of libraries
 		sync.Mutex
 		engine *Engine
@@ -123,6 +131,7 @@ func (s *Store) Flush() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	s.byText, s.byName, s.libraries = map[string]*Script{}, map[string]*Script{}, map[string]*Library{}
+	s.bySum = map[[sha256.Size]byte]*Library{}
 	s.kept, s.passing, s.compiled = pool{}, pool{}, pool{}
 	s.forgetRecent()
 }
@@ -226,20 +235,27 @@ func (s *Script) Sent() []byte {
 	return sent
 }
 
-// received returns the script of a command in a log, whose first argument is the output of Sent.
-func (s *Store) received(cmd *cache.Command, sent []byte) (*Script, error) {
+// received returns the script of a command in a log. sent is the output of Sent, unless the row is that of a Source.
+func (s *Store) received(cmd *cache.Command, sent []byte) (_ *Script, err error) {
+	source, _ := cmd.Handler.(*Source)
 	if cmd.Name != "fcall" && cmd.Name != "fcall_ro" {
+		if source != nil {
+			return s.scriptOf(source)
+		}
 		return s.Load(sent)
 	}
+	var library *Library
 	name, text, _ := bytes.Cut(sent, []byte("\n"))
-	library, err := s.Library(text)
+	if source != nil {
+		library, err = s.libraryOf(source)
+	} else {
+		library, err = s.Library(text)
+	}
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range library.Functions {
-		if f.Digest == string(name) {
-			return &f.Script, nil
-		}
+	if place, found := library.places[string(name)]; found {
+		return &library.Functions[place].Script, nil
 	}
 	return nil, errors.New(ErrNoFunction)
 }
@@ -285,7 +301,9 @@ func (s *Script) examine(table *cache.Table, calls []lua.Call, complete bool) {
 		if cmd == nil {
 			continue // the call is an error
 		}
-		s.Commands = append(s.Commands, cmd)
+		if !slices.Contains(s.Commands, cmd) {
+			s.Commands = append(s.Commands, cmd)
+		}
 		s.Writes = s.Writes || cmd.Flags&(cache.Write|cache.MayReplicate) != 0
 		s.reads = s.reads && !s.Writes && cmd.Sub == nil
 		s.Grows = s.Grows || cmd.Flags&cache.DenyOOM != 0

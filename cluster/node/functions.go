@@ -41,18 +41,25 @@ func (n *Node) Libraries() *script.Libraries { return n.shared.Scripts.Libraries
 // SetLibraries replaces the libraries by those of the cluster. An error names those that are missing, because this version cannot read
 // them.
 func (n *Node) SetLibraries(texts []string) error {
-	next, faults := new(script.Libraries), []error(nil)
+	var libraries []*script.Library
+	var faults []error
 	for _, text := range texts {
-		library, err := n.shared.Scripts.Library([]byte(text))
-		var more *script.Libraries
-		if err == nil {
-			more, err = next.With([]*script.Library{library}, false)
-		}
-		if err != nil {
+		if library, err := n.shared.Scripts.Library([]byte(text)); err != nil {
 			faults = append(faults, fmt.Errorf("%.80q: %w", text, err))
-			continue
+		} else {
+			libraries = append(libraries, library)
 		}
-		next = more
+	}
+	next, err := new(script.Libraries).With(libraries, false)
+	if err != nil { // only one at a time shows which ones conflict
+		next = new(script.Libraries)
+		for i, library := range libraries {
+			if more, err := next.With(libraries[i:i+1], false); err != nil {
+				faults = append(faults, fmt.Errorf("%.80q: %w", library.Text, err))
+			} else {
+				next = more
+			}
+		}
 	}
 	n.storeLibraries(next)
 	return errors.Join(faults...)

@@ -11,6 +11,7 @@ import (
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/node/internal/commit"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/session"
 )
 
@@ -207,6 +208,9 @@ func (j *journal) handle(m shardMessage) {
 		m()
 	case *cutSlice:
 		m.cut, m.of.backlogs = j.space.Cut(), j.backlogs.images()
+		if !m.of.backup {
+			m.of.texts = slices.Clone(j.Texts.All())
+		}
 		j.node.shardRefs[m.owner].Tell(m)
 	case *install:
 		j.space.Clear()
@@ -214,10 +218,12 @@ func (j *journal) handle(m shardMessage) {
 		j.node.loaderRef.Tell(m)
 	case installed:
 		j.backlogs.adopt(&m.of.backlogs)
+		j.Texts = m.of.texts
 		m.of.done(m.err)
 	case resetShard:
 		j.space.Clear()
 		j.backlogs.clear()
+		j.Texts = entry.Texts{}
 	default:
 		panic(fmt.Sprintf("node: %T is no message for the journal", m))
 	}

@@ -378,6 +378,10 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 			l.firm = string(e.Value) == "1"
 		case auxLoaded:
 			l.loaded = string(e.Value) == "1"
+		case auxText:
+			if l.into != nil {
+				l.into.texts.Add(script.NewSource(e.Value))
+			}
 		case auxBacklog, auxRecord, auxLeader:
 			if l.into != nil {
 				return l.into.backlogs.restore(string(e.Key), e.Value)

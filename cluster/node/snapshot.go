@@ -8,7 +8,9 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/internal/datadir"
+	"duva/cluster/node/internal/entry"
 	"duva/cluster/node/internal/spill"
 	"duva/persist/rdb"
 )
@@ -50,11 +52,12 @@ type snapshot struct {
 	spilled  *spill.Queue // the bytes between sent and part; nil: there have been none
 	spillErr error        // why no more can be spilled
 
-	backlogs []backlogImage // that are not in a part yet
-	backup   bool           // see BackupShard
-	wanted   BackupPart     // of a backup of one shard
-	begun    bool           // the header has its version
-	version  int            // that a replica needs; 0: it is for none
+	backlogs []backlogImage   // that are not in a part yet
+	texts    []*script.Source // likewise
+	backup   bool             // see BackupShard
+	wanted   BackupPart       // of a backup of one shard
+	begun    bool             // the header has its version
+	version  int              // that a replica needs; 0: it is for none
 }
 
 // BackupPart says which form of a shard's dump the backup of all shards needs.
@@ -134,6 +137,9 @@ func (n *Node) HoldsRecentValues() bool { return n.level() >= markedLevel }
 // AuxVersion is the name of the field with Version in the header of a dump. The dumps of Redis have none.
 const AuxVersion = "duva-version"
 
+// auxText is the name of the fields with the entry.Texts of a snapshot.
+const auxText = "duva-text"
+
 // DumpHeader returns the header of a dump that names no history.
 func DumpHeader(now cache.Millis) rdb.Header {
 	return rdb.Header{RedisVersion: RedisVersion, Created: now / 1000, Aux: []rdb.Aux{{Name: AuxVersion, Value: Version}}}
@@ -166,6 +172,7 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 	case !s.backup:
 		s.enc.ActiveTimes = true
 		s.backlogs = a.node.logOf(s.shard).backlogs.images()
+		s.texts = slices.Clone(a.node.logOf(s.shard).Texts.All())
 	default:
 		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, shardName(s.shard))
 		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
@@ -251,6 +258,9 @@ func (a *dumpSaver) fillPart(s *snapshot) {
 		switch {
 		case len(s.backlogs) > 0:
 			s.addBacklogs()
+		case len(s.texts) > 0:
+			s.buf, s.texts = rdb.AppendAux(s.buf, auxText, s.texts[0].Text()), s.texts[1:]
+			s.write()
 		case len(s.value) > 0:
 			n := min(len(s.value), partBytes)
 			s.put(s.value[:n])
@@ -320,8 +330,9 @@ type install struct {
 	content io.Reader
 	done    func(error)
 
-	backlogs backlogs // in the content
-	failed   bool     // it belongs to the shard actor
+	backlogs backlogs    // in the content
+	texts    entry.Texts // likewise
+	failed   bool        // it belongs to the shard actor
 }
 
 // installed reports the end of an install to the shard actor.
@@ -386,6 +397,7 @@ func (a *shardActor) installed(s *logState, m installed) {
 	case m.err == nil:
 		s.install, s.Suspended = nil, false
 		s.backlogs.adopt(&m.of.backlogs)
+		s.Texts = m.of.texts
 	default:
 		m.of.failed = true
 		a.space.ClearShard(s.Number)

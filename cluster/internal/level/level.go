@@ -83,9 +83,12 @@ const (
 //   - cache.firmWritesLevel: a client's deadline is firm with write behind to a Redis, too
 //   - cache.formerTTLLevel: HSCAN in a script treats a hash whose field TTLs are gone as a plain one
 //   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
+//   - script.instanceLevel: the top level of a library does not count in the budget of a function
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
 const (
 	Timing = 6 // an entry states the TIME of its scripts, and whether it may run long
+
+	Texts = 6 // a log keeps the texts of scripts and libraries, and its entries name them by digest
 
 	WholeScans = 6 // a logged script states whether its client expects all keys, and then cannot scan only some
 

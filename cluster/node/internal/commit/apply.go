@@ -1,7 +1,11 @@
 package commit
 
 import (
+	"slices"
+	"time"
+
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/node/internal/entry"
 )
 
@@ -15,11 +19,13 @@ const (
 // committed has the entries that are being applied, and the position in the first one.
 type committed struct {
 	entries  []Entry
-	opened   bool // the fields below describe entries[0]
+	spent    time.Duration // in Apply since Begin
+	opened   bool          // the fields below describe entries[0]
 	time     cache.Millis
 	id       uint64
 	terms    entry.Terms
 	recorder cache.Recorder
+	listed   []*script.Source // see entry.Reader.Listed
 
 	// If this node has proposed the entry and the clients still wait:
 	parts Queue  // the batches that have not run
@@ -45,7 +51,13 @@ const (
 func (p *Pipeline) Begin(entries []Entry) { p.applying, p.committed.entries = true, entries }
 
 // End follows when Apply has returned Done.
-func (p *Pipeline) End() { p.applying, p.committed.entries = false, nil }
+func (p *Pipeline) End() {
+	p.spent.Store(int64(p.committed.spent))
+	p.applying, p.committed.entries, p.committed.spent = false, nil, 0
+}
+
+// Spent returns the time that Apply has taken for the entries before the last End. Any goroutine may call it.
+func (p *Pipeline) Spent() time.Duration { return time.Duration(p.spent.Load()) }
 
 // Applying reports whether the Pipeline is between Begin and End, and returns the entries that are not applied completely.
 func (p *Pipeline) Applying() (rest []Entry, applying bool) { return p.committed.entries, p.applying }
@@ -63,6 +75,8 @@ func (p *Pipeline) Apply() Progress {
 		c.terms.Configure(space)
 		p.lap()
 	}
+	began := p.Env.Elapsed()
+	defer func() { c.spent += p.Env.Elapsed() - began }()
 	defer space.Record(nil)
 	space.HoldEffects()
 	defer space.ReleaseEffects()
@@ -118,8 +132,13 @@ func (p *Pipeline) open(e *Entry) {
 		p.rewind = 0
 	}
 	delete(p.guests, c.id)
+	data := e.Data
+	if timing.Scripts > 0 {
+		data = p.applyTexts(data)
+	}
 	if c.parts, p.opened = p.take(c.id); c.parts.first == nil {
-		c.reader.Open(e.Data, e.Index)
+		c.reader.Open(data, e.Index)
+		c.reader.Listed = c.listed
 		p.follow(nil)
 		return
 	}
@@ -149,6 +168,7 @@ func (p *Pipeline) close(e *Entry) {
 	if c.entries, c.opened = c.entries[1:], false; c.reader.Rest() != nil {
 		c.reader = entry.Reader{}
 	}
+	c.listed = slices.Delete(c.listed, 0, len(c.listed))
 	if p.Hook != nil {
 		p.Hook.Ended(c.id, true)
 	}

@@ -1,6 +1,7 @@
 package commit
 
 import (
+	"sync/atomic"
 	"time"
 
 	"duva/cache"
@@ -37,6 +38,7 @@ type Pipeline struct {
 	Ports
 	Memory
 	Terms     entry.Terms // of the next entry
+	Texts     entry.Texts // after the entries that have been opened; the owner puts them into snapshots
 	Suspended bool        // the keys are incomplete, so reads return to their senders
 
 	executor *Executor
@@ -64,6 +66,7 @@ type Pipeline struct {
 	preambleArgs [][]byte // without the name
 	allowance    allowance
 	relief       entry.Relief // the least that its writes must offer: see diskRefused
+	resends      bool         // an entry was void, so it names no text by digest
 	linger       linger
 	filling      filling
 	writer       entry.Writer
@@ -73,6 +76,7 @@ type Pipeline struct {
 
 	applying  bool // between Begin and End
 	committed committed
+	spent     atomic.Int64 // see Spent
 }
 
 // Start makes a Pipeline ready once it has its Ports.

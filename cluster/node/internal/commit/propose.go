@@ -26,6 +26,7 @@ func (p *Pipeline) propose() bool {
 	}
 	id := p.Env.Random()
 	p.Log.Prepare()
+	p.writer.Known = p.knownTexts()
 	waiting := p.writes.n
 	e, size := p.fill()
 	if p.starves() && p.Cluster != nil {
@@ -219,6 +220,9 @@ func (p *Pipeline) tooLong(length int) bool {
 func (p *Pipeline) encode(e *proposal, size int) []byte {
 	w := &p.writer
 	w.Timing = p.timingOf(e)
+	if w.Timing.Scripts > 0 {
+		p.listTexts(e)
+	}
 	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
 	for r := e.parts.first; r != nil; r = r.next {
 		if r.Batch.Whole {

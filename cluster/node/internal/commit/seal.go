@@ -20,7 +20,8 @@ func (p *Pipeline) Seal() {
 // Sealed reports whether Seal has been called.
 func (p *Pipeline) Sealed() bool { return p.sealed }
 
-// Inherit lets a new Pipeline continue at the index and the time at which a sealed one has ended.
+// Inherit lets a new Pipeline continue with the index, the time and the texts at which a sealed one has ended.
 func (p *Pipeline) Inherit(parent *Pipeline) {
 	p.index, p.clock, p.logged, p.tick = parent.index, parent.clock, parent.logged, parent.tick
+	p.Texts = parent.Texts.Clone()
 }

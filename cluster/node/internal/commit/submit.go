@@ -74,6 +74,7 @@ func (p *Pipeline) GiveUp() bool {
 func (p *Pipeline) Reset() {
 	p.endSubmitted(Unclear, func(*proposal) bool { return true })
 	p.index = 0
+	p.Texts = entry.Texts{}
 	p.forgetClock()
 }
 

@@ -13,6 +13,7 @@
 //
 //	LEVEL n ...    the [Terms]; it is the first command from level 4 on
 //	TIMING bytes   the [Timing], from level 6 on
+//	TEXTS text ... the scripts and libraries of the entry, each whole or as its SHA-256; it follows TIMING
 //	SKIP n         n scripts that only read run here on the proposer, and each takes a microsecond of the Timing
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
@@ -23,13 +24,13 @@
 //
 // # Scripts
 //
-// An entry has the text of each script or library once, in the first call that runs it. In further calls, a number takes its place. A
-// number cannot be a text, because it is no program. A text begins with the conditions of its call, if there are any: see
-// script.Conditions.
+// An entry never depends on the scripts and libraries that clients can call. It may be read much later, when they have
+// been replaced or flushed, and the libraries of a cluster have another log than the keys. From level 6 on, each log
+// has [Texts] of its own instead. An entry that names a text which they lack is void on all replicas.
 //
-// An entry does not refer to texts outside of it. It may be read much later, by a node that starts again or that has been away. The library
-// may have been replaced or deleted then, and a snapshot may have removed the earlier entries. The libraries of a cluster also have another
-// log than the keys, so a follower may get a call before the change of the library that the leader has already seen.
+// The first argument of a call is a place in the record TEXTS, or else the text itself. Both come with the conditions
+// of the call, if there are any: see script.Conditions. If an earlier call of the entry has the same first argument, a
+// number takes its place. A number cannot be a text, because it is no program.
 //
 // # Changes
 //

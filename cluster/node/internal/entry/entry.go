@@ -27,6 +27,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands,
 	[]cache.Command{
 		{Name: "level", Arity: -2},
 		{Name: "timing", Arity: 2},
+		{Name: "texts", Arity: -2},
 		{Name: "skip", Arity: 2},
 		{Name: "behind", Arity: -2},
 		{Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"},
@@ -45,6 +46,7 @@ var (
 
 	levelRow  = row("level")
 	timingRow = row("timing")
+	textsRow  = row("texts")
 	skipRow   = row("skip")
 	selectRow = row("select")
 	multiRow  = row("multi")

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/internal/level"
 	"duva/resp"
 )
@@ -14,6 +15,9 @@ var ErrDamaged = errors.New("the entry is damaged")
 
 // Reader decodes an entry. It never changes the entry, and the arguments that it returns are parts of it.
 type Reader struct {
+	// Listed is the result of Texts.Apply for the entry. The caller sets it after Open.
+	Listed []*script.Source
+
 	rest  []byte
 	index uint64
 	time  cache.Millis
@@ -66,7 +70,7 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			return room, ErrDamaged
 		}
 		switch cmd {
-		case levelRow, timingRow, skipRow, selectRow, multiRow, execRow:
+		case levelRow, timingRow, textsRow, skipRow, selectRow, multiRow, execRow:
 			if !r.control(cmd, args, databases) {
 				return room, ErrDamaged
 			}
@@ -91,6 +95,9 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			tick := r.takeTick(cmd)
 			if r.place++; !r.skips {
 				r.write(c, cmd, args)
+				if cmd.Scope == cache.ScopeScript && !r.bind(c) {
+					return room, ErrDamaged
+				}
 				c.Tick, r.rest = tick, rest
 				return all, nil
 			}
@@ -135,6 +142,8 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		}
 		r.tick = parseTiming(args[1]).First
 		return r.terms.Level >= level.Timing
+	case textsRow:
+		return r.terms.Level >= level.Texts && len(args)-1 == len(r.Listed)
 	case skipRow:
 		n, ok := cache.ParseInt(args[1])
 		r.tick += n

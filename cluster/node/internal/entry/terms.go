@@ -66,11 +66,12 @@ func cutUsualTerms(data []byte) (commands []byte, usual bool) {
 	return bytes.CutPrefix(data[min(HeaderBytes, len(data)):], usualTerms[level.Newest])
 }
 
-// Plain reports whether an entry has the usual terms of the newest level, and no Preamble.
+// Plain reports whether an entry has the usual terms of the newest level, no listed texts, and no Preamble.
 func Plain(data []byte) bool {
 	commands, usual := cutUsualTerms(data)
 	_, commands = cutTiming(commands)
-	return usual && !bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("6\r\nbehind\r\n"))
+	return usual && !beginsWithTexts(commands) &&
+		!bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("6\r\nbehind\r\n"))
 }
 
 // parseTerms decodes the command that states the terms. ok is false if this release does not know the level.

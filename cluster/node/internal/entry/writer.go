@@ -24,6 +24,7 @@ const (
 // same order:
 //
 //	length, extra := w.Measure(c)
+//	w.List(c)
 //	w.Start(now, id, terms, nil, length+extra)
 //	w.Call(c)
 //	data := w.Finish()
@@ -33,6 +34,10 @@ type Writer struct {
 
 	// Timing is that of the next entry, from level.Timing on. Finish clears it.
 	Timing Timing
+
+	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
+	Known *Texts
+	listing
 
 	data    []byte
 	terms   Terms
@@ -49,7 +54,10 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	if c.DB != 0 {
 		extra = selectBytes
 	}
-	return resp.CommandLen(w.argsOf(c)), extra
+	if c.Cmd.Handler != nil {
+		length = w.measureText(c)
+	}
+	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
 }
 
 // Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
@@ -64,7 +72,7 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 	binary.LittleEndian.PutUint64(data[8:], id)
 	data = append(data, level...)
 	if timed {
-		data = w.Timing.appendTo(data)
+		data = w.appendTexts(w.Timing.appendTo(data))
 	}
 	w.data, w.terms, w.db = append(data, preamble...), terms, 0
 	w.scripts.reset()
@@ -88,7 +96,7 @@ func (w *Writer) Call(c *cache.Call) {
 		w.db = c.DB
 		w.data = resp.AppendCommandString(w.data, selectRow.Name, strconv.Itoa(c.DB))
 	}
-	w.data = resp.AppendCommand(w.data, w.argsOf(c)...)
+	w.data = resp.AppendCommand(w.data, w.argsOf(c, w.listed)...)
 }
 
 // Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
@@ -116,6 +124,7 @@ func (w *Writer) Finish() []byte {
 	data := w.data
 	w.data, w.Timing, w.skipped = nil, Timing{}, 0
 	w.scripts.reset()
+	w.listing.reset()
 	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
 		w.args = nil
 	}
@@ -125,17 +134,19 @@ func (w *Writer) Finish() []byte {
 // keptArguments limits the table that a Writer keeps for the next entry.
 const keptArguments = 64
 
-// argsOf returns the arguments with which the entry has a call. They are valid until the next call of argsOf.
-func (w *Writer) argsOf(c *cache.Call) [][]byte {
-	text := script.Logged(c)
-	if text == nil {
+// argsOf returns the arguments of a call in an entry that lists some texts. They are valid until its next call.
+func (w *Writer) argsOf(c *cache.Call, texts []*script.Source) [][]byte {
+	if s, _ := script.Of(c.Cmd); s == nil {
 		return c.Args
 	}
+	used := len(w.firsts)
+	text := w.firstOf(c, texts)
 	w.args = append(w.args[:0], c.Args...)
 	w.args[0], w.args[1] = scriptNames[c.Cmd.Name], text
 	for i, known := range w.scripts.texts[:w.scripts.n] {
 		if bytes.Equal(known, text) {
 			w.args[1] = strconv.AppendInt(w.number[:0], int64(i), 10)
+			w.firsts = w.firsts[:used]
 			return w.args
 		}
 	}

@@ -1,0 +1,80 @@
+package script
+
+import (
+	"crypto/sha256"
+	"sync/atomic"
+	"unique"
+
+	"duva/cache"
+)
+
+// Source is the text of a script or library that a log keeps for all its calls. Any goroutine may use it.
+type Source struct {
+	// Sum is the SHA-256 of the text. A client could send two texts with the same SHA-1, and replicas would diverge.
+	Sum [sha256.Size]byte
+
+	text   unique.Handle[string] // all shards share its memory
+	digest []byte                // see Digest
+	rows   [6]atomic.Pointer[cache.Command]
+}
+
+// NewSource returns a Source with a copy of a text.
+func NewSource(text []byte) *Source {
+	return &Source{Sum: sha256.Sum256(text), text: unique.Make(string(text)), digest: []byte(Digest(text))}
+}
+
+// Text returns the text.
+func (s *Source) Text() string { return s.text.Value() }
+
+// Row returns the row with which one of the Commands runs the text. Args[1] of its calls is from LoggedBeside.
+func (s *Source) Row(of *cache.Command) *cache.Command {
+	place := &s.rows[indexOf(of)]
+	if place.Load() == nil {
+		row := *of
+		row.Handler = s
+		place.Store(&row)
+	}
+	return place.Load()
+}
+
+// SourceOf returns the Source of a call, or nil if there is none that is worth keeping. That of a script counts from
+// its second run on, because some clients generate a text for each call.
+func SourceOf(c *cache.Call) *Source {
+	s, _ := Of(c.Cmd)
+	switch {
+	case s == nil:
+		return nil
+	case s.library != nil:
+		return s.library.source
+	case s.hasRun.Load():
+		return s.ownSource()
+	}
+	return nil
+}
+
+// ownSource returns the Source of a script that is no function.
+func (s *Script) ownSource() *Source {
+	if s.source.Load() == nil {
+		s.source.CompareAndSwap(nil, NewSource(s.Text))
+	}
+	return s.source.Load()
+}
+
+// scriptOf is Load for a Source. Usually it does not read the text.
+func (s *Store) scriptOf(source *Source) (*Script, error) {
+	if known := s.Find(source.digest); known != nil && known.ownSource().Sum == source.Sum {
+		return known, nil
+	}
+	return s.Load([]byte(source.Text()))
+}
+
+// libraryOf is Library for a Source. Usually it does not read the text.
+func (s *Store) libraryOf(source *Source) (*Library, error) {
+	s.mutex.RLock()
+	known := s.bySum[source.Sum]
+	s.mutex.RUnlock()
+	if known != nil {
+		return known, nil
+	}
+	return s.Library([]byte(source.Text()))
+}

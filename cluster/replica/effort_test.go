@@ -1,0 +1,30 @@
+package replica
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/raft"
+)
+
+func TestSlowEntriesCauseASnapshotThatCostsATenthOfTheirTime(t *testing.T) {
+	for _, tt := range []struct {
+		groups         int
+		snapshot, want time.Duration
+	}{
+		{1, time.Millisecond, 5 * time.Second},
+		{10, time.Millisecond, 500 * time.Millisecond},
+		{1000, time.Millisecond, 250 * time.Millisecond},
+		{1, 3 * time.Second, 30 * time.Second},
+	} {
+		e := effort{entries: time.Second}
+		e.begin(7)
+		e.hear(&raft.SnapEvent{Kind: raft.SnapTaken}, 7+raft.Time(tt.snapshot))
+		for range 2 { // the snapshot may fail to begin
+			assert.False(t, e.add(tt.want-1, tt.groups), tt)
+			assert.True(t, e.add(1, tt.groups), tt)
+		}
+	}
+}
