@@ -110,6 +110,8 @@ func AppendDouble(dst []byte, f float64) []byte {
 		return append(dst, "-0"...)
 	case f > -exact && f < exact && f == float64(int64(f)):
 		return strconv.AppendInt(dst, int64(f), 10)
+	case math.Abs(f) >= 1e-3 && math.Abs(f) < 1e4: // these never have an exponent
+		return strconv.AppendFloat(dst, f, 'f', -1, 64)
 	}
 	var tmp [32]byte
 	e := strconv.AppendFloat(tmp[:0], math.Abs(f), 'e', -1, 64) // d.ddde-07

@@ -96,9 +96,15 @@ func (r *Reply) Bulk(b []byte) {
 	at := len(r.Buf)
 	dst := r.Buf[at : at+len(b)+headBytes]
 	i := 4
-	if n := len(b); n < 10 {
+	switch n := uint(len(b)); {
+	case n < 10:
 		dst[0], dst[1], dst[2], dst[3] = '$', '0'+byte(n), '\r', '\n'
-	} else {
+	case n < 100:
+		i, dst[0], dst[1], dst[2], dst[3], dst[4] = 5, '$', '0'+byte(n/10), '0'+byte(n%10), '\r', '\n'
+	case n < 1000:
+		dst[0], dst[1], dst[2], dst[3] = '$', '0'+byte(n/100), '0'+byte(n/10%10), '0'+byte(n%10)
+		i, dst[4], dst[5] = 6, '\r', '\n'
+	default:
 		i = len(appendLongNumber(dst[:0], '$', int64(n)))
 	}
 	i += copy(dst[i:], b)
