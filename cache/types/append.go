@@ -147,6 +147,7 @@ func (t *Container) Rest(work int) {
 		if t.pending > 0 {
 			t.flushTail()
 		}
+		t.s.scratch = nil // it may have the entry that the caller is about to add, so others get another buffer
 		t.s.Pause(*t)
 	}
 }
