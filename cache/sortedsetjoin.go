@@ -375,8 +375,11 @@ func (j *joined) place(hash uint32, member []byte) *uint32 {
 }
 
 func (j *joined) compare(a, b *joinedMember) int {
-	if c := cmp.Compare(a.score, b.score); c != 0 {
-		return c
+	switch { // no score is NaN
+	case a.score < b.score:
+		return -1
+	case a.score > b.score:
+		return 1
 	}
 	return bytes.Compare(j.member(a), j.member(b))
 }
@@ -442,10 +445,13 @@ func storeJoined(s *Space, c *Call, kind joinKind) {
 		return
 	}
 	joined, result := r.run(), s.beginResult(&c.Keys[0])
-	for i := range joined.members.n {
-		m := joined.members.at(i)
-		result.add(joined.member(m), storedScore(c, m.score, joined.members.n, joined.member(m)))
-	}
+	n, limits := joined.members.n, s.encodings(&c.Keys[0])
+	result.z.Fill(n, func(rank int) ([]byte, float64) {
+		m := joined.members.at(rank)
+		member := joined.member(m)
+		result.grown = result.grown || sortedSetGrown(limits, n, member)
+		return member, storedScore(c, m.score, n, member)
+	})
 	result.store(c)
 }
 

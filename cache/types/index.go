@@ -1,6 +1,7 @@
 package types
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 )
@@ -55,6 +56,10 @@ func (t *Container) closeIndex(x *Container) { t.index = index{x.root, x.height}
 // Append is Set for a member that the set does not have. It is faster if many are appended in their order. It returns false if it
 // notices that the set has the member. Twice finds the other cases.
 func (z *SortedSet) Append(member []byte, score float64) (added bool) {
+	if z.root == 0 && z.size >= z.s.members && z.in(z.run, member) < 0 {
+		member = bytes.Clone(member) // it may be in a block
+		z.enlarge(z.appendKey)
+	}
 	member = z.s.keep(member)
 	if k := scoreKey(score); z.append(k, member, member) {
 		z.unindexed++
@@ -63,6 +68,50 @@ func (z *SortedSet) Append(member []byte, score float64) (added bool) {
 	size := z.Len()
 	z.Set(member, score)
 	return z.Len() > size
+}
+
+func (z *SortedSet) appendKey(k uint64, member []byte) { z.Append(member, keyScore(k)) }
+
+// Fill gives an empty set n members, which are distinct and in their order. They must not be elements of containers.
+// It may ask for a member twice, and may pause: see [Container.Rest].
+func (z *SortedSet) Fill(n int, at func(rank int) (member []byte, score float64)) {
+	if n <= z.s.members && z.fillRun(n, at) {
+		return
+	}
+	z.enlarge(z.appendKey)
+	for rank := range n {
+		z.Append(at(rank))
+		z.Rest(1)
+	}
+}
+
+// fillRun is Fill for a small set. It returns false if the members are too long for one.
+func (z *SortedSet) fillRun(n int, at func(rank int) (member []byte, score float64)) bool {
+	size, width := headBytes, fewBytes
+	for rank := range n {
+		member, score := at(rank)
+		size += cost(0, min(len(member), smallBytes))
+		if scoreKey(score)<<(8*fewBytes) != 0 {
+			width = int(z.large)
+		}
+	}
+	size += n * width
+	if size > smallBytes {
+		return false
+	}
+	b := z.change(0, size)[:headBytes+(width+1)*n]
+	setHead(b, n, size)
+	for rank := range n {
+		member, score := at(rank)
+		putKey(b, width, rank, scoreKey(score))
+		b[headBytes+width*n+rank] = byte(min(len(member), long))
+		if len(member) >= long {
+			b = binary.LittleEndian.AppendUint32(b, uint32(len(member)))
+		}
+		b = append(b, member...)
+	}
+	z.size, z.width = n, width
+	return true
 }
 
 // Twice reports whether SortedSet.Append has added a member twice. Such a set must be discarded.

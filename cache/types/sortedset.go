@@ -255,7 +255,7 @@ func (z *SortedSet) Update(member []byte, choose func(old float64, exists bool) 
 // add adds a new member. s is its place.
 func (z *SortedSet) add(s *spot, k uint64, member []byte) {
 	if z.root == 0 && (z.size >= z.s.members || used(z.run)+cost(z.width, len(member)) > smallBytes) {
-		z.enlarge()
+		z.enlarge(z.addNew)
 		z.locate(s, member)
 	}
 	var p path
@@ -306,15 +306,20 @@ func (z *SortedSet) relocate(s *spot, old, k uint64, member []byte) {
 	setLeaf(x.edit(s.entry[0].block), s.entry[0].i, p[0].block)
 }
 
-// enlarge moves the members to blocks and makes the index.
-func (z *SortedSet) enlarge() {
+// addNew is add for a member whose place is not known.
+func (z *SortedSet) addNew(k uint64, member []byte) {
+	var s spot
+	z.locate(&s, member)
+	z.add(&s, k, member)
+}
+
+// enlarge gives the set blocks and an index, to which add has to add the members.
+func (z *SortedSet) enlarge(add func(k uint64, member []byte)) {
 	old := Container{s: z.s, run: bytes.Clone(z.run), size: z.size, width: z.width}
 	z.reset()
 	z.root, z.index.root, z.width = z.alloc(headBytes), z.alloc(headBytes), int(z.large)
 	old.each(0, old.size, false, func(k uint64, member []byte) bool {
-		var s spot
-		z.locate(&s, member)
-		z.add(&s, k, member)
+		add(k, member)
 		return true
 	})
 }
