@@ -39,6 +39,13 @@ type Place[C any] struct {
 	Remind func(at cache.Millis)
 
 	number uint64
+	group  []byte // the reader's group of consumers; nil: it has none, or claims pending entries
+}
+
+// like reports whether two clients wait for the same new entries of one group, so that both can be served or neither.
+func (p *Place[C]) like(o *Place[C]) bool {
+	return p.group != nil && o != nil && o.group != nil && bytes.Equal(p.group, o.group) &&
+		slices.EqualFunc(p.Keys, o.Keys, func(a, b cache.Key) bool { return bytes.Equal(a.Bytes, b.Bytes) })
 }
 
 // Len returns the number of clients.
@@ -52,6 +59,9 @@ func (q *Queues[C]) Join(p *Place[C]) {
 	q.len++
 	q.came++
 	p.number = q.came
+	if p.Reader != nil && p.Remind == nil {
+		p.group = p.Reader.ConsumerGroup()
+	}
 	for i := range p.Keys {
 		k := &p.Keys[i]
 		at := q.find(p.DB, k)
@@ -198,10 +208,15 @@ func (p *Place[C]) Plan(space *cache.Space, now cache.Millis) {
 // next returns the first client that can pop a value from the key now, or nil.
 func (at *Queue[C]) next(space *cache.Space, now cache.Millis) *Place[C] {
 	kind, ok := space.KindOf(at.db, &at.key, now)
+	var passed *Place[C] // the last client that cannot
 	for _, p := range at.places {
-		if !p.Away && (p.Reader == nil && ok && p.Kind == kind || p.Reader != nil && at.reads(p, space, now)) {
+		if p.Away || p.like(passed) {
+			continue
+		}
+		if p.Reader == nil && ok && p.Kind == kind || p.Reader != nil && at.reads(p, space, now) {
 			return p
 		}
+		passed = p
 	}
 	return nil
 }
@@ -221,10 +236,15 @@ func (at *Queue[C]) served(p *Place[C]) bool {
 // client's. It leaves out clients that only read the value. It does not check whether the key has such a value. It returns nil if no client waits.
 func (q *Queues[C]) First(db int, k *cache.Key, kinds []cache.Kind) (p *Place[C], key int) {
 	if at := q.find(db, k); at != nil {
+		var passed *Place[C]
 		for _, p := range at.places {
-			if !p.Away && slices.Contains(kinds, p.Kind) && (p.Reader == nil || p.Reader.Cmd.Flags&cache.Write != 0 && !at.served(p)) {
+			if p.Away || !slices.Contains(kinds, p.Kind) || p.like(passed) {
+				continue
+			}
+			if p.Reader == nil || p.Reader.Cmd.Flags&cache.Write != 0 && !at.served(p) {
 				return p, at.numberIn(p)
 			}
+			passed = p
 		}
 	}
 	return nil, 0
