@@ -3,7 +3,10 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
+	"sync"
 
+	"duva/actor"
 	"duva/cluster/internal/broadcast"
 	"duva/cluster/internal/level"
 	"duva/cluster/node"
@@ -16,8 +19,51 @@ import (
 // versionChannel is the channel on which each node announces the version of the topology after each change.
 const versionChannel = "__cluster__:topology"
 
-// broadcast implements node.Ports.Broadcast.
-func (m *Member) broadcast(to [20]byte, frame []byte) { m.links.Send(to, peer.Broadcast, frame) }
+// broadcast implements node.Ports.Broadcast. The frames of a batch share one write to each peer if their publishers
+// wait for them. Any other frame leaves at once: after its reply, the client may publish again at another node.
+func (m *Member) broadcast(to [20]byte, frame []byte) {
+	if !broadcast.Awaited(frame) {
+		m.links.Send(to, peer.Broadcast, frame)
+		return
+	}
+	m.links.Queue(to, peer.Broadcast, frame)
+	if m.unflushed.add(to) && !m.sys.Postpone(actor.Emit, m.flushBroadcasts) {
+		m.flushBroadcasts()
+	}
+}
+
+// flushBroadcasts writes the frames that broadcast has queued.
+func (m *Member) flushBroadcasts() {
+	var room [8]raft.NodeID
+	for _, to := range m.unflushed.take(room[:0]) {
+		m.links.Flush(to)
+	}
+}
+
+// unflushed is the set of peers for which broadcast has queued frames.
+type unflushed struct {
+	mu    sync.Mutex
+	peers []raft.NodeID
+}
+
+// add adds a peer, and reports whether the set was empty.
+func (u *unflushed) add(id raft.NodeID) (first bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	first = len(u.peers) == 0
+	if !slices.Contains(u.peers, id) {
+		u.peers = append(u.peers, id)
+	}
+	return first
+}
+
+// take moves the peers to the end of a list.
+func (u *unflushed) take(list []raft.NodeID) []raft.NodeID {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	list, u.peers = append(list, u.peers...), u.peers[:0]
+	return list
+}
 
 // hearBroadcast handles a frame of broadcast. If this node cannot answer yet, the sender repeats its probe.
 func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {

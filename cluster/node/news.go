@@ -1,6 +1,10 @@
 package node
 
-import "sync"
+import (
+	"sync"
+
+	"duva/actor"
+)
 
 // newsQueue holds everything for subscribers that waits for the node actor, in order: messages of other nodes,
 // keyspace events, and the requests that complete after them. The actor's mailbox would drop a burst of short
@@ -33,7 +37,14 @@ func (n *Node) queueNews(m nodeMessage) { n.addNews(m, 0) }
 
 func (n *Node) addNews(m nodeMessage, bytes int) {
 	first := n.nodeActor.news.add(m, bytes)
-	if first && !n.nodeRef.Tell(newsWaiting{}) {
+	if first && !n.sys.Postpone(actor.Collect, n.runNews) && !n.nodeRef.Tell(newsWaiting{}) {
+		n.certainly(newsWaiting{})
+	}
+}
+
+// runNews lets the node actor handle all news of a batch on the goroutine of that batch, which wakes no worker.
+func (n *Node) runNews() {
+	if !n.nodeRef.TellHere(newsWaiting{}) {
 		n.certainly(newsWaiting{})
 	}
 }

@@ -140,13 +140,26 @@ func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 		case a.node.Clustered() && len(m.Channel)+len(m.Text) > broadcast.MaxBytes:
 			call.Reply.Error(errLongMessage)
 		case a.node.shared.LooksStandalone():
-			here, reply := a.channels.deliver(m), c.later()
-			a.broadcaster.publish(m, func(others int) { reply(func(r *resp.Reply) { r.Int(int64(here + others)) }) })
+			a.publishCounted(m, c.work)
 		default:
 			a.broadcaster.publish(m, nil)
 			call.Reply.Int(int64(a.channels.deliver(m)))
 		}
 	}
+}
+
+// publishCounted sends a message to the subscribers of all nodes, and replies with their number. The turn that has the
+// last receipt completes the round; Client.later would need a timer for that.
+func (a *nodeActor) publishCounted(m broadcast.Message, w *work) {
+	here, counted := a.channels.deliver(m), false
+	a.broadcaster.publish(m, func(others int) {
+		counted = true
+		w.round.NodeCall().Reply.Int(int64(here + others))
+		if w.later {
+			w.answered()
+		}
+	})
+	w.later = !counted
 }
 
 // publishScripted sends the message of a script to the subscribers of all nodes. It drops one for a reserved channel:

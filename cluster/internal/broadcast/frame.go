@@ -65,3 +65,6 @@ func parse(b []byte) (f frame, ok bool) {
 	f.channel, f.text = f.text[:f.count], f.text[f.count:]
 	return f, true
 }
+
+// Awaited reports whether a frame is a message whose publisher waits for the receipts, or such a receipt.
+func Awaited(b []byte) bool { return len(b) >= headBytes && flags(b[1])&counted != 0 }
