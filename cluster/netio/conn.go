@@ -257,7 +257,7 @@ func (c *conn) deliver() bool {
 // emit is the callback of RawConn.Control.
 func (c *conn) emit(fd uintptr) {
 	c.client.EmitPushed(c.out.get())
-	c.passed = c.out.try(fd) && !c.client.Resume(c.unread || c.ahead != nil && c.ahead.bytes > 0)
+	c.passed = c.out.try(fd) && !c.client.Resume(c.unread || c.ahead != nil && c.ahead.bytes > 0) && !c.calmed()
 }
 
 // readable is the callback of RawConn.Read. It serves the client until nothing is left to read, and returns

@@ -28,7 +28,10 @@
 // Without TLS, one system call reads the commands of up to 32 clients, and one writes their replies: see package burst.
 //
 //	goroutine --- waits for input, and is not special ---> loop
-//	          <-- subscribes, waits for a value, does not take its replies, runs a long command ---
+//	          <-- tracks keys, is paused, does not take its replies, runs a long command ---
+//
+// Subscribers and blocked clients stay in their loop. Each gets the messages of a turn in one write, before the replies
+// to the clients of that loop that have caused them.
 //
 // A client that has left its loop returns after 64 reads without such a need. A loop never blocks, and lets other
 // goroutines run once a millisecond. While it is busy it does not sleep between two requests, but pauses for 50 us. For a single

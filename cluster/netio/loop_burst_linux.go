@@ -107,7 +107,7 @@ func (l *loop) share() {
 
 // reply writes the reply of a shared round, or leaves a copy for writeReplies.
 func (l *loop) reply(c *conn, out []byte) {
-	switch b, fd := &l.bursts, c.member.seat.fd; {
+	switch {
 	case c.member.sealed != nil:
 		if c.writeSealed(out) {
 			l.step(c, l.answered(c))
@@ -115,15 +115,22 @@ func (l *loop) reply(c *conn, out []byte) {
 			l.step(c, turn.Special)
 		}
 	case len(out) > burstReply:
-		n, errno := writeFD(uintptr(fd), out)
+		n, errno := writeFD(uintptr(c.member.seat.fd), out)
 		l.step(c, l.written(c, out, n, errno))
 	default:
-		t := &b.writes[b.unsent]
-		t.FD, t.Bytes = fd, append(t.Bytes[:0], out...)
-		if b.unsent++; b.unsent == burst.Most {
-			l.writeReplies()
-		}
+		l.queue(c, out)
 	}
+}
+
+// queue leaves a copy of a client's output for writeReplies. If there is no room, it first writes that of the others.
+func (l *loop) queue(c *conn, out []byte) {
+	b := &l.bursts
+	if b.unsent == burst.Most {
+		l.writeReplies()
+	}
+	t := &b.writes[b.unsent]
+	t.FD, t.Bytes = c.member.seat.fd, append(t.Bytes[:0], out...)
+	b.unsent++
 }
 
 // writeReplies writes the replies that wait, and reports whether there were any.

@@ -19,6 +19,7 @@ func (*loops) stop()           {}
 func (*loops) stir()           {}
 
 func (c *conn) mayJoin() bool { return false }
+func (c *conn) calmed() bool  { return false }
 func (c *conn) join() bool    { panic("netio: no loops on this system") }
 
 func (*incoming) mayVisit(*peer.Input) bool                { return false }

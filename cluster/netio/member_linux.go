@@ -17,10 +17,11 @@ import (
 
 // member is the part of a conn that belongs to its loop. The zero value is that of a connection with a goroutine.
 type member struct {
-	never bool // no loop may serve the client
-	joins bool // a loop has to continue
-	left  bool // the client has just left its loop
-	calm  int  // reads until the client may return to a loop
+	never      bool // no loop may serve the client
+	joins      bool // a loop has to continue
+	left       bool // the client has just left its loop
+	calm       int  // reads until the client may return to a loop
+	subscribed bool // the client has had a subscription while it had a goroutine
 
 	turn    turn.Client
 	shares  bool  // the client's command is in a shared round
@@ -71,6 +72,9 @@ func (c *conn) mayJoin() bool {
 		m.calm = calmRounds
 		return false
 	}
+	if !m.subscribed && c.client.Subscribed() { // most subscribers send nothing more
+		m.subscribed, m.calm = true, 0
+	}
 	if m.calm > 0 {
 		m.calm--
 		return false
@@ -78,9 +82,21 @@ func (c *conn) mayJoin() bool {
 	return true
 }
 
+// calmed counts a write of messages to a subscriber as a read, and reports whether it may now return to a loop.
+func (c *conn) calmed() bool {
+	m := &c.member
+	if m.calm == 0 || !c.client.OnlySubscribes() {
+		return false
+	}
+	m.calm--
+	return m.calm == 0
+}
+
 // special reports whether the client needs a goroutine of its own.
 func (c *conn) special() bool {
-	return c.client.Postponed() || c.client.Listens() || c.client.Obstructed() || c.client.Observes() || c.done
+	client := c.client
+	return client.Postponed() && (!client.Blocked() || c.ahead != nil && c.ahead.bytes > 0) ||
+		client.Listens() && !client.OnlySubscribes() || client.Obstructed() || client.Observes() || c.done
 }
 
 // join passes the client to its loop. It returns false if that is impossible. Then the goroutine has to continue.

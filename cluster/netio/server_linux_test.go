@@ -11,7 +11,7 @@ import (
 func TestTCPKeepaliveZeroTurnsTheProbesOff(t *testing.T) {
 	for seconds, want := range map[string]int{"0": 0, "300": 1} {
 		n := startNode(t, "tcp", "--tcp-keepalive", seconds)
-		n.dial().do("SUBSCRIBE", "channel") // a subscriber keeps its net.Conn
+		n.dial().do("MONITOR") // a monitor keeps its net.Conn
 		var raw syscall.RawConn
 		n.server.each(func(c *conn) { raw = must(c.nc.(syscall.Conn).SyscallConn()) })
 		require.NoError(t, raw.Control(func(fd uintptr) {

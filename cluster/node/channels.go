@@ -89,6 +89,8 @@ type subscriptions struct {
 	of    [channelKinds]map[string]*subscription
 	lens  [channelKinds]atomic.Int64
 	bytes atomic.Int64 // memory of all subscriptions
+
+	invalidated atomic.Bool // the client has subscribed to the channel for invalidations
 }
 
 // len returns the number of subscriptions of one kind. s may be nil.
@@ -123,6 +125,9 @@ func (h *channels) add(c *Client, kind channelKind, name string) {
 	s := &subscription{client: c, subs: subs, channel: ch, at: len(ch.subscribers)}
 	ch.subscribers = append(ch.subscribers, s)
 	own[ch.name] = s
+	if name == invalidations {
+		subs.invalidated.Store(true)
+	}
 	subs.lens[kind].Add(1)
 	subs.bytes.Add(int64(subscriptionBytes + len(name)))
 	h.bytes += int64(subscriptionBytes + len(name))

@@ -39,6 +39,7 @@ type Client struct {
 	account   account
 	stopped   bool // a pause or the lack of a leader has stopped the round under way
 	lengthy   bool // StartBrief has parsed a round, and has not begun it
+	retries   bool // see Retries
 	hasty     bool // it has written while cuts were short of memory: see awaitCuts
 	plain     bool // the session was Plain when it had run all commands: see Sharing
 	long      bool // the last read or write was too long for a shared round
@@ -551,6 +552,7 @@ func (c *Client) Finished() bool {
 // returns false, the round is complete, or stopped at a pause.
 func (c *Client) Emit(out *resp.Reply) (more bool) {
 	w := c.work
+	c.retries = false
 	if w.briefed {
 		c.endBriefing(w)
 		return true
@@ -561,6 +563,7 @@ func (c *Client) Emit(out *resp.Reply) (more bool) {
 			c.resumeLeg(w, leg, out)
 			return true
 		}
+		c.retries = true
 		return c.resume(w, i)
 	}
 	if rest := w.round.Remainder(); rest != nil {
@@ -617,6 +620,10 @@ func (c *Client) Emit(out *resp.Reply) (more bool) {
 	c.EmitPushed(out)
 	return false
 }
+
+// Retries reports whether the last Emit has only sent a batch again, for example a BLPOP that needs all shard actors.
+// The driver need not write its output before the next Emit.
+func (c *Client) Retries() bool { return c.retries }
 
 // Unwritten returns the memory in bytes of the replies that the last Emit has left in the round. An actor may be adding
 // others meanwhile, which do not count. Nor do the values that replies share.

@@ -162,26 +162,33 @@ const pieceBytes = 64 << 10
 // pieces is a queue of messages. Each message lies within one piece. A full piece is never moved to a larger one: an
 // inbox may hold 64 MB, and whoever pushes a message would have to wait for the copy.
 type pieces struct {
-	only  []byte // a shared message, if no other one waits: most messages are written before the next one comes
-	list  [][]byte
+	list  [][]byte // a shared message is a piece without room
 	bytes int
 }
 
-// share appends b, which must not change, without a copy if no other message waits.
+// sharedPieces is the number of messages that an inbox refers to. It copies further ones, which then take less memory.
+const sharedPieces = 16
+
+// share appends b, which must not change, without a copy if few other messages wait.
 func (p *pieces) share(b []byte) {
-	if p.bytes > 0 {
+	if len(p.list) >= sharedPieces {
 		p.add(b)
 		return
 	}
-	p.only, p.bytes = b, len(b)
+	p.list, p.bytes = append(p.list, slices.Clip(b)), p.bytes+len(b)
+}
+
+// reset empties the queue. It keeps a short list for the next messages.
+func (p *pieces) reset() {
+	clear(p.list)
+	p.list, p.bytes = p.list[:0], 0
+	if cap(p.list) > 2*sharedPieces {
+		p.list = nil
+	}
 }
 
 // add appends a copy of b.
 func (p *pieces) add(b []byte) {
-	if first := p.only; first != nil {
-		p.only, p.bytes = nil, 0
-		p.add(first)
-	}
 	last, room := len(p.list)-1, 0
 	if last >= 0 {
 		room = cap(p.list[last])
@@ -305,13 +312,13 @@ func (c *Client) EmitPushed(out *resp.Reply) (reason string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.pushed.bytes > 0 {
-		out.Buf = append(slices.Grow(out.Buf, in.pushed.bytes), c.adapt(in.pushed.only)...)
+		out.Buf = slices.Grow(out.Buf, in.pushed.bytes)
 		for _, piece := range in.pushed.list {
 			out.Buf = append(out.Buf, c.adapt(piece)...)
 		}
 		c.node.countPushed(-in.pushed.bytes)
 		in.leaving.Store(int64(out.Len()))
-		in.pushed = pieces{}
+		in.pushed.reset()
 		if c.sess.Subscribed() {
 			c.noteSubscriptions() // the node may have ended some: see channels.dropShards
 		}

@@ -32,13 +32,13 @@ func TestSubscribersShareAMessage(t *testing.T) {
 	var a, b pieces
 	a.share(message)
 	b.share(message)
-	assert.Same(t, &message[0], &a.only[0])
+	assert.Same(t, &message[0], &a.list[0][0])
 	b.share(message)
 	assert.Equal(t, string(message)+string(message), string(bytes.Join(b.list, nil)))
-	assert.Nil(t, b.only)
+	assert.Same(t, &message[0], &b.list[1][0])
 	assert.Equal(t, 2*len(message), b.bytes)
 
 	c := Client{switched: true} // from RESP3 to RESP2
-	assert.Equal(t, "*"+string(message[1:]), string(c.adapt(a.only)))
+	assert.Equal(t, "*"+string(message[1:]), string(c.adapt(a.list[0])))
 	assert.Equal(t, byte('>'), message[0], "the message of the others has changed")
 }

@@ -40,6 +40,20 @@ func (c *Client) OnMessage(write func() bool) {
 	c.inbox.mu.Unlock()
 }
 
+// Blocked reports whether the client is Postponed only until its inbox has the reply to a command such as BLPOP.
+func (c *Client) Blocked() bool { return c.awaitsAnswer() && !c.stopped && !c.sess.Postponed() }
+
+// briefSubscriptions is the memory of as many subscriptions as Client.Close ends in about a millisecond.
+const briefSubscriptions = 256 << 10
+
+// OnlySubscribes reports whether the client Listens only to a moderate number of ordinary channels, so that its driver
+// may gather the messages. Invalidations need OnMessage, which writes them before the reply to the writer.
+func (c *Client) OnlySubscribes() bool {
+	subs := c.public.subs.Load()
+	return subs != nil && subs.bytes.Load() <= briefSubscriptions && !subs.invalidated.Load() &&
+		c.public.tracker.Load() == nil && !c.monitors && !c.sess.Monitoring()
+}
+
 // Answered reports whether EmitPushed has emitted the value for which the client waited. Then the driver must call Start, although
 // there may be no new input.
 func (c *Client) Answered() bool { return c.waits && c.answered }
@@ -53,7 +67,7 @@ func (c *Client) Resume(unread bool) (more bool) {
 	if unread || c.stopped || c.withdrawn || c.sess.Pending() {
 		return true
 	}
-	c.waits, c.answered = false, false
+	c.waits, c.answered, c.plain = false, false, c.sess.Plain()
 	return false
 }
 

@@ -5,9 +5,9 @@
 // which usually leads to the next event:
 //
 //	event, from the kernel or the node       action            results
-//	Readable, HungUp, Called, Next     -->   Read         -->  Input, Filled, Empty, Ended
+//	Readable, HungUp, Called, Next     -->   Read         -->  Input, Filled, Empty, Deferred, Ended
 //	                                         Run          -->  Answered, Waits ... Done, Ended, Special
-//	                                         Tell         -->  Answered, Ended, Special
+//	                                         Tell         -->  Answered, Waits, Resumed, Ended, Special
 //	                                         Later        -->  Next, after the other clients
 //	                                         Rest, Leave, Close
 //
@@ -19,6 +19,6 @@
 //
 // # Special clients
 //
-// Few clients need more than short commands and replies: they subscribe to channels, wait for a value, or do not read their
+// Few clients need more than short commands and replies: they track keys, wait for the end of a pause, or do not read their
 // replies. Such a client leaves the loop and gets a goroutine, which may block.
 package turn

@@ -19,10 +19,12 @@ const (
 	Filled   // Read: some bytes; the socket may have more
 	Empty    // Read: nothing
 	Ended    // any action: the connection cannot be used any more
-	Waits    // Run: an actor has yet to complete the commands
+	Waits    // Run, Tell: an actor has yet to complete the commands, or the output leaves with that of others
 	Done     // after Waits: the commands are complete
 	Answered // Run, Tell: everything is done and written
 	Special  // Run, Tell: the client needs a goroutine of its own
+	Deferred // Read: the client is blocked, so its input stays in the socket until the next Tell
+	Resumed  // Tell: the client is no longer blocked, and has further commands
 )
 
 // Action is the next step of the loop for a client.
@@ -45,6 +47,8 @@ type Client struct {
 	unread bool   // there may be input
 	hungUp bool   // the other end has closed: reads return input until one returns the end
 	called bool   // the node has a message for the client, or the connection must be closed
+	told   bool   // there was a Tell since the last Read
+	parked bool   // there may be input, which the client cannot take before the next Tell
 }
 
 // Gone reports whether the client has left the loop. All its events are ignored then.
@@ -81,6 +85,11 @@ func (c *Client) Step(e Event) Action {
 	case Empty:
 		c.unread = false
 		return c.next()
+	case Deferred:
+		c.unread, c.parked = false, true
+		return c.next()
+	case Resumed:
+		c.doing = Run
 	case Next:
 		return c.next()
 	case Answered:
@@ -100,10 +109,11 @@ func (c *Client) Step(e Event) Action {
 // next chooses the next action when the last one is complete.
 func (c *Client) next() Action {
 	switch {
-	case c.called:
-		c.called, c.doing = false, Tell
+	case c.called && !(c.unread && c.told): // a stream of messages must not keep a subscriber from unsubscribing
+		c.called, c.told, c.doing = false, true, Tell
+		c.unread, c.parked = c.unread || c.parked, false
 	case c.unread:
-		c.doing = Read
+		c.told, c.doing = false, Read
 	default:
 		c.doing = None
 		return Rest
@@ -116,11 +126,13 @@ func follows(e Event, a Action) bool {
 	switch e {
 	case Next:
 		return a == Later
-	case Input, Filled, Empty:
+	case Input, Filled, Empty, Deferred:
 		return a == Read
-	case Waits, Done:
+	case Resumed:
+		return a == Tell
+	case Done:
 		return a == Run
-	case Answered, Special:
+	case Waits, Answered, Special:
 		return a == Run || a == Tell
 	case Ended:
 		return a == Read || a == Run || a == Tell

@@ -8,9 +8,10 @@ import (
 
 // world is a socket in the kernel, a node, and a loop that serves one client. Each byte of its script is a choice.
 type world struct {
-	c      Client
-	action Action // the last one, without a result yet
-	waits  bool   // Run waits for an actor
+	c       Client
+	action  Action // the last one, without a result yet
+	blocked bool   // until the next Tell
+	waits   bool   // Run waits for an actor
 
 	input, edges  int  // bytes that the client has sent and the loop has not read; reports that the loop has not seen
 	ended         bool // the client has closed
@@ -84,6 +85,10 @@ func (w *world) act(b byte) {
 	case Later:
 		w.step(Next)
 	case Read:
+		if w.blocked {
+			w.step(Deferred)
+			return
+		}
 		n := min(w.input, bufferBytes)
 		w.input -= n
 		switch {
@@ -105,6 +110,10 @@ func (w *world) act(b byte) {
 			w.waits = true
 			w.step(Waits)
 			w.action = Run
+		case b == 3 || b == 4: // the call for the reply may be reported at any time
+			w.blocked = true
+			w.calls++
+			w.step(Answered)
 		case b == 31:
 			w.step(Special)
 		case b == 30:
@@ -113,8 +122,12 @@ func (w *world) act(b byte) {
 			w.step(Answered)
 		}
 	case Tell:
-		w.untold = w.calls
-		w.step(Answered)
+		result := Answered
+		if w.blocked && b%2 == 1 {
+			result = Resumed
+		}
+		w.untold, w.blocked = w.calls, false
+		w.step(result)
 	}
 }
 
@@ -170,4 +183,14 @@ func TestAnImpossibleEventPanics(t *testing.T) {
 		}
 	}()
 	new(Client).Step(Input)
+}
+
+func TestAStreamOfMessagesDoesNotHoldInputBack(t *testing.T) {
+	var c Client
+	for _, e := range []Event{Called, Readable, Called, Answered} {
+		c.Step(e)
+	}
+	if a := c.Step(Next); a != Read {
+		t.Errorf("action %d follows a Tell, although there is input", a)
+	}
 }

@@ -1,0 +1,79 @@
+package netio
+
+import (
+	"io"
+
+	"duva/cluster/netio/turn"
+)
+
+// This file serves the subscribers and the blocked clients of a loop. Their messages gather in their inboxes, so each
+// gets one write in a turn. The replies to the commands that have caused the messages leave behind them:
+//
+//	run PUBLISH and RPUSH, hold their replies --> write the messages --> write the held replies
+
+// tell writes the messages of the node, and ends the connection if the node has cut off the client or the server stops.
+func (l *loop) tell(c *conn) turn.Event {
+	c.member.buffers = true
+	cut := c.client.EmitPushed(c.out.get())
+	switch {
+	case cut != "":
+		c.send()
+		c.err = cutOff(cut)
+		return turn.Ended
+	case l.srv.stopping.Load():
+		if !c.send() || !c.client.Withdraw() || sending(uintptr(c.member.seat.fd)) {
+			return turn.Special
+		}
+		c.err = io.EOF
+		return turn.Ended
+	case !c.client.Resume(false):
+		return l.sendSoon(c)
+	case !c.send(): // at once, because the commands behind the blocking one may take long
+		return turn.Special
+	}
+	return turn.Resumed
+}
+
+// watch replaces a read while the client is blocked: see conn.left. A client that has only closed its sending side
+// still gets a reply that is in its inbox.
+func (l *loop) watch(c *conn) turn.Event {
+	if hungUp(uintptr(c.member.seat.fd)) && !c.client.Called() {
+		c.err = io.EOF
+		return turn.Ended
+	}
+	return turn.Deferred
+}
+
+// hold keeps the replies of a client until the end of the turn if messages may have to precede them, and reports
+// whether it does. Beyond turnEvents clients it keeps no more.
+func (l *loop) hold(c *conn) bool {
+	if l.srv.node.Woken() == l.woken || len(l.held) == turnEvents || c.out.reply == nil || c.out.reply.Len() == 0 ||
+		c.client.Closing() || c.client.Sync().Asked {
+		return false
+	}
+	l.held = append(l.held, c)
+	return true
+}
+
+// writeHeld writes the replies that hold has kept.
+func (l *loop) writeHeld() {
+	for _, c := range l.held {
+		l.step(c, l.sendSoon(c))
+	}
+	clear(l.held)
+	l.held = l.held[:0]
+	l.writeReplies()
+}
+
+// sendSoon writes the output of a client, or leaves it for writeReplies.
+func (l *loop) sendSoon(c *conn) turn.Event {
+	switch out := c.out.reply; {
+	case out.Len() > 0 && out.Len() <= burstReply && !out.HasParts() && c.member.sealed == nil:
+		l.queue(c, out.Buf)
+		c.out.release()
+		return turn.Waits
+	case !c.send():
+		return turn.Special
+	}
+	return l.answered(c)
+}
