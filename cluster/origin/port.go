@@ -30,6 +30,9 @@ type Found struct {
 
 	// Firm reports whether the origin forbids the use of the value after its TTL, even while the origin is down.
 	Firm bool
+
+	// Warning says which part of the origin's answer the value lacks, and how to change the line; "": none.
+	Warning string
 }
 
 // Size returns the bytes of the value.

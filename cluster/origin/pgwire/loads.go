@@ -1,6 +1,11 @@
 package pgwire
 
-import "duva/cluster/origin"
+import (
+	"fmt"
+
+	"duva/cluster/internal/rows"
+	"duva/cluster/origin"
+)
 
 // Arg is a parameter of a statement. A nil Value is NULL.
 type Arg struct {
@@ -24,20 +29,22 @@ type Loads struct {
 	Answers    []Answer // of the first keys; the others have not arrived yet
 
 	found    origin.Found
-	bound    bool // the server has accepted the key of the next answer
-	got      bool // the row of the next answer has arrived
-	apart    bool // each key is a pipeline of its own
-	awaiting int  // pipelines that the server has not finished
+	value    rows.Value // takes the place of found if the line has the option rows
+	bound    bool       // the server has accepted the key of the next answer
+	got      int        // rows of the next answer that have arrived
+	apart    bool       // each key is a pipeline of its own
+	awaiting int        // pipelines that the server has not finished
 	row      [][]byte
 }
 
 // Begin implements Talk. It appends the requests for all keys without an answer.
 func (l *Loads) Begin(out []byte) []byte {
+	l.value.Form = l.Statements.get.form
 	var p pipeline
 	var room [8]Arg
 	get := &l.Statements.get.statement
 	for _, key := range l.Keys[len(l.Answers):] {
-		out = p.execute(out, get, 1, l.Statements.appendKey(room[:0], get, key.Stars))
+		out = p.execute(out, get, 1+l.Statements.get.further, l.Statements.appendKey(room[:0], get, key.Stars))
 		if l.apart {
 			out, p = appendSync(out), pipeline{}
 			l.awaiting++
@@ -59,22 +66,22 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 	case kindBindComplete:
 		l.bound = true
 	case kindDataRow:
-		if l.got {
-			return out, false, unexpected(kind) // one row was requested
-		}
-		if l.row, err = parseRow(l.row[:0], body); err != nil {
-			return out, false, err
-		}
-		l.got = true
-		l.found, err = l.Statements.get.found(l.row)
+		err = l.addRow(body)
 	case kindCommandComplete, kindSuspended, kindEmptyQuery:
-		err = l.answer(Answer{Found: l.found})
+		a := Answer{Found: l.found}
+		if l.value.Form.Most > 0 {
+			a.Found, a.Err = l.value.Found()
+		}
+		err = l.answer(a)
 	case kindError:
 		problem := parseError(body)
 		if outdated(problem) {
 			return out, false, verdict(problem)
 		}
-		if !l.bound && unfit(problem) {
+		if l.got > 0 && l.Statements.own && l.value.Form.Most == 0 { // only the search for a second row has failed
+			return out, false, l.answer(Answer{Found: l.found})
+		}
+		if !l.bound && unfit(problem) || misspelled(problem) {
 			problem = nil // no such key can exist
 		}
 		if e, ok := problem.(*Error); ok && e.Code == "42501" && !e.within { // a right is missing
@@ -99,11 +106,35 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 	return out, false, err
 }
 
+// addRow reads a row of the next answer.
+func (l *Loads) addRow(body []byte) (err error) {
+	q := &l.Statements.get
+	if l.row, err = parseRow(l.row[:0], body); err != nil {
+		return err
+	}
+	switch {
+	case l.got > q.further || len(l.row) == 0:
+		return unexpected(kindDataRow)
+	case len(l.row) != len(q.columns):
+		return fmt.Errorf("the server sent a row of %d columns; want %d", len(l.row), len(q.columns))
+	case q.form.Most > 0:
+		l.value.Add(l.row)
+	case l.got == 0:
+		l.found = q.found(l.row)
+	case q.warning == "":
+		l.found.Warning = rows.SecondRow
+	default:
+		l.found.Warning += "; " + rows.SecondRow
+	}
+	l.got++
+	return nil
+}
+
 func (l *Loads) answer(a Answer) error {
 	if len(l.Answers) == len(l.Keys) {
 		return unexpected(kindCommandComplete)
 	}
 	l.Answers = append(l.Answers, a)
-	l.found, l.bound, l.got = origin.Found{}, false, false
+	l.found, l.value, l.bound, l.got = origin.Found{}, rows.Value{Form: l.value.Form}, false, 0
 	return nil
 }

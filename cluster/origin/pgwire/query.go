@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/rows"
 	"duva/cluster/origin"
 )
 
@@ -33,6 +34,12 @@ type Source struct {
 
 	// Pooled means that each transaction may run in another session of the server, so no statement is kept there.
 	Pooled bool
+
+	Columns string // the only columns of the Table that are used, with commas between them; "": all
+	Rows    int    // a value has all rows of Get, which may be this many; 0: it has the first one
+
+	// Canonical means that a key of Get is absent unless the server would write its stars in the same way.
+	Canonical bool
 }
 
 // deadlineColumn returns the name of the column for Source.Expires, or "".
@@ -83,6 +90,9 @@ func (s *Statements) nameOf(kind string) string {
 
 // appendKey appends the arguments of get or del.
 func (s *Statements) appendKey(args []Arg, of *statement, stars [][]byte) []Arg {
+	if s.source.Canonical && of == &s.get.statement {
+		return appendKey(args, stars[:min(len(stars), len(of.params)/2)])
+	}
 	if s.own {
 		return of.appendArgs(args, stars...)
 	}
@@ -97,6 +107,10 @@ type query struct {
 	statement
 	names   [][]byte // the fields of a hash; nil if the value is a string
 	expires bool     // the last column has the seconds until the row expires
+
+	form    rows.Form // zero if the value is the first row
+	further int       // the number of rows that a load asks for after the first
+	warning string    // for each origin.Found
 }
 
 // Prepare prepares the statements of a Source. It asks the server for the columns of the table and of the result first.
@@ -195,6 +209,9 @@ func (p *Prepare) useTable(out []byte) ([]byte, bool, error) {
 	case len(t.key) != p.Source.Stars:
 		return out, false, refuse("the primary key of the table %s has %d columns, but the pattern has %d stars", t.name, len(t.key), p.Source.Stars)
 	}
+	if err := p.table.restrict(&p.Source); err != nil {
+		return out, false, err
+	}
 	if err := p.table.setDeadline(p.Source.Expires); err != nil {
 		return out, false, err
 	}
@@ -215,17 +232,11 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		return out, false, unexpected(kindReady)
 	}
 	d := p.described[len(p.described)-1]
-	own, deadline := p.Source.Table == "", p.table.deadline
+	own := p.Source.Table == ""
 	if own && len(d.params) > p.Source.Stars {
 		return out, false, refuse("the query has %d parameters, but the pattern has %d stars", len(d.params), p.Source.Stars)
 	}
-	if own {
-		var err error
-		if deadline, err = deadlineAmong(d.columns, p.Source.Expires); err != nil {
-			return out, false, err
-		}
-	}
-	q, err := shape(get, p.Source.As, deadline, d.columns)
+	q, err := p.queryOf(get, d)
 	if err != nil {
 		return out, false, err
 	}
@@ -258,6 +269,9 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 		}
 		for i, s := range list {
 			s.describe(&p.described[i])
+		}
+		if q.form.Most > 0 && !q.form.JSON() && len(all.get.columns) != len(d.columns) {
+			return out, false, errChanged
 		}
 		if n, most := len(all.set.params), p.Source.Stars+2; n > most { // the stars, the value and the deadline
 			return out, false, refuse("the statement set has %d parameters; want at most %d", n, most)
@@ -327,21 +341,18 @@ func shape(get, as, deadline string, columns []column) (*query, error) {
 
 // found returns the value in a row. A hash has no field for a column that is NULL. The key does not exist if all columns are
 // NULL, or if the row has expired.
-func (q *query) found(row [][]byte) (origin.Found, error) {
-	if len(row) != len(q.columns) {
-		return origin.Found{}, fmt.Errorf("the server sent a row of %d columns; want %d", len(row), len(q.columns))
-	}
-	var f origin.Found
+func (q *query) found(row [][]byte) origin.Found {
+	f := origin.Found{Warning: q.warning}
 	if q.expires {
 		var expired bool
 		if f.TTL, expired = timeLeft(string(row[len(row)-1])); expired {
-			return origin.Found{}, nil
+			return origin.Found{}
 		}
 		f.Firm, row = f.TTL > 0, row[:len(row)-1]
 	}
 	if q.names == nil {
 		f.Exists, f.Value = row[0] != nil, slices.Clone(row[0])
-		return f, nil
+		return f
 	}
 	for i, value := range row {
 		if value != nil {
@@ -349,7 +360,7 @@ func (q *query) found(row [][]byte) (origin.Found, error) {
 		}
 	}
 	f.Exists = f.Fields != nil
-	return f, nil
+	return f
 }
 
 // timeLeft reads a number of seconds. The result is 0 if there is no limit.

@@ -89,6 +89,9 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 }
 
 func (t *table) noColumn(name string) error {
+	if t.selected != nil {
+		return refuse("%.100q is not in the option columns of the line", name)
+	}
 	return refuse("the table %s has no column %.100q", t.name, name)
 }
 

@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type table struct {
 	deadline string         // the plain name of the column that says when a row expires; "": there is none
 	guessed  bool           // the line does not name that column, so it may be an ordinary one
 	ruled    bool           // the table has rules
+	selected []string       // the expressions of a load; nil: all columns
 
 	layout   string // changes when the columns do: see layoutOf
 	settings string // of the session, as far as the text of a key depends on them
@@ -108,7 +110,9 @@ func (t *table) where() string {
 	return " WHERE " + strings.Join(all, " AND ")
 }
 
-func (t *table) get() string { return "SELECT t.* FROM " + t.path + " t" + t.where() }
+func (t *table) get() string {
+	return "SELECT " + cmp.Or(strings.Join(t.selected, ", "), "t.*") + " FROM " + t.path + " t" + t.where()
+}
 
 // appendKey appends the arguments for where.
 func appendKey(args []Arg, stars [][]byte) []Arg {

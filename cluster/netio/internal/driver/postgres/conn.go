@@ -15,6 +15,7 @@ import (
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin"
 	"duva/cluster/origin/pgwire"
+	"duva/config"
 )
 
 // conn is a connection to a PostgreSQL server.
@@ -39,6 +40,8 @@ func source(l *driver.Line) pgwire.Source {
 	return pgwire.Source{
 		Table: s.Table, Get: s.Get, Set: s.Set, Del: s.Del, As: s.As, Expires: s.Expires,
 		Stars: strings.Count(s.Pattern, "*"), Name: strconv.Itoa(l.Number),
+		Columns: strings.Join(s.Columns, ","), Rows: s.Rows,
+		Canonical: slices.ContainsFunc(s.Depends, func(d config.Dependency) bool { return d.Columns != nil }),
 	}
 }
 
