@@ -113,7 +113,7 @@ func (l *Loads) addRow(body []byte) (err error) {
 		return err
 	}
 	switch {
-	case l.got > q.further || len(l.row) == 0:
+	case l.got > q.further || len(q.columns) == 0:
 		return unexpected(kindDataRow)
 	case len(l.row) != len(q.columns):
 		return fmt.Errorf("the server sent a row of %d columns; want %d", len(l.row), len(q.columns))
