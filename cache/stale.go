@@ -35,9 +35,26 @@ func (s *Space) IsLoaded(k *Key) bool {
 	return it.ok() && it.s.meta&metaLoaded != 0
 }
 
-// overwrites notes that a call changes the values of its keys.
+// overwrittenLevel is the first level at which a value counts as loaded until a call has really changed it.
+const overwrittenLevel = 6
+
+// overwritten notes that a call has changed a key in database 0. A value with another TTL is still that of its origin.
+func (s *Space) overwritten(c *Call, k *Key) {
+	if c.Cmd == nil || !c.Cmd.demand.writes || c.Retimes() || c.Below(overwrittenLevel) {
+		return
+	}
+	switch c.Cmd.Name {
+	case "hgetex", "hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist":
+		return
+	}
+	if it := s.locate(0, k); it.ok() {
+		it.s.meta &^= metaLoaded
+	}
+}
+
+// overwrites takes the place of overwritten below its level. It runs before a call, and concerns all its keys.
 func (s *Space) overwrites(c *Call) {
-	if !c.Cmd.demand.writes || c.Verdict > Accepted {
+	if !c.Cmd.demand.writes || c.Verdict > Accepted || !c.Below(overwrittenLevel) {
 		return
 	}
 	for i := range c.Keys {

@@ -47,7 +47,11 @@ func (s *Space) changed(c *Call, k *Key) { s.changedIn(c, c.DB, k) }
 // changedIn is changed for a key in another database.
 func (s *Space) changedIn(c *Call, db int, k *Key) {
 	s.changedQuietly(db, k)
-	if st := s.store(k); st.watcher != nil {
+	st := s.store(k)
+	if st.origins != nil && db == 0 {
+		s.overwritten(c, k)
+	}
+	if st.watcher != nil {
 		st.watcher.Changed(c.Client, db, k, c.Now)
 	}
 }

@@ -82,6 +82,7 @@ const (
 //
 //   - cache.firmWritesLevel: a client's deadline is firm with write behind to a Redis, too
 //   - cache.formerTTLLevel: HSCAN in a script treats a hash whose field TTLs are gone as a plain one
+//   - cache.overwrittenLevel: a value stays that of its origin after GETEX, or a write that has not changed it
 //   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
 //   - script.instanceLevel: the top level of a library does not count in the budget of a function
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
