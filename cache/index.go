@@ -45,6 +45,12 @@ func (s *Space) SetIndexes(all []*Index) {
 	}
 }
 
+// Indexes reports whether the prefixes of an index cover a key.
+func (s *Space) Indexes(key []byte) bool {
+	ix := s.stores[0].indexes
+	return ix != nil && ix.coverage.Covers(key)
+}
+
 // BuildIndexes indexes a slice of the keys that are older than their index, and reports whether more of them remain.
 func (s *Space) BuildIndexes(now Millis) (more bool) {
 	for _, st := range s.stores {

@@ -45,6 +45,7 @@ type fetches struct {
 	repeats  repeats
 
 	firm      []*origin.Firm  // by line
+	upkeeps   []*upkeep       // by line
 	missed    [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
 	postponed map[string]bool // keys with notices that have to be handled again: see postpone
 	outdating int             // number of calls of makeStale whose commands are on their way through the log
@@ -65,6 +66,9 @@ type loadedKey struct {
 
 	asked time.Duration // when the originActor received it
 	size  int64         // of its value: see transit
+
+	errand *errand // nil: no upkeep has begun the load
+	split  int     // see triesNextSplit
 }
 
 // startOrigins starts an actor for each origin. The shard actors exist, and no client does.
@@ -79,7 +83,8 @@ func (n *Node) startOrigins(lines []config.Origin) {
 	n.startBacklogs(lines)
 	for _, a := range n.shards {
 		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
-		for range lines {
+		for _, o := range n.origins {
+			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
 			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
 		}
 	}
@@ -116,8 +121,10 @@ func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 }
 
 // begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the result.
-func (l *fetches) begin(load origin.Load) {
-	m, o := &loadedKey{load: load, owner: l.actor.owner}, l.actor.node.origins[load.Line]
+func (l *fetches) begin(load origin.Load) { l.pass(&loadedKey{load: load, owner: l.actor.owner}) }
+
+func (l *fetches) pass(m *loadedKey) {
+	o := l.actor.node.origins[m.load.Line]
 	if l.actor.node.unsent(m) {
 		o.answer(m)
 		return
@@ -237,6 +244,9 @@ func (n *Node) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 
 // loaded handles the end of a load.
 func (a *shardActor) loaded(m *loadedKey) {
+	if a.triesNextSplit(m) {
+		return
+	}
 	now := a.timeIn(int(a.space.Layout().Key(m.load.Key.Name).Shard))
 	e := &effect{loadedKey: m, client: loadingClient}
 	if a.fetches.table.Current(&m.load) {
@@ -287,6 +297,7 @@ func (a *shardActor) loadEnded(e *effect, now cache.Millis) {
 		a.node.origins[e.load.Line].gaps.Add(1)
 	}
 	a.leave(e.loadedKey, e.guest)
+	a.fetches.upkeeps[e.load.Line].loadEnded(e, current)
 	a.announce() // clients with copies of an older value receive their invalidations first
 	release(waiting)
 }
@@ -302,7 +313,7 @@ func (a *shardActor) decide(e *effect, now cache.Millis) {
 		a.revive(e, now)
 	case e.err == nil && e.found.Exists:
 		a.keep(e, now)
-	case e.err == nil && (ahead || a.space.HasStale(&k, now)): // the row was deleted
+	case e.err == nil && (ahead || e.errand != nil || a.space.HasStale(&k, now)): // the row was deleted
 		e.args = unloadCommand(e.load.Key.Name)
 	}
 }
@@ -408,7 +419,7 @@ func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
 	return &l.batch
 }
 
-// refresh loads keys again whose values expire soon, if clients use them.
+// refresh loads keys again whose values expire soon, if clients use them, and does the upkeep of all lines.
 func (a *shardActor) refresh(now cache.Millis) {
 	loads := a.fetches.table.Refresh(now, func(key []byte, deadline, since int64) bool {
 		k := a.space.Layout().Key(key)
@@ -416,6 +427,9 @@ func (a *shardActor) refresh(now cache.Millis) {
 	})
 	for _, load := range loads {
 		a.node.origins[load.Line].load(&loadedKey{load: load, owner: a.owner})
+	}
+	for _, u := range a.fetches.upkeeps {
+		u.attend(now)
 	}
 }
 

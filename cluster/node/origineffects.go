@@ -93,6 +93,9 @@ func (a *shardActor) effectsEnded(s *effects, b *systemBatch) {
 			}
 			a.loadEnded(e, now)
 		case applied || c.Verdict == cache.Touched || !a.leadsSoon(e.args[1]):
+			if u := a.fetches.upkeepOf(e.args[1]); applied && u != nil {
+				u.unindexed(e.args[1])
+			}
 			e.ended()
 		default:
 			next := a.effectsFor(e)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -372,6 +373,9 @@ func (f *flights) leadMoved(shard int, leads bool) {
 	for _, o := range f.owners {
 		l := f.node.shards[o].fetches
 		if leads {
+			for _, u := range l.upkeeps {
+				u.planScan()
+			}
 			l.actor.remember(shard)
 			continue
 		}
@@ -427,6 +431,9 @@ func (f *flights) Replayed(c *cache.Call) {
 	line := l.table.Line(k.Bytes)
 	if line < 0 {
 		return
+	}
+	if bytes.HasPrefix(c.Args[3], []byte(cache.FirmPrefix)) {
+		l.upkeeps[line].inherits(deadline)
 	}
 	o := l.actor.node.origins[line]
 	if o.caches(k.Bytes, deadline); !o.line.KeepsLifetimes() {

@@ -93,6 +93,7 @@ const mostMissed = 10_000
 
 // miss notes that the origin of a line may have a value for a key that the cache lacks.
 func (l *fetches) miss(line int, key []byte) {
+	l.upkeeps[line].changed(key)
 	switch o := l.actor.node.origins[line]; {
 	case !o.completing:
 	case len(l.missed) < mostMissed:

@@ -19,6 +19,7 @@ import (
 // the keys by their line in the settings and their name. ended is called when no client can see the old values any more.
 func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
 	release(a.fetches.table.Emptied())
+	a.invalidateNils(fits)
 	var o *outdating
 	if a.node.HasLog() {
 		a.fetches.outdating++
@@ -35,6 +36,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 		if o == nil {
 			n++
 			a.node.origins[line].outdated.Add(1)
+			a.fetches.upkeeps[line].unindexed(key)
 			return a.endOfStale(line, key, now, deadline), true
 		}
 		if a.leadsSoon(key) {

@@ -20,7 +20,15 @@ type watch struct {
 type observer shardActor
 
 // Read implements cache.Watcher.
-func (o *observer) Read(client int64, key []byte) { o.tracked.Read(client, key) }
+func (o *observer) Read(client int64, key []byte) {
+	o.tracked.Read(client, key)
+	if o.fetches == nil {
+		return
+	}
+	if _, missed := o.fetches.table.Outcome(key); missed {
+		o.fetches.upkeepOf(key).readNil(key)
+	}
+}
 
 // Changed implements cache.Watcher.
 func (o *observer) Changed(client int64, db int, key *cache.Key, now cache.Millis) {

@@ -43,8 +43,13 @@ const (
 // Keep plans the next load of a key whose value was stored with a deadline; 0: it has none. If there are too many plans, the
 // value just expires.
 func (t *Table) Keep(load *Load, now, deadline int64) {
-	if deadline-now >= leastRefreshed {
-		t.plan(refresh{at: deadline - min(mostAhead, (deadline-now)/10), deadline: deadline, since: now, line: load.Line, key: string(load.Key.Name)})
+	end := deadline
+	if ttl := t.lines[load.Line].rowTTL; load.firm && ttl > 0 {
+		end = min(end, now+ttl)
+	}
+	if end-now >= leastRefreshed {
+		at := end - min(mostAhead, (end-now)/10)
+		t.plan(refresh{at: at, deadline: deadline, since: now, line: load.Line, key: string(load.Key.Name)})
 	}
 }
 

@@ -37,6 +37,7 @@ type line struct {
 	pattern Pattern
 	name    string
 	absent  int64 // milliseconds
+	rowTTL  int64 // the same: the ttl of a database, which holds even for a row that expires later; 0: none
 }
 
 type entry struct {
@@ -65,6 +66,7 @@ type Load struct {
 	Key  Key
 
 	ahead refresh // the plan that has caused the load; zero if a client has asked for the key
+	firm  bool    // of the result; End sets it
 }
 
 // State is the reason why the cache does not have a key.
@@ -87,6 +89,9 @@ func NewTable(lines []config.Origin, owners int) *Table {
 	t := &Table{keys: map[string]*entry{}, outdated: map[uint64][]Waiter{}, changing: map[string]*changing{}, mostLoads: MostLoads(owners), mostKeys: 1 + maxKeys/owners}
 	for _, l := range lines {
 		t.lines = append(t.lines, line{pattern: NewPattern(l.Pattern), name: l.Pattern, absent: l.Absent.Milliseconds()})
+		if l.Counts() {
+			t.lines[len(t.lines)-1].rowTTL = l.TTL.Milliseconds()
+		}
 	}
 	return t
 }
@@ -187,6 +192,12 @@ func (t *Table) Outcome(key []byte) (fault string, ok bool) {
 	return e.fault, true
 }
 
+// IsAbsent reports whether a cached miss says that the origin does not have a key.
+func (t *Table) IsAbsent(key []byte, now int64) bool {
+	e := t.keys[string(key)]
+	return e != nil && now < e.until && e.fault == ""
+}
+
 // Loading reports whether a key is being loaded.
 func (t *Table) Loading(key []byte) bool {
 	e := t.keys[string(key)]
@@ -203,6 +214,7 @@ func (t *Table) Current(load *Load) bool {
 // clients that wait for the last time. The caller calls Done of all waiting after that.
 func (t *Table) End(load *Load, found *Found, err error, now int64) (current bool, waiting []Waiter) {
 	t.loads--
+	load.firm = found != nil && found.Firm
 	e := t.keys[string(load.Key.Name)]
 	if !t.Current(load) {
 		waiting = t.outdated[load.ID]

@@ -100,6 +100,17 @@ func (t *Table) Changed(by int64, key []byte) {
 	}
 }
 
+// ChangedFunc is Changed for each key that a client has read and for which fits returns true.
+func (t *Table) ChangedFunc(fits func(key []byte) bool) {
+	var key []byte
+	for i := len(t.keys) - 1; i >= 0; i-- {
+		key = append(key[:0], t.keys[i].key...)
+		if fits(key) {
+			t.Changed(0, key)
+		}
+	}
+}
+
 // invalidate adds a notice for each client that has read the key at index i, and removes the key. See notify for by and at.
 func (t *Table) invalidate(i int, by int64, key []byte, at int) {
 	for _, id := range t.keys[i].ids {
