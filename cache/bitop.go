@@ -101,14 +101,15 @@ func runBitOp(s *Space, c *Call) {
 	c.Reply.Int(int64(length))
 }
 
-// unshared returns the memory of a large string that is about to be replaced, or nil if others refer to it.
+// unshared returns the memory of a large string that is about to be replaced, or nil if others refer to it or it
+// belongs to the recycler.
 func (s *Space) unshared(c *Call, k *Key) []byte {
 	it, ok := s.find(c, k)
 	if !ok || it.kind() != KindString || it.s.meta&metaBlob == 0 {
 		return nil
 	}
 	it.d.touchItem(it.pn, it.i) // a cut may share the string now
-	if b := it.d.st.valueBlob(it.s); !b.shared && b.patches == nil {
+	if b := it.d.st.valueBlob(it.s); !b.shared && b.patches == nil && b.recycled == nil {
 		return b.b
 	}
 	return nil

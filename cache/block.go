@@ -38,7 +38,7 @@ type containers struct {
 const (
 	blockHeader = 8
 	blockMark   = 1 << 31
-	keptRun     = 64 << 10 // a longer buffer for a value or an element is dropped after its use
+	keptRun     = 256 << 10 // a longer buffer for a value or an element is dropped after its use
 	keptRanks   = 16 << 10
 )
 
@@ -80,7 +80,7 @@ func (m *containers) place(block uint32, n int) {
 	binary.LittleEndian.PutUint32(cell, block)
 	if large {
 		binary.LittleEndian.PutUint32(cell[4:], blockMark)
-		binary.LittleEndian.PutUint32(cell[blockHeader:], m.st.newBlob(blob{b: make([]byte, n)}))
+		binary.LittleEndian.PutUint32(cell[blockHeader:], m.st.newBlob(m.st.makeBlob(n)))
 	} else {
 		binary.LittleEndian.PutUint32(cell[4:], uint32(blockMark|slab.CellFor(blockHeader+n)-blockHeader))
 	}

@@ -263,5 +263,8 @@ func (s *Space) settle(keys []Key) {
 			st.containers.Store.Free(callBlocks)
 			st.slabs.Settle()
 		}
+		if len(st.released) > 0 {
+			st.recycle()
+		}
 	}
 }

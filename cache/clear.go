@@ -131,6 +131,7 @@ func (s *Space) Free() (freed bool) {
 		st.dropAbandonedJobs()
 		freed = st.containers.Store.Free(freeBlocks)
 		st.slabs.Settle()
+		st.recycle()
 		if freed || len(st.cleared) > 0 && st.free(freePages) || st.compact() {
 			return true
 		}

@@ -244,7 +244,7 @@ func TestAShrunkKeyspaceReturnsItsMemory(t *testing.T) {
 
 func TestLargeValuesAreKeptAndShared(t *testing.T) {
 	p := oneShard(t)
-	big := bytes.Repeat([]byte("x"), resp.OwnedBytes)
+	big := bytes.Repeat([]byte("x"), resp.RecycledBytes+1)
 	c := p.call(0)
 	r := &resp.Reply{}
 	p.space.set(c, p.key("a"), big, 0)

@@ -38,8 +38,8 @@
 // Records lie in slabs: chunks of memory that are divided into cells of one size. References to records are 32-bit
 // numbers. All shards and databases of an owner share the slabs. Pages and slabs contain no pointers. So the garbage
 // collector passes over a million keys in less than a millisecond, writing a value allocates nothing, and the owner can
-// reuse freed memory at once. Values of resp.OwnedBytes or more are Go slices that never change. Replies, arguments and
-// cuts share them.
+// reuse freed memory at once. Values of resp.OwnedBytes or more are Go slices, which replies and cuts share. They
+// never change after that. Otherwise their memory is used again: see recycle.go.
 //
 // The keys of a batch are looked up together before its calls run, step by step, so that the processor waits for the
 // memory of many keys at once: see stage.go. This is the reason for batches.

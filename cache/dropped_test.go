@@ -14,6 +14,7 @@ func TestDroppedCountsGarbage(t *testing.T) {
 	const large = 2 * resp.OwnedBytes
 	v := strings.Repeat("v", large)
 	p := newPair(t, Layout{Shards: 2, Owners: 1, Databases: 1})
+	p.space.SetRecycler(nil)
 	dropped := func(what func()) int {
 		before := p.space.Dropped()
 		what()

@@ -356,7 +356,9 @@ func (s *Space) Load(l *Items, now Millis) error {
 			return fmt.Errorf("key %q in database %d: %s", shown(i.Key, shownKey), i.DB, errCrowded)
 		}
 		if i.Type == rdb.TypeString {
-			s.set(&c, &k, i.Value, i.Deadline)
+			v := s.store(&k).text(i.Value)
+			v.keep = len(i.Value) >= resp.OwnedBytes
+			s.overwrite(&c, &k, v, i.Deadline)
 		} else if i.Type == rdb.TypeModule {
 			s.put(&c, c.DB, &k, moduleValue(i.stored), i.Deadline)
 		} else if !s.loadElements(&c, &k, &i) {

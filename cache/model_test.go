@@ -108,6 +108,7 @@ type pair struct {
 
 func newPair(t testing.TB, l Layout) *pair {
 	k := NewKeyspace(l)
+	k.All().SetRecycler(new(scrubber))
 	return &pair{t: t, real: k, space: k.All(), model: newModel(l), now: testNow}
 }
 

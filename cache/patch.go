@@ -36,7 +36,7 @@ func (st *store) writable(b *blob, off int) []byte {
 	before := b.memory()
 	if !b.patchable(off, 1) {
 		if b.shared {
-			b.b, b.shared = enlarged(b.b, len(b.b)), false
+			b.b, b.shared, b.recycled = enlarged(b.b, len(b.b)), false, nil
 			st.dropped += uint64(before)
 			st.blobBytes += b.memory() - before
 		}
@@ -58,7 +58,7 @@ func (st *store) writable(b *blob, off int) []byte {
 		if p.bytes == len(p.pieces)*pieceBytes {
 			st.blobBytes -= cap(b.b)
 			st.dropped += uint64(cap(b.b))
-			b.b = nil
+			b.b, b.recycled = nil, nil
 		}
 	}
 	return p.pieces[i][off%pieceBytes:]

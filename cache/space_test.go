@@ -29,6 +29,7 @@ func newTestClient(t testing.TB) *testClient {
 	l := Layout{Shards: 16, Owners: 4, Databases: 16, HashKey: [2]uint64{1, 2}}
 	require.NoError(t, l.Validate())
 	k := NewKeyspace(l)
+	k.All().SetRecycler(new(scrubber))
 	return &testClient{t: t, keys: k, all: k.All(), table: testTable(), now: testNow}
 }
 

@@ -43,6 +43,9 @@ type store struct {
 	blobBytes int
 	dropped   uint64 // bytes of blobs and chunks that were left to the garbage collector
 
+	recycler resp.Recycler // may be nil
+	released [][]byte      // its memory that the present call has released
+
 	dirBytes int
 	maxDepth uint8 // maximum depth of a directory; tests lower it
 	deep     bool  // a directory has reached maxDepth
@@ -128,6 +131,8 @@ type blob struct {
 	b       []byte
 	shared  bool
 	patches *patches // usually nil
+
+	recycled []byte // b with its whole capacity, if that is from the recycler
 }
 
 func newStore(l *Layout, shards []*shard) *store {
@@ -143,6 +148,7 @@ func (st *store) retire() {
 		return
 	}
 	old := *st
+	old.released = nil
 	old.containers.st = &old
 	for _, c := range st.cuts {
 		c.keep(&old)
@@ -256,7 +262,7 @@ func (st *store) newRecord(key []byte, v value) (ref, uint32) {
 	}
 	if !inCell(len(key), len(v.b)) {
 		flags |= metaBlob
-		vlen, inValue = st.newBlob(v.blob()), nil
+		vlen, inValue = st.newBlob(st.blobOf(v)), nil
 	}
 	r := st.slabs.AllocFitted(recordHeader + len(inKey) + len(inValue))
 	b := st.slabs.At(r)
@@ -267,9 +273,9 @@ func (st *store) newRecord(key []byte, v value) (ref, uint32) {
 	return r, flags
 }
 
-// blob converts a value to a blob. It copies a buffer that wastes more than a quarter of its memory. Others may
+// blobOf converts a value to a blob. It copies a buffer that wastes more than a quarter of its memory. Others may
 // append to a buffer that they share with the store, so the capacity of such a blob is cut to its length.
-func (v value) blob() blob {
+func (st *store) blobOf(v value) blob {
 	n := len(v.b)
 	switch {
 	case v.own:
@@ -277,7 +283,7 @@ func (v value) blob() blob {
 	case v.keep && cap(v.b)-n <= n/4:
 		return blob{b: v.b[:n:n], shared: true}
 	}
-	return blob{b: append([]byte(nil), v.b...)}
+	return st.copyBlob(v.b)
 }
 
 func (st *store) newBlob(b blob) uint32 {
@@ -288,10 +294,7 @@ func (st *store) newBlob(b blob) uint32 {
 }
 
 func (st *store) freeBlob(n uint32) {
-	b := st.blobs.at(n)
-	st.blobBytes -= b.memory()
-	st.dropped += uint64(b.memory())
-	*b = blob{}
+	st.releaseBlob(st.blobs.at(n))
 	st.blobs.give(n)
 }
 

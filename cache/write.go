@@ -8,7 +8,7 @@ import (
 )
 
 // set stores a string under a key. A string that looks like an integer is stored as a number. v is copied unless it
-// has resp.OwnedBytes or more; then set keeps it.
+// is longer than resp.RecycledBytes; then set keeps it.
 func (s *Space) set(c *Call, k *Key, v []byte, deadline Millis) {
 	s.overwrite(c, k, s.store(k).text(v), deadline)
 }
@@ -18,12 +18,12 @@ func (st *store) text(v []byte) value {
 	if n, ok := ParseInt(v); ok {
 		return st.number(n)
 	}
-	return value{b: v, keep: len(v) >= resp.OwnedBytes}
+	return value{b: v, keep: len(v) > resp.RecycledBytes}
 }
 
 // setText is set for a string that is not converted to a number.
 func (s *Space) setText(c *Call, k *Key, v []byte, deadline Millis) {
-	s.put(c, c.DB, k, value{b: v, keep: len(v) >= resp.OwnedBytes}, deadline)
+	s.put(c, c.DB, k, value{b: v, keep: len(v) > resp.RecycledBytes}, deadline)
 }
 
 // setInteger stores a number under a key.
@@ -101,9 +101,8 @@ func (d *dict) setValue(pn, i uint32, key []byte, v value) {
 		}
 	case old.meta&metaBlob != 0 && !inline:
 		b := st.valueBlob(s)
-		st.blobBytes -= b.memory()
-		st.dropped += uint64(b.memory())
-		*b = v.blob()
+		st.releaseBlob(b)
+		*b = st.blobOf(v)
 		st.blobBytes += cap(b.b)
 		s.meta = old.meta&^metaValue | v.flags | metaBlob
 		return
@@ -133,7 +132,7 @@ func (s *Space) appendString(c *Call, k *Key, it item, v []byte) int {
 	st.whole(b)
 	before := cap(b.b)
 	if n := len(b.b) + len(v); n > cap(b.b) {
-		b.b, b.shared = append(make([]byte, 0, n+n/4), b.b...), false
+		*b = blob{b: append(make([]byte, 0, n+n/4), b.b...)}
 		st.dropped += uint64(before)
 	}
 	b.b = append(b.b, v...) // others may share the old part, but not the bytes behind it
@@ -192,7 +191,7 @@ func (s *Space) edit(c *Call, k *Key, it item, length int) []byte {
 	case it.s.meta&metaBlob != 0:
 		large := st.valueBlob(it.s)
 		if before := cap(large.b); large.shared || length > before {
-			large.b, large.shared = enlarged(large.b, length), false
+			*large = blob{b: enlarged(large.b, length)}
 			st.dropped += uint64(before)
 			st.blobBytes += cap(large.b) - before
 		}

@@ -37,7 +37,10 @@ type (
 )
 
 // table has the arguments of a round. There is one table for a round, even if the round takes several blocks.
-type table struct{ args [][]byte }
+type table struct {
+	args  [][]byte
+	loans []loan
+}
 
 // blocks, smalls and tables are pools of unused buffers. The garbage collector empties them.
 var (
@@ -128,11 +131,11 @@ func (p *Parser) growOwned() {
 	switch {
 	case p.own == nil:
 		here := p.in.buf[p.in.pos:min(p.in.end, p.in.pos+p.bulk)]
-		p.own = newOwned(p.bulk, p.nextOwned(), here)
+		p.moveOwned(here)
 		p.in.pos += len(here)
 		p.past += len(here)
 	case len(p.own) == cap(p.own):
-		p.own = newOwned(p.bulk, p.nextOwned(), p.own)
+		p.moveOwned(p.own)
 	}
 }
 
@@ -169,6 +172,9 @@ func (p *Parser) Release() {
 		smalls.Put(p.in.small)
 	}
 	if p.table != nil {
+		if len(p.table.loans) > 0 { // those of a command with a protocol error
+			p.endLoans()
+		}
 		if cap(p.args) <= pooledArgs {
 			p.table.args = p.args
 		}
@@ -210,6 +216,9 @@ func (p *Parser) resetArgs() {
 	n := copy(p.args, p.args[p.first:])
 	if p.foreign {
 		clear(p.args[n:])
+		if p.HasLoans() {
+			p.endLoans()
+		}
 		p.foreign = n > 0
 	}
 	p.args = p.args[:n]

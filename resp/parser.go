@@ -10,6 +10,8 @@ import "bytes"
 // is divided; only after Release it parses up to smallBytes again. Next allocates memory only for arguments of
 // OwnedBytes or more, and while its tables grow to the size of the largest round.
 type Parser struct {
+	Recycler Recycler // provides the buffers of large arguments: see Return. It may be nil
+
 	in input // bytes received
 
 	table *table   // the pooled table that args belongs to

@@ -58,7 +58,7 @@ func NewStore(m Memory, hash, secret func([]byte) uint32) *Store {
 	}
 }
 
-const keptScratch = 64 << 10 // a longer buffer is dropped when the next element is written
+const keptScratch = 256 << 10 // a longer buffer is dropped when the next element is written
 
 // buffer returns an empty buffer for the entry that is to be written. Arguments are copied to it, because they may be
 // elements of containers, and the write may move these.

@@ -217,8 +217,8 @@ func (t *Container) at(block uint32) []byte {
 // change returns a block for writing, with room for the given number of bytes.
 func (t *Container) change(block uint32, size int) []byte {
 	if block == 0 {
-		for cap(t.run) < size {
-			t.run = append(t.run[:cap(t.run)], 0)
+		if cap(t.run) < size {
+			t.run = append(t.run[:cap(t.run)], make([]byte, size-cap(t.run))...)
 		}
 		t.run = t.run[:size]
 		return t.run

@@ -1,0 +1,86 @@
+package cache
+
+import "duva/resp"
+
+// New memory for a large value has to be cleared, and causes garbage collections. That takes longer than a copy. So
+// the store copies values of up to resp.RecycledBytes, and the memory on both sides of the copy is used again:
+//
+//   - The caller may reuse an argument if Command.Borrows says so.
+//   - The store frees a blob that has never been shared. Commands may change such a blob in place, so nobody else can
+//     refer to it.
+//
+// No references are counted. All other memory is left to the garbage collector, so a missing case costs only time.
+
+// mostReleased limits store.released. Further blobs are left to the garbage collector.
+const mostReleased = 64
+
+// SetRecycler sets the source of memory for large values. The Space must have no items.
+func (s *Space) SetRecycler(r resp.Recycler) {
+	for _, st := range s.stores {
+		st.recycler = r
+	}
+}
+
+// Borrows reports whether the command treats a large argument like a short one: neither the keyspace nor the reply
+// refers to it after the call.
+func (c *Command) Borrows(arg []byte) bool {
+	if !recyclable(len(arg)) {
+		return false
+	}
+	switch c.Name {
+	case "set", "setex", "psetex", "setnx", "getset", "mset", "msetnx", "append", "setrange",
+		"lpush", "rpush", "lpushx", "rpushx", "lset", "hset", "hmset", "hsetnx", "sadd", "zadd", "xadd":
+		return true
+	}
+	return false
+}
+
+func recyclable(length int) bool { return length >= resp.OwnedBytes && length <= resp.RecycledBytes }
+
+// copyBlob returns a blob with a copy of b.
+func (st *store) copyBlob(b []byte) blob {
+	switch {
+	case !recyclable(len(b)):
+		return blob{b: append([]byte(nil), b...)}
+	case st.recycler == nil:
+		return blob{b: append([]byte(nil), b...)[:len(b):len(b)]}
+	}
+	return recycledBlob(st.recycler.Clone(b), len(b))
+}
+
+// makeBlob returns a blob of n bytes, whose content is undefined.
+func (st *store) makeBlob(n int) blob {
+	if st.recycler == nil || !recyclable(n) {
+		return blob{b: make([]byte, n)}
+	}
+	return recycledBlob(st.recycler.Make(n), n)
+}
+
+// recycledBlob hides the capacity of its memory, so that no figure depends on the state of the recycler.
+func recycledBlob(memory []byte, n int) blob { return blob{b: memory[:n:n], recycled: memory[:n]} }
+
+// releaseBlob empties a blob. Like those of a cell, its bytes stay valid until the end of the call.
+func (st *store) releaseBlob(b *blob) {
+	st.blobBytes -= b.memory()
+	unused := !b.shared && len(st.jobs) == 0 // a job may have paused in the middle of the value
+	if unused && b.hasRecycled() && len(st.released) < mostReleased {
+		st.released = append(st.released, b.recycled)
+	} else {
+		st.dropped += uint64(b.memory())
+	}
+	*b = blob{}
+}
+
+// hasRecycled reports whether the bytes of the blob are in memory of the recycler.
+func (b *blob) hasRecycled() bool {
+	return b.recycled != nil && len(b.b) > 0 && &b.b[0] == &b.recycled[0]
+}
+
+// recycle frees the memory of the released blobs. No call may be using it.
+func (st *store) recycle() {
+	for i, b := range st.released {
+		st.dropped += uint64(st.recycler.Free(b))
+		st.released[i] = nil
+	}
+	st.released = st.released[:0]
+}
