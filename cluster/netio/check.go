@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/keeper"
 	"duva/cluster/netio/internal/migrate"
 	"duva/cluster/netio/internal/restorer"
@@ -49,6 +50,12 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	faults = append(faults, err)
 	origins, err := OpenOrigins(cfg.Origins)
 	faults = append(faults, err)
+	for i, fault := range driver.Examine(origins) {
+		if fault != nil { // the server starts all the same, as it does while an origin is down
+			warning := fmt.Sprintf("origin %s cannot be followed: %v", cfg.Origins[i].Pattern, fault)
+			cfg.Warnings = append(cfg.Warnings, warning)
+		}
+	}
 	for _, o := range origins {
 		o.Close()
 	}

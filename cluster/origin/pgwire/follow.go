@@ -37,13 +37,13 @@ func Triggers(s *Statements, pattern string) string {
 CREATE OR REPLACE FUNCTION %[1]s() RETURNS trigger LANGUAGE plpgsql
 %[5]s AS $duva$BEGIN
 	IF TG_OP = 'TRUNCATE' THEN
-		PERFORM pg_notify('%[2]s', '');
+		PERFORM %[9]s;
 	ELSE
 		PERFORM pg_notify('%[2]s', CASE WHEN octet_length(k) < 8000 THEN k ELSE '' END) FROM (SELECT %[3]s UNION SELECT %[4]s) r (k) WHERE k IS NOT NULL;
 	END IF;
 	RETURN NULL;
 EXCEPTION WHEN OTHERS THEN
-	PERFORM pg_notify('%[2]s', '');
+	PERFORM %[9]s;
 	RETURN NULL;
 END$duva$;
 DO $duva$DECLARE
@@ -63,7 +63,15 @@ BEGIN
 END$duva$;
 COMMIT;
 `, quoteName(triggerName(pattern)), Channel, key("NEW"), key("OLD"), s.table.settings,
-		literal(triggerName(pattern)), literal("all "+triggerName(pattern)), treeOf(literal(s.table.path)+"::regclass"))
+		literal(triggerName(pattern)), literal("all "+triggerName(pattern)), treeOf(literal(s.table.path)+"::regclass"),
+		notifyAll(pattern))
+}
+
+// notifyAll returns the calls which announce that any key of a line may have changed. Releases before 0.4.0 know only
+// the empty notice, which concerns all lines. So it stands between two notices on another channel that name the line.
+func notifyAll(pattern string) string {
+	return fmt.Sprintf("pg_notify('%[1]s_line', '(%08[2]x'), pg_notify('%[1]s', ''), pg_notify('%[1]s_line', ')%08[2]x')",
+		Channel, crc32.ChecksumIEEE([]byte(pattern)))
 }
 
 // treeOf returns a WITH clause for tree: a table with all its partitions, and all tables that inherit from it.

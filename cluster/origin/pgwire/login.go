@@ -38,6 +38,8 @@ type Login struct {
 	// intercepts the connection. nil means that there is no TLS, or no hash.
 	Binding []byte
 
+	Replication bool // the session is for logical replication
+
 	Accepted bool // the server has accepted the user
 
 	scram  *scram
@@ -58,6 +60,9 @@ func (l *Login) Begin(out []byte) []byte {
 		if p[1] != "" {
 			out = appendText(appendText(out, p[0]), p[1])
 		}
+	}
+	if l.Replication {
+		out = appendText(appendText(out, "replication"), "database")
 	}
 	out = append(out, 0)
 	binary.BigEndian.PutUint32(out[at:], uint32(len(out)-at))

@@ -3,6 +3,9 @@
 //
 // The keys that wait at the same time share a round trip: the next free connection sends them in one pipeline. If an idle connection
 // proves dead, its keys are loaded once more on another one.
+//
+// The lines that follow one database share a [Feed]. A driver supplies a [Source] of commits, and the feed decides when
+// they are reported, and as which keys.
 package driver
 
 import (
@@ -11,6 +14,7 @@ import (
 	"fmt"
 	"time"
 
+	"duva/cluster/netio/internal/driver/changes"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin"
 	"duva/config"
@@ -24,8 +28,8 @@ type Conn interface {
 	Store(s *Store) error
 	// List returns the next keys of a line: see origin.Origin.
 	List(l *Line, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
-	// Follow reports changes until the connection fails: see origin.Follower.
-	Follow(l *Line, f origin.Follower) error
+	// Follow reports the changes for the lines of a feed until the connection fails: see Feed.Relay.
+	Follow(f *Feed) error
 	// Triggers returns the SQL that makes the database report its changes, or origin.ErrNoTriggers.
 	Triggers(l *Line) (sql string, err error)
 	// Ping asks for an answer that costs the server nearly nothing.
@@ -65,13 +69,14 @@ func (e NotSent) Unwrap() []error { return []error{e.Reason, origin.ErrNotSent} 
 type Line struct {
 	*pool
 	Settings config.Origin
-	Number   int    // of the line, from 0
-	listen   Dialer // for the connection of Follow
+	Number   int // of the line, from 0
+	feed     *Feed
 
 	// pool.mu protects the following.
 	closed bool
 	size   int          // the most keys in the next pipeline
 	store  func(*Store) // see DivertStores
+	fence  changes.Fence
 }
 
 // Dialer opens a connection to a database.
@@ -96,15 +101,16 @@ func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.
 			return nil, err
 		}
 	}
-	if l.listen = l.dial; settings.FollowURL != "" {
-		if l.listen, err = d(l.running, settings.FollowURL); err != nil {
-			return nil, fmt.Errorf("follow: %w", err)
-		}
+	if err := d.join(l, earlier); err != nil {
+		return nil, fmt.Errorf("follow: %w", err)
 	}
 	l.lines++
 	l.most = max(l.most, settings.Connections)
 	return l, nil
 }
+
+// Dial opens a connection like those for loads, outside the pool.
+func (l *Line) Dial() (Conn, error) { return l.dial() }
 
 // Load implements origin.Origin.
 func (l *Line) Load(key origin.Key, done func(origin.Found, error)) {
@@ -162,6 +168,7 @@ func (l *Line) Close() {
 		return
 	}
 	l.closed = true
+	l.feed.leave(l)
 	loads := remove(&l.waiting, func(w *Load) bool { return w.Line == l })
 	stores := remove(&l.stores, func(w *Store) bool { return w.Line == l })
 	go Fail(loads, stores, origin.ErrClosed)

@@ -5,30 +5,12 @@ import (
 	"time"
 
 	"duva/cluster/netio/internal/wire"
-	"duva/cluster/origin"
 )
 
 const (
 	PingPeriod  = 2 * time.Second // a silent connection is tested after this time, and dead after another one
 	followAgain = time.Second     // from the end of a connection to the next one
 )
-
-// Follow implements origin.Origin. It has a connection of its own.
-func (l *Line) Follow(f origin.Follower) {
-	go func() {
-		for l.running.Err() == nil {
-			c, err := l.listen()
-			if err == nil {
-				err = c.Follow(l, f)
-				_ = c.Close()
-			}
-			if l.running.Err() == nil {
-				f.Lost(l.Reason(err))
-			}
-			wire.Sleep(l.running, followAgain)
-		}
-	}()
-}
 
 // Await calls a method of an origin.Follower and waits until it is done.
 func Await(call func(done func())) {

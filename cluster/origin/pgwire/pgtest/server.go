@@ -1,4 +1,4 @@
-// Package pgtest starts a real PostgreSQL server for a test.
+// Package pgtest starts a real PostgreSQL server for a test. It is that of Debian, or that in the directory PGBIN.
 package pgtest
 
 import (
@@ -49,6 +49,9 @@ func (s *Server) Standby() *Server {
 func start(t testing.TB, settings []string, create func(*Server) error) *Server {
 	t.Helper()
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	if bin := os.Getenv("PGBIN"); bin != "" {
+		found = []string{bin + "/initdb"}
+	}
 	if len(found) == 0 {
 		proctest.Missing(t, "PostgreSQL", "run apt-get install postgresql")
 	}

@@ -26,6 +26,9 @@ type conn struct {
 	pooled bool // a pooler such as PgBouncer may stand between: see pgwire.Session
 	ready  map[pgwire.Source]*pgwire.Statements
 	db     *database
+
+	standby  bool   // the server was a standby at the login
+	replayed uint64 // the last result of askReplayed
 }
 
 // secure reports whether the connection has TLS.
@@ -70,8 +73,8 @@ func (c *conn) run(t pgwire.Talk, deadline time.Time) error {
 // Ping implements driver.Conn. It needs a statement, because a pooler answers other requests without the database.
 func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 1"), deadline) }
 
-// Load implements driver.Conn.
-func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
+// load is Load for keys that need not wait for a standby.
+func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	ready, refused, err := c.prepare(source(batch[0].Line), batch[0].Deadline)
 	if refused != nil {
 		if r, ok := errors.AsType[origin.Refused](refused); ok {

@@ -27,6 +27,8 @@ type database struct {
 	target  *pgurl.Target
 	running context.Context
 
+	replication bool // see pgwire.Login
+
 	mu     sync.Mutex
 	silent map[pgurl.Host]bool // hosts that did not answer in time when they were last tried
 }
@@ -178,6 +180,7 @@ func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 		return nil, err
 	}
 	c.pooled = !session.Direct
+	c.standby = session.Standby
 	return c, nil
 }
 
@@ -197,6 +200,7 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 	_, _ = rand.Read(nonce) // it never fails
 	file, ignored := readPasswords(p.target.PasswordFile)
 	c.login = &pgwire.Login{Target: p.target, Password: p.target.Password(e.Host, file), Nonce: nonce, Binding: binding}
+	c.login.Replication = p.replication
 	deadline, _ := ctx.Deadline()
 	if err = c.run(c.login, deadline); err == nil {
 		return c, nil

@@ -83,7 +83,12 @@ func (c *conn) List(_ *driver.Line, glob string, after []byte, deadline time.Tim
 }
 
 // Follow implements driver.Conn with CLIENT TRACKING.
-func (c *conn) Follow(l *driver.Line, f origin.Follower) (err error) {
+func (c *conn) Follow(feed *driver.Feed) (err error) {
+	l := feed.Lines[0]
+	f := feed.Follower(l)
+	if f == nil {
+		return origin.ErrClosed
+	}
 	prefix, _, _ := strings.Cut(l.Settings.Pattern, "*")
 	for _, command := range [][]string{{"HELLO", "3"}, {"CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix}} {
 		if _, err := c.Ask(command...); err != nil {

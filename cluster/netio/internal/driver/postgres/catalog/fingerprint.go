@@ -1,0 +1,62 @@
+package catalog
+
+// withTree defines tree: the table $1 with all its partitions, and all tables that inherit from it.
+const withTree = `WITH RECURSIVE tree (oid) AS (
+	SELECT to_regclass($1::text)::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = oid)`
+
+// KeyFormats is an expression for the settings of a session on which the text of keys may depend.
+const KeyFormats = `concat_ws(' ', current_setting('TimeZone'), current_setting('DateStyle'),
+current_setting('IntervalStyle'), current_setting('bytea_output'), current_setting('extra_float_digits'))`
+
+// Fingerprint returns a query for a text about the table $1. The text changes whenever values may have changed without
+// an announcement: when a table or partition is replaced, added, removed or rewritten, when its columns or their types
+// change, and when its announcements are switched off or on. These come from the log of a server, or from triggers if
+// the server is nil.
+func Fingerprint(s *Server) string {
+	announcements := ofTriggers
+	if s != nil {
+		announcements = ofPublication
+		if s.Version >= 15_00_00 {
+			announcements += ofPublishedSchemas
+		}
+	}
+	return withTree + withTypes + `
+SELECT hashtextextended(concat_ws(';', ` + KeyFormats + `, ` + ofTypes + `, ARRAY(SELECT (
+	SELECT concat_ws(' ', ` + ofTable + `, ` + announcements + `) FROM pg_class c WHERE c.oid = tree.oid)
+FROM tree ORDER BY oid)), 0)`
+}
+
+const (
+	// withTypes defines types: those that users have made, as far as the columns of the table contain them. The OIDs
+	// of built-in types are below 16384.
+	withTypes = `, types (oid) AS (
+	SELECT atttypid FROM pg_attribute WHERE attrelid = to_regclass($1::text) AND atttypid >= 16384
+	UNION SELECT part FROM types, unnest((SELECT ARRAY[typelem, typbasetype]
+		|| ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid)
+		|| ARRAY(SELECT rngsubtype FROM pg_range WHERE rngtypid = y.oid)
+	FROM pg_type y WHERE y.oid = types.oid)) part WHERE part >= 16384)`
+
+	ofTypes = `ARRAY(SELECT concat(
+	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = types.oid ORDER BY oid),
+	ARRAY(SELECT attname FROM pg_attribute
+		WHERE attrelid = (SELECT typrelid FROM pg_type y WHERE y.oid = types.oid) ORDER BY attnum))
+FROM types ORDER BY oid)`
+
+	ofTable = `c.oid, c.relfilenode,
+	ARRAY(SELECT concat_ws(' ', attname, atttypid, atttypmod, attcollation, attgenerated,
+		(SELECT oid FROM pg_attrdef WHERE attgenerated <> '' AND adrelid = attrelid AND adnum = attnum))
+		FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
+	ARRAY(SELECT concat(indkey, indisprimary, indimmediate) FROM pg_index
+		WHERE indrelid = c.oid AND (indisprimary OR indisreplident) ORDER BY 1)`
+
+	ofTriggers = `ARRAY(SELECT concat_ws(' ', g.oid, g.xmin, (SELECT p.xmin FROM pg_proc p WHERE p.oid = tgfoid))
+		FROM pg_trigger g WHERE tgrelid = c.oid AND (tgname LIKE 'duva%' OR tgname LIKE 'all duva%') ORDER BY g.oid)`
+
+	ofPublication = `c.relreplident, c.relnamespace, (SELECT concat(p.xmin, ARRAY(
+		SELECT r.oid FROM pg_publication_rel r WHERE prpubid = p.oid
+		AND prrelid = ANY (c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY 1))
+		FROM pg_publication p WHERE pubname = '` + Publication + `')`
+
+	ofPublishedSchemas = `, ARRAY(SELECT oid FROM pg_publication_namespace
+		WHERE pnpubid = (SELECT oid FROM pg_publication WHERE pubname = '` + Publication + `') ORDER BY 1)`
+)

@@ -1,0 +1,137 @@
+package catalog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+const seeSetup = "see ORIGIN SQL"
+
+// TableQuery returns the Table with the name $1.
+const TableQuery = withTree + `,
+ours AS (SELECT * FROM pg_publication WHERE pubname = '` + Publication + `'),
+published AS MATERIALIZED (SELECT relid FROM ours, pg_get_publication_tables(pubname::text))
+SELECT json_build_object('Name', $1::text,
+'Key', ARRAY(SELECT attname FROM pg_index, unnest(indkey::int2[]) WITH ORDINALITY k (number, place), pg_attribute
+	WHERE indrelid = to_regclass($1) AND indisprimary AND place <= indnkeyatts
+	AND attrelid = indrelid AND attnum = number ORDER BY place),
+'Outputs', (SELECT json_object_agg(attname, typoutput::text) FROM pg_attribute JOIN pg_type y ON y.oid = atttypid
+	WHERE attrelid = to_regclass($1) AND attnum > 0),
+'Parts', ARRAY(SELECT json_build_object(
+	'OID', c.oid::bigint, 'Path', format('%s.%I', relnamespace::regnamespace, relname), 'Kind', relkind,
+	'Logged', relpersistence = 'p', 'Full', relreplident = 'f',
+	'Identity', ARRAY(SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid
+		AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) WHERE indrelid = c.oid AND indisvalid AND indimmediate
+		AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident AND relkind = 'r' END),
+	'Generated', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> ''),
+	'Withheld', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND (attgenerated = 'v'
+		OR attgenerated = 's' AND EXISTS (SELECT FROM ours WHERE to_jsonb(ours)->>'pubgencols' = 'n'))),
+	'Listed', EXISTS (SELECT FROM pg_publication_rel r WHERE to_jsonb(r)->>'prattrs' IS NOT NULL
+		AND (prrelid = c.oid OR prrelid IN (SELECT relid FROM pg_partition_ancestors(c.oid)))),
+	'Filtered', EXISTS (SELECT FROM pg_publication_rel r JOIN ours ON prpubid = ours.oid
+		WHERE prrelid = c.oid AND coalesce(to_jsonb(r)->>'prqual', to_jsonb(r)->>'prattrs') IS NOT NULL),
+	'Published', c.oid IN (SELECT relid FROM published))
+FROM tree JOIN pg_class c USING (oid) ORDER BY c.oid <> to_regclass($1), c.oid))`
+
+// Table is a table that a line follows.
+type Table struct {
+	Name    string            // as in the settings
+	Key     []string          // the columns of the primary key
+	Outputs map[string]string // for each column, the function that makes its text
+	Parts   []Part            // the table itself, and then its partitions or heirs; none: it does not exist
+
+	Watched []string // the columns from which the line makes keys; the caller sets them
+}
+
+// Part is one relation of a Table.
+type Part struct {
+	OID    uint64
+	Path   string // as in SQL, with the schema
+	Kind   string // relkind
+	Logged bool
+
+	Full      bool     // the replica identity is the whole row
+	Identity  []string // otherwise its columns
+	Generated []string
+	Withheld  []string // the generated columns that PostgreSQL 18 and later do not accept in the identity
+
+	Published bool
+	Filtered  bool // the publication has only some of its rows or columns
+	Listed    bool // some publication has a list of its columns
+}
+
+// Values of Part.Kind.
+const (
+	ordinary    = "r"
+	partitioned = "p"
+)
+
+func (p *Part) hasIdentity() bool { return p.Full || len(p.Identity) > 0 }
+
+// mayBeFull reports whether REPLICA IDENTITY FULL can make no UPDATE fail, with any publication and after an upgrade.
+func (p *Part) mayBeFull() bool { return len(p.Generated) == 0 && !p.Listed }
+
+// identifies reports whether the log has the old values of a column.
+func (p *Part) identifies(column string) bool { return p.Full || slices.Contains(p.Identity, column) }
+
+// obstacle returns the reason why Setup cannot publish the part, or nil.
+func (p *Part) obstacle(watched []string) error {
+	generated := slices.IndexFunc(watched, func(column string) bool { return slices.Contains(p.Generated, column) })
+	switch {
+	case p.Kind == partitioned:
+	case p.Kind != ordinary:
+		return fmt.Errorf("the log has no changes of %s, which is a view or a foreign table: "+
+			"name ordinary tables in depends, or rely on ttl", p.Path)
+	case !p.Logged:
+		return fmt.Errorf("the table %s is unlogged: run ALTER TABLE %[1]s SET LOGGED, or use follow yes", p.Path)
+	case generated >= 0:
+		return fmt.Errorf("the log lacks the generated column %s of %s: use follow yes", watched[generated], p.Path)
+	case slices.ContainsFunc(p.Withheld, p.identifies), !p.hasIdentity() && !p.mayBeFull():
+		return fmt.Errorf("updates of %s fail while it is published: "+
+			"give it a primary key without generated columns, and REPLICA IDENTITY DEFAULT", p.Path)
+	}
+	return nil
+}
+
+// obstacle returns the reason why Setup cannot publish the table, or nil.
+func (t *Table) obstacle() (err error) {
+	if len(t.Parts) == 0 {
+		return fmt.Errorf("the table %s does not exist", t.Name)
+	}
+	for _, column := range t.Watched {
+		if t.Outputs[column] == "" {
+			return fmt.Errorf("the table %s has no column %q", t.Name, column)
+		}
+	}
+	for _, p := range t.Parts {
+		err = cmp.Or(err, p.obstacle(t.Watched))
+	}
+	return err
+}
+
+// Fault returns the reason why the log lacks changes of the table, or nil.
+func (t *Table) Fault() error {
+	if err := t.obstacle(); err != nil {
+		return err
+	}
+	for _, p := range t.Parts {
+		switch {
+		case p.Kind == partitioned:
+		case !p.Published:
+			return fmt.Errorf("the table %s is not in the publication %s: %s", p.Path, Publication, seeSetup)
+		case p.Filtered:
+			return fmt.Errorf("the publication %s filters the rows or columns of %s: %s", Publication, p.Path, seeSetup)
+		case !p.hasIdentity():
+			return fmt.Errorf("the table %s has no replica identity, so its updates fail: %s", p.Path, seeSetup)
+		}
+	}
+	return nil
+}
+
+// HasFormats reports whether the text of a watched column may depend on KeyFormats.
+func (t *Table) HasFormats() bool {
+	fixed := []string{"int2out", "int4out", "int8out", "numeric_out", "textout", "varcharout", "bpcharout", "uuid_out",
+		"boolout", "enum_out", "inet_out"}
+	return slices.ContainsFunc(t.Watched, func(column string) bool { return !slices.Contains(fixed, t.Outputs[column]) })
+}

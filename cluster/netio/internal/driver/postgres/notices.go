@@ -1,0 +1,179 @@
+package postgres
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"net"
+	"time"
+
+	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/driver/changes"
+	"duva/cluster/netio/internal/driver/postgres/catalog"
+	"duva/cluster/netio/internal/wire"
+	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
+)
+
+const (
+	// syncChannel carries the tokens of barriers. Notices of all channels arrive in the order of their commits.
+	syncChannel = pgwire.Channel + "_sync"
+
+	// lineChannel carries "(" and then ")", each with the CRC of a pattern, if any key of that line may have changed.
+	// An empty notice between them concerns no other line.
+	lineChannel = pgwire.Channel + "_line"
+)
+
+// noticeSource is the driver.Source for LISTEN. The notices come from triggers, or from the application.
+//
+// It has a single connection. Read takes all input, and passes the answers to the monitor's statements on.
+type noticeSource struct {
+	*monitor
+	fingerprint string // see catalog.Fingerprint
+
+	// The following belong to Read.
+	socket   *wire.Conn
+	answers  net.Conn // to the monitor
+	lines    []*driver.Line
+	patterns []origin.Pattern // of the lines
+	enclosed bool             // between two notices on lineChannel
+}
+
+// sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
+type sharedSocket struct {
+	net.Conn // the pipe
+	socket   net.Conn
+}
+
+func (s sharedSocket) Write(b []byte) (int, error) {
+	_ = s.socket.SetWriteDeadline(time.Now().Add(wire.ConnectTime))
+	return s.socket.Write(b)
+}
+
+// followTriggers follows the lines of a feed with LISTEN.
+func (c *conn) followTriggers(f *driver.Feed) error {
+	if err := c.tryNotices(); err != nil {
+		return err
+	}
+	for _, sql := range []string{
+		monitorSettings, "LISTEN " + lineChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
+	} {
+		if err := c.run(pgwire.Run(sql), time.Now().Add(wire.ConnectTime)); err != nil {
+			return err
+		}
+	}
+	if err := c.Until(time.Time{}); err != nil { // Guard finds a dead connection
+		return err
+	}
+	answers, pipe := net.Pipe()
+	asker := *c
+	asker.Conn = wire.NewConn(c.Running, sharedSocket{pipe, c.Conn})
+	defer asker.Close()
+	s := &noticeSource{
+		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
+		socket: c.Conn, answers: answers, lines: f.Lines,
+	}
+	for _, l := range f.Lines {
+		s.patterns = append(s.patterns, origin.NewPattern(l.Settings.Pattern))
+	}
+	return f.Relay(s)
+}
+
+// Read implements driver.Source. It never lets the reader pause, because the monitor may wait for an answer.
+func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
+	var answers []byte
+	_, err = readUnasked(s.socket, func(in []byte) (used int, err error) {
+		const notification, warning, parameterStatus = 'A', 'N', 'S'
+		for {
+			kind, body, n, err := pgwire.Scan(in[used:])
+			if e, ok := errors.AsType[*pgwire.Error](err); n == 0 || err != nil && (!ok || e.Fatal) {
+				return used, err
+			}
+			switch kind {
+			case notification:
+				commits = s.appendNotice(commits, body)
+			case warning, parameterStatus:
+			default:
+				answers = append(answers, in[used:used+n]...)
+			}
+			used += n
+		}
+	})
+	if err == nil && answers != nil {
+		_, err = s.answers.Write(answers)
+	}
+	if err != nil {
+		_ = s.answers.Close()
+	}
+	return commits, true, err
+}
+
+// appendNotice adds a notification to the last commit, or to a new one if that has a token.
+func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []changes.Commit {
+	if len(commits) == 0 || commits[len(commits)-1].Token != "" {
+		commits = append(commits, changes.Commit{})
+	}
+	commit := &commits[len(commits)-1]
+	channel, text, _ := bytes.Cut(body[min(4, len(body)):], []byte{0}) // after the id of the process
+	text = bytes.TrimSuffix(text, []byte{0})
+	switch string(channel) {
+	case syncChannel:
+		commit.Token = string(text)
+	case lineChannel:
+		s.enclosed = bytes.HasPrefix(text, []byte("("))
+		for _, l := range s.lines {
+			if string(text) == fmt.Sprintf("(%08x", crc32.ChecksumIEEE([]byte(l.Settings.Pattern))) {
+				commit.Add(changes.Change{Line: l.Number})
+				commit.Doubt = true // so the next inspection does not report the same TRUNCATE again
+			}
+		}
+	case pgwire.Channel:
+		s.addKey(commit, bytes.Clone(text))
+	}
+	return commits
+}
+
+// addKey adds a changed key for the lines whose patterns it fits. The empty key stands for all keys.
+func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
+	for i, l := range s.lines {
+		switch _, fits := s.patterns[i].Match(nil, key); {
+		case len(key) == 0 && !s.enclosed:
+			commit.Add(changes.Change{Line: l.Number})
+		case len(key) > 0 && fits:
+			commit.Add(changes.Change{Line: l.Number, Source: changes.WholeKey, Values: [][]byte{key}})
+		}
+	}
+}
+
+// Mark implements driver.Source.
+func (s *noticeSource) Mark(token string) error {
+	_, err := s.query("SELECT pg_notify($1, $2)", syncChannel, token)
+	return err
+}
+
+// Flushed implements driver.Source. Notices have no positions.
+func (s *noticeSource) Flushed() (uint64, error) { return 0, nil }
+
+// Guard implements driver.Source.
+func (s *noticeSource) Guard() error {
+	_, err := s.query("SELECT 1")
+	return err
+}
+
+// Inspect implements driver.Source.
+func (s *noticeSource) Inspect(l *driver.Line) (driver.Status, error) {
+	return s.inspect(l, s.fingerprint, s.triggerFault)
+}
+
+// triggerFault returns the reason why some changes of a line cause no notice, or nil.
+func (m *monitor) triggerFault(l *driver.Line) error {
+	ready, err := m.statements(l)
+	if err != nil {
+		return err
+	}
+	listen := pgwire.NewListen(ready, l.Settings.Pattern)
+	err = m.run(listen)
+	return cmp.Or(err, listen.Err, listen.Gap)
+}
