@@ -19,7 +19,7 @@ func format(t *Thread, a Arguments) error {
 		return a.err
 	}
 	t.state.Spend(len(text) * elementWork)
-	b, next := []byte(nil), 1
+	b, next := t.state.buffer[:0], 1
 	for i := 0; i < len(text); i++ {
 		if text[i] != escape {
 			b = append(b, text[i])
@@ -79,6 +79,7 @@ func format(t *Thread, a Arguments) error {
 			return err
 		}
 	}
+	t.state.buffer = b
 	return t.returnOne(t.newBytes(b))
 }
 
@@ -157,6 +158,8 @@ func (d *directive) sign(negative bool) string {
 func (d *directive) pad(b []byte, prefix, text string, zeros bool) []byte {
 	missing := max(d.width-len(prefix)-len(text), 0)
 	switch {
+	case missing == 0 && prefix == "":
+		return append(b, text...)
 	case d.minus:
 		return append(append(append(b, prefix...), text...), strings.Repeat(" ", missing)...)
 	case d.zero && zeros:

@@ -49,9 +49,16 @@ type pool[T any] struct {
 
 	further [][]T
 	closed  bool // the pool hands out no more parts
+
+	spare [8][]T // the first allocations of a run serve the next one, too
+	taken int    // how many of them belong to values
 }
 
-func (p *pool[T]) close() { p.used, p.closed = len(p.piece), true }
+// close also drops the spare memory, which would keep garbage alive.
+func (p *pool[T]) close() {
+	p.used, p.closed, p.taken = len(p.piece), true, 0
+	clear(p.spare[:])
+}
 
 // pieces visits all pieces of the run.
 func (p *pool[T]) pieces(yield func([]T) bool) {
@@ -78,11 +85,25 @@ func (p *pool[T]) some(n int) []T {
 func (p *pool[T]) more(n int) []T {
 	size := len(p.first)
 	if n > size/8 || p.closed {
-		return make([]T, n)
+		return p.allocate(n)
 	}
-	p.piece, p.used = make([]T, size), n
+	p.piece, p.used = p.allocate(size), n
 	p.further = append(p.further, p.piece)
 	return p.piece[:n:n]
+}
+
+// allocate returns memory of their own for n elements, which are zero.
+func (p *pool[T]) allocate(n int) []T {
+	if p.closed || n > len(p.first) || p.taken == len(p.spare) {
+		return make([]T, n)
+	}
+	spare := &p.spare[p.taken]
+	if cap(*spare) < n {
+		*spare = make([]T, n)
+	}
+	*spare = (*spare)[:n]
+	p.taken++
+	return (*spare)[:n:n]
 }
 
 // release begins again with the first piece.
@@ -91,6 +112,9 @@ func (p *pool[T]) release() {
 		p.first = make([]T, pieceBytes/int(unsafe.Sizeof(*new(T))))
 		p.piece = p.first
 	}
+	for ; p.taken > 0; p.taken-- {
+		clear(p.spare[p.taken-1])
+	}
 	if p.used == 0 {
 		return
 	}
@@ -98,5 +122,11 @@ func (p *pool[T]) release() {
 		p.piece, p.used = p.first, len(p.first)
 	}
 	clear(p.first[:p.used])
-	p.used, p.further, p.closed = 0, nil, false
+	p.used, p.closed = 0, false
+	if len(p.further) > len(p.spare) {
+		p.further = nil
+	} else if len(p.further) > 0 {
+		clear(p.further)
+		p.further = p.further[:0]
+	}
 }

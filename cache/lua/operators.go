@@ -336,6 +336,12 @@ func (t *Thread) compare(e event, x, y Value) (result, known bool, err error) {
 
 // less compares values that are not two numbers.
 func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
+	if x.n == kindString && y.n == kindString {
+		a, b := x.str().s, y.str().s
+		t.state.Spend(elementWork + min(len(a), len(b))/4)
+		order := strings.Compare(a, b)
+		return order < 0 || orEqual && order == 0, nil
+	}
 	if a, b := x.typeName(), y.typeName(); a[2] == b[2] && a != b { // Lua compares only these letters for the text of the error
 		return false, t.fault("attempt to compare two %s values", a)
 	} else if a != b {
@@ -343,12 +349,6 @@ func (t *Thread) less(x, y Value, orEqual bool) (bool, error) {
 	}
 	if x.isNumber() {
 		return x.num() < y.num() || orEqual && x.num() == y.num(), nil
-	}
-	if x.n == kindString {
-		a, b := x.str().s, y.str().s
-		t.state.Spend(elementWork + min(len(a), len(b))/4)
-		order := strings.Compare(a, b)
-		return order < 0 || orEqual && order == 0, nil
 	}
 	if !orEqual {
 		if result, known, err := t.compare(eventLess, x, y); known {

@@ -44,10 +44,34 @@ func (m *matcher) work(n int) bool {
 	return m.err == nil
 }
 
-// newMatcher returns a matcher. As in Redis, a pattern ends at a zero byte.
+// newMatcher returns a matcher. It is inlined, so that the matcher can stay on the stack.
 func newMatcher(t *Thread, text, pattern string) *matcher {
+	m := new(matcher)
+	m.begin(t, text, pattern)
+	return m
+}
+
+// begin prepares a new matcher. As in Redis, a pattern ends at a zero byte.
+func (m *matcher) begin(t *Thread, text, pattern string) {
 	t.state.Spend(2*Step + len(pattern))
-	return &matcher{t: t, text: text, pattern: cString(pattern)}
+	m.t, m.text, m.pattern = t, text, cString(pattern)
+}
+
+// skip returns the first position from s on at which the pattern may match, if it begins with a class such as %d. It
+// counts the same work as the attempts at the positions before.
+func (m *matcher) skip(s int) int {
+	p := m.pattern
+	if len(p) < 2 || p[0] != escape || p[1] == 'b' || p[1] == 'f' || isDigit(p[1]) {
+		return s
+	}
+	if len(p) > 2 && (p[2] == '?' || p[2] == '*' || p[2] == '-') {
+		return s
+	}
+	state, work := m.t.state, int64(Step>>m.t.state.discount)
+	for ; s < len(m.text) && state.slice >= work && !inClass(m.text[s], p[1]); s++ {
+		state.slice -= work
+	}
+	return s
 }
 
 // match matches the pattern from p on with the text from s on. It returns the end of the match.

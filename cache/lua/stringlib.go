@@ -35,7 +35,7 @@ func find(t *Thread, a Arguments, captures bool) error {
 	if strings.HasPrefix(m.pattern, "^") {
 		p = 1
 	}
-	for s := start; s <= len(text); s++ {
+	for s := m.skip(start); s <= len(text); s++ {
 		m.level = 0
 		e := m.match(s, p)
 		if m.err != nil {

@@ -173,6 +173,10 @@ type sorter struct {
 func (s *sorter) at(i int) Value { return s.table.At(i) }
 
 func (s *sorter) set(i int, v Value) {
+	if list := s.table.list; uint(i-1) < uint(len(list)) && s.table.access == writable {
+		list[i-1] = v
+		return
+	}
 	if err := s.t.Set(s.table, number(float64(i)), v); err != nil && s.err == nil {
 		s.err = err
 	}

@@ -1,7 +1,6 @@
 package script
 
 import (
-	"bytes"
 	"math"
 	"math/bits"
 	"strconv"
@@ -23,7 +22,10 @@ type reader struct {
 
 // line returns the text up to the next line end.
 func (r *reader) line() []byte {
-	i := bytes.IndexByte(r.rest, '\r')
+	i := 0
+	for r.rest[i] != '\r' { // most lines have one or two digits
+		i++
+	}
 	text := r.rest[:i]
 	r.rest = r.rest[i+2:]
 	return text

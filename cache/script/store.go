@@ -268,7 +268,7 @@ type words struct {
 
 func wordsOf(text string) words {
 	text = strings.ToLower(text)
-	pubsub := strings.Contains(text, "pubsub") || usedPublish.MatchString(text)
+	pubsub := strings.Contains(text, "pubsub") || strings.Contains(text, "publish") && usedPublish.MatchString(text)
 	return words{pubsub, strings.Contains(text, "debug"), mayLoop(text), sectionsIn(text)}
 }
 

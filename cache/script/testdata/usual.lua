@@ -83,3 +83,13 @@ if id then
   end
   return {job, id}
 end
+---
+-- report from a hash:
+if redis.call('EXISTS', KEYS[1]) == 0 then
+  for i = 1, 50 do redis.call('HSET', KEYS[1], 'item:' .. i, 'some value') end
+end
+local reply, items, lines = redis.call('HGETALL', KEYS[1]), {}, {}
+for i = 2, #reply, 2 do items[reply[i - 1]] = reply[i] end
+for name, value in pairs(items) do table.insert(lines, string.format('%s: %s', name:match('%d+'), value)) end
+table.sort(lines)
+return table.concat(lines, ', ')
