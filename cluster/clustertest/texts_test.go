@@ -55,7 +55,7 @@ func TestScenarioNodesCompeteForTheTextsOfALog(t *testing.T) {
 	plan := threeAsOne
 	plan.Snapshot = 64 << 10
 	runQuiet(t, plan, func(t *testing.T, w *World) {
-		const texts, rounds, pipeline = 600, 40, 30
+		const texts, rounds, pipeline = 700, 60, 60
 		leader, followers := w.roles()
 		clients := []*talk{w.talk(followers[0]), w.talk(followers[1])}
 		for round := range rounds {

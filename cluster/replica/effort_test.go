@@ -28,3 +28,29 @@ func TestSlowEntriesCauseASnapshotThatCostsATenthOfTheirTime(t *testing.T) {
 		}
 	}
 }
+
+// slowState takes a second for each span, and counts its snapshots.
+type slowState struct {
+	StateMachine
+	cuts int
+}
+
+func (*slowState) Spent() time.Duration { return time.Second }
+
+func (s *slowState) Cut(to func(Part, func())) {
+	s.cuts++
+	s.StateMachine.Cut(to)
+}
+
+func TestAGroupWithFewSlowEntriesTakesSnapshots(t *testing.T) {
+	b := newBench(t, 1, 1)
+	b.leads()
+	g := b.host.driver.groups[0]
+	state := &slowState{StateMachine: g.state}
+	g.state = state
+	for i := range uint64(12) {
+		b.propose(0, i)
+		b.w.RunFor(200 * time.Millisecond)
+	}
+	assert.Equal(t, 2, state.cuts)
+}
