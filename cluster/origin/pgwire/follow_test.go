@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/internal/pgtrigger"
 )
 
 func TestTriggersHaveDifferentNames(t *testing.T) {
@@ -12,7 +14,7 @@ func TestTriggersHaveDifferentNames(t *testing.T) {
 	long := strings.Repeat("é", 30)
 	seen := map[string]bool{}
 	for _, pattern := range []string{"user:*", "user:*:*", long + "a:*", long + "b:*", long + long + "a:*"} {
-		name := triggerName(pattern)
+		name := pgtrigger.Name(pattern)
 		assert.False(t, seen[name], name)
 		assert.LessOrEqual(t, len("all "+name), longest)
 		seen[name] = true

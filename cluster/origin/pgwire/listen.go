@@ -3,6 +3,8 @@ package pgwire
 import (
 	"bytes"
 	"fmt"
+
+	"duva/cluster/internal/pgtrigger"
 )
 
 // inspection describes the table $1 and its triggers with the name $2. The first column changes whenever rows may have changed
@@ -10,7 +12,7 @@ import (
 // switched off or on. The others name a table without the trigger, one whose trigger does not always run, and say whether the
 // trigger makes keys with other settings than this session, or from other columns than those of the primary key. The settings count
 // only for keys whose text depends on them.
-var inspection = treeOf("to_regclass($1::text)") + `
+var inspection = pgtrigger.Tree("to_regclass($1::text)") + `
 SELECT hashtextextended(string_agg(concat_ws(' ', c.oid, c.relfilenode, g.oid, g.xmin, ` + layoutOf("c.oid") + `), ',' ORDER BY c.oid), 0),
 min(c.oid::regclass::text) FILTER (WHERE g.oid IS NULL OR g.tgenabled IN ('D', 'R')),
 min(c.oid::regclass::text) FILTER (WHERE g.tgenabled = 'O'),
@@ -45,7 +47,7 @@ func NewListen(s *Statements, pattern string) *Listen {
 	if s.own {
 		return &Listen{}
 	}
-	l := &Listen{table: s.source.Table, trigger: triggerName(pattern)}
+	l := &Listen{table: s.source.Table, trigger: pgtrigger.Name(pattern)}
 	var names [][]byte
 	for _, f := range s.table.key {
 		for _, name := range settingsOfOutput[f.output] {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"duva/cluster/internal/pgtrigger"
 )
 
 // table has the columns of a table, as the catalogue describes them.
@@ -45,13 +47,10 @@ func layoutOf(table string) string {
 ',' ORDER BY attnum), 0) FROM pg_attribute WHERE attrelid = ` + table + ` AND attnum > 0)`
 }
 
-// keySettings are the settings on which the text of a key may depend.
-var keySettings = []string{"TimeZone", "DateStyle", "IntervalStyle", "bytea_output", "extra_float_digits"}
-
 // tableColumns returns the columns of a table, those of the primary key first. Its parameter is a name as in SQL, so it cannot
 // contain anything else.
 var tableColumns = `SELECT c.oid::regclass, format('%s.%I', c.relnamespace::regnamespace, c.relname), ` + layoutOf("$1::text::regclass") + `,
-(SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM unnest('{` + strings.Join(keySettings, ",") + `}'::text[]) s),
+(` + pgtrigger.SettingsQuery + `),
 a.attname, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), y.typoutput, k.place IS NOT NULL, a.attnotnull OR y.typnotnull,
 a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> '', c.relhasrules
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type y ON y.oid = a.atttypid

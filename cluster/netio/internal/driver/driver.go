@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"duva/cluster/netio/internal/driver/changes"
@@ -71,6 +72,7 @@ type Line struct {
 	Settings config.Origin
 	Number   int // of the line, from 0
 	feed     *Feed
+	lookups  atomic.Uint64 // that have ended: see syncLookups
 
 	// pool.mu protects the following.
 	closed bool

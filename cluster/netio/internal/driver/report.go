@@ -113,7 +113,7 @@ func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err 
 		if rows == nil {
 			continue
 		}
-		found, all, err := r.source.Lookup(r.line, &depends[i], rows)
+		found, all, err := r.lookUp(&depends[i], rows)
 		if all || err != nil {
 			return keys, all, err
 		}

@@ -32,7 +32,8 @@ type Source interface {
 	Inspect(l *Line) (Status, error)
 
 	// Lookup runs the query of a dependency for the values of changed rows, and returns the stars of the keys. all
-	// means that any key of the line may have changed, because the query has failed or has too many results.
+	// means that any key of the line may have changed, because the query has failed or has taken LookupTime. It may
+	// leave out further results of a row that has more than MostResults.
 	Lookup(l *Line, d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error)
 }
 

@@ -81,12 +81,15 @@ func (c *conn) Triggers(l *driver.Line) (sql string, err error) {
 		}
 		return catalog.Setup(&server, tables)
 	}
+	if l.Settings.Depends != nil {
+		return newMonitor(c).watchSQL(l)
+	}
 	ready, refused, err := c.prepare(source(l), time.Now().Add(wire.ConnectTime))
 	if refused != nil || err != nil {
 		return "", errors.Join(refused, err)
 	}
 	if sql = pgwire.Triggers(ready, l.Settings.Pattern); sql == "" {
-		return "", fmt.Errorf("%w; send the keys with pg_notify('%s', key)", origin.ErrNoTriggers, pgwire.Channel)
+		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)", origin.ErrNoTriggers, pgwire.Channel)
 	}
 	return sql, nil
 }

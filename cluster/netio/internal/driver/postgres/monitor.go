@@ -28,6 +28,7 @@ type monitor struct {
 
 	version     uint64 // the highest of all lines
 	inspections map[*driver.Line]inspection
+	views       map[*driver.Line]map[string]string // see catalog.Reads
 }
 
 // inspection is the last result of Inspect for a line.
@@ -37,7 +38,10 @@ type inspection struct {
 }
 
 func newMonitor(c *conn) *monitor {
-	return &monitor{conn: c, names: map[string]string{}, inspections: map[*driver.Line]inspection{}}
+	return &monitor{
+		conn: c, names: map[string]string{},
+		inspections: map[*driver.Line]inspection{}, views: map[*driver.Line]map[string]string{},
+	}
 }
 
 // run carries out a Talk.
@@ -116,7 +120,7 @@ func (m *monitor) inspect(l *driver.Line, fingerprint string, diagnose func(*dri
 		now.fingerprint += text + " "
 		now.Fault = cmp.Or(now.Fault, err)
 	}
-	changed := before.Version == 0 || now.fingerprint != before.fingerprint
+	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(l)
 	if now.Fault == nil && (changed || before.Fault != nil) {
 		now.Fault = diagnose(l)
 	}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"time"
 
+	"duva/cluster/internal/pgtrigger"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/changes"
 	"duva/cluster/netio/internal/driver/postgres/catalog"
@@ -38,7 +39,8 @@ type noticeSource struct {
 	answers  net.Conn // to the monitor
 	lines    []*driver.Line
 	patterns []origin.Pattern // of the lines
-	enclosed bool             // between two notices on lineChannel
+	watchers watchers
+	enclosed bool // between two notices on lineChannel
 }
 
 // sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
@@ -59,6 +61,7 @@ func (c *conn) followTriggers(f *driver.Feed) error {
 	}
 	for _, sql := range []string{
 		monitorSettings, "LISTEN " + lineChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
+		"LISTEN " + pgtrigger.Channel,
 	} {
 		if err := c.run(pgwire.Run(sql), time.Now().Add(wire.ConnectTime)); err != nil {
 			return err
@@ -73,7 +76,7 @@ func (c *conn) followTriggers(f *driver.Feed) error {
 	defer asker.Close()
 	s := &noticeSource{
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
-		socket: c.Conn, answers: answers, lines: f.Lines,
+		socket: c.Conn, answers: answers, lines: f.Lines, watchers: newWatchers(f.Lines),
 	}
 	for _, l := range f.Lines {
 		s.patterns = append(s.patterns, origin.NewPattern(l.Settings.Pattern))
@@ -129,6 +132,8 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 				commit.Doubt = true // so the next inspection does not report the same TRUNCATE again
 			}
 		}
+	case pgtrigger.Channel:
+		s.watchers.add(commit, text)
 	case pgwire.Channel:
 		s.addKey(commit, bytes.Clone(text))
 	}
@@ -169,6 +174,9 @@ func (s *noticeSource) Inspect(l *driver.Line) (driver.Status, error) {
 
 // triggerFault returns the reason why some changes of a line cause no notice, or nil.
 func (m *monitor) triggerFault(l *driver.Line) error {
+	if l.Settings.Depends != nil {
+		return m.watchFault(l)
+	}
 	ready, err := m.statements(l)
 	if err != nil {
 		return err

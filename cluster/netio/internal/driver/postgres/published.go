@@ -81,10 +81,16 @@ func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []cata
 	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
 		return server, nil, err
 	}
+	tables, err = m.describeTables(l)
+	return server, tables, err
+}
+
+// describeTables is describe without the server.
+func (m *monitor) describeTables(l *driver.Line) (tables []catalog.Table, err error) {
 	for _, d := range followed(l) {
 		t, err := ask[catalog.Table](m, catalog.TableQuery, d.Table)
 		if err != nil {
-			return server, nil, err
+			return nil, err
 		}
 		if t.Watched = d.Columns; l.Settings.Table != "" {
 			t.Watched = t.Key
@@ -92,13 +98,15 @@ func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []cata
 		tables = append(tables, t)
 	}
 	_, err = m.statements(l)
-	return server, tables, err
+	return tables, err
 }
 
 // publishedTables returns the tables of a line, and the reason why the log lacks some of their changes.
 func (m *monitor) publishedTables(l *driver.Line) (tables []catalog.Table, fault error) {
 	server, tables, fault := m.describe(l)
-	fault = cmp.Or(fault, server.Fault())
+	if fault == nil {
+		fault = cmp.Or(m.dependsFault(l, tables), server.Fault())
+	}
 	hasFormats := false
 	for _, t := range tables {
 		fault = cmp.Or(fault, t.Fault())

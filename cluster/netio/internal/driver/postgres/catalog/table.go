@@ -94,8 +94,8 @@ func (p *Part) obstacle(watched []string) error {
 	return nil
 }
 
-// obstacle returns the reason why Setup cannot publish the table, or nil.
-func (t *Table) obstacle() (err error) {
+// missing returns an error unless the table and its watched columns exist.
+func (t *Table) missing() error {
 	if len(t.Parts) == 0 {
 		return fmt.Errorf("the table %s does not exist", t.Name)
 	}
@@ -104,6 +104,12 @@ func (t *Table) obstacle() (err error) {
 			return fmt.Errorf("the table %s has no column %q", t.Name, column)
 		}
 	}
+	return nil
+}
+
+// obstacle returns the reason why Setup cannot publish the table, or nil.
+func (t *Table) obstacle() error {
+	err := t.missing()
 	for _, p := range t.Parts {
 		err = cmp.Or(err, p.obstacle(t.Watched))
 	}
@@ -131,7 +137,11 @@ func (t *Table) Fault() error {
 
 // HasFormats reports whether the text of a watched column may depend on KeyFormats.
 func (t *Table) HasFormats() bool {
+	return slices.ContainsFunc(t.Watched, func(column string) bool { return hasFormats(t.Outputs[column]) })
+}
+
+func hasFormats(output string) bool {
 	fixed := []string{"int2out", "int4out", "int8out", "numeric_out", "textout", "varcharout", "bpcharout", "uuid_out",
 		"boolout", "enum_out", "inet_out"}
-	return slices.ContainsFunc(t.Watched, func(column string) bool { return !slices.Contains(fixed, t.Outputs[column]) })
+	return !slices.Contains(fixed, output)
 }

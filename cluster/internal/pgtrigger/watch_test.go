@@ -1,0 +1,25 @@
+package pgtrigger
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestANoticeKeepsNullAndEmptyApart(t *testing.T) {
+	name, values := ParseNotice([]byte(`["duva a", "x\"\n", null, ""]`))
+	assert.Equal(t, "duva a", name)
+	assert.Equal(t, [][]byte{[]byte("x\"\n"), nil, {}}, values)
+	for _, foreign := range []string{"", "user:1", "[]", "[null]", `["duva a", 1]`} {
+		name, _ = ParseNotice([]byte(foreign))
+		assert.Empty(t, name, foreign)
+	}
+}
+
+func TestLongNamesStillDependOnTheColumns(t *testing.T) {
+	pattern := strings.Repeat("é", 40)
+	a, b := Watch{pattern, "t", []string{"a"}}.Name(), Watch{pattern, "t", []string{"b"}}.Name()
+	assert.NotEqual(t, a, b)
+	assert.Less(t, len("all "+a), 64, "PostgreSQL cuts longer names off")
+}

@@ -1,0 +1,90 @@
+package driver
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"duva/config"
+)
+
+// The changes of all lines of a feed wait for the query of a dependency. Beyond these limits for one batch, all keys of
+// its line count as changed instead.
+const (
+	MostResults = 10_000
+	LookupTime  = time.Second
+)
+
+// The rows of one Source.Lookup fit into the buffers of a socket, so a driver can send them all before it reads.
+const (
+	lookupRows  = 64
+	lookupBytes = 8 << 10 // unless there is only one row
+)
+
+// lookUp returns the stars that the query of a dependency finds for some changed rows. all means that there may be
+// others. The calls of Source.Lookup begin with one row and double, so that a slow query shows early.
+func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
+	defer r.line.lookups.Add(1)
+	deadline := time.Now().Add(LookupTime)
+	rows = distinct(rows)
+	for most := 1; len(rows) > 0; most = min(2*most, lookupRows) {
+		if len(rows) > MostResults || time.Now().After(deadline) {
+			return nil, true, nil
+		}
+		n := fitting(rows[:min(most, len(rows))])
+		found, all, err := r.source.Lookup(r.line, d, rows[:n])
+		if all || err != nil || len(stars)+len(found) > MostResults {
+			return nil, true, err
+		}
+		stars, rows = append(stars, found...), rows[n:]
+	}
+	return distinct(stars), false, nil
+}
+
+// fitting returns how many of the first rows have lookupBytes at most, or 1.
+func fitting(rows [][][]byte) int {
+	size := 0
+	for i, row := range rows {
+		for _, value := range row {
+			size += len(value)
+		}
+		if size > lookupBytes {
+			return max(i, 1)
+		}
+	}
+	return len(rows)
+}
+
+// distinct sorts rows, and removes repeated ones.
+func distinct(rows [][][]byte) [][][]byte {
+	compare := func(a, b [][]byte) int { return slices.CompareFunc(a, b, compareValues) }
+	slices.SortFunc(rows, compare)
+	return slices.CompactFunc(rows, func(a, b [][]byte) bool { return compare(a, b) == 0 })
+}
+
+// compareValues is bytes.Compare, except that NULL comes before the empty text.
+func compareValues(a, b []byte) int {
+	switch {
+	case a == nil && b != nil:
+		return -1
+	case a != nil && b == nil:
+		return 1
+	}
+	return bytes.Compare(a, b)
+}
+
+// syncLookups awaits a barrier, and a further one if a lookup has run meanwhile, up to a number of repeats.
+//
+// A lookup sees later commits, too. If one of them has removed the link from the changed row to a key, the lookup
+// misses that key, and only the change of the link deletes it. That change may need a lookup of its own, one table
+// nearer to the key. So a repeat for each dependency is enough, unless the query of the line is recursive.
+func (l *Line) syncLookups(repeats int, done func(error)) {
+	before := l.lookups.Load()
+	l.await(true, func(err error) {
+		if err == nil && repeats > 0 && l.lookups.Load() != before {
+			l.syncLookups(repeats-1, done)
+			return
+		}
+		done(err)
+	})
+}
