@@ -233,7 +233,8 @@ func TestTheFunctionsOfRedisCountTheirWork(t *testing.T) { // scripts:L4
 		text := "local s = ('\\n'):rep(1e5) for i = 1, 100 do redis." + call + " end"
 		assert.Contains(t, newServer().eval(2, text, "0", strings.Repeat("0", 1e5)+"2"), "used up its steps", call)
 	}
-	_, err := newServer().store.Library([]byte("#!lua name=many\nfor i = 1, 2e4 do redis.register_function('f' .. i, function() end) end"))
+	const many = "#!lua name=many\nfor i = 1, 2e4 do redis.register_function('f' .. i, function() end) end"
+	_, err := newServer().store.Library([]byte(many))
 	assert.ErrorContains(t, err, "timeout")
 }
 
