@@ -3,6 +3,8 @@ package cache
 import (
 	"crypto/subtle"
 	"encoding/binary"
+
+	"duva/cache/internal/simd"
 )
 
 // BITOP combines strings bit by bit.
@@ -147,34 +149,47 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 		combineBits(bitOr, part, sources[1:], from)
 		first := sources[0].window(&tmp, from, len(part))
 		if op == bitDiff1 { // x &^ y is (x | y) ^ y
-			orBits(part, first)
+			simd.Or(part, part, first)
 			subtle.XORBytes(part, part, first)
 			return
 		}
-		andBits(part, first)
+		simd.And(part, part, first)
 		clear(part[len(first):])
 		if op == bitDiff { // y &^ x is (x & y) ^ y
 			subtle.XORBytes(part, part, first)
 		}
 		return
 	}
-	for i, it := range sources {
-		b := it.window(&tmp, from, len(part))
-		switch {
-		case i == 0:
-			clear(part[copy(part, b):])
-		case op == bitAnd:
-			andBits(part, b)
-			clear(part[len(b):])
-		case op == bitOr:
-			orBits(part, b)
-		case op == bitXor:
-			subtle.XORBytes(part, part, b)
-		}
+	var first [32]byte
+	sofar := sources[0].window(&first, from, len(part)) // zeros follow it
+	switch {
+	case op == bitNot:
+		simd.Not(part, sofar)
+	case len(sources) == 1:
+		copy(part, sofar)
 	}
-	if op == bitNot {
-		notBits(part)
+	for _, it := range sources[1:] {
+		sofar = combineTwo(op, part, sofar, it.window(&tmp, from, len(part)))
 	}
+	clear(part[len(sofar):])
+}
+
+// combineTwo writes AND, OR or XOR of two strings to dst, which may begin with one of them. It returns the beginning of
+// dst behind which the result has only zeros.
+func combineTwo(op bitOperation, dst, a, b []byte) []byte {
+	if len(a) < len(b) {
+		a, b = b, a
+	}
+	switch op {
+	case bitAnd:
+		return dst[:simd.And(dst, a, b)]
+	case bitOr:
+		simd.Or(dst, a, b)
+	case bitXor:
+		subtle.XORBytes(dst, a, b)
+	}
+	copy(dst[len(b):], a[len(b):])
+	return dst[:len(a)]
 }
 
 // combineOnce is combineBits for ONE.
@@ -222,43 +237,6 @@ func (it item) window(tmp *[32]byte, from, n int) []byte {
 	}
 	b, at := it.part(tmp, from)
 	return b[min(from-at, len(b)):min(from-at+n, len(b))]
-}
-
-// andBits and orBits combine the beginning of a with b, which is not longer.
-func andBits(a, b []byte) {
-	for ; len(b) >= 32; a, b = a[32:], b[32:] {
-		x, y := a[:32], b[:32]
-		write8(x, read8(x)&read8(y))
-		write8(x[8:], read8(x[8:])&read8(y[8:]))
-		write8(x[16:], read8(x[16:])&read8(y[16:]))
-		write8(x[24:], read8(x[24:])&read8(y[24:]))
-	}
-	for i, y := range b {
-		a[i] &= y
-	}
-}
-
-func orBits(a, b []byte) {
-	for ; len(b) >= 32; a, b = a[32:], b[32:] {
-		x, y := a[:32], b[:32]
-		write8(x, read8(x)|read8(y))
-		write8(x[8:], read8(x[8:])|read8(y[8:]))
-		write8(x[16:], read8(x[16:])|read8(y[16:]))
-		write8(x[24:], read8(x[24:])|read8(y[24:]))
-	}
-	for i, y := range b {
-		a[i] |= y
-	}
-}
-
-// notBits inverts all bits.
-func notBits(a []byte) {
-	for ; len(a) >= 8; a = a[8:] {
-		write8(a, ^read8(a))
-	}
-	for i := range a {
-		a[i] = ^a[i]
-	}
 }
 
 func write8(b []byte, x uint64) { binary.LittleEndian.PutUint64(b, x) }
