@@ -97,6 +97,9 @@ func runRestoreParts(s *Space, c *Call) {
 	var parts [][]byte
 	for i := range min(count, int64(v.Len())) {
 		if part, _, found := getField(&v, strconv.AppendInt(nil, i, 10), c.Now); found {
+			if _, integer := ParseInt(part); integer {
+				part = bytes.Clone(part) // the next field may overwrite its digits
+			}
 			parts = append(parts, part)
 		}
 	}

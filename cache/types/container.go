@@ -2,6 +2,7 @@ package types
 
 import (
 	"bytes"
+	"encoding/binary"
 	"unsafe"
 )
 
@@ -35,7 +36,7 @@ const leafWork = 10 // copying a leaf takes as long as adding so many elements
 // another store with the same functions for hashes.
 func (t *Container) CopyFrom(o *Container) {
 	t.open(t.s, append(t.run[:0], o.run...), o.form)
-	t.width = o.width
+	t.width, t.saved = o.width, o.saved
 	if o.root == 0 {
 		return
 	}
@@ -104,6 +105,9 @@ func (t *Container) as(f *form) *Container {
 	switch {
 	case t.root != 0:
 		t.width = int(f.large)
+	case f.packed && len(t.run) > used(t.run):
+		end := used(t.run)
+		t.run, t.saved = t.run[:end], int16(binary.LittleEndian.Uint16(t.run[end:]))
 	case f.small == fewBytes && len(t.run) > used(t.run):
 		t.run, t.width = t.run[:len(t.run)-1], int(f.large)
 	}

@@ -32,7 +32,7 @@
 //	  integers  value, up to 512           hash, member
 //	sorted set  score, member, up to 128   score, member         20.2, 21.0, with the score and an index
 //
-// Integers in lists take 1 to 9 bytes: see integer.go.
+// Integers in lists and small hashes take 1 to 9 bytes: see integer.go and packed.go.
 //
 // A full leaf is split in the middle. If elements arrive at one end, it stays full, and a new leaf begins. A leaf that
 // is less than a third full is merged with a neighbour if both fit into one.

@@ -11,7 +11,8 @@ import (
 // by hash, and then by field.
 type Hash struct{ Container }
 
-var hashForm = form{small: 1, large: 4, pairs: true, most: smallBytes}
+// A packed entry can be longer than its pair, so most has a reserve. Hash.Set decides when a hash becomes large.
+var hashForm = form{small: 1, large: 4, pairs: true, packed: true, most: 2 * smallBytes}
 
 const smallBytes = 16 << 10 // of a small hash or sorted set
 
@@ -30,9 +31,20 @@ func pair(e []byte) (name, value []byte) {
 
 // pairEntry returns the entry for a name and a value. It is valid until the next call.
 func (s *Store) pairEntry(name, value []byte) []byte {
-	e := binary.AppendUvarint(s.buffer(), uint64(len(name)))
-	s.scratch = append(append(e, name...), value...)
+	s.scratch = appendPair(s.buffer(), name, value)
 	return s.scratch
+}
+
+func appendPair(dst, name, value []byte) []byte {
+	return append(append(binary.AppendUvarint(dst, uint64(len(name))), name...), value...)
+}
+
+// parts returns the field and the value of an entry.
+func (h *Hash) parts(e []byte) (field, value []byte) {
+	if h.root == 0 {
+		return h.s.digits.unpack(e)
+	}
+	return pair(e)
 }
 
 // find returns the hash of a field, a path to it or to the place for it, and whether it is there.
@@ -45,7 +57,7 @@ func (h *Hash) find(p *path, field []byte) (k uint64, ok bool) {
 	p[0].block, p[0].i = 0, n
 	tags := b[headBytes : headBytes+n]
 	match := func(i int) bool {
-		if tags[i] == byte(k) && bytes.Equal(h.name(entry(b, 1, i)), field) {
+		if tags[i] == byte(k) && hasField(entry(b, 1, i), field) {
 			p[0].i = i
 		}
 		return p[0].i < n
@@ -67,7 +79,8 @@ func (h *Hash) find(p *path, field []byte) (k uint64, ok bool) {
 	return k, false
 }
 
-// Get returns the value of a field. It is valid until the next change of any container.
+// Get returns the value of a field. It is valid until the next change of any container, or if it is an integer, until
+// the next call.
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	var p path
 	if h.root != 0 {
@@ -78,12 +91,38 @@ func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	_, value = pair(entry(h.at(p[0].block), h.width, p[0].i))
+	_, value = h.parts(entry(h.at(p[0].block), h.width, p[0].i))
 	return value, true
 }
 
 // Set sets the value of a field, and reports whether the field is new.
-func (h *Hash) Set(field, value []byte) (added bool) { return h.set(h.s.pairEntry(field, value)) }
+func (h *Hash) Set(field, value []byte) (added bool) {
+	if h.root != 0 {
+		return h.set(h.s.pairEntry(field, value))
+	}
+	var p path
+	k, found := h.find(&p, field)
+	size := pairCost(field, value)
+	if used(h.run)+int(h.saved)+size > smallBytes || !found && h.size >= h.s.fields {
+		e := h.s.pairEntry(field, value)
+		h.enlarge()
+		return h.set(e)
+	}
+	e := h.s.packedEntry(field, value)
+	h.saved += int16(size - cost(1, len(e)))
+	if !found {
+		h.insert(&p, k, e)
+		return true
+	}
+	old := entry(h.run, 1, p[0].i)
+	h.saved -= savedBy(old)
+	if len(old) == len(e) {
+		copy(old, e)
+	} else {
+		h.replace(&p, k, e)
+	}
+	return false
+}
 
 // SetAll sets fields, each followed by its value, and returns how many of them are new. If there are many, it sets them in the
 // order of the hash.
@@ -123,26 +162,24 @@ func (h *Hash) setSorted(pairs [][]byte) (added int) {
 
 // Append is Set for many fields that usually arrive in the order of the hash.
 func (h *Hash) Append(field, value []byte) (added bool) {
+	if h.root == 0 {
+		return h.Set(field, value)
+	}
 	e := h.s.pairEntry(field, value)
 	field = h.name(e)
 	return h.append(uint64(h.s.hash(field)), field, e) || h.set(e)
 }
 
+// set is Set for a large hash, and a pair.
 func (h *Hash) set(e []byte) (added bool) {
 	field := h.name(e)
 	var p path
-	if h.root != 0 {
-		k := uint64(h.s.hash(field))
-		if h.leafOf(k) != 0 && h.peek(&p, k, field) && len(entry(h.at(p[0].block), h.width, p[0].i)) == len(e) {
-			h.replace(&p, k, e)
-			return false
-		}
+	k := uint64(h.s.hash(field))
+	if h.leafOf(k) != 0 && h.peek(&p, k, field) && len(entry(h.at(p[0].block), h.width, p[0].i)) == len(e) {
+		h.replace(&p, k, e)
+		return false
 	}
-	k, found := h.find(&p, field)
-	if h.root == 0 && (used(h.run)+cost(1, len(e)) > smallBytes || !found && h.size >= h.s.fields) {
-		h.enlarge()
-		h.find(&p, field)
-	}
+	found := h.Container.find(&p, k, field)
 	if found {
 		h.replace(&p, k, e)
 	} else {
@@ -163,7 +200,11 @@ func (h *Hash) enlarge() {
 	h.reset()
 	h.width = int(h.large)
 	h.root = h.alloc(headBytes)
-	old.each(0, old.size, false, func(_ uint64, e []byte) bool {
+	var d digits
+	var e []byte
+	old.each(0, old.size, false, func(_ uint64, packed []byte) bool {
+		field, value := d.unpack(packed)
+		e = appendPair(e[:0], field, value)
 		var p path
 		k, _ := h.find(&p, h.name(e))
 		h.insert(&p, k, e)
@@ -176,6 +217,9 @@ func (h *Hash) Delete(field []byte) bool {
 	var p path
 	if _, ok := h.find(&p, field); !ok {
 		return false
+	}
+	if h.root == 0 {
+		h.saved -= savedBy(entry(h.run, 1, p[0].i))
 	}
 	h.remove(&p, 1)
 	return true
@@ -197,11 +241,11 @@ func (h *Hash) DeleteAll(fields [][]byte) (deleted int) {
 // Each calls f for n fields from a rank on, until f returns false. f must not change the hash. A random field is one
 // with a random rank.
 func (h *Hash) Each(rank, n int, f func(field, value []byte) bool) {
-	h.each(rank, n, false, func(_ uint64, e []byte) bool { return f(pair(e)) })
+	h.each(rank, n, false, func(_ uint64, e []byte) bool { return f(h.parts(e)) })
 }
 
 // Scan calls f for at least n fields from a cursor on, at first 0. It returns the next cursor, 0 at the end. Fields that
 // are present from the first call to the last are passed exactly once. A small hash is passed as a whole.
 func (h *Hash) Scan(cursor uint64, n int, f func(field, value []byte)) (next uint64) {
-	return h.scan(cursor, n, func(_ uint64, e []byte) { f(pair(e)) })
+	return h.scan(cursor, n, func(_ uint64, e []byte) { f(h.parts(e)) })
 }

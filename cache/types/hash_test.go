@@ -62,6 +62,9 @@ func runHash(t *testing.T, r *rand.Rand, steps int) {
 				size = r.IntN(600)
 			}
 			v := strings.Repeat(string(rune('a'+r.IntN(26))), size)
+			if r.IntN(3) == 0 {
+				v = numberLike[r.IntN(len(numberLike))]
+			}
 			set := h.Set
 			if r.IntN(4) == 0 {
 				set = h.Append

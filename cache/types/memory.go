@@ -19,6 +19,7 @@ type Store struct {
 	secret    func([]byte) uint32
 	scratch   []byte     // see buffer
 	number    []byte     // the last integer that was read from a list or a set
+	digits    digits     // the last integers that were read from a hash
 	tail      tail       // a leaf with pending elements: see Container.append
 	sifted    []byte     // see removeSome
 	hashes    []uint32   // see moved

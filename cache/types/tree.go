@@ -24,12 +24,15 @@ type Container struct {
 	unordered bool // an element has not arrived in its order, so append does not try again
 	twice     bool // a sorted set has a member twice: see Twice
 	summed    bool // run ends with the right summary of a large ExpiringHash
+
+	saved int16 // bytes that a small hash saves by packing its entries
 }
 
 // form says how the elements of a type lie in leaves.
 type form struct {
 	small, large uint8 // width of keys in a small container, and in a large one
 	pairs        bool  // an entry is a name with a value: see pair
+	packed       bool  // the entries of a small container are packed instead: see packed.go
 	keyed        bool  // only the keys of elements are compared, so elements may be equal
 	scores       bool  // the keys are scores: see Container.ordered
 	runs         bool  // many elements arrive directly behind the one before, also in the middle: a full leaf is split there
@@ -84,6 +87,9 @@ func (t *Container) Value() []byte {
 	if t.root == 0 {
 		if t.small == fewBytes && t.width > fewBytes {
 			return append(t.run, 0) // as looks for this byte
+		}
+		if t.saved != 0 {
+			return binary.LittleEndian.AppendUint16(t.run, uint16(t.saved))
 		}
 		if t.expiring {
 			return t.appendSummary(t.run)
