@@ -27,6 +27,8 @@ type containers struct {
 	none  [8]byte   // the value of a container that does not exist
 	views int       // number of views that have not been released
 
+	annexes annexes
+
 	remainders []*Remainder // of long replies
 	job        *Job         // whose slice runs; nil: no job runs
 
@@ -45,6 +47,10 @@ const (
 func newContainers(st *store) *containers {
 	m := &containers{st: st, streams: stream.NewMemory()}
 	m.Store = types.NewStore(m, elementHash, func(b []byte) uint32 { return uint32(hash(b, st.indexKey)) })
+	m.annexes.home = m
+	if st.layout.Owners > 1 {
+		m.UseAnnexes(&m.annexes, annexBytes)
+	}
 	return m
 }
 
@@ -158,7 +164,7 @@ func (m *containers) beginIn(v *types.Container, value []byte) {
 
 // end returns the new value of a container from begin. It is valid until the next begin.
 func (m *containers) end(v *types.Container) []byte {
-	m.run = v.Value()
+	m.run = v.Settle()
 	return m.run
 }
 

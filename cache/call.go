@@ -259,9 +259,9 @@ func (s *Space) settle(keys []Key) {
 		if st.indexes != nil {
 			st.indexes.catchUp()
 		}
-		if st.slabs.Unsettled() {
+		if st.unsettled() {
 			st.containers.Store.Free(callBlocks)
-			st.slabs.Settle()
+			st.settleCells()
 		}
 		if len(st.released) > 0 {
 			st.recycle()

@@ -130,7 +130,7 @@ func (s *Space) Free() (freed bool) {
 		st.containers.dropAbandoned()
 		st.dropAbandonedJobs()
 		freed = st.containers.Store.Free(freeBlocks)
-		st.slabs.Settle()
+		st.settleCells()
 		st.recycle()
 		if freed || len(st.cleared) > 0 && st.free(freePages) || st.compact() {
 			return true

@@ -213,6 +213,9 @@ func TestContainersAsAWhole(t *testing.T) { // types:T7, types:T9
 			for n := range simtest.Rounds(6000) {
 				tc.now += 10
 				tc.db = r.IntN(2)
+				if seed%4 < 2 {
+					tc.keys.annexFrom(4 << 10)
+				}
 				tc.do(r.command()...)
 				if n%10 == 0 {
 					tc.all.Free()
@@ -257,6 +260,7 @@ func TestContainersAsAWhole(t *testing.T) { // types:T7, types:T9
 				assert.Zero(t, st.containers.cells.live, "blocks in use")
 				assert.Zero(t, st.containers.views, "views")
 				assert.Zero(t, st.blobs.live, "blobs")
+				assert.Zero(t, *st.annexed(), "annexes")
 			}
 		})
 	}

@@ -52,8 +52,9 @@ func (s *Space) Used() (n int) {
 
 func (st *store) used() int {
 	_, spare := st.slabs.Chunks()
-	allocated := st.slabs.Allocated - spare
-	free := max(0, allocated-allocated/8-st.slabs.Used)
+	x := st.annexed()
+	allocated := st.slabs.Allocated - spare + x.allocated - x.spare
+	free := max(0, allocated-allocated/8-st.slabs.Used-x.used)
 	return st.itemBytes() + free + st.tableBytes() + st.indexBytes()
 }
 

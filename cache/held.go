@@ -32,7 +32,10 @@ func (st *store) heldInPlace() int {
 }
 
 // itemBytes returns the memory of the cells and blobs, without that which only cuts need.
-func (st *store) itemBytes() int { return st.slabs.Used + st.blobBytes - st.heldInPlace() }
+func (st *store) itemBytes() int {
+	x := st.annexed()
+	return st.slabs.Used + x.used + st.blobBytes + x.blobBytes - st.heldInPlace()
+}
 
 // measureCleared adds some pages to cleared.held, while cuts need all cleared dicts. It reports whether there were any.
 func (st *store) measureCleared(pages int) bool {

@@ -374,7 +374,7 @@ func (s *Space) settleAll() {
 		if st.indexes != nil {
 			st.indexes.catchUp()
 		}
-		st.slabs.Settle()
+		st.settleCells()
 	}
 }
 

@@ -46,7 +46,7 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 func (st *store) freeContainers() {
 	for range 32 {
 		freed := st.containers.Store.Free(freeBlocks)
-		st.slabs.Settle()
+		st.settleCells()
 		if !freed {
 			return
 		}

@@ -47,7 +47,7 @@ func (tc *testClient) do(args ...string) string {
 		tc.run(tc.call(cmd, b, &r))
 	}
 	for _, st := range tc.keys.stores {
-		if st.slabs.Unsettled() {
+		if st.unsettled() {
 			tc.t.Fatalf("%s leaves released cells behind", args[0])
 		}
 	}

@@ -66,13 +66,14 @@ func (s *Space) Stats() Stats {
 		t.Splits += st.splits
 		t.Merges += st.merges
 		t.Reordered += st.reordered
-		t.SlabBytes += st.slabs.Allocated
-		t.SlabUsed += st.slabs.Used
+		x := st.annexed()
+		t.SlabBytes += st.slabs.Allocated + x.allocated
+		t.SlabUsed += st.slabs.Used + x.used
 		chunks, _ := st.slabs.Chunks()
-		t.Chunks += chunks
+		t.Chunks += chunks + x.chunks
 		t.Moved += st.slabs.Moved
-		t.Blobs += st.blobs.live
-		t.BlobBytes += st.blobBytes
+		t.Blobs += st.blobs.live + x.blobs
+		t.BlobBytes += st.blobBytes + x.blobBytes
 		t.TableBytes += st.tableBytes()
 		t.IndexBytes += st.indexBytes()
 		for _, d := range st.dicts {
@@ -149,7 +150,10 @@ func (s *Space) Changes() (n uint64) {
 }
 
 // bytes returns the memory of a store.
-func (st *store) bytes() int { return st.slabs.Allocated + st.blobBytes + st.tableBytes() }
+func (st *store) bytes() int {
+	x := st.annexed()
+	return st.slabs.Allocated + x.allocated + st.blobBytes + x.blobBytes + st.tableBytes()
+}
 
 // tableBytes returns the memory of a store without records and blobs.
 func (st *store) tableBytes() int {
@@ -158,6 +162,6 @@ func (st *store) tableBytes() int {
 	n += len(st.heads) * headBlock * int(unsafe.Sizeof(head{})+unsafe.Sizeof(Millis(0)))
 	n += len(st.fieldMinima) * headBlock * int(unsafe.Sizeof(Millis(0)))
 	n += 8*(cap(st.heads)+cap(st.minima)+cap(st.dicts)+len(st.shards)) + len(st.dicts)*int(unsafe.Sizeof(dict{}))
-	n += st.slabs.Overhead()
+	n += st.slabs.Overhead() + st.annexed().tables
 	return n
 }

@@ -159,7 +159,7 @@ func (st *store) retire() {
 // reset deletes everything at once without visiting the items.
 func (st *store) reset() {
 	st.retire()
-	st.dropped += uint64(st.slabs.Allocated + st.blobBytes)
+	st.dropped += uint64(st.bytes() - st.tableBytes())
 	st.slabs.Reset()
 	st.containers, st.streamCall = newContainers(st), nil
 	st.pages = pool[page]{}
@@ -175,6 +175,19 @@ func (st *store) reset() {
 		st.vacant = append(st.vacant, c.dict)
 	}
 	st.cleared, st.cuts = nil, nil
+}
+
+// unsettled reports whether settleCells has work.
+func (st *store) unsettled() bool {
+	return st.slabs.Unsettled() || len(st.containers.annexes.changed) > 0
+}
+
+// settleCells frees the released cells, and may move others: see slab.Allocator.Settle.
+func (st *store) settleCells() {
+	st.slabs.Settle()
+	if x := &st.containers.annexes; len(x.changed) > 0 {
+		x.settle()
+	}
 }
 
 func (st *store) head(pn uint32) *head {

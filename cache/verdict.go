@@ -100,7 +100,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	}
 	for i := range c.Keys {
 		switch st := s.store(&c.Keys[i]); {
-		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.slabs.Exhausted()):
+		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.slabs.Exhausted() || st.annexed().exhausted > 0):
 			return NoMemory
 		case st.deep && !s.admits(c.DB, &c.Keys[i], len(c.Keys)):
 			return Crowded

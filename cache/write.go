@@ -339,7 +339,8 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 	if !ok || c.DB == toDB && string(from.Bytes) == string(to.Bytes) {
 		return true
 	}
-	if !it.hasElements() || it.d.st != s.store(to) {
+	st, target := it.d.st, s.store(to)
+	if !it.hasElements() || st != target && (!it.large() || st.indexKey != target.indexKey) {
 		if !s.copyItem(c, from, to, toDB) {
 			return false
 		}
@@ -351,7 +352,11 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 	}
 	s.replacing(c, toDB, to)
 	it.d.touchItem(it.pn, it.i) // a cut may note a view in the value
-	s.put(c, toDB, to, value{b: it.d.st.value(it.s), flags: it.s.meta & (metaKind | metaRaw)}, it.deadline())
+	v := value{b: st.value(it.s), flags: it.s.meta & (metaKind | metaRaw)}
+	if st != target {
+		v.b = it.handOver(from, target)
+	}
+	s.put(c, toDB, to, v, it.deadline())
 	it, _ = s.find(c, from) // put may have moved it
 	it.disown()             // its elements belong to the other key now
 	s.remove(c, from)

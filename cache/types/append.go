@@ -109,7 +109,7 @@ func (t *Container) flushTail() {
 		return
 	}
 	right := t.alloc(len(leaf))
-	copy(t.s.memory.At(right), leaf)
+	copy(t.memory().At(right), leaf)
 	t.addLeaf(right, key(leaf, t.width, 0), n)
 }
 
@@ -129,7 +129,7 @@ func (t *Container) addLeaf(leaf uint32, k uint64, n int) {
 // insertLeaf adds a leaf with n elements behind the one on a path, which then leads to the end of the new leaf.
 func (t *Container) insertLeaf(p *path, leaf []byte, n int) {
 	block := t.alloc(len(leaf))
-	copy(t.s.memory.At(block), leaf)
+	copy(t.memory().At(block), leaf)
 	t.add(p, 1, n)
 	t.follow(p, 0, item{key(leaf, t.width, 0), block, uint32(n)})
 	p[0].block, p[0].i = block, n
@@ -137,8 +137,17 @@ func (t *Container) insertLeaf(p *path, leaf []byte, n int) {
 }
 
 // Rest allows Store.Pause to use other containers of the store while this one is being built. work is the number of elements
-// added since the last call. Functions that add many elements call it themselves.
+// added since the last call. Functions that add many elements rest by themselves. A container that has grown may move
+// to an annex.
 func (t *Container) Rest(work int) {
+	if t.weight >= t.s.annexFrom && t.weigh() {
+		work = restWork // the container that Pause has received last is invalid now
+	}
+	t.rest(work)
+}
+
+// rest is Rest for a caller that holds numbers of blocks.
+func (t *Container) rest(work int) {
 	if t.s.Pause == nil {
 		return
 	}

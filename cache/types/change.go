@@ -20,7 +20,7 @@ func (t *Container) insert(p *path, k uint64, e []byte) {
 		}
 		if at.block == 0 {
 			t.root = t.alloc(len(t.run))
-			copy(t.s.memory.At(t.root), t.run)
+			copy(t.memory().At(t.root), t.run)
 			at.block = t.root
 			continue
 		}
@@ -41,6 +41,9 @@ func (t *Container) insert(p *path, k uint64, e []byte) {
 	}
 	put(t.change(p[0].block, all+size), t.width, p[0].i, k, e)
 	t.add(p, 1, 1)
+	if size > t.s.leaf {
+		t.gain(size)
+	}
 }
 
 // replace changes an element, but not its place in the order. The path is invalid afterwards.
@@ -84,7 +87,7 @@ func (t *Container) split(p *path, m int, k uint64) (right uint32) {
 	n, all := count(b), used(b)
 	right = t.alloc(max(headBytes, all-offset(b, t.width, m)+headBytes+(t.width+1)*(n-m)))
 	if m < n {
-		join(t.s.memory.At(right), t.at(left), t.width, m, n)
+		join(t.memory().At(right), t.at(left), t.width, m, n)
 		cut(t.change(left, all), t.width, m, n)
 		t.fit(left)
 		k = key(t.at(right), t.width, 0)
@@ -101,7 +104,7 @@ func (t *Container) follow(p *path, level int, it item) {
 		t.root = t.alloc(headBytes + 2*itemBytes)
 		t.height++
 		p[up].block, p[up].i = t.root, 0
-		putItem(t.s.memory.At(t.root), 0, item{child: p[level].block, below: uint32(t.size)})
+		putItem(t.memory().At(t.root), 0, item{child: p[level].block, below: uint32(t.size)})
 	}
 	if n, i := count(t.at(p[up].block)), p[up].i; n >= t.s.children {
 		m := n / 2
@@ -109,7 +112,7 @@ func (t *Container) follow(p *path, level int, it item) {
 			m = i // if elements arrive at the end, blocks stay full
 		}
 		right, total := t.alloc(headBytes+(n-m+1)*itemBytes), 0
-		from, to := t.at(p[up].block), t.s.memory.At(right)
+		from, to := t.at(p[up].block), t.memory().At(right)
 		for j := m; j < n; j++ {
 			putItem(to, j-m, itemAt(from, j))
 			total += below(from, j)

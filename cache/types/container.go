@@ -51,7 +51,7 @@ func (t *Container) CopyFrom(o *Container) {
 	for more := true; more; more = o.next(&p) {
 		size := used(o.at(p[0].block))
 		leaf := t.alloc(size)
-		b := t.s.memory.At(leaf)
+		b := t.memory().At(leaf)
 		copy(b, o.at(p[0].block)[:size])
 		p[0].i = count(b)
 		t.addLeaf(leaf, key(b, t.width, 0), count(b))

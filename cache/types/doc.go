@@ -52,6 +52,8 @@
 // A draft is a container with changes that nobody else sees, until it takes the place of the container: see [Container.Draft].
 // So a long change can be made in parts, too.
 //
+// A container of some megabytes can pass to another store in constant time: see [Annexes].
+//
 // # Design
 //
 // Redis keeps small elements in packed runs, too, but a large hash, set or sorted set has an allocation or more for

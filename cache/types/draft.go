@@ -14,7 +14,8 @@ package types
 // Draft makes t independent of the container that is stored. A small container is, without Draft.
 func (t *Container) Draft() {
 	if t.root != 0 {
-		t.view = &view{saved: map[uint32]uint32{}, index: &view{saved: map[uint32]uint32{}}}
+		t.view = t.newView(nil)
+		t.view.index = t.newView(nil)
 	}
 }
 
@@ -22,17 +23,19 @@ func (t *Container) Draft() {
 func (t *Container) own(block uint32) uint32 {
 	own, ok := t.view.saved[block]
 	if !ok {
-		own = t.s.clone(block)
+		own = t.clone(block)
 		t.view.saved[block] = own
 	}
 	return own
 }
 
 // clone returns a new block with the same content.
-func (s *Store) clone(block uint32) uint32 {
-	size := used(s.memory.At(block))
-	copied := s.memory.Alloc(size)
-	copy(s.memory.At(copied), s.memory.At(block)[:size])
+func (t *Container) clone(block uint32) uint32 { return copyBlock(t.memory(), t.memory(), block) }
+
+func copyBlock(to, from Memory, block uint32) uint32 {
+	size := used(from.At(block))
+	copied := to.Alloc(size)
+	copy(to.At(copied), from.At(block)[:size])
 	return copied
 }
 
@@ -61,7 +64,7 @@ func (s *Store) merge(draft *view, h *history) {
 		if own == block { // the container did not have it
 			old = 0
 		} else {
-			s.memory.Swap(block, own)
+			s.memories[draft.annex].Swap(block, own)
 		}
 		if newest != nil {
 			if _, ok := newest.saved[block]; !ok {
@@ -73,16 +76,16 @@ func (s *Store) merge(draft *view, h *history) {
 			draft.saved[block] = old
 		}
 	}
-	s.ended = append(s.ended, ended{saved: draft.saved})
+	s.ended = append(s.ended, ended{annex: draft.annex, saved: draft.saved})
 	for _, d := range draft.gone {
-		s.doomed = append(s.doomed, doomed{d.block, d.height, h})
+		s.doomed = append(s.doomed, doomed{d.annex, d.block, d.height, h})
 	}
 }
 
 // drop frees the blocks of a draft that will not be merged.
 func (v *view) drop(s *Store) {
-	s.ended = append(s.ended, ended{saved: v.saved})
+	s.ended = append(s.ended, ended{annex: v.annex, saved: v.saved})
 	if v.index != nil {
-		s.ended = append(s.ended, ended{saved: v.index.saved})
+		s.ended = append(s.ended, ended{annex: v.annex, saved: v.index.saved})
 	}
 }

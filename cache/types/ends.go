@@ -9,6 +9,7 @@ import "encoding/binary"
 
 // end is the way to the first or the last leaf of a large list.
 type end struct {
+	memory Memory
 	block  uint32 // the leaf
 	leaf   []byte
 	height int
@@ -23,9 +24,9 @@ func (s *Store) seekEnd(p *end, value []byte, first bool) bool {
 	if history := binary.LittleEndian.Uint32(value[8:]); history != 0 && s.histories[history].newest() != nil {
 		return false
 	}
-	p.height = int(value[2])
+	p.memory, p.height = s.memories[annexOf(value)], int(value[2])
 	p.block = binary.LittleEndian.Uint32(value[4:])
-	p.leaf = s.memory.At(p.block)
+	p.leaf = p.memory.At(p.block)
 	for l := range p.height {
 		at := headBytes
 		if !first {
@@ -34,7 +35,7 @@ func (s *Store) seekEnd(p *end, value []byte, first bool) bool {
 		it := p.leaf[at:][:itemBytes]
 		p.below[l] = it[12:]
 		p.block = binary.LittleEndian.Uint32(it[8:])
-		p.leaf = s.memory.At(p.block)
+		p.leaf = p.memory.At(p.block)
 	}
 	return true
 }
@@ -63,7 +64,7 @@ func (s *Store) PushEnd(value, e []byte, first bool) (size int) {
 		return 0
 	}
 	if all > len(p.leaf) {
-		s.memory.Resize(p.block, min(all+all/2, s.leaf))
+		p.memory.Resize(p.block, min(all+all/2, s.leaf))
 		s.seekEnd(&p, value, first)
 	}
 	b := p.leaf

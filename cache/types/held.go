@@ -30,7 +30,7 @@ func (h *history) held() (bytes int) {
 
 // save notes that old has the view's content of a block.
 func (v *view) save(s *Store, block, old uint32) {
-	bytes := s.sizeOf(old)
+	bytes := s.sizeOf(v.annex, old)
 	v.saved[block] = old
 	v.bytes += bytes
 	if v.history.holders > 0 {
@@ -39,9 +39,9 @@ func (v *view) save(s *Store, block, old uint32) {
 }
 
 // sizeOf returns the bytes of a block in view.saved, which may be 0.
-func (s *Store) sizeOf(block uint32) int {
+func (s *Store) sizeOf(annex, block uint32) int {
 	if block == 0 {
 		return 0
 	}
-	return len(s.memory.At(block))
+	return len(s.memories[annex].At(block))
 }

@@ -15,6 +15,7 @@ func (t *Container) openIndex() Container {
 		t.flush()
 	}
 	x := Container{s: t.s, root: t.index.root, height: t.index.height, size: t.size, width: 4, form: form{small: 4, large: 4, keyed: true}}
+	x.annex = t.annex
 	if t.view != nil {
 		x.view = t.view.index
 	}
@@ -51,7 +52,11 @@ func (t *Container) leavesOf(hashes []uint32) []uint32 {
 	return leaves
 }
 
-func (t *Container) closeIndex(x *Container) { t.index = index{x.root, x.height} }
+func (t *Container) closeIndex(x *Container) {
+	t.index = index{x.root, x.height}
+	t.gain(int(x.weight))
+	x.weight = 0
+}
 
 // Append is Set for a member that the set does not have. It is faster if many are appended in their order. It returns false if it
 // notices that the set has the member. Twice finds the other cases.
@@ -199,7 +204,7 @@ func (t *Container) eachLeaf(rank, n int, f func(block uint32, b []byte, i int))
 		n -= count(b) - p[0].i
 		p[0].i = count(b)
 		t.next(&p)
-		t.Rest(leafWork)
+		t.rest(leafWork)
 	}
 }
 
@@ -215,7 +220,7 @@ func (t *Container) replaceIndex(entries []uint64) {
 		if i%restEntries == 0 {
 			x.flush()
 			t.closeIndex(&x)
-			t.Rest(restEntries / 2)
+			t.rest(restEntries / 2)
 		}
 	}
 	x.flush()
@@ -236,7 +241,7 @@ func (t *Container) sortEntries(entries []uint64) (sorted []uint64) {
 			for _, e := range part {
 				ends[e>>shift&(1<<digit-1)]++
 			}
-			t.Rest(restEntries / 16)
+			t.rest(restEntries / 16)
 		}
 		sum := 0
 		for i, n := range ends {
@@ -249,7 +254,7 @@ func (t *Container) sortEntries(entries []uint64) (sorted []uint64) {
 				other[*at] = e
 				*at++
 			}
-			t.Rest(restEntries / 8)
+			t.rest(restEntries / 8)
 		}
 		entries, other = other, entries
 	}

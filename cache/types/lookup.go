@@ -15,6 +15,7 @@ import (
 //	for all: l.Find()
 type Lookup struct {
 	store  *Store
+	annex  uint32
 	root   uint32
 	key    uint64
 	block  uint32
@@ -37,7 +38,7 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 		return false
 	}
 	root := binary.LittleEndian.Uint32(value[4:])
-	*l = Lookup{store: s, root: root, block: root, height: int(value[2])}
+	*l = Lookup{store: s, annex: annexOf(value), root: root, block: root, height: int(value[2])}
 	if index := binary.LittleEndian.Uint32(value[16:]); index != 0 {
 		l.block, l.height, l.key = index, int(value[3]), uint64(s.secret(element))
 		l.sorted, l.index = true, true
@@ -49,7 +50,7 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 
 // Read reads the beginning of the next block.
 func (l *Lookup) Read() {
-	l.b = l.store.memory.At(l.block)
+	l.b = l.store.memories[l.annex].At(l.block)
 	l.sum += l.b[0]
 }
 
@@ -81,7 +82,7 @@ func (l *Lookup) Touch() {
 // Find reads the beginning of the element.
 func (l *Lookup) Find() {
 	if b := l.b; !l.sorted {
-		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.root, l.block, l.key}
+		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, l.key}
 		i := min(lastBelow(b[headBytes:], l.width(), count(b), l.key)+1, count(b))
 		l.sum += b[min(offset(b, l.width(), i), len(b)-1)]
 	}
@@ -125,6 +126,7 @@ func lastBelow(b []byte, width, n int, k uint64) int {
 // block.
 type knownLeaf struct {
 	version uint64 // of the store
+	annex   uint32
 	root    uint32
 	leaf    uint32
 	key     uint64
@@ -137,7 +139,8 @@ func (s *Store) knownAt(k uint64) *knownLeaf { return &s.known[k*0x9e3779b97f4a7
 
 // leafOf returns the leaf in which a lookup has ended for this key, or 0.
 func (t *Container) leafOf(k uint64) uint32 {
-	if known := t.s.knownAt(k); known.key == k && known.root == t.root && known.version == t.s.version && t.view == nil {
+	known := t.s.knownAt(k)
+	if known.key == k && known.root == t.root && known.annex == t.annex && known.version == t.s.version && t.view == nil {
 		return known.leaf
 	}
 	return 0

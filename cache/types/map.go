@@ -22,7 +22,7 @@ func (m *Map) get(p *path, k uint64, name []byte) bool {
 		return false
 	}
 	if leaf := p[0].block; leaf != 0 && m.view == nil {
-		*m.s.knownAt(k) = knownLeaf{m.s.version, m.root, leaf, k}
+		*m.s.knownAt(k) = knownLeaf{m.s.version, m.annex, m.root, leaf, k}
 	}
 	return true
 }
@@ -132,10 +132,11 @@ func (m *Map) Extend(rank int, more func(k uint64, name, value []byte) int) (val
 		_, _, value = m.At(rank)
 		return value
 	}
+	m.gain(n)
 	if block == 0 || m.newest() != nil {
 		b = m.change(block, all+n)
 	} else if all+n > len(b) { // the next extensions need no other memory: see Fit
-		m.s.memory.Resize(block, (all+n)/4*5)
+		m.memory().Resize(block, (all+n)/4*5)
 		b = m.at(block)
 	}
 	from := offset(b, m.width, i)

@@ -14,7 +14,9 @@ type Memory interface {
 
 // Store holds the large containers of one owner, their views, and the blocks that are yet to be freed.
 type Store struct {
-	memory    Memory
+	memories  []Memory // that of the store, and then the annexes by their numbers; nil: the number is free
+	annexes   Annexes  // may be nil
+	annexFrom uint32   // see UseAnnexes
 	hash      func([]byte) uint32
 	secret    func([]byte) uint32
 	scratch   []byte     // see buffer
@@ -53,7 +55,7 @@ const leafBytes = 1<<10 - 8
 // secret should differ between clusters, so that nobody can choose members of sorted sets with equal results.
 func NewStore(m Memory, hash, secret func([]byte) uint32) *Store {
 	return &Store{
-		memory: m, hash: hash, secret: secret,
+		memories: []Memory{m}, annexFrom: inAnnex, hash: hash, secret: secret,
 		leaf: leafBytes, children: (leafBytes - headBytes) / itemBytes, fields: 512, members: 128, removed: 1024,
 		histories: []*history{nil}, version: 1,
 	}
@@ -77,12 +79,14 @@ func (s *Store) keep(e []byte) []byte {
 
 // ended has the blocks that only a released view or a draft had.
 type ended struct {
+	annex uint32
 	saved map[uint32]uint32 // see view.saved
 	held  bool              // they count in Store.held until they are freed
 }
 
 // doomed is a part of a tree that no container refers to. A view may still do so.
 type doomed struct {
+	annex   uint32
 	block   uint32
 	height  int
 	history *history // nil: no view refers to it
@@ -99,10 +103,10 @@ func (s *Store) Free(n int) (freed bool) {
 				break
 			}
 			if s.ended[last].held {
-				s.held -= s.sizeOf(old)
+				s.held -= s.sizeOf(s.ended[last].annex, old)
 			}
 			if old != 0 {
-				s.memory.Free(old)
+				s.memories[s.ended[last].annex].Free(old)
 			}
 			delete(s.ended[last].saved, block)
 			n--
@@ -116,18 +120,18 @@ func (s *Store) Free(n int) (freed bool) {
 		d := s.doomed[last]
 		s.doomed = s.doomed[:last]
 		if d.height > 0 {
-			b := s.memory.At(d.block)
+			b := s.memories[d.annex].At(d.block)
 			for i := range count(b) {
-				s.doomed = append(s.doomed, doomed{itemAt(b, i).child, d.height - 1, d.history})
+				s.doomed = append(s.doomed, doomed{d.annex, itemAt(b, i).child, d.height - 1, d.history})
 			}
 		}
-		s.release(d.history, d.block)
+		s.release(d.history, d.annex, d.block)
 	}
 	return freed
 }
 
 // release frees a block, or leaves it to the newest view if the view needs it.
-func (s *Store) release(h *history, block uint32) {
+func (s *Store) release(h *history, annex, block uint32) {
 	s.version++
 	if v := h.newest(); v != nil {
 		if _, ok := v.saved[block]; !ok {
@@ -135,7 +139,7 @@ func (s *Store) release(h *history, block uint32) {
 			return
 		}
 	}
-	s.memory.Free(block)
+	s.memories[annex].Free(block)
 }
 
 // history has the views of one container, the oldest first.
@@ -158,6 +162,7 @@ func (h *history) newest() *view {
 //
 // A draft is the opposite: saved has the new content of blocks. See draft.go.
 type view struct {
+	annex   uint32            // of the container
 	history *history          // nil: this is a draft
 	saved   map[uint32]uint32 // block -> the block with its old content; 0: the block is newer than the view
 	bytes   int               // of the blocks in saved, unless this is a draft
@@ -165,6 +170,10 @@ type view struct {
 
 	index *view    // of a draft: the changes of the index; views have no index
 	gone  []doomed // of a draft: the parts of the tree that it has lost
+}
+
+func (t *Container) newView(h *history) *view {
+	return &view{annex: t.annex, history: h, saved: map[uint32]uint32{}}
 }
 
 // find returns the block that has the content of the view's instant.
@@ -202,7 +211,7 @@ func (v *view) end(s *Store) {
 		defer h.addHolders(s, -1)
 	}
 	if i == 0 {
-		s.ended = append(s.ended, ended{v.saved, h.holders > 0})
+		s.ended = append(s.ended, ended{v.annex, v.saved, h.holders > 0})
 		return
 	}
 	if h.holders > 0 {
@@ -213,7 +222,7 @@ func (v *view) end(s *Store) {
 		if _, ok := older.saved[block]; !ok {
 			older.save(s, block, old)
 		} else if old != 0 {
-			s.doomed = append(s.doomed, doomed{block: old})
+			s.doomed = append(s.doomed, doomed{annex: v.annex, block: old})
 		}
 	}
 }

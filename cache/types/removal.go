@@ -65,7 +65,7 @@ func (z *SortedSet) Prepare(rank, n int) *Removal {
 			}
 		}
 		p[0].i = count(leaf)
-		r.index.Rest(count(leaf) / 2)
+		r.index.rest(count(leaf) / 2)
 	}
 	r.index.flush()
 	return r
@@ -88,7 +88,7 @@ func (r *Removal) collect(t *Container, gone *leafSet, block uint32, height, ran
 		}
 		rank, n = 0, n-part
 	}
-	r.index.Rest(leafWork)
+	r.index.rest(leafWork)
 }
 
 // Complete removes the members. The set must not have changed since Prepare.

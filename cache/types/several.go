@@ -113,14 +113,14 @@ func (t *Container) byHash(names [][]byte, hash func([]byte) uint32) []uint64 {
 	for i, name := range names {
 		sorted[i] = uint64(hash(name))<<32 | uint64(i)
 		if i%restEntries == 0 {
-			t.Rest(restEntries / 2)
+			t.rest(restEntries / 2)
 		}
 	}
 	sorted = t.sortEntries(sorted)
 	distinct := sorted[:0]
 	for len(sorted) > 0 {
 		if len(distinct)%restEntries == 0 {
-			t.Rest(restEntries / 8)
+			t.rest(restEntries / 8)
 		}
 		n := 1
 		for n < len(sorted) && sorted[n]>>32 == sorted[0]>>32 {
@@ -158,7 +158,7 @@ func (t *Container) takeAll() (entries [][]byte) {
 func (t *Container) deleteNames(names [][]byte) (deleted int) {
 	size := t.Len()
 	for sorted := t.byHash(names, t.s.hash); len(sorted) > 0 && t.size > 0; {
-		t.Rest(2 * leafWork)
+		t.rest(2 * leafWork)
 		var p path
 		var gone places
 		if t.find(&p, sorted[0]>>32, names[uint32(sorted[0])]) {
@@ -189,7 +189,7 @@ func (z *SortedSet) deleteMembers(members [][]byte) (deleted int) {
 	type spot struct{ key, hash uint64 }
 	spots, byScore := make([]spot, len(members)), make([]uint64, 0, len(members))
 	for _, o := range z.byHash(members, z.s.secret) {
-		z.Rest(leafWork)
+		z.rest(leafWork)
 		if k, ok := z.keyOf(members[uint32(o)]); ok {
 			spots[uint32(o)] = spot{k, o >> 32}
 			byScore = append(byScore, k>>32<<32|o&(1<<32-1))
@@ -198,7 +198,7 @@ func (z *SortedSet) deleteMembers(members [][]byte) (deleted int) {
 	byScore = z.sortEntries(byScore)
 	entries := make([]uint64, 0, len(byScore))
 	for len(byScore) > 0 {
-		z.Rest(2 * leafWork)
+		z.rest(2 * leafWork)
 		var p path
 		var gone places
 		o := uint32(byScore[0])
@@ -230,7 +230,7 @@ func (t *Container) unindex(entries []uint64) {
 	x.size += len(entries)
 	for len(entries) > 0 {
 		t.closeIndex(&x)
-		t.Rest(2 * leafWork)
+		t.rest(2 * leafWork)
 		var p path
 		var gone places
 		x.entryOf(&p, uint32(entries[0]>>32), uint32(entries[0]))

@@ -13,6 +13,8 @@ type Container struct {
 	view    *view  // the tree is read as this view, or changed as this draft; nil: as it is now
 	root    uint32 // 0: the run
 	history uint32 // number of its views in the store; 0: none was ever taken
+	annex   uint32 // number of the memory with its blocks; 0: that of the store
+	weight  uint32 // see gain
 	size    int    // elements
 	height  int
 	form
@@ -56,7 +58,7 @@ type path [10]struct {
 
 const (
 	large      = 0xffff // instead of the number of elements of a leaf
-	largeBytes = 20     // of the value of a large container
+	largeBytes = 24     // of the value of a large container
 )
 
 // open reads a value. An empty value is an empty container.
@@ -72,6 +74,7 @@ func (t *Container) open(s *Store, value []byte, f form) {
 		t.history = binary.LittleEndian.Uint32(value[8:])
 		t.size = int(binary.LittleEndian.Uint32(value[12:]))
 		t.index.root = binary.LittleEndian.Uint32(value[16:])
+		t.annex, t.weight = placeOf(value)
 	case count(value) == integers:
 		t.size = (len(value) - integersHead) / int(value[2])
 	default:
@@ -100,7 +103,8 @@ func (t *Container) Value() []byte {
 	b = binary.LittleEndian.AppendUint32(b, t.root)
 	b = binary.LittleEndian.AppendUint32(b, t.history)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.size))
-	t.run = binary.LittleEndian.AppendUint32(b, t.index.root)
+	b = binary.LittleEndian.AppendUint32(b, t.index.root)
+	t.run = t.appendPlace(b)
 	if t.summed {
 		t.run = t.run[:largeBytes+summaryBytes]
 	} else if t.expiring {
@@ -156,20 +160,29 @@ func (t *Container) blockBytes(block uint32, height int) int {
 func (t *Container) Clear() {
 	if t.view != nil {
 		t.view.drop(t.s)
-		t.reset()
-		return
+	} else {
+		t.doomAll()
 	}
+	t.reset()
+}
+
+// doomAll leaves all blocks to [Store.Free], and to the views.
+func (t *Container) doomAll() {
 	if t.root != 0 {
-		t.s.doomed = append(t.s.doomed, doomed{t.root, t.height, t.s.histories[t.history]})
+		t.s.doomed = append(t.s.doomed, doomed{t.annex, t.root, t.height, t.s.histories[t.history]})
 	}
 	if t.index.root != 0 {
-		t.s.doomed = append(t.s.doomed, doomed{t.index.root, t.index.height, nil})
+		t.s.doomed = append(t.s.doomed, doomed{t.annex, t.index.root, t.index.height, nil})
 	}
+	t.dropHistory()
+}
+
+func (t *Container) dropHistory() {
 	if t.history != 0 {
 		t.s.histories[t.history] = nil
 		t.s.free = append(t.s.free, t.history)
+		t.history = 0
 	}
-	t.reset()
 }
 
 func (t *Container) reset() {
@@ -196,7 +209,7 @@ func (t *Container) Pin() Container {
 		t.s.histories[t.history] = &history{}
 	}
 	h := t.s.histories[t.history]
-	p.run, p.summed, p.view = nil, false, &view{history: h, saved: map[uint32]uint32{}}
+	p.run, p.summed, p.view = nil, false, t.newView(h)
 	h.views = append(h.views, p.view)
 	return p
 }
@@ -217,7 +230,7 @@ func (t *Container) at(block uint32) []byte {
 	if t.view != nil {
 		block = t.view.find(block)
 	}
-	return t.s.memory.At(block)
+	return t.memory().At(block)
 }
 
 // change returns a block for writing, with room for the given number of bytes.
@@ -229,12 +242,12 @@ func (t *Container) change(block uint32, size int) []byte {
 		t.run = t.run[:size]
 		return t.run
 	}
-	m := t.s.memory
+	m := t.memory()
 	if t.view != nil {
 		block = t.own(block)
 	} else if v := t.newest(); v != nil {
 		if _, ok := v.saved[block]; !ok {
-			v.save(t.s, block, t.s.clone(block))
+			v.save(t.s, block, t.clone(block))
 		}
 	}
 	b := m.At(block)
@@ -263,8 +276,9 @@ func (t *Container) newest() *view {
 
 func (t *Container) alloc(size int) uint32 {
 	t.s.version++
-	block := t.s.memory.Alloc(size)
-	setHead(t.s.memory.At(block), 0, headBytes)
+	t.gain(max(size, t.s.leaf))
+	block := t.memory().Alloc(size)
+	setHead(t.memory().At(block), 0, headBytes)
 	if t.view != nil {
 		t.view.saved[block] = block
 	} else if v := t.newest(); v != nil {
@@ -279,13 +293,13 @@ func (t *Container) free(block uint32) {
 	if t.view != nil {
 		t.doom(block, 0)
 	} else {
-		t.s.release(t.s.histories[t.history], block)
+		t.s.release(t.s.histories[t.history], t.annex, block)
 	}
 }
 
 // doom leaves a part of the tree to [Store.Free].
 func (t *Container) doom(block uint32, height int) {
-	if d := (doomed{block, height, t.s.histories[t.history]}); t.view != nil {
+	if d := (doomed{t.annex, block, height, t.s.histories[t.history]}); t.view != nil {
 		t.view.gone = append(t.view.gone, d)
 	} else {
 		t.s.doomed = append(t.s.doomed, d)

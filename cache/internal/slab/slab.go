@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"slices"
 	"unsafe"
 )
 
@@ -153,6 +154,17 @@ func (s *Allocator) Size(r Ref) int { return int(s.classes[s.chunks[r>>unitBits]
 // Chunks returns the number of chunks, and the bytes of the spare ones among them.
 func (s *Allocator) Chunks() (n, spareBytes int) {
 	return len(s.memory) - len(s.numbers) + len(s.spare), s.spareBytes
+}
+
+// LimitSpare drops spare chunks until they have at most so many bytes.
+func (s *Allocator) LimitSpare(bytes int) {
+	for s.spareBytes > bytes {
+		size := len(s.spare[0])
+		s.spare = slices.Delete(s.spare, 0, 1)
+		s.spareBytes -= size
+		s.Allocated -= size
+		s.Dropped += uint64(size)
+	}
 }
 
 // Cells returns the number of cells in use and of all cells, in the classes that have records and at least so many bytes.

@@ -1,0 +1,170 @@
+package cache
+
+import (
+	"encoding/binary"
+	"slices"
+	"unsafe"
+
+	"duva/cache/types"
+)
+
+// annexBytes is the size at which a container gets an annex at the latest, so it limits what RENAME has to copy. An
+// annex has some 300 KiB of free cells.
+const annexBytes = 4 << 20
+
+// annexes has the annexes of a store, and implements types.Annexes. Only a keyspace with several owners uses them.
+type annexes struct {
+	home    *containers
+	changed []*annex // since the last call of settle; each is there once
+	total   footprint
+}
+
+// annex is a store without keys, for the blocks of one container. RENAME hands it to another owner.
+type annex struct {
+	containers // only its blocks are used
+	owner      *annexes
+	counted    footprint // its part of annexes.total
+	changed    bool
+}
+
+// footprint is the memory of annexes. A store may have thousands, so it keeps their sum.
+type footprint struct {
+	allocated, spare, used, blobBytes, tables int // bytes
+	chunks, blobs                             int
+	exhausted                                 int // number of annexes that must not grow
+}
+
+// add adds another footprint, or subtracts it if the sign is -1.
+func (f *footprint) add(o footprint, sign int) {
+	f.allocated += sign * o.allocated
+	f.spare += sign * o.spare
+	f.used += sign * o.used
+	f.blobBytes += sign * o.blobBytes
+	f.tables += sign * o.tables
+	f.chunks += sign * o.chunks
+	f.blobs += sign * o.blobs
+	f.exhausted += sign * o.exhausted
+}
+
+// annexed returns the memory of the store's annexes at the end of the last call.
+func (st *store) annexed() *footprint { return &st.containers.annexes.total }
+
+// New implements types.Annexes.
+func (x *annexes) New() types.Memory {
+	a := &annex{owner: x}
+	a.st = &store{containers: &a.containers, recycler: x.home.st.recycler}
+	a.st.slabs.Init(a.st.recordMoved)
+	a.st.slabs.SetDense(true) // so it grows in small steps
+	return a
+}
+
+// Bytes implements types.Annexes.
+func (x *annexes) Bytes(m types.Memory) int {
+	st := blocksOf(m).st
+	return st.slabs.Used + st.blobBytes
+}
+
+// Take implements types.Annexes for a block that is a blob.
+func (x *annexes) Take(to, from types.Memory, block uint32) uint32 {
+	source := blocksOf(from)
+	cell := source.st.slabs.At(*source.cells.at(block - 1))
+	if binary.LittleEndian.Uint32(cell[4:]) != blockMark {
+		return 0
+	}
+	b := source.st.blobs.at(binary.LittleEndian.Uint32(cell[blockHeader:]))
+	target, taken := blocksOf(to), to.Alloc(4) // for the number of the blob
+	cell = target.st.slabs.At(*target.cells.at(taken - 1))
+	binary.LittleEndian.PutUint32(cell[4:], blockMark)
+	binary.LittleEndian.PutUint32(cell[blockHeader:], target.st.newBlob(*b))
+	source.st.blobBytes -= b.memory()
+	*b = blob{}
+	if a, ok := from.(*annex); ok {
+		a.change()
+	}
+	return taken
+}
+
+// blocksOf returns the blocks of a store or of an annex.
+func blocksOf(m types.Memory) *containers {
+	if a, ok := m.(*annex); ok {
+		return &a.containers
+	}
+	return m.(*containers)
+}
+
+// Alloc implements types.Memory.
+func (a *annex) Alloc(n int) uint32 { return a.change().Alloc(n) }
+
+// Resize implements types.Memory.
+func (a *annex) Resize(block uint32, n int) { a.change().Resize(block, n) }
+
+// Free implements types.Memory.
+func (a *annex) Free(block uint32) { a.change().Free(block) }
+
+// change notes that the annex has to be settled, and returns its blocks.
+func (a *annex) change() *containers {
+	if !a.changed {
+		a.changed = true
+		a.owner.changed = append(a.owner.changed, a)
+	}
+	return &a.containers
+}
+
+// settle frees the cells that the annexes have released, drops empty annexes, and updates the total.
+func (x *annexes) settle() {
+	for _, a := range x.changed {
+		x.total.add(a.counted, -1)
+		a.settle(x.home.st)
+		if a.cells.live > 0 {
+			x.total.add(a.counted, 1)
+		} else {
+			x.home.st.dropped += uint64(a.counted.allocated)
+			x.home.DropAnnex(a)
+		}
+	}
+	clear(x.changed)
+	x.changed = x.changed[:0]
+}
+
+// settle frees the released cells, and measures the annex. Its counters pass to the store that owns it.
+func (a *annex) settle(home *store) {
+	st, slabs := a.st, &a.st.slabs
+	from := min(slabs.Density.From, home.slabs.Density.From)
+	slabs.Density = home.slabs.Density
+	slabs.Density.From = from
+	slabs.Settle()
+	slabs.LimitSpare(slabs.Used / 8)
+	st.recycle()
+	home.dropped += st.dropped + slabs.Dropped
+	home.slabs.Moved += slabs.Moved
+	st.dropped, slabs.Dropped, slabs.Moved, a.changed = 0, 0, 0, false
+	chunks, spare := slabs.Chunks()
+	a.counted = footprint{allocated: slabs.Allocated, spare: spare, used: slabs.Used, blobBytes: st.blobBytes,
+		tables: st.tableBytes() + int(unsafe.Sizeof(*a)+unsafe.Sizeof(*st)),
+		chunks: chunks, blobs: st.blobs.live, exhausted: int(oneIf(slabs.Exhausted()))}
+}
+
+// adopt takes an annex from another store.
+func (x *annexes) adopt(a *annex) {
+	old := a.owner
+	old.total.add(a.counted, -1)
+	old.changed = slices.DeleteFunc(old.changed, func(other *annex) bool { return other == a })
+	a.owner, a.counted, a.changed = x, footprint{}, false
+	a.st.recycler = x.home.st.recycler
+	a.change()
+}
+
+// handOver moves the large container of a key to another store. It returns the value for that store, which is valid
+// until the next begin. The caller must have called touch, and must disown the item.
+func (it item) handOver(k *Key, to *store) []byte {
+	st := it.d.st
+	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool { // a job may know the container by a former name
+		return j.built && (j.changed.Load() || slices.Contains(j.hashes, k.Hash))
+	})
+	v := st.containers.begin(st.value(it.s))
+	it.row().open(&v)
+	if a, ok := v.MoveTo(to.containers.Store, drafts).(*annex); ok {
+		to.containers.annexes.adopt(a)
+	}
+	return v.Value()
+}

@@ -1,0 +1,185 @@
+package types
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// Annexes provides annexes. An annex is a Memory with the blocks of one container and of its views, so it can pass to
+// another store as a whole. It wastes more than memory that many containers share. So a container moves there when it
+// has become so large that a copy would soon take long, and returns when it has shrunk.
+type Annexes interface {
+	New() Memory
+	Bytes(annex Memory) int // of its blocks
+
+	// Take moves a long block to another memory without a copy, and returns its number there. The old block has no
+	// content then, but is still to be freed. Take returns 0 if the block has to be copied.
+	Take(to, from Memory, block uint32) uint32
+}
+
+// UseAnnexes gives containers an annex when they have from three quarters to all of so many bytes.
+func (s *Store) UseAnnexes(a Annexes, bytes int) { s.annexes, s.annexFrom = a, uint32(bytes) }
+
+// DropAnnex forgets an annex that has no blocks any more.
+func (s *Store) DropAnnex(annex Memory) { s.memories[slices.Index(s.memories, annex)] = nil }
+
+// addAnnex returns the number of an annex that is new to the store.
+func (s *Store) addAnnex(annex Memory) uint32 {
+	i := slices.Index(s.memories, nil)
+	if i < 0 {
+		i, s.memories = len(s.memories), append(s.memories, nil)
+	}
+	s.memories[i] = annex
+	return uint32(i)
+}
+
+// The value of a large container ends with its place: inAnnex and the number of its annex, or else its weight.
+const inAnnex = 1 << 31
+
+func (t *Container) appendPlace(value []byte) []byte {
+	if t.annex != 0 {
+		return binary.LittleEndian.AppendUint32(value, inAnnex|t.annex)
+	}
+	return binary.LittleEndian.AppendUint32(value, t.weight)
+}
+
+func placeOf(value []byte) (annex, weight uint32) {
+	place := binary.LittleEndian.Uint32(value[largeBytes-4:])
+	if place&inAnnex != 0 {
+		return place &^ inAnnex, 0
+	}
+	return 0, place
+}
+
+func annexOf(value []byte) uint32 {
+	annex, _ := placeOf(value)
+	return annex
+}
+
+func (t *Container) memory() Memory { return t.s.memories[t.annex] }
+
+// gain adds to the weight, which estimates the bytes of a container from above. Only weigh lowers it.
+func (t *Container) gain(bytes int) { t.weight = uint32(min(int64(t.weight)+int64(bytes), inAnnex-1)) }
+
+// weigh measures a container whose weight has reached the limit, and moves it to an annex if it is nearly that large.
+func (t *Container) weigh() (moved bool) {
+	if t.view != nil || t.annex != 0 {
+		return false
+	}
+	t.weight = 0
+	t.gain(t.Bytes())
+	if s := t.s; t.weight >= s.annexFrom/4*3 {
+		t.moveBlocks(s, s.addAnnex(s.annexes.New()))
+	}
+	return t.annex != 0
+}
+
+// Settle is Value for a container that has changed. It first moves the container to an annex or back, as its size
+// demands.
+func (t *Container) Settle() []byte {
+	t.flush()
+	if s := t.s; t.weight >= s.annexFrom {
+		t.weigh()
+	} else if t.annex != 0 && s.annexes.Bytes(t.memory()) < int(s.annexFrom/4) {
+		t.moveBlocks(s, 0)
+		t.weight = uint32(t.Bytes())
+	}
+	return t.Value()
+}
+
+// MoveTo moves a large container to another store, with the same functions for hashes and the same use of annexes.
+// It returns the annex that has passed to that store, or nil if it has copied the blocks. It copies those of a
+// container without an annex, with views, or with drafts, which only the caller knows.
+func (t *Container) MoveTo(to *Store, drafts bool) (annex Memory) {
+	from, old := t.s, t.annex
+	switch {
+	case old == 0:
+		t.moveBlocks(to, 0)
+		return nil
+	case drafts || t.newest() != nil || slices.ContainsFunc(from.ended, func(e ended) bool { return e.holds(old) }):
+		t.moveBlocks(to, to.addAnnex(to.annexes.New()))
+		return nil
+	}
+	t.dropHistory()
+	annex, from.memories[old] = from.memories[old], nil
+	t.s, t.annex = to, to.addAnnex(annex)
+	to.version++
+	from.doomed = slices.DeleteFunc(from.doomed, func(d doomed) bool {
+		if d.annex == old {
+			to.doomed = append(to.doomed, doomed{annex: t.annex, block: d.block, height: d.height})
+		}
+		return d.annex == old
+	})
+	from.ended = slices.DeleteFunc(from.ended, func(e ended) bool {
+		if e.annex == old {
+			to.ended = append(to.ended, ended{annex: t.annex, saved: e.saved})
+		}
+		return e.annex == old
+	})
+	return annex
+}
+
+// holds reports whether e has blocks of an annex that count in Store.held.
+func (e ended) holds(annex uint32) bool { return e.annex == annex && e.held && len(e.saved) > 0 }
+
+// moveBlocks copies all blocks to another memory. Views keep the old ones.
+func (t *Container) moveBlocks(to *Store, annex uint32) {
+	m := mover{from: t.memory(), to: to.memories[annex]}
+	if t.newest() == nil {
+		m.annexes = to.annexes
+	}
+	if t.index.root != 0 {
+		m.leaves = map[uint32]uint32{}
+	}
+	t.doomAll()
+	t.root = m.tree(t.root, t.height, m.leaf)
+	if t.index.root != 0 {
+		t.index.root = m.tree(t.index.root, t.index.height, m.indexLeaf)
+	}
+	t.s, t.annex = to, annex
+	to.version++
+}
+
+// mover copies trees from one memory to another. Its methods return the new number of a block.
+type mover struct {
+	from, to Memory
+	annexes  Annexes           // takes the long leaves; nil: they are copied, too
+	leaves   map[uint32]uint32 // of a sorted set: their new numbers by the old ones
+}
+
+func (m *mover) tree(block uint32, height int, leaf func(uint32) uint32) uint32 {
+	if height == 0 {
+		return leaf(block)
+	}
+	copied := m.copy(block)
+	for i := range count(m.to.At(copied)) {
+		it := itemAt(m.to.At(copied), i)
+		it.child = m.tree(it.child, height-1, leaf)
+		setItem(m.to.At(copied), i, it)
+	}
+	return copied
+}
+
+func (m *mover) leaf(block uint32) (moved uint32) {
+	if m.annexes != nil {
+		moved = m.annexes.Take(m.to, m.from, block)
+	}
+	if moved == 0 {
+		moved = m.copy(block)
+	}
+	if m.leaves != nil {
+		m.leaves[block] = moved
+	}
+	return moved
+}
+
+func (m *mover) indexLeaf(block uint32) uint32 {
+	copied := m.copy(block)
+	b := m.to.At(copied)
+	for i := range count(b) {
+		setLeaf(b, i, m.leaves[leafAt(b, i)])
+	}
+	return copied
+}
+
+func (m *mover) copy(block uint32) uint32 { return copyBlock(m.to, m.from, block) }
