@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -71,7 +72,12 @@ func open(e config.Endpoint, cfg *config.Config, log *slog.Logger) (net.Listener
 	if e.Network == "unix" {
 		return openUnixFor(e.Address, fs.FileMode(cfg.UnixSocketPerm), cfg.UnixSocketGroup)
 	}
-	l, err := net.Listen(e.Network, e.Address)
+	var lc net.ListenConfig
+	if slices.Contains(cfg.Endpoints(), e) {
+		lc.KeepAlive = -1         // the server sets tcp-keepalive
+		lc.SetMultipathTCP(false) // it makes each accept slower, and its connections do not inherit all options
+	}
+	l, err := lc.Listen(context.Background(), e.Network, e.Address)
 	if err != nil || !e.TLS {
 		return l, err
 	}

@@ -27,3 +27,5 @@ func (*incoming) visit(syscall.RawConn, *peer.Input) error { panic("netio: no lo
 
 func carry(socket net.Conn) net.Conn { return socket }
 func socketOf(nc net.Conn) net.Conn  { return nc }
+
+func (s *Server) starter(net.Listener) func(net.Conn) { return s.start }

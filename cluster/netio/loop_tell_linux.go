@@ -13,6 +13,7 @@ import (
 
 // tell writes the messages of the node, and ends the connection if the node has cut off the client or the server stops.
 func (l *loop) tell(c *conn) turn.Event {
+	l.told++
 	c.member.buffers = true
 	cut := c.client.EmitPushed(c.out.get())
 	switch {
@@ -32,6 +33,35 @@ func (l *loop) tell(c *conn) turn.Event {
 		return turn.Special
 	}
 	return turn.Resumed
+}
+
+const (
+	manyCalled   = 64 // clients, whose writes take longer than all pauses of gather
+	gatherPauses = 4  // after so many the messages leave, even if further ones keep arriving
+)
+
+// gather waits for further publishers if the turn has caused messages to many clients, so that all share the writes.
+// It ends after the first pause without a message, and returns the number of clients that it has served.
+func (l *loop) gather() (clients int) {
+	woken := l.woken
+	for range gatherPauses {
+		now := l.srv.node.Woken()
+		if now == woken || l.called() < manyCalled {
+			break
+		}
+		woken = now
+		l.sharing.Send() // later commands need a later time
+		l.pause()
+		clients += l.serve(l.events[:pollFD(l.poll, l.events[:])])
+	}
+	return clients
+}
+
+// called returns the number of clients that the node has called.
+func (l *loop) called() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.calls)
 }
 
 // watch replaces a read while the client is blocked: see conn.left. A client that has only closed its sending side

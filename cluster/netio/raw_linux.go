@@ -147,6 +147,9 @@ func readFD(fd uintptr, p []byte) (int, syscall.Errno) {
 	return int(n), errno
 }
 
+// closeFD closes a socket. The call is raw, like that of recvPacketFD.
+func closeFD(fd int) { _, _, _ = syscall.RawSyscall(syscall.SYS_CLOSE, uintptr(fd), 0, 0) }
+
 // eventFD makes an eventfd.
 func eventFD() (int, error) {
 	fd, _, errno := syscall.RawSyscall(syscall.SYS_EVENTFD2, 0, syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
