@@ -18,6 +18,13 @@ groups:
           summary: "{{ $labels.instance }}: {{ $labels.id }} {{ $labels.subject }}"
           description: "Send HEALTH FINDINGS to this server: the reply says what this means, and what to do."
 
+      - alert: DuvaWrongValues
+        expr: increase(duva_origin_wrong_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} had values of {{ $labels.pattern }} that differed from the database"
+          description: "Some changes are not reported, so other keys may be old too. HEALTH FINDINGS names the last key."
+
       - alert: DuvaKeysWithoutLeader
         expr: max by (job) (redis_cluster_slots_fail) > 0
         for: 30s

@@ -56,6 +56,13 @@ func (d *digest) scoredMember(e *rdb.Element) {
 
 // digest adds the value and the existence of a deadline.
 func (it item) digest(d *digest, now Millis) {
+	it.digestValue(d, now)
+	if it.s.meta&metaDeadline != 0 {
+		d.add([]byte("!!expire!!"))
+	}
+}
+
+func (it item) digestValue(d *digest, now Millis) {
 	row := it.row()
 	switch d.number(row.object); {
 	case it.kind() == KindString:
@@ -75,9 +82,6 @@ func (it item) digest(d *digest, now Millis) {
 			}
 			return true
 		})
-	}
-	if it.s.meta&metaDeadline != 0 {
-		d.add([]byte("!!expire!!"))
 	}
 }
 

@@ -28,6 +28,7 @@ type question struct {
 	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
 	Pinned  string     `json:",omitempty"` // Measures: see pinnedShards
 	Version raft.Index `json:",omitempty"` // Settings
+	Token   uint64     `json:",omitempty"` // Record, Vouch
 }
 
 type questionKind string
@@ -132,6 +133,12 @@ func (a *memberActor) answer(q asked) {
 		out = answer{Member: !stranger}
 		if !stranger {
 			out.Refusal = a.divide(r.Group)
+		}
+	case askRecord, askVouch:
+		out = answer{}
+		if !stranger {
+			a.answerHandover(&r, func(ok bool) { q.reply(encode(answer{Member: ok})) })
+			return
 		}
 	case askSplitWaits:
 		out = answer{}

@@ -169,7 +169,7 @@ func (a *memberActor) seal(shard int, base raft.Index, at *sealAttempt) {
 	}
 
 	a.sealing.busy, at.open = true, true
-	resume = m.Node.PrepareSplit(shard, func(obstacle string) {
+	ready := func(obstacle string) {
 		m.certainly(answered{func(*memberActor) {
 			if obstacle != "" {
 				end(obstacle)
@@ -177,7 +177,8 @@ func (a *memberActor) seal(shard int, base raft.Index, at *sealAttempt) {
 			}
 			appendSeal()
 		}})
-	})
+	}
+	a.vouch(group(shard), func() { resume = m.Node.PrepareSplit(shard, ready) })
 }
 
 // tellWait shows why a split waits, on this node at once, and on the others if it lasts.

@@ -15,7 +15,7 @@ const storesTime = 5 * time.Second
 // transfer returns false, no outcome follows.
 func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool {
 	host, order := a.m.logs.host.Load(), raft.Transfer{ID: id, To: to}
-	if g == metaGroup || !a.m.Node.WritesThrough() {
+	if g == metaGroup || !a.m.Node.WritesThrough() && a.m.Node.Handover() == nil {
 		return host.Transfer(g, order)
 	}
 	begin := func(a *memberActor) {
@@ -30,7 +30,12 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 	}
 	a.pausing = append(a.pausing, id)
 	a.later(storesTime, begin)
-	resume := a.m.Node.PauseOrigins(shardOf(g), func() { a.m.certainly(answered{begin}) })
+	resume := func() {}
+	a.vouch(g, func() {
+		if slices.Contains(a.pausing, id) {
+			resume = a.m.Node.PauseOrigins(shardOf(g), func() { a.m.certainly(answered{begin}) })
+		}
+	})
 	then := a.waiting[id]
 	a.waiting[id] = func(o raft.Outcome) {
 		if o.Result == raft.Committed || o.Why == raft.NotLeader { // the shard may not know yet that the lead has moved

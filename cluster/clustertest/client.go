@@ -90,7 +90,7 @@ func (c *client) slot() int {
 	switch {
 	case len(c.args) == 0:
 		return 0
-	case len(c.args) > 3 && (c.args[0] == "EVAL" || c.args[0] == "BLMPOP"):
+	case len(c.args) > 3 && (c.args[0] == "EVAL" || c.args[0] == "BLMPOP" || c.args[0] == "ORIGIN"):
 		return cache.Slot([]byte(c.args[3]))
 	case c.args[0] == "XREADGROUP":
 		return cache.Slot([]byte(entries))

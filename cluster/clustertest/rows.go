@@ -32,6 +32,9 @@ func newRows(w *World) *rows {
 
 // setting returns the setting origin of all servers.
 func (r *rows) setting() string {
+	if r.w.Plan.Synced {
+		return "--origin row:* postgres://simulated/db table t follow log ttl 1h absent 1h stale 0 lag 3s verify 20"
+	}
 	if r.follow {
 		return "--origin row:* redis://simulated follow yes ttl 1h absent 1h"
 	}
@@ -46,27 +49,38 @@ func rowText(version int) (_ string, ok bool) { return "v" + strconv.Itoa(versio
 
 // change gives a row its next version, and sends notices to all servers.
 func (r *rows) change(key string) (version int) {
-	r.versions[key]++
+	return r.announce(key)()
+}
+
+// announce begins a change. Loads see it only after commit.
+func (r *rows) announce(key string) (commit func() (version int)) {
+	visible := map[*rowOrigin]func(){}
 	for _, o := range r.servers {
-		if o.follower != nil {
-			o.waiting = append(o.waiting, []byte(key))
-			o.notify()
-		}
+		visible[o] = o.Announce(key)
 	}
-	return r.versions[key]
+	return func() int {
+		r.versions[key]++
+		for _, o := range r.servers {
+			if visible[o] == nil { // it has started meanwhile
+				visible[o] = o.Announce(key)
+			}
+			visible[o]()
+		}
+		return r.versions[key]
+	}
 }
 
 // rowOrigin is the port of one server to the rows.
 type rowOrigin struct {
 	*rows
-	s        *server
-	follower origin.Follower // nil: the notices have not begun
-	waiting  [][]byte
-	sending  bool
+	nodetest.Notices
+	s *server
 }
 
 func (r *rows) port(s *server) *rowOrigin {
 	o := &rowOrigin{rows: r, s: s}
+	host := s.host
+	o.Later = func(f func()) { host.After(r.w.upTo(r.slow), f) }
 	r.servers = slices.DeleteFunc(r.servers, func(old *rowOrigin) bool { return old.s == s })
 	r.servers = append(r.servers, o)
 	return o
@@ -87,32 +101,6 @@ func (o *rowOrigin) Load(key origin.Key, done func(origin.Found, error)) {
 			done(origin.Found{Exists: ok, Value: []byte(text)}, nil)
 		})
 	})
-}
-
-// Follow implements origin.Origin.
-func (o *rowOrigin) Follow(f origin.Follower) {
-	o.s.host.After(o.w.upTo(o.slow), func() {
-		o.sending = true
-		f.Began(o.handled)
-		o.follower = f
-	})
-}
-
-func (o *rowOrigin) notify() {
-	if o.sending || len(o.waiting) == 0 {
-		return
-	}
-	o.sending = true
-	o.s.host.After(o.w.upTo(o.slow), func() {
-		keys := o.waiting
-		o.waiting = nil
-		o.follower.Changed(keys, o.handled)
-	})
-}
-
-func (o *rowOrigin) handled() {
-	o.sending = false
-	o.notify()
 }
 
 // Store implements origin.Origin.
@@ -158,6 +146,57 @@ func (s *rowWriter) replied(args []string, r nodetest.Reply) {
 func (s *rowWriter) unclear([]string, time.Duration, bool) {}
 func (s *rowWriter) refused()                              {}
 
+// syncWriter is the script of a client that changes a row, and then sends ORIGIN SYNC. After OK, nobody may read an
+// older version. Now and then it stalls or cuts the notices of a server.
+type syncWriter struct {
+	rowWriter
+}
+
+func (s *syncWriter) disturb() {
+	if len(s.servers) == 0 {
+		return
+	}
+	w, o := s.w, s.servers[s.w.Rand.IntN(len(s.servers))]
+	switch {
+	case !o.s.up:
+	case w.OneIn(40):
+		o.Stalled = true
+		o.s.host.After(w.upTo(5*time.Second), o.Resume)
+	case w.OneIn(80):
+		o.s.host.After(0, func() { o.Cut(func(connect func()) { o.s.host.After(w.upTo(time.Second), connect) }) })
+	}
+}
+
+func (s *syncWriter) next() []string {
+	s.disturb()
+	s.version = s.versions[s.key]
+	commit := s.announce(s.key)
+	if s.w.OneIn(2) {
+		s.version = commit()
+	} else {
+		s.w.After(s.w.upTo(3*s.slow), func() { commit() })
+	}
+	return []string{"ORIGIN", "SYNC", "500", s.key}
+}
+
+func (s *syncWriter) replied(args []string, r nodetest.Reply) {
+	switch word, _, _ := strings.Cut(r.Value.String(), " "); word {
+	case "+OK":
+		s.known[s.key] = s.version
+	case "-ORIGIN", "-TRYAGAIN":
+	default:
+		s.w.Failf("%q returns %.100q", args, r.Raw)
+	}
+}
+
+// writer returns the script of the client that changes a row.
+func (r *rows) writer(key string) script {
+	if r.w.Plan.Synced {
+		return &syncWriter{rowWriter{rows: r, key: key}}
+	}
+	return &rowWriter{rows: r, key: key}
+}
+
 // rowReader is the script of a client that reads rows.
 type rowReader struct {
 	*rows
@@ -190,6 +229,11 @@ func (s *rowReader) refused()                              {}
 
 // check compares the cache with the rows after the run.
 func (r *rows) check() {
+	for _, s := range r.w.servers {
+		if r.w.Plan.Synced && !strings.Contains(r.w.ask(s, "INFO", "origin"), ",wrong=0") {
+			r.w.Failf("verify has raised a false alarm on %s", s.name)
+		}
+	}
 	for _, key := range r.keys() {
 		for _, s := range r.w.servers {
 			if !r.follow {

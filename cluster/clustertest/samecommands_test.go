@@ -113,7 +113,7 @@ func (tr trial) judge(before, after trialResult, listed *regexp.Regexp) string {
 	if covers == reach.ThisNode || varyingReplies.MatchString(tr.row.Name) {
 		want, got = errorReply.FindString(want), errorReply.FindString(got)
 	}
-	unprepared := slices.Contains([]string{"bf.loadchunk", "restore-parts", "object|freq"}, tr.row.Name)
+	unprepared := slices.Contains([]string{"bf.loadchunk", "restore-parts", "object|freq", "origin|sync"}, tr.row.Name)
 	mustWork := len(tr.keys) > 0 && !tr.scattered && tr.row.Name != "sort_ro" // its example has a pattern
 	switch {
 	case mustWork && !unprepared && tr.way == directly && errorReply.MatchString(before.reply):

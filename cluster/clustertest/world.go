@@ -61,6 +61,7 @@ type Plan struct {
 	Scripts                 bool // clients send a third of their commands as scripts
 	Rows                    int  // keys that live in a database behind the cluster
 	Follow                  bool // the database reports its changes
+	Synced                  bool // with Follow: the line has lag and verify, and writers send ORIGIN SYNC
 	Behind                  int  // keys whose writes a database receives later
 	Through                 int  // ... before the replies
 	Reads                   string
@@ -330,7 +331,7 @@ func (w *World) run() {
 		w.newClient(name, &documenter{w, name})
 	}
 	for i := range w.Plan.Rows {
-		w.newClient("writer of "+w.rows.keys()[i], &rowWriter{rows: w.rows, key: w.rows.keys()[i]})
+		w.newClient("writer of "+w.rows.keys()[i], w.rows.writer(w.rows.keys()[i]))
 		w.newClient("row reader"+strconv.Itoa(i), &rowReader{rows: w.rows})
 		w.newClient("row replica reader"+strconv.Itoa(i), &rowReader{rows: w.rows}).readonly = true
 	}

@@ -83,6 +83,9 @@ var causes = []struct {
 	{"origin-down", "nor store writes: no answer.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}} }},
 	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},
 	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
+	{"origin-differs", `"a:1" differed`, func(_ int, f *Facts, _ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*", Differs: `"a:1"`}}
+	}},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
 	{"no-room-for-copies", "a copy: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Cramped: "0-3"} }},
 	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},

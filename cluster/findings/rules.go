@@ -58,6 +58,7 @@ type Origin struct {
 	Refused  int64  // writes that wait for ORIGIN RETRY or DROP
 
 	Unfollowed string // the reason why it does not report all changes; "": it does, or need not
+	Differs    string // a key, in quotes, whose cached value was wrong a short time ago; "": there is none
 }
 
 // Cluster has the facts that only a member of a cluster knows.
@@ -372,6 +373,17 @@ var rules = []rule{
 			for _, o := range f.Origins {
 				if o.Unfollowed != "" {
 					found(o.Pattern, "Clients may read old values of "+o.Pattern+", because its origin does not report all changes: "+o.Unfollowed+".")
+				}
+			}
+		}},
+	{id: "origin-differs", severity: Warning,
+		when: "the option verify has found a cached value that differed from its origin in the last 10 minutes",
+		advice: "Look for changes that are not reported, such as those of a table that a function in the query " +
+			"reads, and add depends for them. ORIGIN STALE makes clients load the other keys again.",
+		find: func(f *Facts, found func(string, string)) {
+			for _, o := range f.Origins {
+				if o.Differs != "" {
+					found(o.Pattern, "The cached value of "+o.Differs+" differed from its origin, and was deleted.")
 				}
 			}
 		}},

@@ -276,7 +276,7 @@ func (a *executor) admit(s *logState, r *request) bool {
 // has ended before the batch was complete: another leader may have changed the values then.
 func (a *shardActor) readLeased(s *logState, r *request) bool {
 	cluster, b := a.node.ports.Cluster, r.batch
-	if !cluster.Leased(s.Number, s.Index()) {
+	if !cluster.Leased(s.Number, s.Index()) || s.cleanup() != nil {
 		return false
 	}
 	first, ran, mark := b.First, b.Ran, b.Reply.Mark()

@@ -118,8 +118,8 @@ func (c *Client) forwardNext(w *work, b *cache.Batch) {
 // answer, the reply is unchanged, and fault and unclear are those of unanswered.
 func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear bool)) {
 	command, peer := c.sess.AppendForwarded(nil, call.DB, c.sess.ForwardArgs(call.Cmd, call.Args)), c.sess.PartPeer()
-	isWatch := call.Cmd.Name == "watch"
-	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && peer == "" // a script may write
+	isWatch, isSync := call.Cmd.Name == "watch", call.Cmd.Name == "origin|sync"
+	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && !isSync && peer == "" // a script may write
 	reply := func(answer []byte, sent bool, err error) {
 		if err == nil && bytes.HasPrefix(answer, []byte("-MOVED ")) {
 			sent, err = false, errDeposed
@@ -132,7 +132,7 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 		c.untracked(call)
 		done("", false)
 	}
-	waits := call.Cmd.Name == "origin|wait" || call.Cmd.Name == "origin|fill"
+	waits := call.Cmd.Name == "origin|wait" || call.Cmd.Name == "origin|fill" || isSync
 	if peer != "" && waits { // ForwardTo has a timeout
 		shard := slices.IndexFunc(c.work.round.Routes().Shards, func(to session.Route) bool { return to.Peer == peer })
 		if shard < 0 {

@@ -82,7 +82,11 @@ func (n *Node) fullOrigin(b *cache.Batch) *originActor {
 
 // holdBack makes a request wait if an origin has no room for its writes, or may have a value that it needs: see awaitsRow.
 func (n *Node) holdBack(s *logState, r *request) bool {
-	if r.client == nil || n.fullOrigin(r.batch) == nil && !n.awaitsRow(s, r) && !n.awaitsSplit(s, r.batch) {
+	if r.client == nil {
+		return false
+	}
+	if n.fullOrigin(r.batch) == nil && !n.awaitsRow(s, r) && !n.awaitsSplit(s, r.batch) &&
+		!n.awaitsCleanup(s, r.batch) {
 		return false
 	}
 	if s.heldBack.Len() == 0 {
@@ -99,7 +103,7 @@ func (n *Node) releaseHeld(s *logState) {
 	for r := held.Pop(); r != nil; r = held.Pop() {
 		o := n.fullOrigin(r.Batch)
 		switch {
-		case o == nil && n.awaitsRow(s, requestOf(r)), n.awaitsSplit(s, r.Batch):
+		case o == nil && n.awaitsRow(s, requestOf(r)), n.awaitsSplit(s, r.Batch), n.awaitsCleanup(s, r.Batch):
 			s.heldBack.Push(r)
 		case o == nil || !s.Leads():
 			s.Add(r)

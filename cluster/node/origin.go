@@ -42,7 +42,8 @@ type fetches struct {
 	outboxes *outboxes // nil: no origin accepts writes
 	entire   bool      // there is a line for which isEntire is true
 	writing  writing   // only if the node has a log
-	repeats  repeats
+
+	following following
 
 	firm      []*origin.Firm  // by line
 	upkeeps   []*upkeep       // by line
@@ -83,6 +84,7 @@ func (n *Node) startOrigins(lines []config.Origin) {
 	n.startBacklogs(lines)
 	for _, a := range n.shards {
 		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
+		a.fetches.following = newFollowing(len(lines))
 		for _, o := range n.origins {
 			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
 			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))

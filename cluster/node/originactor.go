@@ -14,7 +14,8 @@ import (
 	"duva/config"
 )
 
-// originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain, *storeOrder or endedStore.
+// originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain,
+// *storeOrder, endedStore or originTask.
 type originMessage interface{ toOrigin() }
 
 // wantedKey asks for a key. The originActor completes the loadedKey and sends it back to the shard actor.
@@ -26,8 +27,12 @@ type endedLoad struct {
 	began time.Duration
 }
 
-func (wantedKey) toOrigin() {}
-func (endedLoad) toOrigin() {}
+// originTask is a function that runs in a turn of the actor.
+type originTask func()
+
+func (wantedKey) toOrigin()  {}
+func (endedLoad) toOrigin()  {}
+func (originTask) toOrigin() {}
 
 // originActor passes loads and stores to one origin, and decides how many it gets while it recovers from a failure.
 //
@@ -46,7 +51,9 @@ type originActor struct {
 	stores  []*storeOrder
 	last    error // the error of the last failure
 	guessed bool  // the log says that a column counts as the lifetime although the line does not name it
+	partial bool  // the log says that a value lacks rows or columns
 
+	freshness freshness
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
 	checks    int           // under way
@@ -91,6 +98,11 @@ type outage struct {
 // load asks the actor to load a key. It is called in a turn of a shard actor.
 func (a *originActor) load(m *loadedKey) { a.certain(a.ref.TellNext(wantedKey{m})) }
 
+// after runs a task after a pause, unless stop is called first. Any goroutine may call it.
+func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
+	return actor.After(a.node.sys, pause, a.ref, originMessage(t))
+}
+
 // certain stops the node if an actor has refused a message about a load, because clients would wait for ever.
 func (a *originActor) certain(taken bool) {
 	if !taken && !a.node.sys.Stopped() {
@@ -119,6 +131,8 @@ func (a *originActor) Receive(m originMessage) {
 		a.stores = append(a.stores, m)
 	case endedStore:
 		a.storeEnded(m, now)
+	case originTask:
+		m()
 	}
 	a.beginStores(now)
 	a.begin(now)
@@ -170,6 +184,10 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 		a.guessed = true
 		a.node.ports.Logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
 			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.line.Pattern)
+	}
+	if reason := m.found.Warning; reason != "" && !a.partial {
+		a.partial = true
+		a.node.ports.Logger.Warn("the values of an origin are incomplete", "pattern", a.line.Pattern, "reason", reason)
 	}
 	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
 		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
@@ -234,8 +252,8 @@ func (a *originActor) state(now time.Duration) string {
 	if reason := a.storeFault(now); reason != "" {
 		return "up, but the last write has failed: " + reason
 	}
-	if reason := a.unfollowed.Load(); reason != nil {
-		return "up, but without notices of changes: " + *reason
+	if reason := a.followFault(); reason != "" {
+		return "up, but without notices of changes: " + reason
 	}
 	return "up"
 }
@@ -248,9 +266,10 @@ func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
 			f.Down = o.err
 		} else if reason := a.unreadable.Load(); reason != nil {
 			f.Down = *reason
-		} else if reason := a.unfollowed.Load(); reason != nil {
-			f.Unfollowed = *reason
+		} else {
+			f.Unfollowed = a.followFault()
 		}
+		f.Differs = a.differs(now)
 		all = append(all, f)
 	}
 	return all
@@ -288,7 +307,8 @@ func infoOrigin(a *nodeActor, w *facts) {
 	for i, o := range origins {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
 		w.add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
-			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load()))
+			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
+			o.freshnessFields())
 	}
 }
 
@@ -298,5 +318,6 @@ var originCommands = []command{
 		Summary: "A container for commands about databases and services behind the cache."}},
 	{run: originList, shards: true, Command: cache.Command{Name: "origin|list", Flags: cache.Admin | cache.Loading | cache.Stale, Complexity: "O(N) where N is the number of origins",
 		Summary: "Returns the state of each origin: a database or service behind the cache."}},
+	originSyncCommand,
 	helpCommand("origin", ""),
 }

@@ -4,18 +4,45 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/origin"
+	"duva/cluster/internal/fresh"
 	"duva/resp"
 )
 
 // An origin with the option follow reports the keys that others change there. The shard actors delete them from the cache. Such
 // a notice may be lost with the connection. So when the notices begin again, everything loaded before becomes a stale copy.
 
-// follower implements origin.Follower for a line of the settings.
+// follower implements fresh.Follower for a line of the settings.
 type follower struct{ *originActor }
+
+// following is the part of fetches that keeps the promise of package fresh.
+type following struct {
+	trails   fresh.Trails
+	cleanups map[int]*cleanup // by the number of a log
+
+	unloading map[string]int // deletions of unloadPostponed in flight, by key
+
+	samples []fresh.Sample          // by line
+	checks  map[string]*fresh.Check // in flight, by key
+	scratch *cache.Draft            // nil: no check has needed it yet
+}
+
+func newFollowing(lines int) following {
+	return following{
+		cleanups: map[int]*cleanup{}, unloading: map[string]int{},
+		samples: make([]fresh.Sample, lines), checks: map[string]*fresh.Check{},
+	}
+}
+
+// voidChecks ends the checks of the keys that fit without a result.
+func (f *following) voidChecks(fits func(key []byte) bool) {
+	for key, c := range f.checks {
+		c.Void = c.Void || fits([]byte(key))
+	}
+}
 
 // notice has the keys of one shard actor that others have changed in the origin of a line.
 type notice struct {
@@ -34,30 +61,49 @@ func (n *Node) notify(owner int, m *notice) bool {
 
 // followOrigins asks the origins for notices. The node is complete.
 func (n *Node) followOrigins() {
-	for _, o := range n.origins {
-		if o.line.Follow {
-			lost := "they have not begun yet"
-			o.unfollowed.Store(&lost)
-			o.port.Follow(follower{o})
+	for _, o := range n.followedOrigins() {
+		lost := "they have not begun yet"
+		o.unfollowed.Store(&lost)
+		o.port.Follow(follower{o})
+		if o.line.Lag > 0 {
+			o.after(0, func() { o.watchLag(fresh.NewLag(o.line.Lag, n.sys.Elapsed())) })
+		}
+		if o.line.Verify > 0 {
+			o.after(time.Second, (&verifier{originActor: o}).tick)
 		}
 	}
 }
 
+// followedOrigins returns the present origins with the option follow.
+func (n *Node) followedOrigins() []*originActor {
+	return slices.DeleteFunc(n.presentOrigins(), func(o *originActor) bool { return !o.line.Follow })
+}
+
+// after runs a task in a turn of the actor, after a pause. Any goroutine may call it.
+func (a *shardActor) after(pause time.Duration, t task) {
+	actor.After(a.node.sys, pause, a.node.shardRefs[a.owner], shardMessage(t))
+}
+
 // Began implements origin.Follower.
 func (f follower) Began(done func()) {
+	f.ChangedAll(func() {
+		f.unfollowed.Store(nil)
+		f.node.ports.Logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)
+		done()
+	})
+}
+
+// ChangedAll implements fresh.Follower. The option lag calls it too, so it cannot count on the room of notify.
+func (f follower) ChangedAll(done func()) {
 	if f.line.KeepsLifetimes() { // the server may have further keys by now
 		f.gaps.Add(1)
 	}
 	join := new(actor.Join)
 	join.Add(1 + len(f.node.shards))
-	for owner := range f.node.shards {
-		f.certain(f.node.notify(owner, &notice{line: f.number, all: true, done: join}))
+	for _, a := range f.node.shards {
+		a.after(0, func() { a.noticed(&notice{line: f.number, all: true, done: join}) })
 	}
-	join.OnZero(func() {
-		f.unfollowed.Store(nil)
-		f.node.ports.Logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)
-		done()
-	})
+	join.OnZero(done)
 	join.Done()
 }
 
@@ -95,10 +141,7 @@ func (f follower) Lost(err error) {
 
 // noticed deletes keys from the cache, because others have changed them in their origin.
 func (a *shardActor) noticed(m *notice) {
-	now := a.node.now()
-	if a.node.Clustered() {
-		a.fetches.repeats.add(m, a.node.sys.Elapsed())
-	}
+	now, f := a.node.now(), &a.fetches.following
 	left := 1 // effects under way, and this function
 	ended := func() {
 		if left--; left == 0 {
@@ -106,6 +149,8 @@ func (a *shardActor) noticed(m *notice) {
 		}
 	}
 	if m.all {
+		f.trails.ChangedAll(m.line)
+		f.voidChecks(func(key []byte) bool { return a.fetches.table.Line(key) == m.line })
 		left++
 		m.found = a.makeStale(now, func(line int, key []byte) bool {
 			return (line == m.line || m.line < 0) && (m.glob == nil || cache.Match(m.glob, key, false))
@@ -113,6 +158,7 @@ func (a *shardActor) noticed(m *notice) {
 	}
 	for _, key := range m.keys {
 		if a.fetches.table.Line(key) == m.line {
+			f.trails.Changed(m.line, cache.Slot(key), key)
 			left++
 			a.unload(key, now, ended)
 		}
@@ -129,6 +175,12 @@ func (a *shardActor) unload(key []byte, now cache.Millis, ended func()) {
 	waiting := a.fetches.table.Noticed(key)
 	if line := a.fetches.table.Line(key); line >= 0 && a.leadsSoon(key) {
 		a.fetches.miss(line, key)
+		if cached {
+			a.fetches.following.samples[line].Noticed(key)
+		}
+	}
+	if c := a.fetches.following.checks[string(key)]; c != nil {
+		c.Void = true
 	}
 	switch {
 	case !cached || !a.leadsSoon(key):
@@ -170,7 +222,13 @@ func (a *shardActor) unloadPostponed(now cache.Millis) {
 	for _, key := range slices.Sorted(maps.Keys(a.fetches.postponed)) {
 		if a.node.backlogOf([]byte(key)).Newest([]byte(key)) == nil {
 			delete(a.fetches.postponed, key)
-			a.unload([]byte(key), now, func() {})
+			unloading := a.fetches.following.unloading
+			unloading[key]++
+			a.unload([]byte(key), now, func() {
+				if unloading[key]--; unloading[key] == 0 {
+					delete(unloading, key)
+				}
+			})
 		}
 	}
 }
@@ -190,4 +248,4 @@ func originSQL(a *nodeActor, c *Client, call *cache.Call) {
 	call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
 }
 
-var _ origin.Follower = follower{}
+var _ fresh.Follower = follower{}

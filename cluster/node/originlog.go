@@ -376,7 +376,7 @@ func (f *flights) leadMoved(shard int, leads bool) {
 			for _, u := range l.upkeeps {
 				u.planScan()
 			}
-			l.actor.remember(shard)
+			l.actor.cleanUp(shard)
 			continue
 		}
 		release(l.table.Forget(func(key string) bool { return f.node.inLog(shard, []byte(key)) }))

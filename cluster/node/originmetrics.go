@@ -21,6 +21,12 @@ var originMetrics = []struct {
 	{metric{name: "origin_unsent_seconds", kind: gauge, help: "Age of the oldest write that the origin does not have yet (write behind)"}, func(o *originActor) float64 { return float64(o.age.Load()) / 1000 }},
 	{metric{name: "origin_set_aside", kind: gauge, help: "Writes that the origin has refused and that wait for ORIGIN RETRY or DROP"}, func(o *originActor) float64 { return float64(o.aside.Load()) }},
 	{metric{name: "origin_stale_total", kind: counter, help: "Values that were kept longer because their origin was down"}, func(o *originActor) float64 { return float64(o.stale.Load()) }},
+	{metric{name: "origin_lag_seconds", kind: gauge, help: "Time that a change needs to leave the cache (lag)"},
+		func(o *originActor) float64 { return o.lag().Seconds() }},
+	{metric{name: "origin_verified_total", kind: counter, help: "Values that were compared with the origin (verify)"},
+		func(o *originActor) float64 { return float64(o.freshness.verified.Load()) }},
+	{metric{name: "origin_wrong_total", kind: counter, help: "Values that differed from the origin, and were deleted"},
+		func(o *originActor) float64 { return float64(o.freshness.wrong.Load()) }},
 }
 
 func (n *Node) writeOrigins(b *strings.Builder) {

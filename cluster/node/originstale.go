@@ -41,8 +41,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 		}
 		if a.leadsSoon(key) {
 			n++
-			o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
-			o.names = append(o.names, key...)
+			o.add(key)
 		}
 		return 0, false
 	}
@@ -67,6 +66,11 @@ type outdating struct {
 	names []byte // of the keys that are left, each behind its length
 	left  int    // commands under way
 	ended func()
+}
+
+func (o *outdating) add(key []byte) {
+	o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
+	o.names = append(o.names, key...)
 }
 
 func (o *outdating) next(now cache.Millis) {

@@ -168,7 +168,11 @@ func (n *Node) open(s *logState, m *succession, own leaderOutboxes, ran bool) {
 		return
 	}
 	n.eachOutlet(s, m.line, func(a *shardActor, i int, out **outlet) {
-		a.makeStale(n.now(), func(line int, key []byte) bool { return line == m.line && n.inLog(s.Number, key) }, func() {})
+		o := n.origins[m.line]
+		if _, known := a.suspects(o, s.Number); !known || !o.line.Counts() { // a database reports our writes, too
+			fits := func(line int, key []byte) bool { return line == m.line && n.inLog(s.Number, key) }
+			a.makeStale(n.now(), fits, func() {})
+		}
 		(*out).name, (*out).among = own.name(i), own
 		a.fetches.dispatch(*out)
 	})

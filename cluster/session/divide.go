@@ -96,6 +96,10 @@ func splits(cmd *cache.Command) bool {
 // divides reports whether the session divides a command. text is the error that the command would get otherwise.
 func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	switch {
+	case syncsKey(cmd, args), isOriginSync(cmd) && s.multi != nil:
+		return false
+	case isOriginSync(cmd) && s.whole():
+		return text == "" && !s.relay && s.division == nil && to.Member && !to.leadsAll()
 	case s.whole():
 		relayed := len(to.Peers) > 0 && to.Level < level.Broadcast
 		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && relayed || needsAll(to, cmd))

@@ -92,11 +92,11 @@ func (e *eachLeader) namesWrite() bool {
 	return e.division.cmd.Name == "origin|retry" || e.division.cmd.Name == "origin|drop"
 }
 
-// command returns the command for the next leader. All leaders share the timeout of ORIGIN WAIT.
+// command returns the command for the next leader. All leaders share the timeout of ORIGIN WAIT or SYNC.
 func (e *eachLeader) command() [][]byte {
 	args := e.division.args
 	millis, ok := cache.ParseInt(args[len(args)-1])
-	if e.division.cmd.Name != "origin|wait" || !ok || millis <= 0 {
+	if e.division.cmd.Name != "origin|wait" && !isOriginSync(e.division.cmd) || !ok || millis <= 0 {
 		return args
 	}
 	spent := max(0, *e.micros-e.began) / 1000

@@ -50,6 +50,10 @@ func (sh *Shared) LooksStandalone() bool {
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	s.noteUnsharded(cmd, args)
 	switch {
+	case isOriginSync(cmd) && (syncsKey(cmd, args) || s.relay):
+		return s.routeWhole(to, true)
+	case isOriginSync(cmd): // a follower divides it, because the shard may split before the leader has the command
+		return "", false
 	case concernsOrigin(cmd) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
 	case cmd == s.shared.watch, isPart(cmd), concernsOrigin(cmd) && !s.forward:
@@ -67,7 +71,14 @@ func concernsOrigin(cmd *cache.Command) bool {
 	case "origin|fill", "origin|stale", "origin|wait", "origin|refused", "origin|retry", "origin|drop", "origin|unsent":
 		return true
 	}
-	return false
+	return isOriginSync(cmd)
+}
+
+func isOriginSync(cmd *cache.Command) bool { return cmd.Name == "origin|sync" }
+
+// syncsKey reports whether a command is an ORIGIN SYNC that needs only the leader of its key.
+func syncsKey(cmd *cache.Command, args [][]byte) bool {
+	return isOriginSync(cmd) && len(args) > cmd.FirstKey
 }
 
 // SeesOneServer reports whether the client takes a replicated cluster for one server. Other nodes and the console

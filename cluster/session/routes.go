@@ -207,6 +207,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		return errNoMember, false
 	}
 	writes := s.readOnly && (mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)) // other clients use only the leader
+	writes = writes || s.readOnly && isOriginSync(cmd)
 	if text, waits = s.route(to, slot, writes); s.oneDatabase(to) && !waits && (text == "" || s.forwards(text)) {
 		text = cmp.Or(s.singleDatabase(cmd, args), text)
 	}

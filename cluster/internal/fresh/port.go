@@ -2,6 +2,7 @@ package fresh
 
 import (
 	"errors"
+	"time"
 
 	"duva/cluster/origin"
 )
@@ -42,4 +43,15 @@ func ChangedAll(f origin.Follower, done func()) {
 		return
 	}
 	f.Began(done)
+}
+
+// Handover is the part of a node in a planned change of a shard's leader. Any goroutine may call its methods, which
+// return at once, and any may run their done.
+type Handover interface {
+	// Record begins to keep the notices for the keys of a shard.
+	Record(shard int, token uint64, done func())
+	// Prove runs on the leader. It returns the patterns of the lines that pass a barrier within the limit.
+	Prove(shard int, limit time.Duration, done func(patterns []string))
+	// Vouch takes the result of a Prove that began after the Record with this token was done.
+	Vouch(shard int, token uint64, patterns []string, done func())
 }

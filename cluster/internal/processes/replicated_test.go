@@ -20,7 +20,7 @@ type trio struct {
 }
 
 // startTrio starts a replicated server on the loopback address.
-func startTrio(t testing.TB) *trio {
+func startTrio(t testing.TB, settings ...string) *trio {
 	ports := porttest.Free(t, 9)
 	r := &trio{servers: prepare(t, 3)}
 	for i := range 3 {
@@ -28,6 +28,7 @@ func startTrio(t testing.TB) *trio {
 		r.web = append(r.web, porttest.Address(ports[3+i]))
 		r.sentinels = append(r.sentinels, porttest.Address(ports[6+i]))
 	}
+	r.settings = settings
 	r.setUp(r.startAll)
 	return r
 }

@@ -36,7 +36,7 @@ var declarations = []declaration{
 
 	{AllShards, "", "dbsize keys scan clusterscan randomkey flushall flushdb swapdb wait waitaof"},
 	{AllShards, "", "ft.search ft.aggregate ft.hybrid ft.tagvals ft.cursor ft.info ft.dropindex"},
-	{AllShards, "origin", "fill stale wait refused unsent retry drop"},
+	{AllShards, "origin", "fill stale sync wait refused unsent retry drop"},
 
 	{AllNodes, "", "publish spublish subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe failover"},
 	{AllNodes, "", "ft.create ft.alter ft.aliasadd ft.aliasdel ft.aliasupdate ft._list"},

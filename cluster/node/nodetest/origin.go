@@ -21,10 +21,12 @@ type Origin struct {
 	rows  map[string]int // versions; 0: the row never existed
 	Loads map[string]int // number of loads of each key
 	Slow  time.Duration  // longest time of a load
-	notices
-	Fails int // one load or store in so many fails; 0: none
-	Size  int // least length of a loaded value
-	Busy  int // so many further loads are outdated by a change of their row, whose notice arrives first
+	Fails int            // one load or store in so many fails; 0: none
+	Size  int            // least length of a loaded value
+	Busy  int            // so many further loads are outdated by a change of their row, whose notice arrives first
+
+	Notices
+	Noticed map[string]int // versions of rows that all later reads must see
 
 	Checks    int                      // how often the node has asked whether the origin works
 	Answers   bool                     // all checks succeed
@@ -43,6 +45,8 @@ type Origin struct {
 
 func newOrigin(w *World) *Origin {
 	o := &Origin{w: w, rows: map[string]int{}, Loads: map[string]int{}, Slow: time.Millisecond, positions: map[string]uint64{}}
+	o.Notices = Notices{Sending: o.observe, Later: func(f func()) { w.host.After(w.upTo(o.Slow), f) }}
+	o.Noticed = map[string]int{}
 	if w.Config.Origins[0].Writes() {
 		o.Values = map[string]string{}
 	}

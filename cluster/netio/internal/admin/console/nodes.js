@@ -50,7 +50,7 @@ async function look() {
   period = now;
   const samples = unit => ['HEALTH', 'SAMPLES', unit, String(lacking(asked.filter(n => n.alive !== false), unit))];
   const commands = [['CLUSTER', listing], ['HEALTH', 'FINDINGS'], samples('SECONDS')];
-  if (whole) commands.push(['INFO', 'server', 'memory', 'replication', 'keyspace', 'cluster', 'backup'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'));
+  if (whole) commands.push(['INFO', 'server', 'memory', 'replication', 'keyspace', 'cluster', 'backup', 'origin'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'));
   else if (nodes.length > 1) commands.push(['INFO', 'replication']);
   const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
 

@@ -61,8 +61,20 @@ function figures() {
     ['Memory', bytes(now('memory_bytes')), limit ? `of ${bytes(limit)}` : 'no limit', minute('memory_bytes')],
     ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
     ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
+    ...freshness(),
   ];
   $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {}, note), spark(line))));
+}
+
+// freshness returns a tile for the origins with the option follow, or none.
+function freshness() {
+  const lines = nodes.flatMap(n => Object.entries(n.alive && n.info || {})).filter(([name]) => /^origin\d+$/.test(name))
+    .map(([, line]) => fields(line.split(','), '=')).filter(line => line.following);
+  if (!lines.length) return [];
+  const sum = name => lines.reduce((total, line) => total + Number(line[name]), 0);
+  const lag = Math.max(...lines.map(line => line.lag_usec));
+  const value = lag ? micros(lag) : sum('following') < lines.length ? 'no notices' : '–';
+  return [['Origin lag', value, `${short(sum('wrong'))} wrong of ${short(sum('verified'))} verified`, []]];
 }
 
 // lastBackup shows the newest scheduled backup that any node has seen.

@@ -1,0 +1,140 @@
+package clustertest
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/node/nodetest"
+)
+
+func TestSimulatedRowsAreFreshAfterASync(t *testing.T) { // origin:O20
+	runSeeds(t, 5, func(w *nodetest.World) Plan {
+		p := []func(*nodetest.World) Plan{DrawPlan, DrawSplitPlan}[w.Seed()%2](w)
+		p.Rows, p.Follow, p.Synced = 3, true, true
+		return p
+	})
+}
+
+// cachedRows is the number of rows that runWithRows loads.
+const cachedRows = 30
+
+func rowKey(i int) string { return "row:" + strconv.Itoa(i) }
+
+// runWithRows runs f in a replicated cluster that has cached the first version of some followed rows.
+func runWithRows(t *testing.T, f func(t *testing.T, w *World)) {
+	simtest.Slow(t)
+	runQuiet(t, replicatedRows, func(t *testing.T, w *World) {
+		for i := range cachedRows {
+			w.rows.versions[rowKey(i)] = 1
+		}
+		w.readRows(t, w.anyServer())
+		f(t, w)
+	})
+}
+
+// readRows requires that a server has the newest version of each row, and returns the number of loads for that.
+func (w *World) readRows(t *testing.T, s *server) (loads int) {
+	c := w.talk(s)
+	clear(w.rows.loads)
+	for i := range cachedRows {
+		want := "nil"
+		if text, exists := rowText(w.rows.versions[rowKey(i)]); exists {
+			want = strconv.Quote(text)
+		}
+		require.Equal(t, want, c.do("GET", rowKey(i)), rowKey(i))
+	}
+	return len(w.rows.loads)
+}
+
+func (w *World) stallNotices(s *server) {
+	for _, o := range w.rows.servers {
+		o.Stalled = o.s == s
+	}
+}
+
+func TestScenarioTheNextLeaderServesNoRowThatTheLastOneHasMissed(t *testing.T) { // origin:O17
+	for _, gently := range []bool{false, true} {
+		t.Run(fmt.Sprint("gently=", gently), func(t *testing.T) {
+			runWithRows(t, func(t *testing.T, w *World) {
+				old := w.leaderOf(0)
+				w.stallNotices(old)
+				for i := range cachedRows {
+					w.rows.change(rowKey(i))
+				}
+				w.pass(12 * time.Second)
+				if gently {
+					old.terminate()
+				} else {
+					old.crash(false)
+				}
+				w.readRows(t, w.successor(0, old))
+			})
+		})
+	}
+}
+
+func TestScenarioAPlannedHandoverKeepsTheRows(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		for _, move := range []func(){
+			func() { w.restartGently(w.leaderOf(0)) },
+			func() { w.splitAndSpread(t) },
+			func() { w.restartGently(w.leaderOf(2)) },
+		} {
+			move()
+			w.pass(3 * time.Second)
+			assert.Zero(t, w.readRows(t, w.anyServer()))
+		}
+	})
+}
+
+func TestScenarioAHandoverLosesNoChangeAfterItsBarrier(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		old := w.leaderOf(0)
+		w.rows.slow = time.Microsecond
+		old.terminate()
+		for _, o := range w.rows.servers {
+			if o.s == old {
+				w.Await("the barrier", time.Second, func() bool { return o.Syncs > 0 })
+			}
+		}
+		w.stallNotices(old)
+		w.rows.change(rowKey(0))
+		next := w.successor(0, old)
+		require.Equal(t, "+OK", w.talk(next).do("ORIGIN", "SYNC", "0"))
+		assert.Equal(t, 1, w.readRows(t, next))
+	})
+}
+
+func TestScenarioEachNodeSyncsForTheWholeCluster(t *testing.T) { // origin:O20
+	runWithRows(t, func(t *testing.T, w *World) {
+		for _, shard := range []int{0, 2} {
+			if shard != 0 {
+				w.splitAndSpread(t)
+			}
+			for _, s := range w.servers {
+				c := w.talk(s)
+				for i := range cachedRows {
+					w.rows.change(rowKey(i))
+				}
+				require.Equal(t, "+OK", c.do("ORIGIN", "SYNC", "5000"))
+				w.readRows(t, s)
+
+				c.do("READONLY")
+				w.stallNotices(w.leaderOf(shard))
+				assert.Contains(t, c.do("ORIGIN", "SYNC", "300"), "within the timeout")
+				assert.Contains(t, c.do("ORIGIN", "SYNC", "300", "row:{c}"), "within the timeout")
+				assert.Equal(t, shard != 0, c.do("ORIGIN", "SYNC", "300", "row:{a}") == "+OK")
+				assert.Contains(t, c.do("MULTI")+c.do("ORIGIN", "SYNC", "1"), "not allowed inside a transaction")
+				for _, o := range w.rows.servers {
+					o.Resume()
+				}
+			}
+		}
+	})
+}

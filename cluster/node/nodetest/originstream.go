@@ -1,0 +1,138 @@
+package nodetest
+
+import (
+	"errors"
+	"slices"
+
+	"duva/cluster/internal/fresh"
+	"duva/cluster/origin"
+)
+
+// Notices is the connection on which a simulated database reports its commits to one node. Like logical replication, it
+// may announce a commit before loads can see it. It implements fresh.Barriers.
+type Notices struct {
+	Later   func(f func())                       // calls f after the latency of the connection
+	Sending func(keys [][]byte) (handled func()) // observes each notice; nil keys mean all. It may be nil
+	Stalled bool                                 // nothing arrives, but the connection seems to work; see Resume
+	Syncs   int                                  // calls of Sync
+
+	follower origin.Follower // nil: nobody wants notices
+	link     int             // number of the present connection; 0: there is none
+	links    int
+	waiting  []*announcement
+	sending  bool // a notice is in flight, or the node handles it
+}
+
+// announcement is a commit or a barrier.
+type announcement struct {
+	key     []byte
+	visible bool
+	passed  func(error) // of a barrier
+}
+
+// Follow implements origin.Origin.
+func (n *Notices) Follow(f origin.Follower) {
+	n.follower, n.link, n.waiting = f, 0, nil
+	n.connect()
+}
+
+func (n *Notices) connect() {
+	n.Later(func() {
+		n.links++
+		n.link, n.sending = n.links, true
+		n.follower.Began(n.handled(nil))
+	})
+}
+
+// Cut ends the connection. after has to delay the next one.
+func (n *Notices) Cut(after func(connect func())) {
+	if n.link == 0 {
+		return
+	}
+	lost := n.waiting
+	n.link, n.waiting = 0, nil
+	n.follower.Lost(errors.New("connection reset"))
+	for _, a := range lost {
+		if a.passed != nil {
+			a.passed(fresh.ErrUnfollowed)
+		} else if !a.visible {
+			n.waiting = append(n.waiting, a)
+		}
+	}
+	after(n.connect)
+}
+
+// Announce reports a commit. Call visible when loads can see it.
+func (n *Notices) Announce(key string) (visible func()) {
+	a := &announcement{key: []byte(key)}
+	n.waiting = append(n.waiting, a)
+	return func() {
+		a.visible = true
+		if n.link == 0 { // the notice is lost
+			n.waiting = slices.DeleteFunc(n.waiting, func(other *announcement) bool { return other == a })
+		}
+		n.send()
+	}
+}
+
+// Sync implements fresh.Barriers.
+func (n *Notices) Sync(done func(error)) {
+	n.Syncs++
+	n.CatchUp(done)
+}
+
+// CatchUp implements fresh.Barriers.
+func (n *Notices) CatchUp(done func(error)) {
+	if n.link == 0 {
+		done(fresh.ErrUnfollowed)
+		return
+	}
+	n.waiting = append(n.waiting, &announcement{visible: true, passed: done})
+	n.send()
+}
+
+// Resume ends a stall.
+func (n *Notices) Resume() {
+	n.Stalled = false
+	n.send()
+}
+
+// send delivers the next barrier, or the visible commits before it, when the node has handled all earlier ones.
+func (n *Notices) send() {
+	if n.sending || n.Stalled || n.link == 0 || len(n.waiting) == 0 || !n.waiting[0].visible {
+		return
+	}
+	n.sending = true
+	link := n.link
+	n.Later(func() {
+		if link != n.link {
+			return
+		}
+		if passed := n.waiting[0].passed; passed != nil {
+			n.waiting, n.sending = n.waiting[1:], false
+			passed(nil)
+			n.send()
+			return
+		}
+		var keys [][]byte
+		for len(n.waiting) > 0 && n.waiting[0].visible && n.waiting[0].passed == nil {
+			keys, n.waiting = append(keys, n.waiting[0].key), n.waiting[1:]
+		}
+		n.follower.Changed(keys, n.handled(keys))
+	})
+}
+
+// handled returns the done of a notice.
+func (n *Notices) handled(keys [][]byte) func() {
+	link, observed := n.link, func() {}
+	if n.Sending != nil {
+		observed = n.Sending(keys)
+	}
+	return func() {
+		observed()
+		if link == n.link {
+			n.sending = false
+			n.send()
+		}
+	}
+}
