@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	everyLine   = ^changes.Lines(0)
 	guardPeriod = time.Second
 
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
@@ -32,6 +33,7 @@ type relay struct {
 	lines    []*reporter
 	barriers changes.Barriers
 	guardAt  time.Time     // of the next Source.Guard
+	guarded  bool          // since the last inspection of all lines
 	poll     time.Duration // until the next Source.Visible; 0: no commit waits
 
 	hurried atomic.Bool   // a token is in flight
@@ -51,7 +53,7 @@ func (f *Feed) Relay(source Source) error {
 	}
 	defer func() {
 		r.barriers.Add(f.takeWaiters(false)...)
-		r.barriers.Fail(^changes.Lines(0), fresh.ErrUnfollowed)
+		r.barriers.Fail(everyLine, fresh.ErrUnfollowed)
 	}()
 	go r.read()
 	for {
@@ -102,12 +104,12 @@ func (r *relay) read() {
 
 // step does all work that is due.
 func (r *relay) step() error {
-	periodic := !time.Now().Before(r.guardAt)
+	if err := r.guard(); err != nil {
+		return err
+	}
+	periodic := r.guarded
+	r.guarded = false
 	if periodic {
-		if err := r.source.Guard(); err != nil {
-			return err
-		}
-		r.guardAt = time.Now().Add(guardPeriod)
 		r.barriers.Tick()
 	}
 	if err := r.sendBarrier(); err != nil {
@@ -121,6 +123,9 @@ func (r *relay) step() error {
 	r.hurried.Store(r.barriers.AwaitsToken())
 	var unfollowed, owing changes.Lines
 	for _, l := range r.lines {
+		if err := r.guard(); err != nil { // the reports of all lines may take longer than the database waits
+			return err
+		}
 		number, follower := l.line.Number, r.feed.Follower(l.line)
 		if follower != nil {
 			if err := l.report(follower, &batch, periodic || batch.Doubt || exact.Has(number)); err != nil {
@@ -130,13 +135,24 @@ func (r *relay) step() error {
 		if follower == nil || l.status.Fault != nil {
 			unfollowed.Add(number)
 		}
-		if l.all.Wanted = l.all.Wanted && follower != nil; l.all.Wanted {
+		l.all.Wanted = l.all.Wanted && follower != nil
+		if l.all.Wanted {
 			owing.Add(number)
 		}
 	}
 	r.barriers.Fail(unfollowed, fresh.ErrUnfollowed)
 	r.barriers.Release(owing)
 	return nil
+}
+
+// guard calls Source.Guard if that is due.
+func (r *relay) guard() error {
+	if time.Now().Before(r.guardAt) {
+		return nil
+	}
+	err := r.source.Guard()
+	r.guardAt, r.guarded = time.Now().Add(guardPeriod), true
+	return err
 }
 
 // sendBarrier gives the new waiters a position or a token.
@@ -156,7 +172,11 @@ func (r *relay) sendBarrier() error {
 	r.barriers.Sent(token, 0)
 	r.hurried.Store(true)
 	wire.Signal(r.hurry)
-	return r.source.Mark(token)
+	refused, err := r.source.Mark(token)
+	if refused != nil && err == nil {
+		r.barriers.Fail(everyLine, refused)
+	}
+	return err
 }
 
 // nextBatch takes the visible commits from the queue.

@@ -15,8 +15,9 @@ type Source interface {
 	// Visible returns a function that reports whether loads see the commit with an ID by now.
 	Visible() (func(id uint64) bool, error)
 
-	// Mark commits a token, which Read then returns after all earlier commits.
-	Mark(token string) error
+	// Mark commits a token, which Read then returns after all earlier commits. If the database refuses, only the
+	// barriers fail.
+	Mark(token string) (refused, err error)
 
 	// Flushed returns the position up to which the log is on disk, or 0 if commits have no positions.
 	Flushed() (uint64, error)

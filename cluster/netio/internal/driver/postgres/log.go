@@ -167,9 +167,9 @@ func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 }
 
 // Mark implements driver.Source.
-func (s *logSource) Mark(token string) error {
-	_, err := s.query("SELECT pg_logical_emit_message(true, $1::text, $2::text)", pgoutput.Prefix, token)
-	return err
+func (s *logSource) Mark(token string) (refused, err error) {
+	_, refused = s.query("SELECT pg_logical_emit_message(true, $1::text, $2::text)", pgoutput.Prefix, token)
+	return refused, s.broken
 }
 
 // Flushed implements driver.Source.

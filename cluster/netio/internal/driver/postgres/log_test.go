@@ -125,3 +125,17 @@ func TestFollowLogNamesTheCureOfEachFault(t *testing.T) {
 		}
 	}
 }
+
+// The line lacks a right here. With triggers, the same happens when the lock of NOTIFY is busy.
+func TestFollowKeepsTheKeysAfterARefusedBarrier(t *testing.T) {
+	db := startLogical(t)
+	db.SQL(`CREATE USER app REPLICATION PASSWORD 'secret'; GRANT SELECT ON t TO app;
+		SELECT 'REVOKE ALL ON FUNCTION ' || oid::regprocedure || ' FROM public' FROM pg_proc
+		WHERE proname = 'pg_logical_emit_message' \gexec
+		CREATE PUBLICATION duva FOR TABLE t`)
+	w := watch(t, db, "t:* "+strings.Replace(db.URL(""), "postgres:secret", "app:secret", 1)+" table t follow log")[0]
+	proctest.Await(t, func() error { return result(w.CatchUp) })
+	w.take()
+	require.ErrorContains(t, result(w.Sync), "permission denied for function pg_logical_emit_message")
+	assert.Equal(t, "t:1", w.after("ALTER ROLE app SUPERUSER; DELETE FROM t WHERE id = 1"))
+}

@@ -153,9 +153,9 @@ func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
 }
 
 // Mark implements driver.Source.
-func (s *noticeSource) Mark(token string) error {
-	_, err := s.query("SELECT pg_notify($1, $2)", syncChannel, token)
-	return err
+func (s *noticeSource) Mark(token string) (refused, err error) {
+	_, refused = s.query("SELECT pg_notify($1, $2)", syncChannel, token)
+	return refused, s.broken
 }
 
 // Flushed implements driver.Source. Notices have no positions.
