@@ -250,6 +250,16 @@ func (l *countedLinks) QueueCopy(to raft.NodeID, kind peer.Kind, begin, end []by
 	l.QueueJoined(to, kind, begin, end)
 }
 
+// QueueParts implements peer.Lender.
+func (l *countedLinks) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte) {
+	if lender, ok := l.Links.(peer.Lender); ok {
+		l.sent.Add(1)
+		lender.QueueParts(to, kind, parts)
+		return
+	}
+	l.Queue(to, kind, slices.Concat(parts...))
+}
+
 // Congested implements peer.Gauge.
 func (l *countedLinks) Congested(to raft.NodeID) bool { return peer.Congested(l.Links, to) }
 

@@ -22,6 +22,9 @@ func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) boo
 // BorrowsFrames implements peer.Borrower.
 func (*Member) BorrowsFrames() {}
 
+// BorrowsLongFrames implements peer.LongBorrower.
+func (*Member) BorrowsLongFrames() {}
+
 // receiveRaft passes the Raft messages among the frames of another node to the replicas, all in one turn.
 func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	h := m.logs.host.Load()

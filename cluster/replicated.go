@@ -112,8 +112,9 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 
 // queueEntry queues a frame of the kind Submit, and takes the memory of the entry.
 func (s submitter) queueEntry(to raft.NodeID, term uint64, entry []byte) {
-	if len(entry) > bulk.RecycledBytes {
-		s.links.QueueJoined(to, peer.Submit, binary.LittleEndian.AppendUint64(nil, term), entry)
+	if len(entry) > bulk.ShortBytes {
+		s.links.QueueParts(to, peer.Submit, [][]byte{binary.LittleEndian.AppendUint64(nil, term), entry})
+		recycle.Free(entry)
 		return
 	}
 	body := append(binary.LittleEndian.AppendUint64(recycle.Make(8+len(entry)), term), entry...)

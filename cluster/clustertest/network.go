@@ -178,7 +178,8 @@ func (s *stream) dial() {
 	}
 	other.runs[who.Node] = who
 	other.handler.Met(who, l.s.peer.Addr())
-	s.open, s.to, s.latest, s.held, s.input = true, other, 0, nil, peer.Input{Limit: peer.MaxBody, Reuses: true}
+	s.open, s.to, s.latest, s.held = true, other, 0, nil
+	s.input = peer.Input{Limit: peer.MaxBody, Reuses: true, Long: true}
 	s.wait = 0
 	if s.out.open++; s.out.open == 2 {
 		w.Tracef("%s: connected to %s", l.s.name, to.name)

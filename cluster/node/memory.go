@@ -15,6 +15,7 @@ import (
 type memory struct {
 	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see backlogs
 	logs    atomic.Int64  // see Node.CountLogs
+	spare   atomic.Int64  // see trimSpare
 	cuts    atomic.Int64  // the sum of usage.held
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
@@ -86,7 +87,7 @@ func (m *memory) ofStrangers() int64 { return m.strangers.Load() + m.smallStrang
 // counted returns the memory that is compared with maxmemory. Clients count for at most half of maxmemory. Without this
 // bound, a few subscribers that do not read their messages would cause the eviction of all keys.
 func (m *memory) counted(maxMemory int64) int64 {
-	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory)
+	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory) + m.countedSpare()
 }
 
 // shardBytes is a little more than the memory that a shard keeps for its table when all its keys have been evicted.
@@ -180,6 +181,7 @@ type figures struct {
 	tables              int64 // pages, deadlines, directories
 	tracked             int64 // the tables for CLIENT TRACKING
 	logs                int64 // entries of the replicated logs, for other nodes; they count towards maxmemory only without a disk
+	spare               int64 // see memory.countedSpare
 	allocated           int64 // used, and the free cells of the allocator that used leaves out
 	rss                 int64
 	keys                int64
@@ -200,14 +202,15 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 		f.logs = j.Facts().Memory
 	}
 	f.uncounted += max(0, f.logs-m.countedLogs(a.node.Config().MaxMemory))
-	f.used = int64(s.Used) + f.tracked + f.clients + f.logs
-	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs
+	f.spare = m.countedSpare()
+	f.used = int64(s.Used) + f.tracked + f.clients + f.logs + f.spare
+	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs + f.spare
 	m.saw(f.used)
 	f.peak = m.peak.Load()
 	return f
 }
 
-func (f *figures) overhead() int64 { return f.tables + f.tracked + f.clients + f.logs }
+func (f *figures) overhead() int64 { return f.tables + f.tracked + f.clients + f.logs + f.spare }
 func (f *figures) dataset() int64  { return max(0, f.used-f.overhead()) }
 
 // datasetPercent returns the share of keys and values in the memory that was added since the start.

@@ -16,6 +16,7 @@ import (
 	"duva/cluster/acl"
 	"duva/cluster/internal/hints"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/recycle"
 	"duva/cluster/internal/settings"
 	"duva/cluster/node/internal/commit"
 	"duva/cluster/origin"
@@ -180,6 +181,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shareReplies()
+	n.shared.Recycler = recycle.Values{}
 	n.shared.Full, n.shared.Indexed, n.shared.Search = n.full, n.indexed, n.searchInTransaction
 	n.indexes.owners = make([]ownedIndexes, layout.Owners)
 	n.shared.Names = mustRename(cfg)
@@ -290,6 +292,7 @@ func (p *Ports) setDefaults() {
 func (n *Node) startShards(cfg *config.Config, wrap func(actor.Receiver[shardMessage]) actor.Receiver[shardMessage]) {
 	keyspace, member := cache.NewKeyspace(*n.layout), n.Clustered()
 	n.all = keyspace.All()
+	n.all.SetRecycler(n.shared.Recycler)
 	for o := range n.layout.Owners {
 		a := &shardActor{owner: o, executor: executor{node: n, space: keyspace.Owned(o), owners: []int{o}}, tracked: n.newTable(o, cfg)}
 		a.clock.start(n)

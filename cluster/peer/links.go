@@ -151,6 +151,7 @@ type Sender struct {
 	bundles []bundle // at most one for each node
 	open    int      // the number of those that are in use until the next Flush
 	buf     []byte
+	parts   [][]byte      // memory for lend
 	queued  []raft.NodeID // the receivers since the last Flush
 }
 
@@ -177,6 +178,9 @@ func (s *Sender) send(to raft.NodeID, kind Kind, m *raft.Message) {
 		if b := s.bundleFor(to); b != nil && s.join(b, m) {
 			return
 		}
+	}
+	if s.lend(to, kind, m) {
+		return
 	}
 	begin, end := appendBegin(s.buf[:0], m)
 	if len(end) < Shared || len(end) <= bulk.RecycledBytes && len(m.Data) == 0 { // such an entry may change soon

@@ -52,18 +52,31 @@ func AppendMessage(dst []byte, m *raft.Message) []byte {
 
 // appendBegin appends the encoding of m without its end. The end is the data of the last entry or of a chunk, if nothing follows that.
 func appendBegin(dst []byte, m *raft.Message) (_, end []byte) {
-	dst = append(dst, byte(m.Kind))
-	dst = append(dst, m.Fence.Repl[:4]...)
 	has := fieldsOf(m)
-	for _, v := range [...]uint64{has, uint64(m.Fence.Group), uint64(m.From), uint64(m.To), m.Life, uint64(m.Term)} {
-		dst = binary.AppendUvarint(dst, v)
-	}
+	dst = appendHeader(dst, m, has)
 	for ; has != 0; has &= has - 1 {
 		if field := has & -has; field != isUnfit { // it has no bytes, so the data before it can be the end
 			dst, end = appendField(append(dst, end...), m, field), endOf(m, field)
 		}
 	}
 	return dst, end
+}
+
+// appendHeader appends the part of a message before its fields.
+func appendHeader(dst []byte, m *raft.Message, has uint64) []byte {
+	dst = append(dst, byte(m.Kind))
+	dst = append(dst, m.Fence.Repl[:4]...)
+	for _, v := range [...]uint64{has, uint64(m.Fence.Group), uint64(m.From), uint64(m.To), m.Life, uint64(m.Term)} {
+		dst = binary.AppendUvarint(dst, v)
+	}
+	return dst
+}
+
+// appendEntryHead appends the part of an entry before its data.
+func appendEntryHead(dst []byte, e *raft.Entry) []byte {
+	dst = append(binary.AppendUvarint(dst, uint64(e.Term)), byte(e.Kind))
+	dst = binary.LittleEndian.AppendUint32(dst, e.Sum)
+	return binary.AppendUvarint(dst, uint64(len(e.Data)))
 }
 
 // endOf returns the bytes at the end of a field, which appendField leaves out.
@@ -126,9 +139,7 @@ func appendField(dst []byte, m *raft.Message, field uint64) []byte {
 		dst = binary.AppendUvarint(dst, uint64(len(m.Entries)))
 		for i := range m.Entries {
 			e := &m.Entries[i]
-			dst = append(binary.AppendUvarint(dst, uint64(e.Term)), byte(e.Kind))
-			dst = binary.LittleEndian.AppendUint32(dst, e.Sum)
-			if dst = binary.AppendUvarint(dst, uint64(len(e.Data))); i < len(m.Entries)-1 {
+			if dst = appendEntryHead(dst, e); i < len(m.Entries)-1 {
 				dst = append(dst, e.Data...)
 			}
 		}

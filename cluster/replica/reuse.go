@@ -63,7 +63,7 @@ func (r *received) free() {
 }
 
 // ReceiveDecoded is ReceiveHere for messages in borrowed frames. It calls decode with an empty message, whose Entries
-// may have capacity, until decode returns false. The Host copies the data of entries and chunks of up to 256 KiB.
+// may have capacity, until decode returns false. The Host copies the data of entries and chunks of up to 4 MiB.
 func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 	r := newReceived()
 	for m := r.add(); decode(m); m = r.add() {
@@ -84,7 +84,9 @@ func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 func (g *group) recycle(unused [][]byte) {
 	if allowed := g.driver.host.opt.Recycles; len(unused) > 0 && allowed != nil && allowed(g.id) {
 		for _, data := range unused {
-			recycle.Free(data)
+			if len(data) <= bulk.ShortBytes || g.driver.host.opt.RecyclesLong {
+				recycle.Free(data)
+			}
 		}
 	}
 }

@@ -47,6 +47,9 @@ type Shared struct {
 	// Names has the effect of rename-command. It does not change while sessions run.
 	Names *rename.Names
 
+	// Recycler provides the memory of large arguments. It may be nil.
+	Recycler resp.Recycler
+
 	audited []bool   // see trail.Audited
 	traits  []traits // by the id of a command
 
@@ -183,6 +186,7 @@ type Session struct {
 // Init starts the session of a new connection. id is unique in the node.
 func (s *Session) Init(shared *Shared, id int64) {
 	*s = Session{shared: shared, id: id, proto: 2, revision: 1}
+	s.parser.Recycler = shared.Recycler
 	s.arrive()
 }
 
@@ -535,6 +539,9 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	}
 	keys := r.keys[first:len(r.keys):len(r.keys)]
 	c := s.addData(r, cmd, args, keys, seed)
+	if s.parser.HasLoans() {
+		s.returnBorrowed(cmd, args)
+	}
 	if target == several || r.kind == Hold || blocks && r.routes == nil {
 		s.hold(r, cmd, keys)
 		c.by = 0
@@ -547,6 +554,15 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		r.heldKeys = maxHoldKeys // no other command joins the round
 	}
 	return true
+}
+
+// returnBorrowed lets the parser reuse the large arguments that a command does not keep.
+func (s *Session) returnBorrowed(cmd *cache.Command, args [][]byte) {
+	for _, arg := range args {
+		if cmd.Borrows(arg) {
+			s.parser.Return(arg)
+		}
+	}
 }
 
 // addData adds a call of a command on keys, which the caller then adds to a batch.

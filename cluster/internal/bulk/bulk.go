@@ -4,7 +4,10 @@ import "bytes"
 
 // RecycledBytes is the length of the longest entry or frame whose memory is used again. A longer one never changes, so
 // it can be shared without a copy.
-const RecycledBytes = 256 << 10
+const RecycledBytes = 4 << 20
+
+// ShortBytes takes the place of RecycledBytes for users of the packages peer and replica that do not ask for more.
+const ShortBytes = 256 << 10
 
 const (
 	stepBytes = 256 << 10 // are copied at once, in less than a millisecond

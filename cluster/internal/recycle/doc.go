@@ -1,5 +1,5 @@
-// Package recycle keeps the memory of log entries for later entries. New memory would have to be cleared, would be in
-// no cache of the processor, and would cause garbage collections.
+// Package recycle keeps the memory of log entries, frames and large values for later ones. New memory would have to
+// be cleared, would be in no cache of the processor, and would cause garbage collections.
 //
 // A slice has one owner at a time, and only the owner may free it. It need not: the garbage collector takes a slice
 // that nobody frees. So only the usual path frees, and refused, duplicate and truncated entries are simply dropped.

@@ -10,9 +10,10 @@ import (
 
 const (
 	leastBytes = 64
-	classes    = 49 // four for each doubling, from leastBytes to bulk.RecycledBytes
+	classes    = 65 // four for each doubling, from leastBytes to bulk.RecycledBytes
 
-	// keptBytes limits the free slices. At the limit all are dropped, so sizes that nobody needs cannot occupy it.
+	// keptBytes limits the free slices that are not large. At the limit all are dropped, so sizes that nobody needs
+	// cannot occupy it.
 	keptBytes = 4 << 20
 )
 
@@ -36,6 +37,9 @@ func Make(n int) []byte {
 		return bulk.Make(0, n)
 	}
 	class, capacity := classOf(n)
+	if capacity >= largeBytes {
+		return large.make(capacity)
+	}
 	free.Lock()
 	list := free.lists[class]
 	last := len(list) - 1
@@ -65,8 +69,10 @@ func Free(b []byte) {
 	if capacity != cap(b) || capacity > bulk.RecycledBytes {
 		return
 	}
-	if scrubbing.Load() {
-		clear(b)
+	scrub(b)
+	if capacity >= largeBytes {
+		large.put(b)
+		return
 	}
 	free.Lock()
 	if free.bytes += capacity; free.bytes > keptBytes {
@@ -78,6 +84,12 @@ func Free(b []byte) {
 }
 
 var scrubbing atomic.Bool
+
+func scrub(b []byte) {
+	if scrubbing.Load() {
+		clear(b)
+	}
+}
 
 // Scrub makes Free overwrite all slices from now on, so that a simulation notices their later use.
 func Scrub() { scrubbing.Store(true) }

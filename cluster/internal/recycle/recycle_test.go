@@ -30,11 +30,11 @@ func TestAFreedSliceIsUsedAgainOnce(t *testing.T) {
 }
 
 func TestFreeSlicesAreBounded(t *testing.T) {
-	for range 100 {
-		Free(make([]byte, bulk.RecycledBytes))
-		Free(make([]byte, 2*bulk.RecycledBytes))
-		Free(nil)
+	for range 300 {
+		Free(make([]byte, 16<<10))
 	}
+	Free(make([]byte, 2*bulk.RecycledBytes))
+	Free(nil)
 	kept := 0
 	for _, list := range free.lists {
 		for _, b := range list {

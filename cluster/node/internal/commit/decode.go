@@ -117,7 +117,7 @@ func (p *Pipeline) damaged() {
 // add completes a write and adds it to the batch.
 func (d *decoder) add(c *cache.Call, layout *cache.Layout) {
 	for i, arg := range c.Args {
-		if len(arg) >= resp.OwnedBytes {
+		if len(arg) >= resp.OwnedBytes && !c.Cmd.Borrows(arg) {
 			c.Args[i] = bulk.Clone(arg) // the cache keeps it, and must not keep the entry
 		}
 	}

@@ -1,0 +1,43 @@
+package netio
+
+import (
+	"slices"
+
+	"duva/cluster/peer"
+	"duva/raft"
+	"duva/resp"
+)
+
+// QueueParts implements peer.Lender.
+func (p *Peers) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte) {
+	if l := (*p.links.Load())[to]; l != nil {
+		l.outletFor(kind).addParts(kind, parts)
+	}
+}
+
+// addParts is add for a body in parts. It writes at once if it can, and copies only what the socket has not taken.
+func (o *outlet) addParts(kind peer.Kind, parts [][]byte) {
+	head, length := peer.HeadOfParts(kind, parts)
+	if !o.lockFor(length) {
+		return
+	}
+	defer o.mu.Unlock()
+	b := &o.waiting
+	b.copy(head[:])
+	if o.asleep && haveRaw && o.conn != nil {
+		b.parts = append(b.parts, parts...)
+		_ = o.conn.Write(o.some) // the writing goroutine will get any error too
+		own := max(0, len(b.parts)-len(parts))
+		parts = slices.Clone(b.parts[own:])
+		if b.parts = slices.Delete(b.parts, own, len(b.parts)); own == 0 {
+			b.reset()
+		}
+	}
+	for _, p := range parts {
+		if len(p) > resp.RecycledBytes {
+			b.refer(p)
+		} else {
+			b.copy(p)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/internal/recycle"
+)
+
+func TestSpareMemoryKeepsToMaxmemory(t *testing.T) {
+	const size = 32 << 10
+	const limit = 2 * sparePart * size
+	m := memory{owners: make([]usage, 1)}
+	defer m.trimSpare(0)
+	recycle.Purge()
+	for range 3 {
+		recycle.Values{}.Free(make([]byte, size))
+	}
+	m.owners[0].victim.Store(true)
+	m.trimSpare(limit)
+	assert.EqualValues(t, 2*size, m.counted(limit))
+
+	m.owners[0].victim.Store(false)
+	m.owners[0].bytes.Store(limit - 1)
+	assert.EqualValues(t, limit-1, m.counted(limit), "no write is refused for it")
+	m.trimSpare(limit)
+	assert.Equal(t, size, recycle.Values{}.Free(make([]byte, size)), "there is no room for it")
+}

@@ -1,0 +1,66 @@
+package peer
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/internal/bulk"
+	"duva/cluster/internal/recycle"
+	"duva/raft"
+)
+
+type lendingLinks struct {
+	links
+	parts [][]byte
+}
+
+func (l *lendingLinks) QueueParts(_ raft.NodeID, _ Kind, parts [][]byte) {
+	l.parts = slices.Clone(parts)
+}
+
+func TestLongEntriesAreSentWithoutACopy(t *testing.T) {
+	var l lendingLinks
+	s, m := Sender{Links: &l}, appendOf(3, lentBytes)
+	m.Entries[1].Data, m.Fence.Branch = []byte("short"), 7 // the branch follows the entries
+	s.Send(nodeB, m)
+	require.Len(t, l.parts, 5)
+	assert.Same(t, &m.Entries[0].Data[0], &l.parts[1][0])
+	assert.Same(t, &m.Entries[2].Data[0], &l.parts[3][0])
+	head, _ := HeadOfParts(RaftData, l.parts)
+	frame := append(head[:], slices.Concat(l.parts...)...)
+	assert.True(t, bytes.Equal(AppendFrame(nil, RaftData, AppendMessage(nil, m)), frame))
+}
+
+func TestOnlyTheBuffersOfBorrowedFramesAreRecycled(t *testing.T) {
+	recycle.Scrub()
+	sent := bytes.Repeat([]byte("v"), bulk.ShortBytes+1)
+	kinds := []Kind{RaftData, Publish, RaftData, RaftData}
+	for _, long := range []bool{false, true} {
+		var stream []byte
+		for _, kind := range kinds {
+			stream = AppendFrame(stream, kind, sent)
+		}
+		in := Input{Limit: MaxBody, Reuses: true, Long: long}
+		var bodies [][]byte
+		for len(bodies) < len(kinds) {
+			kind, body, err := in.Next()
+			require.NoError(t, err)
+			if kind != 0 {
+				require.True(t, bytes.Equal(sent, body))
+				bodies = append(bodies, body)
+				continue
+			}
+			n := copy(in.Room(), stream)
+			in.Add(n)
+			stream = stream[n:]
+		}
+		_, _, _ = in.Next()
+		assert.LessOrEqual(t, len(in.Room()), mostRoom)
+		assert.True(t, bytes.Equal(sent, bodies[1]))
+		assert.Equal(t, !long, bytes.Equal(sent, bodies[3]))
+	}
+}
