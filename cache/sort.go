@@ -115,10 +115,17 @@ func runSort(s *Space, c *Call) {
 		list = s.elements(c, it.kind(), &v, from, n, false)
 	default:
 		var ok bool
-		if list, ok = s.sorted(c, &r, s.elements(c, it.kind(), &v, 0, v.Len(), false), from, n); !ok {
+		list = s.elements(c, it.kind(), &v, 0, v.Len(), false)
+		if s.refusesUnloaded(c, list, r.by) {
+			return
+		}
+		if list, ok = s.sorted(c, &r, list, from, n); !ok {
 			c.Reply.Error("ERR One or more scores can't be converted into double")
 			return
 		}
+	}
+	if s.refusesUnloaded(c, list, r.get...) {
+		return
 	}
 	if r.stores {
 		s.storeSorted(c, &c.Keys[1], list, &r)
@@ -288,25 +295,36 @@ type patternLookup struct {
 	peeks  bool // lookups change no counters and cause no events
 }
 
+// cutPattern divides a pattern of the form prefix*suffix->field. names is false if it has no star.
+func cutPattern(pattern []byte) (prefix, suffix, field []byte, names bool) {
+	prefix, suffix, names = bytes.Cut(pattern, []byte("*"))
+	if arrow := bytes.Index(suffix, []byte("->")); arrow >= 0 && arrow+2 < len(suffix) {
+		suffix, field = suffix[:arrow], suffix[arrow+2:]
+	}
+	return prefix, suffix, field, names
+}
+
+// key returns the key for an element. It is valid until the next call.
+func (p *patternLookup) key(prefix, element, suffix []byte) Key {
+	p.name = append(append(append(p.name[:0], prefix...), element...), suffix...)
+	k := p.s.layout.Key(p.name)
+	if j := p.c.Job; j != nil {
+		j.name(k.Hash)
+	}
+	return k
+}
+
 // find returns the value for a pattern and an element. The value is valid until the next call.
 func (p *patternLookup) find(pattern, element []byte) (value []byte, ok bool) {
 	p.stays = len(pattern) == 1 && pattern[0] == '#'
 	if p.stays {
 		return element, true
 	}
-	star := bytes.IndexByte(pattern, '*')
-	if star < 0 {
+	prefix, suffix, field, names := cutPattern(pattern)
+	if !names {
 		return nil, false
 	}
-	rest, field := pattern[star+1:], []byte(nil)
-	if arrow := bytes.Index(rest, []byte("->")); arrow >= 0 && arrow+2 < len(rest) {
-		rest, field = rest[:arrow], rest[arrow+2:]
-	}
-	p.name = append(append(append(p.name[:0], pattern[:star]...), element...), rest...)
-	k := p.s.layout.Key(p.name)
-	if j := p.c.Job; j != nil {
-		j.name(k.Hash)
-	}
+	k := p.key(prefix, element, suffix)
 	missed, lookup := p.c.missed, p.s.lookupRead // missed says whether the call has missed a key of its arguments
 	if p.peeks {
 		lookup = p.s.find

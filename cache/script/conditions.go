@@ -228,7 +228,21 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 			return line.undeclared()
 		}
 	}
-	return ""
+	return e.checkPatterns(c)
+}
+
+// patternsLevel is the first level on which a script cannot name keys of origins by the patterns of SORT.
+const patternsLevel = 6
+
+// checkPatterns returns the error for such a SORT, or "". Without a log, the command itself looks for missing keys.
+func (e *Engine) checkPatterns(c *cache.Call) (fault string) {
+	if !e.store.Logged.Load() || e.call.Below(patternsLevel) {
+		return ""
+	}
+	for i := 0; i < len(e.guard.origins) && fault == ""; i++ {
+		fault = c.PatternRefusal(e.guard.origins[i].pattern)
+	}
+	return fault
 }
 
 // checkLoaded returns the error for a read of a key that the cache lacks and nobody has tried to load; or "".
@@ -242,7 +256,7 @@ func (e *Engine) checkLoaded(c *cache.Call) string {
 			return line.undeclared()
 		}
 	}
-	return ""
+	return e.checkPatterns(c)
 }
 
 func (l *originLine) undeclared() string {

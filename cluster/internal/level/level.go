@@ -85,6 +85,7 @@ const (
 //   - cache.overwrittenLevel: a value stays that of its origin after GETEX, or a write that has not changed it
 //   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
 //   - script.instanceLevel: the top level of a library does not count in the budget of a function
+//   - script.patternsLevel: SORT in a script cannot name keys of origins with BY or GET
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
 const (
 	Timing = 6 // an entry states the TIME of its scripts, and whether it may run long
@@ -103,4 +104,7 @@ const (
 
 	// Facets are FT.TAGVALS and FT.CONFIG. Two nodes that know this level share revised search rounds at any level.
 	Facets = 6
+
+	// Barriers are ORIGIN SYNC. Two nodes that know this level hand over their followed keys at any level.
+	Barriers = 6
 )
