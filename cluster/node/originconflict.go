@@ -38,7 +38,7 @@ func (a *shardActor) dropConflicts(ended []*origin.Change) {
 			continue
 		}
 		for _, key := range c.Keys {
-			a.unload([]byte(key), a.node.now(), a.detain(c))
+			a.node.ownerOf([]byte(key)).unload([]byte(key), a.node.now(), a.detain(c))
 		}
 	}
 }

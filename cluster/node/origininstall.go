@@ -38,7 +38,7 @@ func (l *fetches) installAll(out *outlet, changes []*origin.Change) {
 	b := newSystemBatch(out.log, calls...)
 	b.batch.Whole = len(calls) > 1
 	n.tellShard(out.log, &b.request)
-	l.actor.afterBatch(b, func() { l.actor.installEnded(out, b.ran()) })
+	l.actor.afterBatch(b, func() { l.outboxes.holding(func() { l.actor.installEnded(out, b.ran()) }) })
 }
 
 // commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the cache forgets some
@@ -54,7 +54,7 @@ func (l *fetches) commandsOf(changes []*origin.Change, now cache.Millis) (all []
 		values := l.outboxes.changes[c].values
 		for i := range values {
 			v := &values[i]
-			command, unload := l.actor.commandOf(v, now), unloadCommand(v.key.Bytes)
+			command, unload := l.actor.node.fetchesOf(&v.key).actor.commandOf(v, now), unloadCommand(v.key.Bytes)
 			more := resp.CommandLen(command) - resp.CommandLen(unload)
 			if more > room {
 				command, more, v.kept = unload, 0, false
@@ -114,16 +114,17 @@ func unloadCommand(key []byte) [][]byte { return [][]byte{[]byte(cache.Unload.Na
 // keepStored notes that the cache has the new values of a change.
 func (a *shardActor) keepStored(c *change) {
 	for i := range c.values {
-		if v := &c.values[i]; v.kept {
-			a.fetches.table.Keep(&origin.Load{Line: c.line, Key: origin.Key{Name: v.key.Bytes}}, a.node.now(), v.Deadline)
+		v := &c.values[i]
+		if owner := a.node.fetchesOf(&v.key); v.kept {
+			owner.table.Keep(&origin.Load{Line: c.line, Key: origin.Key{Name: v.key.Bytes}}, a.node.now(), v.Deadline)
 			if !v.same {
-				a.fetches.cached(c.line, &v.key, v.Deadline, v.Firm && !a.node.marksFirm())
+				owner.cached(c.line, &v.key, v.Deadline, v.Firm && !a.node.marksFirm())
 			}
 		} else if v.Exists {
-			a.fetches.miss(c.line, v.key.Bytes)
+			owner.miss(c.line, v.key.Bytes)
 		}
 	}
 	if len(c.values) > 0 {
-		a.space.Publish(&c.values[0].key, c.events)
+		a.node.fetchesOf(&c.values[0].key).actor.space.Publish(&c.values[0].key, c.events)
 	}
 }

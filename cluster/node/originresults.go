@@ -38,7 +38,9 @@ func (l *fetches) dispatch(out *outlet) {
 	}
 	a := l.actor.node.origins[out.line]
 	a.certain(a.ref.TellNext(&storeOrder{outbox: out.name, from: from, to: to, writes: writes,
-		sender: a.node.shardRefs[l.actor.owner], ended: func(m *storeOrder) { l.actor.storeEnded(out, m) }}))
+		sender: a.node.shardRefs[l.actor.owner], ended: func(m *storeOrder) {
+			l.outboxes.holding(func() { l.actor.storeEnded(out, m) })
+		}}))
 }
 
 // storeEnded handles the end of a store.
@@ -86,19 +88,27 @@ func (a *shardActor) storeEnded(out *outlet, m *storeOrder) {
 // retryOutlet calls f in a turn of the actor after a pause, unless the outlet has been abandoned by then.
 func (a *shardActor) retryOutlet(out *outlet, pause time.Duration, f func()) {
 	actor.After(a.node.sys, pause, a.node.shardRefs[a.owner], shardMessage(task(func() {
-		if !out.abandoned {
-			f()
-		}
+		a.fetches.outboxes.holding(func() {
+			if !out.abandoned {
+				f()
+			}
+		})
 	})))
 }
 
 // changesEnded completes changes, and releases the clients that wait for them.
 func (a *shardActor) changesEnded(ended []*origin.Change) {
 	var waiting []origin.Waiter
+	spans := false
 	for _, c := range ended {
+		spans = spans || a.fetches.outboxes.changes[c].spans
 		waiting = a.fetches.outboxes.end(c, waiting)
 	}
-	a.announce()
+	if spans {
+		a.node.announce(a.node.owners)
+	} else {
+		a.announce()
+	}
 	release(waiting)
 }
 
@@ -123,6 +133,9 @@ func faultDown(line *config.Origin, err error) string {
 func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
 	c := o.changes[all]
 	delete(o.changes, all)
+	if c.spans {
+		o.spanning--
+	}
 	figures := o.actor.node.origins[c.line]
 	figures.unsent.Add(-1)
 	if all.Result == origin.Conflict {
@@ -138,7 +151,7 @@ func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Wai
 		figures.refused.Add(1)
 	}
 	for _, key := range all.Keys {
-		last, readers := o.actor.fetches.table.Stored([]byte(key))
+		last, readers := o.actor.node.ownerOf([]byte(key)).fetches.table.Stored([]byte(key))
 		if k := o.actor.node.layout.Key([]byte(key)); last {
 			o.draft.Drop(&k)
 		} else if all.Result != origin.Accepted { // with a log, there may be accepted values for the key
@@ -175,8 +188,9 @@ func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter
 func (a *shardActor) install(c *change) {
 	now := a.node.now()
 	for i := range c.values {
-		a.store(now, c.client, a.commandOf(&c.values[i], now))
-		a.settle()
+		owner := a.node.fetchesOf(&c.values[i].key).actor
+		owner.store(now, c.client, owner.commandOf(&c.values[i], now))
+		owner.settle()
 	}
 	a.keepStored(c)
 	a.node.wake(c)
@@ -187,6 +201,10 @@ func (a *shardActor) expireChanges(now cache.Millis) {
 	if a.fetches == nil || a.fetches.outboxes == nil {
 		return
 	}
+	a.fetches.outboxes.holding(func() { a.answerLate(now) })
+}
+
+func (a *shardActor) answerLate(now cache.Millis) {
 	o := a.fetches.outboxes
 	var waiting []origin.Waiter
 	for _, out := range slices.Concat(o.lines...) {
@@ -200,7 +218,8 @@ func (a *shardActor) expireChanges(now cache.Millis) {
 		for _, c := range late {
 			waiting = o.changes[c].answer(cache.Sent{Ended: true, Fault: cache.Uncertain.Fault(nil)}, waiting)
 			for _, key := range c.Keys {
-				waiting = append(waiting, a.fetches.table.Late([]byte(key), "ORIGIN "+a.node.origins[out.line].line.Pattern+" is down: a write has no answer yet")...)
+				fault := "ORIGIN " + a.node.origins[out.line].line.Pattern + " is down: a write has no answer yet"
+				waiting = append(waiting, a.node.ownerOf([]byte(key)).fetches.table.Late([]byte(key), fault)...)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 
 	"duva/cache"
@@ -17,7 +18,9 @@ import (
 func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.Write) {
 	n, rows := l.actor.node, map[string]*origin.Found{}
 	for i := range writes {
-		if w := &writes[i]; w.Differs {
+		if w := &writes[i]; asWritten(w) {
+			delete(rows, string(w.Name))
+		} else if w.Differs {
 			rows[string(w.Name)] = w.Row
 		}
 	}
@@ -25,19 +28,38 @@ func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.
 		values := l.outboxes.changes[all].values
 		for i := range values {
 			v := &values[i]
+			owner := n.fetchesOf(&v.key)
 			switch row, differs := rows[string(v.key.Bytes)]; {
 			case !differs || all.Result != origin.Accepted:
 			case row == nil || out.Has(v.key.Bytes): // later changes have begun with the written value
-				l.table.Noticed(v.key.Bytes)
+				owner.table.Noticed(v.key.Bytes)
 			default:
-				l.table.Close(v.key.Bytes)
+				owner.table.Close(v.key.Bytes)
 				if (v.same || !v.Firm) && (row.Firm || !v.Exists) {
 					v.Deadline, v.Firm, v.same = row.Deadline(n.origins[out.line].line, n.now(), 0), row.Firm, false
+					owner.upkeeps[out.line].gotRow(v.key.Bytes, row)
 				}
 				v.DraftValue = cache.DraftValue{Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline, Firm: v.Firm}
 			}
 		}
 	}
+}
+
+// asWritten reports whether a row that was read back is the hash of a write, so that the next changes can build on it.
+func asWritten(w *origin.Write) bool {
+	if w.Row == nil || w.Row.Firm || !w.Partial || w.Fields == nil || len(w.Fields) != len(w.Row.Fields) {
+		return false
+	}
+	written := map[string]string{}
+	for pair := range slices.Chunk(w.Fields, 2) {
+		written[string(pair[0])] = string(pair[1])
+	}
+	for pair := range slices.Chunk(w.Row.Fields, 2) {
+		if value, ok := written[string(pair[0])]; !ok || value != string(pair[1]) {
+			return false
+		}
+	}
+	return true
 }
 
 // valueOf returns the type and the value for cache.Load: a hash if there are fields, and else a string.
@@ -73,7 +95,9 @@ func (b *backlog) takeRows(m *storeOrder, to uint64) {
 		return
 	}
 	for i := range m.writes {
-		if w := &m.writes[i]; w.Differs {
+		if w := &m.writes[i]; asWritten(w) {
+			delete(b.rows, string(w.Name))
+		} else if w.Differs {
 			b.rows[string(w.Name)] = w.Row
 		}
 	}
@@ -131,6 +155,7 @@ func (n *Node) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 			value, room = valueOf(row.Value, row.Fields), room-row.Size()
 			if row.Firm && (u.Deadline == 0 || u.Keep) {
 				deadline = row.Deadline(b.to.line, n.now(), 0)
+				n.ownerOf(u.Name).fetches.upkeeps[b.to.number].gotRow(u.Name, row)
 				markFirm(value, n.marksFirm())
 			}
 		}

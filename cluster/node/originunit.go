@@ -111,8 +111,8 @@ func (u *unit) each(f func(*cache.Call)) {
 	}
 }
 
-// collect finds all keys of the unit. An origin stores changes of one slot in a transaction, and nothing else.
-func (u *unit) collect(table *origin.Table, line *config.Origin) (fault string) {
+// collect finds all keys of the unit. In a sharded cluster they must share a slot, because a split may part others.
+func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (fault string) {
 	name := line.Pattern
 	u.places, u.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length, searched := 0, false
@@ -129,7 +129,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin) (fault string) 
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other databases"
 			case table.Line(k.Bytes) != u.line:
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
-			case fault == "" && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
+			case fault == "" && sharded && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
 				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
 			}
 			at, known := u.places[string(k.Bytes)]
@@ -163,7 +163,7 @@ const mostKeyBytes = cache.MaxReplicated / 2
 func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	o, line, now := l.outboxes, l.actor.node.origins[u.line].line, u.first.Now
 	out := o.of(u.line, u.key)
-	if fault = u.collect(l.table, line); fault != "" {
+	if fault = u.collect(l.table, line, l.actor.node.Clustered() && !l.actor.node.Replicated()); fault != "" {
 		return cache.Failed, fault
 	}
 	if u.whole {
@@ -180,19 +180,26 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	if out.Full() {
 		return cache.Failed, "ORIGIN " + line.Pattern + " is busy"
 	}
-	pending := false
+	pending, spans := false, l.spans(u)
+	if spans {
+		u.space = l.actor.node.all
+	}
 	for i := range u.keys {
 		k := &u.keys[i]
-		if u.whole && line.Table != "" && l.actor.watched.Has(0, k.Key) {
+		owner := l.actor.node.fetchesOf(k.Key)
+		if owner != l && owner.table.Changing(k.Bytes) {
+			owner.table.Close(k.Bytes)
+		}
+		if u.whole && line.Table != "" && owner.actor.watched.Has(0, k.Key) {
 			k.needed, k.expects = true, &origin.Expected{Whole: true}
 		}
 		switch {
 		case out.Has(k.Bytes) && out.Stuck():
 			return cache.Failed, "ORIGIN " + line.Pattern + " is down: an earlier write has no answer yet"
-		case l.table.Changing(k.Bytes) && !l.table.Closed(k.Bytes):
+		case owner.table.Changing(k.Bytes) && !owner.table.Closed(k.Bytes):
 			pending = pending || out.Has(k.Bytes)
-		case l.table.Closed(k.Bytes), k.needed && !u.space.Exists(0, k.Key, now):
-			if n, f := l.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
+		case owner.table.Closed(k.Bytes), k.needed && !u.space.Exists(0, k.Key, now):
+			if n, f := owner.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
 				next, fault = n, f
 			}
 		}
@@ -238,16 +245,21 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	for _, k := range u.keys {
 		all.Keys = append(all.Keys, string(k.Bytes))
 	}
-	o.changes[all] = c
+	o.changes[all], c.spans = c, spans
+	if spans {
+		o.spanning++
+	}
 	o.begun = append(o.begun, c)
 	l.actor.node.origins[u.line].unsent.Add(1)
 	for _, k := range u.keys {
+		owner := l.actor.node.fetchesOf(k.Key)
 		if !nothing {
-			l.actor.watched.Touch(0, k.Key)
-			*l.writes.of(k.Hash)++
+			owner.actor.watched.Touch(0, k.Key)
+			*owner.writes.of(k.Hash)++
 		}
-		if l.table.Sent(k.Bytes); k.created && line.Table != "" && line.As == "hash" { // the row gets defaults: see takeRows
-			l.table.Close(k.Bytes)
+		owner.table.Sent(k.Bytes)
+		if owner != l || k.created && line.Table != "" && line.As == "hash" { // a new row gets defaults: see takeRows
+			owner.table.Close(k.Bytes)
 		}
 	}
 	if nothing { // an entry shows that this node still leads the shard, so the reply is right
@@ -270,7 +282,8 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 			o.draft.Take(u.space, k.Key, now)
 		}
 		k.deadline, k.existed = o.draft.Deadline(k.Key, now), o.draft.Has(k.Key, now)
-		k.firm = o.draft.IsFirm(k.Key) || !o.actor.node.marksFirm() && o.actor.fetches.isFirm(u.line, k.Key, k.deadline)
+		owner := o.actor.node.fetchesOf(k.Key)
+		k.firm = o.draft.IsFirm(k.Key) || !o.actor.node.marksFirm() && owner.isFirm(u.line, k.Key, k.deadline)
 		u.ofCopies[k.deadline] = !k.firm
 		if x := k.expects; x != nil {
 			old := o.draft.Value(k.Key, now)
@@ -295,6 +308,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		v.key.Bytes = bytes.Clone(k.Bytes)
 		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
 		w.Expects = k.expects
+		w.Differs = line.Get != "" && line.As == "hash" && v.Fields != nil // only a load shows what set has stored
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
 		if k.retimed && !k.emptied {
 			k.fields = append(k.fields, []byte(origin.DeadlineField))

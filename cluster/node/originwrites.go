@@ -29,6 +29,8 @@ type outboxes struct {
 	changes map[*origin.Change]*change
 	begun   []*change // by the batch of this turn, whose client has to wait for them
 	held    []*change // that wait for the end of an ORIGIN REMOVE; they have no values yet
+
+	spanning int // the number of changes that have keys of other actors
 }
 
 // outlet sends the changes of the keys in one log to one origin.
@@ -56,6 +58,7 @@ type change struct {
 	events []cache.Event
 	values []newValue // for each write
 	waiter *loadWait
+	spans  bool // it has keys of other actors
 }
 
 // newValue is the value that the cache stores when the origin has it.

@@ -42,12 +42,11 @@ func (r *row) renews() bool {
 func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= now())" }
 
 // returning returns the end of a change, whose column differs says whether the cache has to read the row. A hash needs all columns,
-// because later commands compute with them. A JSON object stays as it was written, unless its row has a deadline of its own.
-func (r *row) returning(created bool) string {
+// which types and triggers may have changed. A JSON object stays as it was written, unless its row has a deadline of its own.
+func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
-	case r.hash && (created || !r.partial || r.emptied || r.expects != nil && r.expects.whole),
-		deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
+	case r.hash, deadline != nil && deadline.source != lacking && deadline.source != asExpiry:
 		differs = "true"
 	case r.spares():
 		differs = "t." + quoteName(r.table.deadline) + " IS NOT NULL"

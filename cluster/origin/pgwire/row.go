@@ -285,7 +285,7 @@ func (r *row) sql() string {
 WHERE CASE WHEN 1 / (%s)::int = 1 THEN (SELECT count(%s) FROM %[1]s t%[6]s) %[10]s END
 ON CONFLICT (%[7]s) DO %s%[11]s)
 `, t.path, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(fits, " AND "), exists, t.where(), strings.Join(keys, ", "), onConflict,
-		with, absent, r.returning(true)) + r.outcome(broken, append(steps, "added"), unchanged)
+		with, absent, r.returning()) + r.outcome(broken, append(steps, "added"), unchanged)
 }
 
 // updates returns the parts of a WITH clause that change an existing row, and their names. renewals replace all of its columns: see renews.
@@ -297,10 +297,10 @@ func (r *row) updates(changes, renewals []string) (names []string, with string) 
 		}
 	}
 	if r.renews() {
-		update("changed", changes, " AND "+r.table.expired()+" IS NOT TRUE"+r.returning(false))
-		update("renewed", renewals, " AND "+r.table.expired()+r.returning(true))
+		update("changed", changes, " AND "+r.table.expired()+" IS NOT TRUE"+r.returning())
+		update("renewed", renewals, " AND "+r.table.expired()+r.returning())
 	} else {
-		update("changed", changes, r.returning(false))
+		update("changed", changes, r.returning())
 	}
 	return names, with
 }
