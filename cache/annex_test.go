@@ -141,3 +141,13 @@ func TestAnAbandonedJobFreesItsAnnex(t *testing.T) {
 	tc.freed(t)
 	assert.Zero(t, tc.a.itemBytes())
 }
+
+func TestRenameInAScriptCountsLimitedWork(t *testing.T) {
+	tc := newAnnexClient(t, "RPUSH a "+strings.Repeat("x", 100_000), 100)
+	for level, want := range map[uint8]Work{annexLevel - 1: 100*copyWork + 2_500_000, annexLevel: renameWork} {
+		c, spent := tc.batch("RENAME", "a", "b").First, 0
+		c.Level = level
+		meter{tc.all, c, func(work Work) { spent += work }}.rename()
+		assert.Equal(t, want, spent, "level %d", level)
+	}
+}

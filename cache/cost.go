@@ -176,10 +176,24 @@ func (m meter) stored() {
 	}
 }
 
+// annexLevel is the first level on which RENAME in a script reads only a sample, and counts at most renameWork.
+const annexLevel = 6
+
+const (
+	renameWork    = 2_000_000 // to copy a container that is just too small for an annex
+	renameSamples = 64
+)
+
 // rename counts a copy unless both names have the same slot, because they may have different owners on some node.
 func (m meter) rename() {
-	if keys := m.call.Keys; Slot(keys[0].Bytes) != Slot(keys[1].Bytes) {
+	keys := m.call.Keys
+	switch it, ok := m.space.find(m.call, &keys[0]); {
+	case !ok || Slot(keys[0].Bytes) == Slot(keys[1].Bytes):
+	case m.call.Below(annexLevel):
 		m.weigh(&keys[0], copyWork)
+	default:
+		x, _ := it.estimate(renameSamples)
+		m.spend(min(x.work(copyWork), renameWork))
 	}
 }
 

@@ -80,6 +80,7 @@ const (
 
 // Level 6, of release 0.4.0.
 //
+//   - cache.annexLevel: RENAME in a script counts limited work, from a sample of the value
 //   - cache.firmWritesLevel: a client's deadline is firm with write behind to a Redis, too
 //   - cache.formerTTLLevel: HSCAN in a script treats a hash whose field TTLs are gone as a plain one
 //   - cache.overwrittenLevel: a value stays that of its origin after GETEX, or a write that has not changed it
