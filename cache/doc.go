@@ -76,7 +76,8 @@
 //
 // Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streams for the commands
 // on streams. A small one lies in its record like a string. The
-// elements of a large one are in blocks, which are cells of the same slabs. Commands use openRead, openWrite and
+// elements of a large one are in blocks, which are cells of the same slabs. One of several megabytes has slabs of its
+// own, which RENAME hands to another owner: see annex.go. Commands use openRead, openWrite and
 // closeWrite. These check the type, pass old content to cuts, delete a container without elements, and notify watchers.
 //
 // No client waits for a long reply: a command such as LRANGE encodes 64 KiB and leaves the other elements, as they are at

@@ -92,3 +92,10 @@ func TestPartsCanOnlyCreateTheKeyThatIsNamed(t *testing.T) {
 		assert.Equal(t, ":1\r\n", tc.do("DBSIZE"))
 	}
 }
+
+func TestPartsThatAreIntegersKeepTheirDigits(t *testing.T) {
+	tc := newPartsClient(t)
+	tc.do("HSET", "{k}parts", "0", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$4\r\n", "1", "12", "2", "34", "3", "\r\n")
+	require.Equal(t, "+OK\r\n", tc.do(RestoreParts.Name, "k", "{k}parts", "4"))
+	require.Equal(t, "1234", bulk(t, tc.do("GET", "k")))
+}

@@ -140,7 +140,8 @@ func (s *Store) knownAt(k uint64) *knownLeaf { return &s.known[k*0x9e3779b97f4a7
 // leafOf returns the leaf in which a lookup has ended for this key, or 0.
 func (t *Container) leafOf(k uint64) uint32 {
 	known := t.s.knownAt(k)
-	if known.key == k && known.root == t.root && known.annex == t.annex && known.version == t.s.version && t.view == nil {
+	sameTree := known.root == t.root && known.annex == t.annex
+	if known.key == k && sameTree && known.version == t.s.version && t.view == nil {
 		return known.leaf
 	}
 	return 0
