@@ -29,6 +29,7 @@ type output struct {
 	of     *conn        // reads ahead while a write blocks; nil: nobody does
 	client *node.Client // counts the written bytes for CLIENT LIST and INFO
 	reply  *resp.Reply  // data to write; nil: none
+	sent   int          // bytes of a reply with parts that a loop has written
 	wrote  bool         // some bytes were written since the last read
 	err    error
 }
@@ -132,7 +133,8 @@ func (o *output) written(n int) {
 // gather writes replies together with the values that they refer to, with writev if possible.
 func (o *output) gather() {
 	var room [16][]byte
-	segments := net.Buffers(o.reply.Segments(room[:0]))
+	segments := net.Buffers(o.unsent(room[:0]))
+	o.sent = 0
 	if o.sealed {
 		for _, segment := range segments {
 			o.write(segment)
@@ -146,6 +148,17 @@ func (o *output) gather() {
 	}
 }
 
+// unsent appends the parts of the reply that are still to be written to an empty list. There must be some.
+func (o *output) unsent(list [][]byte) [][]byte {
+	list = o.reply.Segments(list)
+	skip := o.sent
+	for ; skip >= len(list[0]); list = list[1:] {
+		skip -= len(list[0])
+	}
+	list[0] = list[0][skip:]
+	return list
+}
+
 // release frees the buffer before a wait.
 func (o *output) release() {
 	if o.reply == nil {
@@ -155,5 +168,5 @@ func (o *output) release() {
 		o.reply.Reset()
 		replies.Put(o.reply)
 	}
-	o.reply = nil
+	o.reply, o.sent = nil, 0
 }

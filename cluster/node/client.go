@@ -513,6 +513,9 @@ func (c *Client) Wait() bool {
 // cannot block, which calls OnDone if the result is false.
 func (c *Client) Ready() bool { return c.join.Ready() }
 
+// Complete reports whether the further calls of Emit for this round only append replies, and need no Wait.
+func (c *Client) Complete() bool { return c.Ready() && !c.sess.Divided() && c.work.round.Complete() }
+
 // Listens reports whether commands of other clients may cause messages to this client.
 func (c *Client) Listens() bool {
 	return c.Subscribed() || c.public.tracker.Load() != nil || c.monitors || c.sess.Monitoring()
