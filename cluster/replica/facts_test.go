@@ -18,6 +18,8 @@ import (
 	"duva/raft"
 )
 
+var crcTable = crc64.MakeTable(crc64.ECMA)
+
 func TestADropIsNotMergedWithOtherSaves(t *testing.T) { // raft:G6
 	u := &unsaved{}
 	u.put(persist.Save{Entries: []persist.Entry{{Index: 1, Term: 1}}}, 1)

@@ -2,12 +2,11 @@ package replica
 
 import (
 	"errors"
-	"hash"
 	"hash/crc32"
-	"hash/crc64"
 	"io"
 	"slices"
 
+	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
 )
@@ -16,7 +15,7 @@ import (
 type check struct {
 	ref    *raft.SnapRef
 	file   vfs.File // nil: the check has ended
-	sum    hash.Hash64
+	sum    uint64
 	buf    []byte   // the last chunk
 	chunks []uint32 // CRC-32C of each chunk so far
 	then   func(chunks []uint32, err error)
@@ -28,10 +27,10 @@ type check struct {
 // matches reports whether the whole file has the expected checksum. If the file is new, it completes its record.
 func (c *check) matches() bool {
 	if c.own {
-		c.ref.Sum = c.sum.Sum64()
+		c.ref.Sum = c.sum
 		return c.read == c.written
 	}
-	return c.sum.Sum64() == c.ref.Sum
+	return c.sum == c.ref.Sum
 }
 
 // chunkOf returns the range of bytes that a chunk has in its file.
@@ -60,7 +59,7 @@ func (s *snapshotter) readBack(w *work, name string, r *raft.SnapRef, written ui
 // begin opens the file of a check, and verifies its first slice.
 func (s *snapshotter) begin(w *work, name string, c *check) {
 	w.stop()
-	w.check, c.sum = c, crc64.New(crcTable)
+	w.check, c.sum = c, 0
 	file, err := s.host.opt.Ports.Disk.Open(name, vfs.Read)
 	if err != nil {
 		c.end(err)
@@ -98,7 +97,7 @@ func (s *snapshotter) proceed(c *check) {
 			c.end(err)
 			return
 		}
-		c.sum.Write(c.buf)
+		c.sum = persist.SnapSum(c.sum, c.buf)
 		if c.own {
 			c.read = crc32.Update(c.read, castagnoli, c.buf)
 		}

@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"hash/crc32"
-	"hash/crc64"
 	"io"
 	"path"
 
@@ -217,8 +216,6 @@ func nameOf(g raft.Group, r *raft.SnapRef) string {
 func incomingName(g raft.Group) string {
 	return path.Dir(persist.SnapName(persist.Group(g), 0, 0)) + "/incoming"
 }
-
-var crcTable = crc64.MakeTable(crc64.ECMA)
 
 // send reads a chunk for a peer. If the chunk has changed since the file was verified, the file is damaged.
 func (s *snapshotter) send(f *snapFile, t *snapTask) error {

@@ -1,0 +1,61 @@
+package crc
+
+import "encoding/binary"
+
+const (
+	blockBytes = 64
+	foldedFrom = 4 * blockBytes // the tables are faster for a shorter input
+	stepBytes  = 1 << 20        // are folded at once, because the scheduler cannot interrupt that
+)
+
+// Table has the constants of a polynomial.
+type Table struct {
+	sums    [8][256]uint64 // sums[k][b] is the checksum of b followed by k zero bytes
+	factors [2]uint64      // move the halves of 16 bytes ahead by one block
+}
+
+// NewTable returns the table of a polynomial whose bits are reversed.
+func NewTable(polynomial uint64) *Table {
+	shift := func(crc uint64, bits int) uint64 {
+		for range bits {
+			crc = crc>>1 ^ crc&1*polynomial
+		}
+		return crc
+	}
+	// The product of two reversed numbers lies one bit too far, so the factors have one bit less.
+	const one, distance = 1 << 63, 8*blockBytes - 1
+	t := &Table{factors: [2]uint64{shift(one, distance+64), shift(one, distance)}}
+	for b := range t.sums[0] {
+		crc := uint64(b)
+		for k := range t.sums {
+			crc = shift(crc, 8)
+			t.sums[k][b] = crc
+		}
+	}
+	return t
+}
+
+// Update adds p to a checksum.
+func (t *Table) Update(crc uint64, p []byte) uint64 {
+	for canFold && len(p) >= foldedFrom {
+		block, n := [blockBytes]byte(p), min(len(p), stepBytes)/blockBytes*blockBytes
+		binary.LittleEndian.PutUint64(block[:], binary.LittleEndian.Uint64(p)^crc)
+		fold(&block, &t.factors, p[blockBytes:n])
+		crc, p = t.lookUp(0, block[:]), p[n:]
+	}
+	return t.lookUp(crc, p)
+}
+
+// lookUp is Update with the tables, eight bytes at a time.
+func (t *Table) lookUp(crc uint64, p []byte) uint64 {
+	s := &t.sums
+	for ; len(p) >= 8; p = p[8:] {
+		crc ^= binary.LittleEndian.Uint64(p)
+		crc = s[7][byte(crc)] ^ s[6][byte(crc>>8)] ^ s[5][byte(crc>>16)] ^ s[4][byte(crc>>24)] ^
+			s[3][byte(crc>>32)] ^ s[2][byte(crc>>40)] ^ s[1][byte(crc>>48)] ^ s[0][crc>>56]
+	}
+	for _, b := range p {
+		crc = crc>>8 ^ s[0][byte(crc)^b]
+	}
+	return crc
+}
