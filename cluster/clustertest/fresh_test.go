@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -136,5 +137,47 @@ func TestScenarioEachNodeSyncsForTheWholeCluster(t *testing.T) { // origin:O20
 				}
 			}
 		}
+	})
+}
+
+func TestScenarioClientsDoNotOvertakeTheCleanupOfALargeShard(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		old, all := w.leaderOf(0), []string{"MGET"}
+		w.stallNotices(old)
+		for i := range 3000 { // they need several entries
+			all = append(all, rowKey(i))
+			w.rows.versions[rowKey(i)] = 1
+		}
+		for keys := range slices.Chunk(all[1:], 300) {
+			require.Contains(t, w.talk(old).do(append([]string{"MGET"}, keys...)...), "v1")
+		}
+		for _, key := range all[1:] {
+			w.rows.versions[key]++
+		}
+		old.crash(false)
+		var readers []*talk
+		for _, s := range w.servers {
+			if s != old {
+				readers = append(readers, w.talk(s))
+				readers[len(readers)-1].send(all[:cachedRows]...)
+			}
+		}
+		next := w.successor(0, old)
+		w.readRows(t, next)
+		for _, c := range readers {
+			t.Log(c.reply(0))
+		}
+	})
+}
+
+func TestScenarioALeaderWithoutAMajorityCannotSync(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		for _, s := range w.servers {
+			if s != leader {
+				s.host.Pause(2 * time.Second)
+			}
+		}
+		assert.Regexp(t, "^-(TRYAGAIN|ORIGIN) ", w.talk(leader).do("ORIGIN", "SYNC", "1000", rowKey(0)))
 	})
 }

@@ -140,3 +140,12 @@ func TestVerifyFindsAndDeletesWrongValues(t *testing.T) {
 		assert.Equal(t, `"v2"nil"mine"`, do("GET row:changed")+do("GET row:deleted")+do("GET row:own"))
 	})
 }
+
+func TestStaleKeysLeaveOtherMissesCached(t *testing.T) {
+	inEachMode(t, followsLog(""), func(t *testing.T, w *nodetest.World, do func(string) string) {
+		for range 2 {
+			require.Equal(t, "nilnil:0", do("GET row:a")+do("GET row:b")+do("ORIGIN STALE row:a*"))
+		}
+		assert.Equal(t, map[string]int{"row:a": 2, "row:b": 1}, w.Origin.Loads)
+	})
+}

@@ -292,10 +292,15 @@ func (t *Table) Written(key []byte) (waiting []Waiter) {
 
 // Emptied is Noticed for all keys.
 func (t *Table) Emptied() (waiting []Waiter) {
-	for _, c := range t.changing {
-		c.disputed = true
+	return t.NoticedAll(func(string) bool { return true })
+}
+
+// NoticedAll is Noticed for the keys that fit.
+func (t *Table) NoticedAll(fits func(key string) bool) (waiting []Waiter) {
+	for key, c := range t.changing {
+		c.disputed = c.disputed || fits(key)
 	}
-	return t.Forget(func(string) bool { return true })
+	return t.Forget(fits)
 }
 
 // Forget removes the keys for which fits returns true. It returns the waiters for these keys, which have to ask again.

@@ -89,6 +89,9 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
+	{of: []string{"cluster/internal/fresh"}, dir: "cluster/internal/fresh", files: "*_test.go"},
+	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},
+		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{
 		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",

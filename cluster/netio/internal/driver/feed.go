@@ -29,6 +29,7 @@ type Feed struct {
 	followers map[*Line]origin.Follower // of the lines between their Follow and their Close
 	relaying  bool                      // Relay runs, and will end the waiters
 	waiters   []changes.Waiter          // that the relay has not seen; see fresh.Barriers for the bound
+	barrier   func(done func(error))    // see DivertBarriers
 }
 
 func followURL(s *config.Origin) string { return cmp.Or(s.FollowURL, s.URL) }
@@ -117,14 +118,21 @@ func (l *Line) await(exact bool, done func(error)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case !l.Settings.Counts():
-		go done(fresh.ErrNoBarriers)
+	case f.barrier != nil:
+		go f.barrier(done)
 	case !f.relaying:
 		go done(fresh.ErrUnfollowed)
 	default:
 		f.waiters = append(f.waiters, changes.Waiter{Line: l.Number, Exact: exact, Done: done})
 		wire.Signal(f.wake)
 	}
+}
+
+// DivertBarriers passes all further barriers to a function, for a Conn that does not call Relay.
+func (f *Feed) DivertBarriers(to func(done func(error))) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.barrier = to
 }
 
 // takeWaiters removes and returns the new waiters. relaying says whether further ones are accepted.

@@ -97,6 +97,7 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 	}
 	link := &notices{conn: c}
 	l.DivertStores(link.store)
+	feed.DivertBarriers(link.barrier)
 	defer func() {
 		l.DivertStores(nil)
 		link.end(err)
@@ -107,6 +108,8 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		switch {
 		case err != nil:
 			return err
+		case v.Kind != resp.KindPush && string(v.Text) == barrierText:
+			return link.passed()
 		case v.Kind != resp.KindPush && string(v.Text) != "PONG":
 			return link.reply(v)
 		case v.Kind != resp.KindPush || len(v.List) != 2 || string(v.List[0].Text) != "invalidate":

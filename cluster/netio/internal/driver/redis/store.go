@@ -99,6 +99,8 @@ type notices struct {
 	mu    sync.Mutex
 	sent  []*linkedStore // without all their replies, in their order
 	ended error          // why the connection is closed
+
+	barriers []func(error) // in flight, in their order; see fresh.Barriers for the bound
 }
 
 type linkedStore struct {
@@ -125,8 +127,12 @@ func (k *notices) store(s *driver.Store) {
 	l := &linkedStore{Store: s, result: newResult(len(s.Writes))}
 	l.timer = time.AfterFunc(time.Until(s.Deadline), func() { s.Done(-1, s.Line.Reason(wire.ErrNoAnswer)) })
 	k.sent = append(k.sent, l)
-	_ = k.conn.SetWriteDeadline(s.Deadline)
-	if _, err := k.conn.Write(appendStore(nil, s.Writes)); err != nil {
+	k.write(appendStore(nil, s.Writes), s.Deadline)
+}
+
+func (k *notices) write(commands []byte, deadline time.Time) {
+	_ = k.conn.SetWriteDeadline(deadline)
+	if _, err := k.conn.Write(commands); err != nil {
 		_ = k.conn.Wire().Conn.Close() // the server may have a part of the transaction; the reader ends the stores
 	}
 }
@@ -146,7 +152,7 @@ func (k *notices) reply(v resp.Value) error {
 	return nil
 }
 
-// end ends all stores that have no result.
+// end ends all stores and barriers that have no result.
 func (k *notices) end(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -154,5 +160,8 @@ func (k *notices) end(err error) {
 	for _, s := range k.sent {
 		s.end(-1, s.Line.Reason(err))
 	}
-	k.sent = nil
+	for _, done := range k.barriers {
+		done(err)
+	}
+	k.sent, k.barriers = nil, nil
 }
