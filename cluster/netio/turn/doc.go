@@ -19,6 +19,6 @@
 //
 // # Special clients
 //
-// Few clients need more than short commands and replies: they track keys, wait for the end of a pause, or do not read their
+// Few clients need more than short commands and replies: they track keys, are paused, or do not read their
 // replies. Such a client leaves the loop and gets a goroutine, which may block.
 package turn
