@@ -54,7 +54,8 @@ func TestFollowDeletesTheKeysThatDependOnARow(t *testing.T) {
 			{"INSERT INTO track VALUES (5, 3), (6, NULL)", "tracks:3 tracks:03 tracks:+3", "[5]", "tracks:1"},
 			{"INSERT INTO artist VALUES (3, 'solo')", "credit:5 artists", "solo 3", "credit:1"},
 			{
-				`SET datestyle = German; INSERT INTO "Sale" VALUES ('2026-01-02', true, 1.5, ''), (NULL, NULL, 10, '"')`,
+				`SET datestyle = German;
+				INSERT INTO "Sale" VALUES ('2026-01-02', true, 1.5, ''), (NULL, NULL, 10, '"')`,
 				`day:2026-01-02:true price:1.5 price:10 note: note:" price:1.50`, "1 1 1 1 1", "price:1",
 			},
 			{`UPDATE "Sale" SET note = repeat('x', 9000)`, "note:", "0", "tracks:1"},   // too long for a notice
@@ -77,7 +78,7 @@ func TestFollowDeletesTheKeysThatDependOnARow(t *testing.T) {
 func TestFollowNamesTheCureForAWrongDepends(t *testing.T) {
 	const byID = "SELECT 1 FROM odd WHERE id = $1"
 	lines := []struct{ get, depends, want string }{
-		{"SELECT 1 FROM credit WHERE id = $1", "track(id)", "the query also reads public.artist: add an option depends"},
+		{"SELECT 1 FROM credit WHERE id = $1", "track(id)", "also reads public.artist: add an option depends"},
 		{"SELECT 1 FROM credit WHERE id = $1", "credit(id)", "a view or a foreign table"},
 		{byID, "even(id)", "the table even does not exist"},
 		{byID, "odd(di)", `has no column "di"`},

@@ -16,6 +16,10 @@ const formats = "unnest('{TimeZone,DateStyle,IntervalStyle,bytea_output,extra_fl
 // SettingsQuery returns Trigger.Settings for its session.
 const SettingsQuery = "SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM " + formats
 
+// PartChannel carries the OID of a partition before the changes of its rows, once in each transaction. Otherwise a
+// partition could be created, filled and detached between two inspections, and its rows would stay in the cache.
+const PartChannel = "duva_part"
+
 // Trigger is a function that runs after each change of a table.
 type Trigger struct {
 	Name     string // a result of Name
@@ -35,6 +39,9 @@ func (t Trigger) SQL() string {
 	return fmt.Sprintf(`BEGIN;
 CREATE OR REPLACE FUNCTION %[1]s() RETURNS trigger LANGUAGE plpgsql
 %[2]s AS $duva$BEGIN
+	IF TG_RELID IS DISTINCT FROM to_regclass(%[7]s) THEN
+		PERFORM pg_notify('%[8]s', TG_RELID::text);
+	END IF;
 	IF TG_OP = 'TRUNCATE' THEN
 		PERFORM %[3]s;
 	ELSE
@@ -63,7 +70,8 @@ BEGIN
 	END LOOP;
 END$duva$;
 COMMIT;
-`, Identifier(t.Name), t.Settings, t.All, t.Row, Literal(t.Name), Tree(Literal(t.Table)+"::regclass"))
+`, Identifier(t.Name), t.Settings, t.All, t.Row, Literal(t.Name), Tree(Literal(t.Table)+"::regclass"),
+		Literal(t.Table), PartChannel)
 }
 
 // Tree returns a WITH clause for tree: a table with all its partitions, and all tables that inherit from it.

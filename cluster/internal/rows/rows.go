@@ -63,7 +63,7 @@ const SecondRow = "the query returns several rows, and the value has only the fi
 func EqualNames(columns []string) string {
 	for i, name := range columns {
 		if slices.Contains(columns[:i], name) {
-			return fmt.Sprintf("the query returns two columns named %s, so one hides the other; rename one with AS", name)
+			return fmt.Sprintf("the query has two columns named %s, so one hides the other; rename one with AS", name)
 		}
 	}
 	return ""

@@ -40,7 +40,8 @@ type noticeSource struct {
 	lines    []*driver.Line
 	patterns []origin.Pattern // of the lines
 	watchers watchers
-	enclosed bool // between two notices on lineChannel
+	parts    map[string]bool // the notices of pgtrigger.PartChannel so far
+	enclosed bool            // between two notices on lineChannel
 }
 
 // sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
@@ -61,7 +62,7 @@ func (c *conn) followTriggers(f *driver.Feed) error {
 	}
 	for _, sql := range []string{
 		monitorSettings, "LISTEN " + lineChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
-		"LISTEN " + pgtrigger.Channel,
+		"LISTEN " + pgtrigger.Channel, "LISTEN " + pgtrigger.PartChannel,
 	} {
 		if err := c.run(pgwire.Run(sql), time.Now().Add(wire.ConnectTime)); err != nil {
 			return err
@@ -132,12 +133,29 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 				commit.Doubt = true // so the next inspection does not report the same TRUNCATE again
 			}
 		}
+	case pgtrigger.PartChannel:
+		commit.Doubt = s.addPart(string(text)) || commit.Doubt
 	case pgtrigger.Channel:
 		s.watchers.add(commit, text)
 	case pgwire.Channel:
 		s.addKey(commit, bytes.Clone(text))
 	}
 	return commits
+}
+
+// mostParts is the number of partitions at which a noticeSource forgets them all, which costs some inspections.
+const mostParts = 4096
+
+// addPart notes a partition, and reports whether it is new.
+func (s *noticeSource) addPart(oid string) bool {
+	if s.parts[oid] {
+		return false
+	}
+	if s.parts == nil || len(s.parts) == mostParts {
+		s.parts = map[string]bool{}
+	}
+	s.parts[oid] = true
+	return true
 }
 
 // addKey adds a changed key for the lines whose patterns it fits. The empty key stands for all keys.

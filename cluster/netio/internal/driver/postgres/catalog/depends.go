@@ -35,7 +35,8 @@ func numbered(n int, expression string) string {
 
 // starOf returns an expression for the Star of a value.
 func starOf(value string) string {
-	return `(SELECT json_build_object('Type', oid::regtype, 'Output', (SELECT proname FROM pg_proc WHERE oid = typoutput),
+	return `(SELECT json_build_object('Type', oid::regtype,
+'Output', (SELECT proname FROM pg_proc WHERE oid = typoutput),
 'Loose', (SELECT NOT collisdeterministic FROM pg_collation
 	WHERE oid = to_regcollation(pg_collation_for(` + value + `::text))))
 FROM pg_type WHERE oid = pg_typeof(` + value + `))`
@@ -105,7 +106,7 @@ func (r *Reads) Misfit(values []Star) error {
 			return fmt.Errorf("many keys stand for one value of $%d, because of its type %s or its collation: "+
 				"name only the table", i+1, star.Type)
 		case value.Padded && !star.isText():
-			return fmt.Errorf("keys lack the trailing zeros of a numeric: add a query, such as SELECT $%d::numeric", i+1)
+			return fmt.Errorf("keys lack a numeric's trailing zeros: add a query, such as SELECT $%d::numeric", i+1)
 		case star.Output != value.Output && !star.isText() && !value.isText() && !(star.isNumber() && value.isNumber()):
 			return fmt.Errorf("$%d has the type %s in get, but %s here: convert it in a query, "+
 				"such as SELECT $%[1]d::%[3]s::%[2]s", i+1, star.Type, value.Type)
