@@ -57,6 +57,6 @@ func (c *Call) PatternRefusal(origin string) string {
 	if text != "" || !overlaps(r.by) && !slices.ContainsFunc(r.get, overlaps) {
 		return ""
 	}
-	return "ORIGIN refused: SORT cannot load keys of " + origin + " for BY or GET; send it without STORE, and outside " +
-		"of scripts"
+	return "ORIGIN refused: SORT cannot load keys of " + origin + " for BY or GET; send it without STORE, " +
+		"and outside of scripts"
 }

@@ -41,6 +41,7 @@ const (
 	agendaBytes  = 64 << 20 // of one agenda, for all shard actors together
 	upkeepLoads  = 512      // in flight for one line on a node; further keys wait
 	agedPerSweep = 4096     // further keys wait for the next sweep
+	mostFailures = 5        // of a wanted key; then only a client loads it
 
 	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
 	warningPause = 60_000 // milliseconds
@@ -234,8 +235,12 @@ func (u *upkeep) loadEnded(e *effect, current bool) {
 		return
 	}
 	u.loads--
+	if failed {
+		e.errand.Failures++
+	}
+	persists := e.errand.from == &u.wanted && e.errand.Failures < mostFailures
 	// An extended key that fails while its origin works is left to its next refresh.
-	if !current || failed && (e.errand.from == &u.wanted || u.origin.failingSince.Load() != 0) {
+	if !current || failed && (persists || u.origin.failingSince.Load() != 0) {
 		e.errand.retry(now)
 	}
 	u.reload(now)

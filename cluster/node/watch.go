@@ -25,8 +25,11 @@ func (o *observer) Read(client int64, key []byte) {
 	if o.fetches == nil {
 		return
 	}
-	if _, missed := o.fetches.table.Outcome(key); missed {
-		o.fetches.upkeepOf(key).readNil(key)
+	if _, missed := o.fetches.table.Outcome(key); !missed {
+		return
+	}
+	if u := o.fetches.upkeepOf(key); u != nil {
+		u.readNil(key)
 	}
 }
 

@@ -17,6 +17,7 @@ type Appointment struct {
 	Key      string
 	Due      int64
 	Deadline int64 // of the cached value, for callers that have to recognize it
+	Failures int   // of the work for which the key is due
 }
 
 // appointmentBytes is the memory of an Appointment in an Agenda, without its key.

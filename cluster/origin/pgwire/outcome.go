@@ -42,7 +42,7 @@ func (r *row) renews() bool {
 func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= now())" }
 
 // returning returns the end of a change, whose column differs says whether the cache has to read the row. A hash needs all columns,
-// which types and triggers may have changed. A JSON object stays as it was written, unless its row has a deadline of its own.
+// which types and triggers may have changed. A JSON object stays as it was written, unless its row has a deadline.
 func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
