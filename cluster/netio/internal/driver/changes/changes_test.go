@@ -23,7 +23,9 @@ func commitOf(id uint64, line, n, bytes int) Commit {
 
 func TestNothingOvertakesAnInvisibleCommit(t *testing.T) {
 	var q Queue
-	for _, c := range []Commit{commitOf(1, 0, 1, 1), commitOf(2, 1, 1, 0), commitOf(3, 2, 0, 0), {Token: "t"}, {End: 99}} {
+	for _, c := range []Commit{
+		commitOf(1, 0, 1, 1), commitOf(2, 1, 1, 0), commitOf(3, 2, 0, 0), {Token: "t"}, {End: 99},
+	} {
 		require.NoError(t, q.Push(c))
 	}
 	first := q.Pop(func(id uint64) bool { return id != 2 })

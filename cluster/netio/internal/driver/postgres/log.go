@@ -113,9 +113,8 @@ func (c *conn) withCure(err error) error {
 // start creates the slot and starts the stream. A slot keeps the log while its creation waits, so it is guarded.
 func (s *logSource) start(f *driver.Feed) error {
 	started := make(chan error, 1)
-	go func() {
-		started <- s.stream.run(pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}, time.Now().Add(slotTime))
-	}()
+	talk := pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}
+	go func() { started <- s.stream.run(talk, time.Now().Add(slotTime)) }()
 	for {
 		var err error
 		select {

@@ -108,7 +108,7 @@ func TestFollowLogNamesTheCureOfEachFault(t *testing.T) {
 		{"", db.Pooler("session") + " table t", "give the option primary a URL"},
 		{"", "URL table nowhere", "does not exist"},
 		{"CREATE UNLOGGED TABLE u (id int PRIMARY KEY)", "URL table u", "SET LOGGED"},
-		{"CREATE TABLE g (a int, id int GENERATED ALWAYS AS (a) STORED PRIMARY KEY)", "URL table g", "generated column"},
+		{"CREATE TABLE g (a int, id int GENERATED ALWAYS AS (a) STORED PRIMARY KEY)", "URL table g", "generated col"},
 		{"CREATE VIEW v AS SELECT 1 id", "URL get 'SELECT id FROM v WHERE id = $1' depends v", "view"},
 		{
 			"CREATE TABLE z (at timestamptz PRIMARY KEY); ALTER PUBLICATION duva ADD TABLE z",

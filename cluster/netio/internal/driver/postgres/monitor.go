@@ -111,12 +111,12 @@ func followed(l *driver.Line) []config.Dependency {
 }
 
 // inspect returns the status of a line. It calls diagnose for the fault only if there was one, or if the result of the
-// query fingerprint has changed for some table.
-func (m *monitor) inspect(l *driver.Line, fingerprint string, diagnose func(*driver.Line) error) (driver.Status, error) {
+// query for the fingerprint has changed for some table.
+func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Line) error) (driver.Status, error) {
 	before := m.inspections[l]
 	now := inspection{Status: driver.Status{Version: before.Version}}
 	for _, d := range followed(l) {
-		text, err := m.text(fingerprint, d.Table)
+		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
 		now.Fault = cmp.Or(now.Fault, err)
 	}
@@ -142,8 +142,8 @@ func (m *monitor) Visible() (func(id uint64) bool, error) {
 	return snapshot.Sees, err
 }
 
-// Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log beyond
-// the position.
+// Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log
+// beyond the position.
 func (m *monitor) Horizon(l *driver.Line) (uint64, error) {
 	if l.Settings.FollowURL == "" && len(m.conn.db.target.Hosts) == 1 {
 		return 0, nil

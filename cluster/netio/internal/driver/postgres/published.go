@@ -76,7 +76,7 @@ func (s *logSource) watches() *pgoutput.Tables {
 	return all
 }
 
-// describe returns the server and the tables of a line. It also returns the tables if the line's statements are refused.
+// describe returns the server and the tables of a line. It also returns the tables if its statements are refused.
 func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []catalog.Table, err error) {
 	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
 		return server, nil, err

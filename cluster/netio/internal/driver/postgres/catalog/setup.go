@@ -14,7 +14,7 @@ const (
 // Setup returns the SQL that publishes the changes of some tables. It may run again, and after the SQL of other lines.
 func Setup(s *Server, tables []Table) (string, error) {
 	create := "CREATE PUBLICATION " + Publication
-	if s.Version >= 18_00_00 { // otherwise a new generated column would break the updates of a table with a full identity
+	if s.Version >= 18_00_00 { // otherwise a new generated column would break updates under a full identity
 		create += " WITH (publish_generated_columns = stored)"
 	}
 	statements := []string{
@@ -51,10 +51,11 @@ func (t *Table) setup() (statements []string) {
 		case p.mayBeFull():
 			statements = append(statements, "ALTER TABLE "+p.Path+" REPLICA IDENTITY FULL;")
 		default:
-			statements = append(statements, fmt.Sprintf("-- Each update or deletion in %q outdates all keys of the line, "+
+			statements = append(statements, fmt.Sprintf("-- Each update or deletion in %q outdates all keys, "+
 				"because a full replica identity could make them fail.", p.Path))
 		}
-		if wanted := whole && p.OID == root.OID || !whole && p.Kind == ordinary; wanted && (!p.Published || p.Filtered) {
+		wanted := whole && p.OID == root.OID || !whole && p.Kind == ordinary
+		if wanted && (!p.Published || p.Filtered) {
 			statements = append(statements, unlessDone(alterPublication+" ADD TABLE ONLY "+p.Path))
 		}
 	}
