@@ -46,3 +46,14 @@ func TestRandomKeyFindsTheOnlyLiveKey(t *testing.T) {
 		require.Equal(t, "live", string(key))
 	}
 }
+
+func TestAScanInPagesKeepsTheIntegersOfASmallHash(t *testing.T) {
+	tc := newTestClient(t)
+	long := strings.Repeat("v", 100) // so the encoding is not compact
+	pairs := []string{"1", "22", "333", "-4", "007", "9223372036854775807", "long", long}
+	tc.do(append([]string{"HSET", "k"}, pairs...)...)
+	reply := tc.do("HSCAN", "k", "0")
+	for i := 0; i < len(pairs); i += 2 {
+		assert.Contains(t, reply, "\n"+pairs[i]+"\r\n$"+strconv.Itoa(len(pairs[i+1]))+"\r\n"+pairs[i+1]+"\r\n")
+	}
+}

@@ -80,11 +80,15 @@ func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 func (it item) hashedElements() []hashedElement {
 	v := it.container()
 	all := make([]hashedElement, 0, v.Len())
-	it.row().each(&v, 0, v.Len(), func(e *rdb.Element) bool {
-		element := hashedElement{elementHash(e.Text), e.Text, e.Value}
-		if it.kind() == KindSet {
-			element.name = bytes.Clone(e.Text) // an integer is valid only during the visit
+	var copies keeper
+	lasting := func(text []byte) []byte {
+		if _, integer := ParseInt(text); integer { // its digits are valid only during the visit
+			return copies.keep(text)
 		}
+		return text
+	}
+	it.row().each(&v, 0, v.Len(), func(e *rdb.Element) bool {
+		element := hashedElement{elementHash(e.Text), lasting(e.Text), lasting(e.Value)}
 		if it.kind() == KindSortedSet {
 			element.position, element.value = uint32(hash(e.Text, it.d.st.indexKey)), resp.AppendDouble(nil, e.Score)
 		}
