@@ -360,7 +360,17 @@ func (c *conn) rounds() {
 	}
 }
 
+// emitEarlier emits the messages that are older than the next command, and so must precede its reply.
+func (c *conn) emitEarlier() {
+	if c.client.Called() {
+		c.client.EmitPushed(c.out.get())
+	}
+}
+
 func (c *conn) runInput() {
+	if c.phase == between {
+		c.emitEarlier()
+	}
 	for c.phase != between || c.client.Start() == node.Running {
 		more := c.phase == emitting
 		if !more {

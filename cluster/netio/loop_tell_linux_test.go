@@ -115,3 +115,19 @@ func TestNoJobIsLostIfABlockedClientStopsSending(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(worker.rest()+pusher.do("LPOP", "q"), "job"), "step %d came first", first)
 	}
 }
+
+func TestAMessagePrecedesTheReplyToALaterPingOutsideALoop(t *testing.T) {
+	n := startNode(t, "unix")
+	subscriber := n.dial()
+	subscriber.do("SUBSCRIBE", "c")
+	var served *conn
+	n.server.each(func(c *conn) { served = c })
+	for range 5 {
+		served.side.Lock() // so the command arrives before a messenger can write
+		n.ask("PUBLISH", "c", "m")
+		subscriber.send(request("PING"))
+		served.side.Unlock()
+		require.Equal(t, channelMessage("m"), subscriber.read())
+		require.Equal(t, request("pong", ""), subscriber.read())
+	}
+}

@@ -302,8 +302,8 @@ func (c *Client) DisconnectReason() string {
 	return c.inbox.reason
 }
 
-// EmitPushed appends the messages of the inbox to out. The driver calls it between rounds. It returns why the
-// connection must be closed, or "".
+// EmitPushed appends the messages of the inbox to out. The driver calls it between rounds, and UNSUBSCRIBE while the
+// driver waits. It returns why the connection must be closed, or "".
 func (c *Client) EmitPushed(out *resp.Reply) (reason string) {
 	in := &c.inbox
 	if !in.full.Load() {

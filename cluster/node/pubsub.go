@@ -64,6 +64,9 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 			return
 		}
 		c.work.round.Unmute()
+		if end && !c.inTransaction() {
+			c.EmitPushed(call.Reply) // behind the confirmation, a message would pass for the next reply
+		}
 		channels := words(call.Args[1:])
 		if subs := c.public.subs.Load(); end && len(channels) == 0 && subs != nil {
 			channels = slices.Sorted(maps.Keys(subs.of[kind]))
