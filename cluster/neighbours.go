@@ -188,8 +188,10 @@ func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
 	a.m.logs.host.Load().Receive(&raft.Message{Kind: raft.MsgGone, Fence: fence, To: self, Node: from, Subject: self})
 }
 
+// connect keeps connections to some nodes. One may greet this node before Start has set the links. Then the next
+// publish connects to it.
 func (a *memberActor) connect(all []peer.Address) {
-	if !slices.Equal(all, a.kept) {
+	if a.m.linked.Load() && !slices.Equal(all, a.kept) {
 		a.kept = all
 		a.m.links.Keep(all)
 	}

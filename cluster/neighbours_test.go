@@ -28,6 +28,7 @@ func TestANodeWithoutTopologyFollowsNewAddresses(t *testing.T) { // cluster:N8
 	defer sys.Stop()
 	links := &keptLinks{}
 	m := &Member{sys: sys, cfg: new(config.Config), links: &countedLinks{Links: links}}
+	m.linked.Store(true)
 	m.self.Store(&peer.Identity{Node: raft.NodeID{1}, Repl: [20]byte{9}})
 	a := newMemberActor(m)
 	other := raft.NodeID{2}
@@ -35,6 +36,19 @@ func TestANodeWithoutTopologyFollowsNewAddresses(t *testing.T) { // cluster:N8
 	a.greet(&peer.Identity{Node: other, Repl: [20]byte{9}, Life: 2, Peer: "10.0.1.2:17000"})
 	a.keep()
 	assert.Equal(t, []peer.Address{{Node: other, Peer: "10.0.1.2:17000"}}, links.kept)
+}
+
+func TestANodeMayBeGreetedWhileItsLinksOpen(t *testing.T) {
+	sys := actor.New(actor.Options{})
+	defer sys.Stop()
+	m := &Member{sys: sys, cfg: new(config.Config)}
+	m.self.Store(&peer.Identity{Node: raft.NodeID{1}, Repl: [20]byte{9}})
+	a, other, links := newMemberActor(m), raft.NodeID{2}, &keptLinks{}
+	a.greet(&peer.Identity{Node: other, Repl: [20]byte{9}, Life: 2, Peer: "10.0.0.2:17000"})
+	m.links = &countedLinks{Links: links}
+	m.linked.Store(true)
+	a.keep()
+	assert.Equal(t, []peer.Address{{Node: other, Peer: "10.0.0.2:17000"}}, links.kept)
 }
 
 // The groups in neighbour.led are used as indexes when the connection ends.
