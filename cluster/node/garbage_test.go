@@ -64,6 +64,7 @@ func TestGarbageOfLargeValuesStaysBelowItsLimit(t *testing.T) {
 	defer c.Close()
 	for i := range values {
 		require.Equal(t, "+OK\r\n", converse(c, setOf(fmt.Sprint("k", i), size)))
+		converse(c, fmt.Sprintf("GET k%d\r\n", i)) // otherwise the memory of the value is used again
 		waiting := int64(n.garbage.dropped.Load() - n.garbage.taken.Load())
 		assert.LessOrEqual(t, waiting, int64(limit/garbagePart), "after %d", i)
 	}

@@ -181,7 +181,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	n := &Node{sys: sys, ports: ports, layout: layout, elapsed: sys.Elapsed, trackers: map[int64]*tracker{}}
 	n.shared = session.NewShared(layout, RedisVersion, catalog)
 	n.shareReplies()
-	n.shared.Recycler = recycle.Values{}
+	n.shared.Recycler = argumentRecycler{garbage: &n.garbage}
 	n.shared.Full, n.shared.Indexed, n.shared.Search = n.full, n.indexed, n.searchInTransaction
 	n.indexes.owners = make([]ownedIndexes, layout.Owners)
 	n.shared.Names = mustRename(cfg)
@@ -292,7 +292,7 @@ func (p *Ports) setDefaults() {
 func (n *Node) startShards(cfg *config.Config, wrap func(actor.Receiver[shardMessage]) actor.Receiver[shardMessage]) {
 	keyspace, member := cache.NewKeyspace(*n.layout), n.Clustered()
 	n.all = keyspace.All()
-	n.all.SetRecycler(n.shared.Recycler)
+	n.all.SetRecycler(recycle.Values{})
 	for o := range n.layout.Owners {
 		a := &shardActor{owner: o, executor: executor{node: n, space: keyspace.Owned(o), owners: []int{o}}, tracked: n.newTable(o, cfg)}
 		a.clock.start(n)

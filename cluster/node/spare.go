@@ -30,3 +30,16 @@ func (m *memory) countedSpare() int64 {
 	}
 	return 0
 }
+
+// argumentRecycler is the resp.Recycler of the sessions. It counts what the spare memory has no room for as garbage.
+type argumentRecycler struct {
+	recycle.Values
+	garbage *garbage
+}
+
+// Free implements resp.Recycler.
+func (r argumentRecycler) Free(b []byte) (dropped int) {
+	dropped = r.Values.Free(b)
+	r.garbage.dropped.Add(uint64(dropped))
+	return dropped
+}
