@@ -34,6 +34,9 @@ func memoryUsage(s *Space, c *Call, size func(item) int) {
 	c.Reply.Int(int64(size(it)))
 }
 
+// blobOverhead is what MEMORY USAGE adds for a blob. It never changes, because scripts in old log entries may use it.
+const blobOverhead = 5 * int(unsafe.Sizeof(uintptr(0)))
+
 // memory returns the bytes that an item occupies: its cell, its blobs, its place and its deadline. The free part of
 // its page is not included.
 func (it item) memory() int {
@@ -41,14 +44,14 @@ func (it item) memory() int {
 	b := st.slabs.At(it.s.ref)
 	n := st.slabs.Size(it.s.ref)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
-		n += cap(st.blobs.at(klen&^keyIsBlob).b) + int(unsafe.Sizeof(blob{}))
+		n += cap(st.blobs.at(klen&^keyIsBlob).b) + blobOverhead
 	}
 	if it.hasElements() {
 		v := it.container()
 		n += v.Bytes()
 	}
 	if it.s.meta&metaBlob != 0 {
-		n += st.valueBlob(it.s).memory() + int(unsafe.Sizeof(blob{}))
+		n += st.valueBlob(it.s).memory() + blobOverhead
 	}
 	if it.s.meta&metaDeadline != 0 {
 		n += int(unsafe.Sizeof(Millis(0)))
