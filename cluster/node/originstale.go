@@ -139,7 +139,7 @@ func (a *shardActor) outdate(items *cache.Items) {
 		switch l := a.node.origins[line].line; {
 		case l.Through || l.Follow && i.Loaded:
 			a.space.Outdate(&k, now, a.endOfStale(line, i.Key, now, i.Deadline))
-			a.fetches.upkeeps[line].unindexed(i.Key)
+			a.fetches.upkeeps[line].restore(i.Key)
 			a.node.origins[line].outdated.Add(1)
 		case i.Loaded:
 			a.space.Loaded(&k, now)

@@ -31,6 +31,10 @@ type upkeep struct {
 	wanted fresh.Agenda
 	warned cache.Millis
 
+	// restored has the stale copies from a dump, whose indexes are defined after its keys. It is larger than wanted,
+	// which so gives the warning if it is full.
+	restored fresh.Agenda
+
 	// absent has the missing keys for which clients may cache nil. If it is full, they are invalidated at once.
 	absent fresh.Agenda
 
@@ -50,6 +54,7 @@ const (
 func newUpkeep(a *shardActor, o *originActor) *upkeep {
 	u, limit := &upkeep{actor: a, origin: o}, agendaBytes/a.node.layout.Owners
 	u.aging.Limit, u.extended.Limit, u.wanted.Limit, u.absent.Limit = limit, limit, limit, limit
+	u.restored.Limit = limit + limit/8
 	return u
 }
 
@@ -60,6 +65,10 @@ func (u *upkeep) attend(now cache.Millis) {
 	}
 	for next, due := u.absent.Next(now); due; next, due = u.absent.Next(now) {
 		u.actor.invalidateNil([]byte(next.Key))
+	}
+	for next, due := u.restored.Next(now); due; next, due = u.restored.Next(now) {
+		u.actor.adoptIndexes()
+		u.unindexed([]byte(next.Key))
 	}
 	if u.origin.staleUntil() <= now {
 		u.dropAged(now)
@@ -143,9 +152,21 @@ func (u *upkeep) isAged(key []byte) bool {
 // unindexed notes that a key leaves the cache because its row may have changed. No search loads a key, so it is loaded
 // again if an index covers it.
 func (u *upkeep) unindexed(key []byte) {
-	if line := u.origin.line; u.actor.space.Indexes(key) && (line.As == "hash" || line.Types() == config.AllTypes) {
+	if u.actor.space.Indexes(key) && u.indexable() {
 		u.want(key)
 	}
+}
+
+// restore is unindexed for a key of the dump that is being loaded.
+func (u *upkeep) restore(key []byte) {
+	if u.indexable() {
+		u.restored.Add(fresh.Appointment{Key: string(key)})
+	}
+}
+
+// indexable reports whether the line may have values of a type that indexes read.
+func (u *upkeep) indexable() bool {
+	return u.origin.line.As == "hash" || u.origin.line.Types() == config.AllTypes
 }
 
 // changed notes that the origin may have a value for a key that the cache does not get.
