@@ -12,6 +12,8 @@ current_setting('IntervalStyle'), current_setting('bytea_output'), current_setti
 // an announcement: when a table or partition is replaced, added, removed or rewritten, when its columns or their types
 // change, and when its announcements are switched off or on. These come from the log of a server, or from triggers if
 // the server is nil.
+//
+// A migration that is undone before the next query may leave no trace, such as a partition that comes and goes.
 func Fingerprint(s *Server) string {
 	announcements := ofTriggers
 	if s != nil {
@@ -42,7 +44,7 @@ const (
 		WHERE attrelid = (SELECT typrelid FROM pg_type y WHERE y.oid = types.oid) ORDER BY attnum))
 FROM types ORDER BY oid)`
 
-	ofTable = `c.oid, c.relfilenode,
+	ofTable = `c.oid, c.relfilenode, (SELECT xmin FROM pg_partitioned_table WHERE partrelid = c.oid),
 	ARRAY(SELECT concat_ws(' ', attname, atttypid, atttypmod, attcollation, attgenerated,
 		(SELECT oid FROM pg_attrdef WHERE attgenerated <> '' AND adrelid = attrelid AND adnum = attnum))
 		FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
