@@ -3,11 +3,19 @@ package cache
 import (
 	"encoding/binary"
 	"unsafe"
+
+	"duva/cache/internal/slab"
 )
 
 // MemoryUsage executes MEMORY USAGE key [SAMPLES count]. It ignores the number of samples, because the size of a
 // string is known exactly.
-func MemoryUsage(s *Space, c *Call) { memoryUsage(s, c, item.memory) }
+func MemoryUsage(s *Space, c *Call) {
+	if c.Below(legacyLevel + 1) {
+		memoryUsage(s, c, item.formerMemory)
+		return
+	}
+	memoryUsage(s, c, item.memory)
+}
 
 // CheckMemoryUsage is MemoryUsage for a caller that computes the size itself. It replies 0 for a key that exists.
 func CheckMemoryUsage(s *Space, c *Call) { memoryUsage(s, c, func(item) int { return 0 }) }
@@ -57,4 +65,18 @@ func (it item) memory() int {
 		n += int(unsafe.Sizeof(Millis(0)))
 	}
 	return n + int(unsafe.Sizeof(place{})) + 1 // 1 for the control byte
+}
+
+// formerMemory is memory with the layout of containers that scripts in log entries of level 3 have seen.
+func (it item) formerMemory() int {
+	if !it.hasElements() || it.s.meta&metaBlob != 0 {
+		return it.memory()
+	}
+	v, st := it.container(), it.d.st
+	growth := v.Growth(it.kind() == KindHash)
+	record := recordHeader + len(it.key()) + len(st.value(it.s)) - growth
+	if growth == 0 || record > slab.MaxCell {
+		return it.memory()
+	}
+	return it.memory() - st.slabs.Size(it.s.ref) + slab.CellFor(record)
 }

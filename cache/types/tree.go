@@ -129,6 +129,18 @@ func (t *Container) Bytes() int {
 	return size
 }
 
+// Growth returns by how many bytes the value is longer than it would be without annexes and packed hashes.
+func (t *Container) Growth(isHash bool) int {
+	const placeBytes, savedBytes = 4, 2
+	switch {
+	case t.root != 0:
+		return placeBytes
+	case isHash && t.AsHash().saved != 0:
+		return savedBytes - int(t.saved)
+	}
+	return 0
+}
+
 // RoughBytes estimates Bytes from one path to a leaf. It is exact if all blocks of a level are alike.
 func (t *Container) RoughBytes() int {
 	if t.root == 0 {

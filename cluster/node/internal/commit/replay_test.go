@@ -58,3 +58,14 @@ func TestScriptsInEntriesOfEarlierLevelsKeepTheirValues(t *testing.T) {
 		assert.Equal(t, want, r.get("k"), "level %d", at)
 	}
 }
+
+// The value is that of release 0.3.0, which stores digits.
+func TestAHashOfNumbersKeepsItsMemoryUsageAtLevel3(t *testing.T) {
+	const text = `for i = 1, 50 do redis.call('HSET', 'h', i, i * 123456) end
+		redis.call('SET', 'k', redis.call('MEMORY', 'USAGE', 'h'))`
+	data := binary.LittleEndian.AppendUint64(nil, 1e12)
+	data = binary.LittleEndian.AppendUint64(data, 1)
+	r := newScripted(1)
+	r.apply(resp.AppendCommandString(data, "eval", text, "1", "k"))
+	assert.Equal(t, "653", r.get("k"))
+}
