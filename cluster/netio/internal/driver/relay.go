@@ -18,7 +18,7 @@ const (
 
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
 	// work, in the database too.
-	gatherTime = 10 * time.Millisecond
+	gatherTime = 5 * time.Millisecond
 
 	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
 	leastPoll = 100 * time.Microsecond
