@@ -36,7 +36,7 @@ func (s *Space) Fingerprint(k *Key, now Millis) [20]byte {
 	return d
 }
 
-// Fingerprint returns the Space.Fingerprint that a key would have after a command Load. The draft must not have the key.
+// Fingerprint returns the Space.Fingerprint that a key would have after a command Load. The draft must lack the key.
 func (d *Draft) Fingerprint(k *Key, load [][]byte, now Millis) [20]byte {
 	defer d.Drop(k)
 	d.changed = nil

@@ -15,7 +15,7 @@ import (
 )
 
 func TestSimulatedRowsAreFreshAfterASync(t *testing.T) { // origin:O20
-	runSeeds(t, 5, func(w *nodetest.World) Plan {
+	runSeeds(t, 10, func(w *nodetest.World) Plan {
 		p := []func(*nodetest.World) Plan{DrawPlan, DrawSplitPlan}[w.Seed()%2](w)
 		p.Rows, p.Follow, p.Synced = 3, true, true
 		return p
@@ -142,31 +142,20 @@ func TestScenarioEachNodeSyncsForTheWholeCluster(t *testing.T) { // origin:O20
 
 func TestScenarioClientsDoNotOvertakeTheCleanupOfALargeShard(t *testing.T) {
 	runWithRows(t, func(t *testing.T, w *World) {
-		old, all := w.leaderOf(0), []string{"MGET"}
+		old, all := w.leaderOf(0), []string(nil)
 		w.stallNotices(old)
 		for i := range 3000 { // they need several entries
 			all = append(all, rowKey(i))
 			w.rows.versions[rowKey(i)] = 1
 		}
-		for keys := range slices.Chunk(all[1:], 300) {
+		for keys := range slices.Chunk(all, 300) {
 			require.Contains(t, w.talk(old).do(append([]string{"MGET"}, keys...)...), "v1")
 		}
-		for _, key := range all[1:] {
+		for _, key := range all {
 			w.rows.versions[key]++
 		}
 		old.crash(false)
-		var readers []*talk
-		for _, s := range w.servers {
-			if s != old {
-				readers = append(readers, w.talk(s))
-				readers[len(readers)-1].send(all[:cachedRows]...)
-			}
-		}
-		next := w.successor(0, old)
-		w.readRows(t, next)
-		for _, c := range readers {
-			t.Log(c.reply(0))
-		}
+		assert.Equal(t, cachedRows, w.readRows(t, w.successor(0, old)))
 	})
 }
 

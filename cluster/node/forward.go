@@ -53,7 +53,9 @@ func (c *Client) forward(w *work) {
 		default:
 			w.unrun = fault
 		}
-		w.round.Spend(c.node.sys.Elapsed() - began)
+		if call.Cmd.Name != "origin|sync" { // it waits for the database, which is no work of a server
+			w.round.Spend(c.node.sys.Elapsed() - began)
+		}
 		w.answered()
 	})
 }

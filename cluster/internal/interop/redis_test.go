@@ -103,6 +103,11 @@ func TestChangesInARedisServerAreSeen(t *testing.T) { // origin:O17
 		redis.do("SET", "user:1", value)
 		p.until("the new value", func() bool { return p.ask("GET", "user:1") == bulk(value) })
 	}
+	for i := range 100 {
+		value := strings.Repeat("y", i)
+		redis.do("SET", "user:1", value)
+		require.Equal(t, "+OK\r\n"+bulk(value), p.ask("ORIGIN", "SYNC", "0")+p.ask("GET", "user:1"))
+	}
 	redis.do("HSET", "user:2", "a", "1")
 	assert.Equal(t, bulk("1"), p.ask("HGET", "user:2", "a"))
 	redis.do("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes")

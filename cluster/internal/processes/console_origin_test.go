@@ -5,7 +5,7 @@ package processes
 import "testing"
 
 func TestBrowserShowsHowFreshTheOriginsAre(t *testing.T) {
-	db, setting := startCounters(t, "as hash follow yes lag 1m verify 10")
+	db, setting := startBonuses(t)
 	s, page := startWithPage(t, setting...)
 	s.followCounters(db)
 	s.plantWrongValue(db)

@@ -80,12 +80,16 @@ func (s *servers) syncAt(db *pgtest.Server, server int) {
 	all.Wait()
 	for i := range s.addresses {
 		assert.Zero(s.t, s.originFigure(i, "wrong"), "verify has raised a false alarm")
+		slow, err := proctest.Ask(s.addresses[i], "SLOWLOG", "GET", "-1")
+		require.NoError(s.t, err)
+		assert.NotContains(s.t, slow.String(), "SYNC", "a wait is no slow command")
 	}
 }
 
 func TestNoReadIsOldAfterOriginSync(t *testing.T) { // origin:O20
 	for _, follow := range []string{"log", "yes"} {
 		t.Run(follow, func(t *testing.T) {
+			t.Parallel()
 			db, setting := startCounters(t, "verify 100 follow "+follow)
 			alone := startStandalone(t, setting...)
 			alone.followCounters(db)
@@ -98,7 +102,11 @@ func TestNoReadIsOldAfterOriginSync(t *testing.T) { // origin:O20
 			r.syncAt(db, followers[0])
 
 			r.order(r.addresses[0], "CLUSTER", "SPLIT", "SLOT", "0", "FORCE")
-			r.awaitInfo("cluster_size:3", "cluster_moves:0")
+			r.await(func() bool {
+				info, err := proctest.Ask(r.addresses[0], "INFO", "cluster")
+				return err == nil && field(string(info.Text), "cluster_size") == 3
+			}, "the children do not get a leader each")
+			r.awaitReplicas()
 			r.syncAt(db, followers[1])
 		})
 	}
@@ -112,7 +120,8 @@ func TestAStoppingLeaderHandsOverItsRows(t *testing.T) {
 	readAll := func() {
 		r.order(r.addresses[followers[0]], "SET", "n:99", `{"n":1}`) // the leader has opened its outboxes
 		for id := range 99 {
-			r.order(r.addresses[followers[0]], "GET", "n:"+strconv.Itoa(id))
+			_, err := proctest.Ask(r.addresses[followers[0]], "GET", "n:"+strconv.Itoa(id))
+			require.NoError(t, err)
 		}
 	}
 	readAll()
@@ -121,18 +130,27 @@ func TestAStoppingLeaderHandsOverItsRows(t *testing.T) {
 	assert.Zero(t, r.originFigure(followers[0], "loads")+r.originFigure(followers[1], "loads"))
 }
 
-// plantWrongValue changes a cached row behind the back of its trigger, and waits until verify has found it.
+// startBonuses is startCounters for a query that reads another table through a function, which depends cannot know.
+func startBonuses(t *testing.T) (db *pgtest.Server, setting []string) {
+	db, _ = startCounters(t, "")
+	db.SQL(`CREATE TABLE bonus AS SELECT 0 AS n;
+		CREATE FUNCTION bonus() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT n FROM bonus); END'`)
+	setting = strings.Fields("--origin n:* " + db.URL("") + " as hash follow log lag 1m verify 10 ttl 1h timeout 1m")
+	return db, append(setting, "depends", "counters(id)", "get", "SELECT n + bonus() AS n FROM counters WHERE id = $1")
+}
+
+// plantWrongValue changes that table, and waits until verify has found the old value.
 func (s *servers) plantWrongValue(db *pgtest.Server) {
-	s.order(s.addresses[0], "HGETALL", "n:7")
+	_, err := proctest.Ask(s.addresses[0], "HGETALL", "n:7")
+	require.NoError(s.t, err)
 	s.await(func() bool { return s.originFigure(0, "verified") > 0 }, "nothing is verified")
 	require.Zero(s.t, s.originFigure(0, "wrong"))
-	db.SQL(`BEGIN; ALTER TABLE counters DISABLE TRIGGER "duva n:*"; UPDATE counters SET n = 5;
-		ALTER TABLE counters ENABLE ALWAYS TRIGGER "duva n:*"; COMMIT`)
+	db.SQL("UPDATE bonus SET n = 5")
 	s.await(func() bool { return s.originFigure(0, "wrong") == 1 }, "verify misses the value")
 }
 
 func TestVerifyFindsAPlantedValue(t *testing.T) {
-	db, setting := startCounters(t, "as hash follow yes verify 10")
+	db, setting := startBonuses(t)
 	s := startStandalone(t, setting...)
 	s.followCounters(db)
 	s.plantWrongValue(db)
