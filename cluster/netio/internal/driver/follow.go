@@ -1,7 +1,9 @@
 package driver
 
 import (
+	"crypto/tls"
 	"errors"
+	"slices"
 	"time"
 
 	"duva/cluster/netio/internal/wire"
@@ -42,6 +44,25 @@ func ReadNotices(until func(time.Time) error, read, ping func() error) error {
 			}
 		}
 	}
+}
+
+// ReadUnasked waits for input, and removes the part that a function has used. more means that further input may be
+// there. A read with TLS returns a single record, so its size does not tell.
+func ReadUnasked(c *wire.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
+	c.In = slices.Grow(c.In, max(wire.IdleBytes/2, len(c.In)/2))
+	if err := c.Fill(); err != nil {
+		return false, err
+	}
+	_, secure := c.Conn.(*tls.Conn)
+	more = secure || len(c.In) == cap(c.In)
+	used, err := use(c.In)
+	if used > 0 {
+		c.In = append(c.In[:0], c.In[used:]...)
+	}
+	if len(c.In) == 0 && cap(c.In) > wire.IdleBytes {
+		c.In = nil
+	}
+	return more, err
 }
 
 // Triggers implements origin.Origin.

@@ -3,10 +3,8 @@ package postgres
 import (
 	"cmp"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -155,7 +153,7 @@ func (s *logSource) Guard() error {
 // Read implements driver.Source.
 func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 	_ = s.stream.SetReadDeadline(time.Now().Add(silenceTime))
-	more, err = readUnasked(s.stream.Conn, func(in []byte) (used int, err error) {
+	more, err = driver.ReadUnasked(s.stream.Conn, func(in []byte) (used int, err error) {
 		commits, used, err = s.decoder.Decode(in, s.tables.Load())
 		return used, err
 	})
@@ -174,23 +172,4 @@ func (s *logSource) Mark(token string) (refused, err error) {
 // Flushed implements driver.Source.
 func (s *logSource) Flushed() (uint64, error) {
 	return ask[uint64](s.monitor, "SELECT pg_current_wal_flush_lsn() - '0/0'")
-}
-
-// readUnasked waits for input, and removes the part that a function has used. more means that further input may be
-// there. A read with TLS returns a single record, so its size does not tell.
-func readUnasked(c *wire.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
-	c.In = slices.Grow(c.In, max(wire.IdleBytes/2, len(c.In)/2))
-	if err := c.Fill(); err != nil {
-		return false, err
-	}
-	_, secure := c.Conn.(*tls.Conn)
-	more = secure || len(c.In) == cap(c.In)
-	used, err := use(c.In)
-	if used > 0 {
-		c.In = append(c.In[:0], c.In[used:]...)
-	}
-	if len(c.In) == 0 && cap(c.In) > wire.IdleBytes {
-		c.In = nil
-	}
-	return more, err
 }
