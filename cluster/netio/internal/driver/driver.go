@@ -73,6 +73,8 @@ type Line struct {
 	Number   int // of the line, from 0
 	feed     *Feed
 	lookups  atomic.Uint64 // that have ended: see syncLookups
+	untraced atomic.Bool   // a Sync has given up on a chain, so the next report must outdate all keys
+	chain    atomic.Pointer[chain]
 
 	// pool.mu protects the following.
 	closed bool
@@ -90,6 +92,7 @@ type Driver func(running context.Context, url string) (Dialer, error)
 // Open returns the origin of a line. It shares the connections of an earlier line with the same URL.
 func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.Origin, err error) {
 	l := &Line{Settings: settings, Number: len(earlier), size: batchKeys}
+	l.SetViews("")
 	for _, e := range earlier {
 		if e, ok := e.(*Line); ok && e.Settings.URL == settings.URL {
 			l.pool = e.pool

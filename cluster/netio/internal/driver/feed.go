@@ -108,7 +108,7 @@ func (f *Feed) Lost(err error) {
 }
 
 // Sync implements fresh.Barriers.
-func (l *Line) Sync(done func(error)) { l.syncLookups(len(l.Settings.Depends), done) }
+func (l *Line) Sync(done func(error)) { l.syncLookups(0, done) }
 
 // CatchUp implements fresh.Barriers.
 func (l *Line) CatchUp(done func(error)) { l.await(false, done) }

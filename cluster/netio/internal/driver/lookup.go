@@ -72,19 +72,3 @@ func compareValues(a, b []byte) int {
 	}
 	return bytes.Compare(a, b)
 }
-
-// syncLookups awaits a barrier, and a further one if a lookup has run meanwhile, up to a number of repeats.
-//
-// A lookup sees later commits, too. If one of them has removed the link from the changed row to a key, the lookup
-// misses that key, and only the change of the link deletes it. That change may need a lookup of its own, one table
-// nearer to the key. So a repeat for each dependency is enough, unless the query of the line is recursive.
-func (l *Line) syncLookups(repeats int, done func(error)) {
-	before := l.lookups.Load()
-	l.await(true, func(err error) {
-		if err == nil && repeats > 0 && l.lookups.Load() != before {
-			l.syncLookups(repeats-1, done)
-			return
-		}
-		done(err)
-	})
-}

@@ -44,6 +44,7 @@ func TestSyncCoversTheCommitsThatALookupHasSeen(t *testing.T) {
 	for lookups, want := range []int{1, 2, 3, 3} {
 		l := &Line{feed: &Feed{relaying: true}}
 		l.Settings = config.Origin{URL: "postgres://", Depends: make([]config.Dependency, 2)}
+		l.SetViews("")
 		r := &reporter{line: l, source: new(echo)}
 		synced, barriers := false, 0
 		l.Sync(func(err error) { synced = err == nil })

@@ -31,7 +31,8 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	if err != nil {
 		return err
 	}
-	r.all.Wanted = r.all.Wanted || all || misread || batch.All.Has(r.line.Number)
+	untraced := r.line.untraced.Swap(false)
+	r.all.Wanted = r.all.Wanted || all || untraced || misread || batch.All.Has(r.line.Number)
 	switch {
 	case r.all.Take(time.Now()):
 		return r.reportAll(func(done func()) { fresh.ChangedAll(f, done) })

@@ -83,6 +83,7 @@ func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
 		return fmt.Errorf("find the tables of get: %w", err)
 	}
 	m.views[l] = reads.Views
+	l.SetViews(reads.SQL)
 	for _, d := range s.Depends {
 		values, err := m.starsOf(d, countStars(l))
 		if err = cmp.Or(err, reads.Misfit(values)); err != nil {

@@ -10,6 +10,7 @@ import (
 type Reads struct {
 	Tables []Part            // those that it reads, also through views and policies; only OID and Path are set
 	Views  map[string]string // the version of each view's definition, by its path
+	SQL    string            // the definitions of those views
 	Stars  []Star            // its parameters
 }
 
@@ -52,6 +53,7 @@ SELECT json_build_object(
 'Tables', ARRAY(SELECT json_build_object('OID', oid::bigint, 'Path', path) FROM used
 	WHERE relkind IN ('r', 'p', 'f', 'm') ORDER BY path),
 'Views', (SELECT json_object_agg(path, ` + viewVersion + `) FROM used WHERE relkind = 'v'),
+'SQL', (SELECT string_agg(pg_get_viewdef(oid), ' ') FROM used WHERE relkind = 'v'),
 'Stars', json_build_array(` + numbered(stars, starOf("$#")) + `))`
 }
 
