@@ -63,8 +63,18 @@ func TestWritesAreRowsBeforeTheirReplies(t *testing.T) { // origin:O5, origin:O1
 		}
 	}
 
+	// The database stops while a write is in flight. The trigger holds writes only until the restart.
+	s.SQL(`
+		CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); RETURN NULL; END';
+		CREATE TRIGGER hold BEFORE INSERT ON counters WHEN (pg_postmaster_start_time() < 'now')
+			EXECUTE FUNCTION hold()`)
+	writer, interrupted := p.dial(), make(chan string, 1)
+	go func() { interrupted <- writer.do("INCR", "n:a") }()
+	for held := false; !held && len(interrupted) == 0; {
+		held = s.SQL("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'") != ""
+	}
 	s.Stop()
-	assert.Equal(t, "-UNKNOWN the outcome of this write is not known\r\n", p.ask("INCR", "n:a"), "the old connection may have passed it to the database")
+	assert.Equal(t, "-UNKNOWN the outcome of this write is not known\r\n", <-interrupted)
 	assert.Equal(t, "-ORIGIN n:* is down: an earlier write has no answer yet\r\n", p.ask("INCR", "n:a"))
 	assert.Contains(t, p.ask("SET", "n:b", "1"), "-ORIGIN n:* is down: connection refused\r\n")
 	assert.Equal(t, bulk("6"), p.ask("GET", "n:a"))
