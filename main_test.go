@@ -196,6 +196,7 @@ var rooms = []room{
 	{dir: "actor/sim/simtest", testOnly: true, why: "seeds and the command that repeats one, for all simulation tests"},
 	{dir: "cluster/netio/porttest", testOnly: true, why: "the program and free ports, for servers that run as processes"},
 	{dir: "cluster/origin/pgwire/pgtest", testOnly: true, why: "a real PostgreSQL server"},
+	{dir: "cluster/internal/mytest", testOnly: true, why: "real MySQL and MariaDB servers"},
 	{dir: "cluster/node/nodetest", testOnly: true, why: "simulated servers and their clients"},
 	{dir: "cluster/replica/replicatest", testOnly: true, why: "simulated Raft groups and their checkers"},
 	{dir: "cluster/clustertest", testOnly: true, why: "simulated clusters, with their clients, network and disks"},
