@@ -28,6 +28,9 @@ type Conditions struct {
 	// its shard for all keys. It is false below level 6, whose nodes would ignore it.
 	ExpectsAll bool
 
+	// Followed is set if database 0 must not be swapped, because its keys would miss the changes of their rows.
+	Followed bool
+
 	// Channels are known to scripts that mention PUBSUB, if a log repeats them or other nodes have subscribers. Other
 	// scripts ask Store.Channels.
 	Channels ChannelList
@@ -55,6 +58,9 @@ func (c Conditions) Seal(arg []byte) []byte {
 	if c.ExpectsAll {
 		flags += "*"
 	}
+	if c.Followed {
+		flags += "f"
+	}
 	if c.OneDatabase {
 		flags += "0"
 	}
@@ -81,7 +87,7 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
 	return Conditions{User: text(0), Rules: text(1), Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
 		Origins: Origins(text(3)), Channels: ChannelList(text(4)), Info: InfoSections(text(5)),
-		ExpectsAll: strings.Contains(text(2), "*")}, arg
+		ExpectsAll: strings.Contains(text(2), "*"), Followed: strings.Contains(text(2), "f")}, arg
 }
 
 // records returns the commands that resp.AppendCommand has written into a text.
@@ -203,6 +209,9 @@ var starsOnly = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
 // a flush, so the next writes in the log would compute from missing keys.
 const behindLevel = 5
 
+// followedLevel is the first level on which all nodes obey Conditions.Followed.
+const followedLevel = 6
+
 // checkOrigins returns the error for a write that an origin would miss, or that needs a value which nobody has loaded; or "".
 func (e *Engine) checkOrigins(c *cache.Call) string {
 	if (c.Cmd.Name == "flushall" || c.Cmd.Name == "flushdb" && c.DB == 0) && !e.call.Below(behindLevel) {
@@ -215,6 +224,9 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	if c.Cmd.Name == "swapdb" && swapsZero(c.Args) {
 		if at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.writes }); at >= 0 {
 			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"
+		}
+		if e.conditions.Followed && !e.call.Below(followedLevel) {
+			return "ORIGIN refused: keys of database 0 follow an origin, and would miss its changes after SWAPDB"
 		}
 	}
 	for i := range c.Keys {

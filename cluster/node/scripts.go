@@ -34,6 +34,7 @@ func (n *Node) setScripts(cfg *config.Config) {
 	settings := session.ScriptSettings{DebugLocal: cfg.DebugCommand != config.AllowedNo}
 	settings.DebugRemote = settings.DebugLocal && cfg.DebugCommand != config.AllowedLocal
 	for i := range cfg.Origins {
+		settings.Followed = settings.Followed || cfg.Origins[i].FollowLog || cfg.Origins[i].Depends != nil
 		if cfg.Origins[i].Behind {
 			settings.Origins = settings.Origins.WithBehind(cfg.Origins[i].Pattern)
 			continue

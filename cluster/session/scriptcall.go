@@ -22,6 +22,7 @@ type ScriptSettings struct {
 	Origins     script.Origins
 	DebugLocal  bool // clients on this machine may use DEBUG
 	DebugRemote bool // other clients may use it
+	Followed    bool // see script.Conditions; it also applies to SWAPDB outside scripts
 }
 
 // SetScriptSettings puts settings in force for the scripts that begin afterwards. It may be called while sessions run.
@@ -78,7 +79,8 @@ func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form scr
 	if !s.trusted() {
 		c = s.clientConditions(p, args)
 	}
-	c.Origins = s.shared.scriptSettings.Load().Origins
+	settings := s.shared.scriptSettings.Load()
+	c.Origins, c.Followed = settings.Origins, settings.Followed
 	c.OneDatabase = hasConditions(r.routes) && s.shared.OneDatabase(r.routes)
 	c.ExpectsAll = !p.Confined && s.expectsMoreKeys(r.routes, form)
 	if row.Flags&cache.Write != 0 {

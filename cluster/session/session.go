@@ -127,9 +127,16 @@ func (sh *Shared) FixDatabase(yes bool) { sh.fixed.Store(yes) }
 
 const errFixed = "ORIGIN refused: an origin receives the values of database 0, so SWAPDB cannot replace them"
 
-// swapsFixed reports whether the arguments are those of a SWAPDB that FixDatabase forbids.
-func (sh *Shared) swapsFixed(cmd *cache.Command, args [][]byte) bool {
-	return cmd == sh.swapDB && sh.fixed.Load() && string(args[1]) != string(args[2]) && (string(args[1]) == "0" || string(args[2]) == "0")
+// swapRefusal returns the error for the arguments of a SWAPDB that an origin forbids, or "".
+func (sh *Shared) swapRefusal(args [][]byte) string {
+	switch {
+	case (string(args[1]) == "0") == (string(args[2]) == "0"):
+	case sh.fixed.Load():
+		return errFixed
+	case sh.scriptSettings.Load().Followed:
+		return "ORIGIN refused: keys of database 0 follow an origin, and would miss its changes after SWAPDB"
+	}
+	return ""
 }
 
 // Session is the protocol state of one client connection. It is not safe for
@@ -394,9 +401,11 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 	}
-	if s.shared.swapsFixed(cmd, args) {
-		s.refuse(r, cmd, errFixed)
-		return true
+	if cmd == s.shared.swapDB {
+		if refusal := s.shared.swapRefusal(args); refusal != "" {
+			s.refuse(r, cmd, refusal)
+			return true
+		}
 	}
 	if s.multi != nil && !runsAtOnce(cmd) {
 		if cmd == s.shared.exec {

@@ -109,3 +109,14 @@ func TestFollowNamesTheCureForAWrongDepends(t *testing.T) {
 		}
 	})
 }
+
+func TestFollowedKeysCannotBeSwappedAway(t *testing.T) {
+	t.Parallel()
+	s := pgtest.Start(t)
+	for _, logged := range []string{"no", "yes"} {
+		p := startProcess(t, "--appendonly", logged, "--origin", "t:*", s.URL(""), "table", "t", "follow", "log")
+		assert.Contains(t, p.flat("SWAPDB 0 1"), "would miss its changes")
+		assert.Contains(t, p.flat("EVAL redis.call('SWAPDB',1,0) 0"), "would miss its changes")
+		assert.Equal(t, "OK", p.flat("SWAPDB 1 2"))
+	}
+}
