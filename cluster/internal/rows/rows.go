@@ -1,4 +1,5 @@
-// Package rows makes one value of all rows of a query, for the option rows of an origin. It knows no database: a
+// Package rows has what the drivers of SQL databases share, and knows no database. [Column.Effect] says what a write
+// does to a row. For the option rows, the package makes one value of all rows of a query: a
 // driver checks the columns of its query with [Form.Check], and passes the rows of each load to a [Value].
 //
 //	as      a row is                 no rows are

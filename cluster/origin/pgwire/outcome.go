@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/rows"
 	"duva/cluster/origin"
 )
 
@@ -102,8 +103,7 @@ func (t *table) marked(e *Error) error {
 	case strings.Contains(e.Message, skippedMark):
 		return refuse("the table %s has not changed, because a trigger or a policy has skipped the row", t.name)
 	case strings.Contains(e.Message, pastMark):
-		return refuse("the row has a past %s, and the write has no lifetime; add `expires %[1]s` to the line if writes may replace such rows, "+
-			"or `expires no` if it is an ordinary column of the table %s", t.deadline, t.name)
+		return rows.PastDeadline(t.deadline, t.name)
 	}
 	return nil
 }

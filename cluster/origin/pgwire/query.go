@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -40,14 +39,6 @@ type Source struct {
 
 	// Canonical means that a key of Get is absent unless the server would write its stars in the same way.
 	Canonical bool
-}
-
-// deadlineColumn returns the name of the column for Source.Expires, or "".
-func deadlineColumn(option string) string {
-	if option == "no" {
-		return ""
-	}
-	return cmp.Or(option, "expires_at")
 }
 
 // Statements are the prepared statements of a connection.
@@ -287,7 +278,7 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 
 // deadlineAmong returns the column of a user's query that says when a row expires, or "": see Source.Expires.
 func deadlineAmong(columns []column, option string) (string, error) {
-	name := deadlineColumn(option)
+	name := rows.DeadlineColumn(option)
 	times := []int32{kindTimestampTZ, kindTimestamp, kindDate, kindText, kindVarchar}
 	switch {
 	case slices.ContainsFunc(columns, func(c column) bool { return c.name == name && slices.Contains(times, c.kind) }):

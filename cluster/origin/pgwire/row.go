@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"duva/cluster/internal/rows"
 	"duva/cluster/origin"
 )
 
@@ -49,14 +50,11 @@ const (
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
 	r.expects = t.expectationOf(w.Expects, hash)
-	var err error
+	err := rows.CheckType(w, hash)
 	switch {
-	case hash && w.Fields == nil && !r.emptied:
-		err = refuse("the keys of this line are hashes")
+	case err != nil:
 	case hash:
 		err = r.readHash(w)
-	case w.Fields != nil || r.emptied:
-		err = refuse("the keys of this line are JSON objects; with the option as hash they are hashes")
 	case !w.Partial: // otherwise only the deadline changes
 		err = r.readJSON(w.Value)
 	}
@@ -65,21 +63,19 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	}
 	for i := range r.cells {
 		c, f := &r.cells[i], &t.fields[i]
-		switch {
-		case f.generated:
+		column := rows.Column{
+			Name: f.plain, Required: f.required, Filled: f.filled, Generated: f.generated,
+			Deadline: f.plain == t.deadline, Guessed: t.guessed,
+		}
+		switch column.Effect(w, c.source != lacking) {
+		case rows.Untouched:
 			*c = cell{}
-		case f.plain == t.deadline && !w.Keep && w.TTL != 0:
+		case rows.Timed:
 			*c = cell{source: asExpiry, changes: true, value: now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)}
-		case f.plain == t.deadline && w.Retimes():
+		case rows.Cleared:
 			*c = cell{changes: true}
-		case !w.Changes([]byte(f.plain)):
-			*c = cell{} // also in a new row: the field in the cache may be that of a deleted one
-		case w.Partial, c.source != lacking:
+		case rows.Assigned:
 			c.changes = true
-		case f.plain == t.deadline:
-			c.changes = !w.Keep && !f.required && !t.guessed
-		default:
-			c.changes = !f.filled
 		}
 		if f.identity && c.changes && c.source == lacking && i >= len(t.key) {
 			return nil, t.unchangeable(f)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"duva/cluster/internal/pgtrigger"
+	"duva/cluster/internal/rows"
 )
 
 // table has the columns of a table, as the catalogue describes them.
@@ -85,7 +86,7 @@ func (t *table) add(row [][]byte) {
 
 // setDeadline chooses the column that says when a row expires: see Source.Expires.
 func (t *table) setDeadline(option string) error {
-	name := deadlineColumn(option)
+	name := rows.DeadlineColumn(option)
 	at, ok := t.places[name]
 	switch {
 	case ok && at >= len(t.key) && slices.Contains([]string{"timestamptz_out", "timestamp_out"}, t.fields[at].output):

@@ -1,7 +1,9 @@
 package driver
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 	"time"
 
 	"duva/cluster/netio/internal/wire"
@@ -46,4 +48,25 @@ func (l *Line) list(glob string, after []byte) (keys [][]byte, next []byte, err 
 			return nil, nil, err
 		}
 	}
+}
+
+// PageKeys is the number of rows in a page of a table.
+const PageKeys = 1000
+
+// KeysOf returns the keys of rows, which have a column for each star. err is nil or an origin.Unnamed.
+func (l *Line) KeysOf(rows [][][]byte) (keys [][]byte, err error) {
+	var unnamed origin.Unnamed
+	pattern := origin.NewPattern(l.Settings.Pattern)
+	for _, row := range rows {
+		key := pattern.Key(row)
+		if stars, _ := pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {
+			keys = append(keys, key)
+		} else {
+			unnamed.Keys = append(unnamed.Keys, key)
+		}
+	}
+	if unnamed.Keys != nil {
+		return keys, unnamed
+	}
+	return keys, nil
 }

@@ -2,7 +2,7 @@
 package postgres
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -219,33 +219,19 @@ func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 	}
 }
 
-const listKeys = 1000 // in a page
-
 // List implements driver.Conn with the primary key of the table.
 func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
 	ready, refused, err := c.prepare(source(l), deadline)
 	if refused != nil || err != nil {
 		return nil, nil, errors.Join(refused, err)
 	}
-	talk := pgwire.NewList(ready, after, listKeys)
+	talk := pgwire.NewList(ready, after, driver.PageKeys)
 	if talk == nil {
 		return nil, nil, origin.ErrNoList
 	}
 	if err = c.run(talk, deadline); err != nil {
 		return nil, nil, err
 	}
-	var unnamed origin.Unnamed
-	pattern := origin.NewPattern(l.Settings.Pattern)
-	for _, row := range talk.Rows {
-		key := pattern.Key(row)
-		if stars, _ := pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {
-			keys = append(keys, key)
-		} else {
-			unnamed.Keys = append(unnamed.Keys, key)
-		}
-	}
-	if talk.Err == nil && unnamed.Keys != nil {
-		return keys, talk.Next, unnamed
-	}
-	return keys, talk.Next, talk.Err
+	keys, err = l.KeysOf(talk.Rows)
+	return keys, talk.Next, cmp.Or(talk.Err, err)
 }
