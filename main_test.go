@@ -140,7 +140,7 @@ var rooms = []room{
 	{dir: "cluster/internal/scale", may: []string{"cluster/topology"}, core: true, why: "the steps of --scale-to"},
 	{dir: "cluster/netio/turn", core: true, pure: true, why: "when a loop serves which client; the loop and its sockets are in netio"},
 	{dir: "cluster/internal/sentinel", may: []string{"resp", "cache", "cluster/view"}, core: true, why: "the commands of the sentinel-port; its sockets are in netio"},
-	{dir: "cluster/netio", may: []string{"cluster/netio/internal/accept",
+	{dir: "cluster/netio", may: []string{"cluster/netio/internal/accept", "cluster/netio/internal/driver/mysql",
 		"cluster/netio/internal/burst", "cluster/internal/level", "cluster/internal/sentinel", "cluster/view", "cluster/netio/turn", "actor/logs", "raft", "cluster/peer", "cluster/node", "cluster/session", "cluster/origin", "persist/rdb", "persist/vfs", "resp", "config",
 		"cluster/internal/recycle",
 		"cluster/netio/internal/wire", "cluster/netio/internal/migrate", "cluster/netio/internal/admin", "cluster/netio/internal/driver",
@@ -166,10 +166,14 @@ var rooms = []room{
 	{dir: "cluster/netio/internal/driver/mysql/followed", core: true, why: "which tables can be followed, and how",
 		may: []string{"config", "cluster/netio/internal/driver/mysql/binlog"}},
 	{dir: "cluster/netio/internal/driver/mysql/mywire", core: true, why: "the protocol of MySQL, as bytes in and out"},
+	{dir: "cluster/netio/internal/driver/mysql/mytable", core: true, why: "rows as values, and writes as statements",
+		may: []string{"config", "cluster/origin", "cluster/internal/rows",
+			"cluster/netio/internal/driver/mysql/mywire"}},
 	{dir: "cluster/netio/internal/driver/mysql", why: "one driver; knows no node and no other driver",
 		may: []string{"config", "config/pgurl", "cluster/origin", "cluster/netio/internal/wire",
 			"cluster/netio/internal/driver", "cluster/netio/internal/driver/changes",
 			"cluster/netio/internal/driver/dbtls", "cluster/netio/internal/driver/mysql/mywire",
+			"cluster/netio/internal/driver/mysql/mytable",
 			"cluster/netio/internal/driver/mysql/binlog", "cluster/netio/internal/driver/mysql/followed"}},
 	{dir: "cluster/netio/internal/driver/dbtls", may: []string{"config/pgurl", "cluster/netio/internal/wire"},
 		why: "what sslmode means, for all databases"},
@@ -1355,7 +1359,8 @@ func TestDeploymentFilesHaveValidSettings(t *testing.T) {
 func TestAlertsAndDashboardNameMetricsOfTheServer(t *testing.T) {
 	simtest.Slow(t)
 	port := porttest.Free(t, 1)[0]
-	_, log, _ := startProcess(t, "--cluster", "--dir", t.TempDir(), "--http-port", strconv.Itoa(port))
+	_, log, _ := startProcess(t, "--cluster", "--dir", t.TempDir(), "--http-port", strconv.Itoa(port),
+		"--origin", "page:*", "http://"+porttest.Address(port)+"/$1") // without one, there are no metrics of origins
 	go func() { _, _ = io.Copy(io.Discard, log) }()
 	body := func(reply *http.Response, err error) string {
 		require.NoError(t, err)

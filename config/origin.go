@@ -127,15 +127,17 @@ type originDriver struct {
 var (
 	webOrigin      = originDriver{check: (*Origin).checkWeb, single: true}
 	postgresOrigin = originDriver{check: (*Origin).checkSQL, counts: true}
+	mysqlOrigin    = originDriver{check: (*Origin).checkMySQL, counts: true}
 	redisOrigin    = originDriver{check: (*Origin).checkRedis, mirrors: true}
 )
 
 // originSchemes has the driver for each scheme of a URL.
 var originSchemes = map[string]originDriver{
 	"http": webOrigin, "https": webOrigin, "postgres": postgresOrigin, "postgresql": postgresOrigin, "redis": redisOrigin, "rediss": redisOrigin,
+	"mysql": mysqlOrigin,
 }
 
-const wantScheme = "want a URL with http, https, postgres, redis or rediss"
+const wantScheme = "want a URL with http, https, postgres, mysql, redis or rediss"
 
 // driver returns the driver for the URL, or zero.
 func (o *Origin) driver() originDriver {
@@ -333,7 +335,7 @@ func (o *Origin) check() (problems []string) {
 	}
 	o.Shown = scheme + "://" + withoutSecrets(rest)
 	if !o.Counts() && o.Expires+o.FollowURL != "" {
-		return []string{"primary, expires, and follow with a URL, are options for PostgreSQL"}
+		return []string{"primary, expires, and follow with a URL, are options for an SQL database"}
 	}
 	if check := o.driver().check; check != nil {
 		return check(o)
@@ -351,10 +353,10 @@ func (o *Origin) checkWeb() (problems []string) {
 		problems = append(problems, "want 1 to 65535 for the port of the URL")
 	}
 	if o.Table+o.Get+o.Set+o.Del+o.As != "" {
-		problems = append(problems, "table, get, set, del and as are options for PostgreSQL")
+		problems = append(problems, "table, get, set, del and as are options for an SQL database")
 	}
 	if o.Follow {
-		problems = append(problems, "a web service cannot report its changes, so follow needs PostgreSQL or Redis")
+		problems = append(problems, "a web service cannot report its changes, so follow needs a database")
 	}
 	return append(problems, o.checkStars(u.Path+"?"+u.RawQuery)...)
 }
@@ -371,6 +373,24 @@ func (o *Origin) checkSQL() (problems []string) {
 		}
 		problems = append(problems, option+": "+err.Error())
 	}
+	return append(problems, o.checkStatements()...)
+}
+
+// checkMySQL returns the problems of a line with MySQL or MariaDB.
+func (o *Origin) checkMySQL() (problems []string) {
+	if _, err := pgurl.ParseMySQL(o.URL); err != nil {
+		problems = append(problems, err.Error())
+	}
+	if o.Follow && !o.FollowLog {
+		problems = append(problems, "want follow log for MySQL, whose triggers cannot notify a client")
+	} else if _, err := pgurl.ParseMySQL(o.FollowURL); err != nil && o.FollowURL != "" {
+		problems = append(problems, "primary: "+err.Error())
+	}
+	return append(problems, o.checkStatements()...)
+}
+
+// checkStatements returns the problems of the table or the statements of a line with an SQL database.
+func (o *Origin) checkStatements() (problems []string) {
 	if (o.Table == "") == (o.Get == "") {
 		return append(problems, "want either table or get")
 	}

@@ -48,7 +48,7 @@ func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 		{"b:* nowhere", "want a URL such as"},
 		{"c:* http://c/", "nothing uses $1; a shell replaces it unless it is in single quotes"},
 		{"d:* http://d/$1/$2", "$2 stands for a star that the pattern does not have"},
-		{"e:* ftp://e/$1", "want a URL with http, https, postgres, redis or rediss"},
+		{"e:* ftp://e/$1", "want a URL with http, https, postgres, mysql, redis or rediss"},
 		{"f:* http://f/$1 ttl 5", "want a time with its unit, such as 500ms or 30s for ttl"},
 		{"g:* http://g/$1 tll 5s", "tll is no option"},
 		{"h:* http://h/$1 write later connections 0", "want no, through or behind for write; want 1 to 1000 for connections"},
@@ -129,7 +129,7 @@ func TestFollowMayHaveAURLOfItsOwn(t *testing.T) {
 	assert.Equal(t, "a:* postgres://pooler/shop table a expires no follow postgres://app:xxxxx@db/shop", o.String())
 	for line, want := range map[string]string{
 		"a:* postgres://db/shop table a follow redis://db": "follow: the URL must begin with postgres://",
-		"a:* redis://old follow postgres://db":             "options for PostgreSQL",
+		"a:* redis://old follow postgres://db":             "options for an SQL database",
 	} {
 		assert.Contains(t, faults(t, []string{"--origin " + line}, nil, nil)[0].Problem, want)
 	}

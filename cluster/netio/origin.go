@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/driver/mysql"
 	"duva/cluster/netio/internal/driver/postgres"
 	"duva/cluster/netio/internal/driver/redis"
 	"duva/cluster/netio/internal/driver/web"
@@ -16,6 +17,7 @@ import (
 var drivers = map[string]func(line config.Origin, earlier []origin.Origin) (origin.Origin, error){
 	"http": web.Open, "https": web.Open,
 	"postgres": driver.Driver(postgres.Driver).Open, "postgresql": driver.Driver(postgres.Driver).Open,
+	"mysql": driver.Driver(mysql.Driver).Open,
 	"redis": driver.Driver(redis.Driver).Open, "rediss": driver.Driver(redis.Driver).Open,
 }
 

@@ -4,10 +4,10 @@ package mysql
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
+	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/netio/internal/wire"
 )
@@ -23,6 +23,9 @@ type conn struct {
 	greeting   mywire.Greeting
 	replies    mywire.Reader
 	statements map[string]*mywire.Statement // by their SQL
+
+	described map[*driver.Line]*describedLine
+	patience  time.Duration // the longest timeout of those lines
 
 	limit    int  // of a packet from the server
 	taken    int  // bytes of In
@@ -91,22 +94,14 @@ func (c *conn) keepStatements(n int, deadline time.Time) {
 	}
 }
 
-// query runs a statement with the parameters $1, $2, ... It is prepared if there are arguments.
-func (c *conn) query(deadline time.Time, sql string, args ...[]byte) (_ mywire.Result, err error) {
-	var s *mywire.Statement
-	if len(args) == 0 {
-		err = c.command(mywire.Query(sql), deadline)
-	} else if s, err = c.prepare(deadline, sql, len(args)); err == nil {
-		err = c.Send(s.AppendExecute(nil, args), deadline)
+// exec runs a statement without parameters, and drops its rows.
+func (c *conn) exec(deadline time.Time, sql string) error {
+	err := c.command(mywire.Query(sql), deadline)
+	if err == nil {
+		_, err = c.replies.Result(nil, 0)
 	}
-	if err != nil {
-		return mywire.Result{}, err
-	}
-	return c.replies.Result(s, math.MaxInt)
+	return err
 }
 
 // Ping implements driver.Conn.
-func (c *conn) Ping(deadline time.Time) error {
-	_, err := c.query(deadline, "SELECT 1")
-	return err
-}
+func (c *conn) Ping(deadline time.Time) error { return c.exec(deadline, "SELECT 1") }

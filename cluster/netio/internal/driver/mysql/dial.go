@@ -10,6 +10,7 @@ import (
 	"net"
 	"time"
 
+	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/dbtls"
 	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/netio/internal/wire"
@@ -39,8 +40,17 @@ type database struct {
 	running context.Context
 }
 
-// connect opens a session.
-func (d *database) connect() (*conn, error) {
+// Driver is the driver.Driver for MySQL and MariaDB.
+func Driver(running context.Context, url string) (driver.Dialer, error) {
+	target, err := pgurl.ParseMySQL(url)
+	if err != nil {
+		return nil, err
+	}
+	return (&database{target: target, running: running}).dial, nil
+}
+
+// dial opens a session.
+func (d *database) dial() (driver.Conn, error) {
 	deadline := time.Now().Add(cmp.Or(d.target.Timeout, wire.ConnectTime))
 	host := d.target.Hosts[0]
 	network, address := host.Address()
@@ -52,7 +62,7 @@ func (d *database) connect() (*conn, error) {
 		return nil, wire.Reason(err)
 	}
 	c := &conn{Conn: wire.NewConn(d.running, nc), db: d, limit: mywire.LoginBytes}
-	c.statements = map[string]*mywire.Statement{}
+	c.statements, c.described = map[string]*mywire.Statement{}, map[*driver.Line]*describedLine{}
 	if err = c.logIn(deadline); err == nil {
 		err = c.setUp(deadline)
 	}
@@ -135,7 +145,7 @@ func (c *conn) greet(deadline time.Time) (*mywire.Login, error) {
 func (c *conn) setUp(deadline time.Time) error {
 	c.limit, c.replies = mywire.PacketBytes, mywire.Reader{Next: c.packet, Greeting: c.greeting}
 	for _, sql := range sessionSetup {
-		if _, err := c.query(deadline, sql); err != nil {
+		if err := c.exec(deadline, sql); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 type Line struct {
 	Watches     map[binlog.Name][]binlog.Watch // as in binlog.Tables
 	Fingerprint string                         // changes with the definitions of its tables and views
+	Views       string                         // the definitions of those views
 	Fault       error                          // why the log lacks some of its changes
 }
 
@@ -103,8 +104,8 @@ func (in *inspection) watch(t table, w binlog.Watch, columns []string, check fun
 }
 
 const (
-	kindQuery = "SELECT table_type FROM information_schema.tables WHERE table_schema = ? AND table_name = ?"
-	viewQuery = "SELECT view_definition FROM information_schema.views WHERE table_schema = ? AND table_name = ?"
+	kindQuery = "SELECT table_type FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
+	viewQuery = "SELECT view_definition FROM information_schema.views WHERE table_schema = $1 AND table_name = $2"
 )
 
 // findOmissions refuses a query that reads a table without a dependency, also through views.
@@ -132,6 +133,7 @@ func (in *inspection) sourcesOfView(view binlog.Name) []binlog.Name {
 		in.refuse(fmt.Errorf("the tables of a view are hidden: GRANT SELECT, SHOW VIEW ON %s to the user", view))
 	}
 	in.Fingerprint += definition
+	in.Views += definition + "\n"
 	return slices.DeleteFunc(sources(definition, ""), func(n binlog.Name) bool { return n.Schema == "" })
 }
 

@@ -33,7 +33,7 @@ type foreignKey struct {
 
 const columnsQuery = `SELECT column_name, data_type, column_type, collation_name, extra,
 CAST(ordinal_position AS CHAR), CAST(character_octet_length AS CHAR)
-FROM information_schema.columns WHERE table_schema = ? AND table_name = ? ORDER BY ordinal_position`
+FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2 ORDER BY ordinal_position`
 
 // describe reads the keys from the table's definition, because information_schema hides them from a mere reader.
 func (ask Ask) describe(name binlog.Name) (table, error) {

@@ -17,6 +17,7 @@ type Result struct {
 	Columns  []Column
 	Rows     [][][]byte
 	Affected uint64
+	Warnings uint64 // of a query
 }
 
 // Reader reads replies. After an *Error it is at the next reply, and after any other error the connection is lost.
@@ -84,7 +85,8 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 	if err != nil {
 		return result, err
 	}
-	mark, n := f.rest[0], f.number()
+	mark := f.rest[0]
+	n := f.number()
 	switch {
 	case mark == markOK:
 		result.Affected = f.number()
@@ -106,6 +108,7 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 		case f.ends() && size > PacketBytes:
 			return Result{}, &Error{Message: "the rows of the query have more than 1 GB"}
 		case f.ends():
+			_, result.Warnings = f.fixed(1), f.fixed(2)
 			return result, nil
 		case len(result.Rows) < most && size <= PacketBytes:
 			size += int64(len(f.rest))

@@ -1,0 +1,97 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/driver/mysql/followed"
+	"duva/cluster/netio/internal/driver/mysql/mytable"
+	"duva/cluster/netio/internal/driver/mysql/mywire"
+	"duva/cluster/origin"
+)
+
+// A description is read again at these ages, and after an error. Loads use only the primary key in it.
+const (
+	ageForLoads  = 10 * time.Second
+	ageForStores = time.Second
+)
+
+// leastPatience leaves time for a page of List.
+const leastPatience = 10 * time.Second
+
+var errLoadsFromReplica = errors.New("the server is read-only, as a replica is, and follow log cannot tell whether " +
+	"it has a change: let the URL lead to the primary")
+
+// describedLine is what a connection knows about a line.
+type describedLine struct {
+	*mytable.Line
+	read, serverTime time.Time // at the same moment
+}
+
+// now returns the server's time, by which rows expire.
+func (d *describedLine) now() time.Time { return d.serverTime.Add(time.Since(d.read)) }
+
+// describe returns a description of a line that is younger than age.
+func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (*describedLine, error) {
+	if d := c.described[l]; d != nil && time.Since(d.read) < age {
+		return d, nil
+	}
+	s := &session{conn: c, deadline: deadline}
+	results, err := s.run(mytable.Request{SQL: c.limitStatements(l)},
+		mytable.Request{SQL: "SELECT UTC_TIMESTAMP(6), @@read_only"})
+	if err != nil || len(results[1].Rows) != 1 || len(results[1].Columns) != 2 {
+		return nil, cmp.Or(err, errors.New("the server does not tell its time"))
+	}
+	d, facts := &describedLine{read: time.Now()}, results[1].Rows[0]
+	if d.serverTime, err = time.Parse(time.DateTime, string(facts[0])); err != nil {
+		return nil, err
+	}
+	switch readOnly := string(facts[1]); {
+	case l.Settings.Follow && readOnly != "0" && readOnly != "OFF":
+		err = errLoadsFromReplica
+	case l.Settings.Table != "":
+		name := followed.TableName(l.Settings.Table, c.db.target.Database)
+		d.Line, err = mytable.OfTable(s.run, &l.Settings, name.Schema, name.Table)
+	default:
+		var stars []mywire.Column
+		stars, err = c.starColumns(l, deadline)
+		d.Line = mytable.OfQuery(&l.Settings, stars)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.described[l] = d
+	return d, nil
+}
+
+// limitStatements returns the statement after which the server gives up queries that no line waits for any longer.
+func (c *conn) limitStatements(l *driver.Line) string {
+	c.patience = min(max(c.patience, l.Settings.Timeout, leastPatience), 24*time.Hour)
+	seconds := int64(c.patience/time.Second) + 1
+	if strings.Contains(c.greeting.Version, "MariaDB") {
+		return fmt.Sprintf("SET lock_wait_timeout = %d, max_statement_time = %[1]d", seconds)
+	}
+	return fmt.Sprintf("SET lock_wait_timeout = %d, max_execution_time = %d", seconds, 1000*seconds)
+}
+
+// starColumns returns the columns from which the option depends makes keys, or nil.
+func (c *conn) starColumns(l *driver.Line, deadline time.Time) ([]mywire.Column, error) {
+	for _, d := range l.Settings.Depends {
+		if d.Columns == nil {
+			continue
+		}
+		table := followed.TableName(d.Table, c.db.target.Database)
+		query := cmp.Or(d.Query, "SELECT "+mytable.QuoteAll(d.Columns)+" FROM "+table.String())
+		switch s, err := c.prepare(deadline, query, len(d.Columns)); {
+		case err == nil && len(s.Columns) == strings.Count(l.Settings.Pattern, "*"):
+			return s.Columns, nil
+		case origin.IsOutage(mytable.Verdict(err)): // the feed reports a wrong dependency
+			return nil, err
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,33 @@
+package mywire
+
+import (
+	"bytes"
+	"regexp"
+	"unicode/utf8"
+)
+
+var (
+	wholeNumber = regexp.MustCompile(`^-?(0|[1-9]\d*)$`)
+	wholeMoment = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$`)
+	date        = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+)
+
+// Spells reports whether a result could have a text in the column. The server also takes other spellings for the same
+// value, such as 042 and 42x for 42. Collations and floating-point numbers are left to the caller.
+func (c *Column) Spells(text []byte) bool {
+	whole, fraction, hasPoint := bytes.Cut(text, []byte("."))
+	hasDecimals := func(n byte) bool {
+		return hasPoint == (n > 0) && len(fraction) == int(n) && len(bytes.Trim(fraction, "0123456789")) == 0
+	}
+	switch {
+	case integerBytes[c.code] > 0 || c.Kind == Bits:
+		return wholeNumber.Match(text) && string(text) != "-0"
+	case c.code == typeDecimal:
+		return wholeNumber.Match(whole) && hasDecimals(c.decimals) && string(bytes.TrimRight(text, "0.")) != "-"
+	case c.Kind == Date:
+		return date.Match(text)
+	case c.Kind == Moment:
+		return wholeMoment.Match(whole) && hasDecimals(c.decimals)
+	}
+	return c.Kind == Binary || utf8.Valid(text)
+}

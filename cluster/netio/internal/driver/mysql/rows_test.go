@@ -1,0 +1,142 @@
+//go:build interop
+
+package mysql
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/origin"
+)
+
+func (db *fixture) key(name string) origin.Key {
+	stars, _ := origin.NewPattern(db.line.Settings.Pattern).Match(nil, []byte(name))
+	return origin.Key{Name: []byte(name), Stars: stars}
+}
+
+func (db *fixture) load(key string) (found origin.Found) {
+	done := make(chan error)
+	db.line.Load(db.key(key), func(f origin.Found, err error) {
+		found = f
+		done <- err
+	})
+	require.NoError(db, <-done, key)
+	return found
+}
+
+func (db *fixture) set(key, value string) origin.Write {
+	return origin.Write{Key: db.key(key), Value: []byte(value)}
+}
+
+// store stores writes as the batch that follows a position.
+func (db *fixture) store(from uint64, writes ...origin.Write) (refused int, err error) {
+	done := make(chan error)
+	db.line.Store("outbox", from, from+1, writes, func(at int, err error) {
+		refused = at
+		done <- err
+	})
+	err = <-done
+	return refused, err
+}
+
+func (db *fixture) mustStore(from uint64, writes ...origin.Write) {
+	db.Helper()
+	_, err := db.store(from, writes...)
+	require.NoError(db, err)
+}
+
+func aRowHasOneKey(db *fixture) {
+	db.sql(`CREATE TABLE n (id bigint PRIMARY KEY, v int); INSERT n VALUES (0, 0), (42, 1), (9007199254740992, 2);
+CREATE TABLE s (name varchar(9) CHARSET latin1 PRIMARY KEY); INSERT s VALUES ('Ann')`)
+	const query = `get "SELECT v FROM n WHERE id = $1"`
+	for options, keys := range map[string][]string{
+		"table n":                           {"42", "42x", "042", "abc", "", "-0", "42.0", "9007199254740993"},
+		"table s":                           {"Ann", "ann", "Ann ", "😀", "\xff"},
+		query:                               {"42", "42x", "abc", "9007199254740993"},
+		query + " follow log depends n(id)": {"42", "42x", "042", " 42"},
+	} {
+		db.open("k:*", options+" timeout 1m")
+		for i, key := range keys {
+			assert.Equal(db, i == 0, db.load("k:"+key).Exists, "%s: %q", options, key)
+		}
+	}
+}
+
+func aBatchIsStoredWholeAndOnce(db *fixture) {
+	db.sql("CREATE TABLE t (id int PRIMARY KEY, mail varchar(9) UNIQUE, n int DEFAULT 7)")
+	db.open("*", "table t write through timeout 1m")
+	for _, wrong := range []string{`{"mail":"a"}`, `{"mail":"0123456789"}`, `{"x":1}`, `{"id":9}`, `{"mail":"\ud800"}`} {
+		refused, err := db.store(0, db.set("1", `{"mail":"a"}`), db.set("2", wrong), db.set("3", "{}"))
+		assert.ErrorAs(db, err, new(origin.Refused), wrong)
+		assert.Equal(db, 1, refused, wrong)
+		assert.False(db, db.load("1").Exists || db.load("3").Exists, wrong)
+	}
+	var writes []origin.Write
+	for i := range origin.MostWrites {
+		writes = append(writes, db.set(fmt.Sprint(i%600), fmt.Sprintf(`{"mail":"m%d"}`, i)))
+	}
+	db.mustStore(0, writes...)
+	db.mustStore(0, db.set("1", "{}")) // the position says that it has been stored
+	assert.Equal(db, `{"id":1,"mail":"m601","n":7}`, string(db.load("1").Value))
+	_, err := db.store(5, db.set("1", "{}"))
+	assert.Equal(db, origin.Elsewhere{Last: 1}, err)
+
+	update := db.set("1", `{"n":8}`)
+	update.Expects = &origin.Expected{Exists: true, Whole: true, Value: db.load("1").Value}
+	db.sql("UPDATE t SET mail = 'M601' WHERE id = 1")
+	_, err = db.store(1, update)
+	assert.Equal(db, origin.ErrConflict, err)
+}
+
+func eachTypeIsWrittenAsItIsRead(db *fixture) {
+	db.sql(`CREATE TABLE t (id int PRIMARY KEY, a bigint unsigned, b decimal(30,2), c double, d bit(64), e text, f blob,
+g json, h datetime(3), i time, j enum('x'), k text, l int, m int AS (id + 1)) CHARSET utf8mb4`)
+	db.open("*", "table t write through timeout 1m")
+	const value = `{"id":1,"a":18446744073709551615,"b":12345678901234567890.50,"c":0.1,"d":18446744073709551615,` +
+		`"e":"😀\n\"\u0000","f":"\\x00ff","g":[1],"h":"2024-02-29 01:02:03.004","i":"-30:00:01","j":"x","k":"",` +
+		`"l":null,"m":2}`
+	writes := []origin.Write{db.set("1", value), db.set("2", `{"b":1.5}`)}
+	db.mustStore(0, writes...)
+	assert.Equal(db, value, string(db.load("1").Value))
+	assert.False(db, writes[0].Differs)
+	require.NotNil(db, writes[1].Row)
+	assert.Contains(db, string(writes[1].Row.Value), `"b":1.50,`)
+}
+
+func rowsExpireAndAreRenewed(db *fixture) {
+	db.sql(`CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 7, expires_at datetime);
+INSERT t VALUES (1, 1, '2001-01-01')`)
+	db.open("*", "table t write through timeout 1m")
+	assert.False(db, db.load("1").Exists)
+	write := db.set("1", "{}")
+	_, err := db.store(0, write)
+	assert.ErrorContains(db, err, "past expires_at")
+	write.TTL = 100 * time.Hour
+	db.mustStore(0, write)
+	found := db.load("1")
+	assert.Equal(db, `{"id":1,"n":7}`, string(found.Value))
+	assert.Equal(db, write.TTL, found.TTL.Round(time.Hour))
+	db.open("*", "table t write through timeout 1m expires expires_at")
+	db.mustStore(1, db.set("1", "{}"))
+	assert.Equal(db, origin.Found{Exists: true, Value: found.Value}, db.load("1"))
+}
+
+func pagesListEachKeyOnce(db *fixture) {
+	db.sql(`CREATE TABLE t (a int, b varchar(9), PRIMARY KEY (b, a));
+INSERT t WITH RECURSIVE n (i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 45) SELECT x.i, y.i FROM n x, n y`)
+	db.open("*:*", "table t timeout 1m")
+	seen := map[string]bool{}
+	for after, first := []byte(nil), true; first || after != nil; first = false {
+		keys, next, err := db.conn.List(db.line, "*", after, time.Now().Add(time.Minute))
+		require.NoError(db, err)
+		for _, key := range keys {
+			require.False(db, seen[string(key)])
+			seen[string(key)] = true
+		}
+		after = next
+	}
+	assert.Len(db, seen, 45*45)
+}
