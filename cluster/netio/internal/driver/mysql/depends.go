@@ -1,11 +1,18 @@
 package mysql
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/mysql/followed"
+	"duva/cluster/netio/internal/driver/mysql/mytable"
+	"duva/cluster/netio/internal/driver/mysql/mywire"
+	"duva/cluster/netio/internal/wire"
+	"duva/cluster/origin"
 	"duva/config"
 )
 
@@ -29,6 +36,49 @@ func (m *monitor) lookupFault(l *driver.Line, d *config.Dependency) error {
 		return fmt.Errorf("depends %s: %w", d.Table, err)
 	}
 	return nil
+}
+
+// starColumns returns the columns from which the option depends makes keys, or nil. For each star, a number or time
+// takes precedence over a string, because it allows fewer keys. misfit means that two of them spell a key differently.
+func (c *conn) starColumns(l *driver.Line, deadline time.Time) (stars []mywire.Column, misfit, err error) {
+	for _, d := range l.Settings.Depends {
+		if d.Columns == nil {
+			continue
+		}
+		table := followed.TableName(d.Table, c.db.target.Database)
+		query := cmp.Or(d.Query, "SELECT "+mytable.QuoteAll(d.Columns)+" FROM "+table.String())
+		s, err := c.prepare(deadline, query, len(d.Columns))
+		switch {
+		case origin.IsOutage(mytable.Verdict(err)):
+			return nil, nil, err
+		case err != nil || len(s.Columns) != strings.Count(l.Settings.Pattern, "*"):
+			continue // the feed reports a wrong dependency
+		case stars == nil:
+			stars = slices.Clone(s.Columns)
+		}
+		for i, column := range s.Columns {
+			switch {
+			case column.IsString():
+			case stars[i].IsString():
+				stars[i] = column
+			case !column.SpellsLike(&stars[i]):
+				misfit = fmt.Errorf("depends %s: %s has another type than %s, so their keys differ: "+
+					"convert it in a query with CAST", d.Table, column.Name, stars[i].Name)
+			}
+		}
+	}
+	return stars, misfit, nil
+}
+
+// misfit returns that result of starColumns for the tables as they are now.
+func (m *monitor) misfit(l *driver.Line) error {
+	deadline := time.Now().Add(wire.ConnectTime)
+	m.conn.keepStatements(0, deadline) // their columns may precede a migration
+	_, misfit, err := m.conn.starColumns(l, deadline)
+	if !refusedByServer(err) {
+		m.broken = cmp.Or(m.broken, err)
+	}
+	return cmp.Or(err, misfit)
 }
 
 // confined runs a user's SQL with a limit on the time of each statement.

@@ -58,6 +58,9 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("batches", aBatchIsStoredWholeAndOnce)
 			run("values", eachTypeIsWrittenAsItIsRead)
 			run("deadlines", rowsExpireAndAreRenewed)
+			run("neighbours", neighbouringKeysStayApart)
+			run("migration", loadsAndStoresFollowAMigration)
+			run("stars", dependenciesAgreeOnTheSpellingOfKeys)
 			run("pages", pagesListEachKeyOnce)
 			run("types", theLogHasKeysOfEachTypeBehindColumnsOfEachType)
 			run("transactions", eachKindOfTransactionIsFollowed)
@@ -286,4 +289,19 @@ func aHeldCommitIsNeitherVisibleNorAcknowledged(db *fixture) {
 	db.sql(set + "enabled = OFF")
 	require.NoError(db, <-written)
 	expect(true)
+}
+
+func dependenciesAgreeOnTheSpellingOfKeys(db *fixture) {
+	db.sql(`CREATE TABLE s (name varchar(9) COLLATE utf8mb4_bin, day date, b binary(2));
+CREATE TABLE n (id bigint, at datetime, b binary(2)); INSERT n VALUES (42, NULL, x'ff00')`)
+	const query = `timeout 1m get "SELECT id FROM n LEFT JOIN s ON name = $1 WHERE id = $1" `
+	assert.ErrorContains(db, db.examine(query+"depends s(day) depends n(at)"), "convert it in a query")
+	db.follow("*", query+`depends s(name) depends n(id) depends "s(b) SELECT id FROM n WHERE b = $1"`)
+	assert.True(db, db.load("42").Exists)
+	assert.False(db, db.load("042").Exists)
+	db.expect("INSERT s (b) VALUES (x'ff')", "42")
+	db.expect("INSERT s (name) VALUES ('42 ')", "42")
+	db.line.Close()
+	db.follow("*", `get "SELECT 1 FROM s WHERE name = $1" depends s(name) depends "n(id) SELECT name FROM s WHERE $1"`)
+	db.expect("DELETE FROM n", "42")
 }

@@ -11,7 +11,6 @@ import (
 	"duva/cluster/netio/internal/driver/mysql/followed"
 	"duva/cluster/netio/internal/driver/mysql/mytable"
 	"duva/cluster/netio/internal/driver/mysql/mywire"
-	"duva/cluster/origin"
 )
 
 // A description is read again at these ages, and after an error. Loads use only the primary key in it.
@@ -58,7 +57,7 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 		d.Line, err = mytable.OfTable(s.run, &l.Settings, name.Schema, name.Table)
 	default:
 		var stars []mywire.Column
-		stars, err = c.starColumns(l, deadline)
+		stars, _, err = c.starColumns(l, deadline)
 		d.Line = mytable.OfQuery(&l.Settings, stars)
 	}
 	if err != nil {
@@ -76,22 +75,4 @@ func (c *conn) limitStatements(l *driver.Line) string {
 		return fmt.Sprintf("SET lock_wait_timeout = %d, max_statement_time = %[1]d", seconds)
 	}
 	return fmt.Sprintf("SET lock_wait_timeout = %d, max_execution_time = %d", seconds, 1000*seconds)
-}
-
-// starColumns returns the columns from which the option depends makes keys, or nil.
-func (c *conn) starColumns(l *driver.Line, deadline time.Time) ([]mywire.Column, error) {
-	for _, d := range l.Settings.Depends {
-		if d.Columns == nil {
-			continue
-		}
-		table := followed.TableName(d.Table, c.db.target.Database)
-		query := cmp.Or(d.Query, "SELECT "+mytable.QuoteAll(d.Columns)+" FROM "+table.String())
-		switch s, err := c.prepare(deadline, query, len(d.Columns)); {
-		case err == nil && len(s.Columns) == strings.Count(l.Settings.Pattern, "*"):
-			return s.Columns, nil
-		case origin.IsOutage(mytable.Verdict(err)): // the feed reports a wrong dependency
-			return nil, err
-		}
-	}
-	return nil, nil
 }

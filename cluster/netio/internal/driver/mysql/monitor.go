@@ -171,6 +171,9 @@ func (m *monitor) inspect(l *driver.Line) followed.Line {
 			line.Fault = m.lookupFault(l, &d)
 		}
 	}
+	if line.Fault == nil && len(l.Settings.Depends) > 1 {
+		line.Fault = m.misfit(l)
+	}
 	if line.Fault == nil && l.Settings.FollowURL != "" {
 		var loader *conn
 		if loader, line.Fault = m.dialSame(l.Dial); line.Fault == nil {

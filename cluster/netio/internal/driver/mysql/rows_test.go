@@ -68,7 +68,8 @@ CREATE TABLE s (name varchar(9) CHARSET latin1 PRIMARY KEY); INSERT s VALUES ('A
 func aBatchIsStoredWholeAndOnce(db *fixture) {
 	db.sql("CREATE TABLE t (id int PRIMARY KEY, mail varchar(9) UNIQUE, n int DEFAULT 7)")
 	db.open("*", "table t write through timeout 1m")
-	for _, wrong := range []string{`{"mail":"a"}`, `{"mail":"0123456789"}`, `{"x":1}`, `{"id":9}`, `{"mail":"\ud800"}`} {
+	for _, wrong := range []string{`{"mail":"a"}`, `{"mail":"0123456789"}`,
+		`{"x":1}`, `{"id":9}`, `{"mail":"\ud800"}`} {
 		refused, err := db.store(0, db.set("1", `{"mail":"a"}`), db.set("2", wrong), db.set("3", "{}"))
 		assert.ErrorAs(db, err, new(origin.Refused), wrong)
 		assert.Equal(db, 1, refused, wrong)
@@ -139,4 +140,36 @@ INSERT t WITH RECURSIVE n (i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 4
 		after = next
 	}
 	assert.Len(db, seen, 45*45)
+}
+
+func neighbouringKeysStayApart(db *fixture) {
+	for i, tt := range [][3]string{
+		{"bigint", "9007199254740992", "9007199254740993"},
+		{"bigint unsigned", "18446744073709551614", "18446744073709551615"},
+		{"decimal(25,1)", "123456789012345678901.1", "123456789012345678901.2"},
+		{"varbinary(9)", "\xff\x00", "ä"},
+		{"varchar(9) COLLATE latin1_bin", "ä", "Ä"},
+		{"datetime(6)", "2024-01-01 00:00:00.000001", "2024-01-01 00:00:00.000002"},
+		{"enum('2', '1')", "1", "2"},
+	} {
+		db.sql("DROP TABLE IF EXISTS t; CREATE TABLE t (id " + tt[0] + " PRIMARY KEY, v int)")
+		db.open("*", "table t write through timeout 1m")
+		db.mustStore(uint64(i), db.set(tt[1], `{"v":1}`), db.set(tt[2], "{}"), db.set(tt[2], `{"v":2}`))
+		db.open("*", `get "SELECT SUM(v) FROM t WHERE id = $1" timeout 1m`)
+		assert.Equal(db, "1", string(db.load(tt[1]).Value), tt[0])
+		assert.Equal(db, "2", string(db.load(tt[2]).Value), tt[0])
+		assert.False(db, db.load("18446744073709551616").Exists, tt[0])
+	}
+}
+
+func loadsAndStoresFollowAMigration(db *fixture) {
+	db.sql("CREATE TABLE t (id int PRIMARY KEY, a int)")
+	db.open("*", "table t write through timeout 1m connections 1")
+	db.mustStore(0, db.set("1", `{"a":1}`))
+	assert.Equal(db, `{"id":1,"a":1}`, string(db.load("1").Value))
+	db.sql("ALTER TABLE t CHANGE a b text")
+	assert.Equal(db, `{"id":1,"b":"1"}`, string(db.load("1").Value))
+	db.sql("ALTER TABLE t ADD c int FIRST")
+	db.mustStore(1, db.set("1", `{"b":"x","c":3}`))
+	assert.Equal(db, `{"c":3,"id":1,"b":"x"}`, string(db.load("1").Value))
 }

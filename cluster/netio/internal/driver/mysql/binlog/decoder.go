@@ -237,7 +237,7 @@ func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 		t.branch = lastWord
 	case begins("XA COMMIT "):
 		prepared, known := d.prepared[lastWord]
-		if !known || t.All != 0 || t.Changes != nil {
+		if !known || prepared.Version != tables.Version || t.All != 0 || t.Changes != nil {
 			prepared.All = everyLine
 		}
 		prepared.ID = t.ID

@@ -42,14 +42,15 @@ var logs = []struct{ name, events, want string }{
 }
 
 // decode decodes events that are separated by bars.
-func decode(events string) (all []Transaction, err error) {
-	d := NewDecoder(1 << 32)
-	for i, text := range strings.FieldsFunc(events, func(r rune) bool { return r == '|' }) {
+func decode(events string) ([]Transaction, error) { return decodeWith(NewDecoder(1<<32), events, shop) }
+
+func decodeWith(d *Decoder, events string, tables *Tables) (all []Transaction, err error) {
+	for _, text := range strings.FieldsFunc(events, func(r rune) bool { return r == '|' }) {
 		event := append(make([]byte, headerBytes), text[1:]...)
 		event[4] = text[0]
 		binary.LittleEndian.PutUint32(event[9:], uint32(len(event)))
-		binary.LittleEndian.PutUint32(event[13:], uint32(i+1))
-		t, err := d.Decode(event, shop)
+		binary.LittleEndian.PutUint32(event[13:], uint32(d.position+1))
+		t, err := d.Decode(event, tables)
 		if err != nil {
 			return all, err
 		}
@@ -116,4 +117,13 @@ func FuzzDecoder(f *testing.F) {
 		}
 		_, _ = ParseExecuted(events)
 	})
+}
+
+func TestABranchThatWasDecodedForOtherTablesOutdatesAllKeys(t *testing.T) {
+	d := NewDecoder(1 << 32)
+	_, err := decodeWith(d, opening+updated+"|"+sql+"XA END x|\x26\x00", new(Tables))
+	require.NoError(t, err)
+	all, err := decodeWith(d, fifth+"|"+sql+"XA COMMIT x", shop)
+	require.NoError(t, err)
+	assert.True(t, all[0].All.Has(0))
 }

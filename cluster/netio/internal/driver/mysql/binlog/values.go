@@ -78,6 +78,7 @@ type Column struct {
 	At       int // in the table, from 0
 	Unsigned bool
 	Latin    bool // its character set agrees with UTF-8 only in ASCII
+	Trimmed  bool // keys lack its trailing spaces, which comparisons may ignore
 	Width    int  // of a BINARY, whose trailing zeros are not logged
 }
 
@@ -93,6 +94,9 @@ func (c Column) keyText(s storage, value []byte) []byte {
 	case typeChar, typeVarchar, typeBlob:
 		if c.Latin && bytes.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf }) {
 			return nil
+		}
+		if c.Trimmed {
+			value = bytes.TrimRight(value, " ")
 		}
 		text := make([]byte, max(len(value), c.Width))
 		copy(text, value)

@@ -44,12 +44,12 @@ func (i *Inspector) Inspect(number int, s *config.Origin) Line {
 		if t.key == nil {
 			in.refuse(fmt.Errorf("%s has no primary key: add one, or use get and depends", t.name))
 		}
-		in.watch(t, binlog.Watch{}, t.key, column.legible)
+		in.watch(t, binlog.Watch{}, t.key, (*column).legible)
 	}
 	for source, d := range s.Depends {
-		check := column.exact
+		check := (*column).exact
 		if d.Query != "" {
-			check = column.legible
+			check = (*column).legible
 		}
 		in.watch(in.source(d.Table), binlog.Watch{Source: source}, d.Columns, check)
 	}
@@ -89,14 +89,14 @@ func (in *inspection) table(name binlog.Name) table {
 	if !in.Server.logsCascades() {
 		for _, key := range t.parents {
 			w := binlog.Watch{OnDelete: key.onDelete, OnUpdate: key.onUpdate}
-			in.watch(in.table(key.parent), w, key.columns, func(column) error { return nil })
+			in.watch(in.table(key.parent), w, key.columns, func(*column) error { return nil })
 		}
 	}
 	return t
 }
 
 // watch adds a watch of some columns. If one fails the check, each row concerns all keys.
-func (in *inspection) watch(t table, w binlog.Watch, columns []string, check func(column) error) {
+func (in *inspection) watch(t table, w binlog.Watch, columns []string, check func(*column) error) {
 	found, err := t.find(columns, check)
 	in.refuse(err)
 	w.Line, w.Columns = in.number, found
@@ -168,7 +168,7 @@ func (ask Ask) CheckLookup(query string, stars int) error {
 
 // LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
 func LookupQuery(query string, stars, most int) string {
-	columns := numbered(stars, "CONCAT(star#)")
+	columns := numbered(stars, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
 	return fmt.Sprint(with(query, stars), "DISTINCT ", columns, " FROM duva_stars LIMIT ", most)
 }
 

@@ -90,23 +90,24 @@ func (w *words) changesRows() bool {
 	return true
 }
 
-// find returns the columns with some names, each of which must pass a check.
-func (t *table) find(names []string, check func(column) error) (found []binlog.Column, err error) {
+// find returns the columns with some names, each of which must pass a check. The check may adjust them.
+func (t *table) find(names []string, check func(*column) error) (found []binlog.Column, err error) {
 	for _, name := range names {
 		i := slices.IndexFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, name) })
 		if i < 0 {
 			return nil, fmt.Errorf("%s has no column %s: check the name and the user's grants", t.name, name)
 		}
-		if err := check(t.columns[i]); err != nil {
+		c := t.columns[i]
+		if err := check(&c); err != nil {
 			return nil, fmt.Errorf("the column %s of %s %w", name, t.name, err)
 		}
-		found = append(found, t.columns[i].Column)
+		found = append(found, c.Column)
 	}
 	return found, nil
 }
 
 // legible returns an error unless the decoder can make keys of the column.
-func (c column) legible() error {
+func (c *column) legible() error {
 	const cure = "use get, and name other columns or only the table in depends"
 	hasSuffix := func(suffix string) bool { return strings.HasSuffix(c.kind, suffix) }
 	known := []string{"int", "char", "text", "binary", "blob", "date", "datetime", "timestamp"}
@@ -122,8 +123,11 @@ func (c column) legible() error {
 	return nil
 }
 
-// exact is legible for a column that a user's query compares with a star.
-func (c column) exact() error { return cmp.Or(c.legible(), exactCollation(c.collation)) }
+// exact is legible for a column that a user's query compares with a star. It sets Trimmed for text.
+func (c *column) exact() error {
+	c.Trimmed = c.collation != ""
+	return cmp.Or(c.legible(), exactCollation(c.collation))
+}
 
 func exactCollation(name string) error {
 	if name == "" || name == "binary" || strings.HasSuffix(name, "_bin") {

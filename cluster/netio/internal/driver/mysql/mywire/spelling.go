@@ -31,3 +31,9 @@ func (c *Column) Spells(text []byte) bool {
 	}
 	return c.Kind == Binary || utf8.Valid(text)
 }
+
+// IsString reports whether the column takes each spelling for a value of its own.
+func (c *Column) IsString() bool { return c.Kind == Text || c.Kind == Binary }
+
+// SpellsLike reports whether equal numbers or times have the same text in two columns.
+func (c *Column) SpellsLike(d *Column) bool { return c.Kind == d.Kind && c.decimals == d.decimals }
