@@ -27,6 +27,7 @@ type conn struct {
 	described map[*driver.Line]*describedLine
 	patience  time.Duration // the longest timeout of those lines
 
+	allowed  int  // the session's max_allowed_packet
 	limit    int  // of a packet from the server
 	taken    int  // bytes of In
 	sequence byte // of the last packet

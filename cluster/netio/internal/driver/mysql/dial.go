@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"time"
 
 	"duva/cluster/netio/internal/driver"
@@ -149,5 +150,13 @@ func (c *conn) setUp(deadline time.Time) error {
 			return err
 		}
 	}
-	return nil
+	if err := c.command(mywire.Query("SELECT @@max_allowed_packet"), deadline); err != nil {
+		return err
+	}
+	result, err := c.replies.Result(nil, 1)
+	if err != nil || len(result.Rows) == 0 {
+		return cmp.Or(err, errors.New("the server does not tell its max_allowed_packet"))
+	}
+	c.allowed, err = strconv.Atoi(string(result.Rows[0][0]))
+	return err
 }

@@ -28,11 +28,11 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 			load.Done(origin.Found{Unasked: true}, nil)
 		}
 	}
-	var doubts []doubt
+	var doubts []*driver.Load
 	for len(rest) > 0 && err == nil {
 		_, err = c.pipeline(requests[len(requests)-len(rest):], rest[0].Deadline, func(r mywire.Result, refusal error) {
 			if refusal == nil && line.Doubts(r) {
-				doubts = append(doubts, doubt{rest[0], r})
+				doubts = append(doubts, rest[0])
 			} else {
 				c.complete(line, rest[0], r, refusal)
 			}
@@ -44,7 +44,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 			err = c.settle(line, d)
 		}
 		if err != nil {
-			rest = slices.Insert(rest, 0, d.load)
+			rest = slices.Insert(rest, 0, d)
 		}
 	}
 	c.Used = c.Used || err == nil
@@ -64,21 +64,11 @@ func (c *conn) complete(line *describedLine, load *driver.Load, result mywire.Re
 	}
 }
 
-// doubt is a result that may belong to another key.
-type doubt struct {
-	load   *driver.Load
-	result mywire.Result
-}
-
 // settle completes a doubtful load, unless the connection fails.
-func (c *conn) settle(line *describedLine, d doubt) error {
-	s := &session{conn: c, deadline: d.load.Deadline}
-	switch cut, err := line.CutsStars(s.run, d.load.Key.Stars); {
-	case s.broken != nil:
-	case cut:
-		d.load.Done(origin.Found{}, nil)
-	default:
-		c.complete(line, d.load, d.result, err)
+func (c *conn) settle(line *describedLine, load *driver.Load) error {
+	s := &session{conn: c, deadline: load.Deadline}
+	if result, err := line.Settle(s.run, load.Key.Stars); s.broken == nil {
+		c.complete(line, load, result, err)
 	}
 	return s.broken
 }

@@ -3,6 +3,7 @@ package mysql
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"time"
 
@@ -43,9 +44,13 @@ func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywi
 		} else {
 			out = s.AppendExecute(out, r.Args)
 		}
-		if len(out) > pipelineBytes && sent != nil {
+		if len(out) > min(pipelineBytes, c.allowed) && sent != nil {
 			out = out[:before]
 			break
+		}
+		if len(out) > c.allowed {
+			use(mywire.Result{}, c.tooLarge(len(out)))
+			return 1, nil
 		}
 		sent = append(sent, s)
 	}
@@ -63,6 +68,13 @@ func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywi
 		use(result, err)
 	}
 	return len(sent), nil
+}
+
+// tooLarge refuses a request in place of the server. That would close the connection, which looks like an outage.
+func (c *conn) tooLarge(size int) error {
+	c.Opened = time.Time{} // so the pool closes the connection: only a new one gets a raised limit
+	return &mywire.Error{Message: fmt.Sprintf(
+		"the key and value need %d bytes, but the database accepts %d; raise its max_allowed_packet", size, c.allowed)}
 }
 
 // session runs statements until a deadline. Once the connection has failed, it sends nothing more.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,26 +24,6 @@ func (l *Line) Get(stars [][]byte) Request {
 // Misfit reports whether the error of a load means that its key cannot exist.
 func (l *Line) Misfit(err error, stars [][]byte) bool {
 	return hasCode(err, misfits...) && (l.table != "" || quotesAStar([]byte(err.Error()), stars))
-}
-
-// Doubts reports whether the user's query may have found a row by only a part of a star, as 42 by 42x.
-func (l *Line) Doubts(result mywire.Result) bool { return l.stars == nil && result.Warnings > 0 }
-
-// CutsStars settles such a doubt. It repeats the query, because the server keeps only the last warnings.
-func (l *Line) CutsStars(run Session, stars [][]byte) (bool, error) {
-	results, err := run(l.Get(stars), Request{SQL: "SHOW WARNINGS"})
-	return err == nil && slices.ContainsFunc(results[1].Rows, func(row [][]byte) bool {
-		return len(row) == 3 && string(row[1]) == strconv.Itoa(truncated) && quotesAStar(row[2], stars)
-	}), err
-}
-
-// quotesAStar reports whether a message of the server is about one of the stars. It shows only a part of a long one.
-func quotesAStar(message []byte, stars [][]byte) bool {
-	const shown = 16
-	return slices.ContainsFunc(stars, func(star []byte) bool {
-		quoted := fmt.Appendf(nil, "'%s'", star)
-		return bytes.Contains(message, quoted[:min(len(quoted), shown)])
-	})
 }
 
 // row is the result for one key.

@@ -36,6 +36,7 @@ var errUnexpected = errors.New("the server sent a result that does not fit its s
 // Codes of the server's errors.
 const (
 	duplicateEntry = 1062
+	tableDenied    = 1142
 	noSuchTable    = 1146
 	truncated      = 1292
 )
@@ -50,7 +51,7 @@ var (
 
 // cures has advice for faults of the setup.
 var cures = map[int]string{
-	1142:        "GRANT that privilege on the table to the user",
+	tableDenied: "GRANT that privilege on the table to the user; grants on single columns need the option columns",
 	1143:        "GRANT that privilege to the user, or leave the column out with the option columns",
 	noSuchTable: "check its name, and the database in the URL",
 	1290:        "let the URL lead to the primary",

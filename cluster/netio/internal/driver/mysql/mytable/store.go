@@ -97,6 +97,9 @@ func (s *Store) transact() error {
 		}
 	}
 	switch {
+	case hasCode(err, tableDenied): // the server does not tell such a user whether the table exists
+		return misconfigured(fmt.Sprintf(
+			"%v; run %s, and GRANT SELECT, INSERT, UPDATE ON duva_position to the user", err, createPositions))
 	case err != nil:
 		return err
 	case last == s.From:
@@ -214,14 +217,27 @@ func (s *Store) writeRows(group []int) error {
 	})
 }
 
-// writeOwn runs the user's statements set and del.
+// writeOwn runs the user's statements set and del. MariaDB's DELETE only warns if it takes 42x for 42.
 func (s *Store) writeOwn(group []int) error {
-	return s.each(group, s.ownRequest, func(i int, result mywire.Result) error {
-		if result.Affected == 0 && result.Columns == nil && !deletes(&s.Writes[i]) {
-			return refuse("the statement set has changed no row")
+	var requests []Request
+	for _, i := range group {
+		requests = append(requests, s.ownRequest(i), showWarnings)
+	}
+	results, err := s.Session(requests...)
+	for _, i := range group {
+		if len(results) < 2 {
+			return s.blame(i, err)
 		}
-		return nil
-	})
+		result, w := results[0], &s.Writes[i]
+		if harm := s.harm(result, results[1], w.Stars); harm != nil {
+			return s.blame(i, harm)
+		}
+		if result.Affected == 0 && result.Columns == nil && !deletes(w) {
+			return s.blame(i, refuse("the statement set has changed no row"))
+		}
+		results = results[2:]
+	}
+	return nil
 }
 
 // ownRequest passes a hash as a JSON object, because the server has no arrays.

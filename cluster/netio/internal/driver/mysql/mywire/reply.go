@@ -17,7 +17,7 @@ type Result struct {
 	Columns  []Column
 	Rows     [][][]byte
 	Affected uint64
-	Warnings uint64 // of a query
+	Warnings uint64
 }
 
 // Reader reads replies. After an *Error it is at the next reply, and after any other error the connection is lost.
@@ -90,6 +90,7 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 	switch {
 	case mark == markOK:
 		result.Affected = f.number()
+		_, _, result.Warnings = f.number(), f.fixed(2), f.fixed(2) // after the last id and the status
 		return result, f.err
 	case mark == markNull || n == 0 || n > mostColumns: // the first asks for a local file
 		return result, errMalformed
