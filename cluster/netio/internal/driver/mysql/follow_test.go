@@ -62,6 +62,8 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("migration", loadsAndStoresFollowAMigration)
 			run("stars", dependenciesAgreeOnTheSpellingOfKeys)
 			run("pages", pagesListEachKeyOnce)
+			run("rivals", storesOfOneOutboxDoNotDeadlock)
+			run("renames", aKeyColumnCanBeRenamed)
 			run("types", theLogHasKeysOfEachTypeBehindColumnsOfEachType)
 			run("transactions", eachKindOfTransactionIsFollowed)
 			run("cascades", cascadesAreFollowed)

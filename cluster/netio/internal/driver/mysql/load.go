@@ -13,6 +13,7 @@ import (
 
 // Load implements driver.Conn.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
+	known := c.described[batch[0].Line]
 	line, err := c.describe(batch[0].Line, ageForLoads, batch[0].Deadline)
 	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
 		driver.Fail(batch, nil, origin.Unreadable(refusal))
@@ -28,12 +29,15 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 			load.Done(origin.Found{Unasked: true}, nil)
 		}
 	}
-	var doubts []*driver.Load
+	var doubts, again []*driver.Load
 	for len(rest) > 0 && err == nil {
 		_, err = c.pipeline(requests[len(requests)-len(rest):], rest[0].Deadline, func(r mywire.Result, refusal error) {
-			if refusal == nil && line.Doubts(r) {
+			switch {
+			case refusal == nil && line.Doubts(r):
 				doubts = append(doubts, rest[0])
-			} else {
+			case line == known && mytable.Outdated(refusal):
+				again = append(again, rest[0])
+			default:
 				c.complete(line, rest[0], r, refusal)
 			}
 			rest = rest[1:]
@@ -48,7 +52,11 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 		}
 	}
 	c.Used = c.Used || err == nil
-	return rest, err
+	if err == nil && again != nil {
+		delete(c.described, again[0].Line)
+		return c.Load(again)
+	}
+	return append(again, rest...), err
 }
 
 // complete reports the result of a load.

@@ -4,6 +4,7 @@ package mysql
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -172,4 +173,30 @@ func loadsAndStoresFollowAMigration(db *fixture) {
 	db.sql("ALTER TABLE t ADD c int FIRST")
 	db.mustStore(1, db.set("1", `{"b":"x","c":3}`))
 	assert.Equal(db, `{"c":3,"id":1,"b":"x"}`, string(db.load("1").Value))
+}
+
+// During a split or a change of leader, several nodes use one outbox.
+func storesOfOneOutboxDoNotDeadlock(db *fixture) {
+	db.sql("CREATE TABLE t (id int PRIMARY KEY, n int)")
+	db.open("*", "table t write through timeout 1m")
+	db.mustStore(0, db.set("1", "{}"))
+	var all sync.WaitGroup
+	for range 100 {
+		all.Go(func() {
+			_, err := db.store(0, db.set("1", "{}"))
+			assert.NoError(db, err)
+		})
+	}
+	all.Wait()
+}
+
+func aKeyColumnCanBeRenamed(db *fixture) {
+	db.sql("CREATE TABLE t (a int PRIMARY KEY, n int); INSERT t VALUES (1, 1)")
+	db.open("*", "table t write through timeout 1m connections 1")
+	require.True(db, db.load("1").Exists)
+	db.sql("ALTER TABLE t RENAME COLUMN a TO b")
+	assert.Equal(db, `{"b":1,"n":1}`, string(db.load("1").Value))
+	db.sql("ALTER TABLE t RENAME COLUMN b TO c")
+	db.mustStore(0, db.set("1", `{"n":2}`))
+	assert.Equal(db, `{"c":1,"n":2}`, string(db.load("1").Value))
 }

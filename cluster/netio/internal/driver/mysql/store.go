@@ -11,6 +11,7 @@ import (
 
 // Store implements driver.Conn.
 func (c *conn) Store(s *driver.Store) error {
+	known := c.described[s.Line]
 	line, err := c.describe(s.Line, ageForStores, s.Deadline)
 	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
 		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
@@ -32,6 +33,9 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	if refusedByServer(failure) {
 		delete(c.described, s.Line)
+	}
+	if line == known && mytable.Outdated(failure) {
+		return c.Store(s)
 	}
 	if mytable.ReadOnly(failure) { // after a failover, new connections lead to another server
 		s.Line.ReplaceConnections()

@@ -35,6 +35,7 @@ var errUnexpected = errors.New("the server sent a result that does not fit its s
 
 // Codes of the server's errors.
 const (
+	noSuchColumn   = 1054
 	duplicateEntry = 1062
 	tableDenied    = 1142
 	noSuchTable    = 1146
@@ -51,7 +52,8 @@ var (
 
 // cures has advice for faults of the setup.
 var cures = map[int]string{
-	tableDenied: "GRANT that privilege on the table to the user; grants on single columns need the option columns",
+	tableDenied: "GRANT SELECT on the table to the user, and for writes also INSERT, UPDATE and DELETE; " +
+		"grants on single columns need the option columns",
 	1143:        "GRANT that privilege to the user, or leave the column out with the option columns",
 	noSuchTable: "check its name, and the database in the URL",
 	1290:        "let the URL lead to the primary",
@@ -67,6 +69,9 @@ func hasCode(err error, codes ...int) bool {
 
 // ReadOnly reports whether the server has refused a write because it is no primary.
 func ReadOnly(err error) bool { return hasCode(err, readOnly...) }
+
+// Outdated reports whether an error may come from a description that ALTER TABLE has outdated.
+func Outdated(err error) bool { return hasCode(err, noSuchColumn) }
 
 // Verdict turns an error of the server into an origin.Unreadable if it concerns the setup, and into an origin.Refused
 // if it concerns one key. It returns outages and all other errors as they are.

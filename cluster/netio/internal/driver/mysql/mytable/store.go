@@ -16,7 +16,8 @@ import (
 const (
 	createPositions = "CREATE TABLE IF NOT EXISTS duva_position " +
 		"(outbox varbinary(255) PRIMARY KEY, seq bigint NOT NULL) ENGINE = InnoDB"
-	beginPosition = "INSERT IGNORE INTO duva_position (outbox, seq) VALUES ($1, 0)"
+	// INSERT IGNORE would take a shared lock, with which two stores deadlock in readPosition.
+	beginPosition = "INSERT INTO duva_position (outbox, seq) VALUES ($1, 0) ON DUPLICATE KEY UPDATE seq = seq"
 	readPosition  = "SELECT seq FROM duva_position WHERE outbox = $1 FOR UPDATE"
 	movePosition  = "UPDATE duva_position SET seq = $2 WHERE outbox = $1"
 )
