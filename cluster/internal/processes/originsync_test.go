@@ -86,7 +86,7 @@ func (s *servers) syncAt(db *pgtest.Server, server int) {
 	}
 }
 
-func TestNoReadIsOldAfterOriginSync(t *testing.T) { // origin:O20
+func TestProcessesServeNoOldReadAfterOriginSync(t *testing.T) { // origin:O20
 	for _, follow := range []string{"log", "yes"} {
 		t.Run(follow, func(t *testing.T) {
 			t.Parallel()
@@ -112,7 +112,7 @@ func TestNoReadIsOldAfterOriginSync(t *testing.T) { // origin:O20
 	}
 }
 
-func TestAStoppingLeaderHandsOverItsRows(t *testing.T) {
+func TestProcessesHandOverTheirRowsWhenTheyStop(t *testing.T) {
 	db, setting := startCounters(t, "follow log lag 1m write through")
 	r := startTrio(t, setting...)
 	r.followCounters(db)
@@ -149,7 +149,7 @@ func (s *servers) plantWrongValue(db *pgtest.Server) {
 	s.await(func() bool { return s.originFigure(0, "wrong") == 1 }, "verify misses the value")
 }
 
-func TestVerifyFindsAPlantedValue(t *testing.T) {
+func TestProcessesFindAPlantedValue(t *testing.T) {
 	db, setting := startBonuses(t)
 	s := startStandalone(t, setting...)
 	s.followCounters(db)
