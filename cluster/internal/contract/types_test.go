@@ -4,6 +4,7 @@ package contract
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -27,12 +28,12 @@ func usualColumns(db *database) []column {
 		number("float4", "0.1"), number("float8", "0.30000000000000004"),
 		quoted("char(2)", "ab"), quoted("varchar(9)", ""), quoted("text", "Zoë 😀 \"<z>\"\n"),
 		quoted("date", "2026-01-02"), quoted("time", "03:04:05"),
-		{db.dialect("timestamp", "datetime(6)"), "'" + moment + "'", moment, `"2026-01-02T03:04:05.123456"`},
 		{db.dialect("bytea", "blob"), db.dialect(`'\x00ff27'`, "x'00ff27'"), "\x00\xff'", `"\\x00ff27"`},
 		{"json", `'["😀"]'`, `["😀"]`, `["😀"]`},
 	}
-	if db.product == postgres {
-		return append(columns, column{"boolean", "true", "t", "true"})
+	if db.product == postgres { // each product has its own spelling of truth and time
+		return append(columns, column{"boolean", "true", "t", "true"},
+			column{"timestamp", "'" + moment + "'", moment, `"2026-01-02T03:04:05.123456"`})
 	}
 	return append(columns, number("boolean", "1"), number("mediumint", "-8388608"), number("year", "2026"),
 		number("bigint unsigned", "18446744073709551615"), number("bit(9)", "257"),
@@ -40,16 +41,22 @@ func usualColumns(db *database) []column {
 		quoted("varchar(9) CHARACTER SET latin1", "Zoë"),
 		column{"int(4) zerofill", "42", "42", "42"},
 		column{"binary(2)", "x'ff00'", "\xff\x00", `"\\xff00"`},
-		column{"timestamp(6) NULL", "'" + moment + "'", moment, `"2026-01-02T03:04:05.123456"`})
+		quoted("datetime(6)", moment), quoted("timestamp(6) NULL", moment))
 }
 
-// Row 1 has the value, and row 2 NULL. Duva writes the others.
 func usualTypesAreReadAndWritten(t *testing.T, db *database) {
+	for columns := range slices.Chunk(usualColumns(db), 20) { // a server has at most 64 lines
+		readAndWrite(t, db, columns)
+	}
+}
+
+// readAndWrite makes a table for each column. Row 1 has the value, row 2 has NULL, and Duva writes the others.
+func readAndWrite(t *testing.T, db *database, columns []column) {
 	var schema strings.Builder
 	var lines [][]string
-	for i, c := range usualColumns(db) {
+	for i, c := range columns {
 		table := fmt.Sprint("t", i)
-		fmt.Fprintf(&schema, "CREATE TABLE %s (id int PRIMARY KEY, v %s);", table, c.kind)
+		fmt.Fprintf(&schema, "DROP TABLE IF EXISTS %s; CREATE TABLE %[1]s (id int PRIMARY KEY, v %s);", table, c.kind)
 		fmt.Fprintf(&schema, "INSERT INTO %s VALUES (1, %s), (2, NULL);", table, c.literal)
 		lines = append(lines, db.line(table+":json:*", "write through table", table),
 			db.line(table+":hash:*", "write through as hash table", table),
@@ -57,7 +64,7 @@ func usualTypesAreReadAndWritten(t *testing.T, db *database) {
 	}
 	db.sql(schema.String())
 	d := start(t, lines...)
-	for i, c := range usualColumns(db) {
+	for i, c := range columns {
 		check := func(want, command, key string, args ...string) {
 			args = append([]string{command, fmt.Sprintf("t%d:%s", i, key)}, args...)
 			assert.Equal(t, want, d.do(args...), "%s: %q", c.kind, args)
