@@ -215,6 +215,7 @@ var rooms = []room{
 	{dir: "cluster/clustertest/mutants", why: "tests the tests, with patches of the sources"},
 	{dir: "cluster/internal/certtest", testOnly: true, why: "certificates"},
 	{dir: "cluster/internal/interop", testOnly: true, why: "a server beside real programs, seen from the outside"},
+	{dir: "cluster/internal/contract", testOnly: true, why: "one suite for the drivers of all SQL databases"},
 	{dir: "cluster/internal/manual", testOnly: true, why: "the manual: its links, ids, generated pages and examples"},
 	{dir: "cluster/internal/processes", testOnly: true, why: "clusters of real processes, seen from the outside"},
 	{dir: "cluster/internal/datadir", core: true, why: "names the files in dir; opens none"},

@@ -98,7 +98,7 @@ func errorsNameWhatIsMissing(t *testing.T, db *database) {
 	d.expectMatch("SET n:1 {}", "is down: .*duva_position")
 	db.sql("CREATE TABLE duva_position (outbox " + db.dialect("text", "varbinary(255)") + ` PRIMARY KEY,
 		seq bigint NOT NULL); GRANT SELECT, INSERT, UPDATE ON duva_position TO app`)
-	d.expectMatch("SET n:1 {}", "is down: .*UPDATE.*counters")
+	d.expectMatch("SET n:1 {}", "is down: .*(UPDATE.*counters|counters.*UPDATE)")
 	db.sql("GRANT INSERT, UPDATE, DELETE ON counters TO app")
 	d.expect("SET n:1 {}", "OK")
 	assert.NotContains(t, d.do("CONFIG", "GET", "origin")+d.do("ORIGIN", "LIST")+d.Output(), "secret")

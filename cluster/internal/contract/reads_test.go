@@ -4,6 +4,7 @@ package contract
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -72,23 +73,27 @@ func fillLoadsAllRows(t *testing.T, db *database) {
 // The database counts the queries. A lock holds them until all clients wait.
 func clientsShareOneQuery(t *testing.T, db *database) {
 	db.createCounters(1)
-	const body = " BEGIN UPDATE counters SET n = n + 1; RETURN i; END "
-	db.sql(db.dialect("CREATE FUNCTION counted(i int) RETURNS int LANGUAGE plpgsql AS $$"+body+"$$",
-		"DELIMITER //\nCREATE FUNCTION counted(i int) RETURNS int DETERMINISTIC"+body))
-	d := start(t, db.line("key:*", "get", "SELECT counted($1)"))
-	holder := db.session()
-	holder("BEGIN; UPDATE counters SET n = 0")
+	db.sql(db.dialect("CREATE SEQUENCE queries; SELECT nextval('queries')", ""))
+	queries := func() int {
+		row := db.sql(db.dialect("SELECT last_value FROM queries", "SHOW GLOBAL STATUS LIKE 'Com_stmt_execute'"))
+		n, err := strconv.Atoi(strings.TrimPrefix(row, "Com_stmt_execute|"))
+		require.NoError(t, err)
+		return n
+	}
+	get := "SELECT n FROM counters WHERE id = $1" + db.dialect(" AND (SELECT nextval('queries')) > 0", "")
+	d, holder, before := start(t, db.line("n:*", "get", get)), db.session(), queries()
+	holder(db.dialect("BEGIN; LOCK counters", "LOCK TABLES counters WRITE"))
 	clients := make([]*duva, 500)
 	for i := range clients {
 		clients[i] = d.connect()
-		require.NoError(t, clients[i].client.Send([]string{"GET", "key:5"}))
+		require.NoError(t, clients[i].client.Send([]string{"GET", "n:1"}))
 	}
 	d.await("INFO origin", fmt.Sprintf(`joined=%d\b`, len(clients)-1))
-	holder("COMMIT")
+	holder(db.dialect("COMMIT", "UNLOCK TABLES"))
 	for _, c := range clients {
-		require.Equal(t, "5", text(c.client.Receive()))
+		require.Equal(t, "0", text(c.client.Receive()))
 	}
-	assert.Equal(t, "1", db.sql("SELECT n FROM counters"))
+	assert.Equal(t, 1, queries()-before)
 }
 
 func loadsSurviveAMigration(t *testing.T, db *database) {

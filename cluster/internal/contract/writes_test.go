@@ -61,7 +61,7 @@ func ownStatementsWrite(t *testing.T, db *database) {
 	d.expectMatch("SET n:1 x", "^ORIGIN refused")
 	d.expectMatch("SET n:1x 6", "^ORIGIN refused")
 	d.expectMatch("SET n:3 1", "^ORIGIN .*no row")
-	d.expect("DEL n:1x", "0")
+	d.expectMatch("DEL n:1x", db.dialect("^0$", "^ORIGIN refused")) // MySQL notices it only while it deletes
 	d.expect("DEL n:2", "1")
 	assert.Equal(t, "1|5", db.sql("SELECT * FROM counters"))
 }
