@@ -23,12 +23,16 @@ func syncLeavesNoOldRead(t *testing.T, db *database) {
 	d, writer := follow(db, "table counters columns n"), db.session()
 	d.expect("MGET n:1 n:2", "0 0")
 	rival := d.connect() // its loads may fall between the log's entry and the visible commit
+	reloads := slices.Repeat([][]string{{"DEL", "n:1"}, {"GET", "n:1"}}, 3)
 	for round := range 100 {
 		n := strconv.Itoa(round + 1)
-		require.NoError(t, rival.client.Send(slices.Repeat([][]string{{"DEL", "n:1"}, {"GET", "n:1"}}, 3)...))
+		require.NoError(t, rival.client.Send(reloads...))
 		writer("UPDATE counters SET n = " + n + " WHERE id = 1")
 		require.Equal(t, "OK", d.do("ORIGIN", "SYNC", "30000"))
 		require.Equal(t, n, d.do("GET", "n:1"))
+		for range reloads {
+			require.Regexp(t, `^\d+$`, text(rival.client.Receive()))
+		}
 	}
 	loads := d.info(",loads=")
 	d.expect("GET n:2", "0")
