@@ -59,6 +59,7 @@ func BenchmarkLag(b *testing.B) {
 			writer("UPDATE counters SET n = " + n)
 			for d.do("GET", "n:1") != n {
 				require.Less(b, time.Since(sent), *proctest.Patience, "the change is missed")
+				<-time.After(100 * time.Microsecond) // this paces the load
 			}
 			lags = append(lags, time.Since(sent))
 		}
