@@ -56,6 +56,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			}
 			run("spellings", aRowHasOneKey)
 			run("batches", aBatchIsStoredWholeAndOnce)
+			run("hot key", aRepeatedKeyTakesOneRoundTrip)
 			run("values", eachTypeIsWrittenAsItIsRead)
 			run("deadlines", rowsExpireAndAreRenewed)
 			run("neighbours", neighbouringKeysStayApart)

@@ -3,6 +3,7 @@
 package mysql
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/internal/driver/mysql/mytable"
+	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/origin"
 )
 
@@ -91,6 +94,26 @@ func aBatchIsStoredWholeAndOnce(db *fixture) {
 	db.sql("UPDATE t SET mail = 'M601' WHERE id = 1")
 	_, err = db.store(1, update)
 	assert.Equal(db, origin.ErrConflict, err)
+}
+
+func aRepeatedKeyTakesOneRoundTrip(db *fixture) {
+	db.sql("CREATE TABLE t (id int PRIMARY KEY, n int)")
+	db.open("*", "table t write through timeout 1m")
+	db.deadline = time.Now().Add(time.Minute)
+	line, err := db.conn.describe(db.line, 0, db.deadline)
+	require.NoError(db, err)
+	const writes, forTheTransaction = 50, 12
+	trips, store := 0, mytable.Store{Line: line.Line, Outbox: "outbox", To: 1}
+	store.Session = func(requests ...mytable.Request) ([]mywire.Result, error) {
+		trips++
+		return db.run(requests...)
+	}
+	for n := range writes {
+		store.Writes = append(store.Writes, db.set("1", fmt.Sprintf(`{"n":%d}`, n)))
+	}
+	require.NoError(db, errors.Join(store.Run()))
+	assert.Equal(db, `{"id":1,"n":49}`, string(db.load("1").Value))
+	assert.LessOrEqual(db, trips, writes+forTheTransaction)
 }
 
 func eachTypeIsWrittenAsItIsRead(db *fixture) {

@@ -45,6 +45,14 @@ type Store struct {
 
 	differing map[string]bool          // by key
 	stored    map[string]mywire.Result // the last result of Get, by key
+	queued    []step                   // three for each write at most
+}
+
+// step is a request for a write, and the function that takes its result.
+type step struct {
+	write   int
+	request Request
+	use     func(write int, result mywire.Result) error
 }
 
 // Run runs the transaction. failure is the reason why it has stored nothing. After an err that is not known, and the
@@ -153,7 +161,10 @@ func (s *Store) writeAll() error {
 		}
 		group, keys[string(s.Writes[i].Name)] = append(group, i), true
 	}
-	return write(group)
+	if err := write(group); err != nil {
+		return err
+	}
+	return s.flush()
 }
 
 func (s *Store) blame(write int, err error) error {
@@ -161,51 +172,56 @@ func (s *Store) blame(write int, err error) error {
 	return err
 }
 
-// each runs a request for each of some writes, unless its SQL is empty, and passes the results on.
-func (s *Store) each(group []int, request func(i int) Request, use func(i int, result mywire.Result) error) error {
-	var requests []Request
-	var writes []int
+// queue queues a request for each of some writes, unless its SQL is empty.
+func (s *Store) queue(group []int, request func(i int) Request, use func(i int, result mywire.Result) error) {
 	for _, i := range group {
 		if r := request(i); r.SQL != "" {
-			requests, writes = append(requests, r), append(writes, i)
+			s.queued = append(s.queued, step{i, r, use})
 		}
+	}
+}
+
+// flush runs the queued requests as one pipeline.
+func (s *Store) flush() error {
+	steps, requests := s.queued, make([]Request, len(s.queued))
+	s.queued = nil
+	for n := range steps {
+		requests[n] = steps[n].request
 	}
 	results, err := s.Session(requests...)
 	for n, result := range results {
-		if err := use(writes[n], result); err != nil {
-			return s.blame(writes[n], err)
+		if err := steps[n].use(steps[n].write, result); err != nil {
+			return s.blame(steps[n].write, err)
 		}
 	}
 	if err != nil {
-		return s.blame(writes[len(results)], err)
+		return s.blame(steps[len(results)].write, err)
 	}
 	return nil
 }
 
-// writeRows locks the rows of writes with different keys, changes them, and reads them back.
+// writeRows locks the rows of writes with different keys. It queues the statements that change them and read them back,
+// which then travel with the next locks.
 func (s *Store) writeRows(group []int) error {
 	changes := map[int]*change{}
 	lock := func(i int) Request { return Request{SQL: s.get + " FOR UPDATE", Args: s.Writes[i].Stars} }
-	err := s.each(group, lock, func(i int, result mywire.Result) error {
+	s.queue(group, lock, func(i int, result mywire.Result) error {
 		old, err := s.rowOf(result, s.Writes[i].Stars, s.Now)
 		if err == nil {
 			changes[i], err = s.changeOf(&s.Writes[i], old, s.Now)
 		}
 		return err
 	})
-	if err != nil {
+	if err := s.flush(); err != nil {
 		return err
 	}
-	err = s.each(group, func(i int) Request { return changes[i].request() }, func(_ int, result mywire.Result) error {
+	s.queue(group, func(i int) Request { return changes[i].request() }, func(_ int, result mywire.Result) error {
 		if result.Affected > 1 {
 			return refuse("the key fits several rows of the table " + s.table)
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return s.each(group, lock, func(i int, result mywire.Result) error {
+	s.queue(group, lock, func(i int, result mywire.Result) error {
 		w := &s.Writes[i]
 		stored, err := s.rowOf(result, w.Stars, s.Now)
 		if err != nil || stored.values == nil && changes[i].inserts() {
@@ -216,6 +232,7 @@ func (s *Store) writeRows(group []int) error {
 		}
 		return nil
 	})
+	return nil
 }
 
 // writeOwn runs the user's statements set and del. MariaDB's DELETE only warns if it takes 42x for 42.
@@ -274,10 +291,11 @@ func (s *Store) returnRows() {
 			unread = append(unread, i)
 		}
 	}
-	_ = s.each(unread, func(i int) Request { return s.Get(s.Writes[i].Stars) }, func(i int, r mywire.Result) error {
+	s.queue(unread, func(i int) Request { return s.Get(s.Writes[i].Stars) }, func(i int, r mywire.Result) error {
 		s.stored[string(s.Writes[i].Name)] = r
 		return nil
 	})
+	_ = s.flush()
 	for i := range s.Writes {
 		w := &s.Writes[i]
 		result, read := s.stored[string(w.Name)]
