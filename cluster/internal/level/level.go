@@ -85,6 +85,7 @@ const (
 //   - cache.formerTTLLevel: HSCAN in a script treats a hash whose field TTLs are gone as a plain one
 //   - cache.overwrittenLevel: a value stays that of its origin after GETEX, or a write that has not changed it
 //   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
+//   - script.followedLevel: a script cannot swap database 0 beside follow log or depends
 //   - script.instanceLevel: the top level of a library does not count in the budget of a function
 //   - script.patternsLevel: SORT in a script cannot name keys of origins with BY or GET
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
