@@ -14,9 +14,10 @@ import (
 	"duva/resp"
 )
 
-// makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads. So the next
-// client that needs such a key waits until it is loaded again. If its origin is down, the client gets the stale copy. fits chooses
-// the keys by their line in the settings and their name. ended is called when no client can see the old values any more.
+// makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads.
+// So the next client that needs such a key waits until it is loaded again. If its origin is down, the client gets the
+// stale copy. fits chooses the keys by their line in the settings and their name. ended is called when no client can
+// see the old values any more.
 func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
 	release(a.fetches.table.NoticedAll(func(name string) bool {
 		key := []byte(name)
@@ -24,6 +25,7 @@ func (a *shardActor) makeStale(now cache.Millis, fits func(line int, key []byte)
 		return line >= 0 && fits(line, key)
 	}))
 	a.invalidateNils(fits)
+	a.adoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
 	var o *outdating
 	if a.node.HasLog() {
 		a.fetches.outdating++

@@ -173,6 +173,7 @@ func (u *upkeep) indexable() bool {
 func (u *upkeep) changed(key []byte) {
 	a, k := u.actor, u.actor.node.layout.Key(key)
 	a.invalidateNil(key)
+	a.adoptIndexes()
 	if u.origin.line.TTL == 0 || a.space.Exists(0, &k, a.node.now()) { // without a ttl, an index expects new rows too
 		u.unindexed(key)
 	}

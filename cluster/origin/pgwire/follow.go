@@ -41,7 +41,8 @@ func Triggers(s *Statements, pattern string) string {
 // notifyAll returns the calls which announce that any key of a line may have changed. Releases before 0.4.0 know only
 // the empty notice, which concerns all lines. So it stands between two notices on another channel that name the line.
 func notifyAll(pattern string) string {
-	return fmt.Sprintf("pg_notify('%[1]s_line', '(%08[2]x'), pg_notify('%[1]s', ''), pg_notify('%[1]s_line', ')%08[2]x')",
+	return fmt.Sprintf(
+		"pg_notify('%[1]s_line', '(%08[2]x'), pg_notify('%[1]s', ''), pg_notify('%[1]s_line', ')%08[2]x')",
 		Channel, crc32.ChecksumIEEE([]byte(pattern)))
 }
 

@@ -89,7 +89,8 @@ func (c *conn) Triggers(l *driver.Line) (sql string, err error) {
 		return "", errors.Join(refused, err)
 	}
 	if sql = pgwire.Triggers(ready, l.Settings.Pattern); sql == "" {
-		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)", origin.ErrNoTriggers, pgwire.Channel)
+		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)",
+			origin.ErrNoTriggers, pgwire.Channel)
 	}
 	return sql, nil
 }
