@@ -21,7 +21,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	} else if err != nil {
 		return batch, err
 	}
-	requests := make([]mytable.Request, 0, len(batch))
+	rest, requests := make([]*driver.Load, 0, len(batch)), make([]mytable.Request, 0, len(batch))
 	for _, load := range batch {
 		if line.MayExist(load.Key.Stars) {
 			rest, requests = append(rest, load), append(requests, line.Get(load.Key.Stars))

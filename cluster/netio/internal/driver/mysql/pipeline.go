@@ -60,14 +60,30 @@ func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywi
 	if err := c.Send(out, deadline); err != nil {
 		return 0, err
 	}
-	for i, s := range sent {
-		result, err := c.replies.Result(s, cmp.Or(all[i].MostRows, math.MaxInt))
-		if err != nil && !refusedByServer(err) {
-			return i, err
-		}
-		use(result, err)
+	replies, err := c.readReplies(sent, all)
+	for _, r := range replies {
+		use(r.result, r.refusal)
 	}
-	return len(sent), nil
+	return len(replies), err
+}
+
+type pipelineReply struct {
+	result  mywire.Result
+	refusal error
+}
+
+// readReplies reads the replies to the first requests until the connection fails. The server sends each on its own,
+// and passing them on one by one would wake the node and its clients as many times.
+func (c *conn) readReplies(sent []*mywire.Statement, requests []mytable.Request) ([]pipelineReply, error) {
+	replies := make([]pipelineReply, 0, len(sent))
+	for i, s := range sent {
+		result, err := c.replies.Result(s, cmp.Or(requests[i].MostRows, math.MaxInt))
+		if err != nil && !refusedByServer(err) {
+			return replies, err
+		}
+		replies = append(replies, pipelineReply{result, err})
+	}
+	return replies, nil
 }
 
 // tooLarge refuses a request in place of the server. That would close the connection, which looks like an outage.

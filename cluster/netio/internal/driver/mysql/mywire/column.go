@@ -51,6 +51,7 @@ type Column struct {
 
 	code, decimals byte
 	unsigned       bool
+	definition     string // as the server has sent it
 }
 
 // read reads a definition. extended means that it has the metadata of MariaDB.
@@ -59,9 +60,7 @@ func (c *Column) read(f *fields, extended bool) {
 	for range 4 { // catalog, schema, and two names of the table
 		f.text()
 	}
-	if name := f.text(); c.Name != string(name) {
-		c.Name = string(name)
-	}
+	c.Name = string(f.text())
 	f.text() // the name without AS
 	isJSON := extended && bytes.HasSuffix(f.text(), []byte("\x01\x04json"))
 	_, collation, _ := f.number(), f.fixed(2), f.fixed(4)

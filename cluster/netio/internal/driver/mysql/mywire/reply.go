@@ -56,17 +56,29 @@ func (r *Reader) Statement(order []int) (*Statement, error) {
 	return s, err
 }
 
-// columns reads n definitions. It reuses the names of the expected ones.
+// columns reads n definitions. Each result repeats them, so it returns the expected ones if none has changed.
 func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 	if n == 0 {
 		return nil, nil
 	}
-	all := make([]Column, n)
-	copy(all, expected)
+	all, shared := expected, uint64(len(expected)) == n
+	if !shared {
+		all = make([]Column, n)
+	}
 	for i := range all {
 		f, err := r.next()
-		if all[i].read(&f, r.Greeting.extensions != 0); err != nil || f.err != nil {
-			return nil, cmp.Or(err, f.err)
+		if err != nil {
+			return nil, err
+		}
+		if all[i].definition == string(f.rest) {
+			continue
+		}
+		if shared {
+			all, shared = slices.Clone(all), false
+		}
+		all[i].definition = string(f.rest)
+		if all[i].read(&f, r.Greeting.extensions != 0); f.err != nil {
+			return nil, f.err
 		}
 	}
 	if f, err := r.next(); err != nil || !f.ends() {
@@ -101,6 +113,9 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 	}
 	if result.Columns, err = r.columns(n, result.Columns); err != nil {
 		return result, err
+	}
+	if s != nil {
+		s.Columns = result.Columns
 	}
 	for size := int64(0); ; {
 		switch f, err = r.next(); {
