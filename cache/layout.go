@@ -64,9 +64,15 @@ func (l *Layout) firstAncestor(shard int) int {
 }
 
 // Key computes the hash and the shard of a key. The session does this once for each key of a command.
-func (l *Layout) Key(b []byte) Key {
+func (l *Layout) Key(b []byte) (k Key) {
+	l.SetKey(&k, b)
+	return k
+}
+
+// SetKey is Key with the result in place. The copy of a Key that has just been written stalls the processor.
+func (l *Layout) SetKey(k *Key, b []byte) {
 	slot := Slot(b)
-	return Key{Bytes: b, Hash: hash(b, l.HashKey), Shard: int32(l.Shard(slot)), endSlot: int32(slot + 1)}
+	k.Bytes, k.Hash, k.Shard, k.endSlot = b, hash(b, l.HashKey), int32(l.Shard(slot)), int32(slot+1)
 }
 
 // Key is a key with its hash and shard. Bytes alias the read buffer.

@@ -52,6 +52,14 @@ func crc16(b []byte) (crc uint16) {
 			t[5][b[2]] ^ t[4][b[3]] ^ t[3][b[4]] ^ t[2][b[5]] ^ t[1][b[6]] ^ t[0][b[7]]
 		b = b[8:]
 	}
+	if len(b) >= 4 {
+		crc = t[3][b[0]^byte(crc>>8)] ^ t[2][b[1]^byte(crc)] ^ t[1][b[2]] ^ t[0][b[3]]
+		b = b[4:]
+	}
+	if len(b) >= 2 {
+		crc = t[1][b[0]^byte(crc>>8)] ^ t[0][b[1]^byte(crc)]
+		b = b[2:]
+	}
 	for _, c := range b {
 		crc = crc<<8 ^ t[0][byte(crc>>8)^c]
 	}

@@ -592,6 +592,14 @@ const (
 	nobody  = -2
 )
 
+// appendKey appends a key to keys and returns its owner.
+func appendKey(keys *[]cache.Key, layout *cache.Layout, name []byte) int {
+	*keys = append(*keys, cache.Key{})
+	k := &(*keys)[len(*keys)-1]
+	layout.SetKey(k, name)
+	return layout.Owner(int(k.Shard))
+}
+
 // locate appends the keys of a command to keys and returns their owner, or several.
 func (s *Session) locate(to *Routes, keys *[]cache.Key, cmd *cache.Command, args [][]byte) int {
 	if cmd.Scope == cache.ScopeAll && cmd.FirstKey == 0 && !s.shared.loadsKeys(cmd) {
@@ -599,17 +607,13 @@ func (s *Session) locate(to *Routes, keys *[]cache.Key, cmd *cache.Command, args
 	}
 	layout := s.shared.layoutOf(to)
 	if cmd.HasOneKey() && cmd.Scope != cache.ScopeAll { // most commands
-		k := layout.Key(args[1])
-		*keys = append(*keys, k)
-		return layout.Owner(int(k.Shard))
+		return appendKey(keys, layout, args[1])
 	}
 	owner := nobody
 	n, _ := cmd.CountKeys(args)
 	*keys = slices.Grow(*keys, n)
 	for i := range n {
-		k := layout.Key(args[cmd.KeyAt(args, i)])
-		*keys = append(*keys, k)
-		if o := layout.Owner(int(k.Shard)); owner == nobody {
+		if o := appendKey(keys, layout, args[cmd.KeyAt(args, i)]); owner == nobody {
 			owner = o
 		} else if owner != o {
 			owner = several
