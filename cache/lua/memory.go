@@ -45,13 +45,13 @@ const pieceBytes = 8 << 10
 type pool[T any] struct {
 	piece []T
 	used  int // elements of the piece that belong to values
+	taken int // elements of spare that belong to values
 	first []T // the first piece
 
 	further [][]T
 	closed  bool // the pool hands out no more parts
 
 	spare [8][]T // the first allocations of a run serve the next one, too
-	taken int    // how many of them belong to values
 }
 
 // close also drops the spare memory, which would keep garbage alive.
@@ -108,6 +108,13 @@ func (p *pool[T]) allocate(n int) []T {
 
 // release begins again with the first piece.
 func (p *pool[T]) release() {
+	if p.used|p.taken != 0 || p.first == nil {
+		p.reset()
+	}
+}
+
+// reset is release for a pool that is new or has been used.
+func (p *pool[T]) reset() {
 	if p.first == nil {
 		p.first = make([]T, pieceBytes/int(unsafe.Sizeof(*new(T))))
 		p.piece = p.first

@@ -26,6 +26,9 @@ func (e *Engine) noteFailure() {
 
 // settleErrors counts the last error of a script, unless that is its reply, which begins at from.
 func (e *Engine) settleErrors(reply *resp.Reply, from resp.Mark) {
+	if len(e.errorCode) == 0 {
+		return
+	}
 	if reply.Failed(from, reply.Mark()) && bytes.Equal(reply.Code(from), e.errorCode) {
 		e.errorCode = e.errorCode[:0]
 	}

@@ -196,11 +196,23 @@ func (s *Store) Load(text []byte) (*Script, error) { return s.load(text, false) 
 // Keep is Load for SCRIPT LOAD. Scripts that come by Load never evict such a script.
 func (s *Store) Keep(text []byte) (*Script, error) { return s.load(text, true) }
 
-func (s *Store) load(text []byte, keep bool) (*Script, error) {
+// withText returns the script with a text, or nil.
+func (s *Store) withText(text []byte) *Script {
+	recent := &s.recent[len(text)%len(s.recent)]
+	if script := recent.Load(); script != nil && bytes.Equal(script.Text, text) {
+		return script
+	}
 	s.mutex.RLock()
-	known := s.byText[string(text)]
-	s.mutex.RUnlock()
-	if known != nil {
+	defer s.mutex.RUnlock()
+	script := s.byText[string(text)]
+	if script != nil {
+		recent.Store(script)
+	}
+	return script
+}
+
+func (s *Store) load(text []byte, keep bool) (*Script, error) {
+	if known := s.withText(text); known != nil {
 		if keep {
 			return s.add(known, true), nil
 		}
