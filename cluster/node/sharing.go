@@ -100,7 +100,8 @@ func (s *Sharing) Takes(c *Client) bool { return c.plain && !c.long && s.node.or
 // one short command that can share a round. number is the driver's own number for the client. Add copies the input.
 func (s *Sharing) Add(c *Client, number int, input []byte) bool {
 	n, one := s.node, &s.single
-	if !s.Takes(c) || n.pauses.still() || !c.sess.Aim(one, input) || n.Awaited() && one.Cmd.Categories&(cache.CategoryList|cache.CategorySortedSet|cache.CategoryStream) != 0 {
+	const mayWake = cache.CategoryList | cache.CategorySortedSet | cache.CategoryStream | cache.CategoryScripting
+	if !s.Takes(c) || n.pauses.still() || !c.sess.Aim(one, input) || n.Awaited() && one.Cmd.Categories&mayWake != 0 {
 		return false // a new value for a waiting client would stop the batch for all others
 	}
 	if len(s.filled) == 0 {

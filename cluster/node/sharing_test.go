@@ -182,3 +182,24 @@ func (d *sharer) do(c *node.Client, in []byte) string {
 	d.alone(c, in)
 	return string(d.parts) + string(d.reply.Bytes())
 }
+
+func TestBriefScriptsOfSeveralClientsShareARound(t *testing.T) {
+	d := newSharer(t)
+	all := []*node.Client{d.connect(), d.connect(), d.connect()}
+	admin := d.connect()
+	for _, c := range all {
+		d.do(c, request("PING"))
+	}
+	draw := request("EVAL", "redis.call('sadd', KEYS[1], math.random()) return redis.call('scard', KEYS[1])", "1", "k")
+	assert.False(t, d.add(all[0], 0, draw), "nobody knows yet how long it takes")
+	assert.Equal(t, ":1\r\n", d.do(admin, draw))
+	for i, c := range all {
+		assert.True(t, d.add(c, i, draw))
+	}
+	assert.Equal(t, []string{":2\r\n", ":3\r\n", ":4\r\n"}, d.replies(all...), "each has its own random number")
+	assert.Contains(t, d.do(admin, request("INFO", "commandstats")), "cmdstat_eval:calls=4,")
+
+	d.do(admin, request("ACL", "SETUSER", "default", "-sadd"))
+	assert.Contains(t, d.do(all[0], draw), "no permissions")
+	assert.False(t, d.add(all[0], 0, draw), "a shared round does not check the rights of a user")
+}

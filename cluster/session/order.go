@@ -77,8 +77,10 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return !r.spreadsWith(target) || !s.ordersShards()
 	}
 	t := s.shared.traits[cmd.ID]
-	if t&lasts != 0 && s.shared.isBriefScript(cmd) { // the rows of scripts share an id
-		t = acts | fetches
+	if t&lasts != 0 {
+		if p, _ := script.Of(cmd); p != nil { // the rows of scripts share an id
+			t = s.shared.scriptTraits(p)
+		}
 	}
 	if cmd.Flags&cache.Write != 0 {
 		t |= logs
@@ -97,12 +99,20 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 	return true
 }
 
-// isBriefScript reports whether a row is that of a script which only runs a few brief commands. TIME and PUBLISH are
+// scriptTraits returns the traits of a script. It is brief if it only runs a few brief commands. TIME and PUBLISH are
 // not among those, because they would show in which order the batches of a round run.
-func (sh *Shared) isBriefScript(row *cache.Command) bool {
-	p, _ := script.Of(row)
-	return p != nil && p.Straight() &&
-		!slices.ContainsFunc(p.Commands, func(cmd *cache.Command) bool { return sh.traits[cmd.ID]&lasts != 0 })
+func (sh *Shared) scriptTraits(p *script.Script) traits {
+	if !p.Straight() {
+		return acts | lasts
+	}
+	t := acts
+	for _, cmd := range p.Commands {
+		t |= sh.traits[cmd.ID]
+	}
+	if t&asksFetch != 0 {
+		return t&^asksFetch | fetches
+	}
+	return t
 }
 
 func isGet(option []byte) bool { return cache.Is(option, "get") }

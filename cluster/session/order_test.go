@@ -77,6 +77,7 @@ func TestScriptsOfBriefCommandsShareARound(t *testing.T) {
 	for text, want := range map[string][]int{
 		"redis.call([[incr]],KEYS[1])":                      {2},
 		"redis.call([[smembers]],KEYS[1])":                  {1, 1},
+		"return(string.rep([[x]],1e6))":                     {1, 1},
 		"redis.call([[time]])":                              {1, 1},
 		"redis.call([[publish]],[[c]],[[x]])":               {1, 1},
 		"repeat(type)(1)until(redis.call([[ttl]],KEYS[1]))": {1, 1},
@@ -86,5 +87,14 @@ func TestScriptsOfBriefCommandsShareARound(t *testing.T) {
 		assert.Equal(t, []int{1, 1}, roundLengths(c, pipeline), "%s has never run", text)
 		c.do(lines(pipeline))
 		assert.Equal(t, want, roundLengths(c, pipeline), text)
+	}
+}
+
+func TestOnlyScriptsThatMayReturnValuesShortenARound(t *testing.T) {
+	for command, want := range map[string][]int{"incr": {40}, "get": {briefFetches, 40 - briefFetches}} {
+		c, call := newWorld().connect(), "EVAL redis.call([["+command+"]],KEYS[1]) 1 "
+		two := call + "a / " + call + "bar"
+		c.do(lines(two))
+		assert.Equal(t, want, roundLengths(c, two+strings.Repeat(" / "+two, 19)), command)
 	}
 }

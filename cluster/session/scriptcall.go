@@ -142,7 +142,7 @@ func (r *Round) noteDenials(c *call) {
 	if in == nil || len(in.Denials) == 0 {
 		return
 	}
-	s := r.invocations[0].session // only a shared round has several sessions, and it has no scripts
+	s := r.invocations[0].session // only a shared round has several sessions, and it has no invocations
 	for _, d := range in.Denials {
 		denial := acl.NewDenial(denialReasons[d.Of], false, []byte(d.Object), string([]byte(in.Conditions.User)))
 		denial.Scripted = true

@@ -23,8 +23,9 @@ type Single struct {
 	Target int     // of all its keys: see Round.Targets
 	Routes *Routes // by which Aim has chosen the target
 
-	args [][]byte // they alias the input
-	keys []cache.Key
+	args  [][]byte // they alias the input
+	keys  []cache.Key
+	trial Round // in which sharedRow prepares a script
 }
 
 // Plain reports whether a command of the session may join a shared round. Only rounds of the session itself change the answer.
@@ -46,13 +47,20 @@ func (s *Session) Aim(a *Single, input []byte) bool {
 		return false
 	}
 	cmd := s.shared.Table.Lookup(args[0])
-	if cmd == nil || cmd.Sub != nil || !cmd.AllowsArity(len(args)) || cmd.Scope != cache.ScopeKeys || cmd.Flags&cache.Blocking != 0 {
+	if cmd == nil || cmd.Sub != nil || !cmd.AllowsArity(len(args)) || cmd.Flags&cache.Blocking != 0 {
 		return false
 	}
 	if !s.allows(cmd, args) || s.shared.Names != nil && s.shared.Names.Hides(cmd) {
 		return false
 	}
-	a.Cmd, a.Routes, a.keys = cmd, s.adopt(), a.keys[:0]
+	a.Routes = s.adopt()
+	if cmd.Scope == cache.ScopeScript && a.Routes == nil && !s.shared.Logged() { // a log batches scripts by itself
+		cmd = s.sharedRow(&a.trial, cmd, args)
+	}
+	if cmd.Scope != cache.ScopeKeys {
+		return false
+	}
+	a.Cmd, a.keys = cmd, a.keys[:0]
 	if a.Routes != nil {
 		if text, waits := s.redirect(a.Routes, cmd, args); text != "" || waits {
 			return false
@@ -63,6 +71,22 @@ func (s *Session) Aim(a *Single, input []byte) bool {
 		a.Target = shardOf(a.keys)
 	}
 	return a.Target != several && len(a.keys) > 0
+}
+
+// sharedRow returns the row of a script that is brief and needs no facts of its client. Otherwise it returns cmd.
+func (s *Session) sharedRow(trial *Round, cmd *cache.Command, args [][]byte) *cache.Command {
+	if s.bound || s.trusted() {
+		return cmd
+	}
+	if p, fault := s.scriptOf(cmd, args); fault != "" || s.shared.scriptTraits(p)&lasts != 0 {
+		return cmd
+	}
+	row, _, fault := s.prepare(trial, cmd, args, false)
+	if fault != "" || trial.invoked > 0 {
+		trial.resetInvocations()
+		return cmd
+	}
+	return row
 }
 
 // Full reports whether no other session can join the shared round.
