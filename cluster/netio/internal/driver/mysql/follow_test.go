@@ -55,6 +55,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 				t.Run(name, func(t *testing.T) { test(newFixture(t, server.Database(t).URL(""))) })
 			}
 			run("spellings", aRowHasOneKey)
+			run("shared queries", theKeysOfABatchShareQueries)
 			run("batches", aBatchIsStoredWholeAndOnce)
 			run("hot key", aRepeatedKeyTakesOneRoundTrip)
 			run("values", eachTypeIsWrittenAsItIsRead)

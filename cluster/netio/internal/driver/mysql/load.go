@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"time"
@@ -21,13 +22,20 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	} else if err != nil {
 		return batch, err
 	}
-	rest, requests := make([]*driver.Load, 0, len(batch)), make([]mytable.Request, 0, len(batch))
+	rest = make([]*driver.Load, 0, len(batch))
 	for _, load := range batch {
 		if line.MayExist(load.Key.Stars) {
-			rest, requests = append(rest, load), append(requests, line.Get(load.Key.Stars))
+			rest = append(rest, load)
 		} else {
 			load.Done(origin.Found{Unasked: true}, nil)
 		}
+	}
+	if len(rest) > 1 && line.HasTable() {
+		rest, err = c.loadTogether(line, rest)
+	}
+	requests := make([]mytable.Request, len(rest))
+	for i, load := range rest {
+		requests[i] = line.Get(load.Key.Stars)
 	}
 	var doubts, again []*driver.Load
 	for len(rest) > 0 && err == nil {
@@ -57,6 +65,46 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 		return c.Load(again)
 	}
 	return append(again, rest...), err
+}
+
+// loadTogether loads many rows of a table with each query, because the server sends each reply on its own, and that
+// costs both sides more than a row does. It returns the loads without a result. Those of a query that the server has
+// refused or warned of are among them: only a query of their own shows which key is at fault.
+func (c *conn) loadTogether(line *describedLine, loads []*driver.Load) (rest []*driver.Load, err error) {
+	var groups [][]*driver.Load
+	var requests []mytable.Request
+	for len(loads) > 0 {
+		group := firstGroup(loads)
+		stars := make([][]byte, 0, 2*len(group)*len(group[0].Key.Stars))
+		for _, load := range group {
+			stars = append(stars, load.Key.Stars...)
+		}
+		groups, requests, loads = append(groups, group), append(requests, line.GetAll(stars)), loads[len(group):]
+	}
+	for len(groups) > 0 && err == nil {
+		_, err = c.pipeline(requests, groups[0][0].Deadline, func(r mywire.Result, refusal error) {
+			for _, load := range groups[0] {
+				if refusal == nil && r.Warnings == 0 {
+					c.complete(line, load, r, nil)
+				} else {
+					rest = append(rest, load)
+				}
+			}
+			groups, requests = groups[1:], requests[1:]
+		})
+	}
+	return append(rest, slices.Concat(groups...)...), err
+}
+
+// firstGroup returns the first loads that can share a query. Their keys differ, so that each value has its own memory.
+func firstGroup(loads []*driver.Load) []*driver.Load {
+	for i, load := range loads {
+		sameKey := func(l *driver.Load) bool { return bytes.Equal(l.Key.Name, load.Key.Name) }
+		if i == mytable.MostKeys || slices.ContainsFunc(loads[:i], sameKey) {
+			return loads[:i]
+		}
+	}
+	return loads
 }
 
 // complete reports the result of a load.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/mysql/mytable"
 	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/origin"
@@ -222,4 +223,40 @@ func aKeyColumnCanBeRenamed(db *fixture) {
 	db.sql("ALTER TABLE t RENAME COLUMN b TO c")
 	db.mustStore(0, db.set("1", `{"n":2}`))
 	assert.Equal(db, `{"c":1,"n":2}`, string(db.load("1").Value))
+}
+
+func theKeysOfABatchShareQueries(db *fixture) {
+	db.sql(`CREATE TABLE t (id bigint, name varchar(9) CHARSET latin1, v int, PRIMARY KEY (id, name));
+INSERT t VALUES (1, 'Ann', 1), (1, 'Bob', 2), (9007199254740992, 'Ann', 3), (9007199254740993, 'Ann', 4)`)
+	db.open("*:*", "table t columns v timeout 1m")
+	db.deadline = time.Now().Add(time.Minute)
+	load := func(keys ...string) (values []string) {
+		values, batch := make([]string, len(keys)), make([]*driver.Load, len(keys))
+		for i, key := range keys {
+			batch[i] = &driver.Load{Line: db.line, Key: db.key(key), Deadline: db.deadline}
+			batch[i].Done = func(f origin.Found, err error) {
+				assert.NoError(db, err, key)
+				values[i] += "=" + string(f.Value)
+			}
+		}
+		rest, err := db.conn.Load(batch)
+		require.NoError(db, err)
+		require.Empty(db, rest)
+		return values
+	}
+	queries := func() (n int) {
+		results, err := db.run(mytable.Request{SQL: "SHOW SESSION STATUS LIKE 'Com_stmt_execute'"})
+		require.NoError(db, err)
+		_, _ = fmt.Sscan(string(results[0].Rows[0][1]), &n)
+		return n
+	}
+	assert.Equal(db, []string{"=1", "=", "=", "=2", "=1"}, load("1:Ann", "1:😀", "1:\xff", "1:Bob", "1:Ann"))
+	keys := []string{"1:ann", "1:Bob", "1:Ann ", "9007199254740993:Ann", "9007199254740994:Ann", "1x:Ann", "1:Ann"}
+	want := []string{"=", "=2", "=", "=4", "=", "=", "=1"}
+	for i := range mytable.MostKeys {
+		keys, want = append(keys, fmt.Sprint(i, ":Eve")), append(want, "=")
+	}
+	before := queries()
+	assert.Equal(db, want, load(keys...))
+	assert.Less(db, queries()-before, 5) // two, and the description of the table may be due
 }

@@ -21,8 +21,9 @@ type Line struct {
 	get      string          // with a table, its result has the key and then the value
 	stars    []mywire.Column // what the stars stand for; nil: that is not known
 
-	table      string // as SQL; "": get is the user's
-	where      string // finds the row of a key, and perhaps one that the collation takes for equal
+	table      string   // as SQL; "": get is the user's
+	where      string   // finds the row of a key, and perhaps one that the collation takes for equal
+	gets       []string // gets[i] is get for 1<<i keys
 	engine     string
 	columns    map[string]rows.Column
 	enumerated bool // the key has an ENUM or SET, which sorts in another order than it compares
@@ -62,8 +63,9 @@ func OfTable(run Session, settings *config.Origin, schema, name string) (*Line, 
 		return nil, cmp.Or(err, errUnexpected)
 	}
 	l.stars = empty.Columns[:len(key)]
-	l.where = " WHERE " + l.compare(len(key), "=")
+	l.where = " WHERE " + l.compare(0, len(key), "=")
 	l.get += l.where
+	l.widenGet()
 	return l, nil
 }
 
@@ -95,15 +97,15 @@ func (l *Line) describe(run Session, schema, name string) (key []string, err err
 }
 
 // compare returns the condition that the first n columns of the key equal their parameters, but for the last of them,
-// which has its own operator.
-func (l *Line) compare(n int, last string) string {
+// which has its own operator. The statement has a number of other parameters before.
+func (l *Line) compare(before, n int, last string) string {
 	all := make([]string, n)
 	for i := range all {
 		operator := "="
 		if i == n-1 {
 			operator = last
 		}
-		all[i] = quote(l.stars[i].Name) + " " + operator + " " + parameter(&l.stars[i], i+1)
+		all[i] = quote(l.stars[i].Name) + " " + operator + " " + parameter(&l.stars[i], before+i+1)
 	}
 	return strings.Join(all, " AND ")
 }
@@ -131,7 +133,7 @@ func (l *Line) List(run Session, after []byte, n int) (found [][][]byte, next []
 	}
 	var behind []string
 	for i := range last {
-		behind = append(behind, l.compare(i+1, ">"))
+		behind = append(behind, l.compare(0, i+1, ">"))
 	}
 	page, err := run.one(fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %[1]s LIMIT %[4]d",
 		QuoteAll(namesOf(l.stars)), l.table, cmp.Or(strings.Join(behind, " OR "), "TRUE"), n), last...)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,31 @@ func (l *Line) Get(stars [][]byte) Request {
 		return Request{SQL: l.get, Args: stars}
 	}
 	return Request{SQL: l.get, Args: stars, MostRows: max(l.settings.Rows, 1) + 1}
+}
+
+// MostKeys is the number of keys in a request of GetAll. Further keys need another request.
+const MostKeys = 16
+
+// widenGet sets gets. Only powers of two have a statement, because the server limits the prepared ones.
+func (l *Line) widenGet() {
+	for keys, sql := 1, l.get; keys <= MostKeys; keys++ {
+		if keys&(keys-1) == 0 {
+			l.gets = append(l.gets, sql)
+		}
+		sql += " OR " + l.compare(keys*len(l.stars), len(l.stars), "=")
+	}
+}
+
+// HasTable reports whether the line has the option table.
+func (l *Line) HasTable() bool { return l.table != "" }
+
+// GetAll is Get for several keys of a table, whose stars are given end to end. Found picks each row from the result.
+func (l *Line) GetAll(stars [][]byte) Request {
+	size := bits.Len(uint(len(stars)/len(l.stars) - 1))
+	for len(stars) < len(l.stars)<<size {
+		stars = append(stars, stars[:len(l.stars)]...)
+	}
+	return Request{SQL: l.gets[size], Args: stars}
 }
 
 // Misfit reports whether the error of a load means that its key cannot exist.
