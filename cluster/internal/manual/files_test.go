@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheTableOfFilesIsFresh(t *testing.T) {
-	file := filepath.Join(top, ".docs", "deploy.md")
+	file := filepath.Join(top, ".docs", "reference", "files.md")
 	page, err := os.ReadFile(file)
 	require.NoError(t, err)
 	table := regexp.MustCompile(`\| file \| written by .*\n(\|.*\n)*`)
@@ -27,6 +27,6 @@ func TestTheTableOfFilesIsFresh(t *testing.T) {
 func TestNoMessageSpellsOutTheFilesOfTheLog(t *testing.T) {
 	list := regexp.MustCompile(datadir.Super + "`?(,| and) `?" + datadir.Log + `\b`)
 	for name, text := range read(t, `\.(go|md)$`) {
-		assert.Empty(t, list.FindString(text), "%s: use datadir.LogFiles, or link to the table in deploy.md", name)
+		assert.Empty(t, list.FindString(text), "%s: use datadir.LogFiles, or link to reference/files.md", name)
 	}
 }
