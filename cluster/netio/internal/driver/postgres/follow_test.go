@@ -207,6 +207,14 @@ func TestFollowReportsEachChangeToItsLineBeforeSyncEnds(t *testing.T) {
 			{parts, "UPDATE parts SET id = 11", "p:1 p:11"},
 			{parts, "ALTER TABLE parts DETACH PARTITION late", "all"},
 			{orders, "ALTER TYPE step RENAME ATTRIBUTE s TO state", "all"},
+			{plain, "BEGIN; ALTER TABLE t RENAME v TO w; ALTER TABLE t RENAME w TO v; COMMIT", "all"},
+			{plain, "BEGIN; ALTER TABLE t RENAME TO u; ALTER TABLE u RENAME TO t; COMMIT", "all"},
+			{orders, `BEGIN; ALTER TYPE state RENAME VALUE 'shipped' TO 'x';
+				ALTER TYPE state RENAME VALUE 'x' TO 'shipped'; COMMIT`, "all"},
+			{orders, `BEGIN; ALTER TYPE step RENAME ATTRIBUTE state TO s;
+				ALTER TYPE step RENAME ATTRIBUTE s TO state; COMMIT`, "all"},
+			{parts, `BEGIN; ALTER TABLE parts DETACH PARTITION early;
+				ALTER TABLE parts ATTACH PARTITION early FOR VALUES FROM (0) TO (10); COMMIT`, "all"},
 		} {
 			assert.Equal(t, tt.want, tt.of.after(tt.sql), tt.sql)
 			for _, w := range all {

@@ -13,7 +13,8 @@ current_setting('IntervalStyle'), current_setting('bytea_output'), current_setti
 // change, and when its announcements are switched off or on. These come from the log of a server, or from triggers if
 // the server is nil.
 //
-// A migration that is undone before the next query may leave no trace, such as a partition that comes and goes.
+// The xmin of a catalog's row reveals a migration that was undone before the query. That of a table's row type stands
+// for its name, because pg_class also changes with each GRANT. A partition that comes and goes leaves no trace.
 func Fingerprint(s *Server) string {
 	announcements := ofTriggers
 	if s != nil {
@@ -39,13 +40,14 @@ const (
 	FROM pg_type y WHERE y.oid = types.oid)) part WHERE part >= 16384)`
 
 	ofTypes = `ARRAY(SELECT concat(
-	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = types.oid ORDER BY oid),
-	ARRAY(SELECT attname FROM pg_attribute
+	ARRAY(SELECT xmin FROM pg_enum WHERE enumtypid = types.oid ORDER BY oid),
+	ARRAY(SELECT xmin FROM pg_attribute
 		WHERE attrelid = (SELECT typrelid FROM pg_type y WHERE y.oid = types.oid) ORDER BY attnum))
 FROM types ORDER BY oid)`
 
 	ofTable = `c.oid, c.relfilenode, (SELECT xmin FROM pg_partitioned_table WHERE partrelid = c.oid),
-	ARRAY(SELECT concat_ws(' ', attname, atttypid, atttypmod, attcollation, attgenerated,
+	(SELECT xmin FROM pg_type y WHERE y.oid = c.reltype),
+	ARRAY(SELECT concat_ws(' ', xmin,
 		(SELECT oid FROM pg_attrdef WHERE attgenerated <> '' AND adrelid = attrelid AND adnum = attnum))
 		FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
 	ARRAY(SELECT concat(indkey, indisprimary, indimmediate) FROM pg_index
