@@ -18,6 +18,8 @@ type sortRequest struct {
 	unsorted          bool // BY has no star: the elements keep their order
 	get               [][]byte
 	stores            bool
+
+	lacks func(Key) bool // only in a trial: see PatternKeys
 }
 
 // parseSort reads the options. If one is wrong, it returns the error.
@@ -90,48 +92,18 @@ func runSort(s *Space, c *Call) {
 		return
 	}
 	it, found := s.lookupRead(c, &c.Keys[0])
-	var v types.Container
-	if found {
-		if it.kind() != KindList && it.kind() != KindSet && it.kind() != KindSortedSet {
-			c.Reply.Error(errWrongType)
-			return
-		}
-		v = s.source(c, it)
-		if it.kind() == KindSet && r.unsorted && (r.stores || c.Marks&Scripted != 0) { // the order of the result must not depend on that of the set
-			r.unsorted, r.alpha, r.by = false, true, nil
-		}
-	}
-	from := int(min(max(r.offset, 0), int64(v.Len())))
-	n := v.Len() - from
-	if r.count >= 0 {
-		n = int(min(int64(n), r.count))
-	}
 	var list [][]byte
-	switch {
-	case !found:
-	case r.unsorted && it.kind() != KindSet && r.descending:
-		list = s.elements(c, it.kind(), &v, v.Len()-1-from, n, true)
-	case r.unsorted:
-		list = s.elements(c, it.kind(), &v, from, n, false)
-	default:
-		var ok bool
-		list = s.elements(c, it.kind(), &v, 0, v.Len(), false)
-		if s.refusesUnloaded(c, list, r.by) {
+	if found {
+		if list, text = s.sortResult(c, &r, it); text != "" {
+			c.Reply.Error(text)
 			return
 		}
-		if list, ok = s.sorted(c, &r, list, from, n); !ok {
-			c.Reply.Error("ERR One or more scores can't be converted into double")
-			return
-		}
-	}
-	if s.refusesUnloaded(c, list, r.get...) {
-		return
 	}
 	if r.stores {
 		s.storeSorted(c, &c.Keys[1], list, &r)
 		return
 	}
-	c.Reply.Array(n * max(1, len(r.get)))
+	c.Reply.Array(len(list) * max(1, len(r.get)))
 	p := patternLookup{s: s, c: c}
 	var ahead forecast
 	for i, element := range list {
@@ -154,6 +126,38 @@ func runSort(s *Space, c *Call) {
 		}
 		s.pause(c, 1+lookupWork*len(r.get))
 	}
+}
+
+// sortResult returns the elements of a SORT's result in their order, or its error.
+func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fault string) {
+	if it.kind() != KindList && it.kind() != KindSet && it.kind() != KindSortedSet {
+		return nil, errWrongType
+	}
+	v := s.source(c, it)
+	if it.kind() == KindSet && r.unsorted && (r.stores || c.Marks&Scripted != 0) {
+		r.unsorted, r.alpha, r.by = false, true, nil // the order of the result must not depend on that of the set
+	}
+	from := int(min(max(r.offset, 0), int64(v.Len())))
+	n := v.Len() - from
+	if r.count >= 0 {
+		n = int(min(int64(n), r.count))
+	}
+	switch {
+	case r.unsorted && it.kind() != KindSet && r.descending:
+		list = s.elements(c, it.kind(), &v, v.Len()-1-from, n, true)
+	case r.unsorted:
+		list = s.elements(c, it.kind(), &v, from, n, false)
+	default:
+		var ok bool
+		list = s.elements(c, it.kind(), &v, 0, v.Len(), false)
+		if fault = s.unloadedFault(c, r, list, r.by); fault != "" {
+			return nil, fault
+		}
+		if list, ok = s.sorted(c, r, list, from, n); !ok {
+			return nil, "ERR One or more scores can't be converted into double"
+		}
+	}
+	return list, s.unloadedFault(c, r, list, r.get...)
 }
 
 // elements returns n elements of a container from a rank on, or backwards from it.
@@ -188,7 +192,7 @@ func (s *Space) elements(c *Call, kind Kind, v *types.Container, rank, n int, ba
 func (s *Space) sorted(c *Call, r *sortRequest, list [][]byte, from, n int) (part [][]byte, ok bool) {
 	o := s.beginOrder(c, len(list))
 	o.tie = func(a, b uint32) int { return bytes.Compare(list[a], list[b]) }
-	p := patternLookup{s: s, c: c}
+	p := patternLookup{s: s, c: c, peeks: r.lacks != nil}
 	var weights [][]byte // for ALPHA and BY
 	var copies keeper
 	ok = true

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Nobody loads the keys that the patterns of SORT name, because they are not known before the command runs. So SORT is
-// refused if it would take such a key for absent although its origin may have it.
+// The keys that the patterns of SORT name are not among those that are loaded for a call. So SORT is refused if it
+// would take such a key for absent although its origin may have it.
 
 // patternOrigins is an optional interface of Origins.
 type patternOrigins interface {
@@ -16,35 +16,50 @@ type patternOrigins interface {
 	Unloaded(c *Call, k *Key) bool
 }
 
-// refusesUnloaded writes an error if patterns name a key for the elements that is not loaded, and reports if it has.
-func (s *Space) refusesUnloaded(c *Call, elements [][]byte, patterns ...[]byte) bool {
-	if !s.HasOrigins() || c.DB != 0 {
-		return false
+// unloadedFault returns an error if patterns name a key for the elements that is not loaded, or "".
+func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (fault string) {
+	if r.lacks == nil && (!s.HasOrigins() || c.DB != 0) {
+		return ""
 	}
-	p, fault := patternLookup{s: s, c: c}, ""
+	p := patternLookup{s: s, c: c}
 	for _, pattern := range patterns {
 		prefix, suffix, _, names := cutPattern(pattern)
 		for i := 0; names && i < len(elements); i++ {
 			k := p.key(prefix, elements[i], suffix)
-			origins, ok := s.store(&k).origins.(patternOrigins)
-			if ok && !s.Exists(0, &k, c.Now) && origins.Unloaded(c, &k) && fault == "" {
+			if s.unloaded(c, r, k) && fault == "" {
 				fault = fmt.Sprintf("ORIGIN refused: SORT needs the key %.100q, which is not in the cache; "+
 					"read such keys first, or use ORIGIN FILL", k.Bytes)
 			}
 			s.pause(c, lookupWork)
 		}
 	}
-	if fault != "" {
-		c.Reply.Error(fault)
-	}
-	return fault != ""
+	return fault
 }
 
-// PatternRefusal returns the error for a SORT whose BY or GET may name keys with the pattern of an origin, or "". It is
-// for calls whose effect must not depend on what a replica knows about missing keys.
-func (c *Call) PatternRefusal(origin string) string {
+// unloaded reports whether a SORT lacks a key that one of its patterns names.
+func (s *Space) unloaded(c *Call, r *sortRequest, k Key) bool {
+	if r.lacks != nil {
+		return r.lacks(k)
+	}
+	origins, ok := s.store(&k).origins.(patternOrigins)
+	return ok && !s.Exists(0, &k, c.Now) && origins.Unloaded(c, &k)
+}
+
+// PatternKeys calls lacks for each key that a SORT would read for BY at some time. If none is lacking, it does the same
+// for GET. It changes nothing. The bytes of a key are valid only during the call of lacks.
+func (s *Space) PatternKeys(c *Call, now Millis, lacks func(Key) bool) {
+	trial := &Call{Cmd: c.Cmd, Args: c.Args, Keys: c.Keys, DB: c.DB, Marks: c.Marks, Now: now}
+	r, text := parseSort(c.Cmd, c.Args)
+	r.lacks = lacks
+	if it, found := s.find(trial, &c.Keys[0]); found && text == "" {
+		s.sortResult(trial, &r, it)
+	}
+}
+
+// PatternsOverlap reports whether a call is a SORT whose BY or GET may name keys with the pattern of an origin.
+func (c *Call) PatternsOverlap(origin string) bool {
 	if c.DB != 0 || c.Cmd.Name != "sort" && c.Cmd.Name != "sort_ro" {
-		return ""
+		return false
 	}
 	r, text := parseSort(c.Cmd, c.Args)
 	parts := strings.Split(origin, "*")
@@ -54,9 +69,5 @@ func (c *Call) PatternRefusal(origin string) string {
 		return names && (bytes.HasPrefix(prefix, first) || bytes.HasPrefix(first, prefix)) &&
 			(bytes.HasSuffix(suffix, last) || bytes.HasSuffix(last, suffix))
 	}
-	if text != "" || !overlaps(r.by) && !slices.ContainsFunc(r.get, overlaps) {
-		return ""
-	}
-	return "ORIGIN refused: SORT cannot load keys of " + origin + " for BY or GET; send it without STORE, " +
-		"and outside of scripts"
+	return text == "" && (overlaps(r.by) || slices.ContainsFunc(r.get, overlaps))
 }

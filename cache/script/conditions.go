@@ -243,7 +243,7 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	return e.checkPatterns(c)
 }
 
-// patternsLevel is the first level on which a script cannot name keys of origins by the patterns of SORT.
+// patternsLevel is the first level on which the patterns of SORT cannot name a key that nobody has tried to load.
 const patternsLevel = 6
 
 // checkPatterns returns the error for such a SORT, or "". Without a log, the command itself looks for missing keys.
@@ -251,9 +251,17 @@ func (e *Engine) checkPatterns(c *cache.Call) (fault string) {
 	if !e.store.Logged.Load() || e.call.Below(patternsLevel) {
 		return ""
 	}
-	for i := 0; i < len(e.guard.origins) && fault == ""; i++ {
-		fault = c.PatternRefusal(e.guard.origins[i].pattern)
+	if !slices.ContainsFunc(e.guard.origins, func(o originLine) bool { return c.PatternsOverlap(o.pattern) }) {
+		return ""
 	}
+	e.space.PatternKeys(c, c.Now, func(k cache.Key) (lacks bool) {
+		e.spend(1)
+		line := e.guard.lineOf(k.Bytes)
+		if line != nil && !e.space.Exists(0, &k, c.Now) && !e.declares(k.Bytes) {
+			fault = max(fault, line.undeclared()) // neither this nor the work may depend on the order of a set
+		}
+		return fault != ""
+	})
 	return fault
 }
 

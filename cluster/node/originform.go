@@ -92,13 +92,6 @@ func (n *Node) formsWord() []byte {
 
 // refusal returns the error for a write of a client that must not enter the log, or "".
 func (f *flights) refusal(c *cache.Call, now cache.Millis) string {
-	if sortStores(c) {
-		for _, o := range f.node.presentOrigins() {
-			if fault := c.PatternRefusal(o.line.Pattern); fault != "" {
-				return fault
-			}
-		}
-	}
 	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
 		k := &c.Keys[i]
 		n := f.node.fetchesOf(k).table.Line(k.Bytes)
@@ -122,18 +115,4 @@ func (f *flights) refusal(c *cache.Call, now cache.Millis) string {
 		}
 	}
 	return ""
-}
-
-func sortStores(c *cache.Call) bool { return c.Cmd.Name == "sort" && len(c.Keys) > 1 }
-
-// Unloaded reports whether a SORT must fail because the origin may have a missing key. The key is loaded for the next
-// attempt. Replicas must agree on a call that has an effect, so cache.Call.PatternRefusal decides about those instead.
-func (l *fetches) Unloaded(c *cache.Call, k *cache.Key) bool {
-	u := l.upkeepOf(k.Bytes)
-	replicated := l.actor.node.HasLog() && (sortStores(c) || c.Marks&cache.Scripted != 0)
-	if u == nil || replicated || l.table.IsAbsent(k.Bytes, c.Now) {
-		return false
-	}
-	u.want(k.Bytes)
-	return true
 }

@@ -29,6 +29,8 @@ type flights struct {
 	owners []int     // of the keys in the log
 	all    []*flight // the oldest first
 	next   *flight   // the entry that is being closed; nil: it writes no key of an origin yet
+
+	announcing bool // a record of announceCleanups is in flight
 }
 
 type flight struct {
@@ -242,6 +244,9 @@ func (f *flights) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	b := r.Batch
 	if c != b.First && b.Borrows() { // the first call runs as a read, because an entry cannot use a loan
 		return commit.Wait
+	}
+	if d := f.loadForSorts(b, c, now); d != commit.Proceed {
+		return d
 	}
 	if requestOf(r).client == nil || !f.through(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {
 		return commit.Proceed

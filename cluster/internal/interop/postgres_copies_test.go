@@ -71,7 +71,11 @@ func TestNoExistingRowReadsAsAbsent(t *testing.T) {
 			"SORT_RO|l|BY|t:*->v|ALPHA",
 			"SORT|l|GET|t:*->v",
 		} {
-			runRowSteps(t, s, p, []rowStep{{"RPUSH|l|" + strconv.Itoa(3+i), ":"}, {command, "ORIGIN refused: SORT"}})
+			want := "ORIGIN refused"
+			if i == 0 && strings.Contains(p.ask("CONFIG", "GET", "appendonly"), "yes") {
+				want = ":3" // the keys are loaded before the command enters the log
+			}
+			runRowSteps(t, s, p, []rowStep{{"RPUSH|l|" + strconv.Itoa(3+i), ":"}, {command, want}})
 		}
 		p.until("the loads for the next attempt", func() bool {
 			return p.ask("SORT", "l", "LIMIT", "1", "2", "GET", "t:*->v") == "*2\r\n$1\r\na\r\n$-1\r\n"
