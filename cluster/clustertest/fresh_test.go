@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -168,5 +169,113 @@ func TestScenarioALeaderWithoutAMajorityCannotSync(t *testing.T) {
 			}
 		}
 		assert.Regexp(t, "^-(TRYAGAIN|ORIGIN) ", w.talk(leader).do("ORIGIN", "SYNC", "1000", rowKey(0)))
+	})
+}
+
+// syncedRows is replicatedRows with the option lag.
+func syncedRows(reads string) Plan {
+	p := replicatedRows
+	p.Synced, p.Reads = true, reads
+	return p
+}
+
+func TestScenarioNoNodeServesARowThatACrashedLeaderHasMissed(t *testing.T) { // origin:O20
+	simtest.Slow(t)
+	runQuiet(t, syncedRows(""), func(t *testing.T, w *World) {
+		old, all := w.leaderOf(0), []string(nil)
+		for i := range 3000 { // their cleanup needs several entries
+			all = append(all, rowKey(i))
+			w.rows.versions[rowKey(i)] = 1
+		}
+		for keys := range slices.Chunk(all, 300) {
+			require.Contains(t, w.talk(old).do(append([]string{"MGET"}, keys...)...), "v1")
+		}
+		old.crash(false)
+		for _, key := range all {
+			w.rows.versions[key]++
+		}
+		var readers []*talk
+		for _, s := range w.others(old) { // these reads wait for the election
+			single, whole := w.talk(s), w.talk(s)
+			for _, command := range []string{"PING", "DBSIZE", "MGET row:1 row:2 row:3"} {
+				single.send(strings.Fields(command)...)
+			}
+			for _, command := range []string{"MULTI", "MGET row:4 row:5 row:6", "EXEC"} {
+				whole.send(strings.Fields(command)...)
+			}
+			readers = append(readers, single, whole)
+		}
+		for _, c := range readers {
+			assert.Contains(t, c.reply(2), `["v2" "v2" "v2"]`)
+		}
+	})
+}
+
+func TestScenarioFollowersServeRowsAfterTheCleanup(t *testing.T) {
+	simtest.Slow(t)
+	p := syncedRows("local")
+	p.Segment, p.Snapshot = 16<<10, 16<<10
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		w.rows.versions[rowKey(0)] = 1
+		old := w.leaderOf(0)
+		old.crash(false)
+		next := w.successor(0, old)
+		c := w.talk(next)
+		require.Equal(t, `"v1"`, c.do("GET", rowKey(0)))
+		w.pass(time.Second)
+		for range 100 { // the old leader needs a snapshot
+			require.Equal(t, "+OK", c.do("SET", "filler", strings.Repeat("x", 8<<10)))
+		}
+		old.start()
+		w.until(restWithin, w.unrest)
+		w.pass(time.Second)
+		for _, s := range w.others(next) {
+			w.isolate(s)
+			assert.Equal(t, `"v1"`, w.talk(s).do("GET", rowKey(0)))
+		}
+	})
+}
+
+func TestScenarioLocalReadsDoNotTrailASync(t *testing.T) { // origin:O20
+	simtest.Slow(t)
+	runQuiet(t, syncedRows("local"), func(t *testing.T, w *World) {
+		for i := range 30 {
+			key, c := rowKey(i), w.talk(w.servers[i%3])
+			w.rows.versions[key] = 1
+			require.Equal(t, `"v1"`, c.do("GET", key))
+			w.pass(200 * time.Millisecond)
+			w.rows.change(key)
+			c.send([]string{"ORIGIN", "SYNC", "5000", key}[:3+i%2]...)
+			c.send("GET", key)
+			require.Equal(t, `+OK"v2"`, c.reply(1)+c.reply(2))
+		}
+	})
+}
+
+func TestScenarioSortWithALogUsesRows(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		c := w.talk(w.anyServer())
+		do := func(command string) string { return c.do(strings.Fields(command)...) }
+		const script = "EVAL return(redis.call('sort','ids','get','row:*',unpack(ARGV))) "
+		do("RPUSH ids 2 1")
+		assert.Equal(t, ":2", do("SORT ids BY row:* ALPHA GET row:* STORE out"))
+		assert.Equal(t, `["v1" "v1"]:2`, do(script+"0")+do(script+"0 store out"))
+
+		w.rows.versions["row:100"], w.rows.versions["row:102"], w.rows.versions["row:103"] = 2, 3, 4
+		do("RPUSH ids 100 101")
+		assert.Equal(t, `["v1" "v1"]`, do(script+"0 limit 0 2"))
+		assert.Contains(t, do(script+"0 store out"), "only if the key is in KEYS")
+		assert.Equal(t, `["v1" "v1" "v2" nil]`, do(script+"2 row:100 row:101"))
+
+		do("RPUSH ids 102")
+		assert.Equal(t, "+OK+QUEUED[:1]", do("MULTI")+do("SORT ids BY row:* ALPHA DESC LIMIT 0 1 STORE out")+do("EXEC"))
+		assert.Equal(t, `["102"]`, do("LRANGE out 0 -1"))
+
+		c = w.talk(w.leaderOf(0))
+		c.line.Send([]byte("RPUSH ids 103\r\nSORT ids GET row:* STORE out\r\n"))
+		assert.Equal(t, ":6", c.reply(1))
+		for _, s := range w.servers {
+			assert.Equal(t, `["v1" "v1" "v2" "" "v3" "v4"]`, w.talk(s).do("LRANGE", "out", "0", "-1"))
+		}
 	})
 }

@@ -250,10 +250,11 @@ func (a *shardActor) order(s *logState, r *request) {
 		return
 	}
 	if reads := a.node.Config().Reads; reads != config.ReadsLinearizable && !r.strict && !commit.HasWrite(r.batch) && !r.turn.Exclusive && !r.blocks() {
-		if reads == config.ReadsLocal {
+		local := reads == config.ReadsLocal && !a.node.doubts(r)
+		if local {
 			s.Read(r.ordered(), s.Time())
 		}
-		if reads == config.ReadsLocal || a.readLeased(s, r) {
+		if local || a.readLeased(s, r) {
 			s.Finish(&r.turn)
 			return
 		}
@@ -300,6 +301,7 @@ func (a *shardActor) sweepLogged(now cache.Millis, still, more bool) {
 		a.refresh(now)
 		a.sendAgain(now)
 		a.unloadPostponed(now)
+		a.announceCleanups()
 	}
 	expires := true
 	if a.node.Replicated() {
@@ -347,6 +349,9 @@ func (a *shardActor) apply(s *logState) {
 	p := &s.span
 	if _, applying := s.Applying(); !applying {
 		s.Begin(p.entries)
+		if n := len(p.entries); n > 0 {
+			s.backlogs.trust.term = p.entries[n-1].Term
+		}
 		if mayRunScript(p.entries) {
 			a.stepAside(s.Number, p)
 			return

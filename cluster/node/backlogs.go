@@ -43,6 +43,7 @@ type backlogs struct {
 	leader uint64 // a random number of the node that has written the entry, for this log
 
 	leaders []leaderOutboxes // of the last leader, for each line with `write through`
+	trust   trust
 }
 
 // backlog has the unsent writes of one line of the settings.
@@ -188,6 +189,7 @@ func (l *backlogs) add(pattern string, piece int) *backlog {
 //	backlog retried    pattern piece number checks    ORIGIN RETRY; from level 4 on, checks is 1: see origin.Backlog.Retry
 //	backlog dropped    pattern piece number 0         ORIGIN DROP
 //	backlog led        pattern 0 id number            see leaderOutboxes
+//	backlog cleaned    "" 0 term 0                    see trust
 var backlogRow = entry.Record
 
 // Change runs a backlogRow. It returns false if the command is damaged.
@@ -196,6 +198,10 @@ func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, s
 	number, valid := cache.ParseInt(args[4])
 	if !ok || !valid || len(args) < 6 {
 		return false
+	}
+	if string(args[1]) == "cleaned" {
+		l.trust.cleaned = uint64(number)
+		return true
 	}
 	if string(args[1]) == "led" {
 		n, _ := cache.ParseInt(args[5])
@@ -278,6 +284,7 @@ const (
 	auxLeader  = "duva-origin-leader"
 	auxBacklog = "duva-backlog"
 	auxRecord  = "duva-record"
+	auxCleaned = "duva-cleaned" // trust.cleaned, if the trust holds
 )
 
 // images returns copies of the backlogs for a snapshot.
@@ -287,6 +294,9 @@ func (l *backlogs) images() (all []backlogImage) {
 	}
 	for _, o := range l.leaders {
 		all = append(all, backlogImage{pattern: o.pattern, leader: o})
+	}
+	if l.trust.holds() {
+		all = append(all, backlogImage{cleaned: l.trust.cleaned})
 	}
 	return all
 }
@@ -298,12 +308,18 @@ type backlogImage struct {
 	piece   int
 	next    int            // record
 	leader  leaderOutboxes // if there is no Backlog
+	cleaned uint64         // see auxCleaned; unless it is 0, the image has nothing else
 }
 
 // addBacklogs adds the next records of the backlogs to a part of the snapshot, up to its limit.
 func (s *snapshot) addBacklogs() {
 	for len(s.backlogs) > 0 && len(s.buf) < writeBytes {
 		b := &s.backlogs[0]
+		if b.cleaned != 0 {
+			s.buf = rdb.AppendAux(s.buf, auxCleaned, strconv.FormatUint(b.cleaned, 10))
+			s.backlogs = s.backlogs[1:]
+			continue
+		}
 		if b.Backlog == nil {
 			s.buf = rdb.AppendAux(s.buf, auxLeader, fmt.Sprintf("%d %d %s", b.leader.id, b.leader.n, b.pattern))
 			s.backlogs = s.backlogs[1:]
@@ -322,6 +338,14 @@ func (s *snapshot) addBacklogs() {
 
 // restore takes a field of a snapshot.
 func (l *backlogs) restore(name string, value []byte) error {
+	if name == auxCleaned {
+		term, err := strconv.ParseUint(string(value), 10, 64)
+		if err != nil {
+			return fmt.Errorf("the term of a cleanup is damaged: %.80q", value)
+		}
+		l.trust = trust{term: term, cleaned: term}
+		return nil
+	}
 	if name == auxLeader {
 		fields := strings.SplitN(string(value), " ", 3)
 		if len(fields) != 3 {
@@ -345,7 +369,9 @@ func (l *backlogs) restore(name string, value []byte) error {
 }
 
 // adopt takes the content of a snapshot.
-func (l *backlogs) adopt(from *backlogs) { l.all, l.leaders = slices.Clip(from.all), from.leaders }
+func (l *backlogs) adopt(from *backlogs) {
+	l.all, l.leaders, l.trust = slices.Clip(from.all), from.leaders, from.trust
+}
 
 // clear removes all writes, because the shard was emptied.
-func (l *backlogs) clear() { l.all, l.leaders = nil, nil }
+func (l *backlogs) clear() { l.all, l.leaders, l.trust = nil, nil, trust{} }

@@ -61,6 +61,7 @@ type Client struct {
 
 	search   time.Duration // when a client with far stops looking for the leader; 0: it has found it; belongs to the node actor
 	patience time.Duration // when the client stops waiting for the leader of a shard; 0: it does not wait for one
+	synced   bool          // it has sent ORIGIN SYNC: see readsStrictly
 	until    time.Duration // when it is woken at the latest; 0: at the end of a pause. pauses.mu guards it
 
 	reading reading // belongs to the node actor
@@ -382,6 +383,7 @@ func (w *work) prepare(i, target int, done *actor.Join) *request {
 	if routes := w.round.Routes(); routes != nil {
 		ask.owner, ask.shard = w.node.layout.Owner(target), target
 		ask.first, ask.routes = ask.batch.First, routes
+		ask.strict = w.client.readsStrictly()
 	}
 	return ask
 }

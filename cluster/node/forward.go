@@ -121,6 +121,9 @@ func (c *Client) forwardNext(w *work, b *cache.Batch) {
 func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear bool)) {
 	command, peer := c.sess.AppendForwarded(nil, call.DB, c.sess.ForwardArgs(call.Cmd, call.Args)), c.sess.PartPeer()
 	isWatch, isSync := call.Cmd.Name == "watch", call.Cmd.Name == "origin|sync"
+	if isSync {
+		c.synced = true
+	}
 	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && !isSync && peer == "" // a script may write
 	reply := func(answer []byte, sent bool, err error) {
 		if err == nil && bytes.HasPrefix(answer, []byte("-MOVED ")) {

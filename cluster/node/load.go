@@ -382,7 +382,7 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 			if l.into != nil {
 				l.into.texts.Add(script.NewSource(e.Value))
 			}
-		case auxBacklog, auxRecord, auxLeader:
+		case auxBacklog, auxRecord, auxLeader, auxCleaned:
 			if l.into != nil {
 				return l.into.backlogs.restore(string(e.Key), e.Value)
 			}

@@ -84,7 +84,7 @@ func (n *Node) startOrigins(lines []config.Origin) {
 	n.startBacklogs(lines)
 	for _, a := range n.shards {
 		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
-		a.fetches.following = newFollowing(len(lines))
+		a.fetches.following = newFollowing(lines)
 		for _, o := range n.origins {
 			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
 			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))

@@ -9,6 +9,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/fresh"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -22,6 +23,7 @@ type follower struct{ *originActor }
 type following struct {
 	trails   fresh.Trails
 	cleanups map[int]*cleanup // by the number of a log
+	hasLag   bool             // some line has the option lag
 
 	unloading map[string]int // deletions of unloadPostponed in flight, by key
 
@@ -30,10 +32,11 @@ type following struct {
 	scratch *cache.Draft            // nil: no check has needed it yet
 }
 
-func newFollowing(lines int) following {
+func newFollowing(lines []config.Origin) following {
 	return following{
 		cleanups: map[int]*cleanup{}, unloading: map[string]int{},
-		samples: make([]fresh.Sample, lines), checks: map[string]*fresh.Check{},
+		samples: make([]fresh.Sample, len(lines)), checks: map[string]*fresh.Check{},
+		hasLag: slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Lag > 0 }),
 	}
 }
 

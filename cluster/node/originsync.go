@@ -14,6 +14,7 @@ import (
 	"duva/cluster/internal/fresh"
 	"duva/cluster/internal/level"
 	"duva/cluster/origin"
+	"duva/config"
 )
 
 // syncing waits until all changes that were committed before it have left the cache. Each line passes a barrier. Then
@@ -244,9 +245,14 @@ func originSync(a *nodeActor, c *Client, call *cache.Call) {
 			return !routes.Keeps(shard) && !n.Replicated()
 		})
 	}
+	c.synced = !c.sess.Relays()
 	w.done = c.laterOK("")
 	w.start(cmp.Or(limit, longestPause))
 }
+
+// readsStrictly reports whether the client's reads are confirmed in spite of --reads local. This node may not have
+// applied the deletions for which an ORIGIN SYNC has waited at the leader.
+func (c *Client) readsStrictly() bool { return c.synced && c.node.Config().Reads == config.ReadsLocal }
 
 // originOf returns the origin of a key, or nil. Unlike lineOf, it needs no shard actor.
 func (n *Node) originOf(key []byte) *originActor {

@@ -29,6 +29,7 @@ type query struct {
 	cmd         *cache.Command    // for which the user needs the keys
 	allows      func([]byte) bool // nil: the user may use all keys
 	permissions string            // from which another node computes allows; "": it is nil
+	strict      bool              // see readShard
 
 	index *indexset.Definition
 	round []byte // see cache.Query; empty below level.Ranking

@@ -34,6 +34,7 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 	n, round, reply, began := c.node, c.work.round, c.laterReply(), c.node.sys.Elapsed()
 	args = n.withDialect(cmd, args)
 	q := &asking{query: query{args: args, cmd: cmd, allows: keyFilter(c.sess.User(), cmd, args)}, node: n}
+	q.strict = c.readsStrictly()
 	if q.allows != nil {
 		q.permissions = c.sess.User().Permissions()
 	}

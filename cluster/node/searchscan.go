@@ -16,7 +16,7 @@ type shardScan struct {
 func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err error)) {
 	s := &shardScan{actor: a, done: done}
 	for _, number := range shards {
-		s.shards = append(s.shards, readShard{number: number})
+		s.shards = append(s.shards, readShard{number: number, strict: q.strict})
 	}
 	a.inTurn(func() {
 		var err error

@@ -90,6 +90,7 @@ var suites = []*suite{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
 	{of: []string{"cluster/internal/fresh"}, dir: "cluster/internal/fresh", files: "*_test.go"},
+	{of: []string{"cluster/node/origindoubt.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},
 		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},

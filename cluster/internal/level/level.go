@@ -87,7 +87,7 @@ const (
 //   - script.distinctLevel: each script of an entry has its own random numbers and its own TIME
 //   - script.followedLevel: a script cannot swap database 0 beside follow log or depends
 //   - script.instanceLevel: the top level of a library does not count in the budget of a function
-//   - script.patternsLevel: SORT in a script cannot name keys of origins with BY or GET
+//   - script.patternsLevel: SORT in a script cannot name unloaded keys of origins with BY or GET
 //   - script.sampledLevel: MEMORY USAGE and OBJECT ENCODING in a script read only a sample of a large value
 const (
 	Timing = 6 // an entry states the TIME of its scripts, and whether it may run long
@@ -103,6 +103,8 @@ const (
 	Briefings = 6 // a logged script carries sections of INFO, and nodes ask each other for their channels
 
 	Restores = 6 // a text of the meta group keeps clients out while a new cluster restores its keys
+
+	Cleanups = 6 // logs and snapshots state that a new leader has outdated the followed keys
 
 	// Facets are FT.TAGVALS and FT.CONFIG. Two nodes that know this level share revised search rounds at any level.
 	Facets = 6

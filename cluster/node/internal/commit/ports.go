@@ -108,6 +108,9 @@ type Hook interface {
 	// Accept notes that the next entry has a write.
 	Accept(c *cache.Call, now cache.Millis)
 
+	// Withhold reports whether a confirmed read must return to its sender instead of running.
+	Withhold(r *Request) bool
+
 	// Park takes over a request whose batch has stopped because of the feature, and reports whether it has. Forget takes its place if the first
 	// calls of the batch are in an entry: the request does not wait yet.
 	Park(r *Request) bool

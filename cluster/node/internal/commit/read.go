@@ -75,7 +75,7 @@ func (p *Pipeline) runReady() {
 			p.runHolding(r)
 			continue
 		}
-		if !p.Suspended || fails {
+		if fails || !p.Suspended && (p.Hook == nil || !p.Hook.Withhold(r)) {
 			p.read(r, now)
 		}
 		p.Finish(r)
