@@ -279,3 +279,41 @@ func TestScenarioSortWithALogUsesRows(t *testing.T) {
 		}
 	})
 }
+
+func TestScenarioASyncContinuesAtTheNextLeader(t *testing.T) { // origin:O20
+	for _, how := range []string{"failover", "SIGTERM", "crash"} {
+		t.Run(how, func(t *testing.T) {
+			runWithRows(t, func(t *testing.T, w *World) {
+				old, clients := w.leaderOf(0), []*talk(nil)
+				w.stallNotices(old)
+				w.rows.change(rowKey(0))
+				for _, s := range w.servers {
+					for _, key := range []string{"", rowKey(0)} {
+						if s != old || how == "failover" {
+							c := w.talk(s)
+							c.line.Send([]byte("PING\r\nORIGIN SYNC 30000 " + key + "\r\nGET row:0\r\n"))
+							clients = append(clients, c)
+						}
+					}
+				}
+				w.pass(100 * time.Millisecond)
+				switch how {
+				case "failover":
+					w.talk(w.others(old)[0]).send("CLUSTER", "FAILOVER")
+				case "SIGTERM":
+					old.terminate()
+				default:
+					old.crash(false)
+				}
+				w.successor(0, old)
+				for _, o := range w.rows.servers {
+					o.Resume()
+				}
+				for _, c := range clients {
+					c.reply(2)
+					assert.Equal(t, []string{"+PONG", "+OK", `"v2"`}, c.replies)
+				}
+			})
+		})
+	}
+}

@@ -582,6 +582,10 @@ func (c *Client) Emit(out *resp.Reply) (more bool) {
 	switch w.kind {
 	case session.Flush:
 		w.round.FinishFlush()
+	case session.Node:
+		if w.unrun != "" && !c.forwarded(w) { // see laterSynced
+			return false
+		}
 	case session.Forward:
 		if !c.forwarded(w) {
 			return false

@@ -55,6 +55,8 @@ func (c *Client) forward(w *work) {
 		}
 		if call.Cmd.Name != "origin|sync" { // it waits for the database, which is no work of a server
 			w.round.Spend(c.node.sys.Elapsed() - began)
+		} else if w.unrun != "" {
+			shortenSync(call, c.node.sys.Elapsed()-began)
 		}
 		w.answered()
 	})
@@ -126,6 +128,9 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 	}
 	writes := call.Cmd.Flags&cache.ReadOnly == 0 && !isWatch && !isSync && peer == "" // a script may write
 	reply := func(answer []byte, sent bool, err error) {
+		if err == nil && isSync && bytes.HasPrefix(answer, []byte("-"+errSyncMoved.Error())) {
+			err = errDeposed
+		}
 		if err == nil && bytes.HasPrefix(answer, []byte("-MOVED ")) {
 			sent, err = false, errDeposed
 		}

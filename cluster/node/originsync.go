@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"duva/cluster/internal/level"
 	"duva/cluster/origin"
 	"duva/config"
+	"duva/resp"
 )
 
 // syncing waits until all changes that were committed before it have left the cache. Each line passes a barrier. Then
@@ -246,8 +248,33 @@ func originSync(a *nodeActor, c *Client, call *cache.Call) {
 		})
 	}
 	c.synced = !c.sess.Relays()
-	w.done = c.laterOK("")
+	w.done = c.laterSynced(call)
 	w.start(cmp.Or(limit, longestPause))
+}
+
+// laterSynced is laterOK for ORIGIN SYNC. If the lead has moved, the session routes the command again, unless it then
+// would skip that shard. For a part or a forwarded command, the sender does that when it gets the error.
+func (c *Client) laterSynced(call *cache.Call) (done func(error)) {
+	n, w, reply, began := c.node, c.work, c.later(), c.node.sys.Elapsed()
+	followsLead := len(call.Args) > call.Cmd.FirstKey || c.sess.SyncsAllShards()
+	repeats := followsLead && !c.sess.Relays() && !c.sess.Divided()
+	return func(err error) {
+		if err != errSyncMoved || !repeats {
+			reply(errorOr("", err, (*resp.Reply).OK))
+			return
+		}
+		reply(func(*resp.Reply) {
+			w.unrun = err.Error()
+			shortenSync(call, n.sys.Elapsed()-began)
+		})
+	}
+}
+
+// shortenSync takes the time of an attempt from the timeout of an ORIGIN SYNC that will run again.
+func shortenSync(call *cache.Call, spent time.Duration) {
+	if millis, ok := cache.ParseInt(call.Args[2]); ok && millis > 0 {
+		call.Args[2] = strconv.AppendInt(nil, max(1, millis-spent.Milliseconds()), 10)
+	}
 }
 
 // readsStrictly reports whether the client's reads are confirmed in spite of --reads local. This node may not have

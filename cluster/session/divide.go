@@ -62,6 +62,9 @@ func (s *Session) seesWhole() bool {
 	return s.shared.forwards.Load() && !s.relay && !s.forward && s.division == nil
 }
 
+// SyncsAllShards reports whether an ORIGIN SYNC without a key also covers the shards that other nodes lead.
+func (s *Session) SyncsAllShards() bool { return s.whole() || s.seesWhole() }
+
 // needsAll reports whether a command without keys needs shards or subscribers of other nodes.
 func needsAll(to *Routes, cmd *cache.Command) bool {
 	switch cmd.Name {
@@ -217,6 +220,8 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 		if usesAllKeys(r.calls[0].Cmd) { // a flush that was undivided while there was one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
+	case reply.Kind == resp.KindError && isOriginSync(d.cmd) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
+		d.add(reply) // this node has lost the lead, so another tour begins
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = partFault(reply.Text)
 	default:
