@@ -216,6 +216,7 @@ var rooms = []room{
 	{dir: "cluster/internal/certtest", testOnly: true, why: "certificates"},
 	{dir: "cluster/internal/interop", testOnly: true, why: "a server beside real programs, seen from the outside"},
 	{dir: "cluster/internal/contract", testOnly: true, why: "one suite for the drivers of all SQL databases"},
+	{dir: "cluster/internal/plot", testOnly: true, why: "draws the chart of the README from a benchmark"},
 	{dir: "cluster/internal/manual", testOnly: true, why: "the manual: its links, ids, generated pages and examples"},
 	{dir: "cluster/internal/processes", testOnly: true, why: "clusters of real processes, seen from the outside"},
 	{dir: "cluster/internal/datadir", core: true, why: "names the files in dir; opens none"},
@@ -614,7 +615,9 @@ func TestEachPackageHasDocumentation(t *testing.T) {
 	}
 	for dir, name := range packages {
 		opening := "Package " + name + " "
-		if name == "main" {
+		if name == "main" && strings.Contains(dir, "/") {
+			opening = "Command " + filepath.Base(dir) + " "
+		} else if name == "main" {
 			opening = "Duva "
 		}
 		assert.True(t, strings.HasPrefix(docs[dir], opening), "%s: its comment begins %q; want %q", dir, strings.Split(docs[dir], "\n")[0], opening)
