@@ -34,7 +34,7 @@ listen duva
 `
 
 // startHAProxy starts HAProxy in front of the nodes, and returns its address once it has reached each of them.
-func (r *trio) startHAProxy(t *testing.T) (address string) {
+func (r *trio) startHAProxy(t testing.TB) (address string) {
 	program, err := exec.LookPath("haproxy")
 	if err != nil {
 		program = "/usr/sbin/haproxy"

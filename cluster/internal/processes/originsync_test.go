@@ -25,7 +25,7 @@ var syncRounds = flag.Int("sync.rounds", 200, "rounds of UPDATE, ORIGIN SYNC and
 const syncWriters = 20
 
 // startCounters starts a database, and returns the setting for its table.
-func startCounters(t *testing.T, options string) (db *pgtest.Server, setting []string) {
+func startCounters(t testing.TB, options string) (db *pgtest.Server, setting []string) {
 	db = pgtest.Start(t, "wal_level = logical")
 	db.SQL("CREATE TABLE counters (id int PRIMARY KEY, n int); " +
 		"INSERT INTO counters SELECT generate_series(0, 99), 0")
@@ -52,29 +52,43 @@ func (s *servers) originFigure(i int, name string) (n int) {
 	return n
 }
 
+// counterSession connects to the database. increment changes a row, and returns it as JSON.
+func counterSession(t testing.TB, db *pgtest.Server) (increment func(id int) string, end func()) {
+	psql := db.Psql(db.URL(""), "")
+	psql.Args = append(psql.Args, "-Atq", "-v", "ON_ERROR_STOP=1", "-f", "-")
+	in, err := psql.StdinPipe()
+	require.NoError(t, err)
+	out, err := psql.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, psql.Start())
+	rows := bufio.NewScanner(out)
+	increment = func(id int) string {
+		fmt.Fprintf(in, "UPDATE counters SET n = n + 1 WHERE id = %d RETURNING to_json(counters);\n", id)
+		rows.Scan()
+		return rows.Text()
+	}
+	return increment, func() {
+		assert.NoError(t, in.Close())
+		assert.NoError(t, psql.Wait())
+	}
+}
+
 // syncAt runs the rounds at one server. Half of the writers name their key.
 func (s *servers) syncAt(db *pgtest.Server, server int) {
 	var all sync.WaitGroup
 	for id := range syncWriters {
-		c, psql := proctest.Connect(s.t, "tcp", s.addresses[server]), db.Psql(db.URL(""), "")
-		psql.Args = append(psql.Args, "-Atq", "-v", "ON_ERROR_STOP=1", "-f", "-")
-		in, err := psql.StdinPipe()
-		require.NoError(s.t, err)
-		out, err := psql.StdoutPipe()
-		require.NoError(s.t, err)
-		require.NoError(s.t, psql.Start())
+		c := proctest.Connect(s.t, "tcp", s.addresses[server])
+		increment, end := counterSession(s.t, db)
 		all.Go(func() {
-			key, rows, ok := "n:"+strconv.Itoa(id), bufio.NewScanner(out), true
+			defer end()
+			key, ok := "n:"+strconv.Itoa(id), true
 			for i := 0; ok && i < *syncRounds/syncWriters; i++ {
-				fmt.Fprintf(in, "UPDATE counters SET n = n + 1 WHERE id = %d RETURNING to_json(counters);\n", id)
-				rows.Scan()
+				row := increment(id)
 				assert.NoError(s.t, c.Send([]string{"ORIGIN", "SYNC", "30000", key}[:3+id%2], []string{"GET", key}))
 				_, err := c.Receive()
 				got, _ := c.Receive()
-				ok = assert.NoError(s.t, err) && assert.JSONEq(s.t, rows.Text(), string(got.Text))
+				ok = assert.NoError(s.t, err) && assert.JSONEq(s.t, row, string(got.Text))
 			}
-			assert.NoError(s.t, in.Close())
-			assert.NoError(s.t, psql.Wait())
 		})
 	}
 	all.Wait()
