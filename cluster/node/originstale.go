@@ -259,5 +259,5 @@ var originKeyCommands = []command{
 	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
 		Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
 	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)",
-		Summary: "Returns SQL for the triggers that the option follow needs. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
+		Summary: "Returns the SQL that prepares a database for the option follow. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
 }
