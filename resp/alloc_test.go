@@ -6,6 +6,7 @@ package resp
 // with it.
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 )
 
 func TestLargeArgumentsAllocateTheirLength(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // another processor would not find the buffer in the pool
 	for _, n := range []int{24576, 30000, 32768, 65536} {
 		in := AppendCommandString(nil, "SET", "k", strings.Repeat("v", n))
 		p := new(Parser)
