@@ -383,7 +383,7 @@ func (w *work) prepare(i, target int, done *actor.Join) *request {
 	if routes := w.round.Routes(); routes != nil {
 		ask.owner, ask.shard = w.node.layout.Owner(target), target
 		ask.first, ask.routes = ask.batch.First, routes
-		ask.strict = w.client.readsStrictly()
+		ask.strict = w.shared == nil && w.client.readsStrictly() // a node with origins shares no rounds
 	}
 	return ask
 }

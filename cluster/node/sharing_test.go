@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/actor"
 	"duva/cluster/node"
@@ -109,6 +110,10 @@ func newSharer(t testing.TB, settings ...string) *sharer {
 		t.Fatal(err)
 	}
 	n := node.New(actor.New(actor.Options{}), cfg, node.Ports{Logger: slog.New(slog.DiscardHandler), Cores: 2})
+	return sharerOf(n)
+}
+
+func sharerOf(n *node.Node) *sharer {
 	d := &sharer{node: n, rung: make(chan struct{}, 1)}
 	d.sharing = n.Share(func() {
 		select {
@@ -202,4 +207,16 @@ func TestBriefScriptsOfSeveralClientsShareARound(t *testing.T) {
 	d.do(admin, request("ACL", "SETUSER", "default", "-sadd"))
 	assert.Contains(t, d.do(all[0], draw), "no permissions")
 	assert.False(t, d.add(all[0], 0, draw), "a shared round does not check the rights of a user")
+}
+
+func TestClientsOfAClusterShareRounds(t *testing.T) {
+	cfg, err := config.Load([]string{"--cluster"}, nil, nil)
+	require.NoError(t, err)
+	d := sharerOf(new(instantCluster).start(cfg, node.Ports{Logger: slog.New(slog.DiscardHandler), Cores: 2}))
+	all := []*node.Client{d.connect(), d.connect()}
+	for i, c := range all {
+		d.do(c, request("PING"))
+		require.True(t, d.add(c, i, request("INCR", "k")))
+	}
+	assert.Equal(t, []string{":1\r\n", ":2\r\n"}, d.replies(all...))
 }
