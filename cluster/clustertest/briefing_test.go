@@ -1,9 +1,13 @@
 package clustertest
 
 import (
+	"bytes"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/resp"
 )
 
 // Scripts take a result of 0 from PUBLISH to mean that a worker has died, or that nobody wants further events.
@@ -48,6 +52,24 @@ func TestScenarioAllReplicasGiveAScriptTheSameInfo(t *testing.T) {
 		require.Regexp(t, "maxmemory_policy:noeviction.*role:master", facts)
 		for _, s := range w.servers {
 			require.Equal(t, facts, w.talk(s).say("GET facts"))
+		}
+	})
+}
+
+func TestScenarioAForwardedScriptGetsInfoIfItsNodeTakesTheLead(t *testing.T) {
+	const count = "assert(redis.call('INFO', 'memory'):find('used_memory')) return redis.call('INCR', KEYS[1])"
+	runForwarding(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World, _ []string) {
+		next := w.others(w.leaderOf(0))[0]
+		c, calls := w.talk(next), 0
+		c.line.Forward()
+		w.talk(next).send("CLUSTER", "FAILOVER")
+		for w.leaderOf(0) != next {
+			require.Less(t, calls, 1000, "the lead does not move")
+			c.line.Send(bytes.Repeat(resp.AppendCommandString(nil, "EVAL", count, "1", "b"), 20))
+			for range 20 {
+				require.Equal(t, fmt.Sprint(":", calls+1), c.reply(calls))
+				calls++
+			}
 		}
 	})
 }

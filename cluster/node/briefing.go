@@ -22,13 +22,16 @@ func (c *Client) asksChannels(call *cache.Call) bool {
 	return len(call.Args) == 4 && cache.Is(call.Args[3], countedOption) && c.sess.Relays()
 }
 
+// wholeRound stands for all batches of a round that has not begun.
+const wholeRound = -1
+
 // brief begins the briefing of a round, and reports whether the round needs one. Emit then calls endBriefing.
-func (c *Client) brief(w *work) bool {
+func (c *Client) brief(w *work, batch int) bool {
 	want, channels := w.round.Briefing()
 	if want == nil && !channels {
 		return false
 	}
-	w.briefed = true
+	w.briefed, w.briefFor = true, batch
 	c.join.Add(1)
 	c.node.collectFacts(want, channels, func(info script.InfoSections, list script.ChannelList) {
 		w.round.Brief(info, list)
@@ -37,11 +40,16 @@ func (c *Client) brief(w *work) bool {
 	return true
 }
 
-// endBriefing begins a round whose briefing is complete.
+// endBriefing begins the round, or continues the batch, whose briefing is complete.
 func (c *Client) endBriefing(w *work) {
 	w.briefed = false
 	w.round.Defer(c.node.now())
-	c.begin(w)
+	if w.briefFor == wholeRound {
+		c.begin(w)
+		return
+	}
+	c.join.Add(1)
+	c.post(w, w.briefFor)
 }
 
 // collectFacts calls then with some sections of INFO, and if asked with the channels of all nodes.

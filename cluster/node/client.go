@@ -123,7 +123,8 @@ type work struct {
 	hold     actor.Hold
 	booking  booking
 	kind     session.Kind
-	briefed  bool   // the round has not begun, because its scripts need a briefing
+	briefed  bool   // the round waits for the briefing of its scripts
+	briefFor int    // the batch that runs after it, or wholeRound
 	later    bool   // the reply of the round's node command comes after its turn
 	unrun    string // why another node has not run the command of a Forward round; "": it has
 	awaited  bool   // ... and the client has waited for another leader
@@ -298,7 +299,7 @@ func (c *Client) start(brief bool) Progress {
 
 // begin sends the requests of a round.
 func (c *Client) begin(w *work) Progress {
-	if c.brief(w) {
+	if c.brief(w, wholeRound) {
 		return Running
 	}
 	switch w.kind {
@@ -689,6 +690,12 @@ func (c *Client) resume(w *work, i int) bool {
 	if w.kind == session.Exec {
 		c.startExec(w)
 		return true
+	}
+	if routed && len(w.round.Legs()) > 0 {
+		w.round.Recall()
+		if c.brief(w, i) {
+			return true
+		}
 	}
 	c.join.Add(1)
 	switch {
