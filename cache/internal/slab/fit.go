@@ -68,6 +68,9 @@ func (s *Allocator) chunkBytes(ci int) int {
 	if tight {
 		want /= 8
 	}
+	if s.dense && ci < classCount && cell > firstChunk/4 && want < min(largeObject, s.Full) {
+		return max(1, want/cell) * cell // each owner has dozens of such classes, whose free cells fill a small cache
+	}
 	size := firstChunk
 	for size < min(want, s.Full) || size < cell || tight && size < s.Full && size%cell > size/8 {
 		size <<= 1
@@ -84,8 +87,9 @@ func (s *Allocator) chunkBytes(ci int) int {
 // newChunk returns the memory for a chunk. Instead of a large one, it may return a spare one of another size.
 func (s *Allocator) newChunk(size int) []byte {
 	if len(s.spare) == 0 || size <= s.Full/2 || size > s.Full {
-		s.Allocated += size
-		return make([]byte, size)
+		memory := slices.Grow([]byte(nil), size) // its capacity shows how Go has rounded the size
+		s.Allocated += cap(memory)
+		return memory[:cap(memory)]
 	}
 	i := max(0, slices.IndexFunc(s.spare, func(m []byte) bool { return len(m) == size }))
 	memory := s.spare[i]

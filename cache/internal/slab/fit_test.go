@@ -67,3 +67,13 @@ func TestASmallCacheHasOnlyRegularClasses(t *testing.T) {
 	}
 	assert.Equal(t, classCount, len(c.classes))
 }
+
+func TestAFewRecordsOfManySizesWasteLittleUnderMaxmemory(t *testing.T) {
+	var s Allocator
+	s.Init(func(from, to Ref) {})
+	s.SetDense(true)
+	for size := 100; size < 20_000; size += size / 30 {
+		s.Alloc(size)
+	}
+	assert.Less(t, s.Allocated, s.Used*5/4)
+}
