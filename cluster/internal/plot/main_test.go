@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/xml"
 	"io"
+	"os"
 	"strings"
 	"testing"
 
@@ -38,4 +39,14 @@ func TestAnIncompleteRunHasNoChart(t *testing.T) {
 	for old, wrong := range map[string]string{"PASS": "FAIL", "0.5000": "NaN", "8.000": "+Inf", "Breadth": "Cost"} {
 		assert.Error(t, run(strings.NewReader(strings.ReplaceAll(output, old, wrong)), io.Discard), wrong)
 	}
+}
+
+func TestTheChartOfTheManualShowsItsFigures(t *testing.T) {
+	figures, err := os.ReadFile("../../../.docs/breadth.txt")
+	require.NoError(t, err)
+	stored, err := os.ReadFile("../../../.docs/breadth.svg")
+	require.NoError(t, err)
+	var svg strings.Builder
+	require.NoError(t, run(strings.NewReader(string(figures)), &svg))
+	assert.Equal(t, svg.String(), string(stored), "draw it again: see the comment of the package")
 }
