@@ -75,6 +75,7 @@ var Files = []File{
 	{Snap, anyServer, true, "the snapshots that replace older writes"},
 	{Functions, standalone, true, "the function libraries"},
 	{Indexes, standalone, true, "the index definitions"},
+	{"lock", anyServer, false, "keeps a second server from opening the log"},
 	{rdbFile, anyServer, false, "the RDB file, named by `dbfilename`"},
 	{rdbFile + RedisSuffix, anyServer, false, "an RDB file of Redis that a save would have overwritten"},
 	{rdbFile + OtherSuffix, anyServer, false, "likewise, the last one of another Duva server"},
