@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"duva/resp"
 )
 
 // The keys that the patterns of SORT name are not among those that are loaded for a call. So SORT is refused if it
@@ -47,13 +49,72 @@ func (s *Space) unloaded(c *Call, r *sortRequest, k Key) bool {
 
 // PatternKeys calls lacks for each key that a SORT would read for BY at some time. If none is lacking, it does the same
 // for GET. It changes nothing. The bytes of a key are valid only during the call of lacks.
-func (s *Space) PatternKeys(c *Call, now Millis, lacks func(Key) bool) {
+//
+// The calls from first up to c will run before the SORT. known is false if their effect on it cannot be foreseen.
+func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (known bool) {
+	writes, inputs, known := writesOf(&c.Keys[0], first, c)
+	if !known {
+		return false
+	}
+	source := s
+	if len(writes) > 0 {
+		source = s.rehearse(writes, inputs, now)
+	}
 	trial := &Call{Cmd: c.Cmd, Args: c.Args, Keys: c.Keys, DB: c.DB, Marks: c.Marks, Now: now}
 	r, text := parseSort(c.Cmd, c.Args)
 	r.lacks = lacks
-	if it, found := s.find(trial, &c.Keys[0]); found && text == "" {
+	if it, found := source.find(trial, &c.Keys[0]); found && text == "" {
 		s.sortResult(trial, &r, it)
 	}
+	return true
+}
+
+// writesOf returns the calls from first up to end on which the value of a key in database 0 depends, and their keys by
+// hash. known is false if the value depends on anything else.
+func writesOf(k *Key, first, end *Call) (writes []*Call, inputs map[uint64]*Key, known bool) {
+	var all []*Call
+	for c := first; c != end; c = c.Next {
+		if c.Cmd.Flags&Write != 0 {
+			all = append(all, c)
+		}
+	}
+	inputs = map[uint64]*Key{k.Hash: k}
+	for _, c := range slices.Backward(all) {
+		matters := len(c.Keys) == 0 || c.Cmd.Handler != nil // a script may write any key
+		for i := range c.Keys {
+			matters = matters || inputs[c.Keys[i].Hash] != nil && (c.Alters(i) || c.Retimes())
+		}
+		if !matters {
+			continue
+		}
+		if !c.predictable() {
+			return nil, nil, false
+		}
+		writes = append(writes, c)
+		for i := range c.Keys {
+			inputs[c.Keys[i].Hash] = &c.Keys[i]
+		}
+	}
+	slices.Reverse(writes)
+	return writes, inputs, true
+}
+
+// predictable reports whether the effect of a write follows from its arguments and from its keys in database 0.
+func (c *Call) predictable() bool {
+	return len(c.Keys) > 0 && c.DB == 0 && c.Target() == 0 && c.Cmd.Handler == nil && c.Cmd.Name != "spop" &&
+		!c.PatternsOverlap("*")
+}
+
+// rehearse runs writes on copies of their keys, and returns the space with the results.
+func (s *Space) rehearse(writes []*Call, inputs map[uint64]*Key, now Millis) *Space {
+	d := NewDraft(*s.layout)
+	for _, k := range inputs {
+		d.Take(s, k, now)
+	}
+	for _, c := range writes {
+		d.Run(&Call{Cmd: c.Cmd, Args: c.Args, Keys: c.Keys, Now: now, Reply: new(resp.Reply)}, s)
+	}
+	return d.space
 }
 
 // PatternsOverlap reports whether a call is a SORT whose BY or GET may name keys with the pattern of an origin.

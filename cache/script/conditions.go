@@ -254,7 +254,7 @@ func (e *Engine) checkPatterns(c *cache.Call) (fault string) {
 	if !slices.ContainsFunc(e.guard.origins, func(o originLine) bool { return c.PatternsOverlap(o.pattern) }) {
 		return ""
 	}
-	e.space.PatternKeys(c, c.Now, func(k cache.Key) (lacks bool) {
+	e.space.PatternKeys(c, c, c.Now, func(k cache.Key) (lacks bool) {
 		e.spend(1)
 		line := e.guard.lineOf(k.Bytes)
 		if line != nil && !e.space.Exists(0, &k, c.Now) && !e.declares(k.Bytes) {

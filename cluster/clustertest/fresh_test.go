@@ -252,6 +252,19 @@ func TestScenarioLocalReadsDoNotTrailASync(t *testing.T) { // origin:O20
 	})
 }
 
+func TestScenarioLocalSearchesDoNotTrailASync(t *testing.T) { // origin:O20
+	simtest.Slow(t)
+	runQuiet(t, syncedRows("local"), func(t *testing.T, w *World) {
+		writer, c := w.talk(w.leaderOf(0)), w.talk(w.others(w.leaderOf(0))[0])
+		require.Equal(t, "+OK", c.do(strings.Fields("FT.CREATE docs PREFIX 1 doc: SCHEMA n NUMERIC")...))
+		require.Equal(t, "+OK", c.do("ORIGIN", "SYNC", "5000"))
+		for i := range 30 {
+			writer.do("HSET", fmt.Sprint("doc:", i), "n", "1")
+			require.Equal(t, fmt.Sprintf("[:%d]", i+1), c.do("FT.SEARCH", "docs", "*", "LIMIT", "0", "0"))
+		}
+	})
+}
+
 func TestScenarioSortWithALogUsesRows(t *testing.T) {
 	runWithRows(t, func(t *testing.T, w *World) {
 		c := w.talk(w.anyServer())
@@ -276,6 +289,51 @@ func TestScenarioSortWithALogUsesRows(t *testing.T) {
 		assert.Equal(t, ":6", c.reply(1))
 		for _, s := range w.servers {
 			assert.Equal(t, `["v1" "v1" "v2" "" "v3" "v4"]`, w.talk(s).do("LRANGE", "out", "0", "-1"))
+		}
+	})
+}
+
+func TestScenarioSortStoresTheRowsOfElementsThatOthersAdd(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		for i := range 18 {
+			id, pusher, sorter := strconv.Itoa(100+i), w.talk(w.servers[i%3]), w.talk(w.servers[i/3%3])
+			w.rows.versions["row:"+id] = 1
+			pusher.send("RPUSH", "ids", id)
+			sort := []string{"SORT ids GET row:* STORE out\r\n", "MULTI\r\nSORT ids GET row:* STORE out\r\nEXEC\r\n"}[i%2]
+			sorter.line.Send([]byte(sort))
+			require.Regexp(t, `^\[?:\d`, sorter.reply(strings.Count(sort, "\n")-1))
+			require.NotContains(t, w.talk(w.anyServer()).do("LRANGE", "out", "0", "-1"), `""`)
+		}
+	})
+}
+
+func TestScenarioSortStoresTheRowsOfElementsThatItsTransactionAdds(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		const stored, refused = `:1 ["v1"]]`, "ORIGIN refused: SORT"
+		for i, test := range []struct{ before, want string }{
+			{"RPUSH ids ID", stored},
+			{"SADD a ID 1; SINTERSTORE ids a given", stored},
+			{"SPOP other; SMOVE given a ID; RENAME a ids", stored},
+			{"RPUSH a ID; BLMOVE a ids LEFT LEFT 0", stored},
+			{"SORT given STORE ids", stored},
+			{"SORT given GET row:* STORE a; COPY given ids", stored},
+			{"SET ids ID", "WRONGTYPE"},
+			{"SADD ids ID 1; SPOP ids", refused},
+			{"SORT given BY row:* ALPHA STORE ids", refused},
+			{"EVAL redis.call('rpush','ids',ID) 0", refused},
+			{"SELECT 1; RPUSH ids ID; MOVE ids 0; SELECT 0", refused},
+		} {
+			id, c, reply := strconv.Itoa(100+i), w.talk(w.anyServer()), ""
+			w.rows.versions["row:"+id] = 1
+			commands := "DEL ids a given out; SADD given ID; MULTI; " + test.before +
+				"; SORT ids BY row:* ALPHA GET row:* STORE out; LRANGE out 0 -1; EXEC"
+			for command := range strings.SplitSeq(strings.ReplaceAll(commands, "ID", id), ";") {
+				reply = c.do(strings.Fields(command)...)
+			}
+			assert.Contains(t, reply, test.want, test.before)
+			if test.want == refused {
+				assert.Equal(t, ":0", c.do("EXISTS", "ids", "out"), test.before)
+			}
 		}
 	})
 }

@@ -8,21 +8,20 @@ import (
 )
 
 // Replicas must agree on the effect of SORT with STORE, but only the leader knows which missing keys their origin lacks
-// too. So it loads the keys of BY and GET before the command enters the log. It knows the elements after the client's
-// earlier commands, but not those that the same transaction or a concurrent write adds.
+// too. So it loads the keys of BY and GET before the command enters the log.
 
 func sortStores(c *cache.Call) bool { return c.Cmd.Name == "sort" && len(c.Keys) > 1 }
 
-// storesRows reports whether a call is a SORT with STORE whose patterns may name keys of an origin.
-func (n *Node) storesRows(c *cache.Call) bool {
-	return sortStores(c) && slices.ContainsFunc(n.origins, func(o *originActor) bool {
+// Previews reports whether a call is a SORT with STORE whose patterns may name keys of an origin.
+func (f *flights) Previews(c *cache.Call) bool {
+	return sortStores(c) && slices.ContainsFunc(f.node.origins, func(o *originActor) bool {
 		return c.PatternsOverlap(o.line.Pattern)
 	})
 }
 
 // loadForSorts is the part of Divert for such a call, or for the transaction that begins with first.
 func (f *flights) loadForSorts(b *cache.Batch, first *cache.Call, now cache.Millis) commit.Decision {
-	if !b.Whole && !f.node.storesRows(first) {
+	if !b.Whole && !f.Previews(first) {
 		return commit.Proceed
 	}
 	if first != b.First {
@@ -47,10 +46,11 @@ func (f *flights) loadForSorts(b *cache.Batch, first *cache.Call, now cache.Mill
 // sortsLack is lacks for the keys that patterns name in the first call of a batch, or in its transaction.
 func (f *flights) sortsLack(b *cache.Batch, now cache.Millis) (next cache.Absence, fault string) {
 	for c := range b.Unit() {
-		if !f.node.storesRows(c) {
+		if !f.Previews(c) {
 			continue
 		}
-		f.node.logOf(int(c.Keys[0].Shard)).on.space.PatternKeys(c, now, func(k cache.Key) (lacks bool) {
+		space := f.node.logOf(int(c.Keys[0].Shard)).on.space
+		known := space.PatternKeys(b.First, c, now, func(k cache.Key) (lacks bool) {
 			l := f.node.fetchesOf(&k)
 			if l.table.Line(k.Bytes) < 0 || now < l.lasts(&k, now) {
 				return false
@@ -62,6 +62,11 @@ func (f *flights) sortsLack(b *cache.Batch, now cache.Millis) (next cache.Absenc
 			}
 			return absence != cache.Unknown
 		})
+		if !known {
+			f.Forget()
+			return cache.Failed, "ORIGIN refused: SORT cannot load the keys for BY or GET, because an earlier " +
+				"command of the transaction makes its elements unpredictable; send SORT after EXEC"
+		}
 	}
 	return next, fault
 }

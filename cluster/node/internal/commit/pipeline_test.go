@@ -278,7 +278,8 @@ func (l *locks) Accept(c *cache.Call, _ cache.Millis)                     { l.ev
 func (l *locks) Closed(uint64)                                            { l.events = append(l.events, "closed") }
 func (l *locks) Ended(_ uint64, applied bool)                             { l.events = append(l.events, fmt.Sprint(applied)) }
 
-func (*locks) Withhold(*Request) bool { return false }
+func (*locks) Withhold(*Request) bool    { return false }
+func (*locks) Previews(*cache.Call) bool { return false }
 
 func TestAHookParksABatchAtItsCall(t *testing.T) {
 	r, hook := newReplica(1), &locks{key: "b"}

@@ -144,7 +144,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			return size, false
 		}
 		work := p.examine(c)
-		if work >= cache.LongWork && size > 0 {
+		if work >= cache.LongWork && size > 0 || p.awaitsPreview(c, size) {
 			return size, true
 		}
 		long := p.filling.add(work)
@@ -193,6 +193,11 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		}
 	}
 	return size, false
+}
+
+// awaitsPreview reports whether a call has to wait for earlier writes: see Hook.Previews. For size see fit.
+func (p *Pipeline) awaitsPreview(c *cache.Call, size int) bool {
+	return p.Hook != nil && p.Hook.Previews(c) && (size > 0 || !p.settled() || p.besides(nil))
 }
 
 // stops reports whether the Hook ends the entry before a call. The calls before a diverted one have to run first.

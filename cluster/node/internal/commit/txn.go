@@ -49,6 +49,9 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		}
 	}
 	for c := b.First; c != nil && p.Hook != nil && verdict == cache.Accepted; c = c.Next {
+		if p.awaitsPreview(c, size) {
+			return size, true
+		}
 		switch p.Hook.Admit(r, c, p.clock) {
 		case Wait:
 			r.waits = true
