@@ -13,10 +13,12 @@ type Choice struct {
 }
 
 // Choose returns the newest backup, but skips the owners whose last one is empty: a supervisor starts a server without
-// its disk before anybody can restore it. It returns an error if a person has to choose.
+// its disk before anybody can restore it. If such an owner once had about as many keys as its predecessor, its backup
+// from before the loss wins. Choose returns an error if a person has to choose.
 func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	var empty Manifest // the newest one
-	strays := c.strays
+	var lost []Content // what the skipped owners had, the newest first
+	all, strays := c, c.strays
 	for {
 		file, err := c.Newest()
 		if err != nil || file == "" {
@@ -29,13 +31,30 @@ func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 		}
 		c = c.without(name.Owner)
 		if m.Keys > 0 {
+			if newer, ok := all.firstAbove(m.Keys/2, lost); ok {
+				if m, err = read(newer); err != nil {
+					return Choice{}, err
+				}
+			}
 			doubt := m.doubt(m.BeforeLoss, empty.BeforeLoss, c.lastContent(read))
 			return Choice{m, cmp.Or(doubt, m.lostSuccessor(strays))}, nil
 		}
+		lost = append(lost, m.BeforeLoss)
 		if empty.File == "" {
 			empty = m
 		}
 	}
+}
+
+// firstAbove returns the first of some backups that still exists and has more than a number of keys.
+func (c Catalog) firstAbove(keys int64, backups []Content) (Name, bool) {
+	for _, b := range backups {
+		at := slices.IndexFunc(c.complete, func(n Name) bool { return n.Data() == b.File })
+		if at >= 0 && b.Keys > keys {
+			return c.complete[at], true
+		}
+	}
+	return Name{}, false
 }
 
 // without returns the complete backups of all other owners.

@@ -25,7 +25,8 @@ func TestNoSuccessorHidesTheKeysOfItsPredecessor(t *testing.T) {
 		{"abcd||abc", "abc", 0},
 		{"abcd|x", "x", 4},
 		{"abcd||x|xy", "xy", 4},
-		{"abcd|abcde,", "abcd", 5},
+		{"abcd|abcde,", "abcde", 0},
+		{"abcd|abcde,|", "abcde", 0},
 		{"abcd,", "", 4},
 	} {
 		s := newServer(t, t.TempDir(), config.S3{})
