@@ -3,6 +3,7 @@ package clustertest
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,36 @@ func TestScenarioASplitFailsNoWriteThrough(t *testing.T) {
 		for range 2 {
 			w.pass(300*time.Millisecond + w.upTo(300*time.Millisecond))
 			w.Await("the split", restWithin, w.splitAt(t, "bar"))
+		}
+	})
+}
+
+func TestScenarioKeysOfManySlotsAreWrittenThroughSplits(t *testing.T) {
+	runThrough(t, 3, func(t *testing.T, w *World) {
+		if strings.Contains(w.through.setting, "http:") {
+			t.Skip("a web service takes one key for each command, in any mode")
+		}
+		version := 0
+		write := func() {
+			version++
+			c, value := w.talk(w.anyServer()), strconv.Itoa(version)
+			keys, mset := []string(nil), []string{"MSET"}
+			for i := range 20 {
+				keys = append(keys, "now:many"+strconv.Itoa(i))
+				mset = append(mset, keys[i], value)
+			}
+			require.Equal(t, "+OK", c.do(mset...))
+			if version%2 == 0 { // the values come from the origin then
+				require.Equal(t, "+OK", c.do("FLUSHALL"))
+			}
+			want := strings.Repeat(" "+strconv.Quote(value), len(keys))
+			require.Equal(t, "["+want[1:]+"]", c.do(append([]string{"MGET"}, keys...)...))
+		}
+		for range 3 {
+			for ended := w.splitAt(t, "bar"); !ended(); {
+				write()
+			}
+			write()
 		}
 	})
 }

@@ -112,10 +112,12 @@ func (u *unit) each(f func(*cache.Call)) {
 }
 
 // collect finds all keys of the unit. In a sharded cluster they must share a slot, because a split may part others.
+// That does no harm to a separable call, which the session divides anew.
 func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (fault string) {
 	name := line.Pattern
 	u.places, u.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length, searched := 0, false
+	oneSlot := sharded && (u.whole || !u.first.Cmd.Separable(u.first.Args))
 	u.each(func(c *cache.Call) {
 		searched = searched || c.Cmd.Group == "search"
 		if searched && c.Cmd.Flags&cache.Write != 0 { // the search runs when the origin has all writes
@@ -129,7 +131,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other databases"
 			case table.Line(k.Bytes) != u.line:
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
-			case fault == "" && sharded && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
+			case fault == "" && oneSlot && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
 				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
 			}
 			at, known := u.places[string(k.Bytes)]
