@@ -299,7 +299,10 @@ func TestScenarioSortStoresTheRowsOfElementsThatOthersAdd(t *testing.T) {
 			id, pusher, sorter := strconv.Itoa(100+i), w.talk(w.servers[i%3]), w.talk(w.servers[i/3%3])
 			w.rows.versions["row:"+id] = 1
 			pusher.send("RPUSH", "ids", id)
-			sort := []string{"SORT ids GET row:* STORE out\r\n", "MULTI\r\nSORT ids GET row:* STORE out\r\nEXEC\r\n"}[i%2]
+			sort := "SORT ids GET row:* STORE out\r\n"
+			if i%2 == 1 {
+				sort = "MULTI\r\n" + sort + "EXEC\r\n"
+			}
 			sorter.line.Send([]byte(sort))
 			require.Regexp(t, `^\[?:\d`, sorter.reply(strings.Count(sort, "\n")-1))
 			require.NotContains(t, w.talk(w.anyServer()).do("LRANGE", "out", "0", "-1"), `""`)
