@@ -52,7 +52,7 @@ func (s *Space) unloaded(c *Call, r *sortRequest, k Key) bool {
 //
 // The calls from first up to c will run before the SORT. known is false if their effect on it cannot be foreseen.
 func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (known bool) {
-	writes, inputs, known := writesOf(&c.Keys[0], first, c)
+	writes, inputs, known := causesOf(&c.Keys[0], first, c)
 	if !known {
 		return false
 	}
@@ -69,9 +69,9 @@ func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (k
 	return true
 }
 
-// writesOf returns the calls from first up to end on which the value of a key in database 0 depends, and their keys by
+// causesOf returns the calls from first up to end on which the value of a key in database 0 depends, and their keys by
 // hash. known is false if the value depends on anything else.
-func writesOf(k *Key, first, end *Call) (writes []*Call, inputs map[uint64]*Key, known bool) {
+func causesOf(k *Key, first, end *Call) (writes []*Call, inputs map[uint64]*Key, known bool) {
 	var all []*Call
 	for c := first; c != end; c = c.Next {
 		if c.Cmd.Flags&Write != 0 {
