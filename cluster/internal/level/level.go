@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 6
+	Newest = 7
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -111,4 +111,17 @@ const (
 
 	// Barriers are ORIGIN SYNC. Two nodes that know this level hand over their followed keys at any level.
 	Barriers = 6
+)
+
+// Level 7, of release 0.5.0.
+const (
+	Identities = 7 // a node can tell another from a copy of it
+
+	Repairs = 7 // replicas compare their digests regularly, and one that differs from the majority is rebuilt
+
+	Bounds = 7 // an entry states how much one of its commands may add to the keyspace
+
+	Listeners = 7 // a logged script counts the subscribers of any number of channels
+
+	Durations = 7 // a TTL does not lose the time of a slow command before it
 )
