@@ -33,7 +33,12 @@ var additions = []addition{
 	{5, []string{"FT.ALTER %-books SCHEMA ADD at GEO", "FT.ALIASADD %-alias %-books"},
 		[]string{"FT.SEARCH %-alias teas+@at:[13+52+100+km] NOCONTENT"}},
 	{5, []string{"JSON.SET %:power $ 3", "JSON.NUMPOWBY %:power $ 4"}, []string{"JSON.GET %:power"}},
+	{6, []string{keptScript, keptScript}, []string{"LRANGE %:drawn 0 -1"}},
 }
+
+// keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.
+var keptScript = "EVAL redis.call('RPUSH',KEYS[1],redis.call('TIME')[2],math.random(1000000))" +
+	strings.Repeat("-", 2000) + " 1 %:drawn"
 
 // commands returns the writes and the questions of all additions that the release has, for some rounds.
 func (r release) commands(rounds ...string) (writes, questions [][]string) {

@@ -71,21 +71,27 @@ func (f stored) newOrigin(t *testing.T) (origin *server, settings []string) {
 	return origin, []string{"--origin", "unsent:*", "redis://" + origin.address(), "write", "behind"}
 }
 
-// open starts this version twice: the second start reads what the first has made of the files.
-func (f stored) open(t *testing.T) {
-	dir := t.TempDir()
+// unpack returns a directory with the files, and the lines of their contents.
+func (f stored) unpack(t *testing.T) (dir string, contents []string) {
+	dir = t.TempDir()
 	archive, err := zip.OpenReader(f.path())
 	require.NoError(t, err)
 	defer archive.Close()
 	require.NoError(t, os.CopyFS(dir, archive))
 	want, err := os.ReadFile(filepath.Join(dir, contentsFile))
 	require.NoError(t, err)
+	return dir, strings.Split(string(want), "\n")
+}
+
+// open starts this version twice: the second start reads what the first has made of the files.
+func (f stored) open(t *testing.T) {
+	dir, want := f.unpack(t)
 	all := newServers(t, dir, f.servers)
 	origin, settings := f.newOrigin(t)
 	check := func() {
 		f.start(all, porttest.Program(t), settings...)
 		for _, s := range all {
-			require.Equal(t, strings.Split(string(want), "\n"), s.contents(f.release, rounds, f.databases...))
+			require.Equal(t, want, s.contents(f.release, rounds, f.databases...))
 			if f.hasSettings() {
 				require.Contains(t, s.says("CONFIG GET maxmemory-policy"), "volatile-lfu")
 			}
@@ -141,9 +147,12 @@ func (f stored) write(t *testing.T, program string) {
 		s.says("ACL SAVE")
 	}
 	contents := strings.Join(s.contents(f.release, rounds, f.databases...), "\n")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, contentsFile), []byte(contents), 0o600))
 	f.stop(all)
+	f.pack(t, dir, contents)
+}
 
+func (f stored) pack(t *testing.T, dir, contents string) {
+	require.NoError(t, os.WriteFile(filepath.Join(dir, contentsFile), []byte(contents), 0o600))
 	require.NoError(t, os.MkdirAll(filepath.Dir(f.path()), 0o755))
 	file, err := os.Create(f.path())
 	require.NoError(t, err)
