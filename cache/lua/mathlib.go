@@ -47,6 +47,21 @@ func function2(name string, f func(x, y float64) float64) Function {
 	}}
 }
 
+// portable returns a native function that is f with Limits.Portable, and else native.
+func portable(name string, f, native func(float64) float64) Function {
+	return either(function1(name, f), function1(name, native))
+}
+
+// either is portable for any number of arguments.
+func either(f, native Function) Function {
+	return Function{f.Name, func(t *Thread, a Arguments) error {
+		if t.state.portable {
+			return f.Run(t, a)
+		}
+		return native.Run(t, a)
+	}}
+}
+
 // remainder returns a native function for math.Mod, whose time grows with the quotient.
 func remainder(name string) Function {
 	return Function{name, func(t *Thread, a Arguments) error {
@@ -75,13 +90,13 @@ func best(name string, better func(x, y float64) bool) Function {
 
 var mathLibrary = []Function{
 	function1("abs", math.Abs),
-	function1("acos", math.Acos),
-	function1("asin", math.Asin),
-	function2("atan2", math.Atan2),
-	function1("atan", math.Atan),
+	portable("acos", steady.Acos, math.Acos),
+	portable("asin", steady.Asin, math.Asin),
+	either(function2("atan2", steady.Atan2), function2("atan2", math.Atan2)),
+	portable("atan", steady.Atan, math.Atan),
 	function1("ceil", math.Ceil),
-	function1("cosh", math.Cosh),
-	function1("cos", math.Cos),
+	portable("cosh", steady.Cosh, math.Cosh),
+	portable("cos", steady.Cos, math.Cos),
 	function1("deg", func(x float64) float64 { return x / (math.Pi / 180) }),
 	function1("exp", steady.Exp),
 	function1("floor", math.Floor),
@@ -142,9 +157,9 @@ var mathLibrary = []Function{
 		t.state.random.seed(uint32(a.integer(0)))
 		return a.err
 	}},
-	function1("sinh", math.Sinh),
-	function1("sin", math.Sin),
+	portable("sinh", steady.Sinh, math.Sinh),
+	portable("sin", steady.Sin, math.Sin),
 	function1("sqrt", math.Sqrt),
-	function1("tanh", math.Tanh),
-	function1("tan", math.Tan),
+	portable("tanh", steady.Tanh, math.Tanh),
+	portable("tan", steady.Tan, math.Tan),
 }

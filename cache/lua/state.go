@@ -13,6 +13,9 @@ type Limits struct {
 	Steps int64 // see the package comment
 	Bytes int64
 	Live  bool // only reachable values count as bytes, and quick operations cost less than a step
+
+	// Portable makes the libraries math and struct return the same bits on all processors.
+	Portable bool
 }
 
 // State has the global variables and runs scripts, one after the other. Scripts cannot change the global variables, so a run
@@ -25,6 +28,7 @@ type State struct {
 	strings       *Table // the metatable of all strings
 	stringLibrary *Table
 	main          Thread
+	portable      bool   // Limits.Portable
 	ids           uint32 // of tables, functions and threads
 	depth         int    // calls of Go functions that have not returned, of all threads
 	steps         int64  // work that is left in this run, without slice
@@ -122,6 +126,7 @@ func (s *State) begin(seed uint32, limits Limits) *Thread {
 	s.steps, s.depth = limits.Steps*Step-s.slice, 0
 	s.ledger, s.leastRound, s.main.mark = ledger{live: limits.Live, limit: limits.Bytes, walks: unseen}, Step, 0
 	s.discount = 0
+	s.portable = limits.Portable
 	if limits.Live {
 		s.floor, s.leastRound, s.discount = limits.Bytes-limits.Bytes/sharedPart, 2, 2
 	}

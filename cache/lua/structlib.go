@@ -97,6 +97,14 @@ func (f *structFormat) appendInteger(b []byte, n uint64, size int) []byte {
 	return b
 }
 
+// shortBitsOf is bitsOf for a float of 32 bits.
+func (s *State) shortBitsOf(f float64) uint32 {
+	if s.portable && math.IsNaN(f) {
+		return 0xFFC0_0000
+	}
+	return math.Float32bits(float32(f))
+}
+
 var structLibrary = []Function{
 	{"pack", func(t *Thread, a Arguments) error {
 		f := a.structFormat()
@@ -118,7 +126,7 @@ var structLibrary = []Function{
 			case 'x':
 				b = append(b, 0)
 			case 'f':
-				b = f.order.AppendUint32(b, math.Float32bits(float32(a.number(next))))
+				b = f.order.AppendUint32(b, t.state.shortBitsOf(a.number(next)))
 				next++
 			case 'd':
 				b = f.order.AppendUint64(b, bitsOf(a.number(next)))

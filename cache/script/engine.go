@@ -83,6 +83,9 @@ var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 // liveLevel is the first level on which scripts have lua.Limits.Live.
 const liveLevel = 5
 
+// portableLevel is the first level on which scripts have lua.Limits.Portable.
+const portableLevel = 7
+
 // distinctLevel is the first level on which each script of a log entry has its own random numbers and its own TIME.
 const distinctLevel = 6
 
@@ -97,6 +100,7 @@ func (e *Engine) randomize() {
 func (e *Engine) budget() lua.Limits {
 	budget := limits
 	budget.Live = !e.call.Below(liveLevel)
+	budget.Portable = !e.call.Below(portableLevel)
 	return budget
 }
 

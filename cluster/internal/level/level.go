@@ -114,6 +114,8 @@ const (
 )
 
 // Level 7, of release 0.5.0.
+//
+//   - script.portableLevel: math and struct in Lua return the same bits on all processors
 const (
 	Identities = 7 // a node can tell another from a copy of it
 
