@@ -140,6 +140,10 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 			continue
 		}
 		value, err := s.parse(s.lenient(a.words))
+		if err != nil && s.skippable {
+			l.skipValue(s, a)
+			continue
+		}
 		if err != nil {
 			l.fault(s, strings.Join(a.words, " "), a.source, err)
 			continue

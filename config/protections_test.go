@@ -51,3 +51,21 @@ func TestProtectionsThatDuvaLacksAreSkippedWithAWarning(t *testing.T) {
 		assert.Contains(t, warnings, tt.warning, tt.args)
 	}
 }
+
+func TestABadValueOfASettingThatAReleaseSkippedIsOnlyAWarning(t *testing.T) {
+	for _, line := range []string{"bf-error-rate 1", "bf-initial-size 0", "search-default-dialect 5",
+		"slowlog-entry-max-argc 1", "slowlog-entry-max-string-len 0", "pipeline-order any"} {
+		name, value, _ := strings.Cut(line, " ")
+		c, err := Load([]string{"duva.conf"}, nil, func(string) ([]byte, error) { return []byte(line), nil })
+		require.NoError(t, err)
+		assert.Equal(t, lookup(name).Default, lookup(name).text(c))
+		assert.Regexp(t, name+` skipped \(duva.conf.*1\): want `, strings.Join(c.Warnings, "\n"))
+		_, err = c.Set(name, value)
+		assert.Error(t, err)
+
+		_, err = Load([]string{"duva.conf"}, nil, func(string) ([]byte, error) {
+			return []byte(line + "requirepass secret"), nil
+		})
+		assert.ErrorContains(t, err, "requirepass", "a skipped line must not hide a password")
+	}
+}

@@ -60,6 +60,10 @@ type Setting struct {
 
 	restates bool              // CONFIG SET accepts the present value, although it cannot change it
 	field    func(*Config) any // pointer to the field: *int, *int64, *bool, *string, *time.Duration, ...
+
+	// skippable makes a bad value a warning at the start. Earlier releases skipped the setting, so servers may run
+	// with any value.
+	skippable bool
 }
 
 const (
@@ -210,13 +214,13 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.StreamIDMPMaxSize }},
 	{Name: "bf-error-rate", Group: "Keyspace", Kind: fraction, Default: "0.01", Runtime: true,
 		Effect: "error rate of a Bloom filter that is created without one; a cluster needs level 6",
-		field:  func(c *Config) any { return &c.BloomErrorRate }},
+		field:  func(c *Config) any { return &c.BloomErrorRate }, skippable: true},
 	{Name: "bf-initial-size", Group: "Keyspace", Kind: Number, Default: "100", Min: 1, Max: 1 << 30, Runtime: true,
 		Effect: "capacity of a Bloom filter that is created without one; a cluster needs level 6",
-		field:  func(c *Config) any { return &c.BloomCapacity }},
+		field:  func(c *Config) any { return &c.BloomCapacity }, skippable: true},
 	{Name: "search-default-dialect", Group: "Keyspace", Kind: Number, Default: "1", Min: 1, Max: 4, Runtime: true,
 		Effect: "dialect of FT.SEARCH and FT.AGGREGATE without the option DIALECT",
-		field:  func(c *Config) any { return &c.SearchDialect }},
+		field:  func(c *Config) any { return &c.SearchDialect }, skippable: true},
 
 	{Name: "origin", Group: "Keyspace", Kind: Lines, Default: "",
 		Refusal: "the server reads these lines only when it starts: restart it with the new ones, and in a cluster one node after the other",
@@ -335,11 +339,11 @@ var Settings = []Setting{
 	{Name: "slowlog-entry-max-argc", Group: "Process", Kind: Number, Default: "32",
 		Min: 2, Max: math.MaxInt32, Runtime: true,
 		Effect: "number of arguments that SLOWLOG and COMMANDLOG keep of a command",
-		field:  func(c *Config) any { return &c.SlowlogMaxArgs }},
+		field:  func(c *Config) any { return &c.SlowlogMaxArgs }, skippable: true},
 	{Name: "slowlog-entry-max-string-len", Group: "Process", Kind: Memory, Default: "128",
 		Min: 1, Max: math.MaxInt64, Runtime: true,
 		Effect: "bytes that SLOWLOG and COMMANDLOG keep of an argument",
-		field:  func(c *Config) any { return &c.SlowlogMaxArgBytes }},
+		field:  func(c *Config) any { return &c.SlowlogMaxArgBytes }, skippable: true},
 	{Name: "commandlog-request-larger-than", Group: "Process", Kind: Number, Default: "1048576", Min: -1, Max: math.MaxInt64, Runtime: true,
 		Effect: "COMMANDLOG records commands of at least this many bytes; -1 means none, 0 all",
 		field:  func(c *Config) any { return &c.LargeRequest }},
@@ -527,7 +531,7 @@ var Settings = []Setting{
 		Values: []string{"client", "shard"},
 		Effect: "with `redirect forward`, the commands of a pipeline take effect in the order of the client, " +
 			"or keep that order only within each shard, which is faster",
-		field: func(c *Config) any { return &c.PipelineOrder }},
+		field: func(c *Config) any { return &c.PipelineOrder }, skippable: true},
 }
 
 // named maps each name and alias, in lower case, to its row.

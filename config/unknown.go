@@ -95,6 +95,15 @@ func (l *loader) skipForeign(a assignment) bool {
 	return true
 }
 
+// skipValue skips a bad value of a setting with a warning, unless it hides a guard.
+func (l *loader) skipValue(s *Setting, a assignment) {
+	if guard := guardWithin(a); guard != "" {
+		l.faults = append(l.faults, gluedFault(guard, a.source))
+		return
+	}
+	l.warn("%s skipped (%s): want %s", s.Name, a.source, s.want())
+}
+
 // hint returns a question about the setting with a similar name, or "". The name follows the prefix.
 func hint(prefix, name string) string {
 	near := nearest(name)
