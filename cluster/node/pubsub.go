@@ -97,14 +97,21 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 // client-side caches cannot connect without subscribing.
 const reservedSubscriptions = 1 << 20
 
-// hasRoomToSubscribe reports whether maxmemory allows further subscriptions. Together they may take half of it,
-// because no keys are evicted for more: see memory.counted.
+// hasRoomToSubscribe reports whether maxmemory allows further subscriptions. Keys are evicted for them until they take
+// half of it: see memory.counted. Beyond that they get only the memory that is free.
 func (a *nodeActor) hasRoomToSubscribe(names [][]byte) bool {
 	bytes, limit := a.channels.bytes, a.node.Config().MaxMemory
 	for _, name := range names {
 		bytes += int64(subscriptionBytes + len(name))
 	}
-	return limit == 0 || bytes <= reservedSubscriptions || bytes <= limit/2 && !a.node.full()
+	switch m := &a.node.memory; {
+	case limit == 0 || bytes <= reservedSubscriptions:
+		return true
+	case bytes <= limit/2:
+		return !a.node.full()
+	default:
+		return m.counted(limit)-m.countedClients(limit)+bytes <= limit
+	}
 }
 
 // countsWith returns the number of subscriptions that a reply about one kind shows. Redis adds up channels and patterns.
