@@ -141,7 +141,7 @@ func (a *memberActor) afterSettings(done func()) {
 
 func (a *memberActor) settingsView() *settings.Node {
 	if a.settings.view == nil {
-		a.settings.view = settings.NewNode(a.m.cfg.Shared())
+		a.settings.view = settings.NewNode(settings.Of(a.m.cfg))
 	}
 	return a.settings.view
 }

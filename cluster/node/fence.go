@@ -4,18 +4,24 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
+	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/settings"
 	"duva/cluster/session"
 	"duva/config"
+	"duva/persist/vfs"
 	"duva/resp"
 )
 
 // A high min-replicas-to-write is a fence for the switch to another server. Sessions refuse new writes, and the
 // keyspace refuses those that they have admitted before. Keys still expire, and are still loaded from origins.
 //
-// The reply to CONFIG SET promises that the feed of this node has every write that was or will be acknowledged.
+// The reply to CONFIG SET promises that the feed of this node has every write that was or will be acknowledged. So the
+// fence outlasts a restart: a replicated cluster stores it with its shared settings, and any other node in a file.
 
 var errFenceAlone = errors.New("CONFIG SET failed (possibly related to argument 'min-replicas-to-write') - " +
 	"this value stops or allows all writes, so set it with a command of its own")
@@ -43,16 +49,77 @@ func (c *Client) completeFence(call *cache.Call) {
 		command := resp.AppendCommand(nil, call.Args...)
 		next = func() { n.fenceCluster(command, fenced, done) }
 	}
-	if !fenced {
-		next()
-		return
+	n.storeFence(func(err error) {
+		switch {
+		case err != nil:
+			done(fmt.Errorf("a restart would undo that: %w", err))
+		case fenced:
+			n.afterWritesInFlight(next)
+		default:
+			next()
+		}
+	})
+}
+
+// afterWritesInFlight calls next when the writes that this node has proposed have ended. Any goroutine may call it.
+func (n *Node) afterWritesInFlight(next func()) {
+	new(actor.Hold).StartAfter(n.sys, 0, func() {
+		if entries := n.underWay(); entries != nil {
+			entries.OnZero(next)
+		} else {
+			next()
+		}
+	}, n.tokens...)
+}
+
+// storeFence makes the present state of the fence outlast a restart, and calls done on any goroutine.
+func (n *Node) storeFence(done func(error)) {
+	cfg, disk := n.Config(), n.ports.Disk
+	name, value := cfg.DBFilename+datadir.FenceSuffix, settings.Of(cfg)[settings.Fence]
+	switch {
+	case n.ports.Settings != nil:
+		n.ports.Settings.Share(settings.Values{settings.Fence: value}, func(bool) { done(nil) })
+	case disk == nil:
+		done(nil)
+	default:
+		n.withFiles(func() {
+			if cfg.RefusesWrites() {
+				done(n.unlessDiskless(vfs.WriteFile(disk, name, []byte(value))))
+			} else {
+				done(n.unlessDiskless(vfs.Erase(disk, name)))
+			}
+		}, done)
 	}
-	entries := n.underWay()
-	if entries == nil {
-		next()
-		return
+}
+
+// unlessDiskless only logs the error of a server that keeps nothing over a restart, whose dir may well be read-only.
+func (n *Node) unlessDiskless(err error) error {
+	if err == nil || n.HasLog() || len(n.Config().Save) > 0 {
+		return err
 	}
-	entries.OnZero(next)
+	n.ports.Logger.Warn("min-replicas-to-write holds only until a restart", "error", err)
+	return nil
+}
+
+// withStoredFence returns the settings of a node that starts, with the fence of its file.
+func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
+	if n.ports.Settings != nil || n.ports.Disk == nil {
+		return cfg
+	}
+	const mostDigits = 20
+	fenced, name := cfg, cfg.DBFilename+datadir.FenceSuffix
+	value, err := vfs.ReadFile(n.ports.Disk, name, mostDigits)
+	if err == nil {
+		fenced, err = cfg.Set(settings.Fence, string(value))
+	}
+	if err == nil {
+		n.ports.Logger.Warn("writes are still stopped; CONFIG SET min-replicas-to-write 0 allows them", "file", name)
+		return fenced
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		n.ports.Logger.Warn("cannot tell whether writes were stopped, so they are allowed", "file", name, "error", err)
+	}
+	return cfg
 }
 
 // fenceCluster repeats the command on the other nodes of a replicated cluster.

@@ -228,7 +228,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 		n.startOrigins(cfg.Origins)
 	}
 	n.memory.owners, n.counts = make([]usage, layout.Owners), make([]counts, layout.Owners)
-	n.apply(cfg)
+	n.apply(n.withStoredFence(cfg))
 	if ports.Users != nil {
 		_ = n.shared.UpdateUsers(func(*acl.Users) (*acl.Users, error) { return ports.Users, nil })
 	}

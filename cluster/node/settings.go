@@ -167,7 +167,7 @@ func (n *Node) rewriteSettings() error {
 	if n.Config().ACLFile == "" {
 		err = n.discardRestored(datadir.UsersSuffix)
 	}
-	return errors.Join(err, n.discardRestored(datadir.SettingsSuffix))
+	return errors.Join(err, n.discardRestored(datadir.SettingsSuffix), n.discardRestored(datadir.FenceSuffix))
 }
 
 func (n *Node) tryRewrite() error {

@@ -46,8 +46,9 @@ func (n *Node) AdoptSettings(values settings.Values, done func()) {
 	latest.Store(&values)
 	new(actor.Hold).StartAfter(n.sys, 0, func() {
 		defer done()
-		values := *latest.Load()
-		if maps.Equal(values, n.Config().Shared()) {
+		values, before := maps.Clone(*latest.Load()), settings.Of(n.Config())
+		maps.DeleteFunc(values, func(name, value string) bool { return before[name] == value })
+		if len(values) == 0 {
 			return
 		}
 		next, err := n.Config().Set(values.Pairs()...)
@@ -55,11 +56,8 @@ func (n *Node) AdoptSettings(values settings.Values, done func()) {
 			n.ports.Logger.Error("this node cannot use the settings of its cluster, and keeps its own", "error", err)
 			return
 		}
-		before := n.Config().Shared()
 		for pair := range slices.Chunk(values.Pairs(), 2) {
-			if before[pair[0]] != pair[1] {
-				n.ports.Logger.Info("the cluster has changed a setting", "setting", pair[0], "value", pair[1])
-			}
+			n.ports.Logger.Info("the cluster has changed a setting", "setting", pair[0], "value", pair[1])
 		}
 		n.apply(next)
 	}, n.tokens...)

@@ -41,6 +41,9 @@ const (
 	OtherSuffix = ".other"
 )
 
+// FenceSuffix follows the name of the RDB file in that of the file which marks a write stop.
+const FenceSuffix = ".stopped"
+
 // BackupField is a field before the keys of an RDB file that only backups have.
 const BackupField = "duva-shard"
 
@@ -85,6 +88,7 @@ var Files = []File{
 	{Manifest, anyServer, false, "its users and settings, until they are restored"},
 	{rdbFile + UsersSuffix, standalone, false, "restored users that its own settings lack"},
 	{rdbFile + SettingsSuffix, standalone, false, "likewise, restored settings"},
+	{rdbFile + FenceSuffix, anyServer, false, "`min-replicas-to-write` has stopped the writes"},
 	{BackupOwner, standalone, false, "identifies the server's own files at `backup-to`"},
 	{Users, member, false, "a copy of the cluster's users"},
 	{Libraries, member, false, "a copy of the cluster's function libraries"},

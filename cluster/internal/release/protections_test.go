@@ -12,6 +12,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/netio/porttest"
+	"duva/resp/proctest"
 )
 
 func TestShutdownOnSigtermDecidesWhetherTheServerSaves(t *testing.T) {
@@ -45,4 +46,22 @@ func TestATruncatedAppendOnlyFileCanBeRefused(t *testing.T) {
 	out, err := exec.Command(porttest.Program(t), "--check", "--dir", dir, "--aof-load-truncated", "no").CombinedOutput()
 	assert.Error(t, err)
 	assert.Contains(t, string(out), "aof-load-truncated is no")
+}
+
+func TestAWriteStopSurvivesARestart(t *testing.T) {
+	simtest.Slow(t)
+	for _, mode := range []string{"--appendonly no", "--appendonly yes", "--replicated", "--cluster"} {
+		t.Run(mode, func(t *testing.T) {
+			s := newServers(t, t.TempDir(), 1)[0]
+			s.restart(arguments(mode)...)
+			s.says("CONFIG SET min-replicas-to-write 1000")
+			s.stop(syscall.SIGKILL)
+			s.restart(arguments(mode)...)
+			_, err := proctest.Ask(s.address(), "SET", "k", "v")
+			require.ErrorContains(t, err, "NOREPLICAS")
+			s.says("CONFIG SET min-replicas-to-write 0")
+			s.restart(arguments(mode)...)
+			assert.Equal(t, "+OK", s.says("SET k v"))
+		})
+	}
 }

@@ -1,5 +1,4 @@
-// Package settings decides the values of the settings that the nodes of a replicated cluster share: see
-// config.Config.Shared.
+// Package settings decides the values of the settings that the nodes of a replicated cluster share: see [Of].
 //
 // The meta group stores two kinds of texts:
 //

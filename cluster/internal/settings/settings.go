@@ -7,10 +7,24 @@ import (
 	"strings"
 
 	"duva/cluster/topology"
+	"duva/config"
 )
 
 // Values are the values of some settings, by name.
 type Values map[string]string
+
+// Fence is the setting that stops all writes. Nodes share it, but unlike the others it is in no backup.
+const Fence = "min-replicas-to-write"
+
+// Of returns the values of a node. A Fence that stops no writes counts as 0, because it has no effect.
+func Of(cfg *config.Config) Values {
+	values := Values(cfg.Shared())
+	values[Fence] = "0"
+	if cfg.RefusesWrites() {
+		values[Fence] = strconv.Itoa(cfg.MinReplicas)
+	}
+	return values
+}
 
 // Cluster is the port through which CONFIG SET reaches the other nodes.
 type Cluster interface {
