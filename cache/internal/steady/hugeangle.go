@@ -3,7 +3,6 @@ package steady
 import (
 	"math"
 	"math/big"
-	"sync"
 )
 
 // hugeAngle is the angle from which three parts of a half of pi have too few digits.
@@ -13,10 +12,8 @@ const hugeAngle = 1 << 42
 // angle leaves some 250 of them correct.
 const fractionBits = 1280
 
-// fixedHalfPi returns a half of pi, by Machin's formula.
-var fixedHalfPi = sync.OnceValue(func() *big.Int {
-	return new(big.Int).Sub(fixedArctan(8, 5), fixedArctan(2, 239))
-})
+// fixedHalfPi is a half of pi, by Machin's formula. Nothing changes it.
+var fixedHalfPi = new(big.Int).Sub(fixedArctan(8, 5), fixedArctan(2, 239))
 
 // fixedArctan returns factor * arctan(1/n).
 func fixedArctan(factor, n int64) *big.Int {
@@ -33,8 +30,8 @@ func fixedArctan(factor, n int64) *big.Int {
 func reduceHuge(x float64) (r, low float64, quarter int) {
 	fraction, exponent := math.Frexp(x)
 	fixed := new(big.Int).Lsh(big.NewInt(int64(math.Ldexp(fraction, 53))), uint(fractionBits+exponent-53))
-	half := new(big.Int).Rsh(fixedHalfPi(), 1) // added first, so that the division rounds to the nearest multiple
-	multiple, rest := new(big.Int).DivMod(fixed.Add(fixed, half), fixedHalfPi(), new(big.Int))
+	half := new(big.Int).Rsh(fixedHalfPi, 1) // added first, so that the division rounds to the nearest multiple
+	multiple, rest := new(big.Int).DivMod(fixed.Add(fixed, half), fixedHalfPi, new(big.Int))
 	exact := new(big.Float).SetInt(rest.Sub(rest, half))
 	exact.SetMantExp(exact, -fractionBits)
 	r, _ = exact.Float64()
