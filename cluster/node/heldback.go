@@ -56,7 +56,7 @@ func (n *Node) countUnsent(l *backlogs, leads bool) {
 	}
 }
 
-// heldPeriod is the time between two looks at the clients that wait.
+// heldPeriod is the longest time between two looks at the clients that wait.
 const heldPeriod = 10 * time.Millisecond
 
 // fullOrigin returns the origin whose backlog has no room for the writes of a batch, or nil. The caller holds the owners of the keys.
@@ -80,24 +80,32 @@ func (n *Node) fullOrigin(b *cache.Batch) *originActor {
 	return nil
 }
 
-// holdBack makes a request wait if an origin has no room for its writes, or may have a value that it needs: see awaitsRow.
+// holdBack makes a request wait if an origin has no room for its writes, or for a split or a cleanup.
 func (n *Node) holdBack(s *logState, r *request) bool {
 	if r.client == nil {
 		return false
 	}
-	if n.fullOrigin(r.batch) == nil && !n.awaitsRow(s, r) && !n.awaitsSplit(s, r.batch) &&
-		!n.awaitsCleanup(s, r.batch) {
+	if n.fullOrigin(r.batch) == nil && !n.awaitsSplit(s, r.batch) && !n.awaitsCleanup(s, r.batch) {
 		return false
 	}
-	if s.heldBack.Len() == 0 {
-		s.after(heldPeriod, func() { n.releaseHeld(s) })
-	}
-	s.heldBack.Push(r.ordered())
+	n.hold(s, r.ordered())
 	return true
 }
 
+// hold keeps a request until releaseHeld lets it continue.
+func (n *Node) hold(s *logState, r *commit.Request) {
+	if s.heldBack.Len() == 0 {
+		n.releaseAfter(s, time.Millisecond)
+	}
+	s.heldBack.Push(r)
+}
+
+func (n *Node) releaseAfter(s *logState, pause time.Duration) {
+	s.after(pause, func() { n.releaseHeld(s, pause) })
+}
+
 // releaseHeld returns requests that may continue to their log. The writes of those that have waited too long fail.
-func (n *Node) releaseHeld(s *logState) {
+func (n *Node) releaseHeld(s *logState, pause time.Duration) {
 	held := s.heldBack
 	s.heldBack = commit.Queue{}
 	for r := held.Pop(); r != nil; r = held.Pop() {
@@ -114,7 +122,7 @@ func (n *Node) releaseHeld(s *logState) {
 		}
 	}
 	if s.heldBack.Len() > 0 {
-		s.after(heldPeriod, func() { n.releaseHeld(s) })
+		n.releaseAfter(s, min(2*pause, heldPeriod))
 	}
 	s.proceed()
 }

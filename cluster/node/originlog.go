@@ -26,11 +26,13 @@ import (
 // flights has the entries of a log that are under way, with the keys of origins that they write. It implements commit.Hook.
 type flights struct {
 	node   *Node
+	log    *logState
 	owners []int     // of the keys in the log
 	all    []*flight // the oldest first
 	next   *flight   // the entry that is being closed; nil: it writes no key of an origin yet
 
 	announcing bool // a record of announceCleanups is in flight
+	holding    bool // the request of this turn waits for the default of a column
 }
 
 type flight struct {
@@ -40,6 +42,7 @@ type flight struct {
 	whole bool        // it deletes all keys
 
 	closed bool // it takes no further calls
+	ended  bool
 }
 
 type flightKey struct {
@@ -69,6 +72,8 @@ type storedLoad struct {
 type writtenKey struct {
 	by    *flight      // the last one
 	until cache.Millis // after it, the key exists for certain before this time
+
+	creator *flight // the last one that may create the row; nil: none does
 }
 
 // startFlights prepares the logs. The origins are known.
@@ -90,7 +95,7 @@ func (n *Node) startFlights() {
 }
 
 func (n *Node) hookFlights(s *logState) {
-	s.flights = &flights{node: n, owners: s.on.owners}
+	s.flights = &flights{node: n, log: s, owners: s.on.owners}
 	s.Hook = s.flights
 }
 
@@ -220,6 +225,9 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	if fault == "" {
 		next, fault = f.lacks(c, now)
 	}
+	if next == cache.Unknown && f.node.behind {
+		next, fault = f.lacksDefault(requestOf(r), c, now)
+	}
 	switch {
 	case next == cache.Unknown:
 		return commit.Proceed
@@ -275,10 +283,17 @@ func (f *flights) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 }
 
 // Park makes a request wait for the keys at which its batch has stopped. The client sends it again then.
-func (f *flights) Park(r *commit.Request) bool { return f.node.awaits(requestOf(r), f.owners) }
+func (f *flights) Park(r *commit.Request) bool {
+	if f.holding {
+		f.holdForDefault(r)
+		return true
+	}
+	return f.node.awaits(requestOf(r), f.owners)
+}
 
 // Forget forgets the keys that a call lacks, because its request does not wait for them yet.
 func (f *flights) Forget() {
+	f.holding = false
 	for _, o := range f.owners {
 		l := f.node.shards[o].fetches
 		clear(l.asked)
@@ -290,7 +305,7 @@ func (f *flights) Forget() {
 func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
 		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
-			f.changes(&c.Keys[0], 0, false)
+			f.changes(&c.Keys[0], now, 0, false)
 		} else if c.Cmd == entry.Load {
 			k := &c.Keys[0]
 			l := f.node.fetchesOf(k)
@@ -328,14 +343,18 @@ func (f *flights) Accept(c *cache.Call, now cache.Millis) {
 		if !alters && fate == cache.Kept && until >= l.lasts(k, now) {
 			continue // this EXPIRE does not shorten the life of a copy
 		}
-		f.changes(k, until, alters && c.Cmd.Name != cache.Unload.Name && f.node.lineOf(k).Behind)
+		f.changes(k, now, until, alters && c.Cmd.Name != cache.Unload.Name && f.node.lineOf(k).Behind)
 	}
 }
 
 // changes notes that the next entry changes a key. For until see writtenKey, and for sent flightKey.
-func (f *flights) changes(k *cache.Key, until cache.Millis, sent bool) {
+func (f *flights) changes(k *cache.Key, now, until cache.Millis, sent bool) {
 	l := f.node.fetchesOf(k)
-	l.writing.keys[k.Hash] = writtenKey{f.open(), until}
+	creator := l.writing.keys[k.Hash].creator
+	if sent && l.lasts(k, now) <= now {
+		creator = f.open()
+	}
+	l.writing.keys[k.Hash] = writtenKey{f.open(), until, creator}
 	f.next.keys = append(f.next.keys, flightKey{l.actor.owner, k.Hash, sent})
 }
 
@@ -394,6 +413,7 @@ func (f *flights) end(from, to int) {
 	f.all = slices.Delete(f.all, from, to)
 	var waiting []origin.Waiter
 	for _, e := range ended {
+		e.ended = true
 		for _, k := range e.loads {
 			if loads := f.node.shards[k.owner].fetches.writing.loads; loads[k.hash].by == e {
 				delete(loads, k.hash)

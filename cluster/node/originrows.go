@@ -103,35 +103,6 @@ func (b *backlog) takeRows(m *storeOrder, to uint64) {
 	}
 }
 
-// awaitsRow reports whether a request computes with a field that an unsent write lacks, although the row may get a default for it. Such
-// a request waits until the origin has the write, but only while the origin works, and for its timeout at most. Then the field counts as
-// missing. The caller may change the log.
-func (n *Node) awaitsRow(s *logState, r *request) bool {
-	if !n.behind || !s.Leads() {
-		return false
-	}
-	for c := r.batch.First; c != nil; c = c.Next {
-		if name := c.Cmd.Name; name != "hincrby" && name != "hincrbyfloat" && name != "hsetnx" || c.DB != 0 || len(c.Keys) == 0 {
-			continue
-		}
-		key := c.Keys[0].Bytes
-		line := s.backlogs.line(key)
-		if line == nil {
-			continue
-		}
-		b := s.backlogs.find(line.text, s.backlogs.piece(key))
-		if b == nil || b.to == nil || b.failure != nil || b.to.line.Table == "" || b.to.line.As != "hash" {
-			continue
-		}
-		u := b.Newest(key)
-		if u != nil && (u.Fields != nil || u.Emptied()) && !u.HasField(c.Args[2]) && !r.blocks() &&
-			n.now()-min(b.Oldest(), r.batch.First.Now) < b.to.line.Timeout.Milliseconds() {
-			return true
-		}
-	}
-	return false
-}
-
 // mostRowBytes is the size of the rows in one report. The cache forgets the keys of further ones.
 const mostRowBytes = 1 << 20
 

@@ -209,6 +209,9 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	if next != cache.Unknown {
 		return next, fault
 	}
+	if fault = l.presetRefusal(u, out); fault != "" {
+		return cache.Failed, fault
+	}
 	c, writes, fault := o.draw(u, now)
 	if fault == "" && len(writes) > out.Most() {
 		fault = "ORIGIN refused: " + line.Pattern + " stores at most " + strconv.Itoa(out.Most()) + " keys at a time"

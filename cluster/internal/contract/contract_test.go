@@ -26,6 +26,7 @@ var clauses = []struct {
 	{"CertificatesAreVerified", certificatesAreVerified},
 	{"ErrorsNameWhatIsMissing", errorsNameWhatIsMissing},
 	{"WritesChangeOnlyTheirColumns", writesChangeOnlyTheirColumns},
+	{"CountersStartFromTheirDefaults", countersStartFromTheirDefaults},
 	{"ARefusedWriteChangesNothing", aRefusedWriteChangesNothing},
 	{"OwnStatementsWrite", ownStatementsWrite},
 	{"RowsExpire", rowsExpire},

@@ -33,6 +33,40 @@ func writesChangeOnlyTheirColumns(t *testing.T, db *database) {
 	assert.Equal(t, "0|-|0\n1|Eve|7\n2|-|8\n42|Ann|5", db.sql(allUsers))
 }
 
+func countersStartFromTheirDefaults(t *testing.T, db *database) {
+	db.sql("CREATE TABLE accounts (id int PRIMARY KEY, plan text, credits int DEFAULT 100, uses int DEFAULT 0)")
+	var d *duva
+	pipeline := func(commands ...string) (last string) {
+		var all [][]string
+		for _, command := range commands {
+			all = append(all, strings.Fields(command))
+		}
+		require.NoError(t, d.client.Send(all...))
+		for range all {
+			last = text(d.client.Receive())
+		}
+		return last
+	}
+	for _, write := range []string{"through", "behind"} {
+		db.sql("DELETE FROM accounts")
+		d = start(t, []string{"--appendonly", "yes"}, db.line("a:*", "table accounts as hash write "+write))
+		assert.Equal(t, "99", pipeline("HSET a:1 plan free", "HINCRBY a:1 credits -1"), write)
+		assert.Equal(t, "0", pipeline("DEL a:1", "HSET a:1 plan free", "HLEN a:1", "HSETNX a:1 credits 5"), write)
+		assert.Contains(t, pipeline("MULTI", "HSET a:2 plan free", "HINCRBY a:2 credits -1", "EXEC"), "its default")
+		pipeline("MULTI", "HSET a:3 credits 7", "HINCRBY a:3 credits -1", "HINCRBY a:3 uses 1", "EXEC")
+		d.expect("ORIGIN WAIT 60000", "0")
+		assert.Equal(t, "1|100|0\n3|6|1", db.sql("SELECT id, credits, uses FROM accounts ORDER BY id"), write)
+	}
+
+	db.sql("DELETE FROM accounts")
+	d = start(t, []string{"--appendonly", "yes"},
+		[]string{"--origin", "a:*", db.url}, strings.Fields("table accounts as hash write behind timeout 3s"))
+	d.await("HLEN a:5", "0")
+	db.session()("BEGIN; INSERT INTO accounts (id) VALUES (4)") // the store of that row waits for this transaction
+	assert.Contains(t, pipeline("HSET a:4 plan free", "HINCRBY a:4 credits -1"), "the row is not stored yet")
+	d.expect("HINCRBY a:4 uses 1", "1")
+}
+
 func aRefusedWriteChangesNothing(t *testing.T, db *database) {
 	db.sql(users)
 	before := db.sql(allUsers)

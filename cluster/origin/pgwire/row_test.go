@@ -23,7 +23,7 @@ func users() *table {
 		"id,integer,integer,int4out,t,t,f,f,f", "name,text,text,textout,f,f,f,f,f", "token,bytea,bytea,byteaout,f,f,f,f,f", "prefs,jsonb,jsonb,jsonb_out,f,t,t,f,f",
 		"n,bigint,bigint,int8out,f,t,t,t,f", "twice,integer,integer,int4out,f,f,t,f,t", "expires_at,timestamptz,timestamptz,timestamptz_out,f,f,f,f,f",
 	} {
-		t.add(bytes.Split([]byte("users,public.users,1,,"+column+",f"), []byte(",")))
+		t.add(bytes.Split([]byte("users,public.users,1,,"+column+",f,"), []byte(",")))
 	}
 	t.deadline = "expires_at"
 	return t

@@ -22,6 +22,7 @@ type table struct {
 	guessed  bool           // the line does not name that column, so it may be an ordinary one
 	ruled    bool           // the table has rules
 	selected []string       // the expressions of a load; nil: all columns
+	presets  []string       // see Statements.Presets
 
 	layout   string // changes when the columns do: see layoutOf
 	settings string // of the session, as far as the text of a key depends on them
@@ -53,7 +54,9 @@ func layoutOf(table string) string {
 var tableColumns = `SELECT c.oid::regclass, format('%s.%I', c.relnamespace::regnamespace, c.relname), ` + layoutOf("$1::text::regclass") + `,
 (` + pgtrigger.SettingsQuery + `),
 a.attname, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), y.typoutput, k.place IS NOT NULL, a.attnotnull OR y.typnotnull,
-a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> '', c.relhasrules
+a.atthasdef OR a.attidentity <> '' OR y.typdefault IS NOT NULL, a.attidentity = 'a', a.attgenerated <> '', c.relhasrules,
+coalesce((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum AND a.attgenerated = ''),
+y.typdefault, a.attidentity::text)
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type y ON y.oid = a.atttypid
 LEFT JOIN (pg_index i CROSS JOIN unnest(i.indkey::int2[]) WITH ORDINALITY k (number, place))
 ON i.indrelid = c.oid AND i.indisprimary AND k.number = a.attnum AND k.place <= i.indnkeyatts
@@ -65,7 +68,7 @@ var sameLayout = "SELECT 1 / (" + layoutOf("$1::text::regclass") + " = $2::bigin
 
 // add adds a row of tableColumns.
 func (t *table) add(row [][]byte) {
-	if len(row) != 14 {
+	if len(row) != 15 {
 		return
 	}
 	text := func(i int) string { return string(row[i]) }
@@ -79,10 +82,16 @@ func (t *table) add(row [][]byte) {
 		plain: text(4), name: quoteName(text(4)), kind: text(5), exact: text(6), output: text(7),
 		required: is(9), filled: is(10), identity: is(11), generated: is(12),
 	})
+	if rows.IsPreset(text(14)) {
+		t.presets = append(t.presets, text(4))
+	}
 	if is(8) {
 		t.key = t.fields
 	}
 }
+
+// Presets returns the columns of the table that have another default than 0 or NULL.
+func (s *Statements) Presets() []string { return s.table.presets }
 
 // setDeadline chooses the column that says when a row expires: see Source.Expires.
 func (t *table) setDeadline(option string) error {

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -75,6 +76,7 @@ type Line struct {
 	lookups  atomic.Uint64 // that have ended: see syncLookups
 	untraced atomic.Bool   // a Sync has given up on a chain, so the next report must outdate all keys
 	chain    atomic.Pointer[chain]
+	presets  atomic.Pointer[[]string] // nil: no load has described the table yet
 
 	// pool.mu protects the following.
 	closed bool
@@ -200,3 +202,12 @@ func (l *Line) Reason(err error) error {
 
 // StoresRows implements origin.Tabular.
 func (l *Line) StoresRows() bool { return l.Settings.Table != "" }
+
+// SetPresets notes the columns of the table for which rows.IsPreset holds.
+func (l *Line) SetPresets(columns []string) { l.presets.Store(&columns) }
+
+// HasPreset reports whether a column may be one of them.
+func (l *Line) HasPreset(column []byte) bool {
+	columns := l.presets.Load()
+	return columns == nil || slices.Contains(*columns, string(column))
+}

@@ -22,6 +22,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	} else if err != nil {
 		return batch, err
 	}
+	batch[0].Line.SetPresets(line.Presets)
 	rest = make([]*driver.Load, 0, len(batch))
 	for _, load := range batch {
 		if line.MayExist(load.Key.Stars) {

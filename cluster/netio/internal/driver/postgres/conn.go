@@ -76,6 +76,9 @@ func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 
 // load is Load for keys that need not wait for a standby.
 func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	ready, refused, err := c.prepare(source(batch[0].Line), batch[0].Deadline)
+	if refused == nil && err == nil {
+		batch[0].Line.SetPresets(ready.Presets())
+	}
 	if refused != nil {
 		if r, ok := errors.AsType[origin.Refused](refused); ok {
 			refused = origin.Unreadable(r)

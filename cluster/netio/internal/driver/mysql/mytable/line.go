@@ -17,6 +17,8 @@ import (
 // Line is a line of the settings with the description of its table. Values take their columns from each result, so
 // they follow an ALTER TABLE at once.
 type Line struct {
+	Presets []string // the columns for which rows.IsPreset holds
+
 	settings *config.Origin
 	get      string          // with a table, its result has the key and then the value
 	stars    []mywire.Column // what the stars stand for; nil: that is not known
@@ -87,6 +89,9 @@ func (l *Line) describe(run Session, schema, name string) (key []string, err err
 		l.columns[name] = rows.Column{
 			Name: name, Required: string(row[2]) == "NO", Generated: strings.Contains(extra, " GENERATED"),
 			Filled: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
+		}
+		if rows.IsPreset(string(row[4])) {
+			l.Presets = append(l.Presets, name)
 		}
 		if slices.Contains(key, name) && (strings.HasPrefix(kind, "enum") || strings.HasPrefix(kind, "set")) {
 			l.enumerated = true
