@@ -189,6 +189,9 @@ func chaos(t *testing.T, seed uint64, verbose bool) {
 	for range 400 {
 		w.run(Time(r.Int64N(int64(30 * Millisecond))))
 		w.mischief(r, f)
+		if seed%2 == 0 {
+			w.compareAtRandom(r)
+		}
 	}
 	w.latency = func(*node, *node, *Message) Time { return Millisecond }
 	w.twice = func() bool { return false }
@@ -208,6 +211,7 @@ func chaos(t *testing.T, seed uint64, verbose bool) {
 			w.fail("n%d halted: %v %+v", n.i, n.halted.Kind, *n.halted)
 		}
 	}
+	w.endRepairs()
 	w.run(1500 * Millisecond)
 	for w.settled().removeLost() {
 		w.run(500 * Millisecond)

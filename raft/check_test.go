@@ -175,8 +175,15 @@ func (n *node) snapOrder(o SnapOrder) {
 		})
 	}
 	switch o.Kind {
+	case SnapDigest:
+		n.digest(o.Ref)
 	case SnapTake:
 		f := &file{ref: o.Ref, state: slices.Clone(n.state)}
+		for i := o.Ref.Index; i < n.out.Apply.To; i++ { // the same Step has handed out later entries
+			if w.committed[i].Kind == Command {
+				f.state = f.state[:len(f.state)-1]
+			}
+		}
 		f.pack()
 		w.at(3*Millisecond, func() {
 			if n.life == life && n.up && n.m.self == o.Ref.point(n.m.self).Self {

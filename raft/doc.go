@@ -96,6 +96,12 @@
 // there. It refuses every request, and the leader reports it as MemberStatus.Lost. The caller must remove it and add a
 // new replica on its node.
 //
+// # Different states
+//
+// InCompare makes the members compare digests of their states. A replica that a majority contradicts is odd: it still
+// votes and stores entries, but serves nobody, until InRebuild has replaced its state by a snapshot of the leader.
+// Removing it and adding a new one would be simpler, but a group of three could not survive a failure meanwhile.
+//
 // # Replicas without a disk
 //
 // With Options.Volatile a replica ends with its process, so it cannot forget a vote. It keeps entries only while another

@@ -20,6 +20,8 @@ const (
 	InBirth                     // Birth
 	InInherit                   // Campaigns: the state machine of a child has its part of the parent's state
 	InDrop                      // none: the group has split, and needs this replica no more
+	InCompare                   // none: a leader compares the states of the members, which must all know MsgCompare
+	InRebuild                   // none: an odd replica asks its leader for a new state
 )
 
 // Input is one event. The machine keeps the Data of proposals and entries, which must not change any more, and no other
@@ -98,6 +100,7 @@ const (
 	SnapInstalled                          // the state machine has loaded Ref
 	SnapFailed                             // taking, sending (Peer) or receiving a snapshot has failed
 	SnapWanted                             // the log asks for a snapshot of this replica, because its old entries keep a segment alive
+	SnapDigested                           // the Ref of a SnapDigest returns with its State, or with Index 0 after a failure
 )
 
 // SnapEvent reports the progress of a snapshot.

@@ -20,14 +20,17 @@ type leadership struct {
 
 	offerAt Time // while the disk is full: when the leader next offers the leadership to another voter
 	noLease bool // TimeoutNow was sent in this term: another leader may be elected at any moment
+
+	compareAt Time // when to ask for the missing digests again; 0: no comparison is under way
+	oddSince  Time // when this leader was outvoted
 }
 
 // roundsKept is the number of rounds whose sending times are kept. The answer to an older round confirms nothing.
 const roundsKept = 32
 
 // settled reports whether this leader has committed an entry of its own term. Only then does it know all entries that
-// the group has committed (Raft, sections 5.4.2 and 8).
-func (m *Machine) settled() bool { return m.role == Leader && m.commit >= m.lead.noop }
+// the group has committed (Raft, sections 5.4.2 and 8). An odd leader never is, because it must decide nothing.
+func (m *Machine) settled() bool { return m.role == Leader && m.commit >= m.lead.noop && !m.odd }
 
 // becomeLeader starts the leadership with a noop entry in the new term.
 func (m *Machine) becomeLeader() {
@@ -60,11 +63,16 @@ func (m *Machine) wakeLeader() {
 	case m.blocked():
 		m.leaves = m.now + leavesFor
 		m.resign()
+	case m.odd:
+		m.leadWhileOdd()
 	case m.disk.full && m.now >= m.lead.offerAt && m.settled() && !m.transfer.active:
 		m.offer()
 	}
 	if m.role == Leader && m.lead.catchUpAt != 0 && m.now >= m.lead.catchUpAt {
 		m.catchUp()
+	}
+	if m.lead.compareAt != 0 && m.now >= m.lead.compareAt {
+		m.askDigests()
 	}
 	if m.role == Leader && m.now >= m.lead.nextBeat {
 		m.beat()
@@ -105,7 +113,7 @@ func (m *Machine) beat() {
 		p := &m.lead.peers[i]
 		p.beats++
 		// A peer in a new life must be probed even if it has every entry.
-		if p.moved || p.match == m.log.last && !(p.state == probing && p.waits) {
+		if p.moved || p.match == m.log.last && !(p.state == probing && p.waits) && !p.rebuilding() {
 			p.beats = 0
 		}
 		p.moved = false
@@ -242,6 +250,7 @@ func (m *Machine) onHeartbeat(msg *Message) {
 	m.learnCommit(min(msg.Commit, m.checked))
 	m.reply(msg, &Message{
 		Kind: MsgHeartbeatResp, Round: msg.Round, Granted: msg.Granted, Unsure: m.disk.full, Match: m.toldRoom(),
+		Subject: m.rebuildSubject(),
 	}, 0)
 	m.askProbe()
 }
@@ -254,6 +263,7 @@ func (m *Machine) onHeartbeatResp(msg *Message) {
 	m.roundAnswered(p, msg.Round)
 	p.full = msg.Unsure
 	p.room = uint64(msg.Match)
+	m.noteRebuild(p, msg.Subject == p.id)
 	if p.beats > 0 && m.now >= p.patience && (p.state != restoring || p.beats >= restoreBeats) { // a message was lost, or the peer's disk is slow
 		m.probe(p)
 	}

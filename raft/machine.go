@@ -57,6 +57,10 @@ type replica struct {
 	snap    snapshots
 	heal    healing
 
+	comparison  comparison
+	odd         bool // see View.Odd
+	asksRebuild bool // it is odd, and has got InRebuild
+
 	discarded Index // a volatile leader has discarded the entries up to here
 	goal      Index // see Progress
 }
@@ -142,10 +146,18 @@ func (m *Machine) handle(in *Input) {
 		m.beBorn(in.Birth)
 	case InInherit:
 		m.inherit(in.Campaigns)
+	case InCompare:
+		m.beginComparison()
+	case InRebuild:
+		m.asksRebuild = m.odd
 	case InDrop:
-		if m.self != 0 {
-			m.vacate()
-		}
+		m.drop()
+	}
+}
+
+func (m *Machine) drop() {
+	if m.self != 0 {
+		m.vacate()
 	}
 }
 
@@ -197,6 +209,7 @@ func (m *Machine) emit() {
 	m.watchTransfer()
 	m.sealWhenComplete()
 	if m.role == Leader {
+		m.advanceRebuilds()
 		m.chooseSpares()
 	}
 	m.serveReads()
@@ -270,6 +283,7 @@ func (m *Machine) View() View {
 		Version: m.config().Version, Committed: m.settledConfig().Version, Doubt: m.doubt.Kind,
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
 		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
+		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed,
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner
@@ -320,7 +334,7 @@ const leavesFor = 1000 * Millisecond
 // spread further on a slow disk.
 func (m *Machine) resetElection() {
 	m.electionAt = m.now + m.cfg.ElectionMin
-	if (m.now < m.leaves || m.disk.full) && !m.alone() {
+	if (m.now < m.leaves || m.disk.full || m.odd) && !m.alone() {
 		m.electionAt += m.cfg.ElectionMax
 	}
 	if span := max(m.cfg.ElectionMax-m.cfg.ElectionMin, 4*m.voteTook); span > 0 {

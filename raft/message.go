@@ -20,12 +20,16 @@ const (
 	MsgProbe         // asks for the last index of the leader's log, in the sender's life Life
 	MsgProbeResp     // Match is that index, for life Asked
 	MsgGone          // the replica Subject was removed; its id is never used again
-	MsgEvidence      // the sender's log or state differs: compare Chain at (Prev, PrevTerm), or Cut
+	MsgEvidence      // the sender's log differs: compare Chain at (Prev, PrevTerm)
+	MsgCompare       // asks for the digest of the state at Prev, in comparison Round; Asked is Options.Release
+	MsgDigest        // Cut is that digest; without one, the sender is still at work (Unsure) or abstains
+	MsgVerdict       // Cut is the digest of the majority, if there is one; Unsure: there is none, and digests differ
 	messageKindsEnd
 )
 
 var messageNames = [...]string{"", "PreVote", "PreVoteResp", "Vote", "VoteResp", "Append", "AppendResp", "Heartbeat", "HeartbeatResp",
-	"TimeoutNow", "ReadIndex", "ReadIndexResp", "SnapChunk", "SnapResp", "Probe", "ProbeResp", "Gone", "Evidence"}
+	"TimeoutNow", "ReadIndex", "ReadIndexResp", "SnapChunk", "SnapResp", "Probe", "ProbeResp", "Gone", "Evidence",
+	"Compare", "Digest", "Verdict"}
 
 func (k MessageKind) String() string {
 	if k >= messageKindsEnd {
@@ -43,7 +47,7 @@ func (k MessageKind) String() string {
 //	VoteResp                                                       the term; granted: the vote
 //	Append, Heartbeat, SnapChunk, TimeoutNow                       the term: entries leave while the leader's disk writes them
 //	AppendResp                                                     all entries up to Match and the truncation before them; refused: the term
-//	HeartbeatResp                                                  the term
+//	HeartbeatResp, Compare, Digest, Verdict                        the term
 //	SnapResp                                                       the term; installed: the reset
 //
 // The heartbeats of many groups travel together, so a HeartbeatResp has only the Round and flags, unless the disk is full.
@@ -71,12 +75,12 @@ type Message struct {
 	Entries []Entry   // Append; valid until the sender's next Step
 	Runs    []Run     // AppendResp refused: up to Match; valid until the sender's next Step
 	Agreed  []Agreed  // Vote: the unsure voters that were willing
-	Cut     Cut       // AppendResp, Evidence: state hash of the sender's newest snapshot, for comparison
+	Cut     Cut       // Digest, Verdict; earlier releases also send it in AppendResp and Evidence, where it is ignored
 	Snap    *SnapRef  // SnapChunk, SnapResp
 	Chunk   uint32    // SnapChunk, SnapResp
 	Data    []byte    // SnapChunk: filled in by the caller
 	Asked   uint64    // ProbeResp, PreVoteResp, ReadIndexResp: Life of the request
-	Subject ReplicaID // Gone
+	Subject ReplicaID // Gone; HeartbeatResp: see rebuildSubject
 }
 
 // Agreed names an unsure voter, and the life in which it gave its answer.

@@ -30,6 +30,8 @@ type Options struct {
 	Lease      bool // the leader may answer reads without asking the others: see View.Lease
 	LeaseDrift int  // 10: the difference in speed of two nodes' clocks, per mille, that leases allow for
 
+	Release uint64 // only replicas with the same number compare their states
+
 	Whims Whims // for simulations; 0 in production
 
 	// Announce makes a leader send each new commit index at once, and not with the next entry or heartbeat. It is for followers whose

@@ -46,6 +46,8 @@ func (m *Machine) propose(ps []Proposal, frees bool) {
 		m.refuseAll(ps, Lost)
 	case m.role != Leader || m.config().Sealed:
 		m.refuseAll(ps, NotLeader)
+	case m.odd:
+		m.refuseAll(ps, NotLeader)
 	case m.disk.full && !frees:
 		m.refuseAll(ps, DiskRefuses)
 	case m.stalled(): // the disk may write again soon, or another node leads then

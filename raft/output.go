@@ -131,12 +131,13 @@ type Outcome struct {
 type SnapOrderKind uint8
 
 const (
-	SnapTake    SnapOrderKind = iota + 1 // take a snapshot of the current state: SnapTaken or SnapFailed follows
+	SnapTake    SnapOrderKind = iota + 1 // take a snapshot of the state at Ref.Index: SnapTaken or SnapFailed follows
 	SnapSend                             // read chunk Chunk of Ref into Out.Message.Data and send Out, in order; an Append needs no data
 	SnapStore                            // check Data and store it as chunk Chunk of Ref: SnapStored or SnapFailed follows
 	SnapFinish                           // verify, sync and rename the received file: SnapComplete or SnapFailed follows
 	SnapInstall                          // when After is durable load the file into the state machine: SnapInstalled follows
 	SnapShed                             // empty the state machine, and let it serve nobody until the next SnapInstall
+	SnapDigest                           // hash the state when it reaches Ref.Index, in place of any earlier such order: SnapDigested follows
 )
 
 // SnapOrder is one step of taking, sending or receiving a snapshot. A file under construction holds the chunks of one
@@ -157,7 +158,7 @@ const (
 	TwoLeaders    EvidenceKind = iota + 1 // in one term
 	CommittedLost                         // a leader contradicts a committed entry
 	ChainDiffers                          // two logs are different before an entry of equal index and term
-	StateDiffers                          // two states of equal index have different hashes
+	StateDiffers                          // no longer reported: see View.Odd
 	Damaged                               // the caller found damage in this replica's files
 	Forgotten                             // this replica lacks entries that it has acknowledged
 )

@@ -32,7 +32,7 @@ func (m *Machine) readAll(rs []Read) {
 		r := &rs[i]
 		why := NoReason
 		switch {
-		case m.role == Vacant || m.role == Halted:
+		case m.role == Vacant || m.role == Halted || m.odd:
 			why = Lost
 		case len(m.reads.list) >= m.cfg.ReadsMax:
 			why = Busy

@@ -62,6 +62,8 @@ func (m *Machine) dispatch(msg *Message) {
 		m.onProbeResp(msg)
 	case MsgEvidence:
 		m.onEvidence(msg)
+	case MsgCompare, MsgDigest, MsgVerdict:
+		m.dispatchComparison(msg)
 	}
 }
 

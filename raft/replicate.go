@@ -57,6 +57,9 @@ type peer struct {
 	tip tip
 	fed Time // when it last acknowledged new entries or chunks, or its stream began
 
+	testimony testimony
+	rebuild   rebuild
+
 	// Only a volatile leader keeps these times.
 	heard    Time // when it last answered, or became a peer
 	streamAt Time // when its stream began or, without one, the earliest time for the next
@@ -145,6 +148,9 @@ func (m *Machine) feedAll() {
 // feed sends one Append if there is something to send. It reports whether there may be more.
 func (m *Machine) feed(p *peer) bool {
 	if p.loads != 0 || p.state == probing && p.waits {
+		return false
+	}
+	if m.holdsForRebuild(p) {
 		return false
 	}
 	if p.state == streaming && (p.flying >= min(m.cfg.Window, maxWindow) || p.next > m.log.last) {
@@ -250,8 +256,7 @@ func (m *Machine) onAppendResp(msg *Message) {
 		return
 	}
 	m.roundAnswered(p, msg.Round)
-	m.compareCut(msg)
-	if m.role != Leader || msg.Match > m.log.last {
+	if msg.Match > m.log.last {
 		return
 	}
 	if !msg.Granted {
@@ -275,6 +280,10 @@ func (m *Machine) onAppendResp(msg *Message) {
 	p.next = max(p.next, msg.Match+1)
 	if p.state == probing && msg.Match+1 >= p.next {
 		p.stream()
+	}
+	if p.rebuilding() && p.file != nil && msg.Match == p.file.Index && msg.Unfit { // it had that entry before
+		p.rewind()
+		return
 	}
 	if p.file != nil && msg.Match >= p.file.Index {
 		p.resumeAfter(msg.Match)

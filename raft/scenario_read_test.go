@@ -375,7 +375,7 @@ var snapshotting = []scenario{
 		w.heal()
 		w.level()
 	}},
-	{"raft:S14 two different states at one index are evidence", func(t *testing.T) {
+	{"raft:S14 the state of one peer is no evidence", func(t *testing.T) {
 		s := newSolo(t, diskWith(stored{voters: 3, term: 1}))
 		s.lead()
 		s.applied()
@@ -390,8 +390,9 @@ var snapshotting = []scenario{
 		s.step(Input{Kind: InReceive, Receive: s.fill(Message{Kind: MsgAppendResp, Granted: true, Match: 1, Cut: Cut{1, 5}})})
 		require.Nil(t, s.out.Halt)
 		s.step(Input{Kind: InReceive, Receive: s.fill(Message{Kind: MsgAppendResp, Granted: true, Match: 1, Cut: Cut{1, 6}})})
-		require.Equal(t, StateDiffers, s.out.Halt.Kind)
-		require.Equal(t, Cut{1, 5}, one(t, s.out.Send, MsgEvidence).Message.Cut)
+		require.Empty(t, only(s.out.Send, MsgEvidence))
+		s.recv(Message{Kind: MsgEvidence, Cut: Cut{1, 6}})
+		require.Equal(t, Leader, s.m.role)
 	}},
 }
 

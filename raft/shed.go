@@ -8,9 +8,10 @@ package raft
 // SetShedding sets whether a volatile replica sheds its state. All members of the group must understand its refusals.
 func (m *Machine) SetShedding(allowed bool) { m.sheds = allowed }
 
-// shedFor drops the state, because a stream begins whose last entry is not in the log.
+// shedFor drops the state if a stream begins whose last entry is not in the log.
 func (m *Machine) shedFor(stream *SnapRef) {
-	if m.sheds && m.snap.shed == 0 && m.handed > 0 {
+	if m.sheds && m.snap.shed == 0 && m.handed > 0 && !m.contains(stream) {
+		m.comparison.own = testimony{}
 		m.snap.shed = stream.Index
 		m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapShed})
 	}

@@ -5,7 +5,6 @@ package raft
 type snapshots struct {
 	floor  Index    // index of the newest own snapshot: the log up to here may be deleted
 	file   *SnapRef // that snapshot; nil: there is none yet
-	cut    Cut      // its state hash, for comparison
 	grown  int      // cost of the entries since the last snapshot was ordered
 	taking bool
 	leans  bool // the state at floor is in no file of this replica, but comes from its parent
@@ -42,6 +41,9 @@ func (m *Machine) orderCut() {
 	if m.snap.taking || m.snap.installing || m.snap.covers(m.handed) || m.handed > m.beforeSeal(m.handed) {
 		return
 	}
+	if m.receivesCut() {
+		return
+	}
 	i := m.handed
 	term, ok := m.log.term(i)
 	chain, known := m.log.chain(i)
@@ -63,6 +65,8 @@ func (m *Machine) onSnap(e *SnapEvent) {
 		m.beginStream(e.Ref.Sum)
 	case e.Kind == SnapWanted:
 		m.orderCut()
+	case e.Kind == SnapDigested:
+		m.onDigested(&e.Ref)
 	case e.Kind == SnapTaken:
 		m.onTaken(&e.Ref)
 	case e.Kind == SnapStored && mine && e.Chunk == m.snap.stored && e.Chunk < m.snap.received:
@@ -92,6 +96,9 @@ func (m *Machine) onCutFailed() {
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
 		p.rests = p.rests || m.snap.leans && p.state == restoring
+		if p.file == nil {
+			p.endRebuild()
+		}
 	}
 }
 
@@ -113,17 +120,20 @@ func (m *Machine) onTaken(ref *SnapRef) {
 }
 
 func (m *Machine) keepFile(ref SnapRef) {
-	m.snap.file, m.snap.floor, m.snap.cut = &ref, ref.Index, Cut{ref.Index, ref.State}
+	m.snap.file, m.snap.floor = &ref, ref.Index
 	m.snap.leans = false
 }
 
 // feedFile sends snapshot chunks to a peer that needs entries which the log has deleted.
 func (m *Machine) feedFile(p *peer) {
+	if m.odd {
+		return
+	}
 	if p.rests || p.file == nil && m.cfg.Volatile {
 		return
 	}
 	if p.file == nil {
-		if m.snap.file == nil {
+		if m.snap.file == nil || m.snap.file.Index < p.rebuild.index && p.rebuild.index <= m.handed {
 			m.orderCut()
 			return
 		}
@@ -150,6 +160,7 @@ func (m *Machine) sendWithChunks(p *peer, chunk uint32) {
 // resumeAfter ends the transfer of a snapshot, and returns to sending entries.
 func (p *peer) resumeAfter(match Index) {
 	p.state, p.file, p.next = probing, nil, match+1
+	p.rebuild = rebuild{}
 	p.rewind()
 }
 
@@ -164,7 +175,7 @@ func (m *Machine) onSnapChunk(msg *Message) {
 		m.refuse(msg)
 		return
 	}
-	if term, ok := m.log.term(ref.Index); ref.Index <= m.commit || ok && term == ref.Term {
+	if m.canDoWithout(ref) {
 		m.learnCommit(ref.Index)
 		at := max(ref.Index, m.checked)
 		m.checked = at
@@ -212,8 +223,7 @@ func (m *Machine) sendToLeader(msg *Message, after Seq) {
 func (m *Machine) install() {
 	ref := m.snap.incoming
 	m.snap.incoming, m.snap.finishing = nil, false
-	term, ok := m.log.term(ref.Index)
-	if ref.Index <= m.commit || ok && term == ref.Term || m.role == Leader {
+	if m.canDoWithout(ref) || m.role == Leader {
 		return
 	}
 	m.role = Follower // a candidacy claims the log that is replaced here
@@ -223,6 +233,7 @@ func (m *Machine) install() {
 	m.keepFile(*ref)
 	m.snap.taking, m.snap.grown, m.snap.installing = false, 0, true
 	m.snap.shed = 0
+	m.odd, m.asksRebuild, m.comparison.own = false, false, testimony{}
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapInstall, Ref: *ref, After: m.disk.seq})
 }
 
@@ -273,22 +284,10 @@ func (m *Machine) onSnapResp(msg *Message) {
 	}
 }
 
-// compareCut halts the replica if a peer's state at the same index has another hash.
-func (m *Machine) compareCut(msg *Message) {
-	ours := m.snap.cut
-	if msg.Cut.Index != 0 && msg.Cut.Index == ours.Index && msg.Cut.State != ours.State {
-		m.reply(msg, &Message{Kind: MsgEvidence, Cut: ours}, 0)
-		m.halt(Evidence{Kind: StateDiffers, Index: ours.Index, Term: m.term, Peer: msg.From, Ours: ours.State, Theirs: msg.Cut.State})
-	}
-}
-
 // onEvidence checks a contradiction that another replica has found, and halts if this replica can confirm it.
 func (m *Machine) onEvidence(msg *Message) {
 	if msg.Cut.Index != 0 {
-		if ours := m.snap.cut; ours.Index == msg.Cut.Index && ours.State != msg.Cut.State {
-			m.halt(Evidence{Kind: StateDiffers, Index: ours.Index, Term: m.term, Peer: msg.From, Ours: ours.State, Theirs: msg.Cut.State})
-		}
-		return
+		return // an earlier release has compared two states, of which either may be the wrong one
 	}
 	term, ok := m.log.term(msg.Prev)
 	chain, known := m.log.chain(msg.Prev)

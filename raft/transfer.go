@@ -28,7 +28,7 @@ func (t *transfer) deadline() Time {
 // targets soon have all entries for an instant, and no client has to wait for that.
 func (m *Machine) postpones() bool {
 	t := &m.transfer
-	return t.active && (t.sent || m.now >= t.holdAt || m.role != Leader || m.disk.full || m.stalled())
+	return t.active && (t.sent || m.now >= t.holdAt || m.role != Leader || m.disk.full || m.stalled() || m.odd)
 }
 
 // transferTo starts a transfer that a client has asked for.
@@ -76,8 +76,8 @@ func (m *Machine) furthest() (best *peer) {
 	return best
 }
 
-// handOver transfers the leadership because the disk does not write. If no voter can take over, a stalled leader
-// resigns.
+// handOver transfers the leadership because the disk does not write, or the state is odd. If no voter can take over, a
+// stalled leader resigns.
 func (m *Machine) handOver() {
 	switch best := m.furthest(); {
 	case m.role != Leader || m.transfer.active:
@@ -135,6 +135,9 @@ func (m *Machine) nudgeTarget(again bool) {
 // onTimeoutNow starts an election at once, if the order comes from the leader of this term and the disk has room for
 // the writes of clients, or more room than that of the leader.
 func (m *Machine) onTimeoutNow(msg *Message) {
+	if m.odd {
+		return
+	}
 	roomy := !m.disk.full || msg.Granted
 	if roomy && msg.Term == m.term && m.role == Follower && m.leader == msg.From && m.doubt.Kind == NoDoubt && m.mayCampaign() {
 		m.campaign(nil, m.term)

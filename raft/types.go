@@ -34,7 +34,7 @@ type EntryKind uint8
 
 const (
 	Command     EntryKind = iota + 1 // data for the state machine
-	Noop                             // no data: the first entry of each leader's term
+	Noop                             // no data: the first entry of each leader's term, and the beginning of a rebuild
 	ConfigEntry                      // a Configuration, encoded by AppendConfiguration
 	entryKindsEnd
 )
@@ -164,4 +164,8 @@ type View struct {
 	Taking     bool // a snapshot of this replica is being written
 	Sealed     bool // the log has a seal, which need not be committed
 	Leans      bool // the replica is a child that still needs the state or the files of its parent
+
+	Comparing bool // the leader waits for the digests of a comparison
+	Odd       bool // the state differs from that of the majority, so no client may use it; such a leader is not Settled
+	Disputed  bool // the last comparison has found different states, and no majority for one of them
 }

@@ -42,6 +42,8 @@ func (m *Machine) Hash() uint64 {
 	h.lead(&m.lead)
 	h.requests(m)
 	h.snapshots(&m.snap)
+	h.comparison(&m.comparison)
+	h.flags(m.odd, m.asksRebuild)
 	return uint64(h)
 }
 
@@ -130,7 +132,7 @@ func (h *digest) ballot(b *ballot) {
 
 func (h *digest) lead(l *leadership) {
 	h.add(uint64(l.noop), uint64(l.since), uint64(l.nextBeat), uint64(l.round), uint64(l.quorum), uint64(l.quorumSent), uint64(l.reached), uint64(l.progress), uint64(l.offerAt), uint64(len(l.peers)))
-	h.add(uint64(l.catchUpAt), uint64(l.caughtUp))
+	h.add(uint64(l.catchUpAt), uint64(l.caughtUp), uint64(l.compareAt), uint64(l.oddSince))
 	h.flags(l.noLease)
 	for _, t := range l.sent {
 		h.add(uint64(t))
@@ -154,7 +156,17 @@ func (h *digest) peer(p *peer) {
 	h.add(uint64(p.lag.fed), uint64(p.lag.told), uint64(p.lag.asked), uint64(p.lag.round), uint64(p.lag.late), uint64(p.lag.waited))
 	h.flags(p.lag.spare, p.down)
 	h.file(p.file)
+	h.testimony(&p.testimony)
+	h.add(uint64(p.rebuild.asked), uint64(p.rebuild.index), uint64(p.rebuild.holdUntil))
 }
+
+func (h *digest) comparison(c *comparison) {
+	h.add(uint64(c.term), uint64(c.number), uint64(c.index), c.order)
+	h.flags(c.disputed)
+	h.testimony(&c.own)
+}
+
+func (h *digest) testimony(t *testimony) { h.add(uint64(t.stage), t.digest, uint64(t.until)) }
 
 func (h *digest) file(r *SnapRef) {
 	if r == nil {
@@ -189,7 +201,7 @@ func (h *digest) requests(m *Machine) {
 }
 
 func (h *digest) snapshots(s *snapshots) {
-	h.add(uint64(s.floor), uint64(s.cut.Index), s.cut.State, uint64(s.grown), uint64(s.source), uint64(s.received), uint64(s.stored))
+	h.add(uint64(s.floor), uint64(s.grown), uint64(s.source), uint64(s.received), uint64(s.stored))
 	h.add(uint64(s.shed))
 	h.flags(s.taking, s.finishing, s.installing, s.leans)
 	h.file(s.file)

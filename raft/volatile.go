@@ -89,7 +89,7 @@ func (m *Machine) OwesStream() bool { return m.unserved() != nil }
 
 // unserved returns a peer that waits for a stream, or nil.
 func (m *Machine) unserved() *peer {
-	if m.config().Sealed {
+	if m.config().Sealed || m.odd {
 		return nil
 	}
 	for i := range m.lead.peers {

@@ -65,6 +65,7 @@ type node struct {
 	state  []string
 	files  map[Index]*file
 	halted *Evidence
+	skew   uint64 // is added to its next digest
 	sticky View
 	rate   Time // speed of its clock, in per mille
 	offset Time
