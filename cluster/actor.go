@@ -295,6 +295,7 @@ func (a *memberActor) note(all []replica.Report, serves []serving) {
 	self := a.self()
 	for i := range all {
 		r := &all[i]
+		news = news || r.View.Odd != a.reports[r.Group].View.Odd
 		a.reports[r.Group] = *r
 		if r.View.Self != 0 {
 			news = a.noteBegun(r.Group) || news

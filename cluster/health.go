@@ -121,6 +121,7 @@ func (m *Member) Facts() *findings.Cluster {
 	f.Ahead, f.Disk, f.Elections = m.clock.ahead(m.sys.Clocks()), m.logs.disk(), m.failed.Load()
 	f.Door, f.Emptied = m.doorFacts(v.Topology), m.emptiedLately()
 	f.Cramped = m.copiesWaiting()
+	f.Repairs = m.logs.repairs()
 	f.Zones.Ignored = v.Topology.Version != 0 && v.Topology.Level < topology.TraitsLevel && m.Node.Config().AvailabilityZone != ""
 	return f
 }

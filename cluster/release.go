@@ -59,7 +59,7 @@ func (a *memberActor) release(g raft.Group, done func()) {
 func (a *memberActor) usable(shard int) bool {
 	report, r := &a.reports[group(shard)], &a.releases[group(shard)]
 	switch v := &report.View; {
-	case v.Self == 0 || v.Installing || v.Role == raft.Halted:
+	case v.Self == 0 || v.Installing || v.Role == raft.Halted || v.Odd:
 		return false
 	case v.Self == r.own && a.now() < r.ownUntil:
 		return false

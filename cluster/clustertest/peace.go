@@ -43,6 +43,7 @@ func (w *World) peace() {
 		}
 	}
 	w.pass(tailTime)
+	w.awaitRepairs()
 	w.until(restWithin, func() string { return cmp.Or(w.unrest(), w.uneven()) })
 	if w.Plan.Busy {
 		w.pass(calmTime)
@@ -241,7 +242,7 @@ func (w *World) compare() {
 		}
 		state := holders[0].member.Node.AuditState(shard, &w.items)
 		for _, s := range holders[1:] {
-			if s.member.Node.AuditState(shard, &w.items) != state {
+			if !w.corruption.alike(s.member.Node.AuditState(shard, &w.items), state) {
 				w.Failf("cluster:I14: after entry %d of shard %d, %s and %s have different items", index, shard, holders[0].name, s.name)
 			}
 		}

@@ -183,6 +183,7 @@ func (s *server) start() {
 			opt.MaxBytes = cmp.Or(w.Plan.LogBytes, 64<<20)
 			return opt
 		},
+		ComparePeriod: w.corruption.period,
 	})
 	switch {
 	case err == nil:
@@ -267,6 +268,7 @@ func (l logs) WithGroup(string) slog.Handler                    { return l }
 
 func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
+	l.s.checkAlarm(&r)
 	if l.s.w.emptied == "" && strings.Contains(r.Message, "lost the majority") {
 		l.s.w.emptied = l.s.name + " logs: " + r.Message
 	}

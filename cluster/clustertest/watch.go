@@ -147,7 +147,7 @@ func (s *server) lookAtShard(id clusterID, shard int) {
 	switch {
 	case !known:
 		w.ghost.states[at] = state
-	case other.hash != state.hash:
+	case !w.corruption.alike(other.hash, state.hash):
 		w.Failf("cluster:I14: after entry %d of shard %d, %s and %s have different items", index, shard, other.on, state.on)
 	case other.on != state.on:
 		w.sometimes("states compared")

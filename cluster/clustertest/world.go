@@ -33,6 +33,7 @@ type World struct {
 	copiers      []*copier
 	incrementers int
 	ghost        ghost
+	corruption   corruption
 	pace         pace
 	renewed      int         // 1: the setting join of a server has the present addresses of the others; 0: it has their first ones
 	items        cache.Items // scratch space for the hash of a shard
@@ -73,6 +74,7 @@ type Plan struct {
 	Volatile bool // the servers have --storage memory
 	Reckless bool // ... and majorities of them may end
 	Flushes  bool // the test deletes all keys now and then
+	Corrupts bool // the keys of single replicas change by themselves
 
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
@@ -127,6 +129,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	}
 	p.Zones = []int{0, 3, 2}[w.Seed()/2%3]
 	p.Scripts = w.Seed()/4%2 == 0
+	p.Corrupts = w.Seed()%11 < 3
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
 	}
@@ -283,6 +286,7 @@ func (w *World) millis(at time.Duration) int64 { return w.Millis() - (w.Elapsed(
 // run runs the plan: first with faults, then without them until the cluster is at rest.
 func (w *World) run() {
 	w.planStops()
+	w.planCorruption()
 	for _, s := range w.servers {
 		w.After(w.upTo(500*time.Millisecond), s.start)
 	}

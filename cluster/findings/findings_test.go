@@ -32,6 +32,15 @@ var causes = []struct {
 	cause       func(i int, f *Facts, s *Sample)
 }{
 	{"shard-without-leader", "0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Leaderless: "0-3"} }},
+	{"replicas-differ", "shards 2", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{Disputed: "shards 2"}}
+	}},
+	{"replica-outvoted", "shards 2", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{Outvoted: "shards 2"}}
+	}},
+	{"replica-repaired", "shards 2", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{Recent: "shards 2"}}
+	}},
 	{"shard-emptied", "all their keys with it: 2.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Emptied: "2"} }},
 	{"node-dead", "n3:6379 does not answer; all keys can be used, but one more failure would stop some", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Dead: []Node{{Address: "n3:6379"}}}

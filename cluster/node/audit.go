@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"slices"
 
 	"duva/cache"
 )
@@ -95,6 +96,22 @@ func compare(sums []sum) error {
 func (n *Node) AuditIndex(shard int) (index uint64, whole bool) {
 	s := n.logOf(shard)
 	return s.Index(), !s.InEntry() && s.install == nil
+}
+
+// AuditCorrupt sets a key on this member alone, past its log. It returns false if the key's shard has applied no
+// entry, or its actor is in the middle of an entry. Only simulations may call it, between two steps.
+func (n *Node) AuditCorrupt(db int, key, value string) bool {
+	c := n.keyCall([][]byte{[]byte("SET"), []byte(key), []byte(value)}, n.now(), 0, cache.Unheard)
+	c.DB = db
+	shard := int(c.Keys[0].Shard)
+	a := n.shards[n.layout.Owner(shard)]
+	if n.logOf(shard).Index() == 0 || slices.ContainsFunc(a.ownLogs, (*logState).InEntry) {
+		return false
+	}
+	var b cache.Batch
+	b.Add(&c)
+	a.space.Run(&b)
+	return true
 }
 
 // AuditState returns a hash of all items of a shard, like the last CutPart. It uses the memory of items. Only simulations may call

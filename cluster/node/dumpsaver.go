@@ -28,6 +28,8 @@ type dumpSaver struct {
 	snapshots []*snapshot // that have begun, and have not passed on their last part
 	pressed   atomic.Bool // a cutsPress is in the mailbox
 
+	digests digests
+
 	cancelled atomic.Bool // by BGSAVE CANCEL: the dump under way ends with errCancelled
 
 	// Progress, for INFO.
@@ -60,7 +62,7 @@ type encoding struct {
 	partial bool // the last container is incomplete: its other elements must come next
 }
 
-// saverMessage is a message to a dumpSaver: beginDump, *cutSlice, *snapshot or cutsPress.
+// saverMessage is a message to a dumpSaver: beginDump, *cutSlice, *snapshot, cutsPress, *digest or digestTick.
 type saverMessage interface{ toSaver() }
 
 // beginDump asks for a dump of a cut that has begun.
@@ -96,8 +98,8 @@ const (
 )
 
 // saverMailbox is the room for a slice from each shard actor, for a beginDump and a cutsPress, and for two messages
-// about each snapshot under way and about the backup.
-func saverMailbox(l *cache.Layout) int { return l.Owners + 2 + 2*(1+snapshotsAtOnce*mostShards(l)) }
+// about each snapshot under way and about the backup. Digests have as much room as one more of each.
+func saverMailbox(l *cache.Layout) int { return l.Owners + 2 + 2*(2+(snapshotsAtOnce+1)*mostShards(l)) }
 
 // cut puts the next slice of a cut into m and returns m to the dumpSaver.
 func (a *shardActor) cut(m *cutSlice) {
@@ -112,11 +114,16 @@ func (a *shardActor) cut(m *cutSlice) {
 	}
 	_, _, copied := m.cut.Progress(a.owner)
 	m.copied = int64(copied)
+	a.releaseHeld()
+	a.node.saverRef.Tell(m)
+}
+
+// releaseHeld frees the memory that a cut has held until its last step.
+func (a *shardActor) releaseHeld() {
 	if a.node.memory.owners[a.owner].held != 0 {
 		a.free()
 		a.publishUsage()
 	}
-	a.node.saverRef.Tell(m)
 }
 
 // errNoDisk is the result of a dump if the node has no disk.
@@ -139,6 +146,11 @@ func (a *dumpSaver) Receive(m saverMessage) {
 		a.continues(m)
 	case cutsPress:
 		a.relieve()
+	case *digest:
+		a.digests.take(a.node, m)
+	case digestTick:
+		a.digests.ticking = false
+		a.digests.resume(a.node)
 	}
 }
 

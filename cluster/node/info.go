@@ -231,6 +231,11 @@ func infoDuva(a *nodeActor, w *facts) {
 	w.add("slab_records_moved", w.stats.Moved)
 	w.add("large_values", w.stats.Blobs)
 	w.add("large_value_bytes", w.stats.BlobBytes)
+	if a.node.Clustered() {
+		repairs := a.node.ports.Cluster.Facts().Repairs
+		w.add("replica_digests", repairs.Digests)
+		w.add("replica_repairs", repairs.Rebuilt)
+	}
 	a.infoActors(w)
 }
 

@@ -38,6 +38,7 @@
 // The driver steps all inputs of a loop's turn in one drain, and a follower applies its entries in spans of up to 20 ms: see batch.go.
 // One frame to another node confirms the reads of all groups: see rollcall.go.
 // Many writers share a sync: see gather.go.
+// The groups take turns to compare their states: see compare.go.
 //
 // One actor drives all groups. With an actor for each of them, a node with 16 groups took 1.5 times the CPU per command:
 // more goroutines started, and flushes and writes to peers were smaller.

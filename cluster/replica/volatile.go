@@ -144,6 +144,9 @@ func (s countedState) Cut(to func(Part, func())) {
 	})
 }
 
+// Digest implements Digester.
+func (s countedState) Digest(done func(uint64, bool)) { digest(s.StateMachine, done) }
+
 // Split implements Splitter.
 func (s countedState) Split(done func()) { s.StateMachine.(Splitter).Split(done) }
 

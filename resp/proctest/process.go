@@ -18,8 +18,9 @@ const Ready = "Ready to accept connections"
 // shownBytes is the longest part of a process's output that a failed test prints.
 const shownBytes = 6000
 
-// crashMarks begin the reports of faults that no test may overlook, even if all replies were right.
-var crashMarks = []string{"WARNING: DATA RACE", "\npanic: ", "\nfatal error: ", "actor panicked"}
+// crashMarks begin the reports of faults that no test may overlook, even if all replies were right. Replicas that
+// differ are among them, because their repair would hide the bug.
+var crashMarks = []string{"WARNING: DATA RACE", "\npanic: ", "\nfatal error: ", "actor panicked", "replicas differ"}
 
 // Process is a program that runs until its test ends, at the latest.
 type Process struct {
@@ -32,7 +33,8 @@ type Process struct {
 }
 
 // Start starts a program, and records its standard output and error. logs are the files that it logs to, if any.
-// When the test ends, the process is killed, and the test fails if the output reports a panic or a data race.
+// When the test ends, the process is killed, and the test fails if the output reports a panic, a data race or
+// replicas that differ.
 // A failed test prints the last output of each process that it has not stopped.
 func Start(t testing.TB, cmd *exec.Cmd, logs ...string) *Process {
 	t.Helper()
