@@ -39,6 +39,10 @@ func Calls(text, table, list string) (calls []Call, complete bool) {
 	if err != nil {
 		return nil, false
 	}
+	return scriptCalls(tree, table, list)
+}
+
+func scriptCalls(tree *functionNode, table, list string) (calls []Call, complete bool) {
 	f := &finder{table: strings.Fields(table), list: list, known: map[*variable]origin{}, complete: true}
 	f.block(tree.body)
 	return f.calls, f.complete
@@ -51,6 +55,10 @@ func LibraryCalls(text, table string) (calls []Call, complete bool) {
 	if err != nil {
 		return nil, false
 	}
+	return libraryCalls(tree, table)
+}
+
+func libraryCalls(tree *functionNode, table string) (calls []Call, complete bool) {
 	registered, others := map[*variable]bool{}, map[*variable]bool{}
 	for range 2 { // the first time, the finder learns which local functions are registered, and not used otherwise
 		f := &finder{table: strings.Fields(table), known: map[*variable]origin{}, complete: true, lists: map[*variable]bool{}}

@@ -102,7 +102,10 @@ func TestAScriptMayRunLongUntilItHasProvedShort(t *testing.T) {
 		s.eval(2, text, "0", "1", "x")
 	}
 	assert.False(t, script.MayRunLong())
-	assert.False(t, mayLoop("return string.format('%d', 1)"))
+
+	script, err = s.store.Load([]byte("return string.format('for %d', 1) -- while"))
+	require.NoError(t, err)
+	assert.False(t, script.MayRunLong())
 }
 
 func TestGeneratedScriptsEvictNeitherLoadedNorUsedOnes(t *testing.T) {

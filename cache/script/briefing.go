@@ -1,7 +1,6 @@
 package script
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,49 +9,14 @@ import (
 	"duva/resp"
 )
 
-// A script cannot wait for other actors, and each replica must give it the same replies. So its node collects the
-// sections of INFO that it will ask for before it begins, and they become part of its Conditions.
-
-// infoCall finds the calls of INFO and LASTSAVE in a text in lower case, and their literal arguments.
-var infoCall = regexp.MustCompile(`call\s*\(\s*['"](info|lastsave)['"]((?:\s*,\s*['"]\w+['"])*)\s*([,)])`)
+// This file answers INFO and LASTSAVE from the Conditions of a script: see Needs.
 
 // lastSaveSection has the reply to LASTSAVE.
 const lastSaveSection = "persistence"
 
-// sectionsIn returns the arguments of all INFO commands in a text in lower case, or nil if a script needs no Conditions
-// for them.
-func sectionsIn(text string) (sections []string) {
-	if !strings.Contains(text, "info") && !strings.Contains(text, "lastsave") {
-		return nil // the usual case, which is much faster than the expression
-	}
-	for _, call := range infoCall.FindAllStringSubmatch(text, -1) {
-		names := strings.FieldsFunc(call[2], func(r rune) bool { return r < '0' })
-		switch {
-		case call[1] == "lastsave":
-			names = []string{lastSaveSection}
-		case call[3] == ",": // an argument is computed
-			names = []string{"everything"}
-		case len(names) == 0:
-			names = []string{"default"}
-		}
-		for _, name := range names {
-			sections = append(sections, strings.Clone(name))
-		}
-	}
-	slices.Sort(sections)
-	if !slices.ContainsFunc(sections, func(s string) bool { return !describesRole(s) }) {
-		return nil
-	}
-	return slices.Compact(sections)
-}
-
 // describesRole reports whether a section is about the role of a node. A script that writes runs on a master, whichever
 // node has received it.
 func describesRole(section string) bool { return section == "replication" || section == "cluster" }
-
-// Sections returns the arguments of INFO whose sections a call of the script needs in Conditions.Info. The caller must
-// not change them.
-func (s *Script) Sections() []string { return s.words.sections }
 
 // InfoSections is a copy of some sections of INFO.
 type InfoSections string
@@ -118,7 +82,7 @@ func info(e *Engine, args [][]byte, out *resp.Reply) {
 		}
 	}
 	switch {
-	case texts != nil:
+	case texts != nil, e.briefed():
 		out.Verbatim("txt", strings.Join(texts, "\r\n"))
 	case e.logged:
 		out.Error("ERR " + errNotSteady)
@@ -130,7 +94,7 @@ func info(e *Engine, args [][]byte, out *resp.Reply) {
 // lastSave: LASTSAVE
 func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 	_, rest, known := strings.Cut(string(e.conditions.Info), "\nrdb_last_save_time:")
-	if !known {
+	if !known && !e.briefed() {
 		askServer(e, args, out)
 		return
 	}
@@ -139,3 +103,9 @@ func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 	seconds, _ := strconv.ParseInt(digits, 10, 64)
 	out.Int(seconds)
 }
+
+// listenersLevel is the first level on which the Conditions of a script meet all its Needs.
+const listenersLevel = 7
+
+// briefed reports whether the script is in a log, and its conditions lack no fact that it uses.
+func (e *Engine) briefed() bool { return e.logged && !e.call.Below(listenersLevel) }

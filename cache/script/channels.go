@@ -1,11 +1,10 @@
 package script
 
 import (
-	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cache"
 	"duva/resp"
@@ -31,40 +30,50 @@ type Channels interface {
 	Subscribers(kind ChannelKind, name []byte) int
 }
 
-// ChannelList is a copy of Channels for a log. It is empty if they are not known.
+// ChannelList is a copy of some Channels for a log. It is empty if they are not known.
 type ChannelList string
 
-// Limits of a ChannelList. If there are more channels, scripts that a log repeats cannot use PUBSUB.
-const (
-	maxListed      = 1000
-	maxListedBytes = 64 << 10
-)
-
+// errManyChannels is the reply to PUBSUB in an entry below listenersLevel that has no ChannelList.
 const errManyChannels = "ERR A script that may write can use PUBSUB only if the word is in its text or its arguments, and if the server has at most " +
 	"1000 channels with 64 KiB of names. A script with the flag no-writes has no such limit"
 
 // ListChannels copies the channels.
-func ListChannels(of Channels) ChannelList {
-	if of.Len(PlainChannels)+of.Len(ChannelPatterns)+of.Len(ShardChannels) > maxListed {
-		return ""
+func ListChannels(of Channels) ChannelList { return ChannelQuery{All: true}.List(of) }
+
+// List copies the selected channels that have subscribers.
+func (q ChannelQuery) List(of Channels) ChannelList {
+	if cached, ok := of.(listKeeper); ok && q.All {
+		return cached.KeptList(func() ChannelList { return q.list(of) })
 	}
+	return q.list(of)
+}
+
+// listKeeper is an optional interface of Channels.
+type listKeeper interface {
+	// KeptList returns the result of list, perhaps from an earlier call if no subscription has changed since.
+	KeptList(list func() ChannelList) ChannelList
+}
+
+func (q ChannelQuery) list(of Channels) ChannelList {
 	var list []byte
 	for kind := range channelKinds {
 		record := []string{"channels"}
-		for _, name := range of.Names(kind) {
-			record = append(record, name, strconv.Itoa(of.Subscribers(kind, []byte(name))))
+		for _, name := range q.selected(of, kind) {
+			if n := of.Subscribers(kind, []byte(name)); n > 0 {
+				record = append(record, name, strconv.Itoa(n))
+			}
 		}
-		if list = resp.AppendCommandString(list, record...); len(list) > maxListedBytes {
-			return ""
-		}
+		list = resp.AppendCommandString(list, record...)
 	}
 	return ChannelList(list)
 }
 
-// Plus adds the subscribers of other nodes. It returns the list unchanged if that is empty, or if the sum exceeds the
-// limits of a list.
+// noChannels is the list of a node without subscribers.
+var noChannels = ListChannels(make(listedChannels, channelKinds))
+
+// Plus adds the subscribers of other nodes. It returns the list unchanged if that is empty.
 func (l ChannelList) Plus(others []ChannelList) ChannelList {
-	if l == "" {
+	if l == "" || !slices.ContainsFunc(others, func(other ChannelList) bool { return other != noChannels }) {
 		return l
 	}
 	sum := l.parse()
@@ -75,7 +84,7 @@ func (l ChannelList) Plus(others []ChannelList) ChannelList {
 			}
 		}
 	}
-	return cmp.Or(ListChannels(sum), l)
+	return ListChannels(sum)
 }
 
 // listedChannels is a parsed ChannelList: the number of subscribers by kind and name.
@@ -99,6 +108,19 @@ func (l listedChannels) Subscribers(kind ChannelKind, name []byte) int {
 	return l[kind][string(name)]
 }
 
+// parsedList remembers the last ChannelList of an engine, because the next script usually has the same one.
+type parsedList struct {
+	list   ChannelList
+	parsed listedChannels
+}
+
+func (p *parsedList) parse(l ChannelList) listedChannels {
+	if l != p.list {
+		*p = parsedList{ChannelList(strings.Clone(string(l))), l.parse()} // l may alias an entry
+	}
+	return p.parsed
+}
+
 // Amounts of work.
 const (
 	channelWork cache.Work = 300 // to sort a name and to match it
@@ -110,11 +132,13 @@ func (e *Engine) channels(out *resp.Reply) Channels {
 	switch {
 	case !e.logged && e.store.Channels != nil && e.conditions.Channels == "":
 		return e.store.Channels
+	case e.conditions.Channels == "" && e.briefed():
+		return make(listedChannels, channelKinds)
 	case e.conditions.Channels == "":
 		out.Error(errManyChannels)
 		return nil
 	case e.listed == nil:
-		e.listed = e.conditions.Channels.parse()
+		e.listed = e.lastList.parse(e.conditions.Channels)
 	}
 	return e.listed
 }
@@ -164,16 +188,12 @@ func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 	}
 }
 
-// usedPublish finds a PUBLISH whose result a script uses. Most scripts drop it, and their entries need no ChannelList.
-var usedPublish = regexp.MustCompile(
-	`([=(,<>+{]|\b(return|if|elseif|while|until|and|or|not))\s*[\w.]+\s*\(\s*['"]s?publish['"]`)
-
 // countingLevel is the first level on which PUBLISH in a script counts subscribers.
 const countingLevel = 5
 
-// receivers returns the subscribers that a message will reach, or 0 if the script does not know them.
+// receivers returns the subscribers that a message will reach, or 0 if the script does not use their number.
 func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
-	if e.call.Below(countingLevel) || e.conditions.Channels == "" && (e.logged || !e.mentionsChannels) {
+	if e.call.Below(countingLevel) || e.conditions.Channels == "" && (e.logged || !e.mayCount) {
 		return 0
 	}
 	channels := e.channels(new(resp.Reply))

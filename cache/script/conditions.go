@@ -31,11 +31,11 @@ type Conditions struct {
 	// Followed is set if database 0 must not be swapped, because its keys would miss the changes of their rows.
 	Followed bool
 
-	// Channels are known to scripts that mention PUBSUB, if a log repeats them or other nodes have subscribers. Other
-	// scripts ask Store.Channels.
+	// Channels has those of Needs.Channels, if a log repeats the script or other nodes have subscribers. Other scripts
+	// ask Store.Channels.
 	Channels ChannelList
 
-	// Info has the sections of Script.Sections. It is empty below level 6, whose nodes cannot read it.
+	// Info has the sections of Needs.Sections. It is empty below level 6, whose nodes cannot read it.
 	Info InfoSections
 }
 

@@ -29,6 +29,8 @@ type Engine struct {
 	guards     map[guardName]guard
 	spender    func(cache.Work) // spend, stored so that a command allocates nothing
 
+	lastList parsedList // see channels
+
 	warnsFrom cache.Millis // see unknownUsage
 
 	// For libraries of functions.
@@ -58,9 +60,9 @@ type Engine struct {
 	listed     listedChannels // nil: conditions.Channels has not been parsed
 	scan       iteration
 
-	bounded          bool // it may only use keys in the shard of its first key
-	mayStray         bool // see Store.Strayed
-	mentionsChannels bool // see Script.Mentions
+	bounded  bool // it may only use keys in the shard of its first key
+	mayStray bool // see Store.Strayed
+	mayCount bool // it may use the reply to PUBLISH
 
 	keyNames             [][]byte   // KEYS
 	arguments            [][]byte   // ARGV
@@ -216,7 +218,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.logged = e.logged && !e.reads
 	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
 	e.guard = e.guardOf(&e.conditions)
-	e.reply.Proto, e.mentionsChannels = 2, script.words.pubsub
+	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil
 	e.keyNames, e.arguments, e.micros = keys, arguments, 0
 	e.bound(script)
 	var results []lua.Value

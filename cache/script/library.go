@@ -136,12 +136,12 @@ func (s *Store) compile(source *Source) (*Library, error) {
 			library.Level = 4
 		}
 	}
-	calls, complete := lua.LibraryCalls(rest, tableNames)
-	words := wordsOf(rest)
+	outline := lua.Examine(rest, tableNames, true)
+	facts := s.factsOf(outline)
 	var all Script // the functions of the library together
-	all.examine(s.Table, calls, complete)
+	all.examine(s.Table, outline.Calls, outline.Complete)
 	for i, r := range registered {
-		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, words: words}}
+		f := &Function{Description: r.description, Script: Script{Digest: r.name, library: library, flags: r.flags | declared, facts: facts}}
 		f.name, library.places[r.name] = []byte(r.name), i
 		f.Confined, f.Commands, f.reads = all.Confined, all.Commands, all.reads
 		f.Writes, f.Grows = all.Writes && r.flags&noWrites == 0, f.NeedsMemory()

@@ -1,10 +1,6 @@
 package script
 
-import (
-	"strings"
-
-	"duva/cache"
-)
+import "duva/cache"
 
 // Commands that share a round or a log entry get their time together, so a TTL behind a long script would begin too
 // early. This file predicts which scripts run long. No effect on the keys depends on it, so nodes may disagree.
@@ -18,12 +14,12 @@ const (
 // MayRunLong reports whether one of the last runs of the script was long. Before the first run, it reports whether the
 // script may have a loop.
 func (s *Script) MayRunLong() bool {
-	return s.suspected.Load() > 0 || s.words.loop && !s.hasRun.Load()
+	return s.suspected.Load() > 0 || s.facts.loops && !s.hasRun.Load()
 }
 
 // Straight reports whether the script is no more than a few of its Commands: it has no loop, and its runs were short.
 func (s *Script) Straight() bool {
-	return s.Confined && !s.words.loop && s.hasRun.Load() && s.Foresee() == 0
+	return s.Confined && !s.facts.loops && s.hasRun.Load() && s.Foresee() == 0
 }
 
 // Foresee estimates the Work of the next run. It is 0 for a script that takes less than slowSteps.
@@ -50,15 +46,4 @@ func (s *Script) ran(c *cache.Call, steps int64) {
 	if !s.hasRun.Load() {
 		s.hasRun.Store(true)
 	}
-}
-
-// mayLoop reports whether a text has a word that a loop or a recursion needs.
-func mayLoop(text string) bool {
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r < 'a' || r > 'z' }) {
-		switch word {
-		case "for", "while", "repeat", "function":
-			return true
-		}
-	}
-	return false
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -28,7 +27,7 @@ type Script struct {
 
 	reads   bool // all its commands are known, and none of them writes; it need not be Confined
 	flags   flags
-	words   words
+	facts   facts
 	sealed  atomic.Pointer[sealed] // see Logged
 	program *lua.Script
 	library *Library                                // nil: not a function
@@ -60,6 +59,9 @@ type Store struct {
 
 	// The following are optional. Engines use them in the middle of a script, several at the same time.
 	Channels Channels
+
+	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.
+	InfoWords []string
 
 	// Reserved reports whether the messages of scripts on a channel are dropped. All replicas must agree. nil: never.
 	Reserved func(channel []byte) bool
@@ -227,9 +229,10 @@ func (s *Store) load(text []byte, keep bool) (*Script, error) {
 	if err != nil {
 		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
 	}
-	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f, words: wordsOf(rest)}
-	calls, complete := lua.Calls(rest, tableNames, "KEYS")
-	script.examine(s.Table, calls, complete)
+	outline := lua.Examine(rest, tableNames, false)
+	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f}
+	script.facts = s.factsOf(outline)
+	script.examine(s.Table, outline.Calls, outline.Complete)
 	return s.add(script, keep), nil
 }
 
@@ -270,29 +273,6 @@ func (s *Store) received(cmd *cache.Command, sent []byte) (_ *Script, err error)
 		return &library.Functions[place].Script, nil
 	}
 	return nil, errors.New(ErrNoFunction)
-}
-
-// words says which of the commands that need Conditions a text mentions, and whether it may loop.
-type words struct {
-	pubsub, debug, loop bool
-	sections            []string // see Script.Sections
-}
-
-func wordsOf(text string) words {
-	text = strings.ToLower(text)
-	pubsub := strings.Contains(text, "pubsub") || strings.Contains(text, "publish") && usedPublish.MatchString(text)
-	return words{pubsub, strings.Contains(text, "debug"), mayLoop(text), sectionsIn(text)}
-}
-
-// Mentions reports whether a call of the script may use PUBSUB and DEBUG: their names are in its text or among its arguments.
-func (s *Script) Mentions(args [][]byte) (pubsub, debug bool) {
-	pubsub, debug = s.words.pubsub, s.words.debug
-	if !s.Confined {
-		for _, arg := range args {
-			pubsub, debug = pubsub || cache.Is(arg, "pubsub"), debug || cache.Is(arg, "debug")
-		}
-	}
-	return pubsub, debug
 }
 
 // examine finds out which commands the script runs, and whether it uses only keys that its callers name.

@@ -37,6 +37,38 @@ func TestScenarioAScriptCountsTheSubscribersOfAllNodes(t *testing.T) {
 	})
 }
 
+func TestScenarioAScriptCountsAnyNumberOfChannelsHoweverItNamesThem(t *testing.T) {
+	const channels = 1100
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		subscribe := []string{"SUBSCRIBE"}
+		for i := range channels {
+			subscribe = append(subscribe, fmt.Sprint("user:", i))
+		}
+		w.talk(followers[0]).do(subscribe...)
+		w.talk(followers[1]).say("PSUBSCRIBE *:7")
+		w.talk(leader).say("MSET command PUBLISH channel user:7")
+		for heard := 1; heard <= 2; heard++ {
+			for _, tt := range []struct {
+				count string
+				want  int
+			}{
+				{"redis.call(ARGV[1], 'user:' .. ARGV[2], 'x')", heard + 1},
+				{"redis.call(redis.call('GET', 'command'), redis.call('GET', 'channel'), 'x')", heard + 1},
+				{"redis.call('PUBSUB', 'NUMSUB', 'none', 'user:7')[4]", heard},
+				{"#redis.call('PUBSUB', 'CHANNELS')", channels},
+			} {
+				for _, s := range w.servers {
+					text := "redis.call('DEL', KEYS[1]) return redis.call('INCRBY', KEYS[1], " + tt.count + ")"
+					require.Equal(t, fmt.Sprint(":", tt.want), w.talk(s).do("EVAL", text, "1", "n", "PUBLISH", "7"), text)
+					require.Equal(t, fmt.Sprintf(`"%d"`, tt.want), w.talk(leader).say("GET n"), text)
+				}
+			}
+			w.talk(followers[0]).say("SUBSCRIBE user:7")
+		}
+	})
+}
+
 func TestScenarioAllReplicasGiveAScriptTheSameInfo(t *testing.T) {
 	const store = `
 		local id = redis.call('INFO', 'server'):match('run_id:%x+')

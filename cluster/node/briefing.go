@@ -6,20 +6,32 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
 // A script cannot wait for other actors or nodes. So a round whose scripts call INFO, or count the subscribers of a
 // cluster that looks like one server, begins with a briefing, which collects these facts.
 
-// countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it.
+// countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. From
+// level.Listeners on, the names of a script.ChannelQuery may follow.
 const countedOption = "counted"
 
-var askChannels = resp.AppendCommandString(nil, "PUBSUB", "CHANNELS", "*", countedOption)
+// askChannels returns the command that asks another node for some channels.
+func (n *Node) askChannels(q script.ChannelQuery) []byte {
+	command := []string{"PUBSUB", "CHANNELS", "*", countedOption}
+	if n.level() >= level.Listeners {
+		command = append(command, q.Names...)
+	}
+	return resp.AppendCommandString(nil, command...)
+}
 
-// asksChannels reports whether a call of PUBSUB CHANNELS is askChannels.
-func (c *Client) asksChannels(call *cache.Call) bool {
-	return len(call.Args) == 4 && cache.Is(call.Args[3], countedOption) && c.sess.Relays()
+// asksChannels returns the query of a call of PUBSUB CHANNELS, and reports whether the call is from askChannels.
+func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks bool) {
+	if len(call.Args) < 4 || !cache.Is(call.Args[3], countedOption) || !c.sess.Relays() {
+		return q, false
+	}
+	return script.ChannelQuery{All: len(call.Args) == 4, Names: words(call.Args[4:])}, true
 }
 
 // wholeRound stands for all batches of a round that has not begun.
@@ -33,7 +45,7 @@ func (c *Client) brief(w *work, batch int) bool {
 	}
 	w.briefed, w.briefFor = true, batch
 	c.join.Add(1)
-	c.node.collectFacts(want, channels, func(info script.InfoSections, list script.ChannelList) {
+	c.node.collectFacts(want, w.round.BriefingChannels(), func(info script.InfoSections, list script.ChannelList) {
 		w.round.Brief(info, list)
 		c.join.Done()
 	})
@@ -52,16 +64,16 @@ func (c *Client) endBriefing(w *work) {
 	c.post(w, w.briefFor)
 }
 
-// collectFacts calls then with some sections of INFO, and if asked with the channels of all nodes.
-func (n *Node) collectFacts(want []string, channels bool, then func(script.InfoSections, script.ChannelList)) {
+// collectFacts calls then with some sections of INFO, and some channels of all nodes.
+func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(script.InfoSections, script.ChannelList)) {
 	a := n.nodeActor
 	collect := func() {
-		if !channels {
+		if q.Empty() {
 			n.inNodeTurn(0, func() { then(a.infoSections(want), "") })
 			return
 		}
-		n.gather(gathering{command: askChannels}, func(replies []peerReply) {
-			then(a.infoSections(want), a.allChannels(replies))
+		n.gather(gathering{command: n.askChannels(q)}, func(replies []peerReply) {
+			then(a.infoSections(want), a.allChannels(q, replies))
 		})
 	}
 	if slices.ContainsFunc(want, func(name string) bool { return name != "server" }) {
@@ -69,6 +81,15 @@ func (n *Node) collectFacts(want []string, channels bool, then func(script.InfoS
 		return
 	}
 	collect()
+}
+
+// infoWords returns script.Store.InfoWords.
+func infoWords() []string {
+	all := []string{"default", "all", "everything"}
+	for _, s := range sections {
+		all = append(all, strings.ToLower(s.name))
+	}
+	return all
 }
 
 // infoSections returns the sections that some arguments of INFO in lower case select.
@@ -88,12 +109,12 @@ func (a *nodeActor) infoSections(want []string) (all script.InfoSections) {
 
 // allChannels adds the replies to askChannels to the channels of this node. Like PUBLISH and PUBSUB outside of scripts,
 // it leaves out the nodes that do not answer.
-func (a *nodeActor) allChannels(replies []peerReply) script.ChannelList {
+func (a *nodeActor) allChannels(q script.ChannelQuery, replies []peerReply) script.ChannelList {
 	var others []script.ChannelList
 	for _, r := range replies {
 		if v := r.value(); v.Kind == resp.KindBulk {
 			others = append(others, script.ChannelList(v.Text))
 		}
 	}
-	return script.ListChannels(&a.channels).Plus(others)
+	return q.List(&a.channels).Plus(others)
 }

@@ -18,6 +18,10 @@ func TestScriptsReadAllSectionsOfInfo(t *testing.T) {
 			{`redis.pcall("info", "Persistence", "clients")`, "connected_clients:.*aof_enabled:", "# Stats"},
 			{"redis.call('INFO')", "run_id:.*used_memory_human:.*role:master", "# Commandstats"},
 			{"redis.call('INFO', ARGV[1])", "evicted_keys:0", "# Memory"},
+			{"redis.call(('ofni'):reverse(), ARGV[1])", "evicted_keys:0", "# Memory"},
+			{"select(2, pcall(redis.call, 'INFO', 'keyspace'))", "db0:keys=1,", "# Server"},
+			{"#redis.call('INFO', 'nothing')", "^:?0$", "ERR"},
+			{"redis.call('LAST' .. 'SAVE')", "^" + lastSave + "$", "ERR"},
 			{"redis.call('LASTSAVE')", "^" + lastSave + "$", "ERR"},
 		} {
 			for _, write := range []string{"", "redis.call('INCR', KEYS[1]) "} {

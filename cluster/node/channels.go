@@ -19,6 +19,7 @@ type channels struct {
 	heard heard
 	bytes int64        // memory of all subscriptions
 	shown sync.RWMutex // the node actor locks it while it changes of, because scripts read that on other goroutines
+	kept  *keptList    // nil: no script has needed it since the last change; shown guards it
 }
 
 // heard counts the channels and patterns that have subscribers. Any goroutine may read it, so PUBLISH to a channel without
@@ -118,6 +119,7 @@ func (h *channels) add(c *Client, kind channelKind, name string) {
 	}
 	h.shown.Lock()
 	defer h.shown.Unlock()
+	h.kept = nil
 	ch := h.of[kind].open(name)
 	if len(ch.subscribers) == 0 {
 		h.heard.count(kind, ch.name, 1)
@@ -145,6 +147,7 @@ func (h *channels) drop(subs *subscriptions, kind channelKind, name string) {
 	h.bytes -= int64(subscriptionBytes + len(name))
 	h.shown.Lock()
 	defer h.shown.Unlock()
+	h.kept = nil
 	ch := s.channel
 	ch.subscribers = removeAt(ch.subscribers, s.at)
 	if s.at < len(ch.subscribers) {

@@ -6,7 +6,6 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cache/script"
 	"duva/cluster/internal/broadcast"
 	"duva/resp"
 )
@@ -226,8 +225,8 @@ func (n *Node) PublishShard(channel string, message []byte) {
 // pubsubChannels: PUBSUB CHANNELS [pattern] and PUBSUB SHARDCHANNELS [pattern]
 func pubsubChannels(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, c *Client, call *cache.Call) {
-		if c.asksChannels(call) {
-			call.Reply.BulkString(string(script.ListChannels(&a.channels)))
+		if q, asks := c.asksChannels(call); asks {
+			call.Reply.BulkString(string(q.List(&a.channels)))
 			return
 		}
 		if len(call.Args) > 3 {

@@ -4,10 +4,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/level"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -21,7 +23,7 @@ func (n *Node) serveScripts() {
 	scripts := n.shared.Scripts
 	scripts.CountError = n.tally.CountError
 	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
-	scripts.Micros = n.micros
+	scripts.Micros, scripts.InfoWords = n.micros, infoWords()
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
 	if n.Clustered() {
@@ -80,7 +82,8 @@ var scriptSections = []section{
 
 func (n *Node) infoForScript(call *cache.Call) {
 	w := &facts{process: n.ports.Process()}
-	if text := n.nodeActor.writeSections(w, scriptSections, words(call.Args[1:])); text != "" {
+	text := n.nodeActor.writeSections(w, scriptSections, words(call.Args[1:]))
+	if text != "" || n.level() >= level.Briefings { // then a script has the other sections if it uses them
 		call.Reply.Verbatim("txt", text)
 		return
 	}
@@ -128,4 +131,22 @@ func (h *channels) Subscribers(kind script.ChannelKind, name []byte) int {
 	h.shown.RLock()
 	defer h.shown.RUnlock()
 	return h.of[scriptKinds[kind]].subscribers(name)
+}
+
+// keptList is the list of all channels between two changes of the subscriptions.
+type keptList struct {
+	once sync.Once
+	list script.ChannelList
+}
+
+// KeptList lets the scripts that need all channels share one list.
+func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
+	h.shown.Lock()
+	if h.kept == nil {
+		h.kept = new(keptList)
+	}
+	kept := h.kept
+	h.shown.Unlock()
+	kept.once.Do(func() { kept.list = list() })
+	return kept.list
 }

@@ -160,8 +160,8 @@ func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed 
 		s.addError(r, cmd, args, fault)
 		return true
 	}
-	p, _ := script.Of(row)
-	if p.Sections() != nil && len(r.calls) > 0 && !r.legs.admitting {
+	p, in := script.Of(row)
+	if len(r.calls) > 0 && !r.legs.admitting && r.dropBriefedInfo(in) {
 		return false // its briefing has to follow the commands before it
 	}
 	if !s.admitData(r, row, args, seed) {

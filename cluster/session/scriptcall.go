@@ -59,7 +59,7 @@ func (s *Session) clientConditions(p *script.Script, args [][]byte) (c script.Co
 		c.User, c.Rules = s.user.Name(), s.user.Permissions()
 	}
 	if settings := s.shared.scriptSettings.Load(); settings.DebugRemote || settings.DebugLocal && s.local {
-		_, c.Debug = p.Mentions(args[3:])
+		c.Debug = p.MayDebug(args)
 	}
 	return c
 }
@@ -83,16 +83,13 @@ func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form scr
 	c.Origins, c.Followed = settings.Origins, settings.Followed
 	c.OneDatabase = hasConditions(r.routes) && s.shared.OneDatabase(r.routes)
 	c.ExpectsAll = !p.Confined && s.expectsMoreKeys(r.routes, form)
-	if row.Flags&cache.Write != 0 {
-		if scripts := s.shared.Scripts; scripts.Logged.Load() && scripts.Channels != nil {
-			if pubsub, _ := p.Mentions(args[3:]); pubsub {
-				c.Channels = script.ListChannels(scripts.Channels)
-			}
-		}
+	needs, scripts := p.Needs(args), s.shared.Scripts
+	if !needs.Channels.Empty() && row.Flags&cache.Write != 0 && scripts.Logged.Load() && scripts.Channels != nil {
+		c.Channels = needs.Channels.List(scripts.Channels)
 	}
 	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
 	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0 // nothing can be refused inside the script
-	briefing := s.briefingFor(r, p, args)
+	briefing := s.briefingFor(r, needs)
 	if c == (script.Conditions{}) && !briefing.needed() && !tracks && !traces && !refusable && !s.shared.auditsScript(p) {
 		return row
 	}

@@ -2,6 +2,7 @@ import java.util.*;
 import java.util.concurrent.*;
 import org.redisson.Redisson;
 import org.redisson.api.*;
+import org.redisson.api.map.event.*;
 import org.redisson.config.Config;
 
 /**
@@ -17,6 +18,7 @@ public class SharedObjects {
 			RedissonClient here = connect(addresses[0]), there = connect(addresses[1]);
 			count(here, there);
 			pass(here, there);
+			listen(here, there);
 			transact(here, there);
 			System.out.println("done");
 			System.exit(0);
@@ -59,6 +61,23 @@ public class SharedObjects {
 		there.getTopic("redisson:news").addListener(String.class, (channel, message) -> heard.complete(message));
 		require(here.getTopic("redisson:news").publish("hello") == 1, "the subscriber of the other node is not counted");
 		require("hello".equals(heard.get()), "the message did not arrive");
+	}
+
+	// listen awaits the events of a map. Its scripts stop publishing as soon as PUBLISH counts no subscriber.
+	static void listen(RedissonClient here, RedissonClient there) throws Exception {
+		int entries = 100;
+		CountDownLatch events = new CountDownLatch(3 * entries);
+		RMapCache<Integer, String> watched = there.getMapCache("listened"), map = here.getMapCache("listened");
+		watched.addListener((EntryCreatedListener<Integer, String>) event -> events.countDown());
+		watched.addListener((EntryUpdatedListener<Integer, String>) event -> events.countDown());
+		watched.addListener((EntryRemovedListener<Integer, String>) event -> events.countDown());
+		for (int i = 0; i < entries; i++) {
+			map.put(i, "new", 1, TimeUnit.HOURS);
+			map.put(i, "changed");
+			map.remove(i);
+		}
+		require(events.await(30, TimeUnit.SECONDS), events.getCount() + " events of the map did not arrive");
+		map.delete();
 	}
 
 	static void transact(RedissonClient here, RedissonClient there) {

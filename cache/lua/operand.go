@@ -1,0 +1,279 @@
+package lua
+
+import (
+	"slices"
+	"strconv"
+)
+
+// Site is a call in a program. It keeps the syntax tree alive, and the sites of an Outline are for one goroutine.
+type Site struct {
+	Dropped bool // the program does not use its result
+
+	w         *outliner
+	arguments []expression
+	in        *functionNode
+}
+
+// Operand lists the forms that a string may have. Values that no command accepts, such as nil, have no form.
+//
+//	ARGV[2] == 'x' and 'news' or 'user:' .. KEYS[1]      two forms: ['news'] and ['user:', the first key]
+type Operand [][]Piece
+
+// Piece is a part of a string.
+type Piece struct {
+	From  Provenance
+	Index int    // in the keys or arguments, from 1; 0: any
+	Text  string // only with FromText
+}
+
+// Provenance says where a Piece comes from.
+type Provenance uint8
+
+// The provenances.
+const (
+	FromAnywhere Provenance = iota
+	FromText
+	FromKeys
+	FromArguments
+)
+
+// Limits of the search for an Operand. Beyond one of them, it may be anything.
+const (
+	mostForms  = 64
+	mostPieces = 16      // of a form
+	mostDepth  = 100     // of expressions, variables and callers
+	mostFuel   = 200_000 // of these, for the whole program
+)
+
+var anything = Operand{{{From: FromAnywhere}}}
+
+// or returns the forms of both operands.
+func (o Operand) or(other Operand) Operand {
+	o = slices.Clip(o)
+	for _, form := range other {
+		if !slices.ContainsFunc(o, func(known []Piece) bool { return slices.Equal(known, form) }) {
+			o = append(o, form)
+		}
+	}
+	if len(o) > mostForms {
+		return anything
+	}
+	return o
+}
+
+// then returns the forms of a concatenation.
+func (o Operand) then(right Operand) (joined Operand) {
+	for _, a := range o {
+		for _, b := range right {
+			if len(a)+len(b) > mostPieces || len(joined) == mostForms {
+				return anything
+			}
+			joined = append(joined, slices.Concat(a, b))
+		}
+	}
+	return joined
+}
+
+// Count returns the least number of arguments, and reports whether there may be more.
+func (s Site) Count() (least int, more bool) {
+	if endsOpen(s.arguments) {
+		return len(s.arguments) - 1, true
+	}
+	return len(s.arguments), false
+}
+
+// Argument returns the forms of an argument. The first one is 0.
+func (s Site) Argument(i int) Operand { return s.operand(i, false) }
+
+// ArgumentsFrom returns the forms of an argument and of all later ones.
+func (s Site) ArgumentsFrom(i int) Operand { return s.operand(i, true) }
+
+func (s Site) operand(i int, later bool) (o Operand) {
+	defer s.w.leave()
+	if !s.w.enter() {
+		return anything
+	}
+	least, more := s.Count()
+	if i < least && !later {
+		return s.w.operand(s.arguments[i])
+	}
+	for ; i < least; i++ {
+		o = o.or(s.w.operand(s.arguments[i]))
+	}
+	if more {
+		o = o.or(s.spread(s.arguments[least], i-least, later))
+	}
+	return o
+}
+
+// spread is operand for the values of the last argument.
+func (s Site) spread(last expression, i int, later bool) Operand {
+	switch e := last.(type) {
+	case *dots:
+		if s.in != nil {
+			return s.w.parameter(s.in, len(s.in.parameters)+i, later)
+		}
+	case *call:
+		switch {
+		case s.w.callee(e) != "unpack" || len(e.arguments) == 0:
+		case later || len(e.arguments) > 1:
+			return s.w.element(e.arguments[0], 0)
+		default:
+			return s.w.element(e.arguments[0], i+1)
+		}
+	}
+	return anything
+}
+
+// enter begins a step of the search for an operand, and reports whether the limits allow it. leave ends it.
+func (w *outliner) enter() bool {
+	w.depth++
+	w.fuel--
+	return w.depth <= mostDepth && w.fuel > 0
+}
+
+func (w *outliner) leave() { w.depth-- }
+
+// operand returns the forms of an expression.
+func (w *outliner) operand(e expression) Operand {
+	defer w.leave()
+	if !w.enter() {
+		return anything
+	}
+	switch e := e.(type) {
+	case nil:
+		return nil
+	case *constant:
+		return constantOperand(e)
+	case *localName:
+		return w.solve(w.flowOf(e.variable))
+	case *parens:
+		return w.operand(e.inside)
+	case *index:
+		return w.element(e.object, ordinal(e.key))
+	case elementOf:
+		return w.element(e.table, 0)
+	case *logic:
+		if e.and { // the left side is the result only if it is false or nil
+			return w.operand(e.right)
+		}
+		return w.operand(e.left).or(w.operand(e.right))
+	case *binaryNode:
+		if e.op == tokenConcat && !w.metatables {
+			return w.operand(e.left).then(w.operand(e.right))
+		}
+	case *call:
+		if w.callee(e) == "table.remove" && len(e.arguments) > 0 {
+			return w.element(e.arguments[0], 0)
+		}
+	}
+	return anything
+}
+
+func constantOperand(c *constant) Operand {
+	if text, ok := c.value.Text(); ok {
+		return Operand{{{From: FromText, Text: text}}}
+	}
+	if n := ordinal(c); n > 0 {
+		return Operand{{{From: FromText, Text: strconv.Itoa(n)}}}
+	}
+	if _, number := c.value.Float(); number {
+		return anything // it has other digits as an argument than in a concatenation
+	}
+	return nil
+}
+
+// ordinal returns the value of a small positive constant integer, and otherwise 0.
+func ordinal(e expression) int {
+	if c, ok := e.(*constant); ok {
+		if f, ok := c.value.Float(); ok && f >= 1 && f < 1<<30 && f == float64(int(f)) {
+			return int(f)
+		}
+	}
+	return 0
+}
+
+// solve returns the forms of a variable.
+func (w *outliner) solve(f *flow) (o Operand) {
+	if f.solved {
+		return f.operand
+	}
+	f.solved, f.operand = true, anything // for the values that depend on the variable itself
+	if f.parameterOf != nil {
+		o = w.parameter(f.parameterOf, f.position, false)
+	}
+	for _, value := range f.values {
+		o = o.or(w.operand(value))
+	}
+	f.operand = o
+	return o
+}
+
+// parameter is Site.operand for all calls of a function.
+func (w *outliner) parameter(function *functionNode, i int, later bool) (o Operand) {
+	routine := w.routines[function]
+	if routine == nil || routine.use != inspects || routine.registered {
+		return anything
+	}
+	for _, caller := range routine.callers {
+		if w.fuel <= 0 {
+			return anything
+		}
+		o = o.or(caller.operand(i, later))
+	}
+	return o
+}
+
+// element returns the forms of the element at a position of a table; 0: of any element.
+func (w *outliner) element(table expression, at int) Operand {
+	f := w.holder(table)
+	if f == nil || f.use == leaks || w.opaque {
+		return anything
+	}
+	switch list := w.listOf(f); {
+	case list != FromAnywhere && f.use == inspects:
+		return Operand{{{From: list, Index: at}}}
+	case list != FromAnywhere && f.use == shifts:
+		return Operand{{{From: list}}}
+	case len(f.values) == 1 && f.use != shifts:
+		if constructor, ok := f.values[0].(*tableNode); ok {
+			return w.item(constructor.items, at, f.use == appends)
+		}
+	}
+	return anything
+}
+
+// listOf returns whether a variable has the keys or the arguments of a call.
+func (w *outliner) listOf(f *flow) Provenance {
+	routine := w.routines[f.parameterOf]
+	if routine == nil || !routine.registered || routine.use != inspects || routine.callers != nil || f.position > 1 {
+		return f.list
+	}
+	return [...]Provenance{FromKeys, FromArguments}[f.position]
+}
+
+// item is element for a table that has the items of its constructor, and perhaps grows.
+func (w *outliner) item(items []item, at int, grows bool) Operand {
+	if w.fuel -= len(items); w.fuel <= 0 {
+		return anything
+	}
+	list := Site{w: w}
+	for _, i := range items {
+		list.arguments = append(list.arguments, i.value)
+		if i.key != nil {
+			at = 0
+		}
+	}
+	switch {
+	case grows && (at == 0 || at > len(items) || !isLiteral(items[at-1].value)): // only nil can be replaced
+		return anything
+	case at == 0:
+		return list.ArgumentsFrom(0)
+	}
+	return list.Argument(at - 1)
+}
+
+func isLiteral(e expression) bool {
+	_, ok := literal(e)
+	return ok
+}

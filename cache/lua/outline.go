@@ -1,0 +1,440 @@
+package lua
+
+import (
+	"slices"
+	"strings"
+)
+
+// Outline is what the syntax tree of a program shows about all its runs. It errs only in one direction: it may list
+// something that no run does, but it leaves out nothing.
+type Outline struct {
+	Calls    []Call // see [Calls]
+	Complete bool   // likewise
+
+	// Sites are the places that run a command by call or pcall of the table. If the program passes one of these
+	// functions on, there is also a site of which nothing is known.
+	Sites []Site
+
+	Loops  bool // it has a loop or a function
+	Linear bool // apart from its commands, it takes time in proportion to its text, its arguments and their replies
+}
+
+// The global lists of a script.
+const (
+	keysName = "KEYS"
+	argvName = "ARGV"
+)
+
+// Examine returns the outline of a script or a library that compiles. For table see [Calls].
+func Examine(text, table string, library bool) Outline {
+	w := &outliner{tables: strings.Fields(table), flows: map[*variable]*flow{}, fuel: mostFuel}
+	w.routines = map[*functionNode]*flow{}
+	w.keys.list, w.argv.list = FromKeys, FromArguments
+	tree, err := parse("", text)
+	if err != nil {
+		return Outline{Sites: []Site{w.unknownSite()}}
+	}
+	w.block(tree.body)
+	if w.opaque {
+		w.sites = append(w.sites, w.unknownSite())
+	}
+	o := Outline{Sites: w.sites, Loops: w.loops, Linear: !w.repeats && w.joins <= mostJoins}
+	if library {
+		o.Calls, o.Complete = libraryCalls(tree, table)
+	} else {
+		o.Calls, o.Complete = scriptCalls(tree, table, keysName)
+	}
+	return o
+}
+
+// mostJoins is the number of concatenations beyond which a program is not linear, because each may double a string.
+const mostJoins = 12
+
+// outliner walks through a tree once, and notes how each variable is used. Operands follow from that afterwards.
+type outliner struct {
+	tables     []string // the names of the table
+	flows      map[*variable]*flow
+	routines   map[*functionNode]*flow // of the variables that have functions
+	keys, argv flow
+	function   *functionNode // in which the walk is; nil: the top level
+
+	sites   []Site
+	opaque  bool // the program may run commands elsewhere, too
+	loops   bool
+	repeats bool // it has a loop, or calls a function that may take long
+	joins   int
+
+	metatables bool // it may give operators another meaning
+
+	fuel, depth int // see enter
+}
+
+// flow has all uses of a variable, regardless of their order.
+type flow struct {
+	alias  string       // it never changes, and stands for this result of outliner.name
+	values []expression // that are assigned to it
+	use    use          // the most intrusive one
+	list   Provenance   // only for KEYS and ARGV
+
+	callers    []Site // that call it
+	registered bool   // the server calls it with keys and arguments
+
+	parameterOf *functionNode // nil: it is no parameter
+	position    int
+
+	operand Operand // valid if solved is set
+	solved  bool
+}
+
+// use is a way of using a table or a function.
+type use uint8
+
+const (
+	inspects use = iota // it reads or calls it
+	appends             // it sets the first element that is nil
+	shifts              // it removes an element
+	leaks               // anything may happen to it
+)
+
+// Expressions that only the outliner creates.
+type (
+	unknown   struct{}                   // any number of any values
+	elementOf struct{ table expression } // any element
+)
+
+func (w *outliner) unknownSite() Site { return Site{w: w, arguments: []expression{unknown{}}} }
+
+func (w *outliner) flowOf(v *variable) *flow {
+	if w.flows[v] == nil {
+		w.flows[v] = new(flow)
+	}
+	return w.flows[v]
+}
+
+// holder returns the flow of the variable that an expression names, or nil.
+func (w *outliner) holder(e expression) *flow {
+	switch w.name(e) {
+	case keysName:
+		return &w.keys
+	case argvName:
+		return &w.argv
+	case "":
+		if local, ok := e.(*localName); ok {
+			return w.flowOf(local.variable)
+		}
+	}
+	return nil
+}
+
+// name returns the global variable or the field of a library for which an expression stands, such as "unpack" or
+// "redis.call", or else "". Programs can change neither. The table is "redis", whichever of its names they use.
+func (w *outliner) name(e expression) string {
+	switch e := e.(type) {
+	case *global:
+		if slices.Contains(w.tables, e.name.str().s) {
+			return "redis"
+		}
+		return e.name.str().s
+	case *localName:
+		return w.flowOf(e.variable).alias
+	case *index:
+		field, ok := literal(e.key)
+		if _, nested := e.object.(*index); nested || !ok {
+			return ""
+		}
+		switch library := w.name(e.object); library {
+		case "redis", "table", "string", "math", "bit", "cjson", "cmsgpack":
+			return library + "." + field
+		}
+	}
+	return ""
+}
+
+// literal returns the text of a constant string.
+func literal(e expression) (string, bool) {
+	if c, ok := e.(*constant); ok {
+		return c.value.Text()
+	}
+	return "", false
+}
+
+func runsCommand(name string) bool { return name == "redis.call" || name == "redis.pcall" }
+
+func (w *outliner) block(body []statement) {
+	for _, s := range body {
+		w.statement(s)
+	}
+}
+
+func (w *outliner) loop(body []statement, head ...expression) {
+	w.loops, w.repeats = true, true
+	w.expressions(head...)
+	w.block(body)
+}
+
+func (w *outliner) statement(s statement) {
+	switch s := s.(type) {
+	case *localStatement:
+		for i, v := range s.variables {
+			w.declare(v, valueAt(s.values, i))
+		}
+		w.expressions(s.values[min(len(s.variables), len(s.values)):]...)
+	case *localFunction:
+		w.declare(s.variable, s.function)
+	case *assignment:
+		for i, target := range s.targets {
+			w.assign(target, valueAt(s.values, i))
+		}
+		w.expressions(s.values...)
+	case *callStatement:
+		w.call(s.call, true)
+	case *block:
+		w.block(s.body)
+	case *whileLoop:
+		w.loop(s.body, s.condition)
+	case *repeatLoop:
+		w.loop(s.body)
+		w.expressions(s.condition) // it sees the variables of the body
+	case *ifStatement:
+		w.expressions(s.conditions...)
+		for _, body := range s.bodies {
+			w.block(body)
+		}
+	case *countLoop:
+		w.declare(s.variable, unknown{})
+		w.loop(s.body, s.from, s.to, s.step)
+	case *eachLoop:
+		w.each(s)
+	case *returnStatement:
+		w.expressions(s.values...)
+	}
+}
+
+// valueAt returns the expression that gives the i-th variable of a statement its value. nil stands for Lua's nil.
+func valueAt(values []expression, i int) expression {
+	switch {
+	case i < len(values):
+		return values[i]
+	case endsOpen(values):
+		return unknown{}
+	}
+	return nil
+}
+
+// endsOpen reports whether the last expression of a list stands for any number of values.
+func endsOpen(list []expression) bool {
+	if len(list) == 0 {
+		return false
+	}
+	switch list[len(list)-1].(type) {
+	case *call, *dots, unknown:
+		return true
+	}
+	return false
+}
+
+func (w *outliner) declare(v *variable, value expression) {
+	f := w.flowOf(v)
+	f.values = append(f.values, value)
+	if !v.assigned {
+		f.alias = w.name(value)
+		if function, ok := value.(*functionNode); ok {
+			w.routines[function] = f
+		}
+	}
+	if f.alias == "" {
+		w.expressions(value)
+	}
+}
+
+func (w *outliner) assign(target, value expression) {
+	switch t := target.(type) {
+	case *localName:
+		f := w.flowOf(t.variable)
+		f.values, f.use = append(f.values, value), leaks
+	case *index:
+		if w.followsLast(t) {
+			w.uses(t.object, appends)
+		} else {
+			w.expressions(t.object, t.key)
+		}
+	default:
+		w.expressions(t)
+	}
+}
+
+// followsLast reports whether an expression is t[#t + 1].
+func (w *outliner) followsLast(x *index) bool {
+	sum, ok := x.key.(*binaryNode)
+	if !ok || sum.op != '+' || ordinal(sum.right) != 1 {
+		return false
+	}
+	length, ok := sum.left.(*unary)
+	return ok && length.op == '#' && w.holder(x.object) != nil && w.holder(x.object) == w.holder(length.value)
+}
+
+func (w *outliner) each(s *eachLoop) {
+	head, element := s.values, expression(unknown{})
+	if c, ok := head[0].(*call); ok && len(head) == 1 && len(c.arguments) == 1 {
+		if name := w.callee(c); name == "ipairs" || name == "pairs" {
+			w.uses(c.arguments[0], inspects)
+			head, element = nil, elementOf{c.arguments[0]}
+		}
+	}
+	for i, v := range s.variables {
+		if i == 1 {
+			w.declare(v, element)
+		} else {
+			w.declare(v, unknown{})
+		}
+	}
+	w.loop(s.body, head...)
+}
+
+// expressions visits expressions whose values may go anywhere.
+func (w *outliner) expressions(list ...expression) {
+	for _, e := range list {
+		w.uses(e, leaks)
+	}
+}
+
+// uses visits an expression whose value is used in a certain way.
+func (w *outliner) uses(e expression, how use) {
+	if f := w.holder(e); f != nil {
+		if min(f.use, how) == appends && max(f.use, how) == shifts {
+			how = leaks
+		}
+		f.use = max(f.use, how)
+		return
+	}
+	if name := w.name(e); name != "" {
+		w.opaque = w.opaque || runsCommand(name) || slices.Contains(gateways, name)
+		w.metatables = w.metatables || w.opaque || strings.HasSuffix(name, "metatable")
+		return
+	}
+	switch e := e.(type) {
+	case *parens:
+		w.expressions(e.inside)
+	case *index:
+		w.uses(e.object, inspects)
+		w.expressions(e.key)
+	case *call:
+		w.call(e, false)
+	case *unary:
+		w.uses(e.value, inspects)
+	case *binaryNode:
+		if e.op == tokenConcat {
+			w.joins++
+		}
+		w.expressions(e.left, e.right)
+	case *logic:
+		w.expressions(e.left, e.right)
+	case *tableNode:
+		for _, i := range e.items {
+			w.expressions(i.key, i.value)
+		}
+	case *functionNode:
+		w.body(e)
+	}
+}
+
+// gateways are the global variables through which a program can run commands without a Site.
+var gateways = []string{"redis", "_G", "load", "loadstring"}
+
+func (w *outliner) body(function *functionNode) {
+	for i, v := range function.parameters {
+		f := w.flowOf(v)
+		f.parameterOf, f.position = function, i
+	}
+	if function.arg != nil {
+		w.declare(function.arg, unknown{})
+	}
+	outer := w.function
+	w.function, w.loops = function, true
+	w.block(function.body)
+	w.function = outer
+}
+
+// callee returns the name of the function of a call, or "".
+func (w *outliner) callee(c *call) string {
+	if c.method != "" {
+		return ""
+	}
+	return w.name(c.function)
+}
+
+func (w *outliner) call(c *call, dropped bool) {
+	name, arguments := w.callee(c), c.arguments
+	if name == "pcall" && len(arguments) > 0 && runsCommand(w.name(arguments[0])) {
+		name, arguments = w.name(arguments[0]), arguments[1:]
+	}
+	site := Site{Dropped: dropped, w: w, arguments: arguments, in: w.function}
+	switch f := w.holder(c.function); {
+	case runsCommand(name):
+		w.sites = append(w.sites, site)
+	case f != nil && c.method == "":
+		f.callers = append(f.callers, site)
+	default:
+		w.expressions(c.function)
+	}
+	w.repeats = w.repeats || !isLinear(name)
+	if name == "string.format" {
+		w.joins++
+	}
+	for i, a := range arguments {
+		switch {
+		case name == "redis.register_function":
+			w.registration(a)
+		case i == 0:
+			w.uses(a, useOfFirst(name, arguments))
+		default:
+			w.expressions(a)
+		}
+	}
+}
+
+// isLinear reports whether a function takes no longer than a copy of its arguments, and calls no other one.
+func isLinear(name string) bool {
+	switch name {
+	case "tonumber", "tostring", "type", "unpack", "select", "assert", "error", "next", "table.getn", "table.insert",
+		"string.format", "string.len", "string.sub":
+		return true
+	}
+	library, _, _ := strings.Cut(name, ".")
+	return library == "redis" || library == "math" || library == "bit"
+}
+
+// useOfFirst returns how a function uses its first argument.
+func useOfFirst(name string, arguments []expression) use {
+	switch name {
+	case "unpack", "type", "next", "table.getn", "table.concat", "cjson.encode", "cmsgpack.pack":
+		return inspects
+	case "table.remove":
+		return shifts
+	case "table.insert":
+		if len(arguments) == 2 && !endsOpen(arguments) {
+			return appends
+		}
+	}
+	return leaks
+}
+
+// registration visits an argument of register_function.
+func (w *outliner) registration(e expression) {
+	if f := w.holder(e); f != nil {
+		f.registered = true
+		return
+	}
+	switch e := e.(type) {
+	case *functionNode:
+		w.routines[e] = &flow{registered: true}
+		w.body(e)
+	case *tableNode:
+		for _, i := range e.items {
+			w.expressions(i.key)
+			w.registration(i.value)
+		}
+	default:
+		w.expressions(e)
+	}
+}
