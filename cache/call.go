@@ -39,6 +39,7 @@ type Call struct {
 	Roamed    bool          // a script from a log may have used keys that its arguments do not name
 	Slow      bool          // the script has taken so long that the next call needs a new time: see Batch.Follow
 	Clocked   bool          // the script has set Tick from the clock, and does so again if the call runs again
+	Checked   bool          // its log entry ends before it if earlier scripts have run long
 	Spent     time.Duration // by a call of a transaction: see Batch.Clock
 	Remainder *Remainder
 
@@ -49,6 +50,8 @@ type Call struct {
 
 	missed    bool // the call has read a key that does not exist
 	collected bool // see runCollected
+
+	Work int32 // that a script has done; equal on all replicas
 
 	// Sent is set while an origin has to accept the new values of the call.
 	Sent *Sent

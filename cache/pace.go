@@ -1,5 +1,7 @@
 package cache
 
+import "duva/resp"
+
 // Follow makes the calls of a batch take effect when they run, not when they have arrived. now is the present time,
 // and Run reads the clock again after each call that may have taken long. The calls of a transaction keep one time.
 // Batches that run with a log entry must not follow a clock.
@@ -27,31 +29,100 @@ const LongWork Work = 10_000_000
 // elementWork is the Work that Foresee expects for an element that is combined, sorted or copied.
 const elementWork = 100
 
-// Foresee estimates the Work of a call that reads its values as a whole, from their lengths. It is 0 for other calls.
-// No effect on the keys may depend on it.
+// Foresee estimates the Work of a call that reads its values as a whole or removes a range, from their lengths. It is 0
+// for other calls. No effect on the keys may depend on it.
 func (s *Space) Foresee(c *Call) Work {
-	if !c.Cmd.Long && len(c.Keys) < 2 {
-		return 0
-	}
-	return s.foresee(c)
+	work, _ := s.ForeseeAfter(c, 0)
+	return work
 }
 
-func (s *Space) foresee(c *Call) Work {
-	compares := c.Cmd.Name == "lcs"
-	if !compares && (!c.Cmd.Long || CostOf(c.Cmd).before == nil) {
-		return 0
+// ForeseeAfter is Foresee for a call behind others that have not run yet, and may build its values. built is the sum of
+// their second results, which are the work of reading all that they add.
+func (s *Space) ForeseeAfter(c *Call, built Work) (work, builds Work) {
+	writes := c.Cmd.Flags&Write != 0
+	if writes {
+		builds = len(c.Args)*elementWork + len(c.Args[len(c.Args)-1])/bytesPerWork
 	}
-	m, bytes := meter{space: s, call: c}, int64(0)
+	if c.Cmd.Reach != 0 {
+		builds += Work(min(max(c.Reach(), 0), maxStringBytes) / bytesPerWork)
+	}
+	if !c.Cmd.Long && len(c.Keys) < 2 && (!writes || c.Cmd.Categories&(CategorySet|CategorySortedSet) == 0) {
+		return 0, builds
+	}
+	own, whole := s.foresee(c)
+	work = Work(min(own, int64(LongWork)))
+	if whole && writes {
+		builds += work
+	}
+	switch {
+	case whole && built > 0 && c.Cmd.Name == "lcs": // short strings suffice
+		return LongWork, builds
+	case whole:
+		return min(work+built, LongWork), builds
+	}
+	return work, builds
+}
+
+// foresee returns the work of a call with the present values, and reports whether it combines or copies them.
+func (s *Space) foresee(c *Call) (work int64, whole bool) {
 	for i := range c.Keys {
 		if !s.Has(&c.Keys[i]) {
-			return 0
+			return 0, false
 		}
-		bytes += int64(m.length(&c.Keys[i]))
+	}
+	m := meter{space: s, call: c}
+	switch c.Cmd.Name {
+	case "lcs":
+		return int64(m.length(&c.Keys[0])) * int64(m.length(&c.Keys[1])) * cellWork, true
+	case "zremrangebyrank":
+		return s.inRange(c, 0, byRank) * removalWork * elementWork, false
+	case "zremrangebyscore":
+		return s.inRange(c, 0, byScore) * removalWork * elementWork, false
+	case "zremrangebylex":
+		return s.inRange(c, 0, byMember) * removalWork * elementWork, false
+	case "zrangestore":
+		return s.inRange(c, 1, byAny) * elementWork, true
+	case "spop", "zpopmin", "zpopmax":
+		if count, ok := ParseInt(c.Args[len(c.Args)-1]); ok && count > 1 {
+			return min(count, int64(m.elements(&c.Keys[0]))) * removalWork * elementWork, false
+		}
+	case "lrem", "linsert":
+		return int64(m.elements(&c.Keys[0])) * compareWork, false
+	case "restore":
+		return int64(len(c.Args[3])) * compareWork, true
+	}
+	if !c.Cmd.Long {
+		return 0, false
+	}
+	whole = CostOf(c.Cmd).before != nil
+	if !whole && c.Cmd.Flags&Write == 0 {
+		return 0, false
+	}
+	for i := 0; whole && i < len(c.Keys); i++ {
+		work += int64(m.length(&c.Keys[i])) / bytesPerWork
 	}
 	_, elements := s.sizeOf(c)
-	work := int64(elements)*elementWork + bytes/bytesPerWork
-	if compares {
-		work = int64(m.length(&c.Keys[0])) * int64(m.length(&c.Keys[1])) * cellWork
+	return work + int64(elements)*elementWork, whole
+}
+
+// fewMembers is the size up to which inRange takes a sorted set as a whole, which is faster than a search.
+const fewMembers = 128
+
+// inRange returns the most members that a call selects by the range behind its i-th key.
+func (s *Space) inRange(c *Call, i int, order rangeOrder) int64 {
+	it, ok := s.find(c, &c.Keys[i])
+	if !ok || it.kind() != KindSortedSet {
+		return 0
 	}
-	return Work(min(work, int64(LongWork)))
+	v := it.container()
+	if v.Len() <= fewMembers {
+		return int64(v.Len())
+	}
+	var errors resp.Reply
+	r, ok := parseRangeRequest(&Call{Reply: &errors}, c.Args[2+i:], order, false, true)
+	if !ok {
+		return 0
+	}
+	_, n := r.find(v.AsSortedSet())
+	return int64(n)
 }

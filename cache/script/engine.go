@@ -43,6 +43,7 @@ type Engine struct {
 	space   *cache.Space
 	call    *cache.Call
 	calls   uint64 // commands that it has run
+	removed int64  // elements that they have removed: see removesRange
 	micros  int64  // its TIME; 0: it has not asked
 	db      int
 	reads   bool        // it must not write
@@ -219,7 +220,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
 	e.guard = e.guardOf(&e.conditions)
 	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil
-	e.keyNames, e.arguments, e.micros = keys, arguments, 0
+	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
 	var results []lua.Value
 	var err error
@@ -229,6 +230,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else {
 		results, err = e.state.Run(script.program, uint32(c.Seed>>32), e.budget(), e.prepare)
 	}
+	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the work of the reply depends on the client
 	from := c.Reply.Mark()
 	if err != nil {
 		c.Reply.Error(cmp.Or(e.tooNew, failure(err.(*lua.Error), script.Digest)))
@@ -238,7 +240,6 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}
 	e.settleErrors(c.Reply, from)
-	script.ran(c, limits.Steps-e.state.StepsLeft())
 	if e.hasRead {
 		e.rememberKeys()
 	}

@@ -1,9 +1,15 @@
 package script
 
-import "duva/cache"
+import (
+	"math"
+	"strings"
+
+	"duva/cache"
+)
 
 // Commands that share a round or a log entry get their time together, so a TTL behind a long script would begin too
-// early. This file predicts which scripts run long. No effect on the keys depends on it, so nodes may disagree.
+// early. This file counts the work of a run, by which all replicas end an entry at the same place. It also predicts
+// the next run. That only saves time, so nodes may disagree.
 
 const (
 	slowSteps = 1_000   // some 40 us, beside which a look at the clock is cheap
@@ -27,11 +33,23 @@ func (s *Script) Foresee() cache.Work {
 	if s.MayRunLong() {
 		return cache.LongWork
 	}
-	return int(s.lastSteps.Load()) * (cache.LongWork / longSteps)
+	return int(s.lastSteps.Load()) * workPerStep
+}
+
+// These numbers decide cache.Call.Work, so a change needs a new level.
+const (
+	workPerStep  = cache.LongWork / longSteps
+	removalSteps = 12 // for an element that a command removes, which the budget leaves out
+)
+
+// removesRange reports whether a command may remove any number of elements, and replies with that number.
+func removesRange(cmd *cache.Command) bool {
+	return strings.HasPrefix(cmd.Name, "zremrange") || cmd.Name == "lrem" || cmd.Name == "xtrim"
 }
 
 // ran notes the steps that a call of the script has taken. Usually it writes no memory that processors share.
 func (s *Script) ran(c *cache.Call, steps int64) {
+	c.Work = int32(min(steps*int64(workPerStep), math.MaxInt32))
 	if steps >= slowSteps {
 		c.Slow = true
 		s.lastSteps.Store(int32(min(steps, longSteps)))

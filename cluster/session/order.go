@@ -27,6 +27,7 @@ const (
 	lasts                        // it is not brief: it may take long, or have a long reply
 	fetches                      // its reply is a string value
 	asksFetch                    // it fetches if it has the option GET
+	unbounded                    // see script.Unbounded
 )
 
 const (
@@ -73,6 +74,9 @@ func (s *Session) ordersShards() bool {
 
 // keepsOrder reports whether a command for a target can join the round, and notes its traits if so.
 func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
+	if !s.keepsTTLs(r, target, cmd, args) {
+		return false
+	}
 	if r.routes != nil {
 		return !r.spreadsWith(target) || !s.ordersShards()
 	}
@@ -96,6 +100,22 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return false
 	}
 	r.traits = t
+	return true
+}
+
+// keepsTTLs is keepsOrder for a command whose TTL could run out while an earlier script runs on another target. In a
+// cluster, unbounded scripts do not wait for each other: that would cost a commit for each, and their own run time
+// counts towards their TTLs in any case.
+func (s *Session) keepsTTLs(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
+	lasting := cmd.Handler != nil && script.Unbounded(cmd, args)
+	if r.traits&unbounded != 0 && r.spreadsWith(target) && script.UsesTime(cmd, args) {
+		if r.routes == nil && !s.shared.logged.Load() || r.routes != nil && !lasting { // a journal gets one batch
+			return false
+		}
+	}
+	if lasting {
+		r.traits |= unbounded
+	}
 	return true
 }
 

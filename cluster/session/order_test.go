@@ -35,6 +35,22 @@ func TestAStandaloneRoundOnlyReadsOrIsBrief(t *testing.T) {
 	assert.Equal(t, []int{3}, roundLengths(logged.connect(), "SMEMBERS a / SPOP bar / GET a"), "a log orders the round")
 }
 
+func TestATTLOnAnotherShardWaitsForAnUnboundedScript(t *testing.T) {
+	const (
+		unbounded = "EVAL return(redis.call('SET',KEYS[1],#('x'):rep(ARGV[1]))) 1 a 1"
+		bounded   = "EVAL return(redis.call('INCR',KEYS[1])) 1 a"
+	)
+	alone, sharded := newWorld(), newSplitWorld(t, 2, false)
+	sharded.route(Route{Led: true})
+	sharded.world.shared.ForwardCommands(false)
+	c := alone.connect()
+	require.Equal(t, "+OK :2", words(c.do(lines(unbounded+" / "+bounded))), "both have been quick so far")
+	for other, c := range map[string]*client{"bar": c, "b": sharded.client} {
+		assert.Equal(t, []int{2, 1}, roundLengths(c, unbounded+" / SET "+other+" 1 / PEXPIRE "+other+" 300"))
+		assert.Equal(t, []int{2}, roundLengths(c, bounded+" / SET "+other+" 1 PX 300"))
+	}
+}
+
 func TestAMessageWithoutSubscribersWaitsForTheWritesBeforeIt(t *testing.T) {
 	w := newWorld()
 	w.shared.Unheard = func([]byte) bool { return true }

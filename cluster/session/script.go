@@ -168,7 +168,7 @@ func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed 
 		return false
 	}
 	if p.MayRunLong() {
-		r.heldKeys = maxHoldKeys // the round ends, or a TTL on another shard would run out beside the script
+		r.heldKeys = maxHoldKeys // the round ends, so that no later reply waits for the script
 	}
 	return true
 }

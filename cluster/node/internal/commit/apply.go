@@ -26,6 +26,8 @@ type committed struct {
 	terms    entry.Terms
 	recorder cache.Recorder
 	listed   []*script.Source // see entry.Reader.Listed
+	checks   bool             // it may have checkpoints
+	work     int64            // that its scripts have done so far, if so
 
 	// If this node has proposed the entry and the clients still wait:
 	parts Queue  // the batches that have not run
@@ -128,6 +130,7 @@ func (p *Pipeline) open(e *Entry) {
 	p.clock, p.logged = max(p.clock, c.time), max(p.logged, c.time)
 	timing := entry.TimingOf(e.Data)
 	c.tick, p.tick = timing.First, max(p.tick, timing.End())
+	c.checks, c.work = hasCheckpoints(c.terms.Level, timing.Long), 0
 	if c.id == p.rewind {
 		p.rewind = 0
 	}
@@ -185,6 +188,10 @@ func (p *Pipeline) runNext() (ended bool) {
 	parts := &p.committed.parts
 	if parts.first == nil {
 		return p.runDecoded()
+	}
+	if p.committed.overran() && parts.first.Batch.First.Checked {
+		p.proposeAgain(parts)
+		return true
 	}
 	if parts.first.Exclusive && !p.executor.HoldsAll {
 		return false
@@ -250,14 +257,43 @@ func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
 // runPart runs the calls of a batch that belong to the open entry. It returns false if one of them takes long and has run a
 // slice only: see cache.Job.
 func (p *Pipeline) runPart(r *Request) (ended bool) {
+	b, first := r.Batch, r.Batch.First
+	for {
+		last, pops := p.committed.section(r)
+		if !p.runSection(r, last, pops) {
+			b.Spent += p.lap()
+			return false
+		}
+		if last == r.last {
+			break
+		}
+		if p.committed.overran() {
+			p.endWithin(r)
+			break
+		}
+	}
+	b.Spent += p.lap()
+	if first.Empty {
+		p.Waiters.Block(r, first)
+	}
+	if b.First != nil && (b.Full == 0 || b.Reply.Held() < b.Full) {
+		p.continues(r)
+	} else {
+		p.executor.Finished.Push(r)
+	}
+	return true
+}
+
+// runSection is runPart for the calls up to last, and for their number of pops.
+func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended bool) {
 	space, b := p.executor.space, r.Batch
-	rest, full, first := r.last.Next, b.Full, b.First
-	r.last.Next, b.Full, b.Known = nil, 0, true
+	rest, full, first := last.Next, b.Full, b.First
+	last.Next, b.Full, b.Known = nil, 0, true
 	if r.Exclusive {
 		p.Cluster.RunExclusive(r)
 	}
-	pauses := !b.Whole || len(r.Pops) == 0 // else runPops begins the transaction
-	p.runPops(r)
+	pauses := !b.Whole || pops == 0 // else runPops begins the transaction
+	p.runPops(r, pops)
 	b.Pauses = pauses
 	if p.allowance.space == nil {
 		space.Run(b)
@@ -268,19 +304,12 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	}
 	b.Pauses, b.Known = false, false
 	p.Waiters.Ran(first, b.First)
-	r.last.Next, b.Full = rest, full
-	b.Spent += p.lap()
+	p.committed.count(first, b.First)
+	last.Next, b.Full = rest, full
 	if b.First != nil {
 		return false
 	}
-	if first.Empty {
-		p.Waiters.Block(r, first)
-	}
-	if b.First = rest; rest != nil && (full == 0 || b.Reply.Held() < full) {
-		p.continues(r)
-	} else {
-		p.executor.Finished.Push(r)
-	}
+	b.First = rest
 	return true
 }
 
@@ -290,9 +319,9 @@ func (p *Pipeline) continues(r *Request) {
 	p.writes.pushFront(r)
 }
 
-// runPops runs the calls of a batch up to the last one with an attached pop, and the pops.
-func (p *Pipeline) runPops(r *Request) {
-	for i, a := range r.Pops {
+// runPops runs the first n attached pops of a request, and the calls before them.
+func (p *Pipeline) runPops(r *Request, n int) {
+	for i, a := range r.Pops[:n] {
 		if i == 0 || r.Pops[i-1].after != a.after {
 			next := a.after.Next
 			a.after.Next = nil
@@ -301,7 +330,9 @@ func (p *Pipeline) runPops(r *Request) {
 		}
 		p.Waiters.Serve(a.Pop)
 	}
-	r.Pops = nil
+	if r.Pops = r.Pops[n:]; len(r.Pops) == 0 {
+		r.Pops = nil
+	}
 }
 
 // servePops runs the attached pops of a request without its calls.

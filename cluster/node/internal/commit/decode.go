@@ -22,7 +22,7 @@ type decoder struct {
 	calls  [decodeCalls]cache.Call
 	n      int // number of calls in batch
 	batch  cache.Batch
-	record *cache.Call // follows the batch; may be nil
+	record *cache.Call // a Record or a Checkpoint that follows the batch; may be nil
 }
 
 // runDecoded runs the next commands of the open entry. It returns false if one of them takes long and has run a slice only. If the commands
@@ -48,11 +48,18 @@ func (p *Pipeline) runDecoded() (ended bool) {
 	}
 	if c.decoded = nil; d.n > 0 {
 		p.Waiters.Ran(&d.calls[0], nil)
+		c.count(&d.calls[0], nil)
 	}
 	for i := 0; p.Hook != nil && i < d.n; i++ {
 		p.Hook.Replayed(&d.calls[i])
 	}
-	if r := d.record; r != nil && !p.State.Change(x.space, r.Args, r.Now, r.Seed) {
+	switch r := d.record; {
+	case r == nil:
+	case r.Cmd == entry.Checkpoint:
+		if c.overran() {
+			c.reader.Abandon()
+		}
+	case !p.State.Change(x.space, r.Args, r.Now, r.Seed):
 		p.damaged()
 	}
 	d.reset()
@@ -77,7 +84,7 @@ func (p *Pipeline) decode(d *decoder) {
 			p.follow(c.Args[1:])
 		case c.Cmd == entry.Rewind:
 			p.setBack(c.Now)
-		case c.Cmd == entry.Record:
+		case c.Cmd == entry.Record, c.Cmd == entry.Checkpoint:
 			d.record = c
 		default:
 			d.add(c, layout)

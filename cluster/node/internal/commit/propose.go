@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/internal/level"
 	"duva/cluster/node/internal/entry"
 )
@@ -100,6 +101,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 		r, before := p.writes.first, size
 		p.allowance.entry.frees += r.Frees
 		r.last, r.until, r.waits = nil, nil, false
+		p.filling.built, p.filling.uncounted = 0, false
 		if r.Batch.Whole {
 			size, full = p.fitTxn(r, e, size, judge)
 		} else {
@@ -140,6 +142,10 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			continue
 		}
 		if copied > int64(r.Batch.Full) { // a batch cannot stop within an entry, and its client may not read
+			r.until = c
+			return size, false
+		}
+		if p.filling.uncounted && c.Cmd.Flags&cache.Write != 0 && script.UsesTime(c.Cmd, c.Args) {
 			r.until = c
 			return size, false
 		}
@@ -228,12 +234,19 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	if w.Timing.Scripts > 0 {
 		p.listTexts(e)
 	}
+	checks := hasCheckpoints(p.Terms.Level, w.Timing.Long)
+	if checks {
+		p.placeCheckpoints(e)
+	}
 	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
 	for r := e.parts.first; r != nil; r = r.next {
-		if r.Batch.Whole {
-			w.BeginTxn(r.at)
-		}
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
+			if checks && c.Checked {
+				w.Checkpoint()
+			}
+			if c == r.Batch.First && r.Batch.Whole {
+				w.BeginTxn(r.at)
+			}
 			if proposed(c) {
 				w.Call(c)
 			} else if w.Timing.Scripts > 0 && entry.IsScript(c) {

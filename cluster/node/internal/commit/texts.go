@@ -43,17 +43,10 @@ func (p *Pipeline) applyTexts(data []byte) []byte {
 		return data
 	}
 	parts, _ := p.take(c.id)
-	p.detach(&parts, true)
+	p.resends = p.resends || parts.first != nil
+	p.proposeAgain(&parts)
 	if p.Hook != nil {
 		p.Hook.Ended(c.id, false)
-	}
-	for r := parts.first; r != nil; r = r.next {
-		r.last, p.resends = nil, true
-	}
-	if p.Proposes() || p.Cluster == nil {
-		p.writes.precede(&parts)
-	} else {
-		p.back.add(&parts)
 	}
 	return data[:entry.HeaderBytes]
 }

@@ -13,9 +13,9 @@ import (
 // them into the entry.Timing. So a replica needs no state to agree on them. It only remembers the last one, in case
 // that it becomes the leader with a clock that is behind.
 //
-// A command or transaction that may run long has an entry to itself, and the next entry gets its time only when that
-// one has been applied. Otherwise a TTL could end before its command has run. Shorter commands share an entry
-// until they may run long together.
+// If an entry may run long, the next one gets its time only when that one has been applied. Otherwise a TTL could end
+// before its command has run. Commands share an entry until they are expected to run long together. For a script that
+// is only a forecast, which saves resending: checkpoint.go says what happens if it is wrong.
 
 // timingOf returns the Timing of an entry that is being closed.
 func (p *Pipeline) timingOf(e *proposal) entry.Timing {
@@ -73,6 +73,10 @@ type filling struct {
 	scripts bool       // it may have scripts
 	long    bool       // it may run long
 	work    cache.Work // that its commands are expected to take
+
+	// Of the calls of the present batch so far:
+	built     cache.Work // a measure of the values that they may have built: see cache.Space.ForeseeAfter
+	uncounted bool       // one is a script that may run long, but only here, so no checkpoint can follow it
 }
 
 // add counts the work of a command or transaction, and reports whether the entry has to end with it.
@@ -83,15 +87,29 @@ func (f *filling) add(work cache.Work) (long bool) {
 
 // examine notes whether a call for the next entry is a script, and returns the work that it is expected to take.
 func (p *Pipeline) examine(c *cache.Call) cache.Work {
+	f := &p.filling
 	if !entry.IsScript(c) {
-		return p.executor.space.Foresee(c)
+		work, builds := p.executor.space.ForeseeAfter(c, f.built)
+		f.built = min(f.built+builds, cache.LongWork)
+		return work
 	}
-	p.filling.scripts = true
-	if s, _ := script.Of(c.Cmd); s != nil {
+	f.scripts = true
+	s, _ := script.Of(c.Cmd)
+	switch {
+	case s == nil:
+		return 0
+	case !script.Unbounded(c.Cmd, c.Args):
+		return s.Foresee()
+	case c.Cmd.Flags&cache.Write == 0:
+		f.uncounted = true
 		return s.Foresee()
 	}
-	return 0
+	f.long, f.built = true, cache.LongWork
+	return max(s.Foresee(), leastScriptWork)
 }
+
+// leastScriptWork is the most that a script does whose forecast is 0. So many quick ones end no entry at a checkpoint.
+const leastScriptWork = 40_000
 
 // awaitsLong reports whether an entry that may run long is in flight, or is being applied.
 func (p *Pipeline) awaitsLong() bool {

@@ -104,7 +104,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	}
 	size += length
 	long := p.filling.add(work)
-	p.filling.long = long
+	p.filling.long = p.filling.long || long
 	return size + p.Waiters.Attach(r, b.First, p.most-size, p.clock, judge), long
 }
 

@@ -15,6 +15,7 @@
 //	TIMING bytes   the [Timing], from level 6 on
 //	TEXTS text ... the scripts and libraries of the entry, each whole or as its SHA-256; it follows TIMING
 //	SKIP n         n scripts that only read run here on the proposer, and each takes a microsecond of the Timing
+//	CHECK          a [Checkpoint], from level 7 on; it is never inside a transaction
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
 //	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index

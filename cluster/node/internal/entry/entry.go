@@ -29,6 +29,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands,
 		{Name: "timing", Arity: 2},
 		{Name: "texts", Arity: -2},
 		{Name: "skip", Arity: 2},
+		{Name: "check", Arity: 1},
 		{Name: "behind", Arity: -2},
 		{Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"},
 		{Name: "rewind", Arity: 3},
@@ -43,6 +44,8 @@ var (
 	Record   = row("backlog")       // changes replicated state beside the keys; it is ordered like a write
 	Rewind   = row("rewind")        // sets the clock of the log back from Call.Now to the time of the entry
 	Load     = row(cache.Load.Name) // stores a value that no client has written
+
+	Checkpoint = row("check") // the entry ends here if its scripts have run long
 
 	levelRow  = row("level")
 	timingRow = row("timing")

@@ -47,6 +47,9 @@ func (r *Reader) Open(data []byte, index uint64) {
 // Rest returns the bytes that have not been read.
 func (r *Reader) Rest() []byte { return r.rest }
 
+// Abandon skips the rest of the entry.
+func (r *Reader) Abandon() { r.rest = r.rest[len(r.rest):] }
+
 // Place returns the number of writes that have been read or skipped.
 func (r *Reader) Place() uint64 { return r.place }
 
@@ -56,7 +59,8 @@ func (r *Reader) InTxn() bool { return r.txn }
 // TxnBegun reports whether Next has returned a call of the transaction in which the Reader stands.
 func (r *Reader) TxnBegun() bool { return r.begun }
 
-// Next sets c to the next write, Preamble, Record or Rewind. A write is ready to run once the caller has added its keys. Next appends the arguments to
+// Next sets c to the next write, Preamble, Record, Checkpoint or Rewind.
+// A write is ready to run once the caller has added its keys. Next appends the arguments to
 // room and returns the result. The error is io.EOF at the end of the entry, or ErrDamaged. databases is the number of databases.
 func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, error) {
 	for len(r.rest) > 0 {
@@ -75,6 +79,12 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 				return room, ErrDamaged
 			}
 		case Preamble:
+			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
+			return all, nil
+		case Checkpoint:
+			if r.txn || r.terms.Level < level.Durations {
+				return room, ErrDamaged
+			}
 			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
 			return all, nil
 		case Rewind:

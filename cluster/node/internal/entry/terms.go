@@ -66,11 +66,12 @@ func cutUsualTerms(data []byte) (commands []byte, usual bool) {
 	return bytes.CutPrefix(data[min(HeaderBytes, len(data)):], usualTerms[level.Newest])
 }
 
-// Plain reports whether an entry has the usual terms of the newest level, no listed texts, and no Preamble.
+// Plain reports whether an entry has the usual terms of the newest level, no listed texts and no Preamble, and
+// will not run long.
 func Plain(data []byte) bool {
 	commands, usual := cutUsualTerms(data)
-	_, commands = cutTiming(commands)
-	return usual && !beginsWithTexts(commands) &&
+	timing, commands := cutTiming(commands)
+	return usual && (timing == nil || !parseTiming(timing).Long) && !beginsWithTexts(commands) &&
 		!bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("6\r\nbehind\r\n"))
 }
 

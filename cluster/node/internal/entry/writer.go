@@ -49,13 +49,13 @@ type Writer struct {
 	number [2]byte  // likewise
 }
 
-// Measure returns the length of a call in the next entry, and the most that its SELECT may add.
+// Measure returns the length of a call in the next entry, and the most that its control records may add.
 func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	if c.DB != 0 {
 		extra = selectBytes
 	}
 	if c.Cmd.Handler != nil {
-		length = w.measureText(c)
+		length, extra = w.measureText(c), extra+len(checkpoint)
 	}
 	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
 }
@@ -101,6 +101,11 @@ func (w *Writer) Call(c *cache.Call) {
 
 // Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
 func (w *Writer) Skip() { w.skipped++ }
+
+const checkpoint = "*1\r\n$5\r\ncheck\r\n"
+
+// Checkpoint adds a Checkpoint.
+func (w *Writer) Checkpoint() { w.data = append(w.data, checkpoint...) }
 
 // BeginTxn begins a transaction. Unless index is 0, the transaction runs only if the entry has this index in the log.
 func (w *Writer) BeginTxn(index uint64) {
