@@ -51,7 +51,8 @@ type Call struct {
 	missed    bool // the call has read a key that does not exist
 	collected bool // see runCollected
 
-	Work int32 // that a script has done; equal on all replicas
+	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
+	Work  int32     // that a script has done; equal on all replicas
 
 	// Sent is set while an origin has to accept the new values of the call.
 	Sent *Sent

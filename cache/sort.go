@@ -99,6 +99,10 @@ func runSort(s *Space, c *Call) {
 			return
 		}
 	}
+	if r.stores && s.sortOutgrows(c, list, r.get) {
+		c.Reply.Error(Outgrown.Fault(c))
+		return
+	}
 	if r.stores {
 		s.storeSorted(c, &c.Keys[1], list, &r)
 		return

@@ -31,6 +31,7 @@ const (
 	Lasting   // the call gives deadlines to fields or writes the value of a module, which the origin of its key cannot have
 
 	NoReplicas // see Space.SetFenced
+	Outgrown   // see Space.Outgrows
 )
 
 // MaxReplicated is the length of the longest command that a log accepts, in bytes.
@@ -56,6 +57,9 @@ func (v Verdict) Fault(c *Call) string {
 	if v == TooLong {
 		return "ERR command of " + strconv.Itoa(resp.CommandLen(c.Args)) + " bytes is larger than " +
 			strconv.Itoa(MaxReplicated) + ", the most that is replicated"
+	}
+	if v == Outgrown {
+		return "OOM command not allowed: " + c.Bound.Exceeded()
 	}
 	if v == Unloaded && c.Sent != nil {
 		return c.Sent.Fault

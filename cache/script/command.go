@@ -317,6 +317,10 @@ func (e *Engine) runOnKeys(c *cache.Call) {
 		space.Do(c)
 		return
 	}
+	if c.Cmd.Flags&cache.Write != 0 {
+		e.write(space, c)
+		return
+	}
 	space.DoScripted(c, e.treatments[c.Cmd.ID].cost, e.spender)
 }
 

@@ -24,4 +24,9 @@
 // that of the call, random numbers follow from the call's seed, and the limits count steps and bytes, not time. The facts that a script
 // needs from its server, such as the rights of its user, are in the log with the call: see [Conditions]. Commands whose reply depends on the
 // node get a steady one: see steady.go. .docs/scripts.md names the one exception.
+//
+// # Before a run
+//
+// The syntax tree shows what a script may do: see facts.go. From that and the arguments follow the [Needs] of a call, and
+// whether it is [Unbounded]. Whatever the tree leaves open counts as possible, so an obscure script is only slower.
 package script

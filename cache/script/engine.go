@@ -60,6 +60,7 @@ type Engine struct {
 	guard      guard
 	listed     listedChannels // nil: conditions.Channels has not been parsed
 	scan       iteration
+	growth     growth
 
 	bounded  bool // it may only use keys in the shard of its first key
 	mayStray bool // see Store.Strayed
@@ -119,6 +120,7 @@ func (e *Engine) start() {
 	e.reply.Bounds.Most.Store(limits.Bytes) // the values of a longer reply would exceed the memory of the script anyway
 	e.treatments, e.spender = treatmentsOf(e.store.Table, e.legacy), e.spend
 	e.state = lua.New()
+	e.growth.start(e)
 	e.openRedis()
 	e.state.SetGlobal("KEYS", lua.True) // with nil, the place would be free for ARGV
 	e.state.SetGlobal("ARGV", lua.True)
@@ -130,6 +132,9 @@ func (e *Engine) start() {
 	e.state.Pause = func() error {
 		if e.call == nil { // a library registers its functions
 			return nil
+		}
+		if e.growth.fault != nil {
+			return e.growth.fault
 		}
 		return e.store.runs.look(e)
 	}
@@ -197,6 +202,7 @@ func (e *Engine) release() {
 	e.space, e.call, e.keyNames, e.arguments = nil, nil, nil, nil
 	e.invocation, e.conditions, e.guard, e.listed, e.scan = nil, Conditions{}, guard{}, nil, iteration{}
 	*e.keysPlace, *e.argvPlace = lua.Nil, lua.Nil
+	e.growth.reset()
 	e.state.Release()
 	clear(e.args)
 	clear(e.keys)

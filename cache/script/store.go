@@ -60,6 +60,9 @@ type Store struct {
 	// The following are optional. Engines use them in the middle of a script, several at the same time.
 	Channels Channels
 
+	// Bound returns the most that a script may add to the keys now, unless a log repeats it. nil or 0: any amount.
+	Bound func() cache.Mebibytes
+
 	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.
 	InfoWords []string
 

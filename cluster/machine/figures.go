@@ -17,6 +17,7 @@ func Stats() node.ProcessStats {
 	p := node.ProcessStats{PID: os.Getpid(), Executable: executable(), SystemMemory: machineBytes()}
 	p.UserCPU, p.SystemCPU = cpuTime()
 	p.RSS = residentBytes()
+	p.DataLimit = dataLimit()
 	p.DiskFree = freeBytes()
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		p.Supervisor = "systemd"
@@ -73,6 +74,16 @@ func memoryOf(root fs.FS) int64 {
 	}
 	return least
 }
+
+// dataLimit returns the limit of ulimit -d in bytes, or 0. Only Linux applies it to the memory of a Go program.
+var dataLimit = sync.OnceValue(func() (bytes int64) {
+	text, _ := os.ReadFile("/proc/self/limits")
+	_, line, _ := strings.Cut(string(text), "Max data size")
+	if _, err := fmt.Sscan(line, &bytes); err != nil {
+		return 0
+	}
+	return bytes
+})
 
 // residentBytes returns the resident memory of this process.
 func residentBytes() int64 {

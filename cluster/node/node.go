@@ -87,6 +87,7 @@ type ProcessStats struct {
 	UserCPU, SystemCPU   time.Duration // of the process
 	Executable, Platform string
 	DiskFree             int64 // bytes that the process may still write to its directory; 0: not known
+	DataLimit            int64 // bytes of memory that ulimit -d allows; 0: any number
 }
 
 // Node is one server: its actors, and the state that they and the clients share.

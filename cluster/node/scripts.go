@@ -26,6 +26,7 @@ func (n *Node) serveScripts() {
 	scripts.Micros, scripts.InfoWords = n.micros, infoWords()
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
+	n.boundGrowth()
 	if n.Clustered() {
 		n.watchHazards()
 	}

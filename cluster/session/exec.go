@@ -336,7 +336,7 @@ func (s *Session) conclude(r *Round) {
 		r.mine.NullArray()
 	case v == cache.TooLong:
 		r.mine.Error("ERR the transaction is larger than " + strconv.Itoa(cache.MaxReplicated) + " bytes, the most that is replicated")
-	case v == cache.NoMemory, v == cache.Crowded, v == cache.DiskFull:
+	case v == cache.NoMemory, v == cache.Crowded, v == cache.DiskFull, v == cache.Outgrown:
 		r.mine.Error(errDiscarded + v.Fault(&last.Call))
 		header.refused = true
 	default:

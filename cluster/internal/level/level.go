@@ -116,6 +116,7 @@ const (
 // Level 7, of release 0.5.0.
 //
 //   - script.portableLevel: math and struct in Lua return the same bits on all processors
+//   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
 const (
 	Identities = 7 // a node can tell another from a copy of it
 

@@ -26,6 +26,7 @@ type replica struct {
 	random    *rand.Rand
 	now       cache.Millis
 	level     int
+	bound     cache.Mebibytes
 	proposals [][]byte // that have not ended
 	confirms  []uint64 // likewise
 	records   []string // that have been applied

@@ -34,6 +34,9 @@ type Env interface {
 	Paused() bool  // writes have to return to their clients, which wait for the end of the pause
 	Limited() bool // the server has a maxmemory
 	RetryLater()   // asks for a call of Pipeline.Retry in a few milliseconds
+
+	// Bound returns the most that one command may add to the keys now; 0: any amount.
+	Bound() cache.Mebibytes
 }
 
 // Log takes the entries of a Pipeline, and decides when they are closed.

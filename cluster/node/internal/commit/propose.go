@@ -178,6 +178,10 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		if !write || c.Verdict == cache.Unloaded {
 			continue
 		}
+		if p.outgrows(c) {
+			c.Verdict = cache.Outgrown
+			continue
+		}
 		length, extra := p.writer.Measure(c)
 		if c.Verdict = judge(c); p.tooLong(length) {
 			c.Verdict = cache.TooLong

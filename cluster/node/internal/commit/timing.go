@@ -74,6 +74,8 @@ type filling struct {
 	long    bool       // it may run long
 	work    cache.Work // that its commands are expected to take
 
+	bound cache.Mebibytes // of its commands; 0: none has needed it yet
+
 	// Of the calls of the present batch so far:
 	built     cache.Work // a measure of the values that they may have built: see cache.Space.ForeseeAfter
 	uncounted bool       // one is a script that may run long, but only here, so no checkpoint can follow it

@@ -64,6 +64,9 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	for c := b.First; c != nil; c = c.Next {
 		work = min(work+p.examine(c), cache.LongWork)
 		if c.Cmd.Flags&cache.Write != 0 {
+			if p.outgrows(c) && verdict == cache.Accepted {
+				verdict = cache.Outgrown
+			}
 			own, extra := p.writer.Measure(c)
 			length += own + extra
 		} else if entry.IsScript(c) {
@@ -75,6 +78,8 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		verdict = cache.Touched
 	case p.tooLong(length):
 		verdict = cache.TooLong
+	case verdict == cache.Outgrown:
+		b.Last.Bound = p.filling.bound // EXEC has the error of the last call
 	}
 	b.Refuse(verdict)
 	r.at = 0

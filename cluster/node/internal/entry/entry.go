@@ -30,6 +30,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands,
 		{Name: "texts", Arity: -2},
 		{Name: "skip", Arity: 2},
 		{Name: "check", Arity: 1},
+		{Name: "bound", Arity: 2},
 		{Name: "behind", Arity: -2},
 		{Name: "backlog", Arity: -6, Flags: cache.Write, KeyAccess: "RM delete"},
 		{Name: "rewind", Arity: 3},
@@ -50,6 +51,7 @@ var (
 	levelRow  = row("level")
 	timingRow = row("timing")
 	textsRow  = row("texts")
+	boundRow  = row("bound")
 	skipRow   = row("skip")
 	selectRow = row("select")
 	multiRow  = row("multi")

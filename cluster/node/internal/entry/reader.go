@@ -26,6 +26,7 @@ type Reader struct {
 	place   uint64 // number of writes so far, including skipped ones
 	tick    int64  // TIME of the next script; 0: the entry has no Timing
 	db      int
+	bound   cache.Mebibytes
 	terms   Terms
 	scripts scriptTable
 
@@ -74,7 +75,7 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			return room, ErrDamaged
 		}
 		switch cmd {
-		case levelRow, timingRow, textsRow, skipRow, selectRow, multiRow, execRow:
+		case levelRow, timingRow, textsRow, skipRow, boundRow, selectRow, multiRow, execRow:
 			if !r.control(cmd, args, databases) {
 				return room, ErrDamaged
 			}
@@ -134,6 +135,7 @@ func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	}
 	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
 	r.terms.impose(c)
+	c.Bound = r.bound
 	if r.begun {
 		c.Marks |= cache.Joined
 	}
@@ -158,6 +160,10 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		n, ok := cache.ParseInt(args[1])
 		r.tick += n
 		return ok && r.terms.Level >= level.Timing
+	case boundRow:
+		n, ok := cache.ParseInt(args[1])
+		r.bound = cache.Mebibytes(n)
+		return ok && int64(r.bound) == n && r.terms.Level >= level.Bounds
 	case selectRow:
 		db, ok := cache.ParseInt(args[1])
 		r.db = int(db)

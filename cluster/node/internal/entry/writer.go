@@ -16,6 +16,7 @@ const (
 	TxnBytes    = 64 // MULTI with an index, and EXEC
 	SkipBytes   = 32
 	selectBytes = 32
+	boundBytes  = 32
 )
 
 // Writer encodes the entries of one log, one after another. Its zero value is ready.
@@ -41,12 +42,13 @@ type Writer struct {
 
 	data    []byte
 	terms   Terms
-	db      int   // of the last call
-	skipped int64 // see Skip
+	db      int             // of the last call
+	bound   cache.Mebibytes // of the last call that checks it
+	skipped int64           // see Skip
 	scripts scriptTable
 
 	args   [][]byte // memory for argsOf
-	number [2]byte  // likewise
+	number [10]byte // likewise
 }
 
 // Measure returns the length of a call in the next entry, and the most that its control records may add.
@@ -56,6 +58,9 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	}
 	if c.Cmd.Handler != nil {
 		length, extra = w.measureText(c), extra+len(checkpoint)
+	}
+	if c.Bound != 0 && checksBound(c) {
+		extra += boundBytes
 	}
 	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
 }
@@ -75,6 +80,7 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 		data = w.appendTexts(w.Timing.appendTo(data))
 	}
 	w.data, w.terms, w.db = append(data, preamble...), terms, 0
+	w.bound = 0
 	w.scripts.reset()
 }
 
@@ -92,12 +98,21 @@ func (w *Writer) Call(c *cache.Call) {
 		w.data = resp.AppendCommandString(w.data, skipRow.Name, strconv.FormatInt(w.skipped, 10))
 		w.skipped = 0
 	}
+	if c.Bound != w.bound && checksBound(c) {
+		w.bound = c.Bound
+		w.data = resp.AppendCommand(w.data, boundName, strconv.AppendInt(w.number[:0], int64(c.Bound), 10))
+	}
 	if c.DB != w.db {
 		w.db = c.DB
 		w.data = resp.AppendCommandString(w.data, selectRow.Name, strconv.Itoa(c.DB))
 	}
 	w.data = resp.AppendCommand(w.data, w.argsOf(c, w.listed)...)
 }
+
+var boundName = []byte(boundRow.Name)
+
+// checksBound reports whether a call looks at its Bound when it runs.
+func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
 
 // Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
 func (w *Writer) Skip() { w.skipped++ }

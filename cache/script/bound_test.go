@@ -1,0 +1,58 @@
+package script
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/cache"
+)
+
+// repeatWithin runs the body of a loop on a server whose scripts may add 1 MiB.
+func repeatWithin(rounds, body string) (reply string, s *server) {
+	s = newServer()
+	s.store.Bound = func() cache.Mebibytes { return 1 }
+	const head = `local call, page = redis.call, ('x'):rep(1000)
+		for i = 1, 20 do call('HSET', 'hash', i, page) call('ZADD', 'zset', i, page .. i) end
+		for i = 1, ARGV[1] do `
+	return s.eval(2, head+body+" end return 'done'", "0", rounds), s
+}
+
+func TestAScriptEndsWhenItHasAddedItsBound(t *testing.T) {
+	for body, rounds := range map[string]string{
+		`call('RPUSH', 'list', page)`:                            "5000",
+		`pcall(redis.pcall, 'SET', i, page)`:                     "5000",
+		`call('APPEND', 'text', page)`:                           "5000",
+		`call('XADD', 'stream', '*', 'f', page)`:                 "5000",
+		`call('JSON.SET', i, '$', '"' .. page .. '"')`:           "5000",
+		`call('SADD', 'set', i)`:                                 "200000",
+		`call('SETRANGE', 'text', 20e6, 'x')`:                    "1",
+		`call('BF.RESERVE', i, 0.01, 20000)`:                     "300",
+		`call('COPY', 'hash', i, 'DB', 1)`:                       "300",
+		`call('ZRANGESTORE', i, 'zset', 0, -1)`:                  "300",
+		`call('COPY', 'hash', 'new') call('RENAME', 'new', i)`:   "300",
+		`call('COPY', 'hash', i) call('MOVE', i, 1)`:             "300",
+		`call('HSET', 'hash', i, page) call('SWAPDB', 0, 1)`:     "5000",
+		`call('MSET', i, page, 'a', page) call('DEL', 'a', 'a')`: "5000",
+	} {
+		reply, s := repeatWithin(rounds, body)
+		assert.Contains(t, reply, "script ended: it would add more than 1 MiB", body)
+		assert.Less(t, s.space.Live(), 3<<20, body)
+		assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'next', ('x'):rep(5e5))", "0"), body)
+	}
+}
+
+func TestAScriptMayRewriteMoreThanItsBound(t *testing.T) {
+	for body, rounds := range map[string]string{
+		`call('SET', i % 900, page)`:                                          "5000",
+		`call('SET', i, page) call('DEL', i)`:                                 "5000",
+		`call('HSET', 'hash', i % 900, page)`:                                 "5000",
+		`call('LPUSH', 'list', page) call('LTRIM', 'list', 0, 500)`:           "5000",
+		`call('XADD', 'stream', 'MAXLEN', 100, '*', 'f', page)`:               "5000",
+		`call('SETBIT', 'bits', 4e6 - i, 1)`:                                  "300",
+		`call('ZUNIONSTORE', 'new', 1, 'zset') call('RENAME', 'new', 'zset')`: "300",
+	} {
+		reply, _ := repeatWithin(rounds, body)
+		assert.Equal(t, "$4\r\ndone\r\n", reply, body)
+	}
+}
