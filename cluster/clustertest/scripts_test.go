@@ -44,7 +44,7 @@ func TestScenarioAScriptThatWritesSeesTheSameServerOnAllReplicas(t *testing.T) {
 		c.do("MSET", "{k}a", "value", "{k}b", "value")
 		for _, tt := range []struct{ command, want string }{
 			{"PUBSUB SHARDNUMSUB {k}free", `free\",1]`},
-			{"SPUBLISH {k}free go", "0"},
+			{"SPUBLISH {k}free go", "1"},
 			{"CLUSTER KEYSLOT foo", "12182"},
 			{"MEMORY USAGE {k}a", "41"},
 			{"CLUSTER GETKEYSINSLOT 7629 1", `[\"{k}\"]`},
