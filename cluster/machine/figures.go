@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,7 +18,7 @@ func Stats() node.ProcessStats {
 	p := node.ProcessStats{PID: os.Getpid(), Executable: executable(), SystemMemory: machineBytes()}
 	p.UserCPU, p.SystemCPU = cpuTime()
 	p.RSS = residentBytes()
-	p.DataLimit = dataLimit()
+	p.Platform, p.DataLimit = platform(), dataLimit()
 	p.DiskFree = freeBytes()
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		p.Supervisor = "systemd"
@@ -30,6 +31,16 @@ func Stats() node.ProcessStats {
 var executable = sync.OnceValue(func() string {
 	path, _ := os.Executable()
 	return path
+})
+
+// platform names the system for INFO. If that field is empty or says "Windows", Redisson decodes the events of its maps
+// as if struct.pack had a long of 4 bytes. Here it has 8 on all systems, and runtime.GOOS is in lower case.
+var platform = sync.OnceValue(func() string {
+	system := runtime.GOOS
+	if release, err := os.ReadFile("/proc/sys/kernel/osrelease"); err == nil {
+		system = "Linux " + strings.TrimSpace(string(release))
+	}
+	return system + " " + strings.NewReplacer("amd64", "x86_64", "arm64", "aarch64").Replace(runtime.GOARCH)
 })
 
 // machineBytes returns the memory of the machine, or 0 if /proc does not show it.

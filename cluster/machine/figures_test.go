@@ -1,11 +1,17 @@
 package machine
 
 import (
+	"runtime"
 	"testing"
 	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 )
+
+func TestStatsNameTheSystem(t *testing.T) {
+	assert.Regexp(t, "(?i)^"+runtime.GOOS+" .", Stats().Platform)
+	assert.NotContains(t, Stats().Platform, "Windows")
+}
 
 func TestMemoryIsTheLowestLimit(t *testing.T) {
 	for _, tt := range []struct {

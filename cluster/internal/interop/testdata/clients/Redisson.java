@@ -18,7 +18,7 @@ import org.redisson.config.Config;
 public class Redisson {
 	static final Random random = new Random(1);
 
-	// These functions wait, listen, need another server, or return cursors.
+	// These functions wait, listen, need another server, or return cursors. SharedObjects.java tests the listeners.
 	static final Pattern left = Pattern.compile(
 		".*(Async|Listener|terator|tream|Distributed|MapReduce|Service)|get(Lock|FairLock|ReadWriteLock|Semaphore|PermitExpirableSemaphore|CountDownLatch)|lock|lockInterruptibly|await.*|take.*|subscribe.*|unsubscribe.*"
 			+ "|acquire|migrate|copy|load.*|wait|notify.*|equals|hashCode|toString|getClass|destroy|forEach|pollFromAny.*|pollLastFromAny.*|pollFirstFromAny.*|poll(First|Last)?AndOffer.*|move|spliterator|random.*|entryRandom|keyRandom|readSort.*|sortTo|containsEach"

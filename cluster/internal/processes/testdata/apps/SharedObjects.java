@@ -29,7 +29,7 @@ public class SharedObjects {
 	}
 
 	static RedissonClient connect(String address) {
-		Config config = new Config();
+		Config config = new Config().setMinCleanUpDelay(1).setMaxCleanUpDelay(1);
 		config.useSingleServer().setAddress("redis://" + address);
 		return Redisson.create(config);
 	}
@@ -63,20 +63,23 @@ public class SharedObjects {
 		require("hello".equals(heard.get()), "the message did not arrive");
 	}
 
-	// listen awaits the events of a map. Its scripts stop publishing as soon as PUBLISH counts no subscriber.
+	// listen awaits the events of a map. The script that deletes expired entries stops publishing as soon as PUBLISH counts no subscriber.
 	static void listen(RedissonClient here, RedissonClient there) throws Exception {
 		int entries = 100;
-		CountDownLatch events = new CountDownLatch(3 * entries);
+		CountDownLatch events = new CountDownLatch(5 * entries);
 		RMapCache<Integer, String> watched = there.getMapCache("listened"), map = here.getMapCache("listened");
 		watched.addListener((EntryCreatedListener<Integer, String>) event -> events.countDown());
 		watched.addListener((EntryUpdatedListener<Integer, String>) event -> events.countDown());
 		watched.addListener((EntryRemovedListener<Integer, String>) event -> events.countDown());
+		watched.addListener((EntryExpiredListener<Integer, String>) event -> events.countDown());
 		for (int i = 0; i < entries; i++) {
 			map.put(i, "new", 1, TimeUnit.HOURS);
 			map.put(i, "changed");
 			map.remove(i);
+			map.put(entries + i, "brief", 1, TimeUnit.MILLISECONDS);
 		}
-		require(events.await(30, TimeUnit.SECONDS), events.getCount() + " events of the map did not arrive");
+		events.await(30, TimeUnit.SECONDS);
+		require(events.getCount() == 0, events.getCount() + " events of the map did not arrive");
 		map.delete();
 	}
 
