@@ -56,6 +56,10 @@ type Call struct {
 
 	// Sent is set while an origin has to accept the new values of the call.
 	Sent *Sent
+
+	// Space.LoadSorted sets these.
+	Rehearsal *Rehearsal
+	sorts     *sortLoads
 }
 
 // Batch holds the calls from one read of a connection for one shard actor, in request order and linked by Next.

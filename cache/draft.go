@@ -39,8 +39,10 @@ func (d *draftWatcher) Changed(_ int64, db int, key *Key, _ Millis) {
 }
 
 // Take copies a key from a space, if it exists there. The draft must not have it.
-func (d *Draft) Take(from *Space, k *Key, now Millis) {
-	c := &Call{Keys: []Key{*k}, Now: now, Marks: Unheard}
+func (d *Draft) Take(from *Space, k *Key, now Millis) { d.takeIn(0, from, k, now) }
+
+func (d *Draft) takeIn(db int, from *Space, k *Key, now Millis) {
+	c := &Call{Keys: []Key{*k}, DB: db, Now: now, Marks: Unheard}
 	it, ok := from.find(c, k)
 	if !ok {
 		return
@@ -49,8 +51,10 @@ func (d *Draft) Take(from *Space, k *Key, now Millis) {
 	if err != nil {
 		panic(fmt.Sprintf("cache: the payload of the key %.100q is damaged: %v", k.Bytes, err))
 	}
-	d.space.put(c, 0, k, v, it.deadline())
-	d.Retime(k, it.deadline(), it.firm())
+	d.space.put(c, db, k, v, it.deadline())
+	if db == 0 {
+		d.Retime(k, it.deadline(), it.firm())
+	}
 	d.space.settle(c.Keys)
 }
 

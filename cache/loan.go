@@ -60,6 +60,9 @@ func (s *Space) borrow(b *Batch) {
 	for _, l := range used {
 		defer s.lend(l, now)()
 	}
+	if next, _ := s.LoadSorted(b, b.First, now); next != Unknown {
+		return
+	}
 	for c := range b.Unit() {
 		if c.Reply == nil {
 			c.Reply = &b.Reply

@@ -72,7 +72,8 @@ func (c *Command) setDemand() {
 		c.entire = &entire
 	default:
 		c.demand = demandOf(c)
-		c.demand.reads = !c.demand.writes && c.demand.needs != 0 && c.FirstKey == c.LastKey && c.CountAt == 0 && c.StoreAt == 0
+		c.demand.reads = !c.demand.writes && c.demand.needs != 0 && c.FirstKey == c.LastKey && c.CountAt == 0 && c.StoreAt == 0 &&
+			c.Scope != ScopePatterns
 	}
 	c.demand.fate = fateOf(c.Name)
 }
@@ -228,6 +229,9 @@ func (s *Space) runLoaded(b *Batch, c *Call) (ran bool) {
 			if next, fault := s.lacks(c); next != Unknown {
 				return s.fail(b, c, next, fault)
 			}
+			if next, fault := s.LoadSorted(b, c, c.Now); next != Unknown {
+				return s.fail(b, c, next, fault)
+			}
 			if next, fault := s.send(c); next == Awaited {
 				b.waits(c) // the origin's timeout limits this wait
 				s.sendAhead(b, c.Next)
@@ -332,6 +336,10 @@ func (s *Space) loadWhole(b *Batch) (ready bool) {
 	for c := b.First; c != nil; c = c.Next {
 		next, _ := s.lacks(c)
 		all, ready = max(all, next), ready && next != Awaited
+	}
+	if all == Unknown {
+		all, _ = s.LoadSorted(b, b.First, b.First.Now)
+		ready = all != Awaited
 	}
 	if !ready && b.waits(b.First) {
 		return false

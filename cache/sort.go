@@ -334,8 +334,8 @@ func (p *patternLookup) find(pattern, element []byte) (value []byte, ok bool) {
 	}
 	k := p.key(prefix, element, suffix)
 	missed, lookup := p.c.missed, p.s.lookupRead // missed says whether the call has missed a key of its arguments
-	if p.peeks {
-		lookup = p.s.find
+	if holder := p.s.holder(p.c, &k); p.peeks || holder != p.s {
+		lookup = holder.find
 	}
 	it, found := lookup(p.c, &k)
 	p.c.missed = missed

@@ -5,32 +5,171 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"duva/resp"
 )
 
-// The keys that the patterns of SORT name are not among those that are loaded for a call. So SORT is refused if it
-// would take such a key for absent although its origin may have it.
+// The patterns of SORT name keys that are not among its arguments. A survey finds those that the cache lacks, and the
+// call waits while they are loaded. Surveys are repeated until none is lacking, because the keys for GET depend on the
+// values for BY, and other clients write meanwhile.
 
 // patternOrigins is an optional interface of Origins.
 type patternOrigins interface {
-	// Unloaded reports whether a call must fail because a key is missing that one of its patterns names.
-	Unloaded(c *Call, k *Key) bool
+	// Patterns returns those of all origins whose keys a SORT can read.
+	Patterns() []string
+	// Writes returns a number that changes whenever a client's write of a key goes to its origin.
+	Writes(k *Key) uint32
+}
+
+// sorter is an optional interface of Command.Handler.
+type sorter interface {
+	// Sorts reports whether a call of a script is to be rehearsed, because it runs SORT with patterns.
+	Sorts(args [][]byte) bool
+}
+
+// sortLoads is the progress of the loads for a call or a transaction. It has no more keys than their SORTs read.
+type sortLoads struct {
+	lacking []Key // in the last survey, and not asked for yet
+	asked   []Key
+	fault   string
+
+	absent map[string]uint32 // with Writes. The cache may forget a miss before the last key is loaded
+
+	surveys, loads, most int // most is the number of lacking keys in the largest survey
+}
+
+const (
+	// sortWindow is the number of keys that a call asks for at a time, so that other clients' loads wait little.
+	sortWindow = 64
+
+	// A call fails after so many surveys, or after it has loaded each key so often and sortSlack further ones. Then
+	// its keys do not fit into the cache together, or change faster than they are loaded.
+	mostSurveys = 100
+	sortReloads = 3
+	sortSlack   = 1000
+)
+
+// SortsRows reports whether a call may read keys of origins by the patterns of SORT.
+func (s *Space) SortsRows(c *Call) bool {
+	if c.Cmd.Handler == nil && c.Cmd.Scope == ScopeKeys {
+		return false // nearly always
+	}
+	origins, ok := s.stores[0].origins.(patternOrigins)
+	if script, is := c.Cmd.Handler.(sorter); is {
+		return ok && script.Sorts(c.Args) && origins.Patterns() != nil
+	}
+	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
+}
+
+// LoadSorted asks the origins for such keys of a call, or of the transaction that begins with it. The keys of their
+// arguments are loaded. If the result is Unknown, the calls must run before any other write.
+func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fault string) {
+	end := first.Next
+	if b.Whole {
+		end = nil
+	}
+	for c := first; c != end && first.sorts == nil; c = c.Next {
+		if s.SortsRows(c) {
+			first.sorts = &sortLoads{absent: map[string]uint32{}}
+		}
+	}
+	l := first.sorts
+	if l == nil || first.Verdict > Accepted {
+		return Unknown, ""
+	}
+	waits := l.askNext(s, now)
+	if !waits && l.fault == "" {
+		s.survey(first, end, now)
+		waits = l.askNext(s, now)
+	}
+	switch {
+	case waits:
+		b.Waits = 0 // these waits have their own limits
+		return Awaited, ""
+	case l.fault != "":
+		return Failed, l.fault
+	}
+	return Unknown, ""
+}
+
+// askNext notes the results of the last window and begins the next one. It reports whether the call has to wait.
+func (l *sortLoads) askNext(s *Space, now Millis) (waits bool) {
+	for i := range l.asked {
+		waits = l.ask(s, &l.asked[i], now) || waits
+	}
+	l.asked = nil
+	for ; len(l.lacking) > 0 && len(l.asked) < sortWindow; l.lacking = l.lacking[1:] {
+		if l.ask(s, &l.lacking[0], now) {
+			l.asked = append(l.asked, l.lacking[0])
+		}
+	}
+	l.loads += len(l.asked)
+	return waits || l.asked != nil
+}
+
+// ask reports whether a key is being loaded.
+func (l *sortLoads) ask(s *Space, k *Key, now Millis) bool {
+	if l.fault != "" || !l.lacks(s, k, now) {
+		return false
+	}
+	origins := s.store(k).origins
+	next, fault := origins.Missing(k, now)
+	if next == Unknown {
+		l.absent[string(k.Bytes)] = origins.(patternOrigins).Writes(k)
+	}
+	l.fault = fault
+	return next == Awaited
+}
+
+func (l *sortLoads) lacks(s *Space, k *Key, now Millis) bool {
+	if !s.Has(k) || s.Exists(0, k, now) {
+		return false
+	}
+	writes, absent := l.absent[string(k.Bytes)]
+	return !absent || writes != s.store(k).origins.(patternOrigins).Writes(k)
+}
+
+// survey finds the keys that the calls from first up to end lack.
+func (s *Space) survey(first, end *Call, now Millis) {
+	l := first.sorts
+	note := func(k Key) {
+		if l.lacks(s, &k, now) {
+			k.Bytes = slices.Clone(k.Bytes)
+			l.lacking = append(l.lacking, k)
+		}
+	}
+	if calls := causesOf(first, end, s.SortsRows); len(calls) == 1 && calls[0].Cmd.Handler == nil {
+		s.trySort(trialOf(calls[0], now), func(k Key) bool {
+			note(k)
+			return false
+		})
+	} else {
+		copies, origins := s.newCopies(note), s.stores[0].origins.(patternOrigins).Patterns()
+		for _, c := range calls {
+			c.Rehearsal = copies.rehearse(c, now, origins)
+		}
+	}
+	l.surveys, l.most = l.surveys+1, max(l.most, len(l.lacking))
+	if len(l.lacking) > 0 && (l.surveys > mostSurveys || l.loads > sortReloads*l.most+sortSlack) {
+		l.fault = "ORIGIN a key cannot be loaded: the keys for BY and GET of SORT change too fast, or do not fit " +
+			"into maxmemory together; sort fewer elements"
+	}
 }
 
 // unloadedFault returns an error if patterns name a key for the elements that is not loaded, or "".
 func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (fault string) {
-	if r.lacks == nil && (!s.HasOrigins() || c.DB != 0) {
-		return ""
+	lacks := r.lacks
+	if lacks == nil {
+		if c.Rehearsal == nil || c.DB != 0 {
+			return ""
+		}
+		lacks = func(k Key) bool { return s.unforeseen(c, k) }
 	}
 	p := patternLookup{s: s, c: c}
 	for _, pattern := range patterns {
 		prefix, suffix, _, names := cutPattern(pattern)
 		for i := 0; names && i < len(elements); i++ {
-			k := p.key(prefix, elements[i], suffix)
-			if s.unloaded(c, r, k) && fault == "" {
-				fault = fmt.Sprintf("ORIGIN refused: SORT needs the key %.100q, which is not in the cache; "+
-					"read such keys first, or use ORIGIN FILL", k.Bytes)
+			if lacks(p.key(prefix, elements[i], suffix)) && fault == "" {
+				fault = fmt.Sprintf("ORIGIN a key cannot be loaded: the keys of %.100q depend on the time or on a "+
+					"whole database; send SORT as a command of its own", pattern)
 			}
 			s.pause(c, lookupWork)
 		}
@@ -38,97 +177,56 @@ func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patter
 	return fault
 }
 
-// unloaded reports whether a SORT lacks a key that one of its patterns names.
-func (s *Space) unloaded(c *Call, r *sortRequest, k Key) bool {
-	if r.lacks != nil {
-		return r.lacks(k)
-	}
-	origins, ok := s.store(&k).origins.(patternOrigins)
-	return ok && !s.Exists(0, &k, c.Now) && origins.Unloaded(c, &k)
-}
-
 // PatternKeys calls lacks for each key that a SORT would read for BY at some time. If none is lacking, it does the same
 // for GET. It changes nothing. The bytes of a key are valid only during the call of lacks.
 //
 // The calls from first up to c will run before the SORT. known is false if their effect on it cannot be foreseen.
 func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (known bool) {
-	writes, inputs, known := causesOf(&c.Keys[0], first, c)
-	if !known {
+	calls := causesOf(first, c.Next, func(other *Call) bool { return other == c })
+	writes, trial := calls[:len(calls)-1], trialOf(c, now)
+	if slices.ContainsFunc(writes, (*Call).unpredictable) {
 		return false
 	}
-	source := s
 	if len(writes) > 0 {
-		source = s.rehearse(writes, inputs, now)
+		copies := s.newCopies(nil)
+		for _, write := range writes {
+			copies.rehearse(write, now, nil)
+		}
+		(&Rehearsal{copies: copies}).Supply(trial)
+		s = copies.space
 	}
-	trial := &Call{Cmd: c.Cmd, Args: c.Args, Keys: c.Keys, DB: c.DB, Marks: c.Marks, Now: now}
-	r, text := parseSort(c.Cmd, c.Args)
-	r.lacks = lacks
-	if it, found := source.find(trial, &c.Keys[0]); found && text == "" {
-		s.sortResult(trial, &r, it)
-	}
+	s.trySort(trial, lacks)
 	return true
 }
 
-// causesOf returns the calls from first up to end on which the value of a key in database 0 depends, and their keys by
-// hash. known is false if the value depends on anything else.
-func causesOf(k *Key, first, end *Call) (writes []*Call, inputs map[uint64]*Key, known bool) {
-	var all []*Call
-	for c := first; c != end; c = c.Next {
-		if c.Cmd.Flags&Write != 0 {
-			all = append(all, c)
-		}
+// trySort is PatternKeys for a SORT that runs now.
+func (s *Space) trySort(trial *Call, lacks func(Key) bool) {
+	r, text := parseSort(trial.Cmd, trial.Args)
+	r.lacks = lacks
+	if it, found := s.find(trial, &trial.Keys[0]); found && text == "" {
+		s.sortResult(trial, &r, it)
 	}
-	inputs = map[uint64]*Key{k.Hash: k}
-	for _, c := range slices.Backward(all) {
-		matters := len(c.Keys) == 0 || c.Cmd.Handler != nil // a script may write any key
-		for i := range c.Keys {
-			matters = matters || inputs[c.Keys[i].Hash] != nil && (c.Alters(i) || c.Retimes())
-		}
-		if !matters {
-			continue
-		}
-		if !c.predictable() {
-			return nil, nil, false
-		}
-		writes = append(writes, c)
-		for i := range c.Keys {
-			inputs[c.Keys[i].Hash] = &c.Keys[i]
-		}
-	}
-	slices.Reverse(writes)
-	return writes, inputs, true
 }
 
-// predictable reports whether the effect of a write follows from its arguments and from its keys in database 0.
-func (c *Call) predictable() bool {
-	return len(c.Keys) > 0 && c.DB == 0 && c.Target() == 0 && c.Cmd.Handler == nil && c.Cmd.Name != "spop" &&
-		!c.PatternsOverlap("*")
-}
-
-// rehearse runs writes on copies of their keys, and returns the space with the results.
-func (s *Space) rehearse(writes []*Call, inputs map[uint64]*Key, now Millis) *Space {
-	d := NewDraft(*s.layout)
-	for _, k := range inputs {
-		d.Take(s, k, now)
+// sortPatterns returns the values of BY and GET if a call is a valid SORT, and else nil.
+func (c *Call) sortPatterns() [][]byte {
+	if c.Cmd.Name != "sort" && c.Cmd.Name != "sort_ro" {
+		return nil
 	}
-	for _, c := range writes {
-		d.Run(&Call{Cmd: c.Cmd, Args: c.Args, Keys: c.Keys, Now: now, Reply: new(resp.Reply)}, s)
+	r, text := parseSort(c.Cmd, c.Args)
+	if text != "" {
+		return nil
 	}
-	return d.space
+	return append(r.get, r.by)
 }
 
 // PatternsOverlap reports whether a call is a SORT whose BY or GET may name keys with the pattern of an origin.
 func (c *Call) PatternsOverlap(origin string) bool {
-	if c.DB != 0 || c.Cmd.Name != "sort" && c.Cmd.Name != "sort_ro" {
-		return false
-	}
-	r, text := parseSort(c.Cmd, c.Args)
-	parts := strings.Split(origin, "*")
-	first, last := []byte(parts[0]), []byte(parts[len(parts)-1])
-	overlaps := func(pattern []byte) bool {
+	return c.DB == 0 && slices.ContainsFunc(c.sortPatterns(), func(pattern []byte) bool {
+		parts := strings.Split(origin, "*")
+		first, last := []byte(parts[0]), []byte(parts[len(parts)-1])
 		prefix, suffix, _, names := cutPattern(pattern)
 		return names && (bytes.HasPrefix(prefix, first) || bytes.HasPrefix(first, prefix)) &&
 			(bytes.HasSuffix(suffix, last) || bytes.HasSuffix(last, suffix))
-	}
-	return text == "" && (overlaps(r.by) || slices.ContainsFunc(r.get, overlaps))
+	})
 }

@@ -270,6 +270,9 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 			return nil, "ERR " + fault
 		}
 	}
+	if r := e.call.Rehearsal; r != nil {
+		r.Supply(c)
+	}
 	if e.mayStray && e.strays(c) {
 		e.stray()
 	}

@@ -246,9 +246,9 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 // patternsLevel is the first level on which the patterns of SORT cannot name a key that nobody has tried to load.
 const patternsLevel = 6
 
-// checkPatterns returns the error for such a SORT, or "". Without a log, the command itself looks for missing keys.
+// checkPatterns returns the error for such a SORT, or "". After a rehearsal, the command itself does.
 func (e *Engine) checkPatterns(c *cache.Call) (fault string) {
-	if !e.store.Logged.Load() || e.call.Below(patternsLevel) {
+	if c.Rehearsal != nil || e.call.Below(patternsLevel) {
 		return ""
 	}
 	if !slices.ContainsFunc(e.guard.origins, func(o originLine) bool { return c.PatternsOverlap(o.pattern) }) {

@@ -17,6 +17,7 @@ type facts struct {
 	habits  habits      // of the program, and of the commands that its text names
 	named   lua.Operand // the names of commands that come from KEYS or ARGV
 	queries []query
+	sorts   []query
 }
 
 // habits say what a script or one of its commands may do.
@@ -39,6 +40,7 @@ func (s *Store) factsOf(o lua.Outline) facts {
 		for _, form := range site.Argument(0) {
 			f.addName(form, site)
 		}
+		f.addSort(site)
 		if q, asks := queryOf(site); asks {
 			f.queries = append(f.queries, q)
 		}

@@ -277,7 +277,9 @@ func TestScenarioSortWithALogUsesRows(t *testing.T) {
 		w.rows.versions["row:100"], w.rows.versions["row:102"], w.rows.versions["row:103"] = 2, 3, 4
 		do("RPUSH ids 100 101")
 		assert.Equal(t, `["v1" "v1"]`, do(script+"0 limit 0 2"))
-		assert.Contains(t, do(script+"0 store out"), "only if the key is in KEYS")
+		assert.Equal(t, ":4", do(script+"0 store out"))
+		w.pass(2 * time.Second)
+		assert.Equal(t, `["v1" "v1" "v2" nil]`, do("SORT_RO ids GET row:*"))
 		assert.Equal(t, `["v1" "v1" "v2" nil]`, do(script+"2 row:100 row:101"))
 
 		do("RPUSH ids 102")
@@ -312,7 +314,7 @@ func TestScenarioSortStoresTheRowsOfElementsThatOthersAdd(t *testing.T) {
 
 func TestScenarioSortStoresTheRowsOfElementsThatItsTransactionAdds(t *testing.T) {
 	runWithRows(t, func(t *testing.T, w *World) {
-		const stored, refused = `:1 ["v1"]]`, "ORIGIN refused: SORT"
+		const stored = `:1 ["v1"]]`
 		for i, test := range []struct{ before, want string }{
 			{"RPUSH ids ID", stored},
 			{"SADD a ID 1; SINTERSTORE ids a given", stored},
@@ -320,11 +322,12 @@ func TestScenarioSortStoresTheRowsOfElementsThatItsTransactionAdds(t *testing.T)
 			{"RPUSH a ID; BLMOVE a ids LEFT LEFT 0", stored},
 			{"SORT given STORE ids", stored},
 			{"SORT given GET row:* STORE a; COPY given ids", stored},
+			{"SADD ids ID0 ID1 ID2 ID3 ID4 ID5; SPOP ids 5", `:1 [""]]`},
 			{"SET ids ID", "WRONGTYPE"},
-			{"SADD ids ID 1; SPOP ids", refused},
-			{"SORT given BY row:* ALPHA STORE ids", refused},
-			{"EVAL redis.call('rpush','ids',ID) 0", refused},
-			{"SELECT 1; RPUSH ids ID; MOVE ids 0; SELECT 0", refused},
+			{"SADD ids ID 1; SPOP ids", stored},
+			{"SORT given BY row:* ALPHA STORE ids", stored},
+			{"EVAL redis.call('rpush','ids',ID) 0", stored},
+			{"SELECT 1; RPUSH ids ID; MOVE ids 0; SELECT 0", stored},
 		} {
 			id, c, reply := strconv.Itoa(100+i), w.talk(w.anyServer()), ""
 			w.rows.versions["row:"+id] = 1
@@ -334,8 +337,8 @@ func TestScenarioSortStoresTheRowsOfElementsThatItsTransactionAdds(t *testing.T)
 				reply = c.do(strings.Fields(command)...)
 			}
 			assert.Contains(t, reply, test.want, test.before)
-			if test.want == refused {
-				assert.Equal(t, ":0", c.do("EXISTS", "ids", "out"), test.before)
+			for _, s := range w.servers {
+				assert.Equal(t, c.say("DUMP ids")+c.say("DUMP out"), w.talk(s).say("DUMP ids")+w.talk(s).say("DUMP out"))
 			}
 		}
 	})

@@ -225,6 +225,9 @@ func (f *flights) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	if fault == "" {
 		next, fault = f.lacks(c, now)
 	}
+	if next == cache.Unknown {
+		next, fault = f.lacksSorted(r.Batch, c, now)
+	}
 	if next == cache.Unknown && f.node.behind {
 		next, fault = f.lacksDefault(requestOf(r), c, now)
 	}
@@ -253,8 +256,8 @@ func (f *flights) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	if c != b.First && b.Borrows() { // the first call runs as a read, because an entry cannot use a loan
 		return commit.Wait
 	}
-	if d := f.loadForSorts(b, c, now); d != commit.Proceed {
-		return d
+	if c != b.First && f.Previews(c) {
+		return commit.Wait
 	}
 	if requestOf(r).client == nil || !f.through(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {
 		return commit.Proceed

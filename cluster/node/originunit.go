@@ -129,7 +129,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 			switch {
 			case c.DB != 0:
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other databases"
-			case table.Line(k.Bytes) != u.line:
+			case table.Line(k.Bytes) != u.line, c.PatternsOverlap("*"):
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
 			case fault == "" && oneSlot && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
 				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"

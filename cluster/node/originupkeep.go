@@ -27,7 +27,7 @@ type upkeep struct {
 	// works. If it is full, further ones stay until their next refresh.
 	extended fresh.Agenda
 
-	// wanted has the missing keys that a search index or a SORT needs. If it is full, the log has a warning.
+	// wanted has the missing keys that a search index needs. If it is full, the log has a warning.
 	wanted fresh.Agenda
 	warned cache.Millis
 

@@ -72,6 +72,7 @@ var suites = []*suite{
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/session", files: "audit_test.go"},
+	{of: []string{"cache/rehearsal.go", "cache/sortorigin.go"}, dir: "cluster", files: "sort_sim_test.go"},
 	{of: []string{"cluster/catchup.go"}, dir: "cluster", files: "catchup_test.go"},
 	{of: []string{"cluster/node/originconflict.go"}, dir: "cluster/node", files: "originconflict*_test.go"},
 	{of: []string{"cluster/acl"}, dir: "cluster/acl", files: "*_test.go"},

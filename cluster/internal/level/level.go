@@ -118,6 +118,8 @@ const (
 //   - script.portableLevel: math and struct in Lua return the same bits on all processors
 //   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
 const (
+	Rehearsals = 7 // an entry states which rows a SORT in a script or a transaction may take for absent
+
 	Identities = 7 // a node can tell another from a copy of it
 
 	Repairs = 7 // replicas compare their digests regularly, and one that differs from the majority is rebuilt

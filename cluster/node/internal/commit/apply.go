@@ -238,6 +238,9 @@ func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
 		c.Now = time
 		if proposed(c) {
 			c.Seed = id + place
+			if c.Rehearsal != nil {
+				c.Seed = c.Rehearsal.Seed
+			}
 			if r.Batch.Whole && joined {
 				c.Marks |= cache.Joined
 			}

@@ -102,7 +102,7 @@ const (
 
 // Hook lets a feature decide which calls enter the entries of a leader, and follow these entries. now is the time of the entry.
 type Hook interface {
-	// Previews reports whether Divert has to see the values on which a call will run. The call, or its transaction,
+	// Previews reports whether Admit has to see the values on which a call will run. The call, or its transaction,
 	// then waits until all earlier writes have been applied.
 	Previews(c *cache.Call) bool
 

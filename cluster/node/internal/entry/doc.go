@@ -20,6 +20,7 @@
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
 //	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index
+//	REHEARSED ..   the cache.Rehearsal of the next write, from level 7 on: seed, n, n patterns, and absent keys
 //	SELECT db      the database of the following writes; the first ones are for database 0
 //	MULTI [index]  begins a transaction; with an index, replicas skip it unless the entry has this index in the log
 //	EXEC           ends it

@@ -30,6 +30,8 @@ type Reader struct {
 	terms   Terms
 	scripts scriptTable
 
+	rehearsal *cache.Rehearsal // of the next write
+
 	txn   bool // rest begins inside a transaction
 	begun bool // Next has returned a call of this transaction
 	skips bool // the transaction is for another index
@@ -75,7 +77,7 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			return room, ErrDamaged
 		}
 		switch cmd {
-		case levelRow, timingRow, textsRow, skipRow, boundRow, selectRow, multiRow, execRow:
+		case levelRow, timingRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow:
 			if !r.control(cmd, args, databases) {
 				return room, ErrDamaged
 			}
@@ -135,6 +137,9 @@ func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	}
 	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
 	r.terms.impose(c)
+	if r.rehearsal != nil {
+		c.Rehearsal, c.Seed, r.rehearsal = r.rehearsal, r.rehearsal.Seed, nil
+	}
 	c.Bound = r.bound
 	if r.begun {
 		c.Marks |= cache.Joined
@@ -156,6 +161,9 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		return r.terms.Level >= level.Timing
 	case textsRow:
 		return r.terms.Level >= level.Texts && len(args)-1 == len(r.Listed)
+	case rehearsedRow:
+		r.rehearsal = parseRehearsal(args)
+		return r.rehearsal != nil && r.terms.Level >= level.Rehearsals
 	case skipRow:
 		n, ok := cache.ParseInt(args[1])
 		r.tick += n
@@ -169,6 +177,7 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		r.db = int(db)
 		return ok && db >= 0 && db < int64(databases)
 	}
+	r.rehearsal = nil // of a skipped write
 	r.txn, r.begun, r.skips = cmd == multiRow, false, false
 	if r.txn && len(args) == 2 {
 		index, ok := cache.ParseInt(args[1])

@@ -62,6 +62,9 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	if c.Bound != 0 && checksBound(c) {
 		extra += boundBytes
 	}
+	if c.Rehearsal != nil {
+		length += len(appendRehearsal(nil, c.Rehearsal))
+	}
 	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
 }
 
@@ -105,6 +108,9 @@ func (w *Writer) Call(c *cache.Call) {
 	if c.DB != w.db {
 		w.db = c.DB
 		w.data = resp.AppendCommandString(w.data, selectRow.Name, strconv.Itoa(c.DB))
+	}
+	if c.Rehearsal != nil {
+		w.data = appendRehearsal(w.data, c.Rehearsal)
 	}
 	w.data = resp.AppendCommand(w.data, w.argsOf(c, w.listed)...)
 }

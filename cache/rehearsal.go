@@ -1,0 +1,160 @@
+package cache
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"duva/resp"
+)
+
+// The keys that a SORT reads depend on the earlier writes of its transaction or script, which cannot stop for a load.
+// So these calls first run on copies of their keys. That shows which keys to load, but it is no proof: a script may act
+// on the time, for example. So the real SORT fails if it misses a key that the rehearsal did not.
+
+// Rehearsal is what a run on copies has found out about a call. A log has it before the call, so that replicas agree.
+type Rehearsal struct {
+	Seed    uint64          // the call keeps it, so that it draws the same random numbers again
+	Origins []string        // the patterns of the keys with origins, as for KEYS
+	Absent  map[string]bool // such keys that SORT may take for absent
+
+	copies *copies // nil: the rehearsal has ended
+}
+
+// copies is the keyspace of a rehearsal. It takes each key from the real one when a call first names it.
+type copies struct {
+	*Draft
+	real    *Space
+	taken   map[copiedKey]bool
+	missing func(Key) // learns the keys of origins that SORT reads and the real keyspace lacks
+}
+
+type copiedKey struct {
+	db   int
+	hash uint64
+}
+
+// Supply prepares a command of a script that has the Rehearsal.
+func (r *Rehearsal) Supply(c *Call) {
+	c.Rehearsal = r
+	for i := 0; r.copies != nil && i < len(c.Keys); i++ {
+		r.copies.take(c.DB, &c.Keys[i], c.Now)
+		r.copies.take(c.Target(), &c.Keys[i], c.Now)
+	}
+}
+
+func (p *copies) take(db int, k *Key, now Millis) {
+	name := copiedKey{db, k.Hash}
+	if !p.taken[name] && db >= 0 && db < p.real.layout.Databases && p.real.Has(k) {
+		p.taken[name] = true
+		p.takeIn(db, p.real, k, now)
+	}
+}
+
+// holder returns the keyspace in which a SORT looks for a key that a pattern names. These keys are not copied.
+func (s *Space) holder(c *Call, k *Key) *Space {
+	r := c.Rehearsal
+	if r == nil || r.copies == nil || r.copies.taken[copiedKey{c.DB, k.Hash}] || !r.copies.real.Has(k) {
+		return s
+	}
+	return r.copies.real
+}
+
+// unforeseen reports whether a rehearsed SORT misses a key that its origin may have.
+func (s *Space) unforeseen(c *Call, k Key) bool {
+	r := c.Rehearsal
+	matches := func(pattern string) bool { return Match([]byte(pattern), k.Bytes, false) }
+	switch {
+	case s.holder(c, &k).Exists(0, &k, c.Now) || !slices.ContainsFunc(r.Origins, matches):
+		return false
+	case r.copies == nil:
+		return !r.Absent[string(k.Bytes)]
+	}
+	r.Absent[string(k.Bytes)] = true
+	r.copies.missing(k)
+	return false
+}
+
+func (s *Space) newCopies(missing func(Key)) *copies {
+	return &copies{Draft: NewDraft(*s.layout), real: s, taken: map[copiedKey]bool{}, missing: missing}
+}
+
+// onlyStars makes a pattern of KEYS from that of an origin.
+var onlyStars = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
+
+// rehearse runs a call on the copies.
+func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
+	r := &Rehearsal{Seed: c.Seed, Absent: map[string]bool{}, copies: p}
+	for _, pattern := range origins {
+		r.Origins = append(r.Origins, onlyStars.Replace(pattern))
+	}
+	trial := trialOf(c, now)
+	r.Supply(trial)
+	*p.space.Attachment(trial) = *p.real.Attachment(c) // the engine for scripts
+	p.space.Do(trial)
+	p.changed, r.copies = nil, nil
+	return r
+}
+
+// trialOf returns a copy of a call whose run nobody hears of.
+func trialOf(c *Call, now Millis) *Call {
+	return &Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, DB: c.DB, Now: now, Seed: c.Seed, Bound: c.Bound,
+		Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply)}
+}
+
+// causesOf returns the calls from first up to end that are wanted, and the writes on which these may depend.
+func causesOf(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
+	var all []*Call
+	for c := first; c != end; c = c.Next {
+		all = append(all, c)
+	}
+	in := inputs{keys: map[uint64]bool{}}
+	for _, c := range slices.Backward(all) {
+		if wanted(c) || causes != nil && in.changedBy(c) {
+			causes = append(causes, c)
+			in.add(c)
+		}
+	}
+	slices.Reverse(causes)
+	return causes
+}
+
+// inputs are the keys that some calls may read, in any database.
+type inputs struct {
+	keys     map[uint64]bool // by hash
+	prefixes [][]byte
+}
+
+func (in *inputs) add(c *Call) {
+	for i := range c.Keys {
+		in.keys[c.Keys[i].Hash] = true
+	}
+	if c.roams() {
+		in.prefixes = [][]byte{nil}
+	}
+	for _, pattern := range c.sortPatterns() {
+		if prefix, _, _, names := cutPattern(pattern); names {
+			in.prefixes = append(in.prefixes, prefix)
+		}
+	}
+}
+
+func (in *inputs) changedBy(c *Call) bool {
+	if c.Cmd.Flags&Write == 0 {
+		return false
+	}
+	return len(c.Keys) == 0 || c.roams() || slices.ContainsFunc(c.Keys, func(k Key) bool {
+		begins := func(prefix []byte) bool { return bytes.HasPrefix(k.Bytes, prefix) }
+		return in.keys[k.Hash] || slices.ContainsFunc(in.prefixes, begins)
+	})
+}
+
+// roams reports whether a call is a script that may use other keys than those of its arguments.
+func (c *Call) roams() bool {
+	return c.Cmd.Handler != nil && (c.Cmd.Undeclared || c.Cmd.Scope == ScopeAll)
+}
+
+// unpredictable reports whether the effect of a write may depend on more than its arguments and its inputs.
+func (c *Call) unpredictable() bool {
+	return len(c.Keys) == 0 || c.Cmd.Handler != nil || c.Cmd.Name == "spop"
+}
