@@ -373,7 +373,7 @@ func TestASyncCoversOnlyTheFlushesBeforeIt(t *testing.T) { // raft:D14
 func TestWaitsForetellsEachSync(t *testing.T) {
 	_, l, a := packedLog(t)
 	for i, s := range []*Save{a.add("one"), a.vote(3), a.add("two"), a.replace(1, "three"), a.add(strings.Repeat("x", 16*blockBytes)),
-		newToy(2).create(9), a.add("four"), a.drop()} {
+		newToy(2).create(9), a.add("four"), a.add("config"), a.drop()} {
 		l.Append(s)
 		waits, durable := l.Waits(), l.Durable()
 		require.NoError(t, l.Flush())

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"fmt"
+	"slices"
 
 	"duva/persist/vfs"
 )
@@ -61,8 +62,11 @@ func (l *Log) Waits() bool {
 	return l.opt.Fsync == FsyncAlways || l.weighty || !l.segment().holds(l.Pending())
 }
 
-// weighs reports whether a Save changes more than the entries and the commit index of a replica.
+// weighs reports whether a Save changes more than the commands and the commit index of a replica.
 func (m *replica) weighs(s *Save) bool {
+	if slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Kind == ConfigEntry }) {
+		return true
+	}
 	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 || s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
 }
 
