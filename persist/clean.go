@@ -119,7 +119,7 @@ func (l *Log) deleteOldest(n int) error {
 	l.segments = l.segments[n:]
 	for _, seg := range deleted {
 		seg.close()
-		if err := l.disk.Remove(segmentName(seg.number)); err != nil {
+		if err := l.remove(segmentName(seg.number), seg.size); err != nil {
 			return err
 		}
 	}
@@ -137,6 +137,7 @@ func (l *Log) Sweep(g Group) error {
 	if m := l.replicas[g]; m != nil {
 		snap = m.Snap
 	}
+	l.storeKept()
 	return l.sweep(g, func(name string) bool {
 		var index uint64
 		_, err := fmt.Sscanf(name, "%d-", &index)
@@ -153,8 +154,8 @@ func (l *Log) sweep(g Group, unneeded func(name string) bool) error {
 	}
 	removed := false
 	for _, f := range files {
-		if err == nil && !f.Dir && unneeded(f.Name) {
-			err, removed = l.disk.Remove(dir+"/"+f.Name), true
+		if err == nil && !f.Dir && unneeded(f.Name) && !l.keeps(dir+"/"+f.Name) {
+			err, removed = l.remove(dir+"/"+f.Name, f.Size), true
 		}
 	}
 	if err == nil && removed {

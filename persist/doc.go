@@ -24,6 +24,8 @@
 // after a second without writes, and Sweep to delete old snapshots. It calls Measure every second, and appends only the entries
 // that Room allows: so the log follows the size of the data and of the disk, and always has room for its snapshots.
 //
+// Inspect reads the files of a stopped node as an Archive, whatever their damage. Keep preserves old files for it.
+//
 // # Terms
 //
 //	life       one run of the node on its log
@@ -40,6 +42,7 @@
 //	super                     the superblock, two slots of 4 KiB: identity, life, oldest segment, watermark, policy
 //	log/<number>.seg          the segments: up to 64 MiB each
 //	snap/<group>/<index>-<term>.rdb
+//	kept                      lists the files of Keep, which get the suffix .kept instead of being deleted
 //
 //	segment                                    padded flush
 //	+------------------------------+           +-----------+ 4 KiB boundary
@@ -107,7 +110,7 @@
 //
 // # Limits
 //
-// The package does not write or read snapshots: it checks only the existence and length of their files. It repairs
+// The package does not write or read snapshots: Open checks only the existence and length of their files. It repairs
 // nothing. It starts no goroutine and reads no clock. It does not decide about terms and votes, but refuses to let them
 // go back.
 //

@@ -10,6 +10,10 @@ import (
 
 // record applies one record. If its flush is damaged, cause is that damage.
 func (s *scan) record(r *record, seg *segment, off int64, joined bool, cause *Damage) {
+	if s.collector != nil {
+		s.collector.record(r, seg, off, joined)
+		return
+	}
 	if r.kind == recRow {
 		s.row(r, seg, off)
 		return

@@ -137,6 +137,9 @@ func (l *Log) open(rep *Report, cramped bool) error {
 	if err != nil {
 		return err
 	}
+	if err := l.openKept(cramped || rep.Fresh); err != nil {
+		return err
+	}
 	s := &scan{l: l, rep: rep, life: l.super.life}
 	l.opening = s
 	if err := s.read(bad); err != nil {
@@ -295,7 +298,7 @@ func (s *scan) discard() error {
 			continue
 		}
 		seg.close()
-		if err := s.l.disk.Remove(segmentName(seg.number)); err != nil {
+		if err := s.l.remove(segmentName(seg.number), seg.size); err != nil {
 			return err
 		}
 		removed = true

@@ -62,7 +62,14 @@ func (l *Log) Room() Room {
 
 // Measure looks how much space the disk has. limit is the most that segments and snapshots should take together, or 0 for no limit.
 // Call it every second, and whenever Stale reports true.
+// If the disk is short of room, it releases kept files, the oldest first.
 func (l *Log) Measure(limit int64) {
+	for l.measure(limit); l.keptCrowd(limit); l.measure(limit) {
+		_ = l.Release(l.kept.oldest()) // the next start deletes a file that stays
+	}
+}
+
+func (l *Log) measure(limit int64) {
 	l.space, l.measured = space{unlimited, unlimited, leanBytes}, l.written
 	if limit > 0 {
 		l.space.total = min(limit, unlimited)

@@ -10,6 +10,9 @@ import (
 // and next, which are nil at the beginning and the end of the log. Every replica that may have lost a record becomes
 // suspect, until a later record shows that none is missing.
 func (s *scan) salvage(from, to uint64, prev, next *found) {
+	if s.collector.skips(prev, next) {
+		return
+	}
 	known := s.headers(from, to, prev)
 	var unread *Damage
 	for _, gap := range s.rubbish {

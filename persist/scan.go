@@ -27,6 +27,8 @@ type scan struct {
 	again   []found  // flushes after durable, which may exist only in the page cache
 
 	hidden *Damage // damage that may have hidden the creation of a replica; nil if there is none
+
+	collector *collector // takes the records instead of the Log; nil unless Inspect scans
 }
 
 // found is a flush with an intact header.

@@ -1,0 +1,205 @@
+package persist
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// Strand is a series of entries of one replica without a gap. An intact log has one for each replica. Damage, an
+// installed snapshot and the end of kept segments begin another one.
+type Strand struct {
+	Group     Group
+	From      Point // before the first entry; after damage its Term is 0
+	Hard      Hard  // after the last entry
+	LastTerm  uint64
+	Config    []byte // the last known configuration; may be nil
+	Snapshots []Snapshot
+
+	Dropped bool   // the node has deleted the replica, so the group may have any number of later entries
+	Halted  string // the cause of a Votes doubt, if there is one
+	Kept    int64  // the argument of the latest Log.Keep at which the strand had all entries of its replica; 0: none
+
+	log     *Log
+	entries replica
+}
+
+// Read passes the entries with the indexes after+1 to last to visit, a part at a time. It checks all bytes.
+func (s *Strand) Read(after, last uint64, visit func([]Entry) error) error {
+	m := &s.entries
+	for i := range m.stretches {
+		if m.stretches[i].last() <= after || m.stretches[i].first > last {
+			continue
+		}
+		var part []Entry
+		err := s.log.walk(m, i, func(e Entry) {
+			if after < e.Index && e.Index <= last {
+				part = append(part, e)
+			}
+		})
+		if err == nil && len(part) > 0 {
+			err = visit(part)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// passes reports whether the strand has an entry, or begins right after it.
+func (s *Strand) passes(index, term uint64) bool {
+	if index == s.From.Index {
+		return s.From.Term == term || s.From.Term == 0
+	}
+	return s.From.Index < index && index <= s.Hard.Last && s.entries.termAt(index) == term
+}
+
+// confirm notes that the entries so far are those that the replica had.
+func (s *Strand) confirm() {
+	m := &s.entries
+	s.Hard.Last, s.Hard.Chain, s.LastTerm = m.Hard.Last, m.Hard.Chain, m.LastTerm
+	s.Hard.Commit = min(s.Hard.Commit, s.Hard.Last)
+}
+
+// dropUnconfirmed drops the entries after the last confirm. Damage may have hidden a truncation before them.
+func (s *Strand) dropUnconfirmed() {
+	chain := binary.LittleEndian.AppendUint64(nil, s.Hard.Chain)
+	_ = s.entries.truncate(&record{index: s.Hard.Last, term: s.LastTerm, data: chain}) // the strand has this index
+}
+
+// collector divides the records of a scan into strands.
+type collector struct {
+	log     *Log
+	oldest  uint64 // the lower segments are kept ones
+	groups  map[Group]*collected
+	strands []*Strand
+	snaps   map[string]*Snap // by file
+}
+
+// collected is the state of a group after the records so far.
+type collected struct {
+	open     *Strand // nil: the next entry has no known predecessor
+	replica  uint64
+	snapshot string // the file that a start would need
+}
+
+// skips reports whether the flushes between two others were deleted on purpose, and then notes the end of the kept
+// segments. c, prev and next may be nil.
+func (c *collector) skips(prev, next *found) bool {
+	if c == nil || prev == nil || next == nil || prev.seg == next.seg || prev.seg.number >= c.oldest {
+		return false
+	}
+	for _, g := range c.groups {
+		if g.open != nil {
+			g.open.Kept = c.log.kept.since[segmentName(prev.seg.number)]
+		}
+	}
+	return true
+}
+
+// record takes the next readable record. Earlier ones may be missing.
+func (c *collector) record(r *record, seg *segment, off int64, joined bool) {
+	g := c.groups[r.group]
+	if g == nil {
+		g = new(collected)
+		c.groups[r.group] = g
+	}
+	fields := cursor{p: r.data}
+	switch r.kind {
+	case recRow:
+		if row, ok := r.row(); ok {
+			c.row(g, &row)
+		}
+	case recReset:
+		var m replica
+		*g = collected{}
+		if m.reset(r) == nil {
+			c.reach(r.group, m.Replica, m.Hard, m.LastTerm).Config = m.Floor.Config
+		}
+	case recDrop:
+		*g = collected{}
+	case recHard:
+		h := Hard{Term: r.term, Vote: fields.u64(), Commit: fields.u64(), Last: r.index, Chain: fields.u64()}
+		c.reach(r.group, r.replica(), h, 0)
+	case recSnap:
+		c.snap(r.group, fields.snap(r.index, r.term))
+	case recDoubt:
+		g.doubt(fields.doubt(r.flags))
+	case recTruncate:
+		c.truncate(g, r)
+	default:
+		if g.open != nil && g.open.entries.entry(c.log, r, seg, off, joined) != nil {
+			g.open = nil
+		}
+	}
+}
+
+func (c *collector) row(g *collected, row *State) {
+	if row.Replica == 0 {
+		*g = collected{}
+		return
+	}
+	c.reach(row.Group, row.Replica, row.Hard, row.LastTerm).Config = row.Floor.Config
+	g.snapshot = ""
+	if row.Snap != nil {
+		c.snap(row.Group, row.Snap)
+	}
+	g.doubt(row.Doubt)
+}
+
+// reach returns the strand that ends as h says: the open one, or else a new one.
+func (c *collector) reach(group Group, id uint64, h Hard, lastTerm uint64) *Strand {
+	g := c.groups[group]
+	s := g.open
+	if s == nil || g.replica != id || s.entries.Hard.Last != h.Last || s.entries.Hard.Chain != h.Chain {
+		s = &Strand{Group: group, From: Point{Index: h.Last, Term: lastTerm, Chain: h.Chain}, log: c.log}
+		s.entries.State = State{Group: group, Replica: id, Floor: s.From, Hard: h, LastTerm: lastTerm}
+		s.entries.first = h.Last + 1
+		g.open, g.replica, c.strands = s, id, append(c.strands, s)
+	}
+	s.Hard = h
+	s.confirm()
+	return s
+}
+
+func (c *collector) snap(group Group, s *Snap) {
+	g := c.groups[group]
+	g.snapshot = SnapName(group, s.Index, s.Term)
+	c.snaps[g.snapshot] = s
+	if g.open != nil {
+		g.open.Config = s.Config
+	}
+}
+
+func (g *collected) doubt(d Doubt) {
+	if g.open != nil && d.Kind == Votes {
+		g.open.Halted = d.Cause
+	}
+}
+
+func (c *collector) truncate(g *collected, r *record) {
+	s := g.open
+	switch {
+	case s == nil:
+	case r.index < s.From.Index: // it deletes the whole strand
+		fields := cursor{p: r.data}
+		c.strands = slices.DeleteFunc(c.strands, func(other *Strand) bool { return other == s })
+		c.reach(r.group, g.replica, Hard{Last: r.index, Chain: fields.u64()}, r.term)
+	case s.entries.truncate(r) == nil:
+		s.confirm()
+	default:
+		g.open = nil
+	}
+}
+
+// finish returns the strands after the last record.
+func (c *collector) finish() []*Strand {
+	for _, s := range c.strands {
+		s.dropUnconfirmed()
+		s.Dropped = s.entries.Replica != c.groups[s.Group].replica
+		if n := len(s.entries.Configs); n > 0 {
+			s.Config = s.entries.Configs[n-1].Data
+		}
+	}
+	return c.strands
+}
