@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} slots have no leader: their keys cannot be used"
-          description: "A majority of the nodes that hold these keys is dead. Start them again. CLUSTER INFO names the shards."
+          description: "A majority of the nodes that hold these keys is dead. Start them again, or see the page Recover of the manual. CLUSTER INFO names the shards."
 
       - alert: DuvaMemoryNearlyFull
         expr: redis_memory_used_bytes > 0.9 * redis_memory_max_bytes and redis_memory_max_bytes > 0 and on (instance) redis_instance_info{maxmemory_policy="noeviction"}

@@ -62,6 +62,8 @@ const (
 	noAnswer     = "-UNKNOWN no answer from the meta group; the change may still happen"
 	noMetaLeader = "-CLUSTERDOWN The meta group has no leader"
 	outdatedPlan = "-ERR the topology has changed" // begins the refusal of a topology.PlaceEntry
+
+	adviceLost = "; if most of its nodes are lost for good, see the page Recover of the manual"
 )
 
 // command runs a command that changes the topology, or sends it to the node that leads the meta group. reply receives
@@ -100,7 +102,7 @@ func (a *memberActor) runAtLeader(args []string, until time.Duration, reply func
 		}
 		again := text == noMetaLeader || strings.HasPrefix(text, outdatedPlan)
 		if !again || a.now() >= until || a.topo.Member(a.self()) == nil {
-			reply(text)
+			reply(strings.Replace(text, noMetaLeader, noMetaLeader+adviceLost, 1))
 			return
 		}
 		a.later(editAgain, func(a *memberActor) { a.runAtLeader(args, until, reply) })

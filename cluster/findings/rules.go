@@ -146,7 +146,7 @@ const (
 var rules = []rule{
 	{id: "shard-without-leader", severity: Critical, after: 5 * time.Second, rest: 2 * time.Second,
 		when:   "a shard has had no leader for 5 s",
-		advice: "Start the nodes that do not answer, or repair the network: a majority of the nodes that hold a shard must run and reach each other. If they are lost for good, send SAVE to the others, and restore their RDB files into a new cluster.",
+		advice: "Start the nodes that do not answer, or repair the network: a majority of the nodes that hold a shard must run and reach each other. If they are lost for good, stop the others, and get their keys with duva --recover: see the page Recover of the manual.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster != nil && f.Cluster.Leaderless != "" {
 				found("", "This server knows no leader of these shards, so its clients can neither read nor write their keys: "+f.Cluster.Leaderless+".")
