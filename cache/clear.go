@@ -97,6 +97,7 @@ func runClearShard(s *Space, c *Call) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
+	s.noteFlush(c)
 	c.Reply.OK()
 }
 

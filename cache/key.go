@@ -187,6 +187,7 @@ func runFlushDB(s *Space, c *Call) {
 	}
 	s.flush(c.DB)
 	s.noteWiped()
+	s.noteFlush(c)
 	c.Reply.OK()
 }
 
@@ -197,6 +198,7 @@ func runFlushAll(s *Space, c *Call) {
 	}
 	s.Clear()
 	s.noteWiped()
+	s.noteFlush(c)
 	c.Reply.OK()
 }
 

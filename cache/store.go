@@ -3,6 +3,7 @@ package cache
 import (
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 
 	"duva/cache/internal/slab"
 	"duva/cache/internal/streams"
@@ -80,7 +81,9 @@ type store struct {
 	work    Work   // see Space.examined
 	changes uint64 // see Stats.Changes
 	wiped   bool   // see Space.TakeWiped
-	fetched byte   // prevents the compiler from removing the reads of fetch
+
+	flushedAt atomic.Int64 // see Space.TakeFlush
+	fetched   byte         // prevents the compiler from removing the reads of fetch
 
 	watcher  Watcher // nil: none
 	origins  Origins // nil: none

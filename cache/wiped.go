@@ -19,3 +19,17 @@ func (s *Space) TakeWiped() bool {
 	st.wiped = false
 	return wiped
 }
+
+// noteFlush records that a command has deleted all keys of a database, a shard or a slot.
+func (s *Space) noteFlush(c *Call) {
+	latest := &s.stores[0].flushedAt
+	latest.Store(max(latest.Load(), c.Now))
+}
+
+// TakeFlush returns the time of the latest such command since the last call, or 0. Any goroutine may call it.
+func (s *Space) TakeFlush() (at Millis) {
+	for _, st := range s.stores {
+		at = max(at, st.flushedAt.Swap(0))
+	}
+	return at
+}
