@@ -192,6 +192,7 @@ func (a *logActor) Receive(m logMessage) {
 	}
 	switch m := m.(type) {
 	case *batch:
+		a.keepBefore(m)
 		for i := range m.saves {
 			a.log.Append(&m.saves[i])
 		}
@@ -215,7 +216,10 @@ func (a *logActor) Receive(m logMessage) {
 	case logRetry:
 		a.flush()
 	case logRewrite:
+		a.releaseAll()
 		a.rewrite()
+	case logRelease:
+		a.releaseAll()
 	case logWatch:
 		a.watch()
 	case logTick:
@@ -351,6 +355,7 @@ func (a *logActor) tick() {
 	a.host.slowest.Store(int64(a.slowest))
 	a.slowest = 0
 	a.watchData()
+	a.releaseOld()
 	if a.sync.running() {
 		a.sync.next = true
 	} else {
