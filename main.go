@@ -43,6 +43,7 @@ const (
 	exitFailed  = 1 // could not start, an actor panicked, the health check failed, or a command returned an error
 	exitUsage   = 2 // a setting is wrong; the program has opened nothing
 	exitHurried = 3 // a repeated SIGINT interrupted the shutdown
+	exitPartial = 4 // --recover has written its file, but slots are missing or files are damaged
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
@@ -66,6 +67,8 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	case err != nil:
 		fmt.Fprintf(stderr, "duva: wrong settings:\n%v\n", err)
 		return exitUsage
+	case cfg.Recovery != nil:
+		return recoverKeys(cfg, stdout, stderr)
 	}
 	if err := settle(cfg); err != nil {
 		fmt.Fprintf(stderr, "duva: %v\n", err)
@@ -119,6 +122,26 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 		return exitUsage
 	}
 	fmt.Fprintln(stdout, "the settings are valid")
+	return 0
+}
+
+// recoverKeys carries out --recover.
+func recoverKeys(cfg *config.Config, stdout, stderr io.Writer) int {
+	if cfg.ACLFile != "" && !filepath.IsAbs(cfg.ACLFile) { // it is relative to the directory of the server
+		cfg.ACLFile = filepath.Join(cfg.Recovery.From[0], cfg.ACLFile)
+	}
+	users, err := node.LoadUsers(cfg, findFile)
+	if err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitUsage
+	}
+	switch complete, err := cluster.Recover(cfg, users, stdout, stderr); {
+	case err != nil:
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitFailed
+	case !complete:
+		return exitPartial
+	}
 	return 0
 }
 
@@ -325,6 +348,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 		MaxOpen:  machine.MaxClients(),
 		Memory:   machine.Memory(),
 		Pace:     collector.Pace,
+		Witness:  cluster.NewWitness(disk, p.cfg.Dir, p.log),
 		Apply: func(c *config.Config) error {
 			if err := p.server.Relisten(c); err != nil {
 				return err

@@ -25,6 +25,9 @@ var plainFlags = []struct{ name, effect, values string }{
 	{"check", "check the settings and their files", ""},
 	{"do", "run a command on the server with these settings", ""},
 	{"scale-to", "prepare a running cluster for a list of nodes", ""},
+	{"recover", "write the keys of stopped servers to an RDB file", ""},
+	{"from", "a directory to recover", ""},
+	{"until", "the time up to which writes are recovered", ""},
 	{"completion", "print completions for a shell", "bash zsh fish"},
 }
 

@@ -185,6 +185,9 @@ type Config struct {
 	Do []string
 	// ScaleTo has the addresses of --scale-to: the nodes that a running cluster should have.
 	ScaleTo []string
+
+	// Recovery is nil without --recover.
+	Recovery *Recovery
 	// PasswordFile is the file from which requirepass was read at the start; "": there is none.
 	PasswordFile string
 

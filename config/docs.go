@@ -23,6 +23,8 @@ Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
   --check          check the settings and the files, names and memory that they need; exit with 0 or 2
   --do COMMAND...  run a command on the server with these settings, with its password: --do CLUSTER NODES
   --scale-to LIST  drain and remove all nodes of a running cluster but these: host:port,host:port,...
+  --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]
+                   write the keys in the directories of stopped servers to an RDB file; TIME is RFC 3339
 
 A secret may also be in a file: DUVA_REQUIREPASS_FILE=/run/secrets/password.
 `)

@@ -12,6 +12,8 @@ type flagList struct {
 	check  bool  // --check
 	do     []string
 	scale  []string // --scale-to
+
+	recovery *Recovery
 }
 
 // parseFlags accepts the same forms of flags as redis-server:
@@ -69,6 +71,9 @@ func parseFlags(args []string) flagList {
 		case "scale-to":
 			nodes, faults := parseScaleTo(words)
 			f.scale, f.faults = nodes, append(f.faults, faults...)
+			continue
+		case "recover", "from", "until":
+			f.addRecovery(name, words)
 			continue
 		case "completion":
 			if len(words) == 1 && shells[words[0]] != nil {

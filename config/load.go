@@ -57,6 +57,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	if flags.wants != nil {
 		return nil, flags.wants
 	}
+	flags.checkRecovery()
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
 	r := fileReader{read: files.Read, glob: files.Glob}
 	if flags.file != "" {
@@ -76,7 +77,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.warnOfPasswords(env)
 	l.notePasswordFile(env)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
-	l.config.ScaleTo = flags.scale
+	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
 	l.checkPostgres(env)
 	l.finish()
 	switch {

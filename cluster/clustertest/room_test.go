@@ -216,7 +216,9 @@ func TestFilesShrinkWithTheData(t *testing.T) {
 		}
 		w.pass(2 * time.Second)
 		c.do("FLUSHALL")
-		w.pass(3 * time.Second)
+		w.pass(14 * time.Minute)
+		assert.GreaterOrEqual(t, snapshots(), int64(16<<20), "the flush can still be undone")
+		w.pass(time.Minute + 3*time.Second)
 		assert.Less(t, snapshots(), int64(1<<10))
 	})
 }

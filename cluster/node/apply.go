@@ -48,6 +48,7 @@ func (s *logState) start(x *executor, log commit.Log) {
 	s.poppers = poppers{on: x, of: &s.Pipeline}
 	s.Env, s.Log, s.Waiters, s.State = x, log, &s.poppers, &s.backlogs
 	s.Make = recycle.Make
+	s.Witness = x.node.ports.Witness
 	s.Start(x.commits)
 }
 

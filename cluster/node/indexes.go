@@ -76,7 +76,7 @@ func (n *Node) changeIndexes(change indexset.Change, done func(error)) {
 		n.ports.Indexes.Change(change.Guarded(n.levelAllows), done)
 		return
 	}
-	indexStore.change(n, change, done)
+	indexStore.change(n, n.keepingDropped(change), done)
 }
 
 // levelAllows refuses a definition that some nodes of the cluster may not understand.

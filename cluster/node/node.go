@@ -76,6 +76,7 @@ type Ports struct {
 	Indexes indexset.Cluster // keeps the definitions of the search indexes; nil: the node stands alone
 
 	BeginLog BeginLog // creates a Journal for a node that has none; may be nil
+	Witness  Witness  // may be nil
 }
 
 // ProcessStats are the fields of INFO that only the operating system knows.

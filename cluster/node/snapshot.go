@@ -157,6 +157,9 @@ func (n *Node) prepareSnapshot(s *snapshot) {
 	s.db = -1
 	s.out = rdb.NewWriter(s, true)
 	s.buf = rdb.AppendHeader(nil, rdb.Header{RedisVersion: RedisVersion, Created: n.sys.NowMillis() / 1000})
+	if !s.backup {
+		s.buf = rdb.AppendAux(s.buf, datadir.TimeField, strconv.FormatInt(n.now(), 10))
+	}
 	s.slice.of = s
 	if shard == Whole {
 		s.owners = slices.Clone(n.owners)
@@ -175,7 +178,7 @@ func (a *shardActor) begin(s *snapshot) *cache.Cut {
 		s.texts = slices.Clone(a.node.logOf(s.shard).Texts.All())
 	default:
 		s.buf = rdb.AppendAux(s.buf, datadir.BackupField, shardName(s.shard))
-		s.buf = rdb.AppendAux(s.buf, "duva-time", strconv.FormatInt(a.node.sys.NowMillis(), 10))
+		s.buf = rdb.AppendAux(s.buf, datadir.TimeField, strconv.FormatInt(a.node.sys.NowMillis(), 10))
 		if a.node.Clustered() {
 			s.buf = rdb.AppendAux(s.buf, "duva-index", strconv.FormatUint(a.node.logOf(s.shard).Index(), 10))
 		}

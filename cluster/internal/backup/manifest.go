@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -34,10 +36,23 @@ type Content struct {
 }
 
 // ParseManifest reads the manifest of a backup.
-func ParseManifest(of Name, text []byte) (m Manifest, err error) {
+func ParseManifest(of Name, text []byte) (Manifest, error) { return ParseManifestOf(of.Data(), text) }
+
+// ManifestOf returns the name of the manifest beside an RDB file.
+func ManifestOf(file string) string { return strings.TrimSuffix(file, DataSuffix) + ManifestSuffix }
+
+// Describes reports whether a text begins like the manifest that --recover writes for an RDB file. Beside a file whose
+// name a person has chosen, another program may have put any JSON.
+func Describes(file string, text []byte) bool {
+	name, _ := json.Marshal(file) // a string always has an encoding
+	return bytes.HasPrefix(text, fmt.Appendf(nil, `{"file":%s,"keys":`, name))
+}
+
+// ParseManifestOf reads the manifest of an RDB file with any name.
+func ParseManifestOf(file string, text []byte) (m Manifest, err error) {
 	err = json.Unmarshal(text, &m)
-	if err != nil || m.File != of.Data() || m.Bytes <= 0 || m.Keys < 0 || len(m.SHA256) != 2*sha256.Size {
-		return Manifest{}, fmt.Errorf("%s: %w", of.Manifest(), ErrDamaged)
+	if err != nil || m.File != file || m.Bytes <= 0 || m.Keys < 0 || len(m.SHA256) != 2*sha256.Size {
+		return Manifest{}, fmt.Errorf("%s: %w", ManifestOf(file), ErrDamaged)
 	}
 	return m, nil
 }

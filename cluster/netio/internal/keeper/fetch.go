@@ -65,6 +65,18 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 		err = fmt.Errorf("there is no file %s: correct the name", cfg.Backup.RestoreFrom)
 	case ok && slices.Contains(files, name.Manifest()):
 		m.Manifest, err = read(name)
+	case slices.Contains(files, backup.ManifestOf(m.File)):
+		m.Manifest, err = readRecovered(ctx, from, m.File)
 	}
 	return from, m, err
+}
+
+// readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
+// only File is set.
+func readRecovered(ctx context.Context, from store.Store, file string) (backup.Manifest, error) {
+	text, err := readSmall(ctx, from, backup.ManifestOf(file))
+	if err != nil || !backup.Describes(file, text) {
+		return backup.Manifest{Content: backup.Content{File: file}}, err
+	}
+	return backup.ParseManifestOf(file, text)
 }

@@ -21,6 +21,7 @@ type committed struct {
 	entries  []Entry
 	spent    time.Duration // in Apply since Begin
 	opened   bool          // the fields below describe entries[0]
+	watched  bool          // by the Witness
 	time     cache.Millis
 	id       uint64
 	terms    entry.Terms
@@ -124,6 +125,7 @@ func (p *Pipeline) progress() Progress {
 
 // open begins an entry. If it is one of this Pipeline, the next one can be on its way to the other replicas while this one is applied.
 func (p *Pipeline) open(e *Entry) {
+	p.witnessOpen(e)
 	c, space := &p.committed, p.executor.space
 	c.opened, c.time, c.id, c.terms, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.TermsOf(e.Data), 0
 	c.terms.Configure(space)
@@ -165,6 +167,7 @@ func (p *Pipeline) follow(preamble [][]byte) {
 
 // close ends the open entry.
 func (p *Pipeline) close(e *Entry) {
+	p.witnessClose()
 	c := &p.committed
 	own := c.reader.Rest() == nil
 	p.index, p.growing, p.opened = e.Index, 0, balance{}

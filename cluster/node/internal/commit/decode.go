@@ -101,7 +101,7 @@ const joinedBytes = 1 << 10
 // is applied in part, so nothing on this node may wait for the end of the first.
 func (p *Pipeline) joinNext() bool {
 	c := &p.committed
-	if len(c.entries) < 2 || p.Cluster == nil || p.Hook != nil || p.Proposes() || p.proposing() {
+	if len(c.entries) < 2 || c.watched || p.Cluster == nil || p.Hook != nil || p.Proposes() || p.proposing() {
 		return false
 	}
 	next := &c.entries[1]

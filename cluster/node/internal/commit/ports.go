@@ -18,6 +18,7 @@ type Ports struct {
 	State   State
 	Cluster Cluster // nil: the log has no other replicas, so reads need no confirmation, and writes wait for it without a limit
 	Hook    Hook    // nil: no feature takes part
+	Witness Witness // may be nil
 
 	Submits   bool // followers close entries too, and the leader appends them: see Pipeline.Receive
 	Publishes bool // entries of other nodes cause keyspace events here, too

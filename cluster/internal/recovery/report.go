@@ -1,0 +1,140 @@
+package recovery
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/node"
+)
+
+const (
+	allSlots = "0-16383"
+
+	// flushSpread is the time within which flushes share a line, because each shard has an entry of its own for one.
+	flushSpread cache.Millis = 1000
+)
+
+// report is the result for the operator.
+type report struct {
+	rows     []row
+	flushes  []cache.Millis
+	notes    []string
+	problems []string // each makes the result incomplete
+}
+
+// row describes a shard in the file.
+type row struct {
+	shard       int
+	slots, from string
+	keys        int64
+	lastWrite   cache.Millis // 0: there was none; never: not known
+	roughly     bool         // the last write may be older
+	uncertain   int          // entries that may not have been committed
+	unsent      int          // writes that their origins lack
+}
+
+func (r *report) note(format string, args ...any) { r.notes = appendOnce(r.notes, format, args...) }
+
+func (r *report) problem(format string, args ...any) {
+	r.problems = appendOnce(r.problems, format, args...)
+}
+
+func appendOnce(lines []string, format string, args ...any) []string {
+	line := fmt.Sprintf(format, args...)
+	if slices.Contains(lines, line) {
+		return lines
+	}
+	return append(lines, line)
+}
+
+func (r *report) keys() (n int64) {
+	for _, row := range r.rows {
+		n += row.keys
+	}
+	return n
+}
+
+func (r *report) print(w io.Writer, file string) {
+	r.printRows(w)
+	r.printFlushes(w)
+	for _, note := range r.notes {
+		fmt.Fprintln(w, note)
+	}
+	for _, problem := range r.problems {
+		fmt.Fprintln(w, "PROBLEM:", problem)
+	}
+	fmt.Fprintf(w, "Saved %d keys. Start new servers with an empty dir and --restore-from %s\n", r.keys(), quoted(file))
+}
+
+func (r *report) printRows(w io.Writer) {
+	table, uncertain, unsent := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), 0, 0
+	fmt.Fprintln(table, "shard\tslots\tkeys\tlast write\tuncertain\tunsent\tfrom")
+	for _, row := range r.rows {
+		shard := strconv.Itoa(row.shard)
+		if row.shard == node.Whole {
+			shard = "all"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%d\t%d\t%s\n",
+			shard, row.slots, row.keys, row.lastWriteText(), row.uncertain, row.unsent, row.from)
+		uncertain, unsent = uncertain+row.uncertain, unsent+row.unsent
+	}
+	table.Flush()
+	if uncertain > 0 {
+		fmt.Fprintf(w, "Entries in the file that may not have been committed: %d.\n", uncertain)
+	}
+	if unsent > 0 {
+		fmt.Fprintf(w, "Unsent writes for origins: %d. A new server does not send them.\n", unsent)
+	}
+}
+
+func (r row) lastWriteText() string {
+	switch {
+	case r.lastWrite == 0:
+		return "none"
+	case r.lastWrite == never:
+		return "unknown"
+	case r.roughly:
+		return "by " + FormatTime(r.lastWrite)
+	}
+	return FormatTime(r.lastWrite)
+}
+
+func (r *report) printFlushes(w io.Writer) {
+	slices.Sort(r.flushes)
+	for rest := slices.Compact(r.flushes); len(rest) > 0; {
+		n, _ := slices.BinarySearch(rest, rest[0]+flushSpread)
+		fmt.Fprintf(w, "A flush deleted keys at %s", FormatTime(rest[0]))
+		if n > 1 {
+			fmt.Fprintf(w, ", and further ones within %d ms", rest[n-1]-rest[0])
+		}
+		fmt.Fprintln(w, ". With this time, --until leaves it out.")
+		rest = rest[n:]
+	}
+}
+
+// FormatTime returns a time as --until takes it.
+func FormatTime(at cache.Millis) string {
+	return time.UnixMilli(at).UTC().Format("2006-01-02T15:04:05.000Z07:00")
+}
+
+// CommandLine returns the line for a shell that recovers a directory up to a time.
+func CommandLine(dir string, until cache.Millis) string {
+	return "duva --recover recovered.rdb --from " + quoted(dir) + " --until " + FormatTime(until)
+}
+
+var plainPath = regexp.MustCompile(`^[\w/.:@+-]+$`)
+
+// quoted returns a path as one word of a shell.
+func quoted(path string) string {
+	if plainPath.MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}

@@ -1,0 +1,35 @@
+package entry
+
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// Outline describes an entry without its keys and values.
+type Outline struct {
+	Time     cache.Millis
+	Commands []string // the names of its writes, each once
+	Flushes  bool     // one of them deletes all keys of a database, shard or slot
+	Scripted bool     // one of them runs a script
+}
+
+// OutlineOf describes an entry as far as this release can read it.
+func OutlineOf(data []byte) (o Outline) {
+	if len(data) < HeaderBytes {
+		return o
+	}
+	o.Time = Time(data)
+	args, rest, ok := resp.CutCommand(make([][]byte, 0, 8), data[HeaderBytes:])
+	for ; ok; args, rest, ok = resp.CutCommand(args[:0], rest) {
+		cmd := Commands.Find(args)
+		writes := cmd != nil && (cmd.Flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript)
+		if writes && !slices.Contains(o.Commands, cmd.Name) {
+			o.Commands = append(o.Commands, cmd.Name)
+			o.Flushes = o.Flushes || slices.Contains(emptyingRows[:], cmd)
+			o.Scripted = o.Scripted || cmd.Scope == cache.ScopeScript
+		}
+	}
+	return o
+}

@@ -1,0 +1,63 @@
+package config
+
+import (
+	"strings"
+	"time"
+)
+
+// Recovery has the flags --recover, --from and --until.
+type Recovery struct {
+	Out   string    // the RDB file to write
+	From  []string  // the directories of stopped servers
+	Until time.Time // zero: all writes count
+}
+
+// addRecovery takes one of these flags.
+func (f *flagList) addRecovery(name string, words []string) {
+	if f.recovery == nil {
+		f.recovery = new(Recovery)
+	}
+	if want := f.recovery.set(name, words); want != "" {
+		f.faults = append(f.faults, Fault{name, strings.Join(words, " "), "flag --" + name, want})
+	}
+}
+
+// set returns what it wants instead of a wrong value, or "".
+func (r *Recovery) set(name string, words []string) (want string) {
+	value := strings.Join(words, " ")
+	switch name {
+	case "recover":
+		if len(words) != 1 || r.Out != "" || !strings.HasSuffix(value, ".rdb") {
+			return "want one file to write, whose name ends with .rdb"
+		}
+		r.Out = value
+	case "from":
+		if value == "" {
+			return "want the directory of a stopped server"
+		}
+		r.From = append(r.From, words...)
+	case "until":
+		until, err := time.Parse(time.RFC3339, strings.ToUpper(strings.Replace(value, " ", "T", 1)))
+		if err != nil || until.IsZero() || !r.Until.IsZero() {
+			return "want one time in RFC 3339, such as 2027-01-15T09:30:00Z or 2027-01-15T10:30:00.250+01:00"
+		}
+		r.Until = until
+	}
+	return ""
+}
+
+// checkRecovery adds a fault if the flags are incomplete, or ask for another task as well.
+func (f *flagList) checkRecovery() {
+	r, want := f.recovery, ""
+	switch {
+	case r == nil || len(f.faults) > 0:
+		return
+	case r.Out == "" || len(r.From) == 0:
+		want = "want --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]"
+	case f.check || f.health || f.do != nil || f.scale != nil:
+		want = "want none of --check, --healthcheck, --do and --scale-to with it"
+	default:
+		return
+	}
+	f.faults = append(f.faults, Fault{"recover", r.Out, "command line", want})
+}
