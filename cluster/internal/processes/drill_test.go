@@ -83,6 +83,14 @@ func (s *servers) fillUnderWrites() {
 			_, _ = c.Do("MSET", "{pair}a", strconv.Itoa(n), "{pair}b", strconv.Itoa(n)) // both or none
 		}
 	})
+	s.fillDrill()
+	s.awaitBackup(0, drillDocuments+3)
+	assert.NotContains(s.t, string(s.get(0, "/api/backup")), fmt.Sprintf("%x", sha256.Sum256([]byte(drillPassword))))
+}
+
+// fillDrill creates all that checkDrill expects, except the pair.
+func (s *servers) fillDrill() {
+	at := s.addresses[0]
 	s.order(at, "ACL", "SETUSER", "app", "on", ">"+drillPassword, "~doc:*", "+@read")
 	for _, a := range s.addresses {
 		s.order(a, "CONFIG", "SET", "maxmemory-policy", "volatile-ttl")
@@ -93,8 +101,6 @@ func (s *servers) fillUnderWrites() {
 		s.order(at, "HMSET", "doc:"+strconv.Itoa(i), "n", strconv.Itoa(i))
 	}
 	s.order(at, "SET", "session", "x", "PXAT", drillDeadline)
-	s.awaitBackup(0, drillDocuments+3)
-	assert.NotContains(s.t, string(s.get(0, "/api/backup")), fmt.Sprintf("%x", sha256.Sum256([]byte(drillPassword))))
 }
 
 func (s *servers) checkDrill() {

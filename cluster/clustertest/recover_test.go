@@ -1,0 +1,150 @@
+package clustertest
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cache"
+	"duva/cluster"
+	"duva/cluster/node"
+	"duva/cluster/node/nodetest"
+	"duva/config"
+	"duva/persist/rdb"
+	"duva/raft"
+)
+
+// After any faults, the disks give the keys that the leaders have.
+func TestSimulatedDisksGiveTheKeysBack(t *testing.T) {
+	simtest.Slow(t)
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: 20}, func(t *testing.T, bare *nodetest.World) {
+		draw := DrawPlan
+		if bare.Rand.IntN(2) == 0 {
+			draw = DrawSplitPlan
+		}
+		w := newWorld(bare, draw(bare))
+		w.run()
+		if !w.Failed() && !w.servers[0].member.Node.Config().InMemory() {
+			require.Equal(t, w.leadersValues(t), w.recoveredValues(t))
+		}
+	})
+}
+
+func TestTheDisksGiveTheKeysBackAtEachStageOfASplit(t *testing.T) {
+	simtest.Slow(t)
+	runQuiet(t, Plan{Servers: 3, Shards: 2, Factor: 3, Snapshot: 1 << 20}, func(t *testing.T, w *World) {
+		s := w.servers[0]
+		for i := range 20 {
+			require.Equal(t, ":1", w.forwarded(s, "INCR", fmt.Sprint("k", i)))
+		}
+		want := w.leadersValues(t)
+		require.NotRegexp(t, "^-", w.ask(s, "CLUSTER", "SPLIT", "SLOT", "0", "FORCE"))
+		var names []string
+		for end := w.Elapsed() + restWithin; w.topology().Has(0) || w.unsettled() != ""; w.pass(time.Millisecond / 2) {
+			require.Less(t, w.Elapsed(), end)
+			if now := s.disk.Seen().Names(); !slices.Equal(now, names) {
+				names = now
+				require.Equal(t, want, w.recoveredValues(t), names)
+			}
+		}
+		require.Equal(t, want, w.recoveredValues(t))
+	})
+}
+
+func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
+	simtest.Slow(t)
+	plan := Plan{Servers: 1, Shards: 2, Factor: 1, Segment: 1 << 16, Snapshot: 1 << 14}
+	for _, flush := range [][]string{{"FLUSHALL"}, {"FLUSHDB"}, {"EVAL", "return redis.call('FLUSHALL')", "1", "k"}} {
+		if flush[0] == "EVAL" { // a sharded cluster refuses it
+			plan.Shards, plan.Replicated = 1, true
+		}
+		runQuiet(t, plan, func(t *testing.T, w *World) {
+			s := w.servers[0]
+			write := func() {
+				c := w.talk(s)
+				for i := range 300 {
+					require.Regexp(t, "^:", c.do("APPEND", fmt.Sprint("k", i%20), strings.Repeat("v", i)))
+				}
+				w.pass(time.Second)
+			}
+			write()
+			want, before := w.leadersValues(t), time.UnixMilli(s.member.Node.Now())
+			require.Equal(t, "+OK", w.talk(s).do(flush...))
+			write()
+			s.crash(true)
+			s.start()
+			w.settle()
+			write()
+			require.Equal(t, want, w.recoveredValues(t, "--until", before.Format(time.RFC3339Nano)))
+		})
+	}
+}
+
+// recoveredValues runs --recover on copies of all disks.
+func (w *World) recoveredValues(t *testing.T, flags ...string) map[string]string {
+	dir := t.TempDir()
+	defer os.RemoveAll(dir)
+	for _, s := range w.servers {
+		image := s.disk.Seen()
+		for _, name := range image.Names() {
+			path := filepath.Join(dir, s.name, name)
+			content, _ := image.Bytes(name)
+			require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+			require.NoError(t, os.WriteFile(path, content, 0o600))
+		}
+		flags = append(flags, "--from", filepath.Join(dir, s.name))
+	}
+	cfg, err := config.Load(append(flags, "--recover", filepath.Join(dir, "all.rdb")), nil, nil)
+	require.NoError(t, err)
+	var report strings.Builder
+	complete, err := cluster.Recover(cfg, w.servers[0].member.Node.BareUsers(), &report, io.Discard)
+	require.NoError(t, err)
+	require.True(t, complete, report.String())
+	file, err := os.ReadFile(cfg.Recovery.Out)
+	require.NoError(t, err)
+	return lastingValues(t, file)
+}
+
+func (w *World) leadersValues(t *testing.T) map[string]string {
+	var files [][]byte
+	for _, shard := range w.topology().Present() {
+		var file []byte
+		ended := false
+		w.until(restWithin, w.unsettled)
+		w.leader(raft.Group(shard+1)).member.Node.BackupShard(shard, func(p node.CutPart, next func()) {
+			file, ended = append(file, p.Data...), p.Last
+			if !ended {
+				next()
+			}
+		})
+		require.True(t, w.RunUntil(func() bool { return ended }, restWithin))
+		files = append(files, file)
+	}
+	return lastingValues(t, files...)
+}
+
+// lastingValues describes the keys without a TTL in some RDB files. Others may expire between two looks.
+func lastingValues(t *testing.T, files ...[]byte) map[string]string {
+	values := map[string]string{}
+	for _, file := range files {
+		in := rdb.NewReader(bytes.NewReader(file), rdb.Options{Containers: true, Modules: cache.LoadsModule})
+		for e, err := in.Next(); err != io.EOF; e, err = in.Next() {
+			require.NoError(t, err)
+			if e.Kind == rdb.KindItem && e.Deadline == 0 {
+				key := fmt.Sprintf("%d %s", e.DB, e.Key)
+				require.NotContains(t, values, key)
+				values[key] = fmt.Sprintf("%v %d %s", e.Type, e.Items, e.Value)
+			}
+		}
+	}
+	return values
+}
