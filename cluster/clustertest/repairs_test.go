@@ -219,9 +219,9 @@ func TestScenarioLongDigestsAgreeWhileTheKeysChange(t *testing.T) {
 		const fill = "for i = 1, 4000 do redis.call('SET', i, ARGV[1]) redis.call('HSET', 'h', i, ARGV[1]) end"
 		c.do("EVAL", fill, "0", value)
 		before := leader.repairs().Digests
-		for i := 0; leader.repairs().Digests < before+4 && !w.Failed(); i++ {
+		for i := 0; leader.repairs().Digests < before+2 && !w.Failed(); i++ {
 			require.Less(t, i, 1000)
-			c.do("APPEND", strconv.Itoa(i), "x")
+			c.do("EVAL", "for k = 1, 150 do redis.call('SETRANGE', math.random(4000), 0, k) end", "0")
 			c.do("HDEL", "h", strconv.Itoa(i))
 			w.pass(50 * time.Millisecond)
 		}

@@ -24,6 +24,7 @@ type digest struct {
 	sum       uint64
 	listed    bool // digests.latest has had it
 	abandoned bool
+	brisk     bool // see briskFrom
 
 	took  time.Duration // of the last slice
 	bytes int           // likewise
@@ -53,6 +54,11 @@ const (
 	// digestsHold is the memory of cuts from which digests do not wait between their slices. They wait before they
 	// end instead, so that their share of the time stays the same.
 	digestsHold = 1 << 20
+
+	// Each write takes a little longer while a cut is open. So once writers have copied briskFrom bytes between two
+	// slices, the others follow after briskPause, and this digest also waits before it ends.
+	briskFrom  = 64 << 10
+	briskPause = 4 * time.Millisecond
 )
 
 // DigestShard computes CutPart.State without a snapshot, and so slowly that clients hardly notice. It shows the shard
@@ -78,7 +84,8 @@ func (d *digest) slice() {
 	if d.abandoned {
 		d.cut.End(a.owner)
 	}
-	d.bytes = 0
+	_, _, copied := d.cut.Progress(a.owner)
+	d.bytes, d.brisk = 0, d.brisk || copied >= briskFrom
 	for step := 0; d.cut != nil && step < digestSteps && d.bytes < digestBytes; step++ {
 		d.hashItems()
 		if d.cut.Step(a.owner, &d.items) {
@@ -89,6 +96,11 @@ func (d *digest) slice() {
 	a.releaseHeld()
 	d.took = a.Elapsed() - began
 	actor.After(n.sys, 0, n.saverRef, saverMessage(d))
+}
+
+func (d *digest) sliceAfter(pause time.Duration) {
+	n := d.actor.node
+	actor.After(n.sys, pause, n.shardRefs[d.actor.owner], shardMessage(task(d.slice)))
 }
 
 func (d *digest) hashItems() {
@@ -119,7 +131,9 @@ func (q *digests) resume(n *Node) {
 		d.abandoned = q.latest[d.shard] != d
 		switch {
 		case d.cut != nil && (paid || pressed || d.abandoned):
-			d.actor.inTurn(d.slice)
+			d.sliceAfter(0)
+		case d.cut != nil && d.brisk:
+			d.sliceAfter(briskPause)
 		case d.abandoned:
 			d.done(0, false)
 		case paid:
