@@ -69,6 +69,7 @@ var rooms = []room{
 	{dir: "cache/internal/effect", may: []string{"resp", "cache/internal/module"}, core: true,
 		why: "the commands that repeat a write on Redis; reads no key"},
 	{dir: "cluster/internal/feed", why: "the bytes that replicas have yet to read; knows no command and no socket"},
+	{dir: "cache/internal/sequence", testOnly: true, why: "random commands from the table, for tests that compare two runs"},
 	{dir: "cache/internal/slab", core: true, why: "cells of memory without pointers; does not know their content"},
 	{dir: "cache/internal/streams", may: []string{"cache/internal/effect", "resp", "persist/rdb", "cache/types", "cache/stream", "cache/internal/module"}, core: true, why: "the commands for streams; reaches keys only through the seam"},
 	{dir: "cache/internal/module", may: []string{"resp", "cache/types", "persist/rdb"}, core: true, why: "what a type of values may ask of the keyspace; cache implements it"},

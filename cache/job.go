@@ -44,7 +44,7 @@ type Job struct {
 	until  Millis          // the next deadline of a field that the command may see
 	result types.Container // the elements that the command has built so far
 	built  bool            // result is set
-	work   int             // since the last pause, without that for the result
+	work   int             // that the slice may still do, without that for the result
 	slices int             // that have run
 
 	changed   atomic.Bool // one of its keys has changed
@@ -92,7 +92,7 @@ func (s *Space) sizeOf(c *Call) (exist, elements int) {
 // takesLong reports whether a call that is about to read or change some elements of its keys should run as a job. Then the
 // command returns at once, without a change or a reply, and runs again.
 func (s *Space) takesLong(c *Call, elements int) bool {
-	if elements < jobFrom || !c.stops || c.Job != nil {
+	if elements < jobFrom>>s.halvings || !c.stops || c.Job != nil {
 		return false
 	}
 	if c.Cmd.Flags&Write == 0 {
@@ -106,7 +106,7 @@ func (s *Space) takesLong(c *Call, elements int) bool {
 
 // takesMany is takesLong for a command that finds, adds or removes its arguments.
 func (s *Space) takesMany(c *Call) bool {
-	return len(c.Args) > manyArguments && s.takesLong(c, jobFrom)
+	return len(c.Args) > manyArguments>>s.halvings && s.takesLong(c, jobFrom)
 }
 
 // openMany is openWrite for a command that adds or removes its arguments. If the call is a job, o is a draft of the container. Then the command ends with closeMany.
@@ -155,7 +155,7 @@ func (s *Space) runLong(c *Call) {
 	j := c.Job
 	if j == nil {
 		exist, elements := s.sizeOf(c)
-		if !c.long && !c.isLong(elements) {
+		if !c.long && !s.isLong(c, elements) {
 			if c.Cmd.Run(s, c); !c.long {
 				return
 			}
@@ -196,9 +196,9 @@ func (s *Space) dropChanged(c *Call) bool {
 }
 
 // isLong reports whether a call with Command.Long set becomes a job. elements is the result of sizeOf.
-func (c *Call) isLong(elements int) bool {
-	return elements >= jobFrom || c.Cmd.Flags&Module != 0 && len(c.Args) > manyArguments ||
-		slices.ContainsFunc(c.Args, func(arg []byte) bool { return len(arg) >= jobBytes })
+func (s *Space) isLong(c *Call, elements int) bool {
+	return elements >= jobFrom>>s.halvings || c.Cmd.Flags&Module != 0 && len(c.Args) > manyArguments>>s.halvings ||
+		slices.ContainsFunc(c.Args, func(arg []byte) bool { return len(arg) >= jobBytes>>s.halvings })
 }
 
 // runSlice runs the next slice of a job.
@@ -208,6 +208,7 @@ func (s *Space) runSlice(c *Call) {
 	reply := c.Reply
 	c.Reply = &j.reply
 	j.slices++
+	j.work = jobWork >> s.halvings
 	if _, more := j.next(); !more {
 		j.ended, j.built = true, false // the command has stored its result, or freed it
 	}
@@ -335,7 +336,6 @@ func (j *Job) rest(result types.Container) {
 
 // pause ends the slice.
 func (j *Job) pause() {
-	j.work = 0
 	if !j.yield(struct{}{}) {
 		panic("cache: a job has ended") // beginJob recovers
 	}
@@ -351,7 +351,7 @@ func (s *Space) pause(c *Call, work int) {
 
 // did ends the slice if it has done enough work.
 func (j *Job) did(work int) {
-	if j.work += work; j.work >= jobWork {
+	if j.work -= work; j.work <= 0 {
 		j.pause()
 	}
 }

@@ -35,7 +35,7 @@ func (s *Space) prepare(b *Batch) (ready bool) {
 		}
 		if c.Job == nil {
 			exist, elements := s.sizeOf(c)
-			if !c.isLong(elements) {
+			if !s.isLong(c, elements) {
 				continue
 			}
 			if p.long == mostPrepared {

@@ -121,6 +121,8 @@ type Space struct {
 	sweeping int  // index of the store where Due continues
 	hearing  bool // see Hear
 
+	halvings uint8 // of jobFrom and the other limits of jobs, on which no result may depend; only tests set it
+
 	record    *record // &recording, or nil if there is no Recorder
 	recording record
 }

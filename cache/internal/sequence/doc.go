@@ -1,0 +1,18 @@
+// Package sequence generates random commands, transactions and scripts from a seed. Only tests import it.
+//
+// It knows no right reply. A test runs one sequence in two ways, and compares replies and data:
+//
+//	g := sequence.New(seed)
+//	for range 300 {
+//		step := g.Next(now)
+//		// ... run step.Commands in both ways
+//	}
+//
+// # Design
+//
+// The commands and their options come from the syntax in [cache.Commands], so none can be forgotten. Only the values
+// of arguments are listed here, by their names. If a command never succeeds with these values, a test fails.
+//
+// A seed uses few types and few keys. With all of them at once, most commands would find no key, or one without a
+// history (Groce and others, Swarm Testing, 2012). So a destination is often a source, too.
+package sequence
