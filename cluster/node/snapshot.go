@@ -154,7 +154,7 @@ func (n *Node) cutShard(s *snapshot) {
 // prepareSnapshot begins the file of a snapshot, and addresses its first slice.
 func (n *Node) prepareSnapshot(s *snapshot) {
 	shard := s.shard
-	s.db = -1
+	s.db, s.enc.ActiveTimes = -1, !s.backup // a script that the log repeats can read these times
 	s.out = rdb.NewWriter(s, true)
 	s.buf = rdb.AppendHeader(nil, rdb.Header{RedisVersion: RedisVersion, Created: n.sys.NowMillis() / 1000})
 	if !s.backup {
@@ -173,7 +173,6 @@ func (n *Node) prepareSnapshot(s *snapshot) {
 func (a *shardActor) begin(s *snapshot) *cache.Cut {
 	switch {
 	case !s.backup:
-		s.enc.ActiveTimes = true
 		s.backlogs = a.node.logOf(s.shard).backlogs.images()
 		s.texts = slices.Clone(a.node.logOf(s.shard).Texts.All())
 	default:
