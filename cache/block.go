@@ -47,6 +47,7 @@ const (
 func newContainers(st *store) *containers {
 	m := &containers{st: st, streams: stream.NewMemory()}
 	m.Store = types.NewStore(m, elementHash, func(b []byte) uint32 { return uint32(hash(b, st.indexKey)) })
+	m.ReuseDigits()
 	m.annexes.home = m
 	if st.layout.Owners > 1 {
 		m.UseAnnexes(&m.annexes, annexBytes)

@@ -13,8 +13,9 @@
 //	buf = list.Value()
 //
 // A container may be open once at a time for changes. A slice with an element is valid until the next change of any
-// container, because blocks move. If the element is an integer, the slice is valid until the next call only. It may be
-// an argument of that call. Nothing here allocates memory, except for a view and for a buffer that is too short.
+// container, because blocks move. An integer from a list or a set is valid until the next call only. It may be an
+// argument of that call. Nothing here allocates memory, except for a view, for a buffer that is too short, and for the
+// integers of a small hash: see [Store.ReuseDigits].
 //
 // # Structure
 //

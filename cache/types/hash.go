@@ -79,8 +79,7 @@ func (h *Hash) find(p *path, field []byte) (k uint64, ok bool) {
 	return k, false
 }
 
-// Get returns the value of a field. It is valid until the next change of any container, or if it is an integer, until
-// the next call.
+// Get returns the value of a field. It is valid until the next change of any container, but see [Store.ReuseDigits].
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	var p path
 	if h.root != 0 {

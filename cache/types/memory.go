@@ -21,7 +21,7 @@ type Store struct {
 	secret    func([]byte) uint32
 	scratch   []byte     // see buffer
 	number    []byte     // the last integer that was read from a list or a set
-	digits    digits     // the last integers that were read from a hash
+	digits    *digits    // the last integers that were read from a hash; nil: see ReuseDigits
 	tail      tail       // a leaf with pending elements: see Container.append
 	sifted    []byte     // see removeSome
 	hashes    []uint32   // see moved
@@ -41,6 +41,8 @@ type Store struct {
 	// Pause, if set, is called after each restWork of Container.Rest, with the container that is being built.
 	Pause func(Container)
 	work  int // since the last call of Pause
+
+	visits int // under way: see Visiting
 
 	ended []ended
 	held  int // see Held

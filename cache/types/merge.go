@@ -34,7 +34,7 @@ func Union(sets []Set, rest func(members int), f func(member []byte) bool) {
 		member := r.member()
 		if n == 0 || r.hash != hash || !bytes.Equal(member, last) {
 			hash, last = r.hash, append(last[:0], member...)
-			if !f(member) {
+			if !r.m.s.visit(f, member) {
 				return
 			}
 		}
@@ -91,7 +91,7 @@ next:
 				continue next
 			}
 		}
-		if !f(r.member()) {
+		if !r.m.s.visit(f, r.member()) {
 			return
 		}
 		forget()

@@ -25,6 +25,10 @@ const (
 // digits has room for the text of two integers.
 type digits [2][20]byte
 
+// ReuseDigits saves an allocation for each integer that is read from a small hash. Such a field or value is then valid
+// only until the next one is read from any hash of the store.
+func (s *Store) ReuseDigits() { s.digits = new(digits) }
+
 // packedEntry returns the packed entry for a field and a value. It is valid until the next call.
 func (s *Store) packedEntry(field, value []byte) []byte {
 	e := append(s.buffer(), byte(min(len(field), longField)))
@@ -77,17 +81,22 @@ func hasField(e, field []byte) bool {
 	return ok && n == readNumber(stored)
 }
 
-// unpack returns the field and the value of a packed entry. Those that are integers lie in d.
+// unpack returns the field and the value of a packed entry. Those that are integers lie in d, or if d is nil, in
+// new memory.
 func (d *digits) unpack(e []byte) (field, value []byte) {
 	if n := int(e[0]) + 1; n <= longField {
 		return e[1:n:n], e[n:]
 	}
 	field, value = packedParts(e)
+	var forField, forValue []byte
+	if d != nil {
+		forField, forValue = d[0][:0], d[1][:0]
+	}
 	if e[0]&numberField != 0 {
-		field = strconv.AppendInt(d[0][:0], readNumber(field), 10)
+		field = strconv.AppendInt(forField, readNumber(field), 10)
 	}
 	if e[0]&numberValue != 0 {
-		value = strconv.AppendInt(d[1][:0], readNumber(value), 10)
+		value = strconv.AppendInt(forValue, readNumber(value), 10)
 	}
 	return field, value
 }

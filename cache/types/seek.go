@@ -220,15 +220,17 @@ func (t *Container) each(rank, n int, back bool, f func(k uint64, e []byte) bool
 
 // eachFrom is each for elements from a path on.
 func (t *Container) eachFrom(p *path, n int, back bool, f func(k uint64, e []byte) bool) {
+	t.s.visits++
+leaves:
 	for more := true; more; {
 		b, i := t.at(p[0].block), p[0].i
 		if back {
 			for ; i >= 0; i-- {
 				if !f(key(b, t.width, i), entry(b, t.width, i)) {
-					return
+					break leaves
 				}
 				if n--; n == 0 {
-					return
+					break leaves
 				}
 			}
 			more = t.before(p)
@@ -241,13 +243,14 @@ func (t *Container) eachFrom(p *path, n int, back bool, f func(k uint64, e []byt
 			var e []byte
 			e, at = entryAt(b, lengths[i], at)
 			if !f(key(b, t.width, i), e) {
-				return
+				break leaves
 			}
 			if n--; n == 0 {
-				return
+				break leaves
 			}
 		}
 		p[0].i = all
 		more = t.next(p)
 	}
+	t.s.visits--
 }

@@ -249,7 +249,7 @@ func (m *Set) Each(rank, n int, f func(member []byte) bool) {
 	}
 	for i := rank; i < rank+n; i++ {
 		m.s.number = strconv.AppendInt(m.s.number[:0], m.number(i), 10)
-		if !f(m.s.number) {
+		if !m.s.visit(f, m.s.number) {
 			return
 		}
 	}

@@ -436,9 +436,11 @@ func (z *SortedSet) Scan(cursor uint64, n int, f func(member []byte, score float
 	found := make([]scored, 0, 4) // with this hash
 	pass := func() {
 		slices.SortFunc(found, func(a, b scored) int { return bytes.Compare(a.member, b.member) })
+		z.s.visits++
 		for _, s := range found {
 			f(s.member, keyScore(s.key))
 		}
+		z.s.visits--
 		found = found[:0]
 	}
 	defer pass()
