@@ -195,13 +195,9 @@ func clampBits(start, end int64, unit, n int) (from, to int) {
 // A command that reads long strings is a job. Reading bitmapBytes takes as long as reading an element of a container.
 const bitmapBytes = 256
 
-// nextBits returns bytes with the beginning of the bits from..to of a string, and the range of these bits within the bytes. Other calls may
-// run before. See item.bytes for tmp.
-func (s *Space) nextBits(c *Call, k *Key, it item, tmp *[32]byte, from, to int) (b []byte, first, last int) {
-	if c.Job != nil {
-		s.pause(c, pieceBytes/bitmapBytes)
-		it, _ = s.find(c, k) // it may have moved
-	}
+// nextBits returns bytes with the beginning of the bits from..to of a string, and the range of these bits within
+// the bytes. See item.bytes for tmp.
+func (it item) nextBits(tmp *[32]byte, from, to int) (b []byte, first, last int) {
 	b, at := it.part(tmp, from/8)
 	return b, from - 8*at, min(to-8*at, 8*len(b), from-8*at+8*pieceBytes)
 }
@@ -216,7 +212,8 @@ func runBitCount(s *Space, c *Call) {
 	total := 0
 	s.examined(c, (to-from)/bitsPerWork)
 	for from < to {
-		b, first, last := s.nextBits(c, k, it, &tmp, from, to)
+		it = s.pauseWith(c, k, it, pieceBytes/bitmapBytes)
+		b, first, last := it.nextBits(&tmp, from, to)
 		total += countOnes(b, first, last)
 		from += last - first
 	}
@@ -247,7 +244,8 @@ func runBitPos(s *Space, c *Call) {
 		at = to // all bits behind the string are 0
 	}
 	for from < to {
-		b, first, last := s.nextBits(c, k, it, &tmp, from, to)
+		it = s.pauseWith(c, k, it, pieceBytes/bitmapBytes)
+		b, first, last := it.nextBits(&tmp, from, to)
 		if found := findBit(b, first, last, bit == 1); found >= 0 {
 			at = from + found - first
 			from = at

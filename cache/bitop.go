@@ -77,6 +77,7 @@ func runBitOp(s *Space, c *Call) {
 		items = append(items, it)
 	}
 	if length == 0 {
+		s.ready(c)
 		s.delete(c, to)
 		c.Reply.Int(0)
 		return

@@ -202,10 +202,11 @@ func (s *Space) replace(c *Call, k *Key, kind Kind, v *types.Container, grown bo
 func (s *Space) copyContainer(it item, to *Key) value {
 	old, m := it.container(), s.store(to).containers
 	it.row().open(&old)
+	flags := it.s.meta & (metaKind | metaRaw) // the item may move during a pause
 	v := m.begin(nil)
 	v.CopyFrom(&old)
 	m.ready(&v)
-	return value{b: m.end(&v), flags: it.s.meta & (metaKind | metaRaw)}
+	return value{b: m.end(&v), flags: flags}
 }
 
 // containerPayload returns a container as DUMP does, without the fields that have expired at the time now. After each part it calls

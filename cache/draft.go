@@ -47,13 +47,14 @@ func (d *Draft) takeIn(db int, from *Space, k *Key, now Millis) {
 	if !ok {
 		return
 	}
+	deadline, firm := it.deadline(), it.firm()
 	v, err := d.space.parsePayload(k, it.payload(&d.enc))
 	if err != nil {
 		panic(fmt.Sprintf("cache: the payload of the key %.100q is damaged: %v", k.Bytes, err))
 	}
-	d.space.put(c, db, k, v, it.deadline())
+	d.space.put(c, db, k, v, deadline)
 	if db == 0 {
-		d.Retime(k, it.deadline(), it.firm())
+		d.Retime(k, deadline, firm)
 	}
 	d.space.settle(c.Keys)
 }

@@ -144,8 +144,6 @@ func runRestore(s *Space, c *Call) {
 	case deadline < 0:
 		c.Reply.Error(errTTL)
 		return
-	case deadline > 0 && !o.absolute:
-		deadline = c.Now + min(deadline, math.MaxInt64-c.Now)
 	}
 	if c.Below(4) && needsLevel4(c) {
 		appendPayloadError(c, rdb.ErrPayload)
@@ -169,6 +167,9 @@ func runRestore(s *Space, c *Call) {
 	}
 	if c.Below(4) && Kind(v.flags&metaKind) == KindStream {
 		v.b = s.store(k).containers.withoutActiveTimes(v.b)
+	}
+	if deadline > 0 && !o.absolute { // a transaction has its time only now
+		deadline = c.Now + min(deadline, math.MaxInt64-c.Now)
 	}
 	if deadline != 0 && deadline <= c.Now {
 		if Kind(v.flags & metaKind).hasElements() {

@@ -90,6 +90,7 @@ func (e *fieldEditor) allowDeadlines() bool {
 		h.Rest(fillWork * part)
 	}
 	if c.Job == nil { // otherwise closeMany does so
+		it, _ = s.find(c, &c.Keys[0])
 		st.containers.discard(st.value(it.s))
 	}
 	return true

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -21,9 +22,10 @@ import (
 //	Batch.Run ──> job: reads 4000 elements ──> the batch stops
 //	Batch.Run ──> job: reads the last ones, replaces the key, replies ──> next call of the batch
 //
-// Such a command calls Space.pause or types.Container.Rest in its long loops. It must not have changed a key before a
-// pause. After a pause it must not use memory of the keyspace from before, except for large containers that it has opened with
-// Space.source.
+// Such a command offers pauses in its long loops, with Space.pause or types.Container.Rest. Records, places and blocks
+// move during a pause, so the command keeps only containers from Space.source or Space.openRead, which know their
+// blocks by number. The job declines a pause while a container passes an element to the command, and after the command
+// has changed a key. A test rejects a function that uses an item or its bytes after a pause: see pausecheck_test.go.
 //
 // No other call may run between those of a transaction. But the jobs of a transaction can run before it begins, up to the
 // instant at which they would change a key: see prepare.go. A command with Command.Long calls Space.ready or containers.ready there.
@@ -38,10 +40,11 @@ type Job struct {
 	ended    bool // the command has ended, but the call does not have its reply yet
 
 	reply  resp.Reply      // of the command, until it is complete
+	stores []*store        // that have its keys
 	hashes []uint64        // of its keys
 	named  map[uint64]bool // the hashes of the keys that patterns have named so far; usually nil
 	exist  int             // number of its keys that exist
-	until  Millis          // the next deadline of a field that the command may see
+	until  Millis          // the next deadline of a field, or of a further key, that the command may see
 	result types.Container // the elements that the command has built so far
 	built  bool            // result is set
 	work   int             // that the slice may still do, without that for the result
@@ -184,15 +187,29 @@ func (s *Space) runLong(c *Call) {
 
 // dropChanged ends the job of a call if one of its keys has changed or has lost an expired field, and reports whether it has. The call then runs in one piece.
 func (s *Space) dropChanged(c *Call) bool {
-	if !c.Job.changed.Load() && c.Now < c.Job.until {
-		if exist, _ := s.sizeOf(c); exist == c.Job.exist {
-			return false
-		}
-		// A key has expired.
+	if !s.inVain(c) {
+		return false
 	}
 	s.dropJob(c)
 	c.stops = false
 	return true
+}
+
+// inVain reports whether a key or a field that the job of a call may have read has changed or expired since.
+func (s *Space) inVain(c *Call) bool {
+	if c.Job.changed.Load() || c.Now >= c.Job.until {
+		return true
+	}
+	exist, _ := s.sizeOf(c)
+	return exist != c.Job.exist
+}
+
+// reliesOn notes that a job is in vain when an item expires. Only an item that sizeOf does not see needs this.
+func (c *Call) reliesOn(it item) {
+	if j := c.Job; j != nil && it.ok() {
+		_, lastField := it.fieldDeadlines()
+		j.until = min(j.until, cmp.Or(it.deadline(), never), cmp.Or(lastField, never))
+	}
 }
 
 // isLong reports whether a call with Command.Long set becomes a job. elements is the result of sizeOf.
@@ -231,7 +248,11 @@ func (s *Space) beginJob(c *Call) *Job {
 		j.hashes = append(j.hashes, c.Keys[i].Hash)
 		j.until = min(j.until, s.NextFieldDeadline(c.DB, &c.Keys[i], c.Now))
 	}
-	s.eachStore(c, func(st *store) { st.jobs = append(st.jobs, j) })
+	s.eachStore(c, func(st *store) {
+		if !slices.Contains(j.stores, st) {
+			j.stores, st.jobs = append(j.stores, st), append(st.jobs, j)
+		}
+	})
 	c.Job = j
 	return j
 }
@@ -334,8 +355,12 @@ func (j *Job) rest(result types.Container) {
 	j.pause()
 }
 
-// pause ends the slice.
+// pause ends the slice, unless the command could not safely continue after other calls.
 func (j *Job) pause() {
+	visits := slices.ContainsFunc(j.stores, func(st *store) bool { return st.containers.Visiting() })
+	if visits || j.changed.Load() { // during a slice, only the command itself can change its keys
+		return
+	}
 	if !j.yield(struct{}{}) {
 		panic("cache: a job has ended") // beginJob recovers
 	}
@@ -347,6 +372,15 @@ func (s *Space) pause(c *Call, work int) {
 	if c.Job != nil {
 		c.Job.did(work)
 	}
+}
+
+// pauseWith is pause for a command that holds the item of a key. It returns the item as it is afterwards.
+func (s *Space) pauseWith(c *Call, k *Key, it item, work int) item {
+	if c.Job != nil {
+		c.Job.did(work)
+		it, _ = s.find(c, k)
+	}
+	return it
 }
 
 // did ends the slice if it has done enough work.

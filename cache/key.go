@@ -113,7 +113,9 @@ func runCopy(s *Space, c *Call) {
 		c.Reply.Int(0)
 		return
 	}
-	if _, taken := s.findAt(db, to, c.Now); taken && !replace {
+	target, taken := s.findAt(db, to, c.Now)
+	c.reliesOn(target)
+	if taken && !replace {
 		c.Reply.Int(0)
 		return
 	}

@@ -122,5 +122,6 @@ func runRestoreParts(s *Space, c *Call) {
 	s.delete(c, &c.Keys[1])
 	inner := *c
 	inner.Cmd, inner.Args, inner.Keys = partable.Find(args), args, c.Keys[:1]
+	inner.stops = false // it cannot begin again as a job, because the parts are gone
 	inner.Cmd.Run(s, &inner)
 }

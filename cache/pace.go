@@ -123,6 +123,6 @@ func (s *Space) inRange(c *Call, i int, order rangeOrder) int64 {
 	if !ok {
 		return 0
 	}
-	_, n := r.find(v.AsSortedSet())
+	_, n := r.find(c, v.AsSortedSet())
 	return int64(n)
 }

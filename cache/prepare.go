@@ -48,7 +48,7 @@ func (s *Space) prepare(b *Batch) (ready bool) {
 			s.beginJob(c)
 			c.Job.exist, c.Job.prepares = exist, true
 		}
-		if j := c.Job; !j.ready && !j.ended && !j.changed.Load() {
+		if j := c.Job; !j.ready && !j.ended && !s.inVain(c) {
 			s.runSlice(c)
 			s.settle(c.Keys)
 			p.slices++

@@ -186,7 +186,7 @@ func runSPop(s *Space, c *Call) {
 	}
 	m := o.AsSet()
 	n = min(n, m.Len())
-	if n < m.Len() && s.takesLong(c, n) {
+	if n < m.Len() && n >= manyPops && !m.Ascending() && s.takesLong(c, n) {
 		return
 	}
 	if counted {
@@ -271,7 +271,7 @@ func (s *Space) popMost(c *Call, k *Key, n int, r *draws) {
 	kept, rank, grown := v.AsSet(), 0, o.grown
 	types.Union([]types.Set{*old}, kept.Rest, func(member []byte) bool {
 		if chosen.has(rank) == drawn {
-			if kept.Ascending() || kept.Len() == 0 {
+			if drawn && (kept.Ascending() || kept.Len() == 0) {
 				kept.Add(member)
 			} else {
 				kept.AddByHash(member)

@@ -339,6 +339,7 @@ func (p *patternLookup) find(pattern, element []byte) (value []byte, ok bool) {
 	}
 	it, found := lookup(p.c, &k)
 	p.c.missed = missed
+	p.c.reliesOn(it)
 	switch {
 	case !found:
 	case field != nil && it.kind().named() == KindHash:

@@ -482,10 +482,15 @@ func (s *Space) beginResult(k *Key) sortedResult {
 	return sortedResult{s: s, k: k, z: *v.AsSortedSet()}
 }
 
-// add adds the next member in the order of the set.
+// add is append that may pause afterwards.
 func (r *sortedResult) add(member []byte, score float64) {
-	r.z.Append(member, score)
+	r.append(member, score)
 	r.z.Rest(1)
+}
+
+// append adds the next member in the order of the set.
+func (r *sortedResult) append(member []byte, score float64) {
+	r.z.Append(member, score)
 	r.grown = r.grown || sortedSetGrown(r.s.encodings(r.k), r.z.Len(), member)
 }
 

@@ -76,13 +76,14 @@ func parseMemberRange(c *Call, order rangeOrder, from, to []byte) (r memberRange
 
 // find returns the rank of the first selected member, and the number of selected members. With back set, ranks in the
 // range and the result count from the member with the highest score.
-func (r *memberRange) find(z *types.SortedSet, back bool) (rank, n int) {
+func (r *memberRange) find(c *Call, z *types.SortedSet, back bool) (rank, n int) {
 	var from, to int
 	switch r.order {
 	case byScore:
 		from, to = z.Below(r.min.score, r.min.exclusive), z.Below(r.max.score, !r.max.exclusive)
 	case byMember:
-		from, to = r.first.rank(z, false), r.last.rank(z, true)
+		search := newMemberSearch(c, z)
+		from, to = r.first.rank(search, false), r.last.rank(search, true)
 	default:
 		return rankRange(r.start, r.stop, z.Len())
 	}
@@ -94,14 +95,14 @@ func (r *memberRange) find(z *types.SortedSet, back bool) (rank, n int) {
 
 // rank returns the number of members before the end of a range. An end that is not exclusive is in the range, so it is
 // before the last end.
-func (b *memberBound) rank(z *types.SortedSet, last bool) int {
+func (b *memberBound) rank(search memberSearch, last bool) int {
 	switch {
 	case b.infinite < 0:
 		return 0
 	case b.infinite > 0:
-		return z.Len()
+		return search.set.Len()
 	}
-	return z.BelowMember(b.member, b.exclusive != last)
+	return search.below(b.member, b.exclusive != last)
 }
 
 // rangeRequest is a ZRANGE or one of its relatives.
@@ -112,8 +113,8 @@ type rangeRequest struct {
 	offset, count int64 // LIMIT; a negative count means all
 }
 
-func (r *rangeRequest) find(z *types.SortedSet) (rank, n int) {
-	rank, n = r.memberRange.find(z, r.back)
+func (r *rangeRequest) find(c *Call, z *types.SortedSet) (rank, n int) {
+	rank, n = r.memberRange.find(c, z, r.back)
 	if r.offset < 0 || r.offset >= int64(n) {
 		return 0, 0
 	}
@@ -200,7 +201,7 @@ func appendRange(s *Space, c *Call, order rangeOrder, back bool) {
 	if r.scores {
 		form = withScores(c)
 	}
-	rank, n := r.find(z)
+	rank, n := r.find(c, z)
 	if r.back {
 		rank = z.Len() - 1 - rank
 	}
@@ -213,7 +214,7 @@ func countRange(s *Space, c *Call, order rangeOrder) {
 		return
 	}
 	if v, ok := s.openRead(c, &c.Keys[0], KindSortedSet); ok {
-		_, n := r.find(v.AsSortedSet(), false)
+		_, n := r.find(c, v.AsSortedSet(), false)
 		c.Reply.Int(int64(n))
 	}
 }
@@ -228,7 +229,7 @@ func removeRange(s *Space, c *Call, order rangeOrder) {
 	if !s.openWrite(c, k, KindSortedSet, &o) {
 		return
 	}
-	rank, n := r.find(o.AsSortedSet(), false)
+	rank, n := r.find(c, o.AsSortedSet(), false)
 	if n < o.Len() && s.takesLong(c, n*removalWork) {
 		return
 	}
@@ -251,14 +252,18 @@ func runZRangeStore(s *Space, c *Call) {
 		return
 	}
 	z := v.AsSortedSet()
-	rank, n := r.find(z)
+	rank, n := r.find(c, z)
 	if r.back {
 		rank = z.Len() - rank - n
 	}
 	result := s.beginResult(&c.Keys[0])
-	z.Each(rank, n, false, func(member []byte, score float64) bool {
-		result.add(member, storedScore(c, score, n, member))
-		return true
-	})
+	const part = 1 << 8 // members
+	for done := 0; done < n; done += part {
+		z.Each(rank+done, min(part, n-done), false, func(member []byte, score float64) bool {
+			result.append(member, storedScore(c, score, n, member))
+			return true
+		})
+		result.z.Rest(part)
+	}
 	result.store(c)
 }

@@ -169,7 +169,7 @@ func (s *Space) patch(c *Call, k *Key, it item, b *blob, off int, v []byte) int 
 	}
 	it.s.meta |= metaRaw
 	s.changed(c, k)
-	return len(b.b)
+	return b.len()
 }
 
 // edit returns the memory of a key's string, in which the caller may change bytes. Zero bytes extend a string that is shorter than

@@ -60,7 +60,7 @@ type Generator struct {
 	size   int      // number of elements in a large container
 	length int      // bytes of a large string
 	texts  int      // one of so many elements is no integer; 0: all are integers
-	suffix string // of those elements
+	suffix string   // of those elements
 
 	now    cache.Millis
 	prefix string // of the keys of the present step

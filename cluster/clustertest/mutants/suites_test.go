@@ -57,7 +57,7 @@ var suites = []*suite{
 		largest: 32,
 	},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
-	{of: []string{"cache"}, dir: "cache", files: "cut_test.go effects_test.go", fast: flags("cache.seeds", 8)},
+	{of: []string{"cache"}, dir: "cache", files: "cut_test.go effects_test.go pause_test.go", fast: flags("cache.seeds", 8)},
 	{of: []string{"persist/vfs"}, dir: "persist/vfs", files: "*_test.go"},
 	{of: []string{"persist/rdb"}, dir: "persist/rdb", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cache/script", files: "*_test.go"},
