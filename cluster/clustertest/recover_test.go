@@ -62,7 +62,7 @@ func TestTheDisksGiveTheKeysBackAtEachStageOfASplit(t *testing.T) {
 
 func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
 	simtest.Slow(t)
-	plan := Plan{Servers: 1, Shards: 2, Factor: 1, Segment: 1 << 16, Snapshot: 1 << 14}
+	plan := Plan{Servers: 1, Shards: 2, Factor: 1, Segment: 1 << 16, Snapshot: 1 << 14, LogBytes: 1 << 18}
 	for _, flush := range [][]string{{"FLUSHALL"}, {"FLUSHDB"}, {"EVAL", "return redis.call('FLUSHALL')", "1", "k"}} {
 		if flush[0] == "EVAL" { // a sharded cluster refuses it
 			plan.Shards, plan.Replicated = 1, true
@@ -78,12 +78,15 @@ func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
 			}
 			write()
 			want, before := w.leadersValues(t), time.UnixMilli(s.member.Node.Now())
+			snapshots, _ := s.disk.List("snap/1")
+			require.Len(t, snapshots, 1)
 			require.Equal(t, "+OK", w.talk(s).do(flush...))
 			write()
 			s.crash(true)
 			s.start()
 			w.settle()
 			write()
+			require.Contains(t, s.disk.Seen().Names(), "snap/1/"+snapshots[0].Name+".kept")
 			require.Equal(t, want, w.recoveredValues(t, "--until", before.Format(time.RFC3339Nano)))
 		})
 	}
