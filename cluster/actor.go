@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/belong"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/session"
@@ -132,7 +133,7 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey:    journey{targets: m.cfg.Join, mayFound: m.cfg.Cluster || m.cfg.Replicated},
+		journey:    journey{seeker: belong.Search{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
 		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
 		growth:     growth{ledAt: map[int]time.Duration{}},
 	}
@@ -245,6 +246,10 @@ func (a *memberActor) Receive(msg memberMessage) {
 // beat does the periodic work of the actor, 20 times a second. The reports of the replicas, which come at least that
 // often, call it. So its messages leave together with the heartbeats of the replicas.
 func (a *memberActor) beat() {
+	if a.inquiry != nil {
+		a.inquire()
+		return
+	}
 	if a.now() < a.nextBeat || a.m.logs.host.Load() == nil {
 		return
 	}

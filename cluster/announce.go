@@ -19,16 +19,6 @@ func (a *memberActor) announcedLevel(known int) int {
 	return min(known, present+1)
 }
 
-// commonLevel returns the highest level that all nodes know which have answered, or 0 if none has.
-func commonLevel(contacts []contact) (common int) {
-	for _, c := range contacts {
-		if c.err == nil && (common == 0 || c.from.Level < common) {
-			common = c.from.Level
-		}
-	}
-	return common
-}
-
 // founder returns this node as the first member of a topology, which begins at the level that this member announces.
 // All nodes that form the cluster must know that level. The node announces its own one afterwards: see register.
 func (a *memberActor) founder() topology.Member {

@@ -52,7 +52,8 @@
 // # The life of a member
 //
 // A new server has no log and belongs to no cluster. It asks the servers in the setting join until one of them belongs
-// to a cluster, and joins that cluster. If none does, the function form decides which server creates the cluster. If
+// to a cluster, and joins that cluster. If none does, one of them creates the cluster. If
 // this server has a dump, the cluster takes the dump over before it accepts other members. From then on the identity of
-// the new server is in its log, and the settings cluster and join have no further effect.
+// the new server is in its log, and the settings cluster and join have no further effect. Package
+// internal/belong makes these decisions, and keeps copies of nodes and foreign clusters out.
 package cluster

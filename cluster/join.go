@@ -10,42 +10,39 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/belong"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist/vfs"
-	"duva/raft"
 )
 
 // journey is the state of this node while it joins, creates or leaves a cluster.
 type journey struct {
 	join      joining
-	targets   []string      // the addresses at which this node looks for its cluster
-	mayFound  bool          // it may create a cluster together with them
-	invited   bool          // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
 	joined    bool          // this run of the node has been a member
 	takesOver bool          // the new cluster takes over a dump, and has no other member until that is complete
 	founders  int           // number of servers that form the cluster, until they have copies; 0: this node has not just created it
 	copied    time.Duration // the latest time at which the cluster accepts commands, whether they have copies or not
 	forgotten bool          // the cluster has removed this node
 	abandoned bool          // this node leaves its cluster, to join another one
-	vacated   bool          // it serves no keys: see vacated.go
-	claimed   bool          // it has got CLUSTER ADDSLOTS in this run
 	created   bool          // it has created its cluster in this run
 	restarted bool          // an earlier process at its address was a member, perhaps with another id
 	leaving   bool          // the process is about to end
 	idle      func()        // called after each report; may be nil
 	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
 
-	census census // of a cluster in memory
+	seeker  belong.Search
+	vacancy belong.Vacancy
+	census  belong.Census // of a cluster in memory
+	inquiry *inquiry      // nil: this node has passed it, or has started without a log
 }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
 type joining struct {
-	round  *round // the latest one
-	rounds int
-	claims bool   // this node creates the cluster if the latest round agrees with the one before
-	why    string // the last reason for waiting
+	round *round // the latest one
+	turn  int    // counts the targets at which this node has tried to register
+	why   string // the last reason for waiting
 
 	commonLevel int // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
 
@@ -59,14 +56,11 @@ type joining struct {
 	first string        // the address through which this node has entered; "": it has not in this run
 	tries int           // without a known leader
 	again time.Duration // when to register next
-
-	caller string        // the last member that has looked for a node at this address, as a target: see called
-	quiet  time.Duration // the earliest time at which a node in memory creates a cluster
 }
 
 // round is one question to each address in join.
 type round struct {
-	contacts []contact
+	contacts []belong.Contact
 }
 
 const aloneTime = 5 * time.Second // after the start: other members have connected by then
@@ -100,33 +94,23 @@ func (a *memberActor) lookForCluster() {
 	if !a.homeless() {
 		return
 	}
-	targets := a.targets
-	if len(targets) == 0 {
+	if len(a.seeker.Targets) == 0 {
 		if !a.fetchesBackup() {
 			a.create(a.m.hasDump())
 		}
 		return
 	}
-	if a.join.rounds == 0 {
-		a.join.quiet = a.now() + quietTime
-	}
-	if a.join.caller != "" && a.now() < a.join.quiet {
-		targets = append(slices.Clone(targets), a.join.caller)
-	}
-	r := &round{make([]contact, len(targets))}
+	targets := a.seeker.Begin(a.now())
+	r := &round{make([]belong.Contact, len(targets))}
 	a.join.round = r
-	a.join.rounds++
 	nodes := make([]peer.Address, len(targets))
 	for i, target := range targets {
 		nodes[i].Peer = config.PeerAddress(target)
 	}
 	gather(a.ask, nodes, question{Kind: askWho}, func(all []response) {
 		for i, ans := range all {
-			r.contacts[i] = contact{
-				target: targets[i], err: ans.err, node: ans.from.Node, from: ans.from,
-				member: ans.Member, members: ans.Members, dump: ans.Dump, claims: ans.Claims,
-				locked: ans.Locked, encrypted: ans.Encrypted, led: ans.Led, removed: ans.Removed,
-			}
+			r.contacts[i] = *contactOf(ans.to.Peer, ans.from, &ans.answer, ans.err)
+			r.contacts[i].Target = targets[i]
 		}
 		if r == a.join.round { // CLUSTER RESET may have ended the search
 			a.decide(r.contacts)
@@ -138,54 +122,31 @@ func (a *memberActor) lookForCluster() {
 func (a *memberActor) homeless() bool { return a.m.self.Load().Repl == [20]byte{} }
 
 // decide takes the next step after a round of answers.
-//
-// The lowest id is not enough to create a cluster: a node that restarts draws a new id, so two nodes may each have the lowest one
-// that they know. Therefore a node first claims the creation, and then asks all others again. Of two nodes that do so, at least one
-// sees the claim of the other, and withdraws its own.
-func (a *memberActor) decide(contacts []contact) {
+func (a *memberActor) decide(contacts []belong.Contact) {
 	if !a.homeless() {
 		return
 	}
-	j := &a.join
-	next, to, why := form(a.self(), a.mayFound, contacts)
-	longest := time.Second
-	if a.m.cfg.InMemory() { // each start of a node waits here
-		next, to, why = a.formVolatile(contacts)
-		longest = censusPeriod
-	}
-	if outvoted, err := mixedModes(a.m.self.Load().Shards, contacts); err != nil && next != stepJoin {
-		if outvoted {
-			a.m.ports.Stop(err)
-			return
-		}
-		next, why = stepWait, err.Error()
-	}
-	if j.claims = next == stepFound && !j.claims; j.claims {
+	switch d := a.seeker.Decide(a.facts(), contacts); d.Step {
+	case belong.Stop:
+		a.m.ports.Stop(errors.New(d.Why))
+	case belong.Confirm:
 		a.lookForCluster()
-		return
-	}
-	switch next {
-	case stepFound:
+	case belong.Found:
 		if a.fetchesBackup() {
 			return
 		}
-		nodes := map[raft.NodeID]bool{} // join may name a server twice
-		for i := range contacts {
-			nodes[contacts[i].node] = true
-		}
-		j.commonLevel = commonLevel(contacts)
-		a.founders, a.copied = len(nodes), a.now()+copyTime
+		a.join.commonLevel = d.Level
+		a.founders, a.copied = d.Founders, a.now()+copyTime
 		a.create(a.m.hasDump())
-	case stepJoin:
-		a.enter(to)
-	case stepWait:
-		if why != j.why {
-			a.log.Info("waiting for the cluster", "reason", why)
-			j.why = why
+	case belong.Join:
+		a.enter(d.Through)
+	case belong.Wait:
+		if d.Why != a.join.why {
+			a.log.Info("waiting for the cluster", "reason", d.Why)
+			a.join.why = d.Why
 		}
 		a.publish()
-		wait := min(longest, time.Duration(j.rounds)*100*time.Millisecond)
-		a.later(wait, (*memberActor).lookForCluster)
+		a.later(d.Pause, (*memberActor).lookForCluster)
 	}
 }
 
@@ -198,7 +159,7 @@ func (a *memberActor) create(dump bool) {
 		a.listen()
 	}
 	a.m.presume(a.m.wantsLock(), true)
-	a.census.begin(a.now())
+	a.census.Enter(a.now())
 	restore := dump && a.restoresDump()
 	f := founding{self.Node, dump && !restore, restore}
 	err := a.m.markFounding(f)
@@ -214,31 +175,27 @@ func (a *memberActor) create(dump bool) {
 }
 
 // enter begins to join the cluster of a node that has answered.
-func (a *memberActor) enter(to *contact) {
+func (a *memberActor) enter(to *belong.Contact) {
 	self := *a.m.self.Load()
-	if to.from.Shards != self.Shards {
-		a.m.ports.Stop(otherLayout(to.target, to.from.Shards, self.Shards))
-		return
-	}
 	if a.m.cfg.Replicated && a.m.hasDump() {
 		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
 	}
 	if a.m.cfg.Backup.RestoreFrom != "" {
 		a.log.Info("restore-from fetches no backup here, because another node has created the cluster")
 	}
-	a.m.presume(to.locked, to.encrypted)
-	a.census.begin(a.now())
-	self.Repl = to.from.Repl
+	a.m.presume(to.Locked, to.Encrypted)
+	a.census.Enter(a.now())
+	self.Repl = to.From.Repl
 	a.m.self.Store(&self)
 	if err := a.m.begin(founding{}); err != nil {
 		a.m.ports.Stop(err)
 		return
 	}
-	a.join.door = config.PeerAddress(to.target)
+	a.join.door = to.Peer
 	a.join.first = a.join.door
-	a.restarted = slices.ContainsFunc(to.members, func(p peer.Address) bool { return p.Peer == self.Peer })
-	a.introduce(to.members)
-	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.target)
+	a.restarted = slices.ContainsFunc(to.Members, func(p belong.Address) bool { return p.Peer == self.Peer })
+	a.introduce(addressesOf(to.Members))
+	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.Target)
 }
 
 // register asks the cluster to add this node with its present addresses, unless the topology has them already.
@@ -265,15 +222,15 @@ func (a *memberActor) register() {
 			address = j.first
 		}
 	}
-	if address == "" && len(a.targets) > 0 {
-		address = config.PeerAddress(a.targets[j.rounds%len(a.targets)])
-		j.rounds++
+	if address == "" && len(a.seeker.Targets) > 0 {
+		address = config.PeerAddress(a.seeker.Targets[j.turn%len(a.seeker.Targets)])
+		j.turn++
 	}
 	if address == "" {
 		j.again = 0 // a pulse will soon name the leader of the meta group
 		return
 	}
-	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.invited}, func(from peer.Identity, ans answer, err error) {
+	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.seeker.Invited}, func(from peer.Identity, ans answer, err error) {
 		j.door = ""
 		if a.topo.Version == 0 && from.Repl == a.m.self.Load().Repl {
 			a.introduce(ans.Members)
@@ -318,14 +275,23 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 			reply(encode(answer{Refusal: fmt.Sprintf("node %s is not reachable at %s from the cluster: %v", idText(node.ID), node.Peer, err)}))
 			return
 		}
-		a.propose(&topology.Entry{Kind: topology.JoinEntry, Node: node, Meet: q.Meet}, func(refusal string, err error) {
-			if err != nil {
-				refusal = err.Error()
+		a.whenJudged(from, func(verdict belong.Verdict) {
+			if !verdict.Accepts() {
+				reply(encode(answer{Refusal: contested}))
+				return
 			}
-			reply(encode(answer{Refusal: refusal, Members: a.addresses()}))
+			a.propose(&topology.Entry{Kind: topology.JoinEntry, Node: node, Meet: q.Meet}, func(refusal string, err error) {
+				if err != nil {
+					refusal = err.Error()
+				}
+				reply(encode(answer{Refusal: refusal, Members: a.addresses()}))
+			})
 		})
 	})
 }
+
+// contested is the refusal for a process that the gate has not accepted.
+const contested = "another process of the node may still run, so this one may use a copy of its data directory"
 
 // ask sends a question to another node. then receives the answer in a turn of this actor.
 func (a *memberActor) ask(address string, q question, then func(peer.Identity, answer, error)) {
@@ -342,7 +308,9 @@ func (a *memberActor) ask(address string, q question, then func(peer.Identity, a
 			ans, err = parseAnswer(b)
 		}
 		a.m.certainly(answered{func(*memberActor) {
-			a.greet(&from)
+			if err == nil {
+				a.heard(address, from, &ans)
+			}
 			then(from, ans, err)
 		}})
 	})

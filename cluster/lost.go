@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"duva/cluster/peer"
-	"duva/config"
 )
 
 const (
@@ -17,12 +16,9 @@ const (
 // search is the search for members that this node cannot reach. They may have new addresses, and may not know that of this node.
 type search struct {
 	next   time.Duration // when to ask the next address
-	call   time.Duration // when to call the missing members next
 	asked  int
 	since  time.Duration // since when there is no connection to any member; 0: there is one
 	logged bool
-
-	listens time.Duration // until when this node waits for the search of others: see listen
 }
 
 // findLost looks for the members without a connection. It asks the connected members for their addresses, and the addresses in join:
@@ -56,9 +52,7 @@ func (a *memberActor) findLost() {
 		a.log.Warn("no other node of the cluster answers: if they run with new addresses, send CLUSTER MEET with the address of one of them to this node",
 			"addresses", strings.Join(missing, ","))
 	}
-	for _, target := range a.targets {
-		linked = append(linked, config.PeerAddress(target))
-	}
+	linked = append(linked, a.joinAddresses()...)
 	if len(linked) > 0 {
 		a.ask(linked[s.asked%len(linked)], question{Kind: askWho}, func(_ peer.Identity, ans answer, _ error) { a.tryAddresses(ans.Members) })
 		s.asked++

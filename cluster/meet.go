@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/belong"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/replica"
@@ -32,14 +33,10 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 	}
 	address := config.PeerAddress(target)
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
-		switch shards := a.m.self.Load().Shards; {
-		case err == nil && otherMode(from.Shards, shards):
-			reply("-ERR " + otherLayout(target, from.Shards, shards).Error())
-		case a.homeless():
-			a.moveTo(target, reply)
-		case err != nil:
-			reply("-ERR " + err.Error())
-		case from.Repl == a.m.self.Load().Repl: // the cluster may have removed either node, and only the leader is sure to know
+		other := contactOf(address, from, &ans, err)
+		other.Target = target
+		switch order, refusal := a.facts().Meet(other); order {
+		case belong.Readmit:
 			// If the two nodes have only now learned each other's new address, they first have to elect one.
 			led := func() bool { return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.leadsMeta() }
 			a.when(led, a.now()+meetTime, func() {
@@ -48,11 +45,11 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				met.Highest = a.announcedLevel(met.Highest)
 				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
-		case a.creating():
+		case belong.AwaitCreation:
 			a.whenCreated(reply, func() { a.meet(args, reply) })
-		case a.alone():
+		case belong.Move:
 			a.moveTo(target, reply)
-		case ans.Free:
+		case belong.Invite:
 			a.ask(address, question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}}, func(_ peer.Identity, ans answer, err error) {
 				if err != nil {
 					ans.Reply = mayJoin + err.Error()
@@ -60,7 +57,7 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				reply(ans.Reply)
 			})
 		default:
-			reply("-ERR both nodes hold data or belong to larger clusters: start the one that should join with an empty directory")
+			reply("-ERR " + refusal)
 		}
 	})
 }
@@ -133,27 +130,15 @@ const (
 	mayJoin = "-UNKNOWN the node may still join: "
 )
 
-// free reports whether this node may join another cluster.
-func (a *memberActor) free() bool { return a.homeless() || a.alone() }
-
-// creating reports whether this node is creating an empty cluster, whose topology does not exist yet.
-func (a *memberActor) creating() bool { return a.created && !a.takesOver && a.topo.Version == 0 }
-
 // whenCreated calls then as soon as this node is not creating a cluster. After meetTime it replies with an error.
 func (a *memberActor) whenCreated(reply func(string), then func()) {
-	a.when(func() bool { return !a.creating() }, a.now()+meetTime, func() {
-		if a.creating() {
+	a.when(func() bool { return !a.facts().Creating() }, a.now()+meetTime, func() {
+		if a.facts().Creating() {
 			reply("-TRYAGAIN the node is still starting, and waits for its disk")
 			return
 		}
 		then()
 	})
-}
-
-// alone reports whether this node is an empty cluster of its own, which it may leave.
-func (a *memberActor) alone() bool {
-	return !a.takesOver && !a.restore.mark.Running() &&
-		len(a.topo.Members) == 1 && a.topo.Members[0].ID == a.self() && !a.m.Node.Written()
 }
 
 // moveTo leaves this node's cluster, which has no other member, and joins that of another node. Clients stay connected.
@@ -163,7 +148,7 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 		return
 	}
 	a.withdraw(reply, func() {
-		if !a.alone() { // a write was under way, and its client has the reply OK
+		if !a.facts().Alone() { // a write was under way, and its client has the reply OK
 			a.abandoned = false
 			a.publish()
 			reply(notFree)
@@ -179,7 +164,7 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 // seek makes this node look for the cluster of target. It replies when this node has become a member, or with an error
 // after meetTime.
 func (a *memberActor) seek(target string, reply func(string)) {
-	a.targets, a.mayFound, a.invited = []string{target}, false, true
+	a.seeker.Invite(target)
 	a.expect(&arrival{reply, target, a.now() + meetTime})
 }
 
@@ -214,18 +199,19 @@ func (a *memberActor) arrive(member bool) {
 // reset: CLUSTER RESET [SOFT|HARD]. The node becomes an empty cluster of its own, with a new id if it is HARD.
 func (a *memberActor) reset(args []string, reply func(string)) {
 	hard := len(args) > 2 && strings.EqualFold(args[2], "hard")
-	switch {
-	case len(args) > 3 || len(args) == 3 && !hard && !strings.EqualFold(args[2], "soft"):
+	if len(args) > 3 || len(args) == 3 && !hard && !strings.EqualFold(args[2], "soft") {
 		reply("-ERR syntax error")
 		return
-	case a.creating() && a.arrival == nil:
+	}
+	duties := belong.Duties{Holds: a.holds(), Votes: a.vote() != "", Awaited: a.arrival != nil}
+	switch order, refusal := a.facts().Reset(duties); order {
+	case belong.AwaitCreation:
 		a.whenCreated(reply, func() { a.reset(args, reply) })
 		return
-	case a.free():
-	case !a.forgotten && a.holds():
-		reply("-ERR CLUSTER RESET can't be called with master nodes containing keys")
+	case belong.Refuse:
+		reply("-ERR " + refusal)
 		return
-	case !a.forgotten: // this also succeeds if the cluster has removed the node a moment ago
+	case belong.Resign: // this also succeeds if the cluster has removed the node a moment ago
 		a.command([]string{"cluster", "forget", idText(a.self())}, func(text string) {
 			if text != "OK" {
 				reply(text)
@@ -235,7 +221,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 			a.reset(args, reply)
 		})
 		return
-	case a.vote() != "": // the groups remove the node within moments, unless they need it
+	case belong.AwaitRelease: // the groups remove the node within moments, unless they need it
 		a.when(func() bool { return a.vote() == "" }, a.now()+forgetTime, func() {
 			if group := a.vote(); group != "" {
 				reply("-TRYAGAIN " + group + " may still need the vote of this node: start the other nodes of its cluster. " +
@@ -246,7 +232,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		})
 		return
 	}
-	vacated := a.forgotten || a.vacated
+	vacated := a.forgotten || a.vacancy.Vacated
 	if vacated {
 		if err := a.m.markVacated(); err != nil {
 			reply("-ERR the node cannot write to its directory, so it is not reset: " + err.Error())
@@ -254,7 +240,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		}
 	}
 	create := func() {
-		a.vacated = vacated
+		a.vacancy.Vacated = vacated
 		a.create(false)
 		a.expect(&arrival{reply: reply})
 	}
@@ -370,8 +356,9 @@ func (a *memberActor) renew(newID bool) {
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	fresh.audience = a.audience
 	fresh.extend(len(a.serves)) // for the answers that are still on their way
-	fresh.vacated, fresh.survey.clients = a.vacated, a.survey.clients
+	fresh.vacancy.Vacated, fresh.survey.clients = a.vacancy.Vacated, a.survey.clients
 	*a = *fresh
+	a.m.gate.use(func(g *gate) { g.Gate, g.closed = belong.Gate{}, false })
 	a.connect(nil)
 	a.publish()
 }

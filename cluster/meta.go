@@ -137,6 +137,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
 	a.noteEmptied(t)
 	a.topo = *t
+	a.recordMembers()
 	a.showTopology()
 	if t.Version != version {
 		a.m.Node.Publish(versionChannel, strconv.AppendUint(nil, uint64(t.Version), 10))

@@ -103,6 +103,9 @@ func (n *neighbours) neighbour(id raft.NodeID) *neighbour {
 // keep keeps connections to all members. A removed node stays connected while a group on this node still names it, and
 // a few seconds longer, so that it learns of its removal.
 func (a *memberActor) keep() {
+	if a.inquiry != nil {
+		return
+	}
 	until := a.now() + partTime
 	if a.topo.Version == 0 { // a node that joins keeps its first connections until the topology arrives
 		for _, p := range a.kept {
@@ -127,6 +130,7 @@ func (a *memberActor) keep() {
 	for id, n := range a.known {
 		if n.until <= a.now() {
 			delete(a.known, id)
+			a.m.gate.use(func(g *gate) { g.Forget(id) })
 		} else if id != a.self() {
 			all = append(all, peer.Address{Node: id, Peer: n.address})
 		}
@@ -158,7 +162,13 @@ func (a *memberActor) introduce(members []peer.Address) {
 // addresses in this way. A node that was forgotten while it was down learns of its removal from the answers.
 func (a *memberActor) greet(who *peer.Identity) {
 	m, none := a.topo.Member(who.Node), [20]byte{}
-	if who.Repl == none || who.Repl != a.m.self.Load().Repl || who.Node == a.self() || m != nil && m.Life >= who.Life {
+	if who.Repl == none || who.Repl != a.m.self.Load().Repl || who.Node == a.self() {
+		return
+	}
+	if m != nil && m.Life >= who.Life {
+		if n := a.known[who.Node]; n != nil && m.Life == who.Life {
+			n.life = 0 // a copy may have answered while this process could not
+		}
 		return
 	}
 	n := a.neighbour(who.Node)

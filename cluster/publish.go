@@ -37,7 +37,7 @@ func (a *memberActor) publish() {
 		r.Layout = a.routedLayout()
 	}
 	for _, s := range a.shown.Present() {
-		if a.founders > 0 || a.vacated || a.listening() { // commands wait as if the shard had no leader
+		if a.founders > 0 || a.vacancy.Vacated || a.listening() || a.inquiry != nil { // commands wait as if the shard had no leader
 			continue
 		}
 		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s)}
@@ -66,7 +66,7 @@ func (a *memberActor) publish() {
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
 	}
-	starting := a.listening() || a.takesOver || a.restore.mark.Running()
+	starting := a.inquiry != nil || a.listening() || a.takesOver || a.restore.mark.Running()
 	if r.Member && !a.joined && !starting && a.m.ports.Node.Loaded != nil {
 		a.joined = true
 		a.m.ports.Node.Loaded(nil)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"duva/cluster/internal/belong"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -59,11 +60,14 @@ type answer struct {
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 
-	Led     bool       // the answering node knows a leader of the meta group
-	Removed bool       // its cluster has removed it
-	Census  *testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+	Led     bool              // the answering node knows a leader of the meta group
+	Removed bool              // its cluster has removed it
+	Census  *belong.Testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
 	Measures measures `json:",omitzero"`
+
+	Ties    *belong.Ties   `json:",omitempty"` // only for a node of another cluster, or of none
+	Verdict belong.Verdict `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -99,17 +103,23 @@ func (a *memberActor) answer(q asked) {
 		return
 	}
 	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader(), Led: a.metaLed(), Removed: a.forgotten}
-	stranger := q.from.Repl != a.m.self.Load().Repl
+	out.Verdict = a.m.judge(&q.from)
+	foreign := q.from.Repl != a.m.self.Load().Repl
+	stranger := foreign || !out.Verdict.Accepts()
+	if foreign || a.homeless() {
+		out.Ties = a.seeker.Kin.Ties(a.facts(), a.joinAddresses())
+	}
 	if stranger && (r.Kind == askRun || r.Kind == askTexts) { // the leader of its meta group had this address, or this node has been reset
 		q.reply(encode(answer{Reply: noMetaLeader}))
 		return
 	}
 	switch r.Kind {
 	case askWho:
-		if r.Missed && stranger {
+		if r.Missed && foreign {
 			a.missed(&q.from)
 		}
-		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), a.free() || a.creating(), a.join.claims
+		f := a.facts()
+		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.seeker.Claims
 		door := a.m.Door()
 		out.Locked, out.Encrypted = door.Locked, door.Encrypted
 	case askCensus:
@@ -153,7 +163,7 @@ func (a *memberActor) answer(q asked) {
 	case askMeet:
 		reply := func(text string) { q.reply(encode(answer{Reply: text})) }
 		a.whenCreated(reply, func() {
-			if len(r.Args) != 1 || !a.free() {
+			if len(r.Args) != 1 || !a.facts().Free() {
 				reply(notFree)
 				return
 			}
@@ -161,8 +171,12 @@ func (a *memberActor) answer(q asked) {
 		})
 		return
 	case askJoin:
-		if stranger { // a restarted node asks the addresses in join while its own cluster has no leader
+		if foreign { // a restarted node asks the addresses in join while its own cluster has no leader
 			out.Refusal = "the node belongs to another cluster: use CLUSTER RESET and CLUSTER MEET to move it"
+			break
+		}
+		if stranger {
+			out.Refusal = contested
 			break
 		}
 		if out.Leader == "" && a.leadsMeta() {

@@ -3,11 +3,11 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"duva/cluster/internal/belong"
 	"duva/cluster/internal/bulk"
 	"duva/cluster/internal/recycle"
 	"duva/cluster/node"
@@ -23,27 +23,11 @@ import (
 //	Submit    | term (8) | entry |
 //	Declined  | id (8) | node.End (1) |
 
-// replicatedShards stands for the number of shards in the identity of a replicated server, on disk and in the handshake. No sharded cluster
-// has so many, so the two modes refuse each other, and so do releases that know only one.
-const replicatedShards = 1<<16 + 1
+// replicatedShards stands for the number of shards in the identity of a replicated server.
+const replicatedShards = belong.ReplicatedShards
 
 var errSharded = errors.New("the directory has the log of a sharded cluster, which cannot become replicated: start the server without " +
 	"--replicated, or take a backup and restore it into new nodes")
-
-// otherLayout returns the error for a server that cannot join the cluster of a target, because their numbers of shards differ.
-func otherLayout(target string, theirs, ours int) error {
-	if theirs&memoryMark != ours&memoryMark {
-		return fmt.Errorf("the cluster of %s has storage %s, and this server was started with storage %s: all nodes need the same --storage", target, storageOf(theirs), storageOf(ours))
-	}
-	switch theirs, ours = theirs&^memoryMark, ours&^memoryMark; {
-	case theirs == replicatedShards:
-		return fmt.Errorf("the cluster of %s was created with --replicated, which all its nodes need, "+
-			"also after a split: start this server again with --replicated", target)
-	case ours == replicatedShards:
-		return fmt.Errorf("the cluster of %s is sharded, and this server was started with --replicated: start it again with --cluster --shards %d instead", target, theirs)
-	}
-	return fmt.Errorf("the cluster of %s has %d shards, and this server was started with %d: start it again with --shards %d", target, theirs, ours, theirs)
-}
 
 // reign is a term of the only shard, and its leader. It never changes.
 type reign struct {

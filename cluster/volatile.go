@@ -2,14 +2,13 @@ package cluster
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"duva/cluster/findings"
+	"duva/cluster/internal/belong"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/quota"
-	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
@@ -23,18 +22,11 @@ import (
 // With --storage memory a node has no log and writes no file. Each start is a new node with a new id, so no replica can forget a vote. The
 // cluster replaces the old id as it does after the loss of a disk. census.go handles the groups that lose their majority.
 
-// The branches of a volatile replica. A node begins in branch 0, in which no group runs, and stays there until it knows a better one. For
-// shards that is topology.Shard.Branch + firstBranch.
-const (
-	firstBranch     = 1
-	dissolvedBranch = math.MaxUint32 // of all groups, after the meta group has lost its majority
-)
-
 // CheckStorage returns an error if a node without files would start in a directory that has keys. It must not load them, because their
-// values are old, and must not pretend that they are safe.
+// values are old, and must not pretend that they are safe. With disks, it returns an error if the directory is a known copy.
 func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
 	if !cfg.InMemory() {
-		return nil
+		return refuseCopy(disk)
 	}
 	if persist.Exists(disk) == nil {
 		return fmt.Errorf("the directory %s has the log of a server, which storage memory cannot use: start the server without --storage memory, "+
@@ -78,10 +70,10 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
 	host := replica.NewVolatile(m.sys, id, opt, m.maxMemory)
 	if founder == (raft.NodeID{}) {
-		host.Restart(metaGroup, raft.Restart{Branch: firstBranch})
+		host.Restart(metaGroup, raft.Restart{Branch: belong.FirstBranch})
 	} else {
 		for _, g := range opt.Groups {
-			host.Restart(g, raft.Restart{Branch: firstBranch, Founders: []raft.NodeID{founder}})
+			host.Restart(g, raft.Restart{Branch: belong.FirstBranch, Founders: []raft.NodeID{founder}})
 		}
 	}
 	m.logs.host.Store(host)
@@ -92,13 +84,13 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	for g := range a.reports {
-		next := raft.Restart{Branch: dissolvedBranch}
-		if !a.census.dissolved {
+		next := raft.Restart{Branch: belong.DissolvedBranch}
+		if !a.census.Dissolved {
 			if !a.topo.Has(shardOf(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
 			s := &a.topo.Shards[shardOf(raft.Group(g))]
-			next = raft.Restart{Branch: s.Branch + firstBranch, Founders: s.Founders}
+			next = raft.Restart{Branch: s.Branch + belong.FirstBranch, Founders: s.Founders}
 		}
 		if a.reports[g].Standing.Branch < next.Branch {
 			host.Restart(raft.Group(g), next)
@@ -152,7 +144,7 @@ func (m *Member) emptiedLately() string {
 func (a *memberActor) uncopied() string {
 	const copyTime = 10 * time.Second
 	dead := slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return a.health(m.ID) == view.Dead })
-	if !a.m.cfg.InMemory() || dead && a.now() > a.census.entered+a.m.Node.Config().ReplaceAfter+copyTime {
+	if !a.m.cfg.InMemory() || dead && a.now() > a.census.Entered+a.m.Node.Config().ReplaceAfter+copyTime {
 		return ""
 	}
 	for _, g := range a.shown.Groups() {
@@ -177,40 +169,5 @@ func (a *memberActor) uncopied() string {
 	return ""
 }
 
-// A new process does not know whether its address has belonged to a cluster that still runs, and join need not name the nodes of that cluster.
-// So members call the addresses of those that are silent, and a node creates a cluster only after quietTime without a call.
-const (
-	callAfter = 400 * time.Millisecond // without a pulse
-	quietTime = 1500 * time.Millisecond
-)
-
-// called notes that a member of some cluster looks for a node at the address of this one, which belongs to no cluster.
-func (a *memberActor) called(by *peer.Identity) {
-	if by.Shards == a.m.self.Load().Shards {
-		a.join.caller, a.join.quiet = ownTarget(by), a.now()+quietTime
-	}
-}
-
-// formVolatile is form for a node in memory. It joins only a cluster that has a leader, because the others are about to dissolve or to
-// recover. The first contacts are those of the targets, and that of the caller may follow.
-func (a *memberActor) formVolatile(all []contact) (s step, to *contact, why string) {
-	var counted []contact
-	var leaderless *contact
-	for i := range all {
-		switch c := &all[i]; {
-		case c.removed || i >= len(a.targets) && !c.member:
-		case c.member && !c.led && c.from.Shards == a.m.self.Load().Shards:
-			leaderless = c
-		default:
-			counted = append(counted, *c)
-		}
-	}
-	switch s, to, why = form(a.self(), a.mayFound, counted); {
-	case s == stepJoin:
-	case leaderless != nil:
-		return stepWait, nil, "the cluster of " + leaderless.target + " has no leader: it continues or begins anew when a node runs at each of its addresses"
-	case s == stepFound && a.now() < a.join.quiet:
-		return stepWait, nil, "an earlier cluster may still look for this address"
-	}
-	return s, to, why
-}
+// callAfter is the time without a pulse after which members call the address of another: see belong.Search.Called.
+const callAfter = 400 * time.Millisecond

@@ -59,7 +59,6 @@ type links struct {
 	life    int
 	handler peer.Handler
 	outs    map[raft.NodeID]*out
-	runs    map[raft.NodeID]peer.Identity // the latest run of each node that has connected
 }
 
 // out is the way to another node, with a connection for each purpose.
@@ -170,13 +169,14 @@ func (s *stream) dial() {
 		s.dialLater()
 		return
 	}
-	if known, found := other.runs[who.Node]; found {
-		if r := peer.Outdates(&known, &who); r != nil {
+	if r := other.admit(who); r != nil {
+		w.Tracef("%s: no connection to %s: %v", l.s.name, to.name, r)
+		if r.Reason == peer.Outdated {
 			l.handler.Replaced(r.Text)
-			return
 		}
+		s.dialLater()
+		return
 	}
-	other.runs[who.Node] = who
 	other.handler.Met(who, l.s.peer.Addr())
 	s.open, s.to, s.latest, s.held = true, other, 0, nil
 	s.input = peer.Input{Limit: peer.MaxBody, Reuses: true, Long: true}
@@ -189,6 +189,33 @@ func (s *stream) dial() {
 	if back := other.outs[who.Node]; back != nil {
 		back.hurry()
 	}
+}
+
+// gatekeeper is the peer.Handler of a member.
+type gatekeeper interface {
+	Admit(who peer.Identity, connected bool) *peer.Refusal
+}
+
+// admit returns the reason why the process refuses a connection after its handshake, or nil.
+func (l *links) admit(who peer.Identity) *peer.Refusal {
+	connected := slices.ContainsFunc(l.appendIncoming(nil), func(c peer.Connection) bool { return c.Node == who.Node })
+	return l.handler.(gatekeeper).Admit(who, connected)
+}
+
+// appendIncoming appends the connections that other processes have opened to this one.
+func (l *links) appendIncoming(all []peer.Connection) []peer.Connection {
+	self := l.handler.Self().Node
+	for _, from := range l.s.w.machines() {
+		if !from.up || from.links.outs[self] == nil {
+			continue
+		}
+		for _, s := range from.links.outs[self].streams {
+			if s.to == l {
+				all = append(all, peer.Connection{Node: from.links.handler.Self().Node, Encrypted: usesTLS(from, l.s)})
+			}
+		}
+	}
+	return all
 }
 
 // usesTLS reports whether connections between two servers count as encrypted: both have certificates, and one has tls-cluster.
@@ -347,7 +374,7 @@ func (n *network) heal() {
 	clear(n.short)
 	clear(n.clogs)
 	n.slow = 0
-	for _, s := range n.w.servers {
+	for _, s := range n.w.machines() {
 		for _, st := range s.streams() {
 			held := st.held
 			st.held = nil
@@ -372,7 +399,7 @@ func (s *server) streams() (all []*stream) {
 // disconnect ends the connections of other servers to s, whose process has ended. With a power cut they notice it only
 // after a while.
 func (n *network) disconnect(s *server, after time.Duration) {
-	for _, other := range n.w.servers {
+	for _, other := range n.w.machines() {
 		for _, st := range other.streams() {
 			if st.to != nil && st.to.s == s {
 				number := st.number
@@ -440,7 +467,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 			l.s.host.Schedule("forwarded", func() { reply(answer, sent, err) })
 		}
 	}
-	if to == nil || !to.up || !w.net.open(l.s.number, to.number) {
+	if !l.relaysTo(to) {
 		finish(nil, false, errRefused)
 		return func(string) {}
 	}
@@ -529,7 +556,7 @@ func (l *links) Line(address string) peer.Line {
 func (r *reserved) Forward(proto int8, commands []byte, n int, reply func([]byte, bool, error)) {
 	l := r.links
 	w, to := l.s.w, l.s.w.serverOf(r.address)
-	if to == nil || !to.up || !w.net.open(l.s.number, to.number) {
+	if !l.relaysTo(to) {
 		r.Close()
 	}
 	if r.ended {
@@ -592,16 +619,16 @@ func (r *reserved) Close() {
 	}
 }
 
-// Connections implements peer.Links. It leaves out the incoming ones.
+// Connections implements peer.Links.
 func (l *links) Connections() (all []peer.Connection) {
 	streams := l.s.streams()
-	all = make([]peer.Connection, 0, len(streams))
+	all = make([]peer.Connection, 0, 2*len(streams))
 	for _, s := range streams {
 		if s.open {
 			all = append(all, peer.Connection{Node: s.out.to.Node, To: true, Encrypted: usesTLS(l.s, s.to.s)})
 		}
 	}
-	return all
+	return l.appendIncoming(all)
 }
 
 // packets is the UDP port of one life of a server. It implements liveness.Packets. Datagrams arrive in any order, some

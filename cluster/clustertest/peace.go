@@ -34,6 +34,7 @@ func (w *World) peace() {
 	w.healing = true
 	w.Tracef("---- the faults end")
 	w.net.heal()
+	w.endIntrusion()
 	for _, s := range w.servers {
 		s.host.Pause(0)
 		s.full, s.slow, s.fails = false, 0, ""

@@ -54,6 +54,9 @@ type server struct {
 	dying    error   // why the process must end after the present step
 	mayEnd   bool    // the test expects the process to end
 
+	blank   bool          // its process has started without a log
+	stalled time.Duration // the end of its last pause
+
 	// The state of the server at the last call of World.look.
 	applied map[int]uint64       // by shard: the latest index that the server has applied
 	stages  map[raft.Group]stage // the furthest so far
@@ -131,8 +134,9 @@ func exchange(a, b *server) {
 
 // serverAt returns the server with an address for other nodes, or nil.
 func (w *World) serverAt(peer netip.AddrPort) *server {
-	if i := slices.IndexFunc(w.servers, func(s *server) bool { return s.peer == peer }); i >= 0 {
-		return w.servers[i]
+	all := w.machines()
+	if i := slices.IndexFunc(all, func(s *server) bool { return s.peer == peer }); i >= 0 {
+		return all[i]
 	}
 	return nil
 }
@@ -159,8 +163,10 @@ func (s *server) start() {
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}
-	s.links = &links{s: s, life: s.lives, outs: map[raft.NodeID]*out{}, runs: map[raft.NodeID]peer.Identity{}}
+	s.links = &links{s: s, life: s.lives, outs: map[raft.NodeID]*out{}}
 	s.packets = &packets{links: s.links}
+	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
+	w.checkPremise()
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Cores: 1, Shutdown: func() { s.stop(nil) }}
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}
@@ -170,6 +176,9 @@ func (s *server) start() {
 	}
 	if w.through != nil {
 		ports.Origins = append(ports.Origins, behindPort{w.through.behind, s})
+	}
+	if s.outsider() {
+		ports.Origins = nil
 	}
 	m, err := cluster.Start(s.host.System(), cfg, cluster.Ports{
 		Node: ports,
@@ -188,6 +197,9 @@ func (s *server) start() {
 	switch {
 	case err == nil:
 		s.member = m
+	case s.outsider():
+		s.dying = err
+		s.crash(false)
 	case s.full && errors.Is(err, vfs.ErrNoSpace) || s.hurt:
 		s.crash(false)
 		s.startLater()
@@ -219,7 +231,10 @@ func (s *server) stop(why error) {
 		if !s.mayEnd && !s.hurt {
 			s.w.Failf("%s: %v", s.name, s.dying)
 		}
-		if life := s.lives; s.hurt {
+		if s.outsider() {
+			s.w.sometimes("copy refused")
+		}
+		if life := s.lives; s.hurt || s.outsider() {
 			s.w.After(0, func() {
 				if s.lives == life {
 					s.w.Tracef("%s: %v", s.name, s.dying)
@@ -257,6 +272,7 @@ func (s *server) crash(power bool) {
 		notice = w.upTo(cutTime)
 	}
 	w.net.disconnect(s, notice)
+	w.checkPremise()
 }
 
 // logs is the handler for the log of a server. It counts the messages as labels, and writes them to the trace.
@@ -269,7 +285,7 @@ func (l logs) WithGroup(string) slog.Handler                    { return l }
 func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
 	l.s.checkAlarm(&r)
-	if l.s.w.emptied == "" && strings.Contains(r.Message, "lost the majority") {
+	if l.s.w.emptied == "" && !l.s.outsider() && strings.Contains(r.Message, "lost the majority") {
 		l.s.w.emptied = l.s.name + " logs: " + r.Message
 	}
 	if l.s.w.Tracing() {

@@ -24,6 +24,8 @@ type World struct {
 
 	servers      []*server
 	lastServer   int // number of servers so far
+	intrusion    intrusion
+	lastOutsider int // number of outsiders so far
 	net          network
 	clients      []*client
 	registers    registers
@@ -160,6 +162,9 @@ func (w *World) settings(of *server) []string {
 	}
 	if p.Volatile {
 		all = append(all, "--storage", "memory")
+	}
+	if of.outsider() { // its flags replace join
+		return all
 	}
 	if p.AutoSplit {
 		all = append(all, "--auto-split", "yes")
@@ -368,6 +373,7 @@ func (w *World) run() {
 		w.newClient(name, &consumer{consumers: consumers, name: name, adds: i < 2})
 	}
 	w.planSplits()
+	w.planIntrusions()
 	for range w.Plan.Faults {
 		w.After(w.upTo(w.Plan.Duration), func() {
 			w.rush()
@@ -475,6 +481,7 @@ func (w *World) strike() {
 
 // stall stops a server for d. In half of the cases its monotonic clock stops too.
 func (w *World) stall(s *server, d time.Duration) {
+	s.stalled = max(s.stalled, w.Elapsed()+d)
 	if w.OneIn(2) {
 		w.struck(s, "paused")
 		s.host.Pause(d)

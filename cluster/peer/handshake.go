@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"duva/cluster/internal/belong"
 	"duva/raft"
 )
 
@@ -263,18 +264,11 @@ func compareClusters(dialling, dialled *Identity) *Refusal {
 	return refuse(OtherCluster, "the dialling node belongs to the cluster %x, the dialled node to %x", dialling.Repl, dialled.Repl)
 }
 
-// Outdates returns a refusal if the dialling node must stop because another run of the same node is known, else nil. Of
-// two runs on one data directory or on copies of it, the run with the lower life must stop. If the lives are equal, the
-// run that connects later must stop.
+// Outdates returns a refusal if the dialling node must stop because a run of the same node with the same or a higher
+// life is known, else nil.
 func Outdates(known, dialling *Identity) *Refusal {
-	switch {
-	case dialling.Salt == known.Salt:
-		return nil // the same process; if it has joined the cluster anew, its log and its life have begun again
-	case dialling.Life < known.Life:
-		return refuse(Outdated, "the node %x runs at %s already, in a later life (%d, not %d): this data directory is an old copy",
-			known.Node, known.Peer, known.Life, dialling.Life)
-	case dialling.Life == known.Life:
-		return refuse(Outdated, "the node %x runs at %s already: two processes use copies of one data directory", known.Node, known.Peer)
+	if why := belong.Outdates(belong.Run(*known), belong.Run(*dialling)); why != "" {
+		return &Refusal{Reason: Outdated, Text: why}
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ type Handler interface {
 	// Link reports that this node can send to another one (both connections are open), or can no longer.
 	Link(node raft.NodeID, up bool)
 	// Replaced reports that another process uses this node's id, and that this one must stop: a member has seen a later
-	// run of the node, or runs on a copy of its data directory. why is a sentence for people.
+	// run of the node, or this one uses a copy of its data directory. why is a sentence for people.
 	Replaced(why string)
 }
 

@@ -26,6 +26,7 @@ const (
 	Founding    = "founding"
 	Handover    = "handover"
 	Vacated     = "vacated"
+	Copied      = "copied"
 
 	FromRedis  = "from-redis"
 	FromBackup = "from-backup"
@@ -101,6 +102,7 @@ var Files = []File{
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},
 	{Vacated, member, false, "the node has left a cluster, and serves no keys alone, whatever its log"},
+	{Copied, member, false, "the log is a copy of that of a running node, so the server does not start"},
 	{Founding, member, false, "marks a cluster that is being created"},
 	{Handover, anyServer, false, "marks a standalone log that is being deleted"},
 }

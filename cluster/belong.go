@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"duva/cluster/internal/belong"
+	"duva/cluster/peer"
+	"duva/config"
+)
+
+// This file translates the state of the member actor and the answers of other nodes for package belong.
+
+// facts describes this node.
+func (a *memberActor) facts() belong.Facts {
+	meta := &a.reports[metaGroup]
+	return belong.Facts{
+		Self: belong.Run(a.m.Self()), Now: a.now(),
+		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
+		Led: a.metaLed(), Leads: a.leadsMeta(), Votes: votes(meta), Promised: meta.View.Last > 0,
+		Created: a.created, TakesOver: a.takesOver, Restoring: a.restore.mark.Running(), Written: a.m.Node.Written(),
+		Forgotten: a.forgotten, Abandoned: a.abandoned, Stopping: a.leaving,
+	}
+}
+
+// askWho asks who runs at an address.
+func (a *memberActor) askWho(address string, then func(*belong.Contact)) {
+	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
+		then(contactOf(address, from, &ans, err))
+	})
+}
+
+// contactOf returns the outcome of a question to an address.
+func contactOf(address string, from peer.Identity, ans *answer, err error) *belong.Contact {
+	if err != nil && err != errOtherNode {
+		return &belong.Contact{Target: address, Peer: address, Err: err}
+	}
+	return &belong.Contact{
+		Target: address, Peer: address, From: belong.Run(from),
+		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
+		Locked: ans.Locked, Encrypted: ans.Encrypted,
+		Members: listOf(ans.Members), Ties: ans.Ties, Verdict: ans.Verdict,
+	}
+}
+
+// heard learns from any answer: the address of a member, or that another cluster has an address of this one.
+func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
+	if from.Repl != a.m.Self().Repl {
+		a.seeker.Kin.Sight(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
+		return
+	}
+	a.whenJudged(from, func(verdict belong.Verdict) {
+		if verdict.Accepts() {
+			a.greet(&from)
+		}
+	})
+}
+
+// recordMembers passes on the members of a new topology.
+func (a *memberActor) recordMembers() {
+	a.m.gate.use(func(g *gate) { g.Record(a.topo.Members) })
+	members := make([]belong.Address, len(a.topo.Members))
+	for i, m := range a.topo.Members {
+		members[i] = belong.Address{Node: m.ID, Peer: m.Peer}
+	}
+	a.seeker.Kin.Settle(a.m.Self().Repl, members)
+}
+
+// joinAddresses returns the addresses for other nodes of the servers at which this node looks for its cluster.
+func (a *memberActor) joinAddresses() []string {
+	all := make([]string, len(a.seeker.Targets))
+	for i, target := range a.seeker.Targets {
+		all[i] = config.PeerAddress(target)
+	}
+	return all
+}
+
+func listOf(members []peer.Address) []belong.Address {
+	all := make([]belong.Address, len(members))
+	for i, m := range members {
+		all[i] = belong.Address(m)
+	}
+	return all
+}
+
+func addressesOf(members []belong.Address) []peer.Address {
+	all := make([]peer.Address, len(members))
+	for i, m := range members {
+		all[i] = peer.Address(m)
+	}
+	return all
+}
+
+// storageMark returns belong.MemoryMark or 0, as the settings require.
+func storageMark(cfg *config.Config) int {
+	if cfg.InMemory() {
+		return belong.MemoryMark
+	}
+	return 0
+}

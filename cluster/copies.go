@@ -1,0 +1,189 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"duva/cluster/internal/belong"
+	"duva/cluster/internal/datadir"
+	"duva/cluster/peer"
+	"duva/persist"
+	"duva/persist/vfs"
+	"duva/raft"
+)
+
+// This file keeps copies of data directories out of the cluster. It carries out belong.Inquiry and belong.Gate.
+
+const (
+	replayTime   = 10 * time.Second      // after which an inquiry begins without the latest topology of the log
+	inquiryPause = 20 * time.Millisecond // before a further question of an inquiry
+	verdictTime  = 5 * time.Second       // the longest wait of the member actor for a pending verdict
+)
+
+// inquiry is the state of a restarted node until it knows that it is no copy.
+type inquiry struct {
+	*belong.Inquiry // nil until the replica of the meta group has applied its log
+
+	begins time.Duration // at the latest
+}
+
+// inquire begins the inquiry as soon as this node knows the members of its last run.
+func (a *memberActor) inquire() {
+	q, v := a.inquiry, &a.reports[metaGroup].View
+	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
+	if q.Inquiry != nil || replays && a.now() < q.begins {
+		return
+	}
+	var addresses []string
+	q.Inquiry, addresses = belong.Inquire(belong.Run(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
+	a.continueInquiry(q, addresses)
+}
+
+// continueInquiry acts on the verdict, or asks further addresses while there is none.
+func (a *memberActor) continueInquiry(q *inquiry, addresses []string) {
+	switch verdict := q.Verdict(); {
+	case a.inquiry != q: // it has ended, perhaps by CLUSTER RESET
+	case verdict.Accepts():
+		a.inquiry = nil
+		a.m.gate.use(func(g *gate) { g.closed = false })
+		a.publish()
+	case verdict.Refusal != "":
+		a.m.Replaced(verdict.Refusal)
+	default:
+		for _, address := range addresses {
+			a.askWho(address, func(c *belong.Contact) {
+				next := q.Answered(c)
+				if len(next) == 0 {
+					a.continueInquiry(q, nil)
+					return
+				}
+				a.later(inquiryPause, func(a *memberActor) { a.continueInquiry(q, next) })
+			})
+		}
+	}
+}
+
+// gate shares a belong.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
+type gate struct {
+	mu sync.Mutex
+	belong.Gate
+	closed bool // during the inquiry
+
+	refused sync.Once // this run has been told to stop
+}
+
+// use calls f with the lock held. f must not call the links, which call Admit with their own lock.
+func (g *gate) use(f func(*gate)) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f(g)
+}
+
+// gatekeeper is the peer.Handler of a Member.
+type gatekeeper struct{ *Member }
+
+// Admit returns the reason why the links must close a new connection of a node of this cluster, or nil. connected
+// reports whether that node has an open connection to this one already.
+func (k gatekeeper) Admit(who peer.Identity, connected bool) *peer.Refusal {
+	if self := k.Self(); who.Node == self.Node && who.Salt == self.Salt {
+		return nil
+	}
+	verdict := belong.Verdict{Pending: true}
+	var probe *belong.Probe
+	k.gate.use(func(g *gate) {
+		if !g.closed {
+			verdict, probe = g.Admit(belong.Run(who), connected, k.sys.Elapsed())
+		}
+	})
+	k.probe(probe)
+	switch {
+	case verdict.Pending:
+		return &peer.Refusal{Reason: peer.Busy, Text: "the dialled node first checks that neither node is a copy"}
+	case verdict.Refusal != "":
+		return &peer.Refusal{Reason: peer.Outdated, Text: verdict.Refusal}
+	}
+	return nil
+}
+
+// probe carries out a probe of the gate, unless it is nil.
+func (m *Member) probe(p *belong.Probe) {
+	if p == nil {
+		return
+	}
+	m.certainly(answered{func(a *memberActor) {
+		a.askWho(p.Address, func(c *belong.Contact) {
+			var copied bool
+			m.gate.use(func(g *gate) { copied = g.Probed(p, c.From, a.now()) })
+			if copied {
+				a.log.Warn("refused a process that runs on a copy of the data directory of a live node",
+					"node", idText(c.From.Node), "original", c.From.Client, "copy", p.Claimant().Client)
+			}
+		})
+	}})
+}
+
+// judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
+func (m *Member) judge(who *peer.Identity) (verdict belong.Verdict) {
+	self, run := m.self.Load(), belong.Run(*who)
+	if who.Repl != self.Repl || who.Repl == (belong.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
+		return belong.Verdict{}
+	}
+	if !m.linked.Load() {
+		return belong.Verdict{Pending: true}
+	}
+	var holds bool
+	m.gate.use(func(g *gate) { holds = g.Holds(run) })
+	if holds { // the usual case, which needs no list of connections
+		return belong.Verdict{}
+	}
+	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
+	connected := who.Node == self.Node || slices.ContainsFunc(m.links.Connections(), incoming)
+	var probe *belong.Probe
+	m.gate.use(func(g *gate) { verdict, probe = g.Judge(run, connected, m.sys.Elapsed()) })
+	m.probe(probe)
+	return verdict
+}
+
+// whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime.
+func (a *memberActor) whenJudged(who peer.Identity, then func(belong.Verdict)) {
+	var verdict belong.Verdict
+	a.when(func() bool {
+		verdict = a.m.judge(&who)
+		return !verdict.Pending
+	}, a.now()+verdictTime, func() { then(verdict) })
+}
+
+// Replaced implements peer.Handler.
+func (m *Member) Replaced(why string) {
+	m.gate.refused.Do(func() {
+		if belong.ProvesCopy(why) {
+			m.markCopy()
+		}
+		m.ports.Stop(fmt.Errorf("this node must stop: %s", why))
+	})
+}
+
+// markCopy keeps the log from starting again. The file has the id of the node, so a new log ignores it.
+func (m *Member) markCopy() {
+	err := vfs.WriteFile(m.ports.Disk, datadir.Copied, []byte(idText(m.Self().Node)))
+	if err != nil {
+		m.log.Error("the directory cannot be marked as a copy: do not start it while its original is down", "error", err)
+	}
+}
+
+// refuseCopy returns an error if markCopy has marked the log on a disk.
+func refuseCopy(disk vfs.Disk) error {
+	marked, err := vfs.ReadFile(disk, datadir.Copied, 1<<10)
+	if err != nil {
+		return nil // the inquiry decides again
+	}
+	owner, err := persist.Owner(disk)
+	if err != nil || string(marked) != idText(owner.Node) {
+		return nil
+	}
+	return fmt.Errorf("this data directory is a copy: an earlier start has found another process of the node %s. %s. "+
+		"If that process is gone for good and this one must take its place, delete the file %s",
+		marked, belong.CopyAdvice, datadir.Copied)
+}
