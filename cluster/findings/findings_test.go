@@ -86,6 +86,8 @@ var causes = []struct {
 		f.Backups.Restore = Restore{Began: 1, Ended: f.Date - 1, Problem: "no room"}
 	}},
 	{"dump-failed", "restart would lose", func(_ int, f *Facts, _ *Sample) { f.SaveFailed = true }},
+	{"files-deleted", "stored them anew", func(_ int, f *Facts, _ *Sample) { f.Disk.Deleted = true }},
+	{"files-missing", "no room", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Deleted: true, Missing: "no room"} }},
 	{"disk-full", "the server refuses writes", func(_ int, f *Facts, s *Sample) { f.Disk.Full, s[DiskFree] = true, 1e6 }},
 	{"disk-nearly-full", "only 100 MB", func(_ int, _ *Facts, s *Sample) { s[DiskFree] = 1e8 }},
 	{"disk-slow", "for up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},

@@ -104,6 +104,9 @@ func (n *Node) because() string {
 type Disk struct {
 	Flush time.Duration // the longest time that the log has waited for it within the last second, or waits now
 	Full  bool          // it has no room for the log
+
+	Deleted bool   // files of the log were deleted lately
+	Missing string // why the server cannot store them anew; "": it has
 }
 
 // rule is a row of the table of findings.
@@ -310,6 +313,8 @@ var rules = []rule{
 				found("", meaning+".")
 			}
 		}},
+	filesDeleted,
+	filesMissing,
 	{id: "disk-full", severity: Critical, rest: 5 * time.Second,
 		when:   "the disk has no room for the log",
 		advice: "Free space on the disk that has the directory dir, or enlarge it: the server then continues by itself.",

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/tether"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/keeper"
 	"duva/cluster/netio/internal/migrate"
@@ -176,5 +177,9 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 			return nil, err
 		}
 	}
-	return migrate.EnterDirectory(ctx, cfg, logged, log)
+	disk, err := migrate.EnterDirectory(ctx, cfg, logged, log)
+	if err != nil {
+		return nil, err
+	}
+	return tether.New(disk, cfg.Dir, log), nil
 }

@@ -118,6 +118,7 @@ func (a *nodeActor) sample(now, passed time.Duration, total totals, p *ProcessSt
 		w.disk = facts.Disk
 		s[findings.LogMemory] = float32(facts.Memory)
 	}
+	noteDeletions(&w.disk, n.ports.Disk)
 	s[findings.Flush] = float32(w.disk.Flush.Microseconds())
 	w.history.Skip(int(passed/tickPeriod) - 1)
 	w.history.Add(&s)
