@@ -7,6 +7,7 @@
 //	client    a client of the cluster, which follows redirections. It takes its commands from a script:
 //	          private, sharer and hoarder
 //	copier    a client with CLIENT TRACKING
+//	intrusion copies of nodes, or another cluster at the address of a server
 //	pace      the times at which clients send commands
 //	ghost     the facts that must never change
 //

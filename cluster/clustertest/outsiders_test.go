@@ -126,3 +126,20 @@ func TestScenarioANewNodePassesOverAStrangerInJoin(t *testing.T) { // cluster:I2
 		assert.Equal(t, w.servers[1].member.Self().Repl, s.member.Self().Repl)
 	})
 }
+
+// Members of an earlier release do not refuse a copy, so it must not depend on them.
+func TestScenarioACopyFindsItsOriginalByItself(t *testing.T) { // cluster:I19
+	withSnapshots := threeReplicated
+	withSnapshots.Snapshot = 64
+	for _, plan := range []Plan{threeReplicated, withSnapshots} {
+		runQuiet(t, plan, func(t *testing.T, w *World) {
+			c := w.copyOf(w.servers[0])
+			w.separate(c, w.servers[1:]...)
+			c.start()
+			w.pass(500 * time.Millisecond)
+			assert.ErrorContains(t, c.dying, "still runs at "+w.servers[0].client)
+			assert.Empty(t, c.links.outs)
+			assert.Zero(t, c.sent.messages)
+		})
+	}
+}
