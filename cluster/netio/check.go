@@ -13,11 +13,11 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/tether"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/keeper"
 	"duva/cluster/netio/internal/migrate"
 	"duva/cluster/netio/internal/restorer"
+	"duva/cluster/netio/internal/tether"
 	"duva/cluster/netio/internal/wire"
 	"duva/config"
 	"duva/persist/vfs"

@@ -69,7 +69,7 @@ var suites = []*suite{
 	{of: []string{"cluster/replica/kept.go"}, dir: "cluster/clustertest", files: "recover_test.go"},
 	{of: []string{"cluster/internal/belong"}, dir: "cluster/internal/belong", files: "*_test.go"},
 	{of: []string{"cluster/internal/belong"}, dir: "cluster/clustertest", files: "outsiders_test.go volatile_test.go found_test.go"},
-	{of: []string{"cluster/internal/tether"}, dir: "cluster/internal/tether", files: "*_test.go"},
+	{of: []string{"cluster/netio/internal/tether"}, dir: "cluster/netio/internal/tether", files: "*_test.go"},
 	{of: []string{"cluster/internal/recycle"}, dir: "cluster/internal/recycle", files: "*_test.go"},
 	{of: []string{"cluster/internal/settings"}, dir: "cluster/internal/settings", files: "*_test.go"},
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/internal/trail", files: "*_test.go"},
