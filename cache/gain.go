@@ -13,7 +13,7 @@ func (m Mebibytes) Bytes() int64 { return int64(m) << 20 }
 
 // Exceeded describes why a command or a script with this bound has failed.
 func (m Mebibytes) Exceeded() string {
-	return "it would add more than " + strconv.Itoa(int(m)) + " MiB to the keys, which is most of the free memory. " +
+	return "it would add more than " + strconv.Itoa(int(m)) + " MiB to the keys, too much for the free memory. " +
 		"Store less at once, or give the server more memory"
 }
 
@@ -121,6 +121,8 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	switch c.Cmd.Name {
 	case "copy":
 		ahead = s.weight(c.DB, &c.Keys[0], c.Now)
+	case "append": // it may move the string to more than its present memory
+		ahead = int64(meter{space: s, call: c}.length(&c.Keys[0]))
 	case "swapdb":
 		g.measureLarge(s, c.Now)
 		clear(g.large)

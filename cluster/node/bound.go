@@ -10,13 +10,16 @@ import (
 // setting that refuses those.
 const leastBound = cache.MaxReplicated
 
+// processBytes is the memory that a process needs beside its keys, for the runtime and the buffers of logs.
+const processBytes = 128 << 20
+
 // boundOf returns the most that one command or script may add to the keys of a process that uses some of its memory.
-// The rest is for the allocator, the data of the script, and the slack of cache.Gain. A limit of 0 is not known.
+// The other half is for spare capacity, garbage and the slack of cache.Gain. A limit of 0 is not known.
 func boundOf(limit, used int64) cache.Mebibytes {
 	if limit == 0 {
 		return 0
 	}
-	return cache.Mebibytes(min(max((limit-used)/3*2, leastBound)>>20, math.MaxUint32))
+	return cache.Mebibytes(min(max((limit-used-processBytes)/2, leastBound)>>20, math.MaxUint32))
 }
 
 // boundGrowth sets script.Store.Bound.
