@@ -59,7 +59,7 @@ func (s *Space) padding(c *Call) int64 {
 	return g.Most - g.Brings
 }
 
-// Gain counts the bytes that the commands of a script add to the keys, less those that they remove. Like Work it follows
+// Gain counts the bytes that a script adds to the keys, less those that it removes. Like Work it follows
 // from the content of keys alone, so all replicas end a script at the same command. A change needs a new level.
 //
 // Most scripts are too short to get near their bound, so Gain begins to count only when their work allows for a
@@ -102,8 +102,8 @@ func (g *Gain) Reset() {
 	}
 }
 
-// Do is Space.DoScripted for a write. It returns false if the script has to end. The call has then run completely or not
-// at all.
+// Do is Space.DoScripted for a write. It returns false if the script has to end. The call has then run completely or
+// not at all.
 func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	builds := cost.after != nil || cost.before != nil && len(c.Keys) > 1 || c.Cmd.Name == "move"
 	if cost.before != nil {

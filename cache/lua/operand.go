@@ -24,6 +24,8 @@ type Piece struct {
 	From  Provenance
 	Index int    // in the keys or arguments, from 1; 0: any
 	Text  string // only with FromText
+
+	Decoded bool // it is some value that cjson or cmsgpack finds in the key or argument
 }
 
 // Provenance says where a Piece comes from.
@@ -163,11 +165,28 @@ func (w *outliner) operand(e expression) Operand {
 			return w.operand(e.left).then(w.operand(e.right))
 		}
 	case *call:
-		if w.callee(e) == "table.remove" && len(e.arguments) > 0 {
+		switch name := w.callee(e); {
+		case len(e.arguments) == 0:
+		case name == "table.remove":
 			return w.element(e.arguments[0], 0)
+		case name == "cjson.decode", name == "cmsgpack.unpack":
+			return decoded(w.operand(e.arguments[0]))
 		}
 	}
 	return anything
+}
+
+// decoded returns the forms of the values in a text of JSON or MessagePack.
+func decoded(text Operand) (o Operand) {
+	for _, form := range text {
+		p := form[0]
+		if len(form) > 1 || p.Decoded || p.From != FromKeys && p.From != FromArguments {
+			return anything
+		}
+		p.Decoded = true
+		o = append(o, []Piece{p})
+	}
+	return o
 }
 
 func constantOperand(c *constant) Operand {
@@ -227,20 +246,34 @@ func (w *outliner) parameter(function *functionNode, i int, later bool) (o Opera
 // element returns the forms of the element at a position of a table; 0: of any element.
 func (w *outliner) element(table expression, at int) Operand {
 	f := w.holder(table)
-	if f == nil || f.use == leaks || w.opaque {
+	if f == nil || f.constructor == nil && w.listOf(f) == FromAnywhere {
+		return w.decodedElement(table)
+	}
+	if w.fuel -= len(f.stored); f.use == leaks || w.opaque || w.fuel <= 0 {
 		return anything
 	}
-	switch list := w.listOf(f); {
-	case list != FromAnywhere && f.use == inspects:
-		return Operand{{{From: list, Index: at}}}
-	case list != FromAnywhere && f.use == shifts:
-		return Operand{{{From: list}}}
-	case len(f.values) == 1 && f.use != shifts:
-		if constructor, ok := f.values[0].(*tableNode); ok {
-			return w.item(constructor.items, at, f.use == appends)
-		}
+	stays := f.use == inspects || f.use == appends && f.constructor.hasLiteral(at) // only nil can be replaced
+	if !stays {
+		at = 0
 	}
-	return anything
+	o := Operand{{{From: w.listOf(f), Index: at}}}
+	if f.constructor != nil {
+		o = w.item(f.constructor.items, at)
+	}
+	for i := 0; !stays && i < len(f.stored); i++ {
+		o = o.or(w.operand(f.stored[i]))
+	}
+	return o
+}
+
+// decodedElement is element for a table that the program has not built.
+func (w *outliner) decodedElement(table expression) Operand {
+	o := w.operand(table)
+	other := func(form []Piece) bool { return len(form) > 1 || !form[0].Decoded }
+	if w.mutates || w.metatables || slices.ContainsFunc(o, other) {
+		return anything
+	}
+	return o
 }
 
 // listOf returns whether a variable has the keys or the arguments of a call.
@@ -252,8 +285,8 @@ func (w *outliner) listOf(f *flow) Provenance {
 	return [...]Provenance{FromKeys, FromArguments}[f.position]
 }
 
-// item is element for a table that has the items of its constructor, and perhaps grows.
-func (w *outliner) item(items []item, at int, grows bool) Operand {
+// item is element for a table that has the items of its constructor.
+func (w *outliner) item(items []item, at int) Operand {
 	if w.fuel -= len(items); w.fuel <= 0 {
 		return anything
 	}
@@ -264,16 +297,18 @@ func (w *outliner) item(items []item, at int, grows bool) Operand {
 			at = 0
 		}
 	}
-	switch {
-	case grows && (at == 0 || at > len(items) || !isLiteral(items[at-1].value)): // only nil can be replaced
-		return anything
-	case at == 0:
+	if at == 0 {
 		return list.ArgumentsFrom(0)
 	}
 	return list.Argument(at - 1)
 }
 
-func isLiteral(e expression) bool {
-	_, ok := literal(e)
+// hasLiteral reports whether a constructor, which may be nil, is a list with a constant string at a position.
+func (t *tableNode) hasLiteral(at int) bool {
+	keyed := func(i item) bool { return i.key != nil }
+	if t == nil || at == 0 || at > len(t.items) || slices.ContainsFunc(t.items, keyed) {
+		return false
+	}
+	_, ok := literal(t.items[at-1].value)
 	return ok
 }

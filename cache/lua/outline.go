@@ -65,6 +65,7 @@ type outliner struct {
 	joins   int
 
 	metatables bool // it may give operators another meaning
+	mutates    bool // it may store into a table that it has not built itself
 
 	fuel, depth int // see enter
 }
@@ -73,8 +74,11 @@ type outliner struct {
 type flow struct {
 	alias  string       // it never changes, and stands for this result of outliner.name
 	values []expression // that are assigned to it
+	stored []expression // that are put into its table
 	use    use          // the most intrusive one
 	list   Provenance   // only for KEYS and ARGV
+
+	constructor *tableNode // it never changes, and has the table of this constructor; may be nil
 
 	callers    []Site // that call it
 	registered bool   // the server calls it with keys and arguments
@@ -92,7 +96,7 @@ type use uint8
 const (
 	inspects use = iota // it reads or calls it
 	appends             // it sets the first element that is nil
-	shifts              // it removes an element
+	shifts              // it sets or moves any element
 	leaks               // anything may happen to it
 )
 
@@ -238,6 +242,7 @@ func (w *outliner) declare(v *variable, value expression) {
 	f.values = append(f.values, value)
 	if !v.assigned {
 		f.alias = w.name(value)
+		f.constructor, _ = value.(*tableNode)
 		if function, ok := value.(*functionNode); ok {
 			w.routines[function] = f
 		}
@@ -253,14 +258,25 @@ func (w *outliner) assign(target, value expression) {
 		f := w.flowOf(t.variable)
 		f.values, f.use = append(f.values, value), leaks
 	case *index:
+		w.stores(t.object, value)
+		w.expressions(t.key)
 		if w.followsLast(t) {
 			w.uses(t.object, appends)
 		} else {
-			w.expressions(t.object, t.key)
+			w.uses(t.object, shifts)
 		}
 	default:
 		w.expressions(t)
 	}
+}
+
+// stores notes that a value is put into a table.
+func (w *outliner) stores(table, value expression) {
+	f := w.holder(table)
+	if f != nil {
+		f.stored = append(f.stored, value)
+	}
+	w.mutates = w.mutates || f == nil || f.constructor == nil
 }
 
 // followsLast reports whether an expression is t[#t + 1].
@@ -301,15 +317,13 @@ func (w *outliner) expressions(list ...expression) {
 // uses visits an expression whose value is used in a certain way.
 func (w *outliner) uses(e expression, how use) {
 	if f := w.holder(e); f != nil {
-		if min(f.use, how) == appends && max(f.use, how) == shifts {
-			how = leaks
-		}
 		f.use = max(f.use, how)
 		return
 	}
 	if name := w.name(e); name != "" {
 		w.opaque = w.opaque || runsCommand(name) || slices.Contains(gateways, name)
 		w.metatables = w.metatables || w.opaque || strings.HasSuffix(name, "metatable")
+		w.mutates = w.mutates || name == "table" || name == "table.insert" || name == "rawset"
 		return
 	}
 	switch e := e.(type) {
@@ -372,6 +386,10 @@ func (w *outliner) call(c *call, dropped bool) {
 	switch f := w.holder(c.function); {
 	case runsCommand(name):
 		w.sites = append(w.sites, site)
+	case name == "table.insert" && endsOpen(arguments):
+		w.stores(arguments[0], unknown{})
+	case name == "table.insert" && len(arguments) > 0:
+		w.stores(arguments[0], arguments[len(arguments)-1])
 	case f != nil && c.method == "":
 		f.callers = append(f.callers, site)
 	default:
@@ -415,6 +433,7 @@ func useOfFirst(name string, arguments []expression) use {
 		if len(arguments) == 2 && !endsOpen(arguments) {
 			return appends
 		}
+		return shifts
 	}
 	return leaks
 }

@@ -27,6 +27,6 @@
 //
 // # Before a run
 //
-// The syntax tree shows what a script may do: see facts.go. From that and the arguments follow the [Needs] of a call, and
-// whether it is [Unbounded]. Whatever the tree leaves open counts as possible, so an obscure script is only slower.
+// The syntax tree shows what a script may do: see facts.go. From that and the arguments follow the [Needs] of a call,
+// and whether it is [Unbounded]. Whatever the tree leaves open counts as possible, so an obscure script is only slower.
 package script

@@ -236,7 +236,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else {
 		results, err = e.state.Run(script.program, uint32(c.Seed>>32), e.budget(), e.prepare)
 	}
-	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the work of the reply depends on the client
+	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
 	from := c.Reply.Mark()
 	if err != nil {
 		c.Reply.Error(cmp.Or(e.tooNew, failure(err.(*lua.Error), script.Digest)))

@@ -54,7 +54,7 @@ func (f *facts) addName(form []lua.Piece, site lua.Site) {
 	case len(form) == 1 && first.From == lua.FromText:
 		count, more := site.Count()
 		f.habits |= habitsOf(f.store.Table.Lookup([]byte(first.Text)), more || count > plainSet)
-	case len(form) > 1 || first.Index == 0:
+	case len(form) > 1 || first.Index == 0 || first.Decoded:
 		f.habits = allHabits
 	default:
 		f.named = append(f.named, form)

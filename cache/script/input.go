@@ -1,6 +1,7 @@
 package script
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ func inputOf(args [][]byte) input {
 
 // knows reports whether the values of a piece can be listed.
 func (in input) knows(p lua.Piece) bool {
-	return p.From == lua.FromText || p.From != lua.FromAnywhere && !in.unknown
+	return p.From == lua.FromText || p.From != lua.FromAnywhere && !p.Decoded && !in.unknown
 }
 
 // elements returns the keys or arguments for which a piece may stand.
@@ -52,6 +53,9 @@ func (in input) mayBe(o lua.Operand, words ...string) bool {
 
 // spells is mayBe for one form and a word of less than 64 bytes.
 func (in input) spells(form []lua.Piece, word string) bool {
+	if len(form) == 1 && form[0].Decoded && !in.unknown {
+		return slices.ContainsFunc(in.elements(form[0]), func(text []byte) bool { return mayEncode(text, word) })
+	}
 	ends := uint64(1) // has a bit for each length of a prefix that the pieces so far may spell
 	for _, p := range form {
 		starts := ends
@@ -63,6 +67,17 @@ func (in input) spells(form []lua.Piece, word string) bool {
 		}
 	}
 	return ends>>len(word)&1 != 0
+}
+
+// mayEncode reports whether a text of JSON or MessagePack may have a word of letters as a value. Both keep letters as
+// they are, unless JSON writes them as \u0041 and so on.
+func mayEncode(text []byte, word string) bool {
+	for i := 0; i+len(word) <= len(text); i++ {
+		if text[i]|0x20 == word[0] && cache.Is(text[i:i+len(word)], word) {
+			return true
+		}
+	}
+	return bytes.Contains(text, []byte(`\u00`))
 }
 
 // prefixes returns a bit for each length of a prefix of a word that a piece may be.
@@ -90,7 +105,7 @@ const (
 
 // values appends all strings that an operand may be, and reports whether they are known.
 func (in input) values(all []string, o lua.Operand) (_ []string, known bool) {
-	bytes := 0
+	size := 0
 	for _, form := range o {
 		texts := []string{""}
 		for _, p := range form {
@@ -104,8 +119,8 @@ func (in input) values(all []string, o lua.Operand) (_ []string, known bool) {
 			var longer []string
 			for _, text := range texts {
 				for _, part := range parts {
-					bytes += len(text) + len(part)
-					if bytes > mostValueBytes || len(all)+len(longer) >= mostValues {
+					size += len(text) + len(part)
+					if size > mostValueBytes || len(all)+len(longer) >= mostValues {
 						return nil, false
 					}
 					longer = append(longer, text+string(part))

@@ -69,7 +69,8 @@ func queryOf(site lua.Site) (q query, asks bool) {
 
 // literals returns the forms that are constant strings.
 func literals(o lua.Operand) lua.Operand {
-	return slices.DeleteFunc(slices.Clone(o), func(f []lua.Piece) bool { return len(f) > 1 || f[0].From != lua.FromText })
+	computed := func(form []lua.Piece) bool { return len(form) > 1 || form[0].From != lua.FromText }
+	return slices.DeleteFunc(slices.Clone(o), computed)
 }
 
 // mayHave reports whether the command may have a number of words.

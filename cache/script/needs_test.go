@@ -41,12 +41,14 @@ var examplesOfNeeds = []struct{ text, want string }{
 	{`local function f(c) return redis.call('publish', c, 'x') end f('a') return pcall(f, 'b')`, "*"},
 	{`local function f(...) return redis.call('publish', arg[1], 'x') end return f('a')`, "*"},
 	{`local t = {'sadd', 's'} t[#t + 1] = 1 table.insert(t, 2) return redis.call(unpack(t))`, ""},
-	{`local t = {'publish', KEYS[2]} t[#t + 1] = 'a' t[#t + 1] = 'x' return redis.call(unpack(t))`, "*"},
-	{`local t = {'set', 'a', 'x'} t[1] = 'publish' return redis.call(unpack(t))`, allNeeds},
-	{`local t = {'a', 'x'} table.insert(t, 1, 'publish') return redis.call(unpack(t))`, allNeeds},
+	{`local t = {'publish', KEYS[2]} t[#t + 1] = 'a' t[#t + 1] = 'x' return redis.call(unpack(t))`, "a publish x"},
+	{`local t = {'set', 'a', 'x'} t[1] = 'publish' return redis.call(unpack(t))`, "a publish set x"},
+	{`local t = {'a', 'x'} table.insert(t, 1, 'publish') return redis.call(unpack(t))`, "a publish x"},
+	{`local t = {'set', 'a', 'x'} rawset(t, 1, 'publish') return redis.call(unpack(t))`, allNeeds},
+	{`local t = {'set', 'a', 'x'} local u = t u[1] = 'publish' return redis.call(unpack(t))`, allNeeds},
 	{`local t = {key = 'publish', other = 'set'} return redis.call(t[KEYS[1]], 'a', 'x')`, "a"},
 	{`table.remove(ARGV, 1) return redis.call('publish', ARGV[1], 'x')`, "GET PUBLISH news"},
-	{`local list = ARGV list[2] = 'b' return redis.call('publish', ARGV[2], 'x')`, "*"},
+	{`local list = ARGV list[2] = 'b' return redis.call('publish', ARGV[2], 'x')`, "GET PUBLISH b news"},
 	{`local t = setmetatable({}, {__concat = function() return 'publish' end})
 		return redis.call('z' .. t, 'a', 'x')`, "a"},
 	{`return ({redis.call})[1]('publish', 'a', 'x')`, allNeeds},
@@ -84,6 +86,25 @@ func TestACallNeedsAllFactsThatItMayUse(t *testing.T) {
 		library, err := store.Library([]byte(f + rest))
 		require.NoError(t, err)
 		assert.Equal(t, want, showNeeds(library.Functions[0].Needs(exampleCall)), rest)
+	}
+}
+
+func TestDecodedCommandsNeedOnlyWhatTheirTextMayName(t *testing.T) {
+	const text = "local r = {} for i, c in ipairs(cjson.decode(ARGV[1])) do %s r[i] = redis.call(unpack(c)) end"
+	store := NewStore(newTable())
+	store.InfoWords = []string{"default", "memory"}
+	for _, tt := range []struct{ change, commands, want string }{
+		{"", `[["set","a","x"]]`, ""},
+		{"", `[["PubLish","a","x"]]`, "*"},
+		{"", `[["\u0069nfo"]]`, allNeeds},
+		{"c[1] = 'info'", `[["set"]]`, allNeeds},
+		{"table.insert(c, 1, 'info')", `[["set"]]`, allNeeds},
+		{"pcall(table.insert, c, 1, 'info')", `[["set"]]`, allNeeds},
+		{"r[1] = c r[1][1] = 'info'", `[["set"]]`, allNeeds},
+	} {
+		s, err := store.Load(fmt.Appendf(nil, text, tt.change))
+		require.NoError(t, err)
+		assert.Equal(t, tt.want, showNeeds(s.Needs(bytes.Fields([]byte("EVAL text 0 "+tt.commands)))), "%v", tt)
 	}
 }
 

@@ -60,7 +60,8 @@ func TestScenarioAScriptCountsAnyNumberOfChannelsHoweverItNamesThem(t *testing.T
 			} {
 				for _, s := range w.servers {
 					text := "redis.call('DEL', KEYS[1]) return redis.call('INCRBY', KEYS[1], " + tt.count + ")"
-					require.Equal(t, fmt.Sprint(":", tt.want), w.talk(s).do("EVAL", text, "1", "n", "PUBLISH", "7"), text)
+					reply := w.talk(s).do("EVAL", text, "1", "n", "PUBLISH", "7")
+					require.Equal(t, fmt.Sprint(":", tt.want), reply, text)
 					require.Equal(t, fmt.Sprintf(`"%d"`, tt.want), w.talk(leader).say("GET n"), text)
 				}
 			}

@@ -41,7 +41,8 @@ func TestACommandBeyondTheBoundChangesNoReplica(t *testing.T) {
 			call.Keys, c.Batch.Whole = nil, whole
 			keys, _ := call.Cmd.CountKeys(call.Args)
 			for i := range keys {
-				call.Keys = append(call.Keys, leader.executor.space.Layout().Key(call.Args[call.Cmd.KeyAt(call.Args, i)]))
+				name := call.Args[call.Cmd.KeyAt(call.Args, i)]
+				call.Keys = append(call.Keys, leader.executor.space.Layout().Key(name))
 			}
 			leader.add(c)
 			leader.drain(follower)
