@@ -56,3 +56,9 @@ func TestAScriptMayRewriteMoreThanItsBound(t *testing.T) {
 		assert.Equal(t, "$4\r\ndone\r\n", reply, body)
 	}
 }
+
+func TestAScriptFromALogIgnoresTheBoundOfItsReplica(t *testing.T) {
+	_, s := repeatWithin("0", "")
+	s.store.Logged.Store(true)
+	assert.Equal(t, ":3000001\r\n", s.eval(2, "return redis.call('SETRANGE', 'text', 3e6, 'x')", "0"))
+}
