@@ -82,8 +82,8 @@ type store struct {
 	changes uint64 // see Stats.Changes
 	wiped   bool   // see Space.TakeWiped
 
-	flushedAt atomic.Int64 // see Space.TakeFlush
-	fetched   byte         // prevents the compiler from removing the reads of fetch
+	flushedAt *atomic.Int64 // see Space.TakeFlush; a pointer, because retire copies the store
+	fetched   byte          // prevents the compiler from removing the reads of fetch
 
 	watcher  Watcher // nil: none
 	origins  Origins // nil: none
@@ -142,6 +142,7 @@ func newStore(l *Layout, shards []*shard) *store {
 	st := &store{layout: l, shards: shards, indexKey: l.HashKey, maxDepth: maxDepth, encodings: defaultEncodings}
 	st.slabs.Init(st.recordMoved)
 	st.containers = newContainers(st)
+	st.flushedAt = new(atomic.Int64)
 	return st
 }
 

@@ -22,7 +22,7 @@ func (s *Space) TakeWiped() bool {
 
 // noteFlush records that a command has deleted all keys of a database, a shard or a slot.
 func (s *Space) noteFlush(c *Call) {
-	latest := &s.stores[0].flushedAt
+	latest := s.stores[0].flushedAt
 	latest.Store(max(latest.Load(), c.Now))
 }
 

@@ -56,7 +56,7 @@ type query struct {
 func queryOf(site lua.Site) (q query, asks bool) {
 	q.name = site.Argument(0)
 	in := input{unknown: true}
-	if site.Dropped && !in.mayBe(literals(q.name), "pubsub", "info", "lastsave") { // they fail below listenersLevel
+	if site.Dropped && !in.mayBe(constantForms(q.name), "pubsub", "info", "lastsave") { // they fail below listenersLevel
 		return q, false
 	}
 	if !in.mayBe(q.name, countingCommands...) && !in.mayBe(q.name, describingCommands...) {
@@ -67,8 +67,8 @@ func queryOf(site lua.Site) (q query, asks bool) {
 	return q, true
 }
 
-// literals returns the forms that are constant strings.
-func literals(o lua.Operand) lua.Operand {
+// constantForms returns the forms that are constant strings.
+func constantForms(o lua.Operand) lua.Operand {
 	computed := func(form []lua.Piece) bool { return len(form) > 1 || form[0].From != lua.FromText }
 	return slices.DeleteFunc(slices.Clone(o), computed)
 }
