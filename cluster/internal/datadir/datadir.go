@@ -98,6 +98,7 @@ var Files = []File{
 	{Libraries, member, false, "a copy of the cluster's function libraries"},
 	{Schemas, member, false, "a copy of the cluster's index definitions"},
 	{Settings, member, false, "a copy of a replicated cluster's shared settings"},
+	{"outvoted", member, false, "the keys of replicas before their repair"},
 	{Door, member, false, "the key of the cluster port"},
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},

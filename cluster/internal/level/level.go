@@ -121,8 +121,6 @@ const (
 const (
 	Rehearsals = 7 // an entry states which rows a SORT in a script or a transaction may take for absent
 
-	Identities = 7 // a node can tell another from a copy of it
-
 	Repairs = 7 // replicas compare their digests regularly, and one that differs from the majority is rebuilt
 
 	Bounds = 7 // an entry states how much one of its commands may add to the keyspace

@@ -19,7 +19,8 @@ func BenchmarkDigests(b *testing.B) {
 	const batches, batchKeys = 100, 10_000
 	const fill = `local v = string.rep('v', 64) for i = 1, ARGV[2] do redis.call('SET', ARGV[1] .. ':' .. i, v) end`
 	d := deployDuva(b, "replicated", []string{"--storage", "memory"})
-	b.ReportMetric(d.coreShare(func() { time.Sleep(20 * time.Second) }), "%core-empty")
+	d.awaitComparisons()
+	b.ReportMetric(d.coreShare(d.awaitComparisons), "%core-empty")
 	for i := range batches {
 		v, err := proctest.Ask(d.addresses[0], "EVAL", fill, "0", strconv.Itoa(i), strconv.Itoa(batchKeys))
 		require.NoError(b, err)
@@ -43,7 +44,8 @@ func (d *deployment) coreShare(wait func()) float64 {
 func (d *deployment) awaitComparisons() {
 	field := regexp.MustCompile(`replica_digests:\d+`)
 	digests := func() string { return field.FindString(textOf(d.addresses[0], "INFO", "duva")) }
-	for before, end := digests(), time.Now().Add(5*time.Minute); digests() == before; time.Sleep(time.Second) {
+	pace := time.Tick(time.Second) // more questions would add to the measured time
+	for before, end := digests(), time.Now().Add(5*time.Minute); digests() == before; <-pace {
 		require.True(d.t, time.Now().Before(end), "no comparison begins")
 	}
 }
