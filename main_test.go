@@ -136,7 +136,7 @@ var rooms = []room{
 	{dir: "cluster/topology", may: []string{"cache", "cluster/internal/level", "raft"}, core: true, pure: true, why: "the state on which all members agree: equal entries must give equal states"},
 	{dir: "cluster/internal/belong", may: []string{"raft", "cluster/topology"}, core: true,
 		why: "decides who belongs to a cluster; asks no node"},
-	{dir: "cluster/netio/internal/tether", may: []string{"persist/vfs", "cluster/internal/datadir"},
+	{dir: "cluster/netio/internal/tether", may: []string{"persist", "persist/vfs", "cluster/internal/datadir"},
 		why: "stores deleted files anew; does not know their content"},
 	{dir: "cluster/peer", may: []string{"cluster/internal/belong", "cluster/internal/level", "cluster/internal/bulk", "cluster/internal/recycle",
 		"raft"}, core: true, why: "frames, messages and handshakes between nodes; sockets are in netio"},

@@ -101,6 +101,18 @@ func readSuper(disk vfs.Disk) (s super, bad int, err error) {
 		return s, 0, err
 	}
 	defer f.Close()
+	return readSlots(f)
+}
+
+// SameLife reports whether two superblocks are readable, and were last written by the same life of the same log.
+func SameLife(a, b io.ReaderAt) bool {
+	x, badX, errX := readSlots(a)
+	y, badY, errY := readSlots(b)
+	return errX == nil && errY == nil && badX < 2 && badY < 2 && x.id == y.id && x.life == y.life && x.boot == y.boot
+}
+
+// readSlots is readSuper for an open file.
+func readSlots(f io.ReaderAt) (s super, bad int, err error) {
 	var p [2 * blockBytes]byte
 	n, err := f.ReadAt(p[:], 0)
 	if err != nil && err != io.EOF {

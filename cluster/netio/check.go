@@ -177,9 +177,9 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 			return nil, err
 		}
 	}
-	disk, err := migrate.EnterDirectory(ctx, cfg, logged, log)
+	diskAt, err := migrate.EnterDirectory(ctx, cfg, logged, log)
 	if err != nil {
 		return nil, err
 	}
-	return tether.New(disk, cfg.Dir, log), nil
+	return tether.New(diskAt, cfg.Dir, log), nil
 }

@@ -170,8 +170,9 @@ func allowsDatabase(cfg *config.Config, db int) error {
 }
 
 // EnterDirectory takes over the append-only files of Redis if that is due, and warns of files that the server leaves out. It returns the
-// disk for the server's files. For logged see CheckDirectory.
-func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) (vfs.Disk, error) {
+// disk for the server's files, as a function of the path to which the directory may move. For logged see CheckDirectory.
+func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
+	log *slog.Logger) (func(dir string) vfs.Disk, error) {
 	if err := noteBackup(cfg, logged); err != nil {
 		return nil, err
 	}
@@ -193,7 +194,10 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 		t.dump = stamp
 		_ = t.write(cfg.Dir) // without the note, a later start warns and keeps a copy in vain
 	}
-	return keepRedisDumps(cfg, t.dump, log), nil
+	name := cfg.DBFilename
+	return func(dir string) vfs.Disk {
+		return keepRedisDumps(&config.Config{Dir: dir, DBFilename: name}, t.dump, log)
+	}, nil
 }
 
 const (

@@ -15,23 +15,27 @@ import (
 
 // Disk is a vfs.Disk of the operating system that restores deleted files. Any goroutine may use it.
 //
-// The order of its locks is restoring, then that of a file, then mu.
+// The order of its locks is restoring, then that of a file, then mu, then that of home.
 type Disk struct {
-	vfs.Disk
-	top string
-	log *slog.Logger
+	vfs.Disk // home
+	home     *home
+	top      string // the path of the directory at the start
+	log      *slog.Logger
 
 	mu    sync.Mutex       // also held while the name of a tethered file changes
 	files map[string]*file // nil: the log is closed
 
 	restoring sync.Mutex
 	unlock    func() error // of lockName; nil: this process does not have that lock
+	unlockDir func()       // of a directory that was taken over; the process keeps that lock, as it does the first
+	inherited []string     // the vital files that were in that directory, until the repair is complete
 	loss      atomic.Pointer[loss]
 }
 
-// New returns a Disk over one whose files are in the directory top.
-func New(disk vfs.Disk, top string, log *slog.Logger) *Disk {
-	return &Disk{Disk: disk, top: top, log: log}
+// New returns a Disk for the directory top. diskAt returns the disk below it, at first and after each move.
+func New(diskAt func(dir string) vfs.Disk, top string, log *slog.Logger) *Disk {
+	h := &home{diskAt: diskAt, log: log, path: top, disk: diskAt(top)}
+	return &Disk{Disk: h, home: h, top: top, log: log, unlockDir: func() {}}
 }
 
 // vital reports whether a file belongs to the log. Unfinished files and those that were set aside do not.
@@ -83,11 +87,25 @@ func (d *Disk) Open(name string, mode vfs.Mode) (opened vfs.File, err error) {
 		if creates {
 			opened, err = d.create(name)
 		} else {
-			opened, err = f.open(d.Disk, mode)
+			opened, err = f.open(d.home, mode)
 		}
 		return err
 	})
 	return opened, err
+}
+
+// OpenNew implements vfs.Disk.
+func (d *Disk) OpenNew(name, model string) (created vfs.File, err error) {
+	err = d.insist(".", func() error {
+		created, err = d.Disk.OpenNew(name, model)
+		return err
+	})
+	return created, err
+}
+
+// MakeDir implements vfs.Disk.
+func (d *Disk) MakeDir(dir string) error {
+	return d.insist(".", func() error { return d.Disk.MakeDir(dir) })
 }
 
 // create creates a tethered file.
@@ -139,6 +157,9 @@ func (d *Disk) put(name string, f *file) (unused *file) {
 func (d *Disk) Rename(from, to string) error {
 	switch f, open := d.find(from); {
 	case f != nil:
+		if d.lost(f) { // an outdated copy may have its name
+			d.restore()
+		}
 		return d.insist(path.Dir(from), func() error { return d.rename(from, to) })
 	case open && tethered(to):
 		return d.rename(from, to)

@@ -33,7 +33,7 @@ func locked(t *testing.T, names ...string) (d *Disk, plain *fillable, unlock fun
 		require.NoError(t, plain.MakeDir(filepath.Dir(name)))
 		require.NoError(t, vfs.WriteFile(plain, name, []byte(name)))
 	}
-	d = New(plain, top, slog.New(slog.DiscardHandler))
+	d = New(func(string) vfs.Disk { return plain }, top, slog.New(slog.DiscardHandler))
 	unlock, err := d.Lock(lockName)
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, unlock()) })
@@ -117,7 +117,7 @@ func TestASingleMarkMayBeDeleted(t *testing.T) {
 	d.restore()
 	deleted, _ := d.Loss()
 	assert.False(t, deleted)
-	assert.True(t, d.lacks("had-password"))
+	assert.True(t, lacks(plain, "had-password"))
 }
 
 func TestFilesWaitForTheLockAndForRoom(t *testing.T) {
@@ -126,7 +126,7 @@ func TestFilesWaitForTheLockAndForRoom(t *testing.T) {
 		d.restore()
 		deleted, err := d.Loss()
 		assert.True(t, deleted)
-		assert.Equal(t, err != nil, d.lacks("super"))
+		assert.Equal(t, err != nil, lacks(plain, "super"))
 		return err
 	}
 	d.restoring.Lock()

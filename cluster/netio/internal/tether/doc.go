@@ -5,8 +5,15 @@
 // one, and when the log is closed. It copies a missing file from its descriptor, and moves the open handles to the
 // copy. The users of the Disk only notice a delay.
 //
-//	disk := tether.New(vfs.OS(dir), dir, logger)
+//	disk := tether.New(vfs.OS, dir, logger)
 //	log, report, err := persist.Open(disk, options)
+//
+// # Moves and copies
+//
+// Files and the directory are known by their inodes. If the directory is moved, the Disk follows it, provided that it
+// is the working directory of the process. A file whose name leads to a copy counts as deleted, if the superblock there
+// is of the present life of the log: then the copy has nothing that the server lacks. Any other log stays untouched,
+// and operations fail until it is gone.
 //
 // # Limits
 //

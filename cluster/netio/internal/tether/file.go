@@ -1,6 +1,8 @@
 package tether
 
 import (
+	"io/fs"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -16,11 +18,20 @@ type file struct {
 	handles []*handle
 }
 
+// displaced reports whether the name of the file leads to nothing, or to another file. The caller holds mu.
+func (f *file) displaced(h *home) bool {
+	content, needed := f.content.(inode)
+	return needed && elsewhere(content, filepath.Join(h.locate().path, f.name))
+}
+
 // open opens the file by its name.
-func (f *file) open(disk vfs.Disk, mode vfs.Mode) (vfs.File, error) {
+func (f *file) open(h *home, mode vfs.Mode) (vfs.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	opened, err := disk.Open(f.name, mode)
+	if f.displaced(h) {
+		return nil, &fs.PathError{Op: "open", Path: f.name, Err: fs.ErrNotExist}
+	}
+	opened, err := h.Open(f.name, mode)
 	if err != nil {
 		return nil, err
 	}

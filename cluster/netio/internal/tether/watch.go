@@ -3,10 +3,8 @@ package tether
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"runtime"
 	"slices"
@@ -15,6 +13,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/datadir"
+	"duva/persist/vfs"
 )
 
 const (
@@ -46,10 +45,13 @@ func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	}
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
+	if err := d.home.settle(d.home.locate().path); err != nil {
+		return nil, errors.Join(err, unlock())
+	}
 	d.mu.Lock()
 	d.unlock, d.files = unlock, map[string]*file{}
 	d.mu.Unlock()
-	d.tetherAll(".")
+	d.tetherAll()
 	stop := make(chan struct{})
 	go d.watch(stop)
 	return sync.OnceValue(func() error {
@@ -59,14 +61,24 @@ func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	}), nil
 }
 
-// tetherAll tethers the existing files below a directory. The log reports those that it needs and cannot read.
-func (d *Disk) tetherAll(dir string) {
-	all, _ := d.Disk.List(dir)
+// namesIn lists the files in a directory, and in those of the log below it.
+func namesIn(disk vfs.Disk, dir string) (names []string) {
+	all, _ := disk.List(dir)
 	for _, info := range all {
 		switch name := path.Join(dir, info.Name); {
 		case name == datadir.Log || name == datadir.Snap || dir == datadir.Snap && info.Dir:
-			d.tetherAll(name)
-		case !info.Dir && tethered(name):
+			names = append(names, namesIn(disk, name)...)
+		case !info.Dir:
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// tetherAll tethers the existing files. The log reports those that it needs and cannot read.
+func (d *Disk) tetherAll() {
+	for _, name := range namesIn(d.Disk, ".") {
+		if tethered(name) {
 			if f, err := d.tether(name, name); err == nil {
 				d.keep(f)
 			}
@@ -85,6 +97,7 @@ func (d *Disk) releaseAll() error {
 	for _, f := range files {
 		f.release()
 	}
+	d.home.leave()
 	return d.releaseLock()
 }
 
@@ -117,16 +130,21 @@ func (d *Disk) restore() (owned bool) {
 	}
 	missing := d.missing()
 	_, failed := d.Loss()
-	if failed == nil && !d.lacks(lockName) && !slices.ContainsFunc(missing, func(f *file) bool { return vital(f.name) }) {
+	harmed := lacks(d.Disk, lockName) || slices.ContainsFunc(missing, func(f *file) bool { return vital(f.name) })
+	if failed == nil && !harmed {
 		return true
 	}
 	if failed == nil {
 		d.log.Error("files of the log were deleted, so the server stores them anew: keep cleaning jobs out of dir",
-			"dir", d.top, "files", len(missing))
+			"dir", d.home.locate().path, "files", len(missing))
 	}
-	err := d.lockAgain()
+	err := d.reclaim()
+	missing = d.missing() // in the directory that the server has now
 	for i := 0; i < len(missing) && d.unlock != nil; i++ {
 		err = cmp.Or(err, d.store(missing[i]))
+	}
+	if err == nil {
+		err = d.dropOutdated()
 	}
 	d.loss.Store(&loss{time.Now(), err})
 	if err == nil {
@@ -138,36 +156,28 @@ func (d *Disk) restore() (owned bool) {
 	return d.unlock != nil
 }
 
-// missing returns the deleted files. The superblock precedes the segments, so a start after a crash misses them.
+// missing returns the lost files. The superblock precedes the segments, so a start after a crash misses them.
 func (d *Disk) missing() []*file {
 	d.mu.Lock()
 	all := slices.Collect(maps.Values(d.files))
 	d.mu.Unlock()
-	all = slices.DeleteFunc(all, func(f *file) bool {
-		lacking := d.lacks(f.name)
-		present, _ := d.find(f.name) // afterwards, because the server may have removed it meanwhile
-		return !lacking || present != f
-	})
+	all = slices.DeleteFunc(all, func(f *file) bool { return !d.lost(f) })
 	slices.SortFunc(all, func(a, b *file) int { // the top directory, then the segments, then the snapshots
 		return cmp.Or(strings.Count(a.name, "/")-strings.Count(b.name, "/"), strings.Compare(a.name, b.name))
 	})
 	return all
 }
 
-func (d *Disk) lacks(name string) bool {
-	_, err := d.Disk.Stat(name)
-	return errors.Is(err, fs.ErrNotExist)
+// lost reports whether somebody else has deleted or replaced a file.
+func (d *Disk) lost(f *file) bool {
+	f.mu.RLock()
+	displaced := f.displaced(d.home)
+	f.mu.RUnlock()
+	present, _ := d.find(f.name) // afterwards, because the server may have removed it meanwhile
+	return displaced && present == f
 }
 
-// lockAgain locks the directory, which another server may have found empty. It creates it if necessary.
-func (d *Disk) lockAgain() error {
-	_ = d.releaseLock() // its file is probably deleted
-	err := os.MkdirAll(d.top, 0o700)
-	if err == nil {
-		d.unlock, err = d.Disk.Lock(lockName)
-	}
-	if err != nil {
-		return fmt.Errorf("take the directory back: %w", err)
-	}
-	return nil
+func lacks(disk vfs.Disk, name string) bool {
+	_, err := disk.Stat(name)
+	return errors.Is(err, fs.ErrNotExist)
 }
