@@ -23,6 +23,9 @@ const (
 	// snapshot replaces one of them. Until then a start applies the same entries, and its owner calls Keep again.
 	keptList = "kept"
 
+	// timeMark begins the name in a line without a file. It records a Keep whose files a later one may take over.
+	timeMark = "at-"
+
 	maxKeptList = 64 << 20 // bytes; a longer list counts as empty
 )
 
@@ -40,6 +43,7 @@ func (l *Log) Keep(at int64) {
 	k := &l.kept
 	k.changed = true
 	keep := func(name string) { k.since[name] = max(k.since[name], at) }
+	keep(fmt.Sprint(timeMark, at))
 	for _, seg := range l.segments {
 		if l.pinned(seg) {
 			keep(segmentName(seg.number))

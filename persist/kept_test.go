@@ -52,6 +52,19 @@ func TestKeptFilesOutlastSnapshotsAndStartsUntilTheirRelease(t *testing.T) {
 	assert.Error(t, err)
 }
 
+func TestTheTimesOfFlushesThatShareTheirFilesAreAllKnown(t *testing.T) {
+	disk, y := newSim(), newToy(1)
+	l, _ := open(t, disk, small(1))
+	flush(t, l, y.create(9), y.add("a"))
+	compact(t, l, y)
+	flush(t, l, y.add("flush"))
+	l.Keep(7)
+	l.Keep(8)
+	compact(t, l, y)
+	a, _ := inspect(t, disk)
+	assert.Equal(t, []int64{7, 8}, a.Kept)
+}
+
 func TestKeptFilesYieldToAShortDisk(t *testing.T) {
 	disk, l := keptLog(t)
 	l.Measure(100 * blockBytes)

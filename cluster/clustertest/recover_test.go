@@ -92,8 +92,24 @@ func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
 	}
 }
 
-// recoveredValues runs --recover on copies of all disks.
+func TestTheReportHasEachFlushOfAScript(t *testing.T) {
+	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
+		for range 2 {
+			require.Equal(t, "+OK", w.talk(w.servers[0]).say("EVAL return(redis.call('FLUSHALL')) 0"))
+			w.pass(2 * time.Second)
+		}
+		_, report := w.runRecovery(t)
+		require.Equal(t, 2, strings.Count(report, "A flush deleted keys"), report)
+	})
+}
+
 func (w *World) recoveredValues(t *testing.T, flags ...string) map[string]string {
+	file, _ := w.runRecovery(t, flags...)
+	return lastingValues(t, file)
+}
+
+// runRecovery runs --recover on copies of all disks, and returns the file and the report.
+func (w *World) runRecovery(t *testing.T, flags ...string) ([]byte, string) {
 	dir := t.TempDir()
 	defer os.RemoveAll(dir)
 	for _, s := range w.servers {
@@ -114,7 +130,7 @@ func (w *World) recoveredValues(t *testing.T, flags ...string) map[string]string
 	require.True(t, complete, report.String())
 	file, err := os.ReadFile(cfg.Recovery.Out)
 	require.NoError(t, err)
-	return lastingValues(t, file)
+	return file, report.String()
 }
 
 func (w *World) leadersValues(t *testing.T) map[string]string {

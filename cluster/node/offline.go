@@ -23,7 +23,7 @@ type Shape struct {
 type Offline struct {
 	node     *Node
 	shard    int
-	applying lastOpened
+	applying offlineWitness
 	panicked chan error // has room for the first panic
 }
 
@@ -56,12 +56,13 @@ func NewOffline(shape Shape, shard int) (*Offline, error) {
 	}
 	o.node = New(actor.New(actor.Options{OnPanic: o.notePanic}), cfg, ports)
 	o.node.lazy.Store(true)
+	o.applying.node = o.node
 	return o, nil
 }
 
 func (o *Offline) notePanic(_ string, value any, _ []byte) {
 	err := fmt.Errorf("%v", value)
-	if index := o.applying.Load(); index != 0 {
+	if index := o.applying.open.Load(); index != 0 {
 		err = &EntryError{index, err}
 	}
 	select {
@@ -88,10 +89,11 @@ func (o *Offline) Install(snapshot io.Reader) error {
 	return o.await(func(done func(error)) { o.node.InstallShard(o.shard, snapshot, done) })
 }
 
-// Apply applies entries. It returns the time of the last flush that they have run, or 0.
-func (o *Offline) Apply(entries []Entry) (flushed cache.Millis, err error) {
+// Apply applies entries. It returns the times of those that have run a flush.
+func (o *Offline) Apply(entries []Entry) (flushes []cache.Millis, err error) {
+	o.applying.flushes = nil
 	err = o.await(func(done func(error)) { o.node.Apply(o.shard, entries, func() { done(nil) }) })
-	return o.node.TakeFlush(), err
+	return o.applying.flushes, err
 }
 
 // Descend splits the shard until it is the given descendant, and deletes the keys of other slots.
@@ -153,12 +155,21 @@ func (o *Offline) Dump(w io.Writer) error {
 // Close stops the actors.
 func (o *Offline) Close() { o.node.sys.Stop() }
 
-// lastOpened is a Witness that has the index of the open entry, or 0.
-type lastOpened struct{ atomic.Uint64 }
+// offlineWitness is the Witness of an Offline.
+type offlineWitness struct {
+	node    *Node
+	open    atomic.Uint64  // the index of the open entry, or 0
+	flushes []cache.Millis // of the present Apply
+}
 
-func (l *lastOpened) Opens(_ int, e *Entry) bool {
-	l.Store(e.Index)
+func (w *offlineWitness) Opens(_ int, e *Entry) bool {
+	w.open.Store(e.Index)
 	return true
 }
 
-func (l *lastOpened) Closed(int) { l.Store(0) }
+func (w *offlineWitness) Closed(int) {
+	w.open.Store(0)
+	if at := w.node.TakeFlush(); at != 0 {
+		w.flushes = append(w.flushes, at)
+	}
+}

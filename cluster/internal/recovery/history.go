@@ -83,7 +83,7 @@ func (h *history) add(s step, until cache.Millis) {
 func (r *recovery) readHistories() map[int][]*history {
 	all := map[int][]*history{}
 	for _, d := range r.dirs {
-		r.progress.begin("comparing the replicas in " + d.path)
+		r.progress.begin("reading the logs in " + d.path)
 		for _, s := range d.archive.Strands {
 			if s.Group == metaGroup {
 				continue

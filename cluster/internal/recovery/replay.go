@@ -135,10 +135,8 @@ func (r *recovery) apply(s *rebuilt, l leg, committed uint64) error {
 		}
 		s.lastWrite, s.roughly = cmp.Or(node.OutlineOf(lastWrite).Time, s.lastWrite), s.roughly && lastWrite == nil
 		r.progress.show(func() string { return fmt.Sprintf("entry %d of %d", entries[0].Index, l.last) })
-		flushed, err := s.Apply(span)
-		if flushed != 0 { // the outlines do not show those of scripts
-			r.flushes = append(r.flushes, flushed)
-		}
+		flushes, err := s.Apply(span)
+		r.flushes = append(r.flushes, flushes...) // the outlines do not show those of scripts
 		return err
 	})
 }
