@@ -20,10 +20,10 @@ type presetOrigin interface {
 	HasPreset(column []byte) bool
 }
 
-// rowOrigin returns the origin of a call that computes with a field of a row and writes it, or nil.
+// rowOrigin returns the origin of a call whose effect depends on the fields of a row that it writes, or nil.
 func (n *Node) rowOrigin(c *cache.Call) *originActor {
 	name := c.Cmd.Name
-	if name != "hincrby" && name != "hincrbyfloat" && name != "hsetnx" || c.DB != 0 || len(c.Keys) == 0 {
+	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
 		return nil
 	}
 	number := n.fetchesOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
@@ -37,9 +37,20 @@ func (n *Node) rowOrigin(c *cache.Call) *originActor {
 	return o
 }
 
-func (a *originActor) hasPreset(column []byte) bool {
+// presetAmong returns the first of some columns that has a preset, or nil.
+func (a *originActor) presetAmong(columns [][]byte) []byte {
 	table, known := a.port.(presetOrigin)
-	return known && table.HasPreset(column)
+	for _, column := range columns {
+		if known && table.HasPreset(column) {
+			return column
+		}
+	}
+	return nil
+}
+
+func fieldsOf(c *cache.Call) [][]byte {
+	fields, _ := origin.FieldsOf(c.Cmd.Name, c.Args)
+	return fields
 }
 
 // lacksDefault is lacks for the default of a field. The key of the call is loaded.
@@ -56,40 +67,39 @@ func (f *flights) lacksDefault(r *request, c *cache.Call, now cache.Millis) (nex
 	if r.batch.Whole {
 		fault = o.refusesInTxn(r.batch.First, c, now < l.lasts(k, now))
 	}
-	switch b := f.node.backlogWithout(c); {
+	switch b, fields := f.node.backlogWithout(c); {
 	case fault != "":
 		return cache.Failed, fault
-	case b == nil:
-	case f.node.mayAwait(b, r):
+	case len(fields) == 0:
+	case o.mayAwait(b, r):
 		f.holding = true
 		return cache.Awaited, ""
-	case o.hasPreset(c.Args[2]):
+	case o.presetAmong(fields) != nil:
 		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
-			"but the row is not stored yet; try again later", o.line.Pattern, c.Args[2])
+			"but the row is not stored yet; try again later", o.line.Pattern, o.presetAmong(fields))
 	}
 	return cache.Unknown, ""
 }
 
-// backlogWithout returns the backlog whose newest write of a call's key lacks the field of the call, or nil.
-func (n *Node) backlogWithout(c *cache.Call) *backlog {
-	b := n.owing(&c.Keys[0])
-	if b == nil || b.to == nil {
-		return nil
+// backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
+func (n *Node) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
+	if b = n.owing(&c.Keys[0]); b == nil {
+		return nil, nil
 	}
 	u := b.Newest(c.Keys[0].Bytes)
-	if u.Fields == nil && !u.Emptied() || u.HasField(c.Args[2]) {
-		return nil
+	if u.Fields == nil && !u.Emptied() {
+		return nil, nil
 	}
-	return b
+	return b, slices.DeleteFunc(fieldsOf(c), u.HasField)
 }
 
 // mayAwait reports whether a request may wait for a backlog: while the origin works, and for its timeout at most.
-func (n *Node) mayAwait(b *backlog, r *request) bool {
+func (a *originActor) mayAwait(b *backlog, r *request) bool {
 	since := b.Oldest()
 	if r.batch.Waits > 0 && r.batch.Stall != nil {
 		since = min(since, r.batch.Stall.Since)
 	}
-	return b.failure == nil && !r.blocks() && n.now()-since < b.to.line.Timeout.Milliseconds()
+	return b.failure == nil && !r.blocks() && a.node.now()-since < a.line.Timeout.Milliseconds()
 }
 
 // holdForDefault is Park for a request that lacksDefault has stopped.
@@ -105,10 +115,11 @@ func (n *Node) awaitsRow(s *logState, r *request) bool {
 		return false
 	}
 	for c := r.batch.First; c != nil; c = c.Next {
-		if n.rowOrigin(c) == nil {
+		o := n.rowOrigin(c)
+		if o == nil {
 			continue
 		}
-		if b := n.backlogWithout(c); b != nil && n.mayAwait(b, r) {
+		if b, fields := n.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
 			return true
 		}
 	}
@@ -129,21 +140,25 @@ func (l *fetches) presetRefusal(u *unit, out *outlet) (fault string) {
 // refusesInTxn returns an error if the transaction that begins with first creates a row, and c needs a preset of it.
 // exists says whether the row exists before the transaction.
 func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
-	field, lacks := c.Args[2], false
-	if !a.hasPreset(field) {
+	if a.presetAmong(fieldsOf(c)) == nil {
 		return ""
 	}
+	var lacking [][]byte
 	same := func(k cache.Key) bool { return k.Hash == c.Keys[0].Hash }
 	for before := first; before != c; before = before.Next {
 		switch at := slices.IndexFunc(before.Keys, same); {
 		case at < 0 || !before.InZero(at) || !before.Alters(at):
 		case deletesKeys(before):
-			exists, lacks = false, false
-		case before.Cmd.Group == "hash":
-			exists, lacks = true, (lacks || !exists) && !namesField(before, field)
+			exists, lacking = false, nil
+		case before.Cmd.Group == "hash" && (exists || !origin.DeletesFields(before.Cmd.Name)):
+			if !exists {
+				exists, lacking = true, fieldsOf(c)
+			}
+			lacking = slices.DeleteFunc(lacking, func(field []byte) bool { return namesField(before, field) })
 		}
 	}
-	if !lacks {
+	field := a.presetAmong(lacking)
+	if field == nil {
 		return ""
 	}
 	return fmt.Sprintf("ORIGIN refused: the column %.100q gets its default only after the transaction that creates "+
@@ -152,6 +167,5 @@ func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault str
 
 // namesField reports whether a command sets or deletes a field.
 func namesField(c *cache.Call, field []byte) bool {
-	fields, _ := origin.FieldsOf(c.Cmd.Name, c.Args)
-	return slices.ContainsFunc(fields, func(name []byte) bool { return bytes.Equal(name, field) })
+	return slices.ContainsFunc(fieldsOf(c), func(name []byte) bool { return bytes.Equal(name, field) })
 }

@@ -47,10 +47,14 @@ func countersStartFromTheirDefaults(t *testing.T, db *database) {
 		}
 		return last
 	}
-	for _, write := range []string{"through", "behind"} {
+	for _, write := range []string{"through", "behind --appendonly", "behind --replicated"} {
 		db.sql("DELETE FROM accounts")
-		d = start(t, []string{"--appendonly", "yes"}, db.line("a:*", "table accounts as hash write "+write))
+		d = start(t, db.line("a:*", "table accounts as hash write "+write))
+		d.await("HLEN a:9", "0")
 		assert.Equal(t, "99", pipeline("HSET a:1 plan free", "HINCRBY a:1 credits -1"), write)
+		if write != "through" {
+			assert.Equal(t, "1", pipeline("DEL a:1", "HSET a:1 plan free", "HDEL a:1 credits"), write)
+		}
 		assert.Equal(t, "0", pipeline("DEL a:1", "HSET a:1 plan free", "HLEN a:1", "HSETNX a:1 credits 5"), write)
 		assert.Contains(t, pipeline("MULTI", "HSET a:2 plan free", "HINCRBY a:2 credits -1", "EXEC"), "its default")
 		pipeline("MULTI", "HSET a:3 credits 7", "HINCRBY a:3 credits -1", "HINCRBY a:3 uses 1", "EXEC")
