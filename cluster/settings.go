@@ -134,9 +134,18 @@ func (a *memberActor) afterSettings(done func()) {
 		if a.m.view.Load().Replicated != a.looksStandalone() {
 			a.publish()
 		}
-		done()
+		a.afterSettingsFile(a.now()+settingsTime/2, done)
 	}}
 	a.showSettings(func() { a.m.certainly(shown) })
+}
+
+// afterSettingsFile calls done when a restart would begin with the present values, or at a deadline if the disk is slow.
+func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
+	if !a.settings.file.writing || a.now() >= deadline {
+		done()
+		return
+	}
+	a.later(time.Millisecond, func(a *memberActor) { a.afterSettingsFile(deadline, done) })
 }
 
 func (a *memberActor) settingsView() *settings.Node {
