@@ -26,3 +26,16 @@ func (s *Session) admitPatterns(r *Round, cmd *cache.Command, args [][]byte, see
 	}
 	return s.admitData(r, row, args, seed)
 }
+
+// refusesPatterns refuses a command for another node if the user may not use its patterns, and reports whether it has.
+// That node does not know the user.
+func (s *Session) refusesPatterns(r *Round, cmd *cache.Command, args [][]byte) bool {
+	if cmd.Scope != cache.ScopePatterns {
+		return false
+	}
+	_, fault := s.open(s.db, cmd, args, r.routes)
+	if fault != "" {
+		s.refuse(r, cmd, fault)
+	}
+	return fault != ""
+}

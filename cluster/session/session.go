@@ -393,6 +393,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		case r.routes != nil && !waits && s.divides(r.routes, cmd, args, text):
 			return s.divide(r, cmd, args, true)
 		case text == "" && !waits && s.PartPeer() != "", text != "" && s.multi == nil && s.shared.travels(cmd) && s.forwards(text):
+			if s.refusesPatterns(r, cmd, args) {
+				return true
+			}
 			return s.admitForward(r, cmd, args, seed)
 		case text != "":
 			s.refuse(r, cmd, text)
