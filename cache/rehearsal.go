@@ -37,7 +37,10 @@ type copiedKey struct {
 // Supply prepares a command of a script that has the Rehearsal.
 func (r *Rehearsal) Supply(c *Call) {
 	c.Rehearsal = r
-	for i := 0; r.copies != nil && i < len(c.Keys); i++ {
+	if r.copies == nil || c.Cmd.Handler != nil { // the commands of a script take their own keys
+		return
+	}
+	for i := range c.Keys {
 		r.copies.take(c.DB, &c.Keys[i], c.Now)
 		r.copies.take(c.Target(), &c.Keys[i], c.Now)
 	}

@@ -21,8 +21,8 @@ type patternOrigins interface {
 
 // sorter is an optional interface of Command.Handler.
 type sorter interface {
-	// Sorts reports whether a call of a script is to be rehearsed, because it runs SORT with patterns.
-	Sorts(args [][]byte) bool
+	// Sorts reports whether a call of a script is to be rehearsed, because it may SORT by a wanted pattern.
+	Sorts(args [][]byte, wanted func(pattern []byte) bool) bool
 }
 
 // sortLoads is the progress of the loads for a call or a transaction. It has no more keys than their SORTs read.
@@ -32,6 +32,8 @@ type sortLoads struct {
 	fault   string
 
 	absent map[string]uint32 // with Writes. The cache may forget a miss before the last key is loaded
+
+	sources map[*Key]uint64 // the keys of the calls that existed at the last look, with the evictions of their owners
 
 	surveys, loads, most int // most is the number of lacking keys in the largest survey
 }
@@ -47,6 +49,9 @@ const (
 	sortSlack   = 1000
 )
 
+const errSortLoads = "ORIGIN a key cannot be loaded: the keys for BY and GET of SORT change too fast, or do not fit " +
+	"into maxmemory together; sort fewer elements"
+
 // SortsRows reports whether a call may read keys of origins by the patterns of SORT.
 func (s *Space) SortsRows(c *Call) bool {
 	if c.Cmd.Handler == nil && c.Cmd.Scope == ScopeKeys {
@@ -54,7 +59,9 @@ func (s *Space) SortsRows(c *Call) bool {
 	}
 	origins, ok := s.stores[0].origins.(patternOrigins)
 	if script, is := c.Cmd.Handler.(sorter); is {
-		return ok && script.Sorts(c.Args) && origins.Patterns() != nil
+		return ok && script.Sorts(c.Args, func(pattern []byte) bool {
+			return slices.ContainsFunc(origins.Patterns(), func(origin string) bool { return overlap(pattern, origin) })
+		})
 	}
 	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
 }
@@ -68,12 +75,15 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fau
 	}
 	for c := first; c != end && first.sorts == nil; c = c.Next {
 		if s.SortsRows(c) {
-			first.sorts = &sortLoads{absent: map[string]uint32{}}
+			first.sorts = &sortLoads{absent: map[string]uint32{}, sources: map[*Key]uint64{}}
 		}
 	}
 	l := first.sorts
 	if l == nil || first.Verdict > Accepted {
 		return Unknown, ""
+	}
+	for c := first; c != end; c = c.Next {
+		l.guardSources(s, c, now)
 	}
 	waits := l.askNext(s, now)
 	if !waits && l.fault == "" {
@@ -88,6 +98,22 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fau
 		return Failed, l.fault
 	}
 	return Unknown, ""
+}
+
+// guardSources marks the keys of a call as used. The call fails if its loads may have evicted one all the same.
+func (l *sortLoads) guardSources(s *Space, c *Call, now Millis) {
+	for i := range c.Keys {
+		k := &c.Keys[i]
+		before, existed := l.sources[k]
+		delete(l.sources, k)
+		evictions := s.store(k).evicted
+		if it, exists := s.findAt(c.DB, k, now); exists {
+			it.look(trialOf(c, now))
+			l.sources[k] = evictions
+		} else if existed && evictions != before {
+			l.fault = errSortLoads
+		}
+	}
 }
 
 // askNext notes the results of the last window and begins the next one. It reports whether the call has to wait.
@@ -149,8 +175,7 @@ func (s *Space) survey(first, end *Call, now Millis) {
 	}
 	l.surveys, l.most = l.surveys+1, max(l.most, len(l.lacking))
 	if len(l.lacking) > 0 && (l.surveys > mostSurveys || l.loads > sortReloads*l.most+sortSlack) {
-		l.fault = "ORIGIN a key cannot be loaded: the keys for BY and GET of SORT change too fast, or do not fit " +
-			"into maxmemory together; sort fewer elements"
+		l.fault = errSortLoads
 	}
 }
 
@@ -222,11 +247,13 @@ func (c *Call) sortPatterns() [][]byte {
 
 // PatternsOverlap reports whether a call is a SORT whose BY or GET may name keys with the pattern of an origin.
 func (c *Call) PatternsOverlap(origin string) bool {
-	return c.DB == 0 && slices.ContainsFunc(c.sortPatterns(), func(pattern []byte) bool {
-		parts := strings.Split(origin, "*")
-		first, last := []byte(parts[0]), []byte(parts[len(parts)-1])
-		prefix, suffix, _, names := cutPattern(pattern)
-		return names && (bytes.HasPrefix(prefix, first) || bytes.HasPrefix(first, prefix)) &&
-			(bytes.HasSuffix(suffix, last) || bytes.HasSuffix(last, suffix))
-	})
+	return c.DB == 0 && slices.ContainsFunc(c.sortPatterns(), func(p []byte) bool { return overlap(p, origin) })
+}
+
+func overlap(pattern []byte, origin string) bool {
+	parts := strings.Split(origin, "*")
+	first, last := []byte(parts[0]), []byte(parts[len(parts)-1])
+	prefix, suffix, _, names := cutPattern(pattern)
+	return names && (bytes.HasPrefix(prefix, first) || bytes.HasPrefix(first, prefix)) &&
+		(bytes.HasSuffix(suffix, last) || bytes.HasSuffix(last, suffix))
 }

@@ -86,3 +86,15 @@ func TestSortFailsRatherThanMissARow(t *testing.T) {
 		assert.Equal(t, ":0", do("EXISTS out"))
 	})
 }
+
+func TestASortOfMoreRowsThanFitFails(t *testing.T) {
+	withRows(t, func(t *testing.T, w *nodetest.World, do func(string) string) {
+		w.Origin.Size = 10_000
+		push := "CONFIG SET maxmemory 4mb maxmemory-policy allkeys-lru; RPUSH ids"
+		for i := range 1500 {
+			push += " " + strconv.Itoa(i)
+			w.Origin.Change("row:" + strconv.Itoa(i))
+		}
+		assert.Contains(t, do(push+"; SORT ids BY row:* ALPHA"), "do not fit")
+	})
+}

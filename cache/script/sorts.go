@@ -18,14 +18,23 @@ func (f *facts) addSort(site lua.Site) {
 	}
 }
 
-// Sorts reports whether a call of the script may run SORT with BY or GET at such a site. It then needs a
+// Sorts reports whether a call of the script may run SORT with a wanted pattern at such a site. It then needs a
 // cache.Rehearsal. Any other SORT can use only those keys of origins that are cached or in KEYS, like other commands.
-func (s *Script) Sorts(args [][]byte) bool {
+func (s *Script) Sorts(args [][]byte, wanted func(pattern []byte) bool) bool {
 	return slices.ContainsFunc(s.facts.sorts, func(q query) bool {
 		in := inputOf(args)
-		return in.mayBe(q.name, sortCommands...) && in.mayBe(q.rest, "by", "get")
+		if !in.mayBe(q.name, sortCommands...) || !in.mayBe(q.rest, "by", "get") {
+			return false
+		}
+		words, known := in.values(nil, q.rest)
+		if !known {
+			words = []string{"*"}
+		}
+		return slices.ContainsFunc(words, func(word string) bool { return wanted([]byte(word)) })
 	})
 }
 
 // Sorts is [Script.Sorts].
-func (in *Invocation) Sorts(args [][]byte) bool { return in.Script.Sorts(args) }
+func (in *Invocation) Sorts(args [][]byte, wanted func(pattern []byte) bool) bool {
+	return in.Script.Sorts(args, wanted)
+}
