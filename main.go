@@ -335,7 +335,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 
 // ports returns everything that the node needs from the operating system.
 func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
-	collector := new(machine.Collector)
+	collector := machine.NewCollector()
 	return node.Ports{
 		Logger:   p.log,
 		Process:  machine.Stats,

@@ -54,6 +54,8 @@ type Call struct {
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
 	Work  int32     // that a script has done; equal on all replicas
 
+	Tally *Tally // of the scripts of its log entry, which share the Bound; nil: it has the Bound to itself
+
 	// Sent is set while an origin has to accept the new values of the call.
 	Sent *Sent
 

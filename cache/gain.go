@@ -23,28 +23,28 @@ func (c *Call) Amplifies() bool {
 	return cmd.Handler != nil || cmd.Long || cmd.growth != nil || cmd.Reach != 0 || cmd.Categories&CategoryBitmap != 0
 }
 
-// Outgrows reports whether a call would exceed its Bound with the present values. Replicas may disagree on that, so it
-// serves for the verdict Outgrown. Scripts and SORT check their bound when they run.
-func (s *Space) Outgrows(c *Call) bool {
-	bound := c.Bound.Bytes()
-	if bound == 0 {
-		return false
-	}
-	sources := c.Keys
+// Adds estimates from the present values how many bytes a call adds to a key, beside its arguments. Replicas may
+// disagree on that, so it serves for the verdict Outgrown. Scripts and SORT check their bound when they run.
+func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 	switch c.Cmd.Name {
-	case "copy":
-		sources = sources[:1]
+	case "copy": // the copies of a long string share its memory
+		if it, ok := s.find(c, &c.Keys[0]); ok && (it.hasElements() || it.roughly() > c.Bound.Bytes()) {
+			bytes = it.roughly()
+		}
+		to = &c.Keys[1]
 	case "sunionstore", "zunionstore", "bitop":
-		sources = sources[1:]
+		for i := 1; i < len(c.Keys); i++ {
+			if it, ok := s.find(c, &c.Keys[i]); ok {
+				bytes = max(bytes, it.roughly())
+			}
+		}
+		to = &c.Keys[0]
 	default:
-		return bound < maxStringBytes && s.padding(c) > bound
-	}
-	for i := range sources {
-		if it, ok := s.find(c, &sources[i]); ok && it.roughly() > bound {
-			return true
+		if bytes = s.padding(c); bytes > 0 {
+			to = &c.Keys[0]
 		}
 	}
-	return false
+	return bytes, to
 }
 
 // padding returns the bytes that a call adds to a string or a Bloom filter beside its arguments.
@@ -59,19 +59,33 @@ func (s *Space) padding(c *Call) int64 {
 	return g.Most - g.Brings
 }
 
+// Tally adds up the Gains of scripts that share a bound. Its zero value is ready.
+type Tally struct {
+	added     int64
+	uncounted int64 // the most that they may have added before their Gains began to count
+	exceeded  bool
+}
+
+// Exceeded reports whether the bound has ended one of the scripts.
+func (t *Tally) Exceeded() bool { return t.exceeded }
+
 // Gain counts the bytes that a script adds to the keys, less those that it removes. Like Work it follows
 // from the content of keys alone, so all replicas end a script at the same command. A change needs a new level.
 //
-// Most scripts are too short to get near their bound, so Gain begins to count only when their work allows for a
-// gainSlack-th of it. It then measures each key before and after a write. That would take too long for a large
-// container, so there it adds the length of the command, and measures again when the sum exceeds the bound.
+// Most scripts are too short to get near their bound, so Gain begins to count only when their work and that of their
+// Tally allow for a gainSlack-th of it. It then measures each key before and after a write. That would take too long
+// for a large container, so there it adds the length of the command, and measures again when the sum exceeds the bound.
 type Gain struct {
 	Spend func(Work)       // see Space.DoScripted
 	Spent func() int64     // returns the Work of the script so far
 	Bound func() Mebibytes // returns that of the script; 0: it has none
 
+	script *Call
+	own    Tally
+	others Tally // of the scripts before it
+
 	counts  bool
-	added   int64
+	room    int64             // that it may fill, if it counts
 	large   map[gainKey]int64 // the containers that it has written, with their part of added; its steps limit them
 	written []writtenKey      // by the present command
 }
@@ -88,18 +102,34 @@ type writtenKey struct {
 }
 
 const (
-	gainSlack      = 16
-	gainFrom       = 64 << 10 // bytes that a script can add before Gain asks for its bound
+	gainSlack      = 32
+	gainFrom       = 2 << 20  // bytes that a script can add before Gain counts
+	gainSmall      = 64 << 10 // likewise with one command, or after its Tally has been exceeded
+	gainLeast      = 1 << 20  // the room of a script if others have used up the bound, but none has exceeded it
+	gainShared     = 16 << 20 // the most that gainFrom, or gainLeast, grants to all scripts of a Tally
 	gainElements   = 16       // of the largest container that is measured at each write
 	gainPerElement = 16       // bytes beside its text
 	gainPerKey     = 48       // likewise
 )
 
-// Reset prepares the Gain for the next script.
-func (g *Gain) Reset() {
-	if g.counts {
-		*g = Gain{Spend: g.Spend, Spent: g.Spent, Bound: g.Bound}
+// Begin prepares the Gain for the call of a script.
+func (g *Gain) Begin(script *Call) {
+	if g.script = script; script.Tally != nil {
+		g.others = *script.Tally
 	}
+}
+
+// End adds the script to its Tally, and forgets it.
+func (g *Gain) End(s *Space) {
+	if t := g.script.Tally; t != nil {
+		if !g.own.exceeded && g.own.added > g.room/gainSlack { // the estimates leave out what it has removed
+			g.measureLarge(s, g.script.Now)
+		}
+		t.added += g.own.added
+		t.uncounted += g.own.uncounted
+		t.exceeded = t.exceeded || g.own.exceeded
+	}
+	*g = Gain{Spend: g.Spend, Spent: g.Spent, Bound: g.Bound}
 }
 
 // Do is Space.DoScripted for a write. It returns false if the script has to end. The call has then run completely or
@@ -121,8 +151,8 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	switch c.Cmd.Name {
 	case "copy":
 		ahead = s.weight(c.DB, &c.Keys[0], c.Now)
-	case "append": // it may move the string to more than its present memory
-		ahead = int64(meter{space: s, call: c}.length(&c.Keys[0]))
+	case "append": // the string may move, and its earlier places, which add up to this, are too small for it
+		ahead = 4 * int64(meter{space: s, call: c}.length(&c.Keys[0]))
 	case "swapdb":
 		g.measureLarge(s, c.Now)
 		clear(g.large)
@@ -138,21 +168,36 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 
 // begins reports whether the Gain has to count from now on. The next command will pad some bytes.
 func (g *Gain) begins(ahead int64) bool {
-	if most := g.Spent() * bytesPerWork; most > gainFrom || ahead > gainFrom {
-		bound := g.Bound().Bytes()
-		g.counts = bound != 0 && (most > bound/gainSlack || ahead > gainFrom)
+	from := int64(gainFrom)
+	if g.others.exceeded || g.others.uncounted > gainShared {
+		from = gainSmall
 	}
-	return g.counts
+	if g.own.uncounted = g.Spent() * bytesPerWork; g.own.uncounted <= from && ahead <= gainSmall {
+		return false
+	}
+	bound := g.Bound().Bytes()
+	left := max(bound-g.others.added, gainLeast)
+	if g.others.exceeded || g.others.added > bound+gainShared {
+		left = max(bound-g.others.added, gainSmall)
+	}
+	if bound == 0 || g.others.uncounted+g.own.uncounted <= left/gainSlack && ahead <= gainSmall {
+		return false
+	}
+	g.counts, g.room = true, left
+	for _, arg := range g.script.Args[3:] { // any command may store its arguments
+		g.room += int64(len(arg))
+	}
+	return true
 }
 
 // allows reports whether the script may go on to add some bytes.
 func (g *Gain) allows(s *Space, now Millis, ahead int64) bool {
-	bound := g.Bound().Bytes()
-	if g.added+ahead <= bound+bound/gainSlack { // so a script near its bound is not measured at each command
+	if g.own.added+ahead <= g.room+g.room/gainSlack { // so a script near its bound is not measured at each command
 		return true
 	}
 	g.measureLarge(s, now)
-	return g.added+ahead <= bound
+	g.own.exceeded = g.own.added+ahead > g.room
+	return !g.own.exceeded
 }
 
 // measureLarge replaces the estimates for large containers by their sizes.
@@ -160,7 +205,7 @@ func (g *Gain) measureLarge(s *Space, now Millis) {
 	for id, estimate := range g.large {
 		k := s.Layout().Key([]byte(id.name))
 		g.large[id] = s.weight(id.db, &k, now)
-		g.added += g.large[id] - estimate
+		g.own.added += g.large[id] - estimate
 	}
 }
 
@@ -207,7 +252,7 @@ func (g *Gain) after(s *Space, c *Call, builds bool) {
 		if !large || builds {
 			size = s.weight(w.db, w.key, c.Now)
 		}
-		g.added += size - w.size
+		g.own.added += size - w.size
 		if !large {
 			delete(g.large, gainKey{w.db, string(w.key.Bytes)})
 			continue

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,7 +12,7 @@ import (
 // repeatWithin runs the body of a loop on a server whose scripts may add 1 MiB.
 func repeatWithin(rounds, body string) (reply string, s *server) {
 	s = newServer()
-	s.store.Bound = func() cache.Mebibytes { return 1 }
+	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 1 }
 	const head = `local call, page = redis.call, ('x'):rep(1000)
 		for i = 1, 20 do call('HSET', 'hash', i, page) call('ZADD', 'zset', i, page .. i) end
 		for i = 1, ARGV[1] do `
@@ -37,7 +38,7 @@ func TestAScriptEndsWhenItHasAddedItsBound(t *testing.T) {
 	} {
 		reply, s := repeatWithin(rounds, body)
 		assert.Contains(t, reply, "script ended: it would add more than 1 MiB", body)
-		assert.Less(t, s.space.Live(), 3<<20, body)
+		assert.Less(t, s.space.Live(), 5<<20, body)
 		assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'next', ('x'):rep(5e5))", "0"), body)
 	}
 }
@@ -61,4 +62,16 @@ func TestAScriptFromALogIgnoresTheBoundOfItsReplica(t *testing.T) {
 	_, s := repeatWithin("0", "")
 	s.store.Logged.Store(true)
 	assert.Equal(t, ":3000001\r\n", s.eval(2, "return redis.call('SETRANGE', 'text', 3e6, 'x')", "0"))
+}
+
+func TestAScriptMayStoreItsArgumentsBeyondItsBound(t *testing.T) {
+	_, s := repeatWithin("0", "")
+	assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'k', ARGV[1])", "0", strings.Repeat("x", 8<<20)))
+}
+
+func TestARunawayScriptDoesNotBeginAgainWithoutMemory(t *testing.T) {
+	const endless = "while true do redis.call('RPUSH', 'list', ('x'):rep(1e4)) end"
+	_, s := repeatWithin("0", "")
+	assert.Contains(t, s.eval(2, endless, "0"), "script ended")
+	assert.Regexp(t, "^-OOM ", s.eval(2, endless, "0"))
 }

@@ -170,6 +170,9 @@ func run(space *cache.Space, c *cache.Call) {
 	case !e.logged && e.store.runs.interrupted.Load():
 		c.Reply.Error("ERR " + errInterrupted.Error())
 		return
+	case e.refuses(space, c, script):
+		c.Reply.Error(cache.Outgrown.Fault(c))
+		return
 	case invocation != nil && !e.legacy:
 		conditions = invocation.Conditions
 	}
@@ -202,7 +205,6 @@ func (e *Engine) release() {
 	e.space, e.call, e.keyNames, e.arguments = nil, nil, nil, nil
 	e.invocation, e.conditions, e.guard, e.listed, e.scan = nil, Conditions{}, guard{}, nil, iteration{}
 	*e.keysPlace, *e.argvPlace = lua.Nil, lua.Nil
-	e.growth.reset()
 	e.state.Release()
 	clear(e.args)
 	clear(e.keys)
@@ -228,6 +230,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil
 	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
+	e.growth.Begin(c)
 	var results []lua.Value
 	var err error
 	if script.library != nil {
@@ -236,6 +239,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else {
 		results, err = e.state.Run(script.program, uint32(c.Seed>>32), e.budget(), e.prepare)
 	}
+	e.endGrowth(script)
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
 	from := c.Reply.Mark()
 	if err != nil {

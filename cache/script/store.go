@@ -39,8 +39,9 @@ type Script struct {
 	source     atomic.Pointer[Source] // see ownSource
 
 	hasRun    atomic.Bool
-	suspected atomic.Int32 // the short runs that must follow until MayRunLong is false
-	lastSteps atomic.Int32 // see Foresee
+	suspected atomic.Int32  // the short runs that must follow until MayRunLong is false
+	lastSteps atomic.Int32  // see Foresee
+	exceeded  atomic.Uint32 // the last cache.Mebibytes that it has exceeded by itself: see RunsAway
 
 	used atomic.Int64 // Store.added at its last use
 	kept bool         // it is in the pool Store.kept; the mutex of the store guards it
@@ -61,7 +62,7 @@ type Store struct {
 	Channels Channels
 
 	// Bound returns the most that a script may add to the keys now, unless a log repeats it. nil or 0: any amount.
-	Bound func() cache.Mebibytes
+	Bound func(*cache.Space) cache.Mebibytes
 
 	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.
 	InfoWords []string

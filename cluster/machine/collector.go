@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
+
+	"duva/cluster/node"
 )
 
 // Limits of the garbage that the process keeps.
@@ -20,7 +22,16 @@ const (
 // on a busy machine, so they run on goroutines of their own.
 type Collector struct {
 	percent, limit  int64 // the present settings; 0: those of the start
+	room            int64 // see node.HeapRoom
 	purging, pacing background
+}
+
+// NewCollector returns a Collector that also keeps garbage within the memory of the process. It does so at once,
+// because a script in the log can fill the memory before the first call of Pace.
+func NewCollector() *Collector {
+	c := &Collector{room: node.HeapRoom(Memory(), dataLimit())}
+	c.pace(0, 0)
+	return c
 }
 
 // Purge returns free memory to the operating system. It waits for the end, or else returns at once.
@@ -48,7 +59,11 @@ func (c *Collector) pace(used, maxMemory int64) {
 		c.percent = next
 		debug.SetGCPercent(int(next))
 	}
-	if next := heapLimit(maxMemory, live, other); differs(next, c.limit) && os.Getenv("GOMEMLIMIT") == "" {
+	next := heapLimit(maxMemory, live, other)
+	if c.room > live+live/garbagePart+other { // else the percentage suffices, as for heapLimit
+		next = min(next, c.room)
+	}
+	if differs(next, c.limit) && os.Getenv("GOMEMLIMIT") == "" {
 		c.limit = next
 		debug.SetMemoryLimit(next)
 	}

@@ -37,3 +37,14 @@ func TestTheCollectorFollowsTheLiveHeap(t *testing.T) {
 	c.pace(1, 0)
 	assert.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1))
 }
+
+func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	c := new(Collector)
+	for _, tt := range []struct{ room, want int64 }{{1 << 30, 1 << 30}, {1, math.MaxInt64}} {
+		c.room = tt.room
+		c.pace(1, 0)
+		assert.Equal(t, tt.want, debug.SetMemoryLimit(-1))
+	}
+}

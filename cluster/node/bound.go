@@ -6,30 +6,56 @@ import (
 	"duva/cache"
 )
 
-// leastBound lets small writes run however full the machine seems, because it may have swap space. maxmemory is the
-// setting that refuses those.
-const leastBound = cache.MaxReplicated
+// The memory that a process needs beside its heap. ulimit -d also counts pages that are never touched, such as the
+// stacks of threads.
+const (
+	processBytes = 32 << 20
+	mappedBytes  = 192 << 20
+)
 
-// processBytes is the memory that a process needs beside its keys, for the runtime and the buffers of logs.
-const processBytes = 128 << 20
+// HeapRoom returns the bytes that the heap may take under Ports.Memory and ProcessStats.DataLimit; 0: not known.
+func HeapRoom(memory, dataLimit int64) int64 {
+	room := max(memory-processBytes, memory/2)
+	if dataLimit == 0 {
+		return room
+	}
+	mapped := max(dataLimit-mappedBytes, dataLimit/4)
+	mapped -= mapped / 8 // for gaps, because Go never unmaps memory
+	if memory == 0 {
+		return mapped
+	}
+	return min(room, mapped)
+}
 
-// boundOf returns the most that one command or script may add to the keys of a process that uses some of its memory.
-// The other half is for spare capacity, garbage and the slack of cache.Gain. A limit of 0 is not known.
-func boundOf(limit, used int64) cache.Mebibytes {
-	if limit == 0 {
+// boundOf returns the most that one log entry or script may add to keys that use a part of the HeapRoom.
+//
+// The keys have a ceiling, above which the room is for garbage and snapshots. The bound is less than the distance to
+// it, because cache.Gain counts content, and the allocator may round that up by a quarter. Near and above the ceiling a
+// little is left, so that ordinary scripts work: maxmemory is the setting that refuses those.
+func boundOf(room, used int64) cache.Mebibytes {
+	if room == 0 {
 		return 0
 	}
-	return cache.Mebibytes(min(max((limit-used-processBytes)/2, leastBound)>>20, math.MaxUint32))
+	ceiling := room - room/8
+	little := min((room-used)/32, cache.MaxReplicated)
+	return cache.Mebibytes(min(max((ceiling-used)/5*4, little, 1<<20)>>20, math.MaxUint32))
 }
 
 // boundGrowth sets script.Store.Bound.
 func (n *Node) boundGrowth() {
-	limit := n.ports.Memory
-	if data := n.ports.Process().DataLimit; data != 0 && (limit == 0 || data < limit) {
-		limit = data
+	m := &n.memory
+	m.room = HeapRoom(n.ports.Memory, n.ports.Process().DataLimit)
+	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes {
+		return boundOf(m.room, max(m.ofOwners(), int64(s.Used()))+m.logs.Load())
 	}
-	n.shared.Scripts.Bound = func() cache.Mebibytes { return boundOf(limit, n.memory.ofOwners()) }
 }
 
-// Bound implements commit.Env.
-func (a *executor) Bound() cache.Mebibytes { return a.node.shared.Scripts.Bound() }
+// Bound implements commit.Env. It measures the executor's own keys, because their usage may lack the last entry.
+func (a *executor) Bound() cache.Mebibytes {
+	m := &a.node.memory
+	used := m.ofOwners() + m.logs.Load() + int64(a.space.Used())
+	for _, o := range a.owners {
+		used -= m.owners[o].bytes.Load()
+	}
+	return boundOf(m.room, used)
+}

@@ -29,6 +29,7 @@ type committed struct {
 	listed   []*script.Source // see entry.Reader.Listed
 	checks   bool             // it may have checkpoints
 	work     int64            // that its scripts have done so far, if so
+	tallies  tallies
 
 	// If this node has proposed the entry and the clients still wait:
 	parts Queue  // the batches that have not run
@@ -133,6 +134,7 @@ func (p *Pipeline) open(e *Entry) {
 	timing := entry.TimingOf(e.Data)
 	c.tick, p.tick = timing.First, max(p.tick, timing.End())
 	c.checks, c.work = hasCheckpoints(c.terms.Level, timing.Long), 0
+	c.tallies.next()
 	if c.id == p.rewind {
 		p.rewind = 0
 	}

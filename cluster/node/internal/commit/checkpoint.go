@@ -45,8 +45,11 @@ func (c *committed) count(first, end *cache.Call) {
 	}
 }
 
-// overran reports whether the open entry ends at its next checkpoint.
-func (c *committed) overran() bool { return c.checks && c.work >= checkpointWork }
+// overran reports whether the open entry ends at its next checkpoint. It also does if a script has exceeded the
+// bound, so that the scripts of other clients get a new one.
+func (c *committed) overran() bool {
+	return c.checks && (c.work >= checkpointWork || c.tallies.exceeded())
+}
 
 // section returns the last call of a request before its next checkpoint, and the number of its pops up to there.
 func (c *committed) section(r *Request) (last *cache.Call, pops int) {

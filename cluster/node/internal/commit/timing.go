@@ -58,12 +58,15 @@ func (p *Pipeline) takeTicks(n uint32) int64 {
 	return first
 }
 
-// stampTicks gives the scripts of a batch in the open entry their ticks.
+// stampTicks gives the scripts of a batch in the open entry their ticks, and their tally.
 func (c *committed) stampTicks(r *Request) {
 	for call := r.Batch.First; call != r.last.Next; call = call.Next {
 		if entry.IsScript(call) {
 			call.Tick = c.tick
 			c.tick++
+			if proposed(call) {
+				c.tallies.share(call)
+			}
 		}
 	}
 }
@@ -74,7 +77,8 @@ type filling struct {
 	long    bool       // it may run long
 	work    cache.Work // that its commands are expected to take
 
-	bound cache.Mebibytes // of its commands; 0: none has needed it yet
+	bound     cache.Mebibytes // of its commands; 0: none has needed it yet
+	additions additions
 
 	// Of the calls of the present batch so far:
 	built     cache.Work // a measure of the values that they may have built: see cache.Space.ForeseeAfter

@@ -60,7 +60,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 			verdict = cache.Unloaded
 		}
 	}
-	length, work := entry.TxnBytes, 0
+	length, work, earlier := entry.TxnBytes, 0, p.filling.additions
 	for c := b.First; c != nil; c = c.Next {
 		work = min(work+p.examine(c), cache.LongWork)
 		if c.Cmd.Flags&cache.Write != 0 {
@@ -84,6 +84,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	b.Refuse(verdict)
 	r.at = 0
 	if verdict != cache.Accepted {
+		p.filling.additions = earlier
 		return size, false
 	}
 	if work == cache.LongWork && size > 0 {
