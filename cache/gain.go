@@ -107,6 +107,7 @@ const (
 	gainSmall      = 64 << 10 // likewise with one command, or after its Tally has been exceeded
 	gainLeast      = 1 << 20  // the room of a script if others have used up the bound, but none has exceeded it
 	gainShared     = 16 << 20 // the most that gainFrom, or gainLeast, grants to all scripts of a Tally
+	gainHuge       = 64 << 20 // see ahead
 	gainElements   = 16       // of the largest container that is measured at each write
 	gainPerElement = 16       // bytes beside its text
 	gainPerKey     = 48       // likewise
@@ -143,7 +144,7 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	if c.Cmd.StoreAt != 0 {
 		c.Bound = g.Bound()
 	}
-	ahead := s.padding(c)
+	ahead := g.ahead(s, c)
 	if !g.counts && !g.begins(ahead) {
 		s.DoScripted(c, cost, g.Spend)
 		return true
@@ -151,8 +152,6 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	switch c.Cmd.Name {
 	case "copy":
 		ahead = s.weight(c.DB, &c.Keys[0], c.Now)
-	case "append": // the string may move, and its earlier places, which add up to this, are too small for it
-		ahead = 4 * int64(meter{space: s, call: c}.length(&c.Keys[0]))
 	case "swapdb":
 		g.measureLarge(s, c.Now)
 		clear(g.large)
@@ -164,6 +163,18 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	s.DoScripted(c, cost, g.Spend)
 	g.after(s, c, builds)
 	return g.allows(s, c.Now, 0)
+}
+
+// ahead returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the earlier
+// places, which add up to four times its length, are too small for it. For a huge string that matters in any script.
+func (g *Gain) ahead(s *Space, c *Call) int64 {
+	if c.Cmd.Name != "append" {
+		return s.padding(c)
+	}
+	if length := int64(meter{space: s, call: c}.length(&c.Keys[0])); g.counts || length > gainHuge {
+		return 4 * length
+	}
+	return 0
 }
 
 // begins reports whether the Gain has to count from now on. The next command will pad some bytes.

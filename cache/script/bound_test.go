@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/cache"
+	"duva/resp"
 )
 
 // repeatWithin runs the body of a loop on a server whose scripts may add 1 MiB.
@@ -72,6 +74,20 @@ func TestAScriptMayStoreItsArgumentsBeyondItsBound(t *testing.T) {
 func TestARunawayScriptDoesNotBeginAgainWithoutMemory(t *testing.T) {
 	const endless = "while true do redis.call('RPUSH', 'list', ('x'):rep(1e4)) end"
 	_, s := repeatWithin("0", "")
-	assert.Contains(t, s.eval(2, endless, "0"), "script ended")
-	assert.Regexp(t, "^-OOM ", s.eval(2, endless, "0"))
+	script, err := s.store.Load([]byte(endless))
+	require.NoError(t, err)
+	args := [][]byte{[]byte("eval"), script.Text, []byte("0")}
+	for _, want := range []string{"^-ERR script ended", "^-OOM "} {
+		c := cache.Call{Cmd: script.Row(s.store.Table.Lookup(args[0]), Writes), Args: args, Reply: new(resp.Reply)}
+		s.space.Do(&c)
+		assert.Regexp(t, want, string(c.Reply.AppendTo(nil)))
+	}
+}
+
+func TestAShortScriptNeedsRoomToAppendToAHugeString(t *testing.T) {
+	s := newServer()
+	s.eval(2, "redis.call('SETRANGE', 'huge', 70e6, 'x') redis.call('SETRANGE', 'long', 5e6, 'x')", "0")
+	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 1 }
+	assert.Contains(t, s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"), "script ended")
+	assert.Equal(t, ":5000002\r\n", s.eval(2, "return redis.call('APPEND', 'long', 'x')", "0"))
 }
