@@ -64,22 +64,16 @@ func TestNoExistingRowReadsAsAbsent(t *testing.T) {
 	schema = "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, 'b'), (2, 'a')"
 	withEachLog(t, s, schema, "t:* table t as hash absent 1h", func(t *testing.T, p *process) {
 		p.ask("RPUSH", "l", "1", "2")
-		for i, command := range []string{
-			"SORT|l|BY|t:*->id|STORE|to",
-			"EVAL|return redis.call('sort', 'l', 'get', 't:*->v')|0",
-			"EVAL_RO|return redis.call('sort_ro', 'l', 'get', 't:*->v')|0",
-			"SORT_RO|l|BY|t:*->v|ALPHA",
-			"SORT|l|GET|t:*->v",
+		const rows = "\r\n$1\r\nb\r\n$1\r\na\r\n$-1\r\n"
+		for i, sort := range []rowStep{
+			{"SORT|l|BY|t:*->id|STORE|to", ":3"},
+			{"EVAL|return redis.call('sort', 'l', 'get', 't:*->v')|0", "*4" + rows},
+			{"EVAL_RO|return redis.call('sort_ro', 'l', 'get', 't:*->v')|0", "*5" + rows},
+			{"SORT_RO|l|BY|t:*->v|ALPHA|LIMIT|4|2", "*2\r\n$1\r\n2\r\n$1\r\n1\r\n"},
+			{"SORT|l|GET|t:*->v", "*7" + rows},
 		} {
-			want := "ORIGIN refused"
-			if i == 0 && strings.Contains(p.ask("CONFIG", "GET", "appendonly"), "yes") {
-				want = ":3" // the keys are loaded before the command enters the log
-			}
-			runRowSteps(t, s, p, []rowStep{{"RPUSH|l|" + strconv.Itoa(3+i), ":"}, {command, want}})
+			runRowSteps(t, s, p, []rowStep{{"DEL|t:1|t:2", ":"}, {"RPUSH|l|" + strconv.Itoa(3+i), ":"}, sort})
 		}
-		p.until("the loads for the next attempt", func() bool {
-			return p.ask("SORT", "l", "LIMIT", "1", "2", "GET", "t:*->v") == "*2\r\n$1\r\na\r\n$-1\r\n"
-		})
 		assert.Equal(t, ":7\r\n", p.ask("SORT", "l", "GET", "other:*", "STORE", "to"))
 	})
 }
