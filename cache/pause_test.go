@@ -140,3 +140,17 @@ func TestARangeOfMembersDoesNotDependOnTheLeaves(t *testing.T) {
 	assert.Equal(t, counts("grown", lexRangeLevel), counts("packed", lexRangeLevel))
 	assert.NotEqual(t, counts("grown", lexRangeLevel), counts("grown", lexRangeLevel-1), "old entries keep their search")
 }
+
+// Each large stream has memory of its own, in which the blocks have the same numbers.
+func TestLargeStreamsDoNotShareTheirPositions(t *testing.T) {
+	tc, value := newTestClient(t), strings.Repeat("v", 500)
+	for _, key := range []string{"{s}a", "{s}longer"} {
+		tc.do("XADD", key, "1-1", "f", key)
+		for i := range 12_000 {
+			tc.do("XADD", key, strconv.Itoa(i+2)+"-1", "f", value)
+		}
+	}
+	want := tc.do("XRANGE", "{s}a", "3-1", "+", "COUNT", "1")
+	tc.do("XRANGE", "{s}a", "2-1", "+", "COUNT", "1")
+	assert.Equal(t, want, tc.do("XRANGE", "{s}longer", "3-1", "+", "COUNT", "1"))
+}

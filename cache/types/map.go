@@ -204,11 +204,12 @@ func (m *Map) EachFrom(k uint64, name []byte, back bool, f func(k uint64, name, 
 // State identifies a tree at some time.
 type State struct {
 	version uint64
+	annex   uint32 // each one numbers its blocks anew
 	root    uint32
 }
 
 // State returns a value that only this map has, until a container of the store gets or loses a block, or Remove is called. ok is false if the
 // map is a view or so small that it has no blocks.
 func (m *Map) State() (s State, ok bool) {
-	return State{m.s.version, m.root}, m.root != 0 && m.view == nil
+	return State{m.s.version, m.annex, m.root}, m.root != 0 && m.view == nil
 }
