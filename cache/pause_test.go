@@ -154,3 +154,13 @@ func TestLargeStreamsDoNotShareTheirPositions(t *testing.T) {
 	tc.do("XRANGE", "{s}a", "2-1", "+", "COUNT", "1")
 	assert.Equal(t, want, tc.do("XRANGE", "{s}longer", "3-1", "+", "COUNT", "1"))
 }
+
+// A batch looks its elements up before any of its commands has checked the type of a key.
+func TestAPipelineLooksUpNoFieldInALargeList(t *testing.T) {
+	tc := newTestClient(t)
+	for range 100 {
+		tc.do(strings.Fields("RPUSH key" + strings.Repeat(" x", 2000))...)
+	}
+	batch := tc.transaction([]string{"DEL", "key"}, []string{"HSET", "key", "field", "value"})
+	assert.Equal(t, ":1\r\n:1\r\n", tc.finish(batch, func() {}))
+}

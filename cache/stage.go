@@ -170,7 +170,8 @@ func (w *stages) descend(all []staged) {
 	n := 0
 	for i := range all {
 		e := &all[i]
-		if kind := Kind(e.place.meta & metaKind); !kind.hasElements() || kind == KindStream { // no command looks up an element of these
+		kind := Kind(e.place.meta & metaKind)
+		if !kind.hasElements() || kind == KindStream || kind == KindList { // no command looks up an element of these
 			continue
 		}
 		value := e.d.st.value(e.place)
