@@ -21,8 +21,8 @@ type patternOrigins interface {
 
 // sorter is an optional interface of Command.Handler.
 type sorter interface {
-	// Sorts reports whether a call of a script is to be rehearsed, because it may SORT by a wanted pattern.
-	Sorts(args [][]byte, wanted func(pattern []byte) bool) bool
+	// SortPatterns returns the patterns by which a call of a script may SORT.
+	SortPatterns(args [][]byte) []string
 }
 
 // sortLoads is the progress of the loads for a call or a transaction. It has no more keys than their SORTs read.
@@ -59,8 +59,9 @@ func (s *Space) SortsRows(c *Call) bool {
 	}
 	origins, ok := s.stores[0].origins.(patternOrigins)
 	if script, is := c.Cmd.Handler.(sorter); is {
-		return ok && script.Sorts(c.Args, func(pattern []byte) bool {
-			return slices.ContainsFunc(origins.Patterns(), func(origin string) bool { return overlap(pattern, origin) })
+		return ok && slices.ContainsFunc(script.SortPatterns(c.Args), func(pattern string) bool {
+			overlaps := func(origin string) bool { return overlap([]byte(pattern), origin) }
+			return slices.ContainsFunc(origins.Patterns(), overlaps)
 		})
 	}
 	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)

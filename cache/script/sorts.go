@@ -18,23 +18,22 @@ func (f *facts) addSort(site lua.Site) {
 	}
 }
 
-// Sorts reports whether a call of the script may run SORT with a wanted pattern at such a site. It then needs a
-// cache.Rehearsal. Any other SORT can use only those keys of origins that are cached or in KEYS, like other commands.
-func (s *Script) Sorts(args [][]byte, wanted func(pattern []byte) bool) bool {
-	return slices.ContainsFunc(s.facts.sorts, func(q query) bool {
+// SortPatterns returns the words that a call of the script may pass to SORT with BY or GET at such a site. If they name
+// keys of origins, it needs a cache.Rehearsal. Any other SORT can use only those keys of origins that are cached or in
+// KEYS, like other commands.
+func (in *Invocation) SortPatterns(args [][]byte) []string { return in.Script.SortPatterns(args) }
+
+// SortPatterns is [Invocation.SortPatterns].
+func (s *Script) SortPatterns(args [][]byte) (words []string) {
+	for _, q := range s.facts.sorts {
 		in := inputOf(args)
 		if !in.mayBe(q.name, sortCommands...) || !in.mayBe(q.rest, "by", "get") {
-			return false
+			continue
 		}
-		words, known := in.values(nil, q.rest)
-		if !known {
-			words = []string{"*"}
+		var known bool
+		if words, known = in.values(words, q.rest); !known {
+			return []string{"*"}
 		}
-		return slices.ContainsFunc(words, func(word string) bool { return wanted([]byte(word)) })
-	})
-}
-
-// Sorts is [Script.Sorts].
-func (in *Invocation) Sorts(args [][]byte, wanted func(pattern []byte) bool) bool {
-	return in.Script.Sorts(args, wanted)
+	}
+	return words
 }
