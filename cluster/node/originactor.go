@@ -216,8 +216,7 @@ func (a *originActor) ended(err error, now time.Duration) {
 	}
 	since, down := a.breaker.Down()
 	if !down {
-		a.node.ports.Logger.Info("an origin works again", "pattern", a.line.Pattern, "url", a.line.Shown, "after", (now - since).Round(time.Millisecond))
-		a.shown.Store(nil)
+		a.recovered(now)
 		return
 	}
 	text := "an origin is down; its missing keys cannot be loaded"

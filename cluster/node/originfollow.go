@@ -89,6 +89,7 @@ func (a *shardActor) after(pause time.Duration, t task) {
 
 // Began implements origin.Follower.
 func (f follower) Began(done func()) {
+	f.after(0, f.reconnected)
 	f.ChangedAll(func() {
 		f.unfollowed.Store(nil)
 		f.node.ports.Logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)

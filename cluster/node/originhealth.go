@@ -136,6 +136,22 @@ func (a *originActor) keyEnded(key origin.Key, err error, now time.Duration) {
 	}
 }
 
+// reconnected notes that the origin reports its changes again. It has probably restarted, and a read after the next
+// ORIGIN SYNC must not fail only because no probe was due.
+func (a *originActor) reconnected() {
+	if a.breaker.Recover() {
+		a.recovered(a.node.sys.Elapsed())
+	}
+}
+
+// recovered announces the end of an outage.
+func (a *originActor) recovered(now time.Duration) {
+	since, _ := a.breaker.Down()
+	a.node.ports.Logger.Info("an origin works again",
+		"pattern", a.line.Pattern, "url", a.line.Shown, "after", (now - since).Round(time.Millisecond))
+	a.shown.Store(nil)
+}
+
 // fails notes that the origin seems to be down. From now on, values of the line that expire become stale copies.
 func (a *originActor) fails() { a.failingSince.CompareAndSwap(0, a.node.now()) }
 

@@ -236,3 +236,29 @@ func TestALineWhoseServerIsGoneIsRemovedByForce(t *testing.T) {
 		assert.Equal(t, "+OK", do("ORIGIN REMOVE row:* FORCE"))
 	})
 }
+
+func TestLoadsWorkAsSoonAsARestartedOriginIsFollowedAgain(t *testing.T) {
+	inEachMode(t, followsLog(""), func(t *testing.T, w *nodetest.World, _ func(string) string) {
+		c := w.Direct()
+		do := func(command string) string { return c.Do(words(command)...).String() }
+		for i := range 10 {
+			var connect func()
+			w.Origin.Fails = 1
+			w.Origin.Cut(func(c func()) { connect = c })
+			key := fmt.Sprint("row:", i)
+			w.Origin.Change(key)
+			for n := range 10 {
+				require.Contains(t, do(fmt.Sprint("GET ", key, ":", n)), "is down")
+			}
+			w.RunFor(time.Second)
+
+			w.Origin.Fails = 0
+			connect()
+			for attempts := 0; do("ORIGIN SYNC 1000") != "+OK"; attempts++ {
+				require.Less(t, attempts, 1000)
+				w.RunFor(time.Millisecond)
+			}
+			require.Equal(t, `"v1"`, do("GET "+key))
+		}
+	})
+}

@@ -56,8 +56,7 @@ func (b *Breaker) End(now time.Duration, failed bool) (changed bool) {
 	b.running--
 	switch {
 	case !failed && b.down:
-		b.down, b.failures, b.allowed = false, 0, 1
-		return true
+		return b.Recover()
 	case !failed:
 		b.failures = 0
 		if b.allowed *= 2; b.allowed > recovered {
@@ -70,6 +69,14 @@ func (b *Breaker) End(now time.Duration, failed bool) (changed bool) {
 		}
 	}
 	return false
+}
+
+// Recover lets loads begin again without a probe, one at first. changed reports whether the origin was down.
+func (b *Breaker) Recover() (changed bool) {
+	if changed = b.down; changed {
+		b.down, b.failures, b.allowed = false, 0, 1
+	}
+	return changed
 }
 
 // Unasked notes the end of a load for which the origin was not asked.
