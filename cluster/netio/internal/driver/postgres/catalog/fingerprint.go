@@ -10,8 +10,8 @@ current_setting('IntervalStyle'), current_setting('bytea_output'), current_setti
 
 // Fingerprint returns a query for a text about the table $1. The text changes whenever values may have changed without
 // an announcement: when a table or partition is replaced, added, removed or rewritten, when its columns or their types
-// change, and when its announcements are switched off or on. These come from the log of a server, or from triggers if
-// the server is nil.
+// change, when the role may see other rows or columns, and when its announcements are switched off or on. These come
+// from the log of a server, or from triggers if the server is nil.
 //
 // The xmin of a catalog's row reveals a migration that was undone before the query. That of a table's row type stands
 // for its name, because pg_class also changes with each GRANT. A partition that comes and goes leaves no trace.
@@ -25,7 +25,8 @@ func Fingerprint(s *Server) string {
 	}
 	return withTree + withTypes + `
 SELECT hashtextextended(concat_ws(';', ` + KeyFormats + `, ` + ofTypes + `, ARRAY(SELECT (
-	SELECT concat_ws(' ', ` + ofTable + `, ` + announcements + `) FROM pg_class c WHERE c.oid = tree.oid)
+	SELECT concat_ws(' ', ` + ofTable + `, ` + ofAccess + `, ` + announcements + `)
+	FROM pg_class c WHERE c.oid = tree.oid)
 FROM tree ORDER BY oid)), 0)`
 }
 
@@ -52,6 +53,14 @@ FROM types ORDER BY oid)`
 		FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
 	ARRAY(SELECT concat(indkey, indisprimary, indimmediate) FROM pg_index
 		WHERE indrelid = c.oid AND (indisprimary OR indisreplident) ORDER BY 1)`
+
+	// ofAccess covers the rights of the role, and the policies with their roles and the functions that they call.
+	ofAccess = `c.relrowsecurity, c.relforcerowsecurity, row_security_active(c.oid),
+	has_table_privilege(c.oid, 'SELECT'), ARRAY(SELECT concat(o.xmin,
+		ARRAY(SELECT pg_has_role(nullif(r, 0), 'USAGE') FROM unnest(polroles) r),
+		ARRAY(SELECT (SELECT p.xmin FROM pg_proc p WHERE p.oid = refobjid) FROM pg_depend
+			WHERE classid = o.tableoid AND objid = o.oid AND refclassid = 'pg_proc'::regclass ORDER BY refobjid))
+		FROM pg_policy o WHERE polrelid = c.oid ORDER BY o.oid)`
 
 	ofTriggers = `ARRAY(SELECT concat_ws(' ', g.oid, g.xmin, (SELECT p.xmin FROM pg_proc p WHERE p.oid = tgfoid))
 		FROM pg_trigger g WHERE tgrelid = c.oid AND (tgname LIKE 'duva%' OR tgname LIKE 'all duva%') ORDER BY g.oid)`
