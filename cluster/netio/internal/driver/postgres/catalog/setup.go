@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -17,56 +16,64 @@ func Setup(s *Server, tables []Table) (string, error) {
 	if s.Version >= 18_00_00 { // otherwise a new generated column would break updates under a full identity
 		create += " WITH (publish_generated_columns = stored)"
 	}
-	statements := []string{
-		"BEGIN;",
-		"SET LOCAL lock_timeout = '5s'; -- the application waits behind a statement that waits for a lock",
-		unlessDone(create),
-	}
+	var sql script
+	sql.add("SET LOCAL lock_timeout = '5s'; -- the application waits behind a statement that waits for a lock")
+	sql.add(unlessDone(create))
 	if s.Published && !s.Complete {
-		statements = append(statements, alterPublication+" SET ("+allChanges+");")
+		sql.add(alterPublication + " SET (" + allChanges + ");")
 	}
+	watched := map[uint64][]string{} // by the OID of a part, which several dependencies may share
 	for _, t := range tables {
 		if err := t.obstacle(); err != nil {
 			return "", err
 		}
-		for _, statement := range t.setup() {
-			if !slices.Contains(statements, statement) {
-				statements = append(statements, statement)
-			}
+		for _, p := range t.Parts {
+			watched[p.OID] = append(watched[p.OID], t.Watched...)
 		}
 	}
-	return strings.Join(statements, "\n") + "\nCOMMIT;\n", nil
+	for _, t := range tables {
+		sql.publish(&t, watched)
+	}
+	return strings.Join(slices.Concat(sql.before, []string{"BEGIN;"}, sql.within, []string{"COMMIT;\n"}), "\n"), nil
 }
 
-func (t *Table) setup() (statements []string) {
+// script has the statements before and within a transaction, each of them once.
+type script struct{ before, within []string }
+
+func (s *script) add(statement string) { s.within = appendNew(s.within, statement) }
+
+func appendNew(texts []string, text string) []string {
+	if slices.Contains(texts, text) {
+		return texts
+	}
+	return append(texts, text)
+}
+
+func (s *script) publish(t *Table, watched map[uint64][]string) {
 	root := t.Parts[0]
 	whole := root.Kind == partitioned && len(root.Identity) > 0
 	for _, p := range t.Parts {
 		if p.Filtered {
-			statements = append(statements, alterPublication+" DROP TABLE ONLY "+p.Path+";")
+			s.add(alterPublication + " DROP TABLE ONLY " + p.Path + ";")
 		}
-		lacksOldValues := slices.ContainsFunc(t.Watched, func(column string) bool { return !p.identifies(column) })
-		switch {
-		case p.Kind == partitioned || p.hasIdentity() && !lacksOldValues:
-		case p.mayBeFull():
-			statements = append(statements, "ALTER TABLE "+p.Path+" REPLICA IDENTITY FULL;")
-		default:
-			statements = append(statements, fmt.Sprintf("-- Each update or deletion in %q outdates all keys, "+
-				"because a full replica identity could make them fail.", p.Path))
-		}
+		s.identify(&p, watched[p.OID])
 		wanted := whole && p.OID == root.OID || !whole && p.Kind == ordinary
 		if wanted && (!p.Published || p.Filtered) {
-			statements = append(statements, unlessDone(alterPublication+" ADD TABLE ONLY "+p.Path))
+			s.add(unlessDone(alterPublication + " ADD TABLE ONLY " + p.Path))
 		}
 	}
-	return statements
 }
 
 // unlessDone returns a form of a statement that succeeds if its object exists already.
 func unlessDone(statement string) string {
+	return block("BEGIN " + statement + "; EXCEPTION WHEN duplicate_object THEN END")
+}
+
+// block returns the statement that runs some PL/pgSQL.
+func block(code string) string {
 	quote := "$$"
-	for strings.Contains(statement, quote) {
+	for strings.Contains(code, quote) {
 		quote = "$_" + quote[1:]
 	}
-	return "DO " + quote + "BEGIN " + statement + "; EXCEPTION WHEN duplicate_object THEN END" + quote + ";"
+	return "DO " + quote + code + quote + ";"
 }

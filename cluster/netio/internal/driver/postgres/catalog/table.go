@@ -21,9 +21,7 @@ SELECT json_build_object('Name', $1::text,
 'Parts', ARRAY(SELECT json_build_object(
 	'OID', c.oid::bigint, 'Path', format('%s.%I', relnamespace::regnamespace, relname), 'Kind', relkind,
 	'Logged', relpersistence = 'p', 'Full', relreplident = 'f',
-	'Identity', ARRAY(SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid
-		AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) WHERE indrelid = c.oid AND indisvalid AND indimmediate
-		AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident AND relkind = 'r' END),
+	'Identity', ` + identityColumns + `, ` + identityChoices + `,
 	'Generated', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> ''),
 	'Withheld', ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND (attgenerated = 'v'
 		OR attgenerated = 's' AND EXISTS (SELECT FROM ours WHERE to_jsonb(ours)->>'pubgencols' = 'n'))),
@@ -55,6 +53,10 @@ type Part struct {
 	Identity  []string // otherwise its columns
 	Generated []string
 	Withheld  []string // the generated columns that PostgreSQL 18 and later do not accept in the identity
+
+	Indexes []Index        // the narrowest first
+	Widths  map[string]int // the most bytes of each column that a new Index may have
+	Large   bool           // building an index takes long, according to the statistics
 
 	Published bool
 	Filtered  bool // the publication has only some of its rows or columns
