@@ -14,8 +14,8 @@ import (
 
 // cleanup is that work while its commands pass the log.
 type cleanup struct {
-	unknown map[int]bool             // the lines all of whose keys become stale
-	wanted  map[uint64]time.Duration // by the hash of a key: until when its clients wait; see holds
+	unknown map[int]func(key []byte) bool // by line: the keys that become stale
+	wanted  map[uint64]time.Duration      // by the hash of a key: until when its clients wait; see holds
 }
 
 // mostWanted limits cleanup.wanted. Then it is emptied, so some keys are loaded once more.
@@ -24,7 +24,7 @@ const mostWanted = 65_536
 // cleanUp begins a cleanup, because this node has begun to lead a log.
 func (a *shardActor) cleanUp(log int) {
 	n, f := a.node, &a.fetches.following
-	t := &cleanup{unknown: map[int]bool{}, wanted: map[uint64]time.Duration{}}
+	t := &cleanup{unknown: map[int]func([]byte) bool{}, wanted: map[uint64]time.Duration{}}
 	f.cleanups[log] = t
 	f.voidChecks(func(key []byte) bool { return n.inLog(log, key) })
 	now, left := n.now(), 1 // effects in flight, and this function
@@ -35,8 +35,8 @@ func (a *shardActor) cleanUp(log int) {
 	}
 	for _, o := range n.followedOrigins() {
 		keys, known := a.suspects(o, log)
-		if !known {
-			t.unknown[o.number] = true
+		if unknown := o.unknownKeys(known); unknown != nil {
+			t.unknown[o.number] = unknown
 			a.postponeUnsent(o, log)
 		}
 		for _, key := range keys {
@@ -48,9 +48,25 @@ func (a *shardActor) cleanUp(log int) {
 	}
 	if len(t.unknown) > 0 {
 		left++
-		a.makeStale(now, func(line int, key []byte) bool { return t.unknown[line] && n.inLog(log, key) }, ended)
+		a.makeStale(now, func(line int, key []byte) bool { return t.outdates(line, key) && n.inLog(log, key) }, ended)
 	}
 	ended()
+}
+
+// outdates reports whether a key of a line becomes stale.
+func (t *cleanup) outdates(line int, key []byte) bool {
+	return t.unknown[line] != nil && t.unknown[line](key)
+}
+
+// unknownKeys returns a test for the keys whose notices a new leader may miss, or nil if there are none.
+func (a *originActor) unknownKeys(hasTrail bool) func(key []byte) bool {
+	if !hasTrail {
+		return func([]byte) bool { return true }
+	}
+	if speller, ok := a.port.(fresh.Speller); ok {
+		return speller.Irregular()
+	}
+	return nil
 }
 
 // suspects is fresh.Trails.Suspects for the keys of a line in a log.
@@ -106,7 +122,7 @@ func (n *Node) awaitsCleanup(s *logState, b *cache.Batch) (waits bool) {
 // of the shard does not matter to them. If the log refuses that for the timeout of the line, they get the old value.
 func (t *cleanup) holds(a *shardActor, k *cache.Key) bool {
 	line := a.fetches.table.Line(k.Bytes)
-	if !t.unknown[line] {
+	if !t.outdates(line, k.Bytes) {
 		return false
 	}
 	hash := k.Hash

@@ -78,6 +78,8 @@ type Line struct {
 	chain    atomic.Pointer[chain]
 	presets  atomic.Pointer[[]string] // nil: no load has described the table yet
 
+	spellings spellings
+
 	// pool.mu protects the following.
 	closed bool
 	size   int          // the most keys in the next pipeline

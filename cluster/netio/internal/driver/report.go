@@ -31,6 +31,7 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	if err != nil {
 		return err
 	}
+	keys = r.line.appendIrregular(keys)
 	untraced := r.line.untraced.Swap(false)
 	r.all.Wanted = r.all.Wanted || all || untraced || misread || batch.All.Has(r.line.Number)
 	switch {
@@ -130,5 +131,8 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 	if slices.ContainsFunc(stars, func(star []byte) bool { return star == nil }) {
 		return keys
 	}
-	return append(keys, r.pattern.Key(stars))
+	return r.appendRegular(keys, stars)
 }
+
+// OutdateAll makes the next report outdate all keys.
+func (l *Line) OutdateAll() { l.untraced.Store(true) }

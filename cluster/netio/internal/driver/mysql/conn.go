@@ -25,6 +25,7 @@ type conn struct {
 	statements map[string]*mywire.Statement // by their SQL
 
 	described map[*driver.Line]*describedLine
+	renewed   time.Time     // no description and no statement is older
 	patience  time.Duration // the longest timeout of those lines
 
 	allowed  int  // the session's max_allowed_packet

@@ -70,6 +70,10 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("transactions", eachKindOfTransactionIsFollowed)
 			run("cascades", cascadesAreFollowed)
 			run("depends", dependenciesAreFollowed)
+			run("ORM keys", theKeysOfORMsAreFollowedInEachSpelling)
+			run("key type", aNewTypeOfTheKeyAppliesAtOnce)
+			run("statements", aStatementOutdatesOnlyTheTablesThatItMayReach)
+			run("audit", aMigrationAfterAStatementVoidsItsAudit)
 			run("refusals", aLineThatTheLogCannotServeIsRefusedWithTheCure)
 			run("grants", originSQLLetsAReaderFollow)
 			run("visibility", aHeldCommitIsNeitherVisibleNorAcknowledged)
@@ -206,7 +210,7 @@ CREATE TABLE c (id int PRIMARY KEY, b int, FOREIGN KEY (b) REFERENCES b (id) ON 
 }
 
 const (
-	films = `CREATE TABLE actor (id int PRIMARY KEY, name varchar(9), fee float);
+	films = `CREATE TABLE actor (id int PRIMARY KEY, name varchar(9) COLLATE utf8mb4_roman_ci, fee float);
 CREATE TABLE part (film int, actor int); CREATE VIEW credits AS SELECT film, name FROM part JOIN actor ON id = actor`
 	credits = `rows 9 get "SELECT name FROM credits WHERE film = $1" depends "part(film)" `
 )

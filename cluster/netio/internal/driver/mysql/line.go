@@ -36,6 +36,11 @@ func (d *describedLine) now() time.Time { return d.serverTime.Add(time.Since(d.r
 
 // describe returns a description of a line that is younger than age.
 func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (*describedLine, error) {
+	if l.MigratedSince(c.renewed) {
+		c.renewed = time.Now()
+		clear(c.described)
+		c.keepStatements(0, deadline)
+	}
 	if d := c.described[l]; d != nil && time.Since(d.read) < age {
 		return d, nil
 	}

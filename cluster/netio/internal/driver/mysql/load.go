@@ -25,6 +25,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	batch[0].Line.SetPresets(line.Presets)
 	rest = make([]*driver.Load, 0, len(batch))
 	for _, load := range batch {
+		load.Line.NoteKey(load.Key)
 		if line.MayExist(load.Key.Stars) {
 			rest = append(rest, load)
 		} else {

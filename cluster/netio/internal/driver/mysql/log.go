@@ -28,6 +28,7 @@ type logSource struct {
 
 	stream *stream
 	tables atomic.Pointer[binlog.Tables] // from Inspect to Read
+	audits audits
 
 	mu    sync.Mutex
 	marks []mark
@@ -57,7 +58,7 @@ func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 		if t.Doubt || t.XID != "" && (t.All != 0 || t.Version != 0) {
 			s.special[t.ID] = t.XID
 		}
-		commits = append(commits, t.Commit)
+		commits = append(commits, s.audits.note(t))
 	}
 	for ; len(s.marks) > 0 && s.marks[0].position <= s.stream.position; s.marks = s.marks[1:] {
 		commits = append(commits, changes.Commit{Token: s.marks[0].token, End: s.stream.position})
@@ -85,7 +86,7 @@ func (s *logSource) Mark(token string) (refused, err error) {
 // Visible implements driver.Source. A server may count an XA COMMIT as done before its engine has carried it out, so
 // that must also have left the list of prepared transactions.
 func (s *logSource) Visible() (func(id uint64) bool, error) {
-	sees, err := s.snapshot()
+	sees, err := s.auditedSnapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -134,6 +135,7 @@ func (s *logSource) Inspect(l *driver.Line) (driver.Status, error) {
 		if i.version == 0 || i.Fingerprint != before.Fingerprint || before.Fault != nil && i.Fault == nil {
 			s.version++
 			i.version = s.version
+			l.SetSpelling(i.Spelling)
 		}
 		s.lines[l] = i
 		s.tables.Store(s.watches())

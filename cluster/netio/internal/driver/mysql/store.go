@@ -19,6 +19,9 @@ func (c *conn) Store(s *driver.Store) error {
 	} else if err != nil {
 		return err
 	}
+	for _, w := range s.Writes {
+		s.Line.NoteKey(w.Key)
+	}
 	talk := &session{conn: c, deadline: s.Deadline}
 	store := mytable.Store{
 		Line: line.Line, Session: talk.run, Now: line.now(), Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,

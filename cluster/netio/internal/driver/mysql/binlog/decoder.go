@@ -15,6 +15,7 @@ import (
 // The kinds of events. Those from 160 on are MariaDB's.
 const (
 	query, stop, rotate, format, xid, tableMap  = 2, 3, 4, 15, 16, 19
+	insertID, randomSeed, userVariable          = 5, 13, 14
 	writeRows1, updateRows1, deleteRows1        = 23, 24, 25
 	heartbeat1, ignorable, rowsQuery            = 27, 28, 29
 	writeRows2, updateRows2, deleteRows2        = 30, 31, 32
@@ -33,6 +34,9 @@ const (
 	// The changes of prepared XA transactions are kept within these limits. The commit of another outdates all keys.
 	mostPrepared      = 1024
 	mostPreparedBytes = 64 << 10 // of one transaction in the log
+
+	// A transaction with statements beyond this size in the log outdates all keys.
+	mostStatementBytes = 64 << 10
 )
 
 // ErrNoGTID means that nothing tells when a commit of MySQL becomes visible.
@@ -42,6 +46,19 @@ var ErrNoGTID = errors.New("the binlog has no GTIDs: set gtid_mode and enforce_g
 type Transaction struct {
 	changes.Commit
 	XID string // of an XA COMMIT, as X'global',X'branch',format
+
+	// Statements has the writes that were logged without their rows. The caller must find out what they have changed.
+	Statements []Statement
+}
+
+// Statement is some SQL with the default schema of its session.
+type Statement struct{ Schema, SQL string }
+
+// Distrust replaces the statements, if there are any, by a change of all keys.
+func (t *Transaction) Distrust() {
+	if t.Statements != nil {
+		t.All, t.Statements = everyLine, nil
+	}
 }
 
 // Decoder reads the answer to Dump.
@@ -144,6 +161,7 @@ func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended 
 func (d *Decoder) begin(kind byte, f *fields) {
 	t := &openTransaction{start: d.position, mapped: map[uint64]*mappedTable{}}
 	if d.open != nil {
+		d.open.Distrust()
 		t.Commit = d.open.Commit
 	}
 	d.open = t
@@ -186,6 +204,7 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 			d.prepare()
 		}
 		return true
+	case insertID, randomSeed, userVariable: // values for the next statement
 	case tableMap:
 		t.mapTable(f, tables)
 	case writeRows1, updateRows1, deleteRows1, writeRows2, updateRows2, deleteRows2:
@@ -207,6 +226,7 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 // prepare sets the changes of the open transaction aside until its XA COMMIT.
 func (d *Decoder) prepare() {
 	t := d.open
+	t.Distrust()
 	if t.branch == "" || len(d.prepared) == mostPrepared {
 		clear(d.prepared)
 	}
@@ -241,15 +261,18 @@ func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 			prepared.All = everyLine
 		}
 		prepared.ID = t.ID
-		t.Transaction = Transaction{prepared, lastWord}
+		t.Transaction = Transaction{prepared, lastWord, t.Statements}
 		fallthrough
 	case begins("XA ROLLBACK "):
 		delete(d.prepared, lastWord)
 		return true
 	case !t.several || begins("CREATE TABLE "):
 		t.All, t.Doubt = t.All|tables.namedIn(schema, sql), true
-	default: // a session logs its writes as statements, whose triggers may change any table
-		t.All = everyLine
+	default:
+		t.Statements = append(t.Statements, Statement{schema, sql})
+		if d.position-t.start > mostStatementBytes {
+			t.Distrust()
+		}
 	}
 	return !t.several
 }

@@ -36,6 +36,9 @@ var logs = []struct{ name, events, want string }{
 	{"compressed", fifth + "|\x28", "all"},
 	{"migration", fifth + "|" + sql + "truncate `T`", "all"},
 	{"other migration", fifth + "|" + sql + "TRUNCATE t2", ""},
+	{"statement", opening + "\x05|" + sql + "DELETE FROM u" + commit, "{shop DELETE FROM u}"},
+	{"statement without an end", opening + sql + "DELETE FROM u|" + opening + commit, "all"},
+	{"statement in XA", strings.Replace(branch, updated, sql+"DELETE FROM u", 1) + "XA COMMIT x", "all"},
 	{"XA commit", branch + "XA COMMIT x", "[1][2]"},
 	{"XA rollback", branch + "XA ROLLBACK x", ""},
 	{"earlier XA branch", branch + "XA COMMIT y", "all"},
@@ -69,6 +72,9 @@ func TestEventsBecomeChanges(t *testing.T) {
 		for _, commit := range all {
 			if commit.All.Has(0) {
 				got += "all"
+			}
+			for _, statement := range commit.Statements {
+				got += fmt.Sprint(statement)
 			}
 			for _, change := range commit.Changes {
 				got += fmt.Sprintf("%s", change.Values)

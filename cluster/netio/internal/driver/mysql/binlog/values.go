@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 	"unicode/utf8"
+
+	"duva/cluster/netio/internal/driver/spelling"
 )
 
 // The types of columns in the log.
@@ -80,6 +82,7 @@ type Column struct {
 	Latin    bool // its character set agrees with UTF-8 only in ASCII
 	Trimmed  bool // keys lack its trailing spaces, which comparisons may ignore
 	Width    int  // of a BINARY, whose trailing zeros are not logged
+	UUID     bool // it has the type uuid of MariaDB, which is logged as a BINARY(16)
 }
 
 // keyText returns a stored value as keys spell it, in new memory, or nil if that is unknown.
@@ -92,6 +95,11 @@ func (c Column) keyText(s storage, value []byte) []byte {
 		spare := 64 - 8*len(value)
 		return strconv.AppendInt(nil, int64(littleEndian(value))<<spare>>spare, 10)
 	case typeChar, typeVarchar, typeBlob:
+		if c.UUID {
+			var id [16]byte
+			copy(id[:], value)
+			return spelling.UUID(id[:])
+		}
 		if c.Latin && bytes.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf }) {
 			return nil
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"duva/cluster/netio/internal/driver/mysql/binlog"
+	"duva/cluster/netio/internal/driver/spelling"
 	"duva/config"
 )
 
@@ -16,6 +17,9 @@ type Line struct {
 	Fingerprint string                         // changes with the definitions of its tables and views
 	Views       string                         // the definitions of those views
 	Fault       error                          // why the log lacks some of its changes
+	Spelling    spelling.Rule
+
+	unwatchedParents bool // foreign keys change its tables, and the log has those rows
 }
 
 // Inspector describes the lines of one database.
@@ -24,6 +28,8 @@ type Inspector struct {
 	Server        Server
 	Schema        string // the default of the URL
 	Only, Ignored string // the schemas in the filters of the log, with commas
+
+	firstGrants grants // of the privilege TRIGGER; a later grant may not apply to the open session
 }
 
 // inspection is the description of one line in progress.
@@ -37,6 +43,9 @@ type inspection struct {
 
 // Inspect describes the line with a number.
 func (i *Inspector) Inspect(number int, s *config.Origin) Line {
+	if i.firstGrants == nil {
+		i.firstGrants = i.Ask.triggerGrants()
+	}
 	in := &inspection{Inspector: i, number: number, tables: map[binlog.Name]table{}, read: map[binlog.Name]bool{}}
 	in.Watches = map[binlog.Name][]binlog.Watch{}
 	if s.Table != "" {
@@ -54,6 +63,7 @@ func (i *Inspector) Inspect(number int, s *config.Origin) Line {
 		in.watch(in.source(d.Table), binlog.Watch{Source: source}, d.Columns, check)
 	}
 	in.findOmissions(s.Get)
+	in.findSpelling(s)
 	return in.Line
 }
 
@@ -86,7 +96,9 @@ func (in *inspection) table(name binlog.Name) table {
 	case in.Only != "" && !listed(in.Only) || in.Only == "" && listed(in.Ignored):
 		in.refuse(fmt.Errorf("the binlog leaves out %s: change binlog-do-db or binlog-ignore-db", name))
 	}
-	if !in.Server.logsCascades() {
+	if in.Server.logsCascades() {
+		in.unwatchedParents = in.unwatchedParents || t.parents != nil
+	} else {
 		for _, key := range t.parents {
 			w := binlog.Watch{OnDelete: key.onDelete, OnUpdate: key.onUpdate}
 			in.watch(in.table(key.parent), w, key.columns, func(*column) error { return nil })
@@ -147,23 +159,16 @@ func (in *inspection) value(query string, name binlog.Name) string {
 	return rows[0][0]
 }
 
-// CheckLookup returns an error unless the query of a dependency returns some stars, each of which stands for one key.
+// CheckLookup returns an error unless the query of a dependency returns some stars, whose keys are known.
 // It reads no row.
 func (ask Ask) CheckLookup(query string, stars int) error {
-	columns := numbered(stars, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR)")
-	rows, err := ask(2*stars, with(query, stars)+columns+" FROM duva_stars WHERE FALSE")
-	if err != nil {
-		return fmt.Errorf("%w: the query must return one column for each star of the pattern", err)
-	}
-	const ofAColumn = "2" // the coercibility; numbers and dates have another one
-	for _, row := range rows {
-		for i := range stars {
-			if err := exactCollation(row[2*i]); err != nil && row[2*i+1] == ofAColumn {
-				return fmt.Errorf("the column %d of the query %w", i+1, err)
-			}
+	types, err := ask.resultTypes(query, stars)
+	for i, k := range types {
+		if err := k.fault(); err != nil {
+			return fmt.Errorf("the column %d of the query %w", i+1, err)
 		}
 	}
-	return nil
+	return err
 }
 
 // LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.

@@ -51,6 +51,7 @@ func (ask Ask) describe(name binlog.Name) (table, error) {
 		ordinal, _ := strconv.Atoi(row[5])
 		c.At, c.Unsigned = max(ordinal-1, 0), strings.Contains(c.fullType, "unsigned")
 		c.Latin = c.collation != "" && !strings.HasPrefix(c.collation, "utf8")
+		c.UUID = c.kind == "uuid"
 		if width, _ := strconv.ParseUint(row[6], 10, 8); c.kind == "binary" {
 			c.Width = int(width)
 		}
@@ -110,7 +111,7 @@ func (t *table) find(names []string, check func(*column) error) (found []binlog.
 func (c *column) legible() error {
 	const cure = "use get, and name other columns or only the table in depends"
 	hasSuffix := func(suffix string) bool { return strings.HasSuffix(c.kind, suffix) }
-	known := []string{"int", "char", "text", "binary", "blob", "date", "datetime", "timestamp"}
+	known := []string{"int", "char", "text", "binary", "blob", "date", "datetime", "timestamp", "uuid"}
 	charset, _, _ := strings.Cut(c.collation, "_")
 	switch {
 	case !slices.ContainsFunc(known, hasSuffix) || hasSuffix("point") || strings.Contains(c.fullType, "zerofill"):
@@ -126,13 +127,5 @@ func (c *column) legible() error {
 // exact is legible for a column that a user's query compares with a star. It sets Trimmed for text.
 func (c *column) exact() error {
 	c.Trimmed = c.collation != ""
-	return cmp.Or(c.legible(), exactCollation(c.collation))
-}
-
-func exactCollation(name string) error {
-	if name == "" || name == "binary" || strings.HasSuffix(name, "_bin") {
-		return nil
-	}
-	return fmt.Errorf("has the collation %s, so many keys stand for one value: "+
-		"give it a binary collation, or name only the table in depends", name)
+	return cmp.Or(c.legible(), c.keyType().fault())
 }

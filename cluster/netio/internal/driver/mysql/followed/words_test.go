@@ -36,6 +36,8 @@ func FuzzWords(f *testing.F) {
 	f.Add(definition)
 	f.Fuzz(func(t *testing.T, sql string) {
 		new(table).define(sql)
+		Target(binlog.Statement{SQL: sql})
+		assert.LessOrEqual(t, len(callsAround(sql, "$1")), strings.Count(sql, "$1"))
 		assert.LessOrEqual(t, len(sources(sql, "s")), len(sql))
 	})
 }
