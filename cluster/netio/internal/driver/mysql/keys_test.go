@@ -31,8 +31,13 @@ func theKeysOfORMsAreFollowedInEachSpelling(db *fixture) {
 	for _, kind := range kinds {
 		value := strings.ReplaceAll(kind[1], "$1", "'"+id+"'")
 		db.sql(fmt.Sprintf("CREATE TABLE t (owner %s, v int); INSERT t VALUES (%s, 0)", kind[0], value))
-		for _, depends := range []string{"t(owner)", "t(owner) SELECT owner FROM t WHERE owner = $1"} {
-			db.follow("*", fmt.Sprintf(`timeout 1m get "SELECT v FROM t WHERE owner = %s" depends %q`, kind[1], depends))
+		get := `timeout 1m get "SELECT v FROM t WHERE owner = ` + kind[1] + `" depends `
+		all := []string{"t(owner)", `"t(owner) SELECT owner FROM t WHERE owner = $1"`}
+		if kind[0] == "uuid" || kind[0] == "char(36)" {
+			all = append(all, `"t(owner) SELECT $1"`)
+		}
+		for _, depends := range all {
+			db.follow("*", get+depends)
 			found := db.existing(append(spellings, other))
 			require.Subset(db, found, []string{id, "6C" + id[2:]}, kind)
 			db.sql("UPDATE t SET v = v + 1")

@@ -13,7 +13,7 @@ import (
 // keyType describes a column from which a dependency makes a star. The zero value stands for a number or a time.
 type keyType struct {
 	collation string // "binary" for bytes
-	uuid      bool   // it has the type uuid of MariaDB
+	uuid      bool   // its text is hexadecimal, as that of the type uuid
 }
 
 // neutralCollation matches the collations in which equal texts of printable ASCII differ only in case and in trailing
@@ -63,14 +63,19 @@ func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error)
 	return types, nil
 }
 
-// keyTypes describes the stars that a dependency makes.
+// keyTypes describes the stars that a dependency makes. A query without tables only converts its columns, so their
+// spellings apply, except that it turns bytes into the text of the key.
 func (in *inspection) keyTypes(d config.Dependency, stars int) (types []keyType, err error) {
-	if d.Query != "" {
+	if d.Query != "" && (sources(d.Query, "") != nil || len(d.Columns) != stars) {
 		return in.Ask.resultTypes(withNulls(d.Query), stars)
 	}
 	t := in.source(d.Table)
 	_, err = t.find(d.Columns, func(c *column) error {
-		types = append(types, c.keyType())
+		k := c.keyType()
+		if d.Query != "" && k.collation == "binary" {
+			k = keyType{uuid: decodes.MatchString(d.Query)}
+		}
+		types = append(types, k)
 		return nil
 	})
 	return types, err

@@ -44,7 +44,7 @@ type Index struct {
 const (
 	priceOfFull = `-- No unique index on NOT NULL columns of limited size can identify the old rows of %q.
 -- With a full identity, each UPDATE and DELETE writes the whole old row to the WAL, also its TOASTed values:
--- about 20,000 bytes instead of 250 for a row of 20 kB. To avoid that, name only the table in depends.
+-- about 20,000 bytes instead of 150 for a row of 20 kB. To avoid that, name only the table in depends.
 `
 	priceOfIndex = `-- An index identifies the old rows of %q, so the WAL need not have them whole. Before you drop that
 -- index, one of its columns or their NOT NULL, set REPLICA IDENTITY DEFAULT, or else updates of the table fail.
@@ -109,8 +109,8 @@ func (s *script) useIndex(p *Part, i Index) {
 	columns := "ARRAY[" + list(i.Columns, literal) + "]"
 	outdated := "RAISE 'the replica identity has changed: run ORIGIN SQL again'"
 	if p.mayBeFull() {
-		outdated = "RAISE WARNING 'another line has changed the replica identity, so the WAL now gets whole rows';\n\t\t" +
-			"ALTER TABLE " + p.Path + " REPLICA IDENTITY FULL; RETURN"
+		outdated = "RAISE WARNING 'another line has changed the replica identity, so the WAL now gets whole rows';" +
+			"\n\t\tALTER TABLE " + p.Path + " REPLICA IDENTITY FULL; RETURN"
 	}
 	s.add(fmt.Sprintf(priceOfIndex, p.Path) +
 		block(fmt.Sprintf(useIndex, literal(p.Path), columns, outdated, p.Path, identifier(i.Name))))
@@ -119,8 +119,8 @@ func (s *script) useIndex(p *Part, i Index) {
 // blindness describes a part whose identity lacks some watched columns, with the cure.
 func (p *Part) blindness(watched []string) string {
 	lacking := slices.DeleteFunc(slices.Clone(watched), p.identifies)
-	return fmt.Sprintf("each update or deletion in %s invalidates all keys, because the log lacks the old values of %s: "+
-		"add a unique index on NOT NULL columns that has them and the primary key, and run ORIGIN SQL again, "+
+	return fmt.Sprintf("each update or deletion in %s invalidates all keys, because the log lacks the old values "+
+		"of %s: make them NOT NULL, add a unique index on them and the primary key, and run ORIGIN SQL again, "+
 		"or use follow yes", p.Path, strings.Join(lacking, ", "))
 }
 
