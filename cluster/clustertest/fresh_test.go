@@ -95,6 +95,16 @@ func TestScenarioAPlannedHandoverKeepsTheRows(t *testing.T) {
 	})
 }
 
+func TestScenarioAPlannedHandoverKeepsNoIrregularKey(t *testing.T) {
+	runWithRows(t, func(t *testing.T, w *World) {
+		w.rows.irregular = func(key []byte) bool { return string(key) == rowKey(0) }
+		w.rows.versions[rowKey(0)]++ // without a notice
+		old := w.leaderOf(0)
+		old.terminate()
+		assert.Equal(t, 1, w.readRows(t, w.successor(0, old)))
+	})
+}
+
 func TestScenarioAHandoverLosesNoChangeAfterItsBarrier(t *testing.T) {
 	runWithRows(t, func(t *testing.T, w *World) {
 		old := w.leaderOf(0)

@@ -24,6 +24,8 @@ type rows struct {
 	follow   bool // the servers receive notices of the changes
 	read     int
 	servers  []*rowOrigin // of the present lives
+
+	irregular func(key []byte) bool // see fresh.Speller
 }
 
 func newRows(w *World) *rows {
@@ -76,6 +78,9 @@ type rowOrigin struct {
 	nodetest.Notices
 	s *server
 }
+
+// Irregular implements fresh.Speller.
+func (o *rowOrigin) Irregular() func(key []byte) bool { return o.irregular }
 
 func (r *rows) port(s *server) *rowOrigin {
 	o := &rowOrigin{rows: r, s: s}

@@ -76,6 +76,7 @@ var suites = []*suite{
 	{of: []string{"cluster/netio/internal/keeper"}, dir: "cluster/netio/internal/keeper", files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
+	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/session", files: "audit_test.go"},
 	{of: []string{"cache/rehearsal.go", "cache/sortorigin.go"}, dir: "cluster", files: "sort_sim_test.go"},
@@ -126,6 +127,8 @@ var suites = []*suite{
 const (
 	commitDir  = "cluster/node/internal/commit"
 	migrateDir = "cluster/netio/internal/migrate"
+
+	spellingDir = "cluster/netio/internal/driver/spelling"
 	entryDir   = "cluster/node/internal/entry"
 
 	crashes  = "TestEveryCrashLeavesALogThatStarts"
