@@ -20,6 +20,8 @@ var clauses = []struct {
 	{"FillLoadsAllRows", fillLoadsAllRows},
 	{"ClientsShareOneQuery", clientsShareOneQuery},
 	{"LoadsSurviveAMigration", loadsSurviveAMigration},
+	{"ALockedTableTakesNoFurtherSessions", aLockedTableTakesNoFurtherSessions},
+	{"KeysFollowTheTypeOfTheirColumn", keysFollowTheTypeOfTheirColumn},
 	{"AnOutageEndsWithARestart", anOutageEndsWithARestart},
 	{"UsualTypesAreReadAndWritten", usualTypesAreReadAndWritten},
 	{"EachLoginMethodWorks", eachLoginMethodWorks},

@@ -314,7 +314,8 @@ func TestRecordedConversationsAreStillTrue(t *testing.T) {
 	opening := &pgwire.Login{Target: target}
 	session := &pgwire.Session{Login: opening}
 	postgresTalks(t, s, "login-trust session", opening, session)
-	assert.Equal(t, &pgwire.Session{Login: opening, Direct: true}, session)
+	assert.Regexp(t, `^shop at the server started \d{4}-`, session.Server)
+	assert.Equal(t, &pgwire.Session{Login: opening, Server: session.Server, Direct: true}, session)
 	s.SQL(`\c shop
 		CREATE TABLE users (id int PRIMARY KEY, name text); INSERT INTO users VALUES (42, 'Ada'), (43, 'Bob'); ALTER TABLE users OWNER TO ada`)
 	prepare := func() *pgwire.Prepare {

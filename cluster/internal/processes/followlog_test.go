@@ -89,15 +89,26 @@ func (a *accounts) updates(options ...string) float64 {
 	return rate
 }
 
-// BenchmarkFollowLogCommits alternates between no server and one that follows.
+// BenchmarkFollowLogCommits alternates between no server and some that follow.
 func BenchmarkFollowLogCommits(b *testing.B) {
-	a := newAccounts(b, 1, "fsync = on")
+	for _, nodes := range []int{1, 3} {
+		b.Run(fmt.Sprint("nodes=", nodes), func(b *testing.B) { measureCommits(b, nodes) })
+	}
+}
+
+func measureCommits(b *testing.B, nodes int) {
+	a := newAccounts(b, nodes, "fsync = on")
+	settings := a.settings
 	var alone, followed float64
 	for b.Loop() {
 		alone += a.updates()
+		a.servers = newServers(b, nodes)
+		a.settings = settings
 		a.follow()
 		followed += a.updates()
-		a.kill(0)
+		for i := range nodes {
+			a.kill(i)
+		}
 		a.awaitNoSlot()
 	}
 	b.ReportMetric(alone/float64(b.N), "alone-commits/s")

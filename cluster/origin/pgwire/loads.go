@@ -27,6 +27,7 @@ type Loads struct {
 	Statements *Statements
 	Keys       []origin.Key
 	Answers    []Answer // of the first keys; the others have not arrived yet
+	Failed     bool     // the server has sent an error for some key, though its answer may have none
 
 	found    origin.Found
 	value    rows.Value // takes the place of found if the line has the option rows
@@ -75,6 +76,7 @@ func (l *Loads) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 		err = l.answer(a)
 	case kindError:
 		problem := parseError(body)
+		l.Failed = true
 		if outdated(problem) {
 			return out, false, verdict(problem)
 		}

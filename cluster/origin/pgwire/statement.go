@@ -50,6 +50,13 @@ func (s *statement) verify(kind byte, body []byte) (err error) {
 	return err
 }
 
+// SameParameters reports whether the parameters of other statements for the same Source have the same types.
+func (s *Statements) SameParameters(other *Statements) bool {
+	same := func(a, b *statement) bool { return slices.Equal(a.described.params, b.described.params) }
+	return same(&s.get.statement, &other.get.statement) && same(&s.set, &other.set) && same(&s.del, &other.del) &&
+		s.table.where() == other.table.where()
+}
+
 // appendArgs appends the first values as arguments, as many as the statement has parameters.
 func (s *statement) appendArgs(args []Arg, values ...[]byte) []Arg {
 	for i, binary := range s.params {

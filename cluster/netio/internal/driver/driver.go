@@ -36,6 +36,7 @@ type Conn interface {
 	Triggers(l *Line) (sql string, err error)
 	// Ping asks for an answer that costs the server nearly nothing.
 	Ping(deadline time.Time) error
+	// Close may wait until the server has ended the session: see HangUp.
 	Close() error
 	Wire() *wire.Conn
 }
@@ -46,8 +47,13 @@ type Load struct {
 	Key      origin.Key
 	Deadline time.Time
 	Done     func(origin.Found, error)
-	check    bool // it is a ping, and has no key
+
+	// task takes the place of the key. After an error, the pool treats it like a load that has failed.
+	task func(c Conn, deadline time.Time) error
 }
+
+// Asked returns the time at which the key began to wait.
+func (l *Load) Asked() time.Time { return l.Deadline.Add(-l.Line.Settings.Timeout) }
 
 // Store has the arguments of origin.Origin.Store.
 type Store struct {
@@ -123,16 +129,21 @@ func (l *Line) Dial() (Conn, error) { return l.dial() }
 
 // Load implements origin.Origin.
 func (l *Line) Load(key origin.Key, done func(origin.Found, error)) {
-	l.add(&Load{Key: key, Done: done})
+	l.add(&Load{Key: key, Done: done}, l.Settings.Timeout)
 }
 
 // Check implements origin.Checker.
 func (l *Line) Check(_ origin.Key, done func(error)) {
-	l.add(&Load{check: true, Done: func(_ origin.Found, err error) { done(err) }})
+	l.addTask(l.Settings.Timeout, Conn.Ping, done)
+}
+
+// addTask runs a function with a connection of the pool.
+func (l *Line) addTask(timeout time.Duration, task func(Conn, time.Time) error, done func(error)) {
+	l.add(&Load{task: task, Done: func(_ origin.Found, err error) { done(err) }}, timeout)
 }
 
 // add adds a load to the queue.
-func (l *Line) add(w *Load) {
+func (l *Line) add(w *Load, timeout time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -140,8 +151,9 @@ func (l *Line) add(w *Load) {
 		go w.Done(origin.Found{}, origin.ErrClosed)
 		return
 	}
-	w.Line, w.Deadline = l, now.Add(l.Settings.Timeout)
+	w.Line, w.Deadline = l, now.Add(timeout)
 	l.waiting = append(l.waiting, w)
+	l.expireAt(w.Deadline)
 	l.start(now)
 }
 
@@ -158,6 +170,7 @@ func (l *Line) Store(outbox string, from, to uint64, writes []origin.Write, done
 		go l.store(s)
 	default:
 		l.stores = append(l.stores, s)
+		l.expireAt(s.Deadline)
 		l.start(now)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"duva/cluster/internal/fresh"
 	"duva/cluster/netio/internal/driver/changes"
@@ -22,7 +23,8 @@ type Feed struct {
 	running context.Context
 	stop    context.CancelFunc
 	start   sync.Once
-	wake    chan struct{} // has a value if the relay has work
+	wake    chan struct{}         // has a value if the relay has work
+	route   atomic.Pointer[route] // of the last RelayFrom
 
 	mu        sync.Mutex
 	open      int                       // lines that are not closed
@@ -87,14 +89,25 @@ func (f *Feed) Follower(l *Line) origin.Follower {
 
 // run follows with one connection after the other.
 func (f *Feed) run() {
+	var server string // of the last connection
 	for f.running.Err() == nil {
 		c, err := f.dial()
 		if err == nil {
+			if server != "" && server != serverOf(c) { // the pools move even if the new server cannot be followed
+				f.replaceConnections()
+			}
+			server = serverOf(c)
 			err = c.Follow(f)
 			_ = c.Close()
 		}
 		f.Lost(err)
 		wire.Sleep(f.running, followAgain)
+	}
+}
+
+func (f *Feed) replaceConnections() {
+	for _, l := range f.Lines {
+		l.ReplaceConnections()
 	}
 }
 
@@ -123,6 +136,9 @@ func (l *Line) await(exact bool, done func(error)) {
 	case !f.relaying:
 		go done(fresh.ErrUnfollowed)
 	default:
+		if r := f.route.Load(); r != nil {
+			done = r.confirmed(l, exact, done)
+		}
 		f.waiters = append(f.waiters, changes.Waiter{Line: l.Number, Exact: exact, Done: done})
 		wire.Signal(f.wake)
 	}

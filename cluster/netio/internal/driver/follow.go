@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"slices"
@@ -65,15 +66,17 @@ func ReadUnasked(c *wire.Conn, use func(in []byte) (used int, err error)) (more 
 	return more, err
 }
 
-// Triggers implements origin.Origin.
+// Triggers implements origin.Origin. Its connection serves nothing afterwards, so a driver may change its settings.
 func (l *Line) Triggers(done func(sql string, err error)) {
-	go func() {
-		c, err := l.dial()
-		if err != nil {
-			done("", l.Reason(err))
-			return
+	var sql string
+	var refused error
+	ask := func(c Conn, deadline time.Time) error {
+		if err := c.Ping(deadline); err != nil { // the pool replaces a connection that has died while it was idle
+			return err
 		}
-		defer c.Close()
-		done(c.Triggers(l))
-	}()
+		sql, refused = c.Triggers(l)
+		c.Wire().Opened = time.Time{}
+		return nil
+	}
+	l.addTask(l.Settings.Timeout+2*wire.ConnectTime, ask, func(err error) { done(sql, cmp.Or(err, refused)) })
 }

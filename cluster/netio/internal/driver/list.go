@@ -6,49 +6,32 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin"
 )
 
 // List implements origin.Origin.
 func (l *Line) List(glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
-	go func() {
-		keys, next, err := l.list(glob, after)
-		if err != nil && !errors.Is(err, origin.ErrNoList) {
-			err = l.Reason(err)
+	var keys [][]byte
+	var next []byte
+	var refused error
+	list := func(c Conn, deadline time.Time) (err error) {
+		keys, next, err = c.List(l, glob, after, deadline)
+		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
+			refused, err = err, nil
 		}
-		done(keys, next, err)
-	}()
+		return err
+	}
+	l.addTask(max(l.Settings.Timeout, leastListTime), list, func(err error) {
+		if err != nil {
+			done(nil, nil, err)
+		} else {
+			done(keys, next, refused)
+		}
+	})
 }
 
 // leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.
 const leastListTime = 10 * time.Second
-
-// list uses an idle connection, or one more than the line allows. It tries again if a connection has been closed meanwhile.
-func (l *Line) list(glob string, after []byte) (keys [][]byte, next []byte, err error) {
-	for {
-		l.mu.Lock()
-		c := l.popIdle()
-		l.mu.Unlock()
-		if c == nil {
-			if c, err = l.dial(); err != nil {
-				return nil, nil, err
-			}
-		}
-		used := c.Wire().Used
-		keys, next, err = c.List(l, glob, after, time.Now().Add(max(l.Settings.Timeout, leastListTime)))
-		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.pushIdle(c)
-			return keys, next, err
-		}
-		_ = c.Close()
-		if !used || errors.Is(err, wire.ErrNoAnswer) {
-			return nil, nil, err
-		}
-	}
-}
 
 // PageKeys is the number of rows in a page of a table.
 const PageKeys = 1000

@@ -26,6 +26,9 @@ const (
 //
 // Loads wait in a queue. A goroutine with a connection takes all those of one line and sends them in one pipeline. It
 // repeats this until the queue is empty. The actor that calls Load bounds the queue.
+//
+// A goroutine closes its connection before it opens another one or ends, and Conn.Close waits for the server. So the
+// server never has more sessions than the pool has goroutines and idle connections.
 type pool struct {
 	dial    Dialer
 	running context.Context
@@ -37,8 +40,9 @@ type pool struct {
 	waiting []*Load
 	stores  []*Store
 	timer   *time.Timer // calls expire; nil while nothing waits
+	due     time.Time   // of the timer
 	idle    []Conn      // the last used at the end
-	busy    int         // goroutines; each has a connection, or opens one
+	busy    int         // goroutines; each has a connection, or opens or closes one
 	open    int         // connections of the goroutines
 	broken  time.Time   // connections opened before are dead
 	pause   time.Time   // until then no further connection is opened
@@ -46,7 +50,6 @@ type pool struct {
 
 // start makes an idle connection serve the queue, or opens another connection. The caller holds p.mu.
 func (p *pool) start(now time.Time) {
-	p.watch()
 	switch c := p.popIdle(); {
 	case c != nil:
 		p.busy++
@@ -66,9 +69,9 @@ func (p *pool) popIdle() (c Conn) {
 	return c
 }
 
-// pushIdle makes a connection idle, or closes it if the pool is closed or has enough. The caller holds p.mu.
+// pushIdle makes a connection idle, or closes it if the pool is closed. The caller holds p.mu.
 func (p *pool) pushIdle(c Conn) {
-	if p.running.Err() != nil || len(p.idle) >= p.most {
+	if p.running.Err() != nil {
 		_ = c.Close()
 		return
 	}
@@ -78,22 +81,23 @@ func (p *pool) pushIdle(c Conn) {
 
 // watch starts the timer for the loads and stores that wait. The caller holds p.mu.
 func (p *pool) watch() {
-	if p.timer != nil || len(p.waiting)+len(p.stores) == 0 {
-		return
-	}
-	var first time.Time
-	earliest := func(t time.Time) {
-		if first.IsZero() || t.Before(first) {
-			first = t
-		}
-	}
 	for _, w := range p.waiting {
-		earliest(w.Deadline)
+		p.expireAt(w.Deadline)
 	}
 	for _, w := range p.stores {
-		earliest(w.Deadline)
+		p.expireAt(w.Deadline)
 	}
-	p.timer = time.AfterFunc(time.Until(first), p.expire)
+}
+
+// expireAt makes the timer call expire at a deadline or before. The caller holds p.mu.
+func (p *pool) expireAt(deadline time.Time) {
+	switch {
+	case p.timer == nil:
+		p.timer, p.due = time.AfterFunc(time.Until(deadline), p.expire), deadline
+	case deadline.Before(p.due) && p.timer.Stop():
+		p.timer.Reset(time.Until(deadline))
+		p.due = deadline
+	}
 }
 
 // expire ends the loads and stores that have waited too long for a connection.
@@ -139,6 +143,9 @@ func (p *pool) work(c Conn) {
 	for {
 		var err error
 		if c = p.usable(c); c == nil {
+			if p.resign() {
+				return
+			}
 			if c, err = p.dial(); err != nil {
 				loads, stores := p.giveUp()
 				Fail(loads, stores, err)
@@ -148,43 +155,64 @@ func (p *pool) work(c Conn) {
 			p.open++
 			p.mu.Unlock()
 		}
-		batch, store := p.take(c)
+		batch, store, outdated := p.take(c)
 		switch {
+		case outdated:
 		case store != nil:
+			store.Line.noteUse(c)
 			err = c.Store(store)
-		case batch != nil && batch[0].check:
-			if err = c.Ping(batch[0].Deadline); err == nil {
+		case batch != nil && batch[0].task != nil:
+			if err = batch[0].task(c, batch[0].Deadline); err == nil {
 				batch[0].Done(origin.Found{}, nil)
 			}
 		case batch != nil:
 			line, start := batch[0].Line, time.Now()
+			line.noteUse(c)
 			batch, err = c.Load(batch)
 			line.resize(time.Since(start))
 		default:
 			return
 		}
 		if err != nil {
-			_ = c.Close()
 			loads, stores := p.repeat(c, batch, store, err)
 			Fail(loads, stores, err)
+			_ = c.Close()
 			c = nil
 		}
 	}
 }
 
-// usable returns c, or nil if the connection is too old.
+// usable returns c, or closes it and returns nil if the connection is too old.
 func (p *pool) usable(c Conn) Conn {
 	if c == nil {
 		return nil
 	}
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	if opened := c.Wire().Opened; opened.After(p.broken) && time.Since(opened) < maxAge {
+	if p.current(c) {
+		p.mu.Unlock()
 		return c
 	}
 	p.open--
+	p.mu.Unlock()
 	_ = c.Close()
 	return nil
+}
+
+// current reports whether a connection is young enough. The caller holds p.mu.
+func (p *pool) current(c Conn) bool {
+	opened := c.Wire().Opened
+	return opened.After(p.broken) && time.Since(opened) < maxAge
+}
+
+// resign ends a goroutine without a connection if the queue is empty, and reports whether it did.
+func (p *pool) resign() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.waiting)+len(p.stores) > 0 {
+		return false
+	}
+	p.busy--
+	return true
 }
 
 // ReplaceConnections makes the pool close its present connections instead of using them again.
@@ -192,6 +220,24 @@ func (p *pool) ReplaceConnections() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.broken = time.Now()
+	for len(p.idle) > 0 {
+		p.start(p.broken)
+	}
+}
+
+// makeRoom closes an idle connection unless it is the only one, and reports whether it did. The pool does not replace
+// it at once.
+func (p *pool) makeRoom() bool {
+	p.mu.Lock()
+	if len(p.idle) == 0 || len(p.idle)+p.open < 2 {
+		p.mu.Unlock()
+		return false
+	}
+	c := p.popIdle()
+	p.pause = time.Now().Add(dialPause)
+	p.mu.Unlock()
+	_ = c.Close()
+	return true
 }
 
 // giveUp ends a goroutine that gets no connection. It returns the loads and stores that have to fail: none if other
@@ -210,30 +256,34 @@ func (p *pool) giveUp() ([]*Load, []*Store) {
 }
 
 // take returns the next store, or the next loads of one line, for a connection. If there are none, the connection becomes
-// idle and its goroutine ends.
-func (p *pool) take(c Conn) ([]*Load, *Store) {
+// idle and its goroutine ends. outdated means that ReplaceConnections was called after usable.
+func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if c.Wire().Used && !p.current(c) {
+		return nil, nil, true
+	}
 	if len(p.stores) > 0 {
 		store := p.stores[0]
 		p.stores = slices.Delete(p.stores, 0, 1)
-		return nil, store
+		return nil, store, false
 	}
 	if len(p.waiting) == 0 {
 		p.busy--
 		p.open--
 		p.pushIdle(c)
-		return nil, nil
+		return nil, nil, false
 	}
 	first, n, size := p.waiting[0], 0, 0
 	return remove(&p.waiting, func(w *Load) bool {
-		if w.Line != first.Line || n == first.Line.size || n > 0 && (size > batchBytes || w.check || first.check) {
+		alone := w.task != nil || first.task != nil
+		if w.Line != first.Line || n == first.Line.size || n > 0 && (size > batchBytes || alone) {
 			return false
 		}
 		size += len(w.Key.Name) + 64
 		n++
 		return true
-	}), nil
+	}), nil, false
 }
 
 // resize halves the number of keys in a pipeline if one has taken more than a tenth of the timeout, and doubles it
@@ -280,5 +330,8 @@ func (p *pool) repeat(c Conn, loads []*Load, store *Store, err error) ([]*Load, 
 	p.waiting = slices.Insert(p.waiting, 0, loads[late:]...)
 	p.stores = slices.Insert(p.stores, 0, stores...)
 	p.watch()
+	if late > 0 && len(p.waiting) > 0 { // this goroutine has to wait for the end of its session
+		p.start(time.Now())
+	}
 	return loads[:late], nil
 }

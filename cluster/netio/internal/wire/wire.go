@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -24,6 +25,9 @@ type Conn struct {
 	forget  func() bool     // see Interrupt
 	Opened  time.Time
 	Used    bool // the connection has answered a pipeline, or was idle
+
+	// Abandoned means that the other end may still work on a request, as after a timeout.
+	Abandoned atomic.Bool
 
 	In  []byte // input that is not used yet
 	Out []byte
@@ -43,7 +47,16 @@ func (c *Conn) Send(requests []byte, deadline time.Time) error {
 		return err
 	}
 	_, err := c.Write(requests)
-	return Reason(err)
+	return c.reason(err)
+}
+
+// reason is Reason, and notes a timeout.
+func (c *Conn) reason(err error) error {
+	err = Reason(err)
+	if err == ErrNoAnswer {
+		c.Abandoned.Store(true)
+	}
+	return err
 }
 
 // Until sets the time at which the next answers must be there.
@@ -59,7 +72,7 @@ func (c *Conn) Until(deadline time.Time) error {
 func (c *Conn) Fill() error {
 	n, err := c.Read(c.In[len(c.In):cap(c.In)])
 	if n == 0 && err != nil {
-		return Reason(err)
+		return c.reason(err)
 	}
 	c.In = c.In[:len(c.In)+n]
 	return nil

@@ -3,6 +3,7 @@
 package mysql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -23,6 +24,10 @@ type conn struct {
 	greeting   mywire.Greeting
 	replies    mywire.Reader
 	statements map[string]*mywire.Statement // by their SQL
+
+	server  string // see driver.Located
+	direct  bool   // the ID in the greeting is that of the server, and not of a proxy
+	greeted time.Time
 
 	described map[*driver.Line]*describedLine
 	renewed   time.Time     // no description and no statement is older
@@ -104,6 +109,22 @@ func (c *conn) exec(deadline time.Time, sql string) error {
 	}
 	return err
 }
+
+// firstRow returns the first row of a statement without parameters, which must have so many columns.
+func (c *conn) firstRow(deadline time.Time, columns int, sql string) ([]string, error) {
+	if err := c.command(mywire.Query(sql), deadline); err != nil {
+		return nil, err
+	}
+	result, err := c.replies.Result(nil, 1)
+	rows, err := texts(result.Rows, err)
+	if err != nil || len(rows) == 0 || len(rows[0]) != columns {
+		return nil, cmp.Or(err, fmt.Errorf("%s returned no row with %d columns", sql, columns))
+	}
+	return rows[0], nil
+}
+
+// Server implements driver.Located.
+func (c *conn) Server() string { return c.server }
 
 // Ping implements driver.Conn.
 func (c *conn) Ping(deadline time.Time) error { return c.exec(deadline, "SELECT 1") }

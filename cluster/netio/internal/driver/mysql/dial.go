@@ -39,6 +39,7 @@ var loginCures = map[int]string{
 type database struct {
 	target  *pgurl.Target
 	running context.Context
+	killing chan struct{} // has a value while a session for KILL is open; further ones wait
 }
 
 // Driver is the driver.Driver for MySQL and MariaDB.
@@ -47,7 +48,7 @@ func Driver(running context.Context, url string) (driver.Dialer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (&database{target: target, running: running}).dial, nil
+	return (&database{target: target, running: running, killing: make(chan struct{}, 1)}).dial, nil
 }
 
 // dial opens a session.
@@ -70,7 +71,7 @@ func (d *database) dial() (driver.Conn, error) {
 	if err == nil {
 		return c, nil
 	}
-	_ = c.Close()
+	_ = c.Conn.Close()
 	if e, ok := errors.AsType[*mywire.Error](err); ok && loginCures[e.Code] != "" {
 		err = fmt.Errorf("%w; %s", err, loginCures[e.Code])
 	}
@@ -150,13 +151,13 @@ func (c *conn) setUp(deadline time.Time) error {
 			return err
 		}
 	}
-	if err := c.command(mywire.Query("SELECT @@max_allowed_packet"), deadline); err != nil {
+	const query = "SELECT @@max_allowed_packet, CONNECTION_ID(), DATABASE(), @@hostname, @@port, @@server_id"
+	row, err := c.firstRow(deadline, 6, query)
+	if err != nil {
 		return err
 	}
-	result, err := c.replies.Result(nil, 1)
-	if err != nil || len(result.Rows) == 0 {
-		return cmp.Or(err, errors.New("the server does not tell its max_allowed_packet"))
-	}
-	c.allowed, err = strconv.Atoi(string(result.Rows[0][0]))
+	c.direct, c.greeted = row[1] == strconv.FormatUint(c.greeting.ID, 10), time.Now()
+	c.server = fmt.Sprintf("%s at %s:%s with the id %s", row[2], row[3], row[4], row[5])
+	c.allowed, err = strconv.Atoi(row[0])
 	return err
 }

@@ -24,7 +24,7 @@ func (c *conn) Follow(f *driver.Feed) error {
 	if s.stream, err = m.openStream(); err != nil {
 		return err
 	}
-	defer s.stream.Close()
+	defer m.closeStream(s.stream.owner)
 	if err := m.awaitLogged(); err != nil {
 		return err
 	}
@@ -33,7 +33,14 @@ func (c *conn) Follow(f *driver.Feed) error {
 			return err
 		}
 	}
-	return f.Relay(s)
+	return f.RelayFrom(c.primary(), s)
+}
+
+// primary describes the server of a connection that follows it.
+func (c *conn) primary() *driver.Primary {
+	const ofServer, ofEachUser, ofThisUser = 1040, 1203, 1226 // limits of connections
+	crowded := func(err error) bool { return hasCode(err, ofServer, ofEachUser, ofThisUser) }
+	return &driver.Primary{Server: c.server, Crowded: crowded}
 }
 
 // Examine implements driver.Examiner.
@@ -46,8 +53,11 @@ func (c *conn) Examine(l *driver.Line) error {
 	if err != nil {
 		return err
 	}
-	_ = s.Close()
-	return m.inspect(l).Fault
+	m.closeStream(s.owner)
+	if fault := m.inspect(l).Fault; fault != nil || l.Settings.FollowURL == "" {
+		return fault
+	}
+	return c.primary().Examine(l)
 }
 
 // Triggers implements driver.Conn.
@@ -68,7 +78,10 @@ func (m *monitor) openStream() (*stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := m.dialSame(m.conn.db.dial)
+	if m.unlogged, err = m.Ask.CheckRole(m.Server); err != nil {
+		return nil, err
+	}
+	c, err := m.dialSame()
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +90,7 @@ func (m *monitor) openStream() (*stream, error) {
 		_, _, err = s.read(func() *binlog.Tables { return new(binlog.Tables) }) // awaitLogged covers these commits
 	}
 	if err != nil {
-		_ = c.Close()
+		m.closeStream(c)
 		return nil, m.withGrant(err)
 	}
 	return s, nil

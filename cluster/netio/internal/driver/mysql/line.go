@@ -22,9 +22,6 @@ const (
 // leastPatience leaves time for a page of List.
 const leastPatience = 10 * time.Second
 
-var errLoadsFromReplica = errors.New("the server is read-only, as a replica is, and follow log cannot tell whether " +
-	"it has a change: let the URL lead to the primary")
-
 // describedLine is what a connection knows about a line.
 type describedLine struct {
 	*mytable.Line
@@ -33,6 +30,17 @@ type describedLine struct {
 
 // now returns the server's time, by which rows expire.
 func (d *describedLine) now() time.Time { return d.serverTime.Add(time.Since(d.read)) }
+
+// ageFor returns the age of a description that is good enough for some loads. One that rules a key out must be younger
+// than that load, because a migration may have changed the type of the key. d may be nil.
+func (d *describedLine) ageFor(batch []*driver.Load) time.Duration {
+	for _, load := range batch {
+		if d != nil && d.read.Before(load.Asked()) && !d.MayExist(load.Key.Stars) {
+			return 0
+		}
+	}
+	return ageForLoads
+}
 
 // describe returns a description of a line that is younger than age.
 func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (*describedLine, error) {
@@ -46,17 +54,15 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 	}
 	s := &session{conn: c, deadline: deadline}
 	results, err := s.run(mytable.Request{SQL: c.limitStatements(l)},
-		mytable.Request{SQL: "SELECT UTC_TIMESTAMP(6), @@read_only"})
-	if err != nil || len(results[1].Rows) != 1 || len(results[1].Columns) != 2 {
+		mytable.Request{SQL: "SELECT UTC_TIMESTAMP(6)"})
+	if err != nil || len(results[1].Rows) != 1 || len(results[1].Columns) != 1 {
 		return nil, cmp.Or(err, errors.New("the server does not tell its time"))
 	}
 	d, facts := &describedLine{read: time.Now()}, results[1].Rows[0]
 	if d.serverTime, err = time.Parse(time.DateTime, string(facts[0])); err != nil {
 		return nil, err
 	}
-	switch readOnly := string(facts[1]); {
-	case l.Settings.Follow && readOnly != "0" && readOnly != "OFF":
-		err = errLoadsFromReplica
+	switch {
 	case l.Settings.Table != "":
 		name := followed.TableName(l.Settings.Table, c.db.target.Database)
 		d.Line, err = mytable.OfTable(s.run, &l.Settings, name.Schema, name.Table)
@@ -74,10 +80,11 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 
 // limitStatements returns the statement after which the server gives up queries that no line waits for any longer.
 func (c *conn) limitStatements(l *driver.Line) string {
-	c.patience = min(max(c.patience, l.Settings.Timeout, leastPatience), 24*time.Hour)
-	seconds := int64(c.patience/time.Second) + 1
+	c.patience = min(max(c.patience, l.Settings.Timeout), 24*time.Hour)
+	locks := fmt.Sprintf("SET lock_wait_timeout = %d, innodb_lock_wait_timeout = %[1]d", c.patience/time.Second+1)
+	seconds := int64(max(c.patience, leastPatience)/time.Second) + 1
 	if strings.Contains(c.greeting.Version, "MariaDB") {
-		return fmt.Sprintf("SET lock_wait_timeout = %d, max_statement_time = %[1]d", seconds)
+		return fmt.Sprintf("%s, max_statement_time = %d", locks, seconds)
 	}
-	return fmt.Sprintf("SET lock_wait_timeout = %d, max_execution_time = %d", seconds, 1000*seconds)
+	return fmt.Sprintf("%s, max_execution_time = %d", locks, 1000*seconds)
 }

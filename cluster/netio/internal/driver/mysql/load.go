@@ -15,7 +15,7 @@ import (
 // Load implements driver.Conn.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	known := c.described[batch[0].Line]
-	line, err := c.describe(batch[0].Line, ageForLoads, batch[0].Deadline)
+	line, err := c.describe(batch[0].Line, known.ageFor(batch), batch[0].Deadline)
 	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
 		driver.Fail(batch, nil, origin.Unreadable(refusal))
 		return nil, nil

@@ -69,7 +69,7 @@ func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 // Mark implements driver.Source. It writes nothing, since each commit is in the log before its client learns of it.
 func (s *logSource) Mark(token string) (refused, err error) {
 	end, err := s.end()
-	if err != nil {
+	if err = cmp.Or(err, s.roleFault()); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
@@ -157,7 +157,7 @@ func (s *logSource) watches() *binlog.Tables {
 // Guard implements driver.Source. The server keeps nothing for a reader of its log, so only the settings matter.
 func (s *logSource) Guard() error {
 	server, err := s.Ask.DescribeServer()
-	if err = cmp.Or(err, server.Fault()); err == nil {
+	if err = cmp.Or(err, server.Fault(), s.roleFault()); err == nil {
 		_, err = s.end()
 	}
 	return err

@@ -2,7 +2,6 @@ package mysql
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"duva/cluster/netio/internal/driver/mysql/binlog"
 	"duva/cluster/netio/internal/driver/mysql/followed"
 	"duva/cluster/netio/internal/driver/mysql/mytable"
-	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/netio/internal/wire"
 )
 
@@ -19,7 +17,8 @@ import (
 type monitor struct {
 	followed.Inspector
 	session
-	account string
+	account  string
+	unlogged string // the result of CheckRole at the start of the stream
 }
 
 // place is a position in the log, with the name of its file.
@@ -97,7 +96,7 @@ func (m *monitor) row(columns int, sql string) ([]string, error) {
 // withGrant adds the cure to the error for a missing right to the log.
 func (m *monitor) withGrant(err error) error {
 	const accessDenied, privilegeNeeded = 1045, 1227
-	if e, ok := errors.AsType[*mywire.Error](err); ok && (e.Code == accessDenied || e.Code == privilegeNeeded) {
+	if hasCode(err, accessDenied, privilegeNeeded) {
 		return fmt.Errorf("%w: run %s", err, followed.Grant(m.account))
 	}
 	return err
@@ -144,22 +143,28 @@ func (m *monitor) preparedXIDs() (xids []string, err error) {
 	return xids, err
 }
 
-// dialSame opens a further connection, which must reach the same server and schema.
-func (m *monitor) dialSame(dial driver.Dialer) (*conn, error) {
-	c, err := dial()
+// dialSame opens a further connection, which must reach the same server.
+func (m *monitor) dialSame() (*conn, error) {
+	dialed, err := m.conn.db.dial()
 	if err != nil {
 		return nil, err
 	}
-	other, err := newMonitor(c.(*conn))
-	if err == nil && (other.Server.Identity() != m.Server.Identity() || other.Schema != m.Schema) {
-		err = fmt.Errorf("one connection reaches %s at %s, and another %s at %s: let each URL lead to the primary",
-			m.Schema, m.Server.Identity(), other.Schema, other.Server.Identity())
-	}
-	if err != nil {
+	c := dialed.(*conn)
+	if c.server != m.conn.server {
 		_ = c.Close()
-		return nil, err
+		return nil, fmt.Errorf("one connection reaches %s, and another %s: let the URL lead to the primary",
+			m.conn.server, c.server)
 	}
-	return other.conn, nil
+	return c, nil
+}
+
+// roleFault returns an error if the server has been demoted since openStream.
+func (m *monitor) roleFault() error {
+	unlogged, err := m.Ask.CheckRole(m.Server)
+	if err == nil && unlogged != m.unlogged {
+		return followed.ErrUnlogged
+	}
+	return err
 }
 
 // inspect describes a line.
@@ -173,12 +178,6 @@ func (m *monitor) inspect(l *driver.Line) followed.Line {
 	}
 	if line.Fault == nil && len(l.Settings.Depends) > 1 {
 		line.Fault = m.misfit(l)
-	}
-	if line.Fault == nil && l.Settings.FollowURL != "" {
-		var loader *conn
-		if loader, line.Fault = m.dialSame(l.Dial); line.Fault == nil {
-			_ = loader.Close()
-		}
 	}
 	return line
 }

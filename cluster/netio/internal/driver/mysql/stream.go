@@ -29,6 +29,7 @@ net_write_timeout = 10`
 // stream is a connection on which the server sends its binlog. Only interrupt and Close may run beside read.
 type stream struct {
 	*wire.Conn
+	owner       *conn // of the socket
 	decoder     *binlog.Decoder
 	position    uint64    // after the last transaction
 	heard       time.Time // of the last input
@@ -44,7 +45,9 @@ func (c *conn) startStream(from place) (*stream, error) {
 		return nil, err
 	}
 	c.In = nil
-	s := &stream{Conn: c.Wire(), decoder: binlog.NewDecoder(from.position), position: from.position, heard: time.Now()}
+	s := &stream{
+		Conn: c.Wire(), owner: c, decoder: binlog.NewDecoder(from.position), position: from.position, heard: time.Now(),
+	}
 	return s, c.command(binlog.Dump(from.file, from.position, rand.Uint32()|0xe000_0000), deadline)
 }
 

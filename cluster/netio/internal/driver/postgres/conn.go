@@ -24,11 +24,13 @@ type conn struct {
 	at     endpoint
 	login  *pgwire.Login
 	pooled bool // a pooler such as PgBouncer may stand between: see pgwire.Session
-	ready  map[pgwire.Source]*pgwire.Statements
+	ready  map[pgwire.Source]*prepared
 	db     *database
 
-	standby  bool   // the server was a standby at the login
-	replayed uint64 // the last result of askReplayed
+	server   string  // see driver.Located
+	lineage  lineage // of a standby, or of a followed server
+	standby  bool    // the server was a standby at the login
+	replayed uint64  // the last result of askReplayed
 }
 
 // secure reports whether the connection has TLS.
@@ -50,19 +52,19 @@ func source(l *driver.Line) pgwire.Source {
 
 // prepare returns the statements of a line. refused is set if the server does not accept them, and err if the connection has
 // failed.
-func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *pgwire.Statements, refused, err error) {
+func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *prepared, refused, err error) {
 	source.Pooled = c.pooled
 	if ready = c.ready[source]; ready != nil {
 		return ready, nil, nil
 	}
-	prepare := &pgwire.Prepare{Source: source}
+	began, prepare := time.Now(), &pgwire.Prepare{Source: source}
 	if err = c.run(prepare, deadline); err != nil {
 		return nil, nil, err
 	}
 	if prepare.Err == nil {
-		c.ready[source] = prepare.Statements
+		c.ready[source] = &prepared{prepare.Statements, source, began}
 	}
-	return prepare.Statements, prepare.Err, nil
+	return c.ready[source], prepare.Err, nil
 }
 
 // run carries out a Talk that has one deadline.
@@ -89,22 +91,35 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	if err != nil {
 		return batch, err
 	}
-	l := &pgwire.Loads{Statements: ready}
+	l := &pgwire.Loads{Statements: ready.Statements}
 	for _, b := range batch {
 		l.Keys = append(l.Keys, b.Key)
 	}
 	n := 0
+	var doubtful []int // places in the batch
 	err = c.talk(l, func() time.Time {
 		for ; n < len(l.Answers); n++ {
-			batch[n].Done(l.Answers[n].Found, l.Answers[n].Err)
+			if a := l.Answers[n]; ready.doubts(batch[n], a, l.Failed) {
+				doubtful = append(doubtful, n)
+			} else {
+				batch[n].Done(a.Found, a.Err)
+			}
 		}
 		return batch[min(n, len(batch)-1)].Deadline
 	})
 	c.Used = c.Used || err == nil
-	if errors.Is(err, wire.ErrNoAnswer) {
-		go c.cancel()
+	if err == nil && doubtful != nil {
+		err = c.checkTypes(ready, batch[doubtful[0]].Deadline)
 	}
-	return batch[n:], err
+	rest = slices.Clip(batch[n:])
+	for _, i := range doubtful {
+		if err == nil {
+			batch[i].Done(l.Answers[i].Found, l.Answers[i].Err)
+		} else {
+			rest = append(rest, batch[i])
+		}
+	}
+	return rest, err
 }
 
 // Store implements driver.Conn. Stores have statements of their own, so that loads work while the setup allows no writes.
@@ -122,9 +137,16 @@ func (c *conn) Store(s *driver.Store) error {
 	if err != nil {
 		return err
 	}
-	talk := &pgwire.Stores{Statements: ready, Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes, Now: time.Now()}
+	talk := &pgwire.Stores{
+		Statements: ready.Statements, Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes, Now: time.Now(),
+	}
 	err = c.run(talk, s.Deadline)
 	c.Used = c.Used || err == nil
+	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil { // Stores checks a table
+		if err := c.checkTypes(ready, s.Deadline); err != nil {
+			return err
+		}
+	}
 	if err == nil && talk.ReadOnly { // after a failover, new connections lead to another server
 		s.Line.ReplaceConnections()
 	}
@@ -134,12 +156,10 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	s.Sent = true
 	if err == nil && talk.Err == nil {
-		c.readBack(ready, s)
+		c.readBack(ready.Statements, s)
 	}
 	if err == nil {
 		s.Done(talk.Refused, talk.Err)
-	} else if errors.Is(err, wire.ErrNoAnswer) {
-		go c.cancel()
 	}
 	return err
 }
@@ -173,22 +193,29 @@ func (c *conn) more() error {
 	return c.Fill()
 }
 
-// cancel ends the statement that the server still runs for a closed connection.
-func (c *conn) cancel() {
+// Close implements driver.Conn.
+func (c *conn) Close() error {
+	const terminate = "X\x00\x00\x00\x04"
+	return driver.HangUp(c.Conn, []byte(terminate), c.cancel)
+}
+
+// cancel ends the statement that the server runs for the connection: see driver.HangUp.
+func (c *conn) cancel(ctx context.Context) (lasts bool) {
 	message := c.login.Cancel()
 	if message == nil {
-		return
+		return true
 	}
-	ctx, cancel := context.WithTimeout(c.Running, wire.ConnectTime)
+	ctx, cancel := context.WithTimeout(ctx, wire.ConnectTime)
 	defer cancel()
 	nc, _, err := c.db.reach(ctx, c.at, c.secure())
 	if err != nil {
-		return // the server notices the end of the connection itself, later
+		return false
 	}
 	defer wire.Interrupt(ctx, nc)()
 	_, _ = nc.Write(message)
 	_, _ = nc.Read(make([]byte, 1)) // PgBouncer drops the request if the connection ends before it has passed the request on
 	_ = nc.Close()
+	return true
 }
 
 // readBack sets the Row of the stored writes that differ from their rows. These are loads of their own after the commit, because the
@@ -205,7 +232,6 @@ func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 		return
 	}
 	if c.run(loads, s.Deadline) != nil {
-		go c.cancel()
 		c.Opened = time.Time{} // so the pool closes the connection
 		return
 	}
@@ -228,12 +254,17 @@ func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) 
 	if refused != nil || err != nil {
 		return nil, nil, errors.Join(refused, err)
 	}
-	talk := pgwire.NewList(ready, after, driver.PageKeys)
+	talk := pgwire.NewList(ready.Statements, after, driver.PageKeys)
 	if talk == nil {
 		return nil, nil, origin.ErrNoList
 	}
 	if err = c.run(talk, deadline); err != nil {
 		return nil, nil, err
+	}
+	if talk.Err != nil {
+		if err = c.checkTypes(ready, deadline); err != nil {
+			return nil, nil, err
+		}
 	}
 	keys, err = l.KeysOf(talk.Rows)
 	return keys, talk.Next, cmp.Or(talk.Err, err)

@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/driver/postgres/catalog"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin/pgwire"
 	"duva/config"
@@ -29,8 +30,9 @@ type database struct {
 
 	replication bool // see pgwire.Login
 
-	mu     sync.Mutex
-	silent map[pgurl.Host]bool // hosts that did not answer in time when they were last tried
+	mu      sync.Mutex
+	silent  map[pgurl.Host]bool // hosts that did not answer in time when they were last tried
+	reserve catalog.Reserve
 }
 
 // Driver is the driver.Driver for the URLs of libpq.
@@ -175,12 +177,14 @@ func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 	if reason := session.Lacks(kind); err == nil && reason != "" {
 		err = fmt.Errorf("%s, but the URL has target_session_attrs=%s", reason, p.target.Kind)
 	}
+	c.pooled, c.standby, c.server = !session.Direct, session.Standby, session.Server
+	if err == nil && c.standby {
+		err = c.askLineage()
+	}
 	if err != nil {
 		_ = c.Close()
 		return nil, err
 	}
-	c.pooled = !session.Direct
-	c.standby = session.Standby
 	return c, nil
 }
 
@@ -195,7 +199,7 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{Conn: wire.NewConn(p.running, nc), at: e, db: p, ready: map[pgwire.Source]*pgwire.Statements{}}
+	c := &conn{Conn: wire.NewConn(p.running, nc), at: e, db: p, ready: map[pgwire.Source]*prepared{}}
 	nonce := make([]byte, 24)
 	_, _ = rand.Read(nonce) // it never fails
 	file, ignored := readPasswords(p.target.PasswordFile)
@@ -205,7 +209,7 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 	if err = c.run(c.login, deadline); err == nil {
 		return c, nil
 	}
-	_ = c.Close()
+	_ = c.Conn.Close()
 	const notReady = "57P03" // the server starts, recovers or shuts down
 	switch answer, refused := err.(*pgwire.Error); {
 	case refused && answer.Code == notReady:

@@ -15,14 +15,30 @@ import (
 
 // Follow implements driver.Conn.
 func (c *conn) Follow(f *driver.Feed) error {
-	if f.Lines[0].Settings.FollowLog {
-		return c.followLog(f)
+	primary, err := c.primary()
+	if err != nil {
+		return err
 	}
-	return c.followTriggers(f)
+	if f.Lines[0].Settings.FollowLog {
+		return c.followLog(f, primary)
+	}
+	return c.followTriggers(f, primary)
 }
 
 // Examine implements driver.Examiner.
 func (c *conn) Examine(l *driver.Line) error {
+	if err := c.examineSource(l); err != nil || l.Settings.FollowURL == "" {
+		return err
+	}
+	primary, err := c.primary()
+	if err != nil {
+		return err
+	}
+	return primary.Examine(l)
+}
+
+// examineSource returns the reason why the server would not announce all changes of a line, or nil.
+func (c *conn) examineSource(l *driver.Line) error {
 	m := newMonitor(c)
 	if !l.Settings.FollowLog {
 		if err := c.tryNotices(); err != nil {
@@ -33,12 +49,10 @@ func (c *conn) Examine(l *driver.Line) error {
 	if _, err := m.suitableServer(); err != nil {
 		return err
 	}
-	stream, err := c.dialStream()
-	if err != nil {
+	if err := c.tryStream(); err != nil {
 		return err
 	}
-	_ = stream.Close()
-	_, err = m.publishedTables(l)
+	_, err := m.publishedTables(l)
 	return err
 }
 
@@ -84,9 +98,9 @@ func (c *conn) Triggers(l *driver.Line) (sql string, err error) {
 	if l.Settings.Depends != nil {
 		return newMonitor(c).watchSQL(l)
 	}
-	ready, refused, err := c.prepare(source(l), time.Now().Add(wire.ConnectTime))
-	if refused != nil || err != nil {
-		return "", errors.Join(refused, err)
+	ready, err := newMonitor(c).statements(l)
+	if err != nil {
+		return "", err
 	}
 	if sql = pgwire.Triggers(ready, l.Settings.Pattern); sql == "" {
 		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)",

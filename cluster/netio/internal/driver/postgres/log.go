@@ -43,9 +43,9 @@ type logSource struct {
 }
 
 // followLog follows the lines of a feed with a temporary slot.
-func (c *conn) followLog(f *driver.Feed) error {
+func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 	s := &logSource{monitor: newMonitor(c), lines: map[*driver.Line]*publishedLine{}}
-	s.slot = "duva_" + strings.ToLower(rand.Text())
+	s.primary, s.slot = primary, catalog.SlotPrefix+strings.ToLower(rand.Text())
 	server, err := s.suitableServer()
 	if err != nil {
 		return err
@@ -67,19 +67,56 @@ func (c *conn) followLog(f *driver.Feed) error {
 	if err := s.start(f); err != nil {
 		return err
 	}
-	return f.Relay(s)
+	return f.RelayFrom(primary, s)
 }
 
 // suitableServer returns the description of the server, or the reason why its log cannot be followed.
 func (m *monitor) suitableServer() (*catalog.Server, error) {
-	if m.conn.pooled {
-		return nil, errPooledLog
-	}
 	server, err := ask[catalog.Server](m, catalog.ServerQuery, "")
 	if err = cmp.Or(err, server.Fault()); err == nil && server.FreeSlots <= 0 {
 		err = catalog.ErrNoSlot
 	}
+	if err == nil {
+		err = m.senderFault("")
+	}
+	if err == nil && m.conn.pooled {
+		err = m.conn.tryProxy()
+	}
 	return &server, err
+}
+
+// senderFault returns an error if the stream with a slot, or a further one if that is "", would keep a standby out.
+func (m *monitor) senderFault(slot string) error {
+	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
+	if err != nil {
+		return m.broken // a server may hide its senders, and can still be followed
+	}
+	db := m.conn.db
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	return db.reserve.Add(senders, time.Now()).Fault()
+}
+
+// tryProxy returns an error unless the proxy before the server passes replication on, and gives each client a session
+// of its own. Otherwise the settings of a monitor would apply to the transactions of the application.
+func (c *conn) tryProxy() error {
+	if err := c.tryStream(); err != nil {
+		return fmt.Errorf("%w; %w", err, errPooledLog)
+	}
+	err := c.tryNotices()
+	if errors.Is(err, errPooledNotices) {
+		return errPooledLog
+	}
+	return err
+}
+
+// tryStream returns an error unless the server accepts a connection for replication.
+func (c *conn) tryStream() error {
+	stream, err := c.dialStream()
+	if err == nil {
+		_ = stream.Close()
+	}
+	return err
 }
 
 // dialStream opens a connection for replication to the server of c.
@@ -125,7 +162,7 @@ func (s *logSource) start(f *driver.Feed) error {
 			err = s.slotFault()
 		}
 		if err != nil {
-			s.stream.cancel() // a server that waits for a lock does not notice the end of the connection
+			s.stream.Abandoned.Store(true)
 			return err
 		}
 	}
@@ -133,7 +170,7 @@ func (s *logSource) start(f *driver.Feed) error {
 
 func (s *logSource) slotFault() error {
 	server, err := ask[catalog.Server](s.monitor, catalog.ServerQuery, s.slot)
-	return cmp.Or(err, server.SlotFault())
+	return cmp.Or(err, server.SlotFault(), s.senderFault(s.slot))
 }
 
 // Guard implements driver.Source. It confirms only a position that had arrived before it read the server's settings. So
@@ -165,8 +202,7 @@ func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 
 // Mark implements driver.Source.
 func (s *logSource) Mark(token string) (refused, err error) {
-	_, refused = s.query("SELECT pg_logical_emit_message(true, $1::text, $2::text)", pgoutput.Prefix, token)
-	return refused, s.broken
+	return s.mark("pg_logical_emit_message(true, $1::text, $2::text)", pgoutput.Prefix, token)
 }
 
 // Flushed implements driver.Source.

@@ -26,6 +26,8 @@ type monitor struct {
 	broken error             // why the connection has failed; all further statements fail, too
 	names  map[string]string // of the statements that the server keeps, by their SQL, which has no variable parts
 
+	primary *driver.Primary // nil unless the monitor belongs to a driver.Source
+
 	version     uint64 // the highest of all lines
 	inspections map[*driver.Line]inspection
 	views       map[*driver.Line]map[string]string // see catalog.Reads
@@ -145,7 +147,7 @@ func (m *monitor) Visible() (func(id uint64) bool, error) {
 // Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log
 // beyond the position.
 func (m *monitor) Horizon(l *driver.Line) (uint64, error) {
-	if l.Settings.FollowURL == "" && len(m.conn.db.target.Hosts) == 1 {
+	if !m.conn.fences(l) {
 		return 0, nil
 	}
 	return ask[uint64](m, "SELECT pg_current_wal_insert_lsn() - '0/0' FROM txid_current()")

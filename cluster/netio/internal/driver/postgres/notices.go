@@ -56,7 +56,7 @@ func (s sharedSocket) Write(b []byte) (int, error) {
 }
 
 // followTriggers follows the lines of a feed with LISTEN.
-func (c *conn) followTriggers(f *driver.Feed) error {
+func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	if err := c.tryNotices(); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (c *conn) followTriggers(f *driver.Feed) error {
 	answers, pipe := net.Pipe()
 	asker := *c
 	asker.Conn = wire.NewConn(c.Running, sharedSocket{pipe, c.Conn})
-	defer asker.Close()
+	defer asker.Conn.Close()
 	s := &noticeSource{
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
 		socket: c.Conn, answers: answers, lines: f.Lines, watchers: newWatchers(f.Lines),
@@ -82,7 +82,8 @@ func (c *conn) followTriggers(f *driver.Feed) error {
 	for _, l := range f.Lines {
 		s.patterns = append(s.patterns, origin.NewPattern(l.Settings.Pattern))
 	}
-	return f.Relay(s)
+	s.primary = primary
+	return f.RelayFrom(primary, s)
 }
 
 // Read implements driver.Source. It never lets the reader pause, because the monitor may wait for an answer.
@@ -172,8 +173,7 @@ func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
 
 // Mark implements driver.Source.
 func (s *noticeSource) Mark(token string) (refused, err error) {
-	_, refused = s.query("SELECT pg_notify($1, $2)", syncChannel, token)
-	return refused, s.broken
+	return s.mark("pg_notify($1, $2)", syncChannel, token)
 }
 
 // Flushed implements driver.Source. Notices have no positions.

@@ -20,7 +20,7 @@ type Server map[string]string
 func (ask Ask) DescribeServer() (Server, error) {
 	rows, err := ask(2, `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format',
 'binlog_row_image', 'gtid_mode', 'read_only', 'innodb_native_foreign_keys', 'wsrep_on', 'log_slave_updates',
-'hostname', 'port', 'server_id')`)
+'log_replica_updates')`)
 	s := Server{}
 	for _, row := range rows {
 		s[row[0]] = row[1]
@@ -30,11 +30,6 @@ func (ask Ask) DescribeServer() (Server, error) {
 
 // MariaDB reports whether the server is MariaDB.
 func (s Server) MariaDB() bool { return strings.Contains(s["version"], "MariaDB") }
-
-// Identity returns a text that differs between a primary and its replicas.
-func (s Server) Identity() string {
-	return s["hostname"] + ":" + s["port"] + " with the id " + s["server_id"]
-}
 
 func (s Server) before(major, minor int) bool {
 	var a, b int
@@ -66,8 +61,8 @@ func (s Server) Fault() error {
 	case !s.MariaDB() && s["gtid_mode"] != "ON":
 		return binlog.ErrNoGTID
 	case s["read_only"] != "OFF":
-		return errors.New("the server is read-only, as a replica is: let the URL lead to the primary")
-	case s["wsrep_on"] == "ON" && s["log_slave_updates"] != "ON":
+		return errReadOnly
+	case s["wsrep_on"] == "ON" && !s.logsReplicated():
 		return errors.New("the binlog lacks the writes at other members of Galera: set log_slave_updates to ON")
 	}
 	return nil

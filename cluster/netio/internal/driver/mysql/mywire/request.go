@@ -8,11 +8,15 @@ import (
 )
 
 const (
+	commandQuit    = 0x01
 	commandQuery   = 0x03
 	commandPrepare = 0x16
 	commandExecute = 0x17
 	commandClose   = 0x19
 )
+
+// Quit returns the command that ends a session.
+func Quit() []byte { return []byte{commandQuit} }
 
 // Query returns the command that runs a statement without parameters.
 func Query(sql string) []byte { return append([]byte{commandQuery}, sql...) }
