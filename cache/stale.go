@@ -11,7 +11,8 @@ import "bytes"
 // lasts returns the time at which an item with a deadline is deleted.
 func lasts(deadline Millis) Millis { return max(deadline, -deadline) }
 
-// Loaded notes that a key has the value that its origin has. This ends when a client changes the value.
+// Loaded notes that a key has the value that its origin has. This ends when a client changes the value, but see
+// OriginEdits.
 func (s *Space) Loaded(k *Key, now Millis) {
 	it, ok := s.findAt(0, k, now)
 	if ok {
@@ -47,10 +48,26 @@ func (s *Space) overwritten(c *Call, k *Key) {
 	case "hgetex", "hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist":
 		return
 	}
-	if it := s.locate(0, k); it.ok() {
+	it := s.locate(0, k)
+	if !it.ok() || it.s.meta&metaLoaded == 0 {
+		return
+	}
+	if o, ok := it.d.st.origins.(OriginEdits); ok && !c.Below(editsLevel) && o.Edits(k.Bytes) {
+		it.d.st.setFirm(it.pn, it.i, it.deadline() != 0)
+	} else {
 		it.s.meta &^= metaLoaded
 	}
 }
+
+// OriginEdits is an optional interface of Origins.
+type OriginEdits interface {
+	// Edits notes that a call has changed a loaded value, and reports whether it counts as loaded all the same. Its
+	// deadline is firm then.
+	Edits(key []byte) (staysCopy bool)
+}
+
+// editsLevel is the level from which OriginEdits counts.
+const editsLevel = 7
 
 // overwrites takes the place of overwritten below its level. It runs before a call, and concerns all its keys.
 func (s *Space) overwrites(c *Call) {

@@ -117,6 +117,7 @@ const (
 //
 //   - script.portableLevel: math and struct in Lua return the same bits on all processors
 //   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
+//   - cache.editsLevel: the copy of a followed row stays one when a client changes it
 //   - cache.lexRangeLevel: a range of members with unequal scores does not depend on the leaves of its sorted set
 const (
 	Rehearsals = 7 // an entry states which rows a SORT in a script or a transaction may take for absent
@@ -126,6 +127,9 @@ const (
 	Bounds = 7 // an entry states how much one of its commands may add to the keyspace
 
 	Listeners = 7 // a logged script counts the subscribers of any number of channels
+
+	// Lookups are the results of the queries of depends. Two nodes that know this level share them at any level.
+	Lookups = 7
 
 	Durations = 7 // a TTL does not lose the time of a slow command before it
 )
