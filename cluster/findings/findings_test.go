@@ -97,6 +97,9 @@ var causes = []struct {
 	{"origin-differs", `"a:1" differed`, func(_ int, f *Facts, _ *Sample) {
 		f.Origins = []Origin{{Pattern: "a:*", Differs: `"a:1"`}}
 	}},
+	{"origin-invalidated", "because it rains.", func(_ int, f *Facts, _ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*", Invalidated: "it rains"}}
+	}},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
 	{"no-room-for-copies", "a copy: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Cramped: "0-3"} }},
 	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},

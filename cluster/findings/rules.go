@@ -59,6 +59,8 @@ type Origin struct {
 
 	Unfollowed string // the reason why it does not report all changes; "": it does, or need not
 	Differs    string // a key, in quotes, whose cached value was wrong a short time ago; "": there is none
+
+	Invalidated string // the reason why all its keys are invalidated repeatedly; "": they are not
 }
 
 // Cluster has the facts that only a member of a cluster knows.
@@ -394,6 +396,7 @@ var rules = []rule{
 				}
 			}
 		}},
+	originInvalidated,
 	catchUpStalled,
 	copiesWait,
 	splitWaits,

@@ -162,6 +162,7 @@ func (n *Node) inform(s *logState, b *backlog) {
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	if !refuses {
+		n.ageStored(b)
 		keys, rows := n.rowsOf(b)
 		change, ttl := "stored", strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10)
 		if n.level() < level.StoredCopies {

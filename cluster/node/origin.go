@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/fresh"
 	"duva/cluster/node/internal/entry"
 	"duva/cluster/origin"
 	"duva/config"
@@ -76,6 +77,8 @@ type loadedKey struct {
 func (n *Node) startOrigins(lines []config.Origin) {
 	for i := range lines {
 		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports.Origins[i], size: firstSize}
+		a.freshness.tally.Store(new(fresh.Tally))
+		a.freshness.disorder = fresh.DisorderOf(a.line.Get, a.line.Rows > 0)
 		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
 		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
 		n.origins = append(n.origins, a)
@@ -110,6 +113,7 @@ func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 	state, load, fault := l.table.Ask(k.Bytes, now)
 	switch state {
 	case origin.Absent:
+		l.actor.watched.Absent(0, k)
 		return cache.Unknown, ""
 	case origin.Failed:
 		return cache.Failed, fault

@@ -54,6 +54,7 @@ type originActor struct {
 	partial bool  // the log says that a value lacks rows or columns
 
 	freshness freshness
+	relisting relisting
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
 	checks    int           // under way
@@ -63,13 +64,14 @@ type originActor struct {
 
 	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
 	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
-	warmed     bool  // an ORIGIN FILL of all keys has begun. The node actor changes it
-	filled     int64 // the value of outdated when the last such command began that has succeeded; the same
+	filled     int64 // outdated when the last whole ORIGIN FILL began that has succeeded; of the node actor
 
 	// Other actors may use the following, too.
 	failingSince atomic.Int64               // Unix milliseconds: see fails; 0: the origin works
 	cachedUntil  atomic.Int64               // the last deadline of a value of the line in the cache
 	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
+	warmed       atomic.Bool                // an ORIGIN FILL of all keys has begun
+	indexed      atomic.Bool                // a search index has needed a key
 	gaps         atomic.Int64               // how often keys may have left the cache, apart from evictions and stale copies
 
 	// Other actors may read the following, for INFO and ORIGIN LIST.
@@ -268,7 +270,7 @@ func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
 		} else {
 			f.Unfollowed = a.followFault()
 		}
-		f.Differs = a.differs(now)
+		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
 		all = append(all, f)
 	}
 	return all
@@ -307,7 +309,7 @@ func infoOrigin(a *nodeActor, w *facts) {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
 		w.add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
 			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
-			o.freshnessFields())
+			o.freshnessFields()+o.tallyFields())
 	}
 }
 

@@ -171,7 +171,8 @@ func (a *nodeActor) fillNext() {
 		if o := a.node.origins[f.lines[0]]; f.after == nil {
 			f.began = -1
 			if f.glob == "*" || f.glob == o.line.Pattern {
-				f.began, o.warmed = o.outdated.Load(), true
+				f.began = o.outdated.Load()
+				o.warmed.Store(true)
 			}
 		}
 		a.node.origins[f.lines[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {

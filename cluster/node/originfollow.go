@@ -90,7 +90,7 @@ func (a *shardActor) after(pause time.Duration, t task) {
 // Began implements origin.Follower.
 func (f follower) Began(done func()) {
 	f.after(0, f.reconnected)
-	f.ChangedAll(func() {
+	f.ChangedAll(fresh.Connect, func() {
 		f.unfollowed.Store(nil)
 		f.node.ports.Logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)
 		done()
@@ -98,7 +98,8 @@ func (f follower) Began(done func()) {
 }
 
 // ChangedAll implements fresh.Follower. The option lag calls it too, so it cannot count on the room of notify.
-func (f follower) ChangedAll(done func()) {
+func (f follower) ChangedAll(why fresh.Reason, done func()) {
+	f.invalidated(why)
 	if f.line.KeepsLifetimes() { // the server may have further keys by now
 		f.gaps.Add(1)
 	}
@@ -107,7 +108,12 @@ func (f follower) ChangedAll(done func()) {
 	for _, a := range f.node.shards {
 		a.after(0, func() { a.noticed(&notice{line: f.number, all: true, done: join}) })
 	}
-	join.OnZero(done)
+	join.OnZero(func() {
+		if why != fresh.Late { // otherwise the notices will name the new rows, or begin again
+			f.after(0, f.relist)
+		}
+		done()
+	})
 	join.Done()
 }
 
@@ -155,6 +161,9 @@ func (a *shardActor) noticed(m *notice) {
 	if m.all {
 		f.trails.ChangedAll(m.line)
 		f.voidChecks(func(key []byte) bool { return a.fetches.table.Line(key) == m.line })
+		if m.line >= 0 {
+			a.postponeAllUnsent(a.node.origins[m.line])
+		}
 		left++
 		m.found = a.makeStale(now, func(line int, key []byte) bool {
 			return (line == m.line || m.line < 0) && (m.glob == nil || cache.Match(m.glob, key, false))
@@ -163,12 +172,23 @@ func (a *shardActor) noticed(m *notice) {
 	for _, key := range m.keys {
 		if a.fetches.table.Line(key) == m.line {
 			f.trails.Changed(m.line, cache.Slot(key), key)
+			a.touchMissing(key, now)
 			left++
 			a.unload(key, now, ended)
 		}
 	}
 	a.complete()
 	ended()
+}
+
+// touchMissing aborts the transactions that watch a changed key, unless its deletion from the cache will do so.
+func (a *shardActor) touchMissing(key []byte, now cache.Millis) {
+	if a.watched.Len() == 0 {
+		return
+	}
+	if k := a.node.layout.Key(key); !a.space.Exists(0, &k, now) {
+		a.watched.Touch(0, &k)
+	}
 }
 
 // unload deletes a key that others have changed in its origin.

@@ -39,6 +39,9 @@ func (a *shardActor) cleanUp(log int) {
 			t.unknown[o.number] = unknown
 			a.postponeUnsent(o, log)
 		}
+		if !known {
+			o.failedOver(log)
+		}
 		for _, key := range keys {
 			if n.inLog(log, key) {
 				left++
@@ -69,6 +72,13 @@ func (a *originActor) unknownKeys(hasTrail bool) func(key []byte) bool {
 	return nil
 }
 
+// failedOver counts that a new leader invalidates the keys of the line in a log. A standalone server has just started.
+func (a *originActor) failedOver(log int) {
+	if log != Whole {
+		a.invalidated(fresh.Failover)
+	}
+}
+
 // suspects is fresh.Trails.Suspects for the keys of a line in a log.
 func (a *shardActor) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	if log == Whole || o.followFault() != "" {
@@ -92,6 +102,15 @@ func (a *shardActor) postponeUnsent(o *originActor, log int) {
 			if k := a.node.layout.Key(write.Name); a.node.fetchesOf(&k) == a.fetches {
 				a.fetches.postpone(write.Name)
 			}
+		}
+	}
+}
+
+// postponeAllUnsent is postponeUnsent for the logs that this node leads. A write may set only some columns of a row.
+func (a *shardActor) postponeAllUnsent(o *originActor) {
+	for _, log := range a.logNumbers() {
+		if o.line.Behind && o.line.Counts() && a.node.logOf(log).Leads() {
+			a.postponeUnsent(o, log)
 		}
 	}
 }

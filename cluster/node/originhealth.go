@@ -182,6 +182,9 @@ func (a *shardActor) cachesItems(items *cache.Items) {
 	for i := items.Cursor(); a.fetches != nil && i.Next(); {
 		if line := a.fetches.table.Line(i.Key); line >= 0 && i.DB == 0 && i.Loaded {
 			a.node.origins[line].caches(i.Key, i.Deadline)
+			if looksEdited(i.Deadline, i.Firm) {
+				a.fetches.upkeeps[line].edit(i.Key)
+			}
 			if u := a.fetches.upkeeps[line]; i.Firm {
 				u.inherits(i.Deadline)
 				u.planScan()

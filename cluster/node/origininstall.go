@@ -120,6 +120,9 @@ func (a *shardActor) keepStored(c *change) {
 			if !v.same {
 				owner.cached(c.line, &v.key, v.Deadline, v.Firm && !a.node.marksFirm())
 			}
+			if v.Firm && !v.same {
+				owner.upkeeps[c.line].wroteDeadline(v.key.Bytes, v.Deadline, v.partial)
+			}
 		} else if v.Exists {
 			owner.miss(c.line, v.key.Bytes)
 		}

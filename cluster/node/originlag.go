@@ -17,6 +17,9 @@ type freshness struct {
 	late            atomic.Bool
 	verified, wrong atomic.Int64
 	lastWrong       atomic.Pointer[wrongKey]
+	tally           atomic.Pointer[fresh.Tally]
+	invalidatedAt   atomic.Int64   // Unix milliseconds of the last invalidation of all keys
+	disorder        fresh.Disorder // constant
 }
 
 // watchLag carries out the option lag. It repeats itself until the line is removed.
@@ -30,7 +33,7 @@ func (a *originActor) watchLag(lag *fresh.Lag) {
 		a.pass(fresh.Barriers.CatchUp, func(err error) { lag.Probed(a.node.sys.Elapsed(), err) })
 	}
 	if purge {
-		follower{a}.ChangedAll(func() { a.after(0, lag.Purged) })
+		follower{a}.ChangedAll(fresh.Late, func() { a.after(0, lag.Purged) })
 	}
 	behind, late := lag.Behind(now)
 	a.freshness.behind.Store(int64(behind))
@@ -52,7 +55,12 @@ func (a *originActor) followFault() string {
 	return ""
 }
 
-// freshnessFields returns the end of the line's field in INFO.
+// notifies reports whether the origin is an SQL database that reports its changes in time. Any actor may call it.
+func (a *originActor) notifies() bool {
+	return a.line.Follow && a.line.Counts() && a.unfollowed.Load() == nil && a.lag() <= a.line.Lag
+}
+
+// freshnessFields returns a part of the line's field in INFO.
 func (a *originActor) freshnessFields() string {
 	if !a.line.Follow {
 		return ""

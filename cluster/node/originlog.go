@@ -460,6 +460,7 @@ func (f *flights) Replayed(c *cache.Call) {
 	if line < 0 {
 		return
 	}
+	l.upkeeps[line].edited.Remove(string(k.Bytes))
 	if bytes.HasPrefix(c.Args[3], []byte(cache.FirmPrefix)) {
 		l.upkeeps[line].inherits(deadline)
 	}

@@ -38,4 +38,5 @@ func (n *Node) writeOrigins(b *strings.Builder) {
 			m.sample(b, "duva_", "pattern="+quoted(o.line.Pattern), m.value(o))
 		}
 	}
+	n.writeTallies(b)
 }

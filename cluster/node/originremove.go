@@ -51,7 +51,7 @@ func originRemove(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	o := a.node.origins[line]
 	r := &removal{line: line, force: force, losses: a.node.losses([]int{line}), done: c.laterOK("ORIGIN ")}
-	r.fills = !force && o.line.KeepsLifetimes() && (o.line.Through || o.warmed)
+	r.fills = !force && o.line.KeepsLifetimes() && (o.line.Through || o.warmed.Load())
 	if o.completing = r.fills && !a.hasStale(o); o.completing {
 		a.complete(r)
 		a.fillNext()

@@ -103,6 +103,15 @@ func (b *backlog) takeRows(m *storeOrder, to uint64) {
 	}
 }
 
+// ageStored passes the deadlines of the writes that have just arrived to the upkeeps of their keys.
+func (n *Node) ageStored(b *backlog) {
+	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
+		if u.Deadline != 0 && !u.Keep {
+			n.ownerOf(u.Name).fetches.upkeeps[b.to.number].wroteDeadline(u.Name, u.Deadline, u.Partial)
+		}
+	}
+}
+
 // mostRowBytes is the size of the rows in one report. The cache forgets the keys of further ones.
 const mostRowBytes = 1 << 20
 

@@ -10,6 +10,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/fresh"
 	"duva/cluster/internal/level"
 	"duva/resp"
 )
@@ -169,6 +170,7 @@ func (l *fetches) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
 func (l *fetches) cached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
 	o := l.actor.node.origins[line]
 	o.caches(k.Bytes, deadline)
+	l.upkeeps[line].edited.Remove(string(k.Bytes))
 	if firm && deadline != 0 && !o.line.KeepsLifetimes() {
 		l.firm[line].Add(k.Hash, deadline, l.actor.node.now())
 	} else {
@@ -210,7 +212,7 @@ func (a *shardActor) revive(e *effect, now cache.Millis) {
 			end, ok = a.sparedUntil(k.Bytes, deadline, now)
 		}
 	}
-	if !ok {
+	if !ok || !line.revives(end, a.Elapsed()-e.asked) {
 		return
 	}
 	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
@@ -221,9 +223,26 @@ func (a *shardActor) revive(e *effect, now cache.Millis) {
 	}
 }
 
+// revives reports whether a stale copy with an end may answer a load that has failed after some time.
+//
+// While the notices arrive, ORIGIN SYNC succeeds, so only a value that has merely expired in this outage may. Otherwise
+// any copy may, but a slow load alone, as on a locked table, shows no outage.
+func (a *originActor) revives(end cache.Millis, took time.Duration) bool {
+	since := a.failingSince.Load()
+	if a.notifies() {
+		return end == a.staleUntil() && a.freshness.invalidatedAt.Load() < since
+	}
+	return since != 0 || took < a.line.Timeout/2
+}
+
 // originStale: ORIGIN STALE pattern
 func originStale(a *nodeActor, c *Client, call *cache.Call) {
 	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.later()
+	for _, o := range a.node.presentOrigins() {
+		if string(glob) == "*" || string(glob) == o.line.Pattern {
+			o.invalidated(fresh.Command)
+		}
+	}
 	all := make([]*notice, len(a.node.shards))
 	join.Add(1)
 	for owner := range all {

@@ -172,6 +172,9 @@ func (n *Node) open(s *logState, m *succession, own leaderOutboxes, ran bool) {
 		if _, known := a.suspects(o, s.Number); !known || !o.line.Counts() { // a database reports our writes, too
 			fits := func(line int, key []byte) bool { return line == m.line && n.inLog(s.Number, key) }
 			a.makeStale(n.now(), fits, func() {})
+			if known || !o.line.Follow { // otherwise cleanUp has counted it
+				o.failedOver(s.Number)
+			}
 		}
 		(*out).name, (*out).among = own.name(i), own
 		a.fetches.dispatch(*out)

@@ -321,7 +321,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		if (v.Exists || k.emptied || k.lapsed.Exists) && !k.replaced {
 			w.Partial, w.Changed = true, k.fields
 		}
-		v.Firm = false
+		v.Firm, v.partial = false, w.Partial
 		switch {
 		case k.lapsed.Exists && !line.Counts():
 			fault = pastDeadlineFault(line)

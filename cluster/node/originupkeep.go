@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"errors"
 
 	"duva/cache"
 	"duva/cluster/internal/fresh"
@@ -38,14 +39,20 @@ type upkeep struct {
 	// absent has the missing keys for which clients may cache nil. If it is full, they are invalidated at once.
 	absent fresh.Agenda
 
-	loads int // in flight for extended and wanted
+	// edited has the copies that clients have changed. If it has been full, verify skips all that look so.
+	edited     fresh.Agenda
+	lacksEdits bool
+
+	loads   int          // in flight for extended and wanted
+	resumes cache.Millis // the last of them has failed, and a single one begins then; 0: it has not
+	answers int64        // the loads of the line that had succeeded at the last failure
 }
 
 const (
 	agendaBytes  = 64 << 20 // of one agenda, for all shard actors together
 	upkeepLoads  = 512      // in flight for one line on a node; further keys wait
 	agedPerSweep = 4096     // further keys wait for the next sweep
-	mostFailures = 5        // of a wanted key; then only a client loads it
+	mostFailures = 5        // of a wanted key while others are loaded; then only a client loads it
 
 	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
 	warningPause = 60_000 // milliseconds
@@ -54,7 +61,8 @@ const (
 func newUpkeep(a *shardActor, o *originActor) *upkeep {
 	u, limit := &upkeep{actor: a, origin: o}, agendaBytes/a.node.layout.Owners
 	u.aging.Limit, u.extended.Limit, u.wanted.Limit, u.absent.Limit = limit, limit, limit, limit
-	u.restored.Limit = limit + limit/8
+	u.restored.Limit, u.edited.Limit = limit+limit/8, limit
+	u.hasFirm = o.line.Behind && o.line.Counts() && o.line.TTL > 0 // replicas do not note such writes
 	return u
 }
 
@@ -90,6 +98,23 @@ func (u *upkeep) gotRow(key []byte, row *origin.Found) {
 		u.aging.Remove(string(key))
 		return
 	}
+	u.age(key, now)
+}
+
+// wroteDeadline notes that the origin has stored a client's write with a deadline. A partial one, such as EXPIRE, does
+// not make the other columns any younger.
+func (u *upkeep) wroteDeadline(key []byte, deadline cache.Millis, partial bool) {
+	switch line, now := u.origin.line, u.actor.node.now(); {
+	case line.TTL == 0 || !line.Counts() || partial && u.aging.Has(key):
+	case partial || u.outlasts(deadline, now):
+		u.age(key, now)
+	default:
+		u.aging.Remove(string(key))
+	}
+}
+
+// age makes a value leave the cache after the ttl of the line.
+func (u *upkeep) age(key []byte, now cache.Millis) {
 	u.hasFirm = true
 	if !u.aging.Add(fresh.Appointment{Key: string(key), Due: now + u.origin.line.TTL.Milliseconds()}) {
 		u.planScan()
@@ -182,6 +207,7 @@ func (u *upkeep) changed(key []byte) {
 // want makes a sweep load a key, if it is missing then.
 func (u *upkeep) want(key []byte) {
 	n := u.actor.node
+	u.origin.indexed.Store(true)
 	if u.wanted.Has(key) || u.wanted.Add(fresh.Appointment{Key: string(key), Due: n.now() + 1}) {
 		return
 	}
@@ -194,11 +220,15 @@ func (u *upkeep) want(key []byte) {
 
 // reload begins loads for extended and wanted, unless the origin is down.
 func (u *upkeep) reload(now cache.Millis) {
-	if u.origin.failingSince.Load() != 0 || u.actor.node.pauses.still() {
+	if u.origin.failingSince.Load() != 0 || u.actor.node.pauses.still() || now < u.resumes {
 		return
 	}
+	most := 1
+	if u.resumes == 0 {
+		most += upkeepLoads / u.actor.node.layout.Owners
+	}
 	for _, agenda := range [...]*fresh.Agenda{&u.extended, &u.wanted} {
-		for u.loads <= upkeepLoads/u.actor.node.layout.Owners {
+		for u.loads < most {
 			next, due := agenda.Next(now)
 			if !due {
 				break
@@ -257,8 +287,10 @@ func (u *upkeep) loadEnded(e *effect, current bool) {
 		return
 	}
 	u.loads--
-	if failed {
-		e.errand.Failures++
+	u.resumes = 0
+	failed = failed || errors.As(e.err, &origin.Unreadable{})
+	if failed && e.errand.from == &u.wanted {
+		u.blame(e.errand, now)
 	}
 	persists := e.errand.from == &u.wanted && e.errand.Failures < mostFailures
 	// An extended key that fails while its origin works is left to its next refresh.
@@ -266,6 +298,18 @@ func (u *upkeep) loadEnded(e *effect, current bool) {
 		e.errand.retry(now)
 	}
 	u.reload(now)
+}
+
+// blame counts a failure against a key if others have been loaded since the last one. Otherwise the table may be locked
+// or missing, as in a migration. Then one key after the other is tried, with pauses, for as long as that lasts.
+func (u *upkeep) blame(e *errand, now cache.Millis) {
+	answers := u.origin.found.Load() + u.origin.absent.Load()
+	if answers == u.answers {
+		u.resumes = now + retryDelay
+		return
+	}
+	u.answers = answers
+	e.Failures++
 }
 
 // readNil notes that a client may cache the absence of a key. Without follow, that ends like the cached miss here.
@@ -286,12 +330,15 @@ func (a *shardActor) invalidateNil(key []byte) {
 	}
 }
 
-// invalidateNils is invalidateNil for the tracked keys that fits chooses by their line and their name.
+// invalidateNils is invalidateNil for the tracked keys that fits chooses by their line and their name. It also
+// aborts the transactions that watch such a key.
 func (a *shardActor) invalidateNils(fits func(line int, key []byte) bool) {
-	a.tracked.ChangedFunc(func(key []byte) bool {
+	missing := func(key []byte) bool {
 		line := a.fetches.table.Line(key)
 		return line >= 0 && fits(line, key) && a.lacks(key)
-	})
+	}
+	a.tracked.ChangedFunc(missing)
+	a.watched.TouchFunc(0, missing)
 }
 
 // lacks reports whether a key is missing in a shard that this node leads.

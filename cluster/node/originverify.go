@@ -93,7 +93,7 @@ func (a *shardActor) verify(o *originActor, most int, revived int64, done func(k
 				done(len(keys))
 			}
 		}}
-		v.Cached, v.writes = a.space.Fingerprint(&v.key, n.now()), *a.fetches.writes.of(v.key.Hash)
+		v.Cached, v.writes = v.digestIn(a.space), *a.fetches.writes.of(v.key.Hash)
 		f.checks[string(key)] = &v.Check
 		v.load()
 	}
@@ -102,7 +102,7 @@ func (a *shardActor) verify(o *originActor, most int, revived int64, done func(k
 // verifiable reports whether this node answers for a key of a line, and the origin should have its cached value.
 func (a *shardActor) verifiable(o *originActor, key []byte) bool {
 	l, k, now := a.fetches, a.node.layout.Key(key), a.node.now()
-	if !a.leads(&k) || l.table.Line(key) != o.number || !a.space.IsLoaded(&k) {
+	if !a.leads(&k) || l.table.Line(key) != o.number || !a.space.IsLoaded(&k) || l.upkeeps[o.number].isEdited(&k) {
 		return false
 	}
 	unsent := l.table.Changing(key) || a.node.backlogOf(key).Newest(key) != nil || l.postponed[string(key)]
@@ -130,7 +130,7 @@ func (v *verification) judge(found *origin.Found) {
 	arbitrary := found.Warning != "" // the query has several rows
 	v.Void = v.Void || replaced || arbitrary || !a.verifiable(v.of, v.key.Bytes)
 
-	switch v.Judge(a.fingerprintOf(v.key.Bytes, found), a.space.Fingerprint(&v.key, n.now())) {
+	switch v.Judge(v.digestOf(found), v.digestIn(a.space)) {
 	case fresh.Undecided:
 		v.ended()
 	case fresh.Right:
@@ -152,16 +152,29 @@ func (v *verification) judge(found *origin.Found) {
 	}
 }
 
-// fingerprintOf returns the fingerprint that a loaded value would have in the cache.
-func (a *shardActor) fingerprintOf(key []byte, found *origin.Found) fresh.Digest {
+// digestOf returns the digest that a loaded value would have in the cache.
+func (v *verification) digestOf(found *origin.Found) (sum fresh.Digest) {
 	if !found.Exists {
-		return fresh.Digest{}
+		return sum
 	}
-	f, k := &a.fetches.following, a.node.layout.Key(key)
+	f, n := &v.actor.fetches.following, v.actor.node
 	if f.scratch == nil {
-		f.scratch = cache.NewDraft(*a.node.layout)
+		f.scratch = cache.NewDraft(*n.layout)
 	}
-	return f.scratch.Fingerprint(&k, loadCommand(key, 0, foundValue(found)...), a.node.now())
+	load := loadCommand(v.key.Bytes, 0, foundValue(found)...)
+	f.scratch.WithLoaded(&v.key, load, n.now(), func(s *cache.Space) { sum = v.digestIn(s) })
+	return sum
+}
+
+// digestIn returns the digest of the key's value. An order that the query leaves open does not count.
+func (v *verification) digestIn(s *cache.Space) fresh.Digest {
+	now := v.actor.node.now()
+	if disorder := v.of.freshness.disorder; disorder != (fresh.Disorder{}) {
+		if text, elements, ok := s.Contents(&v.key, now); ok {
+			return disorder.Digest(text, elements)
+		}
+	}
+	return s.Fingerprint(&v.key, now)
 }
 
 // wrongKey is a key whose value has differed from its origin.

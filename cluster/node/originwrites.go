@@ -67,6 +67,8 @@ type newValue struct {
 	cache.DraftValue
 	kept bool // there was memory for it
 	same bool // it has the deadline of the value before it
+
+	partial bool // see origin.Write
 }
 
 // newOutboxes returns nil if no origin accepts writes.

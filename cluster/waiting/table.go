@@ -28,6 +28,7 @@ type Watch struct {
 	key     cache.Key
 	until   cache.Millis // when the next field of its hash expires
 	existed bool         // when the client began to watch the key
+	absent  bool         // see Table.Absent
 	touched bool
 }
 
@@ -101,11 +102,23 @@ func (t *Table) Touch(db int, key *cache.Key) {
 	}
 }
 
+// TouchFunc is Touch for the keys that fit.
+func (t *Table) TouchFunc(db int, fits func(key []byte) bool) {
+	t.each(func(w *Watch) bool { return w.db == db && fits(w.key.Bytes) })
+}
+
+// Absent notes that a command has learned that the database behind the cache lacks a key, too.
+func (t *Table) Absent(db int, key *cache.Key) {
+	for _, w := range t.watched[place{db, string(key.Bytes)}] {
+		w.absent = true
+	}
+}
+
 // Loaded notes that the cache has loaded a key from a database behind it. The key existed there before, so this is a change
-// only if the cache had another value.
+// only if the cache had another value, or if the key was absent.
 func (t *Table) Loaded(db int, key *cache.Key) {
 	for _, w := range t.watched[place{db, string(key.Bytes)}] {
-		w.touched, w.existed = w.touched || w.existed, true
+		w.touched, w.existed = w.touched || w.existed || w.absent, true
 	}
 }
 

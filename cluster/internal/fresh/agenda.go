@@ -37,6 +37,9 @@ func (a *Agenda) Add(next Appointment) bool {
 	return true
 }
 
+// Len returns the number of appointments.
+func (a *Agenda) Len() int { return a.order.Len() }
+
 // Has reports whether a key has an appointment.
 func (a *Agenda) Has(key []byte) bool { return a.places[string(key)] != nil }
 

@@ -7,7 +7,8 @@
 //   - [Turns] lets callers share barriers.
 //   - [Lag] says when the keys of a line are too old.
 //   - [Trails] says which keys a new leader may keep.
-//   - [Sample] and [Check] choose and judge the keys of the option verify.
+//   - [Sample], [Check] and [Disorder] choose and judge the keys of the option verify.
+//   - [Tally] counts why all keys were invalidated.
 //
 // # Changes of the leader
 //

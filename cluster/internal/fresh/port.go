@@ -33,13 +33,13 @@ type Follower interface {
 	origin.Follower
 
 	// ChangedAll reports that any key of the line may have changed. It scans the whole cache.
-	ChangedAll(done func())
+	ChangedAll(why Reason, done func())
 }
 
 // ChangedAll tells a follower that any key of its line may have changed.
-func ChangedAll(f origin.Follower, done func()) {
+func ChangedAll(f origin.Follower, why Reason, done func()) {
 	if extended, ok := f.(Follower); ok {
-		extended.ChangedAll(done)
+		extended.ChangedAll(why, done)
 		return
 	}
 	f.Began(done)

@@ -25,6 +25,9 @@ type Origin struct {
 	Size  int            // least length of a loaded value
 	Busy  int            // so many further loads are outdated by a change of their row, whose notice arrives first
 
+	// Fault, unless it is nil, returns the delay and the error of a load. It does not concern checks.
+	Fault func(key string) (time.Duration, error)
+
 	Notices
 	Noticed map[string]int // versions of rows that all later reads must see
 
@@ -74,6 +77,9 @@ func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
 	}
 	fault := o.fault(name)
 	read, back := o.w.upTo(o.Slow/2), o.w.upTo(o.Slow/2)
+	if o.Fault != nil {
+		read, fault = o.Fault(name)
+	}
 	o.w.host.After(read, func() {
 		text, ok := o.text(o.rows[name])
 		if o.Values != nil {

@@ -16,7 +16,8 @@ type reporter struct {
 	pattern origin.Pattern
 	status  Status // zero before the first inspection
 	all     changes.Pace
-	fenced  bool // loads may reach a standby
+	why     fresh.Reason // of all.Wanted
+	fenced  bool         // loads may reach a standby
 }
 
 // report reports the changes in a batch. If suspect is set, it inspects the tables first.
@@ -32,11 +33,21 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 		return err
 	}
 	keys = r.line.appendIrregular(keys)
-	untraced := r.line.untraced.Swap(false)
-	r.all.Wanted = r.all.Wanted || all || untraced || misread || batch.All.Has(r.line.Number)
+	switch untraced := r.line.untraced.Swap(false); {
+	case misread:
+		r.wantAll(fresh.Schema)
+	case batch.Large.Has(r.line.Number):
+		r.wantAll(fresh.Overflow)
+	case batch.All.Has(r.line.Number):
+		r.wantAll(fresh.Unkeyed)
+	case all:
+		r.wantAll(fresh.Lookup)
+	case untraced:
+		r.wantAll(fresh.Recursion)
+	}
 	switch {
 	case r.all.Take(time.Now()):
-		return r.reportAll(func(done func()) { fresh.ChangedAll(f, done) })
+		return r.reportAll(func(done func()) { fresh.ChangedAll(f, r.why, done) })
 	case len(keys) == 0:
 		return nil
 	}
@@ -45,6 +56,13 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	}
 	Await(func(done func()) { f.Changed(keys, done) })
 	return nil
+}
+
+// wantAll notes that all keys have to be reported. If that is owed already, the first reason stays.
+func (r *reporter) wantAll(why fresh.Reason) {
+	if !r.all.Wanted {
+		r.all.Wanted, r.why = true, why
+	}
 }
 
 // inspect tells the follower how the status has changed. covered means that it has reported all keys.
@@ -61,7 +79,7 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	case fault == nil && (before.Fault != nil || before.Version == 0):
 		return true, r.reportAll(f.Began)
 	case before.Version != r.status.Version:
-		r.all.Wanted = true
+		r.wantAll(fresh.Schema)
 	}
 	return false, nil
 }

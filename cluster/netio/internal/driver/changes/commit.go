@@ -47,6 +47,7 @@ type Commit struct {
 
 	Changes []Change // see Add
 	All     Lines    // any of their keys may have changed
+	Large   Lines    // those of All whose changes were too many
 	bytes   int      // of Changes
 }
 
@@ -54,7 +55,10 @@ type Commit struct {
 func (c *Commit) Add(change Change) {
 	switch {
 	case c.All.Has(change.Line):
-	case len(change.Values) == 0 || len(c.Changes) == mostChanges || c.bytes+change.bytes() > mostBytes:
+	case len(change.Values) == 0:
+		c.widen(change.Line)
+	case len(c.Changes) == mostChanges || c.bytes+change.bytes() > mostBytes:
+		c.Large.Add(change.Line)
 		c.widen(change.Line)
 	default:
 		c.Changes = append(c.Changes, change)

@@ -22,6 +22,7 @@ type Queue struct {
 type Batch struct {
 	Changes []Change
 	All     Lines
+	Large   Lines
 	Tokens  []string
 	End     uint64 // all commits up to this position are in this batch or an earlier one
 	Version uint64 // the oldest of the commits that have one
@@ -41,6 +42,7 @@ func (q *Queue) Push(c Commit) error {
 		return ErrFull
 	}
 	for q.changes+len(c.Changes) > mostChanges || q.bytes+c.bytes > mostBytes {
+		c.Large.Add(c.Changes[0].Line)
 		c.widen(c.Changes[0].Line)
 	}
 	q.commits = append(q.commits, c)
@@ -66,6 +68,7 @@ func (q *Queue) Pop(visible func(id uint64) bool) (b Batch) {
 		q.bytes -= c.bytes
 		b.Changes = append(b.Changes, c.Changes...)
 		b.All |= c.All
+		b.Large |= c.Large
 		b.End = max(b.End, c.End)
 		b.Version = cmp.Or(b.Version, c.Version)
 		b.Doubt = b.Doubt || c.Doubt

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/internal/mytest"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/mysql/binlog"
@@ -136,10 +137,10 @@ func (db *fixture) expect(statements, want string) {
 
 func (db *fixture) Began(done func()) {
 	db.Lost(nil)
-	db.ChangedAll(done)
+	db.ChangedAll(fresh.Connect, done)
 }
 
-func (db *fixture) ChangedAll(done func()) { db.Changed([][]byte{[]byte("all")}, done) }
+func (db *fixture) ChangedAll(_ fresh.Reason, done func()) { db.Changed([][]byte{[]byte("all")}, done) }
 
 func (db *fixture) Changed(keys [][]byte, done func()) {
 	db.mu.Lock()

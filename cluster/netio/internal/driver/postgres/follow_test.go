@@ -57,10 +57,10 @@ func openLines(t *testing.T, db *pgtest.Server, lines ...string) (all []origin.O
 
 func (w *watcher) Began(done func()) {
 	w.Lost(nil)
-	w.ChangedAll(done)
+	w.ChangedAll(fresh.Connect, done)
 }
 
-func (w *watcher) ChangedAll(done func()) { w.Changed([][]byte{[]byte("all")}, done) }
+func (w *watcher) ChangedAll(_ fresh.Reason, done func()) { w.Changed([][]byte{[]byte("all")}, done) }
 
 func (w *watcher) Changed(keys [][]byte, done func()) {
 	w.mu.Lock()
