@@ -1,0 +1,129 @@
+package querytree
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// mostDepth limits the nesting of a tree. A deeper one is illegible.
+const mostDepth = 1000
+
+var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
+
+// token matches a bracket or a word, as pg_strtok does.
+var token = regexp.MustCompile(`(?s)[(){}]|(?:\\.|[^ \n\t(){}\\])+`)
+
+// value is a node, a list or a word. The zero value is a missing one, which the server writes as <>.
+type value struct {
+	text  string  // the word, or the type of the node
+	items []value // the elements of the list, or the fields of the node
+	name  string  // of the field that has this value
+}
+
+// Tree is the tree of a query.
+type Tree struct{ query value }
+
+// IsTree reports whether a notice has a tree.
+func IsTree(notice []byte) bool { return bytes.Contains(notice, []byte("({QUERY ")) }
+
+// Parse finds the tree of a Statement in the details of the notices. If that is impossible, Analyze says so.
+func Parse(details []string) Tree {
+	for _, detail := range details {
+		p := parser{rest: token.FindAllString(detail, -1)}
+		with := p.value(0).at(0).field("cteList").at(0)
+		if !p.failed && len(p.rest) == 0 && with.word("ctename") == wrapper {
+			return Tree{with.field("ctequery")}
+		}
+	}
+	return Tree{}
+}
+
+type parser struct {
+	rest   []string
+	failed bool
+}
+
+func (p *parser) next() (word string) {
+	if p.failed = p.failed || len(p.rest) == 0; !p.failed {
+		word, p.rest = p.rest[0], p.rest[1:]
+	}
+	return word
+}
+
+// ends takes a closing bracket if it comes next, and reports whether the list or node has ended.
+func (p *parser) ends(bracket string) bool {
+	if len(p.rest) > 0 && p.rest[0] == bracket {
+		p.next()
+		return true
+	}
+	return p.failed
+}
+
+func (p *parser) value(depth int) (v value) {
+	p.failed = p.failed || depth > mostDepth
+	switch word := p.next(); word {
+	case "<>":
+	case ")", "}":
+		p.failed = true
+	case "(":
+		for !p.ends(")") {
+			v.items = append(v.items, p.value(depth+1))
+		}
+	case "{":
+		for v.text = p.next(); !p.ends("}"); {
+			item := p.value(depth + 1) // the bytes of a constant have no name
+			if name, isField := strings.CutPrefix(item.text, ":"); isField {
+				item = p.value(depth + 1)
+				item.name = name
+			}
+			v.items = append(v.items, item)
+		}
+	default:
+		v.text = strings.ReplaceAll(word, "\n", " ") // the server breaks lines at escaped spaces, too
+	}
+	return v
+}
+
+func (v value) at(i int) value {
+	if i < 0 || i >= len(v.items) {
+		return value{}
+	}
+	return v.items[i]
+}
+
+func (v value) field(name string) value {
+	return v.at(slices.IndexFunc(v.items, func(item value) bool { return item.name == name }))
+}
+
+func (v value) word(field string) string { return v.field(field).text }
+
+// number returns the number in a field, or -1.
+func (v value) number(field string) int {
+	n, err := strconv.Atoi(v.word(field))
+	if err != nil {
+		return -1
+	}
+	return n
+}
+
+// has reports whether one of some fields is true, a node or a list.
+func (v value) has(fields ...string) bool {
+	return slices.ContainsFunc(fields, func(name string) bool {
+		return v.word(name) == "true" || v.field(name).items != nil
+	})
+}
+
+// collect appends the words in some fields, at any depth.
+func (v value) collect(words []string, fields ...string) []string {
+	if slices.Contains(fields, v.name) && !slices.Contains(words, v.text) {
+		words = append(words, v.text)
+	}
+	for _, item := range v.items {
+		words = item.collect(words, fields...)
+	}
+	return words
+}
