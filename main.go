@@ -117,6 +117,9 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
 	}
+	for _, note := range cfg.Notes {
+		fmt.Fprintln(stdout, note)
+	}
 	if err := errors.Join(faults...); err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitUsage

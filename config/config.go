@@ -194,6 +194,9 @@ type Config struct {
 	// Warnings are lines for the log about skipped or changed settings.
 	Warnings []string
 
+	// Notes are further lines for the output of --check.
+	Notes []string
+
 	givenFsync, givenSave, givenShards, givenAppendOnly bool // the defaults are not in use: see AsMember, AsAlone and KeepLog
 	givenAutoSplit                                      bool
 

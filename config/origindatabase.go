@@ -14,6 +14,8 @@ import (
 //	t                 all keys of the line
 //	t(a,b)            the keys whose stars are these columns of the old or the new row
 //	t(a) SELECT ...   the keys whose stars the query returns, with these columns as $1, $2, ...
+//
+// The Table "auto" without columns stands for the dependencies that a driver derives, unless there is such a table.
 type Dependency struct {
 	Table   string   // as in SQL, so it may have a schema and quotes
 	Columns []string // as the database spells them, without quotes
@@ -88,7 +90,7 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 		{needsFollow && !o.Follow, "want follow with depends, lag and verify"},
 		{
 			o.FollowLog && o.Get != "" && o.Depends == nil,
-			`want depends for each table that get reads, such as depends "orders(user_id)"`,
+			`want depends for each table that get reads, such as depends "orders(user_id)", or depends auto`,
 		},
 		{o.Table != "" && (o.Depends != nil || o.Rows > 0), "want depends and rows only with get"},
 		{o.Table == "" && o.Columns != nil, "want columns only with table"},

@@ -93,6 +93,9 @@ var causes = []struct {
 	{"disk-slow", "for up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},
 	{"origin-down", "nor store writes: no answer.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}} }},
 	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},
+	{"origin-depends", "old values of a:*: no match.", func(_ int, f *Facts, _ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*", Depends: "no match"}}
+	}},
 	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
 	{"origin-differs", `"a:1" differed`, func(_ int, f *Facts, _ *Sample) {
 		f.Origins = []Origin{{Pattern: "a:*", Differs: `"a:1"`}}

@@ -57,6 +57,7 @@ type Origin struct {
 	Unstored string // the reason why the last write has failed a short time ago; "": it has not
 	Refused  int64  // writes that wait for ORIGIN RETRY or DROP
 
+	Depends    string // the reason why its dependencies may miss changes; "": none is known
 	Unfollowed string // the reason why it does not report all changes; "": it does, or need not
 	Differs    string // a key, in quotes, whose cached value was wrong a short time ago; "": there is none
 
@@ -385,6 +386,7 @@ var rules = []rule{
 				}
 			}
 		}},
+	originDepends,
 	{id: "origin-differs", severity: Warning,
 		when: "the option verify has found a cached value that differed from its origin in the last 10 minutes",
 		advice: "Look for changes that are not reported, such as those of a table that a function in the query " +

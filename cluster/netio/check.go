@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/keeper"
 	"duva/cluster/netio/internal/migrate"
@@ -57,7 +58,14 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 			cfg.Warnings = append(cfg.Warnings, warning)
 		}
 	}
-	for _, o := range origins {
+	for i, o := range origins {
+		derived, warning := fresh.Dependencies(o)
+		if derived != "" {
+			cfg.Notes = append(cfg.Notes, fmt.Sprintf("origin %s: %s", cfg.Origins[i].Pattern, derived))
+		}
+		if warning != "" {
+			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("origin %s: %s", cfg.Origins[i].Pattern, warning))
+		}
 		o.Close()
 	}
 	checked := map[string]bool{}

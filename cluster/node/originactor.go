@@ -10,6 +10,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/fresh"
 	"duva/cluster/origin"
 	"duva/config"
 )
@@ -271,6 +272,7 @@ func (n *Node) originFacts(now time.Duration) (all []findings.Origin) {
 			f.Unfollowed = a.followFault()
 		}
 		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
+		_, f.Depends = fresh.Dependencies(a.port)
 		all = append(all, f)
 	}
 	return all
@@ -294,7 +296,7 @@ func originList(a *nodeActor, _ *Client, call *cache.Call) {
 				text += fmt.Sprintf(", the oldest %v ago", time.Duration(o.age.Load())*time.Millisecond)
 			}
 		}
-		r.BulkString(text)
+		r.BulkString(text + fresh.ListDependencies(o.port))
 	}
 }
 

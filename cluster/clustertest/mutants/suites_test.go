@@ -97,6 +97,8 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
+	{of: []string{"cluster/netio/internal/driver/derive", "cluster/netio/internal/driver/mysql/expanded"},
+		dir: "cluster/netio/internal/driver/mysql/expanded", files: "*_test.go"},
 	{of: []string{"cluster/internal/fresh"}, dir: "cluster/internal/fresh", files: "*_test.go"},
 	{of: []string{"cluster/node/origindoubt.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},

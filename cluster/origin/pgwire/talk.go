@@ -31,7 +31,12 @@ func Continue(t Talk, in, out []byte) (used int, answer []byte, done bool, err e
 		}
 		used += n
 		switch kind {
-		case kindNotice, kindNotification, kindParameterStatus:
+		case kindNotice:
+			if noticed, ok := t.(*Noticed); ok {
+				noticed.notice(body)
+			}
+			continue
+		case kindNotification, kindParameterStatus:
 			continue
 		case kindError:
 			err = parseError(body)

@@ -32,11 +32,11 @@ func sqlWords(sql string) []string {
 
 // chainOf estimates the chain of a line from the words of its queries, and of the definitions of their views. A word
 // in a comment or a string counts too, which only makes a Sync more careful.
-func chainOf(s *config.Origin, views string) *chain {
-	words := sqlWords(s.Get + " " + views)
+func chainOf(get string, depends []config.Dependency, views string) *chain {
+	words := sqlWords(get + " " + views)
 	recursive := slices.Contains(words, "recursive")
 	var tables []string
-	for _, d := range s.Depends {
+	for _, d := range depends {
 		name := sqlWords(d.Table)
 		tables = append(tables, name[max(len(name)-1, 0):]...)
 		recursive = recursive || slices.Contains(sqlWords(d.Query), "recursive")
@@ -50,7 +50,7 @@ func chainOf(s *config.Origin, views string) *chain {
 			joins++
 		}
 	}
-	links := max(len(s.Depends), mentions, joins)
+	links := max(len(depends), mentions, joins)
 	if recursive {
 		links += recursiveLinks
 	}
@@ -58,7 +58,12 @@ func chainOf(s *config.Origin, views string) *chain {
 }
 
 // SetViews passes the definitions of the views that the query of the line reads, whose joins concern Sync.
-func (l *Line) SetViews(definitions string) { l.chain.Store(chainOf(&l.Settings, definitions)) }
+func (l *Line) SetViews(definitions string) { l.SetChain(l.Depends(), definitions) }
+
+// SetChain is SetViews for dependencies that are about to be put in force.
+func (l *Line) SetChain(depends []config.Dependency, views string) {
+	l.chain.Store(chainOf(l.Settings.Get, depends, views))
+}
 
 // syncLookups awaits a barrier, and a further one if a lookup has run meanwhile. repeats counts the earlier ones.
 //

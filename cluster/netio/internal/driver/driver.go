@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"duva/cluster/netio/internal/driver/changes"
+	"duva/cluster/netio/internal/driver/derive"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin"
 	"duva/config"
@@ -82,7 +83,8 @@ type Line struct {
 	lookups  atomic.Uint64 // that have ended: see syncLookups
 	untraced atomic.Bool   // a Sync has given up on a chain, so the next report must outdate all keys
 	chain    atomic.Pointer[chain]
-	presets  atomic.Pointer[[]string] // nil: no load has described the table yet
+	resolved atomic.Pointer[derive.Result] // nil: the dependencies are those of the settings
+	presets  atomic.Pointer[[]string]      // nil: no load has described the table yet
 
 	spellings spellings
 

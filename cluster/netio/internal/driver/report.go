@@ -28,7 +28,11 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 		}
 	}
 	misread := batch.Version != 0 && batch.Version < r.status.Version
-	keys, all, err := r.keys(batch.Changes)
+	changed := batch.Changes
+	if misread { // their sources may be those of other dependencies
+		changed = nil
+	}
+	keys, all, err := r.keys(changed)
 	if err != nil {
 		return err
 	}
@@ -116,7 +120,7 @@ func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 
 // keys returns the keys of the line that some changes outdate. all means that there may be others.
 func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
-	depends := r.line.Settings.Depends
+	depends := r.line.Depends()
 	lookups := make([][][][]byte, len(depends)) // the rows for the query of each dependency
 	for _, c := range changed {
 		switch {

@@ -41,7 +41,7 @@ func (m *monitor) lookupFault(l *driver.Line, d *config.Dependency) error {
 // starColumns returns the columns from which the option depends makes keys, or nil. For each star, a number or time
 // takes precedence over a string, because it allows fewer keys. misfit means that two of them spell a key differently.
 func (c *conn) starColumns(l *driver.Line, deadline time.Time) (stars []mywire.Column, misfit, err error) {
-	for _, d := range l.Settings.Depends {
+	for _, d := range l.Depends() {
 		if d.Columns == nil {
 			continue
 		}

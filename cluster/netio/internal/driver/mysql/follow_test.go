@@ -71,6 +71,8 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("transactions", eachKindOfTransactionIsFollowed)
 			run("cascades", cascadesAreFollowed)
 			run("depends", dependenciesAreFollowed)
+			run("auto", aReaderDerivesTheKeysOfORMs)
+			run("locked lookup", aLockIsNotBlamedOnTheLookup)
 			run("ORM keys", theKeysOfORMsAreFollowedInEachSpelling)
 			run("key type", aNewTypeOfTheKeyAppliesAtOnce)
 			run("statements", aStatementOutdatesOnlyTheTablesThatItMayReach)

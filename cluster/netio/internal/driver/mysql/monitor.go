@@ -19,6 +19,8 @@ type monitor struct {
 	session
 	account  string
 	unlogged string // the result of CheckRole at the start of the stream
+
+	derived map[*driver.Line]string // the fingerprint for which the dependencies in force were derived
 }
 
 // place is a position in the log, with the name of its file.
@@ -29,7 +31,7 @@ type place struct {
 
 // newMonitor takes over a connection. Its statements can neither write nor wait long for a migration.
 func newMonitor(c *conn) (*monitor, error) {
-	m := &monitor{session: session{conn: c}}
+	m := &monitor{session: session{conn: c}, derived: map[*driver.Line]string{}}
 	m.Ask = m.ask
 	for _, sql := range []string{"SET SESSION TRANSACTION READ ONLY", "SET lock_wait_timeout = 1"} {
 		if _, err := m.ask(0, sql); err != nil {
@@ -169,14 +171,14 @@ func (m *monitor) roleFault() error {
 
 // inspect describes a line.
 func (m *monitor) inspect(l *driver.Line) followed.Line {
-	line := m.Inspector.Inspect(l.Number, &l.Settings)
+	line := m.inspectTables(l)
 	l.SetViews(line.Views)
-	for _, d := range l.Settings.Depends {
+	for _, d := range l.Depends() {
 		if line.Fault == nil && d.Query != "" {
 			line.Fault = m.lookupFault(l, &d)
 		}
 	}
-	if line.Fault == nil && len(l.Settings.Depends) > 1 {
+	if line.Fault == nil && len(l.Depends()) > 1 {
 		line.Fault = m.misfit(l)
 	}
 	return line

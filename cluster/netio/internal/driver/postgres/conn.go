@@ -42,11 +42,16 @@ func (c *conn) secure() bool {
 // source returns the table or the queries of a line.
 func source(l *driver.Line) pgwire.Source {
 	s := &l.Settings
+	name := strconv.Itoa(l.Number)
+	canonical := slices.ContainsFunc(l.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
+	if canonical { // derived dependencies change, so a connection may have both forms
+		name += "c"
+	}
 	return pgwire.Source{
 		Table: s.Table, Get: s.Get, Set: s.Set, Del: s.Del, As: s.As, Expires: s.Expires,
-		Stars: strings.Count(s.Pattern, "*"), Name: strconv.Itoa(l.Number),
+		Stars: strings.Count(s.Pattern, "*"), Name: name,
 		Columns: strings.Join(s.Columns, ","), Rows: s.Rows,
-		Canonical: slices.ContainsFunc(s.Depends, func(d config.Dependency) bool { return d.Columns != nil }),
+		Canonical: canonical,
 	}
 }
 

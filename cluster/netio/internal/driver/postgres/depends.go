@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"duva/cluster/netio/internal/driver"
+	"duva/cluster/netio/internal/driver/derive"
 	"duva/cluster/netio/internal/driver/postgres/catalog"
 	"duva/cluster/origin/pgwire"
 	"duva/config"
@@ -31,11 +32,24 @@ func (all *queries) Receive(kind byte, body, out []byte) (answer []byte, done bo
 	return out, len(*all) == 0, err
 }
 
-// runConfined runs statements with a user's SQL, which can neither write nor take long. It returns all their rows.
-func (m *monitor) runConfined(statements ...*pgwire.Query) (rows [][][]byte, err error) {
+// refusal returns the error of the first statement that the server has refused.
+func (all *queries) refusal() (err error) {
+	for _, q := range *all {
+		err = cmp.Or(err, q.Err)
+	}
+	return err
+}
+
+// confined returns a transaction for statements with a user's SQL, which can neither write nor take long.
+func confined(statements queries) *queries {
 	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTime.Milliseconds(), 10)
 	all := slices.Concat(queries{{SQL: "BEGIN READ ONLY"}, {SQL: limit}}, statements, queries{{SQL: "COMMIT"}})
-	err = m.run(&all)
+	return &all
+}
+
+// runConfined runs such a transaction, and returns all rows.
+func (m *monitor) runConfined(statements ...*pgwire.Query) (rows [][][]byte, err error) {
+	err = m.run(confined(statements))
 	for _, q := range statements {
 		rows, err = append(rows, q.Rows...), cmp.Or(err, q.Err)
 	}
@@ -83,8 +97,8 @@ func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
 		return fmt.Errorf("find the tables of get: %w", err)
 	}
 	m.views[l] = reads.Views
-	l.SetViews(reads.SQL)
-	for _, d := range s.Depends {
+	l.SetChain(m.followed(l), reads.SQL)
+	for _, d := range m.followed(l) {
 		values, err := m.starsOf(d, countStars(l))
 		if err = cmp.Or(err, reads.Misfit(values)); err != nil {
 			return fmt.Errorf("depends %s: %w", d.Table, err)
@@ -92,6 +106,9 @@ func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
 	}
 	if err = reads.Omission(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
 		err = m.compareFormats(l)
+	}
+	if err == nil && !slices.ContainsFunc(s.Depends, derive.IsAuto) {
+		_ = m.derive(l) // written dependencies are in force without their check
 	}
 	return err
 }

@@ -40,6 +40,7 @@ func (c *conn) Examine(l *driver.Line) error {
 // examineSource returns the reason why the server would not announce all changes of a line, or nil.
 func (c *conn) examineSource(l *driver.Line) error {
 	m := newMonitor(c)
+	m.examineDepends(l)
 	if !l.Settings.FollowLog {
 		if err := c.tryNotices(); err != nil {
 			return err

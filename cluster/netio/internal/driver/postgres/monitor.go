@@ -11,7 +11,6 @@ import (
 	"duva/cluster/netio/internal/driver/postgres/pgoutput"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin/pgwire"
-	"duva/config"
 )
 
 // monitorSettings keep the statements of a monitor from waiting for a standby or a migration, and from being planned
@@ -31,6 +30,7 @@ type monitor struct {
 	version     uint64 // the highest of all lines
 	inspections map[*driver.Line]inspection
 	views       map[*driver.Line]map[string]string // see catalog.Reads
+	derivations map[*driver.Line]derivation
 }
 
 // inspection is the last result of Inspect for a line.
@@ -41,7 +41,7 @@ type inspection struct {
 
 func newMonitor(c *conn) *monitor {
 	return &monitor{
-		conn: c, names: map[string]string{},
+		conn: c, names: map[string]string{}, derivations: map[*driver.Line]derivation{},
 		inspections: map[*driver.Line]inspection{}, views: map[*driver.Line]map[string]string{},
 	}
 }
@@ -104,20 +104,13 @@ func (m *monitor) statements(l *driver.Line) (*pgwire.Statements, error) {
 	return prepare.Statements, cmp.Or(err, prepare.Err)
 }
 
-// followed returns the tables of a line in the order of changes.Change.Source. That of the option table has no columns.
-func followed(l *driver.Line) []config.Dependency {
-	if l.Settings.Table != "" {
-		return []config.Dependency{{Table: l.Settings.Table}}
-	}
-	return l.Settings.Depends
-}
-
 // inspect returns the status of a line. It calls diagnose for the fault only if there was one, or if the result of the
 // query for the fingerprint has changed for some table.
 func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Line) error) (driver.Status, error) {
 	before := m.inspections[l]
 	now := inspection{Status: driver.Status{Version: before.Version}}
-	for _, d := range followed(l) {
+	now.fingerprint, now.Fault = m.deriveAuto(l)
+	for _, d := range m.followed(l) {
 		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
 		now.Fault = cmp.Or(now.Fault, err)
@@ -125,6 +118,7 @@ func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Li
 	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(l)
 	if now.Fault == nil && (changed || before.Fault != nil) {
 		now.Fault = diagnose(l)
+		changed = m.enforce(l) || changed
 	}
 	if changed || before.Fault != nil && now.Fault == nil {
 		m.version++

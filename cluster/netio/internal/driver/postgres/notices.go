@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"duva/cluster/internal/pgtrigger"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/changes"
 	"duva/cluster/netio/internal/driver/postgres/catalog"
+	"duva/cluster/netio/internal/driver/postgres/querytree"
 	"duva/cluster/netio/internal/wire"
 	"duva/cluster/origin"
 	"duva/cluster/origin/pgwire"
@@ -32,16 +34,16 @@ const (
 // It has a single connection. Read takes all input, and passes the answers to the monitor's statements on.
 type noticeSource struct {
 	*monitor
-	fingerprint string // see catalog.Fingerprint
+	fingerprint string                   // see catalog.Fingerprint
+	watchers    atomic.Pointer[watchers] // from Inspect to Read
 
 	// The following belong to Read.
 	socket   *wire.Conn
 	answers  net.Conn // to the monitor
 	lines    []*driver.Line
 	patterns []origin.Pattern // of the lines
-	watchers watchers
-	parts    map[string]bool // the notices of pgtrigger.PartChannel so far
-	enclosed bool            // between two notices on lineChannel
+	parts    map[string]bool  // the notices of pgtrigger.PartChannel so far
+	enclosed bool             // between two notices on lineChannel
 }
 
 // sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
@@ -77,8 +79,9 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	defer asker.Conn.Close()
 	s := &noticeSource{
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
-		socket: c.Conn, answers: answers, lines: f.Lines, watchers: newWatchers(f.Lines),
+		socket: c.Conn, answers: answers, lines: f.Lines,
 	}
+	s.watchers.Store(new(watchers)) // the first inspection of a line outdates all its keys
 	for _, l := range f.Lines {
 		s.patterns = append(s.patterns, origin.NewPattern(l.Settings.Pattern))
 	}
@@ -99,7 +102,11 @@ func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 			switch kind {
 			case notification:
 				commits = s.appendNotice(commits, body)
-			case warning, parameterStatus:
+			case parameterStatus:
+			case warning:
+				if querytree.IsTree(body) { // others may come while the monitor does not read
+					answers = append(answers, in[used:used+n]...)
+				}
 			default:
 				answers = append(answers, in[used:used+n]...)
 			}
@@ -137,7 +144,7 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 	case pgtrigger.PartChannel:
 		commit.Doubt = s.addPart(string(text)) || commit.Doubt
 	case pgtrigger.Channel:
-		s.watchers.add(commit, text)
+		s.watchers.Load().add(commit, text)
 	case pgwire.Channel:
 		s.addKey(commit, bytes.Clone(text))
 	}
@@ -187,7 +194,12 @@ func (s *noticeSource) Guard() error {
 
 // Inspect implements driver.Source.
 func (s *noticeSource) Inspect(l *driver.Line) (driver.Status, error) {
-	return s.inspect(l, s.fingerprint, s.triggerFault)
+	before := s.version
+	status, err := s.inspect(l, s.fingerprint, s.triggerFault)
+	if s.version != before {
+		s.watchers.Store(newWatchers(s.lines, s.version))
+	}
+	return status, err
 }
 
 // triggerFault returns the reason why some changes of a line cause no notice, or nil.

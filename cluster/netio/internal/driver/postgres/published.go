@@ -87,7 +87,10 @@ func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []cata
 
 // describeTables is describe without the server.
 func (m *monitor) describeTables(l *driver.Line) (tables []catalog.Table, err error) {
-	for _, d := range followed(l) {
+	if _, err := m.deriveAuto(l); err != nil {
+		return nil, err
+	}
+	for _, d := range m.followed(l) {
 		t, err := ask[catalog.Table](m, catalog.TableQuery, d.Table)
 		if err != nil {
 			return nil, err

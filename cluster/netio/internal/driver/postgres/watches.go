@@ -3,17 +3,19 @@ package postgres
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"duva/cluster/internal/pgtrigger"
 	"duva/cluster/netio/internal/driver"
 	"duva/cluster/netio/internal/driver/changes"
+	"duva/cluster/netio/internal/driver/derive"
 	"duva/cluster/netio/internal/driver/postgres/catalog"
+	"duva/config"
 )
 
-// watchOf returns the trigger of a line's i-th dependency.
-func watchOf(l *driver.Line, i int) pgtrigger.Watch {
-	d := &l.Settings.Depends[i]
+// watchOf returns the trigger of a dependency.
+func watchOf(l *driver.Line, d config.Dependency) pgtrigger.Watch {
 	return pgtrigger.Watch{Pattern: l.Settings.Pattern, Table: d.Table, Columns: d.Columns}
 }
 
@@ -28,7 +30,7 @@ func (m *monitor) watchSQL(l *driver.Line) (sql string, err error) {
 		return "", err
 	}
 	for i, t := range tables {
-		sql += watchOf(l, i).Trigger(t.Parts[0].Path, settings).SQL()
+		sql += watchOf(l, m.followed(l)[i]).Trigger(t.Parts[0].Path, settings).SQL()
 	}
 	return sql, nil
 }
@@ -43,7 +45,8 @@ func (m *monitor) watchFault(l *driver.Line) error {
 		return err
 	}
 	for i, t := range tables {
-		part, err := m.text(pgtrigger.LackingQuery, t.Name, watchOf(l, i).Name(), strconv.FormatBool(t.HasFormats()))
+		trigger := watchOf(l, m.followed(l)[i]).Name()
+		part, err := m.text(pgtrigger.LackingQuery, t.Name, trigger, strconv.FormatBool(t.HasFormats()))
 		if err != nil || part != "" {
 			return cmp.Or(err, fmt.Errorf("the table %s has no trigger for this line: see ORIGIN SQL", part))
 		}
@@ -51,24 +54,34 @@ func (m *monitor) watchFault(l *driver.Line) error {
 	return nil
 }
 
-// watchers has the dependencies of some lines by the names of their triggers, as changes without values.
-type watchers map[string][]changes.Change
+// watchers has the dependencies of some lines. It never changes.
+type watchers struct {
+	triggers map[string][]changes.Change // without values, by the names of the triggers
+	derived  changes.Lines               // those whose dependencies may differ in another version
+	version  uint64                      // see changes.Commit
+}
 
-func newWatchers(lines []*driver.Line) watchers {
-	w := watchers{}
+func newWatchers(lines []*driver.Line, version uint64) *watchers {
+	w := &watchers{triggers: map[string][]changes.Change{}, version: version}
 	for _, l := range lines {
-		for i := range l.Settings.Depends {
-			name := watchOf(l, i).Name()
-			w[name] = append(w[name], changes.Change{Line: l.Number, Source: i})
+		if slices.ContainsFunc(l.Settings.Depends, derive.IsAuto) {
+			w.derived.Add(l.Number)
+		}
+		for i, d := range l.Depends() {
+			name := watchOf(l, d).Name()
+			w.triggers[name] = append(w.triggers[name], changes.Change{Line: l.Number, Source: i})
 		}
 	}
 	return w
 }
 
 // add adds the changes in a notice of pgtrigger.Channel to a commit.
-func (w watchers) add(commit *changes.Commit, notice []byte) {
+func (w *watchers) add(commit *changes.Commit, notice []byte) {
 	name, values := pgtrigger.ParseNotice(notice)
-	for _, change := range w[name] {
+	for _, change := range w.triggers[name] {
+		if w.derived.Has(change.Line) {
+			commit.Version = cmp.Or(commit.Version, w.version)
+		}
 		change.Values = values
 		commit.Add(change)
 	}

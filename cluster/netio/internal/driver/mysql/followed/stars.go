@@ -1,11 +1,13 @@
 package followed
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"duva/cluster/netio/internal/driver/mysql/mywire"
 	"duva/cluster/netio/internal/driver/spelling"
 	"duva/config"
 )
@@ -50,8 +52,12 @@ func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error)
 	)
 	columns := numbered(stars, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR), "+probe)
 	rows, err := ask(3*stars, with(query, stars)+columns+" FROM duva_stars WHERE FALSE")
+	const wrongListInMySQL, wrongListInMariaDB = 1353, 4002
+	if e, ok := errors.AsType[*mywire.Error](err); ok && (e.Code == wrongListInMySQL || e.Code == wrongListInMariaDB) {
+		err = fmt.Errorf("%w: the query must return one column for each star of the pattern", err)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: the query must return one column for each star of the pattern", err)
+		return nil, err
 	}
 	for facts := range slices.Chunk(slices.Concat(rows...), 3) {
 		k := keyType{uuid: strings.Count(facts[2], "-") == 4}

@@ -1,0 +1,22 @@
+package pgwire
+
+// Noticed is a Talk that also keeps the details of the server's notices.
+type Noticed struct {
+	Talk
+	Details []string
+}
+
+// mostDetailBytes is the size above which a detail is dropped.
+const mostDetailBytes = 4 << 20
+
+func (n *Noticed) notice(body []byte) {
+	for f := (fields{b: body}); len(body) <= mostDetailBytes; {
+		kind, text := f.bytes(1), f.text()
+		if f.bad {
+			return
+		}
+		if kind[0] == 'D' {
+			n.Details = append(n.Details, text)
+		}
+	}
+}
