@@ -287,6 +287,9 @@ func originList(a *nodeActor, _ *Client, call *cache.Call) {
 	for _, o := range origins {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
 		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept", o.line.Pattern, o.line.Shown, o.state(now), loads, o.failed.Load(), o.joined.Load(), o.stale.Load())
+		if cause := o.repeatedInvalidations(now); cause != "" {
+			text += " (all keys are invalidated repeatedly, because " + cause + ")"
+		}
 		if o.line.Through {
 			text += fmt.Sprintf(", %d writes, %d refused, %d under way", o.written.Load(), o.refused.Load(), o.unsent.Load())
 		}

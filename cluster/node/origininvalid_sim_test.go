@@ -152,6 +152,7 @@ func TestRepeatedInvalidationsRaiseAFinding(t *testing.T) {
 		}
 		assert.Regexp(t, `invalidated_connect=5,.*invalidated_command=1\b`, do("INFO origin"))
 		assert.Regexp(t, `origin-invalidated.*row:\*.*connection`, do("HEALTH FINDINGS"))
+		assert.Contains(t, do("ORIGIN LIST"), "invalidated repeatedly, because the connection")
 	})
 }
 

@@ -131,7 +131,7 @@ const (
 	migrateDir = "cluster/netio/internal/migrate"
 
 	spellingDir = "cluster/netio/internal/driver/spelling"
-	entryDir   = "cluster/node/internal/entry"
+	entryDir    = "cluster/node/internal/entry"
 
 	crashes  = "TestEveryCrashLeavesALogThatStarts"
 	clusters = "^TestSimulatedClustersKeepTheirPromises$"

@@ -27,7 +27,8 @@ func TestOriginSQLChoosesTheCheapestIdentity(t *testing.T) {
 		db.SQL(named("CREATE TABLE @ (id int PRIMARY KEY, " + tt.columns + "); INSERT INTO @ VALUES (1, 1)"))
 		lines = append(lines, named(`@:* URL get 'SELECT id FROM @ WHERE k = $1' depends @(k) follow log`))
 	}
-	db.SQL("ALTER TABLE large SET (fillfactor = 10); INSERT INTO large SELECT generate_series(2, 30000), 0; ANALYZE large")
+	db.SQL("ALTER TABLE large SET (fillfactor = 10); INSERT INTO large SELECT generate_series(2, 30000), 0")
+	db.SQL("ANALYZE large")
 	all := watch(t, db, lines...)
 	for i, tt := range tables {
 		sql, err := all[i].setupSQL()
