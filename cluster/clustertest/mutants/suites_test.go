@@ -75,6 +75,7 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/internal/trail", files: "*_test.go"},
 	{of: []string{"cluster/netio/internal/keeper"}, dir: "cluster/netio/internal/keeper", files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
+	{of: []string{"cluster/netio/internal/driver"}, dir: "cluster/netio/internal/driver", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
 	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},

@@ -18,7 +18,8 @@ const (
 
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
 	// work, in the database too.
-	gatherTime = 5 * time.Millisecond
+	gatherTime     = 5 * time.Millisecond
+	rushGatherTime = 25 * time.Millisecond // see changes.Rush
 
 	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
 	leastPoll = 100 * time.Microsecond
@@ -36,6 +37,7 @@ type relay struct {
 	guarded  bool          // since the last inspection of all lines
 	poll     time.Duration // until the next Source.Visible; 0: no commit waits
 
+	rushing atomic.Bool   // see changes.Rush
 	hurried atomic.Bool   // a token is in flight
 	hurry   chan struct{} // ends a pause of the reader
 
@@ -73,8 +75,14 @@ func (f *Feed) Relay(source Source) error {
 func (r *relay) read() {
 	alarm := time.AfterFunc(0, func() { wire.Signal(r.feed.wake) })
 	var rings time.Time // the last time for which the alarm was set
+	var rush changes.Rush
 	for {
 		commits, more, err := r.source.Read()
+		r.rushing.Store(rush.Add(commits, time.Now()))
+		gather := gatherTime
+		if r.rushing.Load() {
+			gather = rushGatherTime
+		}
 		r.mu.Lock()
 		for i := 0; i < len(commits) && err == nil; i++ {
 			err = r.queue.Push(commits[i])
@@ -92,10 +100,10 @@ func (r *relay) read() {
 			wire.Signal(r.feed.wake)
 			select {
 			case <-r.hurry:
-			case <-time.After(gatherTime):
+			case <-time.After(gather):
 			}
 		case time.Since(rings) >= 0: // they gather in the queue
-			pause := max(0, gatherTime-time.Since(rings))
+			pause := max(0, gather-time.Since(rings))
 			rings = time.Now().Add(pause)
 			alarm.Reset(pause)
 		}
@@ -197,6 +205,8 @@ func (r *relay) nextBatch() (changes.Batch, error) {
 	switch {
 	case !r.queue.Uncertain():
 		r.poll = 0
+	case r.rushing.Load() && !r.hurried.Load(): // the next batch asks anyway
+		r.poll = mostPoll
 	case r.poll == 0 || batch.End != 0:
 		r.poll = leastPoll
 	default:
