@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/fresh"
 	"duva/config"
 )
 
@@ -79,7 +80,7 @@ func (l *Line) syncLookups(repeats int, done func(error)) {
 		case repeats < c.links:
 			l.syncLookups(repeats+1, done)
 		case c.recursive:
-			l.untraced.Store(true)
+			l.OutdateAll(fresh.Recursion)
 			l.await(true, done)
 		default:
 			done(nil)

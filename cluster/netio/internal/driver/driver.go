@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/netio/internal/driver/changes"
 	"duva/cluster/netio/internal/driver/derive"
 	"duva/cluster/netio/internal/wire"
@@ -80,8 +81,9 @@ type Line struct {
 	Settings config.Origin
 	Number   int // of the line, from 0
 	feed     *Feed
-	lookups  atomic.Uint64 // that have ended: see syncLookups
-	untraced atomic.Bool   // a Sync has given up on a chain, so the next report must outdate all keys
+	lookups  atomic.Uint64                // that have ended: see syncLookups
+	outdated atomic.Pointer[fresh.Reason] // see OutdateAll
+	exchange *exchange                    // nil: the node is no member of a cluster
 	chain    atomic.Pointer[chain]
 	resolved atomic.Pointer[derive.Result] // nil: the dependencies are those of the settings
 	presets  atomic.Pointer[[]string]      // nil: no load has described the table yet

@@ -49,9 +49,11 @@ type relay struct {
 // Relay reports the commits of a source until it fails. Conn.Follow calls it.
 func (f *Feed) Relay(source Source) error {
 	r := &relay{feed: f, source: source, hurry: make(chan struct{}, 1)}
+	shared := newSharing(source)
 	for _, l := range f.Lines {
 		l.ReplaceConnections() // after a failover, they may still lead to the old server
-		r.lines = append(r.lines, &reporter{line: l, source: source, pattern: origin.NewPattern(l.Settings.Pattern)})
+		pattern := origin.NewPattern(l.Settings.Pattern)
+		r.lines = append(r.lines, &reporter{line: l, source: source, sharing: shared, pattern: pattern})
 	}
 	defer func() {
 		r.barriers.Add(f.takeWaiters(false)...)

@@ -13,6 +13,7 @@ import (
 type reporter struct {
 	line    *Line
 	source  Source
+	sharing *sharing
 	pattern origin.Pattern
 	status  Status // zero before the first inspection
 	all     changes.Pace
@@ -37,7 +38,7 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 		return err
 	}
 	keys = r.line.appendIrregular(keys)
-	switch untraced := r.line.untraced.Swap(false); {
+	switch outdated := r.line.outdated.Swap(nil); {
 	case misread:
 		r.wantAll(fresh.Schema)
 	case batch.Large.Has(r.line.Number):
@@ -46,8 +47,8 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 		r.wantAll(fresh.Unkeyed)
 	case all:
 		r.wantAll(fresh.Lookup)
-	case untraced:
-		r.wantAll(fresh.Recursion)
+	case outdated != nil:
+		r.wantAll(*outdated)
 	}
 	switch {
 	case r.all.Take(time.Now()):
@@ -81,6 +82,7 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	}
 	switch {
 	case fault == nil && (before.Fault != nil || before.Version == 0):
+		r.line.beginSharing()
 		return true, r.reportAll(f.Began)
 	case before.Version != r.status.Version:
 		r.wantAll(fresh.Schema)
@@ -121,14 +123,14 @@ func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 // keys returns the keys of the line that some changes outdate. all means that there may be others.
 func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
 	depends := r.line.Depends()
-	lookups := make([][][][]byte, len(depends)) // the rows for the query of each dependency
+	lookups := make([][]changes.Change, len(depends)) // the rows for the query of each dependency
 	for _, c := range changed {
 		switch {
 		case c.Line != r.line.Number:
 		case c.Source == changes.WholeKey:
 			keys = append(keys, c.Values[0])
 		case c.Source < len(depends) && depends[c.Source].Query != "":
-			lookups[c.Source] = append(lookups[c.Source], c.Values)
+			lookups[c.Source] = append(lookups[c.Source], c)
 		default:
 			keys = r.appendKey(keys, c.Values)
 		}
@@ -137,7 +139,7 @@ func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err 
 		if rows == nil {
 			continue
 		}
-		found, all, err := r.lookUp(&depends[i], rows)
+		found, all, err := r.resolve(&depends[i], rows)
 		if all || err != nil {
 			return keys, all, err
 		}
@@ -157,4 +159,4 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 }
 
 // OutdateAll makes the next report outdate all keys.
-func (l *Line) OutdateAll() { l.untraced.Store(true) }
+func (l *Line) OutdateAll(why fresh.Reason) { l.outdated.Store(&why) }

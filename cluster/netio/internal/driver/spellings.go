@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/netio/internal/driver/spelling"
 	"duva/cluster/origin"
 )
@@ -72,7 +73,7 @@ func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
 	}
 	all := s.rule.Spell(values)
 	if all == nil {
-		r.line.OutdateAll()
+		r.line.OutdateAll(fresh.Spelling)
 	}
 	for _, stars := range all {
 		keys = append(keys, r.pattern.Key(stars))
@@ -86,7 +87,7 @@ func (l *Line) appendIrregular(keys [][]byte) [][]byte {
 	defer l.spellings.mu.Unlock()
 	others, all := l.spellings.irregular.Take(keys)
 	if all {
-		l.OutdateAll()
+		l.OutdateAll(fresh.Spelling)
 	}
 	return append(keys, others...)
 }

@@ -29,9 +29,10 @@ func TestNothingOvertakesAnInvisibleCommit(t *testing.T) {
 		require.NoError(t, q.Push(c))
 	}
 	first := q.Pop(func(id uint64) bool { return id != 2 })
-	assert.Equal(t, Batch{Changes: commitOf(1, 0, 1, 1).Changes, End: 10, Version: 1}, first)
+	assert.Equal(t, Batch{Changes: []Change{{Values: [][]byte{{0}}, Stamp: 10}}, End: 10, Version: 1}, first)
 	assert.True(t, q.Uncertain())
-	rest := Batch{Changes: commitOf(2, 1, 1, 0).Changes, Tokens: []string{"t"}, End: 99, Version: 2}
+	second := Change{Line: 1, Values: [][]byte{{}}, Stamp: 20}
+	rest := Batch{Changes: []Change{second}, Tokens: []string{"t"}, End: 99, Version: 2}
 	assert.Equal(t, rest, q.Pop(always))
 	assert.False(t, q.Uncertain())
 }

@@ -22,6 +22,10 @@ type Change struct {
 	Line   int
 	Source int      // the index among the dependencies of the line, 0 for its table, or WholeKey
 	Values [][]byte // the columns of the source as in keys, with nil for NULL. No values mean that they are unknown
+
+	// Stamp is the same on all nodes, and differs between the commits of one server; 0: there is none. Queue.Push sets
+	// it to the End of a commit that has one.
+	Stamp uint64
 }
 
 // WholeKey is the Source of a change whose only value is a key.
@@ -39,6 +43,7 @@ type Commit struct {
 	ID    uint64 // of the transaction; 0: it is known to be visible
 	End   uint64 // the position in the log after the commit; 0: unknown
 	Token string // of a barrier, which may be that of another node
+	Stamp uint64 // of the changes that are added next
 
 	// Version is that of the description of the tables with which the rows were decoded; 0: none was used.
 	Version uint64
@@ -61,6 +66,7 @@ func (c *Commit) Add(change Change) {
 		c.Large.Add(change.Line)
 		c.widen(change.Line)
 	default:
+		change.Stamp = c.Stamp
 		c.Changes = append(c.Changes, change)
 		c.bytes += change.bytes()
 	}

@@ -45,6 +45,9 @@ func (q *Queue) Push(c Commit) error {
 		c.Large.Add(c.Changes[0].Line)
 		c.widen(c.Changes[0].Line)
 	}
+	for i := range c.Changes {
+		c.Changes[i].Stamp = cmp.Or(c.End, c.Changes[i].Stamp)
+	}
 	q.commits = append(q.commits, c)
 	q.changes += len(c.Changes)
 	q.bytes += c.bytes

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/netio/internal/driver/changes"
 	"duva/cluster/netio/internal/driver/mysql/binlog"
 	"duva/cluster/netio/internal/driver/mysql/followed"
@@ -103,7 +104,7 @@ func (s *logSource) endAudit(id uint64) bool {
 	delete(s.audits.waiting, id)
 	for l, i := range s.lines {
 		if !a.isolated || s.audits.migrated >= a.end || slices.ContainsFunc(a.tables, i.Concerns) {
-			l.OutdateAll()
+			l.OutdateAll(fresh.Unkeyed)
 		}
 	}
 	return true

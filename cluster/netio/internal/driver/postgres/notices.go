@@ -44,6 +44,7 @@ type noticeSource struct {
 	patterns []origin.Pattern // of the lines
 	parts    map[string]bool  // the notices of pgtrigger.PartChannel so far
 	enclosed bool             // between two notices on lineChannel
+	stamps   changes.Stamps
 }
 
 // sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
@@ -133,6 +134,7 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 	switch string(channel) {
 	case syncChannel:
 		commit.Token = string(text)
+		s.stamps.Restart(text)
 	case lineChannel:
 		s.enclosed = bytes.HasPrefix(text, []byte("("))
 		for _, l := range s.lines {
@@ -144,6 +146,7 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 	case pgtrigger.PartChannel:
 		commit.Doubt = s.addPart(string(text)) || commit.Doubt
 	case pgtrigger.Channel:
+		commit.Stamp = s.stamps.Next()
 		s.watchers.Load().add(commit, text)
 	case pgwire.Channel:
 		s.addKey(commit, bytes.Clone(text))
