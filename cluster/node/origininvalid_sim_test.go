@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/fresh"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
 )
@@ -42,6 +43,9 @@ func TestOneSlowLoadIsNoOutage(t *testing.T) {
 		require.Equal(t, `"v1":1`, do("GET row:a")+do("ORIGIN STALE *"))
 		w.Origin.Fault = func(string) (time.Duration, error) { return time.Second, assert.AnError }
 		assert.Contains(t, do("GET row:a"), "is down")
+		w.RunFor(time.Second)
+		w.Origin.Fault = func(string) (time.Duration, error) { return 0, fresh.ErrTimeout }
+		assert.Contains(t, do("GET row:a"), "is down: no answer")
 	})
 }
 

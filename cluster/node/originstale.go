@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -212,7 +213,8 @@ func (a *shardActor) revive(e *effect, now cache.Millis) {
 			end, ok = a.sparedUntil(k.Bytes, deadline, now)
 		}
 	}
-	if !ok || !line.revives(end, a.Elapsed()-e.asked) {
+	slow := errors.Is(e.err, fresh.ErrTimeout) || a.Elapsed()-e.asked >= line.line.Timeout
+	if !ok || !line.revives(end, slow) {
 		return
 	}
 	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
@@ -223,16 +225,16 @@ func (a *shardActor) revive(e *effect, now cache.Millis) {
 	}
 }
 
-// revives reports whether a stale copy with an end may answer a load that has failed after some time.
+// revives reports whether a stale copy with an end may answer a load that has failed.
 //
 // While the notices arrive, ORIGIN SYNC succeeds, so only a value that has merely expired in this outage may. Otherwise
 // any copy may, but a slow load alone, as on a locked table, shows no outage.
-func (a *originActor) revives(end cache.Millis, took time.Duration) bool {
+func (a *originActor) revives(end cache.Millis, slow bool) bool {
 	since := a.failingSince.Load()
 	if a.notifies() {
 		return end == a.staleUntil() && a.freshness.invalidatedAt.Load() < since
 	}
-	return since != 0 || took < a.line.Timeout/2
+	return since != 0 || !slow
 }
 
 // originStale: ORIGIN STALE pattern

@@ -28,6 +28,9 @@ var (
 	ErrNoBarriers = errors.New("this kind of origin cannot tell when it has reported all changes")
 )
 
+// ErrTimeout is part of the error of a load whose pipeline has timed out, which may be before its own deadline.
+var ErrTimeout = errors.New("no answer")
+
 // Follower is the origin.Follower of a node.
 type Follower interface {
 	origin.Follower
