@@ -214,7 +214,7 @@ func (l *Line) Reason(err error) error {
 	case l.running.Err() != nil:
 		return origin.ErrClosed
 	case errors.Is(err, wire.ErrNoAnswer):
-		return fmt.Errorf("no answer within %s", l.Settings.Timeout)
+		return fmt.Errorf("%w within %s", fresh.ErrTimeout, l.Settings.Timeout)
 	}
 	return err
 }
