@@ -55,7 +55,11 @@ func (m *monitor) deriveAuto(l *driver.Line) (version string, err error) {
 	if err = m.derive(l); err != nil {
 		err = fmt.Errorf("depends auto: %w", err)
 	}
-	return m.derivations[l].schema.Version, err
+	schema := m.derivations[l].schema
+	if err == nil && schema.Functions != "" {
+		version, err = m.text(querytree.FunctionsQuery, schema.Functions)
+	}
+	return schema.Version + version, err
 }
 
 // derive renews the derivation of a line, unless the schema is still the same.
@@ -118,5 +122,6 @@ func (m *monitor) analyze(sql string, parameters int) (a derive.Analysis, schema
 	}
 	tree := querytree.Parse(talk.Details)
 	names, err := ask[querytree.Names](m, querytree.NamesQuery, tree.OIDs()...)
+	schema.Functions = names.Functions
 	return tree.Analyze(&schema, &names), schema, err
 }

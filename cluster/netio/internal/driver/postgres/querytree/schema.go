@@ -33,6 +33,8 @@ type Schema struct {
 	Secured bool   // a table has row security
 	OIDs    string // of its tables and views, as an array
 	Version string // see VersionQuery
+
+	Functions string // see Names
 }
 
 // Table is a relation that has rows of its own.
@@ -80,6 +82,7 @@ type Names struct {
 	Equalities []string          // the built-in operators =
 	Widenings  []string          // the functions that convert an integer to a larger type
 	Loose      []string          // the nondeterministic collations
+	Functions  string            // the names of those that users have made, as an array; "": there are none
 	Unfollowed []string          // see derive.Analysis
 }
 
@@ -90,6 +93,7 @@ const NamesQuery = `SELECT json_build_object(
 'Equalities', ARRAY(SELECT oid::text FROM pg_operator WHERE oprname = '=' AND oid < 16384),
 'Widenings', '{int4(int2), int8(int2), int8(int4)}'::regprocedure[]::oid[]::text[],
 'Loose', ARRAY(SELECT oid::text FROM pg_collation WHERE NOT collisdeterministic),
+'Functions', (SELECT array_agg(proname)::text FROM pg_proc WHERE oid = ANY ($2::oid[]) AND oid >= 16384),
 'Unfollowed', ARRAY(SELECT 'the function ' || p.oid::regprocedure FROM pg_proc p JOIN pg_language l ON l.oid = prolang
 	WHERE p.oid = ANY ($2::oid[] || ARRAY(SELECT unnest(ARRAY[aggtransfn, aggfinalfn])::oid FROM pg_aggregate
 		WHERE aggfnoid::oid = ANY ($2)))
@@ -97,6 +101,9 @@ const NamesQuery = `SELECT json_build_object(
 		ELSE provolatile = 'v' OR provolatile = 's' AND lanname NOT IN ('c', 'internal') END
 	UNION SELECT 'the relation ' || oid::regclass FROM pg_class
 	WHERE oid = ANY ($3::oid[]) AND (oid < 16384 AND relkind = 'r' OR relkind = 'S') ORDER BY 1))`
+
+// FunctionsQuery returns a text that changes when a function with one of the names $1 is replaced.
+const FunctionsQuery = "SELECT ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY ($1::name[]) ORDER BY oid)::text"
 
 // OIDs returns the types, functions and relations in a tree, as arrays.
 func (t Tree) OIDs() []string {
