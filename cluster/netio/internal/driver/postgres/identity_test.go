@@ -13,12 +13,10 @@ import (
 func TestOriginSQLChoosesTheCheapestIdentity(t *testing.T) {
 	db := startLogical(t)
 	tables := []struct{ name, columns, sql, want string }{
-		{"plain", "k int NOT NULL", "CREATE UNIQUE INDEX IF", "i|2"},
-		{"large", "k int NOT NULL", "CREATE UNIQUE INDEX CONCURRENTLY", "i|2"},
+		{"plain", "k int NOT NULL", "whole old row", "f|1"},
 		{"indexed", "k text NOT NULL, UNIQUE (k, id)", `USING INDEX "indexed_k_id_key"`, "i|2"},
-		{"derived", "k varchar(9) NOT NULL, g int GENERATED ALWAYS AS (id) STORED", "USING INDEX", "i|2"},
-		{"nullable", "k int", "whole old row", "f|1"},
-		{"unlimited", "k text NOT NULL", "whole old row", "f|1"},
+		{"derived", "k int NOT NULL, UNIQUE (k, id), g int GENERATED ALWAYS AS (id) STORED", "USING INDEX", "i|2"},
+		{"nullable", "k int, UNIQUE (k, id)", "whole old row", "f|2"},
 		{"blind", "k int, g int GENERATED ALWAYS AS (id) STORED", "RAISE WARNING", "d|1"},
 	}
 	var lines []string
@@ -27,8 +25,6 @@ func TestOriginSQLChoosesTheCheapestIdentity(t *testing.T) {
 		db.SQL(named("CREATE TABLE @ (id int PRIMARY KEY, " + tt.columns + "); INSERT INTO @ VALUES (1, 1)"))
 		lines = append(lines, named(`@:* URL get 'SELECT id FROM @ WHERE k = $1' depends @(k) follow log`))
 	}
-	db.SQL("ALTER TABLE large SET (fillfactor = 10); INSERT INTO large SELECT generate_series(2, 30000), 0")
-	db.SQL("ANALYZE large")
 	all := watch(t, db, lines...)
 	for i, tt := range tables {
 		sql, err := all[i].setupSQL()
@@ -47,7 +43,8 @@ func TestOriginSQLChoosesTheCheapestIdentity(t *testing.T) {
 
 func TestOriginSQLKeepsTheIdentityOfOtherLines(t *testing.T) {
 	db := startLogical(t)
-	db.SQL("CREATE TABLE u (id int PRIMARY KEY, a int NOT NULL, b int NOT NULL); INSERT INTO u VALUES (1, 1, 1)")
+	db.SQL("CREATE TABLE u (id int PRIMARY KEY, a int NOT NULL, b int NOT NULL, UNIQUE (a, id), UNIQUE (b, id))")
+	db.SQL("INSERT INTO u VALUES (1, 1, 1)")
 	all := watch(t, db, "a:* URL get 'SELECT id FROM u WHERE a = $1' depends u(a) follow log",
 		"b:* URL get 'SELECT id FROM u WHERE b = $1' depends u(b) follow log")
 	both := ""
@@ -75,6 +72,18 @@ func TestPoliciesAndRightsCountAsTheSchema(t *testing.T) {
 		"ALTER TABLE t ENABLE ROW LEVEL SECURITY", "CREATE POLICY p ON t TO staff USING (shown(id))",
 		"GRANT staff TO app", function + "false", "ALTER ROLE app BYPASSRLS",
 	} {
+		assert.Equal(t, "all", w.after(sql), sql)
+	}
+}
+
+func TestFunctionsOfAQueryCountAsTheSchema(t *testing.T) {
+	db := startLogical(t)
+	const function = "CREATE OR REPLACE FUNCTION price(int) RETURNS int IMMUTABLE LANGUAGE sql RETURN "
+	db.SQL(function + "1")
+	w := watch(t, db, "t:* URL get 'SELECT price(id) FROM t WHERE id = $1' depends auto follow log")[0]
+	setUp(w)
+	assert.Empty(t, w.after("CREATE FUNCTION other() RETURNS int LANGUAGE sql RETURN 0"))
+	for _, sql := range []string{function + "2", "BEGIN; DROP FUNCTION price;" + function + "3; END", function + "4"} {
 		assert.Equal(t, "all", w.after(sql), sql)
 	}
 }

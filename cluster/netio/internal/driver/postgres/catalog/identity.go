@@ -2,19 +2,15 @@ package catalog
 
 import (
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 )
 
 // The log has the old values only of the columns in a table's replica identity. The cheapest identity with the watched
 // columns is a unique index. It also has the columns of the former identity, on which other readers of the log rely.
-
-// A new index stays within these limits of a B-tree, or else a write could fail.
-const (
-	mostIndexColumns = 32
-	mostIndexBytes   = 2400
-)
+//
+// Duva creates no such index, because a second unique index changes how a table behaves: concurrent upserts can fail,
+// and updates of its columns wait for the checks of foreign keys.
 
 // identityColumns is an expression for the columns in the replica identity of the table c, unless that is FULL.
 const identityColumns = `ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid
@@ -22,14 +18,8 @@ const identityColumns = `ARRAY(SELECT attname::text FROM pg_index JOIN pg_attrib
 		AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident AND relkind = 'r' END
 		ORDER BY attnum)`
 
-// identityChoices has the members of a Part that say which other identities the table c could have.
-const identityChoices = `'Large', relpages > 1000 OR pg_stat_get_live_tuples(c.oid) > 100000,
-	'Widths', (SELECT json_object_agg(attname, CASE WHEN attlen > 0 THEN attlen ELSE 4 * atttypmod END)
-		FROM pg_attribute JOIN pg_type y ON y.oid = atttypid
-		WHERE attrelid = c.oid AND attnum > 0 AND attnotnull AND attgenerated = '' AND (typtype = 'e'
-		OR atttypid = ANY ('{int2,int4,int8,uuid,bool,date,timestamp,timestamptz}'::regtype[])
-		OR atttypid = ANY ('{varchar,bpchar}'::regtype[]) AND atttypmod > 0)),
-	'Indexes', ARRAY(SELECT json_build_object('Name', i.relname, 'Columns', array_agg(attname ORDER BY attnum))
+// identityChoices is the member of a Part that says which other identities the table c could have.
+const identityChoices = `'Indexes', ARRAY(SELECT json_build_object('Name', i.relname, 'Columns', array_agg(attname ORDER BY attnum))
 		FROM pg_index JOIN pg_class i ON i.oid = indexrelid
 		JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
 		WHERE indrelid = c.oid AND indisunique AND indisvalid AND indimmediate AND indpred IS NULL AND indexprs IS NULL
@@ -42,7 +32,7 @@ type Index struct {
 }
 
 const (
-	priceOfFull = `-- No unique index on NOT NULL columns of limited size can identify the old rows of %q.
+	priceOfFull = `-- No unique index on NOT NULL columns can identify the old rows of %q.
 -- With a full identity, each UPDATE and DELETE writes the whole old row to the WAL, also its TOASTed values:
 -- about 20,000 bytes instead of 150 for a row of 20 kB. To avoid that, name only the table in depends.
 `
@@ -71,38 +61,11 @@ func (s *script) identify(p *Part, watched []string) {
 	case p.Kind == partitioned || p.Full || p.hasIdentity() && len(wanted) == len(p.Identity):
 	case !p.Listed && existing >= 0:
 		s.useIndex(p, p.Indexes[existing])
-	case !p.Listed && p.hasIdentity() && p.mayIndex(wanted):
-		s.useIndex(p, s.createIndex(p, wanted))
 	case p.mayBeFull():
 		s.add(fmt.Sprintf(priceOfFull, p.Path) + "ALTER TABLE " + p.Path + " REPLICA IDENTITY FULL;")
 	default:
 		s.add(block("BEGIN RAISE WARNING USING MESSAGE = " + literal(p.blindness(watched)) + "; END"))
 	}
-}
-
-// mayIndex reports whether a new index on some columns can be the identity, and has room for each possible row.
-func (p *Part) mayIndex(columns []string) bool {
-	size := 0
-	for _, column := range columns {
-		if p.Widths[column] == 0 {
-			return false
-		}
-		size += p.Widths[column]
-	}
-	return len(columns) <= mostIndexColumns && size <= mostIndexBytes
-}
-
-func (s *script) createIndex(p *Part, columns []string) Index {
-	on := p.Path + " (" + list(columns, identifier) + ")"
-	name := fmt.Sprintf("duva_identity_%d_%08x", p.OID, crc32.ChecksumIEEE([]byte(on)))
-	create := "IF NOT EXISTS " + name + " ON " + on + ";"
-	if p.Large {
-		s.before = appendNew(s.before, "-- This blocks no writes. If it fails, drop the index, and begin again.\n"+
-			"CREATE UNIQUE INDEX CONCURRENTLY "+create)
-	} else {
-		s.add("CREATE UNIQUE INDEX " + create)
-	}
-	return Index{name, columns}
 }
 
 func (s *script) useIndex(p *Part, i Index) {

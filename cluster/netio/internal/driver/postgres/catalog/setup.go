@@ -34,13 +34,13 @@ func Setup(s *Server, tables []Table) (string, error) {
 	for _, t := range tables {
 		sql.publish(&t, watched)
 	}
-	return strings.Join(slices.Concat(sql.before, []string{"BEGIN;"}, sql.within, []string{"COMMIT;\n"}), "\n"), nil
+	return "BEGIN;\n" + strings.Join(sql, "\n") + "\nCOMMIT;\n", nil
 }
 
-// script has the statements before and within a transaction, each of them once.
-type script struct{ before, within []string }
+// script has the statements of a transaction, each of them once.
+type script []string
 
-func (s *script) add(statement string) { s.within = appendNew(s.within, statement) }
+func (s *script) add(statement string) { *s = appendNew(*s, statement) }
 
 func appendNew(texts []string, text string) []string {
 	if slices.Contains(texts, text) {

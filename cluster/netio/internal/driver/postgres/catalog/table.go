@@ -54,9 +54,7 @@ type Part struct {
 	Generated []string
 	Withheld  []string // the generated columns that PostgreSQL 18 and later do not accept in the identity
 
-	Indexes []Index        // the narrowest first
-	Widths  map[string]int // the most bytes of each column that a new Index may have
-	Large   bool           // building an index takes long, according to the statistics
+	Indexes []Index // the narrowest first
 
 	Published bool
 	Filtered  bool // the publication has only some of its rows or columns
