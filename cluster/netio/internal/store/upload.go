@@ -123,6 +123,7 @@ func (u *upload) finish() error {
 		_, _, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, body: u.buffer})
 		return err
 	}
+	size := int64(len(u.parts))*int64(u.partBytes) + int64(len(u.buffer))
 	err := u.sendPart()
 	if err != nil {
 		return err
@@ -130,7 +131,18 @@ func (u *upload) finish() error {
 	body, _ := xml.Marshal(completion{Parts: u.parts}) // numbers and strings cannot fail
 	r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploadId": {u.id}}, body: body}
 	_, err = callXML[completed](u.ctx, u.client, r)
+	if err != nil && u.exists(size) {
+		return nil
+	}
 	return err
+}
+
+// exists reports whether the object is complete. A store may take minutes to join the parts. If the connection ends
+// meanwhile, the repeated request finds no upload any more.
+func (u *upload) exists(size int64) bool {
+	d := &download{ctx: u.ctx, client: u.client, request: request{method: http.MethodGet, key: u.key}}
+	defer d.Close()
+	return d.open() == nil && d.size == size
 }
 
 // Abort implements Store.
