@@ -28,6 +28,7 @@ const backupLeader = 10 * time.Second
 
 // Backup writes a dump of all shards.
 func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error) {
+	w = io.MultiWriter(w, wire.NewProgress(b.log, "still writing a backup"))
 	if !b.node.Clustered() {
 		return b.writeWhole(ctx, w)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/netio/internal/migrate"
+	"duva/cluster/netio/internal/wire"
 	"duva/cluster/node"
 )
 
@@ -52,10 +53,11 @@ func (o *syncOutput) Write(b []byte) (int, error) {
 
 // frameDump sends the dump that a function writes, in the form that the client has asked for.
 func (s *Server) frameDump(ask node.Sync, to *syncOutput, dump func(io.Writer) error) error {
+	logged := func(w io.Writer) error { return dump(io.MultiWriter(w, wire.NewProgress(s.log, "still sending a dump"))) }
 	if ask.Marked {
-		return syncMarked(to, dump)
+		return syncMarked(to, logged)
 	}
-	return s.syncCounted(to, dump)
+	return s.syncCounted(to, logged)
 }
 
 func syncMarked(to *syncOutput, dump func(io.Writer) error) error {

@@ -12,6 +12,7 @@ import (
 
 	"duva/cluster/internal/backup"
 	"duva/cluster/netio/internal/store"
+	"duva/cluster/netio/internal/wire"
 	"duva/config"
 )
 
@@ -26,7 +27,8 @@ func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logge
 		log.Warn("restore-from has no backup, so the server starts without one", "location", cfg.Backup.RestoreFrom)
 		return want, nil
 	}
-	got, err := verify(ctx, from, want.File, want.SHA256, w)
+	progress := wire.NewProgress(log.With("file", want.File), "still fetching the backup")
+	got, err := verify(ctx, from, want.File, want.SHA256, io.MultiWriter(w, progress))
 	if err != nil {
 		return want, fmt.Errorf("%w; %s", err, chooseAnother)
 	}

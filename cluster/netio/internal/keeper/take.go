@@ -13,6 +13,7 @@ import (
 
 	"duva/cluster/internal/backup"
 	"duva/cluster/netio/internal/store"
+	"duva/cluster/netio/internal/wire"
 )
 
 // take takes a backup of about so many bytes.
@@ -40,7 +41,8 @@ func (k *Keeper) write(ctx context.Context, name backup.Name, about int64) (m ba
 	if err != nil {
 		return m, err
 	}
-	m, err = verify(ctx, k.store, name.Data(), hex.EncodeToString(hash.Sum(nil)), io.Discard)
+	progress := wire.NewProgress(k.log, "still verifying a backup")
+	m, err = verify(ctx, k.store, name.Data(), hex.EncodeToString(hash.Sum(nil)), progress)
 	if err != nil {
 		return m, fmt.Errorf("read back: %w", err)
 	}
