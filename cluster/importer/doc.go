@@ -15,7 +15,8 @@
 // Some commands of the stream cannot run here: the keys belong to several slots of a cluster, or there was no leader at that moment. Others
 // come late: a key has expired here, but the source still had it. A Plan then puts their keys aside, and those of later commands that
 // use them. IMPORT FINISH copies these keys with DUMP, when the source accepts no more writes. So
-// later commands for them may run or fail: their values do not matter.
+// later commands for them may run or fail: their values do not matter. If they are many, the import copies most of
+// them earlier: see [Plan.NextCopies].
 //
 // Many commands of later versions of Redis have an equivalent here. A command without one, such as FT.SYNUPDATE, is recorded, and so is a FUNCTION LOAD or
 // FT.CREATE that fails here. FINISH refuses to complete the import then, unless it is forced. The first lane runs all commands for
@@ -23,9 +24,9 @@
 //
 // # Limits
 //
-// A Plan puts at most MaxAside keys aside and then fails, because copying more would stop the writes for too long. It records
+// A Plan fails if the commands for more than MaxAside keys have failed, because FINISH would take too long. It records
 // the names of at most maxNames commands. It needs some 30 bytes for each key that has a deadline, and for each binary JSON
-// document until the import has caught up.
+// document until the import has caught up. A key that is aside takes some 100 bytes and its name.
 //
 // # Design
 //

@@ -38,7 +38,7 @@ func (p *Plan) CopiedEarly(key Key) {
 }
 
 // PassedEarlyCopies notes that the source has run all further commands of the stream after the last copy.
-func (p *Plan) PassedEarlyCopies() { p.early = nil }
+func (p *Plan) PassedEarlyCopies() { p.early, p.recopy.batch = nil, nil }
 
 // avoidEarlyCopies puts the keys of a command aside if one of them was copied early, in any database.
 func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
@@ -46,6 +46,9 @@ func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
 		return nil
 	}
 	if cmd.Name == "swapdb" { // the copies may be from the wrong database
+		if p.recopy.batch != nil {
+			return p.CopiesFailed()
+		}
 		p.Leave(cmd.Name)
 	}
 	keys := p.places(p.db, cmd, args)
@@ -53,7 +56,7 @@ func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
 		return nil
 	}
 	for _, k := range keys {
-		if err := p.putAside(Key{k.db, string(k.name)}, untilCopied); err != nil {
+		if err := p.putAside(Key{k.db, string(k.name)}, untilRecopied); err != nil {
 			return err
 		}
 	}

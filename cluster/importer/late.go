@@ -18,8 +18,8 @@ const (
 	// clockMargin is the time in milliseconds by which the clock of another node may be ahead of this one.
 	clockMargin = 100
 
-	// maxDeadlines limits the keys with a deadline in a database. Each takes some 30 bytes. Beyond it the import fails.
-	maxDeadlines = 1 << 28
+	// maxKeys limits the keys with a deadline in a database, and those that are aside. Beyond it the import fails.
+	maxKeys = 1<<31 - 1
 )
 
 // Result is the end of a command in a lane.
@@ -160,8 +160,8 @@ func (p *Plan) noteDeadline(k place, deadline cache.Millis) error {
 	if p.deadlines[k.db] == nil {
 		p.deadlines[k.db] = map[uint64]cache.Millis{}
 	}
-	if len(p.deadlines[k.db]) >= maxDeadlines {
-		return fmt.Errorf("more than %d keys of the source have a deadline: start with its dump instead", maxDeadlines)
+	if len(p.deadlines[k.db]) >= maxKeys {
+		return fmt.Errorf("more than %d keys of the source have a deadline: start with its dump instead", maxKeys)
 	}
 	p.deadlines[k.db][k.hash] = deadline
 	return nil

@@ -29,7 +29,7 @@ func (p *Plan) avoidOrigins(cmd *cache.Command, args [][]byte, to []Job) ([]Job,
 	if parts := byKey(cmd, args); parts != nil {
 		return p.addParts(parts, to), nil
 	}
-	return to, p.setAside(p.places(p.db, cmd, args))
+	return to, p.setAside(p.places(p.db, cmd, args), untilRecopied)
 }
 
 // Skipped returns the number of writes that were skipped, or a part of them, because an origin owns their keys.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// MaxAside limits the keys that are copied at the end. Beyond it the import fails.
+	// MaxAside limits the keys that only FINISH can copy, because their commands have failed. Beyond it the import fails.
 	MaxAside = 200_000
 
 	maxNames = 64 // of things that the server does not support; further ones are counted together
@@ -42,6 +42,9 @@ type Plan struct {
 	left  map[string]int64 // effects that no copy can replace, by command: how often they occurred
 	last  string           // the last error of a command
 
+	failed int // keys that are aside untilCopied
+	recopy recopying
+
 	skipped int64    // see Skipped
 	bloom   [][]byte // see SetBloomDefaults
 
@@ -59,7 +62,8 @@ type stay uint8
 
 const (
 	untilReplaced stay = iota // a later command may give it its whole value
-	untilCopied               // a command for it has not passed its lane, or may still take effect
+	untilRecopied             // it needs a copy, which may come before FINISH
+	untilCopied               // a command for it has failed, and may still take effect
 )
 
 // NewPlan returns the plan for a server with the commands of a table.
@@ -134,7 +138,7 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	if parts := byKey(cmd, args); parts != nil {
 		return p.addParts(parts, to), nil
 	}
-	return to, p.setAside(p.places(p.db, cmd, args))
+	return to, p.setAside(p.places(p.db, cmd, args), untilRecopied)
 }
 
 // byKey divides a command into one for each key. It returns nil if the keys depend on each other.
@@ -182,10 +186,10 @@ func together(keys [][]byte) bool {
 	return !slices.ContainsFunc(keys[1:], func(key []byte) bool { return cache.Slot(key) != slot })
 }
 
-// setAside makes FINISH copy keys.
-func (p *Plan) setAside(keys []place) error {
+// setAside makes the import copy keys.
+func (p *Plan) setAside(keys []place, until stay) error {
 	for _, k := range keys {
-		if err := cmp.Or(p.target.allows(k.db), p.putAside(Key{k.db, string(k.name)}, untilCopied)); err != nil {
+		if err := cmp.Or(p.target.allows(k.db), p.putAside(Key{k.db, string(k.name)}, until)); err != nil {
 			return err
 		}
 	}
@@ -197,9 +201,14 @@ func (p *Plan) putAside(key Key, until stay) error {
 		return nil
 	}
 	before, ok := p.aside[key]
-	if !ok && len(p.aside) >= MaxAside {
-		return fmt.Errorf("more than %d keys could not be written, or expired here before their next command came; the last error is: %s",
-			MaxAside, cmp.Or(p.last, "none"))
+	if !ok && len(p.aside) >= maxKeys {
+		return fmt.Errorf("more than %d keys need another copy: start with the dump of the source instead", maxKeys)
+	}
+	if until == untilCopied && before != untilCopied {
+		if p.failed >= MaxAside {
+			return fmt.Errorf("more than %d keys could not be written; the last error is: %s", MaxAside, p.last)
+		}
+		p.failed++
 	}
 	p.aside[key] = max(before, until)
 	return nil
@@ -224,7 +233,7 @@ func (p *Plan) Failed(db int, command []byte, reply string) error {
 		p.Leave(cmd.Name)
 		return nil
 	}
-	return p.setAside(p.places(db, cmd, args))
+	return p.setAside(p.places(db, cmd, args), untilCopied)
 }
 
 // Leave records an effect that the import cannot bring about.
@@ -249,7 +258,12 @@ func (p *Plan) Aside() []Key {
 }
 
 // Copied removes a key that was copied.
-func (p *Plan) Copied(key Key) { delete(p.aside, key) }
+func (p *Plan) Copied(key Key) {
+	if p.aside[key] == untilCopied {
+		p.failed--
+	}
+	delete(p.aside, key)
+}
 
 // Count returns the number of keys to copy at the end.
 func (p *Plan) Count() int { return len(p.aside) }

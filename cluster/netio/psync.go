@@ -43,6 +43,7 @@ var (
 type replicaLink struct {
 	*conn
 	reader *feed.Reader
+	spool  *feedSpool // nil: the sync is partial
 	woken  chan struct{}
 	acked  chan struct{} // signalled by each acknowledgement, and closed when the replica sends no more
 }
@@ -60,6 +61,9 @@ func (c *conn) sendFeed(ask node.Sync) {
 		return
 	}
 	l.reader.Close(err)
+	if l.spool != nil {
+		l.spool.close()
+	}
 	c.srv.log.Info("a replica no longer follows", "address", c.remote, "reason", err)
 }
 
@@ -112,6 +116,7 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 	l := d.link
 	if l.reader == nil {
 		l.reader = <-d.attached
+		l.spool = l.startSpool()
 		l.out.write(fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", l.reader.History, l.reader.From))
 	} else if !l.client.Sync().Marked {
 		l.out.write([]byte("\n"))
@@ -126,15 +131,19 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 // mark only at the end of its input.
 func (l *replicaLink) stream(loading bool) error {
 	piece, wake := make([]byte, feedPiece), func() { wire.Signal(l.woken) }
-	for l.client.DisconnectReason() == "" {
-		if loading {
-			select {
-			case <-l.acked:
-				loading = false
-			case <-l.woken:
-			}
-			continue
+	for loading && l.client.DisconnectReason() == "" {
+		select {
+		case <-l.acked:
+			loading = false
+		case <-l.woken:
 		}
+	}
+	if l.spool != nil {
+		if err := l.sendSpool(piece); err != nil {
+			return err
+		}
+	}
+	for l.client.DisconnectReason() == "" {
 		stopping := l.srv.stopping.Load()
 		last := stopping && l.srv.count.Load() <= l.srv.replicas.Load() // no client can write any more
 		n, err := l.reader.Read(piece, wake)

@@ -98,6 +98,7 @@ func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
 		switch {
 		case err == io.EOF:
 			return nil
+		case err == nil && m.written(db, args):
 		case err == nil && m.skips != nil && string(args[0]) == "FT.CREATE":
 			args = m.skips.names.spare(args)
 			if args != nil {
@@ -131,9 +132,15 @@ func (m *importing) apply() error {
 	m.mu.Lock()
 	handled := m.handled
 	m.mu.Unlock()
+	late := &recopier{m: m}
+	defer late.close()
 	for read := handled; ; {
+		copies, err := late.run(handled)
+		if err != nil {
+			return err
+		}
 		m.mu.Lock()
-		if m.state == importCatches && m.received-handled <= nearBytes {
+		if m.state == importCatches && !copies && m.received-handled <= nearBytes {
 			m.state = importFollows
 			m.srv.Log.Info("import follows the source", "source", m.server.Address)
 		}

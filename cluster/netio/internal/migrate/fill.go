@@ -12,6 +12,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/importer"
+	"duva/cluster/netio/internal/wire"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -34,14 +35,15 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	if err != nil {
 		return nil, err
 	}
-	_, left, err := importer.Check(rewound(dump), dump.Size(), m.target, func(int, []byte) error { return ctx.Err() })
+	in := io.TeeReader(rewound(dump), wire.NewProgress(s.Log, "still checking the backup"))
+	_, left, err := importer.Check(in, dump.Size(), m.target, func(int, []byte) error { return ctx.Err() })
 	if err != nil {
 		return nil, err
 	}
 	if slices.Contains(left, searchModule) {
 		missing = append(missing, "the indexes of Redis need FT.CREATE")
 	}
-	err = m.fill(rewound(dump), progress)
+	err = m.repeat(dump, func() error { return m.fill(rewound(dump), progress) })
 	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)
 	if err != nil && !full {
 		_ = m.idleBy(time.Now().Add(undoStall)) // so that no write disturbs the next attempt
@@ -61,7 +63,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 
 func rewound(r *io.SectionReader) *io.SectionReader { return io.NewSectionReader(r, 0, r.Size()) }
 
-// fill sends the commands of a dump, until one of them fails.
+// fill sends the commands of a dump, until confirm fails.
 func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 	d, inFlight := importer.NewDump(dump, dump.Size(), true).For(m.target), 0
 	for {
@@ -71,6 +73,9 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 		}
 		if err != nil {
 			return err
+		}
+		if m.written(db, args) {
+			continue
 		}
 		inFlight += resp.CommandLen(args)
 		err = m.put(db, args)
@@ -87,12 +92,12 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 	}
 }
 
-// confirm waits for all replies, and returns an error if a command has failed.
+// confirm waits for all replies, and returns an error if memory has run out, or a definition has failed.
 func (m *importing) confirm() error {
 	err := m.idle()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.plan.Count() > 0 || m.plan.Left() != "" {
+	if strings.Contains(m.plan.LastError(), cache.ErrMemory) || m.plan.Left() != "" {
 		return errors.New(cmp.Or(m.plan.LastError(), m.plan.Left()))
 	}
 	return err

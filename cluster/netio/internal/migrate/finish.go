@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,7 +20,7 @@ const (
 	refuseWrites = "1000" // replicas without which the source accepts no write: more than it can have
 )
 
-// CatchUpTime is the time to catch up while the source still accepts writes. The tests raise this limit.
+// CatchUpTime is how long FINISH waits without progress while the source still accepts writes. The tests raise it.
 var CatchUpTime = 10 * time.Second
 
 // finished is the result of IMPORT FINISH.
@@ -64,6 +65,8 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	if state != importFollows {
 		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
 	}
+	m.copier.Lock()
+	defer m.copier.Unlock()
 	c, err := m.dial()
 	if err == nil {
 		users := m.missingUsers(c)
@@ -96,7 +99,7 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 // takeOver makes the source refuse writes, and completes the keys here. First the writes wait there, so that their clients get no
 // error for an attempt that fails.
 func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (done finished, err error) {
-	if _, err := m.catchUp(c, time.Now().Add(CatchUpTime)); err != nil {
+	if err := m.approach(c); err != nil {
 		return done, err
 	}
 	if !force { // spare the source a pause in vain
@@ -150,24 +153,39 @@ func (c *sourceConn) allowWrites(replicas string, cause error) error {
 
 // catchUp waits until everything has taken effect here that the source has written until now. It returns the number of keys there.
 func (m *importing) catchUp(c *sourceConn, until time.Time) (keys importer.Count, err error) {
-	info, err := c.Ask("INFO")
-	if err != nil {
-		return keys, err
-	}
-	if err := importer.Judge(string(info.Text), m.target); err != nil {
-		return keys, err
-	}
-	facts := importer.Facts(string(info.Text))
-	if m.isOtherFeed(facts) {
-		return keys, errors.New("another node has answered than the one that sends the writes, or it has restarted: " +
-			"import from the address of one node, not that of a load balancer")
-	}
-	keys.Add(facts)
-	offset, _, err := importer.Position(string(info.Text))
+	offset, keys, err := m.position(c)
 	if err == nil {
 		err = m.await(until, func() bool { return m.applied() >= offset })
 	}
 	return keys, err
+}
+
+// approach is catchUp for as long as there is progress.
+func (m *importing) approach(c *sourceConn) error {
+	offset, _, err := m.position(c)
+	for applied := m.applied(); err == nil && applied < offset; applied = m.applied() {
+		err = m.await(time.Now().Add(CatchUpTime), func() bool { return m.applied() > applied })
+	}
+	return err
+}
+
+// position returns the present offset of the source's stream, and the number of its keys.
+func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, err error) {
+	info, err := c.Ask("INFO")
+	if err != nil {
+		return 0, keys, err
+	}
+	if err := importer.Judge(string(info.Text), m.target); err != nil {
+		return 0, keys, err
+	}
+	facts := importer.Facts(string(info.Text))
+	if m.isOtherFeed(facts) {
+		return 0, keys, errors.New("another node has answered than the one that sends the writes, or it has restarted: " +
+			"import from the address of one node, not that of a load balancer")
+	}
+	keys.Add(facts)
+	offset, _, err = importer.Position(string(info.Text))
+	return offset, keys, err
 }
 
 // isOtherFeed reports whether the facts of INFO are from a Duva whose offsets are not those of the import.
@@ -225,18 +243,23 @@ func (m *importing) copyAside(c *sourceConn, until time.Time, force bool) (copie
 	return copied, nil
 }
 
-// copyKeys copies the present values of some keys. read is readDump or readText.
+// copyKeys copies the present values of some keys. read is readDump or readText. If until is zero, the source has
+// sourceSilence for each key.
 func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, until time.Time, force bool) error {
 	c.Out = c.Out[:0]
 	for _, key := range keys {
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
 		c.Out = wire.AppendFetch(c.Out, read, []byte(key.Name))
 	}
-	if err := c.Send(c.Out, until); err != nil {
+	deadline := func() time.Time { return cmp.Or(until, time.Now().Add(sourceSilence)) }
+	if err := c.Send(c.Out, deadline()); err != nil {
 		return err
 	}
 	var documents []importer.Key // that need readText
 	for _, key := range keys {
+		if err := c.Until(deadline()); err != nil {
+			return err
+		}
 		if _, err := c.Reply(); err != nil {
 			return err
 		}

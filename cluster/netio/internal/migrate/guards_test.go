@@ -15,6 +15,6 @@ func TestATruncatedFileNeedsAOFLoadTruncated(t *testing.T) {
 }
 
 func TestAFullSpoolRefusesWrites(t *testing.T) {
-	_, err := (&spool{written: mostSpooled}).Write([]byte("x"))
+	_, err := NewSpool(t.TempDir(), func(int64) bool { return false }).Write([]byte("x"))
 	assert.ErrorIs(t, err, errSpool)
 }

@@ -53,10 +53,14 @@ type importing struct {
 	running context.Context
 	cancel  context.CancelFunc
 	lanes   []*lane
-	stream  *spool
+	stream  *Spool
 	first   int64         // offset of the dump; it does not change once the lanes have a command
 	moved   chan struct{} // handled has grown, or a lane has received replies: see await
 	asked   chan struct{} // the source asks for an acknowledgement
+
+	read   atomic.Int64          // position of the present pass over the dump
+	only   map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
+	copier sync.Mutex            // held by FINISH, and by the recopier during a batch
 
 	mu       sync.Mutex
 	state    importState
@@ -71,7 +75,7 @@ type importing struct {
 	keys     int64       // keys of the dump
 	skipped  int64       // those of them that origins own
 	obstacle error       // why the dump must not be loaded
-	early    int64       // offset up to which the copies of earlyCopies may have the effects of the stream; only the goroutine of load uses this
+	early    int64       // offset up to which copies may have the effects of the stream; only the goroutine of load uses this
 	changes  bool        // load has begun to write keys; only its goroutine uses this
 	before   census      // before the import
 	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
@@ -196,6 +200,10 @@ func (s *Server) importServer(source importer.Source) (*wire.RedisServer, error)
 	return server, nil
 }
 
+// leastSpooled is the number of bytes of the stream that may always wait. If more wait, and take half of the free
+// space, the import fails.
+const leastSpooled = 16 << 30
+
 // begin checks the source, opens the lanes, and asks for the dump.
 func (m *importing) begin() (*sourceConn, error) {
 	c, err := m.dial()
@@ -210,10 +218,13 @@ func (m *importing) begin() (*sourceConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.stream, err = newSpool(m.srv.Node.Config().Dir); err != nil {
+	m.stream = NewSpool(m.srv.Node.Config().Dir, func(waiting int64) bool {
+		return waiting <= leastSpooled || waiting < m.srv.Node.DiskFree()
+	})
+	if err := m.stream.grow(); err != nil { // IMPORT FROM itself reports a directory that is not writable
 		return nil, err
 	}
-	context.AfterFunc(m.running, m.stream.close)
+	context.AfterFunc(m.running, m.stream.Close)
 	before, unknown := m.takeCensus() // all evictions of a server that is missing count
 	switch facts := importer.Facts(string(info.Text)); {
 	case facts["duva_version"] == "":
@@ -250,7 +261,7 @@ func (m *importing) run(c *sourceConn) {
 	}
 	m.srv.Group.Go(func() { m.follow(c) })
 	m.srv.Group.Go(m.ack)
-	err = m.load(dump, size)
+	err = m.load(m.watch(dump, size), size)
 	dump.Remove()
 	if err == nil {
 		err = m.apply()
@@ -317,6 +328,7 @@ func (m *importing) status() string {
 		text += fmt.Sprintf("error:%.500s\r\n", m.fault)
 	}
 	text += fmt.Sprintf("dump_bytes:%d\r\ndump_received_bytes:%d\r\ndump_keys:%d\r\n", m.size, m.got, m.keys)
+	text += fmt.Sprintf("dump_read_bytes:%d\r\n", m.read.Load())
 	text += fmt.Sprintf("stream_offset:%d\r\nstream_behind_bytes:%d\r\n", m.received, m.received-m.appliedLocked())
 	if m.target.Origins.OwnsAny() {
 		text += fmt.Sprintf("keys_left_to_origins:%d\r\nwrites_left_to_origins:%d\r\n", m.skipped, m.plan.Skipped())

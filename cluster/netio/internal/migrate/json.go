@@ -11,9 +11,6 @@ import (
 
 // A source may write JSON documents in a form that this release does not know. Then an import reads them from the source as text.
 
-// fetchTime is the time that the source has for copiedAtOnce documents while it still accepts writes.
-const fetchTime = time.Minute
-
 // earlyCopies reads the documents of a dump from the source while the dump is being loaded. Their values may be later than the dump: see
 // importer.Plan.CopiedEarly.
 type earlyCopies struct {
@@ -41,7 +38,7 @@ func (e *earlyCopies) flush() (err error) {
 		e.m.plan.CopiedEarly(key)
 	}
 	e.m.mu.Unlock()
-	err = e.m.copyKeys(e.source, readText, e.waiting, time.Now().Add(fetchTime), false)
+	err = e.m.copyKeys(e.source, readText, e.waiting, time.Time{}, false)
 	e.waiting = e.waiting[:0]
 	return err
 }
@@ -54,10 +51,7 @@ func (e *earlyCopies) finish() (offset int64, err error) {
 	if err := e.flush(); err != nil {
 		return 0, err
 	}
-	info, err := e.source.Ask("INFO")
-	if err == nil {
-		offset, _, err = importer.Position(string(info.Text))
-	}
+	offset, _, err = e.m.position(e.source)
 	return offset, err
 }
 

@@ -14,9 +14,6 @@ import (
 	"duva/cluster/node"
 )
 
-// restoreTries is the number of times that a restore writes the keys, if some commands fail because leaders change or nodes die.
-const restoreTries = 3
-
 // Restored counts the keys of a restore.
 type Restored struct {
 	Keys    int64
@@ -33,7 +30,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer file.Remove()
-	size, err := io.Copy(file, dump)
+	size, err := io.Copy(file, io.TeeReader(dump, wire.NewProgress(s.Log, "still receiving a backup")))
 	if err != nil {
 		return done, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
 	}
@@ -45,7 +42,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	before, _ := m.takeCensus() // all evictions of a server that is missing count
 	m.rights, err = may, before.otherOrigins
 	if err == nil {
-		err = m.loadAll(file, size)
+		err = m.loadAll(m.watch(file, size))
 	}
 	if err == nil {
 		err = m.keptAll(before)
@@ -141,34 +138,23 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 	return err
 }
 
-// loadAll loads a dump, and again if some commands have failed: their keys may have been changed or not.
-func (m *importing) loadAll(file TempFile, size int64) error {
-	leftBefore := "" // the plan counts the libraries and indexes that any attempt has left out
-	for range restoreTries {
-		err := m.load(file, size)
+// loadAll loads a dump, and again those keys whose commands have failed.
+func (m *importing) loadAll(dump *io.SectionReader) error {
+	var leftBefore, left, last string // the plan counts the libraries and indexes that any pass has left out
+	err := m.repeat(dump, func() error {
+		err := m.load(dump, dump.Size())
 		m.mu.Lock()
-		failed, left, last := m.plan.Aside(), m.plan.Left(), m.plan.LastError()
-		for _, key := range failed {
-			m.plan.Copied(key)
-		}
-		m.mu.Unlock()
-		switch {
-		case errors.Is(err, context.Canceled) && len(failed) > 0: // too many have failed
-			return fmt.Errorf("some keys could not be written: %s", last)
-		case errors.Is(err, context.Canceled):
-			return errors.New("the restore was interrupted")
-		case err != nil:
-			return err
-		case len(failed) == 0 && strings.Contains(left, searchModule):
-			return fmt.Errorf("%w, but not the indexes of Redis: create them with FT.CREATE, or use IMPORT", errRestored)
-		case len(failed) == 0 && left != leftBefore:
-			return fmt.Errorf("%w: %s", errDefinitions, cmp.Or(last, left))
-		case len(failed) == 0:
-			return nil
-		}
-		leftBefore = left
-		m.source.Replace = m.skips == nil // the keys of the last time exist
-		m.srv.Log.Warn("the restore begins again, because some keys could not be written", "keys", len(failed), "error", last)
+		defer m.mu.Unlock()
+		leftBefore, left, last = left, m.plan.Left(), m.plan.LastError()
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case strings.Contains(left, searchModule):
+		return fmt.Errorf("%w, but not the indexes of Redis: create them with FT.CREATE, or use IMPORT", errRestored)
+	case left != leftBefore:
+		return fmt.Errorf("%w: %s", errDefinitions, cmp.Or(last, left))
 	}
-	return fmt.Errorf("some keys could not be written: %s", m.plan.LastError())
+	return nil
 }

@@ -106,6 +106,9 @@ func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error)
 			return dump, size, c, nil
 		}
 		_ = c.Close()
+		if lost {
+			err = fmt.Errorf("%w; if this repeats, raise client-output-buffer-limit for replicas at the source", err)
+		}
 		for c = nil; c == nil; {
 			if !lost || !m.interrupted(err) {
 				return dump, 0, nil, err
@@ -228,7 +231,7 @@ func (m *importing) pull(c *sourceConn) (err error, lost bool) {
 	for {
 		if len(c.In) > 0 {
 			if _, err := m.stream.Write(c.In); err != nil {
-				return err, false
+				return fmt.Errorf("%d MB of the source's writes wait: %w", m.stream.Len()>>20, err), false
 			}
 			m.mu.Lock()
 			m.received += int64(len(c.In))

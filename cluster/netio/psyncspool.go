@@ -1,0 +1,84 @@
+package netio
+
+import (
+	"cmp"
+	"context"
+
+	"duva/cluster/netio/internal/migrate"
+	"duva/cluster/netio/internal/wire"
+)
+
+// feedSpool moves the feed to the disk until a replica has loaded its dump and caught up. Otherwise the writes during a
+// long full sync would exceed client-output-buffer-limit, and the sync would begin again for ever.
+//
+// It takes half of the free space at most. Then further writes stay in the feed, where that limit applies.
+type feedSpool struct {
+	queue  *migrate.Spool
+	cancel context.CancelFunc
+	done   chan struct{} // closed when its goroutine has ended
+	rest   []byte        // the piece that the queue has refused; valid after done
+}
+
+// assumedFree stands for the free bytes of a disk that does not tell them.
+const assumedFree = 1 << 30
+
+// startSpool starts the feedSpool of a link. It owns the reader until stop.
+func (l *replicaLink) startSpool() *feedSpool {
+	n := l.srv.node
+	fits := func(waiting int64) bool {
+		return !n.Config().InMemory() && waiting < cmp.Or(n.DiskFree(), assumedFree)
+	}
+	ctx, cancel := context.WithCancel(l.srv.running)
+	s := &feedSpool{queue: migrate.NewSpool(n.Config().Dir, fits), cancel: cancel, done: make(chan struct{})}
+	go func() {
+		defer close(s.done)
+		for piece := make([]byte, feedPiece); ctx.Err() == nil; {
+			read, err := l.reader.Read(piece, nil)
+			if err != nil { // the link gets the same error
+				return
+			}
+			if _, err := s.queue.Write(piece[:read]); err != nil {
+				s.rest = piece[:read]
+				l.srv.log.Info("further writes wait in memory for a replica", "address", l.remote, "reason", err)
+				return
+			}
+			if read < len(piece) {
+				wire.Sleep(ctx, busyPause)
+			}
+		}
+	}()
+	return s
+}
+
+func (s *feedSpool) stop() {
+	s.cancel()
+	<-s.done
+}
+
+func (s *feedSpool) close() {
+	s.stop()
+	s.queue.Close()
+}
+
+// sendSpool sends all that the spool has taken from the reader, and closes it.
+func (l *replicaLink) sendSpool(piece []byte) error {
+	s, to := l.spool, &syncOutput{out: &l.out}
+	defer s.close()
+	for l.client.DisconnectReason() == "" {
+		if s.queue.Len() <= int64(len(piece)) {
+			s.stop()
+		}
+		if s.queue.Len() == 0 {
+			_, err := to.Write(s.rest)
+			return err
+		}
+		n, err := s.queue.Read(piece)
+		if err == nil {
+			_, err = to.Write(piece[:n])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return cutOff(l.client.DisconnectReason())
+}
