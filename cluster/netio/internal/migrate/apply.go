@@ -53,7 +53,8 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 		if m.source.Replace || m.skips != nil {
 			return nil
 		}
-		return m.lanes[m.target.Lane(key)].put(laneJob{db: db, offset: m.first, checks: true}, [][]byte{[]byte("EXISTS"), key})
+		exists := [][]byte{[]byte("EXISTS"), key}
+		return m.laneFor(exists).put(laneJob{db: db, offset: m.first, checks: true}, exists)
 	}
 	keys, left, err := importer.Check(io.NewSectionReader(dump, 0, size), size, m.target, absent)
 	if err == nil {
@@ -117,7 +118,7 @@ func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
 
 // put passes a command of a dump to its lane.
 func (m *importing) put(db int, args [][]byte) error {
-	return m.lanes[m.target.LaneOf(args)].put(laneJob{db: db, offset: m.first}, args)
+	return m.laneFor(args).put(laneJob{db: db, offset: m.first}, args)
 }
 
 // nearBytes is the length of the stream that may be left when an import has caught up with its source for the first time.
@@ -125,6 +126,7 @@ const nearBytes = 64 << 10
 
 // apply runs the commands of the stream until the import ends.
 func (m *importing) apply() error {
+	m.stripes = 1 // later copies must keep their order with the stream
 	m.enter(importCatches)
 	m.srv.Log.Info("import has loaded the dump", "source", m.server.Address, "keys", m.keys)
 	var p resp.Parser

@@ -19,7 +19,7 @@ import (
 
 // fillWindow is the number of bytes after which Fill waits for all replies. It bounds the memory of the lanes, however
 // many there are.
-const fillWindow = 2 << 20
+const fillWindow = 4 << 20
 
 // Fill is Restore with Replace for a cluster that serves no clients yet. It makes one attempt, and tells progress how
 // many bytes of the dump are restored. missing describes what the cluster lacks although Fill has succeeded.

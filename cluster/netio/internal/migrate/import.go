@@ -53,6 +53,7 @@ type importing struct {
 	running context.Context
 	cancel  context.CancelFunc
 	lanes   []*lane
+	stripes int // lanes of each shard that are in use
 	stream  *Spool
 	first   int64         // offset of the dump; it does not change once the lanes have a command
 	moved   chan struct{} // handled has grown, or a lane has received replies: see await
@@ -241,15 +242,6 @@ func (m *importing) begin() (*sourceConn, error) {
 	m.mu.Unlock()
 	m.openLanes()
 	return m.askDump()
-}
-
-func (m *importing) openLanes() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for i := range m.target.Lanes() {
-		m.lanes = append(m.lanes, m.newLane(i))
-		m.lanes[i].start()
-	}
 }
 
 // run imports the dump and then the stream.

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	laneBytes = 1 << 20 // bytes of commands that may wait in a lane before the import waits
-	laneJobs  = 1 << 10 // commands, likewise; also the limit for commands without a reply
+	laneBytes = 64 << 10 // bytes of commands that may wait in a lane before the import waits
+	laneJobs  = 256      // commands, likewise; each is also the limit for commands without a reply
 	laneAgain = 100 * time.Millisecond
 )
 
@@ -35,6 +35,9 @@ type lane struct {
 	again []laneJob // older ones that were refused, because the server does not lead the shard
 	lost  bool      // the connection has ended
 	ended bool      // the import has ended
+
+	sentBytes int // of sent
+	lastBytes int // of the last write; the next one probably needs as many
 
 	children []*lane // that have taken over: see lanesplit.go
 }
@@ -110,7 +113,9 @@ func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	}
 	job.queued = l.m.srv.Node.Now()
 	l.enqueue(job, args)
-	l.moved.Broadcast()
+	if l.sendable() {
+		l.moved.Broadcast()
+	}
 	return nil, nil
 }
 
@@ -129,6 +134,9 @@ func (j *laneJob) selection() laneJob {
 }
 
 func (l *lane) add(job laneJob, args [][]byte) {
+	if l.out == nil {
+		l.out = make([]byte, 0, min(l.lastBytes, 2*laneBytes)*17/16)
+	}
 	from := len(l.out)
 	l.out = resp.AppendCommand(l.out, args...)
 	job.command = l.out[from:]
@@ -185,6 +193,7 @@ func (l *lane) write(c *wire.RedisConn) {
 	for _, job := range l.sent { // refused on the last connection
 		out = append(out, job.command...)
 	}
+	l.sentBytes = len(out)
 	for !l.lost && !l.ended {
 		switch {
 		case len(l.again) > 0:
@@ -194,11 +203,12 @@ func (l *lane) write(c *wire.RedisConn) {
 			l.moved.Wait()
 			continue
 		case len(out) > 0:
-		case len(l.next) == 0 || len(l.sent) >= laneJobs:
+		case !l.sendable():
 			l.moved.Wait()
 			continue
 		default:
 			l.sent = append(l.sent, l.next...)
+			l.sentBytes, l.lastBytes = l.sentBytes+len(l.out), len(l.out)
 			out = l.out   // the jobs keep this memory
 			clear(l.next) // otherwise each old job would keep its buffer
 			l.next, l.out, l.db = l.next[:0], nil, -1
@@ -211,6 +221,16 @@ func (l *lane) write(c *wire.RedisConn) {
 			return
 		}
 	}
+}
+
+// sendable reports whether the next commands should be sent now. While earlier ones lack replies, a few wait for more,
+// which saves system calls. The caller holds l.mu.
+func (l *lane) sendable() bool {
+	if len(l.sent) == 0 {
+		return len(l.next) > 0
+	}
+	many := len(l.next) >= laneJobs/2 || len(l.out) >= laneBytes/2
+	return many && len(l.sent) < laneJobs && l.sentBytes < laneBytes
 }
 
 // errLaneLost is recorded for commands whose reply was lost.
@@ -248,12 +268,15 @@ func (l *lane) read(c *wire.RedisConn) {
 		}
 		l.mu.Lock()
 		l.sent[0] = laneJob{}
+		l.sentBytes -= len(job.command)
 		l.sent, l.again = l.sent[1:], again
-		if len(l.sent) == 0 || len(l.sent) == laneJobs-1 {
+		if len(l.sent) == 0 || l.sendable() {
 			l.moved.Broadcast()
 		}
 		l.mu.Unlock()
-		wire.Signal(l.m.moved)
+		if len(c.In) == 0 { // otherwise another reply follows at once
+			wire.Signal(l.m.moved)
+		}
 	}
 }
 

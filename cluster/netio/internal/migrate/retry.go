@@ -66,9 +66,5 @@ func (m *importing) lacksKeys(dump *io.SectionReader) bool {
 
 // written reports whether an earlier pass has written the key of a command of a dump.
 func (m *importing) written(db int, args [][]byte) bool {
-	switch string(args[0]) {
-	case "FUNCTION", "FT.CREATE", "FT.DROPINDEX":
-		return false
-	}
-	return m.only != nil && !m.only[importer.Key{DB: db, Name: string(args[1])}]
+	return m.only != nil && !isDefinition(args) && !m.only[importer.Key{DB: db, Name: string(args[1])}]
 }
