@@ -12,7 +12,7 @@ import (
 	"duva/persist/rdb"
 )
 
-func TestAnImportCopiesKeysWithSlidingTTLsBeforeItFollows(t *testing.T) {
+func TestAnImportCopiesKeysWithSlidingTTLsBeforeItsEnd(t *testing.T) {
 	simtest.Slow(t)
 	const keys = 5000
 	source := &pausedSource{dump: dumpWith(t, rdb.Header{}, "1"), replies: map[string]string{}}

@@ -53,7 +53,9 @@ func (o *syncOutput) Write(b []byte) (int, error) {
 
 // frameDump sends the dump that a function writes, in the form that the client has asked for.
 func (s *Server) frameDump(ask node.Sync, to *syncOutput, dump func(io.Writer) error) error {
-	logged := func(w io.Writer) error { return dump(io.MultiWriter(w, wire.NewProgress(s.log, "still sending a dump"))) }
+	logged := func(w io.Writer) error {
+		return dump(io.MultiWriter(w, wire.NewProgress(s.log, "still sending a dump")))
+	}
 	if ask.Marked {
 		return syncMarked(to, logged)
 	}

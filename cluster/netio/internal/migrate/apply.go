@@ -137,12 +137,11 @@ func (m *importing) apply() error {
 	late := &recopier{m: m}
 	defer late.close()
 	for read := handled; ; {
-		copies, err := late.run(handled)
-		if err != nil {
+		if err := late.run(handled); err != nil {
 			return err
 		}
 		m.mu.Lock()
-		if m.state == importCatches && !copies && m.received-handled <= nearBytes {
+		if m.state == importCatches && !m.recopies.Load() && m.received-handled <= nearBytes {
 			m.state = importFollows
 			m.srv.Log.Info("import follows the source", "source", m.server.Address)
 		}

@@ -65,8 +65,6 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	if state != importFollows {
 		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
 	}
-	m.copier.Lock()
-	defer m.copier.Unlock()
 	c, err := m.dial()
 	if err == nil {
 		users := m.missingUsers(c)
@@ -102,6 +100,8 @@ func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (don
 	if err := m.approach(c); err != nil {
 		return done, err
 	}
+	m.copier.Lock()
+	defer m.copier.Unlock()
 	if !force { // spare the source a pause in vain
 		if err := m.missing(importer.Count{}); err != nil {
 			return done, err
@@ -160,13 +160,33 @@ func (m *importing) catchUp(c *sourceConn, until time.Time) (keys importer.Count
 	return keys, err
 }
 
-// approach is catchUp for as long as there is progress.
+// approach is catchUp for as long as there is progress. It also waits for the recopier, so that the pause is short. It
+// polls, because the recopier uses await.
 func (m *importing) approach(c *sourceConn) error {
+	const period = 2 * time.Millisecond
 	offset, _, err := m.position(c)
-	for applied := m.applied(); err == nil && applied < offset; applied = m.applied() {
-		err = m.await(time.Now().Add(CatchUpTime), func() bool { return m.applied() > applied })
+	if err != nil {
+		return err
 	}
-	return err
+	type progress struct {
+		applied int64
+		aside   int
+	}
+	var last progress
+	for moved := time.Now(); wire.Sleep(m.running, period); {
+		m.mu.Lock()
+		now := progress{m.appliedLocked(), m.plan.Count()}
+		m.mu.Unlock()
+		switch {
+		case now.applied >= offset && !m.recopies.Load():
+			return nil
+		case now != last:
+			last, moved = now, time.Now()
+		case time.Since(moved) > CatchUpTime:
+			return errLate
+		}
+	}
+	return m.running.Err()
 }
 
 // position returns the present offset of the source's stream, and the number of its keys.

@@ -59,9 +59,10 @@ type importing struct {
 	moved   chan struct{} // handled has grown, or a lane has received replies: see await
 	asked   chan struct{} // the source asks for an acknowledgement
 
-	read   atomic.Int64          // position of the present pass over the dump
-	only   map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
-	copier sync.Mutex            // held by FINISH, and by the recopier during a batch
+	read     atomic.Int64          // position of the present pass over the dump
+	only     map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
+	recopies atomic.Bool           // the recopier has further batches
+	copier   sync.Mutex            // held by FINISH, and by the recopier during a batch
 
 	mu       sync.Mutex
 	state    importState

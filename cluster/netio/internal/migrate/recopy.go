@@ -14,31 +14,37 @@ type recopier struct {
 	failed time.Time   // of the last batch; zero: it has succeeded
 }
 
-// run copies batches until the stream, which is handled up to an offset, has to catch up with them. It reports whether
-// the import should wait for further batches. After a failure it should not: FINISH copies the keys, or tells why not.
-func (r *recopier) run(handled int64) (pending bool, err error) {
+// run copies batches until the stream, which is handled up to an offset, has to catch up with them. After a failure
+// nobody waits for further batches: FINISH copies the keys, or tells why it cannot. An error ends the import.
+func (r *recopier) run(handled int64) error {
 	m := r.m
-	for err == nil {
+	for {
 		m.mu.Lock()
 		if handled >= m.early {
 			m.plan.PassedEarlyCopies()
 		}
 		needed := m.plan.NeedsCopies()
 		m.mu.Unlock()
-		if !needed || time.Since(r.failed) < ReconnectPause {
-			r.close()
-			return false, nil
+		if needed && handled < m.early {
+			m.recopies.Store(true)
+			return nil
 		}
-		if handled < m.early || !m.copier.TryLock() {
-			return true, nil
+		if !needed || time.Since(r.failed) < ReconnectPause || !m.copier.TryLock() {
+			break
 		}
-		err = r.next()
+		m.recopies.Store(true)
+		err := r.next()
 		m.copier.Unlock()
+		if err != nil {
+			return err
+		}
 		if !r.failed.IsZero() {
 			break
 		}
 	}
-	return false, err
+	m.recopies.Store(false)
+	r.close()
+	return nil
 }
 
 // next copies one batch. An error ends the import.
