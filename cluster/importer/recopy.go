@@ -16,12 +16,17 @@ import (
 // copyBatch is the number of keys in a batch. So many may also wait for FINISH.
 const copyBatch = 2048
 
+// mostFutile is the number of futile passes after which the keys are left to FINISH. One proves nothing, because most
+// late keys appear during the first pass.
+const mostFutile = 3
+
 // recopying is the state of these passes.
 type recopying struct {
-	queue []Key // the rest of the pass
-	batch []Key // until PassedEarlyCopies
-	began int   // keys at the beginning of the last pass; 0: its result is known
-	floor int   // no pass begins for so many keys, because they return as fast as they are copied
+	queue  []Key // the rest of the pass
+	batch  []Key // until PassedEarlyCopies
+	began  int   // keys at the beginning of the last pass; 0: its result is known
+	futile int   // passes in a row that have not halved them
+	floor  int   // no pass begins for so many keys, because they return as fast as they are copied
 }
 
 // NeedsCopies reports whether keys should be copied before FINISH, now or after PassedEarlyCopies.
@@ -31,9 +36,13 @@ func (p *Plan) NeedsCopies() bool {
 		return true
 	}
 	if r.began > 0 {
-		r.floor = 0
 		if late > r.began/2 {
-			r.floor = 2 * late
+			r.futile++
+		} else {
+			r.futile, r.floor = 0, 0
+		}
+		if r.futile == mostFutile {
+			r.futile, r.floor = 0, 2*late
 		}
 		r.began = 0
 	}

@@ -49,7 +49,8 @@ func TestMoreLateKeysThanMaxAsideAreCopiedBeforeTheEnd(t *testing.T) {
 
 func TestKeysThatChangeDuringEachCopyAreLeftForTheEnd(t *testing.T) {
 	p := planWithLateKeys(t, copyBatch+1)
-	for range 2 {
+	for range 2 * mostFutile {
+		require.True(t, p.NeedsCopies())
 		for _, key := range copyNext(t, p) {
 			runLine(t, p, "APPEND "+key.Name+" x")
 		}
@@ -66,4 +67,17 @@ func TestASwapDuringACopyPutsTheKeysAsideInBothDatabases(t *testing.T) {
 	runLine(t, p, "SWAPDB 0 1")
 	assert.Equal(t, 2*(copyBatch+1), p.Count())
 	assert.Empty(t, p.Left())
+}
+
+func TestKeysThatBecomeLateDuringAPassGetAnother(t *testing.T) {
+	p := planWithLateKeys(t, copyBatch+1)
+	copyNext(t, p)
+	for i := range 2 * copyBatch {
+		runLine(t, p, "SET new"+strconv.Itoa(i)+" v PXAT 4000")
+		runLine(t, p, "PERSIST new"+strconv.Itoa(i))
+	}
+	for p.PassedEarlyCopies(); p.NeedsCopies(); p.PassedEarlyCopies() {
+		copyNext(t, p)
+	}
+	assert.Zero(t, p.Count())
 }

@@ -77,7 +77,7 @@ type importing struct {
 	keys     int64       // keys of the dump
 	skipped  int64       // those of them that origins own
 	obstacle error       // why the dump must not be loaded
-	early    int64       // offset up to which copies may have the effects of the stream; only the goroutine of load uses this
+	early    int64       // offset up to which copies may have the effects of the stream; it belongs to run
 	changes  bool        // load has begun to write keys; only its goroutine uses this
 	before   census      // before the import
 	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
