@@ -46,10 +46,13 @@ func (s *Allocator) fit(regular, n int) int {
 	return empty
 }
 
-// dwindles reports whether a fitted class uses so few of its cells that even its last chunk should be evacuated.
+// dwindles reports whether a class uses so few of its cells that even its last chunk should be evacuated.
 func (s *Allocator) dwindles(ci uint16) bool {
 	k := &s.classes[ci]
-	return ci >= classCount && k.room != none && k.live*4 < k.cells
+	if ci < classCount {
+		return k.room != none && k.live*2 < k.cells && k.bytes > s.share/sparsePart
+	}
+	return k.room != none && k.live*4 < k.cells
 }
 
 // refuge returns the class to which a record moves from the victim of a class. A fitted class does not grow for it.
@@ -65,15 +68,27 @@ func (s *Allocator) refuge(ci uint16) int {
 func (s *Allocator) chunkBytes(ci int) int {
 	k := &s.classes[ci]
 	want, cell, tight := k.bytes, int(k.cell), s.dense || ci >= classCount
+	if k.bytes >= hugeFrom*s.Full {
+		return max(cell, min(hugeChunks*s.Full, maxCells*cell)) // so the numbers for chunks last for terabytes
+	}
 	if tight {
 		want /= 8
 	}
-	if s.dense && ci < classCount && cell > firstChunk/4 && want < min(largeObject, s.Full) {
-		return max(1, want/cell) * cell // each owner has dozens of such classes, whose free cells fill a small cache
+	if s.dense && ci < classCount && want < min(largeObject, s.Full) {
+		// Each owner has dozens of such classes, whose free cells fill a small cache.
+		switch first := s.share / firstPart; {
+		case cell > firstChunk/4:
+			return max(1, want/cell) * cell
+		case max(want, first) < firstChunk:
+			return max(1, max(want, first)/cell) * cell
+		}
 	}
 	size := firstChunk
 	for size < min(want, s.Full) || size < cell || tight && size < s.Full && size%cell > size/8 {
 		size <<= 1
+	}
+	if size >= maxCells*cell {
+		return maxCells * cell // a whole number of pages
 	}
 	best := size // a chunk with some pages less may leave less unused at its end
 	for less := size - pageBytes; less > max(size/2, largeObject) && best%cell > best/512; less -= pageBytes {
@@ -84,14 +99,19 @@ func (s *Allocator) chunkBytes(ci int) int {
 	return best
 }
 
-// newChunk returns the memory for a chunk. Instead of a large one, it may return a spare one of another size.
-func (s *Allocator) newChunk(size int) []byte {
-	if len(s.spare) == 0 || size <= s.Full/2 || size > s.Full {
+// newChunk returns the memory for a chunk with cells of a size. Instead of a large one, it may return a spare one of
+// another size.
+func (s *Allocator) newChunk(size, cell int) []byte {
+	large := func(bytes int) bool { return bytes > s.Full/2 && bytes <= min(s.Full, maxCells*cell) }
+	i := slices.IndexFunc(s.spare, func(m []byte) bool { return len(m) == size })
+	if i < 0 && large(size) {
+		i = slices.IndexFunc(s.spare, func(m []byte) bool { return large(len(m)) && len(m) >= cell })
+	}
+	if i < 0 {
 		memory := slices.Grow([]byte(nil), size) // its capacity shows how Go has rounded the size
 		s.Allocated += cap(memory)
 		return memory[:cap(memory)]
 	}
-	i := max(0, slices.IndexFunc(s.spare, func(m []byte) bool { return len(m) == size }))
 	memory := s.spare[i]
 	s.spare = slices.Delete(s.spare, i, i+1)
 	s.spareBytes -= len(memory)

@@ -6,7 +6,9 @@ import "bytes"
 // does. Tests call it where records may move, so that a slice which is kept too long always shows.
 func (s *Allocator) Scramble() {
 	for number, old := range s.memory {
-		s.memory[number] = bytes.Clone(old)
-		clear(old)
+		if old.start != nil {
+			s.memory[number].start = &bytes.Clone(old.bytes())[0]
+			clear(old.bytes())
+		}
 	}
 }

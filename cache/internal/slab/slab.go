@@ -8,25 +8,29 @@ import (
 	"unsafe"
 )
 
-// Ref is the position of a cell: the number of its chunk and, in the low bits, its offset in units. It is a number
+// Ref is the position of a cell: the number of its chunk and, in the low bits, its index there. It is a number
 // instead of a pointer so that the garbage collector does not follow it.
 type Ref uint32
 
 const (
 	unitBytes  = 8
-	fullChunk  = 1 << (unitBits + 3) // bytes of the largest chunk, 256 KiB; see Allocator.Full
-	firstChunk = 4 << 10             // bytes of the first chunk of a class
-	unitBits   = 15                  // bits of a Ref for the offset
-	maxChunks  = 1 << (32 - unitBits)
+	firstChunk = 4 << 10   // bytes of the first chunk of a class
+	fullChunk  = 256 << 10 // bytes of a large chunk; see Allocator.Full
+	hugeChunks = 4         // a huge chunk has the size of so many large ones
+	hugeFrom   = 1024      // a class gets huge chunks when it has the size of so many large ones
+
+	indexBits = 10
+	maxCells  = 1 << indexBits        // in a chunk
+	maxChunks = 1<<(32-indexBits) - 1 // the last number is that of noRef
 
 	minCell = 16
 	MaxCell = 26 << 10 // holds a value of resp.OwnedBytes, 24 KiB, with a key of up to 2,040 bytes
 
-	// reserveChunks are kept for the running command when the numbers for chunks run out: 2 GiB in full chunks,
-	// more than one command can need. Space.Judge refuses the next commands.
-	reserveChunks = 8192
+	// reserveChunks are kept for the commands that have been accepted when the numbers for chunks run out: room for
+	// 268 million small records. Space.Judge refuses the next commands.
+	reserveChunks = 1 << 18
 
-	spareChunks = 4        // large empty chunks that are kept for reuse, 1 MiB at most
+	spareChunks = 4        // empty chunks with the size of so many large ones are kept for reuse
 	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
 )
 
@@ -45,7 +49,7 @@ var (
 
 // Allocator is the memory of one owner for records of up to MaxCell bytes. Call Init first.
 type Allocator struct {
-	memory  [][]byte // by chunk number; nil: number not in use
+	memory  []extent // by chunk number; zero: number not in use
 	chunks  []chunk  // by chunk number
 	numbers []uint32 // free chunk numbers, a stack
 	spare   [][]byte
@@ -57,16 +61,18 @@ type Allocator struct {
 	// The caller only reads these.
 	Allocated int    // bytes of all chunks, spare ones included
 	Used      int    // bytes of all cells in use
+	Live      int    // cells in use
 	Moved     uint64 // records
 	Dropped   uint64 // bytes of empty chunks that were left to the garbage collector
 
 	// moves updates the item that refers to a moved record. The old cell is still readable during the call.
 	moves func(from, to Ref)
 	dense bool // see SetDense
+	share int  // see SetShare
 
 	// Tests lower these limits.
 	Density    Density
-	Full       int // bytes of the largest chunk
+	Full       int // bytes of a large chunk
 	MostChunks int // see Exhausted
 }
 
@@ -75,17 +81,27 @@ type class struct {
 	cell   uint32 // bytes
 	room   int32  // the chunk in the ring from which cells are allocated; none: the ring is empty
 	victim int32  // the chunk that is being evacuated, which is not in the ring; or none
-	at     uint32 // next cell to evacuate, in units
+	at     uint32 // index of the next cell to evacuate
 	bytes  int    // of all chunks
 	cells  int    // in all chunks
 	live   int    // cells in use
 	fitted int    // of a regular class: the number of the first of its fitted classes; 0: it has none
 }
 
+// extent is the memory of a chunk. Each lookup of a key reads one, so it has half the size that a slice would give it.
+type extent struct {
+	start      *byte
+	size, cell uint32 // bytes
+}
+
+func (e *extent) bytes() []byte {
+	return unsafe.Slice(e.start, e.size)
+}
+
 type chunk struct {
 	next, prev int32
-	free       uint32 // first free cell, in units, + 1; 0: none
-	fresh      uint32 // first cell that was never used, in units
+	free       uint32 // index of the first free cell, + 1; 0: none
+	fresh      uint32 // index of the first cell that was never used
 	cells      uint32
 	live       uint32
 	class      uint16
@@ -93,7 +109,7 @@ type chunk struct {
 }
 
 const (
-	noRef      = Ref(1<<32 - 1) // no cell begins at this offset
+	noRef      = Ref(1<<32 - 1) // no chunk has this number
 	none       = -1
 	freeMark   = 1<<32 - 1
 	smallSteps = 128/8 - 1 // classes 16, 24, ... 128
@@ -131,12 +147,16 @@ func (s *Allocator) Suits(r Ref, n int) bool {
 // Init prepares an Allocator. It calls moves after it has copied a record to another cell.
 func (s *Allocator) Init(moves func(from, to Ref)) {
 	*s = Allocator{moves: moves, Density: loose, Full: fullChunk, MostChunks: maxChunks - reserveChunks}
+	s.share = unlimited
 	s.Reset()
 }
 
 // Reset frees all cells at once. Settings and counters stay.
 func (s *Allocator) Reset() {
-	*s = Allocator{moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, dense: s.dense, Density: s.Density, Full: s.Full, MostChunks: s.MostChunks, released: noRef}
+	*s = Allocator{
+		moves: s.moves, Moved: s.Moved, Dropped: s.Dropped, released: noRef,
+		dense: s.dense, share: s.share, Density: s.Density, Full: s.Full, MostChunks: s.MostChunks,
+	}
 	s.classes = make([]class, classCount)
 	for i := range s.classes {
 		s.classes[i] = class{cell: uint32(cellBytes(i)), room: none, victim: none}
@@ -145,15 +165,16 @@ func (s *Allocator) Reset() {
 
 // At returns the memory from the start of a cell to the end of its chunk.
 func (s *Allocator) At(r Ref) []byte {
-	return s.memory[r>>unitBits][(r&(1<<unitBits-1))*unitBytes:]
+	e := s.memory[r>>indexBits]
+	return unsafe.Slice(e.start, e.size)[uint32(r%maxCells)*e.cell:]
 }
 
 // Size returns the bytes of a cell.
-func (s *Allocator) Size(r Ref) int { return int(s.classes[s.chunks[r>>unitBits].class].cell) }
+func (s *Allocator) Size(r Ref) int { return int(s.memory[r>>indexBits].cell) }
 
 // Chunks returns the number of chunks, and the bytes of the spare ones among them.
 func (s *Allocator) Chunks() (n, spareBytes int) {
-	return len(s.memory) - len(s.numbers) + len(s.spare), s.spareBytes
+	return s.Numbered() + len(s.spare), s.spareBytes
 }
 
 // LimitSpare drops spare chunks until they have at most so many bytes.
@@ -179,13 +200,14 @@ func (s *Allocator) Cells(bytes int) (live, all int) {
 
 // Overhead returns the memory of the tables that describe the chunks.
 func (s *Allocator) Overhead() int {
-	return cap(s.memory)*int(unsafe.Sizeof([]byte(nil))) + cap(s.chunks)*int(unsafe.Sizeof(chunk{}))
+	return cap(s.memory)*int(unsafe.Sizeof(extent{})) + cap(s.chunks)*int(unsafe.Sizeof(chunk{}))
 }
 
 // Exhausted reports whether the numbers for chunks are about to run out.
-func (s *Allocator) Exhausted() bool {
-	return len(s.memory)-len(s.numbers) > s.MostChunks
-}
+func (s *Allocator) Exhausted() bool { return s.Numbered() > s.MostChunks }
+
+// Numbered returns how many numbers for chunks are in use.
+func (s *Allocator) Numbered() int { return len(s.memory) - len(s.numbers) }
 
 // Alloc returns a cell of CellFor(n) bytes, for a record that may grow. Its memory is not zeroed.
 func (s *Allocator) Alloc(n int) Ref { return s.allocIn(classOf(n)) }
@@ -198,28 +220,29 @@ func (s *Allocator) allocIn(ci int) Ref {
 	}
 	number := k.room
 	c := &s.chunks[number]
-	var unit uint32
+	r := Ref(number) << indexBits
 	if c.free != 0 {
-		unit = c.free - 1
-		c.free = binary.LittleEndian.Uint32(s.memory[number][unit*unitBytes:])
+		r |= Ref(c.free - 1)
+		c.free = binary.LittleEndian.Uint32(s.At(r))
 	} else {
-		unit = c.fresh
-		c.fresh += k.cell / unitBytes
+		r |= Ref(c.fresh)
+		c.fresh++
 	}
+	s.Live++
 	c.live++
 	k.live++
 	s.Used += int(k.cell)
 	if c.live == c.cells {
 		s.unlist(k, number)
 	}
-	return Ref(uint32(number)<<unitBits | unit)
+	return r
 }
 
 // Release marks a cell to be freed by Settle. Until then the cell keeps its bytes except for the first eight.
 func (s *Allocator) Release(r Ref) {
 	cell := s.At(r)
 	if binary.LittleEndian.Uint32(cell[4:]) == freeMark {
-		panic(fmt.Sprintf("slab: cell %d of chunk %d freed twice", r&(1<<unitBits-1), r>>unitBits))
+		panic(fmt.Sprintf("slab: cell %d of chunk %d freed twice", r%maxCells, r>>indexBits))
 	}
 	binary.LittleEndian.PutUint32(cell, uint32(s.released))
 	binary.LittleEndian.PutUint32(cell[4:], freeMark)
@@ -285,14 +308,14 @@ func (s *Allocator) SetDense(on bool) {
 
 // drop adds a cell without a record to the free cells of its chunk.
 func (s *Allocator) drop(r Ref) (ci uint16) {
-	number := int32(r >> unitBits)
+	number := int32(r >> indexBits)
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
-	unit := uint32(r) & (1<<unitBits - 1)
-	cell := s.memory[number][unit*unitBytes:]
+	cell := s.At(r)
 	binary.LittleEndian.PutUint32(cell, c.free)
 	binary.LittleEndian.PutUint32(cell[4:], freeMark)
-	c.free = unit + 1
+	c.free = uint32(r%maxCells) + 1
+	s.Live--
 	c.live--
 	k.live--
 	s.Used -= int(k.cell)
@@ -308,22 +331,22 @@ func (s *Allocator) drop(r Ref) (ci uint16) {
 // grow adds a chunk to a class.
 func (s *Allocator) grow(ci int) {
 	k := &s.classes[ci]
-	memory := s.newChunk(s.chunkBytes(ci))
+	memory := s.newChunk(s.chunkBytes(ci), int(k.cell))
 	size := len(memory)
 	var number int32
 	if n := len(s.numbers); n > 0 {
 		number = int32(s.numbers[n-1])
 		s.numbers = s.numbers[:n-1]
-		s.memory[number] = memory
 	} else {
 		if len(s.memory) == maxChunks {
-			panic("slab: 131072 chunks in use, and the running command wants more")
+			panic(fmt.Sprintf("slab: %d chunks in use, and the running command wants more", maxChunks))
 		}
 		number = int32(len(s.memory))
-		s.memory = append(s.memory, memory)
+		s.memory = append(s.memory, extent{})
 		s.chunks = append(s.chunks, chunk{})
 	}
-	cells := uint32(size) / k.cell
+	cells := min(uint32(size)/k.cell, maxCells)
+	s.memory[number] = extent{&memory[0], uint32(size), k.cell}
 	s.chunks[number] = chunk{class: uint16(ci), cells: cells}
 	k.bytes += size
 	k.cells += int(cells)
@@ -335,8 +358,9 @@ func (s *Allocator) grow(ci int) {
 func (s *Allocator) empty(number int32) {
 	c := &s.chunks[number]
 	k := &s.classes[c.class]
-	size := len(s.memory[number])
-	if size <= keptChunk && c.class < classCount && number != k.victim && (k.room == none || k.room == number && c.next == number) {
+	size := int(s.memory[number].size)
+	last := k.room == none || k.room == number && c.next == number
+	if last && size <= min(keptChunk, s.share/keptPart) && c.class < classCount && number != k.victim {
 		c.free, c.fresh = 0, 0
 		if !c.listed {
 			s.list(k, number)
@@ -348,14 +372,15 @@ func (s *Allocator) empty(number int32) {
 	} else if c.listed {
 		s.unlist(k, number)
 	}
-	if size > s.Full/2 && size <= s.Full && len(s.spare) < spareChunks {
+	if size > s.Full/2 || c.cells == maxCells {
 		s.spareBytes += size
-		s.spare = append(s.spare, s.memory[number])
+		s.spare = append(s.spare, s.memory[number].bytes())
+		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))
 	} else {
 		s.Allocated -= size
 		s.Dropped += uint64(size)
 	}
-	s.memory[number] = nil
+	s.memory[number] = extent{}
 	s.numbers = append(s.numbers, uint32(number))
 	k.bytes -= size
 	k.cells -= int(c.cells)
@@ -412,15 +437,14 @@ func (s *Allocator) evacuate(ci uint16, most int) {
 			return
 		}
 	}
-	step := k.cell / unitBytes
 	for moves, looks := 0, 0; moves < most && looks < 8*most; looks++ {
 		number := k.victim
 		if k.at == s.chunks[number].fresh {
 			return // the remaining cells are released and will be freed next
 		}
-		from := Ref(uint32(number)<<unitBits | k.at)
+		from := Ref(uint32(number)<<indexBits | k.at)
 		old := s.At(from)[:k.cell]
-		k.at += step
+		k.at++
 		if binary.LittleEndian.Uint32(old[4:]) == freeMark {
 			continue
 		}

@@ -86,10 +86,10 @@ func (c *cells) check() {
 
 func TestChunksGrowAndAreReturned(t *testing.T) {
 	c := newCells(t)
-	c.add(88)
+	c.add(256)
 	assert.Equal(t, firstChunk, c.Allocated, "a class starts small")
-	for range 20_000 {
-		c.add(88)
+	for range 7000 {
+		c.add(256)
 	}
 	c.check()
 	assert.Less(t, c.Allocated, c.Used+2*fullChunk, "allocated when nothing was freed")
@@ -100,8 +100,8 @@ func TestChunksGrowAndAreReturned(t *testing.T) {
 	assert.Zero(t, c.Used)
 	assert.LessOrEqual(t, c.Allocated, spareChunks*fullChunk+keptChunk, "memory that remains of %d chunks", len(c.memory))
 	before := c.Allocated
-	for range 2*fullChunk/88 + 1 {
-		c.add(90)
+	for range 2*fullChunk/288 + 1 {
+		c.add(288)
 	}
 	assert.Less(t, c.Allocated-before, 2*fullChunk, "another class uses the spare chunks")
 	c.check()
@@ -190,17 +190,17 @@ func checkSlabs(t testing.TB, s *Allocator, records map[Ref]bool) {
 	used, allocated := 0, 0
 	for _, m := range s.spare {
 		allocated += len(m)
-		require.Greater(t, len(m), s.Full/2)
+		require.GreaterOrEqual(t, len(m), min(s.Full/2+1, maxCells*minCell))
 	}
 	require.Equal(t, allocated, s.spareBytes)
-	require.LessOrEqual(t, len(s.spare), spareChunks)
+	require.LessOrEqual(t, s.spareBytes, spareChunks*s.Full)
 	var bytes, cells, live [classCount * (1 + fittedEach)]int
-	for number, m := range s.memory {
-		if m == nil {
+	for number, e := range s.memory {
+		if e.start == nil {
 			require.Contains(t, s.numbers, uint32(number))
 			continue
 		}
-		c := &s.chunks[number]
+		c, m := &s.chunks[number], e.bytes()
 		k := &s.classes[c.class]
 		allocated += len(m)
 		bytes[c.class] += len(m)
@@ -208,8 +208,8 @@ func checkSlabs(t testing.TB, s *Allocator, records map[Ref]bool) {
 		live[c.class] += int(c.live)
 		used += int(c.live) * int(k.cell)
 		n := 0
-		for unit := uint32(0); unit < c.fresh; unit += k.cell / unitBytes {
-			r := Ref(uint32(number)<<unitBits | unit)
+		for index := range c.fresh {
+			r := Ref(uint32(number)<<indexBits | index)
 			isFree := binary.LittleEndian.Uint32(s.At(r)[4:]) == freeMark
 			if records[r] == isFree {
 				require.Equal(t, records[r], !isFree, "record in cell %#x", r)
@@ -228,6 +228,7 @@ func checkSlabs(t testing.TB, s *Allocator, records map[Ref]bool) {
 		n += k.live
 	}
 	require.Equal(t, len(records), n, "records")
+	require.Equal(t, n, s.Live)
 	require.Equal(t, used, s.Used)
 	require.Equal(t, allocated, s.Allocated)
 }
