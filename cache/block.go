@@ -22,10 +22,10 @@ import (
 type containers struct {
 	*types.Store
 	st    *store
-	cells pool[ref] // by number of the block, - 1
-	run   []byte    // the value that a command changes: see Space.openWrite
-	none  [8]byte   // the value of a container that does not exist
-	views int       // number of views that have not been released
+	cells refPool // by number of the block, - 1
+	run   []byte  // the value that a command changes: see Space.openWrite
+	none  [8]byte // the value of a container that does not exist
+	views int     // number of views that have not been released
 
 	annexes annexes
 
@@ -165,6 +165,7 @@ func (m *containers) beginIn(v *types.Container, value []byte) {
 
 // end returns the new value of a container from begin. It is valid until the next begin.
 func (m *containers) end(v *types.Container) []byte {
+	m.st.ceilings.noteLength(v.Len())
 	m.run = v.Settle()
 	return m.run
 }

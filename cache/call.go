@@ -234,6 +234,8 @@ func (s *Space) run(c *Call) {
 	fault := ""
 	if verdict > Accepted {
 		fault = verdict.Fault(c)
+	} else if c.Cmd.Flags&DenyOOM != 0 && s.stores[0].ceilings.long.Load() && s.overfills(c) {
+		fault = s.stores[0].ceilings.elementsFault()
 	} else if s.record != nil {
 		fault = s.record.begin(s, c)
 	}

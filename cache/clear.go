@@ -64,7 +64,7 @@ func (st *store) newDict(sh *shard, db int) *dict {
 func (st *store) detach(d *dict) {
 	d.dropOrder()
 	d.home.dicts[d.db] = nil
-	d.shard, d.keys, d.expires, d.deadlines = nil, 0, 0, 0
+	d.shard, d.keys, d.expires, d.deadlines = nil, 0, 0, deadlineSum{}
 	st.cleared = append(st.cleared, cleared{dict: d})
 }
 

@@ -32,7 +32,7 @@ func (d *dict) setDeadline(pn, i uint32, at Millis) {
 	if at != 0 {
 		d.st.putDeadline(pn, i, at, firm)
 		d.expires++
-		d.deadlines += uint64(lasts(at))
+		d.deadlines.add(lasts(at))
 	}
 }
 
@@ -44,7 +44,7 @@ func (d *dict) clearDeadline(pn, i uint32) {
 		return
 	}
 	d.expires--
-	d.deadlines -= uint64(lasts(d.st.deadline(pn, i)))
+	d.deadlines.remove(lasts(d.st.deadline(pn, i)))
 	s.meta &^= metaDeadline
 	h := d.st.head(pn)
 	h.due--

@@ -30,15 +30,15 @@ type dict struct {
 	pages   int
 
 	keys      int
-	expires   int    // keys with a deadline
-	deadlines uint64 // sum of the deadlines, modulo 2^64
+	expires   int // keys with a deadline
+	deadlines deadlineSum
 	recentValues
 
 	order *keyorder.Index // for scans of scripts from a log; nil: there has been none
 }
 
 // maxDepth limits the directory to 2^26 entries of 4 bytes. Only if 124 keys agree in 26 bits of a keyed hash would
-// a page have to be split further. That does not happen by chance: even a full store has only 4 items with the same 26
+// a page have to be split further. That does not happen by chance: even a full store has only 32 items with the same 26
 // bits on average. An attacker needs billions of attempts to find such keys. The next key is then refused: see
 // Space.admits.
 const (

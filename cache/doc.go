@@ -52,7 +52,7 @@
 //   - Memory overhead is limited. Cells waste an eighth at most. If less than two thirds of the cells of a size are in
 //     use (seven eighths if maxmemory is set), their records are moved together. Empty pages and chunks are freed.
 //     [Stats] counts all memory.
-//   - An owner can address 32 GiB of records. 2 GiB before this limit, commands that need memory are refused.
+//   - An owner holds two billion keys and 1 TiB of records at least. No number overflows beyond that: see ceiling.go.
 //
 // # Cuts
 //

@@ -11,7 +11,8 @@ type Eviction struct {
 	LogFactor    int // for LeastFrequent: see access.go
 	DecayMinutes int // for LeastFrequent: see access.go; 0: the counters never decay
 
-	Dense bool // memory is limited: waste less of it on free cells, which costs more moves of records
+	Dense bool  // memory is limited: waste less of it on free cells, which costs more moves of records
+	Limit int64 // maxmemory, if Dense is set and it is known; the smaller it is, the fewer free cells the owners keep
 }
 
 // Order says which items are evicted first.
@@ -31,6 +32,7 @@ func (s *Space) SetEviction(e Eviction) {
 		st.eviction = e
 		st.lfu = e.Order == LeastFrequent
 		st.slabs.SetDense(e.Dense)
+		st.slabs.SetShare(int(e.Limit) / s.layout.Owners)
 	}
 }
 

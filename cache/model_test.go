@@ -521,7 +521,7 @@ func checkStore(t testing.TB, st *store) {
 // checkDict compares in loops with a plain if before each assertion, because an assertion takes a microsecond also if it holds.
 func checkDict(t testing.TB, d *dict, records map[ref]bool, blobs map[uint32]bool) {
 	st := d.st
-	keys, expires, pages, deepest, sum := 0, 0, 0, 0, uint64(0)
+	keys, expires, pages, deepest, sum := 0, 0, 0, 0, deadlineSum{}
 	if len(d.dir) > 0 {
 		require.Equal(t, len(d.dir), 1<<d.depth(), "length of the directory")
 	}
@@ -569,7 +569,7 @@ func checkDict(t testing.TB, d *dict, records map[ref]bool, blobs map[uint32]boo
 				due++
 				at := st.deadline(pn, i)
 				first = min(first, at)
-				sum += uint64(at)
+				sum.add(at)
 			}
 			collectBlobs(t, st, s, blobs)
 		}

@@ -26,7 +26,7 @@ func TestWritesAreRefusedBeforeNumbersRunOut(t *testing.T) {
 }
 
 func TestPoolReturnsArrays(t *testing.T) {
-	var p pool[page]
+	var p refPool
 	for n := range uint32(200) {
 		require.Equal(t, n, p.take())
 	}
@@ -45,4 +45,19 @@ func TestPoolReturnsArrays(t *testing.T) {
 	}
 	assert.Equal(t, 2, p.existing)
 	assert.Zero(t, testing.AllocsPerRun(100, func() { p.give(p.take()) }))
+}
+
+func TestPoolFindsTheLowestNumberAmongMany(t *testing.T) {
+	var p pool[byte, [8]struct{}]
+	for range 10_000 {
+		p.take()
+	}
+	free := []uint32{5, 4095, 4096, 8200, 8201, 8202, 8203, 8204, 8205, 8206, 8207}
+	for _, n := range free {
+		p.give(n)
+	}
+	assert.Equal(t, 8200/8+1, p.spare)
+	for _, n := range append(free, 10_000) {
+		assert.Equal(t, n, p.take())
+	}
 }

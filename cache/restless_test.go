@@ -2,6 +2,7 @@ package cache
 
 import (
 	"slices"
+	"unsafe"
 
 	"duva/cache/internal/slab"
 	"duva/cache/types"
@@ -64,9 +65,9 @@ func (r *Restless) Scramble() {
 		st.slabs.Scramble()
 		for i, old := range st.pages.arrays {
 			if old != nil {
-				moved := *old
-				st.pages.arrays[i] = &moved
-				clear(old[:])
+				pages := unsafe.Slice(old, len(st.pages.each))
+				st.pages.arrays[i] = &slices.Clone(pages)[0]
+				clear(pages)
 			}
 		}
 	}

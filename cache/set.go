@@ -479,6 +479,5 @@ func combineAndStore(s *Space, c *Call, f combination, startsGrown func(*Encodin
 		grown = grown || grownBy(s.encodings(k), m, member)
 		return true
 	})
-	s.replace(c, k, KindSet, &m.Container, grown)
-	c.Reply.Int(int64(m.Len()))
+	s.storeResult(c, k, KindSet, &m.Container, grown)
 }

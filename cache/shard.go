@@ -88,9 +88,11 @@ func newUnsplit(l Layout) *Keyspace {
 		panic("cache: " + err.Error())
 	}
 	k := &Keyspace{layout: l, stores: make([]*store, l.Owners), shards: make([]*shard, l.Shards)}
+	most := &ceilings{keys: mostKeys, elements: mostElements}
 	for owner := range k.stores {
 		owned := make([]*shard, l.Shards)
 		k.stores[owner] = newStore(&k.layout, owned)
+		k.stores[owner].ceilings = most
 		for s := owner; s < l.Shards; s += l.Owners {
 			k.shards[s] = newShard(k.stores[owner], s)
 			owned[s] = k.shards[s]

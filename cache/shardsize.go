@@ -6,7 +6,7 @@ import "unsafe"
 const sampledPages = 8
 
 // firstTableBytes is about the memory that the tables of an owner take for its first key.
-const firstTableBytes = 144 << 10
+const firstTableBytes = 24 << 10
 
 // ShardSize is the estimated memory of a shard, in bytes.
 type ShardSize struct {

@@ -496,6 +496,5 @@ func (r *sortedResult) append(member []byte, score float64) {
 
 // store replaces the value of the key, and replies with the number of members.
 func (r *sortedResult) store(c *Call) {
-	r.s.replace(c, r.k, KindSortedSet, &r.z.Container, r.grown)
-	c.Reply.Int(int64(r.z.Len()))
+	r.s.storeResult(c, r.k, KindSortedSet, &r.z.Container, r.grown)
 }

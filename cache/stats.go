@@ -38,17 +38,15 @@ type DatabaseStats struct {
 
 	ExpiringHashes int // hashes in which a field has a deadline
 
-	deadlines uint64 // sum of the deadlines, modulo 2^64
+	deadlines deadlineSum
 }
 
-// AverageTTL returns the mean time to live of the keys with a deadline. It is exact although the sum of the
-// deadlines overflows, because the overflow cancels out in the difference.
+// AverageTTL returns the mean time to live of the keys with a deadline.
 func (d *DatabaseStats) AverageTTL(now Millis) Millis {
 	if d.Expires == 0 {
 		return 0
 	}
-	left := int64(d.deadlines - uint64(d.Expires)*uint64(now))
-	return max(0, left/int64(d.Expires))
+	return max(0, d.deadlines.mean(d.Expires)-now)
 }
 
 // Stats collects the counters. Databases counts only the keys in the shards of the view. The cost grows with the number of
@@ -84,7 +82,7 @@ func (s *Space) Stats() Stats {
 			db.Keys += d.keys
 			db.Expires += d.expires
 			db.ExpiringHashes += d.expiringHashes
-			db.deadlines += d.deadlines
+			db.deadlines.addAll(d.deadlines)
 		}
 	}
 	t.Used = s.Used()
@@ -98,7 +96,7 @@ func (t *Stats) Add(o *Stats) {
 		t.Databases[i].Keys += db.Keys
 		t.Databases[i].Expires += db.Expires
 		t.Databases[i].ExpiringHashes += db.ExpiringHashes
-		t.Databases[i].deadlines += db.deadlines
+		t.Databases[i].deadlines.addAll(db.deadlines)
 	}
 	t.Hits += o.Hits
 	t.Misses += o.Misses

@@ -33,14 +33,14 @@ type store struct {
 	slabs      slab.Allocator
 	containers *containers
 	indexKey   [2]uint64 // see Space.SetIndexKey
-	pages      pool[page]
+	pages      pagePool
 	heads      []*[headBlock]head // by page number
 	minima     []*[headBlock]Millis
 	pageEnd    uint32 // all page numbers are below this one
-	deadlines  pool[deadlines]
+	deadlines  deadlinePool
 	firm       map[uint32]firmPlaces // by page; nil: no deadline has been firm
 
-	blobs     pool[blob]
+	blobs     blobPool
 	blobBytes int
 	dropped   uint64 // bytes of blobs and chunks that were left to the garbage collector
 
@@ -50,6 +50,7 @@ type store struct {
 	dirBytes int
 	maxDepth uint8 // maximum depth of a directory; tests lower it
 	deep     bool  // a directory has reached maxDepth
+	ceilings *ceilings
 
 	sweep    uint32 // page where Due continues
 	sweepNow Millis // the time of that sweep
@@ -119,8 +120,8 @@ type store struct {
 // ref is the position of a record.
 type ref = slab.Ref
 
-// headBlock is the number of heads and of minima in a block. A sweep reads the minima in blocks of 8 KiB.
-const headBlock = 1024
+// headBlock is the number of heads and of minima in a block. A sweep reads the minima in blocks of 1 KiB.
+const headBlock = 128
 
 const (
 	recordHeader = 8
@@ -166,10 +167,10 @@ func (st *store) reset() {
 	st.dropped += uint64(st.bytes() - st.tableBytes())
 	st.slabs.Reset()
 	st.containers, st.streamCall = newContainers(st), nil
-	st.pages = pool[page]{}
+	st.pages = pagePool{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
-	st.deadlines, st.firm, st.fieldMinima = pool[deadlines]{}, nil, nil
-	st.blobs, st.blobBytes = pool[blob]{}, 0
+	st.deadlines, st.firm, st.fieldMinima = deadlinePool{}, nil, nil
+	st.blobs, st.blobBytes = blobPool{}, 0
 	st.dirBytes = 0
 	st.sweep, st.sampled = 0, 0
 	for _, d := range st.dicts {

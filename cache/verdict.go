@@ -89,7 +89,7 @@ func (s *Space) lasting(c *Call) bool {
 }
 
 // Judge decides whether there is memory for a call. There are three reasons to refuse it: SetRefusing is in force for an
-// owner of the keys, such an owner has almost used up its 32 GiB of addressable records, or there is no room for one of
+// owner of the keys, such an owner has reached a ceiling (see ceiling.go), or there is no room for one of
 // the keys in its page. Judge also gives the verdicts Lasting and NoReplicas.
 func (s *Space) Judge(c *Call) Verdict {
 	if s.fences(c) {
@@ -104,7 +104,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	}
 	for i := range c.Keys {
 		switch st := s.store(&c.Keys[i]); {
-		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.slabs.Exhausted() || st.annexed().exhausted > 0):
+		case needs && (st.refusing && c.Marks&Unlimited == 0 || st.atCeiling()):
 			return NoMemory
 		case st.deep && !s.admits(c.DB, &c.Keys[i], len(c.Keys)):
 			return Crowded

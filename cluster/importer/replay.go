@@ -39,7 +39,7 @@ const beforeDeadlines cache.Millis = 1
 
 // NewReplay returns a Replay with an empty keyspace. hashKey is random.
 func NewReplay(databases int, hashKey [2]uint64, now cache.Millis) *Replay {
-	const shards = 16 // each owner holds up to 32 GiB
+	const shards = 16 // each owner holds two billion keys
 	space := cache.NewKeyspace(cache.Layout{Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey}).All()
 	return &Replay{table: cache.NewTable(cache.Commands), space: space, libraries: map[string][]byte{}, now: now}
 }
