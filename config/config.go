@@ -382,9 +382,15 @@ func (c *Config) KeepShards(first int) {
 // maxShards is the largest value of the setting shards.
 const maxShards = 256
 
+// bytesPerCore is the least maxmemory for the two shards of a core, whose first tables take a tenth of it.
+const bytesPerCore = 512 << 10
+
 // AsAlone replaces the default of shards by a number that suits a server without a cluster: shard actors run best if each
-// has the same number of shards, and there are two of them for each core.
+// has the same number of shards, and there are two of them for each core. A small maxmemory gets fewer.
 func (c *Config) AsAlone(cores int) {
+	if c.MaxMemory > 0 {
+		cores = int(min(int64(cores), c.MaxMemory/bytesPerCore))
+	}
 	if !c.givenShards {
 		c.Shards = min(max(16, 2*cores), maxShards)
 	}

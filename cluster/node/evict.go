@@ -61,7 +61,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 func evictionOf(cfg *config.Config) cache.Eviction {
 	e := cache.Eviction{
 		Samples: cfg.MaxMemorySamples, LogFactor: cfg.LFULogFactor, DecayMinutes: cfg.LFUDecayTime,
-		Dense: cfg.MaxMemory != 0,
+		Dense: cfg.MaxMemory != 0, Limit: cfg.MaxMemory,
 	}
 	switch cfg.MaxMemoryPolicy {
 	case config.AllKeysLFU, config.VolatileLFU:

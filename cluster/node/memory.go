@@ -44,6 +44,7 @@ func (m *memory) accountOf(stranger bool) *atomic.Int64 {
 // round.
 type usage struct {
 	bytes   atomic.Int64  // shardActor.used
+	ceiling atomic.Int64  // the value of bytes at which cache.Space.Headroom ends; 0: no ceiling is near
 	changes atomic.Uint64 // cache.Space.Changes
 	cold    atomic.Uint64 // the cache.Coldness of its keys, if the node stands alone
 	victim  atomic.Bool   // shardActor.evictable
@@ -51,7 +52,7 @@ type usage struct {
 	crowded atomic.Bool   // shardActor.crowded
 	asked   atomic.Bool   // a relief message is in the actor's mailbox
 	held    int64         // cache.Space.Held; only the actor uses it
-	_       [16]byte      // fills a cache line, so that actors do not slow each other down
+	_       [8]byte       // fills a cache line, so that actors do not slow each other down
 }
 
 // changes returns the number of changes to the keyspace, as of each shard actor's last usage.
@@ -87,8 +88,25 @@ func (m *memory) ofStrangers() int64 { return m.strangers.Load() + m.smallStrang
 
 // counted returns the memory that is compared with maxmemory. Clients count for at most half of maxmemory. Without this
 // bound, a few subscribers that do not read their messages would cause the eviction of all keys.
+//
+// If an actor has less room below a ceiling of the cache than the node has below maxmemory, the difference counts too.
+// So the node evicts or refuses at a ceiling as it does at maxmemory.
 func (m *memory) counted(maxMemory int64) int64 {
-	return m.ofOwners() + m.unsent.Load() + m.countedClients(maxMemory) + m.countedLogs(maxMemory) + m.countedSpare()
+	_, room := m.balance(maxMemory)
+	return maxMemory - room
+}
+
+// balance returns the memory in use that counts, and the room below maxmemory and all ceilings, which may be negative.
+func (m *memory) balance(maxMemory int64) (used, room int64) {
+	used, room = m.unsent.Load()+m.countedClients(maxMemory)+m.countedLogs(maxMemory)+m.countedSpare(), maxMemory
+	for i := range m.owners {
+		bytes, ceiling := m.owners[i].bytes.Load(), m.owners[i].ceiling.Load()
+		used += bytes
+		if ceiling != 0 {
+			room = min(room, ceiling-bytes)
+		}
+	}
+	return used, min(room, maxMemory-used)
 }
 
 // shardBytes is a little more than the memory that a shard keeps for its table when all its keys have been evicted.
@@ -153,6 +171,11 @@ func (a *shardActor) used() int64 { return int64(a.space.Used() + a.tracked.Byte
 func (a *shardActor) publishUsage() {
 	u := &a.node.memory.owners[a.owner]
 	u.bytes.Store(a.used())
+	if room, near := a.space.Headroom(); near {
+		u.ceiling.Store(u.bytes.Load() + room)
+	} else if u.ceiling.Load() != 0 {
+		u.ceiling.Store(0)
+	}
 	a.publishHeld()
 	u.changes.Store(a.space.Changes())
 	if d := a.space.Dropped(); d != a.dropped {

@@ -163,9 +163,10 @@ func (q *quotaActor) report(now time.Duration) {
 		}
 	}
 	if r.Limit != 0 {
-		used, quotas := n.memory.counted(r.Limit), make([]int64, len(needs))
-		r.Free = r.Limit - used
-		r.Floor = quota.Divide(r.Limit, used, needs, quotas)
+		used, room := n.memory.balance(r.Limit)
+		quotas := make([]int64, len(needs))
+		r.Free = room
+		r.Floor = quota.Divide(used+room, used, needs, quotas)
 		for i, bytes := range quotas {
 			if n.memory.freeing() { // memory is about to be free without any eviction
 				bytes = max(0, bytes)

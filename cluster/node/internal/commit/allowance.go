@@ -56,6 +56,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	w, under := &p.allowance, p.opened
 	if room == quota.Unlimited {
 		*w = allowance{}
+		p.Terms.Full = p.executor.space.AtCeiling()
 		return
 	}
 	if w.starved = false; !p.CanPropose() {
@@ -88,7 +89,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 {
 		w.reach = 0
 	}
-	p.Terms.Full = w.reach <= 0 && w.bytes <= 0
+	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
 }
 
 // Freeing returns the bytes of the evictions in the entry that is being applied. The memory shows some of them already.
