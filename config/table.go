@@ -154,7 +154,8 @@ var Settings = []Setting{
 			"a single one while that is enough; use fewer if the clients run on the same cores",
 		field: func(c *Config) any { return &c.Threads }},
 	{Name: "shards", Group: "Keyspace", Kind: Number, Default: "12", Min: 1, Max: maxShards,
-		Effect: "number of parts of the key space; a cluster begins with this number, and has more after splits; the default of a standalone server is 16, or two for each core if that is more, " +
+		Effect: "number of parts of the key space; a cluster begins with this number, and has more after splits; " +
+			"the default of a standalone server is 16, or two for each core if that is more, " +
 			"up to four for each MB of maxmemory",
 		field: func(c *Config) any { return &c.Shards }},
 	{Name: "hz", Group: "Keyspace", Kind: Number, Default: "10", Min: 1, Max: 500, Runtime: true,
