@@ -30,7 +30,7 @@ const (
 	// 268 million small records. Space.Judge refuses the next commands.
 	reserveChunks = 1 << 18
 
-	spareChunks = 4        // empty chunks with the size of so many large ones are kept for reuse
+	spareChunks = 4        // large empty chunks that are kept for reuse, 1 MiB at most
 	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
 )
 
@@ -373,6 +373,9 @@ func (s *Allocator) empty(number int32) {
 		s.unlist(k, number)
 	}
 	if size > s.Full/2 || c.cells == maxCells {
+		if len(s.spare) == spareChunks {
+			s.LimitSpare(s.spareBytes - len(s.spare[0])) // perhaps no class can use the oldest one
+		}
 		s.spareBytes += size
 		s.spare = append(s.spare, s.memory[number].bytes())
 		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))

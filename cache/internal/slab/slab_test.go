@@ -193,6 +193,7 @@ func checkSlabs(t testing.TB, s *Allocator, records map[Ref]bool) {
 		require.GreaterOrEqual(t, len(m), min(s.Full/2+1, maxCells*minCell))
 	}
 	require.Equal(t, allocated, s.spareBytes)
+	require.LessOrEqual(t, len(s.spare), spareChunks)
 	require.LessOrEqual(t, s.spareBytes, spareChunks*s.Full)
 	var bytes, cells, live [classCount * (1 + fittedEach)]int
 	for number, e := range s.memory {
