@@ -38,6 +38,9 @@ func (l *Log) excess() int64 { return l.Bytes() - l.aim()/4*3 }
 // and Wanted names the group again at the next call.
 func (l *Log) Wanted(all []Group) []Group {
 	old := l.segments[max(1, len(l.segments)/4)-1].number
+	if l.usesBonus() { // the log keeps no entries for peers at the price of earlier snapshots
+		old = l.segments[0].number
+	}
 	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.aim()/2
 	again := (room.Full || room.Long || room.Short) && l.written == l.wanted
 	l.wanted = l.written

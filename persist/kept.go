@@ -171,7 +171,7 @@ func (l *Log) keptCrowd(limit int64) bool {
 	if limit > 0 {
 		free = min(free, limit-l.Bytes()-s.all-kept)
 	}
-	needed := s.largest + max(0, l.aim()/2*3-l.Bytes()) + 2*l.segmentBytes()
+	needed := s.largest + max(0, min(l.aim()/2*3, l.limit())-l.Bytes()) + 2*l.segmentBytes()
 	return l.cramped() || free < max(kept, needed)
 }
 

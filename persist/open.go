@@ -55,7 +55,7 @@ func Open(disk vfs.Disk, opt Options) (*Log, *Report, error) {
 // openLog is one attempt of Open. cramped means that the disk is full.
 func openLog(disk vfs.Disk, opt Options, cramped bool) (*Log, *Report, error) {
 	l := &Log{disk: disk, opt: opt, rand: rand.New(rand.NewPCG(opt.Seed, 0x10651)), replicas: map[Group]*replica{},
-		buf: make([]byte, flushHeader, blockBytes), space: space{unlimited, unlimited, leanBytes}}
+		buf: make([]byte, flushHeader, blockBytes), space: space{unlimited, unlimited, leanBytes, 0}}
 	rep := &Report{}
 	if opt.New == (Identity{}) {
 		if err := Exists(disk); err != nil {

@@ -15,7 +15,8 @@ import (
 //	                                           0         3/8                       3/4
 //
 // The snapshots usually grow by no more than the entries that they replace. Writes of clients wait when the segments reach their
-// limit, and the spare part is for entries that were under way by then, and for deletions.
+// limit, and the spare part is for entries that were under way by then, and for deletions. The snapshots of a full
+// cache cannot grow, so its segments get up to 7/8: see bonus.
 
 const (
 	leanBytes    = 64 << 20  // length at which the log aims if there is no data, unless Options.MaxBytes is less
@@ -32,6 +33,7 @@ type space struct {
 	total    int64 // the most that segments and snapshots may take together
 	segments int64 // the most that the disk can hold in segments, beside the present snapshot files and the spare for further ones
 	lean     int64 // see Log.lean
+	capacity int64 // see Options.Capacity
 }
 
 // Room says which entries the owner of a log should append. Votes and the records of snapshots are always welcome.
@@ -39,6 +41,8 @@ type Room struct {
 	Long  bool // the log is much longer than the data needs: writes should wait while snapshots shorten it
 	Short bool // the log has reached the limit that the disk sets: writes must wait for snapshots, and fail if those do not help
 	Full  bool // snapshots cannot help, because the data is too large for the disk, or the disk has refused a segment: writes must fail
+
+	Urgent bool // the log nears its limit or has reached its Budget: no snapshot may be put off
 
 	Entries int64 // bytes that the disk can still take in entries; one that deletes keys is welcome even if the disk is Full
 	Follow  int64 // the same with a part of the reserve, for short entries of a leader that has a little more room
@@ -54,7 +58,8 @@ func (l *Log) Room() Room {
 	}
 	r := Room{Long: live >= l.aim()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
 		Entries: max(0, writable-l.reserve()), Follow: max(0, writable-l.reserve()/8*5), Last: max(0, writable-l.reserve()/8)}
-	if l.fits() && live >= usable/2 {
+	r.Urgent = r.Full || live >= min(l.limit()/6*5, l.Budget())
+	if l.fits() && live >= usable/2+l.bonus()/8*7 {
 		r.Entries = 0
 	}
 	return r
@@ -70,7 +75,10 @@ func (l *Log) Measure(limit int64) {
 }
 
 func (l *Log) measure(limit int64) {
-	l.space, l.measured = space{unlimited, unlimited, leanBytes}, l.written
+	l.space, l.measured = space{total: unlimited, segments: unlimited, lean: leanBytes}, l.written
+	if l.opt.Capacity != nil {
+		l.space.capacity = l.opt.Capacity()
+	}
 	if limit > 0 {
 		l.space.total = min(limit, unlimited)
 	}
@@ -83,7 +91,7 @@ func (l *Log) measure(limit int64) {
 		segments, snapshots = l.sizeOfDir("log"), l.sizeOfDir("snap")
 	}
 	total := min(l.space.total, free+segments+snapshots)
-	l.space = space{total, segments + max(0, free-l.spare()), l.lean(total)}
+	l.space = space{total, segments + max(0, free-l.spare()), l.lean(total), l.space.capacity}
 	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
 		p.shorten(p.size - l.spare()) // after FLUSHALL, the snapshots need a few blocks
 	}
@@ -92,11 +100,11 @@ func (l *Log) measure(limit int64) {
 // lean returns the part of the aim that does not depend on the data. With little data, a log of leanBytes fills within seconds, and its
 // snapshots take a fifth of the processor time. So on a large disk the log also uses the room that the data may need later.
 func (l *Log) lean(total int64) int64 {
-	if l.opt.Capacity == nil {
+	if l.opt.Capacity == nil || l.opt.Short {
 		return leanBytes
 	}
 	bytes := min(roomyBytes, total/roomyPart)
-	if capacity := l.opt.Capacity(); capacity > 0 {
+	if capacity := l.space.capacity; capacity > 0 {
 		bytes = min(bytes, leanBytes+2*min(capacity-l.snapshots().all, roomyBytes))
 	}
 	return max(bytes, leanBytes)
@@ -143,7 +151,23 @@ func (l *Log) usable() int64 {
 }
 
 // limit returns the greatest length of the log that leaves room for the snapshots that shorten it.
-func (l *Log) limit() int64 { return l.usable() / 8 * 3 }
+func (l *Log) limit() int64 { return l.share() + l.bonus() }
+
+// share returns the part of the limit that holds however the data grows.
+func (l *Log) share() int64 { return l.usable() / 8 * 3 }
+
+// bonus returns the room that the snapshots cannot need, because the data is near its capacity. With only its share, a
+// full cache on a disk of three times its size would write all keys again whenever a fifth of them has changed.
+func (l *Log) bonus() int64 {
+	growth := l.space.capacity - l.snapshots().all
+	if l.space.capacity == 0 || growth < 0 || !l.fits() {
+		return 0
+	}
+	return max(0, l.usable()/2-growth-2*min(l.opt.SegmentBytes, leastSegment))
+}
+
+// usesBonus reports whether this is the log of a full cache, on a disk whose share would be too short for it.
+func (l *Log) usesBonus() bool { return l.aim() > l.aimWith(0) }
 
 // least returns the shortest log with which a node can work. With less, it would do little else than write snapshots.
 func (l *Log) least() int64 {
@@ -151,27 +175,29 @@ func (l *Log) least() int64 {
 }
 
 // fits reports whether the disk has room for the data and a log.
-func (l *Log) fits() bool { return l.limit() >= l.least() }
+func (l *Log) fits() bool { return l.share() >= l.least() }
 
 // FitsCopies reports whether the disk would still have room for a log with further copies of its largest snapshots.
 func (l *Log) FitsCopies(n int64) bool {
 	s := l.snapshots()
-	return l.limit()-min(s.all, n*s.largest)/8*3 >= l.least()
+	return l.share()-min(s.all, n*s.largest)/8*3 >= l.least()
 }
 
 // aim returns the length that the log should not exceed. If the disk has room, the snapshots, the one that is being written and the
 // log then take three times the data and the result of lean.
-func (l *Log) aim() int64 {
+func (l *Log) aim() int64 { return l.aimWith(l.bonus()) }
+
+func (l *Log) aimWith(bonus int64) int64 {
 	s := l.snapshots()
-	return min(min(l.opt.MaxBytes, l.space.lean)+2*s.all-s.largest, max(l.limit(), l.least())/3*2)
+	return min(min(l.opt.MaxBytes, l.space.lean)+2*s.all-s.largest, max(l.share(), l.least())/3*2+bonus)
 }
 
 // Together returns the number of bytes that snapshots may have which are written at the same time. A single one may be larger.
-func (l *Log) Together() int64 { return min(l.aim(), leanBytes) / 8 }
+func (l *Log) Together() int64 { return min(l.aimWith(0), leanBytes) / 8 }
 
 // segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of them.
 func (l *Log) segmentBytes() int64 {
-	return min(l.opt.SegmentBytes, max(l.aim()/8, leastSegment)) &^ (blockBytes - 1)
+	return min(l.opt.SegmentBytes, max(l.aimWith(0)/8, leastSegment)) &^ (blockBytes - 1)
 }
 
 // spare returns the space that stays free for the snapshots of empty shards.

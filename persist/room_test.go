@@ -21,6 +21,7 @@ type owner struct {
 	dataBytes int64 // of each group
 	limit     int64
 	peak      int64 // of the space in use
+	snapshots int64 // taken so far
 }
 
 func newOwner(t *testing.T, groups int, dataBytes, capacity int64) *owner {
@@ -58,6 +59,7 @@ func (o *owner) keepHouse() {
 		require.NoError(o.t, err)
 		require.NoError(o.t, errors.Join(file.Allocate(o.dataBytes), file.Close()), "a snapshot must find room")
 		s.Snap.Bytes, o.peak = uint64(o.dataBytes), max(o.peak, o.disk.Used())
+		o.snapshots++
 		flush(o.t, o.log, s)
 		require.NoError(o.t, o.log.Sweep(g))
 	}
@@ -89,6 +91,36 @@ func TestTheLogFollowsTheDataAndTheDisk(t *testing.T) { // raft:D9
 			assert.LessOrEqual(t, o.peak, tt.bound)
 		})
 	}
+}
+
+func TestAFullCacheWritesEachByteAtMostFourTimes(t *testing.T) {
+	simtest.Slow(t)
+	const capacity, set = 4 << 20, 24 << 20
+	for _, tt := range []struct{ groups, percent int64 }{{1, 95}, {1, 70}, {4, 95}} {
+		o := newOwner(t, int(tt.groups), capacity*tt.percent/100/tt.groups, 3*capacity+256<<10)
+		o.log.opt.Capacity = func() int64 { return capacity }
+		o.log.opt.SegmentBytes = 32 * blockBytes // the entries fill shorter ones badly
+		require.False(t, o.write(capacity), "%+v", tt)
+		o.snapshots = 0
+		require.False(t, o.write(set), "%+v", tt)
+		const zerosAndEntries = 2
+		assert.LessOrEqual(t, zerosAndEntries+float64(o.snapshots*o.dataBytes)/set, 4.0, "%+v", tt)
+		o.dataBytes = capacity / tt.groups
+		assert.False(t, o.write(2*capacity), "the data may still grow to its capacity: %+v", tt)
+	}
+}
+
+func TestAFullCacheWithLongFlushesWritesNoZeros(t *testing.T) {
+	const capacity = 1 << 20
+	o := newOwner(t, 1, capacity, 3*capacity+256<<10)
+	o.log.opt.Capacity = func() int64 { return capacity }
+	require.False(t, o.write(capacity))
+	assert.True(t, o.log.segment().sparse)
+	for range 60 {
+		flush(t, o.log, o.groups[0].add("short"))
+		o.keepHouse()
+	}
+	assert.False(t, o.log.segment().sparse)
 }
 
 func TestDeletingDataEndsAFullDisk(t *testing.T) { // raft:D9

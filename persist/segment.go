@@ -59,6 +59,7 @@ type segment struct {
 	end    int64 // offset of the next flush
 	salt   uint32
 	file   vfs.File // nil until first used, then open until the segment is deleted
+	sparse bool     // its space is only reserved, even if it is padded: see skipsZeros
 	blank  bool     // a scan found only zeros after the header
 	packed bool
 }
@@ -132,6 +133,8 @@ type Preparation struct {
 	size int64
 	seg  *segment // nil before Run if the segment is new
 	err  error
+
+	sparse bool // of a new segment
 }
 
 // Run creates the segment, or makes it longer.
@@ -145,7 +148,7 @@ func (p *Preparation) Run() {
 
 // grow makes a prepared segment longer. If the disk has room for only a part, grow leaves that room to others.
 func (s *segment) grow(size int64) error {
-	err := lengthen(s.file, size, s.packed)
+	err := lengthen(s.file, size, s.packed || s.sparse)
 	if err == nil {
 		s.size = size
 	} else if errors.Is(err, vfs.ErrNoSpace) {
@@ -161,7 +164,7 @@ func (p *Preparation) make() (*segment, error) {
 	}
 	_, err = f.WriteAt(p.head.encode(), 0)
 	if err == nil {
-		err = lengthen(f, p.size, p.head.packed)
+		err = lengthen(f, p.size, p.head.packed || p.sparse)
 	}
 	if err == nil {
 		err = p.disk.SyncDir("log")
@@ -171,12 +174,13 @@ func (p *Preparation) make() (*segment, error) {
 		p.disk.Remove(segmentName(p.head.number)) // frees the space at once; the next start would also delete it
 		return nil, err
 	}
-	return &segment{number: p.head.number, size: p.size, end: blockBytes, salt: p.head.salt, file: f, packed: p.head.packed}, nil
+	return &segment{number: p.head.number, size: p.size, end: blockBytes, salt: p.head.salt, file: f, packed: p.head.packed,
+		sparse: p.sparse}, nil
 }
 
-func lengthen(f vfs.File, size int64, packed bool) error {
+func lengthen(f vfs.File, size int64, sparse bool) error {
 	extend := vfs.File.Allocate
-	if packed {
+	if sparse {
 		extend = vfs.Reserve
 	}
 	if err := extend(f, size); err != nil {
@@ -258,9 +262,15 @@ const preparedParts = 32
 
 func (l *Log) preparation(size int64) *Preparation {
 	l.numbered++
-	return &Preparation{disk: l.disk, size: min(size, maxSegment),
+	return &Preparation{disk: l.disk, size: min(size, maxSegment), sparse: l.skipsZeros(),
 		head: segmentHead{salt: l.rand.Uint32() | 1, id: l.super.id, number: l.numbered, life: l.super.life, packed: l.packs()}}
 }
+
+// longFlush is the mean length of flushes from which the zeros are more bytes than the metadata that they save.
+const longFlush = 2 * blockBytes
+
+// skipsZeros reports whether a new segment is not filled with zeros, because snapshots keep the disk busy already.
+func (l *Log) skipsZeros() bool { return l.usesBonus() && l.meanFlush >= longFlush }
 
 // packs reports whether a new segment is packed. A start that follows a weak policy may have to write many short flushes again, which
 // would take too much room if they were padded.
