@@ -113,6 +113,8 @@ type MemberStatus struct {
 	Doubt  DoubtKind
 	Caught bool // it keeps up with the log, so a learner may be promoted
 	Heard  Time // when the leader sent the newest round that the member has answered; 0: it has answered none
+
+	Filling bool // it catches up from a snapshot, and would have to begin again with another leader
 }
 
 // Members appends the status of all members in force to dst. Only a leader knows more than the membership of others.
@@ -123,6 +125,7 @@ func (m *Machine) Members(dst []MemberStatus) []MemberStatus {
 			s.Match, s.Caught, s.Heard, s.Doubt = m.disk.durable, true, m.now, m.doubt.Kind
 		} else if p := m.peer(v.Replica); m.role == Leader && p != nil {
 			s.Match, s.Lost, s.Doubt, s.Caught, s.Heard = p.match, p.lost, p.doubt, m.keepsUp(p.id), p.roundSent
+			s.Filling = m.fills(p)
 		}
 		dst = append(dst, s)
 	}

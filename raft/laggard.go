@@ -54,5 +54,6 @@ func (m *Machine) advances(p *peer) bool {
 	return present && !p.down && (m.now <= p.fed+progressWithin || m.loadsStream(p))
 }
 
-// loadsStream reports whether a peer installs a stream. Nothing else makes a replica without a disk unfit.
+// loadsStream reports whether a peer installs a stream, or applies the entries that have arrived meanwhile. Nothing
+// else makes a replica without a disk unfit.
 func (m *Machine) loadsStream(p *peer) bool { return m.cfg.Volatile && p.unfit }

@@ -18,7 +18,7 @@ type leadership struct {
 	catchUpAt Time // when the spares get what is withheld from them; 0: nothing is
 	caughtUp  Time // when they last did
 
-	offerAt Time // while the disk is full: when the leader next offers the leadership to another voter
+	offerAt Time // on a full disk or in a replay: when the leader next offers the leadership to another voter
 	noLease bool // TimeoutNow was sent in this term: another leader may be elected at any moment
 
 	compareAt Time // when to ask for the missing digests again; 0: no comparison is under way
@@ -65,7 +65,7 @@ func (m *Machine) wakeLeader() {
 		m.resign()
 	case m.odd:
 		m.leadWhileOdd()
-	case m.disk.full && m.now >= m.lead.offerAt && m.settled() && !m.transfer.active:
+	case (m.disk.full || m.replay.slow) && m.now >= m.lead.offerAt && m.settled() && !m.transfer.active:
 		m.offer()
 	}
 	if m.role == Leader && m.lead.catchUpAt != 0 && m.now >= m.lead.catchUpAt {

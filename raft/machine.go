@@ -56,6 +56,7 @@ type replica struct {
 	doubt   Doubt
 	snap    snapshots
 	heal    healing
+	replay  replay
 
 	comparison  comparison
 	odd         bool // see View.Odd
@@ -205,6 +206,7 @@ func (m *Machine) emit() {
 		m.countVotes()
 	}
 	m.advanceCommit()
+	m.followReplay()
 	m.leaveIfRemoved()
 	m.watchTransfer()
 	m.sealWhenComplete()
@@ -283,7 +285,7 @@ func (m *Machine) View() View {
 		Version: m.config().Version, Committed: m.settledConfig().Version, Doubt: m.doubt.Kind,
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
 		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
-		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed,
+		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed, Loading: m.loading(),
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner
@@ -334,7 +336,7 @@ const leavesFor = 1000 * Millisecond
 // spread further on a slow disk.
 func (m *Machine) resetElection() {
 	m.electionAt = m.now + m.cfg.ElectionMin
-	if (m.now < m.leaves || m.disk.full || m.odd) && !m.alone() {
+	if (m.now < m.leaves || m.disk.full || m.odd || m.replay.slow) && !m.alone() {
 		m.electionAt += m.cfg.ElectionMax
 	}
 	if span := max(m.cfg.ElectionMax-m.cfg.ElectionMin, 4*m.voteTook); span > 0 {

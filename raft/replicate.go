@@ -51,6 +51,8 @@ type peer struct {
 	acked uint32   // chunks below this one are stored there
 	rests bool     // the file could not be read: send nothing before the next probe
 
+	restored bool // it has got a snapshot, and has not caught up since
+
 	told Index // the last commit index that Options.Announce or an Append has sent
 	lag  lagging
 
@@ -340,6 +342,7 @@ func (m *Machine) noteProgress(p *peer) {
 	late := m.now-p.goalAt > m.cfg.ElectionMax
 	if p.match >= p.goal {
 		p.caught = !late
+		p.restored = p.restored && late
 		p.goal, p.goalAt = m.log.last, m.now
 	} else if late {
 		p.caught = false

@@ -137,6 +137,10 @@ func (m *Machine) feedFile(p *peer) {
 			m.orderCut()
 			return
 		}
+		if m.snap.taking { // the new file would replace this one during the transfer
+			return
+		}
+		p.fed = m.now
 		p.file = m.snap.file
 		p.chunk = 0
 		p.acked = 0
@@ -159,6 +163,7 @@ func (m *Machine) sendWithChunks(p *peer, chunk uint32) {
 
 // resumeAfter ends the transfer of a snapshot, and returns to sending entries.
 func (p *peer) resumeAfter(match Index) {
+	p.restored = p.file != nil
 	p.state, p.file, p.next = probing, nil, match+1
 	p.rebuild = rebuild{}
 	p.rewind()
@@ -233,6 +238,7 @@ func (m *Machine) install() {
 	m.keepFile(*ref)
 	m.snap.taking, m.snap.grown, m.snap.installing = false, 0, true
 	m.snap.shed = 0
+	m.replay = replay{}
 	m.odd, m.asksRebuild, m.comparison.own = false, false, testimony{}
 	m.out.Snap = append(m.out.Snap, SnapOrder{Kind: SnapInstall, Ref: *ref, After: m.disk.seq})
 }

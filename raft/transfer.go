@@ -91,8 +91,8 @@ func (m *Machine) handOver() {
 // offerPause is the pause of a leader with a full disk after no voter has taken over: their disks may be full, too.
 const offerPause = 1000 * Millisecond
 
-// offer transfers the leadership because the disk is full. It tries one voter after the other, because some may have
-// a full disk, too, lag behind, or have just died.
+// offer transfers the leadership because the disk is full, or the log is not applied yet. It tries one voter after the
+// other, because some may have a full disk, too, lag behind, or have just died.
 func (m *Machine) offer() {
 	best := m.furthest()
 	if best == nil {

@@ -161,6 +161,7 @@ type View struct {
 	Cramped    bool // the leader lacks a majority because of full disks, on which only commands that make room can be committed for long
 	Settled    bool // a leader that has committed an entry of its term: it may answer reads and change the members
 	Installing bool // the state machine is loading a snapshot
+	Loading    bool // the same, or it has yet to catch up with the log after a start or a snapshot
 	Taking     bool // a snapshot of this replica is being written
 	Sealed     bool // the log has a seal, which need not be committed
 	Leans      bool // the replica is a child that still needs the state or the files of its parent

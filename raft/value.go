@@ -44,6 +44,8 @@ func (m *Machine) Hash() uint64 {
 	h.snapshots(&m.snap)
 	h.comparison(&m.comparison)
 	h.flags(m.odd, m.asksRebuild)
+	h.add(uint64(m.replay.goal), uint64(m.replay.began))
+	h.flags(m.replay.confirmed, m.replay.slow, m.replay.done)
 	return uint64(h)
 }
 
@@ -154,7 +156,7 @@ func (h *digest) peer(p *peer) {
 	h.add(p.room)
 	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit, p.again, p.full)
 	h.add(uint64(p.lag.fed), uint64(p.lag.told), uint64(p.lag.asked), uint64(p.lag.round), uint64(p.lag.late), uint64(p.lag.waited))
-	h.flags(p.lag.spare, p.down)
+	h.flags(p.lag.spare, p.down, p.restored)
 	h.file(p.file)
 	h.testimony(&p.testimony)
 	h.add(uint64(p.rebuild.asked), uint64(p.rebuild.index), uint64(p.rebuild.holdUntil))

@@ -61,8 +61,10 @@ func (m *Machine) mayCampaign() bool {
 }
 
 // unfit reports whether this replica could not lead now, although it may vote: it has not loaded its snapshot yet, or its
-// disk is full or does not write, or it is odd.
-func (m *Machine) unfit() bool { return m.snap.installing || m.disk.full || m.stalled() || m.odd }
+// disk is full or does not write, or it is odd, or it replays its log.
+func (m *Machine) unfit() bool {
+	return m.snap.installing || m.disk.full || m.stalled() || m.odd || m.replay.slow
+}
 
 // sticky reports whether a leader was active so recently that this replica must refuse votes for others (Raft, section
 // 4.2.3). A replica that has just started refuses them for as long, because it may have forgotten a leader's message. A
