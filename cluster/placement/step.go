@@ -114,7 +114,7 @@ type Step struct {
 //     promoted first: a group of two in memory would lose all keys with one more node.
 //  5. Promote a wanted learner that has caught up, if the number of voters is odd then or after the next step.
 //  6. Remove a voter that is not wanted, once all wanted ones vote. If it leads, transfer the leadership first.
-//  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no learner is being filled.
+//  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no member is being filled.
 //     On busy machines, whose pauses cause elections, this takes twice as long, and half a minute if they are overloaded.
 //
 // No step leaves the group without a majority of voters that are alive and have caught up. For rule 6 they must have answered since
@@ -264,7 +264,7 @@ func removeVoter(g *Group, chosen func(*Member) bool) (Step, bool) {
 }
 
 func preferred(g *Group) (Step, bool) {
-	if g.filling() {
+	if g.filling() || slices.ContainsFunc(g.Members, func(m Member) bool { return m.Filling && g.alive(&m) }) {
 		return Step{}, false
 	}
 	for _, w := range g.Want {

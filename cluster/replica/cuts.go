@@ -10,6 +10,9 @@ import (
 
 // The log asks for the snapshots of all groups at about the same time. The driver takes them in turn, because each needs space on the
 // disk beside the one that it replaces, and buffers in memory.
+//
+// A leader that fills a peer puts its snapshot off, and the log grows meanwhile. When persist.Room.Urgent ends that,
+// the peer begins again with the new file.
 
 // cutsAtOnce is the greatest number of small snapshots that are taken at the same time for the log.
 const cutsAtOnce = 3
@@ -92,9 +95,8 @@ func (q *cutQueue) add(m *wishes) {
 	}
 }
 
-// hasRoom reports whether the first group that waits may begin.
-func (q *cutQueue) hasRoom() bool {
-	bytes := q.waiting[0].bytes
+// hasRoom reports whether a snapshot of this size may begin.
+func (q *cutQueue) hasRoom(bytes int64) bool {
 	for _, w := range q.running {
 		bytes += w.bytes
 	}
@@ -108,9 +110,17 @@ func (d *driver) beginCuts() {
 		return
 	}
 	q.running = slices.DeleteFunc(q.running, func(w wish) bool { return !w.group.view.Taking })
-	for len(q.waiting) > 0 && q.hasRoom() {
-		w := q.waiting[0]
-		q.waiting = slices.Delete(q.waiting, 0, 1)
+	putOff := 0 // so many at the head of the queue
+	for putOff < len(q.waiting) {
+		w := q.waiting[putOff]
+		if !d.room.urgent && w.group.m.Fills() {
+			putOff++
+			continue
+		}
+		if !q.hasRoom(w.bytes) {
+			break
+		}
+		q.waiting = slices.Delete(q.waiting, putOff, putOff+1)
 		in := d.input(raft.InSnap)
 		in.Snap.Kind = raft.SnapWanted
 		if w.group.step(in); w.group.view.Taking {
@@ -118,7 +128,8 @@ func (d *driver) beginCuts() {
 		}
 	}
 	d.host.cutting.Store(len(q.running) > 0)
-	if q.rewrite && len(q.running) == 0 {
+	d.host.putsOff.Store(putOff > 0)
+	if q.rewrite && len(q.running)+putOff == 0 {
 		q.rewrite = false
 		d.host.rewriting.Store(false)
 	}

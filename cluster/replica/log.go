@@ -166,6 +166,7 @@ type logActor struct {
 
 	allowed  allowance // the last one that the driver has got
 	watching bool      // a logWatch is on its way
+	excused  bool      // a snapshot was put off, so writes wait for it only when the log nears twice its budget
 	stuck    int       // see watch
 	peak     int64     // the greatest size of the data since watchData has asked for snapshots
 }

@@ -51,6 +51,7 @@ type allowance struct {
 	entries, follow, last int64 // see persist.Room
 	waits                 bool  // the commands of clients must wait
 	full                  bool  // they must fail, unless they delete
+	urgent                bool  // no snapshot may be put off
 }
 
 func (*submitted) toDriver() {}
@@ -187,7 +188,8 @@ func (a *logActor) watch() {
 // allow returns the present allowance, and reports to the groups when the disk becomes full, and when this ends.
 func (a *logActor) allow() allowance {
 	r := a.log.Room()
-	long := r.Long || r.Short
+	a.excused = a.host.putsOff.Load() || a.excused && (r.Long || a.host.cutting.Load())
+	long := r.Short || r.Long && (!a.excused || a.log.Bytes() >= a.log.Budget()/2*3)
 	if !long {
 		a.stuck = 0
 	}
@@ -205,6 +207,7 @@ func (a *logActor) allow() allowance {
 		a.host.driver.tell(a.host.diskNews(news))
 	}
 	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last, waits: long && !stuck && !full, full: full}
+	a.allowed.urgent = r.Urgent
 	return a.allowed
 }
 
@@ -213,7 +216,7 @@ func (a *logActor) tellRoom() {
 	const plenty = 1 << 30 // changes of so much room do not matter before the next flush
 	old := a.allowed
 	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
-		min(now.entries, plenty) != min(old.entries, plenty) {
+		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent {
 		a.host.driver.tell(now)
 	}
 }
