@@ -149,6 +149,9 @@ func (a *memberActor) proposeOffer(e *edit) {
 			a.completeEdit(e, o.version)
 		case o.refusal != "" && o.version == e.offer.Base && !e.offer.unanswered:
 			a.edited(e, errors.New(o.refusal))
+		case o.err == nil && o.version > e.offer.Base:
+			// Each refused offer is one more entry that this node must receive, perhaps behind a snapshot.
+			a.awaitTexts(e.kind, o.version, a.now()+time.Second, func(error) { a.editLater(e) })
 		default:
 			e.offer.unanswered = e.offer.unanswered || o.err == errUnknown
 			a.editLater(e)
