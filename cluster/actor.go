@@ -301,6 +301,7 @@ func (a *memberActor) note(all []replica.Report, serves []serving) {
 	for i := range all {
 		r := &all[i]
 		news = news || r.View.Odd != a.reports[r.Group].View.Odd
+		news = news || r.View.Loading != a.reports[r.Group].View.Loading
 		a.reports[r.Group] = *r
 		if r.View.Self != 0 {
 			news = a.noteBegun(r.Group) || news

@@ -126,6 +126,8 @@ func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
 	var movedAt time.Duration
 	for _, s := range a.shown.Present() {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
+		f.Loaded += r.Installation.Read
+		f.ToLoad += r.Installation.Bytes
 		if c.current || c.replica != r.View.Self || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
 			continue
 		}

@@ -20,6 +20,8 @@ const lostTooLong = 10 * time.Second // a node that knows no leader of any shard
 type readiness struct {
 	once bool          // the node has been ready in this run
 	led  time.Duration // when this node last knew the leader of a shard
+
+	loaded bool // the replicas with which the node has started have applied their logs
 }
 
 // obstacle returns the reason why clients should not connect to this node now, or "".
@@ -62,10 +64,11 @@ func (a *memberActor) obstacle() string {
 		case v.Role == raft.Halted:
 			return fmt.Sprintf("the copy of shard %d is damaged, and the cluster replaces it", s)
 		case v.Installing && !a.reports[group(s)].Progress.Shed:
-			return fmt.Sprintf("this node still reads its copy of shard %d", s)
+			read := a.reports[group(s)].Installation.Read
+			return fmt.Sprintf("this node still reads its copy of shard %d, and has loaded %d bytes", s, read)
 		case v.Leader == 0:
 			return fmt.Sprintf("shard %d has no leader", s)
-		case !a.catchUps[s].current:
+		case !a.catchUps[s].current || v.Loading:
 			return a.lack(s)
 		}
 	}

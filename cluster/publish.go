@@ -33,6 +33,7 @@ func (a *memberActor) publish() {
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
 	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !v.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.shown.Shards))}
+	r.Loading = a.loading()
 	if l := a.shown.Layout(); l.Numbers() > l.Shards {
 		r.Layout = a.routedLayout()
 	}
@@ -40,7 +41,8 @@ func (a *memberActor) publish() {
 		if a.founders > 0 || a.vacancy.Vacated || a.listening() || a.inquiry != nil { // commands wait as if the shard had no leader
 			continue
 		}
-		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s)}
+		loads := r.Loading && !a.serves[s].leads && a.reports[group(s)].View.Loading
+		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s) && !loads}
 		if a.bypasses(s) {
 			r.Shards[s].Held = false
 		}
@@ -61,6 +63,7 @@ func (a *memberActor) publish() {
 		}
 	}
 	if r.ShowsReplica != a.routes.ShowsReplica || r.Absent != a.routes.Absent || r.Layout != a.routes.Layout ||
+		r.Loading != a.routes.Loading ||
 		!slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
 		a.abandonSilent(r.Peers)
 		a.routes = r

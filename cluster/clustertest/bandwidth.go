@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"strings"
 	"time"
 
 	"duva/cluster/peer"
@@ -55,28 +56,43 @@ type pacedDisk struct {
 
 // Open implements vfs.Disk.
 func (d pacedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	return d.paced(d.Sim.Open(name, mode))
+	f, err := d.Sim.Open(name, mode)
+	return d.paced(name, f, err)
 }
 
 // OpenNew implements vfs.Disk.
 func (d pacedDisk) OpenNew(name, model string) (vfs.File, error) {
-	return d.paced(d.Sim.OpenNew(name, model))
+	f, err := d.Sim.OpenNew(name, model)
+	return d.paced(name, f, err)
 }
 
-func (d pacedDisk) paced(f vfs.File, err error) (vfs.File, error) {
+func (d pacedDisk) paced(name string, f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pacedFile{f, d.s}, nil
+	return pacedFile{f, d.s, strings.HasPrefix(name, "snap/")}, nil
 }
 
 type pacedFile struct {
 	vfs.File
-	s *server
+	s        *server
+	snapshot bool
+}
+
+// ReadAt implements vfs.File.
+func (f pacedFile) ReadAt(p []byte, off int64) (int, error) {
+	n, err := f.File.ReadAt(p, off)
+	if f.snapshot {
+		f.s.w.Spend(f.s.snapRate.timeFor(n))
+	}
+	return n, err
 }
 
 // WriteAt implements vfs.File.
 func (f pacedFile) WriteAt(p []byte, off int64) (int, error) {
 	f.s.w.Spend(f.s.diskRate.timeFor(len(p)))
+	if f.snapshot {
+		f.s.w.Spend(f.s.snapRate.timeFor(len(p)))
+	}
 	return f.File.WriteAt(p, off)
 }

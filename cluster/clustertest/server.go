@@ -66,6 +66,7 @@ type server struct {
 	sent     traffic
 	inlet    inlet
 	diskRate bandwidth // of writes
+	snapRate bandwidth // of reads and writes of snapshots, so that a small one takes as long as a large one
 
 	full  bool          // the disk has no room for further files
 	slow  time.Duration // of each sync, beside the usual time

@@ -12,6 +12,8 @@ type CatchUp struct {
 	Received uint64        // bytes of the snapshots that are in flight
 	Bytes    uint64        // the whole length of these snapshots; a cluster in memory does not know it
 	Stalled  time.Duration // since the last progress of any of the replicas
+
+	Loaded, ToLoad int64 // bytes of the snapshots that the replicas have loaded, and their whole length
 }
 
 // longestStall is the time without progress after which a catch-up is a finding.

@@ -144,7 +144,7 @@ func (a *nodeActor) refusesSave() (fault string) {
 	switch {
 	case a.node.Config().InMemory():
 		return "ERR a node with storage memory writes no file: download a dump from /api/backup instead"
-	case a.node.shared.Refuses(session.Loading): // loading began after the session checked the command: see session.Gate
+	case a.node.incomplete():
 		return session.ErrLoading
 	case a.saves.running:
 		return errSaving
@@ -175,7 +175,7 @@ func lastsave(a *nodeActor, _ *Client, call *cache.Call) { call.Reply.Int(a.save
 func (a *nodeActor) beginSave() {
 	s := &a.saves
 	s.done, s.waiting = s.waiting, nil
-	if a.node.shared.Refuses(session.Loading) { // loading began while a hold was waiting: the keyspace is incomplete
+	if a.node.incomplete() { // loading began while a hold was waiting: the keyspace is incomplete
 		s.notify(errNotLoaded)
 		return
 	}
@@ -285,7 +285,7 @@ var errCalledOff = errors.New("the stop was called off")
 
 // saveWhenDue runs once a second. It begins a dump if a save point is reached.
 func (a *nodeActor) saveWhenDue(now time.Duration) {
-	if a.node.shared.Refuses(session.Loading) || a.node.ports.Disk == nil {
+	if a.node.incomplete() || a.node.ports.Disk == nil {
 		return
 	}
 	changes := a.node.memory.changes()
@@ -350,7 +350,7 @@ func (a *nodeActor) guardWrites() {
 // SavesAtEnd reports whether SHUTDOWN without arguments, or a signal, makes a dump first: there are save points, and
 // the keyspace is complete.
 func (n *Node) SavesAtEnd() bool {
-	return len(n.Config().Save) > 0 && n.ports.Disk != nil && !n.shared.Refuses(session.Loading)
+	return len(n.Config().Save) > 0 && n.ports.Disk != nil && !n.incomplete()
 }
 
 // SaveAtEnd makes the last dump before the process stops, and waits for it. If another dump is under way, it waits for
@@ -414,7 +414,7 @@ func shutdown(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ERR No shutdown in progress.")
 	case abort:
 		call.Reply.OK()
-	case nosave, !save && !a.node.SavesAtEnd(), a.node.shared.Refuses(session.Loading):
+	case nosave, !save && !a.node.SavesAtEnd(), a.node.incomplete():
 		a.shutdown(c)
 	default:
 		reply := c.later()
@@ -440,7 +440,7 @@ func (a *nodeActor) shutdown(c *Client) {
 // it counts the bytes that shard actors copied because they changed during a dump.
 func infoPersistence(a *nodeActor, w *facts) {
 	s, d, l := &a.saves, a.node.saver, &a.loads
-	loading := a.node.shared.Refuses(session.Loading)
+	loading := a.node.shared.Refuses(session.Loading) || a.node.shared.Routes().Uncounted()
 	w.add("loading", flag(loading))
 	w.add("async_loading", 0)
 	if loading {
@@ -475,6 +475,9 @@ func (a *nodeActor) infoLoading(w *facts) {
 	if r := a.node.restoreState(); r.Running() {
 		began = r.Began
 		bytes = progress{done: r.Done, total: r.Bytes, spent: time.Duration(a.node.now()-began) * time.Millisecond}
+	} else if a.node.Clustered() && !a.node.shared.Refuses(session.Loading) { // replicas load, and no time is estimated
+		c := a.node.ports.Cluster.Facts().CatchUp
+		bytes = progress{done: c.Loaded, total: c.ToLoad}
 	}
 	w.add("loading_start_time", began/1000)
 	w.add("loading_total_bytes", bytes.total)

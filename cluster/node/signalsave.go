@@ -1,13 +1,9 @@
 package node
 
-import (
-	"duva/cluster/session"
-)
-
 // SavesOnSignal is SavesAtEnd for a signal, given its value of shutdown-on-sigterm or shutdown-on-sigint.
 func (n *Node) SavesOnSignal(setting string) bool {
 	if setting == "save" {
-		return n.ports.Disk != nil && !n.Config().InMemory() && !n.shared.Refuses(session.Loading)
+		return n.ports.Disk != nil && !n.Config().InMemory() && !n.incomplete()
 	}
 	return setting != "nosave" && n.SavesAtEnd()
 }

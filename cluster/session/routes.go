@@ -2,6 +2,7 @@ package session
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,6 +21,7 @@ type Routes struct {
 	Absent  int      // the number of the remaining members
 
 	ShowsReplica bool // HELLO calls this node a replica, although it may accept writes
+	Loading      bool // a replica of this node has yet to load its snapshot, or to apply its log
 
 	// Databases is the number of databases on which all members have agreed. 0: they have not, and a sharded cluster has only database 0.
 	Databases int
@@ -46,6 +48,12 @@ type Route struct {
 // Shows reports whether commands without keys, such as DBSIZE and SCAN, see the items of a shard: those that this node leads,
 // or all if clients see the node as a replica. So each key counts once among the masters.
 func (to *Routes) Shows(shard int) bool { return to.Replica || to.Keeps(shard) }
+
+// Uncounted reports whether the node cannot count its keys, because it loads them. A node that serves a shard counts
+// only those that it serves, which are complete. to may be nil.
+func (to *Routes) Uncounted() bool {
+	return to != nil && to.Loading && !slices.ContainsFunc(to.Shards, func(r Route) bool { return r.Led })
+}
 
 // leader returns the address of the node that leads the shard of a key.
 func (to *Routes) leader(key []byte) string {
@@ -189,6 +197,8 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			return s.routeFlush(to)
 		case cmd == s.shared.swapDB:
 			return errSwapDB, false
+		case to.Uncounted() && usesAllKeys(cmd) && !s.seesWhole():
+			return ErrLoading, false
 		case to.Replica && cmd.Flags&cache.Write != 0 && cmd.Scope != cache.ScopeNode: // every node can change the libraries of functions
 			return errReplica, false
 		}
