@@ -22,6 +22,8 @@ type readiness struct {
 	led  time.Duration // when this node last knew the leader of a shard
 
 	loaded bool // the replicas with which the node has started have applied their logs
+
+	startEnds time.Duration // at the latest: see awaitsOwnShards
 }
 
 // obstacle returns the reason why clients should not connect to this node now, or "".

@@ -70,7 +70,7 @@ func (a *memberActor) publish() {
 		a.m.Node.SetRoutes(&r)
 	}
 	starting := a.inquiry != nil || a.listening() || a.takesOver || a.restore.mark.Running()
-	if r.Member && !a.joined && !starting && a.m.ports.Node.Loaded != nil {
+	if r.Member && !a.joined && !starting && a.m.ports.Node.Loaded != nil && !a.awaitsOwnShards(&r) {
 		a.joined = true
 		a.m.ports.Node.Loaded(nil)
 	}
