@@ -114,6 +114,7 @@ func TestHotKeysWithOneTagOutliveColdKeys(t *testing.T) {
 		w.RunFor(time.Minute)
 		require.Equal(t, 600, countOf(w.Pipeline(numbered(600, "SET", "{hot}#", value)...).Wait(), "+OK"))
 		assert.Equal(t, 600, countOf(w.Pipeline(numbered(600, "EXISTS", "{hot}#")...).Wait(), ":1"))
-		assert.InDelta(t, 300, countOf(w.Pipeline(numbered(800, "EXISTS", "cold#")...).Wait(), ":1"), 100)
+		// Without any overhead, 448 cold keys would fit.
+		assert.InDelta(t, 350, countOf(w.Pipeline(numbered(800, "EXISTS", "cold#")...).Wait(), ":1"), 98)
 	})
 }
