@@ -85,6 +85,7 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/session", files: "audit_test.go"},
 	{of: []string{"cache/rehearsal.go", "cache/sortorigin.go"}, dir: "cluster", files: "sort_sim_test.go"},
 	{of: []string{"cluster/catchup.go"}, dir: "cluster", files: "catchup_test.go"},
+	{of: []string{"cluster/catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest", files: "ready_test.go"},
 	{of: []string{"cluster/node/originconflict.go"}, dir: "cluster/node", files: "originconflict*_test.go"},
 	{of: []string{"cluster/acl"}, dir: "cluster/acl", files: "*_test.go"},
 	{of: []string{"cluster/importer"}, dir: "cluster/importer", files: "*_test.go"},
@@ -129,6 +130,7 @@ var suites = []*suite{
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },
 		atSeed:  regexp.MustCompile(`-sim\.seed=(\d+)`),
 		largest: 100,
+		fast:    []string{"-test.timeout=8m"},
 	},
 	{of: []string{"raft", "cluster/replica", "cluster/peer"}, dir: "cluster/clustertest", files: "flow_test.go"},
 }
@@ -152,11 +154,16 @@ func flags(pairs ...any) (all []string) {
 	return all
 }
 
-// kills runs tests with a mutant and returns the output if they fail. The same tests must pass without the mutant.
+var failedTest = regexp.MustCompile(`(?m)^--- FAIL: (\w+)`)
+
+// kills runs tests with a mutant and returns the output if they fail. The failed test must pass without the mutant.
 func (s *suite) kills(t *testing.T, bin binary, args ...string) (out string) {
 	out = bin.run(args...)
 	if out == "" {
 		return ""
+	}
+	if m := failedTest.FindStringSubmatch(out); m != nil { // the rest of the suite may take minutes
+		args = slices.Concat(args, []string{"-test.run", "^" + m[1] + "$"})
 	}
 	key := strings.Join(args, " ")
 	if !s.passed[key] {
