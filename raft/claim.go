@@ -22,18 +22,23 @@ type Claim struct {
 // Claim returns the claim of a leader that is a majority together with one other voter, and the node of that voter.
 // Otherwise, after a seal, and while the members or the leader change, ok is false.
 func (m *Machine) Claim() (c Claim, node NodeID, ok bool) {
-	config := m.config()
-	calm := m.settled() && config.Version <= m.commit && !m.transfer.active && !m.snap.stateless()
-	if !calm || config.Sealed || config.voters()/2 != 1 || !config.voter(m.self) {
+	if !m.needsOneWitness() {
 		return c, node, false
 	}
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
 		if m.prompt(p) && !p.lag.spare && !p.down && m.answers(p) {
-			return Claim{m.fence.Group, m.fence.Branch, m.term, m.self, p.id, p.life, config.Version}, p.node, true
+			return Claim{m.fence.Group, m.fence.Branch, m.term, m.self, p.id, p.life, m.config().Version}, p.node, true
 		}
 	}
 	return c, node, false
+}
+
+// needsOneWitness reports whether this replica leads, and the word of one other voter confirms its commit index.
+func (m *Machine) needsOneWitness() bool {
+	config := m.config()
+	calm := m.settled() && config.Version <= m.commit && !m.transfer.active && !m.snap.stateless()
+	return calm && !config.Sealed && config.voters()/2 == 1 && config.voter(m.self)
 }
 
 // Confirms reports whether this replica is the witness of a claim, and follows its leader.

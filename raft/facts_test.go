@@ -211,10 +211,9 @@ func TestAnAnswerConfirmsOnlyReadsFromBeforeItsRequest(t *testing.T) { // raft:R
 	s.recv(Message{Kind: MsgHeartbeat})
 	s.applied()
 	first := one(t, s.ask(1), MsgReadIndex).Message
-	require.Empty(t, s.ask(2))
-	sent := s.recv(Message{Kind: MsgReadIndexResp, Round: first.Round, Match: 1, Granted: true})
+	second := one(t, s.ask(2), MsgReadIndex).Message
+	s.recv(Message{Kind: MsgReadIndexResp, Round: first.Round, Match: 1, Granted: true})
 	require.Len(t, s.out.Done, 1)
-	second := one(t, sent, MsgReadIndex).Message
 	require.Greater(t, second.Round, first.Round)
 	s.recv(Message{Kind: MsgReadIndexResp, Round: second.Round, Match: 1, Granted: true})
 	require.Equal(t, uint64(2), s.out.Done[0].ID)

@@ -6,11 +6,14 @@ package raft
 type readQueue struct {
 	list   []read
 	number Round // of the newest request to a leader; it only grows in this life
-	open   bool  // that request is unanswered
 	asked  Time  // when it was sent
+	open   Round // so many of the newest requests are unanswered
 	want   Round // leader: the newest round that a read waits for
 	look   bool  // a read may have become ready
 }
+
+// openMax limits the unanswered requests of a follower. Further reads share the request that follows the next answer.
+const openMax = 4
 
 // read is a waiting read. At first need is 0: no round or request covers it yet. When known is set, index is the entry
 // that the state must contain.
@@ -69,7 +72,7 @@ func (m *Machine) restartRead(r *read) {
 // for other replicas are dropped: those replicas ask the new leader.
 func (m *Machine) restartReads() {
 	q := &m.reads
-	q.open, q.want, q.look = false, 0, true
+	q.open, q.want, q.look = 0, 0, true
 	n := 0
 	for i := range q.list {
 		r := q.list[i]
@@ -173,11 +176,12 @@ func (m *Machine) leaseUntil() Time {
 	return until
 }
 
-// askLeader sends a request for the reads that wait on a follower. Only one request is open at a time. A read keeps the
+// askLeader sends a request for the reads that wait on a follower, unless an open one covers them. A read keeps the
 // number of the first request that covered it, so the answer to that one still counts after the request was repeated.
 func (m *Machine) askLeader() {
 	q := &m.reads
-	if q.open || m.leader == 0 || m.role != Follower {
+	covered := q.open > 0 && q.list[len(q.list)-1].need != 0
+	if covered || q.open == openMax || m.leader == 0 || m.role != Follower {
 		return
 	}
 	found := false
@@ -191,19 +195,34 @@ func (m *Machine) askLeader() {
 	}
 	if found {
 		q.number++
-		q.open, q.asked = true, m.now
+		q.open, q.asked = q.open+1, m.now
 		m.send(m.leader, m.leaderNode, &Message{Kind: MsgReadIndex, Round: q.number}, 0)
 	}
 }
 
-// onReadIndex queues a follower's request like a read. Its earlier requests stay in the queue: if a new one replaced them,
-// none would be answered while a round takes longer than the follower waits.
+// onReadIndex answers a follower's request at once if the two are a majority, and otherwise queues it like a read. Its
+// earlier requests stay in the queue: if a new one replaced them, none would be answered while a round takes longer
+// than the follower waits.
 func (m *Machine) onReadIndex(msg *Message) {
 	if m.role != Leader || m.peer(msg.From) == nil || len(m.reads.list) >= m.cfg.ReadsMax {
 		return // the follower asks again
 	}
 	m.noteWaiting(m.peer(msg.From))
-	m.queueRead(read{from: msg.From, node: msg.Node, ask: msg.Round, life: msg.Life})
+	r := read{from: msg.From, node: msg.Node, ask: msg.Round, life: msg.Life}
+	if m.needsOneWitness() && m.witnesses(msg) {
+		r.index, r.known = m.commit, true
+	}
+	if !m.answerRead(&r) {
+		m.queueRead(r)
+	}
+}
+
+// witnesses reports whether a peer's request is a voter's word that it was still in this term after its reads had
+// arrived. The request may be old, so it says nothing about any other read, and renews no lease.
+func (m *Machine) witnesses(request *Message) bool {
+	p := m.peer(request.From)
+	remembers := request.Life == p.life && !p.again && !p.lost && request.Doubt == NoDoubt
+	return remembers && p.voter && request.Term == m.term
 }
 
 // onReadIndexResp marks the reads that the answered request covered as known.
@@ -217,9 +236,7 @@ func (m *Machine) onReadIndexResp(msg *Message) {
 			r.index, r.known = msg.Match, true
 		}
 	}
-	if msg.Round == q.number {
-		q.open = false
-	}
+	q.open = min(q.open, q.number-msg.Round)
 	q.look = true
 	if msg.Term == m.term && msg.From == m.leader {
 		m.learnCommit(min(msg.Commit, m.checked))
@@ -232,7 +249,7 @@ func (m *Machine) nextReadWake() Time {
 		return Never
 	}
 	at := q.list[0].until
-	if q.open {
+	if q.open > 0 {
 		at = min(at, q.asked+m.cfg.Heartbeat)
 	}
 	return at
@@ -241,8 +258,8 @@ func (m *Machine) nextReadWake() Time {
 // expireReads ends reads that have waited too long, and repeats a request to the leader that is still unanswered.
 func (m *Machine) expireReads() {
 	q := &m.reads
-	if q.open && m.now >= q.asked+m.cfg.Heartbeat {
-		q.open = false
+	if m.now >= q.asked+m.cfg.Heartbeat {
+		q.open = 0
 	}
 	n := 0
 	for i := range q.list {

@@ -163,7 +163,6 @@ var reads = []scenario{
 		f := newSolo(t, diskWith(stored{voters: 3, term: 1, commit: 1, log: logOf(1)}))
 		f.recv(Message{Kind: MsgHeartbeat})
 		require.Len(t, f.keep(Input{Kind: InRead, Read: all}), 1)
-		require.Empty(t, f.ask(20_000), "one request at a time")
 	}},
 	{"raft:J18 one restarted node of three answers no linearizable read", func(t *testing.T) {
 		w := newWorld(t, plan{voters: 3, seed: 2})

@@ -186,8 +186,8 @@ func (h *digest) requests(m *Machine) {
 		h.add(p.id, uint64(p.of), uint64(p.index), uint64(p.term), uint64(p.until), uint64(p.replica))
 	}
 	q := &m.reads
-	h.add(uint64(q.number), uint64(q.asked), uint64(q.want), uint64(len(q.list)))
-	h.flags(q.open, q.look)
+	h.add(uint64(q.number), uint64(q.asked), uint64(q.open), uint64(q.want), uint64(len(q.list)))
+	h.flags(q.look)
 	for i := range q.list {
 		r := &q.list[i]
 		h.add(r.id, uint64(r.until), uint64(r.from), uint64(r.ask), r.life, uint64(r.need), uint64(r.index))

@@ -50,6 +50,9 @@ func (n *network) delay() time.Duration {
 	return 50*time.Microsecond + n.w.upTo(wireDelay+n.slow)
 }
 
+// delay returns the time that a forwarded command or its reply needs to reach the server.
+func (s *server) delay() time.Duration { return s.w.net.delay() + s.inlet.latency }
+
 // open reports whether bytes can travel between two servers in both directions, which a handshake needs.
 func (n *network) open(a, b int) bool { return !n.cuts[wire{a, b}] && !n.cuts[wire{b, a}] }
 
@@ -474,7 +477,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 	var c *line
 	greeted, plain := proto < 3, string(command)
 	c = &line{to: to, orphan: func(string) { finish(nil, true, errTimeout) }}
-	c.line = w.Line(to.host, to.member.Node, w.net.delay, func(r nodetest.Reply) {
+	c.line = w.Line(to.host, to.member.Node, to.delay, func(r nodetest.Reply) {
 		if !greeted {
 			greeted = true
 			return
@@ -483,7 +486,7 @@ func (l *links) Forward(address string, proto int8, command []byte, _ bool, repl
 		w.net.note(plain, r)
 		c.orphan = nil
 		c.line.Close()
-		w.After(w.net.delay(), func() { finish(answer, true, nil) })
+		w.After(l.s.delay(), func() { finish(answer, true, nil) })
 	}, c.lost)
 	c.line.Relay()
 	to.lines = append(to.lines, c)
@@ -565,7 +568,7 @@ func (r *reserved) Forward(proto int8, commands []byte, n int, reply func([]byte
 	}
 	if r.line == nil {
 		r.line = &line{to: to, orphan: func(string) { r.finish(errTimeout) }}
-		r.line.line = w.Line(to.host, to.member.Node, w.net.delay, r.replied, r.line.lost)
+		r.line.line = w.Line(to.host, to.member.Node, to.delay, r.replied, r.line.lost)
 		r.line.line.Relay()
 		to.lines = append(to.lines, r.line)
 	}
@@ -603,7 +606,7 @@ func (r *reserved) finish(err error) {
 	if r.reply = nil; reply == nil {
 		return
 	}
-	l.s.w.After(l.s.w.net.delay(), func() {
+	l.s.w.After(l.s.delay(), func() {
 		if l.alive() {
 			l.s.host.Schedule("forwarded", func() { reply(answer, true, err) })
 		}

@@ -83,6 +83,9 @@ func (w *World) newServer() *server {
 	w.lastServer++
 	s.host = w.World.World.Node(s.name)
 	s.newDisk(nil)
+	if w.Plan.Distance > 0 {
+		s.inlet.latency = w.upTo(w.Plan.Distance)
+	}
 	w.servers = append(w.servers, s)
 	return s
 }

@@ -87,6 +87,7 @@ type Plan struct {
 	Segment, Snapshot int64         // bytes of a segment of the log, and of the entries for which a snapshot is taken
 	LogBytes          int64         // the length at which the log aims; 0: 64 MiB
 
+	Distance  time.Duration // the longest latency of the link to a server; each has its own
 	Loss      int           // datagrams per mille
 	Duration  time.Duration // of the faults
 	Faults    int
@@ -131,6 +132,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	}
 	p.Zones = []int{0, 3, 2}[w.Seed()/2%3]
 	p.Scripts = w.Seed()/4%2 == 0
+	p.Distance = []time.Duration{0, 0, 3 * time.Millisecond, 20 * time.Millisecond}[w.Seed()%13%4]
 	p.Corrupts = w.Seed()%11 < 3
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)

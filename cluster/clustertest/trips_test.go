@@ -1,0 +1,107 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/node/nodetest"
+	"duva/resp"
+)
+
+// roundTrip is the time from one server to another and back in the tests that count round trips.
+const roundTrip = 20 * time.Millisecond
+
+// tripRow is a pipeline, and the most round trips that it may take: alone, and beside other clients.
+type tripRow struct {
+	name             string
+	pipeline         []string
+	leader, follower [2]float64
+}
+
+func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
+	countTrips(t, Plan{Shards: 1, Replicated: true}, []tripRow{
+		{"GET", []string{"GET k"}, [2]float64{1.3, 2}, [2]float64{1.2, 2}},
+	})
+}
+
+// countTrips checks the rows at the leader of the first shard, and at another server.
+func countTrips(t *testing.T, p Plan, rows []tripRow) {
+	p.Servers, p.Factor = 3, 3
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			require.Equal(t, "+OK", w.talk(s).do("CONFIG", "SET", "redirect", "forward"))
+			s.inlet.latency = roundTrip / 2
+		}
+		leader := w.leaderOf(0)
+		for _, s := range []*server{leader, w.servers[(leader.number+1)%3]} {
+			for i, others := range []int{0, 16} {
+				stop := w.keepBusy(s, others)
+				for _, row := range rows {
+					most := row.follower[i]
+					if s == leader {
+						most = row.leader[i]
+					}
+					trips := w.talk(s).trips(t, row.pipeline)
+					where := fmt.Sprintf("%s, leader %t, %d other clients", row.name, s == leader, others)
+					t.Logf("%5.1f %s", trips, where)
+					assert.LessOrEqual(t, trips, most, where)
+					assert.GreaterOrEqual(t, trips, 1.0, where)
+				}
+				stop()
+			}
+		}
+	})
+}
+
+// keepBusy starts clients that write and read keys of their own.
+func (w *World) keepBusy(s *server, clients int) (stop func()) {
+	stopped := false
+	for i := range clients {
+		var l *nodetest.Line
+		sent := 0
+		next := func(nodetest.Reply) {
+			w.After(w.upTo(roundTrip), func() {
+				if sent++; !stopped {
+					l.Send(resp.AppendCommandString(nil, []string{"GET", "INCR"}[sent%2], fmt.Sprint("busy", i)))
+				}
+			})
+		}
+		l = w.connect(s, next, func() {})
+		next(nodetest.Reply{})
+	}
+	w.pass(15 * roundTrip)
+	return func() { stopped = true }
+}
+
+// trips returns the median of the round trips that a pipeline takes.
+func (c *talk) trips(t *testing.T, pipeline []string) float64 {
+	var samples [5]float64
+	for i := range samples {
+		c.w.pass(c.w.upTo(roundTrip))
+		began := c.w.Elapsed()
+		for _, reply := range c.pipe(pipeline...) {
+			require.NotEqual(t, "-", reply[:1], reply)
+		}
+		samples[i] = float64(c.w.Elapsed()-began) / float64(roundTrip)
+	}
+	slices.Sort(samples[:])
+	return samples[len(samples)/2]
+}
+
+// pipe sends commands at once, and returns their replies. Spaces separate the arguments.
+func (c *talk) pipe(commands ...string) []string {
+	var all []byte
+	for _, command := range commands {
+		all = resp.AppendCommandString(all, strings.Split(command, " ")...)
+	}
+	first := len(c.replies)
+	c.line.Send(all)
+	c.reply(first + len(commands) - 1)
+	return c.replies[first:]
+}
