@@ -25,6 +25,8 @@ type Disk struct {
 	mu    sync.Mutex       // also held while the name of a tethered file changes
 	files map[string]*file // nil: the log is closed
 
+	freeing freeing
+
 	restoring sync.Mutex
 	unlock    func() error // of lockName; nil: this process does not have that lock
 	unlockDir func()       // of a directory that was taken over; the process keeps that lock, as it does the first
@@ -54,7 +56,7 @@ func vital(name string) bool {
 func tethered(name string) bool { return vital(name) || datadir.Find(name).OfMember() }
 
 // Free serves vfs.Free.
-func (d *Disk) Free() (int64, bool) { return vfs.Free(d.Disk) }
+func (d *Disk) Free() (int64, bool) { return d.freeing.free(d.Disk) }
 
 // find returns a tethered file or nil, and reports whether the log is open.
 func (d *Disk) find(name string) (f *file, open bool) {
@@ -191,7 +193,9 @@ func (d *Disk) Remove(name string) error {
 	d.mu.Lock()
 	f := d.put(name, nil)
 	d.mu.Unlock()
-	defer f.release()
+	if f != nil {
+		defer func() { d.freeing.add(d.Disk, f.detach()) }()
+	}
 	err := d.Disk.Remove(name)
 	if f != nil && errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -47,13 +47,17 @@ func (f *file) adopt(opened vfs.File, mode vfs.Mode) *handle {
 
 // release lets the system free a deleted file as soon as its handles are closed. f may be nil.
 func (f *file) release() {
-	if f == nil {
-		return
+	if f != nil {
+		_ = f.detach().Close() // nothing was written
 	}
+}
+
+// detach ends the tether, and returns its descriptor.
+func (f *file) detach() (content vfs.File) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	_ = f.content.Close() // nothing was written
-	f.content = nil
+	content, f.content = f.content, nil
+	return content
 }
 
 // handle implements vfs.File, and serves vfs.Reserve and vfs.WriteSynced.
