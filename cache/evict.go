@@ -44,7 +44,7 @@ func (s *Space) SetRefusing(refuse bool) {
 }
 
 // Used returns the memory in use in bytes: records, large values, tables and search indexes. It counts free cells only if they
-// exceed an eighth of all cells.
+// exceed an eighth of all cells, and unused parts of tables only up to a quarter of Eviction.Limit.
 func (s *Space) Used() (n int) {
 	for _, st := range s.stores {
 		n += st.used()
@@ -57,7 +57,7 @@ func (st *store) used() int {
 	x := st.annexed()
 	allocated := st.slabs.Allocated - spare + x.allocated - x.spare
 	free := max(0, allocated-allocated/8-st.slabs.Used-x.used)
-	return st.itemBytes() + free + st.tableBytes() + st.indexBytes()
+	return st.itemBytes() + free + st.tableBytes() - st.uncountedReserve() + st.indexBytes()
 }
 
 // Dropped returns how many bytes have been left to the garbage collector since the start: large values that were

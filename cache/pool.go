@@ -102,3 +102,6 @@ func (p *pool[T, A]) give(n uint32) {
 func (p *pool[T, A]) bytes() int {
 	return p.existing*len(p.each)*int(unsafe.Sizeof(*new(T))) + 8*(cap(p.arrays)+cap(p.free)+cap(p.full))
 }
+
+// idleBytes returns the part of bytes that holds no value in use.
+func (p *pool[T, A]) idleBytes() int { return p.bytes() - p.live*int(unsafe.Sizeof(*new(T))) }

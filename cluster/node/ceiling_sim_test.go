@@ -83,3 +83,24 @@ func TestMaxmemoryHoldsKeysOnManyCores(t *testing.T) {
 		})
 	}
 }
+
+func TestALoweredMaxmemoryLeavesRoomOnManyCores(t *testing.T) {
+	simtest.Slow(t)
+	o := nodetest.Options{Seeds: 1, Cores: 64}
+	o.Settings = []string{"--shards", "128", "--maxmemory-policy", "allkeys-lru"}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		const bytes = 400
+		d := w.Direct()
+		writeKeys(t, w, "before", 15_000, bytes)
+		for _, limit := range []int{3 << 20, 2 << 20, 1 << 20} {
+			require.Equal(t, "OK", d.Text("CONFIG", "SET", "maxmemory", fmt.Sprint(limit)))
+			assert.Zero(t, writeKeys(t, w, fmt.Sprint(limit), 2000, bytes), "refused at %d", limit)
+			stored := int(d.Int("DBSIZE")) * bytes / 2
+			assert.Greater(t, stored, limit/16)
+			assert.Less(t, stored, limit)
+		}
+		d.Do("FLUSHALL")
+		d.Do("CONFIG", "SET", "maxmemory", "1000", "maxmemory-policy", "noeviction")
+		assert.Equal(t, 1, writeKeys(t, w, "k", 1, bytes))
+	})
+}
