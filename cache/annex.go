@@ -32,6 +32,7 @@ type footprint struct {
 	allocated, spare, used, blobBytes, tables int // bytes
 	chunks, blobs                             int
 	exhausted                                 int // number of annexes that must not grow
+	overdrawn                                 int // number of those that end a load
 }
 
 // add adds another footprint, or subtracts it if the sign is -1.
@@ -44,6 +45,7 @@ func (f *footprint) add(o footprint, sign int) {
 	f.chunks += sign * o.chunks
 	f.blobs += sign * o.blobs
 	f.exhausted += sign * o.exhausted
+	f.overdrawn += sign * o.overdrawn
 }
 
 // annexed returns the memory of the store's annexes at the end of the last call.
@@ -141,7 +143,8 @@ func (a *annex) settle(home *store) {
 	chunks, spare := slabs.Chunks()
 	a.counted = footprint{allocated: slabs.Allocated, spare: spare, used: slabs.Used, blobBytes: st.blobBytes,
 		tables: st.tableBytes() + int(unsafe.Sizeof(*a)+unsafe.Sizeof(*st)),
-		chunks: chunks, blobs: st.blobs.live, exhausted: int(oneIf(slabs.Exhausted()))}
+		chunks: chunks, blobs: st.blobs.live, exhausted: int(oneIf(slabs.Exhausted())),
+		overdrawn: int(oneIf(st.chunksOverdrawn()))}
 }
 
 // adopt takes an annex from another store.

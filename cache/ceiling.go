@@ -1,7 +1,9 @@
 package cache
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"sync/atomic"
 
 	"duva/cache/types"
@@ -17,16 +19,22 @@ const (
 	// mostElements limits the elements of one container.
 	mostElements = 4_000_000_000
 
-	// elementsLevel is the first level at which mostElements counts.
+	// mostPending limits the pending entries of all groups of a stream. Each of them is up to three elements.
+	mostPending = 1_000_000_000
+
+	// elementsLevel is the first level at which mostElements and mostPending count.
 	elementsLevel = 7
 
 	// evictedPart makes evictions begin a 32nd below a ceiling, so that no write is refused while they catch up.
 	evictedPart = 32
+
+	// overdrawnPart lets a dump or snapshot exceed a ceiling by a 50th, because accepted commands may have done so.
+	overdrawnPart = 50
 )
 
 // ceilings is shared by all owners of a keyspace.
 type ceilings struct {
-	keys, elements int // mostKeys and mostElements; tests lower them
+	keys, elements, pending int // mostKeys, mostElements and mostPending; tests lower them
 
 	// long is set once any container has had half of elements. Until then no call has to look at its containers.
 	long atomic.Bool
@@ -47,6 +55,26 @@ func (s *Space) AtCeiling() bool {
 
 func (st *store) atCeiling() bool {
 	return st.numbered() >= st.ceilings.keys || st.slabs.Exhausted() || st.annexed().exhausted > 0
+}
+
+var errOverdrawn = errors.New("the key or its shard is larger than the limits allow: " +
+	"load the dump with more shards, or divide the largest keys")
+
+// overdrawn reports whether a load must stop, because the numbers of the owner are about to run out.
+func (st *store) overdrawn() bool {
+	return overdraws(st.numbered(), st.ceilings.keys) || st.chunksOverdrawn() || st.annexed().overdrawn > 0
+}
+
+func (st *store) chunksOverdrawn() bool { return overdraws(st.slabs.Numbered(), st.slabs.MostChunks) }
+
+func overdraws(n, ceiling int) bool { return n > ceiling+ceiling/overdrawnPart }
+
+// pendingFor returns streams.Call.MostPending for a call.
+func (l *ceilings) pendingFor(c *Call) int64 {
+	if c.Below(elementsLevel) {
+		return math.MaxInt64
+	}
+	return int64(l.pending)
 }
 
 // numbered returns the number of records or that of blobs, whichever is higher.

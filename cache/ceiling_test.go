@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/persist/rdb"
 )
 
 func TestHeadroomEndsBeforeWritesAreRefusedAtACeiling(t *testing.T) {
@@ -66,4 +68,64 @@ func TestAUnionAboveTheCeilingChangesNothing(t *testing.T) {
 	for c.all.Free() {
 	}
 	assert.Equal(t, before, c.all.Stats().SlabUsed)
+}
+
+func TestALoadStopsALittleAboveEachCeiling(t *testing.T) {
+	const ceiling = 100
+	text := func(l *Items, i int) { l.Add(0, fmt.Append(nil, "{a}", i), make([]byte, 4000), 0) }
+	element := func(l *Items, i int) {
+		l.AddContainer(0, []byte("a"), rdb.TypeList, i, 2*ceiling, 0)
+		l.AddElement(&rdb.Element{Text: []byte("v")})
+	}
+	for name, tt := range map[string]struct {
+		lower func(*store)
+		add   func(*Items, int)
+	}{
+		"keys":     {func(st *store) { st.ceilings.keys = ceiling }, text},
+		"chunks":   {func(st *store) { st.slabs.MostChunks, st.slabs.Full = ceiling, 4<<10 }, text},
+		"elements": {func(st *store) { st.ceilings.elements = ceiling }, element},
+	} {
+		c := newTestClient(t)
+		for _, st := range c.keys.stores {
+			tt.lower(st)
+		}
+		load := func(from, to int) error {
+			var l Items
+			for i := from; i < to; i++ {
+				tt.add(&l, i)
+			}
+			return c.all.Load(&l, c.now)
+		}
+		require.NoError(t, load(0, ceiling+2), name)
+		assert.ErrorIs(t, load(ceiling+2, ceiling+4), errOverdrawn, name)
+	}
+}
+
+func TestPendingEntriesStopAtTheirCeiling(t *testing.T) {
+	c := newTestClient(t)
+	c.keys.stores[0].ceilings.pending = 6
+	for i := range 4 {
+		c.do("XADD", "k", fmt.Sprint(i+1), "f", "v")
+	}
+	const refused = "-OOM a stream cannot have more than 6 pending entries"
+	for _, step := range [][2]string{
+		{"XGROUP CREATE k a 0", "+OK"},
+		{"XGROUP CREATE k b 0", "+OK"},
+		{"XREADGROUP GROUP a c STREAMS k >", "4-0"},
+		{"XREADGROUP GROUP b c STREAMS k >", refused},
+		{"XREADGROUP GROUP b c COUNT 2 STREAMS k k > >", refused},
+		{"XREADGROUP GROUP b c COUNT 2 STREAMS k >", "1-0"},
+		{"XREADGROUP GROUP b c COUNT 1 STREAMS k >", refused},
+		{"XCLAIM k b c 0 3 FORCE", refused},
+		{"XNACK k b FAIL IDS 1 3 FORCE", refused},
+		{"XREADGROUP GROUP a c STREAMS k >", "*-1"},
+		{"XREADGROUP GROUP b c STREAMS k 0", "2-0"},
+		{"XCLAIM k b d 0 2", "2-0"},
+		{"XREADGROUP GROUP b c COUNT 1 NOACK STREAMS k >", "3-0"},
+		{"XACK k a 1", ":1"},
+		{"XREADGROUP GROUP b c STREAMS k >", "4-0"},
+	} {
+		require.Contains(t, c.do(strings.Fields(step[0])...), step[1], step[0])
+	}
+	assert.Greater(t, c.keys.stores[0].ceilings.pendingFor(&Call{Level: elementsLevel - 1}), int64(mostPending))
 }

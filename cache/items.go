@@ -354,6 +354,8 @@ func (s *Space) Load(l *Items, now Millis) error {
 			return fmt.Errorf("key %q is there twice in database %d", shown(i.Key, shownKey), i.DB)
 		case i.Rank == 0 && !s.admits(i.DB, &k, 1):
 			return fmt.Errorf("key %q in database %d: %s", shown(i.Key, shownKey), i.DB, errCrowded)
+		case s.store(&k).overdrawn() || overdraws(i.Rank, s.store(&k).ceilings.elements):
+			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errOverdrawn)
 		}
 		if i.Type == rdb.TypeString {
 			v := s.store(&k).text(i.Value)

@@ -88,7 +88,7 @@ func newUnsplit(l Layout) *Keyspace {
 		panic("cache: " + err.Error())
 	}
 	k := &Keyspace{layout: l, stores: make([]*store, l.Owners), shards: make([]*shard, l.Shards)}
-	most := &ceilings{keys: mostKeys, elements: mostElements}
+	most := &ceilings{keys: mostKeys, elements: mostElements, pending: mostPending}
 	for owner := range k.stores {
 		owned := make([]*shard, l.Shards)
 		k.stores[owner] = newStore(&k.layout, owned)

@@ -42,6 +42,7 @@ func (s *Space) streamCall(st *store, c *Call, now Millis) *streamCall {
 	}
 	m.s, m.c = s, c
 	m.call.Effects = st.effects()
+	m.call.MostPending = st.ceilings.pendingFor(c)
 	m.call.Args, m.call.Reply, m.call.Now, m.call.Keys, m.call.Legacy = c.Args, c.Reply, now, len(c.Keys), c.Below(4)
 	return m
 }

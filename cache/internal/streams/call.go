@@ -15,6 +15,8 @@ type Call struct {
 	Keys     int  // their number
 	Legacy   bool // the call is from a log entry below level 4, and keeps the effect that it had on that level
 
+	MostPending int64 // limits the pending entries of all groups of a stream
+
 	Effects *effect.Writer // nil: nobody needs them
 
 	value  *types.Container // that was read last

@@ -77,7 +77,7 @@ func XNack(c *Call) {
 	}
 	var few [8]stream.ID
 	ids, ok := parseIDs(c, few[:0], r.ids)
-	if !ok {
+	if !ok || r.force && !c.needPending(o, int64(len(ids))) {
 		return
 	}
 	for _, id := range ids {

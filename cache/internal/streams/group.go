@@ -135,6 +135,9 @@ func XReadGroup(c *Call) {
 				return
 			}
 		}
+		if id == stream.MaxID && !o.silent && !c.needDelivery(&g, o.count) {
+			return
+		}
 		after = append(after, id)
 	}
 	from, served := c.Reply.Mark(), 0

@@ -232,7 +232,7 @@ func XClaim(c *Call) {
 		ids, args = append(ids, id), args[1:]
 	}
 	force, last, ok := l.parseOptions(c, args)
-	if !ok {
+	if !ok || force && !c.needPending(l.openedStream, int64(len(ids))) {
 		return
 	}
 	if l.group.Last.Less(last) {
