@@ -4,6 +4,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"io"
+	"log/slog"
 	"slices"
 
 	"duva/persist"
@@ -22,6 +23,8 @@ type check struct {
 
 	own           bool   // see readBack
 	written, read uint32 // if own: CRC-32C of the bytes that were written, and of those read so far
+
+	progress snapProgress
 }
 
 // matches reports whether the whole file has the expected checksum. If the file is new, it completes its record.
@@ -60,6 +63,7 @@ func (s *snapshotter) readBack(w *work, name string, r *raft.SnapRef, written ui
 func (s *snapshotter) begin(w *work, name string, c *check) {
 	w.stop()
 	w.check, c.sum = c, 0
+	c.progress = snapProgress{name, s.host.sys.Elapsed()}
 	file, err := s.host.opt.Ports.Disk.Open(name, vfs.Read)
 	if err != nil {
 		c.end(err)
@@ -103,6 +107,7 @@ func (s *snapshotter) proceed(c *check) {
 		}
 		c.chunks = append(c.chunks, crc32.Checksum(c.buf, castagnoli))
 		read += to - from
+		c.progress.log(s.host, "still verifying a snapshot", slog.Uint64("bytes", to), slog.Uint64("of", c.ref.Bytes))
 		s.host.sys.Yield() // clients must not wait for a whole slice
 	}
 	s.host.tellSnaps(c)

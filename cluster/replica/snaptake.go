@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"hash/crc32"
+	"log/slog"
 	"path"
 
 	"duva/persist/vfs"
@@ -17,6 +18,8 @@ type taking struct {
 	sum   uint32 // CRC-32C of the bytes so far
 	bytes int64
 	err   error // the file failed: further parts are ignored
+
+	progress snapProgress
 }
 
 // snapPart is the next part of a cut.
@@ -81,10 +84,12 @@ func (s *snapshotter) write(t *taking, p *Part) error {
 			return err
 		}
 		t.file, t.begun = file, true
+		t.progress = snapProgress{name, s.host.sys.Elapsed()}
 	}
 	n, err := t.file.Write(p.Data)
 	t.sum = crc32.Update(t.sum, castagnoli, p.Data[:n])
 	t.bytes += int64(n)
+	t.progress.log(s.host, "still writing a snapshot", slog.Int64("bytes", t.bytes))
 	return err
 }
 
