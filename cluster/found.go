@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 	"time"
 
 	"duva/cluster/internal/datadir"
 	"duva/cluster/placement"
+	"duva/cluster/view"
 	"duva/persist/vfs"
 	"duva/raft"
 )
@@ -75,14 +77,51 @@ func (m *Member) founded() error {
 	return m.ports.Disk.SyncDir(".")
 }
 
-// copyTime is the time that a new cluster gives its servers to copy the keys. Then it accepts commands in any case.
+// copyTime is the time that a new cluster waits for copies that make no progress. Then it accepts commands in any case.
 const copyTime = 10 * time.Second
+
+// firstCopies follows the copies of one group of a new cluster.
+type firstCopies struct {
+	goal    raft.Index // the end of the log when the first other member came. Later entries must not prolong the wait
+	entries raft.Index // up to goal, of all members together
+}
+
+// advance records the members of a group whose log ends at last, and reports whether they have got more of it.
+func (c *firstCopies) advance(last raft.Index, members []raft.MemberStatus) bool {
+	if c.goal == 0 && len(members) > 1 {
+		c.goal = last
+	}
+	before, entries := c.entries, raft.Index(0)
+	for _, m := range members {
+		entries += min(m.Match, c.goal)
+	}
+	c.entries = max(before, entries)
+	return entries > before
+}
+
+// copiesAdvance reports whether a new cluster still takes over its dump, or its copies have grown since the last call.
+// A snapshot that is being written counts, too, because the copies wait for it.
+func (a *memberActor) copiesAdvance() bool {
+	fills := func(m raft.MemberStatus) bool { return m.Filling && a.health(m.Node) != view.Dead }
+	moves := a.takesOver
+	for _, g := range a.shown.Groups() {
+		r, c := &a.reports[g], a.copies[g]
+		if c.advance(r.View.Last, r.Members) || r.View.Taking || slices.ContainsFunc(r.Members, fills) {
+			moves = true
+		}
+		a.copies[g] = c
+	}
+	return moves
+}
 
 // awaitCopies sets founders to 0 when the servers that form a new cluster have their copies, or copyTime is over. Clients wait until
 // then. Otherwise an acknowledged write would be on one disk only.
 func (a *memberActor) awaitCopies() {
 	if a.founders == 0 {
 		return
+	}
+	if a.copiesAdvance() {
+		a.copied = a.now() + copyTime
 	}
 	servers := min(a.founders, max(len(a.topo.Members), a.founders-len(a.topo.Tombstones))) // a forgotten server gets no copy
 	enough := (min(servers, a.topo.Factor) - 1) | 1                                         // an odd number of replicas votes

@@ -15,6 +15,7 @@ import (
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist/vfs"
+	"duva/raft"
 )
 
 // journey is the state of this node while it joins, creates or leaves a cluster.
@@ -23,7 +24,7 @@ type journey struct {
 	joined    bool          // this run of the node has been a member
 	takesOver bool          // the new cluster takes over a dump, and has no other member until that is complete
 	founders  int           // number of servers that form the cluster, until they have copies; 0: this node has not just created it
-	copied    time.Duration // the latest time at which the cluster accepts commands, whether they have copies or not
+	copied    time.Duration // when the cluster accepts commands without these copies, unless they make progress
 	forgotten bool          // the cluster has removed this node
 	abandoned bool          // this node leaves its cluster, to join another one
 	created   bool          // it has created its cluster in this run
@@ -31,6 +32,8 @@ type journey struct {
 	leaving   bool          // the process is about to end
 	idle      func()        // called after each report; may be nil
 	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
+
+	copies map[raft.Group]firstCopies // in use while founders is above 0
 
 	seeker  belong.Search
 	vacancy belong.Vacancy
@@ -137,6 +140,7 @@ func (a *memberActor) decide(contacts []belong.Contact) {
 		}
 		a.join.commonLevel = d.Level
 		a.founders, a.copied = d.Founders, a.now()+copyTime
+		a.copies = map[raft.Group]firstCopies{}
 		a.create(a.m.hasDump())
 	case belong.Join:
 		a.enter(d.Through)

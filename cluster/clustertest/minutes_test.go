@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,6 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/node/nodetest"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+	"duva/raft"
 )
 
 // In these tests, one pass over the keys takes more than two minutes.
@@ -143,4 +148,138 @@ func TestScenarioANodeThatLoadsForMinutesNeitherLeadsNorSavesNorCounts(t *testin
 			})
 		})
 	}
+}
+
+func TestScenarioASnapshotOfMinutesLogsItsProgress(t *testing.T) {
+	runForMinutes(t, threeAsOne, func(t *testing.T, w *World) {
+		const writing, verifying = "log: still writing a snapshot", "log: still verifying a snapshot"
+		require.Zero(t, w.labels[writing]+w.labels[verifying], "lines about fast snapshots")
+		leader, _ := w.roles()
+		w.storeBulk(t, leader, 3*slowBytes) // several slices of a verification
+		leader.snapRate = 5 * slowRate
+		c := w.talk(leader)
+		c.do("BGREWRITEAOF")
+		w.writeUntil(t, leader, func() string {
+			if strings.Contains(c.do("INFO", "persistence"), "aof_rewrite_in_progress:1") {
+				return "the snapshot has not ended"
+			}
+			return ""
+		})
+		assert.InDelta(t, 6, w.labels[writing], 3)
+		assert.Positive(t, w.labels[verifying])
+	})
+}
+
+// delayFiles makes each read or each write take longer, in the files that have part in their names.
+func (s *server) delayFiles(operation, part string, delay time.Duration) {
+	watch := s.disk.Watch
+	s.disk.Watch = func(op int, what, name string) {
+		if what == operation && strings.Contains(name, part) {
+			s.w.Spend(delay)
+		}
+		watch(op, what, name)
+	}
+}
+
+func TestScenarioAReplayOfMinutesEnds(t *testing.T) {
+	simtest.Slow(t)
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		slow, others := w.roles()
+		w.storeBulk(t, slow, 6*slowBytes)
+		w.writeToAll(t, w.talk(slow), 0)
+		keys := w.talk(slow).do("DBSIZE")
+		slow.crash(false)
+		slow.start()
+		slow.delayFiles("read", "", 250*time.Millisecond)
+		w.pass(40 * time.Second) // the entries of the meta group wait behind the first reads
+		c, applied := w.talk(slow), map[raft.Index]bool{}
+		w.writeUntil(t, others[0], func() string {
+			v := slow.member.Audit().Groups[1].View
+			if !v.Loading {
+				return ""
+			}
+			applied[v.Applied] = true
+			require.NotEqual(t, raft.Leader, v.Role)
+			require.NotEmpty(t, slow.member.Obstacle())
+			require.Contains(t, c.do("SAVE"), "-LOADING")
+			require.Equal(t, keys, c.do("DBSIZE"))
+			return "the replay has not ended"
+		})
+		assert.Greater(t, len(applied), 2, "steps of the progress")
+		w.until(restWithin, slow.member.Obstacle)
+		assert.Equal(t, "+OK", c.do("SAVE"))
+	})
+}
+
+func TestScenarioAShutdownOfMinutesEndsWithAWholeDump(t *testing.T) {
+	runForMinutes(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, others := w.roles()
+		leader.mayEnd = true
+		leader.delayFiles("write", "rdb", 30*time.Second)
+		w.talk(leader).send("SHUTDOWN", "SAVE")
+		w.writeUntil(t, others[0], func() string {
+			if leader.dying == nil {
+				return "the process still runs"
+			}
+			return ""
+		})
+		file, err := leader.disk.Open("dump.rdb", vfs.Read)
+		require.NoError(t, err)
+		defer file.Close()
+		size, err := file.Size()
+		require.NoError(t, err)
+		assert.Greater(t, size, int64(slowBytes))
+	})
+}
+
+// foundSlowly starts a cluster whose first server has a dump, which takes minutes to copy. The server makes a snapshot
+// after so many bytes of its log.
+func foundSlowly(t *testing.T, snapshot int64, f func(t *testing.T, w *World, founder *server)) {
+	simtest.Slow(t)
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		p := threeAsOne
+		p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 256<<10, snapshot
+		w := newWorld(bare, p)
+		content := rdb.AppendSelect(rdb.AppendHeader(nil, rdb.Header{}), 0)
+		for i := range 4 * slowBytes / bulkBytes {
+			content = new(rdb.Encoder).AppendString(content, []byte(strconv.Itoa(i)), []byte(w.noise(bulkBytes)), 0)
+		}
+		var dump bytes.Buffer
+		out := rdb.NewWriter(&dump, true)
+		_, _ = out.Write(content) // Finish returns the error
+		require.NoError(t, out.Finish())
+		require.NoError(t, vfs.WriteFile(w.servers[0].disk, "dump.rdb", dump.Bytes()))
+		w.servers[0].delayFiles("read", "rdb", 250*time.Millisecond)
+		for _, s := range w.servers {
+			s.inlet.rate = 8 * slowRate
+			s.start()
+		}
+		f(t, w, w.servers[0])
+	})
+}
+
+const tooFewCopies = "log: the new cluster accepts commands although a server has no copy yet: " +
+	"a write may be on too few disks"
+
+func TestScenarioANewClusterWaitsForSlowCopies(t *testing.T) {
+	for _, snapshot := range []int64{1 << 20, 32 << 20} {
+		foundSlowly(t, snapshot, func(t *testing.T, w *World, founder *server) {
+			w.until(15*time.Minute, founder.member.Obstacle)
+			require.Zero(t, w.labels[tooFewCopies])
+			assert.Greater(t, w.Elapsed(), time.Minute)
+			require.Equal(t, "+OK", w.talk(founder).do("SET", "k", "v"))
+			founder.crash(false)
+			assert.Equal(t, `"v"`, w.talk(w.successor(0, founder)).do("GET", "k"))
+		})
+	}
+}
+
+func TestScenarioANewClusterDoesNotWaitForACopyThatHasStopped(t *testing.T) {
+	foundSlowly(t, 1<<20, func(t *testing.T, w *World, founder *server) {
+		w.pass(40 * time.Second)
+		w.servers[1].crash(false)
+		w.until(3*time.Minute, founder.member.Obstacle)
+		assert.NotZero(t, w.labels[tooFewCopies])
+		assert.Equal(t, "+OK", w.talk(founder).do("SET", "k", "v"))
+	})
 }
