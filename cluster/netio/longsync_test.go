@@ -1,6 +1,8 @@
 package netio
 
 import (
+	"io"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/internal/feed"
 	"duva/persist/rdb"
 )
 
@@ -33,8 +36,34 @@ func TestAnImportCopiesKeysWithSlidingTTLsBeforeItsEnd(t *testing.T) {
 }
 
 func TestWritesDuringAFullSyncMayExceedTheOutputLimit(t *testing.T) {
-	n := startNode(t, "tcp", "--dir", t.TempDir(), "--repl-backlog-size", "0",
-		"--client-output-buffer-limit", "replica 256kb 0 0")
+	for _, storage := range [][]string{nil, {"--replicated", "--storage", "memory", "--join", "never.invalid:1"}} {
+		n := startNode(t, "tcp", append(storage, "--dir", t.TempDir(), "--repl-backlog-size", "0",
+			"--client-output-buffer-limit", "replica 256kb 0 0")...)
+		n.writeDuringFullSync(t, 64<<10)
+	}
+}
+
+func TestWritesDuringAFullSyncWaitInMemoryWithoutADirectory(t *testing.T) {
+	dir := t.TempDir()
+	n := startNode(t, "tcp", "--dir", dir)
+	require.NoError(t, os.Remove(dir))
+	n.writeDuringFullSync(t, 1<<20)
+}
+
+func TestTheSpoolOfAFullSyncHoldsNoPlainText(t *testing.T) {
+	n, write := startNode(t, "tcp", "--dir", t.TempDir()), request("SET", "k", "a secret")
+	var f feed.Feed
+	l := &replicaLink{conn: &conn{srv: n.server}, reader: f.Attach("id", feed.Replica{})}
+	f.Append([]byte(write))
+	s, stored := l.startSpool(), make([]byte, len(write))
+	defer s.close()
+	must(io.ReadFull(s.queue, stored))
+	assert.NotContains(t, string(stored), "a secret")
+}
+
+// writeDuringFullSync checks that a replica gets the writes that arrive while it loads its dump. The feed may keep so
+// many bytes of them in memory.
+func (n *testNode) writeDuringFullSync(t *testing.T, inMemory int) {
 	c := n.dial()
 	c.do("REPLCONF", "capa", "eof")
 	require.Contains(t, c.do("PSYNC", "?", "-1"), "+FULLRESYNC")
@@ -47,8 +76,9 @@ func TestWritesDuringAFullSyncMayExceedTheOutputLimit(t *testing.T) {
 		n.ask("SET", strconv.Itoa(i), value)
 		want += request("SET", strconv.Itoa(i), value)
 		n.until("the write has left the memory", func() bool {
+			n.ask("CONFIG", "SET", "repl-backlog-size", "0") // trims the feed before the next tick
 			_, rest, _ := strings.Cut(n.ask("INFO", "replication"), "feed_backlog_bytes:")
-			return must(strconv.Atoi(strings.Fields(rest)[0])) <= 64<<10
+			return must(strconv.Atoi(strings.Fields(rest)[0])) <= inMemory
 		})
 	}
 	c.send(request("REPLCONF", "ACK", "1"))
