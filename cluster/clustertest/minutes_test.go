@@ -251,7 +251,7 @@ func foundSlowly(t *testing.T, snapshot int64, f func(t *testing.T, w *World, fo
 		require.NoError(t, vfs.WriteFile(w.servers[0].disk, "dump.rdb", dump.Bytes()))
 		w.servers[0].delayFiles("read", "rdb", 250*time.Millisecond)
 		for _, s := range w.servers {
-			s.inlet.rate = 8 * slowRate
+			s.inlet.rate, s.snapRate = 8*slowRate, 16*slowRate
 			s.start()
 		}
 		f(t, w, w.servers[0])
