@@ -25,9 +25,12 @@ const (
 	// that a client may send before AUTH. Compact moves complete commands of this length, too.
 	smallBytes = 2 << 10
 
-	// pooledArgs limits the tables of arguments that are returned to the pool: 192 KiB, enough for a block of the
-	// shortest usual commands.
-	pooledArgs = 8192
+	// extendedArgs is the number of arguments from which Extend reads no more for a round.
+	extendedArgs = 12 << 10
+
+	// pooledArgs limits the tables of arguments that are returned to the pool: 576 KiB, enough for extendedArgs and a
+	// block of the shortest usual commands.
+	pooledArgs = 2 * extendedArgs
 )
 
 // block is an input buffer, and small one for few bytes.
@@ -76,6 +79,20 @@ func (p *Parser) Buffer() []byte {
 	if p.err != nil { // the error is final: drop all further input
 		p.in.pos, p.in.end = 0, 0
 	}
+	return p.room()
+}
+
+// Extend is Buffer for a round that continues, so all its arguments stay valid. Call it when Next needs more input.
+// It returns nil if the round has many arguments, or if the next read could take more than most bytes.
+func (p *Parser) Extend(most int) []byte {
+	if most < blockBytes || p.state == inOwned && most < p.bulk || len(p.args) >= extendedArgs {
+		return nil
+	}
+	return p.room()
+}
+
+// room returns the memory for the next read, and moves no argument that is in the table.
+func (p *Parser) room() []byte {
 	if p.state == inOwned {
 		p.growOwned()
 		// Read the trailer as well if the allocation has room for it.

@@ -71,8 +71,12 @@ func (m *messages) publishAt(s *server) {
 		var l *nodetest.Line
 		send := func() {
 			if !p.ended && !w.healing {
-				p.sent++
-				l.Send(resp.AppendCommandString(nil, "PUBLISH", "bell", fmt.Sprint(id, p.sent)))
+				var pipeline []byte
+				for more := true; more; more = w.OneIn(3) {
+					p.sent++
+					pipeline = resp.AppendCommandString(pipeline, "PUBLISH", "bell", fmt.Sprint(id, p.sent))
+				}
+				l.Send(pipeline)
 			}
 		}
 		l = w.connect(s, func(r nodetest.Reply) {
@@ -80,7 +84,9 @@ func (m *messages) publishAt(s *server) {
 				w.Failf("%s replies %q to PUBLISH", s.name, r.Raw)
 			}
 			p.acknowledged++
-			w.rest(w.Plan.Think, send)
+			if p.acknowledged == p.sent {
+				w.rest(w.Plan.Think, send)
+			}
 		}, func() {
 			p.ended = true
 			m.publishAt(s)

@@ -27,7 +27,24 @@ type tripRow struct {
 func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
 	countTrips(t, Plan{Shards: 1, Replicated: true}, []tripRow{
 		{"GET", []string{"GET k"}, [2]float64{1.3, 2}, [2]float64{1.2, 2}},
+		{"1,000 SET", times(1000, "SET k# v"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
+		{"1,000 SET and GET", times(500, "SET k #", "GET k"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
+		{"1,000 HGETALL", times(1000, "HGETALL h#"), [2]float64{1.3, 2}, [2]float64{1.2, 2}},
+		{"100 SET of 20 KB", times(100, "SET big "+strings.Repeat("x", 20_000)), [2]float64{3.5, 7}, [2]float64{7, 13}},
+		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
+		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), [2]float64{1.3, 2}, [2]float64{1.2, 2}},
+		{"20 PUBLISH", times(20, "PUBLISH news #"), [2]float64{1.2, 1.2}, [2]float64{1.2, 1.2}},
 	})
+}
+
+// times repeats commands, and replaces # by the number of the repetition.
+func times(n int, commands ...string) (all []string) {
+	for i := range n {
+		for _, command := range commands {
+			all = append(all, strings.ReplaceAll(command, "#", fmt.Sprint(i)))
+		}
+	}
+	return all
 }
 
 // countTrips checks the rows at the leader of the first shard, and at another server.

@@ -326,6 +326,7 @@ func (w *World) run() {
 	w.newPipeliner()
 	if w.Plan.Hoarders == 0 && !w.Plan.Reckless && !w.Plan.Flushes { // in other worlds keys may vanish
 		w.newOrderer()
+		w.newBulker("bulker")
 	}
 	for range w.Plan.Copiers {
 		w.newCopier()

@@ -149,13 +149,19 @@ func (c *conn) hasAhead() bool {
 
 // feedAhead passes the next part of the input that has been read ahead to the client.
 func (c *conn) feedAhead() {
+	c.client.Filled(c.takeAhead(c.client.Buffer()))
+	c.client.ReadOn(c)
+}
+
+// takeAhead moves the first bytes that have been read ahead to a buffer, and returns their number.
+func (c *conn) takeAhead(buffer []byte) int {
 	a := c.ahead
-	n := copy(c.client.Buffer(), a.chunks[0])
+	n := copy(buffer, a.chunks[0])
 	if a.chunks[0], a.bytes = a.chunks[0][n:], a.bytes-n; len(a.chunks[0]) == 0 {
 		a.chunks[0], a.chunks = nil, a.chunks[1:]
 	}
 	c.client.ReadAhead(a.bytes)
-	c.client.Filled(n)
+	return n
 }
 
 // dropAhead frees the memory for reading ahead if it has no input.

@@ -345,7 +345,21 @@ func (c *conn) run(n int) {
 	c.srv.loops.stir()
 	c.out.wrote = false
 	c.client.Filled(n)
+	if c.unread {
+		c.client.ReadOn(c)
+	}
 	c.rounds()
+}
+
+// ReadArrived implements node.Input for the goroutine of the connection.
+func (c *conn) ReadArrived(buffer []byte) (n int) {
+	switch {
+	case c.ahead != nil && c.ahead.bytes > 0:
+		n = c.takeAhead(buffer)
+	case c.out.raw:
+		n, _, _ = recvFD(c.out.fd, buffer)
+	}
+	return n
 }
 
 // rounds runs all complete commands and writes the replies. The last command may wait for a value and receive it at once. Then

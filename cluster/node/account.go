@@ -56,6 +56,9 @@ func (c *Client) noteStoring(bytes int) {
 
 // closeAccount sets the whole account to zero.
 func (c *Client) closeAccount() {
+	if c.work != nil {
+		c.work.repay()
+	}
 	c.noteStoring(0)
 	c.node.memory.accountOf(c.public.stranger.Load()).Add(-c.public.charged.Swap(0))
 	c.account = account{}

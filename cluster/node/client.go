@@ -37,13 +37,14 @@ type Client struct {
 	public    public
 	published uint32 // revision of the session that public.profile shows
 	account   account
-	stopped   bool // a pause or the lack of a leader has stopped the round under way
-	lengthy   bool // StartBrief has parsed a round, and has not begun it
-	retries   bool // see Retries
-	hasty     bool // it has written while cuts were short of memory: see awaitCuts
-	plain     bool // the session was Plain when it had run all commands: see Sharing
-	long      bool // the last read or write was too long for a shared round
-	unwritten int  // see Unwritten
+	stopped   bool  // a pause or the lack of a leader has stopped the round under way
+	lengthy   bool  // StartBrief has parsed a round, and has not begun it
+	retries   bool  // see Retries
+	hasty     bool  // it has written while cuts were short of memory: see awaitCuts
+	plain     bool  // the session was Plain when it had run all commands: see Sharing
+	long      bool  // the last read or write was too long for a shared round
+	unwritten int   // see Unwritten
+	readable  int32 // bytes that rounds may read from source: see ReadOn
 	sess      session.Session
 	inbox     inbox
 	monitors  bool        // the client is in Node.monitors
@@ -64,6 +65,7 @@ type Client struct {
 	synced   bool          // it has sent ORIGIN SYNC: see readsStrictly
 	until    time.Duration // when it is woken at the latest; 0: at the end of a pause. pauses.mu guards it
 
+	source  Input
 	reading reading // belongs to the node actor
 
 	addr, laddr string
@@ -123,13 +125,15 @@ type work struct {
 	hold     actor.Hold
 	booking  booking
 	kind     session.Kind
-	briefed  bool   // the round waits for the briefing of its scripts
-	briefFor int    // the batch that runs after it, or wholeRound
-	later    bool   // the reply of the round's node command comes after its turn
-	unrun    string // why another node has not run the command of a Forward round; "": it has
-	awaited  bool   // ... and the client has waited for another leader
-	at       int    // number of the batch that together runs
-	wide     bool   // together needs all shard actors, because clients wait for values
+	briefed  bool      // the round waits for the briefing of its scripts
+	briefFor int       // the batch that runs after it, or wholeRound
+	later    bool      // the reply of the round's node command comes after its turn
+	unrun    string    // why another node has not run the command of a Forward round; "": it has
+	awaited  bool      // ... and the client has waited for another leader
+	lent     int       // bytes: see Lend
+	receipts []receipt // one for each message of the round
+	at       int       // number of the batch that together runs
+	wide     bool      // together needs all shard actors, because clients wait for values
 
 	runTogether, runNode func() // method values, stored so that a round allocates none
 	slow, late           func(*cache.Call, time.Duration)
@@ -149,6 +153,7 @@ func newWork(n *Node) *work {
 	w.runTogether, w.runNode = w.together, w.nodeCall
 	w.slow, w.late, w.show = w.recordSlow, w.recordLatency, w.appendLine
 	w.large = w.recordSizes
+	w.round.Supply(w)
 	w.grow(1)
 	return w
 }
@@ -158,11 +163,15 @@ func (c *Client) Buffer() []byte { return c.sess.Buffer() }
 
 // Filled reports that the driver has put n bytes into Buffer.
 func (c *Client) Filled(n int) {
-	c.plain, c.long = false, !c.node.shared.Short(n)
+	c.plain, c.long, c.readable = false, !c.node.shared.Short(n), 0
 	c.sess.Filled(n)
 	if c.node.HasLog() || c.node.herd() {
 		c.sess.Compact() // the client keeps the buffer until its writes are in a log, or its keys are loaded
 	}
+	c.countRead(n)
+}
+
+func (c *Client) countRead(n int) {
 	c.public.in.Add(int64(n))
 	c.public.reads.Add(1)
 }
@@ -348,6 +357,10 @@ func (c *Client) spread(w *work) {
 		w.grow(len(targets))
 	}
 	w.asked = len(targets)
+	if w.round.Convoy() {
+		c.sendConvoy(w)
+		return
+	}
 	c.join.Add(len(targets))
 	for i, target := range targets {
 		w.prepare(i, target, &c.join)
@@ -458,6 +471,10 @@ func (w *work) together() {
 }
 
 func (w *work) nodeCall() {
+	if w.round.Messages() > 0 && w.round.Calls() > 1 {
+		w.node.nodeActor.publishAll(w)
+		return
+	}
 	began := w.node.sys.Elapsed()
 	w.later = false
 	if call := w.round.NodeCall(); !w.client.recheck(call) {
@@ -581,6 +598,10 @@ func (c *Client) Emit(out *resp.Reply) (more bool) {
 		return true
 	}
 	switch w.kind {
+	case session.Spread:
+		if w.round.Convoy() {
+			w.round.ConcludeConvoy()
+		}
 	case session.Flush:
 		w.round.FinishFlush()
 	case session.Node:
@@ -729,6 +750,7 @@ func (c *Client) stop(w *work) {
 func (c *Client) finish() {
 	c.work.dismissCouriers()
 	c.work.round.Reset()
+	c.work.repay()
 	c.public.active.Store(^c.public.active.Load())
 }
 

@@ -26,6 +26,7 @@ type memory struct {
 	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account) and unsent pushes
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second
 	storing                      atomic.Int64 // the part of clients that their commands are about to store: see Client.noteStoring
+	longRounds                   atomic.Int64 // the part of storing that work.Lend has allowed
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of these four; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
 

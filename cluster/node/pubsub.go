@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -141,13 +142,11 @@ const (
 func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, c *Client, call *cache.Call) {
 		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2], Shard: kind == shardChannel}
-		switch {
-		case a.node.reserves(m):
-			call.Reply.Error(errSentinelChannel)
+		switch fault := a.node.refusesMessage(c, m); {
+		case fault != "":
+			call.Reply.Error(fault)
 		case c.sess.PublishesHere():
 			call.Reply.Int(int64(a.channels.deliver(m)))
-		case a.node.Clustered() && len(m.Channel)+len(m.Text) > broadcast.MaxBytes:
-			call.Reply.Error(errLongMessage)
 		case a.node.shared.LooksStandalone():
 			a.publishCounted(m, c.work)
 		default:
@@ -169,6 +168,60 @@ func (a *nodeActor) publishCounted(m broadcast.Message, w *work) {
 		}
 	})
 	w.later = !counted
+}
+
+// receipt is the outcome of a PUBLISH that shares its round.
+type receipt struct {
+	subscribers int
+	fault       string
+}
+
+// publishAll is publishCounted for all messages of a round, which wait for the other nodes together.
+func (a *nodeActor) publishAll(w *work) {
+	began, missing := a.node.sys.Elapsed(), 1 // the end of this turn counts like a receipt
+	arrived := func() {
+		if missing--; missing == 0 {
+			w.round.AnswerMessages(w.answerMessage)
+			w.client.join.Done()
+		}
+	}
+	w.receipts = w.receipts[:0]
+	for i := range w.round.Messages() {
+		call := w.round.Message(i)
+		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2]}
+		fault := cmp.Or(w.client.sess.RecheckMessage(call), a.node.refusesMessage(w.client, m))
+		w.receipts = append(w.receipts, receipt{fault: fault})
+		if fault != "" {
+			continue
+		}
+		here := a.channels.deliver(m)
+		missing++
+		a.broadcaster.publish(m, func(others int) {
+			w.receipts[i].subscribers = here + others
+			arrived()
+		})
+	}
+	w.round.Spend(a.node.sys.Elapsed() - began)
+	arrived()
+}
+
+func (w *work) answerMessage(i int) {
+	if r, reply := w.receipts[i], w.round.Message(i).Reply; r.fault != "" {
+		reply.Error(r.fault)
+	} else {
+		reply.Int(int64(r.subscribers))
+	}
+}
+
+// refusesMessage returns the error for a message that a client must not publish, or "".
+func (n *Node) refusesMessage(c *Client, m broadcast.Message) string {
+	switch {
+	case n.reserves(m):
+		return errSentinelChannel
+	case n.Clustered() && len(m.Channel)+len(m.Text) > broadcast.MaxBytes && !c.sess.PublishesHere():
+		return errLongMessage
+	}
+	return ""
 }
 
 // publishScripted sends the message of a script to the subscribers of all nodes. It drops one for a reserved channel:

@@ -93,6 +93,8 @@ func (l *shardLog) Propose(id uint64, data []byte) (term uint64, ok bool) {
 
 func (l *shardLog) Confirm(id uint64) bool { return l.node.ports.Cluster.Confirm(l.s.Number, id) }
 
+func (l *shardLog) ReadLater() { l.s.after(0, l.s.ReadOn) }
+
 func (l *shardLog) Starved() {
 	l.publishUsage()
 	l.node.quotas.press()

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/resp"
 )
 
 // An Exec round has these calls, the last ones of the round:
@@ -49,7 +50,8 @@ func runExec(*cache.Space, *cache.Call) {}
 
 // admitExec fills the round with the transaction, or returns false if it has to wait for the next round.
 func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
-	if r.kind > Replied {
+	shard := s.convoyShard(r)
+	if r.kind > Replied && shard == nobody {
 		return false
 	}
 	s.last = cmd
@@ -61,6 +63,10 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	}
 	if t.any&cache.DenyOOM != 0 && s.shared.full() {
 		s.refuse(r, cmd, cache.ErrMemory)
+		return true
+	}
+	if shard != nobody {
+		s.joinConvoy(r, shard, args, seed)
 		return true
 	}
 	silent := s.addOwn(r).silent // the header
@@ -170,16 +176,21 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 			c.Cmd, c.Args = &cache.ClearShard, clearShard(r.exec.shard, db)
 		}
 	}
-	first := len(r.keys)
-	s.locate(r.routes, &r.keys, row, q.args)
-	c.Keys, c.Divisible = r.keys[first:len(r.keys):len(r.keys)], true
+	s.locateQueued(r, c, row, q.args)
 	if r.exec.shard == nobody {
 		s.need(r, row, c.Keys)
 	}
+	r.batches[0].Add(&c.Call)
+}
+
+// locateQueued gives the call of a queued command its keys and marks.
+func (s *Session) locateQueued(r *Round, c *call, row *cache.Command, args [][]byte) {
+	first := len(r.keys)
+	s.locate(r.routes, &r.keys, row, args)
+	c.Keys, c.Divisible = r.keys[first:len(r.keys):len(r.keys)], true
 	if s.tracking != 0 || s.noTouch {
 		s.mark(&c.Call)
 	}
-	r.batches[0].Add(&c.Call)
 }
 
 // redirectExec is redirect for a transaction with keys of a slot.
@@ -324,33 +335,42 @@ func (s *Session) conclude(r *Round) {
 	header, last := &r.calls[e.header], &r.calls[len(r.calls)-1]
 	header.Now = last.Now
 	e.next++
-	switch v := last.Verdict; {
+	switch {
 	case e.fault != "":
 		r.mine.Error(e.fault)
 		header.refused = true
-	case v <= cache.Accepted:
+	case last.Verdict <= cache.Accepted:
 		r.mine.Array(len(r.calls) - e.header - 2)
 		header.To = r.mine.Mark()
 		return
-	case v == cache.Touched:
-		r.mine.NullArray()
-	case v == cache.TooLong:
-		r.mine.Error("ERR the transaction is larger than " + strconv.Itoa(cache.MaxReplicated) + " bytes, the most that is replicated")
-	case v == cache.NoMemory, v == cache.Crowded, v == cache.DiskFull, v == cache.Outgrown:
-		r.mine.Error(errDiscarded + v.Fault(&last.Call))
-		header.refused = true
 	default:
-		r.mine.Error(v.Fault(&last.Call))
+		header.refused = refuseExec(&r.mine, &last.Call)
 	}
 	header.Cmd, header.Args, header.To = last.Cmd, last.Args, r.mine.Mark()
 	clear(r.calls[e.next:])
 	r.calls = r.calls[:e.next]
 }
 
-// resetExec frees the memory of a long transaction, and prepares the batch for other rounds.
+// refuseExec appends the reply to an EXEC whose verdict has kept its transaction from running. It reports whether the
+// statistics count the command as rejected.
+func refuseExec(to *resp.Reply, exec *cache.Call) (rejected bool) {
+	switch v := exec.Verdict; v {
+	case cache.Touched:
+		to.NullArray()
+	case cache.TooLong:
+		most := strconv.Itoa(cache.MaxReplicated)
+		to.Error("ERR the transaction is larger than " + most + " bytes, the most that is replicated")
+	case cache.NoMemory, cache.Crowded, cache.DiskFull, cache.Outgrown:
+		to.Error(errDiscarded + v.Fault(exec))
+		return true
+	default:
+		to.Error(v.Fault(exec))
+	}
+	return false
+}
+
+// resetExec frees the memory of a long transaction.
 func (r *Round) resetExec() {
-	b := &r.batches[0]
-	b.Full, b.Whole = r.sizes.Batch, false
 	r.alone, r.exec = 0, exec{}
 	if cap(r.calls) > 4*maxCalls {
 		r.calls = make([]call, 0, fewCalls)

@@ -9,7 +9,7 @@ import (
 
 // A replicated cluster becomes sharded when its only shard splits. The commands that this shard returns were admitted
 // by the old rules: an MGET must now be divided, and a script is bounded. So the session takes them back, and admits
-// them again.
+// them again. It does the same with the rest of a convoy.
 
 // takenBack has the rest of one round.
 type takenBack struct {
@@ -26,7 +26,8 @@ type takenBack struct {
 
 // takenCall is a command that has yet to run, or the reply to one that has run.
 type takenCall struct {
-	args   [][]byte // nil: it has run
+	args   [][]byte     // nil: it has run
+	multi  *transaction // of EXEC
 	reply  []byte
 	db     int
 	silent bool
@@ -42,9 +43,10 @@ func (s *Session) adopt() *Routes {
 // outgrew reports whether a shard was the only one of a replicated cluster that has become sharded.
 func (s *Session) outgrew(shard int) bool { return s.grown && shard == 0 }
 
-// takeBack removes the commands whose replies have not been emitted from a Spread round with a single batch.
+// takeBack removes the commands whose replies have not been emitted from a Spread round. They must have had no effect,
+// unless the session or an origin has run them.
 func (s *Session) takeBack(r *Round) {
-	b := &r.batches[0]
+	b := &r.batches[r.calls[r.emitted].by]
 	t := &takenBack{db: s.db, proto: s.proto, mute: s.mute, multi: s.multi, held: cloneArgs(s.held), closing: s.closing}
 	if s.multi != nil {
 		s.multi.keep()
@@ -58,6 +60,11 @@ func (s *Session) takeBack(r *Round) {
 		case c.Answered():
 			c.Complete()
 			taken.reply = b.Reply.AppendRange(nil, c.From, c.To)
+		case c.Cmd == opening:
+			calls := r.batchAt(i)
+			taken.args, taken.multi = cloneArgs(c.Args), s.reopen(calls[1:len(calls)-1], c.DB)
+			taken.multi.keep()
+			i += len(calls) - 1
 		default:
 			taken.args = cloneArgs(c.Args)
 		}
@@ -66,9 +73,24 @@ func (s *Session) takeBack(r *Round) {
 	if s.audit != nil { // they get new records, but the first call keeps its place
 		s.audit.open = slices.DeleteFunc(s.audit.open, func(c openCall) bool { return c.at >= max(1, r.emitted) })
 	}
+	if s.taken != nil {
+		t = t.before(s.taken)
+	}
+	for n := range r.used() {
+		r.batches[n].Abandon()
+	}
 	clear(r.calls[r.emitted:])
-	r.calls, r.silence, b.First = r.calls[:r.emitted], true, nil
+	r.calls, r.silence = r.calls[:r.emitted], true
 	s.taken, s.proto, s.multi, s.held, s.closing = t, b.Reply.Proto, nil, nil, false
+}
+
+// before returns the commands of a round that has been taken back for the second time, followed by the rest.
+func (t *takenBack) before(rest *takenBack) *takenBack {
+	if t.held != nil {
+		t.calls = append(t.calls, takenCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip})
+	}
+	rest.calls = append(t.calls, rest.calls...)
+	return rest
 }
 
 // nextTaken makes the next command that was taken back the held one, or adds its reply to the round.
@@ -83,7 +105,7 @@ func (s *Session) nextTaken(r *Round) {
 	next := t.calls[0]
 	t.calls, s.mute = t.calls[1:], mute{skip: next.silent}
 	if next.args != nil {
-		s.held, s.db = next.args, next.db
+		s.held, s.multi, s.db = next.args, next.multi, next.db
 		return
 	}
 	c := s.addOwn(r)
@@ -97,16 +119,22 @@ func (s *Session) takeBackExec(r *Round) {
 		r.FailExec(movedNowhere)
 		return
 	}
-	t, last := &transaction{slot: noSlot, db: s.db}, &r.calls[len(r.calls)-1]
-	for i := r.exec.header + 1; i < len(r.calls)-1; i++ {
-		c := &r.calls[i]
+	last := &r.calls[len(r.calls)-1]
+	s.multi = s.reopen(r.calls[r.exec.header+1:len(r.calls)-1], s.db)
+	s.Repeat(last.Args, last.silent)
+	r.LoseExec()
+}
+
+// reopen returns a transaction in which some calls are queued.
+func (s *Session) reopen(calls []call, db int) *transaction {
+	t := &transaction{slot: noSlot, db: db}
+	for i := range calls {
+		c := &calls[i]
 		cmd := s.shared.Table.Find(c.Args)
 		t.locate(cmd, c.Args, true)
 		t.add(queued{cmd, c.Args, c.DB}, s.flagsOf(cmd, c.Args))
 	}
-	s.multi = t
-	s.Repeat(last.Args, last.silent)
-	r.LoseExec()
+	return t
 }
 
 // usesAllKeys reports whether a command needs the keys of all shards, like DBSIZE.

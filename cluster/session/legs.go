@@ -113,19 +113,26 @@ func (r *Round) addLeg(shard int) *Leg {
 	return l.all[i]
 }
 
-// NewLeg adds a leg for batch n, which Reroute wants to be forwarded after a split. So a pipeline stays one. It returns
-// nil if the commands must travel one by one. A batch gets one such leg for each split.
+// longLegs is the number of legs from which the batches of a long round get no new ones: each keeps a connection.
+const longLegs = 8
+
+// NewLeg adds a leg for batch n, which Reroute wants to be forwarded after a split, or in a long round. So a pipeline
+// stays one. It returns nil if the commands must travel one by one. A batch gets one such leg for each split.
 func (s *Session) NewLeg(r *Round, n int) *Leg {
-	if !slices.Contains(r.legs.regrouped, n) {
+	if !slices.Contains(r.legs.regrouped, n) && (len(r.calls) <= maxCalls || len(r.legs.all) >= longLegs) {
 		return nil
 	}
 	r.legs.regrouped = slices.DeleteFunc(r.legs.regrouped, func(other int) bool { return other == n })
 	var calls []int
-	for c := r.batches[n].First; c != nil; c = c.Next {
+	for i := r.Number(r.batches[n].First); i < len(r.calls); i++ {
+		c := &r.calls[i]
+		if c.by != n {
+			continue
+		}
 		if c.Answered() || !s.joinsLeg(r.routes, c.Cmd, c.Args) {
 			return nil
 		}
-		calls = append(calls, r.Number(c))
+		calls = append(calls, i)
 	}
 	leg := r.addLeg(r.targets[n])
 	leg.calls = calls

@@ -78,7 +78,7 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return false
 	}
 	if r.routes != nil {
-		return !r.spreadsWith(target) || !s.ordersShards()
+		return !r.spreadsWith(target) || !s.ordersShards() && !r.convoy.on
 	}
 	t := s.shared.traits[cmd.ID]
 	if t&lasts != 0 {
@@ -137,9 +137,9 @@ func (sh *Shared) scriptTraits(p *script.Script) traits {
 
 func isGet(option []byte) bool { return cache.Is(option, "get") }
 
-// spreadsWith reports whether the round would have several batches with a command for a target.
+// spreadsWith reports whether the round would have several targets with a command for this one.
 func (r *Round) spreadsWith(target int) bool {
-	return r.kind == Spread && (len(r.targets) > 1 || r.targets[0] != target)
+	return r.kind == Spread && (len(r.targets) > 1 && !r.convoy.on || r.targets[0] != target)
 }
 
 // Repeatable reports whether a Spread round of a standalone server only reads. If not, and if it has several batches,

@@ -94,7 +94,7 @@ func (s *Session) RecheckBatch(r *Round, n int) {
 		return
 	}
 	s.follow(users)
-	r.denyRest(n, func(c *call) string { return s.recheck(c.DB, c.Cmd, c.Args, r.kind == Exec) })
+	r.denyRest(n, func(c *call) string { return s.recheck(c.DB, c.Cmd, c.Args, r.batches[c.by].Whole) })
 }
 
 // RefuseBatch turns the commands of batch n that have not begun into an error.
@@ -106,7 +106,8 @@ func (r *Round) denyRest(n int, refusal func(*call) string) {
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
 		waits = waits || &c.Call == r.batches[n].First
-		if !waits || c.by != n || c.refused || c.Job != nil || c.Answered() || c.Cmd.Name == "exec" {
+		follows := c.by == n || r.convoy.on && c.by != own
+		if !waits || !follows || c.refused || c.Job != nil || c.Answered() || c.Cmd.Name == "exec" {
 			continue
 		}
 		text := refusal(c)

@@ -11,7 +11,7 @@ import (
 // been emitted. This also limits the memory for replies that the client does not read.
 const (
 	fewCalls    = 16   // calls for which a new round has room; few, because many clients of a cluster keep their rounds while they wait for a log
-	maxCalls    = 128  // commands in a round
+	maxCalls    = 128  // commands in a round, unless it is long: see long.go
 	maxHoldKeys = 1024 // keys in a Hold round; limits how long other clients wait for it
 )
 
@@ -47,22 +47,21 @@ type call struct {
 // Round has the commands that a session wants to run, and their replies. The session's driver owns it, and
 // may use it for any session after the replies have been emitted and Reset was called.
 type Round struct {
-	kind     Kind
-	calls    []call      // in the order of the requests; batches point into it
-	keys     []cache.Key // keys of all calls, end to end
-	heldKeys int         // keys of the Hold round so far
-	traits   traits      // of all calls: see keepsOrder
-	fetched  int         // calls that return a string value
-	silence  bool        // there may be calls with silent set
-	emitted  int         // calls whose replies have been emitted
-	halfway  bool        // part of the next reply has been emitted as well:
-	at       resp.Mark   // the bytes before this mark
-	tail     bool        // the next reply has been emitted but for its remainder
-	counted  int         // calls that Count has counted
-	alike    []int64     // scratch space of Count: calls by own, then by batch; all zero between its calls
-	shown    int         // calls that Ran has passed to f
-	sized    int         // calls that Sized has looked at
-	reported []bool      // whether Slow has reported the calls by own, then by batch
+	kind Kind
+	tables
+	heldKeys int       // keys of the Hold round so far
+	traits   traits    // of all calls: see keepsOrder
+	fetched  int       // calls that return a string value
+	silence  bool      // there may be calls with silent set
+	emitted  int       // calls whose replies have been emitted
+	halfway  bool      // part of the next reply has been emitted as well:
+	at       resp.Mark // the bytes before this mark
+	tail     bool      // the next reply has been emitted but for its remainder
+	counted  int       // calls that Count has counted
+	alike    []int64   // scratch space of Count: calls by own, then by batch; all zero between its calls
+	shown    int       // calls that Ran has passed to f
+	sized    int       // calls that Sized has looked at
+	reported []bool    // whether Slow has reported the calls by own, then by batch
 	spent    time.Duration
 
 	routes  *Routes       // where the round's commands run; nil: the node stands alone
@@ -72,8 +71,10 @@ type Round struct {
 	legs    legs          // the batches that other nodes run
 	mine    resp.Reply    // the session's own replies
 
-	invocations []*invoked // of scripts
-	invoked     int        // number of those in use
+	invoked  int // number of invocations in use
+	messages int // see Messages
+	long     long
+	convoy   convoy
 
 	walk    *cache.Walk
 	alone   int // the call that the node runs
@@ -87,8 +88,7 @@ type Round struct {
 func NewRound(layout *cache.Layout, sizes Sizes) *Round {
 	r := &Round{
 		sizes:   sizes.orDefaults(),
-		calls:   make([]call, 0, fewCalls),
-		keys:    make([]cache.Key, 0, fewCalls),
+		tables:  tables{calls: make([]call, 0, fewCalls), keys: make([]cache.Key, 0, fewCalls)},
 		numbers: make([]uint16, layout.Shards), // there are at least as many shards as owners
 	}
 	r.mine.Bounds = sizes.Bounds
@@ -106,9 +106,14 @@ func (r *Round) addCall() *call {
 	return &r.calls[n]
 }
 
-// grow makes room for more calls. The batches then link the calls at their new places.
+// grow makes room for more calls.
 func (r *Round) grow() {
 	r.calls = append(make([]call, 0, max(maxCalls, 2*len(r.calls))), r.calls...)
+	r.relink()
+}
+
+// relink makes the batches link the calls at their new places.
+func (r *Round) relink() {
 	for i := range r.used() {
 		r.batches[i].First = nil
 	}
@@ -324,8 +329,8 @@ func (r *Round) Working() bool {
 
 // Ahead reports whether a stopped batch leaves a gap: some command after it has already been run.
 func (r *Round) Ahead() bool {
-	if r.kind != Spread {
-		return false // the only batch runs all commands in order
+	if r.kind != Spread || r.convoy.on {
+		return false // all commands run in order
 	}
 	ran := 0
 	for i := range r.calls[r.emitted:] {
@@ -358,7 +363,7 @@ func (r *Round) Times(to []int64) []int64 {
 		replies = replies[:r.exec.header]
 	}
 	for i := range replies {
-		if c := &replies[i]; !c.silent {
+		if c := &replies[i]; !c.silent && !r.continuesExec(i) {
 			to = append(to, c.Now)
 		}
 	}
@@ -392,19 +397,19 @@ func (r *Round) Reset() {
 			r.abandon()
 		}
 		b.Abandon()
-		b.Last = nil
+		b.Last, b.Full, b.Whole = nil, r.sizes.Batch, false
 		b.Ran, b.Rests, b.Waits, b.Spent = 0, 0, 0, 0
 		b.Reply.Recycle()
 	}
 	for _, target := range r.targets {
 		r.numbers[target] = 0
 	}
-	clear(r.calls)
-	clear(r.keys)
-	if cap(r.keys) > 16*maxCalls {
-		r.keys = make([]cache.Key, 0, maxCalls)
+	r.resetInvocations()
+	if r.long.borrowed > 0 {
+		r.shorten()
 	}
-	r.kind, r.calls, r.keys, r.heldKeys, r.emitted = Idle, r.calls[:0], r.keys[:0], 0, 0
+	r.tables.empty(maxCalls)
+	r.kind, r.heldKeys, r.emitted, r.messages, r.convoy = Idle, 0, 0, 0, convoy{}
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
 	r.traits, r.fetched = 0, 0
@@ -415,9 +420,6 @@ func (r *Round) Reset() {
 	}
 	if len(r.legs.all)+len(r.legs.regrouped) > 0 {
 		r.legs.reset()
-	}
-	if r.invoked > 0 {
-		r.resetInvocations()
 	}
 	if r.args != nil {
 		r.args.reset()
@@ -478,6 +480,20 @@ func (r *Round) need(target int) int {
 		return int(r.numbers[target]) - 1
 	}
 	return r.addTarget(target)
+}
+
+// batchFor returns the number of the batch that takes the next command of a Spread round for a target.
+func (r *Round) batchFor(target int) int {
+	if r.convoy.on && r.batches[len(r.targets)-1].Whole {
+		return r.addTarget(target)
+	}
+	return r.need(target)
+}
+
+// takesMore reports whether another command may join the round.
+func (r *Round) takesMore() bool {
+	shared := r.kind < Walk || r.messages == len(r.calls)
+	return shared && r.heldKeys < maxHoldKeys && r.mine.Held() < r.sizes.Batch
 }
 
 // needs reports whether the round has a target.

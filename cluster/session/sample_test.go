@@ -9,7 +9,7 @@ import (
 func TestOneInSixtyFourCallsIsSampled(t *testing.T) {
 	const rounds = 100_000
 	for _, calls := range []int{1, 16, 128} {
-		r := &Round{calls: make([]call, calls)}
+		r := &Round{tables: tables{calls: make([]call, calls)}}
 		n, first := 0, 0
 		for range rounds {
 			for c, next := r.Sample(0); c != nil; c, next = r.Sample(next) {

@@ -119,14 +119,12 @@ func (r *Round) invoke() *invoked {
 	return r.invocations[r.invoked-1]
 }
 
-// resetInvocations empties the invocations, and keeps a few for the next round.
+// resetInvocations empties the invocations.
 func (r *Round) resetInvocations() {
 	for _, in := range r.invocations[:r.invoked] {
 		*in = invoked{}
 	}
-	if r.invoked = 0; len(r.invocations) > maxCalls {
-		r.invocations = nil
-	}
+	r.invoked = 0
 }
 
 // denialReasons translates the reasons of package script.

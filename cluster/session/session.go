@@ -50,6 +50,9 @@ type Shared struct {
 	// Recycler provides the memory of large arguments. It may be nil.
 	Recycler resp.Recycler
 
+	// Convoys lets pipelined transactions share a round in a cluster: see convoy.go. It never changes while sessions run.
+	Convoys bool
+
 	audited []bool   // see trail.Audited
 	traits  []traits // by the id of a command
 
@@ -307,8 +310,10 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 		s.nextTaken(r)
 	}
 	proto := s.proto // all replies of a batch use one protocol, so HELLO ends the round
-	for !s.closing && s.proto == proto && r.kind < Walk && len(r.calls) < maxCalls && r.heldKeys < maxHoldKeys &&
-		r.mine.Held() < r.sizes.Batch && !((s.monitor || s.division != nil) && len(r.calls) > 0) {
+	for !s.closing && s.proto == proto && r.takesMore() && !((s.monitor || s.division != nil) && len(r.calls) > 0) {
+		if len(r.calls) == maxCalls && !s.Pending() && !s.readOn(r) || !r.hasRoom(1) {
+			break
+		}
 		args := s.held
 		s.held = nil
 		if args == nil && s.taken != nil {
@@ -323,6 +328,9 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			if args, err = s.parser.Next(); err != nil {
 				s.protocolError(r, err)
 				break
+			}
+			if args == nil && s.readOn(r) {
+				continue
 			}
 			if args == nil {
 				break
@@ -377,6 +385,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		return true
 	}
 	cmd := s.shared.Table.Lookup(args[0])
+	if r.messages > 0 && cmd != s.shared.publish {
+		return false
+	}
 	if cmd == nil && r.routes != nil {
 		cmd = s.part(args)
 	}
@@ -386,6 +397,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		}
 	}
 	if cmd.Scope != cache.ScopeKeys && s.audits(cmd) {
+		if r.convoy.on {
+			return false // its record needs a place that does not change
+		}
 		s.beginAudit(r, cmd)
 	}
 	if r.routes != nil || s.restricted() {
@@ -446,6 +460,12 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		if len(r.calls) > 0 && cmd.Name == "time" {
 			return false // a round has one time, from before its commands run
 		}
+		if r.kind == Spread && r.routes != nil && barsConvoy(cmd) {
+			if r.convoy.on {
+				return false
+			}
+			r.convoy.barred = true
+		}
 		c := s.addOwn(r)
 		c.Cmd, c.Args = cmd, args
 		cmd.Handler.(handler)(s, args, &r.mine)
@@ -463,10 +483,12 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			c.To = r.mine.Mark()
 			break
 		}
-		if len(r.calls) > 0 {
+		if len(r.calls) > r.messages {
 			return false
 		}
 		switch {
+		case cmd == s.shared.publish && (r.messages > 0 || s.sharesMessages(r)):
+			r.messages++
 		case s.dividesForIndexes(cmd, args):
 			return s.divide(r, cmd, args, false)
 		case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && !s.sharded(r.routes):
@@ -559,7 +581,7 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		c.by = 0
 	} else {
 		r.kind = Spread
-		c.by = r.need(target)
+		c.by = r.batchFor(target)
 	}
 	r.batch(c, s.proto)
 	if blocks {

@@ -213,17 +213,18 @@ func (r *Round) Count(t *Tally, id int64) {
 // countAlike counts a successful call and the calls of the same command that follow it. For a pipeline of
 // one command this takes two atomic additions in all, and one for each batch if histograms are kept.
 func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) {
-	calls := int64(0)
+	calls, lowest, highest := int64(0), r.used(), own
 	for ; r.counted < len(r.calls); r.counted++ {
 		c := &r.calls[r.counted]
 		if reply, ran := r.ran(c); !ran || c.Cmd != cmd || !c.fine(reply) {
 			break
 		}
 		r.alike[c.by+1]++
+		lowest, highest = min(lowest, c.by), max(highest, c.by)
 		calls++
 	}
 	nanos := int64(0)
-	for by := own; by < r.used(); by++ {
+	for by := lowest; by <= highest; by++ {
 		n := r.alike[by+1]
 		if n == 0 {
 			continue

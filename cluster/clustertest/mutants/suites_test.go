@@ -112,6 +112,8 @@ var suites = []*suite{
 	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},
 		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
+	{of: []string{"cluster/session", "cluster/node/longrounds.go"}, dir: "cluster/clustertest",
+		files: "longrounds_test.go"},
 	{
 		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),

@@ -176,6 +176,9 @@ func (c *conn) read() {
 	case n > 0:
 		fillRubbish(buf[n:])
 		c.client.Filled(n)
+		if n == len(buf) {
+			c.client.ReadOn(c)
+		}
 		c.start()
 	default:
 		c.client.Release()
@@ -183,6 +186,13 @@ func (c *conn) read() {
 			c.end()
 		}
 	}
+}
+
+// ReadArrived implements node.Input.
+func (c *conn) ReadArrived(buffer []byte) int {
+	n := c.up.read(buffer)
+	fillRubbish(buffer[n:])
+	return n
 }
 
 // start starts the next round of commands, or returns to reading if there is none.

@@ -2,8 +2,8 @@ package migrate
 
 import "bytes"
 
-// A connection has one round in the log at a time, of 32 KB at most, so a single lane would wait for a sync and a round
-// trip that often. The keys of a dump do not depend on each other. So each shard has several lanes for them, its
+// A connection has one round in the log at a time, so a single lane would wait for a sync and a round trip after each
+// laneBytes. The keys of a dump do not depend on each other. So each shard has several lanes for them, its
 // stripes, whose rounds share log entries. The stream of an import needs its order, and uses only the first stripe.
 const (
 	mostStripes = 24 // of a shard

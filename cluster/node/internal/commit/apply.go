@@ -9,7 +9,7 @@ import (
 	"duva/cluster/node/internal/entry"
 )
 
-// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. One batch, or one group of decoded commands,
+// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. A transaction, or a group of decoded commands,
 // may exceed them.
 const (
 	sliceCalls = 512
@@ -33,6 +33,7 @@ type committed struct {
 
 	// If this node has proposed the entry and the clients still wait:
 	parts Queue  // the batches that have not run
+	begun bool   // the first of them has run in part
 	place uint64 // number of writes before them
 	tick  int64  // TIME of their first script; 0: the entry has no Timing
 
@@ -150,7 +151,7 @@ func (p *Pipeline) open(e *Entry) {
 		return
 	}
 	if p.Cluster != nil {
-		clients := c.parts.n + p.writes.n
+		clients := c.parts.clients() + p.writes.n
 		if c.parts.first.Frees > 0 {
 			clients--
 		}
@@ -202,11 +203,12 @@ func (p *Pipeline) runNext() (ended bool) {
 		return false
 	}
 	r := parts.Pop()
-	if r.Batch.Slices() == 0 && !p.beginPart(r) || p.runPart(r) {
-		return true
+	ended = !p.committed.begun && !p.beginPart(r) || p.runPart(r)
+	if !ended {
+		parts.pushFront(r)
 	}
-	parts.pushFront(r)
-	return false
+	p.committed.begun = !ended
+	return ended
 }
 
 // beginPart prepares a batch of the open entry. It returns false if the batch needs no runPart.
@@ -262,13 +264,13 @@ func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
 	return place
 }
 
-// runPart runs the calls of a batch that belong to the open entry. It returns false if one of them takes long and has run a
-// slice only: see cache.Job.
+// runPart runs the calls of a batch that belong to the open entry. It returns false if it has run only a slice of
+// them, or of one that takes long: see cache.Job.
 func (p *Pipeline) runPart(r *Request) (ended bool) {
 	b, first := r.Batch, r.Batch.First
 	for {
 		last, pops := p.committed.section(r)
-		if !p.runSection(r, last, pops) {
+		if !p.runSection(r, last, pops) || last != r.last && !(p.committed.checks && b.First.Checked) {
 			b.Spent += p.lap()
 			return false
 		}
@@ -285,9 +287,10 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 		p.Waiters.Block(r, first)
 	}
 	if b.First != nil && (b.Full == 0 || b.Reply.Held() < b.Full) {
+		b.First.Now = p.Env.Now() // the rest waits for the log from now on: see Retry
 		p.continues(r)
 	} else {
-		p.executor.Finished.Push(r)
+		p.finished(r)
 	}
 	return true
 }

@@ -51,16 +51,19 @@ func (c *committed) overran() bool {
 	return c.checks && (c.work >= checkpointWork || c.tallies.exceeded())
 }
 
-// section returns the last call of a request before its next checkpoint, and the number of its pops up to there.
+// section returns the last call of a request before its next checkpoint or slice, and the number of its pops up to
+// there. A transaction is one section.
 func (c *committed) section(r *Request) (last *cache.Call, pops int) {
-	if !c.checks {
+	if r.Batch.Whole {
 		return r.last, len(r.Pops)
 	}
+	spent := 0
 	for last = r.Batch.First; ; last = last.Next {
 		for pops < len(r.Pops) && r.Pops[pops].after == last {
 			pops++
 		}
-		if last == r.last || last.Next.Checked {
+		spent += cost(last)
+		if last == r.last || c.checks && last.Next.Checked || spent >= sliceCalls {
 			return last, pops
 		}
 	}
@@ -81,6 +84,7 @@ func (p *Pipeline) endWithin(r *Request) {
 // proposeAgain returns batches of the open entry, which no replica will run, to the head of the writes.
 func (p *Pipeline) proposeAgain(parts *Queue) {
 	p.detach(parts, true)
+	dropRiders(parts)
 	for r := parts.first; r != nil; r = r.next {
 		r.last = nil
 	}

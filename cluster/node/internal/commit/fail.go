@@ -29,6 +29,9 @@ func (p *Pipeline) Ended(id uint64, end End) {
 func (p *Pipeline) abort(id uint64, end End) {
 	parts, _ := p.take(id)
 	p.detach(&parts, end == Busy)
+	if end != Unclear {
+		dropRiders(&parts)
+	}
 	if p.Hook != nil && end != Unclear {
 		p.Hook.Ended(id, false)
 	}
@@ -80,7 +83,7 @@ func (p *Pipeline) detach(parts *Queue, again bool) {
 func (p *Pipeline) fail(r *Request) {
 	uncertain := r.last != nil
 	r.until = nil
-	if r.Batch.Whole && uncertain {
+	if r.Batch.Whole && uncertain && HasWrite(r.Batch) {
 		r.Batch.Refuse(cache.Uncertain)
 		p.ready.Push(r)
 		return

@@ -58,6 +58,7 @@ type Pipeline struct {
 	reads   Queue
 	indexes [UnderWay]readIndex
 	ready   Queue // batches to run now
+	sliced  Queue // confirmed batches that wait for their next slice
 	back    Queue // batches to return to their senders
 
 	// For the next entry:
@@ -89,7 +90,7 @@ func (p *Pipeline) SetPreamble(args [][]byte) {
 
 // Add accepts a request.
 func (p *Pipeline) Add(r *Request) {
-	r.last, r.until = nil, nil
+	r.last, r.until, r.confirmed, r.replies = nil, nil, false, 0
 	switch {
 	case p.sealed:
 		p.back.Push(r)
@@ -136,6 +137,7 @@ func (p *Pipeline) Advance() {
 // wait until their entries end.
 func (p *Pipeline) Lead(leads bool) {
 	p.rewind = 0
+	p.back.add(&p.sliced)
 	if p.leads = leads; p.Cluster == nil {
 		return
 	}
@@ -169,6 +171,7 @@ func (p *Pipeline) Retry() {
 func (p *Pipeline) ReturnWaiting() {
 	p.back.add(&p.writes)
 	p.back.add(&p.reads)
+	p.back.add(&p.sliced)
 }
 
 // Leads reports whether this node leads the log.

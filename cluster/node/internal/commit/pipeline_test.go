@@ -49,6 +49,7 @@ func (*replica) Paused() bool                        { return false }
 func (*replica) Limited() bool                       { return false }
 func (*replica) RetryLater()                         {}
 func (r *replica) Due() bool                         { return r.Writes() > 0 }
+func (*replica) ReadLater()                          {}
 func (*replica) Starved()                            {}
 func (*replica) HoldAll(func())                      { panic("no request is exclusive") }
 func (*replica) RunExclusive(*Request)               { panic("no request is exclusive") }

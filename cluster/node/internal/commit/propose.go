@@ -100,18 +100,16 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	for !full && p.writes.first != nil {
 		r, before := p.writes.first, size
 		p.allowance.entry.frees += r.Frees
-		r.last, r.until, r.waits = nil, nil, false
-		p.filling.built, p.filling.uncounted = 0, false
-		if r.Batch.Whole {
-			size, full = p.fitTxn(r, e, size, judge)
-		} else {
-			size, full = p.fit(r, size, judge)
-		}
+		p.filling.built, p.filling.uncounted, p.filling.copied = 0, false, 0
+		size, full = p.fitRequest(r, e, size, judge)
 		switch {
 		case size > before:
 			e.parts.Push(p.writes.Pop())
 			if r.until = nil; r.waits {
 				p.Hook.Forget()
+			}
+			if r.Then != nil && !full {
+				size, full = p.board(r, e, size, judge)
 			}
 		case r.until != nil:
 			p.refused(p.writes.Pop())
@@ -130,18 +128,27 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	return e, size
 }
 
+// fitRequest is fit or fitTxn.
+func (p *Pipeline) fitRequest(r *Request, e *proposal, size int, judge Judge) (_ int, full bool) {
+	r.last, r.until, r.waits, r.confirmed = nil, nil, false, false
+	if r.Batch.Whole {
+		return p.fitTxn(r, e, size, judge)
+	}
+	return p.fit(r, size, judge)
+}
+
 // fit judges the writes of a batch and sets last to the last call for which an entry has room. size is the length of the
 // commands in the entry, before and after the batch. full is true if the entry has no room for the whole batch.
 func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	if r.Judge != nil {
 		judge = r.Judge
 	}
-	copied := int64(0)
 	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
 		if c.Answered() {
 			continue
 		}
-		if copied > int64(r.Batch.Full) { // a batch cannot stop within an entry, and its client may not read
+		// A batch cannot stop within an entry, and its client may not read.
+		if p.filling.copied > int64(r.Batch.Full) {
 			r.until = c
 			return size, false
 		}
@@ -156,7 +163,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		long := p.filling.add(work)
 		write := c.Cmd.Flags&cache.Write != 0
 		if !write && r.Batch.Full != 0 && p.allowance.space != nil {
-			copied += p.allowance.space.Copies(c)
+			p.filling.copied += p.replyBytes(c)
 		}
 		if write && c.Verdict != cache.Unloaded {
 			switch p.allowance.admit(r, c) {
@@ -205,6 +212,15 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	return size, false
 }
 
+// replyBytes estimates the memory of the reply to a read. For a slow command it is a guess, which lets one slice of
+// them share an entry.
+func (p *Pipeline) replyBytes(c *cache.Call) int64 {
+	if c.Cmd.Flags&(cache.Fast|cache.ReadOnly) == cache.ReadOnly {
+		return convoyReplies * slowCost / sliceCalls
+	}
+	return p.allowance.space.Copies(c)
+}
+
 // awaitsPreview reports whether a call has to wait for earlier writes: see Hook.Previews. For size see fit.
 func (p *Pipeline) awaitsPreview(c *cache.Call, size int) bool {
 	return p.Hook != nil && p.Hook.Previews(c) && (size > 0 || !p.settled() || p.besides(nil))
@@ -244,11 +260,12 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	}
 	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
 	for r := e.parts.first; r != nil; r = r.next {
+		txn := r.Batch.Whole && (!r.rides || HasWrite(r.Batch))
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if checks && c.Checked {
 				w.Checkpoint()
 			}
-			if c == r.Batch.First && r.Batch.Whole {
+			if c == r.Batch.First && txn {
 				w.BeginTxn(r.at)
 			}
 			if proposed(c) {
@@ -256,7 +273,7 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 			} else if w.Timing.Scripts > 0 && entry.IsScript(c) {
 				w.Skip()
 			}
-			if c == r.last && r.Batch.Whole {
+			if c == r.last && txn {
 				w.EndTxn()
 			}
 			for _, a := range r.Pops {

@@ -41,6 +41,9 @@ func (p *Pipeline) Confirmed(id uint64, end End) {
 	}
 	switch {
 	case end == Fresh:
+		for r := reads.first; r != nil; r = r.next {
+			r.confirmed = true
+		}
 		p.ready.add(&reads)
 	case p.Submits:
 		p.putBack(&reads, &p.reads, Busy) // the node asks the next leader
@@ -76,10 +79,55 @@ func (p *Pipeline) runReady() {
 			continue
 		}
 		if fails || !p.Suspended && (p.Hook == nil || !p.Hook.Withhold(r)) {
-			p.read(r, now)
+			if sliced := p.read(r, now); r.confirmed && p.readsOn(r, sliced) {
+				continue
+			}
 		}
 		p.Finish(r)
 	}
+}
+
+// readsOn queues the reads that the confirmation of a batch covers beside those that have run, and reports whether
+// there are any.
+func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
+	if sliced {
+		if p.sliced.first == nil {
+			p.Cluster.ReadLater()
+		}
+		p.sliced.Push(r)
+		return true
+	}
+	next := r.nextRead()
+	if next != nil {
+		p.ready.Push(next)
+	}
+	return next != nil
+}
+
+// ReadOn runs the next slice of each long batch of reads.
+func (p *Pipeline) ReadOn() {
+	p.ready.add(&p.sliced)
+	p.Advance()
+}
+
+// slowCost is the number of fast commands that take as long as any other, for sliceCalls.
+const slowCost = 4
+
+// cost returns the part of sliceCalls that a call takes.
+func cost(c *cache.Call) int {
+	if c.Cmd.Flags&cache.Fast != 0 {
+		return 1
+	}
+	return slowCost
+}
+
+// nextSlice returns the first call of a batch of reads that has to wait for another turn, or nil.
+func nextSlice(b *cache.Batch) *cache.Call {
+	c := b.First
+	for spent := 0; c != nil && spent < sliceCalls; c = c.Next {
+		spent += cost(c)
+	}
+	return c
 }
 
 // runHolding is a function of its own because a closure in the loop of runReady would allocate for each request.
@@ -93,7 +141,7 @@ func (p *Pipeline) runHolding(r *Request) {
 // Finish ends a request after Read, unless the Hook parks it.
 func (p *Pipeline) Finish(r *Request) {
 	if p.Hook == nil || !p.Hook.Park(r) {
-		p.executor.Finished.Push(r)
+		p.finished(r)
 	}
 }
 
@@ -110,9 +158,14 @@ func (p *Pipeline) lap() time.Duration {
 	return p.lapped - last
 }
 
-func (p *Pipeline) read(r *Request, now cache.Millis) {
+// read runs a batch, and reports whether it has stopped only because its slice has ended.
+func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 	b, first := r.Batch, r.Batch.First
-	for c := b.First; c != nil; c = c.Next {
+	if r.until == nil && r.last == nil && !b.Whole && p.Cluster != nil {
+		r.until = nextSlice(b)
+		sliced = r.until != nil
+	}
+	for c := b.First; c != r.until; c = c.Next {
 		c.Now = now
 	}
 	if b.Whole && b.First.Verdict <= cache.Accepted {
@@ -137,6 +190,7 @@ func (p *Pipeline) read(r *Request, now cache.Millis) {
 	if b.First == nil && first != nil && first.Empty {
 		p.Waiters.Block(r, first)
 	}
+	return sliced && b.First == nil
 }
 
 // cutBefore ends a batch before one of its calls. The function that it returns adds the rest again.

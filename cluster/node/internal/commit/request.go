@@ -16,6 +16,13 @@ type Request struct {
 
 	Pops []Attached // in the entry, in the order of their calls
 
+	// Then is the next batch of the same client, which may run with this one: see convoy.go. Neither watches keys.
+	Then    *Request
+	rides   bool // it is in an entry behind the batch whose Then it is
+	replies int  // bytes of those to the earlier batches that share its confirmation
+
+	confirmed bool // it may read
+
 	next  *Request
 	last  *cache.Call // the last call that runs with the entry; nil: not in an entry, and the batch may stop when it is full
 	until *cache.Call // the request returns to its client before this call, which the Hook diverts or long replies precede; nil: it has none

@@ -73,6 +73,7 @@ func (p *Pipeline) GiveUp() bool {
 // Reset notes that a snapshot replaces the keys. It may contain the submitted entries.
 func (p *Pipeline) Reset() {
 	p.endSubmitted(Unclear, func(*proposal) bool { return true })
+	p.back.add(&p.sliced) // their confirmation was for the former keys
 	p.index = 0
 	p.Texts = entry.Texts{}
 	p.forgetClock()

@@ -80,7 +80,8 @@ type filling struct {
 	bound     cache.Mebibytes // of its commands; 0: none has needed it yet
 	additions additions
 
-	// Of the calls of the present batch so far:
+	// Of the calls of the present client so far:
+	copied    int64      // bytes of their replies, if memory is limited
 	built     cache.Work // a measure of the values that they may have built: see cache.Space.ForeseeAfter
 	uncounted bool       // one is a script that may run long, but only here, so no checkpoint can follow it
 }

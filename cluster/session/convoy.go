@@ -1,0 +1,138 @@
+package session
+
+import (
+	"slices"
+
+	"duva/cache"
+)
+
+// Pipelined transactions share a log entry. A convoy is a Spread round whose batches are all for one shard on this
+// node: one for each transaction, and one for the commands between two of them.
+//
+//	SET a 1   MULTI INCR b INCR c EXEC   GET a GET b   MULTI DEL a EXEC
+//	batch 0   batch 1, whole             batch 2       batch 3, whole
+//
+// The driver sends only the first batch that has not run. The shard runs as many of the later ones with it as it can,
+// in their order. If the routes change meanwhile, the session takes the rest back, and admits it anew.
+
+// convoyBatches limits a convoy. The next transaction begins another round.
+const convoyBatches = 256
+
+// convoy is the state of a round that is a convoy, or may become one.
+type convoy struct {
+	on        bool
+	barred    bool // a command has changed the session, so that earlier ones could not be admitted anew
+	concluded int  // calls that ConcludeConvoy has looked at
+}
+
+// opening is the row of the first call of a transaction in a convoy. Its reply is the first line of that to EXEC.
+var opening = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Call) {
+	queued := 0
+	for next := c.Next; next.Next != nil; next = next.Next { // the last call is EXEC
+		queued++
+	}
+	c.Reply.Array(queued)
+}}
+
+// Convoy reports whether a Spread round is a convoy.
+func (r *Round) Convoy() bool { return r.convoy.on }
+
+// barsConvoy reports whether a command of the session may change more than takeBack restores.
+func barsConvoy(cmd *cache.Command) bool {
+	switch cmd.Name {
+	case "multi", "discard", "select", "ping", "echo":
+		return false
+	}
+	return true
+}
+
+// convoyShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
+func (s *Session) convoyShard(r *Round) int {
+	t := s.multi
+	pipelined := r.kind == Spread || r.kind <= Replied && s.parser.Buffered() > 0
+	if r.routes == nil || !s.shared.Convoys || !pipelined || r.convoy.barred || len(r.legs.all) > 0 {
+		return nobody
+	}
+	plain := s.watches == nil && s.taken == nil && s.audit == nil && !s.relay && s.tracking&cachingSaid == 0
+	if !plain || len(t.queue) == 0 || slices.ContainsFunc(t.queue, s.needsExecRound) {
+		return nobody
+	}
+	text, waits := s.redirectExec(r.routes, t.slot, t.any&cache.Write != 0, false)
+	if text != "" || waits || t.slot == noSlot || s.shared.full() { // earlier commands may free memory
+		return nobody
+	}
+	shard := r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
+	if r.spreadsWith(shard) || len(r.targets) >= convoyBatches || !r.hasRoom(len(t.queue)+2) {
+		return nobody
+	}
+	return shard
+}
+
+// needsExecRound reports whether a queued command is anything but a permitted command on keys.
+func (s *Session) needsExecRound(q queued) bool {
+	return q.cmd.Scope != cache.ScopeKeys || !q.cmd.HasKeys() || s.audits(q.cmd) || !s.allows(q.cmd, q.args)
+}
+
+// joinConvoy adds the open transaction to the round as a batch for a shard. args are those of EXEC.
+func (s *Session) joinConvoy(r *Round, shard int, args [][]byte, seed uint64) {
+	r.kind, r.convoy.on = Spread, true
+	first := s.add(r)
+	by, silent := r.addTarget(shard), first.silent
+	place := func(c *call, cmd *cache.Command, args [][]byte) {
+		c.Cmd, c.Args, c.DB, c.by, c.silent = cmd, args, s.db, by, silent
+		c.Now, c.Seed = s.micros/1000, seed+uint64(len(r.calls))
+		r.batch(c, s.proto)
+	}
+	place(first, opening, args)
+	for _, q := range s.multi.queue {
+		c := r.addCall()
+		place(c, q.cmd, q.args)
+		s.locateQueued(r, c, q.cmd, q.args)
+	}
+	place(r.addCall(), s.shared.exec, args)
+	r.batches[by].Whole, r.batches[by].Full = true, 0
+	s.noteSlot(s.multi.slot)
+	s.endMulti()
+}
+
+// batchAt returns the calls of a convoy from position i up to the end of their transaction.
+func (r *Round) batchAt(i int) []call {
+	end := i
+	for end < len(r.calls) && r.calls[end].by == r.calls[i].by {
+		end++
+	}
+	return r.calls[i:end]
+}
+
+// ConcludeConvoy replaces the replies of each transaction that its shard has refused by one error. Call it before each
+// Count of a convoy.
+func (r *Round) ConcludeConvoy() {
+	for ; r.convoy.concluded < len(r.calls); r.convoy.concluded++ {
+		header := &r.calls[r.convoy.concluded]
+		reply, ran := r.ran(header)
+		if !ran {
+			return
+		}
+		if header.Cmd != opening {
+			continue
+		}
+		calls := r.batchAt(r.convoy.concluded)
+		last := &calls[len(calls)-1]
+		if last.Verdict <= cache.Accepted {
+			header.Cmd = nil // the last call counts as EXEC
+			continue
+		}
+		header.Cmd, header.From = last.Cmd, reply.Mark()
+		header.refused = refuseExec(reply, &last.Call)
+		header.To, r.silence = reply.Mark(), true
+		for i := 1; i < len(calls); i++ {
+			calls[i] = call{by: header.by, silent: true}
+		}
+	}
+}
+
+// continuesExec reports whether the reply to call i is the rest of that to a transaction in a convoy.
+func (r *Round) continuesExec(i int) bool {
+	by := r.calls[i].by
+	return r.convoy.on && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by
+}
