@@ -66,6 +66,14 @@ var causes = []struct {
 	{"cluster-port-open", "protected mode", func(_ int, f *Facts, _ *Sample) { f.Protected, f.Cluster = true, &Cluster{Door: Door{Unguarded: true}} }},
 	{"cluster-unencrypted", "yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unencrypted: "level 3"}} }},
 	{"memory-full", "refuses writes", func(_ int, _ *Facts, s *Sample) { s[Memory] = 1000 }},
+	{"memory-full", "only keys with a TTL", func(_ int, f *Facts, s *Sample) {
+		f.Evicts, f.NoVictims, s[Memory] = true, true, 1000
+	}},
+	{"memory-nearly-full", "95 %", func(_ int, f *Facts, s *Sample) {
+		f.Evicts, f.NoVictims, s[Memory] = true, true, 950
+	}},
+	{"writes-refused", "keeps refusing", func(i int, f *Facts, _ *Sample) { f.Refusals.Note(int64(i/8), f.Now) }},
+	{"disk-stalled", "for 30 s", func(_ int, f *Facts, _ *Sample) { f.Disk.Flush = 30 * time.Second }},
 	{"memory-nearly-full", "95 % of maxmemory are in use, and the server refuses writes when it is full: in 66 s if", func(_ int, _ *Facts, s *Sample) { s[Memory] = 950 }},
 	{"hits-lost", "keys that clients still read", func(i int, f *Facts, s *Sample) {
 		f.Evicts, s[Evicted], s[Hits], s[Misses] = true, 100, 5000, 5000

@@ -15,6 +15,7 @@ type Facts struct {
 
 	MaxMemory   int64 // maxmemory; 0: no limit
 	Evicts      bool  // maxmemory-policy is not noeviction
+	NoVictims   bool  // no key is left that the policy may evict
 	Machine     int64 // memory of the container or machine; 0: not known
 	MaxClients  int
 	Certificate int64 // the end of the certificate for TLS, as a Unix time in milliseconds; 0: there is none
@@ -24,6 +25,7 @@ type Facts struct {
 	Disk        Disk  // of the log
 	SaveFailed  bool  // the last dump failed
 	Guarded     bool  // ... and therefore the server refuses writes: stop-writes-on-bgsave-error
+	Refusals    Refusals
 	Slow        SlowCommand
 	Stuck       Stuck
 	Hot         HotKey
@@ -80,6 +82,7 @@ type Cluster struct {
 	WaitingSplit string // a sentence that says why a split waits; "": none does
 
 	Leads     int   // number of shards that this node leads
+	Unled     int   // number of the shards in Leaderless
 	Elections int64 // since the start of this node: see Figure
 	Behind    int64 // committed entries that the slowest replica of this node has not applied
 	Disk      Disk
@@ -107,6 +110,9 @@ func (n *Node) because() string {
 type Disk struct {
 	Flush time.Duration // the longest time that the log has waited for it within the last second, or waits now
 	Full  bool          // it has no room for the log
+
+	Syncs    int64         // of the log, since the start
+	SyncTime time.Duration // their sum
 
 	Deleted bool   // files of the log were deleted lately
 	Missing string // why the server cannot store them anew; "": it has
@@ -246,18 +252,15 @@ var rules = []rule{
 		when:   "tls-cluster is set, but the server still talks to other nodes without TLS",
 		advice: "Start all nodes with tls-cluster and certificates of the same authority. After an upgrade, send CLUSTER LEVEL 4."},
 	{id: "memory-full", severity: Critical, memory: true, rest: 5 * time.Second,
-		when:   "the memory in use exceeds maxmemory, and the policy is noeviction",
+		when:   "maxmemory is reached, and no key may be evicted: the policy is noeviction, or needs keys with a TTL",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",
-		find: func(f *Facts, found func(string, string)) {
-			if share := f.memory(); !f.Evicts && share >= 1 {
-				found("", "The server refuses writes, because its memory is full.")
-			}
-		}},
+		find:   findFullMemory},
+	writesRefused,
 	{id: "memory-nearly-full", severity: Warning, memory: true, after: 10 * time.Second, rest: time.Minute,
-		when:   "more than 90 % of maxmemory are in use, and the policy is noeviction",
+		when:   "more than 90 % of maxmemory are in use, and no key may be evicted",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",
 		find: func(f *Facts, found func(string, string)) {
-			if share := f.memory(); !f.Evicts && share > nearlyFull && share < 1 {
+			if share := f.memory(); !f.canEvict() && share > nearlyFull && !f.memoryFull() {
 				found("", fmt.Sprintf("%.0f %% of maxmemory are in use, and the server refuses writes when it is full%s.", math.Floor(share*100), f.untilFull()))
 			}
 		}},
@@ -338,6 +341,7 @@ var rules = []rule{
 				found("", fmt.Sprintf("The disk has only %.0f MB of free space, so the server may soon fail to store the keys.", free/1e6))
 			}
 		}},
+	diskStalled,
 	{id: "disk-slow", severity: Warning, rest: time.Minute,
 		when:   "the log has waited for its disk for 50 ms or longer in 10 of the last 60 seconds",
 		advice: "Find other programs that use this disk, or move the directory dir to a faster one.",

@@ -121,7 +121,8 @@ func TestMetricsAreWellFormed(t *testing.T) {
 	n.ask("SET", "k", "v")
 	_, text := startHTTP(t, n).get("/metrics")
 	line := regexp.MustCompile(`^([a-z_]+)(\{[a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*\})? -?\d+(\.\d+)?$`)
-	seen, current := map[string]bool{}, ""
+	seen, current, suffix := map[string]bool{}, "", ""
+	suffixes := map[string]string{"summary": "_(sum|count)", "histogram": "_(bucket|sum|count)"}
 	require.True(t, strings.HasSuffix(text, "\n"))
 	for l := range strings.Lines(text) {
 		l = strings.TrimSuffix(l, "\n")
@@ -132,13 +133,14 @@ func TestMetricsAreWellFormed(t *testing.T) {
 			continue
 		}
 		if kind, ok := strings.CutPrefix(l, "# TYPE "); ok {
-			assert.Regexp(t, "^"+current+" (gauge|counter)$", kind)
+			assert.Regexp(t, "^"+current+" (gauge|counter|summary|histogram)$", kind)
+			suffix = suffixes[strings.TrimPrefix(kind, current+" ")]
 			assert.Equal(t, strings.HasSuffix(current, "_total"), strings.HasSuffix(kind, " counter"), l)
 			continue
 		}
 		m := line.FindStringSubmatch(l)
 		if assert.NotNil(t, m, l) {
-			assert.Equal(t, current, m[1], l)
+			assert.Regexp(t, "^"+current+suffix+"$", m[1], l)
 			assert.False(t, seen[m[1]+m[2]] && m[2] != "", "twice: %s", l)
 			seen[m[1]+m[2]] = true
 		}

@@ -14,13 +14,15 @@ import (
 type metric struct {
 	field string // in INFO
 	name  string // in redis_exporter, without the prefix redis_
-	kind  string // gauge or counter
+	kind  string // one of the constants below
 	help  string
 }
 
 const (
-	gauge   = "gauge"
-	counter = "counter"
+	gauge     = "gauge"
+	counter   = "counter"
+	summary   = "summary"
+	histogram = "histogram"
 )
 
 // metrics lists the fields of INFO for which redis_exporter has a metric. They have the names of its exporter.go, so
@@ -116,8 +118,18 @@ func (n *Node) Metrics() (text string, ok bool) {
 	if !n.awaitReports() || !n.holding(n.nodeToken(), func() {
 		info = n.nodeActor.info([]string{"all"})
 		n.nodeActor.writeFindings(&more)
+		if n.Clustered() {
+			writeLeaders(&more, n.ports.Cluster.Facts())
+		}
+		if n.HasLog() {
+			n.nodeActor.watched.writeSyncs(&more)
+		}
 	}) {
 		return "", false
+	}
+	n.writeDiskFree(&more)
+	if n.Config().LatencyTracking {
+		writeLatency(&more, n.tally)
 	}
 	n.writeOrigins(&more)
 	n.writeBackups(&more)
@@ -238,8 +250,7 @@ func writeOwn(b *strings.Builder, lines []infoLine) {
 		own = own || strings.HasPrefix(l.name, "feed_") && l.name != "feed_id"
 		if value, err := strconv.ParseFloat(l.value, 64); own && err == nil {
 			m := metric{name: l.name, kind: gauge, help: l.name + " of INFO's section " + l.section}
-			m.head(b, "duva_")
-			m.sample(b, "duva_", "", value)
+			m.writeOwn(b, value)
 		}
 	}
 }

@@ -66,6 +66,7 @@ type watched struct {
 	processor   time.Duration
 	elections   int64
 	times       session.Histogram
+	refusals    findings.Refusals
 }
 
 // sample adds the sample of the last second to the history, and updates the findings. passed is the time since the last sample.
@@ -123,8 +124,19 @@ func (a *nodeActor) sample(now, passed time.Duration, total totals, p *ProcessSt
 	w.history.Skip(int(passed/tickPeriod) - 1)
 	w.history.Add(&s)
 	w.at = n.sys.NowMillis()
+	w.refusals.Note(a.refusedForMemory(), now)
 	a.judge(now, p, cluster)
 	a.logOmittedAudits()
+}
+
+// refusedForMemory returns the number of replies with the error OOM.
+func (a *nodeActor) refusedForMemory() int64 {
+	for _, e := range a.node.tally.Errors() {
+		if e.Code == "OOM" {
+			return e.Count
+		}
+	}
+	return 0
 }
 
 // judge updates the findings, and writes a line to the log for each that begins or ends.
@@ -134,6 +146,7 @@ func (a *nodeActor) judge(now time.Duration, p *ProcessStats, cluster *findings.
 	began, ended := a.watched.book.Update(&findings.Facts{
 		Now: now, Date: a.node.sys.NowMillis(), History: &a.watched.history, Cluster: cluster, Backups: a.node.backups(),
 		MaxMemory: cfg.MaxMemory, Evicts: cfg.MaxMemoryPolicy != config.NoEviction, Machine: a.node.ports.Memory,
+		NoVictims: !a.node.memory.evictable() && !a.node.memory.freeing(), Refusals: a.watched.refusals,
 		MaxClients: cfg.MaxClients, Open: exposed && !cfg.ProtectedMode, Protected: exposed && cfg.ProtectedMode,
 		Stores: len(cfg.Save) > 0 || a.node.HasLog(), Disk: a.watched.disk, SaveFailed: a.saves.failed, Guarded: a.node.shared.Refuses(session.NoWrites),
 		Certificate: a.node.CertificateEnds.Load(), Origins: a.node.originFacts(now), Feed: a.feedFacts(),

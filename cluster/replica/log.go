@@ -258,8 +258,11 @@ func (a *logActor) flush() {
 	if w != nil {
 		w.Flushing(a.log, a.batch.saves)
 	}
-	began, inline := a.host.sys.Elapsed(), a.batch.inline
+	began, inline, durable := a.host.sys.Elapsed(), a.batch.inline, a.log.Durable()
 	err := a.log.Flush()
+	if a.log.Durable() != durable {
+		a.host.countSync(began)
+	}
 	a.host.quick.Store(err == nil && a.log.Fsync() != persist.FsyncAlways && a.host.sys.Elapsed()-began < quickFlush)
 	a.noSpace = errors.Is(err, vfs.ErrNoSpace)
 	if a.noSpace { // the Saves stay in the log's buffer for the next attempt

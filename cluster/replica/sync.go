@@ -66,8 +66,22 @@ func (a *logActor) serveOrders() {
 type syncer struct{ host *Host }
 
 func (s syncer) Receive(sync *persist.Syncing) {
+	began := s.host.sys.Elapsed()
 	sync.Run()
+	s.host.countSync(began)
 	s.host.log.Tell(syncEnded{sync})
+}
+
+// Syncs returns how often flushes were made durable since the start, and the time that this took. A flush that syncs
+// counts with its write, because one system call may do both.
+func (h *Host) Syncs() (count int64, took time.Duration) {
+	return h.syncs.Load(), time.Duration(h.syncTime.Load())
+}
+
+// countSync records a sync that has just ended.
+func (h *Host) countSync(began time.Duration) {
+	h.syncTime.Add(int64(h.sys.Elapsed() - began))
+	h.syncs.Add(1)
 }
 
 // beginSync orders a sync from the syncer, unless one is under way or all flushes are durable.

@@ -36,6 +36,9 @@ func (v *View) Facts() *findings.Cluster {
 		if v.Shards[s].Led && v.master[s] == v.self {
 			f.Leads++
 		}
+		if v.unled(s) {
+			f.Unled++
+		}
 		if r, here := v.Replicas[s]; here {
 			f.Behind = max(f.Behind, int64(r.Commit)-int64(r.Applied))
 		}

@@ -56,6 +56,7 @@ var suites = []*suite{
 		atSeed:  regexp.MustCompile(`seed (\d+)`),
 		largest: 32,
 	},
+	{of: []string{"cluster/findings"}, dir: "cluster/node", files: "memoryfull_sim_test.go"},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
 	{of: []string{"cache/internal/slab"}, dir: "cache/internal/slab", files: "*_test.go"},
 	{of: []string{"cache/ceiling.go"}, dir: "cache", files: "ceiling_test.go"},

@@ -1,0 +1,65 @@
+package findings
+
+import "time"
+
+const (
+	refusalTerm = 10 * time.Second // for which a reply OOM counts as recent
+	stalledDisk = 20 * time.Second
+)
+
+// Refusals follows the number of replies with the error OOM. The memory in use does not tell whether writes fail: a
+// large value is refused below maxmemory, and a leader also refuses writes for which a follower has no room.
+type Refusals struct {
+	count int64
+	until time.Duration // the last one is recent before this time, by Facts.Now
+}
+
+// Note records the number of these replies so far. CONFIG RESETSTAT may have lowered it.
+func (r *Refusals) Note(count int64, now time.Duration) {
+	if count > r.count {
+		r.until = now + refusalTerm
+	}
+	r.count = count
+}
+
+// refuses reports whether a client has recently received the error OOM.
+func (f *Facts) refuses() bool { return f.Now < f.Refusals.until }
+
+// canEvict reports whether the server can make room for a write.
+func (f *Facts) canEvict() bool { return f.Evicts && !f.NoVictims }
+
+// memoryFull reports whether writes fail because of this server's own memory.
+func (f *Facts) memoryFull() bool {
+	return !f.canEvict() && (f.memory() >= 1 || f.memory() > nearlyFull && f.refuses())
+}
+
+func findFullMemory(f *Facts, found func(string, string)) {
+	switch {
+	case !f.memoryFull():
+	case f.Evicts:
+		found("", "The server refuses writes, because its memory is full, and it has no key to evict: "+
+			"a volatile maxmemory-policy evicts only keys with a TTL.")
+	default:
+		found("", "The server refuses writes, because its memory is full.")
+	}
+}
+
+// writesRefused waits for longer than refusalTerm, so that a single command cannot cause it.
+var writesRefused = rule{id: "writes-refused", severity: Critical, memory: true, after: refusalTerm + 5*time.Second,
+	when: "clients keep receiving the error OOM, although this server has free memory or keys to evict",
+	advice: "Raise maxmemory on all nodes, because each replica needs room for a write, or write smaller values. " +
+		"INFO commandstats shows the rejected commands.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.refuses() && !f.memoryFull() {
+			found("", "The server keeps refusing commands for which it or another node has too little memory.")
+		}
+	}}
+
+var diskStalled = rule{id: "disk-stalled", severity: Critical, rest: 5 * time.Second,
+	when:   "the log has waited for its disk for 20 s",
+	advice: "Repair the disk or network volume that has the directory dir: the server then continues by itself.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Disk.Flush >= stalledDisk {
+			found("", "The disk has not answered for "+length(f.Disk.Flush)+", so this server stores no writes.")
+		}
+	}}
