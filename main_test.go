@@ -1418,7 +1418,8 @@ func TestAlertsAndDashboardNameMetricsOfTheServer(t *testing.T) {
 		names := regexp.MustCompile(`\b(redis|duva)_\w+`).FindAllString(string(text), -1)
 		assert.NotEmpty(t, names, file)
 		for _, name := range names {
-			assert.Contains(t, metrics, "\n# TYPE "+name+" ", file)
+			family := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")
+			assert.Contains(t, metrics, "\n# TYPE "+family+" ", file)
 		}
 	}
 }

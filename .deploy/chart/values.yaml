@@ -80,6 +80,11 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+# The alerts for this release. They need the ServiceMonitor.
+prometheusRule:
+  enabled: false
+  labels: {}
+
 # What happens if a pod cannot be spread evenly: ScheduleAnyway or DoNotSchedule.
 spread:
   zones: ScheduleAnyway
