@@ -52,6 +52,9 @@ type container struct {
 	first  uint64 // the time from which the deadlines of fields count, in the type 24
 	stream streamReader
 
+	supplier func() (Element, error) // see supply; nil: the elements have a layout
+	ahead    []byte                  // see readAhead
+
 	space, textSpace, valueSpace []byte // memory for strings that must be decoded
 }
 
@@ -91,6 +94,9 @@ func (c *container) begin(s *source, t Type) (items int64, err error) {
 }
 
 func (c *container) next(s *source) (e Element, err error) {
+	if c.supplier != nil {
+		return c.supplied()
+	}
 	if c.form != 0 {
 		return c.unpacked(s)
 	}

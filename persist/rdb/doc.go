@@ -86,6 +86,7 @@
 //	stream         15, 19*, 21  nodes (listpacks), and groups of consumers: see StreamPart
 //
 // The types 22*, 24* and 25, hashes whose fields have deadlines, are in expiring.go. The types 26 and 27 are in recent.go.
+// dialect.go leads to the additions of Dragonfly, KeyDB and Redis 8.10.
 //
 // Deadlines (Unix milliseconds), numbers and the checksum have their least significant byte first. A checksum of zero
 // means that there is none, and files of versions 1 to 4 end with FF. Source: redis src/rdb.h, src/rdb.c.
@@ -93,6 +94,7 @@
 // # Limits
 //
 // The Reader refuses a file with an array, or with the value of a [Module] that Options.Modules does not accept.
+// With Options.Losses it skips such a value, and reports a [Loss].
 // It accepts any version, and refuses the first type or opcode that it does not know. Without Options.Containers it
 // also refuses one with any other container. Its error has key and type. If it left them out, they would be lost without
 // notice. Functions and the separate data of modules are events, which the caller may report. Bytes after the end are an error.
@@ -106,6 +108,7 @@
 //
 // Of a container the Reader has one string in memory: an element, or a packed value. Redis packs only small containers and
 // the nodes of lists. To find equal elements in a packed value, the Reader needs up to 32 bytes for each element.
+// It also keeps the templates of compact hashes, and in a file of version 9 one whole hash: see keydb.go.
 //
 // # Design
 //

@@ -17,7 +17,7 @@ const (
 
 // HasFieldDeadlines reports whether a DUMP payload has one of these types.
 func HasFieldDeadlines(payload []byte) bool {
-	return len(payload) > 0 && Type(payload[0]).plain() == TypeExpiringHash
+	return len(payload) > 0 && PayloadType(payload).plain() == TypeExpiringHash
 }
 
 // expiringField reads a field of the type 22 or 24.

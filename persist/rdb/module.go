@@ -90,13 +90,30 @@ func (e *Encoder) appendModule(dst []byte, m *Module) []byte {
 	return append(dst, byte(moduleEnd))
 }
 
-// module reads the value of a module. It returns nil after the id if the caller does not want the type.
-func (r *Reader) module() (*Module, error) {
+// moduleItem reads the value of a module, if the caller wants its type.
+func (r *Reader) moduleItem(e *Event) error {
 	id, err := r.src.length()
-	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
-	if err != nil || !r.modules(m.Name) {
-		return nil, err
+	if err != nil {
+		return err
 	}
+	if name := moduleName(id); !r.modules(name) {
+		return r.lose(e, r.lackedModule(name))
+	}
+	e.Module, err = r.module(id)
+	return err
+}
+
+// owned returns a string of the input in memory that the caller may keep.
+func owned(b []byte) []byte {
+	if len(b) < OwnedBytes {
+		return slices.Clone(b)
+	}
+	return b
+}
+
+// module reads the value of a module behind its id.
+func (r *Reader) module(id uint64) (*Module, error) {
+	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
 	for len(m.Fields) < mostModuleFields {
 		form, err := r.moduleForm()
 		if err != nil || form == uint64(moduleEnd) {
@@ -106,9 +123,7 @@ func (r *Reader) module() (*Module, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(f.Bytes) < OwnedBytes {
-			f.Bytes = slices.Clone(f.Bytes)
-		}
+		f.Bytes = owned(f.Bytes)
 		m.Fields = append(m.Fields, f)
 	}
 	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, mostModuleFields)

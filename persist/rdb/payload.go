@@ -12,7 +12,7 @@ import (
 //	| type | value | version (2) | CRC-64 of all before (8) |
 //	+------+-------+-------------+-------------------------+
 //
-// Both have their least significant byte first. The version only tells the types of Valkey from those of Redis. So payloads of
+// Both have their least significant byte first. The version only decides what a type means. So payloads of
 // later servers can be read if their type is known. Source: redis src/cluster.c, createDumpPayload.
 const footerBytes = 2 + checksumBytes
 
@@ -46,7 +46,7 @@ func ParsePayload(p []byte, most int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, err := s.payload()
+	value, err := s.payload(PayloadVersion(p))
 	if err != nil {
 		return nil, &Error{Offset: s.at, Err: err}
 	}
@@ -143,9 +143,8 @@ func (r *Reader) payloadPart() (Event, error) {
 		e.Kind, e.Type = KindItem, Type(op)
 		return e, r.item(&e)
 	}
-	if s.from < s.to {
-		s.at = s.offset()
-		return Event{}, ErrTrailing
+	if err := s.endPayload(r.version); err != nil {
+		return Event{}, err
 	}
 	r.ended = true
 	e.Kind, e.Checked = KindEnd, true
@@ -153,7 +152,7 @@ func (r *Reader) payloadPart() (Event, error) {
 }
 
 // payload reads the whole input: a type and a string.
-func (s *source) payload() ([]byte, error) {
+func (s *source) payload(version int) ([]byte, error) {
 	typ, err := s.byte()
 	switch {
 	case err != nil:
@@ -165,8 +164,8 @@ func (s *source) payload() ([]byte, error) {
 	}
 	var space []byte
 	value, err := s.text(&space)
-	if err == nil && s.from < s.to {
-		s.at, err = s.offset(), ErrTrailing
+	if err == nil {
+		err = s.endPayload(version)
 	}
 	return s.bytes(value), err
 }

@@ -22,6 +22,9 @@ type Options struct {
 	// Modules reports whether the caller wants the values of a module's type. Other ones are an error; nil: all of them are.
 	Modules func(name string) bool
 
+	// Losses means that an array, an unwanted value of a module or the like is a KindLoss, and no error.
+	Losses bool
+
 	// Rest, if set, is called after each 64 KiB of a payload whose checksum is computed. The caller may do other work meanwhile.
 	Rest func()
 }
@@ -38,6 +41,7 @@ const (
 	KindModule               // Key: the name of a module, whose data the Reader has skipped
 	KindItem                 // Type, DB, Key, Value, Deadline; instead of Value, a container has Items, and TypeModule has Module
 	KindEnd                  // Checked
+	KindLoss                 // Loss; only with Options.Losses
 )
 
 // Event is one part of a file. Key and Value are valid until the next call of Next. If they have OwnedBytes or more,
@@ -51,6 +55,7 @@ type Event struct {
 	Key      []byte
 	Value    []byte
 	Module   *Module // belongs to the caller
+	Loss     *Loss   // likewise
 	Deadline int64   // Unix milliseconds, 0 for none; earlier deadlines than 1 become 1
 
 	Items, Deadlines int64 // Items of a container: the announced number of its elements, -1 if unknown
@@ -70,8 +75,11 @@ type Reader struct {
 	payload    bool // the input is a DUMP payload
 	preamble   bool
 	containers bool
+	losses     bool
 	modules    func(name string) bool
 	elements   container // those of the last item
+
+	templates map[uint64][][]byte // the names of the fields of compact hashes, by id
 
 	keySpace, valueSpace []byte // memory for strings that must be decoded
 }
@@ -83,6 +91,7 @@ func NewReader(r io.Reader, o Options) *Reader {
 
 		preamble:   o.Preamble,
 		containers: o.Containers,
+		losses:     o.Losses,
 		modules:    o.Modules,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}
@@ -136,6 +145,12 @@ func (r *Reader) read() (Event, error) {
 			return Event{}, err
 		}
 	}
+	if r.version == versionForks && r.losses {
+		r.keepKey()
+		if loss, err := r.lostDeadlines(); loss != nil || err != nil {
+			return Event{Kind: KindLoss, Offset: s.offset(), Loss: loss}, err
+		}
+	}
 	for {
 		s.begin()
 		r.key = text{}
@@ -172,6 +187,8 @@ func (r *Reader) read() (Event, error) {
 		case opEnd:
 			e.Kind = KindEnd
 			e.Checked, err = r.end()
+		case opTemplate, opDragonflyFlags, opDragonflyZstd, opDragonflyLZ4:
+			more, err = true, r.dialectOpcode(op)
 		default:
 			e.Kind, e.Type = KindItem, Type(op)
 			err = r.item(&e)
@@ -283,7 +300,9 @@ func (r *Reader) pair() (a, b []byte, err error) {
 // containers, it returns an error after the key.
 func (r *Reader) item(e *Event) (err error) {
 	s := &r.src
-	if !r.knows(e.Type) {
+	inDialect := e.Type.ordinary(r.version) != e.Type
+	lacked, isLacked := r.lacked(e.Type)
+	if !r.knows(e.Type) && !inDialect && !isLacked {
 		if r.version > MaxVersion && !r.payload && e.Type < leastOpcode { // not damage, but a new type: its key comes next
 			r.key, _ = s.text(&r.keySpace)
 		}
@@ -302,20 +321,22 @@ func (r *Reader) item(e *Event) (err error) {
 			return err
 		}
 		e.Value = s.bytes(value)
+	case isLacked:
+		err = r.lose(e, lacked)
+	case inDialect && r.containers:
+		err = r.dialectItem(e)
 	case r.containers && e.Type.Shape() != NoContainer && (e.Type != typeValkeyHash || r.version >= VersionValkey):
 		r.keepKey()
 		if e.Items, err = r.elements.begin(s, e.Type); err != nil {
 			return err
 		}
 		e.Type = e.Type.plain()
+		if r.version == versionForks && !r.payload && e.Type.Shape() == Hash && e.Type != TypeExpiringHash {
+			err = r.readAhead(e)
+		}
 	case e.Type == TypeModule && r.modules != nil:
 		r.keepKey()
-		if e.Module, err = r.module(); err != nil {
-			return err
-		} else if e.Module != nil {
-			break
-		}
-		fallthrough
+		err = r.moduleItem(e)
 	default:
 		s.at = e.Offset
 		return fmt.Errorf("%v: %w", e.Type, ErrType)
@@ -323,7 +344,7 @@ func (r *Reader) item(e *Event) (err error) {
 	e.Key = s.bytes(r.key)
 	e.Deadline = r.due
 	r.due = 0
-	return nil
+	return err
 }
 
 // keepKey copies the key of the item, because the buffer moves while a value with several parts is read.

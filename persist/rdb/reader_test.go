@@ -141,7 +141,7 @@ func TestErrorsNameThePlaceOfTheDamage(t *testing.T) { // seed:D3
 		{"no version", "REDIS00x9\xff" + sum, "rdb: offset 0: not an RDB file: it does not begin with REDIS and four digits", ErrMagic},
 		{"version 0", "REDIS0000\xff", "rdb: offset 5: RDB version is not supported: 0", ErrVersion},
 		{"a type of a later version", "REDIS0015\x21\x01k", `rdb: offset 9: key "k": unknown opcode or type 33`, ErrOpcode},
-		{"an opcode of a later version", "REDIS0015\xf2\x01k", `rdb: offset 9: unknown opcode or type 242`, ErrOpcode},
+		{"an opcode of a later version", "REDIS0015\xf0\x01k", `rdb: offset 9: unknown opcode or type 240`, ErrOpcode},
 		{"a type of Redis in a file of Valkey", "VALKEY081\x18\x01k", `rdb: offset 9: key "k": unknown opcode or type 24`, ErrOpcode},
 		{"no end", "REDIS0009", "rdb: offset 9: the file ends too early", ErrTruncated},
 		{"no end in version 1", "REDIS0001\xfe\x00", "rdb: offset 11: the file ends too early", ErrTruncated},

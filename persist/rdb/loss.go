@@ -1,0 +1,159 @@
+package rdb
+
+import "fmt"
+
+// Loss describes a value that Duva cannot hold, or a part of one.
+type Loss struct {
+	Offset  int64
+	DB      int
+	Key     string
+	What    string // such as "an array"
+	Partial bool   // the key is loaded, and lacks only the deadlines of its members
+}
+
+// Refusal returns the error that ends a load, or nil if it may go on. skip is the setting skip-unknown-types.
+func (l *Loss) Refusal(skip bool) error {
+	if skip || l.Partial {
+		return nil
+	}
+	err := fmt.Errorf("%s: %w; the setting skip-unknown-types yes leaves out such keys", l.What, ErrType)
+	return &Error{Offset: l.Offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
+}
+
+// String returns the warning of a load that goes on.
+func (l *Loss) String() string {
+	if l.Partial {
+		return fmt.Sprintf("key %.1000q in database %d loses %s, so they never expire", l.Key, l.DB, l.What)
+	}
+	return fmt.Sprintf("key %.1000q in database %d is left out, because it is %s", l.Key, l.DB, l.What)
+}
+
+const typeArray = 28
+
+// lackedType is a type whose values the Reader does not return.
+type lackedType struct {
+	name string
+	skip func(*skipper) // nil: the end of a value is unknown
+}
+
+// lacked returns such a type. ok is false for all others.
+func (r *Reader) lacked(t Type) (_ lackedType, ok bool) {
+	switch {
+	case t == typeArray && r.knows(t):
+		return lackedType{t.String(), (*skipper).array}, true
+	case r.version != versionForks:
+	case t == typeDragonflySet:
+		return lackedType{"a set of Dragonfly whose members have TTLs", (*skipper).expiringSet}, true
+	case t == typeDragonflyBloom:
+		return lackedType{"a Bloom filter of Dragonfly", (*skipper).bloom}, true
+	case typeDragonflyBloom < t && t <= typeDragonflyLast:
+		return lackedType{"a filter or a sketch of Dragonfly", nil}, true
+	case t == typeKeyDBCron:
+		return lackedType{"a cron job of KeyDB", (*skipper).cron}, true
+	}
+	return lackedType{}, false
+}
+
+// lose skips the value of an item, and makes its event a KindLoss.
+func (r *Reader) lose(e *Event, t lackedType) error {
+	if !r.losses || t.skip == nil {
+		r.src.at = e.Offset
+		return fmt.Errorf("%s: %w", t.name, ErrType)
+	}
+	r.keepKey()
+	e.Kind, e.Loss = KindLoss, &Loss{Offset: e.Offset, DB: e.DB, Key: string(r.key.other), What: t.name}
+	s := skipper{r: r}
+	t.skip(&s)
+	return s.err
+}
+
+// skipper passes over a value, with one string in memory at a time. After an error it reads no more.
+type skipper struct {
+	r   *Reader
+	err error
+}
+
+func (s *skipper) length() (n uint64) {
+	if s.err == nil {
+		s.r.src.begin()
+		n, s.err = s.r.src.length()
+	}
+	return n
+}
+
+func (s *skipper) text() {
+	if s.err == nil {
+		_, s.err = s.r.nextString()
+	}
+}
+
+// number skips an integer or a double of 8 bytes.
+func (s *skipper) number() {
+	if s.err == nil {
+		_, s.err = s.r.src.fixed(8)
+	}
+}
+
+// choice reads a length that selects one of n forms.
+func (s *skipper) choice(n uint64) uint64 {
+	form := s.length()
+	if s.err == nil && form >= n {
+		s.err = fmt.Errorf("%w value: a part has the unknown form %d", ErrPacked, form)
+	}
+	return form
+}
+
+func (s *skipper) repeat(n uint64, skip func()) {
+	for ; n > 0 && s.err == nil; n-- {
+		skip()
+	}
+}
+
+func (s *skipper) array() {
+	const integer, double, forms = 1, 2, 4 // the other two are strings
+	elements := s.length()
+	if s.choice(2) == 1 {
+		s.length() // the position of ARINSERT
+	}
+	s.repeat(elements, func() {
+		s.length() // the index
+		if form := s.choice(forms); form == integer || form == double {
+			s.number()
+		} else {
+			s.text()
+		}
+	})
+}
+
+func (s *skipper) expiringSet() {
+	s.repeat(s.length(), func() { s.repeat(2, s.text) })
+}
+
+func (s *skipper) bloom() {
+	s.choice(1)                        // reserved
+	s.repeat(2, s.number)              // growth and error rate
+	s.repeat(3, func() { s.length() }) // two sizes and the capacity
+	s.repeat(s.length(), func() {
+		s.length() // the number of hash functions
+		s.text()
+	})
+}
+
+func (s *skipper) cron() {
+	s.text()                     // the script
+	s.repeat(2, s.number)        // start and interval
+	s.repeat(s.length(), s.text) // keys
+	s.repeat(s.length(), s.text) // arguments
+}
+
+// lackedModule returns the type of a module whose id has been read.
+func (r *Reader) lackedModule(name string) lackedType {
+	if !r.losses {
+		return lackedType{name: TypeModule.String()}
+	}
+	return lackedType{"a module value of the type " + name, func(s *skipper) {
+		for form := s.length(); s.err == nil && form != uint64(moduleEnd); form = s.length() {
+			_, s.err = r.moduleField(name, form)
+		}
+	}}
+}
