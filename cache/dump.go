@@ -197,9 +197,14 @@ func needsLevel4(c *Call) bool {
 	return c.Marks&Loaded == 0 && rdb.PayloadVersion(p) > rdb.Version || holdsElements(p) && rdb.Type(p[0]).Recent()
 }
 
+// dialectsLevel is the level from which RESTORE accepts the payloads of Dragonfly, KeyDB and Redis 8.10.
+const dialectsLevel = 7
+
 // restoreLevel is the OptionLevel of RESTORE.
 func restoreLevel(args [][]byte) (level int, option string) {
-	if p := args[3]; holdsElements(p) && rdb.Type(p[0]).Recent() {
+	if p := args[3]; len(p) > 0 && rdb.PayloadType(p) != rdb.Type(p[0]) {
+		return dialectsLevel, "a value of Dragonfly or Redis 8.10"
+	} else if holdsElements(p) && rdb.Type(p[0]).Recent() {
 		return 4, "a value of Redis 7.4 or later"
 	} else if holdsCBOR(p) {
 		return 5, "a JSON document of Redis 8.8"
@@ -217,6 +222,9 @@ func (s *Space) parsePayload(k *Key, payload []byte) (value, error) {
 // parsePayloadOf is parsePayload at the level of a call.
 func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 	st := s.store(k)
+	if c.Below(dialectsLevel) && rdb.InDialect(payload, maxStringBytes) {
+		return value{}, rdb.ErrOpcode
+	}
 	if holdsElements(payload) {
 		return st.containers.parse(c, payload)
 	}
@@ -232,11 +240,11 @@ func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 
 // holdsElements reports whether a payload has the type of a container.
 func holdsElements(payload []byte) bool {
-	return len(payload) > 0 && rdb.Type(payload[0]).Shape() != rdb.NoContainer
+	return len(payload) > 0 && rdb.PayloadType(payload).Shape() != rdb.NoContainer
 }
 
 func holdsModule(payload []byte) bool {
-	return len(payload) > 0 && rdb.Type(payload[0]) == rdb.TypeModule
+	return len(payload) > 0 && rdb.PayloadType(payload) == rdb.TypeModule
 }
 
 // ParseString returns the string in a payload of DUMP. ok is false if the payload has another type or is damaged.

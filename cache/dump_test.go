@@ -17,8 +17,10 @@ import (
 )
 
 // sealed returns a payload with a valid checksum and any body.
-func sealed(body string) string {
-	p := binary.LittleEndian.AppendUint16([]byte(body), rdb.Version)
+func sealed(body string) string { return sealedAs(body, rdb.Version) }
+
+func sealedAs(body string, version uint16) string {
+	p := binary.LittleEndian.AppendUint16([]byte(body), version)
 	sum := ^crc64.Update(math.MaxUint64, crc64.MakeTable(0x95ac9329ac4bc9b5), p)
 	return string(binary.LittleEndian.AppendUint64(p, sum))
 }

@@ -87,7 +87,7 @@ func (f OriginForm) holdsPayload(payload []byte) bool {
 		text, ok := ParseString(payload)
 		return !ok || f.holdsText(text)
 	}
-	return f&HoldsHashes != 0 && rdb.Type(payload[0]).Shape() == rdb.Hash && !rdb.HasFieldDeadlines(payload)
+	return f&HoldsHashes != 0 && rdb.PayloadType(payload).Shape() == rdb.Hash && !rdb.HasFieldDeadlines(payload)
 }
 
 func (f OriginForm) holdsText(text []byte) bool {

@@ -117,6 +117,7 @@ const (
 //
 //   - script.portableLevel: math and struct in Lua return the same bits on all processors
 //   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
+//   - cache.dialectsLevel: RESTORE accepts the payloads of Dragonfly, KeyDB and Redis 8.10
 //   - cache.editsLevel: the copy of a followed row stays one when a client changes it
 //   - cache.elementsLevel: a container cannot grow beyond four billion elements, nor a stream beyond a billion
 //     pending entries
