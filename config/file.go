@@ -19,6 +19,7 @@ type assignment struct {
 	source string // "flag --port", "DUVA_PORT", "duva.conf:12"
 
 	included bool // it is in a file that another file or a flag includes
+	wrap     wrapping
 }
 
 // fileReader reads a settings file and the files that it includes. The syntax is Redis's:
@@ -65,14 +66,12 @@ func (r *fileReader) file(name, source string) {
 		fault("%v", err)
 		return
 	}
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		r.line(line, fmt.Sprintf("%s:%d", name, number))
+	for _, line := range unwrap(text) {
+		r.line(line.text, fmt.Sprintf("%s:%d", name, line.number), line.wrap)
 	}
 }
 
-func (r *fileReader) line(line, source string) {
+func (r *fileReader) line(line, source string, wrap wrapping) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
 		r.signed = r.signed || line == signature && r.depth == 0
@@ -90,7 +89,7 @@ func (r *fileReader) line(line, source string) {
 		r.faults = append(r.faults, Fault{Setting: "line", Value: knownName(line), Source: source, Problem: problem})
 		return
 	}
-	r.add(assignment{name: words[0], words: words[1:], source: source})
+	r.add(assignment{name: words[0], words: words[1:], source: source, wrap: wrap})
 }
 
 // garbled returns the reason why a line does not have the form of a setting, or "".

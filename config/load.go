@@ -79,6 +79,8 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
 	l.checkPostgres(env)
+	l.skipWrappedBehind(slices.Concat(inFile, inFlags))
+	l.warnOfOrigins()
 	l.finish()
 	switch {
 	case len(l.faults) > 0 && flags.check:

@@ -248,7 +248,7 @@ func parseOrigins(words []string) (any, error) {
 		return nil, err
 	}
 	var all []Origin
-	for _, line := range lines {
+	for _, line := range joinOptions(lines) {
 		o, problems := parseOrigin(line)
 		if len(problems) > 0 {
 			return nil, &lineFault{withoutPassword(line[0]), strings.Join(problems, "; ")}
@@ -264,9 +264,6 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		return o, []string{"want a pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'"}
 	}
 	o = Origin{Pattern: words[0], URL: words[1], TTL: time.Minute, Absent: time.Second, Stale: time.Hour, Timeout: time.Second, Backlog: 64 << 20, Connections: 8, words: words}
-	if o.driver().mirrors {
-		o.TTL = 0 // a key of Redis has a lifetime of its own
-	}
 	seen := map[string]bool{}
 	for i := 2; i < len(words); i += 2 {
 		name := strings.ToLower(words[i])
@@ -290,6 +287,12 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 	}
 	if o.FollowLog && !seen["verify"] {
 		o.Verify = defaultVerify
+	}
+	if wrong := o.translateURLs(); wrong != nil {
+		return o, append(problems, wrong...)
+	}
+	if o.driver().mirrors && !seen["ttl"] {
+		o.TTL = 0 // a key of Redis has a lifetime of its own
 	}
 	return o, slices.Concat(problems, o.check(), o.checkDatabaseOptions(seen["primary"]))
 }
@@ -471,7 +474,8 @@ func withoutSecrets(rest string) string {
 	}
 	parameters := strings.Split(query, "&")
 	for i, p := range parameters {
-		if name, value, _ := strings.Cut(p, "="); value != "" && !strings.Contains(value, "$") {
+		name, value, _ := strings.Cut(p, "=")
+		if value != "" && !strings.Contains(value, "$") || strings.HasSuffix(name, "password") {
 			parameters[i] = name + "=" + hidden
 		}
 	}
@@ -490,7 +494,8 @@ func (o *Origin) String() string {
 			name, _, _ := strings.Cut(value, ":")
 			value = name + ": (hidden)"
 		}
-		if scheme, rest, ok := strings.Cut(value, "://"); ok && value == o.FollowURL {
+		isURL := strings.EqualFold(o.words[i], "follow") || strings.EqualFold(o.words[i], "primary")
+		if scheme, rest, ok := strings.Cut(value, "://"); ok && isURL {
 			value = scheme + "://" + withoutSecrets(rest)
 		}
 		shown = append(shown, o.words[i], word(value))
@@ -527,13 +532,15 @@ func (c *Config) originFaults() []Fault {
 	return all
 }
 
+const needsLog = "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster"
+
 // CheckWithoutLog returns the Faults that the settings have if the directory has no log yet, or nil. Load cannot know that. In a directory
 // with a log, the server continues with it whatever the defaults are.
 func (c *Config) CheckWithoutLog() error {
 	var all Faults
 	for i := range c.Origins {
 		if o := &c.Origins[i]; o.Behind && !c.AppendOnly && !c.Member() {
-			all = append(all, Fault{"origin", o.Pattern, c.originSource, "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster"})
+			all = append(all, Fault{"origin", o.Pattern, c.originSource, needsLog})
 		}
 	}
 	if all == nil {

@@ -35,8 +35,8 @@ func (c *Config) Rewrite(file []byte) []byte {
 		text = lineEnds.Replace(strings.ReplaceAll(strings.ToValidUTF8(string(file), "?"), "\x00", ""))
 		text = strings.ReplaceAll(text, byteOrderMark, "")
 	}
-	for line := range strings.Lines(text) {
-		r.read(strings.TrimSpace(line), c.places.found)
+	for _, line := range unwrap(text) {
+		r.read(strings.TrimSpace(line.text), c.places.found)
 	}
 	for i := range Settings {
 		r.setting(&Settings[i], c)

@@ -6,7 +6,9 @@ import (
 	"strings"
 )
 
-var mysqlParameters = []string{"sslmode", "sslrootcert", "sslcrl", "sslcert", "sslkey", "connect_timeout"}
+var mysqlParameters = []string{
+	"sslmode", "sslrootcert", "sslcrl", "sslcert", "sslkey", "connect_timeout", "user", "password",
+}
 
 // ParseMySQL reads the URL of a MySQL or MariaDB database. It has the form of Parse with one host and fewer parameters,
 // and no part of it comes from the environment. A host that begins with a slash is the file of a Unix socket.

@@ -1,0 +1,101 @@
+package config
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const usersOrigin = "origin user:* postgres://db/shop table users"
+
+var wrappedOrigins = []string{
+	usersOrigin + "\n    columns id,name\n    timeout 5s\n    write through\n  timeout 7\n",
+	usersOrigin + " timeout 5s\r\n\r\n# no password\r\nCOLUMNS id,name\r\nwrite through\r\ntimeout 7",
+	usersOrigin + " \\\ntimeout 5s \\\ncolumns id,name write through\ntimeout 7\n",
+	"timeout 7\norigin user:*\n\tpostgres://db/shop\n\ttable users columns id,name\n\ttimeout 5s write through\n",
+}
+
+func TestAWrappedOriginKeepsItsOptions(t *testing.T) {
+	for _, file := range wrappedOrigins {
+		for range 2 {
+			c := loadText(t, file)
+			require.Len(t, c.Origins, 1, file)
+			assert.Equal(t, []string{"id", "name"}, c.Origins[0].Columns, file)
+			assert.Equal(t, 5*time.Second, c.Origins[0].Timeout, file)
+			assert.True(t, c.Origins[0].Through, file)
+			assert.Equal(t, "7", value(c, "timeout"), file)
+			assert.Empty(t, c.Warnings, file)
+			file = string(c.Rewrite([]byte(file)))
+		}
+	}
+	c, err := Load(nil, []string{"DUVA_ORIGIN=u:* postgres://db/shop\n table u\n columns id\nttl http://a/"}, nil)
+	require.NoError(t, err)
+	require.Len(t, c.Origins, 2)
+	assert.Equal(t, []string{"id"}, c.Origins[0].Columns)
+}
+
+func TestAWrongFurtherLineDoesNotEndTheStart(t *testing.T) {
+	for more, want := range map[string]string{
+		" stale 5\n columns id":             "stale of an origin has no effect (a.conf:2): want a time",
+		" tll 5s\n columns id":              "unknown setting tll",
+		" write behind\n columns id":        "gets no writes, because write behind needs a log",
+		" columns id\nport 1\nwrite behind": "directly below",
+	} {
+		c := loadText(t, usersOrigin+"\n"+more)
+		assert.NoError(t, c.CheckWithoutLog(), more)
+		assert.Equal(t, []string{"id"}, c.Origins[0].Columns, more)
+		assert.Contains(t, strings.Join(c.Warnings, "\n"), want)
+	}
+	assert.True(t, loadText(t, usersOrigin+"\n write behind\nappendonly yes").Origins[0].Behind)
+}
+
+func TestATTLBelongsToAnOriginOnlyIfItIsIndented(t *testing.T) {
+	indented, plain := loadText(t, usersOrigin+"\n ttl 30s"), loadText(t, usersOrigin+"\nttl 30s")
+	assert.Equal(t, 30*time.Second, indented.Origins[0].TTL)
+	assert.Equal(t, value(defaults(), "ttl"), value(indented, "ttl"))
+	assert.Equal(t, time.Minute, plain.Origins[0].TTL)
+	assert.Equal(t, value(load(t, "--ttl", "30s"), "ttl"), value(plain, "ttl"))
+}
+
+func FuzzWrappedOrigin(f *testing.F) {
+	for _, file := range wrappedOrigins {
+		_, more, _ := strings.Cut(file, "\n")
+		f.Add(more)
+	}
+	f.Fuzz(func(t *testing.T, more string) {
+		_, err := parseOrigins(unwrap(usersOrigin + "\n" + more)[0].words()[1:])
+		require.NoError(t, err, "a valid origin stays valid")
+	})
+}
+
+func TestAQuotedParameterGetsAWarning(t *testing.T) {
+	for _, tt := range []struct {
+		scheme, condition string
+		warns             bool
+	}{
+		{"postgres", "a = '$1'", true}, {"postgres", "a LIKE '%$1%'", true}, {"postgres", "true -- $1", true},
+		{"mysql", `a = "$1"`, true}, {"mysql", `a = 'it\'s $1'`, true},
+		{"postgres", `b = '\' AND a = $1::int AND c = '$1'`, false}, {"postgres", "a #>> '{b}' = $1", false},
+		{"mysql", `b = '\'' AND a=$1 AND c = ''`, false},
+	} {
+		c := load(t, "--origin", "p:*", tt.scheme+"://app@db/shop", "get", "SELECT 1 FROM t WHERE "+tt.condition)
+		warned := strings.Contains(strings.Join(c.Warnings, "\n"), "origin p:*: get does not use its parameter $1")
+		assert.Equal(t, tt.warns, warned, tt.condition)
+	}
+}
+
+func TestPastedURLsWorkAndHideTheirPasswords(t *testing.T) {
+	const pasted = "jdbc:mysql://db/shop?user=app&password=$ecret"
+	c := load(t, "--origin", "u:*", pasted, "table", "u", "follow", "log", "primary", pasted)
+	assert.Equal(t, "mysql://db/shop?password=$ecret&user=app", c.Origins[0].URL)
+	assert.Equal(t, c.Origins[0].URL, c.Origins[0].FollowURL)
+	assert.NotContains(t, value(c, "origin"), "ecret")
+
+	valkey := load(t, "--origin", "*", "valkeys://old").Origins[0]
+	assert.Equal(t, "rediss://old", valkey.URL)
+	assert.True(t, valkey.KeepsLifetimes())
+	assert.Contains(t, strings.Join(load(t, "--origin", "*", "redis://old?ssl=true").Warnings, "\n"), "rediss://")
+}

@@ -1,0 +1,210 @@
+package pgurl
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// pastedScheme matches the schemes of JDBC, SQLAlchemy, Rails and Django. The drivers are listed, because another
+// suffix, such as +ssl, may ask for something.
+var pastedScheme = regexp.MustCompile(`^(?i)(jdbc:)?(?:(postgres|postgresql|postgis|pgsql)|mysql2?|mariadb|trilogy)` +
+	`(?:\+(?:psycopg\w*|asyncpg|pg8000|pymysql|mysqldb|mysqlconnector|mariadbconnector|aiomysql|asyncmy|cymysql))?$`)
+
+// Translate converts the URL of a database from the form of another library to that of Parse or ParseMySQL:
+//
+//	jdbc:mysql://db/shop?user=app&useSSL=true&autoReconnect=true    mysql://db/shop?user=app&sslmode=require
+//
+// It does not change a URL that these accept, or that has another scheme. Unknown parameters stay, so that they are
+// refused. If several parameters concern TLS, the strictest one counts.
+func Translate(text string) (string, error) {
+	scheme, rest, found := strings.Cut(text, "://")
+	match := pastedScheme.FindStringSubmatch(scheme)
+	if !found || match == nil || isOwn(text) {
+		return text, nil
+	}
+	t := translation{jdbc: match[1] != "", postgres: match[2] != "", values: map[string]string{}}
+	t.mariaDB = strings.EqualFold(scheme, "jdbc:mariadb")
+	place, query, _ := strings.Cut(rest, "?")
+	if t.jdbc {
+		query = strings.ReplaceAll(query, "+", "%20")
+	}
+	for pair := range strings.SplitSeq(query, "&") {
+		if err := t.add(pair); err != nil {
+			return text, err
+		}
+	}
+	t.settleTLS()
+	scheme = "mysql"
+	if t.postgres {
+		scheme = "postgres"
+	}
+	return strings.TrimSuffix(scheme+"://"+place+"?"+t.query(), "?"), nil
+}
+
+// isOwn reports whether ParseMySQL accepts a URL, or Parse in some environment.
+func isOwn(text string) bool {
+	strictest := map[string]string{"sslmode": "verify-full"} // which contradicts no parameter
+	_, asPostgres := parse(text, strictest, func(string) string { return "" }, "")
+	_, asMySQL := ParseMySQL(text)
+	return asPostgres == nil || asMySQL == nil
+}
+
+// translation has the parameters of a URL during Translate.
+type translation struct {
+	jdbc, postgres bool
+	mariaDB        bool // the URL is for the JDBC driver of MariaDB, in which useSsl also verifies the server
+
+	values  map[string]string // by their names in libpq, with percent encoding
+	unknown []string          // with their values
+
+	mode       string // the strictest sslmode that other parameters ask for
+	ssl        bool   // the URL of PostgreSQL has ssl=true
+	prisma     bool   // it has sslaccept
+	searchPath string
+}
+
+// The tables have names in lower case, without - and _.
+var (
+	// idleParameters tune the pool or the driver of the application.
+	idleParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
+		maxconnectionlifetime maxidleconnectionlifetime poolmaxconns poolminconns preparedstatements checkouttimeout
+		preparedstatementcachesize preparethreshold rewritebatchedinserts rewritebatchedstatements tcpkeepalive
+		connecttimeout logintimeout readtimeout writetimeout timeout reconnect autoreconnect useunicode parsetime
+		cacheprepstmts prepstmtcachesize prepstmtcachesqllimit useserverprepstmts allowpublickeyretrieval serverversion
+		uselegacydatetimecode allowmultiqueries multistatements stringtype uselibpqcompat`)
+
+	renamedParameters = map[string]string{
+		"sslca": "sslrootcert", "serversslcert": "sslrootcert", "sslcert": "sslcert", "sslkey": "sslkey",
+		"sslcrl": "sslcrl", "username": "user", "applicationname": "application_name",
+		"channelbinding": "channel_binding", "gssencmode": "gssencmode", "sslnegotiation": "sslnegotiation",
+	}
+
+	// modes are the values of sslmode, the strictest last.
+	modes = []string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}
+
+	modeWords = map[string]string{
+		"disable": "disable", "disabled": "disable", "false": "disable", "0": "disable", "allow": "allow",
+		"prefer": "prefer", "preferred": "prefer",
+		"require": "require", "required": "require", "noverify": "require", "skipverify": "require", "trust": "require",
+		"verifyca": "verify-ca", "verifyfull": "verify-full", "verifyidentity": "verify-full",
+		"true": "verify-full", "1": "verify-full",
+		`{"rejectunauthorized":true}`: "verify-full", `{"rejectunauthorized":false}`: "require",
+	}
+	utf8Words = map[string]string{"utf8": "", "utf8mb4": "", "unicode": ""}
+	utcWords  = map[string]string{"utc": "", "z": ""}
+
+	// choices has the values that a parameter may have, each with the sslmode that it asks for, or "".
+	choices = map[string]map[string]string{
+		"sslmode": modeWords, "ssl": modeWords, "tls": modeWords,
+		"charset": utf8Words, "encoding": utf8Words, "characterencoding": utf8Words,
+		"servertimezone": utcWords, "connectiontimezone": utcWords, "timezone": utcWords, "loc": utcWords,
+
+		"sslaccept":               {"strict": "verify-full", "acceptinvalidcerts": "require"},
+		"usessl":                  {"true": "require", "false": "disable"},
+		"requiressl":              {"true": "require", "false": ""},
+		"verifyservercertificate": {"true": "verify-ca", "false": ""},
+		"sslverifycert":           {"true": "verify-ca", "false": ""},
+		"sslverifyidentity":       {"true": "verify-full", "false": ""},
+	}
+)
+
+var separators = strings.NewReplacer("-", "", "_", "")
+
+func folded(word string) string { return separators.Replace(strings.ToLower(word)) }
+
+// add takes one parameter with its value.
+func (t *translation) add(pair string) error {
+	name, value, found := strings.Cut(pair, "=")
+	plain, err := url.PathUnescape(value)
+	own := t.postgres && known(name) || slices.Contains(mysqlParameters, name)
+	switch {
+	case pair == "":
+	case !found || err != nil:
+		t.unknown = append(t.unknown, pair)
+	case t.postgres && pair == "ssl=true":
+		t.ssl = true
+	case own && (name != "sslmode" || slices.Contains(modes, plain) || modeWords[folded(plain)] == ""):
+		if value != "" {
+			t.values[name] = value
+		}
+	default:
+		return t.addForeign(name, value, plain)
+	}
+	return nil
+}
+
+// addForeign takes a parameter of another library. plain is its value without percent encoding.
+func (t *translation) addForeign(name, value, plain string) error {
+	switch key := folded(name); {
+	case choices[key] != nil:
+		mode, ok := choices[key][folded(plain)]
+		if !ok {
+			return fmt.Errorf("this value of %s in the URL is not supported: Duva uses UTF-8 and UTC, and sslmode "+
+				"and sslrootcert for TLS", name)
+		}
+		if t.mariaDB && key == "usessl" {
+			mode = modeWords[folded(plain)]
+		}
+		t.mode, t.prisma = stricter(t.mode, mode), t.prisma || key == "sslaccept"
+	case renamedParameters[key] != "":
+		t.values[renamedParameters[key]] = value
+		if strings.HasPrefix(renamedParameters[key], "ssl") { // in other libraries a certificate turns TLS on
+			t.mode = stricter(t.mode, "require")
+		}
+	case t.postgres && key == "schema": // one name, whose capitals count
+		t.searchPath = `"` + strings.ReplaceAll(plain, `"`, `""`) + `"`
+	case t.postgres && (key == "currentschema" || key == "searchpath"):
+		t.searchPath = plain
+	case !slices.Contains(idleParameters, key):
+		t.unknown = append(t.unknown, name+"="+value)
+	}
+	return nil
+}
+
+func stricter(a, b string) string {
+	if slices.Index(modes, b) > slices.Index(modes, a) {
+		return b
+	}
+	return a
+}
+
+// settleTLS sets sslmode, and the authorities that the other library would trust.
+func (t *translation) settleTLS() {
+	v := t.values
+	if t.prisma && v["sslkey"]+v["sslrootcert"] == "" { // for Prisma, sslcert is the certificate of the authority
+		v["sslrootcert"], v["sslcert"] = v["sslcert"], ""
+	}
+	if t.mode == "verify-full" && v["sslrootcert"] == "" {
+		v["sslrootcert"] = "system"
+	}
+	switch {
+	case t.ssl && t.jdbc && v["sslmode"] == "":
+		t.mode = "verify-full"
+	case t.ssl, v["requiressl"] == "1":
+		t.mode = stricter(t.mode, "require")
+	}
+	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) { // Parse refuses the others
+		v["sslmode"] = stricter(own, t.mode)
+	}
+}
+
+// query returns the translated parameters.
+func (t *translation) query() string {
+	// The schema public is the default, and poolers refuse options.
+	if name := strings.Trim(t.searchPath, `"`); name != "" && name != "public" {
+		option := "-csearch_path=" + strings.NewReplacer(`\`, `\\`, " ", `\ `).Replace(t.searchPath)
+		option = strings.ReplaceAll(url.QueryEscape(option), "+", "%20")
+		t.values["options"] = strings.TrimPrefix(t.values["options"]+"%20"+option, "%20")
+	}
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(t.values)) {
+		if t.values[name] != "" {
+			pairs = append(pairs, name+"="+t.values[name])
+		}
+	}
+	return strings.Join(append(pairs, t.unknown...), "&")
+}
