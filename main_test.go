@@ -915,6 +915,19 @@ func TestDumpsOfRedisAreLoadedOrRefused(t *testing.T) { // seed:D3, seed:D4
 	}
 }
 
+func TestAStartSkipsAnArrayOnlyOnRequest(t *testing.T) {
+	t.Chdir(".")
+	dir := t.TempDir()
+	dump := "REDIS0014\x1c\x07odd-one\x01\x00\x00\x03\x01x\x00\x01k\x01v\xff" + strings.Repeat("\x00", 8)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte(dump), 0o644))
+	var out bytes.Buffer
+	assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", dir}, nil, &out, &out))
+	assert.Regexp(t, "odd-one.*skip-unknown-types yes", out.String())
+	p := startProgram(t, "--dir", dir, "--skip-unknown-types", "yes")
+	assert.Regexp(t, `^:1\r\n`, p.ask("DBSIZE", "SHUTDOWN NOSAVE"))
+	<-p.ended
+}
+
 // TestASecondServerInADirectoryLogsAWarning checks the warning for a shared directory. Like Redis, Duva allows
 // several servers in one.
 func TestASecondServerInADirectoryLogsAWarning(t *testing.T) {

@@ -80,6 +80,8 @@ type Config struct {
 	RDBChecksum    bool
 	KeyLoadDelay   int // microseconds for each key; -n: 1 microsecond for n keys
 
+	SkipUnknownTypes bool // a load leaves out the keys whose types Duva lacks
+
 	// For the replicas that follow with PSYNC.
 	ReplBacklogSize int64 // bytes
 	ReplBacklogTTL  int   // seconds; 0: the backlog stays

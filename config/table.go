@@ -255,6 +255,10 @@ var Settings = []Setting{
 		Effect: "whether RDB files, backups and DUMP store the TTLs of hash fields in the format of Redis or of " +
 			"Valkey; both can load data without such TTLs",
 		field: func(c *Config) any { return &c.DumpFormat }},
+	{Name: "skip-unknown-types", Group: "Files", Kind: YesNo, Default: "no", Runtime: true,
+		Effect: "a start, an import or a restore leaves out values that Duva cannot hold, such as arrays, and logs " +
+			"each key; otherwise it fails",
+		field: func(c *Config) any { return &c.SkipUnknownTypes }},
 	{Name: "key-load-delay", Group: "Files", Kind: Number, Default: "0", Min: math.MinInt32, Max: math.MaxInt32, Runtime: true,
 		Effect: "for tests of clients: microseconds of delay for each key while an RDB file is loaded; -n means 1 microsecond for n keys",
 		field:  func(c *Config) any { return &c.KeyLoadDelay }},

@@ -27,7 +27,13 @@ const (
 // Check reads a dump to its end before any key changes. It returns an error if the dump is damaged or has keys that the target
 // cannot have. It calls visit for each key. The names of modules, whose data the target does not support, are in left.
 func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) error) (keys int64, left []string, err error) {
-	r := rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule})
+	return CheckLosses(in, size, to, visit, func(l *rdb.Loss) error { return l.Refusal(to.SkipUnknown) })
+}
+
+// CheckLosses is Check with a function that decides on each value that the target cannot hold.
+func CheckLosses(in io.Reader, size int64, to Target, visit func(db int, key []byte) error,
+	lose func(*rdb.Loss) error) (keys int64, left []string, err error) {
+	r := NewReader(in, size)
 	for {
 		e, err := r.Next()
 		if err != nil {
@@ -43,6 +49,10 @@ func Check(in io.Reader, size int64, to Target, visit func(db int, key []byte) e
 				return keys, left, fmt.Errorf("offset %d: key %.64q: %w", e.Offset, e.Key, err)
 			}
 			if err := visit(e.DB, e.Key); err != nil {
+				return keys, left, err
+			}
+		case rdb.KindLoss:
+			if err := lose(e.Loss); err != nil {
 				return keys, left, err
 			}
 		case rdb.KindModule:
@@ -68,6 +78,8 @@ func checkModule(e *rdb.Event) error {
 
 // Dump reads a dump that Check has accepted, and returns commands that create its keys, its libraries of functions and its indexes.
 type Dump struct {
+	Losses *Losses
+
 	in       *rdb.Reader
 	replace  bool
 	spares   bool // see SpareExisting
@@ -88,7 +100,7 @@ type Dump struct {
 
 // NewDump returns a Dump. With replace, containers, libraries and indexes replace those that exist already.
 func NewDump(in io.Reader, size int64, replace bool) *Dump {
-	return &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule}), replace: replace}
+	return &Dump{in: NewReader(in, size), replace: replace}
 }
 
 // NewCopy returns a Dump of one key, whose value is a DUMP payload. deadline is its Unix time in milliseconds, or 0. The value
@@ -108,9 +120,9 @@ func NewCopy(db int, key, payload []byte, deadline int64) (*Dump, error) {
 	return &Dump{in: in, replace: true, copied: &rdb.Event{DB: db, Key: key, Deadline: deadline}}, err
 }
 
-// For makes the Dump skip the keys that the origins of a target own, and returns it.
+// For makes the Dump skip the keys that the origins of a target own or that it leaves out, and returns it.
 func (d *Dump) For(to Target) *Dump {
-	d.origins = to.Origins
+	d.origins, d.Losses = to.Origins, &Losses{Skip: to.SkipUnknown}
 	return d
 }
 
@@ -154,6 +166,8 @@ func (d *Dump) begin(name string) [][]byte {
 func (d *Dump) take() (args [][]byte, err error) {
 	e := &d.item
 	switch {
+	case e.Kind == rdb.KindLoss:
+		return nil, d.Losses.Add(e.Loss)
 	case e.Kind == rdb.KindFunction:
 		d.args = append(d.args[:0], []byte("FUNCTION"), []byte("LOAD"))
 		if d.replace {

@@ -34,6 +34,8 @@ type Job struct {
 
 // Plan says where the commands of the source run. It is not safe for concurrent use.
 type Plan struct {
+	Losses *Losses
+
 	table  *cache.Table
 	target Target
 	db     int // that the stream has selected
@@ -106,6 +108,11 @@ func (p *Plan) Add(args [][]byte, to []Job) ([]Job, error) {
 // route appends the jobs of a command. name is that of the source's command, whose equivalent it is.
 func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	cmd := p.table.Find(args)
+	if cmd == nil && p.Losses.skips() {
+		if loss := lossOf(p.db, name, args); loss != nil {
+			return to, p.Losses.Add(loss)
+		}
+	}
 	switch {
 	case cmd == nil, !cmd.AllowsArity(len(args)), !follows(cmd):
 		p.Leave(name)
@@ -118,6 +125,9 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 	}
 	if err := cmp.Or(p.target.allows(p.db), p.avoidEarlyCopies(cmd, args)); err != nil {
 		return to, err
+	}
+	if p.Losses.mayMove(p.db, args) {
+		return to, p.setAside(p.places(p.db, cmd, args), untilCopied)
 	}
 	if p.concernsOrigin(cmd, args) {
 		return p.avoidOrigins(cmd, args, to)

@@ -20,6 +20,7 @@ import (
 // because a later command may give it a new deadline. It is not safe for concurrent use.
 type Replay struct {
 	Modules []string // names of modules whose data were skipped; they are not keys
+	Losses  *Losses
 
 	table     *cache.Table
 	space     *cache.Space
@@ -63,7 +64,9 @@ func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
 
 // readDump creates the keys of a dump, and returns its length.
 func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
-	d := &Dump{in: rdb.NewReader(in, rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Preamble: true})}
+	options := readerOptions(size)
+	options.Preamble = true
+	d := &Dump{in: rdb.NewReader(in, options), Losses: r.Losses}
 	for {
 		db, args, err := d.Next()
 		switch {
@@ -166,6 +169,9 @@ func (r *Replay) run(db int, args [][]byte) error {
 	if err := (Target{Layout: r.space.Layout()}).allows(db); err != nil {
 		return err
 	}
+	if loss := r.lossBy(db, name, args); loss != nil {
+		return r.lose(loss, args)
+	}
 	r.same = equivalent(name, args, r.same[:0])
 	if name == "flushall" || name == "flushdb" && db == 0 {
 		r.indexes = nil
@@ -182,6 +188,9 @@ func (r *Replay) run(db int, args [][]byte) error {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
 		if fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err(); fault != "" && !harmless(fault) {
+			if name == "restore" && strings.HasSuffix(fault, rdb.ErrType.Error()) {
+				return r.lose(UnknownValue(Key{db, string(args[1])}), args)
+			}
 			return errNoEquivalent(args, fault)
 		}
 	}

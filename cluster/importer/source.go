@@ -16,6 +16,7 @@ type Target struct {
 	Cluster       bool // it is a member of a sharded cluster
 	AllDatabases  bool // ... whose nodes have agreed on the number of databases; otherwise it has only database 0
 	Live          bool // the source runs, so it can be asked for documents: see ErrBinaryJSON
+	SkipUnknown   bool // it leaves out the keys whose types it lacks
 	*cache.Layout      // in which no shard splits
 
 	Origins *originkeys.Lines // nil: it has none

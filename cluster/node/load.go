@@ -283,7 +283,8 @@ func (a *dumpLoader) open(name string) {
 }
 
 func (a *dumpLoader) options(size int64) rdb.Options {
-	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Seed: a.node.layout.HashKey[0]}
+	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Seed: a.node.layout.HashKey[0],
+		Losses: a.load.into == nil}
 }
 
 // fail ends the load and keeps its first error.
@@ -395,6 +396,11 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 		l.libraries = append(l.libraries, library)
 	case rdb.KindModule:
 		log.Warn("skipped the data that a module keeps beside the keys of the dump; create its search indexes again with FT.CREATE", "module", string(e.Key))
+	case rdb.KindLoss:
+		if err := e.Loss.Refusal(a.node.Config().SkipUnknownTypes); err != nil {
+			return err
+		}
+		log.Warn("cannot load a value of the dump", "loss", e.Loss.String())
 	case rdb.KindItem:
 		return a.item(e)
 	case rdb.KindEnd:

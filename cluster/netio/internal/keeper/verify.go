@@ -23,7 +23,7 @@ func verify(ctx context.Context, from store.Store, file, want string, w io.Write
 	defer content.Close()
 	hash := sha256.New()
 	in := io.TeeReader(content, io.MultiWriter(w, hash))
-	anyServer := importer.Target{Layout: &cache.Layout{Databases: math.MaxInt}}
+	anyServer := importer.Target{Layout: &cache.Layout{Databases: math.MaxInt}, SkipUnknown: true}
 	m.Keys, _, err = importer.Check(in, size, anyServer, func(int, []byte) error { return nil })
 	if err == nil {
 		_, err = io.Copy(io.Discard, in)

@@ -18,6 +18,7 @@ import (
 	"duva/cluster/internal/datadir"
 	"duva/cluster/node"
 	"duva/config"
+	"duva/persist/rdb"
 	"duva/persist/vfs"
 )
 
@@ -125,7 +126,9 @@ func (a *AppendOnly) others() []string {
 
 // Check reads all files, and returns the error that TakeOver would return because of them.
 func (a *AppendOnly) Check() (warnings []string, err error) {
-	_, warnings, err = a.replay(context.Background())
+	var lost lossList
+	_, warnings, err = a.replay(context.Background(), lost.add)
+	warnings = append(warnings, lost.warnings()...)
 	return append(warnings, "the next start takes over the keys of Redis in "+a.name), err
 }
 
@@ -133,7 +136,7 @@ func (a *AppendOnly) Check() (warnings []string, err error) {
 func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 	began := time.Now()
 	log.Info("reading the append-only files of Redis", "file", a.name)
-	keyspace, warnings, err := a.replay(ctx)
+	keyspace, warnings, err := a.replay(ctx, logLosses(log))
 	if err != nil {
 		return err
 	}
@@ -154,8 +157,10 @@ func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 }
 
 // replay reads all files. As in Redis, only the last one may end within a command.
-func (a *AppendOnly) replay(ctx context.Context) (r *importer.Replay, warnings []string, err error) {
+func (a *AppendOnly) replay(ctx context.Context,
+	report func(*rdb.Loss)) (r *importer.Replay, warnings []string, err error) {
 	r = importer.NewReplay(a.cfg.Databases, [2]uint64{rand.Uint64(), rand.Uint64()}, time.Now().UnixMilli())
+	r.Losses = lossesFor(a.cfg, report)
 	for i, name := range a.files {
 		left, err := a.read(ctx, r, name)
 		switch {

@@ -56,7 +56,7 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 		exists := [][]byte{[]byte("EXISTS"), key}
 		return m.laneFor(exists).put(laneJob{db: db, offset: m.first, checks: true}, exists)
 	}
-	keys, left, err := importer.Check(io.NewSectionReader(dump, 0, size), size, m.target, absent)
+	keys, left, err := importer.CheckLosses(io.NewSectionReader(dump, 0, size), size, m.target, absent, m.lose)
 	if err == nil {
 		err = m.idle()
 	}

@@ -111,6 +111,7 @@ func (m *importing) lost(source importer.Count, now census) error {
 	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
 	m.mu.Lock()
 	flushes, before := m.flushes, m.before
+	source.Lasting -= m.plan.Losses.Skipped()
 	m.mu.Unlock()
 	if now.keys.All < source.All && now.flushes.since(before.flushes) > flushes {
 		return errors.New("a client has flushed this server during the import: " + remedy)

@@ -128,14 +128,15 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 	case cfg.Member() && !cfg.Cluster: // it only joins a cluster
 		return warnings, nil
 	}
-	if err := checkDump(cfg); err != nil {
+	var lost lossList
+	if err := checkDump(cfg, lost.add); err != nil {
 		return warnings, fmt.Errorf("cannot load the dump: %s: %w", cfg.DBFilename, err)
 	}
-	return warnings, nil
+	return append(warnings, lost.warnings()...), nil
 }
 
 // checkDump reads the dump to its end, if there is one.
-func checkDump(cfg *config.Config) error {
+func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
 	f, err := os.Open(filepath.Join(cfg.Dir, cfg.DBFilename))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -147,7 +148,9 @@ func checkDump(cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	for dump := importer.NewDump(f, info.Size(), false); ; {
+	dump := importer.NewDump(f, info.Size(), false)
+	dump.Losses = lossesFor(cfg, report)
+	for {
 		db, _, err := dump.Next()
 		if err == io.EOF {
 			return nil

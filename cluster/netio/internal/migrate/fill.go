@@ -36,7 +36,8 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 		return nil, err
 	}
 	in := io.TeeReader(rewound(dump), wire.NewProgress(s.Log, "still checking the backup"))
-	_, left, err := importer.Check(in, dump.Size(), m.target, func(int, []byte) error { return ctx.Err() })
+	goOn := func(int, []byte) error { return ctx.Err() }
+	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.lose)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 
 // liveKeys counts the keys of a dump that have not expired, and that no origin owns.
 func (m *importing) liveKeys(dump *io.SectionReader) (keys int64, err error) {
-	in := rdb.NewReader(dump, rdb.Options{Size: dump.Size(), Containers: true, Modules: cache.LoadsModule})
+	in := importer.NewReader(dump, dump.Size())
 	for now := m.srv.Node.Now(); ; {
 		e, err := in.Next()
 		if err != nil || e.Kind == rdb.KindEnd {

@@ -293,6 +293,9 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, un
 		if err = fault; err == nil {
 			err = m.copyKey(key, found)
 		}
+		if errors.Is(err, rdb.ErrType) && m.target.SkipUnknown {
+			err = m.leaveOut(key)
+		}
 		switch {
 		case errors.Is(err, importer.ErrBinaryJSON):
 			documents = append(documents, key)

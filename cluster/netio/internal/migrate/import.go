@@ -166,11 +166,13 @@ func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 
 // newImport makes the next import of the server, unless another one is under way.
 func (s *Server) newImport(source importer.Source, server *wire.RedisServer, state importState) (*importing, error) {
+	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(),
 		Layout: s.Node.Layout().First(), Live: state == importReceives,
-		Origins: originkeys.New(s.Node.Config().Origins)}
+		Origins: originkeys.New(s.Node.Config().Origins), SkipUnknown: losses.Skip}
 	m := &importing{srv: s, source: source, server: server, target: target, plan: importer.NewPlan(s.Node.Commands(), target),
 		state: state, moved: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
+	m.plan.Losses = losses
 	m.running, m.cancel = context.WithCancel(s.Running)
 	if last := s.last.Load(); last != nil && !last.ended() || !s.last.CompareAndSwap(last, m) {
 		m.cancel()

@@ -60,7 +60,7 @@ func (m *importing) sourceIndexes(dump io.ReaderAt, size int64) (creates [][][]b
 
 // searchData returns the fields of searchModule in a dump. A Reader skips them, so a second one gets them as the value of a key.
 func searchData(dump io.ReaderAt, size int64) ([]rdb.ModuleField, error) {
-	options := rdb.Options{Containers: true, Modules: func(string) bool { return true }}
+	options := rdb.Options{Containers: true, Losses: true, Modules: func(string) bool { return true }}
 	for in := rdb.NewReader(io.NewSectionReader(dump, 0, size), options); ; {
 		e, err := in.Next()
 		if err != nil {

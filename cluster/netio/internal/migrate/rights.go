@@ -26,7 +26,8 @@ func (m *importing) checkRights(dump io.ReaderAt, size int64, indexed bool) erro
 	if ofIndexes == nil && ofLibraries == nil || ofIndexes != nil && indexed {
 		return ofIndexes
 	}
-	for d := importer.NewDump(io.NewSectionReader(dump, 0, size), size, false); ; { // they may follow the keys
+	// They may follow the keys.
+	for d := importer.NewDump(io.NewSectionReader(dump, 0, size), size, false).For(m.target); ; {
 		switch _, args, err := d.Next(); {
 		case err == io.EOF:
 			return nil

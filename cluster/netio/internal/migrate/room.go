@@ -45,8 +45,7 @@ func (m *importing) checkRoom(dump io.ReaderAt, size int64, creates [][][]byte) 
 	for _, create := range creates {
 		demandFor(create[1])
 	}
-	options := rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule}
-	for in := rdb.NewReader(io.NewSectionReader(dump, 0, size), options); ; {
+	for in := importer.NewReader(io.NewSectionReader(dump, 0, size), size); ; {
 		e, err := in.Next()
 		if err != nil {
 			return err
