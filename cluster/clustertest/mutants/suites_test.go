@@ -63,6 +63,8 @@ var suites = []*suite{
 	{of: []string{"cluster/node/memory.go"}, dir: "cluster/node", files: "ceiling_sim_test.go"},
 	{of: []string{"cache"}, dir: "cache", files: "cut_test.go effects_test.go pause_test.go", fast: flags("cache.seeds", 8)},
 	{of: []string{"persist/vfs"}, dir: "persist/vfs", files: "*_test.go"},
+	{of: []string{"cache/dump.go"}, dir: "cache", files: "dialect_test.go"},
+	{of: []string{"config/pgurl"}, dir: "config/pgurl", files: "*_test.go"},
 	{of: []string{"persist/rdb"}, dir: "persist/rdb", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cache/script", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "scriptguards_test.go"},
