@@ -7,7 +7,7 @@ import (
 	"duva/resp"
 )
 
-// Each node of a replicated server accepts writes, so it shows itself as the master of a Redis without a cluster, and the other nodes as its
+// Each node of a replicated server accepts writes, so it shows itself as the master of a Redis without a cluster, and counts the others as its
 // replicas. The operator sees the real roles in CLUSTER MEMBERS, and in the fields of leaderFields.
 
 // errNoCluster is the error of Redis without a cluster. Some libraries compare the whole text.

@@ -300,7 +300,7 @@ func (v *View) role(out *resp.Reply) {
 	out.Array(3)
 	out.BulkString("master")
 	out.Int(n.Offset)
-	followers := v.followers()
+	followers := v.listedFollowers()
 	out.Array(len(followers))
 	for _, f := range followers {
 		out.Array(3)

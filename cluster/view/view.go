@@ -360,9 +360,8 @@ func (v *View) Replication() [][2]string {
 			"master_last_io_seconds_ago", 0, "master_sync_in_progress", syncing, "slave_read_repl_offset", n.Offset, "slave_repl_offset", n.Offset,
 			"slave_priority", 100, "slave_read_only", readOnly, "replica_announced", 1)
 	}
-	followers := v.followers()
-	all = append(all, pairs("connected_slaves", len(followers))...)
-	for i, f := range followers {
+	all = append(all, pairs("connected_slaves", v.Followers())...)
+	for i, f := range v.listedFollowers() {
 		state := "online"
 		if f.Health == Loading {
 			state = "wait_bgsave"
@@ -437,6 +436,15 @@ func (v *View) followers() (all []*node) {
 		}
 	}
 	return all
+}
+
+// listedFollowers returns the followers that call themselves replicas of this node. Clients visit each listed address,
+// and some never stop if masters list each other. The others only count, as they do for WAIT.
+func (v *View) listedFollowers() []*node {
+	if v.Replicated && !v.FollowerIsReplica {
+		return nil
+	}
+	return slices.DeleteFunc(v.followers(), func(f *node) bool { return f.master != v.self })
 }
 
 // Followers returns connected_slaves of INFO replication.
