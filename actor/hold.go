@@ -58,9 +58,15 @@ func (h *Hold) Start(run func(), on ...Token) {
 // StartAfter calls Start after d. It may be called inside a turn, because run is never called before StartAfter
 // returns.
 func (h *Hold) StartAfter(s *System, d time.Duration, run func(), on ...Token) {
+	s.After(d, func() { h.Start(run, on...) })
+}
+
+// After calls f after d, outside of any turn, unless the system has stopped. It may be called inside a turn.
+// f must not block.
+func (s *System) After(d time.Duration, f func()) {
 	fire := func() {
 		if !s.Stopped() {
-			h.Start(run, on...)
+			f()
 		}
 	}
 	if s.sched != nil {

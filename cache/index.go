@@ -2,6 +2,7 @@ package cache
 
 import (
 	"slices"
+	"time"
 
 	"duva/cache/internal/search"
 )
@@ -27,6 +28,12 @@ func (x *Index) Name() string { return x.def.Name }
 
 // Level returns the lowest level of a cluster that can have the index.
 func (x *Index) Level() int { return x.def.Level() }
+
+// IdleLimit returns the time without a use after which the index expires, or 0 if it is not TEMPORARY.
+func (x *Index) IdleLimit() time.Duration { return x.def.IdleLimit() }
+
+// TakeUse reports whether a query has begun, or a key with a prefix of the index has changed, since the last call.
+func (x *Index) TakeUse() bool { return x.def.TakeUse() }
 
 // UnstemmedLanguage returns the LANGUAGE of the index if its texts are not stemmed because of it, and otherwise "".
 func (x *Index) UnstemmedLanguage() string { return x.def.UnstemmedLanguage() }
@@ -123,8 +130,9 @@ func (ix *indexes) set(all []*Index) {
 	for _, wanted := range all {
 		x := ix.find(wanted.def)
 		if x == nil {
-			x = &storeIndex{def: wanted.def}
+			x = new(storeIndex)
 		}
+		x.def = wanted.def // an equal one would not report its uses
 		kept, defs = append(kept, x), append(defs, x.def)
 	}
 	for _, x := range ix.all {
@@ -249,6 +257,7 @@ func (ix *indexes) update(k *Key) {
 	ix.source.now = 0
 	for _, x := range ix.all {
 		if x.def.Covers(k.Bytes) {
+			x.def.NoteUse()
 			p := x.part(ix.source.space.first(k).home(0, k).number)
 			p.Update(&ix.reader, k.Bytes)
 			ix.recount(p)

@@ -45,6 +45,7 @@ type QueryCursor = search.Cursor
 // Query parses a whole command for the index. With literal it has the meaning of [Index.Search]. It keeps no reference
 // to args. The text of the error is the reply.
 func (x *Index) Query(args [][]byte, literal bool) (*Query, error) {
+	x.def.NoteUse()
 	return search.NewQuery(x.def, args, literal)
 }
 

@@ -18,6 +18,7 @@ type indexes struct {
 	owners []ownedIndexes               // by shard actor, which owns its element
 
 	cursors cursors
+	expiry  indexExpiry
 
 	// The node actor owns these. Each client, and each search of another node, is in them once at most.
 	refreshing bool
@@ -84,8 +85,12 @@ func (n *Node) levelAllows(d *indexset.Definition) error {
 	if d.Level() <= max(n.level(), level.Indexes) {
 		return nil
 	}
-	return indexset.Refusal(fmt.Sprintf("ERR an index with GEO, SVS-VAMANA or an alias needs level %d, the cluster has %d",
-		d.Level(), n.level()))
+	feature := "GEO, SVS-VAMANA or an alias"
+	if d.IdleLimit() > 0 {
+		feature = "TEMPORARY"
+	}
+	return indexset.Refusal(fmt.Sprintf("ERR an index with %s needs level %d, the cluster has %d",
+		feature, d.Level(), n.level()))
 }
 
 // unstemmedIndexes lists the indexes whose language has no stemmer, for the findings.

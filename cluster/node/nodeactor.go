@@ -210,6 +210,7 @@ func (a *nodeActor) tick() {
 	a.evictClients()
 	a.watchMemory(now, &process)
 	a.saveWhenDue(now)
+	a.node.expireIndexes()
 	a.tendFeed()
 	a.noteListeners()
 	for _, c := range a.clients {

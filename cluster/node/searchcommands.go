@@ -147,6 +147,7 @@ func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 //	FT._PART SEARCH ...    searches some shards for another node: see query.part
 //	FT._PART ROUND ...     likewise
 //	FT._PART CURSOR owner  runs FT.CURSOR with the other arguments, if this node has the cursor
+//	FT._PART TTL index     returns the nanoseconds until a TEMPORARY index expires on this node
 //	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
 //	FT._PART FLUSH         drops all indexes, and returns their number
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
@@ -159,6 +160,8 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 		if !a.node.useCursor(string(args[2]), args[3:], call.Reply) {
 			call.Reply.Error(string(errNoCursor))
 		}
+	case fromPeer && cache.Is(args[1], "ttl") && len(args) == 3:
+		call.Reply.Int(int64(a.node.indexTimeLeft(a.node.indexes.set.Load().Get(string(args[2])))))
 	case c.sess.Divided() && cache.Is(args[1], "keys") && call.DB != 0:
 		call.Reply.Error(errIndexElsewhere)
 	case c.sess.Divided() && cache.Is(args[1], "keys"):

@@ -20,6 +20,12 @@ func (s *Session) Relay() {
 	s.enter(nil)
 }
 
+// Entrust makes the session one of the server itself, and gives it a command. Neither users nor rename-command apply.
+func (s *Session) Entrust(command []string) {
+	s.held = argsOf(command...)
+	s.enter(nil)
+}
+
 // Forward makes the session forward commands whether or not ForwardCommands is on.
 func (s *Session) Forward() { s.forward = true }
 

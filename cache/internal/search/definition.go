@@ -7,13 +7,15 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"duva/cache/internal/jsondoc"
 	"duva/cache/internal/vector"
 	"duva/resp"
 )
 
-// Definition is the meaning of an FT.CREATE command. It never changes, so all goroutines may share it.
+// Definition is the meaning of an FT.CREATE command. Only used changes, so all goroutines may share it.
 type Definition struct {
 	Name string
 
@@ -30,6 +32,9 @@ type Definition struct {
 	longestStop   int
 	textsEnd      int // no field from this one on has indexed text
 	noFrequencies bool
+
+	idleLimit time.Duration
+	used      atomic.Bool // see NoteUse
 }
 
 // KeyType is the type of a value, as far as indexes tell types apart.
@@ -203,7 +208,7 @@ func (d *Definition) parseOption(a *arguments) {
 	case "FILTER":
 		a.unsupported(option, "select keys with PREFIX, and values in the query")
 	case "TEMPORARY":
-		a.unsupported(option, "give the keys a time to live, and drop the index with FT.DROPINDEX")
+		d.idleLimit = min(time.Duration(a.integer(option, 1, math.MaxInt)), maxIdleSeconds) * time.Second
 	case "SKIPINITIALSCAN":
 		a.unsupported(option, "an index always covers all keys with its prefixes")
 	case "SCORE_FIELD", "LANGUAGE_FIELD", "PAYLOAD_FIELD":

@@ -7,6 +7,9 @@ func (d *Definition) Prefixes() []string { return slices.Clone(d.prefixes) }
 
 // Level returns the lowest level of a cluster whose nodes all know the parts of the definition.
 func (d *Definition) Level() int {
+	if d.idleLimit > 0 {
+		return temporaryLevel
+	}
 	if slices.ContainsFunc(d.fields, func(f field) bool { return f.typ == geoField || f.algorithm == vamana }) {
 		return 5
 	}

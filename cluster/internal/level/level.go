@@ -118,12 +118,15 @@ const (
 //   - script.portableLevel: math and struct in Lua return the same bits on all processors
 //   - script.listenersLevel: PUBSUB, INFO and LASTSAVE do not fail in a script that drops their replies
 //   - cache.dialectsLevel: RESTORE accepts the payloads of Dragonfly, KeyDB and Redis 8.10
+//   - search.temporaryLevel: an index can be TEMPORARY, and nodes ask each other when it expires
 //   - cache.editsLevel: the copy of a followed row stays one when a client changes it
 //   - cache.elementsLevel: a container cannot grow beyond four billion elements, nor a stream beyond a billion
 //     pending entries
 //   - cache.lexRangeLevel: a range of members with unequal scores does not depend on the leaves of its sorted set
 const (
 	Rehearsals = 7 // an entry states which rows a SORT in a script or a transaction may take for absent
+
+	Anchors = 7 // a script without KEYS runs in the shard of the first key that it uses
 
 	Repairs = 7 // replicas compare their digests regularly, and one that differs from the majority is rebuilt
 

@@ -1,0 +1,69 @@
+package node
+
+import (
+	"errors"
+
+	"duva/resp"
+)
+
+// ownClient drives a client through which the node sends one command to itself. So the command takes the usual way
+// through logs and leaders. Its steps run one after the other, outside the turns of actors.
+type ownClient struct {
+	client *Client
+	out    resp.Reply
+	done   func(error)
+}
+
+var errOwnCommandWaits = errors.New("clients are paused, or a shard has no leader")
+
+// runOwnCommand runs a command with all rights, and gives up if it has to wait.
+// done holds the token of the node actor.
+func (n *Node) runOwnCommand(command []string, done func(error)) {
+	n.sys.After(0, func() {
+		o := &ownClient{client: n.Connect("self:0", "self:0"), done: done}
+		o.client.sess.Entrust(command)
+		o.client.Open()
+		o.start()
+	})
+}
+
+// await calls step when the actors have done their part.
+func (o *ownClient) await(step func()) {
+	o.client.OnDone(func() { o.client.node.sys.After(0, step) })
+}
+
+func (o *ownClient) start() {
+	if o.client.Start() == Running {
+		o.await(o.finish)
+		return
+	}
+	err := o.result()
+	o.client.Close()
+	o.client.node.inNodeTurn(0, func() { o.done(err) })
+}
+
+func (o *ownClient) finish() {
+	if o.client.Finished() {
+		o.emit()
+	} else {
+		o.await(o.finish)
+	}
+}
+
+func (o *ownClient) emit() {
+	if o.client.Emit(&o.out) {
+		o.await(o.emit)
+	} else {
+		o.start()
+	}
+}
+
+func (o *ownClient) result() error {
+	switch reply, size, err := resp.Decode(o.out.AppendTo(nil)); {
+	case err != nil || size == 0:
+		return errOwnCommandWaits
+	case reply.Kind == resp.KindError:
+		return errors.New(string(reply.Text))
+	}
+	return nil
+}
