@@ -13,7 +13,7 @@ const (
 
 // checkBounds returns the error for a command that a script in a cluster must not run, or "".
 func (e *Engine) checkBounds(c *cache.Call) string {
-	if e.conditions.ExpectsAll && e.missesKeys(c) {
+	if (e.conditions.ExpectsAll || e.conditions.anchored) && e.missesKeys(c) {
 		return errSomeKeys
 	}
 	switch c.Cmd.Name {

@@ -198,6 +198,10 @@ func (e *Engine) checkCommand(t *lua.Thread, a lua.Arguments) error {
 
 // do runs a command that check has allowed. It returns an error if the command must not run with its keys, or if there is no memory for it.
 func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
+	if e.scout != nil {
+		e.scoutCommand(cmd, args)
+		return ""
+	}
 	treatment := &e.treatments[cmd.ID]
 	if treatment.own != nil {
 		e.trace(cmd, args)

@@ -37,6 +37,8 @@ type Conditions struct {
 
 	// Info has the sections of Needs.Sections. It is empty below level 6, whose nodes cannot read it.
 	Info InfoSections
+
+	anchored bool // stands for anchorMark in a log
 }
 
 // sealMark begins an argument that has conditions. Neither a program nor the name of a function can begin with it.
@@ -60,6 +62,9 @@ func (c Conditions) Seal(arg []byte) []byte {
 	}
 	if c.Followed {
 		flags += "f"
+	}
+	if c.anchored {
+		flags += "a"
 	}
 	if c.OneDatabase {
 		flags += "0"
@@ -87,6 +92,7 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
 	return Conditions{User: text(0), Rules: text(1), Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
 		Origins: Origins(text(3)), Channels: ChannelList(text(4)), Info: InfoSections(text(5)),
+		anchored:   strings.Contains(text(2), "a"),
 		ExpectsAll: strings.Contains(text(2), "*"), Followed: strings.Contains(text(2), "f")}, arg
 }
 

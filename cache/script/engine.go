@@ -29,6 +29,8 @@ type Engine struct {
 	guards     map[guardName]guard
 	spender    func(cache.Work) // spend, stored so that a command allocates nothing
 
+	scout *scout // nil: the engine really runs its scripts
+
 	lastList parsedList // see channels
 
 	warnsFrom cache.Millis // see unknownUsage
@@ -105,6 +107,9 @@ func (e *Engine) budget() lua.Limits {
 	budget := limits
 	budget.Live = !e.call.Below(liveLevel)
 	budget.Portable = !e.call.Below(portableLevel)
+	if e.scout != nil {
+		budget.Steps = min(budget.Steps, e.scout.steps)
+	}
 	return budget
 }
 
@@ -176,12 +181,16 @@ func run(space *cache.Space, c *cache.Call) {
 	case invocation != nil && !e.legacy:
 		conditions = invocation.Conditions
 	}
+	conditions.anchored = conditions.anchored || hasAnchor(c.Args)
 	if e.invocation, e.conditions = invocation, conditions; invocation != nil {
 		invocation.Trace, invocation.Denials, invocation.traced = nil, nil, 0 // the call may run again
 		invocation.Audited = nil
 	}
-	n, _ := cache.ParseInt(c.Args[2])
-	e.run(space, c, script, c.Args[3:3+n], c.Args[3+n:])
+	in := inputOf(c.Args)
+	if conditions.anchored {
+		in.keys = nil
+	}
+	e.run(space, c, script, in.keys, in.arguments)
 }
 
 // forCall returns the engine that runs a call.
@@ -231,14 +240,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
 	e.growth.Begin(c)
-	var results []lua.Value
-	var err error
-	if script.library != nil {
-		e.running = script.Digest
-		results, err = e.runFunction(script, uint32(c.Seed>>32))
-	} else {
-		results, err = e.state.Run(script.program, uint32(c.Seed>>32), e.budget(), e.prepare)
-	}
+	results, err := e.execute(script)
 	e.endGrowth(script)
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
 	from := c.Reply.Mark()
@@ -258,6 +260,16 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	}
 	e.running, e.tooNew = "", ""
 	e.release()
+}
+
+// execute runs the program or the function of the call that the engine has been given.
+func (e *Engine) execute(script *Script) ([]lua.Value, error) {
+	seed := uint32(e.call.Seed >> 32)
+	if script.library == nil {
+		return e.state.Run(script.program, seed, e.budget(), e.prepare)
+	}
+	e.running = script.Digest
+	return e.runFunction(script, seed)
 }
 
 // rememberKeys notes that the client may keep copies of all keys in KEYS. The call lacks them if the script may use all keys.

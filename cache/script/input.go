@@ -17,6 +17,9 @@ type input struct {
 
 // inputOf returns the input of EVAL or a similar command, whose number of keys is valid.
 func inputOf(args [][]byte) input {
+	if hasAnchor(args) {
+		return input{arguments: args[4:]}
+	}
 	n, _ := cache.ParseInt(args[2])
 	return input{keys: args[3 : 3+n], arguments: args[3+n:]}
 }

@@ -92,14 +92,18 @@ func LoggedBeside(c *cache.Call) []byte {
 
 // seal puts the conditions of a call before an argument. memo has the last result for this argument.
 func seal(c *cache.Call, arg []byte, memo *atomic.Pointer[sealed]) []byte {
-	_, in := Of(c.Cmd)
-	if in == nil || in.Conditions == (Conditions{}) || c.Below(4) {
+	var conditions Conditions
+	if _, in := Of(c.Cmd); in != nil {
+		conditions = in.Conditions
+	}
+	conditions.anchored = hasAnchor(c.Args)
+	if conditions == (Conditions{}) || c.Below(4) {
 		return arg
 	}
-	if last := memo.Load(); last != nil && last.conditions == in.Conditions {
+	if last := memo.Load(); last != nil && last.conditions == conditions {
 		return last.sent
 	}
-	last := &sealed{sent: in.Conditions.Seal(arg)}
+	last := &sealed{sent: conditions.Seal(arg)}
 	last.conditions, _ = Unseal(last.sent) // those of the call may alias the buffer of a connection
 	memo.Store(last)
 	return last.sent

@@ -83,6 +83,8 @@ type Store struct {
 	Micros func() int64
 	shown  shownTimes
 
+	scouts sync.Pool // of engines: see Anchored
+
 	added   atomic.Int64 // number of scripts that have been compiled
 	engines atomic.Int64 // number of engines so far
 

@@ -19,15 +19,20 @@ func (e *Engine) bound(script *Script) {
 
 // strays reports whether a call may use a key outside the slot of the script's first key.
 func (e *Engine) strays(c *cache.Call) bool {
+	var first []byte
 	switch scope := c.Cmd.Scope; {
 	case scope == cache.ScopeAll, scope == cache.ScopeWalk,
 		scope == cache.ScopePatterns && c.Cmd.Patterns(c.Args) != "":
 		return true
+	case e.conditions.anchored:
+		first = e.call.Keys[0].Bytes
 	case len(e.keyNames) == 0:
 		return len(c.Keys) > 0
+	default:
+		first = e.keyNames[0]
 	}
 	for i := range c.Keys {
-		key, first := c.Keys[i].Bytes, e.keyNames[0]
+		key := c.Keys[i].Bytes
 		if !bytes.Equal(key, first) && cache.Slot(key) != cache.Slot(first) {
 			return true
 		}

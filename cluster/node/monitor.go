@@ -157,7 +157,7 @@ func (w *work) appendLineOf(sender string, call *cache.Call) {
 	b = append(b, sender...)
 	b = append(b, ']')
 	hidden := secrets(call)
-	for i, arg := range call.Args {
+	for i, arg := range script.ClientArgs(call) {
 		b = append(b, ' ')
 		if hidden(i) {
 			arg = []byte(redacted)

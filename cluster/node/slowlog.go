@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/findings"
 	"duva/cluster/internal/trail"
 )
@@ -78,11 +79,12 @@ func (l *commandLog) trim(most int64) {
 
 // shownArgs returns the arguments as SLOWLOG shows them: shortened and without passwords.
 func shownArgs(call *cache.Call, mostArgs, mostBytes int) (list []string) {
-	shown, hidden := len(call.Args), secrets(call)
+	args := script.ClientArgs(call)
+	shown, hidden := len(args), secrets(call)
 	if shown > mostArgs {
 		shown = mostArgs - 1
 	}
-	for i, arg := range call.Args[:shown] {
+	for i, arg := range args[:shown] {
 		switch more := len(arg) - mostBytes; {
 		case hidden(i):
 			list = append(list, redacted)
@@ -92,7 +94,7 @@ func shownArgs(call *cache.Call, mostArgs, mostBytes int) (list []string) {
 			list = append(list, string(arg))
 		}
 	}
-	if more := len(call.Args) - shown; more > 0 {
+	if more := len(args) - shown; more > 0 {
 		list = append(list, fmt.Sprintf("... (%d more arguments)", more))
 	}
 	return list

@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -57,16 +58,19 @@ func (sh *Shared) full() bool { return sh.Full != nil && sh.Full() }
 
 // scriptOf returns the script or the function that a command calls, or the error. It also checks the number of keys.
 func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script, fault string) {
-	notNumber := cache.ErrNotInteger
+	name, notNumber := args[1], cache.ErrNotInteger
+	if s.trusted() || s.anchors(s.shared.Routes()) { // another node may have learnt of the level first
+		name = script.NameIn(args)
+	}
 	if cmd == s.shared.fcall || cmd == s.shared.fcallRead {
-		f := s.shared.Scripts.Libraries().Function(args[1])
+		f := s.shared.Scripts.Libraries().Function(name)
 		if f == nil {
 			return nil, script.ErrNoFunction
 		}
 		p, notNumber = &f.Script, errBadNumber
 	}
 	switch n, ok := cache.ParseInt(args[2]); {
-	case (cmd == s.shared.evalSHA || cmd == s.shared.evalSHARead) && len(args[1]) != 2*sha1.Size:
+	case (cmd == s.shared.evalSHA || cmd == s.shared.evalSHARead) && len(name) != 2*sha1.Size:
 		return nil, errNoScript
 	case !ok:
 		return nil, notNumber
@@ -76,7 +80,7 @@ func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script,
 		return nil, errFewerKeys
 	}
 	if p == nil {
-		return s.findScript(cmd, args[1])
+		return s.findScript(cmd, name)
 	}
 	return p, ""
 }
@@ -109,7 +113,7 @@ func (s *Session) ForwardArgs(cmd *cache.Command, args [][]byte) [][]byte {
 		return args
 	}
 	if cmd.Name == "evalsha" || cmd.Name == "evalsha_ro" {
-		args[0], args[1] = []byte(strings.Replace(cmd.Name, "sha", "", 1)), p.Text
+		args[0], args[1] = []byte(strings.Replace(cmd.Name, "sha", "", 1)), p.TextFor(args)
 	}
 	if hasConditions(s.shared.Routes()) {
 		args[1] = s.clientConditions(p, args).Seal(args[1])
@@ -153,8 +157,26 @@ func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool
 	return true
 }
 
+// anchors reports whether scripts without KEYS get anchors: see script.Store.Anchored.
+func (s *Session) anchors(to *Routes) bool { return s.sharded(to) && to.Level >= level.Anchors }
+
+// anchored returns the command that replaces a script without KEYS, or nil if the command stays as it is.
+func (s *Session) anchored(to *Routes, cmd *cache.Command, args [][]byte) [][]byte {
+	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || !s.anchors(to) {
+		return nil
+	}
+	p, fault := s.scriptOf(cmd, args)
+	if fault != "" {
+		return nil
+	}
+	return s.shared.Scripts.Anchored(p, args, s.micros)
+}
+
 // admitScript adds EVAL or a similar command to the round, or returns false if it has to wait for the next round.
 func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
+	if anchored := s.anchored(r.routes, cmd, args); anchored != nil {
+		return s.admit(r, anchored, seed)
+	}
 	row, args, fault := s.prepare(r, cmd, args, false)
 	if fault != "" {
 		s.addError(r, cmd, args, fault)

@@ -428,6 +428,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		if cmd == s.shared.exec {
 			return s.admitExec(r, cmd, args, seed)
 		}
+		if anchored := s.anchored(r.routes, cmd, args); anchored != nil {
+			return s.admit(r, anchored, seed)
+		}
 		s.enqueue(r, cmd, args)
 		return true
 	}

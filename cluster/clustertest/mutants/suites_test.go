@@ -68,6 +68,8 @@ var suites = []*suite{
 	{of: []string{"persist/rdb"}, dir: "persist/rdb", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cache/script", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "scriptguards_test.go"},
+	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "anchors_test.go"},
+	{of: []string{"cluster/node/indexexpiry.go"}, dir: "cluster/clustertest", files: "indexexpiry_test.go"},
 	{of: []string{"cache/internal/search"}, dir: "cache/internal/search", files: "*_test.go"},
 	{of: []string{"cluster/internal/backup"}, dir: "cluster/internal/backup", files: "*_test.go"},
 	{of: []string{"cluster/internal/fatal"}, dir: "cluster/internal/fatal", files: "*_test.go"},
