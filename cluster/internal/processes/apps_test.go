@@ -39,6 +39,11 @@ var (
 	goKit   = &toolkit{"go-redis", goClient("go-redis", "sentinel.go.txt", "github.com/redis/go-redis/v9@v9.23.0").setup}
 	rubyKit = &toolkit{"Sidekiq", nil} // Debian's
 
+	glideKit = &toolkit{"redis-py", []string{
+		"python3 -m pip install --quiet --no-compile --target glidelib valkey-glide-sync==2.6.0"}}
+	nextKit = &toolkit{"node-redis", []string{"mkdir next", "cp nextcache.mjs next", // Next.js itself is not needed
+		"npm install --silent --no-save --prefix next --legacy-peer-deps @neshca/cache-handler@1.9.0 redis@4.7.0"}}
+
 	rueidisKit = &toolkit{"rueidis", []string{"mkdir rueidis", "cp rueidis.go.txt rueidis/main.go",
 		"go -C rueidis mod init client", "go -C rueidis get github.com/redis/rueidis@v1.0.79", "go -C rueidis build"}}
 )
@@ -72,6 +77,7 @@ var (
 		{"Django's cache", pythonKit, "venv/bin/python djangocache.py"},
 		{"Django Channels", pythonKit, "venv/bin/python djangochannels.py"},
 		{"socket.io", nodeKit, "node socketio.js"},
+		{"the cache handler for Next.js", nextKit, "node next/nextcache.mjs"},
 		{"Spring Session", javaKit, quickJava + " -cp spring/* Sessions.java"},
 		{"Redisson", javaKit, quickJava + " -cp redisson/* SharedObjects.java"},
 	}
@@ -109,12 +115,29 @@ var (
 //
 //	go test ./cluster/internal/processes -tags processes,clients -run Applications -v
 func TestApplicationsTakeReplicatedNodesForOneRedis(t *testing.T) {
-	dir := installToolkits(t, pythonKit, celeryKit, nodeKit, javaKit, goKit, rueidisKit)
+	dir := installToolkits(t, pythonKit, celeryKit, nodeKit, javaKit, goKit, rueidisKit, glideKit, nextKit)
 	r := startTrio(t)
 	balancer := r.startHAProxy(t)
 	t.Run("through HAProxy", func(t *testing.T) { runBalanced(t, balancer, dir) })
+	t.Run("Nchan", func(t *testing.T) { runNchan(t, r.addresses) })
+	runGlide(t, dir, "primary", balancer)
 	t.Run("in failovers", func(t *testing.T) { runWriters(t, r.within(t), balancer, dir) })
 	t.Run("with replicas", func(t *testing.T) { runWithReplicas(t, r.within(t), dir) })
+}
+
+func TestApplicationsFindTheMastersOfAShardedCluster(t *testing.T) {
+	t.Parallel()
+	dir, s := installToolkits(t, glideKit), newServers(t, 3)
+	s.form(3)
+	runGlide(t, dir, "cluster", s.addresses[0])
+	t.Run("Nchan", func(t *testing.T) { runNchan(t, s.addresses) })
+}
+
+// runGlide runs Valkey GLIDE in a mode of its program.
+func runGlide(t *testing.T, dir, mode string, addresses ...string) {
+	if a := (application{"GLIDE", glideKit, "env PYTHONPATH=glidelib python3 valkeyglide.py " + mode}); a.kit.wanted() {
+		t.Run(a.name, func(t *testing.T) { a.complete(t, dir, addresses...) })
+	}
 }
 
 // installToolkits returns a directory with all programs and their libraries.
@@ -209,6 +232,16 @@ func runWithReplicas(t *testing.T, r *trio, dir string) {
 	for _, address := range r.addresses {
 		r.order(address, "CONFIG", "SET", "follower-role", "slave")
 	}
+	r.await(func() bool {
+		replicas := 0
+		for _, address := range r.addresses {
+			if role, err := proctest.Ask(address, "ROLE"); err == nil && string(role.List[0].Text) == "slave" {
+				replicas++
+			}
+		}
+		return replicas == len(r.addresses)-1
+	}, "the followers do not show their role")
+	runGlide(t, dir, "replicas", r.addresses...)
 	var writers []*sentinelWriter
 	for _, a := range wantedOf(replicaApplications) {
 		writers = append(writers, a.startWriter(t, dir, a.name, r.addresses))
