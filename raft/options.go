@@ -11,7 +11,7 @@ type Options struct {
 	DiskStall      Time // 1 s: a leader transfers the leadership if one of its Saves takes longer
 	Unsure         Time // 3 s: a replica in Tail doubt that has had no leader for this long offers its log for an agreement
 
-	Window      int // 2, at most 8: unanswered Append messages for each peer; further entries are collected for the next one
+	Window      int // 2, at most 8: unanswered Append messages for each peer, but 2 if one is long; further entries wait
 	AppendBytes int // 1 MiB: entries in one Append message; a longer entry travels alone
 	ChunkWindow int // 2: unanswered SnapChunk messages for each peer
 

@@ -12,6 +12,9 @@ const (
 // maxWindow is the highest Options.Window.
 const maxWindow = 8
 
+// narrowWindow limits the window while a long message is unanswered. So a wider one adds messages, but few bytes.
+const narrowWindow = 2
+
 // peer is a leader's knowledge of another member.
 type peer struct {
 	id    ReplicaID
@@ -33,6 +36,7 @@ type peer struct {
 	next   Index            // next entry to send
 	flight [maxWindow]Index // last entry of each unanswered message
 	flying int              // number of unanswered messages
+	long   Index            // last entry of the latest message with more than Options.AppendBytes / maxWindow
 
 	moved     bool // it has acknowledged something since the last heartbeat
 	beats     int  // heartbeats without progress although it lacks entries
@@ -155,7 +159,7 @@ func (m *Machine) feed(p *peer) bool {
 	if m.holdsForRebuild(p) {
 		return false
 	}
-	if p.state == streaming && (p.flying >= min(m.cfg.Window, maxWindow) || p.next > m.log.last) {
+	if p.state == streaming && (p.flying >= m.window(p) || p.next > m.log.last) {
 		return false
 	}
 	prev := p.next - 1
@@ -171,6 +175,14 @@ func (m *Machine) feed(p *peer) bool {
 	}
 	m.sendAppend(p, chain, m.fitting(m.log.slice(prev, m.log.last)))
 	return p.state == streaming
+}
+
+// window returns the most messages that a peer may leave unanswered.
+func (m *Machine) window(p *peer) int {
+	if p.long > p.match {
+		return min(m.cfg.Window, narrowWindow)
+	}
+	return min(m.cfg.Window, maxWindow)
 }
 
 // fitting returns the first entries of ents that fit into one message, at least one.
@@ -212,6 +224,9 @@ func (m *Machine) sendAppend(p *peer, chain uint64, ents []Entry) {
 	p.told = min(m.commit, p.next-1)
 	p.flight[p.flying] = p.next - 1
 	p.flying++
+	if costOf(ents) > m.cfg.AppendBytes/maxWindow {
+		p.long = p.next - 1
+	}
 }
 
 // onLoaded sends entries that were ordered from the log.

@@ -153,7 +153,7 @@ func (h *digest) peer(p *peer) {
 	for _, i := range p.flight[:p.flying] {
 		h.add(uint64(i))
 	}
-	h.add(p.room)
+	h.add(p.room, uint64(p.long))
 	h.flags(p.voter, p.lost, p.waits, p.moved, p.caught, p.offered, p.rests, p.unfit, p.again, p.full)
 	h.add(uint64(p.lag.fed), uint64(p.lag.told), uint64(p.lag.asked), uint64(p.lag.round), uint64(p.lag.late), uint64(p.lag.waited))
 	h.flags(p.lag.spare, p.down, p.restored)

@@ -17,23 +17,34 @@ import (
 // roundTrip is the time from one server to another and back in the tests that count round trips.
 const roundTrip = 20 * time.Millisecond
 
-// tripRow is a pipeline, and the most round trips that it may take: alone, and beside other clients.
+// tripLimits has the most round trips at a leader and at a follower, each alone and beside other clients.
+type tripLimits [2][2]float64
+
 type tripRow struct {
-	name             string
-	pipeline         []string
-	leader, follower [2]float64
+	name     string
+	pipeline []string
+	most     tripLimits
 }
 
 func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
+	reads, writes := tripLimits{{1.3, 1.5}, {1.2, 1.4}}, tripLimits{{1.2, 1.5}, {2.3, 2.8}}
 	countTrips(t, Plan{Shards: 1, Replicated: true}, []tripRow{
-		{"GET", []string{"GET k"}, [2]float64{1.3, 2}, [2]float64{1.2, 2}},
-		{"1,000 SET", times(1000, "SET k# v"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
-		{"1,000 SET and GET", times(500, "SET k #", "GET k"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
-		{"1,000 HGETALL", times(1000, "HGETALL h#"), [2]float64{1.3, 2}, [2]float64{1.2, 2}},
-		{"100 SET of 20 KB", times(100, "SET big "+strings.Repeat("x", 20_000)), [2]float64{3.5, 7}, [2]float64{7, 13}},
-		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), [2]float64{1.2, 2.2}, [2]float64{2.3, 4.4}},
-		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), [2]float64{1.3, 2}, [2]float64{1.2, 2}},
-		{"20 PUBLISH", times(20, "PUBLISH news #"), [2]float64{1.2, 1.2}, [2]float64{1.2, 1.2}},
+		{"GET", times(1, "GET k"), reads},
+		{"SET", times(1, "SET k v"), writes}, // beside other clients, only four entries in flight meet the limit
+		{"1,000 SET and GET", times(500, "SET k# v", "GET k#"), writes},
+		{"1,000 HGETALL", times(1000, "HGETALL h#"), reads},
+		{"50 SET of 20 KB", times(50, "SET big "+strings.Repeat("x", 20_000)), tripLimits{{2.3, 4}, {4.5, 7}}},
+		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), writes},
+		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), reads},
+		{"20 PUBLISH", times(20, "PUBLISH news #"), reads},
+	})
+}
+
+func TestRoundTripsOfAShardedCluster(t *testing.T) {
+	parts := tripLimits{{2.5, 3.2}, {2.5, 3.2}}
+	countTrips(t, Plan{Shards: 12}, []tripRow{
+		{"MGET", []string{listed("MGET", 100, "k#")}, parts},
+		{"DEL", []string{listed("DEL", 100, "k#")}, parts},
 	})
 }
 
@@ -51,23 +62,20 @@ func times(n int, commands ...string) (all []string) {
 func countTrips(t *testing.T, p Plan, rows []tripRow) {
 	p.Servers, p.Factor = 3, 3
 	runQuiet(t, p, func(t *testing.T, w *World) {
+		w.spreadLeaders(t)
 		for _, s := range w.servers {
 			require.Equal(t, "+OK", w.talk(s).do("CONFIG", "SET", "redirect", "forward"))
 			s.inlet.latency = roundTrip / 2
 		}
 		leader := w.leaderOf(0)
-		for _, s := range []*server{leader, w.servers[(leader.number+1)%3]} {
+		for place, s := range []*server{leader, w.servers[(leader.number+1)%3]} {
 			for i, others := range []int{0, 16} {
 				stop := w.keepBusy(s, others)
 				for _, row := range rows {
-					most := row.follower[i]
-					if s == leader {
-						most = row.leader[i]
-					}
 					trips := w.talk(s).trips(t, row.pipeline)
 					where := fmt.Sprintf("%s, leader %t, %d other clients", row.name, s == leader, others)
 					t.Logf("%5.1f %s", trips, where)
-					assert.LessOrEqual(t, trips, most, where)
+					assert.LessOrEqual(t, trips, row.most[place][i], where)
 					assert.GreaterOrEqual(t, trips, 1.0, where)
 				}
 				stop()

@@ -106,9 +106,9 @@ const (
 	proposedItems = 1024 // deletions that a sweep proposes at a time, because each time takes as long as a write
 
 	// replicaMessages is the number of messages that a shard's replica may have in the mailbox of the shard actor: a
-	// span, the ends of two entries and two confirmations, a message about each snapshot under way, and changes of the
+	// span, the ends of four entries and four confirmations, a message about each snapshot under way, and changes of the
 	// leadership, of which there are few in a second.
-	replicaMessages = 16
+	replicaMessages = 12 + 2*commit.UnderWay
 )
 
 // Apply applies committed entries of a shard's log. done is called when all of them have been applied; the next span may

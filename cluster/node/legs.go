@@ -55,7 +55,7 @@ func (to *courier) received(piece []byte, sent bool, err error) {
 // resumeLeg continues a leg that has the next reply of the round.
 func (c *Client) resumeLeg(w *work, leg *session.Leg, out *resp.Reply) {
 	to := &w.couriers[slices.Index(w.round.Legs(), leg)]
-	buffer, starved := leg.Spill(out)
+	buffer, starved := c.sess.Spill(leg, out)
 	switch {
 	case !starved:
 	case to.err == nil:

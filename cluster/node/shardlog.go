@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"duva/actor"
 	"duva/cluster/node/internal/commit"
 )
@@ -93,7 +95,7 @@ func (l *shardLog) Propose(id uint64, data []byte) (term uint64, ok bool) {
 
 func (l *shardLog) Confirm(id uint64) bool { return l.node.ports.Cluster.Confirm(l.s.Number, id) }
 
-func (l *shardLog) ReadLater() { l.s.after(0, l.s.ReadOn) }
+func (l *shardLog) After(pause time.Duration, f func()) { l.s.after(pause, f) }
 
 func (l *shardLog) Starved() {
 	l.publishUsage()

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,9 @@ import (
 //	PUBSUB ...  -> the same command on each node     the sums, or all names
 //	ORIGIN ...  -> the same command on each leader   see eachLeader
 //
-// The first part that fails ends the command with its error. If an earlier one has written, that error is UNKNOWN.
+// The parts of a command for several keys do not depend on each other, so they share a round: see wave.
+//
+// A part that fails ends the command with its error. If another one may have written, that error is UNKNOWN.
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
@@ -41,7 +44,8 @@ type division struct {
 	reply   []byte     // as far as it has been emitted
 	bytes   int64      // of all replies to parts
 	fault   string     // that has ended the command
-	changed bool       // a part has written
+	changed bool       // a part may have written
+	givenUp bool       // a part has waited for a leader in vain, so the others do not wait
 	ended   bool       // the next round has the reply
 }
 
@@ -54,6 +58,32 @@ type joiner interface {
 	add(reply resp.Value)
 	// join appends the reply to the whole command.
 	join(to *resp.Reply)
+}
+
+// wave is a joiner whose parts run side by side. add gets their replies in their order.
+type wave interface {
+	// beside returns the part that is i places behind the result of next, or nil.
+	beside(i int) [][]byte
+	// skip replaces add for a part that has not run, because its shard has split.
+	skip()
+}
+
+// wave returns the joiner if it is a wave, or else nil. d may be nil.
+func (d *division) wave() (w wave) {
+	if d != nil {
+		w, _ = d.joiner.(wave)
+	}
+	return w
+}
+
+// admitWave adds further parts to a round that has the first one. Those that cannot join it get a later one.
+func (s *Session) admitWave(r *Round, w wave, seed uint64) {
+	for r.kind == Spread && r.hasRoom(1) {
+		part := w.beside(len(r.calls))
+		if part == nil || !s.admit(r, part, seed) {
+			return
+		}
+	}
 }
 
 // seesWhole reports whether the client takes this node for the whole cluster. Sessions of other nodes and of the server's own tools
@@ -198,10 +228,32 @@ func (s *Session) PartPeer() string {
 	return s.division.peer
 }
 
-// EmitPart is Round.Emit for a part: the session keeps the reply. All replies together have the limit of a single one.
+// EmitPart is Round.Emit for parts: the session keeps the replies.
 func (s *Session) EmitPart(r *Round) (more bool) {
 	d := s.division
 	more = r.Emit(&d.emitted)
+	if d.collect(r); more {
+		return true
+	}
+	for i := range r.Calls() {
+		s.endPart(r, r.calls[i].Cmd)
+	}
+	d.reply = nil // the joiner may keep parts of it
+	s.nextPart()
+	return false
+}
+
+// Spill is Leg.Spill for any round. If that has parts, the session keeps the bytes.
+func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
+	if d := s.division; d != nil {
+		out = &d.emitted
+		defer d.collect(l.round)
+	}
+	return l.Spill(out)
+}
+
+// collect takes the bytes that a round has emitted. All replies together have the limit of a single one.
+func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
 		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
@@ -209,15 +261,26 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 		d.reply = d.emitted.AppendTo(d.reply)
 	}
 	d.emitted.Reset()
-	if more {
-		return true
+}
+
+// endPart passes the next reply of a complete round to the joiner.
+func (s *Session) endPart(r *Round, part *cache.Command) {
+	d := s.division
+	reply, n, err := resp.Decode(d.reply)
+	writes := part != nil && (part.Name == cache.ClearShard.Name || splits(part) && d.cmd.Flags&cache.Write != 0)
+	if err != nil || len(d.reply) == 0 { // the replies are too long, or the client is being disconnected
+		d.fault = cmp.Or(d.fault, "UNKNOWN the outcome of this command is not known")
+		d.changed = d.changed || writes
+		return
 	}
-	switch reply, _, err := resp.Decode(d.reply); {
+	d.reply = d.reply[n:]
+	d.changed = d.changed || writes && (reply.Kind != resp.KindError || bytes.HasPrefix(reply.Text, []byte("UNKNOWN")))
+	switch {
 	case d.fault != "":
-	case err != nil || len(d.reply) == 0: // the client is being disconnected
-		d.fault = "UNKNOWN the outcome of this command is not known"
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
-		if usesAllKeys(r.calls[0].Cmd) { // a flush that was undivided while there was one shard
+		if w := d.wave(); w != nil {
+			w.skip()
+		} else if usesAllKeys(part) { // a flush that was undivided while there was one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && isOriginSync(d.cmd) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
@@ -225,14 +288,9 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = partFault(reply.Text)
 	default:
-		part := r.calls[0].Cmd
-		d.changed = d.changed || part.Name == cache.ClearShard.Name || splits(part) && d.cmd.Flags&cache.Write != 0
 		d.routes = r.routes
 		d.add(reply)
 	}
-	d.reply = nil // the joiner may keep parts of it
-	s.nextPart()
-	return false
 }
 
 // partFault returns the error for a command one of whose parts has got an error.

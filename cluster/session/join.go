@@ -160,7 +160,19 @@ func (s *splitting) next() ([][]byte, string) {
 		s.places = append(s.places[:s.done], partition(s.layout, slices.Concat(s.places[s.done:]...), key)...)
 		s.planned = *s.layout
 	}
-	return s.cmd.Part(s.args, s.places[s.done]), ""
+	return s.beside(0), ""
+}
+
+func (s *splitting) beside(i int) [][]byte {
+	if s.done+i == len(s.places) {
+		return nil
+	}
+	return s.cmd.Part(s.args, s.places[s.done+i])
+}
+
+func (s *splitting) skip() {
+	skipped := s.places[s.done]
+	s.places = append(slices.Delete(s.places, s.done, s.done+1), skipped)
 }
 
 func (s *splitting) add(reply resp.Value) {

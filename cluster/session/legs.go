@@ -11,7 +11,7 @@ import (
 
 // A forwarded pipeline stays a pipeline. Commands for the shards of other nodes join a Spread round like local ones,
 // with one batch for each shard. All commands for one leader form a leg, which travels on one connection in the
-// client's order. A round has several shards only with pipeline-order shard: see order.go.
+// client's order. A round has several shards only with pipeline-order shard (see order.go), or as a wave.
 //
 // The replies of a leg are read in pieces, and only when the client has taken the earlier ones. So a client that does
 // not read costs this node one piece for each leg, and the leader treats the connection as a slow client of its own.
@@ -57,7 +57,7 @@ func (r *Round) LegOf(n int) *Leg {
 // joinsLeg reports whether a command for another node can travel with others. If not, it gets a Forward round.
 func (s *Session) joinsLeg(to *Routes, cmd *cache.Command, args [][]byte) bool {
 	plain := cmd.Scope == cache.ScopeScript || cmd.Scope == cache.ScopeKeys && cmd.HasKeys() && !cmd.Blocks(args)
-	return plain && to.Level >= level.Pipelines && s.division == nil && s.tracking == 0
+	return plain && to.Level >= level.Pipelines && (s.division == nil || s.division.wave() != nil) && s.tracking == 0
 }
 
 // admitToLeg adds a command for another node to the round. It returns false if the command needs the next round.

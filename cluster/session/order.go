@@ -69,7 +69,7 @@ func (sh *Shared) OrderByShard(on bool) { sh.byShard.Store(on) }
 
 // ordersShards reports whether the session's commands for different shards of a cluster must run one after another.
 func (s *Session) ordersShards() bool {
-	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load()
+	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load() && s.division == nil
 }
 
 // keepsOrder reports whether a command for a target can join the round, and notes its traits if so.

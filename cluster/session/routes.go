@@ -88,6 +88,10 @@ func (sh *Shared) Routes() *Routes { return sh.routes.Load() }
 // left, the batch is complete. With giveUp it answers all of them. forward reports whether the next command, or the whole transaction,
 // has to be forwarded to the leader of its shard. If the shard has split, the targets and batches of the round change.
 func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
+	if d := s.division; d != nil {
+		giveUp = giveUp || d.givenUp
+		d.givenUp = giveUp
+	}
 	before := r.routes
 	r.routes = s.adopt()
 	if r.convoy.on {

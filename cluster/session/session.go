@@ -356,6 +356,9 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			s.endCaching(args)
 		}
 	}
+	if w := s.division.wave(); w != nil {
+		s.admitWave(r, w, seed)
+	}
 	if s.shared.logged.Load() && r.writes() {
 		r.gather()
 	}

@@ -118,7 +118,7 @@ var suites = []*suite{
 		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{of: []string{"cluster/session", "cluster/node/longrounds.go"}, dir: "cluster/clustertest",
-		files: "longrounds_test.go"},
+		files: "longrounds_test.go sidebyside_test.go"},
 	{
 		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),

@@ -23,6 +23,7 @@ type allowance struct {
 
 	entry   balance // of the entry that is being closed
 	starved bool    // the next write waits for room
+	unknown bool    // the entry has a write whose growth is unknown
 
 	// learned has the bytes that calls with an unknown growth have added lately, by their row. Each script has rows of its own. The map
 	// is emptied when it has learnedRows.
@@ -184,7 +185,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	}
 	w.bytes -= g.Most
 	if g.Unknown {
-		w.bytes = min(w.bytes, 0)
+		w.bytes, w.unknown = min(w.bytes, 0), true
 	}
 	w.ahead, w.entry.adds, w.settled = w.ahead+g.Most, w.entry.adds+g.Most, false
 	return admitted

@@ -144,7 +144,8 @@ func (p *Pipeline) open(e *Entry) {
 	if timing.Scripts > 0 {
 		data = p.applyTexts(data)
 	}
-	if c.parts, p.opened = p.take(c.id); c.parts.first == nil {
+	own := p.take(c.id)
+	if c.parts, p.opened = own.parts, own.balance; c.parts.first == nil {
 		c.reader.Open(data, e.Index)
 		c.reader.Listed = c.listed
 		p.follow(nil)
@@ -155,7 +156,9 @@ func (p *Pipeline) open(e *Entry) {
 		if c.parts.first.Frees > 0 {
 			clients--
 		}
-		p.linger.back(clients, p.Env.Elapsed())
+		now := p.Env.Elapsed()
+		p.linger.back(clients, now)
+		p.pace.committed(now-own.left, p.writes.first != nil || p.proposing())
 		p.Advance()
 	}
 	p.follow(p.preambleArgs)

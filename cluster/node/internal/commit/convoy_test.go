@@ -124,10 +124,10 @@ func TestALongBatchIsReadInSlicesUntilTheKeysAreReplaced(t *testing.T) {
 	c := r.send(slices.Repeat([]string{"get k"}, 1200)...)
 	r.confirm(0, Fresh)
 	assert.Len(t, c.replies(), 512)
-	r.ReadOn()
+	r.pass(0)
 	assert.Zero(t, r.executor.Finished.Len())
 	r.Reset()
-	r.ReadOn()
+	r.pass(0)
 	assert.Len(t, c.replies(), 1024)
 	assert.Equal(t, 1, r.executor.Finished.Len())
 }

@@ -27,7 +27,7 @@ func (p *Pipeline) Ended(id uint64, end End) {
 
 // abort handles an entry that will not be applied, or that this Pipeline will not recognize if it is applied.
 func (p *Pipeline) abort(id uint64, end End) {
-	parts, _ := p.take(id)
+	parts := p.take(id).parts
 	p.detach(&parts, end == Busy)
 	if end != Unclear {
 		dropRiders(&parts)

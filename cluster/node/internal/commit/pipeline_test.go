@@ -25,6 +25,9 @@ type replica struct {
 	Pipeline
 	random    *rand.Rand
 	now       cache.Millis
+	elapsed   time.Duration
+	timers    []func()
+	term      uint64
 	level     int
 	bound     cache.Mebibytes
 	proposals [][]byte // that have not ended
@@ -42,14 +45,14 @@ func newReplica(seed uint64) *replica {
 }
 
 func (r *replica) Now() cache.Millis                 { return r.now }
-func (*replica) Elapsed() time.Duration              { return 0 }
+func (r *replica) Elapsed() time.Duration            { return r.elapsed }
 func (r *replica) Random() uint64                    { return r.random.Uint64() }
 func (*replica) ClockAgreed() bool                   { return true }
 func (*replica) Paused() bool                        { return false }
 func (*replica) Limited() bool                       { return false }
 func (*replica) RetryLater()                         {}
 func (r *replica) Due() bool                         { return r.Writes() > 0 }
-func (*replica) ReadLater()                          {}
+func (r *replica) After(_ time.Duration, f func())   { r.timers = append(r.timers, f) }
 func (*replica) Starved()                            {}
 func (*replica) HoldAll(func())                      { panic("no request is exclusive") }
 func (*replica) RunExclusive(*Request)               { panic("no request is exclusive") }
@@ -64,7 +67,7 @@ func (r *replica) Prepare() {
 
 func (r *replica) Propose(_ uint64, data []byte) (uint64, bool) {
 	r.proposals = append(r.proposals, data)
-	return 0, true
+	return r.term, true
 }
 
 func (r *replica) Confirm(id uint64) bool {
@@ -86,7 +89,7 @@ func (noWaiters) Offer() Queue                                               { r
 
 // apply applies the next entry of the log.
 func (r *replica) apply(data []byte) {
-	r.span[0] = Entry{Index: r.Index() + 1, Data: data}
+	r.span[0] = Entry{Index: r.Index() + 1, Data: data, Term: r.term}
 	for r.Begin(r.span[:]); r.Apply() != Done; {
 	}
 	r.End()
@@ -179,7 +182,7 @@ func TestAFollowerWithoutMemoryAppliesWhatItsLeaderHasAccepted(t *testing.T) { /
 func TestAReadWaitsForAConfirmationThatFollowsIt(t *testing.T) {
 	r := newReplica(1)
 	first, second, third, fourth := r.send("get k"), r.send("get k"), r.send("get k"), r.send("get k")
-	require.Len(t, r.confirms, UnderWay)
+	require.Len(t, r.confirms, nearIndexes)
 	assert.NotEqual(t, r.confirms[0]%UnderWay, r.confirms[1]%UnderWay)
 	r.confirm(0, Fresh)
 	assert.Len(t, first.replies(), 1)

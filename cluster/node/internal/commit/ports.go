@@ -58,8 +58,8 @@ type Cluster interface {
 	// Confirm asks for a moment at which the keys contain every acknowledged write. Unless it returns false, Pipeline.Confirmed answers once.
 	Confirm(id uint64) bool
 
-	// ReadLater asks for a call of Pipeline.ReadOn when other requests have had their turn.
-	ReadLater()
+	// After calls f in a turn of the owner, after a pause.
+	After(pause time.Duration, f func())
 
 	// Starved reports that writes wait for memory although no eviction is under way.
 	Starved()

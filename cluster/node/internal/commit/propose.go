@@ -14,14 +14,18 @@ type proposal struct {
 	id    uint64
 	parts Queue // the batches whose commands it has; empty: there is no such entry
 	full  bool  // it had no room for all batches that waited
+	vague bool  // its effect on memory is known only when it has been applied
+	bytes int   // of its commands
 	balance
 
+	left  time.Duration // when it was proposed
 	term  uint64        // in which it was submitted
 	until time.Duration // when the Pipeline gives it up, if it was submitted
 }
 
 // propose closes the next entry and passes it to the log. It reports whether there was one.
 func (p *Pipeline) propose() bool {
+	p.pace.due = p.entryDue() // once, because Allow and fill must agree
 	if p.CanPropose() && p.awaitsRewind() {
 		return false
 	}
@@ -45,6 +49,7 @@ func (p *Pipeline) propose() bool {
 		p.Hook.Closed(id)
 	}
 	data, now := p.encode(e, size), p.Env.Elapsed()
+	e.left, p.pace.proposed, p.pace.due = now, now, false
 	p.linger.left(waiting-p.writes.n, now)
 	e.until = now + SubmitPatience*time.Duration(1+len(data)/(8*EntryBytes))
 	var ok bool
@@ -53,25 +58,6 @@ func (p *Pipeline) propose() bool {
 	}
 	p.admitGuests()
 	return true
-}
-
-// slot returns the place for another entry, or nil if the waiting writes must stay together: an entry costs three nodes
-// as much work as some twenty writes, and each of their disks a sync. So while an entry is under way, another one may
-// follow only if the first is full.
-func (p *Pipeline) slot() *proposal {
-	if p.awaitsLong() {
-		return nil
-	}
-	var free *proposal
-	for i := range p.entries {
-		switch e := &p.entries[i]; {
-		case e.parts.first == nil:
-			free = e
-		case !e.full:
-			return nil
-		}
-	}
-	return free
 }
 
 // fill moves waiting batches to the next entry, if slot has a place for it. size is the length of its commands, or 0 if there is no entry.
@@ -124,6 +110,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	}
 	if size > 0 {
 		e.full, e.balance = full && !p.allowance.starved, p.allowance.entry
+		e.bytes, e.vague = size, p.allowance.unknown || len(p.filling.additions) > 0
 	}
 	return e, size
 }
@@ -286,19 +273,24 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	return w.Finish()
 }
 
-// take ends the entry under way with an id. parts is empty if there is no such entry: then another node or an earlier process has
-// proposed it, or this Pipeline has given it up.
-func (p *Pipeline) take(id uint64) (parts Queue, b balance) {
+// take ends the entry under way with an id, and returns it. It has no parts if there is no such entry: then another
+// node or an earlier process has proposed it, or this Pipeline has given it up.
+func (p *Pipeline) take(id uint64) (taken proposal) {
 	for i := range p.entries {
 		if e := &p.entries[i]; e.id == id && e.parts.first != nil {
-			parts, b, *e = e.parts, e.balance, proposal{}
+			taken, *e = *e, proposal{}
 			break
 		}
 	}
-	return parts, b
+	return taken
 }
 
 // proposing reports whether an entry is under way.
 func (p *Pipeline) proposing() bool {
-	return p.entries[0].parts.first != nil || p.entries[1].parts.first != nil
+	for i := range p.entries {
+		if p.entries[i].parts.first != nil {
+			return true
+		}
+	}
+	return false
 }

@@ -10,22 +10,28 @@ import (
 // readIndex is a Cluster.Confirm under way.
 type readIndex struct {
 	id    uint64
-	reads Queue // empty: there is no such Confirm
+	open  bool // false: there is no such Confirm
+	asked time.Duration
+	reads Queue // empty: it only measures the round trip
 }
 
 // confirm asks for confirmations while reads wait and a readIndex is free.
 func (p *Pipeline) confirm() {
-	for p.reads.first != nil {
-		id := p.Env.Random()
-		i := 0
-		for i < UnderWay && p.indexes[i].reads.first != nil {
-			i++
+	for !p.held && (p.reads.first != nil || p.pace.unprobed >= probeEvery && !p.sealed) {
+		i, underWay, now := 0, 0, p.Env.Elapsed()
+		for k := range p.indexes {
+			if p.indexes[k].open {
+				underWay++
+			} else {
+				i = k
+			}
 		}
-		if p.held || i == UnderWay {
+		if !p.pace.asksAgain(underWay, now) {
 			return
 		}
-		id = id - id%UnderWay + uint64(i)
-		p.indexes[i].id = id
+		id := p.Env.Random()/UnderWay*UnderWay + uint64(i)
+		p.indexes[i] = readIndex{id: id, open: true, asked: now}
+		p.pace.asked, p.pace.unprobed = now, 0
 		p.indexes[i].reads.add(&p.reads)
 		if !p.Cluster.Confirm(id) {
 			p.Confirmed(id, Busy)
@@ -36,10 +42,13 @@ func (p *Pipeline) confirm() {
 // Confirmed takes the answer to Cluster.Confirm. The ids that are under way differ modulo UnderWay, so the caller can keep the answers in an array.
 func (p *Pipeline) Confirmed(id uint64, end End) {
 	var reads Queue
-	if q := &p.indexes[id%UnderWay]; q.id == id {
+	if q := &p.indexes[id%UnderWay]; q.id == id && q.open {
+		q.open = false
 		reads.add(&q.reads)
+		p.pace.confirmed(p.Env.Elapsed() - q.asked)
 	}
 	switch {
+	case reads.first == nil:
 	case end == Fresh:
 		for r := reads.first; r != nil; r = r.next {
 			r.confirmed = true
@@ -92,7 +101,7 @@ func (p *Pipeline) runReady() {
 func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
 	if sliced {
 		if p.sliced.first == nil {
-			p.Cluster.ReadLater()
+			p.Cluster.After(0, p.readSlices)
 		}
 		p.sliced.Push(r)
 		return true
@@ -104,8 +113,8 @@ func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
 	return next != nil
 }
 
-// ReadOn runs the next slice of each long batch of reads.
-func (p *Pipeline) ReadOn() {
+// readSlices runs the next slice of each long batch of reads.
+func (p *Pipeline) readSlices() {
 	p.ready.add(&p.sliced)
 	p.Advance()
 }

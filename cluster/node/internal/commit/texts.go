@@ -42,7 +42,7 @@ func (p *Pipeline) applyTexts(data []byte) []byte {
 	if !void {
 		return data
 	}
-	parts, _ := p.take(c.id)
+	parts := p.take(c.id).parts
 	p.resends = p.resends || parts.first != nil
 	p.proposeAgain(&parts)
 	if p.Hook != nil {
