@@ -95,6 +95,7 @@ type Batch struct {
 	Rests int           // number of calls that have a Remainder
 	Waits int           // number of times that the batch has stopped at First because of a missing key: see Origins
 	Spent time.Duration // time that these calls took; measured by the caller of Run
+	Slice time.Duration // the longest part of Spent in which no other batch ran; 0: not measured
 }
 
 // Add appends a call.
@@ -111,7 +112,7 @@ func (b *Batch) Add(c *Call) {
 // Reset empties the batch for the next read. It keeps the buffer of the reply, and Full.
 func (b *Batch) Reset() {
 	b.First, b.Last = nil, nil
-	b.Ran, b.Waits, b.Spent = 0, 0, 0
+	b.Ran, b.Waits, b.Spent, b.Slice = 0, 0, 0, 0
 	b.Reply.Reset()
 }
 

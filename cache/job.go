@@ -416,8 +416,9 @@ func (st *store) keyChanged(k *Key) {
 	}
 }
 
-// allChanged is keyChanged for all keys.
+// allChanged is keyChanged for all keys. It also ends their history.
 func (st *store) allChanged() {
+	st.history = nil
 	for _, j := range st.jobs {
 		j.changed.Store(true)
 	}

@@ -7,12 +7,15 @@ package cache
 //	shardrandomkey shard                   RANDOMKEY
 //	shardscan shard cursor [options]       SCAN; the cursor is one for the whole cluster: see ShardOfCursor
 //	slotscan shard slot cursor [options]   the same for the keys of one slot
+//	shardstamp shard, shardsame shard ...  see stamps.go
 var Parts = []*Command{
 	&ClearShard,
 	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: inNamed(runDBSize)},
 	{Name: "shardrandomkey", Arity: 2, Flags: ReadOnly, Run: inNamed(runRandomKey)},
 	{Name: "shardscan", Arity: -3, Flags: ReadOnly, Run: runShardScan},
 	{Name: "slotscan", Arity: -4, Flags: ReadOnly, Run: runSlotScan},
+	{Name: "shardstamp", Arity: 2, Flags: ReadOnly, Run: inPresent(runShardStamp)},
+	{Name: "shardsame", Arity: -6, Flags: ReadOnly, Run: inPresent(runShardSame)},
 }
 
 const errAbsent = "TRYAGAIN the shard is splitting: repeat the command"

@@ -72,6 +72,7 @@ type store struct {
 	retired []*cutPart // cuts under way that began before a reset
 
 	jobs    []*Job   // that use keys of this store
+	history *history // nil: no stamp is valid
 	indexes *indexes // nil: there is no search index
 
 	module     moduleCall  // the call that runs behind the seam

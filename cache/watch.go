@@ -63,6 +63,9 @@ func (s *Space) changedQuietly(db int, k *Key) {
 	if len(st.jobs) > 0 {
 		st.keyChanged(k)
 	}
+	if st.history != nil {
+		st.history.add(k)
+	}
 	if st.indexes != nil {
 		st.indexes.mark(db, k)
 	}

@@ -27,7 +27,7 @@ func (w *World) newOrderer() *orderer {
 // renew turns to new keys, where no write with an unknown outcome can take effect.
 func (c *orderer) renew() {
 	c.orders++
-	c.order = nodetest.NewOrder("ordered"+strconv.Itoa(c.orders), 4)
+	c.order = nodetest.NewOrder("ordered"+strconv.Itoa(c.orders), 6)
 }
 
 // next lets both clients send a pipeline, unless one is still in flight.

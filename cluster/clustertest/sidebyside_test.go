@@ -75,3 +75,48 @@ func TestLongRepliesOfPartsAreJoined(t *testing.T) {
 		assert.True(t, slices.Equal(want, c.pipe(listed("MGET", 6, "k#"))))
 	})
 }
+
+// The keys of the reader's own server are read first, and those of a distant one much later.
+func TestReadsSideBySideAreNeverSeenOutOfOrder(t *testing.T) {
+	runSideBySide(t, func(t *testing.T, w *World, _ *talk) {
+		for i, s := range w.servers {
+			s.inlet.latency = time.Duration(i/2) * 15 * time.Millisecond
+		}
+		c := &orderer{w: w}
+		for range 20 {
+			c.renew()
+			c.write(w.servers[2], c.order)
+			for range 30 {
+				c.read(w.servers[0], c.order)
+				c.read(w.servers[2], c.order)
+				w.pass(w.upTo(10 * time.Millisecond))
+			}
+			w.await(t, "all replies", func() bool { return c.inFlight == 0 })
+		}
+		assert.Equal(t, 20*30*2, c.checked)
+	})
+}
+
+func TestReadsSideBySideGetTheRepliesOfSingleOnes(t *testing.T) {
+	runSideBySide(t, func(t *testing.T, w *World, c *talk) {
+		c.pipe("ACL SETUSER some on nopass ~k* +@all", "AUTH some x", "SELECT 1", "HELLO 3")
+		c.pipe(times(10, "SET k# #", "HSET kh# f #", "SET klong# #"+strings.Repeat("x", 300<<10))...)
+		pipeline := times(10, "GET klong#")
+		for _, odd := range []string{
+			"GET secret", "GET", "NOSUCH", "MGET k1 k2 k3", "GETRANGE k1 a b", "SET k1 1", "SELECT 0", "SELECT 1",
+		} {
+			pipeline = append(append(pipeline, odd), times(12, "GET k#", "HGETALL kh#", "GET kh#")...)
+		}
+		var want []string
+		for _, command := range pipeline {
+			want = append(want, c.say(command))
+		}
+		assert.True(t, slices.Equal(want, c.pipe(pipeline...)))
+		for _, order := range [][]string{{"SPLIT", "1"}, {"FAILOVER"}} {
+			w.order(w.servers[1], func(string) {}, order...)
+			for range 3 {
+				require.Equal(t, want[10:], c.pipe(pipeline[10:]...))
+			}
+		}
+	})
+}

@@ -45,6 +45,7 @@ func TestRoundTripsOfAShardedCluster(t *testing.T) {
 	countTrips(t, Plan{Shards: 12}, []tripRow{
 		{"MGET", []string{listed("MGET", 100, "k#")}, parts},
 		{"DEL", []string{listed("DEL", 100, "k#")}, parts},
+		{"100 GET", times(100, "GET k#"), tripLimits{{5, 6}, {5, 6}}},
 	})
 }
 

@@ -251,8 +251,16 @@ func (c *Client) shardOf(call *cache.Call) int {
 
 // emitPart is the end of Emit for a round with a part of a divided command: see session.Session.Divided.
 func (c *Client) emitPart(w *work) (more bool) {
+	glancing := c.sess.Glancing()
+	if glancing {
+		w.noteSlow()
+		w.round.Noted()
+	}
 	if c.sess.EmitPart(w.round) {
 		return true
+	}
+	if glancing {
+		w.noteKeys()
 	}
 	c.endPatience()
 	c.finish()

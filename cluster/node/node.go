@@ -206,7 +206,7 @@ func newNode(sys *actor.System, cfg *config.Config, ports Ports, wrap func(actor
 	if ports.Cluster != nil {
 		n.logs.set(newLogs(layout.Present())...)
 		n.startQuotas()
-		n.shared.Convoys = len(ports.Origins) == 0 // an origin decides about one transaction at a time
+		n.shared.SharesTrips = len(ports.Origins) == 0 // origins are read and written beside the log
 		if n.Replicated() {
 			n.nextClient.Store(firstClientID(sys.Uint64()))
 			n.shared.SetReplicated(len(ports.Origins) == 0)

@@ -50,7 +50,7 @@ func barsConvoy(cmd *cache.Command) bool {
 func (s *Session) convoyShard(r *Round) int {
 	t := s.multi
 	pipelined := r.kind == Spread || r.kind <= Replied && s.parser.Buffered() > 0
-	if r.routes == nil || !s.shared.Convoys || !pipelined || r.convoy.barred || len(r.legs.all) > 0 {
+	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.convoy.barred || len(r.legs.all) > 0 {
 		return nobody
 	}
 	plain := s.watches == nil && s.taken == nil && s.audit == nil && !s.relay && s.tracking&cachingSaid == 0

@@ -37,6 +37,7 @@ type division struct {
 	whole    bool         // it has begun in a replicated cluster
 	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
+	glance *glance // replaces the command and its joiner; may be nil
 
 	peer    string     // the node that runs the present part; "": the part decides
 	routes  *Routes    // by which the last part has run
@@ -60,19 +61,21 @@ type joiner interface {
 	join(to *resp.Reply)
 }
 
-// wave is a joiner whose parts run side by side. add gets their replies in their order.
+// wave has parts that run side by side, and takes their replies in their order.
 type wave interface {
-	// beside returns the part that is i places behind the result of next, or nil.
+	// beside returns the part that is i places behind the next one, or nil.
 	beside(i int) [][]byte
-	// skip replaces add for a part that has not run, because its shard has split.
-	skip()
 }
 
-// wave returns the joiner if it is a wave, or else nil. d may be nil.
-func (d *division) wave() (w wave) {
-	if d != nil {
-		w, _ = d.joiner.(wave)
+// wave returns nil if the parts run one after another. d may be nil.
+func (d *division) wave() wave {
+	switch {
+	case d == nil:
+		return nil
+	case d.glance != nil:
+		return d.glance
 	}
+	w, _ := d.joiner.(wave)
 	return w
 }
 
@@ -81,9 +84,10 @@ func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 	for r.kind == Spread && r.hasRoom(1) {
 		part := w.beside(len(r.calls))
 		if part == nil || !s.admit(r, part, seed) {
-			return
+			break
 		}
 	}
+	r.sized = len(r.calls) // the round with the client's replies has the sizes
 }
 
 // seesWhole reports whether the client takes this node for the whole cluster. Sessions of other nodes and of the server's own tools
@@ -232,7 +236,11 @@ func (s *Session) PartPeer() string {
 func (s *Session) EmitPart(r *Round) (more bool) {
 	d := s.division
 	more = r.Emit(&d.emitted)
-	if d.collect(r); more {
+	d.collect(r)
+	if d.glance != nil {
+		return s.emitGlance(r, more)
+	}
+	if more {
 		return true
 	}
 	for i := range r.Calls() {
@@ -257,7 +265,7 @@ func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
 		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
-	} else {
+	} else if d.glance == nil || len(d.reply) <= glanceBytes {
 		d.reply = d.emitted.AppendTo(d.reply)
 	}
 	d.emitted.Reset()
@@ -278,7 +286,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	switch {
 	case d.fault != "":
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
-		if w := d.wave(); w != nil {
+		if w, ok := d.joiner.(*splitting); ok {
 			w.skip()
 		} else if usesAllKeys(part) { // a flush that was undivided while there was one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)

@@ -68,8 +68,8 @@
 //
 // # Clusters
 //
-// A round waits for other nodes there, so it takes as much of a pipeline as it can: see long.go, convoy.go and
-// messages.go.
+// A round waits for other nodes there, so it takes as much of a pipeline as it can: see long.go, convoy.go,
+// messages.go and glance.go.
 //
 // In a cluster, [Routes] say for each shard whether this node runs its commands. The session answers all others itself,
 // with MOVED for example. The keys of one command are in one slot there, so only commands without keys need a Hold

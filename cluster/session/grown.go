@@ -9,11 +9,12 @@ import (
 
 // A replicated cluster becomes sharded when its only shard splits. The commands that this shard returns were admitted
 // by the old rules: an MGET must now be divided, and a script is bounded. So the session takes them back, and admits
-// them again. It does the same with the rest of a convoy.
+// them again. It does the same with the rest of a convoy, and with the reads of a glance.
 
 // takenBack has the rest of one round.
 type takenBack struct {
-	calls []takenCall
+	calls  []takenCall
+	glance int // so many of those that have yet to run may be the next glance
 
 	// Later commands of the round may have changed the session already. It returns to this state after the last call.
 	db      int
@@ -26,8 +27,9 @@ type takenBack struct {
 
 // takenCall is a command that has yet to run, or the reply to one that has run.
 type takenCall struct {
-	args   [][]byte     // nil: it has run
-	multi  *transaction // of EXEC
+	args   [][]byte       // nil: it has run, and has been counted
+	multi  *transaction   // of EXEC
+	cmd    *cache.Command // of a read that has run in a glance
 	reply  []byte
 	db     int
 	silent bool
@@ -93,6 +95,14 @@ func (t *takenBack) before(rest *takenBack) *takenBack {
 	return rest
 }
 
+// ran reports whether the call has its reply.
+func (c *takenCall) ran() bool { return c.args == nil || c.cmd != nil }
+
+// joins reports whether the next call may join a round for which a database is selected.
+func (t *takenBack) joins(r *Round, db int) bool {
+	return len(t.calls) > 0 && (r.kind == Spread && t.calls[0].db == db || r.kind == Replied && t.calls[0].ran())
+}
+
 // nextTaken makes the next command that was taken back the held one, or adds its reply to the round.
 func (s *Session) nextTaken(r *Round) {
 	t := s.taken
@@ -104,11 +114,12 @@ func (s *Session) nextTaken(r *Round) {
 	}
 	next := t.calls[0]
 	t.calls, s.mute = t.calls[1:], mute{skip: next.silent}
-	if next.args != nil {
+	if !next.ran() {
 		s.held, s.multi, s.db = next.args, next.multi, next.db
 		return
 	}
 	c := s.addOwn(r)
+	c.Cmd, c.Args, c.DB = next.cmd, next.args, next.db
 	r.mine.Raw(next.reply)
 	c.To = r.mine.End(c.From)
 }

@@ -170,6 +170,7 @@ func (s *splitting) beside(i int) [][]byte {
 	return s.cmd.Part(s.args, s.places[s.done+i])
 }
 
+// skip replaces add for a part that has not run, because its shard has split.
 func (s *splitting) skip() {
 	skipped := s.places[s.done]
 	s.places = append(slices.Delete(s.places, s.done, s.done+1), skipped)

@@ -11,6 +11,7 @@ import (
 // the commands of a batch. That leaves the Spread rounds with several batches.
 //
 // Shards of a cluster have no common order, so there a round has one batch, unless the client is meant to know shards.
+// For reads see glance.go.
 //
 // On a standalone server the driver lets all batches take effect at one instant. But a batch may stop halfway, at long
 // replies or at a long command, when others have run later commands. So such a round is of one of two sorts:
@@ -78,7 +79,7 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return false
 	}
 	if r.routes != nil {
-		return !r.spreadsWith(target) || !s.ordersShards() && !r.convoy.on
+		return !r.spreadsWith(target) || !r.convoy.on && (!s.ordersShards() || s.joinsGlance(r, cmd, args))
 	}
 	t := s.shared.traits[cmd.ID]
 	if t&lasts != 0 {

@@ -71,8 +71,9 @@ type Round struct {
 	legs    legs          // the batches that other nodes run
 	mine    resp.Reply    // the session's own replies
 
-	invoked  int // number of invocations in use
-	messages int // see Messages
+	invoked  int  // number of invocations in use
+	messages int  // see Messages
+	glances  bool // it has reads of several shards, and must not run: see joinsGlance
 	long     long
 	convoy   convoy
 
@@ -398,7 +399,7 @@ func (r *Round) Reset() {
 		}
 		b.Abandon()
 		b.Last, b.Full, b.Whole = nil, r.sizes.Batch, false
-		b.Ran, b.Rests, b.Waits, b.Spent = 0, 0, 0, 0
+		b.Ran, b.Rests, b.Waits, b.Spent, b.Slice = 0, 0, 0, 0, 0
 		b.Reply.Recycle()
 	}
 	for _, target := range r.targets {
@@ -412,7 +413,7 @@ func (r *Round) Reset() {
 	r.kind, r.heldKeys, r.emitted, r.messages, r.convoy = Idle, 0, 0, 0, convoy{}
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
-	r.traits, r.fetched = 0, 0
+	r.traits, r.fetched, r.glances = 0, 0, false
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if r.exec.on {

@@ -50,8 +50,8 @@ type Shared struct {
 	// Recycler provides the memory of large arguments. It may be nil.
 	Recycler resp.Recycler
 
-	// Convoys lets pipelined transactions share a round in a cluster: see convoy.go. It never changes while sessions run.
-	Convoys bool
+	// SharesTrips allows convoys and glances in a cluster. It does not change while sessions run.
+	SharesTrips bool
 
 	audited []bool   // see trail.Audited
 	traits  []traits // by the id of a command
@@ -306,7 +306,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	if s.asleep() {
 		return Idle
 	}
-	if s.taken != nil && s.held == nil && !s.closing {
+	if s.taken != nil && s.held == nil && !s.closing && !s.beginGlance(r.routes) {
 		s.nextTaken(r)
 	}
 	proto := s.proto // all replies of a batch use one protocol, so HELLO ends the round
@@ -317,7 +317,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 		args := s.held
 		s.held = nil
 		if args == nil && s.taken != nil {
-			if len(s.taken.calls) == 0 || r.kind != Spread || s.taken.calls[0].db != s.db {
+			if !s.taken.joins(r, s.db) {
 				break
 			}
 			s.nextTaken(r)
@@ -356,6 +356,12 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			s.endCaching(args)
 		}
 	}
+	if r.glances {
+		s.takeBack(r)
+		s.taken.glance = glanceReads
+		r.Reset()
+		return s.Next(r, micros, seed)
+	}
 	if w := s.division.wave(); w != nil {
 		s.admitWave(r, w, seed)
 	}
@@ -388,6 +394,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		return true
 	}
 	cmd := s.shared.Table.Lookup(args[0])
+	if r.glances && (len(r.calls) >= glanceReads || !s.glances(cmd, args)) {
+		return false
+	}
 	if r.messages > 0 && cmd != s.shared.publish {
 		return false
 	}

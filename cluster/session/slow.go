@@ -26,7 +26,9 @@ func (r *Round) Slow(limit time.Duration, f func(c *cache.Call, spent time.Durat
 			r.slowCalls(own, nil, &r.mine, 0, len(r.calls), limit, f)
 		}
 		for i := range r.used() {
-			if b := &r.batches[i]; b.Spent >= limit && !r.reported[i+1] {
+			b := &r.batches[i]
+			quick := b.Ran > maxCalls && b.Slice < limit // other clients have run between its slices
+			if !quick && b.Spent >= limit && !r.reported[i+1] {
 				r.slowCalls(i, b.First, &b.Reply, b.Spent, b.Ran, limit, f)
 			}
 		}

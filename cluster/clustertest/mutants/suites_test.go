@@ -59,6 +59,7 @@ var suites = []*suite{
 	{of: []string{"cluster/findings"}, dir: "cluster/node", files: "memoryfull_sim_test.go"},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
 	{of: []string{"cache/internal/slab"}, dir: "cache/internal/slab", files: "*_test.go"},
+	{of: []string{"cache/stamps.go"}, dir: "cache", files: "stamps_test.go"},
 	{of: []string{"cache/ceiling.go"}, dir: "cache", files: "ceiling_test.go"},
 	{of: []string{"cluster/node/memory.go"}, dir: "cluster/node", files: "ceiling_sim_test.go"},
 	{of: []string{"cache"}, dir: "cache", files: "cut_test.go effects_test.go pause_test.go", fast: flags("cache.seeds", 8)},

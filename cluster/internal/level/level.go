@@ -137,5 +137,7 @@ const (
 	// Lookups are the results of the queries of depends. Two nodes that know this level share them at any level.
 	Lookups = 7
 
+	Stamps = 7 // a leader tells another node whether keys have changed since it has read them
+
 	Durations = 7 // a TTL does not lose the time of a slow command before it
 )

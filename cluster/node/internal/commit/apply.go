@@ -274,7 +274,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	for {
 		last, pops := p.committed.section(r)
 		if !p.runSection(r, last, pops) || last != r.last && !(p.committed.checks && b.First.Checked) {
-			b.Spent += p.lap()
+			p.spend(b)
 			return false
 		}
 		if last == r.last {
@@ -285,7 +285,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 			break
 		}
 	}
-	b.Spent += p.lap()
+	p.spend(b)
 	if first.Empty {
 		p.Waiters.Block(r, first)
 	}

@@ -167,6 +167,12 @@ func (p *Pipeline) lap() time.Duration {
 	return p.lapped - last
 }
 
+// spend adds the time of a slice to its batch.
+func (p *Pipeline) spend(b *cache.Batch) {
+	slice := p.lap()
+	b.Spent, b.Slice = b.Spent+slice, max(b.Slice, slice)
+}
+
 // read runs a batch, and reports whether it has stopped only because its slice has ended.
 func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 	b, first := r.Batch, r.Batch.First
@@ -195,7 +201,7 @@ func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 		p.executor.space.Run(b)
 		b.Pauses = false
 	}
-	b.Spent += p.lap()
+	p.spend(b)
 	if b.First == nil && first != nil && first.Empty {
 		p.Waiters.Block(r, first)
 	}
