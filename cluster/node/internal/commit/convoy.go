@@ -75,6 +75,7 @@ func (r *Request) nextRead() *Request {
 	if next == nil || r.Batch.First != nil || replies >= convoyReplies || HasWrite(next.Batch) {
 		return nil
 	}
-	next.last, next.until, next.confirmed, next.replies = nil, nil, true, replies
+	next.last, next.until, next.confirmed = nil, nil, true
+	next.replies, next.ran = replies, r.ran+r.Batch.Ran
 	return next
 }

@@ -131,3 +131,12 @@ func TestALongBatchIsReadInSlicesUntilTheKeysAreReplaced(t *testing.T) {
 	assert.Len(t, c.replies(), 1024)
 	assert.Equal(t, 1, r.executor.Finished.Len())
 }
+
+func TestALongConvoyIsReadInSlices(t *testing.T) {
+	r := newReplica(1)
+	all := r.convoy(slices.Repeat([]string{"[get k,get k]"}, 100)...)
+	r.confirm(0, Fresh)
+	assert.Len(t, firstWords(all), 128)
+	r.pass(0)
+	assert.Len(t, firstWords(all), 200)
+}

@@ -21,6 +21,8 @@ const (
 type pace struct {
 	trips    [16]time.Duration // of the latest confirmations, which wait for no disk
 	oldest   int               // place in trips
+	sum      time.Duration     // of trips
+	trip     time.Duration     // that the network takes; 0: the nodes are near each other
 	unprobed int               // entries that writes have waited for since the last confirmation
 	commit   time.Duration     // that an entry usually takes
 
@@ -30,18 +32,15 @@ type pace struct {
 	waking bool // Advance will be called for the next entry
 }
 
-// trip returns the time that the network takes, or 0 if the nodes are near each other. Longer confirmations have waited
-// for a processor.
-func (c *pace) trip() time.Duration {
-	if least := slices.Min(c.trips[:]); least >= leastTrip {
-		return least
-	}
-	return 0
-}
-
-// confirmed notes the time that a confirmation has taken.
+// confirmed notes the time that a confirmation has taken. A network takes about the same time for each. If they differ
+// much, they have waited for a processor, which more entries would only burden.
 func (c *pace) confirmed(took time.Duration) {
+	c.sum += took - c.trips[c.oldest]
 	c.trips[c.oldest], c.oldest = took, (c.oldest+1)%len(c.trips)
+	c.trip = slices.Min(c.trips[:])
+	if mean := c.sum / time.Duration(len(c.trips)); c.trip < max(leastTrip, mean*2/3) {
+		c.trip = 0
+	}
 }
 
 // committed notes the time that an entry has taken, and whether writes have waited for it.
@@ -54,7 +53,7 @@ func (c *pace) committed(took time.Duration, awaited bool) {
 
 // asksAgain reports whether another read index may follow those under way.
 func (c *pace) asksAgain(underWay int, now time.Duration) bool {
-	return underWay < nearIndexes || underWay < UnderWay && c.trip() > 0 && now >= c.asked+c.trip()/UnderWay
+	return underWay < nearIndexes || underWay < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay
 }
 
 // entryDue reports whether it is time for an entry to follow those under way. If it will be, Advance is called then.
@@ -64,7 +63,7 @@ func (p *Pipeline) entryDue() bool {
 	if p.Hook != nil || p.writes.first == nil || !p.proposing() {
 		return false
 	}
-	network := c.trip()
+	network := c.trip
 	if !p.leads {
 		network *= 2 // to the leader, and from there to a majority
 	}

@@ -59,6 +59,16 @@ func TestEntriesFollowEachOtherOnlyWhereTheNetworkTakesMostOfTheTime(t *testing.
 	}
 }
 
+func TestUnevenConfirmationsAreNoSignOfDistance(t *testing.T) {
+	for jitter, want := range map[time.Duration]time.Duration{ms / 10: ms, ms: 0} {
+		var c pace
+		for i := range time.Duration(40) {
+			c.confirmed(ms + i%4*jitter)
+		}
+		assert.Equal(t, want, c.trip)
+	}
+}
+
 func TestAnySubsetOfFourEntriesMaySurviveAFailover(t *testing.T) {
 	for survivors := range 1 << UnderWay {
 		r := newDistant(4*ms, 0)

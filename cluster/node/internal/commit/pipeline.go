@@ -91,7 +91,7 @@ func (p *Pipeline) SetPreamble(args [][]byte) {
 
 // Add accepts a request.
 func (p *Pipeline) Add(r *Request) {
-	r.last, r.until, r.confirmed, r.replies = nil, nil, false, 0
+	r.last, r.until, r.confirmed, r.replies, r.ran = nil, nil, false, 0, 0
 	switch {
 	case p.sealed:
 		p.back.Push(r)

@@ -65,10 +65,17 @@ func (p *Pipeline) Confirmed(id uint64, end End) {
 func (p *Pipeline) ConfirmsScript(id uint64) bool {
 	q := &p.indexes[id%UnderWay]
 	for r := q.reads.first; r != nil && q.id == id; r = r.next {
-		for c := r.Batch.First; c != nil; c = c.Next {
-			if s, _ := script.Of(c.Cmd); s != nil {
-				return true
-			}
+		if hasScript(r.Batch) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasScript(b *cache.Batch) bool {
+	for c := b.First; c != nil; c = c.Next {
+		if s, _ := script.Of(c.Cmd); s != nil {
+			return true
 		}
 	}
 	return false
@@ -99,18 +106,21 @@ func (p *Pipeline) runReady() {
 // readsOn queues the reads that the confirmation of a batch covers beside those that have run, and reports whether
 // there are any.
 func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
-	if sliced {
-		if p.sliced.first == nil {
-			p.Cluster.After(0, p.readSlices)
+	if !sliced {
+		if r = r.nextRead(); r == nil {
+			return false
 		}
-		p.sliced.Push(r)
-		return true
+		if r.ran*slowCost < sliceCalls && !hasScript(r.Batch) { // ConfirmsScript has not seen this batch
+			p.ready.Push(r)
+			return true
+		}
 	}
-	next := r.nextRead()
-	if next != nil {
-		p.ready.Push(next)
+	if p.sliced.first == nil {
+		p.Cluster.After(0, p.readSlices)
 	}
-	return next != nil
+	r.ran = 0
+	p.sliced.Push(r)
+	return true
 }
 
 // readSlices runs the next slice of each long batch of reads.

@@ -20,6 +20,7 @@ type Request struct {
 	Then    *Request
 	rides   bool // it is in an entry behind the batch whose Then it is
 	replies int  // bytes of those to the earlier batches that share its confirmation
+	ran     int  // calls of those batches in the present turn
 
 	confirmed bool // it may read
 
