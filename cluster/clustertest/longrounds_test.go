@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestALongPipelineGetsTheRepliesOfItsSingleCommands(t *testing.T) {
@@ -18,7 +20,7 @@ func TestALongPipelineGetsTheRepliesOfItsSingleCommands(t *testing.T) {
 		{"MULTI", "INCR n", "INCR", "EXEC"}, {"MULTI", "INCR n", "DISCARD"}, {"MULTI", "SELECT 1", "INCR n", "EXEC"},
 		{"WATCH n", "INCR n", "MULTI", "INCR n", "EXEC"},
 		{"AUTH reader x", "GET n", "MULTI", "INCR n", "EXEC", "PUBLISH a 1", "PUBLISH b 1", "PUBLISH a 2", "RESET"},
-		{"PUBLISH a 1", "PUBLISH +switch-master x", "PUBLISH b 1", "PUBLISH a"},
+		{"PUBLISH a 1", "PUBLISH +switch-master x", "PUBLISH b 1", "PUBLISH a"}, {"PUBLISH a 1"},
 		{"MULTI", "INCR n", "SETRANGE huge 100000000 x", "EXEC"}, // its shard refuses it
 	}
 	plan := threeReplicated
@@ -42,6 +44,7 @@ func TestALongPipelineGetsTheRepliesOfItsSingleCommands(t *testing.T) {
 }
 
 func TestPipelinedTransactionsKeepTheirOrderWhileShardsMoveAndSplit(t *testing.T) {
+	simtest.Slow(t)
 	for _, replicated := range []bool{false, true} {
 		plan := Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: replicated, Distance: 3 * time.Millisecond}
 		runQuiet(t, plan, func(t *testing.T, w *World) {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // runSideBySide runs a test with a client of a sharded cluster whose first server forwards commands.
@@ -42,6 +44,7 @@ func listed(name string, n int, args string) string {
 }
 
 func TestEachPartOfACommandRunsOnceWhileShardsMoveAndSplit(t *testing.T) {
+	simtest.Slow(t)
 	runSideBySide(t, func(t *testing.T, w *World, c *talk) {
 		want := []string{"+OK", "[" + strings.Join(times(40, `"#"`), " ") + "]", ":40"}
 		for i := range 6 {
@@ -78,6 +81,7 @@ func TestLongRepliesOfPartsAreJoined(t *testing.T) {
 
 // The keys of the reader's own server are read first, and those of a distant one much later.
 func TestReadsSideBySideAreNeverSeenOutOfOrder(t *testing.T) {
+	simtest.Slow(t)
 	runSideBySide(t, func(t *testing.T, w *World, _ *talk) {
 		for i, s := range w.servers {
 			s.inlet.latency = time.Duration(i/2) * 15 * time.Millisecond
@@ -103,7 +107,8 @@ func TestReadsSideBySideGetTheRepliesOfSingleOnes(t *testing.T) {
 		c.pipe(times(10, "SET k# #", "HSET kh# f #", "SET klong# #"+strings.Repeat("x", 300<<10))...)
 		pipeline := times(10, "GET klong#")
 		for _, odd := range []string{
-			"GET secret", "GET", "NOSUCH", "MGET k1 k2 k3", "GETRANGE k1 a b", "SET k1 1", "SELECT 0", "SELECT 1",
+			"PING", "INCR kn", "DEL kn", "SELECT 0", "SELECT 1",
+			"GET secret", "GET", "NOSUCH", "MGET k1 k2 k3", "GETRANGE k1 a b",
 		} {
 			pipeline = append(append(pipeline, odd), times(12, "GET k#", "HGETALL kh#", "GET kh#")...)
 		}
@@ -112,6 +117,7 @@ func TestReadsSideBySideGetTheRepliesOfSingleOnes(t *testing.T) {
 			want = append(want, c.say(command))
 		}
 		assert.True(t, slices.Equal(want, c.pipe(pipeline...)))
+		assert.Equal(t, ":1", c.pipe(append(times(12, "GET k#"), "INCR konce")...)[12], "a write is not repeated")
 		for _, order := range [][]string{{"SPLIT", "1"}, {"FAILOVER"}} {
 			w.order(w.servers[1], func(string) {}, order...)
 			for range 3 {

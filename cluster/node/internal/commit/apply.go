@@ -9,8 +9,8 @@ import (
 	"duva/cluster/node/internal/entry"
 )
 
-// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. A transaction, or a group of decoded commands,
-// may exceed them.
+// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. A transaction, or a
+// group of decoded commands, may exceed them.
 const (
 	sliceCalls = 512
 	sliceBytes = 256 << 10

@@ -74,6 +74,7 @@ func TestRidersEndWithTheirEntry(t *testing.T) {
 		r := newReplica(1)
 		all := r.convoy("incr k", "[incr k]", "[get k]")
 		r.Ended(entry.ID(r.proposals[0]), end)
+		require.LessOrEqual(t, r.Writes(), 1, "only the head waits")
 		r.proposals = nil
 		r.Retry()
 		for r.Advance(); len(r.proposals) > 0; {

@@ -39,6 +39,7 @@
 //
 // # Limits
 //
-// Each client has at most one batch for a log, so the number of batches that wait is at most that of the clients. Four entries and
-// four read indexes are under way at most. Neither writes nor reads allocate: Ports.Make supplies the memory of an entry.
+// Each client has at most one batch in the queues of a log, so no more batches wait than there are clients. Four
+// entries and four read indexes are under way at most. Neither writes nor reads allocate: Ports.Make supplies the
+// memory of an entry.
 package commit
