@@ -11,6 +11,11 @@ import (
 // returned as an error. If another node leads the key, the command runs there.
 func Do(cfg *config.Config, out io.Writer) error { return control.Do(cfg, out) }
 
+// CLI is Do for the arguments and the environment of redis-cli.
+func CLI(args, env []string, stdout, stderr io.Writer) error {
+	return control.CLI(args, env, stdout, stderr)
+}
+
 // HealthCheck sends a PING to the server that runs with the same settings: to its port, or else to its Unix socket, or
 // else to its TLS port. The error for a missing password counts as healthy, too.
 func HealthCheck(cfg *config.Config) error { return control.HealthCheck(cfg) }

@@ -27,11 +27,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	}
 	reply, err := doAt(nc, cfg)
 	// With TLS the command stays on this host, because ownTLS does not verify the certificates of others.
-	if to, moved := strings.CutPrefix(reply.Err(), "MOVED "); moved && cfg.Port != 0 {
-		_, address, _ := strings.Cut(to, " ")
-		if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases send brackets
-			address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
-		}
+	if address, moved := movedTo(reply); moved && cfg.Port != 0 {
 		if nc, err = net.DialTimeout("tcp", address, wire.ConnectTime); err != nil {
 			return err
 		}
@@ -44,6 +40,16 @@ func Do(cfg *config.Config, out io.Writer) error {
 		return errors.New(reply.Err())
 	}
 	return wire.Print(out, reply)
+}
+
+// movedTo returns the address in a reply, if that is the error MOVED.
+func movedTo(reply resp.Value) (address string, moved bool) {
+	to, moved := strings.CutPrefix(reply.Err(), "MOVED ")
+	_, address, _ = strings.Cut(to, " ")
+	if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases send brackets
+		address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
+	}
+	return address, moved
 }
 
 // doAt logs in at a server, runs the command there, and closes the connection.
@@ -63,9 +69,14 @@ func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 			return reply, err
 		}
 	}
-	reply, err = conn.Do(time.Time{}, cfg.Do...) // it may block for any time: the user can interrupt the program
+	return send(conn, cfg.Do)
+}
+
+// send runs a command of the user, and returns its reply.
+func send(conn *wire.RedisConn, command []string) (resp.Value, error) {
+	reply, err := conn.Do(time.Time{}, command...) // it may block for any time: the user can interrupt the program
 	switch {
-	case err == wire.ErrClosed && strings.EqualFold(cfg.Do[0], "shutdown"):
+	case err == wire.ErrClosed && strings.EqualFold(command[0], "shutdown"):
 		return resp.Value{Kind: resp.KindArray}, nil
 	case err != nil:
 		return reply, fmt.Errorf("no reply: %w", err)
