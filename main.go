@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -46,7 +47,43 @@ const (
 	exitPartial = 4 // --recover has written its file, but slots are missing or files are damaged
 )
 
-func main() { os.Exit(run(os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
+func main() { os.Exit(runAs(os.Args, os.Environ(), os.Stdout, os.Stderr)) }
+
+// The images have links with these names to the program.
+var (
+	serverNames = []string{"redis-server", "valkey-server"}
+	clientNames = []string{"redis-cli", "valkey-cli"}
+)
+
+// runAs runs the server or the client, depending on the name in a command line. A container appends its command to the
+// entry point, so the name may also be the first argument, unless that is a settings file.
+func runAs(line, env []string, stdout, stderr io.Writer) int {
+	if len(line) > 1 && slices.Contains(slices.Concat(serverNames, clientNames), filepath.Base(line[1])) {
+		if !isSettingsFile(line[1]) {
+			line = line[1:]
+		}
+	}
+	name := filepath.Base(line[0])
+	if !slices.Contains(clientNames, name) {
+		return run(line[1:], env, stdout, stderr)
+	}
+	if err := netio.CLI(line[1:], env, stdout, stderr); err != nil {
+		fmt.Fprintf(stderr, "%s: %v\n", name, err)
+		return exitFailed
+	}
+	return 0
+}
+
+// isSettingsFile reports whether an argument names a file other than this program. A path to a missing file counts,
+// too: the server must not start without the password that may be in it.
+func isSettingsFile(arg string) bool {
+	file, err := os.Stat(arg)
+	if err != nil {
+		return filepath.Base(arg) != arg
+	}
+	program, _ := os.Stat(os.Args[0])
+	return !file.IsDir() && !os.SameFile(file, program)
+}
 
 // run starts the node, waits for a signal or SHUTDOWN, and stops the node. It returns the exit status.
 func run(args, env []string, stdout, stderr io.Writer) int {
@@ -87,10 +124,14 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		}
 		return 0
 	}
+	if err := enterVolume(cfg); err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitFailed
+	}
 	level := new(slog.LevelVar)
 	log, err := openLog(cfg, level, stdout)
 	if err != nil {
-		fmt.Fprintf(stderr, "duva: logfile: %v\n", err)
+		fmt.Fprintf(stderr, "duva: logfile: %v\n", machine.AdviseService(cfg, filepath.Dir(cfg.LogFile), err))
 		return exitFailed
 	}
 	defer log.Close(logGrace)
@@ -158,6 +199,26 @@ func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Di
 	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
 }
 
+// enterVolume prepares the volume of a container. If the server may not write there, the image for Compose does not
+// start. The plain image only warns, because pods that never need a dump run that way.
+func enterVolume(cfg *config.Config) error {
+	if err := machine.TakeVolume(cfg); err != nil {
+		return err
+	}
+	stores := !cfg.InMemory() && (len(cfg.Save) > 0 || cfg.AppendOnly || cfg.Member())
+	if cfg.Image == "" || !stores || !errors.Is(netio.Writable("."), fs.ErrPermission) {
+		return nil
+	}
+	fault := fmt.Sprintf("the user %[1]d may not write to %[2]s, so a restart would lose the keys: run "+
+		"'chown -R %[1]d' on the volume, or let the image with the tag VERSION-compose start as root",
+		os.Geteuid(), cfg.Dir)
+	if cfg.Image == config.ComposeImage {
+		return errors.New(fault)
+	}
+	cfg.Warnings = append(cfg.Warnings, fault)
+	return nil
+}
+
 // settle completes the settings with values that only the operating system knows.
 func settle(cfg *config.Config) error {
 	for _, name := range []*string{&cfg.File, &cfg.PasswordFile} {
@@ -169,6 +230,9 @@ func settle(cfg *config.Config) error {
 			return fmt.Errorf("%s: %w", *name, err)
 		}
 		*name = file
+	}
+	if err := machine.PlaceService(cfg, netio.Writable); err != nil {
+		return err
 	}
 	if err := os.Chdir(cfg.Dir); err != nil {
 		if dir, e := filepath.Abs(cfg.Dir); e == nil && errors.Is(err, fs.ErrNotExist) {
@@ -286,7 +350,14 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	for _, w := range warnings {
 		p.log.Warn(w)
 	}
+	if p.cfg.Image != "" && p.cfg.ProtectedMode && users.Default().NeedsNoPassword() {
+		p.log.Warn("without a password, protected mode refuses all clients outside this container",
+			"advice", config.ProtectedInContainer)
+	}
 	listeners, err := netio.Listen(p.cfg, p.log)
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Net == "unix" {
+		err = machine.AdviseService(p.cfg, filepath.Dir(p.cfg.UnixSocket), err)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot listen: %w", err)
 	}

@@ -260,7 +260,8 @@ var rooms = []room{
 	{dir: "cluster/internal/bulk", core: true, why: "copies long values in steps, so that heartbeats pass"},
 	{dir: "cluster/internal/recycle", may: []string{"cluster/internal/bulk"}, why: "reuses the memory of entries"},
 	{dir: "cluster/internal/release", testOnly: true, why: "the promises of the release: exported names, stored data, upgrades"},
-	{dir: "cluster/machine", may: []string{"cluster", "cluster/node"}, why: "figures and limits of the operating system and the Go runtime"},
+	{dir: "cluster/machine", may: []string{"cluster", "cluster/node", "cluster/internal/datadir", "config"},
+		why: "figures and limits of the operating system and the Go runtime; the directory of a service or container"},
 	{dir: ".", may: []string{"actor", "actor/logs", "config", "cluster", "cluster/machine", "cluster/node", "cluster/origin", "cluster/peer", "cluster/netio", "persist", "persist/vfs"}, why: "starts and stops the program; decides nothing"},
 }
 

@@ -6,18 +6,32 @@
 #
 # Pass settings as DUVA_ variables, because the health check needs them, too. Set a password: clients from outside the
 # container do not come from the loopback address, and without a password protected mode refuses them.
+#
+# The target compose takes the place of the image of Redis in an existing service. It starts as root, takes over /data,
+# and serves as an unprivileged user.
+#
+#   docker build -t duva:compose --target compose -f .deploy/Dockerfile .
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /duva . && mkdir /data
+RUN mkdir /links && for name in redis-server redis-cli valkey-server valkey-cli; do ln -s /duva /links/$name; done
 
-FROM scratch
+FROM scratch AS files
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /duva /duva
+COPY --from=build /links /usr/local/bin
 COPY --from=build --chown=65534:65534 /data /data
 WORKDIR /data
-USER 65534:65534
-ENV DUVA_BIND="* -::*"
 EXPOSE 6379
-HEALTHCHECK --interval=10s --timeout=6s CMD ["/duva", "--healthcheck"]
 ENTRYPOINT ["/duva"]
+
+FROM files AS compose
+ENV DUVA_CONTAINER="compose"
+VOLUME /data
+
+FROM files
+USER 65534:65534
+ENV DUVA_CONTAINER="plain"
+ENV DUVA_BIND="* -::*"
+HEALTHCHECK --interval=10s --timeout=6s CMD ["/duva", "--healthcheck"]

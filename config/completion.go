@@ -24,6 +24,7 @@ var plainFlags = []struct{ name, effect, values string }{
 	{"healthcheck", "check whether the server with these settings responds", ""},
 	{"check", "check the settings and their files", ""},
 	{"do", "run a command on the server with these settings", ""},
+	{"state-dir", "the default directory of the systemd unit", ""},
 	{"scale-to", "prepare a running cluster for a list of nodes", ""},
 	{"recover", "write the keys of stopped servers to an RDB file", ""},
 	{"from", "a directory to recover", ""},

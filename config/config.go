@@ -188,6 +188,12 @@ type Config struct {
 	// ScaleTo has the addresses of --scale-to: the nodes that a running cluster should have.
 	ScaleTo []string
 
+	// StateDir is the path of --state-dir: the directory that systemd provides. A relative Dir begins there.
+	StateDir string
+
+	// Image is the container image of the program.
+	Image Image
+
 	// Recovery is nil without --recover.
 	Recovery *Recovery
 	// PasswordFile is the file from which requirepass was read at the start; "": there is none.

@@ -22,6 +22,7 @@ Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
   --healthcheck    check whether the server with these settings responds; exit with 0 or 1
   --check          check the settings and the files, names and memory that they need; exit with 0 or 2
   --do COMMAND...  run a command on the server with these settings, with its password: --do CLUSTER NODES
+  --state-dir DIR  for the systemd unit: the directory for the data, unless the settings name another dir
   --scale-to LIST  drain and remove all nodes of a running cluster but these: host:port,host:port,...
   --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]
                    write the keys in the directories of stopped servers to an RDB file; TIME is RFC 3339

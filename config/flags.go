@@ -12,6 +12,7 @@ type flagList struct {
 	check  bool  // --check
 	do     []string
 	scale  []string // --scale-to
+	state  string   // --state-dir
 
 	recovery *Recovery
 }
@@ -71,6 +72,12 @@ func parseFlags(args []string) flagList {
 		case "scale-to":
 			nodes, faults := parseScaleTo(words)
 			f.scale, f.faults = nodes, append(f.faults, faults...)
+			continue
+		case "state-dir":
+			f.state = strings.Join(words, " ")
+			if len(words) != 1 || !strings.HasPrefix(f.state, "/") {
+				f.faults = append(f.faults, Fault{name, f.state, "flag --state-dir", "want one absolute path"})
+			}
 			continue
 		case "recover", "from", "until":
 			f.addRecovery(name, words)

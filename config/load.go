@@ -59,6 +59,8 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	}
 	flags.checkRecovery()
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
+	env = l.config.enterImage(env)
+	l.config.StateDir = flags.state
 	r := fileReader{read: files.Read, glob: files.Glob}
 	if flags.file != "" {
 		r.file(flags.file, "command line")

@@ -35,7 +35,8 @@ func compress(data []byte) []byte {
 }
 
 // tarOf returns a .tar of files that belong to root. Each directory comes before its first file, as dpkg requires.
-// A file with fs.ModeDir is an empty directory for the server, and belongs to nobody.
+// A file with fs.ModeDir is an empty directory for the server, and belongs to nobody. One with fs.ModeSymlink has
+// its target as data.
 func tarOf(files []file, at time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
@@ -44,6 +45,10 @@ func tarOf(files []file, at time.Time) ([]byte, error) {
 		if f.mode.IsDir() {
 			h.Typeflag, h.Name = tar.TypeDir, f.path+"/"
 			h.Uid, h.Gid, h.Uname, h.Gname = nobody, nobody, "", ""
+		}
+		if f.mode.Type() == fs.ModeSymlink {
+			h.Typeflag, h.Linkname, h.Size = tar.TypeSymlink, string(f.data), 0
+			return w.WriteHeader(&h)
 		}
 		if err := w.WriteHeader(&h); err != nil {
 			return err

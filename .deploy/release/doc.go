@@ -8,6 +8,7 @@
 //	duva-0.2.0-windows-amd64.zip
 //	duva_0.2.0_amd64.deb              for Debian and Ubuntu on amd64 and arm64, with the systemd unit
 //	duva-0.2.0-image.tar              an OCI archive with the container image for amd64 and arm64
+//	duva-0.2.0-compose.tar            likewise, the image that takes the place of Redis in a service of Compose
 //	duva-0.2.0.tgz                    the Helm chart
 //	SHA256SUMS                        for sha256sum --check
 //

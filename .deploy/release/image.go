@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -31,16 +32,40 @@ const imageConfig = `{
   "os": "linux",
   "architecture": %q,
   "config": {
-    "User": "%[3]d:%[3]d",
+    %s,
     "Entrypoint": ["/duva"],
     "WorkingDir": "/data",
-    "Env": ["DUVA_BIND=* -::*"],
     "ExposedPorts": {"6379/tcp": {}},
-    "Healthcheck": {"Test": ["CMD", "/duva", "--healthcheck"], "Interval": 10000000000, "Timeout": 6000000000},
     "Labels": {"org.opencontainers.image.version": %q, "org.opencontainers.image.licenses": "MIT"}
   },
   "rootfs": {"type": "layers", "diff_ids": [%q]}
 }`
+
+// searchPath is the one that docker build gives to an image.
+const searchPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// variant is one of the images, which have the same files. Each has an archive of its own, because tools need no tag
+// for an archive with only one.
+type variant struct {
+	archive, tag string // these follow the version
+	config       string // its fields in imageConfig
+}
+
+// The image for Compose declares the volume as that of Redis does, or Compose would not hand an anonymous one over to
+// it. It has no health check, which would not know a port from the command line.
+var variants = []variant{
+	{archive: "-image.tar", config: `"User": "65534:65534",
+    "Env": ["` + searchPath + `", "DUVA_CONTAINER=plain", "DUVA_BIND=* -::*"],
+    "Healthcheck": {"Test": ["CMD", "/duva", "--healthcheck"], "Interval": 10000000000, "Timeout": 6000000000}`},
+	{archive: "-compose.tar", tag: "-compose", config: `"Volumes": {"/data": {}},
+    "Env": ["` + searchPath + `", "DUVA_CONTAINER=compose"]`},
+}
+
+// dockerImage is an entry of manifest.json, which docker load reads instead of the index.
+type dockerImage struct {
+	Config           string
+	RepoTags, Layers []string
+}
 
 // descriptor refers to a blob.
 type descriptor struct {
@@ -71,19 +96,29 @@ type layout []file
 
 // add stores a blob under its digest.
 func (l *layout) add(mediaType string, blob []byte) descriptor {
-	*l = append(*l, file{fmt.Sprintf("blobs/sha256/%x", sha256.Sum256(blob)), 0o644, blob})
-	return descriptor{MediaType: mediaType, Digest: digest(blob), Size: len(blob)}
+	d := descriptor{MediaType: mediaType, Digest: digest(blob), Size: len(blob)}
+	*l = append(*l, file{d.path(), 0o644, blob})
+	return d
 }
+
+func (d descriptor) path() string { return "blobs/" + strings.Replace(d.Digest, ":", "/", 1) }
 
 func digest(blob []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(blob)) }
 
-// image returns an OCI archive with one tag, which has an image for each Linux binary.
-func (r *release) image(cas []byte) ([]byte, error) {
+// image returns an OCI archive with one tag, which has an image for each Linux binary. In manifest.json a tag has only
+// one architecture, so there all but the first have theirs appended.
+func (r *release) image(v variant, cas []byte) ([]byte, error) {
+	tag := r.tag() + v.tag
+	var forDocker []dockerImage
 	files := layout{{"oci-layout", 0o644, []byte(`{"imageLayoutVersion":"1.0.0"}`)}}
 	index := manifest{MediaType: indexType}
 	for _, arch := range slices.Sorted(maps.Keys(r.linux)) {
 		root, err := tarOf([]file{
 			{"duva", 0o755, r.linux[arch]},
+			{"usr/local/bin/redis-server", fs.ModeSymlink | 0o777, []byte("/duva")},
+			{"usr/local/bin/redis-cli", fs.ModeSymlink | 0o777, []byte("/duva")},
+			{"usr/local/bin/valkey-server", fs.ModeSymlink | 0o777, []byte("/duva")},
+			{"usr/local/bin/valkey-cli", fs.ModeSymlink | 0o777, []byte("/duva")},
 			{"LICENSE", 0o644, r.texts["LICENSE"]},
 			{"etc/ssl/certs/ca-certificates.crt", 0o644, cas},
 			{"data", fs.ModeDir | 0o755, nil},
@@ -92,19 +127,25 @@ func (r *release) image(cas []byte) ([]byte, error) {
 			return nil, err
 		}
 		created := r.time.Format(time.RFC3339)
-		config := files.add(configType, fmt.Appendf(nil, imageConfig, created, arch, nobody, r.tag(), digest(root)))
+		config := files.add(configType, fmt.Appendf(nil, imageConfig, created, arch, v.config, r.tag(), digest(root)))
 		layers := []descriptor{files.add(layerType, compress(root))}
 		one := files.add(manifestType, manifest{MediaType: manifestType, Config: &config, Layers: layers}.encode())
 		one.Platform = map[string]string{"os": "linux", "architecture": arch}
 		index.Manifests = append(index.Manifests, one)
+		name := "duva:" + tag
+		if len(forDocker) > 0 {
+			name += "-" + arch
+		}
+		forDocker = append(forDocker, dockerImage{config.path(), []string{name}, []string{layers[0].path()}})
 	}
 	tagged := files.add(indexType, index.encode())
 	tagged.Annotations = map[string]string{
-		"org.opencontainers.image.ref.name": r.tag(),
-		"io.containerd.image.name":          "docker.io/library/duva:" + r.tag(),
+		"org.opencontainers.image.ref.name": tag,
+		"io.containerd.image.name":          "docker.io/library/duva:" + tag,
 	}
 	top := manifest{MediaType: indexType, Manifests: []descriptor{tagged}}
-	return tarOf(append(files, file{"index.json", 0o644, top.encode()}), r.time)
+	listed, _ := json.Marshal(forDocker) // strings cannot fail
+	return tarOf(append(files, file{"index.json", 0o644, top.encode()}, file{"manifest.json", 0o644, listed}), r.time)
 }
 
 // readCAs joins the PEM files that match a pattern.

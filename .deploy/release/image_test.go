@@ -5,6 +5,9 @@ package main
 import (
 	"debug/elf"
 	"encoding/json"
+	"fmt"
+	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,11 +28,16 @@ type container struct {
 	User      struct{ UID, GID uint32 }
 }
 
-// unpack selects an architecture with skopeo, and unpacks it with umoci. Both verify the digests.
+// unpack unpacks the plain image.
 func unpack(t *testing.T, arch string) container {
+	return unpackFrom(t, "oci-archive:"+released(t, "*-image.tar"), arch)
+}
+
+// unpackFrom selects an architecture with skopeo, and unpacks it with umoci. Both verify the digests.
+func unpackFrom(t *testing.T, source, arch string) container {
 	dir := t.TempDir()
 	image := dir + "/layout:one"
-	must(t, "skopeo", "--override-arch", arch, "copy", "oci-archive:"+released(t, "*-image.tar"), "oci:"+image)
+	must(t, "skopeo", "--override-arch", arch, "copy", source, "oci:"+image)
 	must(t, "umoci", "unpack", "--image", image, dir+"/bundle")
 	text, err := os.ReadFile(dir + "/bundle/config.json")
 	require.NoError(t, err)
@@ -55,6 +63,52 @@ func TestTheImageServesWithoutRoot(t *testing.T) {
 	out, err := c.command("--do", "SAVE").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	assert.FileExists(t, c.root+"/data/dump.rdb")
+}
+
+func TestTheImageForComposeTakesThePlaceOfRedis(t *testing.T) {
+	c := unpackFrom(t, "oci-archive:"+released(t, "*-compose.tar"), runtime.GOARCH)
+	require.NoError(t, os.Chown(c.root+"/data", 0, 0))
+	aof := "*3\r\n$3\r\nSET\r\n$1\r\nn\r\n$1\r\n7\r\n"
+	require.NoError(t, os.WriteFile(c.root+"/data/appendonly.aof", []byte(aof), 0o600))
+
+	unprivileged := c
+	unprivileged.User.UID = nobody
+	out, err := unprivileged.command("/usr/local/bin/valkey-server").CombinedOutput()
+	assert.Error(t, err)
+	assert.Contains(t, string(out), "the user 65534 may not write to /data")
+	out, err = c.command("/etc/redis-server").CombinedOutput()
+	assert.Error(t, err)
+	assert.Contains(t, string(out), "no such file")
+
+	server := c.command("redis-server", "--appendonly", "yes", "--logfile", "messages")
+	background(t, server)
+	client := c
+	client.Args = []string{"/usr/local/bin/redis-cli"}
+	eventually(t, "the health check passes", func() bool { return client.command("-e", "ping").Run() == nil })
+	out, err = client.command("--raw", "incr", "n").CombinedOutput()
+	require.NoError(t, err)
+	assert.Equal(t, "8\n", string(out))
+	status := must(t, "cat", fmt.Sprintf("/proc/%d/status", server.Process.Pid))
+	assert.Regexp(t, `(?s)Uid:(\t65534){4}\nGid:(\t65534){4}\n.*CapPrm:\t0+\n`, status)
+
+	const outside = "192.0.2.1" // in the namespace of the tests
+	must(t, "ip", "address", "replace", outside, "dev", "lo")
+	conn, err := net.Dial("tcp", outside+":6379")
+	require.NoError(t, err)
+	defer conn.Close()
+	refusal, _ := io.ReadAll(conn)
+	assert.Regexp(t, "^-DENIED .* DUVA_PROTECTED_MODE=no", string(refusal))
+	eventually(t, "the log names the variable", func() bool {
+		_, err := try("grep", "DUVA_PROTECTED_MODE=no", c.root+"/data/messages")
+		return err == nil
+	})
+}
+
+func TestTheArchivesAlsoHaveTheFormatOfDocker(t *testing.T) {
+	for _, v := range variants {
+		config := must(t, "skopeo", "inspect", "--config", "docker-archive:"+released(t, "*"+v.archive)+":@0")
+		assert.Contains(t, config, "DUVA_CONTAINER")
+	}
 }
 
 func TestTheImageHasEachArchitectureOfTheRelease(t *testing.T) {

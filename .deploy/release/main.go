@@ -73,9 +73,11 @@ func run(dir string, targets []string, caFiles string, draft bool) error {
 		}
 	}
 	if len(r.linux) > 0 {
-		files["duva-"+r.tag()+"-image.tar"], err = r.image(cas)
-		if err != nil {
-			return err
+		for _, v := range variants {
+			files["duva-"+r.tag()+v.archive], err = r.image(v, cas)
+			if err != nil {
+				return err
+			}
 		}
 	}
 	if err := write(dir, files); err != nil {

@@ -1,6 +1,10 @@
 package node
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"duva/config"
+)
 
 // denied is Redis's reply to a client that protected mode refuses.
 const denied = "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the " +
@@ -14,6 +18,10 @@ const denied = "-DENIED Redis is running in protected mode because protected mod
 	"option. 4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above " +
 	"things in order for the server to start accepting connections from the outside.\r\n"
 
+// deniedInContainer begins like denied, by which clients recognize it.
+const deniedInContainer = "-DENIED Redis is running in protected mode because protected mode is enabled and no " +
+	"password is set for the default user. " + config.ProtectedInContainer + "\r\n"
+
 // Admit reports whether a client may connect from the given address. It returns "" if so, and otherwise the reply to
 // send before the connection is closed. Protected mode refuses clients of other hosts while no password is set.
 func (n *Node) Admit(remote string) (refusal string) {
@@ -22,6 +30,9 @@ func (n *Node) Admit(remote string) (refusal string) {
 		return ""
 	}
 	n.Rejected.Add(1)
+	if cfg.Image != "" {
+		return deniedInContainer
+	}
 	return denied
 }
 

@@ -57,6 +57,8 @@ var suites = []*suite{
 		largest: 32,
 	},
 	{of: []string{"cluster/findings"}, dir: "cluster/node", files: "memoryfull_sim_test.go"},
+	{of: []string{"cluster/machine/service.go", "cluster/machine/volume_linux.go"}, dir: "cluster/machine",
+		files: "service_test.go volume_linux_test.go"},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
 	{of: []string{"cache/internal/slab"}, dir: "cache/internal/slab", files: "*_test.go"},
 	{of: []string{"cache/stamps.go"}, dir: "cache", files: "stamps_test.go"},
