@@ -64,3 +64,25 @@ func TestOnlyTheBuffersOfBorrowedFramesAreRecycled(t *testing.T) {
 		assert.Equal(t, !long, bytes.Equal(sent, bodies[3]))
 	}
 }
+
+func TestFramesOfChangingLengthsNeedNoNewMemory(t *testing.T) {
+	var frames [][]byte
+	for i, length := range []int{100_000, 300_000, 50, 200_000, 500_000} {
+		frames = append(frames, AppendFrame(nil, RaftData, bytes.Repeat([]byte{byte(i)}, length)))
+	}
+	in := Input{Limit: MaxBody, Reuses: true, Long: true}
+	intact := true
+	receive := func() {
+		for _, frame := range frames {
+			_, body, _ := in.Next()
+			for rest := frame; len(rest) > 0; _, body, _ = in.Next() {
+				n := copy(in.Room(), rest)
+				in.Add(n)
+				rest = rest[n:]
+			}
+			intact = intact && bytes.Equal(frame[HeadBytes:], body)
+		}
+	}
+	assert.Zero(t, testing.AllocsPerRun(20, receive))
+	assert.True(t, intact)
+}
