@@ -54,7 +54,7 @@ func (p *end) grow(value []byte, d int) (size int) {
 // number of elements. If it returns 0, the element is still to be inserted.
 func (s *Store) PushEnd(value, e []byte, first bool) (size int) {
 	var p end
-	if !s.seekEnd(&p, value, first) {
+	if len(e) >= long || !s.seekEnd(&p, value, first) { // before the copy: only numbers get shorter when packed
 		return 0
 	}
 	s.scratch = appendPacked(s.buffer(), e)
