@@ -60,6 +60,8 @@ var suites = []*suite{
 	{of: []string{"cluster/machine/service.go", "cluster/machine/volume_linux.go"}, dir: "cluster/machine",
 		files: "service_test.go volume_linux_test.go"},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
+	{of: []string{"cache/types"}, dir: "cache/types", files: "ends_test.go"},
+	{of: []string{"cluster/peer"}, dir: "cluster/peer", files: "lend_test.go"},
 	{of: []string{"cache/internal/slab"}, dir: "cache/internal/slab", files: "*_test.go"},
 	{of: []string{"cache/stamps.go"}, dir: "cache", files: "stamps_test.go"},
 	{of: []string{"cache/ceiling.go"}, dir: "cache", files: "ceiling_test.go"},
