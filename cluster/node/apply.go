@@ -353,7 +353,7 @@ func (a *shardActor) apply(s *logState) {
 		if n := len(p.entries); n > 0 {
 			s.backlogs.trust.term = p.entries[n-1].Term
 		}
-		if mayRunScript(p.entries) {
+		if s.MayStall(p.entries) {
 			a.stepAside(s.Number, p)
 			return
 		}

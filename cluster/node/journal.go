@@ -114,7 +114,7 @@ type turns struct {
 	called atomic.Bool // a turn has been ordered, and has not begun
 	run    func()      // the turn
 
-	inBatch func() // starts a turn that runs no script, on the goroutine of a batch
+	inBatch func() // starts a turn that cannot stall, on the goroutine of a batch
 }
 
 // prepare sets the functions of t.
@@ -124,7 +124,7 @@ func (t *turns) prepare(j *journal, closing bool) {
 		j.turn(closing)
 	}
 	brief := func() {
-		if j.mayRunScript() {
+		if j.turnMayStall() {
 			t.hold.StartAfter(j.node.sys, 0, t.run, j.node.shardTokens()...)
 		} else {
 			t.run()
@@ -133,13 +133,13 @@ func (t *turns) prepare(j *journal, closing bool) {
 	t.inBatch = func() { t.hold.Start(brief, j.node.shardTokens()...) }
 }
 
-// mayRunScript reports whether the entries that the next turn applies may contain a script.
-func (j *journal) mayRunScript() bool {
+// turnMayStall reports whether the entries that the next turn applies may keep it for long.
+func (j *journal) turnMayStall() bool {
 	rest, _ := j.Applying()
 	if slices.Contains(j.arrived, shardMessage(&j.span)) {
 		rest = j.span.entries
 	}
-	return mayRunScript(rest)
+	return j.MayStall(rest)
 }
 
 // soon causes a turn.
