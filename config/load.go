@@ -82,6 +82,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
 	l.checkPostgres(env)
 	l.skipWrappedBehind(slices.Concat(inFile, inFlags))
+	l.reclaimTTL(slices.Concat(inFile, inFlags))
 	l.warnOfOrigins()
 	l.finish()
 	switch {

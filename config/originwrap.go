@@ -12,7 +12,7 @@ import (
 //	    write through
 //
 // Earlier releases skipped such lines, and their files must still start. So a further line that would make a valid
-// origin wrong is skipped with a warning.
+// origin wrong is skipped with a warning. Only its list of columns still counts, because that hides the other ones.
 
 // fileLine is a line of a settings file.
 type fileLine struct {
@@ -23,8 +23,9 @@ type fileLine struct {
 
 // wrapping describes the part that a line has in a wrapped origin.
 type wrapping struct {
-	problem  string   // why the line is not joined to the origin above it
-	unlogged []string // the words of an origin without those further lines that need a log; nil: it has none
+	skipped  *skippedLine // nil: it is no wrong line of an origin
+	ttl      string       // the value of an origin's further line that has only ttl
+	unlogged []string     // the words of an origin without those further lines that need a log; nil: it has none
 }
 
 // unwrap returns the lines of a file, with each origin in one line.
@@ -54,6 +55,9 @@ func (l *fileLine) indent() int { return len(l.text) - len(strings.TrimLeft(l.te
 
 func isOriginOption(name string) bool { return originOptions[strings.ToLower(name)] != nil }
 
+// continuesOrigin reports whether a further line of an origin may begin with a word.
+func continuesOrigin(word string) bool { return isOriginOption(word) || strings.Contains(word, "://") }
+
 // continuations returns those of the next lines that belong to the origin in l.
 func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 	last := l
@@ -70,9 +74,13 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 			if marked && originOptions[name](new(Origin), words[1]) == "" {
 				more = append(more, last)
 			}
-		case isOriginOption(name), strings.Contains(name, "://"):
+		case continuesOrigin(name):
 			more = append(more, last)
-		case !marked, name == "origin", name == "include":
+		case name == "origin", name == "include":
+			return more
+		case lookup(name) == nil && lookupForeign(name) == nil && (marked || resemblesOption(name)):
+			more = append(more, last)
+		case !marked:
 			return more
 		}
 	}
@@ -91,9 +99,14 @@ func (l *fileLine) absorb(more []*fileLine) {
 	}
 	l.text = "origin " + join(words, " ", quoted)
 	for _, m := range more {
-		if m.wrap.problem = refused[m]; m.wrap.problem == "" {
-			m.text = ""
+		if refused[m] != "" {
+			m.wrap.skipped = &skippedLine{words, refused[m]}
+			continue
 		}
+		if option := m.words(); len(option) == 2 && canonical(option[0]) == "ttl" {
+			l.wrap.ttl = option[1]
+		}
+		m.text = ""
 	}
 }
 
@@ -109,18 +122,32 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 		}
 		return ""
 	}
-	words = slices.Clone(first)
+	words, refused = slices.Clone(first), map[*fileLine]string{}
+	var options []*fileLine
 	for _, m := range more {
-		words = append(words, m.words()...)
+		if name := m.words()[0]; continuesOrigin(name) {
+			words, options = append(words, m.words()...), append(options, m)
+		} else {
+			refused[m] = name + " is no option or setting" + hint("", name)
+		}
 	}
-	if problem(words) == "" || problem(first) != "" {
-		return words, nil
-	}
-	words, refused = first, map[*fileLine]string{}
-	for _, m := range more {
-		longer := slices.Concat(words, m.words())
-		if refused[m] = problem(longer); refused[m] == "" {
+	add := func(option ...string) string {
+		longer := slices.Concat(words, option)
+		wrong := problem(longer)
+		if wrong == "" {
 			words = longer
+		}
+		return wrong
+	}
+	if problem(words) != "" && problem(first) == "" {
+		words = first
+		for _, m := range options {
+			refused[m] = add(m.words()...)
+		}
+	}
+	for _, m := range more {
+		if refused[m] != "" {
+			add("columns", meantColumns(m.words()))
 		}
 	}
 	return words, refused
@@ -129,15 +156,58 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 // skipWrappedBehind takes a write behind on a further line from each origin of a server without a log.
 func (l *loader) skipWrappedBehind(all []assignment) {
 	c := l.config
+	reason := needsLog
+	if c.InMemory() {
+		reason = "write behind needs a log: use write through, or storage disk"
+	} else if c.AppendOnly || c.Member() {
+		return
+	}
 	for _, a := range all {
-		if a.wrap.unlogged == nil || c.AppendOnly || c.Member() {
+		if a.wrap.unlogged == nil {
 			continue
 		}
 		if i := slices.IndexFunc(c.Origins, func(o Origin) bool { return slices.Equal(o.words, a.words) }); i >= 0 {
 			c.Origins[i], _ = parseOrigin(a.wrap.unlogged) // joinLines has checked them
-			l.warn("origin %s (%s) gets no writes, because %s", c.Origins[i].Pattern, a.source, needsLog)
+			l.warn("origin %s (%s) gets no writes, because %s", c.Origins[i].Pattern, a.source, reason)
 		}
 	}
+}
+
+// reclaimTTL takes the last indented ttl from its origin if the server cannot start without it. In earlier releases
+// such a line was always the setting of the server.
+func (l *loader) reclaimTTL(all []assignment) {
+	c := l.config
+	if c.TTL >= 3*c.Heartbeat || strings.HasPrefix(l.given[lookup("ttl")], "DUVA_") {
+		return
+	}
+	for _, a := range slices.Backward(all) {
+		if canonical(a.name) == "ttl" { // it overrides the earlier lines
+			return
+		}
+		if a.wrap.ttl == "" {
+			continue
+		}
+		l.apply([]assignment{{name: "ttl", words: []string{a.wrap.ttl}, source: a.source, included: a.included}}, nil)
+		for i, o := range c.Origins {
+			if slices.Equal(o.words, a.words) || slices.Equal(o.words, a.wrap.unlogged) {
+				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option needs it
+			}
+		}
+		l.warn("the ttl below origin %s (%s) counts for the server and not for the origin, because hf needs it: "+
+			"give the server a ttl that is not indented", withoutPassword(a.words[0]), a.source)
+		return
+	}
+}
+
+// withoutTTL returns the words of a valid origin without that option.
+func withoutTTL(words []string) []string {
+	kept := slices.Clone(words[:2])
+	for option := range slices.Chunk(words[2:], 2) {
+		if !strings.EqualFold(option[0], "ttl") {
+			kept = append(kept, option...)
+		}
+	}
+	return kept
 }
 
 // joinOptions adds each line of a variable that begins with an option, and not with a pattern and a URL, to the last.

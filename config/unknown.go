@@ -69,9 +69,10 @@ func (l *loader) unknownInFile(a assignment) {
 		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown setting; did you mean " + guard + "? " + mustNotSkip})
 	case len(a.words) == 0:
 		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown word; want the name of a setting, a blank and a value"})
+	case a.wrap.skipped != nil:
+		l.warn("%s", a.wrap.skipped.warning(a.source))
 	case isOriginOption(a.name):
-		l.warn("the option %s of an origin has no effect (%s): %s", a.name, a.source,
-			cmp.Or(a.wrap.problem, "put it directly below the line of its origin"))
+		l.warn("the option %s has no effect (%s): put it directly below the line of its origin", a.name, a.source)
 	default:
 		l.warn("unknown setting %s skipped (%s)%s", a.name, a.source, hint("", a.name))
 	}

@@ -1,0 +1,59 @@
+package config
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestAWrongLineStillRestrictsTheColumns(t *testing.T) {
+	for _, more := range []string{
+		" colums id,name", "column id,name", " COLS id , name", " columns id, name", " columns id name",
+		" columns id,name,id,", " columns id,name # not password", " columns id,name stale 5",
+		" tll 5s columns id,name", "wirte through\ncolumns id,name", " colums id,name\n write behind",
+	} {
+		file := usersOrigin + "\n" + more
+		for range 2 {
+			c := loadText(t, file)
+			assert.Equal(t, []string{"id", "name"}, c.Origins[0].Columns, file)
+			assert.Regexp(t, `origin user:\* .*a.conf:2.*serves only`, strings.Join(c.Warnings, "\n"), file)
+			file = string(c.Rewrite([]byte(file)))
+		}
+	}
+	assert.Equal(t, []string{"id", "ttl"}, loadText(t, usersOrigin+"\n columns id, ttl").Origins[0].Columns)
+}
+
+func TestASkippedLineNamesItsOriginAndTheConsequence(t *testing.T) {
+	for more, want := range map[string]string{
+		" fields secret": "serves all columns",
+		" columns ,":     "serves all columns",
+		" write thru":    "writes change only the cache",
+	} {
+		warnings := strings.Join(loadText(t, usersOrigin+"\n"+more).Warnings, "\n")
+		assert.Regexp(t, `origin user:\* .*`+want, warnings)
+		assert.NotContains(t, warnings, "secret")
+	}
+}
+
+func TestAnIndentedTTLStaysWithAServerThatNeedsIt(t *testing.T) {
+	for _, file := range []string{
+		"hf 2s\n" + usersOrigin + "\n ttl 10s",
+		"ttl 2s\n" + usersOrigin + "\n hf 2s\n ttl 10s\n write behind",
+	} {
+		assert.Contains(t, strings.Join(loadText(t, file).Warnings, "\n"), "the ttl below origin user:*")
+		for range 2 {
+			c := loadText(t, file)
+			assert.Equal(t, 10*time.Second, c.TTL, file)
+			assert.Equal(t, time.Minute, c.Origins[0].TTL, file)
+			file = string(c.Rewrite([]byte(file)))
+		}
+	}
+}
+
+func TestAWrappedWriteBehindDoesNotEndTheStartInMemory(t *testing.T) {
+	c := loadText(t, "cluster yes\nstorage memory\njoin a:1,b:1,c:1\n"+usersOrigin+"\n write behind")
+	assert.False(t, c.Origins[0].Behind)
+	assert.Contains(t, strings.Join(c.Warnings, "\n"), "storage disk")
+}
