@@ -1,5 +1,6 @@
 # Alerts for Prometheus. List this file in rule_files, and scrape the http-port of every node in a job whose name
-# begins with duva, at least every 30 s. Page for the severity critical.
+# begins with duva, at least every 30 s. Page for the severity critical. In any other job, the targets need the label
+# app="duva". The usual job for annotated pods copies it from the pods of kubernetes.yaml.
 #
 # Targets with the same labels job, cluster, namespace and service are one cluster. So give each cluster, and each
 # standalone server, its own value for one of them. The chart's ServiceMonitor does that.
@@ -11,8 +12,11 @@ groups:
       # labels have changed.
       - alert: DuvaAllDown
         expr: |
-          count by (job, cluster, namespace, service) (up{job=~"duva.*"} or on (instance) max_over_time(up{job=~"duva.*"}[1h]))
-          unless count by (job, cluster, namespace, service) (up{job=~"duva.*"} == 1)
+          count by (job, cluster, namespace, service) (
+            (up{job=~"duva.*"} or up{app="duva"})
+            or on (instance) (max_over_time(up{job=~"duva.*"}[1h]) or max_over_time(up{app="duva"}[1h]))
+          )
+          unless count by (job, cluster, namespace, service) ((up{job=~"duva.*"} or up{app="duva"}) == 1)
         for: 45s
         labels: {severity: critical}
         annotations:
@@ -20,15 +24,15 @@ groups:
           description: "Start the servers, or repair the network. If you have removed them on purpose, this alert ends after an hour."
 
       - alert: DuvaNotScraped
-        expr: absent(up{job=~"duva.*"})
+        expr: absent(up{job=~"duva.*"}) unless on () up{app="duva"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Prometheus has no target of Duva, so it cannot notice an outage'
-          description: "Scrape the http-port of every node in a job whose name begins with duva."
+          description: "Scrape the http-port of every node in a job whose name begins with duva, or with the label app=duva."
 
       - alert: DuvaDown
-        expr: up{job=~"duva.*"} == 0
+        expr: (up{job=~"duva.*"} or up{app="duva"}) == 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -153,3 +153,22 @@ tests:
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="DuvaNotScraped",severity="warning"}', value: 1}
+
+  - name: annotated pods die or disappear in a job that other programs share
+    interval: 30s
+    input_series:
+      - series: 'up{job="kubernetes-pods",instance="a",namespace="shop",app="duva"}'
+        values: 1 0+0x15
+      - series: 'up{job="kubernetes-pods",instance="b",namespace="shop",app="web"}'
+        values: 1+0x15
+      - series: 'up{job="kubernetes-pods",instance="c",namespace="blog",app="duva"}'
+        values: 1 stale
+      - series: 'up{job="kubernetes-pods",instance="d",namespace="wiki",app="duva"}'
+        values: 1+0x15
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="DuvaAllDown",namespace="shop"}', value: 1}
+          - {labels: '{alertname="DuvaAllDown",namespace="blog"}', value: 1}
+          - {labels: '{alertname="DuvaDown",namespace="shop"}', value: 1}
