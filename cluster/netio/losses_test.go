@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/persist/rdb"
 )
 
 func TestRestoresSkipUnknownTypesOnlyOnRequest(t *testing.T) {
@@ -26,4 +28,13 @@ func TestRestoresSkipUnknownTypesOnlyOnRequest(t *testing.T) {
 	n.log.wait(t, "loses the TTLs")
 	assert.Equal(t, ":2\r\n", n.ask("DBSIZE"))
 	assert.Equal(t, "*1\r\n:4102444800000\r\n", n.ask("HPEXPIRETIME", "h", "FIELDS", "1", "f"))
+}
+
+func TestFinishDoesNotCountSkippedKeys(t *testing.T) {
+	n := startNode(t, "tcp", "--skip-unknown-types", "yes")
+	n.follow(t, &pausedSource{
+		dump: dumpWith(t, rdb.Header{}, "1"), stream: commands("ARSET kept 0 x", "ARSET gone 0 x", "DEL gone"),
+		keyspace: "db0:keys=2,expires=0,avg_ttl=0\r\n",
+	})
+	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), bulk("keys")+":1\r\n")
 }

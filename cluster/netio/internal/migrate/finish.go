@@ -131,7 +131,7 @@ func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (don
 		if done.keys = source.All; err == nil && !force {
 			err = m.missing(source)
 		}
-		if err == nil && (force || m.target.Origins.OwnsAny()) {
+		if err == nil && (force || m.target.SkipUnknown || m.target.Origins.OwnsAny()) {
 			if here, unknown := m.takeCensus(); unknown == nil {
 				done.keys = min(source.All, here.keys.All)
 			}
