@@ -165,8 +165,8 @@ func (p *Parser) nextOwned() int {
 }
 
 // Release returns the buffers to the pool if the parser holds nothing, or an incomplete command of up to
-// smallBytes. Such a command moves to a buffer of its size. Otherwise Release does nothing. It ends the round like
-// Buffer. An idle connection then occupies only the memory of the Parser itself.
+// smallBytes. Such a command moves to a buffer of its size. Otherwise it frees only the blocks of complete commands.
+// It ends the round like Buffer. An idle connection then occupies only the memory of the Parser itself.
 func (p *Parser) Release() {
 	if p.in.buf == nil {
 		return
@@ -174,6 +174,7 @@ func (p *Parser) Release() {
 	var half []byte
 	if !p.Idle() && p.err == nil {
 		if p.in.block == nil && p.in.small == nil || p.state > inBulk || p.Buffered() > smallBytes {
+			p.in.recycle()
 			return
 		}
 		half = p.half()
