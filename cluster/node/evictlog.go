@@ -112,6 +112,9 @@ func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
 		return room, free
 	}
 	own := a.limits.evicts && a.space.EvictableIn(s.Number) > 0
+	for i := range s.grants {
+		s.Ledger.Review(&s.grants[i])
+	}
 	for _, g := range s.grants {
 		if g.Report != a.ownReport {
 			room = room.Within(g, s.Ledger.Grown(), a.limits.evicts, own)

@@ -47,12 +47,32 @@ type Grant struct {
 	Report  *Report
 	Ceiling int64 // as the node allows now
 	Free    int64 // if the shard got all free memory of the node
+
+	next uint64 // the entry after that of the report, until Review has seen it applied
 }
 
 // Grant translates the row of a report.
 func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	at := l.At(row.Index)
-	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free}
+	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free, next: row.Index + 1}
+}
+
+// negligible bytes may count twice. Otherwise a second small write could follow the one that exceeds the limit.
+const negligible = 128 << 10
+
+// Review corrects a grant for the entries that its report has counted already: the node may have been ahead of this
+// replica, or in the middle of its next entry. If they counted twice, writes that fit would be refused. The ceiling
+// stays, so such writes wait for the next report.
+func (l *Ledger) Review(g *Grant) {
+	if g.next == 0 {
+		return
+	}
+	if free := max(l.At(g.next-1), l.At(g.next)) + g.Report.Free; free > g.Free+negligible {
+		g.Free = free
+	}
+	if l.mark(0).index >= g.next {
+		g.next = 0
+	}
 }
 
 // Room is the memory that all nodes together leave to a shard, in bytes.
