@@ -96,8 +96,12 @@ func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
 	for _, to := range targets("README.md", text) {
 		linked[to.file] = true
 	}
+	const index = ".docs/reference/README.md"
+	for _, to := range targets(index, pages(t)[index]) {
+		linked[to.file] = true
+	}
 	for name := range read(t, `^\.docs/.*\.md$`) {
-		assert.True(t, linked[name], "README.md has no link to %s", name)
+		assert.True(t, linked[name], "neither README.md nor %s has a link to %s", index, name)
 	}
 }
 
