@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func texts(all ...string) (packed string) {
+func textsIn(all ...string) (packed string) {
 	for _, s := range all {
 		packed += packedString(s)
 	}
@@ -19,7 +19,7 @@ func texts(all ...string) (packed string) {
 }
 
 func memberTTL(member, at string) string {
-	return "\xfa" + texts("keydb-subexpire-key", member) + "\xfa" + texts("keydb-subexpire-when", at)
+	return "\xfa" + textsIn("keydb-subexpire-key", member) + "\xfa" + textsIn("keydb-subexpire-when", at)
 }
 
 // described returns the items and losses of an input.
@@ -55,7 +55,7 @@ func readWithLosses(in io.Reader) (string, error) {
 
 const eight = "\x09\x00\x00\x00\x00\x00\x00\x00" // bytes of the number 9
 
-var templateOfTwo = "\xf2\x07\x02" + texts("a", "bb")
+var templateOfTwo = "\xf2\x07\x02" + textsIn("a", "bb")
 
 // The array is from Redis 8.8. The other parts follow the sources of the servers, or descriptions of them.
 var dialectParts = []struct {
@@ -65,15 +65,15 @@ var dialectParts = []struct {
 	{15, templateOfTwo + "\xfc" + eight + "\x20\x01k\x07\x01x\xc0\x05", "k(4)@9 a=x bb=5"},
 	{15, templateOfTwo + "\x1e\x01k" + listpackOf("7", "1", "y"), "k(4) a=1 bb=y"},
 	{15, "\x1d\x01k\x00" + listpackOf("1", "22") + listpackOf("0", "3", "y"), "k(4) 1=3 22=y"},
-	{15, "\x1f\x01k\x01\x02" + texts("a", "bb", "x", "y"), "k(4) a=x bb=y"},
-	{9, "\x1e" + texts("k", `{"a":1}`), `k ReJSON-RL; {"a":1}`},
+	{15, "\x1f\x01k\x01\x02" + textsIn("a", "bb", "x", "y"), "k(4) a=x bb=y"},
+	{9, "\x1e" + textsIn("k", `{"a":1}`), `k ReJSON-RL; {"a":1}`},
 	{9, "\x1f\x01k\x02\xc0\x01\xc0\x02\xc0\x03\x01b\x01y\xc0\xff", "k(24) 1=2@1675209603000 b=y"},
 	{9, "\x16\x01k\x01\x01a\x01x" + eight, "k(24) a=x@9"},
 	{9, "\xfc" + eight + "\xdc\x01\x00\x00\x00\x00\x01k\x01v", "k(0)v@9"},
 	{9, "\xdc\x03\x00\x00\x00flag\x00\x01k\x01v", "k(0)v"},
-	{9, "\x04\x01k\x02" + texts("a", "x", "b", "y") + memberTTL("b", "77") + memberTTL("c", "1"), "k(24) a=x b=y@77"},
+	{9, "\x04\x01k\x02" + textsIn("a", "x", "b", "y") + memberTTL("b", "77") + memberTTL("c", "1"), "k(24) a=x b=y@77"},
 	{9, "\x10\x01k" + listpackOf("a", "1") + memberTTL("a", "77"), "k(24) a=1@77"},
-	{9, "\x04\x01k\x01" + texts("a", "x") + "\xfa" + texts("mvcc-tstamp", "1"), "k(4) a=x"},
+	{9, "\x04\x01k\x01" + textsIn("a", "x") + "\xfa" + textsIn("mvcc-tstamp", "1"), "k(4) a=x"},
 	{9, "\x02\x01k\x01\x01a" + memberTTL("a", "77"), "k(2) a=; k lost: the TTLs that KeyDB has given 1 of its members"},
 	{9, "\xfc" + eight + "\x20\x01k\x01\x01a\xc0\x05", "k lost: a set of Dragonfly whose members have TTLs"},
 	{9, "\x21\x01k\x00" + eight + eight + "\x00\x01\x09\x01\x07\x04bits", "k lost: a Bloom filter of Dragonfly"},
@@ -102,8 +102,8 @@ func TestValuesOfDialectsMayBeLargerThanTheBuffer(t *testing.T) {
 	var names, values, pairs, expiring, deadlines, want string
 	for i := range n {
 		name, value := strings.Repeat("n", i*700), strings.Repeat("v", i*800)
-		names, values, pairs = names+texts(name), values+texts(value), pairs+texts(name, value)
-		expiring, deadlines = expiring+texts(name, value, "0"), deadlines+memberTTL(name, "1675209600000")
+		names, values, pairs = names+textsIn(name), values+textsIn(value), pairs+textsIn(name, value)
+		expiring, deadlines = expiring+textsIn(name, value, "0"), deadlines+memberTTL(name, "1675209600000")
 		want += " " + name + "=" + value + "@1675209600000"
 	}
 	count, lasting := string(appendLength(nil, n)), strings.ReplaceAll(want, "@1675209600000", "")
