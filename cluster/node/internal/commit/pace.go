@@ -57,9 +57,10 @@ func (c *pace) asksAgain(underWay int, now time.Duration) bool {
 }
 
 // entryDue reports whether it is time for an entry to follow those under way. If it will be, Advance is called then.
+// A Hook admits calls as if all earlier entries ran, which the log may refuse. So its entries do not follow each other.
 func (p *Pipeline) entryDue() bool {
 	c := &p.pace
-	if p.writes.first == nil || !p.proposing() {
+	if p.Hook != nil || p.writes.first == nil || !p.proposing() {
 		return false
 	}
 	network := c.trip
@@ -84,10 +85,8 @@ func (p *Pipeline) wake() {
 
 // slot returns the place for another entry, or nil if the waiting writes must stay together. The entries under way
 // never have more bytes than two full ones, for the sake of raft.Options.TailBytes.
-//
-// A Hook admits calls as if all earlier entries ran, which the log may refuse. So its entries do not follow each other.
 func (p *Pipeline) slot() *proposal {
-	if p.awaitsLong() || p.Hook != nil && p.proposing() {
+	if p.awaitsLong() {
 		return nil
 	}
 	var free, last *proposal

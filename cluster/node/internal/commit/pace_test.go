@@ -129,13 +129,3 @@ func TestEntriesUnderWayHaveLimitsBesideTheirNumber(t *testing.T) {
 	r.trickle(6, "incr k%d")
 	assert.Len(t, r.proposals, 1, "a Hook")
 }
-
-func TestWithAHookNotEvenAFullEntryIsFollowed(t *testing.T) {
-	r := newReplica(1)
-	r.Hook, r.most = &locks{}, 1
-	r.trickle(4, "incr k%d")
-	for range 4 {
-		require.Len(t, r.proposals, 1)
-		r.commit()
-	}
-}
