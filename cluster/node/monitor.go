@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"duva/cache"
 	"duva/cache/script"
@@ -34,6 +37,23 @@ func monitor(a *nodeActor, c *Client, call *cache.Call) {
 	c.setWatching(true)
 	a.node.editMonitors(func(list []*Client) []*Client { return append(list, c) })
 	call.Reply.OK()
+}
+
+// monitors is the list of the clients in MONITOR mode. It is read once per round, and is nil if there are none.
+type monitors struct {
+	atomic.Pointer[[]*Client]
+	order sync.Mutex // so that all of them get their lines in the same order
+}
+
+func (m *monitors) push(list []*Client, lines []byte, now time.Duration) {
+	m.order.Lock()
+	for _, c := range list {
+		c.addLines(lines, now)
+	}
+	m.order.Unlock()
+	for _, c := range list {
+		c.inbox.put(func(*inbox) {}) // a driver may run at once when it is woken, so not under the lock
+	}
 }
 
 // editMonitors replaces the list of monitors by an edited copy, because other goroutines may be reading the old one.
@@ -87,9 +107,7 @@ func (w *work) showMonitors(list []*Client) {
 	w.lines = w.lines[:0]
 	w.round.Ran(w.show)
 	if len(w.lines) > 0 {
-		for _, m := range list {
-			m.pushLines(w.lines)
-		}
+		w.node.monitors.push(list, w.lines, w.node.sys.Elapsed())
 	}
 	if cap(w.lines) > pooledLines {
 		w.lines = nil
@@ -106,15 +124,16 @@ func (c *Client) exempt() bool {
 // pooledLines bounds the memory for lines that a work keeps when it returns to the pool.
 const pooledLines = 64 << 10
 
-// pushLines is Push for lines of MONITOR. It drops them if the client is no longer a monitor.
-func (c *Client) pushLines(b []byte) {
-	now := c.node.sys.Elapsed()
-	c.inbox.put(func(in *inbox) {
-		if in.watching && c.within(len(b), now) {
-			in.pushed.add(b)
-			c.node.countPushed(len(b))
-		}
-	})
+// addLines is Push for lines of MONITOR, but does not wake the driver. It drops them if the client is no monitor now.
+func (c *Client) addLines(b []byte, now time.Duration) {
+	in := &c.inbox
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.watching && c.within(len(b), now) {
+		in.pushed.add(b)
+		in.full.Store(true)
+		c.node.countPushed(len(b))
+	}
 }
 
 // appendLine appends a command in the format of MONITOR. The commands of a script follow its line:

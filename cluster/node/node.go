@@ -105,7 +105,7 @@ type Node struct {
 	indexes     indexes
 	events      events
 	pauses      pauses
-	monitors    atomic.Pointer[[]*Client]     // clients in MONITOR mode, read once per round; nil: none
+	monitors    monitors                      // the clients in MONITOR mode
 	lazy        atomic.Bool                   // DEBUG SET-ACTIVE-EXPIRE 0: sweeps delete no expired keys
 	config      atomic.Pointer[config.Config] // only the node actor changes it
 
