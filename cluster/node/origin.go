@@ -169,6 +169,8 @@ type loadWait struct {
 	until cache.Millis // when the client has waited for the timeout of the line
 	last  bool         // see borrowsAt
 
+	repeats bool // cache.MaxWaits leaves the batch room for another load and store
+
 	stall  *cache.Stall // of the batch
 	futile atomic.Bool  // see discourage
 }
@@ -231,7 +233,7 @@ func (n *Node) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	if b.First != nil {
 		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
 		n.loadWaits.Add(1)
-		w.stall = b.Stall
+		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
 		w.left.Store(int32(keys))
 	}
 	for _, o := range owners {

@@ -43,9 +43,10 @@ func (a *shardActor) dropConflicts(ended []*origin.Change) {
 	}
 }
 
-// afterConflict returns the result that a conflict has for the client of a change.
+// afterConflict returns the result that a conflict has for the client of a change. The first few attempts are
+// repeated even after the timeout, which the client may have spent waiting for the log, as in a failover.
 func (c *change) afterConflict(now cache.Millis) origin.Result {
-	if c.waiter != nil && now < c.waiter.until {
+	if c.waiter != nil && (now < c.waiter.until || c.waiter.repeats) {
 		return origin.Withdrawn
 	}
 	return origin.Refusal
