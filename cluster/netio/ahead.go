@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 )
 

@@ -9,8 +9,8 @@ import (
 	"net"
 	"time"
 
-	"duva/cluster/netio/internal/admin"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/console"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/persist/rdb"
@@ -217,8 +217,8 @@ func (s *Server) sendCopy(conn net.Conn, in *peer.Input) error {
 		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.RedisItems, to)
 	case kind == peer.Request && len(request) == 5 && node.BackupPart(request[4]) <= node.OnlyVersion:
 		err = s.sendShard(int(binary.LittleEndian.Uint32(request)), node.BackupPart(request[4]), to)
-	case kind == peer.Request && len(request) == admin.HashKeyBytes:
-		err = admin.Diagnose(s.running, s.node, s.RecentLog, request, to)
+	case kind == peer.Request && len(request) == console.HashKeyBytes:
+		err = console.Diagnose(s.running, s.node, s.RecentLog, request, to)
 	default:
 		err = errors.New("the node does not know this request")
 	}
@@ -248,7 +248,7 @@ type copySender struct {
 func (c *copySender) Write(b []byte) (int, error) { return len(b), c.answer(copyPart, b) }
 
 func (c *copySender) answer(what byte, b []byte) error {
-	_ = c.conn.SetDeadline(time.Now().Add(2 * admin.StallTime)) // the client of the other node has admin.StallTime for each part
+	_ = c.conn.SetDeadline(time.Now().Add(2 * console.StallTime)) // the client of the other node has console.StallTime for each part
 	c.frame = peer.AppendFrame(c.frame[:0], peer.Answer, append([]byte{what}, b...))
 	_, err := c.conn.Write(c.frame)
 	return err
@@ -267,7 +267,7 @@ func (p *Peers) fetch(ctx context.Context, address string, request []byte, w io.
 	}
 	in.Limit = peer.MaxBody
 	for {
-		_ = conn.SetReadDeadline(time.Now().Add(admin.StallTime))
+		_ = conn.SetReadDeadline(time.Now().Add(console.StallTime))
 		kind, body, err := readFrame(conn, in)
 		if err != nil {
 			return fmt.Errorf("%s: %w", address, reasonOf(err))

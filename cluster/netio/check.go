@@ -13,13 +13,13 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/backup/restore"
+	"duva/cluster/internal/backup/schedule"
+	"duva/cluster/internal/driver"
 	"duva/cluster/internal/fresh"
-	"duva/cluster/netio/internal/driver"
-	"duva/cluster/netio/internal/keeper"
-	"duva/cluster/netio/internal/migrate"
-	"duva/cluster/netio/internal/restorer"
+	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/wire"
 	"duva/cluster/netio/internal/tether"
-	"duva/cluster/netio/internal/wire"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -77,8 +77,8 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		}
 	}
 	add("maxmemory", checkMemory(cfg, memory))
-	add("backup-to", keeper.CheckTarget(context.Background(), cfg))
-	add("restore-from", keeper.CheckSource(context.Background(), cfg))
+	add("backup-to", schedule.CheckTarget(context.Background(), cfg))
+	add("restore-from", schedule.CheckSource(context.Background(), cfg))
 	checkJoin(cfg)
 	return slices.DeleteFunc(faults, func(err error) bool { return err == nil })
 }
@@ -171,7 +171,7 @@ func ReadSecret(name string) ([]byte, error) {
 // CheckDirectory returns the warnings and the error of the files that the next start would load. logged reports whether there is a log.
 func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
 	warnings, err = migrate.CheckDirectory(cfg, logged)
-	if why := restorer.Ignored(cfg, logged); why != "" {
+	if why := restore.Ignored(cfg, logged); why != "" {
 		warnings = append(warnings, why)
 	}
 	return warnings, err
@@ -180,7 +180,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 // EnterDirectory fetches a backup or takes over the files of Redis if that is due, and returns the disk for the server's files.
 func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) (vfs.Disk, error) {
 	if logged || !cfg.Member() { // in a new cluster, only the node that creates it needs the backup
-		err := restorer.Fetch(ctx, cfg, logged, log)
+		err := restore.Fetch(ctx, cfg, logged, log)
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 )
 

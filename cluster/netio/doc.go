@@ -1,4 +1,4 @@
-// Package netio connects a node to the network. Only it and its internal packages open sockets.
+// Package netio connects a node to the network. It has the sockets of clients and of other nodes.
 //
 // A Server accepts clients. A goroutine for each connection reads input, runs the rounds of its node.Client, and writes the
 // replies. On Linux, loops take over the clients that send short commands: see Loops below.
@@ -56,7 +56,7 @@
 //
 // # HTTP
 //
-// The HTTP port is for operators and monitoring; package admin has its routes. Metrics need no password, so the port listens on the
+// The HTTP port is for operators and monitoring; package console has its routes. Metrics need no password, so the port listens on the
 // loopback address unless http-bind says otherwise.
 //
 // # Other nodes

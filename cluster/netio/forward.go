@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/peer"
 	"duva/resp"
 )

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/netio/internal/admin"
-	"duva/cluster/netio/internal/migrate"
+	"duva/cluster/internal/console"
+	"duva/cluster/internal/migrate"
 	"duva/cluster/node"
 	"duva/config"
 )
@@ -43,7 +43,7 @@ func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logge
 	listeners.follow(server.node)
 	h := &HTTP{listeners: listeners}
 	h.web = http.Server{
-		Handler:           admin.New(server.node, backend{server}, secret, log),
+		Handler:           console.New(server.node, backend{server}, secret, log),
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      2 * time.Minute, // longer than a profile takes
@@ -78,7 +78,7 @@ func (h *HTTP) Shutdown(grace time.Duration) {
 	}
 }
 
-// backend implements admin.Backend.
+// backend implements console.Backend.
 type backend struct{ *Server }
 
 func (b backend) Running() context.Context { return b.running }
@@ -97,7 +97,7 @@ func (b backend) Restore(ctx context.Context, dump io.Reader, how migrate.Existi
 
 func (b backend) Diagnose(ctx context.Context, address string, key []byte, w io.Writer) error {
 	if address == "" {
-		return admin.Diagnose(ctx, b.node, b.RecentLog, key, w)
+		return console.Diagnose(ctx, b.node, b.RecentLog, key, w)
 	}
 	return b.peers.fetch(ctx, address, key, w)
 }

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/config"
 )
 

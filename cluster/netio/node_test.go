@@ -20,8 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/netio/internal/migrate"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/resp"

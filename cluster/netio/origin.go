@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"duva/cluster/netio/internal/driver"
-	"duva/cluster/netio/internal/driver/mysql"
-	"duva/cluster/netio/internal/driver/postgres"
-	"duva/cluster/netio/internal/driver/redis"
-	"duva/cluster/netio/internal/driver/web"
+	"duva/cluster/internal/driver"
+	"duva/cluster/internal/driver/mysql"
+	"duva/cluster/internal/driver/postgres"
+	"duva/cluster/internal/driver/redis"
+	"duva/cluster/internal/driver/web"
 	"duva/cluster/origin"
 	"duva/config"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"

@@ -12,7 +12,7 @@ import (
 	"net"
 	"slices"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/peer"
 	"duva/config"
 )

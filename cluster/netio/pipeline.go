@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 )
 
 const (

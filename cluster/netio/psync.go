@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/feed"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 	"duva/resp"
 )

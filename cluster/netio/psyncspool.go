@@ -7,8 +7,8 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 
-	"duva/cluster/netio/internal/migrate"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/wire"
 )
 
 // feedSpool moves the feed to the disk until a replica has loaded its dump and caught up. Otherwise the writes during a

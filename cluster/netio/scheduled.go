@@ -8,9 +8,9 @@ import (
 
 	"duva/cluster/findings"
 	"duva/cluster/internal/backup"
-	"duva/cluster/netio/internal/keeper"
-	"duva/cluster/netio/internal/restorer"
-	"duva/cluster/netio/internal/store"
+	"duva/cluster/internal/backup/restore"
+	"duva/cluster/internal/backup/schedule"
+	"duva/cluster/internal/backup/store"
 	"duva/config"
 )
 
@@ -23,7 +23,7 @@ func (s *Server) startBackups() {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		keeper.New(cfg, backupSource{s}, s.log).Run(s.running)
+		schedule.New(cfg, backupSource{s}, s.log).Run(s.running)
 	}()
 	s.wg.Go(func() {
 		<-s.running.Done()
@@ -34,10 +34,10 @@ func (s *Server) startBackups() {
 	})
 }
 
-// backupSource implements keeper.Source. The leader of slot 0 takes the backups.
+// backupSource implements schedule.Source. The leader of slot 0 takes the backups.
 type backupSource struct{ *Server }
 
-func (b backupSource) State() (s keeper.State) {
+func (b backupSource) State() (s schedule.State) {
 	s.Ready = b.node.Obstacle() == ""
 	_, s.Leads = b.node.Leader(0)
 	s.Cluster, s.Bytes = b.node.BackupScope()
@@ -61,5 +61,5 @@ func (b backupSource) Report(state findings.Backups) { b.node.ReportBackups(stat
 // FetchBackup puts the backup of the setting restore-from, if any, into the directory of a server without a log. It
 // does nothing if the directory has other keys.
 func FetchBackup(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
-	return restorer.Fetch(ctx, cfg, false, log)
+	return restore.Fetch(ctx, cfg, false, log)
 }

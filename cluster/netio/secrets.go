@@ -1,8 +1,8 @@
 package netio
 
 import (
+	"duva/cluster/internal/wire"
 	"duva/cluster/netio/internal/secrets"
-	"duva/cluster/netio/internal/wire"
 	"duva/config"
 )
 

@@ -8,8 +8,8 @@ import (
 	"io"
 	"time"
 
-	"duva/cluster/netio/internal/migrate"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 )
 

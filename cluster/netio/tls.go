@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/cluster/node"
 	"duva/config"
 )

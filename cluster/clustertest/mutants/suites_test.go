@@ -86,9 +86,9 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/recycle"}, dir: "cluster/internal/recycle", files: "*_test.go"},
 	{of: []string{"cluster/internal/settings"}, dir: "cluster/internal/settings", files: "*_test.go"},
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/internal/trail", files: "*_test.go"},
-	{of: []string{"cluster/netio/internal/keeper"}, dir: "cluster/netio/internal/keeper", files: "keeper_test.go"},
+	{of: []string{"cluster/internal/backup/schedule"}, dir: "cluster/internal/backup/schedule", files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
-	{of: []string{"cluster/netio/internal/driver"}, dir: "cluster/netio/internal/driver", files: "*_test.go"},
+	{of: []string{"cluster/internal/driver"}, dir: "cluster/internal/driver", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
 	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
@@ -112,9 +112,9 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
-	{of: []string{"cluster/netio/internal/driver/derive", "cluster/netio/internal/driver/mysql/expanded"},
-		dir: "cluster/netio/internal/driver/mysql/expanded", files: "*_test.go"},
-	{of: []string{"cluster/netio/internal/driver/share.go"}, dir: "cluster/netio/internal/driver",
+	{of: []string{"cluster/internal/driver/derive", "cluster/internal/driver/mysql/expanded"},
+		dir: "cluster/internal/driver/mysql/expanded", files: "*_test.go"},
+	{of: []string{"cluster/internal/driver/share.go"}, dir: "cluster/internal/driver",
 		files: "share_test.go"},
 	{of: []string{"cluster/node"}, dir: "cluster/node", files: "origininvalid_sim_test.go"},
 	{of: []string{"cluster/internal/fresh"}, dir: "cluster/internal/fresh", files: "*_test.go"},
@@ -149,9 +149,9 @@ var suites = []*suite{
 
 const (
 	commitDir  = "cluster/node/internal/commit"
-	migrateDir = "cluster/netio/internal/migrate"
+	migrateDir = "cluster/internal/migrate"
 
-	spellingDir = "cluster/netio/internal/driver/spelling"
+	spellingDir = "cluster/internal/driver/spelling"
 	entryDir    = "cluster/node/internal/entry"
 
 	crashes  = "TestEveryCrashLeavesALogThatStarts"

@@ -15,14 +15,16 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/netio/buckettest"
+	"duva/cluster/internal/backup/store/storetest"
 	"duva/resp/proctest"
 )
 
 // The drill follows backup.md after the loss of all disks.
 func TestProcessesRecoverFromADisaster(t *testing.T) {
 	t.Parallel()
-	bucket, access := buckettest.Start(t)
+	s3, bucket := storetest.StartSeaweed(t), "s3://"+storetest.Bucket
+	access := []string{"--s3-endpoint", s3.Endpoint, "--s3-region", s3.Region,
+		"--s3-credentials-file", s3.CredentialsFile}
 	for name, mode := range map[string][]string{
 		"standalone": nil, "replicated": {"--replicated"}, "split": {"--replicated"}, "sharded": {"--shards", "3"},
 	} {

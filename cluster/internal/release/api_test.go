@@ -225,8 +225,11 @@ func (l *listing) parameters(list *types.TypeParamList) string {
 
 func (l *listing) signature(t types.Type) string { return strings.TrimPrefix(l.text(t), "func") }
 
+// releasedPaths gives internal packages the paths that they have in apiFile. No program can name either path.
+var releasedPaths = strings.NewReplacer("cluster/internal/backup/restore.", "cluster/netio/internal/restorer.")
+
 func (l *listing) text(t types.Type) string {
-	return types.TypeString(nameless(t), types.RelativeTo(l.pkg))
+	return releasedPaths.Replace(types.TypeString(nameless(t), types.RelativeTo(l.pkg)))
 }
 
 // nameless returns t without the names of parameters and results, which callers do not depend on.

@@ -37,5 +37,5 @@
 // After an error the server skips the rest of a pipeline. A Sync after each key would avoid this, at less than half the
 // speed. So a pipeline has one Sync at its end. Only if a key fails are the keys after it sent again, each with a Sync.
 //
-// The tests replay conversations with a real server. Interop tests of package netio record and repeat them.
+// The tests replay conversations with a real server. Interop tests of the driver record and repeat them.
 package pgwire

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/config"
 	"duva/resp"
 )

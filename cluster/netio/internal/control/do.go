@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/wire"
 	"duva/cluster/netio/internal/secrets"
-	"duva/cluster/netio/internal/wire"
 	"duva/config"
 	"duva/resp"
 )

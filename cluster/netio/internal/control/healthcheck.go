@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/config"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/scale"
-	"duva/cluster/netio/internal/wire"
+	"duva/cluster/internal/wire"
 	"duva/config"
 )
 

@@ -1,0 +1,84 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/backup"
+	"duva/cluster/internal/backup/store"
+	"duva/cluster/internal/wire"
+	"duva/config"
+)
+
+// Fetch writes the backup that restore-from names to w, and verifies it. It returns zero if there is no backup.
+func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logger) (backup.Choice, error) {
+	log.Info("looking for a backup", "location", cfg.Backup.RestoreFrom)
+	from, want, err := find(ctx, cfg, usualPatience)
+	if err != nil {
+		return want, err
+	}
+	if want.File == "" {
+		log.Warn("restore-from has no backup, so the server starts without one", "location", cfg.Backup.RestoreFrom)
+		return want, nil
+	}
+	progress := wire.NewProgress(log.With("file", want.File), "still fetching the backup")
+	got, err := verify(ctx, from, want.File, want.SHA256, io.MultiWriter(w, progress))
+	if err != nil {
+		return want, fmt.Errorf("%w; %s", err, chooseAnother)
+	}
+	log.Info("backup fetched", "file", got.File, "keys", got.Keys, "bytes", got.Bytes)
+	return want, nil
+}
+
+const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
+
+// find returns the store of restore-from and the manifest of the backup there, which is zero if there is none. If the
+// setting names a file without a manifest, only File is set.
+func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store.Store, m backup.Choice, err error) {
+	location := cfg.Backup.RestoreFrom
+	if strings.HasSuffix(location, backup.DataSuffix) {
+		location, m.File = filepath.Split(location)
+	}
+	from, err = store.Open(cmp.Or(location, "."), cfg.S3, p)
+	if err != nil {
+		return nil, m, err
+	}
+	files, err := from.List(ctx)
+	if err != nil {
+		return nil, m, err
+	}
+	read := func(name backup.Name) (backup.Manifest, error) {
+		m, err := readManifest(ctx, from, name)
+		if err != nil {
+			err = fmt.Errorf("%w; %s", err, chooseAnother)
+		}
+		return m, err
+	}
+	switch name, ok := backup.ParseName(m.File); {
+	case m.File == "":
+		m, err = backup.NewCatalog(files).Choose(read)
+	case !slices.Contains(files, m.File):
+		err = fmt.Errorf("there is no file %s: correct the name", cfg.Backup.RestoreFrom)
+	case ok && slices.Contains(files, name.Manifest()):
+		m.Manifest, err = read(name)
+	case slices.Contains(files, backup.ManifestOf(m.File)):
+		m.Manifest, err = readRecovered(ctx, from, m.File)
+	}
+	return from, m, err
+}
+
+// readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
+// only File is set.
+func readRecovered(ctx context.Context, from store.Store, file string) (backup.Manifest, error) {
+	text, err := readSmall(ctx, from, backup.ManifestOf(file))
+	if err != nil || !backup.Describes(file, text) {
+		return backup.Manifest{Content: backup.Content{File: file}}, err
+	}
+	return backup.ParseManifestOf(file, text)
+}

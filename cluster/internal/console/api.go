@@ -1,0 +1,290 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"math"
+	"net/http"
+	"strconv"
+	"time"
+	"unicode/utf8"
+
+	"duva/resp"
+)
+
+const (
+	runCommands = 128             // commands in a request
+	runTime     = 5 * time.Second // for all of them; a command that still waits then is ended
+	bodyBytes   = 1 << 20         // of a request
+	answerBytes = 1 << 20         // of all replies of a node to a request; a longer reply is left out, and its length is returned
+	exactBelow  = int64(1) << 53  // JavaScript rounds numbers from here on, so they are sent as text
+)
+
+// api serves the requests of operators: see the package comment.
+func (h *Handler) api(m *http.ServeMux) {
+	m.HandleFunc("GET /api/backup", ownPage(h.authenticate(audited(h.backup))))
+	m.HandleFunc("GET /api/bundle", ownPage(h.authenticate(h.bundle)))
+	protection := http.NewCrossOriginProtection() // refuses what the pages of other sites send
+	for pattern, f := range map[string]http.HandlerFunc{
+		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
+		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut), "POST /api/edit": h.authenticate(h.edit),
+		"PUT /api/restore": h.authenticate(audited(h.restore)),
+	} {
+		m.Handle(pattern, protection.Handler(f))
+	}
+}
+
+// ownPage refuses GET requests that the pages of other sites cause, with an image for example. They cannot read the answer, but it costs the
+// server much.
+func ownPage(f http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
+			http.Error(w, "the request comes from another site", http.StatusForbidden)
+			return
+		}
+		f(w, r)
+	}
+}
+
+// login checks a name and a password, and gives the browser a cookie with them: see cookie.
+func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
+	var in struct{ User, Password string }
+	if !readJSON(w, r, &in) {
+		return
+	}
+	if len(in.User)+len(in.Password) > maxCredentials {
+		http.Error(w, "the password is too long for a cookie", http.StatusBadRequest)
+		return
+	}
+	in.User = cmp.Or(in.User, "default")
+	v := h.admit(w, r, in.User, in.Password, false)
+	if v == nil {
+		return
+	}
+	defer v.close()
+	h.cookies.set(w, r, cookie{User: in.User, Password: in.Password, Until: time.Now().Add(loginTime).Unix()})
+	w.WriteHeader(http.StatusNoContent)
+}
+
+func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
+	h.cookies.remove(w, r)
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// unlock allows the browser to change something for unlockTime.
+func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient) {
+	if v.never {
+		http.Error(w, "the setting http-console allows no changes", http.StatusForbidden)
+		return
+	}
+	h.allowChanges(w, r, time.Now().Add(unlockTime).Unix())
+}
+
+// lock ends the effect of unlock.
+func (h *Handler) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(w, r, 0) }
+
+// allowChanges gives the browser a new cookie, which allows changes until the given Unix time.
+func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
+	p, ok := h.cookies.read(r)
+	if !ok { // the server asks for no password
+		p.Until = time.Now().Add(loginTime).Unix()
+	}
+	p.WritesUntil = until
+	h.cookies.set(w, r, p)
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// result is the outcome of a command of run.
+type result struct {
+	Reply  any   `json:"reply"`
+	Micros int64 `json:"us"` // time in the server, with the way to another node
+}
+
+// run runs commands one after the other and returns a result for each. The commands after a wrong one run, too.
+func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
+	var in struct {
+		Node     string // id of another node that runs the commands; "": this one
+		DB       int
+		Confirm  string // the name of the server, if a command is ruinous
+		Commands [][]argument
+	}
+	if !readJSON(w, r, &in) {
+		return
+	}
+	if len(in.Commands) > runCommands {
+		http.Error(w, "more than "+strconv.Itoa(runCommands)+" commands", http.StatusBadRequest)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), runTime)
+	defer cancel()
+	to := asker(v)
+	if in.Node != "" {
+		e, err := v.dial(ctx, h.backend, in.Node)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadGateway)
+			return
+		}
+		defer e.close()
+		to = e
+	}
+	if !selectDB(ctx, w, to, in.DB) {
+		return
+	}
+	v.confirmed = v.confirmed || in.Confirm == r.Host
+	results := h.runAll(ctx, v, to, in.Commands)
+	h.describe(w.Header(), v)
+	_ = json.NewEncoder(w).Encode(results)
+}
+
+// runAll runs commands one after the other.
+func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands [][]argument) []result {
+	results, left := make([]result, len(commands)), answerBytes
+	for i, command := range commands {
+		began := time.Now()
+		results[i].Reply = h.runOne(ctx, v, to, command, &left)
+		results[i].Micros = time.Since(began).Microseconds()
+	}
+	return results
+}
+
+// ruinous are the commands that a browser must confirm with the name of the server, because it may show the wrong one.
+var ruinous = map[string]bool{
+	"flushall": true, "flushdb": true, "shutdown": true, "cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
+}
+
+// asker is a localClient or a remoteClient.
+type asker interface {
+	ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error)
+}
+
+// selectDB selects a database, or answers the request.
+func selectDB(ctx context.Context, w http.ResponseWriter, to asker, db int) bool {
+	if db == 0 {
+		return true
+	}
+	err := succeed(ctx, to, "SELECT", strconv.Itoa(db))
+	if err != nil {
+		http.Error(w, "cannot select the database: "+err.Error(), http.StatusBadRequest)
+	}
+	return err == nil
+}
+
+// runOne runs a command of localClient v at a node and returns the reply as JSON. left is the number of bytes that the replies of the
+// request may still have.
+func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command []argument, left *int) any {
+	args := make([][]byte, len(command))
+	for i := range command {
+		args[i] = command[i]
+	}
+	if len(args) == 0 {
+		return failure("ERR the command is empty")
+	}
+	if v.node.Converses(args) {
+		return failure("ERR this command needs a connection of its own, for example that of redis-cli")
+	}
+	if change := v.node.Changes(args); change != "" {
+		switch {
+		case v.left == 0:
+			return failure("LOCKED the console is read-only until changes are allowed")
+		case ruinous[change] && !v.confirmed:
+			return failure("CONFIRM this command needs the name of the server, as in the address of the console")
+		}
+		h.log.Info("command of an operator", "user", v.user, "address", v.remote, "command", change)
+	}
+	reply, size, err := to.ask(ctx, *left, args...)
+	switch {
+	case err != nil:
+		return failure("ERR " + err.Error())
+	case size > *left:
+		return map[string]int{"cut": size}
+	}
+	*left -= size
+	value, _, err := resp.Decode(reply)
+	if err != nil {
+		return failure("ERR " + err.Error())
+	}
+	return shown(value)
+}
+
+// readJSON reads the request's body, or answers it.
+func readJSON(w http.ResponseWriter, r *http.Request, to any) bool {
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, bodyBytes)).Decode(to); err != nil {
+		http.Error(w, "the request is not valid: "+err.Error(), http.StatusBadRequest)
+		return false
+	}
+	return true
+}
+
+// encoded is a text that is not UTF-8.
+type encoded struct {
+	Bytes []byte `json:"bytes"` // JSON has it in base64
+}
+
+// argument is an argument of a command: a text, or an object like encoded.
+type argument []byte
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (a *argument) UnmarshalJSON(b []byte) error {
+	if len(b) > 0 && b[0] == '{' {
+		var e encoded
+		err := json.Unmarshal(b, &e)
+		*a = e.Bytes
+		return err
+	}
+	var text string
+	err := json.Unmarshal(b, &text)
+	*a = argument(text)
+	return err
+}
+
+func failure(text string) any { return map[string]string{"error": text} }
+
+// shown converts a reply to a value for package json:
+//
+//	text             "text", or {"bytes": base64} if it is not UTF-8
+//	number           12, or "9007199254740993" if JavaScript would round it
+//	error            {"error": "ERR text"}
+//	map              {"map": [[key, value], ...]}
+//	array, set       [...]
+//	null             null
+//	too long         {"cut": its length}
+func shown(v resp.Value) any {
+	switch {
+	case v.Null:
+		return nil
+	case v.Err() != "":
+		return failure(v.Err())
+	}
+	switch v.Kind {
+	case resp.KindInt:
+		if v.Int >= exactBelow || v.Int <= -exactBelow {
+			return strconv.FormatInt(v.Int, 10)
+		}
+		return v.Int
+	case resp.KindBool:
+		return v.Int != 0
+	case resp.KindDouble:
+		if f := v.Double(); !math.IsNaN(f) && !math.IsInf(f, 0) {
+			return f
+		}
+	case resp.KindVerbatim:
+		v.Text = v.Text[min(4, len(v.Text)):] // the format, such as "txt:"
+	case resp.KindMap:
+		pairs := make([][2]any, len(v.List)/2)
+		for i := range pairs {
+			pairs[i] = [2]any{shown(v.List[2*i]), shown(v.List[2*i+1])}
+		}
+		return map[string]any{"map": pairs}
+	case resp.KindArray, resp.KindSet, resp.KindPush:
+		list := make([]any, len(v.List))
+		for i := range list {
+			list[i] = shown(v.List[i])
+		}
+		return list
+	}
+	if !utf8.Valid(v.Text) {
+		return encoded{v.Text}
+	}
+	return string(v.Text)
+}

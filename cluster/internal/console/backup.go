@@ -1,0 +1,153 @@
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/migrate"
+)
+
+// StallTime ends a backup or a restore whose other side makes no progress for so long.
+const StallTime = time.Minute
+
+// backup serves GET /api/backup. If anything fails after the beginning, the connection ends without the end of the response. The file
+// then lacks its end and its checksum, so no server loads it.
+func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
+	if reason := v.mayReachAll(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
+		refuse(w, reason)
+		return
+	}
+	if !h.backups.TryLock() {
+		http.Error(w, "another backup is under way", http.StatusConflict)
+		return
+	}
+	defer h.backups.Unlock()
+	w.accept("")
+	began := time.Now()
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Disposition", `attachment; filename="`+began.UTC().Format("duva-20060102-150405.rdb")+`"`)
+	to := &transfer{w: w, r: r}
+	size, err := h.backend.Backup(r.Context(), to)
+	switch {
+	case err == nil:
+		h.log.Info("backup sent", "address", r.RemoteAddr, "bytes", size, "took", time.Since(began))
+		return
+	case !to.began:
+		w.Header().Del("Content-Disposition")
+		http.Error(w, "no backup: "+err.Error(), http.StatusServiceUnavailable)
+	default:
+		h.log.Warn("the backup is incomplete", "address", r.RemoteAddr, "bytes", size, "error", err)
+		w.logError(http.StatusServiceUnavailable)
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs a harmless command for
+// administrators, and the given one if it has arguments. A failure of an origin is no reason.
+func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
+	needs := "this needs the right to run LASTSAVE, and " + name + " for all keys"
+	commands := [][]string{{"LASTSAVE"}}
+	if len(args) > 0 {
+		commands = append(commands, append([]string{name}, args...))
+	}
+	for _, command := range commands {
+		if err := succeed(ctx, v, command...); err != nil && strings.HasPrefix(err.Error(), "NOPERM") {
+			return needs + ": " + err.Error()
+		} else if err != nil && !strings.HasPrefix(err.Error(), "ORIGIN") {
+			return err.Error()
+		}
+	}
+	if !v.client.AllowsAllKeys(name) {
+		return needs
+	}
+	return ""
+}
+
+// restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the
+// query is "replace" or "skip".
+func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
+	reason := v.mayReachAll(r.Context(), "RESTORE")
+	if v.left == 0 {
+		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret. If the server has no password, any one will do"
+	}
+	if reason != "" {
+		refuse(w, reason)
+		return
+	}
+	existing, err := parseExisting(r.URL.RawQuery)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.accept(r.URL.RawQuery)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a restore may take long
+	began := time.Now()
+	done, err := h.backend.Restore(r.Context(), &transfer{w: w, r: r}, existing, v.client.Rights())
+	if err != nil {
+		h.log.Warn("restore failed", "address", r.RemoteAddr, "error", err)
+		status := http.StatusConflict
+		if errors.Is(err, migrate.ErrRights) {
+			status = http.StatusForbidden
+		}
+		http.Error(w, err.Error(), status)
+		return
+	}
+	h.log.Info("restored", "address", r.RemoteAddr, "keys", done.Keys, "skipped", done.Skipped+done.Existing, "took", time.Since(began))
+	fmt.Fprintf(w, "restored %d keys\n", done.Keys)
+	if done.Existing > 0 {
+		fmt.Fprintf(w, "skipped %d keys, because they exist\n", done.Existing)
+	}
+	if done.Skipped > 0 {
+		fmt.Fprintf(w, "skipped %d keys, because their origins have the current values\n", done.Skipped)
+	}
+}
+
+// parseExisting returns the only option of a restore. It refuses all others, because the sender of one such as dry-run
+// does not expect the whole effect.
+func parseExisting(query string) (migrate.Existing, error) {
+	name, value, _ := strings.Cut(strings.ToLower(query), "=")
+	option, known := map[string]migrate.Existing{"replace": migrate.Replace, "skip": migrate.Skip}[name]
+	switch {
+	case known && slices.Contains([]string{"", "true", "yes", "on", "1"}, value):
+		return option, nil
+	case known && slices.Contains([]string{"false", "no", "off", "0"}, value), query == "":
+		return migrate.Refuse, nil
+	}
+	return 0, fmt.Errorf("no key has changed: the query is %.100q; want replace or skip, alone or with =true or =false",
+		query)
+}
+
+// transfer reads a request and writes its response, and gives each part StallTime.
+type transfer struct {
+	w     http.ResponseWriter
+	r     *http.Request
+	began bool // to write
+}
+
+// Write implements io.Writer.
+func (t *transfer) Write(b []byte) (int, error) {
+	t.began = true
+	_ = http.NewResponseController(t.w).SetWriteDeadline(time.Now().Add(StallTime))
+	return t.w.Write(b)
+}
+
+// Read implements io.Reader.
+func (t *transfer) Read(b []byte) (int, error) {
+	_ = http.NewResponseController(t.w).SetReadDeadline(time.Now().Add(StallTime))
+	return t.r.Body.Read(b)
+}
+
+// refuse answers with a reason of mayReachAll. A backup job should try again if only the cluster is in the way.
+func refuse(w http.ResponseWriter, reason string) {
+	status := http.StatusForbidden
+	if strings.HasPrefix(reason, "CLUSTERDOWN") || strings.HasPrefix(reason, "LOADING") {
+		status = http.StatusServiceUnavailable
+	}
+	http.Error(w, reason, status)
+}

@@ -1,0 +1,323 @@
+package console
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"runtime"
+	"runtime/pprof"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"duva/cluster/internal/wire"
+	"duva/cluster/node"
+	"duva/resp"
+)
+
+// A bundle is a zip file that helps others to find the cause of a problem. It has a directory for each node of the cluster. Names of keys
+// are replaced by hashes, which are equal for equal keys within a bundle. There are no values and no secrets.
+
+const (
+	bundleTime   = 20 * time.Second // for the answers of the other nodes
+	bundleMax    = 32 << 20         // bytes from a node
+	cpuTime      = 2 * time.Second  // of the processor profile
+	HashKeyBytes = 16               // of the key for the hashes
+)
+
+// bundledReplies are the files with the replies to commands. The user needs the right to run all of them.
+var bundledReplies = []struct {
+	name     string
+	commands []string
+}{
+	{"info.txt", []string{"INFO everything"}},
+	{"cluster.txt", []string{"CLUSTER INFO", "CLUSTER MEMBERS", "CLUSTER MOVES"}},
+	{"latency.txt", []string{"LATENCY LATEST", "LATENCY HISTOGRAM"}},
+	{"samples.txt", []string{"HEALTH SAMPLES SECONDS", "HEALTH SAMPLES MINUTES"}},
+	{"findings.txt", []string{"HEALTH FINDINGS"}},
+	{"slowlog.txt", []string{"SLOWLOG GET -1"}},
+}
+
+// bundle serves GET /api/bundle.
+func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient) {
+	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
+		if reply, err := answer(r.Context(), v, command...); err != nil || reply.Err() != "" {
+			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
+			return
+		}
+	}
+	for _, f := range bundledReplies {
+		for _, command := range f.commands {
+			if !v.client.Rights()(words(strings.Fields(command))) {
+				http.Error(w, "this needs the right to run "+command, http.StatusForbidden)
+				return
+			}
+		}
+	}
+	if !h.bundles.TryLock() {
+		http.Error(w, "another bundle is under way", http.StatusConflict)
+		return
+	}
+	defer h.bundles.Unlock()
+	w.Header().Set("Content-Type", "application/zip")
+	w.Header().Set("Content-Disposition", `attachment; filename="`+time.Now().UTC().Format("duva-20060102-150405.zip")+`"`)
+	if err := h.writeBundle(r.Context(), w); err != nil {
+		h.log.Warn("the bundle is incomplete", "address", r.RemoteAddr, "error", err)
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// writeBundle asks all nodes at the same time.
+func (h *Handler) writeBundle(ctx context.Context, w io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, bundleTime)
+	defer cancel()
+	key := make([]byte, HashKeyBytes)
+	_, _ = rand.Read(key) // never fails
+	members := h.members(ctx)
+	parts, errs := make([]bytes.Buffer, len(members)), make([]error, len(members))
+	var all sync.WaitGroup
+	for i, m := range members {
+		all.Go(func() { errs[i] = h.backend.Diagnose(ctx, m.peer, key, &limited{&parts[i], bundleMax}) })
+	}
+	all.Wait()
+	out := zip.NewWriter(w)
+	for i, m := range members {
+		if errs[i] == nil {
+			errs[i] = addZip(out, m.name+"/", parts[i].Bytes())
+		}
+		if errs[i] != nil {
+			if err := addText(out, m.name+"/error.txt", errs[i].Error()+"\n"); err != nil {
+				return err
+			}
+		}
+	}
+	return out.Close()
+}
+
+// limited refuses to write more than left bytes.
+type limited struct {
+	io.Writer
+	left int
+}
+
+// Write implements io.Writer.
+func (l *limited) Write(b []byte) (int, error) {
+	if l.left -= len(b); l.left < 0 {
+		return 0, fmt.Errorf("the node sends more than %d bytes", bundleMax)
+	}
+	return l.Writer.Write(b)
+}
+
+// createFile begins a file that has the time of now.
+func createFile(out *zip.Writer, name string) (io.Writer, error) {
+	return out.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Now()})
+}
+
+func addText(out *zip.Writer, name, text string) error {
+	f, err := createFile(out, name)
+	if err == nil {
+		_, err = io.WriteString(f, text)
+	}
+	return err
+}
+
+// addZip adds the files of another zip file to a directory.
+func addZip(out *zip.Writer, dir string, file []byte) error {
+	in, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+	if err != nil {
+		return err
+	}
+	for _, f := range in.File {
+		f.Name = dir + f.Name
+		if err := out.Copy(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bundled is a node in a bundle.
+type bundled struct {
+	name string // of its directory
+	peer string // host:port for other nodes; "": this node
+}
+
+// members returns the nodes of the cluster by CLUSTER MEMBERS, or this node alone.
+func (h *Handler) members(ctx context.Context) (all []bundled) {
+	v := trustedClient(h.node)
+	defer v.close()
+	list, err := answer(ctx, v, "CLUSTER", "MEMBERS")
+	if err == nil && list.Err() == "" && h.backend.HasPeers() {
+		for line := range strings.Lines(string(list.Text)) {
+			fields := strings.Fields(line) // id host:port@cluster-port flags ...
+			if len(fields) < 3 {
+				continue
+			}
+			client, port, _ := strings.Cut(fields[1], "@")
+			colon := max(0, strings.LastIndexByte(client, ':'))
+			m := bundled{name: strings.ReplaceAll(client, ":", "-"), peer: net.JoinHostPort(client[:colon], port)}
+			if strings.Contains(fields[2], "myself") {
+				m.peer = ""
+			}
+			all = append(all, m)
+		}
+	}
+	if len(all) == 0 {
+		all = []bundled{{name: "server"}}
+	}
+	return all
+}
+
+// trustedClient returns a client of the node that needs no password. The caller closes it.
+func trustedClient(n *node.Node) *localClient {
+	return newLocalClient(n, "bundle", "", (*node.Client).Relay)
+}
+
+// Diagnose writes a zip file about a node. key is that of the hashes. recentLog returns the last lines of the log; it may be nil.
+func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []byte, w io.Writer) error {
+	v := trustedClient(n)
+	defer v.close()
+	out := zip.NewWriter(w)
+	cover := &cover{key: key, commands: n}
+	for _, f := range bundledReplies {
+		var text strings.Builder
+		for _, command := range f.commands {
+			reply, err := answer(ctx, v, strings.Fields(command)...)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(&text, "> %s\n", command)
+			switch f.name {
+			case "slowlog.txt":
+				cover.slowlog(&text, reply)
+			case "findings.txt":
+				findingNames(&text, reply)
+			default:
+				_ = wire.Print(&text, reply)
+			}
+		}
+		if err := addText(out, f.name, text.String()); err != nil {
+			return err
+		}
+	}
+	var settings strings.Builder
+	for _, p := range n.Config().Public() {
+		fmt.Fprintf(&settings, "%s %s\n", p.Name, p.Value)
+	}
+	if err := addText(out, "settings.txt", settings.String()); err != nil {
+		return err
+	}
+	if recentLog != nil {
+		if err := addText(out, "log.txt", cover.log(string(recentLog()))); err != nil {
+			return err
+		}
+	}
+	if err := addProfiles(ctx, out); err != nil {
+		return err
+	}
+	return out.Close()
+}
+
+// findingNames writes what HEALTH FINDINGS returns, but no subject and no text, because a key may be in them.
+func findingNames(w io.Writer, list resp.Value) {
+	for _, f := range list.List {
+		for i := 0; i+1 < len(f.List); i += 2 {
+			switch name := string(f.List[i].Text); name {
+			case "id", "severity", "since":
+				fmt.Fprintf(w, "%s:%v ", name, f.List[i+1])
+			}
+		}
+		fmt.Fprintln(w)
+	}
+}
+
+// addProfiles adds profiles of the Go runtime. That of the processor is missing if another one is being made.
+func addProfiles(ctx context.Context, out *zip.Writer) error {
+	f, err := createFile(out, "cpu.pprof")
+	if err != nil {
+		return err
+	}
+	if pprof.StartCPUProfile(f) == nil {
+		wire.Sleep(ctx, cpuTime)
+		pprof.StopCPUProfile()
+	}
+	for _, name := range []string{"heap", "goroutine", "allocs"} {
+		if f, err = createFile(out, name+".pprof"); err != nil {
+			return err
+		}
+		if err = pprof.Lookup(name).WriteTo(f, 0); err != nil {
+			return err
+		}
+	}
+	return addText(out, "go.txt", fmt.Sprintf("%s %s/%s, duva %s\n", runtime.Version(), runtime.GOOS, runtime.GOARCH, node.Version))
+}
+
+// cover hides the names of keys and all values.
+type cover struct {
+	key      []byte
+	commands *node.Node
+}
+
+// hash returns a short text that is equal for equal keys.
+func (c *cover) hash(key []byte) string {
+	h := hmac.New(sha256.New, c.key)
+	h.Write(key)
+	return "#" + hex.EncodeToString(h.Sum(nil)[:6])
+}
+
+// slowlog writes the entries of SLOWLOG GET: number, time, duration, and the command with the hashes of its keys and the lengths of its
+// other arguments.
+func (c *cover) slowlog(w io.Writer, list resp.Value) {
+	for _, e := range list.List {
+		if len(e.List) < 4 {
+			continue
+		}
+		args := make([][]byte, len(e.List[3].List))
+		for i := range args {
+			args[i] = e.List[3].List[i].Text
+		}
+		fmt.Fprintf(w, "%d %s %dus %s\n", e.List[0].Int, time.Unix(e.List[1].Int, 0).UTC().Format(time.RFC3339), e.List[2].Int, strings.Join(c.command(args), " "))
+	}
+}
+
+func (c *cover) command(args [][]byte) []string {
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = "(" + strconv.Itoa(len(arg)) + " bytes)"
+	}
+	cmd := c.commands.Commands().Find(args)
+	if cmd == nil {
+		return words
+	}
+	first, sub, _ := strings.Cut(cmd.Name, "|")
+	words[0] = first
+	if sub != "" {
+		words[1] = sub
+	}
+	keys, _ := cmd.CountKeys(args)
+	for i := range keys {
+		words[cmd.KeyAt(args, i)] = c.hash(args[cmd.KeyAt(args, i)])
+	}
+	return words
+}
+
+// loggedKeys finds keys in the log: in the attributes key and command, as text and as JSON, and in errors such as: key "user:42" is damaged.
+var loggedKeys = regexp.MustCompile(`\b(?:key|command)=(?:"(?:[^"\\]|\\.)*"|\S+)|"(?:key|command)":"(?:[^"\\]|\\.)*"|\bkey \\".*?\\"`)
+
+// log returns lines of the log with hashes instead of keys.
+func (c *cover) log(lines string) string {
+	return loggedKeys.ReplaceAllStringFunc(lines, func(found string) string {
+		end := strings.IndexAny(found, "=: ")
+		return found[:end+1] + c.hash([]byte(strings.Trim(found[end+1:], `\"`)))
+	})
+}

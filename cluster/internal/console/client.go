@@ -1,0 +1,200 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"duva/cluster/internal/wire"
+	"duva/cluster/node"
+	"duva/resp"
+)
+
+// localClient is a client of the node without a connection. It runs the commands of one HTTP request, with the rights of the user who
+// has sent it. In a cluster the node forwards its commands to the leaders of their shards.
+type localClient struct {
+	node   *node.Node
+	client *node.Client
+	woken  chan struct{}
+	out    resp.Reply
+	lost   error // the reason why no other command can run
+
+	remote string   // address of the user
+	user   string   // "": the server asks for no password
+	hello  []string // the command with which the user has authenticated
+	left   int64    // seconds for which the user may change something: see node.Node.Changes
+	never  bool     // the setting http-console allows no changes
+
+	confirmed bool // the request may have ruinous commands
+}
+
+// errOverdue ends a command that still waits at the end of its request.
+var errOverdue = errors.New("the command was still waiting at the end of the request")
+
+// connect connects a client for the request r. It has yet to authenticate if the server has a password.
+func (h *Handler) connect(r *http.Request) *localClient {
+	local := ""
+	if a, ok := r.Context().Value(http.LocalAddrContextKey).(interface{ String() string }); ok {
+		local = a.String()
+	}
+	return newLocalClient(h.node, r.RemoteAddr, local, (*node.Client).Forward)
+}
+
+// newLocalClient connects a client. prepare gives it its role before the node knows it. The caller closes the localClient.
+func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Client)) *localClient {
+	v := &localClient{node: n, client: n.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
+	prepare(v.client)
+	v.client.OnWake(func() { wire.Signal(v.woken) })
+	v.client.Open()
+	return v
+}
+
+// describe writes the header of an answer in JSON. It has the user, the permission for changes and the version, for the console.
+func (h *Handler) describe(header http.Header, v *localClient) {
+	state := strconv.FormatInt(v.left, 10)
+	switch {
+	case v.never:
+		state = "never"
+	case v.left == 0:
+		state = "locked"
+	}
+	header.Set("Duva-Changes", state)
+	header.Set("Duva-Version", node.Version)
+	if h.backend.HasPeers() { // also if the user may not list the other nodes
+		header.Set("Duva-Cluster", "yes")
+	}
+	if v.user != "" {
+		header.Set("Duva-User", url.PathEscape(v.user))
+	}
+	header.Set("Content-Type", "application/json")
+	header.Set("Cache-Control", "no-store")
+}
+
+func (v *localClient) close() { v.client.Close() }
+
+// ask runs a command and returns the reply, in RESP3 after HELLO 3. If the reply has more than most bytes, ask returns only its size.
+// After an error, which is never a reply of the node, the localClient can only be closed.
+func (v *localClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+	if v.lost != nil {
+		return nil, 0, v.lost
+	}
+	v.client.Feed(resp.AppendCommand(nil, args...))
+	take := func() {
+		if size += v.out.Len(); size <= most {
+			reply = v.out.AppendTo(reply)
+		} else {
+			reply = nil
+		}
+		v.out.Reset()
+	}
+	for {
+		for v.client.Start() == node.Running {
+			if !v.finish(take) {
+				v.lost = errors.New("the node has stopped")
+				return nil, 0, v.lost
+			}
+		}
+		if !v.client.Postponed() {
+			break
+		}
+		select {
+		case <-v.woken:
+			if cut := v.client.EmitPushed(&v.out); cut != "" {
+				v.lost = errors.New(cut)
+				return nil, 0, v.lost
+			}
+			take()
+		case <-ctx.Done():
+			v.lost = errOverdue
+			return nil, 0, v.lost
+		}
+	}
+	v.client.Release()
+	if v.client.Closing() {
+		v.lost = errors.New("a command has ended the connection")
+	}
+	return reply, size, nil
+}
+
+// finish completes the round under way and calls take for each part of the reply. It returns false if the node has stopped.
+func (v *localClient) finish(take func()) bool {
+	for finished := false; !finished; finished = v.client.Finished() {
+		if !v.wait() {
+			return false
+		}
+	}
+	for v.client.Emit(&v.out) {
+		take()
+		if !v.wait() {
+			return false
+		}
+	}
+	take()
+	return true
+}
+
+// wait waits for the next part of the round. It returns false if the node has stopped.
+func (v *localClient) wait() bool {
+	ok := v.client.Wait()
+	if ok && v.client.More() {
+		v.node.Yield() // other clients run between two slices of a long command
+	}
+	return ok
+}
+
+// answer runs a short command and decodes the reply.
+func answer(ctx context.Context, to asker, args ...string) (value resp.Value, err error) {
+	reply, _, err := to.ask(ctx, answerBytes, words(args)...)
+	if err == nil {
+		value, _, err = resp.Decode(reply)
+	}
+	return value, err
+}
+
+// succeed runs a short command, and returns an error reply as the error.
+func succeed(ctx context.Context, to asker, args ...string) error {
+	reply, err := answer(ctx, to, args...)
+	if err == nil && reply.Err() != "" {
+		err = errors.New(reply.Err())
+	}
+	return err
+}
+
+func words(args []string) [][]byte {
+	list := make([][]byte, len(args))
+	for i, arg := range args {
+		list[i] = []byte(arg)
+	}
+	return list
+}
+
+// remoteClient is a localClient of another node of the cluster: there it has the rights of the same user.
+type remoteClient struct{ conn net.Conn }
+
+// dial opens a connection to the node with an id, as in CLUSTER NODES.
+func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*remoteClient, error) {
+	nc, err := backend.Dial(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	e := &remoteClient{nc}
+	for _, command := range [][]string{{"RESET"}, v.hello} { // after RESET the connection has no rights but those of the user
+		if err := succeed(ctx, e, command...); err != nil {
+			e.close()
+			return nil, err
+		}
+	}
+	return e, nil
+}
+
+func (e *remoteClient) close() { _ = e.conn.Close() }
+
+// ask does the same as localClient.ask.
+func (e *remoteClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+	defer wire.Interrupt(ctx, e.conn)()
+	reply, size, err = wire.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)
+	return reply, size, wire.Reason(err)
+}

@@ -1,0 +1,51 @@
+package console
+
+import (
+	"bytes"
+	"embed"
+	"net/http"
+	"time"
+
+	"duva/config"
+)
+
+// page has the files of the console, a page for operators. It is a client of the API.
+//
+//go:embed page
+var page embed.FS
+
+// pagePolicy allows the page nothing but its own files and the API of this server. It cannot run scripts in keys or values, and no
+// other site can show it in a frame.
+const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; " +
+	"frame-ancestors 'none'; require-trusted-types-for 'script'"
+
+// pageFiles has the files of each address of the page. The scripts are joined in this order, so that a browser never gets parts of
+// different releases from the nodes behind a balancer.
+var pageFiles = map[string][]string{
+	"GET /{$}":         {"index.html"},
+	"GET /console.css": {"console.css"},
+	"GET /console.js":  {"console.js", "nodes.js", "charts.js", "overview.js", "keys.js", "value.js", "edit.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
+}
+
+// console serves the page. Its files are public; only the API knows anything about the server.
+func (h *Handler) console(m *http.ServeMux) {
+	for pattern, names := range pageFiles {
+		m.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			if h.node.Config().HTTPConsole == config.ConsoleNo {
+				http.NotFound(w, r)
+				return
+			}
+			header := w.Header()
+			header.Set("Content-Security-Policy", pagePolicy)
+			header.Set("X-Content-Type-Options", "nosniff")
+			header.Set("Referrer-Policy", "no-referrer")
+			header.Set("Cache-Control", "no-cache") // another version of the server has other files
+			var text []byte
+			for _, name := range names {
+				text = append(text, must(page.ReadFile("page/"+name))...)
+			}
+			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(text))
+		})
+	}
+	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+}
