@@ -21,7 +21,12 @@
 // The last command runs the mutants of the files that have changed after a git revision, the latest change first. When
 // the budget is spent, it finishes the running mutant, and says how many it has left out.
 //
-// For each mutant the tests of its package are compiled once. The fast tests run first, then those with random seeds,
+// The first line should also name the directory and the test that finds the mutant, because that is much cheaper: only
+// this package is compiled, and only this test runs. The test must pass without the mutant.
+//
+//	== name cluster/catchup.go cluster TestName
+//
+// Any other mutant runs with its suites in suites_test.go. The fast tests run first, then those with random seeds,
 // then the slow ones, until one fails. With -mutants.bases the tests with seeds run in any case, from several first
 // seeds, and the table shows how many seeds they needed at the median. That measures the random tests alone.
 //

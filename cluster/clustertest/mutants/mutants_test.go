@@ -42,6 +42,7 @@ type mutant struct {
 	file     string // the path of the patched file in the module
 	why      string
 	old, new string // the lines to replace, and their replacement
+	test     namedTest
 }
 
 func (m *mutant) dir() string { return path.Dir(m.file) }
@@ -54,11 +55,14 @@ func parse(text string) (all []mutant, err error) {
 		switch {
 		case isHead:
 			words := strings.Fields(head)
-			if len(words) != 2 {
-				return nil, fmt.Errorf("line %d: want: == name file", n+1)
+			if len(words) != 2 && len(words) != 4 {
+				return nil, fmt.Errorf("line %d: want: == name file [directory test]", n+1)
 			}
 			all = append(all, mutant{name: words[0], file: words[1]})
 			m = &all[len(all)-1]
+			if len(words) == 4 {
+				m.test = namedTest{dir: words[2], name: words[3]}
+			}
 		case line == "":
 			m = nil
 		case m == nil:
@@ -241,10 +245,12 @@ func (c *compiler) check(dir string, texts map[string]string) error {
 
 func TestTheFormatIsChecked(t *testing.T) {
 	good := "== a b/c.go\nIt counts\nwrong.\n \tx := 1\n-\ty := 2\n+\ty := 3\n"
-	all, err := parse(good + "\n" + good)
+	all, err := parse(good + "\n" + strings.Replace(good, ".go", ".go d TestE", 1))
 	require.NoError(t, err)
 	require.Len(t, all, 2)
-	require.Equal(t, mutant{"a", "b/c.go", "It counts\nwrong.\n", "\tx := 1\n\ty := 2\n", "\tx := 1\n\ty := 3\n"}, all[1])
+	require.Equal(t, mutant{"a", "b/c.go", "It counts\nwrong.\n", "\tx := 1\n\ty := 2\n", "\tx := 1\n\ty := 3\n",
+		namedTest{"d", "TestE"}}, all[1])
+	require.Zero(t, all[0].test)
 	got, err := all[0].apply("\tx := 1\n\ty := 2\n\tz := 3\n")
 	require.NoError(t, err)
 	require.Equal(t, "\tx := 1\n\ty := 3\n\tz := 3\n", got)
@@ -252,7 +258,7 @@ func TestTheFormatIsChecked(t *testing.T) {
 		_, err := all[0].apply(source)
 		require.Error(t, err, source)
 	}
-	for _, text := range []string{"== a\n", "lost\n", "== a b.go\nsays\n\n+\tx\n"} {
+	for _, text := range []string{"== a\n", "== a b.go TestC\n", "lost\n", "== a b.go\nsays\n\n+\tx\n"} {
 		_, err := parse(text)
 		require.Error(t, err, text)
 	}
@@ -289,9 +295,9 @@ func TestMutantsDie(t *testing.T) {
 	}
 	table := []string{fmt.Sprintf("%-40s %-60s %s", "mutant", "found by", "seeds")}
 	killers, medians, survivors := map[string]int{}, []int{}, 0
-	picked := pick(t)
+	picked, named := pick(t), packages{}
 	for m := range within(*budget, time.Now, picked) {
-		by, seeds := m.run(t)
+		by, seeds := m.run(t, named)
 		line := fmt.Sprintf("%-40s %-60s %s", m.name, by.test, show(seeds))
 		t.Log(line)
 		table = append(table, line)
@@ -338,9 +344,12 @@ func show(seeds []int) string {
 type killer struct{ kind, test string }
 
 // run looks for a test that finds m, and counts the seeds that it takes.
-func (m *mutant) run(t *testing.T) (by killer, seeds []int) {
+func (m *mutant) run(t *testing.T, named packages) (by killer, seeds []int) {
 	overlay := m.overlay(t)
 	defer os.RemoveAll(filepath.Dir(overlay)) // the binaries are large
+	if m.test.name != "" {
+		return named.run(t, m.test, overlay), nil
+	}
 	for _, s := range suites {
 		if !m.belongsTo(s) {
 			continue

@@ -247,10 +247,12 @@ func TestSuitesNameExistingTests(t *testing.T) {
 	}
 }
 
-// A mutant without a suite would survive only on the day that it is picked.
+// A mutant without a named test or a suite would survive only on the day that it is picked.
 func TestEachMutantHasASuite(t *testing.T) {
 	for _, m := range mutants(t) {
-		assert.True(t, slices.ContainsFunc(suites, m.belongsTo), "no suite tests %s in %s", m.name, m.dir())
+		if m.test.name == "" {
+			assert.True(t, slices.ContainsFunc(suites, m.belongsTo), "no suite tests %s in %s", m.name, m.dir())
+		}
 	}
 }
 
