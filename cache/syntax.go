@@ -122,13 +122,13 @@ func countWords(args []Argument) (least int, more bool) {
 
 // Usage returns the syntax without the types, for people.
 func (c *Command) Usage() string {
-	words := strings.Fields(c.Syntax)
+	words := strings.Fields(strings.ReplaceAll(c.Syntax, "|", " | "))
 	for i, w := range words {
 		if colon := strings.LastIndexByte(w, ':'); colon >= 0 && argumentTypes[strings.TrimRight(w[colon+1:], "]>")] {
 			words[i] = w[:colon] + w[colon+1+len(strings.TrimRight(w[colon+1:], "]>")):]
 		}
 	}
-	return strings.Join(words, " ")
+	return strings.ReplaceAll(strings.Join(words, " "), " | ", "|")
 }
 
 type syntaxParser struct {

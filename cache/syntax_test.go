@@ -68,4 +68,5 @@ func TestParseSyntax(t *testing.T) {
 
 func TestUsageHasNoTypes(t *testing.T) {
 	assert.Equal(t, "key increment [by] ip:port", (&Command{Syntax: "key increment:double [by:integer] ip:port:string"}).Usage())
+	assert.Equal(t, "[shard|SLOT slot]", (&Command{Syntax: "[shard:integer|SLOT slot:integer]"}).Usage())
 }

@@ -25,10 +25,11 @@ func (c *Config) storageFaults() (all []Fault) {
 	if !c.InMemory() {
 		return nil
 	}
-	const noFiles = ", because nodes with storage memory write no file"
+	const noFiles = ", because nodes with storage memory keep no log or RDB file"
 	switch {
 	case !c.Member():
-		return []Fault{{Setting: "storage", Value: string(c.Storage), Problem: `want cluster or replicated, too; a server alone writes no file with save ""`}}
+		return []Fault{{Setting: "storage", Value: string(c.Storage),
+			Problem: `want cluster or replicated, too; for a standalone server without automatic saves, set save ""`}}
 	case len(c.Join) == 0:
 		all = append(all, Fault{Setting: "join", Problem: "want the addresses of all nodes, this one included: " +
 			"a node with storage memory remembers nothing, and would create a second cluster when it starts again"})

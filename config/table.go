@@ -465,8 +465,9 @@ var Settings = []Setting{
 		Effect: "like cluster, but each node has all keys and acts as a single Redis, so clients need not know clusters",
 		field:  func(c *Config) any { return &c.Replicated }},
 	{Name: "storage", Group: "Cluster", Kind: Choice, Default: "disk", Values: []string{"disk", "memory"},
-		Effect: "where all nodes of a cluster keep their keys; with memory they write no file, and a shard that loses the majority of its nodes begins anew without keys",
-		field:  func(c *Config) any { return &c.Storage }},
+		Effect: "where all nodes of a cluster keep their keys; with memory they have no write-ahead log or " +
+			"RDB file, and a shard that loses the majority of its nodes begins anew without keys",
+		field: func(c *Config) any { return &c.Storage }},
 	{Name: "sentinel-master-name", Group: "Cluster", Kind: Text, Default: "mymaster",
 		Effect: "name by which clients of Sentinel ask a replicated server for its leader",
 		field:  func(c *Config) any { return &c.SentinelMasterName }},

@@ -54,6 +54,8 @@ func TestTheClusterRunsItsCommands(t *testing.T) {
 	assert.Equal(t, ":12182 ", do("CLUSTER KEYSLOT foo"))
 	assert.Equal(t, ":0 ", do("CLUSTER COUNTKEYSINSLOT 12182"))
 	assert.Contains(t, do("CLUSTER HELP"), "+GETKEYSINSLOT slot count ")
+	assert.Contains(t, do("CLUSTER HELP"), "+FORGET <node-id|host:port> ")
+	assert.NotContains(t, do("CLUSTER HELP"), ":integer")
 	assert.Equal(t, "+OK +OK +OK ", do("READONLY\r\nREADWRITE\r\nASKING"))
 	assert.Contains(t, do("INFO cluster"), "cluster_enabled:1 about:cluster ")
 	assert.Contains(t, metricsOf("# Cluster\r\ncluster_state:ok\r\ncluster_slots_fail:2\r\n", 0), "\nredis_cluster_slots_fail 2\n")

@@ -277,7 +277,7 @@ func bgrewriteaof(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 	switch {
 	case a.node.Config().InMemory():
-		call.Reply.Error("ERR there is no log to rewrite, because a node with storage memory writes no file")
+		call.Reply.Error("ERR there is no log to rewrite, because a node with storage memory keeps none on disk")
 	case j == nil:
 		call.Reply.Error("ERR there is no log to rewrite: send CONFIG SET appendonly yes")
 	case a.node.shared.Refuses(session.Loading):

@@ -143,7 +143,7 @@ func (a *nodeActor) cancelSave(r *resp.Reply) {
 func (a *nodeActor) refusesSave() (fault string) {
 	switch {
 	case a.node.Config().InMemory():
-		return "ERR a node with storage memory writes no file: download a dump from /api/backup instead"
+		return "ERR a node with storage memory keeps no RDB file: download a dump from /api/backup instead"
 	case a.node.incomplete():
 		return session.ErrLoading
 	case a.saves.running:

@@ -84,7 +84,7 @@ var Files = []File{
 	{DroppedIndexes, standalone, false, "the index definitions from before the last flush"},
 	{Applying, anyServer, false, "the log entries that a start is applying, in case it dies at one"},
 	{rdbFile, anyServer, false, "the RDB file, named by `dbfilename`"},
-	{rdbFile + RedisSuffix, anyServer, false, "an RDB file of Redis that a save would have overwritten"},
+	{rdbFile + RedisSuffix, anyServer, false, "an RDB file of Redis, never loaded, that a save set aside"},
 	{rdbFile + OtherSuffix, anyServer, false, "likewise, the last one of another Duva server"},
 	{FromRedis, anyServer, false, "which files of Redis were taken over"},
 	{FromBackup, anyServer, false, "which backup the log began with, if any"},

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -73,12 +72,9 @@ func commandTables() string {
 	return b.String()
 }
 
-// argumentType matches the type of an argument, which only COMMAND DOCS uses: the end of increment:double.
-var argumentType = regexp.MustCompile(`([a-z0-9]):[a-z]+`)
-
 func commandRow(c *cache.Command) string {
 	name := strings.ToUpper(strings.ReplaceAll(c.Name, "|", " "))
-	syntax := strings.TrimSpace(name + " " + argumentType.ReplaceAllString(c.Syntax, "$1"))
+	syntax := strings.TrimSpace(name + " " + c.Usage())
 	return "| `" + strings.ReplaceAll(syntax, "|", `\|`) + "` | " + strings.TrimSuffix(c.Summary, ".") +
 		" | " + string(reach.Of(c)) + " |\n"
 }

@@ -52,7 +52,7 @@ func TestProcessesInMemory(t *testing.T) { // cluster:I15, cluster:I16
 
 	v, _, err := c.ask(s.addresses[0], "SAVE")
 	require.NoError(t, err)
-	assert.Contains(t, string(v.Text), "writes no file")
+	assert.Contains(t, string(v.Text), "keeps no RDB file")
 	for i := range s.procs {
 		files, err := os.ReadDir(s.home(i))
 		require.NoError(t, err)
