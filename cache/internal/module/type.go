@@ -83,9 +83,6 @@ type Reader struct {
 	err    error
 }
 
-// Left returns the number of fields that can still be read.
-func (r *Reader) Left() int { return len(r.fields) }
-
 // Uint reads a number.
 func (r *Reader) Uint() uint64 { return r.next(rdb.ModuleUint).Number }
 

@@ -86,7 +86,7 @@ func (s *Search) tryCandidate() (work int) {
 	return b.next - from + s.offerWork()
 }
 
-// offerBefore is Offer, during which the processor fetches the vector of the next candidate.
+// offerBefore compares a document with the query, exactly, while the processor fetches the next candidate.
 func (s *Search) offerBefore(doc, next uint32) {
 	v, coming := s.store.vector(doc), s.store.vector(next)
 	if v == nil {

@@ -34,7 +34,7 @@ type Match struct {
 	Distance float32
 }
 
-// Search is a query in progress. Either call Step until it has visited the whole store, or call Offer for some documents.
+// Search is a query in progress. Call Step until it has visited the whole store.
 //
 // The store may change between calls. Step visits each document at most once, and a match keeps the distance of that moment.
 type Search struct {
@@ -64,13 +64,6 @@ func (s *Search) Distance(doc uint32) (float32, bool) {
 		return 0, false
 	}
 	return s.store.spec.Metric.distance(s.query.Vector, v, &v[0]), true
-}
-
-// Offer compares one document with the query, exactly. The caller offers each document at most once.
-func (s *Search) Offer(doc uint32) {
-	if d, ok := s.Distance(doc); ok {
-		s.consider(Match{doc, d})
-	}
 }
 
 // consider keeps a match if it is among the nearest so far.
@@ -150,7 +143,7 @@ func (s *Search) offerPage() (work int) {
 	return p.count * s.offerWork()
 }
 
-// offerWork is the cost of an Offer, in components.
+// offerWork is the cost of one exact comparison, in components.
 func (s *Search) offerWork() int { return s.store.spec.Dim + 32 }
 
 func (s *Search) compare(a, b Match) int {

@@ -115,9 +115,8 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 			Accept: func(doc uint32) bool { return doc%divisor == 0 },
 			Less:   func(a, b uint32) bool { return a > b },
 		}
-		want, offered, stepped := []Match{}, s.Search(q), s.Search(q)
+		want, stepped := []Match{}, s.Search(q)
 		for doc, v := range model {
-			offered.Offer(doc)
 			if d := float32(plainDistance(L2, q.Vector, v)); d <= q.Radius && q.Accept(doc) {
 				want = append(want, Match{doc, d})
 			}
@@ -127,7 +126,6 @@ func TestAnExactSearchEqualsAPlainScan(t *testing.T) {
 		for !stepped.Step(r.IntN(500)) {
 		}
 		require.Equal(t, want, append([]Match{}, stepped.Matches()...))
-		require.Equal(t, want, append([]Match{}, offered.Matches()...))
 	}
 }
 
