@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -50,20 +49,14 @@ func (m *Member) markFounding(f founding) error {
 
 // unfinished reads foundingMark. It returns the creation that an earlier life has begun and not completed.
 func (m *Member) unfinished() (f founding, err error) {
-	file, err := m.ports.Disk.Open(foundingMark, vfs.Read)
+	text, err := vfs.ReadFile(m.ports.Disk, foundingMark, 1<<10)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	} else if err != nil {
 		return f, err
 	}
-	defer file.Close()
-	text := make([]byte, 64)
-	n, err := file.ReadAt(text, 0)
-	if err != nil && err != io.EOF {
-		return f, err
-	}
 	self := m.self.Load()
-	if id, rest, _ := strings.Cut(string(text[:n]), " "); id == idText(self.Repl) {
+	if id, rest, _ := strings.Cut(string(text), " "); id == idText(self.Repl) {
 		f = founding{self.Node, rest == "dump", rest == "restore"}
 	}
 	return f, nil

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -128,7 +129,7 @@ func TestAppendOnlyFilesBringTheirIndexes(t *testing.T) {
 	dump, err := takeOver(create("flushed", "TAG") + request("FLUSHALL") + create("dropped", "TAG") + create("kept", "TAG") +
 		request("_FT._DROPINDEXIFX", "dropped", "_FORCEKEEPDOCS") + request("JSON.SET", "d", "$", `{"a":1}`) + request("SELECT", "1") + request("FLUSHDB"))
 	require.NoError(t, err)
-	creates := dumpIndexes(strings.NewReader(dump), int64(len(dump)))
+	creates := dumpIndexes(io.NewSectionReader(strings.NewReader(dump), 0, int64(len(dump))))
 	require.Len(t, creates, 1)
 	assert.Equal(t, "kept", string(creates[0][1]))
 	assert.Contains(t, dump, `{"a":1}`)

@@ -15,9 +15,9 @@ import (
 )
 
 // load creates the keys and indexes of the dump, after it has checked all of them.
-func (m *importing) load(dump io.ReaderAt, size int64) error {
+func (m *importing) load(dump *io.SectionReader) error {
 	m.enter(importChecks)
-	indexes, err := m.check(dump, size)
+	indexes, err := m.check(dump)
 	if err != nil && m.changes { // in a further attempt
 		return err
 	}
@@ -33,7 +33,7 @@ func (m *importing) load(dump io.ReaderAt, size int64) error {
 	}
 	early := &earlyCopies{m: m}
 	defer early.close()
-	if err := m.create(importer.NewDump(io.NewSectionReader(dump, 0, size), size, m.source.Replace), early); err != nil {
+	if err := m.create(importer.NewDump(rewound(dump), dump.Size(), m.source.Replace), m.put, early); err != nil {
 		return err
 	}
 	if m.early, err = early.finish(); err != nil {
@@ -43,7 +43,7 @@ func (m *importing) load(dump io.ReaderAt, size int64) error {
 }
 
 // check returns the reason why a dump must not be loaded. Otherwise it returns the FT.CREATE of the indexes that only the source can describe.
-func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err error) {
+func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error) {
 	var skipped int64
 	absent := func(db int, key []byte) error {
 		if m.target.Origins.Owns(db, key) {
@@ -56,7 +56,7 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 		exists := [][]byte{[]byte("EXISTS"), key}
 		return m.laneFor(exists).put(laneJob{db: db, offset: m.first, checks: true}, exists)
 	}
-	keys, left, err := importer.CheckLosses(io.NewSectionReader(dump, 0, size), size, m.target, absent, m.lose)
+	keys, left, err := importer.CheckLosses(rewound(dump), dump.Size(), m.target, absent, m.lose)
 	if err == nil {
 		err = m.idle()
 	}
@@ -65,17 +65,17 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 	}
 	if at := slices.Index(left, searchModule); at >= 0 && m.target.Live {
 		var lost []string
-		if indexes, lost, err = m.sourceIndexes(dump, size); err != nil {
+		if indexes, lost, err = m.sourceIndexes(dump); err != nil {
 			m.srv.Log.Warn("import leaves out the indexes: the user at the source needs +ft._list +ft.info", "error", err)
 		} else {
 			left = slices.Replace(left, at, at+1, lost...)
 		}
 	}
-	creates := append(dumpIndexes(dump, size), indexes...)
-	if err := m.checkRights(dump, size, len(indexes) > 0); err != nil {
+	creates := append(dumpIndexes(dump), indexes...)
+	if err := m.checkRights(dump, len(indexes) > 0); err != nil {
 		return nil, err
 	}
-	err = m.checkRoom(dump, size, creates)
+	err = m.checkRoom(dump, creates)
 	if err == nil {
 		err = m.checkIndexes(creates)
 	}
@@ -88,8 +88,8 @@ func (m *importing) check(dump io.ReaderAt, size int64) (indexes [][][]byte, err
 	return indexes, cmp.Or(m.obstacle, err)
 }
 
-// create passes the commands of a dump to the lanes, and its binary JSON documents to early. Without such documents that may be nil.
-func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
+// create passes the commands of a dump to put, and its binary JSON documents to early, unless that is nil.
+func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) error, early *earlyCopies) error {
 	d = d.For(m.target)
 	if m.skips != nil {
 		d.SpareExisting()
@@ -103,11 +103,11 @@ func (m *importing) create(d *importer.Dump, early *earlyCopies) error {
 		case err == nil && m.skips != nil && string(args[0]) == "FT.CREATE":
 			args = m.skips.names.spare(args)
 			if args != nil {
-				err = m.put(db, args)
+				err = put(db, args)
 			}
 		case err == nil:
-			err = m.put(db, args)
-		case errors.Is(err, importer.ErrBinaryJSON):
+			err = put(db, args)
+		case early != nil && errors.Is(err, importer.ErrBinaryJSON):
 			err = early.add(importer.Key{DB: db, Name: string(args[1])})
 		}
 		if err != nil {

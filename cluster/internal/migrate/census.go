@@ -23,13 +23,8 @@ type census struct {
 
 // takeCensus asks these servers. After an error some are missing in the result.
 func (m *importing) takeCensus() (census, error) {
-	counts, asked := census{evictions: counters{}, flushes: counters{}}, map[string]bool{}
-	for _, shard := range m.srv.Node.RoutedLayout().Present() {
-		address, _ := m.srv.Node.Leader(shard)
-		if asked[address] {
-			continue
-		}
-		asked[address] = true
+	counts := census{evictions: counters{}, flushes: counters{}}
+	for shard := range m.srv.ShardOfEachLeader {
 		c, err := m.dialLeader(shard)
 		if err != nil {
 			return counts, err
@@ -52,6 +47,18 @@ func (m *importing) takeCensus() (census, error) {
 		}
 	}
 	return counts, nil
+}
+
+// ShardOfEachLeader yields one shard of each node that leads any.
+func (s *Server) ShardOfEachLeader(yield func(shard int) bool) {
+	seen := map[string]bool{}
+	for _, shard := range s.Node.RoutedLayout().Present() {
+		address, _ := s.Node.Leader(shard)
+		if !seen[address] && !yield(shard) {
+			return
+		}
+		seen[address] = true
+	}
 }
 
 // identityOf returns a text in the facts of INFO that only the nodes of one replicated cluster share.

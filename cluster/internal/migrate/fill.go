@@ -66,31 +66,24 @@ func rewound(r *io.SectionReader) *io.SectionReader { return io.NewSectionReader
 
 // fill sends the commands of a dump, until confirm fails.
 func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
-	d, inFlight := importer.NewDump(dump, dump.Size(), true).For(m.target), 0
-	for {
-		db, args, err := d.Next()
-		if err == io.EOF {
-			return m.confirm()
-		}
-		if err != nil {
-			return err
-		}
-		if m.written(db, args) {
-			continue
-		}
+	inFlight := 0
+	put := func(db int, args [][]byte) error {
 		inFlight += resp.CommandLen(args)
-		err = m.put(db, args)
+		err := m.put(db, args)
 		if err == nil && inFlight < fillWindow {
-			continue
+			return nil
 		}
-		err = cmp.Or(m.confirm(), err)
-		if err != nil {
-			return err
+		inFlight, err = 0, cmp.Or(m.confirm(), err)
+		if err == nil {
+			offset, _ := dump.Seek(0, io.SeekCurrent) // which cannot fail
+			progress(offset)
 		}
-		inFlight = 0
-		offset, _ := dump.Seek(0, io.SeekCurrent) // which cannot fail
-		progress(offset)
+		return err
 	}
+	if err := m.create(importer.NewDump(dump, dump.Size(), true), put, nil); err != nil {
+		return err
+	}
+	return m.confirm()
 }
 
 // confirm waits for all replies, and returns an error if memory has run out, or a definition has failed.
@@ -111,7 +104,7 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 	if err != nil || !full && here.evictions.since(nil) == 0 {
 		return "", err
 	}
-	keys, err := m.liveKeys(rewound(dump))
+	keys, err := m.liveKeys(dump, nil)
 	if err != nil || !full && here.keys.All >= keys {
 		return "", err
 	}
@@ -127,9 +120,9 @@ func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) 
 	return fmt.Sprintf("%d of %d keys were evicted, and %s", keys-here.keys.All, keys, need), nil
 }
 
-// liveKeys counts the keys of a dump that have not expired, and that no origin owns.
-func (m *importing) liveKeys(dump *io.SectionReader) (keys int64, err error) {
-	in := importer.NewReader(dump, dump.Size())
+// liveKeys counts the keys of a dump that have not expired, and that no origin owns. It passes each to visit, if any.
+func (m *importing) liveKeys(dump *io.SectionReader, visit func(*rdb.Reader, rdb.Event)) (keys int64, err error) {
+	in := importer.NewReader(rewound(dump), dump.Size())
 	for now := m.srv.Node.Now(); ; {
 		e, err := in.Next()
 		if err != nil || e.Kind == rdb.KindEnd {
@@ -137,6 +130,9 @@ func (m *importing) liveKeys(dump *io.SectionReader) (keys int64, err error) {
 		}
 		if e.Kind == rdb.KindItem && (e.Deadline == 0 || e.Deadline > now) && !m.target.Origins.Owns(e.DB, e.Key) {
 			keys++
+			if visit != nil {
+				visit(in, e)
+			}
 		}
 	}
 }

@@ -331,7 +331,7 @@ func (m *importing) copyKey(key importer.Key, found origin.Found) error {
 		return err
 	}
 	m.copied(key)
-	return m.create(d, nil)
+	return m.create(d, m.put, nil)
 }
 
 // copied takes a key from those that are aside. Call it before the commands that copy the key: if they fail, it returns there.

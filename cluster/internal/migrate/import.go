@@ -2,6 +2,19 @@
 // directory. It has the connections and files; package importer decides what happens to the commands.
 //
 // An import follows its source as a replica does. Its commands go through lanes: connections to the leaders of the shards.
+//
+// # Ways to load a file
+//
+// Append-only files and the backup of restore-from first become the server's RDB file. A file then takes one of two
+// paths. The loader of package node needs no connection, and keeps the values that origins have yet to receive:
+//
+//   - A standalone server puts the keys straight into its shards.
+//   - In a takeover, the first node of a cluster writes them to its logs, because replicas follow. All must fit there.
+//
+// The lanes reach all nodes. They share importing.create, and importing.repeat for the keys that a failover costs:
+//
+//   - Server.Fill starts a cluster from restore-from or a large file. Clients wait, so it overwrites, and never undoes.
+//   - Server.Restore serves /api/restore beside clients. So it checks rights, room and existing keys before it writes.
 package migrate
 
 import (
@@ -256,7 +269,7 @@ func (m *importing) run(c *sourceConn) {
 	}
 	m.srv.Group.Go(func() { m.follow(c) })
 	m.srv.Group.Go(m.ack)
-	err = m.load(m.watch(dump, size), size)
+	err = m.load(m.watch(dump, size))
 	dump.Remove()
 	if err == nil {
 		err = m.apply()

@@ -24,8 +24,8 @@ const searchModule = "module ft_index0"
 const mostIndexes = 10_000
 
 // sourceIndexes returns an FT.CREATE for each index of the source, and names the parts that this server lacks.
-func (m *importing) sourceIndexes(dump io.ReaderAt, size int64) (creates [][][]byte, lost []string, err error) {
-	data, err := searchData(dump, size)
+func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, lost []string, err error) {
+	data, err := searchData(dump)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -59,16 +59,17 @@ func (m *importing) sourceIndexes(dump io.ReaderAt, size int64) (creates [][][]b
 }
 
 // searchData returns the fields of searchModule in a dump. A Reader skips them, so a second one gets them as the value of a key.
-func searchData(dump io.ReaderAt, size int64) ([]rdb.ModuleField, error) {
+func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
 	options := rdb.Options{Containers: true, Losses: true, Modules: func(string) bool { return true }}
-	for in := rdb.NewReader(io.NewSectionReader(dump, 0, size), options); ; {
+	for in := rdb.NewReader(rewound(dump), options); ; {
 		e, err := in.Next()
 		if err != nil {
 			return nil, err
 		}
 		if e.Kind == rdb.KindModule && "module "+string(e.Key) == searchModule {
 			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // the key is empty
-			if e, err = rdb.NewReader(io.MultiReader(head, io.NewSectionReader(dump, e.Offset+1, size)), options).Next(); err != nil {
+			value := io.NewSectionReader(dump, e.Offset+1, dump.Size())
+			if e, err = rdb.NewReader(io.MultiReader(head, value), options).Next(); err != nil {
 				return nil, err
 			}
 			return e.Module.Fields, nil
@@ -193,8 +194,8 @@ func counted(option string, list resp.Value) (words []string) {
 
 // dumpIndexes returns an FT.CREATE for each index in a dump of Duva, which importer.Check has accepted.
 // They come before all keys.
-func dumpIndexes(dump io.ReaderAt, size int64) (creates [][][]byte) {
-	for d := importer.NewDump(io.NewSectionReader(dump, 0, size), size, false); ; {
+func dumpIndexes(dump *io.SectionReader) (creates [][][]byte) {
+	for d := importer.NewDump(rewound(dump), dump.Size(), false); ; {
 		_, args, err := d.Next()
 		switch {
 		case err == nil && string(args[0]) == "FT.CREATE":

@@ -65,7 +65,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 	case how == Skip:
 		return done, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
 	}
-	if fault := s.undoRestore(file, size); fault != nil {
+	if fault := s.undoRestore(io.NewSectionReader(file, 0, size)); fault != nil {
 		return done, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
 	}
 	return done, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
@@ -106,7 +106,7 @@ func (m *importing) keptAll(before census) error {
 const undoStall = 10 * time.Second
 
 // undoRestore deletes the keys and indexes of a dump, none of which existed before the restore.
-func (s *Server) undoRestore(file TempFile, size int64) error {
+func (s *Server) undoRestore(dump *io.SectionReader) error {
 	m, err := s.newRestore(Replace)
 	if err != nil {
 		return err
@@ -114,14 +114,14 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 	defer m.end(importFinished, nil)
 	stalled := time.AfterFunc(undoStall, m.cancel)
 	defer stalled.Stop()
-	_, _, err = importer.Check(io.NewSectionReader(file, 0, size), size, m.target, func(db int, key []byte) error {
+	_, _, err = importer.Check(rewound(dump), dump.Size(), m.target, func(db int, key []byte) error {
 		stalled.Reset(undoStall)
 		if m.target.Origins.Owns(db, key) {
 			return nil
 		}
 		return m.put(db, [][]byte{[]byte("UNLINK"), key})
 	})
-	for _, create := range dumpIndexes(file, size) {
+	for _, create := range dumpIndexes(dump) {
 		err = cmp.Or(err, m.dropIndex(create[1]))
 	}
 	if err == nil {
@@ -142,7 +142,7 @@ func (s *Server) undoRestore(file TempFile, size int64) error {
 func (m *importing) loadAll(dump *io.SectionReader) error {
 	var leftBefore, left, last string // the plan counts the libraries and indexes that any pass has left out
 	err := m.repeat(dump, func() error {
-		err := m.load(dump, dump.Size())
+		err := m.load(dump)
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		leftBefore, left, last = left, m.plan.Left(), m.plan.LastError()

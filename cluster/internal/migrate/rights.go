@@ -18,7 +18,7 @@ var ErrRights = errors.New("NOPERM the user lacks a right")
 
 // checkRights returns an error if the user may not create the libraries and indexes of a dump. indexed reports whether
 // the source has indexes beside those in the dump.
-func (m *importing) checkRights(dump io.ReaderAt, size int64, indexed bool) error {
+func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 	ofLibraries, ofIndexes := m.needs("FUNCTION LOAD"), m.needs("FT.CREATE")
 	if m.source.Replace && !m.changes { // a further attempt replaces only what the first one has created
 		ofIndexes = cmp.Or(ofIndexes, m.needs("FT.DROPINDEX"))
@@ -27,7 +27,7 @@ func (m *importing) checkRights(dump io.ReaderAt, size int64, indexed bool) erro
 		return ofIndexes
 	}
 	// They may follow the keys.
-	for d := importer.NewDump(io.NewSectionReader(dump, 0, size), size, false).For(m.target); ; {
+	for d := importer.NewDump(rewound(dump), dump.Size(), false).For(m.target); ; {
 		switch _, args, err := d.Next(); {
 		case err == io.EOF:
 			return nil

@@ -26,7 +26,7 @@ type demand struct {
 }
 
 // checkRoom returns an error if a load would replace keys or indexes at a server that is known to lack room for them.
-func (m *importing) checkRoom(dump io.ReaderAt, size int64, creates [][][]byte) error {
+func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error {
 	if !m.source.Replace {
 		return nil
 	}
@@ -45,27 +45,13 @@ func (m *importing) checkRoom(dump io.ReaderAt, size int64, creates [][][]byte) 
 	for _, create := range creates {
 		demandFor(create[1])
 	}
-	for in := importer.NewReader(io.NewSectionReader(dump, 0, size), size); ; {
-		e, err := in.Next()
-		if err != nil {
-			return err
-		}
-		if e.Kind == rdb.KindEnd {
-			break
-		}
-		expired := e.Deadline != 0 && e.Deadline <= m.srv.Node.Now()
-		if e.Kind == rdb.KindItem && !expired && !m.target.Origins.Owns(e.DB, e.Key) {
-			d := demandFor(e.Key)
-			d.bytes += leastBytes(in, &e)
-		}
-	}
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).bytes += leastBytes(in, &e) })
 	for _, d := range demands {
-		err := m.askRoom(d)
-		if err != nil {
-			return err
+		if err == nil {
+			err = m.askRoom(d)
 		}
 	}
-	return nil
+	return err
 }
 
 // leastBytes returns a lower bound for the memory of the item that a reader of a checked dump has just returned.

@@ -1,10 +1,7 @@
 package restore
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"duva/cluster/internal/backup"
@@ -38,24 +35,14 @@ func (k keptItems) keep(items []backup.Item) error {
 	for i := range items {
 		items[i].Start = backup.Text(k.own[string(items[i].Name)])
 	}
-	text, err := json.Marshal(items)
-	if err != nil {
-		return err
-	}
-	return vfs.WriteFile(k.disk, k.name, text)
+	return writeNote(k.disk, k.name, items)
 }
 
 // load returns the items of the file. It deletes those that somebody has edited in the server's own settings since.
 func (k keptItems) load() (items []backup.Item, err error) {
-	text, err := vfs.ReadFile(k.disk, k.name, 2*backup.MaxManifestBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &items)
-	}
+	items, err = readNote[[]backup.Item](k.disk, k.name)
 	if err != nil {
-		return nil, fmt.Errorf("the file %s: %w; delete it to start with only the server's own settings", k.name, err)
+		return nil, fmt.Errorf("%w; delete it to start with only the server's own settings", err)
 	}
 	edited := func(item backup.Item) bool { return string(item.Start) != k.own[string(item.Name)] }
 	if !slices.ContainsFunc(items, edited) {

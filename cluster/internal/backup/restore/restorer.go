@@ -1,5 +1,5 @@
-// Package restore brings a backup into a new server or cluster. Package schedule has chosen it, and the directory has
-// its RDB file and its manifest. A standalone server loads the file as at any start. In a cluster, one node does this:
+// Package restore brings a backup into a new server or cluster. Fetch makes it the RDB file of the directory, which is
+// then loaded like any other: package migrate compares the ways. In the restore of a cluster, one node does this:
 //
 //  1. It waits until the shards are on their nodes, so that no node gets more than its share.
 //  2. It restores the users, the shared settings and the division into shards.
@@ -54,11 +54,7 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 		if err != nil || choice.File == "" {
 			return false, err
 		}
-		text, err := json.Marshal(choice)
-		if err != nil {
-			return false, err
-		}
-		return true, vfs.WriteFile(vfs.OS(cfg.Dir), datadir.Manifest, text)
+		return true, writeNote(vfs.OS(cfg.Dir), datadir.Manifest, choice)
 	})
 	if err != nil {
 		return fmt.Errorf("restore-from: %w", err)
@@ -82,25 +78,31 @@ func Ignored(cfg *config.Config, logged bool) string {
 		"nodes and give each an empty dir; to add its keys, send it to /api/restore?skip", cfg.Dir, own)
 }
 
-// readChoice returns the backup that Fetch has left, or zero if there is none.
-func readChoice(cfg *config.Config) (c backup.Choice, err error) {
-	text, err := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Manifest, 2*backup.MaxManifestBytes)
+// readNote returns the content of a JSON file: the backup that Fetch has left, or keptItems. It may be missing.
+func readNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (content T, err error) {
+	text, err := vfs.ReadFile(disk, name, 2*backup.MaxManifestBytes)
 	if err == nil {
-		err = json.Unmarshal(text, &c)
+		err = json.Unmarshal(text, &content)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return c, fmt.Errorf("the file %s: %w", datadir.Manifest, err)
+		return content, fmt.Errorf("the file %s: %w", name, err)
 	}
-	return c, nil
+	return content, nil
 }
 
-func removeChoice(cfg *config.Config) error {
-	err := vfs.OS(cfg.Dir).Remove(datadir.Manifest)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+func writeNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string, content T) error {
+	text, err := json.Marshal(content)
+	if err != nil {
+		return err
 	}
-	return err
+	return vfs.WriteFile(disk, name, text)
 }
+
+func readChoice(cfg *config.Config) (backup.Choice, error) {
+	return readNote[backup.Choice](vfs.OS(cfg.Dir), datadir.Manifest)
+}
+
+func removeChoice(cfg *config.Config) error { return vfs.Erase(vfs.OS(cfg.Dir), datadir.Manifest) }
 
 // conclude logs the end of a restore, and joins those descriptions of missing data that are not empty.
 func (r *Restorer) conclude(missing []string) (problem string) {

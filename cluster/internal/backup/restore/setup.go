@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"fmt"
+	"iter"
 	"regexp"
 	"slices"
 	"strconv"
@@ -54,8 +55,8 @@ var invalid = regexp.MustCompile(`Error in ACL SETUSER|CONFIG SET|the limit is`)
 // restoreSetup sets the users and settings that the server lacks. It describes those that the server has refused,
 // and a password that its own settings have dropped.
 func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []string, err error) {
-	set := func(kind string, name backup.Text, shards []int, command ...string) error {
-		for _, shard := range shards {
+	set := func(kind string, name backup.Text, shards iter.Seq[int], command ...string) error {
+		for shard := range shards {
 			_, err := r.ask(ctx, shard, command...)
 			if err != nil && invalid.MatchString(err.Error()) { // the reply may quote a hash
 				refused = append(refused, fmt.Sprintf("this server refuses the %s %q of the manifest", kind, name))
@@ -69,14 +70,14 @@ func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []
 		return nil
 	}
 	for _, item := range backup.Lacking(s.Settings, r.Config.Shared()) {
-		err = set("setting", item.Name, r.shardOfEachLeader(), "CONFIG", "SET", string(item.Name), string(item.Value))
+		err = set("setting", item.Name, r.ShardOfEachLeader, "CONFIG", "SET", string(item.Name), string(item.Value))
 		if err != nil {
 			return nil, err
 		}
 	}
 	users := backup.Lacking(s.Users, rulesOf(r.Users))
 	for _, item := range users {
-		err = set("user", item.Name, []int{0}, userCommand(item)...)
+		err = set("user", item.Name, slices.Values([]int{0}), userCommand(item)...)
 		if err != nil {
 			return nil, err
 		}
@@ -104,17 +105,6 @@ func userCommand(user backup.Item) []string {
 		return []string{"ACL", "DELUSER", string(user.Name)}
 	}
 	return append([]string{"ACL", "SETUSER", string(user.Name), "reset"}, acl.Words(string(user.Value))...)
-}
-
-func (r *Restorer) shardOfEachLeader() (shards []int) {
-	seen := map[string]bool{}
-	for _, shard := range r.Node.RoutedLayout().Present() {
-		address, _ := r.Node.Leader(shard)
-		if !seen[address] {
-			seen[address], shards = true, append(shards, shard)
-		}
-	}
-	return shards
 }
 
 // ask runs a command with all rights at the leader of a shard, and returns the text of the reply.
