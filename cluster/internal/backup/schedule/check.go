@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"log/slog"
+	"strings"
 	"time"
 
 	"duva/cluster/internal/backup/store"
@@ -50,20 +52,12 @@ func CheckSource(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil
 	}
-	from, m, err := find(ctx, cfg, checkPatience)
-	if err != nil {
-		return err
-	}
-	if m.File == "" {
-		cfg.Warnings = append(cfg.Warnings, "restore-from has no backup, so a new server would start empty")
-		return nil
-	}
-	if m.Doubt != "" {
+	m, err := fetch(ctx, cfg, checkPatience, io.Discard, slog.New(slog.DiscardHandler))
+	if err == nil && m.File == "" {
+		const empty = "restore-from has no backup, so a new server would start empty"
+		cfg.Warnings = append(cfg.Warnings, strings.TrimSuffix(empty+"; "+m.Doubt, "; "))
+	} else if m.Doubt != "" {
 		cfg.Warnings = append(cfg.Warnings, "restore-from: "+m.Doubt+"; "+chooseAnother)
 	}
-	_, err = verify(ctx, from, m.File, m.SHA256, io.Discard)
-	if err != nil {
-		return fmt.Errorf("%w; %s", err, chooseAnother)
-	}
-	return nil
+	return err
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"duva/cluster/internal/backup"
 	"duva/cluster/internal/backup/store"
@@ -16,15 +17,24 @@ import (
 	"duva/config"
 )
 
-// Fetch writes the backup that restore-from names to w, and verifies it. It returns zero if there is no backup.
+// Fetch writes the backup that restore-from names to w, and verifies it. If there is none, the result has no File.
 func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logger) (backup.Choice, error) {
+	return fetch(ctx, cfg, usualPatience, w, log)
+}
+
+func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Writer,
+	log *slog.Logger) (backup.Choice, error) {
 	log.Info("looking for a backup", "location", cfg.Backup.RestoreFrom)
-	from, want, err := find(ctx, cfg, usualPatience)
+	from, want, err := find(ctx, cfg, p)
 	if err != nil {
-		return want, err
+		return backup.Choice{}, err
 	}
 	if want.File == "" {
 		log.Warn("restore-from has no backup, so the server starts without one", "location", cfg.Backup.RestoreFrom)
+		if file := searchSubfolders(ctx, from); file != "" {
+			want.Doubt = "its subfolders have RDB files, such as " + file + ": add the right subfolder to the setting"
+			log.Warn("restore-from may name the wrong folder", "reason", want.Doubt)
+		}
 		return want, nil
 	}
 	progress := wire.NewProgress(log.With("file", want.File), "still fetching the backup")
@@ -37,6 +47,23 @@ func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logge
 }
 
 const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
+
+// searchTime limits the search of subfolders, which may be huge or on a volume that hangs. Then it finds nothing.
+const searchTime = 5 * time.Second
+
+// searchSubfolders returns the path of any RDB file below a store, or "".
+func searchSubfolders(ctx context.Context, from store.Store) string {
+	ctx, cancel := context.WithTimeout(ctx, searchTime)
+	defer cancel()
+	found := make(chan string, 1)
+	go func() { found <- from.Search(ctx, backup.DataSuffix) }()
+	select {
+	case file := <-found:
+		return file
+	case <-ctx.Done():
+		return ""
+	}
+}
 
 // find returns the store of restore-from and the manifest of the backup there, which is zero if there is none. If the
 // setting names a file without a manifest, only File is set.

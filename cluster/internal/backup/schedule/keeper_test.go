@@ -90,9 +90,12 @@ func (s *server) files() []string {
 	return names
 }
 
-const inBucket = "s3://" + storetest.Bucket + "/prod"
+const (
+	subfolder = "/eu/prod"
+	inBucket  = "s3://" + storetest.Bucket + "/duva" + subfolder
+)
 
-// livesThrough checks the usual life of a store.
+// livesThrough checks the usual life of a store whose location ends with subfolder.
 func livesThrough(t *testing.T, location string, s3 config.S3) {
 	s := newServer(t, location, s3)
 	require.NoError(t, CheckTarget(t.Context(), s.cfg))
@@ -112,10 +115,21 @@ func livesThrough(t *testing.T, location string, s3 config.S3) {
 	assert.Equal(t, dumpOf("e"), s.fetch())
 	s.cfg.Backup.RestoreFrom += "/" + s.report.BeforeLoss
 	assert.Equal(t, dumpOf("abcd"), s.fetch())
+
+	var log strings.Builder
+	s.cfg.Backup.RestoreFrom = strings.TrimSuffix(location, subfolder)
+	choice, err := Fetch(t.Context(), s.cfg, io.Discard, slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, cmp.Or(err, CheckSource(t.Context(), s.cfg)), "a server starts above the backups")
+	assert.Empty(t, choice.File)
+	hint := "subfolders have RDB files, such as eu/prod/" + s.report.BeforeLoss
+	assert.Contains(t, log.String(), hint)
+	assert.Contains(t, strings.Join(s.cfg.Warnings, "\n"), hint)
 }
 
 func TestBackupsAreTakenPrunedAndFetched(t *testing.T) {
-	livesThrough(t, t.TempDir(), config.S3{})
+	dir := t.TempDir() + subfolder
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	livesThrough(t, dir, config.S3{})
 	livesThrough(t, inBucket, storetest.StartMock(t).Settings)
 }
 

@@ -72,6 +72,18 @@ func (d directory) List(context.Context) (names []string, err error) {
 	return names, err
 }
 
+// Search implements Store.
+func (d directory) Search(ctx context.Context, suffix string) (found string) {
+	_ = fs.WalkDir(os.DirFS(string(d)), ".", func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && strings.HasSuffix(path, suffix) {
+			found = path
+			return fs.SkipAll
+		}
+		return ctx.Err()
+	})
+	return found
+}
+
 // Delete implements Store.
 func (d directory) Delete(_ context.Context, name string) error {
 	err := os.Remove(d.path(name))

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -32,27 +33,40 @@ type listing struct {
 
 // List implements Store.
 func (s *s3Store) List(ctx context.Context) (names []string, err error) {
-	r := request{method: http.MethodGet, query: url.Values{"list-type": {"2"}, "prefix": {s.prefix}, "delimiter": {"/"}}}
+	err = s.list(ctx, url.Values{"list-type": {"2"}, "prefix": {s.prefix}, "delimiter": {"/"}}, func(key string) bool {
+		if name, ok := s.nameOf(key); ok {
+			names = append(names, name)
+		}
+		return false
+	})
+	return names, err
+}
+
+// Search implements Store.
+func (s *s3Store) Search(ctx context.Context, suffix string) (found string) {
+	_ = s.list(ctx, url.Values{"list-type": {"2"}, "prefix": {s.prefix}}, func(key string) bool {
+		if strings.HasSuffix(key, suffix) {
+			found = strings.TrimPrefix(key, s.prefix)
+		}
+		return found != ""
+	})
+	return found
+}
+
+// list passes the keys of a listing to visit, until that is done.
+func (s *s3Store) list(ctx context.Context, query url.Values, visit func(key string) (done bool)) error {
+	r := request{method: http.MethodGet, query: query}
 	for range maxPages {
 		page, err := callXML[listing](ctx, s.client, r)
-		if err != nil {
-			return nil, err
-		}
-		for _, key := range page.Keys {
-			name, ok := s.nameOf(key)
-			if ok {
-				names = append(names, name)
-			}
-		}
-		if !page.IsTruncated {
-			return names, nil
+		if err != nil || slices.ContainsFunc(page.Keys, visit) || !page.IsTruncated {
+			return err
 		}
 		if page.NextContinuationToken == "" {
 			break
 		}
 		r.query.Set("continuation-token", page.NextContinuationToken)
 	}
-	return nil, s.locate(r, errEndless)
+	return s.locate(r, errEndless)
 }
 
 // nameOf returns the name of a key, and reports whether it lies directly below the prefix.

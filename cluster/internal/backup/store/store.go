@@ -20,6 +20,8 @@ type Store interface {
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
 	// List returns the names of all files.
 	List(ctx context.Context) ([]string, error)
+	// Search returns the path of a file with a suffix, here or in any subfolder that it can read, or "".
+	Search(ctx context.Context, suffix string) (path string)
 	// Delete deletes a file, which need not exist.
 	Delete(ctx context.Context, name string) error
 	// Abort deletes the unfinished files whose names match. A Put that still writes one of them fails.
