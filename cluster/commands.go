@@ -19,10 +19,12 @@ import (
 // Run implements node.Cluster. The published view answers the commands that change nothing. The member actor runs all
 // others, or sends them to the leader of the meta group.
 func (m *Member) Run(call *cache.Call, later func() (reply func(write func(*resp.Reply)))) {
-	if len(call.Args) > 1 && (cache.Is(call.Args[1], "addslots") || cache.Is(call.Args[1], "addslotsrange")) {
-		m.ref.Tell(answered{(*memberActor).claimSlots})
-	}
+	start := call.Reply.Mark()
 	if m.view.Load().Run(call.Args, call.Reply) {
+		adds := len(call.Args) > 1 && (cache.Is(call.Args[1], "addslots") || cache.Is(call.Args[1], "addslotsrange"))
+		if adds && !call.Reply.Failed(start, call.Reply.Mark()) {
+			m.ref.Tell(answered{(*memberActor).claimSlots})
+		}
 		return
 	}
 	args := make([]string, len(call.Args))

@@ -108,6 +108,7 @@ func TestScenarioARemovedServerServesNoKeysAfterARestart(t *testing.T) {
 		}
 		require.Equal(t, "+OK", w.talk(removed).say("CLUSTER RESET"))
 		c := restart()
+		assert.Regexp(t, "^-ERR Invalid", c.say("CLUSTER ADDSLOTSRANGE x y"))
 		assert.Regexp(t, "^-CLUSTERDOWN", c.say("SET k v"))
 		assert.Contains(t, removed.member.Obstacle(), "CLUSTER MEET")
 		require.Equal(t, "+OK", c.sayAll("CLUSTER ADDSLOTSRANGE 0 16383;SET k v"))
