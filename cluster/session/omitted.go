@@ -7,7 +7,7 @@ const (
 	noArrays     = "Duva has no arrays: use a list or a hash"
 	noMigration  = "no slot ever changes its shard, and the cluster moves the shards itself: see CLUSTER MOVES"
 	noLanguage   = "search has no dictionaries, synonyms or suggestions: a query such as pre* finds words by their beginning"
-	noRedisLinks = "Duva does not replicate to Redis. To copy the keys of a Redis server, send IMPORT FROM host port"
+	noRedisLinks = "Duva is no replica of Redis. To copy the keys of a Redis server, send IMPORT FROM host port"
 )
 
 // omitted has the commands of Redis and Valkey that are left out on purpose. They have no rows, so that libraries which ask COMMAND do

@@ -57,7 +57,7 @@ func (c *pace) asksAgain(underWay int, now time.Duration) bool {
 }
 
 // entryDue reports whether it is time for an entry to follow those under way. If it will be, Advance is called then.
-// A Hook admits calls as if all earlier entries ran, which the log may refuse. So its entries do not follow each other.
+// A Hook admits calls as if all earlier entries ran, which the log may refuse. So with one, no entry is due by time.
 func (p *Pipeline) entryDue() bool {
 	c := &p.pace
 	if p.Hook != nil || p.writes.first == nil || !p.proposing() {
