@@ -14,6 +14,7 @@ type Command struct {
 	Name   string // in lower case; a subcommand's is "container|sub"
 	Syntax string // the arguments; see parseSyntax
 	Flags  Flags
+	Traits Traits
 
 	// NewTable derives Arity and the positions of the keys from Syntax, Categories from Group, and Group and Since of a subcommand from its
 	// container. A row only sets values that differ: see derive.
@@ -90,7 +91,11 @@ type Command struct {
 	ID     int    // index in Table.All; set by NewTable
 	demand demand // likewise
 
-	form effect.Form // set by NewTable
+	form    effect.Form // how a Redis replica receives the write; NewTable sets it for the commands of modules
+	fate    Fate        // of all its keys, unless the arguments are wrong
+	event   string      // the name of its keyspace event, if that is not Name: see eventOf
+	cost    Cost        // in the budget of a script
+	foresee foresight   // nil: the work follows from Long and cost
 
 	// Open is the same command for a server that stands alone, if an option has a pattern of keys. It is nil unless Scope is
 	// ScopePatterns.

@@ -48,56 +48,33 @@ type Cost struct {
 }
 
 // CostOf returns the cost of a command.
-func CostOf(cmd *Command) Cost {
-	switch cmd.Name {
-	case "sunion", "sunionstore":
-		return Cost{before: func(m meter) { m.all(combineWork) }}
-	case "zunion", "zunionstore":
-		return Cost{before: func(m meter) { m.all(scoreWork) }}
-	case "sinter", "sinterstore", "sintercard":
-		return Cost{before: func(m meter) { m.probes(m.smallest(), combineWork) }}
-	case "zinter", "zinterstore", "zintercard":
-		return Cost{before: func(m meter) { m.probes(m.smallest(), scoreWork) }}
-	case "sdiff", "sdiffstore":
-		return Cost{before: func(m meter) { m.probes(&m.sources()[0], combineWork) }}
-	case "zdiff", "zdiffstore":
-		return Cost{before: func(m meter) { m.probes(&m.sources()[0], scoreWork) }}
-	case "copy":
-		return Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], copyWork) }}
-	case "dump":
-		return Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], combineWork) }}
-	case "rename", "renamenx":
-		return Cost{before: meter.rename}
-	case "sort", "sort_ro":
-		return Cost{before: meter.sort, after: meter.stored}
-	case "georadius", "georadiusbymember":
-		return Cost{after: meter.stored}
-	case "restore", "zrangestore", "geosearchstore":
-		return Cost{after: meter.created}
-	case "bitop":
-		return Cost{before: func(m meter) { m.all(0) }, after: meter.created}
-	case "lcs":
-		return Cost{before: meter.lcs}
-	case "pfcount", "pfmerge", "pfdebug":
-		return fixed(registersWork)
-	case "pfselftest":
-		return fixed(selfTestWork)
-	case "incrbyfloat", "hincrbyfloat":
-		return Cost{before: meter.float, after: meter.digits}
-	case "xinfo|stream":
-		return Cost{before: meter.nodes}
-	case "flushall", "flushdb", "swapdb", "dbsize", "keys", "scan", "randomkey":
-		return fixed(databasesWork)
-	case "zincrby", "zrandmember":
-		return fixed(2 * scoreWork)
-	case "xadd", "xtrim", "xdel":
-		return Cost{before: meter.entries}
-	case "zadd", "geoadd", "sadd", "hset", "hmset", "zmscore", "smismember", "hmget", "geopos", "geohash", "pfadd", "xclaim",
-		"hsetex", "hgetex", "hgetdel", "hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist", "httl", "hpttl", "hexpiretime", "hpexpiretime":
-		return Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
-	}
-	return Cost{}
-}
+func CostOf(cmd *Command) Cost { return cmd.cost }
+
+// The costs in the rows of commands.
+var (
+	unionCost       = Cost{before: func(m meter) { m.all(combineWork) }}
+	scoredUnionCost = Cost{before: func(m meter) { m.all(scoreWork) }}
+	interCost       = Cost{before: func(m meter) { m.probes(m.smallest(), combineWork) }}
+	scoredInterCost = Cost{before: func(m meter) { m.probes(m.smallest(), scoreWork) }}
+	diffCost        = Cost{before: func(m meter) { m.probes(&m.sources()[0], combineWork) }}
+	scoredDiffCost  = Cost{before: func(m meter) { m.probes(&m.sources()[0], scoreWork) }}
+	copyCost        = Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], copyWork) }}
+	dumpCost        = Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], combineWork) }}
+	renameCost      = Cost{before: meter.rename}
+	sortingCost     = Cost{before: meter.sort, after: meter.stored}
+	storeCost       = Cost{after: meter.stored}
+	createCost      = Cost{after: meter.created}
+	bitOpCost       = Cost{before: func(m meter) { m.all(0) }, after: meter.created}
+	lcsCost         = Cost{before: meter.lcs}
+	registersCost   = fixed(registersWork)
+	selfTestCost    = fixed(selfTestWork)
+	floatCost       = Cost{before: meter.float, after: meter.digits}
+	nodesCost       = Cost{before: meter.nodes}
+	databasesCost   = fixed(databasesWork)
+	scoreCost       = fixed(2 * scoreWork)
+	entriesCost     = Cost{before: meter.entries}
+	argumentsCost   = Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
+)
 
 // fixed returns the cost of a command that takes the same time for each of its keys.
 func fixed(work Work) Cost {

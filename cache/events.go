@@ -60,11 +60,8 @@ const (
 	EventFields                                            // no class of its own: events of hashes name their fields
 )
 
-// eventNames has the events of commands that are not named after their command.
-var eventNames = map[string]string{"hsetnx": "hset", "hmset": "hset", "geoadd": "zadd", "georadius": "georadiusstore", "georadiusbymember": "georadiusstore", "sort": "sortstore"}
-
 // eventOf returns the name of the event that a call causes.
-func eventOf(c *Call) string { return cmp.Or(eventNames[c.Cmd.Name], c.Cmd.Name) }
+func eventOf(c *Call) string { return cmp.Or(c.Cmd.event, c.Cmd.Name) }
 
 // Notify sets the classes of events that the Space collects; 0: none. A call then only pays for a branch. The caller must
 // call TakeEvents after each turn in which calls have run.

@@ -66,9 +66,5 @@ func (d *Draft) IsFirm(k *Key) bool { return d.space.IsFirm(k) }
 
 // Retimes reports whether a call sets or removes the deadline of its key, and does not change the value.
 func (c *Call) Retimes() bool {
-	switch c.Cmd.Name {
-	case "expire", "pexpire", "expireat", "pexpireat", "persist":
-		return true
-	}
-	return c.Cmd.Name == "getex" && len(c.Args) > 2
+	return c.Cmd.Has(retimesKey) || c.Cmd.Name == "getex" && len(c.Args) > 2
 }

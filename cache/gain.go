@@ -26,13 +26,13 @@ func (c *Call) Amplifies() bool {
 // Adds estimates from the present values how many bytes a call adds to a key, beside its arguments. Replicas may
 // disagree on that, so it serves for the verdict Outgrown. Scripts and SORT check their bound when they run.
 func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
-	switch c.Cmd.Name {
-	case "copy": // the copies of a long string share its memory
+	switch {
+	case c.Cmd.Name == "copy": // the copies of a long string share its memory
 		if it, ok := s.find(c, &c.Keys[0]); ok && (it.hasElements() || it.roughly() > c.Bound.Bytes()) {
 			bytes = it.roughly()
 		}
 		to = &c.Keys[1]
-	case "sunionstore", "zunionstore", "bitop":
+	case c.Cmd.Has(unites):
 		for i := 1; i < len(c.Keys); i++ {
 			if it, ok := s.find(c, &c.Keys[i]); ok {
 				bytes = max(bytes, it.roughly())
@@ -136,7 +136,7 @@ func (g *Gain) End(s *Space) {
 // Do is Space.DoScripted for a write. It returns false if the script has to end. The call has then run completely or
 // not at all.
 func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
-	builds := cost.after != nil || cost.before != nil && len(c.Keys) > 1 || c.Cmd.Name == "move"
+	builds := cost.after != nil || cost.before != nil && len(c.Keys) > 1 || c.Cmd.Has(Transfers)
 	if cost.before != nil {
 		cost.before(meter{s, c, g.Spend})
 		cost.before = nil

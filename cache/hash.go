@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"duva/cache/internal/effect"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -48,25 +49,28 @@ var hashCommands = slices.Concat(plainHashCommands, fieldCommands)
 
 var plainHashCommands = []Command{
 	{Name: "hdel", Syntax: "key field [field ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: removalFrom(KindHash),
+		Traits: Brief, form: effect.FieldExpiry,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Deletes fields of a hash"},
-	{Name: "hexists", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHExists,
+	{Name: "hexists", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHExists, Traits: Brief,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Returns whether a hash has a field"},
 	{Name: "hget", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runHGet,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Returns the value of a field"},
 	{Name: "hgetall", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHGetAll,
 		Group: "hash", Since: "2.0.0", Complexity: "O(N)", Summary: "Returns all fields of a hash with their values", Tips: "nondeterministic_output_order"},
 	{Name: "hincrby", Syntax: "key field increment", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrBy,
+		Traits: Brief, form: effect.Fields, fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Increments the integer value of a field by a number"},
-	{Name: "hincrbyfloat", Syntax: "key field increment:double",
+	{Name: "hincrbyfloat", Syntax: "key field increment:double", Traits: Brief, form: effect.Fields, cost: floatCost, fate: Kept,
 		Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrByFloat,
 		Group: "hash", Since: "2.6.0", Complexity: "O(log(N))", Summary: "Increments the numeric value of a field by a floating point number"},
 	{Name: "hkeys", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHKeys,
 		Group: "hash", Since: "2.0.0", Complexity: "O(N)", Summary: "Returns all fields of a hash", Tips: "nondeterministic_output_order"},
-	{Name: "hlen", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: runHLen,
+	{Name: "hlen", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: runHLen, Traits: Brief,
 		Group: "hash", Since: "2.0.0", Complexity: "O(1)", Summary: "Returns the number of fields in a hash"},
-	{Name: "hmget", Syntax: "key field [field ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runHMGet,
+	{Name: "hmget", Syntax: "key field [field ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runHMGet, cost: argumentsCost,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of several fields"},
 	{Name: "hmset", Syntax: "key field value [field value ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW update", Run: runHMSet,
+		Traits: Brief | borrows, form: effect.Itself, cost: argumentsCost, event: "hset", fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of several fields",
 		ReplacedBy: "`HSET` with multiple field-value pairs", DeprecatedSince: "4.0.0"},
 	{Name: "hrandfield", Syntax: "key [count [WITHVALUES]]", Flags: ReadOnly, KeyAccess: "RO access", Run: runHRandField,
@@ -76,8 +80,10 @@ var plainHashCommands = []Command{
 		Group: "hash", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the fields of a hash and their values",
 		Tips: "nondeterministic_output"},
 	{Name: "hset", Syntax: "key field value [field value ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW update", Run: runHSet,
+		Traits: Brief | loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of fields and returns how many of them are new"},
 	{Name: "hsetnx", Syntax: "key field value", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW insert", Run: runHSetNX,
+		Traits: Brief | borrows, form: effect.Fields, event: "hset", fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Sets the value of a field if the hash does not have it"},
 	{Name: "hstrlen", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHStrLen,
 		Group: "hash", Since: "3.2.0", Complexity: "O(log(N))", Summary: "Returns the length of the value of a field"},

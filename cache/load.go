@@ -9,7 +9,7 @@ import (
 // types are string, dump (a payload of the command DUMP) and hash (fields and values). The shard actor issues this command;
 // clients cannot. If the cache cannot have the value, the key does not exist afterwards. See also FirmPrefix.
 var Load = Command{
-	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update",
+	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update", Traits: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		k, from, inner := &c.Keys[0], c.Reply.Mark(), *c
 		deadline := ownNumber(c, 2)
@@ -44,7 +44,7 @@ var Load = Command{
 // Unload deletes the copy of a key whose origin has another value now, or none: unload key. The shard actor issues this command;
 // clients cannot.
 var Unload = Command{
-	Name: "unload", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Run: runDel,
+	Name: "unload", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Run: runDel, Traits: unrecorded,
 }
 
 var zero, replace = []byte("0"), []byte("replace")
@@ -54,39 +54,19 @@ type Fate uint8
 
 const (
 	Unclear Fate = iota // perhaps
-	Kept                // if it existed before
+	Kept                // if it existed before, and had not expired
 	Created             // yes
 )
 
-// These commands create the key, or leave it in existence. For all others, and for all with wrong arguments, nothing is known.
-const (
-	creating = " set setnx getset append incr decr lpush rpush sadd "
-	keeping  = " incrby decrby incrbyfloat hset hmset hincrby hincrbyfloat hsetnx setrange setex psetex lset linsert lpushx rpushx zadd zincrby setbit persist "
-)
-
-func fateOf(command string) Fate {
-	switch name := " " + command + " "; {
-	case strings.Contains(creating, name):
-		return Created
-	case strings.Contains(keeping, name):
-		return Kept
-	}
-	return Unclear
-}
-
 // Fate returns the fate of a call's i-th key, which the call writes.
 func (c *Call) Fate(i int) Fate {
-	switch a := &c.Cmd.demand; {
-	case a.fate == Created && c.Cmd.Name == "set" && len(c.Args) > 3:
+	switch cmd := c.Cmd; {
+	case cmd.Has(TakesLifetime) && len(c.Args) > 3:
 		return Unclear // an option may be wrong
-	case a.fate != Unclear:
-		return a.fate
-	case c.Cmd.Name == ExpireDue.Name, c.Cmd.Name == Spare.Name:
-		return Kept // nobody has seen the key any more
-	case c.Cmd.Name == "expire" || c.Cmd.Name == "pexpire":
+	case cmd.Has(retimesKey) && cmd.Has(TakesSeconds|TakesMillis) && !cmd.Has(TakesUnixTime):
 		if n, ok := ParseInt(c.Args[2]); ok && n > 0 {
 			return Kept
 		}
 	}
-	return Unclear
+	return c.Cmd.fate
 }

@@ -35,10 +35,8 @@ var RestoreParts = Command{
 	Summary: "Writes a value that is too long for one command, from the parts that an import or a restore has put into a hash",
 }
 
-// partable has the commands that may travel in parts: those that create the keys of a dump.
-var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool {
-	return !slices.Contains([]string{"set", "restore", "rpush", "sadd", "hset", "zadd"}, c.Name)
-}))
+// partable has the commands that may travel in parts.
+var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool { return !c.Has(loadsDump) }))
 
 // Partable reports whether InParts can divide a command.
 func Partable(args [][]byte) bool {

@@ -60,14 +60,11 @@ func runMSetEX(s *Space, c *Call) {
 // Separable reports whether a call does the same for each of its keys, whatever the other keys hold. Calls for some of the keys
 // then have the same effect together, although not at one instant: see Command.Part.
 func (c *Command) Separable(args [][]byte) bool {
-	switch c.Name {
-	case "mget", "mset", "exists", "touch", "del", "unlink":
-		return (len(args)-1)%c.KeyStep == 0
-	case "msetex":
+	if c.Name == "msetex" {
 		n, valid := c.CountKeys(args)
 		return valid && !readsOld(args[2+2*n:])
 	}
-	return false
+	return c.Has(PerKey) && (len(args)-1)%c.KeyStep == 0
 }
 
 // Part returns the arguments of a Separable call for the keys with these numbers.

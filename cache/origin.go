@@ -49,33 +49,22 @@ type demand struct {
 	alters uint8 // the same for the keys that may have another value afterwards
 	lists  uint8
 	writes bool // its keys may have new values afterwards
-	keeps  bool // it changes its last key only if the key does not exist, or with the option REPLACE
-	moves  bool // it may use two databases
 	reads  bool // it only reads a single key: see runRead
-	fate   Fate // of all its keys
 }
-
-// describing has the commands that describe an item of the cache, or its lifetime there. They do not concern origins, unless the
-// origin is entire.
-const describing = " exists touch type ttl pttl expiretime pexpiretime expire pexpire expireat pexpireat persist object|encoding object|freq object|idletime object|refcount "
-
-// internal has the commands with which the shard actor changes the cache. They never need a key of an origin.
-const internal = " expiredue evict load outdate spare "
 
 // setDemand sets the demand of a new row in a Table.
 func (c *Command) setDemand() {
-	switch name := " " + c.Name + " "; {
-	case c.KeyAccess == "" || strings.Contains(internal, name):
-	case strings.Contains(describing, name):
+	switch {
+	case c.KeyAccess == "" || c.Has(upkeep):
+	case c.Has(describesItem):
 		entire := *c
-		entire.demand = demandOf(c)
+		entire.demand, entire.fate = demandOf(c), Unclear
 		c.entire = &entire
 	default:
 		c.demand = demandOf(c)
 		c.demand.reads = !c.demand.writes && c.demand.needs != 0 && c.FirstKey == c.LastKey && c.CountAt == 0 && c.StoreAt == 0 &&
 			c.Scope != ScopePatterns
 	}
-	c.demand.fate = fateOf(c.Name)
 }
 
 // Widen replaces the row of a call for the key of an entire origin, and that of EXPIRE and its relatives if the origin
@@ -95,11 +84,9 @@ func (s *Space) Widen(c *Call) {
 // demandOf derives the demand of a command with keys from its row.
 func demandOf(c *Command) (a demand) {
 	a.writes = c.Flags&Write != 0
-	a.keeps = c.Name == "copy" || c.Name == "restore"
-	a.moves = c.Name == "copy" || c.Name == "move"
-	conditional := c.Name == "delifeq" || c.Name == "msetex" // their words of access do not show it
 	for list := range strings.SplitSeq(c.KeyAccess, "|") {
-		if strings.HasPrefix(list, "R") && !strings.HasPrefix(list, "RM") || strings.Contains(list, "insert") || a.keeps || conditional {
+		if strings.HasPrefix(list, "R") && !strings.HasPrefix(list, "RM") || strings.Contains(list, "insert") ||
+			c.Has(needsReplace|conditional) {
 			a.needs |= 1 << a.lists
 		}
 		if !strings.HasPrefix(list, "RO") {
@@ -115,7 +102,7 @@ func (c *Call) Needs(i int) bool { return c.Cmd.demand.needs != 0 && c.needsKey(
 
 // Target returns the database in which a call creates its values: MOVE and COPY may name another one than c.DB.
 func (c *Call) Target() int {
-	if !c.Cmd.demand.moves {
+	if !c.Cmd.Has(TwoDatabases) {
 		return c.DB
 	}
 	if c.Cmd.Name == "move" {
@@ -146,7 +133,7 @@ func (c *Call) needsKey(i int) bool {
 	if a.needs>>c.Cmd.UseOf(i, int(a.lists))&1 == 0 {
 		return false
 	}
-	if a.keeps && i == len(c.Keys)-1 {
+	if c.Cmd.Has(needsReplace) && i == len(c.Keys)-1 {
 		return !slices.ContainsFunc(c.Args[3:], func(option []byte) bool { return Is(option, "replace") })
 	}
 	if c.Cmd.Name == "msetex" {

@@ -47,7 +47,7 @@ func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
 
 func (f OriginForm) allows(s *Space, c *Call, i int) bool {
 	switch name, group := c.Cmd.Name, c.Cmd.Group; {
-	case name == "rename", name == "renamenx", name == "copy", name == "move":
+	case c.Cmd.Has(Transfers):
 		return s == nil || i < len(c.Keys)-1 || c.Target() != 0 || f.holdsSource(s, c)
 	case name == "restore":
 		return f.holdsPayload(c.Args[3])
@@ -98,13 +98,13 @@ func isObject(text []byte) bool { return json.Valid(text) && bytes.TrimSpace(tex
 
 // leavesObject reports whether a command for strings gives its i-th key a JSON object.
 func leavesObject(s *Space, c *Call, i int) bool {
-	switch c.Cmd.Name {
-	case "set", "setnx", "getset", "mset", "msetnx", "msetex":
+	switch {
+	case c.Cmd.Has(setsStrings):
 		at := c.Cmd.KeyAt(c.Args, i) + 1
 		return at >= len(c.Args) || isObject(c.Args[at])
-	case "setex", "psetex":
+	case c.Cmd.Has(TakesSeconds | TakesMillis):
 		return isObject(c.Args[3])
-	case "append", "setrange":
+	case c.Cmd.Has(patchesString):
 		return s == nil || patchesObject(s, c)
 	}
 	return false
@@ -114,8 +114,8 @@ func leavesObject(s *Space, c *Call, i int) bool {
 func patchesObject(s *Space, c *Call) bool {
 	old, patch := s.copyOf(&c.Keys[0], c.Now, new(rdb.Encoder)).Text, c.Args[len(c.Args)-1]
 	at := int64(len(old))
-	if c.Cmd.Name == "setrange" {
-		at, _ = ParseInt(c.Args[2])
+	if c.Cmd.Reach != 0 {
+		at = c.Reach()
 	}
 	if at < 0 || at > int64(len(old)) {
 		return false

@@ -71,30 +71,13 @@ func (s *Space) foresee(c *Call) (work int64, whole bool) {
 		}
 	}
 	m := meter{space: s, call: c}
-	switch c.Cmd.Name {
-	case "lcs":
-		return int64(m.length(&c.Keys[0])) * int64(m.length(&c.Keys[1])) * cellWork, true
-	case "zremrangebyrank":
-		return s.inRange(c, 0, byRank) * removalWork * elementWork, false
-	case "zremrangebyscore":
-		return s.inRange(c, 0, byScore) * removalWork * elementWork, false
-	case "zremrangebylex":
-		return s.inRange(c, 0, byMember) * removalWork * elementWork, false
-	case "zrangestore":
-		return s.inRange(c, 1, byAny) * elementWork, true
-	case "spop", "zpopmin", "zpopmax":
-		if count, ok := ParseInt(c.Args[len(c.Args)-1]); ok && count > 1 {
-			return min(count, int64(m.elements(&c.Keys[0]))) * removalWork * elementWork, false
-		}
-	case "lrem", "linsert":
-		return int64(m.elements(&c.Keys[0])) * compareWork, false
-	case "restore":
-		return int64(len(c.Args[3])) * compareWork, true
+	if c.Cmd.foresee != nil {
+		return c.Cmd.foresee(m)
 	}
 	if !c.Cmd.Long {
 		return 0, false
 	}
-	whole = CostOf(c.Cmd).before != nil
+	whole = c.Cmd.cost.before != nil
 	if !whole && c.Cmd.Flags&Write == 0 {
 		return 0, false
 	}
@@ -104,6 +87,32 @@ func (s *Space) foresee(c *Call) (work int64, whole bool) {
 	_, elements := s.sizeOf(c)
 	return work + int64(elements)*elementWork, whole
 }
+
+// foresight is Space.foresee for a command whose work does not follow from the sizes of its keys.
+type foresight func(meter) (work int64, whole bool)
+
+func foreseeLCS(m meter) (int64, bool) {
+	return int64(m.length(&m.call.Keys[0])) * int64(m.length(&m.call.Keys[1])) * cellWork, true
+}
+
+func foreseeRemoval(by rangeOrder) foresight {
+	return func(m meter) (int64, bool) { return m.space.inRange(m.call, 0, by) * removalWork * elementWork, false }
+}
+
+func foreseePop(m meter) (int64, bool) {
+	if count, ok := ParseInt(m.call.Args[len(m.call.Args)-1]); ok && count > 1 {
+		return min(count, int64(m.elements(&m.call.Keys[0]))) * removalWork * elementWork, false
+	}
+	return 0, false
+}
+
+func foreseeRange(m meter) (int64, bool) {
+	return m.space.inRange(m.call, 1, byAny) * elementWork, true
+}
+func foreseeSearch(m meter) (int64, bool) {
+	return int64(m.elements(&m.call.Keys[0])) * compareWork, false
+}
+func foreseeRestore(m meter) (int64, bool) { return int64(len(m.call.Args[3])) * compareWork, true }
 
 // fewMembers is the size up to which inRange takes a sorted set as a whole, which is faster than a search.
 const fewMembers = 128

@@ -2,7 +2,6 @@ package cache
 
 import (
 	"slices"
-	"strings"
 
 	"duva/persist/rdb"
 )
@@ -44,21 +43,18 @@ type recordedKey struct {
 	form     OriginForm
 }
 
-// unrecorded has the commands that write keys, but give them no new values: those of their origins are already there.
-const unrecorded = " getex load unload outdate "
-
 // begin notes the deadlines of a call's keys. It returns the error if the call must not run.
 func (r *record) begin(s *Space, c *Call) (fault string) {
 	if c.Cmd.Flags&Write != 0 && c.Marks&Joined == 0 {
 		r.to.Begins()
 	}
-	r.active = c.Cmd.demand.writes && c.Marks&Loaded == 0 && !strings.Contains(unrecorded, " "+c.Cmd.Name+" ")
+	r.active = c.Cmd.demand.writes && c.Marks&Loaded == 0 && !c.Cmd.Has(unrecorded)
 	retimes := c.Retimes() && c.DB == 0 && r.formOf(c, &c.Keys[0])&HoldsDeadlines != 0
 	r.keys, r.active = r.keys[:0], r.active || retimes
 	if !r.active {
 		return ""
 	}
-	deletes := c.Cmd.Name == "del" || c.Cmd.Name == "unlink" // the origin may have a key that the cache lacks
+	deletes := c.Cmd.Has(Deletes) // the origin may have a key that the cache lacks
 	for i := range c.Keys {
 		k := &c.Keys[i]
 		if !c.InZero(i) || !r.to.Records(k.Bytes) {

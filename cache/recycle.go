@@ -24,15 +24,7 @@ func (s *Space) SetRecycler(r resp.Recycler) {
 // Borrows reports whether the command treats a large argument like a short one: neither the keyspace nor the reply
 // refers to it after the call.
 func (c *Command) Borrows(arg []byte) bool {
-	if !recyclable(len(arg)) {
-		return false
-	}
-	switch c.Name {
-	case "set", "setex", "psetex", "setnx", "getset", "mset", "msetnx", "append", "setrange",
-		"lpush", "rpush", "lpushx", "rpushx", "lset", "hset", "hmset", "hsetnx", "sadd", "zadd", "xadd":
-		return true
-	}
-	return false
+	return c.Has(borrows) && recyclable(len(arg))
 }
 
 func recyclable(length int) bool { return length >= resp.OwnedBytes && length <= resp.RecycledBytes }

@@ -3,8 +3,8 @@ package cache
 import (
 	"bytes"
 	"slices"
-	"strings"
 
+	"duva/cache/internal/stars"
 	"duva/resp"
 )
 
@@ -82,14 +82,11 @@ func (s *Space) newCopies(missing func(Key)) *copies {
 	return &copies{Draft: NewDraft(*s.layout), real: s, taken: map[copiedKey]bool{}, missing: missing}
 }
 
-// onlyStars makes a pattern of KEYS from that of an origin.
-var onlyStars = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
-
 // rehearse runs a call on the copies.
 func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	r := &Rehearsal{Seed: c.Seed, Absent: map[string]bool{}, copies: p}
 	for _, pattern := range origins {
-		r.Origins = append(r.Origins, onlyStars.Replace(pattern))
+		r.Origins = append(r.Origins, stars.Glob(pattern))
 	}
 	trial := trialOf(c, now)
 	r.Supply(trial)

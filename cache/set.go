@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"duva/cache/internal/effect"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -62,46 +63,49 @@ func loadedSetGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) boo
 
 var setCommands = []Command{
 	{Name: "sadd", Syntax: "key member [member ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW insert", Run: runSAdd,
+		Traits: Brief | loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Created,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Adds members to a set and returns how many of them are new"},
-	{Name: "scard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindSet),
+	{Name: "scard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindSet), Traits: Brief,
 		Group: "set", Since: "1.0.0", Complexity: "O(1)", Summary: "Returns the number of members in a set"},
-	{Name: "sdiff", Syntax: "key [key ...]", Long: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSDiff,
+	{Name: "sdiff", Syntax: "key [key ...]", Long: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSDiff, cost: diffCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N*log(M)) where N is the size of the first set, and M of the largest", Summary: "Returns the members of the first set that no other set has",
 		Tips: "nondeterministic_output_order"},
-	{Name: "sdiffstore", Syntax: "destination key [key ...]", Long: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSDiffStore,
+	{Name: "sdiffstore", Syntax: "destination key [key ...]", Long: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSDiffStore, cost: diffCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N*log(M)) where N is the size of the first set, and M of the largest", Summary: "Stores the members of the first set that no other set has"},
-	{Name: "sinter", Syntax: "key [key ...]", Long: true, Least: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSInter,
+	{Name: "sinter", Syntax: "key [key ...]", Long: true, Least: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSInter, cost: interCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N*log(M)) where N is the size of the smallest set, and M of the largest", Summary: "Returns the members that all sets have",
 		Tips: "nondeterministic_output_order"},
-	{Name: "sintercard", Syntax: "numkeys key [key ...] [LIMIT limit:integer]",
+	{Name: "sintercard", Syntax: "numkeys key [key ...] [LIMIT limit:integer]", cost: interCost,
 		Long: true, Least: true, Flags: ReadOnly | MovableKeys, KeyAccess: "RO access", Run: runSInterCard,
 		Group: "set", Since: "7.0.0", Complexity: "O(N*log(M)) where N is the size of the smallest set, and M of the largest", Summary: "Returns the number of members that all sets have"},
-	{Name: "sinterstore", Syntax: "destination key [key ...]",
+	{Name: "sinterstore", Syntax: "destination key [key ...]", cost: interCost,
 		Long: true, Least: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSInterStore,
 		Group: "set", Since: "1.0.0", Complexity: "O(N*log(M)) where N is the size of the smallest set, and M of the largest", Summary: "Stores the members that all sets have"},
-	{Name: "sismember", Syntax: "key member", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runSIsMember,
+	{Name: "sismember", Syntax: "key member", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runSIsMember, Traits: Brief,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N))", Summary: "Returns whether a set has a member"},
 	{Name: "smembers", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runSMembers,
 		Group: "set", Since: "1.0.0", Complexity: "O(N)", Summary: "Returns all members of a set", Tips: "nondeterministic_output_order"},
-	{Name: "smismember", Syntax: "key member [member ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runSMIsMember,
+	{Name: "smismember", Syntax: "key member [member ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runSMIsMember, cost: argumentsCost,
 		Group: "set", Since: "6.2.0", Complexity: "O(log(N)) for each member", Summary: "Returns for each of several members whether the set has it"},
-	{Name: "smove", Syntax: "source destination member", Flags: Write | Fast, KeyAccess: "RW access delete|RW insert", Run: runSMove,
+	{Name: "smove", Syntax: "source destination member", Flags: Write | Fast, KeyAccess: "RW access delete|RW insert", Run: runSMove, form: effect.Itself,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N))", Summary: "Moves a member from one set to another"},
-	{Name: "spop", Syntax: "key [count]", Flags: Write | Fast, KeyAccess: "RW access delete", Run: runSPop,
+	{Name: "spop", Syntax: "key [count]", Flags: Write | Fast, KeyAccess: "RW access delete", Run: runSPop, Traits: Pops, form: effect.Members, foresee: foreseePop,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Removes and returns random members of a set",
 		Tips: "nondeterministic_output"},
 	{Name: "srandmember", Syntax: "key [count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSRandMember,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Returns random members of a set, each once, or with a negative count perhaps more often",
 		Tips: "nondeterministic_output"},
 	{Name: "srem", Syntax: "key member [member ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: removalFrom(KindSet),
+		Traits: Brief, form: effect.Itself,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Removes members from a set and returns how many were there"},
 	{Name: "sscan", Syntax: "key cursor [MATCH pattern] [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSScan,
 		Group: "set", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the members of a set",
 		Tips: "nondeterministic_output"},
-	{Name: "sunion", Syntax: "key [key ...]", Long: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSUnion,
+	{Name: "sunion", Syntax: "key [key ...]", Long: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runSUnion, cost: unionCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N) where N is the number of members in all sets", Summary: "Returns the members that at least one of the sets has",
 		Tips: "nondeterministic_output_order"},
 	{Name: "sunionstore", Syntax: "destination key [key ...]", Long: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSUnionStore,
+		Traits: unites, cost: unionCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N) where N is the number of members in all sets", Summary: "Stores the members that at least one of the sets has"},
 }
 

@@ -41,11 +41,7 @@ const overwrittenLevel = 6
 
 // overwritten notes that a call has changed a key in database 0. A value with another TTL is still that of its origin.
 func (s *Space) overwritten(c *Call, k *Key) {
-	if c.Cmd == nil || !c.Cmd.demand.writes || c.Retimes() || c.Below(overwrittenLevel) {
-		return
-	}
-	switch c.Cmd.Name {
-	case "hgetex", "hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist":
+	if c.Cmd == nil || !c.Cmd.demand.writes || c.Retimes() || c.Cmd.Has(retimesFields) || c.Below(overwrittenLevel) {
 		return
 	}
 	it := s.locate(0, k)
@@ -131,7 +127,7 @@ func (s *Space) Outdate(k *Key, now, end Millis) {
 // Outdate makes a stale copy of a value: outdate key end. end is the time at which it is deleted. The shard actor issues this
 // command; clients cannot.
 var Outdate = Command{
-	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
+	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		s.Outdate(&c.Keys[0], c.Now, ownNumber(c, 2))
 		s.changed(c, &c.Keys[0])
@@ -143,7 +139,7 @@ var Outdate = Command{
 // which is deleted at the time end. Any other value stays as it is, because a client may have written it meanwhile. The shard actor issues
 // this command from level 4 on; clients cannot.
 var Spare = Command{
-	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
+	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep, fate: Kept,
 	Run: func(s *Space, c *Call) {
 		k, end := &c.Keys[0], ownNumber(c, 2)
 		if it := s.locate(0, k); it.ok() && it.due(c.Now) && it.deadline() > 0 && it.s.meta&metaLoaded != 0 {

@@ -65,7 +65,9 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	c.ID = len(t.all)
 	t.all = append(t.all, &c)
 	c.derive(container)
-	c.form = effect.FormOf(c.Name, c.Flags&Module != 0)
+	if c.Flags&Module != 0 { // the commands of modules use neither time nor chance
+		c.form = effect.Itself
+	}
 	c.setDemand()
 	c.deriveLegacy()
 	if c.Scope == ScopePatterns {

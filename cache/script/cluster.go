@@ -16,13 +16,13 @@ func (e *Engine) checkBounds(c *cache.Call) string {
 	if (e.conditions.ExpectsAll || e.conditions.anchored) && e.missesKeys(c) {
 		return errSomeKeys
 	}
-	switch c.Cmd.Name {
-	case "flushall", "flushdb", "swapdb":
+	if c.Cmd.Has(cache.AllKeys) && c.Cmd.Flags&cache.Write != 0 {
 		return errOtherShards
-	case "move", "copy":
-		if e.oneDatabase() && c.Target() != 0 {
-			return errOtherDatabase
-		}
+	}
+	if c.Cmd.Has(cache.TwoDatabases) && e.oneDatabase() && c.Target() != 0 {
+		return errOtherDatabase
+	}
+	switch c.Cmd.Name { // the levels below 4 know no further commands whose replies differ
 	case "randomkey", "scan", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "memory|survey",
 		"cluster|getkeysinslot":
 		if e.legacy && !e.reads && len(e.call.Keys) > 0 { // a script without keys cannot write

@@ -15,7 +15,6 @@ import (
 // treatment says how an engine runs a command.
 type treatment struct {
 	allowed bool
-	removes bool          // see removesRange
 	own     ownCommand    // nil: the cache runs it
 	steady  steadyCommand // runs it in a script that a log repeats; nil: its usual reply is steady
 	cost    cache.Cost
@@ -25,7 +24,7 @@ type treatment struct {
 func treatmentsOf(table *cache.Table, legacy bool) []treatment {
 	all := make([]treatment, len(table.All()))
 	for id, cmd := range table.All() {
-		t := treatment{own: legacyCommands[cmd.Name], removes: removesRange(cmd)}
+		t := treatment{own: legacyCommands[cmd.Name]}
 		t.allowed = cmd.Flags&cache.NoScript == 0 && (cmd.Run != nil || t.own != nil)
 		if !legacy {
 			t.steady, t.cost = steadyCommands[cmd.Name], cache.CostOf(cmd)
@@ -104,7 +103,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	if r.err != nil {
 		return r.err
 	}
-	if e.treatments[cmd.ID].removes && !r.failed {
+	if cmd.Has(cache.RemovesRange) && !r.failed {
 		n, _ := v.Float()
 		e.removed += int64(n)
 	}

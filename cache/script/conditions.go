@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"duva/cache"
+	"duva/cache/internal/stars"
 	"duva/resp"
 )
 
@@ -198,7 +199,7 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	}
 	for line := range records(string(name.origins)) {
 		pattern := string(line[0])
-		keys := cache.NewPattern([]byte(starsOnly.Replace(pattern)))
+		keys := cache.NewPattern([]byte(stars.Glob(pattern)))
 		g.origins = append(g.origins, originLine{pattern, keys, len(line) > 1, len(line) > 2})
 	}
 	if e.guards == nil || len(e.guards) == maxGuards {
@@ -207,9 +208,6 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	e.guards[name] = g
 	return g
 }
-
-// starsOnly makes a pattern of KEYS from one in which only '*' is special.
-var starsOnly = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
 
 // behindLevel is the first level on which a script cannot flush keys with write behind. The leader cannot foresee such
 // a flush, so the next writes in the log would compute from missing keys.
@@ -220,7 +218,7 @@ const followedLevel = 6
 
 // checkOrigins returns the error for a write that an origin would miss, or that needs a value which nobody has loaded; or "".
 func (e *Engine) checkOrigins(c *cache.Call) string {
-	if (c.Cmd.Name == "flushall" || c.Cmd.Name == "flushdb" && c.DB == 0) && !e.call.Below(behindLevel) {
+	if c.Cmd.Empties(0, c.DB) && !e.call.Below(behindLevel) {
 		at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.behind })
 		if at >= 0 {
 			return "ORIGIN refused: scripts cannot flush database 0, because " + e.guard.origins[at].pattern +

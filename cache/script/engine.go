@@ -45,7 +45,7 @@ type Engine struct {
 	space   *cache.Space
 	call    *cache.Call
 	calls   uint64 // commands that it has run
-	removed int64  // elements that they have removed: see removesRange
+	removed int64  // elements that they have removed: see cache.RemovesRange
 	micros  int64  // its TIME; 0: it has not asked
 	db      int
 	reads   bool        // it must not write

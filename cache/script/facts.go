@@ -2,7 +2,6 @@ package script
 
 import (
 	"slices"
-	"strings"
 
 	"duva/cache"
 	"duva/cache/lua"
@@ -83,8 +82,7 @@ func habitsOf(cmd *cache.Command, options bool) (h habits) {
 			return usesTime
 		}
 		return 0
-	case "setex", "psetex", "getex", "msetex", "increx", "expire", "pexpire", "hexpire", "hpexpire", "hgetex", "hsetex",
-		"time":
+	case "time":
 		return usesTime
 	case "restore":
 		return usesTime | lasts
@@ -93,8 +91,11 @@ func habitsOf(cmd *cache.Command, options bool) (h habits) {
 	case "del", "mset", "msetnx":
 		return 0
 	}
-	if cmd.Flags&(cache.Fast|cache.Module) != cache.Fast || cmd.Long || strings.Contains(cmd.Name, "pop") {
-		return lasts // pops count as fast although they may have a count
+	if cmd.Has(cache.TakesSeconds|cache.TakesMillis|cache.TakesLifetime) && !cmd.Has(cache.TakesUnixTime) {
+		return usesTime
+	}
+	if cmd.Flags&(cache.Fast|cache.Module) != cache.Fast || cmd.Long || cmd.Has(cache.Pops) {
+		return lasts
 	}
 	return 0
 }

@@ -2,7 +2,6 @@ package script
 
 import (
 	"math"
-	"strings"
 
 	"duva/cache"
 )
@@ -41,11 +40,6 @@ const (
 	workPerStep  = cache.LongWork / longSteps
 	removalSteps = 12 // for an element that a command removes, which the budget leaves out
 )
-
-// removesRange reports whether a command may remove any number of elements, and replies with that number.
-func removesRange(cmd *cache.Command) bool {
-	return strings.HasPrefix(cmd.Name, "zremrange") || cmd.Name == "lrem" || cmd.Name == "xtrim"
-}
 
 // ran notes the steps that a call of the script has taken. Usually it writes no memory that processors share.
 func (s *Script) ran(c *cache.Call, steps int64) {

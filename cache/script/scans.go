@@ -11,9 +11,11 @@ const errSomeKeys = "A script sees only the keys of one shard: send this command
 
 // missesKeys reports whether the reply to a call would lack keys of other shards than that of the script.
 func (e *Engine) missesKeys(c *cache.Call) bool {
+	if !c.Cmd.Has(cache.AllKeys) || c.Cmd.Flags&cache.Write != 0 {
+		return false
+	}
 	pattern := []byte("*")
 	switch c.Cmd.Name {
-	case "dbsize", "randomkey":
 	case "keys":
 		pattern = c.Args[1]
 	case "scan":
@@ -22,8 +24,6 @@ func (e *Engine) missesKeys(c *cache.Call) bool {
 				pattern = c.Args[i+1]
 			}
 		}
-	default:
-		return false
 	}
 	hashed, fixed := hashedPart(pattern)
 	key := e.space.Layout().Key(hashed)

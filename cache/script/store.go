@@ -259,7 +259,7 @@ func (s *Script) Sent() []byte {
 // received returns the script of a command in a log. sent is the output of Sent, unless the row is that of a Source.
 func (s *Store) received(cmd *cache.Command, sent []byte) (_ *Script, err error) {
 	source, _ := cmd.Handler.(*Source)
-	if cmd.Name != "fcall" && cmd.Name != "fcall_ro" {
+	if !cmd.Has(cache.CallsFunction) {
 		if source != nil {
 			return s.scriptOf(source)
 		}

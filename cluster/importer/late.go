@@ -100,13 +100,7 @@ func number(arg []byte) int {
 
 // overwrites reports whether the values and deadlines of a command's keys do not depend on the earlier ones.
 func overwrites(cmd *cache.Command, args [][]byte) bool {
-	switch cmd.Name {
-	case "set":
-		return len(args) == 3 || isLifetime(args[3])
-	case "del", "unlink", "mset", "setex", "psetex", "getset", "restore":
-		return true
-	}
-	return false
+	return cmd.Has(cache.Overwrites) || cmd.Name == "set" && (len(args) == 3 || isLifetime(args[3]))
 }
 
 // aboutValue reports whether an error means that a command has had no effect, because a key is missing or has another value.
@@ -130,16 +124,16 @@ func (p *Plan) noteDeadlines(db int, cmd *cache.Command, args [][]byte, keys []p
 	if err := p.noteFieldDeadlines(cmd, args, keys, now); err != nil {
 		return err
 	}
-	switch cmd.Name {
-	case "flushall", "flushdb":
-		flushed := func(other int) bool { return other == db || cmd.Name == "flushall" }
+	switch {
+	case cmd.Has(cache.Flushes):
+		flushed := func(other int) bool { return cmd.Empties(other, db) }
 		maps.DeleteFunc(p.deadlines, func(db int, _ map[uint64]cache.Millis) bool { return flushed(db) })
 		maps.DeleteFunc(p.aside, func(k Key, until stay) bool { return flushed(k.DB) && until == untilReplaced })
-	case "swapdb":
+	case cmd.Name == "swapdb":
 		return p.swap(number(args[1]), number(args[2]))
-	case "persist":
+	case cmd.Name == "persist":
 		delete(p.deadlines[db], keys[0].hash)
-	case "rename", "renamenx", "move", "copy":
+	case cmd.Has(cache.Transfers):
 		deadline, ok := p.deadlines[db][keys[0].hash]
 		if cmd.Name != "copy" {
 			delete(p.deadlines[db], keys[0].hash)
@@ -182,12 +176,8 @@ func (p *Plan) swap(a, b int) error {
 
 // deadlineOf returns the deadline that a command gives its key if it runs at the time now.
 func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
-	at, seconds, absolute := 2, false, false
+	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
 	switch cmd.Name {
-	case "expire", "setex", "expireat":
-		seconds, absolute = true, cmd.Name == "expireat"
-	case "pexpire", "psetex", "pexpireat":
-		absolute = cmd.Name == "pexpireat"
 	case "restore":
 		if number(args[at]) == 0 {
 			return 0, false
@@ -199,7 +189,9 @@ func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline c
 		}
 		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")
 	default:
-		return 0, false
+		if !cmd.Has(cache.TakesSeconds|cache.TakesMillis) || cmd.Group == "hash" {
+			return 0, false
+		}
 	}
 	return timeOf(args[at], seconds, absolute, now)
 }

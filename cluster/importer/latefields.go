@@ -36,8 +36,7 @@ func (p *Plan) lacksFields(cmd *cache.Command, args [][]byte, k place, now cache
 
 // noteFieldDeadlines follows the deadlines of fields that a command has set or moved.
 func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
-	switch cmd.Name {
-	case "rename", "renamenx", "move", "copy":
+	if cmd.Has(cache.Transfers) {
 		if first, ok := p.deadlines[keys[0].db][keys[0].fields().hash]; ok {
 			return p.noteDeadline(keys[1].fields(), first)
 		}
@@ -56,20 +55,18 @@ func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []plac
 
 // fieldDeadlineOf returns a time that is not later than the deadlines that a command gives to fields if it runs at the time now.
 func fieldDeadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
-	at, seconds, absolute := 2, false, false
-	switch cmd.Name {
-	case "restore":
+	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
+	switch {
+	case cmd.Name == "restore":
 		return now, rdb.HasFieldDeadlines(args[3])
-	case "hexpire", "hexpireat":
-		seconds, absolute = true, cmd.Name == "hexpireat"
-	case "hpexpire", "hpexpireat":
-		absolute = cmd.Name == "hpexpireat"
-	case "hsetex", "hgetex":
+	case cmd.Group != "hash":
+		return 0, false
+	case cmd.Has(cache.TakesLifetime):
 		if at = 3 + slices.IndexFunc(args[2:], func(arg []byte) bool { return isLifetime(arg) || cache.Is(arg, "fields") }); !isLifetime(args[at-1]) {
 			return 0, false
 		}
 		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")
-	default:
+	case !cmd.Has(cache.TakesSeconds | cache.TakesMillis):
 		return 0, false
 	}
 	return timeOf(args[at], seconds, absolute, now)

@@ -153,12 +153,12 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 
 // byKey divides a command into one for each key. It returns nil if the keys depend on each other.
 func byKey(cmd *cache.Command, args [][]byte) (parts [][][]byte) {
-	switch cmd.Name {
-	case "del", "unlink":
+	switch {
+	case cmd.Has(cache.Deletes):
 		for _, key := range args[1:] {
 			parts = append(parts, [][]byte{args[0], key})
 		}
-	case "mset":
+	case cmd.Name == "mset":
 		for i := 1; i+1 < len(args); i += 2 {
 			parts = append(parts, command("SET", args[i], args[i+1]))
 		}
@@ -239,7 +239,7 @@ func (p *Plan) Failed(db int, command []byte, reply string) error {
 	}
 	p.last = fmt.Sprintf("%s: %.200s", cmd.Name, reply)
 	keys := keysOf(cmd, args)
-	if len(keys) == 0 || cmd.Name == "move" || cmd.Name == "copy" { // they may concern another database
+	if len(keys) == 0 || cmd.Has(cache.TwoDatabases) { // they may concern another database
 		p.Leave(cmd.Name)
 		return nil
 	}

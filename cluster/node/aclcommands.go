@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -233,28 +234,28 @@ var aclCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "acl", Group: "server", Since: "6.0.0",
 		Summary: "A container for commands about users and their rights."}},
 	{run: aclCat, Command: cache.Command{Name: "acl|cat", Flags: aclFlags, Complexity: "O(1) since the categories and commands are a fixed set.",
-		Summary: "Lists the categories of commands, or the commands of one category.", Syntax: "[categoryname]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Lists the categories of commands, or the commands of one category.", Syntax: "[categoryname]"}},
 	{run: aclDelUser, Command: cache.Command{Name: "acl|deluser", Flags: aclAdminFlags, Complexity: "O(1) amortized time considering the typical user.",
-		Summary: "Deletes users and disconnects their clients.", Syntax: "username [username ...]"}},
+		Traits: trait.AllNodes | trait.Audited, Summary: "Deletes users and disconnects their clients.", Syntax: "username [username ...]"}},
 	{run: aclDryRun, Command: cache.Command{Name: "acl|dryrun", Flags: aclAdminFlags, Since: "7.0.0", Complexity: "O(1).",
-		Summary: "Returns whether a user may run a command, without running it.", Syntax: "username command [arg ...]"}},
+		Traits: trait.AllNodes | trait.Inspects, Summary: "Returns whether a user may run a command, without running it.", Syntax: "username command [arg ...]"}},
 	{run: aclGenPass, Command: cache.Command{Name: "acl|genpass", Flags: aclFlags, Complexity: "O(1)",
-		Summary: "Returns a random password.", Syntax: "[bits:integer]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns a random password.", Syntax: "[bits:integer]"}},
 	{run: aclGetUser, Command: cache.Command{Name: "acl|getuser", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of password, command and pattern rules that the user has.",
-		Summary: "Returns the rules of a user.", Syntax: "username"}},
+		Traits: trait.AllNodes | trait.Inspects, Summary: "Returns the rules of a user.", Syntax: "username"}},
 	{run: aclList(func(u *acl.User) string { return u.String() }), Command: cache.Command{Name: "acl|list", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of configured users.",
-		Summary: "Lists all users with their rules, as in a file of users."}},
+		Traits: trait.AllNodes | trait.Inspects, Summary: "Lists all users with their rules, as in a file of users."}},
 	{run: aclLog, Command: cache.Command{Name: "acl|log", Flags: aclAdminFlags, Complexity: "O(N) with N being the number of entries shown.",
-		Summary: "Shows the latest wrong passwords and refused commands, or forgets them.", Syntax: "[count|RESET]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Shows the latest wrong passwords and refused commands, or forgets them.", Syntax: "[count|RESET]"}},
 	{run: aclLoad, Command: cache.Command{Name: "acl|load", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of configured users.",
-		Summary: "Replaces all users by those in the file of users."}},
+		Traits: trait.AllNodes | trait.Audited, Summary: "Replaces all users by those in the file of users."}},
 	{run: aclSave, Command: cache.Command{Name: "acl|save", Flags: aclAdminFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N). Where N is the number of configured users.",
-		Summary: "Writes all users into the file of users."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Writes all users into the file of users."}},
 	{run: aclSetUser, Command: cache.Command{Name: "acl|setuser", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of rules provided.",
-		Summary: "Creates a user or changes the rights of one.", Syntax: "username [rule ...]"}},
+		Traits: trait.AllNodes | trait.Audited, Summary: "Creates a user or changes the rights of one.", Syntax: "username [rule ...]"}},
 	{run: aclList((*acl.User).Name), Command: cache.Command{Name: "acl|users", Flags: aclAdminFlags, Complexity: "O(N). Where N is the number of configured users.",
-		Summary: "Lists the names of all users."}},
+		Traits: trait.AllNodes | trait.Inspects, Summary: "Lists the names of all users."}},
 	{run: aclWhoAmI, Command: cache.Command{Name: "acl|whoami", Flags: aclFlags, Complexity: "O(1)",
-		Summary: "Returns the name of the connection's user."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the name of the connection's user."}},
 	helpCommand("acl", ""),
 }

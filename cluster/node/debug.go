@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -16,7 +17,7 @@ import (
 // debugCommands are the commands for DEBUG.
 var debugCommands = []command{
 	{run: debug, shards: true, Command: cache.Command{Name: "debug", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Group: "server", Since: "1.0.0", Complexity: "Depends on subcommand.",
-		Summary: "A container for commands for debugging and tests.", Syntax: "subcommand [arg ...]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "A container for commands for debugging and tests.", Syntax: "subcommand [arg ...]"}},
 }
 
 const errDebug = "ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can run it from a local connection, " +

@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -142,7 +143,7 @@ func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear b
 		c.untracked(call)
 		done("", false)
 	}
-	waits := call.Cmd.Name == "origin|wait" || call.Cmd.Name == "origin|fill" || isSync ||
+	waits := call.Cmd.Has(trait.AwaitsOrigin) ||
 		slices.ContainsFunc(c.node.origins, func(o *originActor) bool { return call.PatternsOverlap(o.line.Pattern) })
 	if peer != "" && waits { // ForwardTo has a timeout
 		shard := slices.IndexFunc(c.work.round.Routes().Shards, func(to session.Route) bool { return to.Peer == peer })

@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/trait"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -331,20 +332,20 @@ var functionCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "function", Group: "scripting", Since: "7.0.0",
 		Summary: "A container for commands about libraries of functions."}},
 	{run: functionDelete, Command: cache.Command{Name: "function|delete", Flags: functionWrite, Tips: functionTips, Complexity: "O(1)",
-		Level: 3, Summary: "Deletes a library.", Syntax: "library-name"}},
+		Traits: trait.AllNodes | trait.Audited, Level: 3, Summary: "Deletes a library.", Syntax: "library-name"}},
 	{run: functionDump, Command: cache.Command{Name: "function|dump", Flags: cache.NoScript, Complexity: "O(N) where N is the number of functions",
-		Summary: "Returns all libraries in the form that FUNCTION RESTORE accepts."}},
+		Traits: trait.AllNodes, Summary: "Returns all libraries in the form that FUNCTION RESTORE accepts."}},
 	{run: functionFlush, Command: cache.Command{Name: "function|flush", Flags: functionWrite, Tips: functionTips, Complexity: "O(N) where N is the number of functions deleted",
-		Level: 3, Summary: "Deletes all libraries.", Syntax: "[ASYNC|SYNC]"}},
+		Traits: trait.AllNodes | trait.Audited, Level: 3, Summary: "Deletes all libraries.", Syntax: "[ASYNC|SYNC]"}},
 	helpCommand("function", ""),
 	{run: functionKill, Command: cache.Command{Name: "function|kill", Flags: cache.NoScript | cache.AllowBusy, Tips: "request_policy:all_shards response_policy:one_succeeded", Complexity: "O(1)",
-		Summary: "Ends the running function, unless it has written."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Ends the running function, unless it has written."}},
 	{run: functionList, Command: cache.Command{Name: "function|list", Flags: cache.NoScript, Tips: "nondeterministic_output_order", Complexity: "O(N) where N is the number of functions",
-		Summary: "Lists the libraries and their functions.", Syntax: "[LIBRARYNAME library-name-pattern] [WITHCODE]"}},
+		Traits: trait.AllNodes, Summary: "Lists the libraries and their functions.", Syntax: "[LIBRARYNAME library-name-pattern] [WITHCODE]"}},
 	{run: functionLoad, Command: cache.Command{Name: "function|load", Flags: functionWrite | cache.DenyOOM, Tips: functionTips, Complexity: "O(1) (considering compilation time is redundant)",
-		Level: 3, Summary: "Creates a library, or replaces it.", Syntax: "[REPLACE] function-code"}},
+		Traits: trait.AllNodes | trait.Audited, Level: 3, Summary: "Creates a library, or replaces it.", Syntax: "[REPLACE] function-code"}},
 	{run: functionRestore, Command: cache.Command{Name: "function|restore", Flags: functionWrite | cache.DenyOOM, Tips: functionTips, Complexity: "O(N) where N is the number of functions on the payload",
-		Level: 3, Summary: "Creates the libraries that FUNCTION DUMP has returned, here or in Redis.", Syntax: "serialized-value:string [FLUSH|APPEND|REPLACE]"}},
+		Traits: trait.AllNodes | trait.Audited, Level: 3, Summary: "Creates the libraries that FUNCTION DUMP has returned, here or in Redis.", Syntax: "serialized-value:string [FLUSH|APPEND|REPLACE]"}},
 	{run: functionStats, Command: cache.Command{Name: "function|stats", Flags: cache.NoScript | cache.AllowBusy, Tips: "nondeterministic_output request_policy:all_shards response_policy:special", Complexity: "O(1)",
-		Summary: "Describes the function that runs, and counts the libraries and functions."}},
+		Traits: trait.ThisNode, Summary: "Describes the function that runs, and counts the libraries and functions."}},
 }

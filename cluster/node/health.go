@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/trait"
 )
 
 // healthFindings: HEALTH FINDINGS
@@ -94,12 +95,12 @@ var healthCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "health", Group: "server", Since: "7.0.0",
 		Summary: "A container for commands about the state of the server."}},
 	{run: healthEvents, Command: cache.Command{Name: "health|events", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(N) where N is the number of events returned.",
-		Summary: "Returns the latest changes of leaders, members, settings and users.", Syntax: "[count]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the latest changes of leaders, members, settings and users.", Syntax: "[count]"}},
 	{run: healthFindings, Command: cache.Command{Name: "health|findings", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Returns the things that need attention, with advice."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the things that need attention, with advice."}},
 	helpCommand("health", ""),
 	{run: healthSamples, Command: cache.Command{Name: "health|samples", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(N) where N is the number of samples returned.",
-		Summary: "Returns figures of the last 15 minutes by second, or of the last 24 hours by minute.", Syntax: "[SECONDS|MINUTES] [count]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns figures of the last 15 minutes by second, or of the last 24 hours by minute.", Syntax: "[SECONDS|MINUTES] [count]"}},
 }
 
 const healthFlags = cache.Loading | cache.Stale

@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 )
 
@@ -88,14 +89,14 @@ var hotKeyCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "hotkeys", Group: "server", Since: "7.0.0",
 		Summary: "A container for commands about the keys that clients use most."}},
 	{run: hotKeysGet, Command: cache.Command{Name: "hotkeys|get", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: latencyTips, Complexity: "O(1)",
-		Syntax:  "[SAMPLED]",
+		Syntax: "[SAMPLED]", Traits: trait.ThisNode | trait.Inspects,
 		Summary: "Returns the report of HOTKEYS START, or nil. SAMPLED returns up to 64 keys that clients have used most in the last 10 seconds."}},
 	{run: hotKeysStart, Command: cache.Command{Name: "hotkeys|start", Arity: -2, Flags: cache.Admin | cache.NoScript, Tips: "request_policy:special", Since: "8.6.0", Complexity: "O(1)",
-		Syntax:  "METRICS count [CPU] [NET] [COUNT k:integer] [DURATION seconds] [SAMPLE ratio:integer] [SLOTS count slot:integer [slot:integer ...]]",
-		Summary: "Begins to measure the processor time and the traffic that each key causes."}},
+		Syntax: "METRICS count [CPU] [NET] [COUNT k:integer] [DURATION seconds] [SAMPLE ratio:integer] [SLOTS count slot:integer [slot:integer ...]]",
+		Traits: trait.ThisNode, Summary: "Begins to measure the processor time and the traffic that each key causes."}},
 	{run: hotKeysStop, Command: cache.Command{Name: "hotkeys|stop", Flags: cache.Admin | cache.NoScript, Tips: "request_policy:special", Since: "8.6.0", Complexity: "O(1)",
-		Summary: "Ends the measurement of HOTKEYS START, and keeps its report."}},
+		Traits: trait.ThisNode, Summary: "Ends the measurement of HOTKEYS START, and keeps its report."}},
 	helpCommand("hotkeys", ""),
 	{run: hotKeysReset, Command: cache.Command{Name: "hotkeys|reset", Flags: healthFlags, Categories: cache.CategoryDangerous, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
-		Summary: "Deletes the counts and the report of HOTKEYS GET."}},
+		Traits: trait.ThisNode, Summary: "Deletes the counts and the report of HOTKEYS GET."}},
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -47,14 +48,14 @@ const importFlags = cache.Admin | cache.NoScript | cache.NoMulti | cache.Stale
 var importCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "import", Group: "server", Since: "7.4.0",
 		Summary: "A container for commands that copy the keys of a running Redis server."}},
-	{run: runImport, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)",
+	{run: runImport, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)", Traits: trait.ThisNode | trait.Audited,
 		Summary: "Begins to copy the keys of a Redis server, and follows its writes.", Syntax: "host port:integer [AUTH [user] password] [TLS [ANYNAME]] [REPLACE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|status", Flags: importFlags, Complexity: "O(1)",
-		Summary: "Returns the progress of the import."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the progress of the import."}},
 	{run: runImport, Command: cache.Command{Name: "import|finish", Flags: importFlags, Complexity: "O(N) where N is the number of keys that are copied at the end",
-		Summary: "Stops the writes at the source when this server has all of its keys.", Syntax: "[milliseconds:integer] [FORCE]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Stops the writes at the source when this server has all of its keys.", Syntax: "[milliseconds:integer] [FORCE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|stop", Flags: importFlags, Complexity: "O(1)",
-		Summary: "Ends the import. The keys that it has copied stay."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Ends the import. The keys that it has copied stay."}},
 	helpCommand("import", ""),
 }
 

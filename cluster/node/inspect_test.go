@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/config"
 )
 
@@ -46,13 +47,9 @@ func TestOnlyCommandsThatMayChangeSomethingAreChanges(t *testing.T) {
 	}
 }
 
-func TestInspectionsExistAndDoNotWrite(t *testing.T) {
-	table := testedNode(t).shared.Table
-	for name := range inspections {
-		cmd := table.LookupFull([]byte(name))
-		if assert.NotNil(t, cmd, name) {
-			assert.Zero(t, cmd.Flags&cache.Write, name)
-		}
+func TestInspectionsDoNotWrite(t *testing.T) {
+	for _, cmd := range catalog.Table.All() {
+		assert.False(t, cmd.Has(trait.Inspects) && cmd.Flags&cache.Write != 0, cmd.Name)
 	}
 }
 

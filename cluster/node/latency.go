@@ -10,6 +10,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 )
@@ -336,16 +337,16 @@ var latencyCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "latency", Group: "server", Since: "2.8.13",
 		Summary: "A container for commands about latency."}},
 	{run: latencyLatest, Command: cache.Command{Name: "latency|latest", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Returns the latest and the highest latency of each event."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the latest and the highest latency of each event."}},
 	{run: latencyHistory, Command: cache.Command{Name: "latency|history", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Returns the latencies of an event in up to 160 different seconds.", Syntax: "event"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the latencies of an event in up to 160 different seconds.", Syntax: "event"}},
 	{run: latencyGraph, Command: cache.Command{Name: "latency|graph", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Draws a graph of the latencies of an event.", Syntax: "event"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Draws a graph of the latencies of an event.", Syntax: "event"}},
 	{run: latencyHistogram, Command: cache.Command{Name: "latency|histogram", Flags: configFlags, Tips: latencyTips, Since: "7.0.0", Complexity: "O(N) where N is the number of commands with latency information being retrieved.",
-		Summary: "Returns the distribution of the latencies of commands.", Syntax: "[command ...]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the distribution of the latencies of commands.", Syntax: "[command ...]"}},
 	{run: latencyReset, Command: cache.Command{Name: "latency|reset", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:agg_sum", Complexity: "O(1)",
-		Summary: "Deletes the latencies of some events, or of all.", Syntax: "[event ...]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Deletes the latencies of some events, or of all.", Syntax: "[event ...]"}},
 	{run: latencyDoctor, Command: cache.Command{Name: "latency|doctor", Flags: configFlags, Tips: latencyTips, Complexity: "O(1)",
-		Summary: "Explains the latencies in words."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Explains the latencies in words."}},
 	helpCommand("latency", ""),
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -306,17 +307,17 @@ var memoryCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "memory", Group: "server", Since: "4.0.0",
 		Summary: "A container for commands about memory."}},
 	{run: memoryDoctor, shards: true, Command: cache.Command{Name: "memory|doctor", Tips: memoryTips, Complexity: "O(1)",
-		Summary: "Reports problems with the use of memory."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Reports problems with the use of memory."}},
 	{run: containerHelp, Command: cache.Command{Name: "memory|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
 		Summary: "Shows helpful text about the subcommands."}},
 	{run: memoryMallocStats, Command: cache.Command{Name: "memory|malloc-stats", Tips: memoryTips, Complexity: "O(1)",
-		Summary: "Shows the figures of Go's allocator."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Shows the figures of Go's allocator."}},
 	{run: memoryPurge, Command: cache.Command{Name: "memory|purge", Tips: "request_policy:all_shards response_policy:all_succeeded", Complexity: "O(N) where N is the memory in use.",
-		Summary: "Returns free memory to the operating system."}},
+		Traits: trait.ThisNode, Summary: "Returns free memory to the operating system."}},
 	{run: memoryStats, shards: true, Command: cache.Command{Name: "memory|stats", Tips: memoryTips, Complexity: "O(1)",
-		Summary: "Shows how the memory is used."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Shows how the memory is used."}},
 	{Command: cache.Command{Name: "memory|survey", Flags: cache.ReadOnly, Categories: cache.CategoryDangerous, Tips: memoryTips, Since: "7.0.0", Complexity: "O(N) where N is the number of keys in the database", Scope: cache.ScopeWalk,
-		Walk: cache.WalkSurvey, Run: cache.RunWalk, Summary: "Returns the memory of all keys of the database by type and prefix, and the largest keys. Other commands run meanwhile."}},
+		Traits: trait.ThisNode, Walk: cache.WalkSurvey, Run: cache.RunWalk, Summary: "Returns the memory of all keys of the database by type and prefix, and the largest keys. Other commands run meanwhile."}},
 	{Command: cache.Command{Name: "memory|usage", Flags: cache.ReadOnly, FirstKey: 2, LastKey: 2, KeyStep: 1, KeyAccess: "RO",
 		Complexity: "O(1)", Run: cache.MemoryUsage,
 		Summary: "Returns the memory that a key and its value use.", Syntax: "key [SAMPLES count]"}},

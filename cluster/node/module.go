@@ -5,6 +5,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/trait"
 )
 
 // builtIn has the names under which Redis 8 lists its modules for JSON, search and Bloom filters. Some libraries refuse to start without them.
@@ -48,6 +49,6 @@ func infoModules(a *nodeActor, w *facts) {
 var moduleCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "module", Group: "server", Since: "4.0.0", Summary: "A container for commands about modules."}},
 	{run: moduleList, Command: cache.Command{Name: "module|list", Flags: cache.Admin | cache.NoScript, Tips: "nondeterministic_output_order", Complexity: "O(1)",
-		Summary: "Returns the modules of Redis whose commands are built in."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the modules of Redis whose commands are built in."}},
 	helpCommand("module", "5.0.0"),
 }

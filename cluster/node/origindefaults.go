@@ -148,7 +148,7 @@ func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault str
 	for before := first; before != c; before = before.Next {
 		switch at := slices.IndexFunc(before.Keys, same); {
 		case at < 0 || !before.InZero(at) || !before.Alters(at):
-		case deletesKeys(before):
+		case before.Cmd.Has(cache.Deletes):
 			exists, lacking = false, nil
 		case before.Cmd.Group == "hash" && (exists || !origin.DeletesFields(before.Cmd.Name)):
 			if !exists {

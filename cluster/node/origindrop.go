@@ -17,16 +17,16 @@ const forever cache.Millis = math.MaxInt64
 // namedDeadline returns the deadline that the arguments of a call have for its keys, or forever.
 func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 	var options [][]byte
-	switch c.Cmd.Name {
-	case "expire", "setex":
+	if c.Cmd.Has(cache.TakesUnixTime) {
+		now = 0
+	}
+	switch cmd := c.Cmd; {
+	case cmd.Group == "hash": // its deadlines are those of fields
+	case cmd.Has(cache.TakesSeconds):
 		return deadlineAfter(now, c.Args[2], 1000)
-	case "pexpire", "psetex":
+	case cmd.Has(cache.TakesMillis):
 		return deadlineAfter(now, c.Args[2], 1)
-	case "expireat":
-		return deadlineAfter(0, c.Args[2], 1000)
-	case "pexpireat":
-		return deadlineAfter(0, c.Args[2], 1)
-	case "restore":
+	case cmd.Name == "restore":
 		if !isPositive(c.Args[2]) {
 			return forever
 		}
@@ -34,10 +34,11 @@ func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 			now = 0
 		}
 		return deadlineAfter(now, c.Args[2], 1)
-	case "getex", "increx":
-		options = c.Args[2:]
-	default:
+	case cmd.Has(cache.TakesLifetime):
 		options = setOptions(c)
+		if options == nil { // no value stands before them
+			options = c.Args[2:]
+		}
 	}
 	for i := len(options) - 1; i > 0; i-- { // the last one counts
 		switch name, number := options[i-1], options[i]; {
@@ -74,10 +75,8 @@ func flushesCopies(c *cache.Call) bool {
 	if c.Cmd.Name == cache.ClearShard.Name {
 		return len(c.Args) < 4 || !cache.Is(c.Args[2], "db") || !isPositive(c.Args[3])
 	}
-	return c.Cmd.Name == "flushall" || c.Cmd.Name == "flushdb" && c.DB == 0
+	return c.Cmd.Empties(0, c.DB)
 }
-
-func deletesKeys(c *cache.Call) bool { return c.Cmd.Name == "del" || c.Cmd.Name == "unlink" }
 
 // deletionRefusal returns the error for a write that would delete a key in its origin as a side effect, or "".
 func deletionRefusal(c *cache.Call, line *config.Origin, now cache.Millis) string {
@@ -129,7 +128,7 @@ func (n *Node) dropRefusal(first *cache.Call, now cache.Millis) string {
 				if gone || flushed && !known {
 					lacking = line
 				}
-			case c.Fate(i) == cache.Created || deletesKeys(c):
+			case c.Fate(i) == cache.Created || c.Cmd.Has(cache.Deletes):
 				dropped[k.Hash] = false
 			}
 		}

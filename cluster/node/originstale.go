@@ -13,6 +13,7 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/fresh"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -274,11 +275,11 @@ func originStale(a *nodeActor, c *Client, call *cache.Call) {
 // originKeyCommands are the subcommands of ORIGIN that concern all keys of a pattern.
 var originKeyCommands = []command{
 	{run: originFill, shards: true, Command: cache.Command{Name: "origin|fill", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the origins",
-		Summary: "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.", Syntax: "pattern:pattern"}},
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.AwaitsOrigin | trait.CountsOnce, Summary: "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.", Syntax: "pattern:pattern"}},
 	{run: originStale, Command: cache.Command{Name: "origin|stale", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the cache",
-		Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their number.", Syntax: "pattern:pattern"}},
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.CountsOnce, Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their number.", Syntax: "pattern:pattern"}},
 	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
-		Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
-	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)",
+		Traits: trait.ThisNode | trait.Audited, Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
+	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)", Traits: trait.ThisNode,
 		Summary: "Returns the SQL that prepares a database for the option follow. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
 }

@@ -123,7 +123,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 		if searched && c.Cmd.Flags&cache.Write != 0 { // the search runs when the origin has all writes
 			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
-		deletes := deletesKeys(c)
+		deletes := c.Cmd.Has(cache.Deletes)
 		for i := range c.Keys {
 			k := &c.Keys[i]
 			switch {
@@ -377,7 +377,7 @@ func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Mill
 		of.retimed, of.lapsed, of.emptied = of.retimed || retimes, before, origin.DeletesFields(call.Cmd.Name)
 		fields = nil // a call may report its key several times
 	}
-	for i := 0; deletesKeys(call) && i < len(call.Keys); i++ {
+	for i := 0; call.Cmd.Has(cache.Deletes) && i < len(call.Keys); i++ {
 		u.keys[u.places[string(call.Keys[i].Bytes)]].lapsed = cache.DraftValue{}
 	}
 	c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)

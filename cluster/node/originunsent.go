@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/origin"
 	"duva/resp"
 )
@@ -215,14 +216,14 @@ func changeRefused(change string) func(*nodeActor, *Client, *cache.Call) {
 
 // unsentCommands are the subcommands of ORIGIN for the option `write behind`.
 var unsentCommands = []command{
-	{run: originWait, shards: true, Command: cache.Command{Name: "origin|wait", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
+	{run: originWait, shards: true, Command: cache.Command{Name: "origin|wait", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)", Traits: trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout,
 		Summary: "Waits until the origins have all writes up to now, and returns the number of missing ones, including refused ones.", Syntax: "milliseconds:integer"}},
 	{run: originRefused, shards: true, Command: cache.Command{Name: "origin|refused", Flags: cache.Admin, Complexity: "O(N) where N is the number of refused writes",
-		Summary: "Returns the writes that origins have refused after the clients had their replies."}},
+		Traits: trait.AllShards | trait.OnOrigins, Summary: "Returns the writes that origins have refused after the clients had their replies."}},
 	{run: changeRefused("retried"), shards: true, Command: cache.Command{Name: "origin|retry", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Summary: "Sends a refused write to its origin again.", Syntax: "id:string"}},
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite, Summary: "Sends a refused write to its origin again.", Syntax: "id:string"}},
 	{run: originDrop, shards: true, Command: cache.Command{Name: "origin|drop", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Summary: "Forgets a refused write, or one that ORIGIN UNSENT lists.", Syntax: "id:string"}},
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite, Summary: "Forgets a refused write, or one that ORIGIN UNSENT lists.", Syntax: "id:string"}},
 	{run: originUnsent, shards: true, Command: cache.Command{Name: "origin|unsent", Flags: cache.Admin, Complexity: "O(N) where N is the number of shards",
-		Summary: "Returns the first write of each backlog, and the reason why its origin does not have it yet."}},
+		Traits: trait.AllShards | trait.OnOrigins, Summary: "Returns the first write of each backlog, and the reason why its origin does not have it yet."}},
 }

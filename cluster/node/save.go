@@ -9,6 +9,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -83,19 +84,19 @@ const errSaving = "ERR Background save already in progress"
 // saveCommands are the commands for dumps and SHUTDOWN.
 var saveCommands = []command{
 	{run: save, shards: true, Command: cache.Command{Name: "save", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading | cache.NoMulti,
-		Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases",
+		Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases", Traits: trait.ThisNode,
 		Summary: "Writes a dump and replies when it is complete. The server continues to serve other clients."}},
 	{run: bgsave, shards: true, Command: cache.Command{Name: "bgsave", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading,
-		Group: "server", Since: "1.0.0", Complexity: "O(1)",
+		Group: "server", Since: "1.0.0", Complexity: "O(1)", Traits: trait.ThisNode,
 		Summary: "Begins a dump and replies at once, or cancels such a dump.", Syntax: "[SCHEDULE|CANCEL]"}},
 	{run: bgrewriteaof, shards: true, Command: cache.Command{Name: "bgrewriteaof", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading,
-		Group: "server", Since: "1.0.0", Complexity: "O(1)",
+		Group: "server", Since: "1.0.0", Complexity: "O(1)", Traits: trait.ThisNode,
 		Summary: "Replaces the log of this node by a snapshot of the keyspace, in the background."}},
 	{run: lastsave, Command: cache.Command{Name: "lastsave", Flags: cache.Loading | cache.Stale | cache.Fast, Categories: cache.CategoryAdmin | cache.CategoryDangerous,
 		Tips: "nondeterministic_output", Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Summary: "Returns the Unix time of the last complete dump, in seconds."}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the Unix time of the last complete dump, in seconds."}},
 	{run: shutdown, Command: cache.Command{Name: "shutdown", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.NoMulti | cache.AllowBusy, Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Summary: "Stops the server.", Syntax: "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Stops the server.", Syntax: "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"}},
 }
 
 // save: SAVE

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/trait"
 )
 
 // dialectOption is the name that FT.CONFIG has for the setting search-default-dialect.
@@ -40,7 +41,7 @@ func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 // read the query alike, whatever the settings of their nodes are.
 func (n *Node) withDialect(cmd *cache.Command, args [][]byte) [][]byte {
 	dialect := n.Config().SearchDialect
-	if dialect <= 1 || cmd.Name != "ft.search" && cmd.Name != "ft.aggregate" {
+	if dialect <= 1 || !cmd.Has(trait.TakesDialect) {
 		return args
 	}
 	return slices.Concat(args[:3], [][]byte{[]byte("DIALECT"), strconv.AppendInt(nil, dialect, 10)}, args[3:])

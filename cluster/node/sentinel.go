@@ -1,31 +1,39 @@
 package node
 
-import "duva/cache"
+import (
+	"duva/cache"
+	"duva/cluster/internal/trait"
+)
 
 // sentinelCommands are the commands with which a client of Sentinel finds the master. The port Cluster runs them. Unlike in Redis they are
 // not for administrators only, because applications send them as their usual user.
 var sentinelCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "sentinel", Group: "sentinel", Since: "2.8.4",
 		Summary: "A container for commands with which clients of Sentinel find the nodes of a replicated server."}},
-	sentinelCommand("ckquorum", "master-name", "Returns an error unless enough nodes answer to elect a leader."),
+	sentinelCommand("ckquorum", "master-name", trait.AllNodes|trait.Inspects,
+		"Returns an error unless enough nodes answer to elect a leader."),
 	{run: inCluster(noSentinel), Command: cache.Command{Name: "sentinel|failover", Flags: cache.Admin | cache.NoScript,
-		Complexity: "O(1)", Syntax: "master-name [COORDINATED]", Summary: "Makes a follower the leader."}},
-	sentinelCommand("get-primary-addr-by-name", "master-name", "Does the same as GET-MASTER-ADDR-BY-NAME."),
-	sentinelCommand("primary", "master-name", "Does the same as MASTER."),
-	sentinelCommand("primaries", "", "Does the same as MASTERS."),
-	sentinelCommand("get-master-addr-by-name", "master-name", "Returns the address of the leader."),
-	sentinelCommand("master", "master-name", "Describes the leader."),
-	sentinelCommand("masters", "", "Describes the leader, in a list."),
-	sentinelCommand("myid", "", "Returns the id of this node."),
-	sentinelCommand("replicas", "master-name", "Describes the followers."),
-	sentinelCommand("sentinels", "master-name", "Describes the other nodes as Sentinels."),
-	sentinelCommand("slaves", "master-name", "Does the same as REPLICAS."),
+		Traits: trait.AllNodes | trait.Audited, Complexity: "O(1)", Syntax: "master-name [COORDINATED]", Summary: "Makes a follower the leader."}},
+	sentinelCommand("get-primary-addr-by-name", "master-name", trait.AllNodes,
+		"Does the same as GET-MASTER-ADDR-BY-NAME."),
+	sentinelCommand("primary", "master-name", trait.AllNodes, "Does the same as MASTER."),
+	sentinelCommand("primaries", "", trait.AllNodes, "Does the same as MASTERS."),
+	sentinelCommand("get-master-addr-by-name", "master-name", trait.AllNodes|trait.Inspects,
+		"Returns the address of the leader."),
+	sentinelCommand("master", "master-name", trait.AllNodes|trait.Inspects, "Describes the leader."),
+	sentinelCommand("masters", "", trait.AllNodes|trait.Inspects, "Describes the leader, in a list."),
+	sentinelCommand("myid", "", trait.ThisNode|trait.Inspects, "Returns the id of this node."),
+	sentinelCommand("replicas", "master-name", trait.AllNodes|trait.Inspects, "Describes the followers."),
+	sentinelCommand("sentinels", "master-name", trait.AllNodes|trait.Inspects,
+		"Describes the other nodes as Sentinels."),
+	sentinelCommand("slaves", "master-name", trait.AllNodes|trait.Inspects, "Does the same as REPLICAS."),
 	helpCommand("sentinel", ""),
 }
 
-func sentinelCommand(name, syntax, summary string) command {
+func sentinelCommand(name, syntax string, traits cache.Traits, summary string) command {
 	return command{run: inCluster(noSentinel), Command: cache.Command{Name: "sentinel|" + name, Flags: cache.NoScript | cache.Loading | cache.Stale,
-		Categories: cache.CategoryConnection, Tips: changing, Complexity: "O(N) where N is the number of nodes.", Syntax: syntax, Summary: summary}}
+		Categories: cache.CategoryConnection, Tips: changing, Complexity: "O(N) where N is the number of nodes.",
+		Traits: traits, Syntax: syntax, Summary: summary}}
 }
 
 func noSentinel(_ *nodeActor, _ *Client, call *cache.Call) {

@@ -10,6 +10,7 @@ import (
 	"duva/cluster/acl"
 	"duva/cluster/findings"
 	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/trait"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -193,12 +194,12 @@ var configCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "config", Group: "server", Since: "2.0.0",
 		Summary: "A container for commands about settings."}},
 	{run: configGet, Command: cache.Command{Name: "config|get", Flags: configFlags, Complexity: "O(N) where N is the number of settings.",
-		Summary: "Returns the settings whose names match.", Syntax: "parameter [parameter ...]"}},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the settings whose names match.", Syntax: "parameter [parameter ...]"}},
 	{run: configSet, shards: true, Command: cache.Command{Name: "config|set", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N) where N is the number of settings given.",
-		Summary: "Changes settings: all that are given, or none if one is invalid.", Syntax: "parameter value [parameter value ...]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Changes settings: all that are given, or none if one is invalid.", Syntax: "parameter value [parameter value ...]"}},
 	{run: resetStats, shards: true, Command: cache.Command{Name: "config|resetstat", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(1)",
-		Summary: "Sets the counters of INFO to zero."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Sets the counters of INFO to zero."}},
 	{run: configRewrite, Command: cache.Command{Name: "config|rewrite", Flags: configFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Since: "2.8.0", Complexity: "O(1)",
-		Summary: "Writes the settings to the settings file."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Writes the settings to the settings file."}},
 	helpCommand("config", "5.0.0"),
 }

@@ -4,6 +4,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/feed"
+	"duva/cluster/internal/trait"
 )
 
 // redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
@@ -35,11 +36,11 @@ const (
 
 var syncCommands = []command{
 	{run: syncDump, Command: cache.Command{Name: "sync", Flags: syncFlags, Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases",
-		Summary: "Sends a dump and closes the connection, for redis-cli --rdb."}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Sends a dump and closes the connection, for redis-cli --rdb."}},
 	{run: psync, Command: cache.Command{Name: "psync", Flags: syncFlags, Group: "server", Since: "2.8.0", Complexity: "O(N) where N is the total number of keys, for a full sync",
-		Summary: "Sends the keys and all later writes to a replica, such as Redis after REPLICAOF.", Syntax: "replicationid offset:integer [FAILOVER]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Sends the keys and all later writes to a replica, such as Redis after REPLICAOF.", Syntax: "replicationid offset:integer [FAILOVER]"}},
 	{run: replconf, Command: cache.Command{Name: "replconf", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.AllowBusy, Group: "server", Since: "3.0.0", Complexity: "O(1)",
-		Summary: "Describes a replica, or sets the form and content of the dump that SYNC sends.", Syntax: "[option value [option value ...]]"}},
+		Traits: trait.ThisNode, Summary: "Describes a replica, or sets the form and content of the dump that SYNC sends.", Syntax: "[option value [option value ...]]"}},
 }
 
 // replconf: REPLCONF [option value ...]

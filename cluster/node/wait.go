@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -153,6 +154,6 @@ func (n *Node) copies() int64 {
 }
 
 var waitCommands = []command{
-	{run: waitForCopies, Command: cache.Command{Name: "wait", Flags: cache.NoScript, Categories: cache.CategoryConnection, Group: "generic", Since: "3.0.0", Complexity: "O(1)",
+	{run: waitForCopies, Command: cache.Command{Name: "wait", Flags: cache.NoScript, Categories: cache.CategoryConnection, Group: "generic", Since: "3.0.0", Complexity: "O(1)", Traits: trait.AllShards | trait.Inspects,
 		Summary: "Returns how many other nodes have every acknowledged write on disk.", Syntax: "numreplicas:integer timeout:integer", Tips: "request_policy:all_shards response_policy:agg_min"}},
 }

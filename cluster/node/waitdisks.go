@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -213,5 +214,5 @@ func (a *nodeActor) beginSync() {
 var waitDiskCommands = []command{
 	{run: waitForDisks, Command: cache.Command{Name: "waitaof", Categories: cache.CategoryConnection | cache.CategoryBlocking, Group: "generic", Since: "7.2.0", Level: 4,
 		Complexity: "O(1)", Syntax: "numlocal:integer numreplicas:integer timeout:integer", Tips: "request_policy:all_shards response_policy:agg_min",
-		Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."}},
+		Traits: trait.AllShards | trait.Inspects, Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."}},
 }

@@ -37,15 +37,6 @@ var opening = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Ca
 // Convoy reports whether a Spread round is a convoy.
 func (r *Round) Convoy() bool { return r.convoy.on }
 
-// barsConvoy reports whether a command of the session may change more than takeBack restores.
-func barsConvoy(cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "multi", "discard", "select", "ping", "echo":
-		return false
-	}
-	return true
-}
-
 // convoyShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
 func (s *Session) convoyShard(r *Round) int {
 	t := s.multi

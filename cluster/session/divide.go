@@ -9,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -101,13 +102,10 @@ func (s *Session) SyncsAllShards() bool { return s.whole() || s.seesWhole() }
 
 // needsAll reports whether a command without keys needs shards or subscribers of other nodes.
 func needsAll(to *Routes, cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "dbsize", "keys", "scan", "randomkey", "flushall", "flushdb":
-		return cmd.Name == "scan" && len(to.Peers) > 0 || !to.leadsAll()
-	case "pubsub|channels", "pubsub|shardchannels", "pubsub|numsub", "pubsub|shardnumsub", "pubsub|numpat":
-		return len(to.Peers) > 0
+	if cmd.Has(cache.AllKeys | trait.OnOrigins) {
+		return cmd.Name == "scan" && len(to.Peers) > 0 || cmd.Name != "swapdb" && !to.leadsAll()
 	}
-	return concernsOrigin(cmd) && !to.leadsAll()
+	return cmd.Has(trait.AsksSubscribers) && len(to.Peers) > 0
 }
 
 // leadsAll reports whether this node leads all shards.
@@ -118,16 +116,7 @@ func (to *Routes) leadsAll() bool {
 // sharesScripts reports whether a command changes the script caches of other nodes, too, because the client's next
 // connection may reach one of them.
 func sharesScripts(to *Routes, cmd *cache.Command) bool {
-	return (cmd.Name == "script|load" || cmd.Name == "script|flush") && len(to.Peers) > 0
-}
-
-// splits reports whether calls of a command can be divided between shards: see cache.Command.Separable.
-func splits(cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "mget", "mset", "msetex", "exists", "touch", "del", "unlink":
-		return true
-	}
-	return false
+	return cmd.Has(trait.ChangesScripts) && len(to.Peers) > 0
 }
 
 // divides reports whether the session divides a command. text is the error that the command would get otherwise.
@@ -140,8 +129,8 @@ func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text st
 	case s.whole():
 		relayed := len(to.Peers) > 0 && to.Level < level.Broadcast
 		publishes := cmd.Flags&cache.PubSub != 0 && (cmd.Flags&cache.MayReplicate != 0 && relayed || needsAll(to, cmd))
-		scripts := sharesScripts(to, cmd)
-		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || scripts || cmd.Name == "scan" || cmd.Name == "keys")
+		scripts, walks := sharesScripts(to, cmd), cmd.Has(cache.AllKeys) && cmd.Scope == cache.ScopeWalk
+		return text == "" && !s.relay && s.division == nil && s.multi == nil && (publishes || scripts || walks)
 	case cmd == s.shared.clusterScan, cmd == s.shared.flushSlot:
 		return s.dividesForSlot(to, cmd, args, text)
 	case !s.seesWhole() || !to.Member:
@@ -170,9 +159,9 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 		d.joiner, fault = newSlotFlush(layout, d.args)
 	case cmd == s.shared.dropIndex:
 		d.joiner, d.forwards = &emptying{layout: layout, division: d, name: d.args[1]}, true
-	case cmd.Flags&cache.Write != 0 && !splits(cmd) && !cache.AllowsFlush(args):
+	case cmd.Flags&cache.Write != 0 && !cmd.Has(cache.PerKey) && !cache.AllowsFlush(args):
 		fault = cache.ErrSyntax
-	case concernsOrigin(cmd):
+	case cmd.Has(trait.OnOrigins):
 		d.joiner = &eachLeader{division: d, began: s.micros, micros: &s.micros}
 	case !everywhere:
 		d.joiner = &undivided{args: d.args}
@@ -275,7 +264,8 @@ func (d *division) collect(r *Round) {
 func (s *Session) endPart(r *Round, part *cache.Command) {
 	d := s.division
 	reply, n, err := resp.Decode(d.reply)
-	writes := part != nil && (part.Name == cache.ClearShard.Name || splits(part) && d.cmd.Flags&cache.Write != 0)
+	writes := part != nil &&
+		(part.Name == cache.ClearShard.Name || part.Has(cache.PerKey) && d.cmd.Flags&cache.Write != 0)
 	if err != nil || len(d.reply) == 0 { // the replies are too long, or the client is being disconnected
 		d.fault = cmp.Or(d.fault, "UNKNOWN the outcome of this command is not known")
 		d.changed = d.changed || writes
@@ -288,7 +278,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
 		if w, ok := d.joiner.(*splitting); ok {
 			w.skip()
-		} else if usesAllKeys(part) { // a flush that was undivided while there was one shard
+		} else if part.Has(cache.AllKeys) { // a flush that was undivided while there was one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
 	case reply.Kind == resp.KindError && isOriginSync(d.cmd) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
@@ -355,5 +345,6 @@ func (sh *Shared) Spreads(to *Routes) bool {
 
 // together reports whether two slots may be in one command: they are equal, or the command is a part for their shard.
 func (s *Session) together(layout *cache.Layout, cmd *cache.Command, a, b int) bool {
-	return a == b || (s.relay || s.division != nil) && s.multi == nil && splits(cmd) && layout.Shard(a) == layout.Shard(b)
+	return a == b || (s.relay || s.division != nil) && s.multi == nil && cmd.Has(cache.PerKey) &&
+		layout.Shard(a) == layout.Shard(b)
 }

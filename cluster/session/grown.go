@@ -148,15 +148,6 @@ func (s *Session) reopen(calls []call, db int) *transaction {
 	return t
 }
 
-// usesAllKeys reports whether a command needs the keys of all shards, like DBSIZE.
-func usesAllKeys(cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "dbsize", "keys", "scan", "randomkey", "flushall", "flushdb", "swapdb":
-		return true
-	}
-	return false
-}
-
 func cloneArgs(args [][]byte) (copies [][]byte) {
 	for _, arg := range args {
 		copies = append(copies, bytes.Clone(arg))

@@ -26,7 +26,7 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 		s.noteHazard(hazards.Script, 0)
 	case !cmd.Separable(args):
 		s.noteHazard(hazards.Command, 0)
-	case cmd.Name == "mset", cmd.Name == "msetex":
+	case cmd.Flags&cache.DenyOOM != 0: // it stores values
 		s.noteHazard(hazards.MultiSet, 0)
 	}
 }

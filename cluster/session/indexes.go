@@ -24,7 +24,7 @@ func (sh *Shared) deletesIndexed(cmd *cache.Command, args [][]byte) bool {
 
 // dropsIndexes reports whether a command empties database 0 of a server that may have indexes.
 func (sh *Shared) dropsIndexes(cmd *cache.Command, db int) bool {
-	return (cmd == sh.flushAll || cmd == sh.flushDB && db == 0) && sh.Indexed != nil && sh.Indexed()
+	return cmd.Empties(0, db) && sh.Indexed != nil && sh.Indexed()
 }
 
 // dividesForIndexes reports whether the session divides a command that this node could otherwise run in one piece.

@@ -27,7 +27,7 @@ func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]by
 	case "keys":
 		return &scanning{layout: layout, cursor: []byte("0"), options: [][]byte{[]byte("match"), args[1], []byte("count"), []byte("4000")}}
 	}
-	if splits(cmd) {
+	if cmd.Has(cache.PerKey) {
 		return splitKeys(layout, cmd, args)
 	}
 	return &eachNode{args: args, peers: append([]string{""}, to.Peers...), lists: strings.HasSuffix(cmd.Name, "channels"), names: map[string]bool{}}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -73,7 +74,7 @@ func (e *eachLeader) beginTour() {
 	d := e.division
 	e.tours++
 	e.planned, e.stops = d.layout, nil
-	if d.cmd.Name != "origin|stale" && d.cmd.Name != "origin|fill" { // these count no key twice
+	if !d.cmd.Has(trait.CountsOnce) {
 		e.result = resp.Value{}
 	}
 	for _, shard := range d.layout.Present() {
@@ -88,15 +89,13 @@ func (e *eachLeader) beginTour() {
 
 // namesWrite reports whether the command has the id of one write, which begins with its shard. Such a command fails at
 // any other node than the leader, and must not run twice.
-func (e *eachLeader) namesWrite() bool {
-	return e.division.cmd.Name == "origin|retry" || e.division.cmd.Name == "origin|drop"
-}
+func (e *eachLeader) namesWrite() bool { return e.division.cmd.Has(trait.NamesWrite) }
 
 // command returns the command for the next leader. All leaders share the timeout of ORIGIN WAIT or SYNC.
 func (e *eachLeader) command() [][]byte {
 	args := e.division.args
 	millis, ok := cache.ParseInt(args[len(args)-1])
-	if e.division.cmd.Name != "origin|wait" && !isOriginSync(e.division.cmd) || !ok || millis <= 0 {
+	if !e.division.cmd.Has(trait.TakesTimeout) || !ok || millis <= 0 {
 		return args
 	}
 	spent := max(0, *e.micros-e.began) / 1000

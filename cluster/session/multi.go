@@ -142,11 +142,6 @@ func (t *transaction) allFlags(own cache.Flags) cache.Flags {
 	return (own | t.any&^each) &^ (t.lacks & each)
 }
 
-// runsAtOnce reports whether a command does not wait for EXEC, although the client sends it after MULTI.
-func runsAtOnce(cmd *cache.Command) bool {
-	return cmd.Name == "multi" || cmd.Name == "discard" || cmd.Name == "quit" || cmd.Name == "reset"
-}
-
 // enqueue adds a command to the transaction.
 func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 	t, flags := s.multi, s.flagsOf(cmd, args)
@@ -198,7 +193,7 @@ const (
 // locate notes the slot of a command's keys. redirect has refused commands with keys of several slots, unless the
 // cluster is replicated. It may be sharded by the time of EXEC.
 func (t *transaction) locate(cmd *cache.Command, args [][]byte, replicated bool) {
-	if replicated && (usesAllKeys(cmd) || cmd.Group == searchGroup || spansSlots(cmd, args)) {
+	if replicated && (cmd.Has(cache.AllKeys) || cmd.Group == searchGroup || spansSlots(cmd, args)) {
 		t.slot = manySlots
 	}
 	if n, _ := cmd.CountKeys(args); n == 0 {

@@ -36,16 +36,6 @@ const (
 	briefFetches = 32   // string values in the replies of a round that cannot stop; the next one begins another round
 )
 
-// briefCommands have short replies, and take time and memory in proportion to their arguments. A command that is
-// missing here only makes rounds shorter.
-var briefCommands = []string{
-	"setex", "psetex", "setnx", "mset", "incr", "incrby", "incrbyfloat", "decr", "decrby", "strlen", "getbit", "pfadd",
-	"del", "unlink", "exists", "type", "touch", "expire", "pexpire", "expireat", "pexpireat", "persist", "ttl", "pttl",
-	"hset", "hmset", "hsetnx", "hdel", "hincrby", "hincrbyfloat", "hexists", "hlen", "lpush", "rpush", "llen",
-	"sadd", "srem", "sismember", "scard", "zadd", "zincrby", "zrem", "zscore", "zcard", "geoadd", "xadd", "xack",
-	"xlen",
-}
-
 // traitsOf returns the traits of all commands, by their ids.
 func traitsOf(table *cache.Table) []traits {
 	all := make([]traits, len(table.All()))
@@ -55,7 +45,7 @@ func traitsOf(table *cache.Table) []traits {
 			all[id] = fetches
 		case cmd.Name == "set":
 			all[id] = asksFetch
-		case !slices.Contains(briefCommands, cmd.Name):
+		case !cmd.Has(cache.Brief):
 			all[id] = lasts
 		}
 		if cmd.Flags&(cache.Write|cache.MayReplicate) != 0 || cmd.Scope == cache.ScopeScript { // any script may publish

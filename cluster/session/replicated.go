@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -54,24 +55,15 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 		return s.routeWhole(to, true)
 	case isOriginSync(cmd): // a follower divides it, because the shard may split before the leader has the command
 		return "", false
-	case concernsOrigin(cmd) && s.multi != nil && to.Member && !to.Shards[0].Led:
+	case cmd.Has(trait.OnOrigins) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
-	case cmd == s.shared.watch, isPart(cmd), concernsOrigin(cmd) && !s.forward:
+	case cmd == s.shared.watch, isPart(cmd), cmd.Has(trait.OnOrigins) && !s.forward:
 		return s.routeWhole(to, true)
 	case cmd.Scope == cache.ScopeSession, cmd.Scope == cache.ScopeNode, cmd.Scope == cache.ScopeWalk:
 		return "", false
 	}
 	writes := mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)
 	return s.routeWhole(to, writes && s.shared.mode != submitting)
-}
-
-// concernsOrigin reports whether a command is about the keys or writes of origins.
-func concernsOrigin(cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "origin|fill", "origin|stale", "origin|wait", "origin|refused", "origin|retry", "origin|drop", "origin|unsent":
-		return true
-	}
-	return isOriginSync(cmd)
 }
 
 func isOriginSync(cmd *cache.Command) bool { return cmd.Name == "origin|sync" }

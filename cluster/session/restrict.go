@@ -3,6 +3,7 @@ package session
 import (
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/trait"
 )
 
 // restricted reports whether some commands are forbidden now. It is the only check that most sessions need
@@ -36,7 +37,7 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 		}
 		flags |= cache.Loading
 	}
-	listens := s.subscribed && s.proto < 3 && !mayWhileSubscribed(cmd)
+	listens := s.subscribed && s.proto < 3 && !cmd.Has(trait.WhileSubscribed)
 	if routes != nil {
 		if text, waits = s.redirectInOrder(routes, cmd, args); waits {
 			s.pause.met, s.pause.leaderless, s.last = true, true, cmd

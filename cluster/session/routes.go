@@ -202,13 +202,13 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			return errNoMember, false
 		case isPart(cmd):
 			return s.route(to, to.Layout.FirstSlot(ShardOf(to.Layout, cmd, args)), true)
-		case s.grown && (s.trusted() || s.division != nil && s.division.whole) && usesAllKeys(cmd):
+		case s.grown && (s.trusted() || s.division != nil && s.division.whole) && cmd.Has(cache.AllKeys):
 			return errSplit, false // the sender expects all keys on this node
-		case cmd == s.shared.flushAll, cmd == s.shared.flushDB:
+		case cmd.Has(cache.Flushes):
 			return s.routeFlush(to)
 		case cmd == s.shared.swapDB:
 			return errSwapDB, false
-		case to.Uncounted() && usesAllKeys(cmd) && !s.seesWhole():
+		case to.Uncounted() && cmd.Has(cache.AllKeys) && !s.seesWhole():
 			return ErrLoading, false
 		case to.Replica && cmd.Flags&cache.Write != 0 && cmd.Scope != cache.ScopeNode: // every node can change the libraries of functions
 			return errReplica, false

@@ -8,6 +8,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -62,7 +63,7 @@ func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script,
 	if s.trusted() || s.anchors(s.shared.Routes()) { // another node may have learnt of the level first
 		name = script.NameIn(args)
 	}
-	if cmd == s.shared.fcall || cmd == s.shared.fcallRead {
+	if cmd.Has(cache.CallsFunction) {
 		f := s.shared.Scripts.Libraries().Function(name)
 		if f == nil {
 			return nil, script.ErrNoFunction
@@ -70,7 +71,7 @@ func (s *Session) scriptOf(cmd *cache.Command, args [][]byte) (p *script.Script,
 		p, notNumber = &f.Script, errBadNumber
 	}
 	switch n, ok := cache.ParseInt(args[2]); {
-	case (cmd == s.shared.evalSHA || cmd == s.shared.evalSHARead) && len(name) != 2*sha1.Size:
+	case cmd.Has(cache.ByDigest) && len(name) != 2*sha1.Size:
 		return nil, errNoScript
 	case !ok:
 		return nil, notNumber
@@ -112,7 +113,7 @@ func (s *Session) ForwardArgs(cmd *cache.Command, args [][]byte) [][]byte {
 		args[1] = noSuchScript
 		return args
 	}
-	if cmd.Name == "evalsha" || cmd.Name == "evalsha_ro" {
+	if cmd.Has(cache.ByDigest) {
 		args[0], args[1] = []byte(strings.Replace(cmd.Name, "sha", "", 1)), p.TextFor(args)
 	}
 	if hasConditions(s.shared.Routes()) {
@@ -126,7 +127,7 @@ var noSuchScript = []byte("?")
 
 // findScript returns the script of EVAL or EVALSHA, or the error.
 func (s *Session) findScript(cmd *cache.Command, name []byte) (p *script.Script, fault string) {
-	if cmd == s.shared.evalSHA || cmd == s.shared.evalSHARead {
+	if cmd.Has(cache.ByDigest) {
 		if p = s.shared.Scripts.Find(name); p == nil {
 			return nil, errNoScript
 		}
@@ -249,15 +250,15 @@ const scriptGroup = "scripting"
 // scriptCommands is the container SCRIPT.
 var scriptCommands = cache.Command{Name: "script", Scope: cache.ScopeSession, Group: scriptGroup, Since: "2.6.0",
 	Summary: "A container for commands about scripts", Sub: []*cache.Command{
-		{Name: "script|load", Handler: handler(scriptLoad), Flags: cache.NoScript | cache.Stale,
+		{Name: "script|load", Handler: handler(scriptLoad), Flags: cache.NoScript | cache.Stale, Traits: trait.AllNodes | trait.ChangesScripts,
 			Complexity: "O(N) with N being the length in bytes of the script body.", Tips: "request_policy:all_nodes response_policy:all_succeeded", Syntax: "script", Summary: "Stores a script and returns its SHA-1 digest"},
-		{Name: "script|exists", Handler: handler(scriptExists), Flags: cache.NoScript,
+		{Name: "script|exists", Handler: handler(scriptExists), Flags: cache.NoScript, Traits: trait.ThisNode | trait.Inspects,
 			Complexity: "O(N) with N being the number of scripts to check (so checking a single script is an O(1) operation).", Tips: "request_policy:all_shards response_policy:agg_logical_and", Syntax: "sha1 [sha1 ...]", Summary: "Reports whether the server has some scripts"},
 		{Name: "script|show", Handler: handler(scriptShow), Flags: cache.NoScript | cache.Stale, Since: "8.0.0",
-			Complexity: "O(1)", Syntax: "sha1", Summary: "Returns the text of a script that the server has"},
-		{Name: "script|flush", Handler: handler(scriptFlush), Flags: cache.NoScript,
+			Traits: trait.ThisNode | trait.Inspects, Complexity: "O(1)", Syntax: "sha1", Summary: "Returns the text of a script that the server has"},
+		{Name: "script|flush", Handler: handler(scriptFlush), Flags: cache.NoScript, Traits: trait.AllNodes | trait.Audited | trait.ChangesScripts,
 			Complexity: "O(N) with N being the number of scripts in cache", Tips: "request_policy:all_nodes response_policy:all_succeeded", Syntax: "[ASYNC|SYNC]", Summary: "Deletes all scripts"},
-		{Name: "script|kill", Handler: handler(scriptKill), Flags: cache.NoScript | cache.AllowBusy,
+		{Name: "script|kill", Handler: handler(scriptKill), Flags: cache.NoScript | cache.AllowBusy, Traits: trait.ThisNode | trait.Audited,
 			Complexity: "O(1)", Tips: "request_policy:all_shards response_policy:one_succeeded", Summary: "Ends the running script, unless it has written"},
 		{Name: "script|help", Handler: handler(help), Flags: cache.Loading | cache.Stale, Since: "5.0.0",
 			Complexity: "O(1)", Summary: "Returns a description of the subcommands"},

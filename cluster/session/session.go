@@ -12,6 +12,7 @@ import (
 	"duva/cluster/internal/hazards"
 	"duva/cluster/internal/rename"
 	"duva/cluster/internal/trail"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -70,15 +71,12 @@ type Shared struct {
 	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see slots.go
 	exec, selectDB         *cache.Command // special in transactions
 	watch                  *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
-	flushAll, flushDB      *cache.Command // divided if there are indexes: see indexes.go
-	dropIndex              *cache.Command // likewise
+	dropIndex              *cache.Command // divided if it deletes keys: see indexes.go
 	publish, spublish      *cache.Command
 
-	Scripts              *script.Store
-	evalSHA, evalSHARead *cache.Command
-	fcall, fcallRead     *cache.Command
-	scriptLoad           *cache.Command
-	scriptSettings       atomic.Pointer[ScriptSettings]
+	Scripts        *script.Store
+	scriptLoad     *cache.Command
+	scriptSettings atomic.Pointer[ScriptSettings]
 }
 
 // NewTable returns the table of all commands of a server: those for data and scripts, those of sessions, and those of the node.
@@ -101,13 +99,11 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
 	sh.clusterScan, sh.flushSlot = sh.Table.Lookup([]byte("clusterscan")), sh.Table.LookupFull([]byte("cluster|flushslot"))
-	sh.flushAll, sh.flushDB, sh.dropIndex = sh.Table.Lookup([]byte("flushall")), sh.Table.Lookup([]byte("flushdb")), sh.Table.Lookup([]byte("ft.dropindex"))
+	sh.dropIndex = sh.Table.Lookup([]byte("ft.dropindex"))
 	sh.Scripts = script.NewStore(sh.Table)
 	sh.Scripts.Rights = func(rules string) script.Rights { return scriptRights{catalog.Permitted(rules)} }
 	sh.SetScriptSettings(ScriptSettings{})
 	sh.scriptLoad = sh.Table.Lookup([]byte("script")).Subcommand([]byte("load"))
-	sh.evalSHA, sh.evalSHARead = sh.Table.Lookup([]byte("evalsha")), sh.Table.Lookup([]byte("evalsha_ro"))
-	sh.fcall, sh.fcallRead = sh.Table.Lookup([]byte("fcall")), sh.Table.Lookup([]byte("fcall_ro"))
 	return sh
 }
 
@@ -436,7 +432,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return true
 		}
 	}
-	if s.multi != nil && !runsAtOnce(cmd) {
+	if s.multi != nil && !cmd.Has(trait.Unqueued) {
 		if cmd == s.shared.exec {
 			return s.admitExec(r, cmd, args, seed)
 		}
@@ -452,17 +448,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 	case cache.ScopeAll:
-		if s.dividesForIndexes(cmd, args) {
-			return s.divide(r, cmd, args, false)
-		}
-		if s.sharded(r.routes) && cmd.Flags&cache.Write != 0 {
-			if len(r.calls) > 0 {
-				return false
-			}
-			s.admitFlush(r, cmd, args)
-		} else if !s.admitData(r, cmd, args, seed) {
-			return false
-		}
+		return s.admitForAll(r, cmd, args, seed)
 	case cache.ScopeScript:
 		if !s.admitScript(r, cmd, args, seed) {
 			return false
@@ -472,48 +458,79 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return false
 		}
 	case cache.ScopeSession:
-		if len(r.calls) > 0 && cmd.Name == "time" {
-			return false // a round has one time, from before its commands run
-		}
-		if r.kind == Spread && r.routes != nil && barsConvoy(cmd) {
-			if r.convoy.on {
-				return false
-			}
-			r.convoy.barred = true
-		}
-		c := s.addOwn(r)
-		c.Cmd, c.Args = cmd, args
-		cmd.Handler.(handler)(s, args, &r.mine)
-		c.DB = s.db
-		if s.mute.lift {
-			c.silent, s.mute.lift = false, false
-		}
-		c.To = r.mine.End(c.From)
+		return s.admitForSession(r, cmd, args)
 	default: // ScopeWalk, ScopeNode
-		// Behind commands that have yet to run, the message is also for a client that subscribes meanwhile.
-		if cmd == s.shared.publish && r.kind <= Replied && s.shared.Unheard != nil && s.shared.Unheard(args[1]) {
-			c := s.addOwn(r)
-			c.Cmd, c.Args = cmd, args
-			r.mine.Int(0)
-			c.To = r.mine.Mark()
-			break
-		}
-		if len(r.calls) > r.messages {
+		return s.admitForNode(r, cmd, args, seed)
+	}
+	s.last = cmd
+	return true
+}
+
+// admitForAll is the end of admit for a command that needs all shards at once.
+func (s *Session) admitForAll(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
+	if s.dividesForIndexes(cmd, args) {
+		return s.divide(r, cmd, args, false)
+	}
+	if s.sharded(r.routes) && cmd.Flags&cache.Write != 0 {
+		if len(r.calls) > 0 {
 			return false
 		}
-		switch {
-		case cmd == s.shared.publish && (r.messages > 0 || s.sharesMessages(r)):
-			r.messages++
-		case s.dividesForIndexes(cmd, args):
-			return s.divide(r, cmd, args, false)
-		case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && !s.sharded(r.routes):
-			s.refuse(r, cmd, errAlone)
-			return true
-		case cmd == s.shared.watch && s.answerWatch(r, cmd, args, ""):
-			return true
-		}
-		s.admitAlone(r, cmd, args, seed)
+		s.admitFlush(r, cmd, args)
+	} else if !s.admitData(r, cmd, args, seed) {
+		return false
 	}
+	s.last = cmd
+	return true
+}
+
+// admitForSession is the end of admit for a command that the session answers. It runs the command.
+func (s *Session) admitForSession(r *Round, cmd *cache.Command, args [][]byte) bool {
+	if len(r.calls) > 0 && cmd.Name == "time" {
+		return false // a round has one time, from before its commands run
+	}
+	if r.kind == Spread && r.routes != nil && !cmd.Has(trait.InConvoy) {
+		if r.convoy.on {
+			return false
+		}
+		r.convoy.barred = true
+	}
+	c := s.addOwn(r)
+	c.Cmd, c.Args = cmd, args
+	cmd.Handler.(handler)(s, args, &r.mine)
+	c.DB = s.db
+	if s.mute.lift {
+		c.silent, s.mute.lift = false, false
+	}
+	c.To = r.mine.End(c.From)
+	s.last = cmd
+	return true
+}
+
+// admitForNode is the end of admit for a walk, or for a command that the node answers.
+func (s *Session) admitForNode(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
+	// Behind commands that have yet to run, the message is also for a client that subscribes meanwhile.
+	if cmd == s.shared.publish && r.kind <= Replied && s.shared.Unheard != nil && s.shared.Unheard(args[1]) {
+		c := s.addOwn(r)
+		c.Cmd, c.Args = cmd, args
+		r.mine.Int(0)
+		c.To, s.last = r.mine.Mark(), cmd
+		return true
+	}
+	if len(r.calls) > r.messages {
+		return false
+	}
+	switch {
+	case cmd == s.shared.publish && (r.messages > 0 || s.sharesMessages(r)):
+		r.messages++
+	case s.dividesForIndexes(cmd, args):
+		return s.divide(r, cmd, args, false)
+	case cmd.Scope == cache.ScopeWalk && cmd.Group == "cluster" && !s.sharded(r.routes):
+		s.refuse(r, cmd, errAlone)
+		return true
+	case cmd == s.shared.watch && s.answerWatch(r, cmd, args, ""):
+		return true
+	}
+	s.admitAlone(r, cmd, args, seed)
 	s.last = cmd
 	return true
 }

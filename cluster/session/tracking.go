@@ -43,16 +43,6 @@ func (s *Session) Subscribe(has bool) { s.subscribed = has }
 // Subscribed reports whether the client has subscriptions.
 func (s *Session) Subscribed() bool { return s.subscribed }
 
-// mayWhileSubscribed reports whether a subscribed client may use a command in RESP2. That protocol does not
-// distinguish messages from replies, so Redis forbids most commands.
-func mayWhileSubscribed(cmd *cache.Command) bool {
-	switch cmd.Name {
-	case "subscribe", "unsubscribe", "psubscribe", "punsubscribe", "ssubscribe", "sunsubscribe", "ping", "quit", "reset":
-		return true
-	}
-	return false
-}
-
 // errSubscribed returns the error for all other commands.
 func errSubscribed(cmd *cache.Command) string {
 	return "ERR Can't execute '" + cmd.Name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"

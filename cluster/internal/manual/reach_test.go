@@ -14,7 +14,7 @@ import (
 func TestEachCommandDeclaresItsReach(t *testing.T) {
 	for _, row := range session.NewTable(node.Commands).All() {
 		if len(row.Sub) == 0 {
-			assert.NotEmpty(t, reach.Of(row), "add %s to the declarations in cluster/internal/reach", row.Name)
+			assert.NotEmpty(t, reach.Of(row), "add a reach to the traits in the row of %s", row.Name)
 		}
 	}
 	assert.Empty(t, reach.Of(&cache.Command{Name: "origin|new"}), "a subcommand inherits no reach")

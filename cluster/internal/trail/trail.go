@@ -6,10 +6,8 @@
 package trail
 
 import (
-	"slices"
-	"strings"
-
 	"duva/cache"
+	"duva/cluster/internal/trait"
 )
 
 // Outcome says what has become of an action.
@@ -39,25 +37,11 @@ type Kind struct {
 	User    string // "": the client has not authenticated
 }
 
-// audited has the commands that delete or copy many keys, show other clients' commands, or change the server.
-var audited = strings.Fields(`
-	flushall flushdb swapdb shutdown debug monitor sync psync import|from import|finish import|stop
-	acl|setuser acl|deluser acl|load acl|save acl|log config|set config|rewrite config|resetstat
-	slowlog|reset commandlog|reset latency|reset client|kill client|pause client|unpause
-	function|load function|delete function|flush function|restore function|kill script|flush script|kill
-	ft.create ft.dropindex ft.alter ft.aliasadd ft.aliasupdate ft.aliasdel ft.config
-	origin|drop origin|fill origin|remove origin|retry origin|stale
-	failover replicaof slaveof sentinel|failover
-	cluster|addslots cluster|addslotsrange cluster|delslots cluster|delslotsrange cluster|drain cluster|factor
-	cluster|split
-	cluster|failover cluster|flushslot cluster|flushslots cluster|forget cluster|level cluster|meet cluster|rebalance
-	cluster|replicate cluster|reset cluster|reshard cluster|setslot`)
-
 // Audited reports for each command of a table, by its ID, whether the audit log has it.
 func Audited(table *cache.Table) []bool {
 	all := make([]bool, len(table.All()))
 	for id, cmd := range table.All() {
-		all[id] = slices.Contains(audited, cmd.Name)
+		all[id] = cmd.Has(trait.Audited) || cmd.Has(cache.AllKeys) && cmd.Flags&cache.Write != 0
 	}
 	return all
 }

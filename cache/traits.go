@@ -1,0 +1,53 @@
+package cache
+
+// Traits are facts that several commands share. Unlike Flags, clients do not see them. The upper 32 bits belong to the
+// packages that add rows of their own.
+type Traits uint64
+
+// The traits of commands that work on data.
+const (
+	// Brief commands have short replies, and take time and memory in proportion to their arguments. A command that
+	// lacks this trait only makes the rounds of a pipeline shorter.
+	Brief Traits = 1 << iota
+
+	AllKeys      // it needs the keys of all shards, like DBSIZE
+	Flushes      // it empties the selected database, or all
+	PerKey       // it does the same for each key: see Command.Separable
+	Deletes      // it deletes its keys, whatever they hold
+	Overwrites   // the new values and deadlines of its keys never depend on the old ones
+	Transfers    // it moves or copies a whole value with its deadline
+	TwoDatabases // it may name a second database: see Call.Target
+	Pops         // it removes elements and returns them, so a count may make it long although it is Fast
+	RemovesRange // it may remove any number of elements, and replies with that number
+
+	TakesSeconds  // Args[2] is a lifetime in seconds: of fields in the group "hash", and else of the key
+	TakesMillis   // the same in milliseconds
+	TakesUnixTime // that argument counts from 1970, and not from now
+	TakesLifetime // it has the options EX, PX, EXAT and PXAT
+
+	ByDigest      // it names its script by the SHA-1 digest
+	CallsFunction // it names a function of a library
+
+	retimesKey    // it changes only the deadline of its key
+	retimesFields // it changes only the deadlines of fields
+	describesItem // it concerns an item of the cache or its lifetime there, and no origin unless that is entire
+	upkeep        // the shard actor issues it, and it never needs a key of an origin
+	unrecorded    // it writes keys, but their origins have the values already
+	conditional   // it needs the old value, although KeyAccess does not show that
+	needsReplace  // it changes its last key only if the key does not exist, or with the option REPLACE
+	getsStrings   // its reply has the strings of its keys
+	setsStrings   // a new string follows each key
+	patchesString // it writes its last argument into a string
+	unites        // its destination may become as large as its largest source
+	sorts         // it has the options of SORT
+	borrows       // see Command.Borrows
+	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts
+)
+
+// Has reports whether the command has at least one of the traits.
+func (c *Command) Has(traits Traits) bool { return c.Traits&traits != 0 }
+
+// Empties reports whether the command flushes the database db if a client has selected the given one.
+func (c *Command) Empties(db, selected int) bool {
+	return c.Has(Flushes) && (db == selected || c.Name == "flushall")
+}

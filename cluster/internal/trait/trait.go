@@ -1,0 +1,31 @@
+// Package trait has the facts that several commands of sessions and nodes share. Their rows state them in
+// [cache.Command.Traits].
+package trait
+
+import "duva/cache"
+
+// The traits. The first four state the reach of a command without keys: see package reach.
+const (
+	ThisNode cache.Traits = 1 << (32 + iota)
+	AllNodes
+	AllShards
+	OneSlot
+
+	Audited   // it deletes or copies many keys, shows other clients' commands, or changes the server
+	Inspects  // it shows the state of the server, and changes nothing
+	Converses // it has other replies than a single one, or messages after it
+
+	Unqueued        // after MULTI, it does not wait for EXEC
+	InConvoy        // the session runs it, and can take back all that it changes
+	WhileSubscribed // a subscriber may send it in RESP2, which does not distinguish messages from replies
+
+	AsksSubscribers // its reply covers the subscribers of all nodes
+	ChangesScripts  // it changes the script cache
+	TakesDialect    // Args[2] is a query, and the option DIALECT may follow
+
+	OnOrigins    // it concerns the keys or writes of origins, so the leaders run it
+	AwaitsOrigin // it may wait for an origin for any length of time
+	TakesTimeout // its last argument may be a timeout in milliseconds, which all leaders share
+	CountsOnce   // if it is repeated, it counts no key again
+	NamesWrite   // Args[2] is the id of one write to an origin
+)
