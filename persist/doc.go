@@ -55,6 +55,7 @@
 //	| zeros                        |
 //
 // A segment of version 2 has padded flushes and is filled with zeros before use, so that a sync writes one block and no metadata.
+// While the flushes are long, the log only reserves its space: the zeros would halve the disk's bandwidth.
 // Under the weak policies the log creates segments of version 3 if Options.Packs allows it. Their space is only reserved, and their
 // flushes are packed: they have no zeros, and only the first one after a sync begins at a boundary. A log may have both versions.
 //

@@ -123,6 +123,25 @@ func TestAFullCacheWithLongFlushesWritesNoZeros(t *testing.T) {
 	assert.False(t, o.log.segment().sparse)
 }
 
+func TestOnlyASegmentOfBulkyFlushesEndsTheZeros(t *testing.T) {
+	o := newOwner(t, 1, 100, 0)
+	o.log.opt.SegmentBytes, o.log.opt.MaxBytes = 8*bulkyFlush, 1<<30
+	write := func(flushes, bytes int) (sparse bool) {
+		for range flushes {
+			flush(t, o.log, o.groups[0].add(strings.Repeat("x", bytes)))
+			o.keepHouse()
+			sparse = sparse || o.log.segment().sparse
+		}
+		return sparse
+	}
+	for range 6 {
+		assert.False(t, write(20, 1) || write(1, 4*bulkyFlush), "short flushes with a few long ones")
+	}
+	assert.True(t, write(30, bulkyFlush))
+	write(2*int(o.log.opt.SegmentBytes)/blockBytes, 1)
+	assert.False(t, write(1, 1), "the zeros are back after two segments")
+}
+
 func TestDeletingDataEndsAFullDisk(t *testing.T) { // raft:D9
 	o := newOwner(t, 1, 900<<10, 2<<20)
 	require.True(t, o.write(4<<20), "two copies and a log do not fit")

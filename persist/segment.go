@@ -62,6 +62,8 @@ type segment struct {
 	sparse bool     // its space is only reserved, even if it is padded: see skipsZeros
 	blank  bool     // a scan found only zeros after the header
 	packed bool
+
+	flushes int64 // that this life has written to it
 }
 
 // flags returns the flags that all flushes of the segment have.
@@ -269,8 +271,21 @@ func (l *Log) preparation(size int64) *Preparation {
 // longFlush is the mean length of flushes from which the zeros are more bytes than the metadata that they save.
 const longFlush = 2 * blockBytes
 
-// skipsZeros reports whether a new segment is not filled with zeros, because snapshots keep the disk busy already.
-func (l *Log) skipsZeros() bool { return l.usesBonus() && l.meanFlush >= longFlush }
+// bulkyFlush is the mean length of flushes from which the zeros also take more time than they save.
+const bulkyFlush = 64 << 10
+
+// skipsZeros reports whether a new segment is not filled with zeros, because snapshots or bulky flushes keep the disk
+// busy already.
+func (l *Log) skipsZeros() bool { return l.meanFlush >= longFlush && (l.usesBonus() || l.wasBulky()) }
+
+// wasBulky reports whether the last full segment has bulky flushes. A single large value does not decide that.
+func (l *Log) wasBulky() bool {
+	if len(l.segments) < 2 {
+		return false
+	}
+	full := l.segments[len(l.segments)-2]
+	return full.flushes > 1 && full.end/full.flushes >= bulkyFlush
+}
 
 // packs reports whether a new segment is packed. A start that follows a weak policy may have to write many short flushes again, which
 // would take too much room if they were padded.
