@@ -102,6 +102,25 @@ func TestRoomIsMadeForAnAnnouncedValue(t *testing.T) {
 	assert.Less(t, n.memory.clients.Load(), int64(size))
 }
 
+func TestRoomIsMadeEvenIfTheColdestActorHasTooFewKeys(t *testing.T) {
+	const size, limit, anHourIdle = 1 << 20, 8 << 20, 3_600_000
+	n := startWith(t, func() {}, "--maxmemory", fmt.Sprint(limit), "--maxmemory-policy", "allkeys-lru")
+	c := n.Connect("test", "test")
+	c.Open()
+	defer c.Close()
+	require.Equal(t, "+OK\r\n", converse(c, setOf("warm", size)))
+	for i := range 1000 {
+		converse(c, setOf(fmt.Sprint("{warm}", i), limit/1000))
+	}
+	warm := n.layout.Owner(int(n.layout.Key([]byte("warm")).Shard))
+	emptied := &n.memory.owners[(warm+1)%len(n.shards)] // has the figures of a last, cold key
+	emptied.cold.Store(anHourIdle)
+	emptied.victim.Store(true)
+	converse(c, setOf("large", size)[:1000])
+	assert.LessOrEqual(t, n.memory.total(), int64(limit))
+	assert.GreaterOrEqual(t, n.memory.clients.Load(), int64(size))
+}
+
 func TestHugeOffsetDoesNotHideOtherDemandOfItsBatch(t *testing.T) {
 	n := startWith(t, nil, "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru", "--shards", "1")
 	c := n.Connect("test", "test")
