@@ -1,7 +1,5 @@
 package resp
 
-import "bytes"
-
 // Commands in memory, such as those in a log: complete, and written by AppendCommand.
 
 // CommandLen returns the number of bytes that AppendCommand appends.
@@ -30,7 +28,18 @@ func CutCommand(args [][]byte, b []byte) (_ [][]byte, rest []byte, ok bool) {
 		return args, b, false
 	}
 	for range n {
-		length, text, ok := cutNumber(rest, '$')
+		var length int
+		var text []byte
+		switch { // the first cases are cutNumber without its call and its loop
+		case len(rest) < len("$0\r\n\r\n") || rest[0] != '$':
+			return args, b, false
+		case rest[1]-'0' < 10 && string(rest[2:4]) == lineEnd:
+			length, text = int(rest[1]-'0'), rest[4:]
+		case rest[1]-'1' < 9 && rest[2]-'0' < 10 && string(rest[3:5]) == lineEnd:
+			length, text = 10*int(rest[1]-'0')+int(rest[2]-'0'), rest[5:]
+		default:
+			length, text, ok = cutNumber(rest, '$')
+		}
 		if !ok || len(text) < length+2 || text[length] != '\r' || text[length+1] != '\n' {
 			return args, b, false
 		}
@@ -57,10 +66,10 @@ func cutNumber(b []byte, kind byte) (n int, rest []byte, ok bool) {
 			return 0, b, false
 		}
 	}
-	if i == 1 || !bytes.HasPrefix(b[i:], lineEnd) {
+	if i == 1 || len(b) < i+2 || string(b[i:i+2]) != lineEnd {
 		return 0, b, false
 	}
 	return n, b[i+2:], true
 }
 
-var lineEnd = []byte("\r\n")
+const lineEnd = "\r\n"
