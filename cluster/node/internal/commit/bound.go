@@ -27,6 +27,9 @@ func (p *Pipeline) outgrows(c *cache.Call) bool {
 		s, _ := script.Of(c.Cmd)
 		return s != nil && s.RunsAway(f.bound)
 	}
+	if c.Cmd.Reach != 0 && c.Reach() < f.bound.Bytes()/mostAdditions {
+		return false // admit would leave it out, whatever the value is
+	}
 	bytes, to := p.executor.space.Adds(c)
 	return bytes > 0 && !f.additions.admit(addition{db: c.Target(), key: to.Hash, bytes: bytes}, f.bound.Bytes())
 }
