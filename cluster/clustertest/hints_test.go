@@ -114,3 +114,36 @@ func TestScenarioAWaiterThatLosesOneKeyGetsAnother(t *testing.T) {
 		}
 	})
 }
+
+func TestScenarioTheOnlyNodeWithBlockedClientsSendsFewHints(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, _ := w.roles()
+		frames := func(command ...string) int {
+			before := w.Frames
+			for range 200 {
+				w.talk(leader).send(command...)
+				w.pass(time.Millisecond)
+			}
+			return int(w.Frames - before)
+		}
+		idle := frames("PING")
+		require.Less(t, frames("BLPOP", "jobs", "0")-idle, 100)
+	})
+}
+
+func TestScenarioAWaiterOfAnotherNodeHurriesTheHints(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		block := func(s *server, key string) *talk {
+			c := w.talk(s)
+			c.send("BLPOP", key, "1")
+			w.pass(2 * time.Millisecond)
+			return c
+		}
+		block(followers[0], "other") // its hint begins the long rest
+		older := block(followers[0], "jobs")
+		block(leader, "jobs")
+		w.talk(leader).say("RPUSH jobs a")
+		require.Equal(t, `["jobs" "a"]`, older.reply(0))
+	})
+}

@@ -14,15 +14,12 @@ type hinter struct {
 	queued  atomic.Int32 // frames in the actor's mailbox
 	ticking bool         // a tick is on its way
 
-	board    *hints.Board
-	flushing bool          // a flush of the board is on its way
-	flushed  time.Duration // the time of the last one
+	board   *hints.Board
+	flushed time.Duration // the time of its last flush
+	due     time.Duration // the earliest time of the flush that is on its way; 0: there is none
 }
 
-const (
-	mostHints = 64               // frames that wait for the shard actor; further ones are dropped
-	flushRest = time.Millisecond // between two flushes of the board, so that busy workers share a frame
-)
+const mostHints = 64 // frames that wait for the shard actor; further ones are dropped
 
 func newHinter(log *logState, links hints.Links) *hinter {
 	return &hinter{log: log, board: hints.NewBoard(links, log.on.Random())}
@@ -49,6 +46,9 @@ func (h *hinter) hear(from hints.NodeID, frame []byte) {
 		return
 	}
 	h.board.Hear(from, frame, h.log.on.Elapsed())
+	if h.due != 0 {
+		h.flushSoon()
+	}
 	h.resume()
 }
 
@@ -75,14 +75,18 @@ func (h *hinter) tick() {
 	h.resume()
 }
 
-// flushSoon announces the changes of the board after the present turn.
+// flushSoon announces the changes of the board after the present turn and the board's rest.
 func (h *hinter) flushSoon() {
-	if h.flushing {
+	due := h.flushed + h.board.Rest()
+	if h.due != 0 && h.due <= due {
 		return
 	}
-	h.flushing = true
-	h.log.after(max(0, h.flushed+flushRest-h.log.on.Elapsed()), func() {
-		h.flushing, h.flushed = false, h.log.on.Elapsed()
+	h.due = due
+	h.log.after(max(0, due-h.log.on.Elapsed()), func() {
+		if h.due != due { // an earlier flush has replaced this one
+			return
+		}
+		h.due, h.flushed = 0, h.log.on.Elapsed()
 		h.board.Flush()
 		h.wake()
 	})

@@ -34,6 +34,9 @@ const (
 	silentTime   = time.Second // after which the tickets of a silent node are dropped
 	askAgainTime = time.Second // between two requests for all tickets of a node
 
+	sharedRest = time.Millisecond // see Board.Rest
+	loneRest   = 10 * time.Millisecond
+
 	// mostPlaces limits the pairs of a client and a key that a node announces. Other nodes do not yield to further ones.
 	mostPlaces = 16 << 10
 	placeBytes = 8 + 8
@@ -109,6 +112,15 @@ func (b *Board) Flush() {
 	for _, id := range b.links.Peers() {
 		b.links.Send(id, frame)
 	}
+}
+
+// Rest returns the least time between two calls of Flush, so that busy workers share a frame. It is longer while no
+// other node has blocked clients that could yield. Hear may shorten it.
+func (b *Board) Rest() time.Duration {
+	if len(b.others) == 0 {
+		return loneRest
+	}
+	return sharedRest
 }
 
 // all returns the frame with all tickets. It may anticipate changes, because a repeated change has no effect.
