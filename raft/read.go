@@ -207,7 +207,7 @@ func (m *Machine) onReadIndex(msg *Message) {
 	if m.role != Leader || m.peer(msg.From) == nil || len(m.reads.list) >= m.cfg.ReadsMax {
 		return // the follower asks again
 	}
-	m.noteWaiting(m.peer(msg.From))
+	m.noteAsking(m.peer(msg.From))
 	r := read{from: msg.From, node: msg.Node, ask: msg.Round, life: msg.Life}
 	if m.needsOneWitness() && m.witnesses(msg) {
 		r.index, r.known = m.commit, true

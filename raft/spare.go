@@ -10,6 +10,7 @@ package raft
 const (
 	lateFor    = 100 * Millisecond  // a late voter is not counted on for this long
 	waitedFor  = 1000 * Millisecond // a follower whose clients have waited for this leader is no spare for this long
+	askedFor   = 100 * Millisecond  // the part of waitedFor that each of its requests for a read index earns
 	quietLags  = 5                  // after this many times Lag without an entry, a spare gets the next one at once
 	batchLags  = 4                  // a small batch waits for this many times Lag at most
 	spareBytes = 256 << 10          // if the leader keeps more entries in memory, there are no spares
@@ -138,3 +139,8 @@ func (m *Machine) repeatRound(p *peer) {
 
 // noteWaiting notes that clients of a peer wait for this leader.
 func (m *Machine) noteWaiting(p *peer) { p.lag.waited = m.now + waitedFor }
+
+// noteAsking is noteWaiting for a read. An occasional one, as of a health check, must not double the messages for long.
+func (m *Machine) noteAsking(p *peer) {
+	p.lag.waited = min(max(p.lag.waited, m.now)+askedFor, m.now+waitedFor)
+}

@@ -116,6 +116,22 @@ func TestAFollowerWhoseClientsWaitIsServedAtOnce(t *testing.T) {
 	assert.Less(t, w.sent[w.first][MsgAppend], 25, "the other follower is the spare now")
 }
 
+func TestAFollowerIsServedAtOnceForLongerTheMoreItReads(t *testing.T) {
+	for reads, served := range map[int]Time{1: askedFor, 3: 3 * askedFor, 50: waitedFor} {
+		w := newThriftyWorld(t, true)
+		for range reads {
+			require.Equal(t, Committed, w.wait(w.spare.read()).Result)
+		}
+		isSpareAfter := func(pause Time) bool {
+			w.run(pause)
+			w.write(1)
+			return w.l.m.peer(w.spare.m.self).lag.spare
+		}
+		assert.False(t, isSpareAfter(served-askedFor/2), "%d reads", reads)
+		assert.True(t, isSpareAfter(askedFor), "%d reads", reads)
+	}
+}
+
 func TestALeaderKeepsNoEntriesInMemoryForAPeerWithoutAConnection(t *testing.T) {
 	w := newThriftyWorld(t, false)
 	w.stalled = w.spare
