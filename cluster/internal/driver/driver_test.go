@@ -21,7 +21,7 @@ func TestSilentConnectionsArePinged(t *testing.T) {
 	}, func() error {
 		calls = append(calls, "read")
 		if len(answers) == 0 {
-			return wire.ErrNoAnswer
+			return wire.ErrClosed
 		}
 		answer := answers[0]
 		answers = answers[1:]

@@ -123,3 +123,14 @@ func TestAFenceHoldsBackOnlyChangedKeys(t *testing.T) {
 	f.Reset(3)
 	assert.Equal(t, []uint64{3, 3}, []uint64{f.Of(a), f.Of(b)})
 }
+
+func TestAChangeOfAllKeysLeavesOtherLinesAlone(t *testing.T) {
+	var c Commit
+	values := [][]byte{[]byte("7")}
+	for line := range 3 {
+		c.Add(Change{Line: line, Values: values})
+	}
+	c.Add(Change{Line: 1})
+	assert.Equal(t, Lines(0b010), c.All)
+	assert.Equal(t, []Change{{Line: 0, Values: values}, {Line: 2, Values: values}}, c.Changes)
+}

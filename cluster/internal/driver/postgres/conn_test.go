@@ -15,7 +15,9 @@ import (
 	"duva/cluster/internal/driver"
 	"duva/cluster/internal/wire"
 	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
 	"duva/config"
+	"duva/config/pgurl"
 )
 
 // The machine of a test may stop for seconds.
@@ -90,4 +92,24 @@ func TestPostgresConnectionsAreReplaced(t *testing.T) {
 	defer o.Close()
 	_, err = load(o)
 	assert.Error(t, err, "a new connection that ends is a failure") // a reset, or the end of the stream
+}
+
+func TestALoginWithoutTLSNeedsConsent(t *testing.T) {
+	for mode, allowed := range map[string]bool{"allow": true, "prefer": true, "require": false, "verify-ca": false} {
+		socket := new(scripted)
+		socket.out.WriteByte('N')
+		_, _, err := (&database{target: &pgurl.Target{TLS: mode}}).upgrade(t.Context(), socket, pgurl.Host{})
+		assert.Equal(t, allowed, err == nil, "%s: %v", mode, err)
+	}
+}
+
+func TestAnAbsentRowIsDoubtedAfterAnErrorOrAWhile(t *testing.T) {
+	p := new(prepared)
+	doubts := func(age time.Duration, failed bool) bool {
+		return p.doubts(&driver.Load{Line: new(driver.Line), Deadline: p.checked.Add(age)}, pgwire.Answer{}, failed)
+	}
+	assert.False(t, doubts(0, true))
+	assert.True(t, doubts(time.Millisecond, true))
+	assert.False(t, doubts(typesTime, false))
+	assert.True(t, doubts(2*typesTime, false))
 }

@@ -133,3 +133,16 @@ func TestABranchThatWasDecodedForOtherTablesOutdatesAllKeys(t *testing.T) {
 	require.NoError(t, err)
 	assert.True(t, all[0].All.Has(0))
 }
+
+func TestAStatementNamesATableWithOrWithoutItsSchema(t *testing.T) {
+	tables := &Tables{Watches: map[Name][]Watch{{"shop", "t"}: {{}}}}
+	assert.True(t, tables.namedIn("shop", "TRUNCATE t").Has(0))
+	assert.True(t, tables.namedIn("other", "TRUNCATE `shop`.`T`").Has(0))
+	assert.Zero(t, tables.namedIn("other", "TRUNCATE t"))
+}
+
+func TestTheCatalogDecidesTheSignOfAKey(t *testing.T) {
+	for want, c := range map[string]Column{"-1": {}, "65535": {Unsigned: true}} {
+		assert.Equal(t, want, string(c.keyText(storage{kind: typeShort}, []byte{0xff, 0xff})))
+	}
+}

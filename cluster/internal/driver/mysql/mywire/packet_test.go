@@ -86,3 +86,25 @@ func FuzzLogin(f *testing.F) {
 		}
 	})
 }
+
+func TestAnEmptyFrameFollowsAFullOne(t *testing.T) {
+	assert.Equal(t, []byte{0, 0, 0, 1}, AppendPacket(nil, 0, make([]byte, frameBytes))[headerBytes+frameBytes:])
+}
+
+func TestAnEmptyArgumentIsNotNull(t *testing.T) {
+	const nullsAt = headerBytes + 10
+	packet := (&Statement{order: []int{0, 1}}).AppendExecute(nil, [][]byte{{}, nil})
+	assert.Equal(t, []byte{0b10, 1, typeVarString, 0, typeVarString, 0, 0}, packet[nullsAt:])
+}
+
+func TestRowsOutliveTheirPackets(t *testing.T) {
+	packets := [][]byte{{1}, make([]byte, 17), {markEnd}, {1, 'a'}, {1, 'b'}, {markEnd, 0, 0}}
+	var in []byte
+	r := Reader{Next: func() ([]byte, error) {
+		in, packets = append(in[:0], packets[0]...), packets[1:]
+		return in, nil
+	}}
+	result, err := r.Result(nil, 2)
+	require.NoError(t, err)
+	assert.Equal(t, [][][]byte{{{'a'}}, {{'b'}}}, result.Rows)
+}

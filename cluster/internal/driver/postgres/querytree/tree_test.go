@@ -1,6 +1,7 @@
 package querytree
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -38,4 +39,19 @@ func TestAnUnknownOrIncompleteTreeAffectsAllKeys(t *testing.T) {
 func FuzzNoTableIsLost(f *testing.F) {
 	f.Add(example)
 	f.Fuzz(func(t *testing.T, detail string) { assert.NotEmpty(t, dependencies(detail)) })
+}
+
+func TestTheConditionOfAnOuterJoinRestrictsOnlyItsOptionalSide(t *testing.T) {
+	for kind, columns := range map[int][]string{innerJoin: {"id"}, leftJoin: nil, rightJoin: {"id"}} {
+		join := fmt.Sprintf("JOINEXPR :jointype %d :larg {RANGETBLREF :rtindex 1} :rarg {FROMEXPR}", kind)
+		tree := strings.Replace(example, "FROMEXPR :fromlist ({RANGETBLREF :rtindex 1})", join, 1)
+		assert.Equal(t, []config.Dependency{{Table: "t", Columns: columns}}, dependencies(tree), kind)
+	}
+}
+
+func TestEachKindOfFunctionIsLookedUp(t *testing.T) {
+	for _, field := range []string{"funcid", "opfuncid", "aggfnoid", "winfnoid"} {
+		tree := Parse([]string{strings.Replace(example, "opno", field, 1)})
+		assert.Equal(t, []string{"{23}", "{96}", "{16384}"}, tree.OIDs(), field)
+	}
 }
