@@ -34,3 +34,11 @@ func TestStateDirTakesOneAbsolutePath(t *testing.T) {
 		assert.ErrorContains(t, err, "want one absolute path", args)
 	}
 }
+
+func TestOnlyTheImageForComposeChangesTheDefaultAddresses(t *testing.T) {
+	for image, want := range map[Image][]string{PlainImage: nil, ComposeImage: {"*", "-::*"}} {
+		var c Config
+		c.enterImage([]string{imageVariable + "=" + string(image)})
+		assert.Equal(t, want, c.Bind, image)
+	}
+}

@@ -126,3 +126,22 @@ func FuzzInspect(f *testing.F) {
 		}
 	})
 }
+
+func TestEntriesThatDamageHidesDoNotJoinTheReplacedOnes(t *testing.T) {
+	disk, l, y := oneReplica(t)
+	flush(t, l, y.add("a", "replaced"))
+	flush(t, l, y.replace(1, "victim"))
+	flush(t, l, y.add("c"))
+	require.NoError(t, l.Close("test"))
+	changeFile(t, disk, segmentName(1), func(p []byte) []byte {
+		end := bytes.Index(p, []byte("victim")) + len("victim")
+		clear(p[end/blockBytes*blockBytes+flushHeader : end]) // the truncation and the entry
+		return p
+	})
+	_, strands := inspect(t, disk)
+	assert.Equal(t, []string{"0: a replaced", "2: c"}, strands)
+}
+
+func TestTheChecksumOfASnapshotIsThatOfECMA(t *testing.T) {
+	assert.Equal(t, uint64(0x995dc9bbdf1939fa), SnapSum(SnapSum(0, []byte("1234")), []byte("56789")))
+}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cache"
 )
 
 func TestAPatternHasASlotIfItsTagHasNoWildcard(t *testing.T) {
@@ -17,5 +19,14 @@ func TestAPatternHasASlotIfItsTagHasNoWildcard(t *testing.T) {
 	for _, pattern := range []string{"*", "page:*", "{a*}", "{a?}x", "{}{a}*", "{[ab]}", "[{a}]", `[\]{a}]`, "["} {
 		_, fixed := hashedPart([]byte(pattern))
 		assert.False(t, fixed, pattern)
+	}
+}
+
+func TestOnlyTheTagOfItsOwnShardShowsAScriptAllMatches(t *testing.T) {
+	s := newServer()
+	e := &Engine{space: s.space, call: &cache.Call{Keys: []cache.Key{s.space.Layout().Key([]byte("{a}"))}}}
+	for pattern, want := range map[string]bool{"{a}*": false, "{b}*": true, "*": true} {
+		args := [][]byte{[]byte("KEYS"), []byte(pattern)}
+		assert.Equal(t, want, e.missesKeys(&cache.Call{Cmd: s.store.Table.Find(args), Args: args}), pattern)
 	}
 }

@@ -17,7 +17,7 @@ func TestNodesConnectWhileTheirSecretChanges(t *testing.T) {
 		want       bool
 	}{
 		{"ab", "a", true}, {"ab", "ab", true}, {"ab", "b", true}, {"abc", "b", true}, {"ac", "bc", true},
-		{"ab", "c", false}, {"ab", "cd", false},
+		{"abd", "cd", true}, {"ab", "c", false}, {"ab", "cd", false},
 	} {
 		one, other := knowing(identity(nodeA), tt.one), knowing(identity(nodeB), tt.other)
 		for _, ends := range [][2]Options{{one, other}, {other, one}} {

@@ -157,3 +157,13 @@ func FuzzDialects(f *testing.F) {
 		}
 	})
 }
+
+func TestValkeyHasNoCompactHashes(t *testing.T) {
+	assert.Equal(t, TypeHash, Type(typePackedWithFields).ordinary(versionTemplates))
+	assert.NotEqual(t, TypeHash, Type(typePackedWithFields).ordinary(VersionValkey))
+}
+
+func TestACompactHashHasNoMoreValuesThanFields(t *testing.T) {
+	_, err := readWithLosses(strings.NewReader(ended(15, templateOfTwo+"\x1e\x01k"+listpackOf("7", "x", "y", "z"))))
+	assert.ErrorContains(t, err, "3 values for 2 fields")
+}

@@ -59,6 +59,7 @@ var expressions = map[string]string{
 	"timefmt(1672531200, '%G-%V %U %W %u %j %-d %r')": "2022-52 01 00 7 001 1 12:00:00 AM", "timefmt(@t)": "null",
 	"parsetime(timefmt(17e8))": "1700000000", "parsetime('2023-13', '%Y-%m')": "null", "parsetime('9', '%s')": "9",
 	"parsetime('Tue 14  november 23 11:43:20 pm +01:30', '%A %e %b %y %r %z')": "1700000000",
+	"day(-1)": "-86400", "parsetime('1970 -0330', '%Y %z')": "12600",
 }
 
 func TestExpressions(t *testing.T) {

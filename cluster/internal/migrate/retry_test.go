@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/rdb"
@@ -25,6 +26,7 @@ import (
 type flakyLeader struct {
 	refuses func(write int) bool // the first write has the number 1
 	forgets bool                 // it loses all keys at a refusal
+	full    bool                 // it refuses all writes for lack of memory
 
 	mu     sync.Mutex
 	writes int
@@ -48,7 +50,12 @@ func (l *flakyLeader) reply(args [][]byte) string {
 	case "INFO":
 		info := fmt.Sprintf("evicted_keys:0\r\ndb0:keys=%d,expires=0\r\n", len(l.keys))
 		return fmt.Sprintf("$%d\r\n%s\r\n", len(info), info)
+	case "DEL":
+		delete(l.keys, string(args[1]))
 	case "SET":
+		if l.full {
+			return "-" + cache.ErrMemory + "\r\n"
+		}
 		l.writes++
 		if l.refuses(l.writes) {
 			if l.forgets {

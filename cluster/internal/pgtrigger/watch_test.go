@@ -23,3 +23,7 @@ func TestLongNamesStillDependOnTheColumns(t *testing.T) {
 	assert.NotEqual(t, a, b)
 	assert.Less(t, len("all "+a), 64, "PostgreSQL cuts longer names off")
 }
+
+func TestANameHasAllColumns(t *testing.T) {
+	assert.Equal(t, "duva k:* t(a,b)", Watch{"k:*", "t", []string{"a", "b"}}.Name())
+}

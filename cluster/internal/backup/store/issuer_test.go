@@ -1,10 +1,13 @@
 package store
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Nothing is sent to these addresses.
@@ -43,4 +46,12 @@ func TestOnlyVariablesNameAnIssuer(t *testing.T) {
 			assert.ErrorContains(t, err, tt.fault, tt.variables)
 		}
 	}
+}
+
+func TestTheFileOfATokenHasPrecedence(t *testing.T) {
+	i := issuer{address: "https://a.test", token: "first", tokenFile: filepath.Join(t.TempDir(), "token")}
+	require.NoError(t, os.WriteFile(i.tokenFile, []byte("rotated\n"), 0o600))
+	r, err := i.request(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, "rotated", r.Header.Get("Authorization"))
 }

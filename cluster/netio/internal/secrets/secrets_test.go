@@ -25,5 +25,6 @@ func TestOnlyTheLastValidSecretsAreKept(t *testing.T) {
 		k = k.Read(cfg)
 		assert.Equal(t, tt.password, k.Password, tt)
 		assert.Equal(t, tt.later, string(bytes.Join(k.Later, nil)), tt)
+		assert.Len(t, k.Later, len(tt.later), tt)
 	}
 }

@@ -50,7 +50,8 @@ func TestTheTablesOfAViewNeedDependencies(t *testing.T) {
 func TestTheParentOfACascadeIsWatched(t *testing.T) {
 	l := shop().Inspect(0, &config.Origin{Table: "child"})
 	require.NoError(t, l.Fault)
-	assert.Equal(t, []binlog.Watch{{Columns: []binlog.Column{{}}, OnDelete: true}}, l.Watches[TableName("parent", "shop")])
+	want := []binlog.Watch{{Columns: []binlog.Column{{}}, OnDelete: true}}
+	assert.Equal(t, want, l.Watches[TableName("parent", "shop")])
 }
 
 func TestOneCaselessDependencyMakesAStarCaseless(t *testing.T) {
