@@ -1,0 +1,11 @@
+package stars
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestOnlyAStarStaysSpecial(t *testing.T) {
+	assert.Equal(t, `a\?b\[*]\\`, Glob(`a?b[*]\`))
+}
