@@ -36,6 +36,9 @@ type Command struct {
 	// StoreAt is the position of the first option, if one of the options is STORE or STOREDIST and names one more key; 0: none.
 	StoreAt int
 
+	// DatabaseAt is the position of the database that the command selects, or to which it moves its key; 0: none.
+	DatabaseAt int
+
 	// Element is the position of the first element that the command looks up in a container; 0: none. The cache uses it to
 	// look up the elements of several commands together.
 	Element int
@@ -43,6 +46,7 @@ type Command struct {
 	// Reach is the position of an argument that sets a minimum length for the new value (the offset of SETRANGE and SETBIT);
 	// 0: none. See Call.Reach.
 	Reach int
+	reach func(args [][]byte) int64 // returns that length if several arguments decide it; it may be nil
 
 	// growth returns the bytes that a call adds beside its arguments, if Reach cannot tell: see moduleGrowth. It may be nil.
 	growth func(*Space, *Call) int64
@@ -61,6 +65,9 @@ type Command struct {
 	// update". If it uses its keys differently, there is one list for each key, separated by '|'.
 	KeyAccess string
 	KeyNotes  string // notes in the key specifications, separated by '|'; or ""
+
+	// access replaces KeyAccess for one call. It is nil unless KeyAccess has the word variable_flags.
+	access func(args [][]byte) string
 
 	Group      string // in the documentation: "string", "generic", ...
 	Since      string // first Redis version that has the command

@@ -72,7 +72,8 @@ var (
 	nodesCost       = Cost{before: meter.nodes}
 	databasesCost   = fixed(databasesWork)
 	scoreCost       = fixed(2 * scoreWork)
-	entriesCost     = Cost{before: meter.entries}
+	addEntryCost    = Cost{before: meter.addEntry}
+	entriesCost     = Cost{before: func(m meter) { m.spend(nodeWork); m.spend(scoreWork) }}
 	argumentsCost   = Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
 )
 
@@ -203,9 +204,9 @@ func (m meter) float() {
 // digits counts the conversion of the number in the reply.
 func (m meter) digits() { m.spend(sortWork * m.call.Reply.Len()) }
 
-// entries counts a command that adds an entry to a stream or removes some. A removal searches a node.
-func (m meter) entries() {
-	if args := m.call.Args; m.call.Cmd.Name != "xadd" || Is(args[2], "maxlen") || Is(args[2], "minid") || Is(args[2], "nomkstream") {
+// addEntry counts a command that adds an entry to a stream. Its options may remove some, which searches a node.
+func (m meter) addEntry() {
+	if args := m.call.Args; Is(args[2], "maxlen") || Is(args[2], "minid") || Is(args[2], "nomkstream") {
 		m.spend(nodeWork)
 	}
 	m.spend(scoreWork)

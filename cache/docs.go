@@ -340,6 +340,9 @@ func (t *Table) appendKeys(args [][]byte, r *resp.Reply, flags bool) {
 		return
 	}
 	access := c.keyAccess()
+	if c.access != nil {
+		access[0] = c.access(args)
+	}
 	r.Array(n)
 	for i := range n {
 		if flags {
@@ -347,21 +350,29 @@ func (t *Table) appendKeys(args [][]byte, r *resp.Reply, flags bool) {
 		}
 		r.Bulk(args[c.KeyAt(args, i)])
 		if flags {
-			appendWords(r, c.accessOf(access[c.UseOf(i, len(access))], args))
+			appendWords(r, access[c.UseOf(i, len(access))])
 		}
 	}
 }
 
-// accessOf returns how the command in args uses a key. That is access, except for SET, DELEX and BITFIELD: the first two read the old value
-// only with some options, and BITFIELD may only read.
-func (c *Command) accessOf(access string, args [][]byte) string {
-	switch {
-	case c.Name == "bitfield" && OnlyReadsFields(args):
+func accessOfBitField(args [][]byte) string {
+	if OnlyReadsFields(args) {
 		return "RO access"
-	case c.Name == "delex" && !slices.ContainsFunc(args[2:], isComparison):
-		return "RM delete"
-	case c.Name != "set" || slices.ContainsFunc(args[3:], func(arg []byte) bool { return Is(arg, "get") }):
-		return strings.TrimSuffix(access, " variable_flags")
+	}
+	return "RW access update"
+}
+
+func accessOfDelEx(args [][]byte) string {
+	if slices.ContainsFunc(args[2:], isComparison) {
+		return "RW delete"
+	}
+	return "RM delete"
+}
+
+func accessOfSet(args [][]byte) string {
+	switch {
+	case slices.ContainsFunc(args[3:], func(arg []byte) bool { return Is(arg, "get") }):
+		return "RW access update"
 	case slices.ContainsFunc(args[3:], isComparison):
 		return "RW update"
 	}

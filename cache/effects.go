@@ -83,7 +83,7 @@ func (e *collector) writeFlush(c *Call) {
 		e.Sink.UseDatabase(int(db))
 	}
 	e.Command(c.Args)
-	if c.Cmd.Name == "flushall" {
+	if c.Cmd.Has(AllDatabases) {
 		e.Emptied()
 	}
 }

@@ -27,7 +27,7 @@ func (c *Call) Amplifies() bool {
 // disagree on that, so it serves for the verdict Outgrown. Scripts and SORT check their bound when they run.
 func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 	switch {
-	case c.Cmd.Name == "copy": // the copies of a long string share its memory
+	case c.Cmd.Has(KeepsSource): // the copies of a long string share its memory
 		if it, ok := s.find(c, &c.Keys[0]); ok && (it.hasElements() || it.roughly() > c.Bound.Bytes()) {
 			bytes = it.roughly()
 		}
@@ -49,7 +49,7 @@ func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 
 // padding returns the bytes that a call adds to a string or a Bloom filter beside its arguments.
 func (s *Space) padding(c *Call) int64 {
-	if cmd := c.Cmd; cmd.Reach == 0 && cmd.Name != "bitfield" && (cmd.growth == nil || cmd.Group == "json") {
+	if cmd := c.Cmd; cmd.Reach == 0 && cmd.reach == nil && (cmd.growth == nil || cmd.Group == "json") {
 		return 0
 	}
 	g := s.Growth(c)
@@ -149,10 +149,10 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 		s.DoScripted(c, cost, g.Spend)
 		return true
 	}
-	switch c.Cmd.Name {
-	case "copy":
+	switch {
+	case c.Cmd.Has(KeepsSource):
 		ahead = s.weight(c.DB, &c.Keys[0], c.Now)
-	case "swapdb":
+	case c.Cmd.Has(Swaps):
 		g.measureLarge(s, c.Now)
 		clear(g.large)
 	}
@@ -168,7 +168,7 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 // ahead returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the earlier
 // places, which add up to four times its length, are too small for it. For a huge string that matters in any script.
 func (g *Gain) ahead(s *Space, c *Call) int64 {
-	if c.Cmd.Name != "append" {
+	if appends := c.Cmd.Has(patchesString) && c.Cmd.Reach == 0; !appends {
 		return s.padding(c)
 	}
 	if length := int64(meter{space: s, call: c}.length(&c.Keys[0])); g.counts || length > gainHuge {
@@ -240,7 +240,7 @@ func (g *Gain) before(s *Space, c *Call) {
 	if len(c.Keys) > 1 {
 		seen = map[gainKey]bool{}
 	}
-	if c.Cmd.Name == "move" {
+	if c.Cmd.DatabaseAt != 0 { // the key leaves the selected database
 		note(c.DB, &c.Keys[0])
 	}
 	for i := range c.Keys {

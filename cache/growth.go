@@ -45,8 +45,8 @@ func (s *Space) Growth(c *Call) (g Growth) {
 		g.Most += g.Value
 	case cmd.Reach != 0:
 		s.pads(c, c.Reach(), &g)
-	case cmd.Name == "bitfield":
-		s.pads(c, fieldsReach(c.Args), &g)
+	case cmd.reach != nil:
+		s.pads(c, cmd.reach(c.Args), &g)
 	case len(c.Keys) > 1 && strings.Contains(cmd.KeyAccess, "RO access"):
 		g.Copies = true
 		for i := range c.Keys {
@@ -61,7 +61,7 @@ func (s *Space) Growth(c *Call) (g Growth) {
 // GrowthUnknown reports whether neither the arguments nor the keys of a write show how much memory it adds: it runs a script, unpacks a
 // payload, or names keys by patterns.
 func (c *Command) GrowthUnknown() bool {
-	return c.Flags&Write != 0 && (c.Handler != nil || c.Name == "restore" || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
+	return c.Flags&Write != 0 && (c.Handler != nil || c.Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
 }
 
 // pads adds the zeros with which a call makes its string reach an offset.

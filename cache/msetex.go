@@ -57,10 +57,24 @@ func runMSetEX(s *Space, c *Call) {
 	c.Reply.Int(1)
 }
 
+// hasSetOptions reports whether the options of SET follow the keys and their new strings.
+func (c *Command) hasSetOptions() bool { return c.Has(setsStrings) && c.Has(TakesLifetime) }
+
+// SetOptions returns the options of SET or MSETEX, and nil for other commands.
+func (c *Call) SetOptions() [][]byte {
+	switch {
+	case !c.Cmd.hasSetOptions():
+		return nil
+	case c.Cmd.CountAt == 0:
+		return c.Args[3:]
+	}
+	return c.Args[min(len(c.Args), c.Cmd.KeyAt(c.Args, len(c.Keys))):]
+}
+
 // Separable reports whether a call does the same for each of its keys, whatever the other keys hold. Calls for some of the keys
 // then have the same effect together, although not at one instant: see Command.Part.
 func (c *Command) Separable(args [][]byte) bool {
-	if c.Name == "msetex" {
+	if c.hasSetOptions() && c.Has(PerKey) {
 		n, valid := c.CountKeys(args)
 		return valid && !readsOld(args[2+2*n:])
 	}

@@ -105,8 +105,8 @@ func (c *Call) Target() int {
 	if !c.Cmd.Has(TwoDatabases) {
 		return c.DB
 	}
-	if c.Cmd.Name == "move" {
-		to, _ := ParseInt(c.Args[2])
+	if c.Cmd.DatabaseAt != 0 {
+		to, _ := ParseInt(c.Args[c.Cmd.DatabaseAt])
 		return int(to)
 	}
 	to := int64(c.DB)
@@ -121,7 +121,7 @@ func (c *Call) Target() int {
 
 // InZero reports whether a call uses its i-th key in database 0, which is the only one that has origins.
 func (c *Call) InZero(i int) bool {
-	if i == 0 && (c.DB == 0 || c.Cmd.Name == "copy") { // the source of COPY
+	if i == 0 && (c.DB == 0 || c.Cmd.Has(KeepsSource)) { // the source of COPY
 		return c.DB == 0
 	}
 	return c.Target() == 0
@@ -136,10 +136,7 @@ func (c *Call) needsKey(i int) bool {
 	if c.Cmd.Has(needsReplace) && i == len(c.Keys)-1 {
 		return !slices.ContainsFunc(c.Args[3:], func(option []byte) bool { return Is(option, "replace") })
 	}
-	if c.Cmd.Name == "msetex" {
-		return readsOld(c.Args[2+2*len(c.Keys):])
-	}
-	return c.Cmd.Name != "set" || len(c.Args) > 3 && readsOld(c.Args[3:])
+	return !c.Cmd.hasSetOptions() || readsOld(c.SetOptions())
 }
 
 // readsOld reports whether one of the options of SET or MSETEX depends on the old value.

@@ -46,12 +46,12 @@ func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
 }
 
 func (f OriginForm) allows(s *Space, c *Call, i int) bool {
-	switch name, group := c.Cmd.Name, c.Cmd.Group; {
+	switch group := c.Cmd.Group; {
 	case c.Cmd.Has(Transfers):
 		return s == nil || i < len(c.Keys)-1 || c.Target() != 0 || f.holdsSource(s, c)
-	case name == "restore":
+	case c.Cmd.Has(TakesPayload):
 		return f.holdsPayload(c.Args[3])
-	case name == "sort" && i == 0, c.Cmd.Flags&DenyOOM == 0 && name != "smove": // it creates no value
+	case c.Cmd.Has(sorts) && i == 0, c.Cmd.Flags&DenyOOM == 0 && c.Cmd.Name != "smove": // it creates no value
 		return true
 	case group == "hash":
 		return f&HoldsHashes != 0

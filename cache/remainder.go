@@ -56,7 +56,7 @@ func (c *Call) mostOf(v *types.Container) int {
 
 // Copies returns the bytes of strings that the reply to a call would copy, if the call is a GET or MGET.
 func (s *Space) Copies(c *Call) int64 {
-	if !c.Cmd.Has(getsStrings) {
+	if !c.Cmd.Has(GetsStrings) {
 		return 0
 	}
 	return s.copiedStrings(c, c.Keys)

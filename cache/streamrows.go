@@ -13,7 +13,7 @@ var streamCommands = []Command{
 		Level: 4, Flags: Write | Fast, KeyAccess: "RW update delete", Run: streamRun(streams.XAckDel),
 		Group: "stream", Since: "8.2.0", Complexity: "O(log(N)) for each id, and with DELREF or ACKED for each group", Summary: "Acknowledges pending entries of a group, and deletes them from the stream"},
 	{Name: "xadd", Syntax: "key [NOMKSTREAM] [KEEPREF|DELREF|ACKED] [IDMPAUTO pid|IDMP <pid iid>] [<MAXLEN|MINID> [=|~] threshold [LIMIT count]] <*|id> field value [field value ...]",
-		Traits: Brief | borrows, form: effect.Described, cost: entriesCost,
+		Traits: Brief | borrows, form: effect.Described, cost: addEntryCost,
 		Level: 3, Flags: Write | DenyOOM | Fast, KeyAccess: "RW update", KeyNotes: "UPDATE instead of INSERT because of the optional trimming feature", OptionLevel: streams.AdditionLevel(true), Run: streamRun(streams.XAdd),
 		Group: "stream", Since: "5.0.0", Complexity: "O(log(N)), and O(M) for M entries that are removed", Summary: "Adds an entry to a stream and returns its id",
 		Tips: "nondeterministic_output"},

@@ -1,6 +1,6 @@
 package cache
 
-// Traits are facts that several commands share. Unlike Flags, clients do not see them. The upper 32 bits belong to the
+// Traits are facts that several commands share. Unlike Flags, clients do not see them. The upper 24 bits belong to the
 // packages that add rows of their own.
 type Traits uint64
 
@@ -12,18 +12,24 @@ const (
 
 	AllKeys      // it needs the keys of all shards, like DBSIZE
 	Flushes      // it empties the selected database, or all
+	AllDatabases // it deletes keys in every database, whichever is selected
+	Swaps        // it exchanges the databases Args[1] and Args[2]
 	PerKey       // it does the same for each key: see Command.Separable
 	Deletes      // it deletes its keys, whatever they hold
 	Overwrites   // the new values and deadlines of its keys never depend on the old ones
 	Transfers    // it moves or copies a whole value with its deadline
+	KeepsSource  // it transfers a copy
 	TwoDatabases // it may name a second database: see Call.Target
 	Pops         // it removes elements and returns them, so a count may make it long although it is Fast
 	RemovesRange // it may remove any number of elements, and replies with that number
+	GetsStrings  // its reply has the strings of its keys
 
 	TakesSeconds  // Args[2] is a lifetime in seconds: of fields in the group "hash", and else of the key
 	TakesMillis   // the same in milliseconds
 	TakesUnixTime // that argument counts from 1970, and not from now
 	TakesLifetime // it has the options EX, PX, EXAT and PXAT
+	TakesPayload  // Args[3] is a result of DUMP, and Args[2] its lifetime as in RESTORE
+	MayRetime     // it counts as a write only because its options change the deadline of its key
 
 	ByDigest      // it names its script by the SHA-1 digest
 	CallsFunction // it names a function of a library
@@ -35,7 +41,6 @@ const (
 	unrecorded    // it writes keys, but their origins have the values already
 	conditional   // it needs the old value, although KeyAccess does not show that
 	needsReplace  // it changes its last key only if the key does not exist, or with the option REPLACE
-	getsStrings   // its reply has the strings of its keys
 	setsStrings   // a new string follows each key
 	patchesString // it writes its last argument into a string
 	unites        // its destination may become as large as its largest source
@@ -49,5 +54,5 @@ func (c *Command) Has(traits Traits) bool { return c.Traits&traits != 0 }
 
 // Empties reports whether the command flushes the database db if a client has selected the given one.
 func (c *Command) Empties(db, selected int) bool {
-	return c.Has(Flushes) && (db == selected || c.Name == "flushall")
+	return c.Has(Flushes) && (db == selected || c.Has(AllDatabases))
 }

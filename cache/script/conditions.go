@@ -225,7 +225,7 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 				" has the option write behind. Send the flush as a command"
 		}
 	}
-	if c.Cmd.Name == "swapdb" && swapsZero(c.Args) {
+	if c.Cmd.Has(cache.Swaps) && swapsZero(c.Args) {
 		if at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.writes }); at >= 0 {
 			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"
 		}

@@ -84,12 +84,13 @@ func habitsOf(cmd *cache.Command, options bool) (h habits) {
 		return 0
 	case "time":
 		return usesTime
-	case "restore":
-		return usesTime | lasts
 	case "debug":
 		return debugs | lasts
 	case "del", "mset", "msetnx":
 		return 0
+	}
+	if cmd.Has(cache.TakesPayload) {
+		return usesTime | lasts
 	}
 	if cmd.Has(cache.TakesSeconds|cache.TakesMillis|cache.TakesLifetime) && !cmd.Has(cache.TakesUnixTime) {
 		return usesTime

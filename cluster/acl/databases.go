@@ -68,16 +68,14 @@ func (s *selector) checkDatabases(db int, cmd *cache.Command, args [][]byte) (at
 	var named []int // positions of the databases among the arguments
 	selected := cmd.AllCategories()&(cache.CategoryKeyspace|cache.CategoryRead|cache.CategoryWrite) != 0 ||
 		cmd.Scope == cache.ScopeWalk || cmd.HasKeys() && cmd.Flags&cache.PubSub == 0
-	switch cmd.Name {
-	case "flushall", "cluster|flushslot":
+	switch {
+	case cmd.Has(cache.AllDatabases):
 		return 0, false
-	case "select":
-		named = []int{1}
-	case "swapdb":
+	case cmd.Has(cache.Swaps):
 		named, selected = []int{1, 2}, false
-	case "move":
-		named = []int{2}
-	case "copy":
+	case cmd.DatabaseAt != 0:
+		named = []int{cmd.DatabaseAt}
+	case cmd.Has(cache.TwoDatabases):
 		for i := 4; i < len(args); i++ {
 			if cache.Is(args[i-1], "db") {
 				named = append(named, i)

@@ -45,7 +45,7 @@ func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
 	if p.early == nil {
 		return nil
 	}
-	if cmd.Name == "swapdb" { // the copies may be from the wrong database
+	if cmd.Has(cache.Swaps) { // the copies may be from the wrong database
 		if p.recopy.batch != nil {
 			return p.CopiesFailed()
 		}

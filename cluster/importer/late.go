@@ -78,16 +78,12 @@ func (p *Plan) places(db int, cmd *cache.Command, args [][]byte) []place {
 		name := args[cmd.KeyAt(args, i)]
 		keys = append(keys, place{db, name, p.target.Key(name).Hash})
 	}
-	switch cmd.Name {
-	case "move":
-		keys = append(keys, keys[0])
-		keys[1].db = number(args[2])
-	case "copy":
-		for at := 3; at+1 < len(args); at++ {
-			if cache.Is(args[at], "db") { // the last one counts
-				keys[1].db = number(args[at+1])
-			}
+	if cmd.Has(cache.TwoDatabases) {
+		if cmd.HasOneKey() {
+			keys = append(keys, keys[0])
 		}
+		call := cache.Call{Cmd: cmd, Args: args, DB: db}
+		keys[1].db = call.Target()
 	}
 	p.keys = keys
 	return keys
@@ -129,13 +125,13 @@ func (p *Plan) noteDeadlines(db int, cmd *cache.Command, args [][]byte, keys []p
 		flushed := func(other int) bool { return cmd.Empties(other, db) }
 		maps.DeleteFunc(p.deadlines, func(db int, _ map[uint64]cache.Millis) bool { return flushed(db) })
 		maps.DeleteFunc(p.aside, func(k Key, until stay) bool { return flushed(k.DB) && until == untilReplaced })
-	case cmd.Name == "swapdb":
+	case cmd.Has(cache.Swaps):
 		return p.swap(number(args[1]), number(args[2]))
 	case cmd.Name == "persist":
 		delete(p.deadlines[db], keys[0].hash)
 	case cmd.Has(cache.Transfers):
 		deadline, ok := p.deadlines[db][keys[0].hash]
-		if cmd.Name != "copy" {
+		if !cmd.Has(cache.KeepsSource) {
 			delete(p.deadlines[db], keys[0].hash)
 		}
 		if ok {
@@ -177,21 +173,19 @@ func (p *Plan) swap(a, b int) error {
 // deadlineOf returns the deadline that a command gives its key if it runs at the time now.
 func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
 	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
-	switch cmd.Name {
-	case "restore":
+	switch {
+	case cmd.Has(cache.TakesPayload):
 		if number(args[at]) == 0 {
 			return 0, false
 		}
 		absolute = slices.ContainsFunc(args[4:], func(arg []byte) bool { return cache.Is(arg, "absttl") })
-	case "set", "getex":
-		if at = len(args) - 1; at < 3 || cmd.Name == "set" && at < 4 || !isLifetime(args[at-1]) {
+	case cmd.Name == "set", cmd.Has(cache.MayRetime): // INCREX arrives as SET, and MSETEX has become SET
+		if at = len(args) - 1; !cmd.AllowsArity(len(args)-2) || !isLifetime(args[at-1]) {
 			return 0, false
 		}
 		seconds, absolute = isAny(args[at-1], "ex", "exat"), isAny(args[at-1], "exat", "pxat")
-	default:
-		if !cmd.Has(cache.TakesSeconds|cache.TakesMillis) || cmd.Group == "hash" {
-			return 0, false
-		}
+	case !cmd.Has(cache.TakesSeconds | cache.TakesMillis), cmd.Group == "hash":
+		return 0, false
 	}
 	return timeOf(args[at], seconds, absolute, now)
 }

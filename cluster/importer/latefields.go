@@ -57,7 +57,7 @@ func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []plac
 func fieldDeadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
 	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
 	switch {
-	case cmd.Name == "restore":
+	case cmd.Has(cache.TakesPayload):
 		return now, rdb.HasFieldDeadlines(args[3])
 	case cmd.Group != "hash":
 		return 0, false

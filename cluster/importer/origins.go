@@ -11,7 +11,7 @@ func (p *Plan) concernsOrigin(cmd *cache.Command, args [][]byte) bool {
 	switch {
 	case cmd.Flags&cache.Write == 0 || !p.target.Origins.OwnsAny():
 		return false
-	case cmd.Name == "swapdb":
+	case cmd.Has(cache.Swaps):
 		return (number(args[1]) == 0) != (number(args[2]) == 0)
 	case cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "": // SORT reads keys that it does not name
 		return p.db == 0
@@ -23,7 +23,7 @@ func (p *Plan) concernsOrigin(cmd *cache.Command, args [][]byte) bool {
 // avoidOrigins brings about the effect of such a write on the other keys, at once or by a copy at the end.
 func (p *Plan) avoidOrigins(cmd *cache.Command, args [][]byte, to []Job) ([]Job, error) {
 	p.skipped++
-	if cmd.Name == "swapdb" {
+	if cmd.Has(cache.Swaps) {
 		p.Leave(cmd.Name)
 	}
 	if parts := byKey(cmd, args); parts != nil {

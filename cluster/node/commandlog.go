@@ -80,10 +80,10 @@ var commandLogCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "commandlog", Group: "server", Since: "8.1.0",
 		Summary: "A container for commands about slow and large commands."}},
 	{run: onNamedLog(commandLogGet), Command: cache.Command{Name: "commandlog|get", Flags: slowlogFlags, Tips: "request_policy:all_nodes nondeterministic_output",
-		Traits: trait.ThisNode | trait.Inspects, Complexity: "O(N) where N is the number of entries returned", Summary: "Returns the latest entries of a log.", Syntax: "count " + logSyntax}},
+		Traits: viewsNode, Complexity: "O(N) where N is the number of entries returned", Summary: "Returns the latest entries of a log.", Syntax: "count " + logSyntax}},
 	{run: onNamedLog((*Node).countLog), Command: cache.Command{Name: "commandlog|len", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:agg_sum nondeterministic_output",
-		Traits: trait.ThisNode | trait.Inspects, Complexity: "O(1)", Summary: "Returns the number of entries in a log.", Syntax: logSyntax}},
+		Traits: viewsNode, Complexity: "O(1)", Summary: "Returns the number of entries in a log.", Syntax: logSyntax}},
 	{run: onNamedLog((*Node).resetLog), Command: cache.Command{Name: "commandlog|reset", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded",
-		Traits: trait.ThisNode | trait.Audited, Complexity: "O(N) where N is the number of entries in the log", Summary: "Deletes all entries of a log.", Syntax: logSyntax}},
+		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Complexity: "O(N) where N is the number of entries in the log", Summary: "Deletes all entries of a log.", Syntax: logSyntax}},
 	helpCommand("commandlog", ""),
 }

@@ -44,6 +44,8 @@ type command struct {
 	// run runs the command under the node actor's token. It is nil for a subcommand that a shard actor runs.
 	run    func(a *nodeActor, c *Client, call *cache.Call)
 	shards bool // the command needs the tokens of all shard actors, too
+
+	inScript func(*Node, *cache.Call) // replaces run in a script, which lacks those tokens; it may be nil
 }
 
 // commands are all commands of the node. Each list is in the file of its functions; subcommands follow their container.

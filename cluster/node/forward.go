@@ -54,7 +54,7 @@ func (c *Client) forward(w *work) {
 		default:
 			w.unrun = fault
 		}
-		if call.Cmd.Name != "origin|sync" { // it waits for the database, which is no work of a server
+		if !call.Cmd.Has(trait.Barrier) { // it waits for the database, which is no work of a server
 			w.round.Spend(c.node.sys.Elapsed() - began)
 		} else if w.unrun != "" {
 			shortenSync(call, c.node.sys.Elapsed()-began)
@@ -123,7 +123,7 @@ func (c *Client) forwardNext(w *work, b *cache.Batch) {
 // answer, the reply is unchanged, and fault and unclear are those of unanswered.
 func (c *Client) forwardCall(call *cache.Call, done func(fault string, unclear bool)) {
 	command, peer := c.sess.AppendForwarded(nil, call.DB, c.sess.ForwardArgs(call.Cmd, call.Args)), c.sess.PartPeer()
-	isWatch, isSync := call.Cmd.Name == "watch", call.Cmd.Name == "origin|sync"
+	isWatch, isSync := call.Cmd.Name == "watch", call.Cmd.Has(trait.Barrier)
 	if isSync {
 		c.synced = true
 	}

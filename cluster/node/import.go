@@ -48,7 +48,7 @@ const importFlags = cache.Admin | cache.NoScript | cache.NoMulti | cache.Stale
 var importCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "import", Group: "server", Since: "7.4.0",
 		Summary: "A container for commands that copy the keys of a running Redis server."}},
-	{run: runImport, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)", Traits: trait.ThisNode | trait.Audited,
+	{run: importFrom, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)", Traits: trait.ThisNode | trait.Audited,
 		Summary: "Begins to copy the keys of a Redis server, and follows its writes.", Syntax: "host port:integer [AUTH [user] password] [TLS [ANYNAME]] [REPLACE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|status", Flags: importFlags, Complexity: "O(1)",
 		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the progress of the import."}},
@@ -59,13 +59,17 @@ var importCommands = []command{
 	helpCommand("import", ""),
 }
 
+func importFrom(a *nodeActor, c *Client, call *cache.Call) {
+	if a.node.runImport != nil && !c.AllowsAllKeys("restore") {
+		call.Reply.Error("NOPERM IMPORT may write any key, so the user needs the right to run RESTORE for all keys")
+		return
+	}
+	runImport(a, c, call)
+}
+
 func runImport(a *nodeActor, c *Client, call *cache.Call) {
 	if a.node.runImport == nil {
 		call.Reply.Error("ERR this server cannot import keys")
-		return
-	}
-	if call.Cmd.Name == "import|from" && !c.AllowsAllKeys("restore") {
-		call.Reply.Error("NOPERM IMPORT may write any key, so the user needs the right to run RESTORE for all keys")
 		return
 	}
 	a.node.runImport(c.Rights())(cloneArgs(call.Args), c.later())

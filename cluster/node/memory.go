@@ -311,7 +311,7 @@ var memoryCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "memory|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",
 		Summary: "Shows helpful text about the subcommands."}},
 	{run: memoryMallocStats, Command: cache.Command{Name: "memory|malloc-stats", Tips: memoryTips, Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Shows the figures of Go's allocator."}},
+		Traits: viewsNode, Summary: "Shows the figures of Go's allocator."}},
 	{run: memoryPurge, Command: cache.Command{Name: "memory|purge", Tips: "request_policy:all_shards response_policy:all_succeeded", Complexity: "O(N) where N is the memory in use.",
 		Traits: trait.ThisNode, Summary: "Returns free memory to the operating system."}},
 	{run: memoryStats, shards: true, Command: cache.Command{Name: "memory|stats", Tips: memoryTips, Complexity: "O(1)",

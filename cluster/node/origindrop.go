@@ -26,7 +26,7 @@ func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 		return deadlineAfter(now, c.Args[2], 1000)
 	case cmd.Has(cache.TakesMillis):
 		return deadlineAfter(now, c.Args[2], 1)
-	case cmd.Name == "restore":
+	case cmd.Has(cache.TakesPayload):
 		if !isPositive(c.Args[2]) {
 			return forever
 		}
@@ -35,7 +35,7 @@ func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 		}
 		return deadlineAfter(now, c.Args[2], 1)
 	case cmd.Has(cache.TakesLifetime):
-		options = setOptions(c)
+		options = c.SetOptions()
 		if options == nil { // no value stands before them
 			options = c.Args[2:]
 		}
@@ -81,7 +81,7 @@ func flushesCopies(c *cache.Call) bool {
 // deletionRefusal returns the error for a write that would delete a key in its origin as a side effect, or "".
 func deletionRefusal(c *cache.Call, line *config.Origin, now cache.Millis) string {
 	switch {
-	case c.Cmd.Name == "move" && c.DB == 0 && c.Target() != 0:
+	case c.Cmd.DatabaseAt != 0 && c.DB == 0 && c.Target() != 0:
 		return otherDatabaseFault(line)
 	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(line) || line.Types() == config.AllTypes:
 		return ""
@@ -120,7 +120,7 @@ func (n *Node) dropRefusal(first *cache.Call, now cache.Millis) string {
 				continue
 			}
 			timed := (c.Retimes() || keepsTTL(c)) && (storesDeadlines(line) || isEntire(line))
-			writes = writes || line.Writes() && (timed || c.Alters(i) && c.Cmd.Name != "getex")
+			writes = writes || line.Writes() && (timed || c.Alters(i) && !c.Cmd.Has(cache.MayRetime))
 			switch gone, known := dropped[k.Hash]; {
 			case drops && !timed:
 				dropped[k.Hash] = true

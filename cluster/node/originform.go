@@ -44,18 +44,7 @@ func recordsDeadlines(line *config.Origin) bool { return storesDeadlines(line) &
 
 // keepsTTL reports whether a call replaces values and keeps their deadlines.
 func keepsTTL(c *cache.Call) bool {
-	return slices.ContainsFunc(setOptions(c), func(o []byte) bool { return cache.Is(o, "keepttl") })
-}
-
-// setOptions returns the options of SET or MSETEX, and nil for other commands.
-func setOptions(c *cache.Call) (options [][]byte) {
-	switch c.Cmd.Name {
-	case "set":
-		options = c.Args[3:]
-	case "msetex":
-		options = c.Args[min(len(c.Args), 2+2*len(c.Keys)):]
-	}
-	return options
+	return slices.ContainsFunc(c.SetOptions(), func(o []byte) bool { return cache.Is(o, "keepttl") })
 }
 
 // Form implements cache.OriginForms.

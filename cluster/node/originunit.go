@@ -27,7 +27,8 @@ func (l *fetches) Store(space *cache.Space, first *cache.Call, whole bool) (next
 func (l *fetches) unit(space *cache.Space, first *cache.Call, whole bool) *unit {
 	u := &unit{space: space, first: first, whole: whole, line: -1}
 	u.each(func(c *cache.Call) {
-		if len(c.Keys) == 0 || !whole && (c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Name == "getex" && !l.retimes(c)) && !l.anyEntire(c) {
+		if len(c.Keys) == 0 || !whole &&
+			(c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Has(cache.MayRetime) && !l.retimes(c)) && !l.anyEntire(c) {
 			return // the blocking ones find no value that another origin could have, and GETEX changes the lifetime of the copy
 		}
 		for i := range c.Keys {

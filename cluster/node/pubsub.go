@@ -312,39 +312,41 @@ func pubsubNumPat(a *nodeActor, _ *Client, call *cache.Call) {
 }
 
 const (
-	pubsubFlags    = cache.PubSub | cache.Loading | cache.Stale
-	subscribeFlags = pubsubFlags | cache.NoScript
+	pubsubFlags     = cache.PubSub | cache.Loading | cache.Stale
+	subscribeFlags  = pubsubFlags | cache.NoScript
+	subscribeTraits = trait.AllNodes | trait.Converses | trait.WhileSubscribed
+	censusTraits    = trait.AllNodes | trait.Inspects | trait.AsksSubscribers
 )
 
 // pubsubCommands are the commands for pub/sub.
 var pubsubCommands = []command{
 	{run: subscribing("subscribe", exactChannel, false), Command: cache.Command{Name: "subscribe", Flags: subscribeFlags, Group: "pubsub", Since: "2.0.0", Complexity: "O(N) where N is the number of channels to subscribe to.",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Subscribes to channels.", Syntax: "channel [channel ...]"}},
+		Traits: subscribeTraits, Summary: "Subscribes to channels.", Syntax: "channel [channel ...]"}},
 	{run: subscribing("unsubscribe", exactChannel, true), Command: cache.Command{Name: "unsubscribe", Flags: subscribeFlags, Group: "pubsub", Since: "2.0.0", Complexity: "O(N) where N is the number of clients already subscribed to a channel.",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Unsubscribes from some channels, or from all.", Syntax: "[channel [channel ...]]"}},
+		Traits: subscribeTraits, Summary: "Unsubscribes from some channels, or from all.", Syntax: "[channel [channel ...]]"}},
 	{run: subscribing("psubscribe", patterns, false), Command: cache.Command{Name: "psubscribe", Flags: subscribeFlags, Group: "pubsub", Since: "2.0.0", Complexity: "O(N) where N is the number of patterns the client is already subscribed to.",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Subscribes to all channels whose names match a pattern.", Syntax: "pattern [pattern ...]"}},
+		Traits: subscribeTraits, Summary: "Subscribes to all channels whose names match a pattern.", Syntax: "pattern [pattern ...]"}},
 	{run: subscribing("punsubscribe", patterns, true), Command: cache.Command{Name: "punsubscribe", Flags: subscribeFlags, Group: "pubsub", Since: "2.0.0", Complexity: "O(N+M) where N is the number of patterns the client is already subscribed and M is the number of total patterns subscribed in the system (by any client).",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Unsubscribes from some patterns, or from all.", Syntax: "[pattern [pattern ...]]"}},
+		Traits: subscribeTraits, Summary: "Unsubscribes from some patterns, or from all.", Syntax: "[pattern [pattern ...]]"}},
 	{run: publishing(exactChannel), Command: cache.Command{Name: "publish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, Group: "pubsub", Since: "2.0.0", Complexity: "O(N+M) where N is the number of clients subscribed to the receiving channel and M is the total number of subscribed patterns (by any client).",
 		Traits: trait.AllNodes, Summary: "Sends a message to a channel.", Syntax: "channel message"}},
 	{run: subscribing("ssubscribe", shardChannel, false), Command: cache.Command{Name: "ssubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of shard channels to subscribe to.",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Subscribes to shard channels. In a cluster the leader of their slot serves them.", Syntax: "shardchannel [shardchannel ...]"}},
+		Traits: subscribeTraits, Summary: "Subscribes to shard channels. In a cluster the leader of their slot serves them.", Syntax: "shardchannel [shardchannel ...]"}},
 	{run: subscribing("sunsubscribe", shardChannel, true), Command: cache.Command{Name: "sunsubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients already subscribed to a shard channel.",
-		Traits: trait.AllNodes | trait.Converses | trait.WhileSubscribed, Summary: "Unsubscribes from some shard channels, or from all.", Syntax: "[shardchannel [shardchannel ...]]"}},
+		Traits: subscribeTraits, Summary: "Unsubscribes from some shard channels, or from all.", Syntax: "[shardchannel [shardchannel ...]]"}},
 	{run: publishing(shardChannel), Command: cache.Command{Name: "spublish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients subscribed to the receiving shard channel.",
 		Traits: trait.AllNodes, Summary: "Sends a message to a shard channel.", Syntax: "shardchannel message"}},
 	{run: containerHelp, Command: cache.Command{Name: "pubsub", Group: "pubsub", Since: "2.8.0",
 		Summary: "A container for commands about channels."}},
 	{run: pubsubChannels(exactChannel), Command: cache.Command{Name: "pubsub|channels", Flags: pubsubFlags, Complexity: "O(N) where N is the number of active channels, and assuming constant time pattern matching (relatively short channels and patterns)",
-		Traits: trait.AllNodes | trait.Inspects | trait.AsksSubscribers, Summary: "Lists the channels that have subscribers.", Syntax: "[pattern]"}},
+		Traits: censusTraits, Summary: "Lists the channels that have subscribers.", Syntax: "[pattern]"}},
 	{run: pubsubNumPat, Command: cache.Command{Name: "pubsub|numpat", Flags: pubsubFlags, Complexity: "O(1)",
-		Traits: trait.AllNodes | trait.Inspects | trait.AsksSubscribers, Summary: "Returns the number of patterns that have subscribers."}},
+		Traits: censusTraits, Summary: "Returns the number of patterns that have subscribers."}},
 	{run: pubsubNumSub(exactChannel), Command: cache.Command{Name: "pubsub|numsub", Flags: pubsubFlags, Complexity: "O(N) for the NUMSUB subcommand, where N is the number of requested channels",
-		Traits: trait.AllNodes | trait.Inspects | trait.AsksSubscribers, Summary: "Returns the numbers of subscribers of some channels.", Syntax: "[channel [channel ...]]"}},
+		Traits: censusTraits, Summary: "Returns the numbers of subscribers of some channels.", Syntax: "[channel [channel ...]]"}},
 	{run: pubsubChannels(shardChannel), Command: cache.Command{Name: "pubsub|shardchannels", Flags: pubsubFlags, Since: "7.0.0", Complexity: "O(N) where N is the number of active shard channels, and assuming constant time pattern matching (relatively short shard channels).",
-		Traits: trait.AllNodes | trait.Inspects | trait.AsksSubscribers, Summary: "Lists the shard channels that have subscribers.", Syntax: "[pattern]"}},
+		Traits: censusTraits, Summary: "Lists the shard channels that have subscribers.", Syntax: "[pattern]"}},
 	{run: pubsubNumSub(shardChannel), Command: cache.Command{Name: "pubsub|shardnumsub", Flags: pubsubFlags, Since: "7.0.0", Complexity: "O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels",
-		Traits: trait.AllNodes | trait.Inspects | trait.AsksSubscribers, Summary: "Returns the numbers of subscribers of some shard channels.", Syntax: "[shardchannel [shardchannel ...]]"}},
+		Traits: censusTraits, Summary: "Returns the numbers of subscribers of some shard channels.", Syntax: "[shardchannel [shardchannel ...]]"}},
 	helpCommand("pubsub", "6.2.0"),
 }

@@ -10,6 +10,7 @@ import (
 	"duva/cache/script"
 	"duva/cluster/internal/broadcast"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -50,22 +51,15 @@ func (n *Node) setScripts(cfg *config.Config) {
 // answerScript runs a command of a script that describes the server. It reports false if the command needs an actor.
 func (n *Node) answerScript(args [][]byte, out *resp.Reply) (known bool) {
 	call := &cache.Call{Cmd: n.shared.Table.Find(args), Args: args, Reply: out}
-	switch name := call.Cmd.Name; name {
-	case "info":
-		n.infoForScript(call)
-	case "waitaof":
-		waitForDisksInScript(call)
-	case "debug":
-		debugProtocol(nil, nil, call)
-	case "slowlog|get", "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|len", "commandlog|reset", "memory|malloc-stats", // they have locks of their own
-		"cluster|info", "cluster|nodes", "cluster|members", "cluster|slots", "cluster|shards", "cluster|links", "cluster|moves", "cluster|myid", "cluster|myshardid",
-		"cluster|replicas", "cluster|slaves", "cluster|count-failure-reports": // they read a view that never changes
+	switch row := n.commands[call.Cmd]; {
+	case row != nil && row.inScript != nil:
+		row.inScript(n, call)
+	case call.Cmd.Has(trait.Tokenless):
 		n.nodeActor.run(nil, call)
-	default:
-		if !strings.HasSuffix(name, "|help") {
-			return n.shared.AnswerScript(call.Cmd, args, out)
-		}
+	case strings.HasSuffix(call.Cmd.Name, "|help"):
 		containerHelp(n.nodeActor, nil, call)
+	default:
+		return n.shared.AnswerScript(call.Cmd, args, out)
 	}
 	return true
 }

@@ -193,10 +193,10 @@ var slowlogCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "slowlog", Group: "server", Since: "2.2.12",
 		Summary: "A container for commands about slow commands."}},
 	{run: slowlogGet, Command: cache.Command{Name: "slowlog|get", Flags: slowlogFlags, Tips: "request_policy:all_nodes nondeterministic_output", Complexity: "O(N) where N is the number of entries returned",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the latest slow commands.", Syntax: "[count]"}},
+		Traits: viewsNode, Summary: "Returns the latest slow commands.", Syntax: "[count]"}},
 	{run: slowlogLen, Command: cache.Command{Name: "slowlog|len", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:agg_sum nondeterministic_output", Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the number of slow commands in the log."}},
+		Traits: viewsNode, Summary: "Returns the number of slow commands in the log."}},
 	{run: slowlogReset, Command: cache.Command{Name: "slowlog|reset", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded", Complexity: "O(N) where N is the number of entries in the slowlog",
-		Traits: trait.ThisNode | trait.Audited, Summary: "Deletes all slow commands from the log."}},
+		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Summary: "Deletes all slow commands from the log."}},
 	helpCommand("slowlog", "6.2.0"),
 }

@@ -65,7 +65,7 @@ func parseWaitAOF(call *cache.Call) *copiesWait {
 }
 
 // waitForDisksInScript is WAITAOF in a script, whose writes are on no disk before it ends.
-func waitForDisksInScript(call *cache.Call) {
+func waitForDisksInScript(_ *Node, call *cache.Call) {
 	if w := parseWaitAOF(call); w != nil {
 		w.disks.append(call.Reply)
 	}
@@ -214,5 +214,6 @@ func (a *nodeActor) beginSync() {
 var waitDiskCommands = []command{
 	{run: waitForDisks, Command: cache.Command{Name: "waitaof", Categories: cache.CategoryConnection | cache.CategoryBlocking, Group: "generic", Since: "7.2.0", Level: 4,
 		Complexity: "O(1)", Syntax: "numlocal:integer numreplicas:integer timeout:integer", Tips: "request_policy:all_shards response_policy:agg_min",
-		Traits: trait.AllShards | trait.Inspects, Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."}},
+		Traits: trait.AllShards | trait.Inspects, Summary: "Waits until all acknowledged writes are synced to the disk of this node, and to those of other nodes."},
+		inScript: waitForDisksInScript},
 }

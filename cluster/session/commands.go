@@ -25,7 +25,7 @@ var Commands = []cache.Command{
 	{Name: "reset", Handler: handler(reset), Flags: always | handshake, Group: "connection", Since: "6.2.0", Complexity: "O(1)",
 		Traits: trait.ThisNode | trait.Unqueued | trait.WhileSubscribed, Summary: "Returns the connection to the state of a new one"},
 	{Name: "select", Handler: handler(selectDB), Flags: always | cache.Fast, Group: "connection", Since: "1.0.0", Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.InConvoy, Syntax: "index", Summary: "Selects the database of the connection"},
+		Traits: trait.ThisNode | trait.InConvoy, DatabaseAt: 1, Syntax: "index", Summary: "Selects the database of the connection"},
 	{Name: "time", Handler: handler(serverTime), Flags: always | cache.Fast, Group: "server", Since: "2.6.0", Complexity: "O(1)",
 		Traits: trait.ThisNode, Tips: "nondeterministic_output", Summary: "Returns the server's time in seconds and microseconds"},
 

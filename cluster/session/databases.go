@@ -66,7 +66,7 @@ const AllDatabases = -1
 // flushedDatabase returns the database that a FLUSHALL or FLUSHDB empties in a cluster while db is selected. If there is only one, FLUSHDB
 // empties all, because earlier releases know no other form of cache.ClearShard.
 func flushedDatabase(to *Routes, cmd *cache.Command, db int) int {
-	if cmd.Name == "flushall" || to.Databases == 0 && db == 0 && !to.HasSplit() {
+	if cmd.Has(cache.AllDatabases) || to.Databases == 0 && db == 0 && !to.HasSplit() {
 		return AllDatabases
 	}
 	return db

@@ -103,7 +103,7 @@ func (s *Session) SyncsAllShards() bool { return s.whole() || s.seesWhole() }
 // needsAll reports whether a command without keys needs shards or subscribers of other nodes.
 func needsAll(to *Routes, cmd *cache.Command) bool {
 	if cmd.Has(cache.AllKeys | trait.OnOrigins) {
-		return cmd.Name == "scan" && len(to.Peers) > 0 || cmd.Name != "swapdb" && !to.leadsAll()
+		return cmd.Name == "scan" && len(to.Peers) > 0 || !cmd.Has(cache.Swaps) && !to.leadsAll()
 	}
 	return cmd.Has(trait.AsksSubscribers) && len(to.Peers) > 0
 }

@@ -145,7 +145,7 @@ func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitti
 		all[place] = place
 	}
 	s := &splitting{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: cmd.Name != "msetex"}
-	if cmd.Name == "mget" {
+	if cmd.Has(cache.GetsStrings) {
 		s.values = make([]resp.Value, keys)
 	}
 	return s

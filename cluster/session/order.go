@@ -41,7 +41,7 @@ func traitsOf(table *cache.Table) []traits {
 	all := make([]traits, len(table.All()))
 	for id, cmd := range table.All() {
 		switch {
-		case cmd.Name == "get":
+		case cmd.Has(cache.GetsStrings) && cmd.HasOneKey():
 			all[id] = fetches
 		case cmd.Name == "set":
 			all[id] = asksFetch

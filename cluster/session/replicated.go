@@ -66,7 +66,7 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 	return s.routeWhole(to, writes && s.shared.mode != submitting)
 }
 
-func isOriginSync(cmd *cache.Command) bool { return cmd.Name == "origin|sync" }
+func isOriginSync(cmd *cache.Command) bool { return cmd.Has(trait.Barrier) }
 
 // syncsKey reports whether a command is an ORIGIN SYNC that needs only the leader of its key.
 func syncsKey(cmd *cache.Command, args [][]byte) bool {

@@ -15,7 +15,8 @@ import (
 // The other node knows only the client's $, which would skip the entries that the next leader has added meanwhile.
 // Earlier releases read only the first word, so this needs no level.
 func (s *Session) withStreamIDs(text string, cmd *cache.Command, args [][]byte) string {
-	if !s.relay || cmd.Name != "xread" || !cmd.Blocks(args) || !strings.HasPrefix(s.worded(text), "MOVED ") {
+	readsStreams := cmd.StreamsFrom != 0 && cmd.Flags&cache.ReadOnly != 0
+	if !s.relay || !readsStreams || !cmd.Blocks(args) || !strings.HasPrefix(s.worded(text), "MOVED ") {
 		return text
 	}
 	streams, _ := cmd.CountKeys(args)

@@ -6,7 +6,7 @@ import "duva/cache"
 
 // The traits. The first four state the reach of a command without keys: see package reach.
 const (
-	ThisNode cache.Traits = 1 << (32 + iota)
+	ThisNode cache.Traits = 1 << (40 + iota)
 	AllNodes
 	AllShards
 	OneSlot
@@ -14,6 +14,7 @@ const (
 	Audited   // it deletes or copies many keys, shows other clients' commands, or changes the server
 	Inspects  // it shows the state of the server, and changes nothing
 	Converses // it has other replies than a single one, or messages after it
+	Tokenless // it has a lock of its own, or reads a view that never changes, so a script may call its function
 
 	Unqueued        // after MULTI, it does not wait for EXEC
 	InConvoy        // the session runs it, and can take back all that it changes
@@ -25,6 +26,7 @@ const (
 
 	OnOrigins    // it concerns the keys or writes of origins, so the leaders run it
 	AwaitsOrigin // it may wait for an origin for any length of time
+	Barrier      // it waits until the cache has the earlier changes of origins, and writes nothing
 	TakesTimeout // its last argument may be a timeout in milliseconds, which all leaders share
 	CountsOnce   // if it is repeated, it counts no key again
 	NamesWrite   // Args[2] is the id of one write to an origin

@@ -29,5 +29,5 @@ func TestComparisonsOfNamesDoNotMultiply(t *testing.T) {
 		return err
 	}))
 	require.Positive(t, count)
-	require.LessOrEqual(t, count, 81, "state the fact in the command's row: see .docs/dev/extend.md")
+	require.LessOrEqual(t, count, 39, "state the fact in the command's row: see .docs/dev/extend.md")
 }
