@@ -145,7 +145,8 @@ func runPersist(s *Space, c *Call) {
 // ExpireDue deletes a key that Space.Due has named, or its expired fields. The shard actor issues this command; clients cannot. It checks
 // the deadline again, because a SET, PERSIST or EXPIRE may have changed it in between.
 var ExpireDue = Command{
-	Name: "expiredue", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep, fate: Kept,
+	Name: "expiredue", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
+	Traits: upkeep, fate: Kept,
 	Run: func(s *Space, c *Call) {
 		c.Reply.Int(oneIf(s.removeDue(c, &c.Keys[0]) || s.removeDueFields(c, &c.Keys[0])))
 	},

@@ -14,13 +14,16 @@ const (
 
 var geoCommands = []Command{
 	{Name: "geoadd", Syntax: "key [NX|XX] [CH] longitude:double latitude:double member [longitude:double latitude:double member ...]",
-		Flags: Write | DenyOOM, Level: 3, Element: 4, KeyAccess: "RW update", Run: runGeoAdd, Traits: Brief, form: effect.Itself, cost: argumentsCost, event: "zadd",
+		Flags: Write | DenyOOM, Level: 3, Element: 4, KeyAccess: "RW update", Run: runGeoAdd, Traits: Brief,
+		form: effect.Itself, cost: argumentsCost, event: "zadd",
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N)) for each member", Summary: "Adds members with their places to a sorted set, or changes their places"},
 	{Name: "geodist", Syntax: "key member1 member2 [M|KM|FT|MI]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoDist,
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N))", Summary: "Returns the distance of two places"},
-	{Name: "geohash", Syntax: "key [member ...]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoHash, cost: argumentsCost,
+	{Name: "geohash", Syntax: "key [member ...]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoHash,
+		cost:  argumentsCost,
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N)) for each member", Summary: "Returns the places of members as geohashes"},
-	{Name: "geopos", Syntax: "key [member ...]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoPos, cost: argumentsCost,
+	{Name: "geopos", Syntax: "key [member ...]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoPos,
+		cost:  argumentsCost,
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N)) for each member", Summary: "Returns the longitudes and latitudes of members"},
 	{Name: "georadius", Syntax: "key longitude:double latitude:double radius:double " + geoUnits + " " + geoAnswers + " " + geoCount +
 		" [ASC|DESC] [STORE key|STOREDIST key]",

@@ -61,7 +61,8 @@ func (s *Space) Growth(c *Call) (g Growth) {
 // GrowthUnknown reports whether neither the arguments nor the keys of a write show how much memory it adds: it runs a script, unpacks a
 // payload, or names keys by patterns.
 func (c *Command) GrowthUnknown() bool {
-	return c.Flags&Write != 0 && (c.Handler != nil || c.Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
+	return c.Flags&Write != 0 &&
+		(c.Handler != nil || c.Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
 }
 
 // pads adds the zeros with which a call makes its string reach an offset.

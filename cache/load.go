@@ -9,7 +9,8 @@ import (
 // types are string, dump (a payload of the command DUMP) and hash (fields and values). The shard actor issues this command;
 // clients cannot. If the cache cannot have the value, the key does not exist afterwards. See also FirmPrefix.
 var Load = Command{
-	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update", Traits: upkeep | unrecorded,
+	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update",
+	Traits: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		k, from, inner := &c.Keys[0], c.Reply.Mark(), *c
 		deadline := ownNumber(c, 2)
@@ -44,7 +45,8 @@ var Load = Command{
 // Unload deletes the copy of a key whose origin has another value now, or none: unload key. The shard actor issues this command;
 // clients cannot.
 var Unload = Command{
-	Name: "unload", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Run: runDel, Traits: unrecorded,
+	Name: "unload", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Run: runDel,
+	Traits: unrecorded,
 }
 
 var zero, replace = []byte("0"), []byte("replace")

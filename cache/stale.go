@@ -127,7 +127,8 @@ func (s *Space) Outdate(k *Key, now, end Millis) {
 // Outdate makes a stale copy of a value: outdate key end. end is the time at which it is deleted. The shard actor issues this
 // command; clients cannot.
 var Outdate = Command{
-	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep | unrecorded,
+	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
+	Traits: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		s.Outdate(&c.Keys[0], c.Now, ownNumber(c, 2))
 		s.changed(c, &c.Keys[0])
@@ -139,7 +140,8 @@ var Outdate = Command{
 // which is deleted at the time end. Any other value stays as it is, because a client may have written it meanwhile. The shard actor issues
 // this command from level 4 on; clients cannot.
 var Spare = Command{
-	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep, fate: Kept,
+	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep,
+	fate: Kept,
 	Run: func(s *Space, c *Call) {
 		k, end := &c.Keys[0], ownNumber(c, 2)
 		if it := s.locate(0, k); it.ok() && it.due(c.Now) && it.deadline() > 0 && it.s.meta&metaLoaded != 0 {

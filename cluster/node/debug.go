@@ -17,7 +17,8 @@ import (
 // debugCommands are the commands for DEBUG.
 var debugCommands = []command{
 	{run: debug, shards: true, Command: cache.Command{Name: "debug", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Group: "server", Since: "1.0.0", Complexity: "Depends on subcommand.",
-		Traits: trait.ThisNode | trait.Audited, Summary: "A container for commands for debugging and tests.", Syntax: "subcommand [arg ...]"},
+		Traits: trait.ThisNode | trait.Audited, Summary: "A container for commands for debugging and tests.",
+		Syntax: "subcommand [arg ...]"},
 		inScript: func(_ *Node, call *cache.Call) { debugProtocol(nil, nil, call) }},
 }
 

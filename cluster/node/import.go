@@ -48,7 +48,8 @@ const importFlags = cache.Admin | cache.NoScript | cache.NoMulti | cache.Stale
 var importCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "import", Group: "server", Since: "7.4.0",
 		Summary: "A container for commands that copy the keys of a running Redis server."}},
-	{run: importFrom, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)", Traits: trait.ThisNode | trait.Audited,
+	{run: importFrom, Command: cache.Command{Name: "import|from", Flags: importFlags, Complexity: "O(1)",
+		Traits:  trait.ThisNode | trait.Audited,
 		Summary: "Begins to copy the keys of a Redis server, and follows its writes.", Syntax: "host port:integer [AUTH [user] password] [TLS [ANYNAME]] [REPLACE]"}},
 	{run: runImport, Command: cache.Command{Name: "import|status", Flags: importFlags, Complexity: "O(1)",
 		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the progress of the import."}},

@@ -181,7 +181,8 @@ func infoStats(a *nodeActor, w *facts) {
 // infoCommands are the commands for INFO and ROLE.
 var infoCommands = []command{
 	{run: info, Command: cache.Command{Name: "info", Flags: cache.Loading | cache.Stale, Categories: cache.CategoryDangerous, Tips: "nondeterministic_output request_policy:all_shards response_policy:special", Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns information and statistics about the server.", Syntax: "[section ...]"},
+		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns information and statistics about the server.",
+		Syntax: "[section ...]"},
 		inScript: (*Node).infoForScript},
 	{run: inCluster(role), Command: cache.Command{Name: "role", Flags: cache.NoScript | cache.Loading | cache.Stale | cache.Fast, Categories: cache.CategoryAdmin | cache.CategoryDangerous,
 		Traits: trait.ThisNode | trait.Inspects, Group: "server", Since: "2.8.12", Complexity: "O(1)", Summary: "Returns the role of the server in replication, and its replicas."}},

@@ -17,7 +17,8 @@ import (
 // monitorCommands are the commands for MONITOR.
 var monitorCommands = []command{
 	{run: monitor, Command: cache.Command{Name: "monitor", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Group: "server", Since: "1.0.0",
-		Traits: trait.ThisNode | trait.Audited | trait.Converses, Summary: "Shows the commands of all clients as they run, until RESET or QUIT."}},
+		Traits:  trait.ThisNode | trait.Audited | trait.Converses,
+		Summary: "Shows the commands of all clients as they run, until RESET or QUIT."}},
 }
 
 // monitor: MONITOR. As in Redis, a client that is already a monitor receives no reply.

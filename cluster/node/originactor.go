@@ -324,7 +324,8 @@ var originCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "origin", Group: "server", Since: "7.4.0",
 		Summary: "A container for commands about databases and services behind the cache."}},
 	{run: originList, shards: true, Command: cache.Command{Name: "origin|list", Flags: cache.Admin | cache.Loading | cache.Stale, Complexity: "O(N) where N is the number of origins",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the state of each origin: a database or service behind the cache."}},
+		Traits:  trait.ThisNode | trait.Inspects,
+		Summary: "Returns the state of each origin: a database or service behind the cache."}},
 	originSyncCommand,
 	helpCommand("origin", ""),
 }

@@ -293,8 +293,9 @@ func (n *Node) originOf(key []byte) *originActor {
 }
 
 var originSyncCommand = command{run: originSync, Command: cache.Command{
-	Name: "origin|sync", Syntax: "milliseconds:integer [key]", Level: level.Barriers, Traits: trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout | trait.Barrier,
-	Flags: cache.NoScript | cache.NoMulti | cache.NoMandatoryKeys | cache.SkipSlowlog, Categories: cache.CategoryRead,
+	Name: "origin|sync", Syntax: "milliseconds:integer [key]", Level: level.Barriers,
+	Traits: trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout | trait.Barrier,
+	Flags:  cache.NoScript | cache.NoMulti | cache.NoMandatoryKeys | cache.SkipSlowlog, Categories: cache.CategoryRead,
 	FirstKey: 3, LastKey: 3, KeyStep: 1, KeyAccess: "RO", Complexity: "O(N) where N is the number of shards",
 	Summary: "Waits until all earlier changes in the followed origins, or in that of a key, have left the cache.",
 }}

@@ -84,7 +84,8 @@ const errSaving = "ERR Background save already in progress"
 // saveCommands are the commands for dumps and SHUTDOWN.
 var saveCommands = []command{
 	{run: save, shards: true, Command: cache.Command{Name: "save", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading | cache.NoMulti,
-		Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases", Traits: trait.ThisNode,
+		Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases",
+		Traits:  trait.ThisNode,
 		Summary: "Writes a dump and replies when it is complete. The server continues to serve other clients."}},
 	{run: bgsave, shards: true, Command: cache.Command{Name: "bgsave", Flags: cache.Admin | cache.NoScript | cache.NoAsyncLoading,
 		Group: "server", Since: "1.0.0", Complexity: "O(1)", Traits: trait.ThisNode,
@@ -94,9 +95,11 @@ var saveCommands = []command{
 		Summary: "Replaces the log of this node by a snapshot of the keyspace, in the background."}},
 	{run: lastsave, Command: cache.Command{Name: "lastsave", Flags: cache.Loading | cache.Stale | cache.Fast, Categories: cache.CategoryAdmin | cache.CategoryDangerous,
 		Tips: "nondeterministic_output", Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.Inspects, Summary: "Returns the Unix time of the last complete dump, in seconds."}},
+		Traits:  trait.ThisNode | trait.Inspects,
+		Summary: "Returns the Unix time of the last complete dump, in seconds."}},
 	{run: shutdown, Command: cache.Command{Name: "shutdown", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.NoMulti | cache.AllowBusy, Group: "server", Since: "1.0.0", Complexity: "O(1)",
-		Traits: trait.ThisNode | trait.Audited, Summary: "Stops the server.", Syntax: "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"}},
+		Traits: trait.ThisNode | trait.Audited, Summary: "Stops the server.",
+		Syntax: "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"}},
 }
 
 // save: SAVE
