@@ -42,6 +42,11 @@ func TestOnlyCommandsThatMayChangeSomethingAreChanges(t *testing.T) {
 		"FUNCTION FLUSH":      "function|flush",
 		"FUNCTION KILL":       "function|kill",
 		"DEBUG SLEEP 1":       "debug",
+
+		"SENTINEL PRIMARY m":                  "",
+		"SENTINEL PRIMARIES":                  "",
+		"SENTINEL GET-PRIMARY-ADDR-BY-NAME m": "",
+		"SENTINEL FAILOVER m":                 "sentinel|failover",
 	} {
 		assert.Equal(t, want, n.Changes(fields(command)), command)
 	}
