@@ -65,7 +65,7 @@ var clusterCommands = append(clusterRows([]cache.Command{
 	{Name: "reset", Traits: trait.ThisNode | trait.Audited, Flags: cache.Admin | cache.Stale | cache.NoScript, Complexity: "O(N) where N is the number of keys.", Syntax: "[HARD|SOFT]", Summary: "Makes a node that was forgotten an empty cluster of its own."},
 	{Name: "reshard", Traits: trait.AllNodes | trait.Audited, Flags: clusterChange, Since: "7.0.0", Complexity: "O(N) where N is the number of shards.", Summary: "Does the same as REBALANCE."},
 	{Name: "saveconfig", Traits: trait.ThisNode, Flags: clusterChange,
-		Summary: "Does nothing, because the topology is always on disk."},
+		Summary: "Does nothing, because a node with a log on disk saves the topology itself."},
 	{Name: "set-config-epoch", Traits: trait.ThisNode, Flags: clusterChange, Syntax: "config-epoch:integer", Summary: "Does nothing on an empty cluster of one node: redis-cli sends it to found a cluster."},
 	{Name: "setslot", Traits: trait.ThisNode | trait.Audited, Arity: -4, Flags: clusterChange, Syntax: "slot:integer <IMPORTING node-id|MIGRATING node-id|NODE node-id|STABLE>", Summary: "Returns an error, except for STABLE, because slots move only with their shard."},
 	{Name: "shards", Traits: viewsCluster, Flags: cache.Stale, Tips: changing, Since: "7.0.0", Complexity: "O(N) where N is the number of nodes.", Summary: "Returns the masters with their slots and replicas."},
