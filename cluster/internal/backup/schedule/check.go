@@ -58,6 +58,8 @@ func CheckSource(ctx context.Context, cfg *config.Config) error {
 		cfg.Warnings = append(cfg.Warnings, strings.TrimSuffix(empty+"; "+m.Doubt, "; "))
 	} else if m.Doubt != "" {
 		cfg.Warnings = append(cfg.Warnings, "restore-from: "+m.Doubt+"; "+chooseAnother)
+	} else if warning := withoutManifest(m); err == nil && warning != "" {
+		cfg.Warnings = append(cfg.Warnings, warning)
 	}
 	return err
 }

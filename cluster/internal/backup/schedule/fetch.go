@@ -43,7 +43,19 @@ func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Write
 		return want, fmt.Errorf("%w; %s", err, chooseAnother)
 	}
 	log.Info("backup fetched", "file", got.File, "keys", got.Keys, "bytes", got.Bytes)
+	if warning := withoutManifest(want); warning != "" {
+		log.Warn(warning)
+	}
 	return want, nil
+}
+
+// withoutManifest returns a warning if a file comes without a manifest, or "".
+func withoutManifest(c backup.Choice) string {
+	if c.SHA256 != "" {
+		return ""
+	}
+	return fmt.Sprintf("restore-from brings no users or settings, because %s is missing: if a scheduled backup or "+
+		"--recover has written that manifest, put it beside %s", backup.ManifestOf(c.File), c.File)
 }
 
 const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
@@ -91,7 +103,7 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 	case m.File == "":
 		m, err = backup.NewCatalog(files).Choose(read)
 	case !slices.Contains(files, m.File):
-		err = fmt.Errorf("there is no file %s: correct the name", cfg.Backup.RestoreFrom)
+		err = fmt.Errorf("there is no file %s: correct it; a relative path begins at dir", cfg.Backup.RestoreFrom)
 	case ok && slices.Contains(files, name.Manifest()):
 		m.Manifest, err = read(name)
 	case slices.Contains(files, backup.ManifestOf(m.File)):

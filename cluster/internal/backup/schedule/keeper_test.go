@@ -256,6 +256,20 @@ func TestTheCheckReadsTheBackup(t *testing.T) {
 	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), "ends too early")
 }
 
+func TestAFileWithoutItsManifestIsReported(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := newServer(t, ".", config.S3{})
+	s.cfg.Backup.RestoreFrom = "all.rdb"
+	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), "a relative path begins at dir")
+	require.NoError(t, os.WriteFile("all.rdb", []byte(dumpOf("a")), 0o600))
+	var log strings.Builder
+	_, err := Fetch(t.Context(), s.cfg, io.Discard, slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, cmp.Or(err, CheckSource(t.Context(), s.cfg)))
+	for _, said := range []string{log.String(), strings.Join(s.cfg.Warnings, "\n")} {
+		assert.Contains(t, said, "no users or settings, because all.json")
+	}
+}
+
 func TestWrongSettingsAreNamed(t *testing.T) {
 	right := storetest.StartMock(t).Settings
 	for says, s := range map[string]*server{
