@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/config"
 	"duva/raft"
@@ -62,5 +63,39 @@ func TestAReplicaThatBeginsAnewIsCurrentOnlyAfterARead(t *testing.T) {
 		require.False(t, c.current, name)
 		c.readEnded(true)
 		require.True(t, c.current, name)
+	}
+}
+
+// holderOfAShard returns the actor of a sharded node that has one replica. It receives no messages.
+func holderOfAShard(t *testing.T, voter bool) *memberActor {
+	sys := actor.New(actor.Options{})
+	t.Cleanup(sys.Stop)
+	m := &Member{sys: sys, cfg: &config.Config{Shards: 1}}
+	m.self.Store(&peer.Identity{Node: raft.NodeID{1}})
+	a := newMemberActor(m)
+	r := &a.reports[group(0)]
+	r.Group, r.View = group(0), raft.View{Self: 2, Leader: 1}
+	r.Config.Members = []raft.Member{{Replica: 1, Voter: true}, {Replica: 2, Voter: voter}}
+	return a
+}
+
+func TestAShardedNodeIsUnreadyWhileAVoterIsBehind(t *testing.T) {
+	for voter, want := range map[bool]string{true: "the copy of shard 0 lacks the last 9 entries", false: ""} {
+		a := holderOfAShard(t, voter)
+		r := &a.reports[group(0)]
+		r.Progress.Goal = 9
+		a.catchUps[0].note(r, 0)
+		require.Empty(t, a.fallenBehind())
+		a.catchUps[0].note(r, mostLag)
+		require.Equal(t, want, a.fallenBehind())
+	}
+}
+
+func TestAShardedNodeIsLoadingWhileAVoterLoads(t *testing.T) {
+	for _, voter := range []bool{true, false} {
+		a := holderOfAShard(t, voter)
+		require.False(t, a.loading())
+		a.reports[group(0)].View.Loading = true
+		require.Equal(t, voter, a.loading())
 	}
 }

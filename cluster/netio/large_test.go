@@ -19,7 +19,7 @@ func init() { recycle.Scrub() }
 // The socket becomes full, because the receiver is blocked until all frames are queued.
 func TestThePartsOfAFrameMayChangeWhenItIsQueued(t *testing.T) {
 	a, b := newTestPeer(t, 1), newTestPeer(t, 2)
-	got := make(chan string)
+	got := make(chan string, 12) // has room for all frames, so that the peers can close after a failure
 	b.receive = func(_ raft.NodeID, _ peer.Kind, body []byte) { got <- string(body) }
 	a.meet(b)
 	var want []string

@@ -1,12 +1,15 @@
 package netio
 
 import (
+	"io"
 	"net"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/cluster/netio/internal/accept"
 )
 
 // lentListener returns a listener of the node from which only its loop accepts.
@@ -49,4 +52,14 @@ func TestAListenerReturnsFromAStalledLoop(t *testing.T) {
 		}
 		n.until("accept all", func() bool { return n.server.count.Load() == rushClients+2 })
 	})
+}
+
+func TestALoopRefusesOtherHostsInProtectedMode(t *testing.T) {
+	n := startNode(t, "tcp")
+	fd, client := socketPair(t)
+	n.server.loops.first().welcome(accept.Conn{FD: fd, Remote: "192.0.2.1:5", Local: "192.0.2.2:6379"})
+	require.Zero(t, n.server.count.Load())
+	reply, err := io.ReadAll(client)
+	require.NoError(t, err)
+	assert.Contains(t, string(reply), "-DENIED")
 }

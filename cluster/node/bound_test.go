@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cache"
 )
 
 func TestTheBoundLeavesMostOfTheMemoryToAScript(t *testing.T) {
@@ -29,4 +31,14 @@ func TestScriptsThatUseUpTheirBoundsLeaveAReserve(t *testing.T) {
 		}
 		assert.Less(t, used, room-room/16)
 	}
+}
+
+func TestTheBoundOfAnEntryCountsTheKeysOfAllOwners(t *testing.T) {
+	const room, others, outdated = 1 << 30, 500 << 20, 100 << 20
+	n := &Node{memory: memory{room: room, owners: make([]usage, 2)}}
+	n.memory.owners[0].bytes.Store(outdated)
+	n.memory.owners[1].bytes.Store(others)
+	own := cache.NewKeyspace(cache.Layout{Shards: 2, Owners: 2, Databases: 1}).Owned(0)
+	a := executor{node: n, space: own, owners: []int{0}}
+	assert.Equal(t, boundOf(room, others+int64(own.Used())), a.Bound())
 }

@@ -82,3 +82,18 @@ func TestAWriteGivesUpALoadForWhichTheDiskHasNoRoom(t *testing.T) {
 		assert.Equal(t, ":2", inOnePipeline(w, "INCR row:a"))
 	})
 }
+
+func TestAConflictIsRepeatedAfterALongWaitForTheLog(t *testing.T) {
+	j := new(stallingJournal)
+	options := nodetest.Options{Seeds: 1, Node: j.start, Settings: withWrites("ttl 1h timeout 1s")}
+	nodetest.Run(t, options, func(t *testing.T, w *nodetest.World) {
+		waitForLog(w)
+		w.RunFor(2 * time.Second)
+		w.Origin.Values["row:a"], j.log.holds = "1", true
+		writer := w.Pipeline(words("INCR row:a"))
+		w.RunFor(1500 * time.Millisecond)
+		w.Origin.Values["row:a"] = "10"
+		j.resume()
+		assert.Equal(t, []string{":11"}, writer.Wait())
+	})
+}

@@ -77,3 +77,14 @@ func FuzzTexts(f *testing.F) {
 		assert.Contains(t, []error{io.EOF, ErrDamaged}, err)
 	})
 }
+
+func TestLaterEntriesDoNotChangeACopyOfTheTexts(t *testing.T) {
+	a, b := script.NewSource([]byte("return 1")), script.NewSource([]byte("return 2"))
+	var texts Texts
+	texts.Add(a)
+	texts.Add(b)
+	copied := texts.Clone()
+	texts.Add(a)
+	assert.Equal(t, []*script.Source{b, a}, texts.All())
+	assert.Equal(t, []*script.Source{a, b}, copied.All())
+}

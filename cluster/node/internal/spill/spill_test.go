@@ -34,3 +34,20 @@ func TestAQueueKeepsItsOrderAndLeavesRoomOnTheDisk(t *testing.T) {
 	require.NoError(t, err)
 	assert.Empty(t, files)
 }
+
+// unwritable is a file whose writes fail.
+type unwritable struct{ vfs.File }
+
+func (unwritable) WriteAt([]byte, int64) (int, error) { return 0, assert.AnError }
+
+func TestAFailedWriteLeavesTheQueueAsItWas(t *testing.T) {
+	q, err := Open(vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), "queue", "model")
+	require.NoError(t, err)
+	defer q.Close()
+	require.NoError(t, q.Push([]byte("kept")))
+	q.file = unwritable{q.file}
+	require.ErrorIs(t, q.Push([]byte("refused")), assert.AnError)
+	got, err := q.Pop(nil, 100)
+	require.NoError(t, err)
+	assert.Equal(t, "kept", string(got))
+}

@@ -1,0 +1,23 @@
+package replica
+
+import (
+	"io/fs"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/persist/vfs"
+)
+
+func TestTheFileOfAnOutvotedReplicaAppearsWithItsLastPart(t *testing.T) {
+	disk, h, a := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), new(Host), &aside{group: new(group)}
+	h.opt.Ports.Disk = disk
+	require.NoError(t, a.write(h, &Part{Data: []byte("first ")}))
+	_, err := vfs.ReadFile(disk, a.name(), 100)
+	require.ErrorIs(t, err, fs.ErrNotExist)
+	require.NoError(t, a.write(h, &Part{Data: []byte("last"), Last: true}))
+	got, err := vfs.ReadFile(disk, a.name(), 100)
+	require.NoError(t, err)
+	assert.Equal(t, "first last", string(got))
+}
