@@ -65,7 +65,7 @@ func TestAPipelineReportsItsFirstRefusal(t *testing.T) {
 	s := &session{conn: scriptedConn(t, answers{"DO 2": {code: 1062}})}
 	results, err := s.run([]mytable.Request{{SQL: "DO 1"}, {SQL: "DO 2"}, {SQL: "DO 3"}}...)
 	assert.Len(t, results, 1)
-	assert.True(t, hasCode(err, 1062), err)
+	assert.True(t, mywire.HasCode(err, 1062), err)
 }
 
 func TestACommitWithoutAnAnswerMayBeStored(t *testing.T) {

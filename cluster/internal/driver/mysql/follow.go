@@ -8,6 +8,7 @@ import (
 
 	"duva/cluster/internal/driver"
 	"duva/cluster/internal/driver/mysql/binlog"
+	"duva/cluster/internal/driver/mysql/mywire"
 	"duva/cluster/internal/wire"
 )
 
@@ -39,7 +40,7 @@ func (c *conn) Follow(f *driver.Feed) error {
 // primary describes the server of a connection that follows it.
 func (c *conn) primary() *driver.Primary {
 	const ofServer, ofEachUser, ofThisUser = 1040, 1203, 1226 // limits of connections
-	crowded := func(err error) bool { return hasCode(err, ofServer, ofEachUser, ofThisUser) }
+	crowded := func(err error) bool { return mywire.HasCode(err, ofServer, ofEachUser, ofThisUser) }
 	return &driver.Primary{Server: c.server, Crowded: crowded}
 }
 

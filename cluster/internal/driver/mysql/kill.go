@@ -2,9 +2,7 @@ package mysql
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -40,7 +38,7 @@ func (c *conn) kill(ctx context.Context) (lasts bool) {
 	killer := dialed.(*conn)
 	defer killer.hangUp(func(context.Context) bool { return true })
 	deadline, _ := ctx.Deadline()
-	return !killer.sharesIDs(c, deadline) || !hasCode(killer.killOther(c, deadline), unknownThread)
+	return !killer.sharesIDs(c, deadline) || !mywire.HasCode(killer.killOther(c, deadline), unknownThread)
 }
 
 // killOther repeats KILL until that fails, because the server answers before the session has ended.
@@ -78,9 +76,4 @@ func (c *conn) sharesIDs(earlier *conn, deadline time.Time) bool {
 	}
 	seconds, err := strconv.Atoi(row[1])
 	return err == nil && time.Duration(seconds+1)*time.Second > age
-}
-
-func hasCode(err error, codes ...int) bool {
-	e, ok := errors.AsType[*mywire.Error](err)
-	return ok && slices.Contains(codes, e.Code)
 }

@@ -10,6 +10,7 @@ import (
 	"duva/cluster/internal/driver/mysql/binlog"
 	"duva/cluster/internal/driver/mysql/followed"
 	"duva/cluster/internal/driver/mysql/mytable"
+	"duva/cluster/internal/driver/mysql/mywire"
 	"duva/cluster/internal/wire"
 )
 
@@ -98,7 +99,7 @@ func (m *monitor) row(columns int, sql string) ([]string, error) {
 // withGrant adds the cure to the error for a missing right to the log.
 func (m *monitor) withGrant(err error) error {
 	const accessDenied, privilegeNeeded = 1045, 1227
-	if hasCode(err, accessDenied, privilegeNeeded) {
+	if mywire.HasCode(err, accessDenied, privilegeNeeded) {
 		return fmt.Errorf("%w: run %s", err, followed.Grant(m.account))
 	}
 	return err

@@ -38,7 +38,7 @@ func TestARefusedLookupConcernsAllKeys(t *testing.T) {
 func TestALockDoesNotMakeAQueryIllegible(t *testing.T) {
 	_, refusal, err := scriptedMonitor(t, answers{"EXPLAIN": {code: lockTimeout}}).trace("EXPLAIN SELECT 1")
 	assert.NoError(t, refusal)
-	assert.True(t, hasCode(err, lockTimeout), err)
+	assert.True(t, mywire.HasCode(err, lockTimeout), err)
 }
 
 func TestOnlyEarlierCommitsDelayFollowing(t *testing.T) {

@@ -42,12 +42,10 @@ func (i *Inspector) Derive(s *config.Origin, trace Trace) (*derive.Result, error
 // spell returns the name of a table for a dependency.
 func (i *Inspector) spell(name binlog.Name) string {
 	if name.Schema == i.Schema {
-		return quoted(name.Table)
+		return quote(name.Table)
 	}
 	return name.String()
 }
-
-func quoted(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 // analyze describes a query. An error becomes the fault of the inspection.
 func (in *inspection) analyze(query string, trace Trace) (a derive.Analysis) {
@@ -139,7 +137,7 @@ func (in *inspection) derivedColumns(name binlog.Name, keyKinds map[string]bool)
 	t, err := in.Ask.describe(name)
 	in.refuse(err)
 	for _, c := range t.columns {
-		d := derive.Column{Name: c.name, SQL: quoted(c.name), Logged: true, Searchable: true}
+		d := derive.Column{Name: c.name, SQL: quote(c.name), Logged: true, Searchable: true}
 		if c.legible() == nil {
 			if d.Kind = cmp.Or(c.collation, c.fullType); strings.HasSuffix(c.kind, "int") {
 				d.Kind = "integer"

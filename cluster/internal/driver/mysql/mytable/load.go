@@ -49,7 +49,7 @@ func (l *Line) GetAll(stars [][]byte) Request {
 
 // Misfit reports whether the error of a load means that its key cannot exist.
 func (l *Line) Misfit(err error, stars [][]byte) bool {
-	return hasCode(err, misfits...) && (l.table != "" || quotesAStar([]byte(err.Error()), stars))
+	return mywire.HasCode(err, misfits...) && (l.table != "" || quotesAStar([]byte(err.Error()), stars))
 }
 
 // row is the result for one key.

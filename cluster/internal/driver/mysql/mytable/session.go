@@ -62,16 +62,11 @@ var cures = map[int]string{
 	1665:        "set binlog_format to ROW or MIXED",
 }
 
-func hasCode(err error, codes ...int) bool {
-	e, ok := errors.AsType[*mywire.Error](err)
-	return ok && slices.Contains(codes, e.Code)
-}
-
 // ReadOnly reports whether the server has refused a write because it is no primary.
-func ReadOnly(err error) bool { return hasCode(err, readOnly...) }
+func ReadOnly(err error) bool { return mywire.HasCode(err, readOnly...) }
 
 // Outdated reports whether an error may come from a description that ALTER TABLE has outdated.
-func Outdated(err error) bool { return hasCode(err, noSuchColumn) }
+func Outdated(err error) bool { return mywire.HasCode(err, noSuchColumn) }
 
 // Verdict turns an error of the server into an origin.Unreadable if it concerns the setup, and into an origin.Refused
 // if it concerns one key. It returns outages and all other errors as they are.

@@ -75,7 +75,7 @@ func (s *Store) Run() (failure, err error) {
 		if _, err = s.Session.one(end); err == nil {
 			_, err = s.Session.one(leaveTransactions)
 		}
-		if err != nil || !hasCode(failure, duplicateEntry) {
+		if err != nil || !mywire.HasCode(failure, duplicateEntry) {
 			break
 		}
 	}
@@ -100,13 +100,13 @@ func (s *Store) checkTable() error {
 // transact runs the statements before the COMMIT.
 func (s *Store) transact() error {
 	last, err := s.lockPosition()
-	if hasCode(err, noSuchTable) {
+	if mywire.HasCode(err, noSuchTable) {
 		if _, err = s.Session.one(createPositions); err == nil {
 			last, err = s.lockPosition()
 		}
 	}
 	switch {
-	case hasCode(err, tableDenied): // the server does not tell such a user whether the table exists
+	case mywire.HasCode(err, tableDenied): // the server does not tell such a user whether the table exists
 		return misconfigured(fmt.Sprintf(
 			"%v; run %s, and GRANT SELECT, INSERT, UPDATE ON duva_position to the user", err, createPositions))
 	case err != nil:

@@ -14,6 +14,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // The limits of a packet. A larger one ends its connection.
@@ -80,6 +81,12 @@ type Error struct {
 }
 
 func (e *Error) Error() string { return e.Message }
+
+// HasCode reports whether err is an *Error with one of the codes.
+func HasCode(err error, codes ...int) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && slices.Contains(codes, e.Code)
+}
 
 // ParseError returns the *Error in a packet, or nil if the packet is of another kind.
 func ParseError(payload []byte) error {
