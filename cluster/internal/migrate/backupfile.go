@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"fmt"
-	"path/filepath"
 
 	"duva/cluster/internal/datadir"
 	"duva/config"
@@ -16,7 +15,7 @@ import (
 
 // backupStamp returns the stamp of the RDB file if it is a backup, or "".
 func backupStamp(cfg *config.Config) string {
-	path := filepath.Join(cfg.Dir, cfg.DBFilename)
+	path := dumpPath(cfg)
 	if !hasField(path, datadir.BackupField) {
 		return ""
 	}
@@ -31,7 +30,7 @@ func notedBackup(cfg *config.Config) (stamp string, known bool) {
 
 // isOwnBackup reports whether the RDB file is a backup of the log beside it.
 func isOwnBackup(cfg *config.Config) bool {
-	mark, _ := readField(filepath.Join(cfg.Dir, cfg.DBFilename), datadir.LogField)
+	mark, _ := readField(dumpPath(cfg), datadir.LogField)
 	owner, err := persist.Owner(vfs.OS(cfg.Dir))
 	return err == nil && mark == datadir.LogMark([16]byte(owner.Repl[:]))
 }

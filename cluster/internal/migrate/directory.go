@@ -42,6 +42,8 @@ func (t taken) write(dir string) error {
 	return vfs.WriteFile(vfs.OS(dir), takenFile, []byte(t.appendOnly+"\n"+t.dump+"\n"))
 }
 
+func dumpPath(cfg *config.Config) string { return filepath.Join(cfg.Dir, cfg.DBFilename) }
+
 // inspectDump reports whether a dump is from this server. For any other file it returns a stamp, which covers the size, the header with the
 // time of its creation, and the checksum at the end. Without a file, both results are zero.
 func inspectDump(path string) (own bool, stamp string) {
@@ -106,7 +108,7 @@ func unloadedDump(cfg *config.Config) (warnings []string) {
 			"the backup, send it to /api/restore?replace, or stop the server with SHUTDOWN NOSAVE and move %s away",
 			cfg.DBFilename, datadir.LogFiles())}
 	}
-	if _, stamp := inspectDump(filepath.Join(cfg.Dir, cfg.DBFilename)); stamp == "" || stamp == readTaken(cfg.Dir).dump {
+	if _, stamp := inspectDump(dumpPath(cfg)); stamp == "" || stamp == readTaken(cfg.Dir).dump {
 		return nil
 	}
 	return []string{fmt.Sprintf("Redis has written %[1]s, but the server continues with its log, which may lack these keys; to start with the "+
@@ -137,7 +139,7 @@ func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err err
 
 // checkDump reads the dump to its end, if there is one.
 func checkDump(cfg *config.Config, report func(*rdb.Loss)) error {
-	f, err := os.Open(filepath.Join(cfg.Dir, cfg.DBFilename))
+	f, err := os.Open(dumpPath(cfg))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -193,7 +195,7 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool,
 		return nil, err
 	}
 	t := readTaken(cfg.Dir)
-	if _, stamp := inspectDump(filepath.Join(cfg.Dir, cfg.DBFilename)); !logged && stamp != "" && stamp != t.dump {
+	if _, stamp := inspectDump(dumpPath(cfg)); !logged && stamp != "" && stamp != t.dump {
 		t.dump = stamp
 		_ = t.write(cfg.Dir) // without the note, a later start warns and keeps a copy in vain
 	}
@@ -222,7 +224,7 @@ type dumpKeeper struct {
 
 func keepRedisDumps(cfg *config.Config, loaded string, log *slog.Logger) *dumpKeeper {
 	return &dumpKeeper{Disk: vfs.OS(cfg.Dir), dir: cfg.Dir, dump: cfg.DBFilename, loaded: loaded, log: log,
-		known: stampOf(filepath.Join(cfg.Dir, cfg.DBFilename))}
+		known: stampOf(dumpPath(cfg))}
 }
 
 // Free serves vfs.Free.

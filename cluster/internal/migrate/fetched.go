@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -18,7 +17,7 @@ import (
 // OwnData names the data in the directory of a server without a log that no backup may replace, or returns "". A file
 // from FetchDump does not count. Otherwise a server that never saves would return to the same old backup at each start.
 func OwnData(cfg *config.Config) string {
-	dump := filepath.Join(cfg.Dir, cfg.DBFilename)
+	dump := dumpPath(cfg)
 	noted, _ := vfs.ReadFile(vfs.OS(cfg.Dir), datadir.Fetched, 1<<10) // without it, any file is the server's own
 	present := stampOf(dump)
 	fetched := present != "" && slices.Contains(strings.Split(string(noted), "\n"), present)
@@ -36,7 +35,7 @@ func OwnData(cfg *config.Config) string {
 // FetchDump makes a backup the RDB file of a server without OwnData. fetch writes the backup, and reports whether there
 // is one. datadir.Fetched has the stamps of the last two, so the process may end between any two steps.
 func FetchDump(cfg *config.Config, fetch func(io.Writer) (found bool, err error)) error {
-	disk, dump := vfs.OS(cfg.Dir), filepath.Join(cfg.Dir, cfg.DBFilename)
+	disk, dump := vfs.OS(cfg.Dir), dumpPath(cfg)
 	present := stampOf(dump)
 	f, err := os.OpenFile(dump+".fetch.tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
