@@ -46,7 +46,7 @@ func TestRedisFailuresHaveReasons(t *testing.T) {
 		"redis://:secret@" + at + "/77": "ERR DB index is out of range",
 		"redis://:secret@127.0.0.1:1":   "connection refused",
 	} {
-		_, err := loadFrom(t, "* "+url+" timeout 1m", "a")
+		err := loadError(t, "* "+url+" timeout 1m", "a")
 		assert.EqualError(t, err, want, url)
 		assert.True(t, origin.IsOutage(err), url)
 	}
@@ -60,7 +60,7 @@ func TestRedisOriginsUseTLS(t *testing.T) {
 	for parameters, want := range map[string]string{
 		"?" + own: "unknown authority", "?cacert=" + f.roots: "certificate required", "?cacert=" + f.roots + own: "", "?insecure=yes" + own: "",
 	} {
-		_, err := loadFrom(t, "* rediss://"+old.addr.String()+parameters+" timeout 1m", "a")
+		err := loadError(t, "* rediss://"+old.addr.String()+parameters+" timeout 1m", "a")
 		if want == "" {
 			assert.NoError(t, err, parameters)
 		} else {
@@ -124,8 +124,8 @@ func TestWritesAreInTheOldServerBeforeTheirReply(t *testing.T) { // origin:O18
 	}
 }
 
-// loadFrom opens an origin with the settings in a line, loads a key and returns the result.
-func loadFrom(t *testing.T, line, key string) (origin.Found, error) {
+// loadError opens an origin with the settings in a line, loads a key and returns the error.
+func loadError(t *testing.T, line, key string) error {
 	cfg, err := config.Load([]string{"--origin " + line}, nil, nil)
 	require.NoError(t, err)
 	all, err := OpenOrigins(cfg.Origins)
@@ -133,12 +133,7 @@ func loadFrom(t *testing.T, line, key string) (origin.Found, error) {
 	defer all[0].Close()
 	stars, ok := origin.NewPattern(cfg.Origins[0].Pattern).Match(nil, []byte(key))
 	require.True(t, ok)
-	type result struct {
-		found origin.Found
-		err   error
-	}
-	results := make(chan result, 1)
-	all[0].Load(origin.Key{Name: []byte(key), Stars: stars}, func(f origin.Found, err error) { results <- result{f, err} })
-	r := <-results
-	return r.found, r.err
+	result := make(chan error, 1)
+	all[0].Load(origin.Key{Name: []byte(key), Stars: stars}, func(_ origin.Found, err error) { result <- err })
+	return <-result
 }

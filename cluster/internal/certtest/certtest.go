@@ -75,7 +75,6 @@ func (s *Signer) Certify(template *x509.Certificate) tls.Certificate {
 }
 
 // Must returns v, and panics if there is an error.
-// must returns the result of a call that cannot fail.
 func Must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

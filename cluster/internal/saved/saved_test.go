@@ -1,21 +1,17 @@
 package saved
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/acl"
+	"duva/cluster/internal/certtest"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/config"
@@ -31,6 +27,7 @@ type kind struct {
 }
 
 func TestEachKindOfFileGivesTheSameResultHoweverItIsSaved(t *testing.T) {
+	cert, key := certtest.NewSigner("authority").Issue("server")
 	for _, k := range []kind{
 		{name: "settings", clean: "requirepass s3crét\nport 7\n", read: settings, want: "s3crét 7"},
 		{name: "settings behind a comment", clean: "# mine\nport 7\nrequirepass s3crét\n", read: settings, want: "s3crét 7"},
@@ -40,7 +37,7 @@ func TestEachKindOfFileGivesTheSameResultHoweverItIsSaved(t *testing.T) {
 			differs: map[string]string{"comments": "several lines", "blanks around lines": "no-break space"}},
 		{name: "secret", clean: "#first\nsecond\n", read: secret, want: "#first\nsecond",
 			differs: map[string]string{"UTF-16 without a mark": "", "UTF-16 behind ASCII": "", "UTF-32": ""}}, // any bytes are a secret
-		{name: "certificate", clean: certificate(t), read: keys},
+		{name: "certificate", clean: string(cert) + string(key), read: keys},
 	} {
 		for _, way := range ways {
 			t.Run(k.name+"/"+way.name, func(t *testing.T) {
@@ -169,16 +166,4 @@ func keys(file string) (string, error) {
 		return "", err
 	}
 	return "", errors.Join(netio.Check(cfg, 0)...)
-}
-
-// certificate returns a certificate and its key in PEM.
-func certificate(t *testing.T) string {
-	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(t, err)
-	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
-	cert, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	require.NoError(t, err)
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})) + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
 }

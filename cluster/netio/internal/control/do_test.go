@@ -1,11 +1,7 @@
 package control
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -13,22 +9,18 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/certtest"
 	"duva/config"
 )
 
 // serveTLS starts a server that sends each client the same reply.
 func serveTLS(t *testing.T, reply string) (port int, certificate []byte) {
-	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(t, err)
-	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
-	certificate, err = x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(t, err)
-	own := tls.Certificate{Certificate: [][]byte{certificate}, PrivateKey: private}
+	signer := certtest.NewSigner("server")
+	own := tls.Certificate{Certificate: [][]byte{signer.Cert.Raw}, PrivateKey: signer.Key}
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{own}})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
@@ -39,7 +31,7 @@ func serveTLS(t *testing.T, reply string) (port int, certificate []byte) {
 			_ = nc.Close()
 		}
 	}()
-	return l.Addr().(*net.TCPAddr).Port, certificate
+	return l.Addr().(*net.TCPAddr).Port, signer.PEM()
 }
 
 func TestWithTLSDoFollowsNoRedirection(t *testing.T) {
@@ -54,8 +46,7 @@ func TestCLITrustsOnlyTheGivenAuthority(t *testing.T) {
 	trusted, certificate := serveTLS(t, "+PONG")
 	stranger, _ := serveTLS(t, "+PONG")
 	file := filepath.Join(t.TempDir(), "ca.pem")
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
-	require.NoError(t, os.WriteFile(file, text, 0o600))
+	require.NoError(t, os.WriteFile(file, certificate, 0o600))
 	ping := func(port int) error {
 		return CLI([]string{"-p", strconv.Itoa(port), "--tls", "--cacert", file, "PING"}, nil, io.Discard, io.Discard)
 	}
