@@ -117,7 +117,6 @@ var rooms = []room{
 	{dir: "cluster/internal/repair", core: true, pure: true, why: "paces digests and repairs; compares nothing"},
 	{dir: "cluster/internal/hints", core: true, why: "tells other nodes of reads and blocked clients; knows no key and no client"},
 	{dir: "cluster/internal/trait", may: []string{"cache"}, core: true, why: "facts in the rows of commands"},
-	{dir: "cluster/internal/reach", may: []string{"cluster/internal/trait", "cache"}, core: true, why: "what each command covers; routes none"},
 	{dir: "cluster/internal/hazards", may: []string{"cache"},
 		why: "remembers the uses that a split would break; refuses nothing"},
 	{dir: "cluster/internal/settings", may: []string{"cluster/topology", "config"}, core: true, pure: true,

@@ -14,7 +14,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cluster/internal/reach"
+	"duva/cluster/internal/trait"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/session"
@@ -108,9 +108,9 @@ var (
 
 // judge returns the reason why the result after a split is wrong, or "".
 func (tr trial) judge(before, after trialResult, listed *regexp.Regexp) string {
-	covers := reach.Of(tr.row)
+	covers := trait.Reach(tr.row)
 	want, got := costs.ReplaceAllString(before.reply, ""), costs.ReplaceAllString(after.reply, "")
-	if covers == reach.ThisNode || varyingReplies.MatchString(tr.row.Name) {
+	if covers == trait.ThisNode || varyingReplies.MatchString(tr.row.Name) {
 		want, got = errorReply.FindString(want), errorReply.FindString(got)
 	}
 	unprepared := slices.Contains([]string{"bf.loadchunk", "restore-parts", "object|freq", "origin|sync"}, tr.row.Name)
@@ -192,7 +192,7 @@ func (o observer) run(commands ...string) []string {
 
 // prepare creates the state within the reach of a command.
 func (o observer) prepare(tr trial) {
-	if reach.Of(tr.row) == reach.ThisNode {
+	if trait.Reach(tr.row) == trait.ThisNode {
 		return
 	}
 	commands := []string{"FLUSHALL"}
@@ -224,7 +224,7 @@ or~t=='hash'and{r('hgetall',k),r('httl',k,'fields',1,1)[1]>0}or~r('dump',k)}`
 
 // observe describes the state within the reach of a command.
 func (o observer) observe(tr trial) string {
-	if reach.Of(tr.row) == reach.ThisNode {
+	if trait.Reach(tr.row) == trait.ThisNode {
 		return ""
 	}
 	commands := []string{"KEYS *"}

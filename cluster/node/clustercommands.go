@@ -41,7 +41,7 @@ var clusterCommands = append(clusterRows([]cache.Command{
 		Summary: "Moves all replicas from a node to others, so that it can be forgotten. OFF ends that."},
 	{Name: "factor", Traits: trait.AllNodes | trait.Audited, Flags: clusterChange, Since: "7.0.0", Syntax: "replicas:integer", Summary: "Changes the number of nodes that hold each shard."},
 	{Name: "failover", Traits: trait.AllNodes | trait.Audited, Flags: clusterChange, Syntax: "[FORCE|TAKEOVER]", Summary: "Makes this node the leader of shards that its master leads."},
-	{Name: "flushslot", Flags: cache.Write | cache.Admin | cache.NoScript | cache.NoAsyncLoading, Categories: cache.CategoryKeyspace, Since: "9.0.0", Level: 4, Traits: trait.OneSlot | trait.Audited | cache.AllDatabases,
+	{Name: "flushslot", Flags: cache.Write | cache.Admin | cache.NoScript | cache.NoAsyncLoading, Categories: cache.CategoryKeyspace, Since: "9.0.0", Level: 4, Traits: trait.ItsKeys | trait.Audited | cache.AllDatabases,
 		Complexity: "O(N) where N is the number of keys in the shard.", Syntax: "slot:integer [ASYNC|SYNC]", Summary: "Deletes the keys of a slot in all databases."},
 	{Name: "flushslots", Traits: trait.ThisNode | trait.Audited, Flags: clusterChange,
 		Summary: "Returns an error, because slots move only with their shard."},

@@ -122,9 +122,9 @@ func sharesScripts(to *Routes, cmd *cache.Command) bool {
 // divides reports whether the session divides a command. text is the error that the command would get otherwise.
 func (s *Session) divides(to *Routes, cmd *cache.Command, args [][]byte, text string) bool {
 	switch {
-	case syncsKey(cmd, args), isOriginSync(cmd) && s.multi != nil:
+	case syncsKey(cmd, args), cmd.Has(trait.Barrier) && s.multi != nil:
 		return false
-	case isOriginSync(cmd) && s.whole():
+	case cmd.Has(trait.Barrier) && s.whole():
 		return text == "" && !s.relay && s.division == nil && to.Member && !to.leadsAll()
 	case s.whole():
 		relayed := len(to.Peers) > 0 && to.Level < level.Broadcast
@@ -281,7 +281,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 		} else if part.Has(cache.AllKeys) { // a flush that was undivided while there was one shard
 			d.joiner = newJoiner(&d.layout, r.routes, d.cmd, d.args, s.db, 0)
 		}
-	case reply.Kind == resp.KindError && isOriginSync(d.cmd) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
+	case reply.Kind == resp.KindError && d.cmd.Has(trait.Barrier) && bytes.HasPrefix(reply.Text, []byte("TRYAGAIN")):
 		d.add(reply) // this node has lost the lead, so another tour begins
 	case reply.Kind == resp.KindError && (d.peer == "" || !bytes.HasPrefix(reply.Text, []byte("CLUSTERDOWN"))):
 		d.fault = partFault(reply.Text)

@@ -51,9 +51,9 @@ func (sh *Shared) LooksStandalone() bool {
 func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	s.noteUnsharded(cmd, args)
 	switch {
-	case isOriginSync(cmd) && (syncsKey(cmd, args) || s.relay):
+	case cmd.Has(trait.Barrier) && (syncsKey(cmd, args) || s.relay):
 		return s.routeWhole(to, true)
-	case isOriginSync(cmd): // a follower divides it, because the shard may split before the leader has the command
+	case cmd.Has(trait.Barrier): // a follower divides it, because the shard may split before the leader has the command
 		return "", false
 	case cmd.Has(trait.OnOrigins) && s.multi != nil && to.Member && !to.Shards[0].Led:
 		return "ERR only the leader can run this ORIGIN command: send it outside of a transaction", false
@@ -66,11 +66,9 @@ func (s *Session) redirectWhole(to *Routes, cmd *cache.Command, args [][]byte) (
 	return s.routeWhole(to, writes && s.shared.mode != submitting)
 }
 
-func isOriginSync(cmd *cache.Command) bool { return cmd.Has(trait.Barrier) }
-
 // syncsKey reports whether a command is an ORIGIN SYNC that needs only the leader of its key.
 func syncsKey(cmd *cache.Command, args [][]byte) bool {
-	return isOriginSync(cmd) && len(args) > cmd.FirstKey
+	return cmd.Has(trait.Barrier) && len(args) > cmd.FirstKey
 }
 
 // SeesOneServer reports whether the client takes a replicated cluster for one server. Other nodes and the console

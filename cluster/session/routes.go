@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 
@@ -228,7 +229,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		return errNoMember, false
 	}
 	writes := s.readOnly && (mayWrite(cmd, s.flagsOf(cmd, args)) || cmd.Blocks(args)) // other clients use only the leader
-	writes = writes || s.readOnly && isOriginSync(cmd)
+	writes = writes || s.readOnly && cmd.Has(trait.Barrier)
 	if text, waits = s.route(to, slot, writes); s.oneDatabase(to) && !waits && (text == "" || s.forwards(text)) {
 		text = cmp.Or(s.singleDatabase(cmd, args), text)
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
-	"duva/cluster/internal/reach"
+	"duva/cluster/internal/trait"
 	"duva/cluster/node"
 	"duva/cluster/session"
 )
@@ -14,8 +14,8 @@ import (
 func TestEachCommandDeclaresItsReach(t *testing.T) {
 	for _, row := range session.NewTable(node.Commands).All() {
 		if len(row.Sub) == 0 {
-			assert.NotEmpty(t, reach.Of(row), "add a reach to the traits in the row of %s", row.Name)
+			assert.NotEmpty(t, trait.Reach(row), "add a reach to the traits in the row of %s", row.Name)
 		}
 	}
-	assert.Empty(t, reach.Of(&cache.Command{Name: "origin|new"}), "a subcommand inherits no reach")
+	assert.Empty(t, trait.Reach(&cache.Command{Name: "origin|new"}), "a subcommand inherits no reach")
 }

@@ -13,7 +13,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/reach"
+	"duva/cluster/internal/trait"
 	"duva/cluster/node"
 	"duva/cluster/session"
 	"duva/config"
@@ -76,5 +76,9 @@ func commandRow(c *cache.Command) string {
 	name := strings.ToUpper(strings.ReplaceAll(c.Name, "|", " "))
 	syntax := strings.TrimSpace(name + " " + c.Usage())
 	return "| `" + strings.ReplaceAll(syntax, "|", `\|`) + "` | " + strings.TrimSuffix(c.Summary, ".") +
-		" | " + string(reach.Of(c)) + " |\n"
+		" | " + reachWords[trait.Reach(c)] + " |\n"
+}
+
+var reachWords = map[cache.Traits]string{
+	trait.ItsKeys: "its keys", trait.AllShards: "all shards", trait.AllNodes: "all nodes", trait.ThisNode: "this node",
 }
