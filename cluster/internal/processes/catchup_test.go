@@ -4,7 +4,6 @@ package processes
 
 import (
 	"crypto/rand"
-	"net"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,15 +27,13 @@ type distantTrio struct {
 }
 
 func startDistantTrio(t testing.TB, settings ...string) *distantTrio {
-	const proxies = "127.0.0.2"
 	r := &distantTrio{servers: newServers(t, 3)}
 	var join []string
 	for i, own := range r.addresses {
-		_, port, _ := net.SplitHostPort(own)
-		join = append(join, net.JoinHostPort(proxies, port))
+		join = append(join, proxied(own))
 		r.links = append(r.links, startSlowLink(t, config.PeerAddress(join[i]), config.PeerAddress(own)))
 	}
-	r.settings = append(settings, "--replicated", "--cluster-announce-ip", proxies, "--join", strings.Join(join, ","))
+	r.settings = append(settings, "--replicated", "--cluster-announce-ip", proxyHost, "--join", strings.Join(join, ","))
 	for i := range 3 {
 		r.start(i)
 	}

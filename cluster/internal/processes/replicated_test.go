@@ -21,6 +21,13 @@ type trio struct {
 
 // startTrio starts a replicated server on the loopback address.
 func startTrio(t testing.TB, settings ...string) *trio {
+	r := newTrio(t, settings...)
+	r.setUp(r.startAll)
+	return r
+}
+
+// newTrio chooses the addresses of the nodes, but does not start them.
+func newTrio(t testing.TB, settings ...string) *trio {
 	ports := porttest.Free(t, 9)
 	r := &trio{servers: prepare(t, 3)}
 	for i := range 3 {
@@ -29,7 +36,6 @@ func startTrio(t testing.TB, settings ...string) *trio {
 		r.sentinels = append(r.sentinels, porttest.Address(ports[6+i]))
 	}
 	r.settings = settings
-	r.setUp(r.startAll)
 	return r
 }
 

@@ -12,6 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// proxyHost has the proxies of the nodes that announce it. Each proxy uses the port of its node.
+const proxyHost = "127.0.0.2"
+
+// proxied returns the address on proxyHost for that of a node.
+func proxied(address string) string {
+	_, port, _ := net.SplitHostPort(address)
+	return net.JoinHostPort(proxyHost, port)
+}
+
 // slowLink is a proxy in front of a node's cluster port. Its connections share a rate, and each has a delay.
 type slowLink struct {
 	carried atomic.Int64 // bytes in both directions

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,10 +23,15 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/origin/pgwire/pgtest"
 	"duva/resp/proctest"
 )
 
-var soakTime = flag.Duration("soak.time", time.Hour, "duration of BenchmarkSoak")
+var (
+	soakTime  = flag.Duration("soak.time", time.Hour, "duration of BenchmarkSoak")
+	soakDelay = flag.Duration("soak.delay", 2*time.Millisecond, "delay between its nodes, in each direction")
+	soakProcs = flag.Int("soak.procs", 16, "GOMAXPROCS of its nodes")
+)
 
 const (
 	soakFaults  = 24 // each quarter of the run has the same six
@@ -36,21 +42,25 @@ const (
 	soakLevelTime = 30 * time.Minute
 )
 
-// BenchmarkSoak runs applications on three full replicated nodes behind HAProxy, with scheduled backups. Two nodes are
-// killed or restarted in turn, as leaders and as followers. It fails if an invariant of an application breaks, or if
-// the node that runs throughout needs more resources in the last quarter than in the third.
+// BenchmarkSoak runs applications on three full, distant replicated nodes behind HAProxy, with scheduled backups. Two
+// nodes are killed or restarted in turn, as leaders and as followers. It fails if an invariant of an application
+// breaks, if a replica needs a repair, or if the last quarter needs more resources than the third.
 //
 //	go test -tags processes,clients ./cluster/internal/processes -run - -bench Soak -timeout 0 -soak.time 1h
 func BenchmarkSoak(b *testing.B) {
 	db, settings := startCounters(b, "follow log verify 10")
 	backups, period := b.TempDir(), *soakTime/soakFaults
-	s := &soak{B: b, trio: startTrio(b, append(settings,
+	s := &soak{B: b, db: db, trio: newTrio(b, append(settings,
 		"--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru", "--http-pprof", "yes",
 		"--backup-to", backups, "--backup-every", fmt.Sprint(1+int(period.Seconds()/2)),
 		"--backup-keep", fmt.Sprint(soakBackups), "--backup-keep-days", "0")...)}
+	b.Setenv("GOMAXPROCS", strconv.Itoa(*soakProcs))
+	s.settings = append(s.settings, "--threads", strconv.Itoa(*soakProcs)) // else a calm node uses only one
+	links := s.separate(*soakDelay)
+	s.setUp(s.startAll)
 	s.followCounters(db)
 	s.balancer, s.samples = s.startHAProxy(b), make([][]float64, len(resources))
-	s.apps = []*soakApp{s.catalogue(), s.pages(), s.jobs(), s.limiter(), s.lock(), s.news(), s.rows(db)}
+	s.apps = []*soakApp{s.catalogue(), s.pages(), s.jobs(), s.limiter(), s.lock(), s.news(), s.rows(db), s.ledger()}
 
 	stop := s.startClients()
 	defer stop()
@@ -68,6 +78,13 @@ func BenchmarkSoak(b *testing.B) {
 	}
 	b.ReportMetric(float64(s.interruptions.Load()), "interruptions")
 	b.ReportMetric(s.metric("redis_evicted_keys_total"), "evictions")
+	for i, link := range links {
+		s.checkNode(i)
+		assert.Positive(b, link.carried.Load(), "the others reach node %d without the delay", i)
+	}
+	digests := s.figure(0, "replica_digests")
+	assert.Positive(b, digests, "the replicas were never compared")
+	b.ReportMetric(digests, "digests")
 	s.checkLevels()
 	s.checkBackups(backups)
 }
@@ -76,6 +93,7 @@ func BenchmarkSoak(b *testing.B) {
 type soak struct {
 	*testing.B
 	*trio
+	db            *pgtest.Server
 	balancer      string
 	apps          []*soakApp
 	interruptions atomic.Int64
@@ -153,10 +171,10 @@ func (s *soak) survive(fault int, period time.Duration) {
 	end, leader, victim := time.Now().Add(period), fault%3, 1+fault%2
 	s.await(func() bool {
 		_, _ = proctest.Ask(s.addresses[leader], "CLUSTER", "FAILOVER")
-		return masterAt(s.addresses[0]) == s.addresses[leader]
+		return masterAt(s.addresses[0]) == proxied(s.addresses[leader])
 	}, "node %d does not become the leader", leader)
 	pause(period / 10)
-	assert.Zero(s, s.originFigure(victim, "wrong"), "verify has found a wrong row")
+	s.checkNode(victim)
 	s.end(victim, []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM}[fault%2])
 	pause(period / 10)
 	s.startNode(victim)
@@ -177,17 +195,31 @@ func (s *soak) survive(fault int, period time.Duration) {
 	}
 }
 
+// checkNode checks the counters that end with the process of a node.
+func (s *soak) checkNode(i int) {
+	assert.Zero(s, s.originFigure(i, "wrong"), "verify has found a wrong row at node %d", i)
+	assert.Zero(s, s.figure(i, "replica_repairs"), "a replica of node %d has needed a repair", i)
+}
+
+// figure returns a field of INFO duva.
+func (s *soak) figure(i int, name string) float64 {
+	return s.numberIn(textOf(s.addresses[i], "INFO", "duva"), "\n"+name+":")
+}
+
 func (s *soak) metric(name string) float64 { return s.numberAt("/metrics", "\n"+name+" ") }
 
 // numberAt returns the number behind a label in a page of node 0.
-func (s *soak) numberAt(path, label string) (n float64) {
-	_, rest, _ := strings.Cut(string(s.get(0, path)), label)
+func (s *soak) numberAt(path, label string) float64 { return s.numberIn(string(s.get(0, path)), label) }
+
+func (s *soak) numberIn(text, label string) (n float64) {
+	_, rest, _ := strings.Cut(text, label)
 	_, err := fmt.Sscan(rest, &n)
 	require.NoError(s, err, label)
 	return n
 }
 
-// resources are those of node 0. Each may grow by a twentieth and its slack.
+// resources are those of node 0, and the sessions of all nodes in the database.
+// Each may grow by a twentieth and its slack.
 var resources = []struct {
 	unit       string
 	percentile int // of the samples of a quarter
@@ -202,6 +234,9 @@ var resources = []struct {
 		require.NoError(s, err)
 		return float64(len(open))
 	}},
+	{"sessions", 50, 2, func(s *soak) float64 {
+		return s.numberIn(s.db.SQL("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'duva'"), "")
+	}},
 }
 
 func (s *soak) checkLevels() {
@@ -213,6 +248,7 @@ func (s *soak) checkLevels() {
 		}
 		s.Logf("%s in each quarter: %.0f", r.unit, levels)
 		s.ReportMetric(levels[3], r.unit)
+		assert.Positive(s, levels[3], r.unit)
 		if *soakTime >= soakLevelTime {
 			assert.LessOrEqual(s, levels[3], 1.05*levels[2]+r.slack, r.unit)
 		}
