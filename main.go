@@ -150,6 +150,10 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	users, err := node.LoadUsers(cfg, findFile)
 	faults = append(faults, err)
 	disk := vfs.OS(cfg.Dir)
+	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil { // the other checks would misjudge its files
+		fmt.Fprintln(stderr, errors.Join(append(faults, err)...))
+		return exitUsage
+	}
 	ofPassword, passwordFault := cluster.CheckPassword(cfg, users, disk)
 	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
 	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), ofPassword, ofKeys)
@@ -339,6 +343,9 @@ func serve(cfg *config.Config, lines *logs.Logger, level *slog.LevelVar) int {
 
 // open opens the ports and starts the node. After an error no port is open.
 func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
+	if err := cluster.CheckLevel(p.cfg.Dir, disk); err != nil {
+		return err
+	}
 	users, err := node.LoadUsers(p.cfg, findFile)
 	if err != nil {
 		return err

@@ -232,12 +232,11 @@ func (a *memberActor) Receive(msg memberMessage) {
 	case *edit:
 		a.queueEdit(msg)
 	case applied:
-		a.apply(msg.entries)
-		msg.done()
+		a.apply(msg.entries, msg.done)
 	case cut:
 		msg.to(content(&a.meta), func() {})
 	case install:
-		msg.done(a.install(msg.content))
+		a.install(msg.content, msg.done)
 	case reset:
 		a.replace(topology.New(a.m.cfg.Shards))
 	}

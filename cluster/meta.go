@@ -55,8 +55,8 @@ func (s metaState) Install(content io.Reader, done func(error)) { s.tell(install
 
 func (s metaState) Reset() { s.tell(reset{}) }
 
-// apply applies committed entries of the meta group.
-func (a *memberActor) apply(entries []raft.Entry) {
+// apply applies committed entries of the meta group. It calls done unless they need a newer release.
+func (a *memberActor) apply(entries []raft.Entry, done func()) {
 	next := a.meta
 	for i := range entries {
 		e := &entries[i]
@@ -80,22 +80,29 @@ func (a *memberActor) apply(entries []raft.Entry) {
 				next.Settings.Version)
 			a.settleOffer(&change, latest == e.Index)
 		}
+		if !a.m.levels.Admits(next.Level) {
+			return
+		}
 	}
 	a.replace(&next)
+	done()
 }
 
-// install replaces the topology by a snapshot.
-func (a *memberActor) install(content io.Reader) error {
+// install replaces the topology by a snapshot. It calls done unless that needs a newer release.
+func (a *memberActor) install(content io.Reader, done func(error)) {
 	b, err := io.ReadAll(io.LimitReader(content, 16<<20))
 	if err != nil {
-		return err
+		done(err)
+		return
+	}
+	if !a.m.levels.Admits(topology.LevelOf(b)) {
+		return
 	}
 	t, err := topology.Decode(b)
-	if err != nil {
-		return err
+	if err == nil {
+		a.replace(t)
 	}
-	a.replace(t)
-	return nil
+	done(err)
 }
 
 // renewTime is the time within which a new replica of the meta group must receive the topology.

@@ -16,7 +16,8 @@ import (
 // Recover carries out --recover. users are those of the settings. complete is false if the file lacks slots, or if
 // there are damaged files. After an error there is no new file.
 func Recover(cfg *config.Config, users *acl.Users, report, progress io.Writer) (complete bool, err error) {
-	return recovery.Run(recovery.Job{Config: cfg, Users: users, Member: readMember, Report: report, Progress: progress})
+	return recovery.Run(recovery.Job{Config: cfg, Users: users, Member: readMember, CheckLevel: CheckLevel,
+		Report: report, Progress: progress})
 }
 
 // readMember reads the files that a member has beside its log.

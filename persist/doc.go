@@ -39,7 +39,7 @@
 // # On disk
 //
 //	lock                      locked by the process
-//	super                     the superblock, two slots of 4 KiB: identity, life, oldest segment, watermark, policy
+//	super                     the superblock, two 4 KiB slots: identity, life, oldest segment, watermark, policy, level
 //	log/<number>.seg          the segments: up to 64 MiB each
 //	snap/<group>/<index>-<term>.rdb
 //	kept                      lists the files of Keep, which get the suffix .kept instead of being deleted

@@ -179,11 +179,15 @@ func (l *Log) open(rep *Report, cramped bool) error {
 		oldest:     l.super.oldest,
 		watermark:  l.durable,
 		policy:     l.opt.Fsync,
+		level:      l.super.level,
 	}
 	for range slots {
 		if err := l.writeSuper(); err != nil {
 			return err
 		}
+	}
+	if err := l.storeLevel(); err != nil {
+		return err
 	}
 	// Sync also the name of an existing superblock: the life that created it may have ended before the name was
 	// durable.
@@ -230,7 +234,7 @@ func (l *Log) openSuper(rep *Report) (bad int, err error) {
 	if err != nil || !rep.Fresh {
 		return bad, err
 	}
-	l.super = super{id: l.opt.New, oldest: 1, policy: l.opt.Fsync, boot: l.opt.Boot}
+	l.super = super{id: l.opt.New, oldest: 1, policy: l.opt.Fsync, boot: l.opt.Boot, level: l.level()}
 	for range 2 {
 		if err := l.writeSuper(); err != nil {
 			return bad, err

@@ -15,9 +15,9 @@ import (
 //
 //	magic u64 | version u32 | life u32 | generation u64 | replid 20 | node id 20 | shards u32 | boot id 16 | oldest u64 |
 //	watermark u64 | policy u8 | clean u8 | tail damaged u8 | 0 u8 | reason u32 + bytes |
-//	segment u64 | segment bytes u64 | 0 | crc u32 at 4092
+//	segment u64 | segment bytes u64 | level u32 | 0 | crc u32 at 4092
 //
-// Version 1 had no number of shards.
+// Version 1 had no number of shards. Releases before 0.5.0 ignore the level, and write 0.
 type super struct {
 	generation uint64
 	id         Identity
@@ -28,6 +28,7 @@ type super struct {
 	policy     Policy
 	clean      bool   // Close has ended the life
 	reason     string // the reason given to Close
+	level      int    // see Options.Level
 
 	segment      uint64 // number of the segment that the log writes to; 0 if there is none yet
 	segmentBytes int64  // size of its file
@@ -58,6 +59,7 @@ func (s *super) encode() []byte {
 	}
 	p = appendBytes(p, []byte(s.reason[:min(len(s.reason), maxReason)]))
 	p = appendU64(appendU64(p, s.segment), uint64(s.segmentBytes))
+	p = le.AppendUint32(p, uint32(s.level))
 	p = append(p, zeroBlock[len(p):blockBytes-4]...)
 	return le.AppendUint32(p, sumOf(p))
 }
@@ -79,6 +81,7 @@ func parseSuper(p []byte) (s super, ok bool, err error) {
 	s.policy, s.clean, s.tailDamaged = Policy(min(b[0], byte(FsyncNo))), b[1] == 1, b[2] == 1
 	s.reason = string(c.bytes())
 	s.segment, s.segmentBytes = c.u64(), int64(c.u64())
+	s.level = int(le.Uint32(c.take(4)))
 	return s, true, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"duva/cluster/internal/datadir"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/originkeys"
+	"duva/cluster/internal/successor"
 	"duva/cluster/session"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
@@ -379,6 +380,9 @@ func (a *dumpLoader) take(e *rdb.Event) error {
 			l.firm = string(e.Value) == "1"
 		case auxLoaded:
 			l.loaded = string(e.Value) == "1"
+		case auxLevel:
+			stated, _ := cache.ParseInt(e.Value)
+			return successor.Check(int(stated))
 		case auxText:
 			if l.into != nil {
 				l.into.texts.Add(script.NewSource(e.Value))

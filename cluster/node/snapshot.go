@@ -159,6 +159,7 @@ func (n *Node) prepareSnapshot(s *snapshot) {
 	s.buf = rdb.AppendHeader(nil, rdb.Header{RedisVersion: RedisVersion, Created: n.sys.NowMillis() / 1000})
 	if !s.backup {
 		s.buf = rdb.AppendAux(s.buf, datadir.TimeField, strconv.FormatInt(n.now(), 10))
+		s.buf = rdb.AppendAux(s.buf, auxLevel, strconv.Itoa(n.level()))
 	}
 	s.slice.of = s
 	if shard == Whole {

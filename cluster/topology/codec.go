@@ -157,6 +157,13 @@ func (t *Topology) encodeNodes() []byte {
 	return t.appendSplits(dst)
 }
 
+// LevelOf returns the level of an encoded topology, even if only a newer release can decode the rest.
+func LevelOf(b []byte) int {
+	d := decoder{rest: b}
+	d.uvarint() // the version
+	return int(d.varint())
+}
+
 // Decode decodes the output of Encode.
 func Decode(b []byte) (*Topology, error) {
 	d := decoder{rest: b}

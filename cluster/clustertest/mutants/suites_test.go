@@ -94,6 +94,8 @@ var suites = []*suite{
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
 	{of: []string{"cluster/internal/trail"}, dir: "cluster/session", files: "audit_test.go"},
 	{of: []string{"cache/rehearsal.go", "cache/sortorigin.go"}, dir: "cluster", files: "sort_sim_test.go"},
+	{of: []string{"cluster/newer.go"}, dir: "cluster", files: "newer_test.go"},
+	{of: []string{"cluster/internal/successor"}, dir: "cluster/clustertest", files: "newer_test.go"},
 	{of: []string{"cluster/catchup.go"}, dir: "cluster", files: "catchup_test.go"},
 	{of: []string{"cluster/catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest", files: "ready_test.go"},
 	{of: []string{"cluster/node/originconflict.go"}, dir: "cluster/node", files: "originconflict*_test.go"},

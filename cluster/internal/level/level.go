@@ -140,4 +140,7 @@ const (
 	Stamps = 7 // a leader tells another node whether keys have changed since it has read them
 
 	Durations = 7 // a TTL does not lose the time of a slow command before it
+
+	// Stated levels are in the superblock and the snapshots. Older releases ignore them, so any log has them.
+	Stated = 7
 )

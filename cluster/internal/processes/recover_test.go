@@ -118,10 +118,17 @@ func TestProcessesRecoverFromAFatalEntry(t *testing.T) {
 
 // appendFatalEntry adds an entry that causes a panic to the log of a standalone server.
 func appendFatalEntry(t *testing.T, dir string) {
+	appendEntry(t, dir, []string{"del", "session"}, []string{"nosuchcommand"})
+}
+
+// appendEntry adds an entry to the log of a standalone server.
+func appendEntry(t *testing.T, dir string, commands ...[]string) {
 	log, _, err := replica.Open(vfs.OS(dir), persist.Options{Seed: 1})
 	require.NoError(t, err)
 	data := append(binary.LittleEndian.AppendUint64(nil, uint64(time.Now().UnixMilli())), "entry id"...)
-	data = resp.AppendCommandString(resp.AppendCommandString(data, "del", "session"), "nosuchcommand")
+	for _, args := range commands {
+		data = resp.AppendCommandString(data, args...)
+	}
 	state := log.State(log.Groups()[0])
 	h := state.Hard
 	h.Last++

@@ -55,6 +55,10 @@ func (r *recovery) openDirectory(path string) (err error) {
 	if errors.Is(err, vfs.ErrLocked) {
 		return fmt.Errorf("a server is running in %s: stop it first", path)
 	}
+	if err := r.CheckLevel(path, d.disk); err != nil {
+		d.close()
+		return err
+	}
 	if err := d.open(r.Config.DBFilename); err != nil {
 		d.close()
 		r.problem("%s cannot be used: %v", path, err)

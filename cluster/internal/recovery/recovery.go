@@ -10,6 +10,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/successor"
 	"duva/cluster/node"
 	"duva/cluster/topology"
 	"duva/config"
@@ -24,6 +25,9 @@ type Job struct {
 
 	// Member reads the files beside the log of a cluster node. With an error it returns the readable ones.
 	Member func(vfs.Disk, persist.Identity) (Member, error)
+
+	// CheckLevel returns an error if the log in a directory needs a newer release.
+	CheckLevel func(dir string, disk vfs.Disk) error
 
 	Report, Progress io.Writer
 }
@@ -91,6 +95,9 @@ func Run(job Job) (complete bool, err error) {
 // replayLogs writes the definitions and all shards.
 func (r *recovery) replayLogs(out *output) error {
 	r.readSetup()
+	if err := successor.Check(r.setup.cluster.Level); err != nil {
+		return fmt.Errorf("the cluster of %s cannot be recovered: %w", r.dirs[0].path, err)
+	}
 	r.databasesKnown = r.shape.Databases != 0
 	r.shape.Databases = cmp.Or(r.shape.Databases, r.Config.Databases)
 	p := &planner{until: r.until, histories: r.readHistories()}

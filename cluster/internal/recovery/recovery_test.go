@@ -35,7 +35,8 @@ func jobFor(t *testing.T, lacking int) Job {
 	require.NoError(t, err)
 	users, err := node.LoadUsers(cfg, nil)
 	require.NoError(t, err)
-	return Job{Config: cfg, Users: users, Report: io.Discard, Progress: io.Discard}
+	return Job{Config: cfg, Users: users, Report: io.Discard, Progress: io.Discard,
+		CheckLevel: func(string, vfs.Disk) error { return nil }}
 }
 
 func TestADamagedDumpGivesAnIncompleteResult(t *testing.T) {

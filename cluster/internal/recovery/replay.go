@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"duva/cluster/internal/successor"
 	"duva/cluster/node"
 	"duva/persist"
 )
@@ -19,11 +20,15 @@ type rebuilt struct {
 	row
 }
 
-// recoverShard writes a shard by the first route that works. It returns only the errors of the output.
+// recoverShard writes a shard by the first route that works. It returns only the errors of the output, and a
+// successor.Error.
 func (r *recovery) recoverShard(p plan, out *output) error {
 	for _, route := range p.routes {
 		h := route.final().history
 		shard, err := r.rebuildAsFarAsPossible(p, route)
+		if newer, ok := errors.AsType[successor.Error](err); ok {
+			return fmt.Errorf("slots %s in %s cannot be recovered: %w", p.slots, h.dir.path, newer)
+		}
 		if err != nil {
 			r.problem("the replica of slots %s in %s is damaged: %v", p.slots, h.dir.path, err)
 			continue
@@ -127,6 +132,9 @@ func (r *recovery) apply(s *rebuilt, l leg, committed uint64) error {
 			span[i] = node.Entry{Index: e.Index, Term: e.Term}
 			if e.Kind != persist.Command {
 				continue
+			}
+			if err := successor.Check(node.LevelOf(e.Data)); err != nil {
+				return err
 			}
 			span[i].Data, lastWrite = e.Data, e.Data
 			if e.Index > committed {
