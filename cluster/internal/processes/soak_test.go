@@ -234,7 +234,7 @@ var resources = []struct {
 		require.NoError(s, err)
 		return float64(len(open))
 	}},
-	{"sessions", 50, 2, func(s *soak) float64 {
+	{"sessions", 90, 2, func(s *soak) float64 { // their number depends on which nodes have led
 		return s.numberIn(s.db.SQL("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'duva'"), "")
 	}},
 }
