@@ -7,7 +7,7 @@ type Image string
 
 // The images name themselves in imageVariable.
 const (
-	PlainImage   Image = "plain"   // starts as an unprivileged user
+	plainImage   Image = "plain"   // starts as an unprivileged user
 	ComposeImage Image = "compose" // starts as root to take over its volume, like the image of Redis
 )
 
@@ -21,7 +21,7 @@ const ProtectedInContainer = "If only trusted clients can reach this container, 
 func (c *Config) enterImage(env []string) (others []string) {
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
-		if image := Image(value); name == imageVariable && (image == PlainImage || image == ComposeImage) {
+		if image := Image(value); name == imageVariable && (image == plainImage || image == ComposeImage) {
 			c.Image = image
 		} else {
 			others = append(others, entry)

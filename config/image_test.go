@@ -36,7 +36,7 @@ func TestStateDirTakesOneAbsolutePath(t *testing.T) {
 }
 
 func TestOnlyTheImageForComposeChangesTheDefaultAddresses(t *testing.T) {
-	for image, want := range map[Image][]string{PlainImage: nil, ComposeImage: {"*", "-::*"}} {
+	for image, want := range map[Image][]string{plainImage: nil, ComposeImage: {"*", "-::*"}} {
 		var c Config
 		c.enterImage([]string{imageVariable + "=" + string(image)})
 		assert.Equal(t, want, c.Bind, image)

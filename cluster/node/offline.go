@@ -30,11 +30,11 @@ type Offline struct {
 // EntryError means that a log entry has caused a panic.
 type EntryError struct {
 	Index uint64
-	Err   error
+	err   error
 }
 
 func (e *EntryError) Error() string {
-	return fmt.Sprintf("entry %d cannot be applied: %v", e.Index, e.Err)
+	return fmt.Sprintf("entry %d cannot be applied: %v", e.Index, e.err)
 }
 
 // NewOffline returns an empty shard, which is Whole or one of those with which the cluster began.

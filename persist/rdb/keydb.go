@@ -104,5 +104,5 @@ func (r *Reader) lostDeadlines() (*Loss, error) {
 		return nil, err
 	}
 	what := fmt.Sprintf("the TTLs that KeyDB has given %d of its members", len(deadlines))
-	return &Loss{Offset: offset, DB: r.db, Key: string(r.key.other), What: what, Partial: true}, nil
+	return &Loss{offset: offset, DB: r.db, Key: string(r.key.other), What: what, Partial: true}, nil
 }

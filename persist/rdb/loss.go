@@ -4,7 +4,7 @@ import "fmt"
 
 // Loss describes a value that Duva cannot hold, or a part of one.
 type Loss struct {
-	Offset  int64
+	offset  int64
 	DB      int
 	Key     string
 	What    string // such as "an array"
@@ -17,7 +17,7 @@ func (l *Loss) Refusal(skip bool) error {
 		return nil
 	}
 	err := fmt.Errorf("%s: %w; the setting skip-unknown-types yes leaves out such keys", l.What, ErrType)
-	return &Error{Offset: l.Offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
+	return &Error{Offset: l.offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
 }
 
 // String returns the warning of a load that goes on.
@@ -61,7 +61,7 @@ func (r *Reader) lose(e *Event, t lackedType) error {
 		return fmt.Errorf("%s: %w", t.name, ErrType)
 	}
 	r.keepKey()
-	e.Kind, e.Loss = KindLoss, &Loss{Offset: e.Offset, DB: e.DB, Key: string(r.key.other), What: t.name}
+	e.Kind, e.Loss = KindLoss, &Loss{offset: e.Offset, DB: e.DB, Key: string(r.key.other), What: t.name}
 	s := skipper{r: r}
 	t.skip(&s)
 	return s.err
