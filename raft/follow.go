@@ -111,7 +111,8 @@ func (m *Machine) take(msg *Message, prev Index, ents []Entry) {
 // ack answers that the log equals the leader's up to match. The message leaves once those entries are durable.
 func (m *Machine) ack(msg *Message, match Index) {
 	m.healed()
-	m.reply(msg, &Message{Kind: MsgAppendResp, Granted: true, Round: msg.Round, Match: match}, m.durableAt(match))
+	answer := Message{Kind: MsgAppendResp, Granted: true, Round: msg.Round, Match: match, Cut: m.snap.cut}
+	m.reply(msg, &answer, m.durableAt(match))
 }
 
 // refuse answers with the runs of this log, from which the leader finds the point where the logs part.

@@ -20,7 +20,7 @@ const (
 	MsgProbe         // asks for the last index of the leader's log, in the sender's life Life
 	MsgProbeResp     // Match is that index, for life Asked
 	MsgGone          // the replica Subject was removed; its id is never used again
-	MsgEvidence      // the sender's log differs: compare Chain at (Prev, PrevTerm)
+	MsgEvidence      // the sender's log or state differs: compare Chain at (Prev, PrevTerm), or Cut
 	MsgCompare       // asks for the digest of the state at Prev, in comparison Round; Asked is Options.Release
 	MsgDigest        // Cut is that digest; without one, the sender is still at work (Unsure) or abstains
 	MsgVerdict       // Cut is the digest of the majority, if there is one; Unsure: there is none, and digests differ
@@ -75,7 +75,7 @@ type Message struct {
 	Entries []Entry   // Append; valid until the sender's next Step
 	Runs    []Run     // AppendResp refused: up to Match; valid until the sender's next Step
 	Agreed  []Agreed  // Vote: the unsure voters that were willing
-	Cut     Cut       // Digest, Verdict; earlier releases also send it in AppendResp and Evidence, where it is ignored
+	Cut     Cut       // Digest, Verdict; AppendResp, Evidence: of the sender's newest snapshot, see Options.Release
 	Snap    *SnapRef  // SnapChunk, SnapResp
 	Chunk   uint32    // SnapChunk, SnapResp
 	Data    []byte    // SnapChunk: filled in by the caller

@@ -30,7 +30,9 @@ type Options struct {
 	Lease      bool // the leader may answer reads without asking the others: see View.Lease
 	LeaseDrift int  // 10: the difference in speed of two nodes' clocks, per mille, that leases allow for
 
-	Release uint64 // only replicas with the same number compare their states
+	// Release limits InCompare to the replicas with the same number. With 0, replicas also compare the state hashes of
+	// their snapshots, and halt with StateDiffers. So a caller that rebuilds odd replicas must set it.
+	Release uint64
 
 	Whims Whims // for simulations; 0 in production
 

@@ -158,7 +158,7 @@ const (
 	TwoLeaders    EvidenceKind = iota + 1 // in one term
 	CommittedLost                         // a leader contradicts a committed entry
 	ChainDiffers                          // two logs are different before an entry of equal index and term
-	StateDiffers                          // no longer reported: see View.Odd
+	StateDiffers                          // two states of equal index have different hashes: see Options.Release
 	Damaged                               // the caller found damage in this replica's files
 	Forgotten                             // this replica lacks entries that it has acknowledged
 )

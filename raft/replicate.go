@@ -273,7 +273,8 @@ func (m *Machine) onAppendResp(msg *Message) {
 		return
 	}
 	m.roundAnswered(p, msg.Round)
-	if msg.Match > m.log.last {
+	m.compareCut(msg)
+	if m.role != Leader || msg.Match > m.log.last {
 		return
 	}
 	if !msg.Granted {

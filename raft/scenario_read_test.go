@@ -376,6 +376,7 @@ var snapshotting = []scenario{
 	}},
 	{"raft:S14 the state of one peer is no evidence", func(t *testing.T) {
 		s := newSolo(t, diskWith(stored{voters: 3, term: 1}))
+		s.m.cfg.Release = 1
 		s.lead()
 		s.applied()
 		ref := SnapRef{Index: 1, Term: 2, Chain: s.m.log.lastChain(), Chunks: 1, State: 5, Config: s.disk.floor.Config}

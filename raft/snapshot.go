@@ -5,6 +5,7 @@ package raft
 type snapshots struct {
 	floor  Index    // index of the newest own snapshot: the log up to here may be deleted
 	file   *SnapRef // that snapshot; nil: there is none yet
+	cut    Cut      // see noteCut
 	grown  int      // cost of the entries since the last snapshot was ordered
 	taking bool
 	leans  bool // the state at floor is in no file of this replica, but comes from its parent
@@ -121,6 +122,7 @@ func (m *Machine) onTaken(ref *SnapRef) {
 
 func (m *Machine) keepFile(ref SnapRef) {
 	m.snap.file, m.snap.floor = &ref, ref.Index
+	m.noteCut(&ref)
 	m.snap.leans = false
 }
 
@@ -293,7 +295,8 @@ func (m *Machine) onSnapResp(msg *Message) {
 // onEvidence checks a contradiction that another replica has found, and halts if this replica can confirm it.
 func (m *Machine) onEvidence(msg *Message) {
 	if msg.Cut.Index != 0 {
-		return // an earlier release has compared two states, of which either may be the wrong one
+		m.compareCut(msg)
+		return
 	}
 	term, ok := m.log.term(msg.Prev)
 	chain, known := m.log.chain(msg.Prev)

@@ -204,7 +204,7 @@ func (h *digest) requests(m *Machine) {
 
 func (h *digest) snapshots(s *snapshots) {
 	h.add(uint64(s.floor), uint64(s.grown), uint64(s.source), uint64(s.received), uint64(s.stored))
-	h.add(uint64(s.shed))
+	h.add(uint64(s.shed), uint64(s.cut.Index), s.cut.State)
 	h.flags(s.taking, s.finishing, s.installing, s.leans)
 	h.file(s.file)
 	h.file(s.incoming)
