@@ -14,7 +14,7 @@ type Command struct {
 	Name   string // in lower case; a subcommand's is "container|sub"
 	Syntax string // the arguments; see parseSyntax
 	Flags  Flags
-	Traits Traits
+	Traits Traits // 0: NewTable takes those of the row in Commands with the same name
 
 	// NewTable derives Arity and the positions of the keys from Syntax, Categories from Group, and Group and Since of a subcommand from its
 	// container. A row only sets values that differ: see derive.

@@ -48,7 +48,7 @@ type Cost struct {
 }
 
 // CostOf returns the cost of a command.
-func CostOf(cmd *Command) Cost { return cmd.cost }
+func CostOf(cmd *Command) Cost { return cmd.facts().cost }
 
 // The costs in the rows of commands.
 var (

@@ -350,7 +350,7 @@ func (t *Table) appendKeys(args [][]byte, r *resp.Reply, flags bool) {
 		}
 		r.Bulk(args[c.KeyAt(args, i)])
 		if flags {
-			appendWords(r, access[c.UseOf(i, len(access))])
+			appendWords(r, strings.TrimSuffix(access[c.UseOf(i, len(access))], " variable_flags"))
 		}
 	}
 }

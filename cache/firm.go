@@ -66,5 +66,6 @@ func (d *Draft) IsFirm(k *Key) bool { return d.space.IsFirm(k) }
 
 // Retimes reports whether a call sets or removes the deadline of its key, and does not change the value.
 func (c *Call) Retimes() bool {
-	return c.Cmd.Has(retimesKey) || c.Cmd.Has(MayRetime) && len(c.Args) > 2
+	cmd := c.Cmd.facts()
+	return cmd.Has(retimesKey) || cmd.Has(MayRetime) && len(c.Args) > 2
 }

@@ -62,7 +62,7 @@ func (s *Space) Growth(c *Call) (g Growth) {
 // payload, or names keys by patterns.
 func (c *Command) GrowthUnknown() bool {
 	return c.Flags&Write != 0 &&
-		(c.Handler != nil || c.Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
+		(c.Handler != nil || c.facts().Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
 }
 
 // pads adds the zeros with which a call makes its string reach an offset.

@@ -74,11 +74,12 @@ func (c *Call) SetOptions() [][]byte {
 // Separable reports whether a call does the same for each of its keys, whatever the other keys hold. Calls for some of the keys
 // then have the same effect together, although not at one instant: see Command.Part.
 func (c *Command) Separable(args [][]byte) bool {
-	if c.hasSetOptions() && c.Has(PerKey) {
+	facts := c.facts()
+	if facts.hasSetOptions() && facts.Has(PerKey) {
 		n, valid := c.CountKeys(args)
 		return valid && !readsOld(args[2+2*n:])
 	}
-	return c.Has(PerKey) && (len(args)-1)%c.KeyStep == 0
+	return facts.Has(PerKey) && (len(args)-1)%c.KeyStep == 0
 }
 
 // Part returns the arguments of a Separable call for the keys with these numbers.

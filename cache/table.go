@@ -64,6 +64,7 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	c := *row
 	c.ID = len(t.all)
 	t.all = append(t.all, &c)
+	c.inherit()
 	c.derive(container)
 	if c.Flags&Module != 0 { // the commands of modules use neither time nor chance
 		c.form = effect.Itself

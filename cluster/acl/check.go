@@ -131,7 +131,7 @@ func (u *User) AllowsInScript(cmd *cache.Command, keys [][]byte) bool {
 
 func (s *selector) check(c *Catalog, db int, cmd *cache.Command, args [][]byte) Refusal {
 	if s.someDatabases {
-		if at, ok := s.checkDatabases(db, cmd, args); !ok {
+		if at, ok := s.checkDatabases(db, c.withTraits(cmd), args); !ok {
 			return Refusal{Database, at}
 		}
 	}

@@ -1,6 +1,7 @@
 package acl
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -61,6 +62,14 @@ func (u *User) LimitsDatabases() bool {
 
 func (s *selector) allowsDatabase(db int) bool {
 	return !s.someDatabases || slices.Contains(s.databases, db)
+}
+
+// withTraits returns a row, or its namesake in the table if it has no traits. Each row of a table has some.
+func (c *Catalog) withTraits(cmd *cache.Command) *cache.Command {
+	if cmd.Traits != 0 {
+		return cmd
+	}
+	return cmp.Or(c.Table.LookupFull([]byte(cmd.Name)), cmd)
 }
 
 // checkDatabases reports whether the selector allows all databases that a command uses while db is selected. If not, at is as in Refusal.
