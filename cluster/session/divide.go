@@ -36,6 +36,7 @@ type division struct {
 	silent   bool         // CLIENT REPLY drops the reply
 	forwards bool         // parts for other nodes are forwarded, also if the client follows redirections
 	whole    bool         // it has begun in a replicated cluster
+	serial   bool         // the driver takes one part at a time: see Round.Supply
 	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
 	glance *glance // replaces the command and its joiner; may be nil
@@ -71,7 +72,7 @@ type wave interface {
 // wave returns nil if the parts run one after another. d may be nil.
 func (d *division) wave() wave {
 	switch {
-	case d == nil:
+	case d == nil, d.serial:
 		return nil
 	case d.glance != nil:
 		return d.glance
@@ -151,6 +152,7 @@ func (s *Session) divide(r *Round, cmd *cache.Command, args [][]byte, everywhere
 		return false
 	}
 	d := &division{cmd: cmd, args: cloneArgs(args), whole: s.whole(), layout: *s.shared.layoutOf(r.routes)}
+	d.serial = !r.supplied()
 	fault := ""
 	switch layout := &d.layout; {
 	case cmd == s.shared.clusterScan:

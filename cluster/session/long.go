@@ -50,11 +50,14 @@ type long struct {
 	replaced [len(tablePools)]*tables // those that it had before each
 }
 
-// Supply lets the round become long whenever it has commands for the shards of a cluster.
+// Supply lets the round become long whenever it has commands for the shards of a cluster. It may then also have
+// several Messages, or parts in a leg, so the driver must use AnswerMessages and Session.Spill.
 func (r *Round) Supply(from Supplier) { r.long.supplier = from }
 
+func (r *Round) supplied() bool { return r.long.supplier != nil }
+
 func (r *Round) mayLengthen() bool {
-	return r.routes != nil && r.kind == Spread && r.long.supplier != nil
+	return r.routes != nil && r.kind == Spread && r.supplied()
 }
 
 // hasRoom reports whether the round can take n more calls. It may move all calls.

@@ -38,5 +38,5 @@ func (r *Round) AnswerMessages(reply func(i int)) {
 // sharesMessages reports whether further PUBLISH commands may join one. Those of a subscriber must not, because it
 // gets each reply beside its message.
 func (s *Session) sharesMessages(r *Round) bool {
-	return r.routes != nil && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed
+	return r.routes != nil && r.supplied() && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed
 }

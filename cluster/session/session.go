@@ -81,7 +81,9 @@ type Shared struct {
 
 // NewTable returns the table of all commands of a server: those for data and scripts, those of sessions, and those of the node.
 func NewTable(node []cache.Command) *cache.Table {
-	return cache.NewTable(cache.Commands, Commands, script.Commands, node)
+	table := cache.NewTable(cache.Commands, Commands, script.Commands, node)
+	trait.Imply(table)
+	return table
 }
 
 // NewShared returns the data for sessions with the commands of a catalog, whose table is one of NewTable. Several nodes may share the
