@@ -4,10 +4,13 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"duva/cluster/internal/datadir"
 	"duva/persist/vfs"
@@ -25,7 +28,8 @@ type Disk struct {
 	mu    sync.Mutex       // also held while the name of a tethered file changes
 	files map[string]*file // nil: the log is closed
 
-	freeing freeing
+	freeing  freeing
+	shortage atomic.Pointer[time.Time] // when the process last lacked a descriptor; nil: not within shortageTerm
 
 	restoring sync.Mutex
 	unlock    func() error // of lockName; nil: this process does not have that lock
@@ -65,15 +69,22 @@ func (d *Disk) find(name string) (f *file, open bool) {
 	return d.files[name], d.files != nil
 }
 
+// all returns the tethered files.
+func (d *Disk) all() []*file {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.files))
+}
+
 // attempts bounds the repetitions of an operation while a deletion goes on. Then it fails as on any disk.
 const attempts = 5
 
 // insist repeats an operation in a directory that fails because of a deletion.
 func (d *Disk) insist(dir string, operation func() error) error {
-	err := operation()
+	err := d.withDescriptors(operation)
 	for n := 1; n < attempts && errors.Is(err, fs.ErrNotExist) && d.restore(); n++ {
 		_ = d.Disk.MakeDir(dir) // the operation reports a failure
-		err = operation()
+		err = d.withDescriptors(operation)
 	}
 	return err
 }
@@ -83,7 +94,7 @@ func (d *Disk) Open(name string, mode vfs.Mode) (opened vfs.File, err error) {
 	f, open := d.find(name)
 	creates := mode == vfs.Create && open && vital(name)
 	if !creates && (f == nil || !vital(name)) {
-		return d.Disk.Open(name, mode)
+		return d.openPlain(name, mode)
 	}
 	err = d.insist(path.Dir(name), func() error {
 		if creates {
@@ -94,6 +105,24 @@ func (d *Disk) Open(name string, mode vfs.Mode) (opened vfs.File, err error) {
 		return err
 	})
 	return opened, err
+}
+
+// openPlain opens a file without a handle that follows it to a copy.
+func (d *Disk) openPlain(name string, mode vfs.Mode) (opened vfs.File, err error) {
+	err = d.withDescriptors(func() error {
+		opened, err = d.Disk.Open(name, mode)
+		return err
+	})
+	return opened, err
+}
+
+// List implements vfs.Disk.
+func (d *Disk) List(dir string) (files []vfs.Info, err error) {
+	err = d.withDescriptors(func() error {
+		files, err = d.Disk.List(dir)
+		return err
+	})
+	return files, err
 }
 
 // OpenNew implements vfs.Disk.
@@ -127,7 +156,7 @@ func (d *Disk) create(name string) (vfs.File, error) {
 
 // tether opens the file that has the name present, and will be known by name.
 func (d *Disk) tether(present, name string) (*file, error) {
-	content, err := d.Disk.Open(present, vfs.Read)
+	content, err := d.openPlain(present, vfs.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -140,6 +169,7 @@ func (d *Disk) keep(f *file) {
 	unused := d.put(f.name, f)
 	d.mu.Unlock()
 	unused.release()
+	d.adjust(f)
 }
 
 // put gives a name to a file, or to none if f is nil. The caller holds mu, and afterwards releases the result.
@@ -185,6 +215,9 @@ func (d *Disk) rename(from, to string) (err error) {
 	d.mu.Unlock()
 	source.release()
 	target.release()
+	if f, _ := d.find(to); f != nil {
+		d.adjust(f)
+	}
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"maps"
 	"path"
 	"runtime"
 	"slices"
@@ -113,7 +112,8 @@ func (d *Disk) watch(stop <-chan struct{}) {
 	defer ticker.Stop()
 	for {
 		select {
-		case <-ticker.C:
+		case now := <-ticker.C:
+			d.review(now)
 			d.restore()
 		case <-stop:
 			return
@@ -158,10 +158,7 @@ func (d *Disk) restore() (owned bool) {
 
 // missing returns the lost files. The superblock precedes the segments, so a start after a crash misses them.
 func (d *Disk) missing() []*file {
-	d.mu.Lock()
-	all := slices.Collect(maps.Values(d.files))
-	d.mu.Unlock()
-	all = slices.DeleteFunc(all, func(f *file) bool { return !d.lost(f) })
+	all := slices.DeleteFunc(d.all(), func(f *file) bool { return !d.lost(f) })
 	slices.SortFunc(all, func(a, b *file) int { // the top directory, then the segments, then the snapshots
 		return cmp.Or(strings.Count(a.name, "/")-strings.Count(b.name, "/"), strings.Compare(a.name, b.name))
 	})
