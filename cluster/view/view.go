@@ -438,10 +438,14 @@ func (v *View) followers() (all []*node) {
 	return all
 }
 
-// listedFollowers returns the followers that call themselves replicas of this node. Clients visit each listed address,
-// and some never stop if masters list each other. The others only count, as they do for WAIT.
+// listedFollowers returns the followers that INFO and ROLE list. Clients of a single Redis visit each listed address,
+// and some never stop if masters list each other. So a replicated node lists only those that call themselves its
+// replicas. The others only count, as they do for WAIT.
 func (v *View) listedFollowers() []*node {
-	if v.Replicated && !v.FollowerIsReplica {
+	if !v.Replicated {
+		return v.followers()
+	}
+	if !v.FollowerIsReplica {
 		return nil
 	}
 	return slices.DeleteFunc(v.followers(), func(f *node) bool { return f.master != v.self })

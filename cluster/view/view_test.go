@@ -89,8 +89,8 @@ func TestReplies(t *testing.T) {
 		{as(1), "CLUSTER COUNT-FAILURE-REPORTS x", `-ERR Unknown node x`},
 		{as(3), "CLUSTER MYID", `"3"`},
 		{as(3), "CLUSTER MYSHARDID", `"1"`},
-		{as(1), "ROLE", `["master" :12 [["10.0.0.3" "6382" "6"]]]`},
-		{as(2), "ROLE", `["master" :12 []]`},
+		{as(1), "ROLE", `["master" :12 [["10.0.0.2" "6381" "5"] ["10.0.0.3" "6382" "6"]]]`},
+		{as(2), "ROLE", `["master" :12 [["10.0.0.1" "6380" "0"]]]`},
 		{as(3), "role", `["slave" "10.0.0.1" :6380 "connected" :12]`},
 	} {
 		got := run(t, tt.s, tt.command).String()
@@ -231,7 +231,7 @@ func TestInfo(t *testing.T) {
 	assert.Equal(t, []string{"slave", "10.0.0.1", "6380", "up", "0", "12", "role=follower,term=2,hwm=9,applied=8"}, []string{got["role"], got["master_host"],
 		got["master_port"], got["master_link_status"], got["connected_slaves"], got["slave_repl_offset"], got["shard1"]})
 	got = fields(New(three()).Replication())
-	assert.Equal(t, []string{"master", "2", "ip=10.0.0.3,port=6382,state=online,offset=6,lag=0"}, []string{got["role"], got["connected_slaves"], got["slave0"]})
+	assert.Equal(t, []string{"master", "2", "ip=10.0.0.2,port=6381,state=online,offset=5,lag=0"}, []string{got["role"], got["connected_slaves"], got["slave0"]})
 }
 
 // TestANodeOutsideTheClusterShowsOnlyItself checks a node that has not joined yet, and one that was forgotten.
