@@ -60,7 +60,7 @@ func continuesOrigin(word string) bool { return isOriginOption(word) || strings.
 
 // continuations returns those of the next lines that belong to the origin in l.
 func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
-	last := l
+	last, amongSettings := l, false
 	for i := range next {
 		words := next[i].words()
 		if len(words) == 0 {
@@ -71,7 +71,7 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 		last = &next[i]
 		switch {
 		case isOriginOption(name) && lookup(name) != nil && len(words) == 2: // timeout and ttl are settings, too
-			if marked && originOptions[name](new(Origin), words[1]) == "" {
+			if marked && !amongSettings && originOptions[name](new(Origin), words[1]) == "" {
 				more = append(more, last)
 			}
 		case continuesOrigin(name):
@@ -82,6 +82,8 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 			more = append(more, last)
 		case !marked:
 			return more
+		default: // this file indents the settings of the server, too
+			amongSettings = true
 		}
 	}
 	return more

@@ -40,7 +40,7 @@ func TestASkippedLineNamesItsOriginAndTheConsequence(t *testing.T) {
 func TestAnIndentedTTLStaysWithAServerThatNeedsIt(t *testing.T) {
 	for _, file := range []string{
 		"hf 2s\n" + usersOrigin + "\n ttl 10s",
-		"ttl 2s\n" + usersOrigin + "\n hf 2s\n ttl 10s\n write behind",
+		"ttl 2s\n" + usersOrigin + "\n ttl 10s\n hf 2s\n write behind",
 	} {
 		assert.Contains(t, strings.Join(loadText(t, file).Warnings, "\n"), "the ttl below origin user:*")
 		for range 2 {
@@ -56,4 +56,11 @@ func TestAWrappedWriteBehindDoesNotEndTheStartInMemory(t *testing.T) {
 	c := loadText(t, "cluster yes\nstorage memory\njoin a:1,b:1,c:1\n"+usersOrigin+"\n write behind")
 	assert.False(t, c.Origins[0].Behind)
 	assert.Contains(t, strings.Join(c.Warnings, "\n"), "storage disk")
+}
+
+func TestATimeAmongIndentedSettingsStaysWithTheServer(t *testing.T) {
+	c := loadText(t, usersOrigin+"\n maxmemory 1gb\n ttl 9s\n timeout 5m\n columns id")
+	assert.Equal(t, 9*time.Second, c.TTL)
+	assert.Equal(t, "300", value(c, "timeout"))
+	assert.Equal(t, usersOrigin+" columns id", "origin "+c.Origins[0].String())
 }

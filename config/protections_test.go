@@ -54,7 +54,8 @@ func TestProtectionsThatDuvaLacksAreSkippedWithAWarning(t *testing.T) {
 
 func TestABadValueOfASettingThatAReleaseSkippedIsOnlyAWarning(t *testing.T) {
 	for _, line := range []string{"bf-error-rate 1", "bf-initial-size 0", "search-default-dialect 5",
-		"slowlog-entry-max-argc 1", "slowlog-entry-max-string-len 0", "pipeline-order any"} {
+		"slowlog-entry-max-argc 1", "slowlog-entry-max-string-len 0", "pipeline-order any",
+		"skip-unknown-types maybe"} {
 		name, value, _ := strings.Cut(line, " ")
 		c, err := Load([]string{"duva.conf"}, nil, func(string) ([]byte, error) { return []byte(line), nil })
 		require.NoError(t, err)

@@ -258,7 +258,7 @@ var Settings = []Setting{
 	{Name: "skip-unknown-types", Group: "Files", Kind: YesNo, Default: "no", Runtime: true,
 		Effect: "a start, an import or a restore leaves out values that Duva cannot hold, such as arrays, and logs " +
 			"each key; otherwise it fails",
-		field: func(c *Config) any { return &c.SkipUnknownTypes }},
+		field: func(c *Config) any { return &c.SkipUnknownTypes }, skippable: true},
 	{Name: "key-load-delay", Group: "Files", Kind: Number, Default: "0", Min: math.MinInt32, Max: math.MaxInt32, Runtime: true,
 		Effect: "for tests of clients: microseconds of delay for each key while an RDB file is loaded; -n means 1 microsecond for n keys",
 		field:  func(c *Config) any { return &c.KeyLoadDelay }},
