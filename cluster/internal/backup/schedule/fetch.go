@@ -3,8 +3,10 @@ package schedule
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -54,8 +56,8 @@ func withoutManifest(c backup.Choice) string {
 	if c.SHA256 != "" {
 		return ""
 	}
-	return fmt.Sprintf("restore-from brings no users or settings, because %s is missing: if a scheduled backup or "+
-		"--recover has written that manifest, put it beside %s", backup.ManifestOf(c.File), c.File)
+	return fmt.Sprintf("restore-from brings no users or settings, because %s is missing or unreadable: if a "+
+		"scheduled backup or --recover has written that manifest, put it beside %s", backup.ManifestOf(c.File), c.File)
 }
 
 const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
@@ -113,9 +115,12 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 }
 
 // readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
-// only File is set.
+// or the server has no right to it, only File is set.
 func readRecovered(ctx context.Context, from store.Store, file string) (backup.Manifest, error) {
 	text, err := readSmall(ctx, from, backup.ManifestOf(file))
+	if errors.Is(err, fs.ErrPermission) {
+		err = nil
+	}
 	if err != nil || !backup.Describes(file, text) {
 		return backup.Manifest{Content: backup.Content{File: file}}, err
 	}

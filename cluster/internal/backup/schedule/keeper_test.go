@@ -270,6 +270,33 @@ func TestAFileWithoutItsManifestIsReported(t *testing.T) {
 	}
 }
 
+func TestAFileIsRestoredBesideJSONThatTheServerMayNotRead(t *testing.T) {
+	mock := storetest.StartMock(t)
+	s := newServer(t, inBucket, mock.Settings)
+	to, err := store.Open(inBucket, mock.Settings, checkPatience)
+	require.NoError(t, err)
+	for _, name := range []string{"all.rdb", "all.json"} {
+		require.NoError(t, to.Put(t.Context(), name, 0, func(w io.Writer) error {
+			_, err := io.WriteString(w, dumpOf("a"))
+			return err
+		}))
+	}
+	s.cfg.Backup.RestoreFrom = inBucket + "/all.rdb"
+	check := func(status int, code string) error {
+		mock.SetFault(func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
+			if strings.HasSuffix(r.URL.Path, backup.ManifestSuffix) {
+				storetest.Refuse(w, status, code)
+				return
+			}
+			serve(w, r)
+		})
+		return CheckSource(t.Context(), s.cfg)
+	}
+	assert.NoError(t, check(http.StatusForbidden, "AccessDenied"))
+	assert.Contains(t, strings.Join(s.cfg.Warnings, "\n"), "no users or settings")
+	assert.Error(t, check(http.StatusBadRequest, "ExpiredToken"))
+}
+
 func TestWrongSettingsAreNamed(t *testing.T) {
 	right := storetest.StartMock(t).Settings
 	for says, s := range map[string]*server{

@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"strings"
 )
@@ -42,6 +43,11 @@ func (r *refusal) Error() string {
 		}
 	}
 	return text
+}
+
+// Is makes a missing right an fs.ErrPermission, as in a directory.
+func (r *refusal) Is(target error) bool {
+	return target == fs.ErrPermission && r.Code == "AccessDenied"
 }
 
 // permanent marks an error on this side that would only occur again.
