@@ -113,7 +113,8 @@ func (in *inspection) findSpelling(s *config.Origin) {
 
 // conversions has the functions whose effect on a star is known. REPLACE stands for the removal of dashes.
 var conversions = map[string]spelling.Star{
-	"CAST": 0, "CONVERT": 0, "LOWER": spelling.Caseless, "UPPER": spelling.Caseless,
+	"CAST": 0, "CONVERT": 0, "COALESCE": 0, "IFNULL": 0, "NULLIF": 0, "TRIM": 0,
+	"LOWER": spelling.Caseless, "UPPER": spelling.Caseless,
 	"UNHEX": spelling.Hex, "UUID_TO_BIN": spelling.Hex, "REPLACE": spelling.Hex,
 }
 

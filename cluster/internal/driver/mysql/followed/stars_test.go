@@ -14,6 +14,7 @@ func TestTheConversionsOfABinaryKeyAreKnownOrRefused(t *testing.T) {
 	for query, want := range map[string]spelling.Star{
 		"WHERE (id IN ($1))":                        0,
 		"SELECT f((SELECT a FROM t WHERE id = $1))": 0,
+		"id = IFNULL(TRIM($1), '')":                 0,
 		"id = unhex($1)":                            digits,
 		"id = UNHEX(REPLACE($1, '-', ''))":          digits,
 		"BIN_TO_UUID(id) = $1":                      digits,
