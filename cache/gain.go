@@ -171,10 +171,14 @@ func (g *Gain) ahead(s *Space, c *Call) int64 {
 	if appends := c.Cmd.Has(patchesString) && c.Cmd.Reach == 0; !appends {
 		return s.padding(c)
 	}
-	if length := int64(meter{space: s, call: c}.length(&c.Keys[0])); g.counts || length > gainHuge {
+	switch length := int64(meter{space: s, call: c}.length(&c.Keys[0])); {
+	case !g.counts && length <= gainHuge:
+		return 0
+	case g.own.added+int64(len(c.Args[2])) <= gainSmall: // so little moves a huge string only once
+		return length
+	default:
 		return 4 * length
 	}
-	return 0
 }
 
 // begins reports whether the Gain has to count from now on. The next command will pad some bytes.

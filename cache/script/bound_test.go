@@ -91,3 +91,12 @@ func TestAShortScriptNeedsRoomToAppendToAHugeString(t *testing.T) {
 	assert.Contains(t, s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"), "script ended")
 	assert.Equal(t, ":5000002\r\n", s.eval(2, "return redis.call('APPEND', 'long', 'x')", "0"))
 }
+
+func TestAShortAdditionToAHugeStringNeedsRoomForOnlyOneCopy(t *testing.T) {
+	s := newServer()
+	s.eval(2, "redis.call('SETRANGE', 'huge', 70e6, 'x')", "0")
+	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 100 }
+	assert.Equal(t, ":70000002\r\n", s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"))
+	const repeats = "for i = 1, 100 do redis.call('APPEND', 'huge', string.rep('x', 1000)) end"
+	assert.Contains(t, s.eval(2, repeats, "0"), "script ended")
+}
