@@ -138,9 +138,10 @@ func (l *fetches) presetRefusal(u *unit, out *outlet) (fault string) {
 }
 
 // refusesInTxn returns an error if the transaction that begins with first creates a row, and c needs a preset of it.
-// exists says whether the row exists before the transaction.
+// exists says whether the row exists before the transaction. HSETNX needs none: the row is inserted with its value.
 func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
-	if a.presetAmong(fieldsOf(c)) == nil {
+	onlyInserts := c.Cmd.KeyAccess == "RW insert"
+	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {
 		return ""
 	}
 	var lacking [][]byte

@@ -87,6 +87,14 @@ func TestNoCommandGuessesADefaultWhileTheOriginIsDown(t *testing.T) {
 	})
 }
 
+func TestATransactionThatCreatesARowMayGiveAFieldItsFirstValue(t *testing.T) {
+	withHashTable(t, "row:*", "ttl 1h write behind", func(t *testing.T, w *nodetest.World, _ *hashTable) {
+		assert.Contains(t, inOnePipeline(w, "MULTI; HSET row:a name x; HINCRBY row:a stock 1; EXEC"), "ORIGIN refused")
+		assert.Contains(t, inOnePipeline(w,
+			"MULTI; HSET row:b name x; HSETNX row:b stock 5; HINCRBY row:b stock 1; EXEC"), "[:1 :1 :6]")
+	})
+}
+
 func TestAnIndexGetsARowThatIsAddedWhileItsTableIsListed(t *testing.T) {
 	withHashTable(t, "row:*", "ttl 0 follow yes", func(t *testing.T, w *nodetest.World, table *hashTable) {
 		table.Change("row:a")
