@@ -165,7 +165,7 @@ var rules = []rule{
 			}
 		}},
 	{id: "no-cluster", severity: Critical, after: 10 * time.Second,
-		when:   "the server has belonged to no cluster for 10 s after its start",
+		when: "the server has belonged to no cluster for 10 s after its start",
 		advice: "Start the servers that form the cluster, open their cluster ports to each other, and give all the same cluster-secret-file." +
 			unlessMostAreLost,
 		find: func(f *Facts, found func(string, string)) {
@@ -181,7 +181,7 @@ var rules = []rule{
 		when:   "a search index has texts in a language other than English",
 		advice: "Search for prefixes such as kind*, or stem the words in the application. NOSTEM on the fields ends this finding."},
 	{id: "node-dead", severity: Warning, after: 2 * time.Second, rest: 2 * time.Second,
-		when:   "a member of the cluster does not answer",
+		when: "a member of the cluster does not answer",
 		advice: "Start the node again, or repair the fault that the sentence names; if the node is lost, add a new one and send CLUSTER FORGET with the id of the old one." +
 			unlessMostAreLost,
 		find: func(f *Facts, found func(string, string)) {
