@@ -200,18 +200,35 @@ func TestScenarioAllCommandsOfAReplicatedNodeWaitForAMajority(t *testing.T) {
 
 func TestScenarioClientsDoNotWaitForANewReplica(t *testing.T) {
 	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
-		holders := w.holders(&w.leaderOf(0).member.Audit().Groups[1])
-		spare := w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return !slices.Contains(holders, s) })]
-		c := w.talk(spare)
-		for i := range 32 {
-			c.do("SET", fmt.Sprint(i), strings.Repeat("v", 8<<10))
-		}
-		spare.inlet.rate = 32 << 10
-		require.Equal(t, "+OK", c.say("CLUSTER DRAIN "+holders[0].id()))
-		w.Await("a new replica", restWithin, func() bool { return spare.member.Audit().Groups[1].View.Self != 0 })
+		c := w.talk(w.beginSlowMove(t))
 		for i := range 8 {
 			w.pass(250 * time.Millisecond)
 			require.Equal(t, fmt.Sprint(":", i+1), c.say("INCR n"))
 		}
 	})
+}
+
+func TestScenarioReadOnlyClientsAreSentAwayFromANewReplica(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		c := w.talk(w.beginSlowMove(t))
+		require.Equal(t, "+OK", c.say("READONLY"))
+		for range 8 {
+			w.pass(250 * time.Millisecond)
+			require.Regexp(t, "^-MOVED ", c.say("STRLEN 0"))
+		}
+	})
+}
+
+// beginSlowMove fills the only shard, and returns the server that has just got a new replica of it. That replica needs
+// several seconds to catch up.
+func (w *World) beginSlowMove(t *testing.T) *server {
+	holders, c := w.holders(&w.leaderOf(0).member.Audit().Groups[1]), w.talk(w.leaderOf(0))
+	spare := w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return !slices.Contains(holders, s) })]
+	for i := range 32 {
+		require.Equal(t, "+OK", c.do("SET", fmt.Sprint(i), strings.Repeat("v", 8<<10)))
+	}
+	spare.inlet.rate = 32 << 10
+	require.Equal(t, "+OK", c.say("CLUSTER DRAIN "+holders[0].id()))
+	w.Await("a new replica", restWithin, func() bool { return spare.member.Audit().Groups[1].View.Self != 0 })
+	return spare
 }
