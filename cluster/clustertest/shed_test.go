@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -35,4 +36,37 @@ func TestScenarioAFollowerInMemoryHoldsOneCopyDuringASnapshot(t *testing.T) {
 		w.until(restWithin, slow.member.Obstacle)
 		require.Equal(t, `"v"`, w.talk(slow).say("SET k w GET"))
 	})
+}
+
+// A replica knows no index between a snapshot and its next entry. The leader must not take it for one that has yet to
+// grow by all earlier entries.
+func TestScenarioAReplicaThatHasLoadedASnapshotEvictsNoKey(t *testing.T) {
+	simtest.Slow(t)
+	const keys = 80
+	for _, volatile := range []bool{true, false} {
+		t.Run(fmt.Sprint("volatile=", volatile), func(t *testing.T) {
+			p := threeAsOne
+			p.Volatile, p.Memory, p.Policy = volatile, slices.Repeat([]int{8 << 20}, 3), "allkeys-lru"
+			runQuiet(t, p, func(t *testing.T, w *World) {
+				leader, followers := w.roles()
+				c, slow := w.talk(leader), followers[0]
+				if volatile {
+					slow.host.Pause(4 * time.Second)
+				}
+				for i := range keys { // they take 5 of 8 MiB
+					require.Equal(t, "+OK", c.do("SET", fmt.Sprint(i), w.noise(64<<10)))
+				}
+				if !volatile {
+					w.pass(time.Second)
+					require.Contains(t, w.talk(slow).say("BGREWRITEAOF"), "rewriting started")
+					w.pass(2 * time.Second)
+					slow.crash(false)
+					slow.start()
+				}
+				w.pass(10 * time.Second)
+				require.Empty(t, slow.member.Obstacle())
+				assert.Equal(t, fmt.Sprint(":", keys), c.say("DBSIZE"))
+			})
+		})
+	}
 }

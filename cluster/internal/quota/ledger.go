@@ -1,6 +1,10 @@
 package quota
 
-import "duva/cache"
+import (
+	"cmp"
+
+	"duva/cache"
+)
 
 // ledgerEntries is the number of entries that a Ledger remembers. For a follower that lags further, the oldest one stands in, so that
 // node may exceed its limit by the growth in between, until it has caught up.
@@ -51,10 +55,12 @@ type Grant struct {
 	next uint64 // the entry after that of the report, until Review has seen it applied
 }
 
-// Grant translates the row of a report.
+// Grant translates the row of a report. A row without an index counts from now: the snapshot of its node includes the
+// earlier growth, and keys would be evicted for it a second time.
 func (l *Ledger) Grant(r *Report, row *Row) Grant {
-	at := l.At(row.Index)
-	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free, next: row.Index + 1}
+	index := cmp.Or(row.Index, l.mark(0).index)
+	at := l.At(index)
+	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free, next: index + 1}
 }
 
 // negligible bytes may count twice. Otherwise a second small write could follow the one that exceeds the limit.

@@ -28,7 +28,7 @@ type Report struct {
 // Row is the part of a report about one shard.
 type Row struct {
 	Shard int
-	Index uint64 // the last entry that the node has applied; Quota and Wants count from there
+	Index uint64 // the last entry that the node has applied, or 0 after a snapshot; Quota and Wants count from there
 	Quota int64
 	Leads bool
 	Need  // if the node leads the shard
