@@ -75,11 +75,7 @@ func TestADiskErrorDuringTheEndIsReported(t *testing.T) {
 func TestTheEndWaitsForWorkOnTheDisk(t *testing.T) {
 	for what, prepare := range map[string]func(b *bench){
 		"a segment is being prepared": func(b *bench) {
-			b.disk.Watch = func(_ int, what, _ string) {
-				if what == "allocate" {
-					b.w.Spend(time.Second)
-				}
-			}
+			b.w.After(time.Second, b.node.Delay("log", "segmentMaker"))
 			for i := range uint64(30) {
 				b.propose(0, i)
 				b.w.RunFor(5 * time.Millisecond)

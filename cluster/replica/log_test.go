@@ -93,6 +93,14 @@ func TestAnIdleLogKeepsOnlyItsBufferAfterALargeFlush(t *testing.T) { // raft:I20
 	runtime.KeepAlive(b)
 }
 
+func TestAnEmptiedBatchRefersToNoEntries(t *testing.T) { // raft:I20
+	saves := []persist.Save{{Entries: make([]persist.Entry, 1)}}
+	b := batch{saves: saves}
+	b.reset()
+	assert.Empty(t, b.saves)
+	assert.Zero(t, saves[0])
+}
+
 // heap returns the number of bytes in use.
 func heap() int64 {
 	var m runtime.MemStats
@@ -281,7 +289,7 @@ func TestOldFilesAreDeletedBeforeTheNextReplicaWritesItsOwn(t *testing.T) { // r
 	b.disk.Watch = func(_ int, what, name string) {
 		if what == "remove" && strings.HasPrefix(name, "snap/0/") {
 			b.w.Yield(100)
-			assert.Less(t, g.saved, g.voided, "the new replica does not know yet that its first Save is durable")
+			assert.Less(t, g.reported, g.voided, "the new replica does not know yet that its first Save is durable")
 			deleted++
 		}
 	}
