@@ -51,6 +51,7 @@ func (w *World) peace() {
 	}
 	w.compare()
 	w.soon(w.unlike)
+	w.pass(tailTime) // a server that was paused until this question still runs the writes that clients have abandoned
 	w.checkRoutes()
 	w.checkFindings()
 }
