@@ -11,7 +11,7 @@ import (
 
 // The log actor tells the driver how much room the disk has, and the driver admits entries accordingly:
 //
-//	the log is too long      writes of clients wait in the driver until snapshots have shortened it
+//	the log is too long      writes of clients wait in the driver, and only trickle until snapshots have shortened it
 //	the disk is full         they fail, unless they delete keys; other nodes take the lead if they can
 //	most followers are full  they fail in the same way, and so do deletions for which those have no room
 //	its last blocks remain   only entries that delete all keys are appended, on leaders and on followers
@@ -52,26 +52,33 @@ type allowance struct {
 	waits                 bool  // the commands of clients must wait
 	full                  bool  // they must fail, unless they delete
 	urgent                bool  // no snapshot may be put off
+	earned                int64 // bytes that snapshots have earned for waiting commands since the start: see setRoom
 }
 
 func (*submitted) toDriver() {}
 func (allowance) toDriver()  {}
 
 // stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
-// are while the log is too long, or until admits lets them pass.
+// are while the log is too long and the group has used up its trickle, or until admits lets them pass.
 func (g *group) stepWaiting() (n int) {
 	if len(g.waiting) == 0 {
 		return 0
 	}
 	d, leads := g.driver, g.view.Role == raft.Leader
-	if d.room.waits && leads {
+	held := d.room.waits && leads
+	if !held {
+		g.trickle = 0
+	} else if g.trickle <= 0 {
 		return 0
 	}
 	full := d.room.full || g.view.Cramped
 	g.followLaggard()
-	for ; n < len(g.waiting) && g.admits(&g.waiting[n]); n++ {
+	for ; n < len(g.waiting) && (!held || g.trickle > 0) && g.admits(&g.waiting[n]); n++ {
 		s := &g.waiting[n]
 		bytes := int64(len(s.Data))
+		if held {
+			g.trickle -= bytes
+		}
 		fits := func(room int64) bool { return d.unwritten+bytes <= room }
 		if !leads || !full && fits(d.room.entries) {
 			g.propose(s.Proposal, false)
@@ -189,7 +196,8 @@ func (a *logActor) watch() {
 func (a *logActor) allow() allowance {
 	r := a.log.Room()
 	a.excused = a.host.putsOff.Load() || a.excused && (r.Long || a.host.cutting.Load())
-	long := r.Short || r.Long && (!a.excused || a.log.Bytes() >= a.log.Budget()/2*3)
+	stops := r.Short || r.Long && a.log.Bytes() >= a.log.Budget()/2*3
+	long := stops || r.Long && !a.excused
 	if !long {
 		a.stuck = 0
 	}
@@ -206,8 +214,12 @@ func (a *logActor) allow() allowance {
 		}
 		a.host.driver.tell(a.host.diskNews(news))
 	}
+	earned := a.allowed.earned
+	if work := a.host.cutBytes.Swap(0); long && !stops {
+		earned += work / trickleDivisor
+	}
 	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last, waits: long && !stuck && !full, full: full}
-	a.allowed.urgent = r.Urgent
+	a.allowed.urgent, a.allowed.earned = r.Urgent, earned
 	return a.allowed
 }
 
@@ -216,7 +228,7 @@ func (a *logActor) tellRoom() {
 	const plenty = 1 << 30 // changes of so much room do not matter before the next flush
 	old := a.allowed
 	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
-		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent {
+		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent || now.earned != old.earned {
 		a.host.driver.tell(now)
 	}
 }

@@ -104,6 +104,7 @@ func (s *snapshotter) proceed(c *check) {
 		c.sum = persist.SnapSum(c.sum, c.buf)
 		if c.own {
 			c.read = crc32.Update(c.read, castagnoli, c.buf)
+			s.host.cutBytes.Add(int64(len(c.buf)))
 		}
 		c.chunks = append(c.chunks, crc32.Checksum(c.buf, castagnoli))
 		read += to - from

@@ -89,6 +89,7 @@ func (s *snapshotter) write(t *taking, p *Part) error {
 	n, err := t.file.Write(p.Data)
 	t.sum = crc32.Update(t.sum, castagnoli, p.Data[:n])
 	t.bytes += int64(n)
+	s.host.cutBytes.Add(int64(n))
 	t.progress.log(s.host, "still writing a snapshot", slog.Int64("bytes", t.bytes))
 	return err
 }
