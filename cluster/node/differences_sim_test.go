@@ -20,13 +20,14 @@ func TestSubscriptionsAreConfirmedWithoutReplies(t *testing.T) {
 		confirmed := func(kind, channel string, n int) string {
 			return "*3\r\n" + string(resp.AppendBulk(resp.AppendBulk(nil, []byte(kind)), []byte(channel))) + ":" + strconv.Itoa(n) + "\r\n"
 		}
-		for in, want := range map[string]string{
-			"CLIENT REPLY OFF\nSUBSCRIBE a\nPING\nSUBSCRIBE\nUNSUBSCRIBE\n": confirmed("subscribe", "a", 1) + confirmed("unsubscribe", "a", 0),
-			"CLIENT REPLY SKIP\nPSUBSCRIBE p*\n":                            confirmed("psubscribe", "p*", 1),
-			"CLIENT REPLY OFF\nMULTI\nPING\nSUBSCRIBE a\nEXEC\n":            confirmed("subscribe", "a", 1),
+		for _, tt := range []struct{ in, want string }{
+			{"CLIENT REPLY OFF\nSUBSCRIBE a\nPING\nSUBSCRIBE\nUNSUBSCRIBE\n",
+				confirmed("subscribe", "a", 1) + confirmed("unsubscribe", "a", 0)},
+			{"CLIENT REPLY SKIP\nPSUBSCRIBE p*\n", confirmed("psubscribe", "p*", 1)},
+			{"CLIENT REPLY OFF\nMULTI\nPING\nSUBSCRIBE a\nEXEC\n", confirmed("subscribe", "a", 1)},
 		} {
 			d := w.Direct()
-			assert.Equal(t, want, string(d.Send([]byte(in))), in)
+			assert.Equal(t, tt.want, string(d.Send([]byte(tt.in))), tt.in)
 			d.Close()
 		}
 	})

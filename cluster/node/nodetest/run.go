@@ -58,7 +58,9 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 	run := func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
-			if sum := runSeed(t, o, seed, replay, f); seed%repeatOneIn == repeatOneIn/2 && !t.Failed() {
+			sum := runSeed(t, o, seed, replay, f)
+			simtest.PrintTrace(t.Name(), sum)
+			if seed%repeatOneIn == repeatOneIn/2 && !t.Failed() {
 				if other := runSeed(t, o, seed, replay, f); other != sum {
 					t.Errorf("the second run of the seed differs: digest %x, then %x\nreplay: %s%d -v", sum, other, replay, seed)
 				}

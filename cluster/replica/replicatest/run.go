@@ -23,7 +23,7 @@ import (
 // With -sim.labels the test fails if no seed has reached a label of want.
 func Run(t *testing.T, plan func(seed uint64) Plan, want []string) Tally {
 	t.Helper()
-	s := &runner{plan: plan, labels: map[string]int{}}
+	s := &runner{test: t.Name(), plan: plan, labels: map[string]int{}}
 	if *simtest.OneSeed != 0 {
 		s.run(*simtest.OneSeed)
 	} else {
@@ -64,6 +64,7 @@ var (
 
 // runner runs many seeds and collects their results.
 type runner struct {
+	test string
 	plan func(seed uint64) Plan
 	done atomic.Uint64 // seeds that are complete or under way
 
@@ -94,6 +95,7 @@ func (s *runner) runAll(from, n uint64) {
 // run runs one seed, and reports whether to continue with further ones.
 func (s *runner) run(seed uint64) bool {
 	w := RunPlan(s.plan(seed), *simtest.OneSeed != 0)
+	simtest.PrintTrace(fmt.Sprintf("%s/seed=%d", s.test, seed), w.Digest())
 	if w.fault == "" && (seed%againEvery == 1 || *simtest.OneSeed != 0) {
 		if other := RunPlan(s.plan(seed), false); other.Digest() != w.Digest() {
 			w.Failf("raft:I25: two runs of the seed differ: %x, then %x", w.Digest(), other.Digest())
