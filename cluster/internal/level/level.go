@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 7
+	Newest = 8
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -144,3 +144,5 @@ const (
 	// Stated levels are in the superblock and the snapshots. Older releases ignore them, so any log has them.
 	Stated = 7
 )
+
+// Level 8, of release 0.6.0.

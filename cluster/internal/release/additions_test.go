@@ -34,6 +34,10 @@ var additions = []addition{
 		[]string{"FT.SEARCH %-alias teas+@at:[13+52+100+km] NOCONTENT"}},
 	{5, []string{"JSON.SET %:power $ 3", "JSON.NUMPOWBY %:power $ 4"}, []string{"JSON.GET %:power"}},
 	{6, []string{keptScript, keptScript}, []string{"LRANGE %:drawn 0 -1"}},
+	{7, []string{"FT.CREATE %-passing TEMPORARY 2000000000 PREFIX 1 %:book: SCHEMA tag TAG"},
+		[]string{"FT.SEARCH %-passing @tag:{c} NOCONTENT"}},
+	{7, []string{"EVAL redis.call('SET',KEYS[1],tostring(math.exp(1.5))) 1 %:portable"},
+		[]string{"GET %:portable"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.

@@ -24,6 +24,7 @@ var releases = []release{
 	{"0.2.0", "edf9e4da", 4},
 	{"0.3.0", "337bbccd", 5},
 	{"0.4.0", "f0e9dca8", 6},
+	{"0.5.0", "336aa25e", 7},
 }
 
 func TestTheVersionIsNotThatOfARelease(t *testing.T) {
