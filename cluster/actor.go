@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/session"
@@ -133,7 +133,7 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey:    journey{seeker: belong.Search{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
+		journey:    journey{seeker: membership.Search{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
 		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
 		growth:     growth{ledAt: map[int]time.Duration{}},
 	}
@@ -196,7 +196,7 @@ func (a *memberActor) Receive(msg memberMessage) {
 			a.leaders.prolong(r.group, r.term, n.slack)
 			a.tellRemoved(msg.from, &r)
 			if len(r.members) > 0 {
-				a.elsewhere[r.group] = membership{r.members, r.highest != 0, msg.topo, a.now() + reportTerm}
+				a.elsewhere[r.group] = groupMembers{r.members, r.highest != 0, msg.topo, a.now() + reportTerm}
 			}
 		}
 		if news {

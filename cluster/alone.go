@@ -6,7 +6,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist"

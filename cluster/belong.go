@@ -1,18 +1,18 @@
 package cluster
 
 import (
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/config"
 )
 
-// This file translates the state of the member actor and the answers of other nodes for package belong.
+// This file translates the state of the member actor and the answers of other nodes for package membership.
 
 // facts describes this node.
-func (a *memberActor) facts() belong.Facts {
+func (a *memberActor) facts() membership.Facts {
 	meta := &a.reports[metaGroup]
-	return belong.Facts{
-		Self: belong.Run(a.m.Self()), Now: a.now(),
+	return membership.Facts{
+		Self: membership.Run(a.m.Self()), Now: a.now(),
 		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
 		Led: a.metaLed(), Leads: a.leadsMeta(), Votes: votes(meta), Promised: meta.View.Last > 0,
 		Created: a.created, TakesOver: a.takesOver, Restoring: a.restore.mark.Running(), Written: a.m.Node.Written(),
@@ -21,19 +21,19 @@ func (a *memberActor) facts() belong.Facts {
 }
 
 // askWho asks who runs at an address.
-func (a *memberActor) askWho(address string, then func(*belong.Contact)) {
+func (a *memberActor) askWho(address string, then func(*membership.Contact)) {
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
 		then(contactOf(address, from, &ans, err))
 	})
 }
 
 // contactOf returns the outcome of a question to an address.
-func contactOf(address string, from peer.Identity, ans *answer, err error) *belong.Contact {
+func contactOf(address string, from peer.Identity, ans *answer, err error) *membership.Contact {
 	if err != nil && err != errOtherNode {
-		return &belong.Contact{Target: address, Peer: address, Err: err}
+		return &membership.Contact{Target: address, Peer: address, Err: err}
 	}
-	return &belong.Contact{
-		Target: address, Peer: address, From: belong.Run(from),
+	return &membership.Contact{
+		Target: address, Peer: address, From: membership.Run(from),
 		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
 		Locked: ans.Locked, Encrypted: ans.Encrypted,
 		Members: listOf(ans.Members), Ties: ans.Ties, Verdict: ans.Verdict,
@@ -46,7 +46,7 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 		a.seeker.Kin.Sight(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
 		return
 	}
-	a.whenJudged(from, func(verdict belong.Verdict) {
+	a.whenJudged(from, func(verdict membership.Verdict) {
 		if verdict.Accepts() {
 			a.greet(&from)
 		}
@@ -56,9 +56,9 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 // recordMembers passes on the members of a new topology.
 func (a *memberActor) recordMembers() {
 	a.m.gate.use(func(g *gate) { g.Record(a.topo.Members) })
-	members := make([]belong.Address, len(a.topo.Members))
+	members := make([]membership.Address, len(a.topo.Members))
 	for i, m := range a.topo.Members {
-		members[i] = belong.Address{Node: m.ID, Peer: m.Peer}
+		members[i] = membership.Address{Node: m.ID, Peer: m.Peer}
 	}
 	a.seeker.Kin.Settle(a.m.Self().Repl, members)
 }
@@ -72,15 +72,15 @@ func (a *memberActor) joinAddresses() []string {
 	return all
 }
 
-func listOf(members []peer.Address) []belong.Address {
-	all := make([]belong.Address, len(members))
+func listOf(members []peer.Address) []membership.Address {
+	all := make([]membership.Address, len(members))
 	for i, m := range members {
-		all[i] = belong.Address(m)
+		all[i] = membership.Address(m)
 	}
 	return all
 }
 
-func addressesOf(members []belong.Address) []peer.Address {
+func addressesOf(members []membership.Address) []peer.Address {
 	all := make([]peer.Address, len(members))
 	for i, m := range members {
 		all[i] = peer.Address(m)
@@ -88,10 +88,10 @@ func addressesOf(members []belong.Address) []peer.Address {
 	return all
 }
 
-// storageMark returns belong.MemoryMark or 0, as the settings require.
+// storageMark returns membership.MemoryMark or 0, as the settings require.
 func storageMark(cfg *config.Config) int {
 	if cfg.InMemory() {
-		return belong.MemoryMark
+		return membership.MemoryMark
 	}
 	return 0
 }

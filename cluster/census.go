@@ -3,12 +3,12 @@ package cluster
 import (
 	"slices"
 
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/raft"
 )
 
-// takeCensus does the periodic work of belong.Census, which finds the groups in memory that have lost their majority.
+// takeCensus does the periodic work of membership.Census, which finds the groups in memory that have lost their majority.
 func (a *memberActor) takeCensus() {
 	if !a.m.cfg.InMemory() {
 		return
@@ -21,26 +21,26 @@ func (a *memberActor) takeCensus() {
 }
 
 // carryOut carries out a task of the census.
-func (a *memberActor) carryOut(task belong.Task) {
+func (a *memberActor) carryOut(task membership.Task) {
 	switch task {
-	case belong.CallSilent:
+	case membership.CallSilent:
 		for _, p := range a.addresses() {
 			if p.Node != a.self() && a.neighbour(p.Node).silence(a.now()) > callAfter {
 				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
 			}
 		}
-	case belong.CountAll:
+	case membership.CountAll:
 		a.askAll()
-	case belong.TellSilent:
+	case membership.TellSilent:
 		a.tellSilent(a.census.Silent())
-	case belong.RenewShards:
+	case membership.RenewShards:
 		if e := a.census.Renewal(&a.topo, a.now()); e != nil && !a.busyProposing {
 			a.proposeOwn(e)
 		}
-	case belong.Dissolve:
+	case membership.Dissolve:
 		a.log.Error("the cluster has lost the majority of its nodes: all keys are deleted, and the nodes in join form a new cluster")
 		a.dissolve()
-	case belong.StartOver:
+	case membership.StartOver:
 		a.startOver()
 	}
 }
@@ -56,8 +56,8 @@ func (a *memberActor) someShardUnled() bool {
 }
 
 // testify returns the answer of this node to a census.
-func (a *memberActor) testify() *belong.Testimony {
-	t := &belong.Testimony{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
+func (a *memberActor) testify() *membership.Testimony {
+	t := &membership.Testimony{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
 	for g := range t.Groups {
 		t.Groups[g] = a.reports[g].Standing
 	}
@@ -65,10 +65,10 @@ func (a *memberActor) testify() *belong.Testimony {
 }
 
 // answerCensus handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
-func (a *memberActor) answerCensus(from *peer.Identity, q *question) *belong.Testimony {
+func (a *memberActor) answerCensus(from *peer.Identity, q *question) *membership.Testimony {
 	switch {
 	case a.homeless():
-		a.seeker.Called(a.facts(), belong.Run(*from), ownTarget(from))
+		a.seeker.Called(a.facts(), membership.Run(*from), ownTarget(from))
 		return nil
 	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
 		return nil

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"duva/actor"
-	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/cluster/peer"

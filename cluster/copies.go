@@ -6,15 +6,15 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/belong"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/membership"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
 )
 
-// This file keeps copies of data directories out of the cluster. It carries out belong.Inquiry and belong.Gate.
+// This file keeps copies of data directories out of the cluster. It carries out membership.Inquiry and membership.Gate.
 
 const (
 	replayTime   = 10 * time.Second      // after which an inquiry begins without the latest topology of the log
@@ -24,7 +24,7 @@ const (
 
 // inquiry is the state of a restarted node until it knows that it is no copy.
 type inquiry struct {
-	*belong.Inquiry // nil until the replica of the meta group has applied its log
+	*membership.Inquiry // nil until the replica of the meta group has applied its log
 
 	begins time.Duration // at the latest
 }
@@ -37,7 +37,7 @@ func (a *memberActor) inquire() {
 		return
 	}
 	var addresses []string
-	q.Inquiry, addresses = belong.Inquire(belong.Run(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
+	q.Inquiry, addresses = membership.Inquire(membership.Run(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
 	a.continueInquiry(q, addresses)
 }
 
@@ -53,7 +53,7 @@ func (a *memberActor) continueInquiry(q *inquiry, addresses []string) {
 		a.m.Replaced(verdict.Refusal)
 	default:
 		for _, address := range addresses {
-			a.askWho(address, func(c *belong.Contact) {
+			a.askWho(address, func(c *membership.Contact) {
 				next := q.Answered(c)
 				if len(next) == 0 {
 					a.continueInquiry(q, nil)
@@ -65,10 +65,10 @@ func (a *memberActor) continueInquiry(q *inquiry, addresses []string) {
 	}
 }
 
-// gate shares a belong.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
+// gate shares a membership.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
 type gate struct {
 	mu sync.Mutex
-	belong.Gate
+	membership.Gate
 	closed bool // during the inquiry
 
 	refused sync.Once // this run has been told to stop
@@ -90,11 +90,11 @@ func (k gatekeeper) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	if self := k.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil
 	}
-	verdict := belong.Verdict{Pending: true}
-	var probe *belong.Probe
+	verdict := membership.Verdict{Pending: true}
+	var probe *membership.Probe
 	k.gate.use(func(g *gate) {
 		if !g.closed {
-			verdict, probe = g.Admit(belong.Run(who), connected, k.sys.Elapsed())
+			verdict, probe = g.Admit(membership.Run(who), connected, k.sys.Elapsed())
 		}
 	})
 	k.probe(probe)
@@ -108,12 +108,12 @@ func (k gatekeeper) Admit(who peer.Identity, connected bool) *peer.Refusal {
 }
 
 // probe carries out a probe of the gate, unless it is nil.
-func (m *Member) probe(p *belong.Probe) {
+func (m *Member) probe(p *membership.Probe) {
 	if p == nil {
 		return
 	}
 	m.certainly(answered{func(a *memberActor) {
-		a.askWho(p.Address, func(c *belong.Contact) {
+		a.askWho(p.Address, func(c *membership.Contact) {
 			var copied bool
 			m.gate.use(func(g *gate) { copied = g.Probed(p, c.From, a.now()) })
 			if copied {
@@ -125,30 +125,30 @@ func (m *Member) probe(p *belong.Probe) {
 }
 
 // judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
-func (m *Member) judge(who *peer.Identity) (verdict belong.Verdict) {
-	self, run := m.self.Load(), belong.Run(*who)
-	if who.Repl != self.Repl || who.Repl == (belong.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
-		return belong.Verdict{}
+func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
+	self, run := m.self.Load(), membership.Run(*who)
+	if who.Repl != self.Repl || who.Repl == (membership.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
+		return membership.Verdict{}
 	}
 	if !m.linked.Load() {
-		return belong.Verdict{Pending: true}
+		return membership.Verdict{Pending: true}
 	}
 	var holds bool
 	m.gate.use(func(g *gate) { holds = g.Holds(run) })
 	if holds { // the usual case, which needs no list of connections
-		return belong.Verdict{}
+		return membership.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
 	connected := who.Node == self.Node || slices.ContainsFunc(m.links.Connections(), incoming)
-	var probe *belong.Probe
+	var probe *membership.Probe
 	m.gate.use(func(g *gate) { verdict, probe = g.Judge(run, connected, m.sys.Elapsed()) })
 	m.probe(probe)
 	return verdict
 }
 
 // whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime.
-func (a *memberActor) whenJudged(who peer.Identity, then func(belong.Verdict)) {
-	var verdict belong.Verdict
+func (a *memberActor) whenJudged(who peer.Identity, then func(membership.Verdict)) {
+	var verdict membership.Verdict
 	a.when(func() bool {
 		verdict = a.m.judge(&who)
 		return !verdict.Pending
@@ -158,7 +158,7 @@ func (a *memberActor) whenJudged(who peer.Identity, then func(belong.Verdict)) {
 // Replaced implements peer.Handler.
 func (m *Member) Replaced(why string) {
 	m.gate.refused.Do(func() {
-		if belong.ProvesCopy(why) {
+		if membership.ProvesCopy(why) {
 			m.markCopy()
 		}
 		m.ports.Stop(fmt.Errorf("this node must stop: %s", why))
@@ -185,5 +185,5 @@ func refuseCopy(disk vfs.Disk) error {
 	}
 	return fmt.Errorf("this data directory is a copy: an earlier start has found another process of the node %s. %s. "+
 		"If that process is gone for good and this one must take its place, delete the file %s",
-		marked, belong.CopyAdvice, datadir.Copied)
+		marked, membership.CopyAdvice, datadir.Copied)
 }

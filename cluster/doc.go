@@ -55,5 +55,5 @@
 // to a cluster, and joins that cluster. If none does, one of them creates the cluster. If
 // this server has a dump, the cluster takes the dump over before it accepts other members. From then on the identity of
 // the new server is in its log, and the settings cluster and join have no further effect. Package
-// internal/belong makes these decisions, and keeps copies of nodes and foreign clusters out.
+// internal/membership makes these decisions, and keeps copies of nodes and foreign clusters out.
 package cluster

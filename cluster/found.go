@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/placement"
 	"duva/cluster/view"
 	"duva/persist/vfs"

@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/acl"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"

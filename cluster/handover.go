@@ -7,7 +7,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"

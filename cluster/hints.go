@@ -3,17 +3,17 @@ package cluster
 import (
 	"slices"
 
-	"duva/cluster/internal/hints"
+	"duva/cluster/internal/crossnode/clienthints"
 	"duva/cluster/internal/level"
 	"duva/cluster/peer"
 	"duva/raft"
 )
 
-// hintLinks implements hints.Links.
+// hintLinks implements clienthints.Links.
 type hintLinks struct{ m *Member }
 
-// Peers implements hints.Links.
-func (l hintLinks) Peers() (peers []hints.NodeID) {
+// Peers implements clienthints.Links.
+func (l hintLinks) Peers() (peers []clienthints.NodeID) {
 	if !l.m.linked.Load() {
 		return nil
 	}
@@ -26,8 +26,8 @@ func (l hintLinks) Peers() (peers []hints.NodeID) {
 	return peers
 }
 
-// Holders implements hints.Links.
-func (l hintLinks) Holders(slot int) []hints.NodeID {
+// Holders implements clienthints.Links.
+func (l hintLinks) Holders(slot int) []clienthints.NodeID {
 	peers := l.Peers()
 	if len(peers) == 0 {
 		return nil
@@ -37,11 +37,11 @@ func (l hintLinks) Holders(slot int) []hints.NodeID {
 		return nil
 	}
 	shard := &t.Shards[t.Layout().Shard(slot)]
-	return slices.DeleteFunc(peers, func(id hints.NodeID) bool { return !shard.Wants(id) })
+	return slices.DeleteFunc(peers, func(id clienthints.NodeID) bool { return !shard.Wants(id) })
 }
 
-// Send implements hints.Links.
-func (l hintLinks) Send(to hints.NodeID, frame []byte) { l.m.links.Send(to, peer.Hint, frame) }
+// Send implements clienthints.Links.
+func (l hintLinks) Send(to clienthints.NodeID, frame []byte) { l.m.links.Send(to, peer.Hint, frame) }
 
 // hearHint passes a hint to the server, unless its sender is no member.
 func (m *Member) hearHint(from raft.NodeID, frame []byte) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
@@ -35,10 +35,10 @@ type journey struct {
 
 	copies map[raft.Group]firstCopies // in use while founders is above 0
 
-	seeker  belong.Search
-	vacancy belong.Vacancy
-	census  belong.Census // of a cluster in memory
-	inquiry *inquiry      // nil: this node has passed it, or has started without a log
+	seeker  membership.Search
+	vacancy membership.Vacancy
+	census  membership.Census // of a cluster in memory
+	inquiry *inquiry          // nil: this node has passed it, or has started without a log
 }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
@@ -63,7 +63,7 @@ type joining struct {
 
 // round is one question to each address in join.
 type round struct {
-	contacts []belong.Contact
+	contacts []membership.Contact
 }
 
 const aloneTime = 5 * time.Second // after the start: other members have connected by then
@@ -104,7 +104,7 @@ func (a *memberActor) lookForCluster() {
 		return
 	}
 	targets := a.seeker.Begin(a.now())
-	r := &round{make([]belong.Contact, len(targets))}
+	r := &round{make([]membership.Contact, len(targets))}
 	a.join.round = r
 	nodes := make([]peer.Address, len(targets))
 	for i, target := range targets {
@@ -125,16 +125,16 @@ func (a *memberActor) lookForCluster() {
 func (a *memberActor) homeless() bool { return a.m.self.Load().Repl == [20]byte{} }
 
 // decide takes the next step after a round of answers.
-func (a *memberActor) decide(contacts []belong.Contact) {
+func (a *memberActor) decide(contacts []membership.Contact) {
 	if !a.homeless() {
 		return
 	}
 	switch d := a.seeker.Decide(a.facts(), contacts); d.Step {
-	case belong.Stop:
+	case membership.Stop:
 		a.m.ports.Stop(errors.New(d.Why))
-	case belong.Confirm:
+	case membership.Confirm:
 		a.lookForCluster()
-	case belong.Found:
+	case membership.Found:
 		if a.fetchesBackup() {
 			return
 		}
@@ -142,9 +142,9 @@ func (a *memberActor) decide(contacts []belong.Contact) {
 		a.founders, a.copied = d.Founders, a.now()+copyTime
 		a.copies = map[raft.Group]firstCopies{}
 		a.create(a.m.hasDump())
-	case belong.Join:
+	case membership.Join:
 		a.enter(d.Through)
-	case belong.Wait:
+	case membership.Wait:
 		if d.Why != a.join.why {
 			a.log.Info("waiting for the cluster", "reason", d.Why)
 			a.join.why = d.Why
@@ -179,7 +179,7 @@ func (a *memberActor) create(dump bool) {
 }
 
 // enter begins to join the cluster of a node that has answered.
-func (a *memberActor) enter(to *belong.Contact) {
+func (a *memberActor) enter(to *membership.Contact) {
 	self := *a.m.self.Load()
 	if a.m.cfg.Replicated && a.m.hasDump() {
 		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
@@ -197,7 +197,7 @@ func (a *memberActor) enter(to *belong.Contact) {
 	}
 	a.join.door = to.Peer
 	a.join.first = a.join.door
-	a.restarted = slices.ContainsFunc(to.Members, func(p belong.Address) bool { return p.Peer == self.Peer })
+	a.restarted = slices.ContainsFunc(to.Members, func(p membership.Address) bool { return p.Peer == self.Peer })
 	a.introduce(addressesOf(to.Members))
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.Target)
 }
@@ -279,7 +279,7 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 			reply(encode(answer{Refusal: fmt.Sprintf("node %s is not reachable at %s from the cluster: %v", idText(node.ID), node.Peer, err)}))
 			return
 		}
-		a.whenJudged(from, func(verdict belong.Verdict) {
+		a.whenJudged(from, func(verdict membership.Verdict) {
 			if !verdict.Accepts() {
 				reply(encode(answer{Refusal: contested}))
 				return

@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/lookups"
+	"duva/cluster/internal/origins/driver/lookups"
 	"duva/cluster/peer"
 	"duva/raft"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/replica"
@@ -36,7 +36,7 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		other := contactOf(address, from, &ans, err)
 		other.Target = target
 		switch order, refusal := a.facts().Meet(other); order {
-		case belong.Readmit:
+		case membership.Readmit:
 			// If the two nodes have only now learned each other's new address, they first have to elect one.
 			led := func() bool { return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.leadsMeta() }
 			a.when(led, a.now()+meetTime, func() {
@@ -45,11 +45,11 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				met.Highest = a.announcedLevel(met.Highest)
 				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
-		case belong.AwaitCreation:
+		case membership.AwaitCreation:
 			a.whenCreated(reply, func() { a.meet(args, reply) })
-		case belong.Move:
+		case membership.Move:
 			a.moveTo(target, reply)
-		case belong.Invite:
+		case membership.Invite:
 			a.ask(address, question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}}, func(_ peer.Identity, ans answer, err error) {
 				if err != nil {
 					ans.Reply = mayJoin + err.Error()
@@ -203,15 +203,15 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		reply("-ERR syntax error")
 		return
 	}
-	duties := belong.Duties{Holds: a.holds(), Votes: a.vote() != "", Awaited: a.arrival != nil}
+	duties := membership.Duties{Holds: a.holds(), Votes: a.vote() != "", Awaited: a.arrival != nil}
 	switch order, refusal := a.facts().Reset(duties); order {
-	case belong.AwaitCreation:
+	case membership.AwaitCreation:
 		a.whenCreated(reply, func() { a.reset(args, reply) })
 		return
-	case belong.Refuse:
+	case membership.Refuse:
 		reply("-ERR " + refusal)
 		return
-	case belong.Resign: // this also succeeds if the cluster has removed the node a moment ago
+	case membership.Resign: // this also succeeds if the cluster has removed the node a moment ago
 		a.command([]string{"cluster", "forget", idText(a.self())}, func(text string) {
 			if text != "OK" {
 				reply(text)
@@ -221,7 +221,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 			a.reset(args, reply)
 		})
 		return
-	case belong.AwaitRelease: // the groups remove the node within moments, unless they need it
+	case membership.AwaitRelease: // the groups remove the node within moments, unless they need it
 		a.when(func() bool { return a.vote() == "" }, a.now()+forgetTime, func() {
 			if group := a.vote(); group != "" {
 				reply("-TRYAGAIN " + group + " may still need the vote of this node: start the other nodes of its cluster. " +
@@ -358,7 +358,7 @@ func (a *memberActor) renew(newID bool) {
 	fresh.extend(len(a.serves)) // for the answers that are still on their way
 	fresh.vacancy.Vacated, fresh.survey.clients = a.vacancy.Vacated, a.survey.clients
 	*a = *fresh
-	a.m.gate.use(func(g *gate) { g.Gate, g.closed = belong.Gate{}, false })
+	a.m.gate.use(func(g *gate) { g.Gate, g.closed = membership.Gate{}, false })
 	a.connect(nil)
 	a.publish()
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/topology"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"duva/cluster/internal/successor"
+	"duva/cluster/internal/level/downgrade"
 	"duva/persist"
 	"duva/persist/vfs"
 )
@@ -25,7 +25,7 @@ func checkLevel(dir string, disk vfs.Disk, known int) error {
 	if _, err := disk.Stat(handOverMark); err == nil && HasJournal(disk) { // the dump has replaced the log
 		return nil
 	}
-	return unusableLog(dir, successor.Error{Level: stated})
+	return unusableLog(dir, downgrade.Error{Level: stated})
 }
 
 func unusableLog(dir string, why error) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/internal/successor"
+	"duva/cluster/internal/level/downgrade"
 	"duva/cluster/node"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
@@ -20,7 +20,7 @@ import (
 	"duva/resp"
 )
 
-var errLevel99 = successor.Error{Level: 99}
+var errLevel99 = downgrade.Error{Level: 99}
 
 func TestANewerLogIsRefusedUnlessADumpHasReplacedIt(t *testing.T) {
 	for shards, want := range map[int]error{0: nil, 12: errLevel99} {
@@ -41,7 +41,7 @@ func TestANewerLogIsRefusedUnlessADumpHasReplacedIt(t *testing.T) {
 
 func TestANewerEntryIsNotApplied(t *testing.T) {
 	var stopped error
-	guard := &successor.Guard{Stop: func(err error) { stopped = err }}
+	guard := &downgrade.Guard{Stop: func(err error) { stopped = err }}
 	data := resp.AppendCommandString([]byte("the time, the id"), "level", "99", "unknown", "terms")
 	newShardState(nil, 0, guard).Apply([]raft.Entry{{Kind: raft.Command, Data: data}}, t.Fail)
 	assert.Equal(t, errLevel99, stopped)
@@ -65,7 +65,7 @@ func TestANewerSnapshotIsNotTakenForDamaged(t *testing.T) {
 	defer sys.Stop()
 	n := node.New(sys, cfg, node.Ports{Cores: 1, Disk: vfs.Discard, Journal: &Journal{complete: true}})
 	stopped, done := make(chan error, 1), make(chan error, 1)
-	state := newShardState(n, node.Whole, &successor.Guard{Stop: func(err error) { stopped <- err }})
+	state := newShardState(n, node.Whole, &downgrade.Guard{Stop: func(err error) { stopped <- err }})
 	snapshot := append(rdb.AppendAux([]byte("REDIS0015"), "duva-level", "99"), "unknown types"...)
 	state.Install(bytes.NewReader(snapshot), func(err error) { done <- err })
 	select {

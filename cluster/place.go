@@ -23,7 +23,7 @@ const (
 type moves struct {
 	steps     []time.Duration   // by group: the time until which a change of members or a transfer may be under way
 	groups    []placement.Group // by group: the members, if this node leads it
-	elsewhere []membership      // by group: the members, if another node leads it
+	elsewhere []groupMembers    // by group: the members, if another node leads it
 	releases  []release         // by group
 	pausing   []uint64          // ids of the transfers that wait for origins, each for storesTime at most
 	nextLead  time.Duration     // the earliest time of the next transfer
@@ -308,7 +308,7 @@ func (a *memberActor) needs(id raft.NodeID, topo raft.Index) string {
 	for _, i := range a.shown.Groups() {
 		r, h := &a.reports[i], a.elsewhere[i]
 		if leads(&r.View) {
-			h = membership{r.Config.Members, r.View.Version == r.View.Committed, a.topo.Version, a.now() + reportTerm}
+			h = groupMembers{r.Config.Members, r.View.Version == r.View.Committed, a.topo.Version, a.now() + reportTerm}
 		}
 		switch {
 		case a.now() >= h.until:
@@ -331,8 +331,8 @@ func (a *memberActor) have(g raft.Group) []raft.Member {
 	return nil
 }
 
-// membership has the members of a group that another node leads.
-type membership struct {
+// groupMembers has the members of a group that another node leads.
+type groupMembers struct {
 	members []raft.Member
 	settled bool          // no change of them is under way
 	topo    raft.Index    // the version of the topology that the leader follows

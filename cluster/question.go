@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -60,14 +60,14 @@ type answer struct {
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 
-	Led     bool              // the answering node knows a leader of the meta group
-	Removed bool              // its cluster has removed it
-	Census  *belong.Testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+	Led     bool                  // the answering node knows a leader of the meta group
+	Removed bool                  // its cluster has removed it
+	Census  *membership.Testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
 	Measures measures `json:",omitzero"`
 
-	Ties    *belong.Ties   `json:",omitempty"` // only for a node of another cluster, or of none
-	Verdict belong.Verdict `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
+	Ties    *membership.Ties   `json:",omitempty"` // only for a node of another cluster, or of none
+	Verdict membership.Verdict `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
 }
 
 // lists reports whether a node is a member of the answering node's cluster.

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"duva/cluster/acl"
-	"duva/cluster/internal/recovery"
+	"duva/cluster/internal/storage/recovery"
 	"duva/cluster/node"
 	"duva/cluster/topology"
 	"duva/config"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/belong"
-	"duva/cluster/internal/bulk"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
+	"duva/cluster/internal/bufpool/bulk"
+	"duva/cluster/internal/membership"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
@@ -24,7 +24,7 @@ import (
 //	Declined  | id (8) | node.End (1) |
 
 // replicatedShards stands for the number of shards in the identity of a replicated server.
-const replicatedShards = belong.ReplicatedShards
+const replicatedShards = membership.ReplicatedShards
 
 var errSharded = errors.New("the directory has the log of a sharded cluster, which cannot become replicated: start the server without " +
 	"--replicated, or take a backup and restore it into new nodes")
@@ -98,13 +98,13 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 func (s submitter) queueEntry(to raft.NodeID, term uint64, entry []byte) {
 	if len(entry) > bulk.ShortBytes {
 		s.links.QueueParts(to, peer.Submit, [][]byte{binary.LittleEndian.AppendUint64(nil, term), entry})
-		recycle.Free(entry)
+		bufpool.Free(entry)
 		return
 	}
-	body := append(binary.LittleEndian.AppendUint64(recycle.Make(8+len(entry)), term), entry...)
+	body := append(binary.LittleEndian.AppendUint64(bufpool.Make(8+len(entry)), term), entry...)
 	s.links.QueueCopy(to, peer.Submit, body, nil)
-	recycle.Free(body)
-	recycle.Free(entry)
+	bufpool.Free(body)
+	bufpool.Free(entry)
 }
 
 // Append implements node.Submitter.
@@ -158,7 +158,7 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	switch end := node.End(rest[0]); {
 	case f.Kind == peer.Submit:
 		m.noteWaiting(from)
-		m.Node.Submitted(from, number, recycle.Own(rest))
+		m.Node.Submitted(from, number, bufpool.Own(rest))
 	case end == node.Busy || end == node.DiskFull:
 		m.Node.Declined(number, end)
 	}

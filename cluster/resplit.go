@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"duva/cluster/internal/settings"
+	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/peer"
 	"duva/config"
 )

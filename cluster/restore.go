@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/datadir"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/persist/vfs"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/settings"
 	"duva/cluster/topology"
 	"duva/raft"
 )

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"time"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
 	"duva/raft"

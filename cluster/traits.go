@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
 )

@@ -4,19 +4,19 @@ import (
 	"errors"
 	"io/fs"
 
-	"duva/cluster/internal/belong"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/membership"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
 	"duva/persist/vfs"
 )
 
-// vacatedFile exists while the node is vacated: see belong.Vacancy.
+// vacatedFile exists while the node is vacated: see membership.Vacancy.
 const vacatedFile = datadir.Vacated
 
-// listen begins belong.ListenTime.
+// listen begins membership.ListenTime.
 func (a *memberActor) listen() {
 	a.vacancy.Listen(a.now())
-	a.later(belong.ListenTime, (*memberActor).publish)
+	a.later(membership.ListenTime, (*memberActor).publish)
 }
 
 // listening reports whether this node still waits for the call of an earlier cluster.
@@ -68,7 +68,7 @@ func (a *memberActor) callMissing(addresses []string, linked int) {
 
 // missed handles such a call from another cluster.
 func (a *memberActor) missed(by *peer.Identity) {
-	if !a.vacancy.Missed(a.facts(), belong.Run(*by)) {
+	if !a.vacancy.Missed(a.facts(), membership.Run(*by)) {
 		return
 	}
 	a.log.Error("this node serves no keys, because another cluster misses a member at its address: "+

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/crossnode/quota"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/quota"
+	"duva/cluster/internal/membership"
 	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
@@ -70,10 +70,10 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
 	host := replica.NewVolatile(m.sys, id, opt, m.maxMemory)
 	if founder == (raft.NodeID{}) {
-		host.Restart(metaGroup, raft.Restart{Branch: belong.FirstBranch})
+		host.Restart(metaGroup, raft.Restart{Branch: membership.FirstBranch})
 	} else {
 		for _, g := range opt.Groups {
-			host.Restart(g, raft.Restart{Branch: belong.FirstBranch, Founders: []raft.NodeID{founder}})
+			host.Restart(g, raft.Restart{Branch: membership.FirstBranch, Founders: []raft.NodeID{founder}})
 		}
 	}
 	m.logs.host.Store(host)
@@ -84,13 +84,13 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	for g := range a.reports {
-		next := raft.Restart{Branch: belong.DissolvedBranch}
+		next := raft.Restart{Branch: membership.DissolvedBranch}
 		if !a.census.Dissolved {
 			if !a.topo.Has(shardOf(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
 			s := &a.topo.Shards[shardOf(raft.Group(g))]
-			next = raft.Restart{Branch: s.Branch + belong.FirstBranch, Founders: s.Founders}
+			next = raft.Restart{Branch: s.Branch + membership.FirstBranch, Founders: s.Founders}
 		}
 		if a.reports[g].Standing.Branch < next.Branch {
 			host.Restart(raft.Group(g), next)
@@ -169,5 +169,5 @@ func (a *memberActor) uncopied() string {
 	return ""
 }
 
-// callAfter is the time without a pulse after which members call the address of another: see belong.Search.Called.
+// callAfter is the time without a pulse after which members call the address of another: see membership.Search.Called.
 const callAfter = 400 * time.Millisecond

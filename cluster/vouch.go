@@ -9,7 +9,7 @@ import (
 )
 
 // Before a transfer or a split, a leader shows the replicas that its followed keys are current, so that the next leader
-// keeps them: see fresh.Handover. Nodes of earlier releases refuse both questions.
+// keeps them: see freshness.Handover. Nodes of earlier releases refuse both questions.
 const (
 	askRecord questionKind = "record" // record the notices for the Group under the Token
 	askVouch  questionKind = "vouch"  // the lines with the patterns in Args have passed a barrier since then

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"duva/cluster/internal/fatal"
-	"duva/cluster/internal/recovery"
+	"duva/cluster/internal/storage/crashloop"
+	"duva/cluster/internal/storage/recovery"
 	"duva/cluster/node"
 	"duva/persist"
 	"duva/persist/vfs"
@@ -17,16 +17,16 @@ import (
 // the path of the disk.
 func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
 	w := &witness{disk: disk, dir: dir, log: log}
-	w.trace.Store(new(fatal.Trace))
+	w.trace.Store(new(crashloop.Trace))
 	return w
 }
 
-// witness connects the logs of a node with package fatal.
+// witness connects the logs of a node with package crashloop.
 type witness struct {
 	disk  vfs.Disk
 	dir   string
 	log   *slog.Logger
-	trace atomic.Pointer[fatal.Trace]
+	trace atomic.Pointer[crashloop.Trace]
 }
 
 // watchReplay tells the witness of a node, if it has one, which entries the start will apply.
@@ -35,17 +35,17 @@ func watchReplay(n *node.Node, log *persist.Log) {
 	if !ok {
 		return
 	}
-	var logs []fatal.Log
+	var logs []crashloop.Log
 	for _, g := range log.Groups() {
 		s, shard := log.State(g), node.Whole
 		if n.Clustered() {
 			shard = shardOf(raft.Group(g))
 		}
 		if shard >= 0 && s.Hard.Last > s.Floor.Index {
-			logs = append(logs, fatal.Log{Shard: shard, Floor: s.Floor.Index, Last: s.Hard.Last})
+			logs = append(logs, crashloop.Log{Shard: shard, Floor: s.Floor.Index, Last: s.Hard.Last})
 		}
 	}
-	trace, suspects := fatal.Begin(w.disk, logs)
+	trace, suspects := crashloop.Begin(w.disk, logs)
 	w.trace.Swap(trace).End()
 	for _, note := range suspects {
 		w.log.Error("the last start ended while it applied this log entry; if each start does, give the server more "+
@@ -63,7 +63,7 @@ func (w *witness) Opens(shard int, e *node.Entry) bool {
 	}
 	outline := node.OutlineOf(e.Data)
 	commands := strings.ToUpper(strings.Join(outline.Commands, ","))
-	trace.Open(fatal.Note{Shard: shard, Index: e.Index, Time: outline.Time, Commands: commands})
+	trace.Open(crashloop.Note{Shard: shard, Index: e.Index, Time: outline.Time, Commands: commands})
 	return true
 }
 

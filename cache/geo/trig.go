@@ -3,16 +3,16 @@ package geo
 import (
 	"math"
 
-	"duva/cache/internal/steady"
+	"duva/cache/internal/portablemath"
 )
 
 const halfPi = math.Pi / 2
 
 // Sin returns the sine of an angle.
-func Sin(x float64) float64 { return steady.Sin(ofPlace(x)) }
+func Sin(x float64) float64 { return portablemath.Sin(ofPlace(x)) }
 
 // Cos returns the cosine of an angle.
-func Cos(x float64) float64 { return steady.Cos(ofPlace(x)) }
+func Cos(x float64) float64 { return portablemath.Cos(ofPlace(x)) }
 
 // ofPlace returns an angle, or NaN if it is far too large for a place.
 func ofPlace(x float64) float64 {
@@ -27,5 +27,5 @@ func Asin(x float64) float64 {
 	if x < 0 {
 		return math.NaN()
 	}
-	return steady.Asin(x)
+	return portablemath.Asin(x)
 }

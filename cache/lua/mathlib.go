@@ -3,7 +3,7 @@ package lua
 import (
 	"math"
 
-	"duva/cache/internal/steady"
+	"duva/cache/internal/portablemath"
 )
 
 // random is the generator of Redis's math.random, the one of the C function lrand48. After State.Randomize it is
@@ -90,15 +90,15 @@ func best(name string, better func(x, y float64) bool) Function {
 
 var mathLibrary = []Function{
 	function1("abs", math.Abs),
-	portable("acos", steady.Acos, math.Acos),
-	portable("asin", steady.Asin, math.Asin),
-	either(function2("atan2", steady.Atan2), function2("atan2", math.Atan2)),
-	portable("atan", steady.Atan, math.Atan),
+	portable("acos", portablemath.Acos, math.Acos),
+	portable("asin", portablemath.Asin, math.Asin),
+	either(function2("atan2", portablemath.Atan2), function2("atan2", math.Atan2)),
+	portable("atan", portablemath.Atan, math.Atan),
 	function1("ceil", math.Ceil),
-	portable("cosh", steady.Cosh, math.Cosh),
-	portable("cos", steady.Cos, math.Cos),
+	portable("cosh", portablemath.Cosh, math.Cosh),
+	portable("cos", portablemath.Cos, math.Cos),
 	function1("deg", func(x float64) float64 { return x / (math.Pi / 180) }),
-	function1("exp", steady.Exp),
+	function1("exp", portablemath.Exp),
 	function1("floor", math.Floor),
 	remainder("fmod"),
 	{"frexp", func(t *Thread, a Arguments) error {
@@ -112,13 +112,13 @@ var mathLibrary = []Function{
 		return a.err
 	}},
 	function1("log10", func(x float64) float64 {
-		l := steady.Log(x) / math.Ln10
-		if whole := math.Round(l); steady.Pow(10, whole) == x {
+		l := portablemath.Log(x) / math.Ln10
+		if whole := math.Round(l); portablemath.Pow(10, whole) == x {
 			return whole
 		}
 		return l
 	}),
-	function1("log", steady.Log),
+	function1("log", portablemath.Log),
 	best("max", func(x, y float64) bool { return x > y }),
 	best("min", func(x, y float64) bool { return x < y }),
 	remainder("mod"),
@@ -132,7 +132,7 @@ var mathLibrary = []Function{
 		t.Return(Number(whole), Number(math.Copysign(fraction, x)))
 		return a.err
 	}},
-	function2("pow", steady.Pow),
+	function2("pow", portablemath.Pow),
 	function1("rad", func(x float64) float64 { return x * (math.Pi / 180) }),
 	{"random", func(t *Thread, a Arguments) error {
 		r := float64(t.state.random.next()%math.MaxInt32) / math.MaxInt32
@@ -157,9 +157,9 @@ var mathLibrary = []Function{
 		t.state.random.seed(uint32(a.integer(0)))
 		return a.err
 	}},
-	portable("sinh", steady.Sinh, math.Sinh),
-	portable("sin", steady.Sin, math.Sin),
+	portable("sinh", portablemath.Sinh, math.Sinh),
+	portable("sin", portablemath.Sin, math.Sin),
 	function1("sqrt", math.Sqrt),
-	portable("tanh", steady.Tanh, math.Tanh),
-	portable("tan", steady.Tan, math.Tan),
+	portable("tanh", portablemath.Tanh, math.Tanh),
+	portable("tan", portablemath.Tan, math.Tan),
 }

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"duva/cache/internal/steady"
+	"duva/cache/internal/portablemath"
 )
 
 // event is a metamethod.
@@ -236,7 +236,7 @@ func compute(op opcode, a, b float64) float64 {
 	case opModulo:
 		return modulo(a, b)
 	case opPower:
-		return steady.Pow(a, b)
+		return portablemath.Pow(a, b)
 	}
 	return -a
 }

@@ -3,7 +3,7 @@ package lua
 import (
 	"math"
 
-	"duva/cache/internal/steady"
+	"duva/cache/internal/portablemath"
 )
 
 // function is a closure: a translated function with the variables of outer functions that it uses.
@@ -486,7 +486,7 @@ begin:
 			goto arithmetic
 		case opPower:
 			if x, y := value(r, k, i.b), value(r, k, i.c); x.isNumber() && y.isNumber() {
-				r[i.a].n = math.Float64bits(steady.Pow(x.num(), y.num())) ^ turn
+				r[i.a].n = math.Float64bits(portablemath.Pow(x.num(), y.num())) ^ turn
 				t.state.slice -= numberWork
 				continue
 			}

@@ -10,12 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster"
-	"duva/cluster/internal/successor"
+	"duva/cluster/internal/level/downgrade"
 )
 
 func TestScenarioARollbackEndsWhenTheLevelRises(t *testing.T) { // cluster:U1
 	const next = cluster.Level + 1
-	refusal := successor.Error{Level: next}
+	refusal := downgrade.Error{Level: next}
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 		restart := func(s *server, level int) {
 			s.crash(false)

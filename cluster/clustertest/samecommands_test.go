@@ -14,7 +14,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/session"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/replica/replicatest"
 )
@@ -256,7 +256,7 @@ func (a *tally) String() string {
 }
 
 func newWorld(bare *nodetest.World, p Plan) *World {
-	recycle.Scrub()
+	bufpool.Scrub()
 	w := &World{World: bare, Plan: p, labels: map[string]int{}, renewed: 1}
 	w.ghost = newGhost()
 	if p.Rows > 0 {

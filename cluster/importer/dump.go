@@ -9,7 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/originkeys"
+	"duva/cluster/internal/origins/originkeys"
 	"duva/persist/rdb"
 	"duva/resp"
 )

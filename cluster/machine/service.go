@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 )
 

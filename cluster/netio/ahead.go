@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 )
 
@@ -72,12 +72,12 @@ func (c *conn) endAhead() {
 	}
 	a.ending.Store(true)
 	if f := a.copied.Load(); f != nil {
-		_ = f.SetReadDeadline(wire.Past)
+		_ = f.SetReadDeadline(outbound.Past)
 	}
-	wire.Signal(a.wake)
-	_ = c.nc.SetReadDeadline(wire.Past)
+	outbound.Signal(a.wake)
+	_ = c.nc.SetReadDeadline(outbound.Past)
 	<-a.stopped
-	_ = c.nc.SetReadDeadline(wire.Past) // the goroutine may have removed the deadline by which the node has woken the client
+	_ = c.nc.SetReadDeadline(outbound.Past) // the goroutine may have removed the deadline by which the node has woken the client
 	select {
 	case <-a.wake:
 	default:

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
-	"duva/cluster/internal/trail"
+	"duva/cluster/internal/command/auditlog"
 )
 
 var auditLine = regexp.MustCompile(`msg=audit action=\S+ outcome=(\S+ user=\S+) address=127\.0\.0\.1:\d+(.*)`)
@@ -91,7 +91,7 @@ var unaudited = strings.Fields(`
 
 func TestEachCommandForAdministratorsIsAuditedOrExempt(t *testing.T) {
 	table := startNode(t, "tcp").node.Commands()
-	for id, audited := range trail.Audited(table) {
+	for id, audited := range auditlog.Audited(table) {
 		cmd := table.All()[id]
 		if cmd.Flags&cache.Admin != 0 && cmd.Sub == nil {
 			assert.NotEqual(t, audited, slices.Contains(unaudited, cmd.Name), cmd.Name)

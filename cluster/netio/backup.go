@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/console"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/persist/rdb"
@@ -28,7 +28,7 @@ const backupLeader = 10 * time.Second
 
 // Backup writes a dump of all shards.
 func (b backend) Backup(ctx context.Context, w io.Writer) (size int64, err error) {
-	w = io.MultiWriter(w, wire.NewProgress(b.log, "still writing a backup"))
+	w = io.MultiWriter(w, outbound.NewProgress(b.log, "still writing a backup"))
 	if !b.node.Clustered() {
 		return b.writeWhole(ctx, w)
 	}
@@ -43,7 +43,7 @@ func (s *Server) writeWhole(ctx context.Context, w io.Writer) (size int64, err e
 	out := &countingWriter{to: w}
 	for {
 		err = s.copyParts(s.node.BackupAll, out)
-		if !errors.Is(err, errBacksUp) || !wire.Sleep(ctx, 100*time.Millisecond) {
+		if !errors.Is(err, errBacksUp) || !outbound.Sleep(ctx, 100*time.Millisecond) {
 			return out.bytes, err
 		}
 	}
@@ -152,7 +152,7 @@ func (s *Server) includeShard(ctx context.Context, shard int, wanted node.Backup
 		if err == nil {
 			return into.Version(), into.Close()
 		}
-		if out.Bytes() != before || !wire.Sleep(ctx, 100*time.Millisecond) {
+		if out.Bytes() != before || !outbound.Sleep(ctx, 100*time.Millisecond) {
 			return 0, err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"duva/cluster/internal/certtest"
+	"duva/cluster/internal/tests/certtest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"

@@ -13,13 +13,13 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/backup/restore"
-	"duva/cluster/internal/backup/schedule"
-	"duva/cluster/internal/driver"
-	"duva/cluster/internal/fresh"
 	"duva/cluster/internal/migrate"
-	"duva/cluster/internal/wire"
-	"duva/cluster/netio/internal/tether"
+	"duva/cluster/internal/origins/driver"
+	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/storage/backup/restore"
+	"duva/cluster/internal/storage/backup/schedule"
+	"duva/cluster/internal/storage/undelete"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -44,7 +44,7 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	if (cfg.TLSPort != 0 || cfg.HTTPTLS) && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" {
 		add("tls-cert-file", checkKeys(cfg, time.Now()))
 	}
-	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && wire.TLSFilesOf(cfg).HasRoots() {
+	if cfg.TLSCluster && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && outbound.TLSFilesOf(cfg).HasRoots() {
 		_, err := peerKeys(cfg, nil)
 		faults = append(faults, err)
 	}
@@ -59,7 +59,7 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		}
 	}
 	for i, o := range origins {
-		derived, warning := fresh.Dependencies(o)
+		derived, warning := freshness.Dependencies(o)
 		if derived != "" {
 			cfg.Notes = append(cfg.Notes, fmt.Sprintf("origin %s: %s", cfg.Origins[i].Pattern, derived))
 		}
@@ -94,7 +94,7 @@ func Writable(dir string) error {
 
 // checkKeys returns an error if the files for TLS are unusable, or the certificate is not valid now.
 func checkKeys(cfg *config.Config, now time.Time) error {
-	m, err := (&keys{files: wire.TLSFilesOf(cfg)}).load()
+	m, err := (&keys{files: outbound.TLSFilesOf(cfg)}).load()
 	switch {
 	case err != nil:
 		return err
@@ -131,7 +131,7 @@ func checkMemory(cfg *config.Config, memory int64) error {
 
 // checkJoin warns of names in join that cannot be resolved. In a new cluster they may appear later.
 func checkJoin(cfg *config.Config) {
-	ctx, cancel := context.WithTimeout(context.Background(), wire.ConnectTime)
+	ctx, cancel := context.WithTimeout(context.Background(), outbound.ConnectTime)
 	defer cancel()
 	for _, target := range cfg.Join {
 		host, _, _ := net.SplitHostPort(config.PeerAddress(target))
@@ -189,5 +189,5 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 	if err != nil {
 		return nil, err
 	}
-	return tether.New(diskAt, cfg.Dir, log), nil
+	return undelete.New(diskAt, cfg.Dir, log), nil
 }

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 )
 
@@ -123,7 +123,7 @@ func (c *conn) complete() {
 	}
 	c.out.err = net.ErrClosed // nobody reads the replies
 	woken := make(chan struct{}, 1)
-	c.client.OnWake(func() { wire.Signal(woken) })
+	c.client.OnWake(func() { outbound.Signal(woken) })
 	for c.client.Ahead() {
 		select {
 		case <-woken:
@@ -139,9 +139,9 @@ func (c *conn) complete() {
 func (c *conn) waker() func() {
 	nc, client := c.nc, c.client
 	return func() {
-		_ = nc.SetReadDeadline(wire.Past)
+		_ = nc.SetReadDeadline(outbound.Past)
 		if client.DisconnectReason() != "" {
-			_ = nc.SetWriteDeadline(wire.Past)
+			_ = nc.SetWriteDeadline(outbound.Past)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (c *conn) waker() func() {
 func (c *conn) limitWrite() {
 	_ = c.nc.SetWriteDeadline(time.Now().Add(c.srv.node.Config().ClientWriteTimeout))
 	if c.client.DisconnectReason() != "" {
-		_ = c.nc.SetWriteDeadline(wire.Past)
+		_ = c.nc.SetWriteDeadline(outbound.Past)
 	}
 }
 

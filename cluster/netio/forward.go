@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/peer"
 	"duva/resp"
 )
@@ -142,7 +142,7 @@ func (p *Peers) forward(running context.Context, address string, proto int8, com
 		}
 		ctx = running
 	}
-	stop := wire.Interrupt(ctx, r.conn)
+	stop := outbound.Interrupt(ctx, r.conn)
 	answer, err = r.exchange(command, 1)
 	if err != nil || !stop() {
 		_ = r.conn.Close()
@@ -160,7 +160,7 @@ func (p *Peers) unblock(ctx context.Context, address string, id *atomic.Int64, h
 		if string(answer) == ":1\r\n" {
 			return
 		}
-		wire.Sleep(ctx, unblockPeriod)
+		outbound.Sleep(ctx, unblockPeriod)
 	}
 }
 
@@ -170,7 +170,7 @@ func (p *Peers) dialClient(ctx context.Context, address string) (net.Conn, error
 	if err != nil {
 		return nil, err
 	}
-	defer wire.Interrupt(ctx, conn)()
+	defer outbound.Interrupt(ctx, conn)()
 	kind, body, err := readFrame(conn, in)
 	if refusal := peer.ParseRefusal(kind, body); err == nil && refusal != nil {
 		err = refusal
@@ -189,7 +189,7 @@ func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*rel
 		return nil, err
 	}
 	r := &relay{conn: conn, address: address, proto: 2}
-	defer wire.Interrupt(ctx, conn)()
+	defer outbound.Interrupt(ctx, conn)()
 	if err := r.speak(proto); err != nil {
 		_ = conn.Close()
 		return nil, err
@@ -199,7 +199,7 @@ func (p *Peers) openRelay(ctx context.Context, address string, proto int8) (*rel
 
 // exchange sends n commands and returns their replies.
 func (r *relay) exchange(commands []byte, n int) (answer []byte, err error) {
-	answer, _, err = wire.Exchange(r.conn, commands, n, math.MaxInt)
+	answer, _, err = outbound.Exchange(r.conn, commands, n, math.MaxInt)
 	return answer, err
 }
 
@@ -215,7 +215,7 @@ func (r *relay) speak(proto int8) error {
 
 // identify asks the other node for the number of its client.
 func (r *relay) identify(ctx context.Context, id *atomic.Int64) error {
-	stop := wire.Interrupt(ctx, r.conn)
+	stop := outbound.Interrupt(ctx, r.conn)
 	answer, err := r.exchange(resp.AppendCommandString(nil, "CLIENT", "ID"), 1)
 	if err != nil {
 		return err
@@ -233,11 +233,11 @@ type line struct {
 	peers   *Peers
 	address string
 
-	mu      sync.Mutex   // held while commands are under way
-	relay   *relay       // nil: it has not been needed yet, or has failed
-	ended   bool         // all further calls fail
-	watches bool         // the other node watches keys: EXEC has not followed a WATCH
-	unread  wire.Replies // of a pipeline
+	mu      sync.Mutex       // held while commands are under way
+	relay   *relay           // nil: it has not been needed yet, or has failed
+	ended   bool             // all further calls fail
+	watches bool             // the other node watches keys: EXEC has not followed a WATCH
+	unread  outbound.Replies // of a pipeline
 }
 
 // Line implements peer.Links.
@@ -268,7 +268,7 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 	if err := l.connect(ctx, proto); err != nil {
 		return nil, false, err
 	}
-	stop := wire.Interrupt(ctx, l.relay.conn)
+	stop := outbound.Interrupt(ctx, l.relay.conn)
 	if err = l.relay.speak(proto); err == nil {
 		sent = true
 		answer, err = l.relay.exchange(commands, n)
@@ -421,7 +421,7 @@ func (s *Server) dialShard(ctx context.Context, shard int) (net.Conn, error) {
 	case address == "" || s.peers == nil:
 		return nil, fmt.Errorf("no leader of shard %d is known", shard)
 	}
-	ctx, cancel := context.WithTimeout(ctx, wire.ConnectTime)
+	ctx, cancel := context.WithTimeout(ctx, outbound.ConnectTime)
 	defer cancel()
 	return s.peers.dialClient(ctx, address)
 }

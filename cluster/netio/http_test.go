@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/certtest"
+	"duva/cluster/internal/tests/certtest"
 	"duva/cluster/netio/porttest"
 	"duva/config"
 )

@@ -7,14 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/peer"
 	"duva/raft"
 	"duva/resp"
 )
 
 // All tests of this package notice the use of freed memory.
-func init() { recycle.Scrub() }
+func init() { bufpool.Scrub() }
 
 // The socket becomes full, because the receiver is blocked until all frames are queued.
 func TestThePartsOfAFrameMayChangeWhenItIsQueued(t *testing.T) {

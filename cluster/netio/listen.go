@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/config"
 )
 
@@ -119,7 +119,7 @@ func openUnixFor(path string, perm fs.FileMode, group string) (net.Listener, err
 // openUnix opens a Unix socket. If a killed server has left its socket at the path, openUnix replaces it.
 // Any other file at the path stays, and is an error.
 func openUnix(path string, perm fs.FileMode) (net.Listener, error) {
-	path = wire.FileAddress(path)
+	path = outbound.FileAddress(path)
 	l, err := bindUnix(path, perm)
 	if errors.Is(err, errAddressInUse) && abandoned(path) {
 		if err := os.Remove(path); err != nil {
@@ -186,7 +186,7 @@ func abandoned(path string) bool {
 	if err == nil {
 		_ = c.Close()
 	}
-	return wire.NobodyListens(err)
+	return outbound.NobodyListens(err)
 }
 
 // addresses returns the client's and the server's address as Redis shows them. For a Unix socket both are

@@ -21,7 +21,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/internal/migrate"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/resp"
@@ -33,7 +33,7 @@ const patience = 60 * time.Second
 
 // The machine of a test may stop for seconds. These limits would then end connections that work.
 func init() {
-	handshakeTime, unackedTime, forwardTime, handshakeLimit, wire.ConnectTime = patience, patience, patience, patience, patience
+	handshakeTime, unackedTime, forwardTime, handshakeLimit, outbound.ConnectTime = patience, patience, patience, patience, patience
 	migrate.CatchUpTime, migrate.ReconnectPause = patience, time.Millisecond
 }
 

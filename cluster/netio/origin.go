@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"duva/cluster/internal/driver"
-	"duva/cluster/internal/driver/mysql"
-	"duva/cluster/internal/driver/postgres"
-	"duva/cluster/internal/driver/redis"
-	"duva/cluster/internal/driver/web"
+	"duva/cluster/internal/origins/driver"
+	"duva/cluster/internal/origins/driver/mysql"
+	"duva/cluster/internal/origins/driver/postgres"
+	"duva/cluster/internal/origins/driver/redis"
+	"duva/cluster/internal/origins/driver/web"
 	"duva/cluster/origin"
 	"duva/config"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"
@@ -374,7 +374,7 @@ func TestAskReachesANodeOfAnyCluster(t *testing.T) {
 	assert.Equal(t, answer{b.self, "answer to who", nil}, ask(b.address, patience))
 
 	b.ask = func(peer.Identity, []byte, func([]byte)) {} // never answers
-	assert.ErrorIs(t, ask(b.address, time.Millisecond).err, wire.ErrNoAnswer)
+	assert.ErrorIs(t, ask(b.address, time.Millisecond).err, outbound.ErrNoAnswer)
 	b.Close()
 	assert.ErrorContains(t, ask(b.address, patience).err, b.address+": no server of a cluster listens there")
 	a.Close()

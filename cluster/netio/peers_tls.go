@@ -12,7 +12,7 @@ import (
 	"net"
 	"slices"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/peer"
 	"duva/config"
 )
@@ -35,7 +35,7 @@ type peerListener struct {
 func peerKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	var k *keys
 	err := errors.New("want tls-cert-file, tls-key-file and tls-ca-cert-file")
-	if cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && wire.TLSFilesOf(cfg).HasRoots() {
+	if cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" && outbound.TLSFilesOf(cfg).HasRoots() {
 		k, err = loadKeys(cfg, log)
 	}
 	if !cfg.TLSCluster {
@@ -68,7 +68,7 @@ func (m *material) verifyNode(chain []*x509.Certificate) error {
 	if len(chain) == 0 {
 		return errors.New("the other node has no certificate")
 	}
-	if err := wire.VerifyServer(chain, m.clients); err != nil {
+	if err := outbound.VerifyServer(chain, m.clients); err != nil {
 		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by an authority in tls-ca-cert-file: %w", err)
 	}
 	return nil
@@ -108,7 +108,7 @@ var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-ke
 
 // tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
 func tlsFailure(err error) error {
-	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, wire.ErrNoAnswer) {
+	if _, refused := errors.AsType[*peer.Refusal](err); refused || errors.Is(err, outbound.ErrNoAnswer) {
 		return err
 	}
 	return fmt.Errorf("%w (%v)", errTLS, err)

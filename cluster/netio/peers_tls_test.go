@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/certtest"
+	"duva/cluster/internal/tests/certtest"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 )
 
 const (
@@ -24,8 +24,8 @@ func (l *line) Send(proto int8, commands []byte, n int, received func(piece []by
 		if err != nil {
 			return err
 		}
-		defer wire.Interrupt(ctx, l.relay.conn)()
-		l.unread = wire.Replies{Left: n}
+		defer outbound.Interrupt(ctx, l.relay.conn)()
+		l.unread = outbound.Replies{Left: n}
 		_, err = l.relay.conn.Write(commands)
 		return err
 	})
@@ -67,7 +67,7 @@ func (l *line) readPiece(ctx context.Context, piece []byte) (_ []byte, err error
 	if l.relay == nil {
 		return piece, net.ErrClosed
 	}
-	stop := wire.Interrupt(ctx, l.relay.conn)
+	stop := outbound.Interrupt(ctx, l.relay.conn)
 	for full := len(piece) + pieceBytes; l.unread.Left > 0 && len(piece) < full && err == nil; {
 		piece, err = l.unread.Append(piece, l.relay.conn)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/feed"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -69,9 +69,9 @@ func (c *conn) sendFeed(ask node.Sync) {
 
 // interrupt is the function for node.Client.OnWake.
 func (l *replicaLink) interrupt() {
-	wire.Signal(l.woken)
+	outbound.Signal(l.woken)
 	if l.client.DisconnectReason() != "" {
-		_ = l.nc.SetWriteDeadline(wire.Past)
+		_ = l.nc.SetWriteDeadline(outbound.Past)
 	}
 }
 
@@ -130,7 +130,7 @@ func (d *announcedDump) Write(part []byte) (int, error) {
 // stream sends the feed. After a dump with a mark it first waits for an acknowledgement, because Redis looks for the
 // mark only at the end of its input.
 func (l *replicaLink) stream(loading bool) error {
-	piece, wake := make([]byte, feedPiece), func() { wire.Signal(l.woken) }
+	piece, wake := make([]byte, feedPiece), func() { outbound.Signal(l.woken) }
 	for loading && l.client.DisconnectReason() == "" {
 		select {
 		case <-l.acked:
@@ -197,7 +197,7 @@ func (l *replicaLink) takeAcks(input *resp.Parser) error {
 		if len(args) > 2 && strings.EqualFold(string(args[0]), "replconf") && strings.EqualFold(string(args[1]), "ack") {
 			offset, _ := resp.ParseInt(args[2])
 			l.reader.Acknowledge(offset)
-			wire.Signal(l.acked)
+			outbound.Signal(l.acked)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"crypto/rand"
 
 	"duva/cluster/internal/migrate"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 )
 
 // feedSpool moves the feed to the disk until a replica has loaded its dump and caught up. Otherwise the writes during a
@@ -50,7 +50,7 @@ func (l *replicaLink) startSpool() *feedSpool {
 				return
 			}
 			if read < len(piece) {
-				wire.Sleep(ctx, busyPause)
+				outbound.Sleep(ctx, busyPause)
 			}
 		}
 	}()

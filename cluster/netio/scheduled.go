@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/backup"
-	"duva/cluster/internal/backup/restore"
-	"duva/cluster/internal/backup/schedule"
-	"duva/cluster/internal/backup/store"
+	"duva/cluster/internal/storage/backup"
+	"duva/cluster/internal/storage/backup/restore"
+	"duva/cluster/internal/storage/backup/schedule"
+	"duva/cluster/internal/storage/backup/store"
 	"duva/config"
 )
 

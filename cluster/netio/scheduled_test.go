@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 )
 

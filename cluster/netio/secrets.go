@@ -1,7 +1,7 @@
 package netio
 
 import (
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/netio/internal/secrets"
 	"duva/config"
 )
@@ -16,7 +16,7 @@ func (s *Server) followSecrets(cfg *config.Config) {
 	if s.peers != nil {
 		known.First = s.peers.secret
 	}
-	for wire.Sleep(s.running, secrets.Period) {
+	for outbound.Sleep(s.running, secrets.Period) {
 		next := known.Read(cfg)
 		if next.Password != known.Password {
 			s.node.RenewPassword(cfg.RequirePass, next.Password)

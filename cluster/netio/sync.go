@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/migrate"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 )
 
@@ -54,7 +54,7 @@ func (o *syncOutput) Write(b []byte) (int, error) {
 // frameDump sends the dump that a function writes, in the form that the client has asked for.
 func (s *Server) frameDump(ask node.Sync, to *syncOutput, dump func(io.Writer) error) error {
 	logged := func(w io.Writer) error {
-		return dump(io.MultiWriter(w, wire.NewProgress(s.log, "still sending a dump")))
+		return dump(io.MultiWriter(w, outbound.NewProgress(s.log, "still sending a dump")))
 	}
 	if ask.Marked {
 		return syncMarked(to, logged)

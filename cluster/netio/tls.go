@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/config"
 )
@@ -49,7 +49,7 @@ func secure(l net.Listener, cfg *config.Config, log *slog.Logger) (*tlsListener,
 // loadKeys reads the certificate files of the settings.
 func loadKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	k := &keys{
-		files:  wire.TLSFilesOf(cfg),
+		files:  outbound.TLSFilesOf(cfg),
 		config: func() *config.Config { return cfg }, log: log, now: time.Now,
 	}
 	k.seen, k.checked = k.look(), k.now()
@@ -78,7 +78,7 @@ type keys struct {
 	anybody bool // clients need no certificate, whatever the settings say
 
 	mu      sync.Mutex
-	files   wire.TLSFiles
+	files   outbound.TLSFiles
 	checked time.Time // when the files were last checked
 	seen    []stamp   // the state of the files at that time
 	good    material
@@ -130,8 +130,8 @@ func (k *keys) current() material {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now := k.now()
-	if cfg := k.config(); cfg.TLSCertFile != "" && wire.TLSFilesOf(cfg) != k.files { // after CONFIG SET
-		k.files, k.seen = wire.TLSFilesOf(cfg), nil
+	if cfg := k.config(); cfg.TLSCertFile != "" && outbound.TLSFilesOf(cfg) != k.files { // after CONFIG SET
+		k.files, k.seen = outbound.TLSFilesOf(cfg), nil
 	} else if now.Sub(k.checked) < keysPeriod {
 		return k.good
 	}
@@ -195,8 +195,8 @@ func (k *keys) followFiles(n *node.Node) {
 
 // checkNewKeys refuses a CONFIG SET that names unusable files while the server uses TLS.
 func (s *Server) checkNewKeys(cfg *config.Config) error {
-	files := wire.TLSFilesOf(cfg)
-	if files == wire.TLSFilesOf(s.node.Config()) || s.node.CertificateEnds.Load() == 0 {
+	files := outbound.TLSFilesOf(cfg)
+	if files == outbound.TLSFilesOf(s.node.Config()) || s.node.CertificateEnds.Load() == 0 {
 		return nil
 	}
 	_, err := files.Client()

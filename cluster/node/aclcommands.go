@@ -6,7 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 

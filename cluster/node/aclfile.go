@@ -8,8 +8,8 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/datadir"
-	"duva/cluster/internal/rename"
+	"duva/cluster/internal/command/rename"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
 )

@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"sync"
 
-	"duva/cluster/internal/trail"
+	"duva/cluster/internal/command/auditlog"
 )
 
 // auditLimit limits the lines of the audit log. They are rare, so the drivers of all clients share one lock.
 type auditLimit struct {
 	mu sync.Mutex
-	trail.Limiter
+	auditlog.Limiter
 }
 
 // logAudit writes the new records of the client's session.
@@ -24,15 +24,15 @@ func (c *Client) logAudit() {
 
 // AuditRequest writes a line of the audit log for an HTTP request of the client's user. status is 0 unless the request
 // was refused or has failed.
-func (c *Client) AuditRequest(path, request string, outcome trail.Outcome, status int) {
-	r := trail.Record{Kind: trail.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()}, Command: request}
+func (c *Client) AuditRequest(path, request string, outcome auditlog.Outcome, status int) {
+	r := auditlog.Record{Kind: auditlog.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()}, Command: request}
 	if status != 0 {
 		r.Error = strconv.Itoa(status)
 	}
 	c.logRecord(r)
 }
 
-func (c *Client) logRecord(r trail.Record) {
+func (c *Client) logRecord(r auditlog.Record) {
 	limit := &c.node.nodeActor.watched.audit
 	limit.mu.Lock()
 	admitted := limit.Admit(r.Kind)
@@ -66,7 +66,7 @@ func (a *nodeActor) logOmittedAudits() {
 
 // writeAudit writes a line of the audit log. It is no warning, but loglevel warning, which is common in production,
 // must not lose it.
-func (n *Node) writeAudit(k trail.Kind, facts ...slog.Attr) {
+func (n *Node) writeAudit(k auditlog.Kind, facts ...slog.Attr) {
 	ctx, handler := context.Background(), n.ports.Logger.Handler()
 	if !handler.Enabled(ctx, slog.LevelWarn) {
 		return

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist/rdb"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"duva/cache"
-	"duva/cluster/internal/datadir"
-	"duva/cluster/node/internal/commit"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/session"
 	"duva/cluster/waiting"
 	"duva/config"

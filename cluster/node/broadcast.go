@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"duva/actor"
-	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/crossnode/broadcast"
 )
 
 // A subscriber gets each message, or loses its connection. This file connects the channels of a member with those of

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"duva/cluster/findings"
-	"duva/cluster/node/internal/commit"
+	"duva/cluster/internal/commit"
 )
 
 // clientBytes is the memory of a connection without its buffers: the stack of its goroutine, the socket's descriptor

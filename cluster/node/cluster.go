@@ -7,8 +7,8 @@ import (
 	"duva/cache/script"
 	"duva/cluster/acl"
 	"duva/cluster/findings"
-	"duva/cluster/node/internal/commit"
-	"duva/cluster/node/internal/entry"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/commit/entry"
 	"duva/resp"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/config"
 )
 

@@ -5,13 +5,13 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/node/internal/contest"
+	"duva/cluster/node/internal/watchqueue"
 )
 
-// This file drives the contest.Table of a shard actor in a cluster. There all watched keys of a client have the same
+// This file drives the watchqueue.Table of a shard actor in a cluster. There all watched keys of a client have the same
 // owner.
 
-func (w watch) contestKey() contest.Key { return contest.Key{DB: int(w.db), Hash: w.Hash()} }
+func (w watch) contestKey() watchqueue.Key { return watchqueue.Key{DB: int(w.db), Hash: w.Hash()} }
 
 // awaitTurn reports whether a WATCH has to wait for other clients. If so, then is called when the wait ends. The caller
 // and then hold the owner of the keys.
@@ -24,9 +24,9 @@ func (c *Client) awaitTurn(call *cache.Call, then func()) bool {
 	}
 	now := n.sys.Elapsed()
 	for _, k := range call.Keys {
-		if key := (contest.Key{DB: call.DB, Hash: k.Hash}); a.contests.Has(key, now) {
+		if key := (watchqueue.Key{DB: call.DB, Hash: k.Hash}); a.contests.Has(key, now) {
 			resume := func() { new(actor.Hold).StartAfter(n.sys, 0, then, n.shardRefs[a.owner].Token()) }
-			return a.contests.Wait(key, contest.Client{ID: c.ID(), Remote: c.sess.Relays(), Resume: resume}, now)
+			return a.contests.Wait(key, watchqueue.Client{ID: c.ID(), Remote: c.sess.Relays(), Resume: resume}, now)
 		}
 	}
 	return false
@@ -52,7 +52,7 @@ func (a *shardActor) endTurn(w watch, client int64) {
 }
 
 func (a *shardActor) tickContestsLater() {
-	actor.After(a.node.sys, contest.TickPeriod, a.node.shardRefs[a.owner], shardMessage(task(func() {
+	actor.After(a.node.sys, watchqueue.TickPeriod, a.node.shardRefs[a.owner], shardMessage(task(func() {
 		a.contests.Tick(a.Elapsed())
 		if a.contests.Len() > 0 {
 			a.tickContestsLater()

@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"

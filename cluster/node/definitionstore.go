@@ -6,8 +6,8 @@ import (
 	"io/fs"
 
 	"duva/cache/script"
-	"duva/cluster/internal/datadir"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// restoringDisk is a disk that stores deleted files anew, as that of package tether does.
+// restoringDisk is a disk that stores deleted files anew, as that of package undelete does.
 type restoringDisk interface {
 	Loss() (deleted bool, err error)
 }

@@ -6,7 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/repair"
+	"duva/cluster/internal/crossnode/repair"
 )
 
 // digest is the hash of a shard under way. It travels between two actors, and belongs to the one that has it. Timers

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/node/internal/commit"
+	"duva/cluster/internal/commit"
 )
 
 // CONFIG SET appendonly no ends the log of a running node. After a crash at any step, the next start has all writes

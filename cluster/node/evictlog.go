@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/quota"
-	"duva/cluster/node/internal/commit"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/crossnode/quota"
 )
 
 // With a log, evictions are commands in the log. Before the leader closes an entry, it compares the writes that wait with the room that

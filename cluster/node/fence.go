@@ -9,8 +9,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/datadir"
-	"duva/cluster/internal/settings"
+	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/persist/vfs"

@@ -2,7 +2,7 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/hazards"
+	"duva/cluster/internal/command/splitcheck"
 	"duva/config"
 )
 
@@ -14,10 +14,10 @@ func (n *Node) SplitHazards(shard int) []string {
 		return used
 	}
 	if cfg.Events != 0 || cfg.MoreEvents != 0 {
-		used = append(used, hazards.Events.String())
+		used = append(used, splitcheck.Events.String())
 	}
 	if cfg.Redirect == config.RedirectMoved {
-		used = append(used, hazards.Moved.String())
+		used = append(used, splitcheck.Moved.String())
 	}
 	return used
 }
@@ -26,8 +26,8 @@ func (n *Node) SplitHazards(shard int) []string {
 // replicas, so their notes outlast its leader.
 func (n *Node) watchHazards() {
 	notes := &n.nodeActor.hazards
-	n.shared.Hazard = func(kind hazards.Kind, shard int) { notes.Note(kind, shard, n.now()) }
-	n.shared.Scripts.Strayed = func(shard int, at cache.Millis) { notes.Note(hazards.Script, shard, at) }
+	n.shared.Hazard = func(kind splitcheck.Kind, shard int) { notes.Note(kind, shard, n.now()) }
+	n.shared.Scripts.Strayed = func(shard int, at cache.Millis) { notes.Note(splitcheck.Script, shard, at) }
 }
 
 // noteListeners notes the connections that rely on a replicated cluster, although they may send nothing for days.
@@ -37,9 +37,9 @@ func (a *nodeActor) noteListeners() {
 		return
 	}
 	if len(n.trackers) > 0 {
-		n.shared.Hazard(hazards.Tracking, 0)
+		n.shared.Hazard(splitcheck.Tracking, 0)
 	}
 	if a.feeding.tapped && a.feeding.unread == 0 {
-		n.shared.Hazard(hazards.Feed, 0)
+		n.shared.Hazard(splitcheck.Feed, 0)
 	}
 }

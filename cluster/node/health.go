@@ -6,7 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 )
 
 // healthFindings: HEALTH FINDINGS

@@ -4,30 +4,30 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/hints"
+	"duva/cluster/internal/crossnode/clienthints"
 )
 
-// hinter tells the other nodes of a replicated cluster of blocked clients: see hints.Board. It belongs to the only
+// hinter tells the other nodes of a replicated cluster of blocked clients: see clienthints.Board. It belongs to the only
 // shard actor.
 type hinter struct {
 	log     *logState
 	queued  atomic.Int32 // frames in the actor's mailbox
 	ticking bool         // a tick is on its way
 
-	board   *hints.Board
+	board   *clienthints.Board
 	flushed time.Duration // the time of its last flush
 	due     time.Duration // the earliest time of the flush that is on its way; 0: there is none
 }
 
 const mostHints = 64 // frames that wait for the shard actor; further ones are dropped
 
-func newHinter(log *logState, links hints.Links) *hinter {
-	return &hinter{log: log, board: hints.NewBoard(links, log.on.Random())}
+func newHinter(log *logState, links clienthints.Links) *hinter {
+	return &hinter{log: log, board: clienthints.NewBoard(links, log.on.Random())}
 }
 
 // HearHint passes on a frame that another node has given to Ports.Hints. Any goroutine may call it.
 func (n *Node) HearHint(from [20]byte, frame []byte) {
-	if hints.OfReads(frame) {
+	if clienthints.OfReads(frame) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
 		return
 	}
@@ -40,7 +40,7 @@ func (n *Node) HearHint(from [20]byte, frame []byte) {
 	}
 }
 
-func (h *hinter) hear(from hints.NodeID, frame []byte) {
+func (h *hinter) hear(from clienthints.NodeID, frame []byte) {
 	h.queued.Add(-1)
 	if h.log.Sealed() {
 		return
@@ -66,7 +66,7 @@ func (h *hinter) wake() {
 		return
 	}
 	h.ticking = true
-	h.log.after(hints.Period-h.log.on.Elapsed()%hints.Period, h.tick) // together with the sweeps
+	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick) // together with the sweeps
 }
 
 func (h *hinter) tick() {

@@ -7,7 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 )
 

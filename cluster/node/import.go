@@ -3,7 +3,7 @@ package node
 import (
 	"duva/cache"
 	"duva/cluster/acl"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 	"duva/resp"
 )

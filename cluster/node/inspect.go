@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 )
 
 // Changes returns the name and the first key of a command that may change keys, other clients or the server. For others it returns

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"duva/cache"
+	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/level"
-	"duva/cluster/node/internal/entry"
 	"duva/config"
 )
 

@@ -1,6 +1,6 @@
 package node
 
-import "duva/cluster/node/internal/commit"
+import "duva/cluster/internal/commit"
 
 // This file implements session.Supplier.
 

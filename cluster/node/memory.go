@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 

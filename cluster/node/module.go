@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"duva/cache"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/trait"
 )
 
 // builtIn has the names under which Redis 8 lists its modules for JSON, search and Bloom filters. Some libraries refuse to start without them.

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
+	"duva/cluster/internal/commit"
 	"duva/cluster/node"
-	"duva/cluster/node/internal/commit"
 	"duva/cluster/node/nodetest"
 	"duva/config"
 )

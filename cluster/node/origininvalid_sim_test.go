@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/fresh"
+	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
 )
@@ -44,7 +44,7 @@ func TestOneSlowLoadIsNoOutage(t *testing.T) {
 		w.Origin.Fault = func(string) (time.Duration, error) { return time.Second, assert.AnError }
 		assert.Contains(t, do("GET row:a"), "is down")
 		w.RunFor(time.Second)
-		w.Origin.Fault = func(string) (time.Duration, error) { return 0, fresh.ErrTimeout }
+		w.Origin.Fault = func(string) (time.Duration, error) { return 0, freshness.ErrTimeout }
 		assert.Contains(t, do("GET row:a"), "is down: no answer")
 	})
 }

@@ -7,8 +7,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/broadcast"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/quota"
+	"duva/cluster/internal/crossnode/quota"
 	"duva/config"
 )
 

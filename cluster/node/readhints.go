@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/hints"
+	"duva/cluster/internal/crossnode/clienthints"
 	"duva/config"
 )
 
@@ -29,7 +29,7 @@ func (n *Node) startReadRelay() {
 	if n.ports.Hints == nil {
 		return
 	}
-	r := &readRelay{node: n, reads: hints.NewReads(n.ports.Hints), outgoing: map[hints.NodeID]*[]byte{}}
+	r := &readRelay{node: n, reads: clienthints.NewReads(n.ports.Hints), outgoing: map[clienthints.NodeID]*[]byte{}}
 	r.ref = actor.Spawn[relayMessage](n.sys, "read relay", len(n.shards)+mostHeardLists, r)
 	for _, a := range n.shards {
 		a.reads = &readLister{actor: a, relay: r}
@@ -61,7 +61,7 @@ func (l *readLister) wake() {
 	}
 	l.ticking = true
 	n := l.actor.node
-	pause := hints.Period - n.sys.Elapsed()%hints.Period // together with the sweeps and the other actors
+	pause := clienthints.Period - n.sys.Elapsed()%clienthints.Period // together with the sweeps and the other actors
 	actor.After(n.sys, pause, n.shardRefs[l.actor.owner], shardMessage(task(l.tick)))
 }
 
@@ -70,7 +70,7 @@ func (l *readLister) tick() {
 	if !l.needed() {
 		l.spare = nil
 	} else if l.spare == nil {
-		l.spare = make([]byte, 0, hints.MostReadBytes/max(1, len(l.actor.node.shards)/ledPart))
+		l.spare = make([]byte, 0, clienthints.MostReadBytes/max(1, len(l.actor.node.shards)/ledPart))
 	}
 	l.spare = l.actor.space.TakeReads(l.time(), l.spare)
 	if len(l.spare) > 0 {
@@ -104,10 +104,10 @@ func (l *readLister) offer(list []byte) {
 type readRelay struct {
 	node     *Node
 	ref      actor.Ref[relayMessage]
-	reads    *hints.Reads
+	reads    *clienthints.Reads
 	gathered [][]byte // lists of shard actors; unless it is empty, a sendReads is on its way
 
-	outgoing map[hints.NodeID]*[]byte // memory for byPeer, whose result is valid until its next call
+	outgoing map[clienthints.NodeID]*[]byte // memory for byPeer, whose result is valid until its next call
 }
 
 // The messages of a readRelay. Their memory passes to it.
@@ -117,7 +117,7 @@ type (
 	ownReads   []byte
 	sendReads  struct{}
 	heardReads struct {
-		from  hints.NodeID
+		from  clienthints.NodeID
 		frame []byte
 	}
 )
@@ -144,8 +144,8 @@ func (r *readRelay) Receive(m relayMessage) {
 
 // byPeer returns for each peer the reads of the shards that it holds. The lists take turns, because the hottest keys
 // tend to come first in each, and a slow link carries only the beginning of the result.
-func (r *readRelay) byPeer(lists [][]byte) map[hints.NodeID][]byte {
-	layout, links, result := r.node.layout, r.node.ports.Hints, map[hints.NodeID][]byte{}
+func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
+	layout, links, result := r.node.layout, r.node.ports.Hints, map[clienthints.NodeID][]byte{}
 	if r.node.Replicated() {
 		all := slices.Concat(lists...)
 		for _, id := range links.Peers() {
@@ -182,7 +182,7 @@ func (r *readRelay) byPeer(lists [][]byte) map[hints.NodeID][]byte {
 }
 
 // listsFor returns the outgoing lists of some peers. The result is never nil.
-func (r *readRelay) listsFor(peers []hints.NodeID) []*[]byte {
+func (r *readRelay) listsFor(peers []clienthints.NodeID) []*[]byte {
 	lists := make([]*[]byte, len(peers))
 	for i, id := range peers {
 		if r.outgoing[id] == nil {

@@ -2,7 +2,7 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/rename"
+	"duva/cluster/internal/command/rename"
 	"duva/config"
 )
 

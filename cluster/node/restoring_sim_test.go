@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node/nodetest"
 	"duva/persist/vfs"
 )

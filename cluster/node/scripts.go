@@ -8,9 +8,9 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/broadcast"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/trait"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 

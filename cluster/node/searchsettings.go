@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 )
 
 // dialectOption is the name that FT.CONFIG has for the setting search-default-dialect.

@@ -2,7 +2,7 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 )
 
 // sentinelCommands are the commands with which a client of Sentinel finds the master. The port Cluster runs them. Unlike in Redis they are

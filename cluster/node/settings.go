@@ -9,8 +9,8 @@ import (
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/cluster/findings"
-	"duva/cluster/internal/datadir"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
 )

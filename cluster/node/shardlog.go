@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/node/internal/commit"
+	"duva/cluster/internal/commit"
 )
 
 // shardLog connects the pipeline of a shard with the shard's replica. It implements commit.Log and commit.Cluster.

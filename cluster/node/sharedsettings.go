@@ -6,7 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/settings"
+	"duva/cluster/internal/crossnode/settings"
 	"duva/resp"
 )
 

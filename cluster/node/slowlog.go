@@ -9,8 +9,8 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/findings"
-	"duva/cluster/internal/trail"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/internal/command/trait"
 )
 
 // commandLog holds the commands of SLOWLOG, or of another log of COMMANDLOG. Slow commands are those that took at least
@@ -119,7 +119,7 @@ func secrets(call *cache.Call) func(i int) bool {
 		return func(i int) bool { return i > 1 } // as in Redis
 	case "config|set":
 		return func(i int) bool {
-			return i > 2 && i%2 == 1 && trail.SecretValue(args[i-1], args[i])
+			return i > 2 && i%2 == 1 && auditlog.SecretValue(args[i-1], args[i])
 		}
 	}
 	return func(int) bool { return false }

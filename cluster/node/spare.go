@@ -1,8 +1,8 @@
 package node
 
-import "duva/cluster/internal/recycle"
+import "duva/cluster/internal/bufpool"
 
-// Limits of the spare memory, which package recycle keeps for the next large values and entries.
+// Limits of the spare memory, which package bufpool keeps for the next large values and entries.
 const (
 	mostSpare = 32 << 20
 	sparePart = 32 // of maxmemory
@@ -12,7 +12,7 @@ const (
 // eviction would seem to free nothing.
 func (m *memory) trimSpare(maxMemory int64) {
 	if maxMemory == 0 {
-		recycle.Trim(mostSpare)
+		bufpool.Trim(mostSpare)
 		m.spare.Store(0)
 		return
 	}
@@ -20,7 +20,7 @@ func (m *memory) trimSpare(maxMemory int64) {
 	if !m.evictable() { // the spare memory must not be the reason why a write is refused
 		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
 	}
-	m.spare.Store(int64(recycle.Trim(int(limit))))
+	m.spare.Store(int64(bufpool.Trim(int(limit))))
 }
 
 // countedSpare returns the spare memory for which keys are evicted. If there are none, it gives way to the data.
@@ -33,7 +33,7 @@ func (m *memory) countedSpare() int64 {
 
 // argumentRecycler is the resp.Recycler of the sessions. It counts what the spare memory has no room for as garbage.
 type argumentRecycler struct {
-	recycle.Values
+	bufpool.Values
 	garbage *garbage
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 )
 
 func TestSpareMemoryKeepsToMaxmemory(t *testing.T) {
@@ -13,9 +13,9 @@ func TestSpareMemoryKeepsToMaxmemory(t *testing.T) {
 	const limit = 2 * sparePart * size
 	m := memory{owners: make([]usage, 1)}
 	defer m.trimSpare(0)
-	recycle.Purge()
+	bufpool.Purge()
 	for range 3 {
-		recycle.Values{}.Free(make([]byte, size))
+		bufpool.Values{}.Free(make([]byte, size))
 	}
 	m.owners[0].victim.Store(true)
 	m.trimSpare(limit)
@@ -25,5 +25,5 @@ func TestSpareMemoryKeepsToMaxmemory(t *testing.T) {
 	m.owners[0].bytes.Store(limit - 1)
 	assert.EqualValues(t, limit-1, m.counted(limit), "no write is refused for it")
 	m.trimSpare(limit)
-	assert.Equal(t, size, recycle.Values{}.Free(make([]byte, size)), "there is no room for it")
+	assert.Equal(t, size, bufpool.Values{}.Free(make([]byte, size)), "there is no room for it")
 }

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"duva/cluster/internal/quota"
+	"duva/cluster/internal/crossnode/quota"
 )
 
 // The nodes split a shard at slightly different times. Until a node reports quotas for the children, they share the

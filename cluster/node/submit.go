@@ -1,8 +1,8 @@
 package node
 
 import (
-	"duva/cluster/node/internal/commit"
-	"duva/cluster/node/internal/entry"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/commit/entry"
 )
 
 // With --replicated there is one shard, and each node closes entries with the writes of its own clients: see commit.Ports.Submits.

@@ -3,8 +3,8 @@ package node
 import (
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/feed"
-	"duva/cluster/internal/trait"
 )
 
 // redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the

@@ -2,10 +2,10 @@ package node
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/node/internal/commit"
-	"duva/cluster/node/internal/entry"
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist/vfs"
 )
 

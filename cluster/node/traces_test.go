@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/datadir"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist/vfs"
 )
 

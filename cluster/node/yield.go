@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/hints"
+	"duva/cluster/internal/crossnode/clienthints"
 )
 
 // Each node of a replicated cluster pops for its own blocked clients, and the node of the pusher would always be first.
@@ -15,20 +15,20 @@ import (
 // standing is the place of a waiter among those of all nodes.
 type standing struct {
 	hinter *hinter // nil: only this node has waiters for the log
-	ticket hints.Ticket
+	ticket clienthints.Ticket
 
-	yields  bool          // the last Offer had an element for the client, and has left it to others
-	rival   hints.Ticket  // the oldest of them
-	since   time.Duration // when the client began to yield to that one
-	overdue bool          // its timeout has passed meanwhile; it must not get nil for a key that has elements
+	yields  bool               // the last Offer had an element for the client, and has left it to others
+	rival   clienthints.Ticket // the oldest of them
+	since   time.Duration      // when the client began to yield to that one
+	overdue bool               // its timeout has passed meanwhile; it must not get nil for a key that has elements
 }
 
 // fair reports whether other nodes may have waiters for the same keys.
 func (s *poppers) fair() bool { return s.hinter != nil && s.of.Submits }
 
 // queueOf returns the queue in which a blocking call competes for one of its keys.
-func queueOf(c *cache.Call, key int) hints.Queue {
-	return hints.QueueOf(c.DB, uint8(c.Cmd.Awaits()), c.Keys[key].Bytes, c.ConsumerGroup())
+func queueOf(c *cache.Call, key int) clienthints.Queue {
+	return clienthints.QueueOf(c.DB, uint8(c.Cmd.Awaits()), c.Keys[key].Bytes, c.ConsumerGroup())
 }
 
 // enlist tells the other nodes that a client waits, unless it takes nothing from their clients.
@@ -56,7 +56,7 @@ func (w *waiter) delist() {
 }
 
 // rivals returns the number of older clients that wait for a key at other nodes, and the oldest ticket.
-func (w *waiter) rivals(key int) (clients int, oldest hints.Ticket) {
+func (w *waiter) rivals(key int) (clients int, oldest clienthints.Ticket) {
 	if w.hinter == nil {
 		return 0, 0
 	}
@@ -94,7 +94,7 @@ func (s *poppers) yield(w *waiter, key, before int) bool {
 	if w.rival != oldest {
 		w.rival, w.since = oldest, now
 	}
-	if now-w.since >= hints.Patience {
+	if now-w.since >= clienthints.Patience {
 		s.hinter.board.Distrust(queueOf(&w.call, key), oldest, now)
 		return s.yield(w, key, before)
 	}

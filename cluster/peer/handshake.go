@@ -7,7 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"duva/cluster/internal/belong"
+	"duva/cluster/internal/membership"
 	"duva/raft"
 )
 
@@ -267,7 +267,7 @@ func compareClusters(dialling, dialled *Identity) *Refusal {
 // Outdates returns a refusal if the dialling node must stop because a run of the same node with the same or a higher
 // life is known, else nil.
 func Outdates(known, dialling *Identity) *Refusal {
-	if why := belong.Outdates(belong.Run(*known), belong.Run(*dialling)); why != "" {
+	if why := membership.Outdates(membership.Run(*known), membership.Run(*dialling)); why != "" {
 		return &Refusal{Reason: Outdated, Text: why}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/bulk"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
+	"duva/cluster/internal/bufpool/bulk"
 	"duva/raft"
 )
 
@@ -36,7 +36,7 @@ func TestLongEntriesAreSentWithoutACopy(t *testing.T) {
 }
 
 func TestOnlyTheBuffersOfBorrowedFramesAreRecycled(t *testing.T) {
-	recycle.Scrub()
+	bufpool.Scrub()
 	sent := bytes.Repeat([]byte("v"), bulk.ShortBytes+1)
 	kinds := []Kind{RaftData, Publish, RaftData, RaftData}
 	for _, long := range []bool{false, true} {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/bulk"
+	"duva/cluster/internal/bufpool/bulk"
 	"duva/raft"
 )
 

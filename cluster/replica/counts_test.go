@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/peer"
 	"duva/persist"
 	"duva/raft"
@@ -189,7 +189,7 @@ func (c *countedNodes) leastCost(call func(*Host, raft.Group)) (frames, writes, 
 
 func write(size int) func(*Host, raft.Group) {
 	data := make([]byte, size)
-	return func(h *Host, g raft.Group) { h.Submit(g, raft.Proposal{Data: recycle.Own(data), Sum: Sum(data)}, nil) }
+	return func(h *Host, g raft.Group) { h.Submit(g, raft.Proposal{Data: bufpool.Own(data), Sum: Sum(data)}, nil) }
 }
 
 func read(h *Host, g raft.Group) { h.Read(g, raft.Read{}) }

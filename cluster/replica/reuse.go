@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"duva/cluster/internal/bulk"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
+	"duva/cluster/internal/bufpool/bulk"
 	"duva/persist"
 	"duva/raft"
 )
@@ -68,7 +68,7 @@ func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 	r := newReceived()
 	for m := r.add(); decode(m); m = r.add() {
 		for i := range m.Entries {
-			m.Entries[i].Data = recycle.Own(m.Entries[i].Data)
+			m.Entries[i].Data = bufpool.Own(m.Entries[i].Data)
 		}
 		if len(m.Data) < bulk.RecycledBytes { // otherwise its frame is longer than that
 			m.Data = bytes.Clone(m.Data)
@@ -85,7 +85,7 @@ func (g *group) recycle(unused [][]byte) {
 	if allowed := g.driver.host.opt.Recycles; len(unused) > 0 && allowed != nil && allowed(g.id) {
 		for _, data := range unused {
 			if len(data) <= bulk.ShortBytes || g.driver.host.opt.RecyclesLong {
-				recycle.Free(data)
+				bufpool.Free(data)
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (g *group) recycle(unused [][]byte) {
 func detached(m *raft.Message) raft.Message {
 	c := m.Clone()
 	for i := range c.Entries {
-		c.Entries[i].Data = recycle.Own(c.Entries[i].Data)
+		c.Entries[i].Data = bufpool.Own(c.Entries[i].Data)
 	}
 	return c
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 	"duva/raft"
 )
 
@@ -68,7 +68,7 @@ var unusedRollFrames boxes[rollFrame]
 func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
 	if len(frame) >= rollHead && [4]byte(frame[1:]) == [4]byte(h.id.Repl[:]) && h.opt.Ports.RollCall != nil {
 		d := h.driver
-		f := unusedRollFrames.get(rollFrame{from, recycle.Own(frame)})
+		f := unusedRollFrames.get(rollFrame{from, bufpool.Own(frame)})
 		d.admit(f, 1, &d.peers, h.opt.Limits.Messages, d.ref.TellHere)
 	}
 }
@@ -139,7 +139,7 @@ func (d *driver) sendRollFrame(to raft.NodeID) bool {
 // hearRoll answers a question, or notes an answer.
 func (d *driver) hearRoll(f rollFrame) {
 	d.peers.Add(-1)
-	defer recycle.Free(f.body)
+	defer bufpool.Free(f.body)
 	kind, number := f.body[0], binary.LittleEndian.Uint64(f.body[5:])
 	switch kind {
 	case rollQuestion:

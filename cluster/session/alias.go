@@ -2,7 +2,7 @@ package session
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/rename"
+	"duva/cluster/internal/command/rename"
 )
 
 var restoreName = []byte("restore")

@@ -7,21 +7,21 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/trail"
+	"duva/cluster/internal/command/auditlog"
 )
 
 // audit is the state of a session while it has commands for the audit log. A round or a transaction bounds it.
 type audit struct {
-	next    *cache.Command // admit is looking at this command; nil: it is not
-	at      int            // the number that its call gets in the round
-	records []trail.Record // for TakeAudit
-	open    []openCall     // accepted commands without a result, in their order
+	next    *cache.Command    // admit is looking at this command; nil: it is not
+	at      int               // the number that its call gets in the round
+	records []auditlog.Record // for TakeAudit
+	open    []openCall        // accepted commands without a result, in their order
 }
 
 // openCall outlives its round if the command is divided, or repeated for another leader. Its call is the first one in
 // each of these rounds.
 type openCall struct {
-	trail.Record
+	auditlog.Record
 	at int
 }
 
@@ -36,7 +36,7 @@ func (s *Session) auditState() *audit {
 func (s *Session) Auditing() bool { return s.audit != nil }
 
 // TakeAudit returns the new records for the audit log.
-func (s *Session) TakeAudit(r *Round) (records []trail.Record) {
+func (s *Session) TakeAudit(r *Round) (records []auditlog.Record) {
 	a := s.audit
 	records, a.records = a.records, nil
 	for ; len(a.open) > 0; a.open = a.open[1:] {
@@ -49,7 +49,7 @@ func (s *Session) TakeAudit(r *Round) (records []trail.Record) {
 			return records
 		}
 		if c.Error != "" {
-			c.Outcome = trail.Failed
+			c.Outcome = auditlog.Failed
 			records = append(records, c.Record)
 		}
 	}
@@ -84,11 +84,11 @@ func (s *Session) endAudit(r *Round, args [][]byte, admitted bool) {
 	cmd := a.next
 	a.next = nil
 	switch {
-	case cmd == nil || !admitted || trail.Exempt(cmd, args):
+	case cmd == nil || !admitted || auditlog.Exempt(cmd, args):
 	case len(a.open) > 0 && a.open[len(a.open)-1].at == a.at: // it is repeated
 	case a.at < len(r.calls) && r.calls[a.at].refused:
 		record := newRecord(s.userName(), s.nextDatabase(), cmd, args)
-		record.Outcome, record.Error = trail.Refused, r.errorCode(a.at)
+		record.Outcome, record.Error = auditlog.Refused, r.errorCode(a.at)
 		a.records = append(a.records, record)
 	case s.multi == nil: // a queued command is accepted with its EXEC
 		s.auditAccepted(a.at, s.db, cmd, args)
@@ -97,16 +97,16 @@ func (s *Session) endAudit(r *Round, args [][]byte, admitted bool) {
 
 // auditAccepted makes the record for a command that is about to run as the call with the number at.
 func (s *Session) auditAccepted(at, db int, cmd *cache.Command, args [][]byte) {
-	if trail.Exempt(cmd, args) {
+	if auditlog.Exempt(cmd, args) {
 		return
 	}
 	a, record := s.auditState(), newRecord(s.userName(), db, cmd, args)
 	a.records, a.open = append(a.records, record), append(a.open, openCall{record, at})
 }
 
-func newRecord(user string, db int, cmd *cache.Command, args [][]byte) trail.Record {
-	kind := trail.Kind{Action: cmd.Name, Outcome: trail.Accepted, User: user}
-	return trail.Record{Kind: kind, DB: db, Command: trail.Show(cmd.Name, args)}
+func newRecord(user string, db int, cmd *cache.Command, args [][]byte) auditlog.Record {
+	kind := auditlog.Kind{Action: cmd.Name, Outcome: auditlog.Accepted, User: user}
+	return auditlog.Record{Kind: kind, DB: db, Command: auditlog.Show(cmd.Name, args)}
 }
 
 // userName returns "" if the client has yet to authenticate, or is another node.
@@ -122,8 +122,8 @@ func (sh *Shared) auditsScript(p *script.Script) bool {
 	return !p.Confined || slices.ContainsFunc(p.Commands, func(cmd *cache.Command) bool { return sh.audited[cmd.ID] })
 }
 
-var scriptOutcomes = [...]trail.Outcome{
-	script.Succeeded: trail.Accepted, script.Refused: trail.Refused, script.Failed: trail.Failed,
+var scriptOutcomes = [...]auditlog.Outcome{
+	script.Succeeded: auditlog.Accepted, script.Refused: auditlog.Refused, script.Failed: auditlog.Failed,
 }
 
 // auditScript makes the records for the commands of a script that has run.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 

@@ -2,11 +2,11 @@ package session
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/hazards"
+	"duva/cluster/internal/command/splitcheck"
 )
 
 // noteHazard reports to the node that the client uses a feature which a split of the shard would break.
-func (s *Session) noteHazard(kind hazards.Kind, shard int) {
+func (s *Session) noteHazard(kind splitcheck.Kind, shard int) {
 	if s.shared.Hazard != nil {
 		s.shared.Hazard(kind, shard)
 	}
@@ -16,18 +16,18 @@ func (s *Session) noteHazard(kind hazards.Kind, shard int) {
 func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 	switch {
 	case cmd == s.shared.swapDB:
-		s.noteHazard(hazards.SwapDB, 0)
+		s.noteHazard(splitcheck.SwapDB, 0)
 	case cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "":
-		s.noteHazard(hazards.Patterns, 0)
+		s.noteHazard(splitcheck.Patterns, 0)
 	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(cmd, args):
 	case cmd == s.shared.watch:
-		s.noteHazard(hazards.Watch, 0)
+		s.noteHazard(splitcheck.Watch, 0)
 	case cmd.Scope == cache.ScopeScript:
-		s.noteHazard(hazards.Script, 0)
+		s.noteHazard(splitcheck.Script, 0)
 	case !cmd.Separable(args):
-		s.noteHazard(hazards.Command, 0)
+		s.noteHazard(splitcheck.Command, 0)
 	case cmd.Flags&cache.DenyOOM != 0: // it stores values
-		s.noteHazard(hazards.MultiSet, 0)
+		s.noteHazard(splitcheck.MultiSet, 0)
 	}
 }
 
@@ -35,8 +35,8 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 func (s *Session) noteSlot(slot int) {
 	switch {
 	case slot == manySlots:
-		s.noteHazard(hazards.Transaction, 0)
+		s.noteHazard(splitcheck.Transaction, 0)
 	case slot != noSlot && s.watches != nil && s.watches.slot != slot:
-		s.noteHazard(hazards.Watch, s.watches.shard)
+		s.noteHazard(splitcheck.Watch, s.watches.shard)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 

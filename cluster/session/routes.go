@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/trait"
 	"duva/resp"
 )
 

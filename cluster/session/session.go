@@ -9,10 +9,10 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/acl"
-	"duva/cluster/internal/hazards"
-	"duva/cluster/internal/rename"
-	"duva/cluster/internal/trail"
-	"duva/cluster/internal/trait"
+	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/internal/command/rename"
+	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 
@@ -40,7 +40,7 @@ type Shared struct {
 	Search func(space *cache.Space, call *cache.Call, permissions string)
 
 	// Hazard notes the use of a feature that a split of the shard would break. It may be nil.
-	Hazard func(kind hazards.Kind, shard int)
+	Hazard func(kind splitcheck.Kind, shard int)
 
 	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
 	Zone func() string
@@ -54,7 +54,7 @@ type Shared struct {
 	// SharesTrips allows convoys and glances in a cluster. It does not change while sessions run.
 	SharesTrips bool
 
-	audited []bool   // see trail.Audited
+	audited []bool   // see auditlog.Audited
 	traits  []traits // by the id of a command
 
 	users    atomic.Pointer[acl.Users]
@@ -93,7 +93,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 		Layout:  layout,
 		Table:   catalog.Table,
 		Version: version,
-		audited: trail.Audited(catalog.Table),
+		audited: auditlog.Audited(catalog.Table),
 		traits:  traitsOf(catalog.Table),
 	}
 	sh.users.Store(acl.New(catalog))

@@ -8,7 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/hazards"
+	"duva/cluster/internal/command/splitcheck"
 	"duva/cluster/internal/level"
 	"duva/resp"
 )
@@ -231,24 +231,24 @@ func TestTheLeaderOfAParentKeepsItsChildrenUntilAnotherLeads(t *testing.T) {
 }
 
 func TestUsesThatASplitWouldBreakAreNoted(t *testing.T) {
-	for pipeline, want := range map[string][]hazards.Kind{
+	for pipeline, want := range map[string][]splitcheck.Kind{
 		"MGET a b / DEL a b / RENAME a {a}2 / DBSIZE / SORT a / MULTI / INCR a / INCR {a}2 / EXEC": nil,
 		"EVAL redis.call('incr','{a}2')redis.call('time') 1 a / EVAL return(1) 0":                  nil,
 
-		"RENAME a b":                      {hazards.Command},
-		"MSET a 1 b 1":                    {hazards.MultiSet},
-		"SWAPDB 0 1":                      {hazards.SwapDB},
-		"SORT a BY w*":                    {hazards.Patterns},
-		"MULTI / GET a / GET b / EXEC":    {hazards.Transaction},
-		"EVAL return(1) 2 a b":            {hazards.Script},
-		"EVAL redis.call('get','b') 1 a":  {hazards.Script},
-		"EVAL redis.call('get','b') 0":    {hazards.Script},
-		"EVAL redis.call('keys','*') 1 a": {hazards.Script},
+		"RENAME a b":                      {splitcheck.Command},
+		"MSET a 1 b 1":                    {splitcheck.MultiSet},
+		"SWAPDB 0 1":                      {splitcheck.SwapDB},
+		"SORT a BY w*":                    {splitcheck.Patterns},
+		"MULTI / GET a / GET b / EXEC":    {splitcheck.Transaction},
+		"EVAL return(1) 2 a b":            {splitcheck.Script},
+		"EVAL redis.call('get','b') 1 a":  {splitcheck.Script},
+		"EVAL redis.call('get','b') 0":    {splitcheck.Script},
+		"EVAL redis.call('keys','*') 1 a": {splitcheck.Script},
 	} {
-		var got []hazards.Kind
+		var got []splitcheck.Kind
 		w := newSplitWorld(t, 1, true)
-		w.world.shared.Hazard = func(kind hazards.Kind, _ int) { got = append(got, kind) }
-		w.world.shared.Scripts.Strayed = func(int, cache.Millis) { got = append(got, hazards.Script) }
+		w.world.shared.Hazard = func(kind splitcheck.Kind, _ int) { got = append(got, kind) }
+		w.world.shared.Scripts.Strayed = func(int, cache.Millis) { got = append(got, splitcheck.Script) }
 		w.pipe(pipeline)
 		assert.Equal(t, want, got, pipeline)
 	}

@@ -2,7 +2,7 @@ package session
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/hazards"
+	"duva/cluster/internal/command/splitcheck"
 	"duva/resp"
 )
 
@@ -28,7 +28,7 @@ func (s *Session) Track(t Tracking) {
 		t |= s.tracking & cachingSaid
 	}
 	if t != 0 && s.whole() {
-		s.noteHazard(hazards.Tracking, 0)
+		s.noteHazard(splitcheck.Tracking, 0)
 	}
 	s.tracking = t
 	s.revision++

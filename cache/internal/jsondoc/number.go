@@ -8,7 +8,7 @@ import (
 	"math/big"
 	"strconv"
 
-	"duva/cache/internal/steady"
+	"duva/cache/internal/portablemath"
 )
 
 // These errors occur when the result of Add or Multiply cannot be stored.
@@ -100,7 +100,7 @@ func Multiply(dst []byte, a, b Value) ([]byte, error) {
 
 // Power is like Add for a to the power of b. With a negative exponent it computes with floating point.
 func Power(dst []byte, a, b Value) ([]byte, error) {
-	rough := steady.Pow(a.Float(), b.Float())
+	rough := portablemath.Pow(a.Float(), b.Float())
 	switch {
 	case !a.isInteger() || !b.isInteger() || b.Float() < 0:
 		return appendFloat(dst, rough)

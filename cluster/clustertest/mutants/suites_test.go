@@ -76,26 +76,26 @@ var suites = []*suite{
 	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "anchors_test.go"},
 	{of: []string{"cluster/node/indexexpiry.go"}, dir: "cluster/clustertest", files: "indexexpiry_test.go"},
 	{of: []string{"cache/internal/search"}, dir: "cache/internal/search", files: "*_test.go"},
-	{of: []string{"cluster/internal/backup"}, dir: "cluster/internal/backup", files: "*_test.go"},
-	{of: []string{"cluster/internal/fatal"}, dir: "cluster/internal/fatal", files: "*_test.go"},
-	{of: []string{"cluster/internal/recovery"}, dir: "cluster/internal/recovery", files: "*_test.go"},
+	{of: []string{"cluster/internal/storage/backup"}, dir: "cluster/internal/storage/backup", files: "*_test.go"},
+	{of: []string{"cluster/internal/storage/crashloop"}, dir: "cluster/internal/storage/crashloop", files: "*_test.go"},
+	{of: []string{"cluster/internal/storage/recovery"}, dir: "cluster/internal/storage/recovery", files: "*_test.go"},
 	{of: []string{"cluster/replica/kept.go"}, dir: "cluster/clustertest", files: "recover_test.go"},
-	{of: []string{"cluster/internal/belong"}, dir: "cluster/internal/belong", files: "*_test.go"},
-	{of: []string{"cluster/internal/belong"}, dir: "cluster/clustertest", files: "outsiders_test.go volatile_test.go found_test.go"},
-	{of: []string{"cluster/netio/internal/tether"}, dir: "cluster/netio/internal/tether", files: "*_test.go"},
-	{of: []string{"cluster/internal/recycle"}, dir: "cluster/internal/recycle", files: "*_test.go"},
-	{of: []string{"cluster/internal/settings"}, dir: "cluster/internal/settings", files: "*_test.go"},
-	{of: []string{"cluster/internal/trail"}, dir: "cluster/internal/trail", files: "*_test.go"},
-	{of: []string{"cluster/internal/backup/schedule"}, dir: "cluster/internal/backup/schedule", files: "keeper_test.go"},
+	{of: []string{"cluster/internal/membership"}, dir: "cluster/internal/membership", files: "*_test.go"},
+	{of: []string{"cluster/internal/membership"}, dir: "cluster/clustertest", files: "outsiders_test.go volatile_test.go found_test.go"},
+	{of: []string{"cluster/internal/storage/undelete"}, dir: "cluster/internal/storage/undelete", files: "*_test.go"},
+	{of: []string{"cluster/internal/bufpool"}, dir: "cluster/internal/bufpool", files: "*_test.go"},
+	{of: []string{"cluster/internal/crossnode/settings"}, dir: "cluster/internal/crossnode/settings", files: "*_test.go"},
+	{of: []string{"cluster/internal/command/auditlog"}, dir: "cluster/internal/command/auditlog", files: "*_test.go"},
+	{of: []string{"cluster/internal/storage/backup/schedule"}, dir: "cluster/internal/storage/backup/schedule", files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
-	{of: []string{"cluster/internal/driver"}, dir: "cluster/internal/driver", files: "*_test.go"},
+	{of: []string{"cluster/internal/origins/driver"}, dir: "cluster/internal/origins/driver", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
 	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
-	{of: []string{"cluster/internal/trail"}, dir: "cluster/session", files: "audit_test.go"},
+	{of: []string{"cluster/internal/command/auditlog"}, dir: "cluster/session", files: "audit_test.go"},
 	{of: []string{"cache/rehearsal.go", "cache/sortorigin.go"}, dir: "cluster", files: "sort_sim_test.go"},
 	{of: []string{"cluster/newer.go"}, dir: "cluster", files: "newer_test.go"},
-	{of: []string{"cluster/internal/successor"}, dir: "cluster/clustertest", files: "newer_test.go"},
+	{of: []string{"cluster/internal/level/downgrade"}, dir: "cluster/clustertest", files: "newer_test.go"},
 	{of: []string{"cluster/catchup.go"}, dir: "cluster", files: "catchup_test.go"},
 	{of: []string{"cluster/catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest", files: "ready_test.go"},
 	{of: []string{"cluster/node/originconflict.go"}, dir: "cluster/node", files: "originconflict*_test.go"},
@@ -114,12 +114,12 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
-	{of: []string{"cluster/internal/driver/derive", "cluster/internal/driver/mysql/expanded"},
-		dir: "cluster/internal/driver/mysql/expanded", files: "*_test.go"},
-	{of: []string{"cluster/internal/driver/share.go"}, dir: "cluster/internal/driver",
+	{of: []string{"cluster/internal/origins/driver/derive", "cluster/internal/origins/driver/mysql/expanded"},
+		dir: "cluster/internal/origins/driver/mysql/expanded", files: "*_test.go"},
+	{of: []string{"cluster/internal/origins/driver/share.go"}, dir: "cluster/internal/origins/driver",
 		files: "share_test.go"},
 	{of: []string{"cluster/node"}, dir: "cluster/node", files: "origininvalid_sim_test.go"},
-	{of: []string{"cluster/internal/fresh"}, dir: "cluster/internal/fresh", files: "*_test.go"},
+	{of: []string{"cluster/internal/origins/freshness"}, dir: "cluster/internal/origins/freshness", files: "*_test.go"},
 	{of: []string{"cluster/node/origindoubt.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},
 		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
@@ -150,11 +150,11 @@ var suites = []*suite{
 }
 
 const (
-	commitDir  = "cluster/node/internal/commit"
+	commitDir  = "cluster/internal/commit"
 	migrateDir = "cluster/internal/migrate"
 
-	spellingDir = "cluster/internal/driver/spelling"
-	entryDir    = "cluster/node/internal/entry"
+	spellingDir = "cluster/internal/origins/driver/spelling"
+	entryDir    = "cluster/internal/commit/entry"
 
 	crashes  = "TestEveryCrashLeavesALogThatStarts"
 	clusters = "^TestSimulatedClustersKeepTheirPromises$"

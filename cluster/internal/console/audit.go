@@ -3,7 +3,7 @@ package console
 import (
 	"net/http"
 
-	"duva/cluster/internal/trail"
+	"duva/cluster/internal/command/auditlog"
 )
 
 // auditedReply is the response to a request that the audit log has. An error before accept is a refusal, and one
@@ -12,7 +12,7 @@ type auditedReply struct {
 	http.ResponseWriter
 	client        *localClient
 	path, request string
-	onError       trail.Outcome
+	onError       auditlog.Outcome
 }
 
 // audited gives a route an auditedReply.
@@ -20,7 +20,7 @@ func audited(
 	route func(*auditedReply, *http.Request, *localClient),
 ) func(http.ResponseWriter, *http.Request, *localClient) {
 	return func(w http.ResponseWriter, r *http.Request, v *localClient) {
-		route(&auditedReply{w, v, r.URL.Path, r.Method + " " + r.URL.Path, trail.Refused}, r, v)
+		route(&auditedReply{w, v, r.URL.Path, r.Method + " " + r.URL.Path, auditlog.Refused}, r, v)
 	}
 }
 
@@ -29,8 +29,8 @@ func (a *auditedReply) accept(query string) {
 	if query != "" {
 		a.request += "?" + query
 	}
-	a.onError = trail.Failed
-	a.client.client.AuditRequest(a.path, a.request, trail.Accepted, 0)
+	a.onError = auditlog.Failed
+	a.client.client.AuditRequest(a.path, a.request, auditlog.Accepted, 0)
 }
 
 // logError logs the end of a request that has not succeeded.

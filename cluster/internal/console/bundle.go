@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -203,7 +203,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 			case "findings.txt":
 				findingNames(&text, reply)
 			default:
-				_ = wire.Print(&text, reply)
+				_ = outbound.Print(&text, reply)
 			}
 		}
 		if err := addText(out, f.name, text.String()); err != nil {
@@ -248,7 +248,7 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 		return err
 	}
 	if pprof.StartCPUProfile(f) == nil {
-		wire.Sleep(ctx, cpuTime)
+		outbound.Sleep(ctx, cpuTime)
 		pprof.StopCPUProfile()
 	}
 	for _, name := range []string{"heap", "goroutine", "allocs"} {

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -47,7 +47,7 @@ func (h *Handler) connect(r *http.Request) *localClient {
 func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Client)) *localClient {
 	v := &localClient{node: n, client: n.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
 	prepare(v.client)
-	v.client.OnWake(func() { wire.Signal(v.woken) })
+	v.client.OnWake(func() { outbound.Signal(v.woken) })
 	v.client.Open()
 	return v
 }
@@ -194,7 +194,7 @@ func (e *remoteClient) close() { _ = e.conn.Close() }
 
 // ask does the same as localClient.ask.
 func (e *remoteClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
-	defer wire.Interrupt(ctx, e.conn)()
-	reply, size, err = wire.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)
-	return reply, size, wire.Reason(err)
+	defer outbound.Interrupt(ctx, e.conn)()
+	reply, size, err = outbound.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)
+	return reply, size, outbound.Reason(err)
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/rdb"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/resp"
 )
 
@@ -161,7 +161,7 @@ func (m *importing) apply() error {
 				break
 			}
 			if strings.EqualFold(string(args[0]), "replconf") { // GETACK
-				wire.Signal(m.asked)
+				outbound.Signal(m.asked)
 			}
 			m.adoptBloomDefaults(args[0])
 			m.mu.Lock()
@@ -189,7 +189,7 @@ func (m *importing) apply() error {
 			m.mu.Lock()
 			m.handled = handled
 			m.mu.Unlock()
-			wire.Signal(m.moved) // the lanes may have all replies already
+			outbound.Signal(m.moved) // the lanes may have all replies already
 		}
 	}
 }

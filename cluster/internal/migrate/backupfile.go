@@ -3,7 +3,7 @@ package migrate
 import (
 	"fmt"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/persist/rdb"

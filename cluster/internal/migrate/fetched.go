@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/datadir"
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
 )

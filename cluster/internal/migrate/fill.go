@@ -12,7 +12,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/importer"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -35,7 +35,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	if err != nil {
 		return nil, err
 	}
-	in := io.TeeReader(rewound(dump), wire.NewProgress(s.Log, "still checking the backup"))
+	in := io.TeeReader(rewound(dump), outbound.NewProgress(s.Log, "still checking the backup"))
 	goOn := func(int, []byte) error { return ctx.Err() }
 	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.lose)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/origin"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -173,7 +173,7 @@ func (m *importing) approach(c *sourceConn) error {
 		aside   int
 	}
 	var last progress
-	for moved := time.Now(); wire.Sleep(m.running, period); {
+	for moved := time.Now(); outbound.Sleep(m.running, period); {
 		m.mu.Lock()
 		now := progress{m.appliedLocked(), m.plan.Count()}
 		m.mu.Unlock()
@@ -269,7 +269,7 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, un
 	c.Out = c.Out[:0]
 	for _, key := range keys {
 		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
-		c.Out = wire.AppendFetch(c.Out, read, []byte(key.Name))
+		c.Out = outbound.AppendFetch(c.Out, read, []byte(key.Name))
 	}
 	deadline := func() time.Time { return cmp.Or(until, time.Now().Add(sourceSilence)) }
 	if err := c.Send(c.Out, deadline()); err != nil {

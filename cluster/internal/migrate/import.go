@@ -28,8 +28,8 @@ import (
 	"sync/atomic"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/originkeys"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/origins/originkeys"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -59,7 +59,7 @@ type importing struct {
 
 	srv     *Server
 	source  importer.Source
-	server  *wire.RedisServer
+	server  *outbound.RedisServer
 	target  importer.Target
 	rights  node.Rights // of the user who has begun the import
 	skips   *skipping   // nil: this is no restore with Skip
@@ -178,7 +178,7 @@ func (s *Server) beginImport(source importer.Source, rights node.Rights) error {
 }
 
 // newImport makes the next import of the server, unless another one is under way.
-func (s *Server) newImport(source importer.Source, server *wire.RedisServer, state importState) (*importing, error) {
+func (s *Server) newImport(source importer.Source, server *outbound.RedisServer, state importState) (*importing, error) {
 	losses := lossesFor(s.Node.Config(), logLosses(s.Log))
 	target := importer.Target{Cluster: s.Node.Clustered() && !s.Node.Replicated(), AllDatabases: s.Node.HasAllDatabases(),
 		Layout: s.Node.Layout().First(), Live: state == importReceives,
@@ -195,23 +195,23 @@ func (s *Server) newImport(source importer.Source, server *wire.RedisServer, sta
 }
 
 // importServer returns the client's side of a source. With TLS it uses the certificates of this server, as a replica would.
-func (s *Server) importServer(source importer.Source) (*wire.RedisServer, error) {
+func (s *Server) importServer(source importer.Source) (*outbound.RedisServer, error) {
 	u := url.URL{Scheme: "redis", Host: net.JoinHostPort(source.Host, source.Port)}
 	if source.Password != "" {
 		u.User = url.UserPassword(source.User, source.Password)
 	}
-	server, err := wire.ParseRedisURL(u.String())
+	server, err := outbound.ParseRedisURL(u.String())
 	if err != nil || !source.TLS {
 		return server, err
 	}
-	c, err := wire.TLSFilesOf(s.Node.Config()).Client()
+	c, err := outbound.TLSFilesOf(s.Node.Config()).Client()
 	switch {
 	case err != nil:
 		return nil, err
 	case source.AnyName && c.RootCAs == nil:
 		return nil, errors.New("ANYNAME needs the authority of the source's certificate: set tls-ca-cert-file")
 	case source.AnyName:
-		wire.AcceptAnyName(c)
+		outbound.AcceptAnyName(c)
 	}
 	server.Encrypt(c)
 	return server, nil

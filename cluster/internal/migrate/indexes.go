@@ -10,7 +10,7 @@ import (
 
 	"duva/cluster/importer"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -83,7 +83,7 @@ var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not
 // extras returns the aliases of some indexes, and names their synonyms and lifetimes, which this server lacks. FT.INFO shows none of them.
 // It needs only what the data of all versions have in common: names end with a zero, the flags of an index follow its name, and each alias
 // is among the names. The source knows which names are aliases. Source: RediSearch src/spec.h, IndexFlags, and IndexSpec_RdbSave.
-func extras(c *wire.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
+func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
 	aliases = map[string][]string{}
 	const hasSynonyms, isTemporary = 0x100, 0x200
 	asked := map[string]bool{}
@@ -113,7 +113,7 @@ func extras(c *wire.RedisConn, indexes []string, data []rdb.ModuleField) (aliase
 	return aliases, lost
 }
 
-func listIndexes(c *wire.RedisConn) (names []string, err error) {
+func listIndexes(c *outbound.RedisConn) (names []string, err error) {
 	list, err := c.Ask("FT._LIST")
 	for _, name := range list.List {
 		names = append(names, string(name.Text))

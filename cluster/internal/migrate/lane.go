@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/resp"
 )
 
@@ -56,13 +56,13 @@ type laneJob struct {
 }
 
 // dialLeader connects to the leader of a shard.
-func (m *importing) dialLeader(shard int) (*wire.RedisConn, error) {
+func (m *importing) dialLeader(shard int) (*outbound.RedisConn, error) {
 	nc, err := m.srv.Dial(m.running, shard)
 	if err != nil {
 		return nil, err
 	}
 	address, _ := m.srv.Node.Leader(shard)
-	return &wire.RedisConn{Conn: wire.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}, nil
+	return &outbound.RedisConn{Conn: outbound.NewConn(m.running, nc), Name: cmp.Or(address, "this server")}, nil
 }
 
 // newLane returns the lane for a shard.
@@ -148,7 +148,7 @@ func (l *lane) run() {
 	for !l.handOver() {
 		c, err := l.m.dialLeader(l.shard)
 		if err != nil {
-			if !wire.Sleep(l.m.running, laneAgain) {
+			if !outbound.Sleep(l.m.running, laneAgain) {
 				return
 			}
 			continue
@@ -186,7 +186,7 @@ func selecting(jobs []laneJob) (all []laneJob) {
 }
 
 // write sends the commands until the connection ends, or until all have replies after some were refused.
-func (l *lane) write(c *wire.RedisConn) {
+func (l *lane) write(c *outbound.RedisConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var out []byte
@@ -237,7 +237,7 @@ func (l *lane) sendable() bool {
 const errLaneLost = "the connection was lost before the reply"
 
 // read handles the replies until the connection ends.
-func (l *lane) read(c *wire.RedisConn) {
+func (l *lane) read(c *outbound.RedisConn) {
 	for {
 		v, err := c.Reply()
 		l.mu.Lock()
@@ -248,7 +248,7 @@ func (l *lane) read(c *wire.RedisConn) {
 				l.m.replied(&job, errLaneLost)
 			}
 			l.change(func() { l.sent, l.lost = nil, true })
-			wire.Signal(l.m.moved)
+			outbound.Signal(l.m.moved)
 			return
 		}
 		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
@@ -275,7 +275,7 @@ func (l *lane) read(c *wire.RedisConn) {
 		}
 		l.mu.Unlock()
 		if len(c.In) == 0 { // otherwise another reply follows at once
-			wire.Signal(l.m.moved)
+			outbound.Signal(l.m.moved)
 		}
 	}
 }

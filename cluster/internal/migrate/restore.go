@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 )
 
@@ -30,7 +30,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer file.Remove()
-	size, err := io.Copy(file, io.TeeReader(dump, wire.NewProgress(s.Log, "still receiving a backup")))
+	size, err := io.Copy(file, io.TeeReader(dump, outbound.NewProgress(s.Log, "still receiving a backup")))
 	if err != nil {
 		return done, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
 	}
@@ -83,7 +83,7 @@ func (c clause) Error() string { return strings.TrimSuffix(c.error.Error(), ".")
 func (c clause) Unwrap() error { return c.error }
 
 func (s *Server) newRestore(how Existing) (*importing, error) {
-	m, err := s.newImport(importer.Source{Replace: how == Replace}, &wire.RedisServer{Address: "a backup"}, importChecks)
+	m, err := s.newImport(importer.Source{Replace: how == Replace}, &outbound.RedisServer{Address: "a backup"}, importChecks)
 	if err == nil && how == Skip {
 		m.skips = new(skipping)
 	}

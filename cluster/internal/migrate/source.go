@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/importer"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/resp"
 )
 
@@ -24,7 +24,7 @@ const (
 var ReconnectPause = time.Second
 
 // sourceConn is a connection to the source.
-type sourceConn struct{ *wire.RedisConn }
+type sourceConn struct{ *outbound.RedisConn }
 
 func (m *importing) dial() (*sourceConn, error) {
 	c, err := m.server.Dial(m.running)
@@ -72,7 +72,7 @@ func (c *sourceConn) psync(id string, offset int64) (a importer.Answer, err erro
 	if _, err := c.Ask("REPLCONF", "capa", "psync2", "capa", "duva"); err != nil {
 		return a, err
 	}
-	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)), time.Now().Add(wire.ConnectTime)); err != nil {
+	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)), time.Now().Add(outbound.ConnectTime)); err != nil {
 		return a, err
 	}
 	line, err := c.line()
@@ -166,7 +166,7 @@ func (m *importing) interrupted(err error) bool {
 	if first && m.running.Err() == nil {
 		m.srv.Log.Warn("import interrupted: connecting again", "source", m.server.Address, "error", err)
 	}
-	return wire.Sleep(m.running, ReconnectPause)
+	return outbound.Sleep(m.running, ReconnectPause)
 }
 
 // connect connects to the source and asks for its history.

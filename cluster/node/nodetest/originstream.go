@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 
-	"duva/cluster/internal/fresh"
+	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/origin"
 )
 
 // Notices is the connection on which a simulated database reports its commits to one node. Like logical replication, it
-// may announce a commit before loads can see it. It implements fresh.Barriers.
+// may announce a commit before loads can see it. It implements freshness.Barriers.
 type Notices struct {
 	Later   func(f func())                       // calls f after the latency of the connection
 	Sending func(keys [][]byte) (handled func()) // observes each notice; nil keys mean all. It may be nil
@@ -54,7 +54,7 @@ func (n *Notices) Cut(after func(connect func())) {
 	n.follower.Lost(errors.New("connection reset"))
 	for _, a := range lost {
 		if a.passed != nil {
-			a.passed(fresh.ErrUnfollowed)
+			a.passed(freshness.ErrUnfollowed)
 		} else if !a.visible {
 			n.waiting = append(n.waiting, a)
 		}
@@ -75,16 +75,16 @@ func (n *Notices) Announce(key string) (visible func()) {
 	}
 }
 
-// Sync implements fresh.Barriers.
+// Sync implements freshness.Barriers.
 func (n *Notices) Sync(done func(error)) {
 	n.Syncs++
 	n.CatchUp(done)
 }
 
-// CatchUp implements fresh.Barriers.
+// CatchUp implements freshness.Barriers.
 func (n *Notices) CatchUp(done func(error)) {
 	if n.link == 0 {
-		done(fresh.ErrUnfollowed)
+		done(freshness.ErrUnfollowed)
 		return
 	}
 	n.waiting = append(n.waiting, &announcement{visible: true, passed: done})

@@ -10,7 +10,7 @@ import (
 
 	"duva/actor"
 	"duva/actor/sim"
-	"duva/cluster/internal/recycle"
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/node"
 	"duva/cluster/origin"
 	"duva/cluster/session"
@@ -53,7 +53,7 @@ type World struct {
 }
 
 func newWorld(seed uint64, o Options) *World {
-	recycle.Scrub()
+	bufpool.Scrub()
 	w := &World{World: sim.New(seed), Disk: vfs.NewSim(nil, vfs.Faults{}, vfs.Seeded(seed)), options: o}
 	w.Rand = rand.New(w.World)
 	w.replies = drawSizes(seed)

@@ -3,7 +3,7 @@ package pgwire
 import (
 	"fmt"
 
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/cluster/origin"
 )
 
@@ -30,11 +30,11 @@ type Loads struct {
 	Failed     bool     // the server has sent an error for some key, though its answer may have none
 
 	found    origin.Found
-	value    rows.Value // takes the place of found if the line has the option rows
-	bound    bool       // the server has accepted the key of the next answer
-	got      int        // rows of the next answer that have arrived
-	apart    bool       // each key is a pipeline of its own
-	awaiting int        // pipelines that the server has not finished
+	value    sqlrows.Value // takes the place of found if the line has the option rows
+	bound    bool          // the server has accepted the key of the next answer
+	got      int           // rows of the next answer that have arrived
+	apart    bool          // each key is a pipeline of its own
+	awaiting int           // pipelines that the server has not finished
 	row      [][]byte
 }
 
@@ -124,9 +124,9 @@ func (l *Loads) addRow(body []byte) (err error) {
 	case l.got == 0:
 		l.found = q.found(l.row)
 	case q.warning == "":
-		l.found.Warning = rows.SecondRow
+		l.found.Warning = sqlrows.SecondRow
 	default:
-		l.found.Warning += "; " + rows.SecondRow
+		l.found.Warning += "; " + sqlrows.SecondRow
 	}
 	l.got++
 	return nil
@@ -137,6 +137,6 @@ func (l *Loads) answer(a Answer) error {
 		return unexpected(kindCommandComplete)
 	}
 	l.Answers = append(l.Answers, a)
-	l.found, l.value, l.bound, l.got = origin.Found{}, rows.Value{Form: l.value.Form}, false, 0
+	l.found, l.value, l.bound, l.got = origin.Found{}, sqlrows.Value{Form: l.value.Form}, false, 0
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/cluster/origin"
 )
 
@@ -103,7 +103,7 @@ func (t *table) marked(e *Error) error {
 	case strings.Contains(e.Message, skippedMark):
 		return refuse("the table %s has not changed, because a trigger or a policy has skipped the row", t.name)
 	case strings.Contains(e.Message, pastMark):
-		return rows.PastDeadline(t.deadline, t.name)
+		return sqlrows.PastDeadline(t.deadline, t.name)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/cluster/origin"
 )
 
@@ -99,9 +99,9 @@ type query struct {
 	names   [][]byte // the fields of a hash; nil if the value is a string
 	expires bool     // the last column has the seconds until the row expires
 
-	form    rows.Form // zero if the value is the first row
-	further int       // the number of rows that a load asks for after the first
-	warning string    // for each origin.Found
+	form    sqlrows.Form // zero if the value is the first row
+	further int          // the number of rows that a load asks for after the first
+	warning string       // for each origin.Found
 }
 
 // Prepare prepares the statements of a Source. It asks the server for the columns of the table and of the result first.
@@ -278,7 +278,7 @@ func (p *Prepare) prepare(out []byte, get string) ([]byte, bool, error) {
 
 // deadlineAmong returns the column of a user's query that says when a row expires, or "": see Source.Expires.
 func deadlineAmong(columns []column, option string) (string, error) {
-	name := rows.DeadlineColumn(option)
+	name := sqlrows.DeadlineColumn(option)
 	times := []int32{kindTimestampTZ, kindTimestamp, kindDate, kindText, kindVarchar}
 	switch {
 	case slices.ContainsFunc(columns, func(c column) bool { return c.name == name && slices.Contains(times, c.kind) }):

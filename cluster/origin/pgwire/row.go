@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/cluster/origin"
 )
 
@@ -50,7 +50,7 @@ const (
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
 	r.expects = t.expectationOf(w.Expects, hash)
-	err := rows.CheckType(w, hash)
+	err := sqlrows.CheckType(w, hash)
 	switch {
 	case err != nil:
 	case hash:
@@ -63,18 +63,18 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	}
 	for i := range r.cells {
 		c, f := &r.cells[i], &t.fields[i]
-		column := rows.Column{
+		column := sqlrows.Column{
 			Name: f.plain, Required: f.required, Filled: f.filled, Generated: f.generated,
 			Deadline: f.plain == t.deadline, Guessed: t.guessed,
 		}
 		switch column.Effect(w, c.source != lacking) {
-		case rows.Untouched:
+		case sqlrows.Untouched:
 			*c = cell{}
-		case rows.Timed:
+		case sqlrows.Timed:
 			*c = cell{source: asExpiry, changes: true, value: now.Add(w.TTL).UTC().AppendFormat(nil, time.RFC3339Nano)}
-		case rows.Cleared:
+		case sqlrows.Cleared:
 			*c = cell{changes: true}
-		case rows.Assigned:
+		case sqlrows.Assigned:
 			c.changes = true
 		}
 		if f.identity && c.changes && c.source == lacking && i >= len(t.key) {

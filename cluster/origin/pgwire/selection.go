@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/sqlrows"
 )
 
 // This file has the parts of a load that the options columns, rows and depends add.
@@ -60,20 +60,20 @@ func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 		names = append(names, c.name)
 	}
 	if s.Rows > 0 {
-		return shapeRows(get, rows.Form{As: s.As, Most: s.Rows}, names)
+		return shapeRows(get, sqlrows.Form{As: s.As, Most: s.Rows}, names)
 	}
 	deadline, err := deadlineAmong(d.columns, s.Expires)
 	if err != nil {
 		return nil, err
 	}
 	if q, err = shape(get, s.As, deadline, d.columns); err == nil {
-		q.further, q.warning = 1, rows.EqualNames(names)
+		q.further, q.warning = 1, sqlrows.EqualNames(names)
 	}
 	return q, err
 }
 
-// shapeRows returns a query whose rows a rows.Value can take.
-func shapeRows(get string, form rows.Form, columns []string) (*query, error) {
+// shapeRows returns a query whose rows a sqlrows.Value can take.
+func shapeRows(get string, form sqlrows.Form, columns []string) (*query, error) {
 	switch {
 	case form.Objects(len(columns)):
 		get = "SELECT row_to_json(q.*) FROM (" + get + "\n) q"

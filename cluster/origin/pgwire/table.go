@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/pgtrigger"
-	"duva/cluster/internal/rows"
+	"duva/cluster/internal/origins/driver/postgres/pgtrigger"
+	"duva/cluster/internal/origins/driver/sqlrows"
 )
 
 // table has the columns of a table, as the catalogue describes them.
@@ -82,7 +82,7 @@ func (t *table) add(row [][]byte) {
 		plain: text(4), name: quoteName(text(4)), kind: text(5), exact: text(6), output: text(7),
 		required: is(9), filled: is(10), identity: is(11), generated: is(12),
 	})
-	if rows.IsPreset(text(14)) {
+	if sqlrows.IsPreset(text(14)) {
 		t.presets = append(t.presets, text(4))
 	}
 	if is(8) {
@@ -95,7 +95,7 @@ func (s *Statements) Presets() []string { return s.table.presets }
 
 // setDeadline chooses the column that says when a row expires: see Source.Expires.
 func (t *table) setDeadline(option string) error {
-	name := rows.DeadlineColumn(option)
+	name := sqlrows.DeadlineColumn(option)
 	at, ok := t.places[name]
 	switch {
 	case ok && at >= len(t.key) && slices.Contains([]string{"timestamptz_out", "timestamp_out"}, t.fields[at].output):

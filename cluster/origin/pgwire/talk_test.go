@@ -22,7 +22,7 @@ import (
 //	> "bytes of the client"
 //	< "bytes of the server"
 //
-// The tests of package interop record them: go test ./cluster/internal/interop -tags interop -run RecordedConversations -record
+// The tests of package interop record them: go test ./cluster/internal/tests/interop -tags interop -run RecordedConversations -record
 type conversation struct {
 	t     *testing.T
 	name  string

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/config"
 	"duva/resp"
 )
@@ -40,7 +40,7 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 	}
 	network, address := "tcp", net.JoinHostPort(c.host, strconv.Itoa(c.port))
 	if c.socket != "" {
-		network, address = "unix", wire.FileAddress(c.socket)
+		network, address = "unix", outbound.FileAddress(c.socket)
 	}
 	reply, err := c.runAt(network, address, stderr)
 	if address, moved := movedTo(reply); moved && c.follow {
@@ -52,7 +52,7 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 	case reply.Err() != "" && c.strict:
 		return errors.New(reply.Err())
 	}
-	return wire.Print(stdout, reply)
+	return outbound.Print(stdout, reply)
 }
 
 func parseCLI(args, env []string) (*cli, error) {
@@ -134,18 +134,18 @@ func (c *cli) runAt(network, address string, stderr io.Writer) (reply resp.Value
 }
 
 func (c *cli) dial(network, address string) (net.Conn, error) {
-	d := &net.Dialer{Timeout: wire.ConnectTime}
+	d := &net.Dialer{Timeout: outbound.ConnectTime}
 	if !c.tls {
 		return d.Dial(network, address)
 	}
-	settings, err := wire.TLSFilesOf(&c.files).Client()
+	settings, err := outbound.TLSFilesOf(&c.files).Client()
 	switch {
 	case err != nil:
 		return nil, err
 	case c.insecure:
 		settings.InsecureSkipVerify = true
 	case c.files.TLSCACertFile != "":
-		wire.AcceptAnyName(settings) // as redis-cli does
+		outbound.AcceptAnyName(settings) // as redis-cli does
 	}
 	return tls.DialWithDialer(d, network, address, settings)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/netio/internal/secrets"
 	"duva/config"
 	"duva/resp"
@@ -18,7 +18,7 @@ import (
 // Do runs the command of --do, follows one MOVED, and prints the reply.
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
-	if wire.NobodyListens(err) {
+	if outbound.NobodyListens(err) {
 		return fmt.Errorf("no server runs at this address; "+
 			"put the settings of the server, such as --port, before --do: %w", err)
 	}
@@ -28,7 +28,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	reply, err := doAt(nc, cfg)
 	// With TLS the command stays on this host, because ownTLS does not verify the certificates of others.
 	if address, moved := movedTo(reply); moved && cfg.Port != 0 {
-		if nc, err = net.DialTimeout("tcp", address, wire.ConnectTime); err != nil {
+		if nc, err = net.DialTimeout("tcp", address, outbound.ConnectTime); err != nil {
 			return err
 		}
 		reply, err = doAt(nc, cfg)
@@ -39,7 +39,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	case reply.Err() != "":
 		return errors.New(reply.Err())
 	}
-	return wire.Print(out, reply)
+	return outbound.Print(out, reply)
 }
 
 // movedTo returns the address in a reply, if that is the error MOVED.
@@ -73,10 +73,10 @@ func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 }
 
 // send runs a command of the user, and returns its reply.
-func send(conn *wire.RedisConn, command []string) (resp.Value, error) {
+func send(conn *outbound.RedisConn, command []string) (resp.Value, error) {
 	reply, err := conn.Do(time.Time{}, command...) // it may block for any time: the user can interrupt the program
 	switch {
-	case err == wire.ErrClosed && strings.EqualFold(command[0], "shutdown"):
+	case err == outbound.ErrClosed && strings.EqualFold(command[0], "shutdown"):
 		return resp.Value{Kind: resp.KindArray}, nil
 	case err != nil:
 		return reply, fmt.Errorf("no reply: %w", err)
@@ -84,6 +84,6 @@ func send(conn *wire.RedisConn, command []string) (resp.Value, error) {
 	return reply, nil
 }
 
-func redisConn(nc net.Conn) *wire.RedisConn {
-	return &wire.RedisConn{Conn: wire.NewConn(context.Background(), nc), Name: "the server"}
+func redisConn(nc net.Conn) *outbound.RedisConn {
+	return &outbound.RedisConn{Conn: outbound.NewConn(context.Background(), nc), Name: "the server"}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
 	"duva/config"
 )
 
@@ -21,7 +21,7 @@ func HealthCheck(cfg *config.Config) error {
 	}
 	conn := redisConn(nc)
 	defer conn.Close()
-	reply, err := conn.Do(time.Now().Add(wire.ConnectTime), "PING")
+	reply, err := conn.Do(time.Now().Add(outbound.ConnectTime), "PING")
 	switch {
 	case err != nil:
 		return fmt.Errorf("no reply: %w", err)
@@ -30,18 +30,18 @@ func HealthCheck(cfg *config.Config) error {
 	case reply.Err() != "":
 		return errors.New("-" + reply.Err())
 	}
-	return wire.ErrUnexpected
+	return outbound.ErrUnexpected
 }
 
 // dialOwn connects to the port of the server, or else to its Unix socket, or else to its TLS port.
 func dialOwn(cfg *config.Config) (net.Conn, error) {
-	d := net.Dialer{Timeout: wire.ConnectTime}
+	d := net.Dialer{Timeout: outbound.ConnectTime}
 	host := ownHost(cfg.Bind[0])
 	switch {
 	case cfg.Port != 0:
 		return d.Dial("tcp", net.JoinHostPort(host, strconv.Itoa(cfg.Port)))
 	case cfg.UnixSocket != "":
-		return d.Dial("unix", wire.FileAddress(cfg.UnixSocket))
+		return d.Dial("unix", outbound.FileAddress(cfg.UnixSocket))
 	case cfg.TLSPort != 0:
 		return tls.DialWithDialer(&d, "tcp", net.JoinHostPort(host, strconv.Itoa(cfg.TLSPort)), ownTLS(cfg))
 	}
@@ -63,7 +63,7 @@ func ownHost(bind string) string {
 // certificate, because the server may ask clients for one. They do not verify the server's certificate: it
 // is issued for the name that other hosts use, and the connection does not leave this host.
 func ownTLS(cfg *config.Config) *tls.Config {
-	c, _ := wire.TLSFilesOf(cfg).Client() // the server may not ask for a certificate
+	c, _ := outbound.TLSFilesOf(cfg).Client() // the server may not ask for a certificate
 	c.InsecureSkipVerify = true
 	return c
 }

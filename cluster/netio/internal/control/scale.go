@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"duva/cluster/internal/scale"
-	"duva/cluster/internal/wire"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/internal/control/scale"
 	"duva/config"
 )
 
@@ -44,14 +44,14 @@ func Scale(cfg *config.Config, out io.Writer) error {
 
 // askMember runs a command at a node that has the password and the TLS settings of cfg.
 func askMember(cfg *config.Config, address string, command []string) (string, error) {
-	server := wire.RedisServer{Address: address}
+	server := outbound.RedisServer{Address: address}
 	if cfg.TLSPort != 0 && cfg.Port == 0 {
-		settings, err := wire.TLSFilesOf(cfg).Client()
+		settings, err := outbound.TLSFilesOf(cfg).Client()
 		if err != nil {
 			return "", err
 		}
 		if cfg.TLSCluster { // the holder of any such certificate is trusted as a node
-			wire.AcceptAnyName(settings)
+			outbound.AcceptAnyName(settings)
 		}
 		server.Encrypt(settings)
 	}

@@ -1,0 +1,81 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"duva/cluster"
+	"duva/cluster/machine"
+	"duva/cluster/netio"
+	"duva/config"
+	"duva/persist"
+	"duva/persist/vfs"
+)
+
+// enterDirectory is netio.EnterDirectory, which a signal interrupts.
+func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Disk, error) {
+	if cfg.InMemory() {
+		return vfs.Discard, nil
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
+}
+
+// enterVolume prepares the volume of a container. If the server may not write there, the image for Compose does not
+// start. The plain image only warns, because pods that never need a dump run that way.
+func enterVolume(cfg *config.Config) error {
+	if err := machine.TakeVolume(cfg); err != nil {
+		return err
+	}
+	stores := !cfg.InMemory() && (len(cfg.Save) > 0 || cfg.AppendOnly || cfg.Member())
+	if cfg.Image == "" || !stores || !errors.Is(netio.Writable("."), fs.ErrPermission) {
+		return nil
+	}
+	fault := fmt.Sprintf("the user %[1]d may not write to %[2]s, so a restart would lose the keys: run "+
+		"'chown -R %[1]d' on the volume, or let the image with the tag VERSION-compose start as root",
+		os.Geteuid(), cfg.Dir)
+	if cfg.Image == config.ComposeImage {
+		return errors.New(fault)
+	}
+	cfg.Warnings = append(cfg.Warnings, fault)
+	return nil
+}
+
+// claim locks the working directory until release. As with Redis, servers without a log may share a directory, and the second
+// one gets a warning. A log would hide the dump of the other server at its next start, so claim returns an error then.
+// If the directory cannot be locked, claim does nothing.
+func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
+	cfg, log := p.cfg, p.log
+	if cfg.InMemory() { // such nodes may share a directory
+		return func() error { return nil }, cluster.CheckStorage(cfg, disk)
+	}
+	release, err = disk.Lock(".")
+	if err == nil {
+		return release, nil
+	}
+	release = func() error { return nil }
+	if !errors.Is(err, vfs.ErrLocked) {
+		return release, nil
+	}
+	p.crowded = fmt.Errorf("another server uses the directory %s, and a server with a log needs a directory of its own: change --dir", cfg.Dir)
+	if cfg.AppendOnly || persist.Exists(disk) == nil {
+		return release, p.crowded
+	}
+	log.Warn("another server uses this directory; if both use the same dbfilename, each overwrites the other's dump: change --dir or --dbfilename",
+		"dir", cfg.Dir, "dbfilename", cfg.DBFilename)
+	return release, nil
+}
+
+// warnUnwritable warns before there are keys to lose: the first dump is often made hours after the start.
+func warnUnwritable(log *slog.Logger) {
+	if err := netio.Writable("."); err != nil {
+		log.Warn("the server cannot save its keys: correct the rights of the directory, or choose another one with --dir", "error", err)
+	}
+}

@@ -1,0 +1,122 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"duva/cluster/machine"
+	"duva/cluster/netio"
+	"duva/cluster/node"
+	"duva/config"
+)
+
+// Exit statuses.
+const (
+	exitFailed  = 1 // could not start, an actor panicked, the health check failed, or a command returned an error
+	exitUsage   = 2 // a setting is wrong; the program has opened nothing
+	exitHurried = 3 // a repeated SIGINT interrupted the shutdown
+	exitPartial = 4 // --recover has written its file, but slots are missing or files are damaged
+)
+
+// The images have links with these names to the program.
+var (
+	serverNames = []string{"redis-server", "valkey-server"}
+	clientNames = []string{"redis-cli", "valkey-cli"}
+)
+
+// Main runs the program with a command line and an environment, and returns its exit status. It changes the working
+// directory and handles the signals of the process.
+//
+// The name in the command line chooses between the server and the client. A container appends its command to the entry
+// point, so the name may also be the first argument, unless that is a settings file.
+func Main(line, env []string, stdout, stderr io.Writer) int {
+	if len(line) > 1 && slices.Contains(slices.Concat(serverNames, clientNames), filepath.Base(line[1])) {
+		if !isSettingsFile(line[1]) {
+			line = line[1:]
+		}
+	}
+	name := filepath.Base(line[0])
+	if !slices.Contains(clientNames, name) {
+		return run(line[1:], env, stdout, stderr)
+	}
+	if err := netio.CLI(line[1:], env, stdout, stderr); err != nil {
+		fmt.Fprintf(stderr, "%s: %v\n", name, err)
+		return exitFailed
+	}
+	return 0
+}
+
+// isSettingsFile reports whether an argument names a file other than this program. A path to a missing file counts,
+// too: the server must not start without the password that may be in it.
+func isSettingsFile(arg string) bool {
+	file, err := os.Stat(arg)
+	if err != nil {
+		return filepath.Base(arg) != arg
+	}
+	program, _ := os.Stat(os.Args[0])
+	return !file.IsDir() && !os.SameFile(file, program)
+}
+
+// run starts the node, waits for a signal or SHUTDOWN, and stops the node. It returns the exit status.
+func run(args, env []string, stdout, stderr io.Writer) int {
+	cfg, err := config.LoadFrom(args, env, config.Files{Read: os.ReadFile, Glob: filepath.Glob})
+	var completion config.WantCompletion
+	switch {
+	case errors.Is(err, config.ErrHelp):
+		fmt.Fprint(stdout, config.Usage())
+		return 0
+	case errors.Is(err, config.ErrVersion):
+		fmt.Fprintf(stdout, "duva %s (speaks as Redis %s)\n", node.Version, node.RedisVersion)
+		return 0
+	case errors.As(err, &completion):
+		fmt.Fprint(stdout, completion.Completion())
+		return 0
+	case cfg != nil && cfg.Check:
+		return check(cfg, err, stdout, stderr)
+	case err != nil:
+		fmt.Fprintf(stderr, "duva: wrong settings:\n%v\n", err)
+		return exitUsage
+	case cfg.Recovery != nil:
+		return recoverKeys(cfg, stdout, stderr)
+	}
+	if err := settle(cfg); err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitUsage
+	}
+	if cfg.HealthCheck || cfg.Do != nil || cfg.ScaleTo != nil {
+		ask := netio.HealthCheck
+		if cfg.Do != nil {
+			ask = func(cfg *config.Config) error { return netio.Do(cfg, stdout) }
+		} else if cfg.ScaleTo != nil {
+			ask = func(cfg *config.Config) error { return netio.Scale(cfg, stdout) }
+		}
+		if err := ask(cfg); err != nil {
+			fmt.Fprintf(stderr, "duva: %v\n", err)
+			return exitFailed
+		}
+		return 0
+	}
+	if err := enterVolume(cfg); err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitFailed
+	}
+	level := new(slog.LevelVar)
+	log, err := openLog(cfg, level, stdout)
+	if err != nil {
+		fmt.Fprintf(stderr, "duva: logfile: %v\n", machine.AdviseService(cfg, filepath.Dir(cfg.LogFile), err))
+		return exitFailed
+	}
+	defer log.Close(logGrace)
+	// Package net/http reports to the log of the standard library, for example if a web service sends more than it has announced.
+	slog.SetLogLoggerLevel(slog.LevelDebug)
+	slog.SetDefault(log.Logger)
+	for _, w := range cfg.Warnings {
+		log.Warn(w)
+	}
+	return serve(cfg, log, level)
+}

@@ -1,0 +1,186 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"time"
+
+	"duva/actor"
+	"duva/actor/logs"
+	"duva/cluster"
+	"duva/cluster/machine"
+	"duva/cluster/netio"
+	"duva/cluster/node"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/persist/vfs"
+)
+
+// process is the running server with its ports, and everything that can end it.
+type process struct {
+	cfg    *config.Config
+	log    *slog.Logger
+	recent func() []byte // the last lines of the log
+
+	node      *node.Node
+	mode      mode
+	server    *netio.Server
+	operators *netio.HTTP
+	origins   []origin.Origin
+	sys       *actor.System
+
+	crowded error // why the directory must have no log; nil: no other server uses it
+
+	again    interrupts
+	now      func() time.Time
+	signals  chan os.Signal // if the buffer is full, further signals are dropped; they would change nothing
+	shutdown chan struct{}  // SHUTDOWN
+	loaded   chan error     // gets one value when the dump was loaded, or could not be
+	failed   chan error     // gets the reason if the server cannot continue
+}
+
+// serve runs the server until a signal or SHUTDOWN, and returns the exit status.
+func serve(cfg *config.Config, lines *logs.Logger, level *slog.LevelVar) int {
+	p := &process{
+		cfg: cfg, log: lines.Logger, recent: lines.Recent,
+		now: time.Now, signals: make(chan os.Signal, 8), shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
+	}
+	signal.Notify(p.signals, syscall.SIGTERM, syscall.SIGINT)
+	if cfg.Threads > 0 {
+		runtime.GOMAXPROCS(cfg.Threads)
+	}
+	p.sys = actor.New(actor.Options{Logger: p.log, Exit: func(status int) {
+		lines.Close(logGrace)
+		os.Exit(status)
+	}})
+	disk := vfs.OS(cfg.Dir)
+	release, err := p.claim(disk)
+	defer release()
+	if err == nil {
+		err = p.open(disk, level)
+	}
+	if err != nil {
+		p.log.Error("cannot start", "error", err)
+		return exitFailed
+	}
+	go p.server.Serve()
+	go p.operators.Serve()
+	status := p.wait()
+	if status == exitHurried {
+		return status
+	}
+	return p.stop(status)
+}
+
+// open opens the ports and starts the node. After an error no port is open.
+func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
+	if err := cluster.CheckLevel(p.cfg.Dir, disk); err != nil {
+		return err
+	}
+	users, err := node.LoadUsers(p.cfg, findFile)
+	if err != nil {
+		return err
+	}
+	warnings, err := cluster.CheckPassword(p.cfg, users, disk)
+	if err != nil {
+		return err
+	}
+	for _, w := range warnings {
+		p.log.Warn(w)
+	}
+	if p.cfg.Image != "" && p.cfg.ProtectedMode && users.Default().NeedsNoPassword() {
+		p.log.Warn("without a password, protected mode refuses all clients outside this container",
+			"advice", config.ProtectedInContainer)
+	}
+	listeners, err := netio.Listen(p.cfg, p.log)
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Net == "unix" {
+		err = machine.AdviseService(p.cfg, filepath.Dir(p.cfg.UnixSocket), err)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot listen: %w", err)
+	}
+	p.cfg.Port = listeners.Port()
+	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // only now: a Redis that still runs here has the port
+		listeners.Close()
+		return err
+	}
+	origins, err := netio.OpenOrigins(p.cfg.Origins)
+	if err != nil {
+		listeners.Close()
+		return err
+	}
+	web, err := netio.ListenHTTP(p.cfg, p.log)
+	if err != nil {
+		listeners.Close()
+		return fmt.Errorf("cannot listen for HTTP: %w", err)
+	}
+	ports := p.ports(disk, level)
+	p.origins, ports.Origins = origins, origins
+	ports.Users = users
+	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.failed, p.crowded)
+	if err != nil {
+		listeners.Close()
+		web.Close()
+		return err
+	}
+	p.server = netio.NewServer(p.node, listeners, p.log)
+	p.server.RecentLog = p.recent
+	p.operators = netio.NewHTTP(p.server, web, p.mode.secret, p.log)
+	if p.mode.serve != nil {
+		p.mode.serve(p.server)
+	}
+	p.mode.recovery.Config, p.mode.recovery.Users = p.cfg, users
+	if err := p.server.Recover(p.mode.recovery); err != nil {
+		listeners.Close()
+		web.Close()
+		return err
+	}
+	p.log.Info("started", "version", node.Version, "pid", os.Getpid(), "shards", p.cfg.Shards, "maxclients", p.cfg.MaxClients, "config", p.cfg.File)
+	for _, a := range listeners.Addrs() {
+		p.log.Info("listening", "address", a.String())
+	}
+	for _, a := range web.Addrs() {
+		p.log.Info("listening for HTTP", "address", a.String(), "console", "http://"+a.String()+"/")
+	}
+	return nil
+}
+
+// ports returns everything that the node needs from the operating system.
+func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
+	collector := machine.NewCollector()
+	return node.Ports{
+		Logger:   p.log,
+		Process:  machine.Stats,
+		Shutdown: func() { notify(p.shutdown, struct{}{}) },
+		Purge:    collector.Purge,
+		Disk:     disk,
+		Files:    findFile,
+		Loaded:   func(err error) { p.loaded <- err },
+		Collect:  runtime.GC,
+		MaxOpen:  machine.MaxClients(),
+		Memory:   machine.Memory(),
+		Pace:     collector.Pace,
+		Witness:  cluster.NewWitness(disk, p.cfg.Dir, p.log),
+		Apply: func(c *config.Config) error {
+			if err := p.server.Relisten(c); err != nil {
+				return err
+			}
+			level.Set(c.LogLevel)
+			return nil
+		},
+	}
+}
+
+// tellSupervisor reports a change of state to systemd, if it waits for that (Type=notify).
+func tellSupervisor(log *slog.Logger, state string) {
+	if err := netio.Notify(os.Getenv("NOTIFY_SOCKET"), state); err != nil {
+		log.Warn("cannot notify the supervisor", "state", state, "error", err)
+	}
+}

@@ -1,0 +1,69 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"duva/cluster/machine"
+	"duva/cluster/netio"
+	"duva/config"
+	"duva/persist"
+	"duva/persist/vfs"
+)
+
+// settle completes the settings with values that only the operating system knows.
+func settle(cfg *config.Config) error {
+	for _, name := range []*string{&cfg.File, &cfg.PasswordFile} {
+		if *name == "" {
+			continue
+		}
+		file, err := filepath.Abs(*name)
+		if err != nil {
+			return fmt.Errorf("%s: %w", *name, err)
+		}
+		*name = file
+	}
+	if err := machine.PlaceService(cfg, netio.Writable); err != nil {
+		return err
+	}
+	if err := os.Chdir(cfg.Dir); err != nil {
+		if dir, e := filepath.Abs(cfg.Dir); e == nil && errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("dir: there is no directory %s: create it, or correct --dir", dir)
+		}
+		return fmt.Errorf("dir: %w", err)
+	}
+	dir, err := filepath.Abs(".")
+	if err != nil {
+		return fmt.Errorf("dir: %w", err)
+	}
+	cfg.Dir = dir
+	if processors := runtime.GOMAXPROCS(0); cfg.Threads > processors {
+		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("threads lowered from %d to %d, the number of processors", cfg.Threads, processors))
+		cfg.Threads = processors
+	}
+	if limit := machine.MaxClients(); limit > 0 && (cfg.MaxClients == 0 || cfg.MaxClients > limit) {
+		if cfg.MaxClients > limit {
+			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxclients lowered from %d to %d because of the limit of open files", cfg.MaxClients, limit))
+		}
+		cfg.MaxClients = limit
+	}
+	err = cfg.LimitMemory(machine.Memory())
+	if persist.Exists(vfs.OS(dir)) != nil {
+		err = errors.Join(err, cfg.CheckWithoutLog())
+	}
+	return err
+}
+
+// findFile returns the directory and the name of a file. It follows links. If the file does not exist, CONFIG REWRITE and
+// ACL SAVE make a new one.
+func findFile(name string) (dir vfs.Disk, base string, err error) {
+	file, err := filepath.EvalSymlinks(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		file, err = name, nil
+	}
+	return vfs.OS(filepath.Dir(file)), filepath.Base(file), err
+}

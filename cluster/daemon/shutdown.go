@@ -1,0 +1,151 @@
+package daemon
+
+import (
+	"log/slog"
+	"os"
+	"syscall"
+	"time"
+
+	"duva/cluster/node"
+)
+
+const (
+	shutdownGrace = 5 * time.Second // time for connections to finish their commands
+	logGrace      = time.Second     // time to write the last lines of the log
+)
+
+// wait returns the exit status when it is time to stop: after a signal and the last dump, after SHUTDOWN,
+// or if the dump could not be loaded.
+func (p *process) wait() (status int) {
+	var saved chan bool // nil until the first signal
+	for {
+		select {
+		case err := <-p.loaded:
+			if err != nil {
+				p.log.Error("cannot load the dump; stopping without changing it", "error", err)
+				return exitFailed
+			}
+			p.log.Info("Ready to accept connections")
+			tellSupervisor(p.log, "READY=1")
+		case err := <-p.failed:
+			p.log.Error("the server must stop", "error", err)
+			return exitFailed
+		case s := <-p.signals:
+			switch hurry := p.again.hurry(s, p.now()); {
+			case saved == nil:
+				p.log.Info("stopping", "signal", s.String())
+				saved = make(chan bool, 1)
+				go func() { saved <- save(p.node, s, p.log) }()
+			case hurry:
+				p.log.Warn("stopped immediately, without a dump", "signal", s.String())
+				return exitHurried
+			}
+		case done := <-saved:
+			if done {
+				return 0
+			}
+			saved, p.again = nil, interrupts{}
+		case <-p.shutdown:
+			p.log.Info("stopping", "command", "SHUTDOWN")
+			return 0
+		}
+	}
+}
+
+// save writes the last dump, if the settings require one. If it fails, the server continues to run, as
+// Redis does. SHUTDOWN NOSAVE stops it nevertheless, and so does a signal after CONFIG SET save "".
+func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
+	setting := n.Config().ShutdownOnSigterm
+	if s == syscall.SIGINT {
+		setting = n.Config().ShutdownOnSigint
+	}
+	if !n.SavesOnSignal(setting) {
+		return true
+	}
+	err := n.SaveAtEnd()
+	if err != nil {
+		log.Error("cannot save the dump, so the server continues to run; SHUTDOWN NOSAVE stops it without a dump", "error", err)
+	}
+	return err == nil
+}
+
+// stop closes the connections, the node and its log, and returns the exit status.
+func (p *process) stop(status int) int {
+	tellSupervisor(p.log, "STOPPING=1")
+	stopped := make(chan struct{})
+	go func() {
+		p.mode.leave()
+		p.closeConnections()
+		p.mode.close()
+		p.sys.Stop()
+		for _, o := range p.origins {
+			o.Close()
+		}
+		close(stopped)
+	}()
+	for {
+		select {
+		case <-stopped:
+			p.log.Info("stopped")
+			return status
+		case s := <-p.signals:
+			if p.again.hurry(s, p.now()) {
+				p.log.Warn("stopped immediately; replies may be lost", "signal", s.String())
+				return exitHurried
+			}
+		}
+	}
+}
+
+// closeConnections lets the clients finish their commands. It does not wait for them while a shard is busy, because a script may occupy the
+// goroutine of a connection for seconds. The log or the last dump has every write that was acknowledged.
+func (p *process) closeConnections() {
+	closed := make(chan struct{})
+	go func() {
+		p.server.Shutdown(shutdownGrace)
+		p.operators.Shutdown(shutdownGrace)
+		close(closed)
+	}()
+	for {
+		select {
+		case <-closed:
+			return
+		case <-time.After(busyPeriod):
+			if p.node.Busy() {
+				p.log.Warn("a shard is busy, so the server stops without waiting for its clients")
+				return
+			}
+		}
+	}
+}
+
+// busyPeriod is the time between two looks at the shards while clients finish their commands.
+const busyPeriod = 250 * time.Millisecond
+
+// interrupts detects a repeated SIGINT: somebody presses Ctrl-C again because the shutdown takes too long.
+// No other signal speeds up a shutdown. Supervisors repeat SIGTERM, and that must not cost the last dump. Nor must programs
+// such as npm, which pass on the SIGINT that the terminal has sent to all processes.
+type interrupts struct {
+	last os.Signal
+	at   time.Time
+}
+
+const echo = 200 * time.Millisecond // a SIGINT that follows another one so soon counts as the same
+
+// hurry reports whether the signal s must end a shutdown immediately.
+func (i *interrupts) hurry(s os.Signal, now time.Time) bool {
+	again := s == syscall.SIGINT && i.last == s
+	if again && now.Sub(i.at) < echo {
+		return false
+	}
+	i.last, i.at = s, now
+	return again
+}
+
+// notify sends a reason to stop, unless another one is waiting.
+func notify[T any](c chan<- T, reason T) {
+	select {
+	case c <- reason:
+	default: // the server is stopping already
+	}
+}

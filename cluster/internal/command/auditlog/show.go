@@ -1,0 +1,95 @@
+package auditlog
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+
+	"duva/cache"
+	"duva/config"
+)
+
+// Limits of Show, which counts the rest.
+const (
+	maxArgs     = 32
+	maxArgBytes = 128
+)
+
+var (
+	plainWord = regexp.MustCompile(`^[!#-&*-\[\]-~]+$`) // printable, without quotes, parentheses and backslashes
+	userName  = regexp.MustCompile(`^[^<>#!\s]\S*$`)
+	openRule  = regexp.MustCompile(`^(?i:[-+~%&]\S*|db=[\d,]+|on|off|nopass|clearselectors|` +
+		`all(keys|channels|commands|dbs)|nocommands|reset(pass|keys|channels|dbs)?)$`)
+)
+
+// Show returns a command as one line of printable ASCII without secrets. name is that of its row.
+func Show(name string, args [][]byte) string {
+	var line []byte
+	for i, arg := range args[:min(len(args), maxArgs)] {
+		line = append(line, ' ')
+		if !shows(name, args, i) {
+			line = append(line, "(redacted)"...)
+			continue
+		}
+		shown := arg[:min(len(arg), maxArgBytes)]
+		if name == "function|load" { // the first line names the library
+			shown, _, _ = bytes.Cut(shown, []byte("\n"))
+		}
+		if plainWord.Match(shown) {
+			line = append(line, shown...)
+		} else {
+			line = config.AppendQuoted(line, shown)
+		}
+		if len(shown) < len(arg) {
+			line = fmt.Appendf(line, "(%d more bytes)", len(arg)-len(shown))
+		}
+	}
+	if len(args) > maxArgs {
+		line = fmt.Appendf(line, " (%d more arguments)", len(args)-maxArgs)
+	}
+	return string(line[1:])
+}
+
+// shows reports whether an argument is known to be no secret. After a typing error a secret may stand anywhere, so a
+// command that can have one shows only what it recognizes.
+func shows(name string, args [][]byte, i int) bool {
+	if name == "replicaof" || name == "slaveof" || name == "cluster|meet" {
+		return !bytes.Contains(args[i], []byte("@")) // a URL with a password in place of the host
+	}
+	if i < 2 {
+		return true
+	}
+	arg := args[i][:min(len(args[i]), maxArgBytes)]
+	switch name {
+	case "acl|setuser":
+		return i == 2 && userName.Match(arg) || openRules(args[i])
+	case "config|set":
+		setting := args[i-i%2]
+		return len(setting) < maxArgBytes && config.IsSetting(string(setting)) &&
+			(i%2 == 0 || !SecretValue(setting, args[i]))
+	case "import|from":
+		return i < 4 && !bytes.ContainsAny(args[i], "@ ")
+	}
+	return name != "function|restore" || i > 2
+}
+
+// openRules reports whether an argument of ACL SETUSER has only rules without a password. A selector has several rules
+// in parentheses, and may span arguments.
+func openRules(arg []byte) bool {
+	seen := 0
+	for rule := range bytes.FieldsSeq(bytes.TrimSuffix(bytes.TrimPrefix(arg, []byte("(")), []byte(")"))) {
+		if !openRule.Match(rule[:min(len(rule), maxArgBytes)]) {
+			return false
+		}
+		seen += len(rule)
+		if seen >= maxArgBytes { // Show cuts off the rest
+			break
+		}
+	}
+	return true
+}
+
+// SecretValue reports whether a value in CONFIG SET may have a secret. A URL can have one in its user or its query.
+func SecretValue(setting, value []byte) bool {
+	return config.IsSecret(string(setting)) || cache.Is(setting, "user") || bytes.ContainsAny(value, "@?")
+}

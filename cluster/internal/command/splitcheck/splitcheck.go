@@ -1,0 +1,95 @@
+// Package splitcheck remembers when clients last used a feature that the split of a shard would break.
+//
+// Each node has its own notes, in memory. The leader of the meta group asks all nodes before a split.
+package splitcheck
+
+import (
+	"sync"
+
+	"duva/cache"
+)
+
+// Kind is a feature that works only within a shard.
+type Kind uint8
+
+// The kinds. A sharded cluster has only Script and Watch, and the others end with the first split of a replicated one.
+const (
+	Script Kind = iota
+	Watch
+	Command
+	MultiSet
+	Transaction
+	SwapDB
+	Patterns
+	Tracking
+	Events
+	Feed
+	Moved
+)
+
+var phrases = [...]string{
+	Script:      "scripts that use keys of several slots, or keys without KEYS",
+	Watch:       "WATCH for other slots than that of its transaction",
+	Command:     "commands such as RENAME or BLPOP with keys of several slots",
+	MultiSet:    "MSET with keys of several slots, which would not be atomic",
+	Transaction: "transactions over several slots",
+	SwapDB:      "SWAPDB",
+	Patterns:    "SORT with BY or GET patterns",
+	Tracking:    "CLIENT TRACKING",
+	Events:      "keyspace events",
+	Feed:        "replicas that follow with PSYNC",
+	Moved:       "nodes with the setting redirect moved, which would send MOVED",
+}
+
+// String returns a noun phrase for the operator.
+func (k Kind) String() string { return phrases[k] }
+
+const (
+	term       cache.Millis = 24 * 60 * 60 * 1000 // for which a use counts
+	resolution cache.Millis = 1000                // so frequent uses seldom need the exclusive lock
+)
+
+type use struct {
+	kind  Kind
+	shard int
+}
+
+// Notes has the time of the last use for each kind and shard. The zero value is empty, and any goroutine may use it.
+type Notes struct {
+	mu   sync.RWMutex
+	last map[use]cache.Millis
+}
+
+// Note records a use in a shard.
+func (n *Notes) Note(kind Kind, shard int, at cache.Millis) {
+	u := use{kind, shard}
+	if n.since(u, at-resolution) {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.last == nil {
+		n.last = map[use]cache.Millis{}
+	}
+	n.last[u] = max(n.last[u], at)
+}
+
+func (n *Notes) since(u use, from cache.Millis) bool {
+	n.mu.RLock()
+	defer n.mu.RUnlock()
+	last, used := n.last[u]
+	return used && last > from
+}
+
+// Recent describes the uses of the last day in a shard. Those of scripts and WATCH in its ancestors count, too.
+func (n *Notes) Recent(l *cache.Layout, shard int, now cache.Millis) (used []string) {
+	for kind := range Kind(len(phrases)) {
+		for s, ok := shard, true; ok && (s == shard || kind <= Watch); s, ok = l.Parent(s) {
+			if n.since(use{kind, s}, now-term) {
+				used = append(used, kind.String())
+				break
+			}
+		}
+	}
+	return used
+}

@@ -1,0 +1,230 @@
+package commit
+
+import (
+	"time"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/commit/entry"
+	"duva/cluster/internal/crossnode/quota"
+)
+
+// allowance decides which writes may enter the next entry of a log while memory is limited. They run later and on several nodes, so it
+// works with estimates: see cache.Growth. If the estimate of a write is high, the writes behind it wait until it has been applied and
+// its true size is known. Pipeline.Allow renews it before each entry. The zero value admits all writes.
+type allowance struct {
+	space *cache.Space // nil: memory is not limited
+
+	bytes   int64 // that the entry may still add
+	reach   int64 // that a write can get by waiting
+	limit   int64 // a value of this size cannot stay on some node that holds the keys
+	ahead   int64 // that the writes add which have been admitted, but not applied
+	settled bool  // no such write exists, so reach is exact
+
+	entry   balance // of the entry that is being closed
+	starved bool    // the next write waits for room
+	unknown bool    // the entry has a write whose growth is unknown
+
+	// learned has the bytes that calls with an unknown growth have added lately, by their row. Each script has rows of its own. The map
+	// is emptied when it has learnedRows.
+	learned map[*cache.Command]int64
+}
+
+// SmallWrite is the size below which a write may exceed maxmemory, as in Redis.
+const SmallWrite = 64 << 10
+
+const (
+	learnedRows  = 256
+	longestStuck = 5 * time.Second // after this time without progress, for example for lack of other leaders, writes get an OOM error
+	freedAtOnce  = 64              // slices of cache.Space.Free after an entry: some 6 ms for 32 MB of deleted containers
+)
+
+// Memory is the effect of a log on the memory of its replicas.
+type Memory struct {
+	Ledger   quota.Ledger
+	Target   int64 // the growth that the leader wants: see quota.Ledger.Grown
+	Evicting bool  // a request with evictions is under way; the owner resets this when it completes the request
+
+	opened  balance       // of the entry that is being applied, if this Pipeline has proposed it
+	growing int64         // bytes that this entry has added so far
+	stuck   time.Duration // since when writes wait although nothing is admitted or evicted; 0: they do not
+	eased   int64         // the most free memory that the fullest node has had since then
+}
+
+// Allow decides how much memory the next entry may take, and puts the evictions that it needs in front of the writes. free is the memory that
+// this node has left. evict returns a request that frees some bytes for a number of writes, or nil.
+func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, writes int) *Request) {
+	w, under := &p.allowance, p.opened
+	if room == quota.Unlimited {
+		*w = allowance{}
+		p.Terms.Full = p.executor.space.AtCeiling()
+		return
+	}
+	if w.starved = false; !p.CanPropose() {
+		return
+	}
+	for i := range p.entries {
+		under.adds, under.frees = under.adds+p.entries[i].adds, under.frees+p.entries[i].frees
+	}
+	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.adds, settled: p.settled() && !p.proposing(), learned: w.learned}
+	need, calls := w.need(&p.writes)
+	if need > room.Reach {
+		need = max(0, room.Reach)
+	}
+	short, freed := need+under.adds-under.frees-room.Credit, int64(0)
+	if short > 0 && !p.Evicting {
+		if r := evict(short, calls); r != nil {
+			freed, p.Evicting = r.Frees, true
+			p.writes.pushFront(r)
+		}
+	}
+	w.bytes = min(room.Credit, free) - under.adds + under.frees + freed
+	if freed >= short {
+		w.bytes = max(w.bytes, min(need, freed))
+	} else if freed > 0 {
+		w.bytes = max(w.bytes, freed*3/4) // maxmemory has been lowered: writes continue while the log shrinks
+	} else if p.Evicting {
+		w.bytes = 0 // a few writes would make the others wait for another round trip
+	}
+	p.Target = p.Ledger.Grown() + under.adds - under.frees - freed + need
+	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 {
+		w.reach = 0
+	}
+	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
+}
+
+// Freeing returns the bytes of the evictions in the entry that is being applied. The memory shows some of them already.
+func (p *Pipeline) Freeing() int64 { return p.opened.frees }
+
+// Ease lets waiting writes wait on as long as the fullest node gains memory, by the evictions of other shards. free is the memory that it has left.
+func (p *Pipeline) Ease(free int64) {
+	if p.stuck == 0 {
+		p.eased = free
+	} else if free > p.eased {
+		p.stuck, p.eased = p.Env.Elapsed(), free
+	}
+}
+
+// starves notes whether writes still wait for room after fill. It reports whether they do although no eviction is under way.
+func (p *Pipeline) starves() bool {
+	w := &p.allowance
+	switch {
+	case w.entry != balance{} || w.bytes > 0 && !w.starved:
+		p.stuck = 0
+	case w.starved && p.stuck == 0:
+		p.stuck = p.Env.Elapsed()
+	}
+	return w.starved && !p.Evicting
+}
+
+// weigh returns the memory of the keys. If it is limited, weigh first frees that of deleted containers, so that it counts for the entry
+// that has deleted them.
+func (p *Pipeline) weigh() int64 {
+	space := p.executor.space
+	if p.allowance.space != nil || p.Env.Limited() {
+		for i := 0; i < freedAtOnce && space.Free(); i++ {
+		}
+	}
+	return int64(space.Live())
+}
+
+// balance is the estimated effect of an entry on memory, in bytes.
+type balance struct{ adds, frees int64 }
+
+// admission is the decision about a write.
+type admission uint8
+
+const (
+	admitted admission = iota
+	waitsForRoom
+	noRoom // the write fails with an OOM error
+)
+
+// growth returns the estimate for a call, or for all calls of a transaction. refusable is false if these run without memory too.
+func (w *allowance) growth(first *cache.Call, whole bool) (sum cache.Growth, refusable bool) {
+	for c := first; c != nil; c = c.Next {
+		g := w.space.Growth(c)
+		if g.Copies {
+			g.Most += w.ahead + sum.Most
+		}
+		if known, ok := w.learned[script.Shared(c.Cmd)]; g.Unknown && ok {
+			g.Most = max(g.Most, known)
+		} else if g.Unknown {
+			sum.Unknown = true
+		}
+		sum.Brings, sum.Most, sum.Value = sum.Brings+g.Brings, sum.Most+g.Most, max(sum.Value, g.Value)
+		refusable = refusable || c.Cmd.Flags&cache.DenyOOM != 0
+		if !whole {
+			break
+		}
+	}
+	if sum.Brings > cache.MaxReplicated {
+		return cache.Growth{}, false // no log accepts it
+	}
+	return sum, refusable
+}
+
+// admit decides about a write of a request, or about the whole request if it is a transaction.
+//
+// Loaded values and the pops of waiting clients are always admitted: their memory has been judged before.
+func (w *allowance) admit(r *Request, c *cache.Call) admission {
+	if w.space == nil {
+		return admitted
+	}
+	g, refusable := w.growth(c, r.Batch.Whole)
+	switch {
+	case g.Brings == 0, c.Cmd == entry.Load, r.Pop:
+	case refusable && max(g.Brings, g.Value) >= w.limit:
+		return noRoom
+	case g.Brings <= w.bytes:
+	case g.Brings <= w.reach, !w.settled && (refusable || w.reach > 0):
+		w.starved = true
+		return waitsForRoom
+	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite):
+		return noRoom
+	}
+	w.bytes -= g.Most
+	if g.Unknown {
+		w.bytes, w.unknown = min(w.bytes, 0), true
+	}
+	w.ahead, w.entry.adds, w.settled = w.ahead+g.Most, w.entry.adds+g.Most, false
+	return admitted
+}
+
+// need returns the bytes that the first writes in a queue need, as far as they fit into one entry, and the number of these writes.
+func (w *allowance) need(writes *Queue) (bytes int64, calls int) {
+	for r := writes.first; r != nil; r = r.next {
+		for c := r.Batch.First; c != nil; c = c.Next {
+			g, _ := w.growth(c, r.Batch.Whole)
+			if max(g.Brings, g.Value) < w.limit { // no key is evicted for a value that cannot fit
+				if bytes > 0 && bytes+g.Brings > EntryBytes {
+					return bytes, calls
+				}
+				bytes += max(g.Brings, min(g.Most, SmallWrite))
+				calls++
+			}
+			if r.Batch.Whole {
+				break
+			}
+		}
+	}
+	return bytes, calls
+}
+
+// learn notes how much memory the calls from first up to end have added together.
+func (w *allowance) learn(first, end *cache.Call, bytes int64) {
+	unknown := int64(0)
+	for c := first; c != end; c = c.Next {
+		if c.Cmd.GrowthUnknown() {
+			unknown++
+		}
+	}
+	if unknown > 0 && (w.learned == nil || len(w.learned) >= learnedRows) {
+		w.learned = map[*cache.Command]int64{}
+	}
+	for c := first; c != end && unknown > 0; c = c.Next {
+		if c.Cmd.GrowthUnknown() {
+			w.learned[script.Shared(c.Cmd)] = max(bytes/unknown, w.learned[script.Shared(c.Cmd)]*3/4)
+		}
+	}
+}

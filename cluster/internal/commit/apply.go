@@ -1,0 +1,358 @@
+package commit
+
+import (
+	"slices"
+	"time"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/commit/entry"
+)
+
+// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. A transaction, or a
+// group of decoded commands, may exceed them.
+const (
+	sliceCalls = 512
+	sliceBytes = 256 << 10
+)
+
+// committed has the entries that are being applied, and the position in the first one.
+type committed struct {
+	entries  []Entry
+	spent    time.Duration // in Apply since Begin
+	opened   bool          // the fields below describe entries[0]
+	watched  bool          // by the Witness
+	time     cache.Millis
+	id       uint64
+	terms    entry.Terms
+	recorder cache.Recorder
+	listed   []*script.Source // see entry.Reader.Listed
+	checks   bool             // it may have checkpoints
+	work     int64            // that its scripts have done so far, if so
+	tallies  tallies
+
+	// If this node has proposed the entry and the clients still wait:
+	parts Queue  // the batches that have not run
+	begun bool   // the first of them has run in part
+	place uint64 // number of writes before them
+	tick  int64  // TIME of their first script; 0: the entry has no Timing
+
+	// Otherwise:
+	reader  entry.Reader
+	decoded *decoder // has commands of the entry, one of which takes long and has run a slice only; or nil
+}
+
+// Progress is the result of Apply.
+type Progress uint8
+
+// The results of Apply.
+const (
+	Done     Progress = iota // all entries have been applied
+	More                     // the owner serves other messages, and calls Apply again
+	NeedsAll                 // the owner calls Apply again with Executor.HoldsAll set
+)
+
+// Begin takes the next committed entries. They belong to the Pipeline until End.
+func (p *Pipeline) Begin(entries []Entry) { p.applying, p.committed.entries = true, entries }
+
+// End follows when Apply has returned Done.
+func (p *Pipeline) End() {
+	p.spent.Store(int64(p.committed.spent))
+	p.applying, p.committed.entries, p.committed.spent = false, nil, 0
+}
+
+// Spent returns the time that Apply has taken for the entries before the last End. Any goroutine may call it.
+func (p *Pipeline) Spent() time.Duration { return time.Duration(p.spent.Load()) }
+
+// Applying reports whether the Pipeline is between Begin and End, and returns the entries that are not applied completely.
+func (p *Pipeline) Applying() (rest []Entry, applying bool) { return p.committed.entries, p.applying }
+
+// InEntry reports whether an entry has been applied in part.
+func (p *Pipeline) InEntry() bool { return p.committed.opened }
+
+// settled reports whether all entries that the Pipeline has received are applied.
+func (p *Pipeline) settled() bool { return len(p.committed.entries) == 0 }
+
+// Apply runs a slice of the committed entries, so that other requests can run in between.
+func (p *Pipeline) Apply() Progress {
+	c, space := &p.committed, p.executor.space
+	if space.Record(c.recorder); c.opened {
+		c.terms.Configure(space)
+		p.lap()
+	}
+	began := p.Env.Elapsed()
+	defer func() { c.spent += p.Env.Elapsed() - began }()
+	defer space.Record(nil)
+	space.HoldEffects()
+	defer space.ReleaseEffects()
+	live := int64(space.Live())
+	defer func() { p.growing += int64(space.Live()) - live }()
+	for calls, bytes := 0, 0; len(c.entries) > 0; {
+		if (calls >= sliceCalls || bytes >= sliceBytes) && !c.reader.InTxn() {
+			return p.progress()
+		}
+		e := &c.entries[0]
+		p.fence(e.Term)
+		if len(e.Data) == 0 {
+			p.index, c.entries = e.Index, c.entries[1:]
+			continue
+		}
+		if !c.opened {
+			p.open(e)
+			bytes += len(e.Data)
+		}
+		before := c.place + c.reader.Place()
+		if !p.runNext() {
+			return p.progress()
+		}
+		calls += int(c.place+c.reader.Place()-before) + 1
+		if c.parts.first == nil && len(c.reader.Rest()) == 0 {
+			e = &c.entries[0] // see joinNext
+			after := p.weigh()
+			p.Ledger.Add(e.Index, p.growing+after-live)
+			live = after
+			p.close(e)
+		}
+	}
+	return Done
+}
+
+// progress returns the result of an Apply that has not reached the end.
+func (p *Pipeline) progress() Progress {
+	if r := p.committed.parts.first; r != nil && r.Exclusive {
+		return NeedsAll
+	}
+	return More
+}
+
+// open begins an entry. If it is one of this Pipeline, the next one can be on its way to the other replicas while this one is applied.
+func (p *Pipeline) open(e *Entry) {
+	p.witnessOpen(e)
+	c, space := &p.committed, p.executor.space
+	c.opened, c.time, c.id, c.terms, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.TermsOf(e.Data), 0
+	c.terms.Configure(space)
+	p.clock, p.logged = max(p.clock, c.time), max(p.logged, c.time)
+	timing := entry.TimingOf(e.Data)
+	c.tick, p.tick = timing.First, max(p.tick, timing.End())
+	c.checks, c.work = hasCheckpoints(c.terms.Level, timing.Long), 0
+	c.tallies.next()
+	if c.id == p.rewind {
+		p.rewind = 0
+	}
+	delete(p.guests, c.id)
+	data := e.Data
+	if timing.Scripts > 0 {
+		data = p.applyTexts(data)
+	}
+	own := p.take(c.id)
+	if c.parts, p.opened = own.parts, own.balance; c.parts.first == nil {
+		c.reader.Open(data, e.Index)
+		c.reader.Listed = c.listed
+		p.follow(nil)
+		return
+	}
+	if p.Cluster != nil {
+		clients := c.parts.clients() + p.writes.n
+		if c.parts.first.Frees > 0 {
+			clients--
+		}
+		now := p.Env.Elapsed()
+		p.linger.back(clients, now)
+		p.pace.committed(now-own.left, p.writes.first != nil || p.proposing())
+		p.Advance()
+	}
+	p.follow(p.preambleArgs)
+	p.lap()
+}
+
+// follow puts the preamble of the open entry in force.
+func (p *Pipeline) follow(preamble [][]byte) {
+	p.committed.recorder = p.State.Follow(preamble)
+	p.executor.space.Record(p.committed.recorder)
+}
+
+// close ends the open entry.
+func (p *Pipeline) close(e *Entry) {
+	p.witnessClose()
+	c := &p.committed
+	own := c.reader.Rest() == nil
+	p.index, p.growing, p.opened = e.Index, 0, balance{}
+	if c.entries, c.opened = c.entries[1:], false; c.reader.Rest() != nil {
+		c.reader = entry.Reader{}
+	}
+	c.listed = slices.Delete(c.listed, 0, len(c.listed))
+	if p.Hook != nil {
+		p.Hook.Ended(c.id, true)
+	}
+	if c.id == p.long {
+		p.long = 0
+		if own { // the nodes take turns
+			p.admitGuests()
+		}
+	}
+}
+
+// runNext runs the next batch of the open entry, or its next commands. It returns false if Apply has to continue with the same ones.
+func (p *Pipeline) runNext() (ended bool) {
+	parts := &p.committed.parts
+	if parts.first == nil {
+		return p.runDecoded()
+	}
+	if p.committed.overran() && parts.first.Batch.First.Checked {
+		p.proposeAgain(parts)
+		return true
+	}
+	if parts.first.Exclusive && !p.executor.HoldsAll {
+		return false
+	}
+	r := parts.Pop()
+	ended = !p.committed.begun && !p.beginPart(r) || p.runPart(r)
+	if !ended {
+		parts.pushFront(r)
+	}
+	p.committed.begun = !ended
+	return ended
+}
+
+// beginPart prepares a batch of the open entry. It returns false if the batch needs no runPart.
+func (p *Pipeline) beginPart(r *Request) bool {
+	c, b := &p.committed, r.Batch
+	c.place = r.stamp(c.time, c.id, c.place)
+	if c.tick != 0 {
+		c.stampTicks(r)
+	}
+	switch {
+	case b.First.Cmd == entry.Record:
+		p.State.Change(p.executor.space, b.First.Args, c.time, c.id+c.place)
+		b.First = nil
+		p.executor.Finished.Push(r)
+	case r.misses(c.entries[0].Index):
+		r.tries++
+		p.servePops(r)
+		p.continues(r)
+	case r.Pop:
+		p.Waiters.Serve(r)
+		p.servePops(r) // of clients that wait for the destination of BLMOVE
+	default:
+		return true
+	}
+	p.lap()
+	return false
+}
+
+// stamp gives the calls of a batch in an entry their time and seeds. place is the number of the entry's writes before
+// the batch; stamp returns the number after it.
+func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
+	joined := false
+	for c := r.Batch.First; c != r.last.Next; c = c.Next {
+		c.Now = time
+		if proposed(c) {
+			c.Seed = id + place
+			if c.Rehearsal != nil {
+				c.Seed = c.Rehearsal.Seed
+			}
+			if r.Batch.Whole && joined {
+				c.Marks |= cache.Joined
+			}
+			joined = true
+			place++
+		}
+		for _, a := range r.Pops {
+			if a.after == c {
+				a.Pop.last.Now, a.Pop.last.Seed = time, id+place
+				place++
+			}
+		}
+	}
+	return place
+}
+
+// runPart runs the calls of a batch that belong to the open entry. It returns false if it has run only a slice of
+// them, or of one that takes long: see cache.Job.
+func (p *Pipeline) runPart(r *Request) (ended bool) {
+	b, first := r.Batch, r.Batch.First
+	for {
+		last, pops := p.committed.section(r)
+		if !p.runSection(r, last, pops) || last != r.last && !(p.committed.checks && b.First.Checked) {
+			p.spend(b)
+			return false
+		}
+		if last == r.last {
+			break
+		}
+		if p.committed.overran() {
+			p.endWithin(r)
+			break
+		}
+	}
+	p.spend(b)
+	if first.Empty {
+		p.Waiters.Block(r, first)
+	}
+	if b.First != nil && (b.Full == 0 || b.Reply.Held() < b.Full) {
+		b.First.Now = p.Env.Now() // the rest waits for the log from now on: see Retry
+		p.continues(r)
+	} else {
+		p.finished(r)
+	}
+	return true
+}
+
+// runSection is runPart for the calls up to last, and for their number of pops.
+func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended bool) {
+	space, b := p.executor.space, r.Batch
+	rest, full, first := last.Next, b.Full, b.First
+	last.Next, b.Full, b.Known = nil, 0, true
+	if r.Exclusive {
+		p.Cluster.RunExclusive(r)
+	}
+	pauses := !b.Whole || pops == 0 // else runPops begins the transaction
+	p.runPops(r, pops)
+	b.Pauses = pauses
+	if p.allowance.space == nil {
+		space.Run(b)
+	} else {
+		before := space.Live()
+		space.Run(b)
+		p.allowance.learn(first, b.First, int64(space.Live()-before))
+	}
+	b.Pauses, b.Known = false, false
+	p.Waiters.Ran(first, b.First)
+	p.committed.count(first, b.First)
+	last.Next, b.Full = rest, full
+	if b.First != nil {
+		return false
+	}
+	b.First = rest
+	return true
+}
+
+// continues puts the rest of a batch whose first part has run back at the head of the writes.
+func (p *Pipeline) continues(r *Request) {
+	r.last = nil
+	p.writes.pushFront(r)
+}
+
+// runPops runs the first n attached pops of a request, and the calls before them.
+func (p *Pipeline) runPops(r *Request, n int) {
+	for i, a := range r.Pops[:n] {
+		if i == 0 || r.Pops[i-1].after != a.after {
+			next := a.after.Next
+			a.after.Next = nil
+			p.executor.space.Run(r.Batch)
+			a.after.Next, r.Batch.First = next, next
+		}
+		p.Waiters.Serve(a.Pop)
+	}
+	if r.Pops = r.Pops[n:]; len(r.Pops) == 0 {
+		r.Pops = nil
+	}
+}
+
+// servePops runs the attached pops of a request without its calls.
+func (p *Pipeline) servePops(r *Request) {
+	for _, a := range r.Pops {
+		p.Waiters.Serve(a.Pop)
+	}
+	r.Pops = nil
+}

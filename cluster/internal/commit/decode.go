@@ -1,0 +1,151 @@
+package commit
+
+import (
+	"fmt"
+	"io"
+
+	"duva/cache"
+	"duva/cluster/internal/bufpool/bulk"
+	"duva/cluster/internal/commit/entry"
+	"duva/resp"
+)
+
+const (
+	decodeCalls   = 64   // commands that are decoded together, so that the cache can overlap their lookups
+	keptArguments = 4096 // limits the tables that a decoder keeps
+)
+
+// decoder has the next commands of an entry that no client of this node waits for. Its memory is used again and again.
+type decoder struct {
+	args   [][]byte
+	keys   []cache.Key
+	calls  [decodeCalls]cache.Call
+	n      int // number of calls in batch
+	batch  cache.Batch
+	record *cache.Call // a Record or a Checkpoint that follows the batch; may be nil
+}
+
+// runDecoded runs the next commands of the open entry. It returns false if one of them takes long and has run a slice only. If the commands
+// belong to a transaction, this happens only before the first of them.
+func (p *Pipeline) runDecoded() (ended bool) {
+	c, x := &p.committed, p.executor
+	d := c.decoded
+	if d == nil {
+		if x.decoder == nil {
+			x.decoder = new(decoder)
+		}
+		d = x.decoder
+		p.decode(d)
+	}
+	x.space.Hear(p.Publishes)
+	x.space.Run(&d.batch)
+	x.space.Hear(false)
+	if d.batch.First != nil {
+		if c.decoded == nil {
+			c.decoded, x.decoder = d, nil // the other pipelines take a new one
+		}
+		return false
+	}
+	if c.decoded = nil; d.n > 0 {
+		p.Waiters.Ran(&d.calls[0], nil)
+		c.count(&d.calls[0], nil)
+	}
+	for i := 0; p.Hook != nil && i < d.n; i++ {
+		p.Hook.Replayed(&d.calls[i])
+	}
+	switch r := d.record; {
+	case r == nil:
+	case r.Cmd == entry.Checkpoint:
+		if c.overran() {
+			c.reader.Abandon()
+		}
+	case !p.State.Change(x.space, r.Args, r.Now, r.Seed):
+		p.damaged()
+	}
+	d.reset()
+	return true
+}
+
+// decode reads the next commands of the open entry.
+func (p *Pipeline) decode(d *decoder) {
+	reader, layout := &p.committed.reader, p.executor.space.Layout()
+	d.batch.Known, d.batch.Pauses, d.batch.Whole = true, !reader.TxnBegun(), false
+	for d.n < decodeCalls && len(d.args) < keptArguments && d.record == nil {
+		c := &d.calls[d.n]
+		var err error
+		switch d.args, err = reader.Next(c, d.args, layout.Databases); {
+		case err == io.EOF:
+			if d.batch.Whole || !d.batch.Pauses || !p.joinNext() {
+				return
+			}
+		case err != nil:
+			p.damaged()
+		case c.Cmd == entry.Preamble:
+			p.follow(c.Args[1:])
+		case c.Cmd == entry.Rewind:
+			p.setBack(c.Now)
+		case c.Cmd == entry.Record, c.Cmd == entry.Checkpoint:
+			d.record = c
+		default:
+			p.committed.tallies.share(c)
+			d.add(c, layout)
+			d.batch.Whole = d.batch.Whole || reader.InTxn()
+		}
+	}
+}
+
+// joinedBytes is the length of the longest entry that joins the batch of the entry before it.
+const joinedBytes = 1 << 10
+
+// joinNext opens the next entry before the commands of the open one have run, and reports whether it has. With many
+// shards most entries have one command, whose lookup would overlap with no other. Both entries then count as one that
+// is applied in part, so nothing on this node may wait for the end of the first.
+func (p *Pipeline) joinNext() bool {
+	c := &p.committed
+	if len(c.entries) < 2 || c.watched || p.Cluster == nil || p.Hook != nil || p.Proposes() || p.proposing() {
+		return false
+	}
+	next := &c.entries[1]
+	if len(next.Data) > joinedBytes || !entry.Plain(next.Data) || !entry.Plain(c.entries[0].Data) {
+		return false
+	}
+	writes := c.place + c.reader.Place()
+	c.entries = c.entries[1:]
+	p.open(next)
+	c.place = writes // Apply counts them
+	return true
+}
+
+// damaged stops the server, because its keys would differ from those of the other replicas.
+func (p *Pipeline) damaged() {
+	c := &p.committed
+	panic(fmt.Sprintf("commit: entry %d of shard %d is damaged: %.80q", c.entries[0].Index, p.Number, c.reader.Rest()))
+}
+
+// add completes a write and adds it to the batch.
+func (d *decoder) add(c *cache.Call, layout *cache.Layout) {
+	for i, arg := range c.Args {
+		if len(arg) >= resp.OwnedBytes && !c.Cmd.Borrows(arg) {
+			c.Args[i] = bulk.Clone(arg) // the cache keeps it, and must not keep the entry
+		}
+	}
+	first := len(d.keys)
+	keys, _ := c.Cmd.CountKeys(c.Args)
+	for i := range keys {
+		d.keys = append(d.keys, layout.Key(c.Args[c.Cmd.KeyAt(c.Args, i)]))
+	}
+	c.Keys = d.keys[first:len(d.keys):len(d.keys)]
+	d.batch.Add(c)
+	d.n++
+}
+
+func (d *decoder) reset() {
+	d.batch.Reset()
+	clear(d.calls[:min(d.n+1, decodeCalls)])
+	clear(d.args)
+	clear(d.keys)
+	d.args, d.keys, d.n, d.record = d.args[:0], d.keys[:0], 0, nil
+	if cap(d.args) > 2*keptArguments {
+		d.args, d.keys = nil, nil
+	}
+}

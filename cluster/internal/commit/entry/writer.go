@@ -1,0 +1,208 @@
+package entry
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strconv"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/bufpool/bulk"
+	"duva/resp"
+)
+
+// Upper bounds for the length of control records.
+const (
+	TxnBytes    = 64 // MULTI with an index, and EXEC
+	SkipBytes   = 32
+	selectBytes = 32
+	boundBytes  = 32
+)
+
+// Writer encodes the entries of one log, one after another. Its zero value is ready.
+//
+// The caller first measures the calls, because an entry has a limit and a long one must not be copied to grow. Then it writes them in the
+// same order:
+//
+//	length, extra := w.Measure(c)
+//	w.List(c)
+//	w.Start(now, id, terms, nil, length+extra)
+//	w.Call(c)
+//	data := w.Finish()
+type Writer struct {
+	// Make returns an empty slice with room for an entry. If it is nil, each entry gets new memory.
+	Make func(n int) []byte
+
+	// Timing is that of the next entry, from level.Timing on. Finish clears it.
+	Timing Timing
+
+	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
+	Known *Texts
+	listing
+
+	data    []byte
+	terms   Terms
+	db      int             // of the last call
+	bound   cache.Mebibytes // of the last call that checks it
+	skipped int64           // see Skip
+	scripts scriptTable
+
+	args   [][]byte // memory for argsOf
+	number [10]byte // likewise
+}
+
+// Measure returns the length of a call in the next entry, and the most that its control records may add.
+func (w *Writer) Measure(c *cache.Call) (length, extra int) {
+	if c.DB != 0 {
+		extra = selectBytes
+	}
+	if c.Cmd.Handler != nil {
+		length, extra = w.measureText(c), extra+len(checkpoint)
+	}
+	if c.Bound != 0 && checksBound(c) {
+		extra += boundBytes
+	}
+	if c.Rehearsal != nil {
+		length += len(appendRehearsal(nil, c.Rehearsal))
+	}
+	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
+}
+
+// Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
+func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte, size int) {
+	level := terms.encoded()
+	timed := w.Timing != Timing{}
+	if timed {
+		size += timingBytes
+	}
+	data := w.room(HeaderBytes + len(level) + len(preamble) + size)[:HeaderBytes]
+	SetTime(data, at)
+	binary.LittleEndian.PutUint64(data[8:], id)
+	data = append(data, level...)
+	if timed {
+		data = w.appendTexts(w.Timing.appendTo(data))
+	}
+	w.data, w.terms, w.db = append(data, preamble...), terms, 0
+	w.bound = 0
+	w.scripts.reset()
+}
+
+func (w *Writer) room(n int) []byte {
+	if w.Make == nil {
+		return bulk.Make(0, n)
+	}
+	return w.Make(n)
+}
+
+// Call adds a write. It also marks the call with the terms, so that it has the same effect here as on the replicas that read the entry.
+func (w *Writer) Call(c *cache.Call) {
+	w.terms.impose(c)
+	if w.skipped > 0 && IsScript(c) {
+		w.data = resp.AppendCommandString(w.data, skipRow.Name, strconv.FormatInt(w.skipped, 10))
+		w.skipped = 0
+	}
+	if c.Bound != w.bound && checksBound(c) {
+		w.bound = c.Bound
+		w.data = resp.AppendCommand(w.data, boundName, strconv.AppendInt(w.number[:0], int64(c.Bound), 10))
+	}
+	if c.DB != w.db {
+		w.db = c.DB
+		w.data = resp.AppendCommandString(w.data, selectRow.Name, strconv.Itoa(c.DB))
+	}
+	if c.Rehearsal != nil {
+		w.data = appendRehearsal(w.data, c.Rehearsal)
+	}
+	w.data = resp.AppendCommand(w.data, w.argsOf(c, w.listed)...)
+}
+
+var boundName = []byte(boundRow.Name)
+
+// checksBound reports whether a call looks at its Bound when it runs.
+func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
+
+// Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
+func (w *Writer) Skip() { w.skipped++ }
+
+const checkpoint = "*1\r\n$5\r\ncheck\r\n"
+
+// Checkpoint adds a Checkpoint.
+func (w *Writer) Checkpoint() { w.data = append(w.data, checkpoint...) }
+
+// BeginTxn begins a transaction. Unless index is 0, the transaction runs only if the entry has this index in the log.
+func (w *Writer) BeginTxn(index uint64) {
+	if index == 0 {
+		w.data = resp.AppendCommandString(w.data, multiRow.Name)
+		return
+	}
+	w.data = resp.AppendCommandString(w.data, multiRow.Name, strconv.FormatUint(index, 10))
+}
+
+// EndTxn ends a transaction.
+func (w *Writer) EndTxn() { w.data = resp.AppendCommandString(w.data, execRow.Name) }
+
+// Rewind adds the record that sets the log's clock back from a time, if the entry gets this index.
+func (w *Writer) Rewind(from cache.Millis, index uint64) {
+	w.data = resp.AppendCommandString(w.data, Rewind.Name, strconv.FormatInt(from, 10), strconv.FormatUint(index, 10))
+}
+
+// Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
+func (w *Writer) Finish() []byte {
+	data := w.data
+	w.data, w.Timing, w.skipped = nil, Timing{}, 0
+	w.scripts.reset()
+	w.listing.reset()
+	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
+		w.args = nil
+	}
+	return data
+}
+
+// keptArguments limits the table that a Writer keeps for the next entry.
+const keptArguments = 64
+
+// argsOf returns the arguments of a call in an entry that lists some texts. They are valid until its next call.
+func (w *Writer) argsOf(c *cache.Call, texts []*script.Source) [][]byte {
+	if s, _ := script.Of(c.Cmd); s == nil {
+		return c.Args
+	}
+	used := len(w.firsts)
+	text := w.firstOf(c, texts)
+	w.args = append(w.args[:0], c.Args...)
+	w.args[0], w.args[1] = scriptNames[c.Cmd.Name], text
+	for i, known := range w.scripts.texts[:w.scripts.n] {
+		if bytes.Equal(known, text) {
+			w.args[1] = strconv.AppendInt(w.number[:0], int64(i), 10)
+			w.firsts = w.firsts[:used]
+			return w.args
+		}
+	}
+	w.scripts.add(text)
+	return w.args
+}
+
+// scriptNames has the names of the commands that run scripts, in lower case: see HasScript.
+var scriptNames = func() map[string][]byte {
+	names := map[string][]byte{}
+	for i := range script.Commands {
+		names[script.Commands[i].Name] = []byte(script.Commands[i].Name)
+	}
+	return names
+}()
+
+// scriptTable has the texts of the first scripts in an entry. Further texts are repeated in each call.
+type scriptTable struct {
+	texts [16][]byte
+	n     int
+}
+
+func (t *scriptTable) add(text []byte) {
+	if t.n < len(t.texts) {
+		t.texts[t.n] = text
+		t.n++
+	}
+}
+
+func (t *scriptTable) reset() {
+	clear(t.texts[:t.n])
+	t.n = 0
+}

@@ -1,0 +1,176 @@
+package commit
+
+import (
+	"duva/cache"
+	"duva/cluster/internal/commit/entry"
+)
+
+// Ended reports the end of an entry that will not be applied, or may only be applied after its clients have been answered.
+func (p *Pipeline) Ended(id uint64, end End) {
+	if id == p.rewind {
+		p.rewindFailed(end)
+		return
+	}
+	if end == Elsewhere && (p.Submits || p.Cluster == nil) {
+		end = Busy // the next leader takes the writes from here, or there is no other node
+	}
+	from, guest := p.guests[id]
+	delete(p.guests, id)
+	switch {
+	case end == Unclear && (guest || p.Submits): // a later term will tell
+	case guest:
+		p.Cluster.Decline(from, id, end)
+	default:
+		p.abort(id, end)
+	}
+}
+
+// abort handles an entry that will not be applied, or that this Pipeline will not recognize if it is applied.
+func (p *Pipeline) abort(id uint64, end End) {
+	parts := p.take(id).parts
+	p.detach(&parts, end == Busy)
+	if end != Unclear {
+		dropRiders(&parts)
+	}
+	if p.Hook != nil && end != Unclear {
+		p.Hook.Ended(id, false)
+	}
+	if end == DiskFull {
+		p.diskRefused(&parts)
+		return
+	}
+	p.putBack(&parts, &p.writes, end)
+}
+
+// putBack places the batches of an entry or a read index that has failed. They have come from the queue waiting.
+func (p *Pipeline) putBack(parts, waiting *Queue, end End) {
+	switch end {
+	case Busy:
+		waiting.precede(parts) // fill judges writes anew
+		p.held = true
+	case Elsewhere:
+		p.back.add(parts)
+		p.held = true
+	case Unclear:
+		parts.add(waiting) // these wait for the same log, so they fail too
+		for r := parts.Pop(); r != nil; r = parts.Pop() {
+			p.fail(r)
+		}
+	default:
+		panic("commit: unexpected end " + end.String())
+	}
+}
+
+// detach removes the attached pops from requests that are no longer in an entry. With again set, the requests will be in another
+// entry, and Waiters.Attach will find the clients again. Otherwise the pops end like the requests.
+func (p *Pipeline) detach(parts *Queue, again bool) {
+	var all Queue
+	for r := parts.Pop(); r != nil; r = parts.Pop() {
+		all.Push(r)
+		for _, a := range r.Pops {
+			if again {
+				p.Waiters.Release(a.Pop)
+			} else {
+				all.Push(a.Pop)
+			}
+		}
+		r.Pops = nil
+	}
+	*parts = all
+}
+
+// fail makes all calls of a batch fail. Those in an entry may still be executed.
+func (p *Pipeline) fail(r *Request) {
+	uncertain := r.last != nil
+	r.until = nil
+	if r.Batch.Whole && uncertain && HasWrite(r.Batch) {
+		r.Batch.Refuse(cache.Uncertain)
+		p.ready.Push(r)
+		return
+	}
+	for c := r.Batch.First; c != nil; c = c.Next {
+		if uncertain && proposed(c) {
+			c.Verdict = cache.Uncertain
+		} else if p.Submits || p.Slotless {
+			c.Verdict = cache.NoLeader
+		} else {
+			c.Verdict = cache.Down
+		}
+		uncertain = uncertain && c != r.last
+	}
+	r.last = r.Batch.Last
+	p.ready.Push(r)
+}
+
+// Refuse gives a verdict to the writes of a batch, or to all calls of a transaction, and places the batch.
+func (p *Pipeline) Refuse(r *Request, v cache.Verdict) {
+	for c := r.Batch.First; c != nil; c = c.Next {
+		if r.Batch.Whole || c.Cmd.Flags&cache.Write != 0 {
+			c.Verdict = v
+		}
+	}
+	p.refused(r)
+}
+
+// refused places a batch whose writes have all been refused. If it also reads, it waits like other reads.
+func (p *Pipeline) refused(r *Request) {
+	r.last = nil
+	if r.Batch.Whole {
+		p.ready.Push(r)
+		return
+	}
+	for c := r.Batch.First; c != r.until; c = c.Next {
+		if c.Cmd.Flags&cache.Write == 0 {
+			p.reads.Push(r)
+			return
+		}
+	}
+	p.ready.Push(r)
+}
+
+// reliefs returns the least and the greatest relief among the writes that a request has in its entry.
+func (r *Request) reliefs() (least, most entry.Relief) {
+	least = entry.Empties
+	for c := r.Batch.First; ; c = c.Next {
+		if proposed(c) {
+			least, most = min(least, entry.ReliefOfWrite(c.Args)), max(most, entry.ReliefOfWrite(c.Args))
+		}
+		if c == r.last {
+			return least, most
+		}
+	}
+}
+
+// diskRefused handles the batches of an entry for which the disk had no room. If some of their writes offer more relief than others,
+// they get another entry without those. Otherwise one client's SET would keep the DEL of another one from making room.
+func (p *Pipeline) diskRefused(parts *Queue) {
+	least, most := entry.Empties, entry.NoRelief
+	for r := parts.first; r != nil; r = r.next {
+		l, m := r.reliefs()
+		least, most = min(least, l), max(most, m)
+	}
+	var again Queue
+	for r := parts.Pop(); r != nil; r = parts.Pop() {
+		if _, m := r.reliefs(); m == most && most > least && r.Judge == nil {
+			again.Push(r)
+		} else {
+			p.Refuse(r, cache.DiskFull)
+		}
+	}
+	if again.first != nil {
+		p.relief = most
+		p.writes.precede(&again)
+	}
+}
+
+// relieving returns the judge for the next entry. After diskRefused, it refuses the writes that offer too little relief.
+func (p *Pipeline) relieving(judge Judge) Judge {
+	least := p.relief
+	p.relief = entry.NoRelief
+	return func(c *cache.Call) cache.Verdict {
+		if c.Cmd.Flags&cache.Write != 0 && entry.ReliefOfWrite(c.Args) < least {
+			return cache.DiskFull
+		}
+		return judge(c)
+	}
+}

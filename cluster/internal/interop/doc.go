@@ -1,6 +1,0 @@
-// Package interop tests a server from the outside, beside real programs: Redis, Valkey, PostgreSQL and client
-// libraries. It has only tests, and most of them need a build tag.
-//
-//	go test ./cluster/internal/interop -tags interop
-//	go test ./cluster/internal/interop -tags clients -run RealClients
-package interop

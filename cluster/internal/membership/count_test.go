@@ -1,0 +1,21 @@
+package membership
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/raft"
+)
+
+// Between the answers of one census a group can move from a node that answers late to one that has answered early.
+func TestOneCensusDoesNotFindAGroupLost(t *testing.T) {
+	census := func(s raft.Standing) *Count {
+		return &Count{witnesses: map[raft.NodeID]Testimony{{1}: {Groups: []raft.Standing{s}}}}
+	}
+	vacant, voter := raft.Standing{Branch: 1}, raft.Standing{Branch: 1, Self: 1, Campaigns: true, Voters: []raft.ReplicaID{1}}
+	assert.False(t, census(vacant).lost(0, nil))
+	assert.False(t, census(vacant).lost(0, census(voter)))
+	assert.False(t, census(voter).lost(0, census(voter)))
+	assert.True(t, census(vacant).lost(0, census(vacant)))
+}

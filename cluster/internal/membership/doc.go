@@ -1,0 +1,52 @@
+// Package membership decides who belongs to a cluster: which cluster a node joins, creates or leaves, and which process
+// speaks for a node. It is a core. The member actor of package cluster asks the questions and carries out the steps.
+//
+//	Run      one process of a node
+//	Facts    the present state of this node; its methods decide CLUSTER MEET and CLUSTER RESET
+//	Search   the way of a homeless node into a cluster
+//	Kin      tells the clusters of this deployment from foreign ones
+//	Inquiry  a restarted node finds out whether it is a copy
+//	Gate     a member accepts one run of each other node
+//	Census   finds the groups in memory that have lost their majority
+//	Vacancy  keeps a new cluster of one from serving the clients of an earlier one
+//
+// # States
+//
+//	start without a log                     start with a log
+//	        |                                      |
+//	        v         Search                       v          Inquiry, or the Gate of another node
+//	    homeless ----------------> member <--- inquiring ---> refused: the process ends
+//	        ^      Found or Join    |  ^
+//	        |                       |  +--> forgotten: until CLUSTER MEET
+//	        +------- abandoned <----+
+//	                             CLUSTER MEET or RESET, or a Census that has dissolved the cluster
+//
+// # Invariants
+//
+//  1. Nodes with the same addresses in join create one cluster, and none while one of these addresses is silent.
+//  2. A node never joins a cluster that it knows as foreign, unless it gets CLUSTER MEET.
+//  3. An inquiring node exchanges no frames, and serves no keys.
+//  4. A Gate replaces no run that answers at its address. It replaces one that is only connected after Patience.
+//  5. A run is called a copy only if another run of its node has answered since its start. Silence proves nothing.
+//  6. If all earlier runs of a node have ended, the next one on its directory is accepted, at any address.
+//  7. A group is lost only if the addresses of all members have answered, twice and alike.
+//
+// The model tests check 1, 2 and 4 to 6, and package clustertest checks all with whole nodes.
+//
+// # Limits
+//
+// A copy looks like a node that has moved while its original is down, or cut off from the copy and a member. It then
+// takes the place, and the original is refused. A new process knows a cluster as foreign only if a node of its own
+// deployment answers.
+//
+// # Design
+//
+// All evidence comes from the question who, which every release answers. So a copy of this release spares originals of
+// an earlier one, and the reverse. The other fields of the answer are optional, and need no level.
+//
+// A directory is not bound to its machine, inode or address, because volumes move between pods. There is no setting
+// with the name of the cluster, because a copy would have it, too.
+//
+// A node waits while an address in join belongs to a foreign cluster. If it created a cluster without that address, a
+// wrong judgement would result in two clusters, and not only in a delay.
+package membership

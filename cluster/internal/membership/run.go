@@ -1,0 +1,81 @@
+package membership
+
+import (
+	"fmt"
+	"strings"
+
+	"duva/raft"
+)
+
+// Cluster is the id of a cluster. Zero means none.
+type Cluster = [20]byte
+
+// Run is one process of a node. It has the fields of peer.Identity, so that each converts to the other.
+type Run struct {
+	Node   raft.NodeID
+	Repl   Cluster
+	Life   uint64 // grows with each start on a directory, so the start of a copy raises it, too
+	Salt   uint32 // differs for each process
+	Level  int
+	Shards int // see ReplicatedShards and MemoryMark
+	Client string
+	Peer   string
+}
+
+// rivals reports whether two runs are different processes of the same member.
+func (r Run) rivals(other Run) bool {
+	return r.Node == other.Node && r.Repl == other.Repl && r.Salt != other.Salt
+}
+
+// Address is the address of a member for other nodes. It converts to peer.Address.
+type Address struct {
+	Node raft.NodeID
+	Peer string
+}
+
+// Verdict is the judgement of a run. The zero value accepts it. Nodes exchange verdicts as JSON.
+type Verdict struct {
+	Pending bool   `json:",omitempty"` // it is not known yet whether the earlier run has ended
+	Refusal string `json:",omitempty"` // the reason why the run must stop
+}
+
+// Accepts reports whether the run may speak for its node.
+func (v Verdict) Accepts() bool { return v == Verdict{} }
+
+// Outdates returns the reason why a run cannot follow the known one of its node, or "". Raft ignores the answers of a
+// lower life, so the life must grow even if the known run has ended.
+func Outdates(known, next Run) string {
+	switch {
+	case next.Salt == known.Salt: // if the process has joined the cluster anew, its log and its life have begun again
+		return ""
+	case next.Life < known.Life:
+		return fmt.Sprintf("the node %x runs at %s already, in a later life (%d, not %d): "+
+			"this data directory is an old copy", known.Node, known.Peer, known.Life, next.Life)
+	case next.Life == known.Life:
+		return fmt.Sprintf("the node %x runs at %s already: two processes use copies of one data directory",
+			known.Node, known.Peer)
+	}
+	return ""
+}
+
+// CopyAdvice tells the operator of a copy what to do.
+const CopyAdvice = "To make a new cluster of copies, run duva --recover dump.rdb --from DIR, and start the nodes " +
+	"from that file: see the page Recover of the manual. To join the running cluster, start with an empty directory"
+
+// copyPrefix begins the refusal of a proven copy. It is part of the protocol between nodes.
+const copyPrefix = "this data directory is a copy"
+
+// copyOf returns the verdict on a run whose original has answered.
+func copyOf(original Run) Verdict {
+	return Verdict{Refusal: fmt.Sprintf("%s of that of the node %x, which still runs at %s. %s",
+		copyPrefix, original.Node, original.Client, CopyAdvice)}
+}
+
+// ProvesCopy reports whether a refusal says that two processes of the node have run at the same time. The refused one
+// must not start again, or it would take the place of the other during its next restart.
+func ProvesCopy(refusal string) bool { return strings.HasPrefix(refusal, copyPrefix) }
+
+// appendRecent appends an element to a list, and drops the oldest ones beyond the limit.
+func appendRecent[T any](list []T, element T, limit int) []T {
+	return append(list[max(0, len(list)+1-limit):], element)
+}

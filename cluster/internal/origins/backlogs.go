@@ -1,0 +1,377 @@
+package origins
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cache"
+	"duva/cluster/internal/commit/entry"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// With the option `write behind`, a client has its reply as soon as its write is in the log. The origin receives the new value later:
+//
+//	client   SET k v ---> leader --entry--> log
+//	client   +OK <------- the entry is applied, and each replica adds the write to its backlogs
+//	                      leader   --storeOrder--> originActor
+//	                                               | origin.Origin.Store
+//	                      leader   <--storeOrder-- originActor
+//	                      leader   `backlog arrived ..` --entry--> log: each replica removes the write
+//
+// So the backlogs are the same on all replicas, and a new leader continues where the last one has stopped.
+
+// backlogs has the writes of one log that their origins do not have yet. It is a part of the replicated state: only entries change
+// it. It implements commit.State and cache.Recorder.
+type backlogs struct {
+	all   []*backlog
+	whole bool // the log has the whole keyspace
+
+	memory  []lineMemory
+	counted int64 // bytes in memory.unsent
+	unit    int   // number of the present command or transaction
+
+	// The lines of the settings up to the last one with `write behind`, as the leader had them when it wrote the present entry. The
+	// first one whose pattern fits a key counts.
+	lines  []behindLine
+	words  string // the words from which lines was made
+	leader uint64 // a random number of the node that has written the entry, for this log
+
+	leaders []leaderOutboxes // of the last leader, for each line with `write through`
+	trust   trust
+}
+
+// backlog has the unsent writes of one line of the settings.
+type backlog struct {
+	*origin.Backlog
+	pattern string
+	piece   int // see piecesOfWhole
+	unit    int // that of the newest write
+	delivery
+	dropping bool // an ORIGIN DROP is under way, so no store begins: see headDrop
+}
+
+type behindLine struct {
+	origin.Pattern
+	text   string
+	behind bool
+	form   cache.OriginForm
+}
+
+// piecesOfWhole is the number of backlogs that a line has if the log has the whole keyspace. Their writes are stored at the same time.
+// The slot of a key determines its piece, so another number would mix up the writes of a key.
+const piecesOfWhole = 4
+
+// behindWords describes the lines of the settings for entries: a word for each line, with + before the pattern for `write behind`.
+// Before them stands a random number of this node for the log. The result is nil if no line has this option.
+func behindWords(lines []config.Origin, leader uint64) (words [][]byte) {
+	for i, last := range lines {
+		if !last.Behind {
+			continue
+		}
+		if words == nil {
+			words = append(words, strconv.AppendUint(nil, leader, 10))
+		}
+		for _, l := range lines[len(words)-1 : i+1] {
+			sign := "-"
+			if l.Behind {
+				sign = "+"
+			}
+			words = append(words, []byte(sign+l.Pattern))
+		}
+	}
+	return words
+}
+
+// Follow sets the lines for the following commands: see behindWords.
+func (l *backlogs) Follow(words [][]byte) cache.Recorder {
+	if text := string(bytes.Join(words, []byte{0})); text != l.words {
+		l.words, l.lines = text, nil
+		for i, w := range words {
+			if i == 0 {
+				l.leader, _ = strconv.ParseUint(string(w), 10, 64)
+				continue
+			}
+			if w[0] == formsSign {
+				for at := range min(len(l.lines), len(w)-1) {
+					l.lines[at].form = cache.OriginForm(w[1+at] - formZero)
+				}
+				continue
+			}
+			l.lines = append(l.lines, behindLine{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+', 0})
+		}
+	}
+	return l.recorder()
+}
+
+// recorder returns the Recorder for the present entry, or nil.
+func (l *backlogs) recorder() cache.Recorder {
+	if len(l.lines) == 0 {
+		return nil
+	}
+	return l
+}
+
+// line returns the line of a key, or nil if its writes do not concern an origin.
+func (l *backlogs) line(key []byte) *behindLine {
+	var stars [9][]byte
+	for i := range l.lines {
+		if _, ok := l.lines[i].Match(stars[:0], key); ok {
+			if !l.lines[i].behind {
+				return nil
+			}
+			return &l.lines[i]
+		}
+	}
+	return nil
+}
+
+// Records implements cache.Recorder.
+func (l *backlogs) Records(key []byte) bool { return l.line(key) != nil }
+
+// Begins implements cache.Recorder.
+func (l *backlogs) Begins() { l.unit++ }
+
+// Wrote implements cache.Recorder.
+func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same bool) {
+	line, name := l.line(k.Bytes), bytes.Clone(k.Bytes)
+	stars, _ := line.Match(nil, name)
+	w := origin.Owed{At: c.Now}
+	w.Write = origin.Write{Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload}
+	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // this may be the lifetime of the copy in the cache
+	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
+		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
+	}
+	if line.form&cache.HoldsDeadlines != 0 && (c.Retimes() || w.Partial && w.Keep && v.Firm) {
+		w.Changed, w.Partial = append(w.Changed, []byte(origin.DeadlineField)), true
+	}
+	b := l.find(line.text, l.piece(k.Bytes))
+	if b == nil {
+		b = l.add(line.text, l.piece(k.Bytes))
+	}
+	w.Joined, b.unit = b.unit == l.unit, l.unit
+	b.Lead(l.leader, slices.Index(l.all, b))
+	b.Add(w)
+}
+
+func (l *backlogs) piece(key []byte) int {
+	if !l.whole {
+		return 0
+	}
+	return int(cache.Slot(key)) % piecesOfWhole
+}
+
+func (l *backlogs) find(pattern string, piece int) *backlog {
+	for _, b := range l.all {
+		if b.piece == piece && b.pattern == pattern {
+			return b
+		}
+	}
+	return nil
+}
+
+func (l *backlogs) add(pattern string, piece int) *backlog {
+	b := &backlog{Backlog: origin.NewBacklog(), pattern: pattern, piece: piece}
+	l.all = append(l.all, b)
+	return b
+}
+
+// backlogRow is a command that reports the end of writes to all replicas:
+//
+//	backlog arrived    pattern piece number ttl ..    the origin has all writes up to a number; the copies expire after ttl. See rowsOf
+//	backlog stored     pattern piece number ttl ..    the same from level 6 on, and all these values count as loaded
+//	backlog refused    pattern piece from to reason
+//	backlog retried    pattern piece number checks    ORIGIN RETRY; from level 4 on, checks is 1: see origin.Backlog.Retry
+//	backlog dropped    pattern piece number 0         ORIGIN DROP
+//	backlog led        pattern 0 id number            see leaderOutboxes
+//	backlog cleaned    "" 0 term 0                    see trust
+var backlogRow = entry.Record
+
+// Change runs a backlogRow. It returns false if the command is damaged.
+func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
+	piece, ok := cache.ParseInt(args[3])
+	number, valid := cache.ParseInt(args[4])
+	if !ok || !valid || len(args) < 6 {
+		return false
+	}
+	if string(args[1]) == "cleaned" {
+		l.trust.cleaned = uint64(number)
+		return true
+	}
+	if string(args[1]) == "led" {
+		n, _ := cache.ParseInt(args[5])
+		l.leaders = slices.DeleteFunc(l.leaders, func(o leaderOutboxes) bool { return o.pattern == string(args[2]) })
+		l.leaders = append(l.leaders, leaderOutboxes{string(args[2]), number, int(n)})
+		return true
+	}
+	b := l.find(string(args[2]), int(piece))
+	if b == nil {
+		return true // the shard was emptied meanwhile
+	}
+	switch string(args[1]) {
+	case "arrived", "stored":
+		ttl, _ := cache.ParseInt(args[5])
+		last := b.Arrived(uint64(number))
+		if !storeRows(space, last, args[6:], now) {
+			return false
+		}
+		for i, u := range last {
+			switch k := space.Layout().Key(u.Name); {
+			case u.Partial && u.Keep, space.IsFirm(&k): // the value is a copy again
+				space.Loaded(&k, now)
+			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
+				short := (seed + uint64(i)*0x9e3779b97f4a7c15) >> 32 % uint64(ttl/10+1) // copies of the same age expire apart
+				space.Expire(&k, now, now+ttl-int64(short))
+			case !u.Delete && string(args[1]) == "stored":
+				space.Loaded(&k, now)
+			}
+		}
+	case "refused":
+		to, _ := cache.ParseInt(args[5])
+		for _, u := range b.Refuse(uint64(number), uint64(to), string(args[6])) {
+			unload(space, u.Name, now)
+		}
+	case "retried":
+		if string(args[5]) == "1" {
+			b.Lead(l.leader, slices.Index(l.all, b))
+			if u := b.Retry(uint64(number), now); u != nil {
+				unload(space, u.Name, now)
+			}
+		} else if u := b.Forget(uint64(number)); u != nil {
+			again := *u
+			again.At, again.Joined, again.Reason = now, false, ""
+			b.Lead(l.leader, slices.Index(l.all, b))
+			b.Add(again)
+			unload(space, u.Name, now)
+		}
+	case "dropped":
+		b.Forget(uint64(number))
+	default:
+		return false
+	}
+	return true
+}
+
+// leaderOf returns the outboxes of the last leader for a line with `write through`.
+func (l *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
+	for _, o := range l.leaders {
+		if o.pattern == pattern {
+			last = o
+		}
+	}
+	return last
+}
+
+// unload deletes the copy of a key whose origin has another value.
+func unload(space *cache.Space, key []byte, now cache.Millis) {
+	changeCopy(space, &cache.Unload, unloadCommand(key), now)
+}
+
+// changeCopy runs a command for one key that is no write of a client.
+func changeCopy(space *cache.Space, cmd *cache.Command, args [][]byte, now cache.Millis) {
+	keys := []cache.Key{space.Layout().Key(args[1])}
+	space.Do(&cache.Call{Cmd: cmd, Args: args, Keys: keys, Now: now, Reply: new(resp.Reply), Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard})
+}
+
+// Names of the fields of a snapshot that have the backlogs: the place of a backlog, and a record of it. auxLeader has the arguments of a
+// `backlog led` command.
+const (
+	auxLeader  = "duva-origin-leader"
+	auxBacklog = "duva-backlog"
+	auxRecord  = "duva-record"
+	auxCleaned = "duva-cleaned" // trust.cleaned, if the trust holds
+)
+
+// images returns copies of the backlogs for a snapshot.
+func (l *backlogs) images() (all []backlogImage) {
+	for _, b := range l.all {
+		all = append(all, backlogImage{Backlog: b.Clone(), pattern: b.pattern, piece: b.piece})
+	}
+	for _, o := range l.leaders {
+		all = append(all, backlogImage{pattern: o.pattern, leader: o})
+	}
+	if l.trust.holds() {
+		all = append(all, backlogImage{cleaned: l.trust.cleaned})
+	}
+	return all
+}
+
+// backlogImage is a backlog on its way to a snapshot.
+type backlogImage struct {
+	*origin.Backlog
+	pattern string
+	piece   int
+	next    int            // record
+	leader  leaderOutboxes // if there is no Backlog
+	cleaned uint64         // see auxCleaned; unless it is 0, the image has nothing else
+}
+
+// addBacklogs adds the next records of the backlogs to a part of the snapshot, up to its limit.
+func (all *Image) Append(buf []byte, limit int) []byte {
+	for len(*all) > 0 && len(buf) < limit {
+		b := &(*all)[0]
+		if b.cleaned != 0 {
+			buf = rdb.AppendAux(buf, auxCleaned, strconv.FormatUint(b.cleaned, 10))
+			*all = (*all)[1:]
+			continue
+		}
+		if b.Backlog == nil {
+			buf = rdb.AppendAux(buf, auxLeader, fmt.Sprintf("%d %d %s", b.leader.id, b.leader.n, b.pattern))
+			*all = (*all)[1:]
+			continue
+		}
+		if b.next == 0 {
+			buf = rdb.AppendAux(buf, auxBacklog, strconv.Itoa(b.piece)+" "+b.pattern)
+		}
+		buf = rdb.AppendAux(buf, auxRecord, string(b.AppendRecord(nil, b.next)))
+		if b.next++; b.next == b.Records() {
+			*all = (*all)[1:]
+		}
+	}
+	return buf
+}
+
+// restore takes a field of a snapshot.
+func (l *backlogs) restore(name string, value []byte) error {
+	if name == auxCleaned {
+		term, err := strconv.ParseUint(string(value), 10, 64)
+		if err != nil {
+			return fmt.Errorf("the term of a cleanup is damaged: %.80q", value)
+		}
+		l.trust = trust{term: term, cleaned: term}
+		return nil
+	}
+	if name == auxLeader {
+		fields := strings.SplitN(string(value), " ", 3)
+		if len(fields) != 3 {
+			return fmt.Errorf("a leader of an origin is damaged: %.80q", value)
+		}
+		id, _ := strconv.ParseInt(fields[0], 10, 64)
+		n, _ := strconv.Atoi(fields[1])
+		l.leaders = append(l.leaders, leaderOutboxes{fields[2], id, n})
+		return nil
+	}
+	if name == auxBacklog {
+		piece, pattern, _ := bytes.Cut(value, []byte(" "))
+		n, _ := strconv.Atoi(string(piece))
+		l.add(string(pattern), n)
+		return nil
+	}
+	if len(l.all) == 0 || !l.all[len(l.all)-1].Restore(bytes.Clone(value), origin.NewPattern(l.all[len(l.all)-1].pattern)) {
+		return fmt.Errorf("a write to an origin is damaged: %.80q", value)
+	}
+	return nil
+}
+
+// adopt takes the content of a snapshot.
+func (l *backlogs) adopt(from *backlogs) {
+	l.all, l.leaders, l.trust = slices.Clip(from.all), from.leaders, from.trust
+}
+
+// clear removes all writes, because the shard was emptied.
+func (l *backlogs) clear() { l.all, l.leaders, l.trust = nil, nil, trust{} }

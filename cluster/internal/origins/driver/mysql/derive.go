@@ -1,0 +1,70 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"duva/cluster/internal/origins/driver"
+	"duva/cluster/internal/origins/driver/derive"
+	"duva/cluster/internal/origins/driver/mysql/followed"
+	"duva/cluster/internal/origins/driver/mysql/mytable"
+	"duva/cluster/origin"
+)
+
+// inspectTables describes the tables of a line. If they have changed, it derives its dependencies again.
+func (m *monitor) inspectTables(l *driver.Line) followed.Line {
+	line := m.inspectInForce(l)
+	auto := slices.ContainsFunc(l.Settings.Depends, derive.IsAuto)
+	unchanged := line.Fault == nil && m.derived[l] == line.Fingerprint
+	if l.Settings.Depends == nil || unchanged || line.Fault != nil && !auto {
+		return line
+	}
+	delete(m.derived, l)
+	result, err := m.Derive(&l.Settings, m.trace)
+	if err != nil {
+		if auto { // written dependencies are in force without their check
+			line.Fault = fmt.Errorf("depends auto: %w", err)
+		}
+		return line
+	}
+	if l.SetDepends(result) {
+		return m.inspectInForce(l) // it may see a later migration, so the next inspection derives once more
+	}
+	if result.Remark == "" || !auto { // a missing grant does not show in the fingerprint
+		m.derived[l] = line.Fingerprint
+	}
+	return line
+}
+
+// inspectInForce describes the tables of the dependencies that are in force.
+func (m *monitor) inspectInForce(l *driver.Line) followed.Line {
+	settings := l.Settings
+	settings.Depends = l.Depends()
+	line := m.Inspector.Inspect(l.Number, &settings)
+	line.Fingerprint += fmt.Sprint(settings.Depends)
+	return line
+}
+
+// trace implements followed.Trace. Subqueries are not merged meanwhile, so that they keep their own aliases.
+func (m *monitor) trace(sql string) (trace string, refusal, err error) {
+	err = m.confined(func() error {
+		const begin = "SET optimizer_trace = 'enabled=on', optimizer_switch = 'derived_merge=off'"
+		if _, err := m.ask(0, begin); err != nil {
+			return err
+		}
+		defer m.ask(0, "SET optimizer_trace = DEFAULT, optimizer_switch = DEFAULT") // a failure shows in m.broken
+		if _, err := m.ask(0, sql); err != nil {
+			return err
+		}
+		rows, err := m.ask(1, "SELECT trace FROM information_schema.optimizer_trace")
+		if len(rows) == 1 {
+			trace = rows[0][0]
+		}
+		return err
+	})
+	if m.broken != nil || origin.IsOutage(mytable.Verdict(err)) {
+		return "", nil, cmp.Or(m.broken, err)
+	}
+	return trace, err, nil
+}

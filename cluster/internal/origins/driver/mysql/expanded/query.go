@@ -1,0 +1,150 @@
+package expanded
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"duva/cluster/internal/origins/driver/derive"
+)
+
+// Variable is the beginning of the user variables that stand for the parameters. Their numbers follow.
+const Variable = "duva_"
+
+var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
+
+var (
+	setOperators = []string{"union", "intersect", "except"}
+	limits       = []string{"limit", "offset", "fetch"}
+	lastClauses  = append([]string{"having", "window", "qualify", "order"}, limits...)
+)
+
+// Relation is a table or a view.
+type Relation struct {
+	Schema, Table string
+	SQL           string // its name in a dependency
+	Columns       []derive.Column
+	Definition    []string // the words of a view; nil: it is a table
+}
+
+// Schema describes the relations of a query.
+type Schema struct {
+	Relations []Relation
+	KeyKinds  map[string]bool // the kinds of columns whose values name keys
+
+	// MariaDB names a merged view in FROM, but the tables of that view in expressions.
+	MariaDB bool
+}
+
+// translation is the work on one query.
+type translation struct {
+	*Schema
+	operands int // of FROM clauses, so far
+	failed   bool
+}
+
+// scope is one SELECT, or one definition in a WITH clause.
+type scope struct {
+	*translation
+	outer *scope
+
+	with       phrase // the definition: name (columns) as (query)
+	recursive  bool
+	sources    []source
+	conditions []condition // of joins; they wait until all sources are known
+	aggregated bool
+}
+
+// source is a table or a query with the names of its columns.
+type source struct {
+	derive.Query
+	alias   string
+	columns []string
+	parts   []source // its own sources, if the server may merge it into another query
+}
+
+// Translate translates the subquery in the words of "select ... from (subquery) ...".
+func Translate(words []string, schema *Schema) (derive.Query, error) {
+	top := &scope{translation: &translation{Schema: schema}}
+	_, rest := nest(words).until("from")
+	q := top.query(rest.at(1).inner)
+	if top.failed {
+		return derive.Opaque(), errIllegible
+	}
+	return q.Query, nil
+}
+
+func (t *translation) fail() source {
+	t.failed = true
+	return source{Query: derive.Opaque()}
+}
+
+func (s *scope) inner() *scope { return &scope{translation: s.translation, outer: s} }
+
+// query translates a query whose outer level is s.
+func (s *scope) query(p phrase) source {
+	recursive := p.at(1).is("recursive")
+	for p.at(0).is("with", ",") {
+		head, rest := p[1:].skip("recursive").until("as")
+		if len(head) == 0 || len(rest) < 2 {
+			return s.fail()
+		}
+		s = s.inner()
+		s.with, s.recursive, p = slices.Concat(head, rest[:2]), recursive, rest[2:]
+	}
+	branches := p.split(setOperators...)
+	q := s.branch(branches[0])
+	for _, branch := range branches[1:] {
+		q.Query, q.parts = derive.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query), nil
+	}
+	q.Sealed = q.Sealed || p.has(limits...) || p.contains(func(i item) bool { return i.is("over", "rownum") })
+	return q
+}
+
+// branch translates a query without a set operator.
+func (s *scope) branch(p phrase) source {
+	switch {
+	case p.at(0).is("select"):
+		return s.inner().selection(p.skip("select", "distinct"))
+	case p.at(0).isQuery() && !p[1:].contains(item.isQuery):
+		return s.query(p[0].inner)
+	}
+	return s.fail()
+}
+
+// selection translates the rest of a SELECT.
+func (s *scope) selection(p phrase) (q source) {
+	p, last := p.until(lastClauses...)
+	p, groups := p.until("group")
+	p, where := p.until("where")
+	outputs, from := p.until("from")
+	q.Node = new(derive.Node)
+	if from != nil && !from.matches("from", "dual") {
+		q.Required = append(q.Required, s.from(from[1:]))
+	}
+	for _, c := range append(s.conditions, condition{q.Node, where.skip("where")}) {
+		s.addCondition(c.node, c.phrase)
+	}
+	for i, output := range outputs.split(",") {
+		expression, alias := output.until("as")
+		term, name := s.term(expression), alias.at(1).name()
+		isOutput := func(group phrase) bool {
+			return s.term(group) == term || group.matches(alias.at(1).word) && name != "" ||
+				group.matches(strconv.Itoa(i+1))
+		}
+		if groups != nil && !slices.ContainsFunc(groups.skip("group", "by").split(","), isOutput) {
+			term = derive.Term{} // it comes from any row of its group
+		}
+		q.Outputs, q.columns = append(q.Outputs, term), append(q.columns, name)
+	}
+	others := new(derive.Node)
+	s.addSubqueries(others, slices.Concat(outputs, groups, last))
+	// An aggregate without groups has a row even if its tables have none.
+	if s.aggregated && groups == nil || groups.has("rollup", "cube", "sets") {
+		q.Query = derive.Opaque(q.Node)
+	}
+	if q.Optional = append(q.Optional, others); groups == nil {
+		q.parts = s.sources
+	}
+	return q
+}

@@ -1,0 +1,186 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"duva/cluster/internal/origins/driver"
+	"duva/cluster/internal/origins/driver/mysql/binlog"
+	"duva/cluster/internal/origins/driver/mysql/followed"
+	"duva/cluster/internal/origins/driver/mysql/mytable"
+	"duva/cluster/internal/origins/driver/mysql/mywire"
+	"duva/cluster/internal/outbound"
+)
+
+// monitor asks a database the questions that accompany its changes.
+type monitor struct {
+	followed.Inspector
+	session
+	account  string
+	unlogged string // the result of CheckRole at the start of the stream
+
+	derived map[*driver.Line]string // the fingerprint for which the dependencies in force were derived
+}
+
+// place is a position in the log, with the name of its file.
+type place struct {
+	file     string
+	position uint64
+}
+
+// newMonitor takes over a connection. Its statements can neither write nor wait long for a migration.
+func newMonitor(c *conn) (*monitor, error) {
+	m := &monitor{session: session{conn: c}, derived: map[*driver.Line]string{}}
+	m.Ask = m.ask
+	for _, sql := range []string{"SET SESSION TRANSACTION READ ONLY", "SET lock_wait_timeout = 1"} {
+		if _, err := m.ask(0, sql); err != nil {
+			return nil, err
+		}
+	}
+	row, err := m.row(2, "SELECT DATABASE(), CURRENT_USER()")
+	if err == nil {
+		m.Schema, m.account = row[0], row[1]
+		m.Server, err = m.Ask.DescribeServer()
+	}
+	return m, err
+}
+
+// queryEach runs a statement with each list of arguments, and returns all rows, which have at least so many columns.
+func (m *monitor) queryEach(columns int, sql string, args ...[][]byte) (rows [][][]byte, err error) {
+	requests := make([]mytable.Request, len(args))
+	for i := range args {
+		requests[i] = mytable.Request{SQL: sql, Args: args[i]}
+	}
+	m.deadline = time.Now().Add(outbound.ConnectTime)
+	results, err := m.run(requests...)
+	if err != nil {
+		return nil, err
+	}
+	for _, result := range results {
+		if len(result.Columns) < columns {
+			return nil, fmt.Errorf("%s returned %d columns; want %d", sql, len(result.Columns), columns)
+		}
+		rows = append(rows, result.Rows...)
+	}
+	return rows, nil
+}
+
+// ask implements followed.Ask.
+func (m *monitor) ask(columns int, sql string, args ...string) ([][]string, error) {
+	var values [][]byte
+	for _, arg := range args {
+		values = append(values, []byte(arg))
+	}
+	return texts(m.queryEach(columns, sql, values))
+}
+
+// texts converts the result of a query.
+func texts(rows [][][]byte, err error) ([][]string, error) {
+	texts := make([][]string, len(rows))
+	for i, row := range rows {
+		for _, value := range row {
+			texts[i] = append(texts[i], string(value))
+		}
+	}
+	return texts, err
+}
+
+// row returns the only row of a statement. After an error, its columns are empty.
+func (m *monitor) row(columns int, sql string) ([]string, error) {
+	rows, err := m.ask(columns, sql)
+	if len(rows) != 1 {
+		return make([]string, columns), cmp.Or(err, fmt.Errorf("%s returned %d rows; want one", sql, len(rows)))
+	}
+	return rows[0], err
+}
+
+// withGrant adds the cure to the error for a missing right to the log.
+func (m *monitor) withGrant(err error) error {
+	const accessDenied, privilegeNeeded = 1045, 1227
+	if mywire.HasCode(err, accessDenied, privilegeNeeded) {
+		return fmt.Errorf("%w: run %s", err, followed.Grant(m.account))
+	}
+	return err
+}
+
+// end returns the end of the log, and notes its filters.
+func (m *monitor) end() (place, error) {
+	row, err := m.row(4, m.Server.StatusQuery())
+	if err != nil {
+		return place{}, m.withGrant(err)
+	}
+	m.Only, m.Ignored = row[2], row[3]
+	position, err := binlog.Position(row[0], row[1])
+	return place{row[0], position}, err
+}
+
+// snapshot returns a function that reports whether the commit with an ID is visible.
+func (m *monitor) snapshot() (func(id uint64) bool, error) {
+	if !m.Server.MariaDB() {
+		row, err := m.row(1, "SELECT @@global.gtid_executed")
+		executed, bad := binlog.ParseExecuted(row[0])
+		return executed.Has, cmp.Or(err, bad)
+	}
+	rows, err := m.ask(2, "SHOW STATUS LIKE 'Binlog_snapshot_%'")
+	status := map[string]string{}
+	for _, row := range rows {
+		status[row[0]] = row[1]
+	}
+	position, bad := binlog.Position(status["Binlog_snapshot_file"], status["Binlog_snapshot_position"])
+	return func(id uint64) bool { return id <= position }, cmp.Or(err, bad)
+}
+
+// preparedXIDs returns MariaDB's prepared transactions, as in binlog.Transaction. With MySQL, the GTID is enough.
+func (m *monitor) preparedXIDs() (xids []string, err error) {
+	if !m.Server.MariaDB() {
+		return nil, nil
+	}
+	rows, err := m.ask(4, "XA RECOVER")
+	for _, row := range rows {
+		length, _ := strconv.ParseUint(row[1], 10, 8)
+		n := min(int(length), len(row[3]))
+		xids = append(xids, fmt.Sprintf("X'%x',X'%x',%s", row[3][:n], row[3][n:], row[0]))
+	}
+	return xids, err
+}
+
+// dialSame opens a further connection, which must reach the same server.
+func (m *monitor) dialSame() (*conn, error) {
+	dialed, err := m.conn.db.dial()
+	if err != nil {
+		return nil, err
+	}
+	c := dialed.(*conn)
+	if c.server != m.conn.server {
+		_ = c.Close()
+		return nil, fmt.Errorf("one connection reaches %s, and another %s: let the URL lead to the primary",
+			m.conn.server, c.server)
+	}
+	return c, nil
+}
+
+// roleFault returns an error if the server has been demoted since openStream.
+func (m *monitor) roleFault() error {
+	unlogged, err := m.Ask.CheckRole(m.Server)
+	if err == nil && unlogged != m.unlogged {
+		return followed.ErrUnlogged
+	}
+	return err
+}
+
+// inspect describes a line.
+func (m *monitor) inspect(l *driver.Line) followed.Line {
+	line := m.inspectTables(l)
+	l.SetViews(line.Views)
+	for _, d := range l.Depends() {
+		if line.Fault == nil && d.Query != "" {
+			line.Fault = m.lookupFault(l, &d)
+		}
+	}
+	if line.Fault == nil && len(l.Depends()) > 1 {
+		line.Fault = m.misfit(l)
+	}
+	return line
+}

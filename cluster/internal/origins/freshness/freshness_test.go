@@ -1,0 +1,108 @@
+package freshness
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestCallersShareOnlyTheNextBarrier(t *testing.T) {
+	var turns Turns
+	for i := range 4 {
+		assert.Equal(t, i == 0, turns.Add(Caller{Until: time.Hour}, 0))
+	}
+	for _, want := range []int{1, 3} {
+		served, begin := turns.End()
+		assert.Len(t, served, want)
+		assert.Equal(t, want == 1, begin)
+	}
+	for now := range time.Duration(1000) {
+		turns.Add(Caller{Until: now + 3}, now)
+	}
+	assert.Less(t, len(turns.next), 10, "callers pile up behind a barrier that hangs")
+}
+
+func TestLagPurgesBeforeItsLimit(t *testing.T) {
+	for name, tt := range map[string]struct {
+		err  error
+		down bool
+		want []int64 // milliseconds
+	}{
+		"in time":    {},
+		"unfollowed": {err: ErrUnfollowed, want: []int64{2750, 5500, 8250}},
+		"outage":     {err: ErrUnfollowed, down: true, want: []int64{2750}},
+	} {
+		var purges []int64
+		lag := NewLag(3*time.Second, 0)
+		for now := Tick; now <= 10*time.Second; now += Tick {
+			probe, purge := lag.Step(now, tt.down)
+			if probe {
+				lag.Probed(now, tt.err)
+			}
+			if purge {
+				purges = append(purges, now.Milliseconds())
+				lag.Purged()
+			}
+		}
+		assert.Equal(t, tt.want, purges, name)
+		by, late := lag.Behind(10 * time.Second)
+		assert.Equal(t, tt.err != nil, late, name)
+		assert.Equal(t, late, by == 9*time.Second, name)
+	}
+}
+
+func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
+	parent, child := Part{1, 0, 100}, Part{1, 50, 100}
+	for name, tt := range map[string]struct {
+		between func(*Trails)
+		known   bool
+	}{
+		"another attempt": {func(s *Trails) { s.Record(parent, 8, 0) }, true},
+		"another line":    {func(s *Trails) { s.ChangedAll(0) }, true},
+		"another shard":   {func(s *Trails) { s.Changed(1, 100, []byte("b")) }, true},
+		"a gap":           {func(s *Trails) { s.ChangedAll(1); s.Record(parent, 8, 0) }, false},
+		"too long":        {func(s *Trails) { s.Changed(1, 0, make([]byte, mostTrailBytes)) }, false},
+		"too old":         {func(s *Trails) { s.Expire(TrailTime) }, false},
+	} {
+		var trails Trails
+		trails.Record(parent, 7, 0)
+		trails.Changed(1, 60, []byte("a"))
+		tt.between(&trails)
+		_, known := trails.Suspects(child)
+		require.False(t, known, name)
+
+		trails.Vouch(parent, 7)
+		keys, known := trails.Suspects(child)
+		assert.Equal(t, tt.known, known, name)
+		assert.Equal(t, tt.known, string(bytes.Join(keys, nil)) == "a", name)
+	}
+}
+
+func TestHalfOfASampleWasNoticed(t *testing.T) {
+	var s Sample
+	for _, key := range []string{"A", "A", "unfit", "B", "C"} {
+		s.Noticed([]byte(key))
+	}
+	keys := s.Choose(4, bytes.Fields([]byte("a b c unfit")), 1, func(key []byte) bool { return len(key) == 1 })
+	assert.Regexp(t, "^AB[abc]{2}$", string(bytes.Join(keys, nil)))
+}
+
+func TestOnlyASteadyDifferenceIsWrong(t *testing.T) {
+	a, b, c := Digest{1}, Digest{2}, Digest{3}
+	for _, tt := range []struct {
+		loaded, cached Digest
+		void           bool
+		want           Verdict
+	}{
+		{b, a, false, Wrong}, {a, a, false, Right},
+		{b, a, true, Undecided}, {b, b, false, Undecided}, {c, a, false, Undecided},
+	} {
+		check := Check{Cached: a}
+		require.Equal(t, Doubtful, check.Judge(b, a))
+		check.Void = tt.void
+		assert.Equal(t, tt.want, check.Judge(tt.loaded, tt.cached), tt)
+	}
+}

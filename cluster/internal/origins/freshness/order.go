@@ -1,0 +1,89 @@
+package freshness
+
+import (
+	"bytes"
+	"crypto/sha1"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Disorder says where a query leaves the order to the database, so that two right results may differ.
+type Disorder struct {
+	Rows       bool // of the whole result
+	Aggregates bool // in any JSON array within a row
+}
+
+var (
+	orderBy       = regexp.MustCompile(`(?i)\border\s+by\b`)
+	aggregate     = regexp.MustCompile(`(?i)(_|array)agg\s*\(`)
+	quoteOrRemark = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
+)
+
+// DisorderOf estimates the disorder of a query from its words. allRows means that a value has all its rows. A mistake
+// concerns only the alarms of the option verify.
+func DisorderOf(query string, allRows bool) Disorder {
+	query = quoteOrRemark.ReplaceAllString(query, " ")
+	outer, inner := 0, 0
+	for _, at := range orderBy.FindAllStringIndex(query, -1) {
+		if before := query[:at[0]]; strings.Count(before, "(") == strings.Count(before, ")") {
+			outer++
+		} else {
+			inner++
+		}
+	}
+	return Disorder{Rows: allRows && outer == 0, Aggregates: len(aggregate.FindAllString(query, -1)) > inner}
+}
+
+// Digest returns the same digest for values that differ only by the disorder. A value is a text, or else the elements
+// of a list, or the fields of a hash with their values.
+func (d Disorder) Digest(text []byte, elements [][2][]byte) Digest {
+	var rows []json.RawMessage
+	if text != nil && (!d.Rows || json.Unmarshal(text, &rows) != nil) {
+		rows = []json.RawMessage{text}
+	}
+	var parts []string
+	for _, row := range rows {
+		parts = append(parts, string(d.normal(row)))
+	}
+	for _, e := range elements {
+		parts = append(parts, fmt.Sprintf("%q%q", d.normal(e[0]), d.normal(e[1])))
+	}
+	if d.Rows || elements != nil { // the fields of a hash have no order
+		slices.Sort(parts)
+	}
+	return sha1.Sum(fmt.Appendf(nil, "%q", parts))
+}
+
+// aggregateDepth is the number of nested JSON values in which arrays are sorted. Deeper ones must be equal.
+const aggregateDepth = 8
+
+func (d Disorder) normal(text []byte) []byte {
+	if !d.Aggregates {
+		return text
+	}
+	return sortArrays(text, aggregateDepth)
+}
+
+// sortArrays returns JSON with sorted arrays, and any other text as it is.
+func sortArrays(text []byte, depth int) []byte {
+	var array []json.RawMessage
+	var object map[string]json.RawMessage
+	switch {
+	case depth == 0 || !bytes.Contains(text, []byte("[")):
+	case json.Unmarshal(text, &array) == nil:
+		for i := range array {
+			array[i] = sortArrays(array[i], depth-1)
+		}
+		slices.SortFunc(array, func(a, b json.RawMessage) int { return bytes.Compare(a, b) })
+		text, _ = json.Marshal(array) // its elements are valid
+	case json.Unmarshal(text, &object) == nil:
+		for name, value := range object {
+			object[name] = sortArrays(value, depth-1)
+		}
+		text, _ = json.Marshal(object)
+	}
+	return text
+}

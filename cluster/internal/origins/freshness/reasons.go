@@ -1,0 +1,72 @@
+package freshness
+
+import "time"
+
+// Reason says why all keys of a line are invalidated.
+type Reason uint8
+
+// The reasons. The table below has their meanings.
+const (
+	Connect Reason = iota
+	Schema
+	Unkeyed
+	Overflow
+	Lookup
+	Recursion
+	Spelling
+	Late
+	Failover
+	Command
+
+	Reasons // their number
+)
+
+// reasons has the texts for operators. A lag and a failover have findings of their own, and a command needs none.
+var reasons = [Reasons]struct{ name, cause string }{
+	Connect: {"connect", "the connection for the changes is lost and restored"},
+	Schema:  {"schema", "the schema of a table changes"},
+	Unkeyed: {"unkeyed", "the database reports changes without their keys, as for TRUNCATE, a table in depends " +
+		"without columns, a logged statement, or a column that the replica identity or the row image lacks"},
+	Overflow:  {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
+	Lookup:    {"lookup", "a query of depends fails, takes a second, or concerns over 10,000 rows"},
+	Recursion: {"recursion", "the rows of a recursive query keep changing during ORIGIN SYNC"},
+	Spelling:  {"spelling", "the keys that the collation takes for equal are too many, or unknown"},
+	Late:      {name: "lag"},
+	Failover:  {name: "failover"},
+	Command:   {name: "command"},
+}
+
+// String returns the name of the reason in INFO and metrics.
+func (r Reason) String() string { return reasons[r].name }
+
+// A reason repeats if it has occurred so often within this time. It then counts until it has paused for repeatPause.
+const (
+	repeats      = 5
+	repeatWindow = 30 * time.Minute
+	repeatPause  = 10 * time.Minute
+)
+
+// Tally counts the invalidations of all keys of one line. The zero value has none.
+type Tally struct {
+	Counts [Reasons]int64
+	times  [Reasons][repeats]time.Duration // the latest first
+}
+
+// With returns the tally with one more invalidation.
+func (t Tally) With(r Reason, now time.Duration) *Tally {
+	t.Counts[r]++
+	copy(t.times[r][1:], t.times[r][:])
+	t.times[r][0] = now
+	return &t
+}
+
+// Repeated describes the reasons that repeat, each by a clause that can follow "because".
+func (t *Tally) Repeated(now time.Duration) (causes []string) {
+	for r, times := range t.times {
+		often := t.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow
+		if often && now-times[0] < repeatPause && reasons[r].cause != "" {
+			causes = append(causes, reasons[r].cause)
+		}
+	}
+	return causes
+}

@@ -1,0 +1,31 @@
+package freshness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestAReasonRepeatsUntilItPauses(t *testing.T) {
+	for _, tt := range []struct {
+		reason       Reason
+		times        int
+		period, idle time.Duration
+		want         int
+	}{
+		{Schema, 4, time.Second, 0, 0},
+		{Schema, 5, 5 * time.Minute, 9 * time.Minute, 1},
+		{Schema, 5, time.Second, 10 * time.Minute, 0},
+		{Schema, 50, time.Hour, 0, 0},
+		{Command, 50, time.Second, 0, 0},
+	} {
+		tally, now := new(Tally), time.Duration(0)
+		for range tt.times {
+			now += tt.period
+			tally = tally.With(tt.reason, now)
+		}
+		assert.EqualValues(t, tt.times, tally.Counts[tt.reason])
+		assert.Len(t, tally.Repeated(now+tt.idle), tt.want, "%+v", tt)
+	}
+}

@@ -1,0 +1,42 @@
+package freshness
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
+// mostSplits limits the results of Splits. It suffices for two timestamps and a number between colons.
+const mostSplits = 32
+
+// Splits returns the ways in which the stars of a pattern can match a key that fits it. There are several if a column
+// contains the text between two stars. In the first one each star but the last is as short as possible.
+func Splits(pattern string, key []byte) (all [][][]byte) {
+	parts := strings.Split(pattern, "*")
+	last := len(parts) - 1
+	if last == 0 {
+		return [][][]byte{nil}
+	}
+	var split func(stars [][]byte, rest []byte, separators []string)
+	split = func(stars [][]byte, rest []byte, separators []string) {
+		stars = slices.Clip(stars)
+		if len(separators) == 0 {
+			all = append(all, append(stars, rest))
+			return
+		}
+		for end := 0; end <= len(rest) && len(all) < mostSplits; end++ {
+			distance := bytes.Index(rest[end:], []byte(separators[0]))
+			if distance < 0 {
+				return
+			}
+			end += distance
+			before := len(all)
+			split(append(stars, rest[:end]), rest[end+len(separators[0]):], separators[1:])
+			if len(all) == before { // a longer star would leave even less for the others
+				return
+			}
+		}
+	}
+	split(nil, key[len(parts[0]):len(key)-len(parts[last])], parts[1:last])
+	return all
+}

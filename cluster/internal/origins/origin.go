@@ -1,0 +1,460 @@
+package origins
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/commit/entry"
+	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/resp"
+)
+
+// Some keys live in a database or service behind the cache, their origin. No shard actor waits for it. A batch that needs
+// a missing key stops, and its request stays open:
+//
+//	shardActor   a batch misses a key          --wantedKey-->  originActor, one for each line of the settings
+//	                                                              | origin.Origin.Load
+//	shardActor   stores the value, and         <--loadedKey--  originActor
+//	             completes the requests that wait for the key: their clients continue the batches
+//
+// The shard actor sees all writes of its keys, so it knows whether a value was written while it was being loaded. Such a
+// load is outdated: its value is dropped, and the clients ask again. See origin.Table.
+
+// fetches has the loads of one shard actor's keys, and belongs to this actor. It implements cache.Origins.
+type fetches struct {
+	actor   *Shard
+	table   *origin.Table
+	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
+	foreign bool     // the batch of this turn needs a key that another node has to load
+	writes  writeCounts
+
+	batch cache.Batch
+	call  cache.Call
+	keys  [1]cache.Key
+
+	guests   []guest   // in the order in which they leave the transit
+	outboxes *outboxes // nil: no origin accepts writes
+	entire   bool      // there is a line for which isEntire is true
+	writing  writing   // only if the node has a log
+
+	following following
+
+	firm      []*origin.Firm  // by line
+	upkeeps   []*upkeep       // by line
+	missed    [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
+	postponed map[string]bool // keys with notices that have to be handled again: see postpone
+	outdating int             // number of calls of makeStale whose commands are on their way through the log
+}
+
+// The calls by which a node changes keys because of their origins have these instead of the id of a client: see observer.
+const (
+	loadingClient = -1 // a loaded value is stored
+	silentClient  = -2 // only the deadline of the value changes, so clients may keep their copies
+)
+
+// loadedKey is the result of a load for the shard actor that has asked for it.
+type loadedKey struct {
+	load  origin.Load
+	owner int
+	found origin.Found
+	err   error
+
+	asked time.Duration // when the originActor received it
+	size  int64         // of its value: see transit
+
+	errand *errand // nil: no upkeep has begun the load
+	split  int     // see triesNextSplit
+}
+
+// startOrigins starts an actor for each origin. The shard actors exist, and no client does.
+func (n *Engine) startOrigins(lines []config.Origin) {
+	for i := range lines {
+		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports[i], size: firstSize}
+		a.fresh.tally.Store(new(freshness.Tally))
+		a.fresh.disorder = freshness.DisorderOf(a.line.Get, a.line.Rows > 0)
+		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
+		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
+		n.origins = append(n.origins, a)
+		a.watch()
+	}
+	n.startBacklogs(lines)
+	for _, a := range n.shards {
+		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
+		a.fetches.following = newFollowing(lines)
+		for _, o := range n.origins {
+			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
+			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
+		}
+	}
+	n.startFlights()
+	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].fetches })
+}
+
+// Missing implements cache.Origins.
+func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
+	switch {
+	case !l.actor.leads(k):
+		l.foreign = l.foreign || l.table.Line(k.Bytes) >= 0
+		if l.foreign {
+			return cache.Awaited, ""
+		}
+		return cache.Unknown, ""
+	case l.writing.has(k):
+		l.asked = append(l.asked, k.Bytes)
+		return cache.Awaited, ""
+	}
+	state, load, fault := l.table.Ask(k.Bytes, now)
+	switch state {
+	case origin.Absent:
+		l.actor.watched.Absent(0, k)
+		return cache.Unknown, ""
+	case origin.Failed:
+		return cache.Failed, fault
+	case origin.Begins:
+		l.begin(load)
+	case origin.Loading:
+		l.actor.node.origins[load.Line].joined.Add(1)
+	}
+	l.asked = append(l.asked, k.Bytes)
+	return cache.Awaited, ""
+}
+
+// begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the result.
+func (l *fetches) begin(load origin.Load) { l.pass(&loadedKey{load: load, owner: l.actor.owner}) }
+
+func (l *fetches) pass(m *loadedKey) {
+	o := l.actor.node.origins[m.load.Line]
+	if l.actor.node.unsent(m) {
+		o.answer(m)
+		return
+	}
+	o.load(m)
+}
+
+// Written implements cache.Origins.
+func (l *fetches) Written(k *cache.Key) { release(l.table.Written(k.Bytes)) }
+
+// Emptied implements cache.Origins.
+func (l *fetches) Emptied() {
+	for _, o := range l.actor.node.origins {
+		o.gaps.Add(1)
+	}
+	release(l.table.Emptied())
+}
+
+func release(waiting []origin.Waiter) {
+	for _, w := range waiting {
+		w.Done()
+	}
+}
+
+// herd reports whether many clients wait for missing keys, so that the next ones probably have to wait, too.
+func (n *Engine) herd() bool { return n.loadWaits.Load() >= fewWaits }
+
+// fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
+const fewWaits = 64
+
+// loadWait completes a request when all keys that its batch needs are loaded, or outdated.
+type loadWait struct {
+	node  *Engine
+	left  atomic.Int32 // keys; they may belong to several shard actors
+	done  *actor.Join
+	until cache.Millis // when the client has waited for the timeout of the line
+	last  bool         // see borrowsAt
+
+	repeats bool // cache.MaxWaits leaves the batch room for another load and store
+
+	stall  *cache.Stall // of the batch
+	futile atomic.Bool  // see discourage
+}
+
+// Last implements origin.LastWaiter.
+func (w *loadWait) Last() bool { return w.last }
+
+// Done implements origin.Waiter.
+func (w *loadWait) Done() {
+	if w.left.Add(-1) == 0 {
+		if w.futile.Load() {
+			w.stall.Since = 0
+		}
+		w.node.loadWaits.Add(-1)
+		w.done.Done()
+	}
+}
+
+// awaits reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they are
+// loaded. The caller holds the owners, which have just run the batch.
+func (n *Engine) awaits(r Request, owners []int) bool {
+	if n.origins == nil || r.Done == nil {
+		return false
+	}
+	if l := n.shards[owners[0]].fetches; l.foreign { // in a cluster there is one owner
+		l.foreign = false
+		*r.Elsewhere = r.Batch.First != nil
+		r.Batch.Waits = 0 // the leader counts them
+		clear(l.asked)
+		l.asked = l.asked[:0]
+		return false
+	}
+	*r.Awaited = true // before the client owns the request again
+	if n.awaitLoads(r.Batch, owners, r.Done) {
+		return true
+	}
+	*r.Awaited = false
+	return false
+}
+
+// any reports whether the batch of this turn has asked for keys, or has begun to change them.
+func (l *fetches) any() bool {
+	return len(l.asked) > 0 || l.outboxes != nil && len(l.outboxes.begun) > 0
+}
+
+// awaitLoads makes the completion of a request wait for the keys at which its batch has stopped. It returns false if there
+// are none. The caller holds the owners, which have just run the batch.
+func (n *Engine) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
+	if n.origins == nil {
+		return false
+	}
+	keys := 0
+	for _, o := range owners {
+		keys += len(n.shards[o].fetches.asked) + n.shards[o].fetches.outboxes.count()
+	}
+	if keys == 0 {
+		return false
+	}
+	var w *loadWait
+	if b.First != nil {
+		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
+		n.loadWaits.Add(1)
+		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
+		w.left.Store(int32(keys))
+	}
+	for _, o := range owners {
+		l := n.shards[o].fetches
+		for _, key := range l.asked {
+			if w != nil {
+				l.awaitKey(key, b, w)
+			}
+		}
+		l.outboxes.await(w)
+		clear(l.asked)
+		l.asked = l.asked[:0]
+	}
+	return w != nil
+}
+
+// loaded handles the end of a load.
+func (a *Shard) loaded(m *loadedKey) {
+	if a.triesNextSplit(m) {
+		return
+	}
+	now := a.timeIn(int(a.space.Layout().Key(m.load.Key.Name).Shard))
+	e := &effect{loadedKey: m, client: loadingClient}
+	if a.fetches.table.Current(&m.load) {
+		a.decide(e, now)
+	}
+	if e.args != nil {
+		if a.node.HasLog() {
+			a.propose(e, now)
+			return
+		}
+		e.fault = a.store(now, e.client, e.args)
+	}
+	a.loadEnded(e, now)
+	if e.args != nil && e.guest == 0 {
+		a.port.Settle()
+	}
+}
+
+// timeIn returns the time at which a change in a shard takes effect. A former leader with a faster clock may have written the last entry.
+// Then a short ttl would be over at once if it began at the time of this node.
+func (a *Shard) timeIn(shard int) cache.Millis {
+	if !a.node.Clustered() {
+		return a.node.now()
+	}
+	return a.node.logOf(shard).Time()
+}
+
+// loadEnded completes a load after its value was stored, or was not.
+func (a *Shard) loadEnded(e *effect, now cache.Millis) {
+	table, exists := a.fetches.table, e.err == nil && e.found.Exists
+	current, waiting := table.End(&e.load, &e.found, e.err, now)
+	lend(e, waiting)
+	if e.unfit {
+		discourage(waiting)
+	}
+	switch {
+	case !current, exists && e.args == nil:
+	case e.fault != "":
+		table.Refuse(&e.load, e.fault, now)
+	case exists && !e.found.Final(a.node.origins[e.load.Line].line):
+		table.Keep(&e.load, now, e.deadline)
+	}
+	if current && exists && e.args != nil && e.fault == "" {
+		k := a.space.Layout().Key(e.load.Key.Name)
+		a.fetches.cached(e.load.Line, &k, e.deadline, (e.firm() || e.guest != 0) && !a.space.IsFirm(&k))
+	}
+	if e.guest != 0 {
+		a.node.origins[e.load.Line].gaps.Add(1)
+	}
+	a.leave(e.loadedKey, e.guest)
+	a.fetches.upkeeps[e.load.Line].loadEnded(e, current)
+	a.announce() // clients with copies of an older value receive their invalidations first
+	release(waiting)
+}
+
+// decide sets the effect of a load on the cache.
+func (a *Shard) decide(e *effect, now cache.Millis) {
+	_, ahead := e.load.Ahead()
+	switch k := a.space.Layout().Key(e.load.Key.Name); {
+	case a.node.HasLog() && a.node.server.Paused(): // a log accepts no changes then
+	case origin.IsOutage(e.err) && ahead:
+		a.keepStale(e, now)
+	case origin.IsOutage(e.err):
+		a.revive(e, now)
+	case e.err == nil && e.found.Exists:
+		a.keep(e, now)
+	case e.err == nil && (ahead || e.errand != nil || a.space.HasStale(&k, now)): // the row was deleted
+		e.args = unloadCommand(e.load.Key.Name)
+	}
+}
+
+// keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value stays only
+// for as long as the cache remembers a missing key, but at most for guestTime, so that the clients which wait for it can read it.
+func (a *Shard) keep(e *effect, now cache.Millis) {
+	line, k := a.node.origins[e.load.Line].line, a.space.Layout().Key(e.load.Key.Name)
+	e.deadline = e.found.Deadline(line, now, a.node.sys.Uint64())
+	room := !a.node.server.Paused()
+	before, ahead := e.load.Ahead()
+	given, exists := a.space.Deadline(&k, now)
+	if ahead && exists && !room {
+		return
+	}
+	value := a.newValue(&k, &e.found, now)
+	firm := e.firm() && a.node.marksFirm()
+	if value == nil && (firm != a.space.IsFirm(&k) || recordsDeadlines(line)) {
+		value, e.client = foundValue(&e.found), silentClient
+	} else if value != nil {
+		b := a.fetches.build(now, loadCommand(k.Bytes, 0, value...))
+		room = a.port.HasRoom(b.Last) && room
+	}
+	switch {
+	case !room:
+		e.guest = now + min(line.Absent.Milliseconds(), guestTime)
+		e.deadline = e.guest
+	case ahead && exists && given != before: // a client has changed it during the load
+		e.deadline = given
+	}
+	switch {
+	case value != nil:
+		markFirm(value, firm)
+		e.args = loadCommand(k.Bytes, e.deadline, value...)
+		if len(e.found.Value) >= resp.OwnedBytes { // commands may change it in the cache while a reader has it on loan
+			e.found.Value = slices.Clone(e.found.Value)
+		}
+	case e.deadline != 0:
+		e.extend(k.Bytes)
+	}
+}
+
+// firm reports whether the origin forbids the use of a loaded value after its deadline.
+func (e *effect) firm() bool { return e.found.Firm || e.found.TTL < 0 }
+
+// extend gives a key that has its value already the deadline of the effect.
+func (e *effect) extend(key []byte) {
+	e.client = silentClient
+	e.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, e.deadline, 10)}
+}
+
+// loadCommand returns the command by which the cache stores a value: see cache.Load.
+func loadCommand(key []byte, deadline cache.Millis, value ...[]byte) [][]byte {
+	return append([][]byte{[]byte(cache.Load.Name), key, strconv.AppendInt(nil, deadline, 10)}, value...)
+}
+
+// newValue returns the type and value of a loaded key for cache.Load, or nil if the key has this value.
+func (a *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
+	value := foundValue(found)
+	if string(value[0]) == "string" && a.space.Holds(k, value[1], now) {
+		return nil
+	}
+	return value
+}
+
+// foundValue returns the type and value of a loaded key for cache.Load.
+func foundValue(found *origin.Found) [][]byte {
+	if found.Dump == nil {
+		return valueOf(found.Value, found.Fields)
+	}
+	if text, ok := cache.ParseString(found.Dump); ok {
+		return valueOf(text, nil)
+	}
+	return [][]byte{[]byte("dump"), found.Dump}
+}
+
+// store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its error.
+func (a *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
+	l := a.fetches
+	b := l.build(now, args)
+	b.Refuse(cache.Accepted)
+	b.First.Client = client
+	a.space.Run(b)
+	if b.Reply.Failed(l.call.From, l.call.To) {
+		fault, _ = cutFault(b.Reply.AppendTo(nil))
+	}
+	l.call = cache.Call{}
+	return fault
+}
+
+// cutFault returns the error that the first reply in b is, or "", and the other replies.
+func cutFault(b []byte) (fault string, rest []byte) {
+	reply, n, _ := resp.Decode(b)
+	return strings.TrimPrefix(reply.Err(), "ERR "), b[n:]
+}
+
+// build makes a batch of one command for one key.
+func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
+	l.keys[0] = l.actor.space.Layout().Key(args[1])
+	l.call = cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
+	l.batch.Reset()
+	l.batch.Add(&l.call)
+	return &l.batch
+}
+
+// refresh loads keys again whose values expire soon, if clients use them, and does the upkeep of all lines.
+func (a *Shard) refresh(now cache.Millis) {
+	loads := a.fetches.table.Refresh(now, func(key []byte, deadline, since int64) bool {
+		k := a.space.Layout().Key(key)
+		return a.leads(&k) && !a.fetches.writing.has(&k) && a.space.InUse(&k, deadline, since, now) && a.node.backlogOf(key).Newest(key) == nil
+	})
+	for _, load := range loads {
+		a.node.origins[load.Line].load(&loadedKey{load: load, owner: a.owner})
+	}
+	for _, u := range a.fetches.upkeeps {
+		u.attend(now)
+	}
+}
+
+// keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh began.
+func (a *Shard) keepStale(e *effect, now cache.Millis) {
+	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
+	before, _ := e.load.Ahead()
+	if !a.space.InUse(&k, before, 0, now) || a.fetches.isFirm(e.load.Line, &k, before) {
+		return
+	}
+	if deadline, ok := a.fetches.table.Extend(&e.load, now, line.line.Stale); ok {
+		line.stale.Add(1)
+		e.deadline = deadline
+		e.extend(k.Bytes)
+		if recordsDeadlines(line.line) {
+			payload, _, _ := a.space.Hidden(&k, before)
+			e.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
+		}
+	}
+}

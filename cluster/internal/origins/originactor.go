@@ -1,0 +1,326 @@
+package origins
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/findings"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+// originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain,
+// *storeOrder, endedStore or originTask.
+type originMessage interface{ toOrigin() }
+
+// wantedKey asks for a key. The originActor completes the loadedKey and sends it back to the shard actor.
+type wantedKey struct{ *loadedKey }
+
+// endedLoad has the result of the port.
+type endedLoad struct {
+	*loadedKey
+	began time.Duration
+}
+
+// originTask is a function that runs in a turn of the actor.
+type originTask func()
+
+func (wantedKey) toOrigin()  {}
+func (endedLoad) toOrigin()  {}
+func (originTask) toOrigin() {}
+
+// originActor passes loads and stores to one origin, and decides how many it gets while it recovers from a failure.
+//
+// Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and
+// each backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
+type originActor struct {
+	node    *Engine
+	ref     actor.Ref[originMessage]
+	line    *config.Origin
+	number  int // of the line
+	port    origin.Origin
+	breaker origin.Breaker
+	waiting []*loadedKey // loads that begin when others have ended
+	size    int64        // of the largest values lately: see measure
+	again   bool         // a beginAgain is on its way
+	stores  []*storeOrder
+	last    error // the error of the last failure
+	guessed bool  // the log says that a column counts as the lifetime although the line does not name it
+	partial bool  // the log says that a value lacks rows or columns
+
+	fresh     lagState
+	relisting relisting
+	witnesses origin.Witnesses
+	heard     time.Duration // when the last load, store or check ended
+	checks    int           // under way
+	probing   bool          // a probeAgain is on its way
+	suspect   bool          // the last load, store or check has failed, so the next check does not wait until the origin is idle
+	verifying bool          // a probe decides whether the origin is down: see keyEnded
+
+	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
+	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
+	filled     int64 // outdated when the last whole ORIGIN FILL began that has succeeded; of the node actor
+
+	// Other actors may use the following, too.
+	failingSince atomic.Int64               // Unix milliseconds: see fails; 0: the origin works
+	cachedUntil  atomic.Int64               // the last deadline of a value of the line in the cache
+	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
+	warmed       atomic.Bool                // an ORIGIN FILL of all keys has begun
+	indexed      atomic.Bool                // a search index has needed a key
+	gaps         atomic.Int64               // how often keys may have left the cache, apart from evictions and stale copies
+
+	// Other actors may read the following, for INFO and ORIGIN LIST.
+	removed                             atomic.Bool            // see removal
+	warned                              atomic.Int64           // when refusedLater has logged something; 0: never
+	shown                               atomic.Pointer[outage] // nil: the origin works
+	unstored                            atomic.Pointer[outage] // the failure of the last store; nil: it has not failed
+	found, absent, failed, joined, took atomic.Int64           // loads by result; clients that joined one; microseconds of all loads
+	notices                             atomic.Int64           // keys that others have changed in the origin
+	unfollowed                          atomic.Pointer[string] // the reason why it does not report changes; nil: it does, or need not
+	unreadable                          atomic.Pointer[string] // the fault of the setup for which the last load was refused; nil: there is none
+	stale                               atomic.Int64           // how often a value was kept longer because the origin is down
+	outdated                            atomic.Int64           // how often a value has become a stale copy
+	written, refused, unsent            atomic.Int64           // changes that the origin has accepted, has refused, and does not have yet
+	unsentBytes, age                    atomic.Int64           // with `write behind`: see countBacklogs
+	aside                               atomic.Int64           // refused writes in the logs that this node leads
+	backlog                             atomic.Int64           // bytes of the unsent writes in all logs, also in those that another node leads
+}
+
+// outage is the time since which an origin is down, and the error.
+type outage struct {
+	since time.Duration
+	err   string
+}
+
+// load asks the actor to load a key. It is called in a turn of a shard actor.
+func (a *originActor) load(m *loadedKey) { a.certain(a.ref.TellNext(wantedKey{m})) }
+
+// after runs a task after a pause, unless stop is called first. Any goroutine may call it.
+func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
+	return actor.After(a.node.sys, pause, a.ref, originMessage(t))
+}
+
+// certain stops the node if an actor has refused a message about a load, because clients would wait for ever.
+func (a *originActor) certain(taken bool) {
+	if !taken && !a.node.sys.Stopped() {
+		panic(fmt.Sprintf("node: a mailbox is too small for the loads of %s", a.line.Pattern))
+	}
+}
+
+// Receive implements actor.Receiver.
+func (a *originActor) Receive(m originMessage) {
+	now := a.node.sys.Elapsed()
+	switch m := m.(type) {
+	case wantedKey:
+		m.asked = now
+		a.waiting = append(a.waiting, m.loadedKey)
+	case beginAgain:
+		a.again = false
+	case endedLoad:
+		a.measure(m.loadedKey)
+		a.count(m, now)
+		a.answer(m.loadedKey)
+	case endedProbe:
+		a.probeEnded(&m, now)
+	case probeAgain:
+		a.probeAgain(now)
+	case *storeOrder:
+		a.stores = append(a.stores, m)
+	case endedStore:
+		a.storeEnded(m, now)
+	case originTask:
+		m()
+	}
+	a.beginStores(now)
+	a.begin(now)
+}
+
+// begin passes the waiting loads to the origin, as many as the breaker allows.
+func (a *originActor) begin(now time.Duration) {
+	for len(a.waiting) > 0 && !a.crowded(now) {
+		permission := a.breaker.Begin(now)
+		if permission == origin.Later {
+			return
+		}
+		m := a.next()
+		if permission != origin.Now {
+			a.witnesses.Wanted(m.load.Key)
+			if permission == origin.Probe {
+				a.probeNext()
+			}
+			m.err = a.last
+			a.failed.Add(1)
+			a.answer(m)
+			continue
+		}
+		a.enter(m)
+		a.port.Load(m.load.Key, func(found origin.Found, err error) {
+			m.found, m.err = found, err
+			a.certain(a.ref.Tell(endedLoad{m, now}))
+		})
+	}
+}
+
+// answer returns a load to the shard actor of the key.
+func (a *originActor) answer(m *loadedKey) {
+	a.certain(a.node.shards[m.owner].port.TellNext(task(func() { a.node.shards[m.owner].loaded(m) })))
+}
+
+// count notes the result of a load.
+func (a *originActor) count(m endedLoad, now time.Duration) {
+	a.took.Add((now - m.began).Microseconds())
+	switch {
+	case m.err != nil:
+		a.failed.Add(1)
+	case m.found.Exists:
+		a.found.Add(1)
+	default:
+		a.absent.Add(1)
+	}
+	if m.found.Firm && a.line.Counts() && a.line.Expires == "" && !a.guessed {
+		a.guessed = true
+		a.node.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
+			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.line.Pattern)
+	}
+	if reason := m.found.Warning; reason != "" && !a.partial {
+		a.partial = true
+		a.node.logger.Warn("the values of an origin are incomplete", "pattern", a.line.Pattern, "reason", reason)
+	}
+	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
+		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
+			a.node.logger.Warn("an origin refuses all loads; repair the database or the line", "pattern", a.line.Pattern, "url", a.line.Shown, "error", u.Reason)
+		}
+	} else if m.err == nil {
+		a.unreadable.Store(nil)
+	}
+	if m.found.Unasked {
+		a.breaker.Unasked()
+		return
+	}
+	a.keyEnded(m.load.Key, m.err, now)
+}
+
+// ended notes the end of a load or store that the breaker has allowed.
+func (a *originActor) ended(err error, now time.Duration) {
+	failed := origin.IsOutage(err)
+	if a.heard, a.suspect = now, failed; failed {
+		a.last = err
+	} else {
+		a.failingSince.Store(0)
+	}
+	if !a.breaker.End(now, failed) {
+		return
+	}
+	since, down := a.breaker.Down()
+	if !down {
+		a.recovered(now)
+		return
+	}
+	text := "an origin is down; its missing keys cannot be loaded"
+	switch {
+	case a.line.Through:
+		text += ", and clients cannot write its keys"
+	case a.line.Behind:
+		text += ", and the writes wait in the log"
+	}
+	a.node.logger.Warn(text, "pattern", a.line.Pattern, "url", a.line.Shown, "error", err)
+	a.shown.Store(&outage{since, err.Error()})
+	a.fails()
+	a.watch()
+}
+
+// refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any actor may call it.
+func (a *originActor) refusedLater(reason string) {
+	now, last := int64(a.node.sys.Elapsed()), a.warned.Load()
+	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
+		a.node.logger.Warn("an origin refuses writes of clients that have their replies already; ORIGIN REFUSED lists them", "pattern", a.line.Pattern, "error", reason)
+	}
+}
+
+// state describes the state of the origin for ORIGIN LIST.
+func (a *originActor) state(now time.Duration) string {
+	if o := a.shown.Load(); o != nil {
+		return "down for " + (now - o.since).Truncate(time.Second).String() + ": " + o.err
+	}
+	if reason := a.unreadable.Load(); reason != nil {
+		return "up, but no key can be loaded: " + *reason
+	}
+	if reason := a.storeFault(now); reason != "" {
+		return "up, but the last write has failed: " + reason
+	}
+	if reason := a.followFault(); reason != "" {
+		return "up, but without notices of changes: " + reason
+	}
+	return "up"
+}
+
+// originFacts describes the origins for the findings.
+func (n *Engine) originFacts(now time.Duration) (all []findings.Origin) {
+	for _, a := range n.presentOrigins() {
+		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
+		if o := a.shown.Load(); o != nil {
+			f.Down = o.err
+		} else if reason := a.unreadable.Load(); reason != nil {
+			f.Down = *reason
+		} else {
+			f.Unfollowed = a.followFault()
+		}
+		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
+		_, f.Depends = freshness.Dependencies(a.port)
+		all = append(all, f)
+	}
+	return all
+}
+
+// originList: ORIGIN LIST
+func originList(a *operator, _ Caller, call *cache.Call) {
+	r, now := call.Reply, a.node.sys.Elapsed()
+	a.node.countBacklogs()
+	origins := a.node.presentOrigins()
+	r.Array(len(origins))
+	for _, o := range origins {
+		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
+		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept", o.line.Pattern, o.line.Shown, o.state(now), loads, o.failed.Load(), o.joined.Load(), o.stale.Load())
+		if cause := o.repeatedInvalidations(now); cause != "" {
+			text += " (all keys are invalidated repeatedly, because " + cause + ")"
+		}
+		if o.line.Through {
+			text += fmt.Sprintf(", %d writes, %d refused, %d under way", o.written.Load(), o.refused.Load(), o.unsent.Load())
+		}
+		if o.line.Behind {
+			text += fmt.Sprintf(", %d writes, %d refused, %d unsent", o.written.Load(), o.aside.Load(), o.unsent.Load())
+			if o.unsent.Load() > 0 {
+				text += fmt.Sprintf(", the oldest %v ago", time.Duration(o.age.Load())*time.Millisecond)
+			}
+		}
+		r.BulkString(text + freshness.ListDependencies(o.port))
+	}
+}
+
+// infoOrigin has a line for each origin.
+func (n *Engine) Info(add func(name string, value any), between func()) {
+	origins := n.presentOrigins()
+	add("origins", len(origins))
+	between()
+	for i, o := range origins {
+		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
+		add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
+			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
+			o.freshnessFields()+o.tallyFields())
+	}
+}
+
+// originCommands are the commands for ORIGIN. Redis has none.
+var originCommands = []command{
+	{run: originList, shards: true, Command: cache.Command{Name: "origin|list", Flags: cache.Admin | cache.Loading | cache.Stale, Complexity: "O(N) where N is the number of origins",
+		Traits:  trait.ThisNode | trait.Inspects,
+		Summary: "Returns the state of each origin: a database or service behind the cache."}},
+	originSyncCommand,
+}

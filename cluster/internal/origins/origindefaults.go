@@ -1,0 +1,172 @@
+package origins
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/internal/commit"
+	"duva/cluster/origin"
+)
+
+// A new row gets the defaults of its table only when the origin has stored it. With write behind, a command that
+// computes with a field which the row lacks so far waits for that. It cannot wait while the origin fails, or within the
+// transaction that creates the row. It is refused then if the column has a preset, and otherwise the field is missing.
+
+// presetOrigin is an origin that knows the defaults of its table.
+type presetOrigin interface {
+	// HasPreset reports whether a column may have another default than 0 or NULL.
+	HasPreset(column []byte) bool
+}
+
+// rowOrigin returns the origin of a call whose effect depends on the fields of a row that it writes, or nil.
+func (n *Engine) rowOrigin(c *cache.Call) *originActor {
+	name := c.Cmd.Name
+	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
+		return nil
+	}
+	number := n.fetchesOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
+	if number < 0 {
+		return nil
+	}
+	o := n.origins[number]
+	if !o.line.Writes() || o.line.Table == "" || o.line.As != "hash" {
+		return nil
+	}
+	return o
+}
+
+// presetAmong returns the first of some columns that has a preset, or nil.
+func (a *originActor) presetAmong(columns [][]byte) []byte {
+	table, known := a.port.(presetOrigin)
+	for _, column := range columns {
+		if known && table.HasPreset(column) {
+			return column
+		}
+	}
+	return nil
+}
+
+func fieldsOf(c *cache.Call) [][]byte {
+	fields, _ := origin.FieldsOf(c.Cmd.Name, c.Args)
+	return fields
+}
+
+// lacksDefault is lacks for the default of a field. The key of the call is loaded.
+func (f *flights) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+	o := f.node.rowOrigin(c)
+	if o == nil || !o.line.Behind || r.FromClient == false {
+		return cache.Unknown, ""
+	}
+	k := &c.Keys[0]
+	l := f.node.fetchesOf(k)
+	if creator := l.writing.keys[k.Hash].creator; creator != nil && !creator.ended {
+		return l.Missing(k, now) // waits for the entry
+	}
+	if r.Batch.Whole {
+		fault = o.refusesInTxn(r.Batch.First, c, now < l.lasts(k, now))
+	}
+	switch b, fields := f.node.backlogWithout(c); {
+	case fault != "":
+		return cache.Failed, fault
+	case len(fields) == 0:
+	case o.mayAwait(b, r):
+		f.holding = true
+		return cache.Awaited, ""
+	case o.presetAmong(fields) != nil:
+		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
+			"but the row is not stored yet; try again later", o.line.Pattern, o.presetAmong(fields))
+	}
+	return cache.Unknown, ""
+}
+
+// backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
+func (n *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
+	if b = n.owing(&c.Keys[0]); b == nil {
+		return nil, nil
+	}
+	u := b.Newest(c.Keys[0].Bytes)
+	if u.Fields == nil && !u.Emptied() {
+		return nil, nil
+	}
+	return b, slices.DeleteFunc(fieldsOf(c), u.HasField)
+}
+
+// mayAwait reports whether a request may wait for a backlog: while the origin works, and for its timeout at most.
+func (a *originActor) mayAwait(b *backlog, r Request) bool {
+	since := b.Oldest()
+	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
+		since = min(since, r.Batch.Stall.Since)
+	}
+	return b.failure == nil && !r.blocks() && a.node.now()-since < a.line.Timeout.Milliseconds()
+}
+
+// holdForDefault is Park for a request that lacksDefault has stopped.
+func (f *flights) holdForDefault(r *commit.Request) {
+	f.Forget()
+	f.node.stall(r.Batch)
+	f.node.hold(f.log, r)
+}
+
+// awaitsRow reports whether such a request has to wait further.
+func (n *Engine) awaitsRow(s *Log, r Request) bool {
+	if r.Batch.Waits == 0 || !s.Leads() {
+		return false
+	}
+	for c := r.Batch.First; c != nil; c = c.Next {
+		o := n.rowOrigin(c)
+		if o == nil {
+			continue
+		}
+		if b, fields := n.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
+			return true
+		}
+	}
+	return false
+}
+
+// presetRefusal is refusesInTxn for all calls of a unit that writes through. Its keys are loaded.
+func (l *fetches) presetRefusal(u *unit, out *outlet) (fault string) {
+	u.each(func(c *cache.Call) {
+		if o := l.actor.node.rowOrigin(c); o != nil && fault == "" {
+			k := &c.Keys[0]
+			fault = o.refusesInTxn(u.first, c, out.Has(k.Bytes) || u.space.Exists(0, k, c.Now))
+		}
+	})
+	return fault
+}
+
+// refusesInTxn returns an error if the transaction that begins with first creates a row, and c needs a preset of it.
+// exists says whether the row exists before the transaction. HSETNX needs none: the row is inserted with its value.
+func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
+	onlyInserts := c.Cmd.KeyAccess == "RW insert"
+	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {
+		return ""
+	}
+	var lacking [][]byte
+	same := func(k cache.Key) bool { return k.Hash == c.Keys[0].Hash }
+	for before := first; before != c; before = before.Next {
+		switch at := slices.IndexFunc(before.Keys, same); {
+		case at < 0 || !before.InZero(at) || !before.Alters(at):
+		case before.Cmd.Has(cache.Deletes):
+			exists, lacking = false, nil
+		case before.Cmd.Group == "hash" && (exists || !origin.DeletesFields(before.Cmd.Name)):
+			if !exists {
+				exists, lacking = true, fieldsOf(c)
+			}
+			lacking = slices.DeleteFunc(lacking, func(field []byte) bool { return namesField(before, field) })
+		}
+	}
+	field := a.presetAmong(lacking)
+	if field == nil {
+		return ""
+	}
+	return fmt.Sprintf("ORIGIN refused: the column %.100q gets its default only after the transaction that creates "+
+		"the row; set the field there, or change it after EXEC", field)
+}
+
+// namesField reports whether a command sets or deletes a field.
+func namesField(c *cache.Call, field []byte) bool {
+	return slices.ContainsFunc(fieldsOf(c), func(name []byte) bool { return bytes.Equal(name, field) })
+}

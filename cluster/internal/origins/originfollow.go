@@ -1,0 +1,275 @@
+package origins
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/origins/freshness"
+	"duva/config"
+	"duva/resp"
+)
+
+// An origin with the option follow reports the keys that others change there. The shard actors delete them from the cache. Such
+// a notice may be lost with the connection. So when the notices begin again, everything loaded before becomes a stale copy.
+
+// follower implements freshness.Follower for a line of the settings.
+type follower struct{ *originActor }
+
+// following is the part of fetches that keeps the promise of package freshness.
+type following struct {
+	trails   freshness.Trails
+	cleanups map[int]*cleanup // by the number of a log
+	hasLag   bool             // some line has the option lag
+
+	unloading map[string]int // deletions of unloadPostponed in flight, by key
+
+	samples []freshness.Sample          // by line
+	checks  map[string]*freshness.Check // in flight, by key
+	scratch *cache.Draft                // nil: no check has needed it yet
+}
+
+func newFollowing(lines []config.Origin) following {
+	return following{
+		cleanups: map[int]*cleanup{}, unloading: map[string]int{},
+		samples: make([]freshness.Sample, len(lines)), checks: map[string]*freshness.Check{},
+		hasLag: slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Lag > 0 }),
+	}
+}
+
+// voidChecks ends the checks of the keys that fit without a result.
+func (f *following) voidChecks(fits func(key []byte) bool) {
+	for key, c := range f.checks {
+		c.Void = c.Void || fits([]byte(key))
+	}
+}
+
+// notice has the keys of one shard actor that others have changed in the origin of a line.
+type notice struct {
+	line  int // -1: any
+	keys  [][]byte
+	all   bool   // all loaded keys of the line may have changed
+	glob  []byte // only those that fit this pattern; nil: all
+	found int    // their number
+	done  *actor.Join
+}
+
+// notify passes a notice to a shard actor, and reports whether its mailbox has room. It has for one notice of each line.
+func (n *Engine) notify(owner int, m *notice) bool {
+	return n.shards[owner].port.Tell(task(func() { n.shards[owner].noticed(m) }))
+}
+
+// followOrigins asks the origins for notices. The node is complete.
+func (n *Engine) followOrigins() {
+	for _, o := range n.followedOrigins() {
+		lost := "they have not begun yet"
+		o.unfollowed.Store(&lost)
+		o.port.Follow(follower{o})
+		if o.line.Lag > 0 {
+			o.after(0, func() { o.watchLag(freshness.NewLag(o.line.Lag, n.sys.Elapsed())) })
+		}
+		if o.line.Verify > 0 {
+			o.after(time.Second, (&verifier{originActor: o}).tick)
+		}
+	}
+}
+
+// followedOrigins returns the present origins with the option follow.
+func (n *Engine) followedOrigins() []*originActor {
+	return slices.DeleteFunc(n.presentOrigins(), func(o *originActor) bool { return !o.line.Follow })
+}
+
+// after runs a task in a turn of the actor, after a pause. Any goroutine may call it.
+func (a *Shard) after(pause time.Duration, t task) {
+	a.port.After(pause, (t))
+}
+
+// Began implements origin.Follower.
+func (f follower) Began(done func()) {
+	f.after(0, f.reconnected)
+	f.ChangedAll(freshness.Connect, func() {
+		f.unfollowed.Store(nil)
+		f.node.logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)
+		done()
+	})
+}
+
+// ChangedAll implements freshness.Follower. The option lag calls it too, so it cannot count on the room of notify.
+func (f follower) ChangedAll(why freshness.Reason, done func()) {
+	f.invalidated(why)
+	if f.line.KeepsLifetimes() { // the server may have further keys by now
+		f.gaps.Add(1)
+	}
+	join := new(actor.Join)
+	join.Add(1 + len(f.node.shards))
+	for _, a := range f.node.shards {
+		a.after(0, func() { a.noticed(&notice{line: f.number, all: true, done: join}) })
+	}
+	join.OnZero(func() {
+		if why != freshness.Late { // otherwise the notices will name the new rows, or begin again
+			f.after(0, f.relist)
+		}
+		done()
+	})
+	join.Done()
+}
+
+// Changed implements origin.Follower.
+func (f follower) Changed(keys [][]byte, done func()) {
+	join := new(actor.Join)
+	join.Add(1)
+	parts := make([]*notice, len(f.node.shards))
+	for _, key := range keys {
+		k := f.node.layout.Key(key)
+		owner := f.node.layout.Owner(int(k.Shard))
+		if parts[owner] == nil {
+			parts[owner] = &notice{line: f.number, done: join}
+			join.Add(1)
+		}
+		parts[owner].keys = append(parts[owner].keys, key)
+	}
+	for owner, p := range parts {
+		if p != nil {
+			f.certain(f.node.notify(owner, p))
+		}
+	}
+	f.notices.Add(int64(len(keys)))
+	join.OnZero(done)
+	join.Done()
+}
+
+// Lost implements origin.Follower.
+func (f follower) Lost(err error) {
+	text := err.Error()
+	if before := f.unfollowed.Swap(&text); before == nil || *before != text {
+		f.node.logger.Warn("an origin does not report its changes; old values may stay until they expire", "pattern", f.line.Pattern, "url", f.line.Shown, "error", text)
+	}
+}
+
+// noticed deletes keys from the cache, because others have changed them in their origin.
+func (a *Shard) noticed(m *notice) {
+	now, f := a.node.now(), &a.fetches.following
+	left := 1 // effects under way, and this function
+	ended := func() {
+		if left--; left == 0 {
+			m.done.Done()
+		}
+	}
+	if m.all {
+		f.trails.ChangedAll(m.line)
+		f.voidChecks(func(key []byte) bool { return a.fetches.table.Line(key) == m.line })
+		if m.line >= 0 {
+			a.postponeAllUnsent(a.node.origins[m.line])
+		}
+		left++
+		m.found = a.makeStale(now, func(line int, key []byte) bool {
+			return (line == m.line || m.line < 0) && (m.glob == nil || cache.Match(m.glob, key, false))
+		}, ended)
+	}
+	for _, key := range m.keys {
+		if a.fetches.table.Line(key) == m.line {
+			f.trails.Changed(m.line, cache.Slot(key), key)
+			a.touchMissing(key, now)
+			left++
+			a.unload(key, now, ended)
+		}
+	}
+	a.port.Complete()
+	ended()
+}
+
+// touchMissing aborts the transactions that watch a changed key, unless its deletion from the cache will do so.
+func (a *Shard) touchMissing(key []byte, now cache.Millis) {
+	if a.watched.Len() == 0 {
+		return
+	}
+	if k := a.node.layout.Key(key); !a.space.Exists(0, &k, now) {
+		a.watched.Touch(0, &k)
+	}
+}
+
+// unload deletes a key that others have changed in its origin.
+func (a *Shard) unload(key []byte, now cache.Millis, ended func()) {
+	k := a.node.layout.Key(key)
+	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
+	cached = cached || a.fetches.writing.loads[k.Hash].by != nil
+	waiting := a.fetches.table.Noticed(key)
+	if line := a.fetches.table.Line(key); line >= 0 && a.leadsSoon(key) {
+		a.fetches.miss(line, key)
+		if cached {
+			a.fetches.following.samples[line].Noticed(key)
+		}
+	}
+	if c := a.fetches.following.checks[string(key)]; c != nil {
+		c.Void = true
+	}
+	switch {
+	case !cached || !a.leadsSoon(key):
+	case a.fetches.postpone(key):
+	case a.node.HasLog():
+		release(waiting)
+		a.propose(&effect{args: unloadCommand(key), ended: ended}, now)
+		return
+	default:
+		a.store(now, 0, unloadCommand(key))
+		a.announce() // clients with copies of the old value receive their invalidations first
+	}
+	release(waiting)
+	ended()
+}
+
+// mostPostponed is the number of keys in fetches.postponed. If there are more, a change by others may stay hidden until the value in
+// the cache expires.
+const mostPostponed = 10_000
+
+// postpone notes a notice for a key whose newest write is not in its origin yet, as far as the log knows. Clients read this write until
+// then, also after the key was deleted from the cache. It returns false if there is no such write.
+func (l *fetches) postpone(key []byte) bool {
+	if len(l.postponed) >= mostPostponed || l.actor.node.backlogOf(key).Newest(key) == nil {
+		return false
+	}
+	if l.postponed == nil {
+		l.postponed = map[string]bool{}
+	}
+	l.postponed[string(key)] = true
+	return true
+}
+
+// unloadPostponed deletes the keys from the cache whose writes have arrived. Others may have changed them in the origin after that.
+func (a *Shard) unloadPostponed(now cache.Millis) {
+	if len(a.fetches.postponed) == 0 {
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(a.fetches.postponed)) {
+		if a.node.backlogOf([]byte(key)).Newest([]byte(key)) == nil {
+			delete(a.fetches.postponed, key)
+			unloading := a.fetches.following.unloading
+			unloading[key]++
+			a.unload([]byte(key), now, func() {
+				if unloading[key]--; unloading[key] == 0 {
+					delete(unloading, key)
+				}
+			})
+		}
+	}
+}
+
+// originSQL: ORIGIN SQL pattern
+func originSQL(a *operator, c Caller, call *cache.Call) {
+	for _, o := range a.node.presentOrigins() {
+		if o.line.Pattern != string(call.Args[2]) {
+			continue
+		}
+		reply := c.Later()
+		o.port.Triggers(func(sql string, err error) {
+			reply(errorOr("ORIGIN ", err, func(r *resp.Reply) { r.BulkString(sql) }))
+		})
+		return
+	}
+	call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
+}
+
+var _ freshness.Follower = follower{}

@@ -1,0 +1,209 @@
+package origins
+
+import (
+	"slices"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/origins/freshness"
+)
+
+// A new leader cleans up the followed keys of its log: it deletes those that the last leader may have left behind.
+// Package freshness explains how a planned handover keeps all others.
+
+// cleanup is that work while its commands pass the log.
+type cleanup struct {
+	unknown map[int]func(key []byte) bool // by line: the keys that become stale
+	wanted  map[uint64]time.Duration      // by the hash of a key: until when its clients wait; see holds
+}
+
+// mostWanted limits cleanup.wanted. Then it is emptied, so some keys are loaded once more.
+const mostWanted = 65_536
+
+// cleanUp begins a cleanup, because this node has begun to lead a log.
+func (a *Shard) cleanUp(log int) {
+	n, f := a.node, &a.fetches.following
+	t := &cleanup{unknown: map[int]func([]byte) bool{}, wanted: map[uint64]time.Duration{}}
+	f.cleanups[log] = t
+	f.voidChecks(func(key []byte) bool { return n.inLog(log, key) })
+	now, left := n.now(), 1 // effects in flight, and this function
+	ended := func() {
+		if left--; left == 0 && f.cleanups[log] == t {
+			delete(f.cleanups, log)
+		}
+	}
+	for _, o := range n.followedOrigins() {
+		keys, known := a.suspects(o, log)
+		if unknown := o.unknownKeys(known); unknown != nil {
+			t.unknown[o.number] = unknown
+			a.postponeUnsent(o, log)
+		}
+		if !known {
+			o.failedOver(log)
+		}
+		for _, key := range keys {
+			if n.inLog(log, key) {
+				left++
+				a.unload(key, now, ended)
+			}
+		}
+	}
+	if len(t.unknown) > 0 {
+		left++
+		a.makeStale(now, func(line int, key []byte) bool { return t.outdates(line, key) && n.inLog(log, key) }, ended)
+	}
+	ended()
+}
+
+// outdates reports whether a key of a line becomes stale.
+func (t *cleanup) outdates(line int, key []byte) bool {
+	return t.unknown[line] != nil && t.unknown[line](key)
+}
+
+// unknownKeys returns a test for the keys whose notices a new leader may miss, or nil if there are none.
+func (a *originActor) unknownKeys(hasTrail bool) func(key []byte) bool {
+	if !hasTrail {
+		return func([]byte) bool { return true }
+	}
+	if speller, ok := a.port.(freshness.Speller); ok {
+		return speller.Irregular()
+	}
+	return nil
+}
+
+// failedOver counts that a new leader invalidates the keys of the line in a log. A standalone server has just started.
+func (a *originActor) failedOver(log int) {
+	if log != Whole {
+		a.invalidated(freshness.Failover)
+	}
+}
+
+// suspects is freshness.Trails.Suspects for the keys of a line in a log.
+func (a *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
+	if log == Whole || o.followFault() != "" {
+		return nil, false
+	}
+	return a.fetches.following.trails.Suspects(o.partIn(log))
+}
+
+func (a *originActor) partIn(shard int) freshness.Part {
+	return freshness.Part{Line: a.number, First: a.node.layout.FirstSlot(shard), End: a.node.layout.EndSlot(shard)}
+}
+
+// postponeUnsent assumes a notice for each write behind. The last leader may have stored it, and others may have
+// changed the row after that.
+func (a *Shard) postponeUnsent(o *originActor, log int) {
+	for _, b := range a.node.logOf(log).backlogs.all {
+		if b.pattern != o.line.Pattern || b.Len() == 0 {
+			continue
+		}
+		for _, write := range b.Unsent(b.First().Number, b.Last) {
+			if k := a.node.layout.Key(write.Name); a.node.fetchesOf(&k) == a.fetches {
+				a.fetches.postpone(write.Name)
+			}
+		}
+	}
+}
+
+// postponeAllUnsent is postponeUnsent for the logs that this node leads. A write may set only some columns of a row.
+func (a *Shard) postponeAllUnsent(o *originActor) {
+	for _, log := range a.logNumbers() {
+		if o.line.Behind && o.line.Counts() && a.node.logOf(log).Leads() {
+			a.postponeUnsent(o, log)
+		}
+	}
+}
+
+// cleanup returns the cleanup of a shard that this node leads, or nil.
+func (s *Log) cleanup() *cleanup {
+	if s.flights == nil || s.shard == nil || !s.Leads() {
+		return nil
+	}
+	return s.shard.fetches.following.cleanups[s.Number]
+}
+
+// awaitsCleanup reports whether a batch has to wait, because it may use a value that is about to become stale.
+func (n *Engine) awaitsCleanup(s *Log, b *cache.Batch) (waits bool) {
+	t := s.cleanup()
+	if t == nil || n.server.Paused() { // a log accepts no changes then
+		return false
+	}
+	for c := b.First; c != nil; c = c.Next {
+		for i := range c.Keys {
+			waits = c.InZero(i) && t.holds(s.shard, &c.Keys[i]) || waits
+		}
+	}
+	return waits
+}
+
+// holds reports whether the clients of a key have to wait. The key then becomes stale ahead of the others, so the size
+// of the shard does not matter to them. If the log refuses that for the timeout of the line, they get the old value.
+func (t *cleanup) holds(a *Shard, k *cache.Key) bool {
+	line := a.fetches.table.Line(k.Bytes)
+	if !t.outdates(line, k.Bytes) {
+		return false
+	}
+	hash := k.Hash
+	if _, wanted := t.wanted[hash]; !wanted {
+		if len(t.wanted) == mostWanted {
+			clear(t.wanted)
+		}
+		t.wanted[hash] = a.Elapsed() + a.node.origins[line].line.Timeout
+		first := &outdating{actor: a, ended: func() { t.wanted[hash] = 0 }}
+		first.add(k.Bytes)
+		first.next(a.node.now())
+	}
+	return a.Elapsed() < t.wanted[hash]
+}
+
+// Handover returns the part of this node in planned changes of a leader, or nil if it follows no origin.
+func (n *Engine) Handover() freshness.Handover {
+	if len(n.followedOrigins()) == 0 {
+		return nil
+	}
+	return handover{n}
+}
+
+// handover implements freshness.Handover.
+type handover struct{ node *Engine }
+
+func (h handover) Record(shard int, token uint64, done func()) {
+	a := h.node.shards[h.node.layout.Owner(shard)]
+	a.inTurn(func() {
+		trails := &a.fetches.following.trails
+		for _, o := range h.node.followedOrigins() {
+			trails.Record(o.partIn(shard), token, a.Elapsed())
+		}
+		a.after(freshness.TrailTime, func() { trails.Expire(a.Elapsed()) })
+		done()
+	})
+}
+
+func (h handover) Prove(shard int, limit time.Duration, done func(patterns []string)) {
+	lines, all := h.node.followedOrigins(), new(actor.Join)
+	patterns := make([]string, len(lines))
+	all.Add(len(lines))
+	for i, o := range lines {
+		w := &syncing{node: h.node, lines: lines[i : i+1], shards: []int{shard}, done: func(err error) {
+			if err == nil {
+				patterns[i] = o.line.Pattern
+			}
+			all.Done()
+		}}
+		w.start(limit)
+	}
+	all.OnZero(func() { done(slices.DeleteFunc(patterns, func(p string) bool { return p == "" })) })
+}
+
+func (h handover) Vouch(shard int, token uint64, patterns []string, done func()) {
+	a := h.node.shards[h.node.layout.Owner(shard)]
+	a.inTurn(func() {
+		for _, o := range h.node.followedOrigins() {
+			if slices.Contains(patterns, o.line.Pattern) {
+				a.fetches.following.trails.Vouch(o.partIn(shard), token)
+			}
+		}
+		done()
+	})
+}

@@ -1,0 +1,274 @@
+package origins
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/origins/freshness"
+	"duva/resp"
+)
+
+// makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads.
+// So the next client that needs such a key waits until it is loaded again. If its origin is down, the client gets the
+// stale copy. fits chooses the keys by their line in the settings and their name. ended is called when no client can
+// see the old values any more.
+func (a *Shard) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
+	release(a.fetches.table.NoticedAll(func(name string) bool {
+		key := []byte(name)
+		line := a.fetches.table.Line(key)
+		return line >= 0 && fits(line, key)
+	}))
+	a.invalidateNils(fits)
+	a.port.AdoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
+	var o *outdating
+	if a.node.HasLog() {
+		a.fetches.outdating++
+		o = &outdating{actor: a, ended: func() {
+			a.fetches.outdating--
+			ended()
+		}}
+	}
+	choose := func(key []byte, deadline cache.Millis) (cache.Millis, bool) {
+		line := a.fetches.table.Line(key)
+		if line < 0 || !fits(line, key) {
+			return 0, false
+		}
+		if o == nil {
+			n++
+			a.node.origins[line].outdated.Add(1)
+			a.fetches.upkeeps[line].unindexed(key)
+			return a.endOfStale(line, key, now, deadline), true
+		}
+		if a.leadsSoon(key) {
+			n++
+			o.add(key)
+		}
+		return 0, false
+	}
+	a.space.MakeStale(now, choose)
+	for _, hash := range slices.Sorted(maps.Keys(a.fetches.writing.loads)) {
+		load := a.fetches.writing.loads[hash]
+		if k := a.node.layout.Key(load.key); !a.space.Exists(0, &k, now) {
+			choose(load.key, load.deadline)
+		}
+	}
+	if o == nil {
+		ended()
+	} else {
+		o.next(now)
+	}
+	return n
+}
+
+// outdating makes stale copies by commands in the log, proposedItems at a time.
+type outdating struct {
+	actor *Shard
+	names []byte // of the keys that are left, each behind its length
+	left  int    // commands under way
+	ended func()
+}
+
+func (o *outdating) add(key []byte) {
+	o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
+	o.names = append(o.names, key...)
+}
+
+func (o *outdating) next(now cache.Millis) {
+	a := o.actor
+	var all []*effect
+	for len(o.names) > 0 && len(all) < proposedItems {
+		n := 4 + binary.LittleEndian.Uint32(o.names)
+		key := o.names[4:n:n]
+		o.names = o.names[n:]
+		k := a.node.layout.Key(key)
+		deadline, ok := a.space.Deadline(&k, now)
+		if load, inFlight := a.fetches.writing.loads[k.Hash]; inFlight {
+			deadline = load.deadline
+		} else if !ok {
+			continue
+		}
+		line := a.fetches.table.Line(key)
+		end := a.endOfStale(line, key, now, deadline)
+		all = append(all, &effect{args: [][]byte{outdate, key, strconv.AppendInt(nil, end, 10)}, ended: func() {
+			a.node.origins[line].outdated.Add(1)
+			if o.left--; o.left == 0 {
+				o.next(a.node.now())
+			}
+		}})
+	}
+	o.left = len(all)
+	for _, e := range all {
+		a.propose(e, now)
+	}
+	if len(all) == 0 {
+		o.ended()
+	}
+}
+
+var outdate = []byte(cache.Outdate.Name)
+
+// endOfStale returns when the stale copy of a value is deleted. deadline is that of the value; 0: it has none.
+func (a *Shard) endOfStale(line int, key []byte, now, deadline cache.Millis) cache.Millis {
+	o := a.node.origins[line].line
+	end := now + o.Stale.Milliseconds()
+	k := a.node.layout.Key(key)
+	if deadline > 0 && (o.KeepsLifetimes() || a.fetches.isFirm(line, &k, deadline)) {
+		end = min(end, deadline)
+	}
+	return end
+}
+
+// outdate makes stale copies of the items of a dump whose values may be outdated: with `write through`, all of them have to be
+// those of the origin, and with follow, the server has missed the notices since the dump was saved. The other loaded values stay
+// in use, and so do those that clients have written.
+func (a *Shard) outdate(items *cache.Items) {
+	if a.fetches == nil {
+		return
+	}
+	now := a.node.now()
+	for i := items.Cursor(); i.Next(); {
+		line := a.fetches.table.Line(i.Key)
+		if i.DB != 0 || line < 0 {
+			continue
+		}
+		k := a.node.layout.Key(i.Key)
+		switch l := a.node.origins[line].line; {
+		case l.Through || l.Follow && i.Loaded:
+			a.space.Outdate(&k, now, a.endOfStale(line, i.Key, now, i.Deadline))
+			a.fetches.upkeeps[line].restore(i.Key)
+			a.node.origins[line].outdated.Add(1)
+		case i.Loaded:
+			a.space.Loaded(&k, now)
+		}
+	}
+}
+
+// marksFirm reports whether firm deadlines are marked in the cache, so that replicas, snapshots and dumps have them.
+func (n *Engine) marksFirm() bool { return n.level() >= level.OriginDeadlines }
+
+// markFirm changes the type before a value for cache.Load if its deadline is firm.
+func markFirm(value [][]byte, firm bool) {
+	if firm {
+		value[0] = append([]byte(cache.FirmPrefix), value[0]...)
+	}
+}
+
+// isFirm reports whether the value of a key must not be used after its deadline.
+func (l *fetches) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
+	return l.actor.space.IsFirm(k) || l.firm[line].Has(k.Hash, deadline)
+}
+
+// cached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline,
+// although the cache has no such mark for it.
+func (l *fetches) cached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
+	o := l.actor.node.origins[line]
+	o.caches(k.Bytes, deadline)
+	l.upkeeps[line].edited.Remove(string(k.Bytes))
+	if firm && deadline != 0 && !o.line.KeepsLifetimes() {
+		l.firm[line].Add(k.Hash, deadline, l.actor.node.now())
+	} else {
+		l.firm[line].Remove(k.Hash)
+	}
+}
+
+// sparedUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it does not.
+func (a *Shard) sparedUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
+	line := a.fetches.table.Line(key)
+	if line < 0 || deadline <= 0 {
+		return 0, false
+	}
+	if end = a.node.origins[line].staleUntil(); end <= now || a.node.level() < markedLevel {
+		return 0, false
+	}
+	k := a.node.layout.Key(key)
+	return end, a.space.IsLoaded(&k) && !a.fetches.isFirm(line, &k, deadline)
+}
+
+// revive puts the stale copy of a key into use again, because its origin is down.
+func (a *Shard) revive(e *effect, now cache.Millis) {
+	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
+	payload, end, ok := a.space.StaleCopy(&k, now)
+	if !ok { // the value may have expired since the last sweep
+		var deadline cache.Millis
+		if payload, deadline, ok = a.space.Hidden(&k, now); ok {
+			end, ok = a.sparedUntil(k.Bytes, deadline, now)
+		}
+	}
+	slow := errors.Is(e.err, freshness.ErrTimeout) || a.Elapsed()-e.asked >= line.line.Timeout
+	if !ok || !line.revives(end, slow) {
+		return
+	}
+	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
+		e.deadline = deadline
+		e.args = loadCommand(k.Bytes, e.deadline, []byte("dump"), payload)
+		markFirm(e.args[3:], a.space.IsFirm(&k))
+		line.stale.Add(1)
+	}
+}
+
+// revives reports whether a stale copy with an end may answer a load that has failed.
+//
+// While the notices arrive, ORIGIN SYNC succeeds, so only a value that has merely expired in this outage may. Otherwise
+// any copy may, but a slow load alone, as on a locked table, shows no outage.
+func (a *originActor) revives(end cache.Millis, slow bool) bool {
+	since := a.failingSince.Load()
+	if a.notifies() {
+		return end == a.staleUntil() && a.fresh.invalidatedAt.Load() < since
+	}
+	return since != 0 || !slow
+}
+
+// originStale: ORIGIN STALE pattern
+func originStale(a *operator, c Caller, call *cache.Call) {
+	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.Later()
+	for _, o := range a.node.presentOrigins() {
+		if string(glob) == "*" || string(glob) == o.line.Pattern {
+			o.invalidated(freshness.Command)
+		}
+	}
+	all := make([]*notice, len(a.node.shards))
+	join.Add(1)
+	for owner := range all {
+		if a.node.origins == nil {
+			break
+		}
+		all[owner] = &notice{line: -1, all: true, glob: glob, done: join}
+		join.Add(1)
+		if !a.node.notify(owner, all[owner]) {
+			join.Done()
+		}
+	}
+	join.OnZero(func() {
+		reply(func(r *resp.Reply) {
+			n := 0
+			for _, m := range all {
+				if m != nil {
+					n += m.found
+				}
+			}
+			r.Int(int64(n))
+		})
+	})
+	join.Done()
+}
+
+// originKeyCommands are the subcommands of ORIGIN that concern all keys of a pattern.
+var originKeyCommands = []command{
+	{run: originFill, shards: true, Command: cache.Command{Name: "origin|fill", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the origins",
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.AwaitsOrigin | trait.CountsOnce, Summary: "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.", Syntax: "pattern:pattern"}},
+	{run: originStale, Command: cache.Command{Name: "origin|stale", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the cache",
+		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.CountsOnce, Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their number.", Syntax: "pattern:pattern"}},
+	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
+		Traits: trait.ThisNode | trait.Audited, Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
+	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)", Traits: trait.ThisNode,
+		Summary: "Returns the SQL that prepares a database for the option follow. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
+}

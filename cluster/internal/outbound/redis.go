@@ -1,0 +1,256 @@
+package outbound
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/origin"
+	"duva/resp"
+)
+
+// RedisServer is a Redis server, or another one with its protocol.
+type RedisServer struct {
+	Address string
+	login   [][]string  // the commands that begin a connection
+	tls     *tls.Config // nil: no TLS
+}
+
+// ParseRedisURL parses a URL like that of redis-cli: redis://user:password@host:port/database. With rediss the connection
+// has TLS, and the parameters cacert, cert, key and insecure mean the same as the options of redis-cli.
+func ParseRedisURL(text string) (*RedisServer, error) {
+	u, err := url.Parse(text)
+	if err != nil {
+		return nil, errors.New("the URL is wrong") // err would show its password
+	}
+	host, port := cmp.Or(u.Hostname(), "127.0.0.1"), cmp.Or(u.Port(), "6379")
+	s := &RedisServer{Address: net.JoinHostPort(host, port)}
+	if password, ok := u.User.Password(); ok && u.User.Username() != "" {
+		s.login = [][]string{{"AUTH", u.User.Username(), password}}
+	} else if ok {
+		s.login = [][]string{{"AUTH", password}}
+	}
+	if db := strings.Trim(u.Path, "/"); db != "" {
+		s.login = append(s.login, []string{"SELECT", db})
+	}
+	if !strings.EqualFold(u.Scheme, "rediss") {
+		return s, nil
+	}
+	q := u.Query()
+	s.tls = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: q.Has("insecure")}
+	if name := q.Get("cacert"); name != "" {
+		s.tls.RootCAs, err = ReadRoots(name)
+	}
+	if name := q.Get("cert"); name != "" && err == nil {
+		s.tls.Certificates = make([]tls.Certificate, 1)
+		s.tls.Certificates[0], err = ReadKeyPair(name, q.Get("key"))
+	}
+	return s, err
+}
+
+// Dial opens a connection and logs in. All waits of the connection end when running ends.
+func (s *RedisServer) Dial(running context.Context) (*RedisConn, error) {
+	ctx, cancel := context.WithTimeout(running, ConnectTime)
+	defer cancel()
+	dial := new(net.Dialer).DialContext
+	if s.tls != nil {
+		dial = (&tls.Dialer{Config: s.tls}).DialContext
+	}
+	nc, err := dial(ctx, "tcp", s.Address)
+	if err != nil {
+		return nil, Reason(err)
+	}
+	c := &RedisConn{Conn: NewConn(running, nc), Name: s.Address}
+	for _, command := range s.login {
+		if _, err := c.Ask(command...); err != nil {
+			_ = c.Close()
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// RedisConn is a connection to a Redis server.
+type RedisConn struct {
+	*Conn
+	Name string // of the server, for errors
+	Buf  []byte // the memory of In
+}
+
+// Reply reads the next reply. Its memory is valid until the next call. The buffer grows with the bytes that arrive, not with the
+// lengths that the server announces.
+func (c *RedisConn) Reply() (resp.Value, error) { return c.replyWithin(math.MaxInt) }
+
+// mostAnswer is the length of the longest reply to a command about the server itself, such as INFO, in bytes.
+const mostAnswer = 1 << 20
+
+// replyWithin is Reply for replies with a limited length in bytes.
+func (c *RedisConn) replyWithin(most int) (resp.Value, error) {
+	for {
+		v, n, err := resp.Decode(c.In)
+		if err == nil {
+			c.In = c.In[n:]
+			return v, nil
+		}
+		if err != resp.ErrShort {
+			return v, err
+		}
+		if len(c.In) > most {
+			return v, fmt.Errorf("%s sent a reply of more than %d bytes", c.Name, most)
+		}
+		if err := c.More(); err != nil {
+			return v, err
+		}
+	}
+}
+
+// More reads further input.
+func (c *RedisConn) More() error {
+	if free := cap(c.In) - len(c.In); free < 4096 {
+		c.Buf = append(make([]byte, 0, max(16<<10, 2*len(c.In))), c.In...)
+		c.In = c.Buf
+	}
+	return c.Fill()
+}
+
+// Do sends a command and returns its reply, which may be an error reply and have any length. The deadline may be zero.
+func (c *RedisConn) Do(deadline time.Time, args ...string) (resp.Value, error) {
+	err := c.Send(resp.AppendCommandString(nil, args...), deadline)
+	var scanner resp.Scanner // Reply alone would decode a long array again after each read
+	for scanned := 0; err == nil; err = c.More() {
+		n, done, err := scanner.Scan(c.In[scanned:])
+		if done || err != nil {
+			return c.Reply()
+		}
+		scanned += n
+	}
+	return resp.Value{}, err
+}
+
+// Ask sends a command and returns its reply, or an error reply as the error.
+func (c *RedisConn) Ask(args ...string) (resp.Value, error) {
+	if err := c.Send(resp.AppendCommandString(nil, args...), time.Now().Add(ConnectTime)); err != nil {
+		return resp.Value{}, err
+	}
+	v, err := c.replyWithin(mostAnswer)
+	if err == nil && v.Err() != "" {
+		err = errors.New(v.Err())
+	}
+	return v, err
+}
+
+// Ping checks that the server works. A user without the right to PING gets a refusal, which shows as well that the server works.
+func (c *RedisConn) Ping(deadline time.Time) error {
+	if err := c.Send(resp.AppendCommandString(c.Out[:0], "PING"), deadline); err != nil {
+		return err
+	}
+	v, err := c.replyWithin(mostAnswer)
+	if code, _, _ := strings.Cut(v.Err(), " "); err == nil && (code == "LOADING" || code == "MASTERDOWN" || code == "BUSY") {
+		err = errors.New(v.Err())
+	}
+	return err
+}
+
+// Tidy moves the input that is not used yet to the beginning of its buffer, and releases a large buffer.
+func (c *RedisConn) Tidy() {
+	if cap(c.Buf) > IdleBytes {
+		c.Buf = nil
+	}
+	c.In = append(c.Buf[:0], c.In...)
+}
+
+// AppendFetch appends the commands that read a key with its lifetime. read is DUMP, or another command that returns the value as one
+// string. ReadFetch reads the replies.
+func AppendFetch(b []byte, read string, key []byte) []byte {
+	return resp.AppendCommand(resp.AppendCommand(b, []byte("PTTL"), key), []byte(read), key)
+}
+
+// ErrUnexpected is the error for a reply of the wrong form.
+var ErrUnexpected = errors.New("the server sent an unexpected reply")
+
+// ReadFetch reads the replies to AppendFetch. fault concerns the key, and err the connection.
+func (c *RedisConn) ReadFetch() (found origin.Found, fault, err error) {
+	ttl, err := c.Reply()
+	if err != nil {
+		return found, nil, err
+	}
+	dump, err := c.Reply()
+	if err != nil {
+		return found, nil, err
+	}
+	if text := cmp.Or(ttl.Err(), dump.Err()); text != "" {
+		return found, RedisError(text), nil
+	}
+	if ttl.Kind != resp.KindInt || dump.Kind != resp.KindBulk && !dump.Null {
+		return found, ErrUnexpected, nil
+	}
+	if dump.Null || ttl.Int == -2 {
+		return found, nil, nil
+	}
+	found = origin.Found{Exists: true, Dump: slices.Clone(dump.Text)}
+	if ttl.Int >= 0 { // 0: less than a millisecond
+		found.TTL = time.Duration(min(max(ttl.Int, 1), maxRedisTTL)) * time.Millisecond
+	}
+	return found, nil, nil
+}
+
+// maxRedisTTL is the longest lifetime in milliseconds that a time.Duration can have: 292 years.
+const maxRedisTTL = int64(1<<63-1) / int64(time.Millisecond)
+
+// RedisError returns an origin.Refused for an error reply, or another error if the server does not work at the moment.
+func RedisError(text string) error {
+	switch code, _, _ := strings.Cut(text, " "); code {
+	case "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOAUTH", "MISCONF", "OOM", "READONLY", "NOREPLICAS":
+		return errors.New(text)
+	}
+	return origin.Refused{Reason: text}
+}
+
+// Exchange sends n commands to a node and returns their replies and the size of these. If they have more than most bytes, it returns only the size.
+func Exchange(nc net.Conn, commands []byte, n, most int) (answer []byte, size int, err error) {
+	if _, err := nc.Write(commands); err != nil {
+		return nil, 0, err
+	}
+	for replies := (Replies{Left: n}); replies.Left > 0; {
+		if size > most {
+			answer = answer[:0]
+		}
+		from := len(answer)
+		answer, err = replies.Append(answer, nc)
+		if err != nil {
+			return nil, 0, err
+		}
+		size += len(answer) - from
+	}
+	if size > most {
+		answer = nil
+	}
+	return answer, size, nil
+}
+
+// Print prints a reply as redis-cli does when its output is not a terminal: each text on a line of its own.
+func Print(out io.Writer, v resp.Value) (err error) {
+	for i := 0; i < len(v.List) && err == nil; i++ {
+		err = Print(out, v.List[i])
+	}
+	switch {
+	case v.List != nil || err != nil:
+		return err
+	case v.Kind == resp.KindInt:
+		v.Text = strconv.AppendInt(nil, v.Int, 10)
+	case v.Kind == resp.KindArray && !v.Null:
+		return nil
+	}
+	_, err = fmt.Fprintf(out, "%s\n", v.Text)
+	return err
+}

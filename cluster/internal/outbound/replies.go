@@ -1,0 +1,39 @@
+package outbound
+
+import (
+	"errors"
+	"io"
+	"slices"
+
+	"duva/resp"
+)
+
+// Replies counts the replies that a node still owes on a connection.
+type Replies struct {
+	Left    int
+	scanner resp.Scanner
+}
+
+// Append reads once, and appends the bytes to a buffer. After an error it has appended nothing.
+func (r *Replies) Append(to []byte, from io.Reader) ([]byte, error) {
+	old := len(to)
+	to = slices.Grow(to, max(512, old))
+	got, err := from.Read(to[old:cap(to)])
+	if got == 0 {
+		if err == io.EOF {
+			err = io.ErrUnexpectedEOF
+		}
+		return to, err
+	}
+	for rest := to[old : old+got]; len(rest) > 0; {
+		length, done, err := r.scanner.Scan(rest)
+		rest = rest[length:]
+		if done {
+			r.Left--
+		}
+		if err != nil || r.Left == 0 && len(rest) > 0 {
+			return to, errors.New("the node sent something else than a reply")
+		}
+	}
+	return to[:old+got], nil
+}

@@ -1,0 +1,144 @@
+package outbound
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"duva/config"
+)
+
+// TLSFiles names the certificates and keys in the settings of a server. It is comparable.
+type TLSFiles struct {
+	server, client  keyFiles
+	roots, rootsDir string
+}
+
+// TLSFilesOf returns the files of some settings.
+func TLSFilesOf(cfg *config.Config) TLSFiles {
+	f := TLSFiles{
+		server: keyFiles{cfg.TLSCertFile, cfg.TLSKeyFile, cfg.TLSKeyPass},
+		client: keyFiles{cfg.TLSClientCertFile, cfg.TLSClientKeyFile, cfg.TLSClientKeyPass},
+		roots:  cfg.TLSCACertFile, rootsDir: cfg.TLSCACertDir,
+	}
+	if f.client.cert == "" {
+		f.client = f.server
+	}
+	return f
+}
+
+// HasRoots reports whether the settings name authorities.
+func (f TLSFiles) HasRoots() bool { return f.roots != "" || f.rootsDir != "" }
+
+// Names returns the files that Server reads.
+func (f TLSFiles) Names() []string {
+	return append(f.inRootsDir(), f.server.cert, f.server.key, f.roots)
+}
+
+// inRootsDir returns the files with authorities in the directory. As in Redis, only those count that have the names
+// of openssl rehash.
+func (f TLSFiles) inRootsDir() (names []string) {
+	entries, _ := os.ReadDir(f.rootsDir) // readRoots reports that there is no certificate
+	for _, e := range entries {
+		if hashedName.MatchString(e.Name()) {
+			names = append(names, filepath.Join(f.rootsDir, e.Name()))
+		}
+	}
+	return names
+}
+
+var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
+
+// Server reads the server's certificate, and the authorities. Without any, roots is nil.
+func (f TLSFiles) Server() (pair tls.Certificate, roots *x509.CertPool, err error) {
+	return f.read(f.server)
+}
+
+// Client returns the settings for a connection to another server. After an error they have no certificate.
+func (f TLSFiles) Client() (*tls.Config, error) {
+	c := &tls.Config{MinVersion: tls.VersionTLS12}
+	if f.client.cert == "" {
+		roots, err := f.readRoots()
+		c.RootCAs = poolOf(roots)
+		return c, err
+	}
+	pair, roots, err := f.read(f.client)
+	if err == nil {
+		c.RootCAs, c.Certificates = roots, []tls.Certificate{pair}
+	}
+	return c, err
+}
+
+// read reads a certificate and the authorities. Like OpenSSL, it takes the intermediate certificates from these if
+// the certificate's file has none.
+func (f TLSFiles) read(own keyFiles) (tls.Certificate, *x509.CertPool, error) {
+	pair, err := own.read()
+	if err != nil {
+		return pair, nil, err
+	}
+	roots, err := f.readRoots()
+	if len(pair.Certificate) == 1 {
+		pair.Certificate = append(pair.Certificate, intermediates(pair.Leaf, roots)...)
+	}
+	return pair, poolOf(roots), err
+}
+
+// intermediates returns the chain above a certificate, without the root.
+func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (chain [][]byte) {
+	for range authorities { // so a cycle ends
+		at := slices.IndexFunc(authorities, func(c *x509.Certificate) bool {
+			return bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil &&
+				time.Now().Before(c.NotAfter)
+		})
+		if at < 0 || bytes.Equal(authorities[at].RawSubject, authorities[at].RawIssuer) {
+			break
+		}
+		last = authorities[at]
+		chain = append(chain, last.Raw)
+	}
+	return chain
+}
+
+func (f TLSFiles) readRoots() (all []*x509.Certificate, err error) {
+	if f.roots != "" {
+		all, err = readCertificates(f.roots)
+	}
+	for _, name := range f.inRootsDir() {
+		more, _ := readCertificates(name) // a link may have outlived its file
+		all = append(all, more...)
+	}
+	if err == nil && f.HasRoots() && len(all) == 0 {
+		err = fmt.Errorf("%s: no certificate can be read there: run openssl rehash on the directory", f.rootsDir)
+	}
+	return all, err
+}
+
+// AcceptAnyName makes a client verify only that an authority has signed the server's certificate.
+func AcceptAnyName(c *tls.Config) {
+	c.InsecureSkipVerify = true // VerifyConnection takes its place
+	c.VerifyConnection = func(s tls.ConnectionState) error { return VerifyServer(s.PeerCertificates, c.RootCAs) }
+}
+
+// VerifyServer returns an error unless one of roots has signed a certificate for a server, with any name. It never
+// falls back to the authorities of the system, which sign for anybody.
+func VerifyServer(chain []*x509.Certificate, roots *x509.CertPool) error {
+	if len(chain) == 0 || roots == nil {
+		return errors.New("there is no certificate, or no authority for it")
+	}
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(chain[1:])})
+	return err
+}
+
+// Encrypt makes the connections to s use TLS. It completes c with the name of s.
+func (s *RedisServer) Encrypt(c *tls.Config) {
+	c.ServerName, _, _ = net.SplitHostPort(s.Address)
+	s.tls = c
+}

@@ -1,0 +1,173 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/outbound"
+)
+
+// Cluster is the cluster of a node. Package cluster describes the methods at its type Member.
+type Cluster interface {
+	Factor() int
+	Settled(done func(bool))
+	ReportRestore(r findings.Restore, done func(restores bool, err error))
+}
+
+const (
+	lookPeriod   = 100 * time.Millisecond
+	reportPeriod = time.Second
+	settleTime   = time.Minute      // then the restore begins, although a node is missing or a shard cannot move
+	mostPause    = 30 * time.Second // between two attempts
+)
+
+// job is the restore of a cluster.
+type job struct {
+	*Restorer
+	abandon  context.CancelFunc // ends the job, because this node is no longer the restorer
+	state    findings.Restore
+	reported time.Time
+	reached  int64 // the most bytes that any attempt has restored
+
+	prepared bool     // a further attempt keeps the settings, which a person may have changed so that it succeeds
+	doubts   []string // of prepare
+}
+
+// Run restores the cluster. It tries until it succeeds or ctx ends, because a person can remove the cause of a failure
+// while the nodes run, and clients must not see a part of the keys.
+func (r *Restorer) Run(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	j := &job{Restorer: r, abandon: cancel, state: findings.Restore{Began: r.Node.Now()}}
+	for pause := time.Second; j.report(ctx); pause = min(2*pause, mostPause) {
+		missing, err := j.attempt(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err == nil {
+			j.end(ctx, missing)
+			return
+		}
+		r.Log.Error("the restore has failed, and will begin again", "error", err, "in", pause)
+		j.state.Problem, j.state.Done = err.Error(), 0
+		j.report(ctx)
+		outbound.Sleep(ctx, pause)
+	}
+}
+
+func (j *job) attempt(ctx context.Context) (missing []string, err error) {
+	file, err := j.openDump(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the node that restores the keys needs the RDB file: %w", err)
+	}
+	defer file.Close()
+	size, err := file.Seek(0, io.SeekEnd)
+	if err == nil && !j.prepared {
+		err = j.prepare(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	j.settle(ctx)
+	j.state.Bytes, j.state.Began = size, j.Node.Now()
+	if !j.report(ctx) {
+		return nil, ctx.Err()
+	}
+	j.Log.Info("restoring the keys", "file", file.Name(), "bytes", size)
+	return j.Fill(ctx, io.NewSectionReader(file, 0, size), func(done int64) {
+		if done > j.reached { // so the cause of the last failure is gone
+			j.reached, j.state.Problem = done, ""
+		}
+		if time.Since(j.reported) < reportPeriod {
+			return
+		}
+		if 10*done/size > 10*j.state.Done/size {
+			j.Log.Info("still restoring", "percent", 100*done/size)
+		}
+		j.state.Done = done
+		j.report(ctx)
+	})
+}
+
+// openDump opens the RDB file. A node that has replaced the first restorer has to fetch it.
+func (j *job) openDump(ctx context.Context) (*os.File, error) {
+	path := filepath.Join(j.Config.Dir, j.Config.DBFilename)
+	_, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = Fetch(ctx, j.Config, false, j.Log)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(path)
+}
+
+// prepare restores all that the manifest has. The nodes join before, because they may need the present passwords.
+func (j *job) prepare(ctx context.Context) error {
+	choice, err := readChoice(j.Config)
+	if err != nil {
+		return err
+	}
+	j.settle(ctx)
+	err = j.restoreShape(ctx, choice.Setup)
+	if err != nil {
+		return err
+	}
+	j.settle(ctx)
+	refused, err := j.restoreSetup(ctx, choice.Setup)
+	j.prepared, j.doubts = err == nil, append([]string{choice.Doubt}, refused...)
+	return err
+}
+
+// settle waits until the shards are on their nodes, for settleTime at most.
+func (j *job) settle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	for settled := false; !settled && outbound.Sleep(ctx, lookPeriod); {
+		answer := make(chan bool, 1)
+		j.Cluster.Settled(func(is bool) { answer <- is })
+		select {
+		case settled = <-answer:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// end lets the cluster serve its clients.
+func (j *job) end(ctx context.Context, missing []string) {
+	j.state.Done, j.state.Ended = j.state.Bytes, j.Node.Now()
+	j.state.Problem = j.conclude(slices.Concat(missing, j.doubts))
+	if j.report(ctx) {
+		_ = removeChoice(j.Config) // the cluster never reads it again
+	}
+}
+
+// report waits until the cluster has stored the state. It returns false if the job has ended instead.
+func (j *job) report(ctx context.Context) bool {
+	for {
+		result := make(chan error, 1)
+		j.Cluster.ReportRestore(j.state, func(restores bool, err error) {
+			if err == nil && !restores {
+				j.abandon()
+			}
+			result <- err
+		})
+		select {
+		case err := <-result:
+			if err == nil || !outbound.Sleep(ctx, lookPeriod) {
+				j.reported = time.Now()
+				return ctx.Err() == nil
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/storage/backup"
+	"duva/cluster/internal/storage/backup/store"
+	"duva/config"
+)
+
+// Fetch writes the backup that restore-from names to w, and verifies it. If there is none, the result has no File.
+func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logger) (backup.Choice, error) {
+	return fetch(ctx, cfg, usualPatience, w, log)
+}
+
+func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Writer,
+	log *slog.Logger) (backup.Choice, error) {
+	log.Info("looking for a backup", "location", cfg.Backup.RestoreFrom)
+	from, want, err := find(ctx, cfg, p)
+	if err != nil {
+		return backup.Choice{}, err
+	}
+	if want.File == "" {
+		log.Warn("restore-from has no backup, so the server starts without one", "location", cfg.Backup.RestoreFrom)
+		if file := searchSubfolders(ctx, from); file != "" {
+			want.Doubt = "its subfolders have RDB files, such as " + file + ": add the right subfolder to the setting"
+			log.Warn("restore-from may name the wrong folder", "reason", want.Doubt)
+		}
+		return want, nil
+	}
+	progress := outbound.NewProgress(log.With("file", want.File), "still fetching the backup")
+	got, err := verify(ctx, from, want.File, want.SHA256, io.MultiWriter(w, progress))
+	if err != nil {
+		return want, fmt.Errorf("%w; %s", err, chooseAnother)
+	}
+	log.Info("backup fetched", "file", got.File, "keys", got.Keys, "bytes", got.Bytes)
+	if warning := withoutManifest(want); warning != "" {
+		log.Warn(warning)
+	}
+	return want, nil
+}
+
+// withoutManifest returns a warning if a file comes without a manifest, or "".
+func withoutManifest(c backup.Choice) string {
+	if c.SHA256 != "" {
+		return ""
+	}
+	return fmt.Sprintf("restore-from brings no users or settings, because %s is missing or unreadable: if a "+
+		"scheduled backup or --recover has written that manifest, put it beside %s", backup.ManifestOf(c.File), c.File)
+}
+
+const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
+
+// searchTime limits the search of subfolders, which may be huge or on a volume that hangs. Then it finds nothing.
+const searchTime = 5 * time.Second
+
+// searchSubfolders returns the path of any RDB file below a store, or "".
+func searchSubfolders(ctx context.Context, from store.Store) string {
+	ctx, cancel := context.WithTimeout(ctx, searchTime)
+	defer cancel()
+	found := make(chan string, 1)
+	go func() { found <- from.Search(ctx, backup.DataSuffix) }()
+	select {
+	case file := <-found:
+		return file
+	case <-ctx.Done():
+		return ""
+	}
+}
+
+// find returns the store of restore-from and the manifest of the backup there, which is zero if there is none. If the
+// setting names a file without a manifest, only File is set.
+func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store.Store, m backup.Choice, err error) {
+	location := cfg.Backup.RestoreFrom
+	if strings.HasSuffix(location, backup.DataSuffix) {
+		location, m.File = filepath.Split(location)
+	}
+	from, err = store.Open(cmp.Or(location, "."), cfg.S3, p)
+	if err != nil {
+		return nil, m, err
+	}
+	files, err := from.List(ctx)
+	if err != nil {
+		return nil, m, err
+	}
+	read := func(name backup.Name) (backup.Manifest, error) {
+		m, err := readManifest(ctx, from, name)
+		if err != nil {
+			err = fmt.Errorf("%w; %s", err, chooseAnother)
+		}
+		return m, err
+	}
+	switch name, ok := backup.ParseName(m.File); {
+	case m.File == "":
+		m, err = backup.NewCatalog(files).Choose(read)
+	case !slices.Contains(files, m.File):
+		err = fmt.Errorf("there is no file %s: correct it; a relative path begins at dir", cfg.Backup.RestoreFrom)
+	case ok && slices.Contains(files, name.Manifest()):
+		m.Manifest, err = read(name)
+	case slices.Contains(files, backup.ManifestOf(m.File)):
+		m.Manifest, err = readRecovered(ctx, from, m.File)
+	}
+	return from, m, err
+}
+
+// readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
+// or the server has no right to it, only File is set.
+func readRecovered(ctx context.Context, from store.Store, file string) (backup.Manifest, error) {
+	text, err := readSmall(ctx, from, backup.ManifestOf(file))
+	if errors.Is(err, fs.ErrPermission) {
+		err = nil
+	}
+	if err != nil || !backup.Describes(file, text) {
+		return backup.Manifest{Content: backup.Content{File: file}}, err
+	}
+	return backup.ParseManifestOf(file, text)
+}

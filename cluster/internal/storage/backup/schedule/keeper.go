@@ -1,0 +1,167 @@
+// Package schedule takes the scheduled backups of a node, and fetches the one from which a new server starts. Package
+// backup decides, and package store has the files. A backup has these steps, and may end after any of them:
+//
+//  1. Delete what earlier attempts have left, because it may fill the store.
+//  2. Write the RDB file under a new name.
+//  3. Read it back, parse it, and compare its hash.
+//  4. Write the manifest. Only now does the backup exist.
+//  5. Delete the expired backups, each one's manifest first.
+//
+// The store is the only shared state. Each node reads it, so that all report the last backup, and any can take the next.
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/storage/backup"
+	"duva/cluster/internal/storage/backup/store"
+	"duva/config"
+)
+
+// Source is the node whose keys a Keeper saves.
+type Source interface {
+	// State describes the node now.
+	State() State
+	// Dump writes an RDB file with all keys of the server or cluster.
+	Dump(ctx context.Context, w io.Writer) error
+	// Setup returns the users and settings.
+	Setup() backup.Setup
+	// Report publishes the state of the backups.
+	Report(findings.Backups)
+}
+
+// State is the state of a Source.
+type State struct {
+	Ready   bool   // the node has loaded its keys, and serves clients
+	Leads   bool   // it takes the backups
+	Cluster string // equal on all nodes of a cluster, for its whole life; "": the server is standalone
+	Bytes   int64  // about the length of a dump
+}
+
+// usualPatience is that of backups and restores.
+var usualPatience = store.Patience{Stall: time.Minute, Retry: time.Minute, Backoff: 200 * time.Millisecond}
+
+// Keeper takes the backups of one node. One goroutine owns it.
+type Keeper struct {
+	cfg      *config.Config
+	source   Source
+	log      *slog.Logger
+	patience store.Patience
+	now      func() time.Time
+
+	store   store.Store
+	owner   string
+	catalog backup.Catalog
+	last    backup.Manifest // zero: the owner has no backup
+	status  findings.Backups
+	misses  int // see backup.Pause
+}
+
+// New returns the Keeper for settings with backup-to.
+func New(cfg *config.Config, source Source, log *slog.Logger) *Keeper {
+	return &Keeper{cfg: cfg, source: source, log: log, patience: usualPatience, now: time.Now}
+}
+
+// Run takes backups until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		k.step(ctx)
+		outbound.Sleep(ctx, backup.Pause(k.misses, k.cfg.Backup.Every))
+	}
+}
+
+// step visits the store if the period lacks a backup, and reports the result.
+func (k *Keeper) step(ctx context.Context) {
+	if !k.due() {
+		return
+	}
+	state, before := k.source.State(), k.last.File
+	if !state.Ready {
+		return
+	}
+	err := k.visit(ctx, state)
+	if ctx.Err() != nil {
+		return
+	}
+	k.misses++
+	if k.last.File != before {
+		k.misses = 0
+	}
+	k.report(err)
+}
+
+func (k *Keeper) due() bool { return backup.Due(k.last.Time(), k.now(), k.cfg.Backup.Every) }
+
+// visit looks for the backup of this period, and takes it if that is up to this node.
+func (k *Keeper) visit(ctx context.Context, state State) (err error) {
+	k.owner, err = ownerOf(k.cfg, state.Cluster)
+	if err != nil {
+		return err
+	}
+	k.store, err = store.Open(k.cfg.Backup.To, k.cfg.S3, k.patience)
+	if err != nil {
+		return err
+	}
+	err = k.refresh(ctx)
+	if err != nil || !state.Leads || !k.due() {
+		return err
+	}
+	unswept := k.sweep(ctx)
+	err = k.take(ctx, max(state.Bytes, k.last.Bytes))
+	if err != nil {
+		return err
+	}
+	err = cmp.Or(k.prune(ctx), unswept)
+	if err != nil {
+		return fmt.Errorf("the new backup is complete, but older files remain: %w", err)
+	}
+	return nil
+}
+
+// refresh reads the listing and the last manifest. A damaged manifest must not prevent the next backup.
+func (k *Keeper) refresh(ctx context.Context) error {
+	files, err := k.store.List(ctx)
+	if err != nil {
+		return err
+	}
+	k.catalog = backup.NewCatalog(files)
+	for _, name := range k.catalog.Of(k.owner) {
+		if name.Data() == k.last.File {
+			return nil
+		}
+		m, err := readManifest(ctx, k.store, name)
+		if err == nil {
+			k.last = m
+		}
+		if !errors.Is(err, backup.ErrDamaged) {
+			return err
+		}
+		k.log.Warn("a backup does not count", "error", err)
+	}
+	k.last = backup.Manifest{}
+	return nil
+}
+
+func (k *Keeper) report(err error) {
+	s := findings.Backups{
+		File: k.last.File, Keys: k.last.Keys, Bytes: k.last.Bytes, Took: time.Duration(k.last.Millis) * time.Millisecond,
+		BeforeLoss: k.last.BeforeLoss.File, Rival: k.catalog.Rival(k.owner), Failures: k.status.Failures,
+	}
+	if s.File != "" {
+		s.Began = k.last.Time().UnixMilli()
+	}
+	if err != nil {
+		s.Fault, s.Failures = err.Error(), s.Failures+1
+		k.log.Warn("backup failed", "error", err)
+	}
+	k.status = s
+	k.source.Report(s)
+}

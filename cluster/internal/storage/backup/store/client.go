@@ -1,0 +1,160 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/md5"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/config"
+)
+
+const (
+	maxBackoff    = 10 * time.Second
+	maxReplyBytes = 8 << 20 // of XML; a longer reply is cut off, and so fails to parse
+)
+
+// client sends signed requests to one bucket. It follows no redirection.
+type client struct {
+	bucket    url.URL
+	settings  config.S3
+	patience  Patience
+	transport *http.Transport
+	role      role
+}
+
+func newClient(bucket url.URL, settings config.S3, patience Patience) (*client, error) {
+	t := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: patience.Stall / 4}
+	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		nc, err := (&net.Dialer{Timeout: patience.Stall}).DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return stallConn{nc, patience.Stall}, nil
+	}
+	if settings.CACertFile != "" {
+		roots, err := outbound.ReadRoots(settings.CACertFile)
+		if err != nil {
+			return nil, fmt.Errorf("s3-ca-cert-file: %w", err)
+		}
+		t.TLSClientConfig = &tls.Config{RootCAs: roots}
+	}
+	return &client{bucket: bucket, settings: settings, patience: patience, transport: t}, nil
+}
+
+// stallConn fails if no bytes pass in either direction for some time. A slow transfer may take as long as it needs.
+type stallConn struct {
+	net.Conn
+	limit time.Duration
+}
+
+func (c stallConn) Read(b []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(c.limit))
+	return c.Conn.Read(b)
+}
+
+func (c stallConn) Write(b []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(c.limit))
+	return c.Conn.Write(b)
+}
+
+// request is a request that may be repeated.
+type request struct {
+	method string
+	key    string // "": the bucket
+	query  url.Values
+	body   []byte
+	from   int64 // the first byte that a GET wants
+}
+
+// call sends a request until it succeeds or fails for good, and returns the whole reply.
+func (c *client) call(ctx context.Context, r request) (header http.Header, body []byte, err error) {
+	err = c.retry(ctx, r, func() error {
+		reply, err := c.send(ctx, r)
+		if err != nil {
+			return err
+		}
+		defer reply.Body.Close()
+		header = reply.Header
+		body, err = io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
+		refused := parseRefusal(reply, body) // the completion of an upload can fail after its status 200
+		if refused.Code != "" {
+			return refused
+		}
+		return err
+	})
+	return header, body, err
+}
+
+// callXML is call for a reply in XML. The field XMLName of T tells such a reply from any other page.
+func callXML[T listing | uploads | begun | completed](ctx context.Context, c *client, r request) (reply T, err error) {
+	_, body, err := c.call(ctx, r)
+	if err == nil && xml.Unmarshal(body, &reply) != nil {
+		err = c.locate(r, errors.New("the reply is not one of S3: correct s3-endpoint"))
+	}
+	return reply, err
+}
+
+// retry repeats an attempt while its error is temporary, within the client's patience.
+func (c *client) retry(ctx context.Context, r request, attempt func() error) error {
+	err := attempt()
+	end := time.Now().Add(c.patience.Retry)
+	for pause := c.patience.Backoff; err != nil; pause = min(2*pause, maxBackoff) {
+		if !temporary(err) || time.Until(end) <= pause || !outbound.Sleep(ctx, pause) {
+			return c.locate(r, err)
+		}
+		err = attempt()
+	}
+	return nil
+}
+
+// locate adds the request to its error.
+func (c *client) locate(r request, err error) error {
+	return fmt.Errorf("%s %s: %w", r.method, canonical(c.bucket, r.key, nil), err)
+}
+
+// send sends a request once. It reads the key each time, so that a new one needs no restart.
+func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
+	key, err := c.key(ctx, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	out, err := http.NewRequestWithContext(ctx, r.method, canonical(c.bucket, r.key, r.query), bytes.NewReader(r.body))
+	if err != nil {
+		return nil, permanent{err}
+	}
+	if r.from > 0 {
+		out.Header.Set("Range", fmt.Sprintf("bytes=%d-", r.from))
+	}
+	if r.method == http.MethodPut { // Object Lock demands a checksum, and all stores know this one
+		sum := md5.Sum(r.body)
+		out.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
+	}
+	key.sign(out, r.body, c.settings.Region, time.Now())
+	reply, err := c.transport.RoundTrip(out)
+	switch {
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return nil, permanent{fmt.Errorf("%w: correct s3-endpoint or s3-ca-cert-file", err)}
+	case err != nil || reply.StatusCode < http.StatusMultipleChoices:
+		return reply, err
+	}
+	defer reply.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes)) // the status is reason enough
+	refused := parseRefusal(reply, body)
+	refused.Code = cmp.Or(refused.Code, http.StatusText(reply.StatusCode))
+	if refused.Code == "ExpiredToken" && c.role.forget() {
+		return nil, errRoleExpired
+	}
+	return nil, refused
+}

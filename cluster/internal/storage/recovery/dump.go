@@ -1,0 +1,135 @@
+package recovery
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+)
+
+// dump is an open RDB file.
+type dump struct {
+	vfs.File
+	size int64
+}
+
+// openDump takes the results of an Open.
+func openDump(file vfs.File, err error) (dump, error) {
+	if err != nil {
+		return dump{}, err
+	}
+	size, err := file.Size()
+	if err != nil {
+		file.Close()
+	}
+	return dump{file, size}, err
+}
+
+func (d dump) whole() io.Reader { return io.NewSectionReader(d, 0, d.size) }
+
+// readable returns an RDB file with the keys before the first damage, their number, and that damage, if there is any.
+func (d dump) readable(p *progress) (content io.Reader, keys int64, damage error) {
+	in := rdb.NewReader(p.reading(d.whole()), rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule})
+	intact := int64(0)
+	for {
+		kind, err := skipPart(in)
+		if err != nil || kind == rdb.KindEnd {
+			var end bytes.Buffer
+			if intact == 0 {
+				end.Write(rdb.AppendHeader(nil, node.DumpHeader(0)))
+			}
+			_ = rdb.NewWriter(&end, false).Finish() // a bytes.Buffer never fails
+			return io.MultiReader(io.NewSectionReader(d, 0, intact), &end), keys, err
+		}
+		intact = in.Offset()
+		if kind == rdb.KindItem {
+			keys++
+		}
+	}
+}
+
+// skipPart reads the next part of a file, with all its elements.
+func skipPart(in *rdb.Reader) (rdb.Kind, error) {
+	e, err := in.Next()
+	for err == nil && e.Kind == rdb.KindItem && e.Type.Shape() != rdb.NoContainer {
+		_, err = in.Element()
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return e.Kind, err
+}
+
+// mostFields is the number of fields among which headOf looks. Snapshots may have any number of further ones.
+const mostFields = 16
+
+// headOf returns the latest time at which an RDB file can have begun, or never, and the number of its unsent writes.
+func headOf(file io.Reader) (began cache.Millis, unsent int) {
+	in, began := rdb.NewReader(file, rdb.Options{}), never
+	for range mostFields {
+		e, err := in.Next()
+		if err != nil || e.Kind != rdb.KindAux {
+			break
+		}
+		number, err := strconv.ParseInt(string(e.Value), 10, 64)
+		switch name := string(e.Key); {
+		case err != nil:
+		case name == "ctime":
+			began = number*1000 + 999
+		case name == datadir.TimeField:
+			began = number
+		case name == "duva-unsent":
+			unsent = int(number)
+		}
+	}
+	return began, unsent
+}
+
+// timeOf returns the time of a snapshot, or never.
+func (d *directory) timeOf(snapshot string) cache.Millis {
+	file, err := openDump(d.archive.Open(snapshot))
+	if err != nil {
+		return never
+	}
+	defer file.Close()
+	began, _ := headOf(file.whole())
+	return began
+}
+
+// copyDump recovers a server without a log.
+func (r *recovery) copyDump(d *directory, out *output) error {
+	name := r.Config.DBFilename
+	file, err := openDump(d.disk.Open(name, vfs.Read))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	began, unsent := headOf(file.whole())
+	switch {
+	case r.until < began && began == never:
+		return fmt.Errorf("%s has no log, and the time of %s is not known: leave out --until", d.path, name)
+	case r.until < began:
+		return r.outOfReach(began)
+	}
+	content, keys, damage := file.readable(&r.progress)
+	if damage != nil {
+		r.problem("%s has a damaged file, so keys may be missing or wrong: %s: %v", d.path, name, damage)
+	}
+	r.note("%s has no log, so the keys are those of its last save.", d.path)
+	r.rows = []row{{shard: node.Whole, slots: allSlots, from: d.path, keys: keys, unsent: unsent, lastWrite: began,
+		roughly: true}}
+	if err := out.begin(rdb.AppendHeader(nil, node.DumpHeader(time.Now().UnixMilli()))); err != nil {
+		return err
+	}
+	return out.include(func(w io.Writer) error {
+		_, err := io.Copy(w, content)
+		return err
+	}, &r.progress)
+}

@@ -1,0 +1,145 @@
+package recovery
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"duva/cluster/internal/storage/backup"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+)
+
+const temporarySuffix = ".tmp"
+
+// output is the RDB file, which has a temporary name until commit.
+type output struct {
+	path    string // absolute
+	name    string
+	disk    vfs.Disk
+	file    vfs.File // nil after commit
+	writer  *rdb.Writer
+	header  []byte
+	version int // the highest one of an included file
+}
+
+// createOutput begins the file, unless that would change one of the directories, or replace a file of somebody else.
+func createOutput(path string, dirs []string) (*output, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	parent, err := filepath.EvalSymlinks(filepath.Dir(path))
+	if err != nil {
+		return nil, fmt.Errorf("--recover: %w", err)
+	}
+	for _, dir := range dirs {
+		if contains(dir, parent) {
+			return nil, fmt.Errorf("--recover: %s is in %s, which must not change: choose another place", path, dir)
+		}
+	}
+	o := &output{path: path, name: filepath.Base(path), disk: vfs.OS(parent), version: rdb.Version}
+	if name := o.foreignFile(); name != "" {
+		return nil, fmt.Errorf("--recover: %s exists: delete it, or choose another name", filepath.Join(parent, name))
+	}
+	_ = o.disk.RemoveAbandoned(o.name + temporarySuffix) // OpenNew reports one that stays
+	o.file, err = o.disk.OpenNew(o.name+temporarySuffix, o.name)
+	if err != nil {
+		return nil, fmt.Errorf("--recover: %w", err)
+	}
+	o.writer = rdb.NewWriter(io.NewOffsetWriter(o.file, 0), false)
+	return o, nil
+}
+
+// contains reports whether dir is inner, or a directory above it. inner is absolute and has no links.
+func contains(dir, inner string) bool {
+	a, errA := os.Stat(dir)
+	b, errB := os.Stat(inner)
+	above := filepath.Dir(inner)
+	return errA == nil && errB == nil && os.SameFile(a, b) || above != inner && contains(dir, above)
+}
+
+// foreignFile returns the name of a file that is in the way and no earlier result, or "".
+func (o *output) foreignFile() string {
+	text, err := vfs.ReadFile(o.disk, backup.ManifestOf(o.name), backup.MaxManifestBytes)
+	_, scheduled := backup.ParseName(o.name)
+	if !errors.Is(err, fs.ErrNotExist) && (scheduled || !backup.Describes(o.name, text)) {
+		return backup.ManifestOf(o.name)
+	}
+	earlier, _ := backup.ParseManifestOf(o.name, text) // without one, only an empty file may be replaced
+	if info, err := o.disk.Stat(o.name); err == nil && (info.Dir || info.Size != earlier.Bytes) {
+		return o.name
+	}
+	return ""
+}
+
+func (o *output) begin(header []byte) error {
+	o.header = header
+	_, err := o.writer.Write(header)
+	return err
+}
+
+// include adds the content of the RDB file that write produces.
+func (o *output) include(write func(io.Writer) error, p *progress) error {
+	part := o.writer.Include()
+	if err := write(io.MultiWriter(part, p.counting("written"))); err != nil {
+		return fmt.Errorf("write %s: %w", o.path, err)
+	}
+	o.version = max(o.version, part.Version())
+	return part.Close()
+}
+
+// commit completes the file, and writes its manifest. That comes first, so that no server starts without the users.
+func (o *output) commit(keys int64, setup backup.Setup) error {
+	m, err := o.seal()
+	if err != nil {
+		return err
+	}
+	m.File, m.Keys, m.Setup = o.name, keys, setup
+	text, err := json.Marshal(m)
+	if err == nil {
+		err = vfs.WriteFile(o.disk, backup.ManifestOf(o.name), text)
+	}
+	if err == nil {
+		err = o.disk.Rename(o.name+temporarySuffix, o.name)
+	}
+	if err != nil {
+		return err
+	}
+	err, o.file = o.file.Close(), nil
+	return errors.Join(err, o.disk.SyncDir("."))
+}
+
+// seal passes over the file again, because its version is known only now, and both checksums cover that.
+func (o *output) seal() (m backup.Manifest, err error) {
+	header, size := int64(len(o.header)), o.writer.Bytes()
+	if err := o.writer.Finish(); err != nil {
+		return m, err
+	}
+	hash := sha256.New()
+	w := rdb.NewWriter(io.MultiWriter(io.NewOffsetWriter(o.file, 0), hash), true)
+	rdb.SetVersion(o.header, o.version)
+	_, _ = w.Write(o.header) // the next calls return the error, too
+	_, err = io.Copy(w, io.NewSectionReader(o.file, header, size-header))
+	if err == nil {
+		err = w.Finish()
+	}
+	if err == nil {
+		err = o.file.Sync()
+	}
+	return backup.Manifest{Bytes: w.Bytes(), SHA256: hex.EncodeToString(hash.Sum(nil))}, err
+}
+
+// close deletes the file unless it is complete.
+func (o *output) close() {
+	if o.file != nil {
+		o.file.Close()
+		_ = o.disk.Remove(o.name + temporarySuffix) // else the next run does
+	}
+}

@@ -1,0 +1,126 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"runtime/debug"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/acl"
+	"duva/cluster/internal/level/downgrade"
+	"duva/cluster/node"
+	"duva/cluster/topology"
+	"duva/config"
+	"duva/persist"
+	"duva/persist/vfs"
+)
+
+// Job is a call of --recover.
+type Job struct {
+	Config *config.Config // has a Recovery; its settings stand for those with which the servers have started
+	Users  *acl.Users     // those of Config
+
+	// Member reads the files beside the log of a cluster node. With an error it returns the readable ones.
+	Member func(vfs.Disk, persist.Identity) (Member, error)
+
+	// CheckLevel returns an error if the log in a directory needs a newer release.
+	CheckLevel func(dir string, disk vfs.Disk) error
+
+	Report, Progress io.Writer
+}
+
+// Member is the content of the files beside the log of a cluster node.
+type Member struct {
+	node.Shape                   // Databases may be 0
+	Texts      topology.Topology // has only the texts
+	Restoring  bool              // the cluster had not received all keys of its backup
+}
+
+const (
+	never cache.Millis = math.MaxInt64
+
+	// garbagePercent keeps the process near the size of one shard. Keys have few pointers, so collections are cheap.
+	garbagePercent = 20
+)
+
+// recovery is the state of a Job.
+type recovery struct {
+	Job
+	report
+	progress progress
+	until    cache.Millis
+	dirs     []*directory
+	shape    node.Shape
+	setup    setup
+
+	databasesKnown bool // the files have the number in shape
+}
+
+// Run writes the two files and the report. complete is false if slots are missing or files are damaged.
+func Run(job Job) (complete bool, err error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(garbagePercent))
+	flags := job.Config.Recovery
+	r := &recovery{Job: job, until: never, progress: progress{to: job.Progress}}
+	if !flags.Until.IsZero() {
+		r.until = flags.Until.UnixMilli()
+	}
+	out, err := createOutput(flags.Out, flags.From)
+	if err != nil {
+		return false, err
+	}
+	defer out.close()
+	defer r.closeDirectories()
+	if err := r.openDirectories(flags.From); err != nil {
+		return false, err
+	}
+	if r.dirs[0].archive == nil {
+		err = r.copyDump(r.dirs[0], out)
+	} else {
+		err = r.replayLogs(out)
+	}
+	if err != nil {
+		return false, err
+	}
+	r.progress.begin("completing " + flags.Out)
+	if err := out.commit(r.keys(), r.manifestSetup()); err != nil {
+		return false, fmt.Errorf("write %s: %w", flags.Out, err)
+	}
+	r.print(job.Report, out.path)
+	return len(r.problems) == 0, nil
+}
+
+// replayLogs writes the definitions and all shards.
+func (r *recovery) replayLogs(out *output) error {
+	r.readSetup()
+	if err := downgrade.Check(r.setup.cluster.Level); err != nil {
+		return fmt.Errorf("the cluster of %s cannot be recovered: %w", r.dirs[0].path, err)
+	}
+	r.databasesKnown = r.shape.Databases != 0
+	r.shape.Databases = cmp.Or(r.shape.Databases, r.Config.Databases)
+	p := &planner{until: r.until, histories: r.readHistories()}
+	if r.shape.Shards > 0 {
+		p.layout = r.setup.cluster.Layout()
+	}
+	plans, earliest := p.planAll()
+	if earliest != 0 {
+		return r.outOfReach(earliest)
+	}
+	if err := out.begin(r.header(time.Now().UnixMilli())); err != nil {
+		return err
+	}
+	for i, plan := range plans {
+		r.progress.begin(fmt.Sprintf("recovering slots %s (shard %d of %d)", plan.slots, i+1, len(plans)))
+		if err := r.recoverShard(plan, out); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *recovery) outOfReach(earliest cache.Millis) error {
+	return fmt.Errorf("the files no longer reach this --until: the earliest time after it that they reach is %s; "+
+		"for older keys, use a backup", FormatTime(earliest))
+}

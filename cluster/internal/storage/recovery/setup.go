@@ -1,0 +1,137 @@
+package recovery
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/acl"
+	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/storage/backup"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node"
+	"duva/cluster/topology"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+)
+
+const (
+	maxSetupBytes = 128 << 20 // a longer file with definitions or users is damaged
+
+	// dropLead is the longest time between the two steps of a flush: it drops the indexes, and then deletes the keys.
+	dropLead cache.Millis = 10_000
+)
+
+// setup is the state beside the keys.
+type setup struct {
+	cluster   topology.Topology // the newest of each part; zero for a standalone server
+	libraries [][]byte
+	indexes   *indexset.Set
+	dropped   *indexset.Set // by flushes that --until undoes
+}
+
+func (r *recovery) readSetup() {
+	d := r.dirs[0]
+	if d.archive.Identity.Shards != 0 {
+		r.readCluster()
+		return
+	}
+	r.readFile(d, datadir.Functions, func(content []byte) (err error) {
+		r.setup.libraries, err = rdb.ParseFunctionsPayload(content, script.MaxLibraryBytes)
+		return err
+	})
+	r.readFile(d, datadir.Indexes, func(content []byte) (err error) {
+		r.setup.indexes, err = indexset.ParseFile(content)
+		return err
+	})
+	r.readFile(d, datadir.DroppedIndexes, func(content []byte) (err error) {
+		if at, _ := headOf(bytes.NewReader(content)); r.undoesDrop(at) {
+			r.setup.dropped, err = indexset.ParseFile(content)
+		}
+		return err
+	})
+}
+
+// undoesDrop reports whether --until undoes the drop of all indexes at a time.
+func (r *recovery) undoesDrop(at cache.Millis) bool {
+	return r.until != never && at >= r.until-dropLead
+}
+
+// readFile passes a file to parse, if it exists.
+func (r *recovery) readFile(d *directory, name string, parse func([]byte) error) {
+	content, err := vfs.ReadFile(d.disk, name, maxSetupBytes)
+	if err == nil {
+		err = parse(content)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.problem("%s has a damaged file: %s: %v", d.path, name, err)
+	}
+}
+
+// header returns the beginning of the RDB file, with the indexes and functions.
+func (r *recovery) header(now cache.Millis) []byte {
+	indexes, err := r.setup.dropped.Merged(r.setup.indexes)
+	if err != nil {
+		indexes = r.setup.indexes
+		r.problem("the indexes from before the flush are missing: %v", err)
+	}
+	if more := len(indexes.All()) - len(r.setup.indexes.All()); more > 0 {
+		r.note("Dropped indexes that the file has again: %d.", more)
+	}
+	header := indexes.AppendAux(rdb.AppendHeader(nil, node.DumpHeader(now)))
+	var encoder rdb.Encoder
+	for _, text := range r.setup.libraries {
+		header = encoder.AppendFunction(header, text)
+	}
+	if r.shape.Shards == 0 { // the shards of a cluster bring this field along
+		header = rdb.AppendAux(header, datadir.BackupField, "all")
+	}
+	return header
+}
+
+// manifestSetup returns the users and settings as a backup would have them.
+func (r *recovery) manifestSetup() (s backup.Setup) {
+	own, t := map[string]string{}, &r.setup.cluster
+	for _, u := range r.Users.All() {
+		own[u.Name()] = u.Rules()
+	}
+	if r.shape.Shards == 0 {
+		r.note("The users and settings of a standalone server are in its own configuration: give that to the new one.")
+		return backup.Setup{
+			Users:    r.withRestored(own, datadir.UsersSuffix),
+			Settings: r.withRestored(r.Config.Shared(), datadir.SettingsSuffix),
+		}
+	}
+	users := own
+	if t.Users.Version != 0 {
+		users = map[string]string{acl.Default: own[acl.Default]}
+	}
+	for _, u := range t.Users.List {
+		users[u.Name] = u.Body
+	}
+	if !t.Users.Has(acl.Default) && r.dirs[0].has(datadir.HadPassword) {
+		r.note("The nodes had a requirepass, which is not in their files: give it to the new ones.")
+	}
+	s.Users, s.Settings = backup.Items(own, users), backup.Items(settings.Stored(t.Settings.List))
+	if len(t.Present()) > 1 || len(r.rows) > 1 {
+		s.Split, s.Factor, s.StartFactor = r.shape.Replicated, t.Factor, r.Config.ReplicationFactor
+	}
+	return s
+}
+
+// withRestored adds the users or settings that a standalone server has from an earlier restore to its own.
+func (r *recovery) withRestored(own map[string]string, suffix string) []backup.Item {
+	var restored []backup.Item
+	parse := func(text []byte) error { return json.Unmarshal(text, &restored) }
+	r.readFile(r.dirs[0], r.Config.DBFilename+suffix, parse)
+	start, inForce := maps.Clone(own), maps.Clone(own)
+	for _, item := range restored {
+		start[string(item.Name)], inForce[string(item.Name)] = string(item.Start), string(item.Value)
+	}
+	return backup.Items(start, inForce)
+}

@@ -1,0 +1,124 @@
+package undelete
+
+import (
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"duva/persist/vfs"
+)
+
+// file is a tethered file.
+type file struct {
+	name string
+
+	mu      sync.RWMutex // the operations of handles share it, and a copy excludes them
+	content vfs.File     // keeps the content after a deletion; nil: the server no longer needs it
+	handles []*handle
+}
+
+// displaced reports whether the name of the file leads to nothing, or to another file. The caller holds mu.
+func (f *file) displaced(h *home) bool {
+	content, needed := f.content.(inode)
+	return needed && elsewhere(content, filepath.Join(h.locate().path, f.name))
+}
+
+// open opens the file by its name.
+func (f *file) open(h *home, mode vfs.Mode) (vfs.File, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.displaced(h) {
+		return nil, &fs.PathError{Op: "open", Path: f.name, Err: fs.ErrNotExist}
+	}
+	opened, err := h.Open(f.name, mode)
+	if err != nil {
+		return nil, err
+	}
+	return f.adopt(opened, mode), nil
+}
+
+// adopt returns a handle that follows the file to its copies. The caller holds mu, or has not shared f yet.
+func (f *file) adopt(opened vfs.File, mode vfs.Mode) *handle {
+	h := &handle{of: f, mode: mode, opened: opened}
+	f.handles = append(f.handles, h)
+	return h
+}
+
+// release lets the system free a deleted file as soon as its handles are closed. f may be nil.
+func (f *file) release() {
+	if f != nil {
+		_ = f.detach().Close() // nothing was written
+	}
+}
+
+// detach ends the tether, and returns its descriptor.
+func (f *file) detach() (content vfs.File) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	content, f.content = f.content, nil
+	return content
+}
+
+// handle implements vfs.File, and serves vfs.Reserve and vfs.WriteSynced.
+type handle struct {
+	of     *file
+	mode   vfs.Mode
+	opened vfs.File
+}
+
+// hold returns the present file. It stays the same until done.
+func (h *handle) hold() vfs.File {
+	h.of.mu.RLock()
+	return h.opened
+}
+
+func (h *handle) done() { h.of.mu.RUnlock() }
+
+func (h *handle) ReadAt(p []byte, off int64) (int, error) {
+	defer h.done()
+	return h.hold().ReadAt(p, off)
+}
+
+func (h *handle) WriteAt(p []byte, off int64) (int, error) {
+	defer h.done()
+	return h.hold().WriteAt(p, off)
+}
+
+func (h *handle) WriteSynced(p []byte, off int64) error {
+	defer h.done()
+	return vfs.WriteSynced(h.hold(), p, off)
+}
+
+func (h *handle) Allocate(size int64) error {
+	defer h.done()
+	return h.hold().Allocate(size)
+}
+
+func (h *handle) Reserve(size int64) error {
+	defer h.done()
+	return vfs.Reserve(h.hold(), size)
+}
+
+func (h *handle) Truncate(size int64) error {
+	defer h.done()
+	return h.hold().Truncate(size)
+}
+
+func (h *handle) Sync() error {
+	defer h.done()
+	return h.hold().Sync()
+}
+
+func (h *handle) Size() (int64, error) {
+	defer h.done()
+	return h.hold().Size()
+}
+
+func (h *handle) Close() error {
+	f := h.of
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.handles = slices.DeleteFunc(f.handles, func(other *handle) bool { return other == h })
+	return h.opened.Close()
+}

@@ -1,0 +1,116 @@
+package undelete
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+
+	"duva/cluster/internal/storage/datadir"
+	"duva/persist"
+	"duva/persist/vfs"
+)
+
+var errForeign = errors.New("it has the log of another server, or of another start of this one: move that away")
+
+// reclaim locks the directory again, or takes a new one if it is gone. After a failure, all operations fail.
+func (d *Disk) reclaim() (err error) {
+	_ = d.releaseLock() // its file is probably deleted
+	at := d.home.locate()
+	if at.gone {
+		if _, err := os.Stat(at.path); err != nil {
+			at.path = d.top // the next start looks there
+		}
+		err = d.takeOver(at.path)
+	} else {
+		err = d.lockLog(at.disk, func(name string) bool {
+			f, _ := d.find(name)
+			return f != nil && d.lost(f)
+		})
+	}
+	if err == nil {
+		err = d.home.settle(at.path)
+	}
+	if err != nil {
+		d.home.bar()
+		return errors.Join(fmt.Errorf("take the directory %s back: %w", at.path, err), d.releaseLock())
+	}
+	return nil
+}
+
+// takeOver locks a directory that is missing, has no log, or has a copy of this one.
+func (d *Disk) takeOver(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	d.unlockDir()
+	disk := vfs.OS(dir)
+	switch unlock, err := disk.Lock("."); { // as at a start, a directory that has no locks is no obstacle
+	case errors.Is(err, vfs.ErrLocked):
+		return err
+	case err == nil:
+		d.unlockDir = func() { _ = unlock() } // it fails only if it is repeated
+	}
+	if err := d.lockLog(disk, func(string) bool { return true }); err != nil {
+		d.unlockDir()
+		return err
+	}
+	d.inherited = nil
+	for _, name := range namesIn(disk, ".") {
+		if vital(name) {
+			d.inherited = append(d.inherited, name)
+		} else if unfinished, _ := path.Match("*.[0-9]*.tmp", path.Base(name)); unfinished {
+			_ = disk.RemoveAbandoned(name) // the writer of the original would give this part the name of the whole
+		}
+	}
+	return nil
+}
+
+// lockLog takes the lock of the log, unless that is foreign. The superblock tells. Without one, no file of the log may
+// be strange, which means that this process has not put it there.
+func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
+	super, err := disk.Open(datadir.Super, vfs.Read)
+	switch {
+	case err == nil:
+		defer super.Close()
+		if strange(datadir.Super) && !d.hasWritten(super) {
+			return errForeign
+		}
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case slices.ContainsFunc(namesIn(disk, "."), func(name string) bool {
+		return vital(name) && strange(name) && !lacks(disk, name) // a deletion may still go on
+	}):
+		return errForeign
+	}
+	d.unlock, err = disk.Lock(lockName)
+	return err
+}
+
+// hasWritten reports whether a superblock is a copy of that of the open log, on which no server has started.
+func (d *Disk) hasWritten(super vfs.File) bool {
+	own, _ := d.find(datadir.Super)
+	if own == nil {
+		return false
+	}
+	own.mu.RLock()
+	defer own.mu.RUnlock()
+	return own.content != nil && persist.SameLife(own.content, super)
+}
+
+// dropOutdated deletes the files that a copy has brought back after the server had removed them.
+func (d *Disk) dropOutdated() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, name := range d.inherited {
+		if d.files[name] == nil {
+			if err := vfs.Erase(d.Disk, name); err != nil {
+				return err
+			}
+		}
+	}
+	d.inherited = nil
+	return nil
+}

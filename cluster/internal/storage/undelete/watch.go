@@ -1,0 +1,180 @@
+package undelete
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"duva/cluster/internal/storage/datadir"
+	"duva/persist/vfs"
+)
+
+const (
+	lockName    = "lock" // package persist holds it while the log is open
+	watchPeriod = time.Second
+	lossTerm    = 10 * time.Minute // for which Loss tells of a deletion
+)
+
+// loss is the latest deletion.
+type loss struct {
+	at  time.Time
+	err error // nil: all files are back
+}
+
+// Loss reports whether files were deleted within the last 10 minutes. If some are still missing, err is the reason.
+func (d *Disk) Loss() (deleted bool, err error) {
+	l := d.loss.Load()
+	if l == nil || time.Since(l.at) > lossTerm {
+		return false, nil
+	}
+	return true, l.err
+}
+
+// Lock implements vfs.Disk. The lock of the log tethers the files until unlock, which restores them a last time.
+func (d *Disk) Lock(name string) (unlock func() error, err error) {
+	unlock, err = d.Disk.Lock(name)
+	if err != nil || name != lockName || runtime.GOOS == "windows" { // there an open file may keep its name in use
+		return unlock, err
+	}
+	d.restoring.Lock()
+	defer d.restoring.Unlock()
+	if err := d.home.settle(d.home.locate().path); err != nil {
+		return nil, errors.Join(err, unlock())
+	}
+	d.mu.Lock()
+	d.unlock, d.files = unlock, map[string]*file{}
+	d.mu.Unlock()
+	d.tetherAll()
+	stop := make(chan struct{})
+	go d.watch(stop)
+	return sync.OnceValue(func() error {
+		close(stop)
+		d.restore()
+		return d.releaseAll()
+	}), nil
+}
+
+// namesIn lists the files in a directory, and in those of the log below it.
+func namesIn(disk vfs.Disk, dir string) (names []string) {
+	all, _ := disk.List(dir)
+	for _, info := range all {
+		switch name := path.Join(dir, info.Name); {
+		case name == datadir.Log || name == datadir.Snap || dir == datadir.Snap && info.Dir:
+			names = append(names, namesIn(disk, name)...)
+		case !info.Dir:
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// tetherAll tethers the existing files. The log reports those that it needs and cannot read.
+func (d *Disk) tetherAll() {
+	for _, name := range namesIn(d.Disk, ".") {
+		if tethered(name) {
+			if f, err := d.tether(name, name); err == nil {
+				d.keep(f)
+			}
+		}
+	}
+}
+
+// releaseAll releases the files and the lock.
+func (d *Disk) releaseAll() error {
+	d.restoring.Lock()
+	defer d.restoring.Unlock()
+	d.mu.Lock()
+	files := d.files
+	d.files = nil
+	d.mu.Unlock()
+	for _, f := range files {
+		f.release()
+	}
+	d.home.leave()
+	return d.releaseLock()
+}
+
+func (d *Disk) releaseLock() (err error) {
+	if d.unlock != nil {
+		err, d.unlock = d.unlock(), nil
+	}
+	return err
+}
+
+func (d *Disk) watch(stop <-chan struct{}) {
+	ticker := time.NewTicker(watchPeriod)
+	defer ticker.Stop()
+	for {
+		select {
+		case now := <-ticker.C:
+			d.review(now)
+			d.restore()
+		case <-stop:
+			return
+		}
+	}
+}
+
+// restore stores the deleted files anew. It reports whether the directory belongs to an open log of this process.
+func (d *Disk) restore() (owned bool) {
+	d.restoring.Lock()
+	defer d.restoring.Unlock()
+	if _, open := d.find(lockName); !open {
+		return false
+	}
+	missing := d.missing()
+	_, failed := d.Loss()
+	harmed := lacks(d.Disk, lockName) || slices.ContainsFunc(missing, func(f *file) bool { return vital(f.name) })
+	if failed == nil && !harmed {
+		return true
+	}
+	if failed == nil {
+		d.log.Error("files of the log were deleted, so the server stores them anew: keep cleaning jobs out of dir",
+			"dir", d.home.locate().path, "files", len(missing))
+	}
+	err := d.reclaim()
+	missing = d.missing() // in the directory that the server has now
+	for i := 0; i < len(missing) && d.unlock != nil; i++ {
+		err = cmp.Or(err, d.store(missing[i]))
+	}
+	if err == nil {
+		err = d.dropOutdated()
+	}
+	d.loss.Store(&loss{time.Now(), err})
+	if err == nil {
+		d.log.Info("the deleted files are stored anew")
+	} else if failed == nil {
+		d.log.Error("the deleted files cannot be stored anew, so a restart would lose keys; the server tries again",
+			"error", err)
+	}
+	return d.unlock != nil
+}
+
+// missing returns the lost files. The superblock precedes the segments, so a start after a crash misses them.
+func (d *Disk) missing() []*file {
+	all := slices.DeleteFunc(d.all(), func(f *file) bool { return !d.lost(f) })
+	slices.SortFunc(all, func(a, b *file) int { // the top directory, then the segments, then the snapshots
+		return cmp.Or(strings.Count(a.name, "/")-strings.Count(b.name, "/"), strings.Compare(a.name, b.name))
+	})
+	return all
+}
+
+// lost reports whether somebody else has deleted or replaced a file.
+func (d *Disk) lost(f *file) bool {
+	f.mu.RLock()
+	displaced := f.displaced(d.home)
+	f.mu.RUnlock()
+	present, _ := d.find(f.name) // afterwards, because the server may have removed it meanwhile
+	return displaced && present == f
+}
+
+func lacks(disk vfs.Disk, name string) bool {
+	_, err := disk.Stat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}
