@@ -1,6 +1,13 @@
 package cache
 
-import "bytes"
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"duva/resp"
+)
 
 const (
 	slotBits = 14
@@ -64,4 +71,113 @@ func crc16(b []byte) (crc uint16) {
 		crc = crc<<8 ^ t[0][byte(crc>>8)^c]
 	}
 	return crc
+}
+
+// ErrSlot is Valkey's error for an argument that is no slot.
+const ErrSlot = "ERR Invalid or out of range slot"
+
+// ParseSlot parses the number of a slot.
+func ParseSlot(arg []byte) (slot int, ok bool) {
+	n, ok := ParseInt(arg)
+	return int(n), ok && n >= 0 && n < slots
+}
+
+// slotCensus counts the keys of each slot in all databases.
+type slotCensus struct {
+	first, last int // the slots that the reply may have
+	most        int // number of slots in the reply
+	order       int // by the number of keys: 1 ascending, -1 descending; 0: by slot
+
+	keys    [slots]int64
+	visited []int // the slots of the shards that are complete
+}
+
+// WalkSlotStats starts CLUSTER SLOT-STATS SLOTSRANGE first last, or CLUSTER SLOT-STATS ORDERBY KEY-COUNT [LIMIT n] [ASC|DESC]. It visits all
+// keys of the shards with these slots.
+func WalkSlotStats(l *Layout, c *Call) *Walk {
+	w := newWalk(l, c)
+	n := &slotCensus{last: slots - 1, most: slots}
+	switch {
+	case Is(c.Args[2], "slotsrange") && len(c.Args) == 5:
+		w.err = n.parseRange(c.Args[3], c.Args[4])
+	case Is(c.Args[2], "orderby"):
+		w.err = n.parseOrder(c.Args[3], c.Args[4:])
+	default:
+		w.err = "ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try CLUSTER HELP."
+	}
+	if w.err == "" {
+		w.census, w.db, w.shard, w.end = n, 0, l.Shard(n.first), n.last+1
+	}
+	return w
+}
+
+func (n *slotCensus) parseRange(first, last []byte) (fault string) {
+	var firstOK, lastOK bool
+	n.first, firstOK = ParseSlot(first)
+	n.last, lastOK = ParseSlot(last)
+	switch {
+	case !firstOK || !lastOK:
+		return ErrSlot
+	case n.first > n.last:
+		return fmt.Sprintf("ERR Start slot number %d is greater than end slot number %d", n.first, n.last)
+	}
+	return ""
+}
+
+func (n *slotCensus) parseOrder(metric []byte, options [][]byte) (fault string) {
+	if !Is(metric, "key-count") {
+		return "ERR Unrecognized sort metric for ORDERBY."
+	}
+	n.order = -1
+	limits, orders := 0, 0
+	for ; len(options) > 0; options = options[1:] {
+		switch {
+		case Is(options[0], "limit") && len(options) > 1:
+			options = options[1:]
+			most, ok := ParseInt(options[0])
+			if !ok || most < 1 || most > slots {
+				return "ERR Limit has to lie in between 1 and 16384 (maximum number of slots)."
+			}
+			n.most, limits = int(most), limits+1
+		case Is(options[0], "asc"):
+			n.order, orders = 1, orders+1
+		case Is(options[0], "desc"):
+			n.order, orders = -1, orders+1
+		default:
+			return ErrSyntax
+		}
+		if limits > 1 || orders > 1 {
+			return "ERR Multiple filters of the same type are disallowed."
+		}
+	}
+	return ""
+}
+
+// nextDatabase moves a census to the next database of its shard that has items. If there is none, it reports that the shard is complete.
+func (w *Walk) nextDatabase(s *Space) (complete bool) {
+	homes := s.covering(w.shard).homes
+	for w.db, w.position = w.db+1, 0; w.db < w.layout.Databases; w.db++ {
+		if slices.ContainsFunc(homes, func(home *shard) bool { return home.dict(w.db) != nil }) {
+			return false
+		}
+	}
+	n := w.census
+	for slot := max(n.first, w.layout.FirstSlot(w.shard)); slot < min(w.end, w.layout.EndSlot(w.shard)); slot++ {
+		n.visited = append(n.visited, slot)
+	}
+	w.db = 0
+	return true
+}
+
+func (n *slotCensus) append(r *resp.Reply) {
+	slices.SortStableFunc(n.visited, func(a, b int) int { return n.order * cmp.Compare(n.keys[a], n.keys[b]) })
+	shown := n.visited[:min(len(n.visited), n.most)]
+	r.Array(len(shown))
+	for _, slot := range shown {
+		r.Array(2)
+		r.Int(int64(slot))
+		r.Map(1)
+		r.BulkString("key-count")
+		r.Int(n.keys[slot])
+	}
 }

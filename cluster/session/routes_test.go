@@ -288,3 +288,12 @@ func split(call string) []string {
 	text, keys, _ := strings.Cut(rest, " 1 ")
 	return append([]string{name, text, "1"}, strings.Fields(keys)...)
 }
+
+func TestAnOperatorMayManageNodesButDeleteNoKeysDuringARestore(t *testing.T) {
+	c := newWorld().connect()
+	passes := func(name string, flags cache.Flags) bool { return c.passesRestore(&cache.Command{Name: name}, flags) }
+	assert.True(t, passes("cluster|forget", cache.Admin))
+	assert.False(t, passes("cluster|flushslot", cache.Admin|cache.Write))
+	assert.False(t, passes("cluster|countkeysinslot", 0))
+	assert.False(t, passes("save", cache.Admin))
+}

@@ -3,6 +3,7 @@ package cache
 import (
 	"math"
 
+	"duva/cache/internal/effect"
 	"duva/cache/types"
 )
 
@@ -363,4 +364,52 @@ func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
 		}
 	}
 	c.Reply.Int(1)
+}
+
+// fieldCommands has the rows of the commands in fieldcommand.go. Element is the position of the first field in the usual form of a call.
+var fieldCommands = []Command{
+	{Name: "hexpire", Syntax: "key seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
+		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpire,
+		Traits: TakesSeconds | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in seconds"},
+	{Name: "hexpireat", Syntax: "key unix-time-seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
+		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpireAt,
+		Traits: TakesSeconds | TakesUnixTime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in seconds"},
+	{Name: "hexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
+		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHExpireTime,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time at which fields expire, as a Unix time in seconds"},
+	{Name: "hgetdel", Syntax: "key FIELDS <numfields:integer field [field ...]>", form: effect.FieldExpiry,
+		cost: argumentsCost, Flags: Write | Fast, Element: 4, KeyAccess: "RW access delete", Level: 4, Run: runHGetDel,
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields and deletes them"},
+	{Name: "hgetex", Syntax: "key [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|PERSIST] FIELDS <numfields:integer field [field ...]>",
+		Flags: Write | Fast, Element: 6, KeyAccess: "RW access update", Level: 4, Run: runHGetEX,
+		Traits: TakesLifetime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields, and optionally changes their time to live",
+		KeyNotes: "RW and UPDATE because it changes the TTL"},
+	{Name: "hpersist", Syntax: "key FIELDS <numfields:integer field [field ...]>", Traits: retimesFields,
+		form: effect.FieldExpiry, cost: argumentsCost,
+		Flags: Write | Fast, Element: 4, KeyAccess: "RW update", Level: 4, Run: runHPersist,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Removes the time to live of fields"},
+	{Name: "hpexpire", Syntax: "key milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
+		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpire,
+		Traits: TakesMillis | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in milliseconds"},
+	{Name: "hpexpireat", Syntax: "key unix-time-milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
+		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpireAt,
+		Traits: TakesMillis | TakesUnixTime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in milliseconds"},
+	{Name: "hpexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
+		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHPExpireTime,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time at which fields expire, as a Unix time in milliseconds"},
+	{Name: "hpttl", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
+		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHPTTL,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time to live of fields in milliseconds", Tips: "nondeterministic_output"},
+	{Name: "hsetex", Syntax: "key [FNX|FXX] [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|KEEPTTL] FIELDS <numfields:integer field value [field value ...]>",
+		Flags: Write | DenyOOM | Fast, Element: 6, KeyAccess: "RW update", Level: 4, Run: runHSetEX,
+		Traits: TakesLifetime, form: effect.Fields, cost: argumentsCost,
+		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of fields, optionally with a time to live and a condition on the fields, or with NX or XX on the key"},
+	{Name: "httl", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
+		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHTTL,
+		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time to live of fields in seconds", Tips: "nondeterministic_output"},
 }

@@ -1,6 +1,11 @@
 package session
 
-import "strings"
+import (
+	"strings"
+
+	"duva/cache"
+	"duva/cluster/internal/command/rename"
+)
 
 // The reasons why commands of Redis and Valkey are left out.
 const (
@@ -49,4 +54,31 @@ func omission(args [][]byte) string {
 		}
 	}
 	return ""
+}
+
+var restoreName = []byte("restore")
+
+// unalias turns RESTORE-ASKING, which MIGRATE of a Redis Cluster sends, into RESTORE. The alias has no row: so the ACL
+// rules for RESTORE cover it, and neither the log nor a node of an older release ever sees it.
+func (s *Session) unalias(args [][]byte) {
+	if cache.Is(args[0], rename.RestoreAlias) && s.shared.Names.AllowsAlias() {
+		args[0] = restoreName
+	}
+}
+
+// rename gives a command its name in the table. If clients must not use the name, it replies as for any unknown
+// command, and returns false.
+func (s *Session) rename(r *Round, args [][]byte) bool {
+	if name := s.shared.Names.Resolve(args[0]); name != nil {
+		args[0] = name
+		return true
+	}
+	c := s.addOwn(r)
+	cache.AppendUnknownCommand(&r.mine, args)
+	c.To, c.refused = r.mine.Mark(), true
+	s.last = nil
+	if s.multi != nil {
+		s.multi.aborted = true
+	}
+	return false
 }
