@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"duva/cache/internal/longdouble"
 	"duva/cache/internal/module"
 	"duva/cache/internal/streams"
 )
@@ -131,11 +132,11 @@ func parseTimeout(arg []byte) (millis int64, fault string) {
 	if n, ok := ParseInt(arg); ok && n >= 0 && n < 1<<50 {
 		return n * 1000, ""
 	}
-	seconds, ok := parseFloat(arg)
+	seconds, ok := longdouble.Parse(arg)
 	if !ok {
 		return 0, errTimeout
 	}
-	exact := newLongDouble().Mul(seconds, big.NewFloat(1000))
+	exact := longdouble.New().Mul(seconds, big.NewFloat(1000))
 	switch {
 	case exact.Cmp(big.NewFloat(-1)) <= 0:
 		return 0, errTimeoutNegative

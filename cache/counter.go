@@ -3,6 +3,8 @@ package cache
 import (
 	"math"
 	"math/big"
+
+	"duva/cache/internal/longdouble"
 )
 
 // Commands that increment and decrement numbers.
@@ -84,23 +86,23 @@ func runIncrByFloat(s *Space, c *Call) {
 	old, deadline := new(big.Float), Millis(0)
 	if it.ok() {
 		var tmp [32]byte
-		if old, ok = parseFloat(it.bytes(&tmp)); !ok {
+		if old, ok = longdouble.Parse(it.bytes(&tmp)); !ok {
 			c.Reply.Error(errNotFloat)
 			return
 		}
 		deadline = it.deadline()
 	}
-	n, ok := parseFloat(c.Args[2])
+	n, ok := longdouble.Parse(c.Args[2])
 	if !ok {
 		c.Reply.Error(errNotFloat)
 		return
 	}
-	sum := addFloats(old, n)
+	sum := longdouble.Add(old, n)
 	if sum == nil {
 		c.Reply.Error(errNotFinite)
 		return
 	}
-	text := appendFloat(nil, sum)
+	text := longdouble.Append(nil, sum)
 	s.setText(c, k, text, deadline)
 	s.event(c, k, EventString, "incrbyfloat")
 	c.Reply.Bulk(text)
@@ -178,7 +180,7 @@ func (o *increment) parse(args [][]byte) (fault string) {
 				return errIntegerStep
 			}
 		case Is(option, "byfloat") && !stepped:
-			if o.byFloat, stepped = parseFloat(args[1]); !stepped {
+			if o.byFloat, stepped = longdouble.Parse(args[1]); !stepped {
 				return errFloatStep
 			}
 			if o.byFloat.IsInf() {
@@ -204,7 +206,7 @@ func (o *increment) parse(args [][]byte) (fault string) {
 
 // parseBounds reads the bounds that the call has. The others are the limits of the type.
 func (o *increment) parseBounds(bounds [2][]byte, hasLow, hasHigh bool) (fault string) {
-	o.low, o.high, o.lowFloat, o.highFloat = math.MinInt64, math.MaxInt64, leastLongDouble, greatestLongDouble
+	o.low, o.high, o.lowFloat, o.highFloat = math.MinInt64, math.MaxInt64, longdouble.Least, longdouble.Greatest
 	lowValid, highValid, crossed, wrong := true, true, false, " is not an integer or out of range"
 	if o.byFloat == nil {
 		if hasLow {
@@ -216,10 +218,10 @@ func (o *increment) parseBounds(bounds [2][]byte, hasLow, hasHigh bool) (fault s
 		crossed = o.low > o.high
 	} else {
 		if hasLow {
-			o.lowFloat, lowValid = parseFloat(bounds[0])
+			o.lowFloat, lowValid = longdouble.Parse(bounds[0])
 		}
 		if hasHigh {
-			o.highFloat, highValid = parseFloat(bounds[1])
+			o.highFloat, highValid = longdouble.Parse(bounds[1])
 		}
 		crossed, wrong = lowValid && highValid && o.lowFloat.Cmp(o.highFloat) > 0, " is not a valid float"
 	}
@@ -274,7 +276,7 @@ func (o *increment) addFloat(s *Space, c *Call, it item) {
 	if it.ok() {
 		var tmp [32]byte
 		var ok bool
-		if old, ok = parseFloat(it.bytes(&tmp)); !ok {
+		if old, ok = longdouble.Parse(it.bytes(&tmp)); !ok {
 			c.Reply.Error(errNotFloat)
 			return
 		}
@@ -283,7 +285,7 @@ func (o *increment) addFloat(s *Space, c *Call, it item) {
 		c.Reply.Error(errInfiniteValue)
 		return
 	}
-	sum := addFloats(old, o.byFloat)
+	sum := longdouble.Add(old, o.byFloat)
 	within := sum != nil && sum.Cmp(o.lowFloat) >= 0 && sum.Cmp(o.highFloat) <= 0
 	switch {
 	case within:
@@ -294,12 +296,12 @@ func (o *increment) addFloat(s *Space, c *Call, it item) {
 	default:
 		sum = o.lowFloat
 	}
-	applied := addFloats(sum, new(big.Float).Neg(old))
+	applied := longdouble.Add(sum, new(big.Float).Neg(old))
 	if applied == nil {
 		c.Reply.Error(errAppliedInfinity)
 		return
 	}
-	text := appendFloat(nil, sum)
+	text := longdouble.Append(nil, sum)
 	s.examined(c, 2*floatWork+sortWork*len(text))
 	if within || o.saturates {
 		o.store(s, c, it, value{b: text}, "incrbyfloat")
@@ -308,7 +310,7 @@ func (o *increment) addFloat(s *Space, c *Call, it item) {
 	}
 	c.Reply.Array(2)
 	c.Reply.Decimal(text)
-	c.Reply.Decimal(appendFloat(nil, applied))
+	c.Reply.Decimal(longdouble.Append(nil, applied))
 }
 
 // store replaces the value of the key, and changes its deadline as the options say.

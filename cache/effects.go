@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"bytes"
+
 	"duva/cache/internal/effect"
 	"duva/persist/rdb"
 )
@@ -178,4 +180,214 @@ func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 	if w != nil {
 		w.Begin("ZREMRANGEBYRANK", 3).Bytes(k.Bytes).Int(int64(rank)).Int(int64(rank + n - 1))
 	}
+}
+
+// This file collects the changes of calls while a replica that runs Redis follows. effects.go turns them into commands.
+
+// SendEffects passes the effects of all later writes to a sink, before the owners of their keys are released. nil ends
+// this. The view must have all shards. Items that Load creates and those that Clear deletes are not sent.
+func (s *Space) SendEffects(to effect.Sink) {
+	for _, st := range s.stores {
+		st.tap = nil
+		if to != nil {
+			st.tap = &tap{own: collector{Writer: effect.Writer{Sink: to}}}
+		}
+	}
+}
+
+// SendsEffects reports whether SendEffects has set a sink. The caller holds any owner.
+func (s *Space) SendsEffects() bool { return s.tapped() }
+
+// tapped reports whether effects are sent. This changes only while all owners are held, so any holder may ask.
+func (s *Space) tapped() bool { return s.stores[0].tap != nil }
+
+// tap connects a store with a collector. Goroutines share views, so a view cannot have the collector. The holder of
+// several stores lends that of the first one to the others.
+type tap struct {
+	lent *collector // nil: no write is running
+	own  collector
+}
+
+// collector has the effects of the calls that one goroutine runs while it holds some stores.
+type collector struct {
+	effect.Writer
+	taps  []*tap // that use it
+	holds int    // the last release flushes the Writer
+	whole bool   // all calls belong to one transaction
+	depth int    // of the running call: 0 if there is none, and 2 inside a script
+
+	// These describe the running call.
+	changes []change
+	revived bool      // it has replaced an expired item, which a replica would have changed instead
+	reply   [256]byte // scratch memory
+}
+
+// change is a key that the running call has changed.
+type change struct {
+	Key
+	db      int
+	retimed bool // only its deadline has changed, and not by the command itself
+}
+
+// keptChanges limits the list that a collector keeps between calls. A longer one is dropped.
+const keptChanges = 1024
+
+// hold returns the collector of a store, which the caller must release.
+func (t *tap) hold() *collector {
+	if t.lent == nil {
+		t.own.lend(t)
+	}
+	t.lent.holds++
+	return t.lent
+}
+
+func (e *collector) lend(t *tap) {
+	if t.lent == nil {
+		t.lent, e.taps = e, append(e.taps, t)
+	}
+}
+
+// release does nothing for a nil collector.
+func (e *collector) release() {
+	if e == nil {
+		return
+	}
+	e.holds--
+	if e.holds > 0 {
+		return
+	}
+	e.Flush()
+	for _, t := range e.taps {
+		t.lent = nil
+	}
+	e.taps, e.whole = e.taps[:0], false
+}
+
+// HoldEffects keeps effects back until ReleaseEffects. So a transaction of a log stays in one piece, even if it takes
+// several calls of Run. The caller holds all owners of the view meanwhile.
+func (s *Space) HoldEffects() {
+	if s.tapped() {
+		e := s.stores[0].tap.hold()
+		for _, st := range s.stores {
+			e.lend(st.tap)
+		}
+	}
+}
+
+// ReleaseEffects ends HoldEffects.
+func (s *Space) ReleaseEffects() {
+	if s.tapped() {
+		s.stores[0].tap.lent.release()
+	}
+}
+
+func (c *Call) mayChange() bool { return c.Cmd.Flags&(Write|MayReplicate) != 0 }
+
+// collectBatch holds one collector for the writes of a batch. It returns nil if there are none.
+func (s *Space) collectBatch(b *Batch) (e *collector) {
+	for c := b.First; c != nil; c = c.Next {
+		if !c.mayChange() {
+			continue
+		}
+		if e == nil {
+			e = s.storeOf(c).tap.hold()
+			e.whole = b.Whole && !b.Known // a log marks the calls of its transactions as Joined
+		}
+		if len(e.taps) == len(s.stores) {
+			break
+		}
+		s.lendTo(c, e)
+	}
+	return e
+}
+
+// lendTo lends a collector to all stores that a call may change.
+func (s *Space) lendTo(c *Call, e *collector) {
+	e.lend(s.storeOf(c).tap)
+	s.eachStore(c, func(st *store) { e.lend(st.tap) })
+}
+
+// runCollected surrounds run for a call that may change keys. A job changes them only in its last slice.
+func (s *Space) runCollected(c *Call) {
+	e := s.storeOf(c).tap.hold()
+	if len(e.taps) < len(s.stores) {
+		s.lendTo(c, e)
+	}
+	if e.depth == 0 && !e.whole && c.Marks&Joined == 0 {
+		e.EndUnit()
+	}
+	e.depth++
+	e.DB = c.DB
+	began := e.Mark()
+	c.collected = true
+	s.run(c)
+	c.collected = false
+	if c.Job == nil {
+		s.writeEffects(c, e, began)
+	}
+	clear(e.changes)
+	e.changes, e.revived = e.changes[:0], false
+	if cap(e.changes) > keptChanges {
+		e.changes = nil
+	}
+	e.depth--
+	e.release()
+}
+
+// collecting returns the collector of the write that runs on the store, or nil.
+func (st *store) collecting() *collector {
+	if st.tap == nil || st.tap.lent == nil || st.tap.lent.depth == 0 {
+		return nil
+	}
+	return st.tap.lent
+}
+
+// effects returns the Writer for a command that describes its effects itself, or nil if nobody needs them.
+func (st *store) effects() *effect.Writer {
+	e := st.collecting()
+	if e == nil {
+		return nil
+	}
+	return &e.Writer
+}
+
+// noteChange notes a change of the running call. It ignores those outside of calls: they belong to a Loan, which is
+// undone at once.
+func (st *store) noteChange(db int, k *Key, retimed bool) {
+	e := st.collecting()
+	if e == nil {
+		return
+	}
+	if len(e.changes) > 0 {
+		last := &e.changes[len(e.changes)-1]
+		if last.db == db && last.retimed == retimed && bytes.Equal(last.Bytes, k.Bytes) {
+			return
+		}
+	}
+	e.changes = append(e.changes, change{})
+	added := &e.changes[len(e.changes)-1] // a literal would be copied twice
+	added.Key, added.db, added.retimed = *k, db, retimed
+}
+
+// noteRevived notes that the running call replaces an expired item.
+func (st *store) noteRevived() {
+	e := st.collecting()
+	if e != nil {
+		e.revived = true
+	}
+}
+
+// sendDeadline sends a deadline that an origin has caused, perhaps outside of a call.
+func (it item) sendDeadline() {
+	t := it.d.st.tap
+	if t == nil {
+		return
+	}
+	e := t.hold()
+	if e.depth == 0 && !e.whole {
+		e.EndUnit()
+	}
+	e.DB = it.d.db
+	e.writeDeadline(it.key(), it)
+	e.release()
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"duva/cache/internal/glob"
 	"duva/cache/types"
 	"duva/resp"
 )
@@ -26,14 +27,14 @@ type elementScan struct {
 
 // matches reports whether the reply contains an element.
 func (e *elementScan) matches(name []byte) bool {
-	e.work += e.globs.work(name)
+	e.work += glob.Work(&e.globs, name)
 	return e.globs.Match(name)
 }
 
 // beginScan reads the arguments and opens the container. If there is nothing to scan, it appends the whole reply and
 // returns false.
 func (s *Space) beginScan(c *Call, kind Kind) (v types.Container, e elementScan, ok bool) {
-	e = elementScan{count: scanCount, globs: Pattern{kind: globAll}, from: c.Reply.Mark()}
+	e = elementScan{count: scanCount, globs: glob.All(), from: c.Reply.Mark()}
 	if e.cursor, ok = parseCursor(c.Args[2]); !ok {
 		c.Reply.Error(errCursor)
 		return v, e, false

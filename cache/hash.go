@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"duva/cache/internal/effect"
+	"duva/cache/internal/longdouble"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -299,7 +300,7 @@ func runHIncrBy(s *Space, c *Call) {
 }
 
 func runHIncrByFloat(s *Space, c *Call) {
-	n, ok := parseFloat(c.Args[3])
+	n, ok := longdouble.Parse(c.Args[3])
 	switch {
 	case !ok:
 		c.Reply.Error(errNotFloat)
@@ -315,17 +316,17 @@ func runHIncrByFloat(s *Space, c *Call) {
 	old := new(big.Float)
 	value, deadline, found := getField(&o.Container, c.Args[2], c.Now)
 	if found {
-		if old, ok = parseFloat(value); !ok {
+		if old, ok = longdouble.Parse(value); !ok {
 			c.Reply.Error(errHashFloat)
 			return
 		}
 	}
-	sum := addFloats(old, n)
+	sum := longdouble.Add(old, n)
 	if sum == nil {
 		c.Reply.Error(errNotFinite)
 		return
 	}
-	text := appendFloat(nil, sum)
+	text := longdouble.Append(nil, sum)
 	s.setField(c, &o, text, deadline)
 	c.Reply.Bulk(text)
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"duva/cache/internal/stars"
+	"duva/cache/internal/glob"
 	"duva/resp"
 )
 
@@ -86,7 +86,7 @@ func (s *Space) newCopies(missing func(Key)) *copies {
 func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	r := &Rehearsal{Seed: c.Seed, Absent: map[string]bool{}, copies: p}
 	for _, pattern := range origins {
-		r.Origins = append(r.Origins, stars.Glob(pattern))
+		r.Origins = append(r.Origins, glob.FromStars(pattern))
 	}
 	trial := trialOf(c, now)
 	r.Supply(trial)

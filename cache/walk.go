@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"duva/cache/internal/glob"
 	"duva/resp"
 )
 
@@ -68,7 +69,7 @@ const (
 )
 
 func newWalk(l *Layout, c *Call) *Walk {
-	return &Walk{layout: l, db: c.DB, now: c.Now, globs: Pattern{kind: globAll}, only: anyKind, left: 1<<63 - 1, slice: firstSlice, end: slots, most: 1<<63 - 1,
+	return &Walk{layout: l, db: c.DB, now: c.Now, globs: glob.All(), only: anyKind, left: 1<<63 - 1, slice: firstSlice, end: slots, most: 1<<63 - 1,
 		shard: l.Shard(0), reply: c.Reply, from: c.Reply.Mark()}
 }
 
@@ -246,7 +247,7 @@ func (w *Walk) Step(s *Space) {
 	slice.coarse = w.form.coarseBits
 	next, done := s.scanShard(slice, func(key []byte, it item) {
 		visited++
-		work += w.globs.work(key)
+		work += glob.Work(&w.globs, key)
 		if w.survey != nil {
 			work += w.survey.add(key, it)
 			return

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 
 	"duva/cache"
-	"duva/cache/internal/stars"
+	"duva/cache/internal/glob"
 	"duva/resp"
 )
 
@@ -199,7 +199,7 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	}
 	for line := range records(string(name.origins)) {
 		pattern := string(line[0])
-		keys := cache.NewPattern([]byte(stars.Glob(pattern)))
+		keys := cache.NewPattern([]byte(glob.FromStars(pattern)))
 		g.origins = append(g.origins, originLine{pattern, keys, len(line) > 1, len(line) > 2})
 	}
 	if e.guards == nil || len(e.guards) == maxGuards {

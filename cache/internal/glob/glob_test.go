@@ -1,4 +1,4 @@
-package cache
+package glob
 
 import (
 	"bytes"
@@ -54,7 +54,7 @@ func TestGlobMatchesLikeRedis(t *testing.T) { // seed:C4, seed:X37
 		{"*1", "user:1", true}, {"*er*", "user:1", true}, {"*ER*", "user:1", false},
 		{"*er:?", "user:1", true}, {"*a*b", "aabb", true}, {"*a*b", "aabba", false}, {"a*a*a*b", "aaaaaaab", true},
 	} {
-		g := NewPattern([]byte(tt.pattern))
+		g := New([]byte(tt.pattern))
 		assert.Equal(t, tt.want, g.Match([]byte(tt.s)), "%q on %q", tt.pattern, tt.s)
 		assert.Equal(t, tt.want, slowMatchTop([]byte(tt.pattern), []byte(tt.s)), "slowMatch: %q on %q", tt.pattern, tt.s)
 	}
@@ -74,7 +74,7 @@ func TestStarsDoNotMultiply(t *testing.T) {
 // This test would not end if match read the class again for each byte of the key.
 func TestLongClassesAreReadOnce(t *testing.T) {
 	pattern := []byte("*[" + strings.Repeat("b", 1<<20) + "]b")
-	g := NewPattern(pattern)
+	g := New(pattern)
 	assert.False(t, g.Match([]byte(strings.Repeat("a", 1<<20))))
 	assert.True(t, Match(pattern, []byte(strings.Repeat("a", 1<<20)+"bb"), false))
 }
@@ -113,7 +113,7 @@ func FuzzGlobIsTheClearMatcher(f *testing.F) {
 		if len(pattern) > 12 || len(s) > 16 {
 			return // slowMatch takes exponential time
 		}
-		g := NewPattern([]byte(pattern))
+		g := New([]byte(pattern))
 		want := slowMatchTop([]byte(pattern), []byte(s))
 		if got := g.Match([]byte(s)); got != want {
 			t.Errorf("%q on %q is %v, want %v", pattern, s, got, want)
@@ -128,7 +128,7 @@ func BenchmarkGlob(b *testing.B) {
 	key := []byte("user:12345678:abc:name")
 	for _, pattern := range []string{"*", "user:*", "*abc*", "user:*:abc:*", "*a?c*"} {
 		b.Run(pattern, func(b *testing.B) {
-			g := NewPattern([]byte(pattern))
+			g := New([]byte(pattern))
 			for b.Loop() {
 				g.Match(key)
 			}

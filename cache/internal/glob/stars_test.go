@@ -1,4 +1,4 @@
-package stars
+package glob
 
 import (
 	"testing"
@@ -7,5 +7,5 @@ import (
 )
 
 func TestOnlyAStarStaysSpecial(t *testing.T) {
-	assert.Equal(t, `a\?b\[*]\\`, Glob(`a?b[*]\`))
+	assert.Equal(t, `a\?b\[*]\\`, FromStars(`a?b[*]\`))
 }

@@ -1,4 +1,4 @@
-package cache
+package longdouble
 
 import (
 	"math"
@@ -22,7 +22,7 @@ func TestParseFloatAgreesWithStrtold(t *testing.T) {
 		{"18446744073709551617", "18446744073709551616"}, // 65 bits: rounded to the even neighbour
 		{"1.5e-17", "0.00000000000000002"}, {"1.4999e-17", "0.00000000000000001"}, {"0.5e-17", "0"},
 	} {
-		f, ok := parseFloat([]byte(tt.text))
+		f, ok := Parse([]byte(tt.text))
 		if !assert.True(t, ok, tt.text) {
 			continue
 		}
@@ -30,17 +30,17 @@ func TestParseFloatAgreesWithStrtold(t *testing.T) {
 			assert.Equal(t, tt.want, f.String())
 			continue
 		}
-		assert.Equal(t, tt.want, string(appendFloat(nil, f)), tt.text)
+		assert.Equal(t, tt.want, string(Append(nil, f)), tt.text)
 	}
 	for _, text := range []string{"", " 1", "1 ", "1x", "e1", ".", "+", "--1", "1e", "1e+", "1.2.3", "0x", "0x.", "0xg", "nan", "-nan", "infi", "1_000",
 		"1e4933", "-1.2e4932", "1e-5000", "1e999999999999", "1e-999999999999", "0x1p16384", "1\x00", "0b1", "1p1", strings.Repeat("1", 5*1024)} {
-		_, ok := parseFloat([]byte(text))
+		_, ok := Parse([]byte(text))
 		assert.False(t, ok, "%.20q", text)
 	}
-	f, ok := parseFloat([]byte("0x1.fffffffffffffffep16383"))
+	f, ok := Parse([]byte("0x1.fffffffffffffffep16383"))
 	require.True(t, ok, "the largest long double")
-	assert.Nil(t, addFloats(f, f), "twice the largest")
-	assert.NotNil(t, addFloats(f, new(big.Float).Neg(f)))
+	assert.Nil(t, Add(f, f), "twice the largest")
+	assert.NotNil(t, Add(f, new(big.Float).Neg(f)))
 }
 
 func FuzzFloatIsThatOfStrconv(f *testing.F) {
@@ -48,7 +48,7 @@ func FuzzFloatIsThatOfStrconv(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		got, ok := parseFloat([]byte(s))
+		got, ok := Parse([]byte(s))
 		want, err := strconv.ParseFloat(s, 64)
 		if strings.ContainsAny(s, "_nN ") || len(s) >= maxFloatBytes || strings.ContainsAny(s, "xX") && !strings.ContainsAny(s, "pP") {
 			return // strconv and strtold accept different texts: 1_000, nan, 0x10
@@ -75,7 +75,7 @@ func TestTheFastConversionsOfFloatsEqualTheGeneralOnes(t *testing.T) {
 		if r.IntN(10) == 0 {
 			n = ^n
 		}
-		f := newLongDouble().SetUint64(n)
+		f := New().SetUint64(n)
 		f.SetMantExp(f, 10-r.IntN(150))
 		if r.IntN(2) == 0 {
 			f.Neg(f)

@@ -1,4 +1,6 @@
-package cache
+// Package glob matches the patterns of KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but in a time that no
+// pattern can make exponential. [Pattern] has the syntax.
+package glob
 
 import "bytes"
 
@@ -32,8 +34,11 @@ const (
 	globContains                 // *abc*
 )
 
-// NewPattern compiles a pattern. It keeps the slice.
-func NewPattern(pattern []byte) Pattern {
+// All returns the pattern that matches every string.
+func All() Pattern { return Pattern{kind: globAll} }
+
+// New compiles a pattern. It keeps the slice.
+func New(pattern []byte) Pattern {
 	if len(pattern) == 1 && pattern[0] == '*' {
 		return Pattern{kind: globAll}
 	}
@@ -196,8 +201,8 @@ func classPart(rest []byte) (low, high byte, n int) {
 	return rest[0], rest[0], 1
 }
 
-// work estimates the cost of matching s. The unit is the match of a short key with a plain pattern.
-func (g *Pattern) work(s []byte) int {
+// Work estimates the cost of matching s. The unit is the match of a short key with a plain pattern.
+func Work(g *Pattern, s []byte) int {
 	switch n := len(g.pattern); {
 	case g.kind != globAny:
 	case n*len(s) > directWork:

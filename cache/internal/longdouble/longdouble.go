@@ -1,9 +1,12 @@
-package cache
+// Package longdouble has the arithmetic of INCRBYFLOAT, whose results must be those of Redis in each digit.
+package longdouble
 
 import (
 	"math/big"
 	"math/bits"
 	"strconv"
+
+	"duva/cache/internal/module"
 )
 
 // INCRBYFLOAT computes like redis-server with the long double of x86: 64 bits of mantissa, exponents up to 16384,
@@ -22,13 +25,13 @@ const (
 
 // The limits of the finite numbers. Nobody may change them.
 var (
-	greatestLongDouble = scaleBinary(new(big.Int).SetUint64(1<<longDoubleBits-1), longDoubleMaxExp-longDoubleBits)
-	leastLongDouble    = new(big.Float).Neg(greatestLongDouble)
+	Greatest = scaleBinary(new(big.Int).SetUint64(1<<longDoubleBits-1), longDoubleMaxExp-longDoubleBits)
+	Least    = new(big.Float).Neg(Greatest)
 )
 
-// parseFloat accepts the same text as strtold, but no blanks and nothing after the number: 10, +.5, 1e-3, 0x1.8p3,
+// Parse accepts the same text as strtold, but no blanks and nothing after the number: 10, +.5, 1e-3, 0x1.8p3,
 // -inf. It rejects NaN and numbers out of range.
-func parseFloat(b []byte) (*big.Float, bool) {
+func Parse(b []byte) (*big.Float, bool) {
 	if len(b) == 0 || len(b) >= maxFloatBytes {
 		return nil, false
 	}
@@ -38,9 +41,9 @@ func parseFloat(b []byte) (*big.Float, bool) {
 	}
 	var f *big.Float
 	switch {
-	case Is(b, "inf") || Is(b, "infinity"):
+	case module.Is(b, "inf") || module.Is(b, "infinity"):
 		return new(big.Float).SetInf(negative), true
-	case len(b) > 2 && b[0] == '0' && lower(b[1]) == 'x':
+	case len(b) > 2 && b[0] == '0' && module.Lower(b[1]) == 'x':
 		f = parseDigits(b[2:], 16, 'p')
 	default:
 		f = parseDigits(b, 10, 'e')
@@ -59,11 +62,11 @@ func parseFloat(b []byte) (*big.Float, bool) {
 func parseDigits(b []byte, base int, mark byte) *big.Float {
 	digits := make([]byte, 0, len(b))
 	point := -1 // number of digits before the point; -1: no point yet
-	for len(b) > 0 && lower(b[0]) != mark {
+	for len(b) > 0 && module.Lower(b[0]) != mark {
 		switch {
 		case b[0] == '.' && point < 0:
 			point = len(digits)
-		case '0' <= b[0] && b[0] <= '9' || base == 16 && 'a' <= lower(b[0]) && lower(b[0]) <= 'f':
+		case '0' <= b[0] && b[0] <= '9' || base == 16 && 'a' <= module.Lower(b[0]) && module.Lower(b[0]) <= 'f':
 			digits = append(digits, b[0])
 		default:
 			return nil
@@ -89,7 +92,7 @@ func parseDigits(b []byte, base int, mark byte) *big.Float {
 	}
 	mantissa, _ := new(big.Int).SetString(string(digits), base)
 	if mantissa.Sign() == 0 {
-		return newLongDouble()
+		return New()
 	}
 	if base == 16 {
 		return scaleBinary(mantissa, exponent-4*fraction)
@@ -108,14 +111,15 @@ func divideDigits(digits []byte, fraction int) *big.Float {
 	for range fraction {
 		power *= 10
 	}
-	f := newLongDouble().SetUint64(n)
+	f := New().SetUint64(n)
 	if power == 1 {
 		return f
 	}
 	return f.Quo(f, new(big.Float).SetUint64(power))
 }
 
-func newLongDouble() *big.Float { return new(big.Float).SetPrec(longDoubleBits) }
+// New returns 0 with the precision of a long double.
+func New() *big.Float { return new(big.Float).SetPrec(longDoubleBits) }
 
 // parseExponent reads digits with or without a sign. It limits the result to maxExponent.
 func parseExponent(b []byte) (int, bool) {
@@ -138,7 +142,7 @@ func parseExponent(b []byte) (int, bool) {
 
 // scaleBinary returns mantissa * 2^exponent, or nil if it is out of range.
 func scaleBinary(mantissa *big.Int, exponent int) *big.Float {
-	f := newLongDouble().SetInt(mantissa)
+	f := New().SetInt(mantissa)
 	return inRange(f.SetMantExp(f, exponent))
 }
 
@@ -152,10 +156,10 @@ func scaleDecimal(mantissa *big.Int, exponent int) *big.Float {
 	}
 	if exponent >= 0 {
 		power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(exponent)), nil)
-		return inRange(newLongDouble().SetInt(power.Mul(power, mantissa)))
+		return inRange(New().SetInt(power.Mul(power, mantissa)))
 	}
 	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(-exponent)), nil)
-	return inRange(newLongDouble().Quo(new(big.Float).SetInt(mantissa), new(big.Float).SetInt(power)))
+	return inRange(New().Quo(new(big.Float).SetInt(mantissa), new(big.Float).SetInt(power)))
 }
 
 // inRange returns f, or nil if a long double cannot hold it.
@@ -166,20 +170,20 @@ func inRange(f *big.Float) *big.Float {
 	return f
 }
 
-// addFloats returns the sum as a long double, or nil if it is not finite.
-func addFloats(a, b *big.Float) *big.Float {
+// Add returns the sum as a long double, or nil if it is not finite.
+func Add(a, b *big.Float) *big.Float {
 	if a.IsInf() || b.IsInf() {
 		return nil
 	}
-	sum := newLongDouble().Add(a, b)
+	sum := New().Add(a, b)
 	if sum.MantExp(nil) > longDoubleMaxExp {
 		return nil
 	}
 	return sum
 }
 
-// appendFloat appends f in the format of INCRBYFLOAT.
-func appendFloat(dst []byte, f *big.Float) []byte {
+// Append appends f in the format of INCRBYFLOAT.
+func Append(dst []byte, f *big.Float) []byte {
 	start := len(dst)
 	dst = appendPlaces(dst, f)
 	for dst[len(dst)-1] == '0' {
