@@ -4,7 +4,7 @@ package cache
 // does the same in robj.lru (evict.c): after a change of policy the bits are misread until the item is accessed
 // again.
 //
-//	LRU   | time of the last access: see stamp.go                            |
+//	LRU   | time of the last access: see evict_clock.go                            |
 //	LRM   | time of the last write, in the same format                       |
 //	LFU   | minute of the last access, modulo 2^16 (45 days) | counter 8     |
 //

@@ -18,6 +18,37 @@
 //		// make an ExpireDue call for the key, and run it after Due has returned
 //	})
 //
+// # Files
+//
+//	commands as data  command.go is a row, and table.go finds it; rows.go; traits.go; syntax.go; docs.go; level.go has
+//	                  what a command needs of a cluster
+//	running a call    call.go; argument.go; reply.go; errors.go; verdict.go; prepare.go; stage.go looks up the keys of
+//	                  a batch; job.go runs in slices; runtime_estimate.go
+//	slots and shards  slot.go; layout.go; shard.go; lead.go; split.go; split_numbers.go; shard_commands.go;
+//	                  shard_stamp.go
+//	the hash table    keyhash.go; dict.go; page.go; item.go; record.go; pool.go; lookup.go; write.go
+//	memory            store.go; store_limits.go; keeper.go; value_reuse.go; stats.go counts it; memory.go is MEMORY
+//	                  USAGE; growth.go estimates a write; growth_limit.go bounds it
+//	expiry            expire.go has the commands and finds expired keys; deadline.go stores TTLs
+//	eviction           evict.go samples the key to evict; evict_coldness.go compares shards; access.go and
+//	                   evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas
+//	any key           key.go has DEL, RENAME and COPY; object.go; encoding.go; clear.go flushes; random.go
+//	listing keys      scan.go; scan_small.go; scan_logged.go; walk.go; pattern.go; survey.go is MEMORY SURVEY
+//	strings           string.go; string_condition.go; xxh3.go; substring.go; patch.go; counter.go; lcs.go
+//	bitmaps           bitmap.go; bitmaprows.go; bitfield.go; bitop.go; hyperloglog.go; hyperloglogrows.go
+//	containers        kind.go; container.go; container_annex.go; block.go; element.go; remainder.go; blocking.go
+//	lists and sets    list.go; listrows.go; listsearch.go; set.go
+//	hashes            hash.go; hash_ttl.go; hash_ttl_commands.go; hash_ttl_editor.go; hash_ttl_sweep.go
+//	sorted sets       sortedset.go; sortedsetrows.go; sortedsetrange.go; sortedsetjoin.go; score.go; geo.go;
+//	                  georows.go
+//	other types       stream.go; streamrows.go; module.go is the seam of json.go and bloom.go
+//	SORT              sort.go; sortrows.go; order.go; sort_origin.go; sort_dryrun.go
+//	search            index.go; index_search.go
+//	scripts           script_space.go; script_cost.go
+//	snapshots, dumps  cut.go; items.go; load.go; digest.go; dump.go has DUMP and RESTORE; dump_parts.go
+//	observers         watch.go; events.go has keyspace events; effects.go feeds Redis replicas
+//	origins           origin.go; origin_copy.go; origin_form.go; origin_loan.go; stale.go; draft.go; sent.go
+//
 // # How a key is found
 //
 //	slot    CRC-16 of the key or its {tag}, modulo 16384          -> shard, and its owner
@@ -39,7 +70,7 @@
 // numbers. All shards and databases of an owner share the slabs. Pages and slabs contain no pointers. So the garbage
 // collector passes over a million keys in less than a millisecond, writing a value allocates nothing, and the owner can
 // reuse freed memory at once. Values of resp.OwnedBytes or more are Go slices, which replies and cuts share. They
-// never change after that. Otherwise their memory is used again: see recycle.go.
+// never change after that. Otherwise their memory is used again: see value_reuse.go.
 //
 // The keys of a batch are looked up together before its calls run, step by step, so that the processor waits for the
 // memory of many keys at once: see stage.go. This is the reason for batches.
@@ -52,7 +83,7 @@
 //   - Memory overhead is limited. Cells waste an eighth at most. If less than two thirds of the cells of a size are in
 //     use (seven eighths if maxmemory is set), their records are moved together. Empty pages and chunks are freed.
 //     [Stats] counts all memory.
-//   - An owner holds two billion keys and 1 TiB of records at least. No number overflows beyond that: see ceiling.go.
+//   - An owner holds two billion keys and 1 TiB of records at least. No number overflows beyond that: see store_limits.go.
 //
 // # Cuts
 //
@@ -70,14 +101,14 @@
 // # Splits
 //
 // [Space.Divide] divides the tables of a shard among its children, in slices and unseen by commands. [Space.Split] then
-// replaces the shard by them at once. See divide.go, lineage.go for the numbers, and cursor.go for SCAN.
+// replaces the shard by them at once. See split.go, split_numbers.go for the numbers, and scan.go for SCAN.
 //
 // # Containers
 //
 // Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streams for the commands
 // on streams. A small one lies in its record like a string. The
 // elements of a large one are in blocks, which are cells of the same slabs. One of several megabytes has slabs of its
-// own, which RENAME hands to another owner: see annex.go. Commands use openRead, openWrite and
+// own, which RENAME hands to another owner: see container_annex.go. Commands use openRead, openWrite and
 // closeWrite. These check the type, pass old content to cuts, delete a container without elements, and notify watchers.
 //
 // No client waits for a long reply: a command such as LRANGE encodes 64 KiB and leaves the other elements, as they are at
@@ -89,7 +120,7 @@
 //
 // The first deadline of a field converts its hash to another kind, so other hashes pay nothing. Reads hide expired fields by the time of
 // their call, and a hash without living fields does not exist. [Space.Due] names hashes with expired fields like expired keys. See
-// expiringhash.go.
+// hash_ttl.go.
 //
 // # Bitmaps and HyperLogLogs
 //
@@ -111,7 +142,7 @@
 //
 // Commands such as TYPE, COPY and DUMP work on all types of values. For containers they use the functions in the row of the
 // type: see kinds in kind.go. Other types, such as JSON, have their own package behind the seam in internal/module, and their values are
-// stored like strings: see modules.go.
+// stored like strings: see module.go.
 //
 // # Design
 //

@@ -7,7 +7,7 @@ package cache
 //	shardrandomkey shard                   RANDOMKEY
 //	shardscan shard cursor [options]       SCAN; the cursor is one for the whole cluster: see ShardOfCursor
 //	slotscan shard slot cursor [options]   the same for the keys of one slot
-//	shardstamp shard, shardsame shard ...  see stamps.go
+//	shardstamp shard, shardsame shard ...  see shard_stamp.go
 var Parts = []*Command{
 	&ClearShard,
 	{Name: "shardsize", Arity: 2, Flags: ReadOnly, Run: inNamed(runDBSize)},

@@ -55,7 +55,7 @@ type store struct {
 	sweep    uint32 // page where Due continues
 	sweepNow Millis // the time of that sweep
 
-	fieldMinima  []*[headBlock]Millis // by page number, as far as needed: see fieldsweep.go
+	fieldMinima  []*[headBlock]Millis // by page number, as far as needed: see hash_ttl_sweep.go
 	fieldBacklog bool                 // that sweep leaves expired fields behind
 
 	stages   stages      // scratch memory for batches
@@ -95,7 +95,7 @@ type store struct {
 	events   []Event // since TakeEvents
 	refusing bool    // commands that need memory fail: see Space.SetRefusing
 	lfu      bool    // the policy is LFU, so places count accesses: see access.go
-	period   int64   // in which accesses get fine stamps: see stamp.go
+	period   int64   // in which accesses get fine stamps: see evict_clock.go
 	unaged   uint32  // the pages below this number may have fine stamps of the period before
 	reads    readList
 

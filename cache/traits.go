@@ -47,7 +47,7 @@ const (
 	sorts         // it has the options of SORT
 	borrows       // see Command.Borrows
 	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts
-	inTable       // NewTable has completed the row: see namesake.go
+	inTable       // NewTable has completed the row: see traits.go
 )
 
 // Has reports whether the command has at least one of the traits.

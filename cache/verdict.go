@@ -89,7 +89,7 @@ func (s *Space) lasting(c *Call) bool {
 }
 
 // Judge decides whether there is memory for a call. There are three reasons to refuse it: SetRefusing is in force for an
-// owner of the keys, such an owner has reached a ceiling (see ceiling.go), or there is no room for one of
+// owner of the keys, such an owner has reached a ceiling (see store_limits.go), or there is no room for one of
 // the keys in its page. Judge also gives the verdicts Lasting and NoReplicas.
 func (s *Space) Judge(c *Call) Verdict {
 	if s.fences(c) {

@@ -39,7 +39,7 @@ type division struct {
 	serial   bool         // the driver takes one part at a time: see Round.Supply
 	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
-	glance *glance // replaces the command and its joiner; may be nil
+	parallel *parallelRead // replaces the command and its joiner; may be nil
 
 	peer    string     // the node that runs the present part; "": the part decides
 	routes  *Routes    // by which the last part has run
@@ -74,8 +74,8 @@ func (d *division) wave() wave {
 	switch {
 	case d == nil, d.serial:
 		return nil
-	case d.glance != nil:
-		return d.glance
+	case d.parallel != nil:
+		return d.parallel
 	}
 	w, _ := d.joiner.(wave)
 	return w
@@ -228,8 +228,8 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 	d := s.division
 	more = r.Emit(&d.emitted)
 	d.collect(r)
-	if d.glance != nil {
-		return s.emitGlance(r, more)
+	if d.parallel != nil {
+		return s.emitParallelRead(r, more)
 	}
 	if more {
 		return true
@@ -256,7 +256,7 @@ func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
 		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
-	} else if d.glance == nil || len(d.reply) <= glanceBytes {
+	} else if d.parallel == nil || len(d.reply) <= maxParallelBytes {
 		d.reply = d.emitted.AppendTo(d.reply)
 	}
 	d.emitted.Reset()

@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// This file has the joiners for the divided commands, but for those of slots.go.
+// This file has the joiners for the divided commands, but for those of divide_slots.go.
 
 // newJoiner returns the joiner for a command in a database. RANDOMKEY begins with the shard that chance selects.
 func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {

@@ -30,6 +30,25 @@
 // that CLIENT TRACKING has to remember, and finds the owners of the keys. It also runs commands about the connection,
 // such as SELECT, HELLO and CLIENT SETNAME. It never accesses a key.
 //
+// # Files
+//
+//	the session               session.go parses and admits; commands.go has HELLO, SELECT and CLIENT; lolwut.go
+//	names of commands         names.go has aliases, rename-command, and the commands of Redis that are left out
+//	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go and round_publish.go
+//	                          save round trips; sharing.go joins clients; sizes.go
+//	users                     auth.go; rights.go; audit.go
+//	refusing and waiting      gate.go; restrict.go; pause.go has CLIENT PAUSE; mute.go has CLIENT REPLY
+//	transactions              multi.go queues; exec.go runs; watch.go; pipelined_txns.go lets them share a log entry
+//	scripts                   script.go routes them; script_call.go gives them their facts
+//	routing                   routes.go decides MOVED; replicated.go hides the cluster; databases.go; flush.go;
+//	                          patterns.go has the keys of SORT
+//	forwarding                forward.go; forward_pipeline.go; parallel_read.go
+//	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
+//	                          search.go
+//	splits                    split.go follows a shard to its children; readmit.go admits commands again
+//	client-side caching       tracking.go
+//	statistics                tally.go; histogram.go; slow.go; sample.go; monitor.go
+//
 // # Shared rounds
 //
 // A driver that serves many clients can put single short commands of several sessions into one round, with a copy of their
@@ -68,11 +87,11 @@
 //
 // # Clusters
 //
-// A round waits for other nodes there, so it takes as much of a pipeline as it can: see long.go, convoy.go,
-// messages.go and glance.go.
+// A round waits for other nodes there, so it takes as much of a pipeline as it can: see round_long.go,
+// round_publish.go, pipelined_txns.go and parallel_read.go.
 //
 // In a cluster, [Routes] say for each shard whether this node runs its commands. The session answers all others itself,
 // with MOVED for example. The keys of one command are in one slot there, so only commands without keys need a Hold
 // round. A key has the same slot in each database: see databases.go. split.go says how commands follow a shard that
-// splits, and grown.go how a replicated cluster becomes sharded.
+// splits, and readmit.go how a replicated cluster becomes sharded.
 package session

@@ -52,7 +52,7 @@ func runExec(*cache.Space, *cache.Call) {}
 
 // admitExec fills the round with the transaction, or returns false if it has to wait for the next round.
 func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
-	shard := s.convoyShard(r)
+	shard := s.pipelinedTxnShard(r)
 	if r.kind > Replied && shard == nobody {
 		return false
 	}
@@ -68,7 +68,7 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		return true
 	}
 	if shard != nobody {
-		s.joinConvoy(r, shard, args, seed)
+		s.addPipelinedTxn(r, shard, args, seed)
 		return true
 	}
 	silent := s.addOwn(r).silent // the header

@@ -11,7 +11,7 @@ import (
 // the commands of a batch. That leaves the Spread rounds with several batches.
 //
 // Shards of a cluster have no common order, so there a round has one batch, unless the client is meant to know shards.
-// For reads see glance.go.
+// For reads see parallel_read.go.
 //
 // On a standalone server the driver lets all batches take effect at one instant. But a batch may stop halfway, at long
 // replies or at a long command, when others have run later commands. So such a round is of one of two sorts:
@@ -69,7 +69,7 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return false
 	}
 	if r.routes != nil {
-		return !r.spreadsWith(target) || !r.convoy.on && (!s.ordersShards() || s.joinsGlance(r, cmd, args))
+		return !r.spreadsWith(target) || !r.txns.on && (!s.ordersShards() || s.joinsParallelRead(r, cmd, args))
 	}
 	t := s.shared.traits[cmd.ID]
 	if t&lasts != 0 {
@@ -130,7 +130,7 @@ func isGet(option []byte) bool { return cache.Is(option, "get") }
 
 // spreadsWith reports whether the round would have several targets with a command for this one.
 func (r *Round) spreadsWith(target int) bool {
-	return r.kind == Spread && (len(r.targets) > 1 && !r.convoy.on || r.targets[0] != target)
+	return r.kind == Spread && (len(r.targets) > 1 && !r.txns.on || r.targets[0] != target)
 }
 
 // Repeatable reports whether a Spread round of a standalone server only reads. If not, and if it has several batches,

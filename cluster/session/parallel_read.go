@@ -9,48 +9,49 @@ import (
 	"duva/resp"
 )
 
-// A forwarded pipeline keeps its order, so each change of shard costs a round trip. Consecutive reads avoid that with a
-// glance, which is a division with two waves:
+// A forwarded pipeline keeps its order, so each change of shard costs a round trip. Consecutive reads avoid that: they
+// go to all their shards at once, and a second request checks that no key has changed meanwhile, as in optimistic
+// concurrency control. Without that check, a client could see a later write and miss an earlier one. The two waves are:
 //
 //  1. Each shard gives a stamp, and runs its reads.
-//  2. When all have answered, each shard says which of the keys are the same as at its stamp: see cache/stamps.go.
+//  2. When all have answered, each shard says which of the keys are the same as at its stamp: see cache/shard_stamp.go.
 //
 // All values of unchanged keys existed at the instant between the waves, so nobody can tell in which order they were
 // read. The client gets the replies before the first read that may be outdated or has failed. The others run again.
 //
-// The session finds the reads by admitting them to a round, which it takes back before it runs.
+// The session finds the reads by admitting them to a round, and readmits them instead of running it.
 
-// Limits of a glance.
+// Limits of a parallelRead.
 const (
-	glanceReads   = 1000
-	glanceBytes   = 1 << 20 // of the replies; it drops the later ones
-	glanceChanges = 3       // reads with fewer changes of shard run in their order, which is as fast
+	maxParallelReads = 1000
+	maxParallelBytes = 1 << 20 // of the replies; it drops the later ones
+	minShardChanges  = 3       // reads with fewer changes of shard run in their order, which is as fast
 )
 
-// glance has some reads at the beginning of takenBack.calls.
-type glance struct {
-	reads  []glanced // that may still be valid
-	shards []glancedShard
+// parallelRead has some reads at the beginning of readmission.calls.
+type parallelRead struct {
+	reads  []plannedRead // that may still be valid
+	shards []readShard
 	parts  [][][]byte // of the present wave
 	done   int        // number of those that have replied
 	second bool       // the wave
 }
 
-type glanced struct {
+type plannedRead struct {
 	cmd   *cache.Command
 	args  [][]byte
-	shard int // place in glance.shards
+	shard int // place in parallelRead.shards
 	reply []byte
 }
 
-type glancedShard struct {
+type readShard struct {
 	number   int
 	question [][]byte // for the second wave; nil: the shard has given no stamp
 	readers  []int    // for each key of the question, the place of its read
 }
 
-// glances reports whether a command may be part of a glance. cmd may be nil.
-func (s *Session) glances(cmd *cache.Command, args [][]byte) bool {
+// readsInParallel reports whether a command may be part of a parallelRead. cmd may be nil.
+func (s *Session) readsInParallel(cmd *cache.Command, args [][]byte) bool {
 	if cmd == nil || cmd != s.shared.Table.Lookup(args[0]) || cmd.Sub != nil || !cmd.AllowsArity(len(args)) {
 		return false // that includes scripts, and OBJECT, which would notice later reads
 	}
@@ -59,23 +60,26 @@ func (s *Session) glances(cmd *cache.Command, args [][]byte) bool {
 	return reads && cmd.Scope == cache.ScopeKeys && keys > 0 && !spansSlots(cmd, args) && s.allows(cmd, args)
 }
 
-// joinsGlance reports whether a command may join a round for another shard, because the round will become a glance.
-func (s *Session) joinsGlance(r *Round, cmd *cache.Command, args [][]byte) bool {
-	plain := s.taken == nil && s.audit == nil && s.tracking == 0 && !s.readOnly && !r.silence
-	if !r.glances && plain && s.shared.SharesTrips && r.routes.Level >= level.Stamps && s.glances(cmd, args) {
-		r.glances = !slices.ContainsFunc(r.calls, func(c call) bool { return c.by == own || !s.glances(c.Cmd, c.Args) })
+// joinsParallelRead reports whether a command may join a round for another shard, because the round will become a
+// parallelRead.
+func (s *Session) joinsParallelRead(r *Round, cmd *cache.Command, args [][]byte) bool {
+	plain := s.readmitted == nil && s.audit == nil && s.tracking == 0 && !s.readOnly && !r.silence
+	if !r.parallelReads && plain && s.shared.SharesTrips && r.routes.Level >= level.Stamps &&
+		s.readsInParallel(cmd, args) {
+		serial := func(c call) bool { return c.by == own || !s.readsInParallel(c.Cmd, c.Args) }
+		r.parallelReads = !slices.ContainsFunc(r.calls, serial)
 	}
-	return r.glances
+	return r.parallelReads
 }
 
-// beginGlance begins a glance at the next commands that were taken back, and reports whether one is worthwhile.
-func (s *Session) beginGlance(to *Routes) bool {
-	t := s.taken
-	if t.glance == 0 || len(t.calls) == 0 || t.calls[0].ran() || to == nil {
+// beginParallelRead begins a parallelRead at the next readmitted commands, and reports whether one is worthwhile.
+func (s *Session) beginParallelRead(to *Routes) bool {
+	t := s.readmitted
+	if t.parallel == 0 || len(t.calls) == 0 || t.calls[0].ran() || to == nil {
 		return false
 	}
-	g, changes := new(glance), 0
-	for i, c := range t.calls[:min(t.glance, len(t.calls))] {
+	g, changes := new(parallelRead), 0
+	for i, c := range t.calls[:min(t.parallel, len(t.calls))] {
 		if c.ran() {
 			break
 		}
@@ -83,38 +87,39 @@ func (s *Session) beginGlance(to *Routes) bool {
 		if !s.allows(cmd, c.args) {
 			break
 		}
-		g.reads = append(g.reads, glanced{cmd: cmd, args: c.args, shard: g.placeOf(ShardOf(to.Layout, cmd, c.args))})
+		g.reads = append(g.reads, plannedRead{cmd: cmd, args: c.args, shard: g.placeOf(ShardOf(to.Layout, cmd, c.args))})
 		if i > 0 && g.reads[i].shard != g.reads[i-1].shard {
 			changes++
 		}
 	}
-	if t.glance = 0; changes < glanceChanges {
+	if t.parallel = 0; changes < minShardChanges {
 		return false
 	}
 	for _, read := range g.reads {
 		g.parts = append(g.parts, read.args)
 	}
-	s.division, s.held = &division{glance: g, forwards: true}, g.beside(0)
+	s.division, s.held = &division{parallel: g, forwards: true}, g.beside(0)
 	return true
 }
 
 // placeOf returns the place of a shard. A new one is asked for its stamp.
-func (g *glance) placeOf(shard int) int {
-	if i := slices.IndexFunc(g.shards, func(sh glancedShard) bool { return sh.number == shard }); i >= 0 {
+func (g *parallelRead) placeOf(shard int) int {
+	if i := slices.IndexFunc(g.shards, func(sh readShard) bool { return sh.number == shard }); i >= 0 {
 		return i
 	}
-	g.shards = append(g.shards, glancedShard{number: shard})
+	g.shards = append(g.shards, readShard{number: shard})
 	g.parts = append(g.parts, [][]byte{[]byte("shardstamp"), number(shard)})
 	return len(g.shards) - 1
 }
 
 // Glancing reports whether the parts of the present round include reads that the client has sent.
-func (s *Session) Glancing() bool { return s.division != nil && s.division.glance != nil }
+func (s *Session) Glancing() bool { return s.division != nil && s.division.parallel != nil }
 
-// emitGlance is the end of EmitPart for a glance. It gives up the rest of a round whose replies are too long.
-func (s *Session) emitGlance(r *Round, more bool) bool {
-	d, g := s.division, s.division.glance
-	if more && d.fault == "" && d.bytes <= glanceBytes {
+// emitParallelRead is the end of EmitPart for a parallelRead. It gives up the rest of a round whose replies are too
+// long.
+func (s *Session) emitParallelRead(r *Round, more bool) bool {
+	d, g := s.division, s.division.parallel
+	if more && d.fault == "" && d.bytes <= maxParallelBytes {
 		return true
 	}
 	for range r.calls {
@@ -127,7 +132,7 @@ func (s *Session) emitGlance(r *Round, more bool) bool {
 		g.take(d.reply[:n:n])
 		d.reply = d.reply[n:]
 	}
-	if d.bytes > glanceBytes {
+	if d.bytes > maxParallelBytes {
 		g.giveUpWave()
 	}
 	d.reply, d.fault = nil, ""
@@ -140,14 +145,14 @@ func (s *Session) emitGlance(r *Round, more bool) bool {
 		return false
 	}
 	for i, read := range g.reads {
-		s.taken.calls[i].cmd, s.taken.calls[i].reply = read.cmd, read.reply
+		s.readmitted.calls[i].cmd, s.readmitted.calls[i].reply = read.cmd, read.reply
 	}
-	s.division, s.taken.glance = nil, 2*len(g.reads) // so the reads in vain are in proportion to the others
+	s.division, s.readmitted.parallel = nil, 2*len(g.reads) // so the reads in vain are in proportion to the others
 	return false
 }
 
 // take takes the reply to the next part.
-func (g *glance) take(reply []byte) {
+func (g *parallelRead) take(reply []byte) {
 	i := g.done
 	g.done++
 	if read := i - len(g.shards); read >= 0 {
@@ -171,10 +176,10 @@ func (g *glance) take(reply []byte) {
 }
 
 // keep gives up all reads but the first n.
-func (g *glance) keep(n int) { g.reads = g.reads[:min(n, len(g.reads))] }
+func (g *parallelRead) keep(n int) { g.reads = g.reads[:min(n, len(g.reads))] }
 
 // giveUpWave ends a wave whose remaining replies will not come.
-func (g *glance) giveUpWave() {
+func (g *parallelRead) giveUpWave() {
 	if g.done < len(g.parts) {
 		g.keep(max(0, g.done-len(g.shards)))
 		g.done = len(g.parts)
@@ -182,7 +187,7 @@ func (g *glance) giveUpWave() {
 }
 
 // ask plans the second wave.
-func (g *glance) ask() {
+func (g *parallelRead) ask() {
 	for i, read := range g.reads {
 		sh := &g.shards[read.shard]
 		if sh.question == nil {
@@ -194,14 +199,14 @@ func (g *glance) ask() {
 			sh.question, sh.readers = append(sh.question, read.args[read.cmd.KeyAt(read.args, k)]), append(sh.readers, i)
 		}
 	}
-	g.shards = slices.DeleteFunc(g.shards, func(sh glancedShard) bool { return sh.readers == nil })
+	g.shards = slices.DeleteFunc(g.shards, func(sh readShard) bool { return sh.readers == nil })
 	g.parts, g.done, g.second = nil, 0, true
 	for _, sh := range g.shards {
 		g.parts = append(g.parts, sh.question)
 	}
 }
 
-func (g *glance) beside(i int) [][]byte {
+func (g *parallelRead) beside(i int) [][]byte {
 	if g.done+i == len(g.parts) {
 		return nil
 	}

@@ -6,27 +6,28 @@ import (
 	"duva/cache"
 )
 
-// Pipelined transactions share a log entry. A convoy is a Spread round whose batches are all for one shard on this
-// node: one for each transaction, and one for the commands between two of them.
+// Each Exec round waits for a log entry, so a pipeline of 100 transactions would take 100 round trips to the majority.
+// Instead they share one Spread round, whose batches are all for one shard on this node: one for each transaction, and
+// one for the commands between two of them. The exported names call such a round a convoy.
 //
 //	SET a 1   MULTI INCR b INCR c EXEC   GET a GET b   MULTI DEL a EXEC
 //	batch 0   batch 1, whole             batch 2       batch 3, whole
 //
 // The driver sends only the first batch that has not run. The shard runs as many of the later ones with it as it can,
-// in their order. If the routes change meanwhile, the session takes the rest back, and admits it anew.
+// in their order. If the routes change meanwhile, the session readmits the rest: see readmit.go.
 
-// convoyBatches limits a convoy. The next transaction begins another round.
-const convoyBatches = 256
+// maxTxnBatches limits the batches of a round. The next transaction begins another round.
+const maxTxnBatches = 256
 
-// convoy is the state of a round that is a convoy, or may become one.
-type convoy struct {
+// pipelinedTxns is the state of a round that has pipelined transactions, or may get some.
+type pipelinedTxns struct {
 	on        bool
 	barred    bool // a command has changed the session, so that earlier ones could not be admitted anew
 	concluded int  // calls that ConcludeConvoy has looked at
 }
 
-// opening is the row of the first call of a transaction in a convoy. Its reply is the first line of that to EXEC.
-var opening = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Call) {
+// execHeader is the row of the first call of a pipelined transaction. Its reply is the first line of that to EXEC.
+var execHeader = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Call) {
 	queued := 0
 	for next := c.Next; next.Next != nil; next = next.Next { // the last call is EXEC
 		queued++
@@ -34,17 +35,17 @@ var opening = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Ca
 	c.Reply.Array(queued)
 }}
 
-// Convoy reports whether a Spread round is a convoy.
-func (r *Round) Convoy() bool { return r.convoy.on }
+// Convoy reports whether a Spread round has pipelined transactions.
+func (r *Round) Convoy() bool { return r.txns.on }
 
-// convoyShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
-func (s *Session) convoyShard(r *Round) int {
+// pipelinedTxnShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
+func (s *Session) pipelinedTxnShard(r *Round) int {
 	t := s.multi
 	pipelined := r.kind == Spread || r.kind <= Replied && s.parser.Buffered() > 0
-	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.convoy.barred || len(r.legs.all) > 0 {
+	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.txns.barred || len(r.legs.all) > 0 {
 		return nobody
 	}
-	plain := s.watches == nil && s.taken == nil && s.audit == nil && !s.relay && s.tracking&cachingSaid == 0
+	plain := s.watches == nil && s.readmitted == nil && s.audit == nil && !s.relay && s.tracking&cachingSaid == 0
 	if !plain || len(t.queue) == 0 || slices.ContainsFunc(t.queue, s.needsExecRound) {
 		return nobody
 	}
@@ -53,7 +54,7 @@ func (s *Session) convoyShard(r *Round) int {
 		return nobody
 	}
 	shard := r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
-	if r.spreadsWith(shard) || len(r.targets) >= convoyBatches || !r.hasRoom(len(t.queue)+2) {
+	if r.spreadsWith(shard) || len(r.targets) >= maxTxnBatches || !r.hasRoom(len(t.queue)+2) {
 		return nobody
 	}
 	return shard
@@ -64,9 +65,9 @@ func (s *Session) needsExecRound(q queued) bool {
 	return q.cmd.Scope != cache.ScopeKeys || !q.cmd.HasKeys() || s.audits(q.cmd) || !s.allows(q.cmd, q.args)
 }
 
-// joinConvoy adds the open transaction to the round as a batch for a shard. args are those of EXEC.
-func (s *Session) joinConvoy(r *Round, shard int, args [][]byte, seed uint64) {
-	r.kind, r.convoy.on = Spread, true
+// addPipelinedTxn adds the open transaction to the round as a batch for a shard. args are those of EXEC.
+func (s *Session) addPipelinedTxn(r *Round, shard int, args [][]byte, seed uint64) {
+	r.kind, r.txns.on = Spread, true
 	first := s.add(r)
 	by, silent := r.addTarget(shard), first.silent
 	place := func(c *call, cmd *cache.Command, args [][]byte) {
@@ -74,7 +75,7 @@ func (s *Session) joinConvoy(r *Round, shard int, args [][]byte, seed uint64) {
 		c.Now, c.Seed = s.micros/1000, seed+uint64(len(r.calls))
 		r.batch(c, s.proto)
 	}
-	place(first, opening, args)
+	place(first, execHeader, args)
 	for _, q := range s.multi.queue {
 		c := r.addCall()
 		place(c, q.cmd, q.args)
@@ -86,7 +87,7 @@ func (s *Session) joinConvoy(r *Round, shard int, args [][]byte, seed uint64) {
 	s.endMulti()
 }
 
-// batchAt returns the calls of a convoy from position i up to the end of their transaction.
+// batchAt returns the calls from position i up to the end of their transaction.
 func (r *Round) batchAt(i int) []call {
 	end := i
 	for end < len(r.calls) && r.calls[end].by == r.calls[i].by {
@@ -96,18 +97,18 @@ func (r *Round) batchAt(i int) []call {
 }
 
 // ConcludeConvoy replaces the replies of each transaction that its shard has refused by one error. Call it before each
-// Count of a convoy.
+// Count of a round with pipelined transactions.
 func (r *Round) ConcludeConvoy() {
-	for ; r.convoy.concluded < len(r.calls); r.convoy.concluded++ {
-		header := &r.calls[r.convoy.concluded]
+	for ; r.txns.concluded < len(r.calls); r.txns.concluded++ {
+		header := &r.calls[r.txns.concluded]
 		reply, ran := r.ran(header)
 		if !ran {
 			return
 		}
-		if header.Cmd != opening {
+		if header.Cmd != execHeader {
 			continue
 		}
-		calls := r.batchAt(r.convoy.concluded)
+		calls := r.batchAt(r.txns.concluded)
 		last := &calls[len(calls)-1]
 		if last.Verdict <= cache.Accepted {
 			header.Cmd = nil // the last call counts as EXEC
@@ -122,8 +123,8 @@ func (r *Round) ConcludeConvoy() {
 	}
 }
 
-// continuesExec reports whether the reply to call i is the rest of that to a transaction in a convoy.
+// continuesExec reports whether the reply to call i is the rest of that to a pipelined transaction.
 func (r *Round) continuesExec(i int) bool {
 	by := r.calls[i].by
-	return r.convoy.on && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by
+	return r.txns.on && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by
 }

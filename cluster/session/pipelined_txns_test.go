@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// newConvoyClient returns a client with a pipeline in its buffer, at the leader of the key foo.
-func newConvoyClient(pipeline string) *client {
+// newPipelineClient returns a client with a pipeline in its buffer, at the leader of the key foo.
+func newPipelineClient(pipeline string) *client {
 	w := newWorld()
 	w.shared.SharesTrips = true
 	w.member("foo", "")
@@ -18,11 +18,11 @@ func newConvoyClient(pipeline string) *client {
 }
 
 func TestAConvoyThatIsTakenBackTwiceRunsEachCommandOnce(t *testing.T) {
-	c := newConvoyClient("INCR foo / MULTI / INCR foo / EXEC / INCR foo / MULTI / INCR foo")
+	c := newPipelineClient("INCR foo / MULTI / INCR foo / EXEC / INCR foo / MULTI / INCR foo")
 	for _, convoy := range []bool{true, false} { // first the leader changes, then a replicated cluster splits
 		require.Equal(t, Spread, c.Next(c.round, micros, 1))
 		require.Equal(t, convoy, c.round.Convoy())
-		c.takeBack(c.round)
+		c.readmit(c.round)
 		c.round.Reset()
 	}
 	c.run()
@@ -31,7 +31,7 @@ func TestAConvoyThatIsTakenBackTwiceRunsEachCommandOnce(t *testing.T) {
 
 func TestNoConvoyHasCommandsFromBeforeAChangeOfTheSession(t *testing.T) {
 	for between, want := range map[string]bool{"PING": true, "READONLY": false} {
-		c := newConvoyClient("INCR foo / " + between + " / MULTI / INCR foo / EXEC")
+		c := newPipelineClient("INCR foo / " + between + " / MULTI / INCR foo / EXEC")
 		c.Next(c.round, micros, 1)
 		assert.Equal(t, want, c.round.Convoy(), between)
 	}

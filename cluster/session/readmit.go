@@ -7,14 +7,15 @@ import (
 	"duva/cache"
 )
 
-// A replicated cluster becomes sharded when its only shard splits. The commands that this shard returns were admitted
-// by the old rules: an MGET must now be divided, and a script is bounded. So the session takes them back, and admits
-// them again. It does the same with the rest of a convoy, and with the reads of a glance.
+// The session admits a command by the routes of that moment, and they can change before it has run. For example, a
+// replicated cluster becomes sharded when its only shard splits: an MGET must now be divided, and a script is limited
+// to one shard. So the session removes the commands that have not run from their round, and admits them again in their
+// order. It does the same with the rest of pipelined transactions, and with the reads of a parallelRead.
 
-// takenBack has the rest of one round.
-type takenBack struct {
-	calls  []takenCall
-	glance int // so many of those that have yet to run may be the next glance
+// readmission has the rest of one round.
+type readmission struct {
+	calls    []readmittedCall
+	parallel int // so many of those that have yet to run may be the next parallelRead
 
 	// Later commands of the round may have changed the session already. It returns to this state after the last call.
 	db      int
@@ -25,11 +26,11 @@ type takenBack struct {
 	closing bool
 }
 
-// takenCall is a command that has yet to run, or the reply to one that has run.
-type takenCall struct {
+// readmittedCall is a command that has yet to run, or the reply to one that has run.
+type readmittedCall struct {
 	args   [][]byte       // nil: it has run, and has been counted
 	multi  *transaction   // of EXEC
-	cmd    *cache.Command // of a read that has run in a glance
+	cmd    *cache.Command // of a read that has run in a parallelRead
 	reply  []byte
 	db     int
 	silent bool
@@ -45,24 +46,25 @@ func (s *Session) adopt() *Routes {
 // outgrew reports whether a shard was the only one of a replicated cluster that has become sharded.
 func (s *Session) outgrew(shard int) bool { return s.grown && shard == 0 }
 
-// takeBack removes the commands whose replies have not been emitted from a Spread round. They must have had no effect,
+// readmit removes the commands whose replies have not been emitted from a Spread round. They must have had no effect,
 // unless the session or an origin has run them.
-func (s *Session) takeBack(r *Round) {
+func (s *Session) readmit(r *Round) {
 	b := &r.batches[r.calls[r.emitted].by]
-	t := &takenBack{db: s.db, proto: s.proto, mute: s.mute, multi: s.multi, held: cloneArgs(s.held), closing: s.closing}
+	t := &readmission{db: s.db, proto: s.proto, mute: s.mute, multi: s.multi,
+		held: cloneArgs(s.held), closing: s.closing}
 	if s.multi != nil {
 		s.multi.keep()
 	}
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
-		taken := takenCall{db: c.DB, silent: c.silent}
+		taken := readmittedCall{db: c.DB, silent: c.silent}
 		switch {
 		case c.by == own:
 			taken.reply = r.mine.AppendRange(nil, c.From, c.To)
 		case c.Answered():
 			c.Complete()
 			taken.reply = b.Reply.AppendRange(nil, c.From, c.To)
-		case c.Cmd == opening:
+		case c.Cmd == execHeader:
 			calls := r.batchAt(i)
 			taken.args, taken.multi = cloneArgs(c.Args), s.reopen(calls[1:len(calls)-1], c.DB)
 			taken.multi.keep()
@@ -75,40 +77,40 @@ func (s *Session) takeBack(r *Round) {
 	if s.audit != nil { // they get new records, but the first call keeps its place
 		s.audit.open = slices.DeleteFunc(s.audit.open, func(c openCall) bool { return c.at >= max(1, r.emitted) })
 	}
-	if s.taken != nil {
-		t = t.before(s.taken)
+	if s.readmitted != nil {
+		t = t.before(s.readmitted)
 	}
 	for n := range r.used() {
 		r.batches[n].Abandon()
 	}
 	clear(r.calls[r.emitted:])
 	r.calls, r.silence = r.calls[:r.emitted], true
-	s.taken, s.proto, s.multi, s.held, s.closing = t, b.Reply.Proto, nil, nil, false
+	s.readmitted, s.proto, s.multi, s.held, s.closing = t, b.Reply.Proto, nil, nil, false
 }
 
-// before returns the commands of a round that has been taken back for the second time, followed by the rest.
-func (t *takenBack) before(rest *takenBack) *takenBack {
+// before returns the commands of a round that has been readmitted for the second time, followed by the rest.
+func (t *readmission) before(rest *readmission) *readmission {
 	if t.held != nil {
-		t.calls = append(t.calls, takenCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip})
+		t.calls = append(t.calls, readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip})
 	}
 	rest.calls = append(t.calls, rest.calls...)
 	return rest
 }
 
 // ran reports whether the call has its reply.
-func (c *takenCall) ran() bool { return c.args == nil || c.cmd != nil }
+func (c *readmittedCall) ran() bool { return c.args == nil || c.cmd != nil }
 
 // joins reports whether the next call may join a round for which a database is selected.
-func (t *takenBack) joins(r *Round, db int) bool {
+func (t *readmission) joins(r *Round, db int) bool {
 	return len(t.calls) > 0 && (r.kind == Spread && t.calls[0].db == db || r.kind == Replied && t.calls[0].ran())
 }
 
-// nextTaken makes the next command that was taken back the held one, or adds its reply to the round.
-func (s *Session) nextTaken(r *Round) {
-	t := s.taken
+// nextReadmitted makes the next readmitted command the held one, or adds its reply to the round.
+func (s *Session) nextReadmitted(r *Round) {
+	t := s.readmitted
 	if len(t.calls) == 0 {
 		s.db, s.proto, s.mute, s.multi, s.held, s.closing = t.db, t.proto, t.mute, t.multi, t.held, t.closing
-		s.taken = nil
+		s.readmitted = nil
 		s.revision++
 		return
 	}
@@ -124,8 +126,8 @@ func (s *Session) nextTaken(r *Round) {
 	c.To = r.mine.End(c.From)
 }
 
-// takeBackExec ends an Exec round without a reply, and opens its transaction again. EXEC is the next command.
-func (s *Session) takeBackExec(r *Round) {
+// readmitExec ends an Exec round without a reply, and opens its transaction again. EXEC is the next command.
+func (s *Session) readmitExec(r *Round) {
 	if s.trusted() {
 		r.FailExec(movedNowhere)
 		return

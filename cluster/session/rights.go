@@ -106,7 +106,7 @@ func (r *Round) denyRest(n int, refusal func(*call) string) {
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
 		waits = waits || &c.Call == r.batches[n].First
-		follows := c.by == n || r.convoy.on && c.by != own
+		follows := c.by == n || r.txns.on && c.by != own
 		if !waits || !follows || c.refused || c.Job != nil || c.Answered() || c.Cmd.Name == "exec" {
 			continue
 		}

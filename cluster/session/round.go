@@ -12,7 +12,7 @@ import (
 // been emitted. This also limits the memory for replies that the client does not read.
 const (
 	fewCalls    = 16   // calls for which a new round has room; few, because many clients of a cluster keep their rounds while they wait for a log
-	maxCalls    = 128  // commands in a round, unless it is long: see long.go
+	maxCalls    = 128  // commands in a round, unless it is long: see round_long.go
 	maxHoldKeys = 1024 // keys in a Hold round; limits how long other clients wait for it
 )
 
@@ -72,11 +72,11 @@ type Round struct {
 	legs    legs          // the batches that other nodes run
 	mine    resp.Reply    // the session's own replies
 
-	invoked  int  // number of invocations in use
-	messages int  // see Messages
-	glances  bool // it has reads of several shards, and must not run: see joinsGlance
-	long     long
-	convoy   convoy
+	invoked       int  // number of invocations in use
+	messages      int  // see Messages
+	parallelReads bool // it has reads of several shards, and must not run: see joinsParallelRead
+	long          long
+	txns          pipelinedTxns
 
 	walk    *cache.Walk
 	alone   int // the call that the node runs
@@ -331,7 +331,7 @@ func (r *Round) Working() bool {
 
 // Ahead reports whether a stopped batch leaves a gap: some command after it has already been run.
 func (r *Round) Ahead() bool {
-	if r.kind != Spread || r.convoy.on {
+	if r.kind != Spread || r.txns.on {
 		return false // all commands run in order
 	}
 	ran := 0
@@ -411,10 +411,10 @@ func (r *Round) Reset() {
 		r.shorten()
 	}
 	r.tables.empty(maxCalls)
-	r.kind, r.heldKeys, r.emitted, r.messages, r.convoy = Idle, 0, 0, 0, convoy{}
+	r.kind, r.heldKeys, r.emitted, r.messages, r.txns = Idle, 0, 0, 0, pipelinedTxns{}
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
-	r.traits, r.fetched, r.glances = 0, 0, false
+	r.traits, r.fetched, r.parallelReads = 0, 0, false
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if r.exec.on {
@@ -486,7 +486,7 @@ func (r *Round) need(target int) int {
 
 // batchFor returns the number of the batch that takes the next command of a Spread round for a target.
 func (r *Round) batchFor(target int) int {
-	if r.convoy.on && r.batches[len(r.targets)-1].Whole {
+	if r.txns.on && r.batches[len(r.targets)-1].Whole {
 		return r.addTarget(target)
 	}
 	return r.need(target)

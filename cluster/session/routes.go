@@ -95,9 +95,9 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 	}
 	before := r.routes
 	r.routes = s.adopt()
-	if r.convoy.on {
+	if r.txns.on {
 		if giveUp || r.routes != before {
-			s.takeBack(r)
+			s.readmit(r)
 		}
 		return false, false
 	}

@@ -51,7 +51,7 @@ type Shared struct {
 	// Recycler provides the memory of large arguments. It may be nil.
 	Recycler resp.Recycler
 
-	// SharesTrips allows convoys and glances in a cluster. It does not change while sessions run.
+	// SharesTrips allows pipelined transactions and parallel reads in a cluster. It does not change while sessions run.
 	SharesTrips bool
 
 	audited []bool   // see auditlog.Audited
@@ -68,10 +68,10 @@ type Shared struct {
 	fixed    atomic.Bool            // see FixDatabase
 
 	swapDB, move, copy     *cache.Command // restricted in a cluster
-	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see slots.go
+	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see divide_slots.go
 	exec, selectDB         *cache.Command // special in transactions
 	watch                  *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
-	dropIndex              *cache.Command // divided if it deletes keys: see indexes.go
+	dropIndex              *cache.Command // divided if it deletes keys: see search.go
 	publish, spublish      *cache.Command
 
 	Scripts        *script.Store
@@ -183,12 +183,12 @@ type Session struct {
 
 	mute mute
 
-	grown    bool        // the routes of the round are those of a replicated cluster that has become sharded
-	borrowed bool        // db is that of a forwarded command: see unwrap
-	chain    *chain      // the last pipeline of another node; nil: none
-	division *division   // the command whose parts the session runs; nil: none
-	taken    *takenBack  // commands that precede the input; nil: none
-	limits   resp.Limits // of an authenticated client
+	grown      bool         // the routes of the round are those of a replicated cluster that has become sharded
+	borrowed   bool         // db is that of a forwarded command: see unwrap
+	chain      *chain       // the last pipeline of another node; nil: none
+	division   *division    // the command whose parts the session runs; nil: none
+	readmitted *readmission // commands that precede the input; nil: none
+	limits     resp.Limits  // of an authenticated client
 }
 
 // Init starts the session of a new connection. id is unique in the node.
@@ -250,7 +250,7 @@ func (s *Session) Free() int { return s.parser.Free() }
 
 // Pending reports whether input is buffered. It may be an incomplete command.
 func (s *Session) Pending() bool {
-	return !s.closing && (s.held != nil || s.taken != nil || s.parser.Buffered() > 0)
+	return !s.closing && (s.held != nil || s.readmitted != nil || s.parser.Buffered() > 0)
 }
 
 // Closing reports whether the driver has to close the connection once the replies are written.
@@ -304,8 +304,8 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	if s.asleep() {
 		return Idle
 	}
-	if s.taken != nil && s.held == nil && !s.closing && !s.beginGlance(r.routes) {
-		s.nextTaken(r)
+	if s.readmitted != nil && s.held == nil && !s.closing && !s.beginParallelRead(r.routes) {
+		s.nextReadmitted(r)
 	}
 	proto := s.proto // all replies of a batch use one protocol, so HELLO ends the round
 	for !s.closing && s.proto == proto && r.takesMore() && !((s.monitor || s.division != nil) && len(r.calls) > 0) {
@@ -314,11 +314,11 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 		}
 		args := s.held
 		s.held = nil
-		if args == nil && s.taken != nil {
-			if !s.taken.joins(r, s.db) {
+		if args == nil && s.readmitted != nil {
+			if !s.readmitted.joins(r, s.db) {
 				break
 			}
-			s.nextTaken(r)
+			s.nextReadmitted(r)
 			continue
 		}
 		if args == nil {
@@ -354,9 +354,9 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 			s.endCaching(args)
 		}
 	}
-	if r.glances {
-		s.takeBack(r)
-		s.taken.glance = glanceReads
+	if r.parallelReads {
+		s.readmit(r)
+		s.readmitted.parallel = maxParallelReads
 		r.Reset()
 		return s.Next(r, micros, seed)
 	}
@@ -392,7 +392,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		return true
 	}
 	cmd := s.shared.Table.Lookup(args[0])
-	if r.glances && (len(r.calls) >= glanceReads || !s.glances(cmd, args)) {
+	if r.parallelReads && (len(r.calls) >= maxParallelReads || !s.readsInParallel(cmd, args)) {
 		return false
 	}
 	if r.messages > 0 && cmd != s.shared.publish {
@@ -407,7 +407,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		}
 	}
 	if cmd.Scope != cache.ScopeKeys && s.audits(cmd) {
-		if r.convoy.on {
+		if r.txns.on {
 			return false // its record needs a place that does not change
 		}
 		s.beginAudit(r, cmd)
@@ -490,11 +490,11 @@ func (s *Session) admitForSession(r *Round, cmd *cache.Command, args [][]byte) b
 	if len(r.calls) > 0 && cmd.Name == "time" {
 		return false // a round has one time, from before its commands run
 	}
-	if r.kind == Spread && r.routes != nil && !cmd.Has(trait.InConvoy) {
-		if r.convoy.on {
+	if r.kind == Spread && r.routes != nil && !cmd.Has(trait.Readmittable) {
+		if r.txns.on {
 			return false
 		}
-		r.convoy.barred = true
+		r.txns.barred = true
 	}
 	c := s.addOwn(r)
 	c.Cmd, c.Args = cmd, args

@@ -30,7 +30,7 @@ type Single struct {
 
 // Plain reports whether a command of the session may join a shared round. Only rounds of the session itself change the answer.
 func (s *Session) Plain() bool {
-	return s.inside && !s.closing && s.held == nil && s.taken == nil && s.multi == nil && s.tracking == 0 &&
+	return s.inside && !s.closing && s.held == nil && s.readmitted == nil && s.multi == nil && s.tracking == 0 &&
 		s.mute == (mute{}) &&
 		!s.monitor && !s.subscribed && s.pause == (pause{}) && s.parser.Idle()
 }

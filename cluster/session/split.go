@@ -88,7 +88,7 @@ func (s *Session) followSplit(r *Round, n int) {
 	case r.kind == Flush:
 		r.flushHeirs(n)
 	case s.outgrew(r.targets[n]) && !s.trusted() && s.division == nil:
-		s.takeBack(r)
+		s.readmit(r)
 	default:
 		s.regroup(r, n)
 	}
@@ -205,7 +205,7 @@ func (s *Session) moveExec(r *Round) {
 		r.Touch()
 		return
 	case s.outgrew(e.shard):
-		s.takeBackExec(r)
+		s.readmitExec(r)
 		return
 	}
 	e.shard = r.routes.Layout.Shard(e.slot)

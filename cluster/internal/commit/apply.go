@@ -158,7 +158,7 @@ func (p *Pipeline) open(e *Entry) {
 		}
 		now := p.Env.Elapsed()
 		p.linger.back(clients, now)
-		p.pace.committed(now-own.left, p.writes.first != nil || p.proposing())
+		p.inFlight.committed(now-own.left, p.writes.first != nil || p.proposing())
 		p.Advance()
 	}
 	p.follow(p.preambleArgs)

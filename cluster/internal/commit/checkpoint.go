@@ -84,7 +84,7 @@ func (p *Pipeline) endWithin(r *Request) {
 // proposeAgain returns batches of the open entry, which no replica will run, to the head of the writes.
 func (p *Pipeline) proposeAgain(parts *Queue) {
 	p.detach(parts, true)
-	dropRiders(parts)
+	dropNextBatches(parts)
 	for r := parts.first; r != nil; r = r.next {
 		r.last = nil
 	}

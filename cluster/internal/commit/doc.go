@@ -24,7 +24,7 @@
 // The proposer recognizes its entry by the id, and runs the batches of its clients, which have the calls and take the replies. All other
 // replicas decode the entry and drop the replies. So does the proposer, if it has given the entry up or has started again.
 //
-// The transactions of a pipeline are batches of their own, which share an entry: see convoy.go.
+// The transactions of a pipeline are batches of their own, which share an entry: see pipelined_txns.go.
 //
 // # Reads
 //

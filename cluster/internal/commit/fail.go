@@ -30,7 +30,7 @@ func (p *Pipeline) abort(id uint64, end End) {
 	parts := p.take(id).parts
 	p.detach(&parts, end == Busy)
 	if end != Unclear {
-		dropRiders(&parts)
+		dropNextBatches(&parts)
 	}
 	if p.Hook != nil && end != Unclear {
 		p.Hook.Ended(id, false)

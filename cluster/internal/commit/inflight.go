@@ -5,20 +5,22 @@ import (
 	"time"
 )
 
+// This file decides how many entries of a log are in flight at once.
+//
 // An entry costs three nodes as much work as some twenty writes, and each of their disks a sync. So where the nodes are
-// near each other, writes wait for the entry under way, unless that is full. Where the network takes most of the time,
+// near each other, writes wait for the entry in flight, unless that is full. Where the network takes most of the time,
 // that wait would add up to a round trip. There UnderWay entries leave at even intervals, and so do read indexes.
 //
 // These entries belong to different clients, so any of them may be lost. The times below decide no result.
 
 const (
-	nearIndexes = 2                      // read indexes under way between near nodes
+	nearIndexes = 2                      // read indexes in flight between near nodes
 	leastTrip   = 500 * time.Microsecond // nodes with a shorter round trip are near each other
 	probeEvery  = 16                     // after so many entries without a read, a confirmation measures the round trip
 )
 
-// pace has the times by which entries and read indexes follow each other. They are values of Env.Elapsed.
-type pace struct {
+// inFlightTimes has the times by which entries and read indexes follow each other. They are values of Env.Elapsed.
+type inFlightTimes struct {
 	trips    [16]time.Duration // of the latest confirmations, which wait for no disk
 	oldest   int               // place in trips
 	sum      time.Duration     // of trips
@@ -28,13 +30,13 @@ type pace struct {
 
 	proposed, asked time.Duration // when the last entry and the last read index left
 
-	due    bool // an entry may follow those under way, as of the last call of propose
+	due    bool // an entry may follow those in flight, as of the last call of propose
 	waking bool // Advance will be called for the next entry
 }
 
 // confirmed notes the time that a confirmation has taken. A network takes about the same time for each. If they differ
 // much, they have waited for a processor, which more entries would only burden.
-func (c *pace) confirmed(took time.Duration) {
+func (c *inFlightTimes) confirmed(took time.Duration) {
 	c.sum += took - c.trips[c.oldest]
 	c.trips[c.oldest], c.oldest = took, (c.oldest+1)%len(c.trips)
 	c.trip = slices.Min(c.trips[:])
@@ -44,22 +46,22 @@ func (c *pace) confirmed(took time.Duration) {
 }
 
 // committed notes the time that an entry has taken, and whether writes have waited for it.
-func (c *pace) committed(took time.Duration, awaited bool) {
+func (c *inFlightTimes) committed(took time.Duration, awaited bool) {
 	c.commit += (took - c.commit) / 4
 	if awaited && took >= leastTrip {
 		c.unprobed++
 	}
 }
 
-// asksAgain reports whether another read index may follow those under way.
-func (c *pace) asksAgain(underWay int, now time.Duration) bool {
+// asksAgain reports whether another read index may follow those in flight.
+func (c *inFlightTimes) asksAgain(underWay int, now time.Duration) bool {
 	return underWay < nearIndexes || underWay < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay
 }
 
-// entryDue reports whether it is time for an entry to follow those under way. If it will be, Advance is called then.
+// entryDue reports whether it is time for an entry to follow those in flight. If it will be, Advance is called then.
 // A Hook admits calls as if all earlier entries ran, which the log may refuse. So with one, no entry is due by time.
 func (p *Pipeline) entryDue() bool {
-	c := &p.pace
+	c := &p.inFlight
 	if p.Hook != nil || p.writes.first == nil || !p.proposing() {
 		return false
 	}
@@ -79,11 +81,11 @@ func (p *Pipeline) entryDue() bool {
 }
 
 func (p *Pipeline) wake() {
-	p.pace.waking = false
+	p.inFlight.waking = false
 	p.Advance()
 }
 
-// slot returns the place for another entry, or nil if the waiting writes must stay together. The entries under way
+// slot returns the place for another entry, or nil if the waiting writes must stay together. The entries in flight
 // never have more bytes than two full ones, for the sake of raft.Options.TailBytes.
 func (p *Pipeline) slot() *proposal {
 	if p.awaitsLong() {
@@ -99,7 +101,7 @@ func (p *Pipeline) slot() *proposal {
 		}
 		last, underWay, bytes, known = e, underWay+1, bytes+e.bytes, known && !e.vague
 	}
-	if underWay == 0 || underWay == 1 && last.full || p.pace.due && known && bytes <= p.most {
+	if underWay == 0 || underWay == 1 && last.full || p.inFlight.due && known && bytes <= p.most {
 		return free
 	}
 	return nil

@@ -21,7 +21,7 @@ func (r *replica) pass(d time.Duration) {
 // newDistant returns a leader that has only had writes, and has learned how long the network and the disk take.
 func newDistant(network, disk time.Duration) *replica {
 	r := newReplica(1)
-	for range probeEvery*len(r.pace.trips) + 2 {
+	for range probeEvery*len(r.inFlight.trips) + 2 {
 		r.send("del k")
 		r.send("del k")
 		for len(r.proposals) > 0 {
@@ -61,7 +61,7 @@ func TestEntriesFollowEachOtherOnlyWhereTheNetworkTakesMostOfTheTime(t *testing.
 
 func TestUnevenConfirmationsAreNoSignOfDistance(t *testing.T) {
 	for jitter, want := range map[time.Duration]time.Duration{ms / 10: ms, ms: 0} {
-		var c pace
+		var c inFlightTimes
 		for i := range time.Duration(40) {
 			c.confirmed(ms + i%4*jitter)
 		}

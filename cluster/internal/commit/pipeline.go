@@ -11,7 +11,7 @@ import (
 
 // Limits of a Pipeline.
 const (
-	UnderWay   = 4       // entries, and read indexes, at the same time: see pace.go. Meanwhile the next ones grow
+	UnderWay   = 4       // entries, and read indexes, at the same time: see inflight.go. Meanwhile the next ones grow
 	EntryBytes = 1 << 20 // of the commands in an entry, unless it has only one command
 
 	// Patience is the time for which batches wait for a log that refuses them. Then they fail. SubmitPatience takes its place with Ports.Submits,
@@ -69,7 +69,7 @@ type Pipeline struct {
 	relief       entry.Relief // the least that its writes must offer: see diskRefused
 	resends      bool         // an entry was void, so it names no text by digest
 	linger       linger
-	pace         pace
+	inFlight     inFlightTimes
 	filling      filling
 	writer       entry.Writer
 

@@ -12,8 +12,8 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// convoy sends batches of one client. Commas separate their commands, and brackets mark a transaction.
-func (r *replica) convoy(batches ...string) (all []*client) {
+// pipeline sends batches of one client. Commas separate their commands, and brackets mark a transaction.
+func (r *replica) pipeline(batches ...string) (all []*client) {
 	for i, text := range batches {
 		c := r.request(strings.Split(strings.Trim(text, "[]"), ",")...)
 		c.Batch.Whole = text[0] == '['
@@ -39,7 +39,7 @@ func firstWords(all []*client) (words []string) {
 
 func TestAConvoySharesAnEntryAndIsFinishedOnce(t *testing.T) {
 	leader, follower := newReplica(1), newReplica(2)
-	all := leader.convoy("[incr k,incr k]", "get k", "[get k]", "incr k", "[incr k]")
+	all := leader.pipeline("[incr k,incr k]", "get k", "[get k]", "incr k", "[incr k]")
 	leader.commit(follower)
 	assert.Equal(t, []string{"1", "2", "2", "2", "3", "4"}, firstWords(all))
 	assert.Equal(t, "4", follower.get("k"))
@@ -50,7 +50,7 @@ func TestNoRiderOvertakesTheRestOfABatch(t *testing.T) {
 	for most := 20; most < 200; most += 10 {
 		r := newReplica(1)
 		r.most = most
-		all := r.convoy("incr k,incr k", "[incr k,incr k]", "incr k,incr k,incr k", "get k", "[incr k]")
+		all := r.pipeline("incr k,incr k", "[incr k,incr k]", "incr k,incr k,incr k", "get k", "[incr k]")
 		for _, c := range all {
 			if c.Batch.First != nil && len(r.proposals) == 0 {
 				r.add(c)
@@ -72,7 +72,7 @@ func TestRidersEndWithTheirEntry(t *testing.T) {
 		Busy: {"1", "2", "2"}, Elsewhere: nil, Unclear: {"UNKNOWN", "UNKNOWN", "CLUSTERDOWN"},
 	} {
 		r := newReplica(1)
-		all := r.convoy("incr k", "[incr k]", "[get k]")
+		all := r.pipeline("incr k", "[incr k]", "[get k]")
 		r.Ended(entry.ID(r.proposals[0]), end)
 		require.LessOrEqual(t, r.Writes(), 1, "only the head waits")
 		r.proposals = nil
@@ -88,7 +88,7 @@ func TestRidersEndWithTheirEntry(t *testing.T) {
 func TestARefusedRiderStaysBehindWithoutAVerdict(t *testing.T) {
 	r := newReplica(1)
 	r.executor.space.SetRefusing(true)
-	all := r.convoy("del k", "[incr k]", "del k")
+	all := r.pipeline("del k", "[incr k]", "del k")
 	r.commit()
 	assert.Equal(t, []string{"0"}, firstWords(all))
 	assert.Equal(t, cache.Unjudged, all[1].calls[0].Verdict)
@@ -96,13 +96,13 @@ func TestARefusedRiderStaysBehindWithoutAVerdict(t *testing.T) {
 
 func TestOnlyTheReadsOfAConvoyShareAConfirmation(t *testing.T) {
 	r := newReplica(1)
-	all := r.convoy("strlen k", "[strlen k]", "[incr k]", "strlen k")
+	all := r.pipeline("strlen k", "[strlen k]", "[incr k]", "strlen k")
 	r.confirm(0, Fresh)
 	assert.Equal(t, []string{"0", "0"}, firstWords(all))
 	assert.Equal(t, 1, r.executor.Finished.Len())
 
 	r.executor.space.SetRefusing(true)
-	assert.Equal(t, []string{"OOM"}, firstWords(r.convoy("[incr k]", "strlen k")), "a refusal is no confirmation")
+	assert.Equal(t, []string{"OOM"}, firstWords(r.pipeline("[incr k]", "strlen k")), "a refusal is no confirmation")
 }
 
 func TestALongBatchIsAppliedInSlicesButNoTransaction(t *testing.T) {
@@ -135,7 +135,7 @@ func TestALongBatchIsReadInSlicesUntilTheKeysAreReplaced(t *testing.T) {
 
 func TestALongConvoyIsReadInSlices(t *testing.T) {
 	r := newReplica(1)
-	all := r.convoy(slices.Repeat([]string{"[get k,get k]"}, 100)...)
+	all := r.pipeline(slices.Repeat([]string{"[get k,get k]"}, 100)...)
 	r.confirm(0, Fresh)
 	assert.Len(t, firstWords(all), 128)
 	r.pass(0)

@@ -25,7 +25,7 @@ type proposal struct {
 
 // propose closes the next entry and passes it to the log. It reports whether there was one.
 func (p *Pipeline) propose() bool {
-	p.pace.due = p.entryDue() // once, because Allow and fill must agree
+	p.inFlight.due = p.entryDue() // once, because Allow and fill must agree
 	if p.CanPropose() && p.awaitsRewind() {
 		return false
 	}
@@ -49,7 +49,7 @@ func (p *Pipeline) propose() bool {
 		p.Hook.Closed(id)
 	}
 	data, now := p.encode(e, size), p.Env.Elapsed()
-	e.left, p.pace.proposed, p.pace.due = now, now, false
+	e.left, p.inFlight.proposed, p.inFlight.due = now, now, false
 	p.linger.left(waiting-p.writes.n, now)
 	e.until = now + SubmitPatience*time.Duration(1+len(data)/(8*EntryBytes))
 	var ok bool
@@ -95,7 +95,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 				p.Hook.Forget()
 			}
 			if r.Then != nil && !full {
-				size, full = p.board(r, e, size, judge)
+				size, full = p.addNextBatches(r, e, size, judge)
 			}
 		case r.until != nil:
 			p.refused(p.writes.Pop())
@@ -203,7 +203,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 // them share an entry.
 func (p *Pipeline) replyBytes(c *cache.Call) int64 {
 	if c.Cmd.Flags&(cache.Fast|cache.ReadOnly) == cache.ReadOnly {
-		return convoyReplies * slowCost / sliceCalls
+		return pipelinedReplyBytes * slowCost / sliceCalls
 	}
 	return p.allowance.space.Copies(c)
 }
@@ -247,7 +247,7 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	}
 	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
 	for r := e.parts.first; r != nil; r = r.next {
-		txn := r.Batch.Whole && (!r.rides || HasWrite(r.Batch))
+		txn := r.Batch.Whole && (!r.follows || HasWrite(r.Batch))
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if checks && c.Checked {
 				w.Checkpoint()

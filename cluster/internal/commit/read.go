@@ -17,7 +17,7 @@ type readIndex struct {
 
 // confirm asks for confirmations while reads wait and a readIndex is free.
 func (p *Pipeline) confirm() {
-	for !p.held && (p.reads.first != nil || p.pace.unprobed >= probeEvery && !p.sealed) {
+	for !p.held && (p.reads.first != nil || p.inFlight.unprobed >= probeEvery && !p.sealed) {
 		i, underWay, now := 0, 0, p.Env.Elapsed()
 		for k := range p.indexes {
 			if p.indexes[k].open {
@@ -26,12 +26,12 @@ func (p *Pipeline) confirm() {
 				i = k
 			}
 		}
-		if !p.pace.asksAgain(underWay, now) {
+		if !p.inFlight.asksAgain(underWay, now) {
 			return
 		}
 		id := p.Env.Random()/UnderWay*UnderWay + uint64(i)
 		p.indexes[i] = readIndex{id: id, open: true, asked: now}
-		p.pace.asked, p.pace.unprobed = now, 0
+		p.inFlight.asked, p.inFlight.unprobed = now, 0
 		p.indexes[i].reads.add(&p.reads)
 		if !p.Cluster.Confirm(id) {
 			p.Confirmed(id, Busy)
@@ -45,7 +45,7 @@ func (p *Pipeline) Confirmed(id uint64, end End) {
 	if q := &p.indexes[id%UnderWay]; q.id == id && q.open {
 		q.open = false
 		reads.add(&q.reads)
-		p.pace.confirmed(p.Env.Elapsed() - q.asked)
+		p.inFlight.confirmed(p.Env.Elapsed() - q.asked)
 	}
 	switch {
 	case reads.first == nil:

@@ -16,9 +16,9 @@ type Request struct {
 
 	Pops []Attached // in the entry, in the order of their calls
 
-	// Then is the next batch of the same client, which may run with this one: see convoy.go. Neither watches keys.
+	// Then is the next batch of the same client, which may run with this one: see pipelined_txns.go. Neither watches keys.
 	Then    *Request
-	rides   bool // it is in an entry behind the batch whose Then it is
+	follows bool // it is in an entry behind the batch whose Then it is
 	replies int  // bytes of those to the earlier batches that share its confirmation
 	ran     int  // calls of those batches in the present turn
 

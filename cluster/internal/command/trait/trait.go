@@ -21,7 +21,7 @@ const (
 	Tokenless // it has a lock of its own, or reads a view that never changes, so a script may call its function
 
 	Unqueued        // after MULTI, it does not wait for EXEC
-	InConvoy        // the session runs it, and can take back all that it changes
+	Readmittable    // the session runs it, and can undo its effect to admit earlier commands again
 	WhileSubscribed // a subscriber may send it in RESP2, which does not distinguish messages from replies
 
 	AsksSubscribers // its reply covers the subscribers of all nodes

@@ -1,11 +1,16 @@
 package layout
 
 import (
+	"os"
+	"path"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestEachPackageHasDocumentation(t *testing.T) {
@@ -41,5 +46,24 @@ func TestTopDirectoryHoldsTheDesignAndNoMore(t *testing.T) {
 	}
 	for _, name := range []string{"LICENSE", "README.md"} {
 		assert.FileExists(t, filepath.Join(root, name)) // seed:A7
+	}
+}
+
+// In these packages a reader cannot survey all files, so doc.go has a table from subjects to files.
+func TestLargePackagesListTheirFiles(t *testing.T) {
+	for _, dir := range []string{"cache", "cluster", "cluster/internal/origins", "cluster/node", "cluster/session"} {
+		doc, err := os.ReadFile(filepath.Join(root, dir, "doc.go"))
+		require.NoError(t, err)
+		named := regexp.MustCompile(`[\w/]+\.go\b`).FindAllString(string(doc), -1)
+		for _, s := range sources(t) {
+			if name := path.Base(s.name); s.dir == dir && !s.test && name != "doc.go" {
+				assert.True(t, slices.Contains(named, name), "%s: add it to the files in doc.go", s.name)
+			}
+		}
+		for _, name := range named {
+			if !strings.Contains(name, "/") {
+				assert.FileExists(t, filepath.Join(root, dir, name), "%s/doc.go names it", dir)
+			}
+		}
 	}
 }
