@@ -5,6 +5,7 @@ import (
 
 	"duva/cluster/internal/crossnode/clienthints"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/origins/driver/lookups"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -47,5 +48,91 @@ func (l hintLinks) Send(to clienthints.NodeID, frame []byte) { l.m.links.Send(to
 func (m *Member) hearHint(from raft.NodeID, frame []byte) {
 	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
 		m.Node.HearHint(from, frame)
+	}
+}
+
+// lookupPeers implements lookups.Peers. The runner is the leader of the first slot, so the leader of a replicated
+// cluster waits for no other node.
+type lookupPeers struct{ m *Member }
+
+// shareLookups connects the origins with those of the other members.
+func (m *Member) shareLookups() {
+	for _, o := range m.ports.Node.Origins {
+		if s, ok := o.(lookups.Sharer); ok {
+			s.ShareLookups(lookupPeers{m})
+		}
+	}
+}
+
+// Role implements lookups.Peers.
+func (p lookupPeers) Role() lookups.Role {
+	if !p.m.linked.Load() {
+		return lookups.Alone
+	}
+	v := p.m.view.Load()
+	if len(v.Topology.Shards) == 0 {
+		return lookups.Alone
+	}
+	switch runner := lastLeader(v, v.Topology.Layout().Shard(0)); {
+	case runner == nil || runner.Highest < level.Lookups:
+	case runner.ID == v.Self.ID:
+		return lookups.Runner
+	case v.Nodes[runner.ID].Linked:
+		return lookups.Receiver
+	}
+	return lookups.Alone
+}
+
+// Send implements lookups.Peers.
+func (p lookupPeers) Send(r *lookups.Result) {
+	v, frame := p.m.view.Load(), r.Frame()
+	for _, to := range v.Topology.Members {
+		if to.ID != v.Self.ID && to.Highest >= level.Lookups {
+			p.m.links.Send(to.ID, peer.Lookup, frame)
+		}
+	}
+}
+
+// hearLookup passes a result to its origin, unless its sender is no member.
+func (m *Member) hearLookup(from raft.NodeID, frame []byte) {
+	if !m.linked.Load() || m.view.Load().Topology.Member(from) == nil {
+		return
+	}
+	r, err := lookups.Parse(frame)
+	if err != nil || r.Line >= len(m.ports.Node.Origins) {
+		return
+	}
+	if s, ok := m.ports.Node.Origins[r.Line].(lookups.Sharer); ok {
+		s.HearLookup(r)
+	}
+}
+
+// tellMemory implements node.Ports.TellMemory.
+func (m *Member) tellMemory(report []byte) {
+	if !m.linked.Load() {
+		return
+	}
+	sharers := m.sharers.Load()
+	if sharers != nil {
+		for _, to := range *sharers {
+			m.links.Send(to, peer.Memory, report)
+		}
+		return
+	}
+	self := m.self.Load().Node
+	for _, to := range m.view.Load().Topology.Members {
+		if to.ID != self && to.Highest >= level.MemoryReports {
+			m.links.Send(to.ID, peer.Memory, report)
+		}
+	}
+}
+
+// hearMemory passes the report of a member to the node: see node.Node.HearMemory. A node that has been removed limits no shard.
+func (m *Member) hearMemory(from raft.NodeID, report []byte) {
+	if report != nil && m.view.Load().Topology.Member(from) == nil {
+		return
+	}
+	if err := m.Node.HearMemory(from, report); err != nil {
+		m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
 	}
 }

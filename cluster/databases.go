@@ -7,31 +7,8 @@ import (
 
 	"duva/actor"
 	"duva/cluster/internal/storage/datadir"
-	"duva/cluster/topology"
 	"duva/persist/vfs"
 )
-
-// A member announces its zone and its number of databases together with its addresses: see register. Releases below
-// topology.TraitsLevel cannot read an entry with them, so no entry has them until the cluster has that level.
-
-// traits returns what this node announces. A node without a topology does not know the level, so it leaves the decision to the proposer.
-func (a *memberActor) traits() topology.Traits {
-	if a.topo.Version != 0 && a.topo.Level < topology.TraitsLevel {
-		return topology.Traits{}
-	}
-	return topology.Traits{Zone: a.m.Node.Config().AvailabilityZone, Databases: a.m.cfg.Databases}
-}
-
-// hideTraits removes the traits from an entry unless all members can read them.
-func (a *memberActor) hideTraits(e *topology.Entry) {
-	level := a.topo.Level
-	if e.Kind == topology.CreateEntry {
-		level = e.Node.Highest
-	}
-	if level < topology.TraitsLevel {
-		e.Node.Traits = topology.Traits{}
-	}
-}
 
 // databasesFile has the id of a cluster and its number of databases. A node needs that number before it reads its log, which has the
 // topology. The number then replaces the setting, as the number of shards does.

@@ -3,8 +3,10 @@ package cluster
 import (
 	"slices"
 
+	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
+	"duva/config"
 	"duva/raft"
 )
 
@@ -43,12 +45,6 @@ func (a *memberActor) carryOut(task membership.Task) {
 	case membership.StartOver:
 		a.startOver()
 	}
-}
-
-// metaLed reports whether this node knows a leader of the meta group.
-func (a *memberActor) metaLed() bool {
-	_, known := a.leaders.of(metaGroup, a.now())
-	return known
 }
 
 func (a *memberActor) someShardUnled() bool {
@@ -123,4 +119,50 @@ func (a *memberActor) startOver() {
 			a.lookForCluster()
 		})
 	})
+}
+
+// A cluster in memory that loses its majority forms anew from the command lines of its nodes. These still say
+// --replicated after a split, but the clients may need a sharded cluster by then. So each survivor repeats the split.
+
+// formerShape has the properties of a dissolved cluster that its successor still lacks.
+type formerShape struct {
+	split     bool // it was replicated, and had become sharded
+	redirects bool // it had the setting redirect moved
+}
+
+// shapeToKeep returns the shape of the cluster that this node is about to leave.
+func (a *memberActor) shapeToKeep() formerShape {
+	former := a.growth.former
+	if !former.split && !a.leftReplicated() {
+		return formerShape{}
+	}
+	return formerShape{split: true, redirects: former.redirects || a.m.Node.Config().Redirect == config.RedirectMoved}
+}
+
+// leftReplicated reports whether the first split of a replicated cluster has begun.
+func (a *memberActor) leftReplicated() bool {
+	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
+}
+
+// splitAgain asks the leader of the meta group for the former shape. Each census period repeats the request until the
+// topology shows its effect, so the replies do not matter.
+func (a *memberActor) splitAgain() {
+	former := &a.growth.former
+	if !former.split || !a.storesSettings() {
+		return
+	}
+	if former.redirects {
+		former.redirects = false
+		a.shareSettings(settings.Values{"redirect": string(config.RedirectMoved)}, func(bool) {})
+	}
+	command := []string{"cluster", "split", "0", "force"}
+	switch leader := a.metaLeader(); {
+	case a.leftReplicated():
+		former.split = false
+		a.log.Info("the new cluster becomes sharded, like the one that has lost its majority")
+	case leader == "":
+		a.run(command, func(string) {})
+	default:
+		a.ask(leader, question{Kind: askRun, Args: command}, func(peer.Identity, answer, error) {})
+	}
 }

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 
+	"duva/cluster/internal/level"
 	"duva/cluster/internal/level/downgrade"
+	"duva/cluster/topology"
 	"duva/persist"
 	"duva/persist/vfs"
 )
@@ -30,4 +32,64 @@ func checkLevel(dir string, disk vfs.Disk, known int) error {
 
 func unusableLog(dir string, why error) error {
 	return fmt.Errorf("the log in %s cannot be used: %w", dir, why)
+}
+
+// announcedLevel returns the highest level that a node announces to its cluster, given the highest one that it knows.
+//
+// A topology accepts only members that are at most one level ahead of it, and released nodes apply that rule. So a node
+// that has skipped a release announces one level at a time.
+func (a *memberActor) announcedLevel(known int) int {
+	present := max(a.topo.Level, a.join.level)
+	if present < level.Oldest {
+		return known
+	}
+	return min(known, present+1)
+}
+
+// founder returns this node as the first member of a topology, which begins at the level that this member announces.
+// All nodes that form the cluster must know that level. The node announces its own one afterwards: see register.
+func (a *memberActor) founder() topology.Member {
+	me := a.member()
+	if a.join.commonLevel >= level.Oldest {
+		me.Highest = min(me.Highest, a.join.commonLevel)
+	}
+	return me
+}
+
+// learnLevel takes the level of the cluster from the refusal of an older release, which reveals it in no other way.
+func (j *joining) learnLevel(refusal string) {
+	var node string
+	var present int
+	_, err := fmt.Sscanf(refusal, "node %s does not know level %d of the cluster", &node, &present)
+	if err == nil {
+		j.level = present
+	}
+}
+
+// hasLevel reports whether this node belongs to a cluster of at least some level. Any goroutine may call it.
+func (m *Member) hasLevel(least int) bool {
+	v := m.view.Load()
+	return v != nil && v.Topology.Level >= least
+}
+
+// A member announces its zone and its number of databases together with its addresses: see register. Releases below
+// topology.TraitsLevel cannot read an entry with them, so no entry has them until the cluster has that level.
+
+// traits returns what this node announces. A node without a topology does not know the level, so it leaves the decision to the proposer.
+func (a *memberActor) traits() topology.Traits {
+	if a.topo.Version != 0 && a.topo.Level < topology.TraitsLevel {
+		return topology.Traits{}
+	}
+	return topology.Traits{Zone: a.m.Node.Config().AvailabilityZone, Databases: a.m.cfg.Databases}
+}
+
+// hideTraits removes the traits from an entry unless all members can read them.
+func (a *memberActor) hideTraits(e *topology.Entry) {
+	level := a.topo.Level
+	if e.Kind == topology.CreateEntry {
+		level = e.Node.Highest
+	}
+	if level < topology.TraitsLevel {
+		e.Node.Traits = topology.Traits{}
+	}
 }

@@ -242,3 +242,9 @@ func (a *memberActor) found() {
 		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.founder(), Number: a.m.cfg.FirstFactor(a.founders)})
 	}
 }
+
+// metaLed reports whether this node knows a leader of the meta group.
+func (a *memberActor) metaLed() bool {
+	_, known := a.leaders.of(metaGroup, a.now())
+	return known
+}

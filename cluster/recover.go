@@ -3,14 +3,19 @@ package cluster
 import (
 	"errors"
 	"io"
+	"log/slog"
+	"strings"
+	"sync/atomic"
 
 	"duva/cluster/acl"
+	"duva/cluster/internal/storage/crashloop"
 	"duva/cluster/internal/storage/recovery"
 	"duva/cluster/node"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"
+	"duva/raft"
 )
 
 // Recover carries out --recover. users are those of the settings. complete is false if the file lacks slots, or if
@@ -45,3 +50,60 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	}
 	return m, err
 }
+
+// NewWitness returns a node.Ports.Witness with which a start names the log entry at which the last one has died. dir is
+// the path of the disk.
+func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
+	w := &witness{disk: disk, dir: dir, log: log}
+	w.trace.Store(new(crashloop.Trace))
+	return w
+}
+
+// witness connects the logs of a node with package crashloop.
+type witness struct {
+	disk  vfs.Disk
+	dir   string
+	log   *slog.Logger
+	trace atomic.Pointer[crashloop.Trace]
+}
+
+// watchReplay tells the witness of a node, if it has one, which entries the start will apply.
+func watchReplay(n *node.Node, log *persist.Log) {
+	w, ok := n.Witness().(*witness)
+	if !ok {
+		return
+	}
+	var logs []crashloop.Log
+	for _, g := range log.Groups() {
+		s, shard := log.State(g), node.Whole
+		if n.Clustered() {
+			shard = shardOf(raft.Group(g))
+		}
+		if shard >= 0 && s.Hard.Last > s.Floor.Index {
+			logs = append(logs, crashloop.Log{Shard: shard, Floor: s.Floor.Index, Last: s.Hard.Last})
+		}
+	}
+	trace, suspects := crashloop.Begin(w.disk, logs)
+	w.trace.Swap(trace).End()
+	for _, note := range suspects {
+		w.log.Error("the last start ended while it applied this log entry; if each start does, give the server more "+
+			"memory, or get the earlier keys with this line: see the page Recover of the manual",
+			"written", recovery.FormatTime(note.Time), "commands", note.Commands, "index", note.Index,
+			"starts", note.Starts, "line", recovery.CommandLine(w.dir, note.Time))
+	}
+}
+
+// Opens implements node.Witness.
+func (w *witness) Opens(shard int, e *node.Entry) bool {
+	trace := w.trace.Load()
+	if !trace.Wants(shard, e.Index) {
+		return false
+	}
+	outline := node.OutlineOf(e.Data)
+	commands := strings.ToUpper(strings.Join(outline.Commands, ","))
+	trace.Open(crashloop.Note{Shard: shard, Index: e.Index, Time: outline.Time, Commands: commands})
+	return true
+}
+
+// Closed implements node.Witness.
+func (w *witness) Closed(shard int) { w.trace.Load().Close(shard) }
