@@ -103,14 +103,14 @@ type memberActor struct {
 	moves      // changes of the members of groups
 	journey    // joining, creating and leaving a cluster
 
-	leaders leaders           // of all groups
-	shown   topology.Topology // for clients: topo with the splits that have not ended yet
-	reports []replica.Report  // of this node's replicas, by group
-	serves  []serving         // by shard
-	tenures []tenure          // by shard
-	routes  session.Routes    // as published
-	ready   readiness
-	history chronicle
+	leaders     leaders           // of all groups
+	shown       topology.Topology // for clients: topo with the splits that have not ended yet
+	reports     []replica.Report  // of this node's replicas, by group
+	serves      []serving         // by shard
+	masterTimes []masterTime      // by shard
+	routes      session.Routes    // as published
+	ready       readiness
+	history     chronicle
 	bereaved
 
 	catchUps []catchUp // by shard
@@ -121,10 +121,10 @@ type memberActor struct {
 
 	clocks []int64 // see compareClocks
 
-	restore restoring
-	sealing sealing
-	growth  growth
-	pinned  waitingCopies // see pinnedShards
+	restore   restoring
+	sealing   sealing
+	splitting splitting
+	pinned    waitingCopies // see pinnedShards
 }
 
 func newMemberActor(m *Member) *memberActor {
@@ -133,9 +133,9 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey:    journey{seeker: membership.Search{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
+		journey:    journey{discovery: membership.Discovery{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
 		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
-		growth:     growth{ledAt: map[int]time.Duration{}},
+		splitting:  splitting{ledAt: map[int]time.Duration{}},
 	}
 	a.extend(shards)
 	return a
@@ -245,8 +245,8 @@ func (a *memberActor) Receive(msg memberMessage) {
 // beat does the periodic work of the actor, 20 times a second. The reports of the replicas, which come at least that
 // often, call it. So its messages leave together with the heartbeats of the replicas.
 func (a *memberActor) beat() {
-	if a.inquiry != nil {
-		a.inquire()
+	if a.cloneCheck != nil {
+		a.beginCloneCheck()
 		return
 	}
 	if a.now() < a.nextBeat || a.m.logs.host.Load() == nil {
@@ -260,7 +260,7 @@ func (a *memberActor) beat() {
 	a.compareOrigins()
 	a.pulse(false)
 	a.found()
-	a.closeDoor()
+	a.proposeDoorTexts()
 	a.keepRestore()
 	a.keepGuard()
 	a.keepDatabases()
@@ -270,11 +270,11 @@ func (a *memberActor) beat() {
 	a.replaceTwins()
 	a.retireParents()
 	a.endSplits()
-	a.grow()
+	a.splitLargeShards()
 	a.plan()
 	a.sealMarked()
 	a.raise()
-	a.takeCensus()
+	a.checkQuorumLoss()
 	a.watchCatchUps()
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})

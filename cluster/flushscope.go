@@ -16,15 +16,15 @@ const (
 	dumpTerm  = 10 * time.Minute // a backup takes longer, and deletes nothing
 )
 
-// tenure records when this node was the master of a shard.
-type tenure struct {
+// masterTime records when this node was the master of a shard.
+type masterTime struct {
 	lasts bool          // it leads the shard, or is the preferred leader
 	ever  bool          // it has been the master, or may have been before its start
 	ended time.Duration // when it noticed the end; 0: at its start
 }
 
 // note records whether the node is the master at the time now.
-func (t *tenure) note(master bool, now time.Duration) {
+func (t *masterTime) note(master bool, now time.Duration) {
 	if t.lasts && !master {
 		t.ended = now
 	}
@@ -32,14 +32,16 @@ func (t *tenure) note(master bool, now time.Duration) {
 }
 
 // within reports whether the node has been the master during the term before now.
-func (t *tenure) within(term, now time.Duration) bool { return t.lasts || t.ever && now-t.ended < term }
+func (t *masterTime) within(term, now time.Duration) bool {
+	return t.lasts || t.ever && now-t.ended < term
+}
 
-// markPart marks the routes of the shards in this node's part. After a restart the node does not know which shards it
+// markFlushScope marks the routes of the shards in this node's part. After a restart the node does not know which shards it
 // has led, so it counts all of which it has a replica.
-func (a *memberActor) markPart(routes []session.Route) {
+func (a *memberActor) markFlushScope(routes []session.Route) {
 	self, now := a.m.self.Load(), a.now()
 	for _, s := range a.shown.Present() {
-		t, shard := &a.tenures[s], &a.shown.Shards[s]
+		t, shard := &a.masterTimes[s], &a.shown.Shards[s]
 		t.note(a.serves[s].leads || leads(&a.reports[group(s)].View) || shard.Preferred() == self.Node, now)
 		t.ever = t.ever || a.restarted && (shard.Wants(self.Node) || a.reports[group(s)].View.Self != 0)
 		routes[s].Flushed, routes[s].Dumped = t.within(flushTerm, now), t.within(dumpTerm, now)

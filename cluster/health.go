@@ -39,9 +39,9 @@ func (a *memberActor) obstacle() string {
 		return "the server is stopping"
 	case a.forgotten:
 		return "the cluster has removed this node"
-	case a.inquiry != nil:
+	case a.cloneCheck != nil:
 		return "this node first checks that no other process has its identity"
-	case a.vacancy.Vacated:
+	case a.reuseGuard.Vacated:
 		return "this node was removed from its cluster and reset, or has lost its directory: CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	case me == nil && a.join.why != "":
 		return "this node is not a member of the cluster yet: " + a.join.why

@@ -77,7 +77,7 @@ func (a *memberActor) watchCatchUps() {
 		c, r := &a.catchUps[s], &a.reports[group(s)]
 		c.note(r, now)
 		if c.movedAt == now { // a large snapshot strains the nodes too, and a new leader would begin it again
-			a.m.noteLength(int(min(r.Progress.Received, strainBytes)))
+			a.m.noteLength(int(min(r.Progress.Received, largeValueBytes)))
 		}
 		if !c.current && !c.reading && r.View.Leader != 0 {
 			c.reading = host.Read(group(s), raft.Read{ID: catchUpRead})
@@ -150,7 +150,7 @@ const ownShardsTime = 3 * time.Second
 // serve its shards. So a client that connects at once is not told to wait.
 func (a *memberActor) awaitsOwnShards(r *session.Routes) bool {
 	unserved := func(shard int) bool { return !r.Shards[shard].Led }
-	if !a.restarted || len(a.topo.Members) > 1 || a.vacancy.Vacated ||
+	if !a.restarted || len(a.topo.Members) > 1 || a.reuseGuard.Vacated ||
 		!r.Loading && !slices.ContainsFunc(a.shown.Present(), unserved) {
 		return false
 	}
@@ -163,7 +163,7 @@ func (a *memberActor) awaitsOwnShards(r *session.Routes) bool {
 // loading reports whether this node has yet to load a snapshot, or to apply the log after it. Once the start is over,
 // two kinds of replicas do not count: the learner of a shard that moves here, and a child, which has its parent's keys.
 func (a *memberActor) loading() bool {
-	if a.inquiry != nil && a.reports[metaGroup].View.Self == 0 { // the replicas have not reported yet
+	if a.cloneCheck != nil && a.reports[metaGroup].View.Self == 0 { // the replicas have not reported yet
 		return true
 	}
 	starts := a.restarted && !a.ready.loaded

@@ -85,7 +85,7 @@ func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	for g := range a.reports {
 		next := raft.Restart{Branch: membership.DissolvedBranch}
-		if !a.census.Dissolved {
+		if !a.quorumLoss.Dissolved {
 			if !a.topo.Has(shardOf(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
@@ -144,7 +144,7 @@ func (m *Member) emptiedLately() string {
 func (a *memberActor) uncopied() string {
 	const copyTime = 10 * time.Second
 	dead := slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return a.health(m.ID) == view.Dead })
-	if !a.m.cfg.InMemory() || dead && a.now() > a.census.Entered+a.m.Node.Config().ReplaceAfter+copyTime {
+	if !a.m.cfg.InMemory() || dead && a.now() > a.quorumLoss.Entered+a.m.Node.Config().ReplaceAfter+copyTime {
 		return ""
 	}
 	for _, g := range a.shown.Groups() {

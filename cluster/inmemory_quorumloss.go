@@ -10,20 +10,20 @@ import (
 	"duva/raft"
 )
 
-// takeCensus does the periodic work of membership.Census, which finds the groups in memory that have lost their majority.
-func (a *memberActor) takeCensus() {
+// checkQuorumLoss does the periodic work of membership.Census, which finds the groups in memory that have lost their majority.
+func (a *memberActor) checkQuorumLoss() {
 	if !a.m.cfg.InMemory() {
 		return
 	}
 	a.followBranches()
-	if f := a.facts(); a.census.Due(f) {
+	if f := a.facts(); a.quorumLoss.Due(f) {
 		a.splitAgain()
-		a.carryOut(a.census.Next(f, a.someShardUnled()))
+		a.runQuorumTask(a.quorumLoss.Next(f, a.someShardUnled()))
 	}
 }
 
-// carryOut carries out a task of the census.
-func (a *memberActor) carryOut(task membership.Task) {
+// runQuorumTask carries out a task of the census.
+func (a *memberActor) runQuorumTask(task membership.Task) {
 	switch task {
 	case membership.CallSilent:
 		for _, p := range a.addresses() {
@@ -31,12 +31,12 @@ func (a *memberActor) carryOut(task membership.Task) {
 				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
 			}
 		}
-	case membership.CountAll:
-		a.askAll()
+	case membership.PollAll:
+		a.pollMembers()
 	case membership.TellSilent:
-		a.tellSilent(a.census.Silent())
+		a.tellSilent(a.quorumLoss.Silent())
 	case membership.RenewShards:
-		if e := a.census.Renewal(&a.topo, a.now()); e != nil && !a.busyProposing {
+		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.busyProposing {
 			a.proposeOwn(e)
 		}
 	case membership.Dissolve:
@@ -52,19 +52,19 @@ func (a *memberActor) someShardUnled() bool {
 }
 
 // testify returns the answer of this node to a census.
-func (a *memberActor) testify() *membership.Testimony {
-	t := &membership.Testimony{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
+func (a *memberActor) testify() *membership.ReplicaStates {
+	t := &membership.ReplicaStates{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
 	for g := range t.Groups {
 		t.Groups[g] = a.reports[g].Standing
 	}
 	return t
 }
 
-// answerCensus handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
-func (a *memberActor) answerCensus(from *peer.Identity, q *question) *membership.Testimony {
+// answerPoll handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
+func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.ReplicaStates {
 	switch {
 	case a.homeless():
-		a.seeker.Called(a.facts(), membership.Run(*from), ownTarget(from))
+		a.discovery.Called(a.facts(), membership.Process(*from), ownTarget(from))
 		return nil
 	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
 		return nil
@@ -74,17 +74,17 @@ func (a *memberActor) answerCensus(from *peer.Identity, q *question) *membership
 	return a.testify()
 }
 
-// askAll begins a census.
-func (a *memberActor) askAll() {
-	count, others := a.census.Count(a.facts(), listOf(a.addresses()), *a.testify())
-	gather(a.ask, addressesOf(others), question{Kind: askCensus, Dissolved: a.census.Dissolved}, func(all []response) {
+// pollMembers begins a census.
+func (a *memberActor) pollMembers() {
+	count, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.testify())
+	gather(a.ask, addressesOf(others), question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}, func(all []response) {
 		for i, r := range all {
 			if r.Census != nil && len(r.Census.Groups) <= a.m.cfg.Shards {
 				r.Census = nil
 			}
 			count.Add(others[i], contactOf(r.to.Peer, r.from, &r.answer, r.err), r.Census)
 		}
-		a.carryOut(a.census.Judge(a.facts(), count))
+		a.runQuorumTask(a.quorumLoss.Judge(a.facts(), count))
 	})
 }
 
@@ -99,23 +99,23 @@ func (a *memberActor) tellSilent(list string) {
 
 // dissolve drops all replicas of this node, and with them all keys.
 func (a *memberActor) dissolve() {
-	if !a.census.Dissolved && a.topo.Version != 0 {
+	if !a.quorumLoss.Dissolved && a.topo.Version != 0 {
 		a.recordEmptied(a.topo.Present())
 	}
-	a.census.Dissolved = true
+	a.quorumLoss.Dissolved = true
 	a.followBranches()
 }
 
 // startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does.
 func (a *memberActor) startOver() {
-	shape, newID := a.shapeToKeep(), a.census.NeedsNewID(a.facts())
-	next := a.seeker.Successor()
+	shape, newID := a.shapeToKeep(), a.quorumLoss.NeedsNewID(a.facts())
+	next := a.discovery.ForNextCluster()
 	a.dissolve()
 	a.abandoned = true
 	a.publish()
 	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
 		a.abandon(newID, func() {
-			a.seeker, a.growth.former = next, shape
+			a.discovery, a.splitting.former = next, shape
 			a.lookForCluster()
 		})
 	})
@@ -132,7 +132,7 @@ type formerShape struct {
 
 // shapeToKeep returns the shape of the cluster that this node is about to leave.
 func (a *memberActor) shapeToKeep() formerShape {
-	former := a.growth.former
+	former := a.splitting.former
 	if !former.split && !a.leftReplicated() {
 		return formerShape{}
 	}
@@ -147,7 +147,7 @@ func (a *memberActor) leftReplicated() bool {
 // splitAgain asks the leader of the meta group for the former shape. Each census period repeats the request until the
 // topology shows its effect, so the replies do not matter.
 func (a *memberActor) splitAgain() {
-	former := &a.growth.former
+	former := &a.splitting.former
 	if !former.split || !a.storesSettings() {
 		return
 	}

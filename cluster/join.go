@@ -35,10 +35,10 @@ type journey struct {
 
 	copies map[raft.Group]firstCopies // in use while founders is above 0
 
-	seeker  membership.Search
-	vacancy membership.Vacancy
-	census  membership.Census // of a cluster in memory
-	inquiry *inquiry          // nil: this node has passed it, or has started without a log
+	discovery  membership.Discovery
+	reuseGuard membership.ReuseGuard
+	quorumLoss membership.QuorumLossCheck // of a cluster in memory
+	cloneCheck *cloneCheck                // nil: this node has passed it, or has started without a log
 }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
@@ -97,13 +97,13 @@ func (a *memberActor) lookForCluster() {
 	if !a.homeless() {
 		return
 	}
-	if len(a.seeker.Targets) == 0 {
+	if len(a.discovery.Targets) == 0 {
 		if !a.fetchesBackup() {
 			a.create(a.m.hasDump())
 		}
 		return
 	}
-	targets := a.seeker.Begin(a.now())
+	targets := a.discovery.Begin(a.now())
 	r := &round{make([]membership.Contact, len(targets))}
 	a.join.round = r
 	nodes := make([]peer.Address, len(targets))
@@ -129,7 +129,7 @@ func (a *memberActor) decide(contacts []membership.Contact) {
 	if !a.homeless() {
 		return
 	}
-	switch d := a.seeker.Decide(a.facts(), contacts); d.Step {
+	switch d := a.discovery.Decide(a.facts(), contacts); d.Step {
 	case membership.Stop:
 		a.m.ports.Stop(errors.New(d.Why))
 	case membership.Confirm:
@@ -162,8 +162,8 @@ func (a *memberActor) create(dump bool) {
 	if a.founders < 2 && !a.joined { // after CLUSTER RESET it knows its past
 		a.listen()
 	}
-	a.m.presume(a.m.wantsLock(), true)
-	a.census.Enter(a.now())
+	a.m.presumeDemands(a.m.wantsLock(), true)
+	a.quorumLoss.Enter(a.now())
 	restore := dump && a.restoresDump()
 	f := founding{self.Node, dump && !restore, restore}
 	err := a.m.markFounding(f)
@@ -187,8 +187,8 @@ func (a *memberActor) enter(to *membership.Contact) {
 	if a.m.cfg.Backup.RestoreFrom != "" {
 		a.log.Info("restore-from fetches no backup here, because another node has created the cluster")
 	}
-	a.m.presume(to.Locked, to.Encrypted)
-	a.census.Enter(a.now())
+	a.m.presumeDemands(to.Locked, to.Encrypted)
+	a.quorumLoss.Enter(a.now())
 	self.Repl = to.From.Repl
 	a.m.self.Store(&self)
 	if err := a.m.begin(founding{}); err != nil {
@@ -226,15 +226,15 @@ func (a *memberActor) register() {
 			address = j.first
 		}
 	}
-	if address == "" && len(a.seeker.Targets) > 0 {
-		address = config.PeerAddress(a.seeker.Targets[j.turn%len(a.seeker.Targets)])
+	if address == "" && len(a.discovery.Targets) > 0 {
+		address = config.PeerAddress(a.discovery.Targets[j.turn%len(a.discovery.Targets)])
 		j.turn++
 	}
 	if address == "" {
 		j.again = 0 // a pulse will soon name the leader of the meta group
 		return
 	}
-	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.seeker.Invited}, func(from peer.Identity, ans answer, err error) {
+	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.discovery.Invited}, func(from peer.Identity, ans answer, err error) {
 		j.door = ""
 		if a.topo.Version == 0 && from.Repl == a.m.self.Load().Repl {
 			a.introduce(ans.Members)

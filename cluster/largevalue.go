@@ -11,20 +11,20 @@ import (
 // the first node that sees such a value warns all others. Released nodes ignore the warning.
 
 const (
-	strainBytes  = 4 << 20     // the length from which a request, a frame or a snapshot is large
-	strainPeriod = time.Second // a node sends one warning in this time at most
+	largeValueBytes  = 4 << 20     // the length from which a request, a frame or a snapshot is large
+	largeValuePeriod = time.Second // a node sends one warning in this time at most
 )
 
 // noteLength warns all members if something of this length is large. Any goroutine may call it.
 func (m *Member) noteLength(bytes int) {
-	if bytes < strainBytes || !m.linked.Load() {
+	if bytes < largeValueBytes || !m.linked.Load() {
 		return
 	}
-	period := int64(m.sys.Elapsed()/strainPeriod) + 1
+	period := int64(m.sys.Elapsed()/largeValuePeriod) + 1
 	if m.warned.Swap(period) == period {
 		return
 	}
-	m.strain()
+	m.extendTimeouts()
 	self := m.self.Load().Node
 	for _, to := range m.view.Load().Topology.Members {
 		if to.ID != self {
@@ -33,8 +33,8 @@ func (m *Member) noteLength(bytes int) {
 	}
 }
 
-// strain passes a warning to the replicas.
-func (m *Member) strain() {
+// extendTimeouts passes a warning to the replicas.
+func (m *Member) extendTimeouts() {
 	h := m.logs.host.Load()
 	if h != nil {
 		h.Strain()
@@ -43,14 +43,14 @@ func (m *Member) strain() {
 
 // silentTime returns the constant of that name, or more after a warning.
 func (m *Member) silentTime() time.Duration {
-	if m.strained() {
+	if m.handlesLargeValue() {
 		return 2 * silentTime
 	}
 	return silentTime
 }
 
-// strained reports whether a warning still counts.
-func (m *Member) strained() bool {
+// handlesLargeValue reports whether a warning still counts.
+func (m *Member) handlesLargeValue() bool {
 	h := m.logs.host.Load()
 	return h != nil && h.Strained()
 }

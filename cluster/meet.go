@@ -164,7 +164,7 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 // seek makes this node look for the cluster of target. It replies when this node has become a member, or with an error
 // after meetTime.
 func (a *memberActor) seek(target string, reply func(string)) {
-	a.seeker.Invite(target)
+	a.discovery.Invite(target)
 	a.expect(&arrival{reply, target, a.now() + meetTime})
 }
 
@@ -232,7 +232,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		})
 		return
 	}
-	vacated := a.forgotten || a.vacancy.Vacated
+	vacated := a.forgotten || a.reuseGuard.Vacated
 	if vacated {
 		if err := a.m.markVacated(); err != nil {
 			reply("-ERR the node cannot write to its directory, so it is not reset: " + err.Error())
@@ -240,7 +240,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		}
 	}
 	create := func() {
-		a.vacancy.Vacated = vacated
+		a.reuseGuard.Vacated = vacated
 		a.create(false)
 		a.expect(&arrival{reply: reply})
 	}
@@ -356,9 +356,9 @@ func (a *memberActor) renew(newID bool) {
 	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
 	fresh.audience = a.audience
 	fresh.extend(len(a.serves)) // for the answers that are still on their way
-	fresh.vacancy.Vacated, fresh.survey.clients = a.vacancy.Vacated, a.survey.clients
+	fresh.reuseGuard.Vacated, fresh.survey.clients = a.reuseGuard.Vacated, a.survey.clients
 	*a = *fresh
-	a.m.gate.use(func(g *gate) { g.Gate, g.closed = membership.Gate{}, false })
+	a.m.admission.use(func(g *admission) { g.Admission, g.closed = membership.Admission{}, false })
 	a.connect(nil)
 	a.publish()
 }

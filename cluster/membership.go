@@ -12,7 +12,7 @@ import (
 func (a *memberActor) facts() membership.Facts {
 	meta := &a.reports[metaGroup]
 	return membership.Facts{
-		Self: membership.Run(a.m.Self()), Now: a.now(),
+		Self: membership.Process(a.m.Self()), Now: a.now(),
 		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
 		Led: a.metaLed(), Leads: a.leadsMeta(), Votes: votes(meta), Promised: meta.View.Last > 0,
 		Created: a.created, TakesOver: a.takesOver, Restoring: a.restore.mark.Running(), Written: a.m.Node.Written(),
@@ -33,17 +33,17 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *memb
 		return &membership.Contact{Target: address, Peer: address, Err: err}
 	}
 	return &membership.Contact{
-		Target: address, Peer: address, From: membership.Run(from),
+		Target: address, Peer: address, From: membership.Process(from),
 		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
 		Locked: ans.Locked, Encrypted: ans.Encrypted,
-		Members: listOf(ans.Members), Ties: ans.Ties, Verdict: ans.Verdict,
+		Members: listOf(ans.Members), Deployment: ans.Ties, Verdict: ans.Verdict,
 	}
 }
 
 // heard learns from any answer: the address of a member, or that another cluster has an address of this one.
 func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 	if from.Repl != a.m.Self().Repl {
-		a.seeker.Kin.Sight(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
+		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
 		return
 	}
 	a.whenJudged(from, func(verdict membership.Verdict) {
@@ -55,18 +55,18 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 
 // recordMembers passes on the members of a new topology.
 func (a *memberActor) recordMembers() {
-	a.m.gate.use(func(g *gate) { g.Record(a.topo.Members) })
+	a.m.admission.use(func(g *admission) { g.Record(a.topo.Members) })
 	members := make([]membership.Address, len(a.topo.Members))
 	for i, m := range a.topo.Members {
 		members[i] = membership.Address{Node: m.ID, Peer: m.Peer}
 	}
-	a.seeker.Kin.Settle(a.m.Self().Repl, members)
+	a.discovery.Deployment.RecordMembers(a.m.Self().Repl, members)
 }
 
 // joinAddresses returns the addresses for other nodes of the servers at which this node looks for its cluster.
 func (a *memberActor) joinAddresses() []string {
-	all := make([]string, len(a.seeker.Targets))
-	for i, target := range a.seeker.Targets {
+	all := make([]string, len(a.discovery.Targets))
+	for i, target := range a.discovery.Targets {
 		all[i] = config.PeerAddress(target)
 	}
 	return all

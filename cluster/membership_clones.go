@@ -17,37 +17,37 @@ import (
 // This file keeps copies of data directories out of the cluster. It carries out membership.Inquiry and membership.Gate.
 
 const (
-	replayTime   = 10 * time.Second      // after which an inquiry begins without the latest topology of the log
-	inquiryPause = 20 * time.Millisecond // before a further question of an inquiry
-	verdictTime  = 5 * time.Second       // the longest wait of the member actor for a pending verdict
+	replayTime      = 10 * time.Second      // after which an inquiry begins without the latest topology of the log
+	cloneCheckPause = 20 * time.Millisecond // before a further question of an inquiry
+	verdictTime     = 5 * time.Second       // the longest wait of the member actor for a pending verdict
 )
 
-// inquiry is the state of a restarted node until it knows that it is no copy.
-type inquiry struct {
-	*membership.Inquiry // nil until the replica of the meta group has applied its log
+// cloneCheck is the state of a restarted node until it knows that it is no copy.
+type cloneCheck struct {
+	*membership.CloneCheck // nil until the replica of the meta group has applied its log
 
 	begins time.Duration // at the latest
 }
 
-// inquire begins the inquiry as soon as this node knows the members of its last run.
-func (a *memberActor) inquire() {
-	q, v := a.inquiry, &a.reports[metaGroup].View
+// beginCloneCheck begins the inquiry as soon as this node knows the members of its last run.
+func (a *memberActor) beginCloneCheck() {
+	q, v := a.cloneCheck, &a.reports[metaGroup].View
 	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
-	if q.Inquiry != nil || replays && a.now() < q.begins {
+	if q.CloneCheck != nil || replays && a.now() < q.begins {
 		return
 	}
 	var addresses []string
-	q.Inquiry, addresses = membership.Inquire(membership.Run(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
-	a.continueInquiry(q, addresses)
+	q.CloneCheck, addresses = membership.NewCloneCheck(membership.Process(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
+	a.continueCloneCheck(q, addresses)
 }
 
-// continueInquiry acts on the verdict, or asks further addresses while there is none.
-func (a *memberActor) continueInquiry(q *inquiry, addresses []string) {
+// continueCloneCheck acts on the verdict, or asks further addresses while there is none.
+func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	switch verdict := q.Verdict(); {
-	case a.inquiry != q: // it has ended, perhaps by CLUSTER RESET
+	case a.cloneCheck != q: // it has ended, perhaps by CLUSTER RESET
 	case verdict.Accepts():
-		a.inquiry = nil
-		a.m.gate.use(func(g *gate) { g.closed = false })
+		a.cloneCheck = nil
+		a.m.admission.use(func(g *admission) { g.closed = false })
 		a.publish()
 	case verdict.Refusal != "":
 		a.m.Replaced(verdict.Refusal)
@@ -56,45 +56,45 @@ func (a *memberActor) continueInquiry(q *inquiry, addresses []string) {
 			a.askWho(address, func(c *membership.Contact) {
 				next := q.Answered(c)
 				if len(next) == 0 {
-					a.continueInquiry(q, nil)
+					a.continueCloneCheck(q, nil)
 					return
 				}
-				a.later(inquiryPause, func(a *memberActor) { a.continueInquiry(q, next) })
+				a.later(cloneCheckPause, func(a *memberActor) { a.continueCloneCheck(q, next) })
 			})
 		}
 	}
 }
 
-// gate shares a membership.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
-type gate struct {
+// admission shares a membership.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
+type admission struct {
 	mu sync.Mutex
-	membership.Gate
+	membership.Admission
 	closed bool // during the inquiry
 
 	refused sync.Once // this run has been told to stop
 }
 
 // use calls f with the lock held. f must not call the links, which call Admit with their own lock.
-func (g *gate) use(f func(*gate)) {
+func (g *admission) use(f func(*admission)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f(g)
 }
 
-// gatekeeper is the peer.Handler of a Member.
-type gatekeeper struct{ *Member }
+// peerHandler is the peer.Handler of a Member.
+type peerHandler struct{ *Member }
 
 // Admit returns the reason why the links must close a new connection of a node of this cluster, or nil. connected
 // reports whether that node has an open connection to this one already.
-func (k gatekeeper) Admit(who peer.Identity, connected bool) *peer.Refusal {
+func (k peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	if self := k.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil
 	}
 	verdict := membership.Verdict{Pending: true}
 	var probe *membership.Probe
-	k.gate.use(func(g *gate) {
+	k.admission.use(func(g *admission) {
 		if !g.closed {
-			verdict, probe = g.Admit(membership.Run(who), connected, k.sys.Elapsed())
+			verdict, probe = g.Admit(membership.Process(who), connected, k.sys.Elapsed())
 		}
 	})
 	k.probe(probe)
@@ -115,7 +115,7 @@ func (m *Member) probe(p *membership.Probe) {
 	m.certainly(answered{func(a *memberActor) {
 		a.askWho(p.Address, func(c *membership.Contact) {
 			var copied bool
-			m.gate.use(func(g *gate) { copied = g.Probed(p, c.From, a.now()) })
+			m.admission.use(func(g *admission) { copied = g.Probed(p, c.From, a.now()) })
 			if copied {
 				a.log.Warn("refused a process that runs on a copy of the data directory of a live node",
 					"node", idText(c.From.Node), "original", c.From.Client, "copy", p.Claimant().Client)
@@ -126,7 +126,7 @@ func (m *Member) probe(p *membership.Probe) {
 
 // judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
 func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
-	self, run := m.self.Load(), membership.Run(*who)
+	self, run := m.self.Load(), membership.Process(*who)
 	if who.Repl != self.Repl || who.Repl == (membership.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
 		return membership.Verdict{}
 	}
@@ -134,14 +134,14 @@ func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
 		return membership.Verdict{Pending: true}
 	}
 	var holds bool
-	m.gate.use(func(g *gate) { holds = g.Holds(run) })
+	m.admission.use(func(g *admission) { holds = g.Admitted(run) })
 	if holds { // the usual case, which needs no list of connections
 		return membership.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
 	connected := who.Node == self.Node || slices.ContainsFunc(m.links.Connections(), incoming)
 	var probe *membership.Probe
-	m.gate.use(func(g *gate) { verdict, probe = g.Judge(run, connected, m.sys.Elapsed()) })
+	m.admission.use(func(g *admission) { verdict, probe = g.Judge(run, connected, m.sys.Elapsed()) })
 	m.probe(probe)
 	return verdict
 }
@@ -157,7 +157,7 @@ func (a *memberActor) whenJudged(who peer.Identity, then func(membership.Verdict
 
 // Replaced implements peer.Handler.
 func (m *Member) Replaced(why string) {
-	m.gate.refused.Do(func() {
+	m.admission.refused.Do(func() {
 		if membership.ProvesCopy(why) {
 			m.markCopy()
 		}

@@ -15,12 +15,12 @@ const vacatedFile = datadir.Vacated
 
 // listen begins membership.ListenTime.
 func (a *memberActor) listen() {
-	a.vacancy.Listen(a.now())
+	a.reuseGuard.Listen(a.now())
 	a.later(membership.ListenTime, (*memberActor).publish)
 }
 
 // listening reports whether this node still waits for the call of an earlier cluster.
-func (a *memberActor) listening() bool { return a.vacancy.Listening(len(a.topo.Members), a.now()) }
+func (a *memberActor) listening() bool { return a.reuseGuard.Listening(len(a.topo.Members), a.now()) }
 
 // wasVacated reports whether the node was vacated when its last run ended.
 func wasVacated(disk vfs.Disk) bool {
@@ -31,12 +31,12 @@ func wasVacated(disk vfs.Disk) bool {
 // markVacated makes the node vacated after its next start.
 func (m *Member) markVacated() error { return vfs.WriteFile(m.ports.Disk, vacatedFile, nil) }
 
-// occupy lets a vacated node serve keys again.
-func (a *memberActor) occupy() {
-	if !a.vacancy.Vacated {
+// unvacate lets a vacated node serve keys again.
+func (a *memberActor) unvacate() {
+	if !a.reuseGuard.Vacated {
 		return
 	}
-	a.vacancy.Vacated = false
+	a.reuseGuard.Vacated = false
 	err := a.m.ports.Disk.Remove(vacatedFile)
 	if err == nil {
 		err = a.m.ports.Disk.SyncDir(".")
@@ -49,8 +49,8 @@ func (a *memberActor) occupy() {
 
 // claimSlots carries out CLUSTER ADDSLOTS: the operator wants this node to serve keys.
 func (a *memberActor) claimSlots() {
-	a.vacancy.Claimed = true
-	a.occupy()
+	a.reuseGuard.Claimed = true
+	a.unvacate()
 	a.publish()
 }
 
@@ -58,7 +58,7 @@ func (a *memberActor) claimSlots() {
 func (a *memberActor) callMissing(addresses []string, linked int) {
 	leader, known := a.leaders.of(metaGroup, a.now())
 	led := known && a.known[leader] != nil && a.known[leader].linked
-	if !a.vacancy.Calls(a.facts(), linked, led) {
+	if !a.reuseGuard.Calls(a.facts(), linked, led) {
 		return
 	}
 	for _, address := range addresses {
@@ -68,7 +68,7 @@ func (a *memberActor) callMissing(addresses []string, linked int) {
 
 // missed handles such a call from another cluster.
 func (a *memberActor) missed(by *peer.Identity) {
-	if !a.vacancy.Missed(a.facts(), membership.Run(*by)) {
+	if !a.reuseGuard.Missed(a.facts(), membership.Process(*by)) {
 		return
 	}
 	a.log.Error("this node serves no keys, because another cluster misses a member at its address: "+

@@ -72,7 +72,7 @@ func (a *memberActor) apply(entries []raft.Entry, done func()) {
 		if reason := next.Apply(e.Index, &change); reason != "" {
 			a.refused[e.Index] = reason
 		} else if change.Kind == topology.SplitEntry || change.Kind == topology.SplitDoneEntry {
-			a.growth.next, a.growth.moved = 0, a.now()
+			a.splitting.next, a.splitting.moved = 0, a.now()
 		} else if next.Version == e.Index && change.Kind != topology.PlaceEntry {
 			a.settled = a.now()
 		} else {

@@ -70,9 +70,9 @@ type neighbours struct {
 	known map[raft.NodeID]*neighbour
 	kept  []peer.Address // the nodes to which this node keeps connections
 
-	pace     pace
-	search   search
-	audience broadcast.Audience // as the server knows it
+	pulseRate pulseRate
+	search    search
+	audience  broadcast.Audience // as the server knows it
 }
 
 // neighbour is another node that is or was a member.
@@ -88,7 +88,7 @@ type neighbour struct {
 	led     []raft.Group  // the shards that it led when it sent its last pulse
 	origins uint32        // see hashOrigins
 
-	pacing
+	neighbourRate
 	sentinelPort int // see hearSentinelPort
 }
 
@@ -103,7 +103,7 @@ func (n *neighbours) neighbour(id raft.NodeID) *neighbour {
 // keep keeps connections to all members. A removed node stays connected while a group on this node still names it, and
 // a few seconds longer, so that it learns of its removal.
 func (a *memberActor) keep() {
-	if a.inquiry != nil {
+	if a.cloneCheck != nil {
 		return
 	}
 	until := a.now() + partTime
@@ -130,7 +130,7 @@ func (a *memberActor) keep() {
 	for id, n := range a.known {
 		if n.until <= a.now() {
 			delete(a.known, id)
-			a.m.gate.use(func(g *gate) { g.Forget(id) })
+			a.m.admission.use(func(g *admission) { g.Forget(id) })
 		} else if id != a.self() {
 			all = append(all, peer.Address{Node: id, Peer: n.address})
 		}

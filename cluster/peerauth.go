@@ -44,14 +44,14 @@ const (
 // doorAgain is the time between two proposals of these texts.
 const doorAgain = time.Second
 
-// door has the facts from which any goroutine computes the demands of this node. Only the member actor changes state.
-type door struct {
-	state  atomic.Pointer[doorState]
+// peerAuth has the facts from which any goroutine computes the demands of this node. Only the member actor changes state.
+type peerAuth struct {
+	state  atomic.Pointer[peerAuthState]
 	admins atomic.Pointer[admins] // those of the latest users
 }
 
-// doorState never changes.
-type doorState struct {
+// peerAuthState never changes.
+type peerAuthState struct {
 	key                    *peer.Key // nil: the cluster has none, or this node does not know it yet
 	mayLock, mayRequireTLS bool      // the node demands a key if it has a password, and TLS if it has tls-cluster
 }
@@ -64,11 +64,11 @@ type admins struct {
 }
 
 func (m *Member) admins() *admins {
-	users, known := m.Node.Users(), m.door.admins.Load()
+	users, known := m.Node.Users(), m.peerAuth.admins.Load()
 	if known == nil || known.of != users {
 		known = &admins{of: users}
 		known.passwords, known.guarded = users.Admins()
-		m.door.admins.Store(known)
+		m.peerAuth.admins.Store(known)
 	}
 	return known
 }
@@ -78,7 +78,7 @@ func (m *Member) wantsLock() bool { return len(m.ports.Secret) == 0 && m.admins(
 
 // Door implements peer.Doorkeeper.
 func (m *Member) Door() peer.Door {
-	state := m.door.state.Load()
+	state := m.peerAuth.state.Load()
 	d := peer.Door{Locked: state.mayLock && m.wantsLock(), Encrypted: state.mayRequireTLS && m.cfg.TLSCluster}
 	if state.key != nil {
 		d.Keys = append(d.Keys, *state.key)
@@ -88,10 +88,10 @@ func (m *Member) Door() peer.Door {
 	return d
 }
 
-// presume sets the demands of this node until it learns those of its cluster.
-func (m *Member) presume(lock, tls bool) {
+// presumeDemands sets the demands of this node until it learns those of its cluster.
+func (m *Member) presumeDemands(lock, tls bool) {
 	knows := m.self.Load().Level >= peer.DoorLevel
-	m.door.state.Store(&doorState{mayLock: lock && knows, mayRequireTLS: tls && knows})
+	m.peerAuth.state.Store(&peerAuthState{mayLock: lock && knows, mayRequireTLS: tls && knows})
 }
 
 // learnDoor puts the texts of a topology in force, unless this node knows newer ones.
@@ -102,19 +102,19 @@ func (a *memberActor) learnDoor(next topology.Texts) {
 	a.door.Texts = next
 	a.keepTexts()
 	a.learnRestore()
-	state := *a.m.door.state.Load()
+	state := *a.m.peerAuth.state.Load()
 	if i := slices.IndexFunc(next.List, func(t topology.Text) bool { return t.Name == keyText }); i >= 0 {
 		state.key, state.mayLock = new(sha256.Sum256([]byte(next.List[i].Body))), true
 	}
 	state.mayRequireTLS = state.mayRequireTLS || next.Has(tlsText)
-	a.m.door.state.Store(&state)
+	a.m.peerAuth.state.Store(&state)
 	if a.m.links != nil && next.Has(tlsText) {
 		a.m.links.Keep(a.kept) // closes the connections without TLS
 	}
 }
 
-// closeDoor proposes the texts that this node needs for its demands.
-func (a *memberActor) closeDoor() {
+// proposeDoorTexts proposes the texts that this node needs for its demands.
+func (a *memberActor) proposeDoorTexts() {
 	if a.now() < a.doorAgain || len(a.edits) > 0 || len(a.doorChanges()) == 0 {
 		return
 	}
@@ -227,27 +227,27 @@ func CheckDoor(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []
 // Each member has a requirepass of its own, and an administrator of one member rules the whole cluster. So a member that restarts without
 // its password would open a cluster that is closed otherwise. A file reminds it of the password, and then it refuses to start.
 
-// guardFile has the id of the cluster in which this node asks clients for a password, while a secret or a key protects the cluster port.
-const guardFile = datadir.HadPassword
+// passwordMarkFile has the id of the cluster in which this node asks clients for a password, while a secret or a key protects the cluster port.
+const passwordMarkFile = datadir.HadPassword
 
-// guard is the state of guardFile.
-type guard struct {
+// passwordMark is the state of passwordMarkFile.
+type passwordMark struct {
 	repl    [20]byte      // the content; zero: there is no file
 	writing bool          // the writer is busy
 	again   time.Duration // the earliest time of the next attempt after an error
 	writer  *actor.Ref[[20]byte]
 }
 
-// readGuard returns the content of guardFile, or zero if there is none.
-func readGuard(disk vfs.Disk) (repl [20]byte) {
-	b, _ := vfs.ReadFile(disk, guardFile, int64(len(repl)))
+// readPasswordMark returns the content of passwordMarkFile, or zero if there is none.
+func readPasswordMark(disk vfs.Disk) (repl [20]byte) {
+	b, _ := vfs.ReadFile(disk, passwordMarkFile, int64(len(repl)))
 	copy(repl[:], b)
 	return repl
 }
 
-// keepGuard writes guardFile when the node is protected, and deletes it when somebody has removed the password of the running node.
+// keepGuard writes passwordMarkFile when the node is protected, and deletes it when somebody has removed the password of the running node.
 func (a *memberActor) keepGuard() {
-	m, g := a.m, &a.guard
+	m, g := a.m, &a.passwordMark
 	want := g.repl
 	switch {
 	case !m.admins().guarded:
@@ -259,33 +259,33 @@ func (a *memberActor) keepGuard() {
 		return
 	}
 	if g.writer == nil { // most nodes never write the file
-		g.writer = new(actor.Spawn[[20]byte](m.sys, "guard", 1, guardWriter{m}))
+		g.writer = new(actor.Spawn[[20]byte](m.sys, "guard", 1, passwordMarkWriter{m}))
 	}
 	g.writing = g.writer.Tell(want)
 }
 
-// guardWriter writes guardFile, so that the member actor does not wait for the disk.
+// passwordMarkWriter writes passwordMarkFile, so that the member actor does not wait for the disk.
 //
 // Mailbox: one message, since the member actor waits for the end of each write.
-type guardWriter struct{ m *Member }
+type passwordMarkWriter struct{ m *Member }
 
 // Receive implements actor.Receiver.
-func (w guardWriter) Receive(repl [20]byte) {
+func (w passwordMarkWriter) Receive(repl [20]byte) {
 	disk := w.m.ports.Disk
 	var err error
 	if repl != [20]byte{} {
-		err = vfs.WriteFile(disk, guardFile, repl[:])
-	} else if err = disk.Remove(guardFile); err == nil || errors.Is(err, fs.ErrNotExist) {
+		err = vfs.WriteFile(disk, passwordMarkFile, repl[:])
+	} else if err = disk.Remove(passwordMarkFile); err == nil || errors.Is(err, fs.ErrNotExist) {
 		err = disk.SyncDir(".")
 	}
 	w.m.certainly(answered{func(a *memberActor) {
-		a.guard.writing = false
+		a.passwordMark.writing = false
 		if err != nil {
-			a.log.Error("the file "+guardFile+" cannot be changed; the node tries again", "error", err)
-			a.guard.again = a.now() + time.Second
+			a.log.Error("the file "+passwordMarkFile+" cannot be changed; the node tries again", "error", err)
+			a.passwordMark.again = a.now() + time.Second
 			return
 		}
-		a.guard.repl = repl
+		a.passwordMark.repl = repl
 	}})
 }
 
@@ -313,15 +313,15 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 		warnings = append(warnings, "requirepass has no effect, and clients need no password, because the user default has the rule nopass: "+
 			"remove that rule, or send ACL SETUSER default resetpass >password")
 	}
-	if _, guarded := users.Admins(); member && !guarded && !stored.Has(acl.Default) && readGuard(disk) == id.Repl {
+	if _, guarded := users.Admins(); member && !guarded && !stored.Has(acl.Default) && readPasswordMark(disk) == id.Repl {
 		return warnings, fmt.Errorf("this member has had a password, and without one it would open its whole cluster to any client: start it with "+
 			`its requirepass, aclfile or users. To remove the password on purpose, send CONFIG SET requirepass "" to the running node first, `+
-			"or delete the file %s in %s", guardFile, cfg.Dir)
+			"or delete the file %s in %s", passwordMarkFile, cfg.Dir)
 	}
 	return warnings, nil
 }
 
-// sealedPackets protects gossip in a cluster that has a key instead of a secret: see door.go. Otherwise anybody could report that a member
+// encryptedPackets protects gossip in a cluster that has a key instead of a secret: see door.go. Otherwise anybody could report that a member
 // has stopped. A packet is
 //
 //	+-----------+======================+----------+
@@ -330,7 +330,7 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 //
 // encrypted with AES-256-GCM under HMAC-SHA256(key, salt). The salt is random, so no cipher is used twice, and the nonce is zero. For a
 // moment only some members know a new key and drop the packets of the others. Their pulses over TCP show that they are alive.
-type sealedPackets struct {
+type encryptedPackets struct {
 	liveness.Packets
 	m *Member
 }
@@ -340,16 +340,16 @@ const saltBytes = 16
 var zeroNonce [12]byte
 
 // protection returns the key for packets, or nil. ok is false if this node must not use packets yet.
-func (p sealedPackets) protection() (key *peer.Key, ok bool) {
-	state := p.m.door.state.Load()
+func (p encryptedPackets) protection() (key *peer.Key, ok bool) {
+	state := p.m.peerAuth.state.Load()
 	return state.key, state.key != nil || !state.mayRequireTLS || !p.m.cfg.TLSCluster
 }
 
 // Send implements liveness.Packets.
-func (p sealedPackets) Send(to netip.AddrPort, packet []byte) {
+func (p encryptedPackets) Send(to netip.AddrPort, packet []byte) {
 	key, ok := p.protection()
 	if key != nil {
-		packet = seal(key, packet)
+		packet = encryptPacket(key, packet)
 	}
 	if ok {
 		p.Packets.Send(to, packet)
@@ -357,11 +357,11 @@ func (p sealedPackets) Send(to netip.AddrPort, packet []byte) {
 }
 
 // Receive implements liveness.Packets.
-func (p sealedPackets) Receive(f func(from netip.AddrPort, packet []byte)) {
+func (p encryptedPackets) Receive(f func(from netip.AddrPort, packet []byte)) {
 	p.Packets.Receive(func(from netip.AddrPort, packet []byte) {
 		key, ok := p.protection()
 		if key != nil {
-			packet, ok = unseal(key, packet)
+			packet, ok = decryptPacket(key, packet)
 		}
 		if ok {
 			f(from, packet)
@@ -369,14 +369,14 @@ func (p sealedPackets) Receive(f func(from netip.AddrPort, packet []byte)) {
 	})
 }
 
-func seal(key *peer.Key, packet []byte) []byte {
+func encryptPacket(key *peer.Key, packet []byte) []byte {
 	sealed := make([]byte, saltBytes, saltBytes+len(packet)+aes.BlockSize)
 	_, _ = rand.Read(sealed) // never fails: see crypto/rand
 	return packetCipher(key, sealed).Seal(sealed, zeroNonce[:], packet, nil)
 }
 
-// unseal decrypts a packet in its own memory. It returns false if the packet is not authentic, or is empty.
-func unseal(key *peer.Key, sealed []byte) ([]byte, bool) {
+// decryptPacket decrypts a packet in its own memory. It returns false if the packet is not authentic, or is empty.
+func decryptPacket(key *peer.Key, sealed []byte) ([]byte, bool) {
 	if len(sealed) <= saltBytes+aes.BlockSize {
 		return nil, false
 	}

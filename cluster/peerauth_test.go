@@ -22,21 +22,21 @@ func (w *wire) Send(_ netip.AddrPort, packet []byte)   { w.sent = append(w.sent,
 
 func TestANodeWithAKeyAcceptsOnlyPacketsThatAreSealedWithIt(t *testing.T) {
 	m, port := &Member{cfg: &config.Config{TLSCluster: true}}, new(wire)
-	packets, got := sealedPackets{port, m}, []string{}
+	packets, got := encryptedPackets{port, m}, []string{}
 	packets.Receive(func(_ netip.AddrPort, packet []byte) { got = append(got, string(packet)) })
 	beat := []byte("a beat that is longer than a salt and a tag")
 
-	m.door.state.Store(&doorState{mayRequireTLS: true})
+	m.peerAuth.state.Store(&peerAuthState{mayRequireTLS: true})
 	packets.Send(netip.AddrPort{}, beat)
 	assert.Empty(t, port.sent, "a node that demands TLS must wait for the key")
 
-	m.door.state.Store(&doorState{key: &peer.Key{1}})
+	m.peerAuth.state.Store(&peerAuthState{key: &peer.Key{1}})
 	packets.Send(netip.AddrPort{}, beat)
 	sealed := port.sent[0]
 	assert.NotContains(t, string(sealed), "beat")
 	changed := bytes.Clone(sealed)
 	changed[saltBytes]++
-	for _, packet := range [][]byte{nil, bytes.Clone(beat), changed, seal(&peer.Key{2}, beat), sealed} {
+	for _, packet := range [][]byte{nil, bytes.Clone(beat), changed, encryptPacket(&peer.Key{2}, beat), sealed} {
 		port.receive(netip.AddrPort{}, packet)
 	}
 	assert.Equal(t, []string{string(beat)}, got)

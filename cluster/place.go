@@ -65,7 +65,7 @@ func (a *memberActor) plan() {
 	places := placement.Plan(a.placing())
 	copied := placement.Copied(&a.topo, places)
 	if len(copied) == 0 {
-		a.m.cramped.Store(nil)
+		a.m.waitingCopies.Store(nil)
 		a.proposePlaces(places)
 		return
 	}

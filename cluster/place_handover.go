@@ -92,7 +92,7 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 	a.pausing = append(a.pausing, id)
 	a.later(storesTime, begin)
 	resume := func() {}
-	a.vouch(g, func() {
+	a.proveFreshness(g, func() {
 		if slices.Contains(a.pausing, id) {
 			resume = a.m.Node.PauseOrigins(shardOf(g), func() { a.m.certainly(answered{begin}) })
 		}
@@ -122,9 +122,9 @@ const (
 	proofTime    = 1500 * time.Millisecond
 )
 
-// vouch prepares the replicas of a shard's group for its next leader. It calls then in any case, and at once if this
+// proveFreshness prepares the replicas of a shard's group for its next leader. It calls then in any case, and at once if this
 // node follows no origin.
-func (a *memberActor) vouch(g raft.Group, then func()) {
+func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	h := a.m.Node.Handover()
 	if h == nil {
 		then()

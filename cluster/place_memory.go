@@ -149,12 +149,12 @@ func (a *memberActor) noteWaiting(shards string) {
 	if shards != "" && a.m.copiesWaiting() == "" {
 		a.log.Warn("copies wait, because no node has room for them: raise maxmemory, or add a node", "shards", shards)
 	}
-	a.m.cramped.Store(&waitingCopies{shards, a.now() + waitingTerm})
+	a.m.waitingCopies.Store(&waitingCopies{shards, a.now() + waitingTerm})
 }
 
 // copiesWaiting returns the shards that wait for room. Any goroutine may call it.
 func (m *Member) copiesWaiting() string {
-	w := m.cramped.Load()
+	w := m.waitingCopies.Load()
 	if w == nil || m.sys.Elapsed() >= w.until {
 		return ""
 	}

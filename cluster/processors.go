@@ -18,7 +18,7 @@ func (a *memberActor) employ() {
 		return
 	}
 	before := a.crew.one
-	a.crew.strained = a.m.strained()
+	a.crew.strained = a.m.handlesLargeValue()
 	switch one := a.crew.choose(a.now(), p.Used()); {
 	case one == before:
 	case one:

@@ -28,7 +28,7 @@ func (a *memberActor) publish() {
 	}
 	a.awaitCopies()
 	if len(a.topo.Members) > 1 {
-		a.occupy()
+		a.unvacate()
 	}
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
@@ -38,7 +38,7 @@ func (a *memberActor) publish() {
 		r.Layout = a.routedLayout()
 	}
 	for _, s := range a.shown.Present() {
-		if a.founders > 0 || a.vacancy.Vacated || a.listening() || a.inquiry != nil { // commands wait as if the shard had no leader
+		if a.founders > 0 || a.reuseGuard.Vacated || a.listening() || a.cloneCheck != nil { // commands wait as if the shard had no leader
 			continue
 		}
 		loads := r.Loading && !a.serves[s].leads && a.reports[group(s)].View.Loading
@@ -54,7 +54,7 @@ func (a *memberActor) publish() {
 		}
 	}
 	r.ShowsReplica = v.ShowsReplica()
-	a.markPart(r.Shards)
+	a.markFlushScope(r.Shards)
 	for _, m := range a.topo.Members {
 		if m.ID != a.self() && a.neighbour(m.ID).linked && a.neighbour(m.ID).silence(a.now()) < a.m.silentTime() {
 			r.Peers = append(r.Peers, m.Peer)
@@ -69,7 +69,7 @@ func (a *memberActor) publish() {
 		a.routes = r
 		a.m.Node.SetRoutes(&r)
 	}
-	starting := a.inquiry != nil || a.listening() || a.takesOver || a.restore.mark.Running()
+	starting := a.cloneCheck != nil || a.listening() || a.takesOver || a.restore.mark.Running()
 	if r.Member && !a.joined && !starting && a.m.ports.Node.Loaded != nil && !a.awaitsOwnShards(&r) {
 		a.joined = true
 		a.m.ports.Node.Loaded(nil)

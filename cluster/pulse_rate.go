@@ -17,8 +17,8 @@ const (
 	largeCluster = 10 // members
 )
 
-// pace decides which nodes get a pulse. Each call of memberActor.pulse is a round.
-type pace struct {
+// pulseRate decides which nodes get a pulse. Each call of memberActor.pulse is a round.
+type pulseRate struct {
 	round  uint64
 	large  bool
 	waits  bool          // this node joins many others. It does not know their level, so it marks no pulse as slow
@@ -34,8 +34,8 @@ type ledTerm struct {
 	term  raft.Term
 }
 
-// pacing is the pace of the pulses between this node and a neighbour.
-type pacing struct {
+// neighbourRate is the pace of the pulses between this node and a neighbour.
+type neighbourRate struct {
 	near   uint64        // the last round in which one of them followed the other
 	shares uint64        // the last round in which they held the same shard
 	slowOn uint64        // neighbour.links when the last pulse left, if that was slow; otherwise 0
@@ -48,7 +48,7 @@ func (n *neighbour) silence(now time.Duration) time.Duration { return max(0, now
 // beginRound prepares a round of pulses. All nodes of a replicated cluster work together, and a short ttl needs
 // frequent signs of life, so neither has slow pulses.
 func (a *memberActor) beginRound() {
-	p := &a.pace
+	p := &a.pulseRate
 	p.round++
 	p.large = len(a.topo.Members) >= largeCluster && a.topo.Level >= level.ManyMembers && len(a.topo.Shards) > 1 &&
 		a.m.cfg.TTL >= 3*slowPeriod
@@ -93,7 +93,7 @@ func (a *memberActor) beginRound() {
 
 // paceFor reports whether a node gets a pulse in this round, whether that is slow, and whether it names the members.
 func (a *memberActor) paceFor(id raft.NodeID) (due, slow, full bool) {
-	p, n := &a.pace, a.neighbour(id)
+	p, n := &a.pulseRate, a.neighbour(id)
 	if !p.large && !p.waits || n.near == p.round {
 		n.slowOn = 0
 		return true, false, a.beats%20 == 0
@@ -105,7 +105,7 @@ func (a *memberActor) paceFor(id raft.NodeID) (due, slow, full bool) {
 
 // shownMembers returns the members of a group for a pulse. Nobody needs the many learners of a large meta group.
 func (a *memberActor) shownMembers(g raft.Group, members []raft.Member) (shown []raft.Member) {
-	if g != metaGroup || !a.pace.large {
+	if g != metaGroup || !a.pulseRate.large {
 		return members
 	}
 	for _, m := range members {

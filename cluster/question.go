@@ -60,14 +60,14 @@ type answer struct {
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 
-	Led     bool                  // the answering node knows a leader of the meta group
-	Removed bool                  // its cluster has removed it
-	Census  *membership.Testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+	Led     bool                      // the answering node knows a leader of the meta group
+	Removed bool                      // its cluster has removed it
+	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
 	Measures measures `json:",omitzero"`
 
-	Ties    *membership.Ties   `json:",omitempty"` // only for a node of another cluster, or of none
-	Verdict membership.Verdict `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
+	Ties    *membership.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
+	Verdict membership.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -107,7 +107,7 @@ func (a *memberActor) answer(q asked) {
 	foreign := q.from.Repl != a.m.self.Load().Repl
 	stranger := foreign || !out.Verdict.Accepts()
 	if foreign || a.homeless() {
-		out.Ties = a.seeker.Kin.Ties(a.facts(), a.joinAddresses())
+		out.Ties = a.discovery.Deployment.Info(a.facts(), a.joinAddresses())
 	}
 	if stranger && (r.Kind == askRun || r.Kind == askTexts) { // the leader of its meta group had this address, or this node has been reset
 		q.reply(encode(answer{Reply: noMetaLeader}))
@@ -119,12 +119,12 @@ func (a *memberActor) answer(q asked) {
 			a.missed(&q.from)
 		}
 		f := a.facts()
-		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.seeker.Claims
+		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.discovery.Claims
 		door := a.m.Door()
 		out.Locked, out.Encrypted = door.Locked, door.Encrypted
 	case askCensus:
 		if a.m.cfg.InMemory() {
-			out.Census = a.answerCensus(&q.from, &r)
+			out.Census = a.answerPoll(&q.from, &r)
 		}
 	case askRelease:
 		if !stranger && r.Group != metaGroup && int(r.Group) < len(a.releases) {

@@ -54,13 +54,13 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 // NewWitness returns a node.Ports.Witness with which a start names the log entry at which the last one has died. dir is
 // the path of the disk.
 func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
-	w := &witness{disk: disk, dir: dir, log: log}
+	w := &replayWatch{disk: disk, dir: dir, log: log}
 	w.trace.Store(new(crashloop.Trace))
 	return w
 }
 
-// witness connects the logs of a node with package crashloop.
-type witness struct {
+// replayWatch connects the logs of a node with package crashloop.
+type replayWatch struct {
 	disk  vfs.Disk
 	dir   string
 	log   *slog.Logger
@@ -69,7 +69,7 @@ type witness struct {
 
 // watchReplay tells the witness of a node, if it has one, which entries the start will apply.
 func watchReplay(n *node.Node, log *persist.Log) {
-	w, ok := n.Witness().(*witness)
+	w, ok := n.Witness().(*replayWatch)
 	if !ok {
 		return
 	}
@@ -94,7 +94,7 @@ func watchReplay(n *node.Node, log *persist.Log) {
 }
 
 // Opens implements node.Witness.
-func (w *witness) Opens(shard int, e *node.Entry) bool {
+func (w *replayWatch) Opens(shard int, e *node.Entry) bool {
 	trace := w.trace.Load()
 	if !trace.Wants(shard, e.Index) {
 		return false
@@ -106,4 +106,4 @@ func (w *witness) Opens(shard int, e *node.Entry) bool {
 }
 
 // Closed implements node.Witness.
-func (w *witness) Closed(shard int) { w.trace.Load().Close(shard) }
+func (w *replayWatch) Closed(shard int) { w.trace.Load().Close(shard) }

@@ -29,26 +29,26 @@ const replicatedShards = membership.ReplicatedShards
 var errSharded = errors.New("the directory has the log of a sharded cluster, which cannot become replicated: start the server without " +
 	"--replicated, or take a backup and restore it into new nodes")
 
-// reign is a term of the only shard, and its leader. It never changes.
-type reign struct {
+// termLeader is a term of the only shard, and its leader. It never changes.
+type termLeader struct {
 	term   raft.Term
 	leader raft.NodeID
 }
 
-// noteReign publishes the leader that this node's replica follows. It runs in turns of the replicas' driver.
-func (m *Member) noteReign(reports []replica.Report) {
+// noteTermLeader publishes the leader that this node's replica follows. It runs in turns of the replicas' driver.
+func (m *Member) noteTermLeader(reports []replica.Report) {
 	for i := range reports {
 		v := &reports[i].View
-		switch known := m.reign.Load(); {
+		switch known := m.termLeader.Load(); {
 		case !m.cfg.Replicated || reports[i].Group != group(0):
 		case v.Leader == 0:
-			m.reign.Store(nil)
+			m.termLeader.Store(nil)
 		case known == nil || known.term != v.Term:
-			next := &reign{v.Term, v.Node}
+			next := &termLeader{v.Term, v.Node}
 			if v.Leader == v.Self {
 				next.leader = m.self.Load().Node
 			}
-			m.reign.Store(next)
+			m.termLeader.Store(next)
 		}
 	}
 }
@@ -80,7 +80,7 @@ type submitter struct{ *Member }
 
 // Submit implements node.Submitter.
 func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok bool) {
-	r := s.reign.Load()
+	r := s.termLeader.Load()
 	switch {
 	case r == nil || leads != (r.leader == s.self.Load().Node):
 		return 0, false

@@ -22,7 +22,7 @@ func TestAFollowerSubmitsOnlyWhileItsLinkToTheLeaderIsUp(t *testing.T) {
 	leader, links := raft.NodeID{1}, new(queuedLinks)
 	m := &Member{links: &countedLinks{Links: links}}
 	m.self.Store(&peer.Identity{Node: raft.NodeID{2}})
-	m.reign.Store(&reign{term: 1, leader: leader})
+	m.termLeader.Store(&termLeader{term: 1, leader: leader})
 	for _, up := range []bool{false, true, false} {
 		m.reachable.set(leader, up)
 		_, ok := submitter{m}.Submit(1, []byte("entry"), false)

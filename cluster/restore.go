@@ -210,7 +210,7 @@ func (a *memberActor) fetchesBackup() bool {
 	if m.cfg.Backup.RestoreFrom == "" || m.ports.FetchBackup == nil || a.join.fetched {
 		return false
 	}
-	a.join.fetched, a.seeker.Claims, a.join.why = true, true, "it fetches the backup of restore-from"
+	a.join.fetched, a.discovery.Claims, a.join.why = true, true, "it fetches the backup of restore-from"
 	a.publish()
 	m.ports.FetchBackup(func(err error) {
 		if err != nil {

@@ -16,15 +16,15 @@ import (
 // The leader of the meta group begins and ends splits. seal.go has the steps in between.
 
 const (
-	// birthTime is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.
-	birthTime = 250 * time.Millisecond
+	// sealGrace is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.
+	sealGrace = 250 * time.Millisecond
 
-	// growPeriod is the time between two surveys while shards should split but may not.
-	growPeriod = 2 * time.Second
+	// autoSplitPeriod is the time between two surveys while shards should split but may not.
+	autoSplitPeriod = 2 * time.Second
 )
 
-// growth is the state of the splits at the leader of the meta group.
-type growth struct {
+// splitting is the state of the splits at the leader of the meta group.
+type splitting struct {
 	next  time.Duration         // the earliest time of the next survey
 	moved time.Duration         // when a split has last begun or ended
 	ledAt map[int]time.Duration // by shard: since when a child is known to have a leader
@@ -102,15 +102,15 @@ func (a *memberActor) unsurveyed() string {
 	return ""
 }
 
-// grow marks the shards that are too large for the number of nodes, unless a node or its clients object.
-func (a *memberActor) grow() {
-	if !a.mayPlan() || len(a.survey.clients) > 0 || a.now() < a.growth.next || !a.m.Node.Config().AutoSplit {
+// splitLargeShards marks the shards that are too large for the number of nodes, unless a node or its clients object.
+func (a *memberActor) splitLargeShards() {
+	if !a.mayPlan() || len(a.survey.clients) > 0 || a.now() < a.splitting.next || !a.m.Node.Config().AutoSplit {
 		return
 	}
 	if len(placement.Outgrown(a.placing())) == 0 {
 		return
 	}
-	a.growth.next = a.now() + growPeriod
+	a.splitting.next = a.now() + autoSplitPeriod
 	a.surveyed(func(in *placement.Input) {
 		if !a.mayPlan() || a.unsurveyed() != "" || a.survey.fixed {
 			return
@@ -135,7 +135,7 @@ func (a *memberActor) grow() {
 // twice.
 func (a *memberActor) splitsProceed() bool {
 	marked := func(s topology.Shard) bool { return s.Splitting }
-	return a.now()-a.growth.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)
+	return a.now()-a.splitting.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)
 }
 
 // pinnedShards returns the shards that do not split by themselves because of their clients, such as "0-3,7".
@@ -146,7 +146,7 @@ func (a *memberActor) pinnedShards() string {
 	return a.pinned.shards
 }
 
-// endSplits replaces the shards whose children have had a leader for birthTime.
+// endSplits replaces the shards whose children have had a leader for sealGrace.
 func (a *memberActor) endSplits() {
 	if !a.mayPlan() {
 		return
@@ -156,8 +156,8 @@ func (a *memberActor) endSplits() {
 		if !a.hasLedChild(shard) {
 			continue
 		}
-		a.growth.ledAt[shard] = cmp.Or(a.growth.ledAt[shard], a.now())
-		if a.now() >= a.growth.ledAt[shard]+birthTime {
+		a.splitting.ledAt[shard] = cmp.Or(a.splitting.ledAt[shard], a.now())
+		if a.now() >= a.splitting.ledAt[shard]+sealGrace {
 			done = append(done, shard)
 		}
 	}

@@ -45,7 +45,7 @@ func (a *memberActor) extend(shards int) {
 	a.leaders, a.elsewhere = padded(a.leaders, shards+1), padded(a.elsewhere, shards+1)
 	a.steps, a.groups = padded(a.steps, shards+1), padded(a.groups, shards+1)
 	a.releases, a.serves = padded(a.releases, shards+1), padded(a.serves, shards)
-	a.tenures, a.catchUps = padded(a.tenures, shards), padded(a.catchUps, shards)
+	a.masterTimes, a.catchUps = padded(a.masterTimes, shards), padded(a.catchUps, shards)
 }
 
 // noteBegun notes that a group exists, so all its ancestors have split. It reports whether that is news.
@@ -56,7 +56,7 @@ func (a *memberActor) noteBegun(g raft.Group) (news bool) {
 		a.shown.Split(parent)
 		a.extend(len(a.shown.Shards))
 		for _, child := range l.Children(parent) {
-			a.tenures[child] = a.tenures[parent]
+			a.masterTimes[child] = a.masterTimes[parent]
 		}
 		news = true
 	}

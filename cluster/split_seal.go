@@ -178,7 +178,7 @@ func (a *memberActor) seal(shard int, base raft.Index, at *sealAttempt) {
 			appendSeal()
 		}})
 	}
-	a.vouch(group(shard), func() { resume = m.Node.PrepareSplit(shard, ready) })
+	a.proveFreshness(group(shard), func() { resume = m.Node.PrepareSplit(shard, ready) })
 }
 
 // tellWait shows why a split waits, on this node at once, and on the others if it lasts.

@@ -24,7 +24,7 @@ type roster struct {
 	indexes                indexTexts
 	settings               settingTexts
 	doorAgain              time.Duration // the earliest time of the next proposal for door
-	guard                  guard
+	passwordMark           passwordMark
 	edits                  []*edit // changes for which clients wait, at most one for each client. The first one is under way
 }
 
@@ -207,7 +207,7 @@ func (a *memberActor) leaveTexts() {
 	a.leaveIndexes()
 	a.leaveSettings()
 	a.leaveRestore()
-	a.m.presume(true, true)
+	a.m.presumeDemands(true, true)
 }
 
 // editOutcome is the end of a proposal of texts. err is errUnknown if the proposal may still take effect.

@@ -267,7 +267,7 @@ func compareClusters(dialling, dialled *Identity) *Refusal {
 // Outdates returns a refusal if the dialling node must stop because a run of the same node with the same or a higher
 // life is known, else nil.
 func Outdates(known, dialling *Identity) *Refusal {
-	if why := membership.Outdates(membership.Run(*known), membership.Run(*dialling)); why != "" {
+	if why := membership.Outdates(membership.Process(*known), membership.Process(*dialling)); why != "" {
 		return &Refusal{Reason: Outdated, Text: why}
 	}
 	return nil

@@ -10,39 +10,47 @@ import (
 )
 
 const (
-	// Patience is the time for which a run keeps its place if it is connected but does not answer, as a paused process.
-	// Without a limit, a proxy that keeps a dead connection open would keep a moved node out for ever.
-	Patience = 30 * time.Second
+	// PauseTimeout is the time for which a process stays admitted if it is connected but does not answer, as a paused
+	// one. Without a limit, a proxy that keeps a dead connection open would keep a moved node out for ever.
+	PauseTimeout = 30 * time.Second
 
 	probeTerm  = 3 * time.Second        // for which the result of a probe counts; a refused node dials each second
 	probePause = 100 * time.Millisecond // between two probes for one claim
-	maxClaims  = 4                      // to one place; a further one replaces the oldest, which has to begin again
-	maxPlaces  = 1024                   // a further one drops those of the nodes that are no members
+	maxClaims  = 4                      // for one node; a further one replaces the oldest, which begins again
+	maxNodes   = 1024                   // a further one drops those of the nodes that are no members
 )
 
-// Gate decides which run of each other node speaks for that node. A new run only claims the place if the earlier one is
-// still connected or had another address. A probe then looks for the earlier one. The zero value knows no run.
-type Gate struct {
+// Admission keeps two processes from acting as the same member. If somebody starts a server on a copy of a data
+// directory, it has the node id and the Raft state of the original. Both would vote and acknowledge entries as one
+// replica, so a group could elect two leaders or lose acknowledged writes.
+//
+// Each member therefore admits one process of each other node. A process whose life has not grown is refused: see
+// Outdates. A new process is admitted at once if it has the address of the earlier one, and that is no longer connected
+// or the topology has the new one already. Otherwise it has a claim, and waits for a probe of the earlier address. It
+// is refused if the original answers there. CloneCheck is the counterpart in the new process.
+//
+// The zero value knows no process.
+type Admission struct {
 	members []topology.Member
-	places  map[raft.NodeID]*place
+	nodes   map[raft.NodeID]*knownNode
 }
 
-// place has the runs of one node.
-type place struct {
-	holder *Run // the last one that was admitted; nil: none
-	claims []*claim
+// knownNode has the processes of one node.
+type knownNode struct {
+	admitted *Process // the last one that was admitted; nil: none
+	claims   []*claim
 }
 
-// claim is the attempt of a run to take the place of another.
+// claim is the attempt of a process to be admitted in place of another one of the same node.
 type claim struct {
-	run     Run
-	against Run // as far as it is known
+	proc    Process
+	against Process // as far as it is known
 	since   time.Duration
 
 	probing  bool
 	probed   time.Duration // when the last probe ended
 	evidence evidence
-	original Run // with alive
+	original Process // with alive
 }
 
 // evidence is the result of a probe.
@@ -52,7 +60,7 @@ const (
 	unknown  evidence = iota
 	silent            // nobody has answered
 	departed          // the claimant or another node has answered, and an address has one process at a time
-	alive             // a rival of the claimant has answered
+	alive             // another process of the same node has answered
 )
 
 // Probe is the order to ask who runs at an address.
@@ -61,61 +69,61 @@ type Probe struct {
 	claim   *claim
 }
 
-// Claimant returns the run whose verdict waits for the probe.
-func (p *Probe) Claimant() Run { return p.claim.run }
+// Claimant returns the process whose verdict waits for the probe.
+func (p *Probe) Claimant() Process { return p.claim.proc }
 
 // Record sets the members of the topology. The slice must not change afterwards.
-func (g *Gate) Record(members []topology.Member) { g.members = members }
+func (a *Admission) Record(members []topology.Member) { a.members = members }
 
-// Forget forgets the runs of a removed node. It may return with a new log, whose life begins again.
-func (g *Gate) Forget(node raft.NodeID) { delete(g.places, node) }
+// Forget forgets the processes of a removed node. It may return with a new log, whose life begins again.
+func (a *Admission) Forget(node raft.NodeID) { delete(a.nodes, node) }
 
-// Admit is Judge for a run that opens a connection. If it is accepted, it holds the place from now on.
-func (g *Gate) Admit(run Run, connected bool, now time.Duration) (Verdict, *Probe) {
-	verdict, probe := g.Judge(run, connected, now)
+// Admit is Judge for a process that opens a connection. If it is accepted, it replaces the earlier one.
+func (a *Admission) Admit(proc Process, connected bool, now time.Duration) (Verdict, *Probe) {
+	verdict, probe := a.Judge(proc, connected, now)
 	if verdict.Accepts() {
-		g.place(run.Node).holder = &run
+		a.node(proc.Node).admitted = &proc
 	}
 	return verdict, probe
 }
 
-// Holds reports whether a run is the last one of its node that was admitted.
-func (g *Gate) Holds(run Run) bool {
-	p := g.places[run.Node]
-	return p != nil && p.holder != nil && p.holder.Salt == run.Salt
+// Admitted reports whether a process is the last one of its node that was admitted.
+func (a *Admission) Admitted(proc Process) bool {
+	n := a.nodes[proc.Node]
+	return n != nil && n.admitted != nil && n.admitted.Salt == proc.Salt
 }
 
-// Judge returns the verdict on a run of another node of this cluster. connected reports whether an admitted connection
-// of that node is open. If there is a probe, the caller carries it out and calls Probed.
-func (g *Gate) Judge(run Run, connected bool, now time.Duration) (Verdict, *Probe) {
-	if g.Holds(run) {
+// Judge returns the verdict on a process of another node of this cluster. connected reports whether an admitted
+// connection of that node is open. If there is a probe, the caller carries it out and calls Probed.
+func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verdict, *Probe) {
+	if a.Admitted(proc) {
 		return Verdict{}, nil
 	}
-	p, earlier := g.place(run.Node), g.recorded(run.Node)
-	if p.holder != nil {
-		if why := Outdates(*p.holder, run); why != "" {
+	n, earlier := a.node(proc.Node), a.recorded(proc.Node)
+	if n.admitted != nil {
+		if why := Outdates(*n.admitted, proc); why != "" {
 			return Verdict{Refusal: why + ". " + CopyAdvice}, nil
 		}
-		if p.holder.Life >= earlier.Life {
-			earlier = *p.holder
+		if n.admitted.Life >= earlier.Life {
+			earlier = *n.admitted
 		}
 	}
-	registered := earlier.Life == run.Life // the meta group has accepted the run
-	if earlier.Peer == "" || earlier.Peer == run.Peer && (registered || !connected) {
+	registered := earlier.Life == proc.Life // the meta group has accepted the process
+	if earlier.Peer == "" || earlier.Peer == proc.Peer && (registered || !connected) {
 		return Verdict{}, nil
 	}
-	return p.claim(run, earlier, now).judge(connected, now)
+	return n.claim(proc, earlier, now).judge(connected, now)
 }
 
-// Probed records the run that has answered a probe. It is zero if none has. Probed reports whether the claimant is a
-// copy.
-func (g *Gate) Probed(p *Probe, found Run, now time.Duration) bool {
+// Probed records the process that has answered a probe. It is zero if none has. Probed reports whether the claimant is
+// a copy.
+func (a *Admission) Probed(p *Probe, found Process, now time.Duration) bool {
 	c := p.claim
 	c.probing, c.probed = false, now
 	switch {
-	case found.rivals(c.run):
+	case found.isCloneOf(c.proc):
 		c.evidence, c.original = alive, found
-	case found == Run{}:
+	case found == Process{}:
 		c.evidence = silent
 	default:
 		c.evidence = departed
@@ -124,7 +132,7 @@ func (g *Gate) Probed(p *Probe, found Run, now time.Duration) bool {
 }
 
 func (c *claim) judge(connected bool, now time.Duration) (Verdict, *Probe) {
-	ended := c.evidence == departed || c.evidence == silent && (!connected || now >= c.since+Patience)
+	ended := c.evidence == departed || c.evidence == silent && (!connected || now >= c.since+PauseTimeout)
 	switch {
 	case c.evidence == alive:
 		return copyOf(c.original), nil
@@ -137,38 +145,39 @@ func (c *claim) judge(connected bool, now time.Duration) (Verdict, *Probe) {
 	return Verdict{Pending: true}, &Probe{Address: c.against.Peer, claim: c}
 }
 
-// claim returns the claim of a run, and creates it if necessary. The end of one run says nothing about the next.
-func (p *place) claim(run, against Run, now time.Duration) *claim {
-	for _, c := range p.claims {
-		if c.run.Salt == run.Salt && (c.against == against || c.evidence == alive) {
+// claim returns the claim of a process, and creates it if necessary. The end of one process says nothing about the
+// next.
+func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
+	for _, c := range n.claims {
+		if c.proc.Salt == proc.Salt && (c.against == against || c.evidence == alive) {
 			return c
 		}
 	}
-	c := &claim{run: run, against: against, since: now}
-	p.claims = appendRecent(p.claims, c, maxClaims)
+	c := &claim{proc: proc, against: against, since: now}
+	n.claims = appendRecent(n.claims, c, maxClaims)
 	return c
 }
 
 // recorded returns the life and the address that the topology has for a node, or zero.
-func (g *Gate) recorded(node raft.NodeID) Run {
-	i := slices.IndexFunc(g.members, func(m topology.Member) bool { return m.ID == node })
+func (a *Admission) recorded(node raft.NodeID) Process {
+	i := slices.IndexFunc(a.members, func(m topology.Member) bool { return m.ID == node })
 	if i < 0 {
-		return Run{}
+		return Process{}
 	}
-	return Run{Life: g.members[i].Life, Peer: g.members[i].Peer}
+	return Process{Life: a.members[i].Life, Peer: a.members[i].Peer}
 }
 
-// place returns the place of a node, and creates it if necessary.
-func (g *Gate) place(node raft.NodeID) *place {
-	if p := g.places[node]; p != nil {
-		return p
+// node returns the record of a node, and creates it if necessary.
+func (a *Admission) node(node raft.NodeID) *knownNode {
+	if n := a.nodes[node]; n != nil {
+		return n
 	}
-	if g.places == nil {
-		g.places = map[raft.NodeID]*place{}
+	if a.nodes == nil {
+		a.nodes = map[raft.NodeID]*knownNode{}
 	}
-	if len(g.places) >= maxPlaces {
-		maps.DeleteFunc(g.places, func(id raft.NodeID, _ *place) bool { return g.recorded(id) == Run{} })
+	if len(a.nodes) >= maxNodes {
+		maps.DeleteFunc(a.nodes, func(id raft.NodeID, _ *knownNode) bool { return a.recorded(id) == Process{} })
 	}
-	g.places[node] = new(place)
-	return g.places[node]
+	a.nodes[node] = new(knownNode)
+	return a.nodes[node]
 }

@@ -7,7 +7,7 @@ type Contact struct {
 	Target string // as it was named to this node
 	Peer   string // the address that was dialled
 	Err    error  // if it is not nil, the other fields do not count
-	From   Run
+	From   Process
 
 	Member  bool // it belongs to a cluster
 	Free    bool // see Facts.Free
@@ -18,22 +18,22 @@ type Contact struct {
 
 	Locked, Encrypted bool // see peer.Door
 
-	Members []Address
-	Ties    *Ties   // nil: its release is older
-	Verdict Verdict // of its Gate on the asking run
+	Members    []Address
+	Deployment *DeploymentInfo // nil: its release is older
+	Verdict    Verdict         // of its Admission on the asking process
 }
 
 // inCluster reports whether the contact has named its cluster.
 func (c *Contact) inCluster() bool { return c.Err == nil && c.Member && c.From.Repl != Cluster{} }
 
-// home returns the cluster of the contact or its last one, and the addresses of the members. A cluster of one does not
-// count, because a wrong command line is enough to create it.
-func (c *Contact) home() (Cluster, []string) {
+// lastCluster returns the cluster of the contact or its last one, and the addresses of the members. A cluster of one
+// does not count, because a wrong command line is enough to create it.
+func (c *Contact) lastCluster() (Cluster, []string) {
 	switch {
 	case len(c.Members) > 1:
 		return c.From.Repl, peersOf(c.Members)
-	case c.Ties != nil:
-		return c.Ties.Former, c.Ties.Home
+	case c.Deployment != nil:
+		return c.Deployment.Former, c.Deployment.Home
 	}
 	return Cluster{}, nil
 }
@@ -41,7 +41,7 @@ func (c *Contact) home() (Cluster, []string) {
 // knows reports whether an address is that of a member of the contact's cluster, or in its setting join.
 func (c *Contact) knows(address string) bool {
 	return slices.ContainsFunc(c.Members, func(m Address) bool { return m.Peer == address }) ||
-		c.Ties != nil && slices.Contains(c.Ties.Join, address)
+		c.Deployment != nil && slices.Contains(c.Deployment.Join, address)
 }
 
 func peersOf(members []Address) []string {

@@ -8,7 +8,7 @@ import (
 
 func TestAClusterOfOneIsNoHome(t *testing.T) {
 	for members, want := range map[int]Cluster{1: {}, 2: {7}} {
-		home, _ := (&Contact{From: Run{Repl: Cluster{7}}, Members: make([]Address, members)}).home()
+		home, _ := (&Contact{From: Process{Repl: Cluster{7}}, Members: make([]Address, members)}).lastCluster()
 		assert.Equal(t, want, home)
 	}
 }

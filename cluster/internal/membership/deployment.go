@@ -11,88 +11,92 @@ const (
 	// coexistence is longer than a node may believe in a leader that has ended.
 	coexistence = 2 * time.Second
 
-	// Beyond these limits, Kin forgets the oldest clusters and addresses.
+	// Beyond these limits, Deployment forgets the oldest clusters and addresses.
 	maxClusters  = 32
 	maxAddresses = 2 * raft.MaxMembers
 )
 
-// Kin tells the clusters of this node's deployment from foreign ones. The id is not enough, because a cluster in memory
-// that loses its majority has a successor with a new id. Another cluster is foreign if
+// Deployment keeps a node from joining the wrong cluster. With containers, an address in the setting join may pass to a
+// server of an unrelated cluster, and a node that joined it would give its clients the keys of other people.
 //
-//   - it has run beside the cluster of this node while that had a leader, as no successor does, or
-//   - its node is no relative, and at least half of its members have addresses that the deployment has not used, or
-//   - a relative says so.
+// The id of the cluster is not enough to tell, because a cluster in memory that loses its majority forms again with a
+// new id. Another cluster is foreign if
 //
-// A relative is a node that knows the address of this one, or has another server in join in common with it.
+//   - it has run beside the cluster of this node while that had a leader, so it cannot be its replacement, or
+//   - the answering node is not of this deployment, and at least half of its members have addresses that the
+//     deployment has not used, or
+//   - a node of this deployment says so.
+//
+// A node is of this deployment if it knows the address of this one, or has another server in join in common with it.
 // The zero value knows no deployment, and therefore no foreign cluster.
-type Kin struct {
-	former Cluster  // the latest cluster of this node that had several members
-	home   []string // their addresses
+type Deployment struct {
+	former    Cluster  // the latest cluster of this node that had several members
+	addresses []string // their addresses
 
-	related  []Cluster // those of relatives
-	familiar []string  // the addresses of their members
+	related          []Cluster // those of nodes of this deployment
+	relatedAddresses []string  // the addresses of their members
 
-	foreign   []Cluster
-	denounced []Cluster // by relatives. They are not passed on, so a judgement ends with the nodes that have heard it
-	sighted   []sighting
+	foreign         []Cluster
+	reportedForeign []Cluster // by such nodes. They are not passed on, so a wrong judgement does not spread
+	seen            []firstSeen
 }
 
-// sighting is the first answer of another cluster while that of this node had a leader.
-type sighting struct {
+// firstSeen is the first answer of another cluster while that of this node had a leader.
+type firstSeen struct {
 	cluster Cluster
 	at      time.Duration
 }
 
-// Ties are the part of its Kin that a node tells others, as JSON.
-type Ties struct {
+// DeploymentInfo is the part of its Deployment that a node sends to others, as JSON.
+type DeploymentInfo struct {
 	Join    []string  `json:",omitempty"` // as addresses for other nodes
 	Former  Cluster   `json:",omitzero"`  // with Home: the last cluster of a node that has no fellow members now
 	Home    []string  `json:",omitempty"`
 	Foreign []Cluster `json:",omitempty"`
 }
 
-// Settle notes the members of this node's cluster.
-func (k *Kin) Settle(cluster Cluster, members []Address) {
+// RecordMembers notes the members of this node's cluster.
+func (d *Deployment) RecordMembers(cluster Cluster, members []Address) {
 	if len(members) > 1 {
-		k.former, k.home = cluster, peersOf(members)
+		d.former, d.addresses = cluster, peersOf(members)
 	}
 }
 
-// Ties returns the Ties of this node.
-func (k *Kin) Ties(f Facts, join []string) *Ties {
-	t := &Ties{Join: join, Foreign: k.foreign}
+// Info returns the DeploymentInfo of this node.
+func (d *Deployment) Info(f Facts, join []string) *DeploymentInfo {
+	t := &DeploymentInfo{Join: join, Foreign: d.foreign}
 	if f.Members < 2 {
-		t.Former, t.Home = k.former, k.home
+		t.Former, t.Home = d.former, d.addresses
 	}
 	return t
 }
 
 // Foreign reports whether this node knows a cluster as foreign.
-func (k *Kin) Foreign(cluster Cluster) bool {
-	return slices.Contains(k.foreign, cluster) || slices.Contains(k.denounced, cluster)
+func (d *Deployment) Foreign(cluster Cluster) bool {
+	return slices.Contains(d.foreign, cluster) || slices.Contains(d.reportedForeign, cluster)
 }
 
-// Sight takes an answer that this node has got as a member. Only the addresses of members and of join count.
-func (k *Kin) Sight(f Facts, join []string, c *Contact) {
-	ours := slices.Contains(k.home, c.Peer) || slices.Contains(join, c.Peer)
+// Observe takes an answer that this node has got as a member. Only the addresses of members and of join count.
+func (d *Deployment) Observe(f Facts, join []string, c *Contact) {
+	ours := slices.Contains(d.addresses, c.Peer) || slices.Contains(join, c.Peer)
 	if !ours || !c.inCluster() || c.From.Repl == f.Self.Repl || f.Members < 2 {
 		return
 	}
-	if !relative(f.Self, join, c) {
-		k.examine(join, c)
+	if !sameDeployment(f.Self, join, c) {
+		d.examine(join, c)
 	}
-	i := slices.IndexFunc(k.sighted, func(s sighting) bool { return s.cluster == c.From.Repl })
+	i := slices.IndexFunc(d.seen, func(s firstSeen) bool { return s.cluster == c.From.Repl })
 	switch {
 	case !f.Led:
 	case i < 0:
-		k.sighted = appendRecent(k.sighted, sighting{c.From.Repl, f.Now}, maxClusters)
-	case f.Now >= k.sighted[i].at+coexistence:
-		k.foreign = remember(k.foreign, maxClusters, c.From.Repl)
+		d.seen = appendRecent(d.seen, firstSeen{c.From.Repl, f.Now}, maxClusters)
+	case f.Now >= d.seen[i].at+coexistence:
+		d.foreign = remember(d.foreign, maxClusters, c.From.Repl)
 	}
 }
 
-// survey takes the answers that a homeless node has got from the addresses in join.
-func (k *Kin) survey(self Run, join []string, all []Contact) {
+// observeRound takes the answers that a node without a cluster has got from the addresses in join.
+func (d *Deployment) observeRound(self Process, join []string, all []Contact) {
 	named := slices.Clone(join)
 	for i := range all {
 		c := &all[i]
@@ -100,55 +104,55 @@ func (k *Kin) survey(self Run, join []string, all []Contact) {
 			continue
 		}
 		named = append(named, c.From.Peer)
-		if c.From.Node != self.Node && relative(self, join, c) {
-			k.hear(c)
+		if c.From.Node != self.Node && sameDeployment(self, join, c) {
+			d.learnFrom(c)
 		}
 	}
 	for i := range all {
-		k.examine(named, &all[i])
+		d.examine(named, &all[i])
 	}
 }
 
-// hear learns from a relative.
-func (k *Kin) hear(c *Contact) {
-	cluster, addresses := c.home()
-	k.related = remember(k.related, maxClusters, cluster, c.From.Repl)
-	k.familiar = remember(k.familiar, maxAddresses, addresses...)
-	if c.Ties != nil {
-		k.denounced = remember(k.denounced, maxClusters, c.Ties.Foreign...)
+// learnFrom learns from a node of this deployment.
+func (d *Deployment) learnFrom(c *Contact) {
+	cluster, addresses := c.lastCluster()
+	d.related = remember(d.related, maxClusters, cluster, c.From.Repl)
+	d.relatedAddresses = remember(d.relatedAddresses, maxAddresses, addresses...)
+	if c.Deployment != nil {
+		d.reportedForeign = remember(d.reportedForeign, maxClusters, c.Deployment.Foreign...)
 	}
 }
 
 // doubts reports whether this node knows its deployment, and nothing connects the cluster of a contact with it.
-func (k *Kin) doubts(c *Contact) bool {
-	return c.inCluster() && len(k.home)+len(k.familiar) > 0 &&
-		c.From.Repl != k.former && !slices.Contains(k.related, c.From.Repl)
+func (d *Deployment) doubts(c *Contact) bool {
+	return c.inCluster() && len(d.addresses)+len(d.relatedAddresses) > 0 &&
+		c.From.Repl != d.former && !slices.Contains(d.related, c.From.Repl)
 }
 
 // examine judges a doubtful cluster by the addresses of its members. named are the addresses in join.
-func (k *Kin) examine(named []string, c *Contact) {
-	if !k.doubts(c) {
+func (d *Deployment) examine(named []string, c *Contact) {
+	if !d.doubts(c) {
 		return
 	}
-	used := slices.Concat(k.home, k.familiar, named, []string{c.From.Peer})
+	used := slices.Concat(d.addresses, d.relatedAddresses, named, []string{c.From.Peer})
 	others := slices.DeleteFunc(peersOf(c.Members), func(p string) bool { return slices.Contains(used, p) })
 	if len(others) > 0 && 2*len(others) >= len(c.Members) {
-		k.foreign = remember(k.foreign, maxClusters, c.From.Repl)
+		d.foreign = remember(d.foreign, maxClusters, c.From.Repl)
 	}
 }
 
-// relative reports whether a contact is connected with this node by more than its own address, which it may have
+// sameDeployment reports whether a contact is connected with this node by more than its own address, which it may have
 // inherited.
-func relative(self Run, join []string, c *Contact) bool {
+func sameDeployment(self Process, join []string, c *Contact) bool {
 	if c.knows(self.Peer) {
 		return true
 	}
-	if c.Ties == nil {
+	if c.Deployment == nil {
 		return false
 	}
-	shared := func(address string) bool { return address != c.Peer && slices.Contains(c.Ties.Join, address) }
-	return slices.Contains(c.Ties.Home, self.Peer) || slices.ContainsFunc(join, shared) ||
-		len(join) > 0 && slices.Equal(join, c.Ties.Join)
+	shared := func(address string) bool { return address != c.Peer && slices.Contains(c.Deployment.Join, address) }
+	return slices.Contains(c.Deployment.Home, self.Peer) || slices.ContainsFunc(join, shared) ||
+		len(join) > 0 && slices.Equal(join, c.Deployment.Join)
 }
 
 // remember adds the elements that a list lacks, and drops the oldest ones beyond the limit.

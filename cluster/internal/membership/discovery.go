@@ -15,14 +15,18 @@ const (
 	maxCallers = 4 // clusters; a further one replaces the oldest, which calls again
 )
 
-// Search is the way of a homeless node into a cluster. In each round, the node asks the addresses of Begin, and passes
-// the answers to Decide.
-type Search struct {
-	Targets  []string // as in the setting join
-	MayFound bool     // the node may create a cluster together with them
-	Invited  bool     // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
-	Claims   bool     // the node creates the cluster if the next round agrees with the last
-	Kin      Kin
+// Discovery finds the cluster that a new node should join, or decides to create one. All servers of a deployment may
+// start at the same time with the same setting join, and one of them may have lost its disk. If two of them created a
+// cluster, clients would write to two separate data sets. So a node joins an existing cluster if it finds one, and
+// creates a cluster only if all addresses have answered twice that there is none.
+//
+// In each round, the node asks the addresses that Begin returns, and passes the answers to Decide.
+type Discovery struct {
+	Targets    []string // as in the setting join
+	MayFound   bool     // the node may create a cluster together with them
+	Invited    bool     // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
+	Claims     bool     // the node creates the cluster if the next round agrees with the last
+	Deployment Deployment
 
 	rounds  int
 	asked   int           // the number of Targets in the latest round
@@ -32,13 +36,13 @@ type Search struct {
 
 // caller is the last member of a cluster that has looked for a node at this address.
 type caller struct {
-	cluster Cluster
-	target  string
-	until   time.Duration
-	strange bool // its last answer had nothing in common with join
+	cluster   Cluster
+	target    string
+	until     time.Duration
+	unrelated bool // its last answer had nothing in common with join
 }
 
-// Step is the next step of a homeless node.
+// Step is the next step of a node without a cluster.
 type Step uint8
 
 // The steps.
@@ -62,18 +66,18 @@ type Decision struct {
 }
 
 // Invite directs the search to the cluster of a target, as CLUSTER MEET does. No cluster is foreign afterwards.
-func (s *Search) Invite(target string) {
-	s.Targets, s.MayFound, s.Invited, s.Kin, s.asked = []string{target}, false, true, Kin{}, 0
+func (s *Discovery) Invite(target string) {
+	s.Targets, s.MayFound, s.Invited, s.Deployment, s.asked = []string{target}, false, true, Deployment{}, 0
 }
 
-// Successor returns the search of a node whose cluster has ended.
-func (s *Search) Successor() Search {
-	return Search{Targets: s.Targets, MayFound: s.MayFound, Kin: s.Kin}
+// ForNextCluster returns the Discovery of a node whose cluster has ended.
+func (s *Discovery) ForNextCluster() Discovery {
+	return Discovery{Targets: s.Targets, MayFound: s.MayFound, Deployment: s.Deployment}
 }
 
 // Called notes that a member of some cluster looks for a node at this address. target is the address of that member.
-func (s *Search) Called(f Facts, by Run, target string) {
-	if by.Shards != f.Self.Shards || s.Kin.Foreign(by.Repl) {
+func (s *Discovery) Called(f Facts, by Process, target string) {
+	if by.Shards != f.Self.Shards || s.Deployment.Foreign(by.Repl) {
 		return
 	}
 	i := slices.IndexFunc(s.callers, func(c caller) bool { return c.cluster == by.Repl })
@@ -85,7 +89,7 @@ func (s *Search) Called(f Facts, by Run, target string) {
 }
 
 // Begin begins a round, and returns the addresses to ask: Targets, and then those of the callers.
-func (s *Search) Begin(now time.Duration) []string {
+func (s *Discovery) Begin(now time.Duration) []string {
 	if s.rounds == 0 {
 		s.quiet = now + quietTime
 	}
@@ -105,12 +109,12 @@ func (s *Search) Begin(now time.Duration) []string {
 // The lowest id is not enough to create a cluster: a node that restarts draws a new id, so two nodes may each have the
 // lowest one that they know. Therefore a node first claims the creation, and then asks all others again. Of two nodes
 // that do so, at least one sees the claim of the other, and withdraws its own.
-func (s *Search) Decide(f Facts, all []Contact) Decision {
+func (s *Discovery) Decide(f Facts, all []Contact) Decision {
 	if s.asked == 0 { // Invite has replaced the targets
 		s.Claims = false
 		return Decision{Step: Confirm}
 	}
-	all, obstacle := s.sift(f.Self, all[:s.asked], all[s.asked:])
+	all, obstacle := s.filter(f.Self, all[:s.asked], all[s.asked:])
 	d := s.choose(f, all)
 	outvoted, mixed := mixedModes(f.Self.Shards, all)
 	switch {
@@ -137,27 +141,27 @@ func (s *Search) Decide(f Facts, all []Contact) Decision {
 }
 
 // pause returns the time between two rounds.
-func (s *Search) pause(self Run) time.Duration {
+func (s *Discovery) pause(self Process) time.Duration {
 	longest := time.Second
 	if inMemory(self.Shards) { // each start of a node waits here
-		longest = censusPeriod
+		longest = pollPeriod
 	}
 	return min(longest, time.Duration(s.rounds)*100*time.Millisecond)
 }
 
-// sift returns the contacts that belong to this deployment. If a target does not, or may not, obstacle says so.
-func (s *Search) sift(self Run, targets, callers []Contact) (kept []Contact, obstacle string) {
+// filter returns the contacts that belong to this deployment. If a target does not, or may not, obstacle says so.
+func (s *Discovery) filter(self Process, targets, callers []Contact) (kept []Contact, obstacle string) {
 	join := make([]string, len(targets))
 	for i := range targets {
 		join[i] = targets[i].Peer
 	}
-	s.Kin.survey(self, join, targets)
+	s.Deployment.observeRound(self, join, targets)
 	for _, c := range targets {
 		switch {
-		case c.inCluster() && s.Kin.Foreign(c.From.Repl):
+		case c.inCluster() && s.Deployment.Foreign(c.From.Repl):
 			obstacle = c.Target + " belongs to another cluster: start a node of this one at that address, or " +
 				"restart the nodes without it in join. CLUSTER MEET joins the other cluster"
-		case s.Kin.doubts(&c) && len(c.Members) == 0:
+		case s.Deployment.doubts(&c) && len(c.Members) == 0:
 			obstacle = c.Target + " is entering a cluster"
 		default:
 			kept = append(kept, c)
@@ -167,39 +171,40 @@ func (s *Search) sift(self Run, targets, callers []Contact) (kept []Contact, obs
 		if !c.inCluster() {
 			continue
 		}
-		strange := s.Kin.Foreign(c.From.Repl) || c.From.Repl != s.Kin.former && strangeCaller(self, targets, &c)
+		unrelated := s.Deployment.Foreign(c.From.Repl) ||
+			c.From.Repl != s.Deployment.former && unrelatedCaller(self, targets, &c)
 		for i := range s.callers {
 			if s.callers[i].cluster == c.From.Repl {
-				s.callers[i].strange = strange
+				s.callers[i].unrelated = unrelated
 			}
 		}
-		if !strange {
+		if !unrelated {
 			kept = append(kept, c)
 		}
 	}
 	return kept, obstacle
 }
 
-// strangeCaller reports whether this node has only inherited the address that a cluster calls: join names other
+// unrelatedCaller reports whether this node has only inherited the address that a cluster calls: join names other
 // servers, and the caller knows none of them. An older release does not tell its own join, so silent servers may be
 // its former members.
-func strangeCaller(self Run, targets []Contact, caller *Contact) (strange bool) {
+func unrelatedCaller(self Process, targets []Contact, caller *Contact) (unrelated bool) {
 	for _, t := range targets {
 		answered := t.Err == nil
 		switch {
 		case t.Peer == self.Peer || answered && t.From.Node == self.Node:
 		case caller.knows(t.Peer) || answered && caller.knows(t.From.Peer):
 			return false
-		case answered || caller.Ties != nil:
-			strange = true
+		case answered || caller.Deployment != nil:
+			unrelated = true
 		}
 	}
-	return strange
+	return unrelated
 }
 
 // choose is form with the rules for a node in memory. That joins only a cluster that has a leader, because the others
 // are about to dissolve or to recover.
-func (s *Search) choose(f Facts, all []Contact) Decision {
+func (s *Discovery) choose(f Facts, all []Contact) Decision {
 	if !inMemory(f.Self.Shards) {
 		return form(f.Self.Node, s.MayFound, all)
 	}
@@ -214,7 +219,7 @@ func (s *Search) choose(f Facts, all []Contact) Decision {
 			counted = append(counted, c)
 		}
 	}
-	called := slices.ContainsFunc(s.callers, func(c caller) bool { return !c.strange && f.Now < c.until })
+	called := slices.ContainsFunc(s.callers, func(c caller) bool { return !c.unrelated && f.Now < c.until })
 	d := form(f.Self.Node, s.MayFound, counted)
 	switch {
 	case d.Step == Join:

@@ -8,7 +8,7 @@ import (
 	"duva/raft"
 )
 
-// form decides from one round of answers whether a homeless node waits, joins a cluster or creates one.
+// form decides from one round of answers whether a node without a cluster waits, joins a cluster or creates one.
 //
 // A node creates a cluster only if every address in the list has answered in the same round that it belongs to none,
 // and if one of them is the node's own. So a node whose disk was emptied joins its old cluster. Of nodes that start at

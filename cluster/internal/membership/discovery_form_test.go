@@ -12,7 +12,11 @@ import (
 func TestOnlyOneOfManyNewNodesCreatesTheCluster(t *testing.T) { // cluster:N1
 	a, b, c := raft.NodeID{1}, raft.NodeID{2}, raft.NodeID{3}
 	list := func(change func(all []Contact)) []Contact {
-		all := []Contact{{Target: "a", From: Run{Node: a}}, {Target: "b", From: Run{Node: b}}, {Target: "c", From: Run{Node: c}}}
+		all := []Contact{
+			{Target: "a", From: Process{Node: a}},
+			{Target: "b", From: Process{Node: b}},
+			{Target: "c", From: Process{Node: c}},
+		}
 		change(all)
 		return all
 	}

@@ -28,16 +28,16 @@ type searchModel struct {
 }
 
 type seeker struct {
-	Search
-	self    Run
+	Discovery
+	self    Process
 	asks    []string // in the present round
 	answers []Contact
 }
 
 func (m *searchModel) restart(i int) {
 	m.nodes[i] = &seeker{
-		Search: Search{Targets: m.join, MayFound: true},
-		self:   Run{Node: raft.NodeID{byte(m.rand.Uint32()), byte(i)}, Shards: 1 | MemoryMark, Peer: m.join[i]},
+		Discovery: Discovery{Targets: m.join, MayFound: true},
+		self:      Process{Node: raft.NodeID{byte(m.rand.Uint32()), byte(i)}, Shards: 1 | MemoryMark, Peer: m.join[i]},
 	}
 }
 
@@ -66,8 +66,8 @@ func (m *searchModel) ask(address string, lossy bool) Contact {
 	n := m.nodes[i]
 	f := m.facts(n)
 	return Contact{
-		Target: address, Peer: address, From: n.self, Member: !f.Homeless(), Led: !f.Homeless(), Claims: n.Claims,
-		Members: m.members(n.self.Repl), Ties: n.Kin.Ties(f, m.join),
+		Target: address, Peer: address, From: n.self, Member: !f.Unjoined(), Led: !f.Unjoined(), Claims: n.Claims,
+		Members: m.members(n.self.Repl), Deployment: n.Deployment.Info(f, m.join),
 	}
 }
 
@@ -76,7 +76,7 @@ func (m *searchModel) advance(lossy bool) {
 	m.now += 20 * time.Millisecond
 	n := m.nodes[m.rand.IntN(len(m.nodes))]
 	switch {
-	case !m.facts(n).Homeless() || m.stranger != nil && n.self.Peer == m.stranger.Peer:
+	case !m.facts(n).Unjoined() || m.stranger != nil && n.self.Peer == m.stranger.Peer:
 	case n.asks == nil:
 		n.asks, n.answers = n.Begin(m.now), nil
 	case len(n.answers) < len(n.asks):
@@ -98,15 +98,15 @@ func (m *searchModel) carryOut(n *seeker, d Decision) {
 		n.self.Repl = d.Through.From.Repl
 	}
 	for _, o := range m.nodes {
-		o.Kin.Settle(o.self.Repl, m.members(o.self.Repl))
+		o.Deployment.RecordMembers(o.self.Repl, m.members(o.self.Repl))
 	}
 }
 
-// churn advances the nodes while answers are lost and homeless nodes restart.
+// churn advances the nodes while answers are lost and nodes without a cluster restart.
 func (m *searchModel) churn() {
 	for range 500 {
 		m.advance(true)
-		if i := 1 + m.rand.IntN(100); i < len(m.nodes) && m.facts(m.nodes[i]).Homeless() {
+		if i := 1 + m.rand.IntN(100); i < len(m.nodes) && m.facts(m.nodes[i]).Unjoined() {
 			m.restart(i)
 		}
 	}
@@ -121,8 +121,9 @@ func (m *searchModel) settle() {
 
 // strangerAt returns the answer of a node of another deployment, whose cluster has members at some addresses.
 func strangerAt(address string, members ...string) *Contact {
-	c := &Contact{Target: address, Peer: address, Member: true, Led: true, Ties: &Ties{Join: []string{"x"}}}
-	c.From = Run{Node: raft.NodeID{0, 0, 1}, Repl: Cluster{0, 1}, Shards: 1 | MemoryMark, Peer: address}
+	c := &Contact{Target: address, Peer: address, Member: true, Led: true,
+		Deployment: &DeploymentInfo{Join: []string{"x"}}}
+	c.From = Process{Node: raft.NodeID{0, 0, 1}, Repl: Cluster{0, 1}, Shards: 1 | MemoryMark, Peer: address}
 	for _, member := range members {
 		c.Members = append(c.Members, Address{Peer: member})
 	}
@@ -144,12 +145,12 @@ func TestModelADeploymentFormsOneClusterOfItsOwn(t *testing.T) { // cluster:I20
 			last := len(m.nodes) - 1
 			m.stranger = strangerAt(m.join[last], []string{"x", m.join[last], "y"}[:m.rand.IntN(4)]...)
 			if m.rand.IntN(2) == 0 {
-				m.stranger.Ties = nil
+				m.stranger.Deployment = nil
 			}
 			for i, before := range m.nodes {
 				m.restart(i)
 				if i == 0 || i < last && m.rand.IntN(2) == 0 {
-					m.nodes[i].Search = before.Successor()
+					m.nodes[i].Discovery = before.ForNextCluster()
 				}
 			}
 			m.churn()
@@ -162,20 +163,20 @@ func TestModelADeploymentFormsOneClusterOfItsOwn(t *testing.T) { // cluster:I20
 func TestAClusterBesideALedOneIsForeign(t *testing.T) { // cluster:I20
 	join, other := []string{"a", "b"}, strangerAt("b", "b") // its members look like those of a successor
 	for _, led := range []bool{false, true} {
-		s := Search{Targets: []string{"b"}}
-		f := Facts{Self: Run{Repl: Cluster{1}, Shards: 1 | MemoryMark, Peer: "a"}, Members: 2, Led: true}
-		s.Kin.Settle(f.Self.Repl, []Address{{Peer: "a"}, {Peer: "b"}})
-		s.Kin.Sight(f, join, other)
+		s := Discovery{Targets: []string{"b"}}
+		f := Facts{Self: Process{Repl: Cluster{1}, Shards: 1 | MemoryMark, Peer: "a"}, Members: 2, Led: true}
+		s.Deployment.RecordMembers(f.Self.Repl, []Address{{Peer: "a"}, {Peer: "b"}})
+		s.Deployment.Observe(f, join, other)
 		f.Now, f.Led = coexistence, led
-		s.Kin.Sight(f, join, other)
+		s.Deployment.Observe(f, join, other)
 
-		f.Self.Repl, s = Cluster{}, s.Successor()
+		f.Self.Repl, s = Cluster{}, s.ForNextCluster()
 		s.Begin(f.Now)
 		assert.Equal(t, !led, s.Decide(f, []Contact{*other}).Step == Join)
 
-		told := Search{Targets: join}
+		told := Discovery{Targets: join}
 		told.Begin(f.Now)
-		relative := Contact{Peer: "a", From: Run{Node: raft.NodeID{1}}, Ties: s.Kin.Ties(f, join)}
+		relative := Contact{Peer: "a", From: Process{Node: raft.NodeID{1}}, Deployment: s.Deployment.Info(f, join)}
 		assert.Equal(t, !led, told.Decide(f, []Contact{relative, *other}).Step == Join, "a relative knows it")
 
 		s.Invite("b")
@@ -185,14 +186,14 @@ func TestAClusterBesideALedOneIsForeign(t *testing.T) { // cluster:I20
 }
 
 func TestANewNodeFollowsOnlyTheCallOfItsOwnCluster(t *testing.T) { // cluster:I20
-	f := Facts{Self: Run{Node: raft.NodeID{1}, Shards: 1 | MemoryMark, Peer: "a"}}
+	f := Facts{Self: Process{Node: raft.NodeID{1}, Shards: 1 | MemoryMark, Peer: "a"}}
 	for member, want := range map[string]Step{"b": Join, "y": Confirm} {
-		s, caller := Search{Targets: []string{"a", "b"}, MayFound: true}, strangerAt("x", "x", "a", member)
+		s, caller := Discovery{Targets: []string{"a", "b"}, MayFound: true}, strangerAt("x", "x", "a", member)
 		s.Begin(0)
 		f.Now = quietTime
 		s.Called(f, caller.From, "x")
 		require.Equal(t, []string{"a", "b", "x"}, s.Begin(f.Now))
-		fellow := Run{Node: raft.NodeID{2}, Shards: f.Self.Shards, Peer: "b"}
+		fellow := Process{Node: raft.NodeID{2}, Shards: f.Self.Shards, Peer: "b"}
 		d := s.Decide(f, []Contact{{Peer: "a", From: f.Self}, {Peer: "b", From: fellow}, *caller})
 		assert.Equal(t, want, d.Step, "the caller has the member %s", member)
 	}

@@ -22,7 +22,7 @@ func TestTheMinorityOfMixedModesEnds(t *testing.T) {
 	} {
 		var all []Contact
 		for _, shards := range tt.shards {
-			all = append(all, Contact{Target: "other:1", From: Run{Shards: shards}})
+			all = append(all, Contact{Target: "other:1", From: Process{Shards: shards}})
 		}
 		outvoted, why := mixedModes(tt.shards[0], all)
 		assert.Equal(t, tt.outvoted, outvoted, tt.shards)
@@ -35,7 +35,11 @@ func TestTheMinorityOfMixedModesEnds(t *testing.T) {
 }
 
 func TestServersWithDifferentStoragesFormNoCluster(t *testing.T) {
-	all := []Contact{{Target: "a:1", From: Run{Shards: 12 | MemoryMark}}, {Target: "b:1", From: Run{Shards: 12}}, {Err: errors.New("timeout")}}
+	all := []Contact{
+		{Target: "a:1", From: Process{Shards: 12 | MemoryMark}},
+		{Target: "b:1", From: Process{Shards: 12}},
+		{Err: errors.New("timeout")},
+	}
 	_, why := mixedModes(12, all)
 	assert.Contains(t, why, "a:1 was started with --storage memory, and this server without it")
 	_, why = mixedModes(12|MemoryMark, all)

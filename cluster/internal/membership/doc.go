@@ -1,34 +1,36 @@
 // Package membership decides who belongs to a cluster: which cluster a node joins, creates or leaves, and which process
 // speaks for a node. It is a core. The member actor of package cluster asks the questions and carries out the steps.
 //
-//	Run      one process of a node
-//	Facts    the present state of this node; its methods decide CLUSTER MEET and CLUSTER RESET
-//	Search   the way of a homeless node into a cluster
-//	Kin      tells the clusters of this deployment from foreign ones
-//	Inquiry  a restarted node finds out whether it is a copy
-//	Gate     a member accepts one run of each other node
-//	Census   finds the groups in memory that have lost their majority
-//	Vacancy  keeps a new cluster of one from serving the clients of an earlier one
+//	Process          one start of a node
+//	Facts            the present state of this node; its methods decide CLUSTER MEET and CLUSTER RESET
+//	Discovery        finds the cluster that a new node should join, or decides to create one
+//	Deployment       tells the clusters of this deployment from foreign ones
+//	CloneCheck       a restarted node finds out whether it runs on a copy of a data directory
+//	Admission        a member accepts one process of each other node
+//	QuorumLossCheck  finds the groups in memory that have lost their majority
+//	ReuseGuard       keeps a new cluster of one from serving the clients of an earlier one at its address
 //
 // # States
 //
 //	start without a log                     start with a log
 //	        |                                      |
-//	        v         Search                       v          Inquiry, or the Gate of another node
-//	    homeless ----------------> member <--- inquiring ---> refused: the process ends
+//	        v        Discovery                     v         CloneCheck, or the Admission of another node
+//	    unjoined ----------------> member <--- checking ---> refused: the process ends
 //	        ^      Found or Join    |  ^
 //	        |                       |  +--> forgotten: until CLUSTER MEET
 //	        +------- abandoned <----+
-//	                             CLUSTER MEET or RESET, or a Census that has dissolved the cluster
+//	                             CLUSTER MEET or RESET, or a QuorumLossCheck that has dissolved the cluster
 //
 // # Invariants
 //
 //  1. Nodes with the same addresses in join create one cluster, and none while one of these addresses is silent.
 //  2. A node never joins a cluster that it knows as foreign, unless it gets CLUSTER MEET.
-//  3. An inquiring node exchanges no frames, and serves no keys.
-//  4. A Gate replaces no run that answers at its address. It replaces one that is only connected after Patience.
-//  5. A run is called a copy only if another run of its node has answered since its start. Silence proves nothing.
-//  6. If all earlier runs of a node have ended, the next one on its directory is accepted, at any address.
+//  3. During its CloneCheck, a node exchanges no frames, and serves no keys.
+//  4. An Admission replaces no process that answers at its address. It replaces one that is only connected after
+//     PauseTimeout.
+//  5. A process is called a copy only if another process of its node has answered since its start. Silence
+//     proves nothing.
+//  6. If all earlier processes of a node have ended, the next one on its directory is accepted, at any address.
 //  7. A group is lost only if the addresses of all members have answered, twice and alike.
 //
 // The model tests check 1, 2 and 4 to 6, and package clustertest checks all with whole nodes.

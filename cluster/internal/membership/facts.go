@@ -8,7 +8,7 @@ import (
 
 // Facts describe this node at one moment.
 type Facts struct {
-	Self Run
+	Self Process
 	Now  time.Duration // since the start of the process
 
 	Version raft.Index // of its topology; 0: it has none
@@ -20,7 +20,7 @@ type Facts struct {
 	Votes    bool // in the meta group
 	Promised bool // its replica of the meta group has had an entry
 
-	Created   bool // it has created its cluster in this run
+	Created   bool // this process has created its cluster
 	TakesOver bool // that cluster is taking over a dump
 	Restoring bool // its cluster is restoring a backup
 	Written   bool // a client has written keys
@@ -30,8 +30,8 @@ type Facts struct {
 	Stopping  bool // the process is about to end
 }
 
-// Homeless reports whether the node belongs to no cluster, and looks for one.
-func (f Facts) Homeless() bool { return f.Self.Repl == Cluster{} }
+// Unjoined reports whether the node belongs to no cluster, and looks for one.
+func (f Facts) Unjoined() bool { return f.Self.Repl == Cluster{} }
 
 // Creating reports whether the node is creating an empty cluster, whose topology does not exist yet.
 func (f Facts) Creating() bool { return f.Created && !f.TakesOver && f.Version == 0 }
@@ -42,7 +42,7 @@ func (f Facts) Alone() bool {
 }
 
 // Free reports whether the node may join another cluster.
-func (f Facts) Free() bool { return f.Homeless() || f.Alone() }
+func (f Facts) Free() bool { return f.Unjoined() || f.Alone() }
 
 // Order is the next step of CLUSTER MEET or CLUSTER RESET.
 type Order uint8
@@ -64,11 +64,11 @@ func (f Facts) Meet(c *Contact) (_ Order, refusal string) {
 	switch {
 	case c.Err == nil && otherMode(c.From.Shards, f.Self.Shards):
 		return Refuse, otherLayout(c.Target, c.From.Shards, f.Self.Shards)
-	case f.Homeless():
+	case f.Unjoined():
 		return Move, ""
 	case c.Err != nil:
 		return Refuse, c.Err.Error()
-	case c.From.rivals(f.Self):
+	case c.From.isCloneOf(f.Self):
 		return Refuse, "the two nodes run on copies of one data directory. " + CopyAdvice
 	case c.From.Repl == f.Self.Repl:
 		return Readmit, ""

@@ -10,8 +10,9 @@ import (
 // Cluster is the id of a cluster. Zero means none.
 type Cluster = [20]byte
 
-// Run is one process of a node. It has the fields of peer.Identity, so that each converts to the other.
-type Run struct {
+// Process identifies one start of a node. The node id alone cannot tell a restart from a second server on a copy of the
+// data directory. Process has the fields of peer.Identity, so that each converts to the other.
+type Process struct {
 	Node   raft.NodeID
 	Repl   Cluster
 	Life   uint64 // grows with each start on a directory, so the start of a copy raises it, too
@@ -22,9 +23,9 @@ type Run struct {
 	Peer   string
 }
 
-// rivals reports whether two runs are different processes of the same member.
-func (r Run) rivals(other Run) bool {
-	return r.Node == other.Node && r.Repl == other.Repl && r.Salt != other.Salt
+// isCloneOf reports whether the two are different processes of the same member.
+func (p Process) isCloneOf(other Process) bool {
+	return p.Node == other.Node && p.Repl == other.Repl && p.Salt != other.Salt
 }
 
 // Address is the address of a member for other nodes. It converts to peer.Address.
@@ -33,18 +34,18 @@ type Address struct {
 	Peer string
 }
 
-// Verdict is the judgement of a run. The zero value accepts it. Nodes exchange verdicts as JSON.
+// Verdict is the judgement of a process. The zero value accepts it. Nodes exchange verdicts as JSON.
 type Verdict struct {
-	Pending bool   `json:",omitempty"` // it is not known yet whether the earlier run has ended
-	Refusal string `json:",omitempty"` // the reason why the run must stop
+	Pending bool   `json:",omitempty"` // it is not known yet whether the earlier process has ended
+	Refusal string `json:",omitempty"` // the reason why the process must stop
 }
 
-// Accepts reports whether the run may speak for its node.
+// Accepts reports whether the process may speak for its node.
 func (v Verdict) Accepts() bool { return v == Verdict{} }
 
-// Outdates returns the reason why a run cannot follow the known one of its node, or "". Raft ignores the answers of a
-// lower life, so the life must grow even if the known run has ended.
-func Outdates(known, next Run) string {
+// Outdates returns the reason why a process cannot follow the known one of its node, or "". Raft ignores the answers of
+// a lower life, so the life must grow even if the known process has ended.
+func Outdates(known, next Process) string {
 	switch {
 	case next.Salt == known.Salt: // if the process has joined the cluster anew, its log and its life have begun again
 		return ""
@@ -65,8 +66,8 @@ const CopyAdvice = "To make a new cluster of copies, run duva --recover dump.rdb
 // copyPrefix begins the refusal of a proven copy. It is part of the protocol between nodes.
 const copyPrefix = "this data directory is a copy"
 
-// copyOf returns the verdict on a run whose original has answered.
-func copyOf(original Run) Verdict {
+// copyOf returns the verdict on a process whose original has answered.
+func copyOf(original Process) Verdict {
 	return Verdict{Refusal: fmt.Sprintf("%s of that of the node %x, which still runs at %s. %s",
 		copyPrefix, original.Node, original.Client, CopyAdvice)}
 }

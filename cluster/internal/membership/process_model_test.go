@@ -24,7 +24,7 @@ type runsModel struct {
 	rand *rand.Rand
 	now  time.Duration
 
-	gate   Gate
+	gate   Admission
 	probes []*Probe // under way
 
 	lives     uint64
@@ -34,7 +34,7 @@ type runsModel struct {
 }
 
 type process struct {
-	Run
+	Process
 	started      time.Duration
 	dead, paused bool
 	rivalled     bool // another process has lived at the same time
@@ -45,7 +45,7 @@ type process struct {
 func (m *runsModel) start() *process {
 	m.lives++
 	p := &process{started: m.now, rivalled: len(m.processes) > 0}
-	p.Run = Run{Node: raft.NodeID{1}, Repl: Cluster{1}, Life: m.lives, Salt: uint32(m.lives)}
+	p.Process = Process{Node: raft.NodeID{1}, Repl: Cluster{1}, Life: m.lives, Salt: uint32(m.lives)}
 	p.Peer = strconv.Itoa(m.rand.IntN(3))
 	m.processes = append(m.processes, p)
 	return p
@@ -67,14 +67,14 @@ func (m *runsModel) answer() {
 	if len(m.probes) == 0 {
 		return
 	}
-	probe, found := m.probes[0], Run{}
+	probe, found := m.probes[0], Process{}
 	m.probes = m.probes[1:]
 	for _, p := range slices.Concat([]*process{m.holder}, m.processes) {
 		if p.dead || p.Peer != probe.Address {
 			continue
 		}
 		if !p.paused {
-			found = p.Run
+			found = p.Process
 		}
 		break
 	}
@@ -83,7 +83,7 @@ func (m *runsModel) answer() {
 
 // dial lets a process connect, and checks the verdict.
 func (m *runsModel) dial(p *process) {
-	verdict, probe := m.gate.Admit(p.Run, !m.holder.dead || m.now < m.halfOpen, m.now)
+	verdict, probe := m.gate.Admit(p.Process, !m.holder.dead || m.now < m.halfOpen, m.now)
 	if probe != nil {
 		m.probes = append(m.probes, probe)
 	}
@@ -91,7 +91,7 @@ func (m *runsModel) dial(p *process) {
 	case p == m.holder:
 		require.True(m.t, verdict.Accepts(), "the holder is refused: %+v", verdict)
 	case verdict.Accepts():
-		overdue := m.holder.paused && m.now >= p.started+Patience
+		overdue := m.holder.paused && m.now >= p.started+PauseTimeout
 		require.True(m.t, m.holder.dead || overdue, "invariant 4: a live run has lost its place")
 		m.holder = p
 	case verdict.Refusal != "":
@@ -136,7 +136,7 @@ func TestModelOnlyAnEndedRunLosesItsPlace(t *testing.T) { // cluster:I19
 			for len(m.probes) > 0 {
 				m.answer()
 			}
-			last, limit := m.start(), min(max(m.halfOpen, m.now), m.now+Patience)+2*time.Second
+			last, limit := m.start(), min(max(m.halfOpen, m.now), m.now+PauseTimeout)+2*time.Second
 			for ; m.holder != last; m.now += probePause {
 				require.Less(t, m.now, limit, "invariant 6: the only process is not accepted")
 				m.answer()
@@ -147,31 +147,31 @@ func TestModelOnlyAnEndedRunLosesItsPlace(t *testing.T) { // cluster:I19
 }
 
 func TestARestartInPlaceNeedsNoProbe(t *testing.T) {
-	var g Gate
+	var g Admission
 	for life := range uint64(3) {
-		verdict, probe := g.Admit(Run{Life: life, Salt: uint32(life), Peer: "a"}, false, 0)
+		verdict, probe := g.Admit(Process{Life: life, Salt: uint32(life), Peer: "a"}, false, 0)
 		assert.True(t, verdict.Accepts())
 		assert.Nil(t, probe)
 	}
 }
 
 func TestAGateHasLimits(t *testing.T) {
-	var g Gate
-	member := Run{Node: raft.NodeID{0, 0, 1}, Life: 1, Peer: "a"}
+	var g Admission
+	member := Process{Node: raft.NodeID{0, 0, 1}, Life: 1, Peer: "a"}
 	g.Record([]topology.Member{{ID: member.Node, Life: 1, Peer: "a"}})
 	g.Admit(member, false, 0)
-	for i := range 3 * maxPlaces {
-		g.Admit(Run{Node: raft.NodeID{byte(i), byte(i >> 8)}}, false, 0)
-		g.Admit(Run{Node: member.Node, Life: 2, Salt: uint32(i + 1), Peer: "b"}, true, 0)
+	for i := range 3 * maxNodes {
+		g.Admit(Process{Node: raft.NodeID{byte(i), byte(i >> 8)}}, false, 0)
+		g.Admit(Process{Node: member.Node, Life: 2, Salt: uint32(i + 1), Peer: "b"}, true, 0)
 	}
-	assert.LessOrEqual(t, len(g.places), maxPlaces)
-	assert.Len(t, g.places[member.Node].claims, maxClaims)
-	assert.True(t, g.Holds(member))
+	assert.LessOrEqual(t, len(g.nodes), maxNodes)
+	assert.Len(t, g.nodes[member.Node].claims, maxClaims)
+	assert.True(t, g.Admitted(member))
 }
 
 func TestAnInquiryFindsTheOriginal(t *testing.T) { // cluster:I19
-	original := Run{Node: raft.NodeID{1}, Repl: Cluster{1}, Salt: 1}
-	fellow := Run{Node: raft.NodeID{2}, Repl: Cluster{1}}
+	original := Process{Node: raft.NodeID{1}, Repl: Cluster{1}, Salt: 1}
+	fellow := Process{Node: raft.NodeID{2}, Repl: Cluster{1}}
 	members := []Address{{original.Node, "old"}, {fellow.Node, "fellow"}}
 	for name, tt := range map[string]struct {
 		at      string
@@ -190,7 +190,7 @@ func TestAnInquiryFindsTheOriginal(t *testing.T) { // cluster:I19
 		}, true},
 		"not through a stranger": {"new", map[string][]Contact{"fellow": {{Verdict: copyOf(original)}}}, false},
 	} {
-		q, open := Inquire(Run{Node: original.Node, Repl: original.Repl, Salt: 2, Peer: tt.at}, members, nil)
+		q, open := NewCloneCheck(Process{Node: original.Node, Repl: original.Repl, Salt: 2, Peer: tt.at}, members, nil)
 		for q.Verdict().Pending {
 			c := Contact{Err: errSilent}
 			if answers := tt.answers[open[0]]; len(answers) > 0 {

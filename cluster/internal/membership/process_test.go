@@ -7,8 +7,8 @@ import (
 )
 
 func TestAnotherProcessNeedsALaterLife(t *testing.T) {
-	known := Run{Life: 2, Salt: 1, Peer: "a"}
-	assert.Contains(t, Outdates(known, Run{Life: 1, Salt: 2, Peer: "b"}), "an old copy")
-	assert.Contains(t, Outdates(known, Run{Life: 2, Salt: 2, Peer: "b"}), "two processes")
-	assert.Empty(t, Outdates(known, Run{Life: 3, Salt: 2, Peer: "b"}))
+	known := Process{Life: 2, Salt: 1, Peer: "a"}
+	assert.Contains(t, Outdates(known, Process{Life: 1, Salt: 2, Peer: "b"}), "an old copy")
+	assert.Contains(t, Outdates(known, Process{Life: 2, Salt: 2, Peer: "b"}), "two processes")
+	assert.Empty(t, Outdates(known, Process{Life: 3, Salt: 2, Peer: "b"}))
 }

@@ -22,106 +22,106 @@ const metaGroup raft.Group = 0
 
 func groupOf(shard int) raft.Group { return raft.Group(shard + 1) }
 
-// Testimony is the answer of a member to a Count, as JSON.
-type Testimony struct {
+// ReplicaStates is the answer of a member to a Poll, as JSON.
+type ReplicaStates struct {
 	Version raft.Index      // of its topology
 	Groups  []raft.Standing // by group
 }
 
-// roll has the members of a version of the topology.
-type roll struct {
+// memberList has the members of a version of the topology.
+type memberList struct {
 	version raft.Index
 	members []Address
 }
 
-// Count is one question of a Census to all members.
-type Count struct {
+// Poll is one question of a QuorumLossCheck to all members.
+type Poll struct {
 	cluster      Cluster
 	version      raft.Index // of the topology whose members it asks
 	began, ended time.Duration
 
-	witnesses map[raft.NodeID]Testimony // the members that have answered, and this node
-	silent    []string                  // addresses
-	newcomers []raft.NodeID             // the nodes that have answered in place of members
-	led       bool                      // a witness knows a leader of the meta group
-	newer     roll                      // the latest one among those of the witnesses
+	answers   map[raft.NodeID]ReplicaStates // the members that have answered, and this node
+	silent    []string                      // addresses
+	newcomers []raft.NodeID                 // the nodes that have answered in place of members
+	led       bool                          // an answering member knows a leader of the meta group
+	newer     memberList                    // the latest one among those of the answering members
 }
 
-// Count begins a count from the members and the testimony of this node, and returns the members to ask.
-func (s *Census) Count(f Facts, members []Address, own Testimony) (*Count, []Address) {
-	r := s.roll
+// NewPoll begins a poll from the members and the replica states of this node, and returns the members to ask.
+func (s *QuorumLossCheck) NewPoll(f Facts, members []Address, own ReplicaStates) (*Poll, []Address) {
+	r := s.members
 	if r.version <= f.Version {
-		r = roll{f.Version, members}
+		r = memberList{f.Version, members}
 	}
-	c := &Count{cluster: f.Self.Repl, version: r.version, began: f.Now}
-	c.witnesses = map[raft.NodeID]Testimony{f.Self.Node: own}
-	return c, slices.DeleteFunc(slices.Clone(r.members), func(m Address) bool { return m.Node == f.Self.Node })
+	p := &Poll{cluster: f.Self.Repl, version: r.version, began: f.Now}
+	p.answers = map[raft.NodeID]ReplicaStates{f.Self.Node: own}
+	return p, slices.DeleteFunc(slices.Clone(r.members), func(m Address) bool { return m.Node == f.Self.Node })
 }
 
-// Add records the answer from the address of a member. t is nil if it has no complete testimony.
-func (c *Count) Add(member Address, answer *Contact, t *Testimony) {
+// Add records the answer from the address of a member. t is nil if it has not described all its replicas.
+func (p *Poll) Add(member Address, answer *Contact, t *ReplicaStates) {
 	switch {
 	case answer.Err != nil:
-		c.silent = append(c.silent, member.Peer)
-	case answer.From.Node != member.Node || answer.From.Repl != c.cluster:
-		c.newcomers = append(c.newcomers, answer.From.Node)
+		p.silent = append(p.silent, member.Peer)
+	case answer.From.Node != member.Node || answer.From.Repl != p.cluster:
+		p.newcomers = append(p.newcomers, answer.From.Node)
 	case t == nil: // it is too busy to answer, or is leaving
-		c.silent = append(c.silent, member.Peer)
+		p.silent = append(p.silent, member.Peer)
 	default:
-		c.witnesses[member.Node], c.led = *t, c.led || answer.Led
-		if t.Version > max(c.version, c.newer.version) {
-			c.newer = roll{t.Version, answer.Members}
+		p.answers[member.Node], p.led = *t, p.led || answer.Led
+		if t.Version > max(p.version, p.newer.version) {
+			p.newer = memberList{t.Version, answer.Members}
 		}
 	}
 }
 
 // standings returns the replicas of a group, in the order of their nodes.
-func (c *Count) standings(g raft.Group) []raft.Standing {
-	all := make([]raft.Standing, len(c.witnesses))
-	for i, id := range slices.SortedFunc(maps.Keys(c.witnesses), topology.Compare) {
-		if groups := c.witnesses[id].Groups; int(g) < len(groups) { // it may not know of a split
+func (p *Poll) standings(g raft.Group) []raft.Standing {
+	all := make([]raft.Standing, len(p.answers))
+	for i, id := range slices.SortedFunc(maps.Keys(p.answers), topology.Compare) {
+		if groups := p.answers[id].Groups; int(g) < len(groups) { // it may not know of a split
 			all[i] = groups[g]
 		}
 	}
 	return all
 }
 
-// allIn reports whether all witnesses are in the given branch of a group.
-func (c *Count) allIn(g raft.Group, branch uint32) bool {
-	return !slices.ContainsFunc(c.standings(g), func(s raft.Standing) bool { return s.Branch != branch })
+// allIn reports whether all answering members are in the given branch of a group.
+func (p *Poll) allIn(g raft.Group, branch uint32) bool {
+	return !slices.ContainsFunc(p.standings(g), func(s raft.Standing) bool { return s.Branch != branch })
 }
 
-// lost reports whether a group can never have a leader again. The answers of one count come at different times, but if
-// they equal those of the count before, they were all true at one moment.
-func (c *Count) lost(g raft.Group, before *Count) bool {
-	all := c.standings(g)
-	return before != nil && before.version == c.version && reflect.DeepEqual(before.standings(g), all) &&
+// lost reports whether a group can never have a leader again. The answers of one poll come at different times, but if
+// they equal those of the poll before, they were all true at one moment.
+func (p *Poll) lost(g raft.Group, before *Poll) bool {
+	all := p.standings(g)
+	return before != nil && before.version == p.version && reflect.DeepEqual(before.standings(g), all) &&
 		!raft.Survives(all)
 }
 
-// allDissolved reports whether all witnesses have dissolved the cluster, and run no replica any more.
-func (c *Count) allDissolved() bool {
+// allDissolved reports whether all answering members have dissolved the cluster, and run no replica any more.
+func (p *Poll) allDissolved() bool {
 	runs := func(s raft.Standing) bool { return s.Branch != 0 && s.Branch != DissolvedBranch }
-	for _, t := range c.witnesses {
+	for _, t := range p.answers {
 		if slices.ContainsFunc(t.Groups, runs) {
 			return false
 		}
 	}
-	return c.allIn(metaGroup, DissolvedBranch)
+	return p.allIn(metaGroup, DissolvedBranch)
 }
 
 // findsJoining reports whether a node that is no member yet has answered in place of one.
-func (c *Count) findsJoining(t *topology.Topology) bool {
-	return slices.ContainsFunc(c.newcomers, func(id raft.NodeID) bool { return t.Member(id) == nil })
+func (p *Poll) findsJoining(t *topology.Topology) bool {
+	return slices.ContainsFunc(p.newcomers, func(id raft.NodeID) bool { return t.Member(id) == nil })
 }
 
-// foundersOf returns the first replicas of a shard that begins anew: an odd number of the witnesses. It prefers those
-// that should hold the shard, and avoids those that are being drained. Placement evens out the shares later.
-func (c *Count) foundersOf(t *topology.Topology, shard int) (want []topology.Want) {
+// foundersOf returns the first replicas of a shard that begins anew: an odd number of the answering members. It prefers
+// those that should hold the shard, and avoids those that are being drained. Placement evens out the shares later.
+func (p *Poll) foundersOf(t *topology.Topology, shard int) (want []topology.Want) {
 	var wanted, others, draining []raft.NodeID
 	for i := range t.Members {
 		m := &t.Members[(shard+i)%len(t.Members)]
-		switch _, runs := c.witnesses[m.ID]; {
+		switch _, runs := p.answers[m.ID]; {
 		case !runs:
 		case m.Draining:
 			draining = append(draining, m.ID)

@@ -8,10 +8,10 @@ import (
 	"duva/raft"
 )
 
-// Between the answers of one census a group can move from a node that answers late to one that has answered early.
+// Between the answers of one poll a group can move from a node that answers late to one that has answered early.
 func TestOneCensusDoesNotFindAGroupLost(t *testing.T) {
-	census := func(s raft.Standing) *Count {
-		return &Count{witnesses: map[raft.NodeID]Testimony{{1}: {Groups: []raft.Standing{s}}}}
+	census := func(s raft.Standing) *Poll {
+		return &Poll{answers: map[raft.NodeID]ReplicaStates{{1}: {Groups: []raft.Standing{s}}}}
 	}
 	vacant, voter := raft.Standing{Branch: 1}, raft.Standing{Branch: 1, Self: 1, Campaigns: true, Voters: []raft.ReplicaID{1}}
 	assert.False(t, census(vacant).lost(0, nil))

@@ -8,7 +8,7 @@ import (
 )
 
 func TestACallVacatesANodeWithKeysOnlyInItsYouth(t *testing.T) {
-	for now, want := range map[time.Duration]bool{youth - 1: true, youth: false} {
-		assert.Equal(t, want, new(Vacancy).Missed(Facts{Created: true, Written: true, Now: now}, Run{}), now)
+	for now, want := range map[time.Duration]bool{newNodeTime - 1: true, newNodeTime: false} {
+		assert.Equal(t, want, new(ReuseGuard).Missed(Facts{Created: true, Written: true, Now: now}, Process{}), now)
 	}
 }
