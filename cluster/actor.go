@@ -12,7 +12,6 @@ import (
 	"duva/cluster/replica"
 	"duva/cluster/session"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -88,9 +87,6 @@ const (
 // memberActor owns the topology, and everything else that this node knows about the cluster. It publishes the replies to
 // clients' questions about the cluster, and the routes of their commands.
 type memberActor struct {
-	lastLed   *view.View    // the last view of a replicated server with a leader; nil: there was none
-	lastLedAt time.Duration // when it was published
-
 	m   *Member
 	log *slog.Logger
 
@@ -105,7 +101,7 @@ type memberActor struct {
 
 	leaders     leaders           // of all groups
 	shown       topology.Topology // for clients: topo with the splits that have not ended yet
-	reports     []replica.Report  // of this node's replicas, by group
+	reports     replicaReports    // by group
 	serves      []serving         // by shard
 	masterTimes []masterTime      // by shard
 	routes      session.Routes    // as published
@@ -113,7 +109,8 @@ type memberActor struct {
 	history     chronicle
 	bereaved
 
-	catchUps []catchUp // by shard
+	catchUps  catchUps // by shard
+	sentinels sentinelEvents
 
 	crew crew // see employ
 
@@ -124,8 +121,11 @@ type memberActor struct {
 	restore   restoring
 	sealing   sealing
 	splitting splitting
-	pinned    waitingCopies // see pinnedShards
+	pinned    waitingCopies // do not split by themselves: see splitLargeShards
 }
+
+// replicaReports has the latest report of each of this node's replicas, by group.
+type replicaReports []replica.Report
 
 func newMemberActor(m *Member) *memberActor {
 	shards := m.cfg.Shards
@@ -133,9 +133,11 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey:    journey{discovery: membership.Discovery{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
-		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
-		splitting:  splitting{ledAt: map[int]time.Duration{}},
+		journey: journey{
+			discovery: membership.Discovery{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated},
+		},
+		sealing:   sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
+		splitting: splitting{ledAt: map[int]time.Duration{}},
 	}
 	a.extend(shards)
 	return a
@@ -262,20 +264,20 @@ func (a *memberActor) beat() {
 	a.found()
 	a.proposeDoorTexts()
 	a.keepRestore()
-	a.keepGuard()
-	a.keepDatabases()
+	a.passwordMark.keep(a.m, &a.door.Texts)
+	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSettings()
 	a.register()
 	a.findLost()
 	a.replaceTwins()
-	a.retireParents()
+	a.reports.retireParents(a.m.logs.host.Load(), &a.topo)
 	a.endSplits()
 	a.splitLargeShards()
 	a.plan()
 	a.sealMarked()
 	a.raise()
 	a.checkQuorumLoss()
-	a.watchCatchUps()
+	a.catchUps.watch(a.m, a.shown.Present(), a.reports)
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}
@@ -328,7 +330,7 @@ func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
 // member returns this node as a member of the topology.
 func (a *memberActor) member() topology.Member {
 	me := memberOf(a.m.self.Load())
-	me.Traits, me.Highest = a.traits(), a.announcedLevel(me.Highest)
+	me.Traits, me.Highest = a.m.traits(&a.topo), a.join.announcedLevel(a.topo.Level, me.Highest)
 	return me
 }
 

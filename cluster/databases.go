@@ -37,27 +37,26 @@ func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
 	return d
 }
 
-// databases returns the number of databases of the cluster, or 0 if the members have not agreed on one. After a start, the file
-// knows it earlier than the topology.
-func (a *memberActor) databases() int {
-	if k := &a.databasesOnDisk; a.topo.Databases == 0 && k.cluster == idText(a.m.self.Load().Repl) {
+// inForce returns the number of databases of a cluster, or 0 if its members have not agreed on one. agreed is the
+// number in the topology. After a start, the file knows it earlier.
+func (k *keptDatabases) inForce(cluster [20]byte, agreed int) int {
+	if agreed == 0 && k.cluster == idText(cluster) {
 		return k.number
 	}
-	return a.topo.Databases
+	return agreed
 }
 
-// keepDatabases writes databasesFile once the members have agreed on the number.
-func (a *memberActor) keepDatabases() {
-	k := &a.databasesOnDisk
-	if a.topo.Databases != a.m.cfg.Databases || k.writing || a.now() < k.again {
+// keep writes databasesFile once the topology has the number that this node uses.
+func (k *keptDatabases) keep(m *Member, agreed int) {
+	if agreed != m.cfg.Databases || k.writing || m.sys.Elapsed() < k.again {
 		return
 	}
-	want := clusterDatabases{idText(a.m.self.Load().Repl), a.topo.Databases}
+	want := clusterDatabases{idText(m.self.Load().Repl), agreed}
 	if want == k.clusterDatabases {
 		return
 	}
 	if k.writer == nil {
-		k.writer = new(actor.Spawn[clusterDatabases](a.m.sys, "databases", 1, databasesWriter{a.m}))
+		k.writer = new(actor.Spawn[clusterDatabases](m.sys, "databases", 1, databasesWriter{m}))
 	}
 	k.writing = k.writer.Tell(want)
 }

@@ -136,7 +136,8 @@ func (a *memberActor) bringKeys(f founding) {
 	if f.dump {
 		a.takeOver()
 	} else if f.restore {
-		a.beginRestore()
+		a.takesOver = true // no member joins until the cluster has stored the mark of the restore
+		a.restore.begin(a.m)
 	}
 }
 

@@ -50,7 +50,7 @@ func (a *memberActor) obstacle() string {
 	case r.once && now-r.led > lostTooLong:
 		return "no shard has a leader"
 	case r.once:
-		return a.fallenBehind()
+		return a.catchUps.fallenBehind(a.m, a.shown.Present(), a.reports)
 	case me.Client != self.Client || me.Peer != self.Peer: // if the next node stopped now, it might never find this one again
 		return "the cluster does not know the new address of this node yet"
 	case a.listening():
@@ -71,7 +71,7 @@ func (a *memberActor) obstacle() string {
 		case v.Leader == 0:
 			return fmt.Sprintf("shard %d has no leader", s)
 		case !a.catchUps[s].current || v.Loading:
-			return a.lack(s)
+			return a.reports.lack(s)
 		}
 	}
 	if why := a.unplaced(me); why != "" {
@@ -126,7 +126,7 @@ func (m *Member) Facts() *findings.Cluster {
 	}
 	f := v.Facts()
 	f.Ahead, f.Disk, f.Elections = m.clock.ahead(m.sys.Clocks()), m.logs.disk(), m.failed.Load()
-	f.Door, f.Emptied = m.doorFacts(v.Topology), m.emptiedLately()
+	f.Door, f.Emptied = m.doorFacts(v.Topology), m.emptied.lately(m.sys)
 	f.Cramped = m.copiesWaiting()
 	f.Repairs = m.logs.repairs()
 	f.Zones.Ignored = v.Topology.Version != 0 && v.Topology.Level < topology.TraitsLevel && m.Node.Config().AvailabilityZone != ""

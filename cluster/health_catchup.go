@@ -70,14 +70,17 @@ func (c *catchUp) readEnded(applied bool) {
 	}
 }
 
-// watchCatchUps follows the replicas of all shards, and asks for a read index for those that are not current.
-func (a *memberActor) watchCatchUps() {
-	now, host := a.now(), a.m.logs.host.Load()
-	for _, s := range a.shown.Present() {
-		c, r := &a.catchUps[s], &a.reports[group(s)]
+// catchUps has the catchUp of each shard.
+type catchUps []catchUp
+
+// watch follows the replicas of the present shards, and asks for a read index for those that are not current.
+func (all catchUps) watch(m *Member, shards []int, reports replicaReports) {
+	now, host := m.sys.Elapsed(), m.logs.host.Load()
+	for _, s := range shards {
+		c, r := &all[s], &reports[group(s)]
 		c.note(r, now)
 		if c.movedAt == now { // a large snapshot strains the nodes too, and a new leader would begin it again
-			a.m.noteLength(int(min(r.Progress.Received, largeValueBytes)))
+			m.noteLength(int(min(r.Progress.Received, largeValueBytes)))
 		}
 		if !c.current && !c.reading && r.View.Leader != 0 {
 			c.reading = host.Read(group(s), raft.Read{ID: catchUpRead})
@@ -92,14 +95,14 @@ func (m *Member) endCatchUpRead(g raft.Group, result raft.Result) {
 
 // fallenBehind returns the reason why a node that has been ready is too slow now, or "". A shard that moves to this
 // node is no reason, because neither clients nor a majority wait for its learner.
-func (a *memberActor) fallenBehind() string {
-	waited := a.m.logs.disk().Flush
+func (all catchUps) fallenBehind(m *Member, shards []int, reports replicaReports) string {
+	waited := m.logs.disk().Flush
 	if waited >= mostLag {
 		return "the disk has not answered for " + waited.Round(time.Second).String()
 	}
-	for _, s := range a.shown.Present() {
-		if a.catchUps[s].behind && (a.m.servesAll(s) || votes(&a.reports[group(s)])) {
-			return a.lack(s)
+	for _, s := range shards {
+		if all[s].behind && (m.servesAll(s) || votes(&reports[group(s)])) {
+			return reports.lack(s)
 		}
 	}
 	return ""
@@ -112,8 +115,8 @@ func (a *memberActor) bypasses(shard int) bool {
 }
 
 // lack describes a replica that is not current.
-func (a *memberActor) lack(shard int) string {
-	r := &a.reports[group(shard)]
+func (reports replicaReports) lack(shard int) string {
+	r := &reports[group(shard)]
 	switch p := &r.Progress; {
 	case p.Received > 0:
 		return fmt.Sprintf("this node receives a snapshot of shard %d, and has %d bytes of it", shard, p.Received)
@@ -123,11 +126,11 @@ func (a *memberActor) lack(shard int) string {
 	return fmt.Sprintf("the leader of shard %d has yet to confirm that the copy on this node is current", shard)
 }
 
-// catchUpFacts adds up the replicas that catch up. They may have to take turns, so the progress of one counts for all.
-func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
+// facts adds up the replicas that catch up. They may have to take turns, so the progress of one counts for all.
+func (all catchUps) facts(m *Member, shards []int, reports replicaReports) (f findings.CatchUp) {
 	var movedAt time.Duration
-	for _, s := range a.shown.Present() {
-		c, r := &a.catchUps[s], &a.reports[group(s)]
+	for _, s := range shards {
+		c, r := &all[s], &reports[group(s)]
 		f.Loaded += r.Installation.Read
 		f.ToLoad += r.Installation.Bytes
 		if c.current || c.replica != r.View.Self || r.View.Role == raft.Halted || r.Progress.Goal <= r.View.Applied {
@@ -138,7 +141,7 @@ func (a *memberActor) catchUpFacts() (f findings.CatchUp) {
 		f.Entries += uint64(r.Progress.Goal - r.View.Applied)
 		f.Received += r.Progress.Received
 		f.Bytes += r.Progress.Bytes
-		f.Stalled = a.now() - movedAt
+		f.Stalled = m.sys.Elapsed() - movedAt
 	}
 	return f
 }

@@ -25,7 +25,7 @@ func TestAReplicaThatIsNotWatchedYetHasNotStalled(t *testing.T) {
 	defer sys.Stop()
 	a := newMemberActor(&Member{sys: sys, cfg: &config.Config{Shards: 1}})
 	a.reports[group(0)] = replica.Report{View: raft.View{Self: 2}, Progress: raft.Progress{Goal: 9}}
-	require.Zero(t, a.catchUpFacts())
+	require.Zero(t, a.catchUps.facts(a.m, a.shown.Present(), a.reports))
 }
 
 // currentFollower returns a replica that has caught up at time 0, and its last report.
@@ -85,9 +85,9 @@ func TestAShardedNodeIsUnreadyWhileAVoterIsBehind(t *testing.T) {
 		r := &a.reports[group(0)]
 		r.Progress.Goal = 9
 		a.catchUps[0].note(r, 0)
-		require.Empty(t, a.fallenBehind())
+		require.Empty(t, a.catchUps.fallenBehind(a.m, a.shown.Present(), a.reports))
 		a.catchUps[0].note(r, mostLag)
-		require.Equal(t, want, a.fallenBehind())
+		require.Equal(t, want, a.catchUps.fallenBehind(a.m, a.shown.Present(), a.reports))
 	}
 }
 

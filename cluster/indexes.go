@@ -40,9 +40,6 @@ func (p indexPort) Refresh(done func(error)) {
 	p.m.certainly(answered{func(a *memberActor) { a.readMeta(done) }})
 }
 
-// leaveIndexes deletes the indexes of the cluster from this node.
-func (a *memberActor) leaveIndexes() { a.m.Node.SetIndexes(nil) }
-
 // learnIndexes puts the definitions of a topology in force, unless this node knows newer ones.
 func (a *memberActor) learnIndexes(next topology.Texts) {
 	if next.Version <= a.indexes.Version {

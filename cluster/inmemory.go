@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/quota"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/membership"
@@ -96,47 +95,6 @@ func (a *memberActor) followBranches() {
 			host.Restart(raft.Group(g), next)
 		}
 	}
-}
-
-// noteEmptied tells the operator about the shards that lose their keys between the known topology and the next one.
-func (a *memberActor) noteEmptied(next *topology.Topology) {
-	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
-	var shards []int
-	for _, s := range next.Present() {
-		before := a.topo.Layout().Shard(next.Layout().FirstSlot(s))
-		if a.topo.Version != 0 && closings(next, s) > closings(&a.topo, before) {
-			shards = append(shards, s)
-		}
-	}
-	if len(shards) > 0 {
-		a.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew", "of", listed(shards))
-		a.recordEmptied(shards)
-	}
-}
-
-// emptiedTerm is the time for which a finding tells of an emptied shard.
-const emptiedTerm = 10 * time.Minute
-
-// recordEmptied records the loss of the keys of some shards for the events and the findings.
-func (a *memberActor) recordEmptied(shards []int) {
-	until := make([]time.Duration, max(len(a.topo.Shards), slices.Max(shards)+1))
-	if before := a.m.emptied.Load(); before != nil {
-		copy(until, *before)
-	}
-	for _, s := range shards {
-		until[s] = a.now() + emptiedTerm
-	}
-	a.m.emptied.Store(&until)
-	a.m.Node.Note(findings.EmptiedEvent, "A majority of the nodes has ended, so all keys of "+listed(shards)+" are deleted.")
-}
-
-// emptiedLately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7".
-func (m *Member) emptiedLately() string {
-	until := m.emptied.Load()
-	if until == nil {
-		return ""
-	}
-	return view.List(len(*until), func(s int) bool { return m.sys.Elapsed() < (*until)[s] })
 }
 
 // uncopied returns the reason why the loss of one more node could empty a shard, or "". A new node in memory is not ready until then, so

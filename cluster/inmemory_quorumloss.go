@@ -2,10 +2,16 @@ package cluster
 
 import (
 	"slices"
+	"sync/atomic"
+	"time"
 
+	"duva/actor"
+	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/cluster/view"
 	"duva/config"
 	"duva/raft"
 )
@@ -51,13 +57,13 @@ func (a *memberActor) someShardUnled() bool {
 	return slices.ContainsFunc(a.topo.Present(), func(s int) bool { return a.now() >= a.leaders[group(s)].until })
 }
 
-// testify returns the answer of this node to a census.
-func (a *memberActor) testify() *membership.ReplicaStates {
-	t := &membership.ReplicaStates{Version: a.topo.Version, Groups: make([]raft.Standing, len(a.reports))}
-	for g := range t.Groups {
-		t.Groups[g] = a.reports[g].Standing
+// states returns the answer of this node to a poll. version is that of its topology.
+func (reports replicaReports) states(version raft.Index) *membership.ReplicaStates {
+	s := &membership.ReplicaStates{Version: version, Groups: make([]raft.Standing, len(reports))}
+	for g := range s.Groups {
+		s.Groups[g] = reports[g].Standing
 	}
-	return t
+	return s
 }
 
 // answerPoll handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
@@ -71,20 +77,21 @@ func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.R
 	case q.Dissolved && a.facts().Follows():
 		defer a.startOver()
 	}
-	return a.testify()
+	return a.reports.states(a.topo.Version)
 }
 
 // pollMembers begins a census.
 func (a *memberActor) pollMembers() {
-	count, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.testify())
-	gather(a.ask, addressesOf(others), question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}, func(all []response) {
+	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.reports.states(a.topo.Version))
+	q := question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}
+	gather(a.ask, addressesOf(others), q, func(all []response) {
 		for i, r := range all {
 			if r.Census != nil && len(r.Census.Groups) <= a.m.cfg.Shards {
 				r.Census = nil
 			}
-			count.Add(others[i], contactOf(r.to.Peer, r.from, &r.answer, r.err), r.Census)
+			poll.Add(others[i], contactOf(r.to.Peer, r.from, &r.answer, r.err), r.Census)
 		}
-		a.runQuorumTask(a.quorumLoss.Judge(a.facts(), count))
+		a.runQuorumTask(a.quorumLoss.Judge(a.facts(), poll))
 	})
 }
 
@@ -100,7 +107,7 @@ func (a *memberActor) tellSilent(list string) {
 // dissolve drops all replicas of this node, and with them all keys.
 func (a *memberActor) dissolve() {
 	if !a.quorumLoss.Dissolved && a.topo.Version != 0 {
-		a.recordEmptied(a.topo.Present())
+		a.m.emptied.record(a.m, &a.topo, a.topo.Present())
 	}
 	a.quorumLoss.Dissolved = true
 	a.followBranches()
@@ -108,14 +115,15 @@ func (a *memberActor) dissolve() {
 
 // startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does.
 func (a *memberActor) startOver() {
-	shape, newID := a.shapeToKeep(), a.quorumLoss.NeedsNewID(a.facts())
+	shape := a.former.with(a.leftReplicated(), a.m.Node.Config().Redirect)
+	newID := a.quorumLoss.NeedsNewID(a.facts())
 	next := a.discovery.ForNextCluster()
 	a.dissolve()
 	a.abandoned = true
 	a.publish()
 	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
 		a.abandon(newID, func() {
-			a.discovery, a.splitting.former = next, shape
+			a.discovery, a.former = next, shape
 			a.lookForCluster()
 		})
 	})
@@ -130,13 +138,12 @@ type formerShape struct {
 	redirects bool // it had the setting redirect moved
 }
 
-// shapeToKeep returns the shape of the cluster that this node is about to leave.
-func (a *memberActor) shapeToKeep() formerShape {
-	former := a.splitting.former
-	if !former.split && !a.leftReplicated() {
+// with returns the shape to keep when this node leaves its cluster. split reports whether that has become sharded.
+func (f formerShape) with(split bool, redirect config.Redirect) formerShape {
+	if !f.split && !split {
 		return formerShape{}
 	}
-	return formerShape{split: true, redirects: former.redirects || a.m.Node.Config().Redirect == config.RedirectMoved}
+	return formerShape{split: true, redirects: f.redirects || redirect == config.RedirectMoved}
 }
 
 // leftReplicated reports whether the first split of a replicated cluster has begun.
@@ -147,7 +154,7 @@ func (a *memberActor) leftReplicated() bool {
 // splitAgain asks the leader of the meta group for the former shape. Each census period repeats the request until the
 // topology shows its effect, so the replies do not matter.
 func (a *memberActor) splitAgain() {
-	former := &a.splitting.former
+	former := &a.former
 	if !former.split || !a.storesSettings() {
 		return
 	}
@@ -165,4 +172,54 @@ func (a *memberActor) splitAgain() {
 	default:
 		a.ask(leader, question{Kind: askRun, Args: command}, func(peer.Identity, answer, error) {})
 	}
+}
+
+// emptiedShards remembers which shards have lost their keys together with their majority. Clients get no error that
+// shows this loss: they only miss the keys. So the log and the events name the shards, and a finding does so for
+// emptiedTerm.
+type emptiedShards struct {
+	until atomic.Pointer[[]time.Duration] // by shard: the end of its finding; nil: none has lost its keys
+}
+
+// emptiedTerm is the time for which a finding tells of an emptied shard.
+const emptiedTerm = 10 * time.Minute
+
+// compare tells the operator about the shards that lose their keys between the known topology and the next one.
+func (e *emptiedShards) compare(m *Member, known, next *topology.Topology) {
+	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
+	var shards []int
+	for _, s := range next.Present() {
+		before := known.Layout().Shard(next.Layout().FirstSlot(s))
+		if known.Version != 0 && closings(next, s) > closings(known, before) {
+			shards = append(shards, s)
+		}
+	}
+	if len(shards) > 0 {
+		m.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew",
+			"of", listed(shards))
+		e.record(m, known, shards)
+	}
+}
+
+// record records the loss of the keys of some shards for the events and the findings.
+func (e *emptiedShards) record(m *Member, known *topology.Topology, shards []int) {
+	until := make([]time.Duration, max(len(known.Shards), slices.Max(shards)+1))
+	if before := e.until.Load(); before != nil {
+		copy(until, *before)
+	}
+	for _, s := range shards {
+		until[s] = m.sys.Elapsed() + emptiedTerm
+	}
+	e.until.Store(&until)
+	m.Node.Note(findings.EmptiedEvent,
+		"A majority of the nodes has ended, so all keys of "+listed(shards)+" are deleted.")
+}
+
+// lately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7". Any goroutine may call it.
+func (e *emptiedShards) lately(sys *actor.System) string {
+	until := e.until.Load()
+	if until == nil {
+		return ""
+	}
+	return view.List(len(*until), func(s int) bool { return sys.Elapsed() < (*until)[s] })
 }

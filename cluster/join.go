@@ -38,6 +38,7 @@ type journey struct {
 	discovery  membership.Discovery
 	reuseGuard membership.ReuseGuard
 	quorumLoss membership.QuorumLossCheck // of a cluster in memory
+	former     formerShape                // of the cluster in memory that this node has left
 	cloneCheck *cloneCheck                // nil: this node has passed it, or has started without a log
 }
 

@@ -34,12 +34,13 @@ func unusableLog(dir string, why error) error {
 	return fmt.Errorf("the log in %s cannot be used: %w", dir, why)
 }
 
-// announcedLevel returns the highest level that a node announces to its cluster, given the highest one that it knows.
+// announcedLevel returns the highest level that a node announces to its cluster, given the level of its
+// topology and the highest one that it knows.
 //
 // A topology accepts only members that are at most one level ahead of it, and released nodes apply that rule. So a node
 // that has skipped a release announces one level at a time.
-func (a *memberActor) announcedLevel(known int) int {
-	present := max(a.topo.Level, a.join.level)
+func (j *joining) announcedLevel(inTopology, known int) int {
+	present := max(inTopology, j.level)
 	if present < level.Oldest {
 		return known
 	}
@@ -75,17 +76,17 @@ func (m *Member) hasLevel(least int) bool {
 // A member announces its zone and its number of databases together with its addresses: see register. Releases below
 // topology.TraitsLevel cannot read an entry with them, so no entry has them until the cluster has that level.
 
-// traits returns what this node announces. A node without a topology does not know the level, so it leaves the decision to the proposer.
-func (a *memberActor) traits() topology.Traits {
-	if a.topo.Version != 0 && a.topo.Level < topology.TraitsLevel {
+// traits returns what this node announces to a cluster with the given topology. A node without one does not know the
+// level, so it leaves the decision to the proposer.
+func (m *Member) traits(t *topology.Topology) topology.Traits {
+	if t.Version != 0 && t.Level < topology.TraitsLevel {
 		return topology.Traits{}
 	}
-	return topology.Traits{Zone: a.m.Node.Config().AvailabilityZone, Databases: a.m.cfg.Databases}
+	return topology.Traits{Zone: m.Node.Config().AvailabilityZone, Databases: m.cfg.Databases}
 }
 
-// hideTraits removes the traits from an entry unless all members can read them.
-func (a *memberActor) hideTraits(e *topology.Entry) {
-	level := a.topo.Level
+// hideTraits removes the traits from an entry unless all members of a cluster at that level can read them.
+func hideTraits(e *topology.Entry, level int) {
 	if e.Kind == topology.CreateEntry {
 		level = e.Node.Highest
 	}

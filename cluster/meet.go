@@ -42,7 +42,7 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 			a.when(led, a.now()+meetTime, func() {
 				leader := cmp.Or(a.metaLeader(), ans.Leader, address)
 				met := memberOf(&from)
-				met.Highest = a.announcedLevel(met.Highest)
+				met.Highest = a.join.announcedLevel(a.topo.Level, met.Highest)
 				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
 		case membership.AwaitCreation:

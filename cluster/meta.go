@@ -142,7 +142,7 @@ func (a *memberActor) renewed() {
 // learn replaces the known topology, and notes whether the cluster has removed this node.
 func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
-	a.noteEmptied(t)
+	a.m.emptied.compare(a.m, &a.topo, t)
 	a.topo = *t
 	a.recordMembers()
 	a.showTopology()
@@ -164,7 +164,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 // propose proposes an entry of the meta group. then gets the reason why it had no effect, or an error.
 func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err error)) {
 	e.Time = a.m.sys.NowMillis()
-	a.hideTraits(e)
+	hideTraits(e, a.topo.Level)
 	data := topology.AppendEntry(nil, e)
 	id := a.await(func(o raft.Outcome) {
 		switch o.Result {

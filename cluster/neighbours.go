@@ -13,7 +13,7 @@ import (
 	"duva/raft"
 )
 
-// pulse sends a pulse to the connected nodes for which one is due: see pace. If there is no news, the pulse leaves together with
+// pulse sends a pulse to the connected nodes for which one is due: see pulseRate. If there is no news, the pulse leaves together with
 // the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
 func (a *memberActor) pulse(news bool) {
 	meta, _ := a.leaders.of(metaGroup, a.now())
@@ -28,9 +28,9 @@ func (a *memberActor) pulse(news bool) {
 			led = append(led, r)
 		}
 	}
-	a.beginRound()
+	a.pulseRate.beginRound(a.m, &a.topo, &a.neighbours, a.reports)
 	for _, p := range a.kept {
-		due, slow, full := a.paceFor(p.Node)
+		due, slow, full := a.pulseRate.dueFor(a.neighbour(p.Node), a.beats)
 		if !due {
 			a.m.links.Flush(p.Node)
 			continue
@@ -48,7 +48,7 @@ func (a *memberActor) pulse(news bool) {
 				}
 			}
 			if p.Node == meta || full { // the other nodes need them for CLUSTER MOVES only
-				row.members = a.shownMembers(r.Group, r.Config.Members)
+				row.members = a.pulseRate.shownMembers(r.Group, r.Config.Members)
 			}
 			out.rows = append(out.rows, row)
 		}
@@ -218,8 +218,8 @@ func (a *memberActor) addresses() []peer.Address {
 }
 
 // latest returns the address of a member for other nodes. If the member has a new address that the topology lacks, it returns that.
-func (a *memberActor) latest(m *topology.Member) string {
-	return cmp.Or(a.neighbour(m.ID).address, m.Peer)
+func (n *neighbours) latest(m *topology.Member) string {
+	return cmp.Or(n.neighbour(m.ID).address, m.Peer)
 }
 
 // metaLeader returns the address of the meta group's leader, if another node leads it.

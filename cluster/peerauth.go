@@ -101,7 +101,7 @@ func (a *memberActor) learnDoor(next topology.Texts) {
 	}
 	a.door.Texts = next
 	a.keepTexts()
-	a.learnRestore()
+	a.restore.learn(a.m.Node, a.door.List)
 	state := *a.m.peerAuth.state.Load()
 	if i := slices.IndexFunc(next.List, func(t topology.Text) bool { return t.Name == keyText }); i >= 0 {
 		state.key, state.mayLock = new(sha256.Sum256([]byte(next.List[i].Body))), true
@@ -115,34 +115,35 @@ func (a *memberActor) learnDoor(next topology.Texts) {
 
 // proposeDoorTexts proposes the texts that this node needs for its demands.
 func (a *memberActor) proposeDoorTexts() {
-	if a.now() < a.doorAgain || len(a.edits) > 0 || len(a.doorChanges()) == 0 {
+	if a.now() < a.doorAgain || len(a.edits) > 0 || len(a.m.doorChanges(&a.topo, &a.door.Texts)) == 0 {
 		return
 	}
 	a.doorAgain = a.now() + doorAgain
 	a.queueEdit(&edit{
-		kind:    topology.DoorEntry,
-		changes: func(a *memberActor) ([]topology.TextChange, error) { return a.doorChanges(), nil },
-		done:    func(error) {}, // a later beat tries again, and a finding reports the open port meanwhile
+		kind: topology.DoorEntry,
+		changes: func(a *memberActor) ([]topology.TextChange, error) {
+			return a.m.doorChanges(&a.topo, &a.door.Texts), nil
+		},
+		done: func(error) {}, // a later beat tries again, and a finding reports the open port meanwhile
 	})
 }
 
 // doorChanges returns the texts that are missing, as far as no member would be shut out by them. A member that is connected learns the key
 // over that connection. It deletes tlsText when no member uses TLS any more, so that TLS can be turned on node by node once more.
-func (a *memberActor) doorChanges() (changes []topology.TextChange) {
-	m := a.m
-	needsKey := len(m.ports.Secret) == 0 && !a.door.Has(keyText) && (m.cfg.TLSCluster || m.wantsLock())
-	differs := m.cfg.TLSCluster != a.door.Has(tlsText)
-	if !needsKey && !differs || a.topo.Level < topology.DoorLevel || a.topo.Member(a.self()) == nil {
+func (m *Member) doorChanges(t *topology.Topology, door *topology.Texts) (changes []topology.TextChange) {
+	needsKey := len(m.ports.Secret) == 0 && !door.Has(keyText) && (m.cfg.TLSCluster || m.wantsLock())
+	differs := m.cfg.TLSCluster != door.Has(tlsText)
+	if !needsKey && !differs || t.Level < topology.DoorLevel || t.Member(m.self.Load().Node) == nil {
 		return nil
 	}
-	absent, plain := m.unready(&a.topo)
+	absent, plain := m.unready(t)
 	if len(absent) > 0 {
 		return nil
 	}
 	if needsKey {
 		changes = append(changes, topology.TextChange{Text: topology.Text{Name: keyText, Body: rand.Text()}})
 	}
-	if on := m.cfg.TLSCluster; differs && (on && len(plain) == 0 || !on && len(plain) == len(a.topo.Members)-1) {
+	if on := m.cfg.TLSCluster; differs && (on && len(plain) == 0 || !on && len(plain) == len(t.Members)-1) {
 		changes = append(changes, topology.TextChange{Text: topology.Text{Name: tlsText}, Delete: !on})
 	}
 	return changes
@@ -245,23 +246,23 @@ func readPasswordMark(disk vfs.Disk) (repl [20]byte) {
 	return repl
 }
 
-// keepGuard writes passwordMarkFile when the node is protected, and deletes it when somebody has removed the password of the running node.
-func (a *memberActor) keepGuard() {
-	m, g := a.m, &a.passwordMark
-	want := g.repl
+// keep writes passwordMarkFile when the node is protected, and deletes it when somebody has removed the password of the
+// running node. door has the texts of the cluster port.
+func (p *passwordMark) keep(m *Member, door *topology.Texts) {
+	want := p.repl
 	switch {
 	case !m.admins().guarded:
 		want = [20]byte{}
-	case len(m.ports.Secret) > 0 || a.door.Has(keyText):
+	case len(m.ports.Secret) > 0 || door.Has(keyText):
 		want = m.self.Load().Repl
 	}
-	if want == g.repl || g.writing || a.now() < g.again {
+	if want == p.repl || p.writing || m.sys.Elapsed() < p.again {
 		return
 	}
-	if g.writer == nil { // most nodes never write the file
-		g.writer = new(actor.Spawn[[20]byte](m.sys, "guard", 1, passwordMarkWriter{m}))
+	if p.writer == nil { // most nodes never write the file
+		p.writer = new(actor.Spawn[[20]byte](m.sys, "guard", 1, passwordMarkWriter{m}))
 	}
-	g.writing = g.writer.Tell(want)
+	p.writing = p.writer.Tell(want)
 }
 
 // passwordMarkWriter writes passwordMarkFile, so that the member actor does not wait for the disk.

@@ -33,7 +33,8 @@ type moves struct {
 
 // placing returns everything on which the places of replicas depend.
 func (a *memberActor) placing() *placement.Input {
-	in := &placement.Input{Topology: &a.topo, Even: a.now()-a.settled >= calmTime && !a.splitsProceed(), Have: a.have}
+	even := a.now()-a.settled >= calmTime && !a.splitting.proceeds(a.topo.Shards, a.now())
+	in := &placement.Input{Topology: &a.topo, Even: even, Have: a.have}
 	for i := range a.topo.Members {
 		id := a.topo.Members[i].ID
 		heard := a.neighbour(id).heard
@@ -76,7 +77,7 @@ func (a *memberActor) plan() {
 		}
 		places := placement.Plan(in)
 		if len(places) == 0 && a.survey.complete {
-			a.noteWaiting(a.shardList(copied))
+			a.m.noteCopiesWaiting(a.shardList(copied))
 		}
 		a.proposePlaces(places)
 	})

@@ -156,7 +156,7 @@ func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agr
 		}
 		switch to := a.topo.Member(id); {
 		case id == a.self():
-			a.answerHandover(&q, ended)
+			a.m.answerHandover(&q, ended)
 		case to == nil:
 			ended(false)
 		default:
@@ -168,12 +168,12 @@ func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agr
 	a.when(func() bool { return left == 0 }, a.now()+replicasTime, func() { then(slices.Clone(agreed)) })
 }
 
-// answerHandover carries out askRecord or askVouch, and calls done in a turn of the actor.
-func (a *memberActor) answerHandover(q *question, done func(ok bool)) {
-	h, shard := a.m.Node.Handover(), shardOf(q.Group)
-	taken := func() { a.later(0, func(*memberActor) { done(true) }) }
+// answerHandover carries out askRecord or askVouch, and calls done in a turn of the member actor.
+func (m *Member) answerHandover(q *question, done func(ok bool)) {
+	h, shard := m.Node.Handover(), shardOf(q.Group)
+	taken := func() { m.certainly(answered{func(*memberActor) { done(true) }}) }
 	switch {
-	case h == nil || !a.m.Node.Layout().Names(shard):
+	case h == nil || !m.Node.Layout().Names(shard):
 		done(false)
 	case q.Kind == askRecord:
 		h.Record(shard, q.Token, taken)

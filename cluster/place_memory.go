@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"duva/cluster/placement"
+	"duva/cluster/topology"
 	"duva/cluster/view"
 	"duva/raft"
 )
@@ -39,10 +40,19 @@ type survey struct {
 	clients  []func() // wait for the survey under way: one for each command, and one for plan
 }
 
-// waitingCopies are the shards of which no node has room for a further replica.
+// waitingCopies names some shards for a limited time, such as those of which no node has room for a further replica.
+// The leader of the meta group repeats the list with each survey, so it expires when the reason has ended.
 type waitingCopies struct {
 	shards string // such as "0-3,7"
 	until  time.Duration
+}
+
+// at returns the shards, or "" if the list has expired.
+func (w *waitingCopies) at(now time.Duration) string {
+	if now >= w.until {
+		return ""
+	}
+	return w.shards
 }
 
 // surveyed calls then with the input for a plan that knows the sizes: at once if the last survey is valid, and
@@ -75,7 +85,7 @@ func (a *memberActor) surveyed(then func(*placement.Input)) {
 func (a *memberActor) takeSurvey() {
 	next, silent := survey{version: a.topo.Version, complete: true}, a.placing().Silent
 	others := a.otherMembers(func(id raft.NodeID) bool { return slices.Contains(silent, id) })
-	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting(), Pinned: a.pinnedShards()}
+	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting(), Pinned: a.pinned.at(a.now())}
 	a.measure(func(own measures) {
 		gather(a.ask, others, q, func(responses []response) {
 			all := map[raft.NodeID]measures{a.self(): own}
@@ -86,27 +96,42 @@ func (a *memberActor) takeSurvey() {
 					next.complete = false
 				}
 			}
-			a.endSurvey(all, next)
+			next.until = a.now() + surveyTerm
+			next.add(all, len(a.topo.Shards), a.have)
+			a.survey.replace(next)
 		})
 	})
 }
 
-// endSurvey notes the answers of the members, and continues the work that has waited for them.
-func (a *memberActor) endSurvey(all map[raft.NodeID]measures, next survey) {
-	clients := a.survey.clients
-	next.limits, next.until = map[raft.NodeID]int64{}, a.now()+surveyTerm
-	next.hazards = map[int][]string{}
-	a.survey = next
+// add records the answers of the members. have returns the members of a group.
+func (s *survey) add(all map[raft.NodeID]measures, shards int, have func(raft.Group) []raft.Member) {
+	s.limits, s.hazards = map[raft.NodeID]int64{}, map[int][]string{}
 	for id, m := range all {
-		a.survey.limits[id] = m.Limit
-		a.survey.addHazards(&m)
+		s.limits[id] = m.Limit
+		s.addHazards(&m)
 	}
-	for shard := range a.topo.Shards {
-		a.survey.sizes = append(a.survey.sizes, sizeOf(shard, a.have(group(shard)), all))
+	for shard := range shards {
+		s.sizes = append(s.sizes, sizeOf(shard, have(group(shard)), all))
 	}
+}
+
+// replace puts a new survey in force, and continues the work that has waited for it.
+func (s *survey) replace(next survey) {
+	clients := s.clients
+	*s = next
 	for _, deliver := range clients {
 		deliver()
 	}
+}
+
+// missing returns the address of a member that has not answered, or "".
+func (s *survey) missing(members []topology.Member) string {
+	for _, m := range members {
+		if _, answered := s.limits[m.ID]; !answered {
+			return m.Client
+		}
+	}
+	return ""
 }
 
 // sizeOf returns the mean of the sizes that the voters of a shard have reported, or else the largest size on any node.
@@ -139,26 +164,26 @@ func (a *memberActor) measure(then func(measures)) {
 					sizes[shard] = 0
 				}
 			}
-			then(measures{m.maxMemory(), sizes, !m.Node.Config().AutoSplit, a.splitHazards()})
+			then(measures{m.maxMemory(), sizes, !m.Node.Config().AutoSplit, m.splitHazards(a.shown.Present())})
 		}})
 	})
 }
 
-// noteWaiting records which shards wait for room; "": none does.
-func (a *memberActor) noteWaiting(shards string) {
-	if shards != "" && a.m.copiesWaiting() == "" {
-		a.log.Warn("copies wait, because no node has room for them: raise maxmemory, or add a node", "shards", shards)
+// noteCopiesWaiting records which shards wait for room; "": none does.
+func (m *Member) noteCopiesWaiting(shards string) {
+	if shards != "" && m.copiesWaiting() == "" {
+		m.log.Warn("copies wait, because no node has room for them: raise maxmemory, or add a node", "shards", shards)
 	}
-	a.m.waitingCopies.Store(&waitingCopies{shards, a.now() + waitingTerm})
+	m.waitingCopies.Store(&waitingCopies{shards, m.sys.Elapsed() + waitingTerm})
 }
 
 // copiesWaiting returns the shards that wait for room. Any goroutine may call it.
 func (m *Member) copiesWaiting() string {
 	w := m.waitingCopies.Load()
-	if w == nil || m.sys.Elapsed() >= w.until {
+	if w == nil {
 		return ""
 	}
-	return w.shards
+	return w.at(m.sys.Elapsed())
 }
 
 // shardList returns some shards in the form "0-3,7".

@@ -19,7 +19,7 @@ const silentTime = time.Second
 func (a *memberActor) publish() {
 	v := view.New(a.state())
 	a.m.view.Store(v)
-	a.showSentinels(v)
+	a.sentinels.show(a.m, v)
 	a.showAudience()
 	if a.topo.Member(a.self()) != nil && !a.leaving {
 		a.logSuccessors()
@@ -32,14 +32,18 @@ func (a *memberActor) publish() {
 	}
 	obstacle := a.obstacle()
 	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !v.Replicated, Level: a.topo.Level, Databases: a.databases(), Shards: make([]session.Route, len(a.shown.Shards))}
+	r := session.Routes{
+		Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !v.Replicated,
+		Level: a.topo.Level, Databases: a.databasesOnDisk.inForce(a.m.self.Load().Repl, a.topo.Databases),
+		Shards: make([]session.Route, len(a.shown.Shards)),
+	}
 	r.Loading = a.loading()
 	if l := a.shown.Layout(); l.Numbers() > l.Shards {
 		r.Layout = a.routedLayout()
 	}
 	for _, s := range a.shown.Present() {
-		if a.founders > 0 || a.reuseGuard.Vacated || a.listening() || a.cloneCheck != nil { // commands wait as if the shard had no leader
-			continue
+		if a.founders > 0 || a.reuseGuard.Vacated || a.listening() || a.cloneCheck != nil {
+			continue // commands wait as if the shard had no leader
 		}
 		loads := r.Loading && !a.serves[s].leads && a.reports[group(s)].View.Loading
 		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s) && !loads}
@@ -86,9 +90,9 @@ func (a *memberActor) state() view.State {
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: make(map[raft.NodeID]view.Node, len(topo.Members)), Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.looksStandalone(), MasterName: a.m.cfg.SentinelMasterName,
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
-		LongLeaderless:    a.lastLed == nil || now-a.lastLedAt > leaderlessTime,
-		CatchUp:           a.catchUpFacts(),
-		Splits:            a.splits(), Pinned: a.pinnedShards(),
+		LongLeaderless:    a.sentinels.longLeaderless(now),
+		CatchUp:           a.catchUps.facts(a.m, a.shown.Present(), a.reports),
+		Splits:            a.sealing.describe(&a.topo, &a.shown), Pinned: a.pinned.at(a.now()),
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why

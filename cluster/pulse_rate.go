@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/level"
+	"duva/cluster/topology"
 	"duva/raft"
 )
 
@@ -47,32 +48,31 @@ func (n *neighbour) silence(now time.Duration) time.Duration { return max(0, now
 
 // beginRound prepares a round of pulses. All nodes of a replicated cluster work together, and a short ttl needs
 // frequent signs of life, so neither has slow pulses.
-func (a *memberActor) beginRound() {
-	p := &a.pulseRate
+func (p *pulseRate) beginRound(m *Member, t *topology.Topology, others *neighbours, reports replicaReports) {
 	p.round++
-	p.large = len(a.topo.Members) >= largeCluster && a.topo.Level >= level.ManyMembers && len(a.topo.Shards) > 1 &&
-		a.m.cfg.TTL >= 3*slowPeriod
-	p.waits = a.topo.Version == 0 && len(a.kept) > level.FewMembers
+	p.large = len(t.Members) >= largeCluster && t.Level >= level.ManyMembers && len(t.Shards) > 1 &&
+		m.cfg.TTL >= 3*slowPeriod
+	p.waits = t.Version == 0 && len(others.kept) > level.FewMembers
 	if !p.large && !p.waits {
-		a.m.sharers.Store(nil)
+		m.sharers.Store(nil)
 		return
 	}
 	led := make([]ledTerm, 0, 16)
 	var sharers []raft.NodeID
 	mark := func(g raft.Group, id raft.NodeID, near bool) {
-		n := a.known[id]
+		n := others.known[id]
 		if n == nil {
 			return
 		}
 		if near {
 			n.near = p.round
 		}
-		if g != metaGroup && n.shares != p.round && id != a.self() {
+		if g != metaGroup && n.shares != p.round && id != m.self.Load().Node {
 			n.shares, sharers = p.round, append(sharers, id)
 		}
 	}
-	for i := range a.reports {
-		r := &a.reports[i]
+	for i := range reports {
+		r := &reports[i]
 		if leads(&r.View) {
 			led = append(led, ledTerm{r.Group, r.View.Term})
 		} else if r.View.Leader != 0 { // a new replica knows its leader before it knows the members
@@ -81,22 +81,22 @@ func (a *memberActor) beginRound() {
 		if r.Group == metaGroup && !leads(&r.View) {
 			continue
 		}
-		for _, m := range r.Config.Members {
-			mark(r.Group, m.Node, leads(&r.View))
+		for _, member := range r.Config.Members {
+			mark(r.Group, member.Node, leads(&r.View))
 		}
 	}
-	a.m.sharers.Store(&sharers)
-	period := a.now() / slowPeriod
+	m.sharers.Store(&sharers)
+	period := m.sys.Elapsed() / slowPeriod
 	p.due, p.full = period != p.period || !slices.Equal(led, p.led), period/2 != p.period/2
 	p.period, p.led = period, append(p.led[:0], led...)
 }
 
-// paceFor reports whether a node gets a pulse in this round, whether that is slow, and whether it names the members.
-func (a *memberActor) paceFor(id raft.NodeID) (due, slow, full bool) {
-	p, n := &a.pulseRate, a.neighbour(id)
+// dueFor reports whether a node gets a pulse in this round, whether that is slow, and whether it names the members.
+// beats is the number of beats since the start.
+func (p *pulseRate) dueFor(n *neighbour, beats int) (due, slow, full bool) {
 	if !p.large && !p.waits || n.near == p.round {
 		n.slowOn = 0
-		return true, false, a.beats%20 == 0
+		return true, false, beats%20 == 0
 	}
 	first := n.slowOn != n.links
 	n.slowOn = n.links
@@ -104,8 +104,8 @@ func (a *memberActor) paceFor(id raft.NodeID) (due, slow, full bool) {
 }
 
 // shownMembers returns the members of a group for a pulse. Nobody needs the many learners of a large meta group.
-func (a *memberActor) shownMembers(g raft.Group, members []raft.Member) (shown []raft.Member) {
-	if g != metaGroup || !a.pulseRate.large {
+func (p *pulseRate) shownMembers(g raft.Group, members []raft.Member) (shown []raft.Member) {
+	if g != metaGroup || !p.large {
 		return members
 	}
 	for _, m := range members {

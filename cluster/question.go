@@ -27,7 +27,7 @@ type question struct {
 
 	Group   raft.Group `json:",omitempty"` // Release
 	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
-	Pinned  string     `json:",omitempty"` // Measures: see pinnedShards
+	Pinned  string     `json:",omitempty"` // Measures: the shards that do not split by themselves
 	Version raft.Index `json:",omitempty"` // Settings
 	Token   uint64     `json:",omitempty"` // Record, Vouch
 }
@@ -135,7 +135,7 @@ func (a *memberActor) answer(q asked) {
 		if stranger {
 			break
 		}
-		a.noteWaiting(r.Waiting)
+		a.m.noteCopiesWaiting(r.Waiting)
 		a.pinned = waitingCopies{r.Pinned, a.now() + waitingTerm}
 		a.measure(func(own measures) { q.reply(encode(answer{Member: true, Measures: own})) })
 		return
@@ -147,13 +147,13 @@ func (a *memberActor) answer(q asked) {
 	case askRecord, askVouch:
 		out = answer{}
 		if !stranger {
-			a.answerHandover(&r, func(ok bool) { q.reply(encode(answer{Member: ok})) })
+			a.m.answerHandover(&r, func(ok bool) { q.reply(encode(answer{Member: ok})) })
 			return
 		}
 	case askSplitWaits:
 		out = answer{}
 		if !stranger {
-			a.noteSplitWaits(shardOf(r.Group), r.Waiting)
+			a.sealing.noteWait(a.m, &a.topo, shardOf(r.Group), r.Waiting)
 		}
 	case askSettings:
 		if !stranger {

@@ -9,6 +9,7 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
@@ -56,6 +57,29 @@ type restoring struct {
 	started bool        // it has called Ports.Restore
 }
 
+// begin makes this node the restorer of the cluster that it creates, and keeps clients out.
+func (r *restoring) begin(m *Member) {
+	r.founds = true
+	r.mark = restoreMark{findings.Restore{Began: m.sys.NowMillis()}, idText(m.self.Load().Node)}
+	m.Node.ShowRestore(r.mark.Restore)
+}
+
+// learn puts restoreText in force, if it is among the texts.
+func (r *restoring) learn(n *node.Node, texts []topology.Text) {
+	for _, t := range texts {
+		if t.Name == restoreText {
+			r.mark = parseRestoreMark(t.Body)
+			n.ShowRestore(r.mark.Restore)
+		}
+	}
+}
+
+// leave forgets the restore of the cluster that this node leaves.
+func (r *restoring) leave(n *node.Node) {
+	*r = restoring{}
+	n.ShowRestore(findings.Restore{})
+}
+
 // restoresDump reports whether the cluster that this node creates gets its dump by a restore, and not by a takeover.
 func (a *memberActor) restoresDump() bool {
 	m := a.m
@@ -82,29 +106,6 @@ func (m *Member) fileSize(name string) int64 {
 	defer f.Close()
 	size, _ := f.Size()
 	return size
-}
-
-// beginRestore keeps clients and new members out until step 1 is complete.
-func (a *memberActor) beginRestore() {
-	a.takesOver, a.restore.founds = true, true
-	a.restore.mark = restoreMark{findings.Restore{Began: a.m.sys.NowMillis()}, idText(a.self())}
-	a.m.Node.ShowRestore(a.restore.mark.Restore)
-}
-
-// learnRestore puts the known restoreText in force.
-func (a *memberActor) learnRestore() {
-	for _, t := range a.door.List {
-		if t.Name == restoreText {
-			a.restore.mark = parseRestoreMark(t.Body)
-			a.m.Node.ShowRestore(a.restore.mark.Restore)
-		}
-	}
-}
-
-// leaveRestore forgets the restore of the cluster that this node leaves.
-func (a *memberActor) leaveRestore() {
-	a.restore = restoring{}
-	a.m.Node.ShowRestore(findings.Restore{})
 }
 
 // keepRestore takes the next step of a restore. After a failed edit, a later beat tries again.

@@ -36,28 +36,36 @@ func (m *Member) hearSentinelPort(from raft.NodeID, body []byte) {
 	}
 }
 
-// showSentinels passes a new view to the clients of Sentinel, and announces a new leader to them.
-func (a *memberActor) showSentinels(v *view.View) {
-	port := a.m.ports.Sentinel
+// sentinelEvents tells the clients of Sentinel about failovers. They wait for the message +switch-master, but a node
+// has only successive views of its cluster. So it compares each view that has a leader with the last such one. Views
+// without a leader are skipped, because the message names both the old master and the new one.
+type sentinelEvents struct {
+	lastLed   *view.View    // the last view of a replicated server with a leader; nil: there was none
+	lastLedAt time.Duration // when it was published
+}
+
+// show passes a new view to the clients of Sentinel, and announces a new leader to them.
+func (s *sentinelEvents) show(m *Member, v *view.View) {
+	port := m.ports.Sentinel
 	if port != nil {
 		port.Show(v)
 	}
 	if !v.HasMaster() {
 		return
 	}
-	earlier := a.lastLed
-	a.lastLed, a.lastLedAt = v, a.now()
+	earlier := s.lastLed
+	s.lastLed, s.lastLedAt = v, m.sys.Elapsed()
 	if earlier == nil {
 		return
 	}
 	if message := view.Switch(earlier, v); message != nil {
-		a.m.Node.Publish(view.SwitchChannel, message)
+		m.Node.Publish(view.SwitchChannel, message)
 		if port != nil {
 			port.Switched(message)
 		}
 	}
 	for _, event := range view.ReplicaEvents(earlier, v) {
-		a.m.Node.Publish(event[0], []byte(event[1]))
+		m.Node.Publish(event[0], []byte(event[1]))
 		if port, ok := port.(announcer); ok {
 			port.Announce(event[0], []byte(event[1]))
 		}
@@ -71,6 +79,11 @@ type announcer interface {
 
 // leaderlessTime is the time without a leader after which a replicated node fails the checks of load balancers.
 const leaderlessTime = 5 * time.Second
+
+// longLeaderless reports whether no view has had a leader within leaderlessTime.
+func (s *sentinelEvents) longLeaderless(now time.Duration) bool {
+	return s.lastLed == nil || now-s.lastLedAt > leaderlessTime
+}
 
 // sentinelFailover: SENTINEL FAILOVER name
 func (a *memberActor) sentinelFailover(reply func(string)) {

@@ -13,8 +13,50 @@ import (
 // settingTexts are the settings that the nodes of a replicated cluster share: see package settings.
 type settingTexts struct {
 	texts
-	view    *settings.Node // nil: see memberActor.settingsView
+	view    *settings.Node // nil: see values
 	settled bool           // the cluster has stored all that this node has to tell it
+}
+
+// values returns this node's values and those of its cluster. It begins with those with which the node has started.
+func (s *settingTexts) values(m *Member) *settings.Node {
+	if s.view == nil {
+		s.view = settings.NewNode(settings.Of(m.cfg))
+	}
+	return s.view
+}
+
+// changes returns the texts that a cluster with these members has to store for this node and for some new values.
+func (s *settingTexts) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
+	var names []string
+	for _, member := range members {
+		names = append(names, m.lastingName(member))
+	}
+	return s.values(m).Changes(m.ownLastingName(), names, values)
+}
+
+// show passes the values to the server. done is called on any goroutine when they are in force.
+func (s *settingTexts) show(m *Member, done func()) {
+	m.Node.AdoptSettings(s.values(m).InForce(m.ownLastingName()), done)
+}
+
+// leave returns to the values with which this node has started.
+func (s *settingTexts) leave(m *Member) {
+	if s.view != nil {
+		s.view = nil
+		s.show(m, func() {})
+	}
+}
+
+// lastingName returns a name of a member that outlasts its restart. A node in memory gets a new id then.
+func (m *Member) lastingName(member topology.Member) string {
+	if m.cfg.InMemory() {
+		return member.Client
+	}
+	return idText(member.ID)
+}
+
+func (m *Member) ownLastingName() string {
+	return m.lastingName(topology.Member{ID: m.self.Load().Node, Client: m.ports.Client})
 }
 
 // settingsTime is the time for which CONFIG SET waits until another node has a stored value.
@@ -30,7 +72,7 @@ func (p settingsPort) Share(values settings.Values, done func(stored bool)) {
 
 func (a *memberActor) shareSettings(values settings.Values, done func(stored bool)) {
 	keep := func() {
-		a.settingsView().Set(values)
+		a.settings.values(a.m).Set(values)
 		a.settings.settled = false
 		a.afterSettings(func() { done(false) })
 	}
@@ -38,7 +80,7 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 		keep()
 		return
 	}
-	a.settingsView().Set(values) // the server has them already, and another change must not take them back meanwhile
+	a.settings.values(a.m).Set(values) // the server has them already, and another change must not take them back meanwhile
 	a.storeSettings(values, func(err error) {
 		if err != nil {
 			keep()
@@ -54,28 +96,10 @@ func (a *memberActor) storesSettings() bool {
 }
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
-	changes := func(a *memberActor) ([]topology.TextChange, error) { return a.settingChanges(values), nil }
+	changes := func(a *memberActor) ([]topology.TextChange, error) {
+		return a.settings.changes(a.m, a.topo.Members, values), nil
+	}
 	a.queueEdit(&edit{kind: topology.SettingsEntry, changes: changes, done: done})
-}
-
-func (a *memberActor) settingChanges(values settings.Values) []topology.TextChange {
-	var members []string
-	for _, m := range a.topo.Members {
-		members = append(members, a.lastingName(m))
-	}
-	return a.settingsView().Changes(a.ownLastingName(), members, values)
-}
-
-// lastingName returns a name of a member that outlasts its restart. A node in memory gets a new id then.
-func (a *memberActor) lastingName(m topology.Member) string {
-	if a.m.cfg.InMemory() {
-		return m.Client
-	}
-	return idText(m.ID)
-}
-
-func (a *memberActor) ownLastingName() string {
-	return a.lastingName(topology.Member{ID: a.self(), Client: a.m.ports.Client})
 }
 
 // keepSettings stores the start values of this node, and the values that CONFIG SET could not store.
@@ -83,7 +107,7 @@ func (a *memberActor) keepSettings() {
 	if a.settings.settled || len(a.edits) > 0 || !a.storesSettings() {
 		return
 	}
-	a.settings.settled = len(a.settingChanges(nil)) == 0
+	a.settings.settled = len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
 	if !a.settings.settled {
 		a.storeSettings(nil, func(error) {}) // after an error, the next beat tries again
 	}
@@ -111,21 +135,8 @@ func (a *memberActor) learnSettings(next topology.Texts) {
 	}
 	a.settings.Texts, a.settings.settled = next, false
 	a.keepTexts()
-	a.settingsView().Learn(next.List)
-	a.showSettings(func() {})
-}
-
-// leaveSettings returns to the values with which this node has started.
-func (a *memberActor) leaveSettings() {
-	if a.settings.view != nil {
-		a.settings.view = nil
-		a.showSettings(func() {})
-	}
-}
-
-// showSettings passes the values to the server. done is called on any goroutine when they are in force.
-func (a *memberActor) showSettings(done func()) {
-	a.m.Node.AdoptSettings(a.settingsView().InForce(a.ownLastingName()), done)
+	a.settings.values(a.m).Learn(next.List)
+	a.settings.show(a.m, func() {})
 }
 
 // afterSettings calls done when the values are in force, and the replies about the cluster follow redirect.
@@ -136,7 +147,7 @@ func (a *memberActor) afterSettings(done func()) {
 		}
 		a.afterSettingsFile(a.now()+settingsTime/2, done)
 	}}
-	a.showSettings(func() { a.m.certainly(shown) })
+	a.settings.show(a.m, func() { a.m.certainly(shown) })
 }
 
 // afterSettingsFile calls done when a restart would begin with the present values, or at a deadline if the disk is slow.
@@ -146,11 +157,4 @@ func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 		return
 	}
 	a.later(time.Millisecond, func(a *memberActor) { a.afterSettingsFile(deadline, done) })
-}
-
-func (a *memberActor) settingsView() *settings.Node {
-	if a.settings.view == nil {
-		a.settings.view = settings.NewNode(settings.Of(a.m.cfg))
-	}
-	return a.settings.view
 }

@@ -10,7 +10,6 @@ import (
 	"duva/cache"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 )
 
 // The leader of the meta group begins and ends splits. seal.go has the steps in between.
@@ -28,8 +27,6 @@ type splitting struct {
 	next  time.Duration         // the earliest time of the next survey
 	moved time.Duration         // when a split has last begun or ended
 	ledAt map[int]time.Duration // by shard: since when a child is known to have a leader
-
-	former formerShape // at any node in memory
 }
 
 // split: CLUSTER SPLIT [shard | SLOT slot] [FORCE].
@@ -50,7 +47,7 @@ func (a *memberActor) split(args []string, reply func(string)) {
 
 	a.survey.until = 0
 	a.surveyed(func(*placement.Input) {
-		switch silent, used := a.unsurveyed(), a.survey.hazards[shard]; {
+		switch silent, used := a.survey.missing(a.topo.Members), a.survey.hazards[shard]; {
 		case len(used) > 0:
 			reply("-ERR the split would break what clients have used within the last day: " + strings.Join(used, "; ") +
 				". Change these clients, or add FORCE")
@@ -92,16 +89,6 @@ func splitEntry(kind topology.Kind, shards ...int) *topology.Entry {
 	return e
 }
 
-// unsurveyed returns the address of a member that has not answered the last survey, or "".
-func (a *memberActor) unsurveyed() string {
-	for _, m := range a.topo.Members {
-		if _, answered := a.survey.limits[m.ID]; !answered {
-			return m.Client
-		}
-	}
-	return ""
-}
-
 // splitLargeShards marks the shards that are too large for the number of nodes, unless a node or its clients object.
 func (a *memberActor) splitLargeShards() {
 	if !a.mayPlan() || len(a.survey.clients) > 0 || a.now() < a.splitting.next || !a.m.Node.Config().AutoSplit {
@@ -112,7 +99,7 @@ func (a *memberActor) splitLargeShards() {
 	}
 	a.splitting.next = a.now() + autoSplitPeriod
 	a.surveyed(func(in *placement.Input) {
-		if !a.mayPlan() || a.unsurveyed() != "" || a.survey.fixed {
+		if !a.mayPlan() || a.survey.missing(a.topo.Members) != "" || a.survey.fixed {
 			return
 		}
 		var free, pinned []int
@@ -131,19 +118,10 @@ func (a *memberActor) splitLargeShards() {
 	})
 }
 
-// splitsProceed reports whether splits are making progress. The shares are evened out afterwards, so no key moves
-// twice.
-func (a *memberActor) splitsProceed() bool {
-	marked := func(s topology.Shard) bool { return s.Splitting }
-	return a.now()-a.splitting.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)
-}
-
-// pinnedShards returns the shards that do not split by themselves because of their clients, such as "0-3,7".
-func (a *memberActor) pinnedShards() string {
-	if a.now() >= a.pinned.until {
-		return ""
-	}
-	return a.pinned.shards
+// proceeds reports whether splits are making progress. The shares are evened out afterwards, so no key moves twice.
+func (s *splitting) proceeds(shards []topology.Shard, now time.Duration) bool {
+	marked := func(shard topology.Shard) bool { return shard.Splitting }
+	return now-s.moved < calmTime && slices.ContainsFunc(shards, marked)
 }
 
 // endSplits replaces the shards whose children have had a leader for sealGrace.
@@ -153,7 +131,7 @@ func (a *memberActor) endSplits() {
 	}
 	var done []int
 	for _, shard := range a.topo.Present() {
-		if !a.hasLedChild(shard) {
+		if !a.leaders.hasLedChild(&a.shown, shard) {
 			continue
 		}
 		a.splitting.ledAt[shard] = cmp.Or(a.splitting.ledAt[shard], a.now())
@@ -167,10 +145,10 @@ func (a *memberActor) endSplits() {
 }
 
 // splitHazards returns, by shard, what clients of this node have used that a split would break.
-func (a *memberActor) splitHazards() map[int][]string {
+func (m *Member) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}
-	for _, shard := range a.shown.Present() {
-		if used := a.m.Node.SplitHazards(shard); len(used) > 0 {
+	for _, shard := range shards {
+		if used := m.Node.SplitHazards(shard); len(used) > 0 {
 			all[shard] = used
 		}
 	}
@@ -183,21 +161,4 @@ func (s *survey) addHazards(m *measures) {
 	for shard, used := range m.Hazards {
 		s.hazards[shard] = slices.Compact(slices.Sorted(slices.Values(append(s.hazards[shard], used...))))
 	}
-}
-
-// splits describes the splits that have begun and not ended.
-func (a *memberActor) splits() (all []view.Split) {
-	for shard := range a.topo.Shards {
-		if !a.topo.Shards[shard].Splitting {
-			continue
-		}
-		s := view.Split{Shard: shard, State: "preparing"}
-		if why := a.sealing.waits[shard].why; a.shown.HasSplit(shard) {
-			s.State = "finishing"
-		} else if why != "" {
-			s.State = "waiting: " + why
-		}
-		all = append(all, s)
-	}
-	return all
 }

@@ -5,6 +5,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/replica"
+	"duva/cluster/topology"
 	"duva/raft"
 )
 
@@ -81,11 +82,11 @@ func (a *memberActor) routedLayout() *cache.Layout {
 	return &l
 }
 
-// retireParents tells the replicas which shards have split. It repeats that until a report shows the effect.
-func (a *memberActor) retireParents() {
-	host := a.m.logs.host.Load()
-	for shard := range a.topo.Shards {
-		if !a.reports[group(shard)].Retired && a.topo.HasSplit(shard) {
+// retireParents tells the replicas which shards of a topology have split. It repeats that until a report shows the
+// effect.
+func (reports replicaReports) retireParents(host *replica.Host, t *topology.Topology) {
+	for shard := range t.Shards {
+		if !reports[group(shard)].Retired && t.HasSplit(shard) {
 			host.Retire(group(shard))
 		}
 	}
@@ -101,9 +102,9 @@ func (a *memberActor) mayChange(r *replica.Report) bool {
 }
 
 // sealedParents returns the number of this node's replicas that have a seal, and whether it leads one of them.
-func (a *memberActor) sealedParents() (n int, led bool) {
-	for i := range a.reports {
-		if v := &a.reports[i].View; v.Sealed {
+func (reports replicaReports) sealedParents() (n int, led bool) {
+	for i := range reports {
+		if v := &reports[i].View; v.Sealed {
 			n, led = n+1, led || v.Role == raft.Leader
 		}
 	}
@@ -111,8 +112,8 @@ func (a *memberActor) sealedParents() (n int, led bool) {
 }
 
 // hasLedChild reports whether a child of a shard has had a leader. Then a majority has replicas of the children.
-func (a *memberActor) hasLedChild(shard int) bool {
-	return a.shown.HasSplit(shard) && slices.ContainsFunc(a.shown.Layout().Children(shard), func(child int) bool {
-		return a.leaders[group(child)].term != 0 || a.shown.HasSplit(child)
+func (l leaders) hasLedChild(shown *topology.Topology, shard int) bool {
+	return shown.HasSplit(shard) && slices.ContainsFunc(shown.Layout().Children(shard), func(child int) bool {
+		return l[group(child)].term != 0 || shown.HasSplit(child)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
+	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -75,7 +76,7 @@ func (a *memberActor) mustSeal(shard int) bool {
 func (a *memberActor) sealObstacle(shard int) string {
 	have, want := a.reports[group(shard)].Config.Members, a.topo.Shards[shard].Want
 	unwanted := func(m raft.Member) bool { return !slices.Contains(want, topology.Want{Node: m.Node, Voter: m.Voter}) }
-	switch _, leadsSealed := a.sealedParents(); {
+	switch _, leadsSealed := a.reports.sealedParents(); {
 	case len(have) != len(want) || slices.ContainsFunc(have, unwanted):
 		return "its replicas are moving"
 	case !a.metaLed():
@@ -129,7 +130,7 @@ func (a *memberActor) divide(g raft.Group) string {
 		return name + " has no complete replica"
 	}
 	parent, isChild := lineage{a.shown.Layout()}.Parent(g)
-	sealed, _ := a.sealedParents()
+	sealed, _ := a.reports.sealedParents()
 	switch {
 	case sealed >= replica.SplitsAtOnce || isChild && a.reports[parent].View.Self != 0:
 		return name + " writes the snapshots of an earlier split"
@@ -183,7 +184,7 @@ func (a *memberActor) seal(shard int, base raft.Index, at *sealAttempt) {
 
 // tellWait shows why a split waits, on this node at once, and on the others if it lasts.
 func (a *memberActor) tellWait(shard int, at *sealAttempt) {
-	a.noteSplitWaits(shard, at.why)
+	a.sealing.noteWait(a.m, &a.topo, shard, at.why)
 	if at.why == "" || a.now() < at.told+splitNewsPeriod {
 		return
 	}
@@ -194,8 +195,26 @@ func (a *memberActor) tellWait(shard int, at *sealAttempt) {
 	}
 }
 
-func (a *memberActor) noteSplitWaits(shard int, why string) {
-	if a.topo.Has(shard) {
-		a.sealing.waits[shard] = splitWait{why, a.now() + waitingTerm}
+// noteWait records why the split of a shard waits, unless the topology lacks that shard.
+func (s *sealing) noteWait(m *Member, t *topology.Topology, shard int, why string) {
+	if t.Has(shard) {
+		s.waits[shard] = splitWait{why, m.sys.Elapsed() + waitingTerm}
 	}
+}
+
+// describe returns the splits that have begun and not ended. shown has the splits that t does not have yet.
+func (s *sealing) describe(t, shown *topology.Topology) (all []view.Split) {
+	for shard := range t.Shards {
+		if !t.Shards[shard].Splitting {
+			continue
+		}
+		split := view.Split{Shard: shard, State: "preparing"}
+		if why := s.waits[shard].why; shown.HasSplit(shard) {
+			split.State = "finishing"
+		} else if why != "" {
+			split.State = "waiting: " + why
+		}
+		all = append(all, split)
+	}
+	return all
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, the definitions of search
-// indexes, and those of door.go and settings.go.
+// indexes, and those of peerauth.go and settings.go.
 
 const (
 	editTime  = 5 * time.Second       // after which a client that changes texts gets an error
@@ -204,9 +204,9 @@ func (a *memberActor) leaveTexts() {
 	a.edits = nil
 	a.leaveUsers()
 	a.leaveLibraries()
-	a.leaveIndexes()
-	a.leaveSettings()
-	a.leaveRestore()
+	a.m.Node.SetIndexes(nil)
+	a.settings.leave(a.m)
+	a.restore.leave(a.m.Node)
 	a.m.presumeDemands(true, true)
 }
 

@@ -49,9 +49,9 @@ func (a *memberActor) keepTexts() {
 }
 
 // textsAtRest reports whether no file is being written.
-func (a *memberActor) textsAtRest() bool {
-	return !a.users.file.writing && !a.libraries.file.writing && !a.door.file.writing && !a.indexes.file.writing &&
-		!a.settings.file.writing
+func (r *roster) textsAtRest() bool {
+	return !r.users.file.writing && !r.libraries.file.writing && !r.door.file.writing && !r.indexes.file.writing &&
+		!r.settings.file.writing
 }
 
 // textsWriter writes the files, so that the member actor does not wait for the disk.
