@@ -241,7 +241,8 @@ func (a *memberActor) heardSince(since time.Duration, but raft.NodeID) bool {
 
 // forgetNow forgets a member, unless a group would lose its majority.
 func (a *memberActor) forgetNow(id raft.NodeID, reply func(string)) {
-	ended := a.m.cfg.InMemory() && slices.Contains(a.placing().Silent, id) // it brings no vote back, and a census may wait for it
+	// A silent node in memory brings no vote back, and the check for a lost majority may wait for it.
+	ended := a.m.cfg.InMemory() && slices.Contains(a.placing().Silent, id)
 	if why := placement.CheckForget(a.placing(), id, a.have); why != "" && !ended {
 		reply("-ERR " + why)
 		return

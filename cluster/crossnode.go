@@ -10,6 +10,14 @@ import (
 	"duva/raft"
 )
 
+// Some features send messages between nodes without the log, because they work on if a message is lost. The packages
+// that decide about them know no topology. This file chooses the receivers for them, and drops the messages of nodes
+// that are no members:
+//
+//	client hints    see package clienthints
+//	lookups         the results of queries that only one node runs on an origin: see package lookups
+//	memory reports  for maxmemory across the replicas of a shard: see package quota
+
 // hintLinks implements clienthints.Links.
 type hintLinks struct{ m *Member }
 

@@ -10,8 +10,9 @@ import (
 	"duva/persist/vfs"
 )
 
-// databasesFile has the id of a cluster and its number of databases. A node needs that number before it reads its log, which has the
-// topology. The number then replaces the setting, as the number of shards does.
+// A node needs the number of databases before it reads its log, but the number on which the members have agreed is in
+// the topology, and so in that log. Therefore databasesFile has a copy, with the id of the cluster. The number then
+// replaces the setting, as the number of shards does.
 const databasesFile = datadir.Databases
 
 // keptDatabases is the state of databasesFile.

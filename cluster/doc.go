@@ -22,7 +22,7 @@
 //
 // Twenty times a second each node sends every other one a pulse: a message with the groups that the sender leads. So
 // every node can redirect clients, even while the meta group has no leader. In a large cluster most pairs of nodes
-// exchange only two pulses a second: see pace.go.
+// exchange only two pulses a second: see pulse_rate.go.
 //
 // # Placement
 //
@@ -32,7 +32,8 @@
 //
 // # Splits
 //
-// split.go begins and ends the split of a shard, seal.go has the part of its leader, and lineage.go that of all nodes.
+// split.go begins and ends the split of a shard, split_seal.go has the part of its leader, and split_routes.go that of
+// all nodes.
 //
 // # A replicated server
 //
@@ -41,8 +42,9 @@
 //
 // # A cluster in memory
 //
-// With --storage memory the replicas are volatile, and each start of a process is a new node: see volatile.go. A group that has lost its
-// majority begins anew without keys, once no node can serve the old ones any more: see census.go.
+// With --storage memory the replicas are volatile, and each start of a process is a new node: see inmemory.go. A group
+// that has lost its majority begins anew without keys, once no node can serve the old ones any more: see
+// inmemory_quorumloss.go.
 //
 // # A server alone
 //
@@ -56,4 +58,84 @@
 // this server has a dump, the cluster takes the dump over before it accepts other members. From then on the identity of
 // the new server is in its log, and the settings cluster and join have no further effect. Package
 // internal/membership makes these decisions, and keeps copies of nodes and foreign clusters out.
+//
+// # Files
+//
+// doc.go has this overview. The other files follow by subject.
+//
+// The member:
+//
+//	member.go                    Start, the ports, and the frames of other nodes
+//	actor.go                     the messages of memberActor, and its periodic work
+//	meta.go                      the meta group: applies and proposes changes of the topology
+//	publish.go                   the routes and the CLUSTER replies that clients see
+//	commands.go                  CLUSTER FAILOVER, FORGET, DRAIN, REBALANCE, FACTOR and LEVEL
+//	flushscope.go                which shards FLUSHALL, FLUSHDB and SYNC cover on this node
+//	level.go                     which logs this release opens, and which level it announces
+//	processors.go                whether the process uses one processor or all
+//	audit.go                     the state that simulations compare
+//
+// Joining and leaving:
+//
+//	join.go                      looks for a cluster, and registers this node with it
+//	found.go                     creates a cluster, and takes over a dump
+//	restore.go                   restores a large dump or a backup into a new cluster
+//	meet.go                      CLUSTER MEET and CLUSTER RESET
+//	leave.go                     hands the leadership over before the process ends
+//	membership.go                translates for package internal/membership, which decides
+//	membership_clones.go         refuses a server on a copy of a data directory
+//	membership_vacated.go        keeps an empty node from serving the clients of its old cluster
+//	databases.go                 the number of databases on which the members have agreed
+//
+// Other nodes:
+//
+//	neighbours.go                their addresses and connections; sends the pulses
+//	lost.go                      looks for members whose addresses have changed
+//	alive.go                     starts the failure detector
+//	pulse.go                     the format of a pulse, and the known leader of each group
+//	pulse_rate.go                which nodes of a large cluster get fewer pulses
+//	question.go                  requests between nodes, and their answers
+//	peerauth.go                  passwords, keys and TLS on the cluster port; encrypts gossip
+//	channels.go                  Pub/Sub between nodes, and forwarded commands
+//	crossnode.go                 client hints, shared lookups and memory reports
+//	clock.go                     the time at which keys expire; notices a suspended computer
+//	largevalue.go                longer timeouts while a large value is in flight
+//	origins.go                   warns if the nodes have different origins
+//
+// Logs:
+//
+//	logs.go                      connects each shard with its Raft group; compares replicas
+//	logs_transport.go            receives Raft messages, and limits the entries in flight
+//	wait.go                      counts replicas for WAIT, and syncs the log for WAITAOF
+//	recover.go                   --recover, and the entry at which each start dies
+//
+// Placement and splits:
+//
+//	place.go                     plans where replicas belong, and moves them step by step
+//	place_memory.go              whether a node has room for another replica
+//	place_handover.go            ends the writes in flight before a leader or a replica moves
+//	split.go                     CLUSTER SPLIT, and which shards split by themselves
+//	split_seal.go                when the leader of a shard appends the entry that splits it
+//	split_routes.go              how all nodes learn of a split
+//
+// Health:
+//
+//	health.go                    whether this node is ready for clients
+//	health_catchup.go            whether a replica keeps up, and whether the node still loads
+//	chronicle.go, successors.go  events and log lines about changes of members and leaders
+//
+// State that all nodes share:
+//
+//	texts.go, textsfile.go       changes it through the meta group, and keeps it in files
+//	users.go, libraries.go       ACL users, and libraries of functions
+//	indexes.go, settings.go      definitions of search indexes, and CONFIG SET in a replicated cluster
+//
+// Other modes:
+//
+//	replicated.go                followers submit the writes of their clients to the leader
+//	sentinel.go                  the events of Sentinel, and SENTINEL FAILOVER
+//	inmemory.go                  --storage memory
+//	inmemory_quorumloss.go       a group in memory that has lost its majority begins anew
+//	journal.go                   the log of a standalone server
+//	standalone.go                turns that log on and off, and converts it for --replicated
 package cluster

@@ -7,10 +7,11 @@ import (
 )
 
 // A client that empties or backs up a sharded cluster lists the masters, and then sends FLUSHALL, FLUSHDB or SYNC to
-// each. Leaders may move in between. So these commands cover the node's part: the shards that it leads, that it should
-// lead, or that it has led lately. In a calm cluster, each shard is in the part of one node.
+// each. Leaders may move in between, and the client would then miss a shard. So the scope of these commands on a node
+// is wider than its present shards: it has those that the node leads, that it should lead, or that it has led lately.
+// While no leader moves, each shard is in the scope of one node.
 
-// The times for which a shard stays in the part of its former leader.
+// The times for which a shard stays in the scope of its former leader.
 const (
 	flushTerm = time.Minute
 	dumpTerm  = 10 * time.Minute // a backup takes longer, and deletes nothing
@@ -36,8 +37,8 @@ func (t *masterTime) within(term, now time.Duration) bool {
 	return t.lasts || t.ever && now-t.ended < term
 }
 
-// markFlushScope marks the routes of the shards in this node's part. After a restart the node does not know which shards it
-// has led, so it counts all of which it has a replica.
+// markFlushScope marks the routes of the shards in this node's scope. After a restart the node does not know which
+// shards it has led, so it counts all of which it has a replica.
 func (a *memberActor) markFlushScope(routes []session.Route) {
 	self, now := a.m.self.Load(), a.now()
 	for _, s := range a.shown.Present() {

@@ -21,7 +21,9 @@ const startLag = time.Second
 // catchUpRead is the id of the reads that show whether a replica has caught up. The reads of clients have random ids.
 const catchUpRead = math.MaxUint64
 
-// catchUp follows the distance between one replica of this node and its leader.
+// catchUp decides whether one replica of this node keeps up with its leader. A node whose replicas are far behind must
+// not count as ready: a load balancer would send it clients that have to wait, and a rolling restart would stop the
+// next node while this one cannot stand in for it.
 //
 // A replica is current once it has applied a read index of the leader, which it must do within the time that the read
 // of a client has. It stays current until it needs a snapshot, or lacks a committed entry for mostLag.

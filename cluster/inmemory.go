@@ -18,8 +18,9 @@ import (
 	"duva/raft"
 )
 
-// With --storage memory a node has no log and writes no file. Each start is a new node with a new id, so no replica can forget a vote. The
-// cluster replaces the old id as it does after the loss of a disk. census.go handles the groups that lose their majority.
+// With --storage memory a node has no log and writes no file. Raft is safe only if no replica forgets its vote, so each
+// start is a new node with a new id. The cluster replaces the old id as it does after the loss of a disk.
+// inmemory_quorumloss.go handles the groups that lose their majority.
 
 // CheckStorage returns an error if a node without files would start in a directory that has keys. It must not load them, because their
 // values are old, and must not pretend that they are safe. With disks, it returns an error if the directory is a known copy.
@@ -127,5 +128,6 @@ func (a *memberActor) uncopied() string {
 	return ""
 }
 
-// callAfter is the time without a pulse after which members call the address of another: see membership.Search.Called.
+// callAfter is the time without a pulse after which members call the address of another: see
+// membership.Discovery.Called.
 const callAfter = 400 * time.Millisecond

@@ -16,7 +16,12 @@ import (
 	"duva/raft"
 )
 
-// checkQuorumLoss does the periodic work of membership.Census, which finds the groups in memory that have lost their majority.
+// A group in memory whose majority has restarted can never elect a leader again. membership.QuorumLossCheck decides
+// when that is certain. This file sends its polls and carries out its tasks: a lost shard begins anew without keys, and
+// after the loss of the meta group the survivors leave and form a new cluster.
+
+// checkQuorumLoss does the periodic work of membership.QuorumLossCheck, which finds the groups in memory that have lost
+// their majority.
 func (a *memberActor) checkQuorumLoss() {
 	if !a.m.cfg.InMemory() {
 		return
@@ -28,7 +33,7 @@ func (a *memberActor) checkQuorumLoss() {
 	}
 }
 
-// runQuorumTask carries out a task of the census.
+// runQuorumTask carries out a task of that check.
 func (a *memberActor) runQuorumTask(task membership.Task) {
 	switch task {
 	case membership.CallSilent:
@@ -66,7 +71,8 @@ func (reports replicaReports) states(version raft.Index) *membership.ReplicaStat
 	return s
 }
 
-// answerPoll handles the question of a member, and returns the testimony of this node, or nil if it has none for that cluster.
+// answerPoll handles the question of a member, and returns the replica states of this node, or nil if it has none for
+// that cluster.
 func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.ReplicaStates {
 	switch {
 	case a.homeless():
@@ -80,7 +86,7 @@ func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.R
 	return a.reports.states(a.topo.Version)
 }
 
-// pollMembers begins a census.
+// pollMembers begins a poll.
 func (a *memberActor) pollMembers() {
 	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.reports.states(a.topo.Version))
 	q := question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}
@@ -95,7 +101,7 @@ func (a *memberActor) pollMembers() {
 	})
 }
 
-// tellSilent names the addresses that keep the censuses from having a result.
+// tellSilent names the addresses that keep the polls from having a result.
 func (a *memberActor) tellSilent(list string) {
 	advice := "if they are gone for good, restart all nodes without them in join, which deletes all keys"
 	if a.leadsMeta() {
@@ -132,7 +138,7 @@ func (a *memberActor) startOver() {
 // A cluster in memory that loses its majority forms anew from the command lines of its nodes. These still say
 // --replicated after a split, but the clients may need a sharded cluster by then. So each survivor repeats the split.
 
-// formerShape has the properties of a dissolved cluster that its successor still lacks.
+// formerShape has the properties of a dissolved cluster that the new one still lacks.
 type formerShape struct {
 	split     bool // it was replicated, and had become sharded
 	redirects bool // it had the setting redirect moved
@@ -151,8 +157,8 @@ func (a *memberActor) leftReplicated() bool {
 	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
 }
 
-// splitAgain asks the leader of the meta group for the former shape. Each census period repeats the request until the
-// topology shows its effect, so the replies do not matter.
+// splitAgain asks the leader of the meta group for the former shape. Each period of the check repeats the request until
+// the topology shows its effect, so the replies do not matter.
 func (a *memberActor) splitAgain() {
 	former := &a.former
 	if !former.split || !a.storesSettings() {

@@ -235,7 +235,8 @@ func (a *memberActor) register() {
 		j.again = 0 // a pulse will soon name the leader of the meta group
 		return
 	}
-	a.ask(address, question{Kind: askJoin, Member: me, Meet: a.discovery.Invited}, func(from peer.Identity, ans answer, err error) {
+	q := question{Kind: askJoin, Member: me, Meet: a.discovery.Invited}
+	a.ask(address, q, func(from peer.Identity, ans answer, err error) {
 		j.door = ""
 		if a.topo.Version == 0 && from.Repl == a.m.self.Load().Repl {
 			a.introduce(ans.Members)
@@ -295,7 +296,7 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 	})
 }
 
-// contested is the refusal for a process that the gate has not accepted.
+// contested is the refusal for a process that the admission has not accepted.
 const contested = "another process of the node may still run, so this one may use a copy of its data directory"
 
 // ask sends a question to another node. then receives the answer in a turn of this actor.

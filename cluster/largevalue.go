@@ -8,7 +8,8 @@ import (
 
 // Each node copies a large value several times, into memory that the kernel has yet to provide. On a busy machine that
 // keeps it from its heartbeats for longer than an election timeout, and the next leader would meet the same value. So
-// the first node that sees such a value warns all others. Released nodes ignore the warning.
+// the first node that sees such a value warns all others. For some seconds they then tolerate longer pauses: see
+// replica.Host.Strain. Older releases ignore the warning.
 
 const (
 	largeValueBytes  = 4 << 20     // the length from which a request, a frame or a snapshot is large

@@ -11,6 +11,10 @@ import (
 	"duva/persist/vfs"
 )
 
+// During a rolling upgrade, nodes of different releases share logs and messages. The level of the cluster says which
+// formats they may use: see package internal/level. This file keeps a node from opening a log of a later level, and
+// decides which level it announces. raise in place.go proposes the next one.
+
 // CheckLevel returns an error if the log on disk needs a newer release. dir is the name of the disk in that error.
 // Call it before anything else reads or changes the directory, whose other files may have newer formats, too.
 func CheckLevel(dir string, disk vfs.Disk) error { return checkLevel(dir, disk, Level) }

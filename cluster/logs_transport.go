@@ -9,6 +9,9 @@ import (
 	"duva/raft"
 )
 
+// This file connects the replicas with the links to other nodes: it passes on the Raft messages that arrive, and limits
+// the entries in flight, so that a full connection drops none.
+
 // rollCallPort returns replica.Ports.RollCall.
 func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) bool {
 	return func(to raft.NodeID, frame []byte) bool {

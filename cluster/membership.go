@@ -6,7 +6,8 @@ import (
 	"duva/config"
 )
 
-// This file translates the state of the member actor and the answers of other nodes for package membership.
+// Package membership decides which cluster a node joins and which process speaks for it, but it asks no node and reads
+// no state. This file translates the state of the member actor and the answers of other nodes for it.
 
 // facts describes this node.
 func (a *memberActor) facts() membership.Facts {

@@ -14,11 +14,13 @@ import (
 	"duva/raft"
 )
 
-// This file keeps copies of data directories out of the cluster. It carries out membership.Inquiry and membership.Gate.
+// Two servers on copies of one data directory would vote as the same replica. This file keeps such a copy out of the
+// cluster, from both sides: a restarted node looks for its original (membership.CloneCheck), and each member admits
+// only one process of any other node (membership.Admission).
 
 const (
-	replayTime      = 10 * time.Second      // after which an inquiry begins without the latest topology of the log
-	cloneCheckPause = 20 * time.Millisecond // before a further question of an inquiry
+	replayTime      = 10 * time.Second      // after which a clone check begins without the latest topology of the log
+	cloneCheckPause = 20 * time.Millisecond // before a further question of a clone check
 	verdictTime     = 5 * time.Second       // the longest wait of the member actor for a pending verdict
 )
 
@@ -29,7 +31,7 @@ type cloneCheck struct {
 	begins time.Duration // at the latest
 }
 
-// beginCloneCheck begins the inquiry as soon as this node knows the members of its last run.
+// beginCloneCheck begins the clone check as soon as this node knows the members that its log has.
 func (a *memberActor) beginCloneCheck() {
 	q, v := a.cloneCheck, &a.reports[metaGroup].View
 	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
@@ -37,7 +39,8 @@ func (a *memberActor) beginCloneCheck() {
 		return
 	}
 	var addresses []string
-	q.CloneCheck, addresses = membership.NewCloneCheck(membership.Process(a.m.Self()), listOf(a.addresses()), a.joinAddresses())
+	self := membership.Process(a.m.Self())
+	q.CloneCheck, addresses = membership.NewCloneCheck(self, listOf(a.addresses()), a.joinAddresses())
 	a.continueCloneCheck(q, addresses)
 }
 
@@ -65,13 +68,14 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	}
 }
 
-// admission shares a membership.Gate between the member actor and the goroutines of connections, which cannot wait for a turn.
+// admission shares a membership.Admission between the member actor and the goroutines of connections, which cannot wait
+// for a turn.
 type admission struct {
 	mu sync.Mutex
 	membership.Admission
-	closed bool // during the inquiry
+	closed bool // during the clone check
 
-	refused sync.Once // this run has been told to stop
+	refused sync.Once // this process has been told to stop
 }
 
 // use calls f with the lock held. f must not call the links, which call Admit with their own lock.
@@ -86,18 +90,18 @@ type peerHandler struct{ *Member }
 
 // Admit returns the reason why the links must close a new connection of a node of this cluster, or nil. connected
 // reports whether that node has an open connection to this one already.
-func (k peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
-	if self := k.Self(); who.Node == self.Node && who.Salt == self.Salt {
+func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
+	if self := h.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil
 	}
 	verdict := membership.Verdict{Pending: true}
 	var probe *membership.Probe
-	k.admission.use(func(g *admission) {
+	h.admission.use(func(g *admission) {
 		if !g.closed {
-			verdict, probe = g.Admit(membership.Process(who), connected, k.sys.Elapsed())
+			verdict, probe = g.Admit(membership.Process(who), connected, h.sys.Elapsed())
 		}
 	})
-	k.probe(probe)
+	h.probe(probe)
 	switch {
 	case verdict.Pending:
 		return &peer.Refusal{Reason: peer.Busy, Text: "the dialled node first checks that neither node is a copy"}
@@ -107,7 +111,7 @@ func (k peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	return nil
 }
 
-// probe carries out a probe of the gate, unless it is nil.
+// probe carries out a probe of the admission, unless it is nil.
 func (m *Member) probe(p *membership.Probe) {
 	if p == nil {
 		return
@@ -126,7 +130,7 @@ func (m *Member) probe(p *membership.Probe) {
 
 // judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
 func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
-	self, run := m.self.Load(), membership.Process(*who)
+	self, proc := m.self.Load(), membership.Process(*who)
 	if who.Repl != self.Repl || who.Repl == (membership.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
 		return membership.Verdict{}
 	}
@@ -134,14 +138,14 @@ func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
 		return membership.Verdict{Pending: true}
 	}
 	var holds bool
-	m.admission.use(func(g *admission) { holds = g.Admitted(run) })
+	m.admission.use(func(g *admission) { holds = g.Admitted(proc) })
 	if holds { // the usual case, which needs no list of connections
 		return membership.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
 	connected := who.Node == self.Node || slices.ContainsFunc(m.links.Connections(), incoming)
 	var probe *membership.Probe
-	m.admission.use(func(g *admission) { verdict, probe = g.Judge(run, connected, m.sys.Elapsed()) })
+	m.admission.use(func(g *admission) { verdict, probe = g.Judge(proc, connected, m.sys.Elapsed()) })
 	m.probe(probe)
 	return verdict
 }
@@ -177,7 +181,7 @@ func (m *Member) markCopy() {
 func refuseCopy(disk vfs.Disk) error {
 	marked, err := vfs.ReadFile(disk, datadir.Copied, 1<<10)
 	if err != nil {
-		return nil // the inquiry decides again
+		return nil // the clone check decides again
 	}
 	owner, err := persist.Owner(disk)
 	if err != nil || string(marked) != idText(owner.Node) {

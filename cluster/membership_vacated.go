@@ -10,7 +10,11 @@ import (
 	"duva/persist/vfs"
 )
 
-// vacatedFile exists while the node is vacated: see membership.Vacancy.
+// A node that was removed and reset, or that has lost its disk, may still get the clients of its old cluster. It is
+// then vacated, and serves no keys: see membership.ReuseGuard. This file keeps that state on disk, and calls the
+// addresses of missing members, so that an empty server there learns of its past.
+
+// vacatedFile exists while the node is vacated.
 const vacatedFile = datadir.Vacated
 
 // listen begins membership.ListenTime.

@@ -130,7 +130,7 @@ func (a *memberActor) replace(t *topology.Topology) {
 func (a *memberActor) renewed() {
 	leader := &a.elsewhere[metaGroup]
 	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
-	if a.m.cfg.InMemory() && !a.metaLed() { // a census needs the members
+	if a.m.cfg.InMemory() && !a.metaLed() { // the check for a lost majority needs the members
 		return
 	}
 	if a.since != 0 && a.now()-a.since >= renewTime && final {

@@ -13,8 +13,8 @@ import (
 	"duva/raft"
 )
 
-// pulse sends a pulse to the connected nodes for which one is due: see pulseRate. If there is no news, the pulse leaves together with
-// the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
+// pulse sends a pulse to the connected nodes for which one is due: see pulseRate. If there is no news, the pulse leaves
+// together with the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
 func (a *memberActor) pulse(news bool) {
 	meta, _ := a.leaders.of(metaGroup, a.now())
 	rows := make([]pulseRow, 0, 16) // on the stack, if that is enough

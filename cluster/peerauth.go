@@ -27,6 +27,8 @@ import (
 	"duva/persist/vfs"
 )
 
+// This file authenticates other nodes on the cluster port. The protocol and the stored texts call that the door.
+//
 // Whoever completes a handshake on the cluster port has all rights. So a node that asks its clients for a password must ask other nodes
 // for something too. That is the secret, if the cluster has one. Otherwise a new node proves that it knows the password of an
 // administrator, and members prove the key of the cluster. The key is random and part of the topology. So passwords can differ between
@@ -44,7 +46,9 @@ const (
 // doorAgain is the time between two proposals of these texts.
 const doorAgain = time.Second
 
-// peerAuth has the facts from which any goroutine computes the demands of this node. Only the member actor changes state.
+// peerAuth has the facts from which any goroutine computes what this node demands of other nodes: a key, TLS, or both.
+// Handshakes run outside the member actor and cannot wait for it, so the facts are immutable values behind atomic
+// pointers. Only the member actor changes state.
 type peerAuth struct {
 	state  atomic.Pointer[peerAuthState]
 	admins atomic.Pointer[admins] // those of the latest users
@@ -228,7 +232,8 @@ func CheckDoor(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []
 // Each member has a requirepass of its own, and an administrator of one member rules the whole cluster. So a member that restarts without
 // its password would open a cluster that is closed otherwise. A file reminds it of the password, and then it refuses to start.
 
-// passwordMarkFile has the id of the cluster in which this node asks clients for a password, while a secret or a key protects the cluster port.
+// passwordMarkFile has the id of the cluster in which this node asks clients for a password, while a secret or a key
+// protects the cluster port.
 const passwordMarkFile = datadir.HadPassword
 
 // passwordMark is the state of passwordMarkFile.
@@ -314,7 +319,8 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 		warnings = append(warnings, "requirepass has no effect, and clients need no password, because the user default has the rule nopass: "+
 			"remove that rule, or send ACL SETUSER default resetpass >password")
 	}
-	if _, guarded := users.Admins(); member && !guarded && !stored.Has(acl.Default) && readPasswordMark(disk) == id.Repl {
+	_, guarded := users.Admins()
+	if member && !guarded && !stored.Has(acl.Default) && readPasswordMark(disk) == id.Repl {
 		return warnings, fmt.Errorf("this member has had a password, and without one it would open its whole cluster to any client: start it with "+
 			`its requirepass, aclfile or users. To remove the password on purpose, send CONFIG SET requirepass "" to the running node first, `+
 			"or delete the file %s in %s", passwordMarkFile, cfg.Dir)
@@ -322,8 +328,8 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 	return warnings, nil
 }
 
-// encryptedPackets protects gossip in a cluster that has a key instead of a secret: see door.go. Otherwise anybody could report that a member
-// has stopped. A packet is
+// encryptedPackets protects gossip in a cluster that has a key instead of a secret. Otherwise anybody could report that
+// a member has stopped. A packet is
 //
 //	+-----------+======================+----------+
 //	| salt (16) | the packet of gossip | tag (16) |

@@ -9,9 +9,12 @@ import (
 	"duva/raft"
 )
 
-// A replica that is removed never learns the outcome of its writes in flight, so their clients would get UNKNOWN.
-// Therefore the leader first asks the node to release the replica: the node sends all further commands to the leader,
-// and answers when those in flight have ended.
+// Moving a leader or removing a replica would leave the clients with writes in flight without an outcome, so they would
+// get UNKNOWN. This file prepares both steps: awaitsRelease precedes a removal, and transfer moves the lead.
+//
+// A replica that is removed never learns the outcome of its writes in flight. Therefore the leader first asks the node
+// to release the replica: the node sends all further commands to the leader, and answers when those in flight have
+// ended.
 
 const (
 	askRelease questionKind = "release" // stop using the replica of Group for clients
@@ -122,8 +125,8 @@ const (
 	proofTime    = 1500 * time.Millisecond
 )
 
-// proveFreshness prepares the replicas of a shard's group for its next leader. It calls then in any case, and at once if this
-// node follows no origin.
+// proveFreshness prepares the replicas of a shard's group for its next leader. It calls then in any case, and at once
+// if this node follows no origin.
 func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	h := a.m.Node.Handover()
 	if h == nil {

@@ -10,9 +10,10 @@ import (
 	"duva/raft"
 )
 
-// A replica moves only to a node on which it fits, or on which eviction can make room. So before the leader of the meta
-// group plans a copy, it takes a survey: it asks all members for their maxmemory and the sizes of their replicas. While
-// copies wait for room it repeats the survey, and thereby tells the members which shards wait.
+// A new replica must not push its node beyond maxmemory. So a replica moves only to a node on which it fits, or on
+// which eviction can make room. Before the leader of the meta group plans a copy, it takes a survey: it asks all
+// members for their maxmemory and the sizes of their replicas. While copies wait for room it repeats the survey, and
+// thereby tells the members which shards wait.
 
 const (
 	surveyTerm  = time.Second              // for which a survey is valid

@@ -9,9 +9,10 @@ import (
 	"duva/raft"
 )
 
-// In a large cluster, a node sends a pulse at each beat only to its leaders and followers, where the pulse shares
-// a packet with heartbeats. The others get slow pulses, and one at once when the node begins or ceases to lead a group.
-// Each pulse says whether it is slow, so sender and receiver need not agree on the topology.
+// If each node sent every other one 20 pulses a second, their number would grow with the square of the nodes. So in a
+// large cluster, a node sends a pulse at each beat only to its leaders and followers, where the pulse shares a packet
+// with heartbeats. The others get slow pulses, and one at once when the node begins or ceases to lead a group. Each
+// pulse says whether it is slow, so sender and receiver need not agree on the topology.
 
 const (
 	slowPeriod   = 500 * time.Millisecond
@@ -35,7 +36,7 @@ type ledTerm struct {
 	term  raft.Term
 }
 
-// neighbourRate is the pace of the pulses between this node and a neighbour.
+// neighbourRate is the rate of the pulses between this node and a neighbour.
 type neighbourRate struct {
 	near   uint64        // the last round in which one of them followed the other
 	shares uint64        // the last round in which they held the same shard

@@ -59,7 +59,9 @@ func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
 	return w
 }
 
-// replayWatch connects the logs of a node with package crashloop.
+// replayWatch helps the operator out of a crash loop. If a log entry kills the process, for example by lack of memory,
+// each start applies it again and dies again. replayWatch tells package crashloop which entries a start applies, so
+// that the next one can name the entry, and the --recover command that saves the keys before it.
 type replayWatch struct {
 	disk  vfs.Disk
 	dir   string
@@ -67,7 +69,7 @@ type replayWatch struct {
 	trace atomic.Pointer[crashloop.Trace]
 }
 
-// watchReplay tells the witness of a node, if it has one, which entries the start will apply.
+// watchReplay tells the replayWatch of a node, if it has one, which entries the start will apply.
 func watchReplay(n *node.Node, log *persist.Log) {
 	w, ok := n.Witness().(*replayWatch)
 	if !ok {

@@ -16,8 +16,9 @@ import (
 	"duva/raft"
 )
 
-// A takeover puts all keys on one node. A restore lets the cluster form first, and then one member, the restorer, sends
-// each key to its shard. A text in topology.Topology.Door keeps clients out meanwhile:
+// A new cluster may begin with a dump that is too large for one node, where a takeover would put all keys. A restore
+// lets the cluster form first, and then one member, the restorer, sends each key to its shard. A text in
+// topology.Topology.Door keeps clients out meanwhile:
 //
 //  1. The founder stores the text before it accepts a member, so no member can miss it. Then it deletes foundingMark.
 //  2. The restorer writes the keys, and its progress into the text. After a restart it begins again.

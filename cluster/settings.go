@@ -10,7 +10,9 @@ import (
 	"duva/raft"
 )
 
-// settingTexts are the settings that the nodes of a replicated cluster share: see package settings.
+// settingTexts are the settings that the nodes of a replicated cluster share: see package settings. Clients see one
+// server there, so a CONFIG SET on one node must hold on all, also after a failover. The meta group therefore stores
+// the values as texts.
 type settingTexts struct {
 	texts
 	view    *settings.Node // nil: see values
@@ -80,7 +82,8 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 		keep()
 		return
 	}
-	a.settings.values(a.m).Set(values) // the server has them already, and another change must not take them back meanwhile
+	// The server has the values already, and another change must not take them back meanwhile.
+	a.settings.values(a.m).Set(values)
 	a.storeSettings(values, func(err error) {
 		if err != nil {
 			keep()

@@ -12,7 +12,9 @@ import (
 	"duva/cluster/topology"
 )
 
-// The leader of the meta group begins and ends splits. seal.go has the steps in between.
+// A cluster with more nodes than its shards can occupy needs more shards. The leader of the meta group marks the shards
+// that should split, on CLUSTER SPLIT or by itself, and records the end of each split in the topology. split_seal.go
+// has the steps in between, and split_routes.go how the other nodes follow.
 
 const (
 	// sealGrace is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.

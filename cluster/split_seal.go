@@ -13,8 +13,10 @@ import (
 	"duva/raft"
 )
 
-// The leader of a marked shard asks its members to divide their tables, until all have. Then it lets the origins
-// take their writes, and appends the seal. It seals one shard at a time. A new leader begins again.
+// All replicas of a shard must split at the same entry of its log, the seal. Writes wait from the seal until the new
+// shards serve, so all slow work comes before it. The leader of a marked shard asks its members to divide their tables,
+// until all have. Then it lets the origins take their writes, and appends the seal. It seals one shard at a time. A new
+// leader begins again.
 
 const (
 	askDivide     questionKind = "divide"      // prepare the split of Group, and refuse while it is not ready

@@ -14,6 +14,13 @@ import (
 	"duva/persist/vfs"
 )
 
+// A standalone server can gain and lose its log, and must keep its keys even if the process ends halfway. This file has
+// the three changes, and journal.go has the log itself:
+//
+//	CONFIG SET appendonly yes  Journal.begin creates the log of a running server
+//	CONFIG SET appendonly no   the methods of journalPort end the log, after a dump has all keys
+//	--replicated               HandOver replaces the log by a dump, which the new cluster takes over
+
 // StartAlone starts a server without a log. CONFIG SET appendonly yes begins one, unless refusal is the reason why the directory
 // must have none. Close does nothing until then.
 func StartAlone(sys *actor.System, cfg *config.Config, ports JournalPorts, refusal error) *Journal {
@@ -111,8 +118,8 @@ func (p journalPort) Delete() error {
 	return err
 }
 
-// A server alone with a log becomes the first node of a replicated server through its dump. It reads the log, writes the dump, and deletes
-// the log. From then on it is a server with a dump, which the new cluster takes over.
+// A standalone server with a log becomes the first node of a replicated server through its dump. It reads the log,
+// writes the dump, and deletes the log. From then on it is a server with a dump, which the new cluster takes over.
 
 // handOverMark is a file that exists while the log is being deleted. The dump has all keys then, and the rest of the log must not be read.
 const handOverMark = datadir.Handover
@@ -121,8 +128,9 @@ var errOriginsInLog = errors.New("this directory has the log of a server alone, 
 	"--replicated and --join, run SAVE when ORIGIN LIST shows no waiting writes, stop it, and move " +
 	datadir.LogFiles() + " away")
 
-// HandOver replaces the log of a server alone by a dump, if cfg asks for a replicated server. With any settings it completes an earlier call
-// that was interrupted. newSystem returns the actors that read the log. No server may run on the disk.
+// HandOver replaces the log of a standalone server by a dump, if cfg asks for a replicated server. With any settings it
+// completes an earlier call that was interrupted. newSystem returns the actors that read the log. No server may run on
+// the disk.
 func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalPorts) error {
 	disk := ports.Disk
 	switch mark, err := disk.Open(handOverMark, vfs.Read); {
@@ -147,7 +155,7 @@ func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalP
 	return nil
 }
 
-// dumpJournal runs a server alone without clients until it has read its log and written its dump. It stops sys.
+// dumpJournal runs a standalone server without clients until it has read its log and written its dump. It stops sys.
 func dumpJournal(sys *actor.System, cfg config.Config, ports JournalPorts) error {
 	defer sys.Stop()
 	cfg.Cluster, cfg.Replicated, cfg.Join = false, false, nil
@@ -171,7 +179,7 @@ func dumpJournal(sys *actor.System, cfg config.Config, ports JournalPorts) error
 	return cmp.Or(err, j.Close("the keys move to a replicated server"))
 }
 
-// deleteJournal deletes the log of a server alone, and then handOverMark.
+// deleteJournal deletes the log of a standalone server, and then handOverMark.
 func deleteJournal(disk vfs.Disk) error {
 	if !HasMembersLog(disk) {
 		if err := persist.Delete(disk); err != nil && !errors.Is(err, fs.ErrNotExist) {

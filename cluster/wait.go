@@ -6,6 +6,9 @@ import (
 	"duva/raft"
 )
 
+// WAIT and WAITAOF ask how far the writes of a client have come. Package node waits and counts. This file tells it how
+// many replicas have the entries, and syncs the log for it.
+
 // Acknowledged implements node.Acknowledger. The marks are the commit indexes by shard, and 0 for a shard that another node leads.
 func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes int)) {
 	host, view := m.logs.host.Load(), m.view.Load()
