@@ -77,8 +77,8 @@ type logChores struct{}
 
 func (logChores) toLog() {}
 
-// stepAside makes a worker continue with a message for which the log actor may wait for its disk.
-func (a *logActor) stepAside(m logMessage) {
+// continueOnWorker makes a worker continue with a message for which the log actor may wait for its disk.
+func (a *logActor) continueOnWorker(m logMessage) {
 	a.host.log.Detach()
 	a.host.driver.took(a.host.log.Tell(m))
 }
@@ -109,9 +109,9 @@ func (g *group) vitalDue(now raft.Time) bool {
 	return g.vital == now
 }
 
-// lingers reports whether a follower leaves its new entries for raft.Machine.NextBatch, because many entries in one span cost
-// less. The driver then wakes the group at that time.
-func (g *group) lingers(in *raft.Input) bool {
+// defersApply reports whether a follower leaves its new entries for raft.Machine.NextBatch, because many entries in one
+// span cost less. The driver then wakes the group at that time.
+func (g *group) defersApply(in *raft.Input) bool {
 	d := g.driver
 	opt := &d.host.opt.Raft
 	streams := in.Kind == raft.InSaved || in.Kind == raft.InApplied || in.Kind == raft.InReceive && (in.Receive.Kind == raft.MsgAppend || in.Receive.Kind == raft.MsgHeartbeat)

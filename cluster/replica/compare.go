@@ -7,6 +7,10 @@ import (
 	"duva/raft"
 )
 
+// A bug or a fault of the memory can make the replicas of a group differ, although they have applied the same entries.
+// Raft does not notice that. So the leader has them compute a digest of their states at the same index now and then. A
+// replica that the majority outvotes saves its state (see diverged.go), and is rebuilt from a snapshot.
+
 // Digester is a StateMachine whose replicas can be compared.
 type Digester interface {
 	// Digest passes Part.State of the state after all earlier calls to done. It may take long, and the state may
@@ -33,7 +37,7 @@ type health struct {
 	digests   int64
 
 	backoff   repair.Backoff
-	keeping   bool      // the state is being written aside
+	dumping   bool      // a divergedDump is being written
 	rebuildAt raft.Time // when the odd replica may ask for a new state; 0: it is not odd, or has asked
 	rebuilt   int64
 	rebuiltAt raft.Time
@@ -58,7 +62,7 @@ func (d *driver) tendReplicas() {
 		g.step(d.input(raft.InCompare))
 	}
 	for _, g := range d.groups {
-		if h := &g.health; h.rebuildAt != 0 && d.stepped >= h.rebuildAt && !h.keeping && !g.mustKeep {
+		if h := &g.health; h.rebuildAt != 0 && d.stepped >= h.rebuildAt && !h.dumping && !g.mustDump {
 			h.rebuildAt = 0
 			g.step(d.input(raft.InRebuild))
 		}
@@ -118,7 +122,7 @@ func (g *group) noteHealth(v *raft.View) {
 	if v.Odd == g.view.Odd {
 		return
 	}
-	h.rebuildAt, g.mustKeep = 0, v.Odd && d.host.volatile == nil
+	h.rebuildAt, g.mustDump = 0, v.Odd && d.host.volatile == nil
 	switch {
 	case v.Odd:
 		pause := h.backoff.Next(time.Duration(d.stepped))

@@ -9,9 +9,10 @@ import (
 	"duva/raft"
 )
 
-// The log actor tells the driver how much room the disk has, and the driver admits entries accordingly:
+// A log on a full disk could not even store the deletions and snapshots that would make room. So the log actor tells
+// the driver how much room the disk has, and the driver admits entries accordingly:
 //
-//	the log is too long      writes of clients wait in the driver, and only trickle until snapshots have shortened it
+//	the log is too long      writes of clients wait in the driver, and are throttled until snapshots have shortened it
 //	the disk is full         they fail, unless they delete keys; other nodes take the lead if they can
 //	most followers are full  they fail in the same way, and so do deletions for which those have no room
 //	its last blocks remain   only entries that delete all keys are appended, on leaders and on followers
@@ -59,7 +60,7 @@ func (*submitted) toDriver() {}
 func (allowance) toDriver()  {}
 
 // stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
-// are while the log is too long and the group has used up its trickle, or until admits lets them pass.
+// are while the log is too long and the group has used up its snapshotCredit, or until admits lets them pass.
 func (g *group) stepWaiting() (n int) {
 	if len(g.waiting) == 0 {
 		return 0
@@ -67,17 +68,17 @@ func (g *group) stepWaiting() (n int) {
 	d, leads := g.driver, g.view.Role == raft.Leader
 	held := d.room.waits && leads
 	if !held {
-		g.trickle = 0
-	} else if g.trickle <= 0 {
+		g.snapshotCredit = 0
+	} else if g.snapshotCredit <= 0 {
 		return 0
 	}
 	full := d.room.full || g.view.Cramped
 	g.followLaggard()
-	for ; n < len(g.waiting) && (!held || g.trickle > 0) && g.admits(&g.waiting[n]); n++ {
+	for ; n < len(g.waiting) && (!held || g.snapshotCredit > 0) && g.admits(&g.waiting[n]); n++ {
 		s := &g.waiting[n]
 		bytes := int64(len(s.Data))
 		if held {
-			g.trickle -= bytes
+			g.snapshotCredit -= bytes
 		}
 		fits := func(room int64) bool { return d.unwritten+bytes <= room }
 		if !leads || !full && fits(d.room.entries) {
@@ -125,7 +126,7 @@ type Judge interface {
 // receive passes a message to the machine, unless the disk has no room for it.
 func (g *group) receive(in *raft.Input) {
 	d, m := g.driver, &in.Receive
-	if g.shuns(m) {
+	if g.ignores(m) {
 		return
 	}
 	fits := d.hasRoomFor(m)
@@ -216,7 +217,7 @@ func (a *logActor) allow() allowance {
 	}
 	earned := a.allowed.earned
 	if work := a.host.cutBytes.Swap(0); long && !stops {
-		earned += work / trickleDivisor
+		earned += work / snapshotBytesPerWrite
 	}
 	a.allowed = allowance{entries: r.Entries, follow: r.Follow, last: r.Last, waits: long && !stuck && !full, full: full}
 	a.allowed.urgent, a.allowed.earned = r.Urgent, earned
@@ -244,6 +245,7 @@ func (a *logActor) watchData() {
 	data := a.host.opt.Ports.Data()
 	if a.peak = max(a.peak, data); data < a.peak-a.peak/4-shrinkBytes {
 		a.peak = data
-		a.wish(slices.DeleteFunc(a.log.Groups(), func(g persist.Group) bool { return a.log.State(g).Snap == nil }))
+		hasNone := func(g persist.Group) bool { return a.log.State(g).Snap == nil }
+		a.requestSnapshots(slices.DeleteFunc(a.log.Groups(), hasNone))
 	}
 }

@@ -46,7 +46,7 @@ func TestAFollowerKeepsItsLastBlocksForAnEntryThatEmptiesTheState(t *testing.T) 
 	}
 }
 
-// A batch that needs a sync, such as that of a new group, steps aside. A tick may come before its flush.
+// A batch that needs a sync, such as that of a new group, moves to a worker. A tick may come before its flush.
 func TestABatchThatWaitsForAWorkerIsNoFullDisk(t *testing.T) {
 	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
 	log, _, err := Open(disk, persist.Options{New: persist.Identity{Node: raft.NodeID{1}}, SegmentBytes: 64 << 10})

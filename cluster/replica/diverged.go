@@ -7,106 +7,108 @@ import (
 	"duva/persist/vfs"
 )
 
-// An odd replica writes its state aside before it is rebuilt, as evidence, and in case that the majority is wrong. Its
-// last snapshot would not do, because the fault may be younger. Each group has one such file, and the next replaces it.
-
 const (
-	asideDir = "outvoted"
+	divergedDir = "outvoted"
 
-	// The disk must have room for so many times all data, and asideSpare, so that the log never runs short.
-	asideCopies = 3
-	asideSpare  = 256 << 20
+	// The disk must have room for so many times all data, and divergedSpare, so that the log never runs short.
+	divergedCopies = 3
+	divergedSpare  = 256 << 20
 )
 
-var errNoRoomAside = errors.New("the disk has too little room")
+var errNoRoomForDump = errors.New("the disk has too little room")
 
-// aside is such a file. It belongs to the snapshotter, which passes it to the driver in the end.
-type aside struct {
+// divergedDump saves the state of a replica that differs from the majority of its group (raft.View.Odd), before the
+// leader's snapshot replaces it. Without it, the repair would destroy the evidence, and the only right data in case
+// that the majority is wrong. The replica's last snapshot would not do, because the fault may be younger. Each group
+// has one such RDB file, and the next replaces it.
+//
+// A divergedDump belongs to the snapshotter, which passes it to the driver in the end.
+type divergedDump struct {
 	group *group
 	file  *vfs.Replacement // nil before the first part, and after the end
 	err   error            // further parts are ignored
 }
 
-// asidePart is the next part of an aside.
-type asidePart struct {
-	of   *aside
+// divergedPart is the next part of a divergedDump.
+type divergedPart struct {
+	of   *divergedDump
 	part Part
 	next func()
 }
 
-func (*aside) toDriver()          {}
-func (*asidePart) toSnapshotter() {}
+func (*divergedDump) toDriver()      {}
+func (*divergedPart) toSnapshotter() {}
 
-// keepAside begins to write the present state aside, unless an earlier one is still being written.
-func (g *group) keepAside() {
-	g.mustKeep = false
-	if g.health.keeping {
+// dumpDiverged begins to save the present state, unless an earlier dump is still being written.
+func (g *group) dumpDiverged() {
+	g.mustDump = false
+	if g.health.dumping {
 		return
 	}
-	g.health.keeping = true
-	a := &aside{group: g}
-	g.state.Cut(func(p Part, next func()) { g.driver.host.tellSnaps(&asidePart{a, p, next}) })
+	g.health.dumping = true
+	d := &divergedDump{group: g}
+	g.state.Cut(func(p Part, next func()) { g.driver.host.tellSnaps(&divergedPart{d, p, next}) })
 }
 
-func (a *aside) name() string { return fmt.Sprintf("%s/group-%d.rdb", asideDir, a.group.id) }
+func (d *divergedDump) name() string { return fmt.Sprintf("%s/group-%d.rdb", divergedDir, d.group.id) }
 
-// writeAside writes a part. After an error it still asks for the others, because the cut ends with the last one.
-func (s *snapshotter) writeAside(p *asidePart) {
-	a := p.of
+// writeDiverged writes a part. After an error it still asks for the others, because the cut ends with the last one.
+func (s *snapshotter) writeDiverged(p *divergedPart) {
+	d := p.of
 	if s.ended {
-		a.err = errStopped
+		d.err = errStopped
 	}
-	if a.err == nil {
-		a.err = a.write(s.host, &p.part)
+	if d.err == nil {
+		d.err = d.write(s.host, &p.part)
 	}
-	if a.err != nil && a.file != nil {
-		a.err, a.file = errors.Join(a.err, a.file.Abort()), nil
+	if d.err != nil && d.file != nil {
+		d.err, d.file = errors.Join(d.err, d.file.Abort()), nil
 	}
 	if p.part.Last || p.part.Err != nil {
-		s.host.driver.tell(a)
+		s.host.driver.tell(d)
 	} else {
 		p.next()
 	}
 }
 
-func (a *aside) write(h *Host, p *Part) error {
+func (d *divergedDump) write(h *Host, p *Part) error {
 	if p.Err != nil {
 		return p.Err
 	}
-	if a.file == nil {
-		if err := a.create(h); err != nil {
+	if d.file == nil {
+		if err := d.create(h); err != nil {
 			return err
 		}
 	}
-	if _, err := a.file.Write(p.Data); err != nil || !p.Last {
+	if _, err := d.file.Write(p.Data); err != nil || !p.Last {
 		return err
 	}
-	return a.file.Commit()
+	return d.file.Commit()
 }
 
-func (a *aside) create(h *Host) (err error) {
-	ports, needed := &h.opt.Ports, int64(asideSpare)
+func (d *divergedDump) create(h *Host) (err error) {
+	ports, needed := &h.opt.Ports, int64(divergedSpare)
 	if ports.Data != nil {
-		needed += asideCopies * ports.Data()
+		needed += divergedCopies * ports.Data()
 	}
 	free, known := vfs.Free(ports.Disk)
 	if known && free < needed || !h.HasRoomToSplit() {
-		return errNoRoomAside
+		return errNoRoomForDump
 	}
-	if err := ports.Disk.MakeDir(asideDir); err != nil {
+	if err := ports.Disk.MakeDir(divergedDir); err != nil {
 		return err
 	}
-	a.file, err = vfs.Replace(ports.Disk, a.name())
+	d.file, err = vfs.Replace(ports.Disk, d.name())
 	return err
 }
 
 // end lets the repair go on, in a turn of the driver.
-func (a *aside) end() {
-	g, log := a.group, a.group.driver.host.opt.Ports.Log
-	g.health.keeping = false
-	if a.err != nil {
-		log.Warn("the content of the outvoted replica cannot be kept", "group", g.id, "error", a.err)
+func (d *divergedDump) end() {
+	g, log := d.group, d.group.driver.host.opt.Ports.Log
+	g.health.dumping = false
+	if d.err != nil {
+		log.Warn("the content of the outvoted replica cannot be kept", "group", g.id, "error", d.err)
 		return
 	}
-	log.Info("the content of the outvoted replica is kept in dir until you delete it", "group", g.id, "file", a.name())
+	log.Info("the content of the outvoted replica is kept in dir until you delete it", "group", g.id, "file", d.name())
 }

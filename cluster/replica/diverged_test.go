@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheFileOfAnOutvotedReplicaAppearsWithItsLastPart(t *testing.T) {
-	disk, h, a := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), new(Host), &aside{group: new(group)}
+	disk, h, a := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), new(Host), &divergedDump{group: new(group)}
 	h.opt.Ports.Disk = disk
 	require.NoError(t, a.write(h, &Part{Data: []byte("first ")}))
 	_, err := vfs.ReadFile(disk, a.name(), 100)

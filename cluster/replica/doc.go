@@ -36,8 +36,8 @@
 // # Design
 //
 // The driver steps all inputs of a loop's turn in one drain, and a follower applies its entries in spans of up to 20 ms: see batch.go.
-// One frame to another node confirms the reads of all groups: see rollcall.go.
-// Many writers share a sync: see gather.go.
+// One frame to another node confirms the reads of all groups: see readindex.go.
+// Many writers share a sync: see groupcommit.go.
 // The groups take turns to compare their states: see compare.go.
 //
 // One actor drives all groups. With an actor for each of them, a node with 16 groups took 1.5 times the CPU per command:

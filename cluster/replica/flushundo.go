@@ -10,6 +10,9 @@ import (
 	"duva/persist/vfs"
 )
 
+// A FLUSHALL by mistake can be undone with duva --recover --until, but only while the snapshots and segments from
+// before it exist. The log would delete them with the next snapshot, so this file makes it keep them for a time.
+
 // keepTime is the time for which the files from before a flush stay, so that a person can undo it.
 const keepTime = 15 * time.Minute
 

@@ -20,7 +20,7 @@ func TestOnlySmallSyncsOfManyWritersWaitForEachOther(t *testing.T) {
 		want    raft.Time
 	}{
 		"a quick disk":  {batch{parts: many, synced: true}, quick, true, raft.Time(quick / 2)},
-		"a slow disk":   {batch{parts: many, synced: true}, time.Second, true, longestGather},
+		"a slow disk":   {batch{parts: many, synced: true}, time.Second, true, longestFlushDelay},
 		"few clients":   {batch{parts: many, synced: true}, quick, false, 0},
 		"one group":     {batch{parts: many[:1], synced: true}, quick, true, 0},
 		"a weak policy": {batch{parts: many}, quick, true, 0},
@@ -30,12 +30,12 @@ func TestOnlySmallSyncsOfManyWritersWaitForEachOther(t *testing.T) {
 		h.opt.Ports.Clock = func() time.Duration { return tt.took }
 		d := &driver{host: h, stepped: h.now()}
 		for range 100 {
-			d.gather(&tt.flush)
+			d.delayNextFlush(&tt.flush)
 		}
 		h.sys.Crowd(tt.crowded)
-		d.gather(&tt.flush)
-		assert.Equal(t, tt.want, max(0, d.gathering.until-d.stepped), name)
-		assert.Equal(t, tt.want > 0, d.gathers(), name)
+		d.delayNextFlush(&tt.flush)
+		assert.Equal(t, tt.want, max(0, d.groupCommit.until-d.stepped), name)
+		assert.Equal(t, tt.want > 0, d.flushWaits(), name)
 		h.sys.Stop()
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"duva/raft"
 )
 
+// A node that copies a large value may miss its heartbeats. An election would not help, because the next leader meets
+// the same value. So the timeouts of all groups grow for some seconds after a warning.
+
 const (
 	strainTime  = 10 * time.Second        // for which a call of Strain counts
 	strainGrace = 1500 * time.Millisecond // with an election it is below the time for which commands wait for a leader

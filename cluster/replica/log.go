@@ -107,7 +107,7 @@ type preparedSegment struct{ p *persist.Preparation }
 
 type (
 	logRest   struct{} // the log actor has nothing to do: it does not wait for its disk
-	logRetry  struct{} // a flush has found no space on the disk some time ago, or has stepped aside
+	logRetry  struct{} // a flush has found no space on the disk some time ago, or has moved to a worker
 	logTick   struct{} // arrives each second
 	newPolicy struct{} // see Host.SetFsync
 )
@@ -199,7 +199,7 @@ func (a *logActor) Receive(m logMessage) {
 		}
 		if a.batch = m; m.inline && a.log.Waits() {
 			m.inline = false
-			a.stepAside(logRetry{})
+			a.continueOnWorker(logRetry{})
 		} else {
 			a.flush()
 		}
@@ -281,7 +281,7 @@ func (a *logActor) flush() {
 		w.Flushed(a.log)
 	}
 	if files := a.tellSaved(); inline && !files && a.checks() {
-		a.stepAside(logChores{})
+		a.continueOnWorker(logChores{})
 	} else {
 		a.keepHouse(files)
 	}
@@ -340,7 +340,7 @@ func (a *logActor) keepHouse(files bool) {
 		if files || a.log.Stale() {
 			a.log.Measure(a.host.diskLimit.Load())
 		}
-		a.wish(a.log.Wanted(nil))
+		a.requestSnapshots(a.log.Wanted(nil))
 		before := a.log.Bytes()
 		if a.check(a.log.Clean()) {
 			return

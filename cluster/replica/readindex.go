@@ -8,8 +8,10 @@ import (
 	"duva/raft"
 )
 
-// A roll call confirms the reads of all groups of a drain with one frame to each witness and one answer, and without a
-// Step: see raft.Claim. A read that it has not confirmed after raft.Options.Lag goes to its machine.
+// Before a linearizable read, a leader must confirm that it still leads (ReadIndex). A node that leads many groups
+// would exchange heartbeats for each of them. A roll call instead confirms the reads of all groups of a drain with one
+// frame to each witness and one answer, and without a Step. A witness is a voter that makes a majority together with
+// the leader: see raft.Claim. A read that the roll call has not confirmed after raft.Options.Lag goes to its machine.
 //
 //	kind 1 | the first bytes of the cluster's id 4 | number 8 | only in a question: claims of 7 uvarints each
 

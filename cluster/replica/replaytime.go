@@ -6,9 +6,6 @@ import (
 	"duva/raft"
 )
 
-// A start applies all entries since the last snapshot again. The log limits their bytes, but a short entry may run
-// long. So a group also takes a snapshot when its entries have taken much time.
-
 const (
 	replayTime      = 5 * time.Second        // that all groups of a node divide among themselves
 	leastReplayTime = 250 * time.Millisecond // of one group
@@ -21,8 +18,11 @@ type timedState interface {
 	Spent() time.Duration
 }
 
-// effort compares the time of a group's entries with that of its snapshots.
-type effort struct {
+// replayCost bounds the time that a restart needs. A start applies all entries since the last snapshot again. The log
+// limits their bytes, but a short entry, such as a script, may run long. So a group also takes a snapshot when its
+// entries have taken much time. That limit grows with the time of the last snapshot, so that a large group does not
+// spend its time on snapshots.
+type replayCost struct {
 	entries  time.Duration // since the last snapshot began, or was asked for
 	began    raft.Time     // of that snapshot
 	snapshot time.Duration // that it took to write or install
@@ -30,17 +30,17 @@ type effort struct {
 }
 
 // begin notes that a snapshot is being written or installed.
-func (e *effort) begin(now raft.Time) { e.entries, e.began = 0, now }
+func (e *replayCost) begin(now raft.Time) { e.entries, e.began = 0, now }
 
 // hear notes the end of that work.
-func (e *effort) hear(news *raft.SnapEvent, now raft.Time) {
+func (e *replayCost) hear(news *raft.SnapEvent, now raft.Time) {
 	if news.Kind == raft.SnapTaken || news.Kind == raft.SnapInstalled {
 		e.snapshot, e.bytes = time.Duration(now-e.began), int64(news.Ref.Bytes)
 	}
 }
 
 // add counts the time of a span on a node with some groups, and reports whether a snapshot is due.
-func (e *effort) add(spent time.Duration, groups int) (due bool) {
+func (e *replayCost) add(spent time.Duration, groups int) (due bool) {
 	e.entries += spent
 	if e.entries < max(replayTime/time.Duration(max(groups, 1)), leastReplayTime, replayFactor*e.snapshot) {
 		return false
@@ -49,11 +49,11 @@ func (e *effort) add(spent time.Duration, groups int) (due bool) {
 	return true
 }
 
-// countEffort follows each span. A Host without a disk never repeats entries.
-func (g *group) countEffort() {
+// countReplayCost follows each span. A Host without a disk never repeats entries.
+func (g *group) countReplayCost() {
 	d := g.driver
 	state, timed := g.state.(timedState)
-	if timed && d.host.volatile == nil && g.effort.add(state.Spent(), len(d.groups)) && !g.view.Taking {
-		d.cuts.add(&wishes{all: []wish{{g, g.effort.bytes}}, together: d.cuts.together})
+	if timed && d.host.volatile == nil && g.replayCost.add(state.Spent(), len(d.groups)) && !g.view.Taking {
+		d.cuts.add(&snapRequests{all: []snapRequest{{g, g.replayCost.bytes}}, together: d.cuts.together})
 	}
 }

@@ -19,7 +19,7 @@ func TestSlowEntriesCauseASnapshotThatCostsATenthOfTheirTime(t *testing.T) {
 		{1000, time.Millisecond, 250 * time.Millisecond},
 		{1, 3 * time.Second, 30 * time.Second},
 	} {
-		e := effort{entries: time.Second}
+		e := replayCost{entries: time.Second}
 		e.begin(7)
 		e.hear(&raft.SnapEvent{Kind: raft.SnapTaken}, 7+raft.Time(tt.snapshot))
 		for range 2 { // the snapshot may fail to begin

@@ -17,32 +17,32 @@ import (
 // cutsAtOnce is the greatest number of small snapshots that are taken at the same time for the log.
 const cutsAtOnce = 3
 
-// wishes asks the driver for snapshots.
-type wishes struct {
-	all      []wish
+// snapRequests asks the driver for snapshots.
+type snapRequests struct {
+	all      []snapRequest
 	together int64 // see persist.Log.Together
 	rewrite  bool  // they come from Host.Rewrite
 }
 
-// wish names a group, and the size of its last snapshot.
-type wish struct {
+// snapRequest names a group, and the size of its last snapshot.
+type snapRequest struct {
 	group *group
 	bytes int64
 }
 
-func (*wishes) toDriver() {}
+func (*snapRequests) toDriver() {}
 
-// wish asks for the snapshots of groups.
-func (a *logActor) wish(groups []persist.Group) {
+// requestSnapshots asks for the snapshots of groups.
+func (a *logActor) requestSnapshots(groups []persist.Group) {
 	if len(groups) > 0 {
-		a.host.driver.tell(a.wishesOf(groups))
+		a.host.driver.tell(a.requestsFor(groups))
 	}
 }
 
-func (a *logActor) wishesOf(groups []persist.Group) *wishes {
-	m := &wishes{together: a.log.Together()}
+func (a *logActor) requestsFor(groups []persist.Group) *snapRequests {
+	m := &snapRequests{together: a.log.Together()}
 	for _, id := range groups {
-		w := wish{group: a.host.find(raft.Group(id))}
+		w := snapRequest{group: a.host.find(raft.Group(id))}
 		if s := a.log.State(id).Snap; s != nil {
 			w.bytes = int64(s.Bytes)
 		}
@@ -72,23 +72,23 @@ type logRewrite struct{}
 func (logRewrite) toLog() {}
 
 func (a *logActor) rewrite() {
-	m := a.wishesOf(a.log.Groups())
+	m := a.requestsFor(a.log.Groups())
 	m.rewrite = true
 	a.host.driver.tell(m)
 }
 
 // cutQueue has the groups that wait for their turn to take a snapshot, and those that have it. A group is in it once at most.
 type cutQueue struct {
-	waiting  []wish
-	running  []wish
+	waiting  []snapRequest
+	running  []snapRequest
 	together int64
 	rewrite  bool // Host.Rewrite ends when the queue is empty
 }
 
-func (q *cutQueue) add(m *wishes) {
+func (q *cutQueue) add(m *snapRequests) {
 	q.together, q.rewrite = m.together, q.rewrite || m.rewrite
 	for _, w := range m.all {
-		same := func(other wish) bool { return other.group == w.group }
+		same := func(other snapRequest) bool { return other.group == w.group }
 		if !slices.ContainsFunc(q.waiting, same) && !slices.ContainsFunc(q.running, same) {
 			q.waiting = append(q.waiting, w)
 		}
@@ -109,7 +109,7 @@ func (d *driver) beginCuts() {
 	if len(q.waiting)+len(q.running) == 0 && !q.rewrite {
 		return
 	}
-	q.running = slices.DeleteFunc(q.running, func(w wish) bool { return !w.group.view.Taking })
+	q.running = slices.DeleteFunc(q.running, func(w snapRequest) bool { return !w.group.view.Taking })
 	putOff := 0 // so many at the head of the queue
 	for putOff < len(q.waiting) {
 		w := q.waiting[putOff]

@@ -12,7 +12,7 @@ import (
 	"duva/raft"
 )
 
-// snapMessage is a message to the snapshotter: *snapTask, *snapPart, *asidePart, *check or ending.
+// snapMessage is a message to the snapshotter: *snapTask, *snapPart, *divergedPart, *check or ending.
 type snapMessage interface{ toSnapshotter() }
 
 // snapTask is one step of taking, sending, receiving or installing a snapshot.
@@ -131,8 +131,8 @@ func (s *snapshotter) Receive(m snapMessage) {
 	switch m := m.(type) {
 	case *snapPart:
 		s.part(m)
-	case *asidePart:
-		s.writeAside(m)
+	case *divergedPart:
+		s.writeDiverged(m)
 	case *check:
 		s.proceed(m)
 	case *snapTask:

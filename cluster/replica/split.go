@@ -10,14 +10,14 @@ import (
 
 // A group splits on each of its nodes by itself, and no key crosses the network:
 //
-//	the seal is committed       the replicas of the children are born, and vote
+//	the seal is committed       the replicas of the children are created, and vote
 //	the seal is applied         the state splits; the children serve, and take their first snapshots
-//	Host.Retire                 a majority is born, so the parent is dropped once no child leans on its files
+//	Host.Retire                 a majority has them, so the parent is dropped once no child needs its files
 //
 // A start repeats these steps from what the log has. Two rules keep a parent and its children apart:
 //
 //   - Until the state of the parent has split, no message creates the replica of a child, and its state gets no call.
-//   - Once the parent has heirs, no message creates a replica of the parent.
+//   - Once the children have begun, no message creates a replica of the parent.
 
 // Lineage says how groups split. A child has a higher number than its parent.
 type Lineage interface {
@@ -46,21 +46,21 @@ const (
 	leaningPause = 1000 * raft.Millisecond
 )
 
-// family is the part of a group that concerns splits.
-type family struct {
+// splitState is the part of a group that concerns splits.
+type splitState struct {
 	// As a parent:
-	children   []*group  // nil: this node has not heard of a split
-	heirs      bool      // the children have begun, here or elsewhere
-	retired    bool      // see Host.Retire
-	bornAt     raft.Time // when this process has created the children, or found them; 0: it has not
-	ended      bool      // the state has got Split
-	bequeathed bool      // ... and had applied the seal
+	children      []*group  // nil: this node has not heard of a split
+	childrenBegun bool      // the children have begun, here or elsewhere
+	retired       bool      // see Host.Retire
+	bornAt        raft.Time // when this process has created the children, or found them; 0: it has not
+	ended         bool      // the state has got Split
+	passedState   bool      // ... and had applied the seal
 
 	// As a child:
-	awaits  bool          // the state of the parent has not split yet
-	ballot  *raft.Message // the last request for a vote before the birth
-	footing raft.Seq      // the last Save that has replaced its files
-	cutAt   raft.Time     // while it leans: the time of the next attempt at a snapshot
+	awaits       bool          // the state of the parent has not split yet
+	earlyVote    *raft.Message // the last request for a vote before its replica exists
+	lastFileSave raft.Seq      // the last Save that has replaced its files
+	cutAt        raft.Time     // while it leans: the time of the next attempt at a snapshot
 }
 
 type (
@@ -116,7 +116,7 @@ func (h *Host) announces(id raft.Group) bool {
 
 func compareGroup(g *group, id raft.Group) int { return cmp.Compare(g.id, id) }
 
-// descend returns a group that is known to have begun, so all its ancestors have heirs. It returns nil if the
+// descend returns a group that is known to have begun, so all its ancestors have split. It returns nil if the
 // Lineage has no such group.
 func (d *driver) descend(id raft.Group) *group {
 	if d.host.opt.Lineage == nil {
@@ -124,7 +124,7 @@ func (d *driver) descend(id raft.Group) *group {
 	}
 	if number, ok := d.host.opt.Lineage.Parent(id); ok {
 		parent := d.descend(number)
-		parent.heirs = true
+		parent.childrenBegun = true
 		parent.addChildren()
 		parent.watchSplit()
 	}
@@ -140,11 +140,11 @@ func (d *driver) findDescendants(log *persist.Log) {
 	}
 }
 
-// bootAsFamily adds what the other replicas of the log tell. A child is born only from a committed seal, but a commit
-// index alone causes no Save.
-func (g *group) bootAsFamily(b *raft.Boot) {
+// bootAfterSplit adds what the other replicas of the log tell. A child is created only from a committed seal, but a
+// commit index alone causes no Save.
+func (g *group) bootAfterSplit(b *raft.Boot) {
 	b.Leans = g.awaits && b.Snap == nil && b.Floor.Index > 0
-	if n := len(b.Configs); g.heirs && n > 0 && b.Configs[n-1].Sealed {
+	if n := len(b.Configs); g.childrenBegun && n > 0 && b.Configs[n-1].Sealed {
 		b.Hard.Commit = max(b.Hard.Commit, b.Configs[n-1].Version)
 	}
 }
@@ -152,7 +152,7 @@ func (g *group) bootAsFamily(b *raft.Boot) {
 func (d *driver) retire(id raft.Group) {
 	d.calls.Add(-1)
 	if g := d.descend(id); g != nil {
-		g.heirs, g.retired, d.changed = true, true, true
+		g.childrenBegun, g.retired, d.changed = true, true, true
 		g.watchSplit()
 	}
 }
@@ -181,7 +181,7 @@ func (d *driver) advanceSplits() {
 		g.advanceSplit()
 	}
 	d.parents = slices.DeleteFunc(d.parents, func(g *group) bool {
-		return !g.heirs && !g.view.Sealed || g.ended && g.view.Self == 0
+		return !g.childrenBegun && !g.view.Sealed || g.ended && g.view.Self == 0
 	})
 }
 
@@ -190,34 +190,34 @@ func (g *group) advanceSplit() {
 	legacy, sealed := g.m.Legacy()
 	switch {
 	case sealed && g.bornAt == 0:
-		g.bear(&legacy)
+		g.createChildren(&legacy)
 	case sealed && g.dispensable(legacy.Index):
 		g.drop()
 	case sealed:
 		g.urgeSnapshots()
-	case g.heirs && legacy.Self != 0:
+	case g.childrenBegun && legacy.Self != 0:
 		g.dropUnsealed(&legacy)
 	}
 
 	applied := sealed && g.view.Applied >= legacy.Index
-	if g.heirs && !g.ended && !g.awaits && (applied || g.view.Self == 0) {
-		g.ended, g.bequeathed = true, applied
+	if g.childrenBegun && !g.ended && !g.awaits && (applied || g.view.Self == 0) {
+		g.ended, g.passedState = true, applied
 		g.state.(Splitter).Split(func() { g.driver.tell(stateSplit{g}) })
 	}
 }
 
-// bear creates the replicas of the children.
-func (g *group) bear(b *raft.Birth) {
+// createChildren creates the replicas of the children.
+func (g *group) createChildren(b *raft.Birth) {
 	d := g.driver
-	g.heirs, g.bornAt = true, max(1, d.stepped)
+	g.childrenBegun, g.bornAt = true, max(1, d.stepped)
 	for _, child := range g.children {
 		d.input(raft.InBirth).Birth = b
 		child.step(&d.in)
-		if m := child.ballot; m != nil && b.Index != 0 {
+		if m := child.earlyVote; m != nil && b.Index != 0 {
 			d.input(raft.InReceive).Receive = *m
 			child.step(&d.in)
 		}
-		child.ballot = nil
+		child.earlyVote = nil
 	}
 }
 
@@ -225,8 +225,8 @@ func (g *group) bear(b *raft.Birth) {
 // so that the death of one more node stops nothing. Damage may have hidden their earlier votes, so then they halt.
 func (g *group) dropUnsealed(empty *raft.Birth) {
 	damaged := g.view.Role == raft.Halted
-	g.drop() // first, so that a log with a parent and a child proves a birth from the seal
-	g.bear(empty)
+	g.drop() // first, so that a log with a parent and a child proves that the child began at the seal
+	g.createChildren(empty)
 	for _, child := range g.children {
 		if damaged && child.view.Last == 0 {
 			child.damaged()
@@ -236,7 +236,7 @@ func (g *group) dropUnsealed(empty *raft.Birth) {
 
 // dispensable reports whether neither another node needs the seal, nor a child the files.
 func (g *group) dispensable(seal raft.Index) bool {
-	leans := func(child *group) bool { return child.view.Leans || child.saved < child.footing }
+	leans := func(child *group) bool { return child.view.Leans || child.saved < child.lastFileSave }
 	commits := func(child *group) bool { return child.view.Commit > seal }
 	overdue := g.driver.stepped >= g.bornAt+retireAfter && slices.ContainsFunc(g.children, commits)
 	return (g.retired || overdue) && !slices.ContainsFunc(g.children, leans)
@@ -262,12 +262,12 @@ func (g *group) handOn() {
 	for _, child := range g.children {
 		child.awaits = false
 		switch {
-		case child.view.Leans && g.bequeathed:
+		case child.view.Leans && g.passedState:
 			d.input(raft.InInherit).Campaigns = g.view.Role == raft.Leader
 			child.step(&d.in)
 		case child.view.Leans:
 			child.damaged()
-		case g.bequeathed: // it has a snapshot of its own, or another replica, or none
+		case g.passedState: // it has a snapshot of its own, or another replica, or none
 			child.state.Reset()
 		}
 		child.start()
@@ -278,14 +278,14 @@ func (g *group) handOn() {
 // hasState reports whether the group may call its state machine.
 func (g *group) hasState() bool { return !g.awaits && !g.ended }
 
-// shuns reports whether a message must not reach the machine, because it might create a replica or replace its state.
-func (g *group) shuns(m *raft.Message) bool {
+// ignores reports whether a message must not reach the machine, because it might create a replica or replace its state.
+func (g *group) ignores(m *raft.Message) bool {
 	if !g.awaits {
-		return g.heirs && m.To != g.view.Self
+		return g.childrenBegun && m.To != g.view.Self
 	}
 	if m.Kind == raft.MsgVote && g.view.Self == 0 {
 		ballot := m.Clone()
-		g.ballot = &ballot
+		g.earlyVote = &ballot
 	}
 	return m.To != g.view.Self || m.Kind == raft.MsgSnapChunk
 }

@@ -2,17 +2,13 @@ package replica
 
 import "duva/raft"
 
-// A peer never catches up while clients write faster than it receives, or if the log drops the entries after its
-// snapshot before that has arrived. So while a leader has a raft.Laggard, it admits the writes of clients in proportion
-// to the bytes that it sends to that peer. The windows of package raft tie these to the acknowledged bytes.
-
 const (
 	second = 1000 * raft.Millisecond
 
 	// longestWait limits the wait of a write. Then it passes, even if the peer loses its stream by that.
 	longestWait = second
 
-	// Bytes of writes for each byte that the peer gets. A stream has its own share: see pacer.follow.
+	// Bytes of writes for each byte that the peer gets. A stream has its own share: see followerThrottle.follow.
 	entryShare, fileShare = 0.5, 0.25
 
 	// diskBurst is the most credit of a group with a disk.
@@ -25,8 +21,14 @@ const (
 	loadRate = 64 << 20
 )
 
-// pacer decides when the writes of one group may enter its log.
-type pacer struct {
+// followerThrottle slows the writes of one group while a follower catches up. A follower never does so while clients
+// write faster than it receives, or if the log drops the entries after its snapshot before that has arrived. The group
+// would then stay without that replica for as long as the load lasts.
+//
+// So while a leader has a raft.Laggard, it admits the writes of clients in proportion to the bytes that it sends to
+// that peer. The windows of package raft tie these to the acknowledged bytes. No write waits longer than longestWait,
+// and with a disk a very slow peer throttles nothing: see mostSlowdown.
+type followerThrottle struct {
 	peer       raft.ReplicaID // 0: no write has to wait
 	credit     float64        // bytes that may be written; the last write may overdraw it
 	chunkShare float64
@@ -41,7 +43,7 @@ type pacer struct {
 type period struct {
 	began           raft.Time
 	written, earned float64
-	paced           bool // there was a peer at the beginning
+	throttled       bool // there was a peer at the beginning
 	waited          bool
 }
 
@@ -53,7 +55,7 @@ type backlog struct {
 
 // follow updates the credit before writes are admitted. A stream earns half of the backlog over its whole length.
 // A third is for bursts, and the time of the installation earns what is left.
-func (p *pacer) follow(now raft.Time, l raft.Laggard, b backlog) {
+func (p *followerThrottle) follow(now raft.Time, l raft.Laggard, b backlog) {
 	most, share := float64(diskBurst), fileShare
 	if b.bytes > 0 {
 		most, share = float64(b.free)/3, min(entryShare, float64(b.bytes)/2/float64(b.data+1))
@@ -72,17 +74,17 @@ func (p *pacer) follow(now raft.Time, l raft.Laggard, b backlog) {
 
 func seconds(d raft.Time) float64 { return float64(d) / float64(second) }
 
-func (p *pacer) endPeriod(now raft.Time) {
+func (p *followerThrottle) endPeriod(now raft.Time) {
 	length := seconds(now - p.period.began)
 	if !p.period.waited {
 		p.unslowed = p.period.written / length
 	}
-	p.tooSlow = p.period.paced && p.period.earned/length*mostSlowdown < p.unslowed
-	p.period = period{began: now, paced: p.peer != 0}
+	p.tooSlow = p.period.throttled && p.period.earned/length*mostSlowdown < p.unslowed
+	p.period = period{began: now, throttled: p.peer != 0}
 }
 
 // sent adds the credit for a message to the peer.
-func (p *pacer) sent(m *raft.Message) {
+func (p *followerThrottle) sent(m *raft.Message) {
 	earned := float64(len(m.Data)) * p.chunkShare
 	for i := range m.Entries {
 		earned += float64(len(m.Entries[i].Data)) * entryShare
@@ -92,7 +94,7 @@ func (p *pacer) sent(m *raft.Message) {
 }
 
 // admit reports whether a write may enter the log now, and charges it if so. An overdue write leaves no debt.
-func (p *pacer) admit(now raft.Time, s *submitted) bool {
+func (p *followerThrottle) admit(now raft.Time, s *submitted) bool {
 	bytes := float64(len(s.Data))
 	switch {
 	case p.peer == 0 || p.tooSlow:
@@ -108,18 +110,19 @@ func (p *pacer) admit(now raft.Time, s *submitted) bool {
 	return true
 }
 
-// followLaggard updates the pacer. driver.stepped is at most a heartbeat old on a leader, and cheaper than the clock.
+// followLaggard updates the throttle. driver.stepped is at most a heartbeat old on a leader, and cheaper than the
+// clock.
 func (g *group) followLaggard() {
 	v, l := g.driver.host.volatile, g.m.Laggard()
 	var b backlog
 	if v != nil {
 		b = backlog{bytes: max(1, l.Backlog), free: max(0, l.Backlog-g.m.Bytes()), data: v.data}
 	}
-	g.pace.follow(g.driver.stepped, l, b)
+	g.throttle.follow(g.driver.stepped, l, b)
 }
 
 // admits reports whether a write may go to the machine now. It also waits for long entries before it: after a refusal,
 // its node would encode and send it again and again.
 func (g *group) admits(s *submitted) bool {
-	return !g.m.TailWaits(s.Data) && g.pace.admit(g.driver.stepped, s)
+	return !g.m.TailWaits(s.Data) && g.throttle.admit(g.driver.stepped, s)
 }

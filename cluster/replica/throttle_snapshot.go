@@ -1,14 +1,16 @@
 package replica
 
 // A bulk load can make the log too long before the snapshot that shortens it is complete. That snapshot takes the
-// longer the more data there is, so writes do not stop for it. They trickle, in proportion to its progress. They stop
-// only if the disk is short of room, or if the log nears twice its budget.
+// longer the more data there is, so clients would time out if all writes stopped for it. Instead the writes are
+// throttled in proportion to its progress. They stop only if the disk is short of room, or if the log nears twice its
+// budget.
 
-// trickleDivisor is the number of bytes that a snapshot must write or read back for each byte of writes. So the log
-// grows by a quarter of the snapshots at most.
-const trickleDivisor = 8
+// snapshotBytesPerWrite is the number of bytes that a snapshot must write or read back for each byte of writes. So the
+// log grows by a quarter of the snapshots at most.
+const snapshotBytesPerWrite = 8
 
-// setRoom takes an allowance, and divides the bytes that it adds among the groups whose writes wait.
+// setRoom takes an allowance. While the log is too long, snapshotBytesPerWrite bytes of snapshot progress allow one
+// byte of writes. setRoom divides that credit among the groups whose writes wait.
 func (d *driver) setRoom(a allowance) {
 	earned := a.earned - d.room.earned
 	if d.room = a; earned <= 0 {
@@ -22,7 +24,7 @@ func (d *driver) setRoom(a allowance) {
 	}
 	for _, g := range d.asking {
 		if len(g.waiting) > 0 {
-			g.trickle = min(g.trickle, 0) + earned/waiting
+			g.snapshotCredit = min(g.snapshotCredit, 0) + earned/waiting
 		}
 	}
 }
