@@ -55,7 +55,7 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 // the path of the disk.
 func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
 	w := &replayWatch{disk: disk, dir: dir, log: log}
-	w.trace.Store(new(crashloop.Trace))
+	w.notes.Store(new(crashloop.NoteFile))
 	return w
 }
 
@@ -66,7 +66,7 @@ type replayWatch struct {
 	disk  vfs.Disk
 	dir   string
 	log   *slog.Logger
-	trace atomic.Pointer[crashloop.Trace]
+	notes atomic.Pointer[crashloop.NoteFile]
 }
 
 // watchReplay tells the replayWatch of a node, if it has one, which entries the start will apply.
@@ -85,8 +85,8 @@ func watchReplay(n *node.Node, log *persist.Log) {
 			logs = append(logs, crashloop.Log{Shard: shard, Floor: s.Floor.Index, Last: s.Hard.Last})
 		}
 	}
-	trace, suspects := crashloop.Begin(w.disk, logs)
-	w.trace.Swap(trace).End()
+	notes, suspects := crashloop.Begin(w.disk, logs)
+	w.notes.Swap(notes).End()
 	for _, note := range suspects {
 		w.log.Error("the last start ended while it applied this log entry; if each start does, give the server more "+
 			"memory, or get the earlier keys with this line: see the page Recover of the manual",
@@ -97,15 +97,15 @@ func watchReplay(n *node.Node, log *persist.Log) {
 
 // Opens implements node.Witness.
 func (w *replayWatch) Opens(shard int, e *node.Entry) bool {
-	trace := w.trace.Load()
-	if !trace.Wants(shard, e.Index) {
+	notes := w.notes.Load()
+	if !notes.Wants(shard, e.Index) {
 		return false
 	}
 	outline := node.OutlineOf(e.Data)
 	commands := strings.ToUpper(strings.Join(outline.Commands, ","))
-	trace.Open(crashloop.Note{Shard: shard, Index: e.Index, Time: outline.Time, Commands: commands})
+	notes.Open(crashloop.Note{Shard: shard, Index: e.Index, Time: outline.Time, Commands: commands})
 	return true
 }
 
 // Closed implements node.Witness.
-func (w *replayWatch) Closed(shard int) { w.trace.Load().Close(shard) }
+func (w *replayWatch) Closed(shard int) { w.notes.Load().Close(shard) }

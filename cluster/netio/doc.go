@@ -23,9 +23,10 @@
 // # Loops
 //
 // With one command at a time, most of the work is to wake up, read and write. So loops serve the clients of TCP, with or without TLS (see
-// carrier). A loop reads from all clients that are ready, runs their commands in shared rounds (node.Sharing), and writes the replies. That takes
-// a fifth to a half less processor time for each request than goroutines do. An idle client in a loop needs no goroutine.
-// Without TLS, one system call reads the commands of up to 32 clients, and one writes their replies: see package burst.
+// tlsRecords). A loop reads from all clients that are ready, runs their commands in shared rounds (node.Sharing), and
+// writes the replies. That takes a fifth to a half less processor time for each request than goroutines do. An idle
+// client in a loop needs no goroutine. Without TLS, one system call reads the commands of up to 32 clients, and one
+// writes their replies: see package burst.
 //
 //	goroutine --- waits for input, and is not special ---> loop
 //	          <-- tracks keys, is paused, does not take its replies, runs a long command ---

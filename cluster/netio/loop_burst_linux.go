@@ -9,8 +9,8 @@ import (
 	"duva/cluster/node"
 )
 
-// bursts is the memory with which a loop reads the short commands of many clients with one system call, and writes
-// their replies with another.
+// bursts saves the two system calls that each command without a pipeline would cost. It is the memory with which a loop
+// reads the short commands of many clients with one system call, and writes their replies with another.
 type bursts struct {
 	queue  burst.Queue
 	reads  [burst.Most]burst.Transfer // each gets a buffer of inputBytes when it is first needed

@@ -25,7 +25,7 @@ func (c *conn) join() bool    { panic("netio: no loops on this system") }
 func (*incoming) mayVisit(*peer.Input) bool                { return false }
 func (*incoming) visit(syscall.RawConn, *peer.Input) error { panic("netio: no loops on this system") }
 
-func carry(socket net.Conn) net.Conn { return socket }
-func socketOf(nc net.Conn) net.Conn  { return nc }
+func tlsTransport(socket net.Conn) net.Conn { return socket }
+func socketOf(nc net.Conn) net.Conn         { return nc }
 
 func (s *Server) starter(net.Listener) func(net.Conn) { return s.start }

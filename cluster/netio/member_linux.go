@@ -29,8 +29,8 @@ type member struct {
 	seat    *seat // nil: none yet
 	next    *loop // not nil: the client leaves its loop for this one, which finds unread input by itself
 
-	sealed  *tls.Conn // nil: the client speaks no TLS, or has never been in a loop
-	carrier *carrier  // of sealed
+	sealed  *tls.Conn   // nil: the client speaks no TLS, or has never been in a loop
+	records *tlsRecords // of sealed
 }
 
 // seat is the place of a client in one loop. The client keeps it while it has a goroutine, and gets a new one if it changes the loop:
@@ -115,8 +115,8 @@ func (c *conn) join() bool {
 	}
 	nc := c.nc
 	if sealed, ok := nc.(*tls.Conn); ok {
-		m.sealed, m.carrier = sealed, sealed.NetConn().(*carrier)
-		m.carrier.fd = fd
+		m.sealed, m.records = sealed, sealed.NetConn().(*tlsRecords)
+		m.records.fd = fd
 	}
 	c.setSocket(nil)
 	_ = transport(nc).Close()
@@ -275,7 +275,7 @@ func (c *conn) resume(fd int) {
 	}
 	_ = nc.(*net.TCPConn).SetKeepAliveConfig(keepAlive(c.srv.node.Config()))
 	if m := &c.member; m.sealed != nil {
-		m.carrier.use(nc)
+		m.records.use(nc)
 		nc = m.sealed
 	}
 	c.setSocket(nc)

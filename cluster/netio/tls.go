@@ -66,7 +66,7 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tls.Server(carry(nc), &tls.Config{GetConfigForClient: l.keys.forClient}), nil
+	return tls.Server(tlsTransport(nc), &tls.Config{GetConfigForClient: l.keys.forClient}), nil
 }
 
 // keys has the current certificate, its key and the roots for client certificates. If the files change and

@@ -10,9 +10,12 @@ import (
 	"time"
 )
 
-// carrier carries the records of a TLS client. While the client has a goroutine, it is the client's socket. While a loop serves the client, it
-// uses a descriptor and never blocks: a read fails with errWouldBlock, which crypto/tls survives, and a write keeps what the socket refuses.
-type carrier struct {
+// tlsRecords lets an event loop serve a TLS client. crypto/tls expects a connection that blocks, and a loop that
+// blocked for one client would stall all others. So tlsRecords lies between crypto/tls and the socket.
+//
+// While the client has a goroutine, it is the client's socket. While a loop serves the client, it uses a descriptor and
+// never blocks: a read fails with errWouldBlock, which crypto/tls survives, and a write keeps what the socket refuses.
+type tlsRecords struct {
 	socket atomic.Pointer[net.Conn] // closed while a loop serves the client. Other goroutines may set its deadlines
 
 	// These belong to the driver of the client.
@@ -22,18 +25,18 @@ type carrier struct {
 	unsent []byte // the rest of one write. The client leaves its loop to send it
 }
 
-// use makes the carrier use a socket, and block.
-func (c *carrier) use(socket net.Conn) {
+// use makes the records use a socket, and block.
+func (c *tlsRecords) use(socket net.Conn) {
 	c.fd = -1
 	c.socket.Store(&socket)
 }
 
-func (c *carrier) conn() net.Conn { return *c.socket.Load() }
+func (c *tlsRecords) conn() net.Conn { return *c.socket.Load() }
 
 // errWouldBlock is temporary, so that a later read may continue with a record of which only a part has arrived.
 var errWouldBlock error = syscall.EAGAIN
 
-func (c *carrier) Read(p []byte) (int, error) {
+func (c *tlsRecords) Read(p []byte) (int, error) {
 	if c.fd < 0 {
 		return c.conn().Read(p)
 	}
@@ -46,7 +49,7 @@ func (c *carrier) Read(p []byte) (int, error) {
 	return 0, errWouldBlock
 }
 
-func (c *carrier) Write(p []byte) (int, error) {
+func (c *tlsRecords) Write(p []byte) (int, error) {
 	if c.fd < 0 {
 		return c.conn().Write(p)
 	}
@@ -60,23 +63,23 @@ func (c *carrier) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (c *carrier) Close() error                       { return c.conn().Close() }
-func (c *carrier) LocalAddr() net.Addr                { return c.conn().LocalAddr() }
-func (c *carrier) RemoteAddr() net.Addr               { return c.conn().RemoteAddr() }
-func (c *carrier) SetDeadline(t time.Time) error      { return c.conn().SetDeadline(t) }
-func (c *carrier) SetReadDeadline(t time.Time) error  { return c.conn().SetReadDeadline(t) }
-func (c *carrier) SetWriteDeadline(t time.Time) error { return c.conn().SetWriteDeadline(t) }
+func (c *tlsRecords) Close() error                       { return c.conn().Close() }
+func (c *tlsRecords) LocalAddr() net.Addr                { return c.conn().LocalAddr() }
+func (c *tlsRecords) RemoteAddr() net.Addr               { return c.conn().RemoteAddr() }
+func (c *tlsRecords) SetDeadline(t time.Time) error      { return c.conn().SetDeadline(t) }
+func (c *tlsRecords) SetReadDeadline(t time.Time) error  { return c.conn().SetReadDeadline(t) }
+func (c *tlsRecords) SetWriteDeadline(t time.Time) error { return c.conn().SetWriteDeadline(t) }
 
-// carry returns the connection over which a TLS client speaks.
-func carry(socket net.Conn) net.Conn {
-	c := &carrier{}
+// tlsTransport returns the connection over which a TLS client speaks.
+func tlsTransport(socket net.Conn) net.Conn {
+	c := &tlsRecords{}
 	c.use(socket)
 	return c
 }
 
-// socketOf is the opposite of carry.
+// socketOf is the opposite of tlsTransport.
 func socketOf(nc net.Conn) net.Conn {
-	if c, ok := nc.(*carrier); ok {
+	if c, ok := nc.(*tlsRecords); ok {
 		return c.conn()
 	}
 	return nc
@@ -84,10 +87,10 @@ func socketOf(nc net.Conn) net.Conn {
 
 // readSealed reads the plain text of a TLS client in a loop until the buffer is full or the socket is empty. more is false in the second case.
 func (m *member) readSealed(buffer []byte) (n int, more bool, err error) {
-	m.carrier.empty = false // input may have arrived since the last call
+	m.records.empty = false // input may have arrived since the last call
 	for n < len(buffer) && err == nil {
 		var read int
-		m.carrier.hungry = n == 0
+		m.records.hungry = n == 0
 		read, err = m.sealed.Read(buffer[n:])
 		n += read
 	}
@@ -107,21 +110,21 @@ func (c *conn) writeSealed(replies []byte) (all bool) {
 	n, err := c.member.sealed.Write(replies)
 	c.client.Written(n)
 	c.out.err = err
-	return err == nil && len(c.member.carrier.unsent) == 0
+	return err == nil && len(c.member.records.unsent) == 0
 }
 
 // sendUnsent sends the records that the socket has refused while the client was in a loop.
 func (c *conn) sendUnsent() {
-	car := c.member.carrier
-	for c.out.err == nil && len(car.unsent) > 0 {
+	records := c.member.records
+	for c.out.err == nil && len(records.unsent) > 0 {
 		reads := c.out.wait()
-		n, err := car.conn().Write(car.unsent)
-		if car.unsent = car.unsent[n:]; reads {
+		n, err := records.conn().Write(records.unsent)
+		if records.unsent = records.unsent[n:]; reads {
 			c.endAhead()
 		}
 		if n == 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			c.out.err = err
 		}
 	}
-	car.unsent = nil
+	records.unsent = nil
 }

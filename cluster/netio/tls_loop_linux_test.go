@@ -21,12 +21,13 @@ func sealedPair(t *testing.T) (client *tls.Conn, server *member, awaits func()) 
 	dialled := make(chan *tls.Conn)
 	go func() { dialled <- must(tls.Dial("tcp", l.Addr().String(), authority.Client())) }()
 	socket := must(l.Accept())
-	sealed := tls.Server(carry(socket), &tls.Config{Certificates: []tls.Certificate{must(tls.X509KeyPair(authority.Issue("server")))}})
+	certificate := must(tls.X509KeyPair(authority.Issue("server")))
+	sealed := tls.Server(tlsTransport(socket), &tls.Config{Certificates: []tls.Certificate{certificate}})
 	require.NoError(t, sealed.Handshake())
-	client, server = <-dialled, &member{sealed: sealed, carrier: sealed.NetConn().(*carrier)}
+	client, server = <-dialled, &member{sealed: sealed, records: sealed.NetConn().(*tlsRecords)}
 	raw := must(socket.(*net.TCPConn).SyscallConn())
-	server.carrier.fd = duplicate(raw)
-	t.Cleanup(func() { _, _, _ = client.Close(), socket.Close(), syscall.Close(server.carrier.fd) })
+	server.records.fd = duplicate(raw)
+	t.Cleanup(func() { _, _, _ = client.Close(), socket.Close(), syscall.Close(server.records.fd) })
 	return client, server, func() {
 		require.NoError(t, raw.Read(func(fd uintptr) bool {
 			_, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
@@ -61,7 +62,7 @@ func TestALoopNoticesTheEndBehindAPartOfARecord(t *testing.T) {
 	must(client.NetConn().Write([]byte{23, 3, 3}))
 	require.NoError(t, client.NetConn().(*net.TCPConn).CloseWrite())
 	awaits()
-	for !hungUp(uintptr(server.carrier.fd)) {
+	for !hungUp(uintptr(server.records.fd)) {
 	}
 	_, _, err := server.read(make([]byte, 100))
 	assert.Equal(t, io.EOF, err)

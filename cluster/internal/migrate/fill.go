@@ -30,7 +30,7 @@ func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func
 	}
 	defer m.end(importFinished, nil)
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, err := m.takeCensus()
+	before, err := m.askTargetStats()
 	err = cmp.Or(err, before.otherOrigins)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (m *importing) confirm() error {
 // shortage says how many keys of a dump have found no room, and how much they need. It returns "" if all are here. full
 // reports whether a server has refused a write.
 func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) {
-	here, err := m.takeCensus()
+	here, err := m.askTargetStats()
 	if err != nil || !full && here.evictions.since(nil) == 0 {
 		return "", err
 	}

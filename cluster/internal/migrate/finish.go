@@ -132,7 +132,7 @@ func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (don
 			err = m.missing(source)
 		}
 		if err == nil && (force || m.target.SkipUnknown || m.target.Origins.OwnsAny()) {
-			if here, unknown := m.takeCensus(); unknown == nil {
+			if here, unknown := m.askTargetStats(); unknown == nil {
 				done.keys = min(source.All, here.keys.All)
 			}
 		}

@@ -92,7 +92,7 @@ type importing struct {
 	obstacle error       // why the dump must not be loaded
 	early    int64       // offset up to which copies may have the effects of the stream; it belongs to run
 	changes  bool        // load has begun to write keys; only its goroutine uses this
-	before   census      // before the import
+	before   targetStats // before the import
 	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
 	result   finished    // of FINISH
 }
@@ -242,7 +242,7 @@ func (m *importing) begin() (*sourceConn, error) {
 		return nil, err
 	}
 	context.AfterFunc(m.running, m.stream.Close)
-	before, unknown := m.takeCensus() // all evictions of a server that is missing count
+	before, unknown := m.askTargetStats() // all evictions of a server that is missing count
 	switch facts := importer.Facts(string(info.Text)); {
 	case facts["duva_version"] == "":
 	case unknown != nil:

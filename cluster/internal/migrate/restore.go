@@ -39,7 +39,7 @@ func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may 
 		return done, err
 	}
 	defer context.AfterFunc(ctx, m.cancel)()
-	before, _ := m.takeCensus() // all evictions of a server that is missing count
+	before, _ := m.askTargetStats() // all evictions of a server that is missing count
 	m.rights, err = may, before.otherOrigins
 	if err == nil {
 		err = m.loadAll(m.watch(file, size))
@@ -94,8 +94,8 @@ func (s *Server) newRestore(how Existing) (*importing, error) {
 }
 
 // keptAll returns an error if servers have evicted keys since an earlier count.
-func (m *importing) keptAll(before census) error {
-	now, _ := m.takeCensus() // a server that is missing has failed after it had all keys
+func (m *importing) keptAll(before targetStats) error {
+	now, _ := m.askTargetStats() // a server that is missing has failed after it had all keys
 	if n := now.evictions.since(before.evictions); n > 0 {
 		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
 	}

@@ -59,7 +59,7 @@ func (m *importing) takeFailed() (failed map[importer.Key]bool, last string) {
 
 // lacksKeys reports whether the servers may have fewer keys than a dump, as after the restart of a cluster in memory.
 func (m *importing) lacksKeys(dump *io.SectionReader) bool {
-	here, _ := m.takeCensus() // the keys of a server that does not answer are missing
+	here, _ := m.askTargetStats() // the keys of a server that does not answer are missing
 	keys, err := m.liveKeys(dump, nil)
 	return err != nil || here.keys.All < keys
 }

@@ -13,17 +13,19 @@ import (
 // counters has a counter of INFO for each server, by its run_id.
 type counters map[string]int64
 
-// census has figures of the servers that run the commands of the lanes.
-type census struct {
+// targetStats has figures from INFO of the servers that receive the keys. A write that was acknowledged may still be
+// evicted or flushed before an import or a restore ends, which would then report success although keys are missing. So
+// these figures are taken before and afterwards, and compared.
+type targetStats struct {
 	evictions, flushes counters // each replica of a shard counts its evictions
 	keys               importer.Count
 	identity           string // see identityOf
 	otherOrigins       error  // a leader may send keys to an origin that this node does not know
 }
 
-// takeCensus asks these servers. After an error some are missing in the result.
-func (m *importing) takeCensus() (census, error) {
-	counts := census{evictions: counters{}, flushes: counters{}}
+// askTargetStats asks the leaders of all shards. After an error some are missing in the result.
+func (m *importing) askTargetStats() (targetStats, error) {
+	counts := targetStats{evictions: counters{}, flushes: counters{}}
 	for shard := range m.srv.ShardOfEachLeader {
 		c, err := m.dialLeader(shard)
 		if err != nil {
@@ -90,7 +92,7 @@ func (m *importing) missing(source importer.Count) error {
 	if left != "" {
 		return fmt.Errorf("this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
 	}
-	now, err := m.takeCensus()
+	now, err := m.askTargetStats()
 	if err != nil {
 		return fmt.Errorf("it is not known whether keys were evicted: %w", err)
 	}
@@ -114,7 +116,7 @@ func flushCalls(facts map[string]string) (sum int64) {
 }
 
 // lost returns an error if keys of the source are missing here. The source refuses writes, and all earlier ones have taken effect here.
-func (m *importing) lost(source importer.Count, now census) error {
+func (m *importing) lost(source importer.Count, now targetStats) error {
 	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
 	m.mu.Lock()
 	flushes, before := m.flushes, m.before

@@ -46,7 +46,9 @@ type Ports interface {
 	Missed()
 }
 
-// Hub sends and receives the messages of one process. All times count from the start of that process.
+// Hub sends and receives the Pub/Sub messages of one process. A connection between two nodes may break and lose
+// messages, while the subscribers stay connected and would never notice. So a Hub numbers its messages, repeats those
+// that a peer lacks, and reports a gap that it cannot close. All times count from the start of the process.
 type Hub struct {
 	ports Ports
 	sender

@@ -47,7 +47,10 @@ type place struct {
 	ticket Ticket
 }
 
-// Board has the tickets of all nodes' blocked clients, as far as one node knows them.
+// Board keeps BLPOP and other blocking commands fair across the nodes of a replicated cluster. Redis serves the client
+// that has waited longest, but each node knows only its own clients, so those of the fastest node would always win.
+// Therefore the nodes announce a Ticket for each blocked client, and a client yields to older ones elsewhere. A Board
+// has the tickets of all nodes' blocked clients, as far as one node knows them.
 type Board struct {
 	links  Links
 	latest Ticket

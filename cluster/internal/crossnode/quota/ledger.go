@@ -10,8 +10,10 @@ import (
 // node may exceed its limit by the growth in between, until it has caught up.
 const ledgerEntries = 128
 
-// Ledger records how much a replica has grown with each of its last entries. Only differences between its figures have a meaning. The zero
-// value is ready.
+// Ledger lets a leader apply a quota that a follower has computed some entries ago. The writes since then have used a
+// part of it, and the follower would exceed its maxmemory if they did not count. So a Ledger records how much a replica
+// has grown with each of its last entries. Only differences between its figures have a meaning. The zero value is
+// ready.
 type Ledger struct {
 	marks [ledgerEntries]mark // a ring
 	added int

@@ -1,5 +1,6 @@
-// Package crashloop finds the log entry at which starts die. A kill for memory leaves no time for a last word, so a [Trace]
-// writes a note to a file before a start applies an entry, and erases it afterwards. The next start reads what is left.
+// Package crashloop finds the log entry at which starts die. A kill for memory leaves no time for a log line, so a
+// [NoteFile] writes a note to a file before a start applies an entry, and erases it afterwards. The next start reads
+// what is left.
 //
 // The file has two lines of fixed length for each shard: the entry that is being applied, and the one at which earlier
 // starts have died, until a start has passed it. Nothing is synced, because the page cache outlives the process.

@@ -30,9 +30,13 @@ type Log struct {
 	Floor, Last uint64
 }
 
-// Trace writes the notes of one start. The calls for different shards may overlap. It ignores errors of the disk,
-// because a start must not fail for lack of a note.
-type Trace struct {
+// NoteFile lets the next start tell at which log entry this one has died. An entry that kills the process does so at
+// each start, and the operator needs its time to recover the keys before it. So NoteFile notes an entry before it is
+// applied, and erases the note afterwards.
+//
+// The calls for different shards may overlap. It ignores errors of the disk, because a start must not fail for lack of
+// a note.
+type NoteFile struct {
 	file   vfs.File
 	shards []shard // by number
 }
@@ -70,25 +74,25 @@ func likeliest(notes []Note) []Note {
 	return slices.DeleteFunc(notes, func(n Note) bool { return n.Starts < most })
 }
 
-// Begin begins the Trace of a start. It also returns those Suspects that the start will apply again.
-func Begin(disk vfs.Disk, logs []Log) (t *Trace, suspects []Note) {
-	t, notes := new(Trace), read(disk)
+// Begin begins the NoteFile of a start. It also returns those Suspects that the start will apply again.
+func Begin(disk vfs.Disk, logs []Log) (f *NoteFile, suspects []Note) {
+	f, notes := new(NoteFile), read(disk)
 	var text []byte
 	for _, log := range logs {
 		s := newShard(log, notes)
 		s.offset = int64(len(text))
 		text = append(append(text, blank...), s.earlier.line()...)
-		t.shards = append(t.shards, make([]shard, max(0, log.Shard+1-len(t.shards)))...)
-		t.shards[log.Shard], suspects = s, append(suspects, s.earlier)
+		f.shards = append(f.shards, make([]shard, max(0, log.Shard+1-len(f.shards)))...)
+		f.shards[log.Shard], suspects = s, append(suspects, s.earlier)
 	}
 	if len(logs)+len(notes) == 0 {
-		return t, nil
+		return f, nil
 	}
 	if file, err := disk.Open(datadir.Applying, vfs.Create); err == nil {
-		t.file = file
-		t.write(text, 0)
+		f.file = file
+		f.write(text, 0)
 	}
-	return t, likeliest(suspects)
+	return f, likeliest(suspects)
 }
 
 func newShard(log Log, notes []Note) shard {
@@ -106,51 +110,51 @@ func newShard(log Log, notes []Note) shard {
 }
 
 // Wants is called before each entry, and reports whether Open and Close must surround it.
-func (t *Trace) Wants(shard int, index uint64) bool {
-	if shard >= len(t.shards) || index > t.shards[shard].last {
+func (f *NoteFile) Wants(shard int, index uint64) bool {
+	if shard >= len(f.shards) || index > f.shards[shard].last {
 		return false
 	}
-	s := &t.shards[shard]
+	s := &f.shards[shard]
 	if index < s.first && !s.begun {
 		s.begun = true
-		t.write(Note{Shard: shard, Commands: "unknown"}.line(), s.offset)
+		f.write(Note{Shard: shard, Commands: "unknown"}.line(), s.offset)
 	}
 	return index >= s.first
 }
 
 // Open notes the entry that is about to be applied. It sets Note.Starts itself.
-func (t *Trace) Open(n Note) {
-	s := &t.shards[n.Shard]
+func (f *NoteFile) Open(n Note) {
+	s := &f.shards[n.Shard]
 	s.open, n.Starts = n.Index, 1
 	if n.Index == s.earlier.Index {
 		n.Starts += s.earlier.Starts
 	}
-	t.write(n.line(), s.offset)
+	f.write(n.line(), s.offset)
 }
 
 // Close notes that the process has survived that entry.
-func (t *Trace) Close(shard int) {
-	if shard >= len(t.shards) { // the entry is from a log that the node has replaced meanwhile
+func (f *NoteFile) Close(shard int) {
+	if shard >= len(f.shards) { // the entry is from a log that the node has replaced meanwhile
 		return
 	}
-	s := &t.shards[shard]
-	t.write(blank, s.offset)
+	s := &f.shards[shard]
+	f.write(blank, s.offset)
 	if s.earlier.Index != 0 && s.open >= s.earlier.Index {
 		s.earlier = Note{}
-		t.write(blank, s.offset+lineBytes)
+		f.write(blank, s.offset+lineBytes)
 	}
 }
 
 // End closes the file. Later notes are lost.
-func (t *Trace) End() {
-	if t.file != nil {
-		t.file.Close()
+func (f *NoteFile) End() {
+	if f.file != nil {
+		f.file.Close()
 	}
 }
 
-func (t *Trace) write(text []byte, offset int64) {
-	if t.file != nil {
-		_, _ = t.file.WriteAt(text, offset)
+func (f *NoteFile) write(text []byte, offset int64) {
+	if f.file != nil {
+		_, _ = f.file.WriteAt(text, offset)
 	}
 }
 

@@ -24,7 +24,9 @@ func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.shard, q.shard), cmp.Compare(p.term, q.term), cmp.Compare(p.index, q.index))
 }
 
-// history is a strand of a shard, with the times of its entries.
+// history is a series of a shard's entries without a gap (a persist.Strand), with their times. The directories may have
+// several such series of each shard, of different ages. To choose among them, and to stop at --until, the planner needs
+// to know where each ends, and when its writes happened.
 type history struct {
 	*persist.Strand
 	dir    *directory

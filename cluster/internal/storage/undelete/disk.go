@@ -16,16 +16,18 @@ import (
 	"duva/persist/vfs"
 )
 
-// Disk is a vfs.Disk of the operating system that restores deleted files. Any goroutine may use it.
+// Disk protects a running server against a cleaning job or an operator that deletes its files. The server would go on
+// with the descriptors that it has, and the loss of all keys would show only at the next start. So Disk, a vfs.Disk of
+// the operating system, keeps each such file open, and writes it anew from that descriptor when its name is gone.
 //
-// The order of its locks is restoring, then that of a file, then mu, then that of home.
+// Any goroutine may use it. The order of its locks is restoring, then that of a file, then mu, then that of dataDir.
 type Disk struct {
-	vfs.Disk // home
-	home     *home
+	vfs.Disk // dataDir
+	dataDir  *dataDir
 	top      string // the path of the directory at the start
 	log      *slog.Logger
 
-	mu    sync.Mutex       // also held while the name of a tethered file changes
+	mu    sync.Mutex       // also held while the name of a protected file changes
 	files map[string]*file // nil: the log is closed
 
 	freeing  freeing
@@ -40,8 +42,8 @@ type Disk struct {
 
 // New returns a Disk for the directory top. diskAt returns the disk below it, at first and after each move.
 func New(diskAt func(dir string) vfs.Disk, top string, log *slog.Logger) *Disk {
-	h := &home{diskAt: diskAt, log: log, path: top, disk: diskAt(top)}
-	return &Disk{Disk: h, home: h, top: top, log: log, unlockDir: func() {}}
+	h := &dataDir{diskAt: diskAt, log: log, path: top, disk: diskAt(top)}
+	return &Disk{Disk: h, dataDir: h, top: top, log: log, unlockDir: func() {}}
 }
 
 // vital reports whether a file belongs to the log. Unfinished files and those that were set aside do not.
@@ -55,21 +57,21 @@ func vital(name string) bool {
 	return datadir.Find(name).OfLog
 }
 
-// tethered reports whether a file is restored. Those that are not vital return only together with others, so an
-// operator can still delete a single mark.
-func tethered(name string) bool { return vital(name) || datadir.Find(name).OfMember() }
+// protected reports whether a file is restored after a deletion. Those that are not vital return only together with
+// others, so an operator can still delete a single mark.
+func protected(name string) bool { return vital(name) || datadir.Find(name).OfMember() }
 
 // Free serves vfs.Free.
 func (d *Disk) Free() (int64, bool) { return d.freeing.free(d.Disk) }
 
-// find returns a tethered file or nil, and reports whether the log is open.
+// find returns a protected file or nil, and reports whether the log is open.
 func (d *Disk) find(name string) (f *file, open bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.files[name], d.files != nil
 }
 
-// all returns the tethered files.
+// all returns the protected files.
 func (d *Disk) all() []*file {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -79,8 +81,8 @@ func (d *Disk) all() []*file {
 // attempts bounds the repetitions of an operation while a deletion goes on. Then it fails as on any disk.
 const attempts = 5
 
-// insist repeats an operation in a directory that fails because of a deletion.
-func (d *Disk) insist(dir string, operation func() error) error {
+// retry repeats an operation in a directory that fails because of a deletion.
+func (d *Disk) retry(dir string, operation func() error) error {
 	err := d.withDescriptors(operation)
 	for n := 1; n < attempts && errors.Is(err, fs.ErrNotExist) && d.restore(); n++ {
 		_ = d.Disk.MakeDir(dir) // the operation reports a failure
@@ -96,11 +98,11 @@ func (d *Disk) Open(name string, mode vfs.Mode) (opened vfs.File, err error) {
 	if !creates && (f == nil || !vital(name)) {
 		return d.openPlain(name, mode)
 	}
-	err = d.insist(path.Dir(name), func() error {
+	err = d.retry(path.Dir(name), func() error {
 		if creates {
 			opened, err = d.create(name)
 		} else {
-			opened, err = f.open(d.home, mode)
+			opened, err = f.open(d.dataDir, mode)
 		}
 		return err
 	})
@@ -127,7 +129,7 @@ func (d *Disk) List(dir string) (files []vfs.Info, err error) {
 
 // OpenNew implements vfs.Disk.
 func (d *Disk) OpenNew(name, model string) (created vfs.File, err error) {
-	err = d.insist(".", func() error {
+	err = d.retry(".", func() error {
 		created, err = d.Disk.OpenNew(name, model)
 		return err
 	})
@@ -136,16 +138,16 @@ func (d *Disk) OpenNew(name, model string) (created vfs.File, err error) {
 
 // MakeDir implements vfs.Disk.
 func (d *Disk) MakeDir(dir string) error {
-	return d.insist(".", func() error { return d.Disk.MakeDir(dir) })
+	return d.retry(".", func() error { return d.Disk.MakeDir(dir) })
 }
 
-// create creates a tethered file.
+// create creates a protected file.
 func (d *Disk) create(name string) (vfs.File, error) {
 	created, err := d.Disk.Open(name, vfs.Create)
 	if err != nil {
 		return nil, err
 	}
-	f, err := d.tether(name, name)
+	f, err := d.holdOpen(name, name)
 	if err != nil {
 		return nil, errors.Join(err, created.Close())
 	}
@@ -154,8 +156,8 @@ func (d *Disk) create(name string) (vfs.File, error) {
 	return h, nil
 }
 
-// tether opens the file that has the name present, and will be known by name.
-func (d *Disk) tether(present, name string) (*file, error) {
+// holdOpen opens the file that has the name present, and will be known by name.
+func (d *Disk) holdOpen(present, name string) (*file, error) {
 	content, err := d.openPlain(present, vfs.Read)
 	if err != nil {
 		return nil, err
@@ -192,8 +194,8 @@ func (d *Disk) Rename(from, to string) error {
 		if d.lost(f) { // an outdated copy may have its name
 			d.restore()
 		}
-		return d.insist(path.Dir(from), func() error { return d.rename(from, to) })
-	case open && tethered(to):
+		return d.retry(path.Dir(from), func() error { return d.rename(from, to) })
+	case open && protected(to):
 		return d.rename(from, to)
 	}
 	return d.Disk.Rename(from, to)
@@ -201,8 +203,8 @@ func (d *Disk) Rename(from, to string) error {
 
 func (d *Disk) rename(from, to string) (err error) {
 	var source, target *file
-	if tethered(to) {
-		target, err = d.tether(from, to)
+	if protected(to) {
+		target, err = d.holdOpen(from, to)
 		if err != nil {
 			return err
 		}
@@ -221,7 +223,7 @@ func (d *Disk) rename(from, to string) (err error) {
 	return err
 }
 
-// Remove implements vfs.Disk. It is no error if somebody else has deleted a tethered file first.
+// Remove implements vfs.Disk. It is no error if somebody else has deleted a protected file first.
 func (d *Disk) Remove(name string) error {
 	d.mu.Lock()
 	f := d.put(name, nil)
@@ -241,7 +243,7 @@ func (d *Disk) Stat(name string) (info vfs.Info, err error) {
 	if f, _ := d.find(name); f == nil {
 		return d.Disk.Stat(name)
 	}
-	err = d.insist(path.Dir(name), func() error {
+	err = d.retry(path.Dir(name), func() error {
 		info, err = d.Disk.Stat(name)
 		return err
 	})
@@ -250,5 +252,5 @@ func (d *Disk) Stat(name string) (info vfs.Info, err error) {
 
 // SyncDir implements vfs.Disk.
 func (d *Disk) SyncDir(dir string) error {
-	return d.insist(dir, func() error { return d.Disk.SyncDir(dir) })
+	return d.retry(dir, func() error { return d.Disk.SyncDir(dir) })
 }

@@ -19,7 +19,7 @@
 //
 // A crash before the copies are complete loses the files. A copy needs room on the disk, and the users of its file wait
 // for it. A file that somebody overwrites or truncates is not noticed. The RDB file is not restored, because operators
-// move it away on purpose. At the limit of open files, a Disk gives up its descriptors: see shortage.go.
+// move it away on purpose. At the limit of open files, a Disk gives up its descriptors: see fdlimit.go.
 //
 // # Design
 //

@@ -14,30 +14,31 @@ import (
 // none is left, the Disk closes its own for shortageTerm. Meanwhile it notices a deletion, but cannot undo it.
 const shortageTerm = 10 * time.Minute
 
-var errLoose = errors.New("the server was at its limit of open files, and has not kept the content: take a backup")
+var errContentNotKept = errors.New(
+	"the server was at its limit of open files, and has not kept the content: take a backup")
 
-// loose takes the place of file.content during a shortage. It knows only the inode.
-type loose struct {
+// inodeOnly takes the place of file.content during a shortage. It knows only the inode.
+type inodeOnly struct {
 	vfs.File // nil, because nobody writes to file.content
 	info     fs.FileInfo
 }
 
-func (l loose) Stat() (fs.FileInfo, error)      { return l.info, nil }
-func (loose) ReadAt([]byte, int64) (int, error) { return 0, errLoose }
-func (loose) Size() (int64, error)              { return 0, errLoose }
-func (loose) Close() error                      { return nil }
+func (l inodeOnly) Stat() (fs.FileInfo, error)      { return l.info, nil }
+func (inodeOnly) ReadAt([]byte, int64) (int, error) { return 0, errContentNotKept }
+func (inodeOnly) Size() (int64, error)              { return 0, errContentNotKept }
+func (inodeOnly) Close() error                      { return nil }
 
 // withDescriptors runs an operation, and once more if it has lacked a descriptor. The caller holds no lock of a file.
 func (d *Disk) withDescriptors(operation func() error) error {
 	if err := operation(); !errors.Is(err, syscall.EMFILE) {
 		return err
 	}
-	d.loosen()
+	d.beginShortage()
 	return operation()
 }
 
-// loosen begins a shortage, or prolongs it.
-func (d *Disk) loosen() {
+// beginShortage begins a shortage, or prolongs it.
+func (d *Disk) beginShortage() {
 	if d.shortage.Swap(new(time.Now())) == nil {
 		d.log.Warn("the limit of open files is reached, so deleted files of the log cannot be stored anew for a time: "+
 			"raise that limit, or lower maxclients", "for", shortageTerm)
@@ -60,7 +61,7 @@ func (d *Disk) review(now time.Time) {
 	if probe, err := os.Open(os.DevNull); err == nil {
 		_ = probe.Close() // nothing was written
 	} else if errors.Is(err, syscall.EMFILE) {
-		d.loosen()
+		d.beginShortage()
 	}
 }
 
@@ -69,13 +70,13 @@ func (d *Disk) adjust(f *file) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	content, needed := f.content.(inode)
-	_, isLoose := content.(loose)
+	_, isLoose := content.(inodeOnly)
 	switch short := d.shortage.Load() != nil; {
-	case !needed, short == isLoose, f.displaced(d.home):
+	case !needed, short == isLoose, f.displaced(d.dataDir):
 	case short:
 		if info, err := content.Stat(); err == nil {
 			_ = f.content.Close() // nothing was written
-			f.content = loose{info: info}
+			f.content = inodeOnly{info: info}
 		}
 	default:
 		if opened, err := d.Disk.Open(f.name, vfs.Read); err == nil {

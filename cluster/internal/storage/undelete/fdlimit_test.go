@@ -78,10 +78,10 @@ func TestClientsGetTheDescriptorsOfTheTethersForATime(t *testing.T) {
 func TestADeletionDuringAShortageIsReported(t *testing.T) {
 	d, plain, _ := locked(t, fourFiles...)
 	require.NoError(t, plain.Remove("log/1.seg"))
-	d.loosen()
+	d.beginShortage()
 	assert.Equal(t, "log/1.seg", contentOf(d, "log/1.seg"), "the last descriptor of a deleted file must stay")
 	require.NoError(t, plain.Remove("snap/1/1-1.rdb"))
 	d.restore()
 	_, err := d.Loss()
-	assert.ErrorIs(t, err, errLoose)
+	assert.ErrorIs(t, err, errContentNotKept)
 }

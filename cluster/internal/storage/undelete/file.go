@@ -9,7 +9,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// file is a tethered file.
+// file is a protected file, with the descriptor that keeps its content after a deletion.
 type file struct {
 	name string
 
@@ -19,19 +19,19 @@ type file struct {
 }
 
 // displaced reports whether the name of the file leads to nothing, or to another file. The caller holds mu.
-func (f *file) displaced(h *home) bool {
+func (f *file) displaced(dir *dataDir) bool {
 	content, needed := f.content.(inode)
-	return needed && elsewhere(content, filepath.Join(h.locate().path, f.name))
+	return needed && elsewhere(content, filepath.Join(dir.locate().path, f.name))
 }
 
 // open opens the file by its name.
-func (f *file) open(h *home, mode vfs.Mode) (vfs.File, error) {
+func (f *file) open(dir *dataDir, mode vfs.Mode) (vfs.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.displaced(h) {
+	if f.displaced(dir) {
 		return nil, &fs.PathError{Op: "open", Path: f.name, Err: fs.ErrNotExist}
 	}
-	opened, err := h.Open(f.name, mode)
+	opened, err := dir.Open(f.name, mode)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (f *file) release() {
 	}
 }
 
-// detach ends the tether, and returns its descriptor.
+// detach ends the protection of a file, and returns its descriptor.
 func (f *file) detach() (content vfs.File) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -18,7 +18,7 @@ var errForeign = errors.New("it has the log of another server, or of another sta
 // reclaim locks the directory again, or takes a new one if it is gone. After a failure, all operations fail.
 func (d *Disk) reclaim() (err error) {
 	_ = d.releaseLock() // its file is probably deleted
-	at := d.home.locate()
+	at := d.dataDir.locate()
 	if at.gone {
 		if _, err := os.Stat(at.path); err != nil {
 			at.path = d.top // the next start looks there
@@ -31,10 +31,10 @@ func (d *Disk) reclaim() (err error) {
 		})
 	}
 	if err == nil {
-		err = d.home.settle(at.path)
+		err = d.dataDir.bind(at.path)
 	}
 	if err != nil {
-		d.home.bar()
+		d.dataDir.bar()
 		return errors.Join(fmt.Errorf("take the directory %s back: %w", at.path, err), d.releaseLock())
 	}
 	return nil

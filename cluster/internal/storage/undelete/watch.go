@@ -36,7 +36,7 @@ func (d *Disk) Loss() (deleted bool, err error) {
 	return true, l.err
 }
 
-// Lock implements vfs.Disk. The lock of the log tethers the files until unlock, which restores them a last time.
+// Lock implements vfs.Disk. The lock of the log keeps the files open until unlock, which restores them a last time.
 func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	unlock, err = d.Disk.Lock(name)
 	if err != nil || name != lockName || runtime.GOOS == "windows" { // there an open file may keep its name in use
@@ -44,13 +44,13 @@ func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	}
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
-	if err := d.home.settle(d.home.locate().path); err != nil {
+	if err := d.dataDir.bind(d.dataDir.locate().path); err != nil {
 		return nil, errors.Join(err, unlock())
 	}
 	d.mu.Lock()
 	d.unlock, d.files = unlock, map[string]*file{}
 	d.mu.Unlock()
-	d.tetherAll()
+	d.holdAllOpen()
 	stop := make(chan struct{})
 	go d.watch(stop)
 	return sync.OnceValue(func() error {
@@ -74,11 +74,11 @@ func namesIn(disk vfs.Disk, dir string) (names []string) {
 	return names
 }
 
-// tetherAll tethers the existing files. The log reports those that it needs and cannot read.
-func (d *Disk) tetherAll() {
+// holdAllOpen opens the existing protected files. The log reports those that it needs and cannot read.
+func (d *Disk) holdAllOpen() {
 	for _, name := range namesIn(d.Disk, ".") {
-		if tethered(name) {
-			if f, err := d.tether(name, name); err == nil {
+		if protected(name) {
+			if f, err := d.holdOpen(name, name); err == nil {
 				d.keep(f)
 			}
 		}
@@ -96,7 +96,7 @@ func (d *Disk) releaseAll() error {
 	for _, f := range files {
 		f.release()
 	}
-	d.home.leave()
+	d.dataDir.leave()
 	return d.releaseLock()
 }
 
@@ -136,7 +136,7 @@ func (d *Disk) restore() (owned bool) {
 	}
 	if failed == nil {
 		d.log.Error("files of the log were deleted, so the server stores them anew: keep cleaning jobs out of dir",
-			"dir", d.home.locate().path, "files", len(missing))
+			"dir", d.dataDir.locate().path, "files", len(missing))
 	}
 	err := d.reclaim()
 	missing = d.missing() // in the directory that the server has now
@@ -168,7 +168,7 @@ func (d *Disk) missing() []*file {
 // lost reports whether somebody else has deleted or replaced a file.
 func (d *Disk) lost(f *file) bool {
 	f.mu.RLock()
-	displaced := f.displaced(d.home)
+	displaced := f.displaced(d.dataDir)
 	f.mu.RUnlock()
 	present, _ := d.find(f.name) // afterwards, because the server may have removed it meanwhile
 	return displaced && present == f

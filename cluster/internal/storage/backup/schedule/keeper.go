@@ -49,7 +49,9 @@ type State struct {
 // usualPatience is that of backups and restores.
 var usualPatience = store.Patience{Stall: time.Minute, Retry: time.Minute, Backoff: 200 * time.Millisecond}
 
-// Keeper takes the backups of one node. One goroutine owns it.
+// Keeper takes the scheduled backups of one node. A timer would not do: restarts and failovers would skip backups or
+// repeat them. So a Keeper looks in the store whether the present period has its backup, and takes it only if that is
+// missing and up to this node. One goroutine owns it.
 type Keeper struct {
 	cfg      *config.Config
 	source   Source
