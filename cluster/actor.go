@@ -12,7 +12,6 @@ import (
 	"duva/cluster/replica"
 	"duva/cluster/session"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/raft"
 )
 
@@ -88,9 +87,6 @@ const (
 // memberActor owns the topology, and everything else that this node knows about the cluster. It publishes the replies to
 // clients' questions about the cluster, and the routes of their commands.
 type memberActor struct {
-	lastLed   *view.View    // the last view of a replicated server with a leader; nil: there was none
-	lastLedAt time.Duration // when it was published
-
 	m   *Member
 	log *slog.Logger
 
@@ -103,17 +99,18 @@ type memberActor struct {
 	moves      // changes of the members of groups
 	journey    // joining, creating and leaving a cluster
 
-	leaders leaders           // of all groups
-	shown   topology.Topology // for clients: topo with the splits that have not ended yet
-	reports []replica.Report  // of this node's replicas, by group
-	serves  []serving         // by shard
-	tenures []tenure          // by shard
-	routes  session.Routes    // as published
-	ready   readiness
-	history chronicle
+	leaders     leaders           // of all groups
+	shown       topology.Topology // for clients: topo with the splits that have not ended yet
+	reports     replicaReports    // by group
+	serves      []serving         // by shard
+	masterTimes []masterTime      // by shard
+	routes      session.Routes    // as published
+	ready       readiness
+	history     chronicle
 	bereaved
 
-	catchUps []catchUp // by shard
+	catchUps  catchUps // by shard
+	sentinels sentinelEvents
 
 	crew crew // see employ
 
@@ -121,11 +118,14 @@ type memberActor struct {
 
 	clocks []int64 // see compareClocks
 
-	restore restoring
-	sealing sealing
-	growth  growth
-	pinned  waitingCopies // see pinnedShards
+	restore   restoring
+	sealing   sealing
+	splitting splitting
+	pinned    waitingCopies // do not split by themselves: see splitLargeShards
 }
+
+// replicaReports has the latest report of each of this node's replicas, by group.
+type replicaReports []replica.Report
 
 func newMemberActor(m *Member) *memberActor {
 	shards := m.cfg.Shards
@@ -133,9 +133,11 @@ func newMemberActor(m *Member) *memberActor {
 		m: m, log: m.log, shown: *topology.New(shards),
 		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
 		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey:    journey{seeker: membership.Search{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated}},
-		sealing:    sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
-		growth:     growth{ledAt: map[int]time.Duration{}},
+		journey: journey{
+			discovery: membership.Discovery{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated},
+		},
+		sealing:   sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
+		splitting: splitting{ledAt: map[int]time.Duration{}},
 	}
 	a.extend(shards)
 	return a
@@ -245,8 +247,8 @@ func (a *memberActor) Receive(msg memberMessage) {
 // beat does the periodic work of the actor, 20 times a second. The reports of the replicas, which come at least that
 // often, call it. So its messages leave together with the heartbeats of the replicas.
 func (a *memberActor) beat() {
-	if a.inquiry != nil {
-		a.inquire()
+	if a.cloneCheck != nil {
+		a.beginCloneCheck()
 		return
 	}
 	if a.now() < a.nextBeat || a.m.logs.host.Load() == nil {
@@ -260,22 +262,22 @@ func (a *memberActor) beat() {
 	a.compareOrigins()
 	a.pulse(false)
 	a.found()
-	a.closeDoor()
+	a.proposeDoorTexts()
 	a.keepRestore()
-	a.keepGuard()
-	a.keepDatabases()
+	a.passwordMark.keep(a.m, &a.door.Texts)
+	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSettings()
 	a.register()
 	a.findLost()
 	a.replaceTwins()
-	a.retireParents()
+	a.reports.retireParents(a.m.logs.host.Load(), &a.topo)
 	a.endSplits()
-	a.grow()
+	a.splitLargeShards()
 	a.plan()
 	a.sealMarked()
 	a.raise()
-	a.takeCensus()
-	a.watchCatchUps()
+	a.checkQuorumLoss()
+	a.catchUps.watch(a.m, a.shown.Present(), a.reports)
 	if a.leaving || a.outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}
@@ -328,7 +330,7 @@ func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
 // member returns this node as a member of the topology.
 func (a *memberActor) member() topology.Member {
 	me := memberOf(a.m.self.Load())
-	me.Traits, me.Highest = a.traits(), a.announcedLevel(me.Highest)
+	me.Traits, me.Highest = a.m.traits(&a.topo), a.join.announcedLevel(a.topo.Level, me.Highest)
 	return me
 }
 

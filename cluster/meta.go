@@ -72,7 +72,7 @@ func (a *memberActor) apply(entries []raft.Entry, done func()) {
 		if reason := next.Apply(e.Index, &change); reason != "" {
 			a.refused[e.Index] = reason
 		} else if change.Kind == topology.SplitEntry || change.Kind == topology.SplitDoneEntry {
-			a.growth.next, a.growth.moved = 0, a.now()
+			a.splitting.next, a.splitting.moved = 0, a.now()
 		} else if next.Version == e.Index && change.Kind != topology.PlaceEntry {
 			a.settled = a.now()
 		} else {
@@ -130,7 +130,7 @@ func (a *memberActor) replace(t *topology.Topology) {
 func (a *memberActor) renewed() {
 	leader := &a.elsewhere[metaGroup]
 	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
-	if a.m.cfg.InMemory() && !a.metaLed() { // a census needs the members
+	if a.m.cfg.InMemory() && !a.metaLed() { // the check for a lost majority needs the members
 		return
 	}
 	if a.since != 0 && a.now()-a.since >= renewTime && final {
@@ -142,7 +142,7 @@ func (a *memberActor) renewed() {
 // learn replaces the known topology, and notes whether the cluster has removed this node.
 func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
-	a.noteEmptied(t)
+	a.m.emptied.compare(a.m, &a.topo, t)
 	a.topo = *t
 	a.recordMembers()
 	a.showTopology()
@@ -164,7 +164,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 // propose proposes an entry of the meta group. then gets the reason why it had no effect, or an error.
 func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err error)) {
 	e.Time = a.m.sys.NowMillis()
-	a.hideTraits(e)
+	hideTraits(e, a.topo.Level)
 	data := topology.AppendEntry(nil, e)
 	id := a.await(func(o raft.Outcome) {
 		switch o.Result {
@@ -241,4 +241,10 @@ func (a *memberActor) found() {
 	if a.topo.Version == 0 && a.leadsMeta() && !a.busyProposing {
 		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.founder(), Number: a.m.cfg.FirstFactor(a.founders)})
 	}
+}
+
+// metaLed reports whether this node knows a leader of the meta group.
+func (a *memberActor) metaLed() bool {
+	_, known := a.leaders.of(metaGroup, a.now())
+	return known
 }

@@ -13,8 +13,8 @@ import (
 	"duva/raft"
 )
 
-// pulse sends a pulse to the connected nodes for which one is due: see pace. If there is no news, the pulse leaves together with
-// the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
+// pulse sends a pulse to the connected nodes for which one is due: see pulseRate. If there is no news, the pulse leaves
+// together with the next message of a replica, which is usually the answer to a heartbeat, or at the next beat.
 func (a *memberActor) pulse(news bool) {
 	meta, _ := a.leaders.of(metaGroup, a.now())
 	rows := make([]pulseRow, 0, 16) // on the stack, if that is enough
@@ -28,9 +28,9 @@ func (a *memberActor) pulse(news bool) {
 			led = append(led, r)
 		}
 	}
-	a.beginRound()
+	a.pulseRate.beginRound(a.m, &a.topo, &a.neighbours, a.reports)
 	for _, p := range a.kept {
-		due, slow, full := a.paceFor(p.Node)
+		due, slow, full := a.pulseRate.dueFor(a.neighbour(p.Node), a.beats)
 		if !due {
 			a.m.links.Flush(p.Node)
 			continue
@@ -48,7 +48,7 @@ func (a *memberActor) pulse(news bool) {
 				}
 			}
 			if p.Node == meta || full { // the other nodes need them for CLUSTER MOVES only
-				row.members = a.shownMembers(r.Group, r.Config.Members)
+				row.members = a.pulseRate.shownMembers(r.Group, r.Config.Members)
 			}
 			out.rows = append(out.rows, row)
 		}
@@ -70,9 +70,9 @@ type neighbours struct {
 	known map[raft.NodeID]*neighbour
 	kept  []peer.Address // the nodes to which this node keeps connections
 
-	pace     pace
-	search   search
-	audience broadcast.Audience // as the server knows it
+	pulseRate pulseRate
+	search    search
+	audience  broadcast.Audience // as the server knows it
 }
 
 // neighbour is another node that is or was a member.
@@ -88,7 +88,7 @@ type neighbour struct {
 	led     []raft.Group  // the shards that it led when it sent its last pulse
 	origins uint32        // see hashOrigins
 
-	pacing
+	neighbourRate
 	sentinelPort int // see hearSentinelPort
 }
 
@@ -103,7 +103,7 @@ func (n *neighbours) neighbour(id raft.NodeID) *neighbour {
 // keep keeps connections to all members. A removed node stays connected while a group on this node still names it, and
 // a few seconds longer, so that it learns of its removal.
 func (a *memberActor) keep() {
-	if a.inquiry != nil {
+	if a.cloneCheck != nil {
 		return
 	}
 	until := a.now() + partTime
@@ -130,7 +130,7 @@ func (a *memberActor) keep() {
 	for id, n := range a.known {
 		if n.until <= a.now() {
 			delete(a.known, id)
-			a.m.gate.use(func(g *gate) { g.Forget(id) })
+			a.m.admission.use(func(g *admission) { g.Forget(id) })
 		} else if id != a.self() {
 			all = append(all, peer.Address{Node: id, Peer: n.address})
 		}
@@ -218,8 +218,8 @@ func (a *memberActor) addresses() []peer.Address {
 }
 
 // latest returns the address of a member for other nodes. If the member has a new address that the topology lacks, it returns that.
-func (a *memberActor) latest(m *topology.Member) string {
-	return cmp.Or(a.neighbour(m.ID).address, m.Peer)
+func (n *neighbours) latest(m *topology.Member) string {
+	return cmp.Or(n.neighbour(m.ID).address, m.Peer)
 }
 
 // metaLeader returns the address of the meta group's leader, if another node leads it.

@@ -27,7 +27,7 @@ type question struct {
 
 	Group   raft.Group `json:",omitempty"` // Release
 	Waiting string     `json:",omitempty"` // Measures: the shards whose copies wait for room
-	Pinned  string     `json:",omitempty"` // Measures: see pinnedShards
+	Pinned  string     `json:",omitempty"` // Measures: the shards that do not split by themselves
 	Version raft.Index `json:",omitempty"` // Settings
 	Token   uint64     `json:",omitempty"` // Record, Vouch
 }
@@ -60,14 +60,14 @@ type answer struct {
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 
-	Led     bool                  // the answering node knows a leader of the meta group
-	Removed bool                  // its cluster has removed it
-	Census  *membership.Testimony `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+	Led     bool                      // the answering node knows a leader of the meta group
+	Removed bool                      // its cluster has removed it
+	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
 	Measures measures `json:",omitzero"`
 
-	Ties    *membership.Ties   `json:",omitempty"` // only for a node of another cluster, or of none
-	Verdict membership.Verdict `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
+	Ties    *membership.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
+	Verdict membership.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
 }
 
 // lists reports whether a node is a member of the answering node's cluster.
@@ -107,7 +107,7 @@ func (a *memberActor) answer(q asked) {
 	foreign := q.from.Repl != a.m.self.Load().Repl
 	stranger := foreign || !out.Verdict.Accepts()
 	if foreign || a.homeless() {
-		out.Ties = a.seeker.Kin.Ties(a.facts(), a.joinAddresses())
+		out.Ties = a.discovery.Deployment.Info(a.facts(), a.joinAddresses())
 	}
 	if stranger && (r.Kind == askRun || r.Kind == askTexts) { // the leader of its meta group had this address, or this node has been reset
 		q.reply(encode(answer{Reply: noMetaLeader}))
@@ -119,12 +119,12 @@ func (a *memberActor) answer(q asked) {
 			a.missed(&q.from)
 		}
 		f := a.facts()
-		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.seeker.Claims
+		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.discovery.Claims
 		door := a.m.Door()
 		out.Locked, out.Encrypted = door.Locked, door.Encrypted
 	case askCensus:
 		if a.m.cfg.InMemory() {
-			out.Census = a.answerCensus(&q.from, &r)
+			out.Census = a.answerPoll(&q.from, &r)
 		}
 	case askRelease:
 		if !stranger && r.Group != metaGroup && int(r.Group) < len(a.releases) {
@@ -135,7 +135,7 @@ func (a *memberActor) answer(q asked) {
 		if stranger {
 			break
 		}
-		a.noteWaiting(r.Waiting)
+		a.m.noteCopiesWaiting(r.Waiting)
 		a.pinned = waitingCopies{r.Pinned, a.now() + waitingTerm}
 		a.measure(func(own measures) { q.reply(encode(answer{Member: true, Measures: own})) })
 		return
@@ -147,13 +147,13 @@ func (a *memberActor) answer(q asked) {
 	case askRecord, askVouch:
 		out = answer{}
 		if !stranger {
-			a.answerHandover(&r, func(ok bool) { q.reply(encode(answer{Member: ok})) })
+			a.m.answerHandover(&r, func(ok bool) { q.reply(encode(answer{Member: ok})) })
 			return
 		}
 	case askSplitWaits:
 		out = answer{}
 		if !stranger {
-			a.noteSplitWaits(shardOf(r.Group), r.Waiting)
+			a.sealing.noteWait(a.m, &a.topo, shardOf(r.Group), r.Waiting)
 		}
 	case askSettings:
 		if !stranger {
@@ -200,4 +200,64 @@ func (a *memberActor) answer(q asked) {
 		out.Refusal = "the question is not known to the node: the nodes run different versions"
 	}
 	q.reply(encode(out))
+}
+
+// Errors of a response, beside those of the connection.
+var (
+	errAbsent    = errors.New("the member is silent, and was not asked")
+	errOtherNode = errors.New("another node runs at the address of the member")
+)
+
+// response is the outcome of a question to one node.
+type response struct {
+	answer // it counts only if err is nil
+
+	to   peer.Address
+	from peer.Identity // the node that has answered, also with errOtherNode
+	err  error
+}
+
+// askFunc is the type of memberActor.ask.
+type askFunc func(address string, q question, then func(peer.Identity, answer, error))
+
+// gather sends a question to some nodes at the same time. It calls then once, with a response for each node in their
+// order, so the caller decides what a missing answer means. The timeout of ask bounds the wait.
+//
+// A node without an address is not asked, and gets errAbsent. Any node may answer for one without an id.
+func gather(ask askFunc, nodes []peer.Address, q question, then func([]response)) {
+	all, missing := make([]response, len(nodes)), len(nodes)
+	if missing == 0 {
+		then(nil)
+	}
+	for i, to := range nodes {
+		record := func(from peer.Identity, ans answer, err error) {
+			if err == nil && to.Node != (raft.NodeID{}) && to.Node != from.Node {
+				err = errOtherNode
+			}
+			all[i] = response{answer: ans, to: to, from: from, err: err}
+			missing--
+			if missing == 0 {
+				then(all)
+			}
+		}
+		if to.Peer == "" {
+			record(peer.Identity{}, answer{}, errAbsent)
+			continue
+		}
+		ask(to.Peer, q, record)
+	}
+}
+
+// otherMembers returns all members but this node, for gather. The absent ones have no address.
+func (a *memberActor) otherMembers(absent func(raft.NodeID) bool) (others []peer.Address) {
+	for _, member := range a.addresses() {
+		if member.Node == a.self() {
+			continue
+		}
+		if absent(member.Node) {
+			member.Peer = ""
+		}
+		others = append(others, member)
+	}
+	return others
 }

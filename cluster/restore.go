@@ -9,14 +9,16 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
 	"duva/raft"
 )
 
-// A takeover puts all keys on one node. A restore lets the cluster form first, and then one member, the restorer, sends
-// each key to its shard. A text in topology.Topology.Door keeps clients out meanwhile:
+// A new cluster may begin with a dump that is too large for one node, where a takeover would put all keys. A restore
+// lets the cluster form first, and then one member, the restorer, sends each key to its shard. A text in
+// topology.Topology.Door keeps clients out meanwhile:
 //
 //  1. The founder stores the text before it accepts a member, so no member can miss it. Then it deletes foundingMark.
 //  2. The restorer writes the keys, and its progress into the text. After a restart it begins again.
@@ -56,6 +58,29 @@ type restoring struct {
 	started bool        // it has called Ports.Restore
 }
 
+// begin makes this node the restorer of the cluster that it creates, and keeps clients out.
+func (r *restoring) begin(m *Member) {
+	r.founds = true
+	r.mark = restoreMark{findings.Restore{Began: m.sys.NowMillis()}, idText(m.self.Load().Node)}
+	m.Node.ShowRestore(r.mark.Restore)
+}
+
+// learn puts restoreText in force, if it is among the texts.
+func (r *restoring) learn(n *node.Node, texts []topology.Text) {
+	for _, t := range texts {
+		if t.Name == restoreText {
+			r.mark = parseRestoreMark(t.Body)
+			n.ShowRestore(r.mark.Restore)
+		}
+	}
+}
+
+// leave forgets the restore of the cluster that this node leaves.
+func (r *restoring) leave(n *node.Node) {
+	*r = restoring{}
+	n.ShowRestore(findings.Restore{})
+}
+
 // restoresDump reports whether the cluster that this node creates gets its dump by a restore, and not by a takeover.
 func (a *memberActor) restoresDump() bool {
 	m := a.m
@@ -82,29 +107,6 @@ func (m *Member) fileSize(name string) int64 {
 	defer f.Close()
 	size, _ := f.Size()
 	return size
-}
-
-// beginRestore keeps clients and new members out until step 1 is complete.
-func (a *memberActor) beginRestore() {
-	a.takesOver, a.restore.founds = true, true
-	a.restore.mark = restoreMark{findings.Restore{Began: a.m.sys.NowMillis()}, idText(a.self())}
-	a.m.Node.ShowRestore(a.restore.mark.Restore)
-}
-
-// learnRestore puts the known restoreText in force.
-func (a *memberActor) learnRestore() {
-	for _, t := range a.door.List {
-		if t.Name == restoreText {
-			a.restore.mark = parseRestoreMark(t.Body)
-			a.m.Node.ShowRestore(a.restore.mark.Restore)
-		}
-	}
-}
-
-// leaveRestore forgets the restore of the cluster that this node leaves.
-func (a *memberActor) leaveRestore() {
-	a.restore = restoring{}
-	a.m.Node.ShowRestore(findings.Restore{})
 }
 
 // keepRestore takes the next step of a restore. After a failed edit, a later beat tries again.
@@ -199,5 +201,28 @@ func (a *memberActor) hasSettled() bool {
 			return false
 		}
 	}
+	return true
+}
+
+// fetchesBackup reports whether the creation of the cluster has to wait for the backup of restore-from, and begins to
+// fetch it. Only the node that is about to create the cluster does so, because all wait if several have a dump. Its
+// claim keeps the others waiting. Afterwards it asks them again, because their answers are old by then.
+func (a *memberActor) fetchesBackup() bool {
+	m := a.m
+	if m.cfg.Backup.RestoreFrom == "" || m.ports.FetchBackup == nil || a.join.fetched {
+		return false
+	}
+	a.join.fetched, a.discovery.Claims, a.join.why = true, true, "it fetches the backup of restore-from"
+	a.publish()
+	m.ports.FetchBackup(func(err error) {
+		if err != nil {
+			m.ports.Stop(err)
+			return
+		}
+		m.certainly(answered{func(a *memberActor) {
+			a.join.why = ""
+			a.lookForCluster()
+		}})
+	})
 	return true
 }

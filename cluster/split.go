@@ -10,26 +10,25 @@ import (
 	"duva/cache"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 )
 
-// The leader of the meta group begins and ends splits. seal.go has the steps in between.
+// A cluster with more nodes than its shards can occupy needs more shards. The leader of the meta group marks the shards
+// that should split, on CLUSTER SPLIT or by itself, and records the end of each split in the topology. split_seal.go
+// has the steps in between, and split_routes.go how the other nodes follow.
 
 const (
-	// birthTime is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.
-	birthTime = 250 * time.Millisecond
+	// sealGrace is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.
+	sealGrace = 250 * time.Millisecond
 
-	// growPeriod is the time between two surveys while shards should split but may not.
-	growPeriod = 2 * time.Second
+	// autoSplitPeriod is the time between two surveys while shards should split but may not.
+	autoSplitPeriod = 2 * time.Second
 )
 
-// growth is the state of the splits at the leader of the meta group.
-type growth struct {
+// splitting is the state of the splits at the leader of the meta group.
+type splitting struct {
 	next  time.Duration         // the earliest time of the next survey
 	moved time.Duration         // when a split has last begun or ended
 	ledAt map[int]time.Duration // by shard: since when a child is known to have a leader
-
-	former formerShape // at any node in memory
 }
 
 // split: CLUSTER SPLIT [shard | SLOT slot] [FORCE].
@@ -50,7 +49,7 @@ func (a *memberActor) split(args []string, reply func(string)) {
 
 	a.survey.until = 0
 	a.surveyed(func(*placement.Input) {
-		switch silent, used := a.unsurveyed(), a.survey.hazards[shard]; {
+		switch silent, used := a.survey.missing(a.topo.Members), a.survey.hazards[shard]; {
 		case len(used) > 0:
 			reply("-ERR the split would break what clients have used within the last day: " + strings.Join(used, "; ") +
 				". Change these clients, or add FORCE")
@@ -92,27 +91,17 @@ func splitEntry(kind topology.Kind, shards ...int) *topology.Entry {
 	return e
 }
 
-// unsurveyed returns the address of a member that has not answered the last survey, or "".
-func (a *memberActor) unsurveyed() string {
-	for _, m := range a.topo.Members {
-		if _, answered := a.survey.limits[m.ID]; !answered {
-			return m.Client
-		}
-	}
-	return ""
-}
-
-// grow marks the shards that are too large for the number of nodes, unless a node or its clients object.
-func (a *memberActor) grow() {
-	if !a.mayPlan() || len(a.survey.clients) > 0 || a.now() < a.growth.next || !a.m.Node.Config().AutoSplit {
+// splitLargeShards marks the shards that are too large for the number of nodes, unless a node or its clients object.
+func (a *memberActor) splitLargeShards() {
+	if !a.mayPlan() || len(a.survey.clients) > 0 || a.now() < a.splitting.next || !a.m.Node.Config().AutoSplit {
 		return
 	}
 	if len(placement.Outgrown(a.placing())) == 0 {
 		return
 	}
-	a.growth.next = a.now() + growPeriod
+	a.splitting.next = a.now() + autoSplitPeriod
 	a.surveyed(func(in *placement.Input) {
-		if !a.mayPlan() || a.unsurveyed() != "" || a.survey.fixed {
+		if !a.mayPlan() || a.survey.missing(a.topo.Members) != "" || a.survey.fixed {
 			return
 		}
 		var free, pinned []int
@@ -131,33 +120,24 @@ func (a *memberActor) grow() {
 	})
 }
 
-// splitsProceed reports whether splits are making progress. The shares are evened out afterwards, so no key moves
-// twice.
-func (a *memberActor) splitsProceed() bool {
-	marked := func(s topology.Shard) bool { return s.Splitting }
-	return a.now()-a.growth.moved < calmTime && slices.ContainsFunc(a.topo.Shards, marked)
+// proceeds reports whether splits are making progress. The shares are evened out afterwards, so no key moves twice.
+func (s *splitting) proceeds(shards []topology.Shard, now time.Duration) bool {
+	marked := func(shard topology.Shard) bool { return shard.Splitting }
+	return now-s.moved < calmTime && slices.ContainsFunc(shards, marked)
 }
 
-// pinnedShards returns the shards that do not split by themselves because of their clients, such as "0-3,7".
-func (a *memberActor) pinnedShards() string {
-	if a.now() >= a.pinned.until {
-		return ""
-	}
-	return a.pinned.shards
-}
-
-// endSplits replaces the shards whose children have had a leader for birthTime.
+// endSplits replaces the shards whose children have had a leader for sealGrace.
 func (a *memberActor) endSplits() {
 	if !a.mayPlan() {
 		return
 	}
 	var done []int
 	for _, shard := range a.topo.Present() {
-		if !a.hasLedChild(shard) {
+		if !a.leaders.hasLedChild(&a.shown, shard) {
 			continue
 		}
-		a.growth.ledAt[shard] = cmp.Or(a.growth.ledAt[shard], a.now())
-		if a.now() >= a.growth.ledAt[shard]+birthTime {
+		a.splitting.ledAt[shard] = cmp.Or(a.splitting.ledAt[shard], a.now())
+		if a.now() >= a.splitting.ledAt[shard]+sealGrace {
 			done = append(done, shard)
 		}
 	}
@@ -167,10 +147,10 @@ func (a *memberActor) endSplits() {
 }
 
 // splitHazards returns, by shard, what clients of this node have used that a split would break.
-func (a *memberActor) splitHazards() map[int][]string {
+func (m *Member) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}
-	for _, shard := range a.shown.Present() {
-		if used := a.m.Node.SplitHazards(shard); len(used) > 0 {
+	for _, shard := range shards {
+		if used := m.Node.SplitHazards(shard); len(used) > 0 {
 			all[shard] = used
 		}
 	}
@@ -183,21 +163,4 @@ func (s *survey) addHazards(m *measures) {
 	for shard, used := range m.Hazards {
 		s.hazards[shard] = slices.Compact(slices.Sorted(slices.Values(append(s.hazards[shard], used...))))
 	}
-}
-
-// splits describes the splits that have begun and not ended.
-func (a *memberActor) splits() (all []view.Split) {
-	for shard := range a.topo.Shards {
-		if !a.topo.Shards[shard].Splitting {
-			continue
-		}
-		s := view.Split{Shard: shard, State: "preparing"}
-		if why := a.sealing.waits[shard].why; a.shown.HasSplit(shard) {
-			s.State = "finishing"
-		} else if why != "" {
-			s.State = "waiting: " + why
-		}
-		all = append(all, s)
-	}
-	return all
 }

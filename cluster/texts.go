@@ -11,7 +11,7 @@ import (
 )
 
 // The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, the definitions of search
-// indexes, and those of door.go and settings.go.
+// indexes, and those of peerauth.go and settings.go.
 
 const (
 	editTime  = 5 * time.Second       // after which a client that changes texts gets an error
@@ -24,7 +24,7 @@ type roster struct {
 	indexes                indexTexts
 	settings               settingTexts
 	doorAgain              time.Duration // the earliest time of the next proposal for door
-	guard                  guard
+	passwordMark           passwordMark
 	edits                  []*edit // changes for which clients wait, at most one for each client. The first one is under way
 }
 
@@ -204,10 +204,10 @@ func (a *memberActor) leaveTexts() {
 	a.edits = nil
 	a.leaveUsers()
 	a.leaveLibraries()
-	a.leaveIndexes()
-	a.leaveSettings()
-	a.leaveRestore()
-	a.m.presume(true, true)
+	a.m.Node.SetIndexes(nil)
+	a.settings.leave(a.m)
+	a.restore.leave(a.m.Node)
+	a.m.presumeDemands(true, true)
 }
 
 // editOutcome is the end of a proposal of texts. err is errUnknown if the proposal may still take effect.

@@ -1,0 +1,146 @@
+package cluster
+
+import (
+	"slices"
+
+	"duva/cluster/internal/crossnode/clienthints"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/origins/driver/lookups"
+	"duva/cluster/peer"
+	"duva/raft"
+)
+
+// Some features send messages between nodes without the log, because they work on if a message is lost. The packages
+// that decide about them know no topology. This file chooses the receivers for them, and drops the messages of nodes
+// that are no members:
+//
+//	client hints    see package clienthints
+//	lookups         the results of queries that only one node runs on an origin: see package lookups
+//	memory reports  for maxmemory across the replicas of a shard: see package quota
+
+// hintLinks implements clienthints.Links.
+type hintLinks struct{ m *Member }
+
+// Peers implements clienthints.Links.
+func (l hintLinks) Peers() (peers []clienthints.NodeID) {
+	if !l.m.linked.Load() {
+		return nil
+	}
+	self := l.m.self.Load().Node
+	for _, m := range l.m.view.Load().Topology.Members {
+		if m.ID != self && m.Highest >= level.Hints {
+			peers = append(peers, m.ID)
+		}
+	}
+	return peers
+}
+
+// Holders implements clienthints.Links.
+func (l hintLinks) Holders(slot int) []clienthints.NodeID {
+	peers := l.Peers()
+	if len(peers) == 0 {
+		return nil
+	}
+	t := l.m.view.Load().Topology
+	if len(t.Shards) == 0 { // the node has just left its cluster
+		return nil
+	}
+	shard := &t.Shards[t.Layout().Shard(slot)]
+	return slices.DeleteFunc(peers, func(id clienthints.NodeID) bool { return !shard.Wants(id) })
+}
+
+// Send implements clienthints.Links.
+func (l hintLinks) Send(to clienthints.NodeID, frame []byte) { l.m.links.Send(to, peer.Hint, frame) }
+
+// hearHint passes a hint to the server, unless its sender is no member.
+func (m *Member) hearHint(from raft.NodeID, frame []byte) {
+	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
+		m.Node.HearHint(from, frame)
+	}
+}
+
+// lookupPeers implements lookups.Peers. The runner is the leader of the first slot, so the leader of a replicated
+// cluster waits for no other node.
+type lookupPeers struct{ m *Member }
+
+// shareLookups connects the origins with those of the other members.
+func (m *Member) shareLookups() {
+	for _, o := range m.ports.Node.Origins {
+		if s, ok := o.(lookups.Sharer); ok {
+			s.ShareLookups(lookupPeers{m})
+		}
+	}
+}
+
+// Role implements lookups.Peers.
+func (p lookupPeers) Role() lookups.Role {
+	if !p.m.linked.Load() {
+		return lookups.Alone
+	}
+	v := p.m.view.Load()
+	if len(v.Topology.Shards) == 0 {
+		return lookups.Alone
+	}
+	switch runner := lastLeader(v, v.Topology.Layout().Shard(0)); {
+	case runner == nil || runner.Highest < level.Lookups:
+	case runner.ID == v.Self.ID:
+		return lookups.Runner
+	case v.Nodes[runner.ID].Linked:
+		return lookups.Receiver
+	}
+	return lookups.Alone
+}
+
+// Send implements lookups.Peers.
+func (p lookupPeers) Send(r *lookups.Result) {
+	v, frame := p.m.view.Load(), r.Frame()
+	for _, to := range v.Topology.Members {
+		if to.ID != v.Self.ID && to.Highest >= level.Lookups {
+			p.m.links.Send(to.ID, peer.Lookup, frame)
+		}
+	}
+}
+
+// hearLookup passes a result to its origin, unless its sender is no member.
+func (m *Member) hearLookup(from raft.NodeID, frame []byte) {
+	if !m.linked.Load() || m.view.Load().Topology.Member(from) == nil {
+		return
+	}
+	r, err := lookups.Parse(frame)
+	if err != nil || r.Line >= len(m.ports.Node.Origins) {
+		return
+	}
+	if s, ok := m.ports.Node.Origins[r.Line].(lookups.Sharer); ok {
+		s.HearLookup(r)
+	}
+}
+
+// tellMemory implements node.Ports.TellMemory.
+func (m *Member) tellMemory(report []byte) {
+	if !m.linked.Load() {
+		return
+	}
+	sharers := m.sharers.Load()
+	if sharers != nil {
+		for _, to := range *sharers {
+			m.links.Send(to, peer.Memory, report)
+		}
+		return
+	}
+	self := m.self.Load().Node
+	for _, to := range m.view.Load().Topology.Members {
+		if to.ID != self && to.Highest >= level.MemoryReports {
+			m.links.Send(to.ID, peer.Memory, report)
+		}
+	}
+}
+
+// hearMemory passes the report of a member to the node: see node.Node.HearMemory. A node that has been removed limits no shard.
+func (m *Member) hearMemory(from raft.NodeID, report []byte) {
+	if report != nil && m.view.Load().Topology.Member(from) == nil {
+		return
+	}
+	if err := m.Node.HearMemory(from, report); err != nil {
+		m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
+	}
+}

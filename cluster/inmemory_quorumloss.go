@@ -1,0 +1,231 @@
+package cluster
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cluster/findings"
+	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/membership"
+	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/cluster/view"
+	"duva/config"
+	"duva/raft"
+)
+
+// A group in memory whose majority has restarted can never elect a leader again. membership.QuorumLossCheck decides
+// when that is certain. This file sends its polls and carries out its tasks: a lost shard begins anew without keys, and
+// after the loss of the meta group the survivors leave and form a new cluster.
+
+// checkQuorumLoss does the periodic work of membership.QuorumLossCheck, which finds the groups in memory that have lost
+// their majority.
+func (a *memberActor) checkQuorumLoss() {
+	if !a.m.cfg.InMemory() {
+		return
+	}
+	a.followBranches()
+	if f := a.facts(); a.quorumLoss.Due(f) {
+		a.splitAgain()
+		a.runQuorumTask(a.quorumLoss.Next(f, a.someShardUnled()))
+	}
+}
+
+// runQuorumTask carries out a task of that check.
+func (a *memberActor) runQuorumTask(task membership.Task) {
+	switch task {
+	case membership.CallSilent:
+		for _, p := range a.addresses() {
+			if p.Node != a.self() && a.neighbour(p.Node).silence(a.now()) > callAfter {
+				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
+			}
+		}
+	case membership.PollAll:
+		a.pollMembers()
+	case membership.TellSilent:
+		a.tellSilent(a.quorumLoss.Silent())
+	case membership.RenewShards:
+		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.busyProposing {
+			a.proposeOwn(e)
+		}
+	case membership.Dissolve:
+		a.log.Error("the cluster has lost the majority of its nodes: all keys are deleted, and the nodes in join form a new cluster")
+		a.dissolve()
+	case membership.StartOver:
+		a.startOver()
+	}
+}
+
+func (a *memberActor) someShardUnled() bool {
+	return slices.ContainsFunc(a.topo.Present(), func(s int) bool { return a.now() >= a.leaders[group(s)].until })
+}
+
+// states returns the answer of this node to a poll. version is that of its topology.
+func (reports replicaReports) states(version raft.Index) *membership.ReplicaStates {
+	s := &membership.ReplicaStates{Version: version, Groups: make([]raft.Standing, len(reports))}
+	for g := range s.Groups {
+		s.Groups[g] = reports[g].Standing
+	}
+	return s
+}
+
+// answerPoll handles the question of a member, and returns the replica states of this node, or nil if it has none for
+// that cluster.
+func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.ReplicaStates {
+	switch {
+	case a.homeless():
+		a.discovery.Called(a.facts(), membership.Process(*from), ownTarget(from))
+		return nil
+	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
+		return nil
+	case q.Dissolved && a.facts().Follows():
+		defer a.startOver()
+	}
+	return a.reports.states(a.topo.Version)
+}
+
+// pollMembers begins a poll.
+func (a *memberActor) pollMembers() {
+	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.reports.states(a.topo.Version))
+	q := question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}
+	gather(a.ask, addressesOf(others), q, func(all []response) {
+		for i, r := range all {
+			if r.Census != nil && len(r.Census.Groups) <= a.m.cfg.Shards {
+				r.Census = nil
+			}
+			poll.Add(others[i], contactOf(r.to.Peer, r.from, &r.answer, r.err), r.Census)
+		}
+		a.runQuorumTask(a.quorumLoss.Judge(a.facts(), poll))
+	})
+}
+
+// tellSilent names the addresses that keep the polls from having a result.
+func (a *memberActor) tellSilent(list string) {
+	advice := "if they are gone for good, restart all nodes without them in join, which deletes all keys"
+	if a.leadsMeta() {
+		advice = "if they are gone for good, send CLUSTER FORGET for each, which deletes the keys of these shards"
+	}
+	a.log.Warn("shards or the cluster have no leader, and wait for nodes that do not answer: start them, or repair the network; "+advice, "addresses", list)
+}
+
+// dissolve drops all replicas of this node, and with them all keys.
+func (a *memberActor) dissolve() {
+	if !a.quorumLoss.Dissolved && a.topo.Version != 0 {
+		a.m.emptied.record(a.m, &a.topo, a.topo.Present())
+	}
+	a.quorumLoss.Dissolved = true
+	a.followBranches()
+}
+
+// startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does.
+func (a *memberActor) startOver() {
+	shape := a.former.with(a.leftReplicated(), a.m.Node.Config().Redirect)
+	newID := a.quorumLoss.NeedsNewID(a.facts())
+	next := a.discovery.ForNextCluster()
+	a.dissolve()
+	a.abandoned = true
+	a.publish()
+	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
+		a.abandon(newID, func() {
+			a.discovery, a.former = next, shape
+			a.lookForCluster()
+		})
+	})
+}
+
+// A cluster in memory that loses its majority forms anew from the command lines of its nodes. These still say
+// --replicated after a split, but the clients may need a sharded cluster by then. So each survivor repeats the split.
+
+// formerShape has the properties of a dissolved cluster that the new one still lacks.
+type formerShape struct {
+	split     bool // it was replicated, and had become sharded
+	redirects bool // it had the setting redirect moved
+}
+
+// with returns the shape to keep when this node leaves its cluster. split reports whether that has become sharded.
+func (f formerShape) with(split bool, redirect config.Redirect) formerShape {
+	if !f.split && !split {
+		return formerShape{}
+	}
+	return formerShape{split: true, redirects: f.redirects || redirect == config.RedirectMoved}
+}
+
+// leftReplicated reports whether the first split of a replicated cluster has begun.
+func (a *memberActor) leftReplicated() bool {
+	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
+}
+
+// splitAgain asks the leader of the meta group for the former shape. Each period of the check repeats the request until
+// the topology shows its effect, so the replies do not matter.
+func (a *memberActor) splitAgain() {
+	former := &a.former
+	if !former.split || !a.storesSettings() {
+		return
+	}
+	if former.redirects {
+		former.redirects = false
+		a.shareSettings(settings.Values{"redirect": string(config.RedirectMoved)}, func(bool) {})
+	}
+	command := []string{"cluster", "split", "0", "force"}
+	switch leader := a.metaLeader(); {
+	case a.leftReplicated():
+		former.split = false
+		a.log.Info("the new cluster becomes sharded, like the one that has lost its majority")
+	case leader == "":
+		a.run(command, func(string) {})
+	default:
+		a.ask(leader, question{Kind: askRun, Args: command}, func(peer.Identity, answer, error) {})
+	}
+}
+
+// emptiedShards remembers which shards have lost their keys together with their majority. Clients get no error that
+// shows this loss: they only miss the keys. So the log and the events name the shards, and a finding does so for
+// emptiedTerm.
+type emptiedShards struct {
+	until atomic.Pointer[[]time.Duration] // by shard: the end of its finding; nil: none has lost its keys
+}
+
+// emptiedTerm is the time for which a finding tells of an emptied shard.
+const emptiedTerm = 10 * time.Minute
+
+// compare tells the operator about the shards that lose their keys between the known topology and the next one.
+func (e *emptiedShards) compare(m *Member, known, next *topology.Topology) {
+	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
+	var shards []int
+	for _, s := range next.Present() {
+		before := known.Layout().Shard(next.Layout().FirstSlot(s))
+		if known.Version != 0 && closings(next, s) > closings(known, before) {
+			shards = append(shards, s)
+		}
+	}
+	if len(shards) > 0 {
+		m.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew",
+			"of", listed(shards))
+		e.record(m, known, shards)
+	}
+}
+
+// record records the loss of the keys of some shards for the events and the findings.
+func (e *emptiedShards) record(m *Member, known *topology.Topology, shards []int) {
+	until := make([]time.Duration, max(len(known.Shards), slices.Max(shards)+1))
+	if before := e.until.Load(); before != nil {
+		copy(until, *before)
+	}
+	for _, s := range shards {
+		until[s] = m.sys.Elapsed() + emptiedTerm
+	}
+	e.until.Store(&until)
+	m.Node.Note(findings.EmptiedEvent,
+		"A majority of the nodes has ended, so all keys of "+listed(shards)+" are deleted.")
+}
+
+// lately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7". Any goroutine may call it.
+func (e *emptiedShards) lately(sys *actor.System) string {
+	until := e.until.Load()
+	if until == nil {
+		return ""
+	}
+	return view.List(len(*until), func(s int) bool { return sys.Elapsed() < (*until)[s] })
+}

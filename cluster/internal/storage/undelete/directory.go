@@ -1,0 +1,172 @@
+package undelete
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"sync"
+
+	"duva/persist/vfs"
+)
+
+// dataDir is the vfs.Disk of one directory, under whatever path that has. It does not touch another directory that
+// takes the path, because that may belong to another server.
+type dataDir struct {
+	diskAt func(dir string) vfs.Disk
+	log    *slog.Logger
+
+	mu     sync.Mutex
+	path   string
+	disk   vfs.Disk // at path
+	dir    *os.File // open, so that no other directory gets its inode; nil: any directory at path will do
+	barred bool     // another server has files in dir
+}
+
+// noDirectoryError is the failure of an operation while the server has no directory. Old files are missing, and there
+// is no room for new ones, so the log waits as it does on a full disk.
+type noDirectoryError struct{ path string }
+
+func (e noDirectoryError) Error() string {
+	return "the directory " + e.path + " was deleted or replaced: see HEALTH FINDINGS"
+}
+
+func (noDirectoryError) Unwrap() []error { return []error{fs.ErrNotExist, vfs.ErrNoSpace} }
+
+// inode is an open file or directory of the operating system.
+type inode interface{ Stat() (fs.FileInfo, error) }
+
+// elsewhere reports whether a path leads to nothing, or to another file. Other failures prove neither.
+func elsewhere(opened inode, path string) bool {
+	there, err := os.Stat(path)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	own, err := opened.Stat()
+	return err == nil && !os.SameFile(own, there)
+}
+
+// bind binds d to the directory that is now at a path. A process that has worked in the last one moves along.
+func (d *dataDir) bind(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.dir != nil {
+		if !elsewhere(d.dir, ".") {
+			_ = dir.Chdir() // otherwise a move looks like a deletion
+		}
+		_ = d.dir.Close() // nothing was written
+	}
+	if path != d.path {
+		d.path, d.disk = path, d.diskAt(path)
+	}
+	d.dir, d.barred = dir, false
+	return nil
+}
+
+// leave unbinds d from an intact directory. A lost one stays lost, so that nobody deletes the log in its place.
+func (d *dataDir) leave() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.dir != nil && !d.barred && !elsewhere(d.dir, d.path) {
+		_ = d.dir.Close() // nothing was written
+		d.dir = nil
+	}
+}
+
+// bar makes all operations fail until bind.
+func (d *dataDir) bar() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.barred = true
+}
+
+// place is the last known path of a directory.
+type place struct {
+	path         string
+	disk         vfs.Disk
+	gone, barred bool
+}
+
+// locate finds the directory. The server works in it, so the system knows its path after a move.
+func (d *dataDir) locate() place {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	gone := d.dir != nil && elsewhere(d.dir, d.path)
+	if gone {
+		if path, err := os.Getwd(); err == nil && !elsewhere(d.dir, path) {
+			d.log.Warn("the directory was moved, and the server follows it: change dir before the next start",
+				"from", d.path, "to", path)
+			d.path, d.disk, gone = path, d.diskAt(path), false
+		}
+	}
+	return place{d.path, d.disk, gone, d.barred}
+}
+
+// do runs an operation in the directory, and repeats it if a move has made it fail.
+func (d *dataDir) do(operation func(vfs.Disk) error) error {
+	for n := 1; ; n++ {
+		at := d.locate()
+		if at.gone || at.barred {
+			return noDirectoryError{at.path}
+		}
+		err := operation(at.disk)
+		if n == attempts || !errors.Is(err, fs.ErrNotExist) || d.locate().path == at.path {
+			return err
+		}
+	}
+}
+
+// get is do for an operation with a result.
+func get[T any](d *dataDir, operation func(vfs.Disk) (T, error)) (result T, err error) {
+	err = d.do(func(disk vfs.Disk) error {
+		result, err = operation(disk)
+		return err
+	})
+	return result, err
+}
+
+func (d *dataDir) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	return get(d, func(disk vfs.Disk) (vfs.File, error) { return disk.Open(name, mode) })
+}
+
+func (d *dataDir) OpenNew(name, model string) (vfs.File, error) {
+	return get(d, func(disk vfs.Disk) (vfs.File, error) { return disk.OpenNew(name, model) })
+}
+
+func (d *dataDir) List(dir string) ([]vfs.Info, error) {
+	return get(d, func(disk vfs.Disk) ([]vfs.Info, error) { return disk.List(dir) })
+}
+
+func (d *dataDir) Stat(name string) (vfs.Info, error) {
+	return get(d, func(disk vfs.Disk) (vfs.Info, error) { return disk.Stat(name) })
+}
+
+func (d *dataDir) Lock(name string) (func() error, error) {
+	return get(d, func(disk vfs.Disk) (func() error, error) { return disk.Lock(name) })
+}
+
+func (d *dataDir) RemoveAbandoned(name string) error {
+	return d.do(func(disk vfs.Disk) error { return disk.RemoveAbandoned(name) })
+}
+
+func (d *dataDir) Rename(from, to string) error {
+	return d.do(func(disk vfs.Disk) error { return disk.Rename(from, to) })
+}
+
+func (d *dataDir) Remove(name string) error {
+	return d.do(func(disk vfs.Disk) error { return disk.Remove(name) })
+}
+
+func (d *dataDir) MakeDir(dir string) error {
+	return d.do(func(disk vfs.Disk) error { return disk.MakeDir(dir) })
+}
+
+func (d *dataDir) SyncDir(dir string) error {
+	return d.do(func(disk vfs.Disk) error { return disk.SyncDir(dir) })
+}
+
+func (d *dataDir) Free() (int64, bool) { return vfs.Free(d.locate().disk) }

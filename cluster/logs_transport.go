@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"cmp"
+
+	"duva/cluster/internal/level"
+	"duva/cluster/peer"
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// This file connects the replicas with the links to other nodes: it passes on the Raft messages that arrive, and limits
+// the entries in flight, so that a full connection drops none.
+
+// rollCallPort returns replica.Ports.RollCall.
+func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) bool {
+	return func(to raft.NodeID, frame []byte) bool {
+		return m.hasLevel(level.RollCalls) && sender.SendRollCall(to, frame)
+	}
+}
+
+// BorrowsFrames implements peer.Borrower.
+func (*Member) BorrowsFrames() {}
+
+// BorrowsLongFrames implements peer.LongBorrower.
+func (*Member) BorrowsLongFrames() {}
+
+// receiveRaft passes the Raft messages among the frames of another node to the replicas, all in one turn.
+func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
+	h := m.logs.host.Load()
+	if h == nil {
+		return
+	}
+	for i := range frames {
+		if f := &frames[i]; f.Kind == peer.RollCall {
+			h.ReceiveRollCall(from, f.Body)
+		}
+	}
+	repl, messages := &m.self.Load().Repl, peer.Messages{Frames: frames}
+	h.ReceiveDecoded(func(msg *raft.Message) bool {
+		for body, ok := messages.Next(); ok; body, ok = messages.Next() {
+			err := peer.ParseMessageInto(msg, body, from, repl)
+			if err == nil {
+				return true
+			}
+			m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
+			*msg = raft.Message{}
+		}
+		return false
+	})
+}
+
+// flightBytes is the length of the entries that all groups together may have in flight to one node, and twice that of
+// their chunks. Further ones wait for acknowledgements. It is well below the length at which a connection drops frames.
+const flightBytes = 32 << 20
+
+// batchBytes is raft.Options.BatchBytes of a sharded cluster.
+const batchBytes = 32 << 10
+
+// shareFlight divides flightBytes among the groups. A few groups get wide windows, which fill a link with a long delay.
+func shareFlight(opt *replica.Options) {
+	const appends, chunkBytes = 2, 256 << 10 // the long messages in a Window, and the default of ChunkBytes
+	share := flightBytes / len(opt.Groups)
+	opt.Raft.AppendBytes = cmp.Or(opt.Raft.AppendBytes, min(share/appends, 1<<20))
+	opt.Raft.Window = cmp.Or(opt.Raft.Window, 8) // for the short entries that several nodes have in flight
+	opt.Raft.ChunkWindow = cmp.Or(opt.Raft.ChunkWindow, min(max(share/2/chunkBytes, 2), 8))
+}

@@ -1,0 +1,98 @@
+package cluster
+
+import (
+	"duva/cluster/internal/membership"
+	"duva/cluster/peer"
+	"duva/config"
+)
+
+// Package membership decides which cluster a node joins and which process speaks for it, but it asks no node and reads
+// no state. This file translates the state of the member actor and the answers of other nodes for it.
+
+// facts describes this node.
+func (a *memberActor) facts() membership.Facts {
+	meta := &a.reports[metaGroup]
+	return membership.Facts{
+		Self: membership.Process(a.m.Self()), Now: a.now(),
+		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
+		Led: a.metaLed(), Leads: a.leadsMeta(), Votes: votes(meta), Promised: meta.View.Last > 0,
+		Created: a.created, TakesOver: a.takesOver, Restoring: a.restore.mark.Running(), Written: a.m.Node.Written(),
+		Forgotten: a.forgotten, Abandoned: a.abandoned, Stopping: a.leaving,
+	}
+}
+
+// askWho asks who runs at an address.
+func (a *memberActor) askWho(address string, then func(*membership.Contact)) {
+	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
+		then(contactOf(address, from, &ans, err))
+	})
+}
+
+// contactOf returns the outcome of a question to an address.
+func contactOf(address string, from peer.Identity, ans *answer, err error) *membership.Contact {
+	if err != nil && err != errOtherNode {
+		return &membership.Contact{Target: address, Peer: address, Err: err}
+	}
+	return &membership.Contact{
+		Target: address, Peer: address, From: membership.Process(from),
+		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
+		Locked: ans.Locked, Encrypted: ans.Encrypted,
+		Members: listOf(ans.Members), Deployment: ans.Ties, Verdict: ans.Verdict,
+	}
+}
+
+// heard learns from any answer: the address of a member, or that another cluster has an address of this one.
+func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
+	if from.Repl != a.m.Self().Repl {
+		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
+		return
+	}
+	a.whenJudged(from, func(verdict membership.Verdict) {
+		if verdict.Accepts() {
+			a.greet(&from)
+		}
+	})
+}
+
+// recordMembers passes on the members of a new topology.
+func (a *memberActor) recordMembers() {
+	a.m.admission.use(func(g *admission) { g.Record(a.topo.Members) })
+	members := make([]membership.Address, len(a.topo.Members))
+	for i, m := range a.topo.Members {
+		members[i] = membership.Address{Node: m.ID, Peer: m.Peer}
+	}
+	a.discovery.Deployment.RecordMembers(a.m.Self().Repl, members)
+}
+
+// joinAddresses returns the addresses for other nodes of the servers at which this node looks for its cluster.
+func (a *memberActor) joinAddresses() []string {
+	all := make([]string, len(a.discovery.Targets))
+	for i, target := range a.discovery.Targets {
+		all[i] = config.PeerAddress(target)
+	}
+	return all
+}
+
+func listOf(members []peer.Address) []membership.Address {
+	all := make([]membership.Address, len(members))
+	for i, m := range members {
+		all[i] = membership.Address(m)
+	}
+	return all
+}
+
+func addressesOf(members []membership.Address) []peer.Address {
+	all := make([]peer.Address, len(members))
+	for i, m := range members {
+		all[i] = peer.Address(m)
+	}
+	return all
+}
+
+// storageMark returns membership.MemoryMark or 0, as the settings require.
+func storageMark(cfg *config.Config) int {
+	if cfg.InMemory() {
+		return membership.MemoryMark
+	}
+	return 0
+}

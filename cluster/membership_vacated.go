@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"errors"
+	"io/fs"
+
+	"duva/cluster/internal/membership"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/peer"
+	"duva/persist/vfs"
+)
+
+// A node that was removed and reset, or that has lost its disk, may still get the clients of its old cluster. It is
+// then vacated, and serves no keys: see membership.ReuseGuard. This file keeps that state on disk, and calls the
+// addresses of missing members, so that an empty server there learns of its past.
+
+// vacatedFile exists while the node is vacated.
+const vacatedFile = datadir.Vacated
+
+// listen begins membership.ListenTime.
+func (a *memberActor) listen() {
+	a.reuseGuard.Listen(a.now())
+	a.later(membership.ListenTime, (*memberActor).publish)
+}
+
+// listening reports whether this node still waits for the call of an earlier cluster.
+func (a *memberActor) listening() bool { return a.reuseGuard.Listening(len(a.topo.Members), a.now()) }
+
+// wasVacated reports whether the node was vacated when its last run ended.
+func wasVacated(disk vfs.Disk) bool {
+	_, err := disk.Stat(vacatedFile)
+	return err == nil
+}
+
+// markVacated makes the node vacated after its next start.
+func (m *Member) markVacated() error { return vfs.WriteFile(m.ports.Disk, vacatedFile, nil) }
+
+// unvacate lets a vacated node serve keys again.
+func (a *memberActor) unvacate() {
+	if !a.reuseGuard.Vacated {
+		return
+	}
+	a.reuseGuard.Vacated = false
+	err := a.m.ports.Disk.Remove(vacatedFile)
+	if err == nil {
+		err = a.m.ports.Disk.SyncDir(".")
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		a.log.Error("the file "+vacatedFile+" remains: delete it, or this node serves no keys alone after a restart",
+			"error", err)
+	}
+}
+
+// claimSlots carries out CLUSTER ADDSLOTS: the operator wants this node to serve keys.
+func (a *memberActor) claimSlots() {
+	a.reuseGuard.Claimed = true
+	a.unvacate()
+	a.publish()
+}
+
+// callMissing tells the servers at the addresses of missing members that their cluster still runs.
+func (a *memberActor) callMissing(addresses []string, linked int) {
+	leader, known := a.leaders.of(metaGroup, a.now())
+	led := known && a.known[leader] != nil && a.known[leader].linked
+	if !a.reuseGuard.Calls(a.facts(), linked, led) {
+		return
+	}
+	for _, address := range addresses {
+		a.ask(address, question{Kind: askWho, Missed: true}, func(peer.Identity, answer, error) {})
+	}
+}
+
+// missed handles such a call from another cluster.
+func (a *memberActor) missed(by *peer.Identity) {
+	if !a.reuseGuard.Missed(a.facts(), membership.Process(*by)) {
+		return
+	}
+	a.log.Error("this node serves no keys, because another cluster misses a member at its address: "+
+		"start it with an empty directory and join, or send CLUSTER ADDSLOTSRANGE 0 16383 to let it serve alone",
+		"join", by.Client)
+	a.publish()
+	if err := a.m.markVacated(); err != nil {
+		a.log.Error("the file "+vacatedFile+" cannot be written: this node serves keys after a restart", "error", err)
+	}
+}
