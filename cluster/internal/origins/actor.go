@@ -3,15 +3,10 @@ package origins
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"duva/actor"
-	"duva/cache"
-	"duva/cluster/findings"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/origin"
 	"duva/config"
 )
@@ -244,83 +239,102 @@ func (a *originActor) refusedLater(reason string) {
 	}
 }
 
-// state describes the state of the origin for ORIGIN LIST.
-func (a *originActor) state(now time.Duration) string {
-	if o := a.shown.Load(); o != nil {
-		return "down for " + (now - o.since).Truncate(time.Second).String() + ": " + o.err
-	}
-	if reason := a.unreadable.Load(); reason != nil {
-		return "up, but no key can be loaded: " + *reason
-	}
-	if reason := a.storeFault(now); reason != "" {
-		return "up, but the last write has failed: " + reason
-	}
-	if reason := a.followFault(); reason != "" {
-		return "up, but without notices of changes: " + reason
-	}
-	return "up"
-}
+// endedStore has the result of the port.
+type endedStore struct{ *storeOrder }
 
-// originFacts describes the origins for the findings.
-func (n *Engine) originFacts(now time.Duration) (all []findings.Origin) {
-	for _, a := range n.presentOrigins() {
-		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
-		if o := a.shown.Load(); o != nil {
-			f.Down = o.err
-		} else if reason := a.unreadable.Load(); reason != nil {
-			f.Down = *reason
-		} else {
-			f.Unfollowed = a.followFault()
-		}
-		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
-		_, f.Depends = freshness.Dependencies(a.port)
-		all = append(all, f)
-	}
-	return all
-}
+func (*storeOrder) toOrigin() {}
+func (endedStore) toOrigin()  {}
 
-// originList: ORIGIN LIST
-func originList(a *operator, _ Caller, call *cache.Call) {
-	r, now := call.Reply, a.node.sys.Elapsed()
-	a.node.countBacklogs()
-	origins := a.node.presentOrigins()
-	r.Array(len(origins))
-	for _, o := range origins {
-		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
-		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept", o.line.Pattern, o.line.Shown, o.state(now), loads, o.failed.Load(), o.joined.Load(), o.stale.Load())
-		if cause := o.repeatedInvalidations(now); cause != "" {
-			text += " (all keys are invalidated repeatedly, because " + cause + ")"
+// beginStores passes the waiting stores to the origin, as many as the breaker allows.
+func (a *originActor) beginStores(now time.Duration) {
+	for len(a.stores) > 0 {
+		permission := a.breaker.Begin(now)
+		if permission == origin.Later {
+			return
 		}
-		if o.line.Through {
-			text += fmt.Sprintf(", %d writes, %d refused, %d under way", o.written.Load(), o.refused.Load(), o.unsent.Load())
+		m := a.stores[0]
+		a.stores[0] = nil
+		a.stores = a.stores[1:]
+		switch {
+		case permission != origin.Probe:
+		case len(m.writes) == 0: // the store itself is the probe
+			permission = origin.Now
+		default:
+			a.witnesses.Wanted(m.writes[0].Key)
+			a.probeNext()
 		}
-		if o.line.Behind {
-			text += fmt.Sprintf(", %d writes, %d refused, %d unsent", o.written.Load(), o.aside.Load(), o.unsent.Load())
-			if o.unsent.Load() > 0 {
-				text += fmt.Sprintf(", the oldest %v ago", time.Duration(o.age.Load())*time.Millisecond)
-			}
+		if permission != origin.Now {
+			m.unsent, m.err = true, a.last
+			a.returnStore(m)
+			continue
 		}
-		r.BulkString(text + freshness.ListDependencies(o.port))
+		a.port.Store(m.outbox, m.from, m.to, m.writes, func(refused int, err error) {
+			m.refused, m.err = refused, err
+			a.certain(a.ref.Tell(endedStore{m}))
+		})
 	}
 }
 
-// infoOrigin has a line for each origin.
-func (n *Engine) Info(add func(name string, value any), between func()) {
-	origins := n.presentOrigins()
-	add("origins", len(origins))
-	between()
-	for i, o := range origins {
-		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
-		add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
-			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
-			o.freshnessFields()+o.tallyFields())
+// storeEnded returns a store to the shard actor of its keys.
+func (a *originActor) storeEnded(m endedStore, now time.Duration) {
+	err := m.err
+	if errors.As(err, &origin.Elsewhere{}) {
+		err = nil
 	}
+	if origin.IsOutage(err) {
+		a.unstored.Store(&outage{now, err.Error()})
+	} else {
+		a.unstored.Store(nil)
+	}
+	if origin.IsUnwritable(err) { // the origin answers, so loads continue
+		err = nil
+	}
+	if len(m.writes) > 0 {
+		a.keyEnded(m.writes[0].Key, err, now)
+	} else {
+		a.ended(err, now)
+	}
+	m.unsent = errors.Is(m.err, origin.ErrNotSent)
+	a.returnStore(m.storeOrder)
 }
 
-// originCommands are the commands for ORIGIN. Redis has none.
-var originCommands = []command{
-	{run: originList, shards: true, Command: cache.Command{Name: "origin|list", Flags: cache.Admin | cache.Loading | cache.Stale, Complexity: "O(N) where N is the number of origins",
-		Traits:  trait.ThisNode | trait.Inspects,
-		Summary: "Returns the state of each origin: a database or service behind the cache."}},
-	originSyncCommand,
+// storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one. Without a further
+// store nobody knows whether the fault is still there.
+const storeFaultTerm = 5 * time.Second
+
+// storeFault returns the error of the last store if it has failed a short time ago, and else "". Any actor may call it.
+func (a *originActor) storeFault(now time.Duration) string {
+	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.line.Timeout {
+		return o.err
+	}
+	return ""
+}
+
+func (a *originActor) returnStore(m *storeOrder) {
+	a.certain(m.sender.TellNext(task(func() { m.ended(m) })))
+}
+
+// storeOrder asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
+type storeOrder struct {
+	outbox   string // by which the origin knows the writes
+	from, to uint64
+	writes   []origin.Write
+	sender   Mailbox
+	ended    func(*storeOrder)
+
+	refused int
+	err     error
+	unsent  bool // the origin is down and has not received the writes
+}
+
+// storePause is the time between a failed store and its repetition.
+const storePause = 50 * time.Millisecond
+
+// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person repairs it, and each
+// attempt adds an error to the log of the database.
+func pauseAfter(err error) time.Duration {
+	if origin.IsUnwritable(err) {
+		return time.Second
+	}
+	return storePause
 }

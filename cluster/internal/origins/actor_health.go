@@ -177,22 +177,6 @@ func (a *originActor) caches(key []byte, deadline cache.Millis) {
 	}
 }
 
-// cachesItems is caches for the values of origins among the items of a dump or snapshot.
-func (a *Shard) cachesItems(items *cache.Items) {
-	for i := items.Cursor(); a.fetches != nil && i.Next(); {
-		if line := a.fetches.table.Line(i.Key); line >= 0 && i.DB == 0 && i.Loaded {
-			a.node.origins[line].caches(i.Key, i.Deadline)
-			if looksEdited(i.Deadline, i.Firm) {
-				a.fetches.upkeeps[line].edit(i.Key)
-			}
-			if u := a.fetches.upkeeps[line]; i.Firm {
-				u.inherits(i.Deadline)
-				u.planScan()
-			}
-		}
-	}
-}
-
 // usualDeadline returns when a value expires that gets the ttl of the line now; 0: never.
 func (a *originActor) usualDeadline() cache.Millis {
 	return new(origin.Found).Deadline(a.line, a.node.now(), 0)

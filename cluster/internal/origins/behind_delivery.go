@@ -178,28 +178,6 @@ func (n *Engine) inform(s *Log, b *backlog) {
 	n.report(s, b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
 }
 
-// report passes a backlogRow to the log. change is its first argument. It may delete the copies of some keys. ended is called in a turn of the
-// log when the command has run, or has been returned.
-func (n *Engine) report(s *Log, b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
-	n.sendReport(s, n.newReport(s, b, keys, change, args...), ended)
-}
-
-func (n *Engine) newReport(s *Log, b *backlog, keys []cache.Key, change string, args ...string) *systemBatch {
-	c := cache.Call{Cmd: backlogRow, Now: n.now(), Args: [][]byte{[]byte(backlogRow.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.piece))}}
-	if c.Keys = keys; keys == nil {
-		c.Marks = cache.Loaded // it changes no value
-	}
-	for _, arg := range args {
-		c.Args = append(c.Args, []byte(arg))
-	}
-	return newSystemBatch(s.Number, c)
-}
-
-func (n *Engine) sendReport(s *Log, r *systemBatch, ended func(ran bool)) {
-	s.port.Submit(&r.batch, &r.join, r.judge, false, false)
-	r.join.OnZero(func() { n.tellShard(s.Number, task(func() { ended(r.ran()) })) })
-}
-
 // startBacklogs prepares the logs for the lines with `write behind`.
 func (n *Engine) startBacklogs(lines []config.Origin) {
 	n.behind = slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Behind })

@@ -178,8 +178,3 @@ func (l *fetches) remove(line int) {
 		return o != l.actor.node.origins[line] && !o.removed.Load() && isEntire(o.line)
 	})
 }
-
-// presentOrigins returns the origins that were not removed.
-func (n *Engine) presentOrigins() []*originActor {
-	return slices.DeleteFunc(slices.Clone(n.origins), func(o *originActor) bool { return o.removed.Load() })
-}

@@ -9,45 +9,9 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
 	"duva/cluster/origin"
 	"duva/resp"
 )
-
-// eachLed calls f for each log that this node leads. The caller holds all shard actors.
-func (n *Engine) eachLed(f func(*Log)) {
-	for _, s := range n.server.Logs() {
-		if s.ours() || s.port.AwaitsLead() {
-			f(s)
-		}
-	}
-}
-
-// countBacklogs publishes how many writes each origin does not have yet. The caller holds all shard actors.
-func (n *Engine) countBacklogs() {
-	n.PublishBacklogs(n.server.Report())
-}
-
-// auxUnsent is the name of a field in a dump with the number of writes that only the log had.
-const auxUnsent = "duva-unsent"
-
-// unsentAtDump returns the value for auxUnsent. The caller holds all shard actors.
-func (n *Engine) unsentAtDump() (writes int) {
-	for _, s := range n.server.Logs() {
-		for _, b := range s.backlogs.all {
-			writes += b.Len()
-		}
-	}
-	return writes
-}
-
-// logLostWrites reports the auxUnsent of a dump that has taken the place of its log; "": it has none.
-func (n *Engine) logLostWrites(writes string) {
-	if writes != "" {
-		n.logger.Error("the dump lacks writes that their origins did not have yet; unless they were sent later, "+
-			"start with the old log and send ORIGIN WAIT", "writes", writes)
-	}
-}
 
 // unsentWait is an ORIGIN WAIT. It looks at the backlogs again and again.
 type unsentWait struct {
@@ -213,20 +177,105 @@ func changeRefused(change string) func(*operator, Caller, *cache.Call) {
 	}
 }
 
-// unsentCommands are the subcommands of ORIGIN for the option `write behind`.
-var unsentCommands = []command{
-	{run: originWait, shards: true, Command: cache.Command{Name: "origin|wait", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)", Traits: trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout,
-		Summary: "Waits until the origins have all writes up to now, and returns the number of missing ones, including refused ones.", Syntax: "milliseconds:integer"}},
-	{run: originRefused, shards: true, Command: cache.Command{Name: "origin|refused", Flags: cache.Admin, Complexity: "O(N) where N is the number of refused writes",
-		Traits:  trait.AllShards | trait.OnOrigins,
-		Summary: "Returns the writes that origins have refused after the clients had their replies."}},
-	{run: changeRefused("retried"), shards: true, Command: cache.Command{Name: "origin|retry", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Traits:  trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite,
-		Summary: "Sends a refused write to its origin again.", Syntax: "id:string"}},
-	{run: originDrop, shards: true, Command: cache.Command{Name: "origin|drop", Flags: cache.Admin | cache.NoScript, Complexity: "O(1)",
-		Traits:  trait.AllShards | trait.Audited | trait.OnOrigins | trait.NamesWrite,
-		Summary: "Forgets a refused write, or one that ORIGIN UNSENT lists.", Syntax: "id:string"}},
-	{run: originUnsent, shards: true, Command: cache.Command{Name: "origin|unsent", Flags: cache.Admin, Complexity: "O(N) where N is the number of shards",
-		Traits:  trait.AllShards | trait.OnOrigins,
-		Summary: "Returns the first write of each backlog, and the reason why its origin does not have it yet."}},
+// An origin may fail on one write as if it were down, for example with a timeout. Such a write holds up all later ones in its backlog.
+// It becomes the first one there, because the stores shrink after failures: see origin.Sender. The operator can then drop it.
+
+// writeID returns the id of a write in the backlog with a number in a log.
+func writeID(log *Log, backlog int, u *origin.Owed) string {
+	return fmt.Sprintf("%s-%d-%d", shardName(log.Number), backlog, u.Number)
+}
+
+// eachHead calls f with the first unsent write of each backlog that this node leads. The caller holds all shard actors.
+func (n *Engine) eachHead(f func(id string, log *Log, b *backlog, u *origin.Owed)) {
+	n.eachLed(func(s *Log) {
+		for i, b := range s.backlogs.all {
+			if u := b.First(); u != nil {
+				f(writeID(s, i, u), s, b, u)
+			}
+		}
+	})
+}
+
+// originUnsent: ORIGIN UNSENT. It lists the first write of each backlog.
+func originUnsent(a *operator, _ Caller, call *cache.Call) {
+	var all []string
+	a.node.eachHead(func(id string, _ *Log, b *backlog, u *origin.Owed) {
+		age := time.Duration(max(0, a.node.now()-u.At)) * time.Millisecond
+		text := fmt.Sprintf("%s  %s  written %v ago, %d more behind it", id, u.Name, age, b.Len()-1)
+		switch {
+		case a.node.receiver(b.pattern) == nil:
+			text += ": the settings have no line " + b.pattern + " with write behind"
+		case b.failure != nil:
+			text += ": " + b.failure.Error()
+		}
+		all = append(all, text)
+	})
+	appendList(call.Reply, all)
+}
+
+// originDrop: ORIGIN DROP id. The write is a refused one, or the first one of its backlog.
+func originDrop(a *operator, c Caller, call *cache.Call) {
+	var d *headDrop
+	a.node.eachHead(func(id string, s *Log, b *backlog, u *origin.Owed) {
+		if id == string(call.Args[2]) {
+			d = &headDrop{node: a.node, log: s, of: b, write: u}
+		}
+	})
+	switch {
+	case d == nil:
+		changeRefused("dropped")(a, c, call)
+	case d.of.dropping:
+		call.Reply.Error("TRYAGAIN another ORIGIN DROP is under way for this backlog")
+	default:
+		d.of.dropping, d.reply = true, c.Later()
+		d.log.after(0, d.setAside)
+	}
+}
+
+// headDrop is an ORIGIN DROP of an unsent write. No further store of its backlog begins. When the present one has ended, the write is
+// set aside like a refused one, and then forgotten. Each step is a turn of the log.
+type headDrop struct {
+	node  *Engine
+	log   *Log
+	of    *backlog
+	write *origin.Owed
+	reply func(func(*resp.Reply))
+}
+
+func (d *headDrop) setAside() {
+	switch b := d.of; {
+	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.piece) != b:
+		d.end("TRYAGAIN the leader of the shard has changed")
+	case b.First() == nil || b.First().Number != d.write.Number || b.arrived >= d.write.Number || b.refusal != nil:
+		d.end("ORIGIN the origin has stored or refused the write meanwhile")
+	case b.sender != nil && b.sender.Busy():
+		d.log.after(unsentPeriod, d.setAside)
+	default:
+		number := strconv.FormatUint(d.write.Number, 10)
+		d.report(func() { d.report(func() { d.end("") }, "dropped", number, "0") }, "refused", number, number, "an ORIGIN DROP has set it aside")
+	}
+}
+
+// report writes a change of the backlog to the log, and continues with next if it has been applied.
+func (d *headDrop) report(next func(), change string, args ...string) {
+	d.node.report(d.log, d.of, []cache.Key{d.node.layout.Key(d.write.Name)}, func(ran bool) {
+		if ran {
+			next()
+		} else {
+			d.end("TRYAGAIN the log does not accept the change at the moment")
+		}
+	}, change, args...)
+}
+
+// end lets the delivery continue, and answers the client with an error, or with OK if fault is "".
+func (d *headDrop) end(fault string) {
+	d.of.dropping = false
+	d.node.deliver(d.log)
+	d.reply(func(r *resp.Reply) {
+		if fault == "" {
+			r.OK()
+		} else {
+			r.Error(fault)
+		}
+	})
 }

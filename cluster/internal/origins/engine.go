@@ -435,3 +435,84 @@ func quoted(label string) string {
 var _, _ = errors.New, freshness.Late
 
 func (n *Engine) allTokens() []actor.Token { return *n.tokens }
+
+// originOf returns the origin of a key, or nil. Unlike lineOf, it needs no shard actor.
+func (n *Engine) originOf(key []byte) *originActor {
+	for _, o := range n.presentOrigins() {
+		if _, fits := origin.NewPattern(o.line.Pattern).Match(nil, key); fits {
+			return o
+		}
+	}
+	return nil
+}
+
+// startOrigins starts an actor for each origin. The shard actors exist, and no client does.
+func (n *Engine) startOrigins(lines []config.Origin) {
+	for i := range lines {
+		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports[i], size: firstSize}
+		a.fresh.tally.Store(new(freshness.Tally))
+		a.fresh.disorder = freshness.DisorderOf(a.line.Get, a.line.Rows > 0)
+		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
+		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
+		n.origins = append(n.origins, a)
+		a.watch()
+	}
+	n.startBacklogs(lines)
+	for _, a := range n.shards {
+		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
+		a.fetches.following = newFollowing(lines)
+		for _, o := range n.origins {
+			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
+			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
+		}
+	}
+	n.startFlights()
+	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].fetches })
+}
+
+func (n *Engine) fetchesOf(k *cache.Key) *fetches {
+	return n.shards[n.layout.Owner(int(k.Shard))].fetches
+}
+
+// lineOf returns the line of a key, or nil. The caller holds the owner of the key.
+func (n *Engine) lineOf(k *cache.Key) *config.Origin {
+	line := n.fetchesOf(k).table.Line(k.Bytes)
+	if line < 0 {
+		return nil
+	}
+	return n.origins[line].line
+}
+
+// On a standalone server, a write through may have keys of several shard actors. It is still one change in the outbox
+// of one of them, so the origin stores it in one transaction. It waits until the keys of the others have no change in
+// flight, and closes them until its own end. So the changes of a key are never in two outboxes at once.
+
+// ownerOf returns the shard actor of a key.
+func (n *Engine) ownerOf(key []byte) *Shard {
+	k := n.layout.Key(key)
+	return n.fetchesOf(&k).actor
+}
+
+// presentOrigins returns the origins that were not removed.
+func (n *Engine) presentOrigins() []*originActor {
+	return slices.DeleteFunc(slices.Clone(n.origins), func(o *originActor) bool { return o.removed.Load() })
+}
+
+// eachLed calls f for each log that this node leads. The caller holds all shard actors.
+func (n *Engine) eachLed(f func(*Log)) {
+	for _, s := range n.server.Logs() {
+		if s.ours() || s.port.AwaitsLead() {
+			f(s)
+		}
+	}
+}
+
+// countBacklogs publishes how many writes each origin does not have yet. The caller holds all shard actors.
+func (n *Engine) countBacklogs() {
+	n.PublishBacklogs(n.server.Report())
+}
+
+// WritesThrough reports whether an origin has `write through`.
+func (n *Engine) WritesThrough() bool {
+	return slices.ContainsFunc(n.server.Settings(), func(line config.Origin) bool { return line.Through })
+}

@@ -60,11 +60,12 @@ func (a *originActor) notifies() bool {
 	return a.line.Follow && a.line.Counts() && a.unfollowed.Load() == nil && a.lag() <= a.line.Lag
 }
 
-// freshnessFields returns a part of the line's field in INFO.
-func (a *originActor) freshnessFields() string {
-	if !a.line.Follow {
-		return ""
+// invalidated counts an invalidation of all keys of the line. Any goroutine may call it.
+func (a *originActor) invalidated(why freshness.Reason) {
+	a.fresh.invalidatedAt.Store(a.node.now())
+	for tally := &a.fresh.tally; ; {
+		if old := tally.Load(); tally.CompareAndSwap(old, old.With(why, a.node.sys.Elapsed())) {
+			return
+		}
 	}
-	return fmt.Sprintf(",following=%d,lag_usec=%d,verified=%d,wrong=%d",
-		flag(a.followFault() == ""), a.lag().Microseconds(), a.fresh.verified.Load(), a.fresh.wrong.Load())
 }

@@ -1,7 +1,6 @@
 package origins
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/origins/freshness"
 	"duva/config"
-	"duva/resp"
 )
 
 // An origin with the option follow reports the keys that others change there. The shard actors delete them from the cache. Such
@@ -80,11 +78,6 @@ func (n *Engine) followOrigins() {
 // followedOrigins returns the present origins with the option follow.
 func (n *Engine) followedOrigins() []*originActor {
 	return slices.DeleteFunc(n.presentOrigins(), func(o *originActor) bool { return !o.line.Follow })
-}
-
-// after runs a task in a turn of the actor, after a pause. Any goroutine may call it.
-func (a *Shard) after(pause time.Duration, t task) {
-	a.port.After(pause, (t))
 }
 
 // Began implements origin.Follower.
@@ -255,21 +248,6 @@ func (a *Shard) unloadPostponed(now cache.Millis) {
 			})
 		}
 	}
-}
-
-// originSQL: ORIGIN SQL pattern
-func originSQL(a *operator, c Caller, call *cache.Call) {
-	for _, o := range a.node.presentOrigins() {
-		if o.line.Pattern != string(call.Args[2]) {
-			continue
-		}
-		reply := c.Later()
-		o.port.Triggers(func(sql string, err error) {
-			reply(errorOr("ORIGIN ", err, func(r *resp.Reply) { r.BulkString(sql) }))
-		})
-		return
-	}
-	call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
 }
 
 var _ freshness.Follower = follower{}

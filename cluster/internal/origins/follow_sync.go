@@ -1,22 +1,17 @@
 package origins
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/level"
 	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/origin"
-	"duva/resp"
 )
 
 // syncing waits until all changes that were committed before it have left the cache. Each line passes a barrier. Then
@@ -214,83 +209,3 @@ func (a *originActor) pass(barrier func(freshness.Barriers, func(error)), done f
 		ended(freshness.ErrNoBarriers)
 	}
 }
-
-// originSync: ORIGIN SYNC milliseconds [key]
-func originSync(a *operator, c Caller, call *cache.Call) {
-	if len(call.Args) > 4 {
-		call.Reply.Error(cache.ErrSyntax)
-		return
-	}
-	limit, ok := timeout(call, call.Args[2])
-	if !ok {
-		return
-	}
-	n := a.node
-	w := &syncing{node: n, lines: n.followedOrigins()}
-	if len(call.Args) == 4 {
-		w.key = append([]byte{}, call.Args[3]...)
-		own := n.originOf(w.key)
-		w.lines = slices.DeleteFunc(w.lines, func(o *originActor) bool { return o != own })
-	}
-	switch routes := c.Routes(); {
-	case len(w.lines) == 0 && w.key != nil:
-		call.Reply.Error(fmt.Sprintf("ORIGIN the key %.100q has no origin with the option follow", w.key))
-		return
-	case len(w.lines) == 0:
-		call.Reply.Error("ORIGIN no origin has the option follow")
-		return
-	case !n.Clustered():
-	case w.key != nil:
-		w.shards = []int{routes.Layout.Shard(cache.Slot(w.key))}
-	default:
-		w.shards = slices.DeleteFunc(slices.Clone(routes.Layout.Present()), func(shard int) bool {
-			return !routes.Keeps(shard) && !n.Replicated()
-		})
-	}
-	c.SetSynced(!c.Session().Relays())
-	w.done = n.laterSynced(c, call)
-	w.start(cmp.Or(limit, longestPause))
-}
-
-// laterSynced is laterOK for ORIGIN SYNC. If the lead has moved, the session routes the command again, unless it then
-// would skip that shard. For a part or a forwarded command, the sender does that when it gets the error.
-func (n *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
-	repeat, reply, began := c.Repeat(), c.Later(), n.sys.Elapsed()
-	followsLead := len(call.Args) > call.Cmd.FirstKey || c.Session().SyncsAllShards()
-	repeats := followsLead && !c.Session().Relays() && !c.Session().Divided()
-	return func(err error) {
-		if err != errSyncMoved || !repeats {
-			reply(errorOr("", err, (*resp.Reply).OK))
-			return
-		}
-		reply(func(*resp.Reply) {
-			repeat(err.Error())
-			shortenSync(call, n.sys.Elapsed()-began)
-		})
-	}
-}
-
-// shortenSync takes the time of an attempt from the timeout of an ORIGIN SYNC that will run again.
-func shortenSync(call *cache.Call, spent time.Duration) {
-	if millis, ok := cache.ParseInt(call.Args[2]); ok && millis > 0 {
-		call.Args[2] = strconv.AppendInt(nil, max(1, millis-spent.Milliseconds()), 10)
-	}
-}
-
-// originOf returns the origin of a key, or nil. Unlike lineOf, it needs no shard actor.
-func (n *Engine) originOf(key []byte) *originActor {
-	for _, o := range n.presentOrigins() {
-		if _, fits := origin.NewPattern(o.line.Pattern).Match(nil, key); fits {
-			return o
-		}
-	}
-	return nil
-}
-
-var originSyncCommand = command{run: originSync, Command: cache.Command{
-	Name: "origin|sync", Syntax: "milliseconds:integer [key]", Level: level.Barriers,
-	Traits: trait.AllShards | trait.OnOrigins | trait.AwaitsOrigin | trait.TakesTimeout | trait.Barrier,
-	Flags:  cache.NoScript | cache.NoMulti | cache.NoMandatoryKeys | cache.SkipSlowlog, Categories: cache.CategoryRead,
-	FirstKey: 3, LastKey: 3, KeyStep: 1, KeyAccess: "RO", Complexity: "O(N) where N is the number of shards",
-	Summary: "Waits until all earlier changes in the followed origins, or in that of a key, have left the cache.",
-}}

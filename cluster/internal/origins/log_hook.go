@@ -9,7 +9,6 @@ import (
 	"duva/cluster/internal/commit"
 	"duva/cluster/internal/commit/entry"
 	"duva/cluster/origin"
-	"duva/config"
 )
 
 // If a node has a log, a loaded value is stored by a command in the log, like the writes of clients. The order of the log decides:
@@ -97,19 +96,6 @@ func (n *Engine) startFlights() {
 func (n *Engine) hookFlights(s *Log) {
 	s.flights = &flights{node: n, log: s, owners: s.owners}
 	s.Hook = s.flights
-}
-
-func (n *Engine) fetchesOf(k *cache.Key) *fetches {
-	return n.shards[n.layout.Owner(int(k.Shard))].fetches
-}
-
-// lineOf returns the line of a key, or nil. The caller holds the owner of the key.
-func (n *Engine) lineOf(k *cache.Key) *config.Origin {
-	line := n.fetchesOf(k).table.Line(k.Bytes)
-	if line < 0 {
-		return nil
-	}
-	return n.origins[line].line
 }
 
 // has reports whether an entry under way writes a key.
@@ -467,5 +453,71 @@ func (f *flights) Replayed(c *cache.Call) {
 	o := l.actor.node.origins[line]
 	if o.caches(k.Bytes, deadline); !o.line.KeepsLifetimes() {
 		l.table.Keep(&origin.Load{Line: line, Key: origin.Key{Name: k.Bytes}}, c.Now, deadline)
+	}
+}
+
+// lasts returns the time before which a key exists for certain when the entries in flight have been applied.
+func (l *fetches) lasts(k *cache.Key, now cache.Millis) cache.Millis {
+	switch w := l.writing.keys[k.Hash]; {
+	case !l.writing.has(k):
+		return l.cachedUntil(k, now)
+	case w.by != nil && w.by.closed: // the log may refuse that entry and accept the next one
+		return min(w.until, l.cachedUntil(k, now))
+	default:
+		return w.until
+	}
+}
+
+// cachedUntil is lasts without the entries in flight.
+func (l *fetches) cachedUntil(k *cache.Key, now cache.Millis) cache.Millis {
+	deadline, exists := l.actor.space.Deadline(k, now)
+	if exists && deadline == 0 {
+		return forever
+	}
+	if exists {
+		return max(deadline, now+1)
+	}
+	return 0
+}
+
+// lastsAfter is lasts for the i-th key of a call that follows those entries.
+func (l *fetches) lastsAfter(c *cache.Call, i int, now cache.Millis) cache.Millis {
+	k, fate := &c.Keys[i], c.Fate(i)
+	switch {
+	case fate == cache.Unclear:
+		return 0
+	case fate == cache.Created && !c.Needs(i):
+		return forever
+	}
+	before, named := l.lasts(k, now), namedDeadline(c, now)
+	switch {
+	case before <= now && fate == cache.Kept:
+		return 0
+	case before <= now && l.writing.has(k): // an earlier call of the transaction may have set any deadline
+		return now + 1
+	case before <= now:
+		return forever
+	case named != forever && (!c.Retimes() || len(c.Args) == 3): // it has no condition
+		return named
+	}
+	return min(before, named)
+}
+
+// recall notes the keys of the entries in flight again, after a later entry that had taken their place was refused.
+func (f *flights) recall() {
+	for _, e := range f.all {
+		for _, k := range e.keys {
+			f.node.shards[k.owner].fetches.writing.keys[k.hash] = writtenKey{by: e}
+		}
+		for i := 0; e.whole && i < len(f.owners); i++ {
+			f.node.shards[f.owners[i]].fetches.writing.emptied = e
+		}
+	}
+}
+
+// doubt notes that a flush follows the writes in flight.
+func (w *writing) doubt() {
+	for hash, k := range w.keys {
+		w.keys[hash] = writtenKey{by: k.by}
 	}
 }

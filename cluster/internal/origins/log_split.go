@@ -152,13 +152,6 @@ func (l *fetches) addLog(s *Log) {
 	}
 }
 
-// leadsSoon is leads, but also true between a split and the lead of its children. Work that only a leader does waits
-// then, because no other node would do it.
-func (a *Shard) leadsSoon(key []byte) bool {
-	k := a.node.layout.Key(key)
-	return a.leads(&k) || a.node.logOf(int(k.Shard)).port.AwaitsLead()
-}
-
 // heirs returns a log, or its present descendants if its shard has split. The caller holds its owner.
 func (n *Engine) heirs(s *Log) []*Log {
 	if !s.Sealed() {

@@ -1,8 +1,6 @@
 package origins
 
-import (
-	"duva/cache"
-)
+import "duva/cache"
 
 // effect is a change of the cache that follows from the end of a load, or from a notice.
 type effect struct {
@@ -120,9 +118,4 @@ func (a *Shard) sendAgain(now cache.Millis) {
 		}
 		s.send(now)
 	}
-}
-
-// leads reports whether this node decides about the origins of a key: it stands alone, or leads the shard.
-func (a *Shard) leads(k *cache.Key) bool {
-	return !a.node.Clustered() || a.node.logOf(int(k.Shard)).Leads()
 }

@@ -1,18 +1,16 @@
 package origins
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/origin"
-	"duva/config"
 	"duva/resp"
 )
 
@@ -53,12 +51,6 @@ type fetches struct {
 	outdating int             // number of calls of makeStale whose commands are on their way through the log
 }
 
-// The calls by which a node changes keys because of their origins have these instead of the id of a client: see observer.
-const (
-	loadingClient = -1 // a loaded value is stored
-	silentClient  = -2 // only the deadline of the value changes, so clients may keep their copies
-)
-
 // loadedKey is the result of a load for the shard actor that has asked for it.
 type loadedKey struct {
 	load  origin.Load
@@ -71,30 +63,6 @@ type loadedKey struct {
 
 	errand *errand // nil: no upkeep has begun the load
 	split  int     // see triesNextSplit
-}
-
-// startOrigins starts an actor for each origin. The shard actors exist, and no client does.
-func (n *Engine) startOrigins(lines []config.Origin) {
-	for i := range lines {
-		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports[i], size: firstSize}
-		a.fresh.tally.Store(new(freshness.Tally))
-		a.fresh.disorder = freshness.DisorderOf(a.line.Get, a.line.Rows > 0)
-		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
-		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
-		n.origins = append(n.origins, a)
-		a.watch()
-	}
-	n.startBacklogs(lines)
-	for _, a := range n.shards {
-		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
-		a.fetches.following = newFollowing(lines)
-		for _, o := range n.origins {
-			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
-			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
-		}
-	}
-	n.startFlights()
-	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].fetches })
 }
 
 // Missing implements cache.Origins.
@@ -149,107 +117,6 @@ func (l *fetches) Emptied() {
 	release(l.table.Emptied())
 }
 
-func release(waiting []origin.Waiter) {
-	for _, w := range waiting {
-		w.Done()
-	}
-}
-
-// herd reports whether many clients wait for missing keys, so that the next ones probably have to wait, too.
-func (n *Engine) herd() bool { return n.loadWaits.Load() >= fewWaits }
-
-// fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
-const fewWaits = 64
-
-// loadWait completes a request when all keys that its batch needs are loaded, or outdated.
-type loadWait struct {
-	node  *Engine
-	left  atomic.Int32 // keys; they may belong to several shard actors
-	done  *actor.Join
-	until cache.Millis // when the client has waited for the timeout of the line
-	last  bool         // see borrowsAt
-
-	repeats bool // cache.MaxWaits leaves the batch room for another load and store
-
-	stall  *cache.Stall // of the batch
-	futile atomic.Bool  // see discourage
-}
-
-// Last implements origin.LastWaiter.
-func (w *loadWait) Last() bool { return w.last }
-
-// Done implements origin.Waiter.
-func (w *loadWait) Done() {
-	if w.left.Add(-1) == 0 {
-		if w.futile.Load() {
-			w.stall.Since = 0
-		}
-		w.node.loadWaits.Add(-1)
-		w.done.Done()
-	}
-}
-
-// awaits reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they are
-// loaded. The caller holds the owners, which have just run the batch.
-func (n *Engine) awaits(r Request, owners []int) bool {
-	if n.origins == nil || r.Done == nil {
-		return false
-	}
-	if l := n.shards[owners[0]].fetches; l.foreign { // in a cluster there is one owner
-		l.foreign = false
-		*r.Elsewhere = r.Batch.First != nil
-		r.Batch.Waits = 0 // the leader counts them
-		clear(l.asked)
-		l.asked = l.asked[:0]
-		return false
-	}
-	*r.Awaited = true // before the client owns the request again
-	if n.awaitLoads(r.Batch, owners, r.Done) {
-		return true
-	}
-	*r.Awaited = false
-	return false
-}
-
-// any reports whether the batch of this turn has asked for keys, or has begun to change them.
-func (l *fetches) any() bool {
-	return len(l.asked) > 0 || l.outboxes != nil && len(l.outboxes.begun) > 0
-}
-
-// awaitLoads makes the completion of a request wait for the keys at which its batch has stopped. It returns false if there
-// are none. The caller holds the owners, which have just run the batch.
-func (n *Engine) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
-	if n.origins == nil {
-		return false
-	}
-	keys := 0
-	for _, o := range owners {
-		keys += len(n.shards[o].fetches.asked) + n.shards[o].fetches.outboxes.count()
-	}
-	if keys == 0 {
-		return false
-	}
-	var w *loadWait
-	if b.First != nil {
-		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
-		n.loadWaits.Add(1)
-		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
-		w.left.Store(int32(keys))
-	}
-	for _, o := range owners {
-		l := n.shards[o].fetches
-		for _, key := range l.asked {
-			if w != nil {
-				l.awaitKey(key, b, w)
-			}
-		}
-		l.outboxes.await(w)
-		clear(l.asked)
-		l.asked = l.asked[:0]
-	}
-	return w != nil
-}
-
 // loaded handles the end of a load.
 func (a *Shard) loaded(m *loadedKey) {
 	if a.triesNextSplit(m) {
@@ -271,15 +138,6 @@ func (a *Shard) loaded(m *loadedKey) {
 	if e.args != nil && e.guest == 0 {
 		a.port.Settle()
 	}
-}
-
-// timeIn returns the time at which a change in a shard takes effect. A former leader with a faster clock may have written the last entry.
-// Then a short ttl would be over at once if it began at the time of this node.
-func (a *Shard) timeIn(shard int) cache.Millis {
-	if !a.node.Clustered() {
-		return a.node.now()
-	}
-	return a.node.logOf(shard).Time()
 }
 
 // loadEnded completes a load after its value was stored, or was not.
@@ -457,4 +315,41 @@ func (a *Shard) keepStale(e *effect, now cache.Millis) {
 			e.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
 		}
 	}
+}
+
+// triesNextSplit repeats a load that has found no row with the next split of its key, and reports whether there is one.
+// A row that only such a split finds is refused, because writes of the key would miss it.
+func (a *Shard) triesNextSplit(m *loadedKey) bool {
+	o := a.node.origins[m.load.Line]
+	if m.err != nil || o.line.Table == "" || strings.Count(o.line.Pattern, "*") < 2 {
+		return false
+	}
+	if m.found.Exists {
+		if m.split > 0 {
+			m.found, m.err = origin.Found{}, origin.Refused{Reason: fmt.Sprintf(
+				"the row %.100q has no key, because a column contains the text that follows its star in %s; "+
+					"separate the stars by a text that no column contains, such as |",
+				m.load.Key.Stars, o.line.Pattern)}
+		}
+		return false
+	}
+	splits, next := freshness.Splits(o.line.Pattern, m.load.Key.Name), *m
+	next.split++
+	if next.split >= len(splits) {
+		return false
+	}
+	next.load.Key.Stars = splits[next.split]
+	o.load(&next)
+	return true
+}
+
+// unloadCommand returns the command by which the cache forgets a key.
+func unloadCommand(key []byte) [][]byte { return [][]byte{[]byte(cache.Unload.Name), key} }
+
+// valueOf returns the type and the value for cache.Load: a hash if there are fields, and else a string.
+func valueOf(text []byte, fields [][]byte) [][]byte {
+	if fields != nil {
+		return append([][]byte{[]byte("hash")}, fields...)
+	}
+	return [][]byte{[]byte("string"), text}
 }

@@ -1,7 +1,6 @@
 package origins
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"maps"
@@ -9,12 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/origins/freshness"
-	"duva/resp"
 )
 
 // makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads.
@@ -225,50 +221,4 @@ func (a *originActor) revives(end cache.Millis, slow bool) bool {
 		return end == a.staleUntil() && a.fresh.invalidatedAt.Load() < since
 	}
 	return since != 0 || !slow
-}
-
-// originStale: ORIGIN STALE pattern
-func originStale(a *operator, c Caller, call *cache.Call) {
-	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.Later()
-	for _, o := range a.node.presentOrigins() {
-		if string(glob) == "*" || string(glob) == o.line.Pattern {
-			o.invalidated(freshness.Command)
-		}
-	}
-	all := make([]*notice, len(a.node.shards))
-	join.Add(1)
-	for owner := range all {
-		if a.node.origins == nil {
-			break
-		}
-		all[owner] = &notice{line: -1, all: true, glob: glob, done: join}
-		join.Add(1)
-		if !a.node.notify(owner, all[owner]) {
-			join.Done()
-		}
-	}
-	join.OnZero(func() {
-		reply(func(r *resp.Reply) {
-			n := 0
-			for _, m := range all {
-				if m != nil {
-					n += m.found
-				}
-			}
-			r.Int(int64(n))
-		})
-	})
-	join.Done()
-}
-
-// originKeyCommands are the subcommands of ORIGIN that concern all keys of a pattern.
-var originKeyCommands = []command{
-	{run: originFill, shards: true, Command: cache.Command{Name: "origin|fill", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the origins",
-		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.AwaitsOrigin | trait.CountsOnce, Summary: "Loads all keys of the origins that fit a pattern and are not in the cache. Returns their number.", Syntax: "pattern:pattern"}},
-	{run: originStale, Command: cache.Command{Name: "origin|stale", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in the cache",
-		Traits: trait.AllShards | trait.Audited | trait.OnOrigins | trait.CountsOnce, Summary: "Makes clients load all keys again that fit a pattern and are from an origin. Returns their number.", Syntax: "pattern:pattern"}},
-	{run: originRemove, shards: true, Command: cache.Command{Name: "origin|remove", Flags: cache.Admin | cache.NoScript, Complexity: "O(N) where N is the number of keys in a Redis server, or else of keys being loaded",
-		Traits: trait.ThisNode | trait.Audited, Summary: "Removes the line with this pattern from the settings. Its keys stay in the cache. FORCE does not load the missing keys of a Redis server first.", Syntax: "pattern:string [FORCE]"}},
-	{run: originSQL, Command: cache.Command{Name: "origin|sql", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale, Complexity: "O(1)", Traits: trait.ThisNode,
-		Summary: "Returns the SQL that prepares a database for the option follow. The argument is the pattern of a line in the settings.", Syntax: "pattern:string"}},
 }

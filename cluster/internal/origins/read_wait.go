@@ -3,7 +3,9 @@ package origins
 import (
 	"bytes"
 	"slices"
+	"sync/atomic"
 
+	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 )
@@ -126,5 +128,106 @@ func discourage(waiting []origin.Waiter) {
 		if writer, ok := w.(*loadWait); ok {
 			writer.futile.Store(true)
 		}
+	}
+}
+
+// loadWait completes a request when all keys that its batch needs are loaded, or outdated.
+type loadWait struct {
+	node  *Engine
+	left  atomic.Int32 // keys; they may belong to several shard actors
+	done  *actor.Join
+	until cache.Millis // when the client has waited for the timeout of the line
+	last  bool         // see borrowsAt
+
+	repeats bool // cache.MaxWaits leaves the batch room for another load and store
+
+	stall  *cache.Stall // of the batch
+	futile atomic.Bool  // see discourage
+}
+
+// Last implements origin.LastWaiter.
+func (w *loadWait) Last() bool { return w.last }
+
+// Done implements origin.Waiter.
+func (w *loadWait) Done() {
+	if w.left.Add(-1) == 0 {
+		if w.futile.Load() {
+			w.stall.Since = 0
+		}
+		w.node.loadWaits.Add(-1)
+		w.done.Done()
+	}
+}
+
+// awaits reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they are
+// loaded. The caller holds the owners, which have just run the batch.
+func (n *Engine) awaits(r Request, owners []int) bool {
+	if n.origins == nil || r.Done == nil {
+		return false
+	}
+	if l := n.shards[owners[0]].fetches; l.foreign { // in a cluster there is one owner
+		l.foreign = false
+		*r.Elsewhere = r.Batch.First != nil
+		r.Batch.Waits = 0 // the leader counts them
+		clear(l.asked)
+		l.asked = l.asked[:0]
+		return false
+	}
+	*r.Awaited = true // before the client owns the request again
+	if n.awaitLoads(r.Batch, owners, r.Done) {
+		return true
+	}
+	*r.Awaited = false
+	return false
+}
+
+// any reports whether the batch of this turn has asked for keys, or has begun to change them.
+func (l *fetches) any() bool {
+	return len(l.asked) > 0 || l.outboxes != nil && len(l.outboxes.begun) > 0
+}
+
+// awaitLoads makes the completion of a request wait for the keys at which its batch has stopped. It returns false if there
+// are none. The caller holds the owners, which have just run the batch.
+func (n *Engine) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
+	if n.origins == nil {
+		return false
+	}
+	keys := 0
+	for _, o := range owners {
+		keys += len(n.shards[o].fetches.asked) + n.shards[o].fetches.outboxes.count()
+	}
+	if keys == 0 {
+		return false
+	}
+	var w *loadWait
+	if b.First != nil {
+		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
+		n.loadWaits.Add(1)
+		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
+		w.left.Store(int32(keys))
+	}
+	for _, o := range owners {
+		l := n.shards[o].fetches
+		for _, key := range l.asked {
+			if w != nil {
+				l.awaitKey(key, b, w)
+			}
+		}
+		l.outboxes.await(w)
+		clear(l.asked)
+		l.asked = l.asked[:0]
+	}
+	return w != nil
+}
+
+// herd reports whether many clients wait for missing keys, so that the next ones probably have to wait, too.
+func (n *Engine) herd() bool { return n.loadWaits.Load() >= fewWaits }
+
+// fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
+const fewWaits = 64
+
+func release(waiting []origin.Waiter) {
+	for _, w := range waiting {
+		w.Done()
 	}
 }

@@ -1,6 +1,14 @@
 package origins
 
-import "strings"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/origins/freshness"
+)
 
 // originMetrics lists the figures of each origin for Prometheus. They are those of INFO's section Origin.
 var originMetrics = []struct {
@@ -39,4 +47,74 @@ func (n *Engine) writeOrigins(b *strings.Builder) {
 		}
 	}
 	n.writeTallies(b)
+}
+
+// repeatedInvalidations returns the text for findings.Origin.Invalidated.
+func (a *originActor) repeatedInvalidations(now time.Duration) string {
+	return strings.Join(a.fresh.tally.Load().Repeated(now), ", and because ")
+}
+
+// tallyFields returns the counts for the line's field in INFO.
+func (a *originActor) tallyFields() string {
+	var fields strings.Builder
+	for why, n := range a.fresh.tally.Load().Counts {
+		fmt.Fprintf(&fields, ",invalidated_%v=%d", freshness.Reason(why), n)
+	}
+	return fields.String()
+}
+
+var invalidationsMetric = metric{name: "origin_invalidations_total", kind: counter,
+	help: "Invalidations of all keys of an origin, by reason"}
+
+// writeTallies writes the counts for Prometheus.
+func (n *Engine) writeTallies(b *strings.Builder) {
+	for i, o := range n.presentOrigins() {
+		if i == 0 {
+			invalidationsMetric.head(b, "duva_")
+		}
+		for why, count := range o.fresh.tally.Load().Counts {
+			labels := "pattern=" + quoted(o.line.Pattern) + ",reason=" + quoted(freshness.Reason(why).String())
+			invalidationsMetric.sample(b, "duva_", labels, float64(count))
+		}
+	}
+}
+
+// originFacts describes the origins for the findings.
+func (n *Engine) originFacts(now time.Duration) (all []findings.Origin) {
+	for _, a := range n.presentOrigins() {
+		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
+		if o := a.shown.Load(); o != nil {
+			f.Down = o.err
+		} else if reason := a.unreadable.Load(); reason != nil {
+			f.Down = *reason
+		} else {
+			f.Unfollowed = a.followFault()
+		}
+		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
+		_, f.Depends = freshness.Dependencies(a.port)
+		all = append(all, f)
+	}
+	return all
+}
+
+// infoOrigin has a line for each origin.
+func (n *Engine) Info(add func(name string, value any), between func()) {
+	origins := n.presentOrigins()
+	add("origins", len(origins))
+	between()
+	for i, o := range origins {
+		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
+		add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
+			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
+			o.freshnessFields()+o.tallyFields())
+	}
+}
+
+// freshnessFields returns a part of the line's field in INFO.
+func (a *originActor) freshnessFields() string {
+	if !a.line.Follow {
+		return ""
+	}
+	return fmt.Sprintf(",following=%d,lag_usec=%d,verified=%d,wrong=%d",
+		flag(a.followFault() == ""), a.lag().Microseconds(), a.fresh.verified.Load(), a.fresh.wrong.Load())
 }

@@ -57,23 +57,6 @@ func (n *Engine) eachOutlet(s *Log, line int, f func(a *Shard, i int, out **outl
 	}
 }
 
-// leadOrigins notes that this node has begun or ceased to lead a log.
-func (n *Engine) leadOrigins(s *Log, leads bool) {
-	s.flights.leadMoved(s.Number, leads)
-	s.successions = nil
-	n.eachOutlet(s, -1, func(a *Shard, _ int, out **outlet) { a.abandon(out) })
-	if !leads {
-		return
-	}
-	s.successions = make([]*succession, len(n.origins))
-	for i, o := range n.origins {
-		if o.line.Through && !o.removed.Load() {
-			s.successions[i] = &succession{line: i}
-			n.succeed(s, s.successions[i])
-		}
-	}
-}
-
 // abandon ends all changes of an outlet, and replaces it by a new one.
 func (a *Shard) abandon(place **outlet) {
 	out := *place

@@ -108,9 +108,6 @@ func (a *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	return unloadCommand(key)
 }
 
-// unloadCommand returns the command by which the cache forgets a key.
-func unloadCommand(key []byte) [][]byte { return [][]byte{[]byte(cache.Unload.Name), key} }
-
 // keepStored notes that the cache has the new values of a change.
 func (a *Shard) keepStored(c *change) {
 	for i := range c.values {

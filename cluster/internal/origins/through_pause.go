@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"duva/cluster/origin"
-	"duva/config"
 )
 
 // A leader that loses its shard between a store and its installation must answer UNKNOWN. So before a planned transfer
@@ -23,11 +22,6 @@ type outletPause struct {
 	pauses  int  // calls of PauseOrigins that have not resumed
 	retired bool // the log may say that there are no outboxes
 	logging bool // an entry that says so, or revokes it, is in flight
-}
-
-// WritesThrough reports whether an origin has `write through`.
-func (n *Engine) WritesThrough() bool {
-	return slices.ContainsFunc(n.server.Settings(), func(line config.Origin) bool { return line.Through })
 }
 
 // PauseOrigins prepares the transfer of a shard's lead. It calls ready when the transfer would leave no write through

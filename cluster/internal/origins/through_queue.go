@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
@@ -171,4 +172,21 @@ func (o *outboxes) await(w *loadWait) {
 	}
 	clear(o.begun)
 	o.begun = o.begun[:0]
+}
+
+// spans reports whether a unit has keys of other shard actors.
+func (l *fetches) spans(u *unit) bool {
+	return slices.ContainsFunc(u.keys, func(k unitKey) bool { return !l.owns(k.Key) })
+}
+
+func (l *fetches) owns(k *cache.Key) bool { return l.actor.node.fetchesOf(k) == l }
+
+// holding calls f while it holds the owners of all keys in the outboxes: at once, unless a change spans several.
+func (o *outboxes) holding(f func()) {
+	if o.spanning == 0 {
+		f()
+		return
+	}
+	n := o.actor.node
+	new(actor.Hold).StartAfter(n.sys, 0, f, n.shardTokens()...)
 }

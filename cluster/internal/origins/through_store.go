@@ -3,25 +3,13 @@ package origins
 import (
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
 )
-
-// storeOrder asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
-type storeOrder struct {
-	outbox   string // by which the origin knows the writes
-	from, to uint64
-	writes   []origin.Write
-	sender   Mailbox
-	ended    func(*storeOrder)
-
-	refused int
-	err     error
-	unsent  bool // the origin is down and has not received the writes
-}
 
 // dispatch sends the next changes of an outlet, unless a store is under way, or the log has to accept earlier ones first.
 func (l *fetches) dispatch(out *outlet) {
@@ -109,18 +97,6 @@ func (a *Shard) changesEnded(ended []*origin.Change) {
 		a.announce()
 	}
 	release(waiting)
-}
-
-// storePause is the time between a failed store and its repetition.
-const storePause = 50 * time.Millisecond
-
-// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person repairs it, and each
-// attempt adds an error to the log of the database.
-func pauseAfter(err error) time.Duration {
-	if origin.IsUnwritable(err) {
-		return time.Second
-	}
-	return storePause
 }
 
 func faultDown(line *config.Origin, err error) string {
@@ -223,4 +199,42 @@ func (a *Shard) answerLate(now cache.Millis) {
 		}
 	}
 	release(waiting)
+}
+
+// dropConflicts drops the copies from which changes that have ended in a conflict were computed.
+func (a *Shard) dropConflicts(ended []*origin.Change) {
+	for _, c := range ended {
+		if c.Result != origin.Conflict && c.Result != origin.Lost {
+			continue
+		}
+		for _, key := range c.Keys {
+			a.node.ownerOf([]byte(key)).unload([]byte(key), a.node.now(), a.detain(c))
+		}
+	}
+}
+
+// afterConflict returns the result that a conflict has for the client of a change. The first few attempts are
+// repeated even after the timeout, which the client may have spent waiting for the log, as in a failover.
+func (c *change) afterConflict(now cache.Millis) origin.Result {
+	if c.waiter != nil && (now < c.waiter.until || c.waiter.repeats) {
+		return origin.Withdrawn
+	}
+	return origin.Refusal
+}
+
+// detain keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next WATCH
+// could find the outdated copy, whose deletion would abort that transaction too.
+func (a *Shard) detain(c *origin.Change) (dropped func()) {
+	w := a.fetches.outboxes.changes[c].waiter
+	if w == nil || c.Late || !a.node.HasLog() {
+		return func() {}
+	}
+	w.left.Add(1)
+	done := sync.OnceFunc(w.Done)
+	rest := time.Duration(max(0, w.until-a.node.now())) * time.Millisecond
+	stop := a.port.After(rest, (task(done)))
+	return func() {
+		stop()
+		done()
+	}
 }

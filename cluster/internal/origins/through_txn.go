@@ -404,3 +404,25 @@ func (o *outboxes) restoreKey(k *cache.Key, out *outlet, now cache.Millis) {
 		o.draft.Take(o.actor.space, k, now)
 	}
 }
+
+// The cached copy of a row may be outdated. So a write through whose result depends on the old value carries that
+// value, and the table compares it. After a conflict the cache drops its copy, and the commands run again.
+
+// depend notes how the i-th key of the next call in a unit depends on the value before the unit.
+func (k *unitKey) depend(c *cache.Call, i int) {
+	if k.overwritten || !c.Alters(i) {
+		return
+	}
+	if !c.Needs(i) {
+		k.overwritten = true
+		return
+	}
+	fields, partial := origin.FieldsOf(c.Cmd.Name, c.Args)
+	if partial && !c.Retimes() && !origin.ReadsFields(c.Cmd.Name, c.Args) {
+		return
+	}
+	if k.expects == nil {
+		k.expects = new(origin.Expected)
+	}
+	k.expects.Whole, k.expects.Used = k.expects.Whole || !partial, append(k.expects.Used, fields...)
+}

@@ -62,14 +62,6 @@ func asWritten(w *origin.Write) bool {
 	return true
 }
 
-// valueOf returns the type and the value for cache.Load: a hash if there are fields, and else a string.
-func valueOf(text []byte, fields [][]byte) [][]byte {
-	if fields != nil {
-		return append([][]byte{[]byte("hash")}, fields...)
-	}
-	return [][]byte{[]byte("string"), text}
-}
-
 // laterRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all writes of the key. So
 // it has no more keys than the backlog. A row is nil if it is not known.
 type laterRows map[string]*origin.Found

@@ -1,0 +1,74 @@
+package origins
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// originSync: ORIGIN SYNC milliseconds [key]
+func originSync(a *operator, c Caller, call *cache.Call) {
+	if len(call.Args) > 4 {
+		call.Reply.Error(cache.ErrSyntax)
+		return
+	}
+	limit, ok := timeout(call, call.Args[2])
+	if !ok {
+		return
+	}
+	n := a.node
+	w := &syncing{node: n, lines: n.followedOrigins()}
+	if len(call.Args) == 4 {
+		w.key = append([]byte{}, call.Args[3]...)
+		own := n.originOf(w.key)
+		w.lines = slices.DeleteFunc(w.lines, func(o *originActor) bool { return o != own })
+	}
+	switch routes := c.Routes(); {
+	case len(w.lines) == 0 && w.key != nil:
+		call.Reply.Error(fmt.Sprintf("ORIGIN the key %.100q has no origin with the option follow", w.key))
+		return
+	case len(w.lines) == 0:
+		call.Reply.Error("ORIGIN no origin has the option follow")
+		return
+	case !n.Clustered():
+	case w.key != nil:
+		w.shards = []int{routes.Layout.Shard(cache.Slot(w.key))}
+	default:
+		w.shards = slices.DeleteFunc(slices.Clone(routes.Layout.Present()), func(shard int) bool {
+			return !routes.Keeps(shard) && !n.Replicated()
+		})
+	}
+	c.SetSynced(!c.Session().Relays())
+	w.done = n.laterSynced(c, call)
+	w.start(cmp.Or(limit, longestPause))
+}
+
+// laterSynced is laterOK for ORIGIN SYNC. If the lead has moved, the session routes the command again, unless it then
+// would skip that shard. For a part or a forwarded command, the sender does that when it gets the error.
+func (n *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
+	repeat, reply, began := c.Repeat(), c.Later(), n.sys.Elapsed()
+	followsLead := len(call.Args) > call.Cmd.FirstKey || c.Session().SyncsAllShards()
+	repeats := followsLead && !c.Session().Relays() && !c.Session().Divided()
+	return func(err error) {
+		if err != errSyncMoved || !repeats {
+			reply(errorOr("", err, (*resp.Reply).OK))
+			return
+		}
+		reply(func(*resp.Reply) {
+			repeat(err.Error())
+			shortenSync(call, n.sys.Elapsed()-began)
+		})
+	}
+}
+
+// shortenSync takes the time of an attempt from the timeout of an ORIGIN SYNC that will run again.
+func shortenSync(call *cache.Call, spent time.Duration) {
+	if millis, ok := cache.ParseInt(call.Args[2]); ok && millis > 0 {
+		call.Args[2] = strconv.AppendInt(nil, max(1, millis-spent.Milliseconds()), 10)
+	}
+}
