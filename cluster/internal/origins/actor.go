@@ -12,7 +12,7 @@ import (
 )
 
 // originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain,
-// *storeOrder, endedStore or originTask.
+// *storeRequest, endedStore or originTask.
 type originMessage interface{ toOrigin() }
 
 // wantedKey asks for a key. The originActor completes the loadedKey and sends it back to the shard actor.
@@ -36,21 +36,21 @@ func (originTask) toOrigin() {}
 // Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and
 // each backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
 type originActor struct {
-	node    *Engine
+	engine  *Engine
 	ref     actor.Ref[originMessage]
-	line    *config.Origin
-	number  int // of the line
+	cfg     *config.Origin
+	id      int // of the line
 	port    origin.Origin
 	breaker origin.Breaker
 	waiting []*loadedKey // loads that begin when others have ended
 	size    int64        // of the largest values lately: see measure
 	again   bool         // a beginAgain is on its way
-	stores  []*storeOrder
+	stores  []*storeRequest
 	last    error // the error of the last failure
 	guessed bool  // the log says that a column counts as the lifetime although the line does not name it
 	partial bool  // the log says that a value lacks rows or columns
 
-	fresh     lagState
+	fresh     freshnessState
 	relisting relisting
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
@@ -84,7 +84,7 @@ type originActor struct {
 	outdated                            atomic.Int64           // how often a value has become a stale copy
 	written, refused, unsent            atomic.Int64           // changes that the origin has accepted, has refused, and does not have yet
 	unsentBytes, age                    atomic.Int64           // with `write behind`: see countBacklogs
-	aside                               atomic.Int64           // refused writes in the logs that this node leads
+	setAside                            atomic.Int64           // refused writes in the logs that this node leads
 	backlog                             atomic.Int64           // bytes of the unsent writes in all logs, also in those that another node leads
 }
 
@@ -99,19 +99,19 @@ func (a *originActor) load(m *loadedKey) { a.certain(a.ref.TellNext(wantedKey{m}
 
 // after runs a task after a pause, unless stop is called first. Any goroutine may call it.
 func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
-	return actor.After(a.node.sys, pause, a.ref, originMessage(t))
+	return actor.After(a.engine.sys, pause, a.ref, originMessage(t))
 }
 
 // certain stops the node if an actor has refused a message about a load, because clients would wait for ever.
 func (a *originActor) certain(taken bool) {
-	if !taken && !a.node.sys.Stopped() {
-		panic(fmt.Sprintf("node: a mailbox is too small for the loads of %s", a.line.Pattern))
+	if !taken && !a.engine.sys.Stopped() {
+		panic(fmt.Sprintf("node: a mailbox is too small for the loads of %s", a.cfg.Pattern))
 	}
 }
 
 // Receive implements actor.Receiver.
 func (a *originActor) Receive(m originMessage) {
-	now := a.node.sys.Elapsed()
+	now := a.engine.sys.Elapsed()
 	switch m := m.(type) {
 	case wantedKey:
 		m.asked = now
@@ -126,7 +126,7 @@ func (a *originActor) Receive(m originMessage) {
 		a.probeEnded(&m, now)
 	case probeAgain:
 		a.probeAgain(now)
-	case *storeOrder:
+	case *storeRequest:
 		a.stores = append(a.stores, m)
 	case endedStore:
 		a.storeEnded(m, now)
@@ -139,7 +139,7 @@ func (a *originActor) Receive(m originMessage) {
 
 // begin passes the waiting loads to the origin, as many as the breaker allows.
 func (a *originActor) begin(now time.Duration) {
-	for len(a.waiting) > 0 && !a.crowded(now) {
+	for len(a.waiting) > 0 && !a.awaitsBudget(now) {
 		permission := a.breaker.Begin(now)
 		if permission == origin.Later {
 			return
@@ -155,7 +155,7 @@ func (a *originActor) begin(now time.Duration) {
 			a.answer(m)
 			continue
 		}
-		a.enter(m)
+		a.reserve(m)
 		a.port.Load(m.load.Key, func(found origin.Found, err error) {
 			m.found, m.err = found, err
 			a.certain(a.ref.Tell(endedLoad{m, now}))
@@ -165,7 +165,7 @@ func (a *originActor) begin(now time.Duration) {
 
 // answer returns a load to the shard actor of the key.
 func (a *originActor) answer(m *loadedKey) {
-	a.certain(a.node.shards[m.owner].port.TellNext(task(func() { a.node.shards[m.owner].loaded(m) })))
+	a.certain(a.engine.shards[m.owner].port.TellNext(task(func() { a.engine.shards[m.owner].loaded(m) })))
 }
 
 // count notes the result of a load.
@@ -179,18 +179,18 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	default:
 		a.absent.Add(1)
 	}
-	if m.found.Firm && a.line.Counts() && a.line.Expires == "" && !a.guessed {
+	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.guessed {
 		a.guessed = true
-		a.node.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
-			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.line.Pattern)
+		a.engine.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
+			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.cfg.Pattern)
 	}
 	if reason := m.found.Warning; reason != "" && !a.partial {
 		a.partial = true
-		a.node.logger.Warn("the values of an origin are incomplete", "pattern", a.line.Pattern, "reason", reason)
+		a.engine.logger.Warn("the values of an origin are incomplete", "pattern", a.cfg.Pattern, "reason", reason)
 	}
 	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
 		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
-			a.node.logger.Warn("an origin refuses all loads; repair the database or the line", "pattern", a.line.Pattern, "url", a.line.Shown, "error", u.Reason)
+			a.engine.logger.Warn("an origin refuses all loads; repair the database or the line", "pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", u.Reason)
 		}
 	} else if m.err == nil {
 		a.unreadable.Store(nil)
@@ -220,30 +220,30 @@ func (a *originActor) ended(err error, now time.Duration) {
 	}
 	text := "an origin is down; its missing keys cannot be loaded"
 	switch {
-	case a.line.Through:
+	case a.cfg.Through:
 		text += ", and clients cannot write its keys"
-	case a.line.Behind:
+	case a.cfg.Behind:
 		text += ", and the writes wait in the log"
 	}
-	a.node.logger.Warn(text, "pattern", a.line.Pattern, "url", a.line.Shown, "error", err)
+	a.engine.logger.Warn(text, "pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", err)
 	a.shown.Store(&outage{since, err.Error()})
-	a.fails()
-	a.watch()
+	a.noteFailing()
+	a.scheduleProbe()
 }
 
 // refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any actor may call it.
 func (a *originActor) refusedLater(reason string) {
-	now, last := int64(a.node.sys.Elapsed()), a.warned.Load()
+	now, last := int64(a.engine.sys.Elapsed()), a.warned.Load()
 	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
-		a.node.logger.Warn("an origin refuses writes of clients that have their replies already; ORIGIN REFUSED lists them", "pattern", a.line.Pattern, "error", reason)
+		a.engine.logger.Warn("an origin refuses writes of clients that have their replies already; ORIGIN REFUSED lists them", "pattern", a.cfg.Pattern, "error", reason)
 	}
 }
 
 // endedStore has the result of the port.
-type endedStore struct{ *storeOrder }
+type endedStore struct{ *storeRequest }
 
-func (*storeOrder) toOrigin() {}
-func (endedStore) toOrigin()  {}
+func (*storeRequest) toOrigin() {}
+func (endedStore) toOrigin()    {}
 
 // beginStores passes the waiting stores to the origin, as many as the breaker allows.
 func (a *originActor) beginStores(now time.Duration) {
@@ -295,7 +295,7 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 		a.ended(err, now)
 	}
 	m.unsent = errors.Is(m.err, origin.ErrNotSent)
-	a.returnStore(m.storeOrder)
+	a.returnStore(m.storeRequest)
 }
 
 // storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one. Without a further
@@ -304,23 +304,23 @@ const storeFaultTerm = 5 * time.Second
 
 // storeFault returns the error of the last store if it has failed a short time ago, and else "". Any actor may call it.
 func (a *originActor) storeFault(now time.Duration) string {
-	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.line.Timeout {
+	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.cfg.Timeout {
 		return o.err
 	}
 	return ""
 }
 
-func (a *originActor) returnStore(m *storeOrder) {
-	a.certain(m.sender.TellNext(task(func() { m.ended(m) })))
+func (a *originActor) returnStore(m *storeRequest) {
+	a.certain(m.replyTo.TellNext(task(func() { m.ended(m) })))
 }
 
-// storeOrder asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
-type storeOrder struct {
+// storeRequest asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
+type storeRequest struct {
 	outbox   string // by which the origin knows the writes
 	from, to uint64
 	writes   []origin.Write
-	sender   Mailbox
-	ended    func(*storeOrder)
+	replyTo  Mailbox
+	ended    func(*storeRequest)
 
 	refused int
 	err     error

@@ -35,13 +35,13 @@ const (
 	mostChecks = 4           // under way; no further one begins
 )
 
-// watch makes the actor probe or check its origin after some time, unless it will anyway or has no reason to.
-func (a *originActor) watch() {
+// scheduleProbe makes the actor probe or check its origin after some time, unless it will anyway or has no reason to.
+func (a *originActor) scheduleProbe() {
 	_, down := a.breaker.Down()
 	_, checks := a.port.(origin.Checker)
-	if !a.probing && (down || checks && a.line.Stale > 0) && !a.node.sys.Stopped() && !a.removed.Load() {
+	if !a.probing && (down || checks && a.cfg.Stale > 0) && !a.engine.sys.Stopped() && !a.removed.Load() {
 		a.probing = true
-		actor.After(a.node.sys, origin.ProbeEvery, a.ref, originMessage(probeAgain{}))
+		actor.After(a.engine.sys, origin.ProbeEvery, a.ref, originMessage(probeAgain{}))
 	}
 }
 
@@ -56,7 +56,7 @@ func (a *originActor) probeAgain(now time.Duration) {
 	} else if a.breaker.Begin(now) == origin.Probe {
 		a.probeNext()
 	}
-	a.watch()
+	a.scheduleProbe()
 }
 
 // probeNext begins a probe that the breaker has allowed.
@@ -77,7 +77,7 @@ func (a *originActor) probe(key origin.Key) {
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.heard > checkEvery-origin.ProbeEvery
-	if !ok || a.line.Stale == 0 || a.cachedUntil.Load() < a.node.now() || a.checks >= mostChecks || !idle && !a.suspect {
+	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() || a.checks >= mostChecks || !idle && !a.suspect {
 		return
 	}
 	key, ok := a.witnesses.Good()
@@ -104,7 +104,7 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 		return
 	case origin.IsOutage(m.err):
 		a.witnesses.Doubt(m.key)
-		a.fails()
+		a.noteFailing()
 	case m.check && a.failingSince.Load() == 0: // loads may fail all the same, for example on a locked table, so their failures still count
 		a.heard = now
 		a.breaker.Unasked()
@@ -140,35 +140,35 @@ func (a *originActor) keyEnded(key origin.Key, err error, now time.Duration) {
 // ORIGIN SYNC must not fail only because no probe was due.
 func (a *originActor) reconnected() {
 	if a.breaker.Recover() {
-		a.recovered(a.node.sys.Elapsed())
+		a.recovered(a.engine.sys.Elapsed())
 	}
 }
 
 // recovered announces the end of an outage.
 func (a *originActor) recovered(now time.Duration) {
 	since, _ := a.breaker.Down()
-	a.node.logger.Info("an origin works again",
-		"pattern", a.line.Pattern, "url", a.line.Shown, "after", (now - since).Round(time.Millisecond))
+	a.engine.logger.Info("an origin works again",
+		"pattern", a.cfg.Pattern, "url", a.cfg.Shown, "after", (now - since).Round(time.Millisecond))
 	a.shown.Store(nil)
 }
 
-// fails notes that the origin seems to be down. From now on, values of the line that expire become stale copies.
-func (a *originActor) fails() { a.failingSince.CompareAndSwap(0, a.node.now()) }
+// noteFailing notes that the origin seems to be down. From now on, values of the line that expire become stale copies.
+func (a *originActor) noteFailing() { a.failingSince.CompareAndSwap(0, a.engine.now()) }
 
 // staleUntil returns the end of the time in which expired values are used. It is 0 if the origin works. Any actor may call it.
 func (a *originActor) staleUntil() cache.Millis {
 	since := a.failingSince.Load()
-	if since == 0 || a.line.KeepsLifetimes() {
+	if since == 0 || a.cfg.KeepsLifetimes() {
 		return 0
 	}
-	return since + a.line.Stale.Milliseconds()
+	return since + a.cfg.Stale.Milliseconds()
 }
 
-// caches notes that the cache has a key of the origin until a deadline; 0: for ever. Any actor may call it.
-func (a *originActor) caches(key []byte, deadline cache.Millis) {
+// noteCached notes that the cache has a key of the origin until a deadline; 0: for ever. Any actor may call it.
+func (a *originActor) noteCached(key []byte, deadline cache.Millis) {
 	if a.example.Load() == nil {
 		name := append([]byte{}, key...)
-		stars, _ := origin.NewPattern(a.line.Pattern).Match(nil, name)
+		stars, _ := origin.NewPattern(a.cfg.Pattern).Match(nil, name)
 		a.example.Store(&origin.Key{Name: name, Stars: stars})
 	}
 	deadline = cmp.Or(deadline, math.MaxInt64)
@@ -179,5 +179,5 @@ func (a *originActor) caches(key []byte, deadline cache.Millis) {
 
 // usualDeadline returns when a value expires that gets the ttl of the line now; 0: never.
 func (a *originActor) usualDeadline() cache.Millis {
-	return new(origin.Found).Deadline(a.line, a.node.now(), 0)
+	return new(origin.Found).Deadline(a.cfg, a.engine.now(), 0)
 }

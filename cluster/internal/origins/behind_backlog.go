@@ -16,9 +16,9 @@ import (
 //
 //	client   SET k v ---> leader --entry--> log
 //	client   +OK <------- the entry is applied, and each replica adds the write to its backlogs
-//	                      leader   --storeOrder--> originActor
+//	                      leader   --storeRequest--> originActor
 //	                                               | origin.Origin.Store
-//	                      leader   <--storeOrder-- originActor
+//	                      leader   <--storeRequest-- originActor
 //	                      leader   `backlog arrived ..` --entry--> log: each replica removes the write
 //
 // So the backlogs are the same on all replicas, and a new leader continues where the last one has stopped.
@@ -29,44 +29,44 @@ type backlogs struct {
 	all   []*backlog
 	whole bool // the log has the whole keyspace
 
-	memory  []lineMemory
+	memory  []originMemory
 	counted int64 // bytes in memory.unsent
-	unit    int   // number of the present command or transaction
+	txn     int   // number of the present command or transaction
 
 	// The lines of the settings up to the last one with `write behind`, as the leader had them when it wrote the present entry. The
 	// first one whose pattern fits a key counts.
-	lines  []behindLine
-	words  string // the words from which lines was made
-	leader uint64 // a random number of the node that has written the entry, for this log
+	origins []preambleOrigin
+	words   string // the words from which lines was made
+	leader  uint64 // a random number of the node that has written the entry, for this log
 
-	leaders []leaderOutboxes // of the last leader, for each line with `write through`
-	trust   trust
+	leaders      []leaderOutboxes // of the last leader, for each line with `write through`
+	cleanupState cleanupState
 }
 
 // backlog has the unsent writes of one line of the settings.
 type backlog struct {
 	*origin.Backlog
-	pattern string
-	piece   int // see piecesOfWhole
-	unit    int // that of the newest write
+	pattern   string
+	partition int // see journalPartitions
+	txn       int // that of the newest write
 	delivery
 	dropping bool // an ORIGIN DROP is under way, so no store begins: see headDrop
 }
 
-type behindLine struct {
+type preambleOrigin struct {
 	origin.Pattern
 	text   string
 	behind bool
 	form   cache.OriginForm
 }
 
-// piecesOfWhole is the number of backlogs that a line has if the log has the whole keyspace. Their writes are stored at the same time.
+// journalPartitions is the number of backlogs that a line has if the log has the whole keyspace. Their writes are stored at the same time.
 // The slot of a key determines its piece, so another number would mix up the writes of a key.
-const piecesOfWhole = 4
+const journalPartitions = 4
 
-// behindWords describes the lines of the settings for entries: a word for each line, with + before the pattern for `write behind`.
+// preambleWords describes the lines of the settings for entries: a word for each line, with + before the pattern for `write behind`.
 // Before them stands a random number of this node for the log. The result is nil if no line has this option.
-func behindWords(lines []config.Origin, leader uint64) (words [][]byte) {
+func preambleWords(lines []config.Origin, leader uint64) (words [][]byte) {
 	for i, last := range lines {
 		if !last.Behind {
 			continue
@@ -85,22 +85,22 @@ func behindWords(lines []config.Origin, leader uint64) (words [][]byte) {
 	return words
 }
 
-// Follow sets the lines for the following commands: see behindWords.
+// Follow sets the lines for the following commands: see preambleWords.
 func (l *backlogs) Follow(words [][]byte) cache.Recorder {
 	if text := string(bytes.Join(words, []byte{0})); text != l.words {
-		l.words, l.lines = text, nil
+		l.words, l.origins = text, nil
 		for i, w := range words {
 			if i == 0 {
 				l.leader, _ = strconv.ParseUint(string(w), 10, 64)
 				continue
 			}
 			if w[0] == formsSign {
-				for at := range min(len(l.lines), len(w)-1) {
-					l.lines[at].form = cache.OriginForm(w[1+at] - formZero)
+				for at := range min(len(l.origins), len(w)-1) {
+					l.origins[at].form = cache.OriginForm(w[1+at] - formZero)
 				}
 				continue
 			}
-			l.lines = append(l.lines, behindLine{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+', 0})
+			l.origins = append(l.origins, preambleOrigin{origin.NewPattern(string(w[1:])), string(w[1:]), w[0] == '+', 0})
 		}
 	}
 	return l.recorder()
@@ -108,35 +108,35 @@ func (l *backlogs) Follow(words [][]byte) cache.Recorder {
 
 // recorder returns the Recorder for the present entry, or nil.
 func (l *backlogs) recorder() cache.Recorder {
-	if len(l.lines) == 0 {
+	if len(l.origins) == 0 {
 		return nil
 	}
 	return l
 }
 
-// line returns the line of a key, or nil if its writes do not concern an origin.
-func (l *backlogs) line(key []byte) *behindLine {
+// originOf returns the line of a key, or nil if its writes do not concern an origin.
+func (l *backlogs) originOf(key []byte) *preambleOrigin {
 	var stars [9][]byte
-	for i := range l.lines {
-		if _, ok := l.lines[i].Match(stars[:0], key); ok {
-			if !l.lines[i].behind {
+	for i := range l.origins {
+		if _, ok := l.origins[i].Match(stars[:0], key); ok {
+			if !l.origins[i].behind {
 				return nil
 			}
-			return &l.lines[i]
+			return &l.origins[i]
 		}
 	}
 	return nil
 }
 
 // Records implements cache.Recorder.
-func (l *backlogs) Records(key []byte) bool { return l.line(key) != nil }
+func (l *backlogs) Records(key []byte) bool { return l.originOf(key) != nil }
 
 // Begins implements cache.Recorder.
-func (l *backlogs) Begins() { l.unit++ }
+func (l *backlogs) Begins() { l.txn++ }
 
 // Wrote implements cache.Recorder.
 func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same bool) {
-	line, name := l.line(k.Bytes), bytes.Clone(k.Bytes)
+	line, name := l.originOf(k.Bytes), bytes.Clone(k.Bytes)
 	stars, _ := line.Match(nil, name)
 	w := origin.Owed{At: c.Now}
 	w.Write = origin.Write{Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload}
@@ -147,25 +147,25 @@ func (l *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same b
 	if line.form&cache.HoldsDeadlines != 0 && (c.Retimes() || w.Partial && w.Keep && v.Firm) {
 		w.Changed, w.Partial = append(w.Changed, []byte(origin.DeadlineField)), true
 	}
-	b := l.find(line.text, l.piece(k.Bytes))
+	b := l.find(line.text, l.partition(k.Bytes))
 	if b == nil {
-		b = l.add(line.text, l.piece(k.Bytes))
+		b = l.add(line.text, l.partition(k.Bytes))
 	}
-	w.Joined, b.unit = b.unit == l.unit, l.unit
+	w.Joined, b.txn = b.txn == l.txn, l.txn
 	b.Lead(l.leader, slices.Index(l.all, b))
 	b.Add(w)
 }
 
-func (l *backlogs) piece(key []byte) int {
+func (l *backlogs) partition(key []byte) int {
 	if !l.whole {
 		return 0
 	}
-	return int(cache.Slot(key)) % piecesOfWhole
+	return int(cache.Slot(key)) % journalPartitions
 }
 
 func (l *backlogs) find(pattern string, piece int) *backlog {
 	for _, b := range l.all {
-		if b.piece == piece && b.pattern == pattern {
+		if b.partition == piece && b.pattern == pattern {
 			return b
 		}
 	}
@@ -173,12 +173,12 @@ func (l *backlogs) find(pattern string, piece int) *backlog {
 }
 
 func (l *backlogs) add(pattern string, piece int) *backlog {
-	b := &backlog{Backlog: origin.NewBacklog(), pattern: pattern, piece: piece}
+	b := &backlog{Backlog: origin.NewBacklog(), pattern: pattern, partition: piece}
 	l.all = append(l.all, b)
 	return b
 }
 
-// backlogRow is a command that reports the end of writes to all replicas:
+// recordCommand is a command that reports the end of writes to all replicas:
 //
 //	backlog arrived    pattern piece number ttl ..    the origin has all writes up to a number; the copies expire after ttl. See rowsOf
 //	backlog stored     pattern piece number ttl ..    the same from level 6 on, and all these values count as loaded
@@ -187,9 +187,9 @@ func (l *backlogs) add(pattern string, piece int) *backlog {
 //	backlog dropped    pattern piece number 0         ORIGIN DROP
 //	backlog led        pattern 0 id number            see leaderOutboxes
 //	backlog cleaned    "" 0 term 0                    see trust
-var backlogRow = entry.Record
+var recordCommand = entry.Record
 
-// Change runs a backlogRow. It returns false if the command is damaged.
+// Change runs a recordCommand. It returns false if the command is damaged.
 func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
 	piece, ok := cache.ParseInt(args[3])
 	number, valid := cache.ParseInt(args[4])
@@ -197,7 +197,7 @@ func (l *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, s
 		return false
 	}
 	if string(args[1]) == "cleaned" {
-		l.trust.cleaned = uint64(number)
+		l.cleanupState.cleaned = uint64(number)
 		return true
 	}
 	if string(args[1]) == "led" {

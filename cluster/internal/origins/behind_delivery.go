@@ -22,7 +22,7 @@ type delivery struct {
 	reports bool           // a report is on its way through the log
 	failure error          // of the last store; nil: it has not failed
 	later   bool           // the delivery pauses, for example because a store has failed
-	rows    laterRows      // that differ from their writes
+	rows    returnedRows   // that differ from their writes
 	missed  bool           // the settings have no such origin, and the server has logged that
 }
 
@@ -41,16 +41,16 @@ func (n *Engine) deliver(s *Log) {
 		if b.sender == nil && !n.beginDelivery(s, b) {
 			continue
 		}
-		n.inform(s, b)
+		n.logResults(s, b)
 		if b.later || b.refusal != nil || b.dropping {
 			continue
 		}
 		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
 			b.rows.ask(writes)
 			sender := b.sender
-			order := &storeOrder{outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, sender: n.journalOr(s.Number),
-				ended: func(m *storeOrder) { n.continueDelivery(s, b, sender, func() { n.delivered(s, b, m) }) }}
-			if order.refused, order.err = adapt(writes, b.to.line); order.err != nil {
+			order := &storeRequest{outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, replyTo: n.journalOr(s.Number),
+				ended: func(m *storeRequest) { n.continueDelivery(s, b, sender, func() { n.delivered(s, b, m) }) }}
+			if order.refused, order.err = adapt(writes, b.to.cfg); order.err != nil {
 				b.to.returnStore(order)
 				continue
 			}
@@ -79,10 +79,10 @@ func adapt(writes []origin.Write, line *config.Origin) (refused int, err error) 
 	return -1, nil
 }
 
-// receiver returns the origin of the line with `write behind` that has a pattern, or nil.
-func (n *Engine) receiver(pattern string) *originActor {
+// behindOrigin returns the origin of the line with `write behind` that has a pattern, or nil.
+func (n *Engine) behindOrigin(pattern string) *originActor {
 	for _, o := range n.origins {
-		if o.line.Behind && o.line.Pattern == pattern {
+		if o.cfg.Behind && o.cfg.Pattern == pattern {
 			return o
 		}
 	}
@@ -91,10 +91,10 @@ func (n *Engine) receiver(pattern string) *originActor {
 
 // beginDelivery returns false if the settings have no such origin.
 func (n *Engine) beginDelivery(s *Log, b *backlog) bool {
-	if o := n.receiver(b.pattern); o != nil {
-		b.to, b.sender = o, origin.NewSender(b.Backlog, o.line.Together())
-		if !o.line.Counts() { // a store of the last leader may still be on its way
-			n.deliverLater(s, b, o.line.Timeout)
+	if o := n.behindOrigin(b.pattern); o != nil {
+		b.to, b.sender = o, origin.NewSender(b.Backlog, o.cfg.Together())
+		if !o.cfg.Counts() { // a store of the last leader may still be on its way
+			n.deliverLater(s, b, o.cfg.Timeout)
 			b.sender.Uncounted()
 		}
 		return true
@@ -122,12 +122,12 @@ func (n *Engine) deliverLater(s *Log, b *backlog, pause time.Duration) {
 }
 
 // delivered handles the end of a store.
-func (n *Engine) delivered(s *Log, b *backlog, m *storeOrder) {
+func (n *Engine) delivered(s *Log, b *backlog, m *storeRequest) {
 	b.failure = nil
 	switch r := b.sender.End(m.refused, m.err); r.Kind {
 	case origin.Arrives:
 		if len(m.writes) > 0 {
-			b.to.caches(m.writes[0].Name, b.to.usualDeadline())
+			b.to.noteCached(m.writes[0].Name, b.to.usualDeadline())
 		}
 		b.to.written.Add(int64(b.Until(r.To) - b.Until(b.arrived)))
 		b.takeRows(m, r.To)
@@ -143,8 +143,8 @@ func (n *Engine) delivered(s *Log, b *backlog, m *storeOrder) {
 	}
 }
 
-// inform writes the result of stores to the log, unless an earlier report is on its way.
-func (n *Engine) inform(s *Log, b *backlog) {
+// logResults writes the result of stores to the log, unless an earlier report is on its way.
+func (n *Engine) logResults(s *Log, b *backlog) {
 	sender, refuses := b.sender, b.arrived <= b.Stored
 	if b.reports || b.later || refuses && b.refusal == nil {
 		return
@@ -164,18 +164,18 @@ func (n *Engine) inform(s *Log, b *backlog) {
 	if !refuses {
 		n.ageStored(b)
 		keys, rows := n.rowsOf(b)
-		change, ttl := "stored", strconv.FormatInt(b.to.line.TTL.Milliseconds(), 10)
+		change, ttl := "stored", strconv.FormatInt(b.to.cfg.TTL.Milliseconds(), 10)
 		if n.level() < level.StoredCopies {
 			change = "arrived"
 		}
-		n.report(s, b, keys, ended, change, append([]string{number(b.arrived), ttl}, rows...)...)
+		n.logRecord(s, b, keys, ended, change, append([]string{number(b.arrived), ttl}, rows...)...)
 		return
 	}
 	var keys []cache.Key
 	for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {
 		keys = append(keys, n.layout.Key(u.Name))
 	}
-	n.report(s, b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
+	n.logRecord(s, b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
 }
 
 // startBacklogs prepares the logs for the lines with `write behind`.
@@ -203,24 +203,24 @@ func (n *Engine) setPreamble(s *Log) {
 	}
 	var lines []config.Origin
 	for _, o := range n.origins {
-		lines = append(lines, *o.line)
+		lines = append(lines, *o.cfg)
 	}
-	s.SetPreamble(append(behindWords(lines, n.sys.Uint64()), n.formsWord()))
+	s.SetPreamble(append(preambleWords(lines, n.sys.Uint64()), n.formsWord()))
 }
 
 // backlogOf is owing for the name of a key.
 func (n *Engine) backlogOf(key []byte) *origin.Backlog {
 	k := n.layout.Key(key)
-	if b := n.owing(&k); b != nil {
+	if b := n.unsentBacklog(&k); b != nil {
 		return b.Backlog
 	}
 	return nil
 }
 
-// owing returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no
+// unsentBacklog returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no
 // longer have; that of the present line comes first. The caller holds the owner of the key.
-func (n *Engine) owing(k *cache.Key) (found *backlog) {
-	if !n.HasLog() {
+func (n *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
+	if !n.hasLog() {
 		return nil
 	}
 	for _, b := range n.logOf(int(k.Shard)).backlogs.all {
@@ -231,8 +231,8 @@ func (n *Engine) owing(k *cache.Key) (found *backlog) {
 	return found
 }
 
-// unsent completes a load if the newest value of the key is not in the origin yet.
-func (n *Engine) unsent(m *loadedKey) (ok bool) {
-	m.found, ok = n.backlogOf(m.load.Key.Name).Find(m.load.Key.Name, n.now(), n.origins[m.load.Line].line.Types() == config.AllTypes)
+// loadUnsent completes a load if the newest value of the key is not in the origin yet.
+func (n *Engine) loadUnsent(m *loadedKey) (ok bool) {
+	m.found, ok = n.backlogOf(m.load.Key.Name).Find(m.load.Key.Name, n.now(), n.origins[m.load.Line].cfg.Types() == config.AllTypes)
 	return ok
 }

@@ -11,14 +11,14 @@ import (
 // If the writes that an origin does not have yet need too much memory, clients wait before they write more: for the timeout of the
 // origin at most. Then their writes fail.
 
-// lineMemory is the memory that the unsent writes of one line need in one log.
-type lineMemory struct {
+// originMemory is the memory that the unsent writes of one line need in one log.
+type originMemory struct {
 	pattern string
 	of      *originActor // nil: the settings have no such line
 	bytes   int64
 	counted int64 // in originActor.backlog
 
-	aside, countedAside int64 // the number of refused writes, and its part in originActor.aside
+	setAside, countedSetAside int64 // the number of refused writes, and its part in originActor.aside
 }
 
 // countUnsent publishes how much memory the unsent and the refused writes of a log need, and the number of the refused ones if this
@@ -26,17 +26,17 @@ type lineMemory struct {
 func (n *Engine) countUnsent(l *backlogs, leads bool) {
 	all := int64(0)
 	for i := range l.memory {
-		l.memory[i].bytes, l.memory[i].aside = 0, 0
+		l.memory[i].bytes, l.memory[i].setAside = 0, 0
 	}
 	for _, b := range l.all {
-		i := slices.IndexFunc(l.memory, func(m lineMemory) bool { return m.pattern == b.pattern })
+		i := slices.IndexFunc(l.memory, func(m originMemory) bool { return m.pattern == b.pattern })
 		if i < 0 {
 			i = len(l.memory)
-			l.memory = append(l.memory, lineMemory{pattern: b.pattern, of: n.receiver(b.pattern)})
+			l.memory = append(l.memory, originMemory{pattern: b.pattern, of: n.behindOrigin(b.pattern)})
 		}
 		l.memory[i].bytes += b.Bytes()
 		if leads {
-			l.memory[i].aside += int64(len(b.Refused()))
+			l.memory[i].setAside += int64(len(b.Refused()))
 		}
 		all += b.Bytes() + b.RefusedBytes()
 	}
@@ -50,10 +50,10 @@ func (n *Engine) countUnsent(l *backlogs, leads bool) {
 		if m.of != nil && m.bytes != m.counted {
 			m.of.backlog.Add(m.bytes - m.counted)
 		}
-		if m.of != nil && m.aside != m.countedAside {
-			m.of.aside.Add(m.aside - m.countedAside)
+		if m.of != nil && m.setAside != m.countedSetAside {
+			m.of.setAside.Add(m.setAside - m.countedSetAside)
 		}
-		m.counted, m.countedAside = m.bytes, m.aside
+		m.counted, m.countedSetAside = m.bytes, m.setAside
 	}
 }
 
@@ -71,9 +71,9 @@ func (n *Engine) fullOrigin(b *cache.Batch) *originActor {
 		}
 		for i := range c.Keys {
 			k := &c.Keys[i]
-			line := n.fetchesOf(k).table.Line(k.Bytes)
-			writes := line >= 0 && c.InZero(i) && (c.Alters(i) || n.fetchesOf(k).retimes(c))
-			if writes && n.origins[line].line.Behind && n.origins[line].backlog.Load() >= n.origins[line].line.Backlog {
+			line := n.loaderOf(k).table.Line(k.Bytes)
+			writes := line >= 0 && c.InZero(i) && (c.Alters(i) || n.loaderOf(k).retimes(c))
+			if writes && n.origins[line].cfg.Behind && n.origins[line].backlog.Load() >= n.origins[line].cfg.Backlog {
 				return n.origins[line]
 			}
 		}
@@ -117,7 +117,7 @@ func (n *Engine) releaseHeld(s *Log, pause time.Duration) {
 			s.heldBack.Push(r)
 		case o == nil || !s.Leads():
 			s.Add(r)
-		case n.now()-r.Batch.First.Now < o.line.Timeout.Milliseconds():
+		case n.now()-r.Batch.First.Now < o.cfg.Timeout.Milliseconds():
 			s.heldBack.Push(r)
 		default:
 			s.Refuse(r, cache.Backlog)

@@ -23,13 +23,13 @@ const (
 // images returns copies of the backlogs for a snapshot.
 func (l *backlogs) images() (all []backlogImage) {
 	for _, b := range l.all {
-		all = append(all, backlogImage{Backlog: b.Clone(), pattern: b.pattern, piece: b.piece})
+		all = append(all, backlogImage{Backlog: b.Clone(), pattern: b.pattern, partition: b.partition})
 	}
 	for _, o := range l.leaders {
 		all = append(all, backlogImage{pattern: o.pattern, leader: o})
 	}
-	if l.trust.holds() {
-		all = append(all, backlogImage{cleaned: l.trust.cleaned})
+	if l.cleanupState.done() {
+		all = append(all, backlogImage{cleaned: l.cleanupState.cleaned})
 	}
 	return all
 }
@@ -37,11 +37,11 @@ func (l *backlogs) images() (all []backlogImage) {
 // backlogImage is a backlog on its way to a snapshot.
 type backlogImage struct {
 	*origin.Backlog
-	pattern string
-	piece   int
-	next    int            // record
-	leader  leaderOutboxes // if there is no Backlog
-	cleaned uint64         // see auxCleaned; unless it is 0, the image has nothing else
+	pattern   string
+	partition int
+	next      int            // record
+	leader    leaderOutboxes // if there is no Backlog
+	cleaned   uint64         // see auxCleaned; unless it is 0, the image has nothing else
 }
 
 // addBacklogs adds the next records of the backlogs to a part of the snapshot, up to its limit.
@@ -59,7 +59,7 @@ func (all *Image) Append(buf []byte, limit int) []byte {
 			continue
 		}
 		if b.next == 0 {
-			buf = rdb.AppendAux(buf, auxBacklog, strconv.Itoa(b.piece)+" "+b.pattern)
+			buf = rdb.AppendAux(buf, auxBacklog, strconv.Itoa(b.partition)+" "+b.pattern)
 		}
 		buf = rdb.AppendAux(buf, auxRecord, string(b.AppendRecord(nil, b.next)))
 		if b.next++; b.next == b.Records() {
@@ -76,7 +76,7 @@ func (l *backlogs) restore(name string, value []byte) error {
 		if err != nil {
 			return fmt.Errorf("the term of a cleanup is damaged: %.80q", value)
 		}
-		l.trust = trust{term: term, cleaned: term}
+		l.cleanupState = cleanupState{term: term, cleaned: term}
 		return nil
 	}
 	if name == auxLeader {
@@ -103,11 +103,11 @@ func (l *backlogs) restore(name string, value []byte) error {
 
 // adopt takes the content of a snapshot.
 func (l *backlogs) adopt(from *backlogs) {
-	l.all, l.leaders, l.trust = slices.Clip(from.all), from.leaders, from.trust
+	l.all, l.leaders, l.cleanupState = slices.Clip(from.all), from.leaders, from.cleanupState
 }
 
 // clear removes all writes, because the shard was emptied.
-func (l *backlogs) clear() { l.all, l.leaders, l.trust = nil, nil, trust{} }
+func (l *backlogs) clear() { l.all, l.leaders, l.cleanupState = nil, nil, cleanupState{} }
 
 // auxUnsent is the name of a field in a dump with the number of writes that only the log had.
 const auxUnsent = "duva-unsent"

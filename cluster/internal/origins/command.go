@@ -23,21 +23,21 @@ var originCommands = []command{
 
 // originList: ORIGIN LIST
 func originList(a *operator, _ Caller, call *cache.Call) {
-	r, now := call.Reply, a.node.sys.Elapsed()
-	a.node.countBacklogs()
-	origins := a.node.presentOrigins()
+	r, now := call.Reply, a.engine.sys.Elapsed()
+	a.engine.countBacklogs()
+	origins := a.engine.presentOrigins()
 	r.Array(len(origins))
 	for _, o := range origins {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
-		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept", o.line.Pattern, o.line.Shown, o.state(now), loads, o.failed.Load(), o.joined.Load(), o.stale.Load())
+		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept", o.cfg.Pattern, o.cfg.Shown, o.state(now), loads, o.failed.Load(), o.joined.Load(), o.stale.Load())
 		if cause := o.repeatedInvalidations(now); cause != "" {
 			text += " (all keys are invalidated repeatedly, because " + cause + ")"
 		}
-		if o.line.Through {
+		if o.cfg.Through {
 			text += fmt.Sprintf(", %d writes, %d refused, %d under way", o.written.Load(), o.refused.Load(), o.unsent.Load())
 		}
-		if o.line.Behind {
-			text += fmt.Sprintf(", %d writes, %d refused, %d unsent", o.written.Load(), o.aside.Load(), o.unsent.Load())
+		if o.cfg.Behind {
+			text += fmt.Sprintf(", %d writes, %d refused, %d unsent", o.written.Load(), o.setAside.Load(), o.unsent.Load())
 			if o.unsent.Load() > 0 {
 				text += fmt.Sprintf(", the oldest %v ago", time.Duration(o.age.Load())*time.Millisecond)
 			}
@@ -66,20 +66,20 @@ func (a *originActor) state(now time.Duration) string {
 // originStale: ORIGIN STALE pattern
 func originStale(a *operator, c Caller, call *cache.Call) {
 	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.Later()
-	for _, o := range a.node.presentOrigins() {
-		if string(glob) == "*" || string(glob) == o.line.Pattern {
+	for _, o := range a.engine.presentOrigins() {
+		if string(glob) == "*" || string(glob) == o.cfg.Pattern {
 			o.invalidated(freshness.Command)
 		}
 	}
-	all := make([]*notice, len(a.node.shards))
+	all := make([]*notice, len(a.engine.shards))
 	join.Add(1)
 	for owner := range all {
-		if a.node.origins == nil {
+		if a.engine.origins == nil {
 			break
 		}
-		all[owner] = &notice{line: -1, all: true, glob: glob, done: join}
+		all[owner] = &notice{originID: -1, all: true, glob: glob, done: join}
 		join.Add(1)
-		if !a.node.notify(owner, all[owner]) {
+		if !a.engine.notify(owner, all[owner]) {
 			join.Done()
 		}
 	}
@@ -111,8 +111,8 @@ var originKeyCommands = []command{
 
 // originSQL: ORIGIN SQL pattern
 func originSQL(a *operator, c Caller, call *cache.Call) {
-	for _, o := range a.node.presentOrigins() {
-		if o.line.Pattern != string(call.Args[2]) {
+	for _, o := range a.engine.presentOrigins() {
+		if o.cfg.Pattern != string(call.Args[2]) {
 			continue
 		}
 		reply := c.Later()

@@ -21,26 +21,26 @@ import (
 //	    ^                                                                       |
 //	    +------------------------------ fillNext <------------------------------+
 type fill struct {
-	glob   string
-	lines  []int  // origins that are left, the present one first
-	after  []byte // position in the present one
-	last   bool   // it has no further page
-	began  int64  // the value of originActor.outdated before its first page; -1: it has failed, or the command does not load all of its keys
-	able   bool   // an origin can list its keys
-	fault  error  // of the first origin or key that has failed; the others go on
-	parts  []*fillPart
-	left   int // keys of the page that the last round has not completed
-	rounds int // in a row that have completed no key
-	n      int // keys loaded so far
+	glob    string
+	pending []int  // origins that are left, the present one first
+	after   []byte // position in the present one
+	last    bool   // it has no further page
+	began   int64  // the value of originActor.outdated before its first page; -1: it has failed, or the command does not load all of its keys
+	able    bool   // an origin can list its keys
+	fault   error  // of the first origin or key that has failed; the others go on
+	parts   []*fillPart
+	left    int // keys of the page that the last round has not completed
+	rounds  int // in a row that have completed no key
+	n       int // keys loaded so far
 
-	losses int64       // the result of Node.losses at the beginning
-	of     []int       // the lines to which that refers
-	done   func(error) // is called while all actors are held
+	losses    int64       // the result of Node.losses at the beginning
+	originIDs []int       // the lines to which that refers
+	done      func(error) // is called while all actors are held
 }
 
 // newFill makes a fill the one under way. The caller holds all actors.
 func (a *operator) newFill(glob string, lines []int, done func(error)) *fill {
-	a.fill = &fill{glob: glob, lines: lines, of: lines, losses: a.node.losses(lines), done: done}
+	a.fill = &fill{glob: glob, pending: lines, originIDs: lines, losses: a.engine.losses(lines), done: done}
 	return a.fill
 }
 
@@ -84,14 +84,14 @@ func originFill(a *operator, c Caller, call *cache.Call) {
 		call.Reply.Error("ORIGIN another FILL is under way")
 		return
 	}
-	if len(a.node.presentOrigins()) == 0 {
+	if len(a.engine.presentOrigins()) == 0 {
 		call.Reply.Error("ORIGIN the settings have no origin")
 		return
 	}
 	glob := string(call.Args[2])
 	var lines []int
-	for i, o := range a.node.origins {
-		if !o.removed.Load() && overlap(o.line.Pattern, glob) {
+	for i, o := range a.engine.origins {
+		if !o.removed.Load() && overlap(o.cfg.Pattern, glob) {
 			lines = append(lines, i)
 		}
 	}
@@ -140,37 +140,37 @@ func (a *operator) fillNext() {
 	f.parts, f.left = nil, len(left)
 	if f.last && len(left) == 0 {
 		if f.began >= 0 {
-			a.node.origins[f.lines[0]].filled = f.began
+			a.engine.origins[f.pending[0]].filled = f.began
 		}
-		f.lines, f.after, f.last = f.lines[1:], nil, false
+		f.pending, f.after, f.last = f.pending[1:], nil, false
 	}
 	switch {
-	case len(f.lines) == 0 && !f.able:
-		a.endFill(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table", origin.ErrNoList, a.node.origins[f.of[0]].line.Pattern))
-	case len(f.lines) == 0 && f.fault != nil && f.n > 0:
+	case len(f.pending) == 0 && !f.able:
+		a.endFill(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table", origin.ErrNoList, a.engine.origins[f.originIDs[0]].cfg.Pattern))
+	case len(f.pending) == 0 && f.fault != nil && f.n > 0:
 		a.endFill(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
-	case len(f.lines) == 0:
+	case len(f.pending) == 0:
 		a.endFill(f.fault)
-	case a.node.server.MemoryFull():
+	case a.engine.server.MemoryFull():
 		a.endFill(fmt.Errorf("the memory is full after %d keys", f.n))
-	case a.node.origins[f.lines[0]].shown.Load() != nil:
-		o := a.node.origins[f.lines[0]]
-		f.fault = fmt.Errorf("%s is %s", o.line.Pattern, o.state(a.node.sys.Elapsed())) // it explains the failures of keys before
+	case a.engine.origins[f.pending[0]].shown.Load() != nil:
+		o := a.engine.origins[f.pending[0]]
+		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(a.engine.sys.Elapsed())) // it explains the failures of keys before
 		f.skip(f.fault)
 		a.fillNext()
 	case len(left) > 0:
 		page := &fillPage{keys: left, next: f.after}
-		a.node.server.Later(fillPause, func() { a.filled(page) })
+		a.engine.server.Later(fillPause, func() { a.filled(page) })
 	default:
-		if o := a.node.origins[f.lines[0]]; f.after == nil {
+		if o := a.engine.origins[f.pending[0]]; f.after == nil {
 			f.began = -1
-			if f.glob == "*" || f.glob == o.line.Pattern {
+			if f.glob == "*" || f.glob == o.cfg.Pattern {
 				f.began = o.outdated.Load()
 				o.warmed.Store(true)
 			}
 		}
-		a.node.origins[f.lines[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
-			a.node.server.Later(0, func() { a.filled(&fillPage{keys, next, err}) })
+		a.engine.origins[f.pending[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
+			a.engine.server.Later(0, func() { a.filled(&fillPage{keys, next, err}) })
 		})
 	}
 }
@@ -189,20 +189,20 @@ func (a *operator) filled(m *fillPage) {
 		a.fillNext()
 		return
 	case m.err != nil:
-		f.skip(fmt.Errorf("%s: %w", a.node.origins[f.lines[0]].line.Pattern, m.err))
+		f.skip(fmt.Errorf("%s: %w", a.engine.origins[f.pending[0]].cfg.Pattern, m.err))
 		a.fillNext()
 		return
 	}
 	f.able = true
-	f.parts = make([]*fillPart, len(a.node.shards))
+	f.parts = make([]*fillPart, len(a.engine.shards))
 	join := new(actor.Join)
 	join.Add(1)
 	for _, key := range m.keys {
 		if !cache.Match([]byte(f.glob), key, false) {
 			continue
 		}
-		k := a.node.layout.Key(key)
-		owner := a.node.layout.Owner(int(k.Shard))
+		k := a.engine.layout.Key(key)
+		owner := a.engine.layout.Owner(int(k.Shard))
 		if f.parts[owner] == nil {
 			f.parts[owner] = &fillPart{done: join}
 		}
@@ -210,12 +210,12 @@ func (a *operator) filled(m *fillPage) {
 		join.Add(1)
 	}
 	for owner, p := range f.parts {
-		if p != nil && !a.node.shards[owner].port.Tell(task(func() { a.node.shards[owner].fill(p) })) {
+		if p != nil && !a.engine.shards[owner].port.Tell(task(func() { a.engine.shards[owner].fill(p) })) {
 			p.refuse(p.keys)
 		}
 	}
 	f.parts = slices.DeleteFunc(f.parts, func(p *fillPart) bool { return p == nil })
-	join.OnZero(func() { a.node.server.Later(0, a.fillNext) })
+	join.OnZero(func() { a.engine.server.Later(0, a.fillNext) })
 	join.Done()
 }
 
@@ -229,36 +229,36 @@ func (p *fillPart) refuse(keys [][]byte) {
 
 // endFill ends the command. It has not succeeded if keys may have left the cache while others were loaded.
 func (a *operator) endFill(err error) {
-	new(actor.Hold).StartAfter(a.node.sys, 0, func() {
+	new(actor.Hold).StartAfter(a.engine.sys, 0, func() {
 		f := a.fill
-		if a.fill = nil; err == nil && a.node.losses(f.of) != f.losses {
+		if a.fill = nil; err == nil && a.engine.losses(f.originIDs) != f.losses {
 			err = fmt.Errorf("%w; %d keys were loaded", errKeysLost, f.n)
 		}
 		f.done(err)
-	}, a.node.allTokens()...)
+	}, a.engine.allTokens()...)
 }
 
 // fill begins to load those keys that the cache does not have.
 func (a *Shard) fill(p *fillPart) {
-	now := a.node.now()
+	now := a.engine.now()
 	for i, key := range p.keys {
 		k := a.space.Layout().Key(key)
 		switch {
 		case !a.leadsSoon(key) || a.space.Exists(0, &k, now):
 			p.done.Done()
 			continue
-		case a.fetches.writing.has(&k), !a.leads(&k):
+		case a.loader.pending.has(&k), !a.leads(&k):
 			p.refuse(p.keys[i : i+1])
 			continue
-		case a.fetches.table.Busy():
+		case a.loader.table.Busy():
 			p.refuse(p.keys[i:])
 			return
 		}
-		state, load, fault := a.fetches.table.Ask(key, now)
+		state, load, fault := a.loader.table.Ask(key, now)
 		if state == origin.Begins {
-			a.fetches.begin(load)
+			a.loader.begin(load)
 		}
-		if !a.fetches.table.Wait(key, &filling{a, p, k}) {
+		if !a.loader.table.Wait(key, &fillWaiter{a, p, k}) {
 			p.without(key, fault)
 		}
 	}
@@ -275,17 +275,17 @@ func (p *fillPart) without(key []byte, fault string) {
 	p.done.Done()
 }
 
-// filling waits for a key of a fillPart.
-type filling struct {
-	actor *Shard
+// fillWaiter waits for a key of a fillPart.
+type fillWaiter struct {
+	shard *Shard
 	of    *fillPart
 	key   cache.Key
 }
 
 // Done implements origin.Waiter. The caller holds the owner of the key.
-func (f *filling) Done() {
-	switch fault, ended := f.actor.fetches.table.Outcome(f.key.Bytes); {
-	case f.actor.space.Exists(0, &f.key, f.actor.node.now()):
+func (f *fillWaiter) Done() {
+	switch fault, ended := f.shard.loader.table.Outcome(f.key.Bytes); {
+	case f.shard.space.Exists(0, &f.key, f.shard.engine.now()):
 		f.of.n++
 		f.of.done.Done()
 	case ended:

@@ -21,21 +21,21 @@ func originSync(a *operator, c Caller, call *cache.Call) {
 	if !ok {
 		return
 	}
-	n := a.node
-	w := &syncing{node: n, lines: n.followedOrigins()}
+	n := a.engine
+	w := &syncWait{engine: n, origins: n.followedOrigins()}
 	if len(call.Args) == 4 {
 		w.key = append([]byte{}, call.Args[3]...)
 		own := n.originOf(w.key)
-		w.lines = slices.DeleteFunc(w.lines, func(o *originActor) bool { return o != own })
+		w.origins = slices.DeleteFunc(w.origins, func(o *originActor) bool { return o != own })
 	}
 	switch routes := c.Routes(); {
-	case len(w.lines) == 0 && w.key != nil:
+	case len(w.origins) == 0 && w.key != nil:
 		call.Reply.Error(fmt.Sprintf("ORIGIN the key %.100q has no origin with the option follow", w.key))
 		return
-	case len(w.lines) == 0:
+	case len(w.origins) == 0:
 		call.Reply.Error("ORIGIN no origin has the option follow")
 		return
-	case !n.Clustered():
+	case !n.isClustered():
 	case w.key != nil:
 		w.shards = []int{routes.Layout.Shard(cache.Slot(w.key))}
 	default:

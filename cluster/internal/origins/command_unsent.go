@@ -15,7 +15,7 @@ import (
 
 // unsentWait is an ORIGIN WAIT. It looks at the backlogs again and again.
 type unsentWait struct {
-	node   *Engine
+	engine *Engine
 	until  time.Duration
 	marks  []backlogMark
 	unread []*Log // logs that were being replaced by a snapshot when the command began; they have no marks yet
@@ -24,10 +24,10 @@ type unsentWait struct {
 
 // backlogMark is the newest write in a backlog when the command began. A snapshot may replace the backlog meanwhile.
 type backlogMark struct {
-	log     *Log
-	pattern string
-	piece   int
-	last    uint64
+	log       *Log
+	pattern   string
+	partition int
+	last      uint64
 }
 
 const unsentPeriod = 10 * time.Millisecond // between two looks
@@ -43,10 +43,10 @@ func originWait(a *operator, c Caller, call *cache.Call) {
 	if limit == 0 {
 		limit = longestPause
 	}
-	w := &unsentWait{node: a.node, until: a.node.sys.Elapsed() + limit, unread: slices.Clone(a.node.server.Logs())}
-	if a.node.sharded() && (c.Session().Relays() || c.Session().Divided()) { // the numbers of all leaders are added up
+	w := &unsentWait{engine: a.engine, until: a.engine.sys.Elapsed() + limit, unread: slices.Clone(a.engine.server.Logs())}
+	if a.engine.sharded() && (c.Session().Relays() || c.Session().Divided()) { // the numbers of all leaders are added up
 		w.unread = nil
-		a.node.eachLed(func(s *Log) { w.unread = append(w.unread, s) })
+		a.engine.eachLed(func(s *Log) { w.unread = append(w.unread, s) })
 	}
 	if unsent, refused := w.missing(); unsent == 0 {
 		call.Reply.Int(int64(refused))
@@ -57,7 +57,7 @@ func originWait(a *operator, c Caller, call *cache.Call) {
 }
 
 func (w *unsentWait) later() {
-	new(actor.Hold).StartAfter(w.node.sys, unsentPeriod, w.look, w.node.shardTokens()...)
+	new(actor.Hold).StartAfter(w.engine.sys, unsentPeriod, w.look, w.engine.shardTokens()...)
 }
 
 // missing returns the numbers of the writes that have not arrived: those that still may, and those that wait for ORIGIN RETRY or DROP.
@@ -68,13 +68,13 @@ func (w *unsentWait) missing() (unsent, refused int) {
 			return false
 		}
 		for _, b := range s.backlogs.all {
-			w.marks = append(w.marks, backlogMark{s, b.pattern, b.piece, b.Last})
+			w.marks = append(w.marks, backlogMark{s, b.pattern, b.partition, b.Last})
 		}
 		return true
 	})
 	unsent = len(w.unread)
 	for _, m := range w.marks {
-		if b := m.log.backlogs.find(m.pattern, m.piece); b != nil {
+		if b := m.log.backlogs.find(m.pattern, m.partition); b != nil {
 			unsent, refused = unsent+b.Until(m.last), refused+len(b.Refused())
 		} else if m.log.Suspended {
 			unsent++ // the snapshot is being read
@@ -88,18 +88,18 @@ func (w *unsentWait) followSplits() {
 	unread, marks := w.unread, w.marks
 	w.unread, w.marks = nil, nil
 	for _, s := range unread {
-		w.unread = append(w.unread, w.node.heirs(s)...)
+		w.unread = append(w.unread, w.engine.descendants(s)...)
 	}
 	for _, m := range marks {
-		for _, s := range w.node.heirs(m.log) {
-			w.marks = append(w.marks, backlogMark{s, m.pattern, m.piece, m.last})
+		for _, s := range w.engine.descendants(m.log) {
+			w.marks = append(w.marks, backlogMark{s, m.pattern, m.partition, m.last})
 		}
 	}
 }
 
 func (w *unsentWait) look() {
 	unsent, refused := w.missing()
-	if unsent > 0 && w.node.sys.Elapsed() < w.until {
+	if unsent > 0 && w.engine.sys.Elapsed() < w.until {
 		w.later()
 		return
 	}
@@ -109,7 +109,7 @@ func (w *unsentWait) look() {
 // originRefused: ORIGIN REFUSED. It lists the writes that origins have refused, with their ids.
 func originRefused(a *operator, _ Caller, call *cache.Call) {
 	var all []string
-	a.node.eachLed(func(s *Log) {
+	a.engine.eachLed(func(s *Log) {
 		for i, b := range s.backlogs.all {
 			for _, u := range b.Refused() {
 				all = append(all, fmt.Sprintf("%s  %s  %s", writeID(s, i, u), u.Name, u.Reason))
@@ -141,15 +141,15 @@ func (n *Engine) findRefused(id string) (in *Log, of *backlog, write *origin.Owe
 
 const errOvertaken = "ORIGIN refused: the key has a newer write, which this one would overwrite; use ORIGIN DROP, and write the value again if you want it"
 
-// changeRefused returns the function of ORIGIN RETRY or DROP. change is that of a backlogRow.
+// changeRefused returns the function of ORIGIN RETRY or DROP. change is that of a recordCommand.
 func changeRefused(change string) func(*operator, Caller, *cache.Call) {
 	return func(a *operator, c Caller, call *cache.Call) {
-		s, b, u := a.node.findRefused(string(call.Args[2]))
+		s, b, u := a.engine.findRefused(string(call.Args[2]))
 		if u == nil {
 			call.Reply.Error("ERR no such refused write on this node: see ORIGIN REFUSED")
 			return
 		}
-		if change == "retried" && a.node.receiver(b.pattern) == nil {
+		if change == "retried" && a.engine.behindOrigin(b.pattern) == nil {
 			call.Reply.Error("ORIGIN the settings of this node have no line " + b.pattern + " with write behind, so the write stays refused")
 			return
 		}
@@ -158,10 +158,10 @@ func changeRefused(change string) func(*operator, Caller, *cache.Call) {
 			return
 		}
 		reply, checks := c.Later(), "0"
-		if change == "retried" && a.node.level() >= markedLevel { // a client's write may enter the log first
+		if change == "retried" && a.engine.level() >= markedLevel { // a client's write may enter the log first
 			checks = "1"
 		}
-		a.node.report(s, b, []cache.Key{a.node.layout.Key(u.Name)}, func(ran bool) {
+		a.engine.logRecord(s, b, []cache.Key{a.engine.layout.Key(u.Name)}, func(ran bool) {
 			stays := slices.ContainsFunc(b.Refused(), func(o *origin.Owed) bool { return o.Number == u.Number })
 			reply(func(to *resp.Reply) {
 				switch {
@@ -199,11 +199,11 @@ func (n *Engine) eachHead(f func(id string, log *Log, b *backlog, u *origin.Owed
 // originUnsent: ORIGIN UNSENT. It lists the first write of each backlog.
 func originUnsent(a *operator, _ Caller, call *cache.Call) {
 	var all []string
-	a.node.eachHead(func(id string, _ *Log, b *backlog, u *origin.Owed) {
-		age := time.Duration(max(0, a.node.now()-u.At)) * time.Millisecond
+	a.engine.eachHead(func(id string, _ *Log, b *backlog, u *origin.Owed) {
+		age := time.Duration(max(0, a.engine.now()-u.At)) * time.Millisecond
 		text := fmt.Sprintf("%s  %s  written %v ago, %d more behind it", id, u.Name, age, b.Len()-1)
 		switch {
-		case a.node.receiver(b.pattern) == nil:
+		case a.engine.behindOrigin(b.pattern) == nil:
 			text += ": the settings have no line " + b.pattern + " with write behind"
 		case b.failure != nil:
 			text += ": " + b.failure.Error()
@@ -216,9 +216,9 @@ func originUnsent(a *operator, _ Caller, call *cache.Call) {
 // originDrop: ORIGIN DROP id. The write is a refused one, or the first one of its backlog.
 func originDrop(a *operator, c Caller, call *cache.Call) {
 	var d *headDrop
-	a.node.eachHead(func(id string, s *Log, b *backlog, u *origin.Owed) {
+	a.engine.eachHead(func(id string, s *Log, b *backlog, u *origin.Owed) {
 		if id == string(call.Args[2]) {
-			d = &headDrop{node: a.node, log: s, of: b, write: u}
+			d = &headDrop{engine: a.engine, log: s, of: b, write: u}
 		}
 	})
 	switch {
@@ -235,16 +235,16 @@ func originDrop(a *operator, c Caller, call *cache.Call) {
 // headDrop is an ORIGIN DROP of an unsent write. No further store of its backlog begins. When the present one has ended, the write is
 // set aside like a refused one, and then forgotten. Each step is a turn of the log.
 type headDrop struct {
-	node  *Engine
-	log   *Log
-	of    *backlog
-	write *origin.Owed
-	reply func(func(*resp.Reply))
+	engine *Engine
+	log    *Log
+	of     *backlog
+	write  *origin.Owed
+	reply  func(func(*resp.Reply))
 }
 
 func (d *headDrop) setAside() {
 	switch b := d.of; {
-	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.piece) != b:
+	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.partition) != b:
 		d.end("TRYAGAIN the leader of the shard has changed")
 	case b.First() == nil || b.First().Number != d.write.Number || b.arrived >= d.write.Number || b.refusal != nil:
 		d.end("ORIGIN the origin has stored or refused the write meanwhile")
@@ -258,7 +258,7 @@ func (d *headDrop) setAside() {
 
 // report writes a change of the backlog to the log, and continues with next if it has been applied.
 func (d *headDrop) report(next func(), change string, args ...string) {
-	d.node.report(d.log, d.of, []cache.Key{d.node.layout.Key(d.write.Name)}, func(ran bool) {
+	d.engine.logRecord(d.log, d.of, []cache.Key{d.engine.layout.Key(d.write.Name)}, func(ran bool) {
 		if ran {
 			next()
 		} else {
@@ -270,7 +270,7 @@ func (d *headDrop) report(next func(), change string, args ...string) {
 // end lets the delivery continue, and answers the client with an error, or with OK if fault is "".
 func (d *headDrop) end(fault string) {
 	d.of.dropping = false
-	d.node.deliver(d.log)
+	d.engine.deliver(d.log)
 	d.reply(func(r *resp.Reply) {
 		if fault == "" {
 			r.OK()

@@ -27,12 +27,12 @@ import (
 )
 
 const (
-	Whole         = cache.ShardNumbers
-	markedLevel   = level.Terms
-	longestPause  = 100 * 365 * 24 * time.Hour
-	proposedItems = 1024
+	Whole          = cache.ShardNumbers
+	markedLevel    = level.Terms
+	longestPause   = 100 * 365 * 24 * time.Hour
+	staleBatchKeys = 1024
 
-	DeliveryMessages, PiecesOfWhole = deliveryMessages, piecesOfWhole
+	DeliveryMessages, PiecesOfWhole = deliveryMessages, journalPartitions
 	LoadingClient, SilentClient     = loadingClient, silentClient
 	AuxUnsent                       = auxUnsent
 	AuxBacklog, AuxRecord           = auxBacklog, auxRecord
@@ -64,23 +64,23 @@ type Engine struct {
 	unsentBytes  atomic.Int64
 	leastBacklog int64
 	behind       bool
-	transit      transit
+	loadBudget   loadBudget
 	operator     operator
 }
 
 // operator has the state of the ORIGIN commands. It belongs to the node actor.
 type operator struct {
-	node *Engine
-	fill *fill
+	engine *Engine
+	fill   *fill
 }
 
 func (n *Engine) Init(o Options) {
 	n.server, n.sys, n.layout, n.shared, n.logger, n.ports = o.Server, o.System, o.Layout, o.Shared, o.Logger, o.Ports
-	n.clustered, n.runID, n.tokens, n.operator.node = o.Clustered, o.RunID, o.Tokens, n
+	n.clustered, n.runID, n.tokens, n.operator.engine = o.Clustered, o.RunID, o.Tokens, n
 }
 
 func (n *Engine) AddShard(a *Shard, o ShardOptions) {
-	*a = Shard{node: n, port: o.Port, owner: o.Owner, space: o.Space, tracked: o.Tracked, watched: o.Watched}
+	*a = Shard{engine: n, port: o.Port, owner: o.Owner, space: o.Space, tracked: o.Tracked, watched: o.Watched}
 	n.shards, n.owners = append(n.shards, a), append(n.owners, o.Owner)
 }
 
@@ -95,9 +95,9 @@ func (n *Engine) Facts(now time.Duration) []findings.Origin { return n.originFac
 func (n *Engine) WriteMetrics(b *strings.Builder)           { n.writeOrigins(b) }
 func (n *Engine) Unsent() int                               { return n.unsentAtDump() }
 func (n *Engine) LogLostWrites(writes string)               { n.logLostWrites(writes) }
-func (n *Engine) Entire(k *cache.Key) bool                  { return n.origins != nil && n.fetchesOf(k).Entire(k) }
+func (n *Engine) Entire(k *cache.Key) bool                  { return n.origins != nil && n.loaderOf(k).Entire(k) }
 func (n *Engine) Overlaps(c *cache.Call) bool {
-	return slices.ContainsFunc(n.origins, func(o *originActor) bool { return c.PatternsOverlap(o.line.Pattern) })
+	return slices.ContainsFunc(n.origins, func(o *originActor) bool { return c.PatternsOverlap(o.cfg.Pattern) })
 }
 func (n *Engine) Split(parent *Log, children []*Log) { n.splitBacklogs(parent, children) }
 func (n *Engine) MarksFirm() bool                    { return n.marksFirm() }
@@ -111,11 +111,11 @@ func ShortenSync(call *cache.Call, spent time.Duration) { shortenSync(call, spen
 func (n *Engine) now() cache.Millis           { return n.server.Now() }
 func (n *Engine) level() int                  { return n.server.Level() }
 func (n *Engine) logOf(shard int) *Log        { return n.server.Log(shard) }
-func (n *Engine) Clustered() bool             { return n.clustered }
+func (n *Engine) isClustered() bool           { return n.clustered }
 func (n *Engine) Replicated() bool            { return n.server.Replicated() }
 func (n *Engine) sharded() bool               { return n.clustered && !n.Replicated() }
 func (n *Engine) journaled() bool             { return n.shared.Logged() }
-func (n *Engine) HasLog() bool                { return n.clustered || n.shared.Logged() }
+func (n *Engine) hasLog() bool                { return n.clustered || n.shared.Logged() }
 func (n *Engine) shardTokens() []actor.Token  { return (*n.tokens)[1:] }
 func (n *Engine) journalOr(shard int) Mailbox { return n.logOf(shard).port }
 func (n *Engine) tellShard(shard int, f func()) {
@@ -129,11 +129,11 @@ func (n *Engine) certain(taken bool) {
 func (n *Engine) inLog(shard int, key []byte) bool {
 	return shard == Whole || n.layout.Shard(cache.Slot(key)) == shard
 }
-func (n *Engine) logPlace(shard int) int {
+func (n *Engine) logPosition(shard int) int {
 	if !n.clustered {
 		return 0
 	}
-	return n.logOf(shard).place
+	return n.logOf(shard).position
 }
 func (n *Engine) keyCall(args [][]byte, now cache.Millis, client int64, marks cache.Marks) cache.Call {
 	return cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: []cache.Key{n.layout.Key(args[1])}, Now: now, Client: client, Marks: marks}
@@ -148,8 +148,8 @@ func (n *Engine) wake(c *change) {
 
 // Shard has the origins of one shard actor.
 type Shard struct {
-	fetches *fetches
-	node    *Engine
+	loader  *loader
+	engine  *Engine
 	port    ShardPort
 	owner   int
 	space   *cache.Space
@@ -157,12 +157,12 @@ type Shard struct {
 	watched *waiting.Table
 }
 
-func (a *Shard) Asked() bool { return a.fetches != nil && a.fetches.any() }
+func (a *Shard) Asked() bool { return a.loader != nil && a.loader.hasAsked() }
 func (a *Shard) Sweep(now cache.Millis, logged bool) {
-	if a.fetches == nil {
+	if a.loader == nil {
 		return
 	}
-	a.dismiss(now)
+	a.expireOverLimit(now)
 	a.refresh(now)
 	if logged {
 		a.sendAgain(now)
@@ -172,42 +172,42 @@ func (a *Shard) Sweep(now cache.Millis, logged bool) {
 }
 func (a *Shard) ExpireChanges(now cache.Millis) { a.expireChanges(now) }
 func (a *Shard) Spares(db int, key []byte, deadline cache.Millis) (end cache.Millis, ok bool) {
-	if a.fetches == nil || db != 0 {
+	if a.loader == nil || db != 0 {
 		return 0, false
 	}
-	return a.sparedUntil(key, deadline, a.node.now())
+	return a.keptUntil(key, deadline, a.engine.now())
 }
 func (a *Shard) Loaded(items *cache.Items, fromDump bool) {
 	if a.cachesItems(items); fromDump {
 		a.outdate(items)
 	}
 }
-func (a *Shard) Changing(key []byte) bool { return a.fetches != nil && a.fetches.table.Changing(key) }
+func (a *Shard) Changing(key []byte) bool { return a.loader != nil && a.loader.table.Changing(key) }
 func (a *Shard) Read(key []byte) {
-	if a.fetches == nil {
+	if a.loader == nil {
 		return
 	}
-	if _, missed := a.fetches.table.Outcome(key); !missed {
+	if _, missed := a.loader.table.Outcome(key); !missed {
 		return
 	}
-	if u := a.fetches.upkeepOf(key); u != nil {
+	if u := a.loader.maintenanceOf(key); u != nil {
 		u.readNil(key)
 	}
 }
 func (a *Shard) AddLog(s *Log) {
-	if a.fetches != nil {
-		a.fetches.addLog(s)
+	if a.loader != nil {
+		a.loader.addLog(s)
 	}
 }
 
-func (a *Shard) Elapsed() time.Duration { return a.node.sys.Elapsed() }
-func (a *Shard) Random() uint64         { return a.node.sys.Uint64() }
-func (a *Shard) announce()              { a.node.server.Announce(a.node.owners[a.owner : a.owner+1]) }
+func (a *Shard) Elapsed() time.Duration { return a.engine.sys.Elapsed() }
+func (a *Shard) Random() uint64         { return a.engine.sys.Uint64() }
+func (a *Shard) announce()              { a.engine.server.Announce(a.engine.owners[a.owner : a.owner+1]) }
 func (a *Shard) inTurn(f func()) {
-	new(actor.Hold).StartAfter(a.node.sys, 0, f, a.node.shardTokens()[a.owner])
+	new(actor.Hold).StartAfter(a.engine.sys, 0, f, a.engine.shardTokens()[a.owner])
 }
 func (a *Shard) logNumbers() (numbers []int) {
-	if !a.node.clustered {
+	if !a.engine.clustered {
 		return []int{Whole}
 	}
 	for _, s := range a.port.Logs() {
@@ -216,50 +216,52 @@ func (a *Shard) logNumbers() (numbers []int) {
 	return numbers
 }
 func (a *Shard) afterBatch(b *systemBatch, t task) {
-	b.join.OnZero(func() { a.node.certain(a.port.Tell(t)) })
+	b.join.OnZero(func() { a.engine.certain(a.port.Tell(t)) })
 }
 
 // Log has the origins of one log.
 type Log struct {
 	*commit.Pipeline
-	node   *Engine
+	engine *Engine
 	port   LogPort
 	space  *cache.Space
 	owners []int
 	shard  *Shard // nil: the journal
 
-	backlogs    backlogs
-	heldBack    commit.Queue
-	flights     *flights
-	successions []*succession
-	place       int
-	drains      int
+	backlogs backlogs
+	heldBack commit.Queue
+	hook     *logHook
+	fencings []*writerFencing
+	position int
+	drains   int
 }
 
 func (s *Log) Init(n *Engine, p *commit.Pipeline, port LogPort, space *cache.Space, owners []int, shard *Shard, place int) commit.State {
-	s.node, s.Pipeline, s.port, s.space, s.owners, s.shard, s.place = n, p, port, space, owners, shard, place
+	s.engine, s.Pipeline, s.port, s.space, s.owners, s.shard, s.position = n, p, port, space, owners, shard, place
 	s.backlogs.whole = p.Number == Whole
 	return &s.backlogs
 }
-func (s *Log) LeadChanged(leads bool) { s.node.leadOrigins(s, leads) }
-func (s *Log) Deliver()               { s.node.deliver(s) }
+func (s *Log) LeadChanged(leads bool) { s.engine.leadOrigins(s, leads) }
+func (s *Log) Deliver()               { s.engine.deliver(s) }
 func (s *Log) Holds(r *commit.Request) bool {
-	return s.flights != nil && s.node.holdBack(s, r)
+	return s.hook != nil && s.engine.holdBack(s, r)
 }
-func (s *Log) Doubts(r *commit.Request) bool { return s.flights != nil && s.node.doubts(requestOf(r)) }
-func (s *Log) CleansUp() bool                { return s.cleanup() != nil }
-func (s *Log) SetTerm(term uint64)           { s.backlogs.trust.term = term }
-func (s *Log) Recorder() cache.Recorder      { return s.backlogs.recorder() }
-func (s *Log) Image() Image                  { return s.backlogs.images() }
-func (s *Log) Clear()                        { s.backlogs.clear() }
-func (s *Log) Adopt(from *State)             { s.backlogs.adopt(&from.backlogs) }
+func (s *Log) Doubts(r *commit.Request) bool {
+	return s.hook != nil && s.engine.mayReadStale(requestOf(r))
+}
+func (s *Log) CleansUp() bool           { return s.cleanup() != nil }
+func (s *Log) SetTerm(term uint64)      { s.backlogs.cleanupState.term = term }
+func (s *Log) Recorder() cache.Recorder { return s.backlogs.recorder() }
+func (s *Log) Image() Image             { return s.backlogs.images() }
+func (s *Log) Clear()                   { s.backlogs.clear() }
+func (s *Log) Adopt(from *State)        { s.backlogs.adopt(&from.backlogs) }
 func (s *Log) Release() {
 	for s.heldBack.Len() > 0 {
 		s.Add(s.heldBack.Pop())
 	}
 }
 func (s *Log) RefusesPop(c *cache.Call) bool {
-	return s.flights != nil && !s.node.fetchesOf(&c.Keys[0]).Entire(&c.Keys[0]) && s.flights.through(c, false)
+	return s.hook != nil && !s.engine.loaderOf(&c.Keys[0]).Entire(&c.Keys[0]) && s.hook.writesThrough(c, false)
 }
 func (s *Log) Owed() (n int) {
 	for _, b := range s.backlogs.all {
@@ -320,7 +322,7 @@ func (s *BacklogSum) Add(o BacklogSum) {
 }
 
 func (a *Shard) SumBacklogs() []BacklogSum {
-	n := a.node
+	n := a.engine
 	if !n.behind {
 		return nil
 	}
@@ -331,7 +333,7 @@ func (a *Shard) SumBacklogs() []BacklogSum {
 		}
 		for _, b := range s.backlogs.all {
 			for line, o := range n.origins {
-				if b.pattern == o.line.Pattern {
+				if b.pattern == o.cfg.Pattern {
 					sums[line].Add(BacklogSum{int64(b.Len()), b.Bytes(), b.Oldest()})
 				}
 			}
@@ -342,7 +344,7 @@ func (a *Shard) SumBacklogs() []BacklogSum {
 
 func (n *Engine) PublishBacklogs(sums []BacklogSum) {
 	for line, o := range n.origins {
-		if sum := sums[line]; o.line.Behind {
+		if sum := sums[line]; o.cfg.Behind {
 			age := int64(0)
 			if sum.oldest != 0 {
 				age = max(0, n.now()-sum.oldest)
@@ -436,10 +438,10 @@ var _, _ = errors.New, freshness.Late
 
 func (n *Engine) allTokens() []actor.Token { return *n.tokens }
 
-// originOf returns the origin of a key, or nil. Unlike lineOf, it needs no shard actor.
+// originOf returns the origin of a key, or nil. Unlike configOf, it needs no shard actor.
 func (n *Engine) originOf(key []byte) *originActor {
 	for _, o := range n.presentOrigins() {
-		if _, fits := origin.NewPattern(o.line.Pattern).Match(nil, key); fits {
+		if _, fits := origin.NewPattern(o.cfg.Pattern).Match(nil, key); fits {
 			return o
 		}
 	}
@@ -449,38 +451,38 @@ func (n *Engine) originOf(key []byte) *originActor {
 // startOrigins starts an actor for each origin. The shard actors exist, and no client does.
 func (n *Engine) startOrigins(lines []config.Origin) {
 	for i := range lines {
-		a := &originActor{node: n, number: i, line: &lines[i], port: n.ports[i], size: firstSize}
-		a.fresh.tally.Store(new(freshness.Tally))
-		a.fresh.disorder = freshness.DisorderOf(a.line.Get, a.line.Rows > 0)
+		a := &originActor{engine: n, id: i, cfg: &lines[i], port: n.ports[i], size: firstSize}
+		a.fresh.invalidations.Store(new(freshness.Invalidations))
+		a.fresh.unordered = freshness.UnorderedIn(a.cfg.Get, a.cfg.Rows > 0)
 		loads := n.layout.Owners * (1 + origin.MostLoads(n.layout.Owners))
 		a.ref = actor.Spawn[originMessage](n.sys, "origin", 2*(loads+mostShards(n.layout)), a)
 		n.origins = append(n.origins, a)
-		a.watch()
+		a.scheduleProbe()
 	}
 	n.startBacklogs(lines)
 	for _, a := range n.shards {
-		a.fetches = &fetches{actor: a, table: origin.NewTable(lines, n.layout.Owners), outboxes: newOutboxes(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
-		a.fetches.following = newFollowing(lines)
+		a.loader = &loader{shard: a, table: origin.NewTable(lines, n.layout.Owners), queues: newWriteQueues(a, lines), entire: slices.ContainsFunc(lines, func(l config.Origin) bool { return isEntire(&l) })}
+		a.loader.following = newFollowState(lines)
 		for _, o := range n.origins {
-			a.fetches.upkeeps = append(a.fetches.upkeeps, newUpkeep(a, o))
-			a.fetches.firm = append(a.fetches.firm, origin.NewFirm(n.layout.Owners))
+			a.loader.maintenance = append(a.loader.maintenance, newMaintenance(a, o))
+			a.loader.firm = append(a.loader.firm, origin.NewFirm(n.layout.Owners))
 		}
 	}
-	n.startFlights()
-	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].fetches })
+	n.startHooks()
+	n.all.SetOrigins(func(owner int) cache.Origins { return n.shards[owner].loader })
 }
 
-func (n *Engine) fetchesOf(k *cache.Key) *fetches {
-	return n.shards[n.layout.Owner(int(k.Shard))].fetches
+func (n *Engine) loaderOf(k *cache.Key) *loader {
+	return n.shards[n.layout.Owner(int(k.Shard))].loader
 }
 
-// lineOf returns the line of a key, or nil. The caller holds the owner of the key.
-func (n *Engine) lineOf(k *cache.Key) *config.Origin {
-	line := n.fetchesOf(k).table.Line(k.Bytes)
+// configOf returns the line of a key, or nil. The caller holds the owner of the key.
+func (n *Engine) configOf(k *cache.Key) *config.Origin {
+	line := n.loaderOf(k).table.Line(k.Bytes)
 	if line < 0 {
 		return nil
 	}
-	return n.origins[line].line
+	return n.origins[line].cfg
 }
 
 // On a standalone server, a write through may have keys of several shard actors. It is still one change in the outbox
@@ -490,7 +492,7 @@ func (n *Engine) lineOf(k *cache.Key) *config.Origin {
 // ownerOf returns the shard actor of a key.
 func (n *Engine) ownerOf(key []byte) *Shard {
 	k := n.layout.Key(key)
-	return n.fetchesOf(&k).actor
+	return n.loaderOf(&k).shard
 }
 
 // presentOrigins returns the origins that were not removed.

@@ -26,7 +26,7 @@ const mostWanted = 65_536
 
 // cleanUp begins a cleanup, because this node has begun to lead a log.
 func (a *Shard) cleanUp(log int) {
-	n, f := a.node, &a.fetches.following
+	n, f := a.engine, &a.loader.following
 	t := &cleanup{unknown: map[int]func([]byte) bool{}, wanted: map[uint64]time.Duration{}}
 	f.cleanups[log] = t
 	f.voidChecks(func(key []byte) bool { return n.inLog(log, key) })
@@ -39,7 +39,7 @@ func (a *Shard) cleanUp(log int) {
 	for _, o := range n.followedOrigins() {
 		keys, known := a.suspects(o, log)
 		if unknown := o.unknownKeys(known); unknown != nil {
-			t.unknown[o.number] = unknown
+			t.unknown[o.id] = unknown
 			a.postponeUnsent(o, log)
 		}
 		if !known {
@@ -69,7 +69,7 @@ func (a *originActor) unknownKeys(hasTrail bool) func(key []byte) bool {
 	if !hasTrail {
 		return func([]byte) bool { return true }
 	}
-	if speller, ok := a.port.(freshness.Speller); ok {
+	if speller, ok := a.port.(freshness.IrregularKeys); ok {
 		return speller.Irregular()
 	}
 	return nil
@@ -87,23 +87,23 @@ func (a *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	if log == Whole || o.followFault() != "" {
 		return nil, false
 	}
-	return a.fetches.following.trails.Suspects(o.partIn(log))
+	return a.loader.following.recordings.Suspects(o.partIn(log))
 }
 
 func (a *originActor) partIn(shard int) freshness.Part {
-	return freshness.Part{Line: a.number, First: a.node.layout.FirstSlot(shard), End: a.node.layout.EndSlot(shard)}
+	return freshness.Part{Origin: a.id, First: a.engine.layout.FirstSlot(shard), End: a.engine.layout.EndSlot(shard)}
 }
 
 // postponeUnsent assumes a notice for each write behind. The last leader may have stored it, and others may have
 // changed the row after that.
 func (a *Shard) postponeUnsent(o *originActor, log int) {
-	for _, b := range a.node.logOf(log).backlogs.all {
-		if b.pattern != o.line.Pattern || b.Len() == 0 {
+	for _, b := range a.engine.logOf(log).backlogs.all {
+		if b.pattern != o.cfg.Pattern || b.Len() == 0 {
 			continue
 		}
 		for _, write := range b.Unsent(b.First().Number, b.Last) {
-			if k := a.node.layout.Key(write.Name); a.node.fetchesOf(&k) == a.fetches {
-				a.fetches.postpone(write.Name)
+			if k := a.engine.layout.Key(write.Name); a.engine.loaderOf(&k) == a.loader {
+				a.loader.postpone(write.Name)
 			}
 		}
 	}
@@ -112,7 +112,7 @@ func (a *Shard) postponeUnsent(o *originActor, log int) {
 // postponeAllUnsent is postponeUnsent for the logs that this node leads. A write may set only some columns of a row.
 func (a *Shard) postponeAllUnsent(o *originActor) {
 	for _, log := range a.logNumbers() {
-		if o.line.Behind && o.line.Counts() && a.node.logOf(log).Leads() {
+		if o.cfg.Behind && o.cfg.Counts() && a.engine.logOf(log).Leads() {
 			a.postponeUnsent(o, log)
 		}
 	}
@@ -120,10 +120,10 @@ func (a *Shard) postponeAllUnsent(o *originActor) {
 
 // cleanup returns the cleanup of a shard that this node leads, or nil.
 func (s *Log) cleanup() *cleanup {
-	if s.flights == nil || s.shard == nil || !s.Leads() {
+	if s.hook == nil || s.shard == nil || !s.Leads() {
 		return nil
 	}
-	return s.shard.fetches.following.cleanups[s.Number]
+	return s.shard.loader.following.cleanups[s.Number]
 }
 
 // awaitsCleanup reports whether a batch has to wait, because it may use a value that is about to become stale.
@@ -143,7 +143,7 @@ func (n *Engine) awaitsCleanup(s *Log, b *cache.Batch) (waits bool) {
 // holds reports whether the clients of a key have to wait. The key then becomes stale ahead of the others, so the size
 // of the shard does not matter to them. If the log refuses that for the timeout of the line, they get the old value.
 func (t *cleanup) holds(a *Shard, k *cache.Key) bool {
-	line := a.fetches.table.Line(k.Bytes)
+	line := a.loader.table.Line(k.Bytes)
 	if !t.outdates(line, k.Bytes) {
 		return false
 	}
@@ -152,10 +152,10 @@ func (t *cleanup) holds(a *Shard, k *cache.Key) bool {
 		if len(t.wanted) == mostWanted {
 			clear(t.wanted)
 		}
-		t.wanted[hash] = a.Elapsed() + a.node.origins[line].line.Timeout
-		first := &outdating{actor: a, ended: func() { t.wanted[hash] = 0 }}
+		t.wanted[hash] = a.Elapsed() + a.engine.origins[line].cfg.Timeout
+		first := &staleJob{shard: a, ended: func() { t.wanted[hash] = 0 }}
 		first.add(k.Bytes)
-		first.next(a.node.now())
+		first.next(a.engine.now())
 	}
 	return a.Elapsed() < t.wanted[hash]
 }
@@ -169,28 +169,28 @@ func (n *Engine) Handover() freshness.Handover {
 }
 
 // handover implements freshness.Handover.
-type handover struct{ node *Engine }
+type handover struct{ engine *Engine }
 
 func (h handover) Record(shard int, token uint64, done func()) {
-	a := h.node.shards[h.node.layout.Owner(shard)]
+	a := h.engine.shards[h.engine.layout.Owner(shard)]
 	a.inTurn(func() {
-		trails := &a.fetches.following.trails
-		for _, o := range h.node.followedOrigins() {
+		trails := &a.loader.following.recordings
+		for _, o := range h.engine.followedOrigins() {
 			trails.Record(o.partIn(shard), token, a.Elapsed())
 		}
-		a.after(freshness.TrailTime, func() { trails.Expire(a.Elapsed()) })
+		a.after(freshness.RecordingTime, func() { trails.Expire(a.Elapsed()) })
 		done()
 	})
 }
 
 func (h handover) Prove(shard int, limit time.Duration, done func(patterns []string)) {
-	lines, all := h.node.followedOrigins(), new(actor.Join)
+	lines, all := h.engine.followedOrigins(), new(actor.Join)
 	patterns := make([]string, len(lines))
 	all.Add(len(lines))
 	for i, o := range lines {
-		w := &syncing{node: h.node, lines: lines[i : i+1], shards: []int{shard}, done: func(err error) {
+		w := &syncWait{engine: h.engine, origins: lines[i : i+1], shards: []int{shard}, done: func(err error) {
 			if err == nil {
-				patterns[i] = o.line.Pattern
+				patterns[i] = o.cfg.Pattern
 			}
 			all.Done()
 		}}
@@ -200,11 +200,11 @@ func (h handover) Prove(shard int, limit time.Duration, done func(patterns []str
 }
 
 func (h handover) Vouch(shard int, token uint64, patterns []string, done func()) {
-	a := h.node.shards[h.node.layout.Owner(shard)]
+	a := h.engine.shards[h.engine.layout.Owner(shard)]
 	a.inTurn(func() {
-		for _, o := range h.node.followedOrigins() {
-			if slices.Contains(patterns, o.line.Pattern) {
-				a.fetches.following.trails.Vouch(o.partIn(shard), token)
+		for _, o := range h.engine.followedOrigins() {
+			if slices.Contains(patterns, o.cfg.Pattern) {
+				a.loader.following.recordings.Vouch(o.partIn(shard), token)
 			}
 		}
 		done()
@@ -214,39 +214,39 @@ func (h handover) Vouch(shard int, token uint64, patterns []string, done func())
 // Only a new leader knows which keys its cleanup has yet to reach. So from the first entry of its term, followers doubt
 // their copies of all keys with the option lag, and treat reads of them as misses. A record in the log ends the doubt.
 
-// trust says whether the log has the cleanup of its newest leader. The zero value doubts that.
-type trust struct {
+// cleanupState says whether the log has the cleanup of its newest leader. The zero value doubts that.
+type cleanupState struct {
 	term    uint64 // of the newest entry that has reached the shard actor
 	cleaned uint64 // the term of the last `backlog cleaned`
 }
 
-func (t trust) holds() bool { return t.cleaned != 0 && t.cleaned == t.term }
+func (t cleanupState) done() bool { return t.cleaned != 0 && t.cleaned == t.term }
 
 // announceCleanups writes the records that end the doubt. Each sweep calls it, so a lost record is repeated. An unused
 // log gets none: it has no keys, and its node could no longer join another cluster.
 func (a *Shard) announceCleanups() {
-	n, f := a.node, &a.fetches.following
-	if !f.hasLag || !n.Clustered() || n.level() < level.Cleanups {
+	n, f := a.engine, &a.loader.following
+	if !f.hasLag || !n.isClustered() || n.level() < level.Cleanups {
 		return
 	}
 	for _, s := range a.port.Logs() {
-		if !s.Leads() || s.cleanup() != nil || s.backlogs.trust.holds() || !s.port.Used() || s.flights.announcing {
+		if !s.Leads() || s.cleanup() != nil || s.backlogs.cleanupState.done() || !s.port.Used() || s.hook.announcing {
 			continue
 		}
-		s.flights.announcing = true
-		record := n.newReport(s, new(backlog), nil, "cleaned", strconv.FormatUint(s.backlogs.trust.term, 10), "0")
-		n.sendReport(s, record, func(bool) { s.flights.announcing = false })
+		s.hook.announcing = true
+		record := n.newReport(s, new(backlog), nil, "cleaned", strconv.FormatUint(s.backlogs.cleanupState.term, 10), "0")
+		n.sendReport(s, record, func(bool) { s.hook.announcing = false })
 	}
 }
 
-// doubts reports whether a client's batch may read a value that the last leader of a shard has failed to delete.
-func (n *Engine) doubts(r Request) bool {
-	if r.FromClient == false || n.origins == nil || !n.Clustered() {
+// mayReadStale reports whether a client's batch may read a value that the last leader of a shard has failed to delete.
+func (n *Engine) mayReadStale(r Request) bool {
+	if r.FromClient == false || n.origins == nil || !n.isClustered() {
 		return false
 	}
 	s, b := n.logOf(r.Shard), r.Batch
 	switch {
-	case !s.shard.fetches.following.hasLag, s.backlogs.trust.holds():
+	case !s.shard.loader.following.hasLag, s.backlogs.cleanupState.done():
 		return false
 	case b.First == nil, b.First.Answered(), b.Slices() > 0: // the call has begun here
 		return false
@@ -260,7 +260,7 @@ func (n *Engine) doubts(r Request) bool {
 func (n *Engine) namesLagKey(b *cache.Batch) bool {
 	for c := b.First; c != nil; c = c.Next {
 		for i := range c.Keys {
-			if line := n.lineOf(&c.Keys[i]); line != nil && line.Lag > 0 && c.InZero(i) {
+			if line := n.configOf(&c.Keys[i]); line != nil && line.Lag > 0 && c.InZero(i) {
 				return true
 			}
 		}
@@ -269,8 +269,8 @@ func (n *Engine) namesLagKey(b *cache.Batch) bool {
 }
 
 // Withhold makes the session send a doubted read to the leader.
-func (f *flights) Withhold(turn *commit.Request) bool {
+func (f *logHook) Withhold(turn *commit.Request) bool {
 	r := requestOf(turn)
-	*r.Elsewhere = f.node.doubts(r)
+	*r.Elsewhere = f.engine.mayReadStale(r)
 	return *r.Elsewhere
 }

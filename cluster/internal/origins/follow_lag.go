@@ -8,18 +8,18 @@ import (
 	"duva/cluster/internal/origins/freshness"
 )
 
-// lagState is the part of an originActor that keeps the promise of package freshness.
-type lagState struct {
-	turns freshness.Turns
+// freshnessState is the part of an originActor that keeps the promise of package freshness.
+type freshnessState struct {
+	barriers freshness.BarrierQueue
 
 	// Other actors may use the following, too.
 	behind          atomic.Int64 // a time.Duration: see freshness.Lag.Behind
 	late            atomic.Bool
 	verified, wrong atomic.Int64
 	lastWrong       atomic.Pointer[wrongKey]
-	tally           atomic.Pointer[freshness.Tally]
-	invalidatedAt   atomic.Int64       // Unix milliseconds of the last invalidation of all keys
-	disorder        freshness.Disorder // constant
+	invalidations   atomic.Pointer[freshness.Invalidations]
+	invalidatedAt   atomic.Int64        // Unix milliseconds of the last invalidation of all keys
+	unordered       freshness.Unordered // constant
 }
 
 // watchLag carries out the option lag. It repeats itself until the line is removed.
@@ -27,10 +27,10 @@ func (a *originActor) watchLag(lag *freshness.Lag) {
 	if a.removed.Load() {
 		return
 	}
-	now := a.node.sys.Elapsed()
+	now := a.engine.sys.Elapsed()
 	probe, purge := lag.Step(now, a.failingSince.Load() != 0)
 	if probe {
-		a.pass(freshness.Barriers.CatchUp, func(err error) { lag.Probed(a.node.sys.Elapsed(), err) })
+		a.passBarrier(freshness.Barriers.CatchUp, func(err error) { lag.Probed(a.engine.sys.Elapsed(), err) })
 	}
 	if purge {
 		follower{a}.ChangedAll(freshness.Late, func() { a.after(0, lag.Purged) })
@@ -50,21 +50,21 @@ func (a *originActor) followFault() string {
 		return *reason
 	}
 	if a.fresh.late.Load() {
-		return fmt.Sprintf("they come too late for lag %v, so all keys are loaded again at that interval", a.line.Lag)
+		return fmt.Sprintf("they come too late for lag %v, so all keys are loaded again at that interval", a.cfg.Lag)
 	}
 	return ""
 }
 
 // notifies reports whether the origin is an SQL database that reports its changes in time. Any actor may call it.
 func (a *originActor) notifies() bool {
-	return a.line.Follow && a.line.Counts() && a.unfollowed.Load() == nil && a.lag() <= a.line.Lag
+	return a.cfg.Follow && a.cfg.Counts() && a.unfollowed.Load() == nil && a.lag() <= a.cfg.Lag
 }
 
 // invalidated counts an invalidation of all keys of the line. Any goroutine may call it.
 func (a *originActor) invalidated(why freshness.Reason) {
-	a.fresh.invalidatedAt.Store(a.node.now())
-	for tally := &a.fresh.tally; ; {
-		if old := tally.Load(); tally.CompareAndSwap(old, old.With(why, a.node.sys.Elapsed())) {
+	a.fresh.invalidatedAt.Store(a.engine.now())
+	for tally := &a.fresh.invalidations; ; {
+		if old := tally.Load(); tally.CompareAndSwap(old, old.With(why, a.engine.sys.Elapsed())) {
 			return
 		}
 	}

@@ -17,11 +17,11 @@ import (
 // follower implements freshness.Follower for a line of the settings.
 type follower struct{ *originActor }
 
-// following is the part of fetches that keeps the promise of package freshness.
-type following struct {
-	trails   freshness.Trails
-	cleanups map[int]*cleanup // by the number of a log
-	hasLag   bool             // some line has the option lag
+// followState is the part of fetches that keeps the promise of package freshness.
+type followState struct {
+	recordings freshness.Recordings
+	cleanups   map[int]*cleanup // by the number of a log
+	hasLag     bool             // some line has the option lag
 
 	unloading map[string]int // deletions of unloadPostponed in flight, by key
 
@@ -30,8 +30,8 @@ type following struct {
 	scratch *cache.Draft                // nil: no check has needed it yet
 }
 
-func newFollowing(lines []config.Origin) following {
-	return following{
+func newFollowState(lines []config.Origin) followState {
+	return followState{
 		cleanups: map[int]*cleanup{}, unloading: map[string]int{},
 		samples: make([]freshness.Sample, len(lines)), checks: map[string]*freshness.Check{},
 		hasLag: slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Lag > 0 }),
@@ -39,7 +39,7 @@ func newFollowing(lines []config.Origin) following {
 }
 
 // voidChecks ends the checks of the keys that fit without a result.
-func (f *following) voidChecks(fits func(key []byte) bool) {
+func (f *followState) voidChecks(fits func(key []byte) bool) {
 	for key, c := range f.checks {
 		c.Void = c.Void || fits([]byte(key))
 	}
@@ -47,12 +47,12 @@ func (f *following) voidChecks(fits func(key []byte) bool) {
 
 // notice has the keys of one shard actor that others have changed in the origin of a line.
 type notice struct {
-	line  int // -1: any
-	keys  [][]byte
-	all   bool   // all loaded keys of the line may have changed
-	glob  []byte // only those that fit this pattern; nil: all
-	found int    // their number
-	done  *actor.Join
+	originID int // -1: any
+	keys     [][]byte
+	all      bool   // all loaded keys of the line may have changed
+	glob     []byte // only those that fit this pattern; nil: all
+	found    int    // their number
+	done     *actor.Join
 }
 
 // notify passes a notice to a shard actor, and reports whether its mailbox has room. It has for one notice of each line.
@@ -66,10 +66,10 @@ func (n *Engine) followOrigins() {
 		lost := "they have not begun yet"
 		o.unfollowed.Store(&lost)
 		o.port.Follow(follower{o})
-		if o.line.Lag > 0 {
-			o.after(0, func() { o.watchLag(freshness.NewLag(o.line.Lag, n.sys.Elapsed())) })
+		if o.cfg.Lag > 0 {
+			o.after(0, func() { o.watchLag(freshness.NewLag(o.cfg.Lag, n.sys.Elapsed())) })
 		}
-		if o.line.Verify > 0 {
+		if o.cfg.Verify > 0 {
 			o.after(time.Second, (&verifier{originActor: o}).tick)
 		}
 	}
@@ -77,7 +77,7 @@ func (n *Engine) followOrigins() {
 
 // followedOrigins returns the present origins with the option follow.
 func (n *Engine) followedOrigins() []*originActor {
-	return slices.DeleteFunc(n.presentOrigins(), func(o *originActor) bool { return !o.line.Follow })
+	return slices.DeleteFunc(n.presentOrigins(), func(o *originActor) bool { return !o.cfg.Follow })
 }
 
 // Began implements origin.Follower.
@@ -85,7 +85,7 @@ func (f follower) Began(done func()) {
 	f.after(0, f.reconnected)
 	f.ChangedAll(freshness.Connect, func() {
 		f.unfollowed.Store(nil)
-		f.node.logger.Info("an origin reports its changes", "pattern", f.line.Pattern, "url", f.line.Shown)
+		f.engine.logger.Info("an origin reports its changes", "pattern", f.cfg.Pattern, "url", f.cfg.Shown)
 		done()
 	})
 }
@@ -93,13 +93,13 @@ func (f follower) Began(done func()) {
 // ChangedAll implements freshness.Follower. The option lag calls it too, so it cannot count on the room of notify.
 func (f follower) ChangedAll(why freshness.Reason, done func()) {
 	f.invalidated(why)
-	if f.line.KeepsLifetimes() { // the server may have further keys by now
+	if f.cfg.KeepsLifetimes() { // the server may have further keys by now
 		f.gaps.Add(1)
 	}
 	join := new(actor.Join)
-	join.Add(1 + len(f.node.shards))
-	for _, a := range f.node.shards {
-		a.after(0, func() { a.noticed(&notice{line: f.number, all: true, done: join}) })
+	join.Add(1 + len(f.engine.shards))
+	for _, a := range f.engine.shards {
+		a.after(0, func() { a.noticed(&notice{originID: f.id, all: true, done: join}) })
 	}
 	join.OnZero(func() {
 		if why != freshness.Late { // otherwise the notices will name the new rows, or begin again
@@ -114,19 +114,19 @@ func (f follower) ChangedAll(why freshness.Reason, done func()) {
 func (f follower) Changed(keys [][]byte, done func()) {
 	join := new(actor.Join)
 	join.Add(1)
-	parts := make([]*notice, len(f.node.shards))
+	parts := make([]*notice, len(f.engine.shards))
 	for _, key := range keys {
-		k := f.node.layout.Key(key)
-		owner := f.node.layout.Owner(int(k.Shard))
+		k := f.engine.layout.Key(key)
+		owner := f.engine.layout.Owner(int(k.Shard))
 		if parts[owner] == nil {
-			parts[owner] = &notice{line: f.number, done: join}
+			parts[owner] = &notice{originID: f.id, done: join}
 			join.Add(1)
 		}
 		parts[owner].keys = append(parts[owner].keys, key)
 	}
 	for owner, p := range parts {
 		if p != nil {
-			f.certain(f.node.notify(owner, p))
+			f.certain(f.engine.notify(owner, p))
 		}
 	}
 	f.notices.Add(int64(len(keys)))
@@ -138,13 +138,13 @@ func (f follower) Changed(keys [][]byte, done func()) {
 func (f follower) Lost(err error) {
 	text := err.Error()
 	if before := f.unfollowed.Swap(&text); before == nil || *before != text {
-		f.node.logger.Warn("an origin does not report its changes; old values may stay until they expire", "pattern", f.line.Pattern, "url", f.line.Shown, "error", text)
+		f.engine.logger.Warn("an origin does not report its changes; old values may stay until they expire", "pattern", f.cfg.Pattern, "url", f.cfg.Shown, "error", text)
 	}
 }
 
 // noticed deletes keys from the cache, because others have changed them in their origin.
 func (a *Shard) noticed(m *notice) {
-	now, f := a.node.now(), &a.fetches.following
+	now, f := a.engine.now(), &a.loader.following
 	left := 1 // effects under way, and this function
 	ended := func() {
 		if left--; left == 0 {
@@ -152,19 +152,19 @@ func (a *Shard) noticed(m *notice) {
 		}
 	}
 	if m.all {
-		f.trails.ChangedAll(m.line)
-		f.voidChecks(func(key []byte) bool { return a.fetches.table.Line(key) == m.line })
-		if m.line >= 0 {
-			a.postponeAllUnsent(a.node.origins[m.line])
+		f.recordings.ChangedAll(m.originID)
+		f.voidChecks(func(key []byte) bool { return a.loader.table.Line(key) == m.originID })
+		if m.originID >= 0 {
+			a.postponeAllUnsent(a.engine.origins[m.originID])
 		}
 		left++
 		m.found = a.makeStale(now, func(line int, key []byte) bool {
-			return (line == m.line || m.line < 0) && (m.glob == nil || cache.Match(m.glob, key, false))
+			return (line == m.originID || m.originID < 0) && (m.glob == nil || cache.Match(m.glob, key, false))
 		}, ended)
 	}
 	for _, key := range m.keys {
-		if a.fetches.table.Line(key) == m.line {
-			f.trails.Changed(m.line, cache.Slot(key), key)
+		if a.loader.table.Line(key) == m.originID {
+			f.recordings.Changed(m.originID, cache.Slot(key), key)
 			a.touchMissing(key, now)
 			left++
 			a.unload(key, now, ended)
@@ -179,32 +179,32 @@ func (a *Shard) touchMissing(key []byte, now cache.Millis) {
 	if a.watched.Len() == 0 {
 		return
 	}
-	if k := a.node.layout.Key(key); !a.space.Exists(0, &k, now) {
+	if k := a.engine.layout.Key(key); !a.space.Exists(0, &k, now) {
 		a.watched.Touch(0, &k)
 	}
 }
 
 // unload deletes a key that others have changed in its origin.
 func (a *Shard) unload(key []byte, now cache.Millis, ended func()) {
-	k := a.node.layout.Key(key)
-	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.fetches.writing.has(&k) || a.fetches.table.Loading(key)
-	cached = cached || a.fetches.writing.loads[k.Hash].by != nil
-	waiting := a.fetches.table.Noticed(key)
-	if line := a.fetches.table.Line(key); line >= 0 && a.leadsSoon(key) {
-		a.fetches.miss(line, key)
+	k := a.engine.layout.Key(key)
+	cached := a.space.Exists(0, &k, now) || a.space.HasStale(&k, now) || a.loader.pending.has(&k) || a.loader.table.Loading(key)
+	cached = cached || a.loader.pending.loads[k.Hash].by != nil
+	waiting := a.loader.table.Noticed(key)
+	if line := a.loader.table.Line(key); line >= 0 && a.leadsSoon(key) {
+		a.loader.noteMissed(line, key)
 		if cached {
-			a.fetches.following.samples[line].Noticed(key)
+			a.loader.following.samples[line].Noticed(key)
 		}
 	}
-	if c := a.fetches.following.checks[string(key)]; c != nil {
+	if c := a.loader.following.checks[string(key)]; c != nil {
 		c.Void = true
 	}
 	switch {
 	case !cached || !a.leadsSoon(key):
-	case a.fetches.postpone(key):
-	case a.node.HasLog():
+	case a.loader.postpone(key):
+	case a.engine.hasLog():
 		release(waiting)
-		a.propose(&effect{args: unloadCommand(key), ended: ended}, now)
+		a.propose(&update{args: unloadCommand(key), ended: ended}, now)
 		return
 	default:
 		a.store(now, 0, unloadCommand(key))
@@ -220,8 +220,8 @@ const mostPostponed = 10_000
 
 // postpone notes a notice for a key whose newest write is not in its origin yet, as far as the log knows. Clients read this write until
 // then, also after the key was deleted from the cache. It returns false if there is no such write.
-func (l *fetches) postpone(key []byte) bool {
-	if len(l.postponed) >= mostPostponed || l.actor.node.backlogOf(key).Newest(key) == nil {
+func (l *loader) postpone(key []byte) bool {
+	if len(l.postponed) >= mostPostponed || l.shard.engine.backlogOf(key).Newest(key) == nil {
 		return false
 	}
 	if l.postponed == nil {
@@ -233,13 +233,13 @@ func (l *fetches) postpone(key []byte) bool {
 
 // unloadPostponed deletes the keys from the cache whose writes have arrived. Others may have changed them in the origin after that.
 func (a *Shard) unloadPostponed(now cache.Millis) {
-	if len(a.fetches.postponed) == 0 {
+	if len(a.loader.postponed) == 0 {
 		return
 	}
-	for _, key := range slices.Sorted(maps.Keys(a.fetches.postponed)) {
-		if a.node.backlogOf([]byte(key)).Newest([]byte(key)) == nil {
-			delete(a.fetches.postponed, key)
-			unloading := a.fetches.following.unloading
+	for _, key := range slices.Sorted(maps.Keys(a.loader.postponed)) {
+		if a.engine.backlogOf([]byte(key)).Newest([]byte(key)) == nil {
+			delete(a.loader.postponed, key)
+			unloading := a.loader.following.unloading
 			unloading[key]++
 			a.unload([]byte(key), now, func() {
 				if unloading[key]--; unloading[key] == 0 {

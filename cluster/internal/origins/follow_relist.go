@@ -24,7 +24,7 @@ const (
 
 // relist begins a pass if the line needs one, or plans it after the present one.
 func (a *originActor) relist() {
-	if a.line.TTL != 0 || a.line.Table == "" || !a.warmed.Load() || !a.indexed.Load() {
+	if a.cfg.TTL != 0 || a.cfg.Table == "" || !a.warmed.Load() || !a.indexed.Load() {
 		return
 	}
 	busy := a.relisting.running
@@ -36,11 +36,11 @@ func (a *originActor) relist() {
 
 // relistFrom asks for the page after a position. The pass ends early if the line is removed or the memory is full.
 func (a *originActor) relistFrom(after []byte) {
-	if a.removed.Load() || a.node.server.MemoryFull() {
+	if a.removed.Load() || a.engine.server.MemoryFull() {
 		a.relisting = relisting{}
 		return
 	}
-	a.port.List(globOf(a.line.Pattern), after, func(keys [][]byte, next []byte, err error) {
+	a.port.List(globOf(a.cfg.Pattern), after, func(keys [][]byte, next []byte, err error) {
 		if origin.IsOutage(err) && !errors.Is(err, origin.ErrNoList) && !errors.As(err, &origin.Unnamed{}) {
 			a.after(relistPause, func() { a.relistFrom(after) })
 			return
@@ -64,7 +64,7 @@ func (a *originActor) relisted() {
 
 // wantAll passes keys to their upkeeps, and then calls done. Any goroutine may call it.
 func (a *originActor) wantAll(keys [][]byte, done func()) {
-	n, taken := a.node, new(actor.Join)
+	n, taken := a.engine, new(actor.Join)
 	parts := make([][][]byte, len(n.shards))
 	for _, key := range keys {
 		owner := n.ownerOf(key).owner
@@ -72,19 +72,19 @@ func (a *originActor) wantAll(keys [][]byte, done func()) {
 	}
 	taken.Add(len(parts))
 	for owner, s := range n.shards {
-		s.after(0, func() { s.fetches.upkeeps[a.number].wantPage(parts[owner], taken.Done) })
+		s.after(0, func() { s.loader.maintenance[a.id].wantPage(parts[owner], taken.Done) })
 	}
 	taken.OnZero(done)
 }
 
 // wantPage calls unindexed for the missing ones of some keys, as soon as few others wait.
-func (u *upkeep) wantPage(keys [][]byte, done func()) {
+func (u *maintenance) wantPage(keys [][]byte, done func()) {
 	if u.wanted.Len() >= relistBacklog && !u.origin.removed.Load() {
-		u.actor.after(fillPause, func() { u.wantPage(keys, done) })
+		u.shard.after(fillPause, func() { u.wantPage(keys, done) })
 		return
 	}
 	for _, key := range keys {
-		if u.actor.lacks(key) {
+		if u.shard.lacks(key) {
 			u.unindexed(key)
 		}
 	}

@@ -18,17 +18,17 @@ type verifier struct {
 	owner  int  // of the last round
 	busy   bool // a round is in flight
 
-	revived int64         // originActor.stale at the last look
-	resumes time.Duration // until then the cache may have values from before an outage
+	staleCount int64         // originActor.stale at the last look
+	resumes    time.Duration // until then the cache may have values from before an outage
 }
 
 const (
-	roundKeys     = 16               // checks of a line in flight; further ones wait
-	sampledKeys   = 256              // among which a round chooses
-	verifyTimeout = 5 * time.Second  // for the barrier of a check, which then ends without a result
-	revivedFor    = 20 * time.Second // see origin.Table.Extend
-	wrongShownFor = 10 * time.Minute // by the finding origin-differs
-	expiresSoon   = 1000             // milliseconds; by the clock of the database, such a row may have expired
+	roundKeys      = 16               // checks of a line in flight; further ones wait
+	sampledKeys    = 256              // among which a round chooses
+	verifyTimeout  = 5 * time.Second  // for the barrier of a check, which then ends without a result
+	staleServedFor = 20 * time.Second // see origin.Table.Extend
+	wrongShownFor  = 10 * time.Minute // by the finding origin-differs
+	expiresSoon    = 1000             // milliseconds; by the clock of the database, such a row may have expired
 )
 
 // tick repeats itself each second until the line is removed.
@@ -36,16 +36,16 @@ func (v *verifier) tick() {
 	if v.removed.Load() {
 		return
 	}
-	v.credit, v.idle = v.line.Verify, 0
+	v.credit, v.idle = v.cfg.Verify, 0
 	v.next()
 	v.after(time.Second, v.tick)
 }
 
 // next begins a round if one is due.
 func (v *verifier) next() {
-	n, revived := v.node, v.stale.Load()
-	if revived != v.revived {
-		v.revived, v.resumes = revived, n.sys.Elapsed()+revivedFor
+	n, revived := v.engine, v.stale.Load()
+	if revived != v.staleCount {
+		v.staleCount, v.resumes = revived, n.sys.Elapsed()+staleServedFor
 	}
 	troubled := v.failingSince.Load() != 0 || v.followFault() != "" || n.sys.Elapsed() < v.resumes
 	if troubled || v.busy || v.credit <= 0 || v.idle >= len(n.shards) || v.cachedUntil.Load() < n.now() {
@@ -69,31 +69,31 @@ func (v *verifier) roundEnded(keys int) {
 // verification is the check of one key. It belongs to the shard actor of the key.
 type verification struct {
 	freshness.Check
-	actor   *Shard
-	of      *originActor
-	key     cache.Key
-	writes  uint32 // at its beginning: see writeCounts
-	revived int64  // likewise originActor.stale
-	ended   func()
+	shard      *Shard
+	of         *originActor
+	key        cache.Key
+	writes     uint32 // at its beginning: see writeCounts
+	staleCount int64  // likewise originActor.stale
+	ended      func()
 }
 
 // verify runs a round, and calls done with the number of its keys.
 func (a *Shard) verify(o *originActor, most int, revived int64, done func(keys int)) {
-	n, f := a.node, &a.fetches.following
+	n, f := a.engine, &a.loader.following
 	cached := a.space.SomeLoaded(sampledKeys, a.Random(), n.now())
-	keys := f.samples[o.number].Choose(most, cached, a.Random(), func(key []byte) bool { return a.verifiable(o, key) })
+	keys := f.samples[o.id].Choose(most, cached, a.Random(), func(key []byte) bool { return a.verifiable(o, key) })
 	left := len(keys)
 	if left == 0 {
 		done(0)
 	}
 	for _, key := range keys {
-		v := &verification{actor: a, of: o, key: n.layout.Key(key), revived: revived, ended: func() {
+		v := &verification{shard: a, of: o, key: n.layout.Key(key), staleCount: revived, ended: func() {
 			delete(f.checks, string(key))
 			if left--; left == 0 {
 				done(len(keys))
 			}
 		}}
-		v.Cached, v.writes = v.digestIn(a.space), *a.fetches.writes.of(v.key.Hash)
+		v.Cached, v.writes = v.digestIn(a.space), *a.loader.writes.of(v.key.Hash)
 		f.checks[string(key)] = &v.Check
 		v.load()
 	}
@@ -101,16 +101,16 @@ func (a *Shard) verify(o *originActor, most int, revived int64, done func(keys i
 
 // verifiable reports whether this node answers for a key of a line, and the origin should have its cached value.
 func (a *Shard) verifiable(o *originActor, key []byte) bool {
-	l, k, now := a.fetches, a.node.layout.Key(key), a.node.now()
-	if !a.leads(&k) || l.table.Line(key) != o.number || !a.space.IsLoaded(&k) || l.upkeeps[o.number].isEdited(&k) {
+	l, k, now := a.loader, a.engine.layout.Key(key), a.engine.now()
+	if !a.leads(&k) || l.table.Line(key) != o.id || !a.space.IsLoaded(&k) || l.maintenance[o.id].isEdited(&k) {
 		return false
 	}
-	unsent := l.table.Changing(key) || a.node.backlogOf(key).Newest(key) != nil || l.postponed[string(key)]
-	return !unsent && !l.writing.has(&k) && l.cachedUntil(&k, now) > now+expiresSoon
+	unsent := l.table.Changing(key) || a.engine.backlogOf(key).Newest(key) != nil || l.postponed[string(key)]
+	return !unsent && !l.pending.has(&k) && l.cachedUntil(&k, now) > now+expiresSoon
 }
 
 func (v *verification) load() {
-	v.of.port.Load(v.actor.fetches.table.Key(v.of.number, v.key.Bytes), func(found origin.Found, err error) {
+	v.of.port.Load(v.shard.loader.table.Key(v.of.id, v.key.Bytes), func(found origin.Found, err error) {
 		v.unless(err, func() { v.judge(&found) })
 	})
 }
@@ -120,13 +120,13 @@ func (v *verification) unless(err error, next func()) {
 	if err != nil {
 		next = v.ended
 	}
-	v.actor.inTurn(next)
+	v.shard.inTurn(next)
 }
 
 func (v *verification) judge(found *origin.Found) {
-	a, n, figures := v.actor, v.actor.node, &v.of.fresh
+	a, n, figures := v.shard, v.shard.engine, &v.of.fresh
 	v.key = n.layout.Key(v.key.Bytes) // its shard may have split
-	replaced := *a.fetches.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.revived
+	replaced := *a.loader.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.staleCount
 	arbitrary := found.Warning != "" // the query has several rows
 	v.Void = v.Void || replaced || arbitrary || !a.verifiable(v.of, v.key.Bytes)
 
@@ -137,9 +137,9 @@ func (v *verification) judge(found *origin.Found) {
 		figures.verified.Add(1)
 		v.ended()
 	case freshness.Doubtful:
-		w := &syncing{node: n, lines: []*originActor{v.of}, key: v.key.Bytes}
+		w := &syncWait{engine: n, origins: []*originActor{v.of}, key: v.key.Bytes}
 		w.done = func(err error) { v.unless(err, v.load) }
-		if n.Clustered() {
+		if n.isClustered() {
 			w.shards = []int{int(v.key.Shard)}
 		}
 		w.start(verifyTimeout)
@@ -157,7 +157,7 @@ func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
 	if !found.Exists {
 		return sum
 	}
-	f, n := &v.actor.fetches.following, v.actor.node
+	f, n := &v.shard.loader.following, v.shard.engine
 	if f.scratch == nil {
 		f.scratch = cache.NewDraft(*n.layout)
 	}
@@ -168,8 +168,8 @@ func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
 
 // digestIn returns the digest of the key's value. An order that the query leaves open does not count.
 func (v *verification) digestIn(s *cache.Space) freshness.Digest {
-	now := v.actor.node.now()
-	if disorder := v.of.fresh.disorder; disorder != (freshness.Disorder{}) {
+	now := v.shard.engine.now()
+	if disorder := v.of.fresh.unordered; disorder != (freshness.Unordered{}) {
 		if text, elements, ok := s.Contents(&v.key, now); ok {
 			return disorder.Digest(text, elements)
 		}
@@ -195,28 +195,28 @@ func (a *originActor) differs(now time.Duration) string {
 // the other columns, so it stays a copy, and leaves the cache with all others. Only verify must not compare it.
 
 // Edits implements cache.OriginEdits.
-func (l *fetches) Edits(key []byte) (staysCopy bool) {
-	u := l.upkeepOf(key)
+func (l *loader) Edits(key []byte) (staysCopy bool) {
+	u := l.maintenanceOf(key)
 	return u != nil && u.edit(key)
 }
 
 // edit notes that a client may have changed a copy, and reports whether such values stay copies.
-func (u *upkeep) edit(key []byte) (staysCopy bool) {
-	line := u.origin.line
+func (u *maintenance) edit(key []byte) (staysCopy bool) {
+	line := u.origin.cfg
 	staysCopy = line.Follow && line.Counts() && !line.Writes()
-	if staysCopy && line.Verify > 0 && !u.edited.Has(key) && !u.edited.Add(freshness.Appointment{Key: string(key)}) {
+	if staysCopy && line.Verify > 0 && !u.edited.Has(key) && !u.edited.Add(freshness.DueKey{Key: string(key)}) {
 		u.lacksEdits = true
 	}
 	return staysCopy
 }
 
 // isEdited reports whether a client may have changed the copy of a key since its load.
-func (u *upkeep) isEdited(k *cache.Key) bool {
-	deadline, _ := u.actor.space.Deadline(k, u.actor.node.now())
-	return u.edited.Has(k.Bytes) || u.lacksEdits && looksEdited(deadline, u.actor.space.IsFirm(k))
+func (u *maintenance) isEdited(k *cache.Key) bool {
+	deadline, _ := u.shard.space.Deadline(k, u.shard.engine.now())
+	return u.edited.Has(k.Bytes) || u.lacksEdits && looksEdited(deadline, u.shard.space.IsFirm(k))
 }
 
 // looksEdited reports whether a copy has the kind of deadline that an edit leaves.
 func looksEdited(deadline cache.Millis, firm bool) bool { return firm || deadline == 0 }
 
-var _ cache.OriginEdits = (*fetches)(nil)
+var _ cache.OriginEdits = (*loader)(nil)

@@ -8,29 +8,29 @@ import (
 
 // leadOrigins notes that this node has begun or ceased to lead a log.
 func (n *Engine) leadOrigins(s *Log, leads bool) {
-	s.flights.leadMoved(s.Number, leads)
-	s.successions = nil
-	n.eachOutlet(s, -1, func(a *Shard, _ int, out **outlet) { a.abandon(out) })
+	s.hook.leadMoved(s.Number, leads)
+	s.fencings = nil
+	n.eachQueue(s, -1, func(a *Shard, _ int, out **writeQueue) { a.abandon(out) })
 	if !leads {
 		return
 	}
-	s.successions = make([]*succession, len(n.origins))
+	s.fencings = make([]*writerFencing, len(n.origins))
 	for i, o := range n.origins {
-		if o.line.Through && !o.removed.Load() {
-			s.successions[i] = &succession{line: i}
-			n.succeed(s, s.successions[i])
+		if o.cfg.Through && !o.removed.Load() {
+			s.fencings[i] = &writerFencing{originID: i}
+			n.succeed(s, s.fencings[i])
 		}
 	}
 }
 
-// report passes a backlogRow to the log. change is its first argument. It may delete the copies of some keys. ended is called in a turn of the
+// logRecord passes a recordCommand to the log. change is its first argument. It may delete the copies of some keys. ended is called in a turn of the
 // log when the command has run, or has been returned.
-func (n *Engine) report(s *Log, b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
+func (n *Engine) logRecord(s *Log, b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
 	n.sendReport(s, n.newReport(s, b, keys, change, args...), ended)
 }
 
 func (n *Engine) newReport(s *Log, b *backlog, keys []cache.Key, change string, args ...string) *systemBatch {
-	c := cache.Call{Cmd: backlogRow, Now: n.now(), Args: [][]byte{[]byte(backlogRow.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.piece))}}
+	c := cache.Call{Cmd: recordCommand, Now: n.now(), Args: [][]byte{[]byte(recordCommand.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.partition))}}
 	if c.Keys = keys; keys == nil {
 		c.Marks = cache.Loaded // it changes no value
 	}

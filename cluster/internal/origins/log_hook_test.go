@@ -17,11 +17,11 @@ func TestAReadWaitsForAnEntryThatForgetsItsKey(t *testing.T) { // origin:O15
 	layout := cache.Layout{Shards: 1, Owners: 1, Databases: 1}
 	space := cache.NewKeyspace(layout).All()
 	n := &Engine{layout: &layout}
-	a := &Shard{node: n, space: space}
-	a.fetches = &fetches{actor: a, table: origin.NewTable([]config.Origin{{Pattern: "row:*"}}, 1)}
-	a.fetches.writing = writing{keys: map[uint64]writtenKey{}, waiting: map[uint64][]origin.Waiter{}}
+	a := &Shard{engine: n, space: space}
+	a.loader = &loader{shard: a, table: origin.NewTable([]config.Origin{{Pattern: "row:*"}}, 1)}
+	a.loader.pending = pendingWrites{keys: map[uint64]pendingWrite{}, waiting: map[uint64][]origin.Waiter{}}
 	n.shards = []*Shard{a}
-	f := &flights{node: n, owners: []int{0}}
+	f := &logHook{engine: n, owners: []int{0}}
 
 	call := func(marks cache.Marks, args ...string) *cache.Call {
 		c := &cache.Call{Cmd: entry.Commands.Lookup([]byte(args[0])), Keys: []cache.Key{layout.Key([]byte(args[1]))}, Now: 1, Reply: new(resp.Reply), Marks: marks}

@@ -30,7 +30,7 @@ func (n *Engine) PrepareSplit(shard int, ready func(obstacle string)) (resume fu
 		n.shards[0].inTurn(func() { ready(leaderMoved) })
 		return func() {}
 	}
-	d := &drain{originPause: originPause{node: n, log: s}, report: ready, until: n.sys.Elapsed() + drainTime}
+	d := &drain{originPause: originPause{engine: n, log: s}, report: ready, until: n.sys.Elapsed() + drainTime}
 	s.after(0, d.step)
 	return func() { s.after(0, d.end) }
 }
@@ -50,37 +50,37 @@ func (d *drain) step() {
 	switch {
 	case d.resumed || !d.log.Leads():
 		d.fail(leaderMoved)
-	case d.hopeless():
+	case d.originStuck():
 		d.fail(originLags)
 	case d.emptyBacklogs() && d.pauseAll():
 		d.report("")
-	case d.node.sys.Elapsed() >= d.until:
+	case d.engine.sys.Elapsed() >= d.until:
 		d.fail(originLags)
 	default:
 		d.log.after(pauseCheck, d.step)
 	}
 }
 
-// hopeless reports whether an origin is down or far behind, so that writes would wait in vain.
-func (d *drain) hopeless() bool {
-	n := d.node
+// originStuck reports whether an origin is down or far behind, so that writes would wait in vain.
+func (d *drain) originStuck() bool {
+	n := d.engine
 	stuck := slices.ContainsFunc(d.log.backlogs.all, func(b *backlog) bool {
 		return b.Len() > 0 && (b.to == nil || n.now()-b.Oldest() > 2*drainTime.Milliseconds())
 	})
-	n.eachOutlet(d.log, -1, func(_ *Shard, _ int, out **outlet) { stuck = stuck || (*out).Stuck() })
+	n.eachQueue(d.log, -1, func(_ *Shard, _ int, out **writeQueue) { stuck = stuck || (*out).Stuck() })
 	return stuck
 }
 
 // emptyBacklogs holds back further writes with `write behind`, and reports whether the origins have all earlier ones.
 func (d *drain) emptyBacklogs() bool {
-	if !d.node.behind {
+	if !d.engine.behind {
 		return true
 	}
 	if !d.holds {
 		d.holds = true
 		d.log.drains++
-		barrier := cache.Call{Cmd: backlogRow, Now: d.node.now(), Args: noReport, Marks: cache.Loaded}
-		d.node.sendReport(d.log, newSystemBatch(d.log.Number, barrier), func(bool) { d.flushed = true })
+		barrier := cache.Call{Cmd: recordCommand, Now: d.engine.now(), Args: emptyRecord, Marks: cache.Loaded}
+		d.engine.sendReport(d.log, newSystemBatch(d.log.Number, barrier), func(bool) { d.flushed = true })
 	}
 	return d.flushed && !slices.ContainsFunc(d.log.backlogs.all, func(b *backlog) bool { return b.Len() > 0 })
 }
@@ -108,7 +108,7 @@ func (n *Engine) awaitsSplit(s *Log, b *cache.Batch) bool {
 	}
 	for c := b.First; c != nil; c = c.Next {
 		for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
-			line := n.lineOf(&c.Keys[i])
+			line := n.configOf(&c.Keys[i])
 			if line != nil && line.Behind && c.InZero(i) {
 				return true
 			}
@@ -133,27 +133,27 @@ func (n *Engine) splitBacklogs(parent *Log, children []*Log) {
 }
 
 // addLog connects the origins with a log that begins while the node runs.
-func (l *fetches) addLog(s *Log) {
-	n := l.actor.node
+func (l *loader) addLog(s *Log) {
+	n := l.shard.engine
 	n.setPreamble(s)
-	n.hookFlights(s)
+	n.attachHook(s)
 	earlier := n.logOf(s.Number) // from before UnsplitShards
 	if earlier != nil {
-		s.place = earlier.place
+		s.position = earlier.position
 		return
 	}
 
-	s.place = len(l.writing.effects)
-	l.writing.effects = append(l.writing.effects, &effects{of: l, shard: s.Number})
+	s.position = len(l.pending.updates)
+	l.pending.updates = append(l.pending.updates, &updateQueue{loader: l, log: s.Number})
 	for line, o := range n.origins {
-		if o.line.Through {
-			l.outboxes.lines[line] = append(l.outboxes.lines[line], l.outboxes.outlet(line, s.Number))
+		if o.cfg.Through {
+			l.queues.byOrigin[line] = append(l.queues.byOrigin[line], l.queues.newQueue(line, s.Number))
 		}
 	}
 }
 
-// heirs returns a log, or its present descendants if its shard has split. The caller holds its owner.
-func (n *Engine) heirs(s *Log) []*Log {
+// descendants returns a log, or its present descendants if its shard has split. The caller holds its owner.
+func (n *Engine) descendants(s *Log) []*Log {
 	if !s.Sealed() {
 		return []*Log{s}
 	}

@@ -25,9 +25,9 @@ import (
 // The shard actor sees all writes of its keys, so it knows whether a value was written while it was being loaded. Such a
 // load is outdated: its value is dropped, and the clients ask again. See origin.Table.
 
-// fetches has the loads of one shard actor's keys, and belongs to this actor. It implements cache.Origins.
-type fetches struct {
-	actor   *Shard
+// loader has the loads of one shard actor's keys, and belongs to this actor. It implements cache.Origins.
+type loader struct {
+	shard   *Shard
 	table   *origin.Table
 	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
 	foreign bool     // the batch of this turn needs a key that another node has to load
@@ -37,18 +37,18 @@ type fetches struct {
 	call  cache.Call
 	keys  [1]cache.Key
 
-	guests   []guest   // in the order in which they leave the transit
-	outboxes *outboxes // nil: no origin accepts writes
-	entire   bool      // there is a line for which isEntire is true
-	writing  writing   // only if the node has a log
+	overLimit []overLimit   // in the order in which they leave the transit
+	queues    *writeQueues  // nil: no origin accepts writes
+	entire    bool          // there is a line for which isEntire is true
+	pending   pendingWrites // only if the node has a log
 
-	following following
+	following followState
 
-	firm      []*origin.Firm  // by line
-	upkeeps   []*upkeep       // by line
-	missed    [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
-	postponed map[string]bool // keys with notices that have to be handled again: see postpone
-	outdating int             // number of calls of makeStale whose commands are on their way through the log
+	firm        []*origin.Firm  // by line
+	maintenance []*maintenance  // by line
+	missed      [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
+	postponed   map[string]bool // keys with notices that have to be handled again: see postpone
+	staleJobs   int             // number of calls of makeStale whose commands are on their way through the log
 }
 
 // loadedKey is the result of a load for the shard actor that has asked for it.
@@ -61,45 +61,45 @@ type loadedKey struct {
 	asked time.Duration // when the originActor received it
 	size  int64         // of its value: see transit
 
-	errand *errand // nil: no upkeep has begun the load
-	split  int     // see triesNextSplit
+	background *backgroundLoad // nil: no upkeep has begun the load
+	split      int             // see triesNextSplit
 }
 
 // Missing implements cache.Origins.
-func (l *fetches) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
+func (l *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
 	switch {
-	case !l.actor.leads(k):
+	case !l.shard.leads(k):
 		l.foreign = l.foreign || l.table.Line(k.Bytes) >= 0
 		if l.foreign {
 			return cache.Awaited, ""
 		}
 		return cache.Unknown, ""
-	case l.writing.has(k):
+	case l.pending.has(k):
 		l.asked = append(l.asked, k.Bytes)
 		return cache.Awaited, ""
 	}
 	state, load, fault := l.table.Ask(k.Bytes, now)
 	switch state {
 	case origin.Absent:
-		l.actor.watched.Absent(0, k)
+		l.shard.watched.Absent(0, k)
 		return cache.Unknown, ""
 	case origin.Failed:
 		return cache.Failed, fault
 	case origin.Begins:
 		l.begin(load)
 	case origin.Loading:
-		l.actor.node.origins[load.Line].joined.Add(1)
+		l.shard.engine.origins[load.Line].joined.Add(1)
 	}
 	l.asked = append(l.asked, k.Bytes)
 	return cache.Awaited, ""
 }
 
 // begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the result.
-func (l *fetches) begin(load origin.Load) { l.pass(&loadedKey{load: load, owner: l.actor.owner}) }
+func (l *loader) begin(load origin.Load) { l.pass(&loadedKey{load: load, owner: l.shard.owner}) }
 
-func (l *fetches) pass(m *loadedKey) {
-	o := l.actor.node.origins[m.load.Line]
-	if l.actor.node.unsent(m) {
+func (l *loader) pass(m *loadedKey) {
+	o := l.shard.engine.origins[m.load.Line]
+	if l.shard.engine.loadUnsent(m) {
 		o.answer(m)
 		return
 	}
@@ -107,11 +107,11 @@ func (l *fetches) pass(m *loadedKey) {
 }
 
 // Written implements cache.Origins.
-func (l *fetches) Written(k *cache.Key) { release(l.table.Written(k.Bytes)) }
+func (l *loader) Written(k *cache.Key) { release(l.table.Written(k.Bytes)) }
 
 // Emptied implements cache.Origins.
-func (l *fetches) Emptied() {
-	for _, o := range l.actor.node.origins {
+func (l *loader) Emptied() {
+	for _, o := range l.shard.engine.origins {
 		o.gaps.Add(1)
 	}
 	release(l.table.Emptied())
@@ -123,90 +123,90 @@ func (a *Shard) loaded(m *loadedKey) {
 		return
 	}
 	now := a.timeIn(int(a.space.Layout().Key(m.load.Key.Name).Shard))
-	e := &effect{loadedKey: m, client: loadingClient}
-	if a.fetches.table.Current(&m.load) {
+	e := &update{loadedKey: m, client: loadingClient}
+	if a.loader.table.Current(&m.load) {
 		a.decide(e, now)
 	}
 	if e.args != nil {
-		if a.node.HasLog() {
+		if a.engine.hasLog() {
 			a.propose(e, now)
 			return
 		}
 		e.fault = a.store(now, e.client, e.args)
 	}
 	a.loadEnded(e, now)
-	if e.args != nil && e.guest == 0 {
+	if e.args != nil && e.overLimitUntil == 0 {
 		a.port.Settle()
 	}
 }
 
 // loadEnded completes a load after its value was stored, or was not.
-func (a *Shard) loadEnded(e *effect, now cache.Millis) {
-	table, exists := a.fetches.table, e.err == nil && e.found.Exists
+func (a *Shard) loadEnded(e *update, now cache.Millis) {
+	table, exists := a.loader.table, e.err == nil && e.found.Exists
 	current, waiting := table.End(&e.load, &e.found, e.err, now)
 	lend(e, waiting)
 	if e.unfit {
-		discourage(waiting)
+		failSoon(waiting)
 	}
 	switch {
 	case !current, exists && e.args == nil:
 	case e.fault != "":
 		table.Refuse(&e.load, e.fault, now)
-	case exists && !e.found.Final(a.node.origins[e.load.Line].line):
+	case exists && !e.found.Final(a.engine.origins[e.load.Line].cfg):
 		table.Keep(&e.load, now, e.deadline)
 	}
 	if current && exists && e.args != nil && e.fault == "" {
 		k := a.space.Layout().Key(e.load.Key.Name)
-		a.fetches.cached(e.load.Line, &k, e.deadline, (e.firm() || e.guest != 0) && !a.space.IsFirm(&k))
+		a.loader.noteCached(e.load.Line, &k, e.deadline, (e.firm() || e.overLimitUntil != 0) && !a.space.IsFirm(&k))
 	}
-	if e.guest != 0 {
-		a.node.origins[e.load.Line].gaps.Add(1)
+	if e.overLimitUntil != 0 {
+		a.engine.origins[e.load.Line].gaps.Add(1)
 	}
-	a.leave(e.loadedKey, e.guest)
-	a.fetches.upkeeps[e.load.Line].loadEnded(e, current)
+	a.releaseBudget(e.loadedKey, e.overLimitUntil)
+	a.loader.maintenance[e.load.Line].loadEnded(e, current)
 	a.announce() // clients with copies of an older value receive their invalidations first
 	release(waiting)
 }
 
 // decide sets the effect of a load on the cache.
-func (a *Shard) decide(e *effect, now cache.Millis) {
+func (a *Shard) decide(e *update, now cache.Millis) {
 	_, ahead := e.load.Ahead()
 	switch k := a.space.Layout().Key(e.load.Key.Name); {
-	case a.node.HasLog() && a.node.server.Paused(): // a log accepts no changes then
+	case a.engine.hasLog() && a.engine.server.Paused(): // a log accepts no changes then
 	case origin.IsOutage(e.err) && ahead:
 		a.keepStale(e, now)
 	case origin.IsOutage(e.err):
-		a.revive(e, now)
+		a.serveStale(e, now)
 	case e.err == nil && e.found.Exists:
 		a.keep(e, now)
-	case e.err == nil && (ahead || e.errand != nil || a.space.HasStale(&k, now)): // the row was deleted
+	case e.err == nil && (ahead || e.background != nil || a.space.HasStale(&k, now)): // the row was deleted
 		e.args = unloadCommand(e.load.Key.Name)
 	}
 }
 
 // keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value stays only
-// for as long as the cache remembers a missing key, but at most for guestTime, so that the clients which wait for it can read it.
-func (a *Shard) keep(e *effect, now cache.Millis) {
-	line, k := a.node.origins[e.load.Line].line, a.space.Layout().Key(e.load.Key.Name)
-	e.deadline = e.found.Deadline(line, now, a.node.sys.Uint64())
-	room := !a.node.server.Paused()
+// for as long as the cache remembers a missing key, but at most for overLimitTime, so that the clients which wait for it can read it.
+func (a *Shard) keep(e *update, now cache.Millis) {
+	line, k := a.engine.origins[e.load.Line].cfg, a.space.Layout().Key(e.load.Key.Name)
+	e.deadline = e.found.Deadline(line, now, a.engine.sys.Uint64())
+	room := !a.engine.server.Paused()
 	before, ahead := e.load.Ahead()
 	given, exists := a.space.Deadline(&k, now)
 	if ahead && exists && !room {
 		return
 	}
 	value := a.newValue(&k, &e.found, now)
-	firm := e.firm() && a.node.marksFirm()
+	firm := e.firm() && a.engine.marksFirm()
 	if value == nil && (firm != a.space.IsFirm(&k) || recordsDeadlines(line)) {
 		value, e.client = foundValue(&e.found), silentClient
 	} else if value != nil {
-		b := a.fetches.build(now, loadCommand(k.Bytes, 0, value...))
+		b := a.loader.build(now, loadCommand(k.Bytes, 0, value...))
 		room = a.port.HasRoom(b.Last) && room
 	}
 	switch {
 	case !room:
-		e.guest = now + min(line.Absent.Milliseconds(), guestTime)
-		e.deadline = e.guest
+		e.overLimitUntil = now + min(line.Absent.Milliseconds(), overLimitTime)
+		e.deadline = e.overLimitUntil
 	case ahead && exists && given != before: // a client has changed it during the load
 		e.deadline = given
 	}
@@ -223,10 +223,10 @@ func (a *Shard) keep(e *effect, now cache.Millis) {
 }
 
 // firm reports whether the origin forbids the use of a loaded value after its deadline.
-func (e *effect) firm() bool { return e.found.Firm || e.found.TTL < 0 }
+func (e *update) firm() bool { return e.found.Firm || e.found.TTL < 0 }
 
 // extend gives a key that has its value already the deadline of the effect.
-func (e *effect) extend(key []byte) {
+func (e *update) extend(key []byte) {
 	e.client = silentClient
 	e.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, e.deadline, 10)}
 }
@@ -258,7 +258,7 @@ func foundValue(found *origin.Found) [][]byte {
 
 // store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its error.
 func (a *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
-	l := a.fetches
+	l := a.loader
 	b := l.build(now, args)
 	b.Refuse(cache.Accepted)
 	b.First.Client = client
@@ -277,8 +277,8 @@ func cutFault(b []byte) (fault string, rest []byte) {
 }
 
 // build makes a batch of one command for one key.
-func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
-	l.keys[0] = l.actor.space.Layout().Key(args[1])
+func (l *loader) build(now cache.Millis, args [][]byte) *cache.Batch {
+	l.keys[0] = l.shard.space.Layout().Key(args[1])
 	l.call = cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
 	l.batch.Reset()
 	l.batch.Add(&l.call)
@@ -287,30 +287,30 @@ func (l *fetches) build(now cache.Millis, args [][]byte) *cache.Batch {
 
 // refresh loads keys again whose values expire soon, if clients use them, and does the upkeep of all lines.
 func (a *Shard) refresh(now cache.Millis) {
-	loads := a.fetches.table.Refresh(now, func(key []byte, deadline, since int64) bool {
+	loads := a.loader.table.Refresh(now, func(key []byte, deadline, since int64) bool {
 		k := a.space.Layout().Key(key)
-		return a.leads(&k) && !a.fetches.writing.has(&k) && a.space.InUse(&k, deadline, since, now) && a.node.backlogOf(key).Newest(key) == nil
+		return a.leads(&k) && !a.loader.pending.has(&k) && a.space.InUse(&k, deadline, since, now) && a.engine.backlogOf(key).Newest(key) == nil
 	})
 	for _, load := range loads {
-		a.node.origins[load.Line].load(&loadedKey{load: load, owner: a.owner})
+		a.engine.origins[load.Line].load(&loadedKey{load: load, owner: a.owner})
 	}
-	for _, u := range a.fetches.upkeeps {
-		u.attend(now)
+	for _, u := range a.loader.maintenance {
+		u.run(now)
 	}
 }
 
 // keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh began.
-func (a *Shard) keepStale(e *effect, now cache.Millis) {
-	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
+func (a *Shard) keepStale(e *update, now cache.Millis) {
+	line, k := a.engine.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
 	before, _ := e.load.Ahead()
-	if !a.space.InUse(&k, before, 0, now) || a.fetches.isFirm(e.load.Line, &k, before) {
+	if !a.space.InUse(&k, before, 0, now) || a.loader.isFirm(e.load.Line, &k, before) {
 		return
 	}
-	if deadline, ok := a.fetches.table.Extend(&e.load, now, line.line.Stale); ok {
+	if deadline, ok := a.loader.table.Extend(&e.load, now, line.cfg.Stale); ok {
 		line.stale.Add(1)
 		e.deadline = deadline
 		e.extend(k.Bytes)
-		if recordsDeadlines(line.line) {
+		if recordsDeadlines(line.cfg) {
 			payload, _, _ := a.space.Hidden(&k, before)
 			e.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
 		}
@@ -320,8 +320,8 @@ func (a *Shard) keepStale(e *effect, now cache.Millis) {
 // triesNextSplit repeats a load that has found no row with the next split of its key, and reports whether there is one.
 // A row that only such a split finds is refused, because writes of the key would miss it.
 func (a *Shard) triesNextSplit(m *loadedKey) bool {
-	o := a.node.origins[m.load.Line]
-	if m.err != nil || o.line.Table == "" || strings.Count(o.line.Pattern, "*") < 2 {
+	o := a.engine.origins[m.load.Line]
+	if m.err != nil || o.cfg.Table == "" || strings.Count(o.cfg.Pattern, "*") < 2 {
 		return false
 	}
 	if m.found.Exists {
@@ -329,11 +329,11 @@ func (a *Shard) triesNextSplit(m *loadedKey) bool {
 			m.found, m.err = origin.Found{}, origin.Refused{Reason: fmt.Sprintf(
 				"the row %.100q has no key, because a column contains the text that follows its star in %s; "+
 					"separate the stars by a text that no column contains, such as |",
-				m.load.Key.Stars, o.line.Pattern)}
+				m.load.Key.Stars, o.cfg.Pattern)}
 		}
 		return false
 	}
-	splits, next := freshness.Splits(o.line.Pattern, m.load.Key.Name), *m
+	splits, next := freshness.Splits(o.cfg.Pattern, m.load.Key.Name), *m
 	next.split++
 	if next.split >= len(splits) {
 		return false

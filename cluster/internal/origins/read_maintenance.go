@@ -11,36 +11,36 @@ import (
 	"duva/config"
 )
 
-// upkeep has the keys of one line and one shard actor that need attention although no client asks for them. Each sweep
+// maintenance has the keys of one line and one shard actor that need attention although no client asks for them. Each sweep
 // of the actor attends to those that are due.
-type upkeep struct {
-	actor  *Shard
+type maintenance struct {
+	shard  *Shard
 	origin *originActor
 
 	// aging has the values that carry the deadline of their row, because TTL and EXPIRE need it, but must leave after
 	// the ttl of the line. If it is full, or lacks the loads of an earlier leader or process, a scan finds the others.
-	aging   freshness.Agenda
+	aging   freshness.DueQueue
 	scanAt  cache.Millis // 0: no scan is necessary
 	hasFirm bool         // the cache has had such a value
 	found   [][]byte     // the keys of the last scan that have not left yet
 
 	// extended has the values that are served because their load has failed. They are loaded again when the origin
 	// works. If it is full, further ones stay until their next refresh.
-	extended freshness.Agenda
+	extended freshness.DueQueue
 
 	// wanted has the missing keys that a search index needs. If it is full, the log has a warning.
-	wanted freshness.Agenda
+	wanted freshness.DueQueue
 	warned cache.Millis
 
 	// restored has the stale copies from a dump, whose indexes are defined after its keys. It is larger than wanted,
 	// which so gives the warning if it is full.
-	restored freshness.Agenda
+	restored freshness.DueQueue
 
 	// absent has the missing keys for which clients may cache nil. If it is full, they are invalidated at once.
-	absent freshness.Agenda
+	absent freshness.DueQueue
 
 	// edited has the copies that clients have changed. If it has been full, verify skips all that look so.
-	edited     freshness.Agenda
+	edited     freshness.DueQueue
 	lacksEdits bool
 
 	loads   int          // in flight for extended and wanted
@@ -49,33 +49,33 @@ type upkeep struct {
 }
 
 const (
-	agendaBytes  = 64 << 20 // of one agenda, for all shard actors together
-	upkeepLoads  = 512      // in flight for one line on a node; further keys wait
-	agedPerSweep = 4096     // further keys wait for the next sweep
-	mostFailures = 5        // of a wanted key while others are loaded; then only a client loads it
+	dueQueueBytes   = 64 << 20 // of one agenda, for all shard actors together
+	backgroundLoads = 512      // in flight for one line on a node; further keys wait
+	agedPerSweep    = 4096     // further keys wait for the next sweep
+	mostFailures    = 5        // of a wanted key while others are loaded; then only a client loads it
 
 	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
 	warningPause = 60_000 // milliseconds
 )
 
-func newUpkeep(a *Shard, o *originActor) *upkeep {
-	u, limit := &upkeep{actor: a, origin: o}, agendaBytes/a.node.layout.Owners
+func newMaintenance(a *Shard, o *originActor) *maintenance {
+	u, limit := &maintenance{shard: a, origin: o}, dueQueueBytes/a.engine.layout.Owners
 	u.aging.Limit, u.extended.Limit, u.wanted.Limit, u.absent.Limit = limit, limit, limit, limit
 	u.restored.Limit, u.edited.Limit = limit+limit/8, limit
-	u.hasFirm = o.line.Behind && o.line.Counts() && o.line.TTL > 0 // replicas do not note such writes
+	u.hasFirm = o.cfg.Behind && o.cfg.Counts() && o.cfg.TTL > 0 // replicas do not note such writes
 	return u
 }
 
-// attend does the work that is due.
-func (u *upkeep) attend(now cache.Millis) {
-	if u.origin.removed.Load() || u.actor.node.shared.Refuses(session.Loading) {
+// run does the work that is due.
+func (u *maintenance) run(now cache.Millis) {
+	if u.origin.removed.Load() || u.shard.engine.shared.Refuses(session.Loading) {
 		return
 	}
 	for next, due := u.absent.Next(now); due; next, due = u.absent.Next(now) {
-		u.actor.invalidateNil([]byte(next.Key))
+		u.shard.invalidateNil([]byte(next.Key))
 	}
 	for next, due := u.restored.Next(now); due; next, due = u.restored.Next(now) {
-		u.actor.port.AdoptIndexes()
+		u.shard.port.AdoptIndexes()
 		u.unindexed([]byte(next.Key))
 	}
 	if u.origin.staleUntil() <= now {
@@ -84,17 +84,17 @@ func (u *upkeep) attend(now cache.Millis) {
 	u.reload(now)
 }
 
-// outlasts reports whether a firm deadline is later than the ttl of a database's line allows. Other origins state how
+// exceedsTTL reports whether a firm deadline is later than the ttl of a database's line allows. Other origins state how
 // long a cache may keep a value, which overrides the ttl.
-func (u *upkeep) outlasts(deadline, now cache.Millis) bool {
-	line := u.origin.line
+func (u *maintenance) exceedsTTL(deadline, now cache.Millis) bool {
+	line := u.origin.cfg
 	return line.TTL > 0 && deadline > now+line.TTL.Milliseconds() && line.Counts()
 }
 
 // gotRow notes that the cache receives a row that has just been read.
-func (u *upkeep) gotRow(key []byte, row *origin.Found) {
-	now := u.actor.node.now()
-	if !row.Firm || !u.outlasts(now+row.TTL.Milliseconds(), now) {
+func (u *maintenance) gotRow(key []byte, row *origin.Found) {
+	now := u.shard.engine.now()
+	if !row.Firm || !u.exceedsTTL(now+row.TTL.Milliseconds(), now) {
 		u.aging.Remove(string(key))
 		return
 	}
@@ -103,10 +103,10 @@ func (u *upkeep) gotRow(key []byte, row *origin.Found) {
 
 // wroteDeadline notes that the origin has stored a client's write with a deadline. A partial one, such as EXPIRE, does
 // not make the other columns any younger.
-func (u *upkeep) wroteDeadline(key []byte, deadline cache.Millis, partial bool) {
-	switch line, now := u.origin.line, u.actor.node.now(); {
+func (u *maintenance) wroteDeadline(key []byte, deadline cache.Millis, partial bool) {
+	switch line, now := u.origin.cfg, u.shard.engine.now(); {
 	case line.TTL == 0 || !line.Counts() || partial && u.aging.Has(key):
-	case partial || u.outlasts(deadline, now):
+	case partial || u.exceedsTTL(deadline, now):
 		u.age(key, now)
 	default:
 		u.aging.Remove(string(key))
@@ -114,32 +114,32 @@ func (u *upkeep) wroteDeadline(key []byte, deadline cache.Millis, partial bool) 
 }
 
 // age makes a value leave the cache after the ttl of the line.
-func (u *upkeep) age(key []byte, now cache.Millis) {
+func (u *maintenance) age(key []byte, now cache.Millis) {
 	u.hasFirm = true
-	if !u.aging.Add(freshness.Appointment{Key: string(key), Due: now + u.origin.line.TTL.Milliseconds()}) {
+	if !u.aging.Add(freshness.DueKey{Key: string(key), Due: now + u.origin.cfg.TTL.Milliseconds()}) {
 		u.planScan()
 	}
 }
 
-// inherits notes that a log or a snapshot has a value with a firm deadline.
-func (u *upkeep) inherits(deadline cache.Millis) {
-	u.hasFirm = u.hasFirm || u.outlasts(deadline, u.actor.node.now())
+// noteFirm notes that a log or a snapshot has a value with a firm deadline.
+func (u *maintenance) noteFirm(deadline cache.Millis) {
+	u.hasFirm = u.hasFirm || u.exceedsTTL(deadline, u.shard.engine.now())
 }
 
 // planScan notes that aging may be incomplete.
-func (u *upkeep) planScan() {
+func (u *maintenance) planScan() {
 	if u.hasFirm && u.scanAt == 0 {
 		u.scanAt = u.origin.usualDeadline()
 	}
 }
 
 // dropAged deletes the values whose ttl has passed before their deadline.
-func (u *upkeep) dropAged(now cache.Millis) {
-	a := u.actor
+func (u *maintenance) dropAged(now cache.Millis) {
+	a := u.shard
 	if u.scanAt != 0 && u.scanAt <= now && len(u.found) == 0 {
 		u.scanAt = 0
 		a.space.MakeStale(now, func(key []byte, _ cache.Millis) (cache.Millis, bool) {
-			if a.fetches.table.Line(key) == u.origin.number && u.isAged(key) {
+			if a.loader.table.Line(key) == u.origin.id && u.isAged(key) {
 				u.found = append(u.found, bytes.Clone(key))
 			}
 			return 0, false
@@ -163,99 +163,99 @@ func (u *upkeep) dropAged(now cache.Millis) {
 }
 
 // isAged reports whether a key has the value and the deadline of a row that this leader has not read within the ttl.
-func (u *upkeep) isAged(key []byte) bool {
-	a := u.actor
+func (u *maintenance) isAged(key []byte) bool {
+	a := u.shard
 	if u.aging.Has(key) || !a.leadsSoon(key) {
 		return false
 	}
-	k := a.node.layout.Key(key)
-	deadline, _ := a.space.Deadline(&k, a.node.now())
-	return deadline > 0 && a.fetches.isFirm(u.origin.number, &k, deadline) &&
-		(a.space.IsLoaded(&k) || u.origin.line.Behind)
+	k := a.engine.layout.Key(key)
+	deadline, _ := a.space.Deadline(&k, a.engine.now())
+	return deadline > 0 && a.loader.isFirm(u.origin.id, &k, deadline) &&
+		(a.space.IsLoaded(&k) || u.origin.cfg.Behind)
 }
 
 // unindexed notes that a key leaves the cache because its row may have changed. No search loads a key, so it is loaded
 // again if an index covers it.
-func (u *upkeep) unindexed(key []byte) {
-	if u.actor.space.Indexes(key) && u.indexable() {
+func (u *maintenance) unindexed(key []byte) {
+	if u.shard.space.Indexes(key) && u.indexable() {
 		u.want(key)
 	}
 }
 
 // restore is unindexed for a key of the dump that is being loaded.
-func (u *upkeep) restore(key []byte) {
+func (u *maintenance) restore(key []byte) {
 	if u.indexable() {
-		u.restored.Add(freshness.Appointment{Key: string(key)})
+		u.restored.Add(freshness.DueKey{Key: string(key)})
 	}
 }
 
 // indexable reports whether the line may have values of a type that indexes read.
-func (u *upkeep) indexable() bool {
-	return u.origin.line.As == "hash" || u.origin.line.Types() == config.AllTypes
+func (u *maintenance) indexable() bool {
+	return u.origin.cfg.As == "hash" || u.origin.cfg.Types() == config.AllTypes
 }
 
 // changed notes that the origin may have a value for a key that the cache does not get.
-func (u *upkeep) changed(key []byte) {
-	a, k := u.actor, u.actor.node.layout.Key(key)
+func (u *maintenance) changed(key []byte) {
+	a, k := u.shard, u.shard.engine.layout.Key(key)
 	a.invalidateNil(key)
 	a.port.AdoptIndexes()
-	if u.origin.line.TTL == 0 || a.space.Exists(0, &k, a.node.now()) { // without a ttl, an index expects new rows too
+	if u.origin.cfg.TTL == 0 || a.space.Exists(0, &k, a.engine.now()) { // without a ttl, an index expects new rows too
 		u.unindexed(key)
 	}
 }
 
 // want makes a sweep load a key, if it is missing then.
-func (u *upkeep) want(key []byte) {
-	n := u.actor.node
+func (u *maintenance) want(key []byte) {
+	n := u.shard.engine
 	u.origin.indexed.Store(true)
-	if u.wanted.Has(key) || u.wanted.Add(freshness.Appointment{Key: string(key), Due: n.now() + 1}) {
+	if u.wanted.Has(key) || u.wanted.Add(freshness.DueKey{Key: string(key), Due: n.now() + 1}) {
 		return
 	}
 	if n.now() >= u.warned+warningPause {
 		u.warned = n.now()
 		n.logger.Warn("too many keys wait to be loaded again, so searches may lack some; send ORIGIN FILL",
-			"pattern", u.origin.line.Pattern)
+			"pattern", u.origin.cfg.Pattern)
 	}
 }
 
 // reload begins loads for extended and wanted, unless the origin is down.
-func (u *upkeep) reload(now cache.Millis) {
-	if u.origin.failingSince.Load() != 0 || u.actor.node.server.Paused() || now < u.resumes {
+func (u *maintenance) reload(now cache.Millis) {
+	if u.origin.failingSince.Load() != 0 || u.shard.engine.server.Paused() || now < u.resumes {
 		return
 	}
 	most := 1
 	if u.resumes == 0 {
-		most += upkeepLoads / u.actor.node.layout.Owners
+		most += backgroundLoads / u.shard.engine.layout.Owners
 	}
-	for _, agenda := range [...]*freshness.Agenda{&u.extended, &u.wanted} {
+	for _, agenda := range [...]*freshness.DueQueue{&u.extended, &u.wanted} {
 		for u.loads < most {
 			next, due := agenda.Next(now)
 			if !due {
 				break
 			}
-			u.begin(&errand{agenda, next}, now)
+			u.begin(&backgroundLoad{agenda, next}, now)
 		}
 	}
 }
 
-// errand is the reason for a load that an upkeep has begun.
-type errand struct {
-	from *freshness.Agenda
-	freshness.Appointment
+// backgroundLoad is the reason for a load that an upkeep has begun.
+type backgroundLoad struct {
+	from *freshness.DueQueue
+	freshness.DueKey
 }
 
-func (e *errand) retry(now cache.Millis) {
+func (e *backgroundLoad) retry(now cache.Millis) {
 	e.Due = now + retryDelay
-	e.from.Add(e.Appointment)
+	e.from.Add(e.DueKey)
 }
 
 // begin begins the load of an errand, unless the key has another value by now.
-func (u *upkeep) begin(e *errand, now cache.Millis) {
-	a, k := u.actor, u.actor.node.layout.Key([]byte(e.Key))
-	if !a.leadsSoon(k.Bytes) || a.fetches.table.Line(k.Bytes) != u.origin.number {
+func (u *maintenance) begin(e *backgroundLoad, now cache.Millis) {
+	a, k := u.shard, u.shard.engine.layout.Key([]byte(e.Key))
+	if !a.leadsSoon(k.Bytes) || a.loader.table.Line(k.Bytes) != u.origin.id {
 		return
 	}
-	if !a.leads(&k) || a.fetches.writing.has(&k) {
+	if !a.leads(&k) || a.loader.pending.has(&k) {
 		e.retry(now)
 		return
 	}
@@ -263,46 +263,46 @@ func (u *upkeep) begin(e *errand, now cache.Millis) {
 	if exists != (e.from == &u.extended) || deadline != e.Deadline || exists && !a.space.IsLoaded(&k) {
 		return
 	}
-	switch state, load, _ := a.fetches.table.Ask(k.Bytes, now); state {
+	switch state, load, _ := a.loader.table.Ask(k.Bytes, now); state {
 	case origin.Absent:
 	case origin.Begins:
 		u.loads++
-		a.fetches.pass(&loadedKey{load: load, owner: a.owner, errand: e})
+		a.loader.pass(&loadedKey{load: load, owner: a.owner, background: e})
 	default:
 		e.retry(now)
 	}
 }
 
 // loadEnded notes the end of any load of the line. current is false if the load is outdated.
-func (u *upkeep) loadEnded(e *effect, current bool) {
-	key, now, failed := e.load.Key.Name, u.actor.node.now(), origin.IsOutage(e.err)
+func (u *maintenance) loadEnded(e *update, current bool) {
+	key, now, failed := e.load.Key.Name, u.shard.engine.now(), origin.IsOutage(e.err)
 	switch {
 	case e.args == nil:
 	case failed:
-		u.extended.Add(freshness.Appointment{Key: string(key), Due: now + retryDelay, Deadline: e.deadline})
+		u.extended.Add(freshness.DueKey{Key: string(key), Due: now + retryDelay, Deadline: e.deadline})
 	default:
 		u.gotRow(key, &e.found)
 	}
-	if e.errand == nil {
+	if e.background == nil {
 		return
 	}
 	u.loads--
 	u.resumes = 0
 	failed = failed || errors.As(e.err, &origin.Unreadable{})
-	if failed && e.errand.from == &u.wanted {
-		u.blame(e.errand, now)
+	if failed && e.background.from == &u.wanted {
+		u.countFailure(e.background, now)
 	}
-	persists := e.errand.from == &u.wanted && e.errand.Failures < mostFailures
+	persists := e.background.from == &u.wanted && e.background.Failures < mostFailures
 	// An extended key that fails while its origin works is left to its next refresh.
 	if !current || failed && (persists || u.origin.failingSince.Load() != 0) {
-		e.errand.retry(now)
+		e.background.retry(now)
 	}
 	u.reload(now)
 }
 
-// blame counts a failure against a key if others have been loaded since the last one. Otherwise the table may be locked
+// countFailure counts a failure against a key if others have been loaded since the last one. Otherwise the table may be locked
 // or missing, as in a migration. Then one key after the other is tried, with pauses, for as long as that lasts.
-func (u *upkeep) blame(e *errand, now cache.Millis) {
+func (u *maintenance) countFailure(e *backgroundLoad, now cache.Millis) {
 	answers := u.origin.found.Load() + u.origin.absent.Load()
 	if answers == u.answers {
 		u.resumes = now + retryDelay
@@ -313,19 +313,19 @@ func (u *upkeep) blame(e *errand, now cache.Millis) {
 }
 
 // readNil notes that a client may cache the absence of a key. Without follow, that ends like the cached miss here.
-func (u *upkeep) readNil(key []byte) {
-	line, n := u.origin.line, u.actor.node
+func (u *maintenance) readNil(key []byte) {
+	line, n := u.origin.cfg, u.shard.engine
 	if line.Follow || u.absent.Has(key) {
 		return
 	}
-	if !u.absent.Add(freshness.Appointment{Key: string(key), Due: n.now() + line.Absent.Milliseconds()}) {
-		u.actor.tracked.Changed(0, key)
+	if !u.absent.Add(freshness.DueKey{Key: string(key), Due: n.now() + line.Absent.Milliseconds()}) {
+		u.shard.tracked.Changed(0, key)
 	}
 }
 
 // invalidateNil sends an invalidation for a key if it is missing, because its origin may have it by now.
 func (a *Shard) invalidateNil(key []byte) {
-	if a.node.server.Tracks() && a.lacks(key) {
+	if a.engine.server.Tracks() && a.lacks(key) {
 		a.tracked.Changed(0, key)
 	}
 }
@@ -334,7 +334,7 @@ func (a *Shard) invalidateNil(key []byte) {
 // aborts the transactions that watch such a key.
 func (a *Shard) invalidateNils(fits func(line int, key []byte) bool) {
 	missing := func(key []byte) bool {
-		line := a.fetches.table.Line(key)
+		line := a.loader.table.Line(key)
 		return line >= 0 && fits(line, key) && a.lacks(key)
 	}
 	a.tracked.ChangedFunc(missing)
@@ -343,15 +343,15 @@ func (a *Shard) invalidateNils(fits func(line int, key []byte) bool) {
 
 // lacks reports whether a key is missing in a shard that this node leads.
 func (a *Shard) lacks(key []byte) bool {
-	k := a.node.layout.Key(key)
-	return a.leadsSoon(key) && !a.space.Exists(0, &k, a.node.now())
+	k := a.engine.layout.Key(key)
+	return a.leadsSoon(key) && !a.space.Exists(0, &k, a.engine.now())
 }
 
-// upkeepOf returns the upkeep for the line of a key, or nil.
-func (l *fetches) upkeepOf(key []byte) *upkeep {
+// maintenanceOf returns the upkeep for the line of a key, or nil.
+func (l *loader) maintenanceOf(key []byte) *maintenance {
 	line := l.table.Line(key)
 	if line < 0 {
 		return nil
 	}
-	return l.upkeeps[line]
+	return l.maintenance[line]
 }

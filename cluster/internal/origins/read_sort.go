@@ -9,10 +9,10 @@ import (
 // loads the keys of BY and GET before the command enters the log.
 
 // Previews reports whether a call may read keys of an origin by the patterns of SORT.
-func (f *flights) Previews(c *cache.Call) bool { return f.log.space.SortsRows(c) }
+func (f *logHook) Previews(c *cache.Call) bool { return f.log.space.SortsRows(c) }
 
 // lacksSorted is lacks for such keys. It asks for them at the first call of a batch, or at the last of a transaction.
-func (f *flights) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+func (f *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
 	if b.Whole && c.Next != nil || !b.Whole && c != b.First {
 		return cache.Unknown, ""
 	}
@@ -45,15 +45,15 @@ func (f *flights) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 }
 
 // Patterns returns those of the origins, unless the cluster is sharded and so allows no patterns in SORT.
-func (l *fetches) Patterns() (all []string) {
-	if l.actor.node.sharded() {
+func (l *loader) Patterns() (all []string) {
+	if l.shard.engine.sharded() {
 		return nil
 	}
-	for _, o := range l.actor.node.origins {
-		all = append(all, o.line.Pattern)
+	for _, o := range l.shard.engine.origins {
+		all = append(all, o.cfg.Pattern)
 	}
 	return all
 }
 
 // Writes returns the counter of a key in writeCounts.
-func (l *fetches) Writes(k *cache.Key) uint32 { return *l.writes.of(k.Hash) }
+func (l *loader) Writes(k *cache.Key) uint32 { return *l.writes.of(k.Hash) }

@@ -18,30 +18,30 @@ import (
 // stale copy. fits chooses the keys by their line in the settings and their name. ended is called when no client can
 // see the old values any more.
 func (a *Shard) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
-	release(a.fetches.table.NoticedAll(func(name string) bool {
+	release(a.loader.table.NoticedAll(func(name string) bool {
 		key := []byte(name)
-		line := a.fetches.table.Line(key)
+		line := a.loader.table.Line(key)
 		return line >= 0 && fits(line, key)
 	}))
 	a.invalidateNils(fits)
 	a.port.AdoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
-	var o *outdating
-	if a.node.HasLog() {
-		a.fetches.outdating++
-		o = &outdating{actor: a, ended: func() {
-			a.fetches.outdating--
+	var o *staleJob
+	if a.engine.hasLog() {
+		a.loader.staleJobs++
+		o = &staleJob{shard: a, ended: func() {
+			a.loader.staleJobs--
 			ended()
 		}}
 	}
 	choose := func(key []byte, deadline cache.Millis) (cache.Millis, bool) {
-		line := a.fetches.table.Line(key)
+		line := a.loader.table.Line(key)
 		if line < 0 || !fits(line, key) {
 			return 0, false
 		}
 		if o == nil {
 			n++
-			a.node.origins[line].outdated.Add(1)
-			a.fetches.upkeeps[line].unindexed(key)
+			a.engine.origins[line].outdated.Add(1)
+			a.loader.maintenance[line].unindexed(key)
 			return a.endOfStale(line, key, now, deadline), true
 		}
 		if a.leadsSoon(key) {
@@ -51,9 +51,9 @@ func (a *Shard) makeStale(now cache.Millis, fits func(line int, key []byte) bool
 		return 0, false
 	}
 	a.space.MakeStale(now, choose)
-	for _, hash := range slices.Sorted(maps.Keys(a.fetches.writing.loads)) {
-		load := a.fetches.writing.loads[hash]
-		if k := a.node.layout.Key(load.key); !a.space.Exists(0, &k, now) {
+	for _, hash := range slices.Sorted(maps.Keys(a.loader.pending.loads)) {
+		load := a.loader.pending.loads[hash]
+		if k := a.engine.layout.Key(load.key); !a.space.Exists(0, &k, now) {
 			choose(load.key, load.deadline)
 		}
 	}
@@ -65,39 +65,39 @@ func (a *Shard) makeStale(now cache.Millis, fits func(line int, key []byte) bool
 	return n
 }
 
-// outdating makes stale copies by commands in the log, proposedItems at a time.
-type outdating struct {
-	actor *Shard
+// staleJob makes stale copies by commands in the log, staleBatchKeys at a time.
+type staleJob struct {
+	shard *Shard
 	names []byte // of the keys that are left, each behind its length
 	left  int    // commands under way
 	ended func()
 }
 
-func (o *outdating) add(key []byte) {
+func (o *staleJob) add(key []byte) {
 	o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
 	o.names = append(o.names, key...)
 }
 
-func (o *outdating) next(now cache.Millis) {
-	a := o.actor
-	var all []*effect
-	for len(o.names) > 0 && len(all) < proposedItems {
+func (o *staleJob) next(now cache.Millis) {
+	a := o.shard
+	var all []*update
+	for len(o.names) > 0 && len(all) < staleBatchKeys {
 		n := 4 + binary.LittleEndian.Uint32(o.names)
 		key := o.names[4:n:n]
 		o.names = o.names[n:]
-		k := a.node.layout.Key(key)
+		k := a.engine.layout.Key(key)
 		deadline, ok := a.space.Deadline(&k, now)
-		if load, inFlight := a.fetches.writing.loads[k.Hash]; inFlight {
+		if load, inFlight := a.loader.pending.loads[k.Hash]; inFlight {
 			deadline = load.deadline
 		} else if !ok {
 			continue
 		}
-		line := a.fetches.table.Line(key)
+		line := a.loader.table.Line(key)
 		end := a.endOfStale(line, key, now, deadline)
-		all = append(all, &effect{args: [][]byte{outdate, key, strconv.AppendInt(nil, end, 10)}, ended: func() {
-			a.node.origins[line].outdated.Add(1)
+		all = append(all, &update{args: [][]byte{outdate, key, strconv.AppendInt(nil, end, 10)}, ended: func() {
+			a.engine.origins[line].outdated.Add(1)
 			if o.left--; o.left == 0 {
-				o.next(a.node.now())
+				o.next(a.engine.now())
 			}
 		}})
 	}
@@ -114,10 +114,10 @@ var outdate = []byte(cache.Outdate.Name)
 
 // endOfStale returns when the stale copy of a value is deleted. deadline is that of the value; 0: it has none.
 func (a *Shard) endOfStale(line int, key []byte, now, deadline cache.Millis) cache.Millis {
-	o := a.node.origins[line].line
+	o := a.engine.origins[line].cfg
 	end := now + o.Stale.Milliseconds()
-	k := a.node.layout.Key(key)
-	if deadline > 0 && (o.KeepsLifetimes() || a.fetches.isFirm(line, &k, deadline)) {
+	k := a.engine.layout.Key(key)
+	if deadline > 0 && (o.KeepsLifetimes() || a.loader.isFirm(line, &k, deadline)) {
 		end = min(end, deadline)
 	}
 	return end
@@ -127,21 +127,21 @@ func (a *Shard) endOfStale(line int, key []byte, now, deadline cache.Millis) cac
 // those of the origin, and with follow, the server has missed the notices since the dump was saved. The other loaded values stay
 // in use, and so do those that clients have written.
 func (a *Shard) outdate(items *cache.Items) {
-	if a.fetches == nil {
+	if a.loader == nil {
 		return
 	}
-	now := a.node.now()
+	now := a.engine.now()
 	for i := items.Cursor(); i.Next(); {
-		line := a.fetches.table.Line(i.Key)
+		line := a.loader.table.Line(i.Key)
 		if i.DB != 0 || line < 0 {
 			continue
 		}
-		k := a.node.layout.Key(i.Key)
-		switch l := a.node.origins[line].line; {
+		k := a.engine.layout.Key(i.Key)
+		switch l := a.engine.origins[line].cfg; {
 		case l.Through || l.Follow && i.Loaded:
 			a.space.Outdate(&k, now, a.endOfStale(line, i.Key, now, i.Deadline))
-			a.fetches.upkeeps[line].restore(i.Key)
-			a.node.origins[line].outdated.Add(1)
+			a.loader.maintenance[line].restore(i.Key)
+			a.engine.origins[line].outdated.Add(1)
 		case i.Loaded:
 			a.space.Loaded(&k, now)
 		}
@@ -159,51 +159,51 @@ func markFirm(value [][]byte, firm bool) {
 }
 
 // isFirm reports whether the value of a key must not be used after its deadline.
-func (l *fetches) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
-	return l.actor.space.IsFirm(k) || l.firm[line].Has(k.Hash, deadline)
+func (l *loader) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
+	return l.shard.space.IsFirm(k) || l.firm[line].Has(k.Hash, deadline)
 }
 
-// cached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline,
+// noteCached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline,
 // although the cache has no such mark for it.
-func (l *fetches) cached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
-	o := l.actor.node.origins[line]
-	o.caches(k.Bytes, deadline)
-	l.upkeeps[line].edited.Remove(string(k.Bytes))
-	if firm && deadline != 0 && !o.line.KeepsLifetimes() {
-		l.firm[line].Add(k.Hash, deadline, l.actor.node.now())
+func (l *loader) noteCached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
+	o := l.shard.engine.origins[line]
+	o.noteCached(k.Bytes, deadline)
+	l.maintenance[line].edited.Remove(string(k.Bytes))
+	if firm && deadline != 0 && !o.cfg.KeepsLifetimes() {
+		l.firm[line].Add(k.Hash, deadline, l.shard.engine.now())
 	} else {
 		l.firm[line].Remove(k.Hash)
 	}
 }
 
-// sparedUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it does not.
-func (a *Shard) sparedUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
-	line := a.fetches.table.Line(key)
+// keptUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it does not.
+func (a *Shard) keptUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
+	line := a.loader.table.Line(key)
 	if line < 0 || deadline <= 0 {
 		return 0, false
 	}
-	if end = a.node.origins[line].staleUntil(); end <= now || a.node.level() < markedLevel {
+	if end = a.engine.origins[line].staleUntil(); end <= now || a.engine.level() < markedLevel {
 		return 0, false
 	}
-	k := a.node.layout.Key(key)
-	return end, a.space.IsLoaded(&k) && !a.fetches.isFirm(line, &k, deadline)
+	k := a.engine.layout.Key(key)
+	return end, a.space.IsLoaded(&k) && !a.loader.isFirm(line, &k, deadline)
 }
 
-// revive puts the stale copy of a key into use again, because its origin is down.
-func (a *Shard) revive(e *effect, now cache.Millis) {
-	line, k := a.node.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
+// serveStale puts the stale copy of a key into use again, because its origin is down.
+func (a *Shard) serveStale(e *update, now cache.Millis) {
+	line, k := a.engine.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
 	payload, end, ok := a.space.StaleCopy(&k, now)
 	if !ok { // the value may have expired since the last sweep
 		var deadline cache.Millis
 		if payload, deadline, ok = a.space.Hidden(&k, now); ok {
-			end, ok = a.sparedUntil(k.Bytes, deadline, now)
+			end, ok = a.keptUntil(k.Bytes, deadline, now)
 		}
 	}
-	slow := errors.Is(e.err, freshness.ErrTimeout) || a.Elapsed()-e.asked >= line.line.Timeout
-	if !ok || !line.revives(end, slow) {
+	slow := errors.Is(e.err, freshness.ErrTimeout) || a.Elapsed()-e.asked >= line.cfg.Timeout
+	if !ok || !line.mayServeStale(end, slow) {
 		return
 	}
-	if deadline, ok := a.fetches.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
+	if deadline, ok := a.loader.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
 		e.deadline = deadline
 		e.args = loadCommand(k.Bytes, e.deadline, []byte("dump"), payload)
 		markFirm(e.args[3:], a.space.IsFirm(&k))
@@ -211,11 +211,11 @@ func (a *Shard) revive(e *effect, now cache.Millis) {
 	}
 }
 
-// revives reports whether a stale copy with an end may answer a load that has failed.
+// mayServeStale reports whether a stale copy with an end may answer a load that has failed.
 //
 // While the notices arrive, ORIGIN SYNC succeeds, so only a value that has merely expired in this outage may. Otherwise
 // any copy may, but a slow load alone, as on a locked table, shows no outage.
-func (a *originActor) revives(end cache.Millis, slow bool) bool {
+func (a *originActor) mayServeStale(end cache.Millis, slow bool) bool {
 	since := a.failingSince.Load()
 	if a.notifies() {
 		return end == a.staleUntil() && a.fresh.invalidatedAt.Load() < since

@@ -25,7 +25,7 @@ func (n *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	}
 	for c := range b.Unit() {
 		for i := range c.Keys {
-			if line := n.lineOf(&c.Keys[i]); line != nil {
+			if line := n.configOf(&c.Keys[i]); line != nil {
 				until = max(until, b.Stall.Since+line.Timeout.Milliseconds())
 			}
 		}
@@ -67,7 +67,7 @@ type writeCounts [1024]uint32
 func (c *writeCounts) of(hash uint64) *uint32 { return &c[hash%uint64(len(c))] }
 
 // awaitKey makes a stalled batch wait for a key that it has asked for.
-func (l *fetches) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
+func (l *loader) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
 	w := origin.Waiter(wait)
 	at, reads := slices.BinarySearchFunc(b.Stall.Loans, key, compareLoan)
 	if reads {
@@ -85,7 +85,7 @@ func (l *fetches) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
 }
 
 // lend gives the result of a load to the readers that have waited too often, or to all if the log has not accepted it.
-func lend(e *effect, waiting []origin.Waiter) {
+func lend(e *update, waiting []origin.Waiter) {
 	if e.err != nil || e.fault != "" {
 		return
 	}
@@ -104,45 +104,45 @@ func lend(e *effect, waiting []origin.Waiter) {
 
 // awaitEntry makes a client wait for the entry that writes a key, or for a load if it is its last wait. It returns
 // false if no entry writes the key.
-func (l *fetches) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
-	k := l.actor.node.layout.Key(key)
-	if !l.writing.has(&k) {
+func (l *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
+	k := l.shard.engine.layout.Key(key)
+	if !l.pending.has(&k) {
 		return false
 	}
 	if last {
-		if state, load, _ := l.table.Ask(key, l.actor.node.now()); state == origin.Begins {
+		if state, load, _ := l.table.Ask(key, l.shard.engine.now()); state == origin.Begins {
 			l.begin(load)
 			l.table.Wait(key, w)
 			l.table.Written(key) // the load is outdated from the beginning
 			return true
 		}
 	}
-	l.writing.waiting[k.Hash] = append(l.writing.waiting[k.Hash], w)
+	l.pending.waiting[k.Hash] = append(l.pending.waiting[k.Hash], w)
 	return true
 }
 
-// discourage ends the patience of the writers that wait for a value for which the log has no room. They fail after
+// failSoon ends the patience of the writers that wait for a value for which the log has no room. They fail after
 // cache.MaxWaits loads, instead of loading without a pause until their timeout.
-func discourage(waiting []origin.Waiter) {
+func failSoon(waiting []origin.Waiter) {
 	for _, w := range waiting {
 		if writer, ok := w.(*loadWait); ok {
-			writer.futile.Store(true)
+			writer.failsSoon.Store(true)
 		}
 	}
 }
 
 // loadWait completes a request when all keys that its batch needs are loaded, or outdated.
 type loadWait struct {
-	node  *Engine
-	left  atomic.Int32 // keys; they may belong to several shard actors
-	done  *actor.Join
-	until cache.Millis // when the client has waited for the timeout of the line
-	last  bool         // see borrowsAt
+	engine *Engine
+	left   atomic.Int32 // keys; they may belong to several shard actors
+	done   *actor.Join
+	until  cache.Millis // when the client has waited for the timeout of the line
+	last   bool         // see borrowsAt
 
 	repeats bool // cache.MaxWaits leaves the batch room for another load and store
 
-	stall  *cache.Stall // of the batch
-	futile atomic.Bool  // see discourage
+	stall     *cache.Stall // of the batch
+	failsSoon atomic.Bool  // see discourage
 }
 
 // Last implements origin.LastWaiter.
@@ -151,21 +151,21 @@ func (w *loadWait) Last() bool { return w.last }
 // Done implements origin.Waiter.
 func (w *loadWait) Done() {
 	if w.left.Add(-1) == 0 {
-		if w.futile.Load() {
+		if w.failsSoon.Load() {
 			w.stall.Since = 0
 		}
-		w.node.loadWaits.Add(-1)
+		w.engine.loadWaits.Add(-1)
 		w.done.Done()
 	}
 }
 
-// awaits reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they are
+// park reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they are
 // loaded. The caller holds the owners, which have just run the batch.
-func (n *Engine) awaits(r Request, owners []int) bool {
+func (n *Engine) park(r Request, owners []int) bool {
 	if n.origins == nil || r.Done == nil {
 		return false
 	}
-	if l := n.shards[owners[0]].fetches; l.foreign { // in a cluster there is one owner
+	if l := n.shards[owners[0]].loader; l.foreign { // in a cluster there is one owner
 		l.foreign = false
 		*r.Elsewhere = r.Batch.First != nil
 		r.Batch.Waits = 0 // the leader counts them
@@ -181,9 +181,9 @@ func (n *Engine) awaits(r Request, owners []int) bool {
 	return false
 }
 
-// any reports whether the batch of this turn has asked for keys, or has begun to change them.
-func (l *fetches) any() bool {
-	return len(l.asked) > 0 || l.outboxes != nil && len(l.outboxes.begun) > 0
+// hasAsked reports whether the batch of this turn has asked for keys, or has begun to change them.
+func (l *loader) hasAsked() bool {
+	return len(l.asked) > 0 || l.queues != nil && len(l.queues.begun) > 0
 }
 
 // awaitLoads makes the completion of a request wait for the keys at which its batch has stopped. It returns false if there
@@ -194,26 +194,26 @@ func (n *Engine) awaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 	}
 	keys := 0
 	for _, o := range owners {
-		keys += len(n.shards[o].fetches.asked) + n.shards[o].fetches.outboxes.count()
+		keys += len(n.shards[o].loader.asked) + n.shards[o].loader.queues.count()
 	}
 	if keys == 0 {
 		return false
 	}
 	var w *loadWait
 	if b.First != nil {
-		w = &loadWait{node: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
+		w = &loadWait{engine: n, done: done, until: n.stall(b), last: b.Waits >= borrowsAt}
 		n.loadWaits.Add(1)
 		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
 		w.left.Store(int32(keys))
 	}
 	for _, o := range owners {
-		l := n.shards[o].fetches
+		l := n.shards[o].loader
 		for _, key := range l.asked {
 			if w != nil {
 				l.awaitKey(key, b, w)
 			}
 		}
-		l.outboxes.await(w)
+		l.queues.await(w)
 		clear(l.asked)
 		l.asked = l.asked[:0]
 	}

@@ -27,7 +27,7 @@ var originMetrics = []struct {
 	{metric{name: "origin_unsent", kind: gauge, help: "Writes that the origin does not have yet"}, func(o *originActor) float64 { return float64(o.unsent.Load()) }},
 	{metric{name: "origin_unsent_bytes", kind: gauge, help: "Memory of the writes that the origin does not have yet (write behind)"}, func(o *originActor) float64 { return float64(o.unsentBytes.Load()) }},
 	{metric{name: "origin_unsent_seconds", kind: gauge, help: "Age of the oldest write that the origin does not have yet (write behind)"}, func(o *originActor) float64 { return float64(o.age.Load()) / 1000 }},
-	{metric{name: "origin_set_aside", kind: gauge, help: "Writes that the origin has refused and that wait for ORIGIN RETRY or DROP"}, func(o *originActor) float64 { return float64(o.aside.Load()) }},
+	{metric{name: "origin_set_aside", kind: gauge, help: "Writes that the origin has refused and that wait for ORIGIN RETRY or DROP"}, func(o *originActor) float64 { return float64(o.setAside.Load()) }},
 	{metric{name: "origin_stale_total", kind: counter, help: "Values that were kept longer because their origin was down"}, func(o *originActor) float64 { return float64(o.stale.Load()) }},
 	{metric{name: "origin_lag_seconds", kind: gauge, help: "Time that a change needs to leave the cache (lag)"},
 		func(o *originActor) float64 { return o.lag().Seconds() }},
@@ -43,7 +43,7 @@ func (n *Engine) writeOrigins(b *strings.Builder) {
 			if i == 0 {
 				m.head(b, "duva_")
 			}
-			m.sample(b, "duva_", "pattern="+quoted(o.line.Pattern), m.value(o))
+			m.sample(b, "duva_", "pattern="+quoted(o.cfg.Pattern), m.value(o))
 		}
 	}
 	n.writeTallies(b)
@@ -51,13 +51,13 @@ func (n *Engine) writeOrigins(b *strings.Builder) {
 
 // repeatedInvalidations returns the text for findings.Origin.Invalidated.
 func (a *originActor) repeatedInvalidations(now time.Duration) string {
-	return strings.Join(a.fresh.tally.Load().Repeated(now), ", and because ")
+	return strings.Join(a.fresh.invalidations.Load().Repeated(now), ", and because ")
 }
 
-// tallyFields returns the counts for the line's field in INFO.
-func (a *originActor) tallyFields() string {
+// invalidationFields returns the counts for the line's field in INFO.
+func (a *originActor) invalidationFields() string {
 	var fields strings.Builder
-	for why, n := range a.fresh.tally.Load().Counts {
+	for why, n := range a.fresh.invalidations.Load().Counts {
 		fmt.Fprintf(&fields, ",invalidated_%v=%d", freshness.Reason(why), n)
 	}
 	return fields.String()
@@ -72,8 +72,8 @@ func (n *Engine) writeTallies(b *strings.Builder) {
 		if i == 0 {
 			invalidationsMetric.head(b, "duva_")
 		}
-		for why, count := range o.fresh.tally.Load().Counts {
-			labels := "pattern=" + quoted(o.line.Pattern) + ",reason=" + quoted(freshness.Reason(why).String())
+		for why, count := range o.fresh.invalidations.Load().Counts {
+			labels := "pattern=" + quoted(o.cfg.Pattern) + ",reason=" + quoted(freshness.Reason(why).String())
 			invalidationsMetric.sample(b, "duva_", labels, float64(count))
 		}
 	}
@@ -82,7 +82,7 @@ func (n *Engine) writeTallies(b *strings.Builder) {
 // originFacts describes the origins for the findings.
 func (n *Engine) originFacts(now time.Duration) (all []findings.Origin) {
 	for _, a := range n.presentOrigins() {
-		f := findings.Origin{Pattern: a.line.Pattern, Unstored: a.storeFault(now), Refused: a.aside.Load()}
+		f := findings.Origin{Pattern: a.cfg.Pattern, Unstored: a.storeFault(now), Refused: a.setAside.Load()}
 		if o := a.shown.Load(); o != nil {
 			f.Down = o.err
 		} else if reason := a.unreadable.Load(); reason != nil {
@@ -105,14 +105,14 @@ func (n *Engine) Info(add func(name string, value any), between func()) {
 	for i, o := range origins {
 		loads := o.found.Load() + o.absent.Load() + o.failed.Load()
 		add("origin"+strconv.Itoa(i), fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,usec_per_load=%d,written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
-			o.line.Pattern, o.line.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.aside.Load())+
-			o.freshnessFields()+o.tallyFields())
+			o.cfg.Pattern, o.cfg.Shown, flag(o.shown.Load() == nil), loads, o.found.Load(), o.absent.Load(), o.failed.Load(), o.joined.Load(), o.stale.Load(), o.took.Load()/max(1, loads), o.written.Load(), o.refused.Load(), o.unsent.Load(), o.unsentBytes.Load(), o.age.Load(), o.setAside.Load())+
+			o.freshnessFields()+o.invalidationFields())
 	}
 }
 
 // freshnessFields returns a part of the line's field in INFO.
 func (a *originActor) freshnessFields() string {
-	if !a.line.Follow {
+	if !a.cfg.Follow {
 		return ""
 	}
 	return fmt.Sprintf(",following=%d,lag_usec=%d,verified=%d,wrong=%d",

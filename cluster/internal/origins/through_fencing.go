@@ -23,12 +23,12 @@ import (
 // closedPosition is the position of an outbox that accepts no more writes. No other one is so large.
 const closedPosition = 1 << 62
 
-// succession is the way of a new leader to its own outboxes for a line of the settings.
-type succession struct {
-	line   int
-	last   leaderOutboxes
-	closed int    // the number of them that are closed
-	at     uint64 // position of the next one, as far as it is known
+// writerFencing is the way of a new leader to its own outboxes for a line of the settings.
+type writerFencing struct {
+	originID int
+	last     leaderOutboxes
+	closed   int    // the number of them that are closed
+	at       uint64 // position of the next one, as far as it is known
 }
 
 // leaderOutboxes are the outboxes of a leader for a line. They are a part of the state that the log replicates.
@@ -42,14 +42,14 @@ func (o *leaderOutboxes) name(i int) string {
 	return strconv.FormatInt(o.id, 16) + "-" + strconv.Itoa(i)
 }
 
-// eachOutlet calls f for the outlets of a log: those of a line, or all if line is negative. The caller may change the log.
-func (n *Engine) eachOutlet(s *Log, line int, f func(a *Shard, i int, out **outlet)) {
-	at := n.logPlace(s.Number)
+// eachQueue calls f for the outlets of a log: those of a line, or all if line is negative. The caller may change the log.
+func (n *Engine) eachQueue(s *Log, line int, f func(a *Shard, i int, out **writeQueue)) {
+	at := n.logPosition(s.Number)
 	for i, o := range s.owners {
-		if n.shards[o].fetches == nil || n.shards[o].fetches.outboxes == nil {
+		if n.shards[o].loader == nil || n.shards[o].loader.queues == nil {
 			return
 		}
-		for number, all := range n.shards[o].fetches.outboxes.lines {
+		for number, all := range n.shards[o].loader.queues.byOrigin {
 			if all != nil && (line < 0 || number == line) {
 				f(n.shards[o], i, &all[at])
 			}
@@ -58,7 +58,7 @@ func (n *Engine) eachOutlet(s *Log, line int, f func(a *Shard, i int, out **outl
 }
 
 // abandon ends all changes of an outlet, and replaces it by a new one.
-func (a *Shard) abandon(place **outlet) {
+func (a *Shard) abandon(place **writeQueue) {
 	out := *place
 	ended := out.stored()
 	for _, c := range ended {
@@ -68,38 +68,38 @@ func (a *Shard) abandon(place **outlet) {
 	}
 	ended = slices.Concat(ended, out.Abandon())
 	out.abandoned = true
-	*place = a.fetches.outboxes.outlet(out.line, out.log)
+	*place = a.loader.queues.newQueue(out.originID, out.log)
 	a.changesEnded(ended)
 }
 
 // succeed takes the next step of a succession.
-func (n *Engine) succeed(s *Log, m *succession) {
-	if s.successions == nil || s.successions[m.line] != m {
+func (n *Engine) succeed(s *Log, m *writerFencing) {
+	if s.fencings == nil || s.fencings[m.originID] != m {
 		return
 	}
-	o := n.origins[m.line]
-	if last := s.backlogs.leaderOf(o.line.Pattern); last != m.last {
-		*m = succession{line: m.line, last: last}
+	o := n.origins[m.originID]
+	if last := s.backlogs.leaderOf(o.cfg.Pattern); last != m.last {
+		*m = writerFencing{originID: m.originID, last: last}
 	}
 	switch {
 	case m.closed == m.last.n:
 		n.announceOutboxes(s, m)
-	case o.line.Counts():
-		o.certain(o.ref.TellNext(&storeOrder{outbox: m.last.name(m.closed), from: m.at, to: closedPosition, sender: n.journalOr(s.Number),
-			ended: func(order *storeOrder) { n.closed(s, m, order) }}))
+	case o.cfg.Counts():
+		o.certain(o.ref.TellNext(&storeRequest{outbox: m.last.name(m.closed), from: m.at, to: closedPosition, replyTo: n.journalOr(s.Number),
+			ended: func(order *storeRequest) { n.closed(s, m, order) }}))
 	default:
 		m.closed = m.last.n
-		n.succeedAfter(s, m, o.line.Timeout)
+		n.succeedAfter(s, m, o.cfg.Timeout)
 	}
 }
 
-func (n *Engine) succeedAfter(s *Log, m *succession, pause time.Duration) {
+func (n *Engine) succeedAfter(s *Log, m *writerFencing, pause time.Duration) {
 	s.after(pause, func() { n.succeed(s, m) })
 }
 
 // closed handles the end of the attempt to close an outbox.
-func (n *Engine) closed(s *Log, m *succession, order *storeOrder) {
-	if s.successions == nil || s.successions[m.line] != m {
+func (n *Engine) closed(s *Log, m *writerFencing, order *storeRequest) {
+	if s.fencings == nil || s.fencings[m.originID] != m {
 		return
 	}
 	var elsewhere origin.Elsewhere
@@ -109,8 +109,8 @@ func (n *Engine) closed(s *Log, m *succession, order *storeOrder) {
 	case errors.As(order.err, &elsewhere):
 		m.at = elsewhere.Last
 	default:
-		fault := faultDown(n.origins[m.line].line, order.err)
-		n.eachOutlet(s, m.line, func(a *Shard, _ int, out **outlet) { a.changesEnded((*out).Unreachable(fault)) })
+		fault := faultDown(n.origins[m.originID].cfg, order.err)
+		n.eachQueue(s, m.originID, func(a *Shard, _ int, out **writeQueue) { a.changesEnded((*out).Unreachable(fault)) })
 		n.succeedAfter(s, m, pauseAfter(order.err))
 		return
 	}
@@ -118,13 +118,13 @@ func (n *Engine) closed(s *Log, m *succession, order *storeOrder) {
 }
 
 // announceOutboxes writes the outboxes of this leader to the log, and then opens them.
-func (n *Engine) announceOutboxes(s *Log, m *succession) {
+func (n *Engine) announceOutboxes(s *Log, m *writerFencing) {
 	number := 0
-	n.eachOutlet(s, m.line, func(a *Shard, _ int, _ **outlet) { // earlier loads may have missed the last writes
-		release(a.fetches.table.Forget(func(key string) bool { return n.inLog(s.Number, []byte(key)) }))
+	n.eachQueue(s, m.originID, func(a *Shard, _ int, _ **writeQueue) { // earlier loads may have missed the last writes
+		release(a.loader.table.Forget(func(key string) bool { return n.inLog(s.Number, []byte(key)) }))
 		number++
 	})
-	own := leaderOutboxes{n.origins[m.line].line.Pattern, int64(n.sys.Uint64() >> 1), number}
+	own := leaderOutboxes{n.origins[m.originID].cfg.Pattern, int64(n.sys.Uint64() >> 1), number}
 	n.logOutboxes(s, own, func(ran bool) { n.open(s, m, own, ran) })
 }
 
@@ -133,7 +133,7 @@ func (n *Engine) announceOutboxes(s *Log, m *succession) {
 func (n *Engine) logOutboxes(s *Log, own leaderOutboxes, ended func(ran bool)) {
 	r := n.newReport(s, &backlog{pattern: own.pattern}, nil, "led", strconv.FormatInt(own.id, 10), strconv.Itoa(own.n))
 	r.judge = func(*cache.Call) cache.Verdict {
-		if s.successions == nil {
+		if s.fencings == nil {
 			return cache.Down
 		}
 		return cache.Accepted
@@ -142,38 +142,38 @@ func (n *Engine) logOutboxes(s *Log, own leaderOutboxes, ended func(ran bool)) {
 }
 
 // open opens the outboxes of this leader if the log has them, and makes clients load all keys again.
-func (n *Engine) open(s *Log, m *succession, own leaderOutboxes, ran bool) {
-	if s.successions == nil || s.successions[m.line] != m {
+func (n *Engine) open(s *Log, m *writerFencing, own leaderOutboxes, ran bool) {
+	if s.fencings == nil || s.fencings[m.originID] != m {
 		return
 	}
 	if !ran {
 		n.succeedAfter(s, m, storePause)
 		return
 	}
-	n.eachOutlet(s, m.line, func(a *Shard, i int, out **outlet) {
-		o := n.origins[m.line]
-		if _, known := a.suspects(o, s.Number); !known || !o.line.Counts() { // a database reports our writes, too
-			fits := func(line int, key []byte) bool { return line == m.line && n.inLog(s.Number, key) }
+	n.eachQueue(s, m.originID, func(a *Shard, i int, out **writeQueue) {
+		o := n.origins[m.originID]
+		if _, known := a.suspects(o, s.Number); !known || !o.cfg.Counts() { // a database reports our writes, too
+			fits := func(line int, key []byte) bool { return line == m.originID && n.inLog(s.Number, key) }
 			a.makeStale(n.now(), fits, func() {})
-			if known || !o.line.Follow { // otherwise cleanUp has counted it
+			if known || !o.cfg.Follow { // otherwise cleanUp has counted it
 				o.failedOver(s.Number)
 			}
 		}
-		(*out).name, (*out).among = own.name(i), own
-		a.fetches.dispatch(*out)
+		(*out).name, (*out).announced = own.name(i), own
+		a.loader.dispatch(*out)
 	})
 }
 
 // succeedAgain begins another succession, because the origin does not have the position that an outbox should have: perhaps another
 // node leads the log, or the database has been restored from a backup.
-func (n *Engine) succeedAgain(out *outlet) {
+func (n *Engine) succeedAgain(out *writeQueue) {
 	s := n.logOf(out.log)
 	n.tellShard(out.log, task(func() {
-		if out.abandoned || s.successions == nil {
+		if out.abandoned || s.fencings == nil {
 			return
 		}
-		n.eachOutlet(s, out.line, func(a *Shard, _ int, out **outlet) { a.abandon(out) })
-		s.successions[out.line] = &succession{line: out.line}
-		n.succeed(s, s.successions[out.line])
+		n.eachQueue(s, out.originID, func(a *Shard, _ int, out **writeQueue) { a.abandon(out) })
+		s.fencings[out.originID] = &writerFencing{originID: out.originID}
+		n.succeed(s, s.fencings[out.originID])
 	}))
 }

@@ -17,8 +17,8 @@ import (
 // pauseCheck is the time between two checks of whether the paused outlets are ready.
 const pauseCheck = 2 * time.Millisecond
 
-// outletPause is the state of an outlet during transfers.
-type outletPause struct {
+// queuePause is the state of an outlet during transfers.
+type queuePause struct {
 	pauses  int  // calls of PauseOrigins that have not resumed
 	retired bool // the log may say that there are no outboxes
 	logging bool // an entry that says so, or revokes it, is in flight
@@ -27,7 +27,7 @@ type outletPause struct {
 // PauseOrigins prepares the transfer of a shard's lead. It calls ready when the transfer would leave no write through
 // without its outcome, unless resume is called before. Call resume once in any case. Any goroutine may call both.
 func (n *Engine) PauseOrigins(shard int, ready func()) (resume func()) {
-	p := &originPause{node: n, log: n.logOf(shard), ready: ready}
+	p := &originPause{engine: n, log: n.logOf(shard), ready: ready}
 	if p.log == nil {
 		n.shards[0].inTurn(ready)
 		return func() {}
@@ -38,10 +38,10 @@ func (n *Engine) PauseOrigins(shard int, ready func()) (resume func()) {
 
 // originPause is one call of PauseOrigins. It belongs to the actor of its log.
 type originPause struct {
-	node    *Engine
+	engine  *Engine
 	log     *Log
 	ready   func()
-	outlets []*outlet // that it has paused
+	queues  []*writeQueue // that it has paused
 	resumed bool
 }
 
@@ -60,9 +60,9 @@ func (p *originPause) check() {
 // pauseAll reports whether the outlets are ready.
 func (p *originPause) pauseAll() bool {
 	ready := true
-	p.node.eachOutlet(p.log, -1, func(_ *Shard, _ int, out **outlet) {
-		if !slices.Contains(p.outlets, *out) {
-			p.outlets = append(p.outlets, *out)
+	p.engine.eachQueue(p.log, -1, func(_ *Shard, _ int, out **writeQueue) {
+		if !slices.Contains(p.queues, *out) {
+			p.queues = append(p.queues, *out)
 			(*out).pauses++
 		}
 		ready = p.settle(*out) && ready
@@ -71,19 +71,19 @@ func (p *originPause) pauseAll() bool {
 }
 
 // settle retires a paused outlet when its stores have ended, and reports whether the lead may move.
-func (p *originPause) settle(out *outlet) bool {
-	o := p.node.origins[out.line]
+func (p *originPause) settle(out *writeQueue) bool {
+	o := p.engine.origins[out.originID]
 	awaited := func(c *origin.Change) bool { return len(c.Writes) > 0 && !c.Late }
 	switch {
 	case !p.log.Leads() || o.removed.Load() || out.Stuck(): // an origin that is down must not delay the transfer
 		return true
 	case out.InFlight() || out.logging || slices.ContainsFunc(out.stored(), awaited):
 		return false
-	case o.line.Counts() || out.retired:
+	case o.cfg.Counts() || out.retired:
 		return true
 	case out.name != "":
 		out.retired, out.logging = true, true
-		p.node.logOutboxes(p.log, leaderOutboxes{pattern: o.line.Pattern}, func(bool) {
+		p.engine.logOutboxes(p.log, leaderOutboxes{pattern: o.cfg.Pattern}, func(bool) {
 			out.logging = false
 			p.reopen(out)
 		})
@@ -93,19 +93,19 @@ func (p *originPause) settle(out *outlet) bool {
 
 func (p *originPause) resume() {
 	p.resumed = true
-	for _, out := range p.outlets {
+	for _, out := range p.queues {
 		out.pauses--
 		p.reopen(out)
 	}
 }
 
 // reopen lets an outlet send again, unless it is still paused or the lead has moved.
-func (p *originPause) reopen(out *outlet) {
-	switch n := p.node; {
+func (p *originPause) reopen(out *writeQueue) {
+	switch n := p.engine; {
 	case out.abandoned || out.pauses > 0 || out.logging:
 	case out.retired:
 		out.logging = true
-		n.logOutboxes(p.log, out.among, func(ran bool) {
+		n.logOutboxes(p.log, out.announced, func(ran bool) {
 			out.logging, out.retired = false, !ran
 			if ran {
 				p.reopen(out)
@@ -114,9 +114,9 @@ func (p *originPause) reopen(out *outlet) {
 			}
 		})
 	default:
-		n.shards[n.layout.Owner(out.log)].fetches.dispatch(out)
+		n.shards[n.layout.Owner(out.log)].loader.dispatch(out)
 	}
 }
 
 // paused reports whether the outlet must not send. It still repeats a store that the origin may have.
-func (out *outlet) paused() bool { return (out.pauses > 0 || out.retired) && !out.InFlight() }
+func (out *writeQueue) paused() bool { return (out.pauses > 0 || out.retired) && !out.InFlight() }

@@ -12,9 +12,9 @@ import (
 
 // With the option `write through`, a new value is in the origin before the client has its reply:
 //
-//	shardActor   computes the new values in a draft, and adds them to an outbox   --storeOrder-->  originActor
+//	shardActor   computes the new values in a draft, and adds them to an outbox   --storeRequest-->  originActor
 //	                                                                                               | origin.Origin.Store
-//	shardActor   stores the values in the cache, and                              <--storeOrder--  originActor
+//	shardActor   stores the values in the cache, and                              <--storeRequest--  originActor
 //	             completes the requests that wait for them
 //
 // Clients read the old value until then. The next change of the key begins with the new one, and does not wait.
@@ -22,29 +22,29 @@ import (
 // If the node has a log, the new values are commands in the log, like loaded values, and the client has its reply when they are
 // applied. See fetches.install and succession.
 
-// outboxes has the changes of one shard actor's keys that their origins do not have yet. It belongs to this actor.
-type outboxes struct {
-	actor   *Shard
-	lines   [][]*outlet // by line of the settings, one for each log that has keys of this actor; nil: the origin accepts no writes
-	draft   *cache.Draft
-	changes map[*origin.Change]*change
-	begun   []*change // by the batch of this turn, whose client has to wait for them
-	held    []*change // that wait for the end of an ORIGIN REMOVE; they have no values yet
+// writeQueues has the changes of one shard actor's keys that their origins do not have yet. It belongs to this actor.
+type writeQueues struct {
+	shard    *Shard
+	byOrigin [][]*writeQueue // by line of the settings, one for each log that has keys of this actor; nil: the origin accepts no writes
+	draft    *cache.Draft
+	changes  map[*origin.Change]*change
+	begun    []*change // by the batch of this turn, whose client has to wait for them
+	held     []*change // that wait for the end of an ORIGIN REMOVE; they have no values yet
 
 	spanning int // the number of changes that have keys of other actors
 }
 
-// outlet sends the changes of the keys in one log to one origin.
-type outlet struct {
+// writeQueue sends the changes of the keys in one log to one origin.
+type writeQueue struct {
 	*origin.Outbox
-	line int
-	log  int    // its number
-	name string // by which the origin knows the outbox; "": it must not be used yet, see succession
+	originID int
+	log      int    // its number
+	name     string // by which the origin knows the outbox; "": it must not be used yet, see succession
 
 	abandoned bool // this node has ceased to lead the log
 
-	among leaderOutboxes // those that this leader has announced; valid if there is a name
-	outletPause
+	announced leaderOutboxes // those that this leader has announced; valid if there is a name
+	queuePause
 
 	// With a log: the origin has accepted these changes, but the log does not have them yet.
 	accepted   []*origin.Change
@@ -53,13 +53,13 @@ type outlet struct {
 
 // change has everything about an origin.Change that the cache needs.
 type change struct {
-	line   int
-	client int64
-	sent   []*cache.Sent // of the calls
-	events []cache.Event
-	values []newValue // for each write
-	waiter *loadWait
-	spans  bool // it has keys of other actors
+	originID int
+	client   int64
+	sent     []*cache.Sent // of the calls
+	events   []cache.Event
+	values   []newValue // for each write
+	waiter   *loadWait
+	spans    bool // it has keys of other actors
 }
 
 // newValue is the value that the cache stores when the origin has it.
@@ -72,41 +72,41 @@ type newValue struct {
 	partial bool // see origin.Write
 }
 
-// newOutboxes returns nil if no origin accepts writes.
-func newOutboxes(a *Shard, lines []config.Origin) *outboxes {
+// newWriteQueues returns nil if no origin accepts writes.
+func newWriteQueues(a *Shard, lines []config.Origin) *writeQueues {
 	if !slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Through }) {
 		return nil
 	}
-	o := &outboxes{actor: a, draft: cache.NewDraft(*a.node.layout), changes: map[*origin.Change]*change{}}
+	o := &writeQueues{shard: a, draft: cache.NewDraft(*a.engine.layout), changes: map[*origin.Change]*change{}}
 	for i := range lines {
-		var all []*outlet
+		var all []*writeQueue
 		for _, log := range a.logNumbers() {
 			if lines[i].Through {
-				all = append(all, o.outlet(i, log))
+				all = append(all, o.newQueue(i, log))
 			}
 		}
-		o.lines = append(o.lines, all)
+		o.byOrigin = append(o.byOrigin, all)
 	}
 	return o
 }
 
-// outlet returns a new outlet for a line of the settings.
-func (o *outboxes) outlet(line, log int) *outlet {
-	n := o.actor.node
-	out := &outlet{Outbox: origin.NewOutbox(n.origins[line].line.Together(), n.layout.Owners), line: line, log: log}
-	if !n.HasLog() { // another run of the server has other names, because its outboxes are empty at first
-		out.name = n.runID + "-" + strconv.Itoa(line) + "-" + strconv.Itoa(o.actor.owner)
+// newQueue returns a new outlet for a line of the settings.
+func (o *writeQueues) newQueue(line, log int) *writeQueue {
+	n := o.shard.engine
+	out := &writeQueue{Outbox: origin.NewOutbox(n.origins[line].cfg.Together(), n.layout.Owners), originID: line, log: log}
+	if !n.hasLog() { // another run of the server has other names, because its outboxes are empty at first
+		out.name = n.runID + "-" + strconv.Itoa(line) + "-" + strconv.Itoa(o.shard.owner)
 	}
 	return out
 }
 
 // of returns the outlet for a key of a line.
-func (o *outboxes) of(line int, k *cache.Key) *outlet {
-	return o.lines[line][o.actor.node.logPlace(int(k.Shard))]
+func (o *writeQueues) of(line int, k *cache.Key) *writeQueue {
+	return o.byOrigin[line][o.shard.engine.logPosition(int(k.Shard))]
 }
 
 // latest returns the last value of a key that is on its way to the cache, or nil.
-func (o *outboxes) latest(out *outlet, key []byte) *cache.DraftValue {
+func (o *writeQueues) latest(out *writeQueue, key []byte) *cache.DraftValue {
 	if all, i := out.Latest(key); all != nil {
 		return &o.changes[all].values[i].DraftValue
 	}
@@ -121,7 +121,7 @@ func (o *outboxes) latest(out *outlet, key []byte) *cache.DraftValue {
 }
 
 // stored returns the changes that the origin has accepted and the log does not have yet.
-func (out *outlet) stored() []*origin.Change {
+func (out *writeQueue) stored() []*origin.Change {
 	return slices.Concat(out.installing, out.accepted)
 }
 
@@ -129,31 +129,31 @@ func (out *outlet) stored() []*origin.Change {
 const mostAccepted = 10_000
 
 // Full reports whether the outlet accepts no further change. Those without a new value wait only for the log, and not in the Outbox.
-func (out *outlet) Full() bool { return len(out.accepted) >= mostAccepted || out.Outbox.Full() }
+func (out *writeQueue) Full() bool { return len(out.accepted) >= mostAccepted || out.Outbox.Full() }
 
 // hold makes the batch of this turn wait for the end of an ORIGIN REMOVE.
-func (o *outboxes) hold(line int) {
-	c := &change{line: line}
+func (o *writeQueues) hold(line int) {
+	c := &change{originID: line}
 	o.begun, o.held = append(o.begun, c), append(o.held, c)
 }
 
 // resume lets the clients continue that wait for the end of an ORIGIN REMOVE.
-func (o *outboxes) resume(line int) {
+func (o *writeQueues) resume(line int) {
 	if o == nil {
 		return
 	}
 	var waiting []origin.Waiter
 	o.held = slices.DeleteFunc(o.held, func(c *change) bool {
-		if c.line == line {
+		if c.originID == line {
 			waiting = c.answer(cache.Sent{}, waiting)
 		}
-		return c.line == line
+		return c.originID == line
 	})
 	release(waiting)
 }
 
 // count returns the number of changes that the batch of this turn has begun.
-func (o *outboxes) count() int {
+func (o *writeQueues) count() int {
 	if o == nil {
 		return 0
 	}
@@ -161,7 +161,7 @@ func (o *outboxes) count() int {
 }
 
 // await makes w wait for the changes that the batch of this turn has begun.
-func (o *outboxes) await(w *loadWait) {
+func (o *writeQueues) await(w *loadWait) {
 	if o == nil {
 		return
 	}
@@ -175,18 +175,18 @@ func (o *outboxes) await(w *loadWait) {
 }
 
 // spans reports whether a unit has keys of other shard actors.
-func (l *fetches) spans(u *unit) bool {
-	return slices.ContainsFunc(u.keys, func(k unitKey) bool { return !l.owns(k.Key) })
+func (l *loader) spans(u *writeTxn) bool {
+	return slices.ContainsFunc(u.keys, func(k txnKey) bool { return !l.owns(k.Key) })
 }
 
-func (l *fetches) owns(k *cache.Key) bool { return l.actor.node.fetchesOf(k) == l }
+func (l *loader) owns(k *cache.Key) bool { return l.shard.engine.loaderOf(k) == l }
 
 // holding calls f while it holds the owners of all keys in the outboxes: at once, unless a change spans several.
-func (o *outboxes) holding(f func()) {
+func (o *writeQueues) holding(f func()) {
 	if o.spanning == 0 {
 		f()
 		return
 	}
-	n := o.actor.node
+	n := o.shard.engine
 	new(actor.Hold).StartAfter(n.sys, 0, f, n.shardTokens()...)
 }

@@ -12,27 +12,27 @@ import (
 )
 
 // dispatch sends the next changes of an outlet, unless a store is under way, or the log has to accept earlier ones first.
-func (l *fetches) dispatch(out *outlet) {
+func (l *loader) dispatch(out *writeQueue) {
 	if out.name == "" || len(out.accepted) > 0 && out.installing != nil {
 		return
 	}
 	if out.paused() {
 		return
 	}
-	from, to, writes, ok := out.Next(l.actor.node.now())
+	from, to, writes, ok := out.Next(l.shard.engine.now())
 	if !ok {
 		return
 	}
-	a := l.actor.node.origins[out.line]
-	a.certain(a.ref.TellNext(&storeOrder{outbox: out.name, from: from, to: to, writes: writes,
-		sender: l.actor.port, ended: func(m *storeOrder) {
-			l.outboxes.holding(func() { l.actor.storeEnded(out, m) })
+	a := l.shard.engine.origins[out.originID]
+	a.certain(a.ref.TellNext(&storeRequest{outbox: out.name, from: from, to: to, writes: writes,
+		replyTo: l.shard.port, ended: func(m *storeRequest) {
+			l.queues.holding(func() { l.shard.storeEnded(out, m) })
 		}}))
 }
 
 // storeEnded handles the end of a store.
-func (a *Shard) storeEnded(out *outlet, m *storeOrder) {
-	l := a.fetches
+func (a *Shard) storeEnded(out *writeQueue, m *storeRequest) {
+	l := a.loader
 	if out.abandoned {
 		return
 	}
@@ -40,9 +40,9 @@ func (a *Shard) storeEnded(out *outlet, m *storeOrder) {
 	var ended []*origin.Change
 	switch {
 	case m.unsent:
-		ended = out.Unreachable(faultDown(a.node.origins[out.line].line, m.err))
-	case a.node.HasLog() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
-		a.node.succeedAgain(out)
+		ended = out.Unreachable(faultDown(a.engine.origins[out.originID].cfg, m.err))
+	case a.engine.hasLog() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
+		a.engine.succeedAgain(out)
 		return
 	default:
 		ended = out.End(m.refused, m.err)
@@ -52,7 +52,7 @@ func (a *Shard) storeEnded(out *outlet, m *storeOrder) {
 		l.takeRows(out, ended, m.writes)
 	}
 	a.dropConflicts(ended)
-	if a.node.HasLog() {
+	if a.engine.hasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {
 			if c.Result == origin.Accepted {
 				out.accepted = append(out.accepted, c)
@@ -63,7 +63,7 @@ func (a *Shard) storeEnded(out *outlet, m *storeOrder) {
 	a.changesEnded(ended)
 	l.install(out)
 	if repeats {
-		a.retryOutlet(out, pauseAfter(m.err), func() {
+		a.retryQueue(out, pauseAfter(m.err), func() {
 			out.Again()
 			l.dispatch(out)
 		})
@@ -72,10 +72,10 @@ func (a *Shard) storeEnded(out *outlet, m *storeOrder) {
 	l.dispatch(out)
 }
 
-// retryOutlet calls f in a turn of the actor after a pause, unless the outlet has been abandoned by then.
-func (a *Shard) retryOutlet(out *outlet, pause time.Duration, f func()) {
+// retryQueue calls f in a turn of the actor after a pause, unless the outlet has been abandoned by then.
+func (a *Shard) retryQueue(out *writeQueue, pause time.Duration, f func()) {
 	a.port.After(pause, (task(func() {
-		a.fetches.outboxes.holding(func() {
+		a.loader.queues.holding(func() {
 			if !out.abandoned {
 				f()
 			}
@@ -88,11 +88,11 @@ func (a *Shard) changesEnded(ended []*origin.Change) {
 	var waiting []origin.Waiter
 	spans := false
 	for _, c := range ended {
-		spans = spans || a.fetches.outboxes.changes[c].spans
-		waiting = a.fetches.outboxes.end(c, waiting)
+		spans = spans || a.loader.queues.changes[c].spans
+		waiting = a.loader.queues.end(c, waiting)
 	}
 	if spans {
-		a.node.server.Announce(a.node.owners)
+		a.engine.server.Announce(a.engine.owners)
 	} else {
 		a.announce()
 	}
@@ -105,32 +105,32 @@ func faultDown(line *config.Origin, err error) string {
 
 // end completes a change. Without a log, the cache stores its values if the origin has accepted them. It appends the clients that may
 // continue.
-func (o *outboxes) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
+func (o *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
 	c := o.changes[all]
 	delete(o.changes, all)
 	if c.spans {
 		o.spanning--
 	}
-	figures := o.actor.node.origins[c.line]
+	figures := o.shard.engine.origins[c.originID]
 	figures.unsent.Add(-1)
 	if all.Result == origin.Conflict {
-		all.Result = c.afterConflict(o.actor.node.now())
+		all.Result = c.afterConflict(o.shard.engine.now())
 	}
 	switch all.Result {
 	case origin.Accepted:
 		figures.written.Add(1)
-		if !o.actor.node.HasLog() {
-			o.actor.install(c)
+		if !o.shard.engine.hasLog() {
+			o.shard.install(c)
 		}
 	case origin.Refusal:
 		figures.refused.Add(1)
 	}
 	for _, key := range all.Keys {
-		last, readers := o.actor.node.ownerOf([]byte(key)).fetches.table.Stored([]byte(key))
-		if k := o.actor.node.layout.Key([]byte(key)); last {
+		last, readers := o.shard.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
+		if k := o.shard.engine.layout.Key([]byte(key)); last {
 			o.draft.Drop(&k)
 		} else if all.Result != origin.Accepted { // with a log, there may be accepted values for the key
-			o.restoreKey(&k, o.of(c.line, &k), o.actor.node.now())
+			o.restoreKey(&k, o.of(c.originID, &k), o.shard.engine.now())
 		}
 		waiting = append(waiting, readers...)
 	}
@@ -161,28 +161,28 @@ func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter
 
 // install stores the new values of a change in the cache.
 func (a *Shard) install(c *change) {
-	now := a.node.now()
+	now := a.engine.now()
 	for i := range c.values {
-		owner := a.node.fetchesOf(&c.values[i].key).actor
+		owner := a.engine.loaderOf(&c.values[i].key).shard
 		owner.store(now, c.client, owner.commandOf(&c.values[i], now))
 		owner.port.Settle()
 	}
 	a.keepStored(c)
-	a.node.wake(c)
+	a.engine.wake(c)
 }
 
 // expireChanges answers the clients that have waited too long for an origin.
 func (a *Shard) expireChanges(now cache.Millis) {
-	if a.fetches == nil || a.fetches.outboxes == nil {
+	if a.loader == nil || a.loader.queues == nil {
 		return
 	}
-	a.fetches.outboxes.holding(func() { a.answerLate(now) })
+	a.loader.queues.holding(func() { a.answerLate(now) })
 }
 
 func (a *Shard) answerLate(now cache.Millis) {
-	o := a.fetches.outboxes
+	o := a.loader.queues
 	var waiting []origin.Waiter
-	for _, out := range slices.Concat(o.lines...) {
+	for _, out := range slices.Concat(o.byOrigin...) {
 		late := out.Expire(now)
 		for _, c := range out.stored() {
 			if c.Until <= now && !c.Late {
@@ -193,8 +193,8 @@ func (a *Shard) answerLate(now cache.Millis) {
 		for _, c := range late {
 			waiting = o.changes[c].answer(cache.Sent{Ended: true, Fault: cache.Uncertain.Fault(nil)}, waiting)
 			for _, key := range c.Keys {
-				fault := "ORIGIN " + a.node.origins[out.line].line.Pattern + " is down: a write has no answer yet"
-				waiting = append(waiting, a.node.ownerOf([]byte(key)).fetches.table.Late([]byte(key), fault)...)
+				fault := "ORIGIN " + a.engine.origins[out.originID].cfg.Pattern + " is down: a write has no answer yet"
+				waiting = append(waiting, a.engine.ownerOf([]byte(key)).loader.table.Late([]byte(key), fault)...)
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func (a *Shard) dropConflicts(ended []*origin.Change) {
 			continue
 		}
 		for _, key := range c.Keys {
-			a.node.ownerOf([]byte(key)).unload([]byte(key), a.node.now(), a.detain(c))
+			a.engine.ownerOf([]byte(key)).unload([]byte(key), a.engine.now(), a.detain(c))
 		}
 	}
 }
@@ -225,13 +225,13 @@ func (c *change) afterConflict(now cache.Millis) origin.Result {
 // detain keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next WATCH
 // could find the outdated copy, whose deletion would abort that transaction too.
 func (a *Shard) detain(c *origin.Change) (dropped func()) {
-	w := a.fetches.outboxes.changes[c].waiter
-	if w == nil || c.Late || !a.node.HasLog() {
+	w := a.loader.queues.changes[c].waiter
+	if w == nil || c.Late || !a.engine.hasLog() {
 		return func() {}
 	}
 	w.left.Add(1)
 	done := sync.OnceFunc(w.Done)
-	rest := time.Duration(max(0, w.until-a.node.now())) * time.Millisecond
+	rest := time.Duration(max(0, w.until-a.engine.now())) * time.Millisecond
 	stop := a.port.After(rest, (task(done)))
 	return func() {
 		stop()

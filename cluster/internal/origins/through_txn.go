@@ -12,28 +12,28 @@ import (
 )
 
 // Store implements cache.Origins. With a log, the hook calls send: see flights.store.
-func (l *fetches) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
-	if l.outboxes == nil || l.actor.node.HasLog() {
+func (l *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
+	if l.queues == nil || l.shard.engine.hasLog() {
 		return cache.Unknown, ""
 	}
-	u := l.unit(space, first, whole)
-	if u.line < 0 {
+	u := l.newTxn(space, first, whole)
+	if u.originID < 0 {
 		return cache.Unknown, ""
 	}
-	return l.actor.node.fetchesOf(u.key).send(u) // of a transaction, perhaps another actor's
+	return l.shard.engine.loaderOf(u.key).send(u) // of a transaction, perhaps another actor's
 }
 
-// unit returns a call or a transaction. Its line is -1 if it does not write through.
-func (l *fetches) unit(space *cache.Space, first *cache.Call, whole bool) *unit {
-	u := &unit{space: space, first: first, whole: whole, line: -1}
+// newTxn returns a call or a transaction. Its line is -1 if it does not write through.
+func (l *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *writeTxn {
+	u := &writeTxn{space: space, first: first, whole: whole, originID: -1}
 	u.each(func(c *cache.Call) {
 		if len(c.Keys) == 0 || !whole &&
 			(c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Has(cache.MayRetime) && !l.retimes(c)) && !l.anyEntire(c) {
 			return // the blocking ones find no value that another origin could have, and GETEX changes the lifetime of the copy
 		}
 		for i := range c.Keys {
-			if n := l.table.Line(c.Keys[i].Bytes); n >= 0 && l.outboxes.lines[n] != nil && c.InZero(i) && c.Alters(i) {
-				u.line, u.key = n, &c.Keys[i]
+			if n := l.table.Line(c.Keys[i].Bytes); n >= 0 && l.queues.byOrigin[n] != nil && c.InZero(i) && c.Alters(i) {
+				u.originID, u.key = n, &c.Keys[i]
 			}
 		}
 	})
@@ -41,52 +41,52 @@ func (l *fetches) unit(space *cache.Space, first *cache.Call, whole bool) *unit 
 }
 
 // retimes reports whether a call changes only the deadline of a row.
-func (l *fetches) retimes(c *cache.Call) bool {
-	return c.Retimes() && storesDeadlines(l.actor.node.lineOf(&c.Keys[0]))
+func (l *loader) retimes(c *cache.Call) bool {
+	return c.Retimes() && storesDeadlines(l.shard.engine.configOf(&c.Keys[0]))
 }
 
 // Entire implements cache.Origins. A server that receives all writes of another one has to behave like it.
-func (l *fetches) Entire(k *cache.Key) bool {
+func (l *loader) Entire(k *cache.Key) bool {
 	if !l.entire {
 		return false
 	}
 	line := l.table.Line(k.Bytes)
-	return line >= 0 && isEntire(l.actor.node.origins[line].line)
+	return line >= 0 && isEntire(l.shard.engine.origins[line].cfg)
 }
 
 // Lasting implements cache.FieldGuard.
-func (l *fetches) Lasting(c *cache.Call) bool {
+func (l *loader) Lasting(c *cache.Call) bool {
 	n := l.table.Line(c.Keys[0].Bytes)
 	if n < 0 {
 		return false
 	}
-	line := l.actor.node.origins[n].line
+	line := l.shard.engine.origins[n].cfg
 	return line.Writes() && line.Types() != config.AllTypes && (c.Cmd.Flags&cache.Module != 0 || origin.ExpiresFields(c.Cmd.Name, c.Args))
 }
 
 // anyEntire reports whether Entire is true for a key of a call: BLMOVE may name it second.
-func (l *fetches) anyEntire(c *cache.Call) bool {
+func (l *loader) anyEntire(c *cache.Call) bool {
 	return l.entire && slices.ContainsFunc(c.Keys, func(k cache.Key) bool { return l.Entire(&k) })
 }
 
 func isEntire(line *config.Origin) bool { return line.Through && line.Types() == config.AllTypes }
 
-// unit is a call that changes keys of an origin, or a transaction with such a call.
-type unit struct {
+// writeTxn is a call that changes keys of an origin, or a transaction with such a call.
+type writeTxn struct {
 	space *cache.Space
 	first *cache.Call
 	whole bool
 
-	line   int        // of the origin
-	key    *cache.Key // one of its keys
-	keys   []unitKey
-	places map[string]int // in keys
+	originID int        // of the origin
+	key      *cache.Key // one of its keys
+	keys     []txnKey
+	places   map[string]int // in keys
 
 	retimes  bool                  // a call concerns the deadline of a row
 	ofCopies map[cache.Millis]bool // the deadlines before the calls that are not those of rows
 }
 
-type unitKey struct {
+type txnKey struct {
 	*cache.Key
 	deadline cache.Millis // before the calls
 	existed  bool         // the same
@@ -104,7 +104,7 @@ type unitKey struct {
 	lapsed      cache.DraftValue // its value before the last call that has changed it, if that has set a past deadline
 }
 
-func (u *unit) each(f func(*cache.Call)) {
+func (u *writeTxn) each(f func(*cache.Call)) {
 	for c := u.first; c != nil; c = c.Next {
 		if f(c); !u.whole {
 			return
@@ -114,7 +114,7 @@ func (u *unit) each(f func(*cache.Call)) {
 
 // collect finds all keys of the unit. In a sharded cluster they must share a slot, because a split may part others.
 // That does no harm to a separable call, which the session divides anew.
-func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (fault string) {
+func (u *writeTxn) collect(table *origin.Table, line *config.Origin, sharded bool) (fault string) {
 	name := line.Pattern
 	u.places, u.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length, searched := 0, false
@@ -130,7 +130,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 			switch {
 			case c.DB != 0:
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other databases"
-			case table.Line(k.Bytes) != u.line, c.PatternsOverlap("*"):
+			case table.Line(k.Bytes) != u.originID, c.PatternsOverlap("*"):
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
 			case fault == "" && oneSlot && cache.Slot(k.Bytes) != cache.Slot(u.key.Bytes):
 				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
@@ -139,7 +139,7 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 			if !known {
 				at = len(u.keys)
 				u.places[string(k.Bytes)] = at
-				u.keys = append(u.keys, unitKey{Key: k})
+				u.keys = append(u.keys, txnKey{Key: k})
 				length += len(k.Bytes)
 			}
 			if line.Table != "" {
@@ -163,21 +163,21 @@ func (u *unit) collect(table *origin.Table, line *config.Origin, sharded bool) (
 const mostKeyBytes = cache.MaxReplicated / 2
 
 // send computes the new values of a unit, and sends them to the origin.
-func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
-	o, line, now := l.outboxes, l.actor.node.origins[u.line].line, u.first.Now
-	out := o.of(u.line, u.key)
-	if fault = u.collect(l.table, line, l.actor.node.Clustered() && !l.actor.node.Replicated()); fault != "" {
+func (l *loader) send(u *writeTxn) (next cache.Absence, fault string) {
+	o, line, now := l.queues, l.shard.engine.origins[u.originID].cfg, u.first.Now
+	out := o.of(u.originID, u.key)
+	if fault = u.collect(l.table, line, l.shard.engine.isClustered() && !l.shard.engine.Replicated()); fault != "" {
 		return cache.Failed, fault
 	}
 	if u.whole {
-		fault = l.actor.node.dropRefusal(u.first, now)
+		fault = l.shard.engine.dropRefusal(u.first, now)
 	}
 	u.each(func(c *cache.Call) { fault = cmp.Or(fault, deletionRefusal(c, line, now)) })
 	if fault != "" {
 		return cache.Failed, fault
 	}
-	if l.actor.node.origins[u.line].leaving {
-		o.hold(u.line)
+	if l.shard.engine.origins[u.originID].leaving {
+		o.hold(u.originID)
 		return cache.Awaited, ""
 	}
 	if out.Full() {
@@ -185,15 +185,15 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	}
 	pending, spans := false, l.spans(u)
 	if spans {
-		u.space = l.actor.node.all
+		u.space = l.shard.engine.all
 	}
 	for i := range u.keys {
 		k := &u.keys[i]
-		owner := l.actor.node.fetchesOf(k.Key)
+		owner := l.shard.engine.loaderOf(k.Key)
 		if owner != l && owner.table.Changing(k.Bytes) {
 			owner.table.Close(k.Bytes)
 		}
-		if u.whole && line.Table != "" && owner.actor.watched.Has(0, k.Key) {
+		if u.whole && line.Table != "" && owner.shard.watched.Has(0, k.Key) {
 			k.needed, k.expects = true, &origin.Expected{Whole: true}
 		}
 		switch {
@@ -213,7 +213,7 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	if fault = l.presetRefusal(u, out); fault != "" {
 		return cache.Failed, fault
 	}
-	c, writes, fault := o.draw(u, now)
+	c, writes, fault := o.compute(u, now)
 	if fault == "" && len(writes) > out.Most() {
 		fault = "ORIGIN refused: " + line.Pattern + " stores at most " + strconv.Itoa(out.Most()) + " keys at a time"
 	}
@@ -232,7 +232,7 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		return next, ""
 	}
 	nothing := len(writes) == 0 && !pending
-	if nothing && !l.actor.node.HasLog() {
+	if nothing && !l.shard.engine.hasLog() {
 		o.restore(u, out)
 		if !u.retimes {
 			return cache.Unknown, ""
@@ -243,11 +243,11 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		call.Sent = c.sent[n]
 		n++
 	})
-	if nothing && !l.actor.node.HasLog() { // in the cache the calls would see the deadline of the copy
+	if nothing && !l.shard.engine.hasLog() { // in the cache the calls would see the deadline of the copy
 		c.answer(cache.Sent{Ended: true}, nil)
 		return cache.Awaited, ""
 	}
-	all := &origin.Change{Writes: writes, Until: l.actor.node.now() + line.Timeout.Milliseconds()}
+	all := &origin.Change{Writes: writes, Until: l.shard.engine.now() + line.Timeout.Milliseconds()}
 	for _, k := range u.keys {
 		all.Keys = append(all.Keys, string(k.Bytes))
 	}
@@ -256,11 +256,11 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 		o.spanning++
 	}
 	o.begun = append(o.begun, c)
-	l.actor.node.origins[u.line].unsent.Add(1)
+	l.shard.engine.origins[u.originID].unsent.Add(1)
 	for _, k := range u.keys {
-		owner := l.actor.node.fetchesOf(k.Key)
+		owner := l.shard.engine.loaderOf(k.Key)
 		if !nothing {
-			owner.actor.watched.Touch(0, k.Key)
+			owner.shard.watched.Touch(0, k.Key)
 			*owner.writes.of(k.Hash)++
 		}
 		owner.table.Sent(k.Bytes)
@@ -279,30 +279,30 @@ func (l *fetches) send(u *unit) (next cache.Absence, fault string) {
 	return cache.Awaited, ""
 }
 
-// draw runs the calls of a unit in the draft, and returns their effects.
-func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.Effect, fault string) {
-	line := o.actor.node.origins[u.line].line
+// compute runs the calls of a unit in the draft, and returns their effects.
+func (o *writeQueues) compute(u *writeTxn, now cache.Millis) (c *change, writes []origin.Effect, fault string) {
+	line := o.shard.engine.origins[u.originID].cfg
 	for i := range u.keys {
 		k := &u.keys[i]
-		if !o.actor.fetches.table.Changing(k.Bytes) {
+		if !o.shard.loader.table.Changing(k.Bytes) {
 			o.draft.Take(u.space, k.Key, now)
 		}
 		k.deadline, k.existed = o.draft.Deadline(k.Key, now), o.draft.Has(k.Key, now)
-		owner := o.actor.node.fetchesOf(k.Key)
-		k.firm = o.draft.IsFirm(k.Key) || !o.actor.node.marksFirm() && owner.isFirm(u.line, k.Key, k.deadline)
+		owner := o.shard.engine.loaderOf(k.Key)
+		k.firm = o.draft.IsFirm(k.Key) || !o.shard.engine.marksFirm() && owner.isFirm(u.originID, k.Key, k.deadline)
 		u.ofCopies[k.deadline] = !k.firm
 		if x := k.expects; x != nil {
 			old := o.draft.Value(k.Key, now)
 			x.Exists, x.Value, x.Fields = old.Exists, old.Text, old.Fields
 		}
 	}
-	c = &change{line: u.line, client: u.first.Client}
+	c = &change{originID: u.originID, client: u.first.Client}
 	u.each(func(call *cache.Call) {
 		if len(call.Keys) == 0 { // the end of a transaction
 			c.sent = append(c.sent, new(cache.Sent))
 			return
 		}
-		fault = cmp.Or(o.drawCall(u, c, call, now), fault)
+		fault = cmp.Or(o.computeCall(u, c, call, now), fault)
 	})
 	types := line.Types()
 	for i := range u.keys {
@@ -312,7 +312,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		}
 		v := newValue{key: *k.Key, DraftValue: o.draft.Value(k.Key, now)}
 		v.key.Bytes = bytes.Clone(k.Bytes)
-		w := origin.Effect{Write: origin.Write{Key: o.actor.fetches.table.Key(u.line, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		w := origin.Effect{Write: origin.Write{Key: o.shard.loader.table.Key(u.originID, v.key.Bytes), Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
 		w.Expects = k.expects
 		w.Differs = line.Get != "" && line.As == "hash" && v.Fields != nil // only a load shows what set has stored
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
@@ -336,7 +336,7 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 		case v.ExpiringFields:
 			fault = cache.Lasting.Fault(u.first)
 		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && u.ofCopies[v.Deadline]: // after RENAME
-			v.Deadline = new(origin.Found).Deadline(line, now, o.actor.node.sys.Uint64())
+			v.Deadline = new(origin.Found).Deadline(line, now, o.shard.engine.sys.Uint64())
 		case v.Deadline == k.deadline && !k.retimed:
 			w.Keep, v.same, v.Firm = true, true, k.firm // this may be the lifetime of the copy in the cache
 		default:
@@ -348,9 +348,9 @@ func (o *outboxes) draw(u *unit, now cache.Millis) (c *change, writes []origin.E
 	return c, writes, fault
 }
 
-// drawCall runs one call of a unit in the draft. It adds the reply to c, and notes how the keys have changed.
-func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Millis) (fault string) {
-	line, first := o.actor.node.origins[u.line].line, &u.keys[u.places[string(call.Keys[0].Bytes)]]
+// computeCall runs one call of a unit in the draft. It adds the reply to c, and notes how the keys have changed.
+func (o *writeQueues) computeCall(u *writeTxn, c *change, call *cache.Call, now cache.Millis) (fault string) {
+	line, first := o.shard.engine.origins[u.originID].cfg, &u.keys[u.places[string(call.Keys[0].Bytes)]]
 	var before cache.DraftValue
 	if call.Retimes() && !isEntire(line) {
 		before = o.draft.Value(first.Key, now)
@@ -389,19 +389,19 @@ func (o *outboxes) drawCall(u *unit, c *change, call *cache.Call, now cache.Mill
 }
 
 // restore gives the keys of a unit the values in the draft that they had before.
-func (o *outboxes) restore(u *unit, out *outlet) {
+func (o *writeQueues) restore(u *writeTxn, out *writeQueue) {
 	for _, k := range u.keys {
 		o.restoreKey(k.Key, out, u.first.Now)
 	}
 }
 
 // restoreKey gives a key the value in the draft that its last change has.
-func (o *outboxes) restoreKey(k *cache.Key, out *outlet, now cache.Millis) {
+func (o *writeQueues) restoreKey(k *cache.Key, out *writeQueue, now cache.Millis) {
 	o.draft.Drop(k)
 	if v := o.latest(out, k.Bytes); v != nil {
 		o.draft.Put(k, v)
-	} else if o.actor.fetches.table.Changing(k.Bytes) { // the changes only read it
-		o.draft.Take(o.actor.space, k, now)
+	} else if o.shard.loader.table.Changing(k.Bytes) { // the changes only read it
+		o.draft.Take(o.shard.space, k, now)
 	}
 }
 
@@ -409,7 +409,7 @@ func (o *outboxes) restoreKey(k *cache.Key, out *outlet, now cache.Millis) {
 // value, and the table compares it. After a conflict the cache drops its copy, and the commands run again.
 
 // depend notes how the i-th key of the next call in a unit depends on the value before the unit.
-func (k *unitKey) depend(c *cache.Call, i int) {
+func (k *txnKey) depend(c *cache.Call, i int) {
 	if k.overwritten || !c.Alters(i) {
 		return
 	}

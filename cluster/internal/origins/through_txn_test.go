@@ -21,7 +21,7 @@ func TestATransactionExpectsTheOldValuesThatAnyOfItsCommandsUses(t *testing.T) {
 		"HINCRBY k a 1; HINCRBY k b 1": {Used: [][]byte{a, b}},
 		"GETDEL k; HINCRBY k a 1":      {Whole: true, Used: [][]byte{a}},
 	} {
-		var k unitKey
+		var k txnKey
 		for command := range bytes.SplitSeq([]byte(commands), []byte(";")) {
 			args := bytes.Fields(command)
 			k.depend(&cache.Call{Cmd: entry.Commands.Find(args), Args: args}, 0)

@@ -26,12 +26,12 @@ func (n *Engine) rowOrigin(c *cache.Call) *originActor {
 	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
 		return nil
 	}
-	number := n.fetchesOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
+	number := n.loaderOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
 	if number < 0 {
 		return nil
 	}
 	o := n.origins[number]
-	if !o.line.Writes() || o.line.Table == "" || o.line.As != "hash" {
+	if !o.cfg.Writes() || o.cfg.Table == "" || o.cfg.As != "hash" {
 		return nil
 	}
 	return o
@@ -54,20 +54,20 @@ func fieldsOf(c *cache.Call) [][]byte {
 }
 
 // lacksDefault is lacks for the default of a field. The key of the call is loaded.
-func (f *flights) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
-	o := f.node.rowOrigin(c)
-	if o == nil || !o.line.Behind || r.FromClient == false {
+func (f *logHook) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+	o := f.engine.rowOrigin(c)
+	if o == nil || !o.cfg.Behind || r.FromClient == false {
 		return cache.Unknown, ""
 	}
 	k := &c.Keys[0]
-	l := f.node.fetchesOf(k)
-	if creator := l.writing.keys[k.Hash].creator; creator != nil && !creator.ended {
+	l := f.engine.loaderOf(k)
+	if creator := l.pending.keys[k.Hash].creator; creator != nil && !creator.ended {
 		return l.Missing(k, now) // waits for the entry
 	}
 	if r.Batch.Whole {
-		fault = o.refusesInTxn(r.Batch.First, c, now < l.lasts(k, now))
+		fault = o.refusesInTxn(r.Batch.First, c, now < l.existsUntil(k, now))
 	}
-	switch b, fields := f.node.backlogWithout(c); {
+	switch b, fields := f.engine.backlogWithout(c); {
 	case fault != "":
 		return cache.Failed, fault
 	case len(fields) == 0:
@@ -76,14 +76,14 @@ func (f *flights) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next
 		return cache.Awaited, ""
 	case o.presetAmong(fields) != nil:
 		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
-			"but the row is not stored yet; try again later", o.line.Pattern, o.presetAmong(fields))
+			"but the row is not stored yet; try again later", o.cfg.Pattern, o.presetAmong(fields))
 	}
 	return cache.Unknown, ""
 }
 
 // backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
 func (n *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
-	if b = n.owing(&c.Keys[0]); b == nil {
+	if b = n.unsentBacklog(&c.Keys[0]); b == nil {
 		return nil, nil
 	}
 	u := b.Newest(c.Keys[0].Bytes)
@@ -99,14 +99,14 @@ func (a *originActor) mayAwait(b *backlog, r Request) bool {
 	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
 		since = min(since, r.Batch.Stall.Since)
 	}
-	return b.failure == nil && !r.blocks() && a.node.now()-since < a.line.Timeout.Milliseconds()
+	return b.failure == nil && !r.blocks() && a.engine.now()-since < a.cfg.Timeout.Milliseconds()
 }
 
 // holdForDefault is Park for a request that lacksDefault has stopped.
-func (f *flights) holdForDefault(r *commit.Request) {
+func (f *logHook) holdForDefault(r *commit.Request) {
 	f.Forget()
-	f.node.stall(r.Batch)
-	f.node.hold(f.log, r)
+	f.engine.stall(r.Batch)
+	f.engine.hold(f.log, r)
 }
 
 // awaitsRow reports whether such a request has to wait further.
@@ -127,9 +127,9 @@ func (n *Engine) awaitsRow(s *Log, r Request) bool {
 }
 
 // presetRefusal is refusesInTxn for all calls of a unit that writes through. Its keys are loaded.
-func (l *fetches) presetRefusal(u *unit, out *outlet) (fault string) {
+func (l *loader) presetRefusal(u *writeTxn, out *writeQueue) (fault string) {
 	u.each(func(c *cache.Call) {
-		if o := l.actor.node.rowOrigin(c); o != nil && fault == "" {
+		if o := l.shard.engine.rowOrigin(c); o != nil && fault == "" {
 			k := &c.Keys[0]
 			fault = o.refusesInTxn(u.first, c, out.Has(k.Bytes) || u.space.Exists(0, k, c.Now))
 		}

@@ -18,18 +18,18 @@ import (
 func (a *originActor) form() (form cache.OriginForm) {
 	table, known := a.port.(origin.Tabular)
 	switch rows := known && table.StoresRows(); {
-	case !a.line.Writes() || a.line.Types() == config.AllTypes:
+	case !a.cfg.Writes() || a.cfg.Types() == config.AllTypes:
 		return 0
-	case a.line.Types() == "strings":
+	case a.cfg.Types() == "strings":
 		form = cache.HoldsStrings
 	case !rows:
 		form = cache.HoldsStrings | cache.HoldsHashes
-	case a.line.As == "hash":
+	case a.cfg.As == "hash":
 		form = cache.HoldsHashes
 	default:
 		form = cache.HoldsObjects
 	}
-	if storesDeadlines(a.line) {
+	if storesDeadlines(a.cfg) {
 		form |= cache.HoldsDeadlines
 	}
 	return form
@@ -49,17 +49,17 @@ func keepsTTL(c *cache.Call) bool {
 }
 
 // Form implements cache.OriginForms.
-func (l *fetches) Form(key []byte) cache.OriginForm {
+func (l *loader) Form(key []byte) cache.OriginForm {
 	n := l.table.Line(key)
-	if n < 0 || !l.actor.node.origins[n].line.Through {
+	if n < 0 || !l.shard.engine.origins[n].cfg.Through {
 		return 0
 	}
-	return l.actor.node.origins[n].form()
+	return l.shard.engine.origins[n].form()
 }
 
 // Form implements cache.OriginForms.
 func (l *backlogs) Form(key []byte) cache.OriginForm {
-	if line := l.line(key); line != nil {
+	if line := l.originOf(key); line != nil {
 		return line.form
 	}
 	return 0
@@ -81,25 +81,25 @@ func (n *Engine) formsWord() []byte {
 }
 
 // refusal returns the error for a write of a client that must not enter the log, or "".
-func (f *flights) refusal(c *cache.Call, now cache.Millis) string {
+func (f *logHook) refusal(c *cache.Call, now cache.Millis) string {
 	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
 		k := &c.Keys[i]
-		n := f.node.fetchesOf(k).table.Line(k.Bytes)
+		n := f.engine.loaderOf(k).table.Line(k.Bytes)
 		if n < 0 || !c.InZero(i) {
 			continue
 		}
-		o := f.node.origins[n]
-		if !o.line.Writes() || !c.Alters(i) && !(c.Retimes() && storesDeadlines(o.line)) {
+		o := f.engine.origins[n]
+		if !o.cfg.Writes() || !c.Alters(i) && !(c.Retimes() && storesDeadlines(o.cfg)) {
 			continue
 		}
-		if b := f.node.owing(k); b != nil && (b.pattern != o.line.Pattern || !o.line.Behind) {
+		if b := f.engine.unsentBacklog(k); b != nil && (b.pattern != o.cfg.Pattern || !o.cfg.Behind) {
 			return "ORIGIN refused: the key has an unsent write of the earlier line " + b.pattern + ", which would " +
 				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
 		}
-		if !o.line.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // these have errors of their own
+		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // these have errors of their own
 			continue
 		}
-		fault := cmp.Or(deletionRefusal(c, o.line, now), o.form().Refusal(nil, c, i))
+		fault := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
 		if fault != "" {
 			return fault
 		}
@@ -202,7 +202,7 @@ func pastDeadlineFault(line *config.Origin) string {
 func (n *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
 	flushed, dropped := false, map[uint64]bool{} // by the hash of a key; false: it has been replaced since
 	for c := first; c != nil; c = c.Next {
-		if flushesCopies(c) && n.HasLog() { // without a log, the flush runs after the writes
+		if flushesCopies(c) && n.hasLog() { // without a log, the flush runs after the writes
 			flushed = true
 			clear(dropped)
 		}
@@ -214,7 +214,7 @@ func (n *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
 		writes := false
 		for i := range c.Keys {
 			k := &c.Keys[i]
-			line := n.lineOf(k)
+			line := n.configOf(k)
 			if line == nil || !c.InZero(i) {
 				continue
 			}

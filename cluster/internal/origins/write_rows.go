@@ -15,8 +15,8 @@ import (
 // that is not possible, the cache forgets the key.
 
 // takeRows gives changes that were written through the rows of their store.
-func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.Write) {
-	n, rows := l.actor.node, map[string]*origin.Found{}
+func (l *loader) takeRows(out *writeQueue, ended []*origin.Change, writes []origin.Write) {
+	n, rows := l.shard.engine, map[string]*origin.Found{}
 	for i := range writes {
 		if w := &writes[i]; asWritten(w) {
 			delete(rows, string(w.Name))
@@ -25,10 +25,10 @@ func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.
 		}
 	}
 	for _, all := range ended {
-		values := l.outboxes.changes[all].values
+		values := l.queues.changes[all].values
 		for i := range values {
 			v := &values[i]
-			owner := n.fetchesOf(&v.key)
+			owner := n.loaderOf(&v.key)
 			switch row, differs := rows[string(v.key.Bytes)]; {
 			case !differs || all.Result != origin.Accepted:
 			case row == nil || out.Has(v.key.Bytes): // later changes have begun with the written value
@@ -36,8 +36,8 @@ func (l *fetches) takeRows(out *outlet, ended []*origin.Change, writes []origin.
 			default:
 				owner.table.Close(v.key.Bytes)
 				if (v.same || !v.Firm) && (row.Firm || !v.Exists) {
-					v.Deadline, v.Firm, v.same = row.Deadline(n.origins[out.line].line, n.now(), 0), row.Firm, false
-					owner.upkeeps[out.line].gotRow(v.key.Bytes, row)
+					v.Deadline, v.Firm, v.same = row.Deadline(n.origins[out.originID].cfg, n.now(), 0), row.Firm, false
+					owner.maintenance[out.originID].gotRow(v.key.Bytes, row)
 				}
 				v.DraftValue = cache.DraftValue{Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline, Firm: v.Firm}
 			}
@@ -62,25 +62,25 @@ func asWritten(w *origin.Write) bool {
 	return true
 }
 
-// laterRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all writes of the key. So
+// returnedRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all writes of the key. So
 // it has no more keys than the backlog. A row is nil if it is not known.
-type laterRows map[string]*origin.Found
+type returnedRows map[string]*origin.Found
 
 // ask makes the origin return the rows that earlier stores have returned, because these writes outdate them.
-func (r laterRows) ask(writes []origin.Write) {
+func (r returnedRows) ask(writes []origin.Write) {
 	for i := range writes {
 		_, writes[i].Differs = r[string(writes[i].Name)]
 	}
 }
 
 // takeRows notes the rows of a store that has brought the origin up to a number.
-func (b *backlog) takeRows(m *storeOrder, to uint64) {
+func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	if b.rows == nil {
-		b.rows = laterRows{}
+		b.rows = returnedRows{}
 	}
 	if m.err != nil || len(m.writes) == 0 { // another store has arrived, and its answer is lost
 		for _, u := range b.Unsent(max(b.arrived, b.Stored)+1, max(b.arrived, b.Stored, to)) {
-			if _, known := b.rows[string(u.Name)]; known || b.to.line.Table != "" && (u.Fields != nil || u.Partial) {
+			if _, known := b.rows[string(u.Name)]; known || b.to.cfg.Table != "" && (u.Fields != nil || u.Partial) {
 				b.rows[string(u.Name)] = nil
 			}
 		}
@@ -99,7 +99,7 @@ func (b *backlog) takeRows(m *storeOrder, to uint64) {
 func (n *Engine) ageStored(b *backlog) {
 	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
 		if u.Deadline != 0 && !u.Keep {
-			n.ownerOf(u.Name).fetches.upkeeps[b.to.number].wroteDeadline(u.Name, u.Deadline, u.Partial)
+			n.ownerOf(u.Name).loader.maintenance[b.to.id].wroteDeadline(u.Name, u.Deadline, u.Partial)
 		}
 	}
 }
@@ -126,8 +126,8 @@ func (n *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 		if row != nil && row.Exists && row.Size() <= room {
 			value, room = valueOf(row.Value, row.Fields), room-row.Size()
 			if row.Firm && (u.Deadline == 0 || u.Keep) {
-				deadline = row.Deadline(b.to.line, n.now(), 0)
-				n.ownerOf(u.Name).fetches.upkeeps[b.to.number].gotRow(u.Name, row)
+				deadline = row.Deadline(b.to.cfg, n.now(), 0)
+				n.ownerOf(u.Name).loader.maintenance[b.to.id].gotRow(u.Name, row)
 				markFirm(value, n.marksFirm())
 			}
 		}

@@ -19,7 +19,7 @@ const (
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
 	// work, in the database too.
 	gatherTime     = 5 * time.Millisecond
-	rushGatherTime = 25 * time.Millisecond // see changes.Rush
+	busyGatherTime = 25 * time.Millisecond // see changes.Rush
 
 	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
 	leastPoll = 100 * time.Microsecond
@@ -37,7 +37,7 @@ type relay struct {
 	guarded  bool          // since the last inspection of all lines
 	poll     time.Duration // until the next Source.Visible; 0: no commit waits
 
-	rushing atomic.Bool   // see changes.Rush
+	busy    atomic.Bool   // see changes.Rush
 	hurried atomic.Bool   // a token is in flight
 	hurry   chan struct{} // ends a pause of the reader
 
@@ -77,13 +77,13 @@ func (f *Feed) Relay(source Source) error {
 func (r *relay) read() {
 	alarm := time.AfterFunc(0, func() { outbound.Signal(r.feed.wake) })
 	var rings time.Time // the last time for which the alarm was set
-	var rush changes.Rush
+	var rush changes.CommitRate
 	for {
 		commits, more, err := r.source.Read()
-		r.rushing.Store(rush.Add(commits, time.Now()))
+		r.busy.Store(rush.Add(commits, time.Now()))
 		gather := gatherTime
-		if r.rushing.Load() {
-			gather = rushGatherTime
+		if r.busy.Load() {
+			gather = busyGatherTime
 		}
 		r.mu.Lock()
 		for i := 0; i < len(commits) && err == nil; i++ {
@@ -207,7 +207,7 @@ func (r *relay) nextBatch() (changes.Batch, error) {
 	switch {
 	case !r.queue.Uncertain():
 		r.poll = 0
-	case r.rushing.Load() && !r.hurried.Load(): // the next batch asks anyway
+	case r.busy.Load() && !r.hurried.Load(): // the next batch asks anyway
 		r.poll = mostPoll
 	case r.poll == 0 || batch.End != 0:
 		r.poll = leastPoll

@@ -16,7 +16,7 @@ type reporter struct {
 	sharing *sharing
 	pattern origin.Pattern
 	status  Status // zero before the first inspection
-	all     changes.Pace
+	all     changes.Throttle
 	why     freshness.Reason // of all.Wanted
 	fenced  bool             // loads may reach a standby
 }

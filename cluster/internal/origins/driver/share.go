@@ -25,8 +25,8 @@ type exchange struct {
 	patience time.Duration
 	arrived  chan struct{} // has a value if the shelf has a new result
 
-	mu    sync.Mutex
-	shelf lookups.Shelf
+	mu      sync.Mutex
+	results lookups.Buffer
 }
 
 // ShareLookups implements lookups.Sharer.
@@ -39,7 +39,7 @@ func (l *Line) HearLookup(r *lookups.Result) {
 	x := l.exchange
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.shelf.Add(r)
+	x.results.Add(r)
 	outbound.Signal(x.arrived)
 }
 
@@ -47,7 +47,7 @@ func (l *Line) HearLookup(r *lookups.Result) {
 func (x *exchange) take(ids []lookups.ID, waits bool) (found []*lookups.Result, missing []lookups.ID) {
 	for timeout := time.After(x.patience); ; {
 		x.mu.Lock()
-		more, missing := x.shelf.Take(ids)
+		more, missing := x.results.Take(ids)
 		x.mu.Unlock()
 		found, ids = append(found, more...), missing
 		if missing == nil || !waits {
@@ -69,7 +69,7 @@ func (l *Line) beginSharing() {
 		return
 	}
 	x.mu.Lock()
-	x.shelf = lookups.Shelf{}
+	x.results = lookups.Buffer{}
 	x.mu.Unlock()
 	if !l.Settings.FollowLog && l.Settings.Get != "" {
 		l.await(true, func(error) {})

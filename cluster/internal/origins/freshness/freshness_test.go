@@ -10,7 +10,7 @@ import (
 )
 
 func TestCallersShareOnlyTheNextBarrier(t *testing.T) {
-	var turns Turns
+	var turns BarrierQueue
 	for i := range 4 {
 		assert.Equal(t, i == 0, turns.Add(Caller{Until: time.Hour}, 0))
 	}
@@ -57,17 +57,17 @@ func TestLagPurgesBeforeItsLimit(t *testing.T) {
 func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
 	parent, child := Part{1, 0, 100}, Part{1, 50, 100}
 	for name, tt := range map[string]struct {
-		between func(*Trails)
+		between func(*Recordings)
 		known   bool
 	}{
-		"another attempt": {func(s *Trails) { s.Record(parent, 8, 0) }, true},
-		"another line":    {func(s *Trails) { s.ChangedAll(0) }, true},
-		"another shard":   {func(s *Trails) { s.Changed(1, 100, []byte("b")) }, true},
-		"a gap":           {func(s *Trails) { s.ChangedAll(1); s.Record(parent, 8, 0) }, false},
-		"too long":        {func(s *Trails) { s.Changed(1, 0, make([]byte, mostTrailBytes)) }, false},
-		"too old":         {func(s *Trails) { s.Expire(TrailTime) }, false},
+		"another attempt": {func(s *Recordings) { s.Record(parent, 8, 0) }, true},
+		"another line":    {func(s *Recordings) { s.ChangedAll(0) }, true},
+		"another shard":   {func(s *Recordings) { s.Changed(1, 100, []byte("b")) }, true},
+		"a gap":           {func(s *Recordings) { s.ChangedAll(1); s.Record(parent, 8, 0) }, false},
+		"too long":        {func(s *Recordings) { s.Changed(1, 0, make([]byte, mostRecordingBytes)) }, false},
+		"too old":         {func(s *Recordings) { s.Expire(RecordingTime) }, false},
 	} {
-		var trails Trails
+		var trails Recordings
 		trails.Record(parent, 7, 0)
 		trails.Changed(1, 60, []byte("a"))
 		tt.between(&trails)

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Disorder says where a query leaves the order to the database, so that two right results may differ.
-type Disorder struct {
+// Unordered says where a query leaves the order to the database, so that two right results may differ.
+type Unordered struct {
 	Rows       bool // of the whole result
 	Aggregates bool // in any JSON array within a row
 }
@@ -22,9 +22,9 @@ var (
 	quoteOrRemark = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
 )
 
-// DisorderOf estimates the disorder of a query from its words. allRows means that a value has all its rows. A mistake
+// UnorderedIn estimates the disorder of a query from its words. allRows means that a value has all its rows. A mistake
 // concerns only the alarms of the option verify.
-func DisorderOf(query string, allRows bool) Disorder {
+func UnorderedIn(query string, allRows bool) Unordered {
 	query = quoteOrRemark.ReplaceAllString(query, " ")
 	outer, inner := 0, 0
 	for _, at := range orderBy.FindAllStringIndex(query, -1) {
@@ -34,12 +34,12 @@ func DisorderOf(query string, allRows bool) Disorder {
 			inner++
 		}
 	}
-	return Disorder{Rows: allRows && outer == 0, Aggregates: len(aggregate.FindAllString(query, -1)) > inner}
+	return Unordered{Rows: allRows && outer == 0, Aggregates: len(aggregate.FindAllString(query, -1)) > inner}
 }
 
 // Digest returns the same digest for values that differ only by the disorder. A value is a text, or else the elements
 // of a list, or the fields of a hash with their values.
-func (d Disorder) Digest(text []byte, elements [][2][]byte) Digest {
+func (d Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	var rows []json.RawMessage
 	if text != nil && (!d.Rows || json.Unmarshal(text, &rows) != nil) {
 		rows = []json.RawMessage{text}
@@ -60,7 +60,7 @@ func (d Disorder) Digest(text []byte, elements [][2][]byte) Digest {
 // aggregateDepth is the number of nested JSON values in which arrays are sorted. Deeper ones must be equal.
 const aggregateDepth = 8
 
-func (d Disorder) normal(text []byte) []byte {
+func (d Unordered) normal(text []byte) []byte {
 	if !d.Aggregates {
 		return text
 	}

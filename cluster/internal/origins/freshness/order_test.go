@@ -23,10 +23,10 @@ func TestOnlyAnOpenOrderMayDiffer(t *testing.T) {
 		{"SELECT json_agg(a) AS a FROM t", false, `{"a":[1],"b":[2]}`, `{"a":[2],"b":[1]}`, false},
 		{"SELECT JSON_ARRAYAGG(a ORDER BY a) FROM t", false, `[1,2]`, `[2,1]`, false},
 	} {
-		d := DisorderOf(tt.query, tt.allRows)
+		d := UnorderedIn(tt.query, tt.allRows)
 		assert.Equal(t, tt.same, d.Digest([]byte(tt.a), nil) == d.Digest([]byte(tt.b), nil), "%+v", tt)
 	}
-	a, b, d := [2][]byte{[]byte("a")}, [2][]byte{[]byte("b")}, Disorder{Rows: true}
+	a, b, d := [2][]byte{[]byte("a")}, [2][]byte{[]byte("b")}, Unordered{Rows: true}
 	assert.Equal(t, d.Digest(nil, [][2][]byte{a, b}), d.Digest(nil, [][2][]byte{b, a}))
 	assert.NotEqual(t, d.Digest(nil, [][2][]byte{a, b}), d.Digest(nil, [][2][]byte{a, a}))
 }

@@ -46,14 +46,14 @@ const (
 	repeatPause  = 10 * time.Minute
 )
 
-// Tally counts the invalidations of all keys of one line. The zero value has none.
-type Tally struct {
+// Invalidations counts the invalidations of all keys of one line. The zero value has none.
+type Invalidations struct {
 	Counts [Reasons]int64
 	times  [Reasons][repeats]time.Duration // the latest first
 }
 
 // With returns the tally with one more invalidation.
-func (t Tally) With(r Reason, now time.Duration) *Tally {
+func (t Invalidations) With(r Reason, now time.Duration) *Invalidations {
 	t.Counts[r]++
 	copy(t.times[r][1:], t.times[r][:])
 	t.times[r][0] = now
@@ -61,7 +61,7 @@ func (t Tally) With(r Reason, now time.Duration) *Tally {
 }
 
 // Repeated describes the reasons that repeat, each by a clause that can follow "because".
-func (t *Tally) Repeated(now time.Duration) (causes []string) {
+func (t *Invalidations) Repeated(now time.Duration) (causes []string) {
 	for r, times := range t.times {
 		often := t.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow
 		if often && now-times[0] < repeatPause && reasons[r].cause != "" {

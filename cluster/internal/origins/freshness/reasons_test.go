@@ -20,7 +20,7 @@ func TestAReasonRepeatsUntilItPauses(t *testing.T) {
 		{Schema, 50, time.Hour, 0, 0},
 		{Command, 50, time.Second, 0, 0},
 	} {
-		tally, now := new(Tally), time.Duration(0)
+		tally, now := new(Invalidations), time.Duration(0)
 		for range tt.times {
 			now += tt.period
 			tally = tally.With(tt.reason, now)

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Turns lets the callers of one line share barriers. A caller never joins the barrier in flight, which may have begun
+// BarrierQueue lets the callers of one line share barriers. A caller never joins the barrier in flight, which may have begun
 // before its commit, but waits for the next one.
-type Turns struct {
-	flying, next []Caller
+type BarrierQueue struct {
+	inFlight, next []Caller
 }
 
 // Caller waits for a barrier.
@@ -18,9 +18,9 @@ type Caller struct {
 }
 
 // Add adds a caller, and reports whether a barrier has to begin.
-func (t *Turns) Add(c Caller, now time.Duration) (begin bool) {
-	if t.flying == nil {
-		t.flying = []Caller{c}
+func (t *BarrierQueue) Add(c Caller, now time.Duration) (begin bool) {
+	if t.inFlight == nil {
+		t.inFlight = []Caller{c}
 		return true
 	}
 	if len(t.next) == cap(t.next) {
@@ -31,8 +31,8 @@ func (t *Turns) Add(c Caller, now time.Duration) (begin bool) {
 }
 
 // End returns the callers of the barrier that has ended, and reports whether the next one has to begin.
-func (t *Turns) End() (served []Caller, begin bool) {
-	served = t.flying
-	*t = Turns{flying: t.next}
-	return served, t.flying != nil
+func (t *BarrierQueue) End() (served []Caller, begin bool) {
+	served = t.inFlight
+	*t = BarrierQueue{inFlight: t.next}
+	return served, t.inFlight != nil
 }

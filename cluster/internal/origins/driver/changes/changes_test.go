@@ -106,7 +106,7 @@ func TestAPositionThatNeverArrivesIsReplacedByAToken(t *testing.T) {
 }
 
 func TestPaceDelaysADeletionAndNeverDropsIt(t *testing.T) {
-	start, p := time.Unix(1, 0), Pace{Wanted: true}
+	start, p := time.Unix(1, 0), Throttle{Wanted: true}
 	assert.True(t, p.Take(start))
 	p.Wanted = true
 	assert.False(t, p.Take(start.Add(allPeriod-1)))

@@ -2,23 +2,23 @@ package changes
 
 import "time"
 
-// A rush is a rate of rushCommits in rushPeriod, which is 2,000 a second.
+// A rush is a rate of busyCommits in ratePeriod, which is 2,000 a second.
 const (
-	rushCommits = 200
-	rushPeriod  = 100 * time.Millisecond
+	busyCommits = 200
+	ratePeriod  = 100 * time.Millisecond
 )
 
-// Rush tells whether a database commits so often that its commits should wait for larger batches. Each batch costs the
+// CommitRate tells whether a database commits so often that its commits should wait for larger batches. Each batch costs the
 // database a query, and the cache a round of deletions. The zero value is calm.
-type Rush struct {
+type CommitRate struct {
 	since   time.Time
 	commits int       // since then
 	until   time.Time // of the rush
 }
 
 // Add counts the commits that have arrived at a time, and reports whether there is a rush.
-func (r *Rush) Add(commits []Commit, now time.Time) bool {
-	if now.Sub(r.since) > rushPeriod {
+func (r *CommitRate) Add(commits []Commit, now time.Time) bool {
+	if now.Sub(r.since) > ratePeriod {
 		r.since, r.commits = now, 0
 	}
 	for i := range commits {
@@ -26,8 +26,8 @@ func (r *Rush) Add(commits []Commit, now time.Time) bool {
 			r.commits++
 		}
 	}
-	if r.commits >= rushCommits {
-		r.until = now.Add(rushPeriod)
+	if r.commits >= busyCommits {
+		r.until = now.Add(ratePeriod)
 	}
 	return now.Before(r.until)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestARushLastsWhileManyCommitsConcernTheCache(t *testing.T) {
-	var rush Rush
+	var rush CommitRate
 	now := time.Unix(1, 0)
 	afterASecond := func(c Commit, perMilli int) (rushing bool) {
 		for range 1000 {

@@ -15,7 +15,7 @@ func TestEachPartOfALookupChangesItsID(t *testing.T) {
 }
 
 func TestAResultServesEachOfItsRowsOnce(t *testing.T) {
-	var s Shelf
+	var s Buffer
 	r := &Result{IDs: []ID{{1}, {2}, {3}}}
 	s.Add(r)
 	for _, ids := range [][]ID{{{4}, {1}, {2}}, {{1}, {3}}} {
@@ -26,7 +26,7 @@ func TestAResultServesEachOfItsRowsOnce(t *testing.T) {
 }
 
 func TestAFullShelfDropsItsOldestResults(t *testing.T) {
-	var s Shelf
+	var s Buffer
 	ids, stars := []ID{{1}, {2}, {3}}, [][][]byte{{make([]byte, MostBytes/2)}}
 	for _, id := range ids {
 		s.Add(&Result{IDs: []ID{id}, Stars: stars})

@@ -2,18 +2,18 @@ package lookups
 
 import "cmp"
 
-// Shelf has the results whose rows this node has not reached yet. It keeps two generations of MostBytes each. The node
+// Buffer has the results whose rows this node has not reached yet. It keeps two generations of MostBytes each. The node
 // runs the queries of older ones itself. The zero value is empty.
-type Shelf struct {
+type Buffer struct {
 	recent, older map[ID]*Result
 	bytes         int // added to recent
 }
 
 // Add adds a result, which must not change any more.
-func (s *Shelf) Add(r *Result) {
+func (s *Buffer) Add(r *Result) {
 	size := r.Bytes()
 	if s.recent == nil || s.bytes+size > MostBytes {
-		*s = Shelf{recent: map[ID]*Result{}, older: s.recent}
+		*s = Buffer{recent: map[ID]*Result{}, older: s.recent}
 	}
 	s.bytes += size
 	for _, id := range r.IDs {
@@ -22,7 +22,7 @@ func (s *Shelf) Add(r *Result) {
 }
 
 // Take removes some IDs. It returns each of their results once, and the IDs that have none.
-func (s *Shelf) Take(ids []ID) (found []*Result, missing []ID) {
+func (s *Buffer) Take(ids []ID) (found []*Result, missing []ID) {
 	seen := map[*Result]bool{}
 	for _, id := range ids {
 		switch r := cmp.Or(s.recent[id], s.older[id]); {

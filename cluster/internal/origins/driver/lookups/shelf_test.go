@@ -7,7 +7,7 @@ import (
 )
 
 func TestAShelfReturnsEachOfSeveralResults(t *testing.T) {
-	var s Shelf
+	var s Buffer
 	a, b := &Result{IDs: []ID{{1}, {2}}}, &Result{IDs: []ID{{3}}}
 	s.Add(a)
 	s.Add(b)
