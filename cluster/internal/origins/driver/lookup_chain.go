@@ -13,7 +13,9 @@ import (
 // line count as changed.
 const recursiveLinks = 32
 
-// chain describes the longest path from a row to a key, along the rows that the query of a line joins.
+// chain bounds the barriers of one ORIGIN SYNC. If the query of a line joins tables, the lookup for a changed row may
+// miss a key because a later commit has changed the next link, so Sync passes a further barrier for each link: see
+// syncLookups. A chain describes the longest path from a row to a key, along the rows that the query joins.
 type chain struct {
 	links     int
 	recursive bool // the path may have more links

@@ -23,7 +23,7 @@ const (
 type exchange struct {
 	peers    lookups.Peers
 	patience time.Duration
-	arrived  chan struct{} // has a value if the shelf has a new result
+	arrived  chan struct{} // has a value if the buffer has a new result
 
 	mu      sync.Mutex
 	results lookups.Buffer
@@ -43,7 +43,7 @@ func (l *Line) HearLookup(r *lookups.Result) {
 	outbound.Signal(x.arrived)
 }
 
-// take is lookups.Shelf.Take. If waits is set, it waits for missing results.
+// take is lookups.Buffer.Take. If waits is set, it waits for missing results.
 func (x *exchange) take(ids []lookups.ID, waits bool) (found []*lookups.Result, missing []lookups.ID) {
 	for timeout := time.After(x.patience); ; {
 		x.mu.Lock()

@@ -19,7 +19,7 @@ const (
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
 	// work, in the database too.
 	gatherTime     = 5 * time.Millisecond
-	busyGatherTime = 25 * time.Millisecond // see changes.Rush
+	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
 
 	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
 	leastPoll = 100 * time.Microsecond
@@ -37,7 +37,7 @@ type relay struct {
 	guarded  bool          // since the last inspection of all lines
 	poll     time.Duration // until the next Source.Visible; 0: no commit waits
 
-	busy    atomic.Bool   // see changes.Rush
+	busy    atomic.Bool   // see changes.CommitRate
 	hurried atomic.Bool   // a token is in flight
 	hurry   chan struct{} // ends a pause of the reader
 
@@ -77,10 +77,10 @@ func (f *Feed) Relay(source Source) error {
 func (r *relay) read() {
 	alarm := time.AfterFunc(0, func() { outbound.Signal(r.feed.wake) })
 	var rings time.Time // the last time for which the alarm was set
-	var rush changes.CommitRate
+	var rate changes.CommitRate
 	for {
 		commits, more, err := r.source.Read()
-		r.busy.Store(rush.Add(commits, time.Now()))
+		r.busy.Store(rate.Add(commits, time.Now()))
 		gather := gatherTime
 		if r.busy.Load() {
 			gather = busyGatherTime

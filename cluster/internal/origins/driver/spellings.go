@@ -53,7 +53,7 @@ func (l *Line) NoteKey(key origin.Key) {
 	}
 }
 
-// Irregular implements freshness.Speller.
+// Irregular implements freshness.IrregularKeys.
 func (l *Line) Irregular() func(key []byte) bool {
 	s := l.spellings.inexact()
 	if s == nil {

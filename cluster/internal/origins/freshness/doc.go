@@ -4,11 +4,12 @@
 // [Barriers] and [Follower] extend the ports of package origin. They know no database. The other types decide for a
 // node, and their times are those of a clock that never jumps:
 //
-//   - [Turns] lets callers share barriers.
-//   - [Lag] says when the keys of a line are too old.
-//   - [Trails] says which keys a new leader may keep.
-//   - [Sample], [Check] and [Disorder] choose and judge the keys of the option verify.
-//   - [Tally] counts why all keys were invalidated.
+//   - [BarrierQueue] lets callers share barriers.
+//   - [Lag] says when the keys of an origin are too old.
+//   - [Recordings] says which keys a new leader may keep.
+//   - [Sample], [Check] and [Unordered] choose and judge the keys of the option verify.
+//   - [Invalidations] counts why all keys were invalidated.
+//   - [DueQueue] has the keys that need work although no client asks for them.
 //
 // # Changes of the leader
 //
@@ -29,6 +30,6 @@
 // A mark in the log would save the messages. But a replica may apply it at any later time, so only clocks could tell
 // which of its notices the mark covers.
 //
-// A line that lags makes its keys stale again and again, instead of shortening their TTL. That also covers cached
+// An origin that lags makes its keys stale again and again, instead of shortening their TTL. That also covers cached
 // misses, written values and EXPIRE, and leaves alone the deadlines that clients can see.
 package freshness

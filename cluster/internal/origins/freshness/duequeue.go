@@ -2,17 +2,22 @@ package freshness
 
 import "container/list"
 
-// DueQueue is a set of keys, each of which is due at some time. All wait equally long, so they leave in the order in
-// which they were added. Times are in Unix milliseconds. An Agenda needs a Limit, and must not be copied after use.
+// DueQueue schedules work for keys that no client asks for, such as a reload after an outage. A timer for each key
+// would cost too much, and a scan of the cache would take too long. So each sweep takes the keys that are due from this
+// queue.
+//
+// All keys of a queue wait equally long, so they leave in the order in which they were added, and no heap is necessary.
+// A key is in the queue once at most. Times are in Unix milliseconds. A DueQueue needs a Limit, and must not be copied
+// after use.
 type DueQueue struct {
 	Limit int // bytes of memory
 
-	order  list.List // of Appointment
+	order  list.List // of DueKey
 	places map[string]*list.Element
 	bytes  int
 }
 
-// DueKey is a key in an Agenda.
+// DueKey is a key in a DueQueue.
 type DueKey struct {
 	Key      string
 	Due      int64
@@ -20,52 +25,52 @@ type DueKey struct {
 	Failures int   // of the work for which the key is due
 }
 
-// dueKeyBytes is the memory of an Appointment in an Agenda, without its key.
+// dueKeyBytes is the memory of a DueKey in a DueQueue, without its key.
 const dueKeyBytes = 128
 
-// Add adds a key, or replaces its appointment. It returns false if there is no room for a new key.
-func (a *DueQueue) Add(next DueKey) bool {
-	a.Remove(next.Key)
-	if a.bytes >= a.Limit {
+// Add adds a key, or replaces its entry. It returns false if there is no room for a new key.
+func (q *DueQueue) Add(next DueKey) bool {
+	q.Remove(next.Key)
+	if q.bytes >= q.Limit {
 		return false
 	}
-	if a.places == nil {
-		a.places = map[string]*list.Element{}
+	if q.places == nil {
+		q.places = map[string]*list.Element{}
 	}
-	a.places[next.Key] = a.order.PushBack(next)
-	a.bytes += dueKeyBytes + len(next.Key)
+	q.places[next.Key] = q.order.PushBack(next)
+	q.bytes += dueKeyBytes + len(next.Key)
 	return true
 }
 
-// Len returns the number of appointments.
-func (a *DueQueue) Len() int { return a.order.Len() }
+// Len returns the number of keys.
+func (q *DueQueue) Len() int { return q.order.Len() }
 
-// Has reports whether a key has an appointment.
-func (a *DueQueue) Has(key []byte) bool { return a.places[string(key)] != nil }
+// Has reports whether a key is in the queue.
+func (q *DueQueue) Has(key []byte) bool { return q.places[string(key)] != nil }
 
-// Remove cancels the appointment of a key, if it has one.
-func (a *DueQueue) Remove(key string) {
-	place := a.places[key]
+// Remove removes a key, if it is in the queue.
+func (q *DueQueue) Remove(key string) {
+	place := q.places[key]
 	if place == nil {
 		return
 	}
-	a.order.Remove(place)
-	delete(a.places, key)
-	a.bytes -= dueKeyBytes + len(key)
-	if a.bytes == 0 {
-		a.places = nil // a map never shrinks
+	q.order.Remove(place)
+	delete(q.places, key)
+	q.bytes -= dueKeyBytes + len(key)
+	if q.bytes == 0 {
+		q.places = nil // a map never shrinks
 	}
 }
 
-// Next removes and returns the first appointment. It returns false if none is due.
-func (a *DueQueue) Next(now int64) (first DueKey, due bool) {
-	if a.order.Len() == 0 {
+// Next removes and returns the first key. It returns false if none is due.
+func (q *DueQueue) Next(now int64) (first DueKey, due bool) {
+	if q.order.Len() == 0 {
 		return first, false
 	}
-	first = a.order.Front().Value.(DueKey)
+	first = q.order.Front().Value.(DueKey)
 	if first.Due > now {
 		return DueKey{}, false
 	}
-	a.Remove(first.Key)
+	q.Remove(first.Key)
 	return first, true
 }

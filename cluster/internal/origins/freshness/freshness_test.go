@@ -10,19 +10,19 @@ import (
 )
 
 func TestCallersShareOnlyTheNextBarrier(t *testing.T) {
-	var turns BarrierQueue
+	var queue BarrierQueue
 	for i := range 4 {
-		assert.Equal(t, i == 0, turns.Add(Caller{Until: time.Hour}, 0))
+		assert.Equal(t, i == 0, queue.Add(Caller{Until: time.Hour}, 0))
 	}
 	for _, want := range []int{1, 3} {
-		served, begin := turns.End()
+		served, begin := queue.End()
 		assert.Len(t, served, want)
 		assert.Equal(t, want == 1, begin)
 	}
 	for now := range time.Duration(1000) {
-		turns.Add(Caller{Until: now + 3}, now)
+		queue.Add(Caller{Until: now + 3}, now)
 	}
-	assert.Less(t, len(turns.next), 10, "callers pile up behind a barrier that hangs")
+	assert.Less(t, len(queue.next), 10, "callers pile up behind a barrier that hangs")
 }
 
 func TestLagPurgesBeforeItsLimit(t *testing.T) {
@@ -67,15 +67,15 @@ func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
 		"too long":        {func(s *Recordings) { s.Changed(1, 0, make([]byte, mostRecordingBytes)) }, false},
 		"too old":         {func(s *Recordings) { s.Expire(RecordingTime) }, false},
 	} {
-		var trails Recordings
-		trails.Record(parent, 7, 0)
-		trails.Changed(1, 60, []byte("a"))
-		tt.between(&trails)
-		_, known := trails.Suspects(child)
+		var recordings Recordings
+		recordings.Record(parent, 7, 0)
+		recordings.Changed(1, 60, []byte("a"))
+		tt.between(&recordings)
+		_, known := recordings.Suspects(child)
 		require.False(t, known, name)
 
-		trails.Vouch(parent, 7)
-		keys, known := trails.Suspects(child)
+		recordings.Vouch(parent, 7)
+		keys, known := recordings.Suspects(child)
 		assert.Equal(t, tt.known, known, name)
 		assert.Equal(t, tt.known, string(bytes.Join(keys, nil)) == "a", name)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Limits of a trail. Beyond them it is dropped, so a new leader keeps no key of its line.
+// Limits of a recording. Beyond them it is dropped, so a new leader keeps no key of its origin.
 const (
 	RecordingTime      = 15 * time.Second // after its last Record
 	mostRecordingBytes = 4 << 20
@@ -13,17 +13,22 @@ const (
 
 const (
 	keyOverhead = 24 // bytes
-	mostTokens  = 16 // of one trail; it forgets the oldest one
+	mostTokens  = 16 // of one recording; it forgets the oldest one
 )
 
-// Part names the keys of a line in the hash slots from First up to, but without, End.
+// Part names the keys of an origin in the hash slots from First up to, but without, End.
 type Part struct{ Origin, First, End int }
 
 func (p Part) covers(other Part) bool {
 	return p.Origin == other.Origin && p.First <= other.First && other.End <= p.End
 }
 
-// Recordings has the notices that one shard actor records during handovers. At all other times it is empty.
+// Recordings spares a planned change of the leader a cold cache. Only a leader deletes the keys that notices name, so a
+// new leader cannot know which notices the old one has handled, and would have to invalidate all followed keys. During
+// a handover each replica therefore records the notices of the shard. When the old leader vouches that it has handled
+// all earlier ones, only the recorded keys may be old.
+//
+// Each shard actor has one Recordings. It is empty except during handovers.
 type Recordings struct{ all []*recording }
 
 // recording has all notices for a part since the first of its tokens.
@@ -36,13 +41,13 @@ type recording struct {
 	bytes   int
 }
 
-// Record begins a trail, or extends the life of the one that the part has.
-func (t *Recordings) Record(p Part, token uint64, now time.Duration) {
-	i := slices.IndexFunc(t.all, func(r *recording) bool { return r.Part == p })
+// Record begins a recording, or extends the life of the one that the part has.
+func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
+	i := slices.IndexFunc(s.all, func(r *recording) bool { return r.Part == p })
 	if i < 0 {
-		i, t.all = len(t.all), append(t.all, &recording{Part: p})
+		i, s.all = len(s.all), append(s.all, &recording{Part: p})
 	}
-	r := t.all[i]
+	r := s.all[i]
 	if len(r.tokens) == mostTokens {
 		r.tokens = slices.Delete(r.tokens, 0, 1)
 	}
@@ -50,8 +55,8 @@ func (t *Recordings) Record(p Part, token uint64, now time.Duration) {
 }
 
 // Vouch notes that the leader of a part has deleted all keys that changed before the Record with a token.
-func (t *Recordings) Vouch(p Part, token uint64) {
-	for _, r := range t.all {
+func (s *Recordings) Vouch(p Part, token uint64) {
+	for _, r := range s.all {
 		if r.Part == p && slices.Contains(r.tokens, token) {
 			r.vouched = true
 		}
@@ -59,30 +64,30 @@ func (t *Recordings) Vouch(p Part, token uint64) {
 }
 
 // Changed records a notice. The memory of the key must not change.
-func (t *Recordings) Changed(line, slot int, key []byte) {
-	for _, r := range t.all {
-		if r.covers(Part{line, slot, slot + 1}) {
+func (s *Recordings) Changed(origin, slot int, key []byte) {
+	for _, r := range s.all {
+		if r.covers(Part{origin, slot, slot + 1}) {
 			r.keys = append(r.keys, key)
 			r.bytes += len(key) + keyOverhead
 		}
 	}
-	t.all = slices.DeleteFunc(t.all, func(r *recording) bool { return r.bytes > mostRecordingBytes })
+	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.bytes > mostRecordingBytes })
 }
 
-// ChangedAll drops the trails of a line.
-func (t *Recordings) ChangedAll(line int) {
-	t.all = slices.DeleteFunc(t.all, func(r *recording) bool { return r.Origin == line })
+// ChangedAll drops the recordings of an origin.
+func (s *Recordings) ChangedAll(origin int) {
+	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.Origin == origin })
 }
 
-// Expire drops the trails that are too old.
-func (t *Recordings) Expire(now time.Duration) {
-	t.all = slices.DeleteFunc(t.all, func(r *recording) bool { return r.until <= now })
+// Expire drops the recordings that are too old.
+func (s *Recordings) Expire(now time.Duration) {
+	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.until <= now })
 }
 
 // Suspects returns the keys of a part that may be old. After a split, those of its sibling are among them. If known is
 // false, any key may be old.
-func (t *Recordings) Suspects(p Part) (keys [][]byte, known bool) {
-	for _, r := range slices.Backward(t.all) {
+func (s *Recordings) Suspects(p Part) (keys [][]byte, known bool) {
+	for _, r := range slices.Backward(s.all) {
 		if r.vouched && r.covers(p) {
 			return r.keys, true
 		}

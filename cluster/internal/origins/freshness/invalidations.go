@@ -2,7 +2,7 @@ package freshness
 
 import "time"
 
-// Reason says why all keys of a line are invalidated.
+// Reason says why all keys of an origin are invalidated.
 type Reason uint8
 
 // The reasons. The table below has their meanings.
@@ -46,24 +46,25 @@ const (
 	repeatPause  = 10 * time.Minute
 )
 
-// Invalidations counts the invalidations of all keys of one line. The zero value has none.
+// Invalidations shows an operator why the hit rate of an origin is low. Each invalidation of all its keys makes clients
+// load them again, so the reasons are counted, and one that repeats becomes a finding. The zero value has none.
 type Invalidations struct {
 	Counts [Reasons]int64
 	times  [Reasons][repeats]time.Duration // the latest first
 }
 
-// With returns the tally with one more invalidation.
-func (t Invalidations) With(r Reason, now time.Duration) *Invalidations {
-	t.Counts[r]++
-	copy(t.times[r][1:], t.times[r][:])
-	t.times[r][0] = now
-	return &t
+// With returns a copy with one more invalidation.
+func (v Invalidations) With(r Reason, now time.Duration) *Invalidations {
+	v.Counts[r]++
+	copy(v.times[r][1:], v.times[r][:])
+	v.times[r][0] = now
+	return &v
 }
 
 // Repeated describes the reasons that repeat, each by a clause that can follow "because".
-func (t *Invalidations) Repeated(now time.Duration) (causes []string) {
-	for r, times := range t.times {
-		often := t.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow
+func (v *Invalidations) Repeated(now time.Duration) (causes []string) {
+	for r, times := range v.times {
+		often := v.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow
 		if often && now-times[0] < repeatPause && reasons[r].cause != "" {
 			causes = append(causes, reasons[r].cause)
 		}

@@ -20,12 +20,12 @@ func TestAReasonRepeatsUntilItPauses(t *testing.T) {
 		{Schema, 50, time.Hour, 0, 0},
 		{Command, 50, time.Second, 0, 0},
 	} {
-		tally, now := new(Invalidations), time.Duration(0)
+		counts, now := new(Invalidations), time.Duration(0)
 		for range tt.times {
 			now += tt.period
-			tally = tally.With(tt.reason, now)
+			counts = counts.With(tt.reason, now)
 		}
-		assert.EqualValues(t, tt.times, tally.Counts[tt.reason])
-		assert.Len(t, tally.Repeated(now+tt.idle), tt.want, "%+v", tt)
+		assert.EqualValues(t, tt.times, counts.Counts[tt.reason])
+		assert.Len(t, counts.Repeated(now+tt.idle), tt.want, "%+v", tt)
 	}
 }

@@ -9,8 +9,12 @@ const (
 	probePeriod = time.Second
 )
 
-// Lag measures how far the notices of a line are behind. A probe is a call of Barriers.CatchUp, and a purge makes all
-// keys of the line stale. One of each is in flight at a time.
+// Lag enforces the option lag. If the notices of an origin come late or not at all, the cache would serve old values
+// until they expire. So Lag measures how far the notices are behind, and demands a purge before any value exceeds the
+// limit.
+//
+// A probe is a call of Barriers.CatchUp, and a purge makes all keys of the origin stale. One of each is in flight at a
+// time.
 type Lag struct {
 	limit time.Duration
 
@@ -23,7 +27,7 @@ type Lag struct {
 	probing, owes, purging bool
 }
 
-// NewLag returns the Lag of a line that has no keys yet.
+// NewLag returns the Lag of an origin that has no keys yet.
 func NewLag(limit, now time.Duration) *Lag {
 	return &Lag{limit: limit, current: now, probed: now, purged: now}
 }

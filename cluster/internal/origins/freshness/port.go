@@ -11,7 +11,7 @@ import (
 //
 // Both methods return at once, and may be called from any goroutine while earlier calls are in flight. They call done
 // once, from any goroutine, and done does not block. They have no timeout, but they fail if the changes are not being
-// reported, or cease to be. A node has at most one call of each method in flight for each line.
+// reported, or cease to be. A node has at most one call of each method in flight for each origin.
 type Barriers interface {
 	// Sync succeeds when each change that was committed before the call is visible to loads, was reported to the
 	// follower, and the follower has called its done.
@@ -35,11 +35,11 @@ var ErrTimeout = errors.New("no answer")
 type Follower interface {
 	origin.Follower
 
-	// ChangedAll reports that any key of the line may have changed. It scans the whole cache.
+	// ChangedAll reports that any key of the origin may have changed. It scans the whole cache.
 	ChangedAll(why Reason, done func())
 }
 
-// ChangedAll tells a follower that any key of its line may have changed.
+// ChangedAll tells a follower that any key of its origin may have changed.
 func ChangedAll(f origin.Follower, why Reason, done func()) {
 	if extended, ok := f.(Follower); ok {
 		extended.ChangedAll(why, done)
@@ -53,7 +53,7 @@ func ChangedAll(f origin.Follower, why Reason, done func()) {
 type Handover interface {
 	// Record begins to keep the notices for the keys of a shard.
 	Record(shard int, token uint64, done func())
-	// Prove runs on the leader. It returns the patterns of the lines that pass a barrier within the limit.
+	// Prove runs on the leader. It returns the patterns of the origins that pass a barrier within the limit.
 	Prove(shard int, limit time.Duration, done func(patterns []string))
 	// Vouch takes the result of a Prove that began after the Record with this token was done.
 	Vouch(shard int, token uint64, patterns []string, done func())

@@ -10,7 +10,9 @@ import (
 	"strings"
 )
 
-// Unordered says where a query leaves the order to the database, so that two right results may differ.
+// Unordered prevents false alarms of the option verify. A query without ORDER BY may return the same rows in another
+// order each time, so two right results may differ. Unordered says where a query leaves the order to the database, and
+// its digest ignores the order there.
 type Unordered struct {
 	Rows       bool // of the whole result
 	Aggregates bool // in any JSON array within a row
@@ -22,7 +24,7 @@ var (
 	quoteOrRemark = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
 )
 
-// UnorderedIn estimates the disorder of a query from its words. allRows means that a value has all its rows. A mistake
+// UnorderedIn estimates the unordered parts of a query from its words. allRows means that a value has all its rows. A mistake
 // concerns only the alarms of the option verify.
 func UnorderedIn(query string, allRows bool) Unordered {
 	query = quoteOrRemark.ReplaceAllString(query, " ")
@@ -37,21 +39,21 @@ func UnorderedIn(query string, allRows bool) Unordered {
 	return Unordered{Rows: allRows && outer == 0, Aggregates: len(aggregate.FindAllString(query, -1)) > inner}
 }
 
-// Digest returns the same digest for values that differ only by the disorder. A value is a text, or else the elements
+// Digest returns the same digest for values that differ only in an open order. A value is a text, or else the elements
 // of a list, or the fields of a hash with their values.
-func (d Unordered) Digest(text []byte, elements [][2][]byte) Digest {
+func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	var rows []json.RawMessage
-	if text != nil && (!d.Rows || json.Unmarshal(text, &rows) != nil) {
+	if text != nil && (!u.Rows || json.Unmarshal(text, &rows) != nil) {
 		rows = []json.RawMessage{text}
 	}
 	var parts []string
 	for _, row := range rows {
-		parts = append(parts, string(d.normal(row)))
+		parts = append(parts, string(u.normal(row)))
 	}
 	for _, e := range elements {
-		parts = append(parts, fmt.Sprintf("%q%q", d.normal(e[0]), d.normal(e[1])))
+		parts = append(parts, fmt.Sprintf("%q%q", u.normal(e[0]), u.normal(e[1])))
 	}
-	if d.Rows || elements != nil { // the fields of a hash have no order
+	if u.Rows || elements != nil { // the fields of a hash have no order
 		slices.Sort(parts)
 	}
 	return sha1.Sum(fmt.Appendf(nil, "%q", parts))
@@ -60,8 +62,8 @@ func (d Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 // aggregateDepth is the number of nested JSON values in which arrays are sorted. Deeper ones must be equal.
 const aggregateDepth = 8
 
-func (d Unordered) normal(text []byte) []byte {
-	if !d.Aggregates {
+func (u Unordered) normal(text []byte) []byte {
+	if !u.Aggregates {
 		return text
 	}
 	return sortArrays(text, aggregateDepth)

@@ -2,21 +2,22 @@ package changes
 
 import "time"
 
-// A rush is a rate of busyCommits in ratePeriod, which is 2,000 a second.
+// A database is busy at a rate of busyCommits in ratePeriod, which is 2,000 a second.
 const (
 	busyCommits = 200
 	ratePeriod  = 100 * time.Millisecond
 )
 
-// CommitRate tells whether a database commits so often that its commits should wait for larger batches. Each batch costs the
-// database a query, and the cache a round of deletions. The zero value is calm.
+// CommitRate decides when commits should wait for larger batches. Each batch costs the database a query, and the cache
+// a round of deletions, so small batches are wasteful if the database commits thousands of times a second. At a lower
+// rate they keep the lag short. The zero value has seen no commits.
 type CommitRate struct {
 	since   time.Time
 	commits int       // since then
-	until   time.Time // of the rush
+	until   time.Time // the database counts as busy until then
 }
 
-// Add counts the commits that have arrived at a time, and reports whether there is a rush.
+// Add counts the commits that have arrived at a time, and reports whether the database is busy.
 func (r *CommitRate) Add(commits []Commit, now time.Time) bool {
 	if now.Sub(r.since) > ratePeriod {
 		r.since, r.commits = now, 0

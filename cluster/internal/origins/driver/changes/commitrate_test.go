@@ -9,14 +9,14 @@ import (
 )
 
 func TestARushLastsWhileManyCommitsConcernTheCache(t *testing.T) {
-	var rush CommitRate
+	var rate CommitRate
 	now := time.Unix(1, 0)
-	afterASecond := func(c Commit, perMilli int) (rushing bool) {
+	afterASecond := func(c Commit, perMilli int) (busy bool) {
 		for range 1000 {
 			now = now.Add(time.Millisecond)
-			rushing = rush.Add(slices.Repeat([]Commit{c}, perMilli), now)
+			busy = rate.Add(slices.Repeat([]Commit{c}, perMilli), now)
 		}
-		return rushing
+		return busy
 	}
 	assert.False(t, afterASecond(Commit{End: 1}, 9))
 	assert.True(t, afterASecond(Commit{All: 1}, 3))

@@ -9,8 +9,8 @@
 //	... delete the keys of batch.Changes ...
 //	barriers.Pass(batch)
 //
-// [Barriers] has the callers that wait for all earlier changes. [Pace] limits how often all keys of a line are deleted.
-// [Fence] says how far a standby must be before it may answer a load.
+// [Barriers] has the callers that wait for all earlier changes. [Throttle] limits how often all keys of a line are
+// deleted. [Fence] says how far a standby must be before it may answer a load.
 //
 // # Design
 //

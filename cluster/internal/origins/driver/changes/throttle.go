@@ -5,20 +5,22 @@ import "time"
 // allPeriod is the least time between two deletions of all keys of a line, each of which scans the whole cache.
 const allPeriod = time.Second
 
-// Throttle delays the deletions of all keys of one line. The zero value allows the first one at once.
+// Throttle limits how often all keys of one origin are deleted. Each such deletion scans the whole cache, so a database
+// that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. All requests within allPeriod
+// therefore share one deletion. The zero value allows the first one at once.
 type Throttle struct {
 	Wanted bool // a deletion is owed
 	next   time.Time
 }
 
 // Take reports whether a deletion is due. The caller must then carry it out.
-func (p *Throttle) Take(now time.Time) bool {
-	if !p.Wanted || now.Before(p.next) {
+func (t *Throttle) Take(now time.Time) bool {
+	if !t.Wanted || now.Before(t.next) {
 		return false
 	}
-	*p = Throttle{next: now.Add(allPeriod)}
+	*t = Throttle{next: now.Add(allPeriod)}
 	return true
 }
 
 // Next returns the earliest time of the next deletion.
-func (p *Throttle) Next() time.Time { return p.next }
+func (t *Throttle) Next() time.Time { return t.next }

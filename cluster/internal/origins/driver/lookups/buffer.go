@@ -2,37 +2,40 @@ package lookups
 
 import "cmp"
 
-// Buffer has the results whose rows this node has not reached yet. It keeps two generations of MostBytes each. The node
-// runs the queries of older ones itself. The zero value is empty.
+// Buffer keeps results that arrive early. Nodes read the changes of a database at their own speeds, so a result may
+// come before this node has reached its rows. Without the buffer, the node would repeat the query.
+//
+// It keeps two generations of MostBytes each, and the node runs the queries of older results itself. The zero value is
+// empty.
 type Buffer struct {
 	recent, older map[ID]*Result
 	bytes         int // added to recent
 }
 
 // Add adds a result, which must not change any more.
-func (s *Buffer) Add(r *Result) {
+func (b *Buffer) Add(r *Result) {
 	size := r.Bytes()
-	if s.recent == nil || s.bytes+size > MostBytes {
-		*s = Buffer{recent: map[ID]*Result{}, older: s.recent}
+	if b.recent == nil || b.bytes+size > MostBytes {
+		*b = Buffer{recent: map[ID]*Result{}, older: b.recent}
 	}
-	s.bytes += size
+	b.bytes += size
 	for _, id := range r.IDs {
-		s.recent[id] = r
+		b.recent[id] = r
 	}
 }
 
 // Take removes some IDs. It returns each of their results once, and the IDs that have none.
-func (s *Buffer) Take(ids []ID) (found []*Result, missing []ID) {
+func (b *Buffer) Take(ids []ID) (found []*Result, missing []ID) {
 	seen := map[*Result]bool{}
 	for _, id := range ids {
-		switch r := cmp.Or(s.recent[id], s.older[id]); {
+		switch r := cmp.Or(b.recent[id], b.older[id]); {
 		case r == nil:
 			missing = append(missing, id)
 		case !seen[r]:
 			seen[r], found = true, append(found, r)
 		}
-		delete(s.recent, id)
-		delete(s.older, id)
+		delete(b.recent, id)
+		delete(b.older, id)
 	}
 	return found, missing
 }

@@ -1,9 +1,9 @@
 // Package lookups lets the nodes of a cluster share the results of the queries of the option depends.
 //
 // Each node follows the database itself, so all see the same changed rows. One of them, the [Runner], runs the queries,
-// and sends each [Result] to the others. They keep it on a [Shelf] until they reach its rows:
+// and sends each [Result] to the others. They keep it in a [Buffer] until they reach its rows:
 //
-//	found, missing := shelf.Take(ids)
+//	found, missing := buffer.Take(ids)
 //	... wait a moment for further results, and run the query for the rows that are still missing ...
 //
 // An [ID] names a server, a commit, a query and a row. The runner has begun the query after that commit was visible, so

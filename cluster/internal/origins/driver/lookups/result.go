@@ -41,7 +41,7 @@ const MostBytes = 4 << 20
 // Memory beside the texts of a result.
 const (
 	resultBytes = 64
-	idBytes     = 56 // with its place on a Shelf
+	idBytes     = 56 // with its place in a Buffer
 	sliceBytes  = 24
 )
 
