@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/acl"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
@@ -13,7 +14,7 @@ import (
 // changeUsers changes the users for a command. The reply is the error, or else write appends it. UpdateUsers explains change.
 func (c *Client) changeUsers(call *cache.Call, change func(*acl.Users) (*acl.Users, error), write func(*resp.Reply)) {
 	if !c.node.Clustered() {
-		errorOr("ERR ", c.node.UpdateUsers(change), write)(call.Reply)
+		handler.ErrorOr("ERR ", c.node.UpdateUsers(change), write)(call.Reply)
 		return
 	}
 	c.node.changeUsers(change, c.laterOr("ERR ", write))
@@ -59,7 +60,7 @@ func aclGetUser(a *nodeActor, _ *Client, call *cache.Call) {
 	r.Set(len(flags))
 	appendStrings(r, flags...)
 	r.BulkString("passwords")
-	appendList(r, user.Passwords())
+	handler.AppendList(r, user.Passwords())
 	appendSelector(r, selectors[0], databases[0])
 	r.BulkString("selectors")
 	r.Array(len(selectors) - 1)
@@ -101,7 +102,7 @@ func aclWhoAmI(_ *nodeActor, c *Client, call *cache.Call) {
 func aclCat(a *nodeActor, _ *Client, call *cache.Call) {
 	switch len(call.Args) {
 	case 2:
-		appendList(call.Reply, cache.CategoryNames())
+		handler.AppendList(call.Reply, cache.CategoryNames())
 	case 3:
 		category := cache.CategoryNamed(call.Args[2])
 		if category == 0 {
@@ -114,7 +115,7 @@ func aclCat(a *nodeActor, _ *Client, call *cache.Call) {
 				names = append(names, cmd.Name)
 			}
 		}
-		appendList(call.Reply, names)
+		handler.AppendList(call.Reply, names)
 	default:
 		appendSubcommandSyntax(call)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"duva/cache"
+	"duva/cluster/internal/commit/entry"
 )
 
 // Audit adds up all memory again and compares the results with the sums that the node maintains. It returns an error
@@ -101,8 +102,9 @@ func (n *Node) AuditIndex(shard int) (index uint64, whole bool) {
 // AuditCorrupt sets a key on this member alone, past its log. It returns false if the key's shard has applied no
 // entry, or its actor is in the middle of an entry. Only simulations may call it, between two steps.
 func (n *Node) AuditCorrupt(db int, key, value string) bool {
-	c := n.keyCall([][]byte{[]byte("SET"), []byte(key), []byte(value)}, n.now(), 0, cache.Unheard)
-	c.DB = db
+	args := [][]byte{[]byte("SET"), []byte(key), []byte(value)}
+	c := cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, DB: db, Now: n.now(), Marks: cache.Unheard}
+	c.Keys = []cache.Key{n.layout.Key(args[1])}
 	shard := int(c.Keys[0].Shard)
 	a := n.shards[n.layout.Owner(shard)]
 	if n.logOf(shard).Index() == 0 || slices.ContainsFunc(a.ownLogs, (*logState).InEntry) {

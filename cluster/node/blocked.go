@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/waiting"
 	"duva/resp"
 )
@@ -67,7 +68,7 @@ func (c *Client) block(space *cache.Space, call *cache.Call, queues *waiting.Que
 		w.Plan(space, call.Now)
 	}
 	if after := call.Timeout(); after > 0 {
-		left := time.Duration(min(after, longestPause.Milliseconds())) * time.Millisecond
+		left := time.Duration(min(after, handler.LongestWait.Milliseconds())) * time.Millisecond
 		w.until = c.node.sys.Elapsed() + left
 		w.stop = actor.After(c.node.sys, left, c.node.nodeRef, nodeMessage(waitedInVain{w}))
 	}
@@ -85,7 +86,7 @@ func (w *waiter) remind(at cache.Millis) {
 	}
 	w.forgetReminder()
 	n := w.client.node
-	left := time.Duration(min(max(1, at-n.now()), longestPause.Milliseconds())) * time.Millisecond
+	left := time.Duration(min(max(1, at-n.now()), handler.LongestWait.Milliseconds())) * time.Millisecond
 	w.due, w.stopRemind = at, actor.After(n.sys, left, n.nodeRef, nodeMessage(claimDue{w}))
 }
 

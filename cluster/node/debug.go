@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 	"duva/config"
@@ -280,7 +281,7 @@ func debugSetActiveExpire(a *nodeActor, _ *Client, call *cache.Call) {
 func debugSleep(a *nodeActor, c *Client, call *cache.Call) {
 	seconds := leading(call.Args[2], func(text string) (float64, error) { return strconv.ParseFloat(text, 64) })
 	if micros := seconds * 1e6; micros >= 1 && !math.IsInf(micros, 1) {
-		a.sleep(c, time.Duration(min(micros, float64(longestPause.Microseconds())))*time.Microsecond)
+		a.sleep(c, time.Duration(min(micros, float64(handler.LongestWait.Microseconds())))*time.Microsecond)
 		return
 	}
 	call.Reply.OK()

@@ -9,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/feed"
 )
 
@@ -34,7 +35,7 @@ func infoReplication(a *nodeActor, w *facts) {
 
 // infoMaster writes the fields of Redis for a standalone server.
 func infoMaster(a *nodeActor, w *facts, s feed.State) {
-	active := int64(flag(s.History != ""))
+	active := int64(handler.Flag(s.History != ""))
 	w.add("role", "master")
 	w.add("connected_slaves", len(s.Links))
 	infoLinks(w, "slave", s.Links)
@@ -76,7 +77,7 @@ func role(a *nodeActor, _ *Client, call *cache.Call) {
 	call.Reply.Int(s.End)
 	call.Reply.Array(len(s.Links))
 	for _, l := range s.Links {
-		appendList(call.Reply, []string{l.Host, strconv.Itoa(l.Port), strconv.FormatInt(l.Offset, 10)})
+		handler.AppendList(call.Reply, []string{l.Host, strconv.Itoa(l.Port), strconv.FormatInt(l.Offset, 10)})
 	}
 }
 

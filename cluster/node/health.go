@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 )
 
@@ -60,7 +61,7 @@ func healthSamples(a *nodeActor, _ *Client, call *cache.Call) {
 	r.BulkString("step")
 	r.Int(step)
 	r.BulkString("names")
-	appendList(r, findings.Names[:])
+	handler.AppendList(r, findings.Names[:])
 	r.BulkString("rows")
 	r.Array(len(rows))
 	for i := range rows {

@@ -14,7 +14,7 @@ import (
 // memory adds up the memory in use. Each shard actor publishes its share in owners, and clients add their charges. All
 // actors read the sums to keep to maxmemory; INFO shows them.
 type memory struct {
-	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see backlogs
+	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see origins.Options
 	logs    atomic.Int64  // see Node.CountLogs
 	spare   atomic.Int64  // see trimSpare
 	cuts    atomic.Int64  // the sum of usage.held

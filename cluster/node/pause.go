@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/commit"
 	"duva/cluster/session"
 	"duva/resp"
@@ -117,9 +118,6 @@ type pauseState struct {
 	quiet int           // number of operations under way, such as DEBUG RELOAD, that forbid writes
 }
 
-// longestPause bounds a pause, because timers cannot run longer.
-const longestPause = 100 * 365 * 24 * time.Hour
-
 // pauseOver tells the node actor that a CLIENT PAUSE may be over.
 type pauseOver struct{}
 
@@ -169,7 +167,7 @@ func clientPause(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error("ERR CLIENT PAUSE mode must be WRITE or ALL")
 		return
 	}
-	length, ok := timeout(call, call.Args[2])
+	length, ok := handler.ParseTimeout(call, call.Args[2])
 	if !ok {
 		return
 	}
@@ -192,21 +190,6 @@ func clientPause(a *nodeActor, c *Client, call *cache.Call) {
 	case !c.askOthers(call, joinedOKs):
 		call.Reply.OK()
 	}
-}
-
-// timeout parses a timeout in milliseconds. It is longestPause at most. If the argument is wrong, timeout writes the error and
-// returns false.
-func timeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
-	millis, ok := cache.ParseInt(arg)
-	switch {
-	case !ok:
-		call.Reply.Error("ERR timeout is not an integer or out of range")
-		return 0, false
-	case millis < 0:
-		call.Reply.Error("ERR timeout is negative")
-		return 0, false
-	}
-	return time.Duration(min(millis, longestPause.Milliseconds())) * time.Millisecond, true
 }
 
 // underWay returns a Join that completes when the writes of this node's clients that are in a log now have taken effect, or
@@ -254,7 +237,7 @@ func (a *nodeActor) blocked() (n int) {
 // as if each had blocked the server.
 func (a *nodeActor) sleep(c *Client, d time.Duration) {
 	p, now := &a.pause, a.node.sys.Elapsed()
-	p.sleep = max(p.sleep, now) + min(d, longestPause)
+	p.sleep = max(p.sleep, now) + min(d, handler.LongestWait)
 	c.work.round.Spend(d)
 	actor.After(a.node.sys, p.sleep-now, a.node.nodeRef, nodeMessage(sleepOver{c.later()}))
 	a.setPause()

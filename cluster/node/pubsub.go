@@ -7,6 +7,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/crossnode/broadcast"
 	"duva/resp"
@@ -291,7 +292,7 @@ func pubsubChannels(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 		if len(call.Args) == 3 {
 			names = slices.DeleteFunc(names, func(name string) bool { return !cache.Match(call.Args[2], []byte(name), false) })
 		}
-		appendList(call.Reply, names)
+		handler.AppendList(call.Reply, names)
 	}
 }
 

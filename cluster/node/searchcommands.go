@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/level"
@@ -31,9 +32,9 @@ func (c *Client) laterReply() replyFunc {
 	reply := c.later()
 	return func(err error, write func(*resp.Reply)) {
 		if errors.As(err, new(indexset.Refusal)) {
-			reply(errorOr("", err, write))
+			reply(handler.ErrorOr("", err, write))
 		} else {
-			reply(errorOr("ERR ", err, write))
+			reply(handler.ErrorOr("ERR ", err, write))
 		}
 	}
 }

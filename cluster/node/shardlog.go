@@ -41,10 +41,16 @@ func (a *shardActor) startLogs() {
 	a.collected = c
 	for shard := a.owner; shard < a.node.layout.Shards; shard += a.node.layout.Owners {
 		s := a.node.logOf(shard)
-		s.place, a.ownLogs = len(a.ownLogs), append(a.ownLogs, s)
+		a.setLogs(append(a.ownLogs, s))
 		a.startLog(s)
 		a.space.SetLed(s.Number, s.Submits) // such a node evicts for its own writes
 	}
+}
+
+// setLogs replaces the logs of the actor's present shards.
+func (a *shardActor) setLogs(logs []*logState) {
+	a.ownLogs = logs
+	a.origins.SetLogs(originLogs(logs))
 }
 
 // startLog connects the log of a shard with the actor.

@@ -10,6 +10,7 @@ import (
 	"duva/cache/script"
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/auditlog"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 )
 
@@ -164,7 +165,7 @@ func (e *slowEntry) append(call *cache.Call) {
 	r.Int(e.id)
 	r.Int(e.at)
 	r.Int(e.amount)
-	appendList(r, e.args)
+	handler.AppendList(r, e.args)
 	r.BulkString(e.addr)
 	r.BulkString(e.name)
 }

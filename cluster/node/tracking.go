@@ -10,6 +10,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/session"
 	"duva/cluster/tracking"
 	"duva/config"
@@ -202,7 +203,7 @@ func appendKeys(r *resp.Reply, keys []string) {
 		r.Null()
 		return
 	}
-	appendList(r, keys)
+	handler.AppendList(r, keys)
 }
 
 // pushThree is Push for messages that exist only in RESP3. A client that speaks RESP2 does not receive them. It
@@ -395,7 +396,7 @@ func clientTrackingInfo(_ *nodeActor, c *Client, call *cache.Call) {
 	r.BulkString("redirect")
 	r.Int(redirect)
 	r.BulkString("prefixes")
-	appendList(r, prefixes)
+	handler.AppendList(r, prefixes)
 }
 
 // clientGetRedir: CLIENT GETREDIR

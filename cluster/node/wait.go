@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 	"duva/resp"
@@ -27,7 +28,7 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error(cache.ErrNotInteger)
 		return
 	}
-	limit, ok := timeout(call, call.Args[2])
+	limit, ok := handler.ParseTimeout(call, call.Args[2])
 	if !ok {
 		return
 	}
@@ -37,7 +38,7 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 		return
 	}
 	if limit == 0 {
-		limit = longestPause
+		limit = handler.LongestWait
 	}
 	w := &copiesWait{cmd: call.Cmd, client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent(), relayed: c.sess.Relays(), pause: firstLook}
 	c.copies, c.waits = w, true

@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/session"
 	"duva/config"
@@ -35,7 +36,7 @@ type diskWait struct {
 // append appends the reply.
 func (d *diskWait) append(r *resp.Reply) {
 	r.Array(2)
-	r.Int(int64(flag(d.local)))
+	r.Int(int64(handler.Flag(d.local)))
 	r.Int(d.others)
 }
 
@@ -56,7 +57,7 @@ func parseWaitAOF(call *cache.Call) *copiesWait {
 	case !counted || wanted < 0:
 		call.Reply.Error("ERR value is out of range, must be positive")
 	default:
-		if limit, ok := timeout(call, call.Args[3]); ok {
+		if limit, ok := handler.ParseTimeout(call, call.Args[3]); ok {
 			disks := &diskWait{needsLocal: local == 1}
 			return &copiesWait{cmd: call.Cmd, wanted: wanted, until: limit, pause: firstLook, disks: disks}
 		}
@@ -97,7 +98,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 		d.append(call.Reply)
 		return
 	}
-	w.client, w.until, w.silent = c, n.sys.Elapsed()+cmp.Or(w.until, longestPause), c.work.round.Silent()
+	w.client, w.until, w.silent = c, n.sys.Elapsed()+cmp.Or(w.until, handler.LongestWait), c.work.round.Silent()
 	c.copies, c.waits = w, true
 	c.public.blocked.Store(true)
 	d.asking = true
@@ -167,7 +168,7 @@ func (a *nodeActor) syncCopies(w *copiesWait, copies int64) {
 		for _, r := range all {
 			if r.err != errAbsent {
 				asked++
-				failed += int64(flag(r.err != nil || !bytes.HasPrefix(r.raw, syncedReply)))
+				failed += int64(handler.Flag(r.err != nil || !bytes.HasPrefix(r.raw, syncedReply)))
 			}
 		}
 		d.others = max(d.others, min(copies, asked)-failed)

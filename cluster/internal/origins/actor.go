@@ -11,6 +11,71 @@ import (
 	"duva/config"
 )
 
+// originActor stands between the shard actors and one origin. The origin may be slow or down, and a restarted database
+// would collapse under all the loads that have piled up. So shard actors never call it. They send their loads and
+// stores to this actor, whose circuit breaker lets them fail at once during an outage, and passes more and more of them
+// on while the origin recovers.
+//
+// Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and each
+// backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
+type originActor struct {
+	engine  *Engine
+	ref     actor.Ref[originMessage]
+	cfg     *config.Origin
+	id      int // see Engine
+	port    origin.Origin
+	breaker origin.Breaker
+	waiting []*loadedKey // loads that begin when others have ended
+	size    int64        // of the largest values lately: see measure
+	again   bool         // a beginAgain is on its way
+	stores  []*storeRequest
+	last    error // the error of the last failure
+	guessed bool  // a warning has said that a column counts as the TTL although the settings do not name it
+	partial bool  // a warning has said that a value lacks rows or columns
+
+	fresh     freshnessState
+	relisting relisting
+	witnesses origin.Witnesses
+	heard     time.Duration // when the last load, store or check ended
+	checks    int           // in flight
+	probing   bool          // a probeAgain is on its way
+	suspect   bool          // the last load, store or check has failed, so the next check does not wait for idle time
+	verifying bool          // a probe decides whether the origin is down: see keyEnded
+
+	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
+	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
+	filled     int64 // outdated when the last whole ORIGIN FILL began that has succeeded; of the node actor
+
+	// Other actors may use the following, too.
+	failingSince atomic.Int64               // Unix milliseconds: see noteFailing; 0: the origin works
+	cachedUntil  atomic.Int64               // the last deadline of a value of the origin in the cache
+	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
+	warmed       atomic.Bool                // an ORIGIN FILL of all keys has begun
+	indexed      atomic.Bool                // a search index has needed a key
+	gaps         atomic.Int64               // how often keys may have left the cache, apart from evicted and stale ones
+	removed      atomic.Bool                // see removal
+	warned       atomic.Int64               // when refusedLater has logged something; 0: never
+
+	// Other actors may read the following faults, for INFO and ORIGIN LIST. Each is nil if there is none.
+	shown      atomic.Pointer[outage] // the origin is down
+	unstored   atomic.Pointer[outage] // the last store has failed
+	unfollowed atomic.Pointer[string] // the reason why it does not report changes although it should
+	unreadable atomic.Pointer[string] // the fault of the setup for which the last load was refused
+
+	// Other actors may use the following figures, too.
+	found, absent, failed atomic.Int64 // loads by result
+	joined                atomic.Int64 // clients that have joined a load
+	took                  atomic.Int64 // microseconds of all loads
+	notices               atomic.Int64 // keys that others have changed in the origin
+	stale                 atomic.Int64 // how often a value was kept longer because the origin is down
+	outdated              atomic.Int64 // how often a value has become a stale copy
+	written, refused      atomic.Int64 // changes that the origin has accepted, and has refused
+	unsent                atomic.Int64 // changes that it does not have yet
+	unsentBytes, age      atomic.Int64 // with `write behind`: see Engine.PublishBacklogs
+	setAside              atomic.Int64 // refused writes in the logs that this node leads
+	backlog               atomic.Int64 // bytes of the unsent writes in all logs, also in those that another node leads
+}
+
 // originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain,
 // *storeRequest, endedStore or originTask.
 type originMessage interface{ toOrigin() }
@@ -30,63 +95,6 @@ type originTask func()
 func (wantedKey) toOrigin()  {}
 func (endedLoad) toOrigin()  {}
 func (originTask) toOrigin() {}
-
-// originActor passes loads and stores to one origin, and decides how many it gets while it recovers from a failure.
-//
-// Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and
-// each backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
-type originActor struct {
-	engine  *Engine
-	ref     actor.Ref[originMessage]
-	cfg     *config.Origin
-	id      int // of the line
-	port    origin.Origin
-	breaker origin.Breaker
-	waiting []*loadedKey // loads that begin when others have ended
-	size    int64        // of the largest values lately: see measure
-	again   bool         // a beginAgain is on its way
-	stores  []*storeRequest
-	last    error // the error of the last failure
-	guessed bool  // the log says that a column counts as the lifetime although the line does not name it
-	partial bool  // the log says that a value lacks rows or columns
-
-	fresh     freshnessState
-	relisting relisting
-	witnesses origin.Witnesses
-	heard     time.Duration // when the last load, store or check ended
-	checks    int           // under way
-	probing   bool          // a probeAgain is on its way
-	suspect   bool          // the last load, store or check has failed, so the next check does not wait until the origin is idle
-	verifying bool          // a probe decides whether the origin is down: see keyEnded
-
-	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
-	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
-	filled     int64 // outdated when the last whole ORIGIN FILL began that has succeeded; of the node actor
-
-	// Other actors may use the following, too.
-	failingSince atomic.Int64               // Unix milliseconds: see fails; 0: the origin works
-	cachedUntil  atomic.Int64               // the last deadline of a value of the line in the cache
-	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
-	warmed       atomic.Bool                // an ORIGIN FILL of all keys has begun
-	indexed      atomic.Bool                // a search index has needed a key
-	gaps         atomic.Int64               // how often keys may have left the cache, apart from evictions and stale copies
-
-	// Other actors may read the following, for INFO and ORIGIN LIST.
-	removed                             atomic.Bool            // see removal
-	warned                              atomic.Int64           // when refusedLater has logged something; 0: never
-	shown                               atomic.Pointer[outage] // nil: the origin works
-	unstored                            atomic.Pointer[outage] // the failure of the last store; nil: it has not failed
-	found, absent, failed, joined, took atomic.Int64           // loads by result; clients that joined one; microseconds of all loads
-	notices                             atomic.Int64           // keys that others have changed in the origin
-	unfollowed                          atomic.Pointer[string] // the reason why it does not report changes; nil: it does, or need not
-	unreadable                          atomic.Pointer[string] // the fault of the setup for which the last load was refused; nil: there is none
-	stale                               atomic.Int64           // how often a value was kept longer because the origin is down
-	outdated                            atomic.Int64           // how often a value has become a stale copy
-	written, refused, unsent            atomic.Int64           // changes that the origin has accepted, has refused, and does not have yet
-	unsentBytes, age                    atomic.Int64           // with `write behind`: see countBacklogs
-	setAside                            atomic.Int64           // refused writes in the logs that this node leads
-	backlog                             atomic.Int64           // bytes of the unsent writes in all logs, also in those that another node leads
-}
 
 // outage is the time since which an origin is down, and the error.
 type outage struct {
@@ -165,7 +173,8 @@ func (a *originActor) begin(now time.Duration) {
 
 // answer returns a load to the shard actor of the key.
 func (a *originActor) answer(m *loadedKey) {
-	a.certain(a.engine.shards[m.owner].port.TellNext(task(func() { a.engine.shards[m.owner].loaded(m) })))
+	s := a.engine.shards[m.owner]
+	a.certain(s.port.TellNext(func() { s.loaded(m) }))
 }
 
 // count notes the result of a load.
@@ -181,7 +190,8 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	}
 	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.guessed {
 		a.guessed = true
-		a.engine.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, and only writes with a lifetime change it; "+
+		a.engine.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, "+
+			"and only writes with a lifetime change it; "+
 			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.cfg.Pattern)
 	}
 	if reason := m.found.Warning; reason != "" && !a.partial {
@@ -190,7 +200,8 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	}
 	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
 		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
-			a.engine.logger.Warn("an origin refuses all loads; repair the database or the line", "pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", u.Reason)
+			a.engine.logger.Warn("an origin refuses all loads; repair the database or the line",
+				"pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", u.Reason)
 		}
 	} else if m.err == nil {
 		a.unreadable.Store(nil)
@@ -231,11 +242,13 @@ func (a *originActor) ended(err error, now time.Duration) {
 	a.scheduleProbe()
 }
 
-// refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any actor may call it.
+// refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any
+// actor may call it.
 func (a *originActor) refusedLater(reason string) {
 	now, last := int64(a.engine.sys.Elapsed()), a.warned.Load()
 	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
-		a.engine.logger.Warn("an origin refuses writes of clients that have their replies already; ORIGIN REFUSED lists them", "pattern", a.cfg.Pattern, "error", reason)
+		a.engine.logger.Warn("an origin refuses writes of clients that have their replies already; "+
+			"ORIGIN REFUSED lists them", "pattern", a.cfg.Pattern, "error", reason)
 	}
 }
 
@@ -298,8 +311,8 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 	a.returnStore(m.storeRequest)
 }
 
-// storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one. Without a further
-// store nobody knows whether the fault is still there.
+// storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one.
+// Without a further store nobody knows whether the fault is still there.
 const storeFaultTerm = 5 * time.Second
 
 // storeFault returns the error of the last store if it has failed a short time ago, and else "". Any actor may call it.
@@ -310,11 +323,13 @@ func (a *originActor) storeFault(now time.Duration) string {
 	return ""
 }
 
+// returnStore returns a store to the actor that has asked for it.
 func (a *originActor) returnStore(m *storeRequest) {
-	a.certain(m.replyTo.TellNext(task(func() { m.ended(m) })))
+	a.certain(m.replyTo.TellNext(func() { m.ended(m) }))
 }
 
-// storeRequest asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the sender.
+// storeRequest asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the
+// sender.
 type storeRequest struct {
 	outbox   string // by which the origin knows the writes
 	from, to uint64
@@ -330,8 +345,8 @@ type storeRequest struct {
 // storePause is the time between a failed store and its repetition.
 const storePause = 50 * time.Millisecond
 
-// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person repairs it, and each
-// attempt adds an error to the log of the database.
+// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person
+// repairs it, and each attempt adds an error to the log of the database.
 func pauseAfter(err error) time.Duration {
 	if origin.IsUnwritable(err) {
 		return time.Second

@@ -12,7 +12,8 @@ import (
 
 // An originActor finds out in three ways whether its origin works, apart from the loads and stores of clients:
 //
-//   - A check is a cheap question to an origin that gets nothing else, so that its end is noticed before its keys have expired.
+//   - A check is a cheap question to an origin that gets nothing else, so that its end is noticed before its keys have
+//     expired.
 //   - Before several failures in a row make an origin down, it is asked for a key that it has answered before.
 //   - While it is down, probes load keys: see origin.Witnesses.
 
@@ -32,7 +33,7 @@ func (probeAgain) toOrigin() {}
 
 const (
 	checkEvery = time.Second // while an origin gets nothing else
-	mostChecks = 4           // under way; no further one begins
+	mostChecks = 4           // in flight; no further one begins
 )
 
 // scheduleProbe makes the actor probe or check its origin after some time, unless it will anyway or has no reason to.
@@ -45,7 +46,8 @@ func (a *originActor) scheduleProbe() {
 	}
 }
 
-// probeAgain probes the origin while no client does, so that it works again before the first one needs it. If it works, it is checked.
+// probeAgain probes the origin while no client does, so that it works again before the first one needs it. If it works,
+// it is checked.
 func (a *originActor) probeAgain(now time.Duration) {
 	a.probing = false
 	if a.removed.Load() {
@@ -73,11 +75,15 @@ func (a *originActor) probe(key origin.Key) {
 	a.port.Load(key, func(found origin.Found, err error) { a.certain(a.ref.Tell(endedProbe{key, found, err, false})) })
 }
 
-// check checks an origin with keys in the cache if it has been idle for a while, or if the last thing that it got has failed.
+// check checks an origin with keys in the cache if it has been idle for a while, or if the last thing that it got has
+// failed.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.heard > checkEvery-origin.ProbeEvery
-	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() || a.checks >= mostChecks || !idle && !a.suspect {
+	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() {
+		return
+	}
+	if a.checks >= mostChecks || !idle && !a.suspect {
 		return
 	}
 	key, ok := a.witnesses.Good()
@@ -105,7 +111,8 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 	case origin.IsOutage(m.err):
 		a.witnesses.Doubt(m.key)
 		a.noteFailing()
-	case m.check && a.failingSince.Load() == 0: // loads may fail all the same, for example on a locked table, so their failures still count
+	case m.check && a.failingSince.Load() == 0:
+		// Loads may fail all the same, for example on a locked table, so their failures still count.
 		a.heard = now
 		a.breaker.Unasked()
 		return
@@ -115,7 +122,8 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 	a.ended(m.err, now)
 }
 
-// keyEnded notes the end of a load or store for a client. If its failure would make the origin down, a probe takes its place.
+// keyEnded notes the end of a load or store for a client. If its failure would make the origin down, a probe takes its
+// place.
 func (a *originActor) keyEnded(key origin.Key, err error, now time.Duration) {
 	if err == nil {
 		a.witnesses.Answered(key)
@@ -152,10 +160,12 @@ func (a *originActor) recovered(now time.Duration) {
 	a.shown.Store(nil)
 }
 
-// noteFailing notes that the origin seems to be down. From now on, values of the line that expire become stale copies.
+// noteFailing notes that the origin seems to be down. From now on, values of the origin that expire become stale
+// copies.
 func (a *originActor) noteFailing() { a.failingSince.CompareAndSwap(0, a.engine.now()) }
 
-// staleUntil returns the end of the time in which expired values are used. It is 0 if the origin works. Any actor may call it.
+// staleUntil returns the end of the time in which expired values are used. It is 0 if the origin works. Any actor may
+// call it.
 func (a *originActor) staleUntil() cache.Millis {
 	since := a.failingSince.Load()
 	if since == 0 || a.cfg.KeepsLifetimes() {
@@ -177,7 +187,7 @@ func (a *originActor) noteCached(key []byte, deadline cache.Millis) {
 	}
 }
 
-// usualDeadline returns when a value expires that gets the ttl of the line now; 0: never.
+// usualDeadline returns when a value expires that gets the TTL of the origin now; 0: never.
 func (a *originActor) usualDeadline() cache.Millis {
 	return new(origin.Found).Deadline(a.cfg, a.engine.now(), 0)
 }

@@ -13,63 +13,72 @@ import (
 	"duva/persist/rdb"
 )
 
-// delivery is the leader's part of a backlog: it sends the writes to the origin, and the results to the log. It is zero on other nodes.
+// delivery is the leader's part of a backlog. If each replica sent the writes, the origin would receive them several
+// times and out of order. So only the leader does, one store at a time, and it tells the others through the log which
+// writes have arrived. A delivery is zero on all other nodes.
 type delivery struct {
 	sender  *origin.Sender
 	to      *originActor
-	arrived uint64         // number of the last write that the origin has. The log learns it from the next report
+	arrived uint64         // number of the last write that the origin has; the next record tells the log
 	refusal *origin.Report // of the first writes after it; nil: there is none
-	reports bool           // a report is on its way through the log
+	reports bool           // a record is on its way through the log
 	failure error          // of the last store; nil: it has not failed
 	later   bool           // the delivery pauses, for example because a store has failed
 	rows    returnedRows   // that differ from their writes
 	missed  bool           // the settings have no such origin, and the server has logged that
 }
 
-// deliveryMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a pause, a report and
-// its end, as many from the last time that this node has led the shard, and a step of a headDrop.
-const deliveryMessages = 9
+// BacklogMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a
+// pause, a record and its end, as many from the last time that this node has led the shard, and a step of a headDrop.
+const BacklogMessages = 9
 
-// deliver continues all deliveries of a log, if this node leads it. The caller may change the state of the log.
-func (n *Engine) deliver(s *Log) {
-	n.countUnsent(&s.backlogs, s.ours())
-	for _, b := range s.backlogs.all {
-		if !s.Leads() {
+// JournalMessages is BacklogMessages for all backlogs that one origin has in the journal.
+const JournalMessages = BacklogMessages * journalPartitions
+
+// Deliver counts the memory of the backlogs, and sends their next writes to the origins if this node leads the log. The
+// node calls it after entries have been applied, after the lead has changed, and after Clear.
+func (l *Log) Deliver() {
+	l.countUnsent()
+	for _, b := range l.backlogs.all {
+		if !l.Leads() {
 			b.delivery = delivery{}
 			continue
 		}
-		if b.sender == nil && !n.beginDelivery(s, b) {
+		if b.sender == nil && !l.beginDelivery(b) {
 			continue
 		}
-		n.logResults(s, b)
+		l.logResults(b)
 		if b.later || b.refusal != nil || b.dropping {
 			continue
 		}
-		if name, from, to, writes, ok := b.sender.Next(n.now()); ok {
+		if name, from, to, writes, ok := b.sender.Next(l.engine.now()); ok {
 			b.rows.ask(writes)
 			sender := b.sender
-			order := &storeRequest{outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes, replyTo: n.journalOr(s.Number),
-				ended: func(m *storeRequest) { n.continueDelivery(s, b, sender, func() { n.delivered(s, b, m) }) }}
-			if order.refused, order.err = adapt(writes, b.to.cfg); order.err != nil {
-				b.to.returnStore(order)
+			request := &storeRequest{
+				outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes,
+				replyTo: l.port,
+				ended:   func(m *storeRequest) { l.continueDelivery(b, sender, func() { l.delivered(b, m) }) },
+			}
+			if request.refused, request.err = adapt(writes, b.to.cfg); request.err != nil {
+				b.to.returnStore(request)
 				continue
 			}
-			b.to.certain(b.to.ref.TellNext(order))
+			b.to.certain(b.to.ref.TellNext(request))
 		}
 	}
 }
 
-// adapt changes writes for an origin. Only a Redis server can have all types, and the same lifetimes as the cache. adapt returns the
-// first write that another origin cannot have, with an error, or -1.
-func adapt(writes []origin.Write, line *config.Origin) (refused int, err error) {
-	types := line.Types()
+// adapt changes writes for an origin. Only a Redis server can have all types, and the same lifetimes as the cache.
+// adapt returns the first write that another origin cannot have, with an error, or -1.
+func adapt(writes []origin.Write, cfg *config.Origin) (refused int, err error) {
+	types := cfg.Types()
 	for i := range writes {
 		w := &writes[i]
 		switch {
 		case types == config.AllTypes:
 			w.Fields, w.Keep = nil, false
 		case !w.Delete && w.Value == nil && (w.Fields == nil || types == "strings"):
-			return i, origin.Refused{Reason: line.Pattern + " can have " + types + " only"}
+			return i, origin.Refused{Reason: cfg.Pattern + " can have " + types + " only"}
 		case rdb.HasFieldDeadlines(w.Dump):
 			return i, origin.Refused{Reason: cache.RefusedFieldDeadlines}
 		default:
@@ -79,9 +88,9 @@ func adapt(writes []origin.Write, line *config.Origin) (refused int, err error) 
 	return -1, nil
 }
 
-// behindOrigin returns the origin of the line with `write behind` that has a pattern, or nil.
-func (n *Engine) behindOrigin(pattern string) *originActor {
-	for _, o := range n.origins {
+// behindOrigin returns the origin with `write behind` that has a pattern, or nil.
+func (e *Engine) behindOrigin(pattern string) *originActor {
+	for _, o := range e.origins {
 		if o.cfg.Behind && o.cfg.Pattern == pattern {
 			return o
 		}
@@ -90,39 +99,41 @@ func (n *Engine) behindOrigin(pattern string) *originActor {
 }
 
 // beginDelivery returns false if the settings have no such origin.
-func (n *Engine) beginDelivery(s *Log, b *backlog) bool {
-	if o := n.behindOrigin(b.pattern); o != nil {
+func (l *Log) beginDelivery(b *backlog) bool {
+	if o := l.engine.behindOrigin(b.pattern); o != nil {
 		b.to, b.sender = o, origin.NewSender(b.Backlog, o.cfg.Together())
 		if !o.cfg.Counts() { // a store of the last leader may still be on its way
-			n.deliverLater(s, b, o.cfg.Timeout)
+			l.deliverLater(b, o.cfg.Timeout)
 			b.sender.Uncounted()
 		}
 		return true
 	}
 	if b.Len() > 0 && !b.missed {
 		b.missed = true
-		n.logger.Warn("the log has writes for an origin that the settings lack; they wait until its line is there again", "pattern", b.pattern, "writes", b.Len())
+		l.engine.logger.Warn("the log has writes for an origin that the settings lack; "+
+			"they wait until its line is there again", "pattern", b.pattern, "writes", b.Len())
 	}
 	return false
 }
 
-// continueDelivery takes a step of the delivery that has a sender, unless this node has ceased to lead the log since that delivery began.
-func (n *Engine) continueDelivery(s *Log, b *backlog, sender *origin.Sender, step func()) {
+// continueDelivery takes a step of the delivery that has a sender, unless this node has ceased to lead the log since
+// that delivery began.
+func (l *Log) continueDelivery(b *backlog, sender *origin.Sender, step func()) {
 	if b.sender == sender {
 		step()
 	}
-	n.deliver(s)
+	l.Deliver()
 }
 
 // deliverLater lets a delivery pause.
-func (n *Engine) deliverLater(s *Log, b *backlog, pause time.Duration) {
+func (l *Log) deliverLater(b *backlog, pause time.Duration) {
 	sender := b.sender
 	b.later = true
-	s.after(pause, func() { n.continueDelivery(s, b, sender, func() { b.later = false }) })
+	l.port.After(pause, func() { l.continueDelivery(b, sender, func() { b.later = false }) })
 }
 
 // delivered handles the end of a store.
-func (n *Engine) delivered(s *Log, b *backlog, m *storeRequest) {
+func (l *Log) delivered(b *backlog, m *storeRequest) {
 	b.failure = nil
 	switch r := b.sender.End(m.refused, m.err); r.Kind {
 	case origin.Arrives:
@@ -139,21 +150,21 @@ func (n *Engine) delivered(s *Log, b *backlog, m *storeRequest) {
 	case origin.Fails:
 		b.failure = m.err
 		b.sender.Again()
-		n.deliverLater(s, b, pauseAfter(m.err))
+		l.deliverLater(b, pauseAfter(m.err))
 	}
 }
 
-// logResults writes the result of stores to the log, unless an earlier report is on its way.
-func (n *Engine) logResults(s *Log, b *backlog) {
+// logResults writes the result of stores to the log, unless an earlier record is on its way.
+func (l *Log) logResults(b *backlog) {
 	sender, refuses := b.sender, b.arrived <= b.Stored
 	if b.reports || b.later || refuses && b.refusal == nil {
 		return
 	}
 	b.reports = true
 	ended := func(ran bool) {
-		n.continueDelivery(s, b, sender, func() {
+		l.continueDelivery(b, sender, func() {
 			if b.reports = false; !ran {
-				n.deliverLater(s, b, storePause)
+				l.deliverLater(b, storePause)
 			} else if refuses {
 				b.refusal = nil
 				sender.Again()
@@ -162,68 +173,68 @@ func (n *Engine) logResults(s *Log, b *backlog) {
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	if !refuses {
-		n.ageStored(b)
-		keys, rows := n.rowsOf(b)
+		l.engine.ageStored(b)
+		keys, rows := l.engine.rowsOf(b)
 		change, ttl := "stored", strconv.FormatInt(b.to.cfg.TTL.Milliseconds(), 10)
-		if n.level() < level.StoredCopies {
+		if l.engine.server.Level() < level.StoredCopies {
 			change = "arrived"
 		}
-		n.logRecord(s, b, keys, ended, change, append([]string{number(b.arrived), ttl}, rows...)...)
+		l.logRecord(b, keys, ended, change, append([]string{number(b.arrived), ttl}, rows...)...)
 		return
 	}
 	var keys []cache.Key
 	for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {
-		keys = append(keys, n.layout.Key(u.Name))
+		keys = append(keys, l.engine.layout.Key(u.Name))
 	}
-	n.logRecord(s, b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
+	l.logRecord(b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
 }
 
-// startBacklogs prepares the logs for the lines with `write behind`.
-func (n *Engine) startBacklogs(lines []config.Origin) {
-	n.behind = slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Behind })
-	if !n.behind {
+// startBacklogs prepares the logs for the origins with `write behind`.
+func (e *Engine) startBacklogs(cfgs []config.Origin) {
+	e.behind = slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return cfg.Behind })
+	if !e.behind {
 		return
 	}
-	n.leastBacklog = math.MaxInt64
-	for i := range lines {
-		if lines[i].Behind {
-			n.leastBacklog = min(n.leastBacklog, lines[i].Backlog)
+	e.leastBacklog = math.MaxInt64
+	for i := range cfgs {
+		if cfgs[i].Behind {
+			e.leastBacklog = min(e.leastBacklog, cfgs[i].Backlog)
 		}
 	}
-	for _, s := range n.server.Logs() {
-		n.setPreamble(s)
+	for _, l := range e.server.Logs() {
+		l.setPreamble()
 	}
 }
 
-// setPreamble describes the lines with `write behind` in the entries of a log. Each log has a number of its own,
+// setPreamble describes the origins with `write behind` in the entries of a log. Each log has a number of its own,
 // because the names of its backlogs follow from the number.
-func (n *Engine) setPreamble(s *Log) {
-	if !n.behind {
+func (l *Log) setPreamble() {
+	if !l.engine.behind {
 		return
 	}
-	var lines []config.Origin
-	for _, o := range n.origins {
-		lines = append(lines, *o.cfg)
+	var cfgs []config.Origin
+	for _, o := range l.engine.origins {
+		cfgs = append(cfgs, *o.cfg)
 	}
-	s.SetPreamble(append(preambleWords(lines, n.sys.Uint64()), n.formsWord()))
+	l.SetPreamble(append(preambleWords(cfgs, l.engine.sys.Uint64()), l.engine.formsWord()))
 }
 
-// backlogOf is owing for the name of a key.
-func (n *Engine) backlogOf(key []byte) *origin.Backlog {
-	k := n.layout.Key(key)
-	if b := n.unsentBacklog(&k); b != nil {
+// backlogOf is unsentBacklog for the name of a key.
+func (e *Engine) backlogOf(key []byte) *origin.Backlog {
+	k := e.layout.Key(key)
+	if b := e.unsentBacklog(&k); b != nil {
 		return b.Backlog
 	}
 	return nil
 }
 
-// unsentBacklog returns the backlog with an unsent write of a key, or nil. It may be that of a line which the settings no
-// longer have; that of the present line comes first. The caller holds the owner of the key.
-func (n *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
-	if !n.hasLog() {
+// unsentBacklog returns the backlog with an unsent write of a key, or nil. It may be that of an origin which the
+// settings no longer have; that of the present origin comes first. The caller holds the owner of the key.
+func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
+	if !e.hasLog() {
 		return nil
 	}
-	for _, b := range n.logOf(int(k.Shard)).backlogs.all {
+	for _, b := range e.server.Log(int(k.Shard)).backlogs.all {
 		if b.Newest(k.Bytes) != nil && (found == nil || b.to != nil) {
 			found = b
 		}
@@ -232,7 +243,8 @@ func (n *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
 }
 
 // loadUnsent completes a load if the newest value of the key is not in the origin yet.
-func (n *Engine) loadUnsent(m *loadedKey) (ok bool) {
-	m.found, ok = n.backlogOf(m.load.Key.Name).Find(m.load.Key.Name, n.now(), n.origins[m.load.Line].cfg.Types() == config.AllTypes)
+func (e *Engine) loadUnsent(m *loadedKey) (ok bool) {
+	key, allTypes := m.load.Key.Name, e.origins[m.load.Line].cfg.Types() == config.AllTypes
+	m.found, ok = e.backlogOf(key).Find(key, e.now(), allTypes)
 	return ok
 }

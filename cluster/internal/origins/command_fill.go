@@ -14,18 +14,20 @@ import (
 	"duva/resp"
 )
 
-// fill is the ORIGIN FILL under way. The node actor asks one origin after another for its keys, page by page. The shard actors
-// load the keys of a page, and all of these loads have ended before the next page begins:
+// fill is an ORIGIN FILL in progress, which warms the cache. A table may have more keys than the node can load at once.
+// So the node actor asks one origin after another for its keys, page by page. The shard actors load the keys of a page,
+// and all of these loads have ended before the next page begins:
 //
-//	nodeActor --origin.Origin.List--> fillPage --> nodeActor --fillPart--> shard actors
-//	    ^                                                                       |
-//	    +------------------------------ fillNext <------------------------------+
+//	node actor --origin.Origin.List--> fillPage --> node actor --fillPart--> shard actors
+//	    ^                                                                         |
+//	    +---------------------------------- next <--------------------------------+
 type fill struct {
+	engine  *Engine
 	glob    string
 	pending []int  // origins that are left, the present one first
 	after   []byte // position in the present one
 	last    bool   // it has no further page
-	began   int64  // the value of originActor.outdated before its first page; -1: it has failed, or the command does not load all of its keys
+	began   int64  // its originActor.outdated before the first page; -1: the fill will not load all of its keys
 	able    bool   // an origin can list its keys
 	fault   error  // of the first origin or key that has failed; the others go on
 	parts   []*fillPart
@@ -33,28 +35,29 @@ type fill struct {
 	rounds  int // in a row that have completed no key
 	n       int // keys loaded so far
 
-	losses    int64       // the result of Node.losses at the beginning
-	originIDs []int       // the lines to which that refers
+	losses    int64       // the result of Engine.losses at the beginning
+	originIDs []int       // the origins to which that refers
 	done      func(error) // is called while all actors are held
 }
 
-// newFill makes a fill the one under way. The caller holds all actors.
-func (a *operator) newFill(glob string, lines []int, done func(error)) *fill {
-	a.fill = &fill{glob: glob, pending: lines, originIDs: lines, losses: a.engine.losses(lines), done: done}
-	return a.fill
+// newFill makes a fill the one in progress. The caller holds all actors.
+func (e *Engine) newFill(glob string, ids []int, done func(error)) *fill {
+	e.fill = &fill{engine: e, glob: glob, pending: ids, originIDs: ids, losses: e.losses(ids), done: done}
+	return e.fill
 }
 
-// losses returns a number that grows whenever keys of some lines may have left the cache although their origins have them. The caller
+// losses returns a number that grows whenever keys may have left the cache although some origins have them. The caller
 // holds all shard actors.
-func (n *Engine) losses(lines []int) int64 {
-	sum := int64(n.all.Counts().Evicted)
-	for _, line := range lines {
-		sum += n.origins[line].outdated.Load() + n.origins[line].gaps.Load()
+func (e *Engine) losses(ids []int) int64 {
+	sum := int64(e.all.Counts().Evicted)
+	for _, id := range ids {
+		sum += e.origins[id].outdated.Load() + e.origins[id].gaps.Load()
 	}
 	return sum
 }
 
-var errKeysLost = errors.New("keys have left the cache meanwhile, because the memory is full, a database was emptied, or they became stale")
+var errKeysLost = errors.New("keys have left the cache meanwhile, because the memory is full, " +
+	"a database was emptied, or they became stale")
 
 // fillPage has some keys of an origin.
 type fillPage struct {
@@ -79,36 +82,39 @@ const (
 )
 
 // originFill: ORIGIN FILL pattern. There is one at a time. It begins while all actors are held.
-func originFill(a *operator, c Caller, call *cache.Call) {
-	if a.fill != nil {
+func originFill(e *Engine, c Caller, call *cache.Call) {
+	if e.fill != nil {
 		call.Reply.Error("ORIGIN another FILL is under way")
 		return
 	}
-	if len(a.engine.presentOrigins()) == 0 {
+	if len(e.presentOrigins()) == 0 {
 		call.Reply.Error("ORIGIN the settings have no origin")
 		return
 	}
 	glob := string(call.Args[2])
-	var lines []int
-	for i, o := range a.engine.origins {
+	var ids []int
+	for i, o := range e.origins {
 		if !o.removed.Load() && overlap(o.cfg.Pattern, glob) {
-			lines = append(lines, i)
+			ids = append(ids, i)
 		}
 	}
-	f := a.newFill(glob, lines, nil)
-	f.able, f.done = lines == nil, laterOr(c, "ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
-	a.fillNext()
+	f := e.newFill(glob, ids, nil)
+	f.able, f.done = ids == nil, c.LaterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
+	f.next()
 }
 
-// overlap reports whether a key may fit the pattern of a line and a glob pattern: one begins with the plain text before the first
-// wildcard of the other.
-func overlap(line, glob string) bool {
-	line, _, _ = strings.Cut(line, "*")
+// overlap reports whether a key may fit the pattern of an origin and a glob pattern: one begins with the plain text
+// before the first wildcard of the other.
+func overlap(pattern, glob string) bool {
+	pattern, _, _ = strings.Cut(pattern, "*")
 	if at := strings.IndexAny(glob, `*?[\`); at >= 0 {
 		glob = glob[:at]
 	}
-	return strings.HasPrefix(line, glob) || strings.HasPrefix(glob, line)
+	return strings.HasPrefix(pattern, glob) || strings.HasPrefix(glob, pattern)
 }
+
+// wants reports whether a key fits the pattern of the command.
+func (f *fill) wants(key []byte) bool { return cache.Match([]byte(f.glob), key, false) }
 
 // skip leaves out the rest of the present origin, because it does not work.
 func (f *fill) skip(fault error) {
@@ -119,9 +125,9 @@ func (f *fill) skip(fault error) {
 // lacks notes that a key of the present origin is left out.
 func (f *fill) lacks(fault error) { f.fault, f.began = cmp.Or(f.fault, fault), -1 }
 
-// fillNext begins the next step, or ends the command.
-func (a *operator) fillNext() {
-	f := a.fill
+// next begins the next step, or ends the command.
+func (f *fill) next() {
+	e := f.engine
 	var left [][]byte
 	for _, p := range f.parts {
 		f.n += p.n
@@ -140,69 +146,71 @@ func (a *operator) fillNext() {
 	f.parts, f.left = nil, len(left)
 	if f.last && len(left) == 0 {
 		if f.began >= 0 {
-			a.engine.origins[f.pending[0]].filled = f.began
+			e.origins[f.pending[0]].filled = f.began
 		}
 		f.pending, f.after, f.last = f.pending[1:], nil, false
 	}
 	switch {
 	case len(f.pending) == 0 && !f.able:
-		a.endFill(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table", origin.ErrNoList, a.engine.origins[f.originIDs[0]].cfg.Pattern))
+		f.end(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table",
+			origin.ErrNoList, e.origins[f.originIDs[0]].cfg.Pattern))
 	case len(f.pending) == 0 && f.fault != nil && f.n > 0:
-		a.endFill(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
+		f.end(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
 	case len(f.pending) == 0:
-		a.endFill(f.fault)
-	case a.engine.server.MemoryFull():
-		a.endFill(fmt.Errorf("the memory is full after %d keys", f.n))
-	case a.engine.origins[f.pending[0]].shown.Load() != nil:
-		o := a.engine.origins[f.pending[0]]
-		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(a.engine.sys.Elapsed())) // it explains the failures of keys before
+		f.end(f.fault)
+	case e.server.MemoryFull():
+		f.end(fmt.Errorf("the memory is full after %d keys", f.n))
+	case e.origins[f.pending[0]].shown.Load() != nil:
+		o := e.origins[f.pending[0]]
+		// The outage explains the failures of earlier keys.
+		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(e.sys.Elapsed()))
 		f.skip(f.fault)
-		a.fillNext()
+		f.next()
 	case len(left) > 0:
 		page := &fillPage{keys: left, next: f.after}
-		a.engine.server.Later(fillPause, func() { a.filled(page) })
+		e.server.After(fillPause, func() { f.load(page) })
 	default:
-		if o := a.engine.origins[f.pending[0]]; f.after == nil {
+		if o := e.origins[f.pending[0]]; f.after == nil {
 			f.began = -1
 			if f.glob == "*" || f.glob == o.cfg.Pattern {
 				f.began = o.outdated.Load()
 				o.warmed.Store(true)
 			}
 		}
-		a.engine.origins[f.pending[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
-			a.engine.server.Later(0, func() { a.filled(&fillPage{keys, next, err}) })
+		e.origins[f.pending[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
+			e.server.After(0, func() { f.load(&fillPage{keys, next, err}) })
 		})
 	}
 }
 
-// filled passes a page to the shard actors.
-func (a *operator) filled(m *fillPage) {
-	f := a.fill
+// load passes a page to the shard actors.
+func (f *fill) load(m *fillPage) {
+	e := f.engine
 	f.after, f.last = m.next, m.next == nil
 	switch unnamed, some := errors.AsType[origin.Unnamed](m.err); {
 	case some:
-		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !cache.Match([]byte(f.glob), key, false) })
+		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !f.wants(key) })
 		if len(unnamed.Keys) > 0 {
 			f.lacks(unnamed)
 		}
 	case errors.Is(m.err, origin.ErrNoList):
-		a.fillNext()
+		f.next()
 		return
 	case m.err != nil:
-		f.skip(fmt.Errorf("%s: %w", a.engine.origins[f.pending[0]].cfg.Pattern, m.err))
-		a.fillNext()
+		f.skip(fmt.Errorf("%s: %w", e.origins[f.pending[0]].cfg.Pattern, m.err))
+		f.next()
 		return
 	}
 	f.able = true
-	f.parts = make([]*fillPart, len(a.engine.shards))
+	f.parts = make([]*fillPart, len(e.shards))
 	join := new(actor.Join)
 	join.Add(1)
 	for _, key := range m.keys {
-		if !cache.Match([]byte(f.glob), key, false) {
+		if !f.wants(key) {
 			continue
 		}
-		k := a.engine.layout.Key(key)
-		owner := a.engine.layout.Owner(int(k.Shard))
+		k := e.layout.Key(key)
+		owner := e.layout.Owner(int(k.Shard))
 		if f.parts[owner] == nil {
 			f.parts[owner] = &fillPart{done: join}
 		}
@@ -210,12 +218,12 @@ func (a *operator) filled(m *fillPage) {
 		join.Add(1)
 	}
 	for owner, p := range f.parts {
-		if p != nil && !a.engine.shards[owner].port.Tell(task(func() { a.engine.shards[owner].fill(p) })) {
+		if p != nil && !e.shards[owner].port.Tell(func() { e.shards[owner].fill(p) }) {
 			p.refuse(p.keys)
 		}
 	}
 	f.parts = slices.DeleteFunc(f.parts, func(p *fillPart) bool { return p == nil })
-	join.OnZero(func() { a.engine.server.Later(0, a.fillNext) })
+	join.OnZero(func() { e.server.After(0, f.next) })
 	join.Done()
 }
 
@@ -227,38 +235,39 @@ func (p *fillPart) refuse(keys [][]byte) {
 	}
 }
 
-// endFill ends the command. It has not succeeded if keys may have left the cache while others were loaded.
-func (a *operator) endFill(err error) {
-	new(actor.Hold).StartAfter(a.engine.sys, 0, func() {
-		f := a.fill
-		if a.fill = nil; err == nil && a.engine.losses(f.originIDs) != f.losses {
+// end ends the command. It has not succeeded if keys may have left the cache while others were loaded.
+func (f *fill) end(err error) {
+	e := f.engine
+	e.server.HoldAll(0, func() {
+		e.fill = nil
+		if err == nil && e.losses(f.originIDs) != f.losses {
 			err = fmt.Errorf("%w; %d keys were loaded", errKeysLost, f.n)
 		}
 		f.done(err)
-	}, a.engine.allTokens()...)
+	})
 }
 
 // fill begins to load those keys that the cache does not have.
-func (a *Shard) fill(p *fillPart) {
-	now := a.engine.now()
+func (s *Shard) fill(p *fillPart) {
+	now := s.engine.now()
 	for i, key := range p.keys {
-		k := a.space.Layout().Key(key)
+		k := s.space.Layout().Key(key)
 		switch {
-		case !a.leadsSoon(key) || a.space.Exists(0, &k, now):
+		case !s.leadsSoon(key) || s.space.Exists(0, &k, now):
 			p.done.Done()
 			continue
-		case a.loader.pending.has(&k), !a.leads(&k):
+		case s.loader.pending.has(&k), !s.leads(&k):
 			p.refuse(p.keys[i : i+1])
 			continue
-		case a.loader.table.Busy():
+		case s.loader.table.Busy():
 			p.refuse(p.keys[i:])
 			return
 		}
-		state, load, fault := a.loader.table.Ask(key, now)
+		state, load, fault := s.loader.table.Ask(key, now)
 		if state == origin.Begins {
-			a.loader.begin(load)
+			s.loader.begin(load)
 		}
-		if !a.loader.table.Wait(key, &fillWaiter{a, p, k}) {
+		if !s.loader.table.Wait(key, &fillWaiter{s, p, k}) {
 			p.without(key, fault)
 		}
 	}
@@ -283,14 +292,14 @@ type fillWaiter struct {
 }
 
 // Done implements origin.Waiter. The caller holds the owner of the key.
-func (f *fillWaiter) Done() {
-	switch fault, ended := f.shard.loader.table.Outcome(f.key.Bytes); {
-	case f.shard.space.Exists(0, &f.key, f.shard.engine.now()):
-		f.of.n++
-		f.of.done.Done()
+func (w *fillWaiter) Done() {
+	switch fault, ended := w.shard.loader.table.Outcome(w.key.Bytes); {
+	case w.shard.space.Exists(0, &w.key, w.shard.engine.now()):
+		w.of.n++
+		w.of.done.Done()
 	case ended:
-		f.of.without(f.key.Bytes, fault)
+		w.of.without(w.key.Bytes, fault)
 	default: // the load is outdated
-		f.of.refuse([][]byte{f.key.Bytes})
+		w.of.refuse([][]byte{w.key.Bytes})
 	}
 }

@@ -22,7 +22,7 @@ type freshnessState struct {
 	unordered       freshness.Unordered // constant
 }
 
-// watchLag carries out the option lag. It repeats itself until the line is removed.
+// watchLag carries out the option lag. It repeats itself until the origin is removed.
 func (a *originActor) watchLag(lag *freshness.Lag) {
 	if a.removed.Load() {
 		return
@@ -60,11 +60,11 @@ func (a *originActor) notifies() bool {
 	return a.cfg.Follow && a.cfg.Counts() && a.unfollowed.Load() == nil && a.lag() <= a.cfg.Lag
 }
 
-// invalidated counts an invalidation of all keys of the line. Any goroutine may call it.
+// invalidated counts an invalidation of all keys of the origin. Any goroutine may call it.
 func (a *originActor) invalidated(why freshness.Reason) {
 	a.fresh.invalidatedAt.Store(a.engine.now())
-	for tally := &a.fresh.invalidations; ; {
-		if old := tally.Load(); tally.CompareAndSwap(old, old.With(why, a.engine.sys.Elapsed())) {
+	for counts := &a.fresh.invalidations; ; {
+		if old := counts.Load(); counts.CompareAndSwap(old, old.With(why, a.engine.sys.Elapsed())) {
 			return
 		}
 	}

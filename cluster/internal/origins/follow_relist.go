@@ -8,8 +8,9 @@ import (
 	"duva/cluster/origin"
 )
 
-// After ORIGIN FILL, a search index on a line without a ttl expects all rows of its table. An invalidation of all keys
-// does not name the new ones, so the origin lists its keys again, and the upkeeps load those that are missing.
+// After ORIGIN FILL, a search index on an origin without the option ttl expects all rows of its table. An invalidation
+// of all keys does not name the new ones, so the origin lists its keys again, and the maintenance of each shard actor
+// loads those that are missing.
 
 // relisting is the state of that work. It belongs to the originActor.
 type relisting struct {
@@ -22,7 +23,7 @@ const (
 	relistBacklog = 1000        // wanted keys of a shard actor at which the next page waits
 )
 
-// relist begins a pass if the line needs one, or plans it after the present one.
+// relist begins a pass if the origin needs one, or plans it after the present one.
 func (a *originActor) relist() {
 	if a.cfg.TTL != 0 || a.cfg.Table == "" || !a.warmed.Load() || !a.indexed.Load() {
 		return
@@ -34,7 +35,7 @@ func (a *originActor) relist() {
 	}
 }
 
-// relistFrom asks for the page after a position. The pass ends early if the line is removed or the memory is full.
+// relistFrom asks for the page after a position. The pass ends early if the origin is removed or the memory is full.
 func (a *originActor) relistFrom(after []byte) {
 	if a.removed.Load() || a.engine.server.MemoryFull() {
 		a.relisting = relisting{}
@@ -62,30 +63,30 @@ func (a *originActor) relisted() {
 	}
 }
 
-// wantAll passes keys to their upkeeps, and then calls done. Any goroutine may call it.
+// wantAll passes keys to their maintenance, and then calls done. Any goroutine may call it.
 func (a *originActor) wantAll(keys [][]byte, done func()) {
-	n, taken := a.engine, new(actor.Join)
-	parts := make([][][]byte, len(n.shards))
+	e, taken := a.engine, new(actor.Join)
+	parts := make([][][]byte, len(e.shards))
 	for _, key := range keys {
-		owner := n.ownerOf(key).owner
+		owner := e.ownerOf(key).owner
 		parts[owner] = append(parts[owner], key)
 	}
 	taken.Add(len(parts))
-	for owner, s := range n.shards {
-		s.after(0, func() { s.loader.maintenance[a.id].wantPage(parts[owner], taken.Done) })
+	for owner, s := range e.shards {
+		s.port.After(0, func() { s.loader.maintenance[a.id].wantPage(parts[owner], taken.Done) })
 	}
 	taken.OnZero(done)
 }
 
 // wantPage calls unindexed for the missing ones of some keys, as soon as few others wait.
-func (u *maintenance) wantPage(keys [][]byte, done func()) {
-	if u.wanted.Len() >= relistBacklog && !u.origin.removed.Load() {
-		u.shard.after(fillPause, func() { u.wantPage(keys, done) })
+func (m *maintenance) wantPage(keys [][]byte, done func()) {
+	if m.wanted.Len() >= relistBacklog && !m.origin.removed.Load() {
+		m.shard.port.After(fillPause, func() { m.wantPage(keys, done) })
 		return
 	}
 	for _, key := range keys {
-		if u.shard.lacks(key) {
-			u.unindexed(key)
+		if m.shard.lacks(key) {
+			m.unindexed(key)
 		}
 	}
 	done()

@@ -14,10 +14,13 @@ import (
 	"duva/cluster/origin"
 )
 
-// syncWait waits until all changes that were committed before it have left the cache. Each line passes a barrier. Then
-// each shard actor confirms that it leads its shards, and waits for the deletions that it has put off.
+// syncWait lets an application read its own writes to the database, as with ORIGIN SYNC. Notices are asynchronous, so
+// the cache may still have the old row after a commit. A syncWait waits until all changes that were committed before it
+// have left the cache.
 //
-// Only the lead at the end matters, because a cleanup makes up for the notices before it.
+// Each origin passes a barrier. Then each shard actor confirms that it leads its shards, because a deposed leader could
+// not delete the keys, and waits for the deletions that it has put off. Only the lead at the end matters, because a
+// cleanup makes up for the notices before it.
 type syncWait struct {
 	engine  *Engine
 	origins []*originActor
@@ -32,18 +35,19 @@ type syncWait struct {
 // syncPeriod is the time between two looks at a shard that is not ready.
 const syncPeriod = 2 * time.Millisecond
 
-var (
-	errSyncTimeout = errors.New("ORIGIN the changes have not left the cache within the timeout: see ORIGIN LIST")
-	errSyncMoved   = errors.New("TRYAGAIN the leader of a shard has changed: send ORIGIN SYNC again")
-)
+var errSyncTimeout = errors.New("ORIGIN the changes have not left the cache within the timeout: see ORIGIN LIST")
+
+// ErrSyncMoved is the reply to an ORIGIN SYNC if this node has lost the lead of a shard meanwhile. A node that has
+// forwarded the command sends it again then.
+var ErrSyncMoved = errors.New("TRYAGAIN the leader of a shard has changed: send ORIGIN SYNC again")
 
 // start begins the wait. Any goroutine may call it, and any may run done.
 func (w *syncWait) start(limit time.Duration) {
-	n, barriers := w.engine, new(actor.Join)
+	e, barriers := w.engine, new(actor.Join)
 	w.stopTimer = w.origins[0].after(limit, func() { w.report(errSyncTimeout) })
 	barriers.Add(len(w.origins))
 	for _, o := range w.origins {
-		o.awaitBarrier(freshness.Caller{Until: n.sys.Elapsed() + limit, Done: func(err error) {
+		o.awaitBarrier(freshness.Caller{Until: e.sys.Elapsed() + limit, Done: func(err error) {
 			if err != nil {
 				w.end(fmt.Errorf("ORIGIN %s may have old values: %w", o.cfg.Pattern, err))
 				return
@@ -54,25 +58,28 @@ func (w *syncWait) start(limit time.Duration) {
 	barriers.OnZero(w.settleAll)
 }
 
+// end ends the wait before its timeout.
 func (w *syncWait) end(err error) {
 	w.stopTimer()
 	w.report(err)
 }
 
+// report calls done, unless it has been called.
 func (w *syncWait) report(err error) {
 	if w.ended.CompareAndSwap(false, true) {
 		w.done(err)
 	}
 }
 
+// settleAll follows the barriers. It ends the wait when each log has deleted the keys of the earlier notices.
 func (w *syncWait) settleAll() {
-	n, settled := w.engine, new(actor.Join)
-	settle := func(a *Shard, log int) {
+	e, settled := w.engine, new(actor.Join)
+	settle := func(s *Shard, log int) {
 		settled.Add(1)
-		a.inTurn(func() {
-			w.confirm(a, log, func() {
-				if writes := w.postponed(a, log); len(writes) > 0 {
-					w.awaitWrites(a, writes, func() { w.confirm(a, log, settled.Done) })
+		s.port.Hold(func() {
+			w.confirm(s, log, func() {
+				if writes := w.postponed(s, log); len(writes) > 0 {
+					w.awaitWrites(s, writes, func() { w.confirm(s, log, settled.Done) })
 				} else {
 					settled.Done()
 				}
@@ -80,27 +87,27 @@ func (w *syncWait) settleAll() {
 		})
 	}
 	for _, shard := range w.shards {
-		settle(n.shards[n.layout.Owner(shard)], shard)
+		settle(e.shards[e.layout.Owner(shard)], shard)
 	}
-	if n.journaled() {
-		for _, a := range n.shards {
-			settle(a, Whole)
+	if e.shared.Logged() {
+		for _, s := range e.shards {
+			settle(s, Whole)
 		}
 	}
 	settled.OnZero(func() { w.end(nil) })
 }
 
 // again repeats a step after a pause, unless the wait has ended.
-func (w *syncWait) again(a *Shard, step task) {
+func (w *syncWait) again(s *Shard, step func()) {
 	if !w.ended.Load() {
-		a.after(syncPeriod, step)
+		s.port.After(syncPeriod, step)
 	}
 }
 
-// postponed returns the keys whose notices wait for a write behind, each with this write: see fetches.postpone.
-func (w *syncWait) postponed(a *Shard, log int) map[string]*origin.Owed {
+// postponed returns the keys whose notices wait for a write behind, each with this write: see loader.postpone.
+func (w *syncWait) postponed(s *Shard, log int) map[string]*origin.Owed {
 	writes := map[string]*origin.Owed{}
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(a.loader.postponed)), maps.Keys(a.loader.following.unloading))
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(s.loader.postponed)), maps.Keys(s.loader.following.unloading))
 	for _, key := range keys {
 		if (w.key == nil || key == string(w.key)) && w.covers(log, cache.Slot([]byte(key))) {
 			writes[key] = w.engine.backlogOf([]byte(key)).Newest([]byte(key))
@@ -115,38 +122,38 @@ func (w *syncWait) covers(log, slot int) bool {
 }
 
 // awaitWrites calls then when each of these writes has arrived and its key is deleted, or has given way to a newer one.
-func (w *syncWait) awaitWrites(a *Shard, writes map[string]*origin.Owed, then func()) {
+func (w *syncWait) awaitWrites(s *Shard, writes map[string]*origin.Owed, then func()) {
 	maps.DeleteFunc(writes, func(key string, write *origin.Owed) bool {
 		if newest := w.engine.backlogOf([]byte(key)).Newest([]byte(key)); newest != nil {
 			return write == nil || newest.Number != write.Number
 		}
-		return !a.loader.postponed[key] && a.loader.following.unloading[key] == 0
+		return !s.loader.postponed[key] && s.loader.following.unloading[key] == 0
 	})
 	if len(writes) == 0 {
 		then()
 		return
 	}
-	w.again(a, func() { w.awaitWrites(a, writes, then) })
+	w.again(s, func() { w.awaitWrites(s, writes, then) })
 }
 
 // confirm calls then if this node leads a log, or its children after a split, and has cleaned up their keys.
-func (w *syncWait) confirm(a *Shard, log int, then func()) {
-	retry := func() { w.again(a, func() { w.confirm(a, log, then) }) }
+func (w *syncWait) confirm(s *Shard, log int, then func()) {
+	retry := func() { w.again(s, func() { w.confirm(s, log, then) }) }
 	if log == Whole {
-		if a.loader.following.cleanups[Whole] != nil {
+		if s.loader.following.cleanups[Whole] != nil {
 			retry()
 		} else {
 			then()
 		}
 		return
 	}
-	reads, ready := w.ledShards(a, log)
+	logs, ready := w.ledShards(s, log)
 	if !ready {
 		retry()
 		return
 	}
-	a.port.Confirm(reads, func(error) { retry() }, func() {
-		if _, ready := w.ledShards(a, log); ready {
+	s.port.Confirm(logs, func(error) { retry() }, func() {
+		if _, ready := w.ledShards(s, log); ready {
 			then()
 		} else {
 			retry()
@@ -156,25 +163,25 @@ func (w *syncWait) confirm(a *Shard, log int, then func()) {
 
 // ledShards returns the present parts of a shard, and reports whether all are ready. It ends the wait if this node does
 // not expect to lead one of them.
-func (w *syncWait) ledShards(a *Shard, shard int) (reads []int, ready bool) {
-	n, routes := w.engine, w.engine.shared.Routes()
-	if n.logOf(shard) == nil { // the routes are ahead of a split
+func (w *syncWait) ledShards(s *Shard, shard int) (logs []*Log, ready bool) {
+	e, routes := w.engine, w.engine.shared.Routes()
+	if e.server.Log(shard) == nil { // the routes are ahead of a split
 		return nil, false
 	}
-	for _, s := range n.descendants(n.logOf(shard)) {
-		routed := s.Number < len(routes.Shards) && routes.Shards[s.Number].Led
-		if !s.Leads() && !s.port.AwaitsLead() && !routed {
-			w.end(errSyncMoved)
+	logs = e.server.Log(shard).descendants()
+	for _, l := range logs {
+		routed := l.Number < len(routes.Shards) && routes.Shards[l.Number].Led
+		if !l.Leads() && !l.port.AwaitsLead() && !routed {
+			w.end(ErrSyncMoved)
 		}
-		if !s.Leads() || a.loader.following.cleanups[s.Number] != nil {
+		if !l.Leads() || s.loader.following.cleanups[l.Number] != nil {
 			return nil, false
 		}
-		reads = append(reads, s.Number)
 	}
-	return reads, reads != nil
+	return logs, len(logs) > 0
 }
 
-// awaitBarrier makes a caller wait for the next barrier of the line. Any goroutine may call it.
+// awaitBarrier makes a caller wait for the next barrier of the origin. Any goroutine may call it.
 func (a *originActor) awaitBarrier(c freshness.Caller) {
 	a.after(0, func() {
 		if a.fresh.barriers.Add(c, a.engine.sys.Elapsed()) {
@@ -183,6 +190,7 @@ func (a *originActor) awaitBarrier(c freshness.Caller) {
 	})
 }
 
+// serveCallers passes one barrier after the other, for as long as callers wait.
 func (a *originActor) serveCallers() {
 	a.passBarrier(freshness.Barriers.Sync, func(err error) {
 		served, begin := a.fresh.barriers.End()

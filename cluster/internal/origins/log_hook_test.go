@@ -12,33 +12,37 @@ import (
 	"duva/resp"
 )
 
-// An entry that is under way makes the cache forget a key that is in its origin. Later entries must not count on the copy.
+// An entry that is in flight makes the cache forget a key that is in its origin. Later entries must not count on the
+// copy.
 func TestAReadWaitsForAnEntryThatForgetsItsKey(t *testing.T) { // origin:O15
 	layout := cache.Layout{Shards: 1, Owners: 1, Databases: 1}
 	space := cache.NewKeyspace(layout).All()
-	n := &Engine{layout: &layout}
-	a := &Shard{engine: n, space: space}
-	a.loader = &loader{shard: a, table: origin.NewTable([]config.Origin{{Pattern: "row:*"}}, 1)}
-	a.loader.pending = pendingWrites{keys: map[uint64]pendingWrite{}, waiting: map[uint64][]origin.Waiter{}}
-	n.shards = []*Shard{a}
-	f := &logHook{engine: n, owners: []int{0}}
+	e := &Engine{layout: &layout}
+	s := &Shard{engine: e, space: space}
+	s.loader = &loader{engine: e, shard: s, table: origin.NewTable([]config.Origin{{Pattern: "row:*"}}, 1)}
+	s.loader.pending = pendingWrites{keys: map[uint64]pendingWrite{}, waiting: map[uint64][]origin.Waiter{}}
+	e.shards = []*Shard{s}
+	h := &logHook{engine: e, owners: []int{0}}
 
 	call := func(marks cache.Marks, args ...string) *cache.Call {
-		c := &cache.Call{Cmd: entry.Commands.Lookup([]byte(args[0])), Keys: []cache.Key{layout.Key([]byte(args[1]))}, Now: 1, Reply: new(resp.Reply), Marks: marks}
+		c := &cache.Call{
+			Cmd: entry.Commands.Lookup([]byte(args[0])), Keys: []cache.Key{layout.Key([]byte(args[1]))},
+			Now: 1, Reply: new(resp.Reply), Marks: marks,
+		}
 		for _, arg := range args {
 			c.Args = append(c.Args, []byte(arg))
 		}
 		return c
 	}
 	lacks := func() cache.Absence {
-		next, _ := f.lacks(call(0, "get", "row:a"), 1)
+		next, _ := h.lacks(call(0, "get", "row:a"), 1)
 		return next
 	}
 	space.Do(call(cache.Loaded, "set", "row:a", "x"))
 	assert.Equal(t, cache.Unknown, lacks())
-	f.Accept(call(cache.Loaded, "unload", "row:a"), 1)
-	f.Closed(7)
+	h.Accept(call(cache.Loaded, "unload", "row:a"), 1)
+	h.Closed(7)
 	assert.Equal(t, cache.Awaited, lacks())
-	f.Ended(7, true)
+	h.Ended(7, true)
 	assert.Equal(t, cache.Unknown, lacks())
 }

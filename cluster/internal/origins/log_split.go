@@ -24,15 +24,15 @@ const (
 // PrepareSplit holds back the writes of a shard for its origins, until these have all earlier ones. It calls ready
 // once, in a turn of an actor: with "" if the leader may seal the log now, or else with the reason why not. Call resume
 // once in any case, also after the split. Any goroutine may call both.
-func (n *Engine) PrepareSplit(shard int, ready func(obstacle string)) (resume func()) {
-	s := n.logOf(shard)
-	if s == nil {
-		n.shards[0].inTurn(func() { ready(leaderMoved) })
+func (e *Engine) PrepareSplit(shard int, ready func(obstacle string)) (resume func()) {
+	l := e.server.Log(shard)
+	if l == nil {
+		e.shards[0].port.Hold(func() { ready(leaderMoved) })
 		return func() {}
 	}
-	d := &drain{originPause: originPause{engine: n, log: s}, report: ready, until: n.sys.Elapsed() + drainTime}
-	s.after(0, d.step)
-	return func() { s.after(0, d.end) }
+	d := &drain{originPause: originPause{engine: e, log: l}, report: ready, until: e.sys.Elapsed() + drainTime}
+	l.port.After(0, d.step)
+	return func() { l.port.After(0, d.end) }
 }
 
 // drain is one call of PrepareSplit. It belongs to the actor of its log.
@@ -41,7 +41,7 @@ type drain struct {
 	report func(obstacle string)
 	until  time.Duration
 
-	holds   bool // it counts in division.drains
+	holds   bool // it counts in Log.drains
 	flushed bool // the writes that had entered the log before have been applied
 }
 
@@ -57,17 +57,17 @@ func (d *drain) step() {
 	case d.engine.sys.Elapsed() >= d.until:
 		d.fail(originLags)
 	default:
-		d.log.after(pauseCheck, d.step)
+		d.log.port.After(pauseCheck, d.step)
 	}
 }
 
 // originStuck reports whether an origin is down or far behind, so that writes would wait in vain.
 func (d *drain) originStuck() bool {
-	n := d.engine
+	e := d.engine
 	stuck := slices.ContainsFunc(d.log.backlogs.all, func(b *backlog) bool {
-		return b.Len() > 0 && (b.to == nil || n.now()-b.Oldest() > 2*drainTime.Milliseconds())
+		return b.Len() > 0 && (b.to == nil || e.now()-b.Oldest() > 2*drainTime.Milliseconds())
 	})
-	n.eachQueue(d.log, -1, func(_ *Shard, _ int, out **writeQueue) { stuck = stuck || (*out).Stuck() })
+	d.log.eachQueue(allOrigins, func(_ *Shard, _ int, q **writeQueue) { stuck = stuck || (*q).Stuck() })
 	return stuck
 }
 
@@ -79,12 +79,12 @@ func (d *drain) emptyBacklogs() bool {
 	if !d.holds {
 		d.holds = true
 		d.log.drains++
-		barrier := cache.Call{Cmd: recordCommand, Now: d.engine.now(), Args: emptyRecord, Marks: cache.Loaded}
-		d.engine.sendReport(d.log, newSystemBatch(d.log.Number, barrier), func(bool) { d.flushed = true })
+		d.log.submitRecord(emptyRecord(d.engine.now()), nil, func(bool) { d.flushed = true })
 	}
 	return d.flushed && !slices.ContainsFunc(d.log.backlogs.all, func(b *backlog) bool { return b.Len() > 0 })
 }
 
+// fail lets the writes continue, and reports why the log must not be sealed.
 func (d *drain) fail(obstacle string) {
 	d.end()
 	d.report(obstacle)
@@ -102,14 +102,14 @@ func (d *drain) end() {
 }
 
 // awaitsSplit reports whether a batch has to wait, because it may add to a backlog that PrepareSplit empties.
-func (n *Engine) awaitsSplit(s *Log, b *cache.Batch) bool {
-	if s.drains == 0 || !s.Leads() {
+func (l *Log) awaitsSplit(b *cache.Batch) bool {
+	if l.drains == 0 || !l.Leads() {
 		return false
 	}
 	for c := b.First; c != nil; c = c.Next {
 		for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
-			line := n.configOf(&c.Keys[i])
-			if line != nil && line.Behind && c.InZero(i) {
+			cfg := l.engine.configOf(&c.Keys[i])
+			if cfg != nil && cfg.Behind && c.InZero(i) {
 				return true
 			}
 		}
@@ -117,48 +117,53 @@ func (n *Engine) awaitsSplit(s *Log, b *cache.Batch) bool {
 	return false
 }
 
-// splitBacklogs moves the replicated state of origins from a parent to its children, which are present by now.
-func (n *Engine) splitBacklogs(parent *Log, children []*Log) {
-	from := parent.backlogs
-	parent.backlogs.clear()
-	n.deliver(parent) // it counts their memory
-	for _, s := range children {
-		s.backlogs.leaders = slices.Clone(from.leaders)
+// Split moves the replicated state of a sealed log to its children. The owner of the shard calls it when they are
+// present.
+func (l *Log) Split(children []*Log) {
+	from := l.backlogs
+	l.Clear()
+	l.Deliver() // it counts their memory
+	for _, child := range children {
+		child.backlogs.leaders = slices.Clone(from.leaders)
 		for _, b := range from.all {
-			part := b.Part(s.Number, func(key []byte) bool { return n.inLog(s.Number, key) })
-			s.backlogs.all = append(s.backlogs.all, &backlog{Backlog: part, pattern: b.pattern})
+			part := b.Part(child.Number, func(key []byte) bool { return l.engine.inLog(child.Number, key) })
+			child.backlogs.all = append(child.backlogs.all, &backlog{Backlog: part, pattern: b.pattern})
 		}
-		n.deliver(s)
+		child.Deliver()
 	}
 }
 
-// addLog connects the origins with a log that begins while the node runs.
-func (l *loader) addLog(s *Log) {
-	n := l.shard.engine
-	n.setPreamble(s)
-	n.attachHook(s)
-	earlier := n.logOf(s.Number) // from before UnsplitShards
+// AddLog connects the origins with a log that begins while the node runs, after a split or its reversal. The node calls
+// it after Log.Init, while Server.Log does not return the log yet.
+func (s *Shard) AddLog(l *Log) {
+	if s.loader == nil {
+		return
+	}
+	e, ld := s.engine, s.loader
+	l.setPreamble()
+	l.attachHook()
+	earlier := e.server.Log(l.Number) // from before UnsplitShards
 	if earlier != nil {
-		s.position = earlier.position
+		l.position = earlier.position
 		return
 	}
 
-	s.position = len(l.pending.updates)
-	l.pending.updates = append(l.pending.updates, &updateQueue{loader: l, log: s.Number})
-	for line, o := range n.origins {
+	l.position = len(ld.pending.updates)
+	ld.pending.updates = append(ld.pending.updates, &updateQueue{loader: ld, log: l.Number})
+	for id, o := range e.origins {
 		if o.cfg.Through {
-			l.queues.byOrigin[line] = append(l.queues.byOrigin[line], l.queues.newQueue(line, s.Number))
+			ld.queues.byOrigin[id] = append(ld.queues.byOrigin[id], ld.queues.newQueue(id, l.Number))
 		}
 	}
 }
 
 // descendants returns a log, or its present descendants if its shard has split. The caller holds its owner.
-func (n *Engine) descendants(s *Log) []*Log {
-	if !s.Sealed() {
-		return []*Log{s}
+func (l *Log) descendants() []*Log {
+	if !l.Sealed() {
+		return []*Log{l}
 	}
-	first, end := n.layout.FirstSlot(s.Number), n.layout.EndSlot(s.Number)
-	return slices.DeleteFunc(slices.Clone(s.shard.port.Logs()), func(other *Log) bool {
-		return n.layout.FirstSlot(other.Number) < first || n.layout.EndSlot(other.Number) > end
+	first, end := l.engine.layout.FirstSlot(l.Number), l.engine.layout.EndSlot(l.Number)
+	return slices.DeleteFunc(slices.Clone(l.shard.logs), func(other *Log) bool {
+		return l.engine.layout.FirstSlot(other.Number) < first || l.engine.layout.EndSlot(other.Number) > end
 	})
 }

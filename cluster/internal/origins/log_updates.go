@@ -6,7 +6,7 @@ import "duva/cache"
 type update struct {
 	*loadedKey                  // nil: a notice
 	args           [][]byte     // a command for the key; nil: the cache stays as it is
-	client         int64        // loadingClient or silentClient
+	client         int64        // LoadingClient or SilentClient
 	deadline       cache.Millis // of the value
 	overLimitUntil cache.Millis // the end of a value without room; 0: there is room
 	fault          string       // the reason why the cache cannot have the value
@@ -14,8 +14,12 @@ type update struct {
 	ended          func()       // of a notice
 }
 
-// updateQueue passes the effects on the keys of one log to this log. One batch of them is under way at a time, and the next one grows
+// updateQueue passes the updates for the keys of one log to this log. A thousand loads may end at once, and a request
+// for each would overflow the mailbox of the log. So one batch of them is in flight at a time, and the next one grows
 // meanwhile. The limits for loads and notices bound their number.
+//
+// A client may write a key while its update waits. judge therefore decides only when the entry is formed whether the
+// update is still right.
 type updateQueue struct {
 	loader  *loader
 	log     int // the number of the log
@@ -25,97 +29,98 @@ type updateQueue struct {
 	sent    []*update
 }
 
-// propose passes an effect to the log.
-func (a *Shard) propose(e *update, now cache.Millis) {
-	s := a.updatesFor(e)
-	s.waiting = append(s.waiting, e)
-	s.send(now)
+// propose passes an update to the log.
+func (s *Shard) propose(u *update, now cache.Millis) {
+	q := s.updatesFor(u)
+	q.waiting = append(q.waiting, u)
+	q.send(now)
 }
 
-// updatesFor returns the effects of the log that has the key of an effect now.
-func (a *Shard) updatesFor(e *update) *updateQueue {
-	return a.loader.pending.updates[a.engine.logPosition(int(a.engine.layout.Key(e.args[1]).Shard))]
+// updatesFor returns the update queue of the log that has the key of an update now.
+func (s *Shard) updatesFor(u *update) *updateQueue {
+	return s.loader.pending.updates[s.engine.logPosition(int(s.engine.layout.Key(u.args[1]).Shard))]
 }
 
-// send sends the effects that wait, unless others are under way.
-func (s *updateQueue) send(now cache.Millis) {
-	if s.held || len(s.sent) > 0 || len(s.waiting) == 0 {
+// send sends the updates that wait, unless others are in flight.
+func (q *updateQueue) send(now cache.Millis) {
+	if q.held || len(q.sent) > 0 || len(q.waiting) == 0 {
 		return
 	}
-	n, a := s.loader.shard.engine, s.loader.shard
-	s.sent, s.waiting = s.waiting, nil
-	calls := make([]cache.Call, len(s.sent))
-	for i, e := range s.sent {
-		calls[i] = n.keyCall(e.args, now, e.client, cache.Unheard)
-		if calls[i].Seed = uint64(i); e.loadedKey != nil {
+	e, s := q.loader.engine, q.loader.shard
+	q.sent, q.waiting = q.waiting, nil
+	calls := make([]cache.Call, len(q.sent))
+	for i, u := range q.sent {
+		calls[i] = e.keyCall(u.args, now, u.client, cache.Unheard)
+		if calls[i].Seed = uint64(i); u.loadedKey != nil {
 			calls[i].Marks |= cache.Loaded
 		}
 	}
-	b := newSystemBatch(s.log, calls...)
-	n.logOf(s.log).port.Submit(&b.batch, &b.join, s.judge, s.urgent, true)
-	a.afterBatch(b, func() { a.updatesEnded(s, b) })
+	b := e.server.Log(q.log).port.SubmitNow(Proposal{Calls: calls, Judge: q.judge, Urgent: q.urgent})
+	s.afterBatch(b, func() { s.updatesEnded(q, b) })
 }
 
-// judge decides whether an effect may be in the next entry. Its call has the number of the effect as its seed until it runs.
-func (s *updateQueue) judge(c *cache.Call) cache.Verdict {
-	l, e := s.loader, s.sent[c.Seed]
+// judge decides whether an update may be in the next entry. Its call has the number of the update as its seed until it
+// runs.
+func (q *updateQueue) judge(c *cache.Call) cache.Verdict {
+	ld, u := q.loader, q.sent[c.Seed]
 	switch k := &c.Keys[0]; {
-	case e.loadedKey != nil && !l.table.Current(&e.load):
+	case u.loadedKey != nil && !ld.table.Current(&u.load):
 		return cache.Touched // the load is outdated
 	case c.Cmd.Name != cache.Outdate.Name:
-	case !l.shard.space.IsLoaded(k) && l.pending.loads[k.Hash].by == nil:
+	case !ld.shard.space.IsLoaded(k) && ld.pending.loads[k.Hash].by == nil:
 		return cache.Touched // the value is from a client
-	case l.pending.has(k):
-		return cache.Down // an earlier call may write the key, or may not, as a script does: the effect is sent again
+	case ld.pending.has(k):
+		// An earlier call may write the key, or may not, as a script does. The update is sent again.
+		return cache.Down
 	}
 	return cache.Accepted
 }
 
-// updatesEnded completes the loads and notices whose effects have been applied, or have not.
-func (a *Shard) updatesEnded(s *updateQueue, b *systemBatch) {
-	now, sent, ran := a.timeIn(s.log), s.sent, true
-	replies := b.batch.Reply.AppendTo(nil)
-	s.sent, s.urgent = nil, false
-	for i, e := range sent {
+// updatesEnded completes the loads and notices whose updates have been applied, or have not.
+func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
+	now, sent, ran := s.timeIn(q.log), q.sent, true
+	replies := b.Reply.AppendTo(nil)
+	q.sent, q.urgent = nil, false
+	for i, u := range sent {
 		c := &b.calls[i]
-		if ran = ran && c != b.batch.First; ran {
-			e.fault, replies = cutFault(replies)
+		if ran = ran && c != b.First; ran {
+			u.fault, replies = cutFault(replies)
 		}
 		applied := ran && c.Verdict == cache.Accepted
 		switch {
-		case e.loadedKey != nil:
+		case u.loadedKey != nil:
 			if !applied {
-				a.unstored(e, ran && (c.Verdict == cache.DiskFull || c.Verdict == cache.TooLong))
+				s.unstored(u, ran && (c.Verdict == cache.DiskFull || c.Verdict == cache.TooLong))
 			}
-			a.loadEnded(e, now)
-		case applied || c.Verdict == cache.Touched || !a.leadsSoon(e.args[1]):
-			if u := a.loader.maintenanceOf(e.args[1]); applied && u != nil {
-				u.unindexed(e.args[1])
+			s.loadEnded(u, now)
+		case applied || c.Verdict == cache.Touched || !s.leadsSoon(u.args[1]):
+			if m := s.loader.maintenanceOf(u.args[1]); applied && m != nil {
+				m.unindexed(u.args[1])
 			}
-			e.ended()
+			u.ended()
 		default:
-			next := a.updatesFor(e)
-			next.waiting, next.held = append(next.waiting, e), true
+			next := s.updatesFor(u)
+			next.waiting, next.held = append(next.waiting, u), true
 		}
 	}
-	s.send(now)
+	q.send(now)
 }
 
-// unstored notes that the log has not accepted a loaded value. If the log never will, the waiting clients receive the value
-// nevertheless. Otherwise they ask again, perhaps on another node.
-func (a *Shard) unstored(e *update, never bool) {
-	e.args, e.fault, e.unfit = nil, "", never
+// unstored notes that the log has not accepted a loaded value. If the log never will, the waiting clients receive the
+// value nevertheless. Otherwise they ask again, perhaps on another node.
+func (s *Shard) unstored(u *update, never bool) {
+	u.args, u.fault, u.unfit = nil, "", never
 	if !never {
-		release(a.loader.table.Written(e.load.Key.Name))
+		release(s.loader.table.Written(u.load.Key.Name))
 	}
 }
 
 // sendAgain sends the notices that the log has refused.
-func (a *Shard) sendAgain(now cache.Millis) {
-	for _, s := range a.loader.pending.updates {
-		if s.held {
-			s.urgent, s.held = true, false
+func (s *Shard) sendAgain(now cache.Millis) {
+	for _, q := range s.loader.pending.updates {
+		if q.held {
+			q.urgent, q.held = true, false
 		}
-		s.send(now)
+		q.send(now)
 	}
 }

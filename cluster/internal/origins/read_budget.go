@@ -9,30 +9,34 @@ import (
 	"duva/cluster/origin"
 )
 
-// loadBudget is the memory of loaded values that maxmemory does not limit: those of the loads under way, and those that the cache
-// keeps for a moment although it has no room for them. All origins of a node share it. If it is full, further loads wait, and
-// fail after the timeout of their line. A value that is larger than the limit is loaded alone.
+// loadBudget limits the memory of loaded values that maxmemory does not count: those of the loads in flight, and those
+// that the cache keeps for a moment although it has no room for them. Without it, a thousand misses of large rows could
+// exhaust the memory of the machine.
+//
+// All origins of a node share it. If it is full, further loads wait, and fail after the timeout of their origin. A
+// value that is larger than the limit is loaded alone.
 type loadBudget struct{ bytes atomic.Int64 }
 
 const (
-	loadBudgetBytes = 32 << 20              // bytes
-	firstSize       = 64 << 10              // the size that an origin's values are assumed to have before the first load
+	loadBudgetBytes = 32 << 20
+	firstSize       = 64 << 10              // the assumed size of an origin's values before the first load
 	budgetPause     = 10 * time.Millisecond // until a load is tried again
 	overLimitTime   = cache.Millis(1000)    // the longest time for which a value stays without room
 )
 
 // full reports whether there is no room for a further value.
-func (t *loadBudget) full(size int64) bool {
-	n := t.bytes.Load()
+func (b *loadBudget) full(size int64) bool {
+	n := b.bytes.Load()
 	return n > 0 && n+size > loadBudgetBytes
 }
 
-// beginAgain asks an originActor to begin loads that have waited for the transit.
+// beginAgain asks an originActor to begin loads that have waited for the budget.
 type beginAgain struct{}
 
 func (beginAgain) toOrigin() {}
 
-// awaitsBudget reports whether the next load has to wait for the transit. It refuses the loads that have waited too long.
+// awaitsBudget reports whether the next load has to wait for the budget. It refuses the loads that have waited too
+// long.
 func (a *originActor) awaitsBudget(now time.Duration) bool {
 	if _, down := a.breaker.Down(); down || !a.engine.loadBudget.full(a.size) {
 		return false // loads of an origin that is down fail at once
@@ -64,8 +68,8 @@ func (a *originActor) reserve(m *loadedKey) {
 	a.engine.loadBudget.bytes.Add(m.size)
 }
 
-// measure replaces the reservation with the size of the value. The next loads reserve as much, and then less and less if their
-// values are smaller.
+// measure replaces the reservation with the size of the value. The next loads reserve as much, and then less and less
+// if their values are smaller.
 func (a *originActor) measure(m *loadedKey) {
 	size := m.found.Size()
 	a.engine.loadBudget.bytes.Add(size - m.size)
@@ -73,31 +77,32 @@ func (a *originActor) measure(m *loadedKey) {
 	a.size = max(size, a.size-a.size/8)
 }
 
-// overLimit is a group of values that the cache keeps without room until about the same time.
+// overLimit counts loaded values for which maxmemory has no room. They stay for a second at most, so that the waiting
+// clients can read them. Values that expire at about the same time share one overLimit.
 type overLimit struct{ until, bytes int64 }
 
-const overLimitGroup = 100 // milliseconds
+const overLimitGroup = 100 // milliseconds between the deadlines of two groups, at least
 
-// releaseBudget notes that the value of a load is in the cache, or dropped. until is 0 if the cache has room for it. Otherwise it stays in
-// the transit until then.
-func (a *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
-	l := a.loader
-	switch last := len(l.overLimit) - 1; {
+// releaseBudget notes that the value of a load is in the cache, or dropped. until is 0 if the cache has room for it.
+// Otherwise it stays in the budget until then.
+func (s *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
+	ld := s.loader
+	switch last := len(ld.overLimit) - 1; {
 	case until == 0:
-		a.engine.loadBudget.bytes.Add(-m.size)
-	case last >= 0 && until-l.overLimit[last].until < overLimitGroup:
-		l.overLimit[last].until = max(until, l.overLimit[last].until)
-		l.overLimit[last].bytes += m.size
+		s.engine.loadBudget.bytes.Add(-m.size)
+	case last >= 0 && until-ld.overLimit[last].until < overLimitGroup:
+		ld.overLimit[last].until = max(until, ld.overLimit[last].until)
+		ld.overLimit[last].bytes += m.size
 	default:
-		l.overLimit = append(l.overLimit, overLimit{until, m.size})
+		ld.overLimit = append(ld.overLimit, overLimit{until, m.size})
 	}
 }
 
-// expireOverLimit removes the values from the transit that have expired.
-func (a *Shard) expireOverLimit(now cache.Millis) {
-	l := a.loader
-	for len(l.overLimit) > 0 && l.overLimit[0].until <= now {
-		a.engine.loadBudget.bytes.Add(-l.overLimit[0].bytes)
-		l.overLimit = l.overLimit[1:]
+// expireOverLimit removes the values from the budget that have expired.
+func (s *Shard) expireOverLimit(now cache.Millis) {
+	ld := s.loader
+	for len(ld.overLimit) > 0 && ld.overLimit[0].until <= now {
+		s.engine.loadBudget.bytes.Add(-ld.overLimit[0].bytes)
+		ld.overLimit = ld.overLimit[1:]
 	}
 }

@@ -11,44 +11,65 @@ import (
 	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/origins/freshness"
 	"duva/cluster/origin"
+	"duva/config"
 	"duva/resp"
 )
 
-// Some keys live in a database or service behind the cache, their origin. No shard actor waits for it. A batch that needs
-// a missing key stops, and its request stays open:
+// loader loads the missing keys of one shard actor. The actor must not wait for a database, because that would stop all
+// its other keys, and many clients that miss the same key must not cause a query each. So a batch that needs a missing
+// key stops, and its request stays open until the one load of this key has ended:
 //
-//	shardActor   a batch misses a key          --wantedKey-->  originActor, one for each line of the settings
+//	shard actor  a batch misses a key          --wantedKey-->  originActor
 //	                                                              | origin.Origin.Load
-//	shardActor   stores the value, and         <--loadedKey--  originActor
+//	shard actor  stores the value, and         <--loadedKey--  originActor
 //	             completes the requests that wait for the key: their clients continue the batches
 //
-// The shard actor sees all writes of its keys, so it knows whether a value was written while it was being loaded. Such a
-// load is outdated: its value is dropped, and the clients ask again. See origin.Table.
-
-// loader has the loads of one shard actor's keys, and belongs to this actor. It implements cache.Origins.
+// The shard actor sees all writes of its keys, so it knows whether a key was written while it was being loaded. Such a
+// load is outdated: its value is dropped, and the clients ask again. Otherwise the old row would overwrite the new
+// value. See origin.Table.
+//
+// A loader belongs to its shard actor, and implements cache.Origins. So it is also the place of the actor's state for
+// the other modes.
 type loader struct {
+	engine  *Engine
 	shard   *Shard
 	table   *origin.Table
 	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
 	foreign bool     // the batch of this turn needs a key that another node has to load
 	writes  writeCounts
 
+	// build reuses these.
 	batch cache.Batch
 	call  cache.Call
 	keys  [1]cache.Key
 
-	overLimit []overLimit   // in the order in which they leave the transit
+	overLimit []overLimit   // in the order in which they expire
 	queues    *writeQueues  // nil: no origin accepts writes
-	entire    bool          // there is a line for which isEntire is true
+	entire    bool          // there is an origin for which isEntire is true
 	pending   pendingWrites // only if the node has a log
 
 	following followState
 
-	firm        []*origin.Firm  // by line
-	maintenance []*maintenance  // by line
-	missed      [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see miss
+	firm        []*origin.Firm  // by origin
+	maintenance []*maintenance  // by origin
+	missed      [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see noteMissed
 	postponed   map[string]bool // keys with notices that have to be handled again: see postpone
 	staleJobs   int             // number of calls of makeStale whose commands are on their way through the log
+}
+
+// newLoader returns the loader of a shard actor. The actors of the origins exist.
+func newLoader(s *Shard, cfgs []config.Origin) *loader {
+	e := s.engine
+	ld := &loader{
+		engine: e, shard: s, table: origin.NewTable(cfgs, e.layout.Owners),
+		queues: newWriteQueues(s, cfgs), following: newFollowState(cfgs),
+		entire: slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return isEntire(&cfg) }),
+	}
+	for _, o := range e.origins {
+		ld.maintenance = append(ld.maintenance, newMaintenance(s, o))
+		ld.firm = append(ld.firm, origin.NewFirm(e.layout.Owners))
+	}
+	return ld
 }
 
 // loadedKey is the result of a load for the shard actor that has asked for it.
@@ -59,47 +80,49 @@ type loadedKey struct {
 	err   error
 
 	asked time.Duration // when the originActor received it
-	size  int64         // of its value: see transit
+	size  int64         // of its value: see loadBudget
 
-	background *backgroundLoad // nil: no upkeep has begun the load
+	background *backgroundLoad // nil: a client or a refresh needs the load
 	split      int             // see triesNextSplit
 }
 
 // Missing implements cache.Origins.
-func (l *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
+func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
 	switch {
-	case !l.shard.leads(k):
-		l.foreign = l.foreign || l.table.Line(k.Bytes) >= 0
-		if l.foreign {
+	case !ld.shard.leads(k):
+		ld.foreign = ld.foreign || ld.table.Line(k.Bytes) >= 0
+		if ld.foreign {
 			return cache.Awaited, ""
 		}
 		return cache.Unknown, ""
-	case l.pending.has(k):
-		l.asked = append(l.asked, k.Bytes)
+	case ld.pending.has(k):
+		ld.asked = append(ld.asked, k.Bytes)
 		return cache.Awaited, ""
 	}
-	state, load, fault := l.table.Ask(k.Bytes, now)
+	state, load, fault := ld.table.Ask(k.Bytes, now)
 	switch state {
 	case origin.Absent:
-		l.shard.watched.Absent(0, k)
+		ld.shard.watched.Absent(0, k)
 		return cache.Unknown, ""
 	case origin.Failed:
 		return cache.Failed, fault
 	case origin.Begins:
-		l.begin(load)
+		ld.begin(load)
 	case origin.Loading:
-		l.shard.engine.origins[load.Line].joined.Add(1)
+		ld.engine.origins[load.Line].joined.Add(1)
 	}
-	l.asked = append(l.asked, k.Bytes)
+	ld.asked = append(ld.asked, k.Bytes)
 	return cache.Awaited, ""
 }
 
-// begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the result.
-func (l *loader) begin(load origin.Load) { l.pass(&loadedKey{load: load, owner: l.shard.owner}) }
+// begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the
+// result.
+func (ld *loader) begin(load origin.Load) { ld.pass(&loadedKey{load: load, owner: ld.shard.owner}) }
 
-func (l *loader) pass(m *loadedKey) {
-	o := l.shard.engine.origins[m.load.Line]
-	if l.shard.engine.loadUnsent(m) {
+// pass is begin for a prepared load.
+func (ld *loader) pass(m *loadedKey) {
+	o := ld.engine.origins[m.load.Line]
+	if ld.engine.loadUnsent(m) {
 		o.answer(m)
 		return
 	}
@@ -107,128 +130,130 @@ func (l *loader) pass(m *loadedKey) {
 }
 
 // Written implements cache.Origins.
-func (l *loader) Written(k *cache.Key) { release(l.table.Written(k.Bytes)) }
+func (ld *loader) Written(k *cache.Key) { release(ld.table.Written(k.Bytes)) }
 
 // Emptied implements cache.Origins.
-func (l *loader) Emptied() {
-	for _, o := range l.shard.engine.origins {
+func (ld *loader) Emptied() {
+	for _, o := range ld.engine.origins {
 		o.gaps.Add(1)
 	}
-	release(l.table.Emptied())
+	release(ld.table.Emptied())
 }
 
 // loaded handles the end of a load.
-func (a *Shard) loaded(m *loadedKey) {
-	if a.triesNextSplit(m) {
+func (s *Shard) loaded(m *loadedKey) {
+	if s.triesNextSplit(m) {
 		return
 	}
-	now := a.timeIn(int(a.space.Layout().Key(m.load.Key.Name).Shard))
-	e := &update{loadedKey: m, client: loadingClient}
-	if a.loader.table.Current(&m.load) {
-		a.decide(e, now)
+	now := s.timeIn(int(s.space.Layout().Key(m.load.Key.Name).Shard))
+	u := &update{loadedKey: m, client: LoadingClient}
+	if s.loader.table.Current(&m.load) {
+		s.decide(u, now)
 	}
-	if e.args != nil {
-		if a.engine.hasLog() {
-			a.propose(e, now)
+	if u.args != nil {
+		if s.engine.hasLog() {
+			s.propose(u, now)
 			return
 		}
-		e.fault = a.store(now, e.client, e.args)
+		u.fault = s.store(now, u.client, u.args)
 	}
-	a.loadEnded(e, now)
-	if e.args != nil && e.overLimitUntil == 0 {
-		a.port.Settle()
+	s.loadEnded(u, now)
+	if u.args != nil && u.overLimitUntil == 0 {
+		s.port.Settle()
 	}
 }
 
 // loadEnded completes a load after its value was stored, or was not.
-func (a *Shard) loadEnded(e *update, now cache.Millis) {
-	table, exists := a.loader.table, e.err == nil && e.found.Exists
-	current, waiting := table.End(&e.load, &e.found, e.err, now)
-	lend(e, waiting)
-	if e.unfit {
+func (s *Shard) loadEnded(u *update, now cache.Millis) {
+	table, exists := s.loader.table, u.err == nil && u.found.Exists
+	current, waiting := table.End(&u.load, &u.found, u.err, now)
+	lend(u, waiting)
+	if u.unfit {
 		failSoon(waiting)
 	}
 	switch {
-	case !current, exists && e.args == nil:
-	case e.fault != "":
-		table.Refuse(&e.load, e.fault, now)
-	case exists && !e.found.Final(a.engine.origins[e.load.Line].cfg):
-		table.Keep(&e.load, now, e.deadline)
+	case !current, exists && u.args == nil:
+	case u.fault != "":
+		table.Refuse(&u.load, u.fault, now)
+	case exists && !u.found.Final(s.engine.origins[u.load.Line].cfg):
+		table.Keep(&u.load, now, u.deadline)
 	}
-	if current && exists && e.args != nil && e.fault == "" {
-		k := a.space.Layout().Key(e.load.Key.Name)
-		a.loader.noteCached(e.load.Line, &k, e.deadline, (e.firm() || e.overLimitUntil != 0) && !a.space.IsFirm(&k))
+	if current && exists && u.args != nil && u.fault == "" {
+		k := s.space.Layout().Key(u.load.Key.Name)
+		s.loader.noteCached(u.load.Line, &k, u.deadline, (u.firm() || u.overLimitUntil != 0) && !s.space.IsFirm(&k))
 	}
-	if e.overLimitUntil != 0 {
-		a.engine.origins[e.load.Line].gaps.Add(1)
+	if u.overLimitUntil != 0 {
+		s.engine.origins[u.load.Line].gaps.Add(1)
 	}
-	a.releaseBudget(e.loadedKey, e.overLimitUntil)
-	a.loader.maintenance[e.load.Line].loadEnded(e, current)
-	a.announce() // clients with copies of an older value receive their invalidations first
+	s.releaseBudget(u.loadedKey, u.overLimitUntil)
+	s.loader.maintenance[u.load.Line].loadEnded(u, current)
+	s.port.Announce() // clients with copies of an older value receive their invalidations first
 	release(waiting)
 }
 
-// decide sets the effect of a load on the cache.
-func (a *Shard) decide(e *update, now cache.Millis) {
-	_, ahead := e.load.Ahead()
-	switch k := a.space.Layout().Key(e.load.Key.Name); {
-	case a.engine.hasLog() && a.engine.server.Paused(): // a log accepts no changes then
-	case origin.IsOutage(e.err) && ahead:
-		a.keepStale(e, now)
-	case origin.IsOutage(e.err):
-		a.serveStale(e, now)
-	case e.err == nil && e.found.Exists:
-		a.keep(e, now)
-	case e.err == nil && (ahead || e.background != nil || a.space.HasStale(&k, now)): // the row was deleted
-		e.args = unloadCommand(e.load.Key.Name)
+// decide sets the update that follows from a load.
+func (s *Shard) decide(u *update, now cache.Millis) {
+	_, ahead := u.load.Ahead()
+	switch k := s.space.Layout().Key(u.load.Key.Name); {
+	case s.engine.hasLog() && s.engine.server.Paused(): // a log accepts no changes then
+	case origin.IsOutage(u.err) && ahead:
+		s.keepStale(u, now)
+	case origin.IsOutage(u.err):
+		s.serveStale(u, now)
+	case u.err == nil && u.found.Exists:
+		s.keep(u, now)
+	case u.err == nil && (ahead || u.background != nil || s.space.HasStale(&k, now)): // the row was deleted
+		u.args = unloadCommand(u.load.Key.Name)
 	}
 }
 
-// keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value stays only
-// for as long as the cache remembers a missing key, but at most for overLimitTime, so that the clients which wait for it can read it.
-func (a *Shard) keep(e *update, now cache.Millis) {
-	line, k := a.engine.origins[e.load.Line].cfg, a.space.Layout().Key(e.load.Key.Name)
-	e.deadline = e.found.Deadline(line, now, a.engine.sys.Uint64())
-	room := !a.engine.server.Paused()
-	before, ahead := e.load.Ahead()
-	given, exists := a.space.Deadline(&k, now)
+// keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value
+// stays only for as long as the cache remembers a missing key, but at most for overLimitTime, so that the clients which
+// wait for it can read it.
+func (s *Shard) keep(u *update, now cache.Millis) {
+	cfg, k := s.engine.origins[u.load.Line].cfg, s.space.Layout().Key(u.load.Key.Name)
+	u.deadline = u.found.Deadline(cfg, now, s.engine.sys.Uint64())
+	room := !s.engine.server.Paused()
+	before, ahead := u.load.Ahead()
+	given, exists := s.space.Deadline(&k, now)
 	if ahead && exists && !room {
 		return
 	}
-	value := a.newValue(&k, &e.found, now)
-	firm := e.firm() && a.engine.marksFirm()
-	if value == nil && (firm != a.space.IsFirm(&k) || recordsDeadlines(line)) {
-		value, e.client = foundValue(&e.found), silentClient
+	value := s.newValue(&k, &u.found, now)
+	firm := u.firm() && s.engine.MarksFirm()
+	if value == nil && (firm != s.space.IsFirm(&k) || recordsDeadlines(cfg)) {
+		value, u.client = foundValue(&u.found), SilentClient
 	} else if value != nil {
-		b := a.loader.build(now, loadCommand(k.Bytes, 0, value...))
-		room = a.port.HasRoom(b.Last) && room
+		b := s.loader.build(now, loadCommand(k.Bytes, 0, value...))
+		room = s.port.HasRoom(b.Last) && room
 	}
 	switch {
 	case !room:
-		e.overLimitUntil = now + min(line.Absent.Milliseconds(), overLimitTime)
-		e.deadline = e.overLimitUntil
+		u.overLimitUntil = now + min(cfg.Absent.Milliseconds(), overLimitTime)
+		u.deadline = u.overLimitUntil
 	case ahead && exists && given != before: // a client has changed it during the load
-		e.deadline = given
+		u.deadline = given
 	}
 	switch {
 	case value != nil:
 		markFirm(value, firm)
-		e.args = loadCommand(k.Bytes, e.deadline, value...)
-		if len(e.found.Value) >= resp.OwnedBytes { // commands may change it in the cache while a reader has it on loan
-			e.found.Value = slices.Clone(e.found.Value)
+		u.args = loadCommand(k.Bytes, u.deadline, value...)
+		// Commands may change a long value in the cache while a reader has it on loan.
+		if len(u.found.Value) >= resp.OwnedBytes {
+			u.found.Value = slices.Clone(u.found.Value)
 		}
-	case e.deadline != 0:
-		e.extend(k.Bytes)
+	case u.deadline != 0:
+		u.extend(k.Bytes)
 	}
 }
 
 // firm reports whether the origin forbids the use of a loaded value after its deadline.
-func (e *update) firm() bool { return e.found.Firm || e.found.TTL < 0 }
+func (u *update) firm() bool { return u.found.Firm || u.found.TTL < 0 }
 
-// extend gives a key that has its value already the deadline of the effect.
-func (e *update) extend(key []byte) {
-	e.client = silentClient
-	e.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, e.deadline, 10)}
+// extend gives a key that has its value already the deadline of the update.
+func (u *update) extend(key []byte) {
+	u.client = SilentClient
+	u.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, u.deadline, 10)}
 }
 
 // loadCommand returns the command by which the cache stores a value: see cache.Load.
@@ -236,10 +261,19 @@ func loadCommand(key []byte, deadline cache.Millis, value ...[]byte) [][]byte {
 	return append([][]byte{[]byte(cache.Load.Name), key, strconv.AppendInt(nil, deadline, 10)}, value...)
 }
 
+// LoadCommand returns the command by which a log stores a value as if it had been loaded from its origin. The origin
+// does not receive such a value. payload has the format of DUMP. A firm deadline applies even while the origin is down,
+// and is allowed only if Engine.MarksFirm.
+func LoadCommand(key []byte, deadline cache.Millis, payload []byte, firm bool) [][]byte {
+	args := loadCommand(key, deadline, []byte("dump"), payload)
+	markFirm(args[3:], firm)
+	return args
+}
+
 // newValue returns the type and value of a loaded key for cache.Load, or nil if the key has this value.
-func (a *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
+func (s *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
 	value := foundValue(found)
-	if string(value[0]) == "string" && a.space.Holds(k, value[1], now) {
+	if string(value[0]) == "string" && s.space.Holds(k, value[1], now) {
 		return nil
 	}
 	return value
@@ -256,17 +290,18 @@ func foundValue(found *origin.Found) [][]byte {
 	return [][]byte{[]byte("dump"), found.Dump}
 }
 
-// store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its error.
-func (a *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
-	l := a.loader
-	b := l.build(now, args)
+// store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its
+// error.
+func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
+	ld := s.loader
+	b := ld.build(now, args)
 	b.Refuse(cache.Accepted)
 	b.First.Client = client
-	a.space.Run(b)
-	if b.Reply.Failed(l.call.From, l.call.To) {
+	s.space.Run(b)
+	if b.Reply.Failed(ld.call.From, ld.call.To) {
 		fault, _ = cutFault(b.Reply.AppendTo(nil))
 	}
-	l.call = cache.Call{}
+	ld.call = cache.Call{}
 	return fault
 }
 
@@ -277,50 +312,55 @@ func cutFault(b []byte) (fault string, rest []byte) {
 }
 
 // build makes a batch of one command for one key.
-func (l *loader) build(now cache.Millis, args [][]byte) *cache.Batch {
-	l.keys[0] = l.shard.space.Layout().Key(args[1])
-	l.call = cache.Call{Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: l.keys[:], Now: now, Marks: cache.Loaded | cache.Unheard}
-	l.batch.Reset()
-	l.batch.Add(&l.call)
-	return &l.batch
+func (ld *loader) build(now cache.Millis, args [][]byte) *cache.Batch {
+	ld.keys[0] = ld.shard.space.Layout().Key(args[1])
+	ld.call = cache.Call{
+		Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: ld.keys[:],
+		Now: now, Marks: cache.Loaded | cache.Unheard,
+	}
+	ld.batch.Reset()
+	ld.batch.Add(&ld.call)
+	return &ld.batch
 }
 
-// refresh loads keys again whose values expire soon, if clients use them, and does the upkeep of all lines.
-func (a *Shard) refresh(now cache.Millis) {
-	loads := a.loader.table.Refresh(now, func(key []byte, deadline, since int64) bool {
-		k := a.space.Layout().Key(key)
-		return a.leads(&k) && !a.loader.pending.has(&k) && a.space.InUse(&k, deadline, since, now) && a.engine.backlogOf(key).Newest(key) == nil
+// refresh loads keys again whose values expire soon, if clients use them, and runs the maintenance of all origins.
+func (s *Shard) refresh(now cache.Millis) {
+	loads := s.loader.table.Refresh(now, func(key []byte, deadline, since int64) bool {
+		k := s.space.Layout().Key(key)
+		return s.leads(&k) && !s.loader.pending.has(&k) && s.space.InUse(&k, deadline, since, now) &&
+			s.engine.backlogOf(key).Newest(key) == nil
 	})
 	for _, load := range loads {
-		a.engine.origins[load.Line].load(&loadedKey{load: load, owner: a.owner})
+		s.engine.origins[load.Line].load(&loadedKey{load: load, owner: s.owner})
 	}
-	for _, u := range a.loader.maintenance {
-		u.run(now)
+	for _, m := range s.loader.maintenance {
+		m.run(now)
 	}
 }
 
-// keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh began.
-func (a *Shard) keepStale(e *update, now cache.Millis) {
-	line, k := a.engine.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
-	before, _ := e.load.Ahead()
-	if !a.space.InUse(&k, before, 0, now) || a.loader.isFirm(e.load.Line, &k, before) {
+// keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh
+// began.
+func (s *Shard) keepStale(u *update, now cache.Millis) {
+	o, k := s.engine.origins[u.load.Line], s.space.Layout().Key(u.load.Key.Name)
+	before, _ := u.load.Ahead()
+	if !s.space.InUse(&k, before, 0, now) || s.loader.isFirm(u.load.Line, &k, before) {
 		return
 	}
-	if deadline, ok := a.loader.table.Extend(&e.load, now, line.cfg.Stale); ok {
-		line.stale.Add(1)
-		e.deadline = deadline
-		e.extend(k.Bytes)
-		if recordsDeadlines(line.cfg) {
-			payload, _, _ := a.space.Hidden(&k, before)
-			e.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
+	if deadline, ok := s.loader.table.Extend(&u.load, now, o.cfg.Stale); ok {
+		o.stale.Add(1)
+		u.deadline = deadline
+		u.extend(k.Bytes)
+		if recordsDeadlines(o.cfg) {
+			payload, _, _ := s.space.Hidden(&k, before)
+			u.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
 		}
 	}
 }
 
 // triesNextSplit repeats a load that has found no row with the next split of its key, and reports whether there is one.
 // A row that only such a split finds is refused, because writes of the key would miss it.
-func (a *Shard) triesNextSplit(m *loadedKey) bool {
-	o := a.engine.origins[m.load.Line]
+func (s *Shard) triesNextSplit(m *loadedKey) bool {
+	o := s.engine.origins[m.load.Line]
 	if m.err != nil || o.cfg.Table == "" || strings.Count(o.cfg.Pattern, "*") < 2 {
 		return false
 	}

@@ -15,143 +15,150 @@ import (
 
 // makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads.
 // So the next client that needs such a key waits until it is loaded again. If its origin is down, the client gets the
-// stale copy. fits chooses the keys by their line in the settings and their name. ended is called when no client can
+// stale copy. fits chooses the keys by the id of their origin and their name. ended is called when no client can
 // see the old values any more.
-func (a *Shard) makeStale(now cache.Millis, fits func(line int, key []byte) bool, ended func()) (n int) {
-	release(a.loader.table.NoticedAll(func(name string) bool {
+func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, ended func()) (n int) {
+	release(s.loader.table.NoticedAll(func(name string) bool {
 		key := []byte(name)
-		line := a.loader.table.Line(key)
-		return line >= 0 && fits(line, key)
+		id := s.loader.table.Line(key)
+		return id >= 0 && fits(id, key)
 	}))
-	a.invalidateNils(fits)
-	a.port.AdoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
-	var o *staleJob
-	if a.engine.hasLog() {
-		a.loader.staleJobs++
-		o = &staleJob{shard: a, ended: func() {
-			a.loader.staleJobs--
+	s.invalidateNils(fits)
+	s.port.AdoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
+	var job *staleJob
+	if s.engine.hasLog() {
+		s.loader.staleJobs++
+		job = &staleJob{shard: s, ended: func() {
+			s.loader.staleJobs--
 			ended()
 		}}
 	}
 	choose := func(key []byte, deadline cache.Millis) (cache.Millis, bool) {
-		line := a.loader.table.Line(key)
-		if line < 0 || !fits(line, key) {
+		id := s.loader.table.Line(key)
+		if id < 0 || !fits(id, key) {
 			return 0, false
 		}
-		if o == nil {
+		if job == nil {
 			n++
-			a.engine.origins[line].outdated.Add(1)
-			a.loader.maintenance[line].unindexed(key)
-			return a.endOfStale(line, key, now, deadline), true
+			s.engine.origins[id].outdated.Add(1)
+			s.loader.maintenance[id].unindexed(key)
+			return s.endOfStale(id, key, now, deadline), true
 		}
-		if a.leadsSoon(key) {
+		if s.leadsSoon(key) {
 			n++
-			o.add(key)
+			job.add(key)
 		}
 		return 0, false
 	}
-	a.space.MakeStale(now, choose)
-	for _, hash := range slices.Sorted(maps.Keys(a.loader.pending.loads)) {
-		load := a.loader.pending.loads[hash]
-		if k := a.engine.layout.Key(load.key); !a.space.Exists(0, &k, now) {
+	s.space.MakeStale(now, choose)
+	for _, hash := range slices.Sorted(maps.Keys(s.loader.pending.loads)) {
+		load := s.loader.pending.loads[hash]
+		if k := s.engine.layout.Key(load.key); !s.space.Exists(0, &k, now) {
 			choose(load.key, load.deadline)
 		}
 	}
-	if o == nil {
+	if job == nil {
 		ended()
 	} else {
-		o.next(now)
+		job.next(now)
 	}
 	return n
 }
+
+// staleBatchKeys is the number of keys that a staleJob proposes at a time, because each time takes as long as a write.
+const staleBatchKeys = 1024
 
 // staleJob makes stale copies by commands in the log, staleBatchKeys at a time.
 type staleJob struct {
 	shard *Shard
 	names []byte // of the keys that are left, each behind its length
-	left  int    // commands under way
+	left  int    // commands in flight
 	ended func()
 }
 
-func (o *staleJob) add(key []byte) {
-	o.names = binary.LittleEndian.AppendUint32(o.names, uint32(len(key)))
-	o.names = append(o.names, key...)
+func (j *staleJob) add(key []byte) {
+	j.names = binary.LittleEndian.AppendUint32(j.names, uint32(len(key)))
+	j.names = append(j.names, key...)
 }
 
-func (o *staleJob) next(now cache.Millis) {
-	a := o.shard
+// next proposes the next keys, or ends the job.
+func (j *staleJob) next(now cache.Millis) {
+	s := j.shard
 	var all []*update
-	for len(o.names) > 0 && len(all) < staleBatchKeys {
-		n := 4 + binary.LittleEndian.Uint32(o.names)
-		key := o.names[4:n:n]
-		o.names = o.names[n:]
-		k := a.engine.layout.Key(key)
-		deadline, ok := a.space.Deadline(&k, now)
-		if load, inFlight := a.loader.pending.loads[k.Hash]; inFlight {
+	for len(j.names) > 0 && len(all) < staleBatchKeys {
+		n := 4 + binary.LittleEndian.Uint32(j.names)
+		key := j.names[4:n:n]
+		j.names = j.names[n:]
+		k := s.engine.layout.Key(key)
+		deadline, ok := s.space.Deadline(&k, now)
+		if load, inFlight := s.loader.pending.loads[k.Hash]; inFlight {
 			deadline = load.deadline
 		} else if !ok {
 			continue
 		}
-		line := a.loader.table.Line(key)
-		end := a.endOfStale(line, key, now, deadline)
+		id := s.loader.table.Line(key)
+		end := s.endOfStale(id, key, now, deadline)
 		all = append(all, &update{args: [][]byte{outdate, key, strconv.AppendInt(nil, end, 10)}, ended: func() {
-			a.engine.origins[line].outdated.Add(1)
-			if o.left--; o.left == 0 {
-				o.next(a.engine.now())
+			s.engine.origins[id].outdated.Add(1)
+			if j.left--; j.left == 0 {
+				j.next(s.engine.now())
 			}
 		}})
 	}
-	o.left = len(all)
-	for _, e := range all {
-		a.propose(e, now)
+	j.left = len(all)
+	for _, u := range all {
+		s.propose(u, now)
 	}
 	if len(all) == 0 {
-		o.ended()
+		j.ended()
 	}
 }
 
 var outdate = []byte(cache.Outdate.Name)
 
 // endOfStale returns when the stale copy of a value is deleted. deadline is that of the value; 0: it has none.
-func (a *Shard) endOfStale(line int, key []byte, now, deadline cache.Millis) cache.Millis {
-	o := a.engine.origins[line].cfg
-	end := now + o.Stale.Milliseconds()
-	k := a.engine.layout.Key(key)
-	if deadline > 0 && (o.KeepsLifetimes() || a.loader.isFirm(line, &k, deadline)) {
+func (s *Shard) endOfStale(id int, key []byte, now, deadline cache.Millis) cache.Millis {
+	cfg := s.engine.origins[id].cfg
+	end := now + cfg.Stale.Milliseconds()
+	k := s.engine.layout.Key(key)
+	if deadline > 0 && (cfg.KeepsLifetimes() || s.loader.isFirm(id, &k, deadline)) {
 		end = min(end, deadline)
 	}
 	return end
 }
 
-// outdate makes stale copies of the items of a dump whose values may be outdated: with `write through`, all of them have to be
-// those of the origin, and with follow, the server has missed the notices since the dump was saved. The other loaded values stay
-// in use, and so do those that clients have written.
-func (a *Shard) outdate(items *cache.Items) {
-	if a.loader == nil {
+// OutdateItems makes stale copies of the items of a dump whose values may be outdated: with `write through`, all of
+// them have to be those of the origin, and with follow, the server has missed the notices since the dump was saved. The
+// other loaded values stay in use, and so do those that clients have written. The actor calls it when it has created
+// the items, after NoteItems.
+func (s *Shard) OutdateItems(items *cache.Items) {
+	if s.loader == nil {
 		return
 	}
-	now := a.engine.now()
+	now := s.engine.now()
 	for i := items.Cursor(); i.Next(); {
-		line := a.loader.table.Line(i.Key)
-		if i.DB != 0 || line < 0 {
+		id := s.loader.table.Line(i.Key)
+		if i.DB != 0 || id < 0 {
 			continue
 		}
-		k := a.engine.layout.Key(i.Key)
-		switch l := a.engine.origins[line].cfg; {
-		case l.Through || l.Follow && i.Loaded:
-			a.space.Outdate(&k, now, a.endOfStale(line, i.Key, now, i.Deadline))
-			a.loader.maintenance[line].restore(i.Key)
-			a.engine.origins[line].outdated.Add(1)
+		k := s.engine.layout.Key(i.Key)
+		switch cfg := s.engine.origins[id].cfg; {
+		case cfg.Through || cfg.Follow && i.Loaded:
+			s.space.Outdate(&k, now, s.endOfStale(id, i.Key, now, i.Deadline))
+			s.loader.maintenance[id].restore(i.Key)
+			s.engine.origins[id].outdated.Add(1)
 		case i.Loaded:
-			a.space.Loaded(&k, now)
+			s.space.Loaded(&k, now)
 		}
 	}
 }
 
-// marksFirm reports whether firm deadlines are marked in the cache, so that replicas, snapshots and dumps have them.
-func (n *Engine) marksFirm() bool { return n.level() >= level.OriginDeadlines }
+// MarksFirm reports whether firm deadlines are marked in the cache, so that replicas, snapshots and dumps have them.
+// Any goroutine may call it.
+func (e *Engine) MarksFirm() bool { return e.server.Level() >= level.OriginDeadlines }
 
-// markFirm changes the type before a value for cache.Load if its deadline is firm.
+// markFirm changes the type before a value for cache.Load if its deadline is firm. Such a deadline, the hard TTL of the
+// manual, applies even while the origin is down.
 func markFirm(value [][]byte, firm bool) {
 	if firm {
 		value[0] = append([]byte(cache.FirmPrefix), value[0]...)
@@ -159,55 +166,64 @@ func markFirm(value [][]byte, firm bool) {
 }
 
 // isFirm reports whether the value of a key must not be used after its deadline.
-func (l *loader) isFirm(line int, k *cache.Key, deadline cache.Millis) bool {
-	return l.shard.space.IsFirm(k) || l.firm[line].Has(k.Hash, deadline)
+func (ld *loader) isFirm(id int, k *cache.Key, deadline cache.Millis) bool {
+	return ld.shard.space.IsFirm(k) || ld.firm[id].Has(k.Hash, deadline)
 }
 
-// noteCached notes that the cache has a value from the origin of a line. firm means that it must not be used after its deadline,
+// noteCached notes that the cache has a value from an origin. firm means that it must not be used after its deadline,
 // although the cache has no such mark for it.
-func (l *loader) noteCached(line int, k *cache.Key, deadline cache.Millis, firm bool) {
-	o := l.shard.engine.origins[line]
+func (ld *loader) noteCached(id int, k *cache.Key, deadline cache.Millis, firm bool) {
+	o := ld.engine.origins[id]
 	o.noteCached(k.Bytes, deadline)
-	l.maintenance[line].edited.Remove(string(k.Bytes))
+	ld.maintenance[id].edited.Remove(string(k.Bytes))
 	if firm && deadline != 0 && !o.cfg.KeepsLifetimes() {
-		l.firm[line].Add(k.Hash, deadline, l.shard.engine.now())
+		ld.firm[id].Add(k.Hash, deadline, ld.engine.now())
 	} else {
-		l.firm[line].Remove(k.Hash)
+		ld.firm[id].Remove(k.Hash)
 	}
 }
 
-// keptUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it does not.
-func (a *Shard) keptUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
-	line := a.loader.table.Line(key)
-	if line < 0 || deadline <= 0 {
+// KeepsExpired reports whether a value whose deadline has passed stays as a stale copy, because its origin is down, and
+// returns until when. The sweep of the actor calls it before it deletes the value.
+func (s *Shard) KeepsExpired(db int, key []byte, deadline cache.Millis) (end cache.Millis, ok bool) {
+	if s.loader == nil || db != 0 {
 		return 0, false
 	}
-	if end = a.engine.origins[line].staleUntil(); end <= now || a.engine.level() < markedLevel {
+	return s.keptUntil(key, deadline, s.engine.now())
+}
+
+// keptUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it
+// does not.
+func (s *Shard) keptUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
+	id := s.loader.table.Line(key)
+	if id < 0 || deadline <= 0 {
 		return 0, false
 	}
-	k := a.engine.layout.Key(key)
-	return end, a.space.IsLoaded(&k) && !a.loader.isFirm(line, &k, deadline)
+	if end = s.engine.origins[id].staleUntil(); end <= now || s.engine.server.Level() < level.Terms {
+		return 0, false
+	}
+	k := s.engine.layout.Key(key)
+	return end, s.space.IsLoaded(&k) && !s.loader.isFirm(id, &k, deadline)
 }
 
 // serveStale puts the stale copy of a key into use again, because its origin is down.
-func (a *Shard) serveStale(e *update, now cache.Millis) {
-	line, k := a.engine.origins[e.load.Line], a.space.Layout().Key(e.load.Key.Name)
-	payload, end, ok := a.space.StaleCopy(&k, now)
+func (s *Shard) serveStale(u *update, now cache.Millis) {
+	o, k := s.engine.origins[u.load.Line], s.space.Layout().Key(u.load.Key.Name)
+	payload, end, ok := s.space.StaleCopy(&k, now)
 	if !ok { // the value may have expired since the last sweep
 		var deadline cache.Millis
-		if payload, deadline, ok = a.space.Hidden(&k, now); ok {
-			end, ok = a.keptUntil(k.Bytes, deadline, now)
+		if payload, deadline, ok = s.space.Hidden(&k, now); ok {
+			end, ok = s.keptUntil(k.Bytes, deadline, now)
 		}
 	}
-	slow := errors.Is(e.err, freshness.ErrTimeout) || a.Elapsed()-e.asked >= line.cfg.Timeout
-	if !ok || !line.mayServeStale(end, slow) {
+	slow := errors.Is(u.err, freshness.ErrTimeout) || s.engine.sys.Elapsed()-u.asked >= o.cfg.Timeout
+	if !ok || !o.mayServeStale(end, slow) {
 		return
 	}
-	if deadline, ok := a.loader.table.Extend(&e.load, now, time.Duration(end-now)*time.Millisecond); ok {
-		e.deadline = deadline
-		e.args = loadCommand(k.Bytes, e.deadline, []byte("dump"), payload)
-		markFirm(e.args[3:], a.space.IsFirm(&k))
-		line.stale.Add(1)
+	if deadline, ok := s.loader.table.Extend(&u.load, now, time.Duration(end-now)*time.Millisecond); ok {
+		u.deadline = deadline
+		u.args = LoadCommand(k.Bytes, u.deadline, payload, s.space.IsFirm(&k))
+		o.stale.Add(1)
 	}
 }
 

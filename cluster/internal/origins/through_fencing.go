@@ -4,176 +4,173 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"time"
 
 	"duva/cache"
 	"duva/cluster/origin"
 )
 
-// With `write through` and a log, a server may die, or lose the lead of the log, while its writes are on their way to the origin.
-// They may even arrive much later. So a new leader takes these steps before it writes to the origin of a line:
+// writerFencing blocks the previous leader's late writes to an origin with `write through`. A server may die, or lose
+// the lead of a log, while its writes are on their way, and they may arrive much later. The new leader sends its own
+// only after these steps, so an old write cannot overwrite a new one:
 //
-//  1. It closes the outboxes of the last leader in the origin: their positions become closedPosition, so a late transaction fails.
+//  1. It closes the outboxes of the last leader in the origin: their positions become closedPosition, so a late
+//     transaction fails.
 //  2. It writes to the log how its own outboxes are called, so that the next leader can close them: `backlog led ..`
-//  3. The log may lack values that the origin has accepted. So the copies of the line's keys become stale, and clients load them again.
+//  3. The log may lack values that the origin has accepted. So the copies of the origin's keys become stale, and
+//     clients load them again.
 //
-// An origin without positions cannot close an outbox. The new leader then waits for as long as a store can take.
-// A planned transfer spares it that wait: see PauseOrigins.
+// An origin without positions cannot close an outbox. The new leader then waits for as long as a store can take. A
+// planned transfer spares it that wait: see Engine.PauseOrigins.
+//
+// A writerFencing concerns one log and one origin, and belongs to the actor of the log.
+type writerFencing struct {
+	log    *Log
+	origin *originActor
+	last   leaderOutboxes // those of the last leader
+	closed int            // the number of them that are closed
+	at     uint64         // position of the next one, as far as it is known
+}
 
 // closedPosition is the position of an outbox that accepts no more writes. No other one is so large.
 const closedPosition = 1 << 62
 
-// writerFencing is the way of a new leader to its own outboxes for a line of the settings.
-type writerFencing struct {
-	originID int
-	last     leaderOutboxes
-	closed   int    // the number of them that are closed
-	at       uint64 // position of the next one, as far as it is known
-}
-
-// leaderOutboxes are the outboxes of a leader for a line. They are a part of the state that the log replicates.
+// leaderOutboxes are the outboxes of a leader for an origin. They are a part of the state that the log replicates.
 type leaderOutboxes struct {
 	pattern string
 	id      int64 // random
 	n       int
 }
 
+// name returns the name by which the origin knows the i-th outbox.
 func (o *leaderOutboxes) name(i int) string {
 	return strconv.FormatInt(o.id, 16) + "-" + strconv.Itoa(i)
 }
 
-// eachQueue calls f for the outlets of a log: those of a line, or all if line is negative. The caller may change the log.
-func (n *Engine) eachQueue(s *Log, line int, f func(a *Shard, i int, out **writeQueue)) {
-	at := n.logPosition(s.Number)
-	for i, o := range s.owners {
-		if n.shards[o].loader == nil || n.shards[o].loader.queues == nil {
+// fence begins the fencing for an origin. It takes the place of any earlier one.
+func (l *Log) fence(id int) {
+	l.fencings[id] = &writerFencing{log: l, origin: l.engine.origins[id]}
+	l.fencings[id].step()
+}
+
+// fenceAgain begins another fencing, because the origin does not have the position that an outbox should have: perhaps
+// another node leads the log, or the database has been restored from a backup.
+func (l *Log) fenceAgain(q *writeQueue) {
+	l.port.MustTellNext(func() {
+		if q.abandoned || l.fencings == nil {
 			return
 		}
-		for number, all := range n.shards[o].loader.queues.byOrigin {
-			if all != nil && (line < 0 || number == line) {
-				f(n.shards[o], i, &all[at])
-			}
-		}
+		l.eachQueue(q.originID, func(s *Shard, _ int, q **writeQueue) { s.abandon(q) })
+		l.fence(q.originID)
+	})
+}
+
+// current reports whether the fencing still counts. A change of the lead, another fencing and ORIGIN REMOVE end it.
+func (f *writerFencing) current() bool {
+	return f.log.fencings != nil && f.log.fencings[f.origin.id] == f
+}
+
+// step closes the next outbox of the last leader, or announces those of this one if none is left.
+func (f *writerFencing) step() {
+	if !f.current() {
+		return
+	}
+	o := f.origin
+	if last := f.log.backlogs.leaderOf(o.cfg.Pattern); last != f.last {
+		*f = writerFencing{log: f.log, origin: o, last: last}
+	}
+	switch {
+	case f.closed == f.last.n:
+		f.announce()
+	case o.cfg.Counts():
+		o.certain(o.ref.TellNext(&storeRequest{
+			outbox: f.last.name(f.closed), from: f.at, to: closedPosition, replyTo: f.log.port, ended: f.closeEnded,
+		}))
+	default:
+		f.closed = f.last.n
+		f.log.port.After(o.cfg.Timeout, f.step)
 	}
 }
 
-// abandon ends all changes of an outlet, and replaces it by a new one.
-func (a *Shard) abandon(place **writeQueue) {
-	out := *place
-	ended := out.stored()
+// closeEnded handles the end of the attempt to close an outbox.
+func (f *writerFencing) closeEnded(m *storeRequest) {
+	if !f.current() {
+		return
+	}
+	var elsewhere origin.Elsewhere
+	switch {
+	case m.err == nil, errors.As(m.err, &elsewhere) && elsewhere.Last == closedPosition:
+		f.closed, f.at = f.closed+1, 0
+	case errors.As(m.err, &elsewhere):
+		f.at = elsewhere.Last
+	default:
+		fault := faultDown(f.origin.cfg, m.err)
+		f.log.eachQueue(f.origin.id, func(s *Shard, _ int, q **writeQueue) { s.changesEnded((*q).Unreachable(fault)) })
+		f.log.port.After(pauseAfter(m.err), f.step)
+		return
+	}
+	f.step()
+}
+
+// announce writes the outboxes of this leader to the log, and then opens them.
+func (f *writerFencing) announce() {
+	l, e, number := f.log, f.log.engine, 0
+	l.eachQueue(f.origin.id, func(s *Shard, _ int, _ **writeQueue) { // earlier loads may have missed the last writes
+		release(s.loader.table.Forget(func(key string) bool { return e.inLog(l.Number, []byte(key)) }))
+		number++
+	})
+	own := leaderOutboxes{f.origin.cfg.Pattern, int64(e.sys.Uint64() >> 1), number}
+	l.logOutboxes(own, func(ran bool) {
+		switch {
+		case !f.current():
+		case ran:
+			f.open(own)
+		default:
+			l.port.After(storePause, f.step)
+		}
+	})
+}
+
+// open opens the outboxes of this leader, which the log has by now, and makes clients load all keys again.
+func (f *writerFencing) open(own leaderOutboxes) {
+	l, e, o := f.log, f.log.engine, f.origin
+	l.eachQueue(o.id, func(s *Shard, i int, q **writeQueue) {
+		if _, known := s.suspects(o, l.Number); !known || !o.cfg.Counts() { // a database reports our writes, too
+			fits := func(id int, key []byte) bool { return id == o.id && e.inLog(l.Number, key) }
+			s.makeStale(e.now(), fits, func() {})
+			if known || !o.cfg.Follow { // otherwise cleanUp has counted it
+				o.failedOver(l.Number)
+			}
+		}
+		(*q).name, (*q).announced = own.name(i), own
+		s.loader.dispatch(*q)
+	})
+}
+
+// logOutboxes writes the outboxes of this leader to the log. If the lead moves, a replicated node must not submit the
+// command to the next leader, whose outboxes it would replace.
+func (l *Log) logOutboxes(own leaderOutboxes, ended func(ran bool)) {
+	id, n := strconv.FormatInt(own.id, 10), strconv.Itoa(own.n)
+	record := l.newRecord(&backlog{pattern: own.pattern}, nil, "led", id, n)
+	whileLeading := func(*cache.Call) cache.Verdict {
+		if l.fencings == nil {
+			return cache.Down
+		}
+		return cache.Accepted
+	}
+	l.submitRecord(record, whileLeading, ended)
+}
+
+// abandon ends all changes of a write queue, and replaces it by a new one.
+func (s *Shard) abandon(place **writeQueue) {
+	q := *place
+	ended := q.stored()
 	for _, c := range ended {
 		if c.Result = origin.Lost; len(c.Writes) == 0 {
 			c.Result = origin.Withdrawn
 		}
 	}
-	ended = slices.Concat(ended, out.Abandon())
-	out.abandoned = true
-	*place = a.loader.queues.newQueue(out.originID, out.log)
-	a.changesEnded(ended)
-}
-
-// succeed takes the next step of a succession.
-func (n *Engine) succeed(s *Log, m *writerFencing) {
-	if s.fencings == nil || s.fencings[m.originID] != m {
-		return
-	}
-	o := n.origins[m.originID]
-	if last := s.backlogs.leaderOf(o.cfg.Pattern); last != m.last {
-		*m = writerFencing{originID: m.originID, last: last}
-	}
-	switch {
-	case m.closed == m.last.n:
-		n.announceOutboxes(s, m)
-	case o.cfg.Counts():
-		o.certain(o.ref.TellNext(&storeRequest{outbox: m.last.name(m.closed), from: m.at, to: closedPosition, replyTo: n.journalOr(s.Number),
-			ended: func(order *storeRequest) { n.closed(s, m, order) }}))
-	default:
-		m.closed = m.last.n
-		n.succeedAfter(s, m, o.cfg.Timeout)
-	}
-}
-
-func (n *Engine) succeedAfter(s *Log, m *writerFencing, pause time.Duration) {
-	s.after(pause, func() { n.succeed(s, m) })
-}
-
-// closed handles the end of the attempt to close an outbox.
-func (n *Engine) closed(s *Log, m *writerFencing, order *storeRequest) {
-	if s.fencings == nil || s.fencings[m.originID] != m {
-		return
-	}
-	var elsewhere origin.Elsewhere
-	switch {
-	case order.err == nil, errors.As(order.err, &elsewhere) && elsewhere.Last == closedPosition:
-		m.closed, m.at = m.closed+1, 0
-	case errors.As(order.err, &elsewhere):
-		m.at = elsewhere.Last
-	default:
-		fault := faultDown(n.origins[m.originID].cfg, order.err)
-		n.eachQueue(s, m.originID, func(a *Shard, _ int, out **writeQueue) { a.changesEnded((*out).Unreachable(fault)) })
-		n.succeedAfter(s, m, pauseAfter(order.err))
-		return
-	}
-	n.succeed(s, m)
-}
-
-// announceOutboxes writes the outboxes of this leader to the log, and then opens them.
-func (n *Engine) announceOutboxes(s *Log, m *writerFencing) {
-	number := 0
-	n.eachQueue(s, m.originID, func(a *Shard, _ int, _ **writeQueue) { // earlier loads may have missed the last writes
-		release(a.loader.table.Forget(func(key string) bool { return n.inLog(s.Number, []byte(key)) }))
-		number++
-	})
-	own := leaderOutboxes{n.origins[m.originID].cfg.Pattern, int64(n.sys.Uint64() >> 1), number}
-	n.logOutboxes(s, own, func(ran bool) { n.open(s, m, own, ran) })
-}
-
-// logOutboxes writes the outboxes of this leader to the log. If the lead moves, a replicated node must not submit the
-// command to the next leader, whose outboxes it would replace.
-func (n *Engine) logOutboxes(s *Log, own leaderOutboxes, ended func(ran bool)) {
-	r := n.newReport(s, &backlog{pattern: own.pattern}, nil, "led", strconv.FormatInt(own.id, 10), strconv.Itoa(own.n))
-	r.judge = func(*cache.Call) cache.Verdict {
-		if s.fencings == nil {
-			return cache.Down
-		}
-		return cache.Accepted
-	}
-	n.sendReport(s, r, ended)
-}
-
-// open opens the outboxes of this leader if the log has them, and makes clients load all keys again.
-func (n *Engine) open(s *Log, m *writerFencing, own leaderOutboxes, ran bool) {
-	if s.fencings == nil || s.fencings[m.originID] != m {
-		return
-	}
-	if !ran {
-		n.succeedAfter(s, m, storePause)
-		return
-	}
-	n.eachQueue(s, m.originID, func(a *Shard, i int, out **writeQueue) {
-		o := n.origins[m.originID]
-		if _, known := a.suspects(o, s.Number); !known || !o.cfg.Counts() { // a database reports our writes, too
-			fits := func(line int, key []byte) bool { return line == m.originID && n.inLog(s.Number, key) }
-			a.makeStale(n.now(), fits, func() {})
-			if known || !o.cfg.Follow { // otherwise cleanUp has counted it
-				o.failedOver(s.Number)
-			}
-		}
-		(*out).name, (*out).announced = own.name(i), own
-		a.loader.dispatch(*out)
-	})
-}
-
-// succeedAgain begins another succession, because the origin does not have the position that an outbox should have: perhaps another
-// node leads the log, or the database has been restored from a backup.
-func (n *Engine) succeedAgain(out *writeQueue) {
-	s := n.logOf(out.log)
-	n.tellShard(out.log, task(func() {
-		if out.abandoned || s.fencings == nil {
-			return
-		}
-		n.eachQueue(s, out.originID, func(a *Shard, _ int, out **writeQueue) { a.abandon(out) })
-		s.fencings[out.originID] = &writerFencing{originID: out.originID}
-		n.succeed(s, s.fencings[out.originID])
-	}))
+	ended = slices.Concat(ended, q.Abandon())
+	q.abandoned = true
+	*place = s.loader.queues.newQueue(q.originID, q.log)
+	s.changesEnded(ended)
 }

@@ -7,54 +7,53 @@ import (
 	"duva/resp"
 )
 
-// With a log, the values that an origin has accepted are installed by commands in the log. Each outlet has one batch of them under way, and the
-// next one grows meanwhile. The clients have their replies when it has been applied: then this node has led the log all the time.
+// With a log, the values that an origin has accepted are installed by commands in the log. Each write queue has one
+// batch of them in flight, and the next one grows meanwhile. The clients have their replies when it has been applied:
+// then this node has led the log all the time.
 
-// install begins the next installation of an outlet, if there is something to install.
-func (l *loader) install(out *writeQueue) {
-	if out.installing != nil || len(out.accepted) == 0 {
+// install begins the next installation of a write queue, if there is something to install.
+func (ld *loader) install(q *writeQueue) {
+	if q.installing != nil || len(q.accepted) == 0 {
 		return
 	}
-	changes := out.accepted
-	out.accepted = nil
-	l.installAll(out, changes)
+	changes := q.accepted
+	q.accepted = nil
+	ld.installAll(q, changes)
 }
 
 // installAll passes the new values of changes to the log.
-func (l *loader) installAll(out *writeQueue, changes []*origin.Change) {
-	n, now := l.shard.engine, l.shard.engine.now()
-	out.installing = changes
-	commands := l.commandsOf(changes, now)
+func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
+	e, now := ld.engine, ld.engine.now()
+	q.installing = changes
+	commands := ld.commandsOf(changes, now)
 	var calls []cache.Call
 	for _, all := range changes {
-		c := l.queues.changes[all]
+		c := ld.queues.changes[all]
 		for range c.values {
-			calls = append(calls, n.keyCall(commands[len(calls)], now, c.client, cache.Loaded|cache.Unheard))
+			calls = append(calls, e.keyCall(commands[len(calls)], now, c.client, cache.Loaded|cache.Unheard))
 		}
 	}
 	if calls == nil { // nothing has changed, but the clients need to know that this node leads the log
-		calls = []cache.Call{{Cmd: recordCommand, Now: now, Args: emptyRecord, Marks: cache.Loaded}}
+		calls = []cache.Call{emptyRecord(now)}
 	}
-	b := newSystemBatch(out.log, calls...)
-	b.batch.Whole = len(calls) > 1
-	n.logOf(out.log).port.Submit(&b.batch, &b.join, nil, false, false)
-	l.shard.afterBatch(b, func() { l.queues.holding(func() { l.shard.installEnded(out, b.ran()) }) })
+	b := e.server.Log(q.log).port.Submit(Proposal{Calls: calls, Atomic: len(calls) > 1})
+	ld.shard.afterBatch(b, func() { ld.queues.holding(func() { ld.shard.installEnded(q, b.applied()) }) })
 }
 
-// commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the cache forgets some
-// of the keys, and clients that need them load them.
-func (l *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all [][][]byte) {
+// commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the
+// cache forgets some of the keys, and clients that need them load them.
+func (ld *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all [][][]byte) {
 	room := cache.MaxReplicated - entry.TxnBytes
 	for _, c := range changes {
-		for _, v := range l.queues.changes[c].values {
+		for _, v := range ld.queues.changes[c].values {
 			room -= resp.CommandLen(unloadCommand(v.key.Bytes))
 		}
 	}
 	for _, c := range changes {
-		values := l.queues.changes[c].values
+		values := ld.queues.changes[c].values
 		for i := range values {
 			v := &values[i]
-			command, unload := l.shard.engine.loaderOf(&v.key).shard.commandOf(v, now), unloadCommand(v.key.Bytes)
+			command, unload := ld.engine.loaderOf(&v.key).shard.commandOf(v, now), unloadCommand(v.key.Bytes)
 			more := resp.CommandLen(command) - resp.CommandLen(unload)
 			if more > room {
 				command, more, v.kept = unload, 0, false
@@ -66,41 +65,39 @@ func (l *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all [][
 	return all
 }
 
-// emptyRecord is a command that changes nothing.
-var emptyRecord = [][]byte{[]byte(recordCommand.Name), []byte("arrived"), {}, []byte("0"), []byte("0"), []byte("0")}
-
-// installEnded completes the changes that an outlet installs, or installs them again after a while. The later changes wait meanwhile: then the
-// origin gets no further ones, see fetches.dispatch, and their number is limited by the Outbox.
-func (a *Shard) installEnded(out *writeQueue, ran bool) {
-	changes := out.installing
-	if out.abandoned {
+// installEnded completes the changes that a write queue installs, or installs them again after a while. The later
+// changes wait meanwhile: then the origin gets no further ones, see loader.dispatch, and their number is limited by the
+// Outbox.
+func (s *Shard) installEnded(q *writeQueue, ran bool) {
+	changes := q.installing
+	if q.abandoned {
 		return
 	}
 	if !ran {
-		a.retryQueue(out, storePause, func() { a.loader.installAll(out, changes) })
+		s.retryQueue(q, storePause, func() { s.loader.installAll(q, changes) })
 		return
 	}
-	out.installing = nil
+	q.installing = nil
 	for _, all := range changes {
-		a.keepStored(a.loader.queues.changes[all])
+		s.keepStored(s.loader.queues.changes[all])
 	}
-	a.changesEnded(changes)
-	a.loader.install(out)
-	a.loader.dispatch(out)
+	s.changesEnded(changes)
+	s.loader.install(q)
+	s.loader.dispatch(q)
 }
 
-// commandOf returns the command by which the cache stores a value that its origin has accepted. If there is no memory for it, or
-// others may have changed the key meanwhile, the cache forgets the key.
-func (a *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
+// commandOf returns the command by which the cache stores a value that its origin has accepted. If there is no memory
+// for it, or others may have changed the key meanwhile, the cache forgets the key.
+func (s *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	key := v.key.Bytes
-	if v.Exists && !a.loader.table.Disputed(key) {
+	if v.Exists && !s.loader.table.Disputed(key) {
 		load := loadCommand(key, v.Deadline, valueOf(v.Text, v.Fields)...)
 		if v.Payload != nil {
 			load = loadCommand(key, v.Deadline, []byte("dump"), v.Payload)
 		}
-		markFirm(load[3:], v.Firm && a.engine.marksFirm())
-		b := a.loader.build(now, load)
-		if v.kept = a.port.HasRoom(b.First); v.kept {
+		markFirm(load[3:], v.Firm && s.engine.MarksFirm())
+		b := s.loader.build(now, load)
+		if v.kept = s.port.HasRoom(b.First); v.kept {
 			return load
 		}
 	}
@@ -109,13 +106,14 @@ func (a *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 }
 
 // keepStored notes that the cache has the new values of a change.
-func (a *Shard) keepStored(c *change) {
+func (s *Shard) keepStored(c *change) {
 	for i := range c.values {
 		v := &c.values[i]
-		if owner := a.engine.loaderOf(&v.key); v.kept {
-			owner.table.Keep(&origin.Load{Line: c.originID, Key: origin.Key{Name: v.key.Bytes}}, a.engine.now(), v.Deadline)
+		if owner := s.engine.loaderOf(&v.key); v.kept {
+			load := origin.Load{Line: c.originID, Key: origin.Key{Name: v.key.Bytes}}
+			owner.table.Keep(&load, s.engine.now(), v.Deadline)
 			if !v.same {
-				owner.noteCached(c.originID, &v.key, v.Deadline, v.Firm && !a.engine.marksFirm())
+				owner.noteCached(c.originID, &v.key, v.Deadline, v.Firm && !s.engine.MarksFirm())
 			}
 			if v.Firm && !v.same {
 				owner.maintenance[c.originID].wroteDeadline(v.key.Bytes, v.Deadline, v.partial)
@@ -125,6 +123,6 @@ func (a *Shard) keepStored(c *change) {
 		}
 	}
 	if len(c.values) > 0 {
-		a.engine.loaderOf(&c.values[0].key).shard.space.Publish(&c.values[0].key, c.events)
+		s.engine.loaderOf(&c.values[0].key).shard.space.Publish(&c.values[0].key, c.events)
 	}
 }

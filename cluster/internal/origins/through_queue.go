@@ -4,28 +4,29 @@ import (
 	"slices"
 	"strconv"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
 )
 
-// With the option `write through`, a new value is in the origin before the client has its reply:
+// writeQueues carries out `write through` for the keys of one shard actor, and belongs to this actor. The origin may
+// refuse a write, so no client may see the new value before the origin has it. The commands therefore run on a draft,
+// and not in the cache:
 //
-//	shardActor   computes the new values in a draft, and adds them to an outbox   --storeRequest-->  originActor
-//	                                                                                               | origin.Origin.Store
-//	shardActor   stores the values in the cache, and                              <--storeRequest--  originActor
+//	shard actor  computes the new values in a draft,     --storeRequest-->  originActor
+//	             and adds them to a writeQueue                                  | origin.Origin.Store
+//	shard actor  stores the values in the cache, and     <--storeRequest--  originActor
 //	             completes the requests that wait for them
 //
-// Clients read the old value until then. The next change of the key begins with the new one, and does not wait.
-
-// If the node has a log, the new values are commands in the log, like loaded values, and the client has its reply when they are
-// applied. See fetches.install and succession.
-
-// writeQueues has the changes of one shard actor's keys that their origins do not have yet. It belongs to this actor.
+// Clients read the old value until then. The next change of the key begins with the new one in the draft, and does not
+// wait.
+//
+// If the node has a log, the new values are commands in the log, like loaded values, and the client has its reply when
+// they are applied. See loader.install and writerFencing.
 type writeQueues struct {
+	engine   *Engine
 	shard    *Shard
-	byOrigin [][]*writeQueue // by line of the settings, one for each log that has keys of this actor; nil: the origin accepts no writes
+	byOrigin [][]*writeQueue // then by Log.position; nil: the origin has no `write through`
 	draft    *cache.Draft
 	changes  map[*origin.Change]*change
 	begun    []*change // by the batch of this turn, whose client has to wait for them
@@ -34,12 +35,14 @@ type writeQueues struct {
 	spanning int // the number of changes that have keys of other actors
 }
 
-// writeQueue sends the changes of the keys in one log to one origin.
+// writeQueue sends the changes of one shard actor's keys in one log to one origin. Two stores in flight could overtake
+// each other, so it has one at a time, and the next one takes the changes that have arrived meanwhile. The origin knows
+// the queue as an outbox with a name. A leader has new queues for each term, so that the next one can close them.
 type writeQueue struct {
 	*origin.Outbox
 	originID int
 	log      int    // its number
-	name     string // by which the origin knows the outbox; "": it must not be used yet, see succession
+	name     string // by which the origin knows the outbox; "": it must not be used yet, see writerFencing
 
 	abandoned bool // this node has ceased to lead the log
 
@@ -48,7 +51,7 @@ type writeQueue struct {
 
 	// With a log: the origin has accepted these changes, but the log does not have them yet.
 	accepted   []*origin.Change
-	installing []*origin.Change // the log is to install these others; nil: none are under way
+	installing []*origin.Change // the log is to install these others; nil: none are in flight
 }
 
 // change has everything about an origin.Change that the cache needs.
@@ -73,47 +76,70 @@ type newValue struct {
 }
 
 // newWriteQueues returns nil if no origin accepts writes.
-func newWriteQueues(a *Shard, lines []config.Origin) *writeQueues {
-	if !slices.ContainsFunc(lines, func(l config.Origin) bool { return l.Through }) {
+func newWriteQueues(s *Shard, cfgs []config.Origin) *writeQueues {
+	if !slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return cfg.Through }) {
 		return nil
 	}
-	o := &writeQueues{shard: a, draft: cache.NewDraft(*a.engine.layout), changes: map[*origin.Change]*change{}}
-	for i := range lines {
+	qs := &writeQueues{
+		engine: s.engine, shard: s, draft: cache.NewDraft(*s.engine.layout), changes: map[*origin.Change]*change{},
+	}
+	for i := range cfgs {
 		var all []*writeQueue
-		for _, log := range a.logNumbers() {
-			if lines[i].Through {
-				all = append(all, o.newQueue(i, log))
+		for _, log := range s.logNumbers() {
+			if cfgs[i].Through {
+				all = append(all, qs.newQueue(i, log))
 			}
 		}
-		o.byOrigin = append(o.byOrigin, all)
+		qs.byOrigin = append(qs.byOrigin, all)
 	}
-	return o
+	return qs
 }
 
-// newQueue returns a new outlet for a line of the settings.
-func (o *writeQueues) newQueue(line, log int) *writeQueue {
-	n := o.shard.engine
-	out := &writeQueue{Outbox: origin.NewOutbox(n.origins[line].cfg.Together(), n.layout.Owners), originID: line, log: log}
-	if !n.hasLog() { // another run of the server has other names, because its outboxes are empty at first
-		out.name = n.runID + "-" + strconv.Itoa(line) + "-" + strconv.Itoa(o.shard.owner)
+// newQueue returns a new write queue for an origin.
+func (qs *writeQueues) newQueue(id, log int) *writeQueue {
+	e := qs.engine
+	q := &writeQueue{Outbox: origin.NewOutbox(e.origins[id].cfg.Together(), e.layout.Owners), originID: id, log: log}
+	if !e.hasLog() { // another run of the server has other names, because its outboxes are empty at first
+		q.name = e.runID + "-" + strconv.Itoa(id) + "-" + strconv.Itoa(qs.shard.owner)
 	}
-	return out
+	return q
 }
 
-// of returns the outlet for a key of a line.
-func (o *writeQueues) of(line int, k *cache.Key) *writeQueue {
-	return o.byOrigin[line][o.shard.engine.logPosition(int(k.Shard))]
+// of returns the write queue for a key of an origin.
+func (qs *writeQueues) of(id int, k *cache.Key) *writeQueue {
+	return qs.byOrigin[id][qs.engine.logPosition(int(k.Shard))]
 }
+
+// eachQueue calls f for the write queues of the log: those of one origin, or of allOrigins. i counts the owners of the
+// log's keys. f may replace the queue.
+func (l *Log) eachQueue(id int, f func(s *Shard, i int, q **writeQueue)) {
+	at := l.engine.logPosition(l.Number)
+	for i, owner := range l.owners {
+		s := l.engine.shards[owner]
+		if s.loader == nil || s.loader.queues == nil {
+			return
+		}
+		for originID, all := range s.loader.queues.byOrigin {
+			if all != nil && (id == allOrigins || originID == id) {
+				f(s, i, &all[at])
+			}
+		}
+	}
+}
+
+// Changing reports whether a write through of a key is in flight. A client that begins to watch the key then must not
+// rely on its cached value.
+func (s *Shard) Changing(key []byte) bool { return s.loader != nil && s.loader.table.Changing(key) }
 
 // latest returns the last value of a key that is on its way to the cache, or nil.
-func (o *writeQueues) latest(out *writeQueue, key []byte) *cache.DraftValue {
-	if all, i := out.Latest(key); all != nil {
-		return &o.changes[all].values[i].DraftValue
+func (qs *writeQueues) latest(q *writeQueue, key []byte) *cache.DraftValue {
+	if all, i := q.Latest(key); all != nil {
+		return &qs.changes[all].values[i].DraftValue
 	}
-	for _, all := range slices.Backward(out.stored()) {
+	for _, all := range slices.Backward(q.stored()) {
 		for i := range all.Writes {
 			if string(all.Writes[i].Name) == string(key) {
-				return &o.changes[all].values[i].DraftValue
+				return &qs.changes[all].values[i].DraftValue
 			}
 		}
 	}
@@ -121,72 +147,77 @@ func (o *writeQueues) latest(out *writeQueue, key []byte) *cache.DraftValue {
 }
 
 // stored returns the changes that the origin has accepted and the log does not have yet.
-func (out *writeQueue) stored() []*origin.Change {
-	return slices.Concat(out.installing, out.accepted)
+func (q *writeQueue) stored() []*origin.Change {
+	return slices.Concat(q.installing, q.accepted)
 }
 
 // mostAccepted is the number of changes that may wait for the log. Further ones fail.
 const mostAccepted = 10_000
 
-// Full reports whether the outlet accepts no further change. Those without a new value wait only for the log, and not in the Outbox.
-func (out *writeQueue) Full() bool { return len(out.accepted) >= mostAccepted || out.Outbox.Full() }
+// Full reports whether the write queue accepts no further change. Those without a new value wait only for the log, and
+// not in the Outbox.
+func (q *writeQueue) Full() bool { return len(q.accepted) >= mostAccepted || q.Outbox.Full() }
 
 // hold makes the batch of this turn wait for the end of an ORIGIN REMOVE.
-func (o *writeQueues) hold(line int) {
-	c := &change{originID: line}
-	o.begun, o.held = append(o.begun, c), append(o.held, c)
+func (qs *writeQueues) hold(id int) {
+	c := &change{originID: id}
+	qs.begun, qs.held = append(qs.begun, c), append(qs.held, c)
 }
 
 // resume lets the clients continue that wait for the end of an ORIGIN REMOVE.
-func (o *writeQueues) resume(line int) {
-	if o == nil {
+func (qs *writeQueues) resume(id int) {
+	if qs == nil {
 		return
 	}
 	var waiting []origin.Waiter
-	o.held = slices.DeleteFunc(o.held, func(c *change) bool {
-		if c.originID == line {
+	qs.held = slices.DeleteFunc(qs.held, func(c *change) bool {
+		if c.originID == id {
 			waiting = c.answer(cache.Sent{}, waiting)
 		}
-		return c.originID == line
+		return c.originID == id
 	})
 	release(waiting)
 }
 
 // count returns the number of changes that the batch of this turn has begun.
-func (o *writeQueues) count() int {
-	if o == nil {
+func (qs *writeQueues) count() int {
+	if qs == nil {
 		return 0
 	}
-	return len(o.begun)
+	return len(qs.begun)
 }
 
 // await makes w wait for the changes that the batch of this turn has begun.
-func (o *writeQueues) await(w *loadWait) {
-	if o == nil {
+func (qs *writeQueues) await(w *loadWait) {
+	if qs == nil {
 		return
 	}
-	for _, c := range o.begun {
+	for _, c := range qs.begun {
 		if w != nil {
 			c.waiter = w
 		}
 	}
-	clear(o.begun)
-	o.begun = o.begun[:0]
+	clear(qs.begun)
+	qs.begun = qs.begun[:0]
 }
 
-// spans reports whether a unit has keys of other shard actors.
-func (l *loader) spans(u *writeTxn) bool {
-	return slices.ContainsFunc(u.keys, func(k txnKey) bool { return !l.owns(k.Key) })
+// On a standalone server, a write through may have keys of several shard actors. It is still one change in the queue
+// of one of them, so the origin stores it in one transaction. It waits until the keys of the others have no change in
+// flight, and closes them until its own end. So the changes of a key are never in two queues at once.
+
+// spans reports whether a writeTxn has keys of other shard actors.
+func (ld *loader) spans(t *writeTxn) bool {
+	return slices.ContainsFunc(t.keys, func(k txnKey) bool { return !ld.owns(k.Key) })
 }
 
-func (l *loader) owns(k *cache.Key) bool { return l.shard.engine.loaderOf(k) == l }
+// owns reports whether a key belongs to the loader's shard actor.
+func (ld *loader) owns(k *cache.Key) bool { return ld.engine.loaderOf(k) == ld }
 
-// holding calls f while it holds the owners of all keys in the outboxes: at once, unless a change spans several.
-func (o *writeQueues) holding(f func()) {
-	if o.spanning == 0 {
+// holding calls f while it holds the owners of all keys in the queues: at once, unless a change spans several.
+func (qs *writeQueues) holding(f func()) {
+	if qs.spanning == 0 {
 		f()
 		return
 	}
-	n := o.shard.engine
-	new(actor.Hold).StartAfter(n.sys, 0, f, n.shardTokens()...)
+	qs.engine.server.HoldShards(0, f)
 }

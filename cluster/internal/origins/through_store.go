@@ -11,126 +11,129 @@ import (
 	"duva/config"
 )
 
-// dispatch sends the next changes of an outlet, unless a store is under way, or the log has to accept earlier ones first.
-func (l *loader) dispatch(out *writeQueue) {
-	if out.name == "" || len(out.accepted) > 0 && out.installing != nil {
+// dispatch sends the next changes of a write queue, unless a store is in flight, or the log has to accept earlier ones
+// first.
+func (ld *loader) dispatch(q *writeQueue) {
+	if q.name == "" || len(q.accepted) > 0 && q.installing != nil {
 		return
 	}
-	if out.paused() {
+	if q.paused() {
 		return
 	}
-	from, to, writes, ok := out.Next(l.shard.engine.now())
+	from, to, writes, ok := q.Next(ld.engine.now())
 	if !ok {
 		return
 	}
-	a := l.shard.engine.origins[out.originID]
-	a.certain(a.ref.TellNext(&storeRequest{outbox: out.name, from: from, to: to, writes: writes,
-		replyTo: l.shard.port, ended: func(m *storeRequest) {
-			l.queues.holding(func() { l.shard.storeEnded(out, m) })
+	a := ld.engine.origins[q.originID]
+	a.certain(a.ref.TellNext(&storeRequest{outbox: q.name, from: from, to: to, writes: writes,
+		replyTo: ld.shard.port, ended: func(m *storeRequest) {
+			ld.queues.holding(func() { ld.shard.storeEnded(q, m) })
 		}}))
 }
 
 // storeEnded handles the end of a store.
-func (a *Shard) storeEnded(out *writeQueue, m *storeRequest) {
-	l := a.loader
-	if out.abandoned {
+func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
+	ld := s.loader
+	if q.abandoned {
 		return
 	}
 	var elsewhere origin.Elsewhere
 	var ended []*origin.Change
 	switch {
 	case m.unsent:
-		ended = out.Unreachable(faultDown(a.engine.origins[out.originID].cfg, m.err))
-	case a.engine.hasLog() && errors.As(m.err, &elsewhere): // a new leader has closed the outbox, or the origin has the state of a backup
-		a.engine.succeedAgain(out)
+		ended = q.Unreachable(faultDown(s.engine.origins[q.originID].cfg, m.err))
+	case s.engine.hasLog() && errors.As(m.err, &elsewhere):
+		// A new leader has closed the outbox, or the origin has the state of a backup.
+		s.engine.server.Log(q.log).fenceAgain(q)
 		return
 	default:
-		ended = out.End(m.refused, m.err)
+		ended = q.End(m.refused, m.err)
 	}
-	repeats := out.Waits() // the calls below may begin the next store, for which the outbox waits, too
+	repeats := q.Waits() // the calls below may begin the next store, for which the outbox waits, too
 	if m.err == nil {
-		l.takeRows(out, ended, m.writes)
+		ld.takeRows(q, ended, m.writes)
 	}
-	a.dropConflicts(ended)
-	if a.engine.hasLog() {
+	s.dropConflicts(ended)
+	if s.engine.hasLog() {
 		ended = slices.DeleteFunc(ended, func(c *origin.Change) bool {
 			if c.Result == origin.Accepted {
-				out.accepted = append(out.accepted, c)
+				q.accepted = append(q.accepted, c)
 			}
 			return c.Result == origin.Accepted
 		})
 	}
-	a.changesEnded(ended)
-	l.install(out)
+	s.changesEnded(ended)
+	ld.install(q)
 	if repeats {
-		a.retryQueue(out, pauseAfter(m.err), func() {
-			out.Again()
-			l.dispatch(out)
+		s.retryQueue(q, pauseAfter(m.err), func() {
+			q.Again()
+			ld.dispatch(q)
 		})
 		return
 	}
-	l.dispatch(out)
+	ld.dispatch(q)
 }
 
-// retryQueue calls f in a turn of the actor after a pause, unless the outlet has been abandoned by then.
-func (a *Shard) retryQueue(out *writeQueue, pause time.Duration, f func()) {
-	a.port.After(pause, (task(func() {
-		a.loader.queues.holding(func() {
-			if !out.abandoned {
+// retryQueue calls f in a turn of the actor after a pause, unless the write queue has been abandoned by then.
+func (s *Shard) retryQueue(q *writeQueue, pause time.Duration, f func()) {
+	s.port.After(pause, func() {
+		s.loader.queues.holding(func() {
+			if !q.abandoned {
 				f()
 			}
 		})
-	})))
+	})
 }
 
 // changesEnded completes changes, and releases the clients that wait for them.
-func (a *Shard) changesEnded(ended []*origin.Change) {
+func (s *Shard) changesEnded(ended []*origin.Change) {
 	var waiting []origin.Waiter
 	spans := false
 	for _, c := range ended {
-		spans = spans || a.loader.queues.changes[c].spans
-		waiting = a.loader.queues.end(c, waiting)
+		spans = spans || s.loader.queues.changes[c].spans
+		waiting = s.loader.queues.end(c, waiting)
 	}
 	if spans {
-		a.engine.server.Announce(a.engine.owners)
+		s.engine.server.AnnounceAll()
 	} else {
-		a.announce()
+		s.port.Announce()
 	}
 	release(waiting)
 }
 
-func faultDown(line *config.Origin, err error) string {
-	return "ORIGIN " + line.Pattern + " is down: " + err.Error()
+// faultDown returns the error for a write whose origin is down.
+func faultDown(cfg *config.Origin, err error) string {
+	return "ORIGIN " + cfg.Pattern + " is down: " + err.Error()
 }
 
-// end completes a change. Without a log, the cache stores its values if the origin has accepted them. It appends the clients that may
-// continue.
-func (o *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
-	c := o.changes[all]
-	delete(o.changes, all)
+// end completes a change. Without a log, the cache stores its values if the origin has accepted them. It appends the
+// clients that may continue.
+func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
+	c := qs.changes[all]
+	delete(qs.changes, all)
 	if c.spans {
-		o.spanning--
+		qs.spanning--
 	}
-	figures := o.shard.engine.origins[c.originID]
+	figures := qs.engine.origins[c.originID]
 	figures.unsent.Add(-1)
 	if all.Result == origin.Conflict {
-		all.Result = c.afterConflict(o.shard.engine.now())
+		all.Result = c.afterConflict(qs.engine.now())
 	}
 	switch all.Result {
 	case origin.Accepted:
 		figures.written.Add(1)
-		if !o.shard.engine.hasLog() {
-			o.shard.install(c)
+		if !qs.engine.hasLog() {
+			qs.shard.install(c)
 		}
 	case origin.Refusal:
 		figures.refused.Add(1)
 	}
 	for _, key := range all.Keys {
-		last, readers := o.shard.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
-		if k := o.shard.engine.layout.Key([]byte(key)); last {
-			o.draft.Drop(&k)
+		last, readers := qs.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
+		if k := qs.engine.layout.Key([]byte(key)); last {
+			qs.draft.Drop(&k)
 		} else if all.Result != origin.Accepted { // with a log, there may be accepted values for the key
-			o.restoreKey(&k, o.of(c.originID, &k), o.shard.engine.now())
+			qs.restoreKey(&k, qs.of(c.originID, &k), qs.engine.now())
 		}
 		waiting = append(waiting, readers...)
 	}
@@ -144,7 +147,8 @@ func (o *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.
 	case origin.Lost:
 		fault = cache.Uncertain.Fault(nil)
 	}
-	return c.answer(cache.Sent{Ended: all.Result != origin.Withdrawn, Again: all.Result == origin.Withdrawn, Fault: fault}, waiting)
+	again := all.Result == origin.Withdrawn
+	return c.answer(cache.Sent{Ended: !again, Again: again, Fault: fault}, waiting)
 }
 
 // answer ends the wait of the client.
@@ -159,42 +163,51 @@ func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter
 	return waiting
 }
 
-// install stores the new values of a change in the cache.
-func (a *Shard) install(c *change) {
-	now := a.engine.now()
+// install stores the new values of a change in the cache, and wakes the clients that are blocked on their keys. The
+// node has no log.
+func (s *Shard) install(c *change) {
+	now := s.engine.now()
 	for i := range c.values {
-		owner := a.engine.loaderOf(&c.values[i].key).shard
+		owner := s.engine.loaderOf(&c.values[i].key).shard
 		owner.store(now, c.client, owner.commandOf(&c.values[i], now))
 		owner.port.Settle()
 	}
-	a.keepStored(c)
-	a.engine.wake(c)
+	s.keepStored(c)
+	if s.engine.server.HasBlocked() {
+		keys := make([]cache.Key, len(c.values))
+		for i := range keys {
+			keys[i] = c.values[i].key
+		}
+		s.engine.server.Wake(keys)
+	}
 }
 
-// expireChanges answers the clients that have waited too long for an origin.
-func (a *Shard) expireChanges(now cache.Millis) {
-	if a.loader == nil || a.loader.queues == nil {
+// ExpireChanges answers the clients whose writes through have waited too long for their origin. Each sweep of the actor
+// calls it, even during a pause.
+func (s *Shard) ExpireChanges(now cache.Millis) {
+	if s.loader == nil || s.loader.queues == nil {
 		return
 	}
-	a.loader.queues.holding(func() { a.answerLate(now) })
+	s.loader.queues.holding(func() { s.answerLate(now) })
 }
 
-func (a *Shard) answerLate(now cache.Millis) {
-	o := a.loader.queues
+// answerLate is ExpireChanges for a caller that holds the owners of all keys in the queues.
+func (s *Shard) answerLate(now cache.Millis) {
+	qs := s.loader.queues
 	var waiting []origin.Waiter
-	for _, out := range slices.Concat(o.byOrigin...) {
-		late := out.Expire(now)
-		for _, c := range out.stored() {
+	for _, q := range slices.Concat(qs.byOrigin...) {
+		late := q.Expire(now)
+		for _, c := range q.stored() {
 			if c.Until <= now && !c.Late {
 				c.Late = true
 				late = append(late, c)
 			}
 		}
 		for _, c := range late {
-			waiting = o.changes[c].answer(cache.Sent{Ended: true, Fault: cache.Uncertain.Fault(nil)}, waiting)
+			waiting = qs.changes[c].answer(cache.Sent{Ended: true, Fault: cache.Uncertain.Fault(nil)}, waiting)
 			for _, key := range c.Keys {
-				fault := "ORIGIN " + a.engine.origins[out.originID].cfg.Pattern + " is down: a write has no answer yet"
-				waiting = append(waiting, a.engine.ownerOf([]byte(key)).loader.table.Late([]byte(key), fault)...)
+				fault := "ORIGIN " + s.engine.origins[q.originID].cfg.Pattern + " is down: a write has no answer yet"
+				waiting = append(waiting, s.engine.ownerOf([]byte(key)).loader.table.Late([]byte(key), fault)...)
 			}
 		}
 	}
@@ -202,13 +215,13 @@ func (a *Shard) answerLate(now cache.Millis) {
 }
 
 // dropConflicts drops the copies from which changes that have ended in a conflict were computed.
-func (a *Shard) dropConflicts(ended []*origin.Change) {
+func (s *Shard) dropConflicts(ended []*origin.Change) {
 	for _, c := range ended {
 		if c.Result != origin.Conflict && c.Result != origin.Lost {
 			continue
 		}
 		for _, key := range c.Keys {
-			a.engine.ownerOf([]byte(key)).unload([]byte(key), a.engine.now(), a.detain(c))
+			s.engine.ownerOf([]byte(key)).unload([]byte(key), s.engine.now(), s.delayReply(c))
 		}
 	}
 }
@@ -222,17 +235,17 @@ func (c *change) afterConflict(now cache.Millis) origin.Result {
 	return origin.Refusal
 }
 
-// detain keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next WATCH
-// could find the outdated copy, whose deletion would abort that transaction too.
-func (a *Shard) detain(c *origin.Change) (dropped func()) {
-	w := a.loader.queues.changes[c].waiter
-	if w == nil || c.Late || !a.engine.hasLog() {
+// delayReply keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next
+// WATCH could find the outdated copy, whose deletion would abort that transaction too.
+func (s *Shard) delayReply(c *origin.Change) (dropped func()) {
+	w := s.loader.queues.changes[c].waiter
+	if w == nil || c.Late || !s.engine.hasLog() {
 		return func() {}
 	}
 	w.left.Add(1)
 	done := sync.OnceFunc(w.Done)
-	rest := time.Duration(max(0, w.until-a.engine.now())) * time.Millisecond
-	stop := a.port.After(rest, (task(done)))
+	rest := time.Duration(max(0, w.until-s.engine.now())) * time.Millisecond
+	stop := s.port.After(rest, done)
 	return func() {
 		stop()
 		done()

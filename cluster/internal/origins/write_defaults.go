@@ -21,16 +21,16 @@ type presetOrigin interface {
 }
 
 // rowOrigin returns the origin of a call whose effect depends on the fields of a row that it writes, or nil.
-func (n *Engine) rowOrigin(c *cache.Call) *originActor {
+func (e *Engine) rowOrigin(c *cache.Call) *originActor {
 	name := c.Cmd.Name
 	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
 		return nil
 	}
-	number := n.loaderOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
-	if number < 0 {
+	id := e.loaderOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
+	if id < 0 {
 		return nil
 	}
-	o := n.origins[number]
+	o := e.origins[id]
 	if !o.cfg.Writes() || o.cfg.Table == "" || o.cfg.As != "hash" {
 		return nil
 	}
@@ -54,25 +54,25 @@ func fieldsOf(c *cache.Call) [][]byte {
 }
 
 // lacksDefault is lacks for the default of a field. The key of the call is loaded.
-func (f *logHook) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
-	o := f.engine.rowOrigin(c)
-	if o == nil || !o.cfg.Behind || r.FromClient == false {
+func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+	o := h.engine.rowOrigin(c)
+	if o == nil || !o.cfg.Behind || !senderOf(r).FromClient() {
 		return cache.Unknown, ""
 	}
 	k := &c.Keys[0]
-	l := f.engine.loaderOf(k)
-	if creator := l.pending.keys[k.Hash].creator; creator != nil && !creator.ended {
-		return l.Missing(k, now) // waits for the entry
+	ld := h.engine.loaderOf(k)
+	if creator := ld.pending.keys[k.Hash].creator; creator != nil && !creator.ended {
+		return ld.Missing(k, now) // waits for the entry
 	}
 	if r.Batch.Whole {
-		fault = o.refusesInTxn(r.Batch.First, c, now < l.existsUntil(k, now))
+		fault = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))
 	}
-	switch b, fields := f.engine.backlogWithout(c); {
+	switch b, fields := h.engine.backlogWithout(c); {
 	case fault != "":
 		return cache.Failed, fault
 	case len(fields) == 0:
 	case o.mayAwait(b, r):
-		f.holding = true
+		h.holding = true
 		return cache.Awaited, ""
 	case o.presetAmong(fields) != nil:
 		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
@@ -82,8 +82,8 @@ func (f *logHook) lacksDefault(r Request, c *cache.Call, now cache.Millis) (next
 }
 
 // backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
-func (n *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
-	if b = n.unsentBacklog(&c.Keys[0]); b == nil {
+func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
+	if b = e.unsentBacklog(&c.Keys[0]); b == nil {
 		return nil, nil
 	}
 	u := b.Newest(c.Keys[0].Bytes)
@@ -94,44 +94,44 @@ func (n *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
 }
 
 // mayAwait reports whether a request may wait for a backlog: while the origin works, and for its timeout at most.
-func (a *originActor) mayAwait(b *backlog, r Request) bool {
+func (a *originActor) mayAwait(b *backlog, r *commit.Request) bool {
 	since := b.Oldest()
 	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
 		since = min(since, r.Batch.Stall.Since)
 	}
-	return b.failure == nil && !r.blocks() && a.engine.now()-since < a.cfg.Timeout.Milliseconds()
+	return b.failure == nil && !senderOf(r).MayBlock() && a.engine.now()-since < a.cfg.Timeout.Milliseconds()
 }
 
 // holdForDefault is Park for a request that lacksDefault has stopped.
-func (f *logHook) holdForDefault(r *commit.Request) {
-	f.Forget()
-	f.engine.stall(r.Batch)
-	f.engine.hold(f.log, r)
+func (h *logHook) holdForDefault(r *commit.Request) {
+	h.Forget()
+	h.engine.stall(r.Batch)
+	h.log.hold(r)
 }
 
 // awaitsRow reports whether such a request has to wait further.
-func (n *Engine) awaitsRow(s *Log, r Request) bool {
-	if r.Batch.Waits == 0 || !s.Leads() {
+func (l *Log) awaitsRow(r *commit.Request) bool {
+	if r.Batch.Waits == 0 || !l.Leads() {
 		return false
 	}
 	for c := r.Batch.First; c != nil; c = c.Next {
-		o := n.rowOrigin(c)
+		o := l.engine.rowOrigin(c)
 		if o == nil {
 			continue
 		}
-		if b, fields := n.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
+		if b, fields := l.engine.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
 			return true
 		}
 	}
 	return false
 }
 
-// presetRefusal is refusesInTxn for all calls of a unit that writes through. Its keys are loaded.
-func (l *loader) presetRefusal(u *writeTxn, out *writeQueue) (fault string) {
-	u.each(func(c *cache.Call) {
-		if o := l.shard.engine.rowOrigin(c); o != nil && fault == "" {
+// presetRefusal is refusesInTxn for all calls of a writeTxn. Its keys are loaded.
+func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (fault string) {
+	t.each(func(c *cache.Call) {
+		if o := ld.engine.rowOrigin(c); o != nil && fault == "" {
 			k := &c.Keys[0]
-			fault = o.refusesInTxn(u.first, c, out.Has(k.Bytes) || u.space.Exists(0, k, c.Now))
+			fault = o.refusesInTxn(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
 		}
 	})
 	return fault

@@ -12,7 +12,7 @@ import (
 
 // A write behind has its reply before the origin sees it, so it is refused beforehand if the origin cannot store its
 // value. The leader does so if the arguments suffice. Otherwise, as for RENAME, each replica decides when it applies
-// the entry, whose preamble has the forms of the lines.
+// the entry, whose preamble has the forms of the origins.
 
 // form returns the values that the origin stores.
 func (a *originActor) form() (form cache.OriginForm) {
@@ -35,13 +35,13 @@ func (a *originActor) form() (form cache.OriginForm) {
 	return form
 }
 
-// storesDeadlines reports whether EXPIRE and its relatives set a column of a line, which may be nil.
-func storesDeadlines(line *config.Origin) bool {
-	return line != nil && line.Writes() && line.Expires != "" && line.Expires != "no"
+// storesDeadlines reports whether EXPIRE and its relatives set a column in an origin. cfg may be nil.
+func storesDeadlines(cfg *config.Origin) bool {
+	return cfg != nil && cfg.Writes() && cfg.Expires != "" && cfg.Expires != "no"
 }
 
-// recordsDeadlines reports whether replicas take each PEXPIREAT for a key of a line as the write of a client.
-func recordsDeadlines(line *config.Origin) bool { return storesDeadlines(line) && line.Behind }
+// recordsDeadlines reports whether replicas take each PEXPIREAT for a key of an origin as the write of a client.
+func recordsDeadlines(cfg *config.Origin) bool { return storesDeadlines(cfg) && cfg.Behind }
 
 // keepsTTL reports whether a call replaces values and keeps their deadlines.
 func keepsTTL(c *cache.Call) bool {
@@ -49,50 +49,50 @@ func keepsTTL(c *cache.Call) bool {
 }
 
 // Form implements cache.OriginForms.
-func (l *loader) Form(key []byte) cache.OriginForm {
-	n := l.table.Line(key)
-	if n < 0 || !l.shard.engine.origins[n].cfg.Through {
+func (ld *loader) Form(key []byte) cache.OriginForm {
+	id := ld.table.Line(key)
+	if id < 0 || !ld.engine.origins[id].cfg.Through {
 		return 0
 	}
-	return l.shard.engine.origins[n].form()
+	return ld.engine.origins[id].form()
 }
 
 // Form implements cache.OriginForms.
-func (l *backlogs) Form(key []byte) cache.OriginForm {
-	if line := l.originOf(key); line != nil {
-		return line.form
+func (bs *backlogs) Form(key []byte) cache.OriginForm {
+	if o := bs.originOf(key); o != nil {
+		return o.form
 	}
 	return 0
 }
 
-// formsSign begins the last word of a preamble, which has formZero plus the form of each line. Earlier releases take it
-// for a further line without `write behind`, which has no effect.
+// formsSign begins the last word of a preamble, which has formZero plus the form of each origin. Earlier releases take
+// it for a further origin without `write behind`, which has no effect.
 const (
 	formsSign = '~'
 	formZero  = 'A'
 )
 
-func (n *Engine) formsWord() []byte {
+func (e *Engine) formsWord() []byte {
 	word := []byte{formsSign}
-	for _, o := range n.origins {
+	for _, o := range e.origins {
 		word = append(word, formZero+byte(o.form()))
 	}
 	return word
 }
 
 // refusal returns the error for a write of a client that must not enter the log, or "".
-func (f *logHook) refusal(c *cache.Call, now cache.Millis) string {
+func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
 		k := &c.Keys[i]
-		n := f.engine.loaderOf(k).table.Line(k.Bytes)
-		if n < 0 || !c.InZero(i) {
+		id := h.engine.loaderOf(k).table.Line(k.Bytes)
+		if id < 0 || !c.InZero(i) {
 			continue
 		}
-		o := f.engine.origins[n]
+		o := h.engine.origins[id]
 		if !o.cfg.Writes() || !c.Alters(i) && !(c.Retimes() && storesDeadlines(o.cfg)) {
 			continue
 		}
-		if b := f.engine.unsentBacklog(k); b != nil && (b.pattern != o.cfg.Pattern || !o.cfg.Behind) {
+		if b := h.engine.unsentBacklog(k); b != nil && (b.pattern != o.cfg.Pattern || !o.cfg.Behind) {
 			return "ORIGIN refused: the key has an unsent write of the earlier line " + b.pattern + ", which would " +
 				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
 		}
@@ -178,31 +178,31 @@ func flushesCopies(c *cache.Call) bool {
 }
 
 // deletionRefusal returns the error for a write that would delete a key in its origin as a side effect, or "".
-func deletionRefusal(c *cache.Call, line *config.Origin, now cache.Millis) string {
+func deletionRefusal(c *cache.Call, cfg *config.Origin, now cache.Millis) string {
 	switch {
 	case c.Cmd.DatabaseAt != 0 && c.DB == 0 && c.Target() != 0:
-		return otherDatabaseFault(line)
-	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(line) || line.Types() == config.AllTypes:
+		return otherDatabaseFault(cfg)
+	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(cfg) || cfg.Types() == config.AllTypes:
 		return ""
 	}
-	return pastDeadlineFault(line)
+	return pastDeadlineFault(cfg)
 }
 
-func otherDatabaseFault(line *config.Origin) string {
-	return "ORIGIN refused: the keys of " + line.Pattern + " are in database 0"
+func otherDatabaseFault(cfg *config.Origin) string {
+	return "ORIGIN refused: the keys of " + cfg.Pattern + " are in database 0"
 }
 
-func pastDeadlineFault(line *config.Origin) string {
-	return "ORIGIN refused: a write to " + line.Pattern + " with a TTL in the past would delete the key in its " +
+func pastDeadlineFault(cfg *config.Origin) string {
+	return "ORIGIN refused: a write to " + cfg.Pattern + " with a TTL in the past would delete the key in its " +
 		"origin; give it a later one, or use DEL"
 }
 
 // dropRefusal returns the error for a transaction that drops a copy and then needs it for a write to an origin, or "".
 // No key is loaded in the middle of a transaction.
-func (n *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
+func (e *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
 	flushed, dropped := false, map[uint64]bool{} // by the hash of a key; false: it has been replaced since
 	for c := first; c != nil; c = c.Next {
-		if flushesCopies(c) && n.hasLog() { // without a log, the flush runs after the writes
+		if flushesCopies(c) && e.hasLog() { // without a log, the flush runs after the writes
 			flushed = true
 			clear(dropped)
 		}
@@ -214,18 +214,18 @@ func (n *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
 		writes := false
 		for i := range c.Keys {
 			k := &c.Keys[i]
-			line := n.configOf(k)
-			if line == nil || !c.InZero(i) {
+			cfg := e.configOf(k)
+			if cfg == nil || !c.InZero(i) {
 				continue
 			}
-			timed := (c.Retimes() || keepsTTL(c)) && (storesDeadlines(line) || isEntire(line))
-			writes = writes || line.Writes() && (timed || c.Alters(i) && !c.Cmd.Has(cache.MayRetime))
+			timed := (c.Retimes() || keepsTTL(c)) && (storesDeadlines(cfg) || isEntire(cfg))
+			writes = writes || cfg.Writes() && (timed || c.Alters(i) && !c.Cmd.Has(cache.MayRetime))
 			switch gone, known := dropped[k.Hash]; {
 			case drops && !timed:
 				dropped[k.Hash] = true
 			case c.Needs(i) || timed:
 				if gone || flushed && !known {
-					lacking = line
+					lacking = cfg
 				}
 			case c.Fate(i) == cache.Created || c.Cmd.Has(cache.Deletes):
 				dropped[k.Hash] = false

@@ -7,16 +7,17 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/level"
 	"duva/cluster/origin"
 )
 
-// A row may have more than the write that has changed it: a new one gets defaults, for example. The next HINCRBY would overwrite them.
-// So the origin returns such rows with the end of the store (origin.Write.Differs), and they take the place of the written values. If
-// that is not possible, the cache forgets the key.
+// A row may have more than the write that has changed it: a new one gets defaults, for example. The next HINCRBY would
+// overwrite them. So the origin returns such rows with the end of the store (origin.Write.Differs), and they take the
+// place of the written values. If that is not possible, the cache forgets the key.
 
 // takeRows gives changes that were written through the rows of their store.
-func (l *loader) takeRows(out *writeQueue, ended []*origin.Change, writes []origin.Write) {
-	n, rows := l.shard.engine, map[string]*origin.Found{}
+func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origin.Write) {
+	e, rows := ld.engine, map[string]*origin.Found{}
 	for i := range writes {
 		if w := &writes[i]; asWritten(w) {
 			delete(rows, string(w.Name))
@@ -25,21 +26,23 @@ func (l *loader) takeRows(out *writeQueue, ended []*origin.Change, writes []orig
 		}
 	}
 	for _, all := range ended {
-		values := l.queues.changes[all].values
+		values := ld.queues.changes[all].values
 		for i := range values {
 			v := &values[i]
-			owner := n.loaderOf(&v.key)
+			owner := e.loaderOf(&v.key)
 			switch row, differs := rows[string(v.key.Bytes)]; {
 			case !differs || all.Result != origin.Accepted:
-			case row == nil || out.Has(v.key.Bytes): // later changes have begun with the written value
+			case row == nil || q.Has(v.key.Bytes): // later changes have begun with the written value
 				owner.table.Noticed(v.key.Bytes)
 			default:
 				owner.table.Close(v.key.Bytes)
 				if (v.same || !v.Firm) && (row.Firm || !v.Exists) {
-					v.Deadline, v.Firm, v.same = row.Deadline(n.origins[out.originID].cfg, n.now(), 0), row.Firm, false
-					owner.maintenance[out.originID].gotRow(v.key.Bytes, row)
+					v.Deadline, v.Firm, v.same = row.Deadline(e.origins[q.originID].cfg, e.now(), 0), row.Firm, false
+					owner.maintenance[q.originID].gotRow(v.key.Bytes, row)
 				}
-				v.DraftValue = cache.DraftValue{Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline, Firm: v.Firm}
+				v.DraftValue = cache.DraftValue{
+					Exists: row.Exists, Text: row.Value, Fields: row.Fields, Deadline: v.Deadline, Firm: v.Firm,
+				}
 			}
 		}
 	}
@@ -62,8 +65,8 @@ func asWritten(w *origin.Write) bool {
 	return true
 }
 
-// returnedRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all writes of the key. So
-// it has no more keys than the backlog. A row is nil if it is not known.
+// returnedRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all
+// writes of the key. So it has no more keys than the backlog. A row is nil if it is not known.
 type returnedRows map[string]*origin.Found
 
 // ask makes the origin return the rows that earlier stores have returned, because these writes outdate them.
@@ -95,24 +98,24 @@ func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	}
 }
 
-// ageStored passes the deadlines of the writes that have just arrived to the upkeeps of their keys.
-func (n *Engine) ageStored(b *backlog) {
+// ageStored passes the deadlines of the writes that have just arrived to the maintenance of their keys.
+func (e *Engine) ageStored(b *backlog) {
 	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
 		if u.Deadline != 0 && !u.Keep {
-			n.ownerOf(u.Name).loader.maintenance[b.to.id].wroteDeadline(u.Name, u.Deadline, u.Partial)
+			e.ownerOf(u.Name).loader.maintenance[b.to.id].wroteDeadline(u.Name, u.Deadline, u.Partial)
 		}
 	}
 }
 
-// mostRowBytes is the size of the rows in one report. The cache forgets the keys of further ones.
+// mostRowBytes is the size of the rows in one record. The cache forgets the keys of further ones.
 const mostRowBytes = 1 << 20
 
 // rowsOf returns the rows for the next `backlog arrived`, and their keys. Each row is these arguments:
 //
 //	number of its write, deadline or 0, n, and n arguments for cache.Load; with none the cache forgets the key
-func (n *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
+func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	maps.DeleteFunc(b.rows, func(key string, _ *origin.Found) bool { return b.Newest([]byte(key)) == nil })
-	if len(b.rows) == 0 || n.level() < markedLevel {
+	if len(b.rows) == 0 || e.server.Level() < level.Terms {
 		return nil, nil
 	}
 	room := int64(mostRowBytes)
@@ -126,12 +129,12 @@ func (n *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 		if row != nil && row.Exists && row.Size() <= room {
 			value, room = valueOf(row.Value, row.Fields), room-row.Size()
 			if row.Firm && (u.Deadline == 0 || u.Keep) {
-				deadline = row.Deadline(b.to.cfg, n.now(), 0)
-				n.ownerOf(u.Name).loader.maintenance[b.to.id].gotRow(u.Name, row)
-				markFirm(value, n.marksFirm())
+				deadline = row.Deadline(b.to.cfg, e.now(), 0)
+				e.ownerOf(u.Name).loader.maintenance[b.to.id].gotRow(u.Name, row)
+				markFirm(value, e.MarksFirm())
 			}
 		}
-		keys = append(keys, n.layout.Key(u.Name))
+		keys = append(keys, e.layout.Key(u.Name))
 		args = append(args, strconv.FormatUint(u.Number, 10), strconv.FormatInt(deadline, 10), strconv.Itoa(len(value)))
 		for _, arg := range value {
 			args = append(args, string(arg))
@@ -140,8 +143,8 @@ func (n *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	return keys, args
 }
 
-// storeRows gives keys the rows in args: see rowsOf. last are the writes that have arrived and whose keys have no newer one. It returns
-// false if args are damaged.
+// storeRows gives keys the rows in args: see rowsOf. last are the writes that have arrived and whose keys have no newer
+// one. It returns false if args are damaged.
 func storeRows(space *cache.Space, last []*origin.Owed, args [][]byte, now cache.Millis) (ok bool) {
 	for len(args) >= 3 {
 		number, _ := cache.ParseInt(args[0])

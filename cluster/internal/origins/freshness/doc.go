@@ -1,5 +1,5 @@
-// Package freshness keeps the promise of a followed origin: while the database answers, a value is at most lag behind its
-// rows, and after ORIGIN SYNC not at all.
+// Package freshness keeps the promise of a followed origin: while the database answers, a value is at most lag behind
+// its rows, and after ORIGIN SYNC not at all.
 //
 // [Barriers] and [Follower] extend the ports of package origin. They know no database. The other types decide for a
 // node, and their times are those of a clock that never jumps:

@@ -9,8 +9,8 @@ import (
 // mostRecent is the number of noticed keys that a Sample keeps. Each further one replaces the oldest.
 const mostRecent = 32
 
-// Sample chooses the keys of one origin and shard actor that are verified. Half of them have had a notice lately, because
-// a race between a notice and a load is the likeliest cause of a wrong value.
+// Sample chooses the keys of one origin and shard actor that are verified. Half of them have had a notice lately,
+// because a race between a notice and a load is the likeliest cause of a wrong value.
 type Sample struct {
 	recent [mostRecent][]byte // empty: the place is free
 	next   int
@@ -22,7 +22,7 @@ func (s *Sample) Noticed(key []byte) {
 	s.next = (s.next + 1) % mostRecent
 }
 
-// Choose returns copies of at most n different keys that are fit. It reorders cached, which are some keys of the origin.
+// Choose returns copies of at most n different keys that are fit. It reorders cached, a sample of the cached keys.
 func (s *Sample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte) bool) (keys [][]byte) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	take := func(key []byte) bool {

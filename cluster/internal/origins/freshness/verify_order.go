@@ -24,8 +24,8 @@ var (
 	quoteOrRemark = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
 )
 
-// UnorderedIn estimates the unordered parts of a query from its words. allRows means that a value has all its rows. A mistake
-// concerns only the alarms of the option verify.
+// UnorderedIn estimates the unordered parts of a query from its words. allRows means that a value has all its rows. A
+// mistake concerns only the alarms of the option verify.
 func UnorderedIn(query string, allRows bool) Unordered {
 	query = quoteOrRemark.ReplaceAllString(query, " ")
 	outer, inner := 0, 0

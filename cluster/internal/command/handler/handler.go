@@ -1,0 +1,56 @@
+// Package handler has the few functions that the handlers of server commands share, in packages node and origins.
+// They parse a common argument or write a common reply, so that all commands give the same texts.
+package handler
+
+import (
+	"strings"
+	"time"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// LongestWait bounds a timeout or a pause, because timers cannot run longer.
+const LongestWait = 100 * 365 * 24 * time.Hour
+
+// ParseTimeout parses a timeout in milliseconds. It is LongestWait at most. If the argument is wrong, ParseTimeout
+// writes the error and returns false.
+func ParseTimeout(call *cache.Call, arg []byte) (_ time.Duration, ok bool) {
+	millis, ok := cache.ParseInt(arg)
+	switch {
+	case !ok:
+		call.Reply.Error("ERR timeout is not an integer or out of range")
+		return 0, false
+	case millis < 0:
+		call.Reply.Error("ERR timeout is negative")
+		return 0, false
+	}
+	return time.Duration(min(millis, LongestWait.Milliseconds())) * time.Millisecond, true
+}
+
+// ErrorOr returns write if err is nil, or else a function that appends the error behind the prefix.
+func ErrorOr(prefix string, err error, write func(*resp.Reply)) func(*resp.Reply) {
+	if err != nil {
+		if strings.HasPrefix(err.Error(), "UNKNOWN ") { // clients must see that this is no failure
+			prefix = ""
+		}
+		return func(r *resp.Reply) { r.Error(prefix + err.Error()) }
+	}
+	return write
+}
+
+// AppendList appends an array of bulk strings.
+func AppendList(r *resp.Reply, list []string) {
+	r.Array(len(list))
+	for _, text := range list {
+		r.BulkString(text)
+	}
+}
+
+// Flag returns 1 for true and 0 for false, as INFO shows them.
+func Flag(on bool) int {
+	if on {
+		return 1
+	}
+	return 0
+}
