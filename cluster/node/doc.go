@@ -11,7 +11,7 @@
 //	fileWorker      reads and writes the files of the settings, the users and the libraries of functions
 //	journal         orders the writes of a node that stands alone and has a log
 //	quotaActor      divides the memory of a member of a cluster among its shards
-//	originActor     loads keys from one database or service behind the cache
+//	originActor     talks to one database or service behind the cache; it is in package origins
 //
 // # Files
 //
@@ -22,9 +22,9 @@
 //	dumps and snapshots            save*.go, dumpsaver.go, load.go, snapshot.go, takeover*.go
 //	backups                        sync.go, backup*.go
 //	the feed of Redis replicas     feed*.go, fence.go
-//	splits                         split*.go, hazards.go, originsplit.go
+//	splits                         split*.go, hazards.go
 //	search                         indexes.go, search*.go
-//	origins                        origin*.go, backlogs.go
+//	origins                        origins.go connects package origins
 //	pub/sub                        pubsub.go, channels.go, broadcast.go, events.go
 //	replicated nodes as one Redis  hints.go, readhints.go, farclients.go, sharedsettings.go, sentinel.go
 //	users and the audit log        users.go, acl*.go, auditlog.go
@@ -173,15 +173,10 @@
 //
 // # Origins
 //
-// Keys may live in a database or service behind the cache, their origin (package origin). The cache stops a batch at a key that
-// it lacks ([cache.Origins]), and the request stays open while the originActor loads the key. Then the shard actor stores the
-// value, and the client continues the batch. So no actor waits, and all clients that need the key share one load. See
-// fetches. An origin may also report changes, which delete keys from the cache: see follower.
-// If the node has a log, loaded values and the deletions because of notices are commands in the log: see flights, the hook of a pipeline, and effects. In a
-// cluster only the leader of a shard loads its keys.
-// With the option write through, new values are in the origin first: see outboxes. If the node has a log, they are also in the log
-// before the client has its reply (fetches.install), and a new leader ends the writes of the last one (succession). With write behind,
-// the log keeps new values until the origin has them: see backlogs.
+// Keys may live in a database or service behind the cache, their origin. Package origins loads such keys, passes their
+// writes on, and deletes those that change there. The node, each shard actor and each log hold one part of it, and
+// origins.go has the adapters through which it reaches them. A request that needs an origin stays open meanwhile, so no
+// actor waits.
 //
 // # Waiting clients
 //
