@@ -98,7 +98,7 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/level/downgrade"}, dir: "cluster/clustertest", files: "newer_test.go"},
 	{of: []string{"cluster/health_catchup.go"}, dir: "cluster", files: "health_catchup_test.go"},
 	{of: []string{"cluster/health_catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest", files: "ready_test.go"},
-	{of: []string{"cluster/node/originconflict.go"}, dir: "cluster/node", files: "originconflict*_test.go"},
+	{of: []string{originsDir}, dir: originsDir, files: "*_test.go"},
 	{of: []string{"cluster/acl"}, dir: "cluster/acl", files: "*_test.go"},
 	{of: []string{"cluster/importer"}, dir: "cluster/importer", files: "*_test.go"},
 	{of: []string{"cluster/session", "cache/script"}, dir: "cluster/session", files: "*_test.go"},
@@ -116,18 +116,18 @@ var suites = []*suite{
 	},
 	{of: []string{"cluster/internal/origins/driver/derive", "cluster/internal/origins/driver/mysql/expanded"},
 		dir: "cluster/internal/origins/driver/mysql/expanded", files: "*_test.go"},
-	{of: []string{"cluster/internal/origins/driver/share.go"}, dir: "cluster/internal/origins/driver",
-		files: "share_test.go"},
-	{of: []string{"cluster/node"}, dir: "cluster/node", files: "origininvalid_sim_test.go"},
+	{of: []string{"cluster/internal/origins/driver/lookup_share.go"}, dir: "cluster/internal/origins/driver",
+		files: "lookup_share_test.go"},
+	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origininvalid_sim_test.go"},
 	{of: []string{"cluster/internal/origins/freshness"}, dir: "cluster/internal/origins/freshness", files: "*_test.go"},
-	{of: []string{"cluster/node/origindoubt.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
-	{of: []string{"cluster/node/originhandover.go", "cluster/node/originfollow.go", "cluster/node/originsync.go"},
-		dir: "cluster/clustertest", files: "fresh_test.go", slow: "^TestSimulatedRowsAreFreshAfterASync$"},
+	{of: []string{originsDir + "/follow_failover.go", originsDir + "/follow_notices.go",
+		originsDir + "/follow_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{of: []string{"cluster/session", "cluster/node/longrounds.go"}, dir: "cluster/clustertest",
 		files: "longrounds_test.go sidebyside_test.go"},
 	{
-		of: []string{"cluster/node", commitDir, entryDir, "cluster/session", "cluster/origin"}, dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
+		of:  []string{"cluster/node", originsDir, commitDir, entryDir, "cluster/session", "cluster/origin"},
+		dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},
 	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
@@ -140,7 +140,8 @@ var suites = []*suite{
 		largest: 64,
 	},
 	{
-		of: []string{"cluster", "cluster/node", commitDir, entryDir, "cluster/session"}, dir: "cluster/clustertest", slow: clusters, random: clusters,
+		of:  []string{"cluster", "cluster/node", originsDir, commitDir, entryDir, "cluster/session"},
+		dir: "cluster/clustertest", slow: clusters, random: clusters,
 		args:    func(from, n int) []string { return flags("sim.from", from, "sim.seeds", n) },
 		atSeed:  regexp.MustCompile(`-sim\.seed=(\d+)`),
 		largest: 100,
@@ -151,6 +152,7 @@ var suites = []*suite{
 
 const (
 	commitDir  = "cluster/internal/commit"
+	originsDir = "cluster/internal/origins"
 	migrateDir = "cluster/internal/migrate"
 
 	spellingDir = "cluster/internal/origins/driver/spelling"

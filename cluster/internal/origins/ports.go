@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// This file has all that the package needs from its node. The adapters are in origins.go of package node.
+// This file has all that the package needs from its node. The adapters are in cluster/node/origins.go.
 
 // Server is the node around an Engine. Any goroutine may call its methods, unless their comments say otherwise.
 type Server interface {
