@@ -2,27 +2,39 @@ package node
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
+	"duva/actor"
 	"duva/cluster/findings"
 	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/session"
 	"duva/persist/rdb"
+	"duva/persist/vfs"
 )
 
-// ReportBackups publishes the state of the scheduled backups for INFO, the metrics and the findings. Any goroutine may
-// call it.
-func (n *Node) ReportBackups(state findings.Backups) { n.nodeActor.watched.backups.Store(&state) }
-
-// BackupScope returns a secret text that identifies the cluster for its whole life, or "" if the node is in none. bytes
-// estimates the data of all shards. Any goroutine may call it.
-func (n *Node) BackupScope() (cluster string, bytes int64) {
-	key, routes, bytes := n.indexKey.Load(), n.shared.Routes(), n.DataBytes()
-	if key == nil || routes == nil {
-		return "", bytes
+// BackupAll does the same as BackupShard for all shards of a node that stands alone, as they are at one instant. Do not call it from
+// a turn of an actor.
+func (n *Node) BackupAll(to func(part CutPart, next func())) bool {
+	s := n.newBackup(Whole, to)
+	if s == nil {
+		return false
 	}
-	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
+	n.prepareSnapshot(s)
+	new(actor.Hold).Start(func() {
+		s.buf = n.wholeBackupHeader()
+		s.slice.cut = n.all.Cut()
+		n.certain(n.shardRefs[0], &s.slice, n.shardRefs[0].Tell(&s.slice))
+	}, n.tokens...)
+	return true
+}
+
+// wholeBackupHeader is BackupHeader for a cut of all shards, with the field that tells a backup from a save.
+func (n *Node) wholeBackupHeader() []byte {
+	header := rdb.AppendAux(n.BackupHeader(), datadir.BackupField, "all")
+	return rdb.AppendAux(header, "duva-time", strconv.FormatInt(n.sys.NowMillis(), 10))
 }
 
 // appendLogMark appends the field by which a server recognizes a backup of its own log: see Joined.
@@ -37,11 +49,59 @@ func (n *Node) appendLogMark(header []byte) []byte {
 	return rdb.AppendAux(header, datadir.LogField, datadir.LogMark(id))
 }
 
-// wholeBackupHeader is BackupHeader for a cut of all shards, with the field that tells a backup from a save.
-func (n *Node) wholeBackupHeader() []byte {
-	header := rdb.AppendAux(n.BackupHeader(), datadir.BackupField, "all")
-	return rdb.AppendAux(header, "duva-time", strconv.FormatInt(n.sys.NowMillis(), 10))
+// BackupConfirmed is BackupShardAs for a dump that has every acknowledged write. If this node cannot be sure of that,
+// for example because it is a deposed leader, the only part has an error.
+func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPart, next func())) bool {
+	if !n.Clustered() || wanted == OnlyVersion {
+		return n.BackupShardAs(shard, wanted, to)
+	}
+	s := n.newBackup(shard, to)
+	if s == nil {
+		return false
+	}
+	s.wanted = wanted
+	a, read := n.shards[n.layout.Owner(shard)], []readShard{{number: shard}}
+	failed := func(err error) { s.to(CutPart{Last: true, Err: err}, nil) }
+	cut := func() {
+		if a.replaced(read[0]) {
+			failed(errDeposed)
+			return
+		}
+		n.prepareSnapshot(s)
+		a.Receive(&s.slice)
+	}
+	a.inTurn(func() { a.confirm(read, failed, cut) })
+	return true
 }
+
+// SyncedShards returns the shards that SYNC sends from a node of a cluster: those of its part, as in
+// session.Route.Dumped, or all if clients see the cluster as one server.
+func (n *Node) SyncedShards() (shards []int, err error) {
+	routes := n.shared.Routes()
+	if !routes.Member {
+		return nil, errors.New("this node is not a member of a cluster: ask a member")
+	}
+	for _, shard := range routes.Layout.Present() {
+		if routes.Keeps(shard) || routes.Shards[shard].Dumped || n.shared.LooksStandalone() {
+			shards = append(shards, shard)
+		}
+	}
+	return shards, nil
+}
+
+// BackupScope returns a secret text that identifies the cluster for its whole life, or "" if the node is in none. bytes
+// estimates the data of all shards. Any goroutine may call it.
+func (n *Node) BackupScope() (cluster string, bytes int64) {
+	key, routes, bytes := n.indexKey.Load(), n.shared.Routes(), n.DataBytes()
+	if key == nil || routes == nil {
+		return "", bytes
+	}
+	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
+}
+
+// ReportBackups publishes the state of the scheduled backups for INFO, the metrics and the findings. Any goroutine may
+// call it.
+func (n *Node) ReportBackups(state findings.Backups) { n.nodeActor.watched.backups.Store(&state) }
 
 // backups returns the last report.
 func (n *Node) backups() (state findings.Backups) {
@@ -83,4 +143,30 @@ func (n *Node) writeBackups(to *strings.Builder) {
 	write("last_size_bytes", gauge, float64(b.Bytes), "Length of the last backup")
 	write("last_duration_seconds", gauge, b.Took.Seconds(), "Time for writing and verifying the last backup")
 	write("failures_total", counter, float64(b.Failures), "Failed attempts of this node to find, take or prune backups")
+}
+
+// ShowRestore publishes the state of the restore with which the server or its cluster begins. While that runs, clients
+// get -LOADING, and the node saves nothing. Only one goroutine may call it at a time.
+func (n *Node) ShowRestore(r findings.Restore) {
+	before := n.restoreState()
+	n.nodeActor.watched.restore.Store(&r)
+	if r.Running() != before.Running() {
+		n.shared.SetGate(session.Loading|session.Restoring, r.Running())
+	}
+}
+
+// discardRestored deletes the file with the users or the settings of a backup, which the next start would set again.
+// Call it in a fileTask, when the server's own files have the present ones.
+func (n *Node) discardRestored(suffix string) error {
+	if n.ports.Disk == nil || n.Clustered() {
+		return nil
+	}
+	return vfs.Erase(n.ports.Disk, n.Config().DBFilename+suffix)
+}
+
+func (n *Node) restoreState() findings.Restore {
+	if r := n.nodeActor.watched.restore.Load(); r != nil {
+		return *r
+	}
+	return findings.Restore{}
 }

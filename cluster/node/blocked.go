@@ -173,15 +173,6 @@ func (n *Node) queueTokens(owner int16) []actor.Token {
 	return n.shardTokens()
 }
 
-// whileStill calls f while the owners of the queues are held, unless the wait has ended before.
-func (w *waiter) whileStill(f func()) {
-	new(actor.Hold).StartAfter(w.client.node.sys, 0, func() {
-		if !w.left {
-			f()
-		}
-	}, w.client.node.queueTokens(w.owner)...)
-}
-
 // leaveQueues ends the wait of a client that disconnects. The driver calls it.
 func (c *Client) leaveQueues() {
 	if !c.waits {

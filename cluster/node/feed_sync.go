@@ -1,10 +1,15 @@
 package node
 
 import (
-	"duva/actor"
+	"bytes"
+	"errors"
+	"net"
+
 	"duva/cache"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/feed"
+	"duva/cluster/session"
+	"duva/persist/rdb"
 )
 
 // redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
@@ -96,18 +101,91 @@ func (c *Client) ReadsAllKeys() bool {
 	return user == nil || user.ReadsAllKeys()
 }
 
-// BackupAll does the same as BackupShard for all shards of a node that stands alone, as they are at one instant. Do not call it from
-// a turn of an actor.
-func (n *Node) BackupAll(to func(part CutPart, next func())) bool {
-	s := n.newBackup(Whole, to)
-	if s == nil {
-		return false
+// psync: PSYNC replicationid offset
+func psync(a *nodeActor, c *Client, call *cache.Call) {
+	replica := c.asReplica()
+	next, isNumber := cache.ParseInt(call.Args[2])
+	switch unfit := a.node.unfitToFeed(); {
+	case a.node.sharded():
+		call.Reply.Error(errFeedSharded)
+	case len(call.Args) > 3:
+		call.Reply.Error("ERR PSYNC FAILOVER can't be sent to a master.")
+	case !isNumber:
+		call.Reply.Error(cache.ErrNotInteger)
+	case !c.sync.possible:
+		call.Reply.Error("ERR PSYNC needs a connection of its own: send REPLICAOF to Redis")
+	case !c.ReadsAllKeys():
+		call.Reply.Error("NOPERM PSYNC sends all keys, so the user needs the right to read all of them")
+	case unfit != nil:
+		call.Reply.Error("NOMASTERLINK " + unfit.Error()) // after ERR, Redis would try SYNC
+	default:
+		replica.History, replica.Next = session.Shown(call.Args[1]), next
+		replica.Age = c.sync.handshake.age(replica.Server)
+		c.sync.Asked, c.sync.Follows = true, true
+		c.public.follows.Store(true)
+		c.sess.Hangup()
 	}
-	n.prepareSnapshot(s)
-	new(actor.Hold).Start(func() {
-		s.buf = n.wholeBackupHeader()
-		s.slice.cut = n.all.Cut()
-		n.certain(n.shardRefs[0], &s.slice, n.shardRefs[0].Tell(&s.slice))
-	}, n.tokens...)
-	return true
+}
+
+// asReplica notes that the client is a replica, and returns what it has told so far.
+func (c *Client) asReplica() *feed.Replica {
+	if c.sync.replica == nil {
+		host, _, _ := net.SplitHostPort(c.addr)
+		c.sync.replica = &feed.Replica{Host: host}
+	}
+	return c.sync.replica
+}
+
+// handshake is what the REPLCONF of a replica shows of its version.
+type handshake struct {
+	psync2     bool  // each Redis and Valkey has this capability, unlike most tools
+	rdbChannel bool  // Redis has this one from 8.0 on, unless repl-rdb-channel is off
+	major      int64 // only Valkey tells it, from 8.0 on
+}
+
+// valkeyWithFieldTTLs is the first major version of Valkey that has HPEXPIREAT.
+const valkeyWithFieldTTLs = 9
+
+var errFeedFieldTTLs = errors.New("a field of a hash has a TTL, which needs Valkey 9: upgrade the replica")
+
+// hear notes an option of REPLCONF.
+func (h *handshake) hear(option, value []byte) {
+	switch {
+	case cache.Is(option, "capa"):
+		h.psync2 = h.psync2 || cache.Is(value, "psync2")
+		h.rdbChannel = h.rdbChannel || cache.Is(value, "rdb-channel-repl")
+	case cache.Is(option, "version"):
+		major, _, _ := bytes.Cut(value, []byte("."))
+		h.major, _ = cache.ParseInt(major)
+	}
+}
+
+// age returns how old a server with this handshake may be.
+func (h handshake) age(server feed.Server) feed.Age {
+	switch {
+	case server == feed.Duva, !h.psync2, h.major >= valkeyWithFieldTTLs:
+		return feed.Current
+	case server == feed.Redis && h.rdbChannel:
+		return feed.BeforeExtendedStreams
+	}
+	return feed.BeforeFieldTTLs
+}
+
+// fitDump returns the version of the dump for a replica, if the values need the version least. It lowers the age of the
+// replica, because only a server that can load the dump will follow.
+func fitDump(replica *feed.Replica, least int) (version int, err error) {
+	switch valkey := replica.Server == feed.Valkey; {
+	case least == rdb.Version:
+	case valkey && least > rdb.VersionExpiring:
+		return 0, errFeedExtended
+	case valkey && replica.Age == feed.BeforeFieldTTLs:
+		return 0, errFeedFieldTTLs
+	case valkey:
+		return rdb.VersionValkey, nil
+	case least == rdb.VersionExpiring:
+		replica.Age = min(replica.Age, feed.BeforeExtendedStreams)
+	default:
+		replica.Age = feed.Current
+	}
+	return least, nil
 }

@@ -3,9 +3,47 @@ package node
 import (
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"duva/cluster/internal/origins"
 )
+
+// A node has no log, one log for all shards, or one for each shard. Only this file tells these apart, so that origins,
+// jobs and reports work alike for a standalone server and a member of a cluster.
+
+// logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log. The result is nil
+// for a shard that is not born. A shard that has split keeps its log, which takes nothing any more.
+func (n *Node) logOf(shard int) *logState {
+	switch logs := n.logs.now.Load().byNumber; {
+	case !n.Clustered():
+		return logs[0]
+	case shard < len(logs):
+		return logs[shard]
+	}
+	return nil
+}
+
+// ours reports whether this node answers for the log. A standalone server does so even while it replays the log.
+func (s *logState) ours() bool { return s.Leads() || s.Number == Whole }
+
+// take adds a request of the node itself. The caller holds an owner of the log's keys.
+func (s *logState) take(r *request) {
+	if s.Number == Whole {
+		s.on.node.tellShard(Whole, r)
+		return
+	}
+	s.Add(r.ordered())
+	s.Advance()
+}
+
+// ApplyingTime returns the time that the last span of a log has taken, which a start would spend again. The replica
+// may call it between two spans.
+func (n *Node) ApplyingTime(shard int) time.Duration {
+	if s := n.logOf(shard); s != nil {
+		return s.Spent()
+	}
+	return 0
+}
 
 // logTable has the logs of a node. Any goroutine may read it. The owner of a shard changes it when the shard splits.
 type logTable struct{ now atomic.Pointer[logSet] }

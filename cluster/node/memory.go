@@ -6,8 +6,11 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/internal/command/trait"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -429,4 +432,70 @@ func memoryMallocStats(_ *nodeActor, _ *Client, call *cache.Call) {
 	call.Reply.BulkString(fmt.Sprintf("heap: %d bytes in use, %d idle, %d of them returned to the system, %d objects\n"+
 		"allocated since the start: %d bytes, %d objects\nstacks: %d bytes; from the system: %d bytes\ncollections: %d, paused %d ns in all; the next at %d bytes\n",
 		m.HeapInuse, m.HeapIdle, m.HeapReleased, m.HeapObjects, m.TotalAlloc, m.Mallocs, m.StackInuse, m.Sys, m.NumGC, m.PauseTotalNs, m.NextGC))
+}
+
+// Limits of the spare memory, which package bufpool keeps for the next large values and entries.
+const (
+	mostSpare = 32 << 20
+	sparePart = 32 // of maxmemory
+)
+
+// trimSpare limits and counts the spare memory. It runs once a second: if each freed value counted at once, an
+// eviction would seem to free nothing.
+func (m *memory) trimSpare(maxMemory int64) {
+	if maxMemory == 0 {
+		bufpool.Trim(mostSpare)
+		m.spare.Store(0)
+		return
+	}
+	limit := min(mostSpare, maxMemory/sparePart)
+	if !m.evictable() { // the spare memory must not be the reason why a write is refused
+		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
+	}
+	m.spare.Store(int64(bufpool.Trim(int(limit))))
+}
+
+// countedSpare returns the spare memory for which keys are evicted. If there are none, it gives way to the data.
+func (m *memory) countedSpare() int64 {
+	if spare := m.spare.Load(); spare != 0 && m.evictable() {
+		return spare
+	}
+	return 0
+}
+
+// argumentRecycler is the resp.Recycler of the sessions. It counts what the spare memory has no room for as garbage.
+type argumentRecycler struct {
+	bufpool.Values
+	garbage *garbage
+}
+
+// Free implements resp.Recycler.
+func (r argumentRecycler) Free(b []byte) (dropped int) {
+	dropped = r.Values.Free(b)
+	r.garbage.dropped.Add(uint64(dropped))
+	return dropped
+}
+
+// MeasureShards estimates, by shard, the bytes of this node's replicas that no eviction can free. Any goroutine may
+// call it. done is called in a turn of an actor.
+func (n *Node) MeasureShards(done func(bytes []int64)) {
+	sizes, join := make([]cache.ShardSize, mostShards(n.layout)), new(actor.Join)
+	join.Add(len(n.shards))
+	for _, a := range n.shards {
+		a.inTurn(func() {
+			a.space.EstimateShards(sizes) // it writes only the elements of its own shards
+			join.Done()
+		})
+	}
+	join.OnZero(func() {
+		sizes = sizes[:n.layout.Numbers()] // shards may have split meanwhile
+		bytes := make([]int64, len(sizes))
+		for shard, size := range sizes {
+			bytes[shard] = size.Bytes
+			if n.Config().MaxMemoryPolicy != config.NoEviction {
+				bytes[shard] -= size.Evictable
+			}
+		}
+		done(bytes)
+	})
 }

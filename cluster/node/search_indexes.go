@@ -3,13 +3,13 @@ package node
 import (
 	"fmt"
 	"sync/atomic"
-	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/storage/datadir"
+	"duva/persist/vfs"
 )
 
 // indexes are the search indexes of a node.
@@ -65,12 +65,6 @@ func (a *shardActor) buildSlice(now cache.Millis) {
 	}
 }
 
-// patiently calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile. A message to itself would
-// let only those pass that are in its mailbox.
-func (a *shardActor) patiently(f func()) {
-	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
-}
-
 // changeIndexes replaces the definitions by the result of change, and then calls done. The caller holds the token of the node actor.
 func (n *Node) changeIndexes(change indexset.Change, done func(error)) {
 	if n.ports.Indexes != nil {
@@ -107,11 +101,6 @@ func (n *Node) unstemmedIndexes() (all []findings.Unstemmed) {
 // adding returns the change that adds the definitions of a dump.
 func adding(set *indexset.Set) indexset.Change {
 	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
-}
-
-// inNodeTurn calls f after the time d, while it holds the token of the node actor. Any goroutine may call it, also in a turn.
-func (n *Node) inNodeTurn(d time.Duration, f func()) {
-	new(actor.Hold).StartAfter(n.sys, d, f, n.nodeToken()...)
 }
 
 // refreshIndexes calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
@@ -158,4 +147,19 @@ func (n *Node) beginRefresh() {
 			}
 		})
 	})
+}
+
+// keepingDropped returns a change that saves the definitions of a standalone server before it drops all of them, as a
+// flush does. Its log does not have them, unlike that of a cluster.
+func (n *Node) keepingDropped(change indexset.Change) indexset.Change {
+	return func(present *indexset.Set) (*indexset.Set, error) {
+		next, err := change(present)
+		if err != nil || !n.journaled() || len(next.All()) > 0 || len(present.All()) == 0 {
+			return next, err
+		}
+		if err := vfs.WriteFile(n.ports.Disk, datadir.DroppedIndexes, indexStore.encode(n, present)); err != nil {
+			n.ports.Logger.Warn("cannot keep the definitions of the dropped indexes for --recover", "error", err)
+		}
+		return next, nil
+	}
 }

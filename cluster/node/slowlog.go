@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"duva/cluster/internal/command/auditlog"
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
+	"duva/config"
 )
 
 // commandLog holds the commands of SLOWLOG, or of another log of COMMANDLOG. Slow commands are those that took at least
@@ -201,3 +203,136 @@ var slowlogCommands = []command{
 		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Summary: "Deletes all slow commands from the log."}},
 	helpCommand("slowlog", "6.2.0"),
 }
+
+// logKind names one of the logs of COMMANDLOG.
+type logKind int
+
+const (
+	slowCommands logKind = iota // SLOWLOG shows the same
+	largeRequests
+	largeReplies
+	logKinds
+)
+
+var logNames = [logKinds]string{"slow", "large-request", "large-reply"}
+
+// kept returns the greatest number of entries in a log.
+func (k logKind) kept(cfg *config.Config) int64 {
+	return [logKinds]int64{cfg.SlowlogMaxLen, cfg.LargeRequestMaxLen, cfg.LargeReplyMaxLen}[k]
+}
+
+// leastLogged returns the least size that a setting such as commandlog-reply-larger-than asks for.
+func leastLogged(setting int64) int64 {
+	if setting < 0 {
+		return math.MaxInt64
+	}
+	return setting
+}
+
+// noteSizes adds the large commands of the round to COMMANDLOG, and all of them to the survey of HOTKEYS START.
+func (w *work) noteSizes(cfg *config.Config) {
+	s := w.node.hotKeys.running(w.node)
+	if s == nil {
+		w.round.Sized(leastLogged(cfg.LargeRequest), leastLogged(cfg.LargeReply), w.large)
+		return
+	}
+	w.round.Slow(0, s.addTime)
+	w.round.Sized(0, 0, func(call *cache.Call, request, reply int64) {
+		s.add(netMetric, call, request+reply)
+		w.recordSizes(call, request, reply)
+	})
+}
+
+func (w *work) recordSizes(call *cache.Call, request, reply int64) {
+	cfg := w.node.Config()
+	if request >= leastLogged(cfg.LargeRequest) {
+		w.record(largeRequests, call, request)
+	}
+	if reply >= leastLogged(cfg.LargeReply) {
+		w.record(largeReplies, call, reply)
+	}
+}
+
+// onNamedLog returns the function of a subcommand whose last argument names a log.
+func onNamedLog(run func(*Node, logKind, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
+	return func(a *nodeActor, _ *Client, call *cache.Call) {
+		kind := slices.IndexFunc(logNames[:], func(name string) bool { return cache.Is(call.Args[len(call.Args)-1], name) })
+		if kind < 0 {
+			call.Reply.Error("ERR type should be one of the following: slow, large-request, large-reply")
+			return
+		}
+		run(a.node, logKind(kind), call)
+	}
+}
+
+// commandLogGet: COMMANDLOG GET count type
+func commandLogGet(n *Node, kind logKind, call *cache.Call) { n.showLog(kind, call.Args[2], call) }
+
+const logSyntax = "<SLOW|LARGE-REQUEST|LARGE-REPLY>"
+
+// commandLogCommands are the commands for COMMANDLOG, which is from Valkey.
+var commandLogCommands = []command{
+	{run: containerHelp, Command: cache.Command{Name: "commandlog", Group: "server", Since: "8.1.0",
+		Summary: "A container for commands about slow and large commands."}},
+	{run: onNamedLog(commandLogGet), Command: cache.Command{Name: "commandlog|get", Flags: slowlogFlags, Tips: "request_policy:all_nodes nondeterministic_output",
+		Traits: viewsNode, Complexity: "O(N) where N is the number of entries returned", Summary: "Returns the latest entries of a log.", Syntax: "count " + logSyntax}},
+	{run: onNamedLog((*Node).countLog), Command: cache.Command{Name: "commandlog|len", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:agg_sum nondeterministic_output",
+		Traits: viewsNode, Complexity: "O(1)", Summary: "Returns the number of entries in a log.", Syntax: logSyntax}},
+	{run: onNamedLog((*Node).resetLog), Command: cache.Command{Name: "commandlog|reset", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded",
+		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Complexity: "O(N) where N is the number of entries in the log", Summary: "Deletes all entries of a log.", Syntax: logSyntax}},
+	helpCommand("commandlog", ""),
+}
+
+// slowTimes sums up slow commands for INFO, also those that the slow log has dropped since.
+type slowTimes struct {
+	count        int64
+	sum, longest time.Duration
+}
+
+func (t slowTimes) plus(other slowTimes) slowTimes {
+	return slowTimes{t.count + other.count, t.sum + other.sum, max(t.longest, other.longest)}
+}
+
+func (l *commandLog) addTime(cmd *cache.Command, spent time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.times == nil {
+		l.times = map[string]slowTimes{}
+	}
+	l.times[cmd.Name] = l.times[cmd.Name].plus(slowTimes{1, spent, spent})
+}
+
+func (l *commandLog) resetTimes() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.times = nil
+}
+
+// infoSlow writes the sums of all slow commands.
+func (n *Node) infoSlow(w *facts) {
+	l := &n.commandLogs[slowCommands]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var all slowTimes
+	for _, t := range l.times {
+		all = all.plus(t)
+	}
+	w.add("slowlog_commands_count", all.count)
+	w.add("slowlog_commands_time_ms_max", inMillis(all.longest))
+	w.add("slowlog_commands_time_ms_sum", inMillis(all.sum))
+}
+
+// slowFields returns the end of a command's line in INFO commandstats. It is empty unless the command has been slow.
+func (n *Node) slowFields(cmd *cache.Command) string {
+	l := &n.commandLogs[slowCommands]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t, slow := l.times[cmd.Name]
+	if !slow {
+		return ""
+	}
+	return fmt.Sprintf(",slowlog_count=%d,slowlog_time_ms_sum=%s,slowlog_time_ms_max=%s",
+		t.count, inMillis(t.sum), inMillis(t.longest))
+}
+
+func inMillis(d time.Duration) string { return fmt.Sprintf("%.2f", d.Seconds()*1000) }

@@ -172,3 +172,8 @@ func (c *Client) noteDenials() {
 
 // keptDenials returns the greatest length of the log.
 func (n *Node) keptDenials() int { return int(n.Config().ACLLogMaxLen) }
+
+// RenewPassword lets the default user of this node log in with next as with old. Any goroutine may call it.
+func (n *Node) RenewPassword(old, next string) {
+	_ = n.shared.UpdateUsers(func(users *acl.Users) (*acl.Users, error) { return users.Renew(old, next), nil })
+}
