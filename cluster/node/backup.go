@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"duva/actor"
 	"duva/cluster/findings"
@@ -99,25 +100,33 @@ func (n *Node) BackupScope() (cluster string, bytes int64) {
 	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
 }
 
+// backupStatus has the state of the scheduled backups and of a restore. Both run outside the node, and report here, so
+// that INFO, the metrics and the findings can show them. Any goroutine may use it.
+type backupStatus struct {
+	node      *Node
+	scheduled atomic.Pointer[findings.Backups] // see Node.ReportBackups
+	restore   atomic.Pointer[findings.Restore] // see Node.ShowRestore
+}
+
 // ReportBackups publishes the state of the scheduled backups for INFO, the metrics and the findings. Any goroutine may
 // call it.
-func (n *Node) ReportBackups(state findings.Backups) { n.nodeActor.watched.backups.Store(&state) }
+func (n *Node) ReportBackups(state findings.Backups) { n.backups.scheduled.Store(&state) }
 
-// backups returns the last report.
-func (n *Node) backups() (state findings.Backups) {
-	reported, settings := n.nodeActor.watched.backups.Load(), &n.Config().Backup
+// state returns the last report.
+func (s *backupStatus) state() (state findings.Backups) {
+	reported, settings := s.scheduled.Load(), &s.node.Config().Backup
 	if reported != nil {
 		state = *reported
 	}
 	if settings.To != "" {
 		state.Every = settings.Every
 	}
-	state.Restore = n.restoreState()
+	state.Restore = s.restoreState()
 	return state
 }
 
 func infoBackup(a *nodeActor, w *facts) {
-	b := a.node.backups()
+	b := a.node.backups.state()
 	w.add("backup_period_seconds", int64(b.Every.Seconds()))
 	w.add("backup_last_status", okOrErr(b.Fault == ""))
 	w.add("backup_failures", b.Failures)
@@ -129,14 +138,14 @@ func infoBackup(a *nodeActor, w *facts) {
 	w.add("backup_before_loss_file", b.BeforeLoss)
 }
 
-// writeBackups writes the metrics of the scheduled backups.
-func (n *Node) writeBackups(to *strings.Builder) {
+// writeMetrics writes the metrics of the scheduled backups.
+func (s *backupStatus) writeMetrics(to *strings.Builder) {
 	write := func(name, kind string, value float64, help string) {
 		m := metric{name: "backup_" + name, kind: kind, help: help}
 		m.head(to, "duva_")
 		m.sample(to, "duva_", "", value)
 	}
-	b := n.backups()
+	b := s.state()
 	write("period_seconds", gauge, b.Every.Seconds(), "Time between two backups; 0: the server takes none")
 	write("last_success_timestamp_seconds", gauge, float64(b.Began/1000), "When the last backup began; 0: there is none")
 	write("last_keys", gauge, float64(b.Keys), "Keys in the last backup")
@@ -148,8 +157,8 @@ func (n *Node) writeBackups(to *strings.Builder) {
 // ShowRestore publishes the state of the restore with which the server or its cluster begins. While that runs, clients
 // get -LOADING, and the node saves nothing. Only one goroutine may call it at a time.
 func (n *Node) ShowRestore(r findings.Restore) {
-	before := n.restoreState()
-	n.nodeActor.watched.restore.Store(&r)
+	before := n.backups.restoreState()
+	n.backups.restore.Store(&r)
 	if r.Running() != before.Running() {
 		n.shared.SetGate(session.Loading|session.Restoring, r.Running())
 	}
@@ -164,8 +173,8 @@ func (n *Node) discardRestored(suffix string) error {
 	return vfs.Erase(n.ports.Disk, n.Config().DBFilename+suffix)
 }
 
-func (n *Node) restoreState() findings.Restore {
-	if r := n.nodeActor.watched.restore.Load(); r != nil {
+func (s *backupStatus) restoreState() findings.Restore {
+	if r := s.restore.Load(); r != nil {
 		return *r
 	}
 	return findings.Restore{}

@@ -197,7 +197,7 @@ func (a *nodeActor) replaceKeys(c *Client, call *cache.Call, nosave bool) {
 // reload replaces the keyspace by the contents of the dump. The caller holds the tokens of all actors.
 func (a *nodeActor) reload(done func(error)) {
 	a.node.all.Clear()
-	a.feeding.End(errKeysReplaced)
+	a.node.feed.End(errKeysReplaced)
 	for _, owner := range a.node.shards {
 		owner.announce()
 	}

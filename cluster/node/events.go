@@ -70,18 +70,18 @@ func (n *Node) queueEvents(all []cache.Event) {
 	bytes := 0
 	for i := range all {
 		if all[i].Message != cache.NoMessage {
-			n.queueNews(happened{all})
+			n.pubsubQueue.put(happened{all})
 			return
 		}
 		bytes += newsOverhead + len(all[i].Key) + len(all[i].Fields)
 	}
-	n.offerNews(happened{all}, bytes)
+	n.pubsubQueue.offer(happened{all}, bytes)
 }
 
 // complete completes a request. events is the result of announce.
 func (n *Node) complete(done *actor.Join, events bool) {
 	if events {
-		n.queueNews(completed{done})
+		n.pubsubQueue.put(completed{done})
 	} else {
 		done.Done()
 	}

@@ -175,7 +175,7 @@ func (a *shardActor) evictable() bool {
 		return a.limits.evicts && a.space.Evictable() > 0
 	}
 	for s := range a.logs {
-		follows := !s.Leads() && a.ownReport != nil && a.node.rowOf(a.ownReport, s.Number) != nil
+		follows := !s.Leads() && a.ownReport != nil && a.node.quotas.rowOf(a.ownReport, s.Number) != nil
 		if follows && s.cold != 0 || a.limits.evicts && a.space.EvictableIn(s.Number) > 0 {
 			return true
 		}

@@ -152,12 +152,12 @@ func (a *shardActor) readReports() {
 	}
 	for s := range a.logs {
 		s.grants = slices.DeleteFunc(s.grants, func(g quota.Grant) bool { return !has(*heard, g.Report) })
-		if !s.Leads() && a.node.ignores(s.Number) {
+		if !s.Leads() && a.node.quotas.ignores(s.Number) {
 			continue
 		}
 		led := s.Leads() || s.awaitsLead()
 		for _, h := range *heard {
-			row, own := a.node.rowOf(h.Report, s.Number), h.from == [20]byte{}
+			row, own := a.node.quotas.rowOf(h.Report, s.Number), h.from == [20]byte{}
 			if row == nil {
 				continue
 			}

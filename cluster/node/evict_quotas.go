@@ -78,7 +78,7 @@ func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 		if m.Report, err = quota.Parse(report); err != nil {
 			return err
 		}
-		m.Rows = slices.DeleteFunc(m.Rows, func(row quota.Row) bool { return n.ignores(row.Shard) })
+		m.Rows = slices.DeleteFunc(m.Rows, func(row quota.Row) bool { return n.quotas.ignores(row.Shard) })
 	}
 	n.quotas.ref.Tell(m)
 	return nil
@@ -156,7 +156,7 @@ func (q *quotaActor) report(now time.Duration) {
 	var needs []quota.Need
 	for _, s := range n.logs.present() {
 		shard := s.Number
-		if leads := s.published.leads.Load(); leads || n.holds(shard) {
+		if leads := s.published.leads.Load(); leads || q.holds(shard) {
 			need := quota.Need{Cold: cache.Coldness(s.published.cold.Load()), Wants: s.published.wants.Load()}
 			r.Rows = append(r.Rows, quota.Row{Shard: shard, Index: s.published.index.Load(), Leads: leads, Need: need})
 			needs = append(needs, need)
@@ -195,9 +195,9 @@ func (s *logState) inheritMemory(parent *logState, grants []quota.Grant, childre
 }
 
 // rowOf returns the row of a report about a shard, or nil if its node holds neither the shard nor its parent.
-func (n *Node) rowOf(r *quota.Report, shard int) *quota.Row {
+func (q *quotaActor) rowOf(r *quota.Report, shard int) *quota.Row {
 	row := r.Row(shard)
-	parent, isChild := n.layout.Parent(shard)
+	parent, isChild := q.node.layout.Parent(shard)
 	if row != nil || !isChild {
 		return row
 	}
@@ -205,15 +205,15 @@ func (n *Node) rowOf(r *quota.Report, shard int) *quota.Row {
 	if row == nil {
 		return nil
 	}
-	share, children := *row, int64(len(n.layout.Children(parent)))
+	share, children := *row, int64(len(q.node.layout.Children(parent)))
 	share.Quota, share.Wants = row.Quota/children, row.Wants/children
 	return &share
 }
 
 // holds reports whether this node has a replica of a shard. The routes may still show its parent, or already its
 // children. Any goroutine may call it.
-func (n *Node) holds(shard int) bool {
-	routes := n.shared.Routes()
+func (q *quotaActor) holds(shard int) bool {
+	n, routes := q.node, q.node.shared.Routes()
 	if routes == nil || !n.layout.Names(shard) {
 		return false
 	}
@@ -221,8 +221,8 @@ func (n *Node) holds(shard int) bool {
 }
 
 // ignores reports whether the quotas of a shard are of no use to this node. Splits create far more shards than one
-// node holds, and it must not work for each of them at each report.
-func (n *Node) ignores(shard int) bool {
-	s := n.logOf(shard)
-	return shard >= n.layout.Shards && !n.holds(shard) && (s == nil || !s.published.leads.Load())
+// node holds, and it must not work for each of them at each report. Any goroutine may call it.
+func (q *quotaActor) ignores(shard int) bool {
+	s := q.node.logOf(shard)
+	return shard >= q.node.layout.Shards && !q.holds(shard) && (s == nil || !s.published.leads.Load())
 }

@@ -23,6 +23,7 @@ import (
 // feeding is the state of a node for the replicas that follow it with PSYNC: see package feed.
 type feeding struct {
 	feed.Feed
+	node        *Node
 	definitions sync.Mutex // see feeddefinitions.go
 
 	// The node actor owns these.
@@ -51,10 +52,9 @@ var (
 const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream, so Redis cannot be its replica: " +
 	"use redis-cli --cluster backup, or GET /api/backup"
 
-func (n *Node) feed() *feeding { return &n.nodeActor.feeding }
-
-// unfitToFeed returns the reason why the keys of this node may be incomplete, or nil.
-func (n *Node) unfitToFeed() error {
+// unavailable returns the reason why the keys of this node may be incomplete, or nil.
+func (f *feeding) unavailable() error {
+	n := f.node
 	switch routes := n.shared.Routes(); {
 	case n.shared.Refuses(session.Loading):
 		return errFeedLoading
@@ -71,7 +71,7 @@ func (n *Node) unfitToFeed() error {
 
 // ResumeFeed begins the partial sync of a client with Sync.Follows. It returns nil if the client needs BeginFeed. The
 // driver must close the reader.
-func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed().Resume(*c.sync.replica) }
+func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed.Resume(*c.sync.replica) }
 
 // BeginFeed begins the full sync of a client with Sync.Follows. It passes on a dump as BackupAll does. Unless the only
 // part has an error, attached first gets the reader for the writes after the dump, which the driver must close.
@@ -83,7 +83,7 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 	}
 	n.afterAcknowledged(func(err error) {
 		if err == nil {
-			err = n.cutForFeed(s, replica, attached)
+			err = n.feed.beginFullSync(s, replica, attached)
 		}
 		if err != nil {
 			s.to(CutPart{Last: true, Err: err}, nil)
@@ -114,9 +114,9 @@ func (n *Node) afterAcknowledged(then func(error)) {
 	})
 }
 
-// cutForFeed begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
-func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
-	f, err := n.feed(), n.unfitToFeed()
+// beginFullSync begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
+func (f *feeding) beginFullSync(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
+	n, err := f.node, f.unavailable()
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed
 	}
 	n.all.SendEffects(&f.Feed)
 	f.tapped, f.unread = true, 0
-	reader, header := n.attachReplica(replica)
+	reader, header := f.attachReplica(replica)
 	attached(reader)
 	n.prepareSnapshot(s)
 	s.buf, s.slice.cut = header, cut
@@ -139,19 +139,19 @@ func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed
 	return nil
 }
 
-// setFeed puts the limits of the feed in force.
-func (n *Node) setFeed(cfg *config.Config) {
-	n.feed().SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
+// configure puts the limits of the feed in force.
+func (f *feeding) configure(cfg *config.Config) {
+	f.SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
 }
 
-// tendFeed runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
-func (a *nodeActor) tendFeed() {
-	n, f := a.node, &a.feeding
+// maintain runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
+func (f *feeding) maintain() {
+	n := f.node
 	f.Tick(tickPeriod)
 	if !f.tapped {
 		return
 	}
-	state, unfit, ttl := f.State(), n.unfitToFeed(), time.Duration(n.Config().ReplBacklogTTL)*time.Second
+	state, unfit, ttl := f.State(), f.unavailable(), time.Duration(n.Config().ReplBacklogTTL)*time.Second
 	f.unread, f.unfit, f.quiet = f.unread+tickPeriod, f.unfit+tickPeriod, f.quiet+tickPeriod
 	if len(state.Links) > 0 {
 		f.unread = 0
@@ -163,7 +163,7 @@ func (a *nodeActor) tendFeed() {
 	case state.History == "", ttl > 0 && f.unread > ttl:
 		f.End(errFeedUnread)
 		f.tapped = false
-		new(actor.Hold).StartAfter(n.sys, 0, a.untap, n.tokens...)
+		new(actor.Hold).StartAfter(n.sys, 0, f.stopEffects, n.tokens...)
 	case f.unfit >= feedPatience:
 		f.Interrupt(unfit)
 	case f.unread == 0 && f.quiet >= feedPingPeriod:
@@ -172,17 +172,17 @@ func (a *nodeActor) tendFeed() {
 	}
 }
 
-// untap ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all actors.
-func (a *nodeActor) untap() {
-	if !a.feeding.tapped {
-		a.node.all.SendEffects(nil)
+// stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all actors.
+func (f *feeding) stopEffects() {
+	if !f.tapped {
+		f.node.all.SendEffects(nil)
 	}
 }
 
 // infoReplication writes the section Replication. In a cluster the fields of Redis describe the other nodes, so the
 // replicas that follow with PSYNC have fields of their own.
 func infoReplication(a *nodeActor, w *facts) {
-	s := a.feeding.State()
+	s := a.node.feed.State()
 	if a.node.Clustered() {
 		w.fromCluster(a, "replication")
 	} else {
@@ -229,7 +229,7 @@ func infoLinks(w *facts, prefix string, links []feed.Link) {
 
 // infoSyncs writes the counts of full and partial syncs.
 func infoSyncs(a *nodeActor, w *facts) {
-	syncs := a.feeding.State().Syncs
+	syncs := a.node.feed.State().Syncs
 	w.add("sync_full", syncs.Full)
 	w.add("sync_partial_ok", syncs.Partial)
 	w.add("sync_partial_err", syncs.Missed)
@@ -237,7 +237,7 @@ func infoSyncs(a *nodeActor, w *facts) {
 
 // role is ROLE for a standalone server.
 func role(a *nodeActor, _ *Client, call *cache.Call) {
-	s := a.feeding.State()
+	s := a.node.feed.State()
 	call.Reply.Array(3)
 	call.Reply.BulkString("master")
 	call.Reply.Int(s.End)
@@ -247,9 +247,9 @@ func role(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 }
 
-// feedFacts describes the feed for the findings.
-func (a *nodeActor) feedFacts() *findings.Feed {
-	s, facts := a.feeding.State(), &findings.Feed{Fenced: a.node.Config().RefusesWrites()}
+// facts describes the feed for the findings.
+func (f *feeding) facts() *findings.Feed {
+	s, facts := f.State(), &findings.Feed{Fenced: f.node.Config().RefusesWrites()}
 	for _, gap := range s.Gaps {
 		facts.Gaps = append(facts.Gaps, findings.FeedGap(gap))
 	}

@@ -15,39 +15,39 @@ import (
 
 // storeLibraries replaces the libraries of this node.
 func (n *Node) storeLibraries(all *script.Libraries) {
-	f := n.feed()
+	f := n.feed
 	f.definitions.Lock()
 	defer f.definitions.Unlock()
-	if n.feedsDefinitions() {
+	if f.sendsDefinitions() {
 		f.sendLibraries(n.Libraries(), all)
 	}
 	n.shared.Scripts.SetLibraries(all)
 }
 
-// storeIndexes replaces the indexes of this node.
-func (n *Node) storeIndexes(all *indexset.Set) {
-	f := n.feed()
+// store replaces the indexes of this node.
+func (x *indexes) store(all *indexset.Set) {
+	f := x.node.feed
 	f.definitions.Lock()
 	defer f.definitions.Unlock()
-	before := n.indexes.set.Swap(all)
-	if n.feedsDefinitions() {
+	before := x.set.Swap(all)
+	if f.sendsDefinitions() {
 		f.sendIndexes(before, all)
 	}
 }
 
-// feedsDefinitions reports whether replicas get the changes of definitions. A node that has left its cluster drops all
+// sendsDefinitions reports whether replicas get the changes of definitions. A node that has left its cluster drops all
 // of them, which the replicas must not repeat.
-func (n *Node) feedsDefinitions() bool {
-	routes := n.shared.Routes()
+func (f *feeding) sendsDefinitions() bool {
+	routes := f.node.shared.Routes()
 	if routes != nil && !routes.Member {
-		n.feed().End(errFeedPartial)
+		f.End(errFeedPartial)
 	}
-	return n.feed().State().History != ""
+	return f.State().History != ""
 }
 
 // attachReplica returns a new reader, and the header of a dump with the definitions at its offset.
-func (n *Node) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
-	f := n.feed()
+func (f *feeding) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
+	n := f.node
 	f.definitions.Lock()
 	defer f.definitions.Unlock()
 	reader := f.Attach(randomHex(n.sys), replica)

@@ -105,7 +105,7 @@ func (c *Client) ReadsAllKeys() bool {
 func psync(a *nodeActor, c *Client, call *cache.Call) {
 	replica := c.asReplica()
 	next, isNumber := cache.ParseInt(call.Args[2])
-	switch unfit := a.node.unfitToFeed(); {
+	switch unfit := a.node.feed.unavailable(); {
 	case a.node.sharded():
 		call.Reply.Error(errFeedSharded)
 	case len(call.Args) > 3:

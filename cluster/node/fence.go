@@ -41,28 +41,37 @@ func setsFence(call *cache.Call) bool {
 	return len(call.Args) == 4 && config.IsMinReplicas(string(call.Args[2]))
 }
 
+// fenceChange is such a command between the change of the setting and its reply. Its steps follow each other, on any
+// goroutine: store, awaitWrites if writes have stopped, and repeatOnPeers.
+type fenceChange struct {
+	node    *Node
+	fenced  bool        // the new value stops all writes
+	command []byte      // for the other nodes of a replicated cluster; nil: it concerns only this node
+	done    func(error) // replies
+}
+
 // completeFence replies to such a command when the writes in flight have ended, on all nodes of a replicated cluster.
 func (c *Client) completeFence(call *cache.Call) {
-	n, done := c.node, c.laterOK("ERR min-replicas-to-write is set on this node, but ")
-	fenced, next := n.Config().RefusesWrites(), func() { done(nil) }
-	if c.sess.SeesOneServer() && n.shared.Routes().Member {
-		command := resp.AppendCommand(nil, call.Args...)
-		next = func() { n.fenceCluster(command, fenced, done) }
+	f := &fenceChange{node: c.node, done: c.laterOK("ERR min-replicas-to-write is set on this node, but ")}
+	f.fenced = c.node.Config().RefusesWrites()
+	if c.sess.SeesOneServer() && c.node.shared.Routes().Member {
+		f.command = resp.AppendCommand(nil, call.Args...)
 	}
-	n.storeFence(func(err error) {
+	f.store(func(err error) {
 		switch {
 		case err != nil:
-			done(fmt.Errorf("a restart would undo that: %w", err))
-		case fenced:
-			n.afterWritesInFlight(next)
+			f.done(fmt.Errorf("a restart would undo that: %w", err))
+		case f.fenced:
+			f.awaitWrites(f.repeatOnPeers)
 		default:
-			next()
+			f.repeatOnPeers()
 		}
 	})
 }
 
-// afterWritesInFlight calls next when the writes that this node has proposed have ended. Any goroutine may call it.
-func (n *Node) afterWritesInFlight(next func()) {
+// awaitWrites calls next when the writes that this node has proposed have ended.
+func (f *fenceChange) awaitWrites(next func()) {
+	n := f.node
 	new(actor.Hold).StartAfter(n.sys, 0, func() {
 		if entries := n.underWay(); entries != nil {
 			entries.OnZero(next)
@@ -72,8 +81,9 @@ func (n *Node) afterWritesInFlight(next func()) {
 	}, n.tokens...)
 }
 
-// storeFence makes the present state of the fence outlast a restart, and calls done on any goroutine.
-func (n *Node) storeFence(done func(error)) {
+// store makes the present state of the fence outlast a restart, and calls done on any goroutine.
+func (f *fenceChange) store(done func(error)) {
+	n := f.node
 	cfg, disk := n.Config(), n.ports.Disk
 	name, value := cfg.DBFilename+datadir.FenceSuffix, settings.Of(cfg)[settings.Fence]
 	switch {
@@ -84,16 +94,17 @@ func (n *Node) storeFence(done func(error)) {
 	default:
 		n.withFiles(func() {
 			if cfg.RefusesWrites() {
-				done(n.unlessDiskless(vfs.WriteFile(disk, name, []byte(value))))
+				done(f.unlessDiskless(vfs.WriteFile(disk, name, []byte(value))))
 			} else {
-				done(n.unlessDiskless(vfs.Erase(disk, name)))
+				done(f.unlessDiskless(vfs.Erase(disk, name)))
 			}
 		}, done)
 	}
 }
 
 // unlessDiskless only logs the error of a server that keeps nothing over a restart, whose dir may well be read-only.
-func (n *Node) unlessDiskless(err error) error {
+func (f *fenceChange) unlessDiskless(err error) error {
+	n := f.node
 	if err == nil || n.HasLog() || len(n.Config().Save) > 0 {
 		return err
 	}
@@ -122,14 +133,19 @@ func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
 	return cfg
 }
 
-// fenceCluster repeats the command on the other nodes of a replicated cluster.
-func (n *Node) fenceCluster(command []byte, fenced bool, done func(error)) {
-	n.gather(gathering{command: command}, func(all []peerReply) {
+// repeatOnPeers repeats the command on the other nodes of a replicated cluster, if there are any, and replies.
+func (f *fenceChange) repeatOnPeers() {
+	n, done := f.node, f.done
+	if f.command == nil {
+		done(nil)
+		return
+	}
+	n.gather(gathering{command: f.command}, func(all []peerReply) {
 		failed := slices.IndexFunc(all, func(r peerReply) bool { return r.err != errAbsent && r.value().Err() != "" })
 		switch {
 		case failed >= 0:
 			done(fmt.Errorf("not on %s: %s", all[failed].peer, all[failed].value().Err()))
-		case !fenced:
+		case !f.fenced:
 			done(nil)
 		case slices.ContainsFunc(all, func(r peerReply) bool { return r.err == errAbsent }):
 			n.afterAcknowledged(func(err error) { done(cmp.Or(err, errFenceAbsent)) })

@@ -270,12 +270,12 @@ func (published) toNode() {}
 // Publish sends a message to the subscribers of this node. The node keeps message, which must not change. Any goroutine may
 // call Publish.
 func (n *Node) Publish(channel string, message []byte) {
-	n.offerNews(published{Channel: []byte(channel), Text: message}, len(channel)+len(message))
+	n.pubsubQueue.offer(published{Channel: []byte(channel), Text: message}, len(channel)+len(message))
 }
 
 // PublishShard is Publish for a shard channel.
 func (n *Node) PublishShard(channel string, message []byte) {
-	n.offerNews(published{Channel: []byte(channel), Text: message, Shard: true}, len(channel)+len(message))
+	n.pubsubQueue.offer(published{Channel: []byte(channel), Text: message, Shard: true}, len(channel)+len(message))
 }
 
 // pubsubChannels: PUBSUB CHANNELS [pattern] and PUBSUB SHARDCHANNELS [pattern]
@@ -362,6 +362,8 @@ var pubsubCommands = []command{
 // keyspace events, and the requests that complete after them. The actor's mailbox would drop a burst of short
 // messages, such as the one after a pause of the process.
 type newsQueue struct {
+	node *Node
+
 	mu      sync.Mutex
 	waiting []nodeMessage
 	bytes   int  // of the waiting messages that may be dropped
@@ -381,23 +383,23 @@ type newsWaiting struct{}
 
 func (newsWaiting) toNode() {}
 
-// offerNews queues a message of so many bytes, or reports a gap if there is no room. Any goroutine may call it.
-func (n *Node) offerNews(m nodeMessage, bytes int) { n.addNews(m, bytes+newsOverhead) }
+// offer queues a message of so many bytes, or reports a gap if there is no room. Any goroutine may call it.
+func (q *newsQueue) offer(m nodeMessage, bytes int) { q.addAndWake(m, bytes+newsOverhead) }
 
-// queueNews queues a message that must not be lost. Its sender waits for it, or sends few.
-func (n *Node) queueNews(m nodeMessage) { n.addNews(m, 0) }
+// put queues a message that must not be lost. Its sender waits for it, or sends few.
+func (q *newsQueue) put(m nodeMessage) { q.addAndWake(m, 0) }
 
-func (n *Node) addNews(m nodeMessage, bytes int) {
-	first := n.nodeActor.news.add(m, bytes)
-	if first && !n.sys.Postpone(actor.Collect, n.runNews) && !n.nodeRef.Tell(newsWaiting{}) {
+func (q *newsQueue) addAndWake(m nodeMessage, bytes int) {
+	n, first := q.node, q.add(m, bytes)
+	if first && !n.sys.Postpone(actor.Collect, q.drainHere) && !n.nodeRef.Tell(newsWaiting{}) {
 		n.certainly(newsWaiting{})
 	}
 }
 
-// runNews lets the node actor handle all news of a batch on the goroutine of that batch, which wakes no worker.
-func (n *Node) runNews() {
-	if !n.nodeRef.TellHere(newsWaiting{}) {
-		n.certainly(newsWaiting{})
+// drainHere lets the node actor handle all messages of a batch on the goroutine of that batch, which wakes no worker.
+func (q *newsQueue) drainHere() {
+	if !q.node.nodeRef.TellHere(newsWaiting{}) {
+		q.node.certainly(newsWaiting{})
 	}
 }
 

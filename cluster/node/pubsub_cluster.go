@@ -42,17 +42,17 @@ func (broadcastFlush) toNode()  {}
 func (missed) toNode()          {}
 
 // SetAudience replaces the receivers of a member's messages. The calls must follow each other.
-func (n *Node) SetAudience(a broadcast.Audience) { n.queueNews(audienceChanged(a)) }
+func (n *Node) SetAudience(a broadcast.Audience) { n.pubsubQueue.put(audienceChanged(a)) }
 
 // HearBroadcast passes on a frame that another node has given to Ports.Broadcast. The node keeps the frame. Any
 // goroutine may call HearBroadcast.
 func (n *Node) HearBroadcast(from [20]byte, frame []byte) {
-	n.offerNews(broadcastFrame{from, frame}, len(frame))
+	n.pubsubQueue.offer(broadcastFrame{from, frame}, len(frame))
 }
 
 // FlushMessages calls done when the other nodes have all messages that were published here. It waits for a second at
 // most, and not for silent nodes.
-func (n *Node) FlushMessages(done func()) { n.queueNews(broadcastFlush{done}) }
+func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{done}) }
 
 // start prepares the broadcaster of a node actor.
 func (b *broadcaster) start(a *nodeActor) {
@@ -168,6 +168,6 @@ func carriesEvents(kind channelKind, name string) bool {
 func (n *Node) missEvents() {
 	cfg := n.Config()
 	if n.Replicated() && (cfg.Events != 0 || cfg.MoreEvents != 0) {
-		n.queueNews(missed{why: "the replica of this node was replaced or removed", onlyEvents: true})
+		n.pubsubQueue.put(missed{why: "the replica of this node was replaced or removed", onlyEvents: true})
 	}
 }

@@ -252,5 +252,5 @@ func infoRole(a *nodeActor, w *facts) {
 		return
 	}
 	w.add("role", "master")
-	w.add("connected_slaves", len(a.feeding.State().Links))
+	w.add("connected_slaves", len(a.node.feed.State().Links))
 }

@@ -55,10 +55,11 @@ func (q *query) part(shards []int) []byte {
 var errPart = errors.New("the part of a search cannot be read: the nodes run different versions")
 
 // parsePart decodes the arguments of query.part from the digest on.
-func (n *Node) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
+func (x *indexes) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
 	if len(args) < 6 {
 		return nil, "", nil, errPart
 	}
+	n := x.node
 	q = &query{cmd: n.shared.Table.Lookup(args[1]), args: args[4:]}
 	for word := range bytes.FieldsSeq(args[3]) {
 		shard, ok := cache.ParseInt(word)
@@ -87,10 +88,10 @@ func (q *query) search() (*cache.Search, error) {
 }
 
 // searchForPeer runs the command of query.part. The reply is a partial result for all its shards, or an error.
-func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
-	q, digest, shards, err := n.parsePart(args)
+func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
+	q, digest, shards, err := x.parsePart(args)
 	known := func() *indexset.Definition {
-		if d := n.indexes.set.Load().Get(string(q.args[1])); d != nil && d.Digest == digest {
+		if d := x.set.Load().Get(string(q.args[1])); d != nil && d.Digest == digest {
 			return d
 		}
 		return nil
@@ -105,7 +106,7 @@ func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 			reply(err, nil)
 			return
 		}
-		s := &scattering{node: n, query: q, merge: result.Merge, forPeer: true}
+		s := &scattering{node: x.node, query: q, merge: result.Merge, forPeer: true}
 		s.done = func(err error) { reply(err, func(r *resp.Reply) { r.Bulk(result.Partial()) }) }
 		s.ask(shards)
 	}
@@ -113,7 +114,7 @@ func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 		run(err)
 		return
 	}
-	n.refreshIndexes(run) // the other node may have learnt of the index first
+	x.refresh(run) // the other node may have learnt of the index first
 }
 
 // scattering passes the results of the shards to merge. It belongs to the node actor.
@@ -129,11 +130,6 @@ type scattering struct {
 	reason  error         // why one of them has not
 	refusal error         // of another node, which another attempt would not change
 	until   time.Duration // when the attempts end; 0: none has failed
-}
-
-// scatter runs a query on all shards, and then calls done. The caller and done hold the token of the node actor.
-func (n *Node) scatter(q *query, merge func([]byte), done func(error)) {
-	(&scattering{node: n, query: q, merge: merge, done: done}).ask(n.RoutedLayout().Present())
 }
 
 // ask begins an attempt.

@@ -13,6 +13,7 @@ import (
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/level"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -60,12 +61,12 @@ func inDatabaseZero(refusal string, run func(*nodeActor, *Client, *cache.Call)) 
 // changeIndexes changes the definitions for a command that replies OK.
 func (c *Client) changeIndexes(call *cache.Call, change indexset.Change) {
 	done, change := c.laterDone(), change.Guarded(c.indexGuard(call.Cmd, call.Args[1]))
-	c.node.refreshIndexes(func(err error) { // a refusal must not rest on old definitions
+	c.node.indexes.refresh(func(err error) { // a refusal must not rest on old definitions
 		if err != nil {
 			done(err)
 			return
 		}
-		c.node.changeIndexes(change, done)
+		c.node.indexes.change(change, done)
 	})
 }
 
@@ -129,7 +130,7 @@ func ftList(a *nodeActor, c *Client, call *cache.Call) {
 		return
 	}
 	reply := c.laterReply()
-	a.node.refreshIndexes(func(err error) {
+	a.node.indexes.refresh(func(err error) {
 		all := a.node.indexes.set.Load().All()
 		reply(err, func(r *resp.Reply) {
 			r.Set(len(all))
@@ -154,17 +155,18 @@ func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
 //	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
 //	FT._PART FLUSH         drops all indexes, and returns their number
 func ftPart(a *nodeActor, c *Client, call *cache.Call) {
+	x := &a.node.indexes
 	switch args, fromPeer := call.Args, c.sess.Relays() && c.sess.User() == nil; {
 	case fromPeer && cache.Is(args[1], "search"):
-		a.node.searchForPeer(nil, args[2:], c.laterReply())
+		x.searchForPeer(nil, args[2:], c.laterReply())
 	case fromPeer && cache.Is(args[1], "round") && len(args) > 2:
-		a.node.searchForPeer(args[2], args[3:], c.laterReply())
+		x.searchForPeer(args[2], args[3:], c.laterReply())
 	case fromPeer && cache.Is(args[1], "cursor") && len(args) > 5:
-		if !a.node.useCursor(string(args[2]), args[3:], call.Reply) {
+		if !x.cursors.use(string(args[2]), args[3:], call.Reply) {
 			call.Reply.Error(string(errNoCursor))
 		}
 	case fromPeer && cache.Is(args[1], "ttl") && len(args) == 3:
-		call.Reply.Int(int64(a.node.indexTimeLeft(a.node.indexes.set.Load().Get(string(args[2])))))
+		call.Reply.Int(int64(x.expiry.timeLeft(x.set.Load().Get(string(args[2])))))
 	case c.sess.Divided() && cache.Is(args[1], "keys") && call.DB != 0:
 		call.Reply.Error(errIndexElsewhere)
 	case c.sess.Divided() && cache.Is(args[1], "keys"):
@@ -177,7 +179,7 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 		})
 	case c.sess.Divided() && cache.Is(args[1], "flush"):
 		reply := c.laterReply()
-		a.node.dropAllIndexes(func(dropped int, err error) {
+		x.dropAll(func(dropped int, err error) {
 			reply(err, func(r *resp.Reply) { r.Int(int64(dropped)) })
 		})
 	default:
@@ -188,23 +190,23 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 // dropFlushedIndexes drops the indexes after a transaction with a flush.
 func (c *Client) dropFlushedIndexes(w *work) {
 	c.node.inNodeTurn(0, func() {
-		c.node.dropAllIndexes(func(_ int, err error) {
+		c.node.indexes.dropAll(func(_ int, err error) {
 			w.round.Flushed(err == nil)
 			c.join.Done()
 		})
 	})
 }
 
-// dropAllIndexes drops the indexes for a flush. A cluster needs a leader for that, even if this node knows no index.
-func (n *Node) dropAllIndexes(done func(dropped int, err error)) {
-	n.refreshIndexes(func(err error) {
-		count := len(n.indexes.set.Load().All())
+// dropAll drops the indexes for a flush. A cluster needs a leader for that, even if this node knows no index.
+func (x *indexes) dropAll(done func(dropped int, err error)) {
+	x.refresh(func(err error) {
+		count := len(x.set.Load().All())
 		if err != nil || count == 0 {
 			done(0, err)
 			return
 		}
 		none := func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }
-		n.changeIndexes(none, func(err error) { done(count, err) })
+		x.change(none, func(err error) { done(count, err) })
 	})
 }
 
@@ -322,8 +324,8 @@ func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
 
 // withDialect returns a query with the default dialect as its first option, which a later one replaces. So all shards
 // read the query alike, whatever the settings of their nodes are.
-func (n *Node) withDialect(cmd *cache.Command, args [][]byte) [][]byte {
-	dialect := n.Config().SearchDialect
+func withDialect(cfg *config.Config, cmd *cache.Command, args [][]byte) [][]byte {
+	dialect := cfg.SearchDialect
 	if dialect <= 1 || !cmd.Has(trait.TakesDialect) {
 		return args
 	}

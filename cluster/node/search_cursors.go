@@ -30,6 +30,7 @@ const errCursorUnknown indexset.Refusal = "UNKNOWN a node that may have the curs
 
 // cursors belongs to the node actor.
 type cursors struct {
+	node     *Node
 	byID     map[int64]*cursor
 	sweeping bool // a timer runs
 }
@@ -57,76 +58,76 @@ func ftAggregate(a *nodeActor, c *Client, call *cache.Call) {
 			result.Reply(r, took)
 			return
 		}
-		a.node.openCursor(&cursor{QueryCursor: result.Cursor(), owner: owner}, r)
+		a.node.indexes.cursors.open(&cursor{QueryCursor: result.Cursor(), owner: owner}, r)
 	})
 }
 
-// openCursor appends the first page of a cursor.
-func (n *Node) openCursor(c *cursor, r *resp.Reply) {
+// open appends the first page of a cursor.
+func (cs *cursors) open(c *cursor, r *resp.Reply) {
 	if c.Ends() {
 		c.Read(r, 0)
 		return
 	}
-	all, size := &n.indexes.cursors, c.Bytes
-	for _, other := range all.byID {
+	size := c.Bytes
+	for _, other := range cs.byID {
 		size += other.Bytes
 	}
-	if len(all.byID) == maxCursors || size > maxCursorBytes {
+	if len(cs.byID) == maxCursors || size > maxCursorBytes {
 		r.Error(fmt.Sprintf("ERR a node has at most %d cursors with %d MiB: read others to their end, or send FT.CURSOR DEL",
 			maxCursors, maxCursorBytes>>20))
 		return
 	}
-	if all.byID == nil {
-		all.byID = map[int64]*cursor{}
+	if cs.byID == nil {
+		cs.byID = map[int64]*cursor{}
 	}
-	id := int64(1 + n.sys.Uint64()>>12) // it fits into a double
-	all.byID[id] = c
-	n.readCursor(id, c, r)
-	if !all.sweeping {
-		n.sweepCursors()
+	id := int64(1 + cs.node.sys.Uint64()>>12) // it fits into a double
+	cs.byID[id] = c
+	cs.read(id, c, r)
+	if !cs.sweeping {
+		cs.sweep()
 	}
 }
 
-func (n *Node) readCursor(id int64, c *cursor, r *resp.Reply) {
+func (cs *cursors) read(id int64, c *cursor, r *resp.Reply) {
 	if c.Ends() {
-		delete(n.indexes.cursors.byID, id)
+		delete(cs.byID, id)
 		id = 0
 	}
-	c.until = n.sys.Elapsed() + c.Idle
+	c.until = cs.node.sys.Elapsed() + c.Idle
 	c.Read(r, id)
 }
 
-// sweepCursors drops the idle cursors, once a second as long as there are any.
-func (n *Node) sweepCursors() {
-	all, now := &n.indexes.cursors, n.sys.Elapsed()
-	maps.DeleteFunc(all.byID, func(_ int64, c *cursor) bool { return c.until < now })
-	all.sweeping = len(all.byID) > 0
-	if all.sweeping {
-		n.inNodeTurn(time.Second, n.sweepCursors)
+// sweep drops the idle cursors, once a second as long as there are any.
+func (cs *cursors) sweep() {
+	now := cs.node.sys.Elapsed()
+	maps.DeleteFunc(cs.byID, func(_ int64, c *cursor) bool { return c.until < now })
+	cs.sweeping = len(cs.byID) > 0
+	if cs.sweeping {
+		cs.node.inNodeTurn(time.Second, cs.sweep)
 	}
 }
 
-// useCursor runs FT.CURSOR with the arguments after its name. If this node lacks the cursor, it reports false and
+// use runs FT.CURSOR with the arguments after its name. If this node lacks the cursor, it reports false and
 // appends nothing.
-func (n *Node) useCursor(owner string, args [][]byte, r *resp.Reply) bool {
+func (cs *cursors) use(owner string, args [][]byte, r *resp.Reply) bool {
 	id, err := strconv.ParseInt(string(args[2]), 10, 64)
 	reads, count := cache.Is(args[0], "read"), int64(0)
 	if reads && len(args) == 5 && cache.Is(args[3], "count") {
 		count, _ = cache.ParseInt(args[4])
 	}
-	switch c := n.indexes.cursors.byID[id]; {
+	switch c := cs.byID[id]; {
 	case err != nil, len(args) > 3 && count < 1, !reads && !cache.Is(args[0], "del"):
 		r.Error("ERR want FT.CURSOR READ index id [COUNT rows], or FT.CURSOR DEL index id")
 	case c == nil || c.owner != owner:
 		return false
 	case !reads:
-		delete(n.indexes.cursors.byID, id)
+		delete(cs.byID, id)
 		r.OK()
 	default:
 		if count > 0 {
 			c.Resize(int(min(count, math.MaxInt32)))
 		}
-		n.readCursor(id, c, r)
+		cs.read(id, c, r)
 	}
 	return true
 }
@@ -134,7 +135,7 @@ func (n *Node) useCursor(owner string, args [][]byte, r *resp.Reply) bool {
 // ftCursor: FT.CURSOR READ index id [COUNT rows], and FT.CURSOR DEL index id
 func ftCursor(a *nodeActor, c *Client, call *cache.Call) {
 	switch routes := a.node.shared.Routes(); {
-	case a.node.useCursor(c.cursorOwner(), call.Args[1:], call.Reply):
+	case a.node.indexes.cursors.use(c.cursorOwner(), call.Args[1:], call.Reply):
 	case routes == nil || len(routes.Peers) == 0:
 		call.Reply.Error(string(errNoCursor))
 	default:

@@ -15,6 +15,7 @@ import (
 // Each node sees only some searches and writes. So the leader of slot 0 asks all members, and drops an index only if
 // it has expired on each. A node that does not answer keeps the index alive.
 type indexExpiry struct {
+	node      *Node
 	deadlines indexset.Deadlines
 	busy      bool
 }
@@ -22,34 +23,34 @@ type indexExpiry struct {
 // expiryRetry is the pause after an attempt that has failed.
 const expiryRetry = 10 * time.Second
 
-// indexDeadlines returns the deadlines, with all uses until now.
-func (n *Node) indexDeadlines() *indexset.Deadlines {
+// observe returns the deadlines, with all uses until now.
+func (e *indexExpiry) observe() *indexset.Deadlines {
 	members := 1
-	if routes := n.shared.Routes(); routes != nil {
+	if routes := e.node.shared.Routes(); routes != nil {
 		members += len(routes.Peers) + routes.Absent
 	}
-	set := n.indexes.set.Load()
-	if n.shared.Refuses(session.Loading) {
+	set := e.node.indexes.set.Load()
+	if e.node.shared.Refuses(session.Loading) {
 		set = nil // the time begins when clients can use the indexes
 	}
-	n.indexes.expiry.deadlines.Observe(set, members, n.sys.Elapsed())
-	return &n.indexes.expiry.deadlines
+	e.deadlines.Observe(set, members, e.node.sys.Elapsed())
+	return &e.deadlines
 }
 
-// indexTimeLeft returns the time for which this node wants to keep an index, which may be nil.
-func (n *Node) indexTimeLeft(d *indexset.Definition) time.Duration {
-	left, temporary := n.indexDeadlines().Left(d, n.sys.Elapsed())
+// timeLeft returns the time for which this node wants to keep an index, which may be nil.
+func (e *indexExpiry) timeLeft(d *indexset.Definition) time.Duration {
+	left, temporary := e.observe().Left(d, e.node.sys.Elapsed())
 	if !temporary { // the definitions are changing
 		return expiryRetry
 	}
 	return left
 }
 
-// expireIndexes begins to drop the next expired index, if that is the duty of this node.
-func (n *Node) expireIndexes() {
-	x, routes := &n.indexes.expiry, n.shared.Routes()
-	d := n.indexDeadlines().Expired(n.sys.Elapsed())
-	if d == nil || x.busy {
+// checkNext begins to drop the next expired index, if that is the duty of this node.
+func (e *indexExpiry) checkNext() {
+	routes := e.node.shared.Routes()
+	d := e.observe().Expired(e.node.sys.Elapsed())
+	if d == nil || e.busy {
 		return
 	}
 	var peers []string
@@ -59,55 +60,55 @@ func (n *Node) expireIndexes() {
 		}
 		peers = routes.Peers
 	}
-	x.busy = true
-	n.confirmExpiry(d, peers)
+	e.busy = true
+	e.confirm(d, peers)
 }
 
-// confirmExpiry asks the peers one after the other, and drops the index if it has expired on all of them.
-func (n *Node) confirmExpiry(d *indexset.Definition, peers []string) {
-	if left := n.indexTimeLeft(d); left > 0 {
-		n.endExpiry(d, left)
+// confirm asks the peers one after the other, and drops the index if it has expired on all of them.
+func (e *indexExpiry) confirm(d *indexset.Definition, peers []string) {
+	if left := e.timeLeft(d); left > 0 {
+		e.postpone(d, left)
 		return
 	}
 	if len(peers) == 0 {
-		n.dropExpired(d)
+		e.drop(d)
 		return
 	}
 	question := resp.AppendCommandString(nil, "ft._part", "ttl", d.Name())
-	n.ports.ForwardTo(peers[0], 2, question, func(answer []byte, _ bool, err error) {
+	e.node.ports.ForwardTo(peers[0], 2, question, func(answer []byte, _ bool, err error) {
 		left := expiryRetry
 		if v, _, _ := resp.Decode(answer); err == nil && v.Kind == resp.KindInt {
 			left = time.Duration(v.Int)
 		}
-		n.inNodeTurn(0, func() {
+		e.node.inNodeTurn(0, func() {
 			if left > 0 {
-				n.endExpiry(d, left)
+				e.postpone(d, left)
 			} else {
-				n.confirmExpiry(d, peers[1:])
+				e.confirm(d, peers[1:])
 			}
 		})
 	})
 }
 
-// dropExpired drops an index with its keys, as Redis does. But no timer may delete the rows of an origin.
-func (n *Node) dropExpired(d *indexset.Definition) {
+// drop drops an index with its keys, as Redis does. But no timer may delete the rows of an origin.
+func (e *indexExpiry) drop(d *indexset.Definition) {
 	command := []string{"FT.DROPINDEX", d.Name()}
-	if !slices.ContainsFunc(d.Prefixes(), n.mayHaveOrigin) {
+	if !slices.ContainsFunc(d.Prefixes(), e.mayHaveOrigin) {
 		command = append(command, "DD")
 	}
-	n.runOwnCommand(command, func(err error) {
+	e.node.runOwnCommand(command, func(err error) {
 		if err != nil {
-			n.ports.Logger.Warn("an expired index stays until the next attempt", "index", d.Name(), "error", err)
+			e.node.ports.Logger.Warn("an expired index stays until the next attempt", "index", d.Name(), "error", err)
 		} else {
-			n.ports.Logger.Info("temporary index expired", "index", d.Name(), "unused_for", d.IdleLimit())
+			e.node.ports.Logger.Info("temporary index expired", "index", d.Name(), "unused_for", d.IdleLimit())
 		}
-		n.endExpiry(d, expiryRetry)
+		e.postpone(d, expiryRetry)
 	})
 }
 
 // mayHaveOrigin reports whether a key with a prefix may match the pattern of an origin.
-func (n *Node) mayHaveOrigin(prefix string) bool {
-	for _, line := range n.Config().Origins {
+func (e *indexExpiry) mayHaveOrigin(prefix string) bool {
+	for _, line := range e.node.Config().Origins {
 		head, _, _ := strings.Cut(line.Pattern, "*")
 		if strings.HasPrefix(head, prefix) || strings.HasPrefix(prefix, head) {
 			return true
@@ -116,10 +117,9 @@ func (n *Node) mayHaveOrigin(prefix string) bool {
 	return false
 }
 
-// endExpiry leaves an index alone for some time, if it still exists, and turns to the next one.
-func (n *Node) endExpiry(d *indexset.Definition, pause time.Duration) {
-	x := &n.indexes.expiry
-	x.deadlines.Postpone(d, n.sys.Elapsed()+pause)
-	x.busy = false
-	n.expireIndexes()
+// postpone leaves an index alone for some time, if it still exists, and turns to the next one.
+func (e *indexExpiry) postpone(d *indexset.Definition, pause time.Duration) {
+	e.deadlines.Postpone(d, e.node.sys.Elapsed()+pause)
+	e.busy = false
+	e.checkNext()
 }

@@ -14,6 +14,7 @@ import (
 
 // indexes are the search indexes of a node.
 type indexes struct {
+	node   *Node
 	set    atomic.Pointer[indexset.Set] // nil: there has never been an index
 	owners []ownedIndexes               // by shard actor, which owns its element
 
@@ -30,14 +31,19 @@ type ownedIndexes struct {
 	building bool          // the next slice of a build is on its way
 }
 
-// SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
-func (n *Node) SetIndexes(set *indexset.Set) { n.storeIndexes(set) }
+func (x *indexes) init(n *Node) {
+	x.node, x.cursors.node, x.expiry.node = n, n, n
+	x.owners = make([]ownedIndexes, n.layout.Owners)
+}
 
-// indexed reports whether the node may have indexes. A member of a cluster always may: another node may just have created one, also on a
-// level of which this node has not heard yet.
-func (n *Node) indexed() bool {
-	routes := n.shared.Routes()
-	return len(n.indexes.set.Load().All()) > 0 || n.ports.Indexes != nil && routes != nil && routes.Member
+// SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
+func (n *Node) SetIndexes(set *indexset.Set) { n.indexes.store(set) }
+
+// mayExist reports whether the node may have indexes. A member of a cluster always may: another node may just have
+// created one, also on a level of which this node has not heard yet.
+func (x *indexes) mayExist() bool {
+	routes := x.node.shared.Routes()
+	return len(x.set.Load().All()) > 0 || x.node.ports.Indexes != nil && routes != nil && routes.Member
 }
 
 // adoptIndexes gives the actor's shards the present definitions.
@@ -65,18 +71,19 @@ func (a *shardActor) buildSlice(now cache.Millis) {
 	}
 }
 
-// changeIndexes replaces the definitions by the result of change, and then calls done. The caller holds the token of the node actor.
-func (n *Node) changeIndexes(change indexset.Change, done func(error)) {
-	if n.ports.Indexes != nil {
-		n.ports.Indexes.Change(change.Guarded(n.levelAllows), done)
+// change replaces the definitions by the result of a change, and then calls done. The caller holds the token of the
+// node actor.
+func (x *indexes) change(change indexset.Change, done func(error)) {
+	if cluster := x.node.ports.Indexes; cluster != nil {
+		cluster.Change(change.Guarded(x.levelAllows), done)
 		return
 	}
-	indexStore.change(n, n.keepingDropped(change), done)
+	indexStore.change(x.node, x.keepingDropped(change), done)
 }
 
 // levelAllows refuses a definition that some nodes of the cluster may not understand.
-func (n *Node) levelAllows(d *indexset.Definition) error {
-	if d.Level() <= max(n.level(), level.Indexes) {
+func (x *indexes) levelAllows(d *indexset.Definition) error {
+	if d.Level() <= max(x.node.level(), level.Indexes) {
 		return nil
 	}
 	feature := "GEO, SVS-VAMANA or an alias"
@@ -84,12 +91,12 @@ func (n *Node) levelAllows(d *indexset.Definition) error {
 		feature = "TEMPORARY"
 	}
 	return indexset.Refusal(fmt.Sprintf("ERR an index with %s needs level %d, the cluster has %d",
-		feature, d.Level(), n.level()))
+		feature, d.Level(), x.node.level()))
 }
 
-// unstemmedIndexes lists the indexes whose language has no stemmer, for the findings.
-func (n *Node) unstemmedIndexes() (all []findings.Unstemmed) {
-	for _, d := range n.indexes.set.Load().All() {
+// unstemmed lists the indexes whose language has no stemmer, for the findings.
+func (x *indexes) unstemmed() (all []findings.Unstemmed) {
+	for _, d := range x.set.Load().All() {
 		language := d.UnstemmedLanguage()
 		if language != "" {
 			all = append(all, findings.Unstemmed{Index: d.Name(), Language: language})
@@ -103,9 +110,10 @@ func adding(set *indexset.Set) indexset.Change {
 	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
 }
 
-// refreshIndexes calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
+// refresh calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
 // that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
-func (n *Node) refreshIndexes(then func(error)) {
+func (x *indexes) refresh(then func(error)) {
+	n := x.node
 	if n.ports.Indexes == nil {
 		then(nil)
 		return
@@ -117,30 +125,28 @@ func (n *Node) refreshIndexes(then func(error)) {
 		case err == nil:
 			then(nil)
 		case n.sys.Elapsed() < until:
-			n.inNodeTurn(returnedWait, func() { n.awaitRefresh(refreshed) })
+			n.inNodeTurn(returnedWait, func() { x.awaitRefresh(refreshed) })
 		default:
 			then(indexset.Refusal("CLUSTERDOWN this node cannot find out which indexes exist: " + err.Error()))
 		}
 	}
-	n.awaitRefresh(refreshed)
+	x.awaitRefresh(refreshed)
 }
 
 // awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the next one.
-func (n *Node) awaitRefresh(then func(error)) {
-	x := &n.indexes
+func (x *indexes) awaitRefresh(then func(error)) {
 	if x.waiting = append(x.waiting, then); !x.refreshing {
-		n.beginRefresh()
+		x.beginRefresh()
 	}
 }
 
-func (n *Node) beginRefresh() {
-	x := &n.indexes
+func (x *indexes) beginRefresh() {
 	waiting := x.waiting
 	x.refreshing, x.waiting = true, nil
-	n.ports.Indexes.Refresh(func(err error) {
-		n.inNodeTurn(0, func() {
+	x.node.ports.Indexes.Refresh(func(err error) {
+		x.node.inNodeTurn(0, func() {
 			if x.refreshing = false; len(x.waiting) > 0 {
-				n.beginRefresh()
+				x.beginRefresh()
 			}
 			for _, then := range waiting {
 				then(err)
@@ -151,7 +157,8 @@ func (n *Node) beginRefresh() {
 
 // keepingDropped returns a change that saves the definitions of a standalone server before it drops all of them, as a
 // flush does. Its log does not have them, unlike that of a cluster.
-func (n *Node) keepingDropped(change indexset.Change) indexset.Change {
+func (x *indexes) keepingDropped(change indexset.Change) indexset.Change {
+	n := x.node
 	return func(present *indexset.Set) (*indexset.Set, error) {
 		next, err := change(present)
 		if err != nil || !n.journaled() || len(next.All()) > 0 || len(present.All()) == 0 {

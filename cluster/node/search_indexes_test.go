@@ -16,7 +16,7 @@ func TestTheDefinitionsOfDroppedIndexesOutlastASecondFlush(t *testing.T) {
 	disk := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest)
 	require.NoError(t, vfs.WriteFile(disk, datadir.DroppedIndexes, []byte("of the first flush")))
 	n, none := startOn(t, Ports{Disk: disk, Journal: closedJournal{}}), new(indexset.Set)
-	_, err := n.keepingDropped(func(*indexset.Set) (*indexset.Set, error) { return none, nil })(none)
+	_, err := n.indexes.keepingDropped(func(*indexset.Set) (*indexset.Set, error) { return none, nil })(none)
 	require.NoError(t, err)
 	kept, err := vfs.ReadFile(disk, datadir.DroppedIndexes, 100)
 	require.NoError(t, err)

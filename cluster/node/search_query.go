@@ -32,7 +32,7 @@ type answerFunc func(result *cache.Query, r *resp.Reply, took time.Duration)
 // query runs a command on all shards, for the keys that the client may use in the command cmd.
 func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 	n, round, reply, began := c.node, c.work.round, c.laterReply(), c.node.sys.Elapsed()
-	args = n.withDialect(cmd, args)
+	args = withDialect(n.Config(), cmd, args)
 	q := &asking{query: query{args: args, cmd: cmd, allows: keyFilter(c.sess.User(), cmd, args)}, node: n}
 	q.strict = c.readsStrictly()
 	if q.allows != nil {
@@ -51,7 +51,7 @@ func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 		q.start(nil) // the definition may be as old as the keys
 		return
 	}
-	n.refreshIndexes(q.start)
+	n.indexes.refresh(q.start)
 }
 
 // keyFilter is User.KeyFilter for a user that may be nil.
@@ -102,10 +102,11 @@ func (q *asking) prepare() (err error) {
 
 func (q *asking) scatter() {
 	q.round = q.result.Round()
-	q.node.scatter(&q.query, q.result.Merge, func(err error) {
+	s := &scattering{node: q.node, query: &q.query, merge: q.result.Merge}
+	s.done = func(err error) {
 		switch outdated := errors.Is(err, indexset.ErrUnknown) || q.result.Outdated(); {
 		case outdated && q.starts < maxStarts:
-			q.node.refreshIndexes(q.start)
+			q.node.indexes.refresh(q.start)
 		case outdated:
 			q.done(indexset.Refusal("TRYAGAIN the definition of the index keeps changing during the search"))
 		case err != nil:
@@ -115,7 +116,8 @@ func (q *asking) scatter() {
 		default:
 			q.finish()
 		}
-	})
+	}
+	s.ask(q.node.RoutedLayout().Present())
 }
 
 // finish runs the steps of an aggregation in slices.
@@ -128,12 +130,13 @@ func (q *asking) finish() {
 }
 
 // searchInTransaction implements session.Shared.Search. The caller holds the owners of all shards.
-func (n *Node) searchInTransaction(space *cache.Space, call *cache.Call, permissions string) {
+func (x *indexes) searchInTransaction(space *cache.Space, call *cache.Call, permissions string) {
+	n := x.node
 	for shard := range n.layout.Shards {
 		n.shards[n.layout.Owner(shard)].adoptIndexes()
 	}
-	index, began := n.indexes.owners[n.layout.Owner(0)].set.Resolve(string(call.Args[1])), n.sys.Elapsed()
-	args := n.withDialect(call.Cmd, call.Args)
+	index, began := x.owners[n.layout.Owner(0)].set.Resolve(string(call.Args[1])), n.sys.Elapsed()
+	args := withDialect(n.Config(), call.Cmd, call.Args)
 	var q *cache.Query
 	var err error
 	switch {
@@ -177,5 +180,5 @@ func (c *Client) postSearching(w *work) {
 		a := n.shards[ask.owner]
 		a.inTurn(func() { a.Receive(ask) })
 	}
-	n.inNodeTurn(0, func() { n.refreshIndexes(refreshed) })
+	n.inNodeTurn(0, func() { n.indexes.refresh(refreshed) })
 }

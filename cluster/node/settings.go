@@ -115,7 +115,7 @@ func (n *Node) apply(cfg *config.Config) {
 	n.setEvents(cfg)
 	n.all.SetValkeyDumps(cfg.DumpFormat == config.FormatValkey)
 	n.setScripts(cfg)
-	n.setFeed(cfg)
+	n.feed.configure(cfg)
 	n.setFence(cfg)
 	n.nodeActor.dropShardChannels() // redirect may have changed
 	n.nodeActor.guardWrites()

@@ -20,10 +20,22 @@ import (
 // slowlog-log-slower-than: see session.Round.Slow for the measurement. A log holds the last commands, as many as its setting allows, with at
 // most 5 KB each by default. Drivers of clients add to it, so it has a lock; such commands are rare.
 type commandLog struct {
+	node *Node
+	kind logKind
+
 	mu      sync.Mutex
 	entries []slowEntry          // oldest first
 	next    int64                // id of the next entry
 	times   map[string]slowTimes // of all slow commands since CONFIG RESETSTAT, by name
+}
+
+// commandLogs has one log of each kind.
+type commandLogs [logKinds]commandLog
+
+func (logs *commandLogs) init(n *Node) {
+	for kind := range logKinds {
+		logs[kind].node, logs[kind].kind = n, kind
+	}
 }
 
 type slowEntry struct {
@@ -132,25 +144,24 @@ func secrets(call *cache.Call) func(i int) bool {
 func slowlogGet(a *nodeActor, _ *Client, call *cache.Call) {
 	switch len(call.Args) {
 	case 2:
-		a.node.showLog(slowCommands, []byte("10"), call)
+		a.node.commandLogs[slowCommands].show([]byte("10"), call)
 	case 3:
-		a.node.showLog(slowCommands, call.Args[2], call)
+		a.node.commandLogs[slowCommands].show(call.Args[2], call)
 	default:
 		appendSubcommandSyntax(call)
 	}
 }
 
-// showLog replies with the latest entries of a log. most is the argument with their number.
-func (n *Node) showLog(kind logKind, most []byte, call *cache.Call) {
+// show replies with the latest entries of a log. most is the argument with their number.
+func (l *commandLog) show(most []byte, call *cache.Call) {
 	count, ok := cache.ParseInt(most)
 	if !ok || count < -1 {
 		call.Reply.Error("ERR count should be greater than or equal to -1")
 		return
 	}
-	l := &n.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(kind.kept(n.Config()))
+	l.trim(l.kind.kept(l.node.Config()))
 	shown := len(l.entries)
 	if count >= 0 {
 		shown = int(min(count, int64(shown)))
@@ -172,19 +183,21 @@ func (e *slowEntry) append(call *cache.Call) {
 	r.BulkString(e.name)
 }
 
-func slowlogLen(a *nodeActor, _ *Client, call *cache.Call)   { a.node.countLog(slowCommands, call) }
-func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) { a.node.resetLog(slowCommands, call) }
+func slowlogLen(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.commandLogs[slowCommands].count(call)
+}
+func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.commandLogs[slowCommands].reset(call)
+}
 
-func (n *Node) countLog(kind logKind, call *cache.Call) {
-	l := &n.commandLogs[kind]
+func (l *commandLog) count(call *cache.Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(kind.kept(n.Config()))
+	l.trim(l.kind.kept(l.node.Config()))
 	call.Reply.Int(int64(len(l.entries)))
 }
 
-func (n *Node) resetLog(kind logKind, call *cache.Call) {
-	l := &n.commandLogs[kind]
+func (l *commandLog) reset(call *cache.Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil
@@ -254,19 +267,19 @@ func (w *work) recordSizes(call *cache.Call, request, reply int64) {
 }
 
 // onNamedLog returns the function of a subcommand whose last argument names a log.
-func onNamedLog(run func(*Node, logKind, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
+func onNamedLog(run func(*commandLog, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, _ *Client, call *cache.Call) {
 		kind := slices.IndexFunc(logNames[:], func(name string) bool { return cache.Is(call.Args[len(call.Args)-1], name) })
 		if kind < 0 {
 			call.Reply.Error("ERR type should be one of the following: slow, large-request, large-reply")
 			return
 		}
-		run(a.node, logKind(kind), call)
+		run(&a.node.commandLogs[kind], call)
 	}
 }
 
 // commandLogGet: COMMANDLOG GET count type
-func commandLogGet(n *Node, kind logKind, call *cache.Call) { n.showLog(kind, call.Args[2], call) }
+func commandLogGet(l *commandLog, call *cache.Call) { l.show(call.Args[2], call) }
 
 const logSyntax = "<SLOW|LARGE-REQUEST|LARGE-REPLY>"
 
@@ -276,9 +289,11 @@ var commandLogCommands = []command{
 		Summary: "A container for commands about slow and large commands."}},
 	{run: onNamedLog(commandLogGet), Command: cache.Command{Name: "commandlog|get", Flags: slowlogFlags, Tips: "request_policy:all_nodes nondeterministic_output",
 		Traits: viewsNode, Complexity: "O(N) where N is the number of entries returned", Summary: "Returns the latest entries of a log.", Syntax: "count " + logSyntax}},
-	{run: onNamedLog((*Node).countLog), Command: cache.Command{Name: "commandlog|len", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:agg_sum nondeterministic_output",
+	{run: onNamedLog((*commandLog).count), Command: cache.Command{Name: "commandlog|len", Flags: slowlogFlags,
+		Tips:   "request_policy:all_nodes response_policy:agg_sum nondeterministic_output",
 		Traits: viewsNode, Complexity: "O(1)", Summary: "Returns the number of entries in a log.", Syntax: logSyntax}},
-	{run: onNamedLog((*Node).resetLog), Command: cache.Command{Name: "commandlog|reset", Flags: slowlogFlags, Tips: "request_policy:all_nodes response_policy:all_succeeded",
+	{run: onNamedLog((*commandLog).reset), Command: cache.Command{Name: "commandlog|reset", Flags: slowlogFlags,
+		Tips:   "request_policy:all_nodes response_policy:all_succeeded",
 		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Complexity: "O(N) where N is the number of entries in the log", Summary: "Deletes all entries of a log.", Syntax: logSyntax}},
 	helpCommand("commandlog", ""),
 }
@@ -308,9 +323,8 @@ func (l *commandLog) resetTimes() {
 	l.times = nil
 }
 
-// infoSlow writes the sums of all slow commands.
-func (n *Node) infoSlow(w *facts) {
-	l := &n.commandLogs[slowCommands]
+// infoTimes writes the sums of all slow commands.
+func (l *commandLog) infoTimes(w *facts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var all slowTimes
@@ -322,9 +336,8 @@ func (n *Node) infoSlow(w *facts) {
 	w.add("slowlog_commands_time_ms_sum", inMillis(all.sum))
 }
 
-// slowFields returns the end of a command's line in INFO commandstats. It is empty unless the command has been slow.
-func (n *Node) slowFields(cmd *cache.Command) string {
-	l := &n.commandLogs[slowCommands]
+// statsFields returns the end of a command's line in INFO commandstats. It is empty unless the command has been slow.
+func (l *commandLog) statsFields(cmd *cache.Command) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t, slow := l.times[cmd.Name]

@@ -54,7 +54,7 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 	a.node.tally.Reset()
 	a.node.commandLogs[slowCommands].resetTimes()
 	a.node.denials.resetCounts()
-	a.feeding.ResetSyncs()
+	a.node.feed.ResetSyncs()
 	a.node.shared.Scripts.ResetEvicted()
 	call.Reply.OK()
 }
@@ -83,7 +83,7 @@ func infoCommandStats(a *nodeActor, w *facts) {
 			perCall = float64(c.Spent.Nanoseconds()) / 1000 / float64(c.Calls)
 		}
 		w.add("cmdstat_"+c.Command.Name, fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-			c.Calls, micros, perCall, c.Refused, c.Failed)+a.node.slowFields(c.Command))
+			c.Calls, micros, perCall, c.Refused, c.Failed)+a.node.commandLogs[slowCommands].statsFields(c.Command))
 	}
 }
 
