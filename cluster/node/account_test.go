@@ -59,7 +59,7 @@ func TestAuditNoticesEachWrongSum(t *testing.T) {
 	defer c.Close()
 	converse(c, "SUBSCRIBE a b\r\nPSUBSCRIBE c\r\n")
 	audit := func() (text string) {
-		n.inTurn(func() {
+		n.holdAllAndWait(func() {
 			if err := n.Audit(); err != nil {
 				text = err.Error()
 			}

@@ -71,7 +71,7 @@ func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPar
 		n.prepareSnapshot(s)
 		a.Receive(&s.slice)
 	}
-	a.inTurn(func() { a.confirm(read, failed, cut) })
+	a.schedule(func() { a.confirm(read, failed, cut) })
 	return true
 }
 

@@ -41,7 +41,7 @@ type waiter struct {
 	// client's time is over or it was unblocked.
 	ending *resp.Reply
 
-	standing
+	clusterPosition
 }
 
 // waitedInVain ends the wait of a client after its timeout.
@@ -118,7 +118,7 @@ func (w *waiter) leave() {
 		panic("node: a client was served twice")
 	}
 	w.queues.Leave(&w.Place)
-	w.delist()
+	w.stopAdvertising()
 	if w.stop != nil {
 		w.stop()
 	}

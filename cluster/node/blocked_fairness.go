@@ -13,67 +13,67 @@ import (
 // So a client yields to older clients of other nodes while a key has too few elements for all of them. It stays in its
 // queues meanwhile, and each Offer looks at it again.
 
-// standing is the place of a waiter among those of all nodes.
-type standing struct {
-	hinter *hinter // nil: only this node has waiters for the log
+// clusterPosition is the place of a waiter among those of all nodes.
+type clusterPosition struct {
+	hints  *blockedHints // nil: only this node has waiters for the log
 	ticket clienthints.Ticket
 
-	yields  bool               // the last Offer had an element for the client, and has left it to others
-	rival   clienthints.Ticket // the oldest of them
-	since   time.Duration      // when the client began to yield to that one
-	overdue bool               // its timeout has passed meanwhile; it must not get nil for a key that has elements
+	yields   bool               // the last Offer had an element for the client, and has left it to others
+	yieldsTo clienthints.Ticket // the oldest of them
+	since    time.Duration      // when the client began to yield to that one
+	overdue  bool               // its timeout has passed meanwhile; it must not get nil for a key that has elements
 }
 
 // fair reports whether other nodes may have waiters for the same keys.
-func (s *poppers) fair() bool { return s.hinter != nil && s.of.Submits }
+func (s *poppers) fair() bool { return s.hints != nil && s.of.Submits }
 
 // queueOf returns the queue in which a blocking call competes for one of its keys.
 func queueOf(c *cache.Call, key int) clienthints.Queue {
 	return clienthints.QueueOf(c.DB, uint8(c.Cmd.Awaits()), c.Keys[key].Bytes, c.ConsumerGroup())
 }
 
-// enlist tells the other nodes that a client waits, unless it takes nothing from their clients.
-func (s *poppers) enlist(w *waiter) {
+// advertise tells the other nodes that a client waits, unless it takes nothing from their clients.
+func (s *poppers) advertise(w *waiter) {
 	if !s.fair() || w.call.Cmd.Flags&cache.Write == 0 || w.Remind != nil {
 		return
 	}
 	now, _ := s.on.node.clocks()
-	w.standing = standing{hinter: s.hinter, ticket: s.hinter.board.Draw(now.UnixMicro())}
+	w.clusterPosition = clusterPosition{hints: s.hints, ticket: s.hints.board.Draw(now.UnixMicro())}
 	for key := range w.Keys {
-		s.hinter.board.Join(queueOf(&w.call, key), w.ticket)
+		s.hints.board.Join(queueOf(&w.call, key), w.ticket)
 	}
-	s.hinter.flushSoon()
+	s.hints.flushSoon()
 }
 
-// delist reverses enlist.
-func (w *waiter) delist() {
-	if w.hinter == nil {
+// stopAdvertising reverses enlist.
+func (w *waiter) stopAdvertising() {
+	if w.hints == nil {
 		return
 	}
 	for key := range w.Keys {
-		w.hinter.board.Leave(queueOf(&w.call, key), w.ticket)
+		w.hints.board.Leave(queueOf(&w.call, key), w.ticket)
 	}
-	w.hinter.flushSoon()
+	w.hints.flushSoon()
 }
 
-// rivals returns the number of older clients that wait for a key at other nodes, and the oldest ticket.
-func (w *waiter) rivals(key int) (clients int, oldest clienthints.Ticket) {
-	if w.hinter == nil {
+// remoteAhead returns the number of older clients that wait for a key at other nodes, and the oldest ticket.
+func (w *waiter) remoteAhead(key int) (clients int, oldest clienthints.Ticket) {
+	if w.hints == nil {
 		return 0, 0
 	}
-	return w.hinter.board.Ahead(queueOf(&w.call, key), w.ticket)
+	return w.hints.board.Ahead(queueOf(&w.call, key), w.ticket)
 }
 
-// contested reports whether a new blocking pop has to queue although it would find an element, because clients of
+// mustQueue reports whether a new blocking pop has to queue although it would find an element, because clients of
 // other nodes wait for the key. With plenty of elements it need not.
-func (s *poppers) contested(c *cache.Call, now cache.Millis) bool {
+func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 	if !s.fair() || c.Reads() {
 		return false
 	}
 	for key := range c.Awaited() {
 		kind, exists := s.on.space.KindOf(c.DB, &c.Keys[key], now)
 		if exists {
-			rivals, _ := s.hinter.board.Ahead(queueOf(c, key), math.MaxInt64)
+			rivals, _ := s.hints.board.Ahead(queueOf(c, key), math.MaxInt64)
 			spare := s.on.space.Elements(c.DB, &c.Keys[key]) - rivals
 			return kind == c.Cmd.Awaits() && rivals > 0 && spare/mostPops < c.Pops()
 		}
@@ -84,7 +84,7 @@ func (s *poppers) contested(c *cache.Call, now cache.Millis) bool {
 // yield reports whether a waiter leaves the elements of a key to older clients of other nodes. before is the number of
 // older clients at this node.
 func (s *poppers) yield(w *waiter, key, before int) bool {
-	rivals, oldest := w.rivals(key)
+	rivals, oldest := w.remoteAhead(key)
 	if rivals == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-rivals)/(before+1) >= w.call.Pops() {
 		return false
 	}
@@ -92,19 +92,19 @@ func (s *poppers) yield(w *waiter, key, before int) bool {
 		return true
 	}
 	now := s.on.Elapsed()
-	if w.rival != oldest {
-		w.rival, w.since = oldest, now
+	if w.yieldsTo != oldest {
+		w.yieldsTo, w.since = oldest, now
 	}
 	if now-w.since >= clienthints.Patience {
-		s.hinter.board.Distrust(queueOf(&w.call, key), oldest, now)
+		s.hints.board.Distrust(queueOf(&w.call, key), oldest, now)
 		return s.yield(w, key, before)
 	}
 	w.yields, s.yielding = true, append(s.yielding, w)
 	return true
 }
 
-// recall prepares an Offer to the clients that have yielded in the last one, and returns them for endYields.
-func (s *poppers) recall() (yielded []*waiter) {
+// beginYields prepares an Offer to the clients that have yielded in the last one, and returns them for endYields.
+func (s *poppers) beginYields() (yielded []*waiter) {
 	yielded, s.yielding = s.yielding, nil
 	for _, w := range yielded {
 		w.yields = false
@@ -119,7 +119,7 @@ func endYields(yielded []*waiter) {
 		if w.yields {
 			continue
 		}
-		w.rival = 0
+		w.yieldsTo = 0
 		if w.overdue && w.client.waiter == w {
 			w.giveUp()
 		}
@@ -135,9 +135,9 @@ func (w *waiter) timeOut() {
 	}
 }
 
-// hinter tells the other nodes of a replicated cluster of blocked clients: see clienthints.Board. It belongs to the only
+// blockedHints tells the other nodes of a replicated cluster of blocked clients: see clienthints.Board. It belongs to the only
 // shard actor.
-type hinter struct {
+type blockedHints struct {
 	log     *logState
 	queued  atomic.Int32 // frames in the actor's mailbox
 	ticking bool         // a tick is on its way
@@ -149,8 +149,8 @@ type hinter struct {
 
 const mostHints = 64 // frames that wait for the shard actor; further ones are dropped
 
-func newHinter(log *logState, links clienthints.Links) *hinter {
-	return &hinter{log: log, board: clienthints.NewBoard(links, log.on.Random())}
+func newBlockedHints(log *logState, links clienthints.Links) *blockedHints {
+	return &blockedHints{log: log, board: clienthints.NewBoard(links, log.on.Random())}
 }
 
 // HearHint passes on a frame that another node has given to Ports.Hints. Any goroutine may call it.
@@ -159,7 +159,7 @@ func (n *Node) HearHint(from [20]byte, frame []byte) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
 		return
 	}
-	h := n.logOf(0).hinter
+	h := n.logOf(0).hints
 	if h == nil {
 		return
 	}
@@ -168,7 +168,7 @@ func (n *Node) HearHint(from [20]byte, frame []byte) {
 	}
 }
 
-func (h *hinter) hear(from clienthints.NodeID, frame []byte) {
+func (h *blockedHints) hear(from clienthints.NodeID, frame []byte) {
 	h.queued.Add(-1)
 	if h.log.Sealed() {
 		return
@@ -181,7 +181,7 @@ func (h *hinter) hear(from clienthints.NodeID, frame []byte) {
 }
 
 // resume lets the clients that yield look at the board again.
-func (h *hinter) resume() {
+func (h *blockedHints) resume() {
 	if len(h.log.yielding) > 0 {
 		h.log.Advance()
 	}
@@ -189,7 +189,7 @@ func (h *hinter) resume() {
 }
 
 // wake starts the ticks if there is work for them.
-func (h *hinter) wake() {
+func (h *blockedHints) wake() {
 	if h.ticking || h.board.Idle() {
 		return
 	}
@@ -197,14 +197,14 @@ func (h *hinter) wake() {
 	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick) // together with the sweeps
 }
 
-func (h *hinter) tick() {
+func (h *blockedHints) tick() {
 	h.ticking = false
 	h.board.Tick(h.log.on.Elapsed())
 	h.resume()
 }
 
 // flushSoon announces the changes of the board after the present turn and the board's rest.
-func (h *hinter) flushSoon() {
+func (h *blockedHints) flushSoon() {
 	due := h.flushed + h.board.Rest()
 	if h.due != 0 && h.due <= due {
 		return

@@ -6,21 +6,21 @@ import (
 	"duva/resp"
 )
 
-// ownClient drives a client through which the node sends one command to itself. So the command takes the usual way
+// internalClient drives a client through which the node sends one command to itself. So the command takes the usual way
 // through logs and leaders. Its steps run one after the other, outside the turns of actors.
-type ownClient struct {
+type internalClient struct {
 	client *Client
 	out    resp.Reply
 	done   func(error)
 }
 
-var errOwnCommandWaits = errors.New("clients are paused, or a shard has no leader")
+var errInternalCommandWaits = errors.New("clients are paused, or a shard has no leader")
 
-// runOwnCommand runs a command with all rights, and gives up if it has to wait.
+// runInternalCommand runs a command with all rights, and gives up if it has to wait.
 // done holds the token of the node actor.
-func (n *Node) runOwnCommand(command []string, done func(error)) {
+func (n *Node) runInternalCommand(command []string, done func(error)) {
 	n.sys.After(0, func() {
-		o := &ownClient{client: n.Connect("self:0", "self:0"), done: done}
+		o := &internalClient{client: n.Connect("self:0", "self:0"), done: done}
 		o.client.sess.Entrust(command)
 		o.client.Open()
 		o.start()
@@ -28,21 +28,21 @@ func (n *Node) runOwnCommand(command []string, done func(error)) {
 }
 
 // await calls step when the actors have done their part.
-func (o *ownClient) await(step func()) {
+func (o *internalClient) await(step func()) {
 	o.client.OnDone(func() { o.client.node.sys.After(0, step) })
 }
 
-func (o *ownClient) start() {
+func (o *internalClient) start() {
 	if o.client.Start() == Running {
 		o.await(o.finish)
 		return
 	}
 	err := o.result()
 	o.client.Close()
-	o.client.node.inNodeTurn(0, func() { o.done(err) })
+	o.client.node.holdNode(0, func() { o.done(err) })
 }
 
-func (o *ownClient) finish() {
+func (o *internalClient) finish() {
 	if o.client.Finished() {
 		o.emit()
 	} else {
@@ -50,7 +50,7 @@ func (o *ownClient) finish() {
 	}
 }
 
-func (o *ownClient) emit() {
+func (o *internalClient) emit() {
 	if o.client.Emit(&o.out) {
 		o.await(o.emit)
 	} else {
@@ -58,10 +58,10 @@ func (o *ownClient) emit() {
 	}
 }
 
-func (o *ownClient) result() error {
+func (o *internalClient) result() error {
 	switch reply, size, err := resp.Decode(o.out.AppendTo(nil)); {
 	case err != nil || size == 0:
-		return errOwnCommandWaits
+		return errInternalCommandWaits
 	case reply.Kind == resp.KindError:
 		return errors.New(string(reply.Text))
 	}

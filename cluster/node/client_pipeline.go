@@ -11,25 +11,25 @@ import (
 	"duva/config"
 )
 
-// booking lets the batches of a round on a standalone server take effect at one instant, so that nobody sees the
+// atomicRound lets the batches of a round on a standalone server take effect at one instant, so that nobody sees the
 // commands of a pipeline out of order. The shard actors still work in parallel: see actor.Book.
 //
 // The client posts its requests as usual. The first actor that receives one books all of them, or refuses. It decides
 // on state that changes only while all shard actors are held, and such a Hold runs the booked batches first. So the
 // decision is still right when they run. The rest of a refused round runs as one batch that holds its actors.
-type booking struct {
+type atomicRound struct {
 	work    *work
 	decided sync.Once
 	refused bool
 	batches []actor.Booking[shardMessage]
 }
 
-// bookedPart is the state of a request that belongs to a booking.
-type bookedPart struct {
-	of       *booking // nil: the request belongs to none
-	attended bool     // the actor has received the request before
-	events   bool     // the result of announce
-	changes  uint64   // cache.Space.Changes when the batch stopped
+// atomicPart is the state of a request that belongs to a booking.
+type atomicPart struct {
+	round    *atomicRound // nil: the request belongs to none
+	received bool         // the actor has received the request before
+	events   bool         // the result of announce
+	changes  uint64       // cache.Space.Changes when the batch stopped
 }
 
 // bookedRequest is a request whose batch is due.
@@ -37,49 +37,49 @@ type bookedRequest request
 
 func (*bookedRequest) toShard() {}
 
-// prepareBooking joins the requests of a round, none of which has been posted.
-func (w *work) prepareBooking() {
-	k := &w.booking
-	*k = booking{work: w, batches: slices.Grow(k.batches[:0], w.asked)[:w.asked]}
+// makeAtomic joins the requests of a round, none of which has been posted.
+func (w *work) makeAtomic() {
+	k := &w.atomicRound
+	*k = atomicRound{work: w, batches: slices.Grow(k.batches[:0], w.asked)[:w.asked]}
 	for i := range w.asked {
 		ask := &w.asks[i]
-		ask.booked.of = k
+		ask.atomic.round = k
 		k.batches[i].To, k.batches[i].Message = w.node.shardRefs[ask.owner], (*bookedRequest)(ask)
 	}
 }
 
-// attend completes a request that belongs to a booking.
-func (a *shardActor) attend(r *request) {
-	k := r.booked.of
+// receiveAtomic completes a request that belongs to a booking.
+func (a *shardActor) receiveAtomic(r *request) {
+	k := r.atomic.round
 	switch {
-	case !r.booked.attended:
+	case !r.atomic.received:
 		k.decided.Do(func() {
 			k.refused = !a.canBook(k.work.round)
 			if !k.refused {
 				actor.Book(k.batches)
 			}
 		})
-		r.booked.attended = true
+		r.atomic.received = true
 		a.node.shardRefs[a.owner].CatchUp()
-	case r.booked.changes == a.space.Changes() && !r.wide: // the remaining reads find the keys of the booked instant
+	case r.atomic.changes == a.space.Changes() && !r.wide: // the remaining reads find the keys of the booked instant
 		a.runBooked(r)
 	default:
 		k.refused = true
 	}
-	a.completeRun(r.done, r.booked.events)
+	a.completeRun(r.done, r.atomic.events)
 }
 
 // runBooked runs the batch of a request that belongs to a booking. It may stop only if the round can be repeated.
 func (a *shardActor) runBooked(r *request) {
 	b, full, began := r.batch, r.batch.Full, a.node.sys.Elapsed()
-	if !r.booked.of.work.round.Repeatable() {
+	if !r.atomic.round.work.round.Repeatable() {
 		b.Full = 0
 	}
 	a.run(r, began)
-	b.Full, r.booked.events = full, a.announce()
+	b.Full, r.atomic.events = full, a.announce()
 	b.Spent += a.node.sys.Elapsed() - began
 	if b.First != nil {
-		r.booked.changes = a.space.Changes()
+		r.atomic.changes = a.space.Changes()
 	}
 }
 
@@ -185,8 +185,8 @@ func (w *work) repay() {
 	}
 }
 
-// sendConvoy sends the first batch of a convoy, which takes the others along.
-func (c *Client) sendConvoy(w *work) {
+// sendPipelinedTxns sends the first batch of a convoy, which takes the others along.
+func (c *Client) sendPipelinedTxns(w *work) {
 	for i, shard := range w.round.Targets() {
 		ask := w.prepare(i, shard, &c.join)
 		if i > 0 {

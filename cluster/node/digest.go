@@ -24,7 +24,7 @@ type digest struct {
 	sum       uint64
 	listed    bool // digests.latest has had it
 	abandoned bool
-	brisk     bool // see briskFrom
+	hurried   bool // see hurryFrom
 
 	took  time.Duration // of the last slice
 	bytes int           // likewise
@@ -55,10 +55,10 @@ const (
 	// end instead, so that their share of the time stays the same.
 	digestsHold = 1 << 20
 
-	// Each write takes a little longer while a cut is open. So once writers have copied briskFrom bytes between two
-	// slices, the others follow after briskPause, and this digest also waits before it ends.
-	briskFrom  = 64 << 10
-	briskPause = 4 * time.Millisecond
+	// Each write takes a little longer while a cut is open. So once writers have copied hurryFrom bytes between two
+	// slices, the others follow after hurriedPause, and this digest also waits before it ends.
+	hurryFrom    = 64 << 10
+	hurriedPause = 4 * time.Millisecond
 )
 
 // DigestShard computes CutPart.State without a snapshot, and so slowly that clients hardly notice. It shows the shard
@@ -85,7 +85,7 @@ func (d *digest) slice() {
 		d.cut.End(a.owner)
 	}
 	_, _, copied := d.cut.Progress(a.owner)
-	d.bytes, d.brisk = 0, d.brisk || copied >= briskFrom
+	d.bytes, d.hurried = 0, d.hurried || copied >= hurryFrom
 	for step := 0; d.cut != nil && step < digestSteps && d.bytes < digestBytes; step++ {
 		d.hashItems()
 		if d.cut.Step(a.owner, &d.items) {
@@ -132,8 +132,8 @@ func (q *digests) resume(n *Node) {
 		switch {
 		case d.cut != nil && (paid || pressed || d.abandoned):
 			d.sliceAfter(0)
-		case d.cut != nil && d.brisk:
-			d.sliceAfter(briskPause)
+		case d.cut != nil && d.hurried:
+			d.sliceAfter(hurriedPause)
 		case d.abandoned:
 			d.done(0, false)
 		case paid:

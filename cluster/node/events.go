@@ -46,7 +46,7 @@ func (n *Node) setEvents(cfg *config.Config) {
 // tokens, and completes the requests that have caused them afterwards, with complete. So the writer receives its reply
 // last. announce reports whether there are events.
 //
-// The node actor publishes the events: see newsQueue.
+// The node actor publishes the events: see pubsubQueue.
 func (n *Node) announce(owners []int) (events bool) {
 	n.pushInvalidations(owners)
 	var all []cache.Event
@@ -73,7 +73,7 @@ func (n *Node) queueEvents(all []cache.Event) {
 			n.pubsubQueue.put(happened{all})
 			return
 		}
-		bytes += newsOverhead + len(all[i].Key) + len(all[i].Fields)
+		bytes += queuedOverhead + len(all[i].Key) + len(all[i].Fields)
 	}
 	n.pubsubQueue.offer(happened{all}, bytes)
 }

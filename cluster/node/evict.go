@@ -110,7 +110,7 @@ func (a *shardActor) settle() {
 	}
 	switch {
 	case n.quotas != nil:
-		n.quotas.press()
+		n.quotas.reportUrgently()
 	case n.journaled():
 		n.journal.closeSoon()
 	default:

@@ -212,7 +212,7 @@ func (s *logState) publishFigures() {
 func (a *shardActor) relieveShards() {
 	a.readReports()
 	if a.limits.bytes != 0 && (a.ownReport == nil || a.ownReport.Limit != a.limits.bytes) {
-		a.node.quotas.press()
+		a.node.quotas.reportUrgently()
 	}
 	now := a.node.sys.Elapsed()
 	measures := now-a.measured >= reportRest

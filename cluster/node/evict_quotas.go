@@ -23,11 +23,11 @@ type quotaActor struct {
 	heard  atomic.Pointer[[]heardReport] // the last report of each node that is still valid, this one's included; never nil
 	urgent atomic.Bool                   // an urgentReport is on its way
 
-	limited  time.Duration // until when some member is known to have a maxmemory
-	sent     time.Duration // when the last report left
-	ticking  bool          // a reportDue of the period is on its way
-	hurrying bool          // an earlier one is on its way
-	presses  bool          // the next report is urgent
+	limited    time.Duration // until when some member is known to have a maxmemory
+	sent       time.Duration // when the last report left
+	ticking    bool          // a reportDue of the period is on its way
+	hurrying   bool          // an earlier one is on its way
+	nextUrgent bool          // the next report is urgent
 }
 
 // heardReport is a report, with the node that has sent it. The zero id stands for this node.
@@ -84,8 +84,8 @@ func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 	return nil
 }
 
-// press causes an urgent report. Any goroutine may call it.
-func (q *quotaActor) press() {
+// reportUrgently causes an urgent report. Any goroutine may call it.
+func (q *quotaActor) reportUrgently() {
 	if q.urgent.CompareAndSwap(false, true) && !q.ref.Tell(urgentReport{}) {
 		q.urgent.Store(false)
 	}
@@ -102,7 +102,7 @@ func (q *quotaActor) Receive(m quotaMessage) {
 		}
 	case urgentReport:
 		q.urgent.Store(false)
-		q.presses = true
+		q.nextUrgent = true
 		q.hurry(now)
 	case reportDue:
 		if m.early {
@@ -150,9 +150,9 @@ func (q *quotaActor) hear(m heardReport, now time.Duration) {
 // report divides the memory of this node, and sends the result to all members.
 func (q *quotaActor) report(now time.Duration) {
 	n, cfg := q.node, q.node.Config()
-	r := &quota.Report{Limit: cfg.MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.presses}
+	r := &quota.Report{Limit: cfg.MaxMemory, Floor: quota.Never, Evicts: n.memory.evictable(), Urgent: q.nextUrgent}
 	r.Keeps = cfg.MaxMemoryPolicy == config.NoEviction
-	q.sent, q.presses = now, false
+	q.sent, q.nextUrgent = now, false
 	var needs []quota.Need
 	for _, s := range n.logs.present() {
 		shard := s.Number

@@ -41,7 +41,7 @@ type readLister struct {
 	actor   *shardActor
 	relay   *readRelay
 	ticking bool         // a tick is on its way
-	spare   []byte       // memory for the next list
+	buffer  []byte       // memory for the next list
 	queued  atomic.Int32 // lists of other nodes in the actor's mailbox
 }
 
@@ -68,13 +68,13 @@ func (l *readLister) wake() {
 func (l *readLister) tick() {
 	l.ticking = false
 	if !l.needed() {
-		l.spare = nil
-	} else if l.spare == nil {
-		l.spare = make([]byte, 0, clienthints.MostReadBytes/max(1, len(l.actor.node.shards)/ledPart))
+		l.buffer = nil
+	} else if l.buffer == nil {
+		l.buffer = make([]byte, 0, clienthints.MostReadBytes/max(1, len(l.actor.node.shards)/ledPart))
 	}
-	l.spare = l.actor.space.TakeReads(l.time(), l.spare)
-	if len(l.spare) > 0 {
-		l.relay.ref.Tell(ownReads(bytes.Clone(l.spare)))
+	l.buffer = l.actor.space.TakeReads(l.time(), l.buffer)
+	if len(l.buffer) > 0 {
+		l.relay.ref.Tell(ownReads(bytes.Clone(l.buffer)))
 	}
 	l.wake()
 }

@@ -20,22 +20,22 @@ import (
 	"duva/resp"
 )
 
-// feeding is the state of a node for the replicas that follow it with PSYNC: see package feed.
-type feeding struct {
+// replicaFeed is the state of a node for the replicas that follow it with PSYNC: see package feed.
+type replicaFeed struct {
 	feed.Feed
 	node        *Node
 	definitions sync.Mutex // see feeddefinitions.go
 
 	// The node actor owns these.
-	tapped bool          // the keyspace sends its effects to the feed
+	active bool          // the keyspace sends its effects to the feed
 	unread time.Duration // for which no replica has been connected
-	unfit  time.Duration // for which the node has been unable to serve replicas
+	outage time.Duration // for which the node has been unable to serve replicas
 	quiet  time.Duration // since the last PING
 }
 
 const (
 	feedPingPeriod = 10 * time.Second // as in Redis, whose replicas wait for a minute
-	feedPatience   = 5 * time.Second  // an election does not close the links
+	feedGrace      = 5 * time.Second  // an election does not close the links
 )
 
 // The reasons for which a node does not serve a replica.
@@ -53,7 +53,7 @@ const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream,
 	"use redis-cli --cluster backup, or GET /api/backup"
 
 // unavailable returns the reason why the keys of this node may be incomplete, or nil.
-func (f *feeding) unavailable() error {
+func (f *replicaFeed) unavailable() error {
 	n := f.node
 	switch routes := n.shared.Routes(); {
 	case n.shared.Refuses(session.Loading):
@@ -110,12 +110,12 @@ func (n *Node) afterAcknowledged(then func(error)) {
 		})
 	}
 	n.PrepareBackup(func() {
-		a.inTurn(func() { a.confirm(read, func(error) { end(errFeedCutOff) }, func() { end(nil) }) })
+		a.schedule(func() { a.confirm(read, func(error) { end(errFeedCutOff) }, func() { end(nil) }) })
 	})
 }
 
 // beginFullSync begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
-func (f *feeding) beginFullSync(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
+func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
 	n, err := f.node, f.unavailable()
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (f *feeding) beginFullSync(s *snapshot, replica feed.Replica, attached func
 		return err
 	}
 	n.all.SendEffects(&f.Feed)
-	f.tapped, f.unread = true, 0
+	f.active, f.unread = true, 0
 	reader, header := f.attachReplica(replica)
 	attached(reader)
 	n.prepareSnapshot(s)
@@ -140,31 +140,31 @@ func (f *feeding) beginFullSync(s *snapshot, replica feed.Replica, attached func
 }
 
 // configure puts the limits of the feed in force.
-func (f *feeding) configure(cfg *config.Config) {
+func (f *replicaFeed) configure(cfg *config.Config) {
 	f.SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
 }
 
 // maintain runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
-func (f *feeding) maintain() {
+func (f *replicaFeed) maintain() {
 	n := f.node
 	f.Tick(tickPeriod)
-	if !f.tapped {
+	if !f.active {
 		return
 	}
 	state, unfit, ttl := f.State(), f.unavailable(), time.Duration(n.Config().ReplBacklogTTL)*time.Second
-	f.unread, f.unfit, f.quiet = f.unread+tickPeriod, f.unfit+tickPeriod, f.quiet+tickPeriod
+	f.unread, f.outage, f.quiet = f.unread+tickPeriod, f.outage+tickPeriod, f.quiet+tickPeriod
 	if len(state.Links) > 0 {
 		f.unread = 0
 	}
 	if unfit == nil {
-		f.unfit = 0
+		f.outage = 0
 	}
 	switch {
 	case state.History == "", ttl > 0 && f.unread > ttl:
 		f.End(errFeedUnread)
-		f.tapped = false
+		f.active = false
 		new(actor.Hold).StartAfter(n.sys, 0, f.stopEffects, n.tokens...)
-	case f.unfit >= feedPatience:
+	case f.outage >= feedGrace:
 		f.Interrupt(unfit)
 	case f.unread == 0 && f.quiet >= feedPingPeriod:
 		f.quiet = 0
@@ -173,8 +173,8 @@ func (f *feeding) maintain() {
 }
 
 // stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all actors.
-func (f *feeding) stopEffects() {
-	if !f.tapped {
+func (f *replicaFeed) stopEffects() {
+	if !f.active {
 		f.node.all.SendEffects(nil)
 	}
 }
@@ -248,7 +248,7 @@ func role(a *nodeActor, _ *Client, call *cache.Call) {
 }
 
 // facts describes the feed for the findings.
-func (f *feeding) facts() *findings.Feed {
+func (f *replicaFeed) facts() *findings.Feed {
 	s, facts := f.State(), &findings.Feed{Fenced: f.node.Config().RefusesWrites()}
 	for _, gap := range s.Gaps {
 		facts.Gaps = append(facts.Gaps, findings.FeedGap(gap))

@@ -37,7 +37,7 @@ func (x *indexes) store(all *indexset.Set) {
 
 // sendsDefinitions reports whether replicas get the changes of definitions. A node that has left its cluster drops all
 // of them, which the replicas must not repeat.
-func (f *feeding) sendsDefinitions() bool {
+func (f *replicaFeed) sendsDefinitions() bool {
 	routes := f.node.shared.Routes()
 	if routes != nil && !routes.Member {
 		f.End(errFeedPartial)
@@ -46,7 +46,7 @@ func (f *feeding) sendsDefinitions() bool {
 }
 
 // attachReplica returns a new reader, and the header of a dump with the definitions at its offset.
-func (f *feeding) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
+func (f *replicaFeed) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
 	n := f.node
 	f.definitions.Lock()
 	defer f.definitions.Unlock()
@@ -58,7 +58,7 @@ func (f *feeding) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
 }
 
 // sendLibraries sends the difference of two sets. Deletions come first, because a function may have moved.
-func (f *feeding) sendLibraries(before, after *script.Libraries) {
+func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
 	lacks := func(all *script.Libraries, l *script.Library) bool {
 		return all.Get(l.Name) == nil || all.Get(l.Name).Text != l.Text
 	}
@@ -84,7 +84,7 @@ func (f *feeding) sendLibraries(before, after *script.Libraries) {
 }
 
 // sendIndexes sends the difference of two sets. Redis has forms for replicas that succeed if there is nothing to do.
-func (f *feeding) sendIndexes(before, after *indexset.Set) {
+func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
 	create, drop, unalias := "FT._CREATEIFNX", "FT._DROPINDEXIFX", "FT._ALIASDELIFX"
 	if f.ServesValkey() {
 		create, drop, unalias = "FT.CREATE", "FT.DROPINDEX", "FT.ALIASDEL"

@@ -8,9 +8,9 @@ import (
 	"duva/resp"
 )
 
-// pipe is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly once, on
+// pipelinedLine is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly once, on
 // any goroutine, with a piece of limited size that may end within a reply. sent is as for Line.Forward.
-type pipe interface {
+type pipelinedLine interface {
 	Line
 	// Send sends commands that have n replies, and reads the first piece into the memory of the commands.
 	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
@@ -18,24 +18,24 @@ type pipe interface {
 	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
 }
 
-// courier carries one session.Leg to its leader, and the replies back.
-type courier struct {
+// forwarder carries one session.Leg to its leader, and the replies back.
+type forwarder struct {
 	client *Client
 	leg    *session.Leg
-	pipe   pipe          // nil: no leader is known
+	pipe   pipelinedLine // nil: no leader is known
 	asked  time.Duration // when the last piece was requested
 	sent   bool
 	err    error // why no further piece will come
 }
 
-// sendLegs starts the parts of a Spread round that other nodes run, unless they have begun.
-func (c *Client) sendLegs(w *work) {
-	legs, begun := w.round.Legs(), len(w.couriers)
-	w.couriers = slices.Grow(w.couriers, len(legs))[:len(legs)]
+// startForwarders starts the parts of a Spread round that other nodes run, unless they have begun.
+func (c *Client) startForwarders(w *work) {
+	legs, begun := w.round.Legs(), len(w.forwarders)
+	w.forwarders = slices.Grow(w.forwarders, len(legs))[:len(legs)]
 	for i, leg := range legs[begun:] {
-		to := &w.couriers[begun+i]
-		*to = courier{client: c, leg: leg, asked: c.node.sys.Elapsed()}
-		to.pipe, _ = c.node.ports.Cluster.Line(leg.Shard()).(pipe)
+		to := &w.forwarders[begun+i]
+		*to = forwarder{client: c, leg: leg, asked: c.node.sys.Elapsed()}
+		to.pipe, _ = c.node.ports.Cluster.Line(leg.Shard()).(pipelinedLine)
 		if to.pipe == nil {
 			to.err = errNobody
 			continue
@@ -46,15 +46,15 @@ func (c *Client) sendLegs(w *work) {
 	}
 }
 
-func (to *courier) received(piece []byte, sent bool, err error) {
+func (to *forwarder) received(piece []byte, sent bool, err error) {
 	to.sent, to.err = sent, err
 	to.leg.Absorb(piece, to.client.node.sys.Elapsed()-to.asked)
 	to.client.join.Done()
 }
 
-// resumeLeg continues a leg that has the next reply of the round.
-func (c *Client) resumeLeg(w *work, leg *session.Leg, out *resp.Reply) {
-	to := &w.couriers[slices.Index(w.round.Legs(), leg)]
+// resumeForwarder continues a leg that has the next reply of the round.
+func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
+	to := &w.forwarders[slices.Index(w.round.Legs(), leg)]
 	buffer, starved := c.sess.Spill(leg, out)
 	switch {
 	case !starved:
@@ -67,12 +67,12 @@ func (c *Client) resumeLeg(w *work, leg *session.Leg, out *resp.Reply) {
 	}
 }
 
-// dismissCouriers gives up the connections of a round that has ended.
-func (w *work) dismissCouriers() {
-	for i := range w.couriers {
-		if p := w.couriers[i].pipe; p != nil {
+// closeForwarders gives up the connections of a round that has ended.
+func (w *work) closeForwarders() {
+	for i := range w.forwarders {
+		if p := w.forwarders[i].pipe; p != nil {
 			p.Close()
 		}
 	}
-	w.couriers = w.couriers[:0]
+	w.forwarders = w.forwarders[:0]
 }

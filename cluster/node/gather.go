@@ -54,12 +54,12 @@ func (n *Node) gather(g gathering, then func([]peerReply)) {
 	}
 	replies := awaitReplies(len(peers), absent, g.settles)
 	if len(peers) == 0 {
-		n.inNodeTurn(0, func() { then(replies.all) })
+		n.holdNode(0, func() { then(replies.all) })
 	}
 	for i, peer := range peers {
 		n.ports.ForwardTo(peer, max(g.proto, 2), g.command, func(answer []byte, _ bool, err error) {
 			reply := peerReply{peer, bytes.Clone(answer), err}
-			n.inNodeTurn(0, func() {
+			n.holdNode(0, func() {
 				if replies.add(i, reply) {
 					then(replies.all)
 				}

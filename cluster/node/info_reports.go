@@ -15,9 +15,9 @@ import (
 
 // Times of reports.
 const (
-	reportPatience = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
-	reportAge      = time.Second            // an actor that is not busy renews its report at least so often
-	unreadyTime    = 30 * time.Second       // a node is not ready while an actor has been busy for so long; no single script is
+	reportWait  = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
+	reportAge   = time.Second            // an actor that is not busy renews its report at least so often
+	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long; no single script is
 )
 
 // report has the figures of a shard actor at one instant. It never changes.
@@ -40,61 +40,61 @@ type reporter struct {
 
 	mu      sync.Mutex
 	hold    actor.Hold
-	since   time.Duration // when hold was started
-	waiting []*inquiry    // empty: hold has not been started. It does not grow while the actor is busy
+	since   time.Duration    // when hold was started
+	waiting []*reportRequest // empty: hold has not been started. It does not grow while the actor is busy
 }
 
-// inquiry waits for the reports of all shard actors that are not busy.
-type inquiry struct {
+// reportRequest waits for the reports of all shard actors that are not busy.
+type reportRequest struct {
 	left atomic.Int64
 	once sync.Once
 	then func()
 }
 
-func (q *inquiry) answered() {
+func (q *reportRequest) answered() {
 	if q.left.Add(-1) == 0 {
 		q.once.Do(q.then)
 	}
 }
 
-// inquire renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an actor. That takes
-// reportPatience at most. Any goroutine may call it, also in a turn.
-func (n *Node) inquire(then func()) {
-	q := &inquiry{then: then}
+// requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an actor. That takes
+// reportWait at most. Any goroutine may call it, also in a turn.
+func (n *Node) requestReports(then func()) {
+	q := &reportRequest{then: then}
 	q.left.Store(int64(len(n.shards)) + 1)
 	for _, a := range n.shards {
-		if !a.ask(q) {
+		if !a.requestReport(q) {
 			q.answered()
 		}
 	}
-	actor.After(n.sys, reportPatience, n.impatient, q)
+	actor.After(n.sys, reportWait, n.reportTimeouts, q)
 	q.answered()
 }
 
-// impatience is an actor that ends inquiries. It has no other work, so it is never busy.
-type impatience struct{}
+// reportTimeout is an actor that ends inquiries. It has no other work, so it is never busy.
+type reportTimeout struct{}
 
 // Receive implements actor.Receiver.
-func (impatience) Receive(q *inquiry) { q.once.Do(q.then) }
+func (reportTimeout) Receive(q *reportRequest) { q.once.Do(q.then) }
 
-// ask makes the actor answer an inquiry. It returns false if the actor is known to be busy.
-func (a *shardActor) ask(q *inquiry) bool {
+// requestReport makes the actor answer an inquiry. It returns false if the actor is known to be busy.
+func (a *shardActor) requestReport(q *reportRequest) bool {
 	r, now := &a.reporter, a.node.sys.Elapsed()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case len(r.waiting) == 0:
 		r.since = now
-		r.hold.StartAfter(a.node.sys, 0, a.answer, a.node.shardRefs[a.owner].Token())
-	case now-r.since >= reportPatience:
+		r.hold.StartAfter(a.node.sys, 0, a.answerReports, a.node.shardRefs[a.owner].Token())
+	case now-r.since >= reportWait:
 		return false
 	}
 	r.waiting = append(r.waiting, q)
 	return true
 }
 
-// answer renews the report for the inquiries that wait.
-func (a *shardActor) answer() {
+// answerReports renews the report for the inquiries that wait.
+func (a *shardActor) answerReports() {
 	r := &a.reporter
 	r.mu.Lock()
 	waiting := r.waiting
@@ -123,12 +123,12 @@ func (n *Node) awaitReports() bool {
 	var join actor.Join
 	join.Bind(n.sys)
 	join.Add(1)
-	n.inquire(join.Done)
+	n.requestReports(join.Done)
 	return join.Wait() && !n.sys.Stopped()
 }
 
 // Busy reports whether a shard actor does not answer within half a second. Do not call it from a turn of an actor.
-func (n *Node) Busy() bool { return n.awaitReports() && n.busyTime() >= reportPatience }
+func (n *Node) Busy() bool { return n.awaitReports() && n.busyTime() >= reportWait }
 
 // RunsScript reports whether a script has been running for more than a moment. Any goroutine may call it.
 func (n *Node) RunsScript() bool { return n.shared.Scripts.Busy() }

@@ -19,7 +19,7 @@ func TestInfoHasEachFieldOnce(t *testing.T) {
 	defer sys.Stop()
 	n := New(sys, cfg, Ports{})
 	var text string
-	require.True(t, n.inTurn(func() { text = n.nodeActor.info([]string{"all"}) }))
+	require.True(t, n.holdAllAndWait(func() { text = n.nodeActor.info([]string{"all"}) }))
 	seen := map[string]bool{}
 	for line := range strings.Lines(text) {
 		if name, _, ok := strings.Cut(line, ":"); ok && name != "module" { // Redis has such a line for each module, and clients expect that

@@ -20,13 +20,13 @@ type shardLog struct {
 	postponed bool // it is in collected.logs
 }
 
-// collected has the logs of an actor that wait for the end of a loop's input. One message advances all of them.
-type collected struct {
+// postponedLogs has the logs of an actor that wait for the end of a loop's input. One message advances all of them.
+type postponedLogs struct {
 	logs []*shardLog // unless this is empty, post will be called, or its message is on its way
 	post func()
 }
 
-func (c *collected) advance() {
+func (c *postponedLogs) advance() {
 	for i := 0; i < len(c.logs); i++ { // the list may grow meanwhile
 		c.logs[i].postponed = false
 		c.logs[i].s.Advance()
@@ -37,10 +37,10 @@ func (c *collected) advance() {
 // startLogs prepares the logs of an actor of a member.
 func (a *shardActor) startLogs() {
 	a.commits, a.firstLog = commit.NewExecutor(a.space), a.owner
-	c := new(collected)
+	c := new(postponedLogs)
 	envelope := &actor.Envelope[shardMessage]{Message: task(c.advance)}
 	c.post = func() { a.node.shardRefs[a.owner].Post(envelope) }
-	a.collected = c
+	a.postponedLogs = c
 	for shard := a.owner; shard < a.node.layout.Shards; shard += a.node.layout.Owners {
 		s := a.node.logOf(shard)
 		a.setLogs(append(a.ownLogs, s))
@@ -70,7 +70,7 @@ func (a *shardActor) startLog(s *logState) {
 	s.Submits = replicated && len(ports.Origins) == 0
 	s.start(&a.executor, l)
 	if ports.Hints != nil && replicated {
-		s.hinter = newHinter(s, ports.Hints)
+		s.hints = newBlockedHints(s, ports.Hints)
 	}
 }
 
@@ -92,7 +92,7 @@ func (l *shardLog) Due() bool {
 }
 
 func (l *shardLog) Propose(id uint64, data []byte) (term uint64, ok bool) {
-	if l.unheld(l.s) {
+	if l.lostReplica(l.s) {
 		return 0, false
 	}
 	if l.s.Submits {
@@ -107,7 +107,7 @@ func (l *shardLog) After(pause time.Duration, f func()) { l.s.after(pause, f) }
 
 func (l *shardLog) Starved() {
 	l.publishUsage()
-	l.node.quotas.press()
+	l.node.quotas.reportUrgently()
 }
 
 func (l *shardLog) HoldAll(f func()) {
@@ -128,7 +128,7 @@ func (l *shardLog) Decline(to [20]byte, id uint64, end End) {
 
 // postpone makes a shard advance when all requests of a loop's batch have arrived, and reports whether there is such a batch.
 func (l *shardLog) postpone() bool {
-	c := l.collected
+	c := l.postponedLogs
 	if !l.postponed && (len(c.logs) > 0 || l.node.sys.Postpone(actor.Collect, c.post)) {
 		l.postponed, c.logs = true, append(c.logs, l)
 	}
@@ -167,7 +167,7 @@ func (a *shardActor) confirm(shards []readShard, failed func(error), then func()
 				return
 			}
 		}
-		a.inTurn(then)
+		a.schedule(then)
 	})
 }
 

@@ -62,15 +62,15 @@ func (n *Node) tellFromPeer(m shardMessage) bool {
 // sharded reports whether the node is a member of a cluster whose keys are divided by slot.
 func (n *Node) sharded() bool { return n.Clustered() && !n.Replicated() }
 
-// returnUnheld returns the batches that wait for the log of a follower which has lost its copy. Their sessions forward them to the leader.
-func (a *shardActor) returnUnheld(s *logState) {
-	if a.unheld(s) {
+// returnIfReplicaLost returns the batches that wait for the log of a follower which has lost its copy. Their sessions forward them to the leader.
+func (a *shardActor) returnIfReplicaLost(s *logState) {
+	if a.lostReplica(s) {
 		s.ReturnWaiting()
 	}
 }
 
-// unheld reports whether this node is a follower whose clients must not use its replica.
-func (a *shardActor) unheld(s *logState) bool {
+// lostReplica reports whether this node is a follower whose clients must not use its replica.
+func (a *shardActor) lostReplica(s *logState) bool {
 	routes := a.node.shared.Routes()
 	return s.Submits && !s.Leads() && routes != nil && !routes.Shards[0].Held
 }
@@ -80,7 +80,7 @@ func (a *shardActor) unheld(s *logState) bool {
 func (n *Node) AfterWrites(shard int, done func()) {
 	s := n.logOf(shard)
 	if s == nil {
-		n.shards[0].inTurn(done)
+		n.shards[0].schedule(done)
 		return
 	}
 	s.after(0, func() {

@@ -19,7 +19,7 @@ import (
 type memory struct {
 	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see origins.Options
 	logs    atomic.Int64  // see Node.CountLogs
-	spare   atomic.Int64  // see trimSpare
+	pooled  atomic.Int64  // see trimPool
 	cuts    atomic.Int64  // the sum of usage.held
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
@@ -103,7 +103,7 @@ func (m *memory) counted(maxMemory int64) int64 {
 
 // balance returns the memory in use that counts, and the room below maxmemory and all ceilings, which may be negative.
 func (m *memory) balance(maxMemory int64) (used, room int64) {
-	used, room = m.unsent.Load()+m.countedClients(maxMemory)+m.countedLogs(maxMemory)+m.countedSpare(), maxMemory
+	used, room = m.unsent.Load()+m.countedClients(maxMemory)+m.countedLogs(maxMemory)+m.countedPool(), maxMemory
 	for i := range m.owners {
 		bytes, ceiling := m.owners[i].bytes.Load(), m.owners[i].ceiling.Load()
 		used += bytes
@@ -210,7 +210,7 @@ type figures struct {
 	tables              int64 // pages, deadlines, directories
 	tracked             int64 // the tables for CLIENT TRACKING
 	logs                int64 // entries of the replicated logs, for other nodes; they count towards maxmemory only without a disk
-	spare               int64 // see memory.countedSpare
+	pooled              int64 // see memory.countedPool
 	allocated           int64 // used, and the free cells of the allocator that used leaves out
 	rss                 int64
 	keys                int64
@@ -231,15 +231,15 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
 		f.logs = j.Facts().Memory
 	}
 	f.uncounted += max(0, f.logs-m.countedLogs(a.node.Config().MaxMemory))
-	f.spare = m.countedSpare()
-	f.used = int64(s.Used) + f.tracked + f.clients + f.logs + f.spare
-	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs + f.spare
+	f.pooled = m.countedPool()
+	f.used = int64(s.Used) + f.tracked + f.clients + f.logs + f.pooled
+	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs + f.pooled
 	m.saw(f.used)
 	f.peak = m.peak.Load()
 	return f
 }
 
-func (f *figures) overhead() int64 { return f.tables + f.tracked + f.clients + f.logs + f.spare }
+func (f *figures) overhead() int64 { return f.tables + f.tracked + f.clients + f.logs + f.pooled }
 func (f *figures) dataset() int64  { return max(0, f.used-f.overhead()) }
 
 // datasetPercent returns the share of keys and values in the memory that was added since the start.
@@ -436,28 +436,28 @@ func memoryMallocStats(_ *nodeActor, _ *Client, call *cache.Call) {
 
 // Limits of the spare memory, which package bufpool keeps for the next large values and entries.
 const (
-	mostSpare = 32 << 20
-	sparePart = 32 // of maxmemory
+	maxPooledBytes = 32 << 20
+	pooledPart     = 32 // of maxmemory
 )
 
-// trimSpare limits and counts the spare memory. It runs once a second: if each freed value counted at once, an
+// trimPool limits and counts the spare memory. It runs once a second: if each freed value counted at once, an
 // eviction would seem to free nothing.
-func (m *memory) trimSpare(maxMemory int64) {
+func (m *memory) trimPool(maxMemory int64) {
 	if maxMemory == 0 {
-		bufpool.Trim(mostSpare)
-		m.spare.Store(0)
+		bufpool.Trim(maxPooledBytes)
+		m.pooled.Store(0)
 		return
 	}
-	limit := min(mostSpare, maxMemory/sparePart)
+	limit := min(maxPooledBytes, maxMemory/pooledPart)
 	if !m.evictable() { // the spare memory must not be the reason why a write is refused
 		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
 	}
-	m.spare.Store(int64(bufpool.Trim(int(limit))))
+	m.pooled.Store(int64(bufpool.Trim(int(limit))))
 }
 
-// countedSpare returns the spare memory for which keys are evicted. If there are none, it gives way to the data.
-func (m *memory) countedSpare() int64 {
-	if spare := m.spare.Load(); spare != 0 && m.evictable() {
+// countedPool returns the spare memory for which keys are evicted. If there are none, it gives way to the data.
+func (m *memory) countedPool() int64 {
+	if spare := m.pooled.Load(); spare != 0 && m.evictable() {
 		return spare
 	}
 	return 0
@@ -482,7 +482,7 @@ func (n *Node) MeasureShards(done func(bytes []int64)) {
 	sizes, join := make([]cache.ShardSize, mostShards(n.layout)), new(actor.Join)
 	join.Add(len(n.shards))
 	for _, a := range n.shards {
-		a.inTurn(func() {
+		a.schedule(func() {
 			a.space.EstimateShards(sizes) // it writes only the elements of its own shards
 			join.Done()
 		})

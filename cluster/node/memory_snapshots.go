@@ -110,17 +110,17 @@ func (a *dumpSaver) abandon(s *snapshot, err error) {
 	s.spilled, s.failure = nil, err
 }
 
-// outrunsCuts reports whether the client has to wait for the cuts before its next round.
-func (c *Client) outrunsCuts() bool { return c.hasty && c.node.cutPressure() == cutsFull }
+// mustThrottle reports whether the client has to wait for the cuts before its next round.
+func (c *Client) mustThrottle() bool { return c.throttled && c.node.cutPressure() == cutsFull }
 
 // awaitCuts throttles a client that writes faster than the cuts are written.
 func (c *Client) awaitCuts() {
-	for i := 0; i < cutPauses && c.outrunsCuts(); i++ {
+	for i := 0; i < cutPauses && c.mustThrottle(); i++ {
 		var pause actor.Join
 		pause.Bind(c.node.sys)
 		pause.Add(1)
-		c.node.inNodeTurn(cutPause, pause.Done)
+		c.node.holdNode(cutPause, pause.Done)
 		pause.Wait()
 	}
-	c.hasty = false
+	c.throttled = false
 }

@@ -145,7 +145,7 @@ func (o *fakeOwner) run(m *request, done *actor.Join) {
 		done.Done()
 		return
 	}
-	if m.booked.of == nil {
+	if m.atomic.round == nil {
 		o.see(m.batch)
 	}
 	if own := m.done; done != own {

@@ -358,10 +358,10 @@ var pubsubCommands = []command{
 	helpCommand("pubsub", "6.2.0"),
 }
 
-// newsQueue holds everything for subscribers that waits for the node actor, in order: messages of other nodes,
+// pubsubQueue holds everything for subscribers that waits for the node actor, in order: messages of other nodes,
 // keyspace events, and the requests that complete after them. The actor's mailbox would drop a burst of short
 // messages, such as the one after a pause of the process.
-type newsQueue struct {
+type pubsubQueue struct {
 	node *Node
 
 	mu      sync.Mutex
@@ -371,45 +371,45 @@ type newsQueue struct {
 }
 
 const (
-	// newsBytes limits a newsQueue, unless it has a single message. Beyond it, messages and events are dropped, and the
+	// pubsubQueueBytes limits a pubsubQueue, unless it has a single message. Beyond it, messages and events are dropped, and the
 	// subscribers are disconnected.
-	newsBytes = 64 << 20
+	pubsubQueueBytes = 64 << 20
 
-	newsOverhead = 128 // bytes of memory for a message or event, beside its text
+	queuedOverhead = 128 // bytes of memory for a message or event, beside its text
 )
 
-// newsWaiting asks the node actor to empty its newsQueue.
-type newsWaiting struct{}
+// pubsubQueued asks the node actor to empty its pubsubQueue.
+type pubsubQueued struct{}
 
-func (newsWaiting) toNode() {}
+func (pubsubQueued) toNode() {}
 
 // offer queues a message of so many bytes, or reports a gap if there is no room. Any goroutine may call it.
-func (q *newsQueue) offer(m nodeMessage, bytes int) { q.addAndWake(m, bytes+newsOverhead) }
+func (q *pubsubQueue) offer(m nodeMessage, bytes int) { q.addAndWake(m, bytes+queuedOverhead) }
 
 // put queues a message that must not be lost. Its sender waits for it, or sends few.
-func (q *newsQueue) put(m nodeMessage) { q.addAndWake(m, 0) }
+func (q *pubsubQueue) put(m nodeMessage) { q.addAndWake(m, 0) }
 
-func (q *newsQueue) addAndWake(m nodeMessage, bytes int) {
+func (q *pubsubQueue) addAndWake(m nodeMessage, bytes int) {
 	n, first := q.node, q.add(m, bytes)
-	if first && !n.sys.Postpone(actor.Collect, q.drainHere) && !n.nodeRef.Tell(newsWaiting{}) {
-		n.certainly(newsWaiting{})
+	if first && !n.sys.Postpone(actor.Collect, q.drainHere) && !n.nodeRef.Tell(pubsubQueued{}) {
+		n.certainly(pubsubQueued{})
 	}
 }
 
 // drainHere lets the node actor handle all messages of a batch on the goroutine of that batch, which wakes no worker.
-func (q *newsQueue) drainHere() {
-	if !q.node.nodeRef.TellHere(newsWaiting{}) {
-		q.node.certainly(newsWaiting{})
+func (q *pubsubQueue) drainHere() {
+	if !q.node.nodeRef.TellHere(pubsubQueued{}) {
+		q.node.certainly(pubsubQueued{})
 	}
 }
 
 // add appends a message, and reports whether the queue was empty. It never drops a message of 0 bytes.
-func (q *newsQueue) add(m nodeMessage, bytes int) (first bool) {
+func (q *pubsubQueue) add(m nodeMessage, bytes int) (first bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	first = len(q.waiting) == 0
 	switch {
-	case bytes == 0 || q.bytes == 0 || q.bytes+bytes <= newsBytes:
+	case bytes == 0 || q.bytes == 0 || q.bytes+bytes <= pubsubQueueBytes:
 		q.waiting = append(q.waiting, m)
 		q.bytes += bytes
 	case !q.dropped:
@@ -420,7 +420,7 @@ func (q *newsQueue) add(m nodeMessage, bytes int) (first bool) {
 }
 
 // take empties the queue. The node actor handles all its messages in one turn, so nobody subscribes in between.
-func (q *newsQueue) take() []nodeMessage {
+func (q *pubsubQueue) take() []nodeMessage {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	all := q.waiting

@@ -29,7 +29,7 @@ func (n *Node) serveScripts() {
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
 	n.boundGrowth()
 	if n.Clustered() {
-		n.watchHazards()
+		n.startSplitCheck()
 	}
 }
 
@@ -133,13 +133,13 @@ func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks boo
 // wholeRound stands for all batches of a round that has not begun.
 const wholeRound = -1
 
-// brief begins the briefing of a round, and reports whether the round needs one. Emit then calls endBriefing.
-func (c *Client) brief(w *work, batch int) bool {
+// prefetchFacts begins the briefing of a round, and reports whether the round needs one. Emit then calls endPrefetch.
+func (c *Client) prefetchFacts(w *work, batch int) bool {
 	want, channels := w.round.Briefing()
 	if want == nil && !channels {
 		return false
 	}
-	w.briefed, w.briefFor = true, batch
+	w.prefetching, w.prefetchFor = true, batch
 	c.join.Add(1)
 	c.node.collectFacts(want, w.round.BriefingChannels(), func(info script.InfoSections, list script.ChannelList) {
 		w.round.Brief(info, list)
@@ -148,16 +148,16 @@ func (c *Client) brief(w *work, batch int) bool {
 	return true
 }
 
-// endBriefing begins the round, or continues the batch, whose briefing is complete.
-func (c *Client) endBriefing(w *work) {
-	w.briefed = false
+// endPrefetch begins the round, or continues the batch, whose briefing is complete.
+func (c *Client) endPrefetch(w *work) {
+	w.prefetching = false
 	w.round.Defer(c.node.now())
-	if w.briefFor == wholeRound {
+	if w.prefetchFor == wholeRound {
 		c.begin(w)
 		return
 	}
 	c.join.Add(1)
-	c.post(w, w.briefFor)
+	c.post(w, w.prefetchFor)
 }
 
 // collectFacts calls then with some sections of INFO, and some channels of all nodes.
@@ -165,7 +165,7 @@ func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(scri
 	a := n.nodeActor
 	collect := func() {
 		if q.Empty() {
-			n.inNodeTurn(0, func() { then(a.infoSections(want), "") })
+			n.holdNode(0, func() { then(a.infoSections(want), "") })
 			return
 		}
 		n.gather(gathering{command: n.askChannels(q)}, func(replies []peerReply) {
@@ -173,7 +173,7 @@ func (n *Node) collectFacts(want []string, q script.ChannelQuery, then func(scri
 		})
 	}
 	if slices.ContainsFunc(want, func(name string) bool { return name != "server" }) {
-		n.inquire(collect)
+		n.requestReports(collect)
 		return
 	}
 	collect()

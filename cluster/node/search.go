@@ -106,7 +106,7 @@ func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 			reply(err, nil)
 			return
 		}
-		s := &scattering{node: x.node, query: q, merge: result.Merge, forPeer: true}
+		s := &scatterGather{node: x.node, query: q, merge: result.Merge, forPeer: true}
 		s.done = func(err error) { reply(err, func(r *resp.Reply) { r.Bulk(result.Partial()) }) }
 		s.ask(shards)
 	}
@@ -117,8 +117,8 @@ func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 	x.refresh(run) // the other node may have learnt of the index first
 }
 
-// scattering passes the results of the shards to merge. It belongs to the node actor.
-type scattering struct {
+// scatterGather passes the results of the shards to merge. It belongs to the node actor.
+type scatterGather struct {
 	node    *Node
 	query   *query
 	merge   func(partial []byte)
@@ -133,7 +133,7 @@ type scattering struct {
 }
 
 // ask begins an attempt.
-func (s *scattering) ask(shards []int) {
+func (s *scatterGather) ask(shards []int) {
 	n, routes := s.node, s.node.shared.Routes()
 	byOwner, byPeer, lost := map[int][]int{}, map[string][]int{}, []int(nil)
 	for _, shard := range heirsIn(routes, shards...) {
@@ -159,11 +159,11 @@ func (s *scattering) ask(shards []int) {
 }
 
 // answerFor returns a function that passes on the answer for some shards. Any goroutine may call it, once.
-func (s *scattering) answerFor(shards []int) func(partial []byte, err error) {
-	return func(partial []byte, err error) { s.node.inNodeTurn(0, func() { s.answered(shards, partial, err) }) }
+func (s *scatterGather) answerFor(shards []int) func(partial []byte, err error) {
+	return func(partial []byte, err error) { s.node.holdNode(0, func() { s.answered(shards, partial, err) }) }
 }
 
-func (s *scattering) askPeer(peer string, shards []int) {
+func (s *scatterGather) askPeer(peer string, shards []int) {
 	answer := s.answerFor(shards)
 	s.node.ports.ForwardTo(peer, 2, s.query.part(shards), func(reply []byte, _ bool, err error) {
 		var v resp.Value
@@ -184,7 +184,7 @@ func (s *scattering) askPeer(peer string, shards []int) {
 }
 
 // answered takes the answer for some shards. After the last one of an attempt, it ends the search or begins the next attempt.
-func (s *scattering) answered(shards []int, partial []byte, err error) {
+func (s *scatterGather) answered(shards []int, partial []byte, err error) {
 	switch {
 	case len(shards) == 0:
 	case err == nil:
@@ -207,11 +207,11 @@ func (s *scattering) answered(shards []int, partial []byte, err error) {
 	case s.forPeer || now >= s.until:
 		s.done(s.unanswered())
 	default:
-		s.node.inNodeTurn(returnedWait, func() { s.ask(s.missing) })
+		s.node.holdNode(returnedWait, func() { s.ask(s.missing) })
 	}
 }
 
-func (s *scattering) unanswered() error {
+func (s *scatterGather) unanswered() error {
 	if s.node.Replicated() {
 		return indexset.Refusal(cache.NoLeader.Fault(nil))
 	}
@@ -234,7 +234,7 @@ func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err 
 	for _, number := range shards {
 		s.shards = append(s.shards, readShard{number: number, strict: q.strict})
 	}
-	a.inTurn(func() {
+	a.schedule(func() {
 		var err error
 		switch s.search, err = q.search(); {
 		case err != nil:
@@ -262,7 +262,7 @@ func (s *shardScan) slice() {
 			s.shards = s.shards[1:]
 		}
 		if s.search.Busy() && len(s.shards) > 0 {
-			a.patiently(s.slice)
+			a.scheduleAfterInput(s.slice)
 			return
 		}
 	}

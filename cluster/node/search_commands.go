@@ -189,7 +189,7 @@ func ftPart(a *nodeActor, c *Client, call *cache.Call) {
 
 // dropFlushedIndexes drops the indexes after a transaction with a flush.
 func (c *Client) dropFlushedIndexes(w *work) {
-	c.node.inNodeTurn(0, func() {
+	c.node.holdNode(0, func() {
 		c.node.indexes.dropAll(func(_ int, err error) {
 			w.round.Flushed(err == nil)
 			c.join.Done()

@@ -103,7 +103,7 @@ func (cs *cursors) sweep() {
 	maps.DeleteFunc(cs.byID, func(_ int64, c *cursor) bool { return c.until < now })
 	cs.sweeping = len(cs.byID) > 0
 	if cs.sweeping {
-		cs.node.inNodeTurn(time.Second, cs.sweep)
+		cs.node.holdNode(time.Second, cs.sweep)
 	}
 }
 

@@ -80,7 +80,7 @@ func (e *indexExpiry) confirm(d *indexset.Definition, peers []string) {
 		if v, _, _ := resp.Decode(answer); err == nil && v.Kind == resp.KindInt {
 			left = time.Duration(v.Int)
 		}
-		e.node.inNodeTurn(0, func() {
+		e.node.holdNode(0, func() {
 			if left > 0 {
 				e.postpone(d, left)
 			} else {
@@ -96,7 +96,7 @@ func (e *indexExpiry) drop(d *indexset.Definition) {
 	if !slices.ContainsFunc(d.Prefixes(), e.mayHaveOrigin) {
 		command = append(command, "DD")
 	}
-	e.node.runOwnCommand(command, func(err error) {
+	e.node.runInternalCommand(command, func(err error) {
 		if err != nil {
 			e.node.ports.Logger.Warn("an expired index stays until the next attempt", "index", d.Name(), "error", err)
 		} else {

@@ -67,7 +67,7 @@ func (a *shardActor) buildSlice(now cache.Millis) {
 	more := a.space.BuildIndexes(now)
 	if a.node.indexes.owners[a.owner].building = more; more {
 		a.publishUsage()
-		a.patiently(func() { a.buildSlice(a.node.now()) })
+		a.scheduleAfterInput(func() { a.buildSlice(a.node.now()) })
 	}
 }
 
@@ -125,7 +125,7 @@ func (x *indexes) refresh(then func(error)) {
 		case err == nil:
 			then(nil)
 		case n.sys.Elapsed() < until:
-			n.inNodeTurn(returnedWait, func() { x.awaitRefresh(refreshed) })
+			n.holdNode(returnedWait, func() { x.awaitRefresh(refreshed) })
 		default:
 			then(indexset.Refusal("CLUSTERDOWN this node cannot find out which indexes exist: " + err.Error()))
 		}
@@ -144,7 +144,7 @@ func (x *indexes) beginRefresh() {
 	waiting := x.waiting
 	x.refreshing, x.waiting = true, nil
 	x.node.ports.Indexes.Refresh(func(err error) {
-		x.node.inNodeTurn(0, func() {
+		x.node.holdNode(0, func() {
 			if x.refreshing = false; len(x.waiting) > 0 {
 				x.beginRefresh()
 			}

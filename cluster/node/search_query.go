@@ -13,8 +13,8 @@ import (
 	"duva/resp"
 )
 
-// asking takes a client's query through its rounds. It belongs to the node actor.
-type asking struct {
+// clientQuery takes a client's query through its rounds. It belongs to the node actor.
+type clientQuery struct {
 	query
 	node   *Node
 	guard  func(*indexset.Definition) error // of a command that writes
@@ -33,7 +33,7 @@ type answerFunc func(result *cache.Query, r *resp.Reply, took time.Duration)
 func (c *Client) query(cmd *cache.Command, args [][]byte, write answerFunc) {
 	n, round, reply, began := c.node, c.work.round, c.laterReply(), c.node.sys.Elapsed()
 	args = withDialect(n.Config(), cmd, args)
-	q := &asking{query: query{args: args, cmd: cmd, allows: keyFilter(c.sess.User(), cmd, args)}, node: n}
+	q := &clientQuery{query: query{args: args, cmd: cmd, allows: keyFilter(c.sess.User(), cmd, args)}, node: n}
 	q.strict = c.readsStrictly()
 	if q.allows != nil {
 		q.permissions = c.sess.User().Permissions()
@@ -63,7 +63,7 @@ func keyFilter(user *acl.User, cmd *cache.Command, args [][]byte) func([]byte) b
 }
 
 // lookUp returns the index of the query, or nil. FT.DROPINDEX takes no alias.
-func (q *asking) lookUp() *indexset.Definition {
+func (q *clientQuery) lookUp() *indexset.Definition {
 	set := q.node.indexes.set.Load()
 	if q.guard != nil {
 		return set.Get(string(q.args[1]))
@@ -72,7 +72,7 @@ func (q *asking) lookUp() *indexset.Definition {
 }
 
 // start begins the first round, unless the refresh of the definitions has failed.
-func (q *asking) start(err error) {
+func (q *clientQuery) start(err error) {
 	q.starts++
 	if err == nil {
 		err = q.prepare()
@@ -85,7 +85,7 @@ func (q *asking) start(err error) {
 }
 
 // prepare checks the query against the definition of its index.
-func (q *asking) prepare() (err error) {
+func (q *clientQuery) prepare() (err error) {
 	q.index = q.lookUp()
 	if q.index == nil {
 		return indexset.ErrUnknown
@@ -100,9 +100,9 @@ func (q *asking) prepare() (err error) {
 	return nil
 }
 
-func (q *asking) scatter() {
+func (q *clientQuery) scatter() {
 	q.round = q.result.Round()
-	s := &scattering{node: q.node, query: &q.query, merge: q.result.Merge}
+	s := &scatterGather{node: q.node, query: &q.query, merge: q.result.Merge}
 	s.done = func(err error) {
 		switch outdated := errors.Is(err, indexset.ErrUnknown) || q.result.Outdated(); {
 		case outdated && q.starts < maxStarts:
@@ -121,7 +121,7 @@ func (q *asking) scatter() {
 }
 
 // finish runs the steps of an aggregation in slices.
-func (q *asking) finish() {
+func (q *clientQuery) finish() {
 	if q.result.Finish() {
 		q.done(nil)
 		return
@@ -178,7 +178,7 @@ func (c *Client) postSearching(w *work) {
 			return
 		}
 		a := n.shards[ask.owner]
-		a.inTurn(func() { a.Receive(ask) })
+		a.schedule(func() { a.Receive(ask) })
 	}
-	n.inNodeTurn(0, func() { n.indexes.refresh(refreshed) })
+	n.holdNode(0, func() { n.indexes.refresh(refreshed) })
 }

@@ -8,12 +8,12 @@ import (
 	"duva/config"
 )
 
-// inTurn runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has stopped. Do
+// schedule runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has stopped. Do
 // not call it from a turn of an actor.
-func (n *Node) inTurn(f func()) bool { return n.holding(n.tokens, f) }
+func (n *Node) holdAllAndWait(f func()) bool { return n.holdAndWait(n.tokens, f) }
 
-// holding is inTurn for some tokens.
-func (n *Node) holding(tokens []actor.Token, f func()) bool {
+// holdAndWait is schedule for some tokens.
+func (n *Node) holdAndWait(tokens []actor.Token, f func()) bool {
 	var hold actor.Hold
 	var join actor.Join
 	join.Bind(n.sys)
@@ -25,19 +25,19 @@ func (n *Node) holding(tokens []actor.Token, f func()) bool {
 	return join.Wait()
 }
 
-// inNodeTurn calls f after the time d, while it holds the token of the node actor. Any goroutine may call it, also in a turn.
-func (n *Node) inNodeTurn(d time.Duration, f func()) {
+// holdNode calls f after the time d, while it holds the token of the node actor. Any goroutine may call it, also in a turn.
+func (n *Node) holdNode(d time.Duration, f func()) {
 	new(actor.Hold).StartAfter(n.sys, d, f, n.nodeToken()...)
 }
 
-// inTurn calls f in a later turn of the actor. Any goroutine may call it.
-func (a *shardActor) inTurn(f func()) {
+// schedule calls f in a later turn of the actor. Any goroutine may call it.
+func (a *shardActor) schedule(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, f, a.node.shardRefs[a.owner].Token())
 }
 
-// patiently calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile. A message to itself would
+// scheduleAfterInput calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile. A message to itself would
 // let only those pass that are in its mailbox.
-func (a *shardActor) patiently(f func()) {
+func (a *shardActor) scheduleAfterInput(f func()) {
 	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
 }
 
@@ -79,14 +79,14 @@ func (s *logState) after(pause time.Duration, t task) {
 // cut this node off there, with all its shards. So a shard actor moves to a worker before it applies a span that may
 // stall, or runs the scripts of reads that have been confirmed.
 
-// stepAside makes a worker continue with news from a replica, after the messages that wait.
-func (a *shardActor) stepAside(shard int, m shardMessage) {
+// continueOnWorker makes a worker continue with news from a replica, after the messages that wait.
+func (a *shardActor) continueOnWorker(shard int, m shardMessage) {
 	a.node.shardRefs[a.owner].Detach()
 	a.node.tellShard(shard, m)
 }
 
-// scriptsStepAside reports whether all long scripts run on workers, because each waits for news from a replica.
-func (n *Node) scriptsStepAside() bool {
+// scriptsRunOnWorkers reports whether all long scripts run on workers, because each waits for news from a replica.
+func (n *Node) scriptsRunOnWorkers() bool {
 	return n.Clustered() && n.Config().Reads == config.ReadsLinearizable
 }
 

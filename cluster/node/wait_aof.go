@@ -40,10 +40,10 @@ func (d *diskWait) append(r *resp.Reply) {
 	r.Int(d.others)
 }
 
-// diskNews runs a function in a turn of the node actor.
-type diskNews func(*nodeActor)
+// diskWaitStep runs a function in a turn of the node actor.
+type diskWaitStep func(*nodeActor)
 
-func (diskNews) toNode() {}
+func (diskWaitStep) toNode() {}
 
 // parseWaitAOF parses WAITAOF numlocal numreplicas timeout. If the arguments are wrong, it replies with the error and returns nil.
 func parseWaitAOF(call *cache.Call) *copiesWait {
@@ -134,7 +134,7 @@ func (a *nodeActor) watchDisks(w *copiesWait) {
 			a.endIfSynced(w)
 		})
 	}
-	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(diskNews(func(a *nodeActor) { a.watchDisks(w) })))
+	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(diskWaitStep(func(a *nodeActor) { a.watchDisks(w) })))
 }
 
 // endIfSynced ends a wait whose client has what it has asked for.
@@ -196,7 +196,7 @@ func (a *nodeActor) beginSync() {
 	waiting := s.next
 	*s = syncs{running: true}
 	ended := func(synced bool) {
-		a.node.certainly(diskNews(func(a *nodeActor) {
+		a.node.certainly(diskWaitStep(func(a *nodeActor) {
 			s.running = false
 			for _, done := range waiting {
 				done(synced)

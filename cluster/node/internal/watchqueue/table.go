@@ -32,11 +32,11 @@ type Client struct {
 
 // Table has the contests for the keys of one actor. The zero value is empty.
 type Table struct {
-	byKey map[Key]*contest
-	all   []*contest // in the order of their beginning, so that a simulation repeats
+	byKey map[Key]*queue
+	all   []*queue // in the order of their beginning, so that a simulation repeats
 }
 
-type contest struct {
+type queue struct {
 	key     Key
 	until   time.Duration
 	holder  int64         // the client that has the turn; 0: none, and nobody waits
@@ -75,9 +75,9 @@ func (t *Table) Begin(key Key, now time.Duration) {
 		return
 	}
 	if t.byKey == nil {
-		t.byKey = map[Key]*contest{}
+		t.byKey = map[Key]*queue{}
 	}
-	c := &contest{key: key, until: now + lifetime}
+	c := &queue{key: key, until: now + lifetime}
 	t.byKey[key], t.all = c, append(t.all, c)
 }
 
@@ -108,7 +108,7 @@ func (t *Table) Leave(key Key, client int64, changed bool, now time.Duration) {
 
 // Tick enforces the limits of time, and deletes the contests that have ended.
 func (t *Table) Tick(now time.Duration) {
-	t.all = slices.DeleteFunc(t.all, func(c *contest) bool {
+	t.all = slices.DeleteFunc(t.all, func(c *queue) bool {
 		if c.holder != 0 && now-c.since >= longestTurn {
 			c.endTurn(false, now)
 		}
@@ -125,7 +125,7 @@ func (t *Table) Tick(now time.Duration) {
 }
 
 // endTurn passes the turn to the next client.
-func (c *contest) endTurn(changed bool, now time.Duration) {
+func (c *queue) endTurn(changed bool, now time.Duration) {
 	c.holder = 0
 	c.unused++
 	if changed {
@@ -141,14 +141,14 @@ func (c *contest) endTurn(changed bool, now time.Duration) {
 }
 
 // end lets all clients continue.
-func (c *contest) end() {
+func (c *queue) end() {
 	for len(c.waiting) > 0 {
 		c.resumeFirst()
 	}
-	*c = contest{key: c.key}
+	*c = queue{key: c.key}
 }
 
-func (c *contest) resumeFirst() {
+func (c *queue) resumeFirst() {
 	c.waiting[0].Resume()
 	c.waiting[0] = waiter{}
 	c.waiting = c.waiting[1:]
