@@ -9,7 +9,8 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// auditLimit limits the lines of the audit log. They are rare, so the drivers of all clients share one lock.
+// auditLimit limits the lines of the audit log, so that a client that repeats a command cannot fill the disk. The lines
+// are rare, so the drivers of all clients share one lock.
 type auditLimit struct {
 	mu sync.Mutex
 	auditlog.Limiter

@@ -16,6 +16,9 @@ import (
 	"duva/persist/vfs"
 )
 
+// A backup is a dump that the node passes to its caller in parts, instead of writing it to its own disk. SYNC, the HTTP
+// port and the schedule of backups take them. snapshot.go has the parts that they share with the snapshots of Raft.
+
 // BackupAll does the same as BackupShard for all shards of a node that stands alone, as they are at one instant. Do not call it from
 // a turn of an actor.
 func (n *Node) BackupAll(to func(part CutPart, next func())) bool {

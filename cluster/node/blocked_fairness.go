@@ -9,9 +9,10 @@ import (
 	"duva/cluster/internal/crossnode/clienthints"
 )
 
-// Each node of a replicated cluster pops for its own blocked clients, and the node of the pusher would always be first.
-// So a client yields to older clients of other nodes while a key has too few elements for all of them. It stays in its
-// queues meanwhile, and each Offer looks at it again.
+// Redis serves the client that has been blocked longest. In a replicated cluster each node pops for its own blocked
+// clients, and the node of the pusher would always be first, so workers at other nodes could starve. So the nodes tell
+// each other of their blocked clients (see blockedHints), and a client yields to older clients of other nodes while a
+// key has too few elements for all of them. It stays in its queues meanwhile, and each Offer looks at it again.
 
 // clusterPosition is the place of a waiter among those of all nodes.
 type clusterPosition struct {
@@ -45,7 +46,7 @@ func (s *poppers) advertise(w *waiter) {
 	s.hints.flushSoon()
 }
 
-// stopAdvertising reverses enlist.
+// stopAdvertising reverses advertise.
 func (w *waiter) stopAdvertising() {
 	if w.hints == nil {
 		return
@@ -73,9 +74,9 @@ func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 	for key := range c.Awaited() {
 		kind, exists := s.on.space.KindOf(c.DB, &c.Keys[key], now)
 		if exists {
-			rivals, _ := s.hints.board.Ahead(queueOf(c, key), math.MaxInt64)
-			spare := s.on.space.Elements(c.DB, &c.Keys[key]) - rivals
-			return kind == c.Cmd.Awaits() && rivals > 0 && spare/mostPops < c.Pops()
+			ahead, _ := s.hints.board.Ahead(queueOf(c, key), math.MaxInt64)
+			spare := s.on.space.Elements(c.DB, &c.Keys[key]) - ahead
+			return kind == c.Cmd.Awaits() && ahead > 0 && spare/mostPops < c.Pops()
 		}
 	}
 	return false
@@ -84,11 +85,11 @@ func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 // yield reports whether a waiter leaves the elements of a key to older clients of other nodes. before is the number of
 // older clients at this node.
 func (s *poppers) yield(w *waiter, key, before int) bool {
-	rivals, oldest := w.remoteAhead(key)
-	if rivals == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-rivals)/(before+1) >= w.call.Pops() {
+	ahead, oldest := w.remoteAhead(key)
+	if ahead == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-ahead)/(before+1) >= w.call.Pops() {
 		return false
 	}
-	if w.yields { // for another of its keys, whose rival it watches
+	if w.yields { // for another of its keys, whose older client it watches
 		return true
 	}
 	now := s.on.Elapsed()
@@ -135,8 +136,9 @@ func (w *waiter) timeOut() {
 	}
 }
 
-// blockedHints tells the other nodes of a replicated cluster of blocked clients: see clienthints.Board. It belongs to the only
-// shard actor.
+// blockedHints tells the other nodes of a replicated cluster which clients are blocked here, and learns theirs: see
+// clienthints.Board. The hints bypass the log, so a lost one costs an unfair turn and never an element. It belongs to
+// the only shard actor.
 type blockedHints struct {
 	log     *logState
 	queued  atomic.Int32 // frames in the actor's mailbox

@@ -6,8 +6,9 @@ import (
 	"duva/resp"
 )
 
-// internalClient drives a client through which the node sends one command to itself. So the command takes the usual way
-// through logs and leaders. Its steps run one after the other, outside the turns of actors.
+// internalClient lets the node send one command to itself, such as the FT.DROPINDEX for an expired index. The command
+// may concern shards that other nodes lead, and only the path of a client knows how to reach their logs. So this type
+// drives a Client without a connection. Its steps run one after the other, outside the turns of actors.
 type internalClient struct {
 	client *Client
 	out    resp.Reply

@@ -11,8 +11,10 @@ import (
 	"duva/config"
 )
 
-// atomicRound lets the batches of a round on a standalone server take effect at one instant, so that nobody sees the
-// commands of a pipeline out of order. The shard actors still work in parallel: see actor.Book.
+// atomicRound keeps the order of a pipeline on a standalone server. Redis runs SET a 1 and SET b 2 one after the other,
+// so no client can read the new b and then the old a. Here the two keys may belong to different shard actors, which
+// work in parallel. So the batches of such a round take effect at one instant: actor.Book queues ("books") them at all
+// their actors at once, ahead of each turn that begins later.
 //
 // The client posts its requests as usual. The first actor that receives one books all of them, or refuses. It decides
 // on state that changes only while all shard actors are held, and such a Hold runs the booked batches first. So the
@@ -24,7 +26,7 @@ type atomicRound struct {
 	batches []actor.Booking[shardMessage]
 }
 
-// atomicPart is the state of a request that belongs to a booking.
+// atomicPart is the state of a request that belongs to an atomicRound.
 type atomicPart struct {
 	round    *atomicRound // nil: the request belongs to none
 	received bool         // the actor has received the request before
@@ -32,12 +34,12 @@ type atomicPart struct {
 	changes  uint64       // cache.Space.Changes when the batch stopped
 }
 
-// bookedRequest is a request whose batch is due.
+// bookedRequest is the message that actor.Book queues. It makes the actor run the batch of the request.
 type bookedRequest request
 
 func (*bookedRequest) toShard() {}
 
-// makeAtomic joins the requests of a round, none of which has been posted.
+// makeAtomic makes the round an atomicRound. None of its requests has been posted.
 func (w *work) makeAtomic() {
 	k := &w.atomicRound
 	*k = atomicRound{work: w, batches: slices.Grow(k.batches[:0], w.asked)[:w.asked]}
@@ -48,7 +50,7 @@ func (w *work) makeAtomic() {
 	}
 }
 
-// receiveAtomic completes a request that belongs to a booking.
+// receiveAtomic completes a request that belongs to an atomicRound.
 func (a *shardActor) receiveAtomic(r *request) {
 	k := r.atomic.round
 	switch {
@@ -69,7 +71,7 @@ func (a *shardActor) receiveAtomic(r *request) {
 	a.completeRun(r.done, r.atomic.events)
 }
 
-// runBooked runs the batch of a request that belongs to a booking. It may stop only if the round can be repeated.
+// runBooked runs one batch of an atomicRound. It may stop only if the round can be repeated.
 func (a *shardActor) runBooked(r *request) {
 	b, full, began := r.batch, r.batch.Full, a.node.sys.Elapsed()
 	if !r.atomic.round.work.round.Repeatable() {
@@ -126,7 +128,9 @@ func bytesOfWrites(r *session.Round) (bytes int64) {
 	return bytes
 }
 
-// This file implements session.Supplier.
+// In a cluster each round waits for other nodes. A pipeline that arrives in several reads would pay that round trip for
+// each of them. So a round may read on, and borrow memory for further commands: a long round. For this, work implements
+// session.Supplier.
 
 const (
 	// longInput limits the bytes that rounds read after a call of Filled, so that a round fits into one entry.
@@ -185,7 +189,8 @@ func (w *work) repay() {
 	}
 }
 
-// sendPipelinedTxns sends the first batch of a convoy, which takes the others along.
+// sendPipelinedTxns sends a round with pipelined transactions (session.Round.Convoy). It posts only the first batch,
+// and links the others to it, so that they can share its log entry instead of waiting for one each.
 func (c *Client) sendPipelinedTxns(w *work) {
 	for i, shard := range w.round.Targets() {
 		ask := w.prepare(i, shard, &c.join)

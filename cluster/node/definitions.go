@@ -16,8 +16,10 @@ type definitionSet interface {
 	*script.Libraries | *indexset.Set
 }
 
-// definitionStore keeps one kind of definitions of a standalone server: its libraries or its indexes. With a log they
-// are in a file that belongs to the log. Without one they are only in the RDB file.
+// definitionStore keeps one kind of definitions of a standalone server: its libraries of functions or its search
+// indexes. They are not keys, so the log does not have them, and a crash would lose them. So with a log they are in a
+// file that belongs to the log, and each change is on disk before it takes effect. Without a log they are only in the
+// RDB file.
 type definitionStore[T definitionSet] struct {
 	what     string // for errors
 	file     string

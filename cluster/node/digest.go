@@ -9,8 +9,12 @@ import (
 	"duva/cluster/internal/crossnode/repair"
 )
 
-// digest is the hash of a shard under way. It travels between two actors, and belongs to the one that has it. Timers
-// carry it, so it finds room in a full mailbox.
+// digest is the hash of a shard while it is being computed. Raft guarantees equal logs, but a bug or bad memory can
+// still make the keys of a replica differ. So the replicas compare hashes of their keys at the same index. To hash a
+// shard at once would stop its clients, so a digest reads a cache.Cut in slices, with pauses between them.
+//
+// It travels between two actors, and belongs to the one that has it. Timers carry it, so it finds room in a full
+// mailbox.
 //
 //	replica --DigestShard--> shardActor: hashes a slice --> dumpSaver: hashes long values, and waits --> replica
 //	                                    <-------------------

@@ -11,24 +11,63 @@
 //	fileWorker      reads and writes the files of the settings, the users and the libraries of functions
 //	journal         orders the writes of a node that stands alone and has a log
 //	quotaActor      divides the memory of a member of a cluster among its shards
+//	readRelay       tells other replicas which keys have been read, for their evictions
+//	reportTimeout   ends the wait of INFO for a busy shard actor
 //	originActor     talks to one database or service behind the cache; it is in package origins
 //
 // # Files
 //
-//	clients and their rounds       client.go, sharing.go, exec.go, watch.go, blocked.go, inbox.go
-//	logs                           journal.go, shardlog.go, apply.go, confirm.go, submit.go, beginlog.go, endlog.go
-//	commands for other nodes       routes.go, forward.go, legs.go; gather.go asks all members
-//	memory and eviction            memory.go, evict*.go, quotas.go, account.go
-//	dumps and snapshots            save*.go, dumpsaver.go, load.go, snapshot.go, takeover*.go
-//	backups                        sync.go, backup*.go
-//	the feed of Redis replicas     feed*.go, fence.go
-//	splits                         split*.go, hazards.go
-//	search                         indexes.go, search*.go
-//	origins                        origins.go connects package origins
-//	pub/sub                        pubsub.go, channels.go, broadcast.go, events.go
-//	replicated nodes as one Redis  hints.go, readhints.go, farclients.go, sharedsettings.go, sentinel.go
-//	users and the audit log        users.go, acl*.go, auditlog.go
-//	monitoring                     info.go, metrics.go, health.go, slowlog.go, latency.go
+//	the node          node.go starts it; nodeactor.go; shardactor.go runs batches and deletes expired keys; turns.go
+//	                  has the ways into the turn of an actor; job.go has the commands that delete expired and evicted
+//	                  keys
+//	commands          commands.go has the table, rename-command and MODULE LIST; replies.go; inspect.go says whether a
+//	                  command changes anything; level.go has the feature level
+//	one client        client.go runs its rounds; client_pipeline.go keeps the order of a pipeline, and lengthens
+//	                  rounds; sharing.go joins the rounds of many; client_shutdown.go ends it when the server stops;
+//	                  client_internal.go sends commands of the node itself
+//	its buffers       account.go has maxmemory-clients; buffers.go; inbox.go has pushed messages and
+//	                  client-output-buffer-limit; messenger.go writes them
+//	CLIENT            clients.go has LIST and KILL; clients_remote.go reaches those of other nodes; pause.go has
+//	                  PAUSE; tracking.go has client-side caching
+//	blocked clients   blocked.go has BLPOP and its like; poppers.go serves them through a log; blocked_fairness.go
+//	                  serves the oldest of all nodes
+//	transactions      exec.go; watch.go, also with the turns of clients that compete for a key
+//	scripts           scripts.go has what they may ask of the node, such as INFO; functions.go has FUNCTION;
+//	                  definitions.go stores the libraries and indexes of a standalone server
+//	pub/sub           pubsub.go; channels.go has the subscribers; pubsub_cluster.go reaches other nodes, and
+//	                  disconnects after a gap; events.go has keyspace notifications
+//	users             users.go; aclcommands.go; aclfile.go; admit.go has protected mode; guesses.go logs wrong
+//	                  passwords; auditlog.go
+//	settings          settings.go has CONFIG, and the settings that replicated nodes share
+//	memory            memory.go counts it; memory_growth.go bounds what one command may add; memory_snapshots.go
+//	                  throttles writes during a dump; garbage.go makes clients wait for Go's collector; audit.go
+//	                  checks the sums in simulations
+//	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
+//	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
+//	                  replicas which keys are read
+//	logs              log.go finds the log of a shard; apply.go applies entries, and has --reads; log_shard.go
+//	                  connects a Raft replica; log_submit.go has the writes of followers with --replicated; journal.go
+//	                  is the log of a standalone server; log_appendonly.go begins and ends it for CONFIG SET
+//	durability        wait.go has WAIT; wait_aof.go has WAITAOF; digest.go hashes a shard, to find a replica that
+//	                  differs; recover.go rebuilds a shard for --recover
+//	the cluster       cluster.go is its port; clustercommands.go has the rows of CLUSTER and SENTINEL; routes.go waits
+//	                  for leaders; split.go splits a shard, and notes the uses that a split would break
+//	other nodes       forward.go sends a command to its leader, and forward_pipeline.go a pipeline; gather.go asks all
+//	                  members
+//	dumps             save.go decides when to save, and has SHUTDOWN; dumpsaver.go writes; load.go reads; takeover.go
+//	                  fills a new cluster from a dump; snapshot.go makes and installs those of shards; backup.go
+//	                  streams backups, and shows their state; import.go has IMPORT
+//	Redis replicas    feed.go streams writes to them; feed_sync.go has SYNC, PSYNC and REPLCONF; feed_definitions.go
+//	                  sends libraries and indexes; fence.go stops all writes for min-replicas-to-write
+//	search            search.go asks all shards; search_commands.go has the FT commands; search_query.go takes a query
+//	                  through its rounds; search_indexes.go has the definitions; search_cursors.go; search_expiry.go
+//	                  drops TEMPORARY indexes
+//	origins           origins.go connects package origins
+//	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go has CONFIG RESETSTAT;
+//	                  metrics.go has Prometheus and readiness
+//	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS
+//	diagnosis         slowlog.go has SLOWLOG and COMMANDLOG; latency.go; hotkeys.go; monitor.go; debug.go; populate.go
+//	                  has DEBUG POPULATE
 //
 // # Clients
 //
@@ -78,7 +117,8 @@
 //
 // # Monitoring
 //
-// INFO, the metrics and the test of readiness do not hold the shard actors, because a script may occupy one for seconds. See inquire.
+// INFO, the metrics and the test of readiness do not hold the shard actors, because a script may occupy one for
+// seconds. See Node.requestReports.
 //
 // # Functions
 //
@@ -167,9 +207,10 @@
 // a transaction have the same slot, and the watched keys are in the same shard. Commands that take long, such as SUNIONSTORE of
 // large sets, do most of their work before the transaction begins, while other clients are served: see [cache.Job].
 //
-// With --redirect forward, the session divides commands for all keys between the shards (divide.go in package session). For a
-// transaction, the leader of the keys runs the batch, between MULTI and EXEC. It also watches the keys, on a connection that belongs to
-// the client until EXEC (Line). So it alone can tell whether they have changed, and a new leader never runs the transaction.
+// With --redirect forward, the session divides commands for all keys between the shards (session/divide.go).
+// For a transaction, the leader of the keys runs the batch, between MULTI and EXEC. It also watches the keys, on a
+// connection that belongs to the client until EXEC (Line). So it alone can tell whether they have changed, and a new
+// leader never runs the transaction.
 //
 // # Origins
 //

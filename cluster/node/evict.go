@@ -10,8 +10,8 @@ import (
 //
 // Eviction is one policy for the whole node. Each actor publishes the coldness of the keys that it would evict next, and evicts only keys
 // that are about as cold as the coldest of any actor. If it has none, it asks the others. This file has the parts that all nodes share.
-// A node without a log evicts between the commands of a batch: see pieces.go. With a log, evictions are commands in the log: see
-// evictlog.go.
+// A node without a log evicts between the commands of a batch: see evict_standalone.go. With a log, evictions are
+// commands in the log: see evict_log.go.
 type limits struct {
 	bytes  int64 // maxmemory; 0: this node has no limit
 	evicts bool  // false: the policy is noeviction

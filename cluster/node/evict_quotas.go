@@ -11,9 +11,12 @@ import (
 	"duva/config"
 )
 
-// quotaActor divides the memory of a member among its shards, and exchanges reports about it with the other members: see package quota.
-// It holds no shard actor, so a busy shard delays no other one. The shard actors publish their figures in shardFigures, and read the
-// reports from heard. While no member has a maxmemory, the actor does nothing.
+// quotaActor keeps a member of a cluster within its maxmemory. Only the leader of a shard admits writes and evicts
+// keys, so a follower cannot free memory by itself, and would otherwise grow without a limit. So the actor divides the
+// node's free memory among its shards, and reports these quotas to the other members: see package quota.
+//
+// It holds no shard actor, so a busy shard delays no other one. The shard actors publish their figures in shardFigures,
+// and read the reports from heard. While no member has a maxmemory, the actor does nothing.
 //
 // Mailbox: a report that finds it full is dropped, because the next one replaces it.
 type quotaActor struct {
@@ -84,7 +87,7 @@ func (n *Node) HearMemory(from [20]byte, report []byte) (err error) {
 	return nil
 }
 
-// reportUrgently causes an urgent report. Any goroutine may call it.
+// reportUrgently sends the next report early, and asks the other members to do so too. Any goroutine may call it.
 func (q *quotaActor) reportUrgently() {
 	if q.urgent.CompareAndSwap(false, true) && !q.ref.Tell(urgentReport{}) {
 		q.urgent.Store(false)

@@ -12,8 +12,9 @@ import (
 	"duva/config"
 )
 
-// Any replica of a shard may have to evict its keys next: as a new leader, or for its own writes in a replicated
-// cluster. So each node tells the other replicas which keys its clients have read.
+// LRU and LFU need to know which keys are read, but reads are not in the log. Any replica of a shard may have to evict
+// its keys next: as a new leader, or for its own writes in a replicated cluster. It would then take hot keys for cold
+// ones. So each node tells the other replicas which keys its clients have read.
 //
 //	readLister --+                one frame for each peer               +--> readLister
 //	readLister --+--> readRelay ---------------------------> readRelay --+--> readLister

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/handler"
@@ -20,11 +19,16 @@ import (
 	"duva/resp"
 )
 
-// replicaFeed is the state of a node for the replicas that follow it with PSYNC: see package feed.
+// replicaFeed lets Redis or Valkey follow this node with REPLICAOF, for example to migrate away from Duva. Such a
+// replica cannot read the log. It needs a dump, and then each later write as a command: see package feed. The dump and
+// that stream must begin at the same instant, or the replica would miss a write or run one twice.
+//
+// The keyspace produces the stream only from the first full sync on, and until no replica has been connected for
+// repl-backlog-ttl. So a node without such replicas pays nothing.
 type replicaFeed struct {
 	feed.Feed
 	node        *Node
-	definitions sync.Mutex // see feeddefinitions.go
+	definitions sync.Mutex // see feed_definitions.go
 
 	// The node actor owns these.
 	active bool          // the keyspace sends its effects to the feed
@@ -95,14 +99,13 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 // afterAcknowledged calls then when a standalone or replicated node has all writes and definitions that any node has
 // acknowledged, whatever the setting reads says. then holds the tokens of all actors.
 func (n *Node) afterAcknowledged(then func(error)) {
-	holdAll := func(f func()) { new(actor.Hold).StartAfter(n.sys, 0, f, n.tokens...) }
 	if !n.Replicated() {
-		holdAll(func() { then(nil) })
+		n.holdAll(0, func() { then(nil) })
 		return
 	}
 	a, read := n.shards[0], []readShard{{number: 0, strict: true}}
 	end := func(err error) {
-		holdAll(func() {
+		n.holdAll(0, func() {
 			if err == nil && a.replaced(read[0]) {
 				err = errKeysReplaced
 			}
@@ -163,7 +166,7 @@ func (f *replicaFeed) maintain() {
 	case state.History == "", ttl > 0 && f.unread > ttl:
 		f.End(errFeedUnread)
 		f.active = false
-		new(actor.Hold).StartAfter(n.sys, 0, f.stopEffects, n.tokens...)
+		n.holdAll(0, f.stopEffects)
 	case f.outage >= feedGrace:
 		f.Interrupt(unfit)
 	case f.unread == 0 && f.quiet >= feedPingPeriod:
@@ -172,7 +175,8 @@ func (f *replicaFeed) maintain() {
 	}
 }
 
-// stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all actors.
+// stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all
+// actors.
 func (f *replicaFeed) stopEffects() {
 	if !f.active {
 		f.node.all.SendEffects(nil)

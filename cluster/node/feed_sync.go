@@ -13,7 +13,7 @@ import (
 )
 
 // redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
-// connection. A replica sends PSYNC instead: see feed.go.
+// connection. A replica sends PSYNC instead, and then receives all later writes too: see replicaFeed.
 
 // Sync is what a client has asked for with REPLCONF and SYNC.
 type Sync struct {
@@ -136,7 +136,8 @@ func (c *Client) asReplica() *feed.Replica {
 	return c.sync.replica
 }
 
-// handshake is what the REPLCONF of a replica shows of its version.
+// handshake is what the REPLCONF of a replica shows of its version. An old server cannot load newer values, such as the
+// TTLs of fields, and Redis does not tell its version. So the node infers it from the capabilities.
 type handshake struct {
 	psync2     bool  // each Redis and Valkey has this capability, unlike most tools
 	rdbChannel bool  // Redis has this one from 8.0 on, unless repl-rdb-channel is off

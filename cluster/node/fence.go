@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"slices"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/storage/datadir"
@@ -72,13 +71,13 @@ func (c *Client) completeFence(call *cache.Call) {
 // awaitWrites calls next when the writes that this node has proposed have ended.
 func (f *fenceChange) awaitWrites(next func()) {
 	n := f.node
-	new(actor.Hold).StartAfter(n.sys, 0, func() {
+	n.holdAll(0, func() {
 		if entries := n.underWay(); entries != nil {
 			entries.OnZero(next)
 		} else {
 			next()
 		}
-	}, n.tokens...)
+	})
 }
 
 // store makes the present state of the fence outlast a restart, and calls done on any goroutine.

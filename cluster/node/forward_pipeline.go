@@ -8,8 +8,8 @@ import (
 	"duva/resp"
 )
 
-// pipelinedLine is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly once, on
-// any goroutine, with a piece of limited size that may end within a reply. sent is as for Line.Forward.
+// pipelinedLine is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly
+// once, on any goroutine, with a piece of limited size that may end within a reply. sent is as for Line.Forward.
 type pipelinedLine interface {
 	Line
 	// Send sends commands that have n replies, and reads the first piece into the memory of the commands.
@@ -18,7 +18,12 @@ type pipelinedLine interface {
 	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
 }
 
-// forwarder carries one session.Leg to its leader, and the replies back.
+// forwarder sends the commands of a pipeline to the node that leads their shards, and brings the replies back. To
+// forward them one by one would cost a round trip for each. So all commands of a round for one leader, a session.Leg,
+// travel together on one connection, and the forwarders of a round work at the same time.
+//
+// A forwarder asks for the next piece of the replies only when the session needs it. Otherwise a client that does not
+// read could fill the memory of this node.
 type forwarder struct {
 	client *Client
 	leg    *session.Leg
@@ -52,7 +57,7 @@ func (to *forwarder) received(piece []byte, sent bool, err error) {
 	to.client.join.Done()
 }
 
-// resumeForwarder continues a leg that has the next reply of the round.
+// resumeForwarder continues the forwarded commands that have the next reply of the round.
 func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
 	to := &w.forwarders[slices.Index(w.round.Legs(), leg)]
 	buffer, starved := c.sess.Spill(leg, out)

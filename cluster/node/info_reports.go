@@ -17,7 +17,7 @@ import (
 const (
 	reportWait  = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
 	reportAge   = time.Second            // an actor that is not busy renews its report at least so often
-	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long; no single script is
+	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long
 )
 
 // report has the figures of a shard actor at one instant. It never changes.
@@ -57,8 +57,8 @@ func (q *reportRequest) answered() {
 	}
 }
 
-// requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an actor. That takes
-// reportWait at most. Any goroutine may call it, also in a turn.
+// requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an
+// actor. That takes reportWait at most. Any goroutine may call it, also in a turn.
 func (n *Node) requestReports(then func()) {
 	q := &reportRequest{then: then}
 	q.left.Store(int64(len(n.shards)) + 1)
@@ -71,13 +71,14 @@ func (n *Node) requestReports(then func()) {
 	q.answered()
 }
 
-// reportTimeout is an actor that ends inquiries. It has no other work, so it is never busy.
+// reportTimeout lets INFO answer with the previous figures of a busy shard actor, after reportWait. It is an actor of
+// its own that has no other work, so no script can delay it.
 type reportTimeout struct{}
 
 // Receive implements actor.Receiver.
 func (reportTimeout) Receive(q *reportRequest) { q.once.Do(q.then) }
 
-// requestReport makes the actor answer an inquiry. It returns false if the actor is known to be busy.
+// requestReport makes the actor answer a request. It returns false if the actor is known to be busy.
 func (a *shardActor) requestReport(q *reportRequest) bool {
 	r, now := &a.reporter, a.node.sys.Elapsed()
 	r.mu.Lock()
@@ -93,7 +94,7 @@ func (a *shardActor) requestReport(q *reportRequest) bool {
 	return true
 }
 
-// answerReports renews the report for the inquiries that wait.
+// answerReports renews the report for the requests that wait.
 func (a *shardActor) answerReports() {
 	r := &a.reporter
 	r.mu.Lock()
@@ -106,7 +107,7 @@ func (a *shardActor) answerReports() {
 	}
 }
 
-// busyTime returns the longest time for which a shard actor has not answered an inquiry.
+// busyTime returns the longest time for which a shard actor has not answered a request.
 func (n *Node) busyTime() (longest time.Duration) {
 	for _, a := range n.shards {
 		a.reporter.mu.Lock()
@@ -118,7 +119,7 @@ func (n *Node) busyTime() (longest time.Duration) {
 	return longest
 }
 
-// awaitReports is inquire for a caller that is not in a turn. It returns false if the node has stopped.
+// awaitReports is requestReports for a caller that is not in a turn. It returns false if the node has stopped.
 func (n *Node) awaitReports() bool {
 	var join actor.Join
 	join.Bind(n.sys)

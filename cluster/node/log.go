@@ -8,8 +8,8 @@ import (
 	"duva/cluster/internal/origins"
 )
 
-// A node has no log, one log for all shards, or one for each shard. Only this file tells these apart, so that origins,
-// jobs and reports work alike for a standalone server and a member of a cluster.
+// A node has no log, one log for all shards, or one for each shard. The functions of this file hide the difference, so
+// that origins, jobs and reports work alike for a standalone server and a member of a cluster.
 
 // logOf returns the log that orders the writes of a shard, or of Whole. The node must have a log. The result is nil
 // for a shard that is not born. A shard that has split keeps its log, which takes nothing any more.
@@ -45,7 +45,9 @@ func (n *Node) ApplyingTime(shard int) time.Duration {
 	return 0
 }
 
-// logTable has the logs of a node. Any goroutine may read it. The owner of a shard changes it when the shard splits.
+// logTable has the logs of a node. A split replaces the log of a shard while other actors and the replicas look up
+// theirs. So the table is an immutable logSet that the owner of the shard replaces, and any goroutine may read it
+// without a lock.
 type logTable struct{ now atomic.Pointer[logSet] }
 
 // logSet is a state of a logTable. It never changes.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/commit"
 	"duva/cluster/internal/storage/datadir"
@@ -26,7 +25,7 @@ type BeginLog func(cfg *config.Config, snapshotted func(error)) (Journal, error)
 // logStart is the state of a log that CONFIG SET has begun. The node actor owns it.
 type logStart struct {
 	incomplete bool
-	ending     bool          // see endlog.go
+	ending     bool          // see logEnd
 	waiting    []func(error) // called with the result of the next snapshot; at most one for each client
 }
 
@@ -170,7 +169,7 @@ func (a *nodeActor) endLog(reply func(error)) {
 
 // after runs a step after a pause, while all actors are held.
 func (e *logEnd) after(pause time.Duration, step func()) {
-	new(actor.Hold).StartAfter(e.node.sys, pause, step, e.node.tokens...)
+	e.node.holdAll(pause, step)
 }
 
 // onDisk lets the fileWorker run a task, and passes the result to the next step.

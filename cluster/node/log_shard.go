@@ -9,7 +9,10 @@ import (
 	"duva/cluster/internal/commit"
 )
 
-// shardLog connects the pipeline of a shard with the shard's replica. It implements commit.Log and commit.Cluster.
+// shardLog connects the write path of a shard with its Raft replica. A commit.Pipeline batches the writes into entries,
+// but knows neither actors nor other nodes. shardLog passes its proposals and its confirmations of reads to the
+// replica, and decides how long writes wait for others to share their entry. It implements commit.Log and
+// commit.Cluster, and belongs to the shard's actor.
 type shardLog struct {
 	*shardActor
 	s *logState
@@ -17,10 +20,11 @@ type shardLog struct {
 	// The shard waits for these, so that more writes share its next entry.
 	lingers   bool // lingered is on its way
 	lingered  task
-	postponed bool // it is in collected.logs
+	postponed bool // it is in postponedLogs.logs
 }
 
-// postponedLogs has the logs of an actor that wait for the end of a loop's input. One message advances all of them.
+// postponedLogs has the logs of an actor that wait until an event loop has read all its sockets, so that the writes of
+// all its clients share an entry. One message advances all of them.
 type postponedLogs struct {
 	logs []*shardLog // unless this is empty, post will be called, or its message is on its way
 	post func()
@@ -135,8 +139,9 @@ func (l *shardLog) postpone() bool {
 	return l.postponed
 }
 
-// Searches and backups read the shards of a cluster beside their logs. So each shard first runs an empty read, which
-// waits for the same confirmation as any other. From then on it has every write that was acknowledged before.
+// Searches and backups read the shards of a cluster directly, without a request to their logs. A deposed leader or a
+// lagging follower would show them stale keys. So each shard first runs an empty read, which waits for the same
+// confirmation as any other. From then on the shard has every write that was acknowledged before.
 
 // readShard is a shard that is read beside its log.
 type readShard struct {

@@ -5,12 +5,14 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// With --replicated there is one shard, and each node closes entries with the writes of its own clients: see commit.Ports.Submits.
+// With --replicated there is one shard, and any node takes writes. Unless it has origins, a follower does not forward
+// each command to the leader. It batches the writes of its own clients into an entry, submits that to the leader, and
+// replies when it applies the entry itself: see commit.Ports.Submits.
 
 // Submitter is the port of a replicated server, beside Cluster. Shard actors call it in their turns.
 type Submitter interface {
 	// Submit is Cluster.Propose on any node. leads reports whether this node leads the shard. The entry may only be appended in the term
-	// that Submit returns. It ends as a proposal does, by Node.Declined, or without any news.
+	// that Submit returns. It ends as a proposal does, by Node.Declined, or without any notice.
 	Submit(id uint64, entry []byte, leads bool) (term uint64, ok bool)
 
 	// Append is Cluster.Propose for the entry that another node has submitted in a term.
@@ -62,7 +64,8 @@ func (n *Node) tellFromPeer(m shardMessage) bool {
 // sharded reports whether the node is a member of a cluster whose keys are divided by slot.
 func (n *Node) sharded() bool { return n.Clustered() && !n.Replicated() }
 
-// returnIfReplicaLost returns the batches that wait for the log of a follower which has lost its copy. Their sessions forward them to the leader.
+// returnIfReplicaLost returns the batches that wait for the log of a follower which has lost its copy. Their sessions
+// forward them to the leader.
 func (a *shardActor) returnIfReplicaLost(s *logState) {
 	if a.lostReplica(s) {
 		s.ReturnWaiting()

@@ -434,13 +434,14 @@ func memoryMallocStats(_ *nodeActor, _ *Client, call *cache.Call) {
 		m.HeapInuse, m.HeapIdle, m.HeapReleased, m.HeapObjects, m.TotalAlloc, m.Mallocs, m.StackInuse, m.Sys, m.NumGC, m.PauseTotalNs, m.NextGC))
 }
 
-// Limits of the spare memory, which package bufpool keeps for the next large values and entries.
+// Package bufpool keeps freed buffers for the next large values and entries, which saves work for the garbage
+// collector. This pooled memory is RAM that maxmemory has to cover, so it has limits.
 const (
 	maxPooledBytes = 32 << 20
 	pooledPart     = 32 // of maxmemory
 )
 
-// trimPool limits and counts the spare memory. It runs once a second: if each freed value counted at once, an
+// trimPool limits and counts the pooled memory. It runs once a second: if each freed value counted at once, an
 // eviction would seem to free nothing.
 func (m *memory) trimPool(maxMemory int64) {
 	if maxMemory == 0 {
@@ -449,13 +450,13 @@ func (m *memory) trimPool(maxMemory int64) {
 		return
 	}
 	limit := min(maxPooledBytes, maxMemory/pooledPart)
-	if !m.evictable() { // the spare memory must not be the reason why a write is refused
+	if !m.evictable() { // the pooled memory must not be the reason why a write is refused
 		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
 	}
 	m.pooled.Store(int64(bufpool.Trim(int(limit))))
 }
 
-// countedPool returns the spare memory for which keys are evicted. If there are none, it gives way to the data.
+// countedPool returns the pooled memory for which keys are evicted. If there are none, it gives way to the data.
 func (m *memory) countedPool() int64 {
 	if spare := m.pooled.Load(); spare != 0 && m.evictable() {
 		return spare
@@ -463,7 +464,8 @@ func (m *memory) countedPool() int64 {
 	return 0
 }
 
-// argumentRecycler is the resp.Recycler of the sessions. It counts what the spare memory has no room for as garbage.
+// argumentRecycler is the resp.Recycler of the sessions. It counts the buffers for which the pool has no room as
+// garbage.
 type argumentRecycler struct {
 	bufpool.Values
 	garbage *garbage

@@ -6,6 +6,10 @@ import (
 	"duva/cache"
 )
 
+// A short command or a script can add far more to the keys than its own length. With a log, one that exhausts the
+// memory would end each replica, and again at each start. So each log entry and each script gets a bound, with or
+// without maxmemory, and fails if it would add more. This file derives that bound from the free memory.
+
 // The memory that a process needs beside its heap. ulimit -d also counts pages that are never touched, such as the
 // stacks of threads.
 const (

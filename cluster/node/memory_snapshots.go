@@ -9,8 +9,11 @@ import (
 	"duva/cluster/node/internal/spill"
 )
 
-// cutPressure says what a node does about the memory that its cuts hold: see cache.Space.Held. No key is evicted for
-// it. Cuts may use the free part of maxmemory, and each step beyond that raises the pressure.
+// cutPressure says what a node does about the memory of its dumps and snapshots. Like the fork of Redis, a cache.Cut
+// keeps the old values of the keys that change until they are written: see cache.Space.Held. With many writes and a
+// slow reader, this memory could double that of the keys. No key is evicted for it. Cuts may use the free part of
+// maxmemory, and each step beyond that raises the pressure: first snapshots move to the disk, and then writes are
+// throttled.
 type cutPressure int64
 
 const (

@@ -359,8 +359,9 @@ var pubsubCommands = []command{
 }
 
 // pubsubQueue holds everything for subscribers that waits for the node actor, in order: messages of other nodes,
-// keyspace events, and the requests that complete after them. The actor's mailbox would drop a burst of short
-// messages, such as the one after a pause of the process.
+// keyspace events, and the requests that complete after them. The actor's mailbox counts messages, so it would silently
+// drop a burst of short ones, such as the one after a pause of the process. This queue counts bytes instead. If it
+// overflows, the subscribers are disconnected, so that they know of the gap. Any goroutine may add to it.
 type pubsubQueue struct {
 	node *Node
 
@@ -371,8 +372,8 @@ type pubsubQueue struct {
 }
 
 const (
-	// pubsubQueueBytes limits a pubsubQueue, unless it has a single message. Beyond it, messages and events are dropped, and the
-	// subscribers are disconnected.
+	// pubsubQueueBytes limits a pubsubQueue, unless it has a single message. Beyond it, messages and events are
+	// dropped, and the subscribers are disconnected.
 	pubsubQueueBytes = 64 << 20
 
 	queuedOverhead = 128 // bytes of memory for a message or event, beside its text

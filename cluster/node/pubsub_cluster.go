@@ -10,7 +10,9 @@ import (
 // A subscriber gets each message, or loses its connection. This file connects the channels of a member with those of
 // the other nodes (see package broadcast), and disconnects the subscribers that have missed a message.
 
-// broadcaster drives the broadcast.Hub of a member, and implements its ports. The node actor owns it.
+// broadcaster carries published messages to the subscribers of other nodes. Messages bypass the logs, so a broken
+// connection between two nodes would lose some without notice. A broadcast.Hub numbers and repeats them. The
+// broadcaster drives the Hub of a member, and implements its ports. The node actor owns it.
 type broadcaster struct {
 	actor    *nodeActor
 	hub      *broadcast.Hub

@@ -228,7 +228,8 @@ func (noPeers) Forward(_ int, _ int8, _ []byte, _ bool, reply func([]byte, bool,
 	return func(string) {}
 }
 
-// This file has the traces that a running node leaves for --recover.
+// To go back to the state before a bad entry, --recover has to know which entry has caused a crash, or has deleted all
+// keys. The rest of this file tells that.
 
 // Witness learns which entry each log of a node is applying. Logs call it at the same time.
 type Witness = commit.Witness

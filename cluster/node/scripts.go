@@ -107,7 +107,8 @@ func (h *channels) KeptList(list func() script.ChannelList) script.ChannelList {
 }
 
 // A script cannot wait for other actors or nodes. So a round whose scripts call INFO, or count the subscribers of a
-// cluster that looks like one server, begins with a briefing, which collects these facts.
+// cluster that looks like one server, prefetches these facts before it begins. Package session calls them a briefing:
+// see session.Round.Briefing.
 
 // countedOption makes PUBSUB CHANNELS reply with a script.ChannelList. Only other nodes may use it. From
 // level.Listeners on, the names of a script.ChannelQuery may follow.
@@ -133,7 +134,8 @@ func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks boo
 // wholeRound stands for all batches of a round that has not begun.
 const wholeRound = -1
 
-// prefetchFacts begins the briefing of a round, and reports whether the round needs one. Emit then calls endPrefetch.
+// prefetchFacts begins to collect the facts for the scripts of a round, and reports whether they need any. Emit then
+// calls endPrefetch.
 func (c *Client) prefetchFacts(w *work, batch int) bool {
 	want, channels := w.round.Briefing()
 	if want == nil && !channels {
@@ -148,7 +150,7 @@ func (c *Client) prefetchFacts(w *work, batch int) bool {
 	return true
 }
 
-// endPrefetch begins the round, or continues the batch, whose briefing is complete.
+// endPrefetch begins the round, or continues the batch, whose facts have arrived.
 func (c *Client) endPrefetch(w *work) {
 	w.prefetching = false
 	w.round.Defer(c.node.now())

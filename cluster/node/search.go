@@ -117,7 +117,9 @@ func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 	x.refresh(run) // the other node may have learnt of the index first
 }
 
-// scatterGather passes the results of the shards to merge. It belongs to the node actor.
+// scatterGather runs one round of a query on some shards, and passes their results to merge. A result that lacks a
+// shard would look complete to the client. So it asks again while a shard has no leader, and ends with an error if one
+// does not answer in time. It belongs to the node actor.
 type scatterGather struct {
 	node    *Node
 	query   *query

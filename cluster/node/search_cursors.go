@@ -28,7 +28,8 @@ const errNoCursor indexset.Refusal = "Cursor not found: it has ended, has been i
 const errCursorUnknown indexset.Refusal = "UNKNOWN a node that may have the cursor does not answer: " +
 	"send FT.AGGREGATE again"
 
-// cursors belongs to the node actor.
+// cursors has the rows of FT.AGGREGATE WITHCURSOR that clients have yet to read. A client may never return for them, so
+// their number and their memory are limited, and idle ones are dropped. It belongs to the node actor.
 type cursors struct {
 	node     *Node
 	byID     map[int64]*cursor

@@ -12,7 +12,12 @@ import (
 	"duva/persist/vfs"
 )
 
-// indexes are the search indexes of a node.
+// indexes has the search indexes of a node. Their definitions are not keys, and belong to no shard: a cluster stores
+// them once for all nodes, and a standalone server has them in indexStore. Each shard derives the contents from its own
+// keys.
+//
+// FT.CREATE may reply on one node before another node has the definition. So a command first refreshes the definitions.
+// Otherwise a search through the other node would fail with an unknown index.
 type indexes struct {
 	node   *Node
 	set    atomic.Pointer[indexset.Set] // nil: there has never been an index
@@ -110,8 +115,8 @@ func adding(set *indexset.Set) indexset.Change {
 	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
 }
 
-// refresh calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader confirms
-// that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
+// refresh calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader
+// confirms that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
 func (x *indexes) refresh(then func(error)) {
 	n := x.node
 	if n.ports.Indexes == nil {

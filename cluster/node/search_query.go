@@ -13,7 +13,9 @@ import (
 	"duva/resp"
 )
 
-// clientQuery takes a client's query through its rounds. It belongs to the node actor.
+// clientQuery takes a client's query from the command to the reply. A query may need several rounds over all shards,
+// and its index may be altered or dropped meanwhile. It then begins again, because partial results for two definitions
+// cannot be merged. It belongs to the node actor.
 type clientQuery struct {
 	query
 	node   *Node

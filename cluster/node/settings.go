@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"duva/actor"
 	"duva/cache"
 	"duva/cluster/acl"
 	"duva/cluster/findings"
@@ -243,7 +242,7 @@ func (c *Client) shareSettings(call *cache.Call) bool {
 func (n *Node) AdoptSettings(values settings.Values, done func()) {
 	latest := &n.nodeActor.sharedSettings
 	latest.Store(&values)
-	new(actor.Hold).StartAfter(n.sys, 0, func() {
+	n.holdAll(0, func() {
 		defer done()
 		values, before := maps.Clone(*latest.Load()), settings.Of(n.Config())
 		maps.DeleteFunc(values, func(name, value string) bool { return before[name] == value })
@@ -259,5 +258,5 @@ func (n *Node) AdoptSettings(values settings.Values, done func()) {
 			n.ports.Logger.Info("the cluster has changed a setting", "setting", pair[0], "value", pair[1])
 		}
 		n.apply(next)
-	}, n.tokens...)
+	})
 }

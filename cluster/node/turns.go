@@ -8,11 +8,37 @@ import (
 	"duva/config"
 )
 
-// schedule runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has stopped. Do
-// not call it from a turn of an actor.
+// The state of an actor has no lock. Other code may touch it only in a turn of that actor, or while an actor.Hold has
+// the actor's token, which counts as a turn. This file has the functions that get there. They are not interchangeable:
+//
+//	function                        owns                      caller             begins
+//	Node.holdAllAndWait             all actors                not in a turn      at once; the caller blocks
+//	Node.holdAndWait                the given actors          not in a turn      at once; the caller blocks
+//	Node.holdAll                    all actors                any goroutine      by a timer
+//	Node.holdShards                 shard actors, journal     any goroutine      by a timer
+//	Node.holdNode                   the node actor            any goroutine      by a timer
+//	shardActor.schedule             this actor                any goroutine      by a timer
+//	shardActor.scheduleAfterInput   this actor                any goroutine      after the input of the sockets
+//	shardActor.everywhere           shard actors, journal     this actor         by a timer
+//	waiter.whileStill               the owners of its queues  any goroutine      by a timer, if the client still waits
+//	Node.certainly                  the node actor            any goroutine      by a timer
+//	logState.after                  the actor of the log      any goroutine      by a timer
+//	Node.tellShard                  the actor of the log      in a turn          in the order of the calls
+//	shardActor.continueOnWorker     this actor                this actor         like tellShard, on a worker
+//
+// Only the first two block, or run their function before they return. Timers keep no order: of two calls, the later
+// one may run first. So the messages of a replica, which must follow the order of its log, use tellShard.
+//
+// None of these drops its work while the node runs. Timers and holds find room in a full mailbox, and tellShard panics.
+//
+// After a task from logState.after or tellShard, the actor completes the requests that have ended. A function under a
+// hold has to do that itself, with shardActor.complete. Otherwise their clients wait for a later turn.
+
+// holdAllAndWait runs f while it holds the tokens of all actors, and waits for it. It returns false if the node has
+// stopped. Do not call it from a turn of an actor.
 func (n *Node) holdAllAndWait(f func()) bool { return n.holdAndWait(n.tokens, f) }
 
-// holdAndWait is schedule for some tokens.
+// holdAndWait is holdAllAndWait for some tokens.
 func (n *Node) holdAndWait(tokens []actor.Token, f func()) bool {
 	var hold actor.Hold
 	var join actor.Join
@@ -25,7 +51,17 @@ func (n *Node) holdAndWait(tokens []actor.Token, f func()) bool {
 	return join.Wait()
 }
 
-// holdNode calls f after the time d, while it holds the token of the node actor. Any goroutine may call it, also in a turn.
+// holdAll calls f after the time d, while it holds the tokens of all actors.
+func (n *Node) holdAll(d time.Duration, f func()) {
+	new(actor.Hold).StartAfter(n.sys, d, f, n.tokens...)
+}
+
+// holdShards calls f after the time d, while it holds the tokens of all shard actors and of the journal.
+func (n *Node) holdShards(d time.Duration, f func()) {
+	new(actor.Hold).StartAfter(n.sys, d, f, n.shardTokens()...)
+}
+
+// holdNode calls f after the time d, while it holds the token of the node actor.
 func (n *Node) holdNode(d time.Duration, f func()) {
 	new(actor.Hold).StartAfter(n.sys, d, f, n.nodeToken()...)
 }
@@ -35,8 +71,8 @@ func (a *shardActor) schedule(f func()) {
 	new(actor.Hold).StartAfter(a.node.sys, 0, f, a.node.shardRefs[a.owner].Token())
 }
 
-// scheduleAfterInput calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile. A message to itself would
-// let only those pass that are in its mailbox.
+// scheduleAfterInput calls f in a later turn of the actor, after the commands that have reached the sockets meanwhile.
+// A message to itself would let only those pass that are in its mailbox.
 func (a *shardActor) scheduleAfterInput(f func()) {
 	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
 }
@@ -63,8 +99,9 @@ func (w *waiter) whileStill(f func()) {
 // message even if the mailbox is full.
 func (n *Node) certainly(m nodeMessage) { actor.After(n.sys, 0, n.nodeRef, m) }
 
-// tellShard sends news from a replica to the shard's actor, at the end of a turn. The mailbox has room for replicaMessages of
-// each shard. If it is full, the actor has stood still for seconds, and the node stops, because its state would miss the news.
+// tellShard sends a message of a replica to the shard's actor, at the end of a turn. The mailbox has room for
+// replicaMessages of each shard. If it is full, the actor has stood still for seconds, and the node stops, because its
+// state would miss the message.
 func (n *Node) tellShard(shard int, m shardMessage) {
 	ref := n.journalOr(shard)
 	n.certain(ref, m, ref.TellNext(m))
@@ -75,17 +112,17 @@ func (s *logState) after(pause time.Duration, t task) {
 	actor.After(s.on.node.sys, pause, s.on.node.journalOr(s.Number), shardMessage(t))
 }
 
-// News from a replica usually runs on the goroutine that reads the messages of another node. A script of seconds would
-// cut this node off there, with all its shards. So a shard actor moves to a worker before it applies a span that may
-// stall, or runs the scripts of reads that have been confirmed.
-
-// continueOnWorker makes a worker continue with news from a replica, after the messages that wait.
+// continueOnWorker makes a worker goroutine handle a message of a replica, after the messages that wait.
+//
+// Such a message usually runs on the goroutine that reads the connection to another node. A script of seconds would cut
+// this node off there, with all its shards. So a shard actor moves to a worker before it applies a span that may stall,
+// or runs the scripts of reads that have been confirmed.
 func (a *shardActor) continueOnWorker(shard int, m shardMessage) {
 	a.node.shardRefs[a.owner].Detach()
 	a.node.tellShard(shard, m)
 }
 
-// scriptsRunOnWorkers reports whether all long scripts run on workers, because each waits for news from a replica.
+// scriptsRunOnWorkers reports whether all long scripts run on workers, because each waits for a message of a replica.
 func (n *Node) scriptsRunOnWorkers() bool {
 	return n.Clustered() && n.Config().Reads == config.ReadsLinearizable
 }

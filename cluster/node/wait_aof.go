@@ -134,7 +134,8 @@ func (a *nodeActor) watchDisks(w *copiesWait) {
 			a.endIfSynced(w)
 		})
 	}
-	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(diskWaitStep(func(a *nodeActor) { a.watchDisks(w) })))
+	again := diskWaitStep(func(a *nodeActor) { a.watchDisks(w) })
+	actor.After(a.node.sys, min(left, copiesPeriod), a.node.nodeRef, nodeMessage(again))
 }
 
 // endIfSynced ends a wait whose client has what it has asked for.

@@ -2,7 +2,7 @@
 //
 // Of all clients that have read the same value, the one whose EXEC reaches the leader first wins. A remote client,
 // whose commands another node forwards, needs more round trips than a client of the leader, and would always lose. So
-// the loss of a remote client begins a contest for the key. The reply to each WATCH then waits until the clients before
+// the loss of a remote client opens a queue for the key. The reply to each WATCH then waits until the clients before
 // it have ended their transactions:
 //
 //	EXEC of a remote client fails    t.Begin(key, now)
@@ -15,7 +15,7 @@
 // # Design
 //
 // Turns cost little if each client changes the key, because all transactions but one would fail. If clients only read
-// it, they could run side by side, so the contest ends.
+// it, they could run side by side, so the queue ends.
 //
 // Precedence for the loser alone would delay fewer clients, but the leader cannot recognize it: the clients of another
 // node use its connections in turn.

@@ -12,9 +12,9 @@ const TickPeriod = 20 * time.Millisecond
 const (
 	longestTurn = 100 * time.Millisecond // then the next turn begins, although the client still watches the key
 	longestWait = 500 * time.Millisecond // then a client continues without a turn
-	lifetime    = time.Second            // a contest ends after so long without a remote client
-	mostUnused  = 3                      // a contest ends after so many turns in a row without a change of the key
-	mostKeys    = 1024                   // further keys get no contest
+	lifetime    = time.Second            // a queue ends after so long without a remote client
+	mostUnused  = 3                      // a queue ends after so many turns in a row without a change of the key
+	mostKeys    = 1024                   // further keys get no queue
 )
 
 // Key identifies a key. Keys with the same hash share their turns.
@@ -30,7 +30,7 @@ type Client struct {
 	Resume func() // ends the wait; it must not call the Table
 }
 
-// Table has the contests for the keys of one actor. The zero value is empty.
+// Table has the queues for the keys of one actor. The zero value is empty.
 type Table struct {
 	byKey map[Key]*queue
 	all   []*queue // in the order of their beginning, so that a simulation repeats
@@ -50,7 +50,7 @@ type waiter struct {
 	since time.Duration
 }
 
-// Len returns the number of contests.
+// Len returns the number of queues.
 func (t *Table) Len() int { return len(t.all) }
 
 // Has reports whether clients take turns for a key.
@@ -106,7 +106,7 @@ func (t *Table) Leave(key Key, client int64, changed bool, now time.Duration) {
 	}
 }
 
-// Tick enforces the limits of time, and deletes the contests that have ended.
+// Tick enforces the limits of time, and deletes the queues that have ended.
 func (t *Table) Tick(now time.Duration) {
 	t.all = slices.DeleteFunc(t.all, func(c *queue) bool {
 		if c.holder != 0 && now-c.since >= longestTurn {

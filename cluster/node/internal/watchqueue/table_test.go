@@ -9,7 +9,8 @@ import (
 
 var key = Key{Hash: 7}
 
-// queued returns a contest in which client 1 has the turn and the others wait, and the list of those that continue.
+// queued returns a table with a queue in which client 1 has the turn and the others wait, and the list of those that
+// continue.
 func queued(t *testing.T, clients int64) (*Table, *[]int64) {
 	table, resumed := new(Table), new([]int64)
 	table.Begin(key, 0)
