@@ -26,6 +26,8 @@ import (
 //	Node.tellShard                  the actor of the log      in a turn          in the order of the calls
 //	shardActor.continueOnWorker     this actor                this actor         like tellShard, on a worker
 //
+// "All actors" are those in Node.tokens: the node actor, the shard actors and the journal.
+//
 // Only the first two block, or run their function before they return. Timers keep no order: of two calls, the later
 // one may run first. So the messages of a replica, which must follow the order of its log, use tellShard.
 //
