@@ -41,7 +41,7 @@ type waiter struct {
 	// client's time is over or it was unblocked.
 	ending *resp.Reply
 
-	standing
+	clusterPosition
 }
 
 // waitedInVain ends the wait of a client after its timeout.
@@ -118,7 +118,7 @@ func (w *waiter) leave() {
 		panic("node: a client was served twice")
 	}
 	w.queues.Leave(&w.Place)
-	w.delist()
+	w.stopAdvertising()
 	if w.stop != nil {
 		w.stop()
 	}
@@ -171,15 +171,6 @@ func (n *Node) queueTokens(owner int16) []actor.Token {
 		return n.shardTokens()[owner : owner+1]
 	}
 	return n.shardTokens()
-}
-
-// whileStill calls f while the owners of the queues are held, unless the wait has ended before.
-func (w *waiter) whileStill(f func()) {
-	new(actor.Hold).StartAfter(w.client.node.sys, 0, func() {
-		if !w.left {
-			f()
-		}
-	}, w.client.node.queueTokens(w.owner)...)
 }
 
 // leaveQueues ends the wait of a client that disconnects. The driver calls it.

@@ -9,8 +9,12 @@ import (
 	"duva/cluster/internal/crossnode/repair"
 )
 
-// digest is the hash of a shard under way. It travels between two actors, and belongs to the one that has it. Timers
-// carry it, so it finds room in a full mailbox.
+// digest is the hash of a shard while it is being computed. Raft guarantees equal logs, but a bug or bad memory can
+// still make the keys of a replica differ. So the replicas compare hashes of their keys at the same index. To hash a
+// shard at once would stop its clients, so a digest reads a cache.Cut in slices, with pauses between them.
+//
+// It travels between two actors, and belongs to the one that has it. Timers carry it, so it finds room in a full
+// mailbox.
 //
 //	replica --DigestShard--> shardActor: hashes a slice --> dumpSaver: hashes long values, and waits --> replica
 //	                                    <-------------------
@@ -24,7 +28,7 @@ type digest struct {
 	sum       uint64
 	listed    bool // digests.latest has had it
 	abandoned bool
-	brisk     bool // see briskFrom
+	hurried   bool // see hurryFrom
 
 	took  time.Duration // of the last slice
 	bytes int           // likewise
@@ -55,10 +59,10 @@ const (
 	// end instead, so that their share of the time stays the same.
 	digestsHold = 1 << 20
 
-	// Each write takes a little longer while a cut is open. So once writers have copied briskFrom bytes between two
-	// slices, the others follow after briskPause, and this digest also waits before it ends.
-	briskFrom  = 64 << 10
-	briskPause = 4 * time.Millisecond
+	// Each write takes a little longer while a cut is open. So once writers have copied hurryFrom bytes between two
+	// slices, the others follow after hurriedPause, and this digest also waits before it ends.
+	hurryFrom    = 64 << 10
+	hurriedPause = 4 * time.Millisecond
 )
 
 // DigestShard computes CutPart.State without a snapshot, and so slowly that clients hardly notice. It shows the shard
@@ -85,7 +89,7 @@ func (d *digest) slice() {
 		d.cut.End(a.owner)
 	}
 	_, _, copied := d.cut.Progress(a.owner)
-	d.bytes, d.brisk = 0, d.brisk || copied >= briskFrom
+	d.bytes, d.hurried = 0, d.hurried || copied >= hurryFrom
 	for step := 0; d.cut != nil && step < digestSteps && d.bytes < digestBytes; step++ {
 		d.hashItems()
 		if d.cut.Step(a.owner, &d.items) {
@@ -132,8 +136,8 @@ func (q *digests) resume(n *Node) {
 		switch {
 		case d.cut != nil && (paid || pressed || d.abandoned):
 			d.sliceAfter(0)
-		case d.cut != nil && d.brisk:
-			d.sliceAfter(briskPause)
+		case d.cut != nil && d.hurried:
+			d.sliceAfter(hurriedPause)
 		case d.abandoned:
 			d.done(0, false)
 		case paid:

@@ -46,7 +46,7 @@ func (n *Node) setEvents(cfg *config.Config) {
 // tokens, and completes the requests that have caused them afterwards, with complete. So the writer receives its reply
 // last. announce reports whether there are events.
 //
-// The node actor publishes the events: see newsQueue.
+// The node actor publishes the events: see pubsubQueue.
 func (n *Node) announce(owners []int) (events bool) {
 	n.pushInvalidations(owners)
 	var all []cache.Event
@@ -70,18 +70,18 @@ func (n *Node) queueEvents(all []cache.Event) {
 	bytes := 0
 	for i := range all {
 		if all[i].Message != cache.NoMessage {
-			n.queueNews(happened{all})
+			n.pubsubQueue.put(happened{all})
 			return
 		}
-		bytes += newsOverhead + len(all[i].Key) + len(all[i].Fields)
+		bytes += queuedOverhead + len(all[i].Key) + len(all[i].Fields)
 	}
-	n.offerNews(happened{all}, bytes)
+	n.pubsubQueue.offer(happened{all}, bytes)
 }
 
 // complete completes a request. events is the result of announce.
 func (n *Node) complete(done *actor.Join, events bool) {
 	if events {
-		n.queueNews(completed{done})
+		n.pubsubQueue.put(completed{done})
 	} else {
 		done.Done()
 	}

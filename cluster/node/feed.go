@@ -1,34 +1,45 @@
 package node
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"net"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
-	"duva/actor"
 	"duva/cache"
+	"duva/cluster/findings"
+	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/feed"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
 )
 
-// feeding is the state of a node for the replicas that follow it with PSYNC: see package feed.
-type feeding struct {
+// replicaFeed lets Redis or Valkey follow this node with REPLICAOF, for example to migrate away from Duva. Such a
+// replica cannot read the log. It needs a dump, and then each later write as a command: see package feed. The dump and
+// that stream must begin at the same instant, or the replica would miss a write or run one twice.
+//
+// The keyspace produces the stream only from the first full sync on, and until no replica has been connected for
+// repl-backlog-ttl. So a node without such replicas pays nothing.
+type replicaFeed struct {
 	feed.Feed
-	definitions sync.Mutex // see feeddefinitions.go
+	node        *Node
+	definitions sync.Mutex // see feed_definitions.go
 
 	// The node actor owns these.
-	tapped bool          // the keyspace sends its effects to the feed
+	active bool          // the keyspace sends its effects to the feed
 	unread time.Duration // for which no replica has been connected
-	unfit  time.Duration // for which the node has been unable to serve replicas
+	outage time.Duration // for which the node has been unable to serve replicas
 	quiet  time.Duration // since the last PING
 }
 
 const (
 	feedPingPeriod = 10 * time.Second // as in Redis, whose replicas wait for a minute
-	feedPatience   = 5 * time.Second  // an election does not close the links
+	feedGrace      = 5 * time.Second  // an election does not close the links
 )
 
 // The reasons for which a node does not serve a replica.
@@ -45,45 +56,9 @@ var (
 const errFeedSharded = "ERR a sharded cluster of Duva has no replication stream, so Redis cannot be its replica: " +
 	"use redis-cli --cluster backup, or GET /api/backup"
 
-func (n *Node) feed() *feeding { return &n.nodeActor.feeding }
-
-// psync: PSYNC replicationid offset
-func psync(a *nodeActor, c *Client, call *cache.Call) {
-	replica := c.asReplica()
-	next, isNumber := cache.ParseInt(call.Args[2])
-	switch unfit := a.node.unfitToFeed(); {
-	case a.node.sharded():
-		call.Reply.Error(errFeedSharded)
-	case len(call.Args) > 3:
-		call.Reply.Error("ERR PSYNC FAILOVER can't be sent to a master.")
-	case !isNumber:
-		call.Reply.Error(cache.ErrNotInteger)
-	case !c.sync.possible:
-		call.Reply.Error("ERR PSYNC needs a connection of its own: send REPLICAOF to Redis")
-	case !c.ReadsAllKeys():
-		call.Reply.Error("NOPERM PSYNC sends all keys, so the user needs the right to read all of them")
-	case unfit != nil:
-		call.Reply.Error("NOMASTERLINK " + unfit.Error()) // after ERR, Redis would try SYNC
-	default:
-		replica.History, replica.Next = session.Shown(call.Args[1]), next
-		replica.Age = c.sync.handshake.age(replica.Server)
-		c.sync.Asked, c.sync.Follows = true, true
-		c.public.follows.Store(true)
-		c.sess.Hangup()
-	}
-}
-
-// asReplica notes that the client is a replica, and returns what it has told so far.
-func (c *Client) asReplica() *feed.Replica {
-	if c.sync.replica == nil {
-		host, _, _ := net.SplitHostPort(c.addr)
-		c.sync.replica = &feed.Replica{Host: host}
-	}
-	return c.sync.replica
-}
-
-// unfitToFeed returns the reason why the keys of this node may be incomplete, or nil.
-func (n *Node) unfitToFeed() error {
+// unavailable returns the reason why the keys of this node may be incomplete, or nil.
+func (f *replicaFeed) unavailable() error {
+	n := f.node
 	switch routes := n.shared.Routes(); {
 	case n.shared.Refuses(session.Loading):
 		return errFeedLoading
@@ -100,7 +75,7 @@ func (n *Node) unfitToFeed() error {
 
 // ResumeFeed begins the partial sync of a client with Sync.Follows. It returns nil if the client needs BeginFeed. The
 // driver must close the reader.
-func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed().Resume(*c.sync.replica) }
+func (c *Client) ResumeFeed() *feed.Reader { return c.node.feed.Resume(*c.sync.replica) }
 
 // BeginFeed begins the full sync of a client with Sync.Follows. It passes on a dump as BackupAll does. Unless the only
 // part has an error, attached first gets the reader for the writes after the dump, which the driver must close.
@@ -112,7 +87,7 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 	}
 	n.afterAcknowledged(func(err error) {
 		if err == nil {
-			err = n.cutForFeed(s, replica, attached)
+			err = n.feed.beginFullSync(s, replica, attached)
 		}
 		if err != nil {
 			s.to(CutPart{Last: true, Err: err}, nil)
@@ -124,14 +99,13 @@ func (c *Client) BeginFeed(attached func(*feed.Reader), to func(part CutPart, ne
 // afterAcknowledged calls then when a standalone or replicated node has all writes and definitions that any node has
 // acknowledged, whatever the setting reads says. then holds the tokens of all actors.
 func (n *Node) afterAcknowledged(then func(error)) {
-	holdAll := func(f func()) { new(actor.Hold).StartAfter(n.sys, 0, f, n.tokens...) }
 	if !n.Replicated() {
-		holdAll(func() { then(nil) })
+		n.holdAll(0, func() { then(nil) })
 		return
 	}
 	a, read := n.shards[0], []readShard{{number: 0, strict: true}}
 	end := func(err error) {
-		holdAll(func() {
+		n.holdAll(0, func() {
 			if err == nil && a.replaced(read[0]) {
 				err = errKeysReplaced
 			}
@@ -139,13 +113,13 @@ func (n *Node) afterAcknowledged(then func(error)) {
 		})
 	}
 	n.PrepareBackup(func() {
-		a.inTurn(func() { a.confirm(read, func(error) { end(errFeedCutOff) }, func() { end(nil) }) })
+		a.schedule(func() { a.confirm(read, func(error) { end(errFeedCutOff) }, func() { end(nil) }) })
 	})
 }
 
-// cutForFeed begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
-func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
-	f, err := n.feed(), n.unfitToFeed()
+// beginFullSync begins a dump and a reader at the same instant. The caller holds the tokens of all actors.
+func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached func(*feed.Reader)) error {
+	n, err := f.node, f.unavailable()
 	if err != nil {
 		return err
 	}
@@ -159,8 +133,8 @@ func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed
 		return err
 	}
 	n.all.SendEffects(&f.Feed)
-	f.tapped, f.unread = true, 0
-	reader, header := n.attachReplica(replica)
+	f.active, f.unread = true, 0
+	reader, header := f.attachReplica(replica)
 	attached(reader)
 	n.prepareSnapshot(s)
 	s.buf, s.slice.cut = header, cut
@@ -168,32 +142,32 @@ func (n *Node) cutForFeed(s *snapshot, replica feed.Replica, attached func(*feed
 	return nil
 }
 
-// setFeed puts the limits of the feed in force.
-func (n *Node) setFeed(cfg *config.Config) {
-	n.feed().SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
+// configure puts the limits of the feed in force.
+func (f *replicaFeed) configure(cfg *config.Config) {
+	f.SetLimits(feed.Limits{Backlog: cfg.ReplBacklogSize, Reader: cfg.OutputLimits[config.OutputReplica].Hard})
 }
 
-// tendFeed runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
-func (a *nodeActor) tendFeed() {
-	n, f := a.node, &a.feeding
+// maintain runs once in each tickPeriod. It keeps the links alive, and ends a feed that nobody reads.
+func (f *replicaFeed) maintain() {
+	n := f.node
 	f.Tick(tickPeriod)
-	if !f.tapped {
+	if !f.active {
 		return
 	}
-	state, unfit, ttl := f.State(), n.unfitToFeed(), time.Duration(n.Config().ReplBacklogTTL)*time.Second
-	f.unread, f.unfit, f.quiet = f.unread+tickPeriod, f.unfit+tickPeriod, f.quiet+tickPeriod
+	state, unfit, ttl := f.State(), f.unavailable(), time.Duration(n.Config().ReplBacklogTTL)*time.Second
+	f.unread, f.outage, f.quiet = f.unread+tickPeriod, f.outage+tickPeriod, f.quiet+tickPeriod
 	if len(state.Links) > 0 {
 		f.unread = 0
 	}
 	if unfit == nil {
-		f.unfit = 0
+		f.outage = 0
 	}
 	switch {
 	case state.History == "", ttl > 0 && f.unread > ttl:
 		f.End(errFeedUnread)
-		f.tapped = false
-		new(actor.Hold).StartAfter(n.sys, 0, a.untap, n.tokens...)
-	case f.unfit >= feedPatience:
+		f.active = false
+		n.holdAll(0, f.stopEffects)
+	case f.outage >= feedGrace:
 		f.Interrupt(unfit)
 	case f.unread == 0 && f.quiet >= feedPingPeriod:
 		f.quiet = 0
@@ -201,9 +175,91 @@ func (a *nodeActor) tendFeed() {
 	}
 }
 
-// untap ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all actors.
-func (a *nodeActor) untap() {
-	if !a.feeding.tapped {
-		a.node.all.SendEffects(nil)
+// stopEffects ends the effects, unless another replica has connected meanwhile. The caller holds the tokens of all
+// actors.
+func (f *replicaFeed) stopEffects() {
+	if !f.active {
+		f.node.all.SendEffects(nil)
 	}
+}
+
+// infoReplication writes the section Replication. In a cluster the fields of Redis describe the other nodes, so the
+// replicas that follow with PSYNC have fields of their own.
+func infoReplication(a *nodeActor, w *facts) {
+	s := a.node.feed.State()
+	if a.node.Clustered() {
+		w.fromCluster(a, "replication")
+	} else {
+		infoMaster(a, w, s)
+	}
+	if a.node.sharded() {
+		return
+	}
+	w.add("feed_replicas", len(s.Links))
+	infoLinks(w, "feed_replica", s.Links)
+	w.add("feed_id", s.History)
+	w.add("feed_offset", s.End)
+	w.add("feed_lag_bytes", s.Behind())
+	w.add("feed_backlog_bytes", s.End-s.First)
+}
+
+// infoMaster writes the fields of Redis for a standalone server.
+func infoMaster(a *nodeActor, w *facts, s feed.State) {
+	active := int64(handler.Flag(s.History != ""))
+	w.add("role", "master")
+	w.add("connected_slaves", len(s.Links))
+	infoLinks(w, "slave", s.Links)
+	w.add("master_failover_state", "no-failover")
+	w.add("master_replid", cmp.Or(s.History, a.replID))
+	w.add("master_replid2", strings.Repeat("0", len(a.replID)))
+	w.add("master_repl_offset", s.End)
+	w.add("second_repl_offset", -1)
+	w.add("repl_backlog_active", active)
+	w.add("repl_backlog_size", active*a.node.Config().ReplBacklogSize)
+	w.add("repl_backlog_first_byte_offset", s.First+active)
+	w.add("repl_backlog_histlen", s.End-s.First)
+}
+
+func infoLinks(w *facts, prefix string, links []feed.Link) {
+	for i, l := range links {
+		state := "send_bulk"
+		if l.Online {
+			state = "online"
+		}
+		w.add(prefix+strconv.Itoa(i),
+			fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%.0f", l.Host, l.Port, state, l.Offset, l.Silent.Seconds()))
+	}
+}
+
+// infoSyncs writes the counts of full and partial syncs.
+func infoSyncs(a *nodeActor, w *facts) {
+	syncs := a.node.feed.State().Syncs
+	w.add("sync_full", syncs.Full)
+	w.add("sync_partial_ok", syncs.Partial)
+	w.add("sync_partial_err", syncs.Missed)
+}
+
+// role is ROLE for a standalone server.
+func role(a *nodeActor, _ *Client, call *cache.Call) {
+	s := a.node.feed.State()
+	call.Reply.Array(3)
+	call.Reply.BulkString("master")
+	call.Reply.Int(s.End)
+	call.Reply.Array(len(s.Links))
+	for _, l := range s.Links {
+		handler.AppendList(call.Reply, []string{l.Host, strconv.Itoa(l.Port), strconv.FormatInt(l.Offset, 10)})
+	}
+}
+
+// facts describes the feed for the findings.
+func (f *replicaFeed) facts() *findings.Feed {
+	s, facts := f.State(), &findings.Feed{Fenced: f.node.Config().RefusesWrites()}
+	for _, gap := range s.Gaps {
+		facts.Gaps = append(facts.Gaps, findings.FeedGap(gap))
+	}
+	if s.Failure.Cause != nil {
+		facts.Failed = net.JoinHostPort(s.Failure.Host, strconv.Itoa(s.Failure.Port))
+		facts.Cause = s.Failure.Cause.Error()
+	}
+	return facts
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 
 	"duva/actor"
 	"duva/cache"
@@ -269,12 +270,12 @@ func (published) toNode() {}
 // Publish sends a message to the subscribers of this node. The node keeps message, which must not change. Any goroutine may
 // call Publish.
 func (n *Node) Publish(channel string, message []byte) {
-	n.offerNews(published{Channel: []byte(channel), Text: message}, len(channel)+len(message))
+	n.pubsubQueue.offer(published{Channel: []byte(channel), Text: message}, len(channel)+len(message))
 }
 
 // PublishShard is Publish for a shard channel.
 func (n *Node) PublishShard(channel string, message []byte) {
-	n.offerNews(published{Channel: []byte(channel), Text: message, Shard: true}, len(channel)+len(message))
+	n.pubsubQueue.offer(published{Channel: []byte(channel), Text: message, Shard: true}, len(channel)+len(message))
 }
 
 // pubsubChannels: PUBSUB CHANNELS [pattern] and PUBSUB SHARDCHANNELS [pattern]
@@ -355,4 +356,75 @@ var pubsubCommands = []command{
 	{run: pubsubNumSub(shardChannel), Command: cache.Command{Name: "pubsub|shardnumsub", Flags: pubsubFlags, Since: "7.0.0", Complexity: "O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels",
 		Traits: censusTraits, Summary: "Returns the numbers of subscribers of some shard channels.", Syntax: "[shardchannel [shardchannel ...]]"}},
 	helpCommand("pubsub", "6.2.0"),
+}
+
+// pubsubQueue holds everything for subscribers that waits for the node actor, in order: messages of other nodes,
+// keyspace events, and the requests that complete after them. The actor's mailbox counts messages, so it would silently
+// drop a burst of short ones, such as the one after a pause of the process. This queue counts bytes instead. If it
+// overflows, the subscribers are disconnected, so that they know of the gap. Any goroutine may add to it.
+type pubsubQueue struct {
+	node *Node
+
+	mu      sync.Mutex
+	waiting []nodeMessage
+	bytes   int  // of the waiting messages that may be dropped
+	dropped bool // one of the waiting messages reports a gap
+}
+
+const (
+	// pubsubQueueBytes limits a pubsubQueue, unless it has a single message. Beyond it, messages and events are
+	// dropped, and the subscribers are disconnected.
+	pubsubQueueBytes = 64 << 20
+
+	queuedOverhead = 128 // bytes of memory for a message or event, beside its text
+)
+
+// pubsubQueued asks the node actor to empty its pubsubQueue.
+type pubsubQueued struct{}
+
+func (pubsubQueued) toNode() {}
+
+// offer queues a message of so many bytes, or reports a gap if there is no room. Any goroutine may call it.
+func (q *pubsubQueue) offer(m nodeMessage, bytes int) { q.addAndWake(m, bytes+queuedOverhead) }
+
+// put queues a message that must not be lost. Its sender waits for it, or sends few.
+func (q *pubsubQueue) put(m nodeMessage) { q.addAndWake(m, 0) }
+
+func (q *pubsubQueue) addAndWake(m nodeMessage, bytes int) {
+	n, first := q.node, q.add(m, bytes)
+	if first && !n.sys.Postpone(actor.Collect, q.drainHere) && !n.nodeRef.Tell(pubsubQueued{}) {
+		n.certainly(pubsubQueued{})
+	}
+}
+
+// drainHere lets the node actor handle all messages of a batch on the goroutine of that batch, which wakes no worker.
+func (q *pubsubQueue) drainHere() {
+	if !q.node.nodeRef.TellHere(pubsubQueued{}) {
+		q.node.certainly(pubsubQueued{})
+	}
+}
+
+// add appends a message, and reports whether the queue was empty. It never drops a message of 0 bytes.
+func (q *pubsubQueue) add(m nodeMessage, bytes int) (first bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	first = len(q.waiting) == 0
+	switch {
+	case bytes == 0 || q.bytes == 0 || q.bytes+bytes <= pubsubQueueBytes:
+		q.waiting = append(q.waiting, m)
+		q.bytes += bytes
+	case !q.dropped:
+		q.waiting = append(q.waiting, missed{why: "they arrive faster than this node can deliver them"})
+		q.dropped = true
+	}
+	return first
+}
+
+// take empties the queue. The node actor handles all its messages in one turn, so nobody subscribes in between.
+func (q *pubsubQueue) take() []nodeMessage {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all := q.waiting
+	q.waiting, q.bytes, q.dropped = nil, 0, false
+	return all
 }

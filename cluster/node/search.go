@@ -55,10 +55,11 @@ func (q *query) part(shards []int) []byte {
 var errPart = errors.New("the part of a search cannot be read: the nodes run different versions")
 
 // parsePart decodes the arguments of query.part from the digest on.
-func (n *Node) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
+func (x *indexes) parsePart(args [][]byte) (q *query, digest string, shards []int, err error) {
 	if len(args) < 6 {
 		return nil, "", nil, errPart
 	}
+	n := x.node
 	q = &query{cmd: n.shared.Table.Lookup(args[1]), args: args[4:]}
 	for word := range bytes.FieldsSeq(args[3]) {
 		shard, ok := cache.ParseInt(word)
@@ -87,10 +88,10 @@ func (q *query) search() (*cache.Search, error) {
 }
 
 // searchForPeer runs the command of query.part. The reply is a partial result for all its shards, or an error.
-func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
-	q, digest, shards, err := n.parsePart(args)
+func (x *indexes) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
+	q, digest, shards, err := x.parsePart(args)
 	known := func() *indexset.Definition {
-		if d := n.indexes.set.Load().Get(string(q.args[1])); d != nil && d.Digest == digest {
+		if d := x.set.Load().Get(string(q.args[1])); d != nil && d.Digest == digest {
 			return d
 		}
 		return nil
@@ -105,7 +106,7 @@ func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 			reply(err, nil)
 			return
 		}
-		s := &scattering{node: n, query: q, merge: result.Merge, forPeer: true}
+		s := &scatterGather{node: x.node, query: q, merge: result.Merge, forPeer: true}
 		s.done = func(err error) { reply(err, func(r *resp.Reply) { r.Bulk(result.Partial()) }) }
 		s.ask(shards)
 	}
@@ -113,11 +114,13 @@ func (n *Node) searchForPeer(round []byte, args [][]byte, reply replyFunc) {
 		run(err)
 		return
 	}
-	n.refreshIndexes(run) // the other node may have learnt of the index first
+	x.refresh(run) // the other node may have learnt of the index first
 }
 
-// scattering passes the results of the shards to merge. It belongs to the node actor.
-type scattering struct {
+// scatterGather runs one round of a query on some shards, and passes their results to merge. A result that lacks a
+// shard would look complete to the client. So it asks again while a shard has no leader, and ends with an error if one
+// does not answer in time. It belongs to the node actor.
+type scatterGather struct {
 	node    *Node
 	query   *query
 	merge   func(partial []byte)
@@ -131,13 +134,8 @@ type scattering struct {
 	until   time.Duration // when the attempts end; 0: none has failed
 }
 
-// scatter runs a query on all shards, and then calls done. The caller and done hold the token of the node actor.
-func (n *Node) scatter(q *query, merge func([]byte), done func(error)) {
-	(&scattering{node: n, query: q, merge: merge, done: done}).ask(n.RoutedLayout().Present())
-}
-
 // ask begins an attempt.
-func (s *scattering) ask(shards []int) {
+func (s *scatterGather) ask(shards []int) {
 	n, routes := s.node, s.node.shared.Routes()
 	byOwner, byPeer, lost := map[int][]int{}, map[string][]int{}, []int(nil)
 	for _, shard := range heirsIn(routes, shards...) {
@@ -163,11 +161,11 @@ func (s *scattering) ask(shards []int) {
 }
 
 // answerFor returns a function that passes on the answer for some shards. Any goroutine may call it, once.
-func (s *scattering) answerFor(shards []int) func(partial []byte, err error) {
-	return func(partial []byte, err error) { s.node.inNodeTurn(0, func() { s.answered(shards, partial, err) }) }
+func (s *scatterGather) answerFor(shards []int) func(partial []byte, err error) {
+	return func(partial []byte, err error) { s.node.holdNode(0, func() { s.answered(shards, partial, err) }) }
 }
 
-func (s *scattering) askPeer(peer string, shards []int) {
+func (s *scatterGather) askPeer(peer string, shards []int) {
 	answer := s.answerFor(shards)
 	s.node.ports.ForwardTo(peer, 2, s.query.part(shards), func(reply []byte, _ bool, err error) {
 		var v resp.Value
@@ -188,7 +186,7 @@ func (s *scattering) askPeer(peer string, shards []int) {
 }
 
 // answered takes the answer for some shards. After the last one of an attempt, it ends the search or begins the next attempt.
-func (s *scattering) answered(shards []int, partial []byte, err error) {
+func (s *scatterGather) answered(shards []int, partial []byte, err error) {
 	switch {
 	case len(shards) == 0:
 	case err == nil:
@@ -211,13 +209,64 @@ func (s *scattering) answered(shards []int, partial []byte, err error) {
 	case s.forPeer || now >= s.until:
 		s.done(s.unanswered())
 	default:
-		s.node.inNodeTurn(returnedWait, func() { s.ask(s.missing) })
+		s.node.holdNode(returnedWait, func() { s.ask(s.missing) })
 	}
 }
 
-func (s *scattering) unanswered() error {
+func (s *scatterGather) unanswered() error {
 	if s.node.Replicated() {
 		return indexset.Refusal(cache.NoLeader.Fault(nil))
 	}
 	return indexset.Refusal(fmt.Sprintf("CLUSTERDOWN a search needs all shards, and shard %d does not answer: %v", s.missing[len(s.missing)-1], s.reason))
+}
+
+// shardScan searches some shards of one actor, one after another and in slices. It belongs to that actor.
+//
+// In a cluster each shard is confirmed first. Confirming each slice would cost a round trip for every 0.2 ms of work.
+type shardScan struct {
+	actor  *shardActor
+	search *cache.Search
+	shards []readShard // that are not done
+	done   func(partial []byte, err error)
+}
+
+// scan runs a query on some of the actor's shards. Any goroutine may call it. done is called once, in a turn of an actor.
+func (a *shardActor) scan(q *query, shards []int, done func(partial []byte, err error)) {
+	s := &shardScan{actor: a, done: done}
+	for _, number := range shards {
+		s.shards = append(s.shards, readShard{number: number, strict: q.strict})
+	}
+	a.schedule(func() {
+		var err error
+		switch s.search, err = q.search(); {
+		case err != nil:
+			done(nil, err)
+		case !a.node.Clustered():
+			s.slice()
+		default:
+			a.confirm(s.shards, func(err error) { done(nil, err) }, s.slice)
+		}
+	})
+}
+
+// slice runs the next slice.
+func (s *shardScan) slice() {
+	a := s.actor
+	a.adoptIndexes()
+	defer a.publishUsage() // a search builds the parts of its index that are missing
+	for now := a.node.now(); len(s.shards) > 0; {
+		shard := s.shards[0]
+		if a.replaced(shard) {
+			s.done(nil, errDeposed)
+			return
+		}
+		if s.search.Step(a.space, shard.number, now) {
+			s.shards = s.shards[1:]
+		}
+		if s.search.Busy() && len(s.shards) > 0 {
+			a.scheduleAfterInput(s.slice)
+			return
+		}
+	}
+	s.done(s.search.Partial(), nil)
 }

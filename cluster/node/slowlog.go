@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,16 +13,29 @@ import (
 	"duva/cluster/internal/command/auditlog"
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
+	"duva/config"
 )
 
 // commandLog holds the commands of SLOWLOG, or of another log of COMMANDLOG. Slow commands are those that took at least
 // slowlog-log-slower-than: see session.Round.Slow for the measurement. A log holds the last commands, as many as its setting allows, with at
 // most 5 KB each by default. Drivers of clients add to it, so it has a lock; such commands are rare.
 type commandLog struct {
+	node *Node
+	kind logKind
+
 	mu      sync.Mutex
 	entries []slowEntry          // oldest first
 	next    int64                // id of the next entry
 	times   map[string]slowTimes // of all slow commands since CONFIG RESETSTAT, by name
+}
+
+// commandLogs has one log of each kind.
+type commandLogs [logKinds]commandLog
+
+func (logs *commandLogs) init(n *Node) {
+	for kind := range logKinds {
+		logs[kind].node, logs[kind].kind = n, kind
+	}
 }
 
 type slowEntry struct {
@@ -130,25 +144,24 @@ func secrets(call *cache.Call) func(i int) bool {
 func slowlogGet(a *nodeActor, _ *Client, call *cache.Call) {
 	switch len(call.Args) {
 	case 2:
-		a.node.showLog(slowCommands, []byte("10"), call)
+		a.node.commandLogs[slowCommands].show([]byte("10"), call)
 	case 3:
-		a.node.showLog(slowCommands, call.Args[2], call)
+		a.node.commandLogs[slowCommands].show(call.Args[2], call)
 	default:
 		appendSubcommandSyntax(call)
 	}
 }
 
-// showLog replies with the latest entries of a log. most is the argument with their number.
-func (n *Node) showLog(kind logKind, most []byte, call *cache.Call) {
+// show replies with the latest entries of a log. most is the argument with their number.
+func (l *commandLog) show(most []byte, call *cache.Call) {
 	count, ok := cache.ParseInt(most)
 	if !ok || count < -1 {
 		call.Reply.Error("ERR count should be greater than or equal to -1")
 		return
 	}
-	l := &n.commandLogs[kind]
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(kind.kept(n.Config()))
+	l.trim(l.kind.kept(l.node.Config()))
 	shown := len(l.entries)
 	if count >= 0 {
 		shown = int(min(count, int64(shown)))
@@ -170,19 +183,21 @@ func (e *slowEntry) append(call *cache.Call) {
 	r.BulkString(e.name)
 }
 
-func slowlogLen(a *nodeActor, _ *Client, call *cache.Call)   { a.node.countLog(slowCommands, call) }
-func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) { a.node.resetLog(slowCommands, call) }
+func slowlogLen(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.commandLogs[slowCommands].count(call)
+}
+func slowlogReset(a *nodeActor, _ *Client, call *cache.Call) {
+	a.node.commandLogs[slowCommands].reset(call)
+}
 
-func (n *Node) countLog(kind logKind, call *cache.Call) {
-	l := &n.commandLogs[kind]
+func (l *commandLog) count(call *cache.Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trim(kind.kept(n.Config()))
+	l.trim(l.kind.kept(l.node.Config()))
 	call.Reply.Int(int64(len(l.entries)))
 }
 
-func (n *Node) resetLog(kind logKind, call *cache.Call) {
-	l := &n.commandLogs[kind]
+func (l *commandLog) reset(call *cache.Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil
@@ -201,3 +216,136 @@ var slowlogCommands = []command{
 		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Summary: "Deletes all slow commands from the log."}},
 	helpCommand("slowlog", "6.2.0"),
 }
+
+// logKind names one of the logs of COMMANDLOG.
+type logKind int
+
+const (
+	slowCommands logKind = iota // SLOWLOG shows the same
+	largeRequests
+	largeReplies
+	logKinds
+)
+
+var logNames = [logKinds]string{"slow", "large-request", "large-reply"}
+
+// kept returns the greatest number of entries in a log.
+func (k logKind) kept(cfg *config.Config) int64 {
+	return [logKinds]int64{cfg.SlowlogMaxLen, cfg.LargeRequestMaxLen, cfg.LargeReplyMaxLen}[k]
+}
+
+// leastLogged returns the least size that a setting such as commandlog-reply-larger-than asks for.
+func leastLogged(setting int64) int64 {
+	if setting < 0 {
+		return math.MaxInt64
+	}
+	return setting
+}
+
+// noteSizes adds the large commands of the round to COMMANDLOG, and all of them to the survey of HOTKEYS START.
+func (w *work) noteSizes(cfg *config.Config) {
+	s := w.node.hotKeys.running(w.node)
+	if s == nil {
+		w.round.Sized(leastLogged(cfg.LargeRequest), leastLogged(cfg.LargeReply), w.large)
+		return
+	}
+	w.round.Slow(0, s.addTime)
+	w.round.Sized(0, 0, func(call *cache.Call, request, reply int64) {
+		s.add(netMetric, call, request+reply)
+		w.recordSizes(call, request, reply)
+	})
+}
+
+func (w *work) recordSizes(call *cache.Call, request, reply int64) {
+	cfg := w.node.Config()
+	if request >= leastLogged(cfg.LargeRequest) {
+		w.record(largeRequests, call, request)
+	}
+	if reply >= leastLogged(cfg.LargeReply) {
+		w.record(largeReplies, call, reply)
+	}
+}
+
+// onNamedLog returns the function of a subcommand whose last argument names a log.
+func onNamedLog(run func(*commandLog, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
+	return func(a *nodeActor, _ *Client, call *cache.Call) {
+		kind := slices.IndexFunc(logNames[:], func(name string) bool { return cache.Is(call.Args[len(call.Args)-1], name) })
+		if kind < 0 {
+			call.Reply.Error("ERR type should be one of the following: slow, large-request, large-reply")
+			return
+		}
+		run(&a.node.commandLogs[kind], call)
+	}
+}
+
+// commandLogGet: COMMANDLOG GET count type
+func commandLogGet(l *commandLog, call *cache.Call) { l.show(call.Args[2], call) }
+
+const logSyntax = "<SLOW|LARGE-REQUEST|LARGE-REPLY>"
+
+// commandLogCommands are the commands for COMMANDLOG, which is from Valkey.
+var commandLogCommands = []command{
+	{run: containerHelp, Command: cache.Command{Name: "commandlog", Group: "server", Since: "8.1.0",
+		Summary: "A container for commands about slow and large commands."}},
+	{run: onNamedLog(commandLogGet), Command: cache.Command{Name: "commandlog|get", Flags: slowlogFlags, Tips: "request_policy:all_nodes nondeterministic_output",
+		Traits: viewsNode, Complexity: "O(N) where N is the number of entries returned", Summary: "Returns the latest entries of a log.", Syntax: "count " + logSyntax}},
+	{run: onNamedLog((*commandLog).count), Command: cache.Command{Name: "commandlog|len", Flags: slowlogFlags,
+		Tips:   "request_policy:all_nodes response_policy:agg_sum nondeterministic_output",
+		Traits: viewsNode, Complexity: "O(1)", Summary: "Returns the number of entries in a log.", Syntax: logSyntax}},
+	{run: onNamedLog((*commandLog).reset), Command: cache.Command{Name: "commandlog|reset", Flags: slowlogFlags,
+		Tips:   "request_policy:all_nodes response_policy:all_succeeded",
+		Traits: trait.ThisNode | trait.Audited | trait.Tokenless, Complexity: "O(N) where N is the number of entries in the log", Summary: "Deletes all entries of a log.", Syntax: logSyntax}},
+	helpCommand("commandlog", ""),
+}
+
+// slowTimes sums up slow commands for INFO, also those that the slow log has dropped since.
+type slowTimes struct {
+	count        int64
+	sum, longest time.Duration
+}
+
+func (t slowTimes) plus(other slowTimes) slowTimes {
+	return slowTimes{t.count + other.count, t.sum + other.sum, max(t.longest, other.longest)}
+}
+
+func (l *commandLog) addTime(cmd *cache.Command, spent time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.times == nil {
+		l.times = map[string]slowTimes{}
+	}
+	l.times[cmd.Name] = l.times[cmd.Name].plus(slowTimes{1, spent, spent})
+}
+
+func (l *commandLog) resetTimes() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.times = nil
+}
+
+// infoTimes writes the sums of all slow commands.
+func (l *commandLog) infoTimes(w *facts) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var all slowTimes
+	for _, t := range l.times {
+		all = all.plus(t)
+	}
+	w.add("slowlog_commands_count", all.count)
+	w.add("slowlog_commands_time_ms_max", inMillis(all.longest))
+	w.add("slowlog_commands_time_ms_sum", inMillis(all.sum))
+}
+
+// statsFields returns the end of a command's line in INFO commandstats. It is empty unless the command has been slow.
+func (l *commandLog) statsFields(cmd *cache.Command) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t, slow := l.times[cmd.Name]
+	if !slow {
+		return ""
+	}
+	return fmt.Sprintf(",slowlog_count=%d,slowlog_time_ms_sum=%s,slowlog_time_ms_max=%s",
+		t.count, inMillis(t.sum), inMillis(t.longest))
+}
+
+func inMillis(d time.Duration) string { return fmt.Sprintf("%.2f", d.Seconds()*1000) }

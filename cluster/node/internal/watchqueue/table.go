@@ -12,9 +12,9 @@ const TickPeriod = 20 * time.Millisecond
 const (
 	longestTurn = 100 * time.Millisecond // then the next turn begins, although the client still watches the key
 	longestWait = 500 * time.Millisecond // then a client continues without a turn
-	lifetime    = time.Second            // a contest ends after so long without a remote client
-	mostUnused  = 3                      // a contest ends after so many turns in a row without a change of the key
-	mostKeys    = 1024                   // further keys get no contest
+	lifetime    = time.Second            // a queue ends after so long without a remote client
+	mostUnused  = 3                      // a queue ends after so many turns in a row without a change of the key
+	mostKeys    = 1024                   // further keys get no queue
 )
 
 // Key identifies a key. Keys with the same hash share their turns.
@@ -30,13 +30,13 @@ type Client struct {
 	Resume func() // ends the wait; it must not call the Table
 }
 
-// Table has the contests for the keys of one actor. The zero value is empty.
+// Table has the queues for the keys of one actor. The zero value is empty.
 type Table struct {
-	byKey map[Key]*contest
-	all   []*contest // in the order of their beginning, so that a simulation repeats
+	byKey map[Key]*queue
+	all   []*queue // in the order of their beginning, so that a simulation repeats
 }
 
-type contest struct {
+type queue struct {
 	key     Key
 	until   time.Duration
 	holder  int64         // the client that has the turn; 0: none, and nobody waits
@@ -50,7 +50,7 @@ type waiter struct {
 	since time.Duration
 }
 
-// Len returns the number of contests.
+// Len returns the number of queues.
 func (t *Table) Len() int { return len(t.all) }
 
 // Has reports whether clients take turns for a key.
@@ -75,9 +75,9 @@ func (t *Table) Begin(key Key, now time.Duration) {
 		return
 	}
 	if t.byKey == nil {
-		t.byKey = map[Key]*contest{}
+		t.byKey = map[Key]*queue{}
 	}
-	c := &contest{key: key, until: now + lifetime}
+	c := &queue{key: key, until: now + lifetime}
 	t.byKey[key], t.all = c, append(t.all, c)
 }
 
@@ -106,9 +106,9 @@ func (t *Table) Leave(key Key, client int64, changed bool, now time.Duration) {
 	}
 }
 
-// Tick enforces the limits of time, and deletes the contests that have ended.
+// Tick enforces the limits of time, and deletes the queues that have ended.
 func (t *Table) Tick(now time.Duration) {
-	t.all = slices.DeleteFunc(t.all, func(c *contest) bool {
+	t.all = slices.DeleteFunc(t.all, func(c *queue) bool {
 		if c.holder != 0 && now-c.since >= longestTurn {
 			c.endTurn(false, now)
 		}
@@ -125,7 +125,7 @@ func (t *Table) Tick(now time.Duration) {
 }
 
 // endTurn passes the turn to the next client.
-func (c *contest) endTurn(changed bool, now time.Duration) {
+func (c *queue) endTurn(changed bool, now time.Duration) {
 	c.holder = 0
 	c.unused++
 	if changed {
@@ -141,14 +141,14 @@ func (c *contest) endTurn(changed bool, now time.Duration) {
 }
 
 // end lets all clients continue.
-func (c *contest) end() {
+func (c *queue) end() {
 	for len(c.waiting) > 0 {
 		c.resumeFirst()
 	}
-	*c = contest{key: c.key}
+	*c = queue{key: c.key}
 }
 
-func (c *contest) resumeFirst() {
+func (c *queue) resumeFirst() {
 	c.waiting[0].Resume()
 	c.waiting[0] = waiter{}
 	c.waiting = c.waiting[1:]

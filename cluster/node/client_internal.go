@@ -1,0 +1,70 @@
+package node
+
+import (
+	"errors"
+
+	"duva/resp"
+)
+
+// internalClient lets the node send one command to itself, such as the FT.DROPINDEX for an expired index. The command
+// may concern shards that other nodes lead, and only the path of a client knows how to reach their logs. So this type
+// drives a Client without a connection. Its steps run one after the other, outside the turns of actors.
+type internalClient struct {
+	client *Client
+	out    resp.Reply
+	done   func(error)
+}
+
+var errInternalCommandWaits = errors.New("clients are paused, or a shard has no leader")
+
+// runInternalCommand runs a command with all rights, and gives up if it has to wait.
+// done holds the token of the node actor.
+func (n *Node) runInternalCommand(command []string, done func(error)) {
+	n.sys.After(0, func() {
+		o := &internalClient{client: n.Connect("self:0", "self:0"), done: done}
+		o.client.sess.Entrust(command)
+		o.client.Open()
+		o.start()
+	})
+}
+
+// await calls step when the actors have done their part.
+func (o *internalClient) await(step func()) {
+	o.client.OnDone(func() { o.client.node.sys.After(0, step) })
+}
+
+func (o *internalClient) start() {
+	if o.client.Start() == Running {
+		o.await(o.finish)
+		return
+	}
+	err := o.result()
+	o.client.Close()
+	o.client.node.holdNode(0, func() { o.done(err) })
+}
+
+func (o *internalClient) finish() {
+	if o.client.Finished() {
+		o.emit()
+	} else {
+		o.await(o.finish)
+	}
+}
+
+func (o *internalClient) emit() {
+	if o.client.Emit(&o.out) {
+		o.await(o.emit)
+	} else {
+		o.start()
+	}
+}
+
+func (o *internalClient) result() error {
+	switch reply, size, err := resp.Decode(o.out.AppendTo(nil)); {
+	case err != nil || size == 0:
+		return errInternalCommandWaits
+	case reply.Kind == resp.KindError:
+		return errors.New(string(reply.Text))
+	}
+	return nil
+}

@@ -1,0 +1,265 @@
+package node
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/crossnode/quota"
+)
+
+// With a log, evictions are commands in the log. Before the leader closes an entry, it compares the writes that wait with the room that
+// is left, and puts evictions for the difference in front of them. Writes without room wait: see commit.Pipeline.Allow.
+//
+// The room of a node that stands alone follows from its memory. That of a shard in a cluster follows from the quotas of all nodes that
+// hold the shard: see package quota.
+
+// logMemory is the state with which the executor of a log keeps to maxmemory.
+type logMemory struct {
+	evictions job
+	request   request       // of the evictions
+	restUntil time.Duration // before which no eviction is proposed, because the last ones were refused, or none was found
+
+	// Only in a cluster:
+	grants    []quota.Grant
+	cold      cache.Coldness // as the leader has measured it
+	policyDue time.Duration  // see awaitsPolicy; 0: the nodes agree
+	published shardFigures
+}
+
+// proposedText limits the bytes of the keys that one entry evicts. The other bound is proposedItems, and two more for each write.
+const proposedText = 256 << 10
+
+// allow renews the allowance of a log, and puts the evictions that its next entry needs in front of the writes. free is the memory
+// that this node has left. choose adds victims with the given bytes to the evictions, up to a number of items, and returns their bytes.
+func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
+	if room != quota.Unlimited {
+		room.Limit = a.node.forOneValue(room.Limit)
+	}
+	s.Allow(room, free, func(bytes int64, writes int) *commit.Request {
+		if a.node.sys.Elapsed() < s.restUntil {
+			return nil
+		}
+		s.evictions.reset()
+		freed := choose(bytes, proposedItems+2*writes)
+		if freed <= 0 {
+			return nil
+		}
+		s.evictions.build(a.node.layout, a.node.now())
+		s.request = request{batch: &s.evictions.batch, shard: s.Number, evicts: s, turn: commit.Request{Frees: freed}}
+		return s.request.ordered()
+	})
+}
+
+// evictionsEnded notes that the evictions of a log have been applied, or have not.
+func (a *executor) evictionsEnded(s *logState) {
+	if s.Evicting = false; s.evictions.refused() {
+		s.restUntil = a.node.sys.Elapsed() + a.node.sweepPeriod()
+	}
+}
+
+// Prepare implements commit.Log.
+func (l *shardLog) Prepare() {
+	a, s := l.shardActor, l.s
+	s.Terms = termsOf(a.node.Config(), a.node.level())
+	room, free := a.roomOf(s)
+	least := quota.Unlimited.Credit
+	for _, g := range s.grants {
+		least = min(least, g.Report.Free)
+	}
+	s.Ease(least)
+	if room != quota.Unlimited && a.node.Replicated() {
+		room.Floor = 1 // no other shard could give way
+		if a.awaitsPolicy(s) {
+			room.Floor = quota.Never
+		}
+	}
+	a.allow(s, room, free, func(bytes int64, items int) int64 {
+		if room.Floor == quota.Never || a.node.pauses.still() {
+			return 0
+		}
+		freed := a.choose(&s.evictions, s.Number, room.Floor, bytes, items)
+		if freed == 0 {
+			s.restUntil = a.node.sys.Elapsed() + reportRest/2
+			a.measure(s) // the nodes must learn that the shard has become warmer
+		}
+		return freed
+	})
+}
+
+// policyTime limits the wait for a shared eviction policy. If the nodes still disagree then, the leader's counts.
+const policyTime = 3 * time.Second
+
+// awaitsPolicy reports whether this node's policy evicts while another node's does not, and only since a moment ago.
+// A node's new limit can arrive before or after the shared policy that the same CONFIG SET has changed.
+func (a *shardActor) awaitsPolicy(s *logState) bool {
+	keeps := func(g quota.Grant) bool { return g.Report.Keeps }
+	if !a.limits.evicts || !slices.ContainsFunc(s.grants, keeps) {
+		s.policyDue = 0
+		return false
+	}
+	now := a.node.sys.Elapsed()
+	s.policyDue = cmp.Or(s.policyDue, now+policyTime)
+	return now < s.policyDue
+}
+
+// roomOf returns the room of a shard, and the memory that this node has left. The latter is newer than the node's own quota.
+func (a *shardActor) roomOf(s *logState) (room quota.Room, free int64) {
+	room, free = quota.Unlimited, quota.Unlimited.Credit
+	if len(s.grants) == 0 && a.limits.bytes == 0 {
+		return room, free
+	}
+	own := a.limits.evicts && a.space.EvictableIn(s.Number) > 0
+	for i := range s.grants {
+		s.Ledger.Review(&s.grants[i])
+	}
+	for _, g := range s.grants {
+		if g.Report != a.ownReport {
+			room = room.Within(g, s.Ledger.Grown(), a.limits.evicts, own)
+		} else if g.Report.Limit == a.limits.bytes {
+			room = room.Within(g, s.Ledger.Grown(), true, true)
+		}
+	}
+	if a.limits.bytes != 0 {
+		free, room.Limit = a.limits.bytes-a.counted(), min(room.Limit, a.limits.bytes)
+		if !own && !(a.limits.evicts && a.node.memory.evictable()) && !a.node.memory.shrinking() {
+			room.Reach = min(room.Reach, free)
+		}
+	}
+	return room, free
+}
+
+// readReports translates new reports of the nodes into the grants of the actor's shards, and into the needs of those that it follows.
+func (a *shardActor) readReports() {
+	heard := a.node.quotas.heard.Load()
+	if heard == a.heard {
+		return
+	}
+	var before []heardReport
+	if a.heard != nil {
+		before = *a.heard
+	}
+	has := func(all []heardReport, r *quota.Report) bool {
+		return slices.ContainsFunc(all, func(h heardReport) bool { return h.Report == r })
+	}
+	a.heard = heard
+	for _, h := range *heard {
+		if h.from == [20]byte{} {
+			a.ownReport = h.Report
+		}
+	}
+	for s := range a.logs {
+		s.grants = slices.DeleteFunc(s.grants, func(g quota.Grant) bool { return !has(*heard, g.Report) })
+		if !s.Leads() && a.node.quotas.ignores(s.Number) {
+			continue
+		}
+		led := s.Leads() || s.awaitsLead()
+		for _, h := range *heard {
+			row, own := a.node.quotas.rowOf(h.Report, s.Number), h.from == [20]byte{}
+			if row == nil {
+				continue
+			}
+			led = led || row.Leads && !own
+			if has(before, h.Report) { // the ledger may have forgotten its index by now
+				continue
+			}
+			if h.Limit != 0 {
+				s.grants = append(s.grants, s.Ledger.Grant(h.Report, row))
+			}
+			// The entries that this replica lacks may have made room for a large write already.
+			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
+			if row.Leads && !own && !s.Leads() && !early {
+				s.cold, s.Target = row.Cold, s.Ledger.At(row.Index)+row.Wants
+			}
+		}
+		a.awaitsPolicy(s) // its time also runs without writes
+		if !led {
+			s.cold, s.Target = 0, s.Ledger.Grown()
+		}
+	}
+}
+
+// logs visits the shards of an actor of a member.
+func (a *shardActor) logs(yield func(*logState) bool) {
+	for _, s := range a.ownLogs {
+		if !yield(s) {
+			return
+		}
+	}
+}
+
+// measure samples the coldness of a shard that this node leads.
+func (a *shardActor) measure(s *logState) {
+	if s.cold = 0; a.limits.evicts {
+		s.cold = a.space.Coldness(s.Number, a.node.now(), a.node.sys.Uint64())
+	}
+}
+
+// publishFigures publishes the figures of a shard. The actor has published its usage since the last entry of the shard.
+func (s *logState) publishFigures() {
+	if s.Leads() && s.Writes() == 0 && !s.Writing() {
+		s.Target = s.Ledger.Grown()
+	}
+	s.published.index.Store(s.Index())
+	s.published.leads.Store(s.Leads())
+	s.published.cold.Store(uint64(s.cold))
+	s.published.wants.Store(max(0, s.Target-s.Ledger.Grown()))
+}
+
+// relieveShards is relief for a member: it lets each shard that the node leads act on the last reports.
+func (a *shardActor) relieveShards() {
+	a.readReports()
+	if a.limits.bytes != 0 && (a.ownReport == nil || a.ownReport.Limit != a.limits.bytes) {
+		a.node.quotas.reportUrgently()
+	}
+	now := a.node.sys.Elapsed()
+	measures := now-a.measured >= reportRest
+	if measures {
+		a.measured = now
+	}
+	for s := range a.logs {
+		if s.Leads() && measures {
+			a.measure(s)
+		}
+		s.Advance()
+	}
+	a.publishUsage()
+}
+
+// Prepare implements commit.Log. The journal holds all shard actors.
+func (j *journal) Prepare() {
+	n := j.node
+	j.Terms = termsOf(n.Config(), Level)
+	limit := n.shards[0].limits.bytes
+	if limit == 0 {
+		j.Allow(quota.Unlimited, 0, nil)
+		return
+	}
+	if !j.CanPropose() {
+		return
+	}
+	for _, a := range n.shards {
+		a.publishUsage()
+	}
+	free := limit - n.memory.counted(limit) - j.Freeing()
+	room := quota.Room{Credit: free, Reach: free, Limit: limit}
+	if n.memory.evictable() || n.memory.shrinking() {
+		room.Reach = limit
+	}
+	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
+		if n.pauses.still() || n.askCrowded() {
+			return 0
+		}
+		for range 2 * len(n.shards) { // each actor that has no cold keys left corrects its coldness
+			a := n.coldestOf(n.owners)
+			if a == nil || freed >= bytes || len(j.evictions.items) >= items {
+				break
+			}
+			freed += a.choose(&j.evictions, cache.AllShards, n.memory.floor(), min(bytes-freed, max(chargedFrom, bytes/int64(len(n.shards)))), items)
+			a.measureAll()
+		}
+		return freed
+	})
+}

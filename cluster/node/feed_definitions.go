@@ -1,0 +1,124 @@
+package node
+
+import (
+	"slices"
+
+	"duva/cache/script"
+	"duva/cluster/internal/feed"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/level"
+	"duva/resp"
+)
+
+// Several actors change the libraries and indexes, and hold no shard meanwhile. So a mutex orders these changes with
+// the beginning of a full sync.
+
+// storeLibraries replaces the libraries of this node.
+func (n *Node) storeLibraries(all *script.Libraries) {
+	f := n.feed
+	f.definitions.Lock()
+	defer f.definitions.Unlock()
+	if f.sendsDefinitions() {
+		f.sendLibraries(n.Libraries(), all)
+	}
+	n.shared.Scripts.SetLibraries(all)
+}
+
+// store replaces the indexes of this node.
+func (x *indexes) store(all *indexset.Set) {
+	f := x.node.feed
+	f.definitions.Lock()
+	defer f.definitions.Unlock()
+	before := x.set.Swap(all)
+	if f.sendsDefinitions() {
+		f.sendIndexes(before, all)
+	}
+}
+
+// sendsDefinitions reports whether replicas get the changes of definitions. A node that has left its cluster drops all
+// of them, which the replicas must not repeat.
+func (f *replicaFeed) sendsDefinitions() bool {
+	routes := f.node.shared.Routes()
+	if routes != nil && !routes.Member {
+		f.End(errFeedPartial)
+	}
+	return f.State().History != ""
+}
+
+// attachReplica returns a new reader, and the header of a dump with the definitions at its offset.
+func (f *replicaFeed) attachReplica(replica feed.Replica) (*feed.Reader, []byte) {
+	n := f.node
+	f.definitions.Lock()
+	defer f.definitions.Unlock()
+	reader := f.Attach(randomHex(n.sys), replica)
+	if replica.Server != feed.Duva { // other servers ignore the indexes in the header
+		f.sendIndexes(nil, n.indexes.set.Load())
+	}
+	return reader, n.BackupHeader()
+}
+
+// sendLibraries sends the difference of two sets. Deletions come first, because a function may have moved.
+func (f *replicaFeed) sendLibraries(before, after *script.Libraries) {
+	lacks := func(all *script.Libraries, l *script.Library) bool {
+		return all.Get(l.Name) == nil || all.Get(l.Name).Text != l.Text
+	}
+	var commands []byte
+	for _, l := range before.All() {
+		if lacks(after, l) {
+			commands = resp.AppendCommandString(commands, "FUNCTION", "DELETE", l.Name)
+		}
+	}
+	for _, l := range after.All() {
+		if !lacks(before, l) {
+			continue
+		}
+		if l.Level > level.Libraries {
+			f.Use(feed.ServerAPI)
+		}
+		commands = resp.AppendCommandString(commands, "FUNCTION", "LOAD", "REPLACE", l.Text)
+	}
+	f.Append(commands)
+	if !slices.ContainsFunc(after.All(), func(l *script.Library) bool { return l.Level > level.Libraries }) {
+		f.Forget(feed.ServerAPI)
+	}
+}
+
+// sendIndexes sends the difference of two sets. Redis has forms for replicas that succeed if there is nothing to do.
+func (f *replicaFeed) sendIndexes(before, after *indexset.Set) {
+	create, drop, unalias := "FT._CREATEIFNX", "FT._DROPINDEXIFX", "FT._ALIASDELIFX"
+	if f.ServesValkey() {
+		create, drop, unalias = "FT.CREATE", "FT.DROPINDEX", "FT.ALIASDEL"
+	}
+	lacks := func(all *indexset.Set, d *indexset.Definition) bool {
+		return all.Get(d.Name()) == nil || all.Get(d.Name()).Digest != d.Digest
+	}
+	for _, d := range before.All() {
+		if lacks(after, d) {
+			f.Append(resp.AppendCommandString(nil, drop, d.Name())) // with its aliases
+			continue
+		}
+		for _, alias := range d.Aliases {
+			// An alias that moves is only updated, so that searches with it never fail.
+			if !slices.Contains(after.Get(d.Name()).Aliases, alias) && after.Holder(alias) == nil {
+				f.Append(resp.AppendCommandString(nil, unalias, alias))
+			}
+		}
+	}
+	if len(after.All()) == 0 {
+		f.Forget(feed.Indexes)
+	}
+	for _, d := range after.All() {
+		if lacks(before, d) {
+			args, _, _ := resp.CutCommand(nil, []byte(d.Text))
+			_, args, _ = indexset.CutAliases(args)
+			args[0] = []byte(create)
+			f.Use(feed.Indexes)
+			f.Append(resp.AppendCommand(nil, args...))
+		}
+		for _, alias := range d.Aliases {
+			if lacks(before, d) || !slices.Contains(before.Get(d.Name()).Aliases, alias) {
+				f.Append(resp.AppendCommandString(nil, "FT.ALIASUPDATE", alias, d.Name()))
+			}
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"net"
+
+	"duva/cache"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/feed"
+	"duva/cluster/session"
+	"duva/persist/rdb"
+)
+
+// redis-cli --rdb takes a backup with the commands of a replica: REPLCONF and SYNC. The server sends the dump and then closes the
+// connection. A replica sends PSYNC instead, and then receives all later writes too: see replicaFeed.
+
+// Sync is what a client has asked for with REPLCONF and SYNC.
+type Sync struct {
+	Asked     bool // SYNC has ended the session: the driver sends the dump, and then closes the connection
+	Marked    bool // the client accepts a dump that ends with a mark, instead of one that begins with its length
+	Functions bool // the client wants no keys
+	Follows   bool // the command was PSYNC: see Client.ResumeFeed
+
+	possible  bool // the driver can send a dump
+	handshake handshake
+	replica   *feed.Replica // nil: the client is none
+}
+
+// AllowSync notes that the client's driver can send a dump: see Sync. Call it before Open.
+func (c *Client) AllowSync() { c.sync.possible = true }
+
+// Sync returns the client's request for a dump. Only the driver may call it, while no round is under way.
+func (c *Client) Sync() Sync { return c.sync }
+
+const (
+	syncFlags = cache.Admin | cache.NoScript | cache.NoMulti | cache.NoAsyncLoading
+
+	errFollows = "ERR SYNC sends no later writes, so a replica needs PSYNC: see the reply to that command"
+)
+
+var syncCommands = []command{
+	{run: syncDump, Command: cache.Command{Name: "sync", Flags: syncFlags, Group: "server", Since: "1.0.0", Complexity: "O(N) where N is the total number of keys in all databases",
+		Traits:  trait.ThisNode | trait.Audited,
+		Summary: "Sends a dump and closes the connection, for redis-cli --rdb."}},
+	{run: psync, Command: cache.Command{Name: "psync", Flags: syncFlags, Group: "server", Since: "2.8.0", Complexity: "O(N) where N is the total number of keys, for a full sync",
+		Traits: trait.ThisNode | trait.Audited, Summary: "Sends the keys and all later writes to a replica, such as Redis after REPLICAOF.", Syntax: "replicationid offset:integer [FAILOVER]"}},
+	{run: replconf, Command: cache.Command{Name: "replconf", Flags: cache.Admin | cache.NoScript | cache.Loading | cache.Stale | cache.AllowBusy, Group: "server", Since: "3.0.0", Complexity: "O(1)",
+		Traits: trait.ThisNode, Summary: "Describes a replica, or sets the form and content of the dump that SYNC sends.", Syntax: "[option value [option value ...]]"}},
+}
+
+// replconf: REPLCONF [option value ...]
+func replconf(_ *nodeActor, c *Client, call *cache.Call) {
+	if len(call.Args)%2 == 0 {
+		call.Reply.Error(cache.ErrSyntax)
+		return
+	}
+	for args := call.Args[1:]; len(args) > 0; args = args[2:] {
+		c.sync.handshake.hear(args[0], args[1])
+		switch option, value := args[0], args[1]; {
+		case cache.Is(option, "capa") && cache.Is(value, "duva"):
+			c.asReplica().Server = feed.Duva
+		case cache.Is(option, "capa"):
+			c.sync.Marked = c.sync.Marked || cache.Is(value, "eof")
+		case cache.Is(option, "rdb-only") && string(value) == "1":
+		case cache.Is(option, "rdb-filter-only") && cache.Is(value, "functions"):
+			c.sync.Functions = true
+		case cache.Is(option, "rdb-filter-only"):
+			call.Reply.Error("ERR rdb-filter-only knows only the value functions")
+			return
+		case cache.Is(option, "version"): // Redis does not send it
+			c.asReplica().Server = feed.Valkey
+		case cache.Is(option, "listening-port"):
+			port, _ := cache.ParseInt(value)
+			c.asReplica().Port = int(port)
+		default: // all other options concern the stream of writes, and none changes it
+			c.asReplica()
+		}
+	}
+	call.Reply.OK()
+}
+
+// syncDump: SYNC
+func syncDump(_ *nodeActor, c *Client, call *cache.Call) {
+	switch {
+	case c.sync.replica != nil:
+		call.Reply.Error(errFollows)
+	case !c.sync.possible:
+		call.Reply.Error("ERR SYNC needs a connection of its own: use redis-cli --rdb, or GET /api/backup")
+	case !c.sync.Functions && !c.ReadsAllKeys():
+		call.Reply.Error("NOPERM SYNC sends all keys, so the user needs the right to read all of them")
+	default:
+		c.sync.Asked = true
+		c.sess.Hangup()
+	}
+}
+
+// ReadsAllKeys reports whether the client's user has a pattern that allows it to read every key.
+func (c *Client) ReadsAllKeys() bool {
+	user := c.sess.User()
+	return user == nil || user.ReadsAllKeys()
+}
+
+// psync: PSYNC replicationid offset
+func psync(a *nodeActor, c *Client, call *cache.Call) {
+	replica := c.asReplica()
+	next, isNumber := cache.ParseInt(call.Args[2])
+	switch unfit := a.node.feed.unavailable(); {
+	case a.node.sharded():
+		call.Reply.Error(errFeedSharded)
+	case len(call.Args) > 3:
+		call.Reply.Error("ERR PSYNC FAILOVER can't be sent to a master.")
+	case !isNumber:
+		call.Reply.Error(cache.ErrNotInteger)
+	case !c.sync.possible:
+		call.Reply.Error("ERR PSYNC needs a connection of its own: send REPLICAOF to Redis")
+	case !c.ReadsAllKeys():
+		call.Reply.Error("NOPERM PSYNC sends all keys, so the user needs the right to read all of them")
+	case unfit != nil:
+		call.Reply.Error("NOMASTERLINK " + unfit.Error()) // after ERR, Redis would try SYNC
+	default:
+		replica.History, replica.Next = session.Shown(call.Args[1]), next
+		replica.Age = c.sync.handshake.age(replica.Server)
+		c.sync.Asked, c.sync.Follows = true, true
+		c.public.follows.Store(true)
+		c.sess.Hangup()
+	}
+}
+
+// asReplica notes that the client is a replica, and returns what it has told so far.
+func (c *Client) asReplica() *feed.Replica {
+	if c.sync.replica == nil {
+		host, _, _ := net.SplitHostPort(c.addr)
+		c.sync.replica = &feed.Replica{Host: host}
+	}
+	return c.sync.replica
+}
+
+// handshake is what the REPLCONF of a replica shows of its version. An old server cannot load newer values, such as the
+// TTLs of fields, and Redis does not tell its version. So the node infers it from the capabilities.
+type handshake struct {
+	psync2     bool  // each Redis and Valkey has this capability, unlike most tools
+	rdbChannel bool  // Redis has this one from 8.0 on, unless repl-rdb-channel is off
+	major      int64 // only Valkey tells it, from 8.0 on
+}
+
+// valkeyWithFieldTTLs is the first major version of Valkey that has HPEXPIREAT.
+const valkeyWithFieldTTLs = 9
+
+var errFeedFieldTTLs = errors.New("a field of a hash has a TTL, which needs Valkey 9: upgrade the replica")
+
+// hear notes an option of REPLCONF.
+func (h *handshake) hear(option, value []byte) {
+	switch {
+	case cache.Is(option, "capa"):
+		h.psync2 = h.psync2 || cache.Is(value, "psync2")
+		h.rdbChannel = h.rdbChannel || cache.Is(value, "rdb-channel-repl")
+	case cache.Is(option, "version"):
+		major, _, _ := bytes.Cut(value, []byte("."))
+		h.major, _ = cache.ParseInt(major)
+	}
+}
+
+// age returns how old a server with this handshake may be.
+func (h handshake) age(server feed.Server) feed.Age {
+	switch {
+	case server == feed.Duva, !h.psync2, h.major >= valkeyWithFieldTTLs:
+		return feed.Current
+	case server == feed.Redis && h.rdbChannel:
+		return feed.BeforeExtendedStreams
+	}
+	return feed.BeforeFieldTTLs
+}
+
+// fitDump returns the version of the dump for a replica, if the values need the version least. It lowers the age of the
+// replica, because only a server that can load the dump will follow.
+func fitDump(replica *feed.Replica, least int) (version int, err error) {
+	switch valkey := replica.Server == feed.Valkey; {
+	case least == rdb.Version:
+	case valkey && least > rdb.VersionExpiring:
+		return 0, errFeedExtended
+	case valkey && replica.Age == feed.BeforeFieldTTLs:
+		return 0, errFeedFieldTTLs
+	case valkey:
+		return rdb.VersionValkey, nil
+	case least == rdb.VersionExpiring:
+		replica.Age = min(replica.Age, feed.BeforeExtendedStreams)
+	default:
+		replica.Age = feed.Current
+	}
+	return least, nil
+}

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/session"
+	"duva/resp"
+)
+
+// pipelinedLine is a Line that carries a pipeline, and reads its replies on demand. Both methods call received exactly
+// once, on any goroutine, with a piece of limited size that may end within a reply. sent is as for Line.Forward.
+type pipelinedLine interface {
+	Line
+	// Send sends commands that have n replies, and reads the first piece into the memory of the commands.
+	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
+	// Receive appends the next piece to a buffer.
+	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
+}
+
+// forwarder sends the commands of a pipeline to the node that leads their shards, and brings the replies back. To
+// forward them one by one would cost a round trip for each. So all commands of a round for one leader, a session.Leg,
+// travel together on one connection, and the forwarders of a round work at the same time.
+//
+// A forwarder asks for the next piece of the replies only when the session needs it. Otherwise a client that does not
+// read could fill the memory of this node.
+type forwarder struct {
+	client *Client
+	leg    *session.Leg
+	pipe   pipelinedLine // nil: no leader is known
+	asked  time.Duration // when the last piece was requested
+	sent   bool
+	err    error // why no further piece will come
+}
+
+// startForwarders starts the parts of a Spread round that other nodes run, unless they have begun.
+func (c *Client) startForwarders(w *work) {
+	legs, begun := w.round.Legs(), len(w.forwarders)
+	w.forwarders = slices.Grow(w.forwarders, len(legs))[:len(legs)]
+	for i, leg := range legs[begun:] {
+		to := &w.forwarders[begun+i]
+		*to = forwarder{client: c, leg: leg, asked: c.node.sys.Elapsed()}
+		to.pipe, _ = c.node.ports.Cluster.Line(leg.Shard()).(pipelinedLine)
+		if to.pipe == nil {
+			to.err = errNobody
+			continue
+		}
+		commands, n, proto := leg.Commands(&c.sess)
+		c.join.Add(1)
+		to.pipe.Send(proto, commands, n, to.received)
+	}
+}
+
+func (to *forwarder) received(piece []byte, sent bool, err error) {
+	to.sent, to.err = sent, err
+	to.leg.Absorb(piece, to.client.node.sys.Elapsed()-to.asked)
+	to.client.join.Done()
+}
+
+// resumeForwarder continues the forwarded commands that have the next reply of the round.
+func (c *Client) resumeForwarder(w *work, leg *session.Leg, out *resp.Reply) {
+	to := &w.forwarders[slices.Index(w.round.Legs(), leg)]
+	buffer, starved := c.sess.Spill(leg, out)
+	switch {
+	case !starved:
+	case to.err == nil:
+		to.asked = c.node.sys.Elapsed()
+		c.join.Add(1)
+		to.pipe.Receive(buffer, to.received)
+	case leg.Fail(to.sent):
+		c.Disconnect(errUnknown + to.err.Error())
+	}
+}
+
+// closeForwarders gives up the connections of a round that has ended.
+func (w *work) closeForwarders() {
+	for i := range w.forwarders {
+		if p := w.forwarders[i].pipe; p != nil {
+			p.Close()
+		}
+	}
+	w.forwarders = w.forwarders[:0]
+}

@@ -1,0 +1,196 @@
+package node
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/origins"
+)
+
+// Monitoring must work while a shard actor is busy, for example with a script of several seconds. So INFO, /metrics and /readyz do not
+// hold the shard actors. They ask each of them for a report, and take its previous one if it does not answer in time.
+
+// Times of reports.
+const (
+	reportWait  = 500 * time.Millisecond // after this time without an answer, an actor counts as busy
+	reportAge   = time.Second            // an actor that is not busy renews its report at least so often
+	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long
+)
+
+// report has the figures of a shard actor at one instant. It never changes.
+type report struct {
+	at    time.Duration // by actor.System.Elapsed
+	stats cache.Stats   // of the shards that commands without keys see
+	swept time.Duration
+
+	trackedBytes, trackedKeys, trackedItems int
+	backlogs                                []origins.BacklogSum // by origin; nil: no origin has `write behind`
+
+	// The holder of any shard actor may read the sources of these. Only the report of the first actor has them.
+	trackers, prefixes int
+	logFailed          bool
+}
+
+// reporter passes the reports of a shard actor to other goroutines.
+type reporter struct {
+	last atomic.Pointer[report]
+
+	mu      sync.Mutex
+	hold    actor.Hold
+	since   time.Duration    // when hold was started
+	waiting []*reportRequest // empty: hold has not been started. It does not grow while the actor is busy
+}
+
+// reportRequest waits for the reports of all shard actors that are not busy.
+type reportRequest struct {
+	left atomic.Int64
+	once sync.Once
+	then func()
+}
+
+func (q *reportRequest) answered() {
+	if q.left.Add(-1) == 0 {
+		q.once.Do(q.then)
+	}
+}
+
+// requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an
+// actor. That takes reportWait at most. Any goroutine may call it, also in a turn.
+func (n *Node) requestReports(then func()) {
+	q := &reportRequest{then: then}
+	q.left.Store(int64(len(n.shards)) + 1)
+	for _, a := range n.shards {
+		if !a.requestReport(q) {
+			q.answered()
+		}
+	}
+	actor.After(n.sys, reportWait, n.reportTimeouts, q)
+	q.answered()
+}
+
+// reportTimeout lets INFO answer with the previous figures of a busy shard actor, after reportWait. It is an actor of
+// its own that has no other work, so no script can delay it.
+type reportTimeout struct{}
+
+// Receive implements actor.Receiver.
+func (reportTimeout) Receive(q *reportRequest) { q.once.Do(q.then) }
+
+// requestReport makes the actor answer a request. It returns false if the actor is known to be busy.
+func (a *shardActor) requestReport(q *reportRequest) bool {
+	r, now := &a.reporter, a.node.sys.Elapsed()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case len(r.waiting) == 0:
+		r.since = now
+		r.hold.StartAfter(a.node.sys, 0, a.answerReports, a.node.shardRefs[a.owner].Token())
+	case now-r.since >= reportWait:
+		return false
+	}
+	r.waiting = append(r.waiting, q)
+	return true
+}
+
+// answerReports renews the report for the requests that wait.
+func (a *shardActor) answerReports() {
+	r := &a.reporter
+	r.mu.Lock()
+	waiting := r.waiting
+	r.waiting = nil
+	r.mu.Unlock()
+	a.report()
+	for _, q := range waiting {
+		q.answered()
+	}
+}
+
+// busyTime returns the longest time for which a shard actor has not answered a request.
+func (n *Node) busyTime() (longest time.Duration) {
+	for _, a := range n.shards {
+		a.reporter.mu.Lock()
+		if len(a.reporter.waiting) > 0 {
+			longest = max(longest, n.sys.Elapsed()-a.reporter.since)
+		}
+		a.reporter.mu.Unlock()
+	}
+	return longest
+}
+
+// awaitReports is requestReports for a caller that is not in a turn. It returns false if the node has stopped.
+func (n *Node) awaitReports() bool {
+	var join actor.Join
+	join.Bind(n.sys)
+	join.Add(1)
+	n.requestReports(join.Done)
+	return join.Wait() && !n.sys.Stopped()
+}
+
+// Busy reports whether a shard actor does not answer within half a second. Do not call it from a turn of an actor.
+func (n *Node) Busy() bool { return n.awaitReports() && n.busyTime() >= reportWait }
+
+// RunsScript reports whether a script has been running for more than a moment. Any goroutine may call it.
+func (n *Node) RunsScript() bool { return n.shared.Scripts.Busy() }
+
+// reportWhenDue renews the report of the actor if it is old.
+func (a *shardActor) reportWhenDue() {
+	if last := a.reporter.last.Load(); last == nil || a.node.sys.Elapsed()-last.at >= reportAge {
+		a.report()
+	}
+}
+
+// reportAll renews all reports. The caller holds the tokens of all shard actors.
+func (n *Node) reportAll() {
+	for _, a := range n.shards {
+		a.report()
+	}
+}
+
+// report renews the report of the actor.
+func (a *shardActor) report() {
+	n, space := a.node, a.space
+	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {
+		space = space.Only(routes.Shows)
+	}
+	r := &report{
+		at: n.sys.Elapsed(), stats: space.Stats(), swept: a.swept,
+		trackedBytes: a.tracked.Bytes(), trackedKeys: a.tracked.Keys(), trackedItems: a.tracked.Items(),
+	}
+	if a.owner == 0 {
+		r.trackers, r.prefixes, r.logFailed = len(n.trackers), n.tracking.Prefixes(), n.journaled() && n.journal.failed
+	}
+	r.backlogs = a.origins.SumBacklogs()
+	a.reporter.last.Store(r)
+}
+
+// reported returns the sum of the last reports.
+func (n *Node) reported() (sum report) {
+	sum.stats.Databases = make([]cache.DatabaseStats, n.layout.Databases)
+	sum.backlogs = make([]origins.BacklogSum, n.origins.Len())
+	for _, a := range n.shards {
+		r := a.reporter.last.Load()
+		if r == nil { // the actor has had no turn yet
+			continue
+		}
+		sum.stats.Add(&r.stats)
+		sum.swept += r.swept
+		sum.trackedBytes += r.trackedBytes
+		sum.trackedKeys += r.trackedKeys
+		sum.trackedItems += r.trackedItems
+		for id, b := range r.backlogs {
+			sum.backlogs[id].Add(b)
+		}
+		if a.owner == 0 {
+			sum.trackers, sum.prefixes, sum.logFailed = r.trackers, r.prefixes, r.logFailed
+		}
+	}
+	return sum
+}
+
+// Observes reports whether the last command of the client was INFO. Its driver must not share a goroutine with clients that run scripts.
+func (c *Client) Observes() bool {
+	last := c.sess.Last()
+	return last != nil && last.Name == "info"
+}

@@ -1,0 +1,246 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/commit"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/session"
+	"duva/cluster/waiting"
+	"duva/config"
+)
+
+// CONFIG SET appendonly yes begins the log of a running node. Its journal exists from the start, but has no work until then, because
+// the list of tokens cannot change. All writes pass the journal from one instant on, at which the command holds all actors. Rounds
+// that were planned before return to their clients, which send them there: see bypassesLog. The first snapshot adds the earlier
+// keys to the log, while clients continue to write. Then the log is complete, and the command replies.
+
+// BeginLog creates a log for a running node, with the settings cfg. The log calls the node from then on, as one that was there at the
+// start. It calls snapshotted after each attempt to write its first snapshot, from any goroutine. After an error there is no log.
+type BeginLog func(cfg *config.Config, snapshotted func(error)) (Journal, error)
+
+// logStart is the state of a log that CONFIG SET has begun. The node actor owns it.
+type logStart struct {
+	incomplete bool
+	ending     bool          // see logEnd
+	waiting    []func(error) // called with the result of the next snapshot; at most one for each client
+}
+
+// firstSnapshot is the result of an attempt to complete a new log.
+type firstSnapshot struct{ err error }
+
+func (firstSnapshot) toNode() {}
+
+const appendOnlyFailed = "CONFIG SET failed (possibly related to argument 'appendonly') - "
+
+// refusesAppendOnly returns the reason why the setting appendonly cannot change now, with another way, or nil.
+func (a *nodeActor) refusesAppendOnly(begin bool) error {
+	var reason string
+	_, ends := a.node.ports.Journal.(endingJournal)
+	switch n := a.node; {
+	case n.Clustered():
+		reason = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
+	case a.logStart.ending:
+		reason = "an earlier command is still ending the log: try again when it has replied"
+	case !begin && a.logStart.incomplete:
+		reason = "the log has just begun: try again when INFO shows aof_rewrite_in_progress:0"
+	case !begin && (!ends || len(n.ports.Origins) > 0):
+		reason = "a server with origins ends its log only at a start: run SAVE and SHUTDOWN, move " +
+			datadir.LogFiles() + " away, and start the server with --appendonly no"
+	case n.journal == nil:
+		reason = "a server with origins begins its log only at a start: run SAVE and SHUTDOWN, and start the server with --appendonly yes. It takes the keys over from the dump"
+	case a.loads.reloading || n.shared.Refuses(session.Loading):
+		reason = "the server is loading its dump: try again when PING replies PONG"
+	default:
+		return nil
+	}
+	return errors.New(appendOnlyFailed + reason)
+}
+
+// beginLog makes all writes pass a new log. After an error nothing has changed. The caller holds the tokens of all actors, which
+// wait for the disk meanwhile: for a few syncs of small files.
+func (a *nodeActor) beginLog(cfg *config.Config) error {
+	n := a.node
+	err := libraryStore.write(n, n.Libraries())
+	if err == nil {
+		err = indexStore.write(n, n.indexes.set.Load())
+	}
+	var log Journal
+	n.logs.set(&n.journal.logState) // the log calls the journal at once
+	if err == nil {
+		log, err = n.ports.BeginLog(cfg, func(err error) { n.certainly(firstSnapshot{err}) })
+	}
+	if err != nil {
+		n.logs.set()
+		_ = n.removeDefinitions() // files that remain have no effect without their log
+		return fmt.Errorf("%sthe log cannot be created: %w", appendOnlyFailed, err)
+	}
+	n.ports.Journal = log
+	moveWaiters(&n.queues, &n.journal.queues)
+	n.all.SetSketches(cache.Sketches{})
+	n.shared.SetLogged(true)
+	a.logStart.incomplete = true
+	n.ports.Logger.Info("the log begins; it is complete when it has a snapshot of the keys")
+	return nil
+}
+
+// moveWaiters moves all blocked clients to other queues, which are empty.
+func moveWaiters(from, to *waiting.Queues[*waiter]) {
+	*to, *from = *from, waiting.Queues[*waiter]{}
+	to.Each(func(p *waiting.Place[*waiter]) { p.Client.queues = to })
+}
+
+// firstSnapshot replies to the clients that wait for the new log.
+func (a *nodeActor) firstSnapshot(m firstSnapshot) {
+	waiting := a.logStart.waiting
+	a.logStart = logStart{incomplete: m.err != nil}
+	if m.err == nil {
+		a.node.ports.Logger.Info("the log is complete")
+	}
+	for _, done := range waiting {
+		done(m.err)
+	}
+}
+
+// bypassesLog reports whether a batch for the shard actors has a write that must pass the journal, because the log has begun since
+// its round was planned.
+func (n *Node) bypassesLog(b *cache.Batch) bool {
+	return len(n.ports.Origins) == 0 && n.journaled() && commit.HasWrite(b)
+}
+
+// divert sends batch i of the round to the journal.
+func (c *Client) divert(w *work, i int) {
+	w.asks[i] = request{batch: w.round.Batch(i), shard: Whole, done: &c.join, client: c}
+	dropSlices(w.asks[i].batch)
+	c.node.journal.ref.Post(&w.posts[i])
+}
+
+// dropSlices discards the work of long commands that have begun without a log. They have changed no key yet, and must run with the
+// time and the seed of their entry.
+func dropSlices(b *cache.Batch) {
+	if first, last := b.First, b.Last; b.Slices() > 0 {
+		b.Abandon()
+		b.First, b.Last = first, last
+	}
+}
+
+// CONFIG SET appendonly no ends the log of a running node. After a crash at any step, the next start has all writes
+// that were acknowledged before the command.
+//
+//  1. The node writes a dump, while clients continue to write.
+//  2. Writes pause, and the log is marked as void. From now on a start loads the dump.
+//  3. When no entry is in flight, writes resume without the journal. It returns the rounds that were planned before.
+//  4. When no snapshot is being written, the log is closed and deleted, and the command replies.
+
+// endingJournal is a Journal that can end while its node runs. The node calls the methods in this order.
+type endingJournal interface {
+	// Void makes the next start ignore the log. It waits for the disk. After an error the log is still valid.
+	Void() error
+	// Retire allows no further snapshot, and reports whether the last one has ended.
+	Retire() bool
+	// End closes the log, and then calls done in a turn of any actor.
+	End(done func())
+	// Delete deletes the files. It waits for the disk.
+	Delete() error
+}
+
+// logEnd is one run through these steps.
+type logEnd struct {
+	*nodeActor
+	log   endingJournal
+	reply func(error)
+}
+
+// endLog begins the steps, and calls reply with their result.
+func (a *nodeActor) endLog(reply func(error)) {
+	a.logStart.ending = true
+	e := &logEnd{a, a.node.ports.Journal.(endingJournal), reply}
+	a.saveSoon(func(err error) {
+		if err != nil {
+			e.keep(err)
+			return
+		}
+		e.after(0, e.void)
+	})
+}
+
+// after runs a step after a pause, while all actors are held.
+func (e *logEnd) after(pause time.Duration, step func()) {
+	e.node.holdAll(pause, step)
+}
+
+// onDisk lets the fileWorker run a task, and passes the result to the next step.
+func (e *logEnd) onDisk(task func() error, next func(error)) {
+	done := func(err error) { e.after(0, func() { next(err) }) }
+	e.node.withFiles(func() { done(task()) }, done)
+}
+
+func (e *logEnd) void() {
+	e.hush(1)
+	e.onDisk(e.log.Void, func(err error) { // earlier changes of definitions have passed the fileWorker by then
+		if err != nil {
+			e.hush(-1)
+			e.keep(err)
+			return
+		}
+		e.bypass()
+	})
+}
+
+func (e *logEnd) bypass() {
+	n, j := e.node, e.node.journal
+	j.turn(false) // returns the writes that are in no entry
+	if j.Writing() || j.Writes() > 0 {
+		e.after(retryPeriod, e.bypass)
+		return
+	}
+	j.Lead(false)
+	moveWaiters(&j.queues, &n.queues)
+	n.ports.Journal = nil
+	n.shared.SetLogged(false)
+	cfg := *n.Config()
+	cfg.AppendOnly = false
+	n.apply(&cfg)
+	e.hush(-1)
+	e.retire()
+}
+
+func (e *logEnd) retire() {
+	const snapshotPeriod = 100 * time.Millisecond
+	if !e.log.Retire() {
+		e.after(snapshotPeriod, e.retire)
+		return
+	}
+	e.log.End(func() { e.onDisk(e.deleteFiles, e.deleted) })
+}
+
+func (e *logEnd) deleteFiles() error {
+	if err := e.log.Delete(); err != nil {
+		return err
+	}
+	return e.node.removeDefinitions()
+}
+
+// deleted prepares the journal for another log, and replies.
+func (e *logEnd) deleted(err error) {
+	j := e.node.journal
+	j.turn(false)
+	j.Pipeline = commit.Pipeline{}
+	j.Number, j.failed = Whole, false
+	j.start(&j.executor, j)
+	e.node.ports.Logger.Info("the log has ended; a start loads the dump")
+	if err != nil {
+		err = fmt.Errorf("the log has ended and the dump has the keys, but files remain until the next start: %w", err)
+	}
+	e.logStart.ending = false
+	e.reply(err)
+}
+
+// keep replies that the log cannot end.
+func (e *logEnd) keep(err error) {
+	e.logStart.ending = false
+	e.reply(fmt.Errorf("no dump can replace the log, so it continues; any other settings have changed: %w", err))
+}

@@ -1,0 +1,333 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/command/handler"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/level"
+	"duva/config"
+	"duva/resp"
+)
+
+// The errors for a database other than 0. That of FT.CREATE begins like the one of Redis.
+const (
+	errCreateElsewhere = "Cannot create index on db != 0: send SELECT 0"
+	errIndexElsewhere  = "ERR indexes cover only database 0: send SELECT 0"
+)
+
+// deletedAtOnce is the number of keys that FT.DROPINDEX DD finds with one search.
+const deletedAtOnce = 10_000
+
+// replyFunc ends a command with an error, or else with the reply that write appends.
+type replyFunc func(err error, write func(*resp.Reply))
+
+// laterReply is Client.later for the commands of this file.
+func (c *Client) laterReply() replyFunc {
+	reply := c.later()
+	return func(err error, write func(*resp.Reply)) {
+		if errors.As(err, new(indexset.Refusal)) {
+			reply(handler.ErrorOr("", err, write))
+		} else {
+			reply(handler.ErrorOr("ERR ", err, write))
+		}
+	}
+}
+
+// laterDone is laterReply for a command that replies OK.
+func (c *Client) laterDone() func(error) {
+	reply := c.laterReply()
+	return func(err error) { reply(err, (*resp.Reply).OK) }
+}
+
+// inDatabaseZero returns a command that refuses other databases, and otherwise calls run.
+func inDatabaseZero(refusal string, run func(*nodeActor, *Client, *cache.Call)) func(*nodeActor, *Client, *cache.Call) {
+	return func(a *nodeActor, c *Client, call *cache.Call) {
+		if call.DB != 0 {
+			call.Reply.Error(refusal)
+			return
+		}
+		run(a, c, call)
+	}
+}
+
+// changeIndexes changes the definitions for a command that replies OK.
+func (c *Client) changeIndexes(call *cache.Call, change indexset.Change) {
+	done, change := c.laterDone(), change.Guarded(c.indexGuard(call.Cmd, call.Args[1]))
+	c.node.indexes.refresh(func(err error) { // a refusal must not rest on old definitions
+		if err != nil {
+			done(err)
+			return
+		}
+		c.node.indexes.change(change, done)
+	})
+}
+
+// indexGuard returns a function that refuses an index unless the client may write all keys with its prefixes. So a user cannot drop the
+// index of another application, or spend memory on its keys. Any goroutine may call the function.
+func (c *Client) indexGuard(cmd *cache.Command, name []byte) func(*indexset.Definition) error {
+	user, args := c.sess.User(), [][]byte{[]byte(cmd.Name), bytes.Clone(name)}
+	return func(d *indexset.Definition) error {
+		if user == nil || d == nil {
+			return nil
+		}
+		for _, prefix := range d.Prefixes() {
+			if !user.WritesPrefix(cmd, args, prefix) {
+				return indexset.Refusal(fmt.Sprintf("NOPERM User %s may not write all keys with the prefix %.100q, which the index covers", user.Name(), prefix))
+			}
+		}
+		return nil
+	}
+}
+
+// ftCreate: FT.CREATE index [options] SCHEMA field type ...
+func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
+	d, err := indexset.Define(call.Args)
+	if err == nil {
+		err = c.indexGuard(call.Cmd, call.Args[1])(d)
+	}
+	switch {
+	case err != nil:
+		call.Reply.Error(err.Error())
+	case a.node.full():
+		call.Reply.Error(cache.ErrMemory)
+	default:
+		c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.With(d) })
+	}
+}
+
+// ftDropIndex: FT.DROPINDEX index. The session divides the command if it has the option DD.
+func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
+	if len(call.Args) > 2 {
+		call.Reply.Error(cache.ErrSyntax)
+		return
+	}
+	name := string(call.Args[1])
+	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Without(name) })
+}
+
+// ftEdit: FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE and FT.ALIASDEL
+func ftEdit(a *nodeActor, c *Client, call *cache.Call) {
+	if call.Cmd.Flags&cache.DenyOOM != 0 && a.node.full() {
+		call.Reply.Error(cache.ErrMemory)
+		return
+	}
+	args, _, _ := resp.CutCommand(nil, resp.AppendCommand(nil, call.Args...)) // the change may outlive the reply
+	c.changeIndexes(call, func(present *indexset.Set) (*indexset.Set, error) { return present.Edited(args) })
+}
+
+// ftList: FT._LIST
+func ftList(a *nodeActor, c *Client, call *cache.Call) {
+	if call.DB != 0 {
+		call.Reply.Set(0)
+		return
+	}
+	reply := c.laterReply()
+	a.node.indexes.refresh(func(err error) {
+		all := a.node.indexes.set.Load().All()
+		reply(err, func(r *resp.Reply) {
+			r.Set(len(all))
+			for _, d := range all {
+				r.BulkString(d.Name())
+			}
+		})
+	})
+}
+
+// ftSearch: FT.SEARCH index query [options], FT.HYBRID index SEARCH ..., FT.TAGVALS index field, and FT.INFO index
+func ftSearch(_ *nodeActor, c *Client, call *cache.Call) {
+	c.query(call.Cmd, call.Args, (*cache.Query).Reply)
+}
+
+// ftPart runs a part of another command. Only other nodes and divided commands can send it.
+//
+//	FT._PART SEARCH ...    searches some shards for another node: see query.part
+//	FT._PART ROUND ...     likewise
+//	FT._PART CURSOR owner  runs FT.CURSOR with the other arguments, if this node has the cursor
+//	FT._PART TTL index     returns the nanoseconds until a TEMPORARY index expires on this node
+//	FT._PART KEYS index    returns the number of keys in an index that the user may drop, and some of them
+//	FT._PART FLUSH         drops all indexes, and returns their number
+func ftPart(a *nodeActor, c *Client, call *cache.Call) {
+	x := &a.node.indexes
+	switch args, fromPeer := call.Args, c.sess.Relays() && c.sess.User() == nil; {
+	case fromPeer && cache.Is(args[1], "search"):
+		x.searchForPeer(nil, args[2:], c.laterReply())
+	case fromPeer && cache.Is(args[1], "round") && len(args) > 2:
+		x.searchForPeer(args[2], args[3:], c.laterReply())
+	case fromPeer && cache.Is(args[1], "cursor") && len(args) > 5:
+		if !x.cursors.use(string(args[2]), args[3:], call.Reply) {
+			call.Reply.Error(string(errNoCursor))
+		}
+	case fromPeer && cache.Is(args[1], "ttl") && len(args) == 3:
+		call.Reply.Int(int64(x.expiry.timeLeft(x.set.Load().Get(string(args[2])))))
+	case c.sess.Divided() && cache.Is(args[1], "keys") && call.DB != 0:
+		call.Reply.Error(errIndexElsewhere)
+	case c.sess.Divided() && cache.Is(args[1], "keys"):
+		search := bytes.Fields([]byte("FT.SEARCH index * NOCONTENT LIMIT 0 " + strconv.Itoa(deletedAtOnce)))
+		search[1] = args[2]
+		c.query(a.node.shared.Table.Lookup([]byte("ft.dropindex")), search, func(result *cache.Query, r *resp.Reply, took time.Duration) {
+			flat := resp.Reply{Proto: 2}
+			result.Reply(&flat, took)
+			r.Raw(flat.AppendTo(nil))
+		})
+	case c.sess.Divided() && cache.Is(args[1], "flush"):
+		reply := c.laterReply()
+		x.dropAll(func(dropped int, err error) {
+			reply(err, func(r *resp.Reply) { r.Int(int64(dropped)) })
+		})
+	default:
+		call.Reply.Error("ERR only the server itself sends this command")
+	}
+}
+
+// dropFlushedIndexes drops the indexes after a transaction with a flush.
+func (c *Client) dropFlushedIndexes(w *work) {
+	c.node.holdNode(0, func() {
+		c.node.indexes.dropAll(func(_ int, err error) {
+			w.round.Flushed(err == nil)
+			c.join.Done()
+		})
+	})
+}
+
+// dropAll drops the indexes for a flush. A cluster needs a leader for that, even if this node knows no index.
+func (x *indexes) dropAll(done func(dropped int, err error)) {
+	x.refresh(func(err error) {
+		count := len(x.set.Load().All())
+		if err != nil || count == 0 {
+			done(0, err)
+			return
+		}
+		none := func(*indexset.Set) (*indexset.Set, error) { return new(indexset.Set), nil }
+		x.change(none, func(err error) { done(count, err) })
+	})
+}
+
+func infoSearch(a *nodeActor, w *facts) {
+	w.add("search_number_of_indexes", len(a.node.indexes.set.Load().All()))
+	w.add("search_used_memory_indexes", w.stats.IndexBytes)
+}
+
+// searchRow completes the row of a command about indexes. None of them can be part of a script, because replicas would not agree on
+// the definitions.
+func searchRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
+	row.Group, row.Since = "search", "8.0.0"
+	if !row.Internal { // a flush has FT._PART on every level
+		row.Level = max(row.Level, level.Indexes)
+	}
+	row.Flags |= cache.NoScript | cache.NoMulti
+	return command{run: run, Command: row}
+}
+
+// queryRow is searchRow for a command that only reads an index. It can be part of a transaction.
+func queryRow(run func(*nodeActor, *Client, *cache.Call), row cache.Command) command {
+	c := searchRow(inDatabaseZero(errIndexElsewhere, run), row)
+	c.Flags = cache.ReadOnly | cache.NoScript
+	return c
+}
+
+// editRow is searchRow for a command of ftEdit.
+func editRow(row cache.Command) command {
+	row.Level, row.Flags, row.Complexity = level.Ranking, row.Flags|cache.Write, "O(K) where K is the number of fields"
+	return searchRow(inDatabaseZero(errIndexElsewhere, ftEdit), row)
+}
+
+// searchCommands are the commands for search indexes.
+var searchCommands = []command{
+	queryRow(ftAggregate, cache.Command{Name: "ft.aggregate", Level: level.Ranking,
+		Complexity: "O(N) where N is the number of matching keys", Traits: trait.AllShards | trait.TakesDialect,
+		Summary: "Groups, computes, filters and sorts the values of the keys that match a query.",
+		Syntax:  "index:string query:string [step:string [step:string ...]]"}),
+	editRow(cache.Command{Name: "ft.aliasadd", Syntax: "alias:string index:string",
+		Traits: trait.AllNodes | trait.Audited, Summary: "Gives an index another name."}),
+	editRow(cache.Command{Name: "ft.aliasdel", Traits: trait.AllNodes | trait.Audited, Syntax: "alias:string",
+		Summary: "Deletes an alias of an index."}),
+	editRow(cache.Command{Name: "ft.aliasupdate", Syntax: "alias:string index:string",
+		Traits: trait.AllNodes | trait.Audited, Summary: "Adds an alias, or moves it to another index."}),
+	editRow(cache.Command{Name: "ft.alter", Flags: cache.DenyOOM, Arity: -6,
+		Syntax: "index:string SCHEMA ADD definition:string [definition:string ...]",
+		Traits: trait.AllNodes | trait.Audited, Summary: "Adds fields to an index, and builds it again."}),
+	{run: ftConfig, shards: true, Command: cache.Command{Name: "ft.config", Group: "search", Since: "8.0.0",
+		Flags: configFlags | cache.NoMulti, Level: level.Facets, Complexity: "O(1)",
+		Tips:    "request_policy:all_nodes response_policy:all_succeeded",
+		Summary: "Returns or changes DEFAULT_DIALECT, which is the setting search-default-dialect.",
+		Traits:  trait.ThisNode | trait.Audited, Syntax: "<GET|SET> option:string [value]"}},
+	searchRow(ftCursor, cache.Command{Name: "ft.cursor", Level: level.Ranking, Flags: cache.ReadOnly,
+		Complexity: "O(N) where N is the number of rows returned", Traits: trait.AllShards,
+		Summary: "Reads the next rows of an aggregation, or drops them.",
+		Syntax:  "<READ|DEL> index:string cursor:integer [COUNT count]"}),
+	queryRow(ftSearch, cache.Command{Name: "ft.hybrid", Level: level.Ranking,
+		Complexity: "O(N) where N is the number of keys in the index",
+		Summary:    "Joins the best matches of a query with the nearest vectors.",
+		Syntax: "index:string [queries:integer] SEARCH query:string VSIM field vector:string " +
+			"[option:string [option:string ...]]", Traits: trait.AllShards}),
+	searchRow(inDatabaseZero(errCreateElsewhere, ftCreate), cache.Command{Name: "ft.create", Flags: cache.Write | cache.DenyOOM, Arity: -5,
+		Complexity: "O(K) where K is the number of fields; the existing keys are indexed in the background",
+		Summary:    "Creates an index of the hashes or JSON documents whose keys have certain prefixes.",
+		Traits:     trait.AllNodes | trait.Audited,
+		Syntax:     "index:string [ON <HASH|JSON>] [PREFIX count prefix:string [prefix:string ...]] SCHEMA definition:string [definition:string ...]"}),
+	searchRow(inDatabaseZero(errIndexElsewhere, ftDropIndex), cache.Command{Name: "ft.dropindex", Flags: cache.Write,
+		Complexity: "O(1), or with DD O(N) where N is the number of keys in the index",
+		Traits:     trait.AllShards | trait.Audited,
+		Summary:    "Deletes an index, and with DD also its keys.", Syntax: "index:string [DD]"}),
+	queryRow(ftSearch, cache.Command{Name: "ft.info", Complexity: "O(1), or O(N) for a user who may not read all keys",
+		Traits: trait.AllShards, Summary: "Returns the definition of an index and the number of its keys.",
+		Syntax: "index:string"}),
+	searchRow(ftList, cache.Command{Name: "ft._list", Flags: cache.ReadOnly, Complexity: "O(N) where N is the number of indexes",
+		Traits: trait.AllNodes, Summary: "Returns the names of all indexes."}),
+	searchRow(ftPart, cache.Command{Name: "ft._part", Flags: cache.SkipMonitor, Internal: true, Complexity: "O(N) where N is the number of matching keys",
+		Traits: trait.ThisNode, Summary: "Runs a part of a command about indexes. Only the server itself sends it.", Syntax: "argument:string [argument:string ...]"}),
+	queryRow(ftSearch, cache.Command{Name: "ft.search", Complexity: "O(N) where N is the number of matching keys",
+		Summary: "Returns the keys of an index that match a query, with their contents.",
+		Traits:  trait.AllShards | trait.TakesDialect,
+		Syntax: "index:string query:string [NOCONTENT] [WITHSCORES] [RETURN count field [field ...]] [SORTBY sortby:string [ASC|DESC]] [LIMIT offset num:integer] " +
+			"[PARAMS nargs:integer name value [name value ...]] [DIALECT dialect:integer]"}),
+	queryRow(ftSearch, cache.Command{Name: "ft.tagvals", Level: level.Facets,
+		Complexity: "O(N) where N is the number of keys in the index", Traits: trait.AllShards,
+		Summary: "Returns the distinct tags of a field.", Syntax: "index:string field"}),
+}
+
+// dialectOption is the name that FT.CONFIG has for the setting search-default-dialect.
+const dialectOption = "DEFAULT_DIALECT"
+
+// ftConfig: FT.CONFIG GET option, and FT.CONFIG SET option value
+func ftConfig(a *nodeActor, c *Client, call *cache.Call) {
+	args, r := call.Args, call.Reply
+	gets, sets := len(args) == 3 && cache.Is(args[1], "get"), len(args) == 4 && cache.Is(args[1], "set")
+	switch known := bytes.EqualFold(args[2], []byte(dialectOption)); {
+	case sets && known:
+		call.Args = [][]byte{args[0], args[1], []byte("search-default-dialect"), args[3]}
+		configSet(a, c, call)
+		call.Args = args
+	case sets:
+		r.Error("ERR Invalid option: the only one is " + dialectOption)
+	case gets && (known || string(args[2]) == "*"):
+		if r.Proto != 3 {
+			r.Array(1) // each pair is an array of its own
+		}
+		r.Map(1)
+		r.BulkString(dialectOption)
+		r.BulkString(strconv.FormatInt(a.node.Config().SearchDialect, 10))
+	case gets:
+		r.Map(0)
+	default:
+		r.Error(cache.ErrSyntax)
+	}
+}
+
+// withDialect returns a query with the default dialect as its first option, which a later one replaces. So all shards
+// read the query alike, whatever the settings of their nodes are.
+func withDialect(cfg *config.Config, cmd *cache.Command, args [][]byte) [][]byte {
+	dialect := cfg.SearchDialect
+	if dialect <= 1 || !cmd.Has(trait.TakesDialect) {
+		return args
+	}
+	return slices.Concat(args[:3], [][]byte{[]byte("DIALECT"), strconv.AppendInt(nil, dialect, 10)}, args[3:])
+}

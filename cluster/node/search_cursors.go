@@ -1,0 +1,164 @@
+package node
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/indexset"
+	"duva/resp"
+)
+
+// A cursor lives on the node that has run its FT.AGGREGATE. The next connection of a pool may lead to another node, so
+// a node that does not know an id asks all others.
+
+// Limits of the cursors of a node. FT.AGGREGATE refuses to open one beyond them.
+const (
+	maxCursors     = 1024
+	maxCursorBytes = 256 << 20
+)
+
+// errNoCursor begins like the error of Redis.
+const errNoCursor indexset.Refusal = "Cursor not found: it has ended, has been idle too long, or its node is gone"
+
+const errCursorUnknown indexset.Refusal = "UNKNOWN a node that may have the cursor does not answer: " +
+	"send FT.AGGREGATE again"
+
+// cursors has the rows of FT.AGGREGATE WITHCURSOR that clients have yet to read. A client may never return for them, so
+// their number and their memory are limited, and idle ones are dropped. It belongs to the node actor.
+type cursors struct {
+	node     *Node
+	byID     map[int64]*cursor
+	sweeping bool // a timer runs
+}
+
+type cursor struct {
+	*cache.QueryCursor
+	owner string // see cursorOwner
+	until time.Duration
+}
+
+// cursorOwner identifies the client's user with its present rights, because these have selected the rows.
+func (c *Client) cursorOwner() string {
+	user := c.sess.User()
+	if user == nil {
+		return ""
+	}
+	return user.Name() + " " + user.Permissions()
+}
+
+// ftAggregate: FT.AGGREGATE index query [steps]
+func ftAggregate(a *nodeActor, c *Client, call *cache.Call) {
+	owner := c.cursorOwner()
+	c.query(call.Cmd, call.Args, func(result *cache.Query, r *resp.Reply, took time.Duration) {
+		if result.Cursor() == nil {
+			result.Reply(r, took)
+			return
+		}
+		a.node.indexes.cursors.open(&cursor{QueryCursor: result.Cursor(), owner: owner}, r)
+	})
+}
+
+// open appends the first page of a cursor.
+func (cs *cursors) open(c *cursor, r *resp.Reply) {
+	if c.Ends() {
+		c.Read(r, 0)
+		return
+	}
+	size := c.Bytes
+	for _, other := range cs.byID {
+		size += other.Bytes
+	}
+	if len(cs.byID) == maxCursors || size > maxCursorBytes {
+		r.Error(fmt.Sprintf("ERR a node has at most %d cursors with %d MiB: read others to their end, or send FT.CURSOR DEL",
+			maxCursors, maxCursorBytes>>20))
+		return
+	}
+	if cs.byID == nil {
+		cs.byID = map[int64]*cursor{}
+	}
+	id := int64(1 + cs.node.sys.Uint64()>>12) // it fits into a double
+	cs.byID[id] = c
+	cs.read(id, c, r)
+	if !cs.sweeping {
+		cs.sweep()
+	}
+}
+
+func (cs *cursors) read(id int64, c *cursor, r *resp.Reply) {
+	if c.Ends() {
+		delete(cs.byID, id)
+		id = 0
+	}
+	c.until = cs.node.sys.Elapsed() + c.Idle
+	c.Read(r, id)
+}
+
+// sweep drops the idle cursors, once a second as long as there are any.
+func (cs *cursors) sweep() {
+	now := cs.node.sys.Elapsed()
+	maps.DeleteFunc(cs.byID, func(_ int64, c *cursor) bool { return c.until < now })
+	cs.sweeping = len(cs.byID) > 0
+	if cs.sweeping {
+		cs.node.holdNode(time.Second, cs.sweep)
+	}
+}
+
+// use runs FT.CURSOR with the arguments after its name. If this node lacks the cursor, it reports false and
+// appends nothing.
+func (cs *cursors) use(owner string, args [][]byte, r *resp.Reply) bool {
+	id, err := strconv.ParseInt(string(args[2]), 10, 64)
+	reads, count := cache.Is(args[0], "read"), int64(0)
+	if reads && len(args) == 5 && cache.Is(args[3], "count") {
+		count, _ = cache.ParseInt(args[4])
+	}
+	switch c := cs.byID[id]; {
+	case err != nil, len(args) > 3 && count < 1, !reads && !cache.Is(args[0], "del"):
+		r.Error("ERR want FT.CURSOR READ index id [COUNT rows], or FT.CURSOR DEL index id")
+	case c == nil || c.owner != owner:
+		return false
+	case !reads:
+		delete(cs.byID, id)
+		r.OK()
+	default:
+		if count > 0 {
+			c.Resize(int(min(count, math.MaxInt32)))
+		}
+		cs.read(id, c, r)
+	}
+	return true
+}
+
+// ftCursor: FT.CURSOR READ index id [COUNT rows], and FT.CURSOR DEL index id
+func ftCursor(a *nodeActor, c *Client, call *cache.Call) {
+	switch routes := a.node.shared.Routes(); {
+	case a.node.indexes.cursors.use(c.cursorOwner(), call.Args[1:], call.Reply):
+	case routes == nil || len(routes.Peers) == 0:
+		call.Reply.Error(string(errNoCursor))
+	default:
+		c.findCursor(call)
+	}
+}
+
+// findCursor sends FT.CURSOR to other nodes, and replies as soon as one of them has run it.
+func (c *Client) findCursor(call *cache.Call) {
+	head := [][]byte{[]byte("ft._part"), []byte("cursor"), []byte(c.cursorOwner())}
+	n, reply, command := c.node, c.laterReply(), resp.AppendCommand(nil, append(head, call.Args[1:]...)...)
+	n.gather(gathering{command: command, proto: call.Reply.Proto, settles: hasCursor}, func(all []peerReply) {
+		switch found := slices.IndexFunc(all, hasCursor); {
+		case found >= 0:
+			reply(nil, func(r *resp.Reply) { r.Raw(all[found].raw) })
+		case slices.ContainsFunc(all, func(r peerReply) bool { return r.err != nil && r.err != errAbsent }):
+			reply(errCursorUnknown, nil)
+		default: // its text covers an absent node
+			reply(errNoCursor, nil)
+		}
+	})
+}
+
+// hasCursor reports whether another node has run FT.CURSOR.
+func hasCursor(r peerReply) bool { return r.err == nil && len(r.raw) > 0 && r.raw[0] != '-' }

@@ -1,0 +1,177 @@
+package node
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"duva/cache"
+	"duva/cluster/findings"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/storage/datadir"
+	"duva/persist/vfs"
+)
+
+// indexes has the search indexes of a node. Their definitions are not keys, and belong to no shard: a cluster stores
+// them once for all nodes, and a standalone server has them in indexStore. Each shard derives the contents from its own
+// keys.
+//
+// FT.CREATE may reply on one node before another node has the definition. So a command first refreshes the definitions.
+// Otherwise a search through the other node would fail with an unknown index.
+type indexes struct {
+	node   *Node
+	set    atomic.Pointer[indexset.Set] // nil: there has never been an index
+	owners []ownedIndexes               // by shard actor, which owns its element
+
+	cursors cursors
+	expiry  indexExpiry
+
+	// The node actor owns these. Each client, and each search of another node, is in them once at most.
+	refreshing bool
+	waiting    []func(error) // for the next refresh, because the one under way may have begun before their commands
+}
+
+type ownedIndexes struct {
+	set      *indexset.Set // that the actor's shards have
+	building bool          // the next slice of a build is on its way
+}
+
+func (x *indexes) init(n *Node) {
+	x.node, x.cursors.node, x.expiry.node = n, n, n
+	x.owners = make([]ownedIndexes, n.layout.Owners)
+}
+
+// SetIndexes replaces the definitions of the indexes by those of the cluster. Any goroutine may call it.
+func (n *Node) SetIndexes(set *indexset.Set) { n.indexes.store(set) }
+
+// mayExist reports whether the node may have indexes. A member of a cluster always may: another node may just have
+// created one, also on a level of which this node has not heard yet.
+func (x *indexes) mayExist() bool {
+	routes := x.node.shared.Routes()
+	return len(x.set.Load().All()) > 0 || x.node.ports.Indexes != nil && routes != nil && routes.Member
+}
+
+// adoptIndexes gives the actor's shards the present definitions.
+func (a *shardActor) adoptIndexes() {
+	if set, adopted := a.node.indexes.set.Load(), &a.node.indexes.owners[a.owner].set; set != *adopted {
+		*adopted = set
+		a.space.SetIndexes(set.Indexes())
+	}
+}
+
+// buildIndexes begins to add the keys to the indexes that lack them. Followers do so too, so that searches are fast at once after a
+// failover.
+func (a *shardActor) buildIndexes(now cache.Millis) {
+	if !a.node.indexes.owners[a.owner].building {
+		a.buildSlice(now)
+	}
+}
+
+func (a *shardActor) buildSlice(now cache.Millis) {
+	a.adoptIndexes()
+	more := a.space.BuildIndexes(now)
+	if a.node.indexes.owners[a.owner].building = more; more {
+		a.publishUsage()
+		a.scheduleAfterInput(func() { a.buildSlice(a.node.now()) })
+	}
+}
+
+// change replaces the definitions by the result of a change, and then calls done. The caller holds the token of the
+// node actor.
+func (x *indexes) change(change indexset.Change, done func(error)) {
+	if cluster := x.node.ports.Indexes; cluster != nil {
+		cluster.Change(change.Guarded(x.levelAllows), done)
+		return
+	}
+	indexStore.change(x.node, x.keepingDropped(change), done)
+}
+
+// levelAllows refuses a definition that some nodes of the cluster may not understand.
+func (x *indexes) levelAllows(d *indexset.Definition) error {
+	if d.Level() <= max(x.node.level(), level.Indexes) {
+		return nil
+	}
+	feature := "GEO, SVS-VAMANA or an alias"
+	if d.IdleLimit() > 0 {
+		feature = "TEMPORARY"
+	}
+	return indexset.Refusal(fmt.Sprintf("ERR an index with %s needs level %d, the cluster has %d",
+		feature, d.Level(), x.node.level()))
+}
+
+// unstemmed lists the indexes whose language has no stemmer, for the findings.
+func (x *indexes) unstemmed() (all []findings.Unstemmed) {
+	for _, d := range x.set.Load().All() {
+		language := d.UnstemmedLanguage()
+		if language != "" {
+			all = append(all, findings.Unstemmed{Index: d.Name(), Language: language})
+		}
+	}
+	return all
+}
+
+// adding returns the change that adds the definitions of a dump.
+func adding(set *indexset.Set) indexset.Change {
+	return func(present *indexset.Set) (*indexset.Set, error) { return present.Merged(set) }
+}
+
+// refresh calls then when this node knows all changes of the definitions that any node has acknowledged. If no leader
+// confirms that within leaderWait, then gets an error. The caller and then hold the token of the node actor.
+func (x *indexes) refresh(then func(error)) {
+	n := x.node
+	if n.ports.Indexes == nil {
+		then(nil)
+		return
+	}
+	until := n.sys.Elapsed() + n.leaderWait()
+	var refreshed func(error)
+	refreshed = func(err error) {
+		switch {
+		case err == nil:
+			then(nil)
+		case n.sys.Elapsed() < until:
+			n.holdNode(returnedWait, func() { x.awaitRefresh(refreshed) })
+		default:
+			then(indexset.Refusal("CLUSTERDOWN this node cannot find out which indexes exist: " + err.Error()))
+		}
+	}
+	x.awaitRefresh(refreshed)
+}
+
+// awaitRefresh calls then with the result of the next refresh. All commands that arrive during a refresh share the next one.
+func (x *indexes) awaitRefresh(then func(error)) {
+	if x.waiting = append(x.waiting, then); !x.refreshing {
+		x.beginRefresh()
+	}
+}
+
+func (x *indexes) beginRefresh() {
+	waiting := x.waiting
+	x.refreshing, x.waiting = true, nil
+	x.node.ports.Indexes.Refresh(func(err error) {
+		x.node.holdNode(0, func() {
+			if x.refreshing = false; len(x.waiting) > 0 {
+				x.beginRefresh()
+			}
+			for _, then := range waiting {
+				then(err)
+			}
+		})
+	})
+}
+
+// keepingDropped returns a change that saves the definitions of a standalone server before it drops all of them, as a
+// flush does. Its log does not have them, unlike that of a cluster.
+func (x *indexes) keepingDropped(change indexset.Change) indexset.Change {
+	n := x.node
+	return func(present *indexset.Set) (*indexset.Set, error) {
+		next, err := change(present)
+		if err != nil || !n.journaled() || len(next.All()) > 0 || len(present.All()) == 0 {
+			return next, err
+		}
+		if err := vfs.WriteFile(n.ports.Disk, datadir.DroppedIndexes, indexStore.encode(n, present)); err != nil {
+			n.ports.Logger.Warn("cannot keep the definitions of the dropped indexes for --recover", "error", err)
+		}
+		return next, nil
+	}
+}
