@@ -83,7 +83,8 @@
 //   - Memory overhead is limited. Cells waste an eighth at most. If less than two thirds of the cells of a size are in
 //     use (seven eighths if maxmemory is set), their records are moved together. Empty pages and chunks are freed.
 //     [Stats] counts all memory.
-//   - An owner holds two billion keys and 1 TiB of records at least. No number overflows beyond that: see store_limits.go.
+//   - An owner holds two billion keys and 1 TiB of records at least. No number overflows beyond that: see
+//     store_limits.go.
 //
 // # Cuts
 //

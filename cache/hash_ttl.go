@@ -12,7 +12,8 @@ import (
 // A hash becomes a types.ExpiringHash when one of its fields gets a deadline, and stays one until it is deleted. So other hashes pay
 // nothing for deadlines. No command sees a field after its deadline, and a hash without a living field does not exist: see item.due.
 //
-// This file reads such hashes, which changes nothing. hash_ttl_editor.go changes them, and hash_ttl_sweep.go deletes their expired fields.
+// This file reads such hashes, which changes nothing. hash_ttl_editor.go changes them, and hash_ttl_sweep.go deletes
+// their expired fields.
 //
 // A dump has a hash without deadlines as a large plain one, whatever its kind. So replicas may differ in the kind, and no effect of a command
 // may depend on it.

@@ -366,7 +366,8 @@ func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
 	c.Reply.Int(1)
 }
 
-// fieldCommands has the rows of the commands in hash_ttl_commands.go. Element is the position of the first field in the usual form of a call.
+// fieldCommands has the rows of the commands in hash_ttl_commands.go. Element is the position of the first field in the
+// usual form of a call.
 var fieldCommands = []Command{
 	{Name: "hexpire", Syntax: "key seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpire,

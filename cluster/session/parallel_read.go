@@ -87,7 +87,8 @@ func (s *Session) beginParallelRead(to *Routes) bool {
 		if !s.allows(cmd, c.args) {
 			break
 		}
-		g.reads = append(g.reads, plannedRead{cmd: cmd, args: c.args, shard: g.placeOf(ShardOf(to.Layout, cmd, c.args))})
+		shard := g.placeOf(ShardOf(to.Layout, cmd, c.args))
+		g.reads = append(g.reads, plannedRead{cmd: cmd, args: c.args, shard: shard})
 		if i > 0 && g.reads[i].shard != g.reads[i-1].shard {
 			changes++
 		}

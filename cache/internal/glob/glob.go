@@ -1,5 +1,5 @@
-// Package glob matches the patterns of KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but in a time that no
-// pattern can make exponential. [Pattern] has the syntax.
+// Package glob matches the patterns of KEYS, SCAN, PSUBSCRIBE and ACL rules exactly as Redis does, but in a time that
+// no pattern can make exponential. [Pattern] has the syntax.
 package glob
 
 import "bytes"

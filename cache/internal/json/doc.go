@@ -1,8 +1,9 @@
 // Package json has the commands for JSON documents, with the replies of RedisJSON. A value of its [Type] is the compact text
 // of a document, and package jsondoc does all work on that text.
 //
-// Each command is a function for a row in cache/json.go. It checks its arguments, finds the matches of its path, replies
-// while it notes its changes, and stores the new text last. An error removes the reply so far, and leaves all keys unchanged.
+// Each command is a function for a row in cache/json.go. It checks its arguments, finds the matches of its path,
+// replies while it notes its changes, and stores the new text last. An error removes the reply so far, and leaves all
+// keys unchanged.
 //
 // # Two kinds of paths
 //

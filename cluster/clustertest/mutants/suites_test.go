@@ -56,7 +56,7 @@ var suites = []*suite{
 		atSeed:  regexp.MustCompile(`seed (\d+)`),
 		largest: 32,
 	},
-	{of: []string{"cluster/findings"}, dir: "cluster/node", files: "memoryfull_sim_test.go"},
+	{of: []string{"cluster/findings"}, dir: "cluster/node", files: "health_memory_sim_test.go"},
 	{of: []string{"cluster/machine/service.go", "cluster/machine/volume_linux.go"}, dir: "cluster/machine",
 		files: "service_test.go volume_linux_test.go"},
 	{of: []string{"resp"}, dir: "resp", files: "*_test.go"},
@@ -65,8 +65,9 @@ var suites = []*suite{
 	{of: []string{"cache/internal/slab"}, dir: "cache/internal/slab", files: "*_test.go"},
 	{of: []string{"cache/shard_stamp.go"}, dir: "cache", files: "shard_stamp_test.go"},
 	{of: []string{"cache/store_limits.go"}, dir: "cache", files: "store_limits_test.go"},
-	{of: []string{"cluster/node/memory.go"}, dir: "cluster/node", files: "ceiling_sim_test.go"},
-	{of: []string{"cache"}, dir: "cache", files: "cut_test.go effects_test.go pause_test.go", fast: flags("cache.seeds", 8)},
+	{of: []string{"cluster/node/memory.go"}, dir: "cluster/node", files: "memory_ceiling_sim_test.go"},
+	{of: []string{"cache"}, dir: "cache",
+		files: "cut_test.go effects_test.go pause_test.go", fast: flags("cache.seeds", 8)},
 	{of: []string{"persist/vfs"}, dir: "persist/vfs", files: "*_test.go"},
 	{of: []string{"cache/dump.go"}, dir: "cache", files: "dialect_test.go"},
 	{of: []string{"config/pgurl"}, dir: "config/pgurl", files: "*_test.go"},
@@ -74,19 +75,22 @@ var suites = []*suite{
 	{of: []string{"cache/script"}, dir: "cache/script", files: "*_test.go"},
 	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "scriptguards_test.go"},
 	{of: []string{"cache/script"}, dir: "cluster/clustertest", files: "anchors_test.go"},
-	{of: []string{"cluster/node/indexexpiry.go"}, dir: "cluster/clustertest", files: "indexexpiry_test.go"},
+	{of: []string{"cluster/node/search_expiry.go"}, dir: "cluster/clustertest", files: "indexexpiry_test.go"},
 	{of: []string{"cache/internal/search"}, dir: "cache/internal/search", files: "*_test.go"},
 	{of: []string{"cluster/internal/storage/backup"}, dir: "cluster/internal/storage/backup", files: "*_test.go"},
 	{of: []string{"cluster/internal/storage/crashloop"}, dir: "cluster/internal/storage/crashloop", files: "*_test.go"},
 	{of: []string{"cluster/internal/storage/recovery"}, dir: "cluster/internal/storage/recovery", files: "*_test.go"},
 	{of: []string{"cluster/replica/flushundo.go"}, dir: "cluster/clustertest", files: "recover_test.go"},
 	{of: []string{"cluster/internal/membership"}, dir: "cluster/internal/membership", files: "*_test.go"},
-	{of: []string{"cluster/internal/membership"}, dir: "cluster/clustertest", files: "outsiders_test.go volatile_test.go found_test.go"},
+	{of: []string{"cluster/internal/membership"}, dir: "cluster/clustertest",
+		files: "outsiders_test.go volatile_test.go found_test.go"},
 	{of: []string{"cluster/internal/storage/undelete"}, dir: "cluster/internal/storage/undelete", files: "*_test.go"},
 	{of: []string{"cluster/internal/bufpool"}, dir: "cluster/internal/bufpool", files: "*_test.go"},
-	{of: []string{"cluster/internal/crossnode/settings"}, dir: "cluster/internal/crossnode/settings", files: "*_test.go"},
+	{of: []string{"cluster/internal/crossnode/settings"}, dir: "cluster/internal/crossnode/settings",
+		files: "*_test.go"},
 	{of: []string{"cluster/internal/command/auditlog"}, dir: "cluster/internal/command/auditlog", files: "*_test.go"},
-	{of: []string{"cluster/internal/storage/backup/schedule"}, dir: "cluster/internal/storage/backup/schedule", files: "keeper_test.go"},
+	{of: []string{"cluster/internal/storage/backup/schedule"}, dir: "cluster/internal/storage/backup/schedule",
+		files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
 	{of: []string{"cluster/internal/origins/driver"}, dir: "cluster/internal/origins/driver", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
@@ -97,7 +101,8 @@ var suites = []*suite{
 	{of: []string{"cluster/level.go"}, dir: "cluster", files: "level_test.go"},
 	{of: []string{"cluster/internal/level/downgrade"}, dir: "cluster/clustertest", files: "newer_test.go"},
 	{of: []string{"cluster/health_catchup.go"}, dir: "cluster", files: "health_catchup_test.go"},
-	{of: []string{"cluster/health_catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest", files: "ready_test.go"},
+	{of: []string{"cluster/health_catchup.go", "cluster/publish.go"}, dir: "cluster/clustertest",
+		files: "ready_test.go"},
 	{of: []string{originsDir}, dir: originsDir, files: "*_test.go"},
 	{of: []string{"cluster/acl"}, dir: "cluster/acl", files: "*_test.go"},
 	{of: []string{"cluster/importer"}, dir: "cluster/importer", files: "*_test.go"},
@@ -118,19 +123,21 @@ var suites = []*suite{
 		dir: "cluster/internal/origins/driver/mysql/expanded", files: "*_test.go"},
 	{of: []string{"cluster/internal/origins/driver/lookup_share.go"}, dir: "cluster/internal/origins/driver",
 		files: "lookup_share_test.go"},
-	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origininvalid_sim_test.go"},
+	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origins_invalidate_sim_test.go"},
 	{of: []string{"cluster/internal/origins/freshness"}, dir: "cluster/internal/origins/freshness", files: "*_test.go"},
 	{of: []string{originsDir + "/follow_failover.go", originsDir + "/follow_notices.go",
 		originsDir + "/follow_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
-	{of: []string{"cluster/session", "cluster/node/longrounds.go"}, dir: "cluster/clustertest",
+	{of: []string{"cluster/session", "cluster/node/client_pipeline.go"}, dir: "cluster/clustertest",
 		files: "longrounds_test.go sidebyside_test.go"},
 	{
 		of:  []string{"cluster/node", originsDir, commitDir, entryDir, "cluster/session", "cluster/origin"},
-		dir: "cluster/node", files: "save_*_test.go pause_*_test.go withdraw_*_test.go multi_*_test.go blocked_*_test.go forward_*_test.go origin*_test.go",
+		dir: "cluster/node", files: "save_*_test.go pause_*_test.go client_shutdown_*_test.go multi_*_test.go " +
+			"blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},
-	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest", files: "copies_test.go", fast: flags("sim.seeds", 20)},
+	{of: []string{"cluster/node", commitDir, entryDir}, dir: "cluster/node/nodetest",
+		files: "copies_test.go", fast: flags("sim.seeds", 20)},
 	{of: []string{"cluster/replica", "cluster", "cluster/topology"}, dir: "cluster/clustertest",
 		files: "splits_test.go"},
 	{
@@ -243,6 +250,9 @@ func (s *suite) testsIn(t *testing.T, patterns string) (names []string) {
 func TestSuitesNameExistingTests(t *testing.T) {
 	for _, s := range suites {
 		there := s.testsIn(t, "*_test.go")
+		if s.files != "" {
+			s.testsIn(t, s.files) // fails for a pattern without a file
+		}
 		for _, pattern := range []string{s.slow, s.random, s.deep} {
 			for _, name := range strings.FieldsFunc(pattern, func(r rune) bool { return strings.ContainsRune("^(|)$", r) }) {
 				assert.Contains(t, there, name, "tests of %s", s.dir)

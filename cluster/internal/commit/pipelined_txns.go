@@ -27,8 +27,8 @@ func (p *Pipeline) addNextBatches(r *Request, e *proposal, size int, judge Judge
 	return size, full
 }
 
-// takesNextBatch reports whether another batch may follow one that is completely in the entry. A batch cannot stop there,
-// so the replies must be short, and nothing may have run long.
+// takesNextBatch reports whether another batch may follow one that is completely in the entry. A batch cannot stop
+// there, so the replies must be short, and nothing may have run long.
 func (p *Pipeline) takesNextBatch(r *Request) bool {
 	f := &p.filling
 	for c := r.Batch.First; c != nil && r.Batch.Whole && p.allowance.space != nil; c = c.Next {

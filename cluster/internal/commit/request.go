@@ -16,7 +16,8 @@ type Request struct {
 
 	Pops []Attached // in the entry, in the order of their calls
 
-	// Then is the next batch of the same client, which may run with this one: see pipelined_txns.go. Neither watches keys.
+	// Then is the next batch of the same client, which may run with this one: see pipelined_txns.go. Neither watches
+	// keys.
 	Then    *Request
 	follows bool // it is in an entry behind the batch whose Then it is
 	replies int  // bytes of those to the earlier batches that share its confirmation

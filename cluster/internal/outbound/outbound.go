@@ -1,5 +1,5 @@
-// Package outbound has the parts that all outgoing connections share: waits that end with a context, errors without addresses, files of
-// certificates, and a client of Redis.
+// Package outbound has the parts that all outgoing connections share: waits that end with a context, errors without
+// addresses, files of certificates, and a client of Redis.
 package outbound
 
 import (

@@ -1,5 +1,5 @@
-// Package clienthints has what nodes tell each other beside the log: which keys their clients have read ([Reads]), and, in a
-// replicated cluster, for which keys their clients are blocked ([Board]). A lost hint costs a worse eviction or an
+// Package clienthints has what nodes tell each other beside the log: which keys their clients have read ([Reads]), and,
+// in a replicated cluster, for which keys their clients are blocked ([Board]). A lost hint costs a worse eviction or an
 // unfair turn, and never a wrong value.
 //
 // Numbers have 8 bytes and are little-endian. The first byte is the kind of the frame:

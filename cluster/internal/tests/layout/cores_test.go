@@ -21,7 +21,8 @@ import (
 )
 
 // TestGoroutinesStartInFewPlaces checks go statements, because the simulator cannot control goroutines
-// outside the actor runtime. The exceptions are sockets, the log, changes of the Go runtime, and daemon, which waits for signals.
+// outside the actor runtime. The exceptions are sockets, the log, changes of the Go runtime, and daemon, which waits
+// for signals.
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
 	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|cluster/(daemon|machine|netio(/internal/.+)?)|` +
 		`cluster/internal/(storage/backup/.+|console|origins/driver(/.+)?|migrate|outbound))$`)

@@ -1,5 +1,5 @@
-// Package mysqltest starts real MySQL and MariaDB servers for tests. MySQL is the mysqld in the variable MYSQLD. MariaDB
-// and the client for both are those of Debian.
+// Package mysqltest starts real MySQL and MariaDB servers for tests. MySQL is the mysqld in the variable MYSQLD.
+// MariaDB and the client for both are those of Debian.
 //
 // A start takes seconds, so subtests share a server, and each has a database of its own:
 //
