@@ -25,8 +25,8 @@
 //	one client        client.go runs its rounds; client_pipeline.go keeps the order of a pipeline, and lengthens
 //	                  rounds; sharing.go joins the rounds of many; client_shutdown.go ends it when the server stops;
 //	                  client_internal.go sends commands of the node itself
-//	its buffers       account.go has maxmemory-clients; buffers.go; inbox.go has pushed messages and
-//	                  client-output-buffer-limit; messenger.go writes them
+//	its buffers       account.go has maxmemory-clients; buffers.go; inbox.go has pushed messages, and
+//	                  messenger.go writes them; client_output_limit.go has client-output-buffer-limit
 //	CLIENT            clients.go has LIST and KILL; clients_remote.go reaches those of other nodes; pause.go has
 //	                  PAUSE; tracking.go has client-side caching
 //	blocked clients   blocked.go has BLPOP and its like; poppers.go serves them through a log; blocked_fairness.go

@@ -1,19 +1,14 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"duva/config"
 	"duva/resp"
 )
-
-// pushedMax bounds the bytes in an inbox if client-output-buffer-limit sets no hard limit.
-const pushedMax = 64 << 20
 
 // inbox holds the messages that other actors send to a client: invalidations, pub/sub messages and lines of MONITOR.
 // The driver writes them between the replies of two rounds. It also holds the reason if the connection must be
@@ -36,12 +31,6 @@ type inbox struct {
 	watching bool      // the client receives lines of MONITOR
 	shut     bool      // drops all messages: see Client.unsubscribe
 }
-
-// Reasons to disconnect a client that does not read its messages.
-const (
-	overHard = "it does not read its messages: hard limit of client-output-buffer-limit"
-	overSoft = "it does not read its messages fast enough: soft limit of client-output-buffer-limit"
-)
 
 // Written reports that the driver has written n bytes to the connection.
 func (c *Client) Written(n int) {
@@ -100,49 +89,6 @@ func (n *Node) countPushed(bytes int) {
 	n.memory.clients.Add(int64(bytes))
 	if bytes > 0 {
 		n.watchClients()
-	}
-}
-
-// within reports whether n more bytes fit into the inbox, and disconnects the client if they do not. The caller holds
-// inbox.mu.
-func (c *Client) within(n int, now time.Duration) bool {
-	class := config.OutputNormal
-	if c.Subscribed() {
-		class = config.OutputPubSub
-	}
-	in, limit := &c.inbox, c.node.Config().OutputLimits[class]
-	queued := in.leaving.Load() + int64(in.pushed.bytes+n)
-	switch {
-	case in.reason != "":
-		return false
-	case queued > cmp.Or(limit.Hard, pushedMax):
-		in.reason = overHard
-	case limit.Soft == 0 || queued <= limit.Soft:
-		in.over = 0
-	case in.over == 0 || queued-int64(n) <= limit.Soft: // the client may have caught up since the last look
-		in.over = now
-	case now-in.over > limit.SoftFor:
-		in.reason = overSoft
-	}
-	if in.reason != "" {
-		c.node.outputDisconnects.Add(1)
-	}
-	return in.reason == ""
-}
-
-// checkQueue disconnects the client if its inbox has exceeded the soft limit for too long. The node actor calls it
-// once a second, because there may be no further Push that would notice.
-func (c *Client) checkQueue(now time.Duration) {
-	if c.inbox.leaving.Load() == 0 && !c.inbox.full.Load() {
-		return
-	}
-	c.inbox.mu.Lock()
-	before := c.inbox.reason
-	c.within(0, now)
-	cut := before == "" && c.inbox.reason != ""
-	c.inbox.mu.Unlock()
-	if cut {
-		c.Wake()
 	}
 }
 

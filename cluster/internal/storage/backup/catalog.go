@@ -8,8 +8,6 @@ import (
 	"time"
 )
 
-const day = 24 * time.Hour
-
 // Catalog is the listing of a store.
 type Catalog struct {
 	complete []Name   // the highest number first
@@ -90,42 +88,4 @@ func (c Catalog) Newest() (file string, err error) {
 
 func (c Catalog) lastOwner() string {
 	return slices.MaxFunc(c.complete, func(a, b Name) int { return a.Time.Compare(b.Time) }).Owner
-}
-
-// Retention says which backups stay.
-type Retention struct {
-	Newest int // at least 1
-	Days   int // the last backup of so many earlier days in UTC; days without one do not count
-}
-
-// Expired returns the backups that the owner of a new one deletes. It returns none unless the catalog has the new one.
-func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
-	name, _ := ParseName(last.File)
-	own, days := c.Of(name.Owner), 0
-	if len(own) == 0 || own[0].Data() != last.File {
-		return nil
-	}
-	for i, n := range own {
-		endsDay := i > 0 && !n.Time.Truncate(day).Equal(own[i-1].Time.Truncate(day))
-		if endsDay {
-			days++
-		}
-		if i >= keep.Newest && !(endsDay && days <= keep.Days) && n.Data() != last.BeforeLoss.File {
-			expired = append(expired, n)
-		}
-	}
-	return expired
-}
-
-// Leftovers returns the files of an owner's interrupted backups and deletions. It spares a file that another node may
-// still be verifying, and that would then be the newest backup.
-func (c Catalog) Leftovers(owner string, now time.Time) (files []string) {
-	last := c.lastNumber(owner)
-	for _, file := range c.strays {
-		n, ok := ParseName(file)
-		if ok && n.Owner == owner && (n.Number < last || now.Sub(n.Time) > day) {
-			files = append(files, file)
-		}
-	}
-	return files
 }
