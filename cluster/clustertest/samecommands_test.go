@@ -26,7 +26,8 @@ func TestEachCommandIsTheSameAfterASplitOrFails(t *testing.T) {
 	trials, listed := allTrials(), listedErrors(t)
 	plan := threeAsOne
 	plan.SyncMax, plan.Segment, plan.Snapshot = 100*time.Microsecond, 256<<10, 16<<20
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+	o := nodetest.Options{Bare: true, Seeds: 1, Varies: true} // because of ACL GENPASS and MEMORY MALLOC-STATS
+	nodetest.Run(t, o, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, plan)
 		for _, s := range w.servers {
 			s.start()

@@ -126,7 +126,7 @@ var suites = []*suite{
 	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origins_invalidate_sim_test.go"},
 	{of: []string{"cluster/internal/origins/freshness"}, dir: "cluster/internal/origins/freshness", files: "*_test.go"},
 	{of: []string{originsDir + "/follow_failover.go", originsDir + "/follow_notices.go",
-		originsDir + "/follow_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
+		originsDir + "/command_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
 	{of: []string{"cluster/session", "cluster/node/client_pipeline.go"}, dir: "cluster/clustertest",
 		files: "longrounds_test.go sidebyside_test.go"},

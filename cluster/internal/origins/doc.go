@@ -130,9 +130,9 @@
 //	both write modes  write_refusals.go refuses what an origin cannot store; write_rows.go takes the rows that it
 //	                  returns; write_defaults.go waits for the defaults of a new row
 //	following         follow_notices.go deletes keys; follow_lag.go has the option lag, and follow_verify.go the
-//	                  option verify; follow_sync.go waits for barriers; follow_failover.go cleans up for a new
-//	                  leader; follow_relist.go finds new rows for search indexes
+//	                  option verify; follow_failover.go cleans up for a new leader; follow_relist.go finds new rows
+//	                  for search indexes
 //	ORIGIN            command.go has the table, LIST, STALE and SQL; command_fill.go; command_remove.go;
-//	                  command_sync.go; command_unsent.go has WAIT, UNSENT, REFUSED, RETRY and DROP
+//	                  command_sync.go waits for barriers; command_unsent.go has WAIT, UNSENT, REFUSED, RETRY and DROP
 //	monitoring        stats.go has the figures for INFO, metrics and findings
 package origins

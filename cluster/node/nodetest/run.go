@@ -40,6 +40,9 @@ type Options struct {
 
 	// Usual is the number of seeds without -sim.seeds; 0: 10.
 	Usual int
+
+	// Varies says that replies may differ between two runs of a seed, so the run prints no hash for .ci/traces.
+	Varies bool
 }
 
 // repeatOneIn is the share of seeds that run a second time, to check that they repeat exactly: one in sixteen, beginning with seed 8.
@@ -59,7 +62,9 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
 			sum := runSeed(t, o, seed, replay, f)
-			simtest.PrintTrace(t.Name(), sum)
+			if !o.Varies {
+				simtest.PrintTrace(t.Name(), sum)
+			}
 			if seed%repeatOneIn == repeatOneIn/2 && !t.Failed() {
 				if other := runSeed(t, o, seed, replay, f); other != sum {
 					t.Errorf("the second run of the seed differs: digest %x, then %x\nreplay: %s%d -v", sum, other, replay, seed)
