@@ -97,7 +97,7 @@ var suites = []*suite{
 	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
 	{of: []string{"cluster/internal/command/auditlog"}, dir: "cluster/session", files: "audit_test.go"},
-	{of: []string{"cache/sort_dryrun.go", "cache/sort_origin.go"}, dir: "cluster", files: "sort_sim_test.go"},
+	{of: []string{"cache/sort_origin_txn.go", "cache/sort_origin.go"}, dir: "cluster", files: "sort_sim_test.go"},
 	{of: []string{"cluster/level.go"}, dir: "cluster", files: "level_test.go"},
 	{of: []string{"cluster/internal/level/downgrade"}, dir: "cluster/clustertest", files: "newer_test.go"},
 	{of: []string{"cluster/health_catchup.go"}, dir: "cluster", files: "health_catchup_test.go"},
@@ -132,7 +132,7 @@ var suites = []*suite{
 		files: "longrounds_test.go sidebyside_test.go"},
 	{
 		of:  []string{"cluster/node", originsDir, commitDir, entryDir, "cluster/session", "cluster/origin"},
-		dir: "cluster/node", files: "save_*_test.go pause_*_test.go client_shutdown_*_test.go multi_*_test.go " +
+		dir: "cluster/node", files: "save_*_test.go pause_*_test.go client_shutdown_*_test.go multi_*_test.go" +
 			"blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},

@@ -118,10 +118,10 @@
 //	the node          ports.go has the interfaces that it implements
 //	the originActor   actor.go passes loads and stores on; actor_health.go decides whether the origin is down
 //	logs              log_hook.go decides which calls enter an entry; log_updates.go proposes loaded values and
-//	                  deletions; log_split.go prepares and follows the split of a shard
+//	                  deletions; log_split.go prepares and follows the split of a shard; log_hook_sort.go lets a SORT
+//	                  wait for its keys
 //	read-through      read_load.go loads a key; read_wait.go keeps its clients; read_budget.go limits the memory;
-//	                  read_stale.go serves old values in an outage; read_maintenance.go works in the background;
-//	                  read_sort.go loads the keys of SORT
+//	                  read_stale.go serves old values in an outage; read_maintenance.go works in the background
 //	write-through     through_queue.go has the queues; through_txn.go computes the new values; through_store.go
 //	                  sends them; through_install.go puts them into the log; through_fencing.go follows a failover;
 //	                  through_pause.go prepares a planned one

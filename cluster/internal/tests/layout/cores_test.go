@@ -25,7 +25,7 @@ import (
 // for signals.
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
 	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|cluster/(daemon|machine|netio(/internal/.+)?)|` +
-		`cluster/internal/(storage/backup/.+|console|origins/driver(/.+)?|migrate|outbound))$`)
+		`cluster/internal/(storage/(backup/.+|undelete)|console|origins/driver(/.+)?|migrate|outbound))$`)
 	var elsewhere []string
 	for _, s := range sources(t) {
 		if s.test || shells.MatchString(s.dir) {

@@ -53,7 +53,7 @@ func TestTheImportRulesFindViolations(t *testing.T) {
 		{"cache", "duva/resp", false, ""},
 		{"resp", "duva/cache", false, "resp may import std: converts bytes to commands and back; has no client and no server"},
 		{"cluster/node", "duva/cluster/netio", false, "cluster/node may import"},
-		{"cluster/session", "duva/actor", false, "cluster/session may import std, resp, cache"},
+		{"cluster/session", "duva/actor", false, "cluster/session may import std, cache,"},
 		{"cluster/node", "duva/cluster/node/nodetest", false, "for tests only"},
 		{"cluster/node", "duva/cluster/node/nodetest", true, ""},
 		{"actor", "C", true, "no cgo"},
