@@ -83,15 +83,6 @@ type Engine struct {
 	keys   []cache.Key
 }
 
-// limits of each script. All nodes have the same, so a script that is too long ends at the same place everywhere.
-var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
-
-// liveLevel is the first level on which scripts have lua.Limits.Live.
-const liveLevel = 5
-
-// portableLevel is the first level on which scripts have lua.Limits.Portable.
-const portableLevel = 7
-
 // distinctLevel is the first level on which each script of a log entry has its own random numbers and its own TIME.
 const distinctLevel = 6
 
@@ -100,17 +91,6 @@ func (e *Engine) randomize() {
 	if !e.call.Below(distinctLevel) {
 		e.state.Randomize(e.call.Seed)
 	}
-}
-
-// budget returns the limits of the script that runs.
-func (e *Engine) budget() lua.Limits {
-	budget := limits
-	budget.Live = !e.call.Below(liveLevel)
-	budget.Portable = !e.call.Below(portableLevel)
-	if e.scout != nil {
-		budget.Steps = min(budget.Steps, e.scout.steps)
-	}
-	return budget
 }
 
 // NewEngine returns an engine for scripts of a store. In a cluster scripts are bounded: they may only use keys in the shard of their first

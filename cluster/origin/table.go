@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"time"
 
 	"duva/config"
 )
@@ -236,12 +235,6 @@ func (t *Table) End(load *Load, found *Found, err error, now int64) (current boo
 	return true, waiting
 }
 
-// Final reports whether a key from a Redis server expires there before the ttl of its line is over. Then it expires at the same
-// time in the cache, and is not loaded ahead.
-func (f *Found) Final(line *config.Origin) bool {
-	return f.Dump != nil && f.TTL > 0 && (line.TTL == 0 || f.TTL <= line.TTL)
-}
-
 func faultOf(name string, err error) string {
 	if refused, ok := errors.AsType[Refused](err); ok {
 		return "ORIGIN " + refused.Error()
@@ -325,30 +318,4 @@ func (t *Table) Refuse(load *Load, reason string, now int64) {
 	t.keys[e.key] = e
 	t.ended = append(t.ended, e)
 	t.forget(now)
-}
-
-// Deadline returns when a loaded value expires in the cache; 0: never. ttl is that of the key's line. seed shortens the
-// lifetime by up to a tenth, so that keys which are loaded together expire apart.
-func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
-	ttl := f.TTL
-	switch {
-	case f.Final(line):
-		return now + ttl.Milliseconds()
-	case f.Firm && ttl > 0 && line.Expires != "": // EXPIRE with GT or LT compares it
-		return now + max(1, ttl.Milliseconds())
-	case f.Dump != nil:
-		ttl = line.TTL
-	}
-	switch {
-	case ttl < 0:
-		return now + line.Absent.Milliseconds()
-	case ttl == 0 && line.TTL == 0:
-		return 0
-	case ttl == 0:
-		ttl = line.TTL
-	}
-	if tenth := uint64(ttl / (10 * time.Millisecond)); tenth > 0 {
-		ttl -= time.Duration(seed%tenth) * time.Millisecond
-	}
-	return now + max(1, ttl.Milliseconds())
 }
