@@ -1,0 +1,142 @@
+package lhd
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestTheBucketsCoverAllAges(t *testing.T) {
+	widths := make([]float32, ages)
+	for age := range uint32(tickMask + 1) {
+		widths[bucket(age)]++
+	}
+	for b, w := range widths {
+		assert.Equal(t, w, width(b), "bucket %d", b)
+	}
+}
+
+func TestAnyBitsHaveACell(t *testing.T) {
+	for class := range State(1 << (StateBits - classShift)) {
+		s := class<<classShift | readsMask
+		assert.Less(t, int(s.Cell(tickMask)), Cells)
+		assert.Less(t, s.Hit(9), State(1<<StateBits))
+	}
+}
+
+func TestABurstCountsAsOneHit(t *testing.T) {
+	once := New(0).Hit(10)
+	assert.Equal(t, once.Cell(20), once.Hit(10).Hit(10).Cell(20))
+	assert.NotEqual(t, once.Cell(20), New(10).Cell(20))
+	assert.NotEqual(t, once.Cell(20), New(9).Hit(10).Cell(20), "the gap is part of the class")
+}
+
+func TestAKeyThatIsOnlyWrittenLosesItsHits(t *testing.T) {
+	hot := New(0).Hit(1).Hit(2)
+	assert.Equal(t, hot.Cell(2), hot.Written(3).Cell(3), "a write after a read keeps the class")
+	assert.Equal(t, New(5).Cell(5), hot.Written(3).Written(4).Written(5).Cell(5))
+}
+
+func TestNewKeysAndKeysInUseAreProtected(t *testing.T) {
+	assert.True(t, New(7).Protected(7+youngAge-1))
+	assert.False(t, New(7).Protected(7+youngAge))
+	assert.True(t, New(0).Hit(7).Protected(7+ProtectedTicks-1))
+	assert.False(t, New(0).Hit(7).Protected(7+ProtectedTicks))
+}
+
+func TestAnOldKeyNeverSeemsNew(t *testing.T) {
+	s := New(0)
+	for now := Tick(1); now < 5*tickMask; now++ {
+		if now%SweepTicks == 0 {
+			s = s.Capped(now)
+		}
+		require.GreaterOrEqual(t, s.Age(now), min(uint32(now), maxAge))
+	}
+}
+
+func TestWithoutDataOlderKeysWaitLonger(t *testing.T) {
+	var waits Waits
+	new(Model).Update(&waits)
+	assert.True(t, slices.IsSorted(waits[:ages]), "%v", waits[:ages])
+	assert.Positive(t, waits[0])
+}
+
+// slowWait is the definition of a wait: it tries each age at which the cache could give up.
+func slowWait(rates []float32, from int) float64 {
+	best, hit, ticks, alive := math.Inf(1), 0.0, 0.0, 1.0
+	for age := from; age < ages; age++ {
+		p := -math.Expm1(-float64(rates[age] * width(age)))
+		hit, ticks, alive = hit+alive*p, ticks+alive*p/float64(rates[age]), alive*(1-p)
+		best = min(best, ticks/hit)
+	}
+	return best
+}
+
+func TestTheWaitsAreTheBestOverAllAges(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		var rates, waits [ages]float32
+		for age := range rates {
+			rates[age] = float32(math.Exp(-10*r.Float64())) / 4 / width(age)
+		}
+		bestWaits(&waits, &rates)
+		for age, wait := range waits {
+			require.InEpsilon(t, slowWait(rates[:], age), wait, 0.02, "age %d of %v", age, rates)
+		}
+	}
+}
+
+func TestAKeyOfALoopBecomesMoreValuableAsItAges(t *testing.T) {
+	const period = 100
+	var m Model
+	for range 1000 {
+		m.Saw([]Cell{New(0).Cell(period / 4), New(0).Cell(period / 2), New(0).Cell(period - 10)})
+		m.Hit([]Cell{New(0).Cell(period)})
+	}
+	var waits Waits
+	m.Update(&waits)
+	assert.Less(t, waits[New(0).Cell(period-10)], waits[New(0).Cell(period/4)])
+}
+
+func TestALargeKeyAdvancesTimeByHalfATickAtMost(t *testing.T) {
+	assert.Equal(t, insertProgress, InsertProgress(10, 100, 1000))
+	assert.Equal(t, 50*insertProgress, InsertProgress(5000, 100, 1000))
+	assert.Equal(t, 500, InsertProgress(1<<30, 100, 1000))
+}
+
+func TestAKeyThatReturnsContinuesItsClass(t *testing.T) {
+	const evicted, deleted, unknown = 1<<32 | 1<<30, 2<<32 | 2<<30, 3<<32 | 1<<30
+	var h History
+	h.Fit(100, 1<<20)
+	state := New(0).Hit(3)
+	h.Evicted(evicted, state)
+	h.Deleted(deleted, state)
+	assert.Equal(t, []Cell{state.Cell(9)}, h.Sweep(nil, h.Slots(), 9), "only an evicted key could have been hit")
+
+	before, counts := h.Missed(evicted, 40)
+	assert.True(t, counts)
+	assert.Equal(t, state.Cell(40), before.Cell(40))
+	for _, hash := range []uint64{deleted, unknown} {
+		_, counts = h.Missed(hash, 40)
+		assert.False(t, counts)
+	}
+	assert.Equal(t, state.Hit(40).Cell(40), h.Returned(evicted, 41).Cell(41))
+	assert.Equal(t, state.Hit(40).Cell(40), h.Returned(deleted, 41).Cell(41))
+	assert.Equal(t, New(41), h.Returned(unknown, 41))
+	assert.Empty(t, h.Sweep(nil, h.Slots(), 42), "the cache has the key again, and counts it itself")
+}
+
+func TestTheHistoryTakesAtMostThreePercent(t *testing.T) {
+	var h History
+	for _, tt := range []struct{ keys, memory int }{
+		{1e6, 10 << 20}, {1e6, 9 << 20}, {10, 9 << 20}, {1e6, 100}, {0, 1 << 30},
+	} {
+		h.Fit(tt.keys, tt.memory)
+		assert.LessOrEqual(t, h.Bytes(), min(tt.memory*3/100, 64*tt.keys), "%+v", tt)
+		assert.GreaterOrEqual(t, h.Bytes(), min(tt.memory/100-1, 4*tt.keys), "%+v", tt)
+	}
+}
