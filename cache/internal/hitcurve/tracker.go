@@ -1,0 +1,300 @@
+package hitcurve
+
+import (
+	"math"
+	"math/bits"
+)
+
+const (
+	// firstThreshold makes a tracker begin with one in four keys. More would slow down the reads of a small cache.
+	firstThreshold = 1 << 30
+	// reach is the multiple of the cache's memory beyond which a tracker forgets a key.
+	reach = 8
+	// maxIdle is the time after which it does so in any case, before its clock repeats.
+	maxIdle = 1 << 30
+	// leastFoldMillis limits the processor time. If half as many uses as the table has entries take less time, the
+	// tracker follows fewer keys, down to an eighth of its capacity.
+	leastFoldMillis = 125
+	// leastWindow is the number of uses that Age keeps at least, for each key that the table can hold.
+	leastWindow = 32
+)
+
+// Tracker follows a sample of the keys of one table. Its caller reports only the keys that it Tracks.
+type Tracker struct {
+	threshold uint32
+
+	entries []entry // a hash table with linear probing; at most three quarters are in use
+	keys    int     // entries in use
+
+	clock    uint32 // counts the uses of tracked keys
+	foldedAt uint32 // its value at the last fold
+	foldTime int64  // of that fold, in Unix milliseconds
+
+	// The reads since the last fold:
+	idle  [idleBuckets]uint32 // of keys that more memory could have kept, by their idle time
+	never uint32              // of other keys
+
+	memory int64  // of the cache; 0: it has no limit
+	totals Totals // as of the last fold
+	window uint64 // the uses that counts remembers
+	counts Counts
+}
+
+// entry is a tracked key.
+type entry struct {
+	id       uint64 // 0: the entry is free
+	deadline int64  // in Unix milliseconds; 0: none
+	used     uint32 // Tracker.clock at its last use
+	bytes    uint32 // with the flag evicted
+}
+
+const evicted = 1 << 31
+
+func (e *entry) expired(now int64) bool { return e.deadline != 0 && e.deadline <= now }
+
+// Totals are the counters of a cache for all its keys, tracked or not.
+type Totals struct{ Hits, Misses uint64 }
+
+// Key identifies a key. The lower half of Hash must be uniformly distributed.
+type Key struct {
+	Hash uint64
+	DB   int
+}
+
+// id is never 0, and has the lower half of the hash.
+func (k Key) id() uint64 { return (k.Hash + uint64(k.DB)<<33) | 1<<32 }
+
+// Item describes a key that the cache has.
+type Item struct {
+	Bytes    int
+	Deadline int64 // in Unix milliseconds; 0: none
+}
+
+// Init prepares a tracker for so many keys at most. The zero Tracker tracks none.
+func (t *Tracker) Init(keys int) {
+	*t = Tracker{threshold: firstThreshold, entries: make([]entry, keys*4/3)}
+}
+
+// Tracks reports whether a key with this hash belongs to the sample.
+func (t *Tracker) Tracks(hash uint64) bool { return uint32(hash) < t.threshold }
+
+func (t *Tracker) capacity() int { return len(t.entries) * 3 / 4 }
+
+// weight returns the number of keys for which one tracked key stands.
+func (t *Tracker) weight() float64 { return (1 << 32) / float64(t.threshold) }
+
+// Restart discards all counts, because the cache has another policy or size. memory is its limit, or 0.
+func (t *Tracker) Restart(memory int64, totals Totals) {
+	t.memory, t.totals, t.window, t.counts = memory, totals, 0, Counts{}
+	t.idle, t.never, t.foldedAt = [idleBuckets]uint32{}, 0, t.clock
+}
+
+// Flushed forgets all keys, because the cache has deleted them.
+func (t *Tracker) Flushed(totals Totals, now int64) {
+	if t.keys > 0 {
+		t.Fold(totals, now)
+		t.forget()
+	}
+}
+
+func (t *Tracker) forget() {
+	clear(t.entries)
+	t.keys, t.threshold = 0, firstThreshold
+}
+
+// Hit notes a read that has found its key. It returns false if the key is unknown. Then the caller calls Stored.
+func (t *Tracker) Hit(k Key) (known bool) {
+	e := t.find(k.id())
+	if e.id == 0 {
+		t.idle[idleBuckets-1]++ // it was last used before all tracked keys
+		return false
+	}
+	t.reuse(e)
+	return true
+}
+
+// Missed notes a read that has not found its key. now is in Unix milliseconds.
+func (t *Tracker) Missed(k Key, now int64) {
+	e := t.find(k.id())
+	if e.bytes&evicted != 0 && !e.expired(now) {
+		t.reuse(e)
+		return
+	}
+	t.never++
+	t.clock++
+	t.Deleted(k)
+}
+
+func (t *Tracker) reuse(e *entry) {
+	t.idle[bucket(uint64(t.clock-e.used))%idleBuckets]++
+	t.clock++
+	e.used = t.clock
+}
+
+// Touched notes a use that is no read of this cache, such as a read at another replica.
+func (t *Tracker) Touched(k Key) {
+	if e := t.find(k.id()); e.id != 0 {
+		t.clock++
+		e.used = t.clock
+	}
+}
+
+// Stored notes that a key was created or changed. The table has room for one new key after each check of Due.
+func (t *Tracker) Stored(k Key, item Item) {
+	e := t.find(k.id())
+	if e.id == 0 {
+		t.keys++
+	}
+	t.clock++
+	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: uint32(min(item.Bytes, evicted-1))}
+}
+
+// Evicted notes that the cache has given up a key which it would have kept with more memory.
+func (t *Tracker) Evicted(k Key) {
+	if e := t.find(k.id()); e.id != 0 {
+		e.bytes |= evicted
+	}
+}
+
+// Deleted notes that no cache of any size would have a key now.
+func (t *Tracker) Deleted(k Key) {
+	if i := t.index(k.id()); t.entries[i].id != 0 {
+		t.remove(i)
+	}
+}
+
+// Due reports whether the caller must call Fold before it reports the next key.
+func (t *Tracker) Due() bool {
+	return int(t.clock-t.foldedAt) >= len(t.entries)/2 || t.keys >= t.capacity()
+}
+
+// Fold adds the reads since its last call to the counts, and makes room in the table. now is in Unix milliseconds.
+func (t *Tracker) Fold(totals Totals, now int64) {
+	// The weight of a read is in proportion to its place in the window, so the start of a cold cache soon fades.
+	uses := uint64(t.clock - t.foldedAt)
+	if uses > 0 {
+		t.counts.scale(float64(t.window) / float64(t.window+uses))
+	}
+	t.counts.Hits += float64(totals.Hits - t.totals.Hits)
+	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses)) // a cache may take back a miss
+	busy := int(uses) >= len(t.entries)/2 && now >= t.foldTime && now < t.foldTime+leastFoldMillis
+	t.window, t.totals, t.foldedAt, t.foldTime = t.window+uses, totals, t.clock, now
+	if uses == 0 {
+		return
+	}
+
+	var bytes [idleBuckets]float64 // of the keys, by their idle time
+	for i := range t.entries {
+		if e := &t.entries[i]; e.id != 0 && !e.expired(now) {
+			bytes[bucket(uint64(t.clock-e.used))%idleBuckets] += float64(e.bytes &^ evicted)
+		}
+	}
+	weight, younger, beyondReach := t.weight(), 0.0, uint32(maxIdle)
+	for b, reads := range t.idle {
+		if reads > 0 {
+			t.counts.byDistance[bucket(uint64((younger+bytes[b]/2)*weight))] += float64(reads) * weight
+			t.counts.sampled += uint64(reads)
+		}
+		if beyondReach == maxIdle && t.memory > 0 && younger*weight > reach*float64(t.memory) {
+			beyondReach = uint32(min(bucketStart(b), maxIdle))
+		}
+		younger += bytes[b]
+	}
+	t.counts.never += float64(t.never) * weight
+	t.counts.sampled += uint64(t.never)
+	t.counts.keys = max(t.counts.keys, t.keys)
+	t.idle, t.never = [idleBuckets]uint32{}, 0
+	t.makeRoom(beyondReach, now, busy)
+}
+
+// makeRoom adapts the threshold to the number of keys. It first forgets those that have been idle for so long.
+func (t *Tracker) makeRoom(idle uint32, now int64, busy bool) {
+	switch {
+	case t.keys >= t.capacity():
+		for t.prune(idle, now); t.keys > t.capacity()*7/8; t.prune(idle, now) {
+			t.lowerThreshold()
+		}
+	case busy && t.keys > t.capacity()/8:
+		t.lowerThreshold()
+		t.prune(idle, now)
+	case t.keys < t.capacity()/16 && t.threshold < firstThreshold: // most keys are gone, so the sample is too small
+		t.forget()
+	case t.clock%(maxIdle/2) < uint32(len(t.entries)):
+		t.prune(maxIdle, now)
+	}
+}
+
+func (t *Tracker) lowerThreshold() { t.threshold -= (t.threshold + 7) / 8 }
+
+func (t *Tracker) prune(idle uint32, now int64) {
+	for i := range t.entries {
+		for e := &t.entries[i]; e.id != 0 && (!t.Tracks(e.id) || t.clock-e.used >= idle || e.expired(now)); {
+			t.remove(i)
+		}
+	}
+}
+
+// Age halves the window of the reads that count, unless it would become too short for an estimate.
+func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, leastWindow*uint64(t.capacity()))) }
+
+// Counts returns the counts as of the last Fold. They are valid until the next call of a method.
+func (t *Tracker) Counts() *Counts { return &t.counts }
+
+// find returns the entry of an id, or else the free one that it would get.
+func (t *Tracker) find(id uint64) *entry { return &t.entries[t.index(id)] }
+
+func (t *Tracker) index(id uint64) int {
+	i := t.home(id)
+	for t.entries[i].id != id && t.entries[i].id != 0 {
+		i = t.next(i)
+	}
+	return i
+}
+
+// home returns the first entry that an id may have. It depends on all bits, because keys of one shard may share some.
+func (t *Tracker) home(id uint64) int {
+	i, _ := bits.Mul64(id*0x9E3779B97F4A7C15, uint64(len(t.entries)))
+	return int(i)
+}
+
+func (t *Tracker) next(i int) int {
+	if i+1 == len(t.entries) {
+		return 0
+	}
+	return i + 1
+}
+
+// remove frees an entry. It moves later ones back, so that no search ends too early at the gap.
+func (t *Tracker) remove(gap int) {
+	for i := t.next(gap); t.entries[i].id != 0; i = t.next(i) {
+		// As unsigned numbers, these differences are in the order of the distances around the table.
+		if uint(i-t.home(t.entries[i].id)) >= uint(i-gap) {
+			t.entries[gap], gap = t.entries[i], i
+		}
+	}
+	t.entries[gap] = entry{}
+	t.keys--
+}
+
+// Buckets of a logarithmic histogram, with eight for each doubling.
+const (
+	idleBuckets     = 256 // for 32 bits
+	distanceBuckets = 384 // for more than 500 TB
+)
+
+// bucket returns the bucket of a number.
+func bucket(n uint64) int {
+	if n < 8 {
+		return int(n)
+	}
+	shift := bits.Len64(n) - 4
+	return min(8*shift+int(n>>shift), distanceBuckets-1)
+}
+
+// bucketStart returns the least number of a bucket.
+func bucketStart(b int) float64 {
+	if b < 8 {
+		return float64(b)
+	}
+	return math.Ldexp(float64(8+b%8), b/8-1)
+}
