@@ -4,9 +4,10 @@ package cache
 // does the same in robj.lru (evict.c): after a change of policy the bits are misread until the item is accessed
 // again.
 //
-//	LRU   | time of the last access: see evict_clock.go                            |
+//	LRU   | time of the last access: see evict_clock.go                      |
 //	LRM   | time of the last write, in the same format                       |
 //	LFU   | minute of the last access, modulo 2^16 (45 days) | counter 8     |
+//	LHD   | tag, class and age: see evict_lhd.go                             |
 //
 // The counter grows like a logarithm. An access increments it with the probability 1 / ((counter-5) x LogFactor +
 // 1), and each DecayMinutes without an access decrement it. With the defaults, 10 and 1, it is about 10 after 100
@@ -43,6 +44,8 @@ func (st *store) use(s *place, c *Call) {
 	case c.Marks&NoTouch != 0:
 	case st.lfu:
 		st.count(s, c)
+	case st.lhd != nil:
+		st.lhd.hit(s)
 	default:
 		s.setClock(st.stamp(c.Now))
 	}

@@ -252,6 +252,9 @@ func (s *Space) run(c *Call) {
 		if c.Job != nil {
 			return
 		}
+		if c.Cmd.Flags&Write != 0 {
+			s.trackWrites(c)
+		}
 		if s.record != nil {
 			s.record.end(s, c)
 		}

@@ -86,6 +86,10 @@ func (s *Space) Due(now Millis, limit int, visit func(db int, key []byte, deadli
 func (st *store) due(now Millis, limit int, visit func(db int, key []byte, deadline Millis)) (n int, all bool) {
 	st.sweepNow = now
 	st.age(now)
+	st.ageCurve(now)
+	if st.lhd != nil && st.sweep == 0 {
+		st.lhd.catchUp(now)
+	}
 	end := min(st.pageEnd, st.sweep+duePages)
 	for pn := st.sweep; pn < end; pn++ {
 		keys, fields := *st.minimum(pn) <= now, !lives(st.fieldMinimum(pn), now)

@@ -31,7 +31,8 @@
 //	                  USAGE; growth.go estimates a write; growth_limit.go bounds it
 //	expiry            expire.go has the commands and finds expired keys; deadline.go stores TTLs
 //	eviction          evict.go samples the key to evict; evict_coldness.go compares shards; access.go and
-//	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas
+//	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas;
+//	                  evict_lhd.go and evict_lhd_model.go connect the policy LHD; hitcurve.go is MEMORY CURVE
 //	any key           key.go has DEL, RENAME and COPY; object.go; encoding.go; clear.go flushes; random.go
 //	listing keys      scan.go; scan_small.go; scan_logged.go; walk.go; pattern.go; survey.go is MEMORY SURVEY
 //	strings           string.go; string_condition.go; xxh3.go; substring.go; patch.go; counter.go; lcs.go

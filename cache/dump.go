@@ -124,7 +124,7 @@ func parseRestoreOptions(c *Call) (o restoreOptions, ok bool) {
 }
 
 // runRestore checks its arguments in the order of Redis (cluster.c, restoreCommand). IDLETIME has no effect under
-// an LFU policy, FREQ none under the others. If now plus the time to live overflows, the deadline is the latest
+// an LFU or LHD policy, FREQ none under the others. If now plus the time to live overflows, the deadline is the latest
 // possible time; in Redis the sum wraps around and the key expires at once.
 func runRestore(s *Space, c *Call) {
 	k := &c.Keys[0]
@@ -278,7 +278,7 @@ func (it item) restoreUse(c *Call, o restoreOptions) {
 		it.s.setClock(uint32(c.Now/60_000)&minuteMask<<8 | uint32(o.freq))
 	case st.lfu:
 		it.s.born(c.Now)
-	case o.idle >= 0:
+	case o.idle >= 0 && st.lhd == nil:
 		it.s.setClock(coarseStamp(c.Now - 1000*min(o.idle, coarseSeconds-aheadMost)))
 	}
 }

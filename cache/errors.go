@@ -41,6 +41,8 @@ const (
 		"Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
 	errLFU = "ERR An LFU maxmemory policy is selected, idle time not tracked. " +
 		"Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
+	errLHD = "ERR An LHD maxmemory policy is selected, idle time not tracked. " +
+		"It measures the age of a key in requests; select an LRU policy to track its idle time."
 	errUnit       = "ERR unsupported unit provided. please use M, KM, FT, MI"
 	errBadCommand = "ERR Invalid command specified"
 	errNoKeys     = "ERR The command has no key arguments"

@@ -24,13 +24,29 @@ const (
 	AtRandom
 	NearestDeadline // among items with a deadline
 	LeastModified   // as LeastRecent, but reads do not count
+	LeastHitDensity // the fewest expected hits for their memory and time: see evict_lhd.go
 )
 
 // SetEviction sets the policy. It changes the stores, so the caller must hold the tokens of all shard actors.
 func (s *Space) SetEviction(e Eviction) {
+	var model *sharedModel
+	if l := s.stores[0].lhd; l != nil && e.Order == LeastHitDensity {
+		model = l.shared
+	} else if e.Order == LeastHitDensity {
+		model = newSharedModel()
+	}
 	for _, st := range s.stores {
+		st.setLHD(model)
+		before := st.eviction
 		st.eviction = e
 		st.lfu = e.Order == LeastFrequent
+		if !st.hasPolicy || e.Order != before.Order || e.Volatile != before.Volatile || e.Limit != before.Limit {
+			st.restartCurve(!st.hasPolicy)
+		}
+		st.hasPolicy = true
+		if st.lhd != nil {
+			st.lhd.fitHistory()
+		}
 		st.slabs.SetDense(e.Dense)
 		st.slabs.SetShare(int(e.Limit) / s.layout.Owners)
 	}
@@ -57,7 +73,15 @@ func (st *store) used() int {
 	x := st.annexed()
 	allocated := st.slabs.Allocated - spare + x.allocated - x.spare
 	free := max(0, allocated-allocated/8-st.slabs.Used-x.used)
-	return st.itemBytes() + free + st.tableBytes() - st.uncountedReserve() + st.indexBytes()
+	return st.itemBytes() + free + st.tableBytes() - st.uncountedReserve() + st.indexBytes() + st.historyBytes()
+}
+
+// historyBytes returns the memory in which the policy remembers evicted keys. It differs between replicas.
+func (st *store) historyBytes() int {
+	if st.lhd == nil {
+		return 0
+	}
+	return st.lhd.history.Bytes()
 }
 
 // Dropped returns how many bytes have been left to the garbage collector since the start: large values that were
@@ -173,9 +197,12 @@ func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candi
 		if !ok {
 			break
 		}
-		if st.eviction.Order == NearestDeadline {
+		switch st.eviction.Order {
+		case NearestDeadline:
 			st.sampleDeadlines(pn, now)
-		} else {
+		case LeastHitDensity:
+			st.lhd.sampleGroup(pn, uint32(r.below(groups)), now)
+		default:
 			st.sampleGroup(pn, uint32(r.below(groups)), seed, now)
 		}
 	}
@@ -240,12 +267,14 @@ func (st *store) sampleGroup(pn, from uint32, salt uint64, now Millis) {
 	}
 }
 
+const expiredScore = 1 << 63
+
 // score rates how well an item suits eviction. Expired items come before all others.
 func (st *store) score(pn, i uint32, s *place, salt uint64, now Millis) uint64 {
 	use := st.note(s, now)
 	switch {
 	case s.meta&metaDeadline != 0 && st.deadline(pn, i) <= now:
-		return 1 << 63
+		return expiredScore
 	case st.eviction.Order != AtRandom:
 		return use
 	}
@@ -324,10 +353,14 @@ func (s *Space) evict(c *Call, k *Key, deadline Millis) bool {
 	if !it.ok() || it.deadline() != deadline {
 		return false
 	}
-	if !it.due(c.Now) {
-		it.d.st.evicted++
+	st, live := it.d.st, !it.due(c.Now)
+	if live {
+		st.evicted++
 		s.event(c, k, EventEvicted, "evicted")
 	}
-	s.drop(c, k, it)
+	if live && st.curve.Tracks(k.Hash) {
+		st.curve.Evicted(curveKey(c.DB, k))
+	}
+	s.dropAs(c, k, it, live)
 	return true
 }

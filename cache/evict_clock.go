@@ -31,13 +31,16 @@ func coarseStamp(at Millis) uint32 {
 	return fineStamps + uint32((at/1000%coarseSeconds+coarseSeconds)%coarseSeconds)
 }
 
-// lastUse returns the time of the last access to an item, which may be after now if the clock was set back. Under an LFU policy the
-// result is meaningless.
+// lastUse returns the time of the last access to an item, which may be after now if the clock was set back. Under an
+// LFU or LHD policy the result is meaningless.
 func (st *store) lastUse(s *place, now Millis) Millis {
 	stamp := int64(s.meta >> metaClock)
 	if stamp < fineStamps {
 		period := st.period - (st.period^stamp/periodTicks)&1
 		return period<<periodBits + stamp%periodTicks<<tickBits
+	}
+	if st.formerLHD.has(uint32(stamp)) {
+		return st.formerLHD.lastUse(uint32(stamp))
 	}
 	ago := (int64(coarseStamp(now)) - stamp + coarseSeconds) % coarseSeconds
 	if ago > coarseSeconds-aheadMost {
@@ -49,6 +52,9 @@ func (st *store) lastUse(s *place, now Millis) Millis {
 // age makes the old stamps of some pages coarse, and begins a new period when its time has come. If the clock has jumped, it visits all
 // pages at once.
 func (st *store) age(now Millis) {
+	if st.unaged == 0 {
+		st.formerLHD = formerLHD{}
+	}
 	period := now >> periodBits
 	if period == st.period || period == st.period-1 { // the clock may be set back a little
 		st.agePages(1 + st.pageEnd/agingSweeps)
@@ -71,7 +77,8 @@ func (st *store) agePages(n uint32) {
 	}
 }
 
-// agePage makes the stamps of the period before coarse. This is no change of the page, because the times stay the same to the second.
+// agePage makes the stamps of the period before coarse, and likewise the states that LHD has left. This is no change
+// of the page, because the times stay the same to the second.
 func (st *store) agePage(pn uint32) {
 	if st.lfu {
 		return
@@ -81,6 +88,8 @@ func (st *store) agePage(pn uint32) {
 			if at := st.lastUse(s, 0); at>>periodBits != st.period {
 				s.setClock(coarseStamp(at))
 			}
+		} else if st.formerLHD.has(s.meta >> metaClock) {
+			s.setClock(coarseStamp(st.lastUse(s, 0)))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import "math/bits"
 //	policy      class                                 amount
 //	LRU         0                                     the idle time of the item
 //	LFU         the lower the counter, the higher     the number of items around it that are used as rarely
+//	LHD         0                                     a time that grows with the cost of a hit
 //	random      0                                     the mean idle time of the items around it
 //	TTL         the nearer the deadline, the higher   the same
 //
@@ -104,6 +105,8 @@ func (st *store) coldness(c candidate, items int, now Millis) Coldness {
 		return coldnessOf(expiredClass, 0)
 	case order == LeastRecent, order == LeastModified:
 		return coldnessOf(0, int64(c.score))
+	case order == LeastHitDensity:
+		return st.lhd.coldness(c.score)
 	case order == LeastFrequent:
 		frequency, rare := st.frequency(it.s, now), 0
 		for _, n := range found.counts[:frequency+1] {

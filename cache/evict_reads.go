@@ -7,7 +7,11 @@ import "encoding/binary"
 //	| database (varint) | length of key (varint) | LFU counter, or 0 (1) | key | ...
 //
 // The clock bits of an item show whether a read is news, so the list needs no table. Under LRU it has the first read of
-// each key since the last list, and under LFU each read that changes the counter or its minute.
+// each key since the last list, and under LFU each read that changes the counter or its minute. Under LHD it has
+// each read that changes the state, and each miss of an evicted key, with missedRead as its counter.
+
+// missedRead is too low to have an effect on a replica that uses LFU. One with LRU takes it for a hit.
+const missedRead = 1
 
 // readList has the reads of a store since the last Space.TakeReads.
 type readList struct {
@@ -30,18 +34,25 @@ func (it item) lookAlone(c *Call, key []byte) {
 	st, before := it.d.st, it.s.meta>>metaClock
 	it.look(c)
 	after, list := it.s.meta>>metaClock, &st.reads
-	if cap(list.bytes)-len(list.bytes) < readHeadBytes+len(key) || after == before {
+	if after == before {
 		return
 	}
 	counter := byte(0)
 	if st.lfu {
 		counter = byte(after)
-	} else if list.since < before && before < after {
+	} else if st.lhd == nil && list.since < before && before < after {
 		return // the key has been listed, heard of or written since the last list
 	}
-	b := binary.AppendUvarint(list.bytes, uint64(it.d.db))
-	b = binary.AppendUvarint(b, uint64(len(key)))
-	list.bytes = append(append(b, counter), key...)
+	list.add(it.d.db, key, counter)
+}
+
+// add adds a read, if there is room.
+func (l *readList) add(db int, key []byte, counter byte) {
+	if cap(l.bytes)-len(l.bytes) >= readHeadBytes+len(key) {
+		b := binary.AppendUvarint(l.bytes, uint64(db))
+		b = binary.AppendUvarint(b, uint64(len(key)))
+		l.bytes = append(append(b, counter), key...)
+	}
 }
 
 // HearReads records the reads of another replica as accesses at the time now. The list may be cut off at any byte.
@@ -75,7 +86,13 @@ func (s *Space) recordReads(now Millis, reads []heardRead, found []staged) {
 		} else {
 			at = s.locate(r.db, &r.Key).s
 		}
+		if st.curve.Tracks(r.Hash) {
+			st.curve.Touched(curveKey(r.db, &r.Key))
+			st.foldCurveIfDue(now)
+		}
 		switch {
+		case st.lhd != nil:
+			st.lhd.heard(r, at)
 		case at == nil:
 		case st.lfu:
 			at.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(max(r.counter, st.frequency(at, now))))

@@ -366,6 +366,9 @@ func (s *Space) Load(l *Items, now Millis) error {
 		} else if !s.loadElements(&c, &k, &i) {
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
 		}
+		if s.store(&k).curve.Tracks(k.Hash) {
+			s.trackWrite(&c, &k)
+		}
 	}
 	return nil
 }

@@ -26,8 +26,14 @@ func (s *Space) locate(db int, k *Key) item {
 func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
 	st := s.store(k)
+	if st.curve.Tracks(k.Hash) {
+		st.trackRead(c, k, it)
+	}
 	if !ok {
 		st.misses++
+		if st.lhd != nil && c.Marks&NoTouch == 0 && st.lhd.missed(c.DB, k) {
+			st.reads.add(c.DB, k.Bytes, missedRead)
+		}
 		c.missed = true
 		s.event(c, k, EventMissed, "keymiss")
 		return it, false
@@ -39,6 +45,8 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 		it.lookAlone(c, k.Bytes)
 	case st.lfu:
 		st.count(it.s, c)
+	case st.lhd != nil:
+		st.lhd.hit(it.s)
 	case st.eviction.Order != LeastModified:
 		it.s.setClock(st.stamp(c.Now))
 	}
@@ -49,7 +57,11 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 // but records no access, so it does not affect OBJECT IDLETIME.
 func (s *Space) peek(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
-	if st := s.store(k); ok {
+	st := s.store(k)
+	if st.curve.Tracks(k.Hash) {
+		st.trackRead(c, k, it)
+	}
+	if ok {
 		st.hits++
 	} else {
 		st.misses++

@@ -48,15 +48,31 @@ const blobOverhead = 5 * int(unsafe.Sizeof(uintptr(0)))
 // memory returns the bytes that an item occupies: its cell, its blobs, its place and its deadline. The free part of
 // its page is not included.
 func (it item) memory() int {
+	n := it.recordMemory()
+	if it.hasElements() {
+		v := it.container()
+		n += v.Bytes()
+	}
+	return n
+}
+
+// roughMemory estimates memory in a time that does not grow with a large container.
+func (it item) roughMemory() int {
+	n := it.recordMemory()
+	if it.hasElements() {
+		v := it.container()
+		n += v.RoughBytes()
+	}
+	return n
+}
+
+// recordMemory is memory without the blocks of a container.
+func (it item) recordMemory() int {
 	st := it.d.st
 	b := st.slabs.At(it.s.ref)
 	n := st.slabs.Size(it.s.ref)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		n += cap(st.blobs.at(klen&^keyIsBlob).b) + blobOverhead
-	}
-	if it.hasElements() {
-		v := it.container()
-		n += v.Bytes()
 	}
 	if it.s.meta&metaBlob != 0 {
 		n += st.valueBlob(it.s).memory() + blobOverhead

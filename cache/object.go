@@ -48,6 +48,8 @@ func runObjectIdleTime(s *Space, c *Call) {
 	case !found:
 	case it.d.st.lfu:
 		c.Reply.Error(errLFU)
+	case it.d.st.lhd != nil:
+		c.Reply.Error(errLHD)
 	default:
 		c.Reply.Int(it.idle(c.Now))
 	}
@@ -90,7 +92,7 @@ func (s *Space) Describe(c *Call) {
 		return
 	}
 	idle := int64(0)
-	if !it.d.st.lfu {
+	if !it.d.st.lfu && it.d.st.lhd == nil {
 		idle = it.idle(c.Now)
 	}
 	c.Reply.Simple(fmt.Sprintf("Value at:0x%x refcount:%d encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",

@@ -337,8 +337,13 @@ func (s *Space) loadWhole(b *Batch) (ready bool) {
 
 // InUse reports whether a key has a certain deadline, and was read or written in a later second than since. It is always
 // false with an LFU policy, because the cache does not know the time of the last access then. With LeastModified only writes count.
+// LHD knows no times either. There a key is in use if it was read again after the read that has loaded it, or if since
+// is 0.
 func (s *Space) InUse(k *Key, deadline, since, now Millis) bool {
 	it, ok := s.findAt(0, k, now)
+	if ok && it.d.st.lhd != nil {
+		return it.deadline() == deadline && (since == 0 || it.d.st.lhd.reread(it.s))
+	}
 	return ok && it.deadline() == deadline && !it.d.st.lfu && now/1000-it.idle(now) > since/1000
 }
 

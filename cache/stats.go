@@ -25,7 +25,7 @@ type Stats struct {
 	Blobs     int    // large keys and values
 	BlobBytes int    // memory of the blobs; a blob that several keys share counts for each key
 
-	TableBytes int // pages, deadlines, directories, as far as Used counts them
+	TableBytes int // pages, deadlines, directories and the history of LHD, as far as Used counts them
 	IndexBytes int // contents of search indexes
 	Bytes      int // all memory
 	Used       int // the memory in use: see Space.Used
@@ -72,7 +72,7 @@ func (s *Space) Stats() Stats {
 		t.Moved += st.slabs.Moved
 		t.Blobs += st.blobs.live + x.blobs
 		t.BlobBytes += st.blobBytes + x.blobBytes
-		t.TableBytes += st.tableBytes() - st.uncountedReserve()
+		t.TableBytes += st.tableBytes() - st.uncountedReserve() + st.historyBytes()
 		t.Bytes += st.uncountedReserve()
 		t.IndexBytes += st.indexBytes()
 		for _, d := range st.dicts {

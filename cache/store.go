@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"duva/cache/internal/hitcurve"
 	"duva/cache/internal/slab"
 	"duva/cache/internal/streams"
 	"duva/persist/rdb"
@@ -99,6 +100,12 @@ type store struct {
 	unaged   uint32  // the pages below this number may have fine stamps of the period before
 	reads    readList
 
+	lhd       *lhdStore // nil: the policy is another one
+	formerLHD formerLHD
+
+	curve       hitcurve.Tracker // see hitcurve.go
+	curvePeriod int64
+
 	encodings Encodings
 	sketches  Sketches
 
@@ -113,9 +120,10 @@ type store struct {
 	expiredFields             uint64
 	splits, merges, reordered uint64
 
-	eviction Eviction
-	found    candidates // scratch memory for Victims
-	sampled  uint32     // the page where Victims continues if items to evict are rare
+	eviction  Eviction
+	hasPolicy bool       // SetEviction has been called
+	found     candidates // scratch memory for Victims
+	sampled   uint32     // the page where Victims continues if items to evict are rare
 }
 
 // ref is the position of a record.
@@ -165,6 +173,7 @@ func (st *store) retire() {
 // reset deletes everything at once without visiting the items.
 func (st *store) reset() {
 	st.retire()
+	st.curve.Flushed(st.readTotals(), st.sweepNow)
 	st.dropped += uint64(st.bytes() - st.tableBytes())
 	st.slabs.Reset()
 	st.containers, st.streamCall = newContainers(st), nil

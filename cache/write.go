@@ -68,6 +68,10 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	place := d.item(pn, i).s
 	switch {
 	case ok && c.Marks&NoTouch != 0:
+	case d.st.lhd != nil && ok:
+		d.st.lhd.overwritten(place)
+	case d.st.lhd != nil:
+		d.st.lhd.created(db, k, place, len(v.b))
 	case !d.st.lfu:
 		place.setClock(d.st.stamp(c.Now))
 	case ok:
@@ -270,8 +274,14 @@ func (s *Space) delete(c *Call, k *Key) (existed bool) {
 }
 
 // drop deletes the item of a key.
-func (s *Space) drop(c *Call, k *Key, it item) {
+func (s *Space) drop(c *Call, k *Key, it item) { s.dropAs(c, k, it, false) }
+
+// dropAs is drop for a caller that may evict the item.
+func (s *Space) dropAs(c *Call, k *Key, it item, evicted bool) {
 	d := it.d
+	if d.st.lhd != nil {
+		d.st.lhd.leaves(k, it, evicted)
+	}
 	if it.due(c.Now) && s.lapsed(c, c.DB, k, it) {
 		d.st.expired++
 	}

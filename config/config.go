@@ -263,6 +263,8 @@ const (
 	VolatileTTL    Policy = "volatile-ttl"
 	AllKeysLRM     Policy = "allkeys-lrm"
 	VolatileLRM    Policy = "volatile-lrm"
+	AllKeysLHD     Policy = "allkeys-lhd" // Redis does not have these two
+	VolatileLHD    Policy = "volatile-lhd"
 )
 
 // Fsync says when to sync the log: before each reply, once a second, or whenever the operating system does.

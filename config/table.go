@@ -165,9 +165,14 @@ var Settings = []Setting{
 		Effect: "limit for the memory of keys, values and clients; 75% means this part of the memory that the container or else the machine has; 0 means no limit",
 		field:  func(c *Config) any { return &c.MaxMemory }},
 	{Name: "maxmemory-policy", Group: "Keyspace", Kind: Choice, Default: "noeviction", Runtime: true,
-		Values: []string{"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "volatile-lrm", "allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm", "noeviction"},
-		Effect: "which keys are evicted at maxmemory: the least recently used (lru), the least frequently used (lfu), the least recently modified (lrm), random ones, or those that expire soonest (ttl), among all keys or only those with a time to live (volatile); noeviction refuses commands that need memory",
-		field:  func(c *Config) any { return &c.MaxMemoryPolicy }},
+		Values: []string{"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "volatile-lrm",
+			"volatile-lhd", "allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm", "allkeys-lhd", "noeviction"},
+		Effect: "which keys are evicted at maxmemory: those with the fewest expected hits for their size (lhd), " +
+			"the least recently used (lru), the least frequently used (lfu), " +
+			"the least recently modified (lrm), random ones, or those that expire soonest (ttl), " +
+			"among all keys or only those with a time to live (volatile); " +
+			"noeviction refuses commands that need memory",
+		field: func(c *Config) any { return &c.MaxMemoryPolicy }},
 	{Name: "maxmemory-clients", Group: "Keyspace", Kind: Part, Default: "0", Min: 0, Max: math.MaxInt64, Runtime: true,
 		Effect: "limit for the memory of all clients together, in bytes or as a percentage of maxmemory; the largest clients are disconnected first; 0 means no limit, and the lowest limit is 128kb",
 		field:  func(c *Config) any { return &c.MaxMemoryClients }},

@@ -19,7 +19,7 @@ func (w *World) blockAt(s *server, command string) *talk {
 }
 
 func TestScenarioEvictionSeesTheReadsOfOtherNodes(t *testing.T) {
-	for _, policy := range []string{"allkeys-lru", "allkeys-lfu"} {
+	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "allkeys-lhd"} {
 		t.Run(policy, func(t *testing.T) {
 			runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 				leader, followers := w.roles()

@@ -121,8 +121,9 @@ func (w *World) fillUntil(t *testing.T, done func() bool) {
 
 func TestScenarioAFullClusterEvictsItsColdestKeys(t *testing.T) {
 	simtest.Slow(t)
-	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 4, Seeds: 16}, func(t *testing.T, bare *nodetest.World) {
-		policy := []string{"allkeys-lru", "allkeys-lru", "allkeys-lfu", "allkeys-random"}[bare.Seed()/4%4]
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 4, Seeds: 20}, func(t *testing.T, bare *nodetest.World) {
+		policies := []string{"allkeys-lru", "allkeys-lhd", "allkeys-lru", "allkeys-lfu", "allkeys-random"}
+		policy := policies[bare.Seed()/4%5]
 		w, fillers := press(bare, policy)
 		hot := new(regular)
 		w.newClient("regular", hot)
@@ -130,7 +131,7 @@ func TestScenarioAFullClusterEvictsItsColdestKeys(t *testing.T) {
 			return func() bool { return fillers[0].written*len(fillers) > times*slices.Max(w.Plan.Memory) }
 		}
 		w.fillUntil(t, written(5))
-		if policy == "allkeys-lru" {
+		if policy == "allkeys-lru" || policy == "allkeys-lhd" {
 			assert.Zero(t, hot.evicted, "keys in constant use are evicted")
 		}
 		fullest := 0.0

@@ -204,7 +204,8 @@ func (s *server) zone() string { return "z" + strconv.Itoa(s.number%s.w.Plan.Zon
 
 // policy returns the setting maxmemory-policy.
 func (w *World) policy() string {
-	all := []string{"noeviction", "volatile-lru", "noeviction", "volatile-lfu", "volatile-random", "volatile-ttl"}
+	all := []string{"noeviction", "volatile-lru", "noeviction", "volatile-lfu", "volatile-random", "volatile-ttl",
+		"volatile-lhd"}
 	return all[w.Seed()%uint64(len(all))]
 }
 

@@ -72,9 +72,12 @@ func evictionOf(cfg *config.Config) cache.Eviction {
 		e.Order = cache.NearestDeadline
 	case config.AllKeysLRM, config.VolatileLRM:
 		e.Order = cache.LeastModified
+	case config.AllKeysLHD, config.VolatileLHD:
+		e.Order = cache.LeastHitDensity
 	}
 	switch cfg.MaxMemoryPolicy {
-	case config.VolatileLRU, config.VolatileLFU, config.VolatileRandom, config.VolatileTTL, config.VolatileLRM:
+	case config.VolatileLRU, config.VolatileLFU, config.VolatileRandom, config.VolatileTTL, config.VolatileLRM,
+		config.VolatileLHD:
 		e.Volatile = true
 	}
 	return e

@@ -51,7 +51,7 @@ type readLister struct {
 func (l *readLister) needed() bool {
 	cfg := l.actor.node.Config()
 	order := evictionOf(cfg).Order
-	byUse := order == cache.LeastRecent || order == cache.LeastFrequent
+	byUse := order == cache.LeastRecent || order == cache.LeastFrequent || order == cache.LeastHitDensity
 	return byUse && cfg.MaxMemoryPolicy != config.NoEviction || len(cfg.Origins) > 0
 }
 

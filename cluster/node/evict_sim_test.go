@@ -149,10 +149,11 @@ func TestSimulatedMemberKeepsToMaxmemory(t *testing.T) {
 }
 
 func testMaxmemory(t *testing.T, o nodetest.Options, shards string) {
-	policies := []string{"noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"}
+	policies := []string{"noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu",
+		"volatile-random", "volatile-ttl", "allkeys-lhd", "volatile-lhd"}
 	const limit = 4 << 20
 	o.SettingsOf = func(seed uint64) []string {
-		return []string{"--maxmemory", "4mb", "--maxmemory-policy", policies[seed%8], "--shards", shards}
+		return []string{"--maxmemory", "4mb", "--maxmemory-policy", policies[seed%10], "--shards", shards}
 	}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		policy := string(w.Config.MaxMemoryPolicy)

@@ -24,6 +24,7 @@ const (
 type report struct {
 	at    time.Duration // by actor.System.Elapsed
 	stats cache.Stats   // of the shards that commands without keys see
+	reads *cache.ReadSample
 	swept time.Duration
 
 	trackedBytes, trackedKeys, trackedItems int
@@ -155,7 +156,7 @@ func (a *shardActor) report() {
 		space = space.Only(routes.Shows)
 	}
 	r := &report{
-		at: n.sys.Elapsed(), stats: space.Stats(), swept: a.swept,
+		at: n.sys.Elapsed(), stats: space.Stats(), reads: a.space.SampleReads(), swept: a.swept,
 		trackedBytes: a.tracked.Bytes(), trackedKeys: a.tracked.Keys(), trackedItems: a.tracked.Items(),
 	}
 	if a.owner == 0 {

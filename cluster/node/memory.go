@@ -309,6 +309,9 @@ const memoryTips = "nondeterministic_output request_policy:all_shards response_p
 var memoryCommands = []command{
 	{run: containerHelp, Command: cache.Command{Name: "memory", Group: "server", Since: "4.0.0",
 		Summary: "A container for commands about memory."}},
+	{run: memoryCurve, Command: cache.Command{Name: "memory|curve", Tips: memoryTips, Complexity: "O(1)",
+		Since: "8.8.0", Traits: trait.ThisNode | trait.Inspects,
+		Summary: "Estimates the hit rate with more or less memory."}},
 	{run: memoryDoctor, shards: true, Command: cache.Command{Name: "memory|doctor", Tips: memoryTips, Complexity: "O(1)",
 		Traits: trait.ThisNode | trait.Inspects, Summary: "Reports problems with the use of memory."}},
 	{run: containerHelp, Command: cache.Command{Name: "memory|help", Flags: cache.Loading | cache.Stale, Complexity: "O(1)",

@@ -110,7 +110,11 @@ func TestCommandsOnMissingKeysSeeTheRow(t *testing.T) { // origin:O11, origin:O1
 }
 
 func TestKeysInUseAreLoadedAhead(t *testing.T) { // origin:O16
-	nodetest.Run(t, nodetest.Options{Node: maybeLogged, Seeds: 10, Settings: withOrigin("ttl 20s stale 60s")}, func(t *testing.T, w *nodetest.World) {
+	o := nodetest.Options{Node: maybeLogged, Seeds: 10, Settings: withOrigin("ttl 20s stale 60s")}
+	o.SettingsOf = func(seed uint64) []string {
+		return []string{"--maxmemory-policy", []string{"allkeys-lhd", "noeviction", "noeviction"}[seed%3]}
+	}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		w.Origin.Slow = time.Second
 		w.Origin.Change("row:a")
 		w.Origin.Change("row:b")

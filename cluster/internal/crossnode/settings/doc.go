@@ -7,7 +7,8 @@
 //
 // A setting without a text has its start value on each node. A setting with a text has that value on all nodes, also
 // after a restart. But if a node starts with another value than before, somebody has edited its settings, and the new
-// value replaces the stored one. A new node adopts the stored values.
+// value replaces the stored one. A new node adopts the stored values. newer.go has the values that older releases do
+// not know.
 //
 // # Design
 //

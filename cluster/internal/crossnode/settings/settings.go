@@ -83,8 +83,7 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	maps.Copy(news, values)
 	for _, name := range news.names() {
 		count, _ := n.lookup(name)
-		text := topology.Text{Name: name, Body: strconv.Itoa(count+1) + " " + news[name]}
-		changes = append(changes, topology.TextChange{Text: text})
+		changes = append(changes, textsFor(name, count+1, news[name])...)
 	}
 	started := topology.Text{Name: nodePrefix + self, Body: n.start.lines()}
 	if n.stored[started.Name] != started.Body {
@@ -111,13 +110,6 @@ func (n *Node) news(self string) Values {
 	}
 	maps.Copy(news, n.unstored)
 	return news
-}
-
-// lookup returns how often a setting has been stored, and its last value.
-func (n *Node) lookup(name string) (count int, value string) {
-	number, value, _ := strings.Cut(n.stored[name], " ")
-	count, _ = strconv.Atoi(number) // without a text it is 0
-	return count, value
 }
 
 // Pairs returns names and values in turn, as CONFIG SET takes them.

@@ -72,3 +72,15 @@ func TestAnOlderVersionLeavesAnUnknownSettingAlone(t *testing.T) {
 	g.teach(newer)
 	assert.Equal(t, Values{"policy": "lru", "new": "set"}, newer.InForce("a"))
 }
+
+func TestAnOlderNodeGetsThePolicyThatItKnows(t *testing.T) {
+	const name = "maxmemory-policy"
+	g, n := metaGroup{}, NewNode(Values{name: "noeviction"})
+	g.store(n, "a", Values{name: "volatile-lhd"})
+	assert.Equal(t, Values{name: "volatile-lhd"}, n.InForce("a"))
+	assert.Equal(t, "1 volatile-lru", g[name].Body)
+
+	g[name] = topology.Text{Name: name, Body: "2 volatile-lru"} // an older node has set it
+	g.teach(n)
+	assert.Equal(t, Values{name: "volatile-lru"}, n.InForce("a"))
+}

@@ -1,0 +1,366 @@
+package cache
+
+import (
+	"math"
+	"math/bits"
+	"unsafe"
+
+	"duva/cache/internal/lhd"
+)
+
+// lhdStore connects the items of one store with the policy LeastHitDensity, which package lhd explains.
+//
+// The clock bits of an item have a tag and its lhd.State:
+//
+//	| tag 2 | state 22 |
+//
+// The tag differs from the upper bits that the policy before has written lately. So a change of the policy need not
+// visit any item: those without the tag are still rated by their last use, until they are used again.
+type lhdStore struct {
+	st      *store
+	shared  *sharedModel
+	history lhd.History
+	evicted bool // the store has evicted a key so a history is worth its memory
+
+	tag      uint32 // in its place among the clock bits; see chooseTag
+	afterLFU bool   // items without the tag have a counter, and no time
+
+	// Counts that the shared model does not have yet. If it stays locked, further cells are dropped.
+	progress   int
+	hits, seen []lhd.Cell
+	reportAt   int // the progress at which the store adds them
+
+	keys, bytes             int // its part of these sums in the shared model
+	meanBytes, tickProgress int // by these sums, as of the last tick
+
+	// A sweep visits all items and the history once in lhd.SweepTicks. The debts count in 1/lhd.SweepTicks of a group
+	// or of a slot.
+	swept                  lhd.Tick // up to which the debts are known
+	groupDebt, historyDebt int
+	nextGroup              uint32 // over all pages
+}
+
+const (
+	tagMask = 3 << lhd.StateBits
+
+	// reportedCells limits the hits, and the cells of a sweep, that a store collects for one turn at the lock.
+	reportedCells = 512
+	// sweptReports limits the work of one periodic sweep. It only has any if other stores have all the traffic.
+	sweptReports = 32
+
+	// untaggedGap is the idle time, in ticks, that is assumed when an item without the tag is hit.
+	untaggedGap = 32
+)
+
+// setLHD begins or ends the policy. shared is the model of all stores, or nil.
+func (st *store) setLHD(shared *sharedModel) {
+	switch l := st.lhd; {
+	case l == nil && shared != nil:
+		st.lhd = &lhdStore{st: st, shared: shared, tag: st.chooseTag(), afterLFU: st.lfu, reportAt: 1,
+			hits: make([]lhd.Cell, 0, reportedCells), seen: make([]lhd.Cell, 0, reportedCells)}
+		st.formerLHD = formerLHD{}
+		st.lhd.publishSize()
+	case l != nil && shared == nil:
+		st.lhd, st.unaged = nil, st.pageEnd
+		st.formerLHD = formerLHD{l.tag, l.shared.tick(), st.sweepNow, l.shared.tickMillis.load()}
+	}
+}
+
+// chooseTag returns the next quarter of all clock bits after the one that the present policy uses. That policy has not
+// used it for at least 22 days. It skips the first quarter, which has the fine stamps.
+func (st *store) chooseTag() uint32 {
+	var s place
+	s.setClock(coarseStamp(st.sweepNow))
+	if st.lfu {
+		s.born(st.sweepNow)
+	}
+	return max((s.meta>>metaClock+1<<lhd.StateBits)&tagMask, 1<<lhd.StateBits)
+}
+
+// formerLHD turns the states that the policy has left behind into times, until store.age has converted them.
+type formerLHD struct {
+	tag        uint32 // 0: no item has a state
+	tick       lhd.Tick
+	endedAt    Millis
+	tickMillis float32
+}
+
+func (f *formerLHD) has(clock uint32) bool { return f.tag != 0 && clock&tagMask == f.tag }
+
+func (f *formerLHD) lastUse(clock uint32) Millis {
+	return f.endedAt - Millis(float32(lhd.State(clock).Age(f.tick))*f.tickMillis)
+}
+
+// state returns the state of an item, unless it has not been used under this policy.
+func (l *lhdStore) state(s *place) (_ lhd.State, tagged bool) {
+	state := s.meta>>metaClock ^ l.tag
+	return lhd.State(state), state&tagMask == 0
+}
+
+func (l *lhdStore) setState(s *place, state lhd.State) { s.setClock(l.tag | uint32(state)) }
+
+// historyKey returns the hash by which the history knows a key.
+func historyKey(db int, k *Key) uint64 { return k.Hash + uint64(db)*0x9E3779B97F4A7C15 }
+
+// hit records that a command has needed the value of an item.
+func (l *lhdStore) hit(s *place) {
+	now := l.shared.tick()
+	state, tagged := l.state(s)
+	if !tagged {
+		l.setState(s, lhd.New(now-untaggedGap).Hit(now))
+		l.advance(lhd.HitProgress)
+		return
+	}
+	l.setState(s, state.Hit(now))
+	l.countHit(state, now)
+}
+
+// countHit counts a hit of a key that had this state.
+func (l *lhdStore) countHit(state lhd.State, now lhd.Tick) {
+	if state.Age(now) == 0 {
+		return
+	}
+	if len(l.hits) < cap(l.hits) {
+		l.hits = append(l.hits, state.Cell(now))
+	}
+	l.advance(lhd.HitProgress)
+}
+
+// missed records a read of a key that the store lacks, and reports whether the policy had evicted it.
+func (l *lhdStore) missed(db int, k *Key) (evicted bool) {
+	now := l.shared.tick()
+	state, evicted := l.history.Missed(historyKey(db, k), now)
+	if evicted {
+		l.countHit(state, now)
+	}
+	return evicted
+}
+
+// heard records a read of another replica. s is the item that this one has now, or nil.
+func (l *lhdStore) heard(r *heardRead, s *place) {
+	switch {
+	case s == nil:
+		l.missed(r.db, &r.Key)
+	case r.counter != missedRead:
+		l.hit(s)
+	default: // the client has stored the key after its miss
+		if state, ok := l.history.MissedBefore(historyKey(r.db, &r.Key)); ok {
+			now := l.shared.tick()
+			l.setState(s, state.Hit(now))
+			l.countHit(state, now)
+		}
+	}
+}
+
+// created gives a new item its state. bytes is the length of its value.
+func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
+	l.setState(s, l.history.Returned(historyKey(db, k), l.shared.tick()))
+	l.advance(lhd.InsertProgress(recordHeader+len(k.Bytes)+bytes, l.meanBytes, l.tickProgress))
+}
+
+// overwritten records that a command has replaced the value of an item.
+func (l *lhdStore) overwritten(s *place) {
+	now := l.shared.tick()
+	state, tagged := l.state(s)
+	if !tagged {
+		state = lhd.New(now - 1)
+	}
+	l.setState(s, state.Written(now))
+	if state.Age(now) != 0 {
+		l.advance(lhd.HitProgress)
+	}
+}
+
+// leaves passes the state of an item to the history, before the item is deleted or evicted.
+func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
+	l.evicted = l.evicted || evicted
+	switch state, tagged := l.state(it.s); {
+	case !tagged:
+	case evicted:
+		l.history.Evicted(historyKey(it.d.db, k), state)
+	default:
+		l.history.Deleted(historyKey(it.d.db, k), state)
+	}
+}
+
+// reread reports whether an item was read at least twice since it was written.
+func (l *lhdStore) reread(s *place) bool {
+	state, tagged := l.state(s)
+	return tagged && state.Reread()
+}
+
+func (l *lhdStore) advance(progress int) {
+	l.progress += progress
+	if l.progress >= l.reportAt {
+		l.report()
+	}
+}
+
+// report continues the sweep, and adds the store's counts to the shared model.
+func (l *lhdStore) report() {
+	now := l.shared.tick()
+	if now != l.swept {
+		l.beginTick(now)
+	}
+	l.sweep(now)
+	if l.shared.add(l.progress, l.hits, l.seen) {
+		l.progress, l.hits, l.seen = 0, l.hits[:0], l.seen[:0]
+	}
+}
+
+// beginTick does the work that is due once in each tick. A store that is more than a whole sweep behind skips the rest.
+func (l *lhdStore) beginTick(now lhd.Tick) {
+	l.publishSize()
+	l.fitHistory()
+	ticks, all, slots := int(min(now-l.swept, lhd.SweepTicks)), int(l.st.pageEnd)*groups, l.history.Slots()
+	l.groupDebt = min(l.groupDebt+ticks*all, lhd.SweepTicks*all)
+	l.historyDebt = min(l.historyDebt+ticks*slots, lhd.SweepTicks*slots)
+	l.swept = now
+}
+
+// publishSize renews the store's part of the keys in the shared model.
+func (l *lhdStore) publishSize() {
+	keys, bytes := 0, l.st.itemBytes()
+	for _, d := range l.st.dicts {
+		keys += d.keys
+	}
+	all := l.shared.keys.Add(int64(keys - l.keys))
+	l.shared.bytes.Add(int64(bytes - l.bytes))
+	l.keys, l.bytes = keys, bytes
+	l.meanBytes, l.tickProgress = int(l.shared.meanBytes()), lhd.TickProgress(int(all))
+	// Together the stores hold back half a tick at most. Each report has room for the sweep of its progress.
+	l.reportAt = min(max(1, l.tickProgress/l.st.layout.Owners/2), reportedCells/4)
+}
+
+// fitHistory gives the history its size, which is 0 until memory is short.
+func (l *lhdStore) fitHistory() {
+	keys := 0
+	for _, d := range l.st.dicts {
+		keys += d.evictable()
+	}
+	if !l.evicted {
+		keys = 0
+	}
+	before := l.history.Bytes()
+	l.history.Fit(keys, int(l.st.eviction.Limit)/l.st.layout.Owners)
+	if l.history.Bytes() != before {
+		l.st.dropped += uint64(before)
+	}
+}
+
+// sweep notes the cells of the next items and evicted keys, as far as they are due and fit into one report.
+func (l *lhdStore) sweep(now lhd.Tick) {
+	st := l.st
+	for range min(l.groupDebt/lhd.SweepTicks, reportedCells) {
+		if len(l.seen) > reportedCells/2 { // the history needs room, too
+			break
+		}
+		l.groupDebt -= lhd.SweepTicks
+		l.nextGroup++
+		if l.nextGroup/groups >= st.pageEnd {
+			l.nextGroup = 0
+		}
+		if pn := l.nextGroup / groups; pn < st.pageEnd && st.pages.inUse(pn) && st.owner(pn).shard != nil {
+			l.sweepGroup(st.pages.at(pn), l.nextGroup%groups, now)
+		}
+	}
+	slots := min(l.historyDebt/lhd.SweepTicks, cap(l.seen)-len(l.seen))
+	l.historyDebt -= slots * lhd.SweepTicks
+	l.seen = l.history.Sweep(l.seen, slots, now)
+}
+
+func (l *lhdStore) sweepGroup(p *page, g uint32, now lhd.Tick) {
+	for used := p.mask(g); used != 0; used &= used - 1 {
+		s := &p.places[(g<<3+uint32(bits.TrailingZeros64(used))>>3)&(pagePlaces-1)]
+		if state, tagged := l.state(s); tagged {
+			if capped := state.Capped(now); capped != state {
+				l.setState(s, capped)
+			}
+			l.seen = append(l.seen, state.Cell(now))
+		}
+	}
+}
+
+// catchUp is the part of the periodic sweep, which also reaches stores without traffic.
+func (l *lhdStore) catchUp(now Millis) {
+	l.shared.measureTicks(now)
+	l.publishSize()
+	l.fitHistory()
+	l.report()
+	for n := 1; n < sweptReports && max(l.groupDebt, l.historyDebt) >= lhd.SweepTicks; n++ {
+		l.report()
+	}
+}
+
+// A score of this policy has the cost of a hit, in byte-ticks, as the bits of a float32 above the age of the item. So
+// the older of two equal items leaves first. A protected item has the cost 0.
+const scoreAgeBits = 16
+
+// sampleGroup is store.sampleGroup for this policy.
+func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
+	for n := range uint32(groups) {
+		if l.rateGroup(pn, (from+n)%groups, now) {
+			return
+		}
+	}
+}
+
+// rateGroup adds the items of a group to the candidates, and reports whether it has any that may be evicted.
+func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
+	st, p, tick := l.st, l.st.pages.at(pn), l.shared.tick()
+	best := &st.found
+	for used := p.mask(g); used != 0; used &= used - 1 {
+		i := (g<<3 + uint32(bits.TrailingZeros64(used))>>3) & (pagePlaces - 1)
+		s := &p.places[i]
+		if st.eviction.Volatile && s.meta&metaDeadline == 0 {
+			continue
+		}
+		found = true
+		var score uint64
+		switch state, tagged := l.state(s); {
+		case s.meta&metaDeadline != 0 && *st.minimum(pn) <= now && st.deadline(pn, i) <= now:
+			score = expiredScore
+		case !tagged:
+			score = l.untaggedScore(s, now)
+		case state.Protected(tick):
+			score = uint64(state.Age(tick))
+		default:
+			cost := l.shared.waits[state.Cell(tick)].load() * float32(l.size(pn, i, s))
+			score = uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(state.Age(tick))
+		}
+		if best.n < best.limit || score > best.best[best.n-1].score {
+			best.add(candidate{score, pn, i})
+		}
+	}
+	return found
+}
+
+// size returns about the memory of an item. For a usual string it need not read the record, which is far away.
+func (l *lhdStore) size(pn, i uint32, s *place) int {
+	if s.meta&(metaBlob|metaKind) == uint32(KindString) {
+		return l.st.slabs.Size(s.ref) + int(unsafe.Sizeof(place{})) + 1
+	}
+	return l.st.owner(pn).item(pn, i).roughMemory()
+}
+
+// untaggedScore rates an item that has not been used under this policy. It stands for a key of the mean size that is
+// hit once in four times its idle time, so these items leave in the order of the policy before.
+func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
+	idle := max(0, now-l.st.lastUse(s, now))
+	if l.afterLFU {
+		idle = Millis((s.unusedMinutes(now) + 1) * 60_000 / (l.st.frequency(s, now) + 1))
+	}
+	wait := 4 * float32(idle+1) / l.shared.tickMillis.load()
+	return uint64(math.Float32bits(wait*l.shared.meanBytes())) << scoreAgeBits
+}
+
+// coldness converts a score to milliseconds, in which nodes compare their shards, also with nodes that use LRU. It is
+// the geometric mean of the time for a hit and the time in which LRU replaces all keys. The root also keeps the chance
+// of a sample from making one shard seem far colder than its equals.
+func (l *lhdStore) coldness(score uint64) Coldness {
+	ticks := float64(score)
+	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
+		ticks = lhd.ProtectedTicks + math.Sqrt(float64(cost/l.shared.meanBytes())*lhd.TurnTicks)
+	}
+	return coldnessOf(0, int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount)))
+}

@@ -1,0 +1,93 @@
+package cache
+
+import (
+	"math"
+	"sync"
+	"sync/atomic"
+
+	"duva/cache/internal/lhd"
+)
+
+// sharedModel is the one lhd.Model of a keyspace. With a model for each owner, a node with many cores would learn
+// slowly, and could not compare the keys of different owners.
+//
+// No owner ever waits for another one here. Each collects its counts, and adds them when it finds the lock free. They
+// read the results from atomic fields.
+type sharedModel struct {
+	now        atomic.Uint32 // an lhd.Tick
+	tickMillis atomicFloat   // the recent duration of a tick; at least 1
+	keys       atomic.Int64  // of all owners
+	bytes      atomic.Int64  // of these keys
+	waits      [lhd.Cells]atomicFloat
+
+	mu       sync.Mutex
+	model    lhd.Model
+	computed lhd.Waits
+	timedAt  Millis   // when the present measurement of tickMillis began; 0: none has
+	timed    lhd.Tick // the tick at that time
+}
+
+type atomicFloat struct{ bits atomic.Uint32 }
+
+func (f *atomicFloat) load() float32   { return math.Float32frombits(f.bits.Load()) }
+func (f *atomicFloat) store(v float32) { f.bits.Store(math.Float32bits(v)) }
+
+func newSharedModel() *sharedModel {
+	m := new(sharedModel)
+	m.tickMillis.store(1)
+	m.update()
+	return m
+}
+
+func (m *sharedModel) tick() lhd.Tick { return lhd.Tick(m.now.Load()) }
+
+// meanBytes returns the mean size of a key.
+func (m *sharedModel) meanBytes() float32 {
+	return float32(max(1, m.bytes.Load())) / float32(max(1, m.keys.Load()))
+}
+
+// add adds the counts of one owner. It returns false if another one is doing so.
+func (m *sharedModel) add(progress int, hits, seen []lhd.Cell) (added bool) {
+	if !m.mu.TryLock() {
+		return false
+	}
+	defer m.mu.Unlock()
+	m.model.Hit(hits)
+	m.model.Saw(seen)
+	if m.model.Advance(progress, int(m.keys.Load())) {
+		m.update()
+	}
+	if now := m.model.Now(); now != m.tick() { // a needless store would take the cache line from all other cores
+		m.now.Store(uint32(now))
+	}
+	return true
+}
+
+func (m *sharedModel) update() {
+	m.model.Update(&m.computed)
+	for c, wait := range m.computed {
+		m.waits[c].store(wait)
+	}
+}
+
+// timedTicks is the number of ticks from which their duration is measured. It is small, because nodes must soon agree
+// on it after the traffic has changed.
+const timedTicks = 4
+
+// measureTicks renews tickMillis.
+func (m *sharedModel) measureTicks(now Millis) {
+	if !m.mu.TryLock() {
+		return
+	}
+	defer m.mu.Unlock()
+	ticks, elapsed := m.model.Now()-m.timed, float32(now-m.timedAt)
+	switch {
+	case m.timedAt == 0 || elapsed < 0:
+	case ticks >= timedTicks && elapsed > 0:
+		m.tickMillis.store(max(1, elapsed/float32(ticks)))
+	default: // the keys of an idle node become colder, although they do not age
+		m.tickMillis.store(max(m.tickMillis.load(), elapsed/float32(ticks+1)))
+		return
+	}
+	m.timedAt, m.timed = now, m.model.Now()
+}

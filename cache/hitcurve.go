@@ -1,0 +1,141 @@
+package cache
+
+import (
+	"math"
+	"unsafe"
+
+	"duva/cache/internal/hitcurve"
+)
+
+// This file follows a sample of the keys for MEMORY CURVE, under any policy. Package hitcurve explains the method. A
+// key outside the sample costs a command one comparison.
+
+const (
+	// The owners of a keyspace track so many keys together, in some 260 KB, but each at least leastTrackedKeys.
+	trackedKeys      = 8192
+	leastTrackedKeys = 128
+
+	// curveAging is the time after which the reads so far count half.
+	curveAging Millis = 30 * 60_000
+)
+
+// restartCurve discards the counts, because the hit rate so far is that of another limit or policy.
+func (st *store) restartCurve(first bool) {
+	if first {
+		st.curve.Init(max(trackedKeys/st.layout.Owners, leastTrackedKeys))
+	}
+	st.curve.Restart(st.eviction.Limit/int64(st.layout.Owners), st.readTotals())
+}
+
+func (st *store) readTotals() hitcurve.Totals {
+	return hitcurve.Totals{Hits: st.hits, Misses: st.misses}
+}
+
+func curveKey(db int, k *Key) hitcurve.Key { return hitcurve.Key{Hash: k.Hash, DB: db} }
+
+// trackRead notes a read of a tracked key. If it has missed, it is the zero item.
+func (st *store) trackRead(c *Call, k *Key, it item) {
+	switch key := curveKey(c.DB, k); {
+	case !it.ok():
+		st.curve.Missed(key, c.Now)
+	case !st.curve.Hit(key):
+		st.curve.Stored(key, it.tracked())
+	}
+	st.foldCurveIfDue(c.Now)
+}
+
+// trackWrites notes the sizes that a write has left its keys with.
+func (s *Space) trackWrites(c *Call) {
+	for i := range c.Keys {
+		if k := &c.Keys[i]; s.store(k).curve.Tracks(k.Hash) {
+			s.trackWrite(c, k)
+		}
+	}
+}
+
+// trackWrite is trackWrites for one tracked key. Expiry and eviction are no deletions: the tracker knows of them.
+func (s *Space) trackWrite(c *Call, k *Key) {
+	st := s.store(k)
+	if it := s.locate(c.DB, k); it.ok() {
+		st.curve.Stored(curveKey(c.DB, k), it.tracked())
+		st.foldCurveIfDue(c.Now)
+	} else if c.Cmd != nil && !c.Cmd.Has(upkeep) {
+		st.curve.Deleted(curveKey(c.DB, k))
+	}
+}
+
+func (it item) tracked() hitcurve.Item {
+	return hitcurve.Item{Bytes: it.roughMemory(), Deadline: it.deadline()}
+}
+
+func (st *store) foldCurveIfDue(now Millis) {
+	if st.curve.Due() {
+		st.curve.Fold(st.readTotals(), now)
+	}
+}
+
+// ageCurve is the part of the periodic sweep.
+func (st *store) ageCurve(now Millis) {
+	if period := now / curveAging; period != st.curvePeriod {
+		st.curvePeriod = period
+		st.curve.Age()
+	}
+}
+
+// ReadSample describes the recent reads of one owner, for HitCurve. It never changes.
+type ReadSample struct {
+	counts      hitcurve.Counts
+	items, used int // bytes, as item.memory and Space.Used count them
+}
+
+// SampleReads returns the present ReadSample. The Space must be that of one owner, and have had a call of SetEviction.
+func (s *Space) SampleReads() *ReadSample {
+	st := s.stores[0]
+	st.curve.Fold(st.readTotals(), st.sweepNow)
+	sample := &ReadSample{counts: *st.curve.Counts(), items: st.itemBytes(), used: st.used()}
+	for _, d := range st.dicts {
+		sample.items += d.keys*int(unsafe.Sizeof(place{})+1) + d.expires*int(unsafe.Sizeof(Millis(0)))
+	}
+	return sample
+}
+
+// CurvePoint is the estimated hit rate with some amount of memory.
+type CurvePoint struct {
+	Factor  float64 // of the present size
+	Bytes   int64
+	HitRate float64 // from 0 to 1
+}
+
+// curveFactors has the sizes of a curve, relative to the present one.
+var curveFactors = [...]float64{0.25, 0.3, 0.35, 0.4, 0.5, 0.6, 0.7, 0.85, 1, 1.2, 1.4, 1.7, 2, 2.5, 3, 3.5, 4}
+
+// HitCurve estimates the hit rates from a quarter to four times the limit, from the samples of all owners. Without a
+// limit, the sizes are relative to the memory in use. other is the part of that memory which the owners do not have.
+// The result is nil if there have been too few reads.
+func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
+	var counts hitcurve.Counts
+	used := 0
+	for _, s := range samples {
+		used += s.used
+	}
+	for _, s := range samples {
+		counts.Add(&s.counts, float64(used)/float64(max(1, s.items)))
+	}
+	size, present := float64(limit), float64(limit-other)
+	if limit == 0 {
+		size, present = float64(int64(used)+other), math.Inf(1)
+	}
+	if !counts.Enough() || present <= 0 {
+		return nil
+	}
+	for _, factor := range curveFactors {
+		bytes := size * factor
+		room := bytes - float64(other)
+		if factor >= 1 && limit == 0 { // all keys fit
+			room = present
+		}
+		rate := math.Round(counts.HitRate(room, present)*1e4) / 1e4
+		curve = append(curve, CurvePoint{factor, int64(min(bytes, 1<<62)), rate})
+	}
+	return curve
+}

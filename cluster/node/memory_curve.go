@@ -1,0 +1,59 @@
+package node
+
+import (
+	"strconv"
+	"strings"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// hitCurve estimates the hit rates of this node with other limits, from the last reports of the shard actors. It is
+// nil if there have been too few reads. Any goroutine may call it.
+func (n *Node) hitCurve() []cache.CurvePoint {
+	var samples []*cache.ReadSample
+	for _, a := range n.shards {
+		if r := a.reporter.last.Load(); r != nil {
+			samples = append(samples, r.reads)
+		}
+	}
+	limit, other := n.Config().MaxMemory, n.memory.ofClients()
+	if limit != 0 {
+		used, _ := n.memory.balance(limit)
+		other = max(0, used-n.memory.ofOwners())
+	}
+	return cache.HitCurve(samples, limit, other)
+}
+
+// memoryCurve: MEMORY CURVE. Like INFO, it does not wait for a busy shard actor.
+func memoryCurve(a *nodeActor, c *Client, _ *cache.Call) {
+	reply := c.later()
+	a.node.requestReports(func() {
+		reply(func(r *resp.Reply) {
+			curve := a.node.hitCurve()
+			r.Array(len(curve))
+			for _, p := range curve {
+				r.Array(2)
+				r.Int(p.Bytes)
+				r.Double(p.HitRate)
+			}
+		})
+	})
+}
+
+// writeHitCurve writes the metrics of MEMORY CURVE. Their label is the factor and not the size, which changes all the
+// time on a server without a limit.
+func (n *Node) writeHitCurve(b *strings.Builder) {
+	curve := n.hitCurve()
+	label := func(p cache.CurvePoint) string { return "factor=" + quoted(strconv.FormatFloat(p.Factor, 'f', -1, 64)) }
+	rates := metric{name: "memory_curve_hit_ratio", kind: gauge, help: "Estimated hit rate with another maxmemory"}
+	rates.head(b, "duva_")
+	for _, p := range curve {
+		rates.sample(b, "duva_", label(p), p.HitRate)
+	}
+	sizes := metric{name: "memory_curve_bytes", kind: gauge, help: "The maxmemory for which that estimate holds"}
+	sizes.head(b, "duva_")
+	for _, p := range curve {
+		sizes.sample(b, "duva_", label(p), float64(p.Bytes))
+	}
+}
