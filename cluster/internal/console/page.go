@@ -24,7 +24,8 @@ const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; con
 var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
-	"GET /console.js":  {"console.js", "nodes.js", "charts.js", "overview.js", "keys.js", "value.js", "edit.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
+	"GET /console.js": {"console.js", "nodes.js", "charts.js", "curve.js", "overview.js", "keys.js", "value.js",
+		"edit.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
 }
 
 // console serves the page. Its files are public; only the API knows anything about the server.

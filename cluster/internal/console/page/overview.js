@@ -34,6 +34,7 @@ function overview() {
   rows($('events').lastElementChild, latestEvents(merged('events')), 'Nothing has happened since the start.');
   rows($('hot').lastElementChild, merged('hot').sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), 'No key is used often.');
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
+  memoryCurve();
   traffic(); // last, because the other panels decide on its size
 }
 

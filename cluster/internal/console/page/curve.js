@@ -1,0 +1,42 @@
+// The chart of MEMORY CURVE: the estimated hit rate against the memory.
+
+// memoryCurve draws the curve of this node, or else of any other one that has had enough reads.
+function memoryCurve() {
+  const known = nodes.filter(n => n.alive && Array.isArray(n.curve) && n.curve.length);
+  const node = known.find(n => n.here) ?? known[0];
+  $('curve').hidden = !node;
+  if (!node) return;
+  const points = node.curve.map(([size, rate]) => ({size: Number(size), rate: 100 * Number(rate)}));
+  const present = points.at(-1).size / 4, today = points.find(p => p.size >= present * .99);
+  const svg = $('curve').querySelector('svg'), note = $('curve').querySelector('b');
+  const {width, height} = svg.getBoundingClientRect(), left = 48, right = width - 28, top = 16, bottom = height - 20;
+  if (right <= left) return; // the view is hidden
+
+  const low = Math.min(90, 10 * Math.floor(points[0].rate / 10));
+  const high = Math.max(low + 10, 10 * Math.ceil(points.at(-1).rate / 10));
+  const step = high - low > 50 ? 20 : high - low > 20 ? 10 : 5;
+  const x = size => left + (right - left) * (Math.log2(size / present) + 2) / 4;
+  const y = rate => bottom - (bottom - top) * (rate - low) / (high - low);
+  const parts = [];
+  for (let rate = high; rate >= low; rate -= step) {
+    parts.push(shape('path', {class: 'grid', d: `M${left},${Math.round(y(rate)) + .5}H${right}`}),
+      shape('text', {class: 'y', x: left - 6, y: y(rate) + 4}, rate + ' %'));
+  }
+  for (const size of [.25, .5, 1, 2, 4].map(factor => factor * present)) {
+    parts.push(shape('text', {class: 'x', x: x(size), y: height - 3}, bytes(size)));
+  }
+  svg.replaceChildren(...parts,
+    shape('path', {class: 'at', d: `M${x(present)},${top}V${bottom}`}),
+    shape('text', {class: 'x', x: x(present), y: top - 5}, 'today'),
+    shape('path', {class: 'p99', d: trace(points.map(p => p.rate), i => x(points[i].size), y)}));
+
+  $('curve').querySelector('span').textContent = 'Estimated hit rate' + (nodes.length > 1 ? ` at ${node.name}` : '');
+  const describe = p => { note.textContent = `${p.rate.toFixed(1)} % with ${bytes(p.size)}`; };
+  svg.onpointermove = e => {
+    const distance = p => Math.abs(x(p.size) - (e.clientX - svg.getBoundingClientRect().left));
+    describe(points.reduce((near, p) => distance(p) < distance(near) ? p : near));
+  };
+  svg.onpointerleave = () => describe(today);
+  if (!svg.matches(':hover')) describe(today);
+}
+addEventListener('resize', memoryCurve);
