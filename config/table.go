@@ -64,6 +64,9 @@ type Setting struct {
 	// skippable makes a bad value a warning at the start. Earlier releases skipped the setting, so servers may run
 	// with any value.
 	skippable bool
+
+	// notInRedis has the Values that the error of CONFIG SET leaves out, because its text is that of Redis.
+	notInRedis []string
 }
 
 const (
@@ -167,6 +170,7 @@ var Settings = []Setting{
 	{Name: "maxmemory-policy", Group: "Keyspace", Kind: Choice, Default: "noeviction", Runtime: true,
 		Values: []string{"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "volatile-lrm",
 			"volatile-lhd", "allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm", "allkeys-lhd", "noeviction"},
+		notInRedis: []string{"volatile-lhd", "allkeys-lhd"},
 		Effect: "which keys are evicted at maxmemory: those with the fewest expected hits for their size (lhd), " +
 			"the least recently used (lru), the least frequently used (lfu), " +
 			"the least recently modified (lrm), random ones, or those that expire soonest (ttl), " +
