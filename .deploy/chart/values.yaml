@@ -44,7 +44,7 @@ tls:
   # Also encrypts the traffic between the pods.
   cluster: true
 
-# Further settings in the syntax of redis.conf, such as "maxmemory-policy allkeys-lru". They are stored in a Secret.
+# Further settings in the syntax of redis.conf, such as "maxmemory-policy allkeys-lhd". They are stored in a Secret.
 config: ""
 
 backup:

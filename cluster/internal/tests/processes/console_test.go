@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cache/hittest"
 	"duva/resp/proctest"
 )
 
@@ -192,5 +193,19 @@ func TestBrowserCluster(t *testing.T) {
 	s.start(2)
 	b.open("http://"+s.web[0]+"/", 1280, "light")
 	b.await(alive)
+	assert.Empty(t, b.faults)
+}
+
+func TestBrowserDrawsTheMemoryCurve(t *testing.T) {
+	s, page := startWithPage(t, "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lhd")
+	b := startBrowser(t)
+	b.open("http://"+page+"/", 1280, "light")
+	b.await(visible + "!!document.querySelector('#figures svg') && document.getElementById('curve').hidden")
+
+	w := hittest.Seeded(1, 30_000, 2000, 2000)[0]
+	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
+	b.await(textIs("curve", "% with 4.0 MB") + " && " + textIs("curve", "today") + " && " + textIs("curve", "16 MB"))
+	b.eval("document.getElementById('curve').scrollIntoView()")
+	b.picture("curve")
 	assert.Empty(t, b.faults)
 }

@@ -135,7 +135,7 @@ func startCache(b *testing.B, program, policy string, room int) (address string)
 }
 
 // replayReads reads keys in short pipelines, and stores each missing one once.
-func replayReads(b *testing.B, address string, all, sizes []int) (misses int) {
+func replayReads(b testing.TB, address string, all, sizes []int) (misses int) {
 	p, value := newPiper(b, address), strings.Repeat("v", slices.Max(sizes))
 	for keys := range slices.Chunk(all, 16) {
 		var reads, writes [][]string
