@@ -132,7 +132,7 @@ var suites = []*suite{
 		files: "longrounds_test.go sidebyside_test.go"},
 	{
 		of:  []string{"cluster/node", originsDir, commitDir, entryDir, "cluster/session", "cluster/origin"},
-		dir: "cluster/node", files: "save_*_test.go pause_*_test.go client_shutdown_*_test.go multi_*_test.go" +
+		dir: "cluster/node", files: "save_*_test.go pause_*_test.go client_shutdown_*_test.go multi_*_test.go " +
 			"blocked_*_test.go forward_*_test.go origin*_test.go",
 		fast: flags("sim.seeds", 20),
 	},
