@@ -151,6 +151,17 @@ func TestAScanDrivesOutNoHotKeysAndColdOnesLeave(t *testing.T) {
 	}
 }
 
+func TestACacheThatNobodyReadsKeepsItsNewestKeys(t *testing.T) {
+	const room, bytes, written = 1000, 4000, 20_000
+	l := newLimited(t, LeastHitDensity, 4, room*bytes)
+	for key := range written {
+		l.write(strconv.Itoa(key), bytes)
+	}
+	for key := written - room/4; key < written; key++ {
+		require.True(t, l.read(strconv.Itoa(key)), "key %d", key)
+	}
+}
+
 func TestLargeKeysInUseAndNewKeysSurviveAFloodOfSmallOnes(t *testing.T) {
 	l := newLimited(t, LeastHitDensity, 4, 2<<20)
 	l.write("catalog", 300_000)

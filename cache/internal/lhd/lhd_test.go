@@ -65,6 +65,19 @@ func TestWithoutDataOlderKeysWaitLonger(t *testing.T) {
 	assert.Positive(t, waits[0])
 }
 
+// A cell in which keys have spent more time without a hit must not seem worse than an older one that few have reached.
+func TestWithoutHitsOlderKeysWaitLonger(t *testing.T) {
+	var m Model
+	for range 100 {
+		for age := range Tick(TurnTicks) {
+			m.Saw([]Cell{New(0).Cell(age)})
+		}
+	}
+	var waits Waits
+	m.Update(&waits)
+	assert.True(t, slices.IsSorted(waits[:ages]), "%v", waits[:ages])
+}
+
 // slowWait is the definition of a wait: it tries each age at which the cache could give up.
 func slowWait(rates []float32, from int) float64 {
 	best, hit, ticks, alive := math.Inf(1), 0.0, 0.0, 1.0

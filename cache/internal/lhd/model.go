@@ -107,17 +107,23 @@ func decayed(count float32) float32 {
 	return count * decay
 }
 
-// usualWaits returns for each age the ticks between two hits, regardless of the class. Without data, they are a few
-// times the age.
+// usualWaits returns for each age the ticks between two hits, regardless of the class. An age without data of its own
+// gets a wait in proportion to the age, by the factor that fits all ages together. With a fixed factor, a cache without
+// hits would prefer the ages that few keys have reached, and evict its newest keys.
 func (m *Model) usualWaits() (waits [ages]float32) {
-	var end float32 // of the bucket
-	for age := range waits {
-		end += width(age)
-		hits, exposure := float32(1), 4*(end+4)
+	var hits, exposure, scale [ages]float32
+	allHits, allExposure, end := float32(1), float32(4), float32(0) // without any data, the factor is 4
+	for age := range ages {
 		for c := age; c < Cells; c += ages {
-			hits, exposure = hits+m.hits[c], exposure+m.exposure[c]
+			hits[age] += m.hits[c]
+			exposure[age] += m.exposure[c]
 		}
-		waits[age] = exposure / hits
+		end += width(age)
+		scale[age] = end + 4
+		allHits, allExposure = allHits+hits[age], allExposure+exposure[age]/scale[age]
+	}
+	for age := range waits {
+		waits[age] = (exposure[age] + scale[age]*allExposure/allHits) / (hits[age] + 1)
 	}
 	return waits
 }
