@@ -37,7 +37,8 @@ func BenchmarkMisses(b *testing.B) {
 	for _, w := range hitWorkloads(b) {
 		b.Run(w.Name, func(b *testing.B) {
 			replay := func(program, policy string) int {
-				return replayReads(b, startCache(b, program, policy, missesRoom), w.Keys, w.Sizes)
+				_, stored := replayReads(b, startCache(b, program, policy, missesRoom), w.Keys, w.Sizes)
+				return stored
 			}
 			report := func(name string, misses int) { b.ReportMetric(100*float64(misses)/float64(len(w.Keys)), name) }
 			misses := replay(porttest.Program(b), "allkeys-lhd")
@@ -62,7 +63,8 @@ func BenchmarkMemoryCurve(b *testing.B) {
 				run := func(room int) (address string, hitRate float64) {
 					address, half := startCache(b, porttest.Program(b), policy, room), len(w.Keys)/2
 					replayReads(b, address, w.Keys[:half], w.Sizes)
-					return address, 1 - float64(replayReads(b, address, w.Keys[half:], w.Sizes))/float64(half)
+					misses, _ := replayReads(b, address, w.Keys[half:], w.Sizes)
+					return address, 1 - float64(misses)/float64(half)
 				}
 				address, _ := run(missesRoom)
 				curve, err := proctest.Ask(address, "MEMORY", "CURVE")
@@ -134,8 +136,9 @@ func startCache(b *testing.B, program, policy string, room int) (address string)
 	return address
 }
 
-// replayReads reads keys in short pipelines, and stores each missing one once.
-func replayReads(b testing.TB, address string, all, sizes []int) (misses int) {
+// replayReads reads keys in short pipelines, and stores each missing one once. A key may miss twice in one pipeline, so
+// it is the stored keys that compare with the misses of an exact LRU.
+func replayReads(b testing.TB, address string, all, sizes []int) (misses, stored int) {
 	p, value := newPiper(b, address), strings.Repeat("v", slices.Max(sizes))
 	for keys := range slices.Chunk(all, 16) {
 		var reads, writes [][]string
@@ -143,14 +146,18 @@ func replayReads(b testing.TB, address string, all, sizes []int) (misses int) {
 			reads = append(reads, []string{"GETRANGE", "k:" + strconv.Itoa(key), "0", "0"})
 		}
 		for i, reply := range p.run(reads) {
-			if reply != "$v" && !slices.Contains(keys[:i], keys[i]) {
+			if reply == "$v" {
+				continue
+			}
+			misses++
+			if !slices.Contains(keys[:i], keys[i]) {
 				writes = append(writes, []string{"SET", reads[i][1], value[:sizes[keys[i]]]})
 			}
 		}
 		for _, reply := range p.run(writes) {
 			require.Equal(b, "+OK", reply)
 		}
-		misses += len(writes)
+		stored += len(writes)
 	}
-	return misses
+	return misses, stored
 }
