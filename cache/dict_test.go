@@ -333,6 +333,27 @@ func TestRandomKeysAreEvenlyChosen(t *testing.T) {
 	assert.InDelta(t, n-1, chi, 6*math.Sqrt(2*float64(n)), "%d keys", n)
 }
 
+// Keys with one hash tag fill the pages of their shard, while the other shards have nearly empty pages.
+func TestRandomKeysDoNotDependOnHowFullAShardIs(t *testing.T) {
+	p := newPair(t, Layout{Shards: 16, Owners: 1, Databases: 1})
+	for i := range 100 {
+		p.set(fmt.Sprint("{jobs}", i), "v")
+		p.set(fmt.Sprint("page", i), "v")
+		p.space.set(p.call(0), p.key(fmt.Sprint("{old}", i)), nil, p.now+1)
+	}
+	p.now += 2
+	tagged, seen := 0, map[string]bool{}
+	for range 6000 {
+		key, _ := p.space.random(p.call(0))
+		seen[string(key)] = true
+		if key[0] == '{' {
+			tagged++
+		}
+	}
+	assert.InDelta(t, 3000, tagged, 300)
+	assert.Len(t, seen, 200)
+}
+
 // uneven reports whether at least a third of the pages have another depth than the rest.
 func uneven(d *dict) bool { return d.deepest > 0 && 3*(d.pages-d.deepest) > d.pages }
 

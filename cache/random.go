@@ -19,22 +19,36 @@ func (s *Space) random(c *Call) (key []byte, ok bool) {
 		return nil, false
 	}
 	r := draws(c.chance())
+	// Only an expired item leads to another dict. Otherwise those with fuller pages would win more often.
+	d := s.pickDict(c.DB, r.below(total))
 	for range randomTries {
-		d := s.pickDict(c.DB, r.below(total))
 		e := r.below(uint64(len(d.dir)))
 		pn := d.dir[e]
 		// A page with less depth than the directory has several entries in it, so reject some of its hits.
 		if r.below(1<<(d.depth()-d.st.head(pn).depth)) != 0 {
 			continue
 		}
-		i := uint32(r.below(pagePlaces))
-		if d.st.pages.at(pn).used(i) {
-			if it := d.item(pn, i); !it.due(c.Now) {
-				return it.key(), true
-			}
+		i, found := d.st.pages.at(pn).nth(r.below(uint64(min(d.keys, pagePlaces))))
+		if !found {
+			continue
 		}
+		if it := d.item(pn, i); !it.due(c.Now) {
+			return it.key(), true
+		}
+		d = s.pickDict(c.DB, r.below(total))
 	}
 	return s.randomFrom(c, &r, total)
+}
+
+// nth returns the place of the item that has n others before it, if the page has so many.
+func (p *page) nth(n uint64) (place uint32, found bool) {
+	for i := range p.each {
+		if n == 0 {
+			return i, true
+		}
+		n--
+	}
+	return 0, false
 }
 
 // pickDict returns the dict that holds the n-th key of a database.

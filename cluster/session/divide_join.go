@@ -2,6 +2,7 @@ package session
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,14 +13,13 @@ import (
 
 // This file has the joiners for the divided commands, but for those of divide_slots.go.
 
-// newJoiner returns the joiner for a command in a database. RANDOMKEY begins with the shard that chance selects.
+// newJoiner returns the joiner for a command in a database. chance is the seed of RANDOMKEY.
 func newJoiner(layout *cache.Layout, to *Routes, cmd *cache.Command, args [][]byte, db, chance int) joiner {
 	switch cmd.Name {
 	case "dbsize":
 		return &eachShard{part: "shardsize", layout: layout, result: resp.Value{Kind: resp.KindInt}}
 	case "randomkey":
-		shards := layout.Present()
-		return &eachShard{part: "shardrandomkey", layout: layout, first: layout.FirstSlot(shards[chance%len(shards)])}
+		return newRandomKey(layout, chance)
 	case "flushall", "flushdb":
 		return &eachShard{part: cache.ClearShard.Name, options: clearShard(0, flushedDatabase(to, cmd, db))[2:], layout: layout}
 	case "scan":
@@ -61,6 +61,41 @@ func (e *eachShard) add(reply resp.Value) {
 func (e *eachShard) shard() int { return e.layout.Shard((e.first + e.done) % slots) }
 
 func (e *eachShard) join(to *resp.Reply) { appendPlain(to, e.result) }
+
+// randomKey runs RANDOMKEY. It first counts the keys, and chooses a shard by its share of them, because hash tags may
+// fill the shards unevenly. If that shard has no key any more, the next one follows.
+type randomKey struct {
+	eachShard // takes the key
+	sizes     eachShard
+	chance    *rand.Rand
+}
+
+func newRandomKey(layout *cache.Layout, chance int) joiner {
+	take := eachShard{part: "shardrandomkey", layout: layout}
+	if len(layout.Present()) == 1 {
+		return &take
+	}
+	return &randomKey{take, eachShard{part: "shardsize", layout: layout}, rand.New(rand.NewPCG(uint64(chance), 0))}
+}
+
+func (k *randomKey) next() ([][]byte, string) {
+	if k.sizes.done < slots {
+		return k.sizes.next()
+	}
+	return k.eachShard.next()
+}
+
+func (k *randomKey) add(reply resp.Value) {
+	if k.sizes.done >= slots {
+		k.eachShard.add(reply)
+		return
+	}
+	first := k.sizes.done
+	k.sizes.add(reply)
+	if reply.Int > 0 && k.chance.Int64N(k.sizes.result.Int) < reply.Int {
+		k.first = first
+	}
+}
 
 // appendPlain appends a number, a string or null.
 func appendPlain(to *resp.Reply, v resp.Value) {

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -252,4 +254,27 @@ func TestUsesThatASplitWouldBreakAreNoted(t *testing.T) {
 		w.pipe(pipeline)
 		assert.Equal(t, want, got, pipeline)
 	}
+}
+
+func TestRandomKeyChoosesAShardByItsNumberOfKeys(t *testing.T) {
+	w := newSplitWorld(t, 4, false)
+	w.pipe("MSET {a}1 v {a}2 v {a}3 v b v c v")
+	to := w.route(Route{Led: true, Held: true})
+	tagged := 0
+	for chance := range 1000 {
+		j := newJoiner(w.layout, to, w.world.shared.Table.Lookup([]byte("randomkey")), nil, 0, chance)
+		for part, _ := j.next(); part != nil; part, _ = j.next() {
+			var out resp.Reply
+			w.space.Do(&cache.Call{Cmd: cache.Parts[slices.IndexFunc(cache.Parts, func(row *cache.Command) bool {
+				return row.Name == string(part[0])
+			})], Args: part, Reply: &out})
+			reply, _, err := resp.Decode(out.AppendTo(nil))
+			require.NoError(t, err)
+			j.add(reply)
+		}
+		var out resp.Reply
+		j.join(&out)
+		tagged += bytes.Count(out.AppendTo(nil), []byte("{a}"))
+	}
+	assert.InDelta(t, 600, tagged, 60)
 }
