@@ -42,16 +42,30 @@ func (n *Node) Libraries() *script.Libraries { return n.shared.Scripts.Libraries
 // SetLibraries replaces the libraries by those of the cluster. An error names those that are missing, because this version cannot read
 // them.
 func (n *Node) SetLibraries(texts []string) error {
-	var libraries []*script.Library
+	next := n.Libraries()
+	old := next.All() // those that are neither kept nor removed yet; the cluster has its texts in the same order
+	libraries := make([]*script.Library, 0, len(texts))
+	var added []*script.Library
 	var faults []error
 	for _, text := range texts {
-		if library, err := n.shared.Scripts.Library([]byte(text)); err != nil {
-			faults = append(faults, fmt.Errorf("%.80q: %w", text, err))
-		} else {
-			libraries = append(libraries, library)
+		if len(old) > 0 && old[0].Text == text {
+			libraries, old = append(libraries, old[0]), old[1:]
+			continue
 		}
+		library, err := n.shared.Scripts.Library([]byte(text))
+		if err != nil {
+			faults = append(faults, fmt.Errorf("%.80q: %w", text, err))
+			continue
+		}
+		for ; len(old) > 0 && old[0].Name <= library.Name; old = old[1:] {
+			next, _ = next.Without(old[0].Name)
+		}
+		libraries, added = append(libraries, library), append(added, library)
 	}
-	next, err := new(script.Libraries).With(libraries, false)
+	for _, library := range old {
+		next, _ = next.Without(library.Name)
+	}
+	next, err := next.With(added, false)
 	if err != nil { // only one at a time shows which ones conflict
 		next = new(script.Libraries)
 		for i, library := range libraries {

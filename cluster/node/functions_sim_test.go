@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -41,5 +42,26 @@ func TestALibraryCountsAsAChange(t *testing.T) {
 		assert.Contains(t, d.Text("INFO", "persistence"), "rdb_changes_since_last_save:1\r\n")
 		d.Text("SAVE")
 		assert.Contains(t, d.Text("INFO", "persistence"), "rdb_changes_since_last_save:0\r\n")
+	})
+}
+
+func TestTheLibrariesOfTheClusterReplaceAnyOthers(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Seeds: 1}, func(t *testing.T, w *nodetest.World) {
+		// Each word has the name of a library and that of its function.
+		for _, tt := range [][2]string{
+			{"af bg dh", "af bg dh"}, {"af bg ci dh", "af bg ci dh"}, {"af ci dh", "af ci dh"},
+			{"ah ci df", "ah ci df"}, {"df ah", "ah df"}, {"ah bf df", "ah bf"}, {"ah", "ah"}, {"", ""},
+		} {
+			var texts, got []string
+			for word := range strings.FieldsSeq(tt[0]) {
+				texts = append(texts, "#!lua name="+word[:1]+"\nredis.register_function('"+word[1:]+"', redis.log)")
+			}
+			err := w.Node.SetLibraries(texts)
+			for _, library := range w.Node.Libraries().All() {
+				got = append(got, library.Name+library.Functions[0].Digest)
+			}
+			assert.Equal(t, tt[1], strings.Join(got, " "))
+			assert.Equal(t, len(got) < len(texts), err != nil, tt[0])
+		}
 	})
 }
