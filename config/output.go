@@ -23,7 +23,7 @@ var outputNames = [outputClasses]string{"normal", "slave", "pubsub"}
 
 // OutputLimit limits the output that is queued for one client.
 type OutputLimit struct {
-	Hard    int64         // bytes; 0: the node's own limit applies
+	Hard    int64         // bytes; 0: none, but the node's own limit for OutputNormal
 	Soft    int64         // bytes that may be exceeded for the time SoftFor; 0: none
 	SoftFor time.Duration // whole seconds
 }

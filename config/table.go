@@ -148,7 +148,7 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.ClientWriteTimeout }},
 	{Name: "client-output-buffer-limit", Group: "Clients", Kind: Output, Default: "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", Runtime: true,
 		Effect: "close a connection whose unread messages (pub/sub, MONITOR, invalidations) exceed the hard limit, or the soft limit for that many seconds; " +
-			"a hard limit of 0 means 64 MB, a soft limit of 0 means none; clients with subscriptions belong to pubsub, all others to normal; " +
+			"0 means no limit, but 64 MB as the hard limit of normal; clients with subscriptions belong to pubsub, all others to normal; " +
 			"the hard limit of normal also limits the memory for the reply to one command (0 means 1 GB): a longer reply is replaced by an error",
 		field: func(c *Config) any { return &c.OutputLimits }},
 

@@ -7,7 +7,8 @@ import (
 	"duva/config"
 )
 
-// pushedMax bounds the bytes in an inbox if client-output-buffer-limit sets no hard limit.
+// pushedMax bounds the bytes in the inbox of a normal client if client-output-buffer-limit sets no hard limit, as by
+// default. For subscribers, only the operator can turn the limit off. Their inboxes still count for maxmemory-clients.
 const pushedMax = 64 << 20
 
 // Reasons to disconnect a client that does not read its messages.
@@ -24,11 +25,14 @@ func (c *Client) within(n int, now time.Duration) bool {
 		class = config.OutputPubSub
 	}
 	in, limit := &c.inbox, c.node.Config().OutputLimits[class]
+	if class == config.OutputNormal {
+		limit.Hard = cmp.Or(limit.Hard, pushedMax)
+	}
 	queued := in.leaving.Load() + int64(in.pushed.bytes+n)
 	switch {
 	case in.reason != "":
 		return false
-	case queued > cmp.Or(limit.Hard, pushedMax):
+	case limit.Hard != 0 && queued > limit.Hard:
 		in.reason = overHard
 	case limit.Soft == 0 || queued <= limit.Soft:
 		in.over = 0

@@ -91,3 +91,20 @@ func TestTheTimeAboveTheSoftLimitBeginsAnew(t *testing.T) {
 		c.Close()
 	})
 }
+
+func TestAHardLimitOfZeroMeansNoneForSubscribers(t *testing.T) {
+	o := nodetest.Options{Settings: []string{"--client-output-buffer-limit", "pubsub 0 0 0"}, Seeds: 1}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		w.Direct().Do("SUBSCRIBE", "frames")
+		publisher, frame := w.Direct(), string(make([]byte, 1<<20))
+		for range 65 {
+			publisher.Do("PUBLISH", "frames", frame)
+		}
+		assert.Contains(t, publisher.Text("INFO", "stats"), "client_output_buffer_limit_disconnections:0\r\n")
+
+		other := w.Node.Connect("10.0.0.9:1", "10.0.0.2:7000")
+		other.Open()
+		assert.False(t, other.Push(make([]byte, 65<<20)), "other clients have a limit by default")
+		other.Close()
+	})
+}
