@@ -61,7 +61,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		}
 		return err
 	}
-	defer reply.Body.Close()
+	defer o.finish(reply)
 	text, _ := io.ReadAll(io.LimitReader(reply.Body, 4<<10))
 	switch code := reply.StatusCode; {
 	case code/100 == 2, w.Delete && (code == http.StatusNotFound || code == http.StatusGone):

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -30,7 +31,9 @@ type webOrigin struct {
 	path, query string // of the URL, with $1, $2, ...
 	base        string // the URL before the path
 	headers     http.Header
-	transport   http.Transport
+	network     network
+	connections atomic.Pointer[connections]
+	inUse       chan struct{}   // has an element for each request; at its limit, requests wait until their timeout
 	open        context.Context // ends when the origin is closed
 	close       context.CancelFunc
 	rest        atomic.Pointer[pause] // nil: the service has never asked for one
@@ -58,7 +61,11 @@ type load struct {
 
 // Open returns the origin of a line. It shares nothing with earlier lines.
 func Open(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
-	o := &webOrigin{line: line, headers: http.Header{"User-Agent": {"duva"}}}
+	return open(line, network{new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP}), nil
+}
+
+func open(line config.Origin, n network) *webOrigin {
+	o := &webOrigin{line: line, headers: http.Header{"User-Agent": {"duva"}}, network: n}
 	scheme, rest, _ := strings.Cut(line.URL, "://")
 	at := strings.IndexAny(rest, "/?")
 	if at < 0 {
@@ -78,16 +85,12 @@ func Open(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
 		r := http.Request{Header: o.headers}
 		r.SetBasicAuth(u.User.Username(), password)
 	}
-	// Without an http.Client there are no redirects. They may lead anywhere, for example to a page for people to log in.
-	o.transport = http.Transport{
-		MaxConnsPerHost: line.Connections, MaxIdleConnsPerHost: line.Connections, IdleConnTimeout: time.Minute,
-		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
-		Protocols: new(http.Protocols), Proxy: http.ProxyFromEnvironment,
-	}
-	o.transport.Protocols.SetHTTP1(true) // without HTTP/2 the number of connections limits the number of requests
+	o.inUse = make(chan struct{}, line.Connections)
+	o.connections.Store(o.newConnections(time.Now()))
 	o.open, o.close = context.WithCancel(context.Background())
 	o.more.L = &o.mu
-	return o, nil
+	go o.watch()
+	return o
 }
 
 // Load implements origin.Origin.
@@ -139,7 +142,7 @@ func (o *webOrigin) load(key origin.Key, deadline time.Time) (found origin.Found
 	if err != nil {
 		return found, err
 	}
-	defer reply.Body.Close()
+	defer o.finish(reply)
 	if exists, err := outcome(reply); !exists {
 		discard(reply)
 		return found, err
@@ -191,7 +194,7 @@ func (o *webOrigin) check(key origin.Key) error {
 	if err != nil {
 		return err
 	}
-	defer reply.Body.Close()
+	defer o.finish(reply)
 	discard(reply)
 	if code := reply.StatusCode; method == http.MethodHead && (code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
 		o.headless.Store(true)
@@ -201,12 +204,12 @@ func (o *webOrigin) check(key origin.Key) error {
 	return err
 }
 
-// send sends a request, unless the service has asked for a rest.
+// send sends a request, unless the service has asked for a rest. The caller passes the reply to finish.
 func (o *webOrigin) send(request *http.Request) (*http.Response, error) {
 	if r := o.rest.Load(); r != nil && time.Now().Before(r.until) {
 		return nil, r.err
 	}
-	reply, err := o.transport.RoundTrip(request)
+	reply, err := o.roundTrip(request)
 	if err != nil {
 		return nil, o.fault(err)
 	}
@@ -342,5 +345,5 @@ func (o *webOrigin) Close() {
 	o.mu.Lock()
 	o.more.Broadcast()
 	o.mu.Unlock()
-	o.transport.CloseIdleConnections()
+	o.connections.Load().CloseIdleConnections()
 }
