@@ -1,8 +1,11 @@
 package netio
 
 import (
+	"crypto/tls"
 	"fmt"
+	"io"
 	"math"
+	"net"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,11 +22,14 @@ func TestClientListShowsTheSizeOfBuffers(t *testing.T) { // seed:C7
 		n.ask("SET", "k", strings.Repeat("v", 20_000))
 		p, stuck := n.dial(), n.dial()
 		id, stuckID := p.id(), stuck.id()
-		n.until("wait", func() bool { return n.field(id, "qbuf") == 0 && n.field(id, "tot-mem") == 8<<10 })
+		n.until("wait", func() bool {
+			return n.field(id, "qbuf") == 0 && (n.field(id, "tot-mem") == 8<<10 || network == "tls")
+		})
 
 		p.send(request("SET", "half", strings.Repeat("v", 20_000))[:10_000])
 		n.until("show 10,000 bytes in a block of 32 KiB", func() bool {
-			return slices.Equal([]int{10_000, 22_768, 8<<10 + 32<<10}, n.fields(id, "qbuf", "qbuf-free", "tot-mem"))
+			f := n.fields(id, "qbuf", "qbuf-free", "tot-mem")
+			return f[0] == 10_000 && f[1] == 22_768 && (f[2] == 8<<10+32<<10 || network == "tls" && f[2] > 8<<10+32<<10)
 		})
 		n.until("count the block", func() bool { return n.figure("memory", "mem_clients_normal") >= 16<<10+32<<10 })
 
@@ -65,13 +71,6 @@ func TestReadsAndWritesAreCounted(t *testing.T) {
 func TestAnIdleConnectionHoldsNoBuffer(t *testing.T) {
 	simtest.Slow(t)
 	const connections, size = 10, 1 << 20
-	heap := func() int {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.GC() // the first collection keeps the contents of sync.Pool
-		runtime.ReadMemStats(&m)
-		return int(m.HeapAlloc)
-	}
 	onBothPaths(t, func(t *testing.T, network string) {
 		n := startNode(t, network)
 		n.ask("SET", "part", strings.Repeat("p", 10_000))
@@ -95,7 +94,7 @@ func TestAnIdleConnectionHoldsNoBuffer(t *testing.T) {
 			// The rest of the process may allocate during one measurement, but not during all of them.
 			each := math.MaxInt
 			for attempt := 0; attempt < 10 && each > tt.most; attempt++ {
-				before := heap()
+				before := liveBytes()
 				var peers []*testClient
 				for range connections {
 					p := n.dial()
@@ -103,13 +102,50 @@ func TestAnIdleConnectionHoldsNoBuffer(t *testing.T) {
 					tt.use(p)
 					peers = append(peers, p)
 					n.until("release its buffers", func() bool {
-						return slices.Equal([]int{0, 0, 0, 8 << 10}, n.fields(id, "qbuf", "qbuf-free", "omem", "tot-mem"))
+						f := n.fields(id, "qbuf", "qbuf-free", "omem", "tot-mem")
+						return slices.Equal([]int{0, 0, 0}, f[:3]) && (f[3] == 8<<10 || network == "tls")
 					})
 				}
-				each = min(each, (heap()-before)/connections)
+				each = min(each, (liveBytes()-before)/connections)
 				runtime.KeepAlive(peers)
 			}
 			assert.LessOrEqual(t, each, tt.most, "bytes that a connection occupies after %s values", tt.name)
 		}
 	})
+}
+
+// liveBytes returns the memory of the heap that is in use.
+func liveBytes() int {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.GC() // the first collection keeps the contents of sync.Pool
+	runtime.ReadMemStats(&m)
+	return int(m.HeapAlloc)
+}
+
+func TestTheMemoryOfTLSIsCounted(t *testing.T) {
+	const connections = 30
+	n := startNode(t, "tls")
+	for _, size := range []int{1, 100_000} {
+		var sockets []net.Conn
+		connect := func() {
+			nc := must(tls.Dial("tcp", n.addr.String(), clientTLS()))
+			must(nc.Write([]byte(request("SET", "k", strings.Repeat("v", size)))))
+			must(io.ReadFull(nc, make([]byte, len("+OK\r\n"))))
+			sockets = append(sockets, nc.NetConn()) // the client's state of TLS becomes garbage
+		}
+		connect()
+		heap, counted := liveBytes(), n.figure("memory", "mem_clients_normal")
+		for range connections {
+			connect()
+		}
+		heap, counted = (liveBytes()-heap)/connections, (n.figure("memory", "mem_clients_normal")-counted)/connections
+		t.Logf("after a value of %d bytes, a connection has %d bytes and counts as %d", size, heap, counted)
+		assert.GreaterOrEqual(t, counted, heap*3/4, "after a value of %d bytes", size)
+		t.Cleanup(func() {
+			for _, socket := range sockets {
+				_ = socket.Close()
+			}
+		})
+	}
 }

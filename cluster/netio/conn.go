@@ -75,6 +75,7 @@ func (c *conn) serve() {
 	c.meet()
 	c.client.OnWake(c.waker())
 	c.client.Open()
+	c.countTLS()
 	c.drive()
 }
 

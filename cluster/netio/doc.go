@@ -34,9 +34,10 @@
 // Subscribers and blocked clients stay in their loop. Each gets the messages of a turn in one write, before the replies
 // to the clients of that loop that have caused them. While many clients connect, the first loop accepts them: see loan.
 //
-// A client that has left its loop returns after 64 reads without such a need. A loop never blocks, and lets other
-// goroutines run once a millisecond. While it is busy it does not sleep between two requests, but pauses for 50 us. For a single
-// busy client it waits in the kernel, without the Go scheduler. Package turn makes these decisions.
+// A client that has left its loop returns after 64 reads without such a need, and with TLS after a second at the
+// latest. A loop never blocks, and lets other goroutines run once a millisecond. While it is busy it does not sleep
+// between two requests, but pauses for 50 us. For a single busy client it waits in the kernel, without the Go
+// scheduler. Package turn makes these decisions.
 //
 // There is a loop for each processor, but new clients enter the first one that has little to do. Two loops with 25 clients each took
 // 17 to 50 % more processor time than one with 50, because they sleep and wake up more often. A loop that is busy for 90 % of the time

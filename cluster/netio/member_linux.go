@@ -23,6 +23,9 @@ type member struct {
 	calm       int  // reads until the client may return to a loop
 	subscribed bool // the client has had a subscription while it had a goroutine
 
+	timed bool        // a timer will set due, or has done so
+	due   atomic.Bool // see overstays
+
 	turn    turn.Client
 	shares  bool  // the client's command is in a shared round
 	buffers bool  // the client may hold buffers
@@ -75,11 +78,34 @@ func (c *conn) mayJoin() bool {
 	if !m.subscribed && c.client.Subscribed() { // most subscribers send nothing more
 		m.subscribed, m.calm = true, 0
 	}
-	if m.calm > 0 {
+	if m.calm > 0 && !c.overstays() {
 		m.calm--
 		return false
 	}
+	m.calm = 0
 	return true
+}
+
+// calmTime is the time after which a TLS client returns to its loop without calmRounds.
+const calmTime = time.Second
+
+// overstays reports whether a TLS client has had a goroutine for calmTime without need, and wakes the client then. A
+// goroutine that waits in crypto/tls keeps a stack of 8 KB, and an idle client would never complete calmRounds.
+func (c *conn) overstays() bool {
+	m := &c.member
+	switch {
+	case m.due.Load():
+		m.due.Store(false)
+		m.timed = false
+		return true
+	case c.out.sealed && !m.timed:
+		m.timed = true
+		time.AfterFunc(calmTime, func() {
+			m.due.Store(true)
+			c.client.Wake()
+		})
+	}
+	return false
 }
 
 // calmed counts a write of messages to a subscriber as a read, and reports whether it may now return to a loop.

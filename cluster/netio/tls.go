@@ -241,6 +241,26 @@ func (s *Server) shake(nc net.Conn) error {
 	return t.HandshakeContext(ctx)
 }
 
+// The memory of a TLS connection without its buffer for records, and of each certificate of the client without its
+// bytes. TestTheMemoryOfTLSIsCounted measures them.
+const (
+	tlsBytes         = 6 << 10
+	certificateBytes = 2 << 10
+)
+
+// countTLS makes the memory of TLS count as that of the client. crypto/tls never returns any of it.
+func (c *conn) countTLS() {
+	t, ok := c.nc.(*tls.Conn)
+	if !ok {
+		return
+	}
+	state := tlsBytes
+	for _, certificate := range t.ConnectionState().PeerCertificates {
+		state += certificateBytes + 2*len(certificate.Raw)
+	}
+	watchRecordBuffer(t, func(bytes int) { c.client.Encrypts(state + bytes) })
+}
+
 // shakeFailed logs a failed handshake.
 func (s *Server) shakeFailed(nc net.Conn, err error) {
 	if s.stopping.Load() {

@@ -1,6 +1,7 @@
 package netio
 
 import (
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -23,6 +24,10 @@ type tlsRecords struct {
 	empty  bool   // the last read has found the end of the input
 	hungry bool   // readSealed has no text yet, so a read asks the socket even if it was empty
 	unsent []byte // the rest of one write. The client leaves its loop to send it
+	cutter recordCutter
+
+	room  int             // the most that crypto/tls has asked for, which is the size of its buffer for records
+	grown func(bytes int) // gets each new value of room; nil during the handshake
 }
 
 // use makes the records use a socket, and block.
@@ -37,6 +42,20 @@ func (c *tlsRecords) conn() net.Conn { return *c.socket.Load() }
 var errWouldBlock error = syscall.EAGAIN
 
 func (c *tlsRecords) Read(p []byte) (int, error) {
+	if len(p) > c.room {
+		c.room = len(p)
+		if c.grown != nil {
+			c.grown(c.room)
+		}
+	}
+	if c.cutter.waiting != nil {
+		return c.cutter.resume(p), nil
+	}
+	n, err := c.readSocket(p)
+	return c.cutter.cut(p[:n]), err
+}
+
+func (c *tlsRecords) readSocket(p []byte) (int, error) {
 	if c.fd < 0 {
 		return c.conn().Read(p)
 	}
@@ -83,6 +102,13 @@ func socketOf(nc net.Conn) net.Conn {
 		return c.conn()
 	}
 	return nc
+}
+
+// watchRecordBuffer reports the size of the buffer into which a connection reads its records, now and when it grows.
+func watchRecordBuffer(t *tls.Conn, report func(bytes int)) {
+	c := t.NetConn().(*tlsRecords)
+	c.grown = report
+	report(c.room)
 }
 
 // readSealed reads the plain text of a TLS client in a loop until the buffer is full or the socket is empty. more is false in the second case.

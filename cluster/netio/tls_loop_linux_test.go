@@ -1,12 +1,15 @@
 package netio
 
 import (
+	"bytes"
 	"crypto/tls"
 	"io"
 	"net"
+	"strings"
 	"syscall"
 	"testing"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/tests/certtest"
 
 	"github.com/stretchr/testify/assert"
@@ -66,4 +69,65 @@ func TestALoopNoticesTheEndBehindAPartOfARecord(t *testing.T) {
 	}
 	_, _, err := server.read(make([]byte, 100))
 	assert.Equal(t, io.EOF, err)
+}
+
+func TestLargeRequestsLeaveABufferOfOneRecord(t *testing.T) {
+	client, server, _ := sealedPair(t)
+	server.records.use(server.records.conn())
+	text := make([]byte, 300_000)
+	for i := range text {
+		text[i] = byte(i % 251)
+	}
+	go func() { _, _ = client.Write(text) }()
+	got := make([]byte, len(text))
+	must(io.ReadFull(server.sealed, got))
+	assert.True(t, bytes.Equal(text, got))
+	assert.LessOrEqual(t, server.records.room, 32<<10, "crypto/tls doubles its buffer while the records grow")
+}
+
+func TestRecordsAreCutOnlyBehindACompleteOne(t *testing.T) {
+	var stream []byte
+	ends := map[int]bool{}
+	for _, length := range []int{3, 0, 300, 1, 20} {
+		stream = append(append(stream, 23, 3, 3, byte(length>>8), byte(length)), bytes.Repeat([]byte{7}, length)...)
+		ends[len(stream)] = true
+	}
+	for size := 1; size <= len(stream); size++ {
+		var cutter recordCutter
+		var got []byte
+		for socket := bytes.NewReader(stream); socket.Len() > 0 || cutter.waiting != nil; {
+			p, n := make([]byte, size), 0
+			if cutter.waiting != nil {
+				n = cutter.resume(p)
+			} else {
+				n = cutter.cut(p[:must(socket.Read(p))])
+			}
+			for at := len(got) + 1; at < len(got)+n; at++ {
+				require.True(t, !ends[at] || ends[len(got)+n], "reads of %d bytes: a record begins at %d", size, at)
+			}
+			got = append(got, p[:n]...)
+		}
+		require.Equal(t, stream, got, "reads of %d bytes", size)
+	}
+}
+
+func TestAnIdleTLSClientReturnsToItsLoop(t *testing.T) {
+	simtest.Slow(t)
+	n := startNode(t, "tls", "--requirepass", "secret") // a client has a goroutine until it has authenticated
+	c := n.dial()
+	require.Equal(t, "+OK\r\n", c.do("AUTH", "secret"))
+	_, address, _ := strings.Cut(c.do("CLIENT", "INFO"), " addr=")
+	address, _, _ = strings.Cut(address, " ")
+	require.NotEmpty(t, address)
+	n.until("serve the client in a loop", func() bool {
+		n.server.mu.Lock()
+		defer n.server.mu.Unlock()
+		for other := range n.server.conns {
+			if other.remote == address && other.nc != nil {
+				return false
+			}
+		}
+		return true
+	})
+	assert.Equal(t, "+PONG\r\n", c.do("PING"))
 }

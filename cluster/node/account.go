@@ -15,6 +15,7 @@ import (
 // can connect could empty the keyspace. The memory of the latter is in a sum of its own, memory.strangers.
 type account struct {
 	connection    int
+	encryption    int // see Client.Encrypts
 	input, output int // buffers of at least chargedFrom bytes
 	ahead         int // see Client.ReadAhead
 	storing       int // the part of input that the commands of the round store: see noteStoring

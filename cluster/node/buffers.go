@@ -109,6 +109,10 @@ func (c *Client) ReadAhead(bytes int) (more bool) {
 	return int64(bytes) < c.node.Config().QueryBufferLimit
 }
 
+// Encrypts charges the client for the memory that the driver keeps for TLS. The driver calls it after Open, and from
+// the goroutine that reads whenever that memory grows.
+func (c *Client) Encrypts(bytes int) { c.charge(&c.account.encryption, bytes) }
+
 // DisconnectForInput is Disconnect for a client that exceeds client-query-buffer-limit.
 func (c *Client) DisconnectForInput(reason string) {
 	c.node.queryDisconnects.Add(1)
