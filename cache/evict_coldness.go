@@ -82,6 +82,9 @@ func (s *Space) Coldness(shard int, now Millis, seed uint64) Coldness {
 	if len(found) == 0 {
 		return coldnessOf(0, 0) // the items are rare, and the search continues next time
 	}
+	if st.lhd != nil {
+		return st.coldness(st.lhd.decisive(found), items, now)
+	}
 	return st.coldness(found[len(found)-1], items, now)
 }
 

@@ -136,6 +136,13 @@ func (l *lhdStore) missed(db int, k *Key) (evicted bool) {
 	return evicted
 }
 
+// missedHere is missed for a call at this replica, which also tells the others.
+func (l *lhdStore) missedHere(c *Call, k *Key) {
+	if c.Marks&NoTouch == 0 && !k.awaited && l.missed(c.DB, k) {
+		l.st.reads.add(c.DB, k.Bytes, missedRead)
+	}
+}
+
 // heard records a read of another replica. s is the item that this one has now, or nil.
 func (l *lhdStore) heard(r *heardRead, s *place) {
 	switch {
@@ -308,7 +315,7 @@ func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
 // rateGroup adds the items of a group to the candidates, and reports whether it has any that may be evicted.
 func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	st, p, tick := l.st, l.st.pages.at(pn), l.shared.tick()
-	best := &st.found
+	best, ages := &st.found, uint32(0)
 	for used := p.mask(g); used != 0; used &= used - 1 {
 		i := (g<<3 + uint32(bits.TrailingZeros64(used))>>3) & (pagePlaces - 1)
 		s := &p.places[i]
@@ -316,8 +323,15 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 			continue
 		}
 		found = true
+		best.samples++
+		state, tagged := l.state(s)
+		if tagged {
+			ages += state.Age(tick)
+		} else {
+			best.idle += l.untaggedIdle(s, now)
+		}
 		var score uint64
-		switch state, tagged := l.state(s); {
+		switch {
 		case s.meta&metaDeadline != 0 && *st.minimum(pn) <= now && st.deadline(pn, i) <= now:
 			score = expiredScore
 		case !tagged:
@@ -332,6 +346,7 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 			best.add(candidate{score, pn, i})
 		}
 	}
+	best.idle += Millis(float32(ages) * l.shared.tickMillis.load())
 	return found
 }
 
@@ -346,21 +361,44 @@ func (l *lhdStore) size(pn, i uint32, s *place) int {
 // untaggedScore rates an item that has not been used under this policy. It stands for a key of the mean size that is
 // hit once in four times its idle time, so these items leave in the order of the policy before.
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
-	idle := max(0, now-l.st.lastUse(s, now))
-	if l.afterLFU {
-		idle = Millis((s.unusedMinutes(now) + 1) * 60_000 / (l.st.frequency(s, now) + 1))
-	}
-	wait := 4 * float32(idle+1) / l.shared.tickMillis.load()
+	wait := 4 * float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
 	return uint64(math.Float32bits(wait*l.shared.meanBytes())) << scoreAgeBits
+}
+
+func (l *lhdStore) untaggedIdle(s *place, now Millis) Millis {
+	if l.afterLFU {
+		return Millis((s.unusedMinutes(now) + 1) * 60_000 / (l.st.frequency(s, now) + 1))
+	}
+	return max(0, now-l.st.lastUse(s, now))
+}
+
+// decisive returns the candidate by which a search is rated: the one with which the best ones are as large as all of
+// them would be at the mean size. So a rare item decides only if its eviction would spare many others.
+func (l *lhdStore) decisive(found []candidate) candidate {
+	bytes := len(found) * int(l.shared.meanBytes())
+	for _, c := range found {
+		if bytes -= l.size(c.pn, c.i, &l.st.pages.at(c.pn).places[c.i]); bytes <= 0 {
+			return c
+		}
+	}
+	return found[len(found)-1]
 }
 
 // coldness converts a score to milliseconds, in which nodes compare their shards, also with nodes that use LRU. It is
 // the geometric mean of the time for a hit and the time in which LRU replaces all keys. The root also keeps the chance
 // of a sample from making one shard seem far colder than its equals.
+//
+// Nodes have different models, and without hits the waits grow with the time for which a node has been counting. So a
+// shard is at most as cold as the ages of its keys would make it under LRU. Otherwise a node that has just started
+// would get nearly all memory for the shards that it leads.
 func (l *lhdStore) coldness(score uint64) Coldness {
 	ticks := float64(score)
 	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
 		ticks = lhd.ProtectedTicks + math.Sqrt(float64(cost/l.shared.meanBytes())*lhd.TurnTicks)
 	}
-	return coldnessOf(0, int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount)))
+	cold := int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount))
+	if found := &l.st.found; found.only != nil {
+		cold = min(cold, 2*found.idle/int64(found.samples))
+	}
+	return coldnessOf(0, cold)
 }

@@ -23,8 +23,11 @@ type sharedModel struct {
 	mu       sync.Mutex
 	model    lhd.Model
 	computed lhd.Waits
-	timedAt  Millis   // when the present measurement of tickMillis began; 0: none has
-	timed    lhd.Tick // the tick at that time
+
+	began   [lhd.TurnTicks]Millis // the last ticks, in a ring
+	known   lhd.Tick              // the entries of began that are set
+	timed   lhd.Tick              // the last of these ticks
+	timedAt Millis                // the last call of measureTicks; 0: there was none
 }
 
 type atomicFloat struct{ bits atomic.Uint32 }
@@ -70,24 +73,21 @@ func (m *sharedModel) update() {
 	}
 }
 
-// timedTicks is the number of ticks from which their duration is measured. It is small, because nodes must soon agree
-// on it after the traffic has changed.
-const timedTicks = 4
-
-// measureTicks renews tickMillis.
+// measureTicks renews tickMillis as the mean of the last turn, which is about the life of a key. So a pause adds to the
+// idle times of the keys as it does under LRU, and is forgotten when they have left.
 func (m *sharedModel) measureTicks(now Millis) {
 	if !m.mu.TryLock() {
 		return
 	}
 	defer m.mu.Unlock()
-	ticks, elapsed := m.model.Now()-m.timed, float32(now-m.timedAt)
-	switch {
-	case m.timedAt == 0 || elapsed < 0:
-	case ticks >= timedTicks && elapsed > 0:
-		m.tickMillis.store(max(1, elapsed/float32(ticks)))
-	default: // the keys of an idle node become colder, although they do not age
-		m.tickMillis.store(max(m.tickMillis.load(), elapsed/float32(ticks+1)))
-		return
+	tick := m.model.Now()
+	if m.timedAt == 0 {
+		m.timed, m.timedAt = tick-1, now
 	}
-	m.timedAt, m.timed = now, m.model.Now()
+	ticks, elapsed := int64(tick-m.timed), max(0, now-m.timedAt)
+	for back := range min(ticks, lhd.TurnTicks) {
+		m.began[(tick-lhd.Tick(back))%lhd.TurnTicks] = now - elapsed*back/ticks
+	}
+	m.timed, m.timedAt, m.known = tick, now, lhd.Tick(min(int64(m.known)+ticks, lhd.TurnTicks))
+	m.tickMillis.store(max(1, float32(now-m.began[(tick+1-m.known)%lhd.TurnTicks])/float32(m.known)))
 }

@@ -190,6 +190,38 @@ func TestSmallKeysInUseSurviveAFloodOfLargeOnes(t *testing.T) {
 	assert.Less(t, misses, 4*keys/8, "LRU loses each of them before its next read")
 }
 
+func TestAFewLargeKeysThatNobodyReadsMakeTheirOwnerTheColdest(t *testing.T) {
+	coldness := func(large int) (sum Coldness) {
+		l := newLimited(t, LeastHitDensity, 1, 64<<20)
+		l.flood(large, 500_000)
+		for i := range 1000 {
+			l.use(strconv.Itoa(i%100), 2000)
+		}
+		for seed := range uint64(20) {
+			sum += l.all.Coldness(AllShards, l.now, seed)
+		}
+		return sum
+	}
+	assert.Greater(t, coldness(3), 2*coldness(0))
+}
+
+// Nodes compare these numbers, and take memory from the shards with the highest.
+func TestEqualShardsAreEquallyColdAtAnOldNodeANewOneAndOneWithLRU(t *testing.T) {
+	coldness := func(order Order, keys int) (sum Coldness) {
+		l := newLimited(t, order, 1, 4<<20)
+		l.flood(keys, 4000)
+		l.now += 2000 // a pause makes all of them colder
+		l.sweep()
+		for seed := range uint64(20) {
+			sum += l.all.Coldness(0, l.now, seed)
+		}
+		return sum
+	}
+	lru := coldness(LeastRecent, 3000)
+	assert.InEpsilon(t, uint64(lru), uint64(coldness(LeastHitDensity, 3000)), 0.25)
+	assert.InEpsilon(t, uint64(lru), uint64(coldness(LeastHitDensity, 30_000)), 0.25)
+}
+
 func TestTheHistoryCountsAndExistsOnlyWhileMemoryIsShort(t *testing.T) {
 	l := newLimited(t, LeastHitDensity, 4, 1<<20)
 	history := func() (bytes int) {

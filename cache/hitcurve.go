@@ -15,8 +15,8 @@ const (
 	trackedKeys      = 8192
 	leastTrackedKeys = 128
 
-	// curveAging is the time after which the reads so far count half.
-	curveAging Millis = 30 * 60_000
+	// curveAging is the time after which the window of the reads that count is halved.
+	curveAging Millis = 60 * 60_000
 )
 
 // restartCurve discards the counts, because the hit rate so far is that of another limit or policy.
@@ -28,14 +28,34 @@ func (st *store) restartCurve(first bool) {
 }
 
 func (st *store) readTotals() hitcurve.Totals {
-	return hitcurve.Totals{Hits: st.hits, Misses: st.misses}
+	return hitcurve.Totals{Hits: st.hits + st.curveExtra.Hits, Misses: st.misses + st.curveExtra.Misses}
 }
 
 func curveKey(db int, k *Key) hitcurve.Key { return hitcurve.Key{Hash: k.Hash, DB: db} }
 
-// trackRead notes a read of a tracked key. If it has missed, it is the zero item.
+// awaits notes that a call has not run yet, and will have to wait for the origin of a key. For the curve and the policy
+// that is one miss. INFO counts only the lookups of the call, of which the last one finds the loaded key.
+func (st *store) awaits(c *Call, k *Key) {
+	if k.awaited || c.Cmd.demand.writes {
+		return
+	}
+	st.curveExtra.Misses++
+	if st.curve.Tracks(k.Hash) {
+		st.trackRead(c, k, item{})
+	}
+	if st.lhd != nil {
+		st.lhd.missedHere(c, k)
+	}
+	k.awaited = true
+}
+
+// trackRead notes a read of a key that is tracked or was awaited. If it has missed, it is the zero item.
 func (st *store) trackRead(c *Call, k *Key, it item) {
 	switch key := curveKey(c.DB, k); {
+	case k.awaited && it.ok():
+		st.curveExtra.Hits--
+	case k.awaited:
+		st.curveExtra.Misses--
 	case !it.ok():
 		st.curve.Missed(key, c.Now)
 	case !st.curve.Hit(key):

@@ -72,7 +72,8 @@ func (l *Layout) Key(b []byte) (k Key) {
 // SetKey is Key with the result in place. The copy of a Key that has just been written stalls the processor.
 func (l *Layout) SetKey(k *Key, b []byte) {
 	slot := Slot(b)
-	k.Bytes, k.Hash, k.Shard, k.endSlot = b, hash(b, l.HashKey), int32(l.Shard(slot)), int32(slot+1)
+	k.Bytes, k.Hash, k.Shard, k.endSlot = b, hash(b, l.HashKey), int32(l.Shard(slot)), int16(slot+1)
+	k.awaited = false
 }
 
 // Key is a key with its hash and shard. Bytes alias the read buffer.
@@ -81,7 +82,8 @@ type Key struct {
 	Hash  uint64 // the upper half selects the page and the order of SCAN, the lower half is the tag within the page
 	Shard int32  // when the key was computed; a Space also finds the item if that shard has split, or is not born
 
-	endSlot int32 // the slot + 1; 0 if the key is not from Layout.Key, and then Shard must be a first one
+	endSlot int16 // the slot + 1; 0 if the key is not from Layout.Key, and then Shard must be a first one
+	awaited bool  // the call has had to wait for its origin: see store.awaits
 }
 
 func (k *Key) slot() int {

@@ -26,13 +26,13 @@ func (s *Space) locate(db int, k *Key) item {
 func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
 	st := s.store(k)
-	if st.curve.Tracks(k.Hash) {
+	if st.curve.Tracks(k.Hash) || k.awaited {
 		st.trackRead(c, k, it)
 	}
 	if !ok {
 		st.misses++
-		if st.lhd != nil && c.Marks&NoTouch == 0 && st.lhd.missed(c.DB, k) {
-			st.reads.add(c.DB, k.Bytes, missedRead)
+		if st.lhd != nil {
+			st.lhd.missedHere(c, k)
 		}
 		c.missed = true
 		s.event(c, k, EventMissed, "keymiss")
@@ -58,7 +58,7 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 func (s *Space) peek(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
 	st := s.store(k)
-	if st.curve.Tracks(k.Hash) {
+	if st.curve.Tracks(k.Hash) || k.awaited {
 		st.trackRead(c, k, it)
 	}
 	if ok {

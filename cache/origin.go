@@ -263,7 +263,9 @@ func (s *Space) missing(b *Batch, c *Call) (ran bool) {
 	ran = s.fail(b, c, next, fault)
 	if b.Waits > 1 {
 		st.misses-- // the same miss as before
+		st.curveExtra.Misses++
 	}
+	c.Keys[0].awaited = !ran
 	return ran
 }
 
@@ -296,7 +298,11 @@ func (s *Space) lacks(c *Call) (next Absence, fault string) {
 		if _, ok := s.findAt(0, k, c.Now); ok {
 			continue
 		}
-		if n, f := s.store(k).origins.Missing(k, c.Now); n == Awaited || next == Unknown {
+		n, f := s.store(k).origins.Missing(k, c.Now)
+		if n == Awaited {
+			s.store(k).awaits(c, k)
+		}
+		if n == Awaited || next == Unknown {
 			next, fault = n, f
 		}
 	}

@@ -63,6 +63,32 @@ func TestMemoryCurveShowsTheLimitAtWhichALoopFits(t *testing.T) {
 	})
 }
 
+func TestMemoryCurveCountsALoadFromAnOriginAsOneMiss(t *testing.T) {
+	for name, command := range map[string]func(key string) []string{
+		"GET":  func(key string) []string { return []string{"GET", key} },
+		"MGET": func(key string) []string { return []string{"MGET", key} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := nodetest.Options{Node: maybeLogged, Seeds: 2, Settings: withOrigin("ttl 1h")}
+			nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+				for first := 0; first < 3000; first += 50 {
+					var commands [][]string
+					for i := first; i < first+50; i++ {
+						key := "row:" + strconv.Itoa(i)
+						w.Origin.Change(key)
+						commands = append(commands, command(key))
+					}
+					w.Pipeline(commands...).Wait()
+					w.Pipeline(commands...).Wait()
+				}
+				_, rates := memoryCurve(t, w)
+				require.NotEmpty(t, rates)
+				assert.InDelta(t, 0.5, rates[len(rates)-1], 0.03)
+			})
+		})
+	}
+}
+
 func TestWithoutALimitMemoryCurveFollowsTheUsedMemory(t *testing.T) {
 	nodetest.Run(t, nodetest.Options{Seeds: 1}, func(t *testing.T, w *nodetest.World) {
 		readInALoop(w, 3000)

@@ -170,13 +170,14 @@ func (t *Tracker) Due() bool {
 
 // Fold adds the reads since its last call to the counts, and makes room in the table. now is in Unix milliseconds.
 func (t *Tracker) Fold(totals Totals, now int64) {
-	// The weight of a read is in proportion to its place in the window, so the start of a cold cache soon fades.
+	// The weight of a read grows with the square of its place in the window, so a cold start soon fades.
 	uses := uint64(t.clock - t.foldedAt)
 	if uses > 0 {
-		t.counts.scale(float64(t.window) / float64(t.window+uses))
+		place := float64(t.window) / float64(t.window+uses)
+		t.counts.scale(place * place)
 	}
-	t.counts.Hits += float64(totals.Hits - t.totals.Hits)
-	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses)) // a cache may take back a miss
+	t.counts.Hits += float64(int64(totals.Hits - t.totals.Hits)) // a cache may take back a hit or a miss
+	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses))
 	busy := int(uses) >= len(t.entries)/2 && now >= t.foldTime && now < t.foldTime+leastFoldMillis
 	t.window, t.totals, t.foldedAt, t.foldTime = t.window+uses, totals, t.clock, now
 	if uses == 0 {
