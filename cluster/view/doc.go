@@ -9,13 +9,8 @@
 //
 //	the node               is shown as                                           in CLUSTER SLOTS
 //	leads a shard          master                                                master of its rows
-//	will lead a shard      master without slots                                  not at all
-//	only holds shards      replica of the master that leads most of these        replica in the rows for the first slots of its shards
+//	leads none, holds some replica of the master that leads most of these        replica in the rows for the first slots of its shards
 //	holds none             master without slots                                  not at all
-//
-// A node will lead a shard if it is a preferred leader, or if there are enough shards for all nodes. With more nodes
-// than shards, a node that is about to get all slots of one master is the replica of that master, as in a failover of
-// Redis.
 //
 // A shard without a leader keeps the last one as its master. So all 16,384 slots always have exactly one master.
 //
