@@ -29,7 +29,7 @@ func (*incoming) visit(syscall.RawConn, *peer.Input) error { panic("netio: no lo
 func tlsTransport(socket net.Conn) net.Conn { return socket }
 func socketOf(nc net.Conn) net.Conn         { return nc }
 
-// watchRecordBuffer reports the usual size of that buffer after large requests, because nothing observes it here.
-func watchRecordBuffer(_ *tls.Conn, report func(bytes int)) { report(40 << 10) }
+// watchRecordBuffer reports the usual size of that buffer, because nothing observes it here.
+func watchRecordBuffer(_ *tls.Conn, report func(bytes int)) { report(usualRecordBuffer) }
 
 func (s *Server) starter(net.Listener) func(net.Conn) { return s.start }

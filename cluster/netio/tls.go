@@ -248,6 +248,9 @@ const (
 	certificateBytes = 2 << 10
 )
 
+// usualRecordBuffer is the size of the buffer for records after large requests, if nothing keeps it small.
+const usualRecordBuffer = 40 << 10
+
 // countTLS makes the memory of TLS count as that of the client. crypto/tls never returns any of it.
 func (c *conn) countTLS() {
 	t, ok := c.nc.(*tls.Conn)

@@ -106,7 +106,11 @@ func socketOf(nc net.Conn) net.Conn {
 
 // watchRecordBuffer reports the size of the buffer into which a connection reads its records, now and when it grows.
 func watchRecordBuffer(t *tls.Conn, report func(bytes int)) {
-	c := t.NetConn().(*tlsRecords)
+	c, ok := t.NetConn().(*tlsRecords)
+	if !ok { // a relay from another node
+		report(usualRecordBuffer)
+		return
+	}
 	c.grown = report
 	report(c.room)
 }

@@ -9,11 +9,11 @@ import (
 	"syscall"
 	"testing"
 
-	"duva/actor/sim/simtest"
-	"duva/cluster/internal/tests/certtest"
-
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/internal/tests/certtest"
 )
 
 // sealedPair returns both ends of a TLS connection. The server's end is in the state in which a loop serves it, and awaits returns when it has input.
@@ -83,6 +83,12 @@ func TestLargeRequestsLeaveABufferOfOneRecord(t *testing.T) {
 	must(io.ReadFull(server.sealed, got))
 	assert.True(t, bytes.Equal(text, got))
 	assert.LessOrEqual(t, server.records.room, 32<<10, "crypto/tls doubles its buffer while the records grow")
+}
+
+func TestTheTLSOfARelayCountsWithTheUsualBuffer(t *testing.T) {
+	reported := 0
+	watchRecordBuffer(tls.Server(&begun{}, nil), func(bytes int) { reported = bytes })
+	assert.Equal(t, usualRecordBuffer, reported)
 }
 
 func TestRecordsAreCutOnlyBehindACompleteOne(t *testing.T) {
