@@ -230,6 +230,8 @@ var releasedPaths = strings.NewReplacer(
 	"cluster/internal/command/auditlog.", "cluster/internal/trail.",
 	"cluster/internal/command/rename.", "cluster/internal/rename.",
 	"cluster/internal/command/splitcheck.", "cluster/internal/hazards.",
+	"cluster/internal/commit.", "cluster/node/internal/commit.",
+	"cluster/internal/commit/entry.", "cluster/node/internal/entry.",
 	"cluster/internal/crossnode/broadcast.", "cluster/internal/broadcast.",
 	"cluster/internal/crossnode/clienthints.", "cluster/internal/hints.",
 	"cluster/internal/crossnode/settings.", "cluster/internal/settings.",
