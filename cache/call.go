@@ -30,6 +30,12 @@ type Call struct {
 	Step uint32 // its number among the commands of a script, which all have the Seed of the script; otherwise 0
 	Tick int64  // TIME of a script in microseconds, from its log entry, or else set when it asks; 0: it has none
 
+	Logged Logged // zero: the call does not run with a log entry
+
+	// Count is set if the reply is the number of subscribers of a message at all nodes. It replaces the reply when the
+	// message has been sent: see Space.CountLater.
+	Count *int64
+
 	From, To resp.Mark // start and end of this call's reply in Reply; set by Run
 
 	// Divisible allows the call to leave the end of a long reply as its Remainder, which follows the reply.
@@ -62,6 +68,15 @@ type Call struct {
 	// Space.LoadSorted sets these.
 	Rehearsal *Rehearsal
 	sorts     *sortLoads
+}
+
+// Logged is the position of a call that runs with a log entry.
+type Logged struct {
+	Index  uint64 // of the entry
+	Call   uint32 // increases within the entry; it may differ between replicas
+	Shard  uint16 // whose log it is, if Shared is set
+	Shared bool   // other replicas run the call, too
+	Sender bool   // this node has proposed the entry, so it sends the messages
 }
 
 // Batch holds the calls from one read of a connection for one shard actor, in request order and linked by Next.

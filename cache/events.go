@@ -19,11 +19,16 @@ type Event struct {
 	// EventFields.
 	Fields string
 
-	Channel string // of a message
+	Logged Logged // of the call. Shared is set only for a message that all replicas note
+
+	// Only for a message:
+	Channel string
 	Message MessageKind
+	Time    Millis // of the log entry, if Logged.Shared is set
+	Count   *int64 // see Call.Count; may be nil
 }
 
-// MessageKind says whether an event is a message that a script has sent. Its Key is the text of the message then.
+// MessageKind says whether an event is a message of a script or a transaction. Its Key is the text of the message then.
 type MessageKind uint8
 
 const (
@@ -92,7 +97,8 @@ func (s *Space) TakeEvents(to []Event) []Event {
 	return to
 }
 
-// Message notes a message that a script has sent. The owner of the call's first key keeps it, so messages and events stay in order.
+// Message notes a message of a script or a transaction. The owner of the call's first key keeps it, so messages and
+// events stay in order.
 func (s *Space) Message(c *Call, channel, message string) {
 	s.message(c, PlainMessage, channel, message)
 }
@@ -102,10 +108,46 @@ func (s *Space) ShardMessage(c *Call, channel, message string) {
 	s.message(c, ShardMessage, channel, message)
 }
 
+// messagesLevel is the first level on which all replicas note the messages of an entry.
+const messagesLevel = 8
+
 func (s *Space) message(c *Call, kind MessageKind, channel, message string) {
-	if c.Marks&Unheard == 0 {
-		st := s.storeOf(c)
-		st.events = append(st.events, Event{Key: message, Channel: channel, Message: kind, Seed: c.Seed, Step: c.Step})
+	e := Event{Key: message, Channel: channel, Message: kind, Seed: c.Seed, Step: c.Step, Logged: c.Logged}
+	if e.Logged.Shared = c.Logged.Shared && !c.Below(messagesLevel); e.Logged.Shared {
+		e.Time = c.Now
+	} else if c.Marks&Unheard != 0 {
+		return
+	}
+	st := s.messageStore(c)
+	st.events = append(st.events, e)
+}
+
+// messageStore returns the store that keeps the messages of a call. Those of one log are in one store.
+func (s *Space) messageStore(c *Call) *store {
+	if len(c.Keys) == 0 && c.Logged.Shared {
+		shard := int(c.Logged.Shard)
+		return s.store(&Key{Shard: int32(shard), endSlot: int32(s.layout.FirstSlot(shard)) + 1})
+	}
+	return s.storeOf(c)
+}
+
+// CountLater sets Call.Count for the last message of a call without the mark Unheard.
+func (s *Space) CountLater(c *Call) {
+	c.Count = new(int64)
+	events := s.messageStore(c).events
+	events[len(events)-1].Count = c.Count
+}
+
+// Messages are the rows with which a log repeats PUBLISH and SPUBLISH of a transaction. They count no subscribers.
+var Messages = []Command{
+	{Name: "publish", Arity: 3, Flags: Write | PubSub | Fast, Run: runMessage(PlainMessage)},
+	{Name: "spublish", Arity: 3, Flags: Write | PubSub | Fast, Run: runMessage(ShardMessage)},
+}
+
+func runMessage(kind MessageKind) func(*Space, *Call) {
+	return func(s *Space, c *Call) {
+		s.message(c, kind, string(c.Args[1]), string(c.Args[2]))
+		c.Reply.Int(0)
 	}
 }
 
@@ -174,7 +216,9 @@ func (s *Space) Hear(on bool) { s.hearing = on }
 func (s *Space) eventIn(c *Call, db int, k *Key, class EventClass, name string) {
 	if s.store(k).notify&class != 0 && (c.Marks&Unheard == 0 || s.hearing) {
 		st := s.store(&c.Keys[0])
-		st.events = append(st.events, Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed, Step: c.Step})
+		e := Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed, Step: c.Step}
+		e.Logged.Index, e.Logged.Call = c.Logged.Index, c.Logged.Call
+		st.events = append(st.events, e)
 	}
 }
 

@@ -57,6 +57,7 @@ type outliner struct {
 	routines   map[*functionNode]*flow // of the variables that have functions
 	keys, argv flow
 	function   *functionNode // in which the walk is; nil: the top level
+	returned   *call         // by the last statement of the top level that returns a single value; may be nil
 
 	sites   []Site
 	opaque  bool // the program may run commands elsewhere, too
@@ -210,6 +211,9 @@ func (w *outliner) statement(s statement) {
 	case *eachLoop:
 		w.each(s)
 	case *returnStatement:
+		if len(s.values) == 1 && w.function == nil {
+			w.returned, _ = s.values[0].(*call)
+		}
 		w.expressions(s.values...)
 	}
 }
@@ -383,6 +387,7 @@ func (w *outliner) call(c *call, dropped bool) {
 		name, arguments = w.name(arguments[0]), arguments[1:]
 	}
 	site := Site{Dropped: dropped, w: w, arguments: arguments, in: w.function}
+	site.Returned = c == w.returned && runsCommand(w.callee(c))
 	switch f := w.holder(c.function); {
 	case runsCommand(name):
 		w.sites = append(w.sites, site)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cache/lua"
 	"duva/resp"
 )
 
@@ -210,6 +211,22 @@ func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 		}
 	}
 	return int64(n)
+}
+
+// countsForReply reports whether the script may return the number of subscribers of a message, but has no ChannelList.
+// The number has no effect then, so only the client's node finds it, when the script has ended. Until then the script
+// has Engine.uncounted in its place.
+func (e *Engine) countsForReply(script *Script) bool {
+	asks := script.facts.queries != nil && !script.facts.usesCounts && e.conditions.Channels == "" && e.scout == nil
+	return asks && e.store.Receivers != nil && e.marks&cache.Unheard == 0 && !e.call.Below(countingLevel)
+}
+
+// uncounted returns the value that stands for such a number. No script can reach it in another way.
+func (e *Engine) uncounted() lua.Value { return e.register.Value() }
+
+// countLastMessage returns the number for which uncounted stands. The last command of the script has sent the message.
+func (e *Engine) countLastMessage() lua.Value {
+	return lua.Number(float64(e.store.Receivers(e.space, e.call, cache.Is(e.args[0], "spublish"), e.args[1])))
 }
 
 // publish sends a message when the script has ended.

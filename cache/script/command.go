@@ -113,6 +113,9 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	} else {
 		e.count(cmd, Succeeded)
 	}
+	if e.countsLater && cmd.Flags&cache.MayReplicate != 0 && cmd.Flags&cache.PubSub != 0 && !r.failed {
+		v = e.uncounted()
+	}
 	return deliver(t, v, raises && r.failed)
 }
 
@@ -267,7 +270,7 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	} else {
 		c.Step = uint32(e.calls)
 	}
-	c.Marks, c.Level, c.Verdict = e.marks, e.call.Level, e.call.Verdict
+	c.Marks, c.Level, c.Verdict, c.Logged = e.marks, e.call.Level, e.call.Verdict, e.call.Logged
 	if e.bounded {
 		if fault := e.checkBounds(c); fault != "" {
 			return nil, "ERR " + fault

@@ -68,6 +68,8 @@ type Engine struct {
 	mayStray bool // see Store.Strayed
 	mayCount bool // it may use the reply to PUBLISH
 
+	countsLater bool // see countsForReply
+
 	keyNames             [][]byte   // KEYS
 	arguments            [][]byte   // ARGV
 	keysPlace, argvPlace *lua.Value // the global variables with their lists
@@ -216,7 +218,8 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.logged = e.logged && !e.reads
 	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
 	e.guard = e.guardOf(&e.conditions)
-	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil
+	e.countsLater = e.countsForReply(script)
+	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil && !e.countsLater
 	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
 	e.growth.Begin(c)
@@ -229,6 +232,9 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else if len(results) == 0 {
 		c.Reply.Null()
 	} else {
+		if table, _ := results[0].Table(); e.countsLater && table == e.register {
+			results[0] = e.countLastMessage()
+		}
 		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}
 	e.settleErrors(c.Reply, from)

@@ -17,6 +17,8 @@ type facts struct {
 	named   lua.Operand // the names of commands that come from KEYS or ARGV
 	queries []query
 	sorts   []query
+
+	usesCounts bool // it may do more with a number of subscribers than to return that of a message
 }
 
 // habits say what a script or one of its commands may do.
@@ -26,7 +28,8 @@ const (
 	lasts     habits = 1 << iota // it may take any time
 	usesTime                     // it starts a TTL, or reads the time
 	debugs                       // it runs DEBUG
-	allHabits = lasts | usesTime | debugs
+	publishes                    // it sends a message
+	allHabits = lasts | usesTime | debugs | publishes
 )
 
 // factsOf returns the facts of a script or a library.
@@ -42,6 +45,7 @@ func (s *Store) factsOf(o lua.Outline) facts {
 		f.addSort(site)
 		if q, asks := queryOf(site); asks {
 			f.queries = append(f.queries, q)
+			f.usesCounts = f.usesCounts || q.usesCount(site)
 		}
 	}
 	return f
@@ -86,6 +90,8 @@ func habitsOf(cmd *cache.Command, options bool) (h habits) {
 		return usesTime
 	case "debug":
 		return debugs | lasts
+	case "publish", "spublish":
+		return publishes
 	case "del", "mset", "msetnx":
 		return 0
 	}
@@ -114,6 +120,12 @@ func UsesTime(row *cache.Command, args [][]byte) bool {
 		return s.facts.may(usesTime, args)
 	}
 	return habitsOf(row, len(args) > plainSet)&usesTime != 0
+}
+
+// MayPublish reports whether a row runs a script that may send a message.
+func MayPublish(row *cache.Command, args [][]byte) bool {
+	s, _ := Of(row)
+	return s != nil && s.facts.may(publishes, args)
 }
 
 // MayDebug reports whether a call of the script may run DEBUG. args begin with the name of EVAL or its relative.

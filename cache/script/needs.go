@@ -67,6 +67,13 @@ func queryOf(site lua.Site) (q query, asks bool) {
 	return q, true
 }
 
+// usesCount reports whether the program may do more with a number of subscribers from the query's site than to return
+// that of a message.
+func (q *query) usesCount(site lua.Site) bool {
+	in := input{unknown: true}
+	return in.mayBe(q.name, "pubsub") || !site.Returned && in.mayBe(q.name, countingCommands...)
+}
+
 // constantForms returns the forms that are constant strings.
 func constantForms(o lua.Operand) lua.Operand {
 	computed := func(form []lua.Piece) bool { return len(form) > 1 || form[0].From != lua.FromText }
@@ -95,6 +102,9 @@ func (f *facts) needs(in input) (n Needs) {
 		if in.mayBe(q.name, "info") {
 			n.Sections = append(n.Sections, f.sections(q, in)...)
 		}
+	}
+	if n.Channels.All && !f.usesCounts && f.store.Receivers != nil {
+		n.Channels = ChannelQuery{} // see Engine.countsForReply
 	}
 	if !slices.ContainsFunc(n.Sections, func(s string) bool { return !describesRole(s) }) {
 		n.Sections = nil

@@ -89,6 +89,26 @@ func TestACallNeedsAllFactsThatItMayUse(t *testing.T) {
 	}
 }
 
+func TestANumberOfSubscribersThatOnlyBecomesTheReplyNeedsNoChannels(t *testing.T) {
+	store := NewStore(newTable())
+	store.Receivers = func(*cache.Space, *cache.Call, bool, []byte) int64 { return 0 }
+	const publish = "redis.call('publish', tostring(1), 'x')"
+	for text, want := range map[string]string{
+		"return " + publish: "",
+		publish + " if ARGV[1] then return 0 end return " + publish: "",
+		"return 1 + " + publish:                                                  "*",
+		"return {" + publish + "}":                                               "*",
+		"return pcall(redis.call, 'publish', tostring(1), 'x')":                  "*",
+		"local function f() return " + publish + " end return 1 + f()":           "*",
+		"if redis.call('publish', 'a', 'x') > 0 then return " + publish + " end": "*",
+		"return redis.call('pubsub', 'numpat')":                                  "*",
+	} {
+		s, err := store.Load([]byte(text))
+		require.NoError(t, err)
+		assert.Equal(t, want, showNeeds(s.Needs(exampleCall)), text)
+	}
+}
+
 func TestDecodedCommandsNeedOnlyWhatTheirTextMayName(t *testing.T) {
 	const text = "local r = {} for i, c in ipairs(cjson.decode(ARGV[1])) do %s r[i] = redis.call(unpack(c)) end"
 	store := NewStore(newTable())

@@ -19,6 +19,7 @@
 // after the same entry all replicas of a shard have the same items.
 //
 // The replies to clients with keys of their own are predicted to the byte. The replies about shared keys must be
-// linearizable. After the faults have ended, all nodes must come to rest with the same topology, and each shard must have
+// linearizable. Subscribers must get the messages of transactions and scripts in the order of their writes: see
+// announcers. After the faults have ended, all nodes must come to rest with the same topology, and each shard must have
 // its wanted replicas and one leader.
 package clustertest

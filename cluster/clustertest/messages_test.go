@@ -2,6 +2,8 @@ package clustertest
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -11,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/internal/level"
+	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
+	"duva/resp"
 )
 
 // inBothKinds runs a test in a quiet replicated cluster, and in a sharded one whose nodes forward commands.
@@ -163,4 +167,202 @@ func TestScenarioMessagesPassBetweenReleases(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestScenarioMessagesKeepTheOrderOfTheirWrites(t *testing.T) {
+	for _, servers := range []int{1, 3, 5} { // two of five have no replica
+		inBothKinds(t, servers, func(t *testing.T, w *World) {
+			w.healing, w.Plan.Think = false, 2*time.Millisecond
+			a := w.newAnnouncers()
+			a.settled = true
+			w.pass(300 * time.Millisecond)
+			w.healing = true
+			w.pass(3 * time.Second)
+			require.Empty(t, a.disorder())
+			require.Len(t, a.listeners, servers, "no subscriber has lost its connection")
+			for _, l := range a.listeners {
+				require.Greater(t, len(l.heard), 5)
+				assert.Equal(t, len(a.places), a.places[l.heard[len(l.heard)-1]])
+			}
+		})
+	}
+}
+
+func TestAnnouncersRejectMessagesOutOfOrder(t *testing.T) {
+	disorder := func(heard ...string) string {
+		l := &listener{at: &server{}, heard: heard}
+		return (&announcers{places: map[string]int{"a": 1, "b": 2, "c": 3}, listeners: []*listener{l}}).disorder()
+	}
+	assert.Empty(t, disorder("a", "unanswered", "c"))
+	assert.NotEmpty(t, disorder("a", "c"))
+	assert.NotEmpty(t, disorder("b", "a"))
+	assert.NotEmpty(t, disorder("a", "a"))
+	assert.NotEmpty(t, disorder("a", "unanswered", "b"))
+}
+
+// announce sends a write with a message, and does not wait for the reply.
+func (t *talk) announce(text string) { t.send("EVAL", announceScript, "1", announcedKey, text) }
+
+func announced(text string) string { return fmt.Sprintf(`["message" %q %q]`, announcedKey, text) }
+
+func TestScenarioAMessageWaitsForAReplicaThatClientsRead(t *testing.T) {
+	plan := threeAsOne
+	plan.Reads = "local"
+	runQuiet(t, plan, func(t *testing.T, w *World) {
+		w.healing, w.Plan.Think = false, 2*time.Millisecond
+		w.newAnnouncers()
+		checked := 0
+		for _, s := range w.servers {
+			reader := w.talk(s)
+			w.connect(s, func(r nodetest.Reply) {
+				if string(r.List[0].Text) == "message" && !isPlain(string(r.List[2].Text)) {
+					reader.send("LPOS", announcedKey, string(r.List[2].Text))
+				}
+			}, func() {}).Send([]byte("SUBSCRIBE " + announcedKey + "\r\n"))
+			w.pass(100 * time.Millisecond)
+			for _, reply := range reader.replies {
+				require.Regexp(t, "^:", reply)
+				checked++
+			}
+		}
+		require.Positive(t, checked)
+	})
+}
+
+func TestScenarioTheMessageOfAWriteIsNotLostInSilence(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		news, other, reader := w.talk(followers[1]), w.talk(followers[1]), w.talk(leader)
+		news.say("SUBSCRIBE " + announcedKey)
+		other.say("SUBSCRIBE other")
+		w.talk(leader).announce("first")
+		require.Equal(t, announced("first"), news.reply(1))
+
+		w.talk(followers[0]).announce("last")
+		before := leader.report(1).View.Last
+		w.Await("the entry", time.Second, func() bool { return leader.report(1).View.Last > before })
+		followers[0].host.Pause(5 * time.Second)
+		w.pass(3 * time.Second)
+		require.Equal(t, ":2", reader.say("LLEN "+announcedKey))
+		assert.True(t, news.line.Ended() || slices.Contains(news.replies, announced("last")))
+		assert.False(t, other.line.Ended())
+	})
+}
+
+func TestScenarioAReplayPublishesNothing(t *testing.T) {
+	inBothKinds(t, 3, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			w.talk(s).exec("SET k v", "PUBLISH "+announcedKey+" old")
+			w.talk(s).announce("old")
+		}
+		w.pass(time.Second)
+		stays := w.talk(w.servers[0])
+		stays.say("SUBSCRIBE " + announcedKey)
+		w.restartGently(w.servers[1])
+		returns := w.talk(w.servers[1])
+		returns.say("SUBSCRIBE " + announcedKey)
+		w.pass(2 * time.Second)
+		w.talk(w.servers[1]).announce("new")
+		w.pass(2 * time.Second)
+		for _, c := range []*talk{stays, returns} {
+			assert.Equal(t, []string{announced("new")}, c.replies[1:])
+			assert.False(t, c.line.Ended())
+		}
+	})
+}
+
+func TestScenarioMessagesOfWritesPassDuringAnUpgrade(t *testing.T) {
+	for _, replicated := range []bool{false, true} {
+		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+			w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: replicated,
+				Segment: 256 << 10, Snapshot: 16 << 20})
+			for _, s := range w.servers {
+				s.level, s.flags = level.Messages-1, append(s.flags, "--redirect", "forward")
+				s.start()
+			}
+			w.until(restWithin, w.unrest)
+			for _, upgraded := range w.servers {
+				upgraded.level = 0
+				w.restartGently(upgraded)
+				w.pass(2 * time.Second)
+				var listeners []*talk
+				var want []string
+				for _, s := range w.servers {
+					listeners = append(listeners, w.talk(s))
+					listeners[s.number].say("SUBSCRIBE " + announcedKey)
+				}
+				for _, s := range w.servers {
+					w.talk(s).exec("SET k v", "PUBLISH "+announcedKey+" t"+s.name)
+					w.talk(s).do("EVAL", announceScript, "1", announcedKey, "s"+s.name)
+					want = append(want, announced("t"+s.name), announced("s"+s.name))
+				}
+				w.pass(2 * time.Second)
+				for _, c := range listeners {
+					assert.ElementsMatch(t, want, c.replies[1:])
+				}
+			}
+		})
+	}
+}
+
+func TestScenarioTransactionsAndScriptsReturnTheSubscribersOfAllNodes(t *testing.T) {
+	const computed = "return redis.call('PUBLISH', redis.call('GETSET', KEYS[1], 'news'), 'x')"
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			w.talk(s).say("SUBSCRIBE news")
+		}
+		w.talk(w.servers[1]).say("PSUBSCRIBE n*")
+		for _, s := range w.servers {
+			c := w.talk(s)
+			assert.Equal(t, `[:5 +OK :1 "news"]`, c.exec("PUBLISH news x", "SET k news", "PUBLISH none x", "GET k"))
+			c.say("WATCH k")
+			assert.Equal(t, `[:5]`, c.exec("PUBLISH news x"))
+			c.send("EVAL", computed, "1", "k")
+			c.send("GET", "k")
+			n := len(c.replies)
+			assert.Equal(t, ":5", c.reply(n))
+			assert.Equal(t, `"news"`, c.reply(n+1))
+		}
+	})
+}
+
+func TestScenarioAPipelineOfScriptsForSeveralShardsKeepsTheOrderOfItsMessages(t *testing.T) {
+	runQuiet(t, Plan{Servers: 1, Shards: 5, Factor: 1}, func(t *testing.T, w *World) {
+		news := w.talk(w.servers[0])
+		news.say("SUBSCRIBE " + announcedKey)
+		var pipeline []byte
+		var want []string
+		for i := range 20 {
+			text := "redis.call('INCR', KEYS[1]) redis.call('PUBLISH', '" + announcedKey + "', KEYS[1])"
+			pipeline = resp.AppendCommandString(pipeline, "EVAL", text, "1", strconv.Itoa(i))
+			want = append(want, announced(strconv.Itoa(i)))
+		}
+		w.talk(w.servers[0]).line.Send(pipeline)
+		news.reply(len(want))
+		assert.Equal(t, want, news.replies[1:])
+	})
+}
+
+func TestScenarioANodeKnowsTheLastMessageOfItsSnapshot(t *testing.T) {
+	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
+		s := w.servers[0]
+		snapshot := func() (data []byte) {
+			last := false
+			s.member.Node.CutShard(0, func(part node.CutPart, next func()) {
+				if data, last = append(data, part.Data...), part.Last; !last {
+					next()
+				}
+			})
+			w.Await("the snapshot", time.Second, func() bool { return last })
+			return regexp.MustCompile(`(?s)duva-message.[0-9 ]+`).Find(data)
+		}
+		require.Empty(t, snapshot())
+		w.talk(s).exec("SET k v", "PUBLISH news x")
+		before := snapshot()
+		require.NotEmpty(t, before)
+		w.talk(s).say("BGREWRITEAOF")
+		w.pass(2 * time.Second)
+		w.restartGently(s)
+		assert.Equal(t, before, snapshot())
+	})
 }

@@ -117,3 +117,20 @@ func TestScenarioWritesThroughContinueAfterAFailedTransfer(t *testing.T) {
 		assert.Equal(t, fences, w.through.values[key] == "3", "without positions, the next leader waits for late stores")
 	})
 }
+
+func TestScenarioATransactionThatWritesThroughPublishesOnlyIfItTakesEffect(t *testing.T) {
+	runThrough(t, 3, func(t *testing.T, w *World) {
+		news := w.talk(w.servers[0])
+		news.say("SUBSCRIBE news")
+		for i, s := range w.servers {
+			c, n := w.talk(s), strconv.Itoa(i+1)
+			refused := c.exec("INCR now:{a}", "SET other:{a} 1", "PUBLISH news refused")
+			replied := c.exec("INCR now:{a}", "PUBLISH news "+n)
+			heard := news.reply(i + 1)
+			if !strings.HasPrefix(refused, "-ORIGIN") || !strings.HasPrefix(replied, "[:"+n+" :") ||
+				heard != `["message" "news" "`+n+`"]` {
+				w.Failf("%s replies %s and %s, and the subscriber gets %s", s.name, refused, replied, heard)
+			}
+		}
+	})
+}

@@ -371,6 +371,11 @@ func (w *World) run() {
 	if w.Seed()%5 < 2 {
 		messages = w.newMessages()
 	}
+	announcers := new(announcers)
+	losesKeys := w.Plan.Hoarders > 0 || w.Plan.Memory != nil || w.Plan.Reckless || w.Plan.Flushes || w.Plan.Corrupts
+	if w.Seed()%5 >= 3 && !losesKeys {
+		announcers = w.newAnnouncers()
+	}
 	consumers := &consumers{w: w, acked: map[string]acks{}}
 	for i := range w.Plan.Consumers {
 		name := "consumer" + strconv.Itoa(i)
@@ -388,6 +393,9 @@ func (w *World) run() {
 	w.peace()
 	w.lookAtLosses()
 	w.soon(func() string { return messages.missing(false) })
+	if why := announcers.disorder(); why != "" {
+		w.Failf("%s", why)
+	}
 	w.registers.judge()
 	if w.Plan.Incrementers > 0 && !w.Failed() {
 		w.checkIncrements()

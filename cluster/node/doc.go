@@ -153,7 +153,9 @@
 // too. Shard channels need no such copies: the leader of a channel's slot has all its subscribers.
 //
 // Keyspace notifications are messages, too. The cache collects the events of a turn ([cache.Event]), and the node actor
-// publishes them before it completes the request that has caused them.
+// publishes them before it completes the request that has caused them. The messages of scripts and transactions are
+// such events, so they have the order of their writes. In a cluster the node that has proposed the write sends them
+// with their place in the log, and each node restores that order: see broadcast.Merger.
 //
 // # Memory
 //

@@ -8,11 +8,18 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/config"
 )
 
 // happened has the events of one turn, for keyspace notifications.
-type happened struct{ events []cache.Event }
+type happened struct {
+	events []cache.Event
+	places []messagePlace // one for each of them that hasPlace
+}
+
+// messagePlace has broadcast.Message.Place and After.
+type messagePlace struct{ place, after broadcast.Place }
 
 // completed completes a request after the events before it have been published.
 type completed struct{ done *actor.Join }
@@ -55,7 +62,8 @@ func (n *Node) announce(owners []int) (events bool) {
 	}
 	if len(owners) > 1 {
 		slices.SortStableFunc(all, func(x, y cache.Event) int {
-			return cmp.Or(cmp.Compare(x.Seed, y.Seed), cmp.Compare(x.Step, y.Step))
+			inLog := cmp.Or(cmp.Compare(x.Logged.Index, y.Logged.Index), cmp.Compare(x.Logged.Call, y.Logged.Call))
+			return cmp.Or(inLog, cmp.Compare(x.Seed, y.Seed), cmp.Compare(x.Step, y.Step))
 		})
 	}
 	if len(all) > 0 {
@@ -64,18 +72,41 @@ func (n *Node) announce(owners []int) (events bool) {
 	return len(all) > 0
 }
 
-// queueEvents passes events to the node actor. Messages of scripts are never dropped, because other nodes could not
-// notice that. Their clients wait until they are published.
+// queueEvents passes events to the node actor. The messages that this node has to send are never dropped, because other
+// nodes might not notice that. Their clients wait until they are published.
 func (n *Node) queueEvents(all []cache.Event) {
-	bytes := 0
+	h, bytes, sends := happened{events: all}, 0, false
 	for i := range all {
-		if all[i].Message != cache.NoMessage {
-			n.pubsubQueue.put(happened{all})
-			return
+		e := &all[i]
+		if n.hasPlace(e) {
+			last := &n.logOf(int(e.Logged.Shard)).lastMessage
+			next := last.Next(uint32(e.Logged.Shard), e.Logged.Index, e.Time)
+			h.places, *last = append(h.places, messagePlace{next, *last}), next
 		}
-		bytes += queuedOverhead + len(all[i].Key) + len(all[i].Fields)
+		sends = sends || sendsMessage(e)
+		bytes += queuedOverhead + len(e.Key) + len(e.Fields) + len(e.Channel)
 	}
-	n.pubsubQueue.offer(happened{all}, bytes)
+	if sends {
+		n.pubsubQueue.put(h)
+	} else {
+		n.pubsubQueue.offer(h, bytes)
+	}
+}
+
+// hasPlace reports whether an event is a message whose order all nodes keep by its place in a log. The shard channels
+// of a cluster that began sharded need none, because only the leader sends their messages, and often to no other node.
+func (n *Node) hasPlace(e *cache.Event) bool {
+	return e.Logged.Shared && (e.Message == cache.PlainMessage || n.beganReplicated()) && !n.reserves(messageOf(e))
+}
+
+// sendsMessage reports whether an event is a message that this node has to send.
+func sendsMessage(e *cache.Event) bool {
+	return e.Message != cache.NoMessage && (!e.Logged.Shared || e.Logged.Sender)
+}
+
+// messageOf returns the message of an event, without its text.
+func messageOf(e *cache.Event) broadcast.Message {
+	return broadcast.Message{Channel: []byte(e.Channel), Shard: e.Message == cache.ShardMessage}
 }
 
 // complete completes a request. events is the result of announce.
@@ -88,12 +119,16 @@ func (n *Node) complete(done *actor.Join, events bool) {
 }
 
 // publishEvents publishes events to the subscribers of this node. In a cluster, clients subscribe on each master.
-func (a *nodeActor) publishEvents(events []cache.Event) {
+func (a *nodeActor) publishEvents(h happened) {
 	cfg := a.node.Config()
 	which := cfg.Events
-	for _, e := range events {
+	for _, e := range h.events {
 		if e.Message != cache.NoMessage {
-			a.publishScripted(&e)
+			m := messageOf(&e)
+			if a.node.hasPlace(&e) {
+				m.Place, m.After, h.places = h.places[0].place, h.places[0].after, h.places[1:]
+			}
+			a.publishEffect(m, &e)
 			continue
 		}
 		db := strconv.Itoa(e.DB)

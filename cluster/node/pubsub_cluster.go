@@ -5,6 +5,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/internal/crossnode/broadcast"
+	"duva/config"
 )
 
 // A subscriber gets each message, or loses its connection. This file connects the channels of a member with those of
@@ -12,10 +13,11 @@ import (
 
 // broadcaster carries published messages to the subscribers of other nodes. Messages bypass the logs, so a broken
 // connection between two nodes would lose some without notice. A broadcast.Hub numbers and repeats them. The
-// broadcaster drives the Hub of a member, and implements its ports. The node actor owns it.
+// broadcaster drives the Hub of a member and its broadcast.Merger, and implements their ports. The node actor owns it.
 type broadcaster struct {
 	actor    *nodeActor
 	hub      *broadcast.Hub
+	merger   *broadcast.Merger
 	audience broadcast.Audience
 	ticking  bool // a broadcastTick is on its way
 }
@@ -58,7 +60,7 @@ func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{don
 
 // start prepares the broadcaster of a node actor.
 func (b *broadcaster) start(a *nodeActor) {
-	b.actor = a
+	b.actor, b.merger = a, broadcast.NewMerger(b, a.node.sys.NowMillis())
 	if a.node.ports.Broadcast != nil {
 		b.hub = broadcast.New(a.node.sys.Uint64(), b)
 	}
@@ -95,28 +97,32 @@ func (b *broadcaster) spreadsShards() bool {
 // receive handles a message for the Hub.
 func (b *broadcaster) receive(m nodeMessage) {
 	now := b.actor.node.sys.Elapsed()
+	if flush, ok := m.(broadcastFlush); ok && b.hub == nil {
+		flush.done()
+		return
+	}
 	switch m := m.(type) {
 	case broadcastFrame:
 		b.hub.Receive(m.from, m.body, now)
 	case audienceChanged:
 		if b.audience.Member && !m.Member {
-			b.actor.dropSubscribers(missed{why: "this node has left its cluster"})
+			b.miss(missed{why: "this node has left its cluster"})
 		}
 		b.audience = broadcast.Audience(m)
 		b.hub.SetPeers(m.Peers)
 		b.hub.Tick(now)
 	case broadcastFlush:
-		b.hub.Await(now, func(int) { m.done() })
-		b.hub.Tick(now)
+		b.hub.Flush(now, m.done)
 	case broadcastTick:
 		b.ticking = false
+		b.merger.Tick()
 		b.hub.Tick(now)
 	}
 	b.tickLater()
 }
 
 func (b *broadcaster) tickLater() {
-	if !b.ticking && b.hub.Busy() {
+	if !b.ticking && b.hub != nil && (b.merger.Busy() || b.hub.Busy()) {
 		b.ticking = true
 		actor.After(b.actor.node.sys, broadcast.TickPeriod, b.actor.node.nodeRef, nodeMessage(broadcastTick{}))
 	}
@@ -127,27 +133,80 @@ func (b *broadcaster) Send(to broadcast.NodeID, frame []byte) {
 	b.actor.node.ports.Broadcast(to, frame)
 }
 
-// Deliver implements broadcast.Ports.
-func (b *broadcaster) Deliver(m broadcast.Message) int { return b.actor.channels.deliver(m) }
+// Deliver implements broadcast.Ports. It also takes the messages of this node.
+func (b *broadcaster) Deliver(m broadcast.Message) int {
+	if b.hub == nil {
+		return b.Push(m)
+	}
+	n := b.merger.Add(m)
+	if b.merger.Busy() {
+		b.tickLater()
+	}
+	return n
+}
+
+// applied is broadcast.Merger.Applied.
+func (b *broadcaster) applied(m broadcast.Message, foreign bool) {
+	if b.hub != nil {
+		b.merger.Applied(m, foreign)
+		b.tickLater()
+	}
+}
+
+// Push implements broadcast.Subscribers.
+func (b *broadcaster) Push(m broadcast.Message) int { return b.actor.channels.deliver(m) }
+
+// Count implements broadcast.Subscribers.
+func (b *broadcaster) Count(m broadcast.Message) int { return b.actor.channels.count(m) }
+
+const whyOverdue = "the message of a write has not reached this node in time"
+
+// Drop implements broadcast.Subscribers.
+func (b *broadcaster) Drop(m broadcast.Message) {
+	for ch := range b.actor.channels.matching(m) {
+		ch.disconnect(whyOverdue)
+	}
+}
+
+// DropAll implements broadcast.Subscribers.
+func (b *broadcaster) DropAll() { b.actor.dropSubscribers(missed{why: whyOverdue}) }
+
+// ReadLocally implements broadcast.Subscribers.
+func (b *broadcaster) ReadLocally(shard uint32) bool {
+	n := b.actor.node
+	routes := n.shared.Routes()
+	return n.Config().Reads == config.ReadsLocal && routes != nil && int(shard) < len(routes.Shards) &&
+		routes.Shards[shard].Held
+}
+
+// miss disconnects the subscribers that have missed messages.
+func (b *broadcaster) miss(m missed) {
+	if b.actor.dropSubscribers(m); !m.onlyEvents {
+		b.merger.Reset(b.actor.node.now())
+	}
+}
 
 // Missed implements broadcast.Ports.
 func (b *broadcaster) Missed() {
-	b.actor.dropSubscribers(missed{why: "this node was not connected to the node at which they were published"})
+	b.miss(missed{why: "this node was not connected to the node at which they were published"})
 }
 
 // dropSubscribers disconnects the clients that may have missed a message. Libraries then subscribe again, and know
 // that they cannot trust what they have derived from earlier messages.
 func (a *nodeActor) dropSubscribers(m missed) {
-	reason := "it has missed messages, because " + m.why
 	for kind := range channelKinds {
 		for _, ch := range a.channels.of[kind].list {
-			if m.onlyEvents && !carriesEvents(kind, ch.name) {
-				continue
-			}
-			for _, s := range ch.subscribers {
-				s.client.Disconnect(reason)
+			if !m.onlyEvents || carriesEvents(kind, ch.name) {
+				ch.disconnect(m.why)
 			}
 		}
+	}
+}
+
+// disconnect disconnects the subscribers of a channel or pattern, which have missed a message.
+func (ch *channel) disconnect(why string) {
+	for _, s := range ch.subscribers {
+		s.client.Disconnect("it has missed messages, because " + why)
 	}
 }
 

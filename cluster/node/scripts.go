@@ -24,7 +24,7 @@ func (n *Node) serveScripts() {
 	scripts := n.shared.Scripts
 	scripts.CountError = n.tally.CountError
 	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
-	scripts.Micros, scripts.InfoWords = n.micros, infoWords()
+	scripts.Micros, scripts.InfoWords, scripts.Receivers = n.micros, infoWords(), n.countReceivers
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
 	n.boundGrowth()

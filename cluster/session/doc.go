@@ -34,8 +34,8 @@
 //
 //	the session               session.go parses and admits; commands.go has HELLO, SELECT and CLIENT; lolwut.go
 //	names of commands         names.go has aliases, rename-command, and the commands of Redis that are left out
-//	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go and round_publish.go
-//	                          save round trips; sharing.go joins clients; sizes.go
+//	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go saves round trips;
+//	                          round_publish.go has messages, also of transactions; sharing.go joins clients; sizes.go
 //	users                     auth.go; rights.go; audit.go
 //	refusing and waiting      gate.go; restrict.go; pause.go has CLIENT PAUSE; mute.go has CLIENT REPLY
 //	transactions              multi.go queues; exec.go runs; watch.go; pipelined_txns.go lets them share a log entry

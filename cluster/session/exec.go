@@ -16,9 +16,9 @@ import (
 //	queued   the commands since MULTI
 //	EXEC     without a reply
 //
-// One batch has all commands for keys, and EXEC: it runs while all its owners are held, as a whole or not at all. Then
-// the commands for the session and the node run one after another: see StepExec. So a transaction has the same form with
-// and without a log, where the batch is an entry.
+// One batch has all commands for keys, their messages, and EXEC: it runs while all its owners are held, as a whole or
+// not at all. Then the commands for the session and the node run one after another: see StepExec. So a transaction has
+// the same form with and without a log, where the batch is an entry.
 
 // exec is the state of an Exec round.
 type exec struct {
@@ -28,6 +28,8 @@ type exec struct {
 	away    bool   // another node runs the transaction
 	header  int    // number of the call
 	next    int    // the next call that StepExec looks at
+
+	messages bool // PUBLISH and SPUBLISH join the batch
 
 	writes bool
 	slot   int    // of all keys, in a cluster; or noSlot
@@ -39,6 +41,7 @@ type exec struct {
 
 	dropsIndexes bool // see Round.TakeIndexFlush
 	searches     bool
+	invalidated  bool // see Round.TakeUntracked
 }
 
 // flush is a FLUSHALL or FLUSHDB in a transaction. In a cluster it becomes the command that empties the transaction's shard.
@@ -74,6 +77,7 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	silent := s.addOwn(r).silent // the header
 	s.noteSlot(t.slot)
 	s.beginExec(r, t)
+	r.exec.messages = s.batchesMessages(r, t)
 	db := s.db
 	for i := range t.queue {
 		q, c := &t.queue[i], r.addCall()
@@ -148,7 +152,11 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 	switch q.cmd.Scope {
 	case cache.ScopeScript:
 		row, c.Args, fault = s.prepare(r, q.cmd, q.args, true)
+		r.publishes = r.publishes || fault == "" && script.MayPublish(row, c.Args)
 	case cache.ScopeNode:
+		if r.exec.messages && s.allowsIn(c.DB, q.cmd, q.args) {
+			row = s.messageRow(r, q.cmd)
+		}
 		if row.Group == searchGroup {
 			row, c.Args = s.queuedSearch(q.cmd, q.args)
 			r.exec.searches, fault = true, s.refusesSearch(r.routes, q.cmd)
@@ -280,6 +288,26 @@ func (r *Round) restoreFlushes() {
 		r.calls[f.call].Cmd, r.calls[f.call].Args = f.cmd, f.args
 	}
 	r.exec.flushes = nil
+}
+
+// TakeUntracked returns the commands of a transaction that has run whose keys the node has not remembered, although
+// they follow a CLIENT TRACKING or CLIENT CACHING. That has taken effect only after them. It returns them only once.
+func (r *Round) TakeUntracked() iter.Seq[*cache.Call] {
+	return func(yield func(*cache.Call) bool) {
+		if r.exec.invalidated {
+			return
+		}
+		r.exec.invalidated = true
+		calls, asked := r.execCalls(), false
+		for i := range calls {
+			c := &calls[i]
+			if c.by == own {
+				asked = asked || c.Cmd.Name == "client|tracking" || c.Cmd.Name == "client|caching"
+			} else if asked && c.Marks&cache.Remembers == 0 && !yield(&c.Call) {
+				return
+			}
+		}
+	}
 }
 
 // Watched reports whether the transaction of an Exec round must not run if one of the client's watched keys has changed.

@@ -43,7 +43,7 @@ func (s *Session) restriction(routes *Routes, cmd *cache.Command, args [][]byte)
 			s.pause.met, s.pause.leaderless, s.last = true, true, cmd
 		}
 		if s.multi != nil && (cmd.Flags&cache.PubSub == 0 || s.shared.Spreads(routes)) && s.forwards(text) {
-			text = "" // the leader runs the commands for keys, and then this node publishes
+			text = "" // the leader runs the commands for keys, and this node the others
 		}
 		if (text != "" || waits) && !(listens && s.forwards(text)) {
 			return s.withStreamIDs(text, cmd, args), waits

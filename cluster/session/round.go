@@ -74,6 +74,7 @@ type Round struct {
 
 	invoked       int  // number of invocations in use
 	messages      int  // see Messages
+	publishes     bool // see Publishes
 	parallelReads bool // it has reads of several shards, and must not run: see joinsParallelRead
 	long          long
 	txns          pipelinedTxns
@@ -211,11 +212,20 @@ func (r *Round) Emit(out *resp.Reply) (more bool) {
 				return true
 			}
 		}
+		if r.publishes && first.Count != nil {
+			if r.emitted++; !first.silent {
+				out.Int(*first.Count)
+			}
+			continue
+		}
 		// Neighbouring replies from one batch are copied as one piece, unless the batch has large values.
 		end := r.emitted + 1
 		for ; end < len(r.calls) && !src.HasParts() && last.Remainder == nil; end++ {
 			next := &r.calls[end]
 			if next.by != first.by || next.silent != first.silent || &next.Call == stop {
+				break
+			}
+			if r.publishes && next.Count != nil {
 				break
 			}
 			last = next
@@ -414,7 +424,7 @@ func (r *Round) Reset() {
 	r.kind, r.heldKeys, r.emitted, r.messages, r.txns = Idle, 0, 0, 0, pipelinedTxns{}
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
-	r.traits, r.fetched, r.parallelReads = 0, 0, false
+	r.traits, r.fetched, r.parallelReads, r.publishes = 0, 0, false, false
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if r.exec.on {
@@ -518,7 +528,7 @@ func (r *Round) number(n int) {
 
 // Complete reports whether the round has run its commands on keys, and has all their replies. No batch may be running.
 func (r *Round) Complete() bool {
-	if r.kind != Spread && r.kind != Log && r.kind != Hold || len(r.legs.all) > 0 {
+	if r.kind != Spread && r.kind != Log && r.kind != Hold || len(r.legs.all) > 0 || r.publishes && r.routes != nil {
 		return false
 	}
 	for i := range r.used() {

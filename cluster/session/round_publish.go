@@ -1,6 +1,12 @@
 package session
 
-import "duva/cache"
+import (
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/level"
+)
 
 // Where PUBLISH counts the subscribers of all nodes, it waits for a round trip. So consecutive ones share a Node round.
 // Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
@@ -39,4 +45,92 @@ func (r *Round) AnswerMessages(reply func(i int)) {
 // gets each reply beside its message.
 func (s *Session) sharesMessages(r *Round) bool {
 	return r.routes != nil && r.supplied() && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed
+}
+
+// The message of a transaction is one of its effects, so its PUBLISH or SPUBLISH joins the batch of the commands for
+// keys. In a cluster it is a write there, which gets a place in the log.
+
+// messageRows are the rows with which these commands run in a batch.
+type messageRows struct{ plain, logged cache.Command }
+
+// newMessageRows returns the rows for PUBLISH or SPUBLISH. They count as the command itself in the statistics.
+func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
+	if of == nil {
+		return nil
+	}
+	row, shard := *of, of == sh.spublish
+	row.Scope, row.Handler, row.Flags = cache.ScopeKeys, nil, row.Flags&^cache.MayReplicate
+	row.FirstKey, row.LastKey, row.KeyStep = 0, 0, 0 // a shard channel only selects the slot
+	row.Run = func(space *cache.Space, c *cache.Call) {
+		switch {
+		case shard:
+			space.ShardMessage(c, string(c.Args[1]), string(c.Args[2]))
+		case sh.Unheard != nil && sh.Unheard(c.Args[1]):
+			c.Reply.Int(0)
+			return
+		default:
+			space.Message(c, string(c.Args[1]), string(c.Args[2]))
+		}
+		c.Reply.Int(sh.Scripts.Receivers(space, c, shard, c.Args[1]))
+	}
+	rows := &messageRows{row, row}
+	rows.logged.Flags |= cache.Write
+	return rows
+}
+
+// batchesMessages reports whether the messages of a transaction join its batch. Otherwise the node sends them after
+// the batch, like its other commands.
+func (s *Session) batchesMessages(r *Round, t *transaction) bool {
+	if t.any&cache.PubSub == 0 || s.shared.Scripts.Receivers == nil {
+		return false
+	}
+	if slices.ContainsFunc(t.queue, s.shared.precedesMessages) {
+		return false
+	}
+	if r.routes == nil {
+		return true
+	}
+	needsLeader := t.any&cache.Write != 0 || s.watches != nil && !s.readOnly
+	return needsLeader && r.exec.shard != nobody && r.routes.Level >= level.Messages
+}
+
+// precedesMessages reports whether the messages of a transaction must not overtake one of its commands that the node
+// runs: a change of the client's own subscriptions, or a message that the node may refuse.
+func (sh *Shared) precedesMessages(q queued) bool {
+	if q.cmd != sh.publish && q.cmd != sh.spublish {
+		return q.cmd.Flags&cache.PubSub != 0 && q.cmd.Has(trait.Converses)
+	}
+	reserved := q.cmd == sh.publish && sh.Scripts.Reserved != nil && sh.Scripts.Reserved(q.args[1])
+	return reserved || sh.Routes() != nil && len(q.args[1])+len(q.args[2]) > cache.MaxReplicated
+}
+
+// messageRow returns the row with which a queued command runs if the messages of its transaction join the batch.
+func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
+	rows := s.shared.publishRows
+	if cmd == s.shared.spublish {
+		rows = s.shared.spublishRows
+	} else if cmd != s.shared.publish {
+		return cmd
+	}
+	r.publishes = true
+	if r.routes != nil {
+		return &rows.logged
+	}
+	r.need(0) // the first owner keeps the messages of calls without keys
+	return &rows.plain
+}
+
+// Publishes reports whether the round has a transaction or a script that may send messages with its batch.
+func (r *Round) Publishes() bool { return r.publishes }
+
+// AwaitsCounts reports whether a reply is the number of subscribers at all nodes: see cache.Call.Count. Emit must then
+// wait until the messages have been sent.
+func (r *Round) AwaitsCounts() bool {
+	for i := r.emitted; i < len(r.calls); i++ {
+		if r.calls[i].Count != nil {
+			r.silence = true // the replies cannot leave as one piece
+			return true
+		}
+	}
+	return false
 }

@@ -190,6 +190,7 @@ func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed 
 	if !s.admitData(r, row, args, seed) {
 		return false
 	}
+	r.publishes = r.publishes || script.MayPublish(row, args)
 	if p.MayRunLong() {
 		r.heldKeys = maxHoldKeys // the round ends, so that no later reply waits for the script
 	}

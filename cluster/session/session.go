@@ -54,6 +54,8 @@ type Shared struct {
 	// SharesTrips allows pipelined transactions and parallel reads in a cluster. It does not change while sessions run.
 	SharesTrips bool
 
+	publishRows, spublishRows *messageRows
+
 	audited []bool   // see auditlog.Audited
 	traits  []traits // by the id of a command
 
@@ -99,6 +101,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.users.Store(acl.New(catalog))
 	sh.exec, sh.selectDB, sh.watch = sh.Table.Lookup([]byte("exec")), sh.Table.Lookup([]byte("select")), sh.Table.Lookup([]byte("watch"))
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
+	sh.publishRows, sh.spublishRows = sh.newMessageRows(sh.publish), sh.newMessageRows(sh.spublish)
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
 	sh.clusterScan, sh.flushSlot = sh.Table.Lookup([]byte("clusterscan")), sh.Table.LookupFull([]byte("cluster|flushslot"))
 	sh.dropIndex = sh.Table.Lookup([]byte("ft.dropindex"))

@@ -30,6 +30,7 @@ type committed struct {
 	checks   bool             // it may have checkpoints
 	work     int64            // that its scripts have done so far, if so
 	tallies  tallies
+	logged   cache.Logged // of the last call that has been stamped or decoded
 
 	// If this node has proposed the entry and the clients still wait:
 	parts Queue  // the batches that have not run
@@ -145,6 +146,10 @@ func (p *Pipeline) open(e *Entry) {
 		data = p.applyTexts(data)
 	}
 	own := p.take(c.id)
+	c.logged = cache.Logged{Index: e.Index, Sender: own.parts.first != nil || slices.Contains(p.unclear[:], c.id)}
+	if p.Cluster != nil {
+		c.logged.Shard, c.logged.Shared = uint16(p.Number), true
+	}
 	if c.parts, p.opened = own.parts, own.balance; c.parts.first == nil {
 		c.reader.Open(data, e.Index)
 		c.reader.Listed = c.listed
@@ -217,7 +222,7 @@ func (p *Pipeline) runNext() (ended bool) {
 // beginPart prepares a batch of the open entry. It returns false if the batch needs no runPart.
 func (p *Pipeline) beginPart(r *Request) bool {
 	c, b := &p.committed, r.Batch
-	c.place = r.stamp(c.time, c.id, c.place)
+	c.stamp(r)
 	if c.tick != 0 {
 		c.stampTicks(r)
 	}
@@ -240,31 +245,35 @@ func (p *Pipeline) beginPart(r *Request) bool {
 	return false
 }
 
-// stamp gives the calls of a batch in an entry their time and seeds. place is the number of the entry's writes before
-// the batch; stamp returns the number after it.
-func (r *Request) stamp(time cache.Millis, id, place uint64) uint64 {
+// stamp gives the calls of a batch in the open entry their time, their seeds and their positions.
+func (c *committed) stamp(r *Request) {
 	joined := false
-	for c := r.Batch.First; c != r.last.Next; c = c.Next {
-		c.Now = time
-		if proposed(c) {
-			c.Seed = id + place
-			if c.Rehearsal != nil {
-				c.Seed = c.Rehearsal.Seed
+	for call := r.Batch.First; call != r.last.Next; call = call.Next {
+		call.Now, call.Logged = c.time, c.nextPosition()
+		if call.Logged.Shared = call.Logged.Shared && proposed(call); proposed(call) {
+			call.Seed = c.id + c.place
+			if call.Rehearsal != nil {
+				call.Seed = call.Rehearsal.Seed
 			}
 			if r.Batch.Whole && joined {
-				c.Marks |= cache.Joined
+				call.Marks |= cache.Joined
 			}
 			joined = true
-			place++
+			c.place++
 		}
 		for _, a := range r.Pops {
-			if a.after == c {
-				a.Pop.last.Now, a.Pop.last.Seed = time, id+place
-				place++
+			if a.after == call {
+				a.Pop.last.Now, a.Pop.last.Seed, a.Pop.last.Logged = c.time, c.id+c.place, c.nextPosition()
+				c.place++
 			}
 		}
 	}
-	return place
+}
+
+// nextPosition returns cache.Call.Logged for the next call of the open entry.
+func (c *committed) nextPosition() cache.Logged {
+	c.logged.Call++
+	return c.logged
 }
 
 // runPart runs the calls of a batch that belong to the open entry. It returns false if it has run only a slice of

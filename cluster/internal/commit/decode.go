@@ -87,6 +87,7 @@ func (p *Pipeline) decode(d *decoder) {
 		case c.Cmd == entry.Record, c.Cmd == entry.Checkpoint:
 			d.record = c
 		default:
+			c.Logged = p.committed.nextPosition()
 			p.committed.tallies.share(c)
 			d.add(c, layout)
 			d.batch.Whole = d.batch.Whole || reader.InTxn()

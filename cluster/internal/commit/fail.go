@@ -31,6 +31,9 @@ func (p *Pipeline) abort(id uint64, end End) {
 	p.detach(&parts, end == Busy)
 	if end != Unclear {
 		dropNextBatches(&parts)
+	} else {
+		copy(p.unclear[1:], p.unclear[:])
+		p.unclear[0] = id
 	}
 	if p.Hook != nil && end != Unclear {
 		p.Hook.Ended(id, false)

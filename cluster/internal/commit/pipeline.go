@@ -73,6 +73,10 @@ type Pipeline struct {
 	filling      filling
 	writer       entry.Writer
 
+	// unclear has the ids of the last entries whose clients were answered without an outcome. If one of them is applied
+	// after all, this node still sends its messages. If it is too old for that, their subscribers are disconnected.
+	unclear [2 * UnderWay]uint64
+
 	guests map[uint64][20]byte // the nodes whose entries this leader has passed on to its log, by the ids of these entries
 	lobby  []Submission        // further ones, which wait
 

@@ -234,7 +234,7 @@ func (p *Pipeline) tooLong(length int) bool {
 	return length > cache.MaxReplicated
 }
 
-// encode returns the bytes of an entry. Request.stamp counts its writes in the same order.
+// encode returns the bytes of an entry. committed.stamp counts its writes in the same order.
 func (p *Pipeline) encode(e *proposal, size int) []byte {
 	w := &p.writer
 	w.Timing = p.timingOf(e)

@@ -132,7 +132,7 @@ func (e *proposal) changes(client Sender) bool {
 			return true
 		}
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
-			if !proposed(c) {
+			if !proposed(c) || c.Cmd.Flags&cache.PubSub != 0 {
 				continue
 			}
 			looks += 1 + len(c.Keys)*client.Watches()

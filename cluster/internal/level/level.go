@@ -146,3 +146,10 @@ const (
 )
 
 // Level 8, of release 0.6.0.
+//
+//   - cache.messagesLevel: all replicas note the messages of scripts, so that these keep the order of the log
+const (
+	// Messages of transactions are in their entries. Frames between nodes state the place of a message in its log, and
+	// a snapshot states that of the last one.
+	Messages = 8
+)

@@ -194,7 +194,7 @@ func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) 
 		if !b.Whole {
 			break
 		}
-		if len(c.Keys) == 0 && c.Cmd.Flags&cache.Write != 0 {
+		if len(c.Keys) == 0 && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write {
 			return cache.Failed, "ORIGIN refused: a transaction that writes through cannot empty databases"
 		}
 	}

@@ -135,7 +135,7 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 	oneSlot := sharded && (t.whole || !t.first.Cmd.Separable(t.first.Args))
 	t.each(func(c *cache.Call) {
 		searched = searched || c.Cmd.Group == "search"
-		if searched && c.Cmd.Flags&cache.Write != 0 { // the search runs when the origin has all writes
+		if searched && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write { // the search runs after all writes
 			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
 		deletes := c.Cmd.Has(cache.Deletes)

@@ -25,6 +25,8 @@
 //	MULTI [index]  begins a transaction; with an index, replicas skip it unless the entry has this index in the log
 //	EXEC           ends it
 //
+// From level 8 on, PUBLISH and SPUBLISH are writes of their transaction in a cluster: see cache.Messages.
+//
 // # Scripts
 //
 // An entry never depends on the scripts and libraries that clients can call. It may be read much later, when they have

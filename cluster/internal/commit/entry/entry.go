@@ -22,7 +22,7 @@ func SetTime(data []byte, at cache.Millis) { binary.LittleEndian.PutUint64(data,
 func ID(data []byte) uint64 { return binary.LittleEndian.Uint64(data[8:]) }
 
 // Commands has all commands that an entry may contain.
-var Commands = cache.NewTable(cache.Commands, script.Commands,
+var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
 	[]cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.RestoreParts, cache.Spare},
 	[]cache.Command{
 		{Name: "level", Arity: -2},

@@ -2,7 +2,8 @@
 // one once and in order, or learns that it has missed some. It then disconnects its subscribers, which is how
 // libraries know of a gap.
 //
-// A [Hub] is one node's end. It is a core: its owner passes in frames and the time, and implements [Ports].
+// A [Hub] is one node's end. It is a core: its owner passes in frames and the time, and implements [Ports]. A
+// [Merger] takes the messages of all nodes, and puts those of transactions and scripts into the order of their writes.
 //
 // # Protocol
 //
@@ -21,15 +22,21 @@
 //
 // # Frame
 //
-//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | channel | text |
+//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | [places (48)] | channel | text |
 //
-// Numbers are little-endian. Type frame explains the fields.
+// Numbers are little-endian. Type frame explains the fields. The places are Message.Place and Message.After, each
+// with the fields of [Place] in their order.
 //
 // # Limits
 //
-// If a process ends before it has reached another node, that node never learns of its last messages.
+// If a process ends before it has reached another node, that node never learns of its last plain messages. It learns of
+// those of writes from its replica, or else from the next message of their shard.
 //
 // # Design
 //
-// Messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
+// Plain messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
+//
+// The messages of writes are in a log, so each replica could publish them by itself, like keyspace events. But they
+// could then overtake the plain messages of their client, or be overtaken by them, and other nodes would still need a
+// sender. So the log decides their order, and the streams carry them.
 package broadcast

@@ -19,6 +19,7 @@ const (
 	sharded flags = 1 << iota // message: the channel is a shard channel
 	counted                   // message: the sender waits for a receipt. Receipt: it answers such a message
 	lacking                   // receipt: the receiver lacks messages that the probe has named
+	placed                    // message: it has its places, from level.Messages on
 )
 
 // frame is the decoded form of all three kinds.
@@ -35,17 +36,35 @@ type frame struct {
 	// time is the age of the stream's process when it sent the message or probe. A receipt returns it.
 	time time.Duration
 
+	place, after  Place
 	channel, text []byte
 }
 
-const headBytes = 1 + 1 + 4*8
+const (
+	headBytes  = 1 + 1 + 4*8
+	placeBytes = 4 + 4 + 8 + 8
+)
 
 func (f frame) encode() []byte {
-	b := append(make([]byte, 0, headBytes+len(f.channel)+len(f.text)), byte(f.kind), byte(f.flags))
+	b := append(make([]byte, 0, headBytes+2*placeBytes+len(f.channel)+len(f.text)), byte(f.kind), byte(f.flags))
 	for _, n := range [...]uint64{f.stream, f.number, f.count, uint64(f.time)} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
+	if f.flags&placed != 0 {
+		b = appendPlace(appendPlace(b, f.place), f.after)
+	}
 	return append(append(b, f.channel...), f.text...)
+}
+
+func appendPlace(b []byte, p Place) []byte {
+	le := binary.LittleEndian
+	b = le.AppendUint32(le.AppendUint32(b, p.Shard), p.Number)
+	return le.AppendUint64(le.AppendUint64(b, p.Index), uint64(p.Time))
+}
+
+func parsePlace(b []byte) Place {
+	le := binary.LittleEndian
+	return Place{Shard: le.Uint32(b), Number: le.Uint32(b[4:]), Index: le.Uint64(b[8:]), Time: int64(le.Uint64(b[16:]))}
 }
 
 // parse decodes a frame. Its channel and text alias b.
@@ -58,6 +77,12 @@ func parse(b []byte) (f frame, ok bool) {
 	f.time, f.text = time.Duration(word(3)), b[headBytes:]
 	if f.kind != message {
 		return f, true
+	}
+	if f.flags&placed != 0 {
+		if len(f.text) < 2*placeBytes {
+			return frame{}, false
+		}
+		f.place, f.after, f.text = parsePlace(f.text), parsePlace(f.text[placeBytes:]), f.text[2*placeBytes:]
 	}
 	if f.count > uint64(len(f.text)) {
 		return frame{}, false

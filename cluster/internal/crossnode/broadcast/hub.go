@@ -12,7 +12,15 @@ type NodeID = [20]byte
 type Message struct {
 	Channel, Text []byte
 	Shard         bool // the channel is a shard channel
+
+	// Place is set if the message is an effect of a log entry. After is then the place of the message before it in that
+	// log, or in the log of the shard's parent. It is zero for the first one.
+	Place, After Place
+
+	Stream uint64 // in which it has arrived; 0: it was published on this node
 }
+
+func (m *Message) placed() bool { return m.Place != Place{} }
 
 // MaxBytes is the greatest length of a channel and its text together that the links between nodes carry.
 const MaxBytes = 64 << 20
@@ -88,7 +96,9 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 		return
 	}
 	s.number++
-	n := h.ports.Deliver(Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0})
+	m := Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0}
+	m.Place, m.After, m.Stream = f.place, f.after, f.stream
+	n := h.ports.Deliver(m)
 	if f.flags&counted != 0 {
 		r := frame{kind: receipt, flags: counted, stream: f.stream, number: s.number, count: uint64(n), time: f.time}
 		h.ports.Send(from, r.encode())

@@ -85,6 +85,9 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	if m.Shard {
 		f.flags |= sharded
 	}
+	if m.placed() {
+		f.flags, f.place, f.after = f.flags|placed, m.Place, m.After
+	}
 	if done != nil {
 		f.flags |= counted
 	}
@@ -104,6 +107,14 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 func (h *Hub) Await(now time.Duration, done func(subscribers int)) {
 	h.waits = append(h.waits, wait{number: h.last, until: now + Patience, done: done})
 	h.endWaits()
+}
+
+// Flush is Await, but it also asks the peers for receipts unless the last message has done so.
+func (h *Hub) Flush(now time.Duration, done func()) {
+	h.Await(now, func(int) { done() })
+	if len(h.kept) == 0 || !Awaited(h.kept[len(h.kept)-1].frame) {
+		h.Tick(now)
+	}
 }
 
 // forget deletes the kept messages that exceed the limits.

@@ -1,0 +1,155 @@
+package clustertest
+
+import (
+	"fmt"
+	"strings"
+
+	"duva/cluster/node/nodetest"
+	"duva/config"
+	"duva/resp"
+)
+
+// announcers checks that a message of a transaction or script is one of its effects. Clients at all servers append
+// their names to one list and publish them in the same step, with plain messages in between. So the list shows in which
+// order each subscriber must get these names.
+type announcers struct {
+	w         *World
+	series    int            // connections of publishers so far
+	places    map[string]int // in the list, from 1, as the replies have shown them
+	listeners []*listener
+	settled   bool // the world has no faults, and its cluster has been at rest
+}
+
+// listener is one connection of a subscriber.
+type listener struct {
+	at    *server
+	heard []string    // names
+	last  map[int]int // by series: the number of the last message, with the plain ones
+}
+
+const (
+	announcedKey = "announced" // also the channel
+
+	announceScript = `local n = redis.call('RPUSH', KEYS[1], ARGV[1]) redis.call('PUBLISH', KEYS[1], ARGV[1]) return n`
+)
+
+// newAnnouncers starts a publisher and a subscriber at each server.
+func (w *World) newAnnouncers() *announcers {
+	a := &announcers{w: w, places: map[string]int{}}
+	for _, s := range w.servers {
+		a.announceAt(s)
+		a.listenAt(s)
+	}
+	return a
+}
+
+func (a *announcers) announceAt(s *server) {
+	w := a.w
+	w.whenUp(s, func() {
+		a.series++
+		var l *nodetest.Line
+		var name string
+		id, sent, awaited, ended := a.series, 0, 0, false
+		send := func() {
+			if ended || w.healing {
+				return
+			}
+			sent++
+			name = fmt.Sprint(id, sent)
+			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
+			switch {
+			case w.OneIn(3) && a.mayMix(s):
+				name += " plain"
+				commands = [][]string{{"PUBLISH", announcedKey, name}}
+			case w.OneIn(2):
+				push, publish := []string{"RPUSH", announcedKey, name}, []string{"PUBLISH", announcedKey, name}
+				commands = [][]string{{"MULTI"}, push, publish, {"EXEC"}}
+			}
+			var all []byte
+			for _, args := range commands {
+				all = resp.AppendCommandString(all, args...)
+			}
+			awaited = len(commands)
+			l.Send(all)
+		}
+		l = w.connect(s, func(r nodetest.Reply) {
+			if awaited--; awaited > 0 {
+				return
+			}
+			v := r.Value
+			if len(v.List) > 0 {
+				v = v.List[0]
+			}
+			if v.Kind == resp.KindInt && !isPlain(name) {
+				a.places[name] = int(v.Int)
+			}
+			if v.Kind == resp.KindError { // the write may take effect after later ones
+				a.series++
+				id = a.series
+			}
+			w.rest(w.Plan.Think, send)
+		}, func() {
+			ended = true
+			a.announceAt(s)
+		})
+		send()
+	})
+}
+
+// mayMix reports whether a publisher may send plain messages, too. If its node forwards its writes, two nodes send
+// its messages, and their order is only promised while all nodes are members and hear each other.
+func (a *announcers) mayMix(s *server) bool {
+	p := &a.w.Plan
+	if !p.Replicated && s.member.Node.Config().Redirect != config.RedirectForward {
+		return true
+	}
+	a.settled = a.settled || p.Faults == 0 && p.Loss == 0 && a.w.unsettled() == ""
+	return a.settled
+}
+
+func isPlain(name string) bool { return strings.HasSuffix(name, "plain") }
+
+func (a *announcers) listenAt(s *server) {
+	a.w.whenUp(s, func() {
+		l := &listener{at: s, last: map[int]int{}}
+		a.listeners = append(a.listeners, l)
+		a.w.connect(s, func(r nodetest.Reply) {
+			if len(r.List) == 3 && string(r.List[0].Text) == "message" {
+				a.received(l, string(r.List[2].Text))
+			}
+		}, func() { a.listenAt(s) }).Send(resp.AppendCommandString(nil, "SUBSCRIBE", announcedKey))
+	})
+}
+
+func (a *announcers) received(l *listener, name string) {
+	var id, n int
+	if _, err := fmt.Sscan(name, &id, &n); err != nil || n <= l.last[id] {
+		a.w.Failf("a subscriber at %s gets message %q after message %d of the same client", l.at.name, name, l.last[id])
+	}
+	l.last[id] = n
+	if !isPlain(name) {
+		l.heard = append(l.heard, name)
+		a.w.sometimes("message of a write received")
+	}
+}
+
+// disorder describes a subscriber whose messages are not in the order of their writes, or that lacks one between
+// its first and its last. Otherwise it returns "".
+func (a *announcers) disorder() string {
+	for _, l := range a.listeners {
+		last, unknown := 0, 0 // the last place that a reply has shown, and the messages since then
+		for _, name := range l.heard {
+			place, known := a.places[name]
+			switch {
+			case !known:
+				unknown++
+			case last > 0 && place != last+unknown+1:
+				return fmt.Sprintf("a subscriber at %s gets the message of write %d in the place of write %d",
+					l.at.name, place, last+unknown+1)
+			default:
+				last, unknown = place, 0
+			}
+		}
+	}
+	return ""
+}
