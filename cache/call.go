@@ -33,7 +33,7 @@ type Call struct {
 	Logged Logged // zero: the call does not run with a log entry
 
 	// Count is set if the reply is the number of subscribers of a message at all nodes. It replaces the reply when the
-	// message has been sent: see Space.CountLater.
+	// message has been sent: see Event.Count.
 	Count *int64
 
 	From, To resp.Mark // start and end of this call's reply in Reply; set by Run

@@ -131,12 +131,8 @@ func (s *Space) messageStore(c *Call) *store {
 	return s.storeOf(c)
 }
 
-// CountLater sets Call.Count for the last message of a call without the mark Unheard.
-func (s *Space) CountLater(c *Call) {
-	c.Count = new(int64)
-	events := s.messageStore(c).events
-	events[len(events)-1].Count = c.Count
-}
+// Events returns the events that the owner of a call's messages has collected. The call may set their Count.
+func (s *Space) Events(c *Call) []Event { return s.messageStore(c).events }
 
 // Messages are the rows with which a log repeats PUBLISH and SPUBLISH of a transaction. They count no subscribers.
 var Messages = []Command{

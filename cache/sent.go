@@ -7,7 +7,8 @@ package cache
 // Sent is the state of a call whose new values an origin has to accept. It belongs to the owner of the keys.
 type Sent struct {
 	Ended bool   // the origin has answered
-	Reply []byte // of the call
+	Reply []byte // of the call; nil: it has no keys, and runs when the origin has answered
+	Count *int64 // see Call.Count
 	Fault string // the error if the origin has not accepted the values
 	Again bool   // the values depend on others that the origin has refused: the call begins again
 }
@@ -24,7 +25,7 @@ func (c *Call) Complete() {
 		c.Reply.Raw(c.Sent.Reply)
 	}
 	c.To = c.Reply.End(c.From)
-	c.Sent = nil
+	c.Sent, c.Count = nil, c.Sent.Count
 }
 
 // completeWhole is complete for a call of a transaction. If the origin has refused the transaction, the reply to EXEC is the
@@ -34,7 +35,7 @@ func (s *Space) completeWhole(c *Call) {
 	case c.Sent.Fault != "":
 		c.Verdict = Unloaded
 		s.run(c)
-	case len(c.Keys) == 0:
+	case len(c.Keys) == 0 && c.Sent.Reply == nil:
 		c.Sent = nil
 		s.run(c)
 	default:

@@ -8,9 +8,10 @@ import (
 // Site is a call in a program. It keeps the syntax tree alive, and the sites of an Outline are for one goroutine.
 type Site struct {
 	Dropped  bool // the program does not use its result
-	Returned bool // its result is that of the program, which does nothing else with it
+	Returned bool // its result is that of the script or the registered function, which does nothing else with it
 
 	w         *outliner
+	call      *call // nil: the site is not known
 	arguments []expression
 	in        *functionNode
 }

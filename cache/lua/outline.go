@@ -28,13 +28,16 @@ const (
 // Examine returns the outline of a script or a library that compiles. For table see [Calls].
 func Examine(text, table string, library bool) Outline {
 	w := &outliner{tables: strings.Fields(table), flows: map[*variable]*flow{}, fuel: mostFuel}
-	w.routines = map[*functionNode]*flow{}
+	w.routines, w.results = map[*functionNode]*flow{}, map[*call]*flow{}
 	w.keys.list, w.argv.list = FromKeys, FromArguments
 	tree, err := parse("", text)
 	if err != nil {
 		return Outline{Sites: []Site{w.unknownSite()}}
 	}
 	w.block(tree.body)
+	for i := range w.sites {
+		w.sites[i].Returned = w.returns(&w.sites[i])
+	}
 	if w.opaque {
 		w.sites = append(w.sites, w.unknownSite())
 	}
@@ -47,6 +50,16 @@ func Examine(text, table string, library bool) Outline {
 	return o
 }
 
+// returns reports whether the result of a site can only become that of the script, or of a registered function.
+func (w *outliner) returns(site *Site) bool {
+	variable, ok := w.results[site.call]
+	if !ok || variable != nil && variable.read || !runsCommand(w.callee(site.call)) {
+		return false
+	}
+	routine := w.routines[site.in]
+	return site.in == nil || routine != nil && routine.registered && routine.use == inspects && routine.callers == nil
+}
+
 // mostJoins is the number of concatenations beyond which a program is not linear, because each may double a string.
 const mostJoins = 12
 
@@ -57,7 +70,10 @@ type outliner struct {
 	routines   map[*functionNode]*flow // of the variables that have functions
 	keys, argv flow
 	function   *functionNode // in which the walk is; nil: the top level
-	returned   *call         // by the last statement of the top level that returns a single value; may be nil
+
+	// results has the calls whose first result goes nowhere but into a return statement, with a nil flow, or into a
+	// variable that never changes.
+	results map[*call]*flow
 
 	sites   []Site
 	opaque  bool // the program may run commands elsewhere, too
@@ -78,6 +94,7 @@ type flow struct {
 	stored []expression // that are put into its table
 	use    use          // the most intrusive one
 	list   Provenance   // only for KEYS and ARGV
+	read   bool         // by anything but a statement of its own function that returns only its value
 
 	constructor *tableNode // it never changes, and has the table of this constructor; may be nil
 
@@ -125,7 +142,9 @@ func (w *outliner) holder(e expression) *flow {
 		return &w.argv
 	case "":
 		if local, ok := e.(*localName); ok {
-			return w.flowOf(local.variable)
+			f := w.flowOf(local.variable)
+			f.read = true
+			return f
 		}
 	}
 	return nil
@@ -211,11 +230,23 @@ func (w *outliner) statement(s statement) {
 	case *eachLoop:
 		w.each(s)
 	case *returnStatement:
-		if len(s.values) == 1 && w.function == nil {
-			w.returned, _ = s.values[0].(*call)
-		}
-		w.expressions(s.values...)
+		w.returned(s.values)
 	}
+}
+
+// returned visits the values of a return statement.
+func (w *outliner) returned(values []expression) {
+	if len(values) == 1 {
+		switch only := values[0].(type) {
+		case *call:
+			w.results[only] = nil
+		case *localName:
+			if f := w.flowOf(only.variable); !only.variable.captured && !f.read {
+				defer func() { f.read = false }()
+			}
+		}
+	}
+	w.expressions(values...)
 }
 
 // valueAt returns the expression that gives the i-th variable of a statement its value. nil stands for Lua's nil.
@@ -249,6 +280,9 @@ func (w *outliner) declare(v *variable, value expression) {
 		f.constructor, _ = value.(*tableNode)
 		if function, ok := value.(*functionNode); ok {
 			w.routines[function] = f
+		}
+		if c, ok := value.(*call); ok {
+			w.results[c] = f
 		}
 	}
 	if f.alias == "" {
@@ -386,8 +420,7 @@ func (w *outliner) call(c *call, dropped bool) {
 	if name == "pcall" && len(arguments) > 0 && runsCommand(w.name(arguments[0])) {
 		name, arguments = w.name(arguments[0]), arguments[1:]
 	}
-	site := Site{Dropped: dropped, w: w, arguments: arguments, in: w.function}
-	site.Returned = c == w.returned && runsCommand(w.callee(c))
+	site := Site{Dropped: dropped, w: w, arguments: arguments, in: w.function, call: c}
 	switch f := w.holder(c.function); {
 	case runsCommand(name):
 		w.sites = append(w.sites, site)

@@ -2,6 +2,7 @@ package script
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -221,12 +222,23 @@ func (e *Engine) countsForReply(script *Script) bool {
 	return asks && e.store.Receivers != nil && e.marks&cache.Unheard == 0 && !e.call.Below(countingLevel)
 }
 
-// uncounted returns the value that stands for such a number. No script can reach it in another way.
-func (e *Engine) uncounted() lua.Value { return e.register.Value() }
+// uncountedExponent makes the numbers of uncounted so small that no script returns one of its own.
+const uncountedExponent = -1000
 
-// countLastMessage returns the number for which uncounted stands. The last command of the script has sent the message.
-func (e *Engine) countLastMessage() lua.Value {
-	return lua.Number(float64(e.store.Receivers(e.space, e.call, cache.Is(e.args[0], "spublish"), e.args[1])))
+// uncounted returns the value that stands for the number of subscribers of the last message. It is a number, too, so
+// the script needs the same memory on all replicas.
+func (e *Engine) uncounted() lua.Value {
+	return lua.Number(math.Ldexp(float64(len(e.space.Events(e.call))), uncountedExponent))
+}
+
+// counted returns the number for which the result of a script stands, or else the result itself.
+func (e *Engine) counted(result lua.Value) lua.Value {
+	f, isNumber := result.Float()
+	events, n := e.space.Events(e.call), math.Ldexp(f, -uncountedExponent)
+	if !isNumber || !(n >= 1 && n <= float64(len(events))) || events[int(n)-1].Message == cache.NoMessage {
+		return result
+	}
+	return lua.Number(float64(e.store.Receivers(e.call, &events[int(n)-1])))
 }
 
 // publish sends a message when the script has ended.

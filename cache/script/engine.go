@@ -232,8 +232,8 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	} else if len(results) == 0 {
 		c.Reply.Null()
 	} else {
-		if table, _ := results[0].Table(); e.countsLater && table == e.register {
-			results[0] = e.countLastMessage()
+		if e.countsLater {
+			results[0] = e.counted(results[0])
 		}
 		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
 	}

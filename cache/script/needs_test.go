@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cache"
+	"duva/cache/lua"
 	"duva/resp"
 )
 
@@ -91,11 +92,15 @@ func TestACallNeedsAllFactsThatItMayUse(t *testing.T) {
 
 func TestANumberOfSubscribersThatOnlyBecomesTheReplyNeedsNoChannels(t *testing.T) {
 	store := NewStore(newTable())
-	store.Receivers = func(*cache.Space, *cache.Call, bool, []byte) int64 { return 0 }
+	store.Receivers = func(*cache.Call, *cache.Event) int64 { return 0 }
 	const publish = "redis.call('publish', tostring(1), 'x')"
 	for text, want := range map[string]string{
 		"return " + publish: "",
-		publish + " if ARGV[1] then return 0 end return " + publish: "",
+		publish + " if ARGV[1] then return 0 end return " + publish:        "",
+		"local n = " + publish + " redis.call('del', KEYS[1]) return n":    "",
+		"local n = " + publish + " redis.call('set', KEYS[1], n) return n": "*",
+		"local n = " + publish + " local m = n return m + 1":               "*",
+		"local n = " + publish + " return (function() return n end)() + 1": "*",
 		"return 1 + " + publish:                                                  "*",
 		"return {" + publish + "}":                                               "*",
 		"return pcall(redis.call, 'publish', tostring(1), 'x')":                  "*",
@@ -106,6 +111,14 @@ func TestANumberOfSubscribersThatOnlyBecomesTheReplyNeedsNoChannels(t *testing.T
 		s, err := store.Load([]byte(text))
 		require.NoError(t, err)
 		assert.Equal(t, want, showNeeds(s.Needs(exampleCall)), text)
+	}
+	for text, want := range map[string]bool{
+		"redis.register_function('f', function() return " + publish + " end)":           false,
+		"local function f() return " + publish + " end redis.register_function('f', f)": false,
+		"local function f() return " + publish + " end redis.register_function('f', f)" +
+			" redis.register_function('g', function() return f() + 1 end)": true,
+	} {
+		assert.Equal(t, want, store.factsOf(lua.Examine(text, "redis", true)).usesCounts, text)
 	}
 }
 

@@ -70,9 +70,9 @@ type Store struct {
 	// Reserved reports whether the messages of scripts on a channel are dropped. All replicas must agree. nil: never.
 	Reserved func(channel []byte) bool
 
-	// Receivers returns the number of subscribers of the last message of a call, which becomes its reply. It may use
-	// cache.Space.CountLater instead. It may be nil.
-	Receivers func(space *cache.Space, c *cache.Call, shard bool, channel []byte) int64
+	// Receivers returns the number of subscribers of a message, which becomes the reply to a call. It may set the Count
+	// of both instead. nil: a script that returns such a number needs a ChannelList.
+	Receivers func(c *cache.Call, message *cache.Event) int64
 
 	// Strayed is called for a script that uses other slots than that of its first key, so that a split of its shard
 	// may break it. It may be nil.

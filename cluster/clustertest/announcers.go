@@ -2,10 +2,10 @@ package clustertest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"duva/cluster/node/nodetest"
-	"duva/config"
 	"duva/resp"
 )
 
@@ -17,7 +17,6 @@ type announcers struct {
 	series    int            // connections of publishers so far
 	places    map[string]int // in the list, from 1, as the replies have shown them
 	listeners []*listener
-	settled   bool // the world has no faults, and its cluster has been at rest
 }
 
 // listener is one connection of a subscriber.
@@ -58,12 +57,15 @@ func (a *announcers) announceAt(s *server) {
 			name = fmt.Sprint(id, sent)
 			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
 			switch {
-			case w.OneIn(3) && a.mayMix(s):
+			case w.OneIn(3):
 				name += " plain"
 				commands = [][]string{{"PUBLISH", announcedKey, name}}
 			case w.OneIn(2):
 				push, publish := []string{"RPUSH", announcedKey, name}, []string{"PUBLISH", announcedKey, name}
 				commands = [][]string{{"MULTI"}, push, publish, {"EXEC"}}
+				if w.OneIn(2) { // a replicated follower forwards it
+					commands = slices.Insert(commands, 0, []string{"WATCH", "{" + announcedKey + "}.unchanged"})
+				}
 			}
 			var all []byte
 			for _, args := range commands {
@@ -94,17 +96,6 @@ func (a *announcers) announceAt(s *server) {
 		})
 		send()
 	})
-}
-
-// mayMix reports whether a publisher may send plain messages, too. If its node forwards its writes, two nodes send
-// its messages, and their order is only promised while all nodes are members and hear each other.
-func (a *announcers) mayMix(s *server) bool {
-	p := &a.w.Plan
-	if !p.Replicated && s.member.Node.Config().Redirect != config.RedirectForward {
-		return true
-	}
-	a.settled = a.settled || p.Faults == 0 && p.Loss == 0 && a.w.unsettled() == ""
-	return a.settled
 }
 
 func isPlain(name string) bool { return strings.HasSuffix(name, "plain") }

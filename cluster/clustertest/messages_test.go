@@ -174,7 +174,6 @@ func TestScenarioMessagesKeepTheOrderOfTheirWrites(t *testing.T) {
 		inBothKinds(t, servers, func(t *testing.T, w *World) {
 			w.healing, w.Plan.Think = false, 2*time.Millisecond
 			a := w.newAnnouncers()
-			a.settled = true
 			w.pass(300 * time.Millisecond)
 			w.healing = true
 			w.pass(3 * time.Second)

@@ -134,3 +134,28 @@ func TestScenarioATransactionThatWritesThroughPublishesOnlyIfItTakesEffect(t *te
 		}
 	})
 }
+
+func TestScenarioMessagesKeepTheOrderOfWritesThrough(t *testing.T) {
+	runThrough(t, 3, func(t *testing.T, w *World) {
+		var listeners []*talk
+		for _, s := range w.servers {
+			listeners = append(listeners, w.talk(s))
+			listeners[s.number].say("SUBSCRIBE " + announcedKey)
+		}
+		want, answered := make([]string, 12), 0
+		for i := range want {
+			name := strconv.Itoa(i)
+			w.connect(w.servers[i%3], func(r nodetest.Reply) {
+				if len(r.List) == 2 {
+					assert.True(t, !w.Plan.Replicated || r.List[1].Int == 3, "the reply counts all subscribers")
+					want[r.List[0].Int-1], answered = announced(name), answered+1
+				}
+			}, func() {}).Send([]byte("MULTI\r\nINCR now:n\r\nPUBLISH " + announcedKey + " " + name + "\r\nEXEC\r\n"))
+		}
+		w.Await("all replies", 10*time.Second, func() bool { return answered == len(want) })
+		w.pass(time.Second)
+		for _, c := range listeners {
+			assert.Equal(t, want, c.replies[1:])
+		}
+	})
+}

@@ -82,6 +82,8 @@ type subscription struct {
 	subs    *subscriptions // of the client
 	channel *channel
 	at      int // index in channel.subscribers
+
+	early *earlySubscriptions // holds its messages back; usually nil
 }
 
 // subscriptions holds the subscriptions of one client by name. It belongs to the node actor; any goroutine may read the
@@ -109,13 +111,18 @@ func (h *channels) add(c *Client, kind channelKind, name string) {
 		subs = new(subscriptions)
 		c.public.subs.Store(subs)
 	}
+	h.addTo(subs, c, kind, name)
+}
+
+// addTo is add for a set of subscriptions. It returns the subscription.
+func (h *channels) addTo(subs *subscriptions, c *Client, kind channelKind, name string) *subscription {
 	own := subs.of[kind]
 	switch {
 	case own == nil:
 		own = map[string]*subscription{}
 		subs.of[kind] = own
 	case own[name] != nil:
-		return
+		return own[name]
 	}
 	h.shown.Lock()
 	defer h.shown.Unlock()
@@ -133,6 +140,7 @@ func (h *channels) add(c *Client, kind channelKind, name string) {
 	subs.lens[kind].Add(1)
 	subs.bytes.Add(int64(subscriptionBytes + len(name)))
 	h.bytes += int64(subscriptionBytes + len(name))
+	return s
 }
 
 // drop ends one subscription of a client, if it exists.
@@ -262,7 +270,11 @@ func (ch *channel) push(kind string, matched *string, content func(*resp.Reply))
 		if encoded[proto] == nil {
 			encoded[proto] = appendMessage(proto, kind, ch.name, matched, content)
 		}
-		s.client.Push(encoded[proto])
+		if s.early != nil {
+			s.early.hold(ch, encoded[proto])
+		} else {
+			s.client.Push(encoded[proto])
+		}
 	}
 	return len(ch.subscribers)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/acl"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -344,4 +345,23 @@ func conditionOfType(arg []byte) (_ condition, fault string) {
 		return func(*Client) bool { return false }, "" // other nodes do not connect as clients
 	}
 	return nil, "ERR Unknown client type '" + session.Shown(arg) + "'"
+}
+
+// profile is the part of a session's state that rarely changes.
+type profile struct {
+	name, libName, libVer string
+	db                    int
+	proto                 int8
+	noTouch, noEvict      bool
+	readOnly, redirects   bool
+	monitor               bool
+	queued, queuedBytes   int       // commands that wait for EXEC, and their memory; -1 and 0: no transaction
+	user                  *acl.User // perhaps in an earlier state; nil: the client stands for another node
+}
+
+func profileOf(s *session.Session) profile {
+	libName, libVer := s.Library()
+	p := profile{name: s.Name(), libName: libName, libVer: libVer, db: s.DB(), proto: s.Proto(), noTouch: s.NoTouch(), noEvict: s.NoEvict(), readOnly: s.ReadOnly(), redirects: s.Redirects(), monitor: s.Monitoring(), user: s.User()}
+	p.queued, p.queuedBytes = s.Queued()
+	return p
 }

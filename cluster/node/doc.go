@@ -34,7 +34,8 @@
 //	transactions      exec.go; watch.go, also with the turns of clients that compete for a key
 //	scripts           scripts.go has what they may ask of the node, such as INFO; functions.go has FUNCTION;
 //	                  definitions.go stores the libraries and indexes of a standalone server
-//	pub/sub           pubsub.go; channels.go has the subscribers; pubsub_cluster.go reaches other nodes, and
+//	pub/sub           pubsub.go; channels.go has the subscribers; pubsub_order.go has the messages of
+//	                  transactions, scripts and forwarded commands; pubsub_cluster.go reaches other nodes, and
 //	                  disconnects after a gap; events.go has keyspace notifications
 //	users             users.go; aclcommands.go; aclfile.go; admit.go has protected mode; guesses.go logs wrong
 //	                  passwords; auditlog.go

@@ -47,7 +47,7 @@ func (c *Client) startForwarders(w *work) {
 		}
 		commands, n, proto := leg.Commands(&c.sess)
 		c.join.Add(1)
-		to.pipe.Send(proto, commands, n, to.received)
+		to.pipe.Send(proto, c.withPast(commands), n, to.received)
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/crossnode/broadcast"
-	"duva/cluster/session"
 	"duva/resp"
 )
 
@@ -80,6 +79,7 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 		for _, channel := range channels {
 			if !end {
 				a.channels.add(c, kind, channel)
+				c.work.early.confirm(&a.channels, kind, channel)
 			} else if subs := c.public.subs.Load(); subs != nil {
 				a.channels.drop(subs, kind, channel)
 			}
@@ -155,9 +155,7 @@ func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 		case a.node.shared.LooksStandalone():
 			a.publishCounted(m, c.work)
 		default:
-			c.unflushed = true
-			a.broadcaster.publish(m, nil)
-			call.Reply.Int(int64(a.broadcaster.Deliver(m)))
+			call.Reply.Int(int64(a.broadcaster.publish(m, nil)))
 		}
 	}
 }
@@ -165,10 +163,10 @@ func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 // publishCounted sends a message to the subscribers of all nodes, and replies with their number. The turn that has the
 // last receipt completes the round; Client.later would need a timer for that.
 func (a *nodeActor) publishCounted(m broadcast.Message, w *work) {
-	here, counted := a.broadcaster.Deliver(m), false
-	a.broadcaster.publish(m, func(others int) {
+	counted := false
+	a.broadcaster.publish(m, func(subscribers int) {
 		counted = true
-		w.round.NodeCall().Reply.Int(int64(here + others))
+		w.round.NodeCall().Reply.Int(int64(subscribers))
 		if w.later {
 			w.answered()
 		}
@@ -200,10 +198,9 @@ func (a *nodeActor) publishAll(w *work) {
 		if fault != "" {
 			continue
 		}
-		here := a.broadcaster.Deliver(m)
 		missing++
-		a.broadcaster.publish(m, func(others int) {
-			w.receipts[i].subscribers = here + others
+		a.broadcaster.publish(m, func(subscribers int) {
+			w.receipts[i].subscribers = subscribers
 			arrived()
 		})
 	}
@@ -228,75 +225,6 @@ func (n *Node) refusesMessage(c *Client, m broadcast.Message) string {
 		return errLongMessage
 	}
 	return ""
-}
-
-// publishEffect sends the message of a script or a transaction to the subscribers of all nodes, unless another node
-// does. It drops one for a reserved channel: an error inside the script would change the effect of entries that are in
-// a log already.
-func (a *nodeActor) publishEffect(m broadcast.Message, e *cache.Event) {
-	b := &a.broadcaster
-	if m.Place != (broadcast.Place{}) {
-		b.applied(m, !e.Logged.Sender)
-	}
-	if !sendsMessage(e) || a.node.reserves(m) {
-		return
-	}
-	m.Text = []byte(e.Key)
-	count := e.Count
-	if count == nil {
-		b.publish(m, nil)
-		b.Deliver(m)
-		return
-	}
-	*count = int64(b.Deliver(m))
-	b.publish(m, func(others int) { *count += int64(others) })
-}
-
-// countReceivers implements script.Store.Receivers.
-func (n *Node) countReceivers(space *cache.Space, c *cache.Call, shard bool, channel []byte) int64 {
-	m, h := broadcast.Message{Channel: channel, Shard: shard}, &n.nodeActor.channels
-	switch {
-	case n.reserves(m):
-		return 0
-	case n.shared.LooksStandalone():
-		space.CountLater(c)
-		return 0
-	}
-	h.shown.RLock()
-	defer h.shown.RUnlock()
-	return int64(h.count(m))
-}
-
-// The messages of a client travel in the stream of its node. But if that node forwards a script or a transaction, the
-// leader sends its messages. So the client's node waits until the others have its earlier messages before it forwards,
-// and the leader waits until they have the new ones before it replies.
-
-// flushBeforeForwarding begins the first of these waits, and reports whether a round needs it. Emit then calls
-// endPrefetch.
-func (c *Client) flushBeforeForwarding(w *work) bool {
-	if !w.round.Publishes() || !c.node.Clustered() {
-		return false
-	}
-	forwards := w.kind == session.Forward || w.round.Away() || len(w.round.Legs()) > 0
-	waits := forwards && c.unflushed
-	if c.unflushed = !forwards; waits {
-		w.prefetching, w.prefetchFor = true, wholeRound
-		c.join.Add(1)
-		c.node.FlushMessages(c.join.Done)
-	}
-	return waits
-}
-
-// flushBeforeReplying begins the second wait, or one for the numbers of subscribers. It reports whether the commands
-// that have just run need one.
-func (c *Client) flushBeforeReplying(w *work) bool {
-	if !w.round.Publishes() || !c.node.Clustered() || w.flushed || !w.round.AwaitsCounts() && !c.sess.Relays() {
-		return false
-	}
-	w.flushed = true
-	c.join.Add(1)
-	c.node.FlushMessages(c.join.Done)
-	return true
 }
 
 // reserves reports whether only the server may publish on the channel of a message.

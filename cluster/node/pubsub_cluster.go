@@ -2,6 +2,7 @@ package node
 
 import (
 	"strings"
+	"sync/atomic"
 
 	"duva/actor"
 	"duva/cluster/internal/crossnode/broadcast"
@@ -20,6 +21,11 @@ type broadcaster struct {
 	merger   *broadcast.Merger
 	audience broadcast.Audience
 	ticking  bool // a broadcastTick is on its way
+
+	// Any goroutine may read the following: see Client.withPast.
+	stream uint64
+	sent   atomic.Uint64 // number of the last message
+	past   atomic.Pointer[broadcast.Past]
 }
 
 type (
@@ -31,6 +37,14 @@ type (
 	audienceChanged broadcast.Audience
 	broadcastTick   struct{}
 	broadcastFlush  struct{ done func() }
+	broadcastFollow struct {
+		causes []broadcast.Cause
+		done   func()
+	}
+	broadcastHandover struct {
+		to   broadcast.NodeID
+		done func(ok bool)
+	}
 
 	// missed reports that messages or keyspace events will never reach this node's subscribers.
 	missed struct {
@@ -39,11 +53,13 @@ type (
 	}
 )
 
-func (broadcastFrame) toNode()  {}
-func (audienceChanged) toNode() {}
-func (broadcastTick) toNode()   {}
-func (broadcastFlush) toNode()  {}
-func (missed) toNode()          {}
+func (broadcastFrame) toNode()    {}
+func (audienceChanged) toNode()   {}
+func (broadcastTick) toNode()     {}
+func (broadcastFlush) toNode()    {}
+func (broadcastFollow) toNode()   {}
+func (broadcastHandover) toNode() {}
+func (missed) toNode()            {}
 
 // SetAudience replaces the receivers of a member's messages. The calls must follow each other.
 func (n *Node) SetAudience(a broadcast.Audience) { n.pubsubQueue.put(audienceChanged(a)) }
@@ -62,19 +78,36 @@ func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{don
 func (b *broadcaster) start(a *nodeActor) {
 	b.actor, b.merger = a, broadcast.NewMerger(b, a.node.sys.NowMillis())
 	if a.node.ports.Broadcast != nil {
-		b.hub = broadcast.New(a.node.sys.Uint64(), b)
+		b.stream = a.node.sys.Uint64()
+		b.hub = broadcast.New(b.stream, b)
+		b.past.Store(new(broadcast.Past))
 	}
 }
 
 // numbers reports whether messages pass the Hub. While a member has an older release, they travel without numbers.
 func (b *broadcaster) numbers() bool { return b.hub != nil && !b.audience.Older }
 
-// publish sends a message to the other nodes that may have subscribers. For done see broadcast.Hub.Publish.
-func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) {
+// publish passes a message to the subscribers of all nodes, and returns the number of those here. done may be nil.
+// Otherwise it gets the number at all nodes: see broadcast.Hub.Publish.
+func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
+	m.Stream, m.Number = b.stream, b.sent.Load()+1
+	here = b.Deliver(m)
+	if done == nil {
+		b.send(m, nil)
+		return here
+	}
+	counted := here // the closure would move a result to the heap for each message
+	b.send(m, func(others int) { done(counted + others) })
+	return here
+}
+
+// send sends a message to the other nodes that may have subscribers.
+func (b *broadcaster) send(m broadcast.Message, done func(subscribers int)) {
 	n := b.actor.node
 	switch {
 	case !n.Clustered(), m.Shard && !b.spreadsShards():
 	case b.numbers():
+		b.sent.Add(1)
 		b.hub.Publish(m, n.sys.Elapsed(), done)
 		b.tickLater()
 		return
@@ -109,10 +142,15 @@ func (b *broadcaster) receive(m nodeMessage) {
 			b.miss(missed{why: "this node has left its cluster"})
 		}
 		b.audience = broadcast.Audience(m)
+		b.past.Store(&broadcast.Past{Node: m.Self, Causes: b.past.Load().Causes})
 		b.hub.SetPeers(m.Peers)
 		b.hub.Tick(now)
 	case broadcastFlush:
 		b.hub.Flush(now, m.done)
+	case broadcastFollow:
+		b.Follow(m.causes, m.done)
+	case broadcastHandover:
+		b.hub.HandOver(m.to, now, m.done)
 	case broadcastTick:
 		b.ticking = false
 		b.merger.Tick()
@@ -145,6 +183,17 @@ func (b *broadcaster) Deliver(m broadcast.Message) int {
 	return n
 }
 
+// Follow implements broadcast.Ports.
+func (b *broadcaster) Follow(causes []broadcast.Cause, done func()) {
+	b.merger.Await(causes, func() {
+		b.past.Store(&broadcast.Past{Node: b.audience.Self, Causes: b.hub.Follow(causes, b.actor.node.sys.Elapsed())})
+		done()
+	})
+}
+
+// Received implements broadcast.Subscribers.
+func (b *broadcaster) Received(stream uint64) uint64 { return b.hub.Received(stream) }
+
 // applied is broadcast.Merger.Applied.
 func (b *broadcaster) applied(m broadcast.Message, foreign bool) {
 	if b.hub != nil {
@@ -159,7 +208,7 @@ func (b *broadcaster) Push(m broadcast.Message) int { return b.actor.channels.de
 // Count implements broadcast.Subscribers.
 func (b *broadcaster) Count(m broadcast.Message) int { return b.actor.channels.count(m) }
 
-const whyOverdue = "the message of a write has not reached this node in time"
+const whyOverdue = "one of them has not reached this node in time"
 
 // Drop implements broadcast.Subscribers.
 func (b *broadcaster) Drop(m broadcast.Message) {

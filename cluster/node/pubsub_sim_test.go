@@ -2,6 +2,9 @@ package node_test
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,11 +53,7 @@ func TestMessagesKeepTheOrderOfTheirWrites(t *testing.T) {
 		settings := append([]string{"--appendonly", log}, twelve...)
 		nodetest.Run(t, nodetest.Options{Settings: settings, Seeds: 5}, func(t *testing.T, w *nodetest.World) {
 			var heard []string
-			open := func(replied func(nodetest.Reply)) *nodetest.Line {
-				delay := func() time.Duration { return w.UpTo(20 * time.Microsecond) }
-				return w.Line(w.Host(), w.Node, delay, replied, func() {})
-			}
-			subscriber := open(func(r nodetest.Reply) { heard = append(heard, string(r.List[2].Text)) })
+			subscriber := lineTo(w, func(r nodetest.Reply) { heard = append(heard, string(r.List[2].Text)) })
 			subscriber.Send([]byte("SUBSCRIBE news\r\n"))
 			w.Await("the subscription", time.Second, func() bool { return len(heard) == 1 })
 			const writers, rounds = 6, 10
@@ -65,11 +64,11 @@ func TestMessagesKeepTheOrderOfTheirWrites(t *testing.T) {
 					all = fmt.Appendf(all, "MULTI\r\nRPUSH list %s\r\nPUBLISH news %[1]s\r\nEXEC\r\n", name)
 					all = resp.AppendCommandString(all, "EVAL", script, "1", "list", name+"s")
 				}
-				open(func(nodetest.Reply) {}).Send(all)
+				lineTo(w, func(nodetest.Reply) {}).Send(all)
 			}
 			w.Await("all messages", 10*time.Second, func() bool { return len(heard) == 1+2*writers*rounds })
 			var want []string
-			open(func(r nodetest.Reply) {
+			lineTo(w, func(r nodetest.Reply) {
 				for _, v := range r.List {
 					want = append(want, string(v.Text))
 				}
@@ -108,4 +107,118 @@ func TestKeysThatATransactionReadsAfterClientTrackingDoNotStayInTheClient(t *tes
 		w.Await("the invalidation", time.Second, func() bool { return len(replies) >= 7 })
 		assert.Equal(t, []string{`>["invalidate" ["b"]]`}, replies[6:])
 	})
+}
+
+// lineTo opens a connection with short delays, and passes on its replies.
+func lineTo(w *nodetest.World, replied func(nodetest.Reply)) *nodetest.Line {
+	return w.Line(w.Host(), w.Node, func() time.Duration { return w.UpTo(20 * time.Microsecond) }, replied, func() {})
+}
+
+func TestATransactionSubscribesWithoutAGap(t *testing.T) {
+	const script = "redis.call('PUBLISH', 'news', redis.call('INCR', KEYS[1]))"
+	for _, log := range []string{"no", "yes"} {
+		options := nodetest.Options{Settings: append([]string{"--appendonly", log}, twelve...), Seeds: 5}
+		nodetest.Run(t, options, func(t *testing.T, w *nodetest.World) {
+			const subscribers = 10
+			served := 0
+			for range 4 {
+				var writer *nodetest.Line
+				write := func() { writer.Send(resp.AppendCommandString(nil, "EVAL", script, "1", "n")) }
+				writer = lineTo(w, func(nodetest.Reply) {
+					if served < subscribers {
+						write()
+					}
+				})
+				write()
+			}
+			for i := range subscribers {
+				last := int64(0)
+				line := lineTo(w, func(r nodetest.Reply) {
+					switch {
+					case len(r.List) == 2:
+						last = r.List[0].Int
+					case len(r.List) == 3 && last > 0:
+						first, _ := strconv.ParseInt(string(r.List[2].Text), 10, 64)
+						assert.LessOrEqual(t, first, last+1)
+						last, served = 0, served+1
+					}
+				})
+				line.Send([]byte("MULTI\r\nINCRBY n 1\r\nSUBSCRIBE news\r\nEXEC\r\n"))
+				w.Await("a message", time.Second, func() bool { return served == i+1 })
+			}
+		})
+	}
+}
+
+func TestATransactionGetsOnlyTheMessagesThatFollowItsSubscribe(t *testing.T) {
+	const script = "EVAL \"redis.call('PUBLISH', 'a', ARGV[1])\" 1 k"
+	for commands, want := range map[string][]string{
+		"MULTI;SUBSCRIBE a;" + script + " later;EXEC":                  {"later"},
+		"MULTI;" + script + " earlier;SUBSCRIBE a;EXEC":                nil,
+		"MULTI;SET k 1;PUBLISH a earlier;SUBSCRIBE a;PUBLISH a b;EXEC": {"b"},
+		"WATCH k;SET k 1;MULTI;SET k 2;SUBSCRIBE a;EXEC;PUBLISH a b":   nil,
+	} {
+		nodetest.Run(t, nodetest.Options{Seeds: 1}, func(t *testing.T, w *nodetest.World) {
+			var heard []string
+			ended := false
+			line := lineTo(w, func(r nodetest.Reply) {
+				if len(r.List) == 3 && string(r.List[0].Text) == "message" {
+					heard = append(heard, string(r.List[2].Text))
+				}
+				ended = ended || strings.Contains(r.Value.String(), "the end")
+			})
+			line.Send([]byte(strings.ReplaceAll(commands+`;PING "the end";`, ";", "\r\n")))
+			w.Await("the replies", time.Second, func() bool { return ended })
+			subscribers := "1"
+			if strings.HasPrefix(commands, "WATCH") {
+				subscribers = "0"
+			}
+			assert.Equal(t, "*2\r\n$1\r\na\r\n:"+subscribers+"\r\n", connect(t, w).do("PUBSUB NUMSUB a\r\n"), commands)
+			assert.Equal(t, want, heard, commands)
+		})
+	}
+}
+
+func TestMessagesKeepTheOrderOfWritesThroughToAnOrigin(t *testing.T) {
+	for _, log := range []string{"no", "yes"} {
+		settings := slices.Concat(withOrigin("write through ttl 1h"), []string{"--appendonly", log}, twelve)
+		nodetest.Run(t, nodetest.Options{Settings: settings, Seeds: 5}, func(t *testing.T, w *nodetest.World) {
+			w.Origin.Slow = time.Millisecond
+			var heard []string
+			lineTo(w, func(r nodetest.Reply) { heard = append(heard, string(r.List[2].Text)) }).Send([]byte("SUBSCRIBE news\r\n"))
+			w.Await("the subscription", time.Second, func() bool { return len(heard) == 1 })
+			want, answered := make([]string, 12), 0
+			for i := range want {
+				name := strconv.Itoa(i)
+				lineTo(w, func(r nodetest.Reply) {
+					if len(r.List) == 2 {
+						assert.EqualValues(t, 1, r.List[1].Int)
+						want[r.List[0].Int-1], answered = name, answered+1
+					}
+				}).Send([]byte("MULTI\r\nINCR row:n\r\nPUBLISH news " + name + "\r\nEXEC\r\n"))
+			}
+			w.Await("all replies", 10*time.Second, func() bool { return answered == len(want) && len(heard) > len(want) })
+			assert.Equal(t, want, heard[1:])
+		})
+	}
+}
+
+func TestAFunctionReturnsTheSubscribersOfAnEarlierMessage(t *testing.T) {
+	const library = `#!lua name=l
+		redis.register_function('f', function(keys)
+			local n = redis.call('PUBLISH', 'user:' .. redis.call('INCR', keys[1]), 'x')
+			redis.call('PUBLISH', 'nobody', 'x')
+			redis.call('SET', keys[1], 1)
+			return n
+		end)`
+	for _, log := range []string{"no", "yes"} {
+		settings := []string{"--appendonly", log, "--notify-keyspace-events", "KA"}
+		nodetest.Run(t, nodetest.Options{Settings: settings, Seeds: 1}, func(t *testing.T, w *nodetest.World) {
+			connect(t, w).do("SUBSCRIBE user:1\r\n")
+			c := connect(t, w)
+			c.do(string(resp.AppendCommandString(nil, "FUNCTION", "LOAD", library)))
+			assert.Equal(t, ":1\r\n", c.do("FCALL f 1 k\r\n"))
+			assert.Equal(t, ":0\r\n", c.do("FCALL f 1 k\r\n"))
+		})
+	}
 }

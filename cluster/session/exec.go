@@ -29,7 +29,8 @@ type exec struct {
 	header  int    // number of the call
 	next    int    // the next call that StepExec looks at
 
-	messages bool // PUBLISH and SPUBLISH join the batch
+	messages   bool // PUBLISH and SPUBLISH join the batch
+	subscribes bool // see Round.Subscribes
 
 	writes bool
 	slot   int    // of all keys, in a cluster; or noSlot
@@ -154,6 +155,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		row, c.Args, fault = s.prepare(r, q.cmd, q.args, true)
 		r.publishes = r.publishes || fault == "" && script.MayPublish(row, c.Args)
 	case cache.ScopeNode:
+		r.exec.subscribes = r.exec.subscribes || row.Name == "subscribe" || row.Name == "psubscribe"
 		if r.exec.messages && s.allowsIn(c.DB, q.cmd, q.args) {
 			row = s.messageRow(r, q.cmd)
 		}

@@ -62,7 +62,7 @@ func (s *Session) admitForward(r *Round, cmd *cache.Command, args [][]byte, seed
 	}
 	c := s.addOwn(r)
 	c.Cmd, c.Args, c.DB, c.Reply = cmd, args, s.db, &r.mine
-	r.kind, r.publishes, s.last = Forward, cmd.Scope == cache.ScopeScript, cmd
+	r.kind, r.publishes, s.last = Forward, cmd.Scope == cache.ScopeScript || cmd == s.shared.spublish, cmd
 	return true
 }
 

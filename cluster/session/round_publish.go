@@ -1,11 +1,13 @@
 package session
 
 import (
+	"iter"
 	"slices"
 
 	"duva/cache"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
+	"duva/resp"
 )
 
 // Where PUBLISH counts the subscribers of all nodes, it waits for a round trip. So consecutive ones share a Node round.
@@ -71,7 +73,8 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 		default:
 			space.Message(c, string(c.Args[1]), string(c.Args[2]))
 		}
-		c.Reply.Int(sh.Scripts.Receivers(space, c, shard, c.Args[1]))
+		events := space.Events(c)
+		c.Reply.Int(sh.Scripts.Receivers(c, &events[len(events)-1]))
 	}
 	rows := &messageRows{row, row}
 	rows.logged.Flags |= cache.Write
@@ -133,4 +136,64 @@ func (r *Round) AwaitsCounts() bool {
 		}
 	}
 	return false
+}
+
+// Withhold makes the round emit no further replies. Close the connection.
+func (r *Round) Withhold() {
+	r.silence = true
+	for i := r.emitted; i < len(r.calls); i++ {
+		r.calls[i].silent = true
+	}
+}
+
+// Subscribes reports whether the round is a transaction with SUBSCRIBE or PSUBSCRIBE.
+func (r *Round) Subscribes() bool { return r.exec.subscribes }
+
+// Queued returns the commands of the transaction of an Exec round, and EXEC.
+func (r *Round) Queued() iter.Seq[*cache.Call] {
+	return func(yield func(*cache.Call) bool) {
+		calls := r.execCalls()
+		for i := 0; i < len(calls) && yield(&calls[i].Call); i++ {
+		}
+	}
+}
+
+// pastWord precedes the forwarded commands that may publish, from level.Messages on: PAST messages. It has no reply.
+const pastWord = "past"
+
+// past is the argument of the last pastWord: see broadcast.Past.
+type past struct {
+	text []byte
+	new  bool // see TakeNewPast
+}
+
+// AppendPast appends pastWord and its argument.
+func AppendPast(to, text []byte) []byte { return resp.AppendCommand(to, []byte(pastWord), text) }
+
+// statesPast takes each command of another node, and reports whether it is pastWord.
+func (s *Session) statesPast(args [][]byte) bool {
+	if len(args) != 2 || string(args[0]) != pastWord {
+		return false
+	}
+	if s.past == nil {
+		s.past = new(past)
+	}
+	s.past.text, s.past.new = append(s.past.text[:0], args[1]...), true
+	return true
+}
+
+// Past returns the argument of the last AppendPast of the node that forwards its commands, or nil.
+func (s *Session) Past() []byte {
+	if s.past == nil {
+		return nil
+	}
+	return s.past.text
+}
+
+// TakeNewPast reports whether Past has changed since the last call.
+func (s *Session) TakeNewPast() (changed bool) {
+	if s.past != nil {
+		changed, s.past.new = s.past.new, false
+	}
+	return changed
 }

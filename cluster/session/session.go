@@ -189,6 +189,7 @@ type Session struct {
 	grown      bool         // the routes of the round are those of a replicated cluster that has become sharded
 	borrowed   bool         // db is that of a forwarded command: see unwrap
 	chain      *chain       // the last pipeline of another node; nil: none
+	past       *past        // of the node that forwards; nil: it has sent none
 	division   *division    // the command whose parts the session runs; nil: none
 	readmitted *readmission // commands that precede the input; nil: none
 	limits     resp.Limits  // of an authenticated client
@@ -337,7 +338,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 				break
 			}
 			if s.trusted() {
-				if s.relay && s.beginsChain(args) {
+				if s.relay && (s.statesPast(args) || s.beginsChain(args)) {
 					continue
 				}
 				args = s.unwrap(args)
@@ -416,6 +417,10 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		s.beginAudit(r, cmd)
 	}
 	if r.routes != nil || s.restricted() {
+		if s.bound && s.mistakesForSentinel(cmd, args) {
+			s.addMode(r, cmd, args)
+			return true
+		}
 		switch text, waits := s.restriction(r.routes, cmd, args); {
 		case r.routes != nil && !waits && s.divides(r.routes, cmd, args, text):
 			return s.divide(r, cmd, args, true)
@@ -536,7 +541,7 @@ func (s *Session) admitForNode(r *Round, cmd *cache.Command, args [][]byte, seed
 		return true
 	}
 	s.admitAlone(r, cmd, args, seed)
-	s.last = cmd
+	s.last, r.publishes = cmd, s.past != nil && cmd == s.shared.spublish && s.shared.Spreads(r.routes)
 	return true
 }
 

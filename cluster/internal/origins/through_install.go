@@ -11,13 +11,39 @@ import (
 // batch of them in flight, and the next one grows meanwhile. The clients have their replies when it has been applied:
 // then this node has led the log all the time.
 
+// mostMessageBytes limits the messages of the changes that share an entry. Further changes wait for the next one.
+const mostMessageBytes = 1 << 20
+
+// messageBytes returns the length of a change's messages in an entry.
+func (c *change) messageBytes() (n int) {
+	for _, m := range c.messages {
+		n += resp.CommandLen(m.args)
+	}
+	return n
+}
+
+// call returns the call that sends a message. Only in a cluster is that a write, which the log judges.
+func (m message) call(now cache.Millis) cache.Call {
+	c := cache.Call{Cmd: m.cmd, Args: m.args, Now: now}
+	if m.cmd.Flags&cache.Write == 0 {
+		c.Verdict = cache.Accepted
+	}
+	return c
+}
+
 // install begins the next installation of a write queue, if there is something to install.
 func (ld *loader) install(q *writeQueue) {
 	if q.installing != nil || len(q.accepted) == 0 {
 		return
 	}
-	changes := q.accepted
-	q.accepted = nil
+	n, length := 1, ld.queues.changes[q.accepted[0]].messageBytes()
+	for ; n < len(q.accepted); n++ {
+		if length += ld.queues.changes[q.accepted[n]].messageBytes(); length > mostMessageBytes {
+			break
+		}
+	}
+	changes := q.accepted[:n:n]
+	q.accepted = append([]*origin.Change(nil), q.accepted[n:]...)
 	ld.installAll(q, changes)
 }
 
@@ -33,11 +59,56 @@ func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
 			calls = append(calls, e.keyCall(commands[len(calls)], now, c.client, cache.Loaded|cache.Unheard))
 		}
 	}
+	values := len(calls)
+	var messages []message
+	for _, all := range changes {
+		messages = append(messages, ld.queues.changes[all].messages...)
+	}
+	for _, m := range messages {
+		calls = append(calls, m.call(now))
+	}
 	if calls == nil { // nothing has changed, but the clients need to know that this node leads the log
 		calls = []cache.Call{emptyRecord(now)}
 	}
 	b := e.server.Log(q.log).port.Submit(Proposal{Calls: calls, Atomic: len(calls) > 1})
-	ld.shard.afterBatch(b, func() { ld.queues.holding(func() { ld.shard.installEnded(q, b.applied()) }) })
+	ld.shard.afterBatch(b, func() {
+		ld.queues.holding(func() {
+			if b.applied() {
+				answerMessages(messages, b, values)
+			} else if b.calls[0].Verdict == cache.Uncertain && !q.abandoned {
+				ld.forgetMessages(changes)
+			}
+			ld.shard.installEnded(q, b.applied())
+		})
+	})
+}
+
+// answerMessages keeps the replies to the messages of a batch, which follow so many other calls.
+func answerMessages(messages []message, b *Batch, others int) {
+	if len(messages) == 0 {
+		return
+	}
+	replies := b.Reply.AppendTo(nil)
+	for i := range b.calls {
+		_, n, _ := resp.Decode(replies)
+		if i >= others {
+			sent := messages[i-others].sent
+			sent.Reply, sent.Count = replies[:n], b.calls[i].Count
+		}
+		replies = replies[n:]
+	}
+}
+
+// forgetMessages keeps the messages of changes out of a further entry. The first entry is in the log of a leader, which
+// will apply it, or else lose the lead and abandon the changes.
+func (ld *loader) forgetMessages(changes []*origin.Change) {
+	for _, all := range changes {
+		c := ld.queues.changes[all]
+		for _, m := range c.messages {
+			m.sent.Reply = []byte(":0\r\n")
+		}
+		c.messages = nil
+	}
 }
 
 // commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the
@@ -45,6 +116,7 @@ func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
 func (ld *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all [][][]byte) {
 	room := cache.MaxReplicated - entry.TxnBytes
 	for _, c := range changes {
+		room -= ld.queues.changes[c].messageBytes()
 		for _, v := range ld.queues.changes[c].values {
 			room -= resp.CommandLen(unloadCommand(v.key.Bytes))
 		}

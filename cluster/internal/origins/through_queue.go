@@ -60,9 +60,18 @@ type change struct {
 	client   int64
 	sent     []*cache.Sent // of the calls
 	events   []cache.Event
+	messages []message  // of a transaction
 	values   []newValue // for each write
 	waiter   *loadWait
 	spans    bool // it has keys of other actors
+}
+
+// message is a PUBLISH or SPUBLISH of a transaction. It runs when the cache stores the new values, so messages have the
+// order of the writes.
+type message struct {
+	cmd  *cache.Command
+	args [][]byte
+	sent *cache.Sent // gets its reply
 }
 
 // newValue is the value that the cache stores when the origin has it.

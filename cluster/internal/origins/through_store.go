@@ -9,6 +9,7 @@ import (
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
+	"duva/resp"
 )
 
 // dispatch sends the next changes of a write queue, unless a store is in flight, or the log has to accept earlier ones
@@ -154,7 +155,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 // answer ends the wait of the client.
 func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter {
 	for _, s := range c.sent {
-		end.Reply = s.Reply
+		end.Reply, end.Count = s.Reply, s.Count
 		*s = end
 	}
 	if c.waiter != nil {
@@ -173,6 +174,12 @@ func (s *Shard) install(c *change) {
 		owner.port.Settle()
 	}
 	s.keepStored(c)
+	for _, m := range c.messages {
+		call := m.call(now)
+		call.Reply = new(resp.Reply)
+		s.space.Do(&call)
+		m.sent.Reply = call.Reply.AppendTo(nil)
+	}
 	if s.engine.server.HasBlocked() {
 		keys := make([]cache.Key, len(c.values))
 		for i := range keys {

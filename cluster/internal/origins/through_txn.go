@@ -9,6 +9,7 @@ import (
 	"duva/cache"
 	"duva/cluster/origin"
 	"duva/config"
+	"duva/resp"
 )
 
 // Store implements cache.Origins. With a log, the hook calls send: see logHook.store.
@@ -138,6 +139,9 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 		if searched && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write { // the search runs after all writes
 			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
+		if c.Cmd.Flags&cache.PubSub != 0 {
+			length += resp.CommandLen(c.Args)
+		}
 		deletes := c.Cmd.Has(cache.Deletes)
 		for i := range c.Keys {
 			k := &c.Keys[i]
@@ -169,12 +173,13 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 		}
 	})
 	if length > mostKeyBytes {
-		return "ORIGIN refused: the keys of a command or transaction that writes to " + name + " are too long"
+		return "ORIGIN refused: the keys or messages of a command or transaction that writes to " + name +
+			" are too long"
 	}
 	return fault
 }
 
-// mostKeyBytes is the length of all keys in a writeTxn, so that an entry of the log has room for them: see
+// mostKeyBytes is the length of all keys and messages in a writeTxn, so that an entry of the log has room for them: see
 // loader.commandsOf.
 const mostKeyBytes = cache.MaxReplicated / 2
 
@@ -315,8 +320,12 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 	}
 	c = &change{originID: t.originID, client: t.first.Client}
 	t.each(func(call *cache.Call) {
-		if len(call.Keys) == 0 { // the end of a transaction
-			c.sent = append(c.sent, new(cache.Sent))
+		if len(call.Keys) == 0 { // a message, or the end of a transaction
+			sent := new(cache.Sent)
+			if c.sent = append(c.sent, sent); call.Cmd.Flags&cache.PubSub != 0 && len(call.Args) == 3 {
+				args := [][]byte{bytes.Clone(call.Args[0]), bytes.Clone(call.Args[1]), bytes.Clone(call.Args[2])}
+				c.messages = append(c.messages, message{call.Cmd, args, sent})
+			}
 			return
 		}
 		fault = cmp.Or(qs.computeCall(t, c, call, now), fault)

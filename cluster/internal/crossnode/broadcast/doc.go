@@ -22,10 +22,10 @@
 //
 // # Frame
 //
-//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | [places (48)] | channel | text |
+//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | [places (48)] | [causes] | channel | text |
 //
 // Numbers are little-endian. Type frame explains the fields. The places are Message.Place and Message.After, each
-// with the fields of [Place] in their order.
+// with the fields of [Place] in their order. The causes begin with their length in bytes (2): see cause.go.
 //
 // # Limits
 //

@@ -11,6 +11,8 @@ const (
 	message kind = iota + 1
 	probe
 	receipt
+	handover // from level.Messages on: see Hub.HandOver
+	takeover // its answer
 )
 
 type flags uint8
@@ -20,15 +22,17 @@ const (
 	counted                   // message: the sender waits for a receipt. Receipt: it answers such a message
 	lacking                   // receipt: the receiver lacks messages that the probe has named
 	placed                    // message: it has its places, from level.Messages on
+	caused                    // message: it has causes, likewise
 )
 
-// frame is the decoded form of all three kinds.
+// frame is the decoded form of all kinds.
 type frame struct {
 	kind   kind
 	flags  flags
 	stream uint64
 
-	// number is that of the message, of the last one sent (probe), or of the last one accepted (receipt).
+	// number is that of the message, of the last one sent (probe, handover), or of the last one accepted (receipt,
+	// takeover).
 	number uint64
 	// count is the length of the channel (message), the number of messages that cannot be repeated (probe), or the
 	// number of subscribers (receipt).
@@ -37,6 +41,7 @@ type frame struct {
 	time time.Duration
 
 	place, after  Place
+	causes        []byte // see appendCauses
 	channel, text []byte
 }
 
@@ -46,12 +51,16 @@ const (
 )
 
 func (f frame) encode() []byte {
-	b := append(make([]byte, 0, headBytes+2*placeBytes+len(f.channel)+len(f.text)), byte(f.kind), byte(f.flags))
+	b := make([]byte, 0, headBytes+2*placeBytes+2+len(f.causes)+len(f.channel)+len(f.text))
+	b = append(b, byte(f.kind), byte(f.flags))
 	for _, n := range [...]uint64{f.stream, f.number, f.count, uint64(f.time)} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
 	if f.flags&placed != 0 {
 		b = appendPlace(appendPlace(b, f.place), f.after)
+	}
+	if f.flags&caused != 0 {
+		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(f.causes))), f.causes...)
 	}
 	return append(append(b, f.channel...), f.text...)
 }
@@ -76,13 +85,20 @@ func parse(b []byte) (f frame, ok bool) {
 	f = frame{kind: kind(b[0]), flags: flags(b[1]), stream: word(0), number: word(1), count: word(2)}
 	f.time, f.text = time.Duration(word(3)), b[headBytes:]
 	if f.kind != message {
-		return f, true
+		return f, f.flags&(placed|caused) == 0
 	}
 	if f.flags&placed != 0 {
 		if len(f.text) < 2*placeBytes {
 			return frame{}, false
 		}
 		f.place, f.after, f.text = parsePlace(f.text), parsePlace(f.text[placeBytes:]), f.text[2*placeBytes:]
+	}
+	if f.flags&caused != 0 {
+		if len(f.text) < 2 || len(f.text)-2 < int(binary.LittleEndian.Uint16(f.text)) {
+			return frame{}, false
+		}
+		end := 2 + int(binary.LittleEndian.Uint16(f.text))
+		f.causes, f.text = f.text[2:end], f.text[end:]
 	}
 	if f.count > uint64(len(f.text)) {
 		return frame{}, false

@@ -17,7 +17,8 @@ type Message struct {
 	// log, or in the log of the shard's parent. It is zero for the first one.
 	Place, After Place
 
-	Stream uint64 // in which it has arrived; 0: it was published on this node
+	Stream, Number uint64  // in which it travels, and its number there
+	Causes         []Cause // of a message from another node
 }
 
 func (m *Message) placed() bool { return m.Place != Place{} }
@@ -34,6 +35,7 @@ type Peer struct {
 
 // Audience describes the receivers of a node's messages.
 type Audience struct {
+	Self   NodeID
 	Peers  []Peer // the other members that know this protocol
 	Older  bool   // some member does not know it
 	Member bool   // this node is a member, so the others send their messages to it
@@ -41,10 +43,10 @@ type Audience struct {
 
 // Equal reports whether two descriptions are the same.
 func (a Audience) Equal(b Audience) bool {
-	return a.Older == b.Older && a.Member == b.Member && slices.Equal(a.Peers, b.Peers)
+	return a.Self == b.Self && a.Older == b.Older && a.Member == b.Member && slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carry out the decisions of a Hub. They must not call the Hub.
+// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow and Received.
 type Ports interface {
 	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
 	Send(to NodeID, frame []byte)
@@ -52,6 +54,8 @@ type Ports interface {
 	Deliver(m Message) int
 	// Missed reports that messages of another node will never be delivered. It precedes all later ones.
 	Missed()
+	// Follow calls Hub.Follow and then done, when the messages have passed the Merger of this node.
+	Follow(causes []Cause, done func())
 }
 
 // Hub sends and receives the Pub/Sub messages of one process. A connection between two nodes may break and lose
@@ -87,7 +91,25 @@ func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 		h.receiveProbe(from, f, now)
 	case f.kind == receipt && f.stream == h.stream:
 		h.receiveReceipt(from, f, now)
+	case f.kind == handover:
+		h.receiveHandover(from, f, now)
+	case f.kind == takeover && f.stream == h.stream:
+		h.receiveTakeover(from, f)
 	}
+}
+
+// Received returns the number of the last message of a stream that was delivered or given up. For the Hub's own stream,
+// that is the last one which it has sent.
+func (h *Hub) Received(stream uint64) uint64 {
+	if stream == h.stream {
+		return h.last
+	}
+	for _, s := range slices.Backward(h.sources) {
+		if s.stream == stream {
+			return s.number
+		}
+	}
+	return 0
 }
 
 func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
@@ -97,7 +119,7 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 	}
 	s.number++
 	m := Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0}
-	m.Place, m.After, m.Stream = f.place, f.after, f.stream
+	m.Place, m.After, m.Stream, m.Number, m.Causes = f.place, f.after, f.stream, f.number, parseCauses(f.causes, now)
 	n := h.ports.Deliver(m)
 	if f.flags&counted != 0 {
 		r := frame{kind: receipt, flags: counted, stream: f.stream, number: s.number, count: uint64(n), time: f.time}

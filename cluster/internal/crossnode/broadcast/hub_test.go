@@ -13,6 +13,8 @@ type end struct {
 	*Hub
 	out [][]byte
 	got []string // the channels of the messages, and "gap"
+
+	heard []Cause // of the last message
 }
 
 func newEnd() *end {
@@ -25,8 +27,13 @@ func newEnd() *end {
 func (e *end) Send(_ NodeID, frame []byte) { e.out = append(e.out, frame) }
 func (e *end) Missed()                     { e.got = append(e.got, "gap") }
 
+func (e *end) Follow(causes []Cause, done func()) {
+	e.Hub.Follow(causes, 0)
+	done()
+}
+
 func (e *end) Deliver(m Message) int {
-	e.got = append(e.got, string(m.Channel))
+	e.got, e.heard = append(e.got, string(m.Channel)), m.Causes
 	return 2
 }
 
@@ -120,9 +127,44 @@ func TestTheStreamsOfEndedProcessesAreForgotten(t *testing.T) {
 	assert.Len(t, b.got, 2*mostSources)
 }
 
+func TestANodeThatHasTakenOverNamesTheCauseForAWhile(t *testing.T) {
+	leader, node, third := newEnd(), newEnd(), newEnd()
+	node.stream = 8
+	leader.publish("1 2", 0)
+	var results []bool
+	handOver := func(now time.Duration) {
+		leader.HandOver(NodeID{}, now, func(ok bool) { results = append(results, ok) })
+	}
+	handOver(0)
+	leader.out = nil // the handover is lost, and repeated
+	settle(t, leader, node, 0)
+	handOver(time.Second)
+	assert.Equal(t, []bool{true, true}, results)
+
+	node.publish("x", time.Second)
+	node.pass(third, time.Hour)
+	assert.Equal(t, []Cause{{Stream: 7, Number: 2, Noted: time.Hour - time.Second + TickPeriod}}, third.heard)
+	node.publish("y", causeTime+TickPeriod)
+	node.pass(third, time.Hour)
+	assert.Empty(t, third.heard)
+
+	leader.publish("3", time.Second)
+	handOver(time.Second)
+	leader.Tick(time.Second + handoverTime)
+	assert.Equal(t, []bool{true, true, false}, results)
+}
+
+func TestAPastTravelsWithTheAgesOfItsCauses(t *testing.T) {
+	sent := Past{Node: NodeID{1}, Causes: []Cause{{1, 2, time.Minute}, {3, 4, 0}}}
+	got := ParsePast(sent.Append(nil, time.Minute+time.Second), 0)
+	assert.Equal(t, Past{Node: NodeID{1}, Causes: []Cause{{1, 2, -time.Second}}}, got)
+	assert.Empty(t, ParsePast([]byte("short"), 0).Causes)
+}
+
 func FuzzFrames(f *testing.F) {
 	f.Add(frame{kind: message, number: 1, count: 1, channel: []byte("c"), text: []byte("text")}.encode())
 	f.Add(frame{kind: receipt, flags: lacking, stream: 7, number: 1, time: 1}.encode())
+	f.Add(frame{kind: message, flags: caused, number: 1, causes: make([]byte, causeBytes)}.encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		e := newEnd()
 		e.publish("1 2", 0)

@@ -57,6 +57,9 @@ type Subscribers interface {
 
 	// ReadLocally reports whether clients may read this node's replica of a shard even if it is behind.
 	ReadLocally(shard uint32) bool
+
+	// Received is Hub.Received.
+	Received(stream uint64) uint64
 }
 
 // Merger puts the messages of all nodes into one order for the subscribers of this node.
@@ -64,7 +67,7 @@ type Subscribers interface {
 // The message of a write travels in the stream of the node that has proposed the write, so it keeps its order with the
 // plain messages of its client. But the writes of one shard come from several nodes, whose streams overtake each other.
 // So such a message names its place in the log and that of its predecessor, and waits until the predecessor has passed.
-// All later messages wait behind it, except for those that it waits for.
+// Any message also waits for its causes. All later messages wait behind it, except for those that it waits for.
 //
 // A message may never arrive, because its node has died. The next one shows the gap, and so does this node's replica of
 // the shard. After Patience the subscribers that lack it are disconnected.
@@ -76,6 +79,9 @@ type Merger struct {
 	arrivals    uint64 // number of messages that have had to wait
 	ticks       int    // calls of Tick. Unlike a clock they stand still while the process does
 	bytes       int    // memory of the waiting and the expected messages
+
+	// overtaken has the number of the last cause in each stream that was given up. It is emptied at mostSources.
+	overtaken map[uint64]uint64
 }
 
 // stream has the waiting messages of one process, in their order.
@@ -88,7 +94,8 @@ type stream struct {
 type waiting struct {
 	Message
 	arrival uint64
-	since   int // Merger.ticks
+	since   int    // Merger.ticks
+	done    func() // is set for a call of Await, which is no message
 }
 
 // logOrder is the state of the messages of one shard.
@@ -138,6 +145,18 @@ func (g *Merger) Add(m Message) int {
 	return n
 }
 
+// Await calls done when some messages have passed, or have been given up. It may do so at once.
+func (g *Merger) Await(causes []Cause, done func()) {
+	m := Message{Causes: causes}
+	if _, waits := g.awaitedCause(&m); !waits {
+		g.overtake(&m)
+		done()
+		return
+	}
+	w, s := g.keep(m), g.streamOf(m.Stream)
+	w.done, s.waiting = done, append(s.waiting, w)
+}
+
 // Applied notes that this node's replica has applied the write of a message. With foreign, another node sends it. A
 // replica also applies old entries, when it starts or catches up, and nobody sends their messages again.
 func (g *Merger) Applied(m Message, foreign bool) {
@@ -152,9 +171,18 @@ func (g *Merger) Applied(m Message, foreign bool) {
 
 // Reset forgets all messages. Call it when all subscribers have been disconnected.
 func (g *Merger) Reset(now int64) {
+	streams := g.streams
 	g.streams, g.bytes, g.began = nil, 0, now
 	for _, l := range g.logs {
 		*l = logOrder{shard: l.shard, applied: l.applied}
+	}
+	for _, s := range streams {
+		for _, w := range s.waiting {
+			if w.done != nil {
+				g.overtake(&w.Message)
+				w.done()
+			}
+		}
 	}
 }
 
@@ -178,8 +206,12 @@ func (g *Merger) advance() {
 			}
 			g.giveUpBefore(&w.Message)
 		}
-		g.remove(s)
-		g.pass(&w.Message)
+		if g.remove(s); w.done == nil {
+			g.pass(&w.Message)
+		} else {
+			g.overtake(&w.Message)
+			w.done()
+		}
 	}
 	for i := 0; i < len(g.logs) && g.bytes > 0; i++ { // the list may grow meanwhile
 		for l := g.logs[i]; len(l.expected) > 0 && g.overdue(l.expected[0], patientTicks); {
@@ -191,7 +223,7 @@ func (g *Merger) advance() {
 	}
 }
 
-// nextStream returns the stream with the oldest message, or else the one that has the predecessor of that message.
+// nextStream returns the stream with the oldest message, or else the one with the message that this one waits for.
 func (g *Merger) nextStream() *stream {
 	s := g.streams[0]
 	for _, other := range g.streams[1:] {
@@ -204,6 +236,10 @@ func (g *Merger) nextStream() *stream {
 		if g.ready(&w.Message) {
 			break
 		}
+		if c, waits := g.awaitedCause(&w.Message); waits {
+			s = cmp.Or(g.streamWith(c), s)
+			continue
+		}
 		first := g.log(w.Place.Shard).waiting[0]
 		if parent := g.log(w.After.Shard); g.lacksPredecessor(&w.Message) && len(parent.waiting) > 0 {
 			first = parent.waiting[0] // the same, except after a split
@@ -213,8 +249,50 @@ func (g *Merger) nextStream() *stream {
 	return s
 }
 
-// ready reports whether a message need not wait for its log.
+// awaitedCause returns a cause of a message that has not passed. A message need not wait for one from before this
+// process, because no subscriber here can miss that.
+func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
+	for _, c := range m.Causes {
+		if g.streamWith(c) != nil || c.Noted >= 0 && g.lacks(c) {
+			return c, true
+		}
+	}
+	return Cause{}, false
+}
+
+// streamWith returns the stream in which a cause or an earlier message waits, or nil.
+func (g *Merger) streamWith(c Cause) *stream {
+	for _, s := range g.streams {
+		if s.id == c.Stream && s.waiting[0].Number <= c.Number && g.overtaken[c.Stream] < c.Number {
+			return s
+		}
+	}
+	return nil
+}
+
+// lacks reports whether a cause has neither arrived nor been given up.
+func (g *Merger) lacks(c Cause) bool {
+	return g.subscribers.Received(c.Stream) < c.Number && g.overtaken[c.Stream] < c.Number
+}
+
+// overtake gives up the causes of a message that have not passed. If one comes later, its subscribers are disconnected.
+func (g *Merger) overtake(m *Message) {
+	for _, c := range m.Causes {
+		if g.streamWith(c) == nil && !g.lacks(c) {
+			continue
+		}
+		if g.overtaken == nil || len(g.overtaken) == mostSources {
+			g.overtaken = map[uint64]uint64{}
+		}
+		g.overtaken[c.Stream] = c.Number
+	}
+}
+
+// ready reports whether a message need not wait for its causes or its log.
 func (g *Merger) ready(m *Message) bool {
+	if _, waits := g.awaitedCause(m); waits {
+		return false
+	}
 	if !m.placed() {
 		return true
 	}
@@ -237,7 +315,8 @@ func (g *Merger) readable(m *Message) bool {
 
 // patienceFor returns the number of ticks for which a message waits.
 func (g *Merger) patienceFor(w *waiting) int {
-	if g.lacksPredecessor(&w.Message) && g.historic(w.After) && g.readable(&w.Message) {
+	_, waits := g.awaitedCause(&w.Message)
+	if !waits && g.lacksPredecessor(&w.Message) && g.historic(w.After) && g.readable(&w.Message) {
 		return firstTicks
 	}
 	return patientTicks
@@ -253,8 +332,8 @@ func (g *Merger) overdue(w *waiting, ticks int) bool {
 
 // pass pushes a message whose turn it is, and returns the number of its subscribers.
 func (g *Merger) pass(m *Message) int {
-	if !m.placed() {
-		return g.subscribers.Push(*m)
+	if g.overtake(m); !m.placed() {
+		return g.push(m)
 	}
 	l := g.log(m.Place.Shard)
 	switch {
@@ -268,7 +347,12 @@ func (g *Merger) pass(m *Message) int {
 		g.popExpected(l)
 	}
 	l.passed = m.Place
-	if !g.readable(m) {
+	return g.push(m)
+}
+
+// push passes a message to its subscribers, unless it has been overtaken or they could not read its write.
+func (g *Merger) push(m *Message) int {
+	if last, ok := g.overtaken[m.Stream]; ok && m.Number <= last || m.placed() && !g.readable(m) {
 		g.subscribers.Drop(*m)
 		return 0
 	}
@@ -277,6 +361,12 @@ func (g *Merger) pass(m *Message) int {
 
 // giveUpBefore gives up all messages that precede one.
 func (g *Merger) giveUpBefore(m *Message) {
+	if _, waits := g.awaitedCause(m); waits {
+		g.subscribers.DropAll()
+	}
+	if !m.placed() {
+		return
+	}
 	parent, l := g.log(m.After.Shard), g.log(m.Place.Shard)
 	for m.After != (Place{}) && len(parent.expected) > 0 && m.After.covers(parent.expected[0].Place) {
 		g.giveUpExpected(parent)
@@ -320,7 +410,9 @@ func (g *Merger) keep(m Message) *waiting {
 	return w
 }
 
-func (w *waiting) bytes() int { return waitingOverhead + len(w.Channel) + len(w.Text) }
+func (w *waiting) bytes() int {
+	return waitingOverhead + len(w.Channel) + len(w.Text) + causeBytes*len(w.Causes)
+}
 
 // remove removes the first message of a stream.
 func (g *Merger) remove(s *stream) {

@@ -13,6 +13,8 @@ type listeners struct {
 	*Merger
 	got   []string
 	local bool
+
+	received [256]uint64 // by stream
 }
 
 // newListeners returns a Merger that has passed the message of entry 1.
@@ -28,6 +30,8 @@ func (l *listeners) Count(Message) int       { return 1 }
 func (l *listeners) Drop(m Message)          { l.got = append(l.got, "drop:"+string(m.Channel)) }
 func (l *listeners) DropAll()                { l.got = append(l.got, "drop") }
 func (l *listeners) ReadLocally(uint32) bool { return l.local }
+
+func (l *listeners) Received(stream uint64) uint64 { return l.received[stream] }
 
 func (l *listeners) Push(m Message) int {
 	l.got = append(l.got, string(m.Channel))
@@ -46,9 +50,19 @@ func named(name string) Message {
 }
 
 // play runs steps: A:2 arrives in stream A, +2 is applied by the replica, and wait lets Patience pass.
+// B:y<A1 has the first message of stream A as a cause, and <A1 awaits it.
 func (l *listeners) play(steps string) string {
 	for step := range strings.FieldsSeq(steps) {
+		step, cause, _ := strings.Cut(step, "<")
+		var causes []Cause
+		if cause != "" {
+			causes = []Cause{{Stream: uint64(cause[0]), Number: uint64(cause[1] - '0')}}
+		}
 		switch {
+		case step == "":
+			l.Await(causes, func() { l.got = append(l.got, "done") })
+		case step == "reset":
+			l.Reset(0)
 		case step == "wait":
 			for range patientTicks {
 				l.Tick()
@@ -57,7 +71,8 @@ func (l *listeners) play(steps string) string {
 			l.Applied(named(step[1:]), true)
 		default:
 			m := named(step[2:])
-			m.Stream = uint64(step[0])
+			l.received[step[0]]++
+			m.Stream, m.Number, m.Causes = uint64(step[0]), l.received[step[0]], causes
 			l.Add(m)
 		}
 	}
@@ -84,6 +99,31 @@ func TestMergerKeepsTheOrderOfTheLogAndOfEachStream(t *testing.T) {
 		assert.Equal(t, want, l.play(steps), steps)
 		assert.False(t, l.Busy(), steps)
 	}
+}
+
+func TestMergerLetsNoMessageOvertakeItsCauses(t *testing.T) {
+	for steps, want := range map[string]string{
+		"A:x B:y<A1":                 "x y",
+		"B:y<A2 A:w C:z A:x":         "w x y z",
+		"B:2<A1 C:3 A:x":             "x 2 3",
+		"C:4 B:3<A1 B:y A:x A:2 ":    "x 2 3 4 y",
+		"A:3 B:y<A1 C:2":             "2 3 y",
+		"B:y<A1 wait B:z<A1 A:x A:w": "drop y z drop:x w",
+		"A:x <A1":                    "x done",
+		"<A1 A:3 B:2":                "2 3 done",
+		"<A1 wait A:x":               "drop done drop:x",
+		"<A1 reset A:x":              "done drop:x",
+	} {
+		l := newListeners()
+		assert.Equal(t, want, l.play(steps), steps)
+		assert.False(t, l.Busy(), steps)
+	}
+}
+
+func TestMergerDoesNotWaitForACauseFromBeforeItsProcess(t *testing.T) {
+	l := newListeners()
+	l.Add(Message{Channel: []byte("y"), Causes: []Cause{{Stream: 'A', Number: 1, Noted: -1}}})
+	assert.Equal(t, "y drop:x", l.play("A:x"))
 }
 
 func TestMergerWaitsForAReplicaThatClientsRead(t *testing.T) {

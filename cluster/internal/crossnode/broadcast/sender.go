@@ -29,6 +29,9 @@ type sender struct {
 	bytes     int    // memory of kept
 	receivers []receiver
 	waits     []wait // by number; each client has one at most
+
+	causes    []Cause           // of the further messages
+	handovers []pendingHandover // each client has one at most
 }
 
 type kept struct {
@@ -40,6 +43,7 @@ type kept struct {
 type receiver struct {
 	Peer
 	number   uint64        // of the last message that it has confirmed
+	follows  uint64        // number of the last message that it has taken over
 	greeted  bool          // it has sent a receipt since the present connection began
 	late     bool          // see Patience
 	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
@@ -88,6 +92,9 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	if m.placed() {
 		f.flags, f.place, f.after = f.flags|placed, m.Place, m.After
 	}
+	if f.causes = appendCauses(nil, h.causes, now); f.causes != nil {
+		f.flags |= caused
+	}
 	if done != nil {
 		f.flags |= counted
 	}
@@ -130,7 +137,9 @@ func (h *Hub) forget(now time.Duration) {
 func (h *Hub) forgotten() uint64 { return h.last - uint64(len(h.kept)) }
 
 // Busy reports whether the Hub needs another Tick.
-func (h *Hub) Busy() bool { return slices.ContainsFunc(h.receivers, h.needsProbe) }
+func (h *Hub) Busy() bool {
+	return len(h.handovers) > 0 || slices.ContainsFunc(h.receivers, h.needsProbe)
+}
 
 func (h *Hub) needsProbe(r receiver) bool { return r.Link != 0 && (!r.greeted || r.number < h.last) }
 
@@ -148,6 +157,7 @@ func (h *Hub) Tick(now time.Duration) {
 			h.probe(r, now)
 		}
 	}
+	h.tickHandovers(now)
 	h.endWaits()
 }
 
