@@ -57,3 +57,22 @@ func TestScenarioSentinelsAnnounceTheNextLeader(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(c.do("SENTINEL", "REPLICAS", "mymaster"), "s_down"))
 	})
 }
+
+// StackExchange.Redis takes a server that answers SENTINEL MASTERS for a Sentinel, unless INFO server has another mode.
+// redis-py needs that command to find the master.
+func TestScenarioAUserWithoutInfoLearnsTheMode(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		admin, c := w.talk(w.servers[0]), w.talk(w.servers[0])
+		assert.Equal(t, "+OK", admin.say("ACL SETUSER app on >secret ~* &* +@all -@dangerous"))
+		assert.Equal(t, "+OK", c.say("AUTH app secret"))
+		assert.Contains(t, c.say("SENTINEL MASTERS"), "mymaster")
+		mode := c.say("INFO server")
+		assert.Regexp(t, `^=?"(txt:)?# Server\\r\\nredis_version:[\d.]+\\r\\nredis_mode:standalone\\r\\n"$`, mode)
+		for _, command := range []string{"INFO", "INFO clients", "INFO server clients"} {
+			assert.Contains(t, c.say(command), "-NOPERM", command)
+		}
+		assert.Contains(t, admin.say("INFO server"), "process_id")
+		assert.Equal(t, "+OK", admin.say("ACL SETUSER app -sentinel"))
+		assert.Contains(t, c.say("INFO server"), "-NOPERM")
+	})
+}

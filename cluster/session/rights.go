@@ -17,6 +17,28 @@ func (s *Session) allowsIn(db int, cmd *cache.Command, args [][]byte) bool {
 	return !s.bound || s.user.CheckIn(db, cmd, args).Reason == acl.Allowed
 }
 
+// mistakesForSentinel reports whether the command is an INFO server whose refusal would make a replicated node look
+// like a Sentinel. StackExchange.Redis believes that of a server that answers SENTINEL MASTERS, unless INFO corrects
+// it. The node cannot refuse SENTINEL MASTERS instead, because redis-py finds its master with it.
+func (s *Session) mistakesForSentinel(cmd *cache.Command, args [][]byte) bool {
+	if cmd.Name != "info" || len(args) != 2 || !cache.Is(args[1], "server") {
+		return false
+	}
+	if s.multi != nil || s.subscribed || s.Locked() || !s.shared.LooksStandalone() || s.allows(cmd, args) {
+		return false
+	}
+	masters := [][]byte{[]byte("sentinel"), []byte("masters")}
+	return s.allows(s.shared.Table.Find(masters), masters)
+}
+
+// addMode answers such an INFO with the two fields that HELLO shows to each user.
+func (s *Session) addMode(r *Round, cmd *cache.Command, args [][]byte) {
+	c := s.addOwn(r)
+	r.mine.Verbatim("txt", "# Server\r\nredis_version:"+s.shared.Announced()+"\r\nredis_mode:"+s.shared.Mode()+"\r\n")
+	c.Cmd, c.Args, c.To = cmd, args, r.mine.End(c.From)
+	s.last = cmd
+}
+
 // nextDatabase returns the database in which the next command will run. A transaction may have a SELECT that has not run yet.
 func (s *Session) nextDatabase() int {
 	if s.multi != nil {
