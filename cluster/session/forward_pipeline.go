@@ -274,6 +274,9 @@ type chain struct {
 	left   int   // commands that have not been parsed; -1: the last command did not belong to the chain
 	broken []int // shards with a refused command
 	born   []int // the shards of the leg that splits have created
+
+	past    []byte // the argument of the last pastWord, which also precedes single commands
+	newPast bool   // see TakeNewPast
 }
 
 func (l *Leg) appendChain(to []byte) []byte {

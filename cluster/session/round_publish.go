@@ -161,12 +161,6 @@ func (r *Round) Queued() iter.Seq[*cache.Call] {
 // pastWord precedes the forwarded commands that may publish, from level.Messages on: PAST messages. It has no reply.
 const pastWord = "past"
 
-// past is the argument of the last pastWord: see broadcast.Past.
-type past struct {
-	text []byte
-	new  bool // see TakeNewPast
-}
-
 // AppendPast appends pastWord and its argument.
 func AppendPast(to, text []byte) []byte { return resp.AppendCommand(to, []byte(pastWord), text) }
 
@@ -175,25 +169,25 @@ func (s *Session) statesPast(args [][]byte) bool {
 	if len(args) != 2 || string(args[0]) != pastWord {
 		return false
 	}
-	if s.past == nil {
-		s.past = new(past)
+	if s.chain == nil {
+		s.chain = &chain{left: -1}
 	}
-	s.past.text, s.past.new = append(s.past.text[:0], args[1]...), true
+	s.chain.past, s.chain.newPast = append(s.chain.past[:0], args[1]...), true
 	return true
 }
 
 // Past returns the argument of the last AppendPast of the node that forwards its commands, or nil.
 func (s *Session) Past() []byte {
-	if s.past == nil {
+	if s.chain == nil {
 		return nil
 	}
-	return s.past.text
+	return s.chain.past
 }
 
 // TakeNewPast reports whether Past has changed since the last call.
 func (s *Session) TakeNewPast() (changed bool) {
-	if s.past != nil {
-		changed, s.past.new = s.past.new, false
+	if s.chain != nil {
+		changed, s.chain.newPast = s.chain.newPast, false
 	}
 	return changed
 }

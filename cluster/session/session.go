@@ -189,7 +189,6 @@ type Session struct {
 	grown      bool         // the routes of the round are those of a replicated cluster that has become sharded
 	borrowed   bool         // db is that of a forwarded command: see unwrap
 	chain      *chain       // the last pipeline of another node; nil: none
-	past       *past        // of the node that forwards; nil: it has sent none
 	division   *division    // the command whose parts the session runs; nil: none
 	readmitted *readmission // commands that precede the input; nil: none
 	limits     resp.Limits  // of an authenticated client
@@ -541,7 +540,7 @@ func (s *Session) admitForNode(r *Round, cmd *cache.Command, args [][]byte, seed
 		return true
 	}
 	s.admitAlone(r, cmd, args, seed)
-	s.last, r.publishes = cmd, s.past != nil && cmd == s.shared.spublish && s.shared.Spreads(r.routes)
+	s.last, r.publishes = cmd, s.Past() != nil && cmd == s.shared.spublish && s.shared.Spreads(r.routes)
 	return true
 }
 
