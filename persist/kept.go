@@ -35,10 +35,33 @@ type keeping struct {
 	bytes   map[string]int64 // by file that has keptSuffix by now
 	changed bool             // the list on disk is older
 	stored  bool             // there may be a list on disk
+
+	limit   int64          // of the last Measure
+	yielded int64          // the last Keep that has ended for lack of room; 0: none has
+	data    func() int64   // see ObserveKept; may be nil
+	report  func(at int64) // likewise
 }
 
-// Keep keeps the present snapshots and the entries after them until Release, or until Measure finds the disk short of
-// room. at is a time in any unit. Keep does not use the disk.
+// ObserveKept lets the owner take part in the release of kept files. data returns the present size of the state. It
+// bounds that of the next snapshot, for which the log otherwise leaves as much room as if nothing had been deleted.
+// report gets the argument of a Keep whose files were deleted for lack of room, also if Open has done so.
+func (l *Log) ObserveKept(data func() int64, report func(at int64)) {
+	l.kept.data, l.kept.report = data, report
+	if l.kept.yielded != 0 {
+		report(l.kept.yielded)
+	}
+}
+
+// noteYield notes that files of a Keep were deleted for lack of room.
+func (k *keeping) noteYield(at int64) {
+	if at != k.yielded && k.report != nil {
+		k.report(at)
+	}
+	k.yielded = at
+}
+
+// Keep keeps the present snapshots and the entries after them until Release, or until writes need their room.
+// at is a time in any unit. Keep does not use the disk.
 func (l *Log) Keep(at int64) {
 	k := &l.kept
 	k.changed = true
@@ -86,8 +109,12 @@ func (l *Log) Release(upTo int64) (err error) {
 
 // remove deletes a segment or snapshot that the log no longer needs, unless it has to keep the file.
 func (l *Log) remove(name string, size int64) error {
-	_, kept := l.kept.since[name]
-	if !kept || !l.storeKept() || l.disk.Rename(name, name+keptSuffix) != nil { // both fail on a full disk
+	at, kept := l.kept.since[name]
+	if !kept {
+		return l.disk.Remove(name)
+	}
+	if !l.storeKept() || l.disk.Rename(name, name+keptSuffix) != nil { // both fail on a full disk
+		l.kept.noteYield(at)
 		return l.disk.Remove(name)
 	}
 	l.kept.bytes[name] = size
@@ -142,6 +169,9 @@ func readKept(disk vfs.Disk) keeping {
 func (l *Log) openKept(release bool) error {
 	l.kept = readKept(l.disk)
 	if release {
+		if len(l.kept.bytes) > 0 {
+			l.kept.noteYield(slices.Max(slices.Collect(maps.Values(l.kept.since))))
+		}
 		_ = l.Release(math.MaxInt64) // the list no longer has the files, so they get a second attempt
 	}
 	files, err := l.disk.List("log")
@@ -154,25 +184,50 @@ func (l *Log) openKept(release bool) error {
 	return err
 }
 
-// keptCrowd reports whether kept files take more than half of the free space, or space that the log may soon need.
-// limit is that of Measure.
-func (l *Log) keptCrowd(limit int64) bool {
-	if len(l.kept.bytes) == 0 || l.err != nil {
+// keptCrowd reports whether kept files take room that writes need before the next Measure: for the pending flush, the
+// following entries, or the snapshot that will replace them.
+func (l *Log) keptCrowd() bool {
+	k := &l.kept
+	if len(k.bytes) == 0 || l.err != nil {
 		return false
-	}
-	kept, s := int64(0), l.snapshots()
-	for _, size := range l.kept.bytes {
-		kept += size
 	}
 	free, known := vfs.Free(l.disk)
 	if !known {
 		free = unlimited
 	}
-	if limit > 0 {
-		free = min(free, limit-l.Bytes()-s.all-kept)
+	if k.limit > 0 {
+		free = min(free, k.limit-l.Bytes()-l.snapshots().all-k.size(""))
 	}
-	needed := s.largest + max(0, min(l.aim()/2*3, l.limit())-l.Bytes()) + 2*l.segmentBytes()
-	return l.cramped() || free < max(kept, needed)
+	entries := int64(l.Pending()) + l.segmentBytes() + max(l.segmentBytes(), l.aim()/16) // see Stale
+	return l.cramped() || free < entries+l.nextSnapshotBytes()
+}
+
+// nextSnapshotBytes estimates the largest snapshot that the log may soon want. It wants none for its last segment.
+func (l *Log) nextSnapshotBytes() (most int64) {
+	if n := len(l.segments); n < 2 || !l.pinned(l.segments[n-2]) {
+		return 0
+	}
+	for _, m := range l.order {
+		size := m.since
+		if m.Snap != nil {
+			size += int64(m.Snap.Bytes)
+		}
+		most = max(most, size)
+	}
+	if l.kept.data != nil {
+		most = min(most, l.kept.data())
+	}
+	return most
+}
+
+// size returns the size of the renamed files whose names begin with a prefix.
+func (k *keeping) size(prefix string) (sum int64) {
+	for name, size := range k.bytes {
+		if strings.HasPrefix(name, prefix) {
+			sum += size
+		}
+	}
+	return sum
 }
 
 // oldest returns the earliest time of a file. There must be one.

@@ -1,6 +1,7 @@
 package persist
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -67,11 +68,80 @@ func TestTheTimesOfFlushesThatShareTheirFilesAreAllKnown(t *testing.T) {
 
 func TestKeptFilesYieldToAShortDisk(t *testing.T) {
 	disk, l := keptLog(t)
-	l.Measure(100 * blockBytes)
+	l.Measure(17 * blockBytes)
 	assert.True(t, hasKeptFiles(t, disk))
+	for range 4 { // the log grows by two segments
+		flush(t, l, &Save{Group: 1, Hard: l.State(1).Hard})
+	}
 	l.Measure(17 * blockBytes)
 	assert.False(t, l.Room().Full, "they must yield before a write fails")
 	assert.False(t, hasKeptFiles(t, disk))
+}
+
+// flushedOwner returns the log of a full cache after a flush. Its files had taken most of a disk, or of a limit.
+func flushedOwner(t *testing.T, limited bool) *owner {
+	const data, room = 500 << 10, 3*500<<10 + 256<<10
+	o := newOwner(t, 1, data, room)
+	if limited {
+		o.disk.Faults.Capacity, o.limit = 0, room
+	}
+	o.log.opt.Short, o.log.opt.Capacity = true, func() int64 { return data }
+	require.False(t, o.write(2*data))
+	for range 100 { // the log grows to its limit
+		if !o.log.Room().Short {
+			flush(t, o.log, o.groups[0].add(strings.Repeat("x", 12_000)))
+		}
+	}
+	require.Greater(t, data+o.log.Bytes(), int64(room/2))
+	o.log.Keep(7)
+	o.dataBytes = 100
+	compact(t, o.log, o.groups[0])
+	o.keepHouse()
+	return o
+}
+
+func TestKeptFilesStayUntilWritesNeedTheirRoom(t *testing.T) {
+	for _, limited := range []bool{false, true} {
+		o := flushedOwner(t, limited)
+		var reported []int64
+		o.log.ObserveKept(func() int64 { return o.dataBytes }, func(at int64) { reported = append(reported, at) })
+		require.False(t, o.write(48_000))
+		require.NotEmpty(t, o.log.kept.bytes, "limited: %v", limited)
+
+		for range 100 {
+			o.dataBytes = min(o.dataBytes+12_000, 500<<10)
+			require.False(t, o.write(12_000))
+		}
+		assert.Empty(t, o.log.kept.bytes)
+		assert.Equal(t, []int64{7}, reported)
+		assert.LessOrEqual(t, o.peak, max(o.limit, o.disk.Faults.Capacity))
+	}
+}
+
+func TestALongEntryGetsTheRoomOfKeptFiles(t *testing.T) {
+	o := flushedOwner(t, false)
+	free, _ := vfs.Free(o.disk)
+	long := free + o.log.kept.size("log/") + 200<<10
+	require.Greater(t, o.log.Room().Entries, long)
+	flush(t, o.log, o.groups[0].add(strings.Repeat("x", int(long))))
+	var reported int64
+	o.log.ObserveKept(nil, func(at int64) { reported = at })
+	assert.EqualValues(t, 7, reported)
+}
+
+// The snapshot that was being written during the flush is as large as the data was.
+func TestKeptFilesLeaveRoomOnlyForThePresentData(t *testing.T) {
+	o := flushedOwner(t, true)
+	o.log.ObserveKept(func() int64 { return o.dataBytes }, func(int64) {})
+	o.log.replicas[0].Snap.Bytes = 300 << 10
+	for range 8 {
+		flush(t, o.log, o.groups[0].add(strings.Repeat("x", 12_000)))
+	}
+	o.log.Measure(o.limit)
+	assert.NotEmpty(t, o.log.kept.bytes)
+	o.dataBytes = 400 << 10
+	o.log.Measure(o.limit)
+	assert.Empty(t, o.log.kept.bytes)
 }
 
 func TestAStartDeletesKeptFilesThatNoListHas(t *testing.T) {

@@ -67,10 +67,16 @@ func (l *Log) Room() Room {
 
 // Measure looks how much space the disk has. limit is the most that segments and snapshots should take together, or 0 for no limit.
 // Call it every second, and whenever Stale reports true.
-// If the disk is short of room, it releases kept files, the oldest first.
+// If writes need the room of kept files, it releases them, the oldest first.
 func (l *Log) Measure(limit int64) {
-	for l.measure(limit); l.keptCrowd(limit); l.measure(limit) {
-		_ = l.Release(l.kept.oldest()) // the next start deletes a file that stays
+	l.kept.limit = limit
+	released := int64(0)
+	for l.measure(limit); l.keptCrowd(); l.measure(limit) {
+		released = l.kept.oldest()
+		_ = l.Release(released) // the next start deletes a file that stays
+	}
+	if released != 0 {
+		l.kept.noteYield(released)
 	}
 }
 
@@ -88,7 +94,8 @@ func (l *Log) measure(limit int64) {
 	}
 	segments, snapshots := l.Bytes(), l.snapshots().all
 	if free < 8*(leanBytes+2*snapshots) { // else unfinished files make no difference, and listing them takes time
-		segments, snapshots = l.sizeOfDir("log"), l.sizeOfDir("snap")
+		yielding := l.kept.size("snap/") // a long entry can have their room
+		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
 	}
 	total := min(l.space.total, free+segments+snapshots)
 	l.space = space{total, segments + max(0, free-l.spare()), l.lean(total), l.space.capacity}

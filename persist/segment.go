@@ -193,6 +193,9 @@ func lengthen(f vfs.File, size int64, sparse bool) error {
 
 // roll begins the next segment and puts the table before the appended records.
 func (l *Log) roll() error {
+	if l.opening == nil && l.keptCrowd() { // a long flush cannot wait for the next Measure
+		l.Measure(l.kept.limit)
+	}
 	rows := uint32(0)
 	l.table = l.table[:0]
 	for _, m := range l.order {
