@@ -49,8 +49,8 @@
 // # Limits
 //
 // The package has no buffers, no file position (see io.OffsetWriter), no links and no mapped memory. It knows
-// permissions only as far as OpenNew copies them. Rename works only within a directory, because no file system makes a
-// move between two directories durable in one step.
+// permissions only as far as OpenNew copies them and Private restricts them. Rename works only within a directory,
+// because no file system makes a move between two directories durable in one step.
 //
 // # Design
 //

@@ -44,3 +44,8 @@ func copyAccess(f *os.File, from fs.FileInfo) {
 	}
 	_ = f.Chmod(mode) // if this fails, only the owner has access
 }
+
+// sameGroup reports whether two files belong to the same group.
+func sameGroup(a, b fs.FileInfo) bool {
+	return a.Sys().(*syscall.Stat_t).Gid == b.Sys().(*syscall.Stat_t).Gid
+}

@@ -21,3 +21,6 @@ func reserve(*os.File, int64, int64) (reserved bool, err error) { return false, 
 
 // copyAccess gives an open file the permissions of another file.
 func copyAccess(f *os.File, from fs.FileInfo) { _ = f.Chmod(from.Mode().Perm()) }
+
+// sameGroup reports true, because copyAccess does not keep a group on this system.
+func sameGroup(_, _ fs.FileInfo) bool { return true }
