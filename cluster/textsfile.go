@@ -68,7 +68,11 @@ type fileContent struct {
 
 // Receive implements actor.Receiver.
 func (w textsWriter) Receive(c fileContent) {
-	err := vfs.WriteFile(w.m.ports.Disk, c.name, topology.AppendTexts(c.repl[:], &c.texts))
+	disk := w.m.ports.Disk
+	if datadir.Secret(c.name) {
+		disk = vfs.Private(disk)
+	}
+	err := vfs.WriteFile(disk, c.name, topology.AppendTexts(c.repl[:], &c.texts))
 	w.m.certainly(answered{func(a *memberActor) {
 		known, _ := a.of(c.kind)
 		known.file.writing = false

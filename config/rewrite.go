@@ -49,6 +49,27 @@ func (c *Config) Rewrite(file []byte) []byte {
 	return r.text()
 }
 
+// garbledMark turns a line that cannot be parsed into a comment.
+const garbledMark = "# ??? "
+
+// HasSecret reports whether a result of Rewrite may have a password, the hash of one, or the secret name of a command.
+func HasSecret(rewritten []byte) bool {
+	return slices.ContainsFunc(strings.Split(string(rewritten), "\n"), func(line string) bool {
+		words, _ := splitWords(line)
+		if len(words) < 2 || line[0] == '#' {
+			return strings.HasPrefix(line, garbledMark)
+		}
+		switch name := canonical(words[0]); name {
+		case "user":
+			return slices.ContainsFunc(words[1:], func(rule string) bool { return strings.ContainsAny(rule, "><#!") })
+		case "rename-command":
+			return words[len(words)-1] != ""
+		default:
+			return IsSecret(name) && words[1] != ""
+		}
+	})
+}
+
 // rewriter has the file during Rewrite.
 type rewriter struct {
 	lines  []string
@@ -67,7 +88,7 @@ func (r *rewriter) read(line string, found map[string]string) {
 	}
 	words, ok := splitWords(line)
 	if !ok || garbled(line) != "" {
-		r.lines = append(r.lines, "# ??? "+line)
+		r.lines = append(r.lines, garbledMark+line)
 		return
 	}
 	if len(words) == 2 && strings.EqualFold(words[0], "include") && found[words[1]] != "" {

@@ -8,9 +8,11 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"duva/cluster"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/machine"
 	"duva/cluster/netio"
 	"duva/config"
@@ -23,9 +25,32 @@ func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Di
 	if cfg.InMemory() {
 		return vfs.Discard, nil
 	}
+	closeSecrets(cfg, disk, log)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
+}
+
+// closeSecrets makes those files with secrets private that an older release has left open to all users. A server may
+// never write them again by itself.
+func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
+	names := []string{datadir.Manifest, cfg.DBFilename + datadir.UsersSuffix}
+	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 { // otherwise these names may be an operator's
+		names = append(names, datadir.Users, datadir.Door)
+	}
+	for _, name := range names {
+		info, err := os.Lstat(filepath.Join(cfg.Dir, name))
+		if err != nil || !info.Mode().IsRegular() || info.Mode()&0o007 == 0 {
+			continue
+		}
+		content, err := vfs.ReadFile(disk, name, info.Size())
+		if err == nil {
+			err = vfs.WriteFile(vfs.Private(disk), name, content)
+		}
+		if err != nil {
+			log.Warn("other users can read a file with secrets in dir: run chmod 600 on it", "file", name, "error", err)
+		}
+	}
 }
 
 // enterVolume prepares the volume of a container. If the server may not write there, the image for Compose does not

@@ -170,7 +170,7 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 	n.withFiles(func() {
 		disk, name, err := n.ports.Files(path)
 		if err == nil {
-			err = vfs.WriteFile(disk, name, []byte(n.Users().File()))
+			err = vfs.WriteFile(vfs.Private(disk), name, []byte(n.Users().File()))
 		}
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)

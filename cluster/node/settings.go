@@ -160,7 +160,8 @@ func configRewrite(a *nodeActor, c *Client, call *cache.Call) {
 	a.node.withFiles(func() { done(a.node.rewriteSettings()) }, done)
 }
 
-// rewriteSettings writes the settings that are in force now into their file. Symbolic links and permissions stay.
+// rewriteSettings writes the settings that are in force now into their file. Symbolic links stay, and so do the
+// permissions of a file without secrets.
 func (n *Node) rewriteSettings() error {
 	err := n.tryRewrite()
 	if err != nil {
@@ -189,7 +190,11 @@ func (n *Node) tryRewrite() error {
 			return err
 		}
 	}
-	return vfs.WriteFile(disk, name, cfg.Rewrite(old))
+	text := cfg.Rewrite(old)
+	if config.HasSecret(text) {
+		disk = vfs.Private(disk)
+	}
+	return vfs.WriteFile(disk, name, text)
 }
 
 // configCommands are the commands for CONFIG.

@@ -1,5 +1,7 @@
 package datadir
 
+import "strings"
+
 // Find returns the row of Files with a name, or the zero File.
 func Find(name string) File {
 	for _, f := range Files {
@@ -12,3 +14,8 @@ func Find(name string) File {
 
 // OfMember reports whether only cluster nodes write the file.
 func (f File) OfMember() bool { return f.Owner == member }
+
+// Secret reports whether a file in dir has password hashes or the key of a cluster, and is no part of the log.
+func Secret(name string) bool {
+	return name == Users || name == Door || name == Manifest || strings.HasSuffix(name, UsersSuffix)
+}

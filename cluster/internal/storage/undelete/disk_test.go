@@ -67,6 +67,9 @@ func TestAClosingLogGetsBackOnlyTheFilesThatItNeeds(t *testing.T) {
 	} {
 		assert.Equal(t, want, contentOf(plain, name), name)
 	}
+	users, err := os.Stat(filepath.Join(d.top, "users"))
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o600, users.Mode(), "the copy is private, too")
 }
 
 func TestOperationsDoNotNoticeADeletion(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"path"
 
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist/vfs"
 )
 
@@ -21,7 +22,7 @@ func (d *Disk) store(f *file) error {
 	}
 	temporary := f.name + ".0.tmp" // vfs.Replace counts its writers from 1
 	defer d.Disk.Remove(temporary) // unless it has got its name
-	err := d.copy(f.content, temporary)
+	err := d.copy(f, temporary)
 	if err == nil {
 		err = d.move(f, temporary)
 	}
@@ -32,7 +33,8 @@ func (d *Disk) store(f *file) error {
 }
 
 // copy writes a durable copy of a file. It does not begin one that would fill the disk.
-func (d *Disk) copy(from vfs.File, name string) error {
+func (d *Disk) copy(f *file, name string) error {
+	from := f.content
 	size, err := from.Size()
 	if err != nil {
 		return err
@@ -43,7 +45,12 @@ func (d *Disk) copy(from vfs.File, name string) error {
 	if err := d.Disk.MakeDir(path.Dir(name)); err != nil {
 		return err
 	}
-	to, err := d.Disk.Open(name, vfs.Create)
+	disk := d.Disk
+	if datadir.Secret(f.name) {
+		disk = vfs.Private(disk)
+	}
+	_ = disk.Remove(name) // a crash may have left it; OpenNew reports one that stays
+	to, err := disk.OpenNew(name, name)
 	if err != nil {
 		return err
 	}

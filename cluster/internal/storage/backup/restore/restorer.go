@@ -95,6 +95,9 @@ func writeNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string, cont
 	if err != nil {
 		return err
 	}
+	if datadir.Secret(name) {
+		disk = vfs.Private(disk)
+	}
 	return vfs.WriteFile(disk, name, text)
 }
 
