@@ -11,7 +11,7 @@ import (
 func TestAStoppedClusterTellsItsFirstAndLastValues(t *testing.T) {
 	g := metaGroup{}
 	g.store(NewNode(Values{"policy": "start"}), "a", Values{"policy": "lru"})
-	start, inForce := Stored(slices.Collect(maps.Values(g)))
+	start, inForce := Stored(slices.Collect(maps.Values(g)), "a")
 	assert.Equal(t, Values{"policy": "start"}, start)
 	assert.Equal(t, Values{"policy": "lru"}, inForce)
 }

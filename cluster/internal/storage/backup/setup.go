@@ -9,7 +9,12 @@ import (
 // Setup is the state of a server or cluster that no RDB file has. Only manifests carry it, so no download reveals it.
 type Setup struct {
 	Users    []Item `json:"users,omitempty"`    // their rules have the hashes of the passwords
-	Settings []Item `json:"settings,omitempty"` // the shared ones
+	Settings []Item `json:"settings,omitempty"` // the shared ones; a name may repeat with the Start of each node
+
+	// The cluster kept its users itself, so those in the settings had no effect, and their Start is not known. Only
+	// --recover sets this. The user default followed requirepass, unless StoredDefault is set, too.
+	StoredUsers   bool `json:"stored_users,omitempty"`
+	StoredDefault bool `json:"stored_default,omitempty"`
 
 	Split       bool `json:"split,omitempty"`        // a replicated cluster has become sharded
 	Factor      int  `json:"factor,omitempty"`       // the replication factor; 0: the keys were not sharded

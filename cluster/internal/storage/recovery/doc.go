@@ -2,6 +2,7 @@
 //
 //	directory.go  opens the logs as archives, whose strands are series of entries without a gap
 //	history.go    reads each strand, and finds its last entry before --until
+//	cut.go        finds the flush that --until means, even if a clock was set back
 //	plan.go       lists the routes to each shard, the best first; it only computes
 //	replay.go     follows a route in a node.Offline, and the next one if that fails
 //	setup.go      finds the users, settings, functions and indexes

@@ -35,10 +35,12 @@ type history struct {
 	config raft.Configuration // at its end; zero: not known
 	bases  []base
 
+	cut        step         // see cut.go; it may be in another history of the shard or an ancestor; zero: none
+	previous   position     // of the last entry that add has taken
 	stop       position     // of the last entry that --until allows
 	refused    uint64       // the index of the write after it; 0: there is none
-	firstWrite cache.Millis // 0: the strand has none
-	lastWrite  cache.Millis // likewise
+	firstWrite cache.Millis // the earliest time; 0: the strand has no write
+	lastWrite  cache.Millis // the last time, likewise
 	early      bool         // a write is older than --until, and so are all before the strand
 }
 
@@ -52,49 +54,50 @@ type base struct {
 type step struct {
 	term, index uint64
 	time        cache.Millis // 0: it has no commands
-	harmful     bool         // it may be the reason for --until
+	harmful     bool         // it has a flush, or a start has died at it
+	scripted    bool         // it has a script, which may flush
 }
 
 func (h *history) end() position { return position{h.shard, h.LastTerm, h.Hard.Last} }
 
-// add takes the next entry. Many entries can share a millisecond, so in that of until all count up to a harmful one.
-// An earlier time after a later one means that a clock was ahead, and the entries before it count again.
+// add takes the next entry. Many entries can share a millisecond, so in that of until all count up to one that may be
+// the reason for it. An earlier time after a later one means that a clock was ahead, and the entries before it count
+// again, but only before the cut.
 func (h *history) add(s step, until cache.Millis) {
-	switch {
-	case s.time == 0:
-	case s.time < until:
-		h.early, h.refused = true, 0
-	case s.time > until || s.harmful:
+	at := s.time
+	if at != 0 && h.reachesCut(s.index) {
+		at = max(at, h.cut.time)
+	}
+	if at != 0 && at < until || h.setsClockBackToCut(s, until) {
+		h.early, h.refused, h.stop = true, 0, h.previous
+	}
+	if at > until || at == until && (s.harmful || s.scripted) {
 		h.refused = cmp.Or(h.refused, s.index)
 	}
+	h.previous = position{h.shard, s.term, s.index}
 	if h.refused == 0 {
-		h.stop = position{h.shard, s.term, s.index}
+		h.stop = h.previous
 	}
-	if s.time == 0 {
+	if at == 0 {
 		return
 	}
-	h.firstWrite, h.lastWrite = cmp.Or(h.firstWrite, s.time), s.time
+	h.firstWrite, h.lastWrite = min(cmp.Or(h.firstWrite, never), s.time), s.time
 	for i := range h.bases {
-		if b := &h.bases[i]; s.index <= b.Index || s.time < b.latest {
-			b.latest = s.time
+		if b := &h.bases[i]; s.index <= b.Index || at < b.latest {
+			b.latest = at
 		}
 	}
 }
 
-// readHistories reads the entries of all shards, and returns the histories by shard.
-func (r *recovery) readHistories() map[int][]*history {
+// histories returns the histories by shard. They have not taken their entries yet.
+func (r *recovery) histories() map[int][]*history {
 	all := map[int][]*history{}
 	for _, d := range r.dirs {
-		r.progress.begin("reading the logs in " + d.path)
 		for _, s := range d.archive.Strands {
-			if s.Group == metaGroup {
-				continue
+			if s.Group != metaGroup {
+				h := newHistory(d, s)
+				all[h.shard] = append(all[h.shard], h)
 			}
-			h := newHistory(d, s)
-			if err := r.readEntries(h); err != nil {
-				r.problem("%s has a damaged file: %v", d.path, err)
-			}
-			all[h.shard] = append(all[h.shard], h)
 		}
 	}
 	return all
@@ -105,7 +108,6 @@ func newHistory(d *directory, s *persist.Strand) *history {
 	if d.archive.Identity.Shards == 0 {
 		h.shard = node.Whole
 	}
-	h.stop = position{h.shard, s.From.Term, s.From.Index}
 	if config, err := raft.ParseConfiguration(s.Config); err == nil {
 		h.config = config
 	}
@@ -115,22 +117,27 @@ func newHistory(d *directory, s *persist.Strand) *history {
 	return h
 }
 
-func (r *recovery) readEntries(h *history) error {
-	return h.Read(h.From.Index, h.Hard.Last, func(entries []persist.Entry) error {
+// readEntries passes the entries of a history to take.
+func (r *recovery) readEntries(h *history, take func(step)) {
+	err := h.Read(h.From.Index, h.Hard.Last, func(entries []persist.Entry) error {
 		for _, e := range entries {
 			s := step{term: e.Term, index: e.Index}
 			if e.Kind == persist.Command {
 				outline := node.OutlineOf(e.Data)
-				s.time, s.harmful = outline.Time, outline.Flushes || outline.Scripted || r.isSuspect(h.shard, e.Index)
+				s.time, s.scripted = outline.Time, outline.Scripted
+				s.harmful = outline.Flushes || r.isSuspect(h.shard, e.Index)
 				if outline.Flushes {
 					r.flushes = append(r.flushes, s.time)
 				}
 			}
-			h.add(s, r.until)
+			take(s)
 		}
 		r.progress.show(func() string { return fmt.Sprintf("entry %d of %d", entries[0].Index, h.Hard.Last) })
 		return nil
 	})
+	if err != nil {
+		r.problem("%s has a damaged file: %v", h.dir.path, err)
+	}
 }
 
 // isSuspect reports whether a start of any node has died at an entry.

@@ -2,12 +2,15 @@ package recovery
 
 import (
 	"cmp"
+	"errors"
 	"io"
+	"io/fs"
 
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
 	"duva/persist"
+	"duva/persist/vfs"
 	"duva/raft"
 )
 
@@ -16,7 +19,7 @@ import (
 func (r *recovery) readCluster() {
 	t, unfinished := &r.setup.cluster, true
 	for i, d := range r.dirs {
-		m, err := r.Member(d.disk, d.archive.Identity)
+		m, err := r.Member(withoutSecrets{d.disk}, d.archive.Identity)
 		if err != nil {
 			r.problem("%s has a damaged file: %v", d.path, err)
 		}
@@ -36,6 +39,17 @@ func (r *recovery) readCluster() {
 	for _, library := range t.Libraries.List {
 		r.setup.libraries = append(r.setup.libraries, []byte(library.Body))
 	}
+}
+
+// withoutSecrets hides the private files of a node from a user who may read only its log. That has the same texts.
+type withoutSecrets struct{ vfs.Disk }
+
+func (d withoutSecrets) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	file, err := d.Disk.Open(name, mode)
+	if datadir.Secret(name) && errors.Is(err, fs.ErrPermission) {
+		return nil, fs.ErrNotExist
+	}
+	return file, err
 }
 
 // replayMetaGroup learns the topology from each snapshot on. Uncommitted entries count only if no replica has a later

@@ -18,7 +18,7 @@ import (
 
 const temporarySuffix = ".tmp"
 
-// output is the RDB file, which has a temporary name until commit.
+// output is the RDB file, which has a temporary name until commit. It is private, and so is its manifest.
 type output struct {
 	path    string // absolute
 	name    string
@@ -44,7 +44,7 @@ func createOutput(path string, dirs []string) (*output, error) {
 			return nil, fmt.Errorf("--recover: %s is in %s, which must not change: choose another place", path, dir)
 		}
 	}
-	o := &output{path: path, name: filepath.Base(path), disk: vfs.OS(parent), version: rdb.Version}
+	o := &output{path: path, name: filepath.Base(path), disk: vfs.Private(vfs.OS(parent)), version: rdb.Version}
 	if name := o.foreignFile(); name != "" {
 		return nil, fmt.Errorf("--recover: %s exists: delete it, or choose another name", filepath.Join(parent, name))
 	}
@@ -96,7 +96,8 @@ func (o *output) include(write func(io.Writer) error, p *progress) error {
 }
 
 // commit completes the file, and writes its manifest. That comes first, so that no server starts without the users.
-func (o *output) commit(keys int64, setup backup.Setup) error {
+// dir is the path of a recovered directory.
+func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 	m, err := o.seal()
 	if err != nil {
 		return err
@@ -107,6 +108,8 @@ func (o *output) commit(keys int64, setup backup.Setup) error {
 		err = vfs.WriteFile(o.disk, backup.ManifestOf(o.name), text)
 	}
 	if err == nil {
+		handOver(o.path+temporarySuffix, dir)
+		handOver(backup.ManifestOf(o.path), dir)
 		err = o.disk.Rename(o.name+temporarySuffix, o.name)
 	}
 	if err != nil {

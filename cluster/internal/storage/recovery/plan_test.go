@@ -16,19 +16,19 @@ import (
 // historyOf reads a replica in a cluster of the nodes a, b and c. The text has its node, its shard, the index before
 // its first entry, and then these words:
 //
-//	5     an entry with this time; !5: a harmful one
+//	5     an entry with this time; !5: a flush; s5: a script
 //	@5    a snapshot that was written at this time; ?5: a damaged one
 //	k5    the strand ends with the segments that were kept at this time
 //	term  the next term begins; commit: the entries so far are committed
-func historyOf(text string, until cache.Millis) *history {
+func historyOf(text string) (*history, []step) {
 	h := &history{Strand: &persist.Strand{LastTerm: 1}, node: raft.NodeID{text[0]}}
 	h.config = raft.Origin(1, raft.NodeID{'a'}, raft.NodeID{'b'}, raft.NodeID{'c'}).Config
 	_, _ = fmt.Sscan(text[1:], &h.shard, &h.From.Index)
 	h.Hard.Last, h.From.Chain = h.From.Index, h.From.Index
-	h.stop = h.end()
+	h.From.Term = 1
 	var steps []step
 	for _, word := range strings.Fields(text)[3:] {
-		at, _ := strconv.ParseInt(strings.TrimLeft(word, "!@?k"), 10, 64)
+		at, _ := strconv.ParseInt(strings.TrimLeft(word, "!@?ks"), 10, 64)
 		switch {
 		case word == "term":
 			h.LastTerm++
@@ -47,22 +47,25 @@ func historyOf(text string, until cache.Millis) *history {
 			h.bases = append(h.bases, base{snapshot, at})
 		default:
 			h.Hard.Last++
-			steps = append(steps, step{h.LastTerm, h.Hard.Last, at, word[0] == '!'})
+			steps = append(steps, step{h.LastTerm, h.Hard.Last, at, word[0] == '!', word[0] == 's'})
 		}
 	}
 	h.Hard.Term = h.LastTerm
-	for _, s := range steps {
-		h.add(s, until)
-	}
-	return h
+	return h, steps
 }
 
 func planOf(replicas string, until cache.Millis) ([]plan, cache.Millis) {
 	p := planner{layout: &cache.Layout{Shards: 1}, until: until, histories: map[int][]*history{}}
+	steps := map[*history][]step{}
 	for text := range strings.SplitSeq(replicas, ", ") {
-		h := historyOf(text, until)
-		p.histories[h.shard] = append(p.histories[h.shard], h)
+		h, all := historyOf(text)
+		p.histories[h.shard], steps[h] = append(p.histories[h.shard], h), all
 	}
+	p.read(func(h *history, take func(step)) {
+		for _, s := range steps[h] {
+			take(s)
+		}
+	})
 	return p.planAll()
 }
 
@@ -113,6 +116,22 @@ func TestThePlanTakesTheNewestWritesBeforeUntil(t *testing.T) {
 		{"before the snapshot", "a 0 5 @5 6, b 0 6 @6", 5, "earliest 6"},
 		{"before the cluster", "a 0 0 5 6", 2, "earliest 6"},
 		{"before a split", "a 0 0 1 6 sealed commit dropped, a 1 2 born @7", 5, "a 0-1"},
+
+		{"a step after the flush", "a 0 0 8000 !9000 1000 1001", 9000, "a 0-1"},
+		{"... and a rough time", "a 0 0 6000 !9000 1000 1001", 7000, "a 0-1"},
+		{"... and the same time again", "a 0 0 8000 !9000 1000 9000 9001", 9000, "a 0-1"},
+		{"... and a snapshot", "a 0 0 8000 !9000 1000 @1000 1001", 9000, "a 0-1"},
+		{"... and kept files", "a 0 3 @7000 8000 !9000 k9000, a 0 9 @1000 1001", 9000, "a 3-4"},
+		{"... and a node without them", "a 0 0 8000 !9000 commit, b 0 3 @1000 1001", 9000, "a 0-1"},
+		{"... and a split", "a 0 0 8000 !9000 1000 sealed commit, a 1 3 born 1001 @1001", 9000, "a 0-1"},
+		{"... and no files from before", "a 0 3 @8000 !9000 1000 @1000", 7000, "earliest 8001"},
+		{"... in a script", "a 0 0 8000 s9000 1000", 9000, "a 0-1"},
+		{"a script with a clock that was ahead", "a 0 0 1 s99 2 6", 5, "a 0-3"},
+		{"an earlier flush with such a clock", "a 0 0 8000 !9000 1000 !2000 2001", 2000, "a 0-3"},
+		{"the flush of a deposed leader", "a 0 0 1 !9, b 0 0 1 term 2 3 10", 9, "b 0-3"},
+		{"a step just before the flush", "a 0 0 8000 9000 1000 !1000", 1000, "a 0-3"},
+		{"... in a later shard", "a 0 0 1 9000 1003 !1003", 1000, "a 0-2"},
+		{"... after a snapshot", "a 0 3 @9000 !1000", 1000, "a 3-3"},
 	} {
 		assert.Equal(t, tt.want, bestOf(planOf(tt.replicas, tt.until)), tt.name)
 	}

@@ -85,9 +85,10 @@ func Run(job Job) (complete bool, err error) {
 		return false, err
 	}
 	r.progress.begin("completing " + flags.Out)
-	if err := out.commit(r.keys(), r.manifestSetup()); err != nil {
+	if err := out.commit(r.keys(), r.manifestSetup(), r.dirs[0].path); err != nil {
 		return false, fmt.Errorf("write %s: %w", flags.Out, err)
 	}
+	r.note("The file and its manifest are private: make sure that the user of the new servers owns both.")
 	r.print(job.Report, out.path)
 	return len(r.problems) == 0, nil
 }
@@ -100,10 +101,12 @@ func (r *recovery) replayLogs(out *output) error {
 	}
 	r.databasesKnown = r.shape.Databases != 0
 	r.shape.Databases = cmp.Or(r.shape.Databases, r.Config.Databases)
-	p := &planner{until: r.until, histories: r.readHistories()}
+	p := &planner{until: r.until, histories: r.histories()}
 	if r.shape.Shards > 0 {
 		p.layout = r.setup.cluster.Layout()
 	}
+	r.progress.begin("reading the logs")
+	p.read(r.readEntries)
 	plans, earliest := p.planAll()
 	if earliest != 0 {
 		return r.outOfReach(earliest)

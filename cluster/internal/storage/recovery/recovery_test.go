@@ -3,6 +3,7 @@ package recovery
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -80,11 +81,24 @@ func TestAShardWithoutAReplicaIsAProblem(t *testing.T) {
 }
 
 func TestADeletedUserReturnsNeitherFromSettingsNorFromAnOlderNode(t *testing.T) {
-	r := recovery{Job: jobFor(t, 0), dirs: []*directory{{disk: vfs.OS(t.TempDir())}}}
+	r := recovery{Job: jobFor(t, 0), dirs: []*directory{{disk: vfs.OS(t.TempDir()), archive: new(persist.Archive)}}}
 	users, err := r.Users.Set("ann", "on")
 	require.NoError(t, err)
 	r.Users, r.shape.Shards = users, 1
 	r.learn(&topology.Topology{Users: topology.Texts{Version: 2}})
 	r.learn(&topology.Topology{Users: topology.Texts{Version: 1, List: []topology.Text{{Name: "ann", Body: "on"}}}})
 	assert.Contains(t, r.manifestSetup().Users, backup.Item{Name: "ann", Start: backup.Text(users.Get("ann").Rules())})
+}
+
+func TestTheSettingsHaveTheStartValuesOfAllLastMembers(t *testing.T) {
+	r := recovery{dirs: []*directory{{archive: &persist.Archive{Identity: persist.Identity{Node: [20]byte{1}}}}}}
+	r.setup.cluster.Members = []topology.Member{{ID: [20]byte{1}}, {ID: [20]byte{2}}}
+	texts := []topology.Text{{Name: "policy", Body: "1 set"}}
+	for i, start := range []string{"survivor", "lost", "former"} {
+		texts = append(texts, topology.Text{Name: fmt.Sprintf("node %x", [20]byte{byte(i + 1)}), Body: "policy=" + start})
+	}
+	r.setup.cluster.Settings.List = texts
+	for start, restored := range map[string]int{"survivor": 1, "lost": 1, "former": 0, "edited": 0} {
+		assert.Len(t, backup.Lacking(r.sharedSettings(), map[string]string{"policy": start}), restored, start)
+	}
 }

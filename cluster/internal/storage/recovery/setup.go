@@ -2,10 +2,12 @@ package recovery
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
+	"slices"
 
 	"duva/cache"
 	"duva/cache/script"
@@ -18,6 +20,7 @@ import (
 	"duva/cluster/topology"
 	"duva/persist/rdb"
 	"duva/persist/vfs"
+	"duva/raft"
 )
 
 const (
@@ -117,11 +120,35 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 	if !t.Users.Has(acl.Default) && r.dirs[0].has(datadir.HadPassword) {
 		r.note("The nodes had a requirepass, which is not in their files: give it to the new ones.")
 	}
-	s.Users, s.Settings = backup.Items(own, users), backup.Items(settings.Stored(t.Settings.List))
+	s.Users, s.Settings = backup.Items(own, users), r.sharedSettings()
+	s.StoredUsers, s.StoredDefault = t.Users.Version != 0, t.Users.Has(acl.Default)
+	if s.StoredUsers {
+		r.note("The cluster had its own users. They replace those in the settings of the new servers.")
+	}
 	if len(t.Present()) > 1 || len(r.rows) > 1 {
 		s.Split, s.Factor, s.StartFactor = r.shape.Replicated, t.Factor, r.Config.ReplicationFactor
 	}
 	return s
+}
+
+// sharedSettings returns the settings with the start values of each last member. So a new node that has the usual
+// settings of any of them does not count as edited.
+func (r *recovery) sharedSettings() (all []backup.Item) {
+	var nodes []raft.NodeID
+	for _, m := range r.setup.cluster.Members {
+		nodes = append(nodes, m.ID)
+	}
+	for _, d := range r.dirs { // the members are not known if the meta group is damaged
+		nodes = append(nodes, d.archive.Identity.Node)
+	}
+	for _, id := range nodes {
+		for _, item := range backup.Items(settings.Stored(r.setup.cluster.Settings.List, hex.EncodeToString(id[:]))) {
+			if !slices.Contains(all, item) {
+				all = append(all, item)
+			}
+		}
+	}
+	return all
 }
 
 // withRestored adds the users or settings that a standalone server has from an earlier restore to its own.

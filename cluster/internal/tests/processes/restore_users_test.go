@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -78,4 +79,41 @@ func TestProcessesReportARestoreWithoutTheOldPassword(t *testing.T) {
 	}, "no backup appears")
 	s.kill(0)
 	startStandalone(t, "--restore-from", place).awaitFinding(0, "needs no password")
+}
+
+// The settings of the new servers are those of the old ones, and --recover does not get them.
+func TestProcessesRecoverWhatTheClusterHadInsteadOfItsSettings(t *testing.T) {
+	t.Parallel()
+	usual := []string{"--user", "contractor on >left ~* +@all", "--user", "app on >leaked ~* +@all",
+		"--maxmemory-samples", "6"}
+	s := newServers(t, 1)
+	s.setUp(func() { s.startTogether(append(usual, "--replicated")...) })
+	for _, name := range []string{"kept", "gone"} {
+		s.reply(0, "FUNCTION", "LOAD", "#!lua name="+name+"\nredis.register_function('"+name+"', function() end)")
+		s.reply(0, "FT.CREATE", name, "SCHEMA", "n", "NUMERIC")
+	}
+	for _, command := range []string{"ACL DELUSER contractor", "ACL SETUSER app resetpass >rotated", "SET k v",
+		"CONFIG SET maxmemory-samples 7", "FUNCTION DELETE gone", "FT.DROPINDEX gone"} {
+		s.reply(0, strings.Fields(command)...)
+	}
+	state := func(s *servers) (all []string) {
+		for _, command := range []string{"ACL LIST", "CONFIG GET maxmemory-samples", "FUNCTION LIST", "FT._LIST"} {
+			all = append(all, s.reply(0, strings.Fields(command)...))
+		}
+		return all
+	}
+	want := state(s)
+	s.kill(0)
+	s.recoverFrom(0, s.home(0))
+	usual = append(usual, "--restore-from", s.recovered())
+
+	next := newServers(t, 1)
+	next.setUp(func() { next.startTogether(append(usual, "--replicated")...) })
+	assert.Equal(t, want, state(next))
+
+	alone := startStandalone(t, usual...)
+	assert.Equal(t, want, state(alone))
+	alone.end(0, syscall.SIGTERM)
+	alone = startStandalone(t, append(usual, "--dir", alone.home(0), "--restore-from", "")...)
+	assert.Equal(t, want[:2], state(alone)[:2], "after a restart")
 }

@@ -74,3 +74,28 @@ func TestAReplacedRestorerEndsItsJob(t *testing.T) {
 		assert.Equal(t, restores, j.report(ctx))
 	}
 }
+
+func TestTheUsersOfARecoveredClusterWinOverTheSettings(t *testing.T) {
+	cfg, err := config.Load([]string{"--requirepass", "own", "--user", "app on >leaked", "--user", "left on"}, nil, nil)
+	require.NoError(t, err)
+	users, err := node.LoadUsers(cfg, nil)
+	require.NoError(t, err)
+	r := &Restorer{Server: &migrate.Server{Log: slog.New(slog.DiscardHandler)}, Config: cfg, Users: users}
+	for _, tt := range []struct {
+		stored, storedDefault bool
+		rules, want           string // of the user default; the users that the restore changes
+	}{
+		{false, false, "on #1", ""},
+		{true, false, "on #1", "app=on #2,left=,"},
+		{true, true, "on #1", "app=on #2,default=on #1,left=,"},
+		{true, true, "on nopass +get", "app=on #2,left=,"},
+	} {
+		s := backup.Setup{StoredUsers: tt.stored, StoredDefault: tt.storedDefault, Users: backup.Items(
+			map[string]string{"default": "on nopass"}, map[string]string{"default": tt.rules, "app": "on #2"})}
+		var got backup.Text
+		for _, user := range backup.Lacking(r.overrule(s), rulesOf(users)) {
+			got += user.Name + "=" + user.Value + ","
+		}
+		assert.EqualValues(t, tt.want, got, "%+v", tt)
+	}
+}

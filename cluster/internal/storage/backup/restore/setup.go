@@ -40,13 +40,45 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	if s.Factor == 0 || s.Split != r.Config.Replicated {
 		return nil
 	}
-	if s.StartFactor == r.Config.ReplicationFactor && s.Factor != r.Cluster.Factor() {
+	switch {
+	case s.Factor == r.Cluster.Factor():
+	case s.StartFactor == r.Config.ReplicationFactor:
 		_, err = r.ask(ctx, 0, "CLUSTER", "FACTOR", strconv.Itoa(s.Factor))
+	default:
+		r.Log.Warn("the setting replication-factor wins over the factor of the old cluster: CLUSTER FACTOR changes it",
+			"setting", r.Config.ReplicationFactor, "old", s.Factor)
 	}
 	if err == nil && s.Split && !r.sharded() {
 		_, err = r.ask(ctx, 0, "CLUSTER", "SPLIT", "FORCE")
 	}
 	return err
+}
+
+// overrule returns the users of a setup. Those that a cluster has stored get this server's own as their Start, so they
+// win over its settings, as at a restart of that cluster. But they never remove the password of the user default.
+func (r *Restorer) overrule(s backup.Setup) []backup.Item {
+	if !s.StoredUsers {
+		return s.Users
+	}
+	own, stored := rulesOf(r.Users), map[string]string{}
+	var usual []backup.Item
+	for _, user := range s.Users {
+		opens := isOpen(string(user.Value)) && !isOpen(own[acl.Default])
+		if user.Name == acl.Default && (!s.StoredDefault || opens) {
+			usual = append(usual, user)
+			delete(own, acl.Default)
+		} else {
+			stored[string(user.Name)] = string(user.Value)
+		}
+	}
+	users := backup.Items(own, stored)
+	for _, user := range users {
+		if user.Start != "" && user.Start != user.Value {
+			r.Log.Warn("a user differs from the settings, because the recovered cluster had changed it or lacked it",
+				"user", string(user.Name), "exists", user.Value != "")
+		}
+	}
+	return append(users, usual...)
 }
 
 // invalid matches the errors about a user or a setting that no further attempt would mend.

@@ -56,10 +56,10 @@ func CheckSource(ctx context.Context, cfg *config.Config) error {
 	if err == nil && m.File == "" {
 		const empty = "restore-from has no backup, so a new server would start empty"
 		cfg.Warnings = append(cfg.Warnings, strings.TrimSuffix(empty+"; "+m.Doubt, "; "))
-	} else if m.Doubt != "" {
-		cfg.Warnings = append(cfg.Warnings, "restore-from: "+m.Doubt+"; "+chooseAnother)
 	} else if warning := withoutManifest(m); err == nil && warning != "" {
 		cfg.Warnings = append(cfg.Warnings, warning)
+	} else if m.Doubt != "" {
+		cfg.Warnings = append(cfg.Warnings, "restore-from: "+m.Doubt+"; "+chooseAnother)
 	}
 	return err
 }

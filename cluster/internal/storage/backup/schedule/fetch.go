@@ -41,6 +41,9 @@ func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Write
 	}
 	progress := outbound.NewProgress(log.With("file", want.File), "still fetching the backup")
 	got, err := verify(ctx, from, want.File, want.SHA256, io.MultiWriter(w, progress))
+	if errors.Is(err, fs.ErrPermission) {
+		return want, fmt.Errorf("%w; let the user of the server read the file and its manifest", err)
+	}
 	if err != nil {
 		return want, fmt.Errorf("%w; %s", err, chooseAnother)
 	}
@@ -109,20 +112,21 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 	case ok && slices.Contains(files, name.Manifest()):
 		m.Manifest, err = read(name)
 	case slices.Contains(files, backup.ManifestOf(m.File)):
-		m.Manifest, err = readRecovered(ctx, from, m.File)
+		m, err = readRecovered(ctx, from, m.File)
 	}
 	return from, m, err
 }
 
 // readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
-// or the server has no right to it, only File is set.
-func readRecovered(ctx context.Context, from store.Store, file string) (backup.Manifest, error) {
+// or the server has no right to it, the manifest has only File.
+func readRecovered(ctx context.Context, from store.Store, file string) (c backup.Choice, err error) {
+	c.File = file
 	text, err := readSmall(ctx, from, backup.ManifestOf(file))
-	if errors.Is(err, fs.ErrPermission) {
-		err = nil
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		c.Doubt, err = "the server may not read "+backup.ManifestOf(file)+", so users and settings may be missing", nil
+	case err == nil && backup.Describes(file, text):
+		c.Manifest, err = backup.ParseManifestOf(file, text)
 	}
-	if err != nil || !backup.Describes(file, text) {
-		return backup.Manifest{Content: backup.Content{File: file}}, err
-	}
-	return backup.ParseManifestOf(file, text)
+	return c, err
 }
