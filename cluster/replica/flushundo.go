@@ -24,6 +24,12 @@ func Inspect(disk vfs.Disk) (*persist.Archive, error) {
 // ReleaseKept lets the log delete the files from before all flushes so far. Rewrite includes that.
 func (h *Host) ReleaseKept() { actor.After(h.sys, 0, h.log, logMessage(logRelease{})) }
 
+// warnOfEarlyRelease logs that the files from before a flush were deleted for lack of room.
+func (h *Host) warnOfEarlyRelease(flush int64) {
+	h.opt.Ports.Log.Warn("the files from before a flush were deleted early, because writes need their room; "+
+		"--recover can no longer undo it from this dir", "flush", time.UnixMilli(flush).UTC())
+}
+
 // logRelease is a call of Host.ReleaseKept.
 type logRelease struct{}
 

@@ -172,6 +172,7 @@ type logActor struct {
 }
 
 func newLogActor(h *Host, log *persist.Log) *logActor {
+	log.ObserveKept(h.opt.Ports.Data, h.warnOfEarlyRelease)
 	return &logActor{
 		host: h, log: log, limits: h.opt.LogLimits,
 		maker:  actor.Spawn(h.sys, "segmentMaker", 2, actor.Receiver[*persist.Preparation](segmentMaker{h})),

@@ -1,0 +1,26 @@
+//go:build processes
+
+package processes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestProcessesLogAnEarlyReleaseOfTheFilesFromBeforeAFlush(t *testing.T) {
+	t.Parallel()
+	const line = "the files from before a flush were deleted early"
+	s := startStandalone(t, "--appendonly", "yes", "--rdbcompression", "no")
+	s.reply(0, "SETRANGE", "ballast", "12000000", "x") // its loss makes the server replace its snapshot
+	s.rewrite()
+	pause(1500 * time.Millisecond) // it looks at its size once a second
+	s.order(s.addresses[0], "FLUSHALL")
+	s.await(func() bool { return s.keptSnapshots() > 0 }, "no snapshot is kept")
+	assert.Equal(t, []int{0}, s.timesLogged(line))
+
+	s.order(s.addresses[0], "CONFIG", "SET", "maxdisk", "8mb")
+	s.await(func() bool { return s.timesLogged(line)[0] == 1 }, "the release is not logged")
+	assert.Zero(t, s.keptSnapshots())
+}
